@@ -72,6 +72,7 @@ class Request:
     headers: dict[str, str]
     body: bytes
     port: int  # the client's, which tells connections apart
+    target: str  # the path and the query as they were sent
 
 
 @dataclass
@@ -172,6 +173,7 @@ class Liar:
         if key in self.keys:
             headers["x-synod-replayed"] = "true"
         else:
+            self.grow(1)  # stands for the signature over the last root, which has that root's size as its seqno
             self.keys[key] = self.grow(1, request.body)
         seqno = self.keys[key]
         headers["x-ms-ccf-transaction-id"] = f"{self.view}.{seqno}"
@@ -182,7 +184,7 @@ class Liar:
 
 
 class _Server(ThreadingHTTPServer):
-    request_queue_size = 64
+    request_queue_size = 512
 
     def __init__(self, liar: Liar) -> None:
         super().__init__(("127.0.0.1", 0), _Handler)
@@ -205,7 +207,7 @@ class _Handler(BaseHTTPRequestHandler):
         liar, url = self.server.liar, urlsplit(self.path)
         headers = {name.lower(): value for name, value in self.headers.items()}
         content = self.rfile.read(int(headers.get("content-length", 0)))
-        request = Request(self.command, url.path, dict(parse_qsl(url.query)), headers, content, self.client_address[1])
+        request = Request(self.command, url.path, dict(parse_qsl(url.query)), headers, content, self.client_address[1], self.path)
         with liar.lock:
             liar.requests.append(request)
             response = liar.lies.get(url.path, lambda _, honest: honest())(request, lambda: liar.honest(request))

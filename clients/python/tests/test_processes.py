@@ -20,6 +20,7 @@ from test_vectors import cases
 
 import synod_client
 from synod_client import Fork, HistoryError, RequestError, State, StateError, _files, _parse, _verifier
+from synod_client._blocking import complete
 
 PATIENCE_SECONDS = 60
 
@@ -56,15 +57,16 @@ class Processes(Case):
         ports = [request.port for request in self.liar.seen("/app/write")]
         self.assertEqual((len(self.liar.keys), len(ports), parent in ports), (20, 20, False))
         saved = State.parse(self.file.read_bytes()).root
-        self.assertEqual(saved and saved.size, 25)
+        self.assertEqual(saved and saved.size, 45)
         # The children have closed the client, and the parent's connection still works.
         service.write("/app/write")
         self.assertEqual(self.liar.requests[-1].port, parent)
 
     def test_locks_that_are_held_at_the_fork(self) -> None:
         service = self.connect()
-        session = service._session
-        with session._lock.get(), session.history._lock.get():
+        session = service._client.session
+        self.assertTrue(complete(session._checking.acquire(1)))
+        with session.history._lock.get(), session.history._file_lock.get():
             self.in_children(lambda: service.write("/app/write"))
 
     def test_a_fork_waits_for_openssl(self) -> None:

@@ -37,7 +37,7 @@ def example_of(error: type[Error]) -> Error:
 
 
 def describe_class(name: str, cls: Any) -> Iterator[str]:
-    if cls is not Service:  # only connect makes one
+    if cls not in (Service, synod_client.AsyncService):  # only connect and connect_async make these
         yield from describe_function(name, cls)
     for base in cls.__mro__[1:-1]:
         yield f"{name} extends: {base.__name__}"
@@ -49,7 +49,7 @@ def describe_class(name: str, cls: Any) -> Iterator[str]:
     if dataclasses.is_dataclass(cls):
         members.update(field.name for field in dataclasses.fields(cls))
     for member in members:
-        if member.startswith("_") and member not in ("__enter__", "__exit__"):
+        if member.startswith("_") and member not in ("__enter__", "__exit__", "__aenter__", "__aexit__"):
             continue
         value = getattr(cls, member, None)
         if callable(value):

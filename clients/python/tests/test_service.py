@@ -2,6 +2,7 @@
 
 import base64
 import json
+import logging
 import subprocess
 import sys
 import tempfile
@@ -20,9 +21,13 @@ from liar import Identity, Liar, Lie, Request, Response, refusal
 
 import synod_client
 from synod_client import CommitError, ConnectError, HistoryError, IdentityError, ReceiptError, RequestError, StateError, _cose, _http, _x509
+from synod_client._attempt import Deadline
+from synod_client._trust import Verdict
 
 E = TypeVar("E", bound=synod_client.Error)
 Honest = Callable[[], Response]
+
+logging.getLogger("synod_client").addHandler(logging.NullHandler())  # most tests make a node fail
 
 
 def first(*lies: Lie) -> Lie:
@@ -75,7 +80,7 @@ class Case(unittest.TestCase):
 
     def expires_after(self, path: str, requests: int) -> Any:
         """Ends the deadline by a count of requests, however slow the machine is."""
-        return mock.patch.object(_http.Deadline, "left", lambda _: 60 if len(self.liar.seen(path)) < requests else 0)
+        return mock.patch.object(Deadline, "left", lambda _: 60 if len(self.liar.seen(path)) < requests else 0)
 
 
 class Writes(Case):
@@ -84,10 +89,10 @@ class Writes(Case):
         self.liar.requests.clear()
         result = service.write("/app/write", [1], claims=b"[1]")
         assert result.receipt
-        self.assertEqual((result.json(), str(result.transaction_id), result.wrote, result.replayed), (5, "2.5", True, False))
+        self.assertEqual((result.json(), str(result.transaction_id), result.wrote, result.replayed), (6, "2.6", True, False))
         self.assertEqual([request.path for request in self.liar.requests], ["/app/write"])
         self.assertEqual(synod_client.State.parse(self.file.read_bytes()).root, result.receipt.root)
-        self.assertEqual(service.receipt("2.5").claims_digest, result.receipt.claims_digest)
+        self.assertEqual(service.receipt("2.6").claims_digest, result.receipt.claims_digest)
 
     def test_retries_keep_the_key_and_the_first_size(self) -> None:
         self.liar.lies["/app/write"] = first(
@@ -168,8 +173,7 @@ class Writes(Case):
     def test_the_next_url_serves(self) -> None:
         dead, stranger = self.another(), self.another()
         dead.close()
-        with mock.patch("synod_client._trust.Trust._ask_verifier", side_effect=IdentityError("no")):
-            self.assertTrue(self.connect(dead.url, stranger.url, self.liar.url).write("/app/write").wrote)
+        self.assertTrue(self.connect(dead.url, stranger.url, self.liar.url).write("/app/write").wrote)
 
     def test_errors_and_reads_have_no_receipt(self) -> None:
         service = self.connect()
@@ -207,9 +211,9 @@ class Writes(Case):
         service = self.connect()
         with ThreadPoolExecutor(8) as pool:
             seqnos = list(pool.map(lambda _: service.write("/app/write").json(), range(48)))
-        self.assertEqual(sorted(seqnos), list(range(5, 53)))
+        self.assertEqual(sorted(seqnos), list(range(6, 101, 2)))
         self.assertEqual(synod_client.State.parse(self.file.read_bytes()), service.state)
-        self.assertEqual(service.state.root and service.state.root.size, 53)
+        self.assertEqual(service.state.root and service.state.root.size, 101)
 
     def test_a_large_response_is_refused_once(self) -> None:
         service = self.connect()
@@ -320,7 +324,7 @@ class Histories(Case):
         self.liar.present(Identity(self.liar.identity, ca=False))
         trusted = synod_client.State(self.liar.identity.pem.decode(), (old.fingerprint,))
         whole, before = list(self.liar.entries), self.file.read_bytes()
-        with mock.patch("synod_client._trust.Trust.check", return_value=trusted):
+        with mock.patch("synod_client._trust.Trust.check", return_value=Verdict(trusted, old.fingerprint)):
             del self.liar.entries[4:]
             self.liar.grow(3)
             self.assertIsNone(self.fails(HistoryError, "rollback", self.connect, service_certificate=old.pem).fork)

@@ -1,9 +1,11 @@
 """A client for Synod services that verifies evidence, receipts and history.
 
-Reading order: service.py (calls), _session.py (checks before a request, and retries), _trust.py
-(whom to trust), _history.py (the newest root), receipts.py and roots.py (offline verification).
+Reading order: service.py and async_service.py (the API), _runtime.py (how both share one protocol), _call.py (what a
+response means), _session.py (checks before a request, and retries), _trust.py (whom to trust), _history.py (the newest root),
+receipts.py and roots.py (offline verification).
 """
 
+from .async_service import AsyncService, connect_async
 from .auth import ClientCertificate, Signer, Token
 from .errors import (
     CommitError,
@@ -25,6 +27,7 @@ from .state import State
 from .txid import TxID
 
 __all__ = [
+    "AsyncService",
     "ClientCertificate",
     "CommitError",
     "ConnectError",
@@ -46,6 +49,7 @@ __all__ = [
     "Token",
     "TxID",
     "connect",
+    "connect_async",
     "verify_consistency",
     "verify_cose_receipt",
     "verify_json_receipt",

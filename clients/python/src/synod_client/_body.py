@@ -1,13 +1,18 @@
 """Turns the body of a call into bytes, once, so that each attempt sends the same."""
 
 import json
+import re
 from collections.abc import Iterable, Iterator, Mapping
 from typing import Any
+
+# Two keys can collide only if one was a number, a bool or None. Other bodies need not be parsed again.
+_CONVERTED_KEY = re.compile(r'"(?:[-0-9][-+.e0-9]*|true|false|null)":')
 
 
 def from_json(value: object) -> bytes:
     text = json.dumps(value, allow_nan=False, separators=(",", ":"))
-    json.loads(text, object_pairs_hook=_require_distinct)
+    if _CONVERTED_KEY.search(text):
+        json.loads(text, object_pairs_hook=_require_distinct)
     return text.encode()
 
 

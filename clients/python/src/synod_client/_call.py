@@ -1,16 +1,18 @@
 """One call: its attempts until it is committed, and then its receipt."""
 
-from collections.abc import Callable
-from dataclasses import dataclass, replace
+import secrets
+from collections.abc import Awaitable, Callable
+from dataclasses import dataclass, field, replace
 
-from . import _parse
-from ._http import Deadline, Unavailable, describe, is_behind
+from . import _proof
+from ._attempt import Deadline, Refused, Unavailable, code_of, is_behind
+from ._http import TRANSACTION_ID, Request
 from ._session import Node, Session
-from ._signature import Signature
 from .errors import CommitError, ConnectError, Error, ReceiptError, RequestError
-from .receipts import Receipt, verify_cose_receipt, verify_json_receipt
+from .receipts import Receipt
 from .result import Result
-from .txid import TxID
+
+_READING_METHODS = ("GET", "HEAD", "OPTIONS")
 
 
 @dataclass
@@ -19,128 +21,129 @@ class Call:
     method: str
     path: str
     headers: dict[str, str]
-    body: bytes | None
-    credentials: Callable[[], dict[str, str]]
-    key: str | None  # None for a read
-    claims_digest: bytes | None
+    credentials: Callable[[], Awaitable[dict[str, str]]]
+    deadline: Deadline
+    is_write: bool = False
+    body: bytes | None = None
+    claims_digest: bytes | None = None
+    users_key: str | None = None
 
     may_have_run: bool = False
     first_size: int = 0  # of the newest root, at the first attempt that may have run
     _since: int = 0  # the same at the last attempt
+    _random_key: str = field(default_factory=lambda: secrets.token_hex(16))
 
-    def run(self, deadline: Deadline) -> Result:
+    @property
+    def _key(self) -> str:
+        """A read has one too, because even a GET can write."""
+        return self.users_key or self._random_key
+
+    async def run(self) -> Result:
         try:
-            result = self.session.run(deadline, self._attempt)
-            if self._wrote(result):
-                self.may_have_run = True
-                result = replace(result, receipt=self.session.run(deadline, lambda node: self._verify(node, result)))
-            elif self.key and self.may_have_run and (result.status in (401, 429) or _expired(result)):
-                # The node did not look for the key, or has forgotten it.
-                raise CommitError(f"the outcome of an earlier attempt is unknown: {describe(result)}", result.error()[0])
-            if result.status >= 400:
-                raise RequestError(result)
-            if self.claims_digest is not None and not result.wrote:
-                raise ReceiptError("claims were expected, but the request wrote nothing", "claims")
-            return result
+            return await self.session.in_turn(self.deadline, self._run)
         except Error as error:
-            if self.key is None:
+            if not self.is_write:
                 raise
             if self.may_have_run and isinstance(error, ConnectError):
                 error = CommitError(f"the outcome is unknown: {error}. Repeat the call with resume= this error", error.kind)
-            error.idempotency_key, error.first_size = self.key, self.first_size if self.may_have_run else None
+            error.idempotency_key = self._key
+            error.first_size = self.first_size if self.may_have_run else None
             raise error from None
 
-    def _attempt(self, node: Node) -> Result:
-        root = self.session.history.root
-        self._since = root.size if root else 0
-        headers = {**self.headers, **self.credentials(), "x-synod-wait": "committed", "x-synod-since": str(self._since)}
-        if self.key:
-            if not self.may_have_run:
-                self.first_size = self._since
+    async def _run(self) -> Result:
+        result = await self.session.run(self.deadline, self._attempt)
+        if _is_committed_write(result):
+            self.may_have_run = True
+            result = replace(result, receipt=await self._receipt(result))
+        if result.status >= 400:
+            raise RequestError(result)
+        if self.claims_digest is not None and not result.wrote:
+            raise ReceiptError("claims were expected, but the request wrote nothing", "claims")
+        return result
+
+    async def _attempt(self, node: Node) -> Result:
+        credentials = await self.credentials()
+        self._since = self.session.history.size
+        if not self.may_have_run:
+            self.first_size = self._since
+        headers = {
+            **self.headers,
+            **credentials,
+            "x-synod-wait": "committed",
+            "x-synod-since": str(self._since),
+            "idempotency-key": self._key,
             # The first attempt too: a host could hold it back until the service has forgotten the key.
-            headers["idempotency-key"], headers["x-synod-retry"] = self.key, str(self.first_size)
+            "x-synod-retry": str(self.first_size),
+        }
+        request = Request(self.method, node.url.join(self.path), node.deadline, headers, self.body, lambda: self.session.reconnected(node))
         try:
-            url = node.url.join(self.path)
-            result = node.connections.send(self.method, url, node.deadline, headers, self.body, lambda: self.session.reconnected(node))
+            result = await node.connections.send(request)
             self.session.saw(result.transaction_id)
-            _require_final(result)
-            if _expired(result) and not self.may_have_run:  # our root is too old
-                raise Unavailable(describe(result))
+            self._require_final(result)
         except Unavailable as error:
             self.may_have_run |= error.sent
             raise
         return result
 
-    def _wrote(self, result: Result) -> bool:
-        if result.headers.get("x-synod-wrote") == "nothing":
-            return False
-        if "x-synod-status" in result.headers:
-            return True
-        if self.key and result.status < 400 and self.method not in ("GET", "HEAD"):
-            raise ReceiptError("the service says neither that the write is committed nor that nothing was written", "malformed")
-        return False
+    def _require_final(self, result: Result) -> None:
+        """Returns if the response tells the call's outcome. Raises Unavailable if another attempt can tell it."""
+        status, wrote = result.headers.get("x-synod-status"), _may_have_written(result)
+        if result.transaction_id is None and result.headers.get(TRANSACTION_ID):
+            self.may_have_run = True
+            raise ReceiptError("the transaction ID of the response is malformed", "malformed")
+        if _is_committed_write(result):
+            return
+        if status and status != "Committed":
+            raise Unavailable(f"transaction {result.transaction_id} is {status[:20]!r}", sent=wrote and status != "Invalid")
+        if result.status in (202, 503) and result.headers.get("retry-after"):
+            raise Refused(result)  # the request had no effect
+        if result.status >= 400:
+            self._require_final_refusal(result)
+        elif not status and (result.transaction_id or (wrote and self.method not in _READING_METHODS)):
+            self.may_have_run = True
+            raise ReceiptError("the service does not say whether the transaction is committed", "malformed")
 
-    def _verify(self, node: Node, result: Result) -> Receipt:
-        if result.transaction_id is None:
-            raise ReceiptError("the response to a write has no transaction ID", "malformed")
-        with _parse.malformed("a header of the response"):
-            data = _parse.from_base64(result.headers.get("x-synod-cose-receipt", ""))
-            hashes = _parse.from_base64(result.headers.get("x-synod-consistency-proof", ""))
-        proof = [hashes[i : i + 32] for i in range(0, len(hashes), 32)]
+    def _require_final_refusal(self, result: Result) -> None:
+        code, message = result.error()
+        wrote = _may_have_written(result)
+        is_handlers_502 = result.status == 502 and not wrote
+        if is_behind(result) and not is_handlers_502:
+            raise Refused(result, sent=wrote)
+        expired = code == "IdempotencyKeyExpired"
+        if expired and not self.may_have_run:
+            raise Refused(result)  # our root is too old, and the sync before the next attempt renews it
+        if expired or (self.is_write and self.may_have_run and _is_before_handler(result)):
+            raise CommitError(f"the outcome of an earlier attempt is unknown: {result.status} {code}: {message[:200]}", code)
+
+    async def _receipt(self, result: Result) -> Receipt:
+        async def prove(node: Node) -> Receipt:
+            return await _proof.of_write(self.session.history, node, result, self.claims_digest, self._since)
+
+        tx = result.transaction_id
         try:
-            return verified_receipt(self.session, node, result.transaction_id, self.claims_digest, data, self._since, proof)
-        except RequestError as error:  # it is not the handler's
-            raise ReceiptError(f"the service has no receipt for the write {result.transaction_id}: {error}", "transaction") from None
+            receipt = await self.session.run(self.deadline, prove)
+        except ConnectError as error:
+            raise ReceiptError(f"the service reports the commit of {tx}, but has not proven it: {error}", "unavailable") from None
+        assert tx is not None  # it has a receipt
+        # Any old transaction has a true receipt. Only a replay can be older than its attempt, and only with a user's key than the call.
+        if (not result.replayed and tx.seqno <= self._since) or (self.users_key is None and tx.seqno <= self.first_size):
+            raise ReceiptError(f"transaction {tx} was committed before the request was sent", "transaction")
+        return receipt
 
 
-def _expired(result: Result) -> bool:
-    return result.status == 410 and result.error()[0] == "IdempotencyKeyExpired"
+def _may_have_written(result: Result) -> bool:
+    return result.headers.get("x-synod-wrote") != "nothing"
 
 
-def _require_final(result: Result) -> None:
-    """Raises Unavailable if another attempt can change the outcome."""
-    status, wrote = result.headers.get("x-synod-status"), result.headers.get("x-synod-wrote") != "nothing"
-    if status == "Committed" and wrote:
-        return
-    if status not in (None, "Committed"):
-        raise Unavailable(f"transaction {result.transaction_id} is {status}", sent=wrote and status != "Invalid")
-    not_yet = result.status in (202, 503) and "retry-after" in result.headers  # the request had no effect
-    if not_yet or result.status in (503, 504) or result.status >= 400 and result.error()[0] == "SessionConsistencyLost":
-        raise Unavailable(describe(result), sent=wrote and not not_yet)
+def _is_committed_write(result: Result) -> bool:
+    return result.headers.get("x-synod-status") == "Committed" and _may_have_written(result)
 
 
-def verified_receipt(
-    session: Session, node: Node, tx: TxID, digest: bytes | None, data: bytes = b"", since: int = 0, proof: list[bytes] | None = None
-) -> Receipt:
-    """Verifies a transaction's receipt, and its root against the history. It fetches what the caller lacks."""
-    certificate = node.identity.service_certificate
-    if not data:
-        fetched = node.get(f"/node/receipt/cose?transaction_id={tx}", {})
-        proof = None
-        if fetched.status != 404 or fetched.error()[0] != "ResourceNotFound":  # CCF before 6 made no COSE signatures
-            data = _found(fetched)
-    if not data or _signer(data) != node.identity.fingerprint:
-        # Only the JSON receipt includes the endorsements of an earlier identity. It has no signed root,
-        # so it will do only for a transaction that the known root already covers.
-        known = session.history.root
-        if known is None or tx.seqno >= known.size:
-            raise ReceiptError(f"the service has no COSE receipt of its present key for the new transaction {tx}", "wrong_service")
-        data = _found(node.get(f"/node/receipt?transaction_id={tx}", {}))
-        return verify_json_receipt(data, certificate, transaction_id=tx, claims_digest=digest)
-    receipt = verify_cose_receipt(data, certificate, transaction_id=tx, claims_digest=digest)
-    assert receipt.root is not None
-    session.history.add(node.get, receipt.root, since, proof)
-    return receipt
-
-
-def _signer(receipt: bytes) -> str:
-    with _parse.malformed("the receipt"):
-        return Signature.parse(receipt).kid.decode(errors="replace")
-
-
-def _found(result: Result) -> bytes:
-    if result.status == 200:
-        return result.body
-    if is_behind(result):
-        raise Unavailable(f"the receipt: {describe(result)}")
-    raise RequestError(result)
+def _is_before_handler(result: Result) -> bool:
+    """Whether a node has refused a request without finding that its key is new. That says nothing about an earlier attempt."""
+    return (
+        not result.headers.get("x-synod-status")
+        or result.transaction_id is None
+        or result.status in (401, 429)
+        or code_of(result) in ("IdempotencyKeyReused", "IdempotencyKeyTooShort")
+    )

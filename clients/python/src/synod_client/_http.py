@@ -1,191 +1,172 @@
 """Single requests over TLS, with limits on time and size."""
 
+import os
 import secrets
 import ssl
-import time
-import weakref
-from collections.abc import Callable, Iterator, Mapping
-from contextlib import closing, contextmanager
+from collections.abc import Awaitable, Callable, Iterator, Mapping
+from contextlib import AbstractContextManager, contextmanager, suppress
+from dataclasses import dataclass, field
 
 import httpx
 
-from . import _tls, _x509
-from ._process import PerProcess, in_openssl
-from .auth import ClientCertificate
-from .errors import ConnectError
+from ._attempt import Deadline, TooLarge, Unavailable, Unverified
+from ._log import OutageLog, PrivateURL
+from ._pool import Pool
+from ._runtime import Channel, Runtime, Trace
 from .result import Result
 from .txid import TxID
 
 BODY_MAX = 64 << 20
+TRANSACTION_ID = "x-ms-ccf-transaction-id"
 _ATTEMPT_SECONDS = 15.0  # a node waits 10 s for a commit
 _CONNECT_SECONDS = 5.0
+_WARN_SECONDS = 3.0
 _REDIRECTS_MAX = 10
 
 
-class Unavailable(Exception):
-    """An attempt has failed, and another may succeed. `sent`: the request may have run."""
-
-    def __init__(self, message: str, sent: bool = False) -> None:
-        super().__init__(message)
-        self.sent = sent
-
-
-class Unverified(Unavailable):
-    """The node's certificate was refused, before anything was sent."""
-
-
-class TooLarge(Unavailable):
-    """A response is above the limit. Another attempt would get the same."""
+@dataclass(frozen=True)
+class Request:
+    method: str
+    url: httpx.URL
+    deadline: Deadline
+    headers: Mapping[str, str] = field(default_factory=dict)
+    body: bytes | None = None
+    #: Runs before the request uses a new connection.
+    connected: Callable[[], Awaitable[None]] | None = None
+    #: Limits each wait for data, in place of the deadline.
+    silence: float | None = None
 
 
-class Deadline:
-    def __init__(self, seconds: float) -> None:
-        self.seconds, self._end = seconds, time.monotonic() + seconds
+class Stream:
+    """A response whose body is still to come. Whoever gets one must close it."""
 
-    def left(self) -> float:
-        return max(self._end - time.monotonic(), 0)
+    def __init__(self, head: httpx.Response, channel: Channel, pool: Pool) -> None:
+        self.status, self.headers = head.status_code, head.headers
+        self._channel, self._pool = channel, pool
+        self._ended = False
 
+    async def receive(self) -> bytes | None:
+        with _transport_errors():
+            chunk = await self._channel.receive()
+        self._ended = chunk is None
+        return chunk
 
-def _failure(url: httpx.URL, error: httpx.TransportError) -> Unavailable:
-    cause: BaseException | None = error
-    while cause is not None:
-        if isinstance(cause, ssl.SSLCertVerificationError):
-            return Unverified(f"{url.netloc.decode()}: {cause}")
-        cause = cause.__cause__ or cause.__context__
-    unsent = isinstance(error, (httpx.ConnectError, httpx.ConnectTimeout, httpx.PoolTimeout, httpx.ProxyError))
-    return Unavailable(f"{url.netloc.decode()}: {type(error).__name__}: {error}", sent=not unsent)
+    async def read(self, deadline: Deadline) -> Result:
+        body = bytearray()
+        while (chunk := await self.receive()) is not None:
+            body += chunk
+            if len(body) > BODY_MAX:
+                raise TooLarge(f"the response has more than {BODY_MAX} bytes", sent=True)
+            if not deadline.left():
+                raise Unavailable("the response did not end in time", sent=True)
+        tx = None
+        with suppress(ValueError):  # _call.py judges a missing or malformed one
+            tx = TxID.parse(self.headers.get(TRANSACTION_ID, ""))
+        return Result(self.status, self.headers, bytes(body), tx)
+
+    async def close(self) -> None:
+        await self._pool.give_back(self._channel, reusable=self._ended)
 
 
 class Connections:
-    """A pool of connections that all pass one check. Each process has its own."""
+    """Sends requests over connections that all pass the check of one TLS context."""
 
-    def __init__(self, context: ssl.SSLContext, redirects: bool) -> None:
-        limits = httpx.Limits(max_connections=None, max_keepalive_connections=32, keepalive_expiry=30)
-        self._client = PerProcess(lambda: httpx.Client(verify=context, limits=limits))
-        self._separate = PerProcess(set[Connections])
-        # A child keeps the context, because it may no longer be allowed to read the user's key.
-        self._context, self._redirects = context, redirects
-        # Nobody closes the copy of a client that a process pool unpickles for one task.
-        weakref.finalize(self, _close, self._client).atexit = False
+    def __init__(self, runtime: Runtime, log: OutageLog, context: ssl.SSLContext, redirects: bool) -> None:
+        self._runtime, self._log, self._redirects = runtime, log, redirects
+        self._pool = Pool(runtime, context)
 
-    @classmethod
-    def to_service(cls, certificate: str, own: ClientCertificate | None) -> "Connections":
-        """Reaches only nodes whose certificate the service has signed for the host in the URL."""
-        service = _x509.service(certificate)
-        context = _tls.new_context(lambda der: _x509.is_node_of(_x509.load(der), service))
-        with in_openssl.get():
-            context.load_verify_locations(cadata=certificate)
-        if own:
-            own.add_to(context)
-        return cls(context, redirects=True)
+    async def close(self) -> None:
+        await self._pool.close()
 
-    @classmethod
-    def to_stranger(cls, seen: list[bytes]) -> "Connections":
-        """Reaches any one node, without credentials. `seen` gets its certificate."""
+    def warn_if_silent(self, url: httpx.URL, usual_seconds: float = 0) -> AbstractContextManager[None]:
+        """Logs a node that hangs, long before the attempt fails."""
+        seconds = usual_seconds + _WARN_SECONDS
+        return self._runtime.alarm(seconds, lambda: self._log.failed(url, f"no response for {seconds:g} s"))
 
-        def same(der: bytes) -> bool:
-            if not seen:
-                seen.append(der)
-            return seen[0] == der
-
-        context = _tls.new_context(same)
-        context.check_hostname, context.verify_mode = False, ssl.CERT_NONE
-        return cls(context, redirects=False)
-
-    def close(self) -> None:
-        _close(self._client)
-        for pool in list(self._separate.get()):
-            pool.close()
-
-    @contextmanager
-    def separate(self) -> Iterator["Connections"]:
-        """Returns a pool with the same check that no other thread uses. It is closed with this one."""
-        pools = self._separate.get()
-        with closing(Connections(self._context, self._redirects)) as pool:
-            pools.add(pool)
+    async def send(self, request: Request) -> Result:
+        with self.warn_if_silent(request.url):
+            stream = await self.open(request)
             try:
-                yield pool
+                return await stream.read(request.deadline)
             finally:
-                pools.discard(pool)
+                await stream.close()
 
-    @contextmanager
-    def stream(
-        self,
-        method: str,
-        url: httpx.URL,
-        headers: Mapping[str, str],
-        body: bytes | None,
-        deadline: Deadline,
-        silence: float | None = None,
-        connected: Callable[[], None] | None = None,
-    ) -> Iterator[httpx.Response]:
-        """Sends a request and follows redirects.
-
-        `silence` limits each wait for data, in place of the deadline. `connected` runs before the request uses a new connection.
-        """
-        headers = {"idempotency-key": secrets.token_hex(16), **headers}  # also for a read, so that its response can name it
+    async def open(self, request: Request) -> Stream:
+        """Sends a request and follows redirects."""
+        channel = self._pool.take()
         try:
+            url = request.url
             for _ in range(_REDIRECTS_MAX + 1):
-                left = deadline.left()
-                if not left:
-                    raise Unavailable("the time is up")
-                timeout = httpx.Timeout(silence or min(left, _ATTEMPT_SECONDS), connect=min(left, _CONNECT_SECONDS))
-                extensions = {"timeout": timeout.as_dict(), "trace": connected and _on_new_connection(connected)}
-                # A request of our own has no cookies, and asks for no compression.
-                response = self._send(httpx.Request(method, url, headers=headers, content=body, extensions=extensions))
-                try:
-                    _check_request_key(response, headers["idempotency-key"])
-                    if not self._redirects or response.status_code not in (307, 308) or not _redirects(response):
-                        yield response
-                        return
-                finally:
-                    response.close()
-                url = url.join(response.headers["location"])
-                if url.scheme != "https" or url.userinfo:
-                    raise Unavailable(f"a node redirects to {str(url)[:200]!r}, which is not an https URL of a node")
-        except httpx.LocalProtocolError:
-            raise ValueError("the method or a header of the request is not valid in HTTP") from None
-        except httpx.TransportError as error:
-            raise _failure(url, error) from None
-        except httpx.InvalidURL as error:
-            raise Unavailable(f"a node redirects to an invalid URL: {error}") from None
-        raise Unavailable(f"more than {_REDIRECTS_MAX} redirects")
-
-    def _send(self, request: httpx.Request) -> httpx.Response:
-        try:
-            return self._client.get().send(request, stream=True)
-        except RuntimeError:
-            if self._client.get().is_closed:
-                raise ConnectError("the client is closed", "closed") from None
+                head = await self._exchange(channel, request, url)
+                stream = Stream(head, channel, self._pool)
+                if not self._redirects or head.status_code not in (307, 308) or not _redirects(head):
+                    return stream
+                await stream.read(request.deadline)
+                url = _location(url, head)
+            raise Unavailable(f"more than {_REDIRECTS_MAX} redirects")
+        except BaseException:
+            await self._pool.give_back(channel, reusable=False)
             raise
 
-    def send(
-        self,
-        method: str,
-        url: httpx.URL,
-        deadline: Deadline,
-        headers: Mapping[str, str] | None = None,
-        body: bytes | None = None,
-        connected: Callable[[], None] | None = None,
-    ) -> Result:
-        with self.stream(method, url, headers or {}, body, deadline, connected=connected) as response:
-            return read(response, deadline)
+    async def _exchange(self, channel: Channel, request: Request, url: httpx.URL) -> httpx.Response:
+        left = request.deadline.left()
+        if not left:
+            raise Unavailable("the time is up")
+        headers = {"idempotency-key": secrets.token_hex(16), **request.headers}  # always, so that the response can name its request
+        timeout = httpx.Timeout(request.silence or min(left, _ATTEMPT_SECONDS), connect=min(left, _CONNECT_SECONDS))
+        # A request of our own has no cookies, and asks for no compression.
+        message = httpx.Request(request.method, url, headers=headers, content=request.body, extensions={"timeout": timeout.as_dict()})
+        message.url = PrivateURL(url)
+        try:
+            with _transport_errors("" if url.netloc == request.url.netloc else f"it redirects to {url.netloc.decode()}: "):
+                head = await channel.send(message, _on_new_connection(request.connected))
+        except RuntimeError:  # httpx's error if another thread has just closed the client
+            self._pool.refuse_if_closed()
+            raise
+        _check_request_key(head, headers["idempotency-key"])
+        return head
 
 
-def _close(client: PerProcess[httpx.Client]) -> None:
-    client.get().close()
+@contextmanager
+def _transport_errors(prefix: str = "") -> Iterator[None]:
+    try:
+        yield
+    except httpx.LocalProtocolError:
+        raise ValueError("the method or a header of the request is not valid in HTTP") from None
+    except (httpx.TransportError, httpx.InvalidURL, ssl.SSLError) as error:  # under asyncio, httpx lets TLS alerts through
+        cause = _system_error(error)
+        if isinstance(cause, ssl.SSLCertVerificationError):
+            raise Unverified(f"{prefix}{cause}") from None
+        sent = not isinstance(error, (httpx.ConnectError, httpx.ConnectTimeout, httpx.ProxyError))
+        name = prefix + type(error).__name__
+        if cause is None:
+            raise Unavailable(name, sent, detail=str(error)) from None  # a parser's message quotes the response
+        # asyncio replaces "Connection refused" with "Connect call failed".
+        text = os.strerror(cause.errno) if isinstance(cause, ConnectionError) and cause.errno else str(cause)
+        raise Unavailable(f"{name}: {text or 'timed out'}", sent) from None
 
 
-def _on_new_connection(connected: Callable[[], None]) -> Callable[[str, object], None]:
+def _system_error(error: BaseException | None) -> OSError | None:
+    """Finds the error of the socket or of TLS that the libraries have wrapped."""
+    while error is not None:
+        if isinstance(error, (ssl.SSLError, TimeoutError)) or (isinstance(error, OSError) and error.errno):
+            return error
+        # Not __context__: it can lead to an unrelated error that the caller is handling.
+        wrapped = [error.__cause__, *error.args, *getattr(error, "exceptions", ())]
+        error = next((item for item in wrapped if isinstance(item, BaseException)), None)
+    return None
+
+
+def _on_new_connection(connected: Callable[[], Awaitable[None]] | None) -> Trace:
     new = False
 
-    def trace(event: str, _: object) -> None:
+    async def trace(event: str) -> None:
         nonlocal new
         if event.endswith(".start_tls.complete"):
             new = True
-        elif new and event.endswith(".send_request_headers.started"):
+        elif new and connected and event.endswith(".send_request_headers.started"):
             new = False
-            connected()
+            await connected()
 
     return trace
 
@@ -195,7 +176,7 @@ def _check_request_key(response: httpx.Response, key: str) -> None:
 
     The body stays unread, so the pool drops the connection. The message shows no key, because a key can be enough to get a response again.
     """
-    if response.headers.get("x-synod-request-key", key) != key:
+    if response.headers.get("x-synod-request-key", "") not in ("", key):
         raise Unavailable("the response belongs to another request", sent=True)
 
 
@@ -204,26 +185,11 @@ def _redirects(response: httpx.Response) -> bool:
     return "location" in response.headers and ("x-synod-status" not in response.headers or "x-synod-wrote" in response.headers)
 
 
-def read(response: httpx.Response, deadline: Deadline) -> Result:
-    body = bytearray()
-    for chunk in response.iter_raw():
-        body += chunk
-        if len(body) > BODY_MAX:
-            raise TooLarge(f"the response has more than {BODY_MAX} bytes", sent=True)
-        if not deadline.left():
-            raise Unavailable("the response did not end in time", sent=True)
+def _location(url: httpx.URL, redirect: httpx.Response) -> httpx.URL:
     try:
-        tx = response.headers.get("x-ms-ccf-transaction-id")
-        return Result(response.status_code, response.headers, bytes(body), TxID.parse(tx) if tx else None)
-    except ValueError as error:
-        raise Unavailable(f"the response is malformed: {error}", sent=True) from None
-
-
-def describe(result: Result) -> str:
-    code, message = result.error()
-    return f"{result.status} {code}: {message[:200]}"
-
-
-def is_behind(result: Result) -> bool:
-    """Whether a node cannot serve a transaction yet."""
-    return result.status in (202, 503, 504) or result.error()[0] in ("TransactionPendingOrUnknown", "SessionConsistencyLost")
+        url = url.join(redirect.headers["location"])
+    except httpx.InvalidURL as error:
+        raise Unavailable("it redirects to an invalid URL", detail=str(error)) from None
+    if url.scheme != "https" or url.userinfo:
+        raise Unavailable("it redirects to something else than the https URL of a node", detail=repr(str(url)[:200]))
+    return url

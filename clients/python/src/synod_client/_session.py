@@ -1,20 +1,23 @@
 """Chooses a node, checks its identity and history when that is due, and repeats failed attempts."""
 
 import random
-import threading
 import time
-from collections.abc import Callable, Sequence
+from collections.abc import Awaitable, Callable, Mapping, Sequence
 from dataclasses import dataclass
 from typing import Any, TypeVar
 
 import httpx
 
-from ._history import Get, History
-from ._http import Connections, Deadline, TooLarge, Unavailable, Unverified
-from ._process import PerProcess, new_lock
+from . import _tls
+from ._attempt import Deadline, TooLarge, Unavailable, Unverified
+from ._history import History
+from ._http import Connections, Request
+from ._log import OutageLog
+from ._runtime import Runtime
 from ._trust import Trust
 from .auth import ClientCertificate
 from .errors import ConnectError, EvidenceError, IdentityError, StateError
+from .result import Result
 from .state import State
 from .txid import TxID
 
@@ -34,18 +37,19 @@ class Node:
     identity: State
     deadline: Deadline
 
-    @property
-    def get(self) -> Get:
-        return lambda path, headers: self.connections.send("GET", self.url.join(path), self.deadline, headers)
+    async def get(self, path: str, headers: Mapping[str, str]) -> Result:
+        return await self.connections.send(Request("GET", self.url.join(path), self.deadline, headers))
 
 
 class Session:
-    def __init__(self, urls: Sequence[httpx.URL], trust: Trust, own: ClientCertificate | None, history: History) -> None:
+    def __init__(self, runtime: Runtime, urls: Sequence[httpx.URL], trust: Trust, own: ClientCertificate | None, history: History) -> None:
         self._urls, self._trust, self._own, self.history = urls, trust, own, history
-        self._lock = PerProcess(new_lock)  # one thread checks, and the others wait for its verdict
+        self.runtime, self.log = runtime, OutageLog()
+        self.trusted: str | None = None  # the fingerprint of the user's key that the last check has matched
+        self._checking = runtime.semaphore(1)  # one call checks, and the others wait for its verdict
+        self._calls = runtime.semaphore(runtime.calls_max)
         self._closed = False
-        self._wake = PerProcess(threading.Event)  # ends pauses when the client is closed
-        self._pools: dict[str, Connections] = {}  # by service certificate; other threads may still use an old one
+        self._pools: dict[str, Connections] = {}  # by service certificate; other calls may still use an old one
         self._next = 0  # index of the URL to use
         self._trust_until = self._sync_until = 0.0  # by the wall clock, which also runs while the machine sleeps
         self._view = 0  # at the last check of trust
@@ -53,11 +57,11 @@ class Session:
     def __getstate__(self) -> dict[str, Any]:
         return vars(self) | {"_pools": {}, "_sync_until": 0.0}
 
-    def close(self) -> None:
+    async def close(self) -> None:
         self._closed = True
-        self._wake.get().set()
+        self.runtime.end_pauses()
         for pool in list(self._pools.values()):
-            pool.close()
+            await pool.close()
 
     def refuse_if_ended(self) -> None:
         self.history.refuse_if_failed()
@@ -72,28 +76,37 @@ class Session:
     def sync_next(self) -> None:
         self._sync_until = 0
 
-    def reconnected(self, node: Node) -> None:
+    async def reconnected(self, node: Node) -> None:
         """Syncs. The pool replaces a closed connection without an error, which would hide a restart from an old disk."""
         try:
-            self._sync(node)
+            await self._sync(node)
         except Unavailable as error:
             error.sent = False  # the caller's request is not
             raise
         if time.time() >= self._trust_until:
-            raise Unavailable("the service must be checked again")
+            raise Unavailable("the service must be checked again", routine=True)
 
-    def pause(self, seconds: float) -> None:
-        self._wake.get().wait(seconds)
+    async def in_turn(self, deadline: Deadline, call: Callable[[], Awaitable[T]]) -> T:
+        """Runs a call as soon as fewer than the runtime's maximum are running."""
+        acquired = await self._calls.acquire(deadline.left())
+        if not acquired:
+            raise ConnectError(f"the call has waited {deadline.seconds:g} s behind {self.runtime.calls_max} running calls", "timeout")
+        try:
+            return await call()
+        finally:
+            self._calls.release()
 
-    def run(self, deadline: Deadline, attempt: Callable[[Node], T]) -> T:
+    async def run(self, deadline: Deadline, attempt: Callable[[Node], Awaitable[T]]) -> T:
         """Repeats `attempt` at one node after the other, until it does not raise Unavailable."""
         pause, failures, reason = _PAUSE_MIN, 0, ""
         refusal: IdentityError | EvidenceError | None = None
         while True:
             self.refuse_if_ended()
             index = self._next
+            url = self._urls[index]
             try:
-                return attempt(self._prepare(self._urls[index], deadline))
+                node = await self._prepare(url, deadline)
+                outcome = await attempt(node)
             except StateError:
                 raise
             except (IdentityError, EvidenceError) as error:
@@ -101,55 +114,70 @@ class Session:
             except TooLarge as error:
                 raise ConnectError(str(error), "too_large") from None
             except Unavailable as error:
-                reason = str(error) if deadline.left() or not reason else reason
+                self.refuse_if_ended()
+                self.log.failed(url, error.cause, error.routine)
+                if deadline.left() or not reason:
+                    reason = f"{url.netloc.decode()}: {error}"
                 if isinstance(error, Unverified):
                     self._trust_until = 0
+            except BaseException as error:
+                if not isinstance(error, Exception):
+                    self.sync_next()  # a cancellation may have interrupted a check that was about to find a rollback
+                raise
+            else:
+                self.log.served(url)
+                return outcome
             self.sync_next()
             self._next, failures = (index + 1) % len(self._urls), failures + 1
             if failures % len(self._urls) == 0:
                 if refusal:
                     raise refusal
-                self.pause(min(deadline.left(), pause * random.uniform(0.5, 1)))
+                await self.runtime.pause(min(deadline.left(), pause * random.uniform(0.5, 1)))
                 pause = min(2 * pause, _PAUSE_MAX)
             if not deadline.left():
                 raise refusal or ConnectError(f"no node has served the request within {deadline.seconds:g} s: {reason}", "timeout")
 
-    def _prepare(self, url: httpx.URL, deadline: Deadline) -> Node:
-        lock = self._lock.get()
-        if not lock.acquire(timeout=min(deadline.left(), threading.TIMEOUT_MAX)):
-            raise Unavailable("another thread is still checking the service")
+    async def _prepare(self, url: httpx.URL, deadline: Deadline) -> Node:
+        acquired = await self._checking.acquire(deadline.left())
+        if not acquired:
+            raise Unavailable("another call is still checking the service", routine=True)
         try:
+            self.refuse_if_ended()  # the call before this one may have found a rollback
             if time.time() >= self._sync_until and time.time() < self._trust_until:
-                self._sync(self._node(url, self._state(), deadline))
+                await self._sync(await self._node(url, self._state(), deadline))
             if time.time() >= self._trust_until:
-                self._check(url, deadline)
-            return self._node(url, self._state(), deadline)
+                await self._check(url, deadline)
+            return await self._node(url, self._state(), deadline)
         finally:
-            lock.release()
+            self._checking.release()
 
-    def _check(self, url: httpx.URL, deadline: Deadline) -> None:
+    async def _check(self, url: httpx.URL, deadline: Deadline) -> None:
         began, view = time.time(), self._view
-        node = self._node(url, self._trust.check(url, self.history.state, deadline), deadline)
+        verdict = await self._trust.check(self.runtime, self.log, url, self.history.state, deadline)
+        node = await self._node(url, verdict.identity, deadline)
         try:
-            seen = self._sync(node, adopt=True)
+            seen = await self._sync(node, adopt=True)
         except Unverified as error:
-            raise IdentityError(f"the service is trusted, but a node's certificate is not valid for its URL: {error}", "tls") from None
+            raise IdentityError(f"the service is trusted, but a node's certificate is not valid for {url}: {error}", "tls") from None
+        self.trusted = verdict.matched
         if self._view <= max(view, seen.view):
             self._trust_until = began + TRUST_SECONDS
 
-    def _sync(self, node: Node, adopt: bool = False) -> TxID:
+    async def _sync(self, node: Node, adopt: bool = False) -> TxID:
         began = time.time()
-        tx = self.history.sync(node.get, node.identity, adopt).transaction_id
+        root = await self.history.sync(node.get, node.identity, adopt)
         self._sync_until = began + SYNC_SECONDS
-        self.saw(tx)
-        return tx
+        self.saw(root.transaction_id)
+        return root.transaction_id
 
     def _state(self) -> State:
         assert self.history.state is not None  # the first check has set it
         return self.history.state
 
-    def _node(self, url: httpx.URL, identity: State, deadline: Deadline) -> Node:
+    async def _node(self, url: httpx.URL, identity: State, deadline: Deadline) -> Node:
         certificate = identity.service_certificate
         if certificate not in self._pools:
-            self._pools[certificate] = Connections.to_service(certificate, self._own)
+            context = await self.runtime.offload(_tls.to_service, certificate, self._own)
+            self.refuse_if_ended()
+            self._pools[certificate] = Connections(self.runtime, self.log, context, redirects=True)
         return Node(url, self._pools[certificate], identity, deadline)

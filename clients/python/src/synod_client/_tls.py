@@ -7,7 +7,9 @@ from collections.abc import Callable
 from functools import partial
 from typing import Any, TypeVar
 
+from . import _x509
 from ._process import in_openssl
+from .auth import ClientCertificate
 
 T = TypeVar("T")
 
@@ -48,7 +50,27 @@ class _Socket(ssl.SSLSocket):
                 raise TimeoutError("timed out")
 
 
+class _Buffered(ssl.SSLObject):
+    """Is used by asyncio, and through a proxy that itself uses TLS. Its methods never wait for the network."""
+
+    def do_handshake(self) -> None:
+        with in_openssl.get():
+            super().do_handshake()
+
+    def read(self, *args: Any, **options: Any) -> Any:
+        with in_openssl.get():
+            return super().read(*args, **options)
+
+    def write(self, data: Any) -> int:
+        with in_openssl.get():
+            return super().write(data)
+
+
 class _Context(ssl.SSLContext):
+    def wrap_bio(self, *args: Any, **options: Any) -> ssl.SSLObject:
+        with in_openssl.get():
+            return super().wrap_bio(*args, **options)
+
     def wrap_socket(self, *args: Any, **options: Any) -> ssl.SSLSocket:
         options["do_handshake_on_connect"] = False
         with in_openssl.get():
@@ -61,7 +83,31 @@ class _Context(ssl.SSLContext):
         return wrapped
 
 
-def new_context(check: Callable[[bytes], bool]) -> ssl.SSLContext:
+def to_service(certificate: str, own: ClientCertificate | None) -> ssl.SSLContext:
+    """Reaches only nodes whose certificate the service has signed for the host in the URL."""
+    service = _x509.service(certificate)
+    context = _new_context(lambda der: _x509.is_node_of(_x509.load(der), service))
+    with in_openssl.get():
+        context.load_verify_locations(cadata=certificate)
+    if own:
+        own.add_to(context)
+    return context
+
+
+def to_stranger(seen: list[bytes]) -> ssl.SSLContext:
+    """Reaches any one node, without credentials. `seen` gets its certificate."""
+
+    def same(der: bytes) -> bool:
+        if not seen:
+            seen.append(der)
+        return seen[0] == der
+
+    context = _new_context(same)
+    context.check_hostname, context.verify_mode = False, ssl.CERT_NONE
+    return context
+
+
+def _new_context(check: Callable[[bytes], bool]) -> ssl.SSLContext:
     """Returns a context that also shows the peer's certificate to `check`, before a request can be sent."""
 
     def check_peer(der: bytes | None) -> None:
@@ -77,15 +123,14 @@ def new_context(check: Callable[[bytes], bool]) -> ssl.SSLContext:
             super().do_handshake(block)
             check_peer(self.getpeercert(True))
 
-    class Tunnelled(ssl.SSLObject):  # through a proxy that itself uses TLS
+    class Buffered(_Buffered):
         def do_handshake(self) -> None:
-            with in_openssl.get():
-                super().do_handshake()
+            super().do_handshake()
             check_peer(self.getpeercert(True))
 
     # Not create_default_context: it trusts the system's authorities, and its flags depend on Python's version.
     with in_openssl.get():
         context = _Context(ssl.PROTOCOL_TLS_CLIENT)
     context.minimum_version = ssl.TLSVersion.TLSv1_2
-    context.sslsocket_class, context.sslobject_class = Socket, Tunnelled
+    context.sslsocket_class, context.sslobject_class = Socket, Buffered
     return context

@@ -1,9 +1,8 @@
 """Decides whether to trust a node, and by which service certificate."""
 
 import secrets
-import time
-from collections.abc import Callable
-from contextlib import closing
+from collections.abc import Awaitable, Callable
+from contextlib import suppress
 from dataclasses import dataclass
 from datetime import datetime, timezone
 from typing import Any
@@ -11,15 +10,28 @@ from typing import Any
 import httpx
 from cryptography import x509
 
-from . import _parse, _x509
-from ._http import Connections, Deadline, Unavailable, describe
+from . import _parse, _tls, _x509
+from ._attempt import Deadline, Refused, Unavailable, code_of, is_behind
+from ._http import Connections, Request
+from ._log import OutageLog
 from ._process import in_wasmtime
+from ._runtime import Runtime
 from .errors import EvidenceError, IdentityError
 from .result import Result
 from .state import State
 
 _ROUNDS_MAX = 8
 _BUSY_SECONDS = 5.0  # a node makes new evidence once a second
+_GOVERNANCE = "/gov/service/constitution?api-version=2024-07-01"  # a node refuses it while it starts
+_NO_RECOVERY = "only a policy that names the code can verify a recovery. If members confirm the new fingerprint, pin the new certificate"
+
+_Get = Callable[[str], Awaitable[Result]]
+
+
+@dataclass(frozen=True)
+class Verdict:
+    identity: State  # without a root
+    matched: str | None  # the fingerprint of the user's key; None if the user has named only code
 
 
 @dataclass(frozen=True)
@@ -37,42 +49,28 @@ class Trust:
 
             _verifier.load()
 
-    def check(self, node: httpx.URL, state: State | None, deadline: Deadline) -> State:
-        """Returns the identity to trust, without a root. Its connection is not yet verified, and carries no credential."""
+    async def check(self, runtime: Runtime, log: OutageLog, node: httpx.URL, state: State | None, deadline: Deadline) -> Verdict:
+        """Returns the identity to trust. Its connection is not yet verified, and carries no credential."""
         seen: list[bytes] = []
         fetched: dict[str, Result] = {}
-        with closing(Connections.to_stranger(seen)) as connections:
+        connections = Connections(runtime, log, _tls.to_stranger(seen), redirects=False)
 
-            def get(path: str) -> Result:
-                if path not in fetched:
-                    fetched[path] = _get(connections, node.join(path), deadline)
-                return fetched[path]
+        async def get(path: str) -> Result:
+            if path not in fetched:
+                fetched[path] = await _get(runtime, log, connections, Request("GET", node.join(path), deadline))
+            return fetched[path]
 
-            get("/node/network")
-            peer = _x509.load(seen[0])
-            return self._pinned_and_virtual(peer, state, get) or self._ask_verifier(peer, state, get)
-
-    def _pinned_and_virtual(self, peer: x509.Certificate, state: State | None, get: Callable[[str], Result]) -> State | None:
-        """Decides the one case without evidence to verify. All others, and all refusals, are the verifier's."""
-        if self.pinned is None or self.policy is not None:
-            return None
-        pin = _x509.fingerprint(_x509.load(self.pinned))
-        if state and (state.hardware or state.fingerprint != pin):
-            return None
         try:
-            service = _x509.load(_parse.field(_parse.document(get("/node/network").body), "service_certificate", str))
-            if _x509.fingerprint(service) != pin or not _x509.signed_by(service, service) or not _x509.is_node_of(peer, service):
-                return None
-            if _parse.document(get("/node/quotes/self").body).get("format") != "Insecure_Virtual":
-                return None
-        except ValueError:
-            return None
-        return State(_x509.pem(service), state.previous if state else ())
+            await get("/node/network")
+            peer = _x509.load(seen[0])
+            verdict = None
+            if self.pinned is not None and self.policy is None:
+                verdict = await check_pin(self.pinned, peer, state, get)
+            return verdict or await self._ask_verifier(runtime, peer, state, get)
+        finally:
+            await connections.close()
 
-    def _ask_verifier(self, peer: x509.Certificate, state: State | None, get: Callable[[str], Result]) -> State:
-        with in_wasmtime.get():  # a child would wait for ever for the end of this import
-            from . import _verifier  # loads wasmtime
-
+    async def _ask_verifier(self, runtime: Runtime, peer: x509.Certificate, state: State | None, get: _Get) -> Verdict:
         now = datetime.now(timezone.utc).strftime("%Y-%m-%dT%H:%M:%SZ")
         question: dict[str, Any] = {"time": now, "nonce": secrets.token_hex(32), "node_certificate": _x509.pem(peer), "responses": {}}
         if self.policy is not None:
@@ -82,23 +80,88 @@ class Trust:
         if state:
             question["state"] = _parse.document(state.to_json())
         for _ in range(_ROUNDS_MAX + 1):
-            answer = _verifier.run(question)
+            answer = await runtime.offload(_run_verifier, question)
             if error := answer.get("error"):
                 if error["reason"] == "not_open":  # a recovery waits for its members
                     raise Unavailable(error["message"])
                 raise (IdentityError if error["stage"] == "identity" else EvidenceError)(error["message"], error["reason"])
             if trusted := answer.get("trusted"):
-                return State(trusted["service_certificate"], tuple(trusted.get("previous") or ()), trusted.get("hardware", False))
+                identity = State(trusted["service_certificate"], tuple(trusted.get("previous") or ()), trusted.get("hardware", False))
+                return Verdict(identity, trusted.get("matched") or None)
             for path in answer["need"]:
-                result = get(path)
+                result = await get(path)
                 question["responses"][path] = {"status": result.status, "body": _parse.to_base64(result.body)}
         raise EvidenceError(f"the verifier has no verdict after {_ROUNDS_MAX} rounds", "verifier")
 
 
-def _get(connections: Connections, url: httpx.URL, deadline: Deadline) -> Result:
-    patience = Deadline(min(deadline.left(), _BUSY_SECONDS))
-    while (result := connections.send("GET", url, deadline)).status in (202, 503):
-        if not patience.left():
-            raise Unavailable(f"{url.path}: {describe(result)}")
-        time.sleep(min(patience.left(), 0.1 + secrets.randbelow(300) / 1000))
-    return result
+def _run_verifier(question: dict[str, Any]) -> dict[str, Any]:
+    with in_wasmtime.get():  # a child would wait for ever for the end of this import
+        from . import _verifier  # loads wasmtime
+
+    return _verifier.run(question)
+
+
+async def check_pin(pinned: str, peer: x509.Certificate, state: State | None, get: _Get) -> Verdict | None:
+    """Decides for a pin without a policy. Returns None only if the pinned service has hardware evidence, which needs the verifier."""
+    pin = _x509.fingerprint(_x509.load(pinned))
+    service = _shown_certificate(await get("/node/network"))
+    _require_key(_x509.fingerprint(service), pin, state)
+    is_node = _x509.is_node_of(peer, service)
+    evidence = await _evidence_format(get) if is_node else None
+    if evidence is None:
+        governance = await get(_GOVERNANCE)
+        if code_of(governance) == "FrontendNotOpen":
+            raise Unavailable(f"this node of the service {pin} is still starting")
+        if not is_node:
+            raise IdentityError(f"the service {pin} has not signed this node's certificate", "certificate")
+        raise EvidenceError("the node shows no evidence", "malformed")
+    if evidence != "Insecure_Virtual":
+        return None
+    if state and state.hardware:
+        raise EvidenceError("hardware has proven this service before, but now its node is virtual", "downgrade")
+    return Verdict(State(_x509.pem(service), state.previous if state else ()), pin)
+
+
+def _shown_certificate(network: Result) -> x509.Certificate:
+    try:
+        service = _x509.load(_parse.field(_parse.document(network.body), "service_certificate", str))
+    except ValueError as error:
+        raise IdentityError(f"this is not a node of a service: /node/network has status {network.status}: {error}", "malformed") from None
+    if not _x509.signed_by(service, service):  # anybody can put the right key into a certificate with other dates
+        raise IdentityError(f"the certificate of the service {_x509.fingerprint(service)} is not signed by its own key", "certificate")
+    return service
+
+
+def _require_key(shown: str, pin: str, state: State | None) -> None:
+    """Nobody has signed the state, so it can only add refusals."""
+    remembered = state.fingerprint if state else pin
+    if shown == pin == remembered:
+        return
+    if shown == remembered:
+        problem = f"the state is of the service {shown}, but nothing proves that it follows from the trusted key {pin}"
+        raise IdentityError(f"{problem}: {_NO_RECOVERY}, and keep the state", "other_service")
+    if shown == pin:
+        raise IdentityError(f"by the state, a recovery has replaced the key {pin} with {remembered}: check the address", "changed")
+    problem = f"the service at this address is {shown}, not {pin}"
+    raise IdentityError(f"{problem}: {_NO_RECOVERY}, and move a state file on with synod monitor accept --state", "changed")
+
+
+async def _evidence_format(get: _Get) -> str | None:
+    for path in "/node/quotes/self", "/node/attestations/self":
+        result = await get(path)
+        with suppress(ValueError):
+            return _parse.field(_parse.document(result.body), "format", str)
+    return None
+
+
+async def _get(runtime: Runtime, log: OutageLog, connections: Connections, request: Request) -> Result:
+    patience = Deadline(_BUSY_SECONDS)
+    while True:
+        result = await connections.send(request)
+        if not is_behind(result):
+            return result
+        refusal = Refused(result)
+        log.failed(request.url, refusal.cause, routine=patience.left() > _BUSY_SECONDS / 2)
+        await runtime.pause(min(request.deadline.left(), 0.1 + secrets.randbelow(300) / 1000))
+        if not patience.left() or not request.deadline.left():
+            raise refusal

@@ -3,7 +3,7 @@
 import os
 import re
 import ssl
-from collections.abc import Callable, Mapping
+from collections.abc import Awaitable, Callable, Mapping
 from hashlib import sha256
 from typing import Any
 
@@ -12,7 +12,9 @@ from cryptography.hazmat.primitives import serialization
 from cryptography.hazmat.primitives.asymmetric import ec
 
 from . import _cose, _parse, _x509
+from ._blocking import BlockingRuntime, complete
 from ._process import in_openssl
+from ._runtime import Runtime
 
 
 class ClientCertificate:
@@ -35,13 +37,19 @@ class ClientCertificate:
 
 
 class Token:
-    """For the policy jwt: a token, or a function that returns one for each request."""
+    """For the policy jwt: a token, or a function that returns one for each request. With connect_async, the function may be async."""
 
-    def __init__(self, token: str | Callable[[], str]) -> None:
+    def __init__(self, token: str | Callable[[], str | Awaitable[str]]) -> None:
         self._token = token
 
     def header(self) -> str:
-        token = (self._token if isinstance(self._token, str) else self._token()).strip()
+        return complete(self._header(BlockingRuntime()))
+
+    async def _header(self, runtime: Runtime) -> str:
+        token = self._token if isinstance(self._token, str) else await runtime.offload(self._token)
+        if isinstance(token, Awaitable):
+            token = await runtime.resolve(token)
+        token = token.strip()
         if not re.fullmatch("[!-~]+", token):  # else the error of the HTTP library would show it
             raise ValueError("the token is empty, or has spaces or characters that are not ASCII")
         return f"Bearer {token}"

@@ -46,6 +46,7 @@ class Receipt:
 class _Proof:
     transaction_id: TxID | None
     claims_digest: bytes
+    leaf: bytes
     root: bytes
 
 
@@ -60,7 +61,7 @@ def _proof(write_set: bytes, evidence: str, claims: bytes | None, path: _Path) -
     if not match or len(evidence.encode()) > _EVIDENCE_MAX:
         raise ValueError("the commit evidence is not ce:<view>.<seqno>:<hex>")
     leaf = sha256(write_set + sha256(evidence.encode()).digest() + (claims or b"")).digest()
-    return _Proof(TxID.parse(match[1]), claims or _NO_CLAIMS, _climb(leaf, path))
+    return _Proof(TxID.parse(match[1]), claims or _NO_CLAIMS, leaf, _climb(leaf, path))
 
 
 def expected_digest(claims: bytes | None, claims_digest: bytes | None) -> bytes | None:
@@ -92,6 +93,24 @@ def _cose_proof(data: object) -> _Proof:
     raise ValueError("an inclusion proof is not a leaf and a path")
 
 
+def _parse_cose(receipt: bytes) -> tuple[Signature, list[_Proof]]:
+    with _parse.malformed("the receipt"):
+        signature = Signature.parse(receipt)
+        listed = _parse.field(_parse.field(signature.message.unprotected, _cose.VDP, dict), _INCLUSION_PROOFS, list)
+        proofs = [_cose_proof(item) for item in listed]
+        if not proofs:
+            raise ValueError("it has no inclusion proof")
+    return signature, proofs
+
+
+def unverified_root(cose_receipt: bytes, verified: Receipt) -> SignedRoot:
+    """Returns the root to which a COSE receipt leads from the leaf of a verified JSON receipt. Its signature is not checked."""
+    signature, proofs = _parse_cose(cose_receipt)
+    if proofs[0].leaf != _json_proof(_parse.document(verified.data)).leaf:
+        raise ReceiptError(f"the COSE receipt and the JSON receipt of {verified.transaction_id} are for different entries", "transaction")
+    return SignedRoot(signature.transaction_id, proofs[0].root, signature.message.without_unprotected())
+
+
 def verify_cose_receipt(
     receipt: bytes,
     service_certificate: bytes | str,
@@ -106,12 +125,7 @@ def verify_cose_receipt(
     A receipt from before a recovery needs `endorsements`, newest first. The other arguments are expected values.
     """
     digest = expected_digest(claims, claims_digest)
-    with _parse.malformed("the receipt"):
-        signature = Signature.parse(receipt)
-        listed = _parse.field(_parse.field(signature.message.unprotected, _cose.VDP, dict), _INCLUSION_PROOFS, list)
-        proofs = [_cose_proof(item) for item in listed]
-        if not proofs:
-            raise ValueError("it has no inclusion proof")
+    signature, proofs = _parse_cose(receipt)
     covered = [proof.transaction_id for proof in proofs if proof.transaction_id]
     signature.verify([proof.root for proof in proofs], covered, service_certificate, endorsements)
     _expect(proofs, transaction_id, digest)
@@ -130,7 +144,8 @@ def _json_proof(found: dict[str, Any]) -> _Proof:
     if _parse.typed(found.get("is_signature_transaction", False), bool, "is_signature_transaction") and (path or "leaf" not in found):
         raise ValueError("a receipt for a signature transaction cannot have a proof")
     if "leaf" in found:
-        return _Proof(None, _NO_CLAIMS, _climb(_parse.digest(found["leaf"]), path))
+        bare = _parse.digest(found["leaf"])
+        return _Proof(None, _NO_CLAIMS, bare, _climb(bare, path))
     leaf = _parse.fields(found["leaf_components"], ("write_set_digest", "commit_evidence"), ("claims_digest",))
     claims = _parse.digest(leaf["claims_digest"]) if "claims_digest" in leaf else None
     return _proof(_parse.digest(leaf["write_set_digest"]), _parse.field(leaf, "commit_evidence", str), claims, path)

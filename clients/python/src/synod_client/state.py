@@ -16,7 +16,7 @@ class State:
     """The trusted identity, and the newest signed root."""
 
     service_certificate: str
-    #: The fingerprints of earlier identities.
+    #: The fingerprints of earlier identities. The client refuses to go back to these; it trusts nothing because of them.
     previous: tuple[str, ...] = ()
     #: Whether the service has shown hardware evidence. It must then always do so.
     hardware: bool = False
@@ -39,7 +39,7 @@ class State:
                 _parse.typed(found.get("hardware", False), bool, "field hardware"),
                 SignedRoot.from_dict(found.get("root")),
             )
-            if state.root and state.root.signer not in state.previous:
+            if state.root:
                 state.root.verify(state.service_certificate)
         except (ValueError, ReceiptError) as error:
             raise StateError(f"the state is damaged: {error}", "state") from None

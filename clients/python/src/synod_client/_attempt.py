@@ -1,0 +1,56 @@
+"""The failures of an attempt, and the time that is left for another."""
+
+import re
+import time
+
+from .result import Result
+
+
+class Unavailable(Exception):
+    """An attempt has failed, and another may succeed.
+
+    Args:
+        cause: Goes to the log, so it must have nothing private. `detail` goes only to the caller's error.
+        sent: The request may have run.
+        routine: This also happens while the service is healthy, so it deserves no warning.
+    """
+
+    def __init__(self, cause: str, sent: bool = False, detail: str = "", routine: bool = False) -> None:
+        super().__init__(f"{cause}: {detail}" if detail else cause)
+        self.cause, self.sent, self.routine = cause, sent, routine
+
+
+class Refused(Unavailable):
+    """A node has responded that it cannot serve the request now."""
+
+    def __init__(self, result: Result, sent: bool = False) -> None:
+        code, message = result.error()
+        name = code if re.fullmatch("[A-Za-z]{1,64}", code) else "without a code"
+        super().__init__(f"{result.status} {name}", sent, message[:200], routine=result.status == 202)
+
+
+class Unverified(Unavailable):
+    """The node's certificate was refused, before anything was sent."""
+
+
+class TooLarge(Unavailable):
+    """A response is above the limit. Another attempt would get the same."""
+
+
+class Deadline:
+    def __init__(self, seconds: float) -> None:
+        if not seconds > 0:
+            raise ValueError(f"timeout is {seconds}: want more than 0 seconds")
+        self.seconds, self._end = seconds, time.monotonic() + seconds
+
+    def left(self) -> float:
+        return max(self._end - time.monotonic(), 0)
+
+
+def is_behind(result: Result) -> bool:
+    """Whether a node cannot serve a transaction yet."""
+    return result.status in (202, 502, 503, 504) or code_of(result) in ("TransactionPendingOrUnknown", "SessionConsistencyLost")
+
+
+def code_of(result: Result) -> str:
+    return result.error()[0] if result.status >= 400 else ""

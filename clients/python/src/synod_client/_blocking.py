@@ -1,0 +1,103 @@
+"""The runtime of Service, which waits by blocking the caller's thread."""
+
+import ssl
+import sys
+import threading
+import weakref
+from collections.abc import Awaitable, Callable, Coroutine, Iterator
+from contextlib import contextmanager, suppress
+from functools import partial
+from typing import Any, TypeVar, cast
+
+import httpx
+
+from . import _process
+from ._process import PerProcess
+from ._runtime import LIMITS, Channel, Semaphore, Trace
+
+T = TypeVar("T")
+
+
+def complete(work: Awaitable[T]) -> T:
+    """Runs a coroutine that waits only through this runtime."""
+    try:
+        next(work.__await__())
+    except StopIteration as end:
+        return cast(T, end.value)
+    raise AssertionError("the protocol has waited for something else than its runtime")
+
+
+class _Channel:
+    def __init__(self, context: ssl.SSLContext) -> None:
+        self._client = httpx.Client(verify=context, limits=LIMITS)
+        self._body: Iterator[bytes] = iter(())
+        # Nobody closes the copy of a client that a process pool unpickles for one task.
+        weakref.finalize(self, _close_if_own, self._client, _process.current()).atexit = False
+
+    async def send(self, request: httpx.Request, trace: Trace) -> httpx.Response:
+        request.extensions["trace"] = lambda event, _: complete(trace(event))
+        response = self._client.send(request, stream=True)
+        self._body = response.iter_raw()
+        return response
+
+    async def receive(self) -> bytes | None:
+        return next(self._body, None)
+
+    async def close(self) -> None:
+        self._client.close()
+
+
+def _close_if_own(client: httpx.Client, process: tuple[int, int]) -> None:
+    if process == _process.current():
+        client.close()
+
+
+class _Semaphore:
+    def __init__(self, size: int) -> None:
+        self._semaphore = PerProcess(partial(threading.Semaphore, size))
+
+    async def acquire(self, seconds: float) -> bool:
+        return self._semaphore.get().acquire(timeout=min(seconds, threading.TIMEOUT_MAX))
+
+    def release(self) -> None:
+        self._semaphore.get().release()
+
+
+class BlockingRuntime:
+    calls_max = sys.maxsize  # the caller's threads are the limit
+
+    def __init__(self) -> None:
+        self._ended = PerProcess(threading.Event)
+
+    def channel(self, context: ssl.SSLContext) -> Channel:
+        return _Channel(context)
+
+    def semaphore(self, size: int) -> Semaphore:
+        return _Semaphore(size)
+
+    @contextmanager
+    def alarm(self, seconds: float, ring: Callable[[], None]) -> Iterator[None]:
+        timer = threading.Timer(seconds, ring)
+        timer.daemon = True
+        with suppress(RuntimeError):  # no thread can start while Python exits
+            timer.start()
+        try:
+            yield
+        finally:
+            timer.cancel()
+            if timer.is_alive():
+                timer.join()  # Python warns a program that forks while it has a second thread
+
+    async def offload(self, function: Callable[..., T], *args: Any) -> T:
+        return function(*args)
+
+    async def resolve(self, value: Awaitable[T]) -> T:
+        if isinstance(value, Coroutine):
+            value.close()
+        raise TypeError("the token's function is async: use connect_async, or a plain function")
+
+    async def pause(self, seconds: float) -> None:
+        self._ended.get().wait(seconds)
+
+    def end_pauses(self) -> None:
+        self._ended.get().set()
