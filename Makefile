@@ -43,7 +43,7 @@ help: ## list the targets
 build: generate portal examples ## all binaries into bin/
 	$(GO) build -o bin/ ./cmd/... ./examples/...
 
-portal: ## the browser portal into internal/managed/portal/dist (nothing to do if up to date); without Node.js it is left out
+portal: $(if $(shell command -v npm),$(CLIENT_DEPS)) ## the browser portal into internal/managed/portal/dist (nothing to do if up to date); without Node.js it is left out
 	@if command -v node >/dev/null; then node portal/build.mjs; else echo "no Node.js: the portal is left out" >&2; fi
 
 examples: generate ## the example applications that the managed service offers; without Node.js they are left out

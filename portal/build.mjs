@@ -34,7 +34,7 @@ function stamp() {
   const goVersion = execFileSync('go', ['env', 'GOVERSION']).toString()
   h.update(goVersion)
   const goDirs = ['internal/managed/portal/verifier', 'internal/managed/portal/caller', 'internal/ledgerapp/wire', 'internal/script/thrown', 'internal/verify/report', 'internal/verify/evidence', 'internal/verify/audit', 'internal/store/check', 'internal/store/ledger', 'internal/store/kv', 'internal/crypto/merkle', 'internal/crypto/cose', 'internal/store/tables', 'internal/crypto/identity', 'internal/crypto/attest', 'internal/store/sharekey', 'internal/store/founding', 'internal/store/secrets', 'internal/base/textfile', 'receipt']
-  const all = [...files(here), ...documents(), join(root, 'docs/reference/management-api.json'), join(root, 'internal/verify/propdiff/titles.json'), ...goDirs.flatMap(d => [...files(join(root, d))].filter(f => f.endsWith('.go') && !f.endsWith('_test.go')))]
+  const all = [...files(here), ...files(join(root, 'clients/typescript/src')), join(root, 'clients/typescript/package-lock.json'), ...documents(), join(root, 'docs/reference/management-api.json'), join(root, 'internal/verify/propdiff/titles.json'), ...goDirs.flatMap(d => [...files(join(root, d))].filter(f => f.endsWith('.go') && !f.endsWith('_test.go')))]
   for (const f of all.sort()) h.update(relative(root, f)).update(readFileSync(f))
   return h.digest('hex')
 }

@@ -15,7 +15,11 @@ function versions(file) {
   }
 }
 
-// install installs the packages that package-lock.json pins, if they are not there yet.
+// install installs the packages that the lock files pin, if they are not there yet. The portal compiles the source of
+// the TypeScript client, so it needs that client's packages too, but not its build, which a script would start.
 export function install() {
-  if (versions('package-lock.json') !== versions('node_modules/.package-lock.json')) execFileSync('npm', ['--prefix', here, 'ci'], { stdio: 'inherit' })
+  for (const [dir, ...flags] of [['.'], ['../clients/typescript', '--ignore-scripts']]) {
+    if (versions(`${dir}/package-lock.json`) === versions(`${dir}/node_modules/.package-lock.json`)) continue
+    execFileSync('npm', ['--prefix', join(here, dir), 'ci', ...flags], { stdio: 'inherit' })
+  }
 }

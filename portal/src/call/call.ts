@@ -19,15 +19,22 @@ export interface CallResponse {
   cut: boolean // the body is incomplete
 }
 
-const BODY_MAX = 7 << 20 // bytes. As JSON, a ledger's largest entry can take 6 MiB
+export interface Address {
+  name: string
+  status: Pick<Network['status'], 'appUri'>
+}
+
+export const BODY_MAX = 7 << 20 // bytes. As JSON, a ledger's largest entry can take 6 MiB
 
 let worker: Worker | undefined
 
-function run(job: Job | Pick<Job, 'wasm'>): Promise<string> {
+async function run(job: Job | Pick<Job, 'wasm'>, signal?: AbortSignal): Promise<string> {
+  signal?.throwIfAborted()
   worker ??= ownWorker(workerURL)
   const { port1, port2 } = new MessageChannel()
   worker.postMessage(job, [port2])
   return new Promise((done, failed) => {
+    signal?.addEventListener('abort', () => failed(signal.reason))
     port1.onmessage = e => done(e.data)
     worker!.onerror = () => {
       worker = undefined
@@ -36,14 +43,15 @@ function run(job: Job | Pick<Job, 'wasm'>): Promise<string> {
   })
 }
 
-// call sends one request. With a key, the connection has its certificate.
-export async function call(
-  n: { name: string; status: Pick<Network['status'], 'appUri'> },
-  c: Call,
-  key?: Held,
-): Promise<CallResponse> {
+// checkRequest throws if a request must not be sent.
+export function checkRequest(c: Call) {
   if (c.body.length > BODY_MAX) throw new Error('The body is too large. The console sends at most 7 MiB.')
   refusePrivateKeys([c.target, ...c.headers.flat(), new TextDecoder().decode(c.body), base64(c.body)].join(','))
+}
+
+// call sends one request, and never repeats it: writes use callOnce. With a key, the connection has its certificate.
+export async function call(n: Address, c: Call, key?: Held, signal?: AbortSignal): Promise<CallResponse> {
+  checkRequest(c)
   // The address comes from the managed service, which must not add to the path.
   const url = `https://${new URL(n.status.appUri || 'https://localhost').host}${c.target}`
   const pin = await ownPin(n.name)
@@ -51,22 +59,25 @@ export async function call(
   const certificate = key && base64(decodeOne(key.certificate, 'CERTIFICATE'))
   await run({ wasm: wasmURL }) // first, because a node does not wait long for a handshake
   const tunnels = `/portal/v1/networks/${encodeURIComponent(n.name)}/tunnels`
-  const tunnel = `${tunnels}/${encodeURIComponent((await request<{ id: string }>('POST', tunnels)).body.id)}`
-  const json = await run({
-    wasm: wasmURL,
-    tunnel,
-    session: sessionHeader(),
-    key: key?.signer,
-    request: JSON.stringify({
-      service,
-      pin: pin?.key,
-      certificate,
-      url,
-      method: c.method,
-      headers: c.headers,
-      body: base64(c.body),
-    }),
-  }).finally(() => request('DELETE', tunnel).catch(() => undefined)) // it also ends by itself
+  const tunnel = `${tunnels}/${encodeURIComponent((await request<{ id: string }>('POST', tunnels, {}, {}, signal)).body.id)}`
+  const json = await run(
+    {
+      wasm: wasmURL,
+      tunnel,
+      session: sessionHeader(),
+      key: key?.signer,
+      request: JSON.stringify({
+        service,
+        pin: pin?.key,
+        certificate,
+        url,
+        method: c.method,
+        headers: c.headers,
+        body: base64(c.body),
+      }),
+    },
+    signal,
+  ).finally(() => request('DELETE', tunnel).catch(() => undefined)) // it also ends by itself
   const got = JSON.parse(json) as {
     status: number
     headers: Record<string, string[]>

@@ -1,6 +1,6 @@
 // What the sample data of all examples have in common.
 import * as api from '../api/portal'
-import { call } from '../call/call'
+import { callOnce } from '../call/once'
 import { text, utf8, type Bytes } from '../crypto/bytes'
 import type { Held } from '../crypto/keys'
 import type { Descriptions } from '../descriptions'
@@ -41,27 +41,19 @@ export interface Example {
 export const sampleName = (keys: Held[]) => `sample-${keys[0]!.memberId.slice(0, 8)}`
 export const isSampleName = (name: string) => /^sample-[0-9a-f]{8}$/.test(name)
 
-const TRIES_MAX = 20
-
 // send calls a node of the pinned service: by POST, if there is a body. It returns only what is committed.
 export async function send(n: api.Network, target: string, body?: object, key?: Held): Promise<Bytes> {
   const signed = body instanceof Uint8Array
   const headers = Object.entries({
     accept: 'application/json',
     'content-type': signed ? 'application/cose' : 'application/json',
-    'x-synod-wait': 'committed',
   })
   const bytes = signed ? (body as Bytes) : utf8(body ? JSON.stringify(body) : '')
-  for (let tries = 1; ; tries++) {
-    const r = await call(n, { method: body ? 'POST' : 'GET', target, headers, body: bytes }, key)
-    if (r.status < 300) {
-      if (!r.cut && (r.headers['x-synod-status'] ?? 'Committed') === 'Committed') return r.body
-      throw new Error(`The response to ${target} is incomplete, or not committed yet. Try again.`)
-    }
-    if (r.status !== 503 || tries === TRIES_MAX)
-      throw new Error(`${target} has responded with status ${r.status}: ${plain(text(r.body).slice(0, 400))}`)
-    await new Promise(ok => setTimeout(ok, 250)) // a receipt has to be read from the ledger
-  }
+  const r = await callOnce(n, { method: body ? 'POST' : 'GET', target, headers, body: bytes }, key)
+  if (r.status >= 300)
+    throw new Error(`${target} has responded with status ${r.status}: ${plain(text(r.body).slice(0, 400))}`)
+  if (r.cut) throw new Error(`The response to ${target} is incomplete.`)
+  return r.body
 }
 
 export const ask = async <T>(...request: Parameters<typeof send>) => JSON.parse(text(await send(...request))) as T

@@ -5,6 +5,7 @@ import { Link } from 'wouter'
 import { Problem } from '../../api/http'
 import * as api from '../../api/portal'
 import { call } from '../../call/call'
+import { callOnce, callWithoutRetry } from '../../call/once'
 import { callOf, operationsOf, type Form, type Operation } from '../../call/openapi'
 import { signMessage } from '../../call/signed'
 import { callEndpoint } from '../../commands'
@@ -141,14 +142,16 @@ function Exchange({ page, o, endpoint, caller, form, onChange }: ExchangeProps) 
     networkMode: 'always', // never sent later by itself
     mutationFn: async () => {
       const c = callOf(o, form)
-      c.headers.unshift(['x-synod-wait', 'receipt'])
+      const payload = c.body
       const token = caller.token.trim().replace(/^Bearer\s+/i, '')
       if (takesToken && token) c.headers.push(['authorization', `Bearer ${token}`])
       if (message.signed && key) {
-        c.body = await signMessage(key.signer, key.memberId, { ...message, createdAt: now(), payload: c.body })
+        c.body = await signMessage(key.signer, key.memberId, { ...message, createdAt: now(), payload })
         c.headers.push(['content-type', 'application/cose'])
       }
-      return call(page.n, c, key)
+      // A developer wants to see a read's 202 or 503, which a client would wait out.
+      const reads = ['GET', 'HEAD', 'OPTIONS'].includes(c.method)
+      return reads ? callWithoutRetry(page.n, c, key) : callOnce(page.n, c, key, payload)
     },
   })
   const send = (e: React.SyntheticEvent) => {

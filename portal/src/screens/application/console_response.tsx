@@ -1,10 +1,10 @@
 // The response to a call of the console, with the receipt of what it wrote.
 import { useQuery } from '@tanstack/react-query'
 import { Link } from 'wouter'
-import type { CallResponse } from '../../call/call'
-import { utf8 } from '../../crypto/bytes'
+import type { Outcome } from '../../call/once'
 import { indented, readable } from '../../ui/data'
 import { Badge, Button, Copyable, Facts, Notice, Panel, ProblemView, Status, bytes, download, plain } from '../../ui/ui'
+import { VerdictBox } from '../../verify/verdict'
 import { Verifier } from '../../verify/verifier'
 import type { PageProps } from '../../network/page'
 import { statusOf } from './requests'
@@ -12,14 +12,8 @@ import { Steps } from '../../verify/steps'
 
 const SHOWN_MAX = 20_000 // bytes
 
-export function ResponseView({
-  n,
-  trust,
-  response,
-  endpoint,
-}: PageProps & { response: CallResponse; endpoint: string }) {
-  const { status, body } = response
-  const { 'x-synod-receipt': receipt, ...headers } = response.headers
+export function ResponseView({ n, trust, response, endpoint }: PageProps & { response: Outcome; endpoint: string }) {
+  const { status, body, headers, receipt } = response
   const tx = headers['x-ms-ccf-transaction-id'] ?? ''
   const state = headers['x-synod-status']
   const wrote = Boolean(state) && headers['x-synod-wrote'] !== 'nothing' // earlier releases send neither after a read
@@ -75,39 +69,47 @@ export function ResponseView({
   )
 }
 
-function Receipt({ n, trust, tx, receipt }: PageProps & { tx: string; receipt: string }) {
+function Receipt({ n, trust, tx, receipt }: PageProps & { tx: string; receipt: NonNullable<Outcome['receipt']> }) {
   const q = useQuery({
     queryKey: ['receipt', trust.pin?.key, tx, receipt],
     staleTime: Infinity,
     queryFn: () => {
       const v = new Verifier()
-      return v.receipt(utf8(receipt), { serviceCert: trust.pin?.certificate ?? '', tx }).finally(() => v.end())
+      return v.receipt(receipt.bytes, { serviceCert: trust.pin?.certificate ?? '', tx }).finally(() => v.end())
     },
   })
   return (
-    <Panel
-      title="Receipt"
-      actions={
-        q.data && (
-          <Badge tone={q.data.verified ? 'healthy' : 'failed'}>{q.data.verified ? 'Verified' : 'Not verified'}</Badge>
-        )
-      }
-    >
-      {q.isPending && <Status tone="working">Verifying…</Status>}
-      {q.error && <ProblemView error={q.error} retry={() => void q.refetch()} />}
-      {q.data && <p>{q.data.verified ? `Transaction ${tx} is in the ledger of the pinned service.` : q.data.error}</p>}
-      <div className="row">
-        <Button onPress={() => download(`receipt-${tx}.json`, receipt, 'application/json')}>Download receipt</Button>
-        <Link className="button" href={`/networks/${n.name}/tables?${new URLSearchParams({ at: tx })}`}>
-          Public tables
-        </Link>
-      </div>
-      {q.data?.steps && (
-        <details>
-          <summary>What this browser checked</summary>
-          <Steps steps={q.data.steps} />
-        </details>
-      )}
-    </Panel>
+    <VerdictBox kind={q.data && (q.data.verified ? 'verified' : 'refused')}>
+      <Panel
+        title="Receipt"
+        actions={
+          q.data && (
+            <Badge tone={q.data.verified ? 'healthy' : 'failed'}>{q.data.verified ? 'Verified' : 'Not verified'}</Badge>
+          )
+        }
+      >
+        {q.isPending && <Status tone="working">Verifying…</Status>}
+        {q.error && <ProblemView error={q.error} retry={() => void q.refetch()} />}
+        {q.data && (
+          <p>
+            {q.data.verified
+              ? `Transaction ${q.data.transaction_id} is in the ledger of the pinned service. The receipt does not prove the response’s body.`
+              : q.data.error}
+          </p>
+        )}
+        <div className="row">
+          <Button onPress={() => download(`receipt-${tx}.${receipt.format}`, receipt.bytes)}>Download receipt</Button>
+          <Link className="button" href={`/networks/${n.name}/tables?${new URLSearchParams({ at: tx })}`}>
+            Public tables
+          </Link>
+        </div>
+        {q.data?.steps && (
+          <details>
+            <summary>What this browser checked</summary>
+            <Steps steps={q.data.steps} />
+          </details>
+        )}
+      </Panel>
+    </VerdictBox>
   )
 }

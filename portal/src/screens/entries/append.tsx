@@ -4,7 +4,7 @@ import { useState } from 'react'
 import { utf8 } from '../../crypto/bytes'
 import { Button, Dialog, Field, Notice, count } from '../../ui/ui'
 import type { LedgerEntry } from '../../verify/verifier'
-import { CONTENTS_MAX, DEFAULT_COLLECTION, Refusal, type Draft, type Ledger } from './ledger'
+import { CONTENTS_MAX, DEFAULT_COLLECTION, type Draft, type Ledger } from './ledger'
 
 interface Props {
   ledger: Ledger
@@ -68,9 +68,6 @@ export function Append({ ledger, isPrivate, open, onClose, onDone }: Props) {
         {sent.error && (
           <Notice tone="failed">
             <b>{sent.error.message}</b>
-            {!(sent.error instanceof Refusal && sent.error.status < 500) && (
-              <p>If you send the same entry again without reloading this page, it is stored at most once.</p>
-            )}
           </Notice>
         )}
         <div className="row end">

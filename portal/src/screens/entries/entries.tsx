@@ -6,6 +6,7 @@ import { Problem } from '../../api/http'
 import { queries } from '../../api/live'
 import { call } from '../../call/call'
 import { CallerChoice, NewUser, useCaller } from '../../call/caller'
+import { callOnce } from '../../call/once'
 import { appendAndList } from '../../commands'
 import type { Held } from '../../crypto/keys'
 import { Crumb, type PageProps } from '../../network/page'
@@ -19,7 +20,15 @@ import { NoRole } from './no_role'
 
 function useLedger({ n, trust }: PageProps, key?: Held) {
   const id = `${n.name} ${trust.pin?.key} ${key?.memberId}`
-  const ledger = useMemo(() => new Ledger(id, c => call(n, c, key)), [id, n.status.appUri])
+  const ledger = useMemo(
+    () =>
+      new Ledger(
+        id,
+        c => call(n, c, key),
+        c => callOnce(n, c, key),
+      ),
+    [id, n.status.appUri],
+  )
   const about = useQuery({
     queryKey: ['ledger', id],
     queryFn: ledger.about,

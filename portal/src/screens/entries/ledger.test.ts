@@ -1,5 +1,5 @@
 import { afterEach, expect, test, vi } from 'vitest'
-import type { CallResponse } from '../../call/call'
+import type { Outcome } from '../../call/once'
 import type { Call } from '../../call/openapi'
 import { utf8 } from '../../crypto/bytes'
 import { Ledger, faultOf, firstLink } from './ledger'
@@ -8,16 +8,14 @@ const draft = { collectionId: 'a', contents: 'text', tags: [] }
 const entry = { ...draft, transactionId: '2.9' }
 const { signal } = new AbortController()
 const ok = (body: unknown, headers = {}) => ({ status: 200, headers, body: utf8(JSON.stringify(body)), cut: false })
-const wrote = (status: string) => ok({}, { 'x-synod-status': status, 'x-ms-ccf-transaction-id': '2.9' })
 
-function scripted(...responses: CallResponse[]) {
+function scripted(...responses: Outcome[]) {
   const calls: Call[] = []
-  const ledger = new Ledger(crypto.randomUUID(), async c => {
-    if (c.target === '/app/commit') return ok({ transaction_id: `2.${7 + calls.length}` })
+  const send = async (c: Call) => {
     calls.push(c)
     return responses.shift()!
-  })
-  return { ledger, calls }
+  }
+  return { ledger: new Ledger('one', send, send), calls }
 }
 
 afterEach(() => vi.useRealTimers())
@@ -43,14 +41,11 @@ test('a list goes on past empty, loading and oversized pages', async () => {
   ])
 })
 
-test('the same draft is a retry until it is committed, and then a new entry', async () => {
-  const { ledger, calls } = scripted(wrote('Pending'), wrote('Committed'), wrote('Committed'))
-  await expect(ledger.append(draft)).rejects.toThrow('not committed yet')
+test('an entry is appended if there is a receipt, whatever the status', async () => {
+  const bare = ok({}, { 'x-ms-ccf-transaction-id': '2.9' })
+  const { ledger } = scripted(bare, { ...bare, status: 409, receipt: { format: 'cose', bytes: utf8('') } })
+  await expect(ledger.append(draft)).rejects.toThrow('no receipt')
   expect(await ledger.append(draft)).toEqual(entry)
-  await ledger.append(draft)
-  const sent = (name: string) => calls.map(c => new Map(c.headers).get(name))
-  expect(sent('idempotency-key').map((key, _, all) => all.indexOf(key))).toEqual([0, 0, 2])
-  expect(sent('x-synod-retry')).toEqual([undefined, '7', undefined])
 })
 
 test('a link cannot make the key call another path', async () => {

@@ -1,5 +1,6 @@
 // A client of a ledger's API. internal/ledgerapp/wire has the bodies.
 import type { CallResponse } from '../../call/call'
+import type { Outcome } from '../../call/once'
 import type { Call } from '../../call/openapi'
 import { text, utf8, type Bytes } from '../../crypto/bytes'
 import { LEDGER_VERSION } from '../../network/kind'
@@ -64,14 +65,12 @@ const sized = (link: string, size: number) => {
 
 const pause = () => new Promise(done => setTimeout(done, LOADING_PAUSE))
 
-// The writes whose outcome is not known. They outlive the form and the page, but are never stored.
-const unsettled = new Map<string, { key: string; seqno: string }>()
-
 export class Ledger {
   // id names the service and the caller.
   constructor(
     readonly id: string,
     private send: (c: Call) => Promise<CallResponse>,
+    private sendOnce: (c: Call) => Promise<Outcome>,
   ) {}
 
   private get = (target: string) => this.send({ method: 'GET', target, headers: [], body: utf8('') })
@@ -108,36 +107,17 @@ export class Ledger {
 
   // append returns after the commit. After a failure, the same draft is the same write.
   async append(draft: Draft): Promise<LedgerEntry> {
-    const name = JSON.stringify([this.id, draft])
-    const earlier = unsettled.get(name)
-    const attempt = earlier ?? { key: crypto.randomUUID(), seqno: await this.committed() }
-    unsettled.set(name, attempt)
-    const r = await this.send({
+    const r = await this.sendOnce({
       method: 'POST',
       target: targetOf('transactions', { collectionId: draft.collectionId, tags: draft.tags.join(',') }),
-      // Unlike waitForCommit, the header keeps the response small enough to be replayed.
-      headers: Object.entries({
-        'content-type': 'application/json',
-        'x-synod-wait': 'committed',
-        'idempotency-key': attempt.key,
-        ...(earlier && { 'x-synod-retry': attempt.seqno }),
-      }),
+      headers: [['content-type', 'application/json']],
       body: utf8(JSON.stringify({ contents: draft.contents })),
     })
-    if (r.status === 410 || r.status === 409) {
-      unsettled.delete(name)
-      throw new Refusal(r.status, 'An earlier attempt may be in the ledger. Look for it before you append again.')
-    }
+    // The receipt counts, not the status: a retry gets 409 if the write has run and its response was not kept.
+    if (r.receipt) return { ...draft, transactionId: r.headers['x-ms-ccf-transaction-id']! }
     bodyOf(r)
-    const transactionId = r.headers['x-ms-ccf-transaction-id'] ?? ''
-    if (r.headers['x-synod-status'] !== 'Committed')
-      throw new Error(`Transaction ${transactionId} is not committed yet.`)
-    unsettled.delete(name)
-    return { ...draft, transactionId }
+    throw new Error('The node has accepted the entry, but sent no receipt. Look for the entry before you append again.')
   }
-
-  private committed = async () =>
-    bodyOf<{ transaction_id: string }>(await this.get('/app/commit')).transaction_id.split('.')[1]!
 }
 
 // faultOf says why a verdict does not prove the entry that the page shows, or returns ''.

@@ -37,6 +37,7 @@ type bundle struct{ dir, goPackage string }
 
 var bundles = []bundle{
 	{"portal", "synod/internal/managed/portal"},
+	{"clients/typescript", "synod/internal/managed/portal"},
 	{"examples", "synod/internal/managed/provision"},
 	{"tools/js-engine", "synod/internal/script/js/engine"},
 	{"tools/web-api", "synod/internal/script/webapi"},
