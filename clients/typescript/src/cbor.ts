@@ -1,5 +1,5 @@
 // The part of CBOR that Synod accepts: one encoding of each value, no floats, and no tags but dates.
-import { Tokenizer, Type } from 'cborg'
+import { encode, Tokenizer, Type } from 'cborg'
 import type { Bytes } from './bytes.js'
 
 export type Label = number | bigint | string
@@ -72,6 +72,9 @@ export function decode(bytes: Uint8Array): unknown {
   reader.end()
   return value
 }
+
+/** Encodes a header with its labels in the given order, which governance messages need. */
+export const encodeHeader = (header: Header): Bytes => new Uint8Array(encode(header, { mapSorter: () => 0 }))
 
 function as<T>(value: unknown, is: boolean, what: string, type: string): T {
   if (!is) throw new Error(`${what} is ${value === undefined ? 'missing' : `not ${type}`}`)

@@ -51,7 +51,7 @@ export function parseMessage(bytes: Uint8Array): Message {
 export const encodeMessage = (m: Pick<Message, 'headerBytes' | 'payload' | 'signature'>): Bytes =>
   new Uint8Array(encode(new Tagged(tagSign1, [m.headerBytes, new Map(), m.payload, m.signature])))
 
-const toBeSigned = (headerBytes: Uint8Array, payload: Uint8Array) =>
+export const toBeSigned = (headerBytes: Uint8Array, payload: Uint8Array) =>
   encode(['Signature1', headerBytes, new Uint8Array(), payload]) as Bytes
 
 export async function isSignedBy(key: PublicKey, m: Message, payload: Bytes): Promise<boolean> {

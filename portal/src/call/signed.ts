@@ -1,6 +1,7 @@
 // What a user's key signs: TLS handshakes, and messages for the policy user_cose_sign1.
 import { utf8, type Bytes } from '../crypto/bytes'
-import { array, bstr, int, map, tag, tstr } from '../crypto/cbor'
+import { encodeHeader, type Label } from '../../../clients/typescript/src/cbor'
+import { encodeMessage, label, toBeSigned } from '../../../clients/typescript/src/cose'
 import { algorithms } from '../crypto/cose'
 
 const algorithmOf = (key: CryptoKey) => algorithms[(key.algorithm as EcKeyAlgorithm).namedCurve]!
@@ -20,15 +21,15 @@ export async function signMessage(
   return sign1(
     key,
     m.payload,
-    [int(4), bstr(utf8(userId))],
-    [tstr(`${m.prefix}.type`), tstr(m.type)],
-    [tstr(`${m.prefix}.created_at`), int(m.createdAt)],
+    [label.kid, utf8(userId)],
+    [`${m.prefix}.type`, m.type],
+    [`${m.prefix}.created_at`, m.createdAt],
   )
 }
 
 // sign1 returns a COSE_Sign1 message. Its protected header has the algorithm, and then these pairs.
-export async function sign1(key: CryptoKey, payload: Bytes, ...headers: [Uint8Array, Uint8Array][]): Promise<Bytes> {
-  const header = map([int(1), int(algorithmOf(key).id)], ...headers)
-  const signature = await signBytes(key, array(tstr('Signature1'), bstr(header), bstr(utf8('')), bstr(payload)))
-  return tag(18, array(bstr(header), map(), bstr(payload), bstr(signature)))
+export async function sign1(key: CryptoKey, payload: Bytes, ...headers: [Label, unknown][]): Promise<Bytes> {
+  const headerBytes = encodeHeader(new Map([[label.algorithm, algorithmOf(key).id], ...headers]))
+  const signature = await signBytes(key, toBeSigned(headerBytes, payload))
+  return encodeMessage({ headerBytes, payload, signature })
 }

@@ -1,7 +1,8 @@
 // Governance messages: COSE_Sign1 with CCF's headers, prepared, signed (here or
 // elsewhere), read and verified. The order of the headers is that of
 // internal/crypto/cose, so that both make the same bytes to be signed.
-import { array, bstr, decode, int, map, tag, Tagged, tstr } from './cbor'
+import { decode, encodeHeader, type Header } from '../../../clients/typescript/src/cbor'
+import { encodeMessage, label, parseMessage, toBeSigned } from '../../../clients/typescript/src/cose'
 import { text, utf8, type Bytes } from './bytes'
 import { rawSignature } from './der'
 import { publicKeyOf, type Certificate } from './x509'
@@ -39,20 +40,19 @@ export function prepare(memberId: string, curve: string, m: Message): Unsigned {
   const alg = algorithms[curve]
   if (!alg)
     throw new Error(`Unsupported key: ${curve}. Governance messages are signed with a key on P-256, P-384 or P-521.`)
-  const headers: [Uint8Array, Uint8Array][] = [
-    [int(1), int(alg.id)],
-    [int(4), bstr(utf8(memberId))],
-    [tstr('ccf.gov.msg.created_at'), int(m.createdAt)],
-    [tstr('ccf.gov.msg.type'), tstr(m.kind)],
-  ]
-  if (m.proposalId) headers.push([tstr('ccf.gov.msg.proposal_id'), tstr(m.proposalId)])
-  if (m.service) headers.push([tstr('synod.gov.service'), tstr(m.service)])
-  const header = map(...headers)
-  const tbs = array(tstr('Signature1'), bstr(header), bstr(new Uint8Array()), bstr(m.payload))
+  const header: Header = new Map()
+  header.set(label.algorithm, alg.id)
+  header.set(label.kid, utf8(memberId))
+  header.set('ccf.gov.msg.created_at', m.createdAt)
+  header.set('ccf.gov.msg.type', m.kind)
+  if (m.proposalId) header.set('ccf.gov.msg.proposal_id', m.proposalId)
+  if (m.service) header.set('synod.gov.service', m.service)
+  const headerBytes = encodeHeader(header)
+  const tbs = toBeSigned(headerBytes, m.payload)
   return {
     tbs,
     digest: async () => new Uint8Array(await crypto.subtle.digest(alg.hash, tbs)),
-    assemble: sig => tag(18, array(bstr(header), map(), bstr(m.payload), bstr(rawSignature(sig, alg.size)))),
+    assemble: sig => encodeMessage({ headerBytes, payload: m.payload, signature: rawSignature(sig, alg.size) }),
   }
 }
 
@@ -75,12 +75,8 @@ export interface Parsed {
 }
 
 export function parse(b: Bytes): Parsed {
-  const top = decode(b)
-  if (!(top instanceof Tagged) || top.tag !== 18 || !Array.isArray(top.value) || top.value.length !== 4)
-    throw new Error('not a COSE_Sign1 message')
-  const [header, , payload, signature] = top.value
-  if (!(signature instanceof Uint8Array)) throw new Error('not a COSE_Sign1 message')
-  return { ...parseParts(header, payload), signature: signature as Bytes }
+  const { headerBytes, payload, signature } = parseMessage(b)
+  return { ...parseParts(headerBytes, payload), signature }
 }
 
 // parseUnsigned reads the bytes that are signed.
@@ -93,7 +89,7 @@ function parseParts(header: unknown, payload: unknown): Omit<Parsed, 'signature'
   if (!(header instanceof Uint8Array) || !(payload instanceof Uint8Array)) throw new Error('not a COSE_Sign1 message')
   const h = decode(header as Bytes)
   if (!(h instanceof Map)) throw new Error('no protected header')
-  const kid = h.get(4)
+  const kid = h.get(label.kid)
   const kind = h.get('ccf.gov.msg.type')
   const proposalId = h.get('ccf.gov.msg.proposal_id')
   const createdAt = h.get('ccf.gov.msg.created_at')
@@ -117,7 +113,7 @@ export async function verify(b: Bytes, signer: Certificate): Promise<Parsed> {
   const m = parse(b)
   const alg = algorithms[signer.algorithm]
   if (!alg) throw new Error(`unsupported key: ${signer.algorithm}`)
-  const tbs = array(tstr('Signature1'), bstr(m.header), bstr(new Uint8Array()), bstr(m.payload))
+  const tbs = toBeSigned(m.header, m.payload)
   const good = await crypto.subtle.verify(
     { name: 'ECDSA', hash: alg.hash },
     await publicKeyOf(signer),

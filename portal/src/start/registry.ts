@@ -1,7 +1,6 @@
 // Sample data for examples/registry: an invented issuer registers three releases.
 import { sign1 } from '../call/signed'
 import { base64, utf8 } from '../crypto/bytes'
-import { int, map, tstr } from '../crypto/cbor'
 import type { Held } from '../crypto/keys'
 import { parsePEMCertificate, publicKeyOf } from '../crypto/x509'
 import { ask, isSampleName, sampleName, send, type Example } from './example'
@@ -23,8 +22,11 @@ async function issuerOf(key: Held): Promise<string> {
 }
 
 async function statement(key: Held, subject: string, text: string) {
-  const claims = map([int(claim.issuer), tstr(await issuerOf(key))], [int(claim.subject), tstr(subject)])
-  return sign1(key.signer, utf8(text), [int(label.contentType), tstr('text/plain')], [int(label.claims), claims])
+  const claims = new Map([
+    [claim.issuer, await issuerOf(key)],
+    [claim.subject, subject],
+  ])
+  return sign1(key.signer, utf8(text), [label.contentType, 'text/plain'], [label.claims, claims])
 }
 
 interface Rules {

@@ -3,8 +3,7 @@ import { Link } from 'wouter'
 import * as api from '../../api/portal'
 import * as commands from '../../commands'
 import { hex, sha256, utf8 } from '../../crypto/bytes'
-import { verifySignedBy } from '../../crypto/chain'
-import { keyFingerprint, parsePEMCertificate } from '../../crypto/x509'
+import { Certificate } from '../../../../clients/typescript/src/x509'
 import { Cli, EmptyState, Identifier, Mark, Notice, Panel, ReadState, count, dateTime, plain } from '../../ui/ui'
 import type { PageProps } from '../../network/page'
 import { silence } from '../../network/state'
@@ -33,14 +32,14 @@ export function TrustPanel({ n, trust, up }: PageProps & { up: boolean }) {
         api.node<JoinPolicy>(n.name, 'gov/service/join-policy').then(r => r.body),
         api.node<string | { constitution?: string }>(n.name, 'gov/service/constitution').then(r => r.body),
       ])
-      const service = parsePEMCertificate(trust.pin!.certificate)
+      const service = Certificate.fromPEM(trust.pin!.certificate)
       const trusted = nodes.filter(x => x.status === 'Trusted')
       const endorsed = (
         await Promise.all(
           trusted.map(async x => {
             try {
-              const cert = parsePEMCertificate(x.certificate!)
-              return (await verifySignedBy(cert.der, service)) && (await keyFingerprint(cert)) === x.nodeId
+              const cert = Certificate.fromPEM(x.certificate!)
+              return (await cert.isSignedBy(service.key)) && cert.key.fingerprint === x.nodeId
             } catch {
               return false
             }
@@ -98,6 +97,9 @@ export function TrustPanel({ n, trust, up }: PageProps & { up: boolean }) {
             <div className="body">
               <b>Nodes</b>{' '}
               {d ? `${d.endorsed} of ${d.trusted} trusted nodes have a certificate signed by this identity` : missing}
+              <div className="small muted">
+                Only the certificates are checked. The managed service reports which nodes there are.
+              </div>
             </div>
             <span />
           </li>
