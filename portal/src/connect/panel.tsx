@@ -4,7 +4,6 @@ import { useId, useMemo, useState } from 'react'
 import { Link } from 'wouter'
 import * as api from '../api/portal'
 import { makeUser } from '../commands'
-import { decodeOne, encodePEM } from '../crypto/pem'
 import { originOf, useEndpoints } from '../network/endpoints'
 import { isLedger } from '../network/kind'
 import type { PageProps } from '../network/page'
@@ -25,7 +24,7 @@ export function Connect({ n, trust: { pin } }: PageProps) {
   const origin = originOf(n)
   if (!origin || !pin) return null
   // Only the pinned certificate: curl would trust any other in the same file.
-  const save = () => download('service_cert.pem', encodePEM('CERTIFICATE', decodeOne(pin.certificate, 'CERTIFICATE')))
+  const save = () => download('service_cert.pem', pin.certificate)
   return (
     <Panel title="Connect" actions={<Button onPress={save}>Download service_cert.pem</Button>}>
       <Code n={n} origin={origin} />

@@ -2,6 +2,7 @@
 // and drafts. All in IndexedDB, which belongs to this origin alone.
 import type { Anchors } from './anchor'
 import type { Held } from './keys'
+import { firstCertificate } from './pem'
 
 export interface Pin extends Anchors {
   network: string
@@ -82,9 +83,23 @@ export async function putKey(k: Held) {
   void navigator.storage?.persist?.()
 }
 export const forgetKey = (id: string) => run('keys', 'readwrite', s => s.delete(id))
-export const pins = () => run<Pin[]>('pins', 'readonly', s => s.getAll())
-export const pin = (network: string) => run<Pin | undefined>('pins', 'readonly', s => s.get(network.toLowerCase()))
-export const putPin = (p: Pin) => run('pins', 'readwrite', s => s.put({ ...p, network: p.network.toLowerCase() }))
+
+// A pin is one key. Earlier releases could store the server's whole text, so pins are cut when they are read, too.
+function withOneKey(stored: Pin): Pin {
+  const p = structuredClone(stored)
+  for (const identity of [p, ...(p.before ?? [])]) {
+    if (identity.certificate) identity.certificate = firstCertificate(identity.certificate)
+  }
+  return p
+}
+
+export const pins = async () => (await run<Pin[]>('pins', 'readonly', s => s.getAll())).map(withOneKey)
+export async function pin(network: string): Promise<Pin | undefined> {
+  const stored = await run<Pin | undefined>('pins', 'readonly', s => s.get(network.toLowerCase()))
+  return stored && withOneKey(stored)
+}
+export const putPin = (p: Pin) =>
+  run('pins', 'readwrite', s => s.put({ ...withOneKey(p), network: p.network.toLowerCase() }))
 export const dropPin = (network: string) => run('pins', 'readwrite', s => s.delete(network.toLowerCase()))
 export const signatures = () => run<Signature[]>('signatures', 'readonly', s => s.getAll())
 export const addSignature = (s: Signature) => run('signatures', 'readwrite', st => st.add(s))

@@ -23,3 +23,7 @@ export function decodeOne(s: string, type: string): Bytes {
   if (!block) throw new Error(`no PEM block "${type}"`)
   return block.bytes
 }
+
+// firstCertificate returns the certificate whose fingerprint a page shows, without the rest of its text. A verifier
+// or a command would trust a second certificate there, which nobody has compared.
+export const firstCertificate = (s: string) => encodePEM('CERTIFICATE', decodeOne(s, 'CERTIFICATE'))

@@ -5,7 +5,7 @@ import type { Network } from '../api/portal'
 import { queries } from '../api/live'
 import { getIdentity } from '../commands'
 import * as db from '../crypto/db'
-import { decodeOne, encodePEM } from '../crypto/pem'
+import { firstCertificate } from '../crypto/pem'
 import { certificateDigest, keyFingerprint, parsePEMCertificate } from '../crypto/x509'
 import { Cli, Field, Panel } from '../ui/ui'
 
@@ -33,8 +33,7 @@ export function useTrust(n: Network | undefined): Trust {
     queryFn: async (): Promise<Trust> => {
       const pin = await db.pin(name)
       if (!reported) return { pin, state: pin ? 'pinned' : 'none' }
-      // Keep only the certificate that is compared: other parsers of the text could find another one in it.
-      const cert = encodePEM('CERTIFICATE', decodeOne(reported, 'CERTIFICATE'))
+      const cert = firstCertificate(reported)
       const current = await keyFingerprint(parsePEMCertificate(cert))
       if (!pin) {
         const made = Date.now() - ((await db.draft<number>(createdAt(name))) ?? 0) < DAY

@@ -2,6 +2,7 @@
 import { useQuery } from '@tanstack/react-query'
 import { table } from '../api/application'
 import * as api from '../api/portal'
+import { useTrust } from '../network/trust'
 import { text, unbase64 } from '../crypto/bytes'
 import { nameOf } from '../titles'
 
@@ -69,6 +70,7 @@ const usePart = <P extends Part>(n: string, part: P, wanted: Part[]) =>
 
 // usePresent reads some parts. Each is read on its own, so that one failure does not hide the others.
 export function usePresent(n: api.Network, wanted: Part[]) {
+  const { pin } = useTrust(n)
   const reads = {
     members: usePart(n.name, 'members', wanted),
     users: usePart(n.name, 'users', wanted),
@@ -79,5 +81,5 @@ export function usePresent(n: api.Network, wanted: Part[]) {
     machines: usePart(n.name, 'machines', wanted),
   }
   const parts = Object.fromEntries(Object.entries(reads).map(([part, q]) => [part, q.data]))
-  return { reads, present: { ...parts, identity: n.status.serviceCertificate } as Present }
+  return { reads, present: { ...parts, identity: pin?.certificate } as Present }
 }
