@@ -15,7 +15,7 @@ const dist = join(root, 'internal/managed/portal/dist')
 const generated = join(here, 'generated')
 
 // In bytes, compressed. embedded is all that the portal adds to the binary.
-const budgets = { first: 200e3, style: 12e3, all: 392e3, verifier: 3e6, embedded: 4e6 }
+const budgets = { first: 200e3, style: 12e3, all: 440e3, verifier: 3e6, embedded: 4e6 }
 
 function* files(dir) {
   for (const e of readdirSync(dir, { withFileTypes: true })) {
@@ -33,7 +33,7 @@ function stamp() {
   const h = createHash('sha256').update(process.version)
   const goVersion = execFileSync('go', ['env', 'GOVERSION']).toString()
   h.update(goVersion)
-  const goDirs = ['internal/managed/portal/verifier', 'internal/managed/portal/caller', 'internal/ledgerapp/wire', 'internal/script/thrown', 'internal/verify/report', 'internal/verify/evidence', 'internal/verify/audit', 'internal/store/check', 'internal/store/ledger', 'internal/store/kv', 'internal/crypto/merkle', 'internal/crypto/cose', 'internal/store/tables', 'internal/crypto/identity', 'internal/crypto/attest', 'internal/store/sharekey', 'internal/store/founding', 'internal/store/secrets', 'internal/base/textfile', 'receipt']
+  const goDirs = ['internal/managed/portal/verifier', 'internal/managed/portal/caller', 'internal/ledgerapp/wire', 'internal/script/thrown', 'internal/verify/report', 'internal/crypto/trusted', 'internal/verify/ledgercheck', 'internal/verify/evidence', 'internal/verify/audit', 'internal/store/check', 'internal/store/ledger', 'internal/store/kv', 'internal/crypto/merkle', 'internal/crypto/cose', 'internal/store/tables', 'internal/crypto/identity', 'internal/crypto/attest', 'internal/store/sharekey', 'internal/store/founding', 'internal/store/secrets', 'internal/base/textfile', 'receipt']
   const all = [...files(here), ...files(join(root, 'clients/typescript/src')), join(root, 'clients/typescript/package-lock.json'), ...documents(), join(root, 'docs/reference/management-api.json'), join(root, 'internal/verify/propdiff/titles.json'), ...goDirs.flatMap(d => [...files(join(root, d))].filter(f => f.endsWith('.go') && !f.endsWith('_test.go')))]
   for (const f of all.sort()) h.update(relative(root, f)).update(readFileSync(f))
   return h.digest('hex')

@@ -1,4 +1,4 @@
-// From the wizard to a verified entry of a ledger: with a lost response, hostile text, a changed receipt, and a
+// From the wizard to a verified entry of a ledger: with lost responses, hostile text, a changed receipt, and a
 // key without a role.
 //
 // usage: node entries.mjs SIGN-IN-ADDRESS DIR
@@ -10,6 +10,7 @@ import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { hands, look } from './apps.mjs'
 import { kept, launch, open, picture, shots } from './browser.mjs'
+import { chosenFiles, ledgerPage } from './verdicts.mjs'
 
 const [address, dir] = process.argv.slice(2)
 const browser = await launch()
@@ -57,15 +58,20 @@ async function appendTwice() {
   await field('Collection', dialog).fill(collection)
   await field('Tags', dialog).fill('q4, <i>urgent</i>')
   await page.getByText('No entries').waitFor()
-  // The first call reads the commit, and the second one writes. Its second exchange with data has the request.
+  // An attempt reads the root and then writes, each with a handshake. So every fourth exchange with data is a write.
+  // Two of them lose their responses, and then the server opens no more tunnels.
   let sent = 0
+  me.expected.push(/status of 409 .*\/tunnels$/)
+  await me.context.route('**/tunnels', route => (sent < 8 ? route.continue() : route.fulfill({ status: 409, json: { error: { message: 'No tunnel.' } } })))
   await me.context.route('**/tunnels/*', async route => {
-    if (!route.request().postDataJSON()?.data || ++sent !== 4) return route.continue()
+    if (!route.request().postDataJSON()?.data) return route.continue()
+    sent++
+    if (sent % 4 !== 0) return route.continue()
     await route.fetch()
     await route.fulfill({ json: { data: '', closed: true } })
   })
   await button('Append entry', dialog).click()
-  await dialog.getByText('may have run the request').waitFor()
+  await dialog.getByText('The outcome is not known').waitFor()
   await me.context.unrouteAll({ behavior: 'wait' })
   await look(me, 'entry-retry')
   await button('Cancel').click()
@@ -86,7 +92,7 @@ async function list(appendByCurl) {
   await go('Overview')
   await link('See the entries').click()
   await button('Older').click()
-  await page.getByText('Page 2 · 3 entries').waitFor() // the retry has added none
+  await page.getByText('Page 2 · 3 entries').waitFor() // the retries have added none
   await look(me, 'entries')
   await button('<i>urgent</i>').click()
   await button(collection).waitFor()
@@ -135,6 +141,7 @@ async function offline(receipt, certificate) {
   }
   assert.equal(await field('The contents', at).innerText(), shown)
   await look(auditor, 'entry-offline')
+  await chosenFiles(auditor, certificate)
 }
 
 try {
@@ -142,6 +149,7 @@ try {
   const receipt = await appendTwice()
   await list(appendByCurl)
   await stranger()
+  await ledgerPage(me, new URL(address).origin, 'audit')
   assert.deepEqual(me.faults(), [])
   await offline(receipt, certificate)
 } catch (e) {

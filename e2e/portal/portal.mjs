@@ -265,7 +265,7 @@ try {
     const files = readdirSync(ledger).filter(f => f.startsWith('ledger_')).map(name => ({ name, mimeType: '', buffer: readFileSync(join(ledger, name)) }))
     await page.getByLabel('Files or a directory, dropped or chosen').setInputFiles(files)
     await k.enter(button('Verify'))
-    await see('heading', { name: 'Intact' }).waitFor({ timeout: 60000 })
+    await see('heading', { name: 'Consistent, but of an unknown service' }).waitFor({ timeout: 60000 })
     await seen('dropped')
     files[3].buffer[Math.floor(files[3].buffer.length / 2)] ^= 1
     await page.getByLabel('Files or a directory, dropped or chosen').setInputFiles(files)

@@ -5,7 +5,6 @@ import { createNetwork } from './intents'
 import { ago, plain } from './ui/ui'
 import { sentenceOf } from './titles'
 import { wantsOwnConstitution, constitutionMissing } from './screens/networks/constitution'
-import { sortChunks } from './screens/verify/ledger_files'
 
 describe('differences', () => {
   test.each([
@@ -143,19 +142,6 @@ test('bundles are checked before they are proposed', () => {
   expect(checkBundle(bundle)).toEqual([])
   bundle.modules = []
   expect(checkBundle(bundle)).toHaveLength(1)
-})
-
-test('gaps in a ledger are found by file names', () => {
-  const f = (name: string) => ({ name, blob: new Blob() })
-  expect(
-    sortChunks([f('ledger_1-10.committed'), f('ledger_20-30.committed'), f('ledger_31'), f('notes.txt')]),
-  ).toMatchObject({
-    others: ['notes.txt'],
-    notes: [
-      '11 to 19 are missing between ledger_1-10.committed and ledger_20-30.committed.',
-      'ledger_31 is not committed: its last entries may still change.',
-    ],
-  })
 })
 
 test('times are written as their distance from now', () => {

@@ -5,7 +5,7 @@ import { decryptKey, encryptKey } from './pbes2'
 import { decodePEM, encodePEM } from './pem'
 import { utf8, text, type Bytes } from './bytes'
 import { memberID, parsePEMCertificate, selfSigned } from './x509'
-import * as cose from './cose'
+import type { Unsigned } from './cose'
 
 const EC = { name: 'ECDSA', namedCurve: 'P-384' }
 const OAEP = { name: 'RSA-OAEP', hash: 'SHA-256' }
@@ -71,6 +71,7 @@ export async function openKeyFile(pem: string, passphrase: string): Promise<Fres
   }
   if (!fresh.pkcs8.length) throw new Error('The file has no signing key. A member’s key is on P-256, P-384 or P-521.')
   const signer = (await importEC(fresh.pkcs8))!
+  const cose = await import('./cose') // not with the first page, which signs nothing
   const trial = await cose.sign(signer, fresh.memberId, { kind: 'ack', createdAt: 0, payload: utf8('trial') })
   await cose.verify(trial, parsePEMCertificate(fresh.certificate)).catch(() => {
     throw new Error('The key does not match the certificate in the file. Check that both belong to the same member.')
@@ -141,9 +142,10 @@ export async function decryptShare(key: CryptoKey, sealed: Bytes): Promise<Bytes
 
 // signedBy returns the complete message for a signature made elsewhere. It throws if the
 // signature is not by this certificate over u.
-export async function signedBy(u: cose.Unsigned, signature: Bytes, certificate: string): Promise<Bytes> {
+export async function signedBy(u: Unsigned, signature: Bytes, certificate: string): Promise<Bytes> {
   const cert = parsePEMCertificate(certificate)
   const message = u.assemble(signature)
+  const cose = await import('./cose')
   await cose.verify(message, cert)
   return message
 }

@@ -1,6 +1,7 @@
 // Entries of a ledger as one long table, and the details of one entry.
 import { useVirtualizer } from '@tanstack/react-virtual'
 import { useRef, useState } from 'react'
+import { indented } from './data'
 import { Button, Dialog, Facts, Hash, bytes, plain, download } from './ui'
 import type { Entry, Row } from '../verify/verifier'
 
@@ -48,6 +49,7 @@ export function Entries({ rows, open }: { rows: Row[]; open: (r: Row) => void })
                 role="row"
                 aria-rowindex={i.index + 1}
                 className="ledger-row"
+                data-signed={r.signed}
                 style={{
                   position: 'absolute',
                   top: 0,
@@ -63,10 +65,10 @@ export function Entries({ rows, open }: { rows: Row[]; open: (r: Row) => void })
                   </button>
                 </span>
                 <span role="cell" className="muted">
-                  {r.sig ? 'signature' : bytes(r.size)}
+                  {r.signed === false ? <b className="s-attention">unsigned</b> : r.sig ? 'signature' : bytes(r.size)}
                 </span>
                 <span role="cell" className="tables" title={r.tables.join('\n')}>
-                  {r.tables.map(short).join(', ') || <span className="muted">no public table</span>}
+                  {plain(r.tables.map(short).join(', ')) || <span className="muted">no public table</span>}
                   {r.private > 0 && <span className="muted"> + {r.private} encrypted bytes</span>}
                 </span>
               </div>
@@ -85,62 +87,65 @@ function show(v: unknown): string {
 const ONLY_KEY = 'hex:0000000000000000' // of a table that has one value
 const SHOWN = 4000 // characters of a value
 
-export function EntryView({
-  entry,
-  onClose,
-  receipt,
-}: {
-  entry: Entry
-  onClose: () => void
-  receipt?: React.ReactNode
-}) {
+export function EntryDetails({ entry }: { entry: Entry }) {
   return (
-    <Dialog title={`Transaction ${entry.transaction_id}`} open onClose={onClose}>
-      {entry.error ? (
-        <p className="error">{entry.error}</p>
-      ) : (
-        <>
-          <Facts
-            rows={[
-              ['Kind', entry.signature ? 'Signature over all earlier entries' : 'Write set'],
-              [
-                'Size',
-                `${bytes(entry.size_bytes)}${entry.private_bytes ? `, ${bytes(entry.private_bytes)} of them encrypted` : ''}`,
-              ],
-              ['File', `${entry.file.split('/').pop()} at ${entry.offset}`],
-              ['Write set', <Hash value={entry.write_set_digest} />],
-              ['Claims', /^0*$/.test(entry.claims_digest) ? 'none' : <Hash value={entry.claims_digest} />],
-              ['Leaf', <Hash value={entry.leaf} />],
-            ]}
-          />
-          {receipt}
-          {entry.tables.map(t => (
-            <details key={t.name} className="writes" open={!t.name.startsWith('public:ccf.internal.')}>
-              <summary className="mono">{t.name}</summary>
-              {t.writes.map((w, i) => {
-                const s = show(w.value)
-                return (
-                  <div key={i}>
-                    {w.key !== ONLY_KEY && <p className="small muted hash">{plain(w.key)}</p>}
-                    <pre>
-                      {s.slice(0, SHOWN)}
-                      {s.length > SHOWN && ` … ${s.length - SHOWN} more characters`}
-                    </pre>
-                  </div>
-                )
-              })}
-              {t.removes.map(k => (
-                <p key={k} className="hash">
-                  {plain(k)} removed
-                </p>
-              ))}
-            </details>
+    <>
+      <Facts
+        rows={[
+          ['Kind', entry.signature ? 'Signature over all earlier entries' : 'Write set'],
+          [
+            'Size',
+            `${bytes(entry.size_bytes)}${entry.private_bytes ? `, ${bytes(entry.private_bytes)} of them encrypted` : ''}`,
+          ],
+          ...(entry.file
+            ? [['File', plain(`${entry.file.split('/').pop()} at ${entry.offset}`)] as [string, string]]
+            : []),
+          ['Write set', <Hash value={entry.write_set_digest} />],
+          ['Claims', /^0*$/.test(entry.claims_digest) ? 'none' : <Hash value={entry.claims_digest} />],
+          ['Leaf', <Hash value={entry.leaf} />],
+        ]}
+      />
+      {entry.tables.map((t, table) => (
+        <details key={t.name} className="writes" open={!t.name.startsWith('public:ccf.internal.')}>
+          <summary className="mono">{plain(t.name)}</summary>
+          {t.writes.map((w, i) => {
+            const s = show(entry.texts ? indented(entry.texts[table]![i]!) : w.value)
+            return (
+              <div key={i}>
+                {w.key !== ONLY_KEY && <p className="small muted hash">{plain(w.key)}</p>}
+                <pre>
+                  {s.slice(0, SHOWN)}
+                  {s.length > SHOWN && ` … ${s.length - SHOWN} more characters`}
+                </pre>
+              </div>
+            )
+          })}
+          {t.removes.map(k => (
+            <p key={k} className="hash">
+              {plain(k)} removed
+            </p>
           ))}
-        </>
-      )}
+        </details>
+      ))}
+    </>
+  )
+}
+
+interface DialogProps {
+  id: string
+  entry?: Entry // for the download
+  onClose: () => void
+  children: React.ReactNode
+}
+
+export function TransactionDialog({ id, entry, onClose, children }: DialogProps) {
+  return (
+    <Dialog title={`Transaction ${plain(id)}`} open onClose={onClose}>
+      {children}
       <div className="row end">
         <Button
-          onPress={() => download(`${entry.transaction_id}.json`, JSON.stringify(entry, null, 2), 'application/json')}
+          disabled={!entry}
+          onPress={() => download(`${id}.json`, JSON.stringify(entry, null, 2), 'application/json')}
         >
           Download
         </Button>

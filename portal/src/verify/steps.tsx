@@ -1,5 +1,6 @@
 // The verifier's results, step by step.
 import { Glyph, type Tone } from '../ui/ui'
+import type { VerdictKind } from './verdict'
 import type { EvidenceVerdict, Step } from './verifier'
 
 const tones: Record<Step['result'], Tone> = {
@@ -26,6 +27,13 @@ export function Steps({ steps }: { steps: Step[] }) {
       ))}
     </ol>
   )
+}
+
+// kindOfEvidence follows the verifier's own word: evidence can be accepted although it proves nothing, or was compared
+// with nothing.
+export function kindOfEvidence(v: EvidenceVerdict): VerdictKind {
+  if (!v.accepted) return 'refused'
+  return v.verdict.startsWith('verified') ? 'verified' : 'consistent'
 }
 
 // Verdict is a result in words, with its steps.

@@ -34,6 +34,7 @@ export interface LedgerEntry {
 
 export interface ReceiptVerdict {
   verified: boolean
+  trusted?: string | null // the fingerprint of the given key that matched
   kind: string
   is_signature: boolean
   transaction_id?: string
@@ -42,6 +43,7 @@ export interface ReceiptVerdict {
   claims_digest?: string
   node_id?: string
   entry?: LedgerEntry // that a ledger's receipt proves
+  decoded?: Entry // from the bytes in the option entry, if the receipt proves them
   steps: Step[]
   error?: string
   hint?: string
@@ -112,6 +114,7 @@ export interface Row {
   size: number
   private: number
   sig?: boolean
+  signed?: boolean // only in rows from the verifier
   tables: string[]
 }
 
@@ -124,7 +127,10 @@ export interface Chunk {
 }
 
 export interface LedgerVerdict {
-  verified: boolean
+  verified: boolean // a trusted key has signed
+  consistent: boolean // no check has failed
+  trusted?: string | null // the fingerprint of that key
+  unsigned_entries?: number // after good; the other numbers leave them out
   chunks: Chunk[] | null
   skipped: string[] | null
   entries: number
@@ -133,10 +139,19 @@ export interface LedgerVerdict {
   services: { since: string; status: string; key_id: string }[] | null
   last: string
   good: string
-  cut: { file: string; offset: number; dropped: number } | null
   torn?: { file: string; offset: number; size_bytes: number; reason: string }
   error?: string
   hint?: string
+}
+
+export interface LedgerResponse {
+  verdict: LedgerVerdict
+  rows: Row[] // with the option rows
+}
+
+export interface Progress {
+  text: string
+  percent: number
 }
 
 export interface Entry {
@@ -150,7 +165,8 @@ export interface Entry {
   write_set_digest: string
   leaf: string
   tables: { name: string; writes: { key: string; value: unknown }[]; removes: string[] }[]
-  error?: string
+  texts?: string[][] // from the verifier: each table's written values, exactly
+  signed?: boolean
 }
 
 // EncryptedShare is a recovery share that only the nodes can read whose key was verified.
@@ -215,6 +231,7 @@ export class Verifier {
       else w?.done(a.done!)
     }
     this.ready = source.wasm().then(wasm => this.ask({ id: 0, kind: 'start', wasm }))
+    this.ready.catch(() => undefined) // each method reports it, but the verifier can be ended before any is called
   }
 
   private ask(q: WorkerRequest, progress?: (s: string) => void): Promise<string> {
@@ -235,21 +252,32 @@ export class Verifier {
 
   async ledger(
     files: { name: string; blob: Blob }[],
-    options: { serviceCert?: string; contains?: string },
-    progress: (entries: number, bytes: number, rows: Row[]) => void,
-  ): Promise<LedgerVerdict> {
+    options: { serviceCert?: string; contains?: string; rows?: boolean },
+    progress: (p: Progress) => void,
+  ): Promise<LedgerResponse> {
+    // The verifier sees one directory, in which a file would hide another of the same name.
+    const names = files.map(f => f.name).sort()
+    const repeated = names.find((name, i) => name.startsWith('ledger_') && name === names[i + 1])
+    if (repeated) throw new Error(`Two files are named ${repeated}. Verify each copy of a ledger on its own.`)
     await this.ready
-    return JSON.parse(
-      await this.ask({ id: 0, kind: 'ledger', files, options: JSON.stringify({ dir: '/ledger', ...options }) }, s => {
-        const p = JSON.parse(s)
-        progress(p.entries, p.bytes, p.rows)
-      }),
+    const rows: Row[][] = []
+    const json = await this.ask(
+      { id: 0, kind: 'ledger', files, options: JSON.stringify({ dir: '/ledger', ...options }) },
+      s => {
+        const update: Progress & { rows?: Row[] } = JSON.parse(s)
+        rows.push(update.rows ?? [])
+        progress(update)
+      },
     )
+    return { verdict: JSON.parse(json), rows: rows.flat() }
   }
 
+  // entry decodes one of the rows that ledger has returned.
   async entry(seqno: number): Promise<Entry> {
     await this.ready
-    return JSON.parse(await this.ask({ id: 0, kind: 'entry', seqno }))
+    const out = JSON.parse(await this.ask({ id: 0, kind: 'entry', seqno }))
+    if (out.error) throw new Error(`${out.error}.`)
+    return out
   }
 
   async evidence(input: EvidenceInput): Promise<EvidenceVerdict[]> {

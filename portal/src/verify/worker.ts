@@ -6,7 +6,7 @@ import type { WorkerResponse, WorkerRequest } from './verifier'
 interface Verifier {
   receipt(body: Uint8Array, options: string): string
   ledger(options: string, progress: (json: string) => void): Promise<string>
-  entry(dir: string, seqno: number): Promise<string>
+  entry(seqno: number): Promise<string>
   evidence(input: string): string
   service(input: string): string
   audit(input: string): string
@@ -49,7 +49,7 @@ addEventListener('message', async (e: MessageEvent<WorkerRequest>) => {
       setFiles(q.files)
       post({ id: q.id, done: await v.ledger(q.options, json => post({ id: q.id, progress: json })) })
     }
-    if (q.kind === 'entry') post({ id: q.id, done: await v.entry('/ledger', q.seqno) })
+    if (q.kind === 'entry') post({ id: q.id, done: await v.entry(q.seqno) })
   } catch (error) {
     post({ id: q.id, failed: String(error) })
   }

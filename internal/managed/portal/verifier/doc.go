@@ -5,9 +5,10 @@
 //
 // It sets globalThis.synodVerifier with
 //
-//	receipt(body Uint8Array, options JSON) → JSON of report.Receipt; for a wire.Proof, with its entry
+//	receipt(body Uint8Array, options JSON) → JSON of report.Receipt; for a wire.Proof, with its entry; with the
+//	    option entry, with what those bytes hold
 //	ledger(options JSON, progress (JSON) → void) → Promise of JSON
-//	entry(dir, seqno) → JSON of report.Entry, or {"error"}
+//	entry(seqno) → Promise of JSON of report.Entry for a row of the last ledger call, or {"error"}
 //	evidence(input JSON) → JSON of evidence.Results, or {"error", "hint"}
 //	service(input JSON) → JSON of evidence.Result, or {"error", "hint"}
 //	audit(input JSON) → JSON of audit.Report, or {"error", "hint"}

@@ -3,28 +3,25 @@
 package main
 
 import (
-	"context"
 	"encoding/hex"
 	"encoding/json"
 	"fmt"
 	"syscall/js"
 
-	"synod"
 	"synod/internal/crypto/trusted"
 	"synod/internal/ledgerapp/wire"
 	"synod/internal/managed/portal/caller"
-	"synod/internal/store/kv"
 	"synod/internal/store/ledger"
-	"synod/internal/verify/ledgercheck"
 	"synod/internal/verify/report"
 	"synod/receipt"
 )
 
 func main() {
+	var files ledgerFiles
 	js.Global().Set("synodVerifier", map[string]any{
 		"receipt":  js.FuncOf(verifyReceipt),
-		"ledger":   js.FuncOf(verifyLedger),
-		"entry":    js.FuncOf(showEntry),
+		"ledger":   js.FuncOf(files.verify),
+		"entry":    js.FuncOf(files.entry),
 		"evidence": js.FuncOf(verifyEvidence),
 		"service":  js.FuncOf(verifyService),
 		"audit":    js.FuncOf(auditService),
@@ -58,7 +55,7 @@ type receiptOptions struct {
 func (o *receiptOptions) options() (receipt.Options, error) {
 	out := receipt.Options{Endorsements: o.Endorsements, Entry: o.Entry}
 	if o.TxID != "" {
-		id, err := synod.ParseTxID(o.TxID)
+		id, err := parseExpected(o.TxID)
 		if err != nil {
 			return out, err
 		}
@@ -90,120 +87,15 @@ func verifyReceipt(_ js.Value, args []js.Value) any {
 		return failure(fmt.Errorf("the service's certificate: %w", err))
 	}
 	v, _ := report.VerifyReceipt(body, services, opts) // the verdict says it
+	var decoded *decodedEntry
+	if v.Verified && o.Entry != nil {
+		if decoded, err = decodeEntry(o.Entry, ledger.Place{}); err != nil {
+			return failure(err)
+		}
+	}
 	return encode(struct {
 		*report.Receipt
-		Entry *wire.Entry `json:"entry,omitempty"`
-	}{v, v.Proved})
-}
-
-// row is one entry in the index of a ledger.
-type row struct {
-	TxID      string   `json:"tx"`
-	SizeBytes int      `json:"size"`
-	Private   int      `json:"private"`
-	Signature bool     `json:"sig,omitempty"`
-	Tables    []string `json:"tables"`
-}
-
-// progress is sent now and then with what was read since.
-type progress struct {
-	Entries   uint64 `json:"entries"`
-	SizeBytes int64  `json:"bytes"`
-	Rows      []row  `json:"rows"`
-}
-
-// rowsMax is how many entries are told at a time.
-const rowsMax = 500
-
-type ledgerOptions struct {
-	Dir         string `json:"dir"`
-	ServiceCert string `json:"serviceCert"`
-	Contains    string `json:"contains"`
-}
-
-// ledgerVerdict is what `synod ledger verify -o json` prints, and why not.
-type ledgerVerdict struct {
-	Verified bool `json:"verified"`
-	*ledgercheck.Report
-	Error string `json:"error,omitempty"`
-	Hint  string `json:"hint,omitempty"`
-}
-
-func verifyLedger(_ js.Value, args []js.Value) any {
-	text, tell := args[0].String(), args[1]
-	return js.Global().Get("Promise").New(js.FuncOf(func(_ js.Value, p []js.Value) any {
-		go func() { p[0].Invoke(ledgerText(text, tell)) }()
-		return nil
-	}))
-}
-
-func ledgerText(text string, tell js.Value) string {
-	var o ledgerOptions
-	if err := json.Unmarshal([]byte(text), &o); err != nil {
-		return failure(err)
-	}
-	var least synod.TxID
-	if o.Contains != "" {
-		var err error
-		if least, err = synod.ParseTxID(o.Contains); err != nil {
-			return failure(err)
-		}
-	}
-	var now progress
-	checker := ledgercheck.Inspect
-	if o.ServiceCert != "" {
-		keys, err := trusted.ParseList([]byte(o.ServiceCert))
-		if err != nil {
-			return failure(err)
-		}
-		checker = ledgercheck.Trusting(keys)
-	}
-	visit := func(e ledgercheck.Entry) error {
-		now.add(e.Entry)
-		if len(now.Rows) == rowsMax {
-			tell.Invoke(encode(now))
-			now.Rows = now.Rows[:0]
-		}
-		return nil
-	}
-	result, err := checker(context.Background(), ledgercheck.Options{Contains: least, Visit: visit, VisitUnsigned: true}, o.Dir)
-	tell.Invoke(encode(now))
-	v := ledgerVerdict{Verified: err == nil, Report: result}
-	if err != nil {
-		v.Error = err.Error()
-		v.Hint, _ = report.LedgerHint(err)
-	}
-	return encode(v)
-}
-
-func (p *progress) add(e *ledger.Entry) {
-	r := row{TxID: e.TxID.String(), SizeBytes: len(e.Raw), Private: len(e.Cipher), Signature: e.IsSignature(), Tables: []string{}}
-	if maps, err := kv.DecodeDomain(e.PublicMaps, true); err == nil {
-		for _, m := range maps {
-			r.Tables = append(r.Tables, report.Printable([]byte(m.Name)))
-		}
-	}
-	p.Entries++
-	p.SizeBytes += int64(len(e.Raw))
-	p.Rows = append(p.Rows, r)
-}
-
-func showEntry(_ js.Value, args []js.Value) any {
-	dir, seqno := args[0].String(), args[1].Int()
-	return js.Global().Get("Promise").New(js.FuncOf(func(_ js.Value, p []js.Value) any {
-		go func() { p[0].Invoke(entryText(dir, seqno)) }()
-		return nil
-	}))
-}
-
-func entryText(dir string, seqno int) string {
-	e, file, offset, err := report.FindEntry(context.Background(), dir, synod.SeqNo(seqno)) //nolint:gosec // a row that was shown
-	if err != nil {
-		return failure(err)
-	}
-	out, err := report.ShowEntry(e, file, offset)
-	if err != nil {
-		return failure(err)
-	}
-	return encode(out)
+		Entry   *wire.Entry   `json:"entry,omitempty"`
+		Decoded *decodedEntry `json:"decoded,omitempty"`
+	}{v, v.Proved, decoded})
 }

@@ -8,6 +8,7 @@ import { useDerived } from '../../ui/derived'
 import { Button, Dialog, Facts, Identifier, Notice, ProblemView, download, plain } from '../../ui/ui'
 import { Contents, startOf } from '../../verify/contents'
 import { Steps, sentence } from '../../verify/steps'
+import { VerdictBox } from '../../verify/verdict'
 import { Verifier, type LedgerEntry } from '../../verify/verifier'
 import { faultOf, type Ledger } from './ledger'
 
@@ -35,47 +36,49 @@ export function EntryDialog({ n, trust: { pin }, ledger, id, listed, onClose }: 
     verifier = undefined
     setTries(tries + 1)
   }
-  const entry = listed ?? value?.verdict.entry
-  const fault = value && faultOf(value.verdict, entry)
+  const fault = value && faultOf(value.verdict, listed)
   const verified = fault === ''
+  const entry = verified ? value?.verdict.entry : listed
   const [marks, mark] = useMarks(n)
   useEffect(() => {
     if (verified && marks && !marks.verified) mark({ verified })
   }, [verified, marks])
   return (
     <Dialog title={`Entry ${plain(startOf(id, 41))}`} open onClose={onClose}>
-      {error ? (
-        <ProblemView error={error} retry={retry} />
-      ) : (
-        <Notice tone={verified ? 'healthy' : fault ? 'failed' : 'working'}>
-          <b>{verified ? 'Verified in this browser' : fault ? 'Not verified' : 'Verifying…'}</b>
-          <p>
-            {verified
-              ? 'The pinned service has committed these contents to this collection.'
-              : fault
-                ? plain(sentence(fault))
-                : 'This browser fetches the receipt, and checks it against the entry.'}
-          </p>
-        </Notice>
-      )}
-      {entry && (
-        <>
-          <Contents entry={entry} />
-          <Facts
-            rows={[
-              ['Collection', plain(entry.collectionId)],
-              ...(entry.tags?.length ? [['Tags (not proved)', plain(entry.tags.join(', '))] as [string, string]] : []),
-              [
-                'Service',
-                <>
-                  <Identifier value={pin?.key} label="the service’s fingerprint" />{' '}
-                  <span className="muted">pinned: {pin && db.origins[pin.how]}</span>
-                </>,
-              ],
-            ]}
-          />
-        </>
-      )}
+      <VerdictBox kind={value && (verified ? 'verified' : 'refused')}>
+        {error ? (
+          <ProblemView error={error} retry={retry} />
+        ) : (
+          <Notice tone={verified ? 'healthy' : fault ? 'failed' : 'working'}>
+            <b>{verified ? 'Verified in this browser' : fault ? 'Not verified' : 'Verifying…'}</b>
+            <p>
+              {verified
+                ? 'The pinned service has committed these contents to this collection.'
+                : fault
+                  ? plain(sentence(fault))
+                  : 'This browser fetches the receipt, and checks it against the entry.'}
+            </p>
+          </Notice>
+        )}
+        {entry && (
+          <>
+            <Contents entry={entry} />
+            <Facts
+              rows={[
+                ['Collection', plain(entry.collectionId)],
+                [
+                  'Service',
+                  <>
+                    <Identifier value={pin?.key} label="the service’s fingerprint" />{' '}
+                    <span className="muted">pinned: {pin && db.origins[pin.how]}</span>
+                  </>,
+                ],
+              ]}
+            />
+          </>
+        )}
+      </VerdictBox>
+      {!!listed?.tags?.length && <Facts rows={[['Tags (not proved)', plain(listed.tags.join(', '))]]} />}
       {value?.verdict.steps && (
         <details>
           <summary>What this browser checked</summary>

@@ -109,7 +109,7 @@ export function Backups({ n }: PageProps) {
           value={last ? ago(Date.parse(last.at) - now) : 'never'}
           note={
             last?.verifiedAt && !last.verifiedAt.startsWith('0001')
-              ? 'verified'
+              ? 'checked by the server'
               : last
                 ? last.continual
                   ? 'copied as the ledger grows'

@@ -5,9 +5,10 @@ import { deployed } from '../../changes/bundle'
 import { base64, hex } from '../../crypto/bytes'
 import type { Pin } from '../../crypto/db'
 import { Button, Drop, Mark } from '../../ui/ui'
-import { Verifier, type EvidenceVerdict, type NodeResponses } from '../../verify/verifier'
-import { FileChanged, readBase64 } from '../../verify/chosen_file'
-import { Verdict } from '../../verify/steps'
+import { Verifier, type NodeResponses, type Step } from '../../verify/verifier'
+import { readBase64 } from '../../verify/chosen_file'
+import { Verdict, kindOfEvidence } from '../../verify/steps'
+import { VerdictBox, useVerification } from '../../verify/verdict'
 
 interface NodeRow {
   nodeId: string
@@ -50,40 +51,34 @@ async function fetchResponses(n: api.Network, serviceCertificate: string): Promi
   return out
 }
 
+// The command line gets these over TLS from the attested node. Here they are the word of the managed service, so a
+// match with the policy gets no tick.
+const RELAYED = ['join policy', 'nodes', 'constitution', 'application']
+const asRelayed = (s: Step): Step => (s.result === 'ok' && RELAYED.includes(s.name) ? { ...s, result: 'unproven' } : s)
+
 export function NodeEvidence({ n, pin, up }: { n: api.Network; pin: Pin; up: boolean }) {
   const [policy, setPolicy] = useState<File>()
   const [round, setRound] = useState(0) // of the input
-  const [verdict, setVerdict] = useState<EvidenceVerdict>()
-  const [problem, setProblem] = useState('')
-  const [busy, setBusy] = useState(false)
   const verifier = useRef<Verifier>(undefined)
-  const verify = async () => {
-    setBusy(true)
-    setProblem('')
-    setVerdict(undefined)
-    try {
-      verifier.current ??= new Verifier()
-      setVerdict(
-        await verifier.current.service({
-          answers: await fetchResponses(n, pin.certificate),
-          serviceCert: pin.certificate,
-          policy: policy && (await readBase64(policy)),
-          allowVirtual: false,
-        }),
-      )
-    } catch (e) {
-      setProblem(e instanceof Error ? e.message : String(e))
-      if (e instanceof FileChanged) {
-        setPolicy(undefined)
-        setRound(round + 1)
-      }
-    }
-    setBusy(false)
+  const judge = async () => {
+    verifier.current ??= new Verifier()
+    return verifier.current.service({
+      answers: await fetchResponses(n, pin.certificate),
+      serviceCert: pin.certificate,
+      policy: policy && (await readBase64(policy)),
+      allowVirtual: false,
+    })
   }
+  const clearFiles = () => {
+    setPolicy(undefined)
+    setRound(round + 1)
+  }
+  const { start, busy, problem, value: verdict } = useVerification(judge, [n.name, pin.key, policy], clearFiles)
+  const kind = verdict && kindOfEvidence(verdict)
   return (
     <li>
       <span>
-        <Mark kind={verdict?.hardware && verdict.accepted ? 'verified' : verdict ? 'unverifiable' : 'reported'} />
+        <Mark kind={kind === 'verified' ? 'verified' : verdict ? 'unverifiable' : 'reported'} />
       </span>
       <div className="body stack">
         <div>
@@ -91,27 +86,24 @@ export function NodeEvidence({ n, pin, up }: { n: api.Network; pin: Pin; up: boo
         </div>
         <details>
           <summary>Compare with a policy file</summary>
-          <Drop
-            key={round}
-            label="Policy file"
-            onFiles={([f]) => {
-              setPolicy(f)
-              setVerdict(undefined)
-            }}
-          />
+          <Drop key={round} label="Policy file" onFiles={([f]) => setPolicy(f)} />
         </details>
         <div className="row">
-          <Button onPress={verify} disabled={busy || !up}>
+          <Button onPress={start} disabled={busy || !up}>
             {busy ? 'Verifying…' : 'Verify the evidence'}
           </Button>
         </div>
         <div aria-live="polite">
           {problem && <p className="error">{problem}</p>}
-          {verdict && <Verdict v={verdict} />}
+          {verdict && (
+            <VerdictBox kind={kind}>
+              <Verdict v={{ ...verdict, steps: verdict.steps.map(asRelayed) }} />
+            </VerdictBox>
+          )}
           {verdict && (
             <p className="small muted">
-              The managed service passed on the join policy, the constitution and the application. To get them from the
-              node itself, use the command line.
+              The managed service passed on the list of nodes, the join policy, the constitution and the application. To
+              get them from the node itself, use the command line.
             </p>
           )}
         </div>

@@ -40,7 +40,13 @@ export function CheckRecovery({
         The lost service ran on hardware. This browser sends the share only to code that your policy file allows. Use
         your own file and your own records, not those of the operator.
       </p>
-      <Drop label="Policy file" onFiles={async ([f]) => setPolicy(f && (await readBase64(f)))} />
+      <Drop
+        label="Policy file"
+        onFiles={async ([f]) => {
+          setPolicy(undefined) // if this file is refused, the earlier one must not count
+          setPolicy(f && (await readBase64(f)))
+        }}
+      />
       {before.length > 1 && (
         <>
           <p className="s-attention">

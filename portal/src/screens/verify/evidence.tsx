@@ -3,8 +3,9 @@ import { base64, utf8 } from '../../crypto/bytes'
 import { verifyEvidence as cliLine } from '../../commands'
 import { Button, Check, Cli, Drop, Field, Panel, Title, download } from '../../ui/ui'
 import { Verifier, type EvidenceVerdict } from '../../verify/verifier'
-import { FileChanged, readBase64 } from '../../verify/chosen_file'
-import { Verdict } from '../../verify/steps'
+import { readBase64 } from '../../verify/chosen_file'
+import { Verdict, kindOfEvidence } from '../../verify/steps'
+import { VerdictBox, useVerification } from '../../verify/verdict'
 
 export function VerifyEvidence({ links }: { links?: React.ReactNode }) {
   const [file, setFile] = useState<File>()
@@ -14,40 +15,34 @@ export function VerifyEvidence({ links }: { links?: React.ReactNode }) {
   const [policy, setPolicy] = useState<File>()
   const [round, setRound] = useState(0) // of the inputs
   const [allowVirtual, setAllowVirtual] = useState(false)
-  const [verdicts, setVerdicts] = useState<EvidenceVerdict[]>()
-  const [problem, setProblem] = useState('')
-  const [busy, setBusy] = useState(false)
   const verifier = useRef<Verifier>(undefined)
   const result = useRef<HTMLDivElement>(null)
 
+  const judge = async () => {
+    const report = text.trim() ? base64(utf8(text)) : file && (await readBase64(file))
+    if (!report) throw new Error('No evidence. Choose a file, or paste the evidence.')
+    if (file && text.trim())
+      throw new Error(`There is evidence both in ${file.name} and as text. Clear the text, or reload the page.`)
+    verifier.current ??= new Verifier()
+    return verifier.current.evidence({
+      report,
+      allowVirtual,
+      endorsements: await Promise.all(endorsements.map(readBase64)),
+      uvm: uvm && (await readBase64(uvm)),
+      policy: policy && (await readBase64(policy)),
+    })
+  }
+  const clearFiles = () => {
+    setFile(undefined)
+    setEndorsements([])
+    setUVM(undefined)
+    setPolicy(undefined)
+    setRound(round + 1)
+  }
+  const inputs = [file, text, endorsements, uvm, policy, allowVirtual]
+  const { start, busy, problem, value: verdicts } = useVerification(judge, inputs, clearFiles)
   const verify = async () => {
-    setProblem('')
-    setVerdicts(undefined)
-    setBusy(true)
-    try {
-      const report = text.trim() ? base64(utf8(text)) : file && (await readBase64(file))
-      if (!report) throw new Error('No evidence. Choose a file, or paste the evidence.')
-      verifier.current ??= new Verifier()
-      setVerdicts(
-        await verifier.current.evidence({
-          report,
-          allowVirtual,
-          endorsements: await Promise.all(endorsements.map(readBase64)),
-          uvm: uvm && (await readBase64(uvm)),
-          policy: policy && (await readBase64(policy)),
-        }),
-      )
-    } catch (e) {
-      setProblem(e instanceof Error ? e.message : String(e))
-      if (e instanceof FileChanged) {
-        setFile(undefined)
-        setEndorsements([])
-        setUVM(undefined)
-        setPolicy(undefined)
-        setRound(round + 1)
-      }
-    }
-    setBusy(false)
+    await start()
     setTimeout(() => result.current?.focus(), 0)
   }
 
@@ -66,7 +61,6 @@ export function VerifyEvidence({ links }: { links?: React.ReactNode }) {
             onFiles={([f]) => {
               setFile(f)
               setText('')
-              setVerdicts(undefined)
             }}
           />
           <Field
@@ -96,9 +90,11 @@ export function VerifyEvidence({ links }: { links?: React.ReactNode }) {
         </Panel>
         <div ref={result} tabIndex={-1} aria-live="polite" className="stack">
           {problem && (
-            <Panel tone="red" title="Cannot verify the evidence">
-              <p>{problem}</p>
-            </Panel>
+            <VerdictBox kind="refused">
+              <Panel tone="red" title="Cannot verify the evidence">
+                <p>{problem}</p>
+              </Panel>
+            </VerdictBox>
           )}
           {verdicts?.map((v, i) => (
             <EvidenceResult
@@ -123,17 +119,20 @@ export function VerifyEvidence({ links }: { links?: React.ReactNode }) {
 }
 
 function EvidenceResult({ v, title }: { v: EvidenceVerdict; title?: string }) {
+  const kind = kindOfEvidence(v)
   return (
-    <Panel
-      title={title ?? (v.accepted ? 'Accepted' : 'Refused')}
-      tone={!v.accepted ? 'red' : v.verdict.startsWith('verified') ? undefined : 'amber'}
-      actions={
-        <Button onPress={() => download('verdict.json', JSON.stringify(v, null, 2), 'application/json')}>
-          Download
-        </Button>
-      }
-    >
-      <Verdict v={v} />
-    </Panel>
+    <VerdictBox kind={kind}>
+      <Panel
+        title={title ?? (v.accepted ? 'Accepted' : 'Refused')}
+        tone={!v.accepted ? 'red' : kind === 'verified' ? undefined : 'amber'}
+        actions={
+          <Button onPress={() => download('verdict.json', JSON.stringify(v, null, 2), 'application/json')}>
+            Download
+          </Button>
+        }
+      >
+        <Verdict v={v} />
+      </Panel>
+    </VerdictBox>
   )
 }

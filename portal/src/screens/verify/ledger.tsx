@@ -1,15 +1,12 @@
 import { useInfiniteQuery } from '@tanstack/react-query'
-import { useEffect, useState } from 'react'
+import { useState } from 'react'
 import { useLocation } from 'wouter'
 import * as api from '../../api/portal'
-import { get } from '../../api/http'
 import * as commands from '../../commands'
-import { utf8 } from '../../crypto/bytes'
 import { Button, Cli, EmptyState, Loading, Mark, Panel, ProblemView, Table, Title, download } from '../../ui/ui'
-import { EntryView, Entries } from '../../ui/ledger'
-import { Verifier, type Entry, type ReceiptVerdict } from '../../verify/verifier'
+import { Entries } from '../../ui/ledger'
+import { Transaction } from './transaction'
 import { VerifyAll } from './whole_ledger'
-import { Steps } from '../../verify/steps'
 import { Crumb, type PageProps } from '../../network/page'
 
 export function LedgerPage({ n, trust, txid }: PageProps & { txid?: string }) {
@@ -28,16 +25,8 @@ export function LedgerPage({ n, trust, txid }: PageProps & { txid?: string }) {
   const last = chunks.at(-1)
   const unfinished =
     (!last || last.committed) && Math.max(0, ...(n.status.nodes ?? []).map(x => x.seqno ?? 0)) > (last?.last ?? 0)
-  const [entry, setEntry] = useState<Entry>()
   const [problem, setProblem] = useState<unknown>()
   const at = `/networks/${n.name}/ledger`
-  useEffect(() => {
-    setEntry(undefined)
-    if (!txid) return
-    void get<Entry>(api.ledgerEntryURL(n.name, Number(txid.split('.').pop()))).then(setEntry, e =>
-      setEntry({ error: String(e instanceof Error ? e.message : e), transaction_id: txid } as Entry),
-    )
-  }, [txid, n.name])
   return (
     <>
       <Title crumb={<Crumb n={n} />}>Ledger</Title>
@@ -64,6 +53,7 @@ export function LedgerPage({ n, trust, txid }: PageProps & { txid?: string }) {
               </>
             }
           >
+            <p className="inset muted">This list is the word of the managed service. Open an entry to verify it.</p>
             {unfinished && (
               <p className="inset muted">
                 {last ? `Entries after ${last.last} are` : 'All entries are'} in a chunk that the nodes are still
@@ -72,7 +62,14 @@ export function LedgerPage({ n, trust, txid }: PageProps & { txid?: string }) {
             )}
             <Entries rows={rows} open={r => go(`${at}/${r.tx}`)} />
           </Panel>
-          <Panel flush title="Files">
+          <Panel
+            flush
+            title={
+              <>
+                Files <Mark kind="reported" />
+              </>
+            }
+          >
             {problem !== undefined && <ProblemView error={problem} />}
             <Table
               label="Chunks"
@@ -95,9 +92,9 @@ export function LedgerPage({ n, trust, txid }: PageProps & { txid?: string }) {
                   value: c => c.file,
                 },
                 {
-                  kind: 'status',
+                  kind: 'text',
                   name: 'State',
-                  value: c => (c.committed ? ['healthy', 'Committed'] : ['working', 'Being written']),
+                  value: c => (c.committed ? 'Committed' : 'Being written'),
                   width: 160,
                 },
                 { kind: 'number', name: 'First', value: c => c.first },
@@ -108,13 +105,7 @@ export function LedgerPage({ n, trust, txid }: PageProps & { txid?: string }) {
           </Panel>
         </>
       )}
-      {entry && (
-        <EntryView
-          entry={entry}
-          onClose={() => go(at)}
-          receipt={entry.error ? undefined : <ReceiptOf n={n.name} trust={trust} entry={entry} />}
-        />
-      )}
+      {txid && <Transaction n={n} trust={trust} txid={txid} onClose={() => go(at)} />}
       <details className="how">
         <summary>On the command line</summary>
         <div className="stack">
@@ -123,67 +114,5 @@ export function LedgerPage({ n, trust, txid }: PageProps & { txid?: string }) {
         </div>
       </details>
     </>
-  )
-}
-
-export function ReceiptOf({
-  n,
-  trust,
-  entry,
-}: {
-  n: string
-  trust: PageProps['trust']
-  entry: { transaction_id: string }
-}) {
-  const [verdict, setVerdict] = useState<ReceiptVerdict>()
-  const [raw, setRaw] = useState('')
-  const [busy, setBusy] = useState('')
-  const [error, setError] = useState<unknown>()
-  const fetchIt = async () => {
-    setError(undefined)
-    setBusy('Fetching…')
-    try {
-      let text = ''
-      for (let i = 0; i < 20 && !text; i++) {
-        const r = await api.node<unknown>(n, `node/receipt?transaction_id=${entry.transaction_id}`)
-        if (r.status === 200) text = JSON.stringify(r.body)
-        else await new Promise(ok => setTimeout(ok, 500))
-      }
-      if (!text) throw new Error('The receipt is not ready. Try again in a few seconds.')
-      setRaw(text)
-      const v = new Verifier()
-      setVerdict(await v.receipt(utf8(text), { serviceCert: trust.pin?.certificate ?? '', tx: undefined }))
-      v.end()
-    } catch (e) {
-      setError(e)
-    }
-    setBusy('')
-  }
-  return (
-    <div className="stack">
-      <div className="row">
-        <Button onPress={() => void fetchIt()} disabled={!!busy}>
-          {busy || 'Fetch and verify the receipt'}
-        </Button>
-        {raw && (
-          <Button onPress={() => download(`receipt-${entry.transaction_id}.json`, raw, 'application/json')}>
-            Download receipt
-          </Button>
-        )}
-      </div>
-      {error !== undefined && <ProblemView error={error} />}
-      {verdict && (
-        <div>
-          <p>
-            <b>
-              {verdict.verified
-                ? `Verified: ${verdict.is_signature ? 'a signature' : `transaction ${verdict.transaction_id}`} of the pinned service`
-                : `Not verified: ${verdict.error}`}
-            </b>
-          </p>
-          <Steps steps={verdict.steps} />
-        </div>
-      )}
-    </div>
   )
 }

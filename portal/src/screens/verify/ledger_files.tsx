@@ -1,81 +1,35 @@
-import { useRef, useState } from 'react'
+import { useEffect, useRef, useState } from 'react'
 import { verifyGovernance, verifyLedger as cliLine } from '../../commands'
-import { Button, Cli, Drop, Field, Panel, Title, bytes, download } from '../../ui/ui'
-import { Entries, EntryView } from '../../ui/ledger'
-import { Verifier, type Entry, type LedgerVerdict, type Row } from '../../verify/verifier'
+import { useDerived } from '../../ui/derived'
+import { Button, Cli, Drop, Field, Notice, Panel, ProblemView, Title, bytes, count } from '../../ui/ui'
+import { Entries, EntryDetails, TransactionDialog } from '../../ui/ledger'
+import { VerdictBox, optional, useVerification } from '../../verify/verdict'
+import { Verifier, type LedgerResponse, type Progress, type Row } from '../../verify/verifier'
+import { LedgerResult } from './ledger_result'
 
-interface Named {
-  name: string
-  blob: Blob
-  first: number
-  last: number
-  committed: boolean
-}
-
-// sortChunks sorts files into chunks and others, and reports gaps by the chunks' names.
-export function sortChunks(files: { name: string; blob: Blob }[]): {
-  chunks: Named[]
-  others: string[]
-  notes: string[]
-} {
-  const chunks: Named[] = []
-  const others: string[] = []
-  for (const f of files) {
-    const m = /^ledger_(\d+)(?:-(\d+))?(\.committed)?(\.recovery)?$/.exec(f.name)
-    if (m) chunks.push({ ...f, first: +m[1]!, last: m[2] ? +m[2] : 0, committed: !!m[3] })
-    else others.push(f.name)
-  }
-  chunks.sort((a, b) => a.first - b.first)
-  const notes: string[] = []
-  chunks.forEach((c, i) => {
-    const before = chunks[i - 1]
-    if (!before && c.first !== 1) notes.push(`The ledger starts at ${c.first}: earlier chunks are missing.`)
-    if (before?.last && c.first > before.last + 1)
-      notes.push(`${before.last + 1} to ${c.first - 1} are missing between ${before.name} and ${c.name}.`)
-    if (before?.last && c.first <= before.last) notes.push(`${before.name} and ${c.name} overlap.`)
-    if (!c.committed) notes.push(`${c.name} is not committed: its last entries may still change.`)
-  })
-  return { chunks, others, notes }
-}
-
-export function VerifyLedger({ given, links }: { given?: { name: string; blob: Blob }[]; links?: React.ReactNode }) {
-  const [files, setFiles] = useState(given ?? [])
+export function VerifyLedger({ links }: { links?: React.ReactNode }) {
+  const [files, setFiles] = useState<{ name: string; blob: Blob }[]>([])
   const [cert, setCert] = useState('')
   const [contains, setContains] = useState('')
-  const [progress, setProgress] = useState<{ entries: number; bytes: number; rate: number }>()
-  const [verdict, setVerdict] = useState<LedgerVerdict>()
-  const [problem, setProblem] = useState('')
-  const [entry, setEntry] = useState<Entry>()
-  const [rows, setRows] = useState<Row[]>([])
+  const [progress, setProgress] = useState<Progress>()
   const run = useRef<Verifier>(undefined)
-  const { chunks, others, notes } = sortChunks(files)
-  const total = chunks.reduce((n, c) => n + c.blob.size, 0)
+  const total = files.reduce((n, f) => n + f.blob.size, 0)
 
-  const verify = async () => {
-    run.current?.end()
-    const v = (run.current = new Verifier())
-    setVerdict(undefined)
-    setEntry(undefined)
-    setProblem('')
-    const all: Row[] = []
-    const began = performance.now()
-    setProgress({ entries: 0, bytes: 0, rate: 0 })
-    try {
-      const got = await v.ledger(
-        chunks,
-        { serviceCert: cert.trim() || undefined, contains: contains.trim() || undefined },
-        (entries, done, some) => {
-          all.push(...some)
-          setProgress({ entries, bytes: done, rate: done / ((performance.now() - began) / 1000) })
-        },
-      )
-      setRows(all)
-      setVerdict(got)
-    } catch (e) {
-      setProblem(e instanceof Error ? e.message : String(e))
+  const verify = async (): Promise<Checked> => {
+    const options = {
+      serviceCert: optional('The service certificate', cert),
+      contains: optional('The expected transaction', contains),
+      rows: true,
     }
+    run.current?.end()
+    const verifier = new Verifier()
+    run.current = verifier
     setProgress(undefined)
+    return { verifier, ...(await verifier.ledger(files, options, setProgress)) }
   }
+  const inputs = [files, cert, contains]
+  const { start, busy, problem, value: checked } = useVerification(verify, inputs)
+  useEffect(() => () => run.current?.end(), inputs)
 
   return (
     <>
@@ -88,12 +42,7 @@ export function VerifyLedger({ given, links }: { given?: { name: string; blob: B
           <Drop
             label="Files or a directory, dropped or chosen"
             multiple
-            onFiles={f => {
-              setFiles(f.map(x => ({ name: x.name, blob: x })))
-              setVerdict(undefined) // belongs to the earlier files
-              setRows([])
-              setEntry(undefined)
-            }}
+            onFiles={f => setFiles(f.map(x => ({ name: x.name, blob: x })))}
           />
           <div className="stack">
             <Field
@@ -109,56 +58,40 @@ export function VerifyLedger({ given, links }: { given?: { name: string; blob: B
           rows={3}
           value={cert}
           onChange={setCert}
-          hint="PEM. Without it, the result does not show which service wrote the ledger"
+          hint="PEM, one or several. Without it, the result does not show which service wrote the ledger"
         />
-        {chunks.length > 0 && (
+        {files.length > 0 && (
           <p>
-            {chunks.length} chunks, {bytes(total)}, entries {chunks[0]!.first} to {chunks.at(-1)!.last || 'the end'}.
-            {others.length > 0 &&
-              ` Ignored files: ${others.slice(0, 5).join(', ')}${others.length > 5 ? ' and others' : ''}.`}
+            {count(files.length, 'file')}, {bytes(total)}.
           </p>
         )}
-        {files.length > 0 && !chunks.length && (
-          <p className="error">No chunks of a ledger found. Their names begin with ledger_.</p>
-        )}
-        {notes.map(n => (
-          <p key={n} className="s-attention">
-            {n}
-          </p>
-        ))}
         {total > 2e9 && (
           <p className="s-attention">For more than 2 GB, use the command line: it is many times faster.</p>
         )}
         <div className="row">
-          <Button kind="primary" onPress={verify} disabled={!chunks.length || !!progress}>
+          <Button kind="primary" onPress={start} disabled={!files.length || busy}>
             Verify
           </Button>
-          {progress && <Button onPress={() => run.current?.end()}>Stop</Button>}
+          {busy && <Button onPress={() => run.current?.end()}>Stop</Button>}
         </div>
-        {progress && (
+        {busy && progress && (
           <div aria-live="polite">
-            <progress max={total} value={progress.bytes} aria-label="Verified" />
-            <p className="small muted">
-              {progress.entries} entries, {bytes(progress.bytes)} of {bytes(total)}
-              {progress.rate > 0 && `, ${bytes(progress.rate)}/s`}
-            </p>
+            <progress max={100} value={progress.percent} aria-label="Progress" />
+            <p className="small muted">{progress.text}</p>
           </div>
         )}
       </Panel>
       <div aria-live="polite" className="stack">
         {problem && (
-          <Panel tone="red" title="Verification stopped">
-            <p>{problem}</p>
-          </Panel>
+          <VerdictBox kind="refused">
+            <Panel tone="red" title="Verification stopped">
+              <p>{problem}</p>
+            </Panel>
+          </VerdictBox>
         )}
-        {verdict && <LedgerResult v={verdict} />}
+        {checked && <LedgerResult v={checked.verdict} />}
       </div>
-      {rows.length > 0 && (
-        <Panel title="Entries" flush>
-          <Entries rows={rows} open={async r => setEntry(await run.current!.entry(Number(r.tx.split('.')[1])))} />
-        </Panel>
-      )}
-      {entry && <EntryView entry={entry} onClose={() => setEntry(undefined)} />}
+      {checked?.verdict.consistent && <CheckedEntries {...checked} />}
       <details className="how">
         <summary>On the command line</summary>
         <Cli line={cliLine()} />
@@ -169,62 +102,38 @@ export function VerifyLedger({ given, links }: { given?: { name: string; blob: B
   )
 }
 
-export function LedgerResult({ v }: { v: LedgerVerdict }) {
-  const services = v.services ?? []
+interface Checked extends LedgerResponse {
+  verifier: Verifier // which has returned the rows
+}
+
+function CheckedEntries({ verifier, verdict, rows }: Checked) {
+  const [row, setRow] = useState<Row>()
+  const { value: entry, error } = useDerived(
+    async () => row && verifier.entry(Number(row.tx.split('.')[1])),
+    [verifier, row],
+  )
   return (
-    <Panel
-      title={v.verified ? 'Intact' : 'Not verified'}
-      tone={v.verified ? undefined : 'red'}
-      actions={
-        <Button onPress={() => download('ledger-verdict.json', JSON.stringify(v, null, 2), 'application/json')}>
-          Download
-        </Button>
-      }
-    >
-      {v.error && (
-        <>
-          <p>
-            <b>{v.error}</b>
-          </p>
-          {v.hint && <p>{v.hint}</p>}
-        </>
+    <>
+      <Panel title="Entries" flush>
+        <Entries rows={rows} open={setRow} />
+      </Panel>
+      {row && (
+        <TransactionDialog
+          id={row.tx}
+          entry={entry && { ...entry, signed: row.signed }}
+          onClose={() => setRow(undefined)}
+        >
+          {!verdict.verified && <Notice tone="attention">This page does not know whose ledger this is.</Notice>}
+          {!row.signed && <Notice tone="attention">This entry is unsigned. Anybody could have written it.</Notice>}
+          {row.tx === verdict.good && (
+            <Notice tone="attention">
+              This is the last signature. It covers the earlier entries, but its own rows are unsigned.
+            </Notice>
+          )}
+          {!!error && <ProblemView error={error} />}
+          {entry && <EntryDetails entry={entry} />}
+        </TransactionDialog>
       )}
-      <p className="prose">
-        {v.entries} entries, {v.signatures} signatures
-        {v.good !== '0.0' && (
-          <>
-            : valid up to <b>{v.good}</b>
-          </>
-        )}
-        . {v.verified && 'These files prove nothing about later transactions.'}
-      </p>
-      {v.torn && (
-        <p className="s-attention">
-          {v.torn.file}: the last entry is incomplete ({v.torn.size_bytes} bytes), as after a crash.
-        </p>
-      )}
-      {services.length > 0 && (
-        <div className="table">
-          <table>
-            <thead>
-              <tr>
-                <th>Service from</th>
-                <th>State</th>
-                <th>Key</th>
-              </tr>
-            </thead>
-            <tbody>
-              {services.map(s => (
-                <tr key={s.since}>
-                  <td>{s.since}</td>
-                  <td>{s.status}</td>
-                  <td className="hash">{s.key_id.slice(0, 16)}…</td>
-                </tr>
-              ))}
-            </tbody>
-          </table>
-        </div>
-      )}
-    </Panel>
+    </>
   )
 }

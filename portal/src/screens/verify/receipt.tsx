@@ -2,12 +2,15 @@ import { useEffect, useRef, useState } from 'react'
 import * as db from '../../crypto/db'
 import { base64, hex, sha256, unbase64, utf8 } from '../../crypto/bytes'
 import { decodeText } from '../../crypto/textfile'
-import { parsePEMCertificate, keyFingerprint } from '../../crypto/x509'
+import { decodePEM } from '../../crypto/pem'
+import { useDerived } from '../../ui/derived'
+import { parseCertificate, keyFingerprint } from '../../crypto/x509'
 import { verifyEntry, verifyReceipt } from '../../commands'
 import { Button, Choices, Cli, Drop, Facts, Field, Hash, Panel, Title, download, plain } from '../../ui/ui'
 import { Contents } from '../../verify/contents'
 import { Steps } from '../../verify/steps'
 import { pasted } from '../../verify/pasted'
+import { VerdictBox, optional, useVerification } from '../../verify/verdict'
 import { Verifier, type ReceiptVerdict } from '../../verify/verifier'
 
 let verifier: Verifier | undefined
@@ -40,6 +43,11 @@ export function identitiesOf(pin: db.Pin): Identity[] {
   return all
 }
 
+async function fingerprintsOf(pem: string): Promise<string[]> {
+  const certificates = decodePEM(pem).filter(block => block.type === 'CERTIFICATE')
+  return Promise.all(certificates.map(block => keyFingerprint(parseCertificate(block.bytes))))
+}
+
 export function VerifyReceipt({ links }: { links?: React.ReactNode }) {
   const [receipt, setReceipt] = useState(pasted.text.startsWith('{') ? pasted.text : '')
   const [cert, setCert] = useState(pasted.text.includes('BEGIN CERTIFICATE') ? pasted.text : '')
@@ -47,52 +55,37 @@ export function VerifyReceipt({ links }: { links?: React.ReactNode }) {
   const [tx, setTx] = useState('')
   const [pins, setPins] = useState<db.Pin[]>([])
   const [anchor, setAnchor] = useState('')
-  const [verdict, setVerdict] = useState<ReceiptVerdict>()
-  const [problem, setProblem] = useState('')
-  const [busy, setBusy] = useState(false)
-  const [fingerprint, setFingerprint] = useState('')
   const trusted = pins.flatMap(identitiesOf)
   const result = useRef<HTMLDivElement>(null)
   useEffect(() => {
     pasted.text = ''
     void db.pins().then(setPins, () => setPins([]))
   }, [])
-  useEffect(() => {
-    setFingerprint('')
+  const fingerprints = useDerived(() => fingerprintsOf(cert), [cert]).value
+
+  const {
+    start,
+    busy,
+    problem,
+    value: verdict,
+  } = useVerification(async () => {
+    let body: Uint8Array
     try {
-      if (cert.includes('BEGIN')) void keyFingerprint(parsePEMCertificate(cert)).then(setFingerprint)
+      body = readReceipt(receipt)
     } catch {
-      /* reported when it is used */
+      throw new Error('Not a receipt. Enter the JSON that /app/receipt returns, or a COSE message in base64.')
     }
-  }, [cert])
-
-  useEffect(() => setVerdict(undefined), [receipt, cert, claim, tx])
-
+    if (!cert.includes('BEGIN CERTIFICATE'))
+      throw new Error('No service certificate. Enter it, or choose a pinned network.')
+    verifier ??= new Verifier()
+    return verifier.receipt(body, {
+      serviceCert: cert,
+      tx: optional('The transaction', tx),
+      claimsDigest: claim ? hex(await sha256(utf8(claim))) : undefined,
+    })
+  }, [receipt, cert, claim, tx])
   const verify = async () => {
-    setProblem('')
-    setVerdict(undefined)
-    setBusy(true)
-    try {
-      let body: Uint8Array
-      try {
-        body = readReceipt(receipt)
-      } catch {
-        throw new Error('Not a receipt. Enter the JSON that /app/receipt returns, or a COSE message in base64.')
-      }
-      if (!cert.includes('BEGIN CERTIFICATE'))
-        throw new Error('No service certificate. Enter it, or choose a pinned network.')
-      verifier ??= new Verifier()
-      setVerdict(
-        await verifier.receipt(body, {
-          serviceCert: cert,
-          tx: tx.trim() || undefined,
-          claimsDigest: claim ? hex(await sha256(utf8(claim))) : undefined,
-        }),
-      )
-    } catch (e) {
-      setProblem(e instanceof Error ? e.message : String(e))
-    }
-    setBusy(false)
+    await start()
     setTimeout(() => result.current?.focus(), 0)
   }
 
@@ -106,7 +99,6 @@ export function VerifyReceipt({ links }: { links?: React.ReactNode }) {
             label="Receipt file, JSON or COSE"
             onFiles={async ([f]) => {
               setReceipt('')
-              setVerdict(undefined)
               if (!f) return
               const b = new Uint8Array(await f.arrayBuffer())
               // A COSE message begins so, and no text does.
@@ -135,11 +127,15 @@ export function VerifyReceipt({ links }: { links?: React.ReactNode }) {
             label="Service certificate"
             rows={4}
             value={cert}
-            onChange={setCert}
+            onChange={text => {
+              setAnchor('') // the text is no longer that network's pin
+              setCert(text)
+            }}
             hint={
-              fingerprint ? (
+              fingerprints?.length ? (
                 <>
-                  Fingerprint: <span className="hash">{fingerprint.replace(/.{4}/g, '$& ')}</span>
+                  {fingerprints.length > 1 ? 'Any of these is trusted' : 'Fingerprint'}:{' '}
+                  <span className="hash">{fingerprints.map(f => f.replace(/.{4}(?=.)/g, '$& ')).join(', ')}</span>
                 </>
               ) : (
                 'PEM, from a source that you trust'
@@ -166,11 +162,17 @@ export function VerifyReceipt({ links }: { links?: React.ReactNode }) {
         </Panel>
         <div ref={result} tabIndex={-1} aria-live="polite" className="stack">
           {problem && (
-            <Panel tone="red" title="Cannot verify the receipt">
-              <p>{problem}</p>
-            </Panel>
+            <VerdictBox kind="refused">
+              <Panel tone="red" title="Cannot verify the receipt">
+                <p>{problem}</p>
+              </Panel>
+            </VerdictBox>
           )}
-          {verdict && <Verdict v={verdict} anchor={fingerprint} />}
+          {verdict && (
+            <VerdictBox kind={verdict.verified ? 'verified' : 'refused'}>
+              <Verdict v={verdict} />
+            </VerdictBox>
+          )}
           {!problem && !verdict && (
             <Panel title="Result">
               <p className="muted">The result shows each step of the verification with the computed values.</p>
@@ -186,7 +188,7 @@ export function VerifyReceipt({ links }: { links?: React.ReactNode }) {
   )
 }
 
-function Verdict({ v, anchor }: { v: ReceiptVerdict; anchor: string }) {
+function Verdict({ v }: { v: ReceiptVerdict }) {
   return (
     <Panel
       title={v.verified ? 'Verified' : 'Not verified'}
@@ -199,18 +201,15 @@ function Verdict({ v, anchor }: { v: ReceiptVerdict; anchor: string }) {
     >
       {v.verified ? (
         <p className="prose">
-          {v.is_signature ? (
-            'This is a signature over the ledger'
+          {!v.transaction_id ? (
+            'This receipt names no transaction. It proves only a signature over the ledger'
           ) : (
             <>
               Transaction <b>{v.transaction_id}</b> is in the ledger
             </>
           )}{' '}
-          of the service with the fingerprint{' '}
-          <span className="hash">
-            {anchor.slice(0, 8)}…{anchor.slice(-4)}
-          </span>
-          . The receipt does not prove the time of the transaction or{' '}
+          of the service with the fingerprint <span className="hash">{v.trusted}</span>. The receipt does not prove the
+          time of the transaction or{' '}
           {v.entry ? 'who sent it. It proves this entry:' : 'the content of its private data.'}
         </p>
       ) : (
@@ -221,7 +220,7 @@ function Verdict({ v, anchor }: { v: ReceiptVerdict; anchor: string }) {
           {v.hint && <p>{v.hint}</p>}
         </>
       )}
-      {v.entry && (
+      {v.verified && v.entry && (
         <>
           <Facts rows={[['Collection', plain(v.entry.collectionId)]]} />
           <Contents entry={v.entry} />

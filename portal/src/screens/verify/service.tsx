@@ -1,8 +1,9 @@
 import { useRef, useState } from 'react'
 import { auditService as cliLine } from '../../commands'
 import { Button, Cli, Drop, Facts, Field, Hash, Panel, Title, download } from '../../ui/ui'
-import { FileChanged, readBase64 } from '../../verify/chosen_file'
+import { readBase64 } from '../../verify/chosen_file'
 import { Steps, Verdict, sentence } from '../../verify/steps'
+import { VerdictBox, optional, useVerification } from '../../verify/verdict'
 import { Verifier, type AuditReport } from '../../verify/verifier'
 
 // VerifyService audits a service. recordOf gets the record for an address, in base64: a browser cannot reach a node.
@@ -17,36 +18,27 @@ export function VerifyService({
   const [fingerprint, setFingerprint] = useState('')
   const [files, setFiles] = useState<{ record?: File; receipt?: File; policy?: File }>({})
   const [round, setRound] = useState(0) // of the inputs
-  const [report, setReport] = useState<AuditReport>()
-  const [problem, setProblem] = useState('')
-  const [busy, setBusy] = useState(false)
   const verifier = useRef<Verifier>(undefined)
   const result = useRef<HTMLDivElement>(null)
 
+  const judge = async () => {
+    const record = address.trim() ? await recordOf?.(address) : files.record && (await readBase64(files.record))
+    if (!record) throw new Error(recordOf ? 'Enter an address, or choose a record.' : 'Choose a record.')
+    verifier.current ??= new Verifier()
+    return verifier.current.audit({
+      record,
+      fingerprint: optional('The fingerprint', fingerprint) ?? '',
+      receipt: files.receipt && (await readBase64(files.receipt)),
+      policy: files.policy && (await readBase64(files.policy)),
+    })
+  }
+  const clearFiles = () => {
+    setFiles({})
+    setRound(round + 1)
+  }
+  const { start, busy, problem, value: report } = useVerification(judge, [address, fingerprint, files], clearFiles)
   const audit = async () => {
-    setProblem('')
-    setReport(undefined)
-    setBusy(true)
-    try {
-      const record = address.trim() ? await recordOf?.(address) : files.record && (await readBase64(files.record))
-      if (!record) throw new Error(recordOf ? 'Enter an address, or choose a record.' : 'Choose a record.')
-      verifier.current ??= new Verifier()
-      setReport(
-        await verifier.current.audit({
-          record,
-          fingerprint: fingerprint.trim(),
-          receipt: files.receipt && (await readBase64(files.receipt)),
-          policy: files.policy && (await readBase64(files.policy)),
-        }),
-      )
-    } catch (e) {
-      setProblem(e instanceof Error ? e.message : String(e))
-      if (e instanceof FileChanged) {
-        setFiles({})
-        setRound(round + 1)
-      }
-    }
-    setBusy(false)
+    await start()
     setTimeout(() => result.current?.focus(), 0)
   }
   const drop = (name: keyof typeof files, label: string) => (
@@ -95,11 +87,15 @@ export function VerifyService({
         </Panel>
         <div ref={result} tabIndex={-1} aria-live="polite" className="stack">
           {report ? (
-            <Report r={report} />
+            <VerdictBox kind={!report.accepted ? 'refused' : report.compared ? 'verified' : 'consistent'}>
+              <Report r={report} />
+            </VerdictBox>
           ) : (
-            <Panel tone={problem ? 'red' : undefined} title={problem ? 'Cannot audit the service' : 'Result'}>
-              <p>{problem || "The result says what is verified, and what is only the service's word."}</p>
-            </Panel>
+            <VerdictBox kind={problem ? 'refused' : undefined}>
+              <Panel tone={problem ? 'red' : undefined} title={problem ? 'Cannot audit the service' : 'Result'}>
+                <p>{problem || "The result says what is verified, and what is only the service's word."}</p>
+              </Panel>
+            </VerdictBox>
           )}
         </div>
       </div>

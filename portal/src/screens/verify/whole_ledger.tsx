@@ -2,10 +2,11 @@
 import { useState } from 'react'
 import * as api from '../../api/portal'
 import { Problem } from '../../api/http'
-import { Button, Notice, Panel, ProblemView, bytes, number } from '../../ui/ui'
-import { Verifier, type LedgerVerdict } from '../../verify/verifier'
+import { Button, Panel, ProblemView, bytes } from '../../ui/ui'
+import { VerdictBox, useVerification } from '../../verify/verdict'
+import { Verifier } from '../../verify/verifier'
 import type { Trust } from '../../network/trust'
-import { LedgerResult, sortChunks } from './ledger_files'
+import { LedgerResult } from './ledger_result'
 
 type Chunk = api.LedgerPage['chunks'][number]
 const SIZE_MAX = 2e9 // bytes; the command line is faster for more
@@ -33,59 +34,43 @@ export async function fetchAll(
   }
 }
 
+// Some servers offer complete files only. A browser cannot tell those from before a recovery from another service's.
+const AFTER_RECOVERY =
+  'If the service was recovered a short time ago, its key may have signed only a file that the nodes are still writing. Make a backup, which completes that file, and verify again.'
+
 export function VerifyAll({ n, trust, chunks }: { n: api.Network; trust: Trust; chunks: Chunk[] }) {
-  const [busy, setBusy] = useState('')
-  const [verdict, setVerdict] = useState<LedgerVerdict>()
-  const [later, setLater] = useState(0) // the last entry of complete files, if the present service began after it
-  const [error, setError] = useState<unknown>()
+  const [step, setStep] = useState('')
+  const serviceCert = trust.pin?.certificate ?? '' // the verifier refuses an empty one
   const total = chunks.reduce((s, c) => s + c.size_bytes, 0)
   const verify = async () => {
-    setError(undefined)
-    setVerdict(undefined)
-    setLater(0)
+    setStep('')
     const v = new Verifier()
     try {
       const got = await fetchAll(
         async () => (await api.ledger(n.name, 0)).chunks,
         f => api.chunk(n.name, f),
-        (f, i, all) => setBusy(`Fetching file ${i + 1} of ${all}: ${f}`),
+        (f, i, all) => setStep(`Fetching file ${i + 1} of ${all}: ${f}`),
       )
-      const files = sortChunks(got.files).chunks
       const last = got.chunks.at(-1)
       if (!last)
         throw new Error(
           'The nodes are still writing the first file of the ledger. Make a backup, which completes it, and verify again.',
         )
-      const progress = (e: number, b: number) => setBusy(`Verifying: ${number(e)} entries, ${bytes(b)}`)
-      let result = await v.ledger(files, { serviceCert: trust.pin?.certificate }, progress)
-      // Some services show complete files only. After a recovery, the new identity can be in the next one.
-      if (
-        !result.verified &&
-        last.committed &&
-        result.good !== '0.0' &&
-        /does not belong to this ledger/.test(result.error ?? '')
-      ) {
-        const alone = await v.ledger(files, {}, progress)
-        if (alone.verified) {
-          result = alone
-          setLater(last.last)
-        }
-      }
-      setVerdict(result)
-    } catch (e) {
-      setError(e)
+      const { verdict } = await v.ledger(got.files, { serviceCert }, p => setStep(p.text))
+      return { verdict, advice: last.committed && !verdict.trusted ? AFTER_RECOVERY : undefined }
+    } finally {
+      v.end()
     }
-    v.end()
-    setBusy('')
   }
+  const { start, busy, problem, value } = useVerification(verify, [n.name, serviceCert])
   return (
     <Panel
       title="Verify in this browser"
       actions={
         <Button
           kind="primary"
-          onPress={() => void verify()}
-          disabled={!!busy}
+          onPress={() => void start()}
+          disabled={busy || trust.state === 'unknown'}
           why={total > SIZE_MAX ? 'Use the command line for more than 2 GB.' : undefined}
         >
           {busy ? 'Verifying…' : 'Verify the whole ledger'}
@@ -94,17 +79,15 @@ export function VerifyAll({ n, trust, chunks }: { n: api.Network; trust: Trust; 
     >
       <p className="prose muted">
         Fetches all files of the ledger, {bytes(total)}, and verifies every entry, root and signature against the pinned
-        identity.
+        identity. The result is about those files, not about the lists below.
       </p>
-      {busy && <p aria-live="polite">{busy}</p>}
-      {error !== undefined && <ProblemView error={error} />}
-      {later > 0 && (
-        <Notice tone="attention">
-          These files are intact, up to entry {number(later)}. The pinned identity is newer: it begins in a file that
-          the nodes are still writing. Make a backup, which completes the file, and verify again.
-        </Notice>
+      {busy && <p aria-live="polite">{step}</p>}
+      {problem && (
+        <VerdictBox kind="refused">
+          <ProblemView error={problem} />
+        </VerdictBox>
       )}
-      {verdict && <LedgerResult v={verdict} />}
+      {value && <LedgerResult v={value.verdict} advice={value.advice} />}
     </Panel>
   )
 }
