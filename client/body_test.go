@@ -11,11 +11,13 @@ import (
 	"sync"
 	"testing"
 	"time"
+
+	"synod/internal/lab/fakeledger"
 )
 
 func TestBodyThatJSONWouldEmptyIsRefusedUnsent(t *testing.T) {
 	t.Parallel()
-	n := newMockNode(t, newMockLedger())
+	n := newMockNode(t, fakeledger.New())
 	s := n.connect(t)
 	type transfer struct{ amount int }
 	for _, in := range []any{

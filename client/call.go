@@ -54,6 +54,7 @@ type callOptions struct {
 	retry  string // value of headerRetry
 	claims *[32]byte
 	signed map[string]any
+	err    error // of options that contradict each other
 }
 
 func newCallOptions(opts []CallOption) (o callOptions) {
@@ -78,7 +79,12 @@ func ExpectClaims(claims []byte) CallOption { return ExpectClaimsDigest(sha256.S
 
 // ExpectClaimsDigest demands a receipt for the claims with this SHA-256.
 func ExpectClaimsDigest(digest [32]byte) CallOption {
-	return func(o *callOptions) { o.claims = &digest }
+	return func(o *callOptions) {
+		if o.claims != nil && *o.claims != digest {
+			o.err = errors.New("two options expect different claims, and a receipt has only one digest: pass one")
+		}
+		o.claims = &digest
+	}
 }
 
 // SignedHeader sets a protected header of a call that WithSigner signs, such as ccf.msg.type. The
@@ -130,7 +136,7 @@ func (s *Service) Call(ctx context.Context, r Request, opts ...CallOption) (*Res
 	if err != nil {
 		return nil, err
 	}
-	if err := s.persist(ctx, 0, c.attempt); err != nil {
+	if err := s.persistWatched(ctx, c.attempt); err != nil {
 		return nil, c.failure(err)
 	}
 	resp := c.resp
@@ -141,7 +147,7 @@ func (s *Service) Call(ctx context.Context, r Request, opts ...CallOption) (*Res
 	return res, cmp.Or(errorOf(resp), s.save())
 }
 
-// call is one Call, through all its attempts.
+// call is one Call, through all its attempts. docs/reference/call-protocol.md has the rules.
 type call struct {
 	s *Service
 	callOptions
@@ -159,6 +165,9 @@ type call struct {
 }
 
 func (s *Service) newCall(r Request, o callOptions) (*call, error) {
+	if o.err != nil {
+		return nil, o.err
+	}
 	target, err := resolve(s.nodes[0], r.Path)
 	if err != nil {
 		return nil, err
@@ -288,6 +297,8 @@ func (c *call) send(ctx context.Context, l link) error {
 		effect, err = false, &ConnectionError{err}
 	case is[*UnansweredError](err):
 		err = &ConnectionError{err}
+	case errors.Is(err, errBadTxID):
+		err = &ReceiptError{Err: err}
 	case err == nil:
 		c.txID = cmp.Or(resp.TxID, c.txID)
 		if effect, err = c.judge(resp); err == nil {
@@ -309,7 +320,7 @@ func (c *call) judge(resp *Response) (effect bool, err error) {
 	later := resp.Header.Get("retry-after") != ""
 	switch {
 	case wrote(resp) && resp.TxID.IsZero():
-		return true, errors.New("the node reports a commit without a transaction ID")
+		return true, &ReceiptError{Err: errors.New("the node reports a commit without a transaction ID")}
 	case wrote(resp):
 		return true, nil
 	case resp.TxStatus == synod.TxInvalid:
@@ -318,7 +329,7 @@ func (c *call) judge(resp *Response) (effect bool, err error) {
 		return !resp.WroteNothing, &ConnectionError{fmt.Errorf("transaction %s is still %.20q", resp.TxID, resp.TxStatus)}
 	case resp.Status == http.StatusAccepted && later:
 		return false, &ConnectionError{notReady(resp)}
-	case is[*ConnectionError](retriable(refusal)):
+	case is[*ConnectionError](retriable(refusal)), resp.Status == http.StatusBadGateway && !resp.WroteNothing:
 		return !resp.WroteNothing && (!later || resp.Status != http.StatusServiceUnavailable), &ConnectionError{refusal}
 	case hasCode(refusal, synod.CodeIdempotencyKeyExpired) && !c.ran:
 		return false, &ConnectionError{refusal} // the known root is too old, and a sync renews it
@@ -326,15 +337,22 @@ func (c *call) judge(resp *Response) (effect bool, err error) {
 		return false, refusal
 	case refusal != nil && c.unknown && beforeHandler(resp, refusal):
 		return false, refusal // this says nothing about the earlier attempt
-	case refusal == nil && resp.TxStatus == "" && !resp.TxID.IsZero():
-		return true, fmt.Errorf("the node does not say whether transaction %s is committed: upgrade it", resp.TxID)
+	case refusal == nil && resp.TxStatus == "" && c.needsStatus(resp):
+		return true, &ReceiptError{resp.TxID, errors.New("the response does not say whether the request is committed")}
 	}
 	return false, nil
 }
 
+// needsStatus reports whether a success without x-synod-status could hide a write, or an uncommitted read.
+// A node's own commands, which have no key, and preflights get none.
+func (c *call) needsStatus(resp *Response) bool {
+	mayWrite := c.key != "" && !c.safe && c.r.Method != http.MethodOptions
+	return !resp.TxID.IsZero() || (mayWrite && !resp.WroteNothing)
+}
+
 // beforeHandler reports whether a node has refused a request without finding that its key is new.
 func beforeHandler(resp *Response, refusal error) bool {
-	return resp.TxStatus == "" || resp.TxID.IsZero() || resp.Status == http.StatusUnauthorized ||
+	return resp.TxStatus == "" || resp.TxID.IsZero() || resp.Status == http.StatusUnauthorized || resp.Status == http.StatusTooManyRequests ||
 		hasCode(refusal, synod.CodeIdempotencyKeyReused) || hasCode(refusal, synod.CodeIdempotencyKeyTooShort)
 }
 

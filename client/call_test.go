@@ -7,7 +7,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"maps"
 	"net/http"
 	"net/http/httptest"
 	"path/filepath"
@@ -17,20 +16,21 @@ import (
 
 	"synod"
 	"synod/internal/crypto/cose"
+	"synod/internal/lab/fakeledger"
 	"synod/receipt"
 )
 
 func TestWriteTakesOneRequestAndItsReceiptVerifiesOffline(t *testing.T) {
 	t.Parallel()
-	n := newMockNode(t, newMockLedger())
+	n := newMockNode(t, fakeledger.New())
 	s := n.connect(t)
 	before := len(n.seen("/"))
 	for range 5 {
-		n.ledger.grow(1) // another client's
+		n.ledger.Grow(1) // another client's
 		res := mustWrite(t, s, ExpectClaims([]byte("1")))
 		claims := sha256.Sum256([]byte("1"))
-		_, err := sure(receipt.ParseCOSE(res.Receipt.Bytes)).Verify(receipt.Options{ServiceCert: []byte(n.ledger.id.cert), TxID: res.TxID, Claims: &claims})
-		if err != nil || !res.Wrote || res.Replayed || res.Receipt.ClaimsDigest != claims || s.State().Root.Root != n.ledger.newest().Root {
+		_, err := sure(receipt.ParseCOSE(res.Receipt.Bytes)).Verify(receipt.Options{ServiceCert: []byte(n.ledger.ID.Cert), TxID: res.TxID, Claims: &claims})
+		if err != nil || !res.Wrote || res.Replayed || res.Receipt.ClaimsDigest != claims || s.State().Root.Root != n.ledger.Newest().Root {
 			t.Fatalf("got %+v, %v", res, err)
 		}
 	}
@@ -51,9 +51,9 @@ func TestWriteTakesOneRequestAndItsReceiptVerifiesOffline(t *testing.T) {
 
 func TestMissingProofsAreFetched(t *testing.T) {
 	t.Parallel()
-	n := newMockNode(t, newMockLedger())
+	n := newMockNode(t, fakeledger.New())
 	s := n.connect(t)
-	n.lie("/app/write", editing(func(h http.Header, _ *mockLedger) { h.Del(headerCOSEReceipt); h.Del(headerConsistency) }))
+	n.lie("/app/write", editing(func(h http.Header, _ *fakeledger.Ledger) { h.Del(headerCOSEReceipt); h.Del(headerConsistency) }))
 	n.lieInTurn("/node/receipt/cose", refusing(202, "NotYet"), refusing(404, synod.CodeTransactionPendingOrUnknown))
 	n.lieInTurn("/node/consistency", hangUp)
 	first := mustWrite(t, s)
@@ -68,8 +68,8 @@ func TestMissingProofsAreFetched(t *testing.T) {
 
 func TestFalseReceiptsAreRefused(t *testing.T) {
 	t.Parallel()
-	receiptOf := func(h http.Header, l *mockLedger, at synod.SeqNo) {
-		h.Set(headerCOSEReceipt, base64.StdEncoding.EncodeToString(l.receipt(at)))
+	receiptOf := func(h http.Header, l *fakeledger.Ledger, at synod.SeqNo) {
+		h.Set(headerCOSEReceipt, base64.StdEncoding.EncodeToString(l.Receipt(at)))
 		h.Del(headerConsistency)
 	}
 	for name, tc := range map[string]struct {
@@ -79,37 +79,37 @@ func TestFalseReceiptsAreRefused(t *testing.T) {
 	}{
 		"signature": {lie: flipping(headerCOSEReceipt, -1), want: receipt.ErrBadSignature},
 		"no CBOR":   {lie: flipping(headerCOSEReceipt, 0), want: receipt.ErrMalformed},
-		"no base64": {lie: editing(func(h http.Header, _ *mockLedger) { h.Set(headerCOSEReceipt, "?") }), want: receipt.ErrMalformed},
+		"no base64": {lie: editing(func(h http.Header, _ *fakeledger.Ledger) { h.Set(headerCOSEReceipt, "?") }), want: receipt.ErrMalformed},
 		"another transaction's": {
-			lie: editing(func(h http.Header, l *mockLedger) { receiptOf(h, l, 3) }), want: receipt.ErrTxIDMismatch,
+			lie: editing(func(h http.Header, l *fakeledger.Ledger) { receiptOf(h, l, 3) }), want: receipt.ErrTxIDMismatch,
 		},
 		"an old transaction with its ID": {
-			lie: editing(func(h http.Header, l *mockLedger) { receiptOf(h, l, 1); h.Set(headerTxID, "2.1") }), want: receipt.ErrTxIDMismatch,
+			lie: editing(func(h http.Header, l *fakeledger.Ledger) { receiptOf(h, l, 1); h.Set(headerTxID, "2.1") }), want: receipt.ErrTxIDMismatch,
 		},
 		"an old transaction as a replay": {
-			lie: editing(func(h http.Header, l *mockLedger) {
+			lie: editing(func(h http.Header, l *fakeledger.Ledger) {
 				receiptOf(h, l, 1)
 				h.Set(headerTxID, "2.1")
 				h.Set(headerReplayed, "true")
 			}), want: receipt.ErrTxIDMismatch,
 		},
 		"a false leaf below the signature that was just verified": {
-			lie: editing(func(h http.Header, l *mockLedger) {
-				forged := l.copy()
-				forged.entries[3].leaf.CommitEvidence = "ce:2.5:00"
+			lie: editing(func(h http.Header, l *fakeledger.Ledger) {
+				forged := l.Copy()
+				forged.Entries[3].Leaf.CommitEvidence = "ce:2.5:00"
 				receiptOf(h, forged, 3)
 			}), want: receipt.ErrBadSignature,
 		},
 		"another service's": {
-			lie: editing(func(h http.Header, _ *mockLedger) { receiptOf(h, newMockLedger().grow(1), 5) }), want: receipt.ErrWrongService,
+			lie: editing(func(h http.Header, _ *fakeledger.Ledger) { receiptOf(h, fakeledger.New().Grow(1), 5) }), want: receipt.ErrWrongService,
 		},
 		"another service's, from the past": {
-			lie: editing(func(h http.Header, _ *mockLedger) { receiptOf(h, newMockLedger(), 1); h.Set(headerTxID, "2.1") }), want: receipt.ErrFork,
+			lie: editing(func(h http.Header, _ *fakeledger.Ledger) { receiptOf(h, fakeledger.New(), 1); h.Set(headerTxID, "2.1") }), want: receipt.ErrFork,
 		},
 		"other claims": {opts: []CallOption{ExpectClaims([]byte("2"))}, want: receipt.ErrClaimsMismatch},
 	} {
 		t.Run(name, func(t *testing.T) {
-			n := newMockNode(t, newMockLedger())
+			n := newMockNode(t, fakeledger.New())
 			s := n.connect(t)
 			before := s.State().Root
 			n.lie("/app/write", tc.lie)
@@ -124,77 +124,16 @@ func TestFalseReceiptsAreRefused(t *testing.T) {
 	}
 }
 
-func TestWriteTakesEffectOnceThroughFailures(t *testing.T) {
+func TestHugeResponseLeavesTheOutcomeUnknown(t *testing.T) {
 	t.Parallel()
-	for name, tc := range map[string]struct {
-		lie      lie
-		replayed bool
-	}{
-		"dropped response": {after(hangUp), true},
-		"dropped request":  {hangUp, false},
-		"lost forward":     {after(refusing(504, "")), true},
-		"lost session":     {after(refusing(500, synod.CodeSessionConsistencyLost)), true},
-		"pending":          {editing(func(h http.Header, _ *mockLedger) { h.Set(headerStatus, "Pending") }), true},
-		"invalid":          {refusing(503, synod.CodeTransactionReplicationFailed, headerStatus, "Invalid", headerTxID, "2.9"), false},
-		"busy":             {refusing(503, synod.CodeNodeBusy, "retry-after", "1"), false},
-		"root too old":     {refusing(410, synod.CodeIdempotencyKeyExpired), false},
-	} {
-		t.Run(name, func(t *testing.T) {
-			n := newMockNode(t, newMockLedger())
-			s := n.connect(t)
-			n.lieInTurn("/app/write", tc.lie)
-			res, writes := mustWrite(t, s), n.seen("/app/write")
-			if res.Replayed != tc.replayed || n.ledger.calls() != 1 || len(writes) != 2 || writes[0].Header.Get(headerKey) != writes[1].Header.Get(headerKey) {
-				t.Fatalf("got %+v after %d requests and %d writes", res, len(writes), n.ledger.calls())
-			}
-			if got := writes[1].Header.Get(headerRetry); got != "4" {
-				t.Errorf("the retry names the size %q, want that before the first attempt", got)
-			}
-			if all := n.seen("/"); all[len(all)-2].URL.Path != "/node/root" {
-				t.Error("no sync before the retry")
-			}
-		})
-	}
-}
-
-func TestUnknownOutcomeCanBeResumed(t *testing.T) {
-	t.Parallel()
-	read := []string{headerStatus, "Committed", headerWrote, "nothing", headerTxID, "2.4"}
-	for name, lies := range map[string][]lie{
-		"forgotten key":     {after(hangUp), refusing(410, synod.CodeIdempotencyKeyExpired, read...)},
-		"expired token":     {after(hangUp), refusing(401, synod.CodeInvalidAuthenticationInfo, read...)},
-		"other credentials": {after(hangUp), refusing(422, synod.CodeIdempotencyKeyReused, read...)},
-		"huge body":         {after(endless)},
-		"older release":     {editing(func(h http.Header, _ *mockLedger) { h.Del(headerStatus) })},
-		"no ID":             {editing(func(h http.Header, _ *mockLedger) { h.Del(headerTxID) })},
-	} {
-		t.Run(name, func(t *testing.T) {
-			n := newMockNode(t, newMockLedger())
-			s := n.connect(t, WithTimeout(time.Hour), WithCallTimeout(time.Hour)) // a busy machine reads the huge body slowly
-			n.lieInTurn("/app/write", lies...)
-			err := tryWrite(t, s)
-			wantStage(t, err, StageCommit)
-			unknown, _ := errors.AsType[*CommitError](err)
-			if strings.Contains(err.Error(), unknown.IdempotencyKey) {
-				t.Errorf("the message has the key: %v", err)
-			}
-			if res := mustWrite(t, s, Resume(unknown)); !res.Replayed || n.ledger.calls() != 1 || unknown.Since != 4 {
-				t.Errorf("got %+v after %d writes, since %d", res, n.ledger.calls(), unknown.Since)
-			}
-		})
-	}
-}
-
-// The endpoint decides whether a request writes, not its method.
-func TestRepeatedGetNamesItsFirstRoot(t *testing.T) {
-	t.Parallel()
-	n := newMockNode(t, newMockLedger())
-	s := n.connect(t)
-	n.lieInTurn("/app/write", after(refusing(504, "")), refusing(410, synod.CodeIdempotencyKeyExpired))
-	_, err := s.Read(t.Context(), "/app/write", nil)
+	n := newMockNode(t, fakeledger.New())
+	s := n.connect(t, WithTimeout(time.Hour), WithCallTimeout(time.Hour)) // a busy machine reads the huge body slowly
+	n.lieInTurn("/app/write", after(endless))
+	err := tryWrite(t, s)
 	wantStage(t, err, StageCommit)
-	if got := n.seen("/app/write")[1].Header.Get(headerRetry); got != "4" {
-		t.Errorf("the retry names the size %q, want that before the first attempt", got)
+	unknown, _ := errors.AsType[*CommitError](err)
+	if res := mustWrite(t, s, Resume(unknown)); !res.Replayed || n.ledger.Calls() != 1 {
+		t.Errorf("got %+v after %d writes", res, n.ledger.Calls())
 	}
 }
 
@@ -207,17 +146,17 @@ func TestStageAtTheDeadlineSaysWhetherAnythingRan(t *testing.T) {
 	}{
 		"busy":       {"/app/write", refusing(503, synod.CodeNodeBusy, "retry-after", "1"), StageConnection},
 		"unanswered": {"/app/write", hangUp, StageCommit},
-		"no receipt": {"/app/write", editing(func(h http.Header, _ *mockLedger) { h.Del(headerCOSEReceipt) }), StageReceipt},
+		"no receipt": {"/app/write", editing(func(h http.Header, _ *fakeledger.Ledger) { h.Del(headerCOSEReceipt) }), StageReceipt},
 		"governance": {"/gov/x", hangUp, StageCommit},
 	} {
 		t.Run(name, func(t *testing.T) {
-			n := newMockNode(t, newMockLedger())
+			n := newMockNode(t, fakeledger.New())
 			s := n.connect(t)
 			ctx, cancel := context.WithCancel(t.Context())
 			defer cancel()
 			n.lie(tc.path, tc.first)
 			n.lie("/node/receipt/cose", hangUp)
-			n.lie("/node/root", func(http.ResponseWriter, *http.Request, *mockLedger) { cancel(); panic(http.ErrAbortHandler) })
+			n.lie("/node/root", func(http.ResponseWriter, *http.Request, *fakeledger.Ledger) { cancel(); panic(http.ErrAbortHandler) })
 			_, err := s.Write(ctx, tc.path, 1, nil)
 			wantStage(t, err, tc.want)
 			if keyed := tc.path == "/app/write"; errors.Is(err, context.Canceled) != keyed {
@@ -229,19 +168,19 @@ func TestStageAtTheDeadlineSaysWhetherAnythingRan(t *testing.T) {
 
 func TestNextNodeTakesOver(t *testing.T) {
 	t.Parallel()
-	l := newMockLedger()
+	l := fakeledger.New()
 	a, b := newMockNode(t, l), newMockNode(t, l)
 	s := a.connect(t, WithNodes(b.URL))
 	a.Close()
-	if mustWrite(t, s); l.calls() != 1 || s.Client().URL() != b.URL {
-		t.Errorf("%d writes, at %s", l.calls(), s.Client().URL())
+	if mustWrite(t, s); l.Calls() != 1 || s.Client().URL() != b.URL {
+		t.Errorf("%d writes, at %s", l.Calls(), s.Client().URL())
 	}
 }
 
 func TestRedirectLeadsOnlyToNodesOfTheService(t *testing.T) {
 	t.Parallel()
-	l := newMockLedger()
-	follower, primary, impostor := newMockNode(t, l), newMockNode(t, l), newMockNode(t, newMockLedger())
+	l := fakeledger.New()
+	follower, primary, impostor := newMockNode(t, l), newMockNode(t, l), newMockNode(t, fakeledger.New())
 	plain := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) { t.Error("a request without TLS") }))
 	defer plain.Close()
 	s := follower.connect(t, WithToken("secret"))
@@ -261,28 +200,12 @@ func TestRedirectLeadsOnlyToNodesOfTheService(t *testing.T) {
 	}
 }
 
-func TestRedirectOfHandlerThatWroteIsTheResult(t *testing.T) {
-	t.Parallel()
-	l := newMockLedger()
-	n := newMockNode(t, l)
-	n.lie("/app/write", func(w http.ResponseWriter, r *http.Request, honest *mockLedger) {
-		written := httptest.NewRecorder()
-		honest.ServeHTTP(written, r)
-		maps.Copy(w.Header(), written.Header())
-		http.Redirect(w, r, "/app/read", http.StatusTemporaryRedirect)
-	})
-	res, err := n.connect(t).Call(t.Context(), Request{Method: http.MethodPost, Path: "/app/write"})
-	if err != nil || !res.Wrote || res.Status != http.StatusTemporaryRedirect || len(n.seen("/app/read")) != 0 {
-		t.Errorf("got %+v, %v", res, err)
-	}
-}
-
 func TestSignerSignsBodies(t *testing.T) {
 	t.Parallel()
 	_, signer := newMember(t)
-	n := newMockNode(t, newMockLedger())
+	n := newMockNode(t, fakeledger.New())
 	s := n.connect(t, WithSigner(signer))
-	n.lie("/app/write", func(w http.ResponseWriter, r *http.Request, l *mockLedger) {
+	n.lie("/app/write", func(w http.ResponseWriter, r *http.Request, l *fakeledger.Ledger) {
 		m := sure(cose.Parse(sure(io.ReadAll(r.Body))))
 		kind, _, _ := m.Text("ccf.msg.type")
 		_, dated, _ := m.Uint("ccf.msg.created_at")
@@ -298,7 +221,7 @@ func TestSignerSignsBodies(t *testing.T) {
 
 func TestBadRequestsAreRefusedUnsent(t *testing.T) {
 	t.Parallel()
-	n := newMockNode(t, newMockLedger())
+	n := newMockNode(t, fakeledger.New())
 	token := "\ufeffsecret\r\n"
 	s := n.connect(t, WithTokenFunc(func(context.Context) (string, error) { return token, nil }))
 	before := len(n.seen("/"))
@@ -314,6 +237,7 @@ func TestBadRequestsAreRefusedUnsent(t *testing.T) {
 		wantStage(t, err, "")
 	}
 	wantStage(t, tryWrite(t, s, SignedHeader("a", "b")), "")
+	wantStage(t, tryWrite(t, s, ExpectClaims(nil), ExpectClaims([]byte("1"))), "")
 	token = "sec\nret"
 	err := tryWrite(t, s)
 	if wantStage(t, err, ""); len(n.seen("/")) != before || strings.Contains(fmt.Sprintf("%v %+v %#v", err, s, s), "sec") {
@@ -325,7 +249,7 @@ func TestBadRequestsAreRefusedUnsent(t *testing.T) {
 func BenchmarkVerifyWrite(b *testing.B) {
 	for name, opts := range map[string][]Option{"memory": nil, "state file": {WithStateFile(filepath.Join(b.TempDir(), "state.json"))}} {
 		b.Run(name, func(b *testing.B) {
-			n := newMockNode(b, newMockLedger())
+			n := newMockNode(b, fakeledger.New())
 			s := n.connect(b, opts...)
 			s.Client().http.Transport = untimed{b, n.ledger}
 			for b.Loop() {
@@ -338,7 +262,7 @@ func BenchmarkVerifyWrite(b *testing.B) {
 // untimed serves requests while the benchmark's clock stands still.
 type untimed struct {
 	b      *testing.B
-	ledger *mockLedger
+	ledger *fakeledger.Ledger
 }
 
 func (u untimed) RoundTrip(r *http.Request) (*http.Response, error) {

@@ -7,6 +7,7 @@ import (
 	"encoding/pem"
 	"errors"
 	"fmt"
+	"log/slog"
 	"net"
 	"net/http"
 	"net/url"
@@ -88,11 +89,12 @@ type options struct {
 	stateFile    string
 	nodes        []*url.URL
 	callTimeout  time.Duration
+	logger       *slog.Logger
 }
 
 // WithServiceCertificate sets the PEM certificate of the service. Nodes must present a
 // certificate that it signed directly, for the host in the URL: intermediate CAs are
-// refused. Dial requires this option.
+// refused. Of several certificates, only the first counts. Dial requires this option.
 func WithServiceCertificate(certPEM []byte) Option {
 	return func(o *options) error {
 		certPEM, err := textfile.PEM(certPEM)

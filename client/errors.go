@@ -124,14 +124,14 @@ func (e *CommitError) Unwrap() error { return e.Err }
 // ReceiptError means that a receipt or a signed root is missing or invalid. The write that it was
 // to prove may be committed.
 type ReceiptError struct {
-	TxID synod.TxID // zero for a root
+	TxID synod.TxID // zero for a root, and if the response names no transaction
 	Err  error      // often wraps an error of package receipt
 }
 
 // Error returns the transaction and the cause.
 func (e *ReceiptError) Error() string {
 	if e.TxID.IsZero() {
-		return "the service's signed root is refused: " + e.Err.Error()
+		return "the service's proof is refused: " + e.Err.Error()
 	}
 	return fmt.Sprintf("transaction %s has no valid receipt: %s", e.TxID, e.Err)
 }

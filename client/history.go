@@ -83,7 +83,7 @@ func (l link) newestRoot(ctx context.Context, since synod.SeqNo, header http.Hea
 		err = l.id.verify(out.Root)
 	}
 	if errors.Is(err, errEarlierKey) {
-		return offer{}, &ConnectionError{err} // a recovered service has signed nothing yet
+		return offer{}, &ConnectionError{&ReceiptError{Err: err}} // a recovered service may have signed nothing yet
 	}
 	if err != nil {
 		return offer{}, &ReceiptError{Err: err}

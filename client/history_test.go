@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"synod"
+	"synod/internal/lab/fakeledger"
 	"synod/receipt"
 )
 
@@ -53,9 +54,9 @@ func TestOtherHistoriesAreCaught(t *testing.T) {
 	} {
 		for _, how := range []string{"sync", "restart", "open connection"} {
 			t.Run(name+"/"+how, func(t *testing.T) {
-				l := newMockLedger()
-				old := l.copy().grow(tc.writes)
-				n := newMockNode(t, l.grow(3))
+				l := fakeledger.New()
+				old := l.Copy().Grow(tc.writes)
+				n := newMockNode(t, l.Grow(3))
 				s := n.connect(t)
 				before := s.State()
 				switch how {
@@ -66,7 +67,7 @@ func TestOtherHistoriesAreCaught(t *testing.T) {
 				case "restart":
 					n.swap(old)
 					s.Close() // as net/http does when the node closes an idle connection
-					if _ = wantHistory(t, s, n, before, tryWrite(t, s), tc.bySync); old.calls() != 0 {
+					if _ = wantHistory(t, s, n, before, tryWrite(t, s), tc.bySync); old.Calls() != 0 {
 						t.Error("the client has written to the other history")
 					}
 				default:
@@ -80,9 +81,9 @@ func TestOtherHistoriesAreCaught(t *testing.T) {
 
 func TestOldReceiptFromAnotherBranchYieldsTheFork(t *testing.T) {
 	t.Parallel()
-	l := newMockLedger()
-	other := l.copy().grow(4)
-	n := newMockNode(t, l.grow(3))
+	l := fakeledger.New()
+	other := l.Copy().Grow(4)
+	n := newMockNode(t, l.Grow(3))
 	s := n.connect(t)
 	before := s.State()
 	n.swap(other)
@@ -94,13 +95,13 @@ func TestBadProofsAreCaught(t *testing.T) {
 	t.Parallel()
 	for name, answer := range map[string]any{"in the header": nil, "empty": object{"proof": []string{}}, "no JSON": "<html>"} {
 		t.Run(name, func(t *testing.T) {
-			n := newMockNode(t, newMockLedger())
+			n := newMockNode(t, fakeledger.New())
 			s := n.connect(t)
 			before := s.State()
 			n.lie("/app/write", flipping(headerConsistency, 0))
 			if answer != nil {
-				n.lie("/app/write", editing(func(h http.Header, _ *mockLedger) { h.Del(headerConsistency) }))
-				n.lie("/node/consistency", func(w http.ResponseWriter, _ *http.Request, _ *mockLedger) { reply(w, 200, answer) })
+				n.lie("/app/write", editing(func(h http.Header, _ *fakeledger.Ledger) { h.Del(headerConsistency) }))
+				n.lie("/node/consistency", func(w http.ResponseWriter, _ *http.Request, _ *fakeledger.Ledger) { reply(w, 200, answer) })
 			}
 			_ = wantHistory(t, s, n, before, tryWrite(t, s), BadProof)
 		})
@@ -109,32 +110,34 @@ func TestBadProofsAreCaught(t *testing.T) {
 
 func TestFalseRootsAreRefused(t *testing.T) {
 	t.Parallel()
-	n := newMockNode(t, newMockLedger())
+	n := newMockNode(t, fakeledger.New())
 	s := n.connect(t)
-	genuine := n.ledger.newest()
+	genuine := n.ledger.Newest()
 	for _, root := range []*receipt.SignedRoot{
 		nil,
 		{TxID: genuine.TxID, Root: [32]byte{1}, Signature: genuine.Signature},
 		{TxID: synod.TxID{View: 2, SeqNo: 99}, Root: genuine.Root, Signature: genuine.Signature},
 	} {
-		n.lie("/node/root", func(w http.ResponseWriter, _ *http.Request, _ *mockLedger) { reply(w, 200, object{"root": root}) })
+		n.lie("/node/root", func(w http.ResponseWriter, _ *http.Request, _ *fakeledger.Ledger) {
+			reply(w, 200, object{"root": root})
+		})
 		_, err := s.Sync(t.Context())
 		wantStage(t, err, StageReceipt)
 		wantStage(t, tryWrite(t, s), StageReceipt)
 	}
-	if n.ledger.calls() != 0 || s.State().Root.Root != genuine.Root {
+	if n.ledger.Calls() != 0 || s.State().Root.Root != genuine.Root {
 		t.Error("a false root had an effect")
 	}
 }
 
 func TestLaggingFollowerRaisesNoAlarm(t *testing.T) {
 	t.Parallel()
-	l := newMockLedger()
-	behind := l.copy()
-	n := newMockNode(t, l.grow(2))
+	l := fakeledger.New()
+	behind := l.Copy()
+	n := newMockNode(t, l.Grow(2))
 	s := n.connect(t)
 	lagging := func(linearizable lie) lie {
-		return func(w http.ResponseWriter, r *http.Request, l *mockLedger) {
+		return func(w http.ResponseWriter, r *http.Request, l *fakeledger.Ledger) {
 			if r.Header.Get("x-synod-consistency") == "linearizable" {
 				linearizable(w, r, l)
 			} else {
@@ -145,13 +148,13 @@ func TestLaggingFollowerRaisesNoAlarm(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
 	cutOff := lagging(refusing(503, synod.CodeInternalError, "retry-after", "1"))
-	n.lieInTurn("/node/root", cutOff, cutOff, func(http.ResponseWriter, *http.Request, *mockLedger) { cancel(); panic(http.ErrAbortHandler) })
+	n.lieInTurn("/node/root", cutOff, cutOff, func(http.ResponseWriter, *http.Request, *fakeledger.Ledger) { cancel(); panic(http.ErrAbortHandler) })
 	_, err := s.Sync(ctx)
 	wantStage(t, err, StageConnection)
 
-	n.lie("/node/root", lagging(editing(func(http.Header, *mockLedger) {})))
-	l.grow(1)
-	if root, err := s.Sync(t.Context()); err != nil || root.Root != l.newest().Root {
+	n.lie("/node/root", lagging(editing(func(http.Header, *fakeledger.Ledger) {})))
+	l.Grow(1)
+	if root, err := s.Sync(t.Context()); err != nil || root.Root != l.Newest().Root {
 		t.Errorf("got %v, %v", root, err)
 	}
 }
@@ -159,7 +162,7 @@ func TestLaggingFollowerRaisesNoAlarm(t *testing.T) {
 func TestConcurrentWritersRaiseNoAlarm(t *testing.T) {
 	t.Parallel()
 	file := filepath.Join(t.TempDir(), "state.json")
-	n := newMockNode(t, newMockLedger())
+	n := newMockNode(t, fakeledger.New())
 	s := n.connect(t, WithStateFile(file))
 	var wg sync.WaitGroup
 	for i := range 8 {
@@ -177,8 +180,8 @@ func TestConcurrentWritersRaiseNoAlarm(t *testing.T) {
 		})
 	}
 	wg.Wait()
-	if saved := readState(t, file); n.ledger.calls() != 64 || saved.Root.Root != n.ledger.newest().Root {
-		t.Errorf("%d writes, and the file has the root of %s", n.ledger.calls(), saved.Root.TxID)
+	if saved := readState(t, file); n.ledger.Calls() != 64 || saved.Root.Root != n.ledger.Newest().Root {
+		t.Errorf("%d writes, and the file has the root of %s", n.ledger.Calls(), saved.Root.TxID)
 	}
 }
 
@@ -186,11 +189,11 @@ func TestConcurrentWritersRaiseNoAlarm(t *testing.T) {
 func TestConcurrentWritersOnTwoBranchesAreCaught(t *testing.T) {
 	t.Parallel()
 	for _, ahead := range []int{0, 2} {
-		n := newMockNode(t, newMockLedger())
-		other := n.ledger.copy().grow(ahead)
+		n := newMockNode(t, fakeledger.New())
+		other := n.ledger.Copy().Grow(ahead)
 		s := n.connect(t)
 		var before State
-		n.lieInTurn("/app/write", func(w http.ResponseWriter, r *http.Request, _ *mockLedger) {
+		n.lieInTurn("/app/write", func(w http.ResponseWriter, r *http.Request, _ *fakeledger.Ledger) {
 			if err := tryWrite(t, s); err != nil {
 				t.Error(err)
 			}
@@ -206,7 +209,7 @@ func TestConcurrentWritersOnTwoBranchesAreCaught(t *testing.T) {
 
 func TestChecksAreRepeatedWhenDue(t *testing.T) {
 	t.Parallel()
-	n := newMockNode(t, newMockLedger())
+	n := newMockNode(t, fakeledger.New())
 	s := n.connect(t)
 	want := func(why string, trustChecks, syncs int) {
 		t.Helper()
@@ -219,8 +222,8 @@ func TestChecksAreRepeatedWhenDue(t *testing.T) {
 	want("after a minute", 1, 2)
 	s.checked.Load().trusted = time.Now().Add(-2 * trustAgeMax)
 	want("after ten minutes", 2, 3)
-	elected := n.ledger.copy()
-	elected.view++
+	elected := n.ledger.Copy()
+	elected.View++
 	n.swap(elected)
 	want("before the new view shows", 2, 3)
 	want("in a new view", 3, 4)

@@ -29,9 +29,13 @@ type Receipt struct {
 // recovery. Of the options, only ExpectClaims and ExpectClaimsDigest apply. A signature
 // transaction has no such receipt.
 func (s *Service) Receipt(ctx context.Context, id synod.TxID, opts ...CallOption) (*Receipt, error) {
+	o := newCallOptions(opts)
+	if o.err != nil {
+		return nil, o.err
+	}
 	var proven *Receipt
-	err := s.persist(ctx, 0, func(ctx context.Context, l link) (err error) {
-		proven, err = s.prove(ctx, l, &Response{TxID: id}, 0, newCallOptions(opts).claims)
+	err := s.persistWatched(ctx, func(ctx context.Context, l link) (err error) {
+		proven, err = s.prove(ctx, l, &Response{TxID: id}, 0, o.claims)
 		return err
 	})
 	if err != nil {

@@ -78,6 +78,9 @@ var ErrTooLarge = errors.New("response body too large")
 // errNotSent means that no part of a request was sent.
 var errNotSent = errors.New("send request")
 
+// errBadTxID means that the transaction ID of a response cannot be read.
+var errBadTxID = errors.New("read the response's transaction ID")
+
 // UnansweredError is the error for a request that was sent, but got no complete response.
 // The service may have executed it.
 type UnansweredError struct {
@@ -324,7 +327,7 @@ func readResponse(response *http.Response, method, target string) (*Response, er
 	}
 	if text := response.Header.Get(headerTxID); text != "" {
 		if resp.TxID, err = synod.ParseTxID(text); err != nil {
-			return nil, fmt.Errorf("read response: %w", err)
+			return nil, fmt.Errorf("%w: %w", errBadTxID, err)
 		}
 	}
 	if text := response.Header.Get(headerReceipt); text != "" {

@@ -5,29 +5,31 @@ import (
 	"net/http"
 	"strings"
 	"testing"
+
+	"synod/internal/lab/fakeledger"
 )
 
 // forAnother serves another caller's request in place of this one, and sends that response.
-func forAnother(w http.ResponseWriter, r *http.Request, l *mockLedger) {
+func forAnother(w http.ResponseWriter, r *http.Request, l *fakeledger.Ledger) {
 	other := r.Clone(r.Context())
 	other.Header.Set(headerKey, "secret-of-another")
 	named(w, other, l)
 }
 
 // named is the true response of a node that names requests.
-func named(w http.ResponseWriter, r *http.Request, l *mockLedger) {
+func named(w http.ResponseWriter, r *http.Request, l *fakeledger.Ledger) {
 	w.Header().Set(headerRequestKey, r.Header.Get(headerKey))
 	l.ServeHTTP(w, r)
 }
 
 func TestResponseToAnotherRequestCountsAsLost(t *testing.T) {
 	t.Parallel()
-	n := newMockNode(t, newMockLedger())
+	n := newMockNode(t, fakeledger.New())
 	s := n.connect(t)
 	n.lieInTurn("/app/write", forAnother, named)
 	res := mustWrite(t, s, IdempotencyKey("own"))
-	if res.Header.Get(headerRequestKey) != "own" || n.ledger.calls() != 2 {
-		t.Errorf("got %v after %d writes, want the response to the second", res.Header, n.ledger.calls())
+	if res.Header.Get(headerRequestKey) != "own" || n.ledger.Calls() != 2 {
+		t.Errorf("got %v after %d writes, want the response to the second", res.Header, n.ledger.Calls())
 	}
 
 	n.lieInTurn("/app/write", forAnother, refusing(401, "Expired"))
@@ -49,7 +51,7 @@ func TestResponseToAnotherRequestCountsAsLost(t *testing.T) {
 
 func TestPlainClientRefusesTheResponseToAnotherRequest(t *testing.T) {
 	t.Parallel()
-	n := newMockNode(t, newMockLedger())
+	n := newMockNode(t, fakeledger.New())
 	c := n.connect(t).Client()
 	r := Request{Path: "/app/read", Header: http.Header{"Idempotency-Key": {" own "}}}
 	n.lieInTurn("/app/read", named, forAnother, forAnother)

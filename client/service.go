@@ -41,6 +41,8 @@ type Service struct {
 	checked            atomic.Pointer[checks]
 	checking           chan struct{} // a lock that a context can end the wait for
 
+	warned atomic.Pointer[time.Time] // of the last warning
+
 	saving sync.Mutex
 	saved  *knowledge // what the state file has
 }
@@ -109,6 +111,10 @@ func Connect(ctx context.Context, rawURL string, opts ...Option) (*Service, erro
 // Fingerprint returns the hex SHA-256 of the service's present public key, in DER.
 func (s *Service) Fingerprint() string { return s.known.Load().id.fingerprint }
 
+// Trusted returns the fingerprint of the caller's key that the service has, or has proven a recovery
+// from: the pin, or one of the policy's service keys. It is "" if the policy names only code.
+func (s *Service) Trusted() string { return s.known.Load().id.matched }
+
 // Client returns a client for the node in use. It trusts the present identity and has the same
 // certificate and token, but checks no history. Get it again after a recovery.
 func (s *Service) Client() *Client { return s.known.Load().id.clients[s.node.Load()] }
@@ -140,6 +146,9 @@ func (s *Service) persist(ctx context.Context, unreachedMax int, attempt func(co
 		if ctx.Err() == nil || last == nil {
 			last = failed // else it only says that the time is over
 		}
+		if ctx.Err() == nil {
+			s.logFailure(ctx, s.nodes[node], failed.Err)
+		}
 		s.noteFailure(node, failed)
 		if errors.Is(failed, errNotSent) {
 			if unreached++; unreached == unreachedMax {
@@ -151,6 +160,13 @@ func (s *Service) persist(ctx context.Context, unreachedMax int, attempt func(co
 			return &ConnectionError{fmt.Errorf("%w (stopped trying: %w)", last.Err, ctx.Err())}
 		}
 	}
+}
+
+// persistWatched is persist for attempts that should not take long, unlike a feed.
+func (s *Service) persistWatched(ctx context.Context, attempt func(context.Context, link) error) error {
+	return s.persist(ctx, 0, func(ctx context.Context, l link) error {
+		return s.watched(ctx, l.base, func() error { return attempt(ctx, l) })
+	})
 }
 
 // noteFailure prepares the next attempt after a node has failed.
@@ -191,7 +207,7 @@ func (s *Service) ready(ctx context.Context) (node int64, err error) {
 			return -1, &ConnectionError{ctx.Err()}
 		}
 		if node = s.node.Load(); s.refused.Load() == nil {
-			err = s.check(ctx, node)
+			err = s.watched(ctx, s.nodes[node], func() error { return s.check(ctx, node) })
 		}
 	} else {
 		node = s.node.Load()

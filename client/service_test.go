@@ -17,6 +17,7 @@ import (
 
 	"synod"
 	"synod/internal/crypto/identity"
+	"synod/internal/lab/fakeledger"
 )
 
 func readState(t *testing.T, file string) State {
@@ -30,18 +31,18 @@ func readState(t *testing.T, file string) State {
 
 func TestUnverifiedNodeGetsNoCredentials(t *testing.T) {
 	t.Parallel()
-	user := newMockIdentity(nil)
-	credentials := []Option{WithToken("secret"), WithClientCertificate([]byte(user.cert), []byte(sure(identity.KeyPEM(user.key))))}
-	genuine := newMockLedger()
-	pin := WithServiceCertificate([]byte(genuine.id.cert))
-	relay := newMockLedger()
-	relay.id.evidence = genuine.id.evidence
+	user := fakeledger.NewIdentity(nil)
+	credentials := []Option{WithToken("secret"), WithClientCertificate([]byte(user.Cert), []byte(sure(identity.KeyPEM(user.Key))))}
+	genuine := fakeledger.New()
+	pin := WithServiceCertificate([]byte(genuine.ID.Cert))
+	relay := fakeledger.New()
+	relay.ID.Evidence = genuine.ID.Evidence
 	for name, tc := range map[string]struct {
-		ledger *mockLedger
+		ledger *fakeledger.Ledger
 		trust  Option
 		stage  Stage
 	}{
-		"another service":       {newMockLedger(), pin, StageIdentity},
+		"another service":       {fakeledger.New(), pin, StageIdentity},
 		"copied evidence":       {relay, pin, StageIdentity},
 		"other code":            {genuine, mockPolicy(strings.Repeat("b", 64)), StageEvidence},
 		"a policy that is none": {genuine, WithPolicy([]byte("{")), StageEvidence},
@@ -69,18 +70,18 @@ func TestUnverifiedNodeGetsNoCredentials(t *testing.T) {
 
 func TestEvidenceMustComeFromOneNode(t *testing.T) {
 	t.Parallel()
-	genuine := newMockLedger()
-	relay := newMockLedger()
-	relay.id.evidence = genuine.id.evidence
+	genuine := fakeledger.New()
+	relay := fakeledger.New()
+	relay.ID.Evidence = genuine.ID.Evidence
 	n := newMockNode(t, genuine)
-	n.lieInTurn("/node/network", editing(func(h http.Header, _ *mockLedger) { h.Set("Connection", "close"); n.swap(relay) }))
+	n.lieInTurn("/node/network", editing(func(h http.Header, _ *fakeledger.Ledger) { h.Set("Connection", "close"); n.swap(relay) }))
 	_, err := Connect(t.Context(), n.URL, n.pin())
 	wantStage(t, err, StageIdentity)
 }
 
 func TestConnectExplainsWhatItCannotUse(t *testing.T) {
 	t.Parallel()
-	n := newMockNode(t, newMockLedger())
+	n := newMockNode(t, fakeledger.New())
 	n.lieInTurn("/node/network", refusing(404, synod.CodeFrontendNotOpen))
 	n.lieInTurn("/node/attestations/self", refusing(503, synod.CodeNodeBusy))
 	n.lie("/node/root", refusing(404, synod.CodeResourceNotFound))
@@ -93,7 +94,7 @@ func TestConnectExplainsWhatItCannotUse(t *testing.T) {
 	if _, err := Connect(t.Context(), n.URL, WithPolicyFile(filepath.Join(t.TempDir(), "none"))); !errors.Is(err, os.ErrNotExist) {
 		t.Errorf("a missing file: %v", err)
 	}
-	if _, err := Dial(n.URL, n.pin(), mockPolicy(mockCode)); err == nil {
+	if _, err := Dial(n.URL, n.pin(), mockPolicy(fakeledger.Code)); err == nil {
 		t.Error("Dial takes a policy that it does not check")
 	}
 	n.lie("/node/network", endless)
@@ -108,46 +109,51 @@ func TestConnectExplainsWhatItCannotUse(t *testing.T) {
 
 func TestRecoveryIsFollowedOnlyWithPolicyAndWithoutLoss(t *testing.T) {
 	t.Parallel()
-	l := newMockLedger()
-	cut := l.copy()
-	l.grow(3)
+	l := fakeledger.New()
+	cut := l.Copy()
+	l.Grow(3)
 	start := func(opts ...Option) (*mockNode, *Service, State) {
 		n := newMockNode(t, l)
 		s := sure(Connect(t.Context(), n.URL, opts...))
 		t.Cleanup(s.Close)
 		return n, s, s.State()
 	}
-	next := l.recovered()
+	next := l.Recovered()
 
-	pin := WithServiceCertificate([]byte(l.id.cert))
-	for _, opts := range [][]Option{{pin}, {pin, mockPolicy(mockCode)}} { // anybody can make virtual evidence
+	pin := WithServiceCertificate([]byte(l.ID.Cert))
+	for _, opts := range [][]Option{{pin}, {pin, mockPolicy(fakeledger.Code)}} { // anybody can make virtual evidence
 		n, s, before := start(opts...)
 		n.restart(next)
 		e, ok := errors.AsType[*IdentityError](tryWrite(t, s))
-		if !ok || e.Reason != ReasonChanged || string(e.Certificate) != next.id.cert || s.State().ServiceCertificate != before.ServiceCertificate {
+		if !ok || e.Reason != ReasonChanged || string(e.Certificate) != next.ID.Cert || s.State().ServiceCertificate != before.ServiceCertificate {
 			t.Errorf("with a pin, and %d options: %+v", len(opts), e)
 		}
 	}
 
 	for _, writes := range []int{0, 2, 5} {
-		n, s, before := start(mockPolicy(mockCode))
-		lossy := cut.recovered().grow(writes)
+		n, s, before := start(mockPolicy(fakeledger.Code))
+		lossy := cut.Recovered().Grow(writes)
 		n.restart(lossy)
-		if e := wantHistory(t, s, n, before, tryWrite(t, s), Rollback); string(e.Certificate) != lossy.id.cert || lossy.calls() != 0 {
-			t.Errorf("after a loss: %+v, %d writes", e, lossy.calls())
+		if e := wantHistory(t, s, n, before, tryWrite(t, s), Rollback); string(e.Certificate) != lossy.ID.Cert || lossy.Calls() != 0 {
+			t.Errorf("after a loss: %+v, %d writes", e, lossy.Calls())
 		}
 	}
 
 	file := filepath.Join(t.TempDir(), "state.json")
-	n, s, _ := start(mockPolicy(mockCode), WithStateFile(file))
+	n, s, _ := start(mockPolicy(fakeledger.Code), WithStateFile(file))
 	n.restart(next)
 	mustWrite(t, s)
-	if saved := readState(t, file); s.Fingerprint() != next.id.fingerprint() || saved.ServiceCertificate != next.id.cert || !slices.Equal(saved.Previous, []string{l.id.fingerprint()}) {
+	if saved := readState(t, file); s.Fingerprint() != next.ID.Fingerprint() || saved.ServiceCertificate != next.ID.Cert || !slices.Equal(saved.Previous, []string{l.ID.Fingerprint()}) {
 		t.Errorf("got %+v", saved)
 	}
-	// The old pin still fits the state, and does not lead back to the old service.
+	// The state does not vouch for the new key, and the old pin does not lead back to the old service.
 	opts := []Option{pin, WithStateFile(file)}
-	n.connect(t, opts...)
+	if _, err := Connect(t.Context(), n.URL, opts...); err == nil || !strings.Contains(err.Error(), "pin the new certificate") {
+		t.Errorf("with the old pin: %v", err)
+	}
+	if got := n.connect(t, WithStateFile(file)).Trusted(); got != next.ID.Fingerprint() || s.Trusted() != "" {
+		t.Errorf("trusted: %q with the new pin, and %q without one", got, s.Trusted())
+	}
 	n.restart(l)
 	_, err := Connect(t.Context(), n.URL, opts...)
 	wantStage(t, err, StageIdentity)
@@ -155,8 +161,8 @@ func TestRecoveryIsFollowedOnlyWithPolicyAndWithoutLoss(t *testing.T) {
 
 func TestStateOutlivesTheProcess(t *testing.T) {
 	t.Parallel()
-	l := newMockLedger()
-	old, n, file := l.copy(), newMockNode(t, l), filepath.Join(t.TempDir(), "state.json")
+	l := fakeledger.New()
+	old, n, file := l.Copy(), newMockNode(t, l), filepath.Join(t.TempDir(), "state.json")
 	mustWrite(t, n.connect(t, WithStateFile(file)))
 	good := sure(os.ReadFile(file))
 	connect := func(content []byte, pin Option) error {
@@ -186,7 +192,7 @@ func TestStateOutlivesTheProcess(t *testing.T) {
 			t.Errorf("%.40q: got %v", content, e)
 		}
 	}
-	wantStage(t, connect(good, WithServiceCertificate([]byte(newMockIdentity(nil).cert))), StageIdentity)
+	wantStage(t, connect(good, WithServiceCertificate([]byte(fakeledger.NewIdentity(nil).Cert))), StageIdentity)
 	wantStage(t, connect(bytes.Replace(good, []byte(`"hardware":false`), []byte(`"hardware":true`), 1), n.pin()), StageEvidence)
 
 	n.restart(old)
@@ -198,7 +204,7 @@ func TestStateOutlivesTheProcess(t *testing.T) {
 func TestWriteIsReportedEvenIfTheStateCannotBeSaved(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
-	s := newMockNode(t, newMockLedger()).connect(t, WithStateFile(filepath.Join(dir, "state.json")))
+	s := newMockNode(t, fakeledger.New()).connect(t, WithStateFile(filepath.Join(dir, "state.json")))
 	if err := os.RemoveAll(dir); err != nil {
 		t.Fatal(err)
 	}
@@ -209,12 +215,12 @@ func TestWriteIsReportedEvenIfTheStateCannotBeSaved(t *testing.T) {
 
 func TestFeedResumesAndSyncsAtEachConnection(t *testing.T) {
 	t.Parallel()
-	l := newMockLedger()
-	old := l.copy()
-	a, b := newMockNode(t, l.grow(2)), newMockNode(t, l)
+	l := fakeledger.New()
+	old := l.Copy()
+	a, b := newMockNode(t, l.Grow(2)), newMockNode(t, l)
 	s := a.connect(t, WithNodes(b.URL))
 	event := func(since, id string) lie {
-		return func(w http.ResponseWriter, r *http.Request, _ *mockLedger) {
+		return func(w http.ResponseWriter, r *http.Request, _ *fakeledger.Ledger) {
 			if got := r.Header.Get("last-event-id"); got != since {
 				t.Errorf("resumed after %q, want %q", got, since)
 			}
@@ -243,10 +249,10 @@ func TestFeedResumesAndSyncsAtEachConnection(t *testing.T) {
 
 func TestStreamReturnsBeforeTheBodyEnds(t *testing.T) {
 	t.Parallel()
-	n := newMockNode(t, newMockLedger())
+	n := newMockNode(t, fakeledger.New())
 	s := n.connect(t)
 	returned := make(chan struct{})
-	n.lieInTurn("/app/feed", refusing(503, synod.CodeNodeBusy), func(w http.ResponseWriter, r *http.Request, _ *mockLedger) {
+	n.lieInTurn("/app/feed", refusing(503, synod.CodeNodeBusy), func(w http.ResponseWriter, r *http.Request, _ *fakeledger.Ledger) {
 		_ = http.NewResponseController(w).Flush()
 		select {
 		case <-returned:

@@ -18,7 +18,7 @@ import (
 const stateVersion = 1
 
 // State is what a client remembers of a service. It has no secrets. The clients in all languages
-// share its JSON.
+// share its JSON. Beside a pin or a policy, it can only make a client refuse more.
 type State struct {
 	ServiceCertificate string              `json:"service_certificate"` // PEM
 	Previous           []string            `json:"previous"`            // fingerprints of earlier identities
@@ -71,7 +71,8 @@ func cloneRoot(r *receipt.SignedRoot) *receipt.SignedRoot {
 	return &receipt.SignedRoot{TxID: r.TxID, Root: r.Root, Signature: bytes.Clone(r.Signature)}
 }
 
-// restore begins with the state that the options name, if there is one.
+// restore begins with the state that the options name, if there is one. The trust check compares it
+// with the pin, before anything is sent.
 func (s *Service) restore() error {
 	state, name := s.o.state, "the state"
 	if s.o.stateFile != "" {
@@ -96,13 +97,6 @@ func (s *Service) restore() error {
 	}
 	if err != nil {
 		return damaged(name, err)
-	}
-	if s.o.service != nil {
-		if pin := fingerprint(s.o.service); pin != id.fingerprint && !slices.Contains(id.previous, pin) {
-			return &IdentityError{Reason: ReasonOtherService, Message: fmt.Sprintf(
-				"%s belongs to the service with the fingerprint %s, but the pinned certificate has %s. Use one state for each service",
-				name, id.fingerprint, pin)}
-		}
 	}
 	s.known.Store(&knowledge{id, cloneRoot(state.Root)})
 	return nil

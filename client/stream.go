@@ -75,7 +75,7 @@ func (s *Service) Stream(ctx context.Context, path string, header http.Header) (
 	}
 	var resp *http.Response
 	s.doubts.Add(1)
-	err = s.persist(ctx, 0, func(limited context.Context, l link) (err error) {
+	err = s.persistWatched(ctx, func(limited context.Context, l link) (err error) {
 		// The time limits end with the headers; only ctx ends the body.
 		streaming, cancel := context.WithCancel(ctx)
 		limited, stop := context.WithTimeout(limited, l.timeout)

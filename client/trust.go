@@ -21,9 +21,9 @@ import (
 
 	"synod"
 	"synod/internal/base/ctxtime"
-	"synod/internal/base/sha256hex"
 	"synod/internal/crypto/cose"
 	"synod/internal/crypto/identity"
+	"synod/internal/crypto/trusted"
 	"synod/internal/verify/evidence"
 	"synod/internal/verify/trust"
 	"synod/receipt"
@@ -47,14 +47,13 @@ type serviceIdentity struct {
 	fingerprint string
 	previous    []string
 	hardware    bool
+	matched     string // see Service.Trusted
 
 	web     *http.Transport
 	clients []*Client // for each of the Service's nodes
 
 	verified atomic.Pointer[receipt.SignedRoot] // the last root that verify has accepted
 }
-
-func fingerprint(cert *x509.Certificate) string { return sha256hex.Sum(cert.RawSubjectPublicKeyInfo) }
 
 func (s *Service) newIdentity(certPEM []byte, previous []string, hardware bool) (*serviceIdentity, error) {
 	var o options
@@ -66,7 +65,7 @@ func (s *Service) newIdentity(certPEM []byte, previous []string, hardware bool) 
 		return nil, fmt.Errorf("service certificate: its key is %s, not ECDSA", o.service.PublicKeyAlgorithm)
 	}
 	id := &serviceIdentity{
-		pem: o.serviceCert, key: key, fingerprint: fingerprint(o.service),
+		pem: o.serviceCert, key: key, fingerprint: trusted.Fingerprint(o.service),
 		previous: slices.Clone(previous), hardware: hardware, web: s.o.pinned(o.service),
 	}
 	id.web.MaxIdleConnsPerHost = idleMax
@@ -146,13 +145,15 @@ func (s *Service) checkTrust(ctx context.Context, node *url.URL) (*serviceIdenti
 			return nil, refusal(out.Error, in.Responses[evidence.PathNetwork].Body)
 		}
 		if t := out.Trusted; t != nil {
-			if known != nil && t.ServiceCertificate == string(known.pem) && t.Hardware == known.hardware && slices.Equal(t.Previous, known.previous) {
+			if known != nil && t.ServiceCertificate == string(known.pem) && t.Matched == known.matched &&
+				t.Hardware == known.hardware && slices.Equal(t.Previous, known.previous) {
 				return known, nil
 			}
 			id, err := s.newIdentity([]byte(t.ServiceCertificate), t.Previous, t.Hardware)
 			if err != nil {
 				return nil, &IdentityError{Reason: trust.ReasonCertificate, Message: err.Error()}
 			}
+			id.matched = t.Matched
 			return id, nil
 		}
 		for _, path := range out.Need {

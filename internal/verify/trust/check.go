@@ -20,14 +20,14 @@ import (
 // Check returns a verdict about a service, or the requests that it needs for one.
 func Check(in Input) Output {
 	c := &check{in: &in, node: evidence.Gatherer{Responses: in.Responses}}
-	trusted, err := c.run()
+	service, err := c.run()
 	switch {
 	case err != nil:
 		return Output{Error: err}
-	case trusted == nil:
+	case service == nil:
 		return Output{Need: c.node.Need}
 	}
-	return Output{Trusted: trusted}
+	return Output{Trusted: service}
 }
 
 // check is one round. Its methods return neither a result nor an error while they lack responses.
@@ -39,6 +39,8 @@ type check struct {
 	service *x509.Certificate // as the node shows it
 	key     string            // its fingerprint
 	status  tables.ServiceStatus
+	// followed reports whether the trust in key rests on a recovery.
+	followed bool
 }
 
 func (c *check) waits() bool { return len(c.node.Need) > 0 }
@@ -50,33 +52,67 @@ func (c *check) run() (*Trusted, *Error) {
 	if err := c.readNetwork(); err != nil || c.waits() {
 		return nil, err
 	}
-	t := &Trusted{ServiceCertificate: encode(c.service), Fingerprint: c.key, Previous: append([]string{}, c.previous...)}
-	t.Recovered = len(c.keys) > 0 && !slices.Contains(c.keys, c.key)
-	if t.Recovered {
-		left, err := c.follow()
-		if err != nil || c.waits() {
-			return nil, err
-		}
-		t.Previous = append(t.Previous, left...)
-	}
-	if len(c.keys) == 0 && c.status != tables.ServiceOpen && c.status != tables.ServiceOpening {
-		return nil, c.notOpen() // members can give it up, and the caller would remember its key
-	}
-	listed := func(key string) bool { return slices.Contains(c.listed, key) }
-	if len(c.listed) > 0 && !listed(c.key) && !slices.ContainsFunc(t.Previous, listed) {
-		return nil, refuse(StageIdentity, ReasonOtherService, "the service is %s, but the policy names other keys in service_keys", c.key)
+	whole := c.policy
+	t, err := c.identify()
+	if t == nil {
+		return nil, err
 	}
 	result, err := c.evidence()
 	if err != nil && c.starting() {
 		return nil, refuse(StageIdentity, ReasonNotOpen, "this node of the service %s is still starting: try again later", c.key)
 	}
-	if err != nil && err.Stage == StageEvidence && t.Recovered {
+	if err != nil && err.Stage == StageEvidence && c.followed {
+		if !t.Recovered { // the key is not new, so a new pin is the remedy only if the whole policy passes
+			c.policy = whole
+			if _, refusal := c.evidence(); refusal != nil {
+				return nil, refusal
+			}
+		}
 		err = c.changed(err.Message)
 	}
 	if result == nil {
 		return nil, err
 	}
 	t.Hardware, t.Steps = result.Hardware, result.Steps
+	return t, nil
+}
+
+// certificate returns the service's certificate alone. Callers make roots of all that they get.
+func (c *check) certificate() string { return string(trusted.FromCertificate(c.service).PEM()) }
+
+// identify checks that the node's key follows from the state's key, and from the user's. Each has its
+// own proof: whoever can write the state must not be able to choose the service.
+func (c *check) identify() (*Trusted, *Error) {
+	t := &Trusted{ServiceCertificate: c.certificate(), Fingerprint: c.key}
+	var sinceState, sinceTrusted []string
+	var err *Error
+	if c.remembered != "" {
+		sinceState, err = c.follow([]string{c.remembered})
+		if err != nil || c.waits() {
+			return nil, err
+		}
+	}
+	if len(c.trusted) > 0 {
+		sinceTrusted, err = c.follow(c.trusted)
+		if err != nil || c.waits() {
+			return nil, err
+		}
+		proven := append(slices.Clone(sinceTrusted), c.key)
+		listed := func(key string) bool { return slices.Contains(c.listed, key) }
+		if len(c.listed) > 0 && !slices.ContainsFunc(proven, listed) {
+			return nil, refuse(StageIdentity, ReasonOtherService,
+				"the service is %s, but the policy names other keys in service_keys. If members confirm this fingerprint, put it there", c.key)
+		}
+		t.Matched = proven[0]
+	}
+	if c.remembered == "" {
+		if len(c.trusted) == 0 && c.status != tables.ServiceOpen && c.status != tables.ServiceOpening {
+			return nil, c.notOpen() // members can give it up, and the caller would remember its key
+		}
+		sinceState = sinceTrusted
+	}
+	t.Recovered = len(sinceState) > 0
+	t.Previous = append(append([]string{}, c.previous...), sinceState...)
 	return t, nil
 }
 
@@ -121,7 +157,7 @@ func (c *check) readNetwork() *Error {
 	if err != nil {
 		return refuse(StageIdentity, ReasonMalformed, "this is not a node of a service: %s: %v", evidence.PathNetwork, err)
 	}
-	c.key, c.status = fingerprint(c.service), network.Status
+	c.key, c.status = trusted.Fingerprint(c.service), network.Status
 	// Anybody can put the right key into a certificate with other dates.
 	if err := c.service.CheckSignature(c.service.SignatureAlgorithm, c.service.RawTBSCertificate, c.service.Signature); err != nil {
 		return refuse(StageIdentity, ReasonCertificate, "the certificate of the service %s is not signed by its own key", c.key)
@@ -140,7 +176,7 @@ func (c *check) evidence() (*evidence.Result, *Error) {
 	if err != nil {
 		return nil, refuse(StageEvidence, ReasonMalformed, "%v", err)
 	}
-	a.ServiceCertificate, a.NodeCertificate = encode(c.service), c.in.NodeCertificate
+	a.ServiceCertificate, a.NodeCertificate = c.certificate(), c.in.NodeCertificate
 	if a.NodeCertificate == "" && a.Attestation != nil {
 		if a.NodeCertificate, err = c.endorsedCertificate(a.Attestation); err != nil {
 			return nil, refuse(StageEvidence, ReasonMalformed, "the node's certificate: %v", err)

@@ -77,6 +77,8 @@ func TestHardware(t *testing.T) {
 		return func(st *founding.Statement) { st.Previous.Snapshot, st.Previous.SnapshotRecorded = otherCode, recorded }
 	}
 	replayed := s.with(func(o *service) { o.instead[strings.Replace(pathHolders, "=00", "=ff", 1)] = s.get(pathHolders) })
+	next, other := s.recovered(), start(time.Now(), s.on).with(holders(goodCode))
+	byRetired := s.recoveredOn(simulatedSNP(otherCode))
 	otherNonce := func(in *trust.Input) { in.Nonce = "ff" + nonce[2:] }
 	for _, c := range []struct {
 		name, want string
@@ -96,10 +98,19 @@ func TestHardware(t *testing.T) {
 		{"recovery after the pin", "ok", s.recovered(), []caller{both, pin(s)}},
 		{"virtual node has made a key after the pin", "identity/changed", s.recoveredOn(virtual(goodCode)).recovered(), []caller{both, pin(s)}},
 		{"virtual node has made a key before hardware was seen", "identity/changed", s.recoveredOn(virtual(goodCode)).recovered(), []caller{both, knows(s, false)}},
+		{"restart after a recovery", "ok", next, []caller{p, pin(s), knows(next, true, s)}},
+		{"second recovery after the pin", "ok", next.recovered(), []caller{p, pin(s), knows(next, true, s)}},
+		{"state that claims the pin", "identity/other_service", other, []caller{p, pin(s), knows(other, true, s)}},
+		{"state with a key that retired code has made", "identity/other_service", byRetired, []caller{p, pin(s), knows(byRetired, true, s)}},
+		{"other code after a followed recovery", "evidence/key_origin", next.with(holders(strings.Repeat("c", 64))), []caller{p, pin(s), knows(next, true, s)}},
+		{"retired code after a followed recovery", "identity/other_service", next.with(holders(otherCode)), []caller{p, pin(s), knows(next, true, s)}},
 		{"recorded snapshot", "ok", s.recovered(snapshot(true)), []caller{p, knows(s, true)}},
 		{"unrecorded snapshot", "identity/changed", s.recovered(snapshot(false)), []caller{p, knows(s, true)}},
 	} {
-		_, out := c.s.ask(t, append(c.caller, func(in *trust.Input) { in.Roots = root() })...)
+		in, out := c.s.ask(t, append(c.caller, func(in *trust.Input) { in.Roots = root() })...)
+		if in.Pinned != "" && out.Trusted != nil && out.Trusted.Matched != s.fingerprint() {
+			t.Errorf("%s: matched %q, want the pin", c.name, out.Trusted.Matched)
+		}
 		if got := verdict(out); got != c.want || out.Trusted != nil && !out.Trusted.Hardware {
 			t.Errorf("%s: got %s (%v, %+v), want %s on hardware", c.name, got, out.Error, out.Trusted, c.want)
 		}

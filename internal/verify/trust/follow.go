@@ -13,14 +13,16 @@ import (
 
 const pathFounding = "/node/founding?earlier=true"
 
-// follow checks that recoveries lead from a known key to the node's. It returns the keys that they have
+// follow checks that recoveries lead from one of these keys to the node's. It returns the keys that they have
 // replaced, oldest first.
 //
 // An endorsement of the old key proves nothing: anybody can make one. A founding statement proves that
 // accepted code has made the new key, and has read a ledger that the old key signed. The host can have
 // that done at any time. But the code opens the service only if the members in that ledger agree.
-func (c *check) follow() ([]string, *Error) {
+func (c *check) follow(from []string) ([]string, *Error) {
 	switch {
+	case slices.Contains(from, c.key):
+		return nil, nil
 	case slices.Contains(c.previous, c.key):
 		return nil, c.changed("a recovery has replaced this key: the address leads to a node of the lost service")
 	case !c.policy.NamesCode():
@@ -28,6 +30,7 @@ func (c *check) follow() ([]string, *Error) {
 	}
 	// The host can start retired code today, take the key that it makes, and hand it to accepted code.
 	c.policy = c.policy.WithoutEarlier()
+	c.followed = true
 	body, err := c.node.Get(pathFounding)
 	if c.waits() {
 		return nil, nil
@@ -39,7 +42,7 @@ func (c *check) follow() ([]string, *Error) {
 	if err != nil {
 		return nil, c.changed(fmt.Sprintf("the node shows no founding statement: %v", err))
 	}
-	left, err := c.leadBack(&answer)
+	left, err := c.leadBack(&answer, from)
 	if err != nil {
 		return nil, c.changed(err.Error())
 	}
@@ -51,7 +54,7 @@ func (c *check) follow() ([]string, *Error) {
 }
 
 // leadBack checks the statement that made each key, from the node's key to a known one.
-func (c *check) leadBack(answer *founding.Answer) ([]string, error) {
+func (c *check) leadBack(answer *founding.Answer, known []string) ([]string, error) {
 	if len(answer.Earlier) > founding.EarlierMax {
 		return nil, fmt.Errorf("the node shows %d founding statements, more than %d", len(answer.Earlier), founding.EarlierMax)
 	}
@@ -69,7 +72,7 @@ func (c *check) leadBack(answer *founding.Answer) ([]string, error) {
 		}
 	}
 	var left []string
-	for key := c.key; !slices.Contains(c.keys, key); {
+	for key := c.key; !slices.Contains(known, key); {
 		r, ok := byKey[key]
 		if !ok {
 			return nil, fmt.Errorf("no founding statement says that a recovery has made the key %.64q", key)
@@ -102,9 +105,23 @@ func (c *check) recovered(row *tables.Founding, key, from string) error {
 	return nil
 }
 
+// changed refuses a key to which no proof leads, and names the step that would make it trusted.
 func (c *check) changed(why string) *Error {
-	return refuse(StageIdentity, ReasonChanged, "the service at this address is %s, not %s: %s. If members confirm the new fingerprint, pin the new certificate, and move a state file on with synod monitor accept --state",
-		c.key, c.keys[0], why)
+	step := "pin the new certificate"
+	if c.in.Pinned == "" && len(c.listed) > 0 {
+		step = "put it into the policy's service_keys"
+	}
+	if c.remembered == c.key {
+		return refuse(StageIdentity, ReasonOtherService,
+			"the state is of the service %s, but nothing proves that it follows from the trusted key %s: %s. If members confirm the new fingerprint, %s, and keep the state",
+			c.key, c.trusted[0], why, step)
+	}
+	expected := c.remembered
+	if expected == "" {
+		expected = c.trusted[0]
+	}
+	return refuse(StageIdentity, ReasonChanged, "the service at this address is %s, not %s: %s. If members confirm the new fingerprint, %s, and move a state file on with synod monitor accept --state",
+		c.key, expected, why, step)
 }
 
 func (c *check) notOpen() *Error {

@@ -2,13 +2,12 @@ package trust
 
 import (
 	"crypto/x509"
-	"encoding/pem"
 	"slices"
 
 	"synod/internal/base/hint"
-	"synod/internal/base/sha256hex"
 	"synod/internal/base/textfile"
 	"synod/internal/crypto/identity"
+	"synod/internal/crypto/trusted"
 	"synod/internal/verify/evidence"
 )
 
@@ -17,10 +16,14 @@ type known struct {
 	// policy is nil, or has no service keys: a recovery leads away from them, as it does from a pin.
 	policy *evidence.Policy
 	listed []string // the policy's service keys
-	// keys has those of which the service must have one, or have had one. Without any, the first is trusted.
-	keys     []string
-	previous []string
-	hardware bool
+	// trusted has the pin, or else the policy's service keys. The service must have one of them, or prove
+	// a recovery from one. It is empty if the policy names only code.
+	trusted []string
+
+	// The rest is from the state. Nobody has signed that, so it is only ever a reason to refuse.
+	remembered string // "" without a state
+	previous   []string
+	hardware   bool
 }
 
 func readKnown(in *Input) (*known, *Error) {
@@ -34,7 +37,7 @@ func readKnown(in *Input) (*known, *Error) {
 			k.listed = append(k.listed, v.Value)
 		}
 		p.Service = nil
-		k.policy, k.keys = p, k.listed
+		k.policy, k.trusted = p, k.listed
 	}
 	pin := ""
 	if in.Pinned != "" {
@@ -42,10 +45,10 @@ func readKnown(in *Input) (*known, *Error) {
 		if err != nil {
 			return nil, refuse(StagePolicy, ReasonMalformed, "the pinned certificate: %v", err)
 		}
-		pin = fingerprint(cert)
-		k.keys = []string{pin}
+		pin = trusted.Fingerprint(cert)
+		k.trusted = []string{pin}
 	}
-	if len(k.keys) == 0 && !k.policy.NamesCode() {
+	if len(k.trusted) == 0 && !k.policy.NamesCode() {
 		return nil, refuse(StagePolicy, ReasonMissing, "nothing says which service to trust: pass its certificate, or a policy that names its code or its key")
 	}
 	if in.State == nil {
@@ -54,7 +57,7 @@ func readKnown(in *Input) (*known, *Error) {
 	return k, k.remember(in.State, pin)
 }
 
-// remember puts the state's key in the place of all older knowledge, so that no client goes back to a key that it has left.
+// remember reads the state, so that no client goes back to a key that it has left.
 func (k *known) remember(s *State, pin string) *Error {
 	if s.Version != StateVersion {
 		return refuse(StageIdentity, ReasonState, "the state has version %d, and this client reads version %d", s.Version, StateVersion)
@@ -63,11 +66,11 @@ func (k *known) remember(s *State, pin string) *Error {
 	if err != nil {
 		return refuse(StageIdentity, ReasonState, "the state is damaged: %v", err)
 	}
-	key := fingerprint(cert)
+	key := trusted.Fingerprint(cert)
 	if pin != "" && pin != key && !slices.Contains(s.Previous, pin) {
-		return refuse(StageIdentity, ReasonOtherService, "the state is of the service %s, but the pinned certificate is of %s: keep one state for each service", key, pin)
+		return refuse(StageIdentity, ReasonOtherService, "the state is of the service %s, but the pinned certificate is of %s: keep one state for each service. After a recovery, move the state on with synod monitor accept --state", key, pin)
 	}
-	k.keys, k.previous, k.hardware = []string{key}, s.Previous, s.Hardware
+	k.remembered, k.previous, k.hardware = key, s.Previous, s.Hardware
 	return nil
 }
 
@@ -78,13 +81,6 @@ func parseCertificate(text string) (*x509.Certificate, error) {
 	}
 	return identity.ParseCertPEM(blocks)
 }
-
-// encode returns one certificate alone. Callers make roots of all that they get.
-func encode(cert *x509.Certificate) string {
-	return string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: cert.Raw}))
-}
-
-func fingerprint(cert *x509.Certificate) string { return sha256hex.Sum(cert.RawSubjectPublicKeyInfo) }
 
 func withHint(text, advice string) string {
 	if advice == "" {

@@ -19,7 +19,7 @@ type Input struct {
 	Nonce string `json:"nonce"`
 	// Policy has the bytes of a policy file.
 	Policy []byte `json:"policy,omitempty"`
-	// Pinned is a certificate with the service's key, PEM.
+	// Pinned is a certificate with the service's key, PEM. Of several, only the first counts.
 	Pinned string `json:"pinned,omitempty"`
 	State  *State `json:"state,omitempty"`
 	// NodeCertificate is that of the TLS peer, PEM. The first round does without it, and so do browsers.
@@ -36,7 +36,7 @@ type Response = evidence.Response
 // StateVersion is the version of a State's format.
 const StateVersion = 1
 
-// State is what a client remembers of a service.
+// State is what a client remembers of a service. It can only add refusals.
 type State struct {
 	Version            int    `json:"version"`
 	ServiceCertificate string `json:"service_certificate"`
@@ -60,12 +60,15 @@ type Trusted struct {
 	ServiceCertificate string `json:"service_certificate"`
 	// Fingerprint is the SHA-256 of the service's key (SubjectPublicKeyInfo) in hex.
 	Fingerprint string `json:"fingerprint"`
+	// Matched is the fingerprint of the user's key that the service has, or has proven a recovery from.
+	// It is empty if the user has named only code.
+	Matched string `json:"matched,omitempty"`
 	// Previous is the new value of State.Previous.
 	Previous []string `json:"previous"`
 	// Hardware reports whether hardware proves the code, and who has had the key.
 	Hardware bool `json:"hardware"`
-	// Recovered reports whether this check has followed a recovery. The caller must still demand that
-	// the ledger extends its root.
+	// Recovered reports whether this check has followed a recovery that the state lacks. The caller must
+	// still demand that the ledger extends its root.
 	Recovered bool            `json:"recovered"`
 	Steps     []evidence.Step `json:"steps"`
 }
