@@ -91,6 +91,7 @@ func (n *Conn) Connect(ctx context.Context, opts ...client.Option) (*client.Serv
 	if err != nil {
 		return nil, err
 	}
+	opts = append(opts, client.WithLogger(Warnings(n.env)))
 	return client.Connect(ctx, n.URL, append(opts, client.WithCallTimeout(cmp.Or(n.Timeout, math.MaxInt64)))...)
 }
 

@@ -20,6 +20,7 @@ import (
 	"synod/internal/cli/command"
 	"synod/internal/store/founding"
 	"synod/internal/store/wholefile"
+	"synod/internal/verify/evidence"
 )
 
 const acceptHelp = `Prints the alerts of --dir, and removes them. The monitor may keep running.
@@ -28,6 +29,7 @@ After a rollback, a fork or a new identity, it asks the first --url, and moves t
 monitor and the anchor to that history. It names the transactions that the
 recovery or the resume has lost, and asks you; without a terminal, pass their
 number with --accept-loss. An identity that no policy verifies needs --fingerprint.
+After that, change --service-cert to the new certificate.
 
 With --state, it does the same for the state file of a client or of synod proxy.
 End that program first.`
@@ -38,6 +40,9 @@ type acceptance struct {
 	dir                    directory
 	stateFile, fingerprint string
 	loss                   uint64
+
+	trusted *string // the key that the node has matched
+	next    string  // what the member must change, or ""
 }
 
 // accepted is its result.
@@ -46,6 +51,8 @@ type accepted struct {
 	Lost          *lost      `json:"lost,omitempty"`
 	Fingerprint   string     `json:"fingerprint"`
 	TransactionID synod.TxID `json:"transaction_id"` // of the root from which the history goes on
+	Trusted       *string    `json:"trusted"`
+	Next          string     `json:"next,omitempty"`
 }
 
 // lost is a range of sequence numbers. Transactions after the last poll are lost too.
@@ -83,6 +90,7 @@ func newAccept(env *command.Env) *cobra.Command {
 		if err != nil {
 			return err
 		}
+		out.Trusted, out.Next = a.trusted, a.next
 		return p.Line(out, "%s", out.text())
 	}
 	return c
@@ -96,7 +104,11 @@ func (out *accepted) text() string {
 	if out.Lost != nil {
 		fmt.Fprintf(&b, "accepted: %s\n", out.Lost)
 	}
-	return b.String() + fmt.Sprintf("service %s: goes on from %s", out.Fingerprint, out.TransactionID)
+	fmt.Fprintf(&b, "service %s: goes on from %s", out.Fingerprint, out.TransactionID)
+	if out.Next != "" {
+		fmt.Fprintf(&b, "\nnext: %s", out.Next)
+	}
+	return b.String()
 }
 
 func resultOf(m *memory, loss *lost) *accepted {
@@ -201,7 +213,7 @@ func (a *acceptance) moveOn(cmd *cobra.Command, m *memory) (*lost, error) {
 		}
 		state = new(node.State())
 	}
-	m.state = state
+	m.state, a.trusted = state, trustedBy(node)
 	return loss, nil
 }
 
@@ -246,8 +258,45 @@ func (a *acceptance) takeIdentity(ctx context.Context, s *client.State, refusal 
 	if shown := fingerprintOf(id.ServiceCertificate); !strings.EqualFold(shown, a.fingerprint) {
 		return otherFingerprint(a.urls[0], shown)
 	}
-	s.Previous = append(slices.Clone(s.Previous), fingerprint(s))
+	if old := fingerprint(s); !strings.EqualFold(old, a.fingerprint) {
+		s.Previous = append(slices.Clone(s.Previous), old)
+	}
 	s.ServiceCertificate = string(id.ServiceCertificate)
+	return a.trustConfirmed(id.ServiceCertificate)
+}
+
+// trustConfirmed trusts a certificate for the rest of this command. A state file cannot carry that trust
+// to the next one, so it also notes what the member must change.
+func (a *acceptance) trustConfirmed(cert []byte) error {
+	key := fingerprintOf(cert)
+	a.confirmed = []client.Option{client.WithServiceCertificate(cert)}
+	var steps []string
+	if a.pin != "" {
+		pinned, err := anchors.ServiceKeyIn(a.pin)
+		if err != nil {
+			return err
+		}
+		if pinned != key {
+			steps = append(steps, fmt.Sprintf("change the pin: replace %s with the new certificate (synod identity get --url %s --fingerprint %s)", a.pin, a.urls[0], key))
+		}
+	}
+	policy, err := command.ReadPolicy(a.env, a.policy)
+	if err != nil {
+		return err
+	}
+	isKey := func(v evidence.Value) bool { return v.Value == key }
+	if policy != nil && len(policy.Service) > 0 && !slices.ContainsFunc(policy.Service, isKey) {
+		policy.Service = []evidence.Value{{Value: key}}
+		text, err := policy.Encode()
+		if err != nil {
+			return err
+		}
+		a.confirmed = append(a.confirmed, client.WithPolicy(text))
+		steps = append(steps, fmt.Sprintf("put %s into service_keys in %s", key, a.policy))
+	}
+	if len(steps) > 0 {
+		a.next = strings.Join(steps, ", and ") + ". Until then, the new identity is refused"
+	}
 	return nil
 }
 

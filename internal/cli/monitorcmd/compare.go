@@ -33,6 +33,8 @@ type comparison struct {
 	Theirs      synod.TxID `json:"theirs"`
 	Consistent  bool       `json:"consistent"`
 	ForkFile    string     `json:"fork_file,omitempty"`
+	// Trusted is always null: the key is that of a state file, which nobody has signed.
+	Trusted *string `json:"trusted"`
 }
 
 func newCompare(env *command.Env) *cobra.Command {

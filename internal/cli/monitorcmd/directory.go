@@ -15,6 +15,7 @@ import (
 	"synod/internal/base/textfile"
 	"synod/internal/cli/command"
 	"synod/internal/crypto/identity"
+	"synod/internal/crypto/trusted"
 	"synod/internal/store/founding"
 	"synod/internal/store/wholefile"
 )
@@ -135,5 +136,5 @@ func fingerprintOf(certPEM []byte) string {
 	if err != nil {
 		return ""
 	}
-	return identity.ServiceKID(cert.PublicKey)
+	return trusted.Fingerprint(cert)
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"synod"
+	"synod/client"
 	"synod/internal/base/ctxtime"
 	"synod/internal/base/hint"
 	"synod/internal/cli/anchors"
@@ -32,7 +33,8 @@ of code, constitution or members, and if no node proves the history for
 --unproven-after. An alert stays in --dir until synod monitor accept. Until then,
 the anchor does not move.
 
-With --once or --exit-on-alert, exit code 3 means that there is an alert.`
+With --once or --exit-on-alert, exit code 3 means that there is an alert, or that
+the service is refused.`
 
 // monitor is the command that follows a service.
 type monitor struct {
@@ -52,6 +54,27 @@ type status struct {
 	TransactionID synod.TxID `json:"transaction_id"` // of the newest verified root
 	Proven        bool       `json:"proven"`         // whether this poll was complete
 	Alerts        []alert    `json:"alerts"`
+	Trusted       *string    `json:"trusted"` // the member's key that a node has matched in this poll
+}
+
+// text says "verified" only if this poll has proven the history under the member's key, without an alert.
+func (s status) text() string {
+	var verdict string
+	switch {
+	case !s.Proven:
+		verdict = fmt.Sprintf("the check has failed; the last known root is at %s", s.TransactionID)
+	case len(s.Alerts) > 0:
+		verdict = fmt.Sprintf("%s; the last known root is at %s", command.Counted(len(s.Alerts), "alert"), s.TransactionID)
+	case s.Trusted == nil:
+		verdict = fmt.Sprintf("consistent up to %s. The policy names only code, so it is not known whose service this is: pass --service-cert", s.TransactionID)
+	default:
+		verdict = fmt.Sprintf("verified up to %s\ntrusted %s", s.TransactionID, *s.Trusted)
+	}
+	text := fmt.Sprintf("service %s: %s", s.Fingerprint, verdict)
+	for _, a := range s.Alerts {
+		text += "\n" + a.String()
+	}
+	return text
 }
 
 // New makes synod monitor.
@@ -130,20 +153,27 @@ func (m *monitor) run(ctx context.Context) error {
 func (m *monitor) runOnce(ctx context.Context) error {
 	o, err := m.poll(ctx)
 	if err != nil {
-		return err
+		return withExitCode(err)
 	}
 	s := status{Fingerprint: fingerprint(o.state), TransactionID: o.state.Root.TxID, Proven: o.failure == nil, Alerts: o.Alerts}
-	text := fmt.Sprintf("service %s: verified up to %s", s.Fingerprint, s.TransactionID)
-	for _, a := range o.Alerts {
-		text += "\n" + a.String()
-	}
-	if err := errors.Join(m.hook.send(o.memory), m.printer.Line(s, "%s", text)); err != nil {
+	s.Trusted = trustedBy(m.node)
+	if err := errors.Join(m.hook.send(o.memory), m.printer.Line(s, "%s", s.text())); err != nil {
 		return err
 	}
 	if len(o.Alerts) > 0 {
 		return m.alarm(o)
 	}
-	return o.failure
+	return withExitCode(o.failure)
+}
+
+// withExitCode marks the refusal of a service. An outage or an unusable file is none.
+func withExitCode(err error) error {
+	evidence, refused := errors.AsType[*client.EvidenceError](err)
+	identity, stranger := errors.AsType[*client.IdentityError](err)
+	if (refused && !evidence.Unusable) || (stranger && identity.Reason != client.ReasonNotOpen) || client.StageOf(err) == client.StageReceipt {
+		return command.Unverified(err)
+	}
+	return err
 }
 
 func (m *monitor) alarm(o outcome) error {
@@ -169,7 +199,7 @@ func (m *monitor) runOn(ctx context.Context) error {
 			return nil //nolint:nilerr // the user has ended it
 		}
 		if err != nil {
-			return err
+			return withExitCode(err)
 		}
 		m.metrics.last.Store(&o)
 		if err := errors.Join(m.hook.send(o.memory), m.report(last, o)); err != nil {

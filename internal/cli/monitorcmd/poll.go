@@ -163,9 +163,9 @@ func (p *poller) judge(m *memory, url string, err error) error {
 	case broken && history.Fork != nil:
 		return errors.Join(err, p.raiseFork(m, url, history.Fork))
 	case broken && history.Kind == client.Rollback:
-		m.raise(kindRollback, "", "%s has lost committed transactions: its root at %s does not extend the verified one at %s", url, history.Seen.TxID, history.Known.TxID)
+		m.raise(kindRollback, "", "%s has lost committed transactions: its root at %s does not extend the known one at %s", url, history.Seen.TxID, history.Known.TxID)
 	case broken:
-		m.raise(kindRollback, string(history.Kind), "%s gives a wrong proof that its root at %s extends the verified one at %s", url, history.Seen.TxID, history.Known.TxID)
+		m.raise(kindRollback, string(history.Kind), "%s gives a wrong proof that its root at %s extends the known one at %s", url, history.Seen.TxID, history.Known.TxID)
 	case stranger && identity.Reason != client.ReasonOtherService:
 		m.raise(kindIdentity, "", "%s does not prove the identity %s: %s", url, fingerprint(m.state), identity.Message)
 	case refused && !evidence.Unusable:

@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"log/slog"
 	"net/http"
 	"time"
 
@@ -25,6 +26,8 @@ type service struct {
 	urls        []string
 	policy, pin string
 	timeout     time.Duration
+	// confirmed replaces the pin and the policy's keys, once a member has named a new fingerprint.
+	confirmed []client.Option
 }
 
 func newService(env *command.Env, c *cobra.Command) *service {
@@ -53,6 +56,7 @@ func (s *service) check(c *cobra.Command) error {
 // time, so that a member can change it while the monitor runs.
 func (s *service) connect(ctx context.Context, url string, state *client.State) (*client.Service, error) {
 	opts := []client.Option{client.WithTimeout(s.timeout), client.WithCallTimeout(s.timeout)}
+	opts = append(opts, client.WithLogger(slog.New(slog.DiscardHandler))) // the monitor reports an outage once, not at each poll
 	if s.pin != "" {
 		opts = append(opts, client.WithServiceCertificateFile(s.pin))
 	}
@@ -62,7 +66,15 @@ func (s *service) connect(ctx context.Context, url string, state *client.State) 
 	if state != nil {
 		opts = append(opts, client.WithState(*state))
 	}
-	return client.Connect(ctx, url, opts...)
+	return client.Connect(ctx, url, append(opts, s.confirmed...)...)
+}
+
+// trustedBy returns the member's key that a node has matched, or nil.
+func trustedBy(node *client.Service) *string {
+	if node == nil || node.Trusted() == "" {
+		return nil
+	}
+	return new(node.Trusted())
 }
 
 func trusting(s *client.State) receipt.Options {

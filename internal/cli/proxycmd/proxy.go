@@ -106,7 +106,7 @@ func (f *flags) run(ctx context.Context, env *command.Env, p *command.Printer) e
 		return err
 	}
 	h := &handler{env: env, at: listener.Addr(), state: f.state}
-	opts = append(opts, client.WithNodes(f.urls[1:]...), client.WithCallTimeout(f.timeout))
+	opts = append(opts, client.WithNodes(f.urls[1:]...), client.WithCallTimeout(f.timeout), client.WithLogger(command.Warnings(env)))
 	if h.service, err = client.Connect(ctx, f.urls[0], append(opts, credentials...)...); err != nil {
 		return h.notStarted(err)
 	}
@@ -119,8 +119,12 @@ func (f *flags) run(ctx context.Context, env *command.Env, p *command.Printer) e
 		}
 		command.Warn(env, "%s", warning)
 	}
-	started := map[string]any{"url": address, "fingerprint": fingerprint, "hardware": hardware, "state": f.state}
-	if err := p.Line(started, "%s\nfingerprint %s\nstate %s", address, fingerprint, f.state); err != nil {
+	started := map[string]any{"url": address, "fingerprint": fingerprint, "hardware": hardware, "state": f.state, "trusted": nil}
+	trusted := "no key: the policy names only code, so it is not known whose service this is. To check that, pass --service-cert"
+	if key := h.service.Trusted(); key != "" {
+		started["trusted"], trusted = key, key
+	}
+	if err := p.Line(started, "%s\nfingerprint %s\nstate %s\ntrusted %s", address, fingerprint, f.state, trusted); err != nil {
 		return err
 	}
 	return serve(ctx, listener, h)

@@ -1,17 +1,22 @@
 package proxycmd
 
 import (
+	"encoding/json"
 	"errors"
 	"fmt"
+	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"synod/client"
 	"synod/internal/base/hint"
 	"synod/internal/base/sha256hex"
+	"synod/internal/base/textfile"
 	"synod/internal/cli/anchors"
 	"synod/internal/cli/command"
+	"synod/internal/crypto/trusted"
 	"synod/internal/verify/evidence"
 )
 
@@ -48,7 +53,38 @@ func (f *flags) trust(env *command.Env) ([]client.Option, error) {
 		if dir == "" {
 			return nil, hint.Add(errors.New("there is no home directory for the state"), "pass --state, or set XDG_STATE_HOME")
 		}
-		f.state = filepath.Join(dir, "proxy", name+".json")
+		f.state = stateFile(filepath.Join(dir, "proxy"), name)
 	}
 	return append(opts, client.WithStateFile(f.state)), os.MkdirAll(filepath.Dir(f.state), 0o700)
+}
+
+// stateFile returns the default state file for a key. After a recovery, the user pins the new key, but
+// the state is still named after the old one. A new file would forget the history, so that one stays in use.
+func stateFile(dir, key string) string {
+	own := filepath.Join(dir, key+".json")
+	if _, err := os.Stat(own); !errors.Is(err, fs.ErrNotExist) {
+		return own
+	}
+	files, err := os.ReadDir(dir)
+	if err != nil {
+		return own // the first use, or the client reports it
+	}
+	for _, file := range files {
+		name := filepath.Join(dir, file.Name())
+		if filepath.Ext(name) == ".json" && recoveredTo(name, key) {
+			return name
+		}
+	}
+	return own
+}
+
+// recoveredTo reports whether a state file has been moved on to a key.
+func recoveredTo(name, key string) bool {
+	var state client.State
+	text, err := textfile.Read(name)
+	if err != nil || json.Unmarshal(text, &state) != nil {
+		return false
+	}
+	id, err := trusted.Parse([]byte(state.ServiceCertificate))
+	return err == nil && len(state.Previous) > 0 && (id.Fingerprint() == key || slices.Contains(state.Previous, key))
 }

@@ -1,0 +1,37 @@
+package command
+
+import (
+	"context"
+	"log/slog"
+	"slices"
+	"strings"
+)
+
+// Warnings returns a logger that prints a library's warnings as the command's own.
+func Warnings(env *Env) *slog.Logger { return slog.New(warnings{env: env}) }
+
+type warnings struct {
+	env   *Env
+	attrs []slog.Attr
+}
+
+// Enabled implements slog.Handler.
+func (warnings) Enabled(_ context.Context, level slog.Level) bool { return level >= slog.LevelWarn }
+
+// WithAttrs implements slog.Handler.
+func (w warnings) WithAttrs(attrs []slog.Attr) slog.Handler {
+	return warnings{w.env, slices.Concat(w.attrs, attrs)}
+}
+
+// WithGroup implements slog.Handler. Groups name keys, and a warning shows only values.
+func (w warnings) WithGroup(string) slog.Handler { return w }
+
+// Handle implements slog.Handler.
+func (w warnings) Handle(_ context.Context, r slog.Record) error {
+	parts := []string{r.Message}
+	for _, attr := range slices.Concat(w.attrs, slices.Collect(r.Attrs)) {
+		parts = append(parts, attr.Value.String())
+	}
+	Warn(w.env, "%s", strings.Join(parts, ": "))
+	return nil
+}
