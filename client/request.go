@@ -11,6 +11,7 @@ import (
 	"net/http"
 	"net/http/httptrace"
 	"net/url"
+	"slices"
 	"strconv"
 	"strings"
 	"sync/atomic"
@@ -273,6 +274,9 @@ func (c *Client) attemptTimeout(method, path string) time.Duration {
 	return c.timeout
 }
 
+// repeatedSilently has the methods that net/http sends again if a connection ends without a response.
+var repeatedSilently = []string{http.MethodGet, http.MethodHead, http.MethodOptions, http.MethodTrace}
+
 func (c *Client) newRequest(ctx context.Context, r Request, target string) (*http.Request, error) {
 	req, err := http.NewRequestWithContext(ctx, r.Method, target, bytes.NewReader(r.Body))
 	if err != nil {
@@ -280,6 +284,11 @@ func (c *Client) newRequest(ctx context.Context, r Request, target string) (*htt
 	}
 	if r.Header != nil {
 		req.Header = r.Header.Clone()
+	}
+	if req.Header.Get(headerRetry) != "" && slices.Contains(repeatedSilently, req.Method) {
+		// A Service must sync before each repeat, and know that there was one. net/http leaves that to
+		// it if the body, even an empty one, cannot be read again.
+		req.Body, req.GetBody = io.NopCloser(bytes.NewReader(r.Body)), nil
 	}
 	if r.Wait != WaitNone {
 		req.Header.Set(headerWait, string(r.Wait))
