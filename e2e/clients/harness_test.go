@@ -184,11 +184,13 @@ type driver struct {
 	language string
 	in       *json.Encoder
 	out      *json.Decoder
+	log      *output
 }
 
 // reply is what a driver says to a command: the fields for its "op", or Error.
 type reply struct {
 	Fingerprint   string          `json:"fingerprint"`
+	Trusted       string          `json:"trusted"`
 	Status        int             `json:"status"`
 	Body          json.RawMessage `json:"body"`
 	TransactionID string          `json:"transaction_id"`
@@ -218,7 +220,7 @@ func startDriver(t testing.TB, language string) *driver {
 func runDriver(t testing.TB, language string, command []string) *driver {
 	t.Helper()
 	cmd := exec.CommandContext(t.Context(), command[0], command[1:]...)
-	var errs bytes.Buffer
+	var errs output
 	cmd.Dir, cmd.Stderr, cmd.WaitDelay = home, &errs, 5*time.Second
 	cmd.Env = append(os.Environ(), "XDG_CACHE_HOME="+filepath.Join(home, "cache"))
 	in, err := cmd.StdinPipe()
@@ -228,11 +230,11 @@ func runDriver(t testing.TB, language string, command []string) *driver {
 	check(t, cmd.Start())
 	t.Cleanup(func() {
 		_ = cmd.Wait() // always reports the cancellation
-		if t.Failed() && errs.Len() > 0 {
+		if t.Failed() && errs.String() != "" {
 			t.Logf("the driver for %s:\n%s", language, &errs)
 		}
 	})
-	return &driver{language: language, in: json.NewEncoder(in), out: json.NewDecoder(out)}
+	return &driver{language: language, in: json.NewEncoder(in), out: json.NewDecoder(out), log: &errs}
 }
 
 // try sends a command. A driver that breaks gives an Error of the stage "driver".

@@ -95,6 +95,7 @@ func (l *lostService) resumeFromOldDisk(t *testing.T) {
 	w := l.witnesses(t, object{"service_certificate": l.cert})
 	w.wantRefusal(t, s.URL, "history", "rollback")
 	w.wantAlerts(t, s.URL, "rollback")
+	w.wantText(t, s.URL, 3, "the check has failed")
 
 	// A longer ledger does not hide it.
 	s.commitWrites(t, 40)
@@ -138,6 +139,10 @@ func (l *lostService) acceptLoss(t *testing.T, w *witnesses, s *service, more ..
 	w.wantExit(t, 0, lost, accept("--dir", "monitor", "--accept-loss", fmt.Sprint(count))...)
 	for _, d := range w.drivers {
 		w.wantExit(t, 0, lost, accept("--state", w.state(d), "--accept-loss", fmt.Sprint(count))...)
+	}
+	if slices.Contains(more, "--fingerprint") { // the states do not vouch for the new key
+		w.wantRefusal(t, s.URL, "identity", "other_service")
+		w.trust["service_certificate"] = s.ServiceCert
 	}
 	w.use(t, s.URL)
 	end := s.settled(t)
@@ -201,8 +206,22 @@ func (l *lostService) recoverWhole(t *testing.T) {
 	// Without a policy, the fingerprint is enough, because nothing is lost.
 	w = l.witnesses(t, object{"service_certificate": l.cert})
 	w.wantAlerts(t, s.URL, "identity")
-	w.wantExit(t, 0, "goes on", slices.Concat([]string{"monitor", "accept", "--dir", "monitor", "--fingerprint", fingerprintIn(t, s.ServiceCert)}, w.flags(s.URL))...)
-	w.wantAlerts(t, s.URL)
+	w.wantExit(t, 0, "change the pin", slices.Concat([]string{"monitor", "accept", "--dir", "monitor", "--fingerprint", fingerprintIn(t, s.ServiceCert)}, w.flags(s.URL))...)
+	w.wantText(t, s.URL, 3, "pin the new certificate")
+	w.trust["service_certificate"] = s.ServiceCert
+	w.wantText(t, s.URL, 0, "verified up to")
+
+	// With the old key in its policy, each new client proves the recovery again.
+	var policy object
+	check(t, json.Unmarshal(readFile(t, l.policy), &policy))
+	policy["service_keys"] = []object{{"value": fingerprintIn(t, l.cert)}}
+	w = l.witnesses(t, object{"policy": writeJSON(t, filepath.Join(t.TempDir(), "policy.json"), policy)})
+	w.use(t, s.URL)
+	for i, r := range w.eachDoes(t, func(d *driver) object { return w.connect(d, s.URL) }) {
+		if r.Trusted != fingerprintIn(t, l.cert) {
+			t.Errorf("%s: trusted %q, want the policy's key", w.drivers[i].language, r.Trusted)
+		}
+	}
 }
 
 func failOver(t *testing.T, drivers []*driver) {
@@ -433,6 +452,15 @@ func (w *witnesses) wantExit(t *testing.T, code int, text string, args ...string
 		t.Errorf("synod %s: got %v\n%s%s\nwant exit code %d and %q", strings.Join(args, " "), err, out, &errs, code, text)
 	}
 	return out
+}
+
+// wantText polls once. A monitor that fails must not say "verified".
+func (w *witnesses) wantText(t *testing.T, url string, code int, text string) {
+	t.Helper()
+	out := w.wantExit(t, code, text, slices.Concat([]string{"monitor", "--once", "--dir", "monitor"}, w.flags(url))...)
+	if code != 0 && bytes.Contains(out, []byte("verified")) {
+		t.Errorf("the monitor has failed, and says: %s", out)
+	}
 }
 
 // wantAlerts polls once. The monitor must then have alerts of exactly these kinds.

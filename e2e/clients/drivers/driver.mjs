@@ -7,10 +7,17 @@ import { connect, SynodError } from 'synod-client'
 
 let service
 let settings
+let lastError
 
 const file = name => (name ? readFileSync(name) : undefined)
 const bodyOf = result => (result.body.length > 0 ? result.json() : null)
 const median = times => times.sort((a, b) => a - b)[times.length >> 1]
+
+function replyOf(result) {
+  const { status, wrote, replayed, transactionId, receipt } = result
+  const bytes = receipt && Buffer.from(receipt.bytes).toString('base64')
+  return { status, body: bodyOf(result), transaction_id: transactionId, wrote, replayed, receipt: bytes }
+}
 
 async function timed(work) {
   const start = performance.now()
@@ -41,18 +48,13 @@ const operations = {
       timeout: c.timeout_ms || undefined,
       [c.cose ? 'signer' : 'clientCertificate']: user,
     })
-    return { fingerprint: service.fingerprint }
+    return { fingerprint: service.fingerprint, trusted: service.trusted }
   },
-  async write({ path, body }) {
-    const result = await service.write(path, body === undefined ? undefined : JSON.stringify(body), { headers: { 'content-type': 'application/json' } })
-    const { status, wrote, replayed, transactionId, receipt } = result
-    const bytes = receipt && Buffer.from(receipt.bytes).toString('base64')
-    return { status, body: bodyOf(result), transaction_id: transactionId, wrote, replayed, receipt: bytes }
+  async write({ path, body, claims, resume }) {
+    const options = { headers: { 'content-type': 'application/json' }, claims: claims ?? undefined, ...(resume && lastError.retry) }
+    return replyOf(await service.write(path, body === undefined ? undefined : JSON.stringify(body), options))
   },
-  async read({ path }) {
-    const result = await service.read(path)
-    return { status: result.status, body: bodyOf(result) }
-  },
+  read: async ({ path }) => replyOf(await service.read(path)),
   sync: async () => ({ root: await service.sync() }),
   async follow({ path, since, count }) {
     const ids = []
@@ -74,6 +76,7 @@ const operations = {
 for await (const line of createInterface({ input: process.stdin })) {
   const command = JSON.parse(line)
   const reply = await operations[command.op](command).catch(error => {
+    lastError = error
     const [stage, message] = error instanceof SynodError ? [error.stage, error.message] : ['driver', error.stack]
     return { error: { stage, kind: error.kind, message } }
   })

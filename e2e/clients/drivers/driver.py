@@ -1,5 +1,6 @@
 """Runs the commands of the end-to-end tests, one line of JSON each, with the installed synod_client."""
 
+import asyncio
 import base64
 import json
 import ssl
@@ -16,36 +17,68 @@ import synod_client
 Object = dict[str, Any]
 
 
+def connect_options(command: Object) -> Object:
+    options = {name: command.get(name) or None for name in ("service_certificate", "policy", "state")}
+    if command.get("token"):
+        options["auth"] = synod_client.Token(command["token"])
+    elif command.get("cert"):
+        options["auth"] = (synod_client.Signer if command.get("cose") else synod_client.ClientCertificate)(command["cert"], command["key"])
+    return options | {"timeout": command.get("timeout_ms", 60_000) / 1000}
+
+
+def write_options(command: Object) -> Object:
+    claims = command.get("claims")
+    return {"json": command.get("body"), "claims": None if claims is None else claims.encode(), "resume": command.get("resume")}
+
+
+def reply_of(result: synod_client.Result) -> Object:
+    return {
+        "status": result.status,
+        "body": result.json() if result.body else None,
+        "transaction_id": str(result.transaction_id or ""),
+        "wrote": result.wrote,
+        "replayed": result.replayed,
+        "receipt": base64.b64encode(result.receipt.data if result.receipt else b"").decode(),
+    }
+
+
+class AsyncDriver:
+    """Runs the commands of the protocol's script with the client for asyncio."""
+
+    service: synod_client.AsyncService
+
+    def __init__(self) -> None:
+        self.loop = asyncio.new_event_loop()
+
+    def connect(self, command: Object) -> Object:
+        if hasattr(self, "service"):
+            self.loop.run_until_complete(self.service.close())
+        self.service = self.loop.run_until_complete(synod_client.connect_async(command["urls"], **connect_options(command)))
+        return {"fingerprint": self.service.state.fingerprint, "trusted": self.service.trusted}
+
+    def write(self, command: Object) -> Object:
+        return reply_of(self.loop.run_until_complete(self.service.write(command["path"], **write_options(command))))
+
+    def read(self, command: Object) -> Object:
+        return reply_of(self.loop.run_until_complete(self.service.read(command["path"])))
+
+
 class Driver:
     service: synod_client.Service
 
     def connect(self, command: Object) -> Object:
-        auth: synod_client.Token | synod_client.Signer | synod_client.ClientCertificate | None = None
-        if command.get("token"):
-            auth = synod_client.Token(command["token"])
-        elif command.get("cert"):
-            auth = (synod_client.Signer if command.get("cose") else synod_client.ClientCertificate)(command["cert"], command["key"])
         if hasattr(self, "service"):
             self.service.close()
-        self.url, self.timeout = command["urls"][0], command.get("timeout_ms", 60_000) / 1000
-        options = {name: command.get(name) or None for name in ("service_certificate", "policy", "state")}
-        self.service = synod_client.connect(command["urls"], auth=auth, timeout=self.timeout, **options)
-        return {"fingerprint": self.service.state.fingerprint}
+        options = connect_options(command)
+        self.url, self.timeout = command["urls"][0], options["timeout"]
+        self.service = synod_client.connect(command["urls"], **options)
+        return {"fingerprint": self.service.state.fingerprint, "trusted": self.service.trusted}
 
     def write(self, command: Object) -> Object:
-        result = self.service.write(command["path"], command.get("body"))
-        return {
-            "status": result.status,
-            "body": result.json() if result.body else None,
-            "transaction_id": str(result.transaction_id or ""),
-            "wrote": result.wrote,
-            "replayed": result.replayed,
-            "receipt": base64.b64encode(result.receipt.data if result.receipt else b"").decode(),
-        }
+        return reply_of(self.service.write(command["path"], **write_options(command)))
 
     def read(self, command: Object) -> Object:
-        result = self.service.read(command["path"])
-        return {"status": result.status, "body": result.json() if result.body else None}
+        return reply_of(self.service.read(command["path"]))
 
     def sync(self, command: Object) -> Object:
         return {"root": self.service.sync().to_dict()}
@@ -68,12 +101,16 @@ class Driver:
 
 
 def main() -> None:
-    driver = Driver()
+    driver = AsyncDriver() if "--asyncio" in sys.argv else Driver()
+    last_error: synod_client.Error | None = None
     for line in sys.stdin:
         command = json.loads(line)
+        if command.get("resume"):
+            command["resume"] = last_error
         try:
             reply = getattr(driver, command["op"])(command)
         except synod_client.Error as error:
+            last_error = error
             reply = {"error": {"stage": error.stage, "kind": error.kind, "message": str(error)}}
         print(json.dumps(reply), flush=True)
 

@@ -33,11 +33,16 @@ type command struct {
 	Body               json.RawMessage `json:"body"`
 	Since              string          `json:"since"`
 	Count              int             `json:"count"`
+	Claims             *string         `json:"claims"`
+	Resume             bool            `json:"resume"`
 }
 
 type object = map[string]any
 
-type driver struct{ service *client.Service }
+type driver struct {
+	service *client.Service
+	last    error // of the last command
+}
 
 func main() {
 	if err := serve(context.Background(), json.NewDecoder(os.Stdin), json.NewEncoder(os.Stdout)); err != nil {
@@ -56,6 +61,7 @@ func serve(ctx context.Context, in *json.Decoder, out *json.Encoder) error {
 			return err
 		}
 		reply, err := d.run(ctx, &c)
+		d.last = err
 		if err != nil {
 			reply = object{"error": object{"stage": client.StageOf(err), "kind": kindOf(err), "message": err.Error()}}
 		}
@@ -90,7 +96,7 @@ func (d *driver) run(ctx context.Context, c *command) (object, error) {
 	}
 	switch c.Op {
 	case "write":
-		return replyOf(d.service.Call(ctx, post(c)))
+		return d.write(ctx, c)
 	case "read":
 		return replyOf(d.service.Read(ctx, c.Path, nil))
 	case "sync":
@@ -134,7 +140,18 @@ func (d *driver) connect(ctx context.Context, c *command) (_ object, err error) 
 	if d.service, err = client.Connect(ctx, c.URLs[0], opts...); err != nil {
 		return nil, err
 	}
-	return object{"fingerprint": d.service.Fingerprint()}, nil
+	return object{"fingerprint": d.service.Fingerprint(), "trusted": d.service.Trusted()}, nil
+}
+
+func (d *driver) write(ctx context.Context, c *command) (object, error) {
+	var opts []client.CallOption
+	if c.Claims != nil {
+		opts = append(opts, client.ExpectClaims([]byte(*c.Claims)))
+	}
+	if unknown, ok := errors.AsType[*client.CommitError](d.last); ok && c.Resume {
+		opts = append(opts, client.Resume(unknown))
+	}
+	return replyOf(d.service.Call(ctx, post(c), opts...))
 }
 
 func readSigner(c *command) (client.Signer, error) {
