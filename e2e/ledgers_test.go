@@ -316,13 +316,14 @@ func (h *history) add(m *member, whole bool) error {
 	if err != nil {
 		return fmt.Errorf("walk: %w", err)
 	}
-	chunks, err := ledger.List(dir, ledger.WalkOptions{})
+	chunks, _, err := ledger.List(dir)
+	chunks = ledger.OnlyCommitted(chunks)
 	if err != nil {
 		return fmt.Errorf("list: %w", err)
 	}
 	for _, chunk := range chunks {
-		name := filepath.Base(chunk.Path)
-		mine, err := os.ReadFile(chunk.Path)
+		name := filepath.Base(chunk.File)
+		mine, err := os.ReadFile(chunk.File)
 		if err != nil {
 			return fmt.Errorf("read chunk: %w", err)
 		}
@@ -335,7 +336,7 @@ func (h *history) add(m *member, whole bool) error {
 				return fmt.Errorf("%s is not the file that another node has", name)
 			}
 		}
-		h.files[name], h.ends[chunk.Name.End] = chunk.Path, chunk.Path
+		h.files[name], h.ends[chunk.Last] = chunk.File, chunk.File
 	}
 	return nil
 }
@@ -346,14 +347,14 @@ func (h *history) add(m *member, whole bool) error {
 func (c *cluster) judge(m *member, h *history) (snapshots int) {
 	c.t.Helper()
 	dir := c.t.TempDir()
-	chunks, err := ledger.List(filepath.Join(m.dir, "ledger"), ledger.WalkOptions{Uncommitted: true})
+	chunks, _, err := ledger.List(filepath.Join(m.dir, "ledger"))
 	if err != nil || len(chunks) == 0 {
 		c.t.Fatalf("%s: %d chunks, %v", m.name, len(chunks), err)
 	}
-	first := chunks[0].Name.Start
+	first := chunks[0].First
 	paths := []string{}
 	for _, chunk := range chunks {
-		paths = append(paths, chunk.Path)
+		paths = append(paths, chunk.File)
 	}
 	for first > 1 {
 		path := h.ends[first-1]
@@ -373,7 +374,7 @@ func (c *cluster) judge(m *member, h *history) (snapshots int) {
 	if !ok {
 		c.t.Errorf("%s: got %s, want successful verification", m.name, says)
 	}
-	c.t.Logf("%s: begins at %d; %s", m.name, chunks[0].Name.Start, strings.TrimSpace(says))
+	c.t.Logf("%s: begins at %d; %s", m.name, chunks[0].First, strings.TrimSpace(says))
 	files, err := filepath.Glob(filepath.Join(m.dir, "snapshots", "snapshot_*.committed"))
 	if err != nil {
 		c.t.Fatal(err)

@@ -218,12 +218,13 @@ func (c *lives) lose() *remains {
 	}
 	r := &remains{dir: m.dir, identity: filepath.Join(m.dir, "lost.pem")}
 	must(c.t, c.home, "cp", "service_cert.pem", r.identity)
-	chunks, err := ledger.List(filepath.Join(m.dir, "ledger"), ledger.WalkOptions{})
+	chunks, _, err := ledger.List(filepath.Join(m.dir, "ledger"))
+	chunks = ledger.OnlyCommitted(chunks)
 	if err != nil {
 		c.t.Fatal(err)
 	}
 	for _, chunk := range chunks {
-		r.chunks = append(r.chunks, filepath.Base(chunk.Path))
+		r.chunks = append(r.chunks, filepath.Base(chunk.File))
 	}
 	files, err := filepath.Glob(filepath.Join(m.dir, "snapshots", "*.committed"))
 	if err != nil {

@@ -148,15 +148,15 @@ func (r *run) readLedger(t *truth, n *node) error {
 	if _, err := os.Stat(dir); errors.Is(err, os.ErrNotExist) {
 		return nil // it ended before it joined
 	}
-	list, err := ledger.List(dir, ledger.WalkOptions{Uncommitted: true})
+	list, _, err := ledger.List(dir)
 	if err != nil {
 		return err
 	}
 	var named synod.SeqNo // the entries up to here are in files with a committed name
 	for _, f := range list {
-		if f.Name.Committed {
-			named = f.Name.End
-			t.files[f.Name.End] = ledgerFile{f.Path, f.Name.Start}
+		if f.Committed {
+			named = f.Last
+			t.files[f.Last] = ledgerFile{f.File, f.First}
 		}
 	}
 	if slices.Contains(r.last, n) {
@@ -439,7 +439,7 @@ func lastLines(text []byte) string {
 // complete makes a directory of links to the chunks of a node, and to those of
 // others that come before.
 func (t *truth) complete(n *node) (string, error) {
-	list, err := ledger.List(filepath.Join(n.dir, "ledger"), ledger.WalkOptions{Uncommitted: true})
+	list, _, err := ledger.List(filepath.Join(n.dir, "ledger"))
 	if err != nil {
 		return "", err
 	}
@@ -449,11 +449,11 @@ func (t *truth) complete(n *node) (string, error) {
 	}
 	link := func(path string) error { return os.Link(path, filepath.Join(dir, filepath.Base(path))) }
 	for _, f := range list {
-		if err := link(f.Path); err != nil {
+		if err := link(f.File); err != nil {
 			return "", err
 		}
 	}
-	for first := list[0].Name.Start; first > 1; {
+	for first := list[0].First; first > 1; {
 		f, ok := t.files[first-1]
 		if !ok {
 			return "", fmt.Errorf("no node has a committed chunk that ends at %d", first-1)

@@ -11,7 +11,7 @@ import (
 	"testing"
 
 	"synod/client"
-	"synod/internal/store/check"
+	"synod/internal/store/ledger"
 	"synod/internal/verify/ledgercheck"
 )
 
@@ -203,7 +203,7 @@ func goesOnAfterSnapshot(t *testing.T, fetches bool) {
 	if err != nil || report.Good.SeqNo < began || report.Chunks[0].First != 1 {
 		t.Errorf("what it had before: %+v, %v", report, err)
 	}
-	chunks, _, err := check.List(dir)
+	chunks, _, err := ledger.List(dir)
 	if err != nil || len(chunks) == 0 || filepath.Base(before[0]) != fmt.Sprintf("before_%d", chunks[0].First) {
 		t.Errorf("what it has since: %+v, %v", chunks, err)
 	}

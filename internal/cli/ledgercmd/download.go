@@ -36,9 +36,9 @@ fetch new files. The newest entries are in no such file yet: a snapshot, or the
 action trigger_ledger_chunk, completes one.
 
 Checks the digest of each file, its entries against its name, and that it
-continues the previous file. If the directory starts with the first entry, it is
-then verified like synod ledger verify does, with --service-cert. With --from it
-is not, because signatures can only be checked from the first entry.
+continues the previous file. Then verifies the whole directory with
+--service-cert, also the files that were there before. Exit code 3: a file was
+damaged or changed. Remove it and the later ones, and run the command again.
 
 Needs a member's certificate (--as), or an interface with LedgerChunkRead in
 enabled_operator_features.`,
@@ -63,16 +63,21 @@ enabled_operator_features.`,
 		if err := d.run(ctx); err != nil {
 			return err
 		}
-		good, err := d.verify(ctx, cl.ServiceCertificate())
+		r, err := d.verify(ctx, cl.ServiceCertificate())
 		if err != nil {
 			return command.LedgerError(err)
 		}
-		verdict := "not verified from the first entry"
-		if !good.IsZero() {
-			verdict = "verified up to " + good.String()
+		command.WarnOfUnreadFiles(env, r)
+		if r.Unsigned > 0 {
+			command.Warn(env, "%s", command.UnsignedEntries(r))
 		}
-		return p.Line(map[string]any{"fetched": d.fetched, "bytes": d.bytes, "to": d.next - 1, "verified_to": good},
-			"fetched %d files, %d bytes; the directory ends at entry %d, %s", len(d.fetched), d.bytes, d.next-1, verdict)
+		first, verdict := r.Chunks[0].First, "verified"
+		if first > 1 {
+			verdict = fmt.Sprintf("lacks entries 1 to %d, and is verified from %d", first-1, first)
+		}
+		result := map[string]any{"fetched": d.fetched, "bytes": d.bytes, "from": first, "to": d.next - 1, "verified_to": r.Good, "trusted": r.Trusted}
+		return p.Line(result, "fetched %d files, %d bytes; the directory ends at entry %d, %s up to %s\n%s",
+			len(d.fetched), d.bytes, d.next-1, verdict, r.Good, command.WhoseLedger(r))
 	}
 	return c
 }
@@ -107,13 +112,14 @@ func (d *download) run(ctx context.Context) error {
 	if err := os.MkdirAll(parts, 0o755); err != nil {
 		return err
 	}
-	files, err := ledger.List(d.dir, ledger.WalkOptions{})
+	files, _, err := ledger.List(d.dir)
 	if err != nil {
 		return err
 	}
+	files = ledger.OnlyCommitted(files)
 	d.first = d.next
 	if len(files) > 0 {
-		d.first, d.next = files[0].Name.Start, files[len(files)-1].Name.End+1
+		d.first, d.next = files[0].First, files[len(files)-1].Last+1
 	}
 	for {
 		name, err := d.chunk(ctx)
@@ -254,18 +260,11 @@ func checkChunk(f *os.File, name ledger.Name, size int64, digest string) error {
 	return nil
 }
 
-// verify replays the directory, if it begins with the first entry.
-func (d *download) verify(ctx context.Context, cert []byte) (synod.TxID, error) {
-	if d.first != 1 {
-		return synod.TxID{}, nil
-	}
+// verify verifies the directory, from whichever entry it begins with.
+func (d *download) verify(ctx context.Context, cert []byte) (*ledgercheck.Report, error) {
 	keys, err := trusted.ParseList(cert)
 	if err != nil {
-		return synod.TxID{}, err
+		return nil, err
 	}
-	result, err := ledgercheck.Verify(ctx, keys, ledgercheck.Options{}, d.dir)
-	if err != nil {
-		return synod.TxID{}, err
-	}
-	return result.Good, nil
+	return ledgercheck.Verify(ctx, keys, ledgercheck.Options{Part: &ledgercheck.Part{}}, d.dir)
 }

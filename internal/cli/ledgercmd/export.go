@@ -2,8 +2,10 @@ package ledgercmd
 
 import (
 	"bufio"
+	"context"
 	"encoding/json"
 	"errors"
+	"fmt"
 	"io"
 	"os"
 	"slices"
@@ -12,7 +14,7 @@ import (
 
 	"synod"
 	"synod/internal/cli/command"
-	"synod/internal/store/ledger"
+	"synod/internal/verify/ledgercheck"
 	"synod/internal/verify/report"
 )
 
@@ -22,8 +24,13 @@ func newLedgerExport(env *command.Env) *cobra.Command {
 		Short: "Write the entries of a ledger as JSON, one on each line",
 		Long: `Writes the entries of a ledger in the format of synod ledger show -o json, one on
 each line: the writes to public tables, the digests, and the size of the
-encrypted private part. Name read-only ledger directories as well. Nothing is verified:
-run synod ledger verify on the same directories.`,
+encrypted private part. Name read-only ledger directories as well. Earlier files
+need not exist.
+
+The entries are first verified with --service-cert, whose fingerprint is then in
+"trusted". Without it, the files are only checked for consistency. Entries after
+the last signature have "signed": false, and that signature itself has null.
+Exit code 3: the files were damaged or changed, or are of another service.`,
 		Example: "  synod ledger export workspace/0.ledger --table public:records --out records.jsonl",
 		Args:    command.Args(cobra.MinimumNArgs(1)),
 	}
@@ -31,13 +38,18 @@ run synod ledger verify on the same directories.`,
 	to := c.Flags().Uint64("to", 0, "end with this entry; 0 for the last")
 	named := c.Flags().StringArray("table", nil, "only writes to this table; may be repeated")
 	out := c.Flags().String("out", "", "write to this file instead of standard output")
+	cert := ledgerCertFlag(env, c)
 	c.RunE = func(cmd *cobra.Command, dirs []string) error {
-		e := exporter{from: synod.SeqNo(*from), to: synod.SeqNo(*to)}
+		checker, err := command.LedgerChecker(*cert)
+		if err != nil {
+			return err
+		}
+		e := exporter{env: env, checker: checker, part: ledgercheck.Part{First: synod.SeqNo(*from), Last: synod.SeqNo(*to)}}
 		for _, name := range *named {
 			e.tables = append(e.tables, report.Printable([]byte(name)))
 		}
 		if *out == "" {
-			return command.LedgerError(e.run(cmd, dirs, env.Stdout))
+			return e.run(cmd.Context(), dirs, env.Stdout)
 		}
 		if err := command.KeepTrusted(env.Stderr, *out, nil); err != nil {
 			return err
@@ -46,49 +58,42 @@ run synod ledger verify on the same directories.`,
 		if err != nil {
 			return err
 		}
-		return command.LedgerError(errors.Join(e.run(cmd, dirs, f), f.Close()))
+		return errors.Join(e.run(cmd.Context(), dirs, f), f.Close())
 	}
 	return c
 }
 
 // exporter says what is exported.
 type exporter struct {
-	from, to synod.SeqNo // 0: to the last
-	tables   []string    // as they are shown; all if empty
+	env     *command.Env
+	checker ledgercheck.Checker
+	part    ledgercheck.Part
+	tables  []string // as they are shown; all if empty
 }
 
-// errEnough ends a walk.
-var errEnough = errors.New("enough")
-
-func (x *exporter) run(cmd *cobra.Command, dirs []string, out io.Writer) error {
+func (x *exporter) run(ctx context.Context, dirs []string, out io.Writer) error {
 	w := bufio.NewWriter(out)
 	encoder := json.NewEncoder(w)
 	encoder.SetEscapeHTML(false)
-	opts := ledger.WalkOptions{ReadOnlyDirs: dirs[1:], Uncommitted: true, Start: x.from}
-	err := ledger.Walk(dirs[0], opts, func(at ledger.Place, e *ledger.Entry) error {
-		if x.to != 0 && e.TxID.SeqNo > x.to {
-			return errEnough
-		}
-		shown, err := report.ShowEntry(e, at.File, at.Offset)
-		if err != nil {
-			return err
-		}
+	r, err := readEntries(ctx, x.checker, x.part, dirs, func(e *checkedEntry) error {
 		if len(x.tables) > 0 {
-			shown.Tables = slices.DeleteFunc(shown.Tables, func(m report.Map) bool { return !slices.Contains(x.tables, m.Name) })
-			if len(shown.Tables) == 0 {
-				return cmd.Context().Err()
+			e.Tables = slices.DeleteFunc(e.Tables, func(m report.Map) bool { return !slices.Contains(x.tables, m.Name) })
+			if len(e.Tables) == 0 {
+				return nil
 			}
 		}
-		if err := encoder.Encode(shown); err != nil {
-			return err
-		}
-		return cmd.Context().Err()
+		return encoder.Encode(e)
 	})
-	if errors.Is(err, errEnough) {
-		err = nil
+	if err := errors.Join(err, w.Flush()); err != nil {
+		return err
 	}
-	if bad, ok := errors.AsType[*ledger.CorruptError](err); ok && bad.Tail {
-		err = nil // an entry that was not written to its end, as a crash leaves it
+	fmt.Fprintf(x.env.Stderr, "note: %s\n", command.WhoseLedger(r))
+	if wanted, first := max(x.part.First, 1), r.Chunks[0].First; first > wanted {
+		command.Warn(x.env, "entries %d to %d are missing: the files begin after them", wanted, first-1)
 	}
-	return errors.Join(err, w.Flush())
+	if r.Unsigned > 0 && (x.part.Last == 0 || x.part.Last > r.Good.SeqNo) {
+		command.Warn(x.env, "%s", command.UnsignedEntries(r))
+	}
+	command.WarnOfUnreadFiles(x.env, r)
+	return nil
 }

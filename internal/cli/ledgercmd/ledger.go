@@ -1,6 +1,7 @@
 package ledgercmd
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"strconv"
@@ -11,8 +12,8 @@ import (
 	"synod"
 	"synod/internal/base/hint"
 	"synod/internal/cli/command"
-	"synod/internal/store/check"
-	"synod/internal/verify/report"
+	"synod/internal/store/ledger"
+	"synod/internal/verify/ledgercheck"
 )
 
 // NewLedger makes the command synod ledger.
@@ -32,11 +33,11 @@ func newLedgerLs(env *command.Env) *cobra.Command {
 	}
 	p := command.NewPrinter(env, c)
 	c.RunE = func(_ *cobra.Command, dirs []string) error {
-		chunks, skipped, err := check.List(dirs...)
+		chunks, skipped, err := ledger.List(dirs...)
 		if err != nil {
 			return err
 		}
-		err = command.PrintList(p, chunks, []string{"file", "first", "last", "bytes", "state"}, func(ch check.Chunk) []string {
+		err = command.PrintList(p, chunks, []string{"file", "first", "last", "bytes", "state"}, func(ch ledger.Chunk) []string {
 			last := "…"
 			if ch.Last != 0 {
 				last = strconv.FormatUint(uint64(ch.Last), 10)
@@ -54,7 +55,7 @@ func newLedgerLs(env *command.Env) *cobra.Command {
 	return c
 }
 
-func chunkState(ch check.Chunk) string {
+func chunkState(ch ledger.Chunk) string {
 	state := "open"
 	if ch.Committed {
 		state = "committed"
@@ -70,39 +71,58 @@ func newLedgerShow(env *command.Env) *cobra.Command {
 		Use:   "show DIR TRANSACTION|SEQNO",
 		Short: "Show one entry: its header and what it wrote to public tables",
 		Long: `Shows one entry of a ledger. Private tables are encrypted; only the size of
-their part is shown. Nothing is verified.`,
+their part is shown. The entry is verified with --service-cert. Without it, its
+file is only checked for consistency. An entry after the last signature is
+marked as unsigned. Exit code 3: the files were damaged or changed, or are of
+another service.`,
 		Example: "  synod ledger show workspace/0.ledger 2.17\n  synod ledger show workspace/0.ledger 17 -o json",
 		Args:    command.Args(cobra.ExactArgs(2)),
 	}
 	p := command.NewPrinter(env, c)
+	cert := ledgerCertFlag(env, c)
 	raw := c.Flags().String("raw", "", "also write the entry's bytes to this file, for synod receipt verify --entry")
 	c.RunE = func(cmd *cobra.Command, a []string) error {
 		seqno, want, err := seqnoOf(a[1])
 		if err != nil {
 			return command.Usagef(cmd, "%w", err)
 		}
-		e, file, offset, err := report.FindEntry(cmd.Context(), a[0], seqno)
-		if errors.Is(err, report.ErrNoEntry) {
-			return hint.Add(err, "list the files with: synod ledger ls "+a[0])
-		}
+		checker, err := command.LedgerChecker(*cert)
 		if err != nil {
-			return command.LedgerError(err)
+			return err
 		}
-		if !want.IsZero() && e.TxID != want {
-			return fmt.Errorf("entry %d of this ledger is transaction %s, not %s", seqno, e.TxID, want)
+		var found *checkedEntry
+		r, refusal := readEntries(cmd.Context(), checker, ledgercheck.Part{First: seqno, Last: seqno}, a[:1], func(e *checkedEntry) error {
+			found = e
+			return nil
+		})
+		switch {
+		case found == nil:
+			return cmp.Or(refusal, hint.Add(fmt.Errorf("no entry %d in %s", seqno, a[0]), "list the files with: synod ledger ls "+a[0]))
+		case !want.IsZero() && found.TransactionID != want.String():
+			return cmp.Or(refusal, fmt.Errorf("entry %d of this ledger is transaction %s, not %s", seqno, found.TransactionID, want))
 		}
 		if *raw != "" {
-			if err := command.Save(env.Stderr, *raw, e.Raw); err != nil {
+			if err := command.Save(env.Stderr, *raw, found.raw); err != nil {
 				return err
 			}
 		}
-		out, err := report.ShowEntry(e, file, offset)
-		if err != nil {
-			return command.LedgerError(err)
-		}
-		return printEntry(p, out)
+		// Whoever examines a damaged file still sees the entry.
+		return errors.Join(refusal, printEntry(p, found, originOf(found, r, refusal)))
 	}
 	return c
+}
+
+// originOf says who has signed an entry.
+func originOf(e *checkedEntry, r *ledgercheck.Report, refusal error) string {
+	switch {
+	case e.Signed != nil && !*e.Signed:
+		return "unsigned: no valid signature covers this entry, so anybody could have written it"
+	case refusal != nil:
+		return "a signature covers this entry, but the files are damaged after it"
+	case e.Signed == nil:
+		return "the last signature, whose own bytes nothing covers yet. Before it: " + command.WhoseLedger(r)
+	}
+	return command.WhoseLedger(r)
 }
 
 func seqnoOf(s string) (synod.SeqNo, synod.TxID, error) {
@@ -117,13 +137,14 @@ func seqnoOf(s string) (synod.SeqNo, synod.TxID, error) {
 	return synod.SeqNo(n), synod.TxID{}, nil
 }
 
-func printEntry(p *command.Printer, out *report.Entry) error {
+func printEntry(p *command.Printer, out *checkedEntry, origin string) error {
 	if p.WantsJSON() {
 		return p.JSON(out)
 	}
 	w := p.Out
 	fmt.Fprintf(w, "transaction %s at %s offset %d, %d bytes (%d private), flags %d, type %d\n", out.TransactionID, out.File, out.Offset,
 		out.SizeBytes, out.PrivateBytes, out.Flags, out.Type)
+	fmt.Fprintf(w, "origin      %s\n", origin)
 	fmt.Fprintf(w, "leaf        %s\nwrite set   %s\nclaims      %s\n", out.Leaf, out.WriteSet, out.ClaimsDigest)
 	for _, m := range out.Tables {
 		fmt.Fprintln(w, oneLine(m.Name))

@@ -9,9 +9,9 @@ import (
 	"github.com/spf13/cobra"
 
 	"synod"
-	"synod/internal/base/textfile"
 	"synod/internal/cli/command"
-	"synod/internal/store/check"
+	"synod/internal/cli/pemfile"
+	"synod/internal/crypto/trusted"
 	"synod/internal/store/ledger"
 	"synod/internal/store/snapshot"
 	"synod/internal/store/wholefile"
@@ -40,11 +40,11 @@ Stop the node first, unless it already has the copy as a read-only directory.`,
 		if *snapshots == "" || *copied == "" || *cert == "" {
 			return command.Usagef(cmd, "pass --snapshots, --copy and --service-cert")
 		}
-		service, err := textfile.ReadPEM(*cert)
+		keys, err := pemfile.ReadTrusted(*cert)
 		if err != nil {
 			return err
 		}
-		from, err := newestSnapshot(*snapshots, service)
+		from, signer, err := newestSnapshot(*snapshots, keys)
 		if err != nil {
 			return err
 		}
@@ -66,35 +66,37 @@ Stop the node first, unless it already has the copy as a read-only directory.`,
 		if files == nil {
 			files = []string{}
 		}
-		return p.Line(map[string]any{"snapshot": from, "files": files, "removed": !*dry},
-			"%s %s before the snapshot of entry %d", verb, command.Counted(len(files), "file"), from)
+		return p.Line(map[string]any{"snapshot": from, "files": files, "removed": !*dry, "trusted": signer},
+			"%s %s before the snapshot of entry %d\nthe snapshot is signed by the trusted key %s", verb, command.Counted(len(files), "file"), from, signer)
 	}
 	return c
 }
 
-// newestSnapshot is the entry of the newest snapshot that verifies with the service's certificate.
-func newestSnapshot(dir string, service []byte) (synod.SeqNo, error) {
+// newestSnapshot returns the entry of the newest snapshot that a trusted key has signed, and that key's fingerprint.
+func newestSnapshot(dir string, keys trusted.List) (newest synod.SeqNo, signer string, err error) {
 	files, err := os.ReadDir(dir)
 	if err != nil {
-		return 0, err
+		return 0, "", err
 	}
-	var newest synod.SeqNo
 	var refused error
 	for _, file := range files {
 		name, ok := ledger.ParseSnapshotName(file.Name())
 		if !ok || !name.Committed || name.SeqNo <= newest {
 			continue
 		}
-		if err := verifySnapshot(filepath.Join(dir, file.Name()), name, service); err != nil {
-			refused = errors.Join(refused, fmt.Errorf("%s: %w", file.Name(), err))
-			continue
+		for _, key := range keys {
+			if err := verifySnapshot(filepath.Join(dir, file.Name()), name, key.PEM()); err != nil {
+				refused = errors.Join(refused, fmt.Errorf("%s: %w", file.Name(), err))
+				continue
+			}
+			newest, signer = name.SeqNo, key.Fingerprint()
+			break
 		}
-		newest = name.SeqNo
 	}
 	if newest == 0 {
-		return 0, errors.Join(fmt.Errorf("no usable snapshot in %s", dir), refused)
+		return 0, "", errors.Join(fmt.Errorf("no usable snapshot in %s", dir), refused)
 	}
-	return newest, nil
+	return newest, signer, nil
 }
 
 func verifySnapshot(path string, name ledger.SnapshotName, service []byte) error {
@@ -114,13 +116,13 @@ func verifySnapshot(path string, name ledger.SnapshotName, service []byte) error
 // prunable are the names of the committed files that end before an entry, each of
 // which has a copy.
 func prunable(dir, copied string, before synod.SeqNo) ([]string, error) {
-	chunks, _, err := check.List(dir)
+	chunks, _, err := ledger.List(dir)
 	if err != nil {
 		return nil, err
 	}
 	var names []string
-	for _, c := range chunks {
-		if !c.Committed || c.Recovery || c.Last >= before {
+	for _, c := range ledger.OnlyCommitted(chunks) {
+		if c.Last >= before {
 			continue
 		}
 		name := filepath.Base(c.File)

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -16,10 +17,11 @@ import (
 	"synod/internal/base/textfile"
 	"synod/internal/cli/command"
 	"synod/internal/consensus/recovery"
-	"synod/internal/store/check"
+	"synod/internal/store/ledger"
 	"synod/internal/store/wholefile"
 	"synod/internal/verify/governance"
 	"synod/internal/verify/ledgercheck"
+	"synod/internal/verify/report"
 )
 
 func newLedgerVerify(env *command.Env) *cobra.Command {
@@ -36,7 +38,9 @@ and offset.
 
 The files alone do not show whether entries are missing at the end, or which
 service wrote them. Pass a transaction that must exist with --contains, and the
-service's certificate with --service-cert.
+service's certificate with --service-cert. Without it, the result is only
+"consistent". Entries after the last signature are reported as unsigned, and are
+not counted. In a committed file they are an error.
 
 --governance also replays governance: verifies every signed request of a member,
 runs it with the constitution in force at that time, and checks that every write
@@ -51,7 +55,7 @@ host cannot change it.`,
 		Args: command.Args(cobra.MinimumNArgs(1)),
 	}
 	p := command.NewPrinter(env, c)
-	cert := c.Flags().String("service-cert", env.Getenv("SYNOD_SERVICE_CERT"), "current certificate of the ledger's service, PEM (SYNOD_SERVICE_CERT)")
+	cert := ledgerCertFlag(env, c)
 	contains := c.Flags().String("contains", "", "transaction that the ledger must reach, <view>.<seqno>, for instance that of a receipt")
 	governance := c.Flags().Bool("governance", false, "also replay the history of governance")
 	checkpoint := c.Flags().String("checkpoint", "", "file with the result of an earlier run, to continue from; it is created or updated")
@@ -79,24 +83,29 @@ host cannot change it.`,
 		}
 		if next := result.Checkpoint; next != nil && *checkpoint != "" {
 			if err := wholefile.WriteJSON(*checkpoint, next); err != nil {
-				return fmt.Errorf("the ledger is valid up to %s, but its checkpoint is not saved: %w", result.Good, err)
+				return fmt.Errorf("the ledger is checked up to %s, but its checkpoint is not saved: %w", result.Good, err)
 			}
 			if errors.Is(err, context.Canceled) {
-				command.Warn(env, "verified only up to %s, and saved in %s. Run the command again to continue", next.Through, *checkpoint)
+				command.Warn(env, "checked only up to %s, and saved in %s. Run the command again to continue", next.Through, *checkpoint)
 			}
 		}
-		if perr := printReport(cmd.Context(), p, dirs, result, history, err); perr != nil {
+		command.WarnOfUnreadFiles(env, result)
+		if perr := printReport(cmd.Context(), p, dirs, result, history, *cert != "", err); perr != nil {
 			return perr
 		}
 		if err == nil && *contains != "" && !p.WantsJSON() {
-			fmt.Fprintf(p.Out, "contains  %s\n", least)
+			source := ""
+			if least.SeqNo <= result.After.SeqNo {
+				source = ", according to the checkpoint"
+			}
+			fmt.Fprintf(p.Out, "contains  %s%s\n", least, source)
 		}
 		return command.LedgerError(err)
 	}
 	return c
 }
 
-func printReport(ctx context.Context, p *command.Printer, dirs []string, r *ledgercheck.Report, history *governance.Report, err error) error {
+func printReport(ctx context.Context, p *command.Printer, dirs []string, r *ledgercheck.Report, history *governance.Report, hasKey bool, err error) error {
 	var cut *recovery.Cut
 	var refusal error
 	switch {
@@ -124,26 +133,13 @@ func printReport(ctx context.Context, p *command.Printer, dirs []string, r *ledg
 		}{err == nil, r, cut, refused, history})
 	}
 	w := p.Out
-	if history != nil {
+	if history != nil && len(history.Events)+len(history.Findings) > 0 { // of a refused ledger, nothing was replayed
 		printHistory(w, history)
 	}
-	if err == nil {
-		fmt.Fprintf(w, "verified: %s in %s, %d bytes, %s (%d by the service)\n",
-			command.Counted(r.Entries, "entry"), command.Counted(len(r.Chunks), "file"), r.SizeBytes, command.Counted(r.Signatures, "signature"), r.COSESignatures)
-	} else {
-		fmt.Fprintf(w, "NOT verified: read %s in %s\n", command.Counted(uint64(r.Last.SeqNo), "entry"), command.Counted(len(r.Chunks), "file"))
-	}
-	for _, s := range r.Services {
-		fmt.Fprintf(w, "service   from %-8s %s, key %s\n", s.Since, s.Status, command.ShortID(s.KeyID))
-	}
-	if r.Good.IsZero() {
-		fmt.Fprintln(w, "good      nothing: no valid signature")
-	} else {
-		fmt.Fprintf(w, "good      up to %s, the last valid signature that the service endorses\n", r.Good)
-	}
+	printSigned(w, r, hasKey, err)
 	switch {
 	case !r.After.IsZero():
-		fmt.Fprintf(w, "earlier   up to %s, the checkpoint stands in for the files\n", r.After)
+		fmt.Fprintf(w, "earlier   up to %s, the checkpoint stands in for the files: they were not read, and their counts and identities are its word\n", r.After)
 	case refusal != nil:
 		fmt.Fprintf(w, "recovery  would refuse these files, unless it has a snapshot after the fault: %s\n", refused)
 	case cut.Dropped == 0 && !cut.Damaged:
@@ -160,11 +156,40 @@ func printReport(ctx context.Context, p *command.Printer, dirs []string, r *ledg
 	return nil
 }
 
+// printSigned says what is signed, and by whom. It has the word "verified" only if the user gave a key.
+func printSigned(w io.Writer, r *ledgercheck.Report, hasKey bool, err error) {
+	verdict, files := "consistent", command.Counted(len(r.Chunks), "file")
+	if hasKey {
+		verdict = "verified"
+	}
+	if err == nil {
+		fmt.Fprintf(w, "%s: %s in %s, %d bytes, %s (%d by the service)\n",
+			verdict, command.Counted(r.Entries, "entry"), files, r.SizeBytes, command.Counted(r.Signatures, "signature"), r.COSESignatures)
+		fmt.Fprintf(w, "origin    %s\n", command.WhoseLedger(r))
+	} else {
+		fmt.Fprintf(w, "NOT %s: read %s in %s\n", verdict, command.Counted(uint64(r.Last.SeqNo), "entry"), files)
+	}
+	for _, s := range r.Services {
+		fmt.Fprintf(w, "service   from %-8s %s, key %s\n", s.Since, oneLine(report.Printable([]byte(s.Status))), command.ShortID(s.KeyID))
+	}
+	switch {
+	case !r.Good.IsZero():
+		fmt.Fprintf(w, "good      up to %s, the last valid signature that the service endorses\n", r.Good)
+	case hasKey:
+		fmt.Fprintln(w, "good      nothing: no valid signature of the trusted key")
+	default:
+		fmt.Fprintln(w, "good      nothing: no valid signature")
+	}
+	if err == nil && r.Unsigned > 0 {
+		fmt.Fprintf(w, "rest      %s\n", command.UnsignedEntries(r))
+	}
+}
+
 // keptWhole reports whether a recovery has nothing to decide about a verified ledger. Only otherwise does the
 // forecast have to read it again.
 func keptWhole(r *ledgercheck.Report) bool {
 	return r.Good == r.Last && r.Torn == nil && len(r.Skipped) == 0 &&
-		!slices.ContainsFunc(r.Chunks, func(c check.Chunk) bool { return c.Recovery || c.Last == 0 })
+		!slices.ContainsFunc(r.Chunks, func(c ledger.Chunk) bool { return c.Recovery || c.Last == 0 })
 }
 
 // containing returns a checker that also requires a transaction.
@@ -199,7 +224,7 @@ func verifyFrom(ctx context.Context, checker ledgercheck.Checker, file string, d
 		from = &ledgercheck.Checkpoint{}
 		err = textfile.UnmarshalStrict(text, from)
 	}
-	const advice = "with another name for --checkpoint, the whole ledger is verified"
+	const advice = "with another name for --checkpoint, the whole ledger is read"
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return nil, hint.Add(fmt.Errorf("read the checkpoint %s: %w", file, err), advice)
 	}

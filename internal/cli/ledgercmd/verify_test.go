@@ -15,25 +15,25 @@ import (
 	"synod/internal/base/progress"
 	"synod/internal/cli/command"
 	"synod/internal/consensus/recovery"
-	"synod/internal/store/check"
+	"synod/internal/store/ledger"
 	"synod/internal/verify/ledgercheck"
 )
 
 func TestVerifyReadsAWholeLedgerOnce(t *testing.T) {
 	t.Parallel()
 	for name, x := range map[string]struct {
-		change func(open check.Chunk) error
+		change func(open ledger.Chunk) error
 		reads  int
 	}{
-		"whole":               {func(check.Chunk) error { return nil }, 1},
-		"only committed":      {func(c check.Chunk) error { return os.Remove(c.File) }, 1},
-		"torn":                {func(c check.Chunk) error { return os.Truncate(c.File, c.SizeBytes-1) }, 2},
-		"empty file":          {func(c check.Chunk) error { return os.Truncate(c.File, 8) }, 2},
-		"unfinished recovery": {func(c check.Chunk) error { return os.Rename(c.File, c.File+".recovery") }, 2},
+		"whole":               {func(ledger.Chunk) error { return nil }, 1},
+		"only committed":      {func(c ledger.Chunk) error { return os.Remove(c.File) }, 1},
+		"torn":                {func(c ledger.Chunk) error { return os.Truncate(c.File, c.SizeBytes-1) }, 2},
+		"empty file":          {func(c ledger.Chunk) error { return os.Truncate(c.File, 8) }, 2},
+		"unfinished recovery": {func(c ledger.Chunk) error { return os.Rename(c.File, c.File+".recovery") }, 2},
 	} {
 		dir := t.TempDir()
 		err := os.CopyFS(dir, os.DirFS(filepath.FromSlash("../../store/ledger/testdata/ledger")))
-		chunks, _, listErr := check.List(dir)
+		chunks, _, listErr := ledger.List(dir)
 		if err := errors.Join(err, listErr, x.change(chunks[len(chunks)-1])); err != nil {
 			t.Fatal(err)
 		}

@@ -10,33 +10,32 @@ import (
 
 	"synod"
 	"synod/internal/consensus/recovery"
-	"synod/internal/store/check"
 	"synod/internal/store/kv"
 	"synod/internal/store/ledger"
 )
 
 // TestForecastIsWhatARecoveryDoes changes the last files of a ledger, and then recovers it for real.
 func TestForecastIsWhatARecoveryDoes(t *testing.T) {
-	uncommit := func(c check.Chunk) error {
+	uncommit := func(c ledger.Chunk) error {
 		return os.Rename(c.File, filepath.Join(filepath.Dir(c.File), fmt.Sprint("ledger_", c.First)))
 	}
 	for name, x := range map[string]struct {
-		change  func(c []check.Chunk) error // of the last three files
-		keeps   int                         // how many of them; -1 if the recovery is refused
+		change  func(c []ledger.Chunk) error // of the last three files
+		keeps   int                          // how many of them; -1 if the recovery is refused
 		dropped uint64
 	}{
-		"whole":                           {func([]check.Chunk) error { return nil }, 3, 0},
-		"a gap between committed files":   {func(c []check.Chunk) error { return os.Remove(c[0].File) }, -1, 0},
-		"a gap before the open file":      {func(c []check.Chunk) error { return os.Remove(c[1].File) }, 1, 2},
-		"a gap between uncommitted files": {func(c []check.Chunk) error { return errors.Join(uncommit(c[0]), os.Remove(c[1].File)) }, 1, 2},
-		"a truncated committed file":      {func(c []check.Chunk) error { return os.Truncate(c[0].File, c[0].SizeBytes/2) }, -1, 0},
-		"a torn signature":                {func(c []check.Chunk) error { return os.Truncate(c[2].File, c[2].SizeBytes-1) }, 2, 1},
-		"an unfinished recovery":          {func(c []check.Chunk) error { return os.Rename(c[2].File, c[2].File+".recovery") }, 2, 2},
+		"whole":                           {func([]ledger.Chunk) error { return nil }, 3, 0},
+		"a gap between committed files":   {func(c []ledger.Chunk) error { return os.Remove(c[0].File) }, -1, 0},
+		"a gap before the open file":      {func(c []ledger.Chunk) error { return os.Remove(c[1].File) }, 1, 2},
+		"a gap between uncommitted files": {func(c []ledger.Chunk) error { return errors.Join(uncommit(c[0]), os.Remove(c[1].File)) }, 1, 2},
+		"a truncated committed file":      {func(c []ledger.Chunk) error { return os.Truncate(c[0].File, c[0].SizeBytes/2) }, -1, 0},
+		"a torn signature":                {func(c []ledger.Chunk) error { return os.Truncate(c[2].File, c[2].SizeBytes-1) }, 2, 1},
+		"an unfinished recovery":          {func(c []ledger.Chunk) error { return os.Rename(c[2].File, c[2].File+".recovery") }, 2, 2},
 	} {
 		t.Run(name, func(t *testing.T) {
 			dir := t.TempDir()
 			err := os.CopyFS(dir, os.DirFS("../../store/ledger/testdata/ledger"))
-			chunks, _, listErr := check.List(dir)
+			chunks, _, listErr := ledger.List(dir)
 			if err := errors.Join(err, listErr); err != nil {
 				t.Fatal(err)
 			}
@@ -45,9 +44,9 @@ func TestForecastIsWhatARecoveryDoes(t *testing.T) {
 			if err := x.change(chunks); err != nil {
 				t.Fatal(err)
 			}
-			before := fmt.Sprint(check.List(dir))
+			before := fmt.Sprint(ledger.List(dir))
 			cut, refusal := recovery.Forecast(t.Context(), t.TempDir(), dir)
-			if after := fmt.Sprint(check.List(dir)); after != before {
+			if after := fmt.Sprint(ledger.List(dir)); after != before {
 				t.Errorf("got the files %s, want them unchanged: %s", after, before)
 			}
 

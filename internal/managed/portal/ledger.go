@@ -12,7 +12,6 @@ import (
 	"synod"
 	"synod/internal/managed/backup"
 	"synod/internal/managed/model"
-	"synod/internal/store/check"
 	"synod/internal/store/kv"
 	"synod/internal/store/ledger"
 	"synod/internal/verify/report"
@@ -31,14 +30,14 @@ type ledgerRow struct {
 }
 
 // chunkOf describes a ledger file.
-func chunkOf(f backup.SourceFile) check.Chunk {
+func chunkOf(f backup.SourceFile) ledger.Chunk {
 	n, _ := ledger.ParseName(f.Name)
-	return check.Chunk{File: f.Name, First: n.Start, Last: n.End, SizeBytes: f.SizeBytes, Committed: n.Committed, Recovery: n.Recovery}
+	return ledger.Chunk{File: f.Name, First: n.Start, Last: n.End, SizeBytes: f.SizeBytes, Committed: n.Committed, Recovery: n.Recovery}
 }
 
 type ledgerPage struct {
-	Chunks []check.Chunk `json:"chunks"`
-	Rows   []ledgerRow   `json:"rows"`
+	Chunks []ledger.Chunk `json:"chunks"`
+	Rows   []ledgerRow    `json:"rows"`
 }
 
 // ledger lists entries, newest first, before a sequence number, and the chunks
@@ -53,7 +52,7 @@ func (p *Portal) ledger(_ http.ResponseWriter, r *http.Request, n model.Network)
 	if err != nil {
 		return nil, err
 	}
-	rows, chunks := []ledgerRow{}, make([]check.Chunk, len(files))
+	rows, chunks := []ledgerRow{}, make([]ledger.Chunk, len(files))
 	for i, f := range files {
 		chunks[i] = chunkOf(f)
 	}
@@ -79,7 +78,7 @@ func (p *Portal) ledger(_ http.ResponseWriter, r *http.Request, n model.Network)
 
 // rowsOf are the last entries of a chunk before a sequence number, newest
 // first. What is torn or being written ends the list.
-func rowsOf(f io.ReaderAt, c check.Chunk, before uint64, most int) []ledgerRow {
+func rowsOf(f io.ReaderAt, c ledger.Chunk, before uint64, most int) []ledgerRow {
 	s, err := ledger.NewScanner(f, c.SizeBytes, c.First)
 	if err != nil {
 		return nil

@@ -32,9 +32,10 @@ import (
 const past = "../../store/check/testdata/ledger"
 
 // pastFiles are its committed files, oldest first, and the root over all their entries.
-func pastFiles(t *testing.T) ([]ledger.ChunkFile, provenRoot) {
+func pastFiles(t *testing.T) ([]ledger.Chunk, provenRoot) {
 	t.Helper()
-	files, err := ledger.List(past, ledger.WalkOptions{})
+	files, _, err := ledger.List(past)
+	files = ledger.OnlyCommitted(files)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -42,7 +43,7 @@ func pastFiles(t *testing.T) ([]ledger.ChunkFile, provenRoot) {
 	if err := ledger.Walk(past, ledger.WalkOptions{}, func(_ ledger.Place, e *ledger.Entry) error { tree.Append(e.Leaf()); return nil }); err != nil {
 		t.Fatal(err)
 	}
-	return files, provenRoot{files[len(files)-1].Name.End, tree.Root()}
+	return files, provenRoot{files[len(files)-1].Last, tree.Root()}
 }
 
 // holder is another node that serves a ledger directory, as a node does, or in its own way.
@@ -61,8 +62,8 @@ func newHolder(t *testing.T, instead func(w http.ResponseWriter, r *http.Request
 		if since, err := strconv.ParseUint(r.URL.Query().Get("since"), 10, 64); err == nil {
 			file = ""
 			for _, f := range files {
-				if uint64(f.Name.Start) <= since && since <= uint64(f.Name.End) {
-					file = f.Name.String()
+				if uint64(f.First) <= since && since <= uint64(f.Last) {
+					file = f.Name().String()
 				}
 			}
 		}
@@ -109,17 +110,17 @@ func redirecting(location string) func(http.ResponseWriter, *http.Request, strin
 }
 
 // newcomer is a node that began after the past, and that has the other files of it.
-func newcomer(t *testing.T, said io.Writer, missing []ledger.ChunkFile, peers ...*holder) *Backfill {
+func newcomer(t *testing.T, said io.Writer, missing []ledger.Chunk, peers ...*holder) *Backfill {
 	t.Helper()
 	files, begun := pastFiles(t)
 	dir := t.TempDir()
 	for _, f := range files {
-		if slices.Contains(missing, f) {
+		if slices.ContainsFunc(missing, func(m ledger.Chunk) bool { return m.File == f.File }) {
 			continue
 		}
-		b, err := os.ReadFile(f.Path)
+		b, err := os.ReadFile(f.File)
 		if err == nil {
-			err = os.WriteFile(filepath.Join(dir, f.Name.String()), b, 0o600)
+			err = os.WriteFile(filepath.Join(dir, f.Name().String()), b, 0o600)
 		}
 		if err != nil {
 			t.Fatal(err)
@@ -158,9 +159,9 @@ func TestBackfillRefusesAWrongFileAndAsksTheNextNode(t *testing.T) {
 		"a changed byte":     {serving(func(b []byte) []byte { b[len(b)/2] ^= 1; return b }), "wrong ledger file"},
 		"a cut file":         {serving(func(b []byte) []byte { return b[:len(b)/2] }), "wrong ledger file"},
 		"bytes at the end":   {serving(func(b []byte) []byte { return append(b, 0, 0, 0, 0) }), "wrong ledger file"},
-		"another file":       {redirecting("/node/ledger_chunk/" + files[0].Name.String()), "does not fit between this node's files"},
-		"a name with a path": {redirecting("/node/ledger_chunk/..%2F" + files[3].Name.String()), "is not the address of a committed ledger file"},
-		"a path":             {redirecting("/node/ledger_chunk/../../" + files[3].Name.String()), "is not the address of a committed ledger file"},
+		"another file":       {redirecting("/node/ledger_chunk/" + files[0].Name().String()), "does not fit between this node's files"},
+		"a name with a path": {redirecting("/node/ledger_chunk/..%2F" + files[3].Name().String()), "is not the address of a committed ledger file"},
+		"a path":             {redirecting("/node/ledger_chunk/../../" + files[3].Name().String()), "is not the address of a committed ledger file"},
 		"an open file":       {redirecting("/node/ledger_chunk/ledger_1"), "is not the address of a committed ledger file"},
 		"no address":         {redirecting("?"), "is not the address of a committed ledger file"},
 		"an earlier release": {func(w http.ResponseWriter, _ *http.Request, _ string) bool {
@@ -297,7 +298,7 @@ func TestBackfillReplacesADamagedLocalFile(t *testing.T) {
 	files, begun := pastFiles(t)
 	var said bytes.Buffer
 	b := newcomer(t, &said, files[2:3], newHolder(t, nil))
-	own := filepath.Join(b.Config.Ledger.Directory, files[4].Name.String())
+	own := filepath.Join(b.Config.Ledger.Directory, files[4].Name().String())
 	whole, err := os.ReadFile(own)
 	if err != nil {
 		t.Fatal(err)

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io"
 
+	"synod"
 	"synod/internal/crypto/merkle"
 	"synod/internal/store/kv"
 	"synod/internal/store/ledger"
@@ -52,12 +53,17 @@ func treeBefore(r io.ReaderAt, size int64, name ledger.Name) (*merkle.Tree, erro
 	if err != nil {
 		return nil, err
 	}
+	return treeUpTo(name.Start-1, e)
+}
+
+// treeUpTo returns the tree in a signature transaction, as it was after an earlier entry.
+func treeUpTo(last synod.SeqNo, e *ledger.Entry) (*merkle.Tree, error) {
 	tree, err := treeIn(e)
 	if err != nil {
 		return nil, err
 	}
-	err = tree.RetractTo(uint64(name.Start - 1))
-	if err == nil && tree.MaxIndex() != uint64(name.Start-1) {
+	err = tree.RetractTo(uint64(last))
+	if err == nil && tree.MaxIndex() != uint64(last) {
 		err = errors.New("it ends before the chunk")
 	}
 	if err != nil {

@@ -29,12 +29,13 @@ func committedChunks(t *testing.T) (names []ledger.Name, roots map[synod.SeqNo]m
 	if err != nil {
 		t.Fatal(err)
 	}
-	files, err := ledger.List(vectors, ledger.WalkOptions{})
+	files, _, err := ledger.List(vectors)
+	files = ledger.OnlyCommitted(files)
 	if err != nil {
 		t.Fatal(err)
 	}
 	for _, f := range files {
-		names = append(names, f.Name)
+		names = append(names, f.Name())
 	}
 	return names, roots
 }

@@ -24,6 +24,6 @@
 // A [Verifier] belongs to one goroutine. The [Check] values that it returns are independent
 // of it. The package starts no goroutine.
 //
-// Reading order: decode.go, verifier.go, state.go, signature.go, position.go, list.go,
+// Reading order: decode.go, verifier.go, state.go, signature.go, position.go, part.go,
 // backward.go, leaves.go, accept.go.
 package check

@@ -26,7 +26,7 @@ type Position struct {
 
 // Position returns a copy of the verifier's state.
 func (v *Verifier) Position() (Position, error) {
-	tree, err := v.tree.Serialise(uint64(v.last.SeqNo), uint64(v.last.SeqNo))
+	tree, err := v.tree.Serialise(v.tree.MaxIndex(), v.tree.MaxIndex())
 	if err != nil {
 		return Position{}, err
 	}

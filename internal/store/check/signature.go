@@ -71,6 +71,9 @@ func (v *Verifier) signature(d *Decoded, w *signatureWrites) (*Check, error) {
 		return nil, errors.New("the serialised tree does not match the entries before it")
 	}
 	if w.cose != nil {
+		if check.serviceKey == nil && !v.state.partial {
+			return nil, errors.New("service signature: the ledger has no service certificate before it")
+		}
 		if err := check.setCOSE(w.cose); err != nil {
 			return nil, fmt.Errorf("service signature: %w", err)
 		}
@@ -106,6 +109,8 @@ func (v *Verifier) signingKey(rec *tables.SignatureRecord) (*ecdsa.PublicKey, er
 	status, known := v.state.nodeStatus[rec.Node]
 	key := v.state.nodeKey[rec.Node]
 	switch {
+	case v.state.partial && (!known || key == nil): // an earlier entry may have added the node
+		return certificateKey([]byte(rec.Cert))
 	case !known:
 		return nil, fmt.Errorf("signed by node %s, which is not in the ledger", rec.Node)
 	case status == tables.NodePending:
@@ -141,8 +146,9 @@ type Check struct {
 	nodeKey       *ecdsa.PublicKey // nil if only the service signed
 	nodeCert      string           // PEM; "" if the node had none yet
 	nodeSignature []byte
-	serviceKey    *ecdsa.PublicKey // nil if the ledger has no service yet
+	serviceKey    *ecdsa.PublicKey // nil if no entry has named a service yet
 	cose          *cose.Message    // nil if the service did not sign
+	coseKeyID     string
 }
 
 func (c *Check) setCOSE(value []byte) error {
@@ -155,14 +161,12 @@ func (c *Check) setCOSE(value []byte) error {
 		return err
 	}
 	switch {
-	case c.serviceKey == nil:
-		return errors.New("the ledger has no service certificate before it")
 	case sig.TxID != c.TxID:
 		return fmt.Errorf("it is for transaction %s", sig.TxID)
-	case sig.KID != identity.ServiceKID(c.serviceKey):
+	case c.serviceKey != nil && sig.KID != identity.ServiceKID(c.serviceKey):
 		return fmt.Errorf("signed with key %s, but the service's key is %s", sig.KID, identity.ServiceKID(c.serviceKey))
 	}
-	c.cose = msg
+	c.cose, c.coseKeyID = msg, sig.KID
 	return nil
 }
 
@@ -171,7 +175,7 @@ func (c *Check) Run() error {
 	if c.nodeKey != nil && !identity.VerifyDigest(c.nodeKey, c.root, c.nodeSignature) {
 		return &Error{TxID: c.TxID, Since: c.Previous, Reason: "the node's signature does not verify"}
 	}
-	if c.cose == nil {
+	if c.cose == nil || c.serviceKey == nil { // without a key, Vouched is false
 		return nil
 	}
 	if err := c.cose.Verify(c.serviceKey, c.root[:]); err != nil {
@@ -192,9 +196,10 @@ func (c *Check) ServiceKey() *ecdsa.PublicKey { return c.serviceKey }
 // add a node there and sign with its key. Early signatures of a service can lack this,
 // because the node had no certificate yet.
 func (c *Check) Vouched() bool {
-	if c.cose != nil {
-		return true
-	}
+	return c.serviceKey != nil && (c.cose != nil || c.nodeEndorsedBy(c.serviceKey))
+}
+
+func (c *Check) nodeEndorsedBy(key *ecdsa.PublicKey) bool {
 	cert, err := identity.ParseCertPEM([]byte(c.nodeCert))
-	return err == nil && c.serviceKey != nil && identity.EndorsedBy(cert, c.serviceKey) == nil
+	return err == nil && identity.EndorsedBy(cert, key) == nil
 }

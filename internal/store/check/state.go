@@ -24,6 +24,8 @@ type state struct {
 	// strict is for new transactions. Otherwise a node's unusable record or certificate is an error only
 	// when the node signs. CCF's reader does the same for certificates.
 	strict bool
+	// partial means that earlier entries were not read; see NewVerifierWithin.
+	partial bool
 }
 
 // Service is one identity that the service had.
@@ -100,7 +102,7 @@ func (s *state) nodes(m kv.MapWrites) error {
 	}
 	for _, key := range m.Removes {
 		id := synod.NodeID(key)
-		if _, known := s.nodeStatus[id]; !known {
+		if _, known := s.nodeStatus[id]; !known && !s.partial {
 			return fmt.Errorf("node %s is removed, but was never added", id)
 		}
 		delete(s.nodeStatus, id)

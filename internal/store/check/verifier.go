@@ -30,10 +30,10 @@ func (e *Error) Error() string {
 
 // Hint returns which entries are affected, and what to do.
 func (e *Error) Hint() string {
-	if e.Since.IsZero() {
-		return fmt.Sprintf("no entry of this ledger is verified: compare entries 1 to %d with another copy", e.TxID.SeqNo)
+	if e.Since.View == 0 {
+		return fmt.Sprintf("no valid signature comes before it: compare entries %d to %d with another copy", e.Since.SeqNo+1, e.TxID.SeqNo)
 	}
-	return fmt.Sprintf("the ledger is valid up to %s: restore entries %d to %d from another copy, or recover from %s",
+	return fmt.Sprintf("the ledger is consistent up to %s: restore entries %d to %d from another copy, or recover from %s",
 		e.Since, e.Since.SeqNo+1, e.TxID.SeqNo, e.Since)
 }
 

@@ -15,20 +15,21 @@ import (
 )
 
 // vectorFiles are the committed chunks of testdata/ledger, oldest first.
-func vectorFiles(t *testing.T) []ledger.ChunkFile {
+func vectorFiles(t *testing.T) []ledger.Chunk {
 	t.Helper()
-	files, err := ledger.List("testdata/ledger", ledger.WalkOptions{})
+	files, _, err := ledger.List("testdata/ledger")
+	files = ledger.OnlyCommitted(files)
 	must(t, err)
 	return files
 }
 
 // receive puts a chunk into the log, as from another node.
-func receive(l *ledger.Log, f ledger.ChunkFile) error {
-	content, err := os.ReadFile(f.Path)
+func receive(l *ledger.Log, f ledger.Chunk) error {
+	content, err := os.ReadFile(f.File)
 	if err != nil {
 		return err
 	}
-	in, err := l.Receive(f.Name)
+	in, err := l.Receive(f.Name())
 	if err != nil {
 		return err
 	}
@@ -45,12 +46,12 @@ func receive(l *ledger.Log, f ledger.ChunkFile) error {
 // newest first. Two of them were in its directory before.
 func TestReceiveFillsInEarlierChunks(t *testing.T) {
 	files := vectorFiles(t)
-	last := files[len(files)-1].Name.End
+	last := files[len(files)-1].Last
 	disk := faultfs.New()
 	for _, i := range []int{2, 3} {
-		content, err := os.ReadFile(files[i].Path)
+		content, err := os.ReadFile(files[i].File)
 		must(t, err)
-		disk.WriteFile(filepath.Join(dir, files[i].Name.String()), content)
+		disk.WriteFile(filepath.Join(dir, files[i].Name().String()), content)
 	}
 	l := open(t, ledger.Config{Dir: dir, FS: disk, After: last})
 	must(t, l.Append(last+1, series(9, last+1, plain, signature)))
@@ -61,10 +62,10 @@ func TestReceiveFillsInEarlierChunks(t *testing.T) {
 		from, to := l.Missing()
 		want := synod.SeqNo(1)
 		if i > 3 {
-			want = files[3].Name.End + 1
+			want = files[3].Last + 1
 		}
-		if from != want || to != files[i].Name.End {
-			t.Fatalf("entries %d to %d are missing, want %d to %d", from, to, want, files[i].Name.End)
+		if from != want || to != files[i].Last {
+			t.Fatalf("entries %d to %d are missing, want %d to %d", from, to, want, files[i].Last)
 		}
 		if err := receive(l, files[i]); err != nil {
 			t.Fatal(err)
@@ -108,7 +109,7 @@ func TestReceiveRefusesChunksThatDoNotFit(t *testing.T) {
 	must(t, l.Append(101, series(2, 101, plain, signature)))
 	files := vectorFiles(t)
 	must(t, receive(l, files[2]))
-	held := files[2].Name
+	held := files[2].Name()
 	for _, name := range []ledger.Name{
 		{Start: 101, End: 102, Committed: true},
 		{Start: 90, End: 101, Committed: true},
@@ -167,7 +168,7 @@ func TestReceiveResumesAnInterruptedChunk(t *testing.T) {
 func TestCrashDuringReceiveLeavesWholeChunksWithoutGaps(t *testing.T) {
 	files := vectorFiles(t)
 	files = files[:4]
-	last := files[len(files)-1].Name.End
+	last := files[len(files)-1].Last
 	for step := 1; ; step++ {
 		disk := faultfs.New()
 		l := open(t, ledger.Config{Dir: dir, FS: disk, After: last})
@@ -201,15 +202,15 @@ func TestReuniteRestoresCommittedChunksAfterSkip(t *testing.T) {
 	files := vectorFiles(t)
 	disk := faultfs.New()
 	for _, f := range files[:2] {
-		content, err := os.ReadFile(f.Path)
+		content, err := os.ReadFile(f.File)
 		must(t, err)
-		disk.WriteFile(filepath.Join(dir, f.Name.String()), content)
+		disk.WriteFile(filepath.Join(dir, f.Name().String()), content)
 	}
 	l := open(t, ledger.Config{Dir: dir, FS: disk})
-	second := files[1].Name.End
+	second := files[1].Last
 	must(t, l.Append(second+1, series(9, second+1, plain, plain, plain)))
 	must(t, l.Commit(second+2))
-	last := files[4].Name.End
+	last := files[4].Last
 	must(t, l.Skip(last, second+2))
 	must(t, l.Append(last+1, series(9, last+1, plain, ending)))
 	must(t, l.Commit(last+2))
@@ -226,7 +227,7 @@ func TestReuniteRestoresCommittedChunksAfterSkip(t *testing.T) {
 	must(t, l.EndReceiving())
 	var want []string
 	for _, f := range files[:5] {
-		want = append(want, f.Name.String())
+		want = append(want, f.Name().String())
 	}
 	want = append(want, ledger.Name{Start: last + 1, End: last + 2, Committed: true}.String())
 	slices.Sort(want)

@@ -1,9 +1,7 @@
 package ledger
 
 import (
-	"cmp"
 	"errors"
-	"fmt"
 	"io"
 	"path/filepath"
 	"slices"
@@ -11,13 +9,11 @@ import (
 	"synod"
 )
 
-// WalkOptions selects the files for Walk and List. The zero value selects the committed
+// WalkOptions selects the files for Walk. The zero value selects the committed
 // chunks of one directory on the machine's disk.
 type WalkOptions struct {
-	ReadOnlyDirs []string // further directories
-	Uncommitted  bool     // also chunks without a committed name
-	Recovery     bool     // also chunks of an unfinished recovery
-	FS           FS       // nil means Disk()
+	Uncommitted bool // also chunks without a committed name
+	FS          FS   // nil means Disk()
 
 	// Start is the first entry to report; 0 means the first one. Earlier chunks are not
 	// read. Walk reads the chunk with Start from its beginning, but does not report the
@@ -31,93 +27,46 @@ type Place struct {
 	Offset int64  // position of the entry's header, in bytes from the start of the file
 }
 
-// ChunkFile is a file with a chunk.
-type ChunkFile struct {
-	Path string
-	Name Name
+// files returns the chunks that Walk reads. As in CCF, a file with another name is an error (CCF: python/src/ccf/ledger.py).
+func (opts WalkOptions) files(dir string) ([]Chunk, error) {
+	names, err := opts.FS.ReadDir(dir)
+	if err != nil {
+		return nil, ioError("read directory", dir, err)
+	}
+	var paths []string
+	for _, name := range names {
+		path := filepath.Join(dir, name)
+		_, chunk := ParseName(name)
+		_, prefix := ParsePrefixName(name)
+		_, snapshot := ParseSnapshotName(name)
+		if !chunk && !prefix && !snapshot {
+			return nil, &CorruptError{File: path, Reason: "not the name of a ledger chunk", Hint: "move it out of the ledger directory"}
+		}
+		paths = append(paths, path)
+	}
+	chunks, _ := chunksAmong(paths)
+	return slices.DeleteFunc(chunks, func(c Chunk) bool { return c.Recovery || (!c.Committed && !opts.Uncommitted) }), nil
 }
 
-// List returns the chunks that Walk would read from dir and the options' directories, in
-// order. A chunk that is in several directories is listed once. List does not read the
-// files. It returns a *CorruptError if a file name is not the name of a chunk, if committed
-// chunks are missing in between, or if a committed chunk follows an uncommitted one (CCF:
-// python/src/ccf/ledger.py).
-func List(dir string, opts WalkOptions) ([]ChunkFile, error) {
-	disk := opts.FS
-	if disk == nil {
-		disk = Disk()
-	}
-	var files []ChunkFile
-	for _, dir := range append([]string{dir}, opts.ReadOnlyDirs...) {
-		names, err := disk.ReadDir(dir)
-		if err != nil {
-			return nil, ioError("read directory", dir, err)
-		}
-		for _, s := range names {
-			_, prefix := ParsePrefixName(s)
-			if _, snapshot := ParseSnapshotName(s); prefix || snapshot {
-				continue // downloads and backups have them beside the chunks
-			}
-			n, ok := ParseName(s)
-			path := filepath.Join(dir, s)
-			if !ok {
-				return nil, &CorruptError{File: path, Reason: "not the name of a ledger chunk", Hint: "move it out of the ledger directory"}
-			}
-			if n.Ignored || n.Recovery && !opts.Recovery || !n.Committed && !opts.Uncommitted {
-				continue
-			}
-			files = append(files, ChunkFile{Path: path, Name: n})
-		}
-	}
-	slices.SortStableFunc(files, func(a, b ChunkFile) int {
-		switch {
-		case a.Name.Start != b.Name.Start:
-			return cmp.Compare(a.Name.Start, b.Name.Start)
-		case a.Name.Committed != b.Name.Committed && a.Name.Committed:
-			return -1
-		case a.Name.Committed != b.Name.Committed:
-			return 1
-		default:
-			return 0
-		}
-	})
-	// If there is a committed copy, it comes before other files with the same start.
-	files = slices.CompactFunc(files, func(a, b ChunkFile) bool {
-		return a.Name.Start == b.Name.Start && (a.Name.End == b.Name.End || !b.Name.Committed)
-	})
-	for i := 1; i < len(files); i++ {
-		a, b := files[i-1], files[i]
-		switch {
-		case b.Name.Committed && !a.Name.Committed:
-			return nil, &CorruptError{File: b.Path, SeqNo: b.Name.Start, Reason: "committed chunk after " + a.Path + ", which is not committed"}
-		case a.Name.Committed && a.Name.End+1 != b.Name.Start:
-			return nil, &CorruptError{
-				File: b.Path, SeqNo: b.Name.Start, Hint: hintRestore,
-				Reason: fmt.Sprintf("chunk starts at %d, the one before ends at %d", b.Name.Start, a.Name.End),
-			}
-		}
-	}
-	return files, nil
-}
-
-// Walk calls fn with every entry of a ledger directory in order. It stops at the first
+// Walk is for tests and measurements; what a user sees comes from package ledgercheck.
+// It calls fn with every entry of a ledger directory in order. It stops at the first
 // error of fn and returns this error. Walk changes nothing on disk and needs no key. It
 // checks the structure of the chunks, and that no entry is missing between them. Every such
 // fault is a *CorruptError. If its Tail is set, the open chunk ends with an incomplete
 // entry after a crash, and fn has received all entries before it.
 func Walk(dir string, opts WalkOptions, fn func(Place, *Entry) error) error {
-	files, err := List(dir, opts)
-	if err != nil {
-		return err
-	}
 	if opts.FS == nil {
 		opts.FS = Disk()
 	}
+	files, err := opts.files(dir)
+	if err != nil {
+		return err
+	}
 	w := walker{opts: opts, fn: fn}
 	for i, f := range files {
-		after := f.Name.End
+		after := f.Last
 		if after == 0 && i+1 < len(files) {
-			after = files[i+1].Name.Start - 1
+			after = files[i+1].First - 1
 		}
 		if after != 0 && after < opts.Start {
 			continue
@@ -134,47 +83,49 @@ func Walk(dir string, opts WalkOptions, fn func(Place, *Entry) error) error {
 }
 
 type walker struct {
-	opts WalkOptions
-	fn   func(Place, *Entry) error
-	next synod.SeqNo // 0 before the first chunk
-	view synod.View
+	opts   WalkOptions
+	fn     func(Place, *Entry) error
+	before Chunk // the previous one, with its last entry
+	view   synod.View
 }
 
-func (w *walker) chunk(file ChunkFile) error {
-	if w.next != 0 && file.Name.Start != w.next {
-		return &CorruptError{File: file.Path, SeqNo: w.next, Reason: fmt.Sprintf("chunk starts at %d, the one before ends at %d", file.Name.Start, w.next-1)}
+func (w *walker) chunk(file Chunk) error {
+	if w.before.File != "" {
+		if err := file.Follows(w.before); err != nil {
+			return err
+		}
 	}
-	f, err := w.opts.FS.Open(file.Path, false)
+	f, err := w.opts.FS.Open(file.File, false)
 	if err != nil {
-		return ioError("open", file.Path, err)
+		return ioError("open", file.File, err)
 	}
 	err = w.entries(file, f)
-	return errors.Join(err, ioError("close", file.Path, f.Close()))
+	return errors.Join(err, ioError("close", file.File, f.Close()))
 }
 
-func (w *walker) entries(file ChunkFile, f File) error {
+func (w *walker) entries(file Chunk, f File) error {
 	fault := func(e *CorruptError) error {
-		e = e.in(file.Path, 0)
-		if file.Name.Committed {
+		e = e.in(file.File, 0)
+		if file.Committed {
 			e.Hint, e.Tail = hintRestore, false
 		}
 		return e
 	}
 	size, err := f.Size()
 	if err != nil {
-		return ioError("stat", file.Path, err)
+		return ioError("stat", file.File, err)
 	}
-	s, err := NewScanner(f, size, file.Name.Start)
+	s, err := NewScanner(f, size, file.First)
 	var bad *CorruptError
 	if errors.As(err, &bad) {
 		bad.Tail = size < chunkHeader // the node stopped while it created the chunk
 		return fault(bad)
 	}
 	if err != nil {
-		return ioError("read", file.Path, err)
+		return ioError("read", file.File, err)
 	}
-	if file.Name.Committed && !s.Complete() {
-		return fault(corrupt(0, file.Name.Start, "committed chunk without a positions table"))
+	if file.Committed && !s.Complete() {
+		return fault(corrupt(0, file.First, "committed chunk without a positions table"))
 	}
 	s.view = w.view
 	for {
@@ -187,18 +138,19 @@ func (w *walker) entries(file ChunkFile, f File) error {
 			return fault(bad)
 		}
 		if err != nil {
-			return ioError("read", file.Path, err)
+			return ioError("read", file.File, err)
 		}
 		if e.TxID.SeqNo < w.opts.Start {
 			continue
 		}
-		if err := w.fn(Place{File: file.Path, Offset: at}, e); err != nil {
+		if err := w.fn(Place{File: file.File, Offset: at}, e); err != nil {
 			return err
 		}
 	}
-	w.next, w.view = s.next, s.view
-	if file.Name.Committed && w.next != file.Name.End+1 {
-		return fault(corrupt(s.Offset(), w.next, "chunk ends at %d, but its name says %d", w.next-1, file.Name.End))
+	w.before, w.view = file, s.view
+	w.before.Last = s.next - 1
+	if file.Committed && s.next != file.Last+1 {
+		return fault(corrupt(s.Offset(), s.next, "chunk ends at %d, but its name says %d", s.next-1, file.Last))
 	}
 	return nil
 }

@@ -10,7 +10,6 @@ import (
 
 	"synod"
 	"synod/internal/crypto/identity"
-	"synod/internal/store/check"
 	"synod/internal/store/hostfile"
 	"synod/internal/store/kv"
 	"synod/internal/store/ledger"
@@ -77,7 +76,7 @@ func (s *search) run(dirs []string) error {
 		_, err := os.Stat(dir)
 		return errors.Is(err, os.ErrNotExist)
 	})
-	chunks, _, err := check.List(dirs...)
+	chunks, _, err := ledger.List(dirs...)
 	missing := synod.SeqNo(1)
 	for _, c := range chunks {
 		if !c.Recovery && c.First <= missing {
@@ -94,7 +93,7 @@ func (s *search) run(dirs []string) error {
 }
 
 // chunk reads a file up to its first fault. The recovery reports such faults.
-func (s *search) chunk(c check.Chunk) error {
+func (s *search) chunk(c ledger.Chunk) error {
 	f, err := hostfile.Open(c.File, os.O_RDONLY)
 	if err != nil {
 		return err

@@ -15,7 +15,7 @@ import (
 // service that a recovery continues: the files of an unfinished one do not count. It returns "" if that cannot
 // be read, as in the ledgers of early versions of CCF. It verifies nothing.
 func LastSigner(dir string) string {
-	chunks, _, err := check.List(dir)
+	chunks, _, err := ledger.List(dir)
 	if err != nil {
 		return ""
 	}
@@ -31,7 +31,7 @@ func LastSigner(dir string) string {
 }
 
 // lastSignature returns the last signature in a file, as far as the file can be read; nil if there is none.
-func lastSignature(c check.Chunk) (last *ledger.Entry) {
+func lastSignature(c ledger.Chunk) (last *ledger.Entry) {
 	f, err := os.Open(c.File)
 	if err != nil {
 		return nil

@@ -8,6 +8,7 @@ import (
 
 	"synod"
 	"synod/internal/store/check"
+	"synod/internal/store/ledger"
 )
 
 // checkpointVersion is the format of a Checkpoint (docs/compatibility.md).
@@ -56,7 +57,7 @@ func (d *reader) reachesCheckpoint() error {
 }
 
 // committed reads a committed file, and records the checkpoint around it.
-func (d *reader) committed(c *check.Chunk, last bool) error {
+func (d *reader) committed(c *ledger.Chunk, last bool) error {
 	v := d.verifier
 	position, err := v.Position()
 	if err != nil {
@@ -83,7 +84,10 @@ func (d *reader) resume(from *Checkpoint) (err error) {
 		return fmt.Errorf("the checkpoint is unusable: %w", err)
 	}
 	r := d.report
-	i := slices.IndexFunc(r.Chunks, func(c check.Chunk) bool { return c.First == from.After.SeqNo+1 })
+	i := slices.IndexFunc(r.Chunks, func(c ledger.Chunk) bool { return c.First > from.After.SeqNo })
+	if i >= 0 && r.Chunks[i].First > from.After.SeqNo+1 {
+		return fmt.Errorf("entries %d to %d are missing, with which the checkpoint continues: %w", from.After.SeqNo+1, r.Chunks[i].First-1, ErrNotContinued)
+	}
 	if i < 0 {
 		return fmt.Errorf("the checkpoint continues with entry %d, and no file begins there: %w", from.After.SeqNo+1, ErrNotContinued)
 	}
@@ -114,7 +118,7 @@ func (c *Checkpoint) agrees(v *check.Verifier, file string, offset int64) error 
 		return nil
 	}
 	if root := v.Root(); !slices.Equal(root[:], c.Root) {
-		return &check.Error{TxID: v.Last(), Since: c.After, File: file, Offset: offset, Reason: "these are not the entries that the checkpoint has verified"}
+		return &check.Error{TxID: v.Last(), Since: c.After, File: file, Offset: offset, Reason: "these are not the entries that the checkpoint has recorded"}
 	}
 	return nil
 }

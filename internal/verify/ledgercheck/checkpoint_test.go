@@ -8,11 +8,11 @@ import (
 	"reflect"
 	"testing"
 
-	"synod/internal/store/check"
+	"synod/internal/store/ledger"
 )
 
 // part returns a directory with some of the vectors' files.
-func part(t *testing.T, chunks []check.Chunk) string {
+func part(t *testing.T, chunks []ledger.Chunk) string {
 	t.Helper()
 	dir := t.TempDir()
 	for _, c := range chunks {
@@ -24,7 +24,7 @@ func part(t *testing.T, chunks []check.Chunk) string {
 	return dir
 }
 
-func checkpointOf(t *testing.T, chunks []check.Chunk) *Checkpoint {
+func checkpointOf(t *testing.T, chunks []ledger.Chunk) *Checkpoint {
 	t.Helper()
 	r, err := Inspect(t.Context(), Options{}, part(t, chunks))
 	text, marshalErr := json.Marshal(r.Checkpoint)
@@ -53,13 +53,13 @@ func TestContinueGivesTheReportOfAWholeRun(t *testing.T) {
 }
 
 func TestContinueRefusesAnotherLedger(t *testing.T) {
-	chunks, _, err := check.List(vectors)
+	chunks, _, err := ledger.List(vectors)
 	if err != nil {
 		t.Fatal(err)
 	}
 	for name, tc := range map[string]struct {
 		change func(*Checkpoint)
-		files  []check.Chunk
+		files  []ledger.Chunk
 	}{
 		"a shorter one":  {func(*Checkpoint) {}, chunks[:4]},
 		"other entries":  {func(c *Checkpoint) { c.Root[0] ^= 1 }, chunks[:5]},

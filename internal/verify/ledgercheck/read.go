@@ -1,7 +1,6 @@
 package ledgercheck
 
 import (
-	"cmp"
 	"context"
 	"crypto/ecdsa"
 	"errors"
@@ -15,7 +14,6 @@ import (
 	"synod/internal/crypto/identity"
 	"synod/internal/crypto/trusted"
 	"synod/internal/store/check"
-	"synod/internal/store/hostfile"
 	"synod/internal/store/ledger"
 )
 
@@ -24,11 +22,13 @@ type reader struct {
 	ctx     context.Context
 	keys    trusted.List // nil for Inspect
 	options Options
+	dirs    []string
 	report  *Report
 	meter   *progress.Meter
 
 	verifier   *check.Verifier
 	start      check.Position // before the first file
+	midway     bool           // a part begins after the first entry, so nodes and service are not known
 	signatures signatures
 	seen       Signed      // counts all entries so far; a copy goes with each signature
 	hadCOSE    bool        // the previous signature has the service's COSE signature
@@ -46,21 +46,26 @@ type signer struct {
 }
 
 func newReader(ctx context.Context, keys trusted.List, o Options, dirs []string) (*reader, error) {
-	chunks, skipped, err := check.List(dirs...)
+	chunks, skipped, err := ledger.List(dirs...)
 	if err != nil {
 		return nil, err
 	}
+	if err := refuseLinks(chunks, skipped); err != nil {
+		return nil, err
+	}
 	d := &reader{
-		ctx: ctx, keys: keys, options: o, report: &Report{Chunks: chunks, Skipped: skipped},
+		ctx: ctx, keys: keys, options: o, dirs: dirs, report: &Report{Chunks: chunks, Skipped: skipped},
 		verifier: check.NewVerifier(), signatures: signatures{sparse: o.Sparse},
 	}
-	if len(chunks) == 0 {
-		return nil, fmt.Errorf("no ledger files in %s", strings.Join(dirs, ", "))
+	switch {
+	case len(chunks) == 0: // read reports it
+	case o.From != nil:
+		err = d.resume(o.From)
+	case o.Part != nil:
+		d.beginPart()
 	}
-	if o.From != nil {
-		if err := d.resume(o.From); err != nil {
-			return nil, err
-		}
+	if err != nil {
+		return nil, err
 	}
 	d.start, err = d.verifier.Position()
 	return d, err
@@ -86,7 +91,7 @@ func (d *reader) read() error {
 	return err
 }
 
-func sizeOf(chunks []check.Chunk) (total int64) {
+func sizeOf(chunks []ledger.Chunk) (total int64) {
 	for _, c := range chunks {
 		total += c.SizeBytes
 	}
@@ -94,51 +99,36 @@ func sizeOf(chunks []check.Chunk) (total int64) {
 }
 
 func (d *reader) chunks() error {
-	for i := range d.report.Chunks {
-		c := &d.report.Chunks[i]
-		last := i == len(d.report.Chunks)-1
-		if want := d.verifier.Last().SeqNo + 1; c.First != want {
-			return &ledger.CorruptError{
-				File: c.File, SeqNo: want, Reason: fmt.Sprintf("starts at entry %d, want %d", c.First, want),
-				Hint: "ledger files are missing or overlap: restore the file that holds this entry from a backup or another node",
-			}
+	r := d.report
+	if len(r.Chunks) == 0 {
+		return fmt.Errorf("no ledger files in %s", strings.Join(d.dirs, ", "))
+	}
+	before := ledger.Chunk{Last: d.start.After.SeqNo, Committed: true}
+	for i := range r.Chunks {
+		c := &r.Chunks[i]
+		if d.partEndsBefore(*c) {
+			r.Chunks = r.Chunks[:i]
+			break
 		}
-		if c.Committed && i > 0 && !d.report.Chunks[i-1].Committed {
-			return &ledger.CorruptError{
-				File: c.File, SeqNo: c.First, Reason: "committed, but the file before it is not",
-				Hint: "these files are from different nodes or times: verify each copy on its own",
-			}
-		}
-		read := d.chunk
-		if c.Committed {
-			read = d.committed
-		}
-		if err := read(c, last); err != nil {
+		if err := c.Follows(before); err != nil {
 			return err
 		}
+		read := d.chunk
+		if c.Committed && d.options.Part == nil {
+			read = d.committed
+		}
+		if err := read(c, i == len(r.Chunks)-1); err != nil {
+			return err
+		}
+		if err := sameCopies(*c); err != nil {
+			return err
+		}
+		before = *c
 	}
 	return nil
 }
 
-// openChunk opens a file, and updates its size: a running node may have completed it since it was listed.
-func openChunk(c *check.Chunk) (*os.File, *ledger.Scanner, error) {
-	f, err := hostfile.Open(c.File, os.O_RDONLY)
-	if err != nil {
-		return nil, nil, fmt.Errorf("open chunk: %w", err)
-	}
-	info, err := f.Stat()
-	if err != nil {
-		return nil, nil, errors.Join(err, f.Close())
-	}
-	c.SizeBytes = info.Size()
-	s, err := ledger.NewScanner(f, c.SizeBytes, c.First)
-	if err != nil {
-		return nil, nil, errors.Join(inFile(err, c.File), f.Close())
-	}
-	return f, s, nil
-}
-
-func (d *reader) chunk(c *check.Chunk, last bool) error {
+func (d *reader) chunk(c *ledger.Chunk, last bool) error {
 	const headerBytes = 8
 	f, s, err := openChunk(c)
 	if errors.Is(err, ledger.ErrMalformed) && last && !c.Committed && c.SizeBytes < headerBytes {
@@ -175,7 +165,7 @@ func (d *reader) chunk(c *check.Chunk, last bool) error {
 	}
 }
 
-func (d *reader) entry(c *check.Chunk, at, end int64, e *ledger.Entry) error {
+func (d *reader) entry(c *ledger.Chunk, at, end int64, e *ledger.Entry) error {
 	if err := d.ctx.Err(); err != nil {
 		return err
 	}
@@ -226,10 +216,13 @@ func (d *reader) signature(j *job, previous synod.TxID) {
 		d.signer = signer{key, d.keys == nil || d.trusts(j.service)}
 	}
 	j.accepted = d.signer.accepted
+	if d.midway && j.check.ServiceKey() == nil {
+		d.findSigner(j)
+	}
 	d.signatures.add(j)
 }
 
-func (d *reader) endOfChunk(c *check.Chunk) error {
+func (d *reader) endOfChunk(c *ledger.Chunk) error {
 	last := d.verifier.Last().SeqNo
 	if c.Committed && c.Last != last {
 		return &ledger.CorruptError{
@@ -246,7 +239,7 @@ func (d *reader) endOfChunk(c *check.Chunk) error {
 // torn reports whether the scanner stopped at an entry that was written only in part. Such
 // an entry is at the end of the last file, which must be open, and no whole entry follows
 // it.
-func (d *reader) torn(f *os.File, c *check.Chunk, s *ledger.Scanner, err error) bool {
+func (d *reader) torn(f *os.File, c *ledger.Chunk, s *ledger.Scanner, err error) bool {
 	var bad *ledger.CorruptError
 	if !errors.As(err, &bad) || s.Complete() || entryAfter(f, s.Offset(), c.SizeBytes, d.verifier.Last().SeqNo) {
 		return false
@@ -256,48 +249,4 @@ func (d *reader) torn(f *os.File, c *check.Chunk, s *ledger.Scanner, err error) 
 	}
 	d.report.Torn = &Torn{File: c.File, Offset: s.Offset(), SizeBytes: c.SizeBytes - s.Offset(), Reason: bad.Reason}
 	return true
-}
-
-// tailMax is the size of the part of a file, in bytes, that is searched for entries after
-// an unreadable one.
-const tailMax = 16 << 20
-
-// entryAfter reports whether a whole entry follows after offset. In this case the file was
-// changed at offset, not written in part.
-func entryAfter(f io.ReaderAt, offset, size int64, last synod.SeqNo) bool {
-	b := make([]byte, min(size-offset, tailMax))
-	n, err := f.ReadAt(b, offset)
-	if err != nil && !errors.Is(err, io.EOF) {
-		return false
-	}
-	b = b[:n]
-	for i := 1; i+ledger.HeaderSize < len(b); i++ {
-		const version = 1
-		if b[i] != version {
-			continue
-		}
-		size := int64(0)
-		for j := ledger.HeaderSize - 1; j >= 2; j-- {
-			size = size<<8 | int64(b[i+j])
-		}
-		if size > int64(len(b)-i-ledger.HeaderSize) {
-			continue
-		}
-		e, err := ledger.ParseEntry(b[i : int64(i)+ledger.HeaderSize+size])
-		if err == nil && e.TxID.SeqNo > last {
-			return true
-		}
-	}
-	return false
-}
-
-// inFile adds the file name to an error of a Scanner.
-func inFile(err error, file string) error {
-	var bad *ledger.CorruptError
-	if !errors.As(err, &bad) {
-		return fmt.Errorf("read %s: %w", file, err)
-	}
-	bad.File = cmp.Or(bad.File, file)
-	bad.Hint = cmp.Or(bad.Hint, "this is not a ledger file: restore it from a backup or another node")
-	return bad
 }

@@ -61,7 +61,7 @@ func TestEveryFlippedBitIsFound(t *testing.T) {
 	if testing.Short() {
 		stride = 20011
 	}
-	chunks, _, err := check.List(vectors)
+	chunks, _, err := ledger.List(vectors)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -179,7 +179,7 @@ func TestFilesMustFollowOneAnother(t *testing.T) {
 			t.Fatal(err)
 		}
 		r, err := Inspect(t.Context(), Options{}, dir)
-		if err == nil || !strings.Contains(err.Error(), "starts at entry 62, want 60") || r.Good.SeqNo != 59 {
+		if err == nil || !strings.Contains(err.Error(), "entries 60 to 61 are missing") || r.Good.SeqNo != 59 {
 			t.Errorf("error is %v, good up to %s", err, r.Good)
 		}
 	})

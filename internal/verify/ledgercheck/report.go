@@ -3,12 +3,13 @@ package ledgercheck
 import (
 	"synod"
 	"synod/internal/store/check"
+	"synod/internal/store/ledger"
 )
 
 // Report is the result of a verification.
 type Report struct {
-	Chunks  []check.Chunk `json:"chunks"`
-	Skipped []string      `json:"skipped"` // files that are not part of the ledger
+	Chunks  []ledger.Chunk `json:"chunks"`
+	Skipped []string       `json:"skipped"` // files that are not part of the ledger
 
 	// Trusted is the fingerprint of the trusted key that has signed. It is nil if none has, and after Inspect.
 	Trusted *string `json:"trusted"`

@@ -17,6 +17,8 @@ import (
 type Options struct {
 	// From is the checkpoint of an earlier run. The files that it covers are not read, and need not exist.
 	From *Checkpoint
+	// Part limits the run to a range of entries. Do not set it together with From.
+	Part *Part
 	// Contains is a transaction that must be among the signed entries, unless it is zero.
 	Contains synod.TxID
 	// Sparse compares every signed root with the entries, but verifies only the last signature of each identity,
@@ -103,9 +105,15 @@ func (d *reader) sameService() error {
 			}
 		case !good.IsZero() && !isTrusted && s.Since.SeqNo > good.SeqNo:
 			return &Mismatch{
-				fmt.Sprintf("the certificate belongs to an earlier identity of this ledger: it has signed up to %s, and %s names another key", good, s.Since),
+				fmt.Sprintf("the certificate belongs to an earlier identity of this service: it has signed up to %s, and %s names another key", good, s.Since),
 				"if the service was recovered since then, use its present certificate. Otherwise the later entries are forged",
 			}
+		}
+	}
+	if good.IsZero() && d.midway {
+		return &Mismatch{
+			"no signature in these files is by the certificate's key",
+			"add the later files, or use the certificate that the service had when it wrote these. Otherwise they are of another service",
 		}
 	}
 	if good.IsZero() {

@@ -4,7 +4,6 @@ import (
 	"synod"
 	"synod/internal/base/progress"
 	"synod/internal/crypto/merkle"
-	"synod/internal/store/check"
 	"synod/internal/store/ledger"
 )
 
@@ -17,6 +16,8 @@ type Entry struct {
 	// LastSignature marks the entry Good itself. Its signature is valid, but nothing covers its other bytes
 	// until the service signs again.
 	LastSignature bool
+	// Trusted is that of the report.
+	Trusted *string
 
 	tree *merkle.Tree
 }
@@ -70,7 +71,7 @@ func (d *reader) visit() error {
 	return nil
 }
 
-func (d *reader) visitChunk(c check.Chunk, tree *merkle.Tree) error {
+func (d *reader) visitChunk(c ledger.Chunk, tree *merkle.Tree) error {
 	f, s, err := openChunk(&c)
 	if err != nil {
 		return err
@@ -86,8 +87,8 @@ func (d *reader) visitChunk(c check.Chunk, tree *merkle.Tree) error {
 		}
 		tree.Append(e.Leaf())
 		d.meter.Add(int64(len(e.Raw)))
-		if seqno <= good || d.options.VisitUnsigned {
-			held = append(held, Entry{Entry: e, Place: at, Signed: seqno <= good, LastSignature: seqno == good, tree: tree})
+		if d.options.Part.has(seqno) && (seqno <= good || d.options.VisitUnsigned) {
+			held = append(held, Entry{Entry: e, Place: at, Signed: seqno <= good, LastSignature: seqno == good, Trusted: d.report.Trusted, tree: tree})
 		}
 		if seqno < d.batches[0].last {
 			continue
@@ -102,7 +103,7 @@ func (d *reader) visitChunk(c check.Chunk, tree *merkle.Tree) error {
 			return err
 		}
 		held, d.batches = held[:0], d.batches[1:]
-		tree.FlushTo(uint64(seqno - min(seqno, RootsKept)))
+		tree.FlushTo(tree.MaxIndex() - min(tree.MaxIndex(), RootsKept))
 	}
 	return nil
 }

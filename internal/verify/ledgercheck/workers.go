@@ -32,6 +32,7 @@ type job struct {
 
 	accepted bool          // the service's key is trusted, or the run has no trusted keys
 	mayEnd   bool          // see reader.signature
+	keyless  bool          // Inspect reads a part that names no service, so no key can vouch
 	seen     Signed        // the ledger up to here
 	service  check.Service // a copy of the last of seen.Services, which later entries change
 
@@ -58,7 +59,7 @@ func (s *signatures) start() {
 		s.workers.Go(func() {
 			for j := range s.jobs {
 				j.err = j.check.Run()
-				j.vouched = j.err == nil && j.check.Vouched()
+				j.vouched = j.err == nil && (j.keyless || j.check.Vouched())
 				close(j.done)
 			}
 		})
@@ -70,8 +71,9 @@ func (s *signatures) add(j *job) {
 		s.queue(j)
 		return
 	}
+	key := j.check.ServiceKey()
 	// Signatures before the first identity have no key of a service, and the next one covers them.
-	if s.held != nil && s.held.check.ServiceKey() != nil && !s.held.check.ServiceKey().Equal(j.check.ServiceKey()) {
+	if s.held != nil && s.held.check.ServiceKey() != nil && (key == nil || !key.Equal(s.held.check.ServiceKey())) {
 		s.queue(s.held)
 	}
 	s.held = j
@@ -103,15 +105,21 @@ func (s *signatures) takeOldest() {
 	}
 }
 
-// finish waits for all results, and returns the first failure.
-func (s *signatures) finish() *check.Error {
+// wait takes the results of all signatures so far.
+func (s *signatures) wait() {
 	if s.held != nil {
 		s.queue(s.held)
+		s.held = nil
 	}
-	close(s.jobs)
 	for len(s.running) > 0 {
 		s.takeOldest()
 	}
+}
+
+// finish waits for all results, and returns the first failure.
+func (s *signatures) finish() *check.Error {
+	s.wait()
+	close(s.jobs)
 	s.workers.Wait()
 	return s.first
 }

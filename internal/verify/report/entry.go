@@ -12,7 +12,6 @@ import (
 	"unicode/utf8"
 
 	"synod"
-	"synod/internal/store/check"
 	"synod/internal/store/kv"
 	"synod/internal/store/ledger"
 )
@@ -56,7 +55,7 @@ var ErrNoEntry = errors.New("no entry")
 // FindEntry reads the chunk with an entry, and returns the entry, its file and its
 // position. It does not verify anything.
 func FindEntry(ctx context.Context, dir string, seqno synod.SeqNo) (e *ledger.Entry, file string, offset int64, err error) {
-	chunks, _, err := check.List(dir)
+	chunks, _, err := ledger.List(dir)
 	if err != nil {
 		return nil, "", 0, err
 	}
@@ -69,7 +68,7 @@ func FindEntry(ctx context.Context, dir string, seqno synod.SeqNo) (e *ledger.En
 	return nil, "", 0, fmt.Errorf("%w %d in %s", ErrNoEntry, seqno, dir)
 }
 
-func findIn(ctx context.Context, c check.Chunk, seqno synod.SeqNo) (*ledger.Entry, string, int64, error) {
+func findIn(ctx context.Context, c ledger.Chunk, seqno synod.SeqNo) (*ledger.Entry, string, int64, error) {
 	f, err := os.Open(c.File)
 	if err != nil {
 		return nil, "", 0, fmt.Errorf("open chunk: %w", err)
@@ -80,7 +79,7 @@ func findIn(ctx context.Context, c check.Chunk, seqno synod.SeqNo) (*ledger.Entr
 }
 
 // FindIn does the same as FindEntry in one chunk, which r reads.
-func FindIn(ctx context.Context, r io.ReaderAt, c check.Chunk, seqno synod.SeqNo) (e *ledger.Entry, offset int64, err error) {
+func FindIn(ctx context.Context, r io.ReaderAt, c ledger.Chunk, seqno synod.SeqNo) (e *ledger.Entry, offset int64, err error) {
 	s, err := ledger.NewScanner(r, c.SizeBytes, c.First)
 	for err == nil && ctx.Err() == nil {
 		at := s.Offset()

@@ -1,0 +1,45 @@
+package ledgercmd
+
+import (
+	"context"
+
+	"github.com/spf13/cobra"
+
+	"synod/internal/cli/command"
+	"synod/internal/verify/ledgercheck"
+	"synod/internal/verify/report"
+)
+
+func ledgerCertFlag(env *command.Env, c *cobra.Command) *string {
+	return c.Flags().String("service-cert", env.Getenv("SYNOD_SERVICE_CERT"), "current certificate of the ledger's service, PEM (SYNOD_SERVICE_CERT)")
+}
+
+// checkedEntry is an entry as show and export print it.
+type checkedEntry struct {
+	*report.Entry
+	// Signed is nil for the last signature, which is valid but cannot cover itself.
+	Signed  *bool   `json:"signed"`
+	Trusted *string `json:"trusted"` // nil without a key, and for an unsigned entry
+
+	raw []byte
+}
+
+// readEntries checks a part of a ledger, and then calls show with each of its entries.
+func readEntries(ctx context.Context, checker ledgercheck.Checker, part ledgercheck.Part, dirs []string, show func(*checkedEntry) error) (*ledgercheck.Report, error) {
+	visit := func(e ledgercheck.Entry) error {
+		decoded, err := report.ShowEntry(e.Entry, e.File, e.Offset)
+		if err != nil {
+			return err
+		}
+		out := &checkedEntry{Entry: decoded, raw: e.Raw}
+		if !e.LastSignature {
+			out.Signed = new(e.Signed)
+		}
+		if e.Signed {
+			out.Trusted = e.Trusted
+		}
+		return show(out)
+	}
+	r, err := checker(ctx, ledgercheck.Options{Part: &part, Sparse: true, Visit: visit, VisitUnsigned: true}, dirs...)
+	return r, command.LedgerError(err)
+}

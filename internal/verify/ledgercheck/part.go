@@ -1,0 +1,87 @@
+package ledgercheck
+
+import (
+	"crypto/ecdsa"
+
+	"synod"
+	"synod/internal/store/check"
+	"synod/internal/store/ledger"
+)
+
+// Part is a range of entries. Zero stands for the first or the last one that the files have.
+//
+// A run for a part begins with the file that has First, so earlier files need not exist. It ends with the file in
+// which the key has signed Last. It proves that the service has signed these entries, and says nothing about
+// others. The report counts only the files that were read, and has no checkpoint.
+type Part struct{ First, Last synod.SeqNo }
+
+// has reports whether an entry is wanted. Without a part, all are.
+func (p *Part) has(seqno synod.SeqNo) bool {
+	return p == nil || (seqno >= p.First && (p.Last == 0 || seqno <= p.Last))
+}
+
+// beginPart drops the files before the part.
+func (d *reader) beginPart() {
+	r := d.report
+	for len(r.Chunks) > 1 && r.Chunks[1].First <= d.options.Part.First && r.Chunks[1].First > r.Chunks[0].Last {
+		// An open file may have no signature yet. Then the one before it shows whose ledger this is.
+		if !r.Chunks[1].Committed && r.Chunks[1].First == r.Chunks[0].Last+1 {
+			break
+		}
+		r.Chunks = r.Chunks[1:]
+	}
+	if first := r.Chunks[0]; first.First > 1 {
+		d.verifier = check.NewVerifierWithin(first.First, firstSignature(first))
+		d.midway = true
+	}
+}
+
+// firstSignature returns nil if a file has no signature before its first fault. The run reports that fault.
+func firstSignature(c ledger.Chunk) *ledger.Entry {
+	f, s, err := openChunk(&c)
+	if err != nil {
+		return nil
+	}
+	defer f.Close()
+	for {
+		e, err := s.Next()
+		if err != nil {
+			return nil
+		}
+		if e.IsSignature() {
+			return e
+		}
+	}
+}
+
+// findSigner looks for the trusted key that has made a signature, if no entry of the part has named the service.
+func (d *reader) findSigner(j *job) {
+	if d.keys == nil {
+		j.accepted, j.keyless = true, true
+	}
+	for _, id := range d.keys {
+		if id.Certificate() == nil {
+			continue // a fingerprint cannot verify a signature
+		}
+		if key, ok := id.Certificate().PublicKey.(*ecdsa.PublicKey); ok {
+			j.accepted = j.check.Attribute(key)
+		}
+		if j.accepted {
+			return
+		}
+	}
+}
+
+// partEndsBefore reports whether the part is signed without the next file.
+func (d *reader) partEndsBefore(next ledger.Chunk) bool {
+	part, read := d.options.Part, d.verifier.Last().SeqNo
+	if part == nil || part.Last == 0 || read < part.Last || next.First <= read {
+		return false
+	}
+	if read == part.Last && next.First == read+1 {
+		return false // the part ends with a signature, whose own bytes only the next one covers
+	}
+	d.signatures.wait()
+	good := d.signatures.good
+	return good != nil && good.check.TxID.SeqNo == read
+}
