@@ -83,7 +83,8 @@ var subjects = map[string]string{
 // Facts describes changes in words. names has the names of members and users by ID.
 func Facts(changes []Change, names map[string]string) []Fact {
 	facts := []Fact{}
-	for _, c := range changes {
+	keys := keyNames(changes, names)
+	for at, c := range changes {
 		subject, known := subjects[c.Table]
 		if !known {
 			subject = "Table " + c.Table + ", {key}"
@@ -91,8 +92,7 @@ func Facts(changes []Change, names map[string]string) []Fact {
 		if subject == "" {
 			continue // it follows from another change, or changes with each proposal
 		}
-		key := keyName(c, names)
-		what := strings.TrimSuffix(strings.ReplaceAll(subject, "{key}", key), ", ")
+		what := strings.TrimSuffix(strings.ReplaceAll(subject, "{key}", keys[at]), ", ")
 		first := len(facts)
 		switch c.Table {
 		case tables.Modules:
@@ -147,22 +147,6 @@ func moduleFacts(what string, c Change) []Fact {
 		}
 	}
 	return facts
-}
-
-func keyName(c Change, names map[string]string) string {
-	switch {
-	case c.Key == string(tables.UnitKey()):
-		return ""
-	case c.Table == tables.Modules:
-		return Visible(strings.TrimPrefix(c.Key, "/"))
-	case !utf8.ValidString(c.Key):
-		return fmt.Sprintf("0x%x", c.Key)
-	case names[c.Key] != "" && (strings.HasPrefix(c.Table, tables.GovPrefix+"members.") || strings.HasPrefix(c.Table, tables.GovPrefix+"users.") || c.Table == tables.Nodes):
-		return shown(c.Key, names)
-	case digest.MatchString(c.Key):
-		return shown(c.Key, nil)
-	}
-	return Visible(c.Key)
 }
 
 func textOf(value []byte) string {
@@ -254,7 +238,7 @@ func leaves(table string, value []byte) map[string]string {
 		case map[string]any:
 			for key, field := range v {
 				switch {
-				case name == "" && fieldNames[key] == "data":
+				case name == "" && key != "" && key == dataFields[table]:
 					ownLeaves(out, "data", field)
 				case name == "" && key == "openapi":
 					if text, _ := json.Marshal(field); field != nil && string(text) != "{}" { // it was JSON before
@@ -301,13 +285,13 @@ func ownLeaves(out map[string]string, name string, v any) {
 			out[name] = "{}"
 		}
 		for key, field := range v {
-			if strings.ContainsAny(key, `,"`) {
+			if strings.ContainsAny(key, `,"⟨`) {
 				key = strconv.Quote(key)
 			}
 			ownLeaves(out, name+", "+Visible(key), field)
 		}
 	case string:
-		if v == "yes" || v == "no" || v == "empty" || v != strings.TrimSpace(v) || json.Valid([]byte(v)) {
+		if v == "yes" || v == "no" || v == "empty" || v != strings.TrimSpace(v) || json.Valid([]byte(v)) || strings.Contains(v, "⟨") {
 			v = strconv.Quote(v)
 		}
 		out[name] = cmp.Or(Visible(v), "empty")
@@ -341,9 +325,12 @@ func inWords(field, value string) string {
 	return Visible(value)
 }
 
+// dataFields name the one field of a table's rows that is shown as "data".
+var dataFields = map[string]string{tables.Members: "member_data", tables.Users: "user_data", tables.Nodes: "node_data", tables.Service: "service_data"}
+
 // fieldNames are words for fields whose names say too little.
 var fieldNames = map[string]string{
-	"authn_policies": "who may call", "js_module": "file", "js_function": "function", "member_data": "data", "user_data": "data", "node_data": "data", "service_data": "data",
+	"authn_policies": "who may call", "js_module": "file", "js_function": "function",
 	"forwarding_required": "forwarding", "max_heap_bytes": "memory limit in bytes", "max_stack_bytes": "stack limit in bytes", "max_execution_time_ms": "time limit in ms",
 	"log_exception_details": "exceptions in the log", "return_exception_details": "exceptions in responses",
 	"cose_only":                              "COSE only (a smaller ledger that does not show which node signed; nodes and tools of earlier releases cannot read it)",
@@ -362,7 +349,7 @@ func words(name string) string {
 		return text
 	}
 	text := strings.ReplaceAll(name, "_", " ")
-	if !snake.MatchString(name) || slices.Contains(slices.Collect(maps.Values(fieldNames)), text) || text == "description" {
+	if !snake.MatchString(name) || slices.Contains(slices.Collect(maps.Values(fieldNames)), text) || text == "description" || text == "data" {
 		return Visible(strconv.Quote(name))
 	}
 	return text

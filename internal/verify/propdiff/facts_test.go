@@ -75,3 +75,24 @@ func TestFactsShowValuesAsTheyAreWritten(t *testing.T) {
 		}
 	}
 }
+
+func TestTwoRowsNeverLookLikeOne(t *testing.T) {
+	digest := strings.Repeat("a", 64)
+	pair := func(table, a, b string) []Change {
+		return []Change{{Table: table, Key: a, New: []byte("1")}, {Table: table, Key: b, New: []byte("1")}}
+	}
+	for name, changes := range map[string][]Change{
+		"users with one name":        pair(tables.Users, "a", "b"),
+		"shortened digests":          pair(tables.SNPHostData, digest, digest[:30]+"b"+digest[31:]),
+		"a module without its slash": pair(tables.Modules, "/app.js", "app.js"),
+		"bytes and their hex":        pair("public:own", "\xff", "0xff"),
+		"an invisible character":     pair(tables.JWTIssuers, "\u200b", "⟨U+200B⟩"),
+		"the empty key":              pair("public:own", "", string(tables.UnitKey())),
+		"two fields for data":        {{Table: tables.Users, Key: "u", New: []byte(`{"user_data":{"a":1},"node_data":{"a":2}}`)}},
+		"an invisible field":         {{Table: tables.Users, Key: "u", New: []byte(`{"user_data":{"\u200b":1,"⟨U+200B⟩":2}}`)}},
+	} {
+		if got := Facts(changes, map[string]string{"a": "Ann", "b": "Ann"}); len(got) != 2 || got[0].What == got[1].What {
+			t.Errorf("%s: got %+v", name, got)
+		}
+	}
+}
