@@ -12,6 +12,7 @@ import (
 
 	"synod"
 	"synod/internal/consensus/recovery"
+	"synod/internal/crypto/trusted"
 	"synod/internal/store/kv"
 	"synod/internal/store/ledger"
 	"synod/internal/store/snapshot"
@@ -35,26 +36,32 @@ type start struct {
 }
 
 // readHistory verifies the whole ledger, and chooses the newest snapshot that works. It returns nil
-// if neither gives a state. trusted is the service's certificate, or "".
-func (p *Plan) readHistory(ctx context.Context, found *files, trusted string) *history {
+// if neither gives a state. expected may be nil.
+func (p *Plan) readHistory(ctx context.Context, found *files, expected trusted.List) *history {
 	h, wholeErr := p.longest(ctx, found, nil)
+	var signers []string // PEM
+	for _, key := range expected {
+		signers = append(signers, string(key.PEM()))
+	}
+	if h != nil && expected == nil {
+		signers = []string{h.service.Cert}
+	}
 	if h != nil {
-		trusted = cmp.Or(trusted, h.service.Cert)
-		p.add(Works, "ledger", "all entries from 1 to %s are verified", h.Last)
+		p.add(Works, "ledger", "all entries from 1 to %s are %s", h.Last, p.verdict(h, expected))
 	}
 	for _, s := range found.snapshots {
-		if trusted == "" {
-			p.add(Blocks, "snapshots", "they cannot be verified without the service's certificate: give it with --service-cert")
+		if len(signers) == 0 {
+			p.add(Blocks, "snapshots", "they cannot be checked without the service's certificate: give it with --service-cert")
 			break
 		}
-		later, err := p.longest(ctx, found, &start{s, trusted})
+		later, err := p.fromSnapshot(ctx, found, s, signers)
 		if err != nil {
 			p.add(Operator, "snapshots", "%s is left out: %s", s.path, err)
 			continue
 		}
 		if h == nil || later.Last.SeqNo >= h.Last.SeqNo {
 			h = later
-			p.add(Works, "snapshots", "%s is verified, with the entries up to %s", s.path, h.Last)
+			p.add(Works, "snapshots", "%s is %s, with the entries up to %s", s.path, p.verdict(h, expected), h.Last)
 			break
 		}
 	}
@@ -69,6 +76,16 @@ func (p *Plan) readHistory(ctx context.Context, found *files, trusted string) *h
 		p.add(Operator, "ledger", "the entries %d to %d will be dropped: %s. Check whether another node has a longer ledger", h.Last.SeqNo+1, h.Present, h.Reason)
 	}
 	return h
+}
+
+// fromSnapshot returns the history from a snapshot, with the first certificate that fits it.
+func (p *Plan) fromSnapshot(ctx context.Context, found *files, s snapshotFile, signers []string) (h *history, err error) {
+	for _, signer := range signers {
+		if h, err = p.longest(ctx, found, &start{s, signer}); err == nil {
+			break
+		}
+	}
+	return h, err
 }
 
 // longest tries the uncommitted files of each node, and returns the history that would win an

@@ -82,7 +82,7 @@ func TestEachMigrationObstacleIsReported(t *testing.T) {
 		"SGX":                 {"4", func(f directory) { f.remove("config") }, Operator, "requires AMD SEV-SNP"},
 		"COSE-only":           {"7", func(directory) {}, Changes, "COSE-only mode ends"},
 		"only Azure's share":  {"managed", func(directory) {}, Blocks, "Azure's operator does not count"},
-		"an earlier identity": {"7", func(f directory) { f.remove("snapshots/snapshot_19", "ledger/ledger_1-") }, Works, "snapshot_8_9.committed is verified, with the entries up to 4.23"},
+		"an earlier identity": {"7", func(f directory) { f.remove("snapshots/snapshot_19", "ledger/ledger_1-") }, Works, "snapshot_8_9.committed is consistent, with the entries up to 4.23"},
 		"a snapshot alone":    {"7", func(f directory) { f.remove("ledger") }, Operator, "nothing was committed after 4.19"},
 		"a node that lags": {"7", func(f directory) {
 			f["a/ledger_13"] = f["ledger/ledger_13-19.committed"]
@@ -103,6 +103,24 @@ func TestEachMigrationObstacleIsReported(t *testing.T) {
 			p, _ := f.migrate(t, Options{})
 			wantFinding(t, p, x.kind, x.text)
 		})
+	}
+}
+
+func TestOnlyTheUsersKeyVerifiesAMigration(t *testing.T) {
+	f := read(t, releases+"6")
+	own, foreign := f["service_cert.pem"], read(t, releases+"5")["service_cert.pem"]
+	for certificates, want := range map[string]bool{"": false, foreign: false, own: true, foreign + own: true} {
+		var o Options
+		if certificates != "" {
+			o.ServiceCert = filepath.Join(t.TempDir(), "trusted.pem")
+			if err := os.WriteFile(o.ServiceCert, []byte(certificates), 0o600); err != nil {
+				t.Fatal(err)
+			}
+		}
+		p, _ := f.migrate(t, o)
+		if strings.Contains(p.Text(), "verified") != want || (p.Trusted != nil) != want || p.Blocked() != (certificates == foreign) {
+			t.Errorf("want verified: %v, got:\n%s", want, p.Text())
+		}
 	}
 }
 

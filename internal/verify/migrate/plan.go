@@ -46,6 +46,7 @@ type Step struct {
 type Plan struct {
 	Release  string     `json:"release,omitempty"` // of CCF, as far as the ledger's format tells
 	Last     synod.TxID `json:"last,omitzero"`     // the last transaction that moves
+	Trusted  *string    `json:"trusted"`           // the key of Options.ServiceCert that has signed it, or nil
 	Findings []Finding  `json:"findings"`
 	Steps    []Step     `json:"steps"` // empty if the move is blocked
 
@@ -98,18 +99,18 @@ func (p *Plan) add(kind Kind, about, format string, args ...any) {
 
 // fromLedger plans the move of a service with data.
 func (p *Plan) fromLedger(ctx context.Context, found *files) error {
-	trusted, err := p.trustedCertificate(found)
+	expected, err := p.expectedKeys(found)
 	if err != nil {
 		return err
 	}
-	h := p.readHistory(ctx, found, trusted)
+	h := p.readHistory(ctx, found, expected)
 	if h == nil {
 		return nil
 	}
 	state := h.store.Begin()
 	defer state.Release()
 	p.Last, p.Release = h.Last, releaseOf(state)
-	p.identity(h.service, trusted)
+	p.identity(h, expected)
 	if err := p.recordedScripts(ctx, state); err != nil {
 		return err
 	}

@@ -2,7 +2,6 @@ package migrate
 
 import (
 	"cmp"
-	"crypto/sha256"
 	"encoding/json"
 	"fmt"
 	"maps"
@@ -13,32 +12,53 @@ import (
 
 	"synod/internal/base/textfile"
 	"synod/internal/crypto/identity"
+	"synod/internal/crypto/trusted"
 	"synod/internal/store/kv"
 	"synod/internal/store/tables"
 	"synod/internal/store/tree"
 )
 
-// trustedCertificate returns the service's certificate as PEM, or "" if only the ledger has it.
-func (p *Plan) trustedCertificate(found *files) (string, error) {
+// expectedKeys returns the keys of --service-cert, or else the key of the certificates among the files. It returns
+// nil if only the ledger has one.
+func (p *Plan) expectedKeys(found *files) (trusted.List, error) {
 	paths := found.certificates
 	if p.options.ServiceCert != "" {
 		paths = []string{p.options.ServiceCert}
 	}
-	trusted := ""
+	var expected trusted.List
 	for _, path := range paths {
 		pem, err := textfile.ReadPEM(path)
 		if err != nil {
-			return "", err
+			return nil, err
 		}
-		switch _, err := identity.ParseCertPEM(pem); {
+		keys, err := trusted.ParseList(pem)
+		switch {
 		case err != nil:
-			return "", fmt.Errorf("%s is not a certificate in PEM", path)
-		case trusted != "" && !identity.SameKey(trusted, string(pem)):
-			return "", fmt.Errorf("%s and %s are of different identities: name the service's last one with --service-cert", paths[0], path)
+			return nil, fmt.Errorf("%s is not a certificate in PEM", path)
+		case expected != nil && expected.String() != keys.String():
+			return nil, fmt.Errorf("%s and %s are of different identities: name the service's last one with --service-cert", paths[0], path)
 		}
-		trusted = string(pem)
+		expected = keys
 	}
-	return trusted, nil
+	return expected, nil
+}
+
+// signedBy reports whether one of the keys has made the last signature of a history.
+func (h *history) signedBy(keys trusted.List) bool {
+	cert, err := identity.ParseCertPEM([]byte(h.service.Cert))
+	if err != nil {
+		return false
+	}
+	_, ok := keys.Match(cert)
+	return ok
+}
+
+// verdict is "verified" only with the user's key. Whoever wrote the ledger could also put a certificate beside it.
+func (p *Plan) verdict(h *history, expected trusted.List) string {
+	if p.options.ServiceCert != "" && h.signedBy(expected) {
+		return "verified"
+	}
+	return "consistent"
 }
 
 // releaseOf tells the release from the tables, because a ledger does not record it.
@@ -53,15 +73,21 @@ func releaseOf(state *kv.Tx) string {
 }
 
 // identity checks that the files belong to the expected service.
-func (p *Plan) identity(service tables.ServiceInfo, trusted string) {
+func (p *Plan) identity(h *history, expected trusted.List) {
+	service := h.service
 	cert, err := identity.ParseCertPEM([]byte(service.Cert))
-	if err != nil || trusted != "" && !identity.SameKey(trusted, service.Cert) {
+	if err != nil || (expected != nil && !h.signedBy(expected)) {
 		p.add(Blocks, "identity", "the ledger does not end with the identity in the service's certificate: add the newest ledger files, or name the right certificate with --service-cert")
 		return
 	}
+	if p.options.ServiceCert == "" {
+		p.add(Operator, "identity", "it is not known whose files these are: pass your own copy of the service's certificate with --service-cert")
+	} else {
+		p.Trusted = new(trusted.Fingerprint(cert))
+	}
 	// Members must name the certificate as the ledger has it, which can be a renewed one.
 	p.texts[previousFile] = []byte(service.Cert)
-	p.add(Members, "identity", "compare %s with your own copy of the service's certificate. It is from the ledger, and its fingerprint, the SHA-256 of its public key, is %x", previousFile, sha256.Sum256(cert.RawSubjectPublicKeyInfo))
+	p.add(Members, "identity", "compare %s with your own copy of the service's certificate. It is from the ledger, and its fingerprint, the SHA-256 of its public key, is %s", previousFile, trusted.Fingerprint(cert))
 	p.add(Changes, "identity", "the service gets a new key, so clients need its new certificate")
 	p.add(Works, "receipts", "those that CCF has issued stay valid with the certificate of their time")
 }
