@@ -23,12 +23,13 @@ type deployment struct {
 	TxID      synod.TxID `json:"transaction_id"` // that deployed it
 	Digest    string     `json:"digest"`         // of endpoints and modules; "" if the application was removed
 	SizeBytes int        `json:"size_bytes"`     // of the modules
+	Trusted   *string    `json:"trusted"`        // the key that has signed it
 	app       *evidence.Application
 }
 
 // deployments reads the deployments from a service's ledger files, oldest first, up to the last
 // signature of the trusted service. It fails unless the last one is the current application.
-func deployments(ctx context.Context, n *command.Conn, dirs []string) ([]*deployment, error) {
+func deployments(ctx context.Context, env *command.Env, n *command.Conn, dirs []string) ([]*deployment, error) {
 	if n.ServiceCert == "" {
 		return nil, client.ErrNoServiceCertificate
 	}
@@ -57,6 +58,7 @@ func deployments(ctx context.Context, n *command.Conn, dirs []string) ([]*deploy
 		return nil, hint.Add(fmt.Errorf("the ledger files do not contain the current application; they are signed up to %s", result.Good),
 			"add newer ledger files with --ledger. A download has only complete files: the action trigger_ledger_chunk completes one")
 	}
+	command.NoteLedger(env, result)
 	return past, nil
 }
 
@@ -85,8 +87,12 @@ func replayDeployments(ctx context.Context, keys trusted.List, dirs []string) ([
 			return nil
 		}
 		d, err := newDeployment(e.TxID, endpoints, modules)
+		if err != nil {
+			return err
+		}
+		d.Trusted = e.Trusted
 		past = append(past, d)
-		return err
+		return nil
 	}
 	report, err := ledgercheck.Verify(ctx, keys, ledgercheck.Options{Visit: visit}, dirs...)
 	return past, report, err

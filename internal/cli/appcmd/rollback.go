@@ -53,7 +53,7 @@ proposal submit.`,
 		if len(*dirs) == 0 {
 			return command.Usagef(cmd, "name the service's ledger files with --ledger")
 		}
-		past, err := deployments(cmd.Context(), n, *dirs)
+		past, err := deployments(cmd.Context(), env, n, *dirs)
 		if err != nil {
 			return err
 		}
@@ -72,7 +72,7 @@ proposal submit.`,
 			if err := command.Save(env.Stderr, *out, text); err != nil {
 				return err
 			}
-			return p.Line(map[string]any{"file": *out, "deployed_at": chosen.TxID.String(), "size_bytes": len(text)},
+			return p.Line(map[string]any{"file": *out, "deployed_at": chosen.TxID.String(), "size_bytes": len(text), "trusted": chosen.Trusted},
 				"wrote %s: the application of %s, %d bytes", *out, chosen.TxID, len(text))
 		}
 		if err := loadModules(cmd.Context(), env.Stderr, text); err != nil { // the way back must stay open

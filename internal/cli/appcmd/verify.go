@@ -25,6 +25,10 @@ type verdict struct {
 	Checkout    appsource.Origin  `json:"checkout"`
 	Stated      *appsource.Origin `json:"stated"` // nil if the application states no source
 	Code        string            `json:"code,omitempty"`
+	// OtherActions is the number of the proposal's actions that were not checked.
+	OtherActions int `json:"other_actions"`
+	// Trusted is the key of the service from which the application was read; nil for a proposal in a file.
+	Trusted *string `json:"trusted"`
 }
 
 func newAppVerify(env *command.Env) *cobra.Command {
@@ -51,17 +55,23 @@ packages first, with npm ci --ignore-scripts. Exit code 3: they differ.`,
 		}
 		var theirs *evidence.Application
 		var body []byte
+		var others int
 		what := "deployed"
 		if *proposal == "" {
 			theirs, err = deployed(cmd.Context(), n)
 		} else {
 			what = "proposed"
-			theirs, body, err = proposed(cmd.Context(), env, n, *proposal)
+			theirs, body, others, err = proposed(cmd.Context(), env, n, *proposal)
 		}
 		if err != nil {
 			return err
 		}
-		v := verdict{Differences: appdiff.Verify(theirs, built, source), Digest: source.Digest, Checkout: source.Origin}
+		v := verdict{Differences: appdiff.Verify(theirs, built, source), Digest: source.Digest, Checkout: source.Origin, OtherActions: others}
+		if *proposal == "" || isProposalID(*proposal) {
+			if v.Trusted, err = n.TrustedKey(cmd.Context()); err != nil {
+				return err
+			}
+		}
 		stated := appsource.Parse(theirs.Modules[appsource.Module])
 		if stated != nil {
 			v.Stated = &stated.Origin
@@ -110,24 +120,28 @@ func deployed(ctx context.Context, n *command.Conn) (*evidence.Application, erro
 	return appdiff.FromService(ctx, service.Governance)
 }
 
-// proposed returns the application in a proposal, and the proposal's text.
-func proposed(ctx context.Context, env *command.Env, n *command.Conn, idOrFile string) (*evidence.Application, []byte, error) {
+// proposed returns the application in a proposal, the proposal's text, and the number of its other actions.
+func proposed(ctx context.Context, env *command.Env, n *command.Conn, idOrFile string) (*evidence.Application, []byte, int, error) {
 	body, err := proposalText(ctx, env, n, idOrFile)
 	if err != nil {
-		return nil, nil, err
+		return nil, nil, 0, err
 	}
 	app, others, err := appdiff.FromProposal(body)
 	if err != nil {
-		return nil, nil, command.Unverified(err)
+		return nil, nil, 0, command.Unverified(err)
 	}
 	if others > 0 {
 		fmt.Fprintf(env.Stderr, "warning: the proposal has %s, which this does not check: see synod proposal diff\n", command.Counted(others, "other action"))
 	}
-	return app, body, nil
+	return app, body, others, nil
+}
+
+func isProposalID(text string) bool {
+	return len(text) == 64 && strings.Trim(text, "0123456789abcdef") == ""
 }
 
 func proposalText(ctx context.Context, env *command.Env, n *command.Conn, idOrFile string) ([]byte, error) {
-	if len(idOrFile) != 64 || strings.Trim(idOrFile, "0123456789abcdef") != "" {
+	if !isProposalID(idOrFile) {
 		return command.ReadText(env, idOrFile)
 	}
 	ctx, service, done, err := n.Dial(ctx)
@@ -152,6 +166,9 @@ func (v verdict) print(p *command.Printer, what string) error {
 		if s := v.Stated; s != nil && s.Commit != "" && (s.Commit != v.Checkout.Commit || v.Checkout.Modified) {
 			lines = append(lines, "the stated commit is not confirmed: your files are not a clean checkout of it")
 		}
+	}
+	if v.Trusted != nil {
+		lines = append(lines, "read from the service with the trusted key "+*v.Trusted)
 	}
 	if v.Code != "" {
 		lines = append(lines, "verification code: "+v.Code)

@@ -42,3 +42,12 @@ func WarnOfUnreadFiles(env *Env, r *ledgercheck.Report) {
 		}
 	}
 }
+
+// NoteLedger tells the user on which part of a ledger a result rests.
+func NoteLedger(env *Env, r *ledgercheck.Report) {
+	_, _ = fmt.Fprintf(env.Stderr, "note: %s\n", WhoseLedger(r))
+	if r.Unsigned > 0 {
+		Warn(env, "%s. They are left out", UnsignedEntries(r))
+	}
+	WarnOfUnreadFiles(env, r)
+}

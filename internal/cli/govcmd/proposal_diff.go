@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"io"
 	"slices"
+	"strconv"
 	"strings"
 	"unicode/utf8"
 
@@ -20,7 +21,6 @@ import (
 	"synod/internal/script/thrown"
 	"synod/internal/store/tables"
 	"synod/internal/verify/appdiff"
-	"synod/internal/verify/ledgercheck"
 	"synod/internal/verify/propdiff"
 )
 
@@ -31,7 +31,8 @@ func newProposalDiff(env *command.Env) *cobra.Command {
 		Long: `Runs the current constitution on a local copy of the service's tables and shows
 what a proposal would change. The proposal is in a file or already submitted.
 The copy is made from the service's API, or with --ledger from its ledger files,
-which contain all tables.
+which contain all tables. Only their signed entries count. Without --service-cert,
+it is not known whose files these are.
 
 An application is compared by source file, if both versions state their source.
 That is the proposer's word: check it with synod app verify, or read the modules
@@ -49,6 +50,10 @@ The result is only valid for the current state of the tables.`,
 		if err != nil {
 			return err
 		}
+		key, err := trustedKey(cmd.Context(), env, n, state)
+		if err != nil {
+			return err
+		}
 		preview, err := state.Preview(cmd.Context(), body)
 		if errors.Is(err, propdiff.ErrRefused) && state.Partial {
 			err = hint.Add(err, "the service's API does not show all tables; use --ledger for a complete copy")
@@ -63,7 +68,7 @@ The result is only valid for the current state of the tables.`,
 			fmt.Fprintln(env.Stderr, "warning: "+text)
 		}
 		if p.WantsJSON() {
-			return p.JSON(previewOf(state.Title(body), preview, state.Partial))
+			return p.JSON(previewOf(state.Title(body), preview, state.Partial, key))
 		}
 		if state.Partial {
 			fmt.Fprintln(env.Stderr, "note: calculated from the tables that the service's API shows; with --ledger, from all tables")
@@ -136,16 +141,22 @@ func proposalAndState(env *command.Env, n *command.Conn, cmd *cobra.Command, arg
 }
 
 // ledgerState reads the tables from ledger files, which must be those of --service-cert if it is set.
-func ledgerState(ctx context.Context, n *command.Conn, dirs []string) (_ *propdiff.State, err error) {
+func ledgerState(ctx context.Context, n *command.Conn, dirs []string) (*propdiff.State, error) {
 	checker, err := command.LedgerChecker(n.ServiceCert)
 	if err != nil {
 		return nil, err
 	}
 	state, err := propdiff.FromLedger(ctx, checker, dirs...)
-	if errors.As(err, new(*ledgercheck.Mismatch)) { // other errors keep their exit code
-		err = command.LedgerError(err)
+	return state, command.LedgerError(err)
+}
+
+// trustedKey returns the fingerprint of the key that vouches for the tables, or nil.
+func trustedKey(ctx context.Context, env *command.Env, n *command.Conn, state *propdiff.State) (*string, error) {
+	if state.Ledger == nil {
+		return n.TrustedKey(ctx)
 	}
-	return state, err
+	command.NoteLedger(env, state.Ledger)
+	return state.Ledger.Trusted, nil
 }
 
 // sourceOf returns the change of the source that the application states, or nil.
@@ -180,7 +191,7 @@ func previewText(preview *propdiff.Preview, modules bool) string {
 			table = c.Table
 			fmt.Fprintf(w, "%s\n", table)
 		}
-		switch key := keyText([]byte(c.Key)); {
+		switch key := keyLabel(c.Key); {
 		case c.Old == nil:
 			fmt.Fprintf(w, "  + %s\n", key)
 		case c.New == nil:
@@ -218,6 +229,14 @@ func rowText(table string, value []byte) []byte {
 	return textOf(value)
 }
 
+// keyLabel is keyText, with quotes around a text that looks like bytes in hex, or like the key of a single value.
+func keyLabel(key string) string {
+	if utf8.ValidString(key) && (strings.HasPrefix(key, "0x") || strings.HasPrefix(key, "(")) {
+		return strconv.Quote(key)
+	}
+	return keyText([]byte(key))
+}
+
 // keyText is a key as a line of text; the key of a single value is 8 zeros.
 func keyText(key []byte) string {
 	if string(key) == strings.Repeat("\x00", 8) {
@@ -236,7 +255,9 @@ func textOf(value []byte) []byte {
 		return nil
 	}
 	var v any
-	if json.Unmarshal(value, &v) == nil {
+	in := json.NewDecoder(bytes.NewReader(value))
+	in.UseNumber() // as floats, two large numbers can be equal
+	if json.Valid(value) && in.Decode(&v) == nil {
 		if s, ok := v.(string); ok {
 			return []byte(strings.TrimRight(s, "\n") + "\n")
 		}
@@ -251,7 +272,7 @@ func textOf(value []byte) []byte {
 }
 
 // previewOf is the JSON form of a preview.
-func previewOf(title string, preview *propdiff.Preview, partial bool) any {
+func previewOf(title string, preview *propdiff.Preview, partial bool, trusted *string) any {
 	type change struct {
 		Table string  `json:"table"`
 		Key   string  `json:"key"`
@@ -276,8 +297,9 @@ func previewOf(title string, preview *propdiff.Preview, partial bool) any {
 		Freezes bool     `json:"freezes"`
 		Lasting []string `json:"lasting"`
 
-		Source *appdiff.SourceDiff `json:"source,omitempty"`
-	}{title, partial, []change{}, append([]string{}, preview.Effects...), preview.Freezes, append([]string{}, preview.Lasting...), sourceOf(preview)}
+		Source  *appdiff.SourceDiff `json:"source,omitempty"`
+		Trusted *string             `json:"trusted"`
+	}{title, partial, []change{}, append([]string{}, preview.Effects...), preview.Freezes, append([]string{}, preview.Lasting...), sourceOf(preview), trusted}
 	for _, c := range preview.Changes {
 		out.Changes = append(out.Changes, change{c.Table, keyText([]byte(c.Key)), text(c.Old), text(c.New)})
 	}
