@@ -12,7 +12,7 @@ import (
 
 	"synod/client"
 	"synod/internal/base/textfile"
-	"synod/internal/crypto/identity"
+	"synod/internal/crypto/trusted"
 	"synod/internal/store/founding"
 	"synod/internal/store/wholefile"
 )
@@ -44,19 +44,6 @@ func StateDir(getenv func(string) string) string {
 		state = filepath.Join(home, ".local", "state")
 	}
 	return filepath.Join(state, "synod")
-}
-
-// ServiceKeyIn returns the name of the key in a file with a service's certificate.
-func ServiceKeyIn(file string) (string, error) {
-	text, err := textfile.ReadPEM(file)
-	if err != nil {
-		return "", err
-	}
-	cert, err := identity.ParseCertPEM(text)
-	if err != nil {
-		return "", fmt.Errorf("%s: %w", file, err)
-	}
-	return identity.ServiceKID(cert.PublicKey), nil
 }
 
 // Read reads an anchor's file.
@@ -124,7 +111,7 @@ func Replace(getenv func(string) string, a *founding.Anchor) error {
 
 // Refresh saves what the service has committed by now. A service that has no anchor is no error.
 func Refresh(ctx context.Context, getenv func(string) string, cl *client.Client, serviceCert string) error {
-	key, err := ServiceKeyIn(serviceCert)
+	key, err := trusted.FirstFingerprint(serviceCert)
 	if err != nil || File(getenv, key) == "" {
 		return nil //nolint:nilerr // there is nowhere to save it
 	}

@@ -43,7 +43,7 @@ func (f *flags) trust(env *command.Env) ([]client.Option, error) {
 	}
 	if f.serviceCert != "" {
 		var err error
-		if name, err = anchors.ServiceKeyIn(f.serviceCert); err != nil {
+		if name, err = trusted.FirstFingerprint(f.serviceCert); err != nil {
 			return nil, fmt.Errorf("read service certificate: %w", err)
 		}
 		opts = append(opts, client.WithServiceCertificateFile(f.serviceCert))

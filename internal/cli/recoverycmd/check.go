@@ -14,6 +14,7 @@ import (
 	"synod/internal/base/hint"
 	"synod/internal/cli/anchors"
 	"synod/internal/cli/command"
+	"synod/internal/crypto/trusted"
 	"synod/internal/store/founding"
 	"synod/internal/store/secrets"
 	"synod/internal/verify/evidence"
@@ -77,12 +78,12 @@ func (r *recoveryCheck) verify(ctx context.Context, cmd *cobra.Command, cl *clie
 	if err != nil {
 		return nil, err
 	}
-	previous, err := anchors.ServiceKeyIn(r.previous)
+	previous, err := trusted.FirstFingerprint(r.previous)
 	if err != nil {
 		return nil, err
 	}
 	want := founding.Expected{Previous: []string{previous}, AcceptLoss: r.acceptLoss}
-	if want.Service, err = anchors.ServiceKeyIn(service); err != nil {
+	if want.Service, err = trusted.FirstFingerprint(service); err != nil {
 		return nil, err
 	}
 	if want.Anchor, err = r.anchorOf(previous); err != nil {
@@ -182,7 +183,7 @@ func (r *recoveryCheck) unchecked(ctx context.Context, cmd *cobra.Command, cl *c
 // refuseLostHardware is for a command without --policy. The share's mark is not enough: the node
 // chooses the share, and one from a truncated ledger or of its own has none.
 func (r *recoveryCheck) refuseLostHardware() error {
-	if key, err := anchors.ServiceKeyIn(r.previous); err == nil {
+	if key, err := trusted.FirstFingerprint(r.previous); err == nil {
 		if anchor, err := anchors.Load(r.env.Getenv, key); err == nil && anchor != nil && anchor.Hardware {
 			return needsPolicy("the lost service ran on hardware")
 		}

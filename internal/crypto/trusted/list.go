@@ -93,6 +93,19 @@ func Parse(text []byte) (Identity, error) {
 	return list[0], nil
 }
 
+// FirstFingerprint returns the fingerprint of the first certificate in a file.
+func FirstFingerprint(file string) (string, error) {
+	text, err := textfile.ReadPEM(file)
+	if err != nil {
+		return "", err
+	}
+	list, err := ParseList(text)
+	if err != nil {
+		return "", fmt.Errorf("%s: %w", file, err)
+	}
+	return list[0].fingerprint, nil
+}
+
 // Match is Identity.Match for any identity of the list.
 func (l List) Match(cert *x509.Certificate) (Identity, bool) {
 	for _, id := range l {

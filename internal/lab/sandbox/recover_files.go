@@ -7,7 +7,7 @@ import (
 	"path/filepath"
 
 	"synod/internal/base/textfile"
-	"synod/internal/crypto/identity"
+	"synod/internal/crypto/trusted"
 	"synod/internal/store/takeover"
 	"synod/internal/store/wholefile"
 )
@@ -36,7 +36,8 @@ func (s *sandbox) takeFiles(ctx context.Context, nodeDir string) error {
 // A recovery that was killed has left its own certificate there, which the next one would try to continue.
 func (s *sandbox) restoreCertificate() error {
 	predecessor, present := s.path(predecessorFile), s.path("service_cert.pem")
-	if key := serviceKeyIn(predecessor); key == "" || key != takeover.LastSigner(s.Recover.Ledger) {
+	key, _ := trusted.FirstFingerprint(predecessor) // without a predecessor, there is nothing to restore
+	if key == "" || key != takeover.LastSigner(s.Recover.Ledger) {
 		return nil
 	}
 	return s.moveCertificate(predecessor, present)
@@ -52,17 +53,4 @@ func (s *sandbox) moveCertificate(from, to string) error {
 		_, _ = fmt.Fprintf(s.Messages, "The earlier %s is kept as %s\n", filepath.Base(to), kept)
 	}
 	return os.Rename(from, to)
-}
-
-// serviceKeyIn returns the ID of the key of the certificate in a file, or "" if there is none.
-func serviceKeyIn(file string) string {
-	text, err := textfile.ReadPEM(file)
-	if err != nil {
-		return ""
-	}
-	cert, err := identity.ParseCertPEM(text)
-	if err != nil {
-		return ""
-	}
-	return identity.ServiceKID(cert.PublicKey)
 }

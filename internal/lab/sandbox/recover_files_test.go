@@ -6,6 +6,8 @@ import (
 	"os"
 	"path/filepath"
 	"testing"
+
+	"synod/internal/crypto/trusted"
 )
 
 // One recovery was killed after its node had written a new certificate, and the next while it replaced the
@@ -36,7 +38,9 @@ func TestKilledRecoveryBeginsAgain(t *testing.T) {
 	if after, err := os.Stat(file); err != nil || !os.SameFile(before, after) {
 		t.Errorf("got %v, want the committed file itself, and no copy", err)
 	}
-	if got, want := serviceKeyIn(s.path("service_cert.pem")), serviceKeyIn(lost+"service_cert.pem"); got != want {
+	got, errGot := trusted.FirstFingerprint(s.path("service_cert.pem"))
+	want, errWant := trusted.FirstFingerprint(lost + "service_cert.pem")
+	if errGot != nil || errWant != nil || got != want {
 		t.Errorf("got the service %s, want %s, which has signed the ledger", got, want)
 	}
 	if kept, err := filepath.Glob(s.path("service_cert.*.pem")); err != nil || len(kept) != 1 {
