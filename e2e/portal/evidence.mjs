@@ -125,7 +125,10 @@ try {
   await alone.page.getByRole('button', { name: 'A service' }).click()
   await alone.page.getByLabel('Record of any service').setInputFiles(record)
   await alone.page.getByLabel('Receipt, also from before a recovery').setInputFiles(receipt)
+  await audit(alone, 'Receipt consistent')
+  await alone.page.getByLabel('Fingerprint (optional)').fill(new X509Certificate(network.status.serviceCertificate).fingerprint256)
   await audit(alone, 'Receipt verified')
+  await alone.page.getByRole('heading', { name: 'Code (unsigned)' }).waitFor()
   await check(alone, 'verify.html')
   assert.deepEqual(s.faults(), [])
 } catch (e) {

@@ -102,7 +102,7 @@ export interface AuditReport {
     id: string
     actions: string[]
     proposer: { id: string; name?: string }
-    votes: { id: string; name?: string; for: boolean; signed: boolean }[]
+    votes: { id: string; name?: string; side: 'for' | 'against' | 'unknown'; basis: string }[]
   }[]
   receipt?: ReceiptVerdict
   receipt_by?: string

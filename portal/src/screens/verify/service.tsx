@@ -106,6 +106,8 @@ export function VerifyService({
 type Member = AuditReport['proposals'][number]['proposer']
 const who = (m: Member) => m.id.slice(0, 12) + (m.name ? ` ${JSON.stringify(m.name)}` : '')
 
+const sides = { for: 'For', against: 'Against', unknown: 'Side unknown' }
+
 function Report({ r }: { r: AuditReport }) {
   return (
     <>
@@ -125,7 +127,7 @@ function Report({ r }: { r: AuditReport }) {
         ))}
         <Facts
           rows={[
-            ['Service', `${r.address} (${r.service_status}), recorded ${r.time}`],
+            ['Service (unsigned)', `${r.address} (${r.service_status}), recorded ${r.time}`],
             [
               'Fingerprint',
               <>
@@ -141,7 +143,7 @@ function Report({ r }: { r: AuditReport }) {
         ))}
       </Panel>
       {r.receipt && (
-        <Panel title={r.receipt.verified ? 'Receipt verified' : 'Receipt not verified'}>
+        <Panel title={`Receipt ${!r.receipt.verified ? 'not verified' : r.compared ? 'verified' : 'consistent'}`}>
           {r.receipt_by && (
             <p>
               {r.receipt.transaction_id ? `Transaction ${r.receipt.transaction_id}` : 'A root of the ledger'}, by
@@ -156,14 +158,15 @@ function Report({ r }: { r: AuditReport }) {
           rows={r.identities.map(id => [
             <Hash value={id.fingerprint} />,
             id.present
-              ? `present${id.first ? `, since ${id.first}` : ''}`
+              ? 'present'
               : id.endorsed
-                ? `${id.first} to ${id.last}, endorsement verified`
+                ? `${id.first} to ${id.last}, ${r.compared ? 'endorsement verified' : 'endorsed by the present key'}`
                 : "not endorsed: only the service's word",
           ])}
         />
       </Panel>
-      <Panel title="Code">
+      <Panel title="Code (unsigned)" tone="amber">
+        <p>The service has not signed this list or the proposals below. They could be those of another service.</p>
         <Facts
           rows={r.code.map(c => [
             c.kind,
@@ -176,18 +179,15 @@ function Report({ r }: { r: AuditReport }) {
         />
       </Panel>
       {r.proposals.map(p => (
-        <Panel key={p.id} title={`Proposal ${p.id.slice(0, 12)}`}>
+        <Panel key={p.id} title={`Proposal ${p.id.slice(0, 12)} (unsigned)`} tone="amber">
           <Facts
             rows={[
               ['Actions', p.actions.join(', ')],
               ['Proposed by', who(p.proposer)],
-              ...p.votes.map((v): [string, string] => [
-                v.for ? 'For' : 'Against',
-                `${who(v)} (${v.signed ? "ballot's signature verified" : "the service's word"})`,
-              ]),
+              ...p.votes.map((v): [string, string] => [sides[v.side], `${who(v)} (${v.basis})`]),
             ]}
           />
-          {!p.votes.length && <p>The constitution accepted it without votes.</p>}
+          {!p.votes.length && <p>The record has no votes.</p>}
         </Panel>
       ))}
       <Panel title="Evidence">
