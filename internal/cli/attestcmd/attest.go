@@ -127,7 +127,11 @@ func addFile(env *command.Env, name string, read func([]byte) error) error {
 	if err != nil {
 		return err
 	}
-	if err := read(b); err != nil {
+	err = read(b)
+	if err == nil && len(b) == 0 { // a failed download must not switch a check off
+		err = errors.New("the file is empty")
+	}
+	if err != nil {
 		return hint.Add(fmt.Errorf("%s: %w", command.InputName(name), err), hint.Of(err))
 	}
 	return nil

@@ -37,6 +37,7 @@ type Result struct {
 	Sums      string `json:"sums"`
 	Signature string `json:"signature"`
 	KeySHA256 string `json:"key_sha256"` // hash of the key in DER
+	Trusted   string `json:"trusted"`    // KeySHA256, under the name that all verifying commands use
 }
 
 // Error means that a file does not provably belong to the release.
@@ -85,7 +86,7 @@ func Check(f Files) (*Result, error) {
 	if err := compare(f, sums, sum); err != nil {
 		return nil, err
 	}
-	return &Result{File: f.File, SHA256: sum, Sums: f.Sums, Signature: f.Signature, KeySHA256: fingerprint}, nil
+	return &Result{File: f.File, SHA256: sum, Sums: f.Sums, Signature: f.Signature, KeySHA256: fingerprint, Trusted: fingerprint}, nil
 }
 
 // signedText returns the sums as they were signed, or nil. Windows PowerShell saves a
