@@ -1,0 +1,59 @@
+package audit
+
+import (
+	"encoding/json"
+	"os"
+	"strings"
+	"testing"
+
+	"synod"
+	"synod/client"
+	"synod/internal/base/reason"
+	"synod/internal/crypto/cose"
+	"synod/internal/crypto/identity"
+)
+
+func TestSideComesFromTheSignedBallot(t *testing.T) {
+	voter := newParty()
+	id := identity.MemberIDOf(voter.cert.Raw)
+	ofPortal := digestBallotStart + strings.Repeat("a", 64) + digestBallotEnd
+	for name, test := range map[string]struct {
+		script   string
+		reported bool
+		want     Side
+		problems int
+	}{
+		"for":                  {client.BallotFor, true, For, 0},
+		"against":              {must(reason.WithComment(client.BallotAgainst, client.BallotFor)), false, Against, 0},
+		"turned into for":      {client.BallotAgainst, true, Against, 1},
+		"turned into against":  {client.BallotFor, false, For, 1},
+		"for one text":         {ofPortal, true, For, 0},
+		"for another text":     {ofPortal, false, Unknown, 0},
+		"code follows":         {client.BallotFor + " vote = () => false", true, Unknown, 0},
+		"return ends the line": {"export function vote() { return\ntrue }", true, Unknown, 0},
+		"the ballot is gone":   {"", true, Unknown, 0},
+	} {
+		p := proposal{Votes: map[synod.MemberID]bool{id: test.reported}, Ballots: map[synod.MemberID][]byte{}}
+		if test.script != "" {
+			payload := must(json.Marshal(map[string]string{"ballot": test.script}))
+			p.Ballots[id] = must(cose.SignGov(voter.key, string(id), cose.GovHeader{MsgType: cose.MsgBallot, ProposalID: "p"}, payload))
+		}
+		h := &History{Members: map[synod.MemberID]member{id: {Certificate: voter.pem()}}, Proposals: map[string]proposal{"p": p}}
+		for _, r := range []*Report{{FromService: true}, {}} {
+			v := r.vote("p", id, h)
+			if v.Side != test.want || len(r.Problems) != test.problems || (v.Side != Unknown && v.For != (v.Side == For)) {
+				t.Errorf("%s: got %+v and %q, want %s and %d problems", name, v, r.Problems, test.want, test.problems)
+			}
+			if strings.Contains(v.Basis, "verified") != (r.FromService && test.want != Unknown) {
+				t.Errorf("%s, from the service %v: got %q", name, r.FromService, v.Basis)
+			}
+		}
+	}
+}
+
+func TestPortalWritesTheBallotThatAnAuditReads(t *testing.T) {
+	source := string(must(os.ReadFile("../../../portal/src/intents.ts")))
+	if !strings.Contains(source, "`"+digestBallotStart+"${digest}"+digestBallotEnd+"`") {
+		t.Error("acceptBallot has changed: teach sideOf the new script, and keep the old one")
+	}
+}
