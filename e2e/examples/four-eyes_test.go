@@ -15,6 +15,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"synod/internal/crypto/trusted"
 )
 
 func TestFourEyesSources(t *testing.T) {
@@ -93,6 +95,7 @@ func TestFourEyesService(t *testing.T) {
 			verifier.wants(t, 3, "refused (early)", s.ServiceCert, change, "--used", used, early)
 			verifier.wants(t, 3, "refused (change)", s.ServiceCert, "other", "--used", used, file)
 			verifier.wants(t, 2, "usage", s.ServiceCert, change, "--used", "", file)
+			verifier.wants(t, 2, "usage", s.ServiceCert, "other", "--change", change, file)
 			verifier.wants(t, 1, "mistyped", s.ServiceCert, change, "--used", filepath.Join(used, "mistyped"), file)
 			verifier.wants(t, 0, "approved by Beta, Société until", s.ServiceCert, change, "--used", used, file)
 			eyesVerifiers(t)[(first+1)%3].wants(t, 3, "refused (used)", s.ServiceCert, change, "--used", used, file)
@@ -127,10 +130,14 @@ func TestFourEyesService(t *testing.T) {
 		again.Users = s.Users
 		fresh, later := again.download(t, id), again.download(t, again.approve(t, "shop", change, ""))
 		both := eyesWrite(t, eyesRead(t, again.ServiceCert)+eyesRead(t, s.ServiceCert))
+		old, err := trusted.FirstFingerprint(s.ServiceCert)
+		if err != nil {
+			t.Fatal(err)
+		}
 		for _, verifier := range eyesVerifiers(t) {
 			verifier.wants(t, 3, "download the approval again", again.ServiceCert, change, file)
 			verifier.wants(t, 0, "approved", again.ServiceCert, change, fresh)
-			verifier.wants(t, 0, "approved", both, change, file)
+			verifier.wants(t, 0, "trusted key "+old, both, change, file)
 			verifier.wants(t, 0, "approved", both, change, later)
 			verifier.wants(t, 3, "refused (untrusted)", s.ServiceCert, change, later)
 		}

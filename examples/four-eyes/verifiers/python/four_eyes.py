@@ -5,6 +5,7 @@ Exit codes: 0 allowed, 1 failed, 2 wrong usage, 3 refused.
 """
 
 import argparse
+import hashlib
 import json
 import os
 import re
@@ -16,7 +17,7 @@ from typing import Any
 
 import synod_client
 from cryptography import x509
-from cryptography.hazmat.primitives.serialization import Encoding
+from cryptography.hazmat.primitives.serialization import Encoding, PublicFormat
 
 SIZE_MAX = 1 << 20
 _TIME = "%Y-%m-%dT%H:%M:%SZ"
@@ -43,6 +44,7 @@ class Statement:
     not_before: datetime
     not_after: datetime
     organisations: list[str]
+    trusted: str = ""  # the fingerprint of the certificate that matched: the SHA-256 of its public key
 
 
 def trust(file: bytes) -> list[bytes]:
@@ -85,21 +87,23 @@ def _open(service: list[bytes], file: bytes) -> Statement:
         _need(isinstance(text, str) and isinstance(receipt, dict))
     except (ValueError, TypeError, KeyError, RecursionError):
         raise Refusal("malformed", "the file is not JSON with a statement and a receipt") from None
-    _prove(service, text, receipt)
+    trusted = _prove(service, text, receipt)
     try:
         s = json.loads(text)
         _need(s["type"] == "four-eyes/approval/1" and re.fullmatch("[0-9a-f]{32}", s["id"]))
         start, end = (datetime.strptime(s[k], _TIME).replace(tzinfo=timezone.utc) for k in ("not_before", "not_after"))
-        return Statement(s["id"], s["system"], s["change"], start, end, s["organisations"])
+        return Statement(s["id"], s["system"], s["change"], start, end, s["organisations"], trusted)
     except (ValueError, TypeError, KeyError):
         raise Refusal("malformed", "the statement is not of the type four-eyes/approval/1") from None
 
 
-def _prove(service: list[bytes], statement: str, receipt: dict[str, Any]) -> None:
+def _prove(service: list[bytes], statement: str, receipt: dict[str, Any]) -> str:
+    """Returns the fingerprint of the certificate with which the receipt proves the statement."""
     for cert in service:
         try:
             synod_client.verify_json_receipt(json.dumps(receipt), cert, claims=statement.encode(errors="surrogatepass"))
-            return
+            key = x509.load_pem_x509_certificate(cert).public_key()
+            return hashlib.sha256(key.public_bytes(Encoding.DER, PublicFormat.SubjectPublicKeyInfo)).hexdigest()
         except synod_client.ReceiptError as error:
             if error.kind != "wrong_service":
                 raise Refusal("untrusted", "the receipt is for another statement" if error.kind == "claims" else str(error)) from None
@@ -117,12 +121,21 @@ def _text(file: bytes) -> str:
     return file.decode("utf-16" if file.startswith(b"\xff\xfe") else "utf-8-sig", "replace")
 
 
+class _Once(argparse.Action):
+    """Refuses a second value, which would switch the check of the first one off."""
+
+    def __call__(self, parser: argparse.ArgumentParser, namespace: argparse.Namespace, values: Any, option_string: str | None = None) -> None:
+        if getattr(namespace, self.dest) not in (None, values):
+            parser.error(f"{option_string} has two values")
+        setattr(namespace, self.dest, values)
+
+
 def main() -> int:
     parser = argparse.ArgumentParser(description="Says whether an approval allows a change.", allow_abbrev=False)
-    parser.add_argument("--service-cert", required=True, help="file with the service's certificate, or with several")
-    parser.add_argument("--system", required=True, help="name of this system")
-    parser.add_argument("--change", required=True, help="the change that you are about to make, as one line")
-    parser.add_argument("--used", help="directory that records used approvals, so that each works once")
+    parser.add_argument("--service-cert", action=_Once, required=True, help="file with the service's certificate, or with several")
+    parser.add_argument("--system", action=_Once, required=True, help="name of this system")
+    parser.add_argument("--change", action=_Once, required=True, help="the change that you are about to make, as one line")
+    parser.add_argument("--used", action=_Once, help="directory that records used approvals, so that each works once")
     parser.add_argument("approval", help="the approval's file")
     args = parser.parse_args()
     if "" in vars(args).values():  # An empty variable in a script must not switch --used off.
@@ -137,6 +150,8 @@ def main() -> int:
         print(error, file=sys.stderr)
         return 3 if isinstance(error, Refusal) else 1
     print(f"approved by {', '.join(statement.organisations)} until {statement.not_after:{_TIME}}")
+    if len(service) > 1:
+        print(f"trusted key {statement.trusted}")
     return 0
 
 

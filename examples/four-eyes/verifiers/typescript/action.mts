@@ -40,6 +40,7 @@ try {
   output('organisations', JSON.stringify(statement.organisations))
   output('not-after', statement.not_after)
   report('notice', `approved by ${statement.organisations.join(', ')}: ${statement.change}`)
+  if (service.length > 1) report('notice', `trusted key ${statement.trusted}`)
 } catch (error) {
   report('error', (error as Error).message)
   process.exitCode = 1

@@ -14,6 +14,8 @@ export interface Statement {
   not_before: string
   not_after: string
   organisations: string[]
+  /** The fingerprint of the certificate that matched: the SHA-256 of its public key. */
+  trusted?: string
 }
 
 /** The approval does not allow the change. */
@@ -79,8 +81,8 @@ function open(service: X509Certificate[], file: Uint8Array): Statement {
   if (typeof statement !== 'string' || typeof receipt !== 'object' || receipt === null || Array.isArray(receipt)) {
     throw new Refusal('malformed', 'the file is not JSON with a statement and a receipt')
   }
-  const fault = attempt(() => faultOf(service, statement, receipt)) ?? 'the receipt is damaged'
-  if (fault !== '') throw new Refusal('untrusted', fault)
+  const signer = attempt(() => signerOf(service, statement, receipt)) ?? 'the receipt is damaged'
+  if (typeof signer === 'string') throw new Refusal('untrusted', signer)
   const s: Statement | undefined = attempt(() => JSON.parse(statement))
   const isTime = (time: string) => !Number.isNaN(Date.parse(time))
   if (
@@ -90,11 +92,11 @@ function open(service: X509Certificate[], file: Uint8Array): Statement {
   ) {
     throw new Refusal('malformed', 'the statement is not of the type four-eyes/approval/1')
   }
-  return s
+  return { ...s, trusted: sha256(signer.publicKey.export({ type: 'spki', format: 'der' })).toString('hex') }
 }
 
-/** Why the receipt does not prove the statement, or '' if it does. Throws if the receipt has a wrong form. */
-function faultOf(service: X509Certificate[], statement: string, receipt: Receipt): string {
+/** The certificate with which the receipt proves the statement, or why it does not. Throws for a wrong form. */
+function signerOf(service: X509Certificate[], statement: string, receipt: Receipt): X509Certificate | string {
   const { cert, leaf_components: leaf, node_id, proof, signature, ...optional } = receipt
   const { service_endorsements: endorsements = [], is_signature_transaction = false, ...unknown } = optional
   need(Object.keys(unknown).length === 0 && Object.keys(leaf).length === 3 && is_signature_transaction === false)
@@ -116,12 +118,12 @@ function faultOf(service: X509Certificate[], statement: string, receipt: Receipt
   need(digest(node_id).equals(sha256(key.export({ type: 'spki', format: 'der' }))))
   if (!verifySignature('sha256', input, key, signed)) return 'the signature does not match the receipt'
   // Only a service is a CA, so a node cannot endorse. Dates do not matter: receipts outlive certificates.
-  const endorsed = chain.every((link, i) =>
-    (i + 1 < chain.length ? [chain[i + 1]] : service).some(by => by.ca && link.verify(by.publicKey)),
-  )
+  const endorses = (by: X509Certificate, link: X509Certificate) => by.ca && link.verify(by.publicKey)
+  const signer = service.find(by => endorses(by, chain[chain.length - 1]))
+  const endorsed = chain.slice(1).every((by, i) => endorses(by, chain[i]))
   const advice = 'After a recovery, get the new certificate from the members and download the approval again'
-  if (!endorsed) return `the receipt is not signed on behalf of the trusted service. ${advice}`
-  if (chain.every(link => inEpoch(link, leaf.commit_evidence))) return ''
+  if (!signer || !endorsed) return `the receipt is not signed on behalf of the trusted service. ${advice}`
+  if (chain.every(link => inEpoch(link, leaf.commit_evidence))) return signer
   return "the receipt is signed with an earlier key of the service, for a transaction outside that key's epoch"
 }
 

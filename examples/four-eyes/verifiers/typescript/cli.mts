@@ -8,7 +8,13 @@ function readArguments() {
   const text = { type: 'string' } as const
   try {
     const options = { 'service-cert': text, system: text, change: text, used: text }
-    const { values, positionals } = parseArgs({ options, allowPositionals: true })
+    const { values, positionals, tokens } = parseArgs({ options, allowPositionals: true, tokens: true })
+    for (const token of tokens) {
+      // A second value must not switch the check of the first one off.
+      if (token.kind === 'option' && token.value !== values[token.name]) {
+        throw new Error(`${token.rawName} has two values`)
+      }
+    }
     const { 'service-cert': cert, system, change, used } = values
     // An empty variable in a script must not switch --used off.
     if (cert && system && change && used !== '' && positionals.length === 1) {
@@ -27,6 +33,7 @@ try {
   const statement = verify(service, await buffer(createReadStream(name, { end: sizeMax })), system, change, new Date())
   if (used !== undefined) use(statement, used)
   console.log(`approved by ${statement.organisations.join(', ')} until ${statement.not_after}`)
+  if (service.length > 1) console.log(`trusted key ${statement.trusted}`)
 } catch (error) {
   console.error((error as Error).message)
   process.exitCode = error instanceof Refusal ? 3 : 1

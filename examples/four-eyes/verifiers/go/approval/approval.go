@@ -28,6 +28,9 @@ type Statement struct {
 	NotBefore     time.Time `json:"not_before"`
 	NotAfter      time.Time `json:"not_after"`
 	Organisations []string  `json:"organisations"`
+
+	// Trusted is the fingerprint of the certificate that matched: the SHA-256 of its public key.
+	Trusted string `json:"-"`
 }
 
 // Refusal is the error for an approval that does not allow the change.
@@ -43,7 +46,10 @@ func refuse(reason, format string, args ...any) error {
 }
 
 // Service has the certificates that the verifier trusts. A service has a new one after each recovery.
-type Service struct{ certs [][]byte }
+type Service struct{ certs []*x509.Certificate }
+
+// Len returns the number of certificates.
+func (s Service) Len() int { return len(s.certs) }
 
 // Trust reads a PEM file with one or more certificates of the service.
 func Trust(file []byte) (Service, error) {
@@ -52,10 +58,11 @@ func Trust(file []byte) (Service, error) {
 		if block.Type != "CERTIFICATE" {
 			continue
 		}
-		if _, err := x509.ParseCertificate(block.Bytes); err != nil {
+		cert, err := x509.ParseCertificate(block.Bytes)
+		if err != nil {
 			return Service{}, fmt.Errorf("the service's certificate is damaged: %w", err)
 		}
-		s.certs = append(s.certs, pem.EncodeToMemory(block))
+		s.certs = append(s.certs, cert)
 	}
 	if len(s.certs) == 0 {
 		return Service{}, errors.New("the service's certificate is not in PEM format")
@@ -92,13 +99,14 @@ func (s Service) Open(file []byte) (*Statement, error) {
 	if err != nil || !hasText || !hasProof {
 		return nil, refuse("malformed", "the file is not JSON with a statement and a receipt")
 	}
-	switch err := s.prove(text, proof); {
+	trusted, err := s.prove(text, proof)
+	switch {
 	case errors.Is(err, receipt.ErrWrongService):
 		return nil, refuse("untrusted", "%v. After a recovery, get the new certificate from the members and download the approval again", err)
 	case err != nil:
 		return nil, refuse("untrusted", "%v", err)
 	}
-	var statement Statement
+	statement := Statement{Trusted: trusted}
 	if json.Unmarshal([]byte(text), &statement) != nil || statement.Type != "four-eyes/approval/1" ||
 		!validID.MatchString(statement.ID) || statement.NotBefore.IsZero() || statement.NotAfter.IsZero() {
 		return nil, refuse("malformed", "the statement is not of the type four-eyes/approval/1")
@@ -106,23 +114,29 @@ func (s Service) Open(file []byte) (*Statement, error) {
 	return &statement, nil
 }
 
-func (s Service) prove(statement string, proof map[string]any) error {
+// prove returns the fingerprint of the certificate with which the receipt proves the statement.
+func (s Service) prove(statement string, proof map[string]any) (string, error) {
 	text, err := json.Marshal(proof)
 	if err != nil {
-		return err
+		return "", err
 	}
 	r, err := receipt.Parse(text)
 	if err != nil {
-		return errors.New("the receipt is damaged") // the cause can quote the file
+		return "", errors.New("the receipt is damaged") // the cause can quote the file
 	}
 	claims := sha256.Sum256([]byte(statement))
 	err = receipt.ErrWrongService
 	for _, cert := range s.certs {
-		if _, err = r.Verify(receipt.Options{ServiceCert: cert, Claims: &claims}); !errors.Is(err, receipt.ErrWrongService) {
+		certPEM := pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: cert.Raw})
+		_, err = r.Verify(receipt.Options{ServiceCert: certPEM, Claims: &claims})
+		if err == nil {
+			return fmt.Sprintf("%x", sha256.Sum256(cert.RawSubjectPublicKeyInfo)), nil
+		}
+		if !errors.Is(err, receipt.ErrWrongService) {
 			break
 		}
 	}
-	return err
+	return "", err
 }
 
 // Allows checks that the statement is for this system and this change, and that now is in its window.

@@ -15,49 +15,69 @@ import (
 )
 
 func main() {
-	cert := flag.String("service-cert", "", "`file` with the service's certificate, or with several")
-	system := flag.String("system", "", "`name` of this system")
-	change := flag.String("change", "", "the change that you are about to make, as one `line`")
-	used := flag.String("used", "", "`directory` that records used approvals, so that each works once")
-	flag.Parse()
-	// An empty variable in a script must not switch --used off.
-	empty := false
-	flag.Visit(func(f *flag.Flag) { empty = empty || f.Value.String() == "" })
-	if empty || *cert == "" || *system == "" || *change == "" || flag.NArg() != 1 {
+	cert := option("service-cert", "`file` with the service's certificate, or with several")
+	system := option("system", "`name` of this system")
+	change := option("change", "the change that you are about to make, as one `line`")
+	used := option("used", "`directory` that records used approvals, so that each works once")
+	flag.Usage = func() {
 		fmt.Fprintln(os.Stderr, "usage: four-eyes-verify --service-cert FILE --system NAME --change LINE [--used DIR] APPROVAL")
+		flag.PrintDefaults()
+	}
+	flag.Parse()
+	if *cert == "" || *system == "" || *change == "" || flag.NArg() != 1 {
+		flag.Usage()
 		os.Exit(2)
 	}
-	statement, err := verify(flag.Arg(0), *cert, *system, *change)
-	if err == nil && *used != "" {
-		err = statement.Use(*used)
-	}
-	if err != nil {
+	if err := run(flag.Arg(0), *cert, *system, *change, *used); err != nil {
 		fmt.Fprintln(os.Stderr, err)
 		if _, refused := errors.AsType[*approval.Refusal](err); refused {
 			os.Exit(3)
 		}
 		os.Exit(1)
 	}
-	fmt.Printf("approved by %s until %s\n", strings.Join(statement.Organisations, ", "), statement.NotAfter.Format(time.RFC3339))
 }
 
-func verify(name, certName, system, change string) (*approval.Statement, error) {
+// option defines a flag. An empty variable in a script, or a second value, must not switch a check off.
+func option(name, usage string) *string {
+	value := new(string)
+	flag.Func(name, usage, func(text string) error {
+		if text == "" || (*value != "" && *value != text) {
+			return errors.New("want one value that is not empty")
+		}
+		*value = text
+		return nil
+	})
+	return value
+}
+
+func run(name, certName, system, change, used string) error {
 	cert, err := os.ReadFile(certName)
 	if err != nil {
-		return nil, err
+		return err
 	}
 	service, err := approval.Trust(cert)
 	if err != nil {
-		return nil, err
+		return err
 	}
 	f, err := os.Open(name)
 	if err != nil {
-		return nil, err
+		return err
 	}
 	defer f.Close()
 	file, err := io.ReadAll(io.LimitReader(f, approval.SizeMax+1))
 	if err != nil {
-		return nil, err
+		return err
 	}
-	return service.Verify(file, system, change, time.Now())
+	statement, err := service.Verify(file, system, change, time.Now())
+	if err == nil && used != "" {
+		err = statement.Use(used)
+	}
+	if err != nil {
+		return err
+	}
+	fmt.Printf("approved by %s until %s\n", strings.Join(statement.Organisations, ", "), statement.NotAfter.Format(time.RFC3339))
+	if service.Len() > 1 {
+		fmt.Println("trusted key", statement.Trusted)
+	}
+	return nil
 }
