@@ -24,7 +24,7 @@ func TestOnlyTheMeasuredBootIsAccepted(t *testing.T) {
 
 	t.Run("unchanged", func(t *testing.T) {
 		g, _ := a.boot(t, disk, azureDocument)
-		wantReason(t, a.verify(t, g, policy, command.ExitOK), "verified: the hardware proves code that the policy allows")
+		wantReason(t, a.verify(t, g, policy, command.ExitOK), "consistent: the hardware proves code that the policy allows")
 		other := a.policy(t, azureDocument, [48]byte{0xf2})
 		wantReason(t, a.verify(t, g, other, command.ExitUnverified), fmt.Sprintf(`other firmware: {"value": "%x"}`, a.firmware.Measurement))
 	})
@@ -83,7 +83,8 @@ func wantReason(t *testing.T, text, want string) {
 		t.Errorf("got %s\nwant %s", text, want)
 	}
 	for _, other := range []string{
-		"verified: the hardware", "other firmware", "another image", "another launch document", "command line is not the image's", "input from outside",
+		"verified: the hardware", "consistent: the hardware",
+		"other firmware", "another image", "another launch document", "command line is not the image's", "input from outside",
 	} {
 		if strings.Contains(text, other) && !strings.Contains(want, other) {
 			t.Errorf("got %s\nwant no %q", text, other)

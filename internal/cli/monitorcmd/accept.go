@@ -18,6 +18,7 @@ import (
 	"synod/internal/base/hint"
 	"synod/internal/cli/anchors"
 	"synod/internal/cli/command"
+	"synod/internal/crypto/trusted"
 	"synod/internal/store/founding"
 	"synod/internal/store/wholefile"
 	"synod/internal/verify/evidence"
@@ -272,7 +273,7 @@ func (a *acceptance) trustConfirmed(cert []byte) error {
 	a.confirmed = []client.Option{client.WithServiceCertificate(cert)}
 	var steps []string
 	if a.pin != "" {
-		pinned, err := anchors.ServiceKeyIn(a.pin)
+		pinned, err := trusted.FirstFingerprint(a.pin)
 		if err != nil {
 			return err
 		}

@@ -82,18 +82,6 @@ func Certificates(text []byte) (string, error) {
 	return string(out), nil
 }
 
-// ReadServiceCertificate reads and checks the certificate of a service.
-func ReadServiceCertificate(file string) ([]byte, error) {
-	b, err := textfile.ReadPEM(file)
-	if err != nil {
-		return nil, fmt.Errorf("read service certificate: %w", err)
-	}
-	if _, err := identity.ParseCertPEM(b); err != nil {
-		return nil, fmt.Errorf("%s: %w", file, err)
-	}
-	return b, nil
-}
-
 // readPair reads the files that --as names.
 func readPair(name string) (cert, key []byte, err error) {
 	cert, key, err = keyfile.Read(name)

@@ -124,7 +124,9 @@ def _text(file: bytes) -> str:
 class _Once(argparse.Action):
     """Refuses a second value, which would switch the check of the first one off."""
 
-    def __call__(self, parser: argparse.ArgumentParser, namespace: argparse.Namespace, values: Any, option_string: str | None = None) -> None:
+    def __call__(
+        self, parser: argparse.ArgumentParser, namespace: argparse.Namespace, values: Any, option_string: str | None = None
+    ) -> None:
         if getattr(namespace, self.dest) not in (None, values):
             parser.error(f"{option_string} has two values")
         setattr(namespace, self.dest, values)
