@@ -133,7 +133,7 @@ func TestBackupsInABucket(t *testing.T) {
 		must(t, err)
 		st, err = backup.OpenPresigned(s.write("presigned", string(list)))
 		must(t, err)
-		_, err = backup.Verify(t.Context(), st, name, t.TempDir(), backup.Full)
+		_, err = backup.Verify(t.Context(), st, name, t.TempDir(), backup.Options{WithoutKey: true})
 		must(t, err)
 	})
 }

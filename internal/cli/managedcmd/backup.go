@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -231,7 +232,10 @@ func newBackupTest(env *command.Env) *cobra.Command {
 		Short: "Test a backup: restore it beside the network, check it and delete the copy",
 		Long: `Fetches a backup (default: the last one), verifies it, starts a node that
 recovers from it, and compares the node's state with the backup. Private data
-stays encrypted: decryption needs members' recovery shares.`,
+stays encrypted: decryption needs members' recovery shares.
+
+The server verifies the backup with its record of the network's keys. Exit
+code 3: the backup is damaged, or is another service's.`,
 		Example: "  synod backup test bank",
 		Args:    command.Args(cobra.RangeArgs(1, 2)),
 	}
@@ -240,7 +244,16 @@ stays encrypted: decryption needs members' recovery shares.`,
 	from := c.Flags().String("from", "", "address of the store (default: the network's store)")
 	asOf := addAsOf(c)
 	noWait := c.Flags().Bool("no-wait", false, "do not wait for the end of the operation")
+	// Not from SYNOD_SERVICE_CERT: scripts test the backups of several networks, and the server has their keys.
+	cert := c.Flags().String("service-cert", "", backupCertHelp)
 	c.RunE = name.callingAt(func(ctx context.Context, cl *armclient.Client, path string, argv []string) error {
+		if *noWait && *cert != "" {
+			return command.Usagef(c, "--service-cert is compared with the result: leave out --no-wait")
+		}
+		keys, err := readBackupKeys(c, *cert)
+		if err != nil {
+			return err
+		}
 		body := map[string]any{}
 		if len(argv) > 1 {
 			body["fileShareName"] = argv[1]
@@ -251,7 +264,26 @@ stays encrypted: decryption needs members' recovery shares.`,
 		if !asOf.IsZero() {
 			body["asOf"] = asOf.String()
 		}
-		return n.message(ctx, cl, armclient.Call{Method: http.MethodPost, Path: path + "/rehearse", In: body}, *noWait, p)
+		op, err := n.operate(ctx, cl, armclient.Call{Method: http.MethodPost, Path: path + "/rehearse", In: body}, *noWait, nil)
+		if err != nil || op == nil {
+			return damageFromServer(err)
+		}
+		var result model.RehearsalResult
+		if err := op.Result(&result); err != nil {
+			return err
+		}
+		if err := keys.compare(&result.BackupSigner); err != nil {
+			return err
+		}
+		switch {
+		case result.ServiceKey == "": // a server up to 0.3.0 says "verified" without a key
+			result.Message = strings.Replace(result.Message, " verified ", " consistent ", 1) +
+				". It is not known whose they are: check that with synod backup verify --service-cert"
+		case keys.source != "":
+			result.Message += fmt.Sprintf(". The key %s in %s has signed them", result.ServiceKey, keys.source)
+		}
+		printWarnings(c, result.Warnings)
+		return p.Line(result, "%s", result.Message)
 	})
 	return c
 }

@@ -11,7 +11,6 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"synod/internal/base/hint"
 	"synod/internal/cli/command"
 	"synod/internal/managed/armclient"
 	"synod/internal/managed/azure"
@@ -46,61 +45,19 @@ func (n *control) askAboutBackup(ctx context.Context, method, path, where, asOf 
 	}
 	_, err = cl.Do(ctx, armclient.Call{Method: method, Path: n.backupsPath() + "/" + path + queryOf(parameter, where, "asOf", asOf)}, out)
 	refused, ok := errors.AsType[*armclient.Error](err)
-	switch {
-	case ok && refused.Code == model.CodeBackupDamaged:
-		return command.Unverified(err)
-	case ok && refused.Code == azure.CodeNoSuchPath:
+	if ok && refused.Code == azure.CodeNoSuchPath {
 		return fmt.Errorf("the server is too old for this: replace %s by the file: or s3: address of the store", where)
 	}
-	return err
+	return damageFromServer(err)
 }
 
-const verifiedLine = "verified: %d files, %d bytes, %d entries, signed up to %s"
-
-func newBackupVerify(env *command.Env) *cobra.Command {
-	c := &cobra.Command{
-		Use:   "verify NETWORK|ADDRESS BACKUP",
-		Short: "Verify every file and signature of a backup",
-		Long: `Fetches a backup from a store, and verifies every file against the manifest and
-every entry, root and signature of its ledger.
-Exit code 3: the backup is damaged. --to keeps the files: a node can recover
-from them, and CCF's tools can read them. After an interruption, it continues.` + whereHelp,
-		Example: "  synod backup verify bank bank-20260501-120000\n  synod backup verify file:///srv/backups bank-20260501-120000",
-		Args:    command.Args(cobra.ExactArgs(2)),
+// damageFromServer gives a backup that the server has refused the exit code of a failed verification.
+func damageFromServer(err error) error {
+	refused, ok := errors.AsType[*armclient.Error](err)
+	if ok && refused.Code == model.CodeBackupDamaged {
+		return command.Unverified(err)
 	}
-	p := command.NewPrinter(env, c)
-	to := c.Flags().String("to", "", "new directory for the files; needs a file: or s3: address")
-	n := newControl(env, c)
-	asOf := addAsOf(c)
-	c.RunE = func(cmd *cobra.Command, argv []string) error {
-		if knownToServer.MatchString(argv[0]) && *to == "" {
-			var found model.BackupCheck
-			if err := n.askAboutBackup(cmd.Context(), http.MethodPost, url.PathEscape(argv[1])+"/verify", argv[0], asOf.String(), &found); err != nil {
-				return err
-			}
-			// With the keys of backup.Check, so that a script reads both results alike.
-			result := map[string]any{"Files": found.Files, "Bytes": found.SizeBytes, "Entries": found.Entries, "Good": found.SignedUpTo}
-			return p.Line(result, verifiedLine, found.Files, found.SizeBytes, found.Entries, found.SignedUpTo)
-		}
-		st, err := openStore(backup.AddressAsOf(argv[0], asOf.Time))
-		if err != nil {
-			return command.Usagef(cmd, "%w", err)
-		}
-		var found *backup.Check
-		if *to != "" {
-			found, err = backup.Fetch(cmd.Context(), st, argv[1], *to, backup.Full)
-		} else {
-			found, err = backup.Verify(cmd.Context(), st, argv[1], "", backup.Full)
-		}
-		if unrecorded := backup.RecordCheck(cmd.Context(), st, argv[1], err, backup.BadFile, backup.BadLedger); unrecorded != nil {
-			cmd.PrintErrln("warning:", unrecorded)
-		}
-		if err != nil {
-			return backupError(backup.SuggestVersion(cmd.Context(), st, argv[1], err))
-		}
-		return p.Line(found, verifiedLine, found.Files, found.Bytes, found.Entries, found.Good)
-	}
-	return c
+	return err
 }
 
 func newBackupDelete(env *command.Env) *cobra.Command {
@@ -147,12 +104,4 @@ func openStore(address string) (backup.Store, error) {
 		return nil, errors.New("only the server knows stores by name: use a file: or s3: address; store:default is file:///DATA/backups, where DATA is the server's data directory")
 	}
 	return backup.Policy{Roots: []string{"/"}, S3: true, MustExist: true}.Open(address)
-}
-
-// backupError gives a damaged backup its exit code.
-func backupError(err error) error {
-	if errors.Is(err, backup.ErrDamaged) {
-		return hint.Add(command.Unverified(err), "keep the remaining files, and restore from another backup")
-	}
-	return err
 }

@@ -21,7 +21,7 @@ type recordedFiles struct {
 	calls []string
 }
 
-func (f *recordedFiles) VerifyBackup(_ context.Context, b model.BackupRecord) (*model.BackupCheck, error) {
+func (f *recordedFiles) VerifyBackup(_ context.Context, b model.BackupRecord, _ []string) (*model.BackupCheck, error) {
 	f.calls = append(f.calls, "verify "+b.Target)
 	return &model.BackupCheck{}, nil
 }

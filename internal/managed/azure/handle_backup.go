@@ -166,5 +166,10 @@ func (s *Server) rehearse(c *call, n model.Network) error {
 			return err
 		}
 	}
+	o, err := s.originOf(c, found)
+	if err != nil {
+		return err
+	}
+	from.Services = o.services()
 	return s.startAction(c, n, model.KindRehearse, model.RestoreInput{RestoreSource: from})
 }

@@ -14,7 +14,7 @@ import (
 type BackupFiles interface {
 	// Hidden returns the backups that a bucket keeps although they were deleted or overwritten.
 	Hidden(ctx context.Context, address string) ([]model.BackupRecord, error)
-	VerifyBackup(ctx context.Context, b model.BackupRecord) (*model.BackupCheck, error)
+	VerifyBackup(ctx context.Context, b model.BackupRecord, services []string) (*model.BackupCheck, error)
 	DeleteBackup(ctx context.Context, b model.BackupRecord) error
 }
 
@@ -58,7 +58,11 @@ func (s *Server) verifyBackup(c *call) (*model.BackupCheck, error) {
 	if err != nil {
 		return nil, err
 	}
-	return s.BackupFiles.VerifyBackup(c.r.Context(), b)
+	o, err := s.originOf(c, b)
+	if err != nil {
+		return nil, err
+	}
+	return s.BackupFiles.VerifyBackup(c.r.Context(), b, o.services())
 }
 
 func (s *Server) deleteBackup(c *call) error {

@@ -59,6 +59,14 @@ func (s *Server) originOf(c *call, b model.BackupRecord) (origin, error) {
 	return origin{backup: b}, nil
 }
 
+// services returns the keys of which one must have signed the backup, or none if the server has no record.
+func (o origin) services() []string {
+	if o.record == nil {
+		return nil
+	}
+	return o.record.Status.OwnServices()
+}
+
 // allowRestore returns an *Error with status 403 unless the caller owns the network of a backup.
 func (s *Server) allowRestore(c *call, o origin) error {
 	ctx := c.r.Context()
@@ -91,9 +99,7 @@ func (s *Server) restore(c *call) error {
 	if err != nil {
 		return err
 	}
-	if o.record != nil {
-		from.Services = o.record.Status.OwnServices()
-	}
+	from.Services = o.services()
 	err = s.restoreFrom(c, g, in, from, o)
 	if e := ErrorOf(err); e != nil && o.isOther(c.id()) {
 		s.RecordResult(c.r.Context(), e.Status, o.auditEntry(c, fmt.Sprintf("%d %s", e.Status, e.Code)))

@@ -84,7 +84,10 @@ func committedNames(t *testing.T) (names []string) {
 	return names
 }
 
-var about = About{Network: "/networks/bank", Now: time.Date(2026, 5, 1, 0, 0, 0, 0, time.UTC)}
+// anyLedger is for the tests of storage. verify_test.go has those with keys and true snapshots.
+var anyLedger = Options{WithoutKey: true, Sparse: true, opaqueSnapshots: true}
+
+var about = About{Verification: anyLedger, Network: "/networks/bank", Now: time.Date(2026, 5, 1, 0, 0, 0, 0, time.UTC)}
 
 func TestStoresKeepListAndDeleteObjects(t *testing.T) {
 	for name, st := range stores(t) {
@@ -164,7 +167,7 @@ func TestExtendedBackupVerifies(t *testing.T) {
 				t.Errorf("progress ended at %d of %d", done, total)
 			}
 			dir := t.TempDir()
-			found, err := Fetch(ctx, st, "bank-1", dir, Sparse)
+			found, err := Fetch(ctx, st, "bank-1", dir, anyLedger)
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -226,7 +229,7 @@ func TestDamagedOrMissingFileIsDetected(t *testing.T) {
 	store(t, st, "b/"+f.Path, bad)
 	text := strings.Replace(string(get(t, st, "b/manifest.json")), f.SHA256, sha256hex.Sum(bad), 1)
 	store(t, st, "b/manifest.json", []byte(text))
-	if _, err := Verify(ctx, st, "b", t.TempDir(), Sparse); !errors.Is(err, ErrDamaged) {
+	if _, err := Verify(ctx, st, "b", t.TempDir(), anyLedger); !errors.Is(err, ErrDamaged) {
 		t.Errorf("changed file under a changed manifest: %v", err)
 	}
 }
@@ -247,7 +250,7 @@ func TestABackupUnderAnotherNameIsDamaged(t *testing.T) {
 func expectDamage(t *testing.T, st Store, file string) {
 	t.Helper()
 	dir := t.TempDir()
-	_, err := Fetch(t.Context(), st, "b", dir, Sparse)
+	_, err := Fetch(t.Context(), st, "b", dir, anyLedger)
 	if !errors.Is(err, ErrDamaged) || !strings.Contains(err.Error(), file) {
 		t.Errorf("damage of %s: %v", file, err)
 	}
@@ -340,7 +343,7 @@ func TestFaultyStoreLeavesTheBackupUnchanged(t *testing.T) {
 			if err != nil || m.Last != before.Last {
 				t.Fatalf("after a fault at write %d: %+v, %v", at, m, err)
 			}
-			if _, err := Verify(ctx, good, "b", t.TempDir(), Sparse); err != nil {
+			if _, err := Verify(ctx, good, "b", t.TempDir(), anyLedger); err != nil {
 				t.Fatal(err)
 			}
 		}
@@ -348,7 +351,7 @@ func TestFaultyStoreLeavesTheBackupUnchanged(t *testing.T) {
 	if _, err := Append(ctx, good, "b", src, about); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := Verify(ctx, good, "b", t.TempDir(), Sparse); err != nil {
+	if _, err := Verify(ctx, good, "b", t.TempDir(), anyLedger); err != nil {
 		t.Error(err)
 	}
 }
@@ -503,7 +506,7 @@ func TestCOSEOnlyBackup(t *testing.T) {
 	if _, err := Append(t.Context(), st, "b", src, about); err != nil {
 		t.Fatal(err)
 	}
-	if c, err := Verify(t.Context(), st, "b", t.TempDir(), Sparse); err != nil || c.Good.SeqNo != 9 {
+	if c, err := Verify(t.Context(), st, "b", t.TempDir(), anyLedger); err != nil || c.Good.SeqNo != 9 {
 		t.Errorf("verified: %v", err)
 	}
 }

@@ -6,9 +6,7 @@ import (
 	"encoding/hex"
 	"errors"
 	"fmt"
-	"os"
 	"path"
-	"path/filepath"
 	"slices"
 	"strings"
 	"time"
@@ -16,8 +14,6 @@ import (
 	"synod"
 	"synod/internal/base/progress"
 	"synod/internal/crypto/identity"
-	"synod/internal/store/tables"
-	"synod/internal/verify/ledgercheck"
 )
 
 // rereadAfter is how long Create takes shared files with the same size and stamp for intact.
@@ -26,26 +22,27 @@ const rereadAfter = 30 * 24 * time.Hour
 // Base is what Create has verified of a backup. The next backup builds on it, and on nothing that the store
 // says. Whoever keeps it in the store must authenticate it.
 type Base struct {
-	Manifest   *Manifest               `json:"manifest"`
-	Checkpoint *ledgercheck.Checkpoint `json:"checkpoint"`
-	ReadAt     time.Time               `json:"read_at"` // when all files were last read from the store
-	Locked     Locked                  `json:"locked,omitzero"`
-	Stamps     string                  `json:"stamps,omitempty"` // digest of the files' stamps; "" if unknown
+	Manifest *Manifest `json:"manifest"`
+	Progress
+	ReadAt time.Time `json:"read_at"` // when all files were last read from the store
+	Locked Locked    `json:"locked,omitzero"`
+	Stamps string    `json:"stamps,omitempty"` // digest of the files' stamps; "" if unknown
 }
 
 // Created is the result of Create.
 type Created struct {
 	Base
-	Check      *Check
-	AddedBytes int64 // size of the files that were copied
-	Unshared   error // why the backup shares no file with its base; nil if it does, or has no base
+	Check       *Check
+	AddedBytes  int64  // size of the files that were copied
+	Unshared    error  // why the backup shares no file with its base; nil if it does, or has no base
+	BadSnapshot string // why the nodes' snapshot was left out, or ""
 }
 
 // Create makes a backup and verifies it. It copies and verifies only what is new since base, which may be
 // nil. If the files of base are gone or damaged, Create copies all again. The manifest is written last.
 //
 // After an error, [DropPartial] removes what was copied. Only one Create at a time may use a series, and base
-// is its newest backup. scratch is a directory for a copy of the new ledger files.
+// is its newest backup. scratch is a directory for a copy of the new files.
 func Create(ctx context.Context, st Store, name string, src Source, about About, base *Base, scratch string) (*Created, error) {
 	if err := CheckName(name); err != nil {
 		return nil, err
@@ -55,7 +52,7 @@ func Create(ctx context.Context, st Store, name string, src Source, about About,
 		return nil, err
 	}
 	m, shared := c.Manifest, *c.Manifest
-	m.Name, m.CreatedAt = name, about.Now.UTC()
+	m.Name, m.CreatedAt, m.Service = name, about.Now.UTC(), "" // write sets the certificate, which is the caller's own
 	if c.AddedBytes, err = m.extend(ctx, st, src); err != nil {
 		return nil, err
 	}
@@ -71,7 +68,8 @@ func Create(ctx context.Context, st Store, name string, src Source, about About,
 	} else {
 		c.Stamps = "" // a file has changed since inspect: the next backup reads all
 	}
-	if err := c.verify(ctx, st, scratch); err != nil {
+	err = inScratch(scratch, func(dir string) error { return c.verify(ctx, st, dir, about.Verification) })
+	if err != nil {
 		return nil, fmt.Errorf("cannot verify the new backup: %w", err)
 	}
 	if err := m.ownsName(ctx, st, about.Network); err != nil {
@@ -235,39 +233,24 @@ func (b *Base) unverified(ctx context.Context, st Store) ([]File, error) {
 	return slices.DeleteFunc(files, isSnapshot), err
 }
 
-// verify verifies the ledger from the checkpoint on, as the store has it. The digests in the manifest bind
+// verify verifies the backup from the checkpoint on, as the store has it. The digests in the manifest bind
 // the earlier files to the checkpoint.
-func (c *Created) verify(ctx context.Context, st Store, scratch string) error {
+func (c *Created) verify(ctx context.Context, st Store, dir string, o Options) error {
 	m := c.Manifest
 	files, err := c.unverified(ctx, st)
 	if err != nil {
 		return err
 	}
-	report, next, err := m.verifyFiles(ctx, st, c.Checkpoint, files, scratch)
+	c.Check, err = m.verifyIn(ctx, st, dir, files, &c.Progress, o)
+	if errors.Is(err, errSnapshot) {
+		// A node's bad snapshot must not prevent the backup of its ledger, which has all data.
+		c.BadSnapshot = reasonOf(m.Name, err)
+		m.Files = slices.DeleteFunc(slices.Clone(m.Files), isSnapshot)
+		c.Check, err = m.verifyIn(ctx, st, dir, files, &c.Progress, o)
+	}
 	if err != nil {
 		return err
 	}
-	m.NoRecoveryShares = len(report.Services) == 1 && report.Services[0].Status == tables.ServiceOpening
-	c.Checkpoint, c.Check = next, checkOf(m, countOf(m.Earlier, m.Files), report)
+	m.NoRecoveryShares = c.Check.noRecoveryShares()
 	return nil
-}
-
-// verifyFiles verifies the ledger files that follow a checkpoint, which may be nil, in a directory below scratch.
-func (m *Manifest) verifyFiles(ctx context.Context, st Store, from *ledgercheck.Checkpoint, files []File, scratch string) (_ *ledgercheck.Report, _ *ledgercheck.Checkpoint, err error) {
-	dir, err := os.MkdirTemp(scratch, "synod-verify-")
-	if err != nil {
-		return nil, nil, err
-	}
-	defer func() { err = errors.Join(err, os.RemoveAll(dir)) }()
-	if err := beginDownload(dir, files); err != nil {
-		return nil, nil, err
-	}
-	if err := m.download(ctx, st, files, dir); err != nil {
-		return nil, nil, err
-	}
-	report, err := ledgercheck.Inspect(ctx, ledgercheck.Options{From: from, Sparse: true}, filepath.Join(dir, ledgerDir))
-	if err != nil {
-		return report, nil, m.ledgerError(ctx, err)
-	}
-	return report, report.Checkpoint, nil
 }

@@ -18,6 +18,7 @@ import (
 	"time"
 
 	"synod"
+	"synod/internal/verify/ledgercheck"
 )
 
 // memory is a store that counts bytes. It calls before, if set, ahead of each request.
@@ -135,7 +136,7 @@ func newEntryFiles(t *testing.T) *entryFiles {
 			s.entries, b = append(s.entries, b[:size]), b[size:]
 		}
 	}
-	r, err := Sparse(t.Context(), source(t, committedNames(t)[0]).Ledgers...)
+	r, err := ledgercheck.Inspect(t.Context(), ledgercheck.Options{}, source(t, committedNames(t)[0]).Ledgers...)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -215,6 +216,7 @@ func mustDelete(t *testing.T, st Store, names ...string) {
 func TestSecondBackupCostsWhatIsNew(t *testing.T) {
 	t.Parallel()
 	st, src := newMemory(), newEntryFiles(t)
+	src.about.Service = OpenService(t.Context(), ccfLedger) // that after its recoveries
 	first := src.grow(145, 100_000).mustCreate(st, "one", nil)
 	st.read, st.written = 0, 0
 	second := src.grow(155, 100_000).mustCreate(st, "two", first)
@@ -222,7 +224,7 @@ func TestSecondBackupCostsWhatIsNew(t *testing.T) {
 		t.Errorf("for 8 kB of entries in %d bytes: %d added, %d written, %d read; %v", second.Check.Bytes, second.AddedBytes, st.written, st.read, second.Unshared)
 	}
 	mustDelete(t, st, "one")
-	whole, err := Verify(t.Context(), st, "two", t.TempDir(), Sparse)
+	whole, err := Verify(t.Context(), st, "two", t.TempDir(), anyLedger)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -256,7 +258,7 @@ func TestBaseOfACutLedgerIsNotShared(t *testing.T) {
 	t.Parallel()
 	src := newEntryFiles(t)
 	other := source(t, committedNames(t)...)
-	for name, now := range map[string]Source{"shorter": newEntryFiles(t).grow(4, 10), "other files": other} {
+	for name, now := range map[string]Source{"shorter": newEntryFiles(t).grow(8, 10), "other files": other} {
 		st := newMemory()
 		first := src.grow(20, 10).mustCreate(st, "one", nil)
 		second, err := Create(t.Context(), st, "two", now, src.about, &first.Base, t.TempDir())
@@ -270,7 +272,7 @@ func TestBaseOfACutLedgerIsNotShared(t *testing.T) {
 // Networks of two servers or namespaces may have one name, one store and one schedule.
 func TestBackupsWithOneNameDoNotReplaceEachOther(t *testing.T) {
 	t.Parallel()
-	st, src, twin := newMemory(), newEntryFiles(t).grow(4, 10), newEntryFiles(t).grow(2, 10)
+	st, src, twin := newMemory(), newEntryFiles(t).grow(8, 10), newEntryFiles(t).grow(2, 10)
 	twin.about.Network += "-elsewhere"
 	first := src.mustCreate(st, "one", nil)
 	if _, err := twin.create(st, "one", nil); err == nil {
@@ -329,7 +331,7 @@ func TestFileThatWasWrittenIsReadAgain(t *testing.T) {
 		src := newEntryFiles(t)
 		first := src.grow(2, 100_000).mustCreate(st, "one", nil)
 		src.about.Now = src.about.Now.Add(time.Hour)
-		second := src.grow(4, 10).mustCreate(st, "two", first)
+		second := src.grow(8, 10).mustCreate(st, "two", first)
 		if second.Unshared != nil || !second.ReadAt.Equal(first.ReadAt) {
 			t.Errorf("%s: unchanged files were read at %v: %v", st, second.ReadAt, second.Unshared)
 		}
@@ -371,7 +373,7 @@ func TestDeleteNeverHarmsARunningBackup(t *testing.T) {
 	t.Parallel()
 	src, clean := newEntryFiles(t), newMemory()
 	first := src.grow(2, 100_000).mustCreate(clean, "one", nil)
-	src.grow(4, 100_000)
+	src.grow(8, 100_000)
 	for _, deleteInside := range []bool{true, false} {
 		for request := 0; ; request++ {
 			st := &memory{objects: maps.Clone(clean.objects)}
@@ -403,7 +405,7 @@ func TestDeleteFreesWhatNobodyNeeds(t *testing.T) {
 	if err := (claim{first.Manifest.Series, "failed"}).put(t.Context(), clean); err != nil {
 		t.Fatal(err)
 	}
-	src.grow(4, 10).mustCreate(clean, "two", first)
+	src.grow(8, 10).mustCreate(clean, "two", first)
 	for request := 0; ; request++ {
 		st := &memory{objects: maps.Clone(clean.objects)}
 		reached := st.at(request, func() error { return Delete(t.Context(), st, "two") })
@@ -448,7 +450,7 @@ func TestContinuousBackupGrowsWithTheLedger(t *testing.T) {
 	if err := DropSnapshots(t.Context(), st, m); err != nil || len(st.keys("snapshot_")) != 2 {
 		t.Errorf("got %v, %v, want two snapshots", st.keys("snapshot_"), err)
 	}
-	if found, err := Verify(t.Context(), st, "live", t.TempDir(), Sparse); err != nil || found.Entries != 155 {
+	if found, err := Verify(t.Context(), st, "live", t.TempDir(), anyLedger); err != nil || found.Entries != 155 {
 		t.Errorf("got %+v, %v, want 155 entries", found, err)
 	}
 }
@@ -467,7 +469,7 @@ func TestBackupsOfReleasesAreFetchedAndExtended(t *testing.T) {
 			t.Fatalf("%s: got %v, %v, want one backup of format 1", release, all, err)
 		}
 		m := all[0].Manifest
-		if found, err := Fetch(t.Context(), st, m.Name, t.TempDir(), Sparse); err != nil || found.Good.SeqNo != m.Last || found.SignedBy() == "" {
+		if found, err := Fetch(t.Context(), st, m.Name, t.TempDir(), anyLedger); err != nil || found.Good.SeqNo != m.Last || found.Service().KeyID == "" {
 			t.Errorf("%s: got %+v, %v", release, found, err)
 		}
 		grown, err := Append(t.Context(), st, m.Name, newEntryFiles(t).grow(int(m.Last)+1, 10), about) //nolint:gosec // a few entries

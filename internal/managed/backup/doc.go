@@ -32,7 +32,8 @@
 //   - The ledger files of a backup begin with the first entry and have no gaps.
 //   - Stores are not trusted, because an attacker who can change the files can also change
 //     the manifest. So [Fetch] and [Verify] check each file against the manifest, and then
-//     verify the ledger with package check. [Create] shares only the files of a [Base].
+//     verify the ledger with package ledgercheck, and the snapshot against the ledger. The trusted
+//     keys come from the caller. [Create] shares only the files of a [Base].
 //   - Deleting a backup never harms another, even one that is being made: see series.go.
 //   - Each file name in a manifest is parsed before use, so a hostile name cannot lead out of
 //     the directory.
@@ -41,6 +42,7 @@
 //
 // Reading order: store.go, dir.go, s3.go, s3retry.go, s3body.go, presign.go, presign_read.go, open.go (the stores);
 // source.go, nodes.go, nodes_prefix.go (the nodes' files); manifest.go, lists.go, write.go, create.go,
-// series.go, lock.go, read.go, download.go, tar.go (the backups); mark.go, catalog.go, scrub.go (their damage);
+// series.go, lock.go, read.go, download.go, tar.go (the backups); verify.go, verify_snapshot.go, check.go
+// (their verification); mark.go, catalog.go, scrub.go (their damage);
 // tip.go, damaged.go (the ledger to recover from).
 package backup

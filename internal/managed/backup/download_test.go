@@ -9,7 +9,7 @@ import (
 	"strings"
 	"testing"
 
-	"synod/internal/verify/ledgercheck"
+	"synod/internal/base/progress"
 )
 
 // breaking is a store whose ledger files end with an error after a number of bytes in all.
@@ -52,7 +52,7 @@ func TestInterruptedFetchContinues(t *testing.T) {
 		const first = 30_000 // bytes: one file and a part of the other
 		for _, spoiled := range []bool{false, true} {
 			dir := t.TempDir()
-			if _, err := Fetch(t.Context(), &breaking{st, first}, "b", dir, Sparse); !errors.Is(err, errBroken) || errors.Is(err, ErrDamaged) {
+			if _, err := Fetch(t.Context(), &breaking{st, first}, "b", dir, anyLedger); !errors.Is(err, errBroken) || errors.Is(err, ErrDamaged) {
 				t.Fatalf("%s: got %v, want %v", name, err, errBroken)
 			}
 			rest := &breaking{st, int(m.SizeBytes()) - first + 1}
@@ -64,10 +64,10 @@ func TestInterruptedFetchContinues(t *testing.T) {
 					}
 				}
 			}
-			if _, err := Fetch(t.Context(), rest, "b", dir, Sparse); err != nil {
+			if _, err := Fetch(t.Context(), rest, "b", dir, anyLedger); err != nil {
 				t.Errorf("%s, spoiled %t: %v", name, spoiled, err)
 			}
-			if _, err := Fetch(t.Context(), st, "b", dir, Sparse); err == nil || !strings.Contains(err.Error(), "is not empty") {
+			if _, err := Fetch(t.Context(), st, "b", dir, anyLedger); err == nil || !strings.Contains(err.Error(), "is not empty") {
 				t.Errorf("%s: into a complete directory: %v", name, err)
 			}
 		}
@@ -82,10 +82,12 @@ func TestInterruptedVerificationIsNoDamage(t *testing.T) {
 	}
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
-	_, err := Fetch(ctx, st, "b", dir, func(ctx context.Context, dirs ...string) (*ledgercheck.Report, error) {
-		cancel()
-		return Sparse(ctx, dirs...)
+	ctx = progress.Listen(ctx, func(s progress.Status) {
+		if s.Step == "verifying the ledger" {
+			cancel()
+		}
 	})
+	_, err := Fetch(ctx, st, "b", dir, anyLedger)
 	if !errors.Is(err, context.Canceled) || errors.Is(err, ErrDamaged) || !Interrupted(dir) {
 		t.Errorf("got %v, want only context.Canceled, and the files", err)
 	}

@@ -113,7 +113,7 @@ func TestRetentionStaysWithinTheLimitOfABucketPolicy(t *testing.T) {
 		made := src.grow(2, 10).mustCreate(st, "first", nil)
 		src.about.Now = about.Now.AddDate(0, 0, 5)
 		b.with(func() { b.now = src.about.Now })
-		made = src.grow(4, 10).mustCreate(st, "second", made)
+		made = src.grow(8, 10).mustCreate(st, "second", made)
 		if _, err := Lock(t.Context(), st, made.Manifest, Locked{}); err != nil {
 			t.Fatal(err)
 		}

@@ -31,6 +31,7 @@ type Finding string
 const (
 	BadFile     Finding = "file"     // a file is missing, or does not match the manifest
 	BadLedger   Finding = "ledger"   // the files match, but the ledger does not verify
+	BadOrigin   Finding = "origin"   // the ledger is consistent, but not the one that the server expects
 	BadRecovery Finding = "recovery" // the ledger verifies, but a node could not recover from the backup
 )
 
@@ -50,7 +51,7 @@ func (e *fileError) Unwrap() error { return e.error }
 
 // damagedFile returns the error for a file of the backup. It wraps ErrDamaged and cause.
 func (m *Manifest) damagedFile(f File, cause error) error {
-	return &fileError{fmt.Errorf("backup %s: %w: %w", m.Name, ErrDamaged, cause), f}
+	return &fileError{damageError(m.Name, cause), f}
 }
 
 // RecordCheck records the result of Fetch, Verify or WriteTar in the store. Damage marks the backup, and all
@@ -76,6 +77,9 @@ func markDamage(ctx context.Context, st Store, name string, cause error) (damage
 	}
 	if err != nil {
 		return false, err
+	}
+	if errors.Is(cause, ErrUnexpected) {
+		return true, m.Mark(ctx, st, BadOrigin, cause)
 	}
 	bad, ok := errors.AsType[*fileError](cause)
 	if !ok {

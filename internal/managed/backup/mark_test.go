@@ -30,8 +30,8 @@ func damagedIn(t *testing.T, st Store) string {
 func TestDamageMarksExactlyTheAffectedBackups(t *testing.T) {
 	t.Parallel()
 	src, clean := newEntryFiles(t), newMemory()
-	a := src.grow(4, 10).mustCreate(clean, "a", nil)
-	b := src.grow(40, 100_000).mustCreate(clean, "b", a)
+	a := src.grow(8, 10).mustCreate(clean, "a", nil)
+	b := src.grow(36, 100_000).mustCreate(clean, "b", a)
 	c := src.grow(59, 10).mustCreate(clean, "c", b)
 	finders := map[string]func(Store) error{
 		"download": func(st Store) error {
@@ -47,7 +47,7 @@ func TestDamageMarksExactlyTheAffectedBackups(t *testing.T) {
 		"cut":     func(st *memory, key string) { st.objects[key] = st.objects[key][:9] },
 		"changed": func(st *memory, key string) { st.objects[key][9] ^= 1 },
 	}
-	for file, want := range map[string]string{"ledger_3-": "a b c", "ledger_20-": "b c", "ledger_50-": "c", "snapshot_39": "b c", "lists/": "b c"} {
+	for file, want := range map[string]string{"ledger_3-": "a b c", "ledger_20-": "b c", "ledger_50-": "c", "snapshot_35": "b c", "lists/": "b c"} {
 		for how, harm := range harms {
 			for finder, find := range finders {
 				st := newMemory()
@@ -145,8 +145,8 @@ func TestScrubberVerifiesTheLedgerOfAContinuousBackup(t *testing.T) {
 	t.Parallel()
 	st, src := newMemory(), newEntryFiles(t)
 	src.entries[44][len(src.entries[44])-1] ^= 1 // on the node's disk
-	s := Scrubber{Intact: Intact{}, VerifyLedger: true, Scratch: t.TempDir()}
-	for _, last := range []int{2, 4, 20, 59} {
+	s := Scrubber{Intact: Intact{}, Verification: &anyLedger, Scratch: t.TempDir()}
+	for _, last := range []int{2, 8, 20, 59} {
 		m, err := Append(t.Context(), st, "live", src.grow(last, 10), about)
 		if err != nil {
 			t.Fatal(err)
@@ -161,8 +161,8 @@ func TestScrubberVerifiesTheLedgerOfAContinuousBackup(t *testing.T) {
 func TestBackupFromALaggingNodeFails(t *testing.T) {
 	t.Parallel()
 	st, src := newMemory(), newEntryFiles(t)
-	src.about.Through = 5
-	if _, err := src.grow(4, 10).create(st, "a", nil); err == nil || len(st.keys(manifestName)) > 0 {
+	src.about.Through = 9
+	if _, err := src.grow(8, 10).create(st, "a", nil); err == nil || len(st.keys(manifestName)) > 0 {
 		t.Errorf("got %v, want an error and no manifest", err)
 	}
 }

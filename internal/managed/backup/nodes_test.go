@@ -207,7 +207,7 @@ func TestBackupJoinsThePartsOfSeveralNodes(t *testing.T) {
 	if len(m.Files) != len(names)+1 || m.Files[len(names)].Path != "snapshots/snapshot_20_21.committed" {
 		t.Errorf("got %+v, want the ledger files and snapshot_20_21", m.Files)
 	}
-	if _, err := Verify(t.Context(), st, "b", t.TempDir(), Sparse); err != nil {
+	if _, err := Verify(t.Context(), st, "b", t.TempDir(), anyLedger); err != nil {
 		t.Error(err)
 	}
 	if left, err := os.ReadDir(s.scratch); err != nil || len(left) != 0 {
@@ -288,7 +288,7 @@ func TestAnotherNodeContinuesAnInterruptedFile(t *testing.T) {
 	if _, err := Append(t.Context(), st, "b", s.source(), about); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := Verify(t.Context(), st, "b", t.TempDir(), Sparse); err != nil {
+	if _, err := Verify(t.Context(), st, "b", t.TempDir(), anyLedger); err != nil {
 		t.Error(err)
 	}
 	if len(second.fetched) == 0 || second.fetched[0] != names[2]+fmt.Sprintf("bytes=%d-", sent) {
@@ -347,7 +347,7 @@ func TestBadNodeIsSkipped(t *testing.T) {
 			if err != nil || len(m.Files) != 2 {
 				t.Fatalf("got %+v, %v, want 2 files", m, err)
 			}
-			if _, err := Verify(t.Context(), st, "b", t.TempDir(), Sparse); err != nil {
+			if _, err := Verify(t.Context(), st, "b", t.TempDir(), anyLedger); err != nil {
 				t.Error(err)
 			}
 		})

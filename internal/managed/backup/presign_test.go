@@ -41,12 +41,12 @@ func TestPresignedBackupMayGrow(t *testing.T) {
 	t.Parallel()
 	for _, perPage := range []int{1, 7, pageFiles} { // with 1, the manifest and the lists need the store too
 		st, src := privateBucket(t), newEntryFiles(t)
-		mustAppend(t, st, src.grow(40, 10))
+		mustAppend(t, st, src.grow(36, 10))
 		lent := lend(t, st, filepath.Join(t.TempDir(), "list"), time.Hour, perPage)
 		mustAppend(t, st, src.grow(45, 10))
 		lend(t, st, filepath.Join(t.TempDir(), "another"), time.Hour, perPage)
-		if found, err := Fetch(t.Context(), lent, "live", t.TempDir(), Sparse); err != nil || found.Entries != 40 {
-			t.Errorf("pages of %d: got %+v, %v, want the 40 entries that were signed", perPage, found, err)
+		if found, err := Fetch(t.Context(), lent, "live", t.TempDir(), anyLedger); err != nil || found.Entries != 36 {
+			t.Errorf("pages of %d: got %+v, %v, want the 36 entries that were signed", perPage, found, err)
 		}
 		mustDelete(t, st, "live")
 		if left, err := st.List(t.Context(), ""); err != nil || len(left) > 0 {

@@ -110,7 +110,7 @@ func TestS3RetriesEachKindOfRequest(t *testing.T) {
 			if list, broken, err := List(ctx, st); err != nil || len(list) != 1 || len(broken) > 0 {
 				t.Errorf("list: %v, %v, %v", list, broken, err)
 			}
-			if found, err := Verify(ctx, st, "b", t.TempDir(), Sparse); err != nil || found.Manifest.Last != made.Last {
+			if found, err := Verify(ctx, st, "b", t.TempDir(), anyLedger); err != nil || found.Manifest.Last != made.Last {
 				t.Errorf("verify: %v, %v", found, err)
 			}
 			if err := Delete(ctx, st, "b"); err != nil {
@@ -267,14 +267,14 @@ func TestPresignedURLsReadOnlyOneBackup(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if _, err := Fetch(t.Context(), lent, "one", t.TempDir(), Sparse); err == nil {
+	if _, err := Fetch(t.Context(), lent, "one", t.TempDir(), anyLedger); err == nil {
 		t.Error("an expired address works")
 	}
 	presign(time.Hour)
-	if _, err := Fetch(t.Context(), lent, "one", t.TempDir(), Sparse); err != nil {
+	if _, err := Fetch(t.Context(), lent, "one", t.TempDir(), anyLedger); err != nil {
 		t.Error(err)
 	}
-	if _, err := Fetch(t.Context(), lent, "other", t.TempDir(), Sparse); err == nil || !strings.Contains(err.Error(), "rejected the credentials") {
+	if _, err := Fetch(t.Context(), lent, "other", t.TempDir(), anyLedger); err == nil || !strings.Contains(err.Error(), "rejected the credentials") {
 		t.Errorf("another backup: %v", err)
 	}
 	if err := lent.Delete(t.Context(), "one/manifest.json"); err == nil {

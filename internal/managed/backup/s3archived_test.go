@@ -40,7 +40,7 @@ func TestBackupSharesNoArchivedFile(t *testing.T) {
 		t.Errorf("got %v, want a new copy because of the archived file", second.Unshared)
 	}
 	intact(t, st, "second")
-	if _, err := Verify(t.Context(), st, "first", t.TempDir(), Sparse); !errors.Is(err, ErrArchived) || errors.Is(err, ErrDamaged) {
+	if _, err := Verify(t.Context(), st, "first", t.TempDir(), anyLedger); !errors.Is(err, ErrArchived) || errors.Is(err, ErrDamaged) {
 		t.Errorf("got %v, want an archived backup that is not damaged", err)
 	}
 	scrubber := Scrubber{Intact: Intact{}}

@@ -6,13 +6,10 @@ import (
 	"errors"
 	"fmt"
 	"maps"
-	"path"
 	"slices"
 	"time"
 
-	"synod"
 	"synod/internal/base/progress"
-	"synod/internal/verify/ledgercheck"
 )
 
 // Scrubbing looks for damage in a backup that nobody reads. The larger a backup is, the less often its files are
@@ -40,9 +37,9 @@ type fileVersion [sha256.Size]byte
 // Scrubber checks one backup in steps of bounded cost.
 type Scrubber struct {
 	Intact Intact
-	// VerifyLedger also verifies the entries, in a directory below Scratch. Create has done that for its backups,
-	// but Append has not.
-	VerifyLedger bool
+	// Verification, if set, also verifies the ledger and the snapshot, in a directory below Scratch. Without it, a
+	// store that changes a file together with the manifest goes unnoticed.
+	Verification *Options
 	Scratch      string
 
 	scrubbed
@@ -56,9 +53,11 @@ type scrubbed struct {
 	rereadIn time.Duration
 	unread   []listedFile
 
-	checkpoint *ledgercheck.Checkpoint
-	verified   synod.SeqNo // the last entry that was verified
-	unverified []File      // the ledger files from the checkpoint on
+	listed   *Manifest // the backup at the last listing, until it is verified
+	files    []File    // its ledger files
+	verified int       // how many of these are verified
+	progress Progress
+	settled  []File // the files of the manifest that was last verified
 }
 
 type listedFile struct {
@@ -108,7 +107,7 @@ func (s *Scrubber) step(ctx context.Context, st Store, m *Manifest, now time.Tim
 		s.unread = s.unread[1:]
 		left -= max(f.SizeBytes, requestBytes)
 	}
-	return s.verify(ctx, st, m)
+	return s.verify(ctx, st, scrubStepBytes)
 }
 
 // list finds the files that have to be read. Those with a wrong size come first: only reading one proves the
@@ -142,35 +141,48 @@ func (s *Scrubber) list(ctx context.Context, st Store, m *Manifest, now time.Tim
 	s.listAt = now.Add(time.Duration(max(len(files), len(objects))) * listPausePerFile)
 	seconds := m.SizeBytes()/rereadPerSecond + int64(len(files))
 	s.rereadIn = time.Duration(min(seconds, int64(rereadAfter/time.Second))) * time.Second
-	if s.VerifyLedger {
-		s.unverified = slices.DeleteFunc(files, isSnapshot)
+	if s.Verification != nil {
+		s.planVerification(m, slices.DeleteFunc(files, isSnapshot))
 	}
 	return nil
 }
 
-// verify verifies the next ledger files. A verification begins with the last file before its checkpoint.
-func (s *Scrubber) verify(ctx context.Context, st Store, m *Manifest) error {
-	for s.checkpoint != nil && len(s.unverified) > 0 && lastEntryOf(s.unverified[0]) <= s.checkpoint.After.SeqNo {
-		s.unverified = s.unverified[1:]
+// planVerification makes the next steps verify what is new in a backup with these ledger files.
+func (s *Scrubber) planVerification(m *Manifest, files []File) {
+	if len(files) < s.verified || !slices.Equal(files[:s.verified], s.files[:s.verified]) {
+		// The store has replaced files before the checkpoint, and their digests too.
+		s.verified, s.progress, s.settled = 0, Progress{}, nil
 	}
-	count, through := 0, s.verified
-	for left := int64(scrubStepBytes); left > 0 && count < len(s.unverified); count++ {
-		if f := s.unverified[count]; lastEntryOf(f) > through {
-			through = lastEntryOf(f)
-			left -= max(f.SizeBytes, requestBytes)
-		}
+	s.files, s.listed = files, nil
+	if s.settled == nil || s.verified < len(files) || !slices.Equal(s.settled, m.Files) {
+		s.listed = m
 	}
-	if through == s.verified {
-		return nil
-	}
-	_, next, err := m.verifyFiles(ctx, st, s.checkpoint, s.unverified[:count], s.Scratch)
-	if err == nil {
-		s.checkpoint, s.verified = next, through
-	}
-	return err
 }
 
-func lastEntryOf(ledgerFile File) synod.SeqNo {
-	n, _ := committedChunk(path.Base(ledgerFile.Path))
-	return n.End
+// verify verifies the next ledger files, and with the last of them the whole backup.
+func (s *Scrubber) verify(ctx context.Context, st Store, stepBytes int64) error {
+	m := s.listed
+	if m == nil || s.Verification == nil {
+		return nil
+	}
+	end := s.verified
+	for left := stepBytes; left > 0 && end < len(s.files); end++ {
+		left -= max(s.files[end].SizeBytes, requestBytes)
+	}
+	files := s.files[max(s.verified-1, 0):end] // a checkpoint is before the last file that it covers
+	return inScratch(s.Scratch, func(dir string) error {
+		if end < len(s.files) {
+			// An earlier identity may have signed this part. The trusted key covers it in the last step.
+			report, err := m.verifyLedger(ctx, st, dir, files, s.progress.Checkpoint, Options{WithoutKey: true, Sparse: true})
+			if err == nil {
+				s.verified, s.progress.Checkpoint = end, report.Checkpoint
+			}
+			return err
+		}
+		_, err := m.verifyIn(ctx, st, dir, files, &s.progress, *s.Verification)
+		if err == nil {
+			s.verified, s.settled, s.listed = end, m.Files, nil
+		}
+		return AsDamage(m.Name, err)
+	})
 }

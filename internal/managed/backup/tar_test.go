@@ -18,7 +18,7 @@ func TestTarArchiveUnpacksToAValidBackup(t *testing.T) {
 		t.Fatal(err)
 	}
 	copied := unpack(t, st, m)
-	if _, err := Verify(t.Context(), copied, "b", t.TempDir(), Sparse); err != nil {
+	if _, err := Verify(t.Context(), copied, "b", t.TempDir(), anyLedger); err != nil {
 		t.Errorf("the unpacked archive is no backup: %v", err)
 	}
 	store(t, st, "b/"+m.Files[0].Path, []byte("changed"))

@@ -32,6 +32,8 @@ type About struct {
 	Through synod.SeqNo
 	// Opening tells Append that the service has never been open, so that its ledger has no recovery shares.
 	Opening bool
+	// Verification says how Create verifies the new backup.
+	Verification Options
 }
 
 // ErrNothing means that a network has no committed ledger file yet. Append does not copy an
@@ -45,7 +47,7 @@ func Append(ctx context.Context, st Store, name string, src Source, about About)
 	m, err := Read(ctx, st, name)
 	if errors.Is(err, ErrNotFound) {
 		m = &Manifest{Name: name, CreatedAt: about.Now.UTC()}
-		err = unmark(ctx, st, name, []Finding{BadFile, BadLedger, BadRecovery}) // of an earlier backup with this name
+		err = unmark(ctx, st, name, []Finding{BadFile, BadLedger, BadOrigin, BadRecovery}) // of an earlier backup with this name
 	}
 	if err != nil {
 		return nil, err

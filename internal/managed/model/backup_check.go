@@ -6,6 +6,22 @@ type BackupCheck struct {
 	SizeBytes  int64  `json:"sizeBytes"`
 	Entries    uint64 `json:"entries"`
 	SignedUpTo string `json:"signedUpTo"` // a transaction ID
+	BackupSigner
+}
+
+// BackupSigner says who has signed the ledger of a backup.
+type BackupSigner struct {
+	ServiceKey string `json:"serviceKey,omitempty"` // the fingerprint of the key that has signed
+	// Trusted is ServiceKey if the server's records of networks have that key. If it is nil, the backup is only consistent.
+	Trusted *string `json:"trusted"`
+	// Warnings say what the check could not show, and what would hinder a restore.
+	Warnings []string `json:"warnings,omitempty"`
+}
+
+// RehearsalResult is the Result of KindRehearse. That of servers up to 0.3.0 has only the message.
+type RehearsalResult struct {
+	MessageResult
+	BackupSigner
 }
 
 // ManifestError is the error for a backup whose manifest is damaged. Such a backup can only be deleted.

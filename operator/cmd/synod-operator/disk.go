@@ -14,6 +14,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"synod/internal/base/progress"
+	"synod/internal/crypto/trusted"
 	"synod/internal/managed/backup"
 	"synod/internal/managed/provision/backupjob"
 	"synod/internal/managed/provision/driver"
@@ -66,25 +67,42 @@ func newDiskCommands() []*cobra.Command {
 			Use: pods.CommandFind + " DISK", Short: "Look for the marker on a disk", Args: cobra.ExactArgs(1), Hidden: true,
 			RunE: func(_ *cobra.Command, args []string) error { return findMark(args[0]) },
 		},
-		{
-			Use: pods.CommandFetch + " TARGET SHARE TO", Short: "Copy a backup to the disk of a new node, and verify it",
-			Args: cobra.ExactArgs(3), Hidden: true,
-			RunE: func(cmd *cobra.Command, args []string) error {
-				store, err := openTarget(args[0])
-				if err != nil {
-					return err
-				}
-				ctx, cancel := progress.Watch(logProgress(cmd), backupjob.StalledAfter)
-				defer cancel()
-				found, err := backup.Fetch(ctx, store, args[1], args[2], backup.Sparse)
-				if err != nil {
-					return cmp.Or(context.Cause(ctx), err)
-				}
-				fmt.Fprintf(cmd.OutOrStdout(), "%d entries, verified up to %s\n", found.Entries, found.Good)
-				return nil
-			},
-		},
+		newFetchCommand(),
 	}
+}
+
+func newFetchCommand() *cobra.Command {
+	c := &cobra.Command{
+		Use: pods.CommandFetch + " TARGET SHARE TO", Short: "Copy a backup to the disk of a new node, and verify it",
+		Args: cobra.ExactArgs(3), Hidden: true,
+	}
+	flag := strings.TrimPrefix(pods.ServiceKey, "--")
+	key := c.Flags().String(flag, "", "`fingerprint` of the service that must have signed the backup")
+	c.RunE = func(cmd *cobra.Command, args []string) error {
+		// A restore that an earlier operator has begun has no record of the key.
+		o := backup.Options{WithoutKey: !cmd.Flags().Changed(flag), Sparse: true, ForRestore: true}
+		if !o.WithoutKey {
+			id, err := trusted.ParseFingerprint(*key)
+			if err != nil {
+				return err
+			}
+			o.Trusted = trusted.List{id}
+		}
+		store, err := openTarget(args[0])
+		if err != nil {
+			return err
+		}
+		ctx, cancel := progress.Watch(logProgress(cmd), backupjob.StalledAfter)
+		defer cancel()
+		found, err := backup.Fetch(ctx, store, args[1], args[2], o)
+		if err != nil {
+			return cmp.Or(context.Cause(ctx), err)
+		}
+		// Not "verified": without a record of the network, the operator has the key from its own copy of the backup.
+		fmt.Fprintf(cmd.OutOrStdout(), "%d entries, signed up to %s by the key %s\n", found.Entries, found.Good, found.Service().KeyID)
+		return nil
+	}
+	return c
 }
 
 // logProgress returns a context whose meters write to the pod's log, where the operator reads them.

@@ -2,11 +2,17 @@ package main
 
 import (
 	"errors"
+	"io"
+	"net/http"
+	"net/http/httptest"
 	"os"
 	"path/filepath"
 	"strings"
 	"testing"
 
+	"synod/internal/crypto/trusted"
+	"synod/internal/managed/backup"
+	"synod/internal/managed/model"
 	"synod/operator/internal/pods"
 )
 
@@ -32,5 +38,21 @@ func TestReachReportsDamage(t *testing.T) {
 	err := errors.Join(os.Mkdir(dir, 0o700), os.WriteFile(filepath.Join(dir, "ledger_1"), []byte("opens, but is damaged"), 0o600), reach(t.Context(), disk, out, false))
 	if got, _ := os.ReadFile(filepath.Clean(out)); err != nil || !strings.Contains(string(got), `"damaged":true`) {
 		t.Errorf("got %s and %v, want a damaged ledger", got, err)
+	}
+}
+
+func TestFetchTakesOnlyTheBackupOfItsService(t *testing.T) {
+	const data, name = "../../../e2e/managed/testdata/release-0.2.0/data", "bank-20261226-042103"
+	bucket := httptest.NewServer(http.FileServer(http.Dir(data)))
+	defer bucket.Close()
+	own := model.ServiceKey(backup.OpenService(t.Context(), filepath.Join(data, "backups", name, "ledger")))
+	for key, want := range map[string]error{own: nil, strings.Repeat("0", 64): backup.ErrUnexpected, "": trusted.ErrEmpty} {
+		c := newFetchCommand()
+		c.SetOut(io.Discard)
+		c.SetErr(io.Discard)
+		c.SetArgs([]string{"s3://key:secret@backups?region=test&endpoint=" + bucket.URL, name, t.TempDir(), pods.ServiceKey, key})
+		if err := c.ExecuteContext(t.Context()); !errors.Is(err, want) {
+			t.Errorf("key %q: got %v, want %v", key, err, want)
+		}
 	}
 }

@@ -31,6 +31,8 @@ const (
 	// CommandFetch has the arguments TARGET SHARE TO. TARGET is an address, whose keys are in AccessKey and
 	// SecretKey, or a file with presigned addresses.
 	CommandFetch = "fetch"
+	// ServiceKey is a flag of CommandFetch: the fingerprint of the service that must have signed the backup.
+	ServiceKey = "--service-key"
 	// Service is a flag of CommandReach: read the service's certificate too.
 	Service = "--service"
 	// Before is a flag of CommandCopy: copy only the committed ledger files before this entry.
@@ -100,9 +102,11 @@ func (d *Driver) filesOf(ctx context.Context, spec driver.NodeSpec) (*files, err
 	if b == nil {
 		return &files{Node: spec.Recover.Node, Disk: spec.Recover.Retained, Sealed: spec.Recover.Sealed}, nil
 	}
+	// The pod fetches the backup again, and the store may send it other files than it has sent to the operator.
+	service := model.ServiceKey(spec.Recover.PreviousCertificate)
 	address, secret := d.o.SplitAddress(b.Target)
 	if strings.HasPrefix(address, "s3:") {
-		return &files{Target: address, Secret: secret.Name, Share: b.Share}, nil
+		return &files{Target: address, Secret: secret.Name, Share: b.Share, Service: service}, nil
 	}
 	// The keys of a store that the operator's configuration names open the backups of all networks. So
 	// they never leave the operator's namespace. The pod gets signed addresses of the files of this one
@@ -117,7 +121,7 @@ func (d *Driver) filesOf(ctx context.Context, spec driver.NodeSpec) (*files, err
 			Message: fmt.Sprintf("The backup %s has too many files for the store %s, whose keys stay with the operator. Name the store as s3://BUCKET/PREFIX, with a Secret in the namespace of the network.", b.Share, address),
 		}
 	}
-	return &files{Target: configDir + "/" + presignedFile, Share: b.Share, Store: b.Target, RenewAt: d.o.Now().Add(renewEvery).UTC(), list: list}, nil
+	return &files{Target: configDir + "/" + presignedFile, Share: b.Share, Service: service, Store: b.Target, RenewAt: d.o.Now().Add(renewEvery).UTC(), list: list}, nil
 }
 
 // renew replaces the presigned addresses in the ConfigMap of a pod that fetches a backup.
@@ -182,6 +186,9 @@ func (d *Driver) filesPod(k key, n *v1alpha1.Network, node *disk) *corev1.Pod {
 	if f.Share != "" {
 		p := d.task(k, n, node, taskFiles, CommandFetch, f.Target, f.Share, dataDir)
 		c := &p.Spec.Containers[0]
+		if f.Service != "" {
+			c.Args = append(c.Args, ServiceKey, f.Service)
+		}
 		key := func(name string) *corev1.EnvVarSource {
 			return &corev1.EnvVarSource{SecretKeyRef: &corev1.SecretKeySelector{LocalObjectReference: corev1.LocalObjectReference{Name: f.Secret}, Key: name}}
 		}

@@ -44,6 +44,7 @@ import (
 
 	"synod/internal/crypto/identity"
 	"synod/internal/managed/backup"
+	"synod/internal/managed/model"
 	"synod/internal/managed/provision/driver"
 	"synod/internal/managed/provision/release"
 	"synod/operator/api/v1alpha1"
@@ -518,6 +519,22 @@ func TestPresignedAddressesAreRenewed(t *testing.T) {
 		t.Fatal(err)
 	}
 	later("money/bank store:main one 2")
+}
+
+func TestFetchGetsTheKeyOfTheBackup(t *testing.T) {
+	service, err := identity.NewMember("service", "", time.Now())
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, target := range []string{"s3://b/p", "store:main"} {
+		b, s := newBench(t), spec(driver.KindRecover)
+		s.Recover = driver.Recover{Backup: &driver.BackupCopy{Target: target, Share: "one"}, PreviousCertificate: service.CertPEM}
+		b.start(s)
+		args := b.pod("bank-0-files", nil).Spec.Containers[0].Args
+		if want := []string{ServiceKey, model.ServiceKey(service.CertPEM)}; !slices.Equal(args[4:], want) {
+			t.Errorf("%s: got %q, want %q at the end", target, args, want)
+		}
+	}
 }
 
 // A node that restores a backup gets the name of the Secret, and no keys.

@@ -67,6 +67,8 @@ type files struct {
 	Target string `json:"target,omitempty"` // of a backup; without keys
 	Secret string `json:"secret,omitempty"` // with the keys
 	Share  string `json:"share,omitempty"`
+	// Service is the fingerprint of the key that must have signed the backup.
+	Service string `json:"service,omitempty"`
 	// Store is the address of a store whose keys stay with the operator, and RenewAt when the pod gets new
 	// presigned addresses.
 	Store   string    `json:"store,omitempty"`

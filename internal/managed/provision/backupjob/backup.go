@@ -72,6 +72,9 @@ func (r *Runner) backUp(ctx context.Context, n model.Network, name string, in mo
 			left += ". Old backups stay: " + err.Error()
 		}
 	}
+	if made.BadSnapshot != "" {
+		left += ". It has no snapshot, so a restore takes longer: " + made.BadSnapshot
+	}
 	if record.NoRecoveryShares {
 		left += ". The service is not open yet, and a restore needs recovery shares. " + whenOpen
 	}
@@ -79,7 +82,7 @@ func (r *Runner) backUp(ctx context.Context, n model.Network, name string, in mo
 		left += missingEntries(n, record)
 	}
 	return json.Marshal(model.MessageResult{
-		Message: fmt.Sprintf("backup %s: %d entries in %d bytes (%d new), verified up to %s", record.Share, check.Entries, check.Bytes, made.AddedBytes, check.Good) + left,
+		Message: fmt.Sprintf("backup %s: %d entries in %d bytes (%d new), %s", record.Share, check.Entries, check.Bytes, made.AddedBytes, check.Verdict()) + left,
 		Backup:  &record,
 	})
 }
@@ -146,7 +149,10 @@ func Name(n model.Network, op model.Operation) string {
 }
 
 func (r *Runner) describeBackup(n model.Network) backup.About {
-	return backup.About{Network: n.ID.ResourceID(), Service: n.Status.ServiceCertificate, Release: n.Status.Release, LedgerType: n.Desired.LedgerType(), Now: r.o.Now()}
+	return backup.About{
+		Network: n.ID.ResourceID(), Service: n.Status.ServiceCertificate, Release: n.Status.Release, LedgerType: n.Desired.LedgerType(), Now: r.o.Now(),
+		Verification: trusting(keysOf(n)),
+	}
 }
 
 // Undo removes the files that a canceled backup has copied. It returns what is left, for the user.

@@ -25,8 +25,8 @@ func TestBaseIsKeptUntilItsBackupIsDamaged(t *testing.T) {
 		t.Fatal(err)
 	}
 	ctx := t.Context()
-	o := Options{Key: keyByName, Scratch: t.TempDir(), Log: slog.New(slog.DiscardHandler), Stores: backup.Policy{Named: map[string]backup.Store{"default": st}}}
-	made, err := backup.Create(ctx, st, "one", oneFile, backup.About{}, nil, o.Scratch)
+	o := Options{Store: &rig{}, Key: keyByName, Scratch: t.TempDir(), Log: slog.New(slog.DiscardHandler), Stores: backup.Policy{Named: map[string]backup.Store{"default": st}}}
+	made, err := backup.Create(ctx, st, "one", oneFile, backup.About{Verification: backup.Options{WithoutKey: true}}, nil, o.Scratch)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -59,9 +59,9 @@ func backedUp(t *testing.T) (Options, backup.Store, *backup.Created) {
 	}
 	o := Options{
 		Operator: loadOperator(t, member.Options{Dir: t.TempDir()}), Key: keyByName, Scratch: t.TempDir(), Log: slog.New(slog.DiscardHandler),
-		Stores: backup.Policy{Named: map[string]backup.Store{"default": st}},
+		Store: &rig{}, Stores: backup.Policy{Named: map[string]backup.Store{"default": st}},
 	}
-	made, err := backup.Create(t.Context(), st, "one", oneFile, backup.About{Network: testID.ResourceID()}, nil, o.Scratch)
+	made, err := backup.Create(t.Context(), st, "one", oneFile, backup.About{Network: testID.ResourceID(), Verification: backup.Options{WithoutKey: true}}, nil, o.Scratch)
 	if err != nil {
 		t.Fatal(err)
 	}

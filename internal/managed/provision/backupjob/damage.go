@@ -12,8 +12,8 @@ import (
 )
 
 // recordCheck records what a restore or a test has found out about a backup, which may be another network's.
-func (r *Runner) recordCheck(ctx context.Context, id model.NetworkID, st backup.Store, name string, result error, cleared backup.Finding) {
-	if err := backup.RecordCheck(ctx, st, name, result, cleared); err != nil {
+func (r *Runner) recordCheck(ctx context.Context, id model.NetworkID, st backup.Store, name string, result error, cleared ...backup.Finding) {
+	if err := backup.RecordCheck(ctx, st, name, result, cleared...); err != nil {
 		r.o.Log.WarnContext(ctx, "failed to record the check of a backup", "network", id.Name, "backup", name, "err", err.Error())
 	}
 	if errors.Is(result, backup.ErrDamaged) {

@@ -72,14 +72,14 @@ func (r *Runner) Rehearse(ctx context.Context, n model.Network, op model.Operati
 		return nil, err
 	}
 	defer os.RemoveAll(dir)
-	check, err := r.fetch(ctx, n.ID, st, in.Share, dir)
+	check, err := r.fetch(ctx, n.ID, st, in.RestoreSource, dir)
 	if err != nil {
 		return nil, restoreError(err)
 	}
 	if err := n.Desired.CheckBackupKind(check.Manifest.LedgerType); err != nil {
 		return nil, err
 	}
-	report("FetchBackup", model.OperationSucceeded, fmt.Sprintf("%d entries, verified up to %s", check.Entries, check.Good))
+	report("FetchBackup", model.OperationSucceeded, fmt.Sprintf("%d entries, %s", check.Entries, check.Verdict()))
 	report("RecoverNode", model.OperationRunning, "")
 	rel, ok := release.Find(r.o.Releases, n.Status.Release, n.Desired.Kind)
 	if !ok {
@@ -87,7 +87,7 @@ func (r *Runner) Rehearse(ctx context.Context, n model.Network, op model.Operati
 	}
 	node, err := r.o.Driver.Start(ctx, driver.NodeSpec{
 		Network: name, Release: rel, Kind: driver.KindRecover, CertificateDays: n.Desired.CertificateDays, Hosts: r.o.Hosts,
-		Recover: driver.Recover{Backup: r.backupCopy(in.Target, in.Share, dir), PreviousCertificate: check.ServiceCertificate()},
+		Recover: driver.Recover{Backup: r.backupCopy(in.Target, in.Share, dir), PreviousCertificate: check.Service().Certificate},
 	})
 	if err != nil {
 		return nil, err
@@ -95,16 +95,15 @@ func (r *Runner) Rehearse(ctx context.Context, n model.Network, op model.Operati
 	reached, err := r.watchRehearsal(ctx, name, node.Ordinal, check.Good)
 	if err != nil {
 		if ctx.Err() == nil && !errors.Is(err, errNoShares) {
-			r.recordFailedRecovery(ctx, n, st, check.Manifest, err)
+			r.recordFailedRecovery(ctx, n, st, check.Manifest.Manifest, err)
 		}
 		return nil, &model.Error{Code: model.CodeRehearsalFailed, Message: err.Error()}
 	}
 	r.recordCheck(ctx, n.ID, st, in.Share, nil, backup.BadRecovery)
 	took := time.Since(began).Round(time.Millisecond)
 	report("RecoverNode", model.OperationSucceeded, fmt.Sprintf("the node serves all transactions up to %s", reached))
-	return json.Marshal(model.MessageResult{
-		Message: fmt.Sprintf("backup %s: %d entries verified up to %s, served by a recovered node after %v", in.Share, check.Entries, check.Good, took),
-	})
+	message := fmt.Sprintf("backup %s: %d entries %s, served by a recovered node after %v", in.Share, check.Entries, check.Verdict(), took)
+	return json.Marshal(model.RehearsalResult{MessageResult: model.MessageResult{Message: message}, BackupSigner: signerOf(check)})
 }
 
 // watchRehearsal waits until a node has recovered the public part of a ledger. It returns the last

@@ -70,7 +70,7 @@ func newRig(t *testing.T, policy model.BackupPolicy) *rig {
 	g.must(err)
 	g.st = &troubledStore{Store: st}
 	g.n = model.Network{ID: testID, CreatedAt: g.now, Desired: model.Desired{Backup: policy}}
-	g.n.Status = model.Status{MadeAt: g.now, RunningState: model.RunningActive, ServiceStatus: "Open", ServiceCertificate: g.newService()}
+	g.n.Status = model.Status{MadeAt: g.now, RunningState: model.RunningActive, ServiceStatus: "Open", ServiceCertificate: backup.OpenService(t.Context(), oneFile.Ledgers[0])}
 	g.r = New(Options{
 		Store: g, Driver: &stopped{dir: oneFile.Ledgers[0]}, Key: keyByName, Scratch: t.TempDir(), Log: slog.New(slog.DiscardHandler),
 		Now: func() time.Time { return g.now }, Stores: backup.Policy{Named: map[string]backup.Store{"default": g.st}},

@@ -102,12 +102,9 @@ func (r *Runner) Fetch(ctx context.Context, id model.NetworkID, from model.Resto
 			return Stage{}, err
 		}
 	}
-	check, err := r.fetch(ctx, id, st, from.Share, dir)
+	check, err := r.fetch(ctx, id, st, from, dir)
 	if err != nil && ctx.Err() != nil {
 		return Stage{}, err
-	}
-	if err == nil && len(from.Services) > 0 && !slices.Contains(from.Services, check.SignedBy()) {
-		err = ErrOtherService
 	}
 	if err != nil {
 		return Stage{}, errors.Join(restoreError(err), os.RemoveAll(dir))
@@ -117,14 +114,17 @@ func (r *Runner) Fetch(ctx context.Context, id model.NetworkID, from model.Resto
 			return Stage{}, err
 		}
 	}
-	return Stage{Service: check.ServiceCertificate(), Previous: check.PreviousCertificates(), Entries: check.Entries, LedgerType: check.Manifest.LedgerType}, nil
+	return Stage{Service: check.Service().Certificate, Previous: check.PreviousCertificates(), Entries: check.Entries, LedgerType: check.Manifest.LedgerType}, nil
 }
 
 // fetch copies and verifies a backup. It marks a damaged one.
-func (r *Runner) fetch(ctx context.Context, id model.NetworkID, st backup.Store, name, dir string) (*backup.Check, error) {
-	found, err := backup.Fetch(ctx, st, name, dir, backup.Sparse)
-	r.recordCheck(ctx, id, st, name, err, backup.BadFile)
-	return found, backup.SuggestVersion(ctx, st, name, err)
+func (r *Runner) fetch(ctx context.Context, id model.NetworkID, st backup.Store, from model.RestoreSource, dir string) (*backup.Check, error) {
+	found, cleared, err := r.verify(ctx, st, from, func(o backup.Options) (*backup.Check, error) {
+		o.ForRestore = true
+		return backup.Fetch(ctx, st, from.Share, dir, o)
+	})
+	r.recordCheck(ctx, id, st, from.Share, err, cleared...)
+	return found, backup.SuggestVersion(ctx, st, from.Share, err)
 }
 
 // PutStage completes the stage of a network.

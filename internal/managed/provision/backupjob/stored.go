@@ -16,8 +16,9 @@ const requestStalled = 10 * time.Minute
 // verifying admits one VerifyBackup at a time, because each needs room for a whole backup.
 var verifying = make(chan struct{}, 1)
 
-// VerifyBackup verifies every file and signature of a backup that Find has returned.
-func (r *Runner) VerifyBackup(ctx context.Context, b model.BackupRecord) (*model.BackupCheck, error) {
+// VerifyBackup verifies every file and signature of a backup that Find has returned. services are those that a
+// restore would get in its model.RestoreSource.
+func (r *Runner) VerifyBackup(ctx context.Context, b model.BackupRecord, services []string) (*model.BackupCheck, error) {
 	select {
 	case verifying <- struct{}{}:
 		defer func() { <-verifying }()
@@ -30,14 +31,18 @@ func (r *Runner) VerifyBackup(ctx context.Context, b model.BackupRecord) (*model
 	if err != nil {
 		return nil, err
 	}
-	found, err := backup.Verify(ctx, st, b.Share, r.o.Scratch, backup.Full)
-	if unrecorded := backup.RecordCheck(ctx, st, b.Share, err, backup.BadFile, backup.BadLedger); unrecorded != nil {
+	from := model.RestoreSource{Target: b.Target, Share: b.Share, Services: services}
+	found, cleared, err := r.verify(ctx, st, from, func(o backup.Options) (*backup.Check, error) {
+		o.Sparse = false
+		return backup.Verify(ctx, st, b.Share, r.o.Scratch, o)
+	})
+	if unrecorded := backup.RecordCheck(ctx, st, b.Share, err, append(cleared, backup.BadLedger)...); unrecorded != nil {
 		r.o.Log.WarnContext(ctx, "failed to record the check of a backup", "backup", b.Share, "err", unrecorded.Error())
 	}
 	if err != nil {
 		return nil, storeError(backup.SuggestVersion(ctx, st, b.Share, err))
 	}
-	return &model.BackupCheck{Files: found.Files, SizeBytes: found.Bytes, Entries: found.Entries, SignedUpTo: found.Good.String()}, nil
+	return &model.BackupCheck{Files: found.Files, SizeBytes: found.Bytes, Entries: found.Entries, SignedUpTo: found.Good.String(), BackupSigner: signerOf(found)}, nil
 }
 
 // DeleteBackup deletes a backup that Find has returned. It continues if the client goes away: without its

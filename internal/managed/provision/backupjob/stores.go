@@ -167,7 +167,7 @@ func (r *Runner) ownStoreWith(ctx context.Context, n model.Network, name string)
 // client. An operation fails at once after such an error, and retries after any other.
 func restoreError(err error) error {
 	switch {
-	case errors.Is(err, backup.ErrDamaged):
+	case errors.Is(err, backup.ErrDamaged), errors.Is(err, backup.ErrUnexpected):
 		return &model.Error{Code: model.CodeBackupDamaged, Message: err.Error() + ". This backup was not used. Restore from another backup."}
 	case errors.Is(err, backup.ErrNotFound):
 		return &model.Error{Code: model.CodeBackupNotFound, Message: err.Error() + ". To list backups: synod backup list NETWORK."}

@@ -3,6 +3,7 @@ package backupjob
 import (
 	"cmp"
 	"context"
+	"reflect"
 	"slices"
 	"time"
 
@@ -57,17 +58,18 @@ func (s *backupState) setSurvey(next survey) {
 type scrubbers struct {
 	target             string
 	live, whole, older backup.Scrubber
-	olderName          string    // the backup that older has reached
-	prunedFor          string    // the continuous backup at the last call of prune
-	prunedAt           time.Time // when that was
+	compared           *backup.Manifest // the whole backup that was last compared with the base
+	olderName          string           // the backup that older has reached
+	prunedFor          string           // the continuous backup at the last call of prune
+	prunedAt           time.Time        // when that was
 }
 
 func (r *Runner) newScrubbers(target string) *scrubbers {
 	intact := backup.Intact{}
 	return &scrubbers{
 		target: target,
-		live:   backup.Scrubber{Intact: intact, VerifyLedger: true, Scratch: r.o.Scratch},
-		whole:  backup.Scrubber{Intact: intact},
+		live:   backup.Scrubber{Intact: intact, Scratch: r.o.Scratch},
+		whole:  backup.Scrubber{Intact: intact, Scratch: r.o.Scratch},
 		older:  backup.Scrubber{Intact: intact},
 	}
 }
@@ -143,6 +145,7 @@ func (v *surveyor) run(ctx context.Context, shown []model.BackupRecord) (err err
 	if v.names, err = namesOf(ctx, v.st, v.n.ID); err != nil {
 		return err
 	}
+	v.live.Verification = new(trusting(keysOf(v.n)))
 	v.checkOlder(ctx) // first, because it may mark the newest backup too
 	if err := v.findWhole(ctx); err != nil {
 		return err
@@ -166,6 +169,9 @@ func (v *surveyor) check(ctx context.Context, scrubber *backup.Scrubber, name st
 		return model.BackupRecord{}, err
 	}
 	if e.Damage == "" {
+		if scrubber == &v.whole {
+			v.compareWithBase(ctx, e.Manifest)
+		}
 		e.Damage, err = scrubber.Step(ctx, v.st, e.Manifest, v.r.o.Now())
 		if e.Damage == "" {
 			return recordOfEntry(e, v.target), err
@@ -177,6 +183,22 @@ func (v *surveyor) check(ctx context.Context, scrubber *backup.Scrubber, name st
 	}
 	v.found.lost[name] = true
 	return recordOfEntry(e, v.target), nil
+}
+
+// compareWithBase decides whether the scrubber must verify the newest whole backup. The digests are enough while its
+// manifest lists the files that the server has verified when it made the backup.
+func (v *surveyor) compareWithBase(ctx context.Context, m *backup.Manifest) {
+	if sameFiles(m, v.compared) {
+		return
+	}
+	v.compared, v.whole.Verification = m, nil
+	if base := v.r.loadBase(ctx, v.n.ID, v.st); base == nil || !sameFiles(m, base.Manifest) {
+		v.whole.Verification = new(trusting(keysOf(v.n)))
+	}
+}
+
+func sameFiles(m, other *backup.Manifest) bool {
+	return other != nil && m.Service == other.Service && slices.Equal(m.Files, other.Files) && reflect.DeepEqual(m.Earlier, other.Earlier)
 }
 
 // findWhole finds the newest restorable backup that is not continuous.

@@ -1,0 +1,163 @@
+package managedcmd
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"net/http"
+	"net/url"
+	"slices"
+
+	"github.com/spf13/cobra"
+
+	"synod/internal/base/hint"
+	"synod/internal/cli/command"
+	"synod/internal/cli/pemfile"
+	"synod/internal/crypto/trusted"
+	"synod/internal/managed/backup"
+	"synod/internal/managed/model"
+)
+
+func newBackupVerify(env *command.Env) *cobra.Command {
+	c := &cobra.Command{
+		Use:   "verify NETWORK|ADDRESS BACKUP",
+		Short: "Verify every file and signature of a backup",
+		Long: `Fetches a backup from a store, and checks every file against the manifest, every
+entry, root and signature of its ledger, and the receipt of its snapshot.
+
+The key in --service-cert must have signed the ledger. The server also uses its
+record of the network's keys. Without either, the command only shows that the
+files are consistent, and not whose they are.
+
+Exit code 3: the backup is damaged, or is another service's. --to keeps the
+files: a node can recover from them, and CCF's tools can read them. After an
+interruption, it continues.` + whereHelp,
+		Example: "  synod backup verify bank bank-20260501-120000\n  synod backup verify file:///srv/backups bank-20260501-120000 --service-cert service_cert.pem",
+		Args:    command.Args(cobra.ExactArgs(2)),
+	}
+	p := command.NewPrinter(env, c)
+	to := c.Flags().String("to", "", "new directory for the files; needs a file: or s3: address")
+	cert := c.Flags().String("service-cert", env.Getenv("SYNOD_SERVICE_CERT"), backupCertHelp+" (SYNOD_SERVICE_CERT)")
+	n := newControl(env, c)
+	asOf := addAsOf(c)
+	c.RunE = func(cmd *cobra.Command, argv []string) error {
+		keys, err := readBackupKeys(cmd, *cert)
+		if err != nil {
+			return err
+		}
+		if knownToServer.MatchString(argv[0]) && *to == "" {
+			var found model.BackupCheck
+			if err := n.askAboutBackup(cmd.Context(), http.MethodPost, url.PathEscape(argv[1])+"/verify", argv[0], asOf.String(), &found); err != nil {
+				return err
+			}
+			if err := keys.compare(&found.BackupSigner); err != nil {
+				return err
+			}
+			printWarnings(cmd, found.Warnings)
+			// With the keys of backup.Check, so that a script reads both results alike.
+			result := map[string]any{"Files": found.Files, "Bytes": found.SizeBytes, "Entries": found.Entries, "Good": found.SignedUpTo, "trusted": found.Trusted}
+			if len(found.Warnings) > 0 {
+				result["warnings"] = found.Warnings
+			}
+			return p.Line(result, "%s\nThe server has made this check. To make it yourself, pass the store's address.", keys.describe(found))
+		}
+		st, err := openStore(backup.AddressAsOf(argv[0], asOf.Time))
+		if err != nil {
+			return command.Usagef(cmd, "%w", err)
+		}
+		found, err := verifyStored(cmd, st, argv[1], *to, keys)
+		if err != nil {
+			return err
+		}
+		printWarnings(cmd, found.Warnings)
+		return p.Line(found, "%s", keys.describe(model.BackupCheck{
+			Files: found.Files, SizeBytes: found.Bytes, Entries: found.Entries, SignedUpTo: found.Good.String(),
+			BackupSigner: model.BackupSigner{Trusted: found.Trusted},
+		}))
+	}
+	return c
+}
+
+// verifyStored verifies a backup on this machine. It keeps the files in the directory to, unless that is "".
+func verifyStored(cmd *cobra.Command, st backup.Store, name, to string, keys backupKeys) (found *backup.Check, err error) {
+	ctx := cmd.Context()
+	o := backup.Options{Trusted: keys.list, WithoutKey: keys.source == ""}
+	if to != "" {
+		found, err = backup.Fetch(ctx, st, name, to, o)
+	} else {
+		found, err = backup.Verify(ctx, st, name, "", o)
+	}
+	if unrecorded := backup.RecordCheck(ctx, st, name, err, backup.BadFile, backup.BadLedger); unrecorded != nil {
+		cmd.PrintErrln("warning:", unrecorded)
+	}
+	err = backup.SuggestVersion(ctx, st, name, err)
+	switch {
+	case errors.Is(err, backup.ErrUnexpected):
+		return nil, keys.refusal(err)
+	case errors.Is(err, backup.ErrDamaged):
+		return nil, hint.Add(command.Unverified(err), "keep the remaining files, and restore from another backup")
+	}
+	return found, err
+}
+
+func printWarnings(cmd *cobra.Command, warnings []string) {
+	for _, warning := range warnings {
+		cmd.PrintErrln("warning:", warning)
+	}
+}
+
+const backupCertHelp = "the service's certificate at the time of the backup, or all that it has had, PEM"
+
+// backupKeys are the keys that the user has given for a backup. The zero value stands for none.
+type backupKeys struct {
+	list trusted.List
+	// source names the file, and what has named it. Releases up to 0.3.0 ignored SYNOD_SERVICE_CERT for backups, so
+	// a script may have set it for another network.
+	source string
+}
+
+func readBackupKeys(cmd *cobra.Command, file string) (backupKeys, error) {
+	if file == "" {
+		return backupKeys{}, nil
+	}
+	from := "SYNOD_SERVICE_CERT"
+	if cmd.Flags().Changed("service-cert") {
+		from = "--service-cert"
+	}
+	list, err := pemfile.ReadTrusted(file)
+	if err != nil {
+		return backupKeys{}, fmt.Errorf("%s: %w", from, err)
+	}
+	return backupKeys{list, fmt.Sprintf("%s (%s)", file, from)}, nil
+}
+
+// compare checks that the signer which the server has found is one of the user's keys, if there are any.
+func (k backupKeys) compare(signer *model.BackupSigner) error {
+	switch {
+	case k.source == "":
+		return nil
+	case signer.ServiceKey == "":
+		return command.Unverified(errors.New("the server is too old to say who has signed the backup: run synod backup verify with the store's address"))
+	case !slices.ContainsFunc(k.list, func(id trusted.Identity) bool { return id.Fingerprint() == signer.ServiceKey }):
+		return k.refusal(fmt.Errorf("%w: the key %.64q has signed it", backup.ErrUnexpected, signer.ServiceKey))
+	}
+	signer.Trusted = &signer.ServiceKey
+	return nil
+}
+
+// refusal explains an error that wraps backup.ErrUnexpected.
+func (k backupKeys) refusal(err error) error {
+	if k.source != "" {
+		err = fmt.Errorf("%w. The trusted certificate is that in %s, with the key %.300s", err, k.source, k.list)
+	}
+	return hint.Add(command.Unverified(err), "if the service was recovered or restored, pass all its certificates in one file to --service-cert: "+
+		"synod identity history NETWORK --out FILE writes it. Otherwise the certificate is another network's, or the backup was replaced")
+}
+
+func (k backupKeys) describe(found model.BackupCheck) string {
+	counts := fmt.Sprintf("%d files, %d bytes, %d entries, signed up to %s", found.Files, found.SizeBytes, found.Entries, found.SignedUpTo)
+	if found.Trusted == nil {
+		return "consistent: " + counts + "\nIt is not known whose backup this is. To check that, pass the service's certificate to --service-cert."
+	}
+	return fmt.Sprintf("verified: %s\ntrusted key: %s, from %s", counts, *found.Trusted, cmp.Or(k.source, "the server's record of the network"))
+}

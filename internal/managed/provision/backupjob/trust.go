@@ -1,0 +1,164 @@
+package backupjob
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"synod"
+	"synod/internal/crypto/trusted"
+	"synod/internal/managed/backup"
+	"synod/internal/managed/model"
+)
+
+// The server verifies a backup with the keys in its own records of networks. Whoever writes to the store chooses the
+// manifest, but the user has chosen the name. So the name decides whose keys these are, wherever it can.
+
+// keysOf returns the keys of all services in a network's history. During a recovery, an earlier one has signed its files.
+func keysOf(n model.Network) []string {
+	keys := append([]string{model.ServiceKey(n.Status.ServiceCertificate)}, n.Status.Inherited...)
+	for _, previous := range n.Status.PreviousIdentities {
+		keys = append(keys, model.ServiceKey(previous.Certificate))
+	}
+	return keys
+}
+
+// trusting returns the options that accept only these keys. Without a valid key, they accept no backup.
+func trusting(keys []string) backup.Options {
+	o := backup.Options{Sparse: true}
+	for _, key := range keys {
+		if id, err := trusted.ParseFingerprint(key); err == nil {
+			o.Trusted = append(o.Trusted, id)
+		}
+	}
+	return o
+}
+
+// verificationOf returns the options for a backup in a store. A verification, a test and a restore use the same.
+func (r *Runner) verificationOf(ctx context.Context, st backup.Store, from model.RestoreSource) (backup.Options, error) {
+	m, err := backup.Read(ctx, st, from.Share)
+	if err != nil {
+		return backup.Options{}, err
+	}
+	networks, err := r.o.Store.Networks(ctx, model.Filter{})
+	if err != nil {
+		return backup.Options{}, err
+	}
+	keys, last, err := r.keysByName(ctx, networks, st, from)
+	if err != nil {
+		return backup.Options{}, err
+	}
+	if len(keys) == 0 {
+		keys = keysByManifest(networks, m)
+	}
+	if len(keys) == 0 {
+		keys = from.Services // of a deleted network
+	} else if len(from.Services) > 0 {
+		keys = slices.DeleteFunc(keys, func(key string) bool { return !slices.Contains(from.Services, key) })
+		if len(keys) == 0 {
+			return backup.Options{}, backup.AsDamage(m.Name, errOtherNetwork)
+		}
+	}
+	o := trusting(keys)
+	o.Contains = last
+	o.WithoutKey = len(keys) == 0 // as on a new machine
+	return o, nil
+}
+
+var errOtherNetwork = fmt.Errorf("%w: its manifest names the service of another network", backup.ErrUnexpected)
+
+// keysByName returns the keys of the network of which the server knows that it has made a backup. last is the
+// transaction that the server has verified then, or zero.
+func (r *Runner) keysByName(ctx context.Context, networks []model.Network, st backup.Store, from model.RestoreSource) (keys []string, last synod.TxID, err error) {
+	name := parseName(from.Share)
+	root, err := r.openStore(from.Target)
+	if err != nil {
+		return nil, last, err
+	}
+	for _, n := range networks {
+		if !strings.EqualFold(n.ID.Name, name.network) || StoreOf(root, n.ID).String() != st.String() {
+			continue
+		}
+		if name.key != "" {
+			if slices.ContainsFunc(keysOf(n), func(key string) bool { return strings.HasPrefix(key, name.key) }) {
+				keys = append(keys, keysOf(n)...)
+			}
+			continue
+		}
+		made, err := r.madeBy(ctx, n)
+		if err != nil {
+			return nil, last, err
+		}
+		for _, b := range made {
+			if b.Share == from.Share && sameStore(b.Target, from.Target) {
+				return keysOf(n), synod.TxID{View: synod.View(b.View), SeqNo: synod.SeqNo(b.Seqno)}, nil
+			}
+		}
+	}
+	return keys, last, nil
+}
+
+// madeBy returns the backups that the server remembers to have made and verified for a network.
+func (r *Runner) madeBy(ctx context.Context, n model.Network) ([]model.BackupRecord, error) {
+	ops, err := r.o.Store.Operations(ctx, n.ID, -1) // all: the store keeps a bounded number
+	if err != nil {
+		return nil, err
+	}
+	var made []model.BackupRecord
+	if last := n.Status.LastBackup; last != nil {
+		made = append(made, *last)
+	}
+	for _, op := range ops {
+		var result model.MessageResult
+		if op.Kind == model.KindBackup && json.Unmarshal(op.Result, &result) == nil && result.Backup != nil {
+			made = append(made, *result.Backup)
+		}
+	}
+	// A record without a view repeats a manifest. An older one is that of a deleted network with the same name.
+	return slices.DeleteFunc(made, func(b model.BackupRecord) bool {
+		return b.View == 0 || b.At.Before(n.CreatedAt) || b.At.Before(n.Status.MadeAt) || n.Status.ServiceCertificate == ""
+	}), nil
+}
+
+// keysByManifest returns the keys of the networks that have had the service of a manifest. If these have other
+// names than the backup, and a network had that name at the time, the backup must be that network's.
+func keysByManifest(networks []model.Network, m *backup.Manifest) []string {
+	name, service := parseName(m.Name), model.ServiceKey(m.Service)
+	var withService, withName []string
+	ranHere := false
+	for _, n := range networks {
+		if service != "" && slices.Contains(keysOf(n), service) {
+			withService = append(withService, keysOf(n)...)
+		}
+		if !strings.EqualFold(n.ID.Name, name.network) {
+			ranHere = ranHere || slices.Contains(n.Status.OwnServices(), service)
+		} else if n.Status.ServiceCertificate != "" && !name.began.Before(n.CreatedAt.Truncate(time.Second)) {
+			withName = append(withName, keysOf(n)...)
+		}
+	}
+	if ranHere && len(withName) > 0 {
+		return withName
+	}
+	return withService
+}
+
+// verify calls run with the options for a backup. It also returns the marks that this check removes if it succeeds.
+func (r *Runner) verify(ctx context.Context, st backup.Store, from model.RestoreSource, run func(backup.Options) (*backup.Check, error)) (*backup.Check, []backup.Finding, error) {
+	o, err := r.verificationOf(ctx, st, from)
+	if err != nil {
+		return nil, nil, err
+	}
+	found, err := run(o)
+	if o.WithoutKey {
+		return found, []backup.Finding{backup.BadFile}, err
+	}
+	return found, []backup.Finding{backup.BadFile, backup.BadOrigin}, backup.AsDamage(from.Share, err)
+}
+
+// signerOf tells clients who has signed a backup.
+func signerOf(found *backup.Check) model.BackupSigner {
+	return model.BackupSigner{ServiceKey: found.Service().KeyID, Trusted: found.Trusted, Warnings: found.Warnings}
+}
