@@ -42,7 +42,7 @@ export async function ledgerPage(s, origin, network) {
   assert.match(await entry(), /^refused: .*other content/s)
   await look(s, 'transaction-altered')
   await alter(/\/v1\/.*\/(ledger\/1$|chunks\/)/)
-  assert.match(await entry(), /^refused: .*write.set/s)
+  assert.match(await entry(), /^refused: .*content differs/s)
   await page.route(/receipt\?transaction_id/, route => route.continue({ url: route.request().url().replace('=2.1', '=2.3') }))
   assert.match(await entry(), /^refused/)
 

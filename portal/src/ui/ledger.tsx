@@ -80,8 +80,10 @@ export function Entries({ rows, open }: { rows: Row[]; open: (r: Row) => void })
   )
 }
 
-function show(v: unknown): string {
-  return plain(typeof v === 'string' ? v : JSON.stringify(v, null, 2))
+// show prefers a value's exact text to the parsed JSON, in which large numbers are rounded.
+function show(value: unknown, exact?: string): string {
+  if (typeof value === 'string') return plain(value)
+  return plain(exact ? indented(exact) : JSON.stringify(value, null, 2))
 }
 
 const ONLY_KEY = 'hex:0000000000000000' // of a table that has one value
@@ -109,7 +111,7 @@ export function EntryDetails({ entry }: { entry: Entry }) {
         <details key={t.name} className="writes" open={!t.name.startsWith('public:ccf.internal.')}>
           <summary className="mono">{plain(t.name)}</summary>
           {t.writes.map((w, i) => {
-            const s = show(entry.texts ? indented(entry.texts[table]![i]!) : w.value)
+            const s = show(w.value, entry.texts?.[table]?.[i])
             return (
               <div key={i}>
                 {w.key !== ONLY_KEY && <p className="small muted hash">{plain(w.key)}</p>}

@@ -19,7 +19,7 @@ async function fetchEntry(network: string, txid: string): Promise<Entry> {
   const id = entry.transaction_id
   if (id !== txid && id.split('.')[1] !== txid)
     throw new Error(plain(`The managed service reports transaction ${id} in the place of ${txid}.`))
-  return entry
+  return { ...entry, texts: undefined } // the page would show them in place of the values that prove compares
 }
 
 async function fetchBytes(network: string, id: string): Promise<Uint8Array> {
