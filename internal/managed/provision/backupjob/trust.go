@@ -83,7 +83,7 @@ func (r *Runner) keysByName(ctx context.Context, networks []model.Network, st ba
 			continue
 		}
 		if name.key != "" {
-			if slices.ContainsFunc(keysOf(n), func(key string) bool { return strings.HasPrefix(key, name.key) }) {
+			if slices.ContainsFunc(n.Status.OwnServices(), func(key string) bool { return strings.HasPrefix(key, name.key) }) {
 				keys = append(keys, keysOf(n)...)
 			}
 			continue
@@ -130,11 +130,13 @@ func keysByManifest(networks []model.Network, m *backup.Manifest) []string {
 	var withService, withName []string
 	ranHere := false
 	for _, n := range networks {
-		if service != "" && slices.Contains(keysOf(n), service) {
+		own := slices.Contains(n.Status.OwnServices(), service)
+		// A restore may have taken a key from this very backup. It counts once the restored service has been opened.
+		if own || (isOpen(n) && slices.Contains(keysOf(n), service)) {
 			withService = append(withService, keysOf(n)...)
 		}
 		if !strings.EqualFold(n.ID.Name, name.network) {
-			ranHere = ranHere || slices.Contains(n.Status.OwnServices(), service)
+			ranHere = ranHere || own
 		} else if n.Status.ServiceCertificate != "" && !name.began.Before(n.CreatedAt.Truncate(time.Second)) {
 			withName = append(withName, keysOf(n)...)
 		}

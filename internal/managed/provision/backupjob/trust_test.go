@@ -64,7 +64,10 @@ func TestVerifyTestAndRestoreRefuseTheSameBackups(t *testing.T) {
 
 func TestBackupOfAnUnknownServiceIsOnlyConsistent(t *testing.T) {
 	g := newRig(t, model.BackupPolicy{})
-	g.replace("lost", backup.OpenService(t.Context(), foreignLedger))
+	lost := backup.OpenService(t.Context(), foreignLedger)
+	g.replace("lost", lost)
+	// To have begun its restore does not make it known.
+	g.n.Status.Inherited, g.n.Status.ServiceStatus = []string{model.ServiceKey(lost)}, "Recovering"
 	found, err := g.r.VerifyBackup(t.Context(), model.BackupRecord{Share: "lost"}, nil)
 	if err != nil || found.Trusted != nil {
 		t.Errorf("got %+v, %v, want no trusted key", found, err)
