@@ -123,7 +123,7 @@ func (p *Portal) ledgerEntry(_ http.ResponseWriter, r *http.Request, n model.Net
 	return report.ShowEntry(e, file, offset)
 }
 
-// findEntry is report.FindEntry for files that may be on nodes.
+// findEntry finds an entry in files that may be on nodes.
 func (p *Portal) findEntry(ctx context.Context, n model.Network, files []backup.SourceFile, seqno synod.SeqNo) (*ledger.Entry, string, int64, error) {
 	for _, file := range slices.Backward(files) {
 		c := chunkOf(file)

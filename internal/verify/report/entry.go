@@ -7,8 +7,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"os"
-	"slices"
 	"unicode/utf8"
 
 	"synod"
@@ -52,33 +50,7 @@ func (w Write) Text() string { return Printable(w.raw) }
 // ErrNoEntry means that a ledger does not have this entry.
 var ErrNoEntry = errors.New("no entry")
 
-// FindEntry reads the chunk with an entry, and returns the entry, its file and its
-// position. It does not verify anything.
-func FindEntry(ctx context.Context, dir string, seqno synod.SeqNo) (e *ledger.Entry, file string, offset int64, err error) {
-	chunks, _, err := ledger.List(dir)
-	if err != nil {
-		return nil, "", 0, err
-	}
-	for _, c := range slices.Backward(chunks) {
-		if c.First > seqno || c.Last != 0 && c.Last < seqno {
-			continue
-		}
-		return findIn(ctx, c, seqno)
-	}
-	return nil, "", 0, fmt.Errorf("%w %d in %s", ErrNoEntry, seqno, dir)
-}
-
-func findIn(ctx context.Context, c ledger.Chunk, seqno synod.SeqNo) (*ledger.Entry, string, int64, error) {
-	f, err := os.Open(c.File)
-	if err != nil {
-		return nil, "", 0, fmt.Errorf("open chunk: %w", err)
-	}
-	defer f.Close()
-	e, at, err := FindIn(ctx, f, c, seqno)
-	return e, c.File, at, err
-}
-
-// FindIn does the same as FindEntry in one chunk, which r reads.
+// FindIn returns an entry and its position in one chunk, which r reads. It verifies nothing.
 func FindIn(ctx context.Context, r io.ReaderAt, c ledger.Chunk, seqno synod.SeqNo) (e *ledger.Entry, offset int64, err error) {
 	s, err := ledger.NewScanner(r, c.SizeBytes, c.First)
 	for err == nil && ctx.Err() == nil {

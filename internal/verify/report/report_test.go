@@ -11,6 +11,7 @@ import (
 
 	"synod"
 	"synod/internal/crypto/trusted"
+	"synod/internal/store/ledger"
 	"synod/internal/verify/ledgercheck"
 	"synod/internal/verify/report"
 	"synod/receipt"
@@ -109,16 +110,33 @@ func TestNothingIsAssumed(t *testing.T) {
 	}
 }
 
+// findEntry looks for an entry in the last file that begins at or before it.
+func findEntry(t *testing.T, dir string, seqno synod.SeqNo) (*ledger.Entry, string, int64, error) {
+	t.Helper()
+	chunks, _, err := ledger.List(dir)
+	if err != nil {
+		t.Fatal(err)
+	}
+	chunks = slices.DeleteFunc(chunks, func(c ledger.Chunk) bool { return c.First > seqno })
+	c := chunks[len(chunks)-1]
+	content, err := os.ReadFile(c.File)
+	if err != nil {
+		t.Fatal(err)
+	}
+	e, offset, err := report.FindIn(t.Context(), bytes.NewReader(content), c, seqno)
+	return e, c.File, offset, err
+}
+
 func TestEntryIsFoundAndShown(t *testing.T) {
 	dir := filepath.Join("..", "..", "store", "check", "testdata", "ledger")
 	result, err := ledgercheck.Inspect(t.Context(), ledgercheck.Options{}, dir)
 	if err != nil {
 		t.Fatal(err)
 	}
-	if _, _, _, err := report.FindEntry(t.Context(), dir, result.Last.SeqNo+1); !errors.Is(err, report.ErrNoEntry) {
+	if _, _, _, err := findEntry(t, dir, result.Last.SeqNo+1); !errors.Is(err, report.ErrNoEntry) {
 		t.Errorf("an entry that is not there: %v", err)
 	}
-	e, file, offset, err := report.FindEntry(t.Context(), dir, 40)
+	e, file, offset, err := findEntry(t, dir, 40)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -130,7 +148,7 @@ func TestEntryIsFoundAndShown(t *testing.T) {
 // TestNamesThatAreNotText shows a map that a release without a rule for names has
 // written: its bytes, not what JSON makes of them.
 func TestNamesThatAreNotText(t *testing.T) {
-	e, file, offset, err := report.FindEntry(t.Context(), "../../node/testdata/old-names/ledger", 30)
+	e, file, offset, err := findEntry(t, "../../node/testdata/old-names/ledger", 30)
 	if err != nil {
 		t.Fatal(err)
 	}
