@@ -53,24 +53,17 @@ packages first, with npm ci --ignore-scripts. Exit code 3: they differ.`,
 		if err != nil {
 			return err
 		}
-		var theirs *evidence.Application
-		var body []byte
-		var others int
-		what := "deployed"
-		if *proposal == "" {
-			theirs, err = deployed(cmd.Context(), n)
-		} else {
-			what = "proposed"
-			theirs, body, others, err = proposed(cmd.Context(), env, n, *proposal)
-		}
+		found, err := readSubject(cmd.Context(), env, n, *proposal)
 		if err != nil {
 			return err
 		}
-		v := verdict{Differences: appdiff.Verify(theirs, built, source), Digest: source.Digest, Checkout: source.Origin, OtherActions: others}
-		if *proposal == "" || isProposalID(*proposal) {
-			if v.Trusted, err = n.TrustedKey(cmd.Context()); err != nil {
-				return err
-			}
+		theirs, body, what := found.app, found.proposal, "deployed"
+		if *proposal != "" {
+			what = "proposed"
+		}
+		v := verdict{
+			Differences: appdiff.Verify(theirs, built, source), Digest: source.Digest, Checkout: source.Origin,
+			OtherActions: found.others, Trusted: found.trusted,
 		}
 		stated := appsource.Parse(theirs.Modules[appsource.Module])
 		if stated != nil {
@@ -105,51 +98,55 @@ func rebuild(ctx context.Context, dir string) (*evidence.Application, *appsource
 	return built, source, err
 }
 
-// deployed fetches the application that the nodes run.
-func deployed(ctx context.Context, n *command.Conn) (*evidence.Application, error) {
+// subject is the application with which a checkout is compared.
+type subject struct {
+	app      *evidence.Application
+	proposal []byte  // nil for the deployed application
+	others   int     // the proposal's other actions
+	trusted  *string // nil for a file
+}
+
+// readSubject reads a proposal, or the deployed application if idOrFile is empty.
+func readSubject(ctx context.Context, env *command.Env, n *command.Conn, idOrFile string) (s subject, err error) {
+	isID := len(idOrFile) == 64 && strings.Trim(idOrFile, "0123456789abcdef") == ""
+	if isID || idOrFile == "" {
+		s, err = fetchSubject(ctx, n, idOrFile)
+	} else {
+		s.proposal, err = command.ReadText(env, idOrFile)
+	}
+	if err != nil || idOrFile == "" {
+		return s, err
+	}
+	if s.app, s.others, err = appdiff.FromProposal(s.proposal); err != nil {
+		return s, command.Unverified(err)
+	}
+	if s.others > 0 {
+		fmt.Fprintf(env.Stderr, "warning: the proposal has %s, which this does not check: see synod proposal diff\n", command.Counted(s.others, "other action"))
+	}
+	return s, nil
+}
+
+// fetchSubject fetches the text of a proposal, or the application that the nodes run if id is empty.
+func fetchSubject(ctx context.Context, n *command.Conn, id string) (s subject, err error) {
 	ctx, service, done, err := n.Dial(ctx)
 	if err != nil {
-		return nil, err
+		return s, err
 	}
 	defer done()
+	if s.trusted, err = command.TrustedKey(ctx, service); err != nil {
+		return s, err
+	}
+	if id != "" {
+		s.proposal, err = service.ProposalActions(ctx, id)
+		return s, err
+	}
 	if native, err := runsNative(ctx, service); err != nil {
-		return nil, err
+		return s, err
 	} else if native {
-		return nil, command.Unverified(errors.New("the nodes run a native application and ignore deployed JavaScript"))
+		return s, command.Unverified(errors.New("the nodes run a native application and ignore deployed JavaScript"))
 	}
-	return appdiff.FromService(ctx, service.Governance)
-}
-
-// proposed returns the application in a proposal, the proposal's text, and the number of its other actions.
-func proposed(ctx context.Context, env *command.Env, n *command.Conn, idOrFile string) (*evidence.Application, []byte, int, error) {
-	body, err := proposalText(ctx, env, n, idOrFile)
-	if err != nil {
-		return nil, nil, 0, err
-	}
-	app, others, err := appdiff.FromProposal(body)
-	if err != nil {
-		return nil, nil, 0, command.Unverified(err)
-	}
-	if others > 0 {
-		fmt.Fprintf(env.Stderr, "warning: the proposal has %s, which this does not check: see synod proposal diff\n", command.Counted(others, "other action"))
-	}
-	return app, body, others, nil
-}
-
-func isProposalID(text string) bool {
-	return len(text) == 64 && strings.Trim(text, "0123456789abcdef") == ""
-}
-
-func proposalText(ctx context.Context, env *command.Env, n *command.Conn, idOrFile string) ([]byte, error) {
-	if !isProposalID(idOrFile) {
-		return command.ReadText(env, idOrFile)
-	}
-	ctx, service, done, err := n.Dial(ctx)
-	if err != nil {
-		return nil, err
-	}
-	defer done()
-	return service.ProposalActions(ctx, idOrFile)
+	s.app, err = appdiff.FromService(ctx, service.Governance)
+	return s, err
 }
 
 func (v verdict) print(p *command.Printer, what string) error {

@@ -4,17 +4,13 @@ import (
 	"context"
 	"errors"
 
+	"synod/client"
 	"synod/internal/crypto/identity"
 	"synod/internal/crypto/trusted"
 )
 
 // TrustedKey returns the fingerprint of the key that authenticates the service's responses, for the property "trusted".
-func (n *Conn) TrustedKey(ctx context.Context) (*string, error) {
-	ctx, service, done, err := n.Dial(ctx)
-	if err != nil {
-		return nil, err
-	}
-	defer done()
+func TrustedKey(ctx context.Context, service *client.Client) (*string, error) {
 	keys, err := trusted.ParseList(service.ServiceCertificate())
 	if err != nil {
 		return nil, err

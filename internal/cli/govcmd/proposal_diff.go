@@ -50,9 +50,8 @@ The result is only valid for the current state of the tables.`,
 		if err != nil {
 			return err
 		}
-		key, err := trustedKey(cmd.Context(), env, n, state)
-		if err != nil {
-			return err
+		if state.Ledger != nil {
+			command.NoteLedger(env, state.Ledger)
 		}
 		preview, err := state.Preview(cmd.Context(), body)
 		if errors.Is(err, propdiff.ErrRefused) && state.Partial {
@@ -68,7 +67,7 @@ The result is only valid for the current state of the tables.`,
 			fmt.Fprintln(env.Stderr, "warning: "+text)
 		}
 		if p.WantsJSON() {
-			return p.JSON(previewOf(state.Title(body), preview, state.Partial, key))
+			return p.JSON(previewOf(state.Title(body), preview, state.Partial, state.Trusted))
 		}
 		if state.Partial {
 			fmt.Fprintln(env.Stderr, "note: calculated from the tables that the service's API shows; with --ledger, from all tables")
@@ -137,6 +136,10 @@ func proposalAndState(env *command.Env, n *command.Conn, cmd *cobra.Command, arg
 		return body, state, err
 	}
 	state, err := propdiff.FromService(ctx, cl.Governance)
+	if err != nil {
+		return nil, nil, err
+	}
+	state.Trusted, err = command.TrustedKey(ctx, cl)
 	return body, state, err
 }
 
@@ -148,15 +151,6 @@ func ledgerState(ctx context.Context, n *command.Conn, dirs []string) (*propdiff
 	}
 	state, err := propdiff.FromLedger(ctx, checker, dirs...)
 	return state, command.LedgerError(err)
-}
-
-// trustedKey returns the fingerprint of the key that vouches for the tables, or nil.
-func trustedKey(ctx context.Context, env *command.Env, n *command.Conn, state *propdiff.State) (*string, error) {
-	if state.Ledger == nil {
-		return n.TrustedKey(ctx)
-	}
-	command.NoteLedger(env, state.Ledger)
-	return state.Ledger.Trusted, nil
 }
 
 // sourceOf returns the change of the source that the application states, or nil.

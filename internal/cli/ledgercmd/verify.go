@@ -135,6 +135,9 @@ func printReport(ctx context.Context, p *command.Printer, dirs []string, r *ledg
 	w := p.Out
 	if history != nil && len(history.Events)+len(history.Findings) > 0 { // of a refused ledger, nothing was replayed
 		printHistory(w, history)
+		if r.Unsigned > 0 {
+			fmt.Fprintf(w, "           only up to %s: later entries are unsigned, and were not judged\n", r.Good)
+		}
 	}
 	printSigned(w, r, hasKey, err)
 	switch {

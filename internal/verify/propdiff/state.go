@@ -24,6 +24,8 @@ type State struct {
 	Partial bool
 	// Ledger is the result of checking the files, for a copy from FromLedger.
 	Ledger *ledgercheck.Report
+	// Trusted is the fingerprint of the key that vouches for the tables, or nil. The caller of FromService sets it.
+	Trusted *string
 }
 
 // Last returns the last transaction of a copy from FromLedger.
@@ -46,6 +48,7 @@ func FromLedger(ctx context.Context, checker ledgercheck.Checker, dirs ...string
 	if s.Ledger, err = checker(ctx, ledgercheck.Options{Visit: visit}, dirs...); err != nil {
 		return nil, err
 	}
+	s.Trusted = s.Ledger.Trusted
 	return s, nil
 }
 
