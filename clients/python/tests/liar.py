@@ -18,7 +18,7 @@ from urllib.parse import parse_qsl, urlsplit
 import cbor2
 from cryptography import x509
 from cryptography.hazmat.primitives import hashes, serialization
-from cryptography.hazmat.primitives.asymmetric import ec
+from cryptography.hazmat.primitives.asymmetric import ec, utils
 
 from synod_client import _cose, _x509
 
@@ -26,8 +26,10 @@ from synod_client import _cose, _x509
 class Identity:
     """A key with its certificate."""
 
-    def __init__(self, issuer: "Identity | None" = None, ca: bool = True, address: str = "127.0.0.1") -> None:
-        self.key = ec.generate_private_key(ec.SECP256R1())
+    def __init__(
+        self, issuer: "Identity | None" = None, ca: bool = True, address: str = "127.0.0.1", key: ec.EllipticCurvePrivateKey | None = None
+    ) -> None:
+        self.key: ec.EllipticCurvePrivateKey = key or ec.generate_private_key(ec.SECP256R1())
         self.name = x509.Name([x509.NameAttribute(x509.NameOID.COMMON_NAME, token_hex(8))])
         issuer, now = issuer or self, datetime.now(timezone.utc)
         builder = x509.CertificateBuilder(issuer.name, self.name, self.key.public_key(), 1, now - timedelta(1), now + timedelta(1))
@@ -142,6 +144,18 @@ class Liar:
         protected, _, _, signature = cbor2.loads(self.signature(seqno + 1)[1:])
         proof = cbor2.dumps({1: self.entries[seqno], 2: inclusion(seqno, self.leaves(seqno + 1))})
         return b"\xd2" + cbor2.dumps([protected, {396: {-1: [proof]}}, None, signature])
+
+    def json_receipt(self, seqno: int, endorser: Identity) -> dict[str, Any]:
+        node, leaves = Identity(self.identity, ca=False), self.leaves(seqno + 1)
+        write_set, evidence, claims = self.entries[seqno]
+        return {
+            "cert": node.pem.decode(),
+            "node_id": node.fingerprint,
+            "signature": base64.b64encode(node.key.sign(tree(leaves), ec.ECDSA(utils.Prehashed(hashes.SHA256())))).decode(),
+            "leaf_components": {"write_set_digest": write_set.hex(), "commit_evidence": evidence, "claims_digest": claims.hex()},
+            "proof": [{"left" if left else "right": sibling.hex()} for left, sibling in inclusion(seqno, leaves)],
+            "service_endorsements": [Identity(endorser, key=self.identity.key).pem.decode()],
+        }
 
     def proof(self, a: int, b: int) -> list[bytes]:
         return consistency(min(a, b), self.leaves(max(a, b))) if 0 < min(a, b) < max(a, b) <= len(self.entries) else []

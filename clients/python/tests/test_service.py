@@ -17,6 +17,7 @@ from pathlib import Path
 from typing import Any, TypeVar
 from unittest import mock
 
+import httpx
 from liar import Identity, Liar, Lie, Request, Response, refusal
 
 import synod_client
@@ -153,7 +154,7 @@ class Writes(Case):
         self.assertRaises(ValueError, service.write, "/app/write", content=file, resume=error)
         for content in {b"a": b"b"}, 5, ["a"]:
             self.assertRaises(TypeError, service.write, "/app/write", content=content)
-        for value in {1: "a", "1": "b"}, float("nan"), {1}, b"a":
+        for value in {1: "a", "1": "b"}, {None: 1, "null": 2}, {True: 1, "true": 2}, {-1.5e30: 1, "-1.5e+30": 2}, float("nan"), {1}, b"a":
             self.assertRaises((TypeError, ValueError), service.write, "/app/write", [value])
         self.assertEqual(self.liar.seen("/app/write"), [])
 
@@ -214,6 +215,18 @@ class Writes(Case):
         self.assertEqual(sorted(seqnos), list(range(6, 101, 2)))
         self.assertEqual(synod_client.State.parse(self.file.read_bytes()), service.state)
         self.assertEqual(service.state.root and service.state.root.size, 101)
+
+    def test_a_waiting_thread_holds_no_other_up(self) -> None:
+        other = self.another()
+        services = [self.connect(), self.connect(other.url, service_certificate=other.identity.pem, state=None)]
+
+        def after_a_whole_call(_: Request, honest: Honest) -> Response:
+            services[1].write("/app/write")
+            return honest()
+
+        self.liar.lies["/app/write"] = first(after_a_whole_call)
+        self.assertFalse(services[0].write("/app/write").replayed)
+        self.assertEqual(len(other.keys), 1)
 
     def test_a_large_response_is_refused_once(self) -> None:
         service = self.connect()
@@ -333,6 +346,25 @@ class Histories(Case):
             self.liar.grow(3)
             self.assertEqual(self.connect(service_certificate=old.pem).state.fingerprint, self.liar.identity.fingerprint)
 
+    def test_a_receipt_that_the_recovery_has_lost(self) -> None:
+        new = Identity()
+        saved = {seqno: (self.liar.receipt(seqno), self.liar.json_receipt(seqno, endorser=new)) for seqno in (2, 4)}
+        del self.liar.entries[4:]
+        self.liar.identity, self.liar.view = new, 4
+        self.liar.present(Identity(new, ca=False))
+        self.liar.grow(5)
+        service = self.connect()
+
+        def fetch(seqno: int, cose_of: int) -> synod_client.Receipt:
+            self.liar.lies["/node/receipt/cose"] = says(Response(200, saved[cose_of][0]))
+            self.liar.lies["/node/receipt"] = says(Response(200, saved[seqno][1]))
+            return service.receipt(f"2.{seqno}")
+
+        self.assertIn("does not include", str(self.fails(ReceiptError, "wrong_service", fetch, 4, cose_of=4)))
+        self.fails(ReceiptError, "transaction", fetch, 4, cose_of=2)
+        kept = fetch(2, cose_of=2)
+        self.assertEqual(synod_client.Receipt.parse(kept.to_json(), new.pem), kept)
+
     def test_state_files(self) -> None:
         self.connect()
         good = self.file.read_text()
@@ -380,12 +412,57 @@ class Identities(Case):
 
     def test_a_pin_needs_no_webassembly(self) -> None:
         (self.directory / "service.pem").write_text(self.liar.identity.pem.decode(), "utf-16", newline="\r\n")
-        program = (
-            "import sys, synod_client; synod_client.connect(sys.argv[1], service_certificate=sys.argv[2]); print('wasmtime' in sys.modules)"
+        (self.directory / "wrong.pem").write_bytes(Identity().pem)
+        program = """if True:
+            import sys, synod_client
+            synod_client.connect(sys.argv[1], service_certificate=sys.argv[2] + "/service.pem")
+            try:
+                synod_client.connect(sys.argv[1], service_certificate=sys.argv[2] + "/wrong.pem")
+            except synod_client.IdentityError as error:
+                print(error.kind, "wasmtime" in sys.modules)
+        """
+        self.assertEqual(subprocess.check_output([sys.executable, "-c", program, self.liar.url, self.directory]), b"changed False\n")
+
+    def test_a_state_adds_nothing_to_the_pin(self) -> None:
+        pinned = Identity()
+        forged = replace(self.connect().state, previous=(pinned.fingerprint,))
+        self.file.write_text(forged.to_json())
+        self.liar.requests.clear()
+        for state in forged, self.file:
+            self.fails(IdentityError, "other_service", self.connect, service_certificate=pinned.pem, state=state)
+        self.assertEqual({request.path for request in self.liar.requests}, {"/node/network"})
+
+    def test_a_state_with_the_root_of_another_key(self) -> None:
+        other = self.another()
+        forged = replace(
+            self.connect().state, previous=(other.identity.fingerprint,), root=synod_client.SignedRoot.from_dict(other.root(5))
         )
-        self.assertEqual(
-            subprocess.check_output([sys.executable, "-c", program, self.liar.url, self.directory / "service.pem"]), b"False\n"
-        )
+        self.file.write_text(forged.to_json())
+        for state in forged, self.file:
+            self.fails(StateError, "state", self.connect, state=state)
+
+    def test_the_first_certificate_is_the_pin(self) -> None:
+        own, other = self.liar.identity, Identity()
+        self.fails(IdentityError, "changed", self.connect, service_certificate=other.pem + own.pem)
+        self.assertEqual(self.connect(service_certificate=own.pem + other.pem).trusted, own.fingerprint)
+
+    def test_an_empty_value_switches_no_check_off(self) -> None:
+        empty = self.directory / "empty"
+        empty.touch()
+        for value in "", b"", empty:
+            self.assertRaises(ValueError, self.connect, service_certificate=value, policy=b"{}")
+            self.assertRaises(ValueError, self.connect, policy=value)
+        self.assertRaises(ValueError, self.connect, state="")
+        self.assertEqual(self.liar.requests, [])
+        service = self.connect()
+        for name in "claims_digest", "idempotency_key", "resume":
+            self.assertRaises(ValueError, service.write, "/app/write", **{name: ""})
+        self.assertRaises(ValueError, service.follow, "/app/feed", "")
+        self.assertEqual(self.liar.keys, {})
+        self.fails(ReceiptError, "claims", service.write, "/app/write", 1, claims=b"")
+        verify, receipt = synod_client.verify_cose_receipt, self.liar.receipt(3)
+        self.assertRaises(ValueError, verify, receipt, b"")
+        self.assertRaises(ValueError, verify, receipt, self.liar.identity.pem, transaction_id="")
 
     def test_signed_bodies(self) -> None:
         user = Identity()
@@ -401,6 +478,34 @@ class Identities(Case):
             with self.assertRaises(ValueError) as caught:
                 call()
             self.assertNotIn("PRIVATE", str(caught.exception))
+
+
+class Params(Case):
+    def test_values(self) -> None:
+        service = self.connect()
+        cases: list[tuple[str, Any, str]] = [
+            ("", {"a": "x&b=1#+ %41/é\n", "k=": ""}, "?a=x%26b%3D1%23%2B%20%2541%2F%C3%A9%0A&k%3D="),
+            ("", {"a": [1, None, 2.5], "b": None, "c": True, "d": False, "e": 0, "f": []}, "?a=1&a=2.5&c=true&d=false&e=0"),
+            ("", {"tx": synod_client.TxID(2, 5), "raw": b"\xff"}, "?tx=2.5&raw=%FF"),
+            ("?a=%2f+&flag", [("a", 1), ("a", 2)], "?a=%2f+&flag&a=1&a=2"),
+            ("?", httpx.QueryParams("a=1&a=2"), "?a=1&a=2"),
+            ("?a=1", "b=%20", "?a=1&b=%20"),
+            ("?a=1", {}, "?a=1"),
+        ]
+        for query, params, want in cases:
+            service.read("/app/read" + query, params=params)
+            service.write("/app/read" + query, params=params)
+            self.assertEqual([request.target for request in self.liar.seen("/app/read")[-2:]], ["/app/read" + want] * 2)
+        for value in {"b": 1}, [[1]], object():
+            self.assertRaises(TypeError, service.read, "/app/read", params={"a": value})
+        self.assertRaises(ValueError, service.read, "/app/read", params={"a": "x" * 100_000})
+
+    def test_a_feed_keeps_them_when_it_reconnects(self) -> None:
+        self.liar.lies["/app/feed"] = first(says(Response(200, b"id: 2.4\n\n", {"content-type": "text/event-stream"})))
+        self.fails(RequestError, "ResourceNotFound", next, self.connect().follow("/app/feed", "start", params={"a": "b c"}))
+        self.assertEqual(
+            [request.target for request in self.liar.seen("/app/feed")], ["/app/feed?a=b%20c&since=start", "/app/feed?a=b%20c"]
+        )
 
 
 class Feeds(Case):

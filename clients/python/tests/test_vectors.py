@@ -11,7 +11,8 @@ from unittest import mock
 import wasmtime
 
 import synod_client
-from synod_client import _verifier
+from synod_client import _trust, _verifier, _x509
+from synod_client._blocking import complete
 from synod_client.roots import parse_proof
 
 REPOSITORY = Path(__file__).parents[3]
@@ -55,6 +56,19 @@ def verdict(case: dict[str, Any]) -> str:
     return "ok"
 
 
+def verdict_of_pin(question: dict[str, Any]) -> str | None:
+    async def get(path: str) -> synod_client.Result:
+        response = question["responses"].get(path, {"status": 404})
+        return synod_client.Result(response["status"], {}, base64.b64decode(response.get("body") or ""))
+
+    known = question.get("state")
+    state = synod_client.State(known["service_certificate"], tuple(known.get("previous") or ()), known.get("hardware")) if known else None
+    try:
+        return "ok" if complete(_trust.check_pin(question["pinned"], _x509.load(question["node_certificate"]), state, get)) else None
+    except synod_client.Error as error:
+        return f"{error.stage}/{error.kind}"
+
+
 class Vectors(unittest.TestCase):
     def test_receipts_and_roots(self) -> None:
         for case in cases("receipt/testdata/clients/vectors.json"):
@@ -73,6 +87,19 @@ class Vectors(unittest.TestCase):
             with self.subTest(case["name"]):
                 answer = _verifier.run(case["input"])
                 self.assertEqual("ok" if answer.get("trusted") else "{stage}/{reason}".format(**answer["error"]), case["verdict"])
+
+    def test_a_pin_is_decided_as_by_the_verifier(self) -> None:
+        # TLS checks the dates. Anybody can make virtual evidence for any key, so its content is not read.
+        not_checked = ("identity/expired", "evidence/node_key")
+        verdicts = set()
+        for case in cases("internal/verify/trust/testdata/vectors.json"):
+            question = case["input"]
+            applies = all(question.get(name) for name in ("pinned", "node_certificate", "responses")) and not question.get("policy")
+            if applies and case["verdict"] not in not_checked:
+                got = verdict_of_pin(question)
+                verdicts.add(got)
+                self.assertIn(got, (case["verdict"], None), case["name"])
+        self.assertLessEqual({None, "ok", "identity/changed", "identity/certificate", "identity/malformed", "evidence/downgrade"}, verdicts)
 
 
 class Cache(unittest.TestCase):

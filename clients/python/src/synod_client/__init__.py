@@ -17,6 +17,7 @@ from .errors import (
     ReceiptError,
     RequestError,
     StateError,
+    parse_error,
 )
 from .feed import Event
 from .receipts import Receipt, verify_cose_receipt, verify_json_receipt
@@ -50,6 +51,7 @@ __all__ = [
     "TxID",
     "connect",
     "connect_async",
+    "parse_error",
     "verify_consistency",
     "verify_cose_receipt",
     "verify_json_receipt",

@@ -11,6 +11,7 @@ from typing import Any, TypeVar
 from ._base_errors import ReceiptError
 
 SIZE_MAX = 1 << 20
+SAVED_MAX = 128 << 20  # of JSON that includes the largest response in base64
 
 #: The name of a file, or its content as bytes.
 File = str | os.PathLike[str] | bytes
@@ -42,12 +43,12 @@ def bounded(data: bytes, most: int = SIZE_MAX) -> bytes:
     return data
 
 
-def text(data: bytes | str) -> str:
+def text(data: bytes | str, most: int = SIZE_MAX) -> str:
     """Decodes a file as editors and PowerShell save it."""
     if isinstance(data, str):
         data = data.encode()
     try:
-        return bounded(data).decode("utf-16" if data[:2] in (b"\xff\xfe", b"\xfe\xff") else "utf-8").lstrip("\ufeff")
+        return bounded(data, most).decode("utf-16" if data[:2] in (b"\xff\xfe", b"\xfe\xff") else "utf-8").lstrip("\ufeff")
     except UnicodeError:
         raise ValueError("it is not text in UTF-8 or UTF-16") from None
 
@@ -59,10 +60,10 @@ def _unique(pairs: list[tuple[str, Any]]) -> dict[str, Any]:
     return value
 
 
-def document(data: bytes | str) -> dict[str, Any]:
+def document(data: bytes | str, most: int = SIZE_MAX) -> dict[str, Any]:
     """Reads a JSON object without repeated fields."""
     try:
-        return typed(json.loads(text(data), object_pairs_hook=_unique), dict, "the JSON")
+        return typed(json.loads(text(data, most), object_pairs_hook=_unique), dict, "the JSON")
     except RecursionError:
         raise ValueError("the JSON is nested too deeply") from None
 
@@ -75,6 +76,10 @@ def typed(value: object, kind: type[T], what: str) -> T:
 
 def field(of: Mapping[Any, Any], key: str | int, kind: type[T]) -> T:
     return typed(of.get(key), kind, f"field {key}")
+
+
+def optional(of: Mapping[Any, Any], key: str, kind: type[T]) -> T | None:
+    return None if of.get(key) is None else field(of, key, kind)
 
 
 def fields(value: object, required: Collection[str], optional: Collection[str] = ()) -> dict[str, Any]:

@@ -78,7 +78,7 @@ class Trust:
         if self.pinned is not None:
             question["pinned"] = self.pinned
         if state:
-            question["state"] = _parse.document(state.to_json())
+            question["state"] = state.to_dict()
         for _ in range(_ROUNDS_MAX + 1):
             answer = await runtime.offload(_run_verifier, question)
             if error := answer.get("error"):

@@ -1,5 +1,8 @@
 """Verifies COSE and JSON receipts. Nothing here uses the network."""
 
+from __future__ import annotations
+
+import json
 import re
 from collections.abc import Sequence
 from dataclasses import dataclass
@@ -40,6 +43,42 @@ class Receipt:
     claims_digest: bytes
     #: None for JSON receipts, which a node signs.
     root: SignedRoot | None
+
+    @classmethod
+    def parse(cls, text: bytes | str, service_certificate: bytes | str, *, endorsements: Sequence[bytes] = ()) -> Receipt:
+        """Reads what `to_json` has written, and verifies it again with the service's certificate in PEM. Raises ReceiptError."""
+        with _parse.malformed("the saved receipt"):
+            value = _parse.document(text, _parse.SAVED_MAX)
+        return cls.from_dict(value, service_certificate, endorsements=endorsements)
+
+    @classmethod
+    def from_dict(cls, value: object, service_certificate: bytes | str, *, endorsements: Sequence[bytes] = ()) -> Receipt:
+        """Is `parse` for decoded JSON."""
+        with _parse.malformed("the saved receipt"):
+            found = _parse.fields(value, ("version", "format", "data", "transaction_id", "claims_digest"))
+            data, digest = _parse.from_base64(found["data"]), _parse.digest(found["claims_digest"])
+        match found["format"]:
+            case "cose":
+                receipt = verify_cose_receipt(data, service_certificate, endorsements=endorsements, claims_digest=digest)
+            case "json":
+                receipt = verify_json_receipt(data, service_certificate, claims_digest=digest)
+            case _:
+                raise ReceiptError("the format of the saved receipt is neither cose nor json", "malformed")
+        if found["transaction_id"] != receipt.to_dict()["transaction_id"]:
+            raise ReceiptError(f"the receipt is for transaction {receipt.transaction_id}, but was saved with another ID", "transaction")
+        return receipt
+
+    def to_dict(self) -> dict[str, Any]:
+        return {
+            "version": 1,
+            "format": "cose" if self.root else "json",
+            "data": _parse.to_base64(self.data),
+            "transaction_id": str(self.transaction_id) if self.transaction_id else None,
+            "claims_digest": self.claims_digest.hex(),
+        }
+
+    def to_json(self) -> str:
+        return json.dumps(self.to_dict())
 
 
 @dataclass(frozen=True)

@@ -122,13 +122,21 @@ class Fork:
     def parse(cls, text: bytes | str) -> Fork:
         """Reads a fork file. It verifies nothing."""
         with _parse.malformed("the fork file"):
-            found = _parse.fields(_parse.document(text), ("version", "older", "newer", "proof"))
+            return cls.from_dict(_parse.document(text))
+
+    @classmethod
+    def from_dict(cls, value: object) -> Fork:
+        """Is `parse` for decoded JSON."""
+        with _parse.malformed("the fork file"):
+            found = _parse.fields(value, ("version", "older", "newer", "proof"))
         return cls(SignedRoot.from_dict(found["older"]), SignedRoot.from_dict(found["newer"]), parse_proof(found["proof"]))
+
+    def to_dict(self) -> dict[str, Any]:
+        return {"version": 1, "older": self.older.to_dict(), "newer": self.newer.to_dict(), "proof": [item.hex() for item in self.proof]}
 
     def to_json(self) -> str:
         """Returns the fork file."""
-        proof = [item.hex() for item in self.proof]
-        return json.dumps({"version": 1, "older": self.older.to_dict(), "newer": self.newer.to_dict(), "proof": proof})
+        return json.dumps(self.to_dict())
 
     def verify(self, service_certificate: bytes | str, endorsements: Sequence[bytes] = ()) -> None:
         """Returns if this proves a fork. Otherwise it raises ReceiptError."""

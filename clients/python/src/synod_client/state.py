@@ -5,6 +5,7 @@ from __future__ import annotations
 import json
 from dataclasses import dataclass
 from functools import lru_cache
+from typing import Any
 
 from . import _parse, _x509
 from .errors import ReceiptError, StateError
@@ -31,7 +32,15 @@ class State:
     def parse(cls, text: bytes | str) -> State:
         """Reads JSON, or raises StateError."""
         try:
-            found = _parse.fields(_parse.document(text), ("version", "service_certificate"), ("previous", "hardware", "root"))
+            return cls.from_dict(_parse.document(text))
+        except ValueError as error:
+            raise StateError(f"the state is damaged: {error}", "state") from None
+
+    @classmethod
+    def from_dict(cls, value: object) -> State:
+        """Is `parse` for decoded JSON."""
+        try:
+            found = _parse.fields(value, ("version", "service_certificate"), ("previous", "hardware", "root"))
             listed = [] if found.get("previous") is None else _parse.field(found, "previous", list)
             state = cls(
                 _x509.pem(_x509.service(_parse.field(found, "service_certificate", str))),
@@ -45,9 +54,12 @@ class State:
             raise StateError(f"the state is damaged: {error}", "state") from None
         return state
 
+    def to_dict(self) -> dict[str, Any]:
+        value = {"version": 1, "service_certificate": self.service_certificate, "previous": list(self.previous), "hardware": self.hardware}
+        return value | ({"root": self.root.to_dict()} if self.root else {})
+
     def to_json(self) -> str:
-        value = {"version": 1, "service_certificate": self.service_certificate, "previous": self.previous, "hardware": self.hardware}
-        return json.dumps(value | ({"root": self.root.to_dict()} if self.root else {}))
+        return json.dumps(self.to_dict())
 
 
 @lru_cache(maxsize=16)  # not cached_property: before Python 3.12 it has a lock, which a forked child could inherit held
