@@ -47,7 +47,9 @@ class _Channel:
 
 class _Semaphore:
     def __init__(self, size: int) -> None:
-        self._semaphore = anyio.Semaphore(size, fast_acquire=True)
+        # Unlike asyncio's, this one yields to the loop even when it is free. So a burst of calls passes
+        # the session's check one by one, and does not verify all its signatures in one turn of the loop.
+        self._semaphore = anyio.Semaphore(size)
 
     async def acquire(self, seconds: float) -> bool:
         with anyio.move_on_after(seconds):

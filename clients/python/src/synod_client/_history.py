@@ -5,7 +5,7 @@ from dataclasses import replace
 from typing import NoReturn
 
 from . import _parse
-from ._attempt import Refused, Unavailable
+from ._attempt import Deadline, Refused, Unavailable
 from ._process import PerProcess, new_lock
 from ._runtime import Runtime
 from ._state_file import StateFile
@@ -28,6 +28,7 @@ class History:
         self._file = file
         self._covered = state  # a content of the file that our state is known to extend
         self._failure: HistoryError | None = None
+        self._advancing = runtime.semaphore(1)
         self._largest: SignedRoot | None = None  # among the roots of receipts; perhaps not yet compared
         self.state = state
 
@@ -62,46 +63,48 @@ class History:
                 self._fail("rollback", f"it ends at {seen.transaction_id}, but had reached {known.transaction_id}", known, seen)
         return seen, proof
 
-    async def add(self, get: Get, seen: SignedRoot, since: int, proof: Sequence[bytes] | None) -> None:
+    async def add(self, get: Get, deadline: Deadline, seen: SignedRoot, since: int, proof: Sequence[bytes] | None) -> None:
         """Takes the verified root of a receipt. `proof` connects it with the size `since`."""
         if self._largest is None or seen.size > self._largest.size:
             self._largest = seen
+        if since < self.size < seen.size:
+            await self._advance_past(get, deadline, seen)
         await self._accept(get, seen, since, proof, None, of_receipt=True)
         await self._save(get)
+
+    async def _advance_past(self, get: Get, deadline: Deadline, seen: SignedRoot) -> None:
+        """Lets one of the concurrent calls move the root for all. If n calls each tried to, they would need up to n * n proofs."""
+        acquired = await self._advancing.acquire(deadline.left())
+        if not acquired:
+            raise Unavailable("another call is still checking the history", routine=True)
+        try:
+            largest = self._largest
+            if largest and largest.signer == seen.signer and self.size < seen.size:
+                await self._accept(get, largest, 0, None, None, of_receipt=True)
+        finally:
+            self._advancing.release()
 
     async def _accept(
         self, get: Get, seen: SignedRoot, since: int, proof: Sequence[bytes] | None, identity: State | None, of_receipt: bool = False
     ) -> None:
         while True:
-            accepted = await self._try_accept(get, seen, since, proof, identity, of_receipt)
-            if accepted:
+            known = self.root
+            if known:
+                await self._compare(get, known, seen, proof if since == known.size else None, of_receipt)
+            with self._lock.get():
+                self.refuse_if_failed()
+                # Whatever extends `known` also extends an older root. A newer one must be compared again.
+                newer = known is None or seen.size > known.size or (seen.size == known.size and seen.signer != known.signer)
+                if newer and self.root is not known:
+                    continue
+                base = identity or self.state
+                assert base is not None  # a sync comes first
+                root = seen if newer else self.root
+                assert root is not None
+                if {seen.signer, root.signer} != {base.fingerprint}:
+                    raise Unavailable("the service's identity has changed during the request")
+                self.state = replace(base, root=root)
                 return
-            # If each of n concurrent calls moved the root only to its own, they would need n * n proofs. So move it past all of them.
-            largest = self._largest
-            if largest and largest.size > seen.size > self.size and largest.signer == seen.signer:
-                await self._try_accept(get, largest, 0, None, None, of_receipt=True)
-
-    async def _try_accept(
-        self, get: Get, seen: SignedRoot, since: int, proof: Sequence[bytes] | None, identity: State | None, of_receipt: bool
-    ) -> bool:
-        """Returns False if another call has moved the root during the comparison."""
-        known = self.root
-        if known:
-            await self._compare(get, known, seen, proof if since == known.size else None, of_receipt)
-        with self._lock.get():
-            self.refuse_if_failed()
-            # Whatever extends `known` also extends an older root. A newer one must be compared again.
-            newer = known is None or seen.size > known.size or (seen.size == known.size and seen.signer != known.signer)
-            if newer and self.root is not known:
-                return False
-            base = identity or self.state
-            assert base is not None  # a sync comes first
-            root = seen if newer else self.root
-            assert root is not None
-            if {seen.signer, root.signer} != {base.fingerprint}:
-                raise Unavailable("the service's identity has changed during the request")
-            self.state = replace(base, root=root)
-            return True
 
     async def _save(self, get: Get) -> None:
         """Brings the file up to date. What another process has saved is replaced only by a root that provably extends it."""

@@ -43,7 +43,7 @@ async def _verify(history: History, node: Node, tx: TxID, digest: bytes | None, 
     if signature.kid == node.identity.fingerprint.encode():
         receipt = verify_cose_receipt(data, node.identity.service_certificate, transaction_id=tx, claims_digest=digest)
         assert receipt.root is not None
-        await history.add(node.get, receipt.root, since, proof)
+        await history.add(node.get, node.deadline, receipt.root, since, proof)
         return receipt
     # Only the JSON receipt includes the endorsements of an earlier key. That key may also have signed
     # transactions that the recovery has lost, so the known root must include this one.
