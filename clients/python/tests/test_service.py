@@ -1,6 +1,5 @@
-"""The client against a service that fails and lies."""
+"""The client against a service that fails and lies. What all clients share is in e2e/clients/testdata/protocol.json."""
 
-import base64
 import json
 import logging
 import subprocess
@@ -45,14 +44,6 @@ def says(response: Response) -> Lie:
     return lambda _, honest: response
 
 
-def with_headers(changes: dict[str, str | None]) -> Lie:
-    def lie(_: Request, honest: Honest) -> Response:
-        response = honest()
-        return replace(response, headers={name: value for name, value in (response.headers | changes).items() if value is not None})
-
-    return lie
-
-
 class Case(unittest.TestCase):
     def setUp(self) -> None:
         directory = tempfile.TemporaryDirectory()
@@ -95,19 +86,6 @@ class Writes(Case):
         self.assertEqual(synod_client.State.parse(self.file.read_bytes()).root, result.receipt.root)
         self.assertEqual(service.receipt("2.6").claims_digest, result.receipt.claims_digest)
 
-    def test_retries_keep_the_key_and_the_first_size(self) -> None:
-        self.liar.lies["/app/write"] = first(
-            lost,
-            says(refusal(503, "PrimaryNotFound")),
-            says(refusal(504, "GatewayTimeout")),
-            says(refusal(500, "SessionConsistencyLost")),
-            with_headers({"x-synod-status": "Pending"}),
-            with_headers({"x-synod-status": "Invalid"}),
-        )
-        self.assertTrue(self.connect().write("/app/write").replayed)
-        sent = [(request.headers["idempotency-key"], request.headers["x-synod-retry"]) for request in self.liar.seen("/app/write")]
-        self.assertEqual(sent, [(*self.liar.keys, "5")] * 7)
-
     def test_an_unknown_outcome_can_be_resumed(self) -> None:
         service = self.connect()
         self.liar.lies["/app/write"] = first(lost, lost)
@@ -115,30 +93,6 @@ class Writes(Case):
             error = self.fails(CommitError, "timeout", service.write, "/app/write")
         self.assertTrue(service.write("/app/write", resume=error).replayed)
         self.assertEqual((list(self.liar.keys), self.liar.requests[-1].headers["x-synod-retry"]), ([error.idempotency_key], "5"))
-
-    def test_a_refusal_after_a_lost_response_is_no_outcome(self) -> None:
-        service = self.connect()
-        for status, code in (410, "IdempotencyKeyExpired"), (401, "InvalidAuthenticationInfo"):
-            self.liar.lies["/app/write"] = first(lost, says(refusal(status, code)))
-            self.fails(CommitError, code, service.write, "/app/write")
-        self.liar.lies["/app/write"] = first(says(refusal(410, "IdempotencyKeyExpired")))
-        self.assertFalse(service.write("/app/write").replayed)
-
-    def test_the_response_to_another_request_counts_as_lost(self) -> None:
-        def named(request: Request, honest: Honest) -> Response | None:
-            return with_headers({"x-synod-request-key": request.headers["idempotency-key"]})(request, honest)
-
-        def for_another(request: Request, honest: Honest) -> Response | None:
-            request.headers["idempotency-key"] = "secret-of-another"
-            return named(request, honest)
-
-        service = self.connect()
-        self.liar.lies = {"/app/write": first(for_another, named, for_another), "/app/read": first(for_another, named)}
-        self.assertEqual(service.write("/app/write", idempotency_key="own").json(), self.liar.keys["own"])
-        self.assertEqual(len({request.port for request in self.liar.seen("/app/write")}), 2)
-        self.assertRegex(service.read("/app/read").headers["x-synod-request-key"], "^[0-9a-f]{32}$")
-        with self.expires_after("/app/write", 3):
-            self.fails(CommitError, "timeout", service.write, "/app/write")
 
     def test_a_retry_sends_the_same_content(self) -> None:
         service = self.connect()
@@ -182,31 +136,6 @@ class Writes(Case):
         self.assertFalse(service.write("/app/read").wrote)
         self.assertEqual(service.read("/app/read").json(), 5)
         self.fails(ReceiptError, "claims", service.write, "/app/read", claims=b"")
-
-    def test_missing_proofs_are_fetched(self) -> None:
-        self.liar.lies["/app/write"] = with_headers({"x-synod-cose-receipt": None, "x-synod-consistency-proof": None})
-        self.liar.lies["/node/receipt/cose"] = first(says(Response(202)))
-        self.assertTrue(self.connect().write("/app/write").wrote)
-        self.assertEqual(len(self.liar.seen("/app/write")), 1)
-
-    def test_false_receipts(self) -> None:
-        service, stranger = self.connect(), self.another()
-        stranger.grow(20)
-        good = self.liar.receipt(3)
-        receipts = [
-            ("transaction", good),
-            ("bad_signature", good[:-1] + bytes([good[-1] ^ 1])),
-            ("malformed", good + b"\0"),
-            ("wrong_service", stranger.receipt(9)),
-        ]
-        for kind, receipt in receipts:
-            self.liar.lies["/app/write"] = with_headers({"x-synod-cose-receipt": base64.b64encode(receipt).decode()})
-            self.fails(ReceiptError, kind, service.write, "/app/write")
-        self.liar.lies["/app/write"] = with_headers({"x-synod-status": None})
-        self.fails(ReceiptError, "malformed", service.write, "/app/write")
-        self.liar.lies.clear()
-        self.fails(ReceiptError, "claims", service.write, "/app/write", 1, claims=b"2")
-        self.assertEqual(service.state.root and service.state.root.size, 5)
 
     def test_threads_share_a_client(self) -> None:
         service = self.connect()
@@ -440,11 +369,6 @@ class Identities(Case):
         self.file.write_text(forged.to_json())
         for state in forged, self.file:
             self.fails(StateError, "state", self.connect, state=state)
-
-    def test_the_first_certificate_is_the_pin(self) -> None:
-        own, other = self.liar.identity, Identity()
-        self.fails(IdentityError, "changed", self.connect, service_certificate=other.pem + own.pem)
-        self.assertEqual(self.connect(service_certificate=own.pem + other.pem).trusted, own.fingerprint)
 
     def test_an_empty_value_switches_no_check_off(self) -> None:
         empty = self.directory / "empty"
