@@ -9,9 +9,9 @@ from concurrent.futures import ThreadPoolExecutor
 from unittest import mock
 
 from liar import Response
-from test_service import Case, first, says
+from test_service import Case, first, lost, says
 
-from synod_client import ConnectError, Token, _http, _log, connect_async
+from synod_client import ConnectError, Token, _http, _log, _session, connect_async
 
 
 class Logging(Case):
@@ -24,7 +24,7 @@ class Logging(Case):
             child.kill()
         self.assertRegex(line, f"{self.liar.server.server_port}.*Connection refused")
         with self.assertLogs("synod_client", "WARNING") as logs, self.assertRaises(ConnectError):
-            asyncio.run(connect_async(self.liar.url, service_certificate=self.liar.identity.pem, timeout=1))
+            asyncio.run(connect_async(self.liar.url, service_certificate=self.liar.identity.pem, timeout=2))
         self.assertIn("Connection refused", logs.output[0])
 
     def test_a_silent_host_is_logged_while_the_attempt_goes_on(self) -> None:
@@ -46,6 +46,12 @@ class Logging(Case):
                 connecting.result()
             self.assertEqual(log.call_args_list[0].args[-1], "no response for 0.05 s")
 
+    def test_a_quick_retry_gets_no_warning(self) -> None:
+        service = self.connect()
+        self.liar.lies["/app/write"] = first(lost)
+        with mock.patch.object(_session, "_QUIET_SECONDS", 30), self.assertNoLogs("synod_client", "WARNING"):
+            self.assertTrue(service.write("/app/write").replayed)
+
     def test_no_flood_and_nothing_private(self) -> None:
         service = self.connect(auth=Token("PRIVATE"))
         self.liar.lies["/app/write"] = first(
@@ -55,7 +61,11 @@ class Logging(Case):
             says(Response(307, b"", {"location": self.liar.url.replace("https", "http") + "/?PRIVATE"})),
             says(Response(200, b"", {"no header": "PRIVATE"})),
         )
-        with mock.patch.object(_log, "_REPEAT_SECONDS", 600), self.assertLogs(level="DEBUG") as logs:
+        with (
+            mock.patch.object(_session, "_QUIET_SECONDS", 1e-9),
+            mock.patch.object(_log, "_REPEAT_SECONDS", 600),
+            self.assertLogs(level="DEBUG") as logs,
+        ):
             service.write("/app/write", "PRIVATE", params={"a": "PRIVATE"}, idempotency_key="PRIVATE")
         own = [record for record in logs.records if record.name == "synod_client"]
         self.assertEqual([record.levelname for record in own], ["WARNING", *["DEBUG"] * 4, "INFO"])

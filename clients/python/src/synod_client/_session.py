@@ -23,6 +23,7 @@ from .txid import TxID
 
 TRUST_SECONDS = 600
 SYNC_SECONDS = 60
+_QUIET_SECONDS = 1.0  # a failure that a quick retry mends is no outage, and gets no warning
 _PAUSE_MIN, _PAUSE_MAX = 0.01, 1.0
 
 T = TypeVar("T")
@@ -99,6 +100,7 @@ class Session:
     async def run(self, deadline: Deadline, attempt: Callable[[Node], Awaitable[T]]) -> T:
         """Repeats `attempt` at one node after the other, until it does not raise Unavailable."""
         pause, failures, reason = _PAUSE_MIN, 0, ""
+        quiet = Deadline(min(_QUIET_SECONDS, deadline.seconds / 2))
         refusal: IdentityError | EvidenceError | None = None
         while True:
             self.refuse_if_ended()
@@ -115,7 +117,7 @@ class Session:
                 raise ConnectError(str(error), "too_large") from None
             except Unavailable as error:
                 self.refuse_if_ended()
-                self.log.failed(url, error.cause, error.routine)
+                self.log.failed(url, error.cause, routine=error.routine or quiet.left() > 0)
                 if deadline.left() or not reason:
                     reason = f"{url.netloc.decode()}: {error}"
                 if isinstance(error, Unverified):
