@@ -2,6 +2,7 @@ package monitorcmd
 
 import (
 	"bytes"
+	"crypto/tls"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -21,6 +22,7 @@ import (
 	"synod/client"
 	"synod/internal/cli/command"
 	"synod/internal/crypto/attest"
+	"synod/internal/lab/fakeledger"
 	"synod/internal/store/founding"
 	"synod/internal/store/tables"
 	"synod/receipt"
@@ -161,5 +163,40 @@ func TestWebhookIsRetriedByTheNextRunAndStaysSecret(t *testing.T) {
 	stored, err := os.ReadFile(dir.path(webhookFile))
 	if all := printed.String() + string(stored); err != nil || !strings.Contains(all, "502") || strings.Contains(all, "hidden") || strings.Contains(all, "QUJD") {
 		t.Errorf("got %s, %v, want the failure without the webhook's secrets", all, err)
+	}
+}
+
+func TestConfirmedKeyReplacesThePolicysKeysForOneCommand(t *testing.T) {
+	l := fakeledger.New()
+	node := httptest.NewUnstartedServer(l)
+	node.TLS = &tls.Config{MinVersion: tls.VersionTLS12, Certificates: []tls.Certificate{l.ID.Node}}
+	node.StartTLS()
+	defer node.Close()
+	policy := filepath.Join(t.TempDir(), "policy.json")
+	text := fmt.Appendf(nil, `{"format": "synod attestation policy 1", "service_keys": [{"value": %q}],
+		"virtual": {"host_data": [{"value": %q}], "measurements": [{"value": %q}]}}`, strings.Repeat("0", 64), fakeledger.Code, attest.VirtualMeasurement)
+	if err := os.WriteFile(policy, text, 0o600); err != nil {
+		t.Fatal(err)
+	}
+	a := &acceptance{service: &service{env: &command.Env{}, policy: policy, timeout: time.Minute}}
+	if _, err := a.connect(t.Context(), node.URL, nil); client.StageOf(err) != client.StageIdentity {
+		t.Fatalf("before the confirmation: got %v, want a refusal", err)
+	}
+	if err := a.trustConfirmed([]byte(l.ID.Cert)); err != nil || !strings.Contains(a.next, l.ID.Fingerprint()+" into service_keys") {
+		t.Fatalf("got %q, %v, want the change to the policy", a.next, err)
+	}
+	confirmed, err := a.connect(t.Context(), node.URL, nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	confirmed.Close()
+}
+
+func TestOnlyACleanPollUnderATrustedKeyIsVerified(t *testing.T) {
+	key := new("key")
+	for i, s := range []status{{Proven: true, Trusted: key}, {Proven: true}, {Trusted: key}, {Proven: true, Trusted: key, Alerts: []alert{{}}}} {
+		if text := s.text(); strings.Contains(text, "verified") != (i == 0) {
+			t.Errorf("%+v: got %q", s, text)
+		}
 	}
 }
