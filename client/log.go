@@ -14,6 +14,8 @@ import (
 )
 
 const (
+	// quietTime is how long a call may fail without a warning. What a quick retry mends is no outage.
+	quietTime = time.Second
 	// silenceTime is how long a Service waits for a node before it warns.
 	silenceTime = 3 * time.Second
 	// warningInterval is the shortest time between two warnings of a Service.

@@ -133,6 +133,7 @@ func (s *Service) persist(ctx context.Context, unreachedMax int, attempt func(co
 	ctx, cancel := context.WithTimeout(ctx, s.o.callTimeout)
 	defer cancel()
 	var last *ConnectionError
+	began := time.Now()
 	for failures, unreached := 0, 0; ; failures++ {
 		node, err := s.ready(ctx)
 		if err == nil && attempt != nil {
@@ -146,7 +147,7 @@ func (s *Service) persist(ctx context.Context, unreachedMax int, attempt func(co
 		if ctx.Err() == nil || last == nil {
 			last = failed // else it only says that the time is over
 		}
-		if ctx.Err() == nil {
+		if ctx.Err() == nil && time.Since(began) >= quietTime {
 			s.logFailure(ctx, s.nodes[node], failed.Err)
 		}
 		s.noteFailure(node, failed)

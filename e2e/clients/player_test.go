@@ -32,6 +32,8 @@ type response struct {
 	// Connection is "close" for no response, "cut" for half a body, or "hold" until the client has warned.
 	Connection string `json:"connection"`
 	Always     bool   `json:"always"` // also for all later requests
+	// UntilWarning is Always, until the client has warned.
+	UntilWarning bool `json:"until_warning"`
 }
 
 // player is a node that plays the responses of a scenario, and is honest when they are used up.
@@ -94,7 +96,8 @@ func (p *player) next(r *http.Request) response {
 	// Clients may differ in how often they sync before a call, so the script begins with the call.
 	if left := p.responses[path]; len(left) > 0 && (isCall || len(p.calls) > 0) {
 		step = left[0]
-		if !step.Always {
+		stays := step.Always || (step.UntilWarning && !strings.Contains(p.warnings.String(), r.Host))
+		if !stays {
 			p.responses[path] = left[1:]
 		}
 	}

@@ -33,8 +33,7 @@ type scenario struct {
 		Outcome  string `json:"outcome"`  // written, replayed, unwritten, or the stage of an error
 		Kind     string `json:"kind"`     // of a history error
 		Writes   int    `json:"writes"`   // in the ledger that the node has at the end
-		Requests int    `json:"requests"` // to the application
-		Warns    bool   `json:"warns"`
+		Requests *int   `json:"requests"` // to the application; absent if it depends on the pauses
 	} `json:"want"`
 }
 
@@ -94,16 +93,16 @@ func (s *scenario) run(t *testing.T, c caller, p *player) {
 		r = c.try(call)
 	}
 	requests, writes := p.play(nil), p.ledger.Load().Calls()
-	if r.outcome() != s.Want.Outcome || writes != s.Want.Writes || requests != s.Want.Requests {
+	if r.outcome() != s.Want.Outcome || writes != s.Want.Writes {
 		t.Fatalf("got %s (%v) after %d writes and %d requests, want %+v", r.outcome(), r.Error, writes, requests, s.Want)
+	}
+	if want := s.Want.Requests; want != nil && requests != *want {
+		t.Errorf("got %d requests, want %d", requests, *want)
 	}
 	if r.Wrote && (r.TransactionID != "2.5" || !slices.Equal(r.Receipt, p.ledger.Load().Receipt(5))) {
 		t.Errorf("got transaction %s, want 2.5 with its receipt", r.TransactionID)
 	}
 	s.checkNextCall(t, c, p, call)
-	if s.Want.Warns {
-		log.await(t, p.Listener.Addr().String())
-	}
 	if text := strings.ReplaceAll(log.String(), os.TempDir(), ""); strings.Contains(text, "private") {
 		t.Errorf("the log has the query, the body, the token or an error's message:\n%s", text)
 	}

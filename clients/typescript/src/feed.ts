@@ -34,6 +34,7 @@ export async function* follow(caller: Caller, path: string, options: FollowOptio
   const target = withParams(path, options.params)
   let since = options.since === undefined ? undefined : parseTxID(options.since)
   let ahead: number | undefined // since when nodes have not known `since`
+  let brokeAt = 0
   for (let failures = 0; !options.signal?.aborted; failures++) {
     const node = session.node
     const silence = new Deadline(silenceMax, options.signal)
@@ -62,6 +63,8 @@ export async function* follow(caller: Caller, path: string, options: FollowOptio
       ahead = lags ? (ahead ?? Date.now()) : undefined
       const error = lags && Date.now() - (ahead ?? 0) < session.setup.timeout ? new Again(thrown.message) : thrown
       if (!(error instanceof Again)) throw error
+      if (failures === 0) brokeAt = performance.now()
+      if (!options.signal?.aborted) session.report(node, error, brokeAt)
       session.failed(node, error)
       await backOff(failures + 3, error, options.signal ?? new AbortController().signal)
     } finally {

@@ -7,6 +7,8 @@ export interface Logger {
   warn(message: string): void
 }
 
+// What a quick retry mends is no outage.
+const quietTime = 1000
 const silenceTime = 3000
 const warningInterval = 5000
 
@@ -15,7 +17,9 @@ export class OutageLog {
 
   constructor(private readonly logger: Logger) {}
 
-  failed(node: URL, { cause, message }: Again): void {
+  /** `began` is the time of the first attempt, from performance.now. */
+  failed(node: URL, { cause, message }: Again, began: number): void {
+    if (performance.now() - began < quietTime) return
     // An application's message can quote the request. A 202 is no failure: the node prepares the response.
     if (!(cause instanceof RequestError)) this.#warn(node, message)
     else if (cause.status !== 202)

@@ -115,6 +115,7 @@ export class Session {
   ): Promise<T> {
     const deadline = new Deadline(limits.timeout ?? this.setup.timeout, limits.signal)
     const { signal } = deadline
+    const began = performance.now()
     let last: Again | undefined
     try {
       for (let failures = 0; ; failures++) {
@@ -125,6 +126,7 @@ export class Session {
         } catch (error) {
           if (!(error instanceof Again)) throw error
           if (!signal.aborted || !last) last = error // the deadline is not the cause
+          if (!signal.aborted) this.report(node, error, began)
           this.failed(node, error)
           await backOff(failures, error, signal)
           if (signal.aborted || enough?.(error)) throw giveUp(last)
@@ -135,6 +137,10 @@ export class Session {
     }
   }
 
+  report(node: URL, failure: Again, began: number): void {
+    if (!this.#ended) this.setup.log?.failed(node, failure, began)
+  }
+
   watched<T>(node: URL, work: Promise<T>): Promise<T> {
     this.setup.log?.watch(node, work)
     return work
@@ -142,7 +148,6 @@ export class Session {
 
   /** After a failure, the next request may reach another service. So it has to sync first. */
   failed(node: URL, failure: Again): void {
-    if (!this.#ended) this.setup.log?.failed(node, failure)
     this.#failures++
     this.#syncedAt = undefined
     if (failure.details.untrusted) this.#trusted = undefined

@@ -360,11 +360,18 @@ test('results and errors survive JSON', async t => {
   assert.deepEqual([name, stage, message, response.status], ['RequestError', 'request', 'ResourceNotFound', 404])
 })
 
-test('the logger gets one warning for many failures, and cannot end a write', async t => {
+test('the logger gets one warning for an outage and none for a quick retry, and cannot end a write', async t => {
   const warn = t.mock.fn(assert.fail)
   const { mock, client } = await open(t, { logger: { warn } })
-  t.mock.method(performance, 'now', () => 0)
-  mock.lies['/app/write'] = inTurn(drop, drop, drop)
+  let now = 0
+  t.mock.method(performance, 'now', () => now)
+  mock.lies['/app/write'] = inTurn(drop)
+  await client.write('/app/write')
+  assert.equal(warn.mock.callCount(), 0)
+  const dropLate = () => {
+    now += 1000
+  }
+  mock.lies['/app/write'] = inTurn(dropLate, dropLate, dropLate)
   await client.write('/app/write')
   assert.equal(warn.mock.callCount(), 1)
 })
