@@ -1,0 +1,104 @@
+package launcher
+
+import (
+	"context"
+	"errors"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"synod/client"
+	"synod/constitutions"
+	"synod/internal/node/tee"
+	"synod/serve"
+)
+
+// TestMain makes this binary a node if it is started as "synod node".
+func TestMain(m *testing.M) {
+	if len(os.Args) > 1 && os.Args[1] == "node" {
+		os.Exit(serve.Run(nil, os.Args[2:], os.Stdout))
+	}
+	m.Run()
+}
+
+func check(t *testing.T, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
+func newService(t *testing.T) (context.Context, *Service) {
+	t.Helper()
+	s, err := NewService(t.TempDir(), 2, constitutions.Default(), Options{Env: []string{tee.VirtualEnv}})
+	check(t, err)
+	ctx, cancel := context.WithTimeout(t.Context(), 2*time.Minute)
+	t.Cleanup(func() {
+		cancel()
+		_ = s.Stop()
+	})
+	return ctx, s
+}
+
+func TestServiceOpensGrowsAndRecovers(t *testing.T) {
+	ctx, s := newService(t)
+	first, err := s.Start(ctx)
+	check(t, err)
+	early, err := s.Join(ctx, first)
+	check(t, err)
+	check(t, s.Open(ctx))
+	late, err := s.Join(ctx, first)
+	check(t, err)
+	check(t, s.Trust(ctx, late))
+	check(t, late.Ready(ctx, ReadyForUsers))
+	written, err := s.Commit(ctx, client.Action{Name: "trigger_ledger_chunk"})
+	check(t, err)
+
+	first.Kill()
+	check(t, early.Pause())
+	_, err = s.Recover(ctx, filepath.Join(first.Dir, "ledger"))
+	check(t, err)
+	if first.ExitCode() != -1 || early.ExitCode() != 0 {
+		t.Errorf("got exit codes %d and %d, want -1 for the killed node and 0 for the paused one", first.ExitCode(), early.ExitCode())
+	}
+	check(t, s.Open(ctx))
+	check(t, s.Client.WaitCommitted(ctx, written.TxID))
+	check(t, s.Stop())
+}
+
+func TestWaitingEndsWithTheNode(t *testing.T) {
+	ctx, s := newService(t)
+	_, err := s.Start(ctx, func(c Config) { c.Set("ledger.chunk_size", "huge") })
+	if !errors.Is(err, ErrEnded) {
+		t.Fatalf("got %v, want %v", err, ErrEnded)
+	}
+	n := s.Nodes[0]
+	if tail := n.LogTail(2048); n.ExitCode() != 105 || !strings.Contains(tail, "chunk_size") {
+		t.Errorf("got exit code %d and %q, want 105 and the name of the key", n.ExitCode(), tail)
+	}
+	n.Kill()
+	if s.Stop() == nil {
+		t.Error("got no error from Stop, want the failure from before Kill")
+	}
+}
+
+func TestStopKillsANodeThatStays(t *testing.T) {
+	ctx, s := newService(t)
+	s.Options.StopTimeout = time.Millisecond
+	n, err := s.Start(ctx, func(c Config) { c.Set("ignore_first_sigterm", true) })
+	check(t, err)
+	if err := n.Stop(); err == nil || n.ExitCode() != -1 {
+		t.Errorf("got %v and exit code %d, want a killed node", err, n.ExitCode())
+	}
+}
+
+func TestSetLeavesSharedObjectsAlone(t *testing.T) {
+	shared := object{"directory": "a"}
+	c := Config{"ledger": shared}
+	c.Set("ledger.chunk_size", "1MB")
+	if len(shared) != 1 || c.Get("ledger.directory") != "a" || c.Get("ledger.chunk_size") != "1MB" || c.Get("no.key") != nil {
+		t.Errorf("got %v and %v, want the new key only in the first", c, shared)
+	}
+}
