@@ -67,9 +67,13 @@ func digestOf(path string) ([]byte, error) {
 	return h.Sum(nil), err
 }
 
-// openChunk opens a file, and updates its size: a running node may have completed it since it was listed.
+// openChunk opens a file, and updates its size and path: a running node may have committed it since it was listed.
 func openChunk(c *ledger.Chunk) (*os.File, *ledger.Scanner, error) {
 	f, err := hostfile.Open(c.File, os.O_RDONLY)
+	if errors.Is(err, os.ErrNotExist) && !c.Committed {
+		c.File = committedName(*c)
+		f, err = hostfile.Open(c.File, os.O_RDONLY)
+	}
 	if err != nil {
 		return nil, nil, fmt.Errorf("open chunk: %w", err)
 	}
@@ -83,6 +87,18 @@ func openChunk(c *ledger.Chunk) (*os.File, *ledger.Scanner, error) {
 		return nil, nil, errors.Join(inFile(err, c.File), f.Close())
 	}
 	return f, s, nil
+}
+
+// committedName returns the path that an open file has after its node has committed it, or else its old path.
+func committedName(open ledger.Chunk) string {
+	dir := filepath.Dir(open.File)
+	files, _ := os.ReadDir(dir) // after a failure, the caller reports the old path as missing
+	for _, f := range files {
+		if name, ok := ledger.ParseName(f.Name()); ok && name.Start == open.First && name.Committed && !name.Ignored {
+			return filepath.Join(dir, f.Name())
+		}
+	}
+	return open.File
 }
 
 // tailMax is the size of the part of a file, in bytes, that is searched for entries after

@@ -170,6 +170,20 @@ func TestFileThatChangesAfterTheVerificationIsNotVisited(t *testing.T) {
 	wantError(t, err, "has changed while it was read")
 }
 
+func TestNodeCommitsAFileBetweenTheTwoReads(t *testing.T) {
+	dir, visited := copyLedger(t), 0
+	_, err := Inspect(t.Context(), Options{Visit: func(Entry) error {
+		visited++
+		if visited > 1 {
+			return nil
+		}
+		return os.Rename(filepath.Join(dir, "ledger_156"), filepath.Join(dir, "ledger_156-157.committed"))
+	}}, dir)
+	if err != nil || visited != 157 {
+		t.Errorf("got %d entries and %v, want 157", visited, err)
+	}
+}
+
 func TestNoFileHidesBehindAnother(t *testing.T) {
 	dir, other := copyLedger(t), copyLedger(t)
 	inspect := func(dirs ...string) error {
