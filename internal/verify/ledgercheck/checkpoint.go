@@ -96,7 +96,7 @@ func (d *reader) resume(from *Checkpoint) (err error) {
 		Entries: uint64(from.After.SeqNo), SizeBytes: from.SizeBytes, Views: slices.Clip(from.Views),
 		Signatures: from.Signatures, COSESignatures: from.COSESignatures,
 	}
-	d.hadCOSE = from.COSESignatures > 0
+	d.cose.inPrevious = from.COSESignatures > 0
 	return nil
 }
 

@@ -31,7 +31,7 @@ type reader struct {
 	midway     bool           // a part begins after the first entry, so nodes and service are not known
 	signatures signatures
 	seen       Signed      // counts all entries so far; a copy goes with each signature
-	hadCOSE    bool        // the previous signature has the service's COSE signature
+	cose       coseHistory // of the signatures so far
 	signer     signer      // of the previous signature
 	next       *Checkpoint // of the last committed file so far
 
@@ -196,12 +196,9 @@ func (d *reader) entry(c *ledger.Chunk, at, end int64, e *ledger.Entry) error {
 
 // signature starts the verification of a signature, which follows the entry previous.
 func (d *reader) signature(j *job, previous synod.TxID) {
-	// Only the COSE signature covers the transaction's ID, and a forger can remove it from the last signature.
-	// CCF before 6.0 wrote none. So a signature without one can end a ledger only if it agrees with the entries that
-	// it covers: the signature before it has none either, and the view is the same.
 	hasCOSE := j.check.HasCOSE()
-	j.mayEnd = hasCOSE || (!d.hadCOSE && j.check.TxID.View == previous.View)
-	d.hadCOSE = hasCOSE
+	j.mayEnd = hasCOSE || d.cose.mayLack(j.check.TxID.View, previous.View)
+	d.cose.record(j.check.TxID.View, hasCOSE)
 
 	d.seen.Signatures++
 	if hasCOSE {

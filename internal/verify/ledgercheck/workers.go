@@ -31,7 +31,7 @@ type job struct {
 	offset int64
 
 	accepted bool          // the service's key is trusted, or the run has no trusted keys
-	mayEnd   bool          // see reader.signature
+	mayEnd   bool          // see coseHistory
 	keyless  bool          // Inspect reads a part that names no service, so no key can vouch
 	seen     Signed        // the ledger up to here
 	service  check.Service // a copy of the last of seen.Services, which later entries change
