@@ -233,7 +233,7 @@ func printVerdict(p *command.Printer, v *report.Receipt) error {
 		return p.JSON(v)
 	}
 	if v.Verified {
-		fmt.Fprintf(p.Out, "verified: %s\n%s\n", receiptText(v), v.Describe())
+		fmt.Fprintf(p.Out, "%s\n%s\n", receiptText(v), v.Describe())
 	} else {
 		fmt.Fprintln(p.Out, "NOT verified")
 	}
@@ -245,12 +245,14 @@ func printVerdict(p *command.Printer, v *report.Receipt) error {
 	return nil
 }
 
+// receiptText is the first line for an accepted receipt. Anybody can cut a receipt down to its leaf,
+// so such a one does not begin with "verified".
 func receiptText(v *report.Receipt) string {
 	if v.IsSignature {
-		return fmt.Sprintf("%s receipt of a signature over root %s", v.Kind, v.Root)
+		return fmt.Sprintf("verified: %s receipt of a signature over root %s. It proves no transaction", v.Kind, v.Root)
 	}
 	if v.TransactionID.IsZero() {
-		return fmt.Sprintf("%s receipt of a hash under root %s. It proves no transaction ID and no claims", v.Kind, v.Root)
+		return fmt.Sprintf("signed hash only: %s receipt of a hash under root %s. It proves no transaction ID and no claims", v.Kind, v.Root)
 	}
-	return fmt.Sprintf("%s receipt of transaction %s", v.Kind, v.TransactionID)
+	return fmt.Sprintf("verified: %s receipt of transaction %s", v.Kind, v.TransactionID)
 }

@@ -42,7 +42,7 @@ func TestReceiptCutToItsLeafNamesNoTransaction(t *testing.T) {
 		t.Fatal(err)
 	}
 	out, err := runReceipt(t, string(cert), "verify", saved(t, "%s", cut))
-	if err != nil || !strings.Contains(out, "proves no transaction") || strings.Contains(out, "0.0") {
+	if err != nil || !strings.Contains(out, "proves no transaction") || strings.Contains(out, "0.0") || strings.Contains(out, "verified") {
 		t.Errorf("got %q and %v, want a hash without a transaction", out, err)
 	}
 	for _, flag := range []string{"--entry", "--endorsements", "--claim-file"} {
