@@ -2,6 +2,8 @@ package ledgercmd
 
 import (
 	"context"
+	"errors"
+	"fmt"
 
 	"github.com/spf13/cobra"
 
@@ -12,6 +14,25 @@ import (
 
 func ledgerCertFlag(env *command.Env, c *cobra.Command) *string {
 	return c.Flags().String("service-cert", env.Getenv("SYNOD_SERVICE_CERT"), "current certificate of the ledger's service, PEM (SYNOD_SERVICE_CERT)")
+}
+
+// entryChecker is command.LedgerChecker for show and export. Up to 0.3.0 they ignored SYNOD_SERVICE_CERT, so a script
+// may have set it for another service. A refusal therefore says where the certificate is from.
+func entryChecker(cmd *cobra.Command, cert string) (ledgercheck.Checker, error) {
+	checker, err := command.LedgerChecker(cert)
+	if cert == "" || cmd.Flags().Changed("service-cert") {
+		return checker, err
+	}
+	if err != nil {
+		return nil, fmt.Errorf("SYNOD_SERVICE_CERT: %w", err)
+	}
+	return func(ctx context.Context, o ledgercheck.Options, dirs ...string) (*ledgercheck.Report, error) {
+		r, err := checker(ctx, o, dirs...)
+		if mismatch, ok := errors.AsType[*ledgercheck.Mismatch](err); ok {
+			mismatch.Hint += fmt.Sprintf(". The certificate is %s, from SYNOD_SERVICE_CERT: unset that to read the entries without a trusted key", cert)
+		}
+		return r, err
+	}, nil
 }
 
 // checkedEntry is an entry as show and export print it.

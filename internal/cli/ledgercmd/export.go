@@ -40,7 +40,7 @@ Exit code 3: the files were damaged or changed, or are of another service.`,
 	out := c.Flags().String("out", "", "write to this file instead of standard output")
 	cert := ledgerCertFlag(env, c)
 	c.RunE = func(cmd *cobra.Command, dirs []string) error {
-		checker, err := command.LedgerChecker(*cert)
+		checker, err := entryChecker(cmd, *cert)
 		if err != nil {
 			return err
 		}
