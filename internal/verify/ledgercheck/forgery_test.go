@@ -238,3 +238,20 @@ func TestPartReadsOnlyItsFiles(t *testing.T) {
 	_, err := Verify(t.Context(), keys, Options{Part: &Part{40, 40}}, dir)
 	wantError(t, err, "was changed")
 }
+
+func TestPartFindsItsNodeInEarlierFiles(t *testing.T) {
+	all := entriesOf(t, vectors)
+	at := 11 + slices.IndexFunc(all[11:], (*ledger.Entry).IsSignature)
+	maps := check.Decode(all[at]).Maps
+	var record tables.SignatureRecord
+	must(t, json.Unmarshal(maps[1].Writes[0].Value, &record))
+	record.Cert = ""
+	value, err := json.Marshal(record)
+	must(t, err)
+	maps[1] = row(tables.Signatures, value)
+	all[at] = forge(t, all[at].TxID, maps...)
+	r, err := Inspect(t.Context(), Options{Part: &Part{12, 12}}, written(t, true, all[:11]), written(t, true, all[11:at+1]))
+	if err != nil || r.Good != all[at].TxID {
+		t.Errorf("got %+v and %v, want a part that is signed up to %s", r, err, all[at].TxID)
+	}
+}

@@ -2,10 +2,12 @@ package ledgercheck
 
 import (
 	"crypto/ecdsa"
+	"encoding/json"
 
 	"synod"
 	"synod/internal/store/check"
 	"synod/internal/store/ledger"
+	"synod/internal/store/tables"
 )
 
 // Part is a range of entries. Zero stands for the first or the last one that the files have.
@@ -23,6 +25,7 @@ func (p *Part) has(seqno synod.SeqNo) bool {
 // beginPart drops the files before the part.
 func (d *reader) beginPart() {
 	r := d.report
+	all := r.Chunks
 	for len(r.Chunks) > 1 && r.Chunks[1].First <= d.options.Part.First && r.Chunks[1].First > r.Chunks[0].Last {
 		// An open file may have no signature yet. Then the one before it shows whose ledger this is.
 		if !r.Chunks[1].Committed && r.Chunks[1].First == r.Chunks[0].Last+1 {
@@ -30,10 +33,29 @@ func (d *reader) beginPart() {
 		}
 		r.Chunks = r.Chunks[1:]
 	}
-	if first := r.Chunks[0]; first.First > 1 {
-		d.verifier = check.NewVerifierWithin(first.First, firstSignature(first))
-		d.midway = true
+	first := r.Chunks[0]
+	if first.First <= 1 {
+		return
 	}
+	signature := firstSignature(first)
+	if signature != nil && all[0].First == 1 && lacksCertificate(signature) {
+		r.Chunks = all // only earlier entries have the node's key
+		return
+	}
+	d.verifier = check.NewVerifierWithin(first.First, signature)
+	d.midway = true
+}
+
+// lacksCertificate reports whether a node has signed without adding its certificate, as in early versions of CCF.
+func lacksCertificate(signature *ledger.Entry) bool {
+	for _, m := range check.Decode(signature).Maps {
+		if m.Name == tables.Signatures && len(m.Writes) == 1 {
+			var record tables.SignatureRecord
+			err := json.Unmarshal(m.Writes[0].Value, &record)
+			return err == nil && record.Cert == ""
+		}
+	}
+	return false
 }
 
 // firstSignature returns nil if a file has no signature before its first fault. The run reports that fault.
