@@ -86,6 +86,20 @@ class Writes(Case):
         self.assertEqual(synod_client.State.parse(self.file.read_bytes()).root, result.receipt.root)
         self.assertEqual(service.receipt("2.6").claims_digest, result.receipt.claims_digest)
 
+    def test_a_commit_without_a_receipt_is_still_a_commit_error(self) -> None:
+        def without_receipt(_: Request, honest: Honest) -> Response:
+            response = honest()
+            del response.headers["x-synod-cose-receipt"]
+            return response
+
+        service = self.connect()
+        self.liar.lies["/app/write"] = first(without_receipt)
+        self.liar.lies["/node/receipt/cose"] = lost
+        with self.expires_after("/node/receipt/cose", 1):
+            unproven = self.fails(CommitError, "unavailable", service.write, "/app/write")
+        self.assertEqual(unproven.stage, "receipt")
+        self.assertTrue(service.write("/app/write", resume=unproven).replayed)
+
     def test_an_unknown_outcome_can_be_resumed(self) -> None:
         service = self.connect()
         self.liar.lies["/app/write"] = first(lost, lost)

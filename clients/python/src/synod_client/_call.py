@@ -8,7 +8,7 @@ from . import _proof
 from ._attempt import Deadline, Refused, Unavailable, code_of, is_behind
 from ._http import TRANSACTION_ID, Request
 from ._session import Node, Session
-from .errors import CommitError, ConnectError, Error, ReceiptError, RequestError
+from .errors import CommitError, ConnectError, Error, ReceiptError, ReceiptUnavailableError, RequestError
 from .receipts import Receipt
 from .result import Result
 
@@ -123,7 +123,7 @@ class Call:
         try:
             receipt = await self.session.run(self.deadline, prove)
         except ConnectError as error:
-            raise ReceiptError(f"the service reports the commit of {tx}, but has not proven it: {error}", "unavailable") from None
+            raise ReceiptUnavailableError(f"the service reports the commit of {tx}, but has not proven it: {error}", "unavailable") from None
         assert tx is not None  # it has a receipt
         # Any old transaction has a true receipt. Only a replay can be older than its attempt, and only with a user's key than the call.
         if (not result.replayed and tx.seqno <= self._since) or (self.users_key is None and tx.seqno <= self.first_size):

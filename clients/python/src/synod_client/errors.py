@@ -15,6 +15,7 @@ __all__ = [
     "HistoryError",
     "IdentityError",
     "ReceiptError",
+    "ReceiptUnavailableError",
     "RequestError",
     "StateError",
     "parse_error",
@@ -63,6 +64,13 @@ class CommitError(Error):
     stage = "commit"
 
 
+class ReceiptUnavailableError(ReceiptError, CommitError):
+    """The service reports a commit, and has sent no receipt in time.
+
+    It is a CommitError too, because nothing proves the outcome, and programs resume a write in their handler for that class.
+    """
+
+
 class HistoryError(Error):
     """The service does not extend the root `known`. `kind` is rollback, fork or bad_proof."""
 
@@ -77,7 +85,10 @@ class HistoryError(Error):
         return super().to_dict() | {"known": self.known.to_dict(), "seen": self.seen.to_dict(), "fork": fork}
 
 
-_PLAIN = {cls.__name__: cls for cls in (Error, ConnectError, IdentityError, StateError, EvidenceError, CommitError, ReceiptError)}
+_PLAIN = {
+    cls.__name__: cls
+    for cls in (Error, ConnectError, IdentityError, StateError, EvidenceError, CommitError, ReceiptError, ReceiptUnavailableError)
+}
 
 
 def parse_error(saved: bytes | str | dict[str, Any], service_certificate: bytes | str) -> Error:
