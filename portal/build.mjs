@@ -13,9 +13,11 @@ const here = dirname(fileURLToPath(import.meta.url))
 const root = dirname(here)
 const dist = join(root, 'internal/managed/portal/dist')
 const generated = join(here, 'generated')
+const verifierPackage = './internal/managed/portal/verifier'
+const wasmEnv = { ...process.env, GOOS: 'js', GOARCH: 'wasm', CGO_ENABLED: '0' }
 
 // In bytes, compressed. embedded is all that the portal adds to the binary.
-const budgets = { first: 200e3, style: 12e3, all: 440e3, verifier: 3e6, embedded: 4e6 }
+const budgets = { first: 200e3, style: 12e3, all: 440e3, verifier: 3.1e6, embedded: 4.2e6 }
 
 function* files(dir) {
   for (const e of readdirSync(dir, { withFileTypes: true })) {
@@ -28,13 +30,18 @@ function* files(dir) {
 // documents are the files of the documentation that the portal shows: of internals, only the benchmarks.
 const documents = () => [...files(join(root, 'docs'))].filter(f => f.endsWith('.md') && !/^internals.(?!benchmarks)/.test(relative(join(root, 'docs'), f))).sort()
 
+const pictures = () => [...files(join(root, 'docs'))].filter(f => f.endsWith('.svg'))
+
 // stamp is a hash over everything that the build depends on.
 function stamp() {
   const h = createHash('sha256').update(process.version)
   const goVersion = execFileSync('go', ['env', 'GOVERSION']).toString()
   h.update(goVersion)
-  const goDirs = ['internal/managed/portal/verifier', 'internal/managed/portal/caller', 'internal/ledgerapp/wire', 'internal/script/thrown', 'internal/verify/report', 'internal/crypto/trusted', 'internal/verify/ledgercheck', 'internal/verify/evidence', 'internal/verify/audit', 'internal/store/check', 'internal/store/ledger', 'internal/store/kv', 'internal/crypto/merkle', 'internal/crypto/cose', 'internal/store/tables', 'internal/crypto/identity', 'internal/crypto/attest', 'internal/store/sharekey', 'internal/store/founding', 'internal/store/secrets', 'internal/base/textfile', 'receipt']
-  const all = [...files(here), ...files(join(root, 'clients/typescript/src')), join(root, 'clients/typescript/package-lock.json'), ...documents(), join(root, 'docs/reference/management-api.json'), join(root, 'internal/verify/propdiff/titles.json'), ...goDirs.flatMap(d => [...files(join(root, d))].filter(f => f.endsWith('.go') && !f.endsWith('_test.go')))]
+  // Go names the verifier's packages: with a list kept by hand, a change of a forgotten one left the old verifier in place.
+  const ours = '{{if and .Module .Module.Main}}{{range .GoFiles}}{{$.Dir}}/{{.}}{{println}}{{end}}{{end}}'
+  const listed = execFileSync('go', ['list', '-buildvcs=false', '-deps', '-f', ours, verifierPackage], { cwd: root, env: wasmEnv })
+  const goFiles = listed.toString().split('\n').filter(Boolean)
+  const all = [...files(here), ...files(join(root, 'clients/typescript/src')), join(root, 'clients/typescript/package-lock.json'), ...documents(), ...pictures(), join(root, 'docs/reference/management-api.json'), join(root, 'internal/verify/propdiff/titles.json'), ...goFiles]
   for (const f of all.sort()) h.update(relative(root, f)).update(readFileSync(f))
   return h.digest('hex')
 }
@@ -46,8 +53,8 @@ if (existsSync(stampFile) && readFileSync(stampFile, 'utf8') === want) process.e
 install()
 
 await import('./schema.mjs')
-execFileSync('go', ['build', '-trimpath', '-buildvcs=false', '-gcflags=all=-dwarf=false', '-ldflags=-s -w', '-o', join(generated, 'verifier.wasm'), './internal/managed/portal/verifier'],
-  { cwd: root, stdio: 'inherit', env: { ...process.env, GOOS: 'js', GOARCH: 'wasm', CGO_ENABLED: '0' } })
+execFileSync('go', ['build', '-trimpath', '-buildvcs=false', '-gcflags=all=-dwarf=false', '-ldflags=-s -w', '-o', join(generated, 'verifier.wasm'), verifierPackage],
+  { cwd: root, stdio: 'inherit', env: wasmEnv })
 const goroot = execFileSync('go', ['env', 'GOROOT']).toString().trim()
 cpSync(join(goroot, 'lib/wasm/wasm_exec.js'), join(generated, 'wasm_exec.js')) // of the same release as the module
 

@@ -11,6 +11,7 @@ import { request as httpsRequest } from 'node:https'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { check, launch, look, open, picture, shots } from './browser.mjs'
+import { checkDiagrams } from './diagrams.mjs'
 import { keyboard } from './keyboard.mjs'
 
 const [address, mode] = process.argv.slice(2)
@@ -205,6 +206,9 @@ try {
   await see('heading', { name: 'Intact' }).waitFor({ timeout: 60000 })
   await seen('ledger')
   said('the ledger is verified')
+
+  await checkDiagrams(page, origin)
+  said('the diagrams of the manual are shown')
 
   if (!smoke) {
     // A second version, and back.

@@ -146,6 +146,8 @@ func contentType(name string) string {
 		return "text/javascript; charset=utf-8"
 	case ".css":
 		return "text/css; charset=utf-8"
+	case ".svg":
+		return "image/svg+xml"
 	case ".html":
 		return "text/html; charset=utf-8"
 	default: // on Windows, other software can change these types

@@ -25,6 +25,13 @@ type Docs = Record<string, string> // Markdown by path without .md; '' is the in
 
 const load = async (): Promise<Docs> => (await fetch(docsURL)).json()
 
+// pictures has the address of each diagram, by its path from this file.
+const pictures = import.meta.glob<string>('../../../docs/**/*.svg', { eager: true, query: '?url', import: 'default' })
+
+// pictureOf returns the address of a page's picture, or undefined if the portal does not have it.
+const pictureOf = (href: string, page: string): string | undefined =>
+  pictures[`../../..${new URL(href, `http://x/docs/${page}`).pathname}`]
+
 // slug is the anchor of a heading, as links in the files name it.
 const slug = (s: string) =>
   s
@@ -254,6 +261,10 @@ function Block({ t, page, docs }: { t: Node; page: string; docs: Docs }): ReactN
           </table>
         </div>
       )
+    }
+    case 'image': {
+      const src = pictureOf(t.href ?? '', page)
+      return src ? <img src={src} alt={t.text} /> : null
     }
     case 'link': {
       const to = target(t.href ?? '', page, docs)
