@@ -28,7 +28,7 @@ func TestJoinIgnoresTheClockOfWhoAsks(t *testing.T) {
 	}
 
 	// A node that catches up from a snapshot asks again, long after its first certificate has ended.
-	if err := follower.RenewSelfSigned(time.Now().AddDate(0, 0, -2), 1); err != nil {
+	if err := follower.ID().RenewSelfSigned(time.Now().AddDate(0, 0, -2), 1); err != nil {
 		t.Fatal(err)
 	}
 	for name, tc := range map[string]struct {
@@ -55,7 +55,7 @@ func TestFirstCertificatesHoldForASlowerClock(t *testing.T) {
 	s := startNodes(t, 2)
 	certificates := map[string]string{"the service": s.ServiceCertificate()}
 	for name, r := range map[string]*running{"first": s.nodes[0], "joined": s.nodes[1]} {
-		certificates[name+", self-signed"], certificates[name+", endorsed"] = r.ID.SelfSigned(), r.SigningCert()
+		certificates[name+", self-signed"], certificates[name+", endorsed"] = r.ID().SelfSigned(), r.SigningCert()
 	}
 	for name, pem := range certificates {
 		c, err := identity.ParseCertPEM([]byte(pem))

@@ -19,13 +19,13 @@ type cluster struct{ n *Node }
 
 // Primary returns the current primary, if it is another node.
 func (c cluster) Primary() (synod.NodeID, bool) {
-	id, ok := c.n.Primary()
-	return id, ok && id != c.n.ID.Node
+	id, ok := c.n.locator.Primary()
+	return id, ok && id != c.n.id.Node
 }
 
 // Address returns the published address of a node's interface.
 func (c cluster) Address(id synod.NodeID, iface string) (string, bool) {
-	info, ok := c.n.Roster.Get(id)
+	info, ok := c.n.roster.Get(id)
 	if !ok {
 		return "", false
 	}
@@ -36,8 +36,8 @@ func (c cluster) Address(id synod.NodeID, iface string) (string, bool) {
 // Followers returns the other trusted nodes, without read replicas.
 func (c cluster) Followers() []synod.NodeID {
 	var list []synod.NodeID
-	for _, id := range c.n.Roster.TrustedVoters() {
-		if id != c.n.ID.Node {
+	for _, id := range c.n.roster.TrustedVoters() {
+		if id != c.n.id.Node {
 			list = append(list, id)
 		}
 	}
@@ -46,7 +46,7 @@ func (c cluster) Followers() []synod.NodeID {
 
 // Trusts reports whether a node is trusted in the committed state that this node knows.
 func (c cluster) Trusts(id synod.NodeID) bool {
-	info, ok := c.n.Roster.Get(id)
+	info, ok := c.n.roster.Get(id)
 	return ok && info.Status == tables.NodeTrusted
 }
 
@@ -62,14 +62,14 @@ func (c cluster) Forward(ctx context.Context, to synod.NodeID, request []byte) (
 // ReadIndex returns the commit that a linearizable read must include, after a majority has
 // confirmed it.
 func (c cluster) ReadIndex(ctx context.Context) (synod.SeqNo, error) {
-	return c.n.Base.Replica.ReadIndex(ctx)
+	return c.n.replica.ReadIndex(ctx)
 }
 
 // receive takes a message of another node.
 func (n *Node) receive(from synod.NodeID, message []byte) {
 	if issuer, ok := bytes.CutPrefix(message, []byte(keysWanted)); !ok {
 		n.peers.Receive(from, message)
-	} else if n.Base.Replica.Role().Leading {
+	} else if n.replica.Role().Leading {
 		n.tokens.onUnknownKey(string(issuer)) // any client can cause as much
 	}
 }
@@ -77,21 +77,21 @@ func (n *Node) receive(from synod.NodeID, message []byte) {
 // newLinks returns this node's links to the other nodes.
 func (n *Node) newLinks() *peer.Links {
 	return peer.New(peer.Config{
-		Self:         n.ID.Node,
-		ReadReplica:  n.IsReader(),
-		Certificate:  func() *tls.Certificate { return n.ID.Peer.Load() },
-		Service:      func() []*x509.Certificate { return []*x509.Certificate{n.Service.Certificate()} },
-		Peer:         n.Roster.Address,
-		Addresses:    func() (node, client string) { return n.Listeners.PublishedAddresses(n.front.Accepts) },
+		Self:         n.id.Node,
+		ReadReplica:  n.isReadReplica(),
+		Certificate:  func() *tls.Certificate { return n.id.Peer.Load() },
+		Service:      func() []*x509.Certificate { return []*x509.Certificate{n.service.Certificate()} },
+		Peer:         n.roster.Address,
+		Addresses:    func() (node, client string) { return n.listeners.PublishedAddresses(n.front.Accepts) },
 		AdmitUnknown: n.peers.AdmitUnknownNode,
-		Known:        n.Roster.NoteClientAddress,
+		Known:        n.roster.NoteClientAddress,
 		Message:      n.receive,
 		Call: func(ctx context.Context, from synod.NodeID, request []byte) ([]byte, error) {
 			return n.front.HandleForwarded(ctx, from, request), nil
 		},
 		Sent:        func(response []byte) { n.front.ResponseSent(response) },
 		Unreachable: n.peers.ReportUnreachable,
-		Logger:      n.Log,
+		Logger:      n.log.Logger,
 		Dial:        n.peers.Dial,
 	})
 }

@@ -7,7 +7,7 @@
 // Node connects the parts, which are in these packages. Each uses only those before it:
 //
 //	custody      all private keys and ledger secrets, and who gets them
-//	core         what all parts share
+//	core         the life cycle, and other small types that several parts use
 //	join         nodes that ask to join, and this node's own request
 //	membership   nodes that take part in consensus, and messages between them
 //	filesync     snapshots and ledger files
@@ -18,6 +18,7 @@
 //   - A node serves a new certificate or opens a front end only after the transaction that
 //     asks for it is committed. So all nodes act the same way.
 //   - No part has a private key. Package custody holds them, and decides who gets them.
+//   - A part gets only what it uses, in parts.go. Package repocheck lists those that get the key gate.
 //
-// Reading order: node.go (newNode, Run), start.go, hooks.go, then the part that you need.
+// Reading order: node.go (Run), start.go, build.go, parts.go, hooks.go, then the part that you need.
 package node

@@ -10,15 +10,36 @@ import (
 	"unsafe"
 
 	"synod/app"
+	"synod/internal/consensus/apply"
 	"synod/internal/node/core"
+	"synod/internal/node/custody"
 	"synod/internal/node/join"
+	"synod/internal/node/nodeapi"
+	"synod/internal/store/kv"
+	"synod/internal/store/ledger"
+	"synod/internal/store/tables"
 )
 
 // OnlyHere is a part of joining that tests try by itself.
 var OnlyHere = join.LocalOnly
 
+// Tests look at these parts of a node, which no other package can reach.
+
+func (n *Node) ID() *core.Identity       { return n.id }
+func (n *Node) Gate() *custody.Gate      { return n.gate }
+func (n *Node) Origin() *core.Origin     { return n.origin }
+func (n *Node) Platform() *core.Platform { return n.platform }
+func (n *Node) Store() *kv.Store         { return n.store }
+func (n *Node) Machine() *apply.Machine  { return n.machine }
+func (n *Node) Ledger() *ledger.Log      { return n.ledger }
+
+// SigningCert is this node's endorsed certificate in the tables.
+func (n *Node) SigningCert() string {
+	return string(n.PublicRow(tables.NodeEndorsedCertificates, []byte(n.id.Node)))
+}
+
 // Certificate is the one that this node shows to the other nodes' interfaces for clients.
-func (n *Node) Certificate() tls.Certificate { return *n.ID.Self.Load().TLS }
+func (n *Node) Certificate() tls.Certificate { return *n.id.Self.Load().TLS }
 
 // BreakLinks ends the connections with all other nodes; new ones are made as
 // they are needed.
@@ -32,13 +53,13 @@ func (n *Node) BreakLinks() {
 // host of a virtual node can: the gate has no method that returns them.
 func (n *Node) Secrets() map[string][]byte {
 	field := func(name string) unsafe.Pointer {
-		return reflect.ValueOf(n.Gate).Elem().FieldByName(name).UnsafePointer()
+		return reflect.ValueOf(n.gate).Elem().FieldByName(name).UnsafePointer()
 	}
 	decryption := (*rsa.PrivateKey)(field("decryptionKey"))
 	all := map[string][]byte{"decryption key": decryption.D.Bytes(), "prime of the decryption key": decryption.Primes[0].Bytes()}
 	all["node key"], _ = (*ecdsa.PrivateKey)(field("nodeKey")).Bytes()
-	ledgerSecrets := n.Gate.LedgerSecrets().All()
-	if *n.Ready.State.Load() != core.StatePending {
+	ledgerSecrets := n.gate.LedgerSecrets().All()
+	if n.life.Startup() != core.StatePending {
 		all["service key"], _ = (*ecdsa.PrivateKey)(field("serviceKey")).Bytes()
 	}
 	for _, e := range ledgerSecrets {
@@ -50,5 +71,20 @@ func (n *Node) Secrets() map[string][]byte {
 
 // HiddenEndpoints are those under /node that /node/api leaves out and that have a text.
 func HiddenEndpoints() []*app.Endpoint {
-	return slices.DeleteFunc(newNode(Options{}).api.Endpoints().Endpoints(), func(e *app.Endpoint) bool { return !e.Hidden || e.OpenAPI == nil })
+	return slices.DeleteFunc(new(nodeapi.API).Endpoints().Endpoints(), func(e *app.Endpoint) bool { return !e.Hidden || e.OpenAPI == nil })
+}
+
+// NilFields returns the pointers, functions, interfaces and channels of the node's parts that are nil, sorted.
+func (n *Node) NilFields() []string {
+	kinds := []reflect.Kind{reflect.Pointer, reflect.Func, reflect.Interface, reflect.Chan}
+	var names []string
+	for part, pointer := range reflect.ValueOf(n.parts).Fields() {
+		for _, field := range reflect.VisibleFields(part.Type.Elem()) {
+			if slices.Contains(kinds, field.Type.Kind()) && pointer.Elem().FieldByIndex(field.Index).IsNil() {
+				names = append(names, part.Name+"."+field.Name)
+			}
+		}
+	}
+	slices.Sort(names)
+	return names
 }

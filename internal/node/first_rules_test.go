@@ -100,7 +100,7 @@ func TestNoForgedBallotOutlastsItsConstitution(t *testing.T) {
 	succeeds(t, err)
 	ballots := object{}
 	s.allCommitted()
-	tx := s.Store.Begin()
+	tx := s.Store().Begin()
 	tx.ForEach(tables.Members, func(member, _ []byte) bool {
 		ballots[string(member)] = client.BallotFor
 		return true
@@ -182,8 +182,8 @@ func TestKnownIDGetsNoSecretForTheHostsKey(t *testing.T) {
 	s.allCommitted()
 	var row tables.NodeInfo
 	succeeds(t, json.Unmarshal(s.PublicRow(tables.Nodes, []byte(id)), &row))
-	tx := s.Store.Begin()
-	_, err := s.Gate.Certify(tx, row.CertificateSigningRequest, time.Now(), 1) // as in a proposal that fails
+	tx := s.Store().Begin()
+	_, err := s.Gate().Certify(tx, row.CertificateSigningRequest, time.Now(), 1) // as in a proposal that fails
 	tx.Release()
 	succeeds(t, err)
 	s.pass(remove)

@@ -24,7 +24,7 @@ func (n *Node) installHooks() {
 		{tables.NodeEndorsedCertificates, n.onEndorsedCertificate},
 		{tables.Service, n.onService},
 		{tables.Nodes, n.membership.OnNodes},
-		{tables.NodeReaders, func(_ synod.TxID, w kv.MapWrites) { n.Roster.ApplyReaders(w) }},
+		{tables.NodeReaders, func(_ synod.TxID, w kv.MapWrites) { n.roster.ApplyReaders(w) }},
 		{tables.NodeStarts, n.membership.OnNodeStarts},
 		{tables.Raft, n.membership.OnConfiguration},
 		{tables.EncryptedLedgerSecrets, n.private.OnPastSecrets},
@@ -41,9 +41,9 @@ func (n *Node) installHooks() {
 	}
 	hooks = append(hooks, onTable{tables.Tree, n.onSignature})
 	for _, h := range hooks {
-		n.Store.OnCommit(h.table, func(id synod.TxID, w kv.MapWrites) {
+		n.store.OnCommit(h.table, func(id synod.TxID, w kv.MapWrites) {
 			// Entries of an earlier service have no effect.
-			if uint64(id.SeqNo) >= n.Origin.Load() {
+			if uint64(id.SeqNo) >= n.origin.Load() {
 				h.hook(id, w)
 			}
 		})
@@ -53,19 +53,19 @@ func (n *Node) installHooks() {
 // onSignature opens the front ends of a node that has waited for the proof of its tables or for a
 // rekey, and ends a node that cannot get the proof.
 func (n *Node) onSignature(id synod.TxID, _ kv.MapWrites) {
-	if !n.Ready.GovOpen.Load() {
-		n.Ready.OpenFrontends()
-	} else if !n.Ready.AppOpen.Load() {
-		n.Ready.OpenApp()
+	if !n.life.GovOpen() {
+		n.life.OpenFrontends()
+	} else if !n.life.AppOpen() {
+		n.life.OpenApp()
 	}
-	if err := n.Gate.Disproven(id.SeqNo); err != nil && len(n.disproven) == 0 {
+	if err := n.gate.Disproven(id.SeqNo); err != nil && len(n.disproven) == 0 {
 		n.disproven <- err
 	}
 }
 
 // onRekey takes a new ledger secret when its entry is ordered or received.
 func (n *Node) onRekey(id synod.TxID, ws *kv.WriteSet) error {
-	taken, err := n.Gate.TakeRekey(id, ws)
+	taken, err := n.gate.TakeRekey(id, ws)
 	if taken {
 		n.sealer.Wake() // before the commit, because the machine can fail directly after it
 	}
@@ -87,26 +87,24 @@ func checksum(w kv.MapWrites) uint32 {
 // and the self-signed certificate is renewed too.
 func (n *Node) onEndorsedCertificate(id synod.TxID, w kv.MapWrites) {
 	for _, row := range w.Writes {
-		if synod.NodeID(row.Key) != n.ID.Node {
+		if synod.NodeID(row.Key) != n.id.Node {
 			continue
 		}
 		cert, err := identity.ParseCertPEM(row.Value)
 		if err != nil {
-			n.LogFailure("cannot read the endorsed certificate", id, err)
+			n.log.Failure("cannot read the endorsed certificate", id, err)
 			return
 		}
-		served := n.NewServedCert(cert.Raw)
-		n.ID.Peer.Store(served.TLS)
-		if !n.Ready.Hidden.Load() {
-			n.Ready.SetState(core.StatePartOfNetwork)
-		}
-		if n.ID.Granted.Swap(served) != nil {
+		served := n.id.NewServedCert(cert.Raw)
+		n.id.Peer.Store(served.TLS)
+		n.life.Certified()
+		if n.id.Granted.Swap(served) != nil {
 			days := int(cert.NotAfter.Sub(cert.NotBefore).Hours()+23) / 24
-			if err := n.RenewSelfSigned(cert.NotBefore, days); err != nil {
-				n.LogFailure("failed to renew the self-signed certificate", id, err)
+			if err := n.id.RenewSelfSigned(cert.NotBefore, days); err != nil {
+				n.log.Failure("failed to renew the self-signed certificate", id, err)
 			}
 		}
-		n.Ready.OpenFrontends()
+		n.life.OpenFrontends()
 	}
 }
 
@@ -116,22 +114,24 @@ func (n *Node) onService(id synod.TxID, w kv.MapWrites) {
 	for _, row := range w.Writes {
 		var info tables.ServiceInfo
 		if err := json.Unmarshal(row.Value, &info); err != nil {
-			n.LogFailure("cannot read the service information", id, err)
+			n.log.Failure("cannot read the service information", id, err)
 			return
 		}
-		if info.Cert != n.Service.PEM() {
-			if err := n.Service.Set(info.Cert); err != nil {
-				n.LogFailure("cannot use the service certificate in the table", id, err)
+		if info.Cert != n.service.PEM() {
+			if err := n.service.Set(info.Cert); err != nil {
+				n.log.Failure("cannot use the service certificate in the table", id, err)
 			}
 			n.sealer.Wake()
 		}
-		if info.Status == tables.ServiceOpen && !n.Ready.ServiceOpen.Swap(true) {
-			n.Info(context.Background(), fmt.Sprintf("Service open at seqno %d", id.SeqNo))
+		if info.Status != tables.ServiceOpen {
+			continue
+		}
+		changed := n.life.OpenService()
+		if changed {
+			n.log.Info(context.Background(), fmt.Sprintf("Service open at seqno %d", id.SeqNo))
 			close(n.private.ServiceOpened)
 			n.sealer.Wake()
-			if n.Ready.GovOpen.Load() {
-				n.Ready.OpenApp()
-			}
+			n.life.OpenApp()
 		}
 	}
 }

@@ -12,16 +12,20 @@ import (
 	"synod"
 	"synod/app"
 	"synod/internal/consensus"
+	"synod/internal/consensus/apply"
 	"synod/internal/node/config"
 	"synod/internal/node/core"
 	"synod/internal/node/cors"
-	"synod/internal/node/filesync"
+	"synod/internal/node/custody"
 	"synod/internal/node/frontend"
-	"synod/internal/node/join"
-	"synod/internal/node/lifecycle"
-	"synod/internal/node/membership"
-	"synod/internal/node/nodeapi"
+	"synod/internal/node/historical"
+	"synod/internal/node/host"
 	"synod/internal/node/tee"
+	"synod/internal/script/js"
+	"synod/internal/store/kv"
+	"synod/internal/store/ledger"
+	"synod/internal/store/snapshot"
+	"synod/internal/store/tree"
 )
 
 // Options are the arguments of Start.
@@ -35,77 +39,61 @@ type Options struct {
 }
 
 // Node is one node of a service. It makes the parts and starts their goroutines; each part
-// owns its state. See newNode for which part uses which.
+// owns its state. No part gets the Node: parts.go gives each one what it uses.
 type Node struct {
-	*core.Base
 	opts      Options
 	wrotePID  bool
 	disproven chan error // buffer of one: the node began from a snapshot that is not its service's
 
-	// What Start makes and nobody changes later.
-	front   *frontend.Server
-	handler *cors.Handler // front, as the listeners see it
-	api     *nodeapi.API
+	// Start sets the fields below, and they do not change later. The values behind them are safe for
+	// concurrent use, unless a comment says otherwise.
+	cfg      *config.Config
+	log      core.Logger
+	progress *core.Progress
+	life     *core.LifeCycle
 
-	peers *membership.Peers
+	gate       *custody.Gate // has all private keys and ledger secrets
+	id         *core.Identity
+	service    *custody.Service
+	origin     *core.Origin
+	platform   *core.Platform
+	joinPolicy *core.JoinPolicy
 
-	// How this node begins: for Start and runReplica, before the replica runs.
-	initial  *filesync.StartSnapshot
-	client   *join.Client
-	joiner   *lifecycle.Joiner
-	founder  *lifecycle.Founder
-	recovery *lifecycle.PublicRecovery
+	store     *kv.Store
+	tree      *tree.Tree     // only the replica's goroutine appends to it
+	machine   *apply.Machine // belongs to the replica's goroutine when this runs
+	ledger    *ledger.Log
+	snapshots *snapshot.Dir
+	history   *historical.History
 
-	// Each has a goroutine that Run starts.
-	membership  *membership.Keeper
-	sealer      *lifecycle.Sealer
-	snapshotter *filesync.SnapshotWriter
-	private     *lifecycle.PrivateRecovery
-	tokens      *tokenKeys
-	policyWatch *join.PolicyWatch
-	catchUp     *filesync.CatchUp
-	backfill    *filesync.Backfill
-	scrubber    *filesync.Scrubber
-	copier      *filesync.SnapshotCopier
-	pending     *join.PendingNodes
+	replica  *consensus.Replica
+	transact core.Transact
+	roster   *core.Roster
+	locator  *core.Locator
 
-	// They serve requests and have no goroutine.
-	admission *join.Admission
-	files     *filesync.FileServer
-	opener    *lifecycle.ServiceOpener
+	listeners *core.Listeners
+	engine    *js.Engine
+	host      *host.Host // its issuer and subject are final before the replica runs
+	front     *frontend.Server
+	handler   *cors.Handler // front, as the listeners see it
+
+	parts
 }
 
-// newNode makes the parts of a node. Each may use those that are made before it.
+// newNode makes what needs no file, key or address. Start makes the rest.
 func newNode(opts Options) *Node {
-	b := core.NewBase(opts.Config, opts.Logger, opts.Machine)
-	n := &Node{Base: b, opts: opts, disproven: make(chan error, 1)}
-	n.peers = &membership.Peers{Base: b}
-	n.membership = membership.NewKeeper(b, n.peers)
-	n.client = &join.Client{Base: b}
-	n.backfill = filesync.NewBackfill(b, n.client)
-	n.scrubber = filesync.NewScrubber(b)
-	n.initial = filesync.NewStartSnapshot(b, n.client, n.backfill)
-	n.catchUp = filesync.NewCatchUp(b, n.initial, n.client, n.backfill)
-	n.copier = filesync.NewSnapshotCopier(b, n.client, n.backfill)
-	n.snapshotter = filesync.NewSnapshotWriter(b)
-	n.files = filesync.NewFileServer(b, n.catchUp)
-	n.pending = join.NewPendingNodes(b)
-	n.admission = join.NewAdmission(b, n.catchUp.LogStart, n.pending)
-	n.policyWatch = join.NewPolicyWatch(b, n.client)
-	n.sealer = lifecycle.NewSealer(b)
-	n.recovery = lifecycle.NewPublicRecovery(b, n.initial)
-	n.opener = lifecycle.NewServiceOpener(b, n.recovery)
-	n.private = lifecycle.NewPrivateRecovery(b, n.initial, n.sealer, n.membership)
-	n.joiner = lifecycle.NewJoiner(b, n.initial, n.client)
-	n.founder = lifecycle.NewFounder(b, opts.App, n.membership, n.recovery)
-	n.membership.WhileLeading = []func(context.Context){n.recovery.TryResume, n.opener.TryOpenRecovered}
-	n.tokens = &tokenKeys{Base: b, wake: make(chan struct{}, 1), send: func(to synod.NodeID, m []byte) bool { return n.peers.Links.Send(to, m) }}
-	n.api = &nodeapi.API{
-		Base: b, Version: opts.Version, App: opts.App, Peers: n.peers, Admission: n.admission, PolicyWatch: n.policyWatch,
-		Initial: n.initial, Backfill: n.backfill, Files: n.files, Recovery: n.recovery, Private: n.private, Sealer: n.sealer,
-		Scrubber: n.scrubber, TokenMetrics: n.tokens.refreshes,
+	return &Node{
+		opts:      opts,
+		disproven: make(chan error, 1),
+		cfg:       opts.Config,
+		log:       core.Logger{Logger: opts.Logger},
+		progress:  core.NewProgress(opts.Logger),
+		service:   &custody.Service{},
+		origin:    core.UnknownOrigin(),
+		platform:  core.NewPlatform(opts.Config, opts.Logger, opts.Machine),
+		listeners: core.NewListeners(opts.Config, opts.Logger),
+		roster:    core.NewRoster(),
 	}
-	return n
 }
 
 // Start prepares a node according to its configuration: it writes files, binds listeners and
@@ -134,8 +122,8 @@ func (n *Node) Run(ctx context.Context) error {
 	// Goroutines: one for each part, which owns that part's fields. They end with the context, the
 	// replica last. Run waits.
 	group.Go(func() error { return n.runReplica(ctx, replicaCtx, replicaDone) })
-	served := make(chan struct{}, len(n.Listeners.Clients))
-	for name, l := range n.Listeners.Clients {
+	served := make(chan struct{}, len(n.listeners.Clients))
+	for name, l := range n.listeners.Clients {
 		group.Go(func() error {
 			defer func() { served <- struct{}{} }()
 			if err := l.Serve(ctx, n.handler); err != nil {
@@ -158,7 +146,7 @@ func (n *Node) Run(ctx context.Context) error {
 	group.Go(func() error { return n.pending.Run(ctx) })
 	group.Go(func() error { return n.files.RunSnapshotClock(ctx) })
 	group.Go(func() error { return n.files.CleanChunks(ctx) })
-	group.Go(func() error { return n.History.Run(ctx) })
+	group.Go(func() error { return n.history.Run(ctx) })
 	group.Go(func() error { n.front.ForgetKeys(ctx); return nil })
 	group.Go(func() error { n.stepDown(ctx, served); return nil })
 	err := group.Wait()
@@ -175,22 +163,22 @@ func (n *Node) Run(ctx context.Context) error {
 
 // close releases what Start took.
 func (n *Node) close() {
-	for _, l := range n.Listeners.Clients {
+	for _, l := range n.listeners.Clients {
 		l.Close()
 	}
-	if n.Listeners.NodeToNode != nil {
-		_ = n.Listeners.NodeToNode.Close()
+	if n.listeners.NodeToNode != nil {
+		_ = n.listeners.NodeToNode.Close()
 	}
-	if n.Host != nil {
-		n.Host.Close()
+	if n.host != nil {
+		n.host.Close()
 	}
-	if n.Ledger != nil {
-		if err := n.Ledger.Close(); err != nil {
-			n.Log.LogAttrs(context.Background(), slog.LevelWarn, "failed to close the ledger", slog.String("err", err.Error()))
+	if n.ledger != nil {
+		if err := n.ledger.Close(); err != nil {
+			n.log.LogAttrs(context.Background(), slog.LevelWarn, "failed to close the ledger", slog.String("err", err.Error()))
 		}
 	}
-	if n.Engine != nil {
-		n.Engine.Close()
+	if n.engine != nil {
+		n.engine.Close()
 	}
 }
 
@@ -198,7 +186,7 @@ func (n *Node) close() {
 // until the replica or ctx ends. done receives the result of the replica.
 func (n *Node) runReplica(ctx, replicaCtx context.Context, done chan<- error) error {
 	var begin func(context.Context) error
-	switch n.Config.Command.Type {
+	switch n.cfg.Command.Type {
 	case config.CommandJoin:
 		begin = n.joiner.Join
 	case config.CommandStart, config.CommandRecover:
@@ -214,7 +202,7 @@ func (n *Node) runReplica(ctx, replicaCtx context.Context, done chan<- error) er
 	// What a snapshot brought is there by now, and no transaction of this node's
 	// log yet: an index misses nothing.
 	if n.opts.App != nil {
-		if err := n.Host.InstallIndexes(n.opts.App); err != nil {
+		if err := n.host.InstallIndexes(n.opts.App); err != nil {
 			done <- nil
 			return err
 		}
@@ -223,12 +211,12 @@ func (n *Node) runReplica(ctx, replicaCtx context.Context, done chan<- error) er
 	// Goroutines: the replica ends with its own context, the listener for peers with the node's.
 	// The caller waits.
 	go func() {
-		err := n.Base.Replica.Run(replicaCtx)
+		err := n.replica.Run(replicaCtx)
 		ended <- err
 		done <- err
 	}()
 	links := make(chan error, 1)
-	go func() { links <- n.peers.Links.Serve(replicaCtx, n.Listeners.NodeToNode) }()
+	go func() { links <- n.peers.Links.Serve(replicaCtx, n.listeners.NodeToNode) }()
 	select {
 	case err := <-ended:
 		if err == nil {
@@ -265,7 +253,7 @@ func (n *Node) stepDown(ctx context.Context, served <-chan struct{}) {
 	<-ctx.Done()
 	late := time.NewTimer(handOffAfter)
 	defer late.Stop()
-	for range n.Listeners.Clients {
+	for range n.listeners.Clients {
 		select {
 		case <-served:
 			continue
@@ -289,29 +277,29 @@ func (n *Node) commitAcknowledged(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, lastCommitWait)
 	defer cancel()
 	n.front.StopWrites(ctx)
-	role := n.Base.Replica.Role()
-	if !role.Leading || n.Base.Replica.Uncommitted() == 0 {
+	role := n.replica.Role()
+	if !role.Leading || n.replica.Uncommitted() == 0 {
 		return
 	}
 	// The node stops in any case, and its clients were not promised a commit.
-	_, _, _ = n.Base.Replica.WaitCommitted(ctx, synod.TxID{View: role.View, SeqNo: n.Base.Replica.Ordered()}, false)
+	_, _, _ = n.replica.WaitCommitted(ctx, synod.TxID{View: role.View, SeqNo: n.replica.Ordered()}, false)
 }
 
 // handOff lets another node lead before this one goes. A node that received the lead less than
 // an election timeout ago does not hand it over. All nodes are probably being stopped, and each
 // handover would open a useless view. It reports whether it tried.
 func (n *Node) handOff() bool {
-	if !n.Base.Replica.Role().Leading || len(n.Roster.TrustedVoters()) < 2 {
+	if !n.replica.Role().Leading || len(n.roster.TrustedVoters()) < 2 {
 		return false
 	}
-	if handed := n.Base.Replica.Peers().HandedTo; !handed.IsZero() && time.Since(handed) < n.Config.Consensus.ElectionTimeout {
+	if handed := n.replica.Peers().HandedTo; !handed.IsZero() && time.Since(handed) < n.cfg.Consensus.ElectionTimeout {
 		return false
 	}
-	n.Base.Replica.Leave()
+	n.replica.Leave()
 	deadline := time.After(handOffWait)
 	tick := time.NewTicker(5 * time.Millisecond)
 	defer tick.Stop()
-	for n.Base.Replica.Role().Leading {
+	for n.replica.Role().Leading {
 		select {
 		case <-deadline:
 			return true
@@ -322,21 +310,26 @@ func (n *Node) handOff() bool {
 }
 
 // Opened returns a channel that is closed when this node begins to serve the application.
-func (n *Node) Opened() <-chan struct{} { return n.Ready.Opened }
+func (n *Node) Opened() <-chan struct{} { return n.life.Opened() }
 
 // SetStopNotice announces in /node/state that the node will stop soon.
-func (n *Node) SetStopNotice() { n.Ready.StopNotice.Store(true) }
+func (n *Node) SetStopNotice() { n.life.AnnounceStop() }
 
 // Address returns the bound address of a client interface, host:port, or "" for an unknown name.
 func (n *Node) Address(name string) string {
-	if l := n.Listeners.Clients[name]; l != nil {
+	if l := n.listeners.Clients[name]; l != nil {
 		return l.Addr().String()
 	}
 	return ""
 }
 
 // ServiceCertificate returns the service certificate as PEM.
-func (n *Node) ServiceCertificate() string { return n.Service.PEM() }
+func (n *Node) ServiceCertificate() string { return n.service.PEM() }
 
 // Replica returns this node's replica, for metrics and benchmarks.
-func (n *Node) Replica() *consensus.Replica { return n.Base.Replica }
+func (n *Node) Replica() *consensus.Replica { return n.replica }
+
+// isReadReplica reports whether this node is a read replica.
+func (n *Node) isReadReplica() bool {
+	return n.cfg.Command.Type == config.CommandJoin && n.cfg.Command.Join.Reader
+}

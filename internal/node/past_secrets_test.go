@@ -19,9 +19,9 @@ func TestNodeSkipsNoPrivateDataFromBeforeRecovery(t *testing.T) {
 	old.on(allowedGuest(t))
 	s := old.recover(false)
 	s.reopen()
-	chain := s.Gate.LedgerSecrets() // the primary responds as that former node
+	chain := s.Gate().LedgerSecrets() // the primary responds as that former node
 	all := chain.All()
-	chain.Replace(slices.DeleteFunc(chain.All(), func(e secrets.Entry) bool { return uint64(e.From) < s.Origin.Load() })...)
+	chain.Replace(slices.DeleteFunc(chain.All(), func(e secrets.Entry) bool { return uint64(e.From) < s.Origin().Load() })...)
 
 	s.on(allowedGuest(t))
 	fresh := s.mayEnd(s.joining(func(cfg object) { set(cfg, false, "command", "join", "fetch_recent_snapshot") }))

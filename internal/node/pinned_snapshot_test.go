@@ -28,7 +28,7 @@ func (s *service) placeholderFor(t *testing.T, file []byte) []byte {
 	entry, leaf := bytes.Clone(file[:head.ReceiptAt]), *proof.LeafComponents
 	entry[len(entry)-1]++
 	leaf.ClaimsDigest = sha256.Sum256(entry)
-	signature, err := s.SignRoot(merkle.Children{leaf.Digest(), {}})
+	signature, err := s.ID().SignRoot(merkle.Children{leaf.Digest(), {}})
 	succeeds(t, err)
 	text, err := json.Marshal(receipt.New(signature, leaf, []receipt.Step{{}}))
 	succeeds(t, err)

@@ -38,7 +38,7 @@ func TestRecoveryRefusesSnapshotOfAnotherKeyBeforeTrueSignature(t *testing.T) {
 
 	secret := secrets.SecretFrom(sha256.Sum256(nil))
 	last, leaves := retagLastSignature(t, s.path("ledger"), secret)
-	tx := real.Store.Begin()
+	tx := real.Store().Begin()
 	defer tx.Release()
 	pending := snapshotBefore(t, s.path("snapshots"), tx, last, leaves, secret)
 	key, err := identity.NewKey(identity.Secp384r1)
@@ -109,7 +109,7 @@ func TestRecoveryRefusesEarlierStateThatNamesTheLaterKey(t *testing.T) {
 	old.allCommitted()
 	succeeds(t, old.stop())
 	last, leaves := lastSignatureIn(t, old.path("ledger"))
-	tx := old.Store.Begin()
+	tx := old.Store().Begin()
 	defer tx.Release()
 	old.on(allowedGuest(t))
 	s := old.recover(false)

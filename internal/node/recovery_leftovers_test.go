@@ -42,14 +42,14 @@ func TestRecoveryOnHardwareForgetsWhatNodesHaveVerified(t *testing.T) {
 	t.Parallel()
 	old := openOn(t, allowedGuest(t))
 	const fetched, voted = "https://fetched.example", "https://voted.example"
-	own := fmt.Sprintf("%x", old.Platform.Evidence.Claims.HostData)
+	own := fmt.Sprintf("%x", old.Platform().Evidence.Claims.HostData)
 	succeeds(t, old.RogueWrite(func(tx *kv.Tx) error {
 		tx.Put(tables.JWTIssuers, []byte(fetched), []byte(`{"auto_refresh":true,"ca_cert_bundle_name":"none"}`))
 		tx.Put(tables.JWTIssuers, []byte(voted), []byte(`{"auto_refresh":false}`))
 		tx.Put(tables.JWTSigningKeys, []byte("a"), []byte(`[{"issuer":"`+fetched+`","public_key":"AA=="}]`))
 		tx.Put(tables.JWTSigningKeys, []byte("b"), []byte(`[{"issuer":"`+fetched+`","public_key":"AA=="},{"issuer":"`+voted+`","public_key":"AQ=="}]`))
 		tx.Put(tables.JWTSigningCerts, []byte("a"), []byte(`[{"issuer":"`+fetched+`","cert":"AA=="}]`))
-		return tables.PutJSON(tx, tables.NodeStatements, []byte(old.ID.Node), tables.NodeStatement{HostData: own, Policy: fmt.Sprintf("%x", sha256.Sum256(nil))})
+		return tables.PutJSON(tx, tables.NodeStatements, []byte(old.ID().Node), tables.NodeStatement{HostData: own, Policy: fmt.Sprintf("%x", sha256.Sum256(nil))})
 	}))
 	old.allCommitted()
 	response, _ := old.founded()
@@ -60,9 +60,9 @@ func TestRecoveryOnHardwareForgetsWhatNodesHaveVerified(t *testing.T) {
 	}
 	s.reopen()
 	s.pass(client.Action{Name: "remove_snp_host_data", Args: object{"host_data": own}})
-	tx := s.Store.Begin()
+	tx := s.Store().Begin()
 	defer tx.Release()
-	if s.CheckOwnEvidence(tx) == nil {
+	if s.Platform().CheckOwnEvidence(tx) == nil {
 		t.Error("a node with removed host data may seal and resume, want an error")
 	}
 	if tx.Has(tables.JWTSigningKeys, []byte("a")) || tx.Has(tables.JWTSigningCerts, []byte("a")) {
@@ -86,7 +86,7 @@ func TestAuditAcceptsWhatARecoveryForgets(t *testing.T) {
 	succeeds(t, err)
 	succeeds(t, old.RogueWrite(func(tx *kv.Tx) error {
 		tx.Put(tables.JWTSigningKeys, []byte("a"), []byte(`[{"issuer":"`+issuer+`","public_key":"AA=="}]`))
-		return tables.PutJSON(tx, tables.NodeStatements, []byte(old.ID.Node), tables.NodeStatement{})
+		return tables.PutJSON(tx, tables.NodeStatements, []byte(old.ID().Node), tables.NodeStatement{})
 	}))
 	old.allCommitted()
 	s := old.recover(false)

@@ -17,7 +17,7 @@ import (
 // to nothing from the recovery on.
 func (s *service) wantRecoveryAudited(t *testing.T) {
 	t.Helper()
-	origin := synod.SeqNo(s.Origin.Load())
+	origin := synod.SeqNo(s.Origin().Load())
 	s.allCommitted()
 	succeeds(t, s.stop())
 	_, report, err := governance.Directory(t.Context(), ledgercheck.Inspect, s.path("ledger"))
@@ -65,7 +65,7 @@ func TestRecoveryRemovesNodesWithUnreadableRows(t *testing.T) {
 	t.Parallel()
 	old := openOn(t, allowedGuest(t))
 	rows := []string{`null`, `[]`, `rubbish`, `{}`, `{"status":"Trusted","rpc_interfaces":7}`, `{"status":"Retired","retired_committed":true,"quote_info":7}`}
-	succeeds(t, old.Replica().Do(t.Context(), func() { old.Machine.Verifiable = func(*kv.Store, *kv.WriteSet) error { return nil } }))
+	succeeds(t, old.Replica().Do(t.Context(), func() { old.Machine().Verifiable = func(*kv.Store, *kv.WriteSet) error { return nil } }))
 	succeeds(t, old.RogueWrite(func(tx *kv.Tx) error {
 		for _, row := range rows {
 			tx.Put(tables.Nodes, []byte(hostDataOf(row)), []byte(row))
@@ -73,10 +73,10 @@ func TestRecoveryRemovesNodesWithUnreadableRows(t *testing.T) {
 		return nil
 	}))
 	old.allCommitted()
-	committed := old.Store.Compacted().SeqNo
+	committed := old.Store().Compacted().SeqNo
 	s := old.recover(false)
 	s.reopen()
-	if got := synod.SeqNo(s.Origin.Load()); got <= committed {
+	if got := synod.SeqNo(s.Origin().Load()); got <= committed {
 		t.Errorf("first entry of the recovered service: got %d, want one after %d", got, committed)
 	}
 	for _, row := range rows {

@@ -139,7 +139,7 @@ func TestLocalUnsealingNeedsAllowedNode(t *testing.T) {
 		// Only an accepted statement allows the node. A recovery with shares would list its host data.
 		own := fmt.Sprintf("%x", home.Image.HostData)
 		succeeds(t, old.RogueWrite(func(tx *kv.Tx) error {
-			return tables.PutJSON(tx, tables.NodeStatements, []byte(old.ID.Node), tables.NodeStatement{HostData: own, Policy: core.NodeJoinPolicyDigest(tx)})
+			return tables.PutJSON(tx, tables.NodeStatements, []byte(old.ID().Node), tables.NodeStatement{HostData: own, Policy: core.NodeJoinPolicyDigest(tx)})
 		}))
 		old.pass(client.Action{Name: "remove_snp_host_data", Args: object{"host_data": own}})
 		old.allowSealing(true)

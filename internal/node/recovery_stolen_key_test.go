@@ -37,7 +37,7 @@ func TestStatementShowsLedgerUnderAnotherSecret(t *testing.T) {
 	for i := 0; n.Replica().Committed().SeqNo <= anchor.Committed.SeqNo; i++ {
 		own.put(rogue, i, "x")
 	}
-	public := real.Store.Begin()
+	public := real.Store().Begin()
 	defer public.Release()
 	succeeds(t, n.RogueWrite(func(tx *kv.Tx) error {
 		for _, name := range append([]string{tables.Foundings, tables.MemberCerts, tables.MemberEncryptionKeys, tables.Members, tables.UserCerts, tables.Users}, core.PolicyTables...) {

@@ -157,7 +157,7 @@ func TestRecoveryReplacesTheClassifiedTablesWhateverTheHostConfigures(t *testing
 			old := openOn(t, allowedGuest(t))
 			own := hostDataOf(securityPolicy)
 			succeeds(t, old.RogueWrite(func(tx *kv.Tx) error {
-				id := []byte(old.ID.Node)
+				id := []byte(old.ID().Node)
 				tx.Put(tables.NodeStarts, id, []byte("1"))
 				tx.Put(tables.SubmittedShares, id, []byte(`"AA=="`))
 				tx.Put(tables.ProposalsInfo, id, []byte(`{"state":"Open"}`))
@@ -175,9 +175,9 @@ func TestRecoveryReplacesTheClassifiedTablesWhateverTheHostConfigures(t *testing
 			}
 			s.launch(command, s.directories())
 			s.reopen()
-			opened := s.Store.Begin()
+			opened := s.Store().Begin()
 			opened.EachMap(func(table string, written synod.SeqNo, rows int) bool {
-				if afterRecovery[table] == replacedByRecovery && rows > 0 && uint64(written) < s.Origin.Load() {
+				if afterRecovery[table] == replacedByRecovery && rows > 0 && uint64(written) < s.Origin().Load() {
 					t.Errorf("%s: got %d rows of the lost service, want them replaced", table, rows)
 				}
 				return true
@@ -185,9 +185,9 @@ func TestRecoveryReplacesTheClassifiedTablesWhateverTheHostConfigures(t *testing
 			opened.Release()
 
 			s.pass(client.Action{Name: "remove_snp_host_data", Args: object{"host_data": own}})
-			tx := s.Store.Begin()
+			tx := s.Store().Begin()
 			defer tx.Release()
-			if s.CheckOwnEvidence(tx) == nil {
+			if s.Platform().CheckOwnEvidence(tx) == nil {
 				t.Error("a node with removed host data may seal and resume, want an error")
 			}
 		})

@@ -46,9 +46,9 @@ func TestTwinsRunOnTheMachinesThatMembersHaveChecked(t *testing.T) {
 		s.allCommitted()
 		var info tables.NodeInfo
 		succeeds(t, json.Unmarshal(s.PublicRow(tables.Nodes, []byte(response.ID)), &info))
-		s.poll("the twin's proof", twin.Gate.Authenticated)
+		s.poll("the twin's proof", twin.Gate().Authenticated)
 		for name, r := range map[string]*running{"the first node": s.nodes[0], "a twin": twin} {
-			if err := r.Gate.Admits(response.ID, info.QuoteInfo); err == nil || !strings.Contains(err.Error(), want) {
+			if err := r.Gate().Admits(response.ID, info.QuoteInfo); err == nil || !strings.Contains(err.Error(), want) {
 				t.Errorf("%s: got %v, want an error about %s", name, err, want)
 			}
 		}
@@ -68,7 +68,7 @@ func TestMemberRefusesARecoveryThatAdmitsOtherChips(t *testing.T) {
 		old.allCommitted()
 		s := old.recover(false)
 		response, statement := s.founded()
-		tx := s.Store.Begin()
+		tx := s.Store().Begin()
 		policy, err := gov.JoinPolicy(tx)
 		tx.Release()
 		succeeds(t, err)

@@ -31,7 +31,7 @@ func TestNodeWithCurrentSecretIsNotRemovable(t *testing.T) {
 	s.gone(leaving) // the host cuts it off, and keeps its memory
 	s.pass(removeAction(id))
 	s.poll("the commit of the retirement", func() error {
-		tx, err := s.Store.BeginAt(s.Store.Compacted().SeqNo)
+		tx, err := s.Store().BeginAt(s.Store().Compacted().SeqNo)
 		if err != nil {
 			return err
 		}

@@ -4,7 +4,6 @@ import (
 	"errors"
 	"testing"
 
-	"synod/internal/node/core"
 	"synod/internal/store/kv"
 	"synod/internal/store/tree"
 )
@@ -13,12 +12,12 @@ import (
 // begins again, instead of being refused.
 func TestOldRootIsAConflict(t *testing.T) {
 	t.Parallel()
-	n := &Node{Base: &core.Base{Tree: tree.NewTree()}}
+	n := &Node{tree: tree.NewTree()}
 	const entries = 1 << 16
 	for range entries {
-		n.Tree.Append([32]byte{})
+		n.tree.Append([32]byte{})
 	}
-	n.Tree.Flush(entries - 1)
+	n.tree.Flush(entries - 1)
 	if _, err := (govNode{n}).RootAt(1); !errors.Is(err, kv.ErrConflict) {
 		t.Errorf("an old one: %v", err)
 	}

@@ -52,7 +52,7 @@ func TestFollowerReportsDamageUntilRepaired(t *testing.T) {
 			if kind != "changed while incomplete" {
 				s.pass(client.Action{Name: "trigger_ledger_chunk"})
 				s.poll("a committed file", func() error {
-					if _, ok := r.Ledger.CommittedChunk(id.SeqNo); !ok {
+					if _, ok := r.Ledger().CommittedChunk(id.SeqNo); !ok {
 						return os.ErrNotExist
 					}
 					return nil
@@ -60,11 +60,11 @@ func TestFollowerReportsDamageUntilRepaired(t *testing.T) {
 			}
 			s.wantSoundLedger(r.Node)
 			s.poll("the entry on the follower's disk", func() error {
-				_, err := r.Ledger.EndOf(id.SeqNo)
+				_, err := r.Ledger().EndOf(id.SeqNo)
 				return err
 			})
-			path := r.Ledger.Path(id.SeqNo)
-			end, err := r.Ledger.EndOf(id.SeqNo)
+			path := r.Ledger().Path(id.SeqNo)
+			end, err := r.Ledger().EndOf(id.SeqNo)
 			must(err)
 			sound, err := os.ReadFile(filepath.Clean(path))
 			must(err)
@@ -110,7 +110,7 @@ func TestSoundLedgerRaisesNoAlarm(t *testing.T) {
 		}
 	}
 	s.poll("a pass over the ledger", func() error {
-		r.Ledger.Suspect(s.put(r, 1, strings.Repeat("x", 2000)).SeqNo)
+		r.Ledger().Suspect(s.put(r, 1, strings.Repeat("x", 2000)).SeqNo)
 		if body := s.request(r, "GET", "/node/metrics", "").body; !strings.Contains(body, `"ledger_scrubbed":true`) {
 			return fmt.Errorf("got %s", body)
 		}

@@ -2,118 +2,131 @@ package node
 
 import (
 	"context"
+	"crypto/tls"
 	"errors"
 	"fmt"
 	"os"
 	"strconv"
 	"time"
 
-	"synod"
-	"synod/internal/consensus"
-	"synod/internal/consensus/apply"
-	"synod/internal/crypto/attest"
 	"synod/internal/crypto/identity"
 	"synod/internal/node/config"
 	"synod/internal/node/core"
 	"synod/internal/node/custody"
+	"synod/internal/node/join"
 	"synod/internal/node/lifecycle"
-	"synod/internal/node/membership"
 	"synod/internal/script/js"
 	"synod/internal/store/hostfile"
-	"synod/internal/store/kv"
 	"synod/internal/store/ledger"
 	"synod/internal/store/snapshot"
-	"synod/internal/store/tree"
 	"synod/internal/store/wholefile"
 )
 
 // start does everything before the node serves requests. CCF's test infrastructure expects
 // this order of files: PID file, address files, attestation files, certificates.
 func (n *Node) start() error {
-	if err := n.checkStart(); err != nil {
+	in, err := n.checkStart()
+	if err != nil {
 		return err
 	}
 	if err := n.writePID(); err != nil {
 		return err
 	}
-	if err := n.Listeners.Bind(n.opts.App.AllowedBodies()); err != nil {
+	// The identity is made below, and no handshake begins before Run.
+	certificate := func(authority config.Authority) *tls.Certificate { return n.id.CertificateFor(authority) }
+	if err := n.listeners.Bind(n.opts.App.AllowedBodies(), certificate); err != nil {
 		return err
 	}
-	if err := n.Listeners.WriteAddresses(); err != nil {
+	if err := n.listeners.WriteAddresses(); err != nil {
 		return err
 	}
-	if err := n.Platform.Find(); err != nil {
+	if err := n.platform.Find(); err != nil {
 		return err
 	}
-	if err := n.newIdentities(time.Now().Add(-backdated)); err != nil {
+	if err := n.newIdentities(time.Now().Add(-backdated), in.previous); err != nil {
 		return err
 	}
 	if err := n.openSnapshots(); err != nil {
 		return err
 	}
-	if err := n.chooseSnapshot(context.Background()); err != nil {
+	n.makeEarlyParts(in)
+	if err := n.chooseSnapshot(context.Background(), in.previous); err != nil {
 		return err
 	}
 	if err := n.openLedger(); err != nil {
 		return err
 	}
-	if err := n.Platform.Attest(n.Gate.PublicKey()); err != nil {
+	if err := n.platform.Attest(n.gate.PublicKey()); err != nil {
 		return err
 	}
-	n.Ready.SetState(core.StateInitialized)
-	if err := n.build(); err != nil {
+	if err := n.build(in); err != nil {
 		return err
 	}
-	switch n.Config.Command.Type {
+	switch n.cfg.Command.Type {
 	case config.CommandJoin:
-		n.Ready.SetState(core.StatePending)
+		n.life.AskToJoin()
 	case config.CommandRecover:
-		n.Ready.SetState(core.StateReadingPublicLedger)
+		n.life.ReadPublicLedger()
 	}
-	if err := n.KeepServiceCertificate(); err != nil {
+	if err := core.KeepServiceCertificate(n.cfg, n.log, n.service); err != nil {
 		return err
 	}
-	return n.WriteCertificates()
+	return n.writeCertificates()
 }
 
+func (n *Node) writeCertificates() error { return core.WriteCertificates(n.cfg, n.id, n.service) }
+
 // chooseSnapshot selects the snapshot from which a joining or recovering node begins.
-func (n *Node) chooseSnapshot(ctx context.Context) error {
-	ctx, done := n.ShowProgress(ctx)
+func (n *Node) chooseSnapshot(ctx context.Context, previous *lifecycle.PreviousService) error {
+	ctx, done := n.progress.Show(ctx)
 	defer done()
-	switch n.Config.Command.Type {
+	switch n.cfg.Command.Type {
 	case config.CommandJoin:
 		return n.initial.ChooseToJoin(ctx)
 	case config.CommandRecover:
-		return n.initial.ChooseToRecover(ctx, n.recovery.Previous.Cert)
+		return n.initial.ChooseToRecover(ctx, previous.Cert)
 	}
 	return nil
 }
 
-// checkStart refuses a start that would fail later or overwrite files.
-func (n *Node) checkStart() error {
-	if _, err := os.Lstat(n.Config.OutputFiles.PIDFile); err == nil {
-		return pidFileExists(n.Config.OutputFiles.PIDFile)
+// inputs has what the files of the configured command say. A command sets only its own field.
+type inputs struct {
+	genesis   *lifecycle.Genesis         // Start
+	statement []byte                     // Join, if it has a transparent statement
+	previous  *lifecycle.PreviousService // Recover
+}
+
+// checkStart reads the inputs, and refuses a start that would fail later or overwrite files.
+func (n *Node) checkStart() (in inputs, err error) {
+	if _, err := os.Lstat(n.cfg.OutputFiles.PIDFile); err == nil {
+		return in, pidFileExists(n.cfg.OutputFiles.PIDFile)
 	}
-	var err error
-	switch n.Config.Command.Type {
+	switch n.cfg.Command.Type {
 	case config.CommandJoin:
-		return errors.Join(n.readServiceCertificate(), n.client.ReadStatement())
+		certificateErr := n.readServiceCertificate()
+		in.statement, err = join.ReadStatement(n.cfg)
+		return in, errors.Join(certificateErr, err)
 	case config.CommandRecover:
-		if n.recovery.Previous, err = lifecycle.ReadPreviousService(n.Config); err != nil {
-			return &core.Error{Exit: core.ExitValidation, Err: err}
-		}
-		return nil
+		in.previous, err = lifecycle.ReadPreviousService(n.cfg)
+	default:
+		in.genesis, err = n.readGenesis()
 	}
-	if n.founder.Genesis, err = lifecycle.ReadGenesis(n.Config); err != nil {
-		return &core.Error{Exit: core.ExitValidation, Err: err}
+	if err != nil {
+		return in, &core.Error{Exit: core.ExitValidation, Err: err}
+	}
+	return in, nil
+}
+
+// readGenesis reads the files of a new service, and checks that its constitution can run.
+func (n *Node) readGenesis() (*lifecycle.Genesis, error) {
+	genesis, err := lifecycle.ReadGenesis(n.cfg)
+	if err != nil {
+		return nil, err
 	}
 	if err := n.startEngine(); err != nil {
-		return &core.Error{Exit: core.ExitValidation, Err: err}
+		return nil, err
 	}
-	if err := n.founder.CheckConstitution(n.Engine); err != nil {
-		return &core.Error{Exit: core.ExitValidation, Err: err}
-	}
-	return nil
+	return genesis, genesis.CheckConstitution(n.engine)
 }
 
 // pidFileExists returns CCF's error, which must be the last line of the log, because CCF's
@@ -123,18 +136,18 @@ func pidFileExists(name string) error {
 }
 
 func (n *Node) openLedger() error {
-	dir := n.Config.Ledger.Directory
+	dir := n.cfg.Ledger.Directory
 	entries, err := os.ReadDir(dir)
 	switch {
 	case errors.Is(err, os.ErrNotExist):
 	case err != nil:
 		return fmt.Errorf("read ledger directory: %w", err)
-	case len(entries) > 0 && n.Config.Command.Type == config.CommandStart:
+	case len(entries) > 0 && n.cfg.Command.Type == config.CommandStart:
 		return &core.Error{Exit: core.ExitValidation, Err: fmt.Errorf("On start, ledger directory should not exist or be empty (%s)", dir)} //nolint:staticcheck // CCF's text, compared by its suites
 	}
-	n.Ledger, err = ledger.Open(ledger.Config{
-		Dir: dir, ReadOnlyDirs: n.Config.Ledger.ReadOnlyDirectories, Log: n.Log, After: n.initial.Seqno,
-		Recover: n.Config.Command.Type == config.CommandRecover, FS: n.Disk(),
+	n.ledger, err = ledger.Open(ledger.Config{
+		Dir: dir, ReadOnlyDirs: n.cfg.Ledger.ReadOnlyDirectories, Log: n.log.Logger, After: n.initial.Seqno,
+		Recover: n.cfg.Command.Type == config.CommandRecover, FS: n.disk(),
 	})
 	if errors.Is(err, ledger.ErrInUse) {
 		return &core.Error{Exit: core.ExitValidation, Err: err}
@@ -144,84 +157,24 @@ func (n *Node) openLedger() error {
 
 // startEngine makes the JavaScript engine, if there is none yet.
 func (n *Node) startEngine() (err error) {
-	if n.Engine != nil {
+	if n.engine != nil {
 		return nil
 	}
-	if n.Engine, err = js.NewEngine(js.Config{Log: n.Log}); err != nil {
+	if n.engine, err = js.NewEngine(js.Config{Log: n.log.Logger}); err != nil {
 		return fmt.Errorf("start the JavaScript engine: %w", err)
 	}
 	return nil
 }
 
-// build connects the parts of a node.
-func (n *Node) build() error {
-	if err := n.startEngine(); err != nil {
-		return err
-	}
-	n.Store = kv.New()
-	n.Tree = tree.NewTree()
-	n.Gate.Attach(custody.Node{
-		Store: n.Store, Tree: n.Tree, Ledger: n.Ledger, Claims: n.Platform.Evidence.Claims.Claims,
-		Evidence: n.Platform.Evidence.Quote, Verifier: func() attest.Verifier { return n.Platform.Verifier(nil) },
-	})
-	n.Machine = apply.New(n.Store, n.Tree, n.Gate.LedgerSecrets(), uint64(n.Config.Ledger.ChunkSize)) //nolint:gosec // the configuration refuses negative values
-	n.Machine.SnapshotEvery(uint64(n.Config.Snapshots.TxCount))                                       //nolint:gosec // the configuration refuses negative values
-	n.Machine.OnReceive, n.Machine.OnSecrets, n.Machine.Amend = n.Gate.OnReceive, n.onRekey, n.Gate.Amend
-	n.Machine.Verifiable = n.Accepts
-	n.installHooks()
-	name, err := consensus.RaftID(n.ID.Node)
-	if err != nil {
-		return err
-	}
-	var create func() (*apply.Prepared, error)
-	switch n.Config.Command.Type {
-	case config.CommandStart:
-		if err := n.Gate.Found(1); err != nil {
-			return err
-		}
-		n.Origin.Store(1)
-		create = n.founder.FirstTransaction
-	case config.CommandRecover:
-		n.Ready.HidePrivate()
-		create = n.founder.FirstTransaction
-	}
-	n.peers.Links = n.newLinks()
-	prove := func(to uint64, first, last synod.SeqNo) []byte {
-		receiver, _ := n.Roster.ByRaftID(to) // as in Peers.Send; no node takes a proof for an empty ID
-		return n.Gate.Prove(name, receiver, first, last)
-	}
-	var checkProof func(uint64, synod.SeqNo, []byte) bool
-	if n.Gate.OnHardware() {
-		checkProof = n.Gate.CheckProof
-	}
-	n.Base.Replica, err = consensus.New(consensus.Config{
-		ID: name, Log: n.Ledger, Machine: n.Machine, Signer: &membership.Signer{Base: n.Base, Peers: n.peers}, Create: create, Recover: n.recovery.Previous != nil,
-		Send: n.peers.Send, Verify: n.peers.VerifySignature, Wanted: n.Roster.Membership, Begins: n.Roster.LogStart, Offer: n.catchUp.Offer, Fetch: n.catchUp.NoteOffer, RecordChange: n.membership.RecordChange, Snapshot: n.snapshotter.Pin,
-		ReadReplica: n.IsReader(), IsReadReplica: n.Roster.NamesReader, Prove: prove, CheckProof: checkProof,
-		Tick: raftTick(n.Config), ElectionTimeout: n.Config.Consensus.ElectionTimeout, MessageTimeout: n.Config.Consensus.MessageTimeout,
-		SignatureTxCount: int(n.Config.LedgerSignatures.TxCount), SignatureDelay: n.Config.LedgerSignatures.Delay, Hold: consensus.DefaultHold,
-		Logger: n.Log,
-	})
-	if err != nil {
-		return err
-	}
-	return n.buildFrontend()
-}
-
-// raftTick returns raft's unit of time. It is small enough for the configured timeouts.
-func raftTick(cfg *config.Config) time.Duration {
-	return max(min(cfg.Consensus.MessageTimeout/4, 10*time.Millisecond), time.Millisecond)
-}
-
 // readServiceCertificate reads the service certificate from the joining node's
 // configuration.
 func (n *Node) readServiceCertificate() error {
-	name := n.Config.Command.ServiceCertificateFile
+	name := n.cfg.Command.ServiceCertificateFile
 	text, err := hostfile.ReadPEM(name)
 	if err != nil {
 		return &core.Error{Exit: core.ExitValidation, Err: fmt.Errorf("command.service_certificate_file: %w", err)}
 	}
-	if err := n.Service.Set(string(text)); err != nil {
+	if err := n.service.Set(string(text)); err != nil {
 		return &core.Error{Exit: core.ExitValidation, Err: fmt.Errorf("%s: %w", name, err)}
 	}
 	return nil
@@ -230,7 +183,7 @@ func (n *Node) readServiceCertificate() error {
 // writePID writes the process ID to a file that must not exist. As in CCF, a node does not
 // remove it at the end.
 func (n *Node) writePID() error {
-	name := n.Config.OutputFiles.PIDFile
+	name := n.cfg.OutputFiles.PIDFile
 	if name == "" {
 		return nil
 	}
@@ -249,14 +202,14 @@ func (n *Node) writePID() error {
 // removePID removes the PID file after a failed start.
 func (n *Node) removePID() {
 	if n.wrotePID {
-		_ = os.Remove(n.Config.OutputFiles.PIDFile)
+		_ = os.Remove(n.cfg.OutputFiles.PIDFile)
 	}
 }
 
 func (n *Node) openSnapshots() error {
 	var err error
-	n.Snapshots, err = snapshot.OpenDir(snapshot.Config{
-		Main: n.Config.Snapshots.Directory, ReadOnly: n.Config.Snapshots.ReadOnlyDirectory, FS: n.Disk(),
+	n.snapshots, err = snapshot.OpenDir(snapshot.Config{
+		Main: n.cfg.Snapshots.Directory, ReadOnly: n.cfg.Snapshots.ReadOnlyDirectory, FS: n.disk(),
 	})
 	if err != nil {
 		return &core.Error{Exit: core.ExitValidation, Err: fmt.Errorf("open the snapshot directory: %w", err)}
@@ -270,22 +223,28 @@ const backdated = 5 * time.Minute
 
 // newIdentities makes the node's keys and, for a new or recovered service, the service's
 // keys. Their certificates are valid from the given time.
-func (n *Node) newIdentities(from time.Time) error {
-	if err := n.NewNodeIdentity(from); err != nil {
+func (n *Node) newIdentities(from time.Time, previous *lifecycle.PreviousService) error {
+	var err error
+	n.gate, err = custody.New(identity.Curve(n.cfg.NodeCertificate.CurveID), n.service)
+	if err != nil {
 		return err
 	}
-	if n.Config.Command.Type == config.CommandJoin {
+	n.id, err = core.NewIdentity(n.cfg, n.gate, from)
+	if err != nil {
+		return err
+	}
+	if n.cfg.Command.Type == config.CommandJoin {
 		return nil // a joining node gets the service's key when it is trusted
 	}
-	if n.Config.Command.Recover.SealedResume {
-		return n.recovery.UnsealService()
+	if n.cfg.Command.Recover.SealedResume {
+		return previous.Unseal(n.gate, n.cfg, n.platform)
 	}
-	start := n.Config.Command.Start
+	start := n.cfg.Command.Start
 	request := identity.SelfSignedRequest{Subject: start.ServiceSubjectName, NotBefore: from, Days: int(start.InitialValidityDays)}
-	if n.recovery.Previous != nil {
-		request.RawSubject, request.Days = n.recovery.Previous.Subject, int(n.Config.Command.Recover.InitialValidityDays)
+	if previous != nil {
+		request.RawSubject, request.Days = previous.Subject, int(n.cfg.Command.Recover.InitialValidityDays)
 	}
-	return n.Gate.NewServiceKey(request)
+	return n.gate.NewServiceKey(request)
 }
 
 // Error is a failure to start, with the exit code of the process.
@@ -296,3 +255,8 @@ const (
 	ExitPIDFile    = core.ExitPIDFile
 	ExitValidation = core.ExitValidation
 )
+
+// disk returns the machine's file system, which logs slow operations.
+func (n *Node) disk() ledger.FS {
+	return ledger.LogSlow(ledger.Disk(), n.cfg.SlowIOThreshold, n.log.Logger)
+}

@@ -12,6 +12,8 @@ import (
 
 	"synod"
 	"synod/app"
+	"synod/internal/consensus"
+	"synod/internal/node/config"
 	"synod/internal/node/core"
 	"synod/internal/node/gov"
 	"synod/internal/node/nodewire"
@@ -35,7 +37,14 @@ var errIssuerChanged = errors.New("the issuer or its CA certificate bundle has c
 
 // tokenKeys refreshes the keys that verify tokens.
 type tokenKeys struct {
-	*core.Base
+	cfg      *config.Config
+	log      core.Logger
+	state    *core.State
+	store    *kv.Store
+	replica  *consensus.Replica
+	transact core.Transact
+	locator  *core.Locator
+
 	send     func(to synod.NodeID, message []byte) bool
 	schedule oidc.Schedule
 	wake     chan struct{} // buffer of one
@@ -79,7 +88,7 @@ func (t *tokenKeys) wakeUp() {
 // run fetches the keys that are due while this node is primary. Other nodes tell the primary
 // which issuers' keys their clients have missed.
 func (t *tokenKeys) run(ctx context.Context) error {
-	regular, clock := time.NewTicker(max(t.Config.JWT.KeyRefreshInterval, tokenKeysLeast)), time.NewTicker(time.Second)
+	regular, clock := time.NewTicker(max(t.cfg.JWT.KeyRefreshInterval, tokenKeysLeast)), time.NewTicker(time.Second)
 	defer regular.Stop()
 	defer clock.Stop()
 	var fetches errgroup.Group
@@ -94,9 +103,9 @@ func (t *tokenKeys) run(ctx context.Context) error {
 		case <-clock.C:
 		case <-t.wake:
 		}
-		role := t.Replica.Role()
+		role := t.replica.Role()
 		// A new primary does not know when the keys were fetched, or whether that has failed.
-		if role.Leader != 0 && role.View != view && t.Ready.AppOpen.Load() {
+		if role.Leader != 0 && role.View != view && t.state.AppOpen() {
 			all, view = true, role.View
 		}
 		if all = t.settingsChanged.Swap(false) || all; t.keysChanged.Swap(false) || all {
@@ -119,7 +128,7 @@ func (t *tokenKeys) run(ctx context.Context) error {
 }
 
 func (t *tokenKeys) tellPrimary() {
-	if primary, ok := t.Primary(); ok {
+	if primary, ok := t.locator.Primary(); ok {
 		for _, issuer := range t.schedule.TakeWanted(time.Now()) {
 			t.send(primary, []byte(keysWanted+issuer))
 		}
@@ -128,7 +137,7 @@ func (t *tokenKeys) tellPrimary() {
 
 // readIssuers passes the issuers in the tables to the schedule.
 func (t *tokenKeys) readIssuers(ctx context.Context, due bool) {
-	tx := t.Store.Begin()
+	tx := t.store.Begin()
 	defer tx.Release()
 	bundles, err := issuersToAsk(tx)
 	constraints := map[string][]string{}
@@ -141,7 +150,7 @@ func (t *tokenKeys) readIssuers(ctx context.Context, due bool) {
 		})
 	}
 	if err != nil {
-		t.Log.LogAttrs(ctx, slog.LevelWarn, "JWT key auto-refresh: failed to read the token issuers", slog.String("err", err.Error()))
+		t.log.LogAttrs(ctx, slog.LevelWarn, "JWT key auto-refresh: failed to read the token issuers", slog.String("err", err.Error()))
 		return
 	}
 	t.schedule.Set(bundles, constraints, due)
@@ -182,7 +191,7 @@ func (t *tokenKeys) attempt(ctx context.Context, issuer oidc.Issuer, inherited b
 	if excused := errors.Is(err, oidc.ErrHeader) || inherited && errors.Is(err, oidc.ErrNoResponse); !excused {
 		t.failures.Add(1)
 	}
-	t.Log.LogAttrs(ctx, slog.LevelWarn, "JWT key auto-refresh: failed to refresh keys", slog.String("issuer", issuer.Name), slog.String("err", err.Error()))
+	t.log.LogAttrs(ctx, slog.LevelWarn, "JWT key auto-refresh: failed to refresh keys", slog.String("issuer", issuer.Name), slog.String("err", err.Error()))
 }
 
 // refresh replaces the keys of an issuer with those that it publishes.
@@ -190,14 +199,14 @@ func (t *tokenKeys) refresh(ctx context.Context, issuer, bundle string) error {
 	if bundle == "" {
 		return errors.New("the issuer's CA certificate bundle does not exist: members have to set it")
 	}
-	keys, err := oidc.Fetch(ctx, issuer, []byte(bundle), t.Config.JWT.ResponseSizeMax)
+	keys, err := oidc.Fetch(ctx, issuer, []byte(bundle), t.cfg.JWT.ResponseSizeMax)
 	if err != nil {
 		return err
 	}
 	for _, unused := range gov.UnusedKeys(issuer, keys.Issuer, keys.Set) {
-		t.Log.LogAttrs(ctx, slog.LevelDebug, "JWT key auto-refresh: key ignored", slog.String("issuer", issuer), slog.String("reason", unused.Error()))
+		t.log.LogAttrs(ctx, slog.LevelDebug, "JWT key auto-refresh: key ignored", slog.String("issuer", issuer), slog.String("reason", unused.Error()))
 	}
-	err = t.Transact(func(tx *kv.Tx) error {
+	err = t.transact(func(tx *kv.Tx) error {
 		// The host can delay the response until members or a catch-up have replaced the bundle.
 		now, err := issuersToAsk(tx)
 		if err != nil {
@@ -217,7 +226,7 @@ func (t *tokenKeys) refresh(ctx context.Context, issuer, bundle string) error {
 // refreshes returns the counts of this node only, as in CCF.
 func (t *tokenKeys) refreshes(*app.Context) (nodewire.KeyRefreshes, error) {
 	out := nodewire.KeyRefreshes{Successes: t.successes.Load(), Failures: t.failures.Load(), Attempts: t.attempts.Load(), Failing: map[string]int{}}
-	if t.Replica.Role().Leading {
+	if t.replica.Role().Leading {
 		out.Failing = t.schedule.Failing()
 	}
 	return out, nil

@@ -31,7 +31,7 @@ func TestOnlyANewNodeNeedsCurrentCollateral(t *testing.T) {
 	fine(err)
 	expired, err := cpu.Collateral(simulated.Collateral{Evaluation: 18, Issued: time.Now().AddDate(0, -3, 0)})
 	fine(err)
-	p, id := &platform{machine: tee.Machine{Roots: root}}, attest.ReportData{}
+	p, id := &Platform{machine: tee.Machine{Roots: root}}, attest.ReportData{}
 	for _, c := range []struct {
 		name        string
 		hasRow      bool

@@ -1,9 +1,10 @@
-// Package core has what all parts of a node share: the configuration, the store, the ledger, the
-// replica, the node's public identity, its platform and listeners, what it knows of other nodes, and
-// what it is ready to serve. It also checks evidence against the join policy, and refuses
-// transactions after which the service could not go on.
+// Package core has the small types that several parts of a node use: the node's life cycle, its
+// public identity, its platform and listeners, and what it knows of other nodes. It also checks
+// evidence against the join policy, and refuses transactions after which the service could not go on.
+//
+// No type bundles the others: package node gives each part those that it uses.
 //
 // It has no private key: package custody holds them. It starts no goroutine.
 //
-// Reading order: base.go, ready.go, identity.go, roster.go, platform.go, joinpolicy.go, accept.go, proposal.go.
+// Reading order: lifecycle.go, state.go, identity.go, roster.go, platform.go, joinpolicy.go, accept.go, proposal.go.
 package core

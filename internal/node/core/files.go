@@ -7,31 +7,32 @@ import (
 
 	"synod/internal/base/textfile"
 	"synod/internal/node/config"
+	"synod/internal/node/custody"
 	"synod/internal/store/wholefile"
 )
 
 // WriteCertificates writes the certificates of the node and the service to the configured files.
-func (b *Base) WriteCertificates() error {
-	if name := b.Config.OutputFiles.NodeCertificateFile; name != "" {
-		if err := replaceFile(name, []byte(b.ID.SelfSigned())); err != nil {
+func WriteCertificates(cfg *config.Config, id *Identity, service *custody.Service) error {
+	if name := cfg.OutputFiles.NodeCertificateFile; name != "" {
+		if err := replaceFile(name, []byte(id.SelfSigned())); err != nil {
 			return err
 		}
 	}
-	if b.Config.Command.Type == config.CommandJoin {
+	if cfg.Command.Type == config.CommandJoin {
 		return nil // it was read from there
 	}
-	return replaceFile(b.Config.Command.ServiceCertificateFile, []byte(b.Service.PEM()))
+	return replaceFile(cfg.Command.ServiceCertificateFile, []byte(service.PEM()))
 }
 
 // KeepServiceCertificate keeps a copy of the certificate that WriteCertificates is about to replace.
 // After a recovery in the lost service's directory, members still need that one for their vote.
-func (b *Base) KeepServiceCertificate() error {
-	if b.Config.Command.Type == config.CommandJoin {
+func KeepServiceCertificate(cfg *config.Config, log Logger, service *custody.Service) error {
+	if cfg.Command.Type == config.CommandJoin {
 		return nil
 	}
-	kept, err := wholefile.Keep(b.Config.Command.ServiceCertificateFile, []byte(b.Service.PEM()), textfile.HasKey)
+	kept, err := wholefile.Keep(cfg.Command.ServiceCertificateFile, []byte(service.PEM()), textfile.HasKey)
 	if kept != "" {
-		b.Info(context.Background(), "The earlier service certificate is kept as "+kept)
+		log.Info(context.Background(), "The earlier service certificate is kept as "+kept)
 	}
 	return err
 }

@@ -12,19 +12,22 @@ import (
 	"synod/internal/base/redact"
 	"synod/internal/crypto/identity"
 	"synod/internal/crypto/merkle"
+	"synod/internal/node/config"
 	"synod/internal/node/custody"
 	"synod/internal/store/tables"
 	"synod/receipt"
 )
 
-// nodeIdentity has the public identity of this node.
-type nodeIdentity struct {
+// Identity has the ID and the certificates of this node. Their private key stays in the gate.
+type Identity struct {
 	redact.Struct
 
 	Node      synod.NodeID
 	publicKey string // PEM
 	CSR       string // PEM
+	subject   string
 	sans      []string
+	gate      *custody.Gate
 
 	Self     atomic.Pointer[servedCert]      // self-signed
 	Granted  atomic.Pointer[servedCert]      // endorsed by the service; nil until its row is committed
@@ -40,53 +43,71 @@ type servedCert struct {
 	TLS *tls.Certificate
 }
 
-func (i *nodeIdentity) SelfSigned() string { return i.Self.Load().PEM }
-
-// SigningCert returns the certificate for signatures. It is the one in the tables that the
-// signature covers, even if it is not committed yet. So the first signatures of a service
-// have a certificate.
-func (b *Base) SigningCert() string {
-	tx := b.Store.Begin()
-	defer tx.Release()
-	pem, _ := tx.Get(tables.NodeEndorsedCertificates, []byte(b.ID.Node))
-	return string(pem)
+// NewIdentity returns the identity for the node key in gate. Its first certificate is valid from the given time.
+func NewIdentity(cfg *config.Config, gate *custody.Gate, from time.Time) (*Identity, error) {
+	id := &Identity{Node: identity.NodeIDOf(gate.PublicKey()), subject: cfg.NodeCertificate.SubjectName, sans: subjectAltNames(cfg), gate: gate}
+	var err error
+	id.publicKey, err = identity.PublicKeyPEM(gate.PublicKey())
+	if err != nil {
+		return nil, err
+	}
+	id.CSR, err = gate.Request(id.subject, id.sans)
+	if err != nil {
+		return nil, fmt.Errorf("make the node's certificate request: %w", err)
+	}
+	return id, id.RenewSelfSigned(from, int(cfg.NodeCertificate.InitialValidityDays))
 }
 
+// CertificateFor returns what a client interface with this authority presents, or nil if there is none yet.
+func (i *Identity) CertificateFor(authority config.Authority) *tls.Certificate {
+	c := i.Endorsed.Load()
+	if authority == config.AuthorityNode {
+		c = i.Self.Load()
+	}
+	if c == nil {
+		return nil
+	}
+	return c.TLS
+}
+
+// SelfSigned returns the self-signed certificate as PEM.
+func (i *Identity) SelfSigned() string { return i.Self.Load().PEM }
+
 // RenewSelfSigned makes a new self-signed certificate for a period.
-func (b *Base) RenewSelfSigned(notBefore time.Time, days int) error {
-	der, err := b.Gate.SelfSigned(identity.SelfSignedRequest{
-		Subject: b.Config.NodeCertificate.SubjectName, SANs: b.ID.sans, NotBefore: notBefore, Days: days,
+func (i *Identity) RenewSelfSigned(notBefore time.Time, days int) error {
+	der, err := i.gate.SelfSigned(identity.SelfSignedRequest{
+		Subject: i.subject, SANs: i.sans, NotBefore: notBefore, Days: days,
 	})
 	if err != nil {
 		return fmt.Errorf("make the node's certificate: %w", err)
 	}
-	b.ID.Self.Store(b.NewServedCert(der))
+	i.Self.Store(i.NewServedCert(der))
 	return nil
 }
 
 // NewServedCert prepares a certificate of this node's key for TLS.
-func (b *Base) NewServedCert(der []byte) *servedCert {
-	return &servedCert{PEM: identity.CertPEM(der), TLS: b.Gate.TLS(der)}
+func (i *Identity) NewServedCert(der []byte) *servedCert {
+	return &servedCert{PEM: identity.CertPEM(der), TLS: i.gate.TLS(der)}
 }
 
 // subjectAltNames returns the configured names. Without them, it returns the hosts of the
 // published addresses. The host of the option --published-host is always one of them.
-func (b *Base) subjectAltNames() []string {
-	sans := b.Config.NodeCertificate.SubjectAltNames
+func subjectAltNames(cfg *config.Config) []string {
+	sans := cfg.NodeCertificate.SubjectAltNames
 	if len(sans) == 0 {
-		sans = b.publishedNames()
+		sans = publishedNames(cfg)
 	}
-	if host := b.Config.Network.PublishedHost; host != "" && !slices.Contains(sans, identity.SANOf(host)) {
+	if host := cfg.Network.PublishedHost; host != "" && !slices.Contains(sans, identity.SANOf(host)) {
 		sans = append(slices.Clone(sans), identity.SANOf(host))
 	}
 	return sans
 }
 
-func (b *Base) publishedNames() []string {
+func publishedNames(cfg *config.Config) []string {
 	var sans []string
 	seen := map[string]bool{}
-	for _, name := range SortedKeys(b.Config.Network.RPCInterfaces) {
-		itf := b.Config.Network.RPCInterfaces[name]
+	for _, name := range SortedKeys(cfg.Network.RPCInterfaces) {
+		itf := cfg.Network.RPCInterfaces[name]
 		address := itf.PublishedAddress
 		if address == "" {
 			address = itf.BindAddress
@@ -102,38 +123,21 @@ func (b *Base) publishedNames() []string {
 }
 
 // SignRoot signs a root for a JSON receipt, if the ledger has only the service's signature of it.
-func (b *Base) SignRoot(below merkle.Children) (receipt.Signature, error) {
-	cert := b.ID.Peer.Load()
+func (i *Identity) SignRoot(below merkle.Children) (receipt.Signature, error) {
+	cert := i.Peer.Load()
 	if cert == nil {
 		return receipt.Signature{}, errors.New("the service has not endorsed this node yet: ask another node")
 	}
-	sig, err := b.Gate.SignRoot(below)
-	return receipt.Signature{Sig: sig, Cert: identity.CertPEM(cert.Certificate[0]), NodeID: b.ID.Node, Root: below.Root()}, err
+	sig, err := i.gate.SignRoot(below)
+	return receipt.Signature{Sig: sig, Cert: identity.CertPEM(cert.Certificate[0]), NodeID: i.Node, Root: below.Root()}, err
 }
 
 // UsePeerCertificate sets the certificate for connections to other nodes.
-func (b *Base) UsePeerCertificate(pem string) error {
+func (i *Identity) UsePeerCertificate(pem string) error {
 	cert, err := identity.ParseCertPEM([]byte(pem))
 	if err != nil {
 		return fmt.Errorf("endorsed certificate: %w", err)
 	}
-	b.ID.Peer.Store(b.NewServedCert(cert.Raw).TLS)
+	i.Peer.Store(i.NewServedCert(cert.Raw).TLS)
 	return nil
-}
-
-// NewNodeIdentity makes the node's keys and its first certificate.
-func (b *Base) NewNodeIdentity(from time.Time) error {
-	var err error
-	if b.Gate, err = custody.New(identity.Curve(b.Config.NodeCertificate.CurveID), b.Service); err != nil {
-		return err
-	}
-	id := &nodeIdentity{Node: identity.NodeIDOf(b.Gate.PublicKey()), sans: b.subjectAltNames()}
-	if id.publicKey, err = identity.PublicKeyPEM(b.Gate.PublicKey()); err != nil {
-		return err
-	}
-	if id.CSR, err = b.Gate.Request(b.Config.NodeCertificate.SubjectName, id.sans); err != nil {
-		return fmt.Errorf("make the node's certificate request: %w", err)
-	}
-	b.ID = id
-	return b.RenewSelfSigned(from, int(b.Config.NodeCertificate.InitialValidityDays))
 }

@@ -143,7 +143,7 @@ func WithExactText(refusal error) error {
 // checkBound verifies evidence that is bound to the hash of a node's key against the join policy.
 // The host data of an accepted statement counts as listed, while the same node join policy is in
 // force. accepted may be nil.
-func (p *platform) checkBound(tx tables.Reader, data attest.ReportData, q tables.QuoteInfo, accepted *tables.NodeStatement) (attest.Claims, error) {
+func (p *Platform) checkBound(tx tables.Reader, data attest.ReportData, q tables.QuoteInfo, accepted *tables.NodeStatement) (attest.Claims, error) {
 	if !q.OfNode() {
 		return attest.Claims{}, fmt.Errorf("%w: %.40q: nodes join on AMD SEV-SNP, Intel TDX, Azure's confidential VMs (format 2) and the virtual platform",
 			attest.ErrUnsupported, q.Format)
@@ -172,18 +172,18 @@ func (p *platform) checkBound(tx tables.Reader, data attest.ReportData, q tables
 
 // Accepts returns an error for a transaction that must not be ordered: see checkWrites,
 // checkProposal and mayBeTrusted.
-func (b *Base) Accepts(store *kv.Store, ws *kv.WriteSet) error {
+func (p *Platform) Accepts(store *kv.Store, ws *kv.WriteSet, origin synod.SeqNo) error {
 	if err := checkWrites(store, ws); err != nil {
 		return err
 	}
-	if b.Platform.Guest != nil {
-		if err := checkProposal(store, ws, synod.SeqNo(b.Origin.Load())); err != nil {
+	if p.Guest != nil {
+		if err := checkProposal(store, ws, origin); err != nil {
 			return err
 		}
 	}
 	for i := range ws.Maps {
 		if ws.Maps[i].Name == tables.Nodes {
-			return b.Platform.mayBeTrusted(store, ws, ws.Maps[i].Writes)
+			return p.mayBeTrusted(store, ws, ws.Maps[i].Writes)
 		}
 	}
 	return nil
@@ -192,7 +192,7 @@ func (b *Base) Accepts(store *kv.Store, ws *kv.WriteSet) error {
 // mayBeTrusted refuses to trust a waiting node that the join policy no longer allows. Its evidence
 // was checked when it asked to join, and members may have removed its code since. One proposal can
 // trust a node and remove it: it is then Retired, but has a certificate and gets rekeys.
-func (p *platform) mayBeTrusted(store *kv.Store, ws *kv.WriteSet, nodes []kv.Write) error {
+func (p *Platform) mayBeTrusted(store *kv.Store, ws *kv.WriteSet, nodes []kv.Write) error {
 	tx := store.Begin()
 	defer tx.Release()
 	for i := range ws.Maps { // the same proposal may change the policy

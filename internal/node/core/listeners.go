@@ -19,10 +19,12 @@ import (
 	"synod/internal/store/tables"
 )
 
-// listeners are the addresses at which this node accepts connections. Start binds them, and
+// Listeners are the addresses at which this node accepts connections. Start binds them, and
 // any goroutine reads.
-type listeners struct {
-	*Base
+type Listeners struct {
+	cfg *config.Config
+	log *slog.Logger
+
 	Clients    map[string]*httpd.Listener // by the interface's name
 	Sessions   httpd.Gauge                // over all client interfaces
 	Budget     *httpd.Budget              // of memory for requests, over all client interfaces
@@ -30,14 +32,20 @@ type listeners struct {
 	n2nAddr    string // the bound address of n2n
 }
 
+// NewListeners returns the configured listeners, which are not bound yet.
+func NewListeners(cfg *config.Config, log *slog.Logger) *Listeners {
+	return &Listeners{cfg: cfg, log: log}
+}
+
 // Bind opens every listener; requests wait until Run. appBodyMax is the application's own limit, or 0.
-func (l *listeners) Bind(appBodyMax int64) error {
+// Each TLS handshake calls certificate, which returns nil while the node has none.
+func (l *Listeners) Bind(appBodyMax int64, certificate func(config.Authority) *tls.Certificate) error {
 	if err := l.bindPeers(); err != nil {
 		return err
 	}
 	l.Clients = map[string]*httpd.Listener{}
-	l.Budget = httpd.NewBudget(l.Config.ClientMemoryLimit)
-	for name, itf := range l.Config.Network.RPCInterfaces {
+	l.Budget = httpd.NewBudget(l.cfg.ClientMemoryLimit)
+	for name, itf := range l.cfg.Network.RPCInterfaces {
 		listener, err := httpd.Listen(httpd.Interface{
 			Name: name, BindAddress: itf.BindAddress, AppProtocol: itf.AppProtocol,
 			MaxBody: itf.HTTP.BodySizeMax, MaxProposal: itf.HTTP.ProposalSizeMax(), MaxHeader: itf.HTTP.HeaderSizeMax, MaxHeaders: int(itf.HTTP.HeadersCountMax),
@@ -47,11 +55,11 @@ func (l *listeners) Bind(appBodyMax int64) error {
 			HTTP2: httpd.HTTP2{
 				MaxStreams: uint32(itf.HTTP.StreamsMax), InitialWindow: int32(itf.HTTP.InitialWindowSize), MaxFrame: uint32(itf.HTTP.FrameSizeMax),
 			},
-			IdleTimeout:    l.Config.IdleConnectionTimeout,
-			GetCertificate: l.certificateFor(itf.Authority),
+			IdleTimeout:    l.cfg.IdleConnectionTimeout,
+			GetCertificate: func() *tls.Certificate { return certificate(itf.Authority) },
 			Total:          &l.Sessions,
 			Budget:         l.Budget,
-			Log:            l.Log,
+			Log:            l.log,
 		})
 		if err != nil {
 			return fmt.Errorf("bind interface %s: %w", name, err)
@@ -62,7 +70,7 @@ func (l *listeners) Bind(appBodyMax int64) error {
 }
 
 // Drain makes clients connect again, so that a load balancer can lead them to another node.
-func (l *listeners) Drain() {
+func (l *Listeners) Drain() {
 	for _, listener := range l.Clients {
 		listener.Drain()
 	}
@@ -71,11 +79,11 @@ func (l *listeners) Drain() {
 // bindPeers opens the node-to-node interface. A host that has no address leaves
 // the node unheard by its peers, as in CCF, whose clients it may serve all the
 // same.
-func (l *listeners) bindPeers() error {
-	bind := l.Config.Network.NodeToNode.BindAddress
+func (l *Listeners) bindPeers() error {
+	bind := l.cfg.Network.NodeToNode.BindAddress
 	listener, err := (&net.ListenConfig{}).Listen(context.Background(), "tcp", bind)
 	if _, unknown := errors.AsType[*net.DNSError](err); unknown {
-		l.Log.LogAttrs(context.Background(), slog.LevelWarn, "no other node can connect to this one: the host name of the node-to-node interface has no address",
+		l.log.LogAttrs(context.Background(), slog.LevelWarn, "no other node can connect to this one: the host name of the node-to-node interface has no address",
 			slog.String("bind_address", bind), slog.String("err", err.Error()))
 		l.NodeToNode, l.n2nAddr = &idleListener{closed: make(chan struct{})}, bind
 		return nil
@@ -105,24 +113,10 @@ func (u *idleListener) Close() error {
 
 func (u *idleListener) Addr() net.Addr { return &net.TCPAddr{} }
 
-// certificateFor chooses what an interface presents: nil means that there is
-// none yet.
-func (l *listeners) certificateFor(authority config.Authority) func() *tls.Certificate {
-	return func() *tls.Certificate {
-		c := l.ID.Endorsed.Load()
-		if authority == config.AuthorityNode {
-			c = l.ID.Self.Load()
-		}
-		if c == nil {
-			return nil
-		}
-		return c.TLS
-	}
-}
-
-func (l *listeners) ClientInterfaces() (map[string]tables.NetInterface, error) {
+// ClientInterfaces returns the interfaces for clients as in this node's row, with their bound ports.
+func (l *Listeners) ClientInterfaces() (map[string]tables.NetInterface, error) {
 	interfaces := map[string]tables.NetInterface{}
-	for name, itf := range l.Config.Network.RPCInterfaces {
+	for name, itf := range l.cfg.Network.RPCInterfaces {
 		ni, err := netInterface(itf.Raw, itf.BindAddress, itf.PublishedAddress, l.Clients[name].Addr().String())
 		if err != nil {
 			return nil, err
@@ -132,8 +126,9 @@ func (l *listeners) ClientInterfaces() (map[string]tables.NetInterface, error) {
 	return interfaces, nil
 }
 
-func (l *listeners) PublishedPeerAddress() string {
-	n2n := l.Config.Network.NodeToNode
+// PublishedPeerAddress returns the address at which other nodes reach this one.
+func (l *Listeners) PublishedPeerAddress() string {
+	n2n := l.cfg.Network.NodeToNode
 	address := n2n.PublishedAddress
 	if address == "" {
 		address = n2n.BindAddress
@@ -144,8 +139,8 @@ func (l *listeners) PublishedPeerAddress() string {
 // PublishedAddresses are where this node listens for nodes and for clients. Of the interfaces for
 // clients it is the one that helps a node that was away, which has no other address of
 // this node: see resumeFrom.
-func (l *listeners) PublishedAddresses(accepts func(name, path string) bool) (node, client string) {
-	n2n := l.Config.Network.NodeToNode
+func (l *Listeners) PublishedAddresses(accepts func(name, path string) bool) (node, client string) {
+	n2n := l.cfg.Network.NodeToNode
 	itf, err := netInterface(nil, n2n.BindAddress, n2n.PublishedAddress, l.n2nAddr)
 	if err != nil {
 		return "", ""
@@ -155,7 +150,7 @@ func (l *listeners) PublishedAddresses(accepts func(name, path string) bool) (no
 		return "", ""
 	}
 	for _, name := range slices.Sorted(maps.Keys(interfaces)) {
-		if l.Config.Network.RPCInterfaces[name].Authority != config.AuthorityService {
+		if l.cfg.Network.RPCInterfaces[name].Authority != config.AuthorityService {
 			continue
 		}
 		helps := l.ServesSnapshots(name) == nil && accepts(name, "/node/snapshot") && accepts(name, "/node/join")
@@ -170,12 +165,12 @@ func (l *listeners) PublishedAddresses(accepts func(name, path string) bool) (no
 }
 
 // NodeInfo is this node's row, without a status.
-func (l *listeners) NodeInfo() (tables.NodeInfo, error) {
-	data, err := l.Config.ReadNodeData()
+func (l *Listeners) NodeInfo(id *Identity, platform *Platform) (tables.NodeInfo, error) {
+	data, err := l.cfg.ReadNodeData()
 	if err != nil {
 		return tables.NodeInfo{}, err
 	}
-	n2n := l.Config.Network.NodeToNode
+	n2n := l.cfg.Network.NodeToNode
 	peer, err := netInterface(nil, n2n.BindAddress, n2n.PublishedAddress, l.n2nAddr)
 	if err != nil {
 		return tables.NodeInfo{}, err
@@ -185,27 +180,27 @@ func (l *listeners) NodeInfo() (tables.NodeInfo, error) {
 		return tables.NodeInfo{}, err
 	}
 	return tables.NodeInfo{
-		CertificateSigningRequest: l.ID.CSR,
-		CodeDigest:                hex.EncodeToString(l.Platform.Evidence.Claims.Measurement),
-		EncryptionPubKey:          l.Gate.EncryptionKey(),
+		CertificateSigningRequest: id.CSR,
+		CodeDigest:                hex.EncodeToString(platform.Evidence.Claims.Measurement),
+		EncryptionPubKey:          id.gate.EncryptionKey(),
 		NodeData:                  data,
 		NodeToNodeInterface:       peer,
-		PublicKey:                 l.ID.publicKey,
-		QuoteInfo:                 l.Platform.Evidence.Quote,
+		PublicKey:                 id.publicKey,
+		QuoteInfo:                 platform.Evidence.Quote,
 		RPCInterfaces:             interfaces,
 
-		WillLocallySealLedgerSecrets: l.Config.OutputFiles.SealedLedgerSecretLocation != "" && l.Platform.CanSeal(),
+		WillLocallySealLedgerSecrets: l.cfg.OutputFiles.SealedLedgerSecretLocation != "" && platform.CanSeal(),
 	}, nil
 }
 
 // WriteAddresses tells which ports were chosen.
-func (l *listeners) WriteAddresses() error {
-	if name := l.Config.OutputFiles.NodeToNodeAddressFile; name != "" {
+func (l *Listeners) WriteAddresses() error {
+	if name := l.cfg.OutputFiles.NodeToNodeAddressFile; name != "" {
 		if err := writeJSON(name, map[string]string{"node_to_node_interface": l.n2nAddr}); err != nil {
 			return err
 		}
 	}
-	name := l.Config.OutputFiles.RPCAddressesFile
+	name := l.cfg.OutputFiles.RPCAddressesFile
 	if name == "" {
 		return nil
 	}
@@ -217,8 +212,8 @@ func (l *listeners) WriteAddresses() error {
 }
 
 // Enables says whether a client interface has an operator feature.
-func (l *listeners) Enables(name, feature string) bool {
-	return slices.Contains(l.Config.Network.RPCInterfaces[name].OperatorFeatures, feature)
+func (l *Listeners) Enables(name, feature string) bool {
+	return slices.Contains(l.cfg.Network.RPCInterfaces[name].OperatorFeatures, feature)
 }
 
 // Operator features of an interface (CCF: include/ccf/endpoints/operator_feature.h).
@@ -235,11 +230,11 @@ const (
 
 // ServesSnapshots refuses snapshots where other interfaces are there for them: public
 // maps are in the clear in them, also an application's.
-func (l *listeners) ServesSnapshots(name string) error {
+func (l *Listeners) ServesSnapshots(name string) error {
 	if l.Enables(name, ReadSnapshots) {
 		return nil
 	}
-	for other := range l.Config.Network.RPCInterfaces {
+	for other := range l.cfg.Network.RPCInterfaces {
 		if l.Enables(other, ReadSnapshots) {
 			return synod.Errorf(404, synod.CodeResourceNotFound,
 				"This interface serves no snapshots: use an interface with %s in its enabled_operator_features.", ReadSnapshots)

@@ -12,9 +12,9 @@ import (
 // TestNodeWithoutAddress: a host that is no host isolates a node, and does not
 // keep it from starting (CCF: tests/recovery.py, test_persistence_old_snapshot).
 func TestNodeWithoutAddress(t *testing.T) {
-	bound := func(bind string) (*listeners, error) {
-		n := &listeners{Base: &Base{Config: &config.Config{}, Log: slog.New(slog.DiscardHandler)}}
-		n.Config.Network.NodeToNode.BindAddress = bind
+	bound := func(bind string) (*Listeners, error) {
+		n := NewListeners(&config.Config{}, slog.New(slog.DiscardHandler))
+		n.cfg.Network.NodeToNode.BindAddress = bind
 		return n, n.bindPeers()
 	}
 	n, err := bound("host.invalid:8000")

@@ -20,9 +20,9 @@ import (
 	"synod/internal/store/tables"
 )
 
-// platform makes evidence of this node's code, and the key that seals secrets on this
+// Platform makes evidence of this node's code, and the key that seals secrets on this
 // machine. Start fills it; any goroutine reads.
-type platform struct {
+type Platform struct {
 	cfg     *config.Config
 	log     *slog.Logger
 	machine tee.Machine
@@ -39,12 +39,18 @@ type platform struct {
 
 // attestation is this node's evidence and what it says.
 type attestation struct {
+	Key    *ecdsa.PublicKey // the node key, which the evidence covers
 	Quote  tables.QuoteInfo
 	Claims tee.Proof
 }
 
+// NewPlatform returns the platform of a node on machine. Call Find and then Attest.
+func NewPlatform(cfg *config.Config, log *slog.Logger, machine tee.Machine) *Platform {
+	return &Platform{cfg: cfg, log: log, machine: machine}
+}
+
 // Find finds what makes evidence here, and seals.
-func (p *platform) Find() error {
+func (p *Platform) Find() error {
 	var err error
 	if p.Guest, err = p.machine.Find(&p.cfg.Attestation, p.log); err != nil {
 		return &Error{ExitValidation, fmt.Errorf("find the node's platform: %w", err)}
@@ -72,7 +78,7 @@ func (p *platform) Find() error {
 
 // Attest makes evidence over the node's key. The virtual platform proves
 // nothing, and the log says so.
-func (p *platform) Attest(key *ecdsa.PublicKey) error {
+func (p *Platform) Attest(key *ecdsa.PublicKey) error {
 	data, err := attest.ReportDataOf(key)
 	if err != nil {
 		return err
@@ -90,7 +96,7 @@ func (p *platform) Attest(key *ecdsa.PublicKey) error {
 	if err != nil {
 		return fmt.Errorf("check the node's own evidence: %w", err)
 	}
-	p.Evidence = attestation{QuoteInfo(quote), claims}
+	p.Evidence = attestation{Key: key, Quote: QuoteInfo(quote), Claims: claims}
 	begin := "Initial node attestation (" + string(p.driver.Platform()) + "): "
 	code := []slog.Attr{slog.String("measurement", hex.EncodeToString(claims.Measurement)), slog.String("host_data", hex.EncodeToString(claims.HostData[:]))}
 	switch {
@@ -115,7 +121,7 @@ func QuoteInfo(q attest.Quote) tables.QuoteInfo {
 }
 
 // Verifier verifies evidence of other nodes.
-func (p *platform) Verifier(policy *attest.Policy) attest.Verifier {
+func (p *Platform) Verifier(policy *attest.Policy) attest.Verifier {
 	v := attest.Verifier{Policy: policy, SNP: snp.Verifier{Roots: p.machine.Roots}}
 	if p.Revoked != nil {
 		v.SNP = p.Revoked.Verifier()
@@ -125,7 +131,7 @@ func (p *platform) Verifier(policy *attest.Policy) attest.Verifier {
 
 // MissingRevocationLists returns the number of allowed products of AMD without a current
 // revocation list.
-func (p *platform) MissingRevocationLists() int {
+func (p *Platform) MissingRevocationLists() int {
 	if p.Revoked == nil {
 		return 0
 	}
@@ -133,12 +139,12 @@ func (p *platform) MissingRevocationLists() int {
 }
 
 // CanSeal reports whether the platform has sealing keys at all.
-func (p *platform) CanSeal() bool { return !errors.Is(p.sealingErr, attest.ErrNoSealingKey) }
+func (p *Platform) CanSeal() bool { return !errors.Is(p.sealingErr, attest.ErrNoSealingKey) }
 
 // SealingKey is what seals on this machine, for this node's code. A new key is for the TCB of the
 // node's evidence, which the join policy judges. A later report does not count: the host can lower
 // the reported TCB of a running guest, to a version whose keys are known.
-func (p *platform) SealingKey(tcb string) (attest.SealingKey, error) {
+func (p *Platform) SealingKey(tcb string) (attest.SealingKey, error) {
 	if own := p.Evidence.Claims.SNP; own != nil && tcb == "" {
 		tcb = own.LowestTCB().String()
 	}
@@ -149,7 +155,7 @@ func (p *platform) SealingKey(tcb string) (attest.SealingKey, error) {
 // to seal, or to come back from what is sealed, if it cannot have that. A guest that can be
 // debugged may run: it seals nothing. So may one on a platform without such keys, unless it is to resume:
 // an image names the same directories on all platforms.
-func (p *platform) checkSealing(platform sealing.Platform) error {
+func (p *Platform) checkSealing(platform sealing.Platform) error {
 	key, err := platform("")
 	p.sealingName, p.sealingErr = key.Source, err
 	if !p.CanSeal() && p.cfg.Command.Recover.SealedResume {
@@ -172,7 +178,7 @@ func (p *platform) checkSealing(platform sealing.Platform) error {
 // SealingSource says what this machine's sealing key is, for people: "none" with the
 // reason if there is none. The platform is not asked again: anybody may want to know, and
 // hosts let a guest ask its firmware rarely.
-func (p *platform) SealingSource() (string, error) {
+func (p *Platform) SealingSource() (string, error) {
 	if p.sealingErr != nil {
 		return "none", p.sealingErr
 	}
@@ -181,7 +187,7 @@ func (p *platform) SealingSource() (string, error) {
 
 // AttestStatement makes evidence over a founding statement, and checks it: the host passes the
 // firmware's response on.
-func (p *platform) AttestStatement(ctx context.Context, data attest.ReportData) (attest.Quote, error) {
+func (p *Platform) AttestStatement(ctx context.Context, data attest.ReportData) (attest.Quote, error) {
 	if p.Guest == nil { // the driver would replace the file with the node's own evidence
 		return attest.VirtualQuote(hex.EncodeToString(p.Evidence.Claims.HostData[:]), data)
 	}

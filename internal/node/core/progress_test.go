@@ -15,17 +15,18 @@ import (
 func TestProgressShowsInTheStateAndInEveryLog(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var log bytes.Buffer
-		b := &Base{Log: slog.New(logfmt.New(&log, logfmt.Options{Level: slog.LevelError}))}
-		ctx, done := b.ShowProgress(t.Context())
+		p := NewProgress(slog.New(logfmt.New(&log, logfmt.Options{Level: slog.LevelError})))
+		ctx, done := p.Show(t.Context())
 		m := progress.Begin(ctx, "loading the snapshot", 4e6)
 		<-time.After(3 * time.Second)
 		m.Add(1e6)
 		want := progress.Status{Step: "loading the snapshot", Done: 1e6, Total: 4e6, Left: 9 * time.Second}
-		if got, _ := progress.LastIn(log.Bytes()); got != want || b.Progress() != want.String() {
-			t.Errorf("the log has %q and the state %q, want %q", &log, b.Progress(), want)
+		if got, _ := progress.LastIn(log.Bytes()); got != want || p.String() != want.String() {
+			t.Errorf("the log has %q and the state %q, want %q", &log, p.String(), want)
 		}
-		if done(); b.Progress() != "" {
-			t.Errorf("after the work, the state has %q", b.Progress())
+		done()
+		if p.String() != "" {
+			t.Errorf("after the work, the state has %q", p.String())
 		}
 	})
 }

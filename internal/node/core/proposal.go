@@ -53,20 +53,20 @@ func addsNoNode(before *kv.Tx, ws *kv.WriteSet) error {
 
 // CertifyForProposal issues a certificate for a constitution, which can have written the node's row in tx.
 // On hardware, an attested node must have asked to join: allowed code also runs in the host's own service.
-func (b *Base) CertifyForProposal(tx tables.Reader, request string, from time.Time, days int) (string, error) {
+func CertifyForProposal(gate *custody.Gate, store *kv.Store, tx tables.Reader, request string, from time.Time, days int) (string, error) {
 	csr, err := identity.ParseCSR(request)
 	if err != nil {
 		return "", err
 	}
 	id := identity.NodeIDOf(csr.PublicKey)
-	stored := b.Store.Begin()
+	stored := store.Begin()
 	defer stored.Release()
 	was, _ := stored.Get(tables.Nodes, []byte(id))
 	is, _ := Readable[tables.NodeInfo](tx, tables.Nodes, string(id))
-	if b.Gate.OnHardware() && is.QuoteInfo.OnHardware() && !isAttested(was) {
+	if gate.OnHardware() && is.QuoteInfo.OnHardware() && !isAttested(was) {
 		return "", fmt.Errorf("node %s has not asked to join this service, or has left it: start a new node", id)
 	}
-	return b.Gate.Certify(tx, request, from, days)
+	return gate.Certify(tx, request, from, days)
 }
 
 // isAttested reports whether a row is of a node with hardware evidence that gets secrets, or waits for them.

@@ -5,7 +5,6 @@ import (
 	"slices"
 
 	"synod"
-	"synod/internal/node/config"
 	"synod/internal/store/kv"
 	"synod/internal/store/tables"
 )
@@ -14,13 +13,8 @@ import (
 // its first request to join, and the primary records it in tables.NodeReaders together with the
 // node's row. Nothing changes this record while the node's row exists.
 
-// IsReader reports whether this node is a read replica.
-func (b *Base) IsReader() bool {
-	return b.Config.Command.Type == config.CommandJoin && b.Config.Command.Join.Reader
-}
-
 // ApplyReaders handles a committed change of the table of read replicas.
-func (r *roster) ApplyReaders(w kv.MapWrites) {
+func (r *Roster) ApplyReaders(w kv.MapWrites) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	for _, row := range w.Writes {
@@ -33,21 +27,21 @@ func (r *roster) ApplyReaders(w kv.MapWrites) {
 }
 
 // IsReader reports whether a node is a read replica.
-func (r *roster) IsReader(id synod.NodeID) bool {
+func (r *Roster) IsReader(id synod.NodeID) bool {
 	r.mu.RLock()
 	defer r.mu.RUnlock()
 	return r.readers[id]
 }
 
 // NamesReader reports whether a raft name is that of a read replica.
-func (r *roster) NamesReader(name uint64) bool {
+func (r *Roster) NamesReader(name uint64) bool {
 	r.mu.RLock()
 	defer r.mu.RUnlock()
 	return r.readers[r.names[name]]
 }
 
 // TrustedVoters returns the trusted nodes that are not read replicas, sorted by ID.
-func (r *roster) TrustedVoters() []synod.NodeID { return slices.DeleteFunc(r.Trusted(), r.IsReader) }
+func (r *Roster) TrustedVoters() []synod.NodeID { return slices.DeleteFunc(r.Trusted(), r.IsReader) }
 
 var errLastVoter = errors.New("no trusted node that votes would remain, and the service would end: " +
 	"start another node that is not a read replica, and trust it (transition_node_to_trusted) before or in this proposal")

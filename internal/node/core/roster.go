@@ -19,10 +19,10 @@ import (
 	"synod/internal/store/tables"
 )
 
-// roster has this node's knowledge of the service's nodes. It comes from the committed
+// Roster has this node's knowledge of the service's nodes. It comes from the committed
 // table of nodes. A joining node uses the list in the join response until it has this
 // table. Only the replica's goroutine changes it; any goroutine may read it.
-type roster struct {
+type Roster struct {
 	mu      sync.RWMutex
 	nodes   map[synod.NodeID]tables.NodeInfo // guarded by mu
 	names   map[uint64]synod.NodeID          // guarded by mu: by raft's name
@@ -38,8 +38,8 @@ type roster struct {
 }
 
 // NewRoster returns a roster without nodes.
-func NewRoster() *roster {
-	return &roster{
+func NewRoster() *Roster {
+	return &Roster{
 		nodes: map[synod.NodeID]tables.NodeInfo{}, names: map[uint64]synod.NodeID{}, begun: map[synod.NodeID]synod.SeqNo{},
 		readers: map[synod.NodeID]bool{}, unknownNodes: map[synod.NodeID]unknownNode{}, told: map[synod.NodeID]string{},
 	}
@@ -47,7 +47,7 @@ func NewRoster() *roster {
 
 // AddPeers adds nodes from a join response. They have no status until the table of nodes gives them
 // one: a former node may have sent the response, and a trusted node can forward requests in any name.
-func (r *roster) AddPeers(addresses map[synod.NodeID]string) {
+func (r *Roster) AddPeers(addresses map[synod.NodeID]string) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	for id, address := range addresses {
@@ -57,7 +57,7 @@ func (r *roster) AddPeers(addresses map[synod.NodeID]string) {
 
 // NoteClientAddress records the address for clients that a node reports, if only the join response
 // has named the node. This node may need a snapshot from there before it has the table of nodes.
-func (r *roster) NoteClientAddress(id synod.NodeID, client string) {
+func (r *Roster) NoteClientAddress(id synod.NodeID, client string) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if info, ok := r.nodes[id]; ok && len(info.RPCInterfaces) == 0 {
@@ -66,7 +66,7 @@ func (r *roster) NoteClientAddress(id synod.NodeID, client string) {
 }
 
 // put adds or replaces a node. The caller holds mu.
-func (r *roster) put(id synod.NodeID, info tables.NodeInfo) {
+func (r *Roster) put(id synod.NodeID, info tables.NodeInfo) {
 	name, err := consensus.RaftID(id)
 	if err != nil {
 		return // the service does not accept such an ID
@@ -80,7 +80,7 @@ func (r *roster) put(id synod.NodeID, info tables.NodeInfo) {
 
 // ApplyNodes handles a committed change of the table of nodes. It returns the removed
 // nodes. A node whose row cannot be read is forgotten, and the other changes still apply.
-func (r *roster) ApplyNodes(w kv.MapWrites) (removed []synod.NodeID, err error) {
+func (r *Roster) ApplyNodes(w kv.MapWrites) (removed []synod.NodeID, err error) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	for _, row := range w.Writes {
@@ -105,7 +105,7 @@ func (r *roster) ApplyNodes(w kv.MapWrites) (removed []synod.NodeID, err error) 
 }
 
 // ApplyStarts handles a committed change of the positions where logs begin.
-func (r *roster) ApplyStarts(w kv.MapWrites) error {
+func (r *Roster) ApplyStarts(w kv.MapWrites) error {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	for _, row := range w.Writes {
@@ -122,7 +122,7 @@ func (r *roster) ApplyStarts(w kv.MapWrites) error {
 }
 
 // LogStart returns the entry after which the log of a node begins, by raft's name.
-func (r *roster) LogStart(name uint64) synod.SeqNo {
+func (r *Roster) LogStart(name uint64) synod.SeqNo {
 	r.mu.RLock()
 	defer r.mu.RUnlock()
 	return r.begun[r.names[name]]
@@ -130,7 +130,7 @@ func (r *roster) LogStart(name uint64) synod.SeqNo {
 
 // updateWanted updates the requested membership. Trusted nodes vote, except read replicas. Retired
 // nodes get all entries until all nodes know that they are retired. The caller holds mu.
-func (r *roster) updateWanted() {
+func (r *Roster) updateWanted() {
 	m := consensus.Membership{}
 	for id, info := range r.nodes {
 		name, err := consensus.RaftID(id)
@@ -148,7 +148,7 @@ func (r *roster) updateWanted() {
 }
 
 // Membership returns the requested membership, or nil if it is not known.
-func (r *roster) Membership() consensus.Membership {
+func (r *Roster) Membership() consensus.Membership {
 	if m := r.wanted.Load(); m != nil {
 		return *m
 	}
@@ -156,7 +156,7 @@ func (r *roster) Membership() consensus.Membership {
 }
 
 // Get returns what is known of a node.
-func (r *roster) Get(id synod.NodeID) (tables.NodeInfo, bool) {
+func (r *Roster) Get(id synod.NodeID) (tables.NodeInfo, bool) {
 	r.mu.RLock()
 	defer r.mu.RUnlock()
 	info, ok := r.nodes[id]
@@ -164,7 +164,7 @@ func (r *roster) Get(id synod.NodeID) (tables.NodeInfo, bool) {
 }
 
 // Retired reports whether members have removed a node, as far as this node knows.
-func (r *roster) Retired(id synod.NodeID) bool {
+func (r *Roster) Retired(id synod.NodeID) bool {
 	r.mu.RLock()
 	defer r.mu.RUnlock()
 	return r.nodes[id].Status == tables.NodeRetired || r.hasLeft(id)
@@ -172,21 +172,21 @@ func (r *roster) Retired(id synod.NodeID) bool {
 
 // hasLeft reports whether a former node has no valid record any more. Earlier releases let
 // such a node ask to join again. The caller holds mu.
-func (r *roster) hasLeft(id synod.NodeID) bool {
+func (r *Roster) hasLeft(id synod.NodeID) bool {
 	_, served := r.served[id]
 	info, there := r.nodes[id]
 	return served && (!there || info.Status == tables.NodePending)
 }
 
 // SetServed sets the list of current and former nodes.
-func (r *roster) SetServed(nodes map[synod.NodeID]uint64) {
+func (r *Roster) SetServed(nodes map[synod.NodeID]uint64) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.served = nodes
 }
 
 // ByRaftID returns the node with a raft name.
-func (r *roster) ByRaftID(name uint64) (synod.NodeID, bool) {
+func (r *Roster) ByRaftID(name uint64) (synod.NodeID, bool) {
 	r.mu.RLock()
 	defer r.mu.RUnlock()
 	id, ok := r.names[name]
@@ -195,7 +195,7 @@ func (r *roster) ByRaftID(name uint64) (synod.NodeID, bool) {
 
 // Address returns the address for connections to a node. There is none for nodes that are
 // not trusted yet. Retired nodes have one until they are removed.
-func (r *roster) Address(id synod.NodeID) (string, bool) {
+func (r *Roster) Address(id synod.NodeID) (string, bool) {
 	info, ok := r.Get(id)
 	if !ok || info.Status == tables.NodePending {
 		r.mu.RLock()
@@ -211,7 +211,7 @@ func (r *roster) Address(id synod.NodeID) (string, bool) {
 }
 
 // Addresses returns the addresses of all nodes that take part.
-func (r *roster) Addresses() map[synod.NodeID]string {
+func (r *Roster) Addresses() map[synod.NodeID]string {
 	r.mu.RLock()
 	ids := slices.Collect(maps.Keys(r.nodes))
 	r.mu.RUnlock()
@@ -225,7 +225,7 @@ func (r *roster) Addresses() map[synod.NodeID]string {
 }
 
 // Trusted returns the trusted nodes, sorted by ID.
-func (r *roster) Trusted() []synod.NodeID {
+func (r *Roster) Trusted() []synod.NodeID {
 	r.mu.RLock()
 	defer r.mu.RUnlock()
 	var list []synod.NodeID
@@ -239,7 +239,7 @@ func (r *roster) Trusted() []synod.NodeID {
 }
 
 // Retiring returns the retired nodes whose retirement is not recorded as complete.
-func (r *roster) Retiring() []synod.NodeID {
+func (r *Roster) Retiring() []synod.NodeID {
 	r.mu.RLock()
 	defer r.mu.RUnlock()
 	var list []synod.NodeID
@@ -260,7 +260,7 @@ const unknownNodesMax = 16
 // AddUnknownNode adds an unknown node that may have joined while this node was away. It stays
 // unknown until the table of nodes has its record. Former nodes are refused, although
 // they still have their certificate from the service.
-func (r *roster) AddUnknownNode(id synod.NodeID, node, client string) bool {
+func (r *Roster) AddUnknownNode(id synod.NodeID, node, client string) bool {
 	name, err := consensus.RaftID(id)
 	if err != nil {
 		return false
@@ -279,7 +279,7 @@ func (r *roster) AddUnknownNode(id synod.NodeID, node, client string) bool {
 
 // ListensTo reports whether this node accepts consensus messages from another node. It
 // accepts those of an unknown node only while it has no other leader.
-func (r *roster) ListensTo(id synod.NodeID, name, leader uint64) bool {
+func (r *Roster) ListensTo(id synod.NodeID, name, leader uint64) bool {
 	r.mu.RLock()
 	defer r.mu.RUnlock()
 	_, unknown := r.unknownNodes[id]
@@ -287,7 +287,7 @@ func (r *roster) ListensTo(id synod.NodeID, name, leader uint64) bool {
 }
 
 // TLSAddresses returns the addresses of a node's client interfaces over TLS.
-func (r *roster) TLSAddresses(id synod.NodeID) []string {
+func (r *Roster) TLSAddresses(id synod.NodeID) []string {
 	r.mu.RLock()
 	defer r.mu.RUnlock()
 	var list []string
@@ -303,7 +303,7 @@ func (r *roster) TLSAddresses(id synod.NodeID) []string {
 }
 
 // ClientAddresses returns the addresses of a node for clients, by raft's name.
-func (r *roster) ClientAddresses(name uint64) []string {
+func (r *Roster) ClientAddresses(name uint64) []string {
 	r.mu.RLock()
 	defer r.mu.RUnlock()
 	id := r.names[name]
@@ -324,7 +324,7 @@ func (r *roster) ClientAddresses(name uint64) []string {
 }
 
 // Following returns the nodes that get the ledger or are about to, sorted by ID.
-func (r *roster) Following() []synod.NodeID {
+func (r *Roster) Following() []synod.NodeID {
 	now := r.Voters.Load()
 	names := slices.Concat(now.GetVoters(), now.GetVotersOutgoing(), now.GetLearners())
 	for name := range r.Membership() {
@@ -342,11 +342,11 @@ func (r *roster) Following() []synod.NodeID {
 
 // OfTrustedNode reports whether a certificate belongs to a trusted node. TLS has proven that the
 // other side has the certificate's key.
-func (b *Base) OfTrustedNode(certificate []byte) bool {
+func (r *Roster) OfTrustedNode(certificate []byte) bool {
 	cert, err := x509.ParseCertificate(certificate)
 	if err != nil {
 		return false
 	}
-	info, ok := b.Roster.Get(identity.NodeIDOf(cert.PublicKey))
+	info, ok := r.Get(identity.NodeIDOf(cert.PublicKey))
 	return ok && info.Status == tables.NodeTrusted
 }

@@ -25,7 +25,7 @@ func TestUnusableSealingKey(t *testing.T) {
 	} {
 		cfg := &config.Config{}
 		cfg.OutputFiles.SealedLedgerSecretLocation = tt.directory
-		n := &platform{cfg: cfg, log: slog.New(slog.DiscardHandler)}
+		n := &Platform{cfg: cfg, log: slog.New(slog.DiscardHandler)}
 		asked := 0
 		err := n.checkSealing(func(string) (attest.SealingKey, error) {
 			asked++

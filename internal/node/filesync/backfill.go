@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"synod"
+	"synod/internal/node/config"
 	"synod/internal/node/core"
 	"synod/internal/node/join"
 	"synod/internal/store/check"
@@ -27,7 +28,7 @@ import (
 // it, and each verified file proves the root before it. So each file is read once, without keys
 // and signatures, and the ledger directory never has a gap.
 type Backfill struct {
-	*core.Base
+	BackfillDeps
 	nodes   func() []peerAddress // where to ask, in this order
 	web     chunkClient
 	space   func(dir string) (free, size int64, ok bool)
@@ -39,9 +40,20 @@ type Backfill struct {
 	Fetched struct{ Files, Bytes atomic.Int64 }
 }
 
+// BackfillDeps has what the Backfill uses of its node. All fields are required.
+type BackfillDeps struct {
+	Config  *config.Config
+	Log     core.Logger
+	Self    synod.NodeID
+	State   *core.State
+	Ledger  *ledger.Log
+	Roster  *core.Roster
+	Locator *core.Locator
+}
+
 // NewBackfill returns the part that fetches old ledger files from other nodes.
-func NewBackfill(b *core.Base, client *join.Client) *Backfill {
-	f := &Backfill{Base: b, begun: make(chan provenRoot, 1), space: ledger.Space}
+func NewBackfill(client *join.Client, deps BackfillDeps) *Backfill {
+	f := &Backfill{BackfillDeps: deps, begun: make(chan provenRoot, 1), space: ledger.Space}
 	f.nodes, f.web = f.otherNodes, f.open(client.TLSConfig())
 	return f
 }
@@ -126,7 +138,7 @@ func (b *Backfill) Run(ctx context.Context) error {
 			if b.Config.Ledger.FetchMissingFiles {
 				b.complete(ctx, at)
 			} else {
-				b.Info(ctx, "This node does not fetch the ledger files from before its snapshot: ledger.fetch_missing_files is false",
+				b.Log.Info(ctx, "This node does not fetch the ledger files from before its snapshot: ledger.fetch_missing_files is false",
 					slog.Uint64("snapshot", uint64(at.seqno)))
 			}
 		}
@@ -141,7 +153,7 @@ func (b *Backfill) complete(ctx context.Context, at provenRoot) {
 	defer b.stuck.Store(nil)
 	defer b.web.CloseIdleConnections()
 	for len(b.begun) == 0 && ctx.Err() == nil {
-		if !b.Ready.HasRole.Load() {
+		if !b.State.HasRole() {
 			core.Sleep(ctx, 100*time.Millisecond)
 			continue
 		}
@@ -187,7 +199,7 @@ func (b *Backfill) finish(ctx context.Context, began time.Time) {
 		b.Log.LogAttrs(ctx, slog.LevelWarn, "cannot tidy the ledger directory", slog.String("err", err.Error()))
 	}
 	if files := b.Fetched.Files.Load(); files > 0 {
-		b.Info(ctx, "The ledger is complete: fetched all earlier files from other nodes", slog.Int64("files", files),
+		b.Log.Info(ctx, "The ledger is complete: fetched all earlier files from other nodes", slog.Int64("files", files),
 			slog.Int64("bytes", b.Fetched.Bytes.Load()), slog.Duration("took", time.Since(began).Round(time.Millisecond)))
 	}
 }
@@ -354,7 +366,7 @@ func (b *Backfill) sayOnce(ctx context.Context, subject, msg string, err error, 
 		return
 	}
 	b.said[subject] = err.Error()
-	b.LogAs(ctx, slog.LevelWarn, msg, append(attrs, slog.String("err", err.Error())))
+	b.Log.LogAs(ctx, slog.LevelWarn, msg, append(attrs, slog.String("err", err.Error())))
 }
 
 // slowReader calls pace after each read.
@@ -373,11 +385,11 @@ func (r slowReader) ReadAt(p []byte, off int64) (int, error) {
 // primary has the most to do. Nodes that are being retired come last: they can have files that no
 // other node has.
 func (b *Backfill) otherNodes() []peerAddress {
-	primary, _ := b.Primary()
+	primary, _ := b.Locator.Primary()
 	trusted := slices.DeleteFunc(b.Roster.Trusted(), func(id synod.NodeID) bool { return id == primary })
 	var list []peerAddress
 	for _, id := range slices.Concat(trusted, []synod.NodeID{primary}, b.Roster.Retiring()) {
-		if id == b.ID.Node {
+		if id == b.Self {
 			continue
 		}
 		for _, address := range b.Roster.TLSAddresses(id) {

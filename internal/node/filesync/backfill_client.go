@@ -47,7 +47,7 @@ var (
 func (b *Backfill) open(tlsConfig *tls.Config) chunkClient {
 	endorsed := tlsConfig.VerifyConnection
 	tlsConfig.VerifyConnection = func(state tls.ConnectionState) error {
-		if b.OfTrustedNode(state.PeerCertificates[0].Raw) {
+		if b.Roster.OfTrustedNode(state.PeerCertificates[0].Raw) {
 			return nil // on an interface with a self-signed certificate too
 		}
 		return endorsed(state)

@@ -23,7 +23,6 @@ import (
 	"synod/internal/crypto/merkle"
 	"synod/internal/node/config"
 	"synod/internal/node/core"
-	"synod/internal/node/tee"
 	"synod/internal/store/ledger"
 	"synod/internal/verify/ledgercheck"
 )
@@ -134,10 +133,10 @@ func newcomer(t *testing.T, said io.Writer, missing []ledger.Chunk, peers ...*ho
 	t.Cleanup(func() { _ = chunks.Close() })
 	cfg := config.Default()
 	cfg.Ledger.Directory = dir
-	base := core.NewBase(cfg, log, tee.Virtual())
-	base.Ledger = chunks
-	b := &Backfill{Base: base, begun: make(chan provenRoot, 1), space: ledger.Space}
-	b.Ready.HasRole.Store(true)
+	life := core.NewLifeCycle(core.LifeCycleDeps{ID: &core.Identity{}})
+	life.TakeRole()
+	deps := BackfillDeps{Config: cfg, Log: core.Logger{Logger: log}, State: life.State, Ledger: chunks, Roster: core.NewRoster()}
+	b := &Backfill{BackfillDeps: deps, begun: make(chan provenRoot, 1), space: ledger.Space}
 	b.web = b.open(&tls.Config{InsecureSkipVerify: true, VerifyConnection: func(tls.ConnectionState) error { return nil }}) //nolint:gosec // a test's own servers
 	b.nodes = func() (list []peerAddress) {
 		for _, p := range peers {

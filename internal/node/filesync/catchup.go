@@ -13,9 +13,11 @@ import (
 
 	"synod"
 	"synod/internal/consensus"
+	"synod/internal/consensus/apply"
 	"synod/internal/node/config"
 	"synod/internal/node/core"
 	"synod/internal/node/custody"
+	"synod/internal/node/historical"
 	"synod/internal/node/join"
 	"synod/internal/store/kv"
 	"synod/internal/store/snapshot"
@@ -25,7 +27,7 @@ import (
 // CatchUp lets this node resume from a snapshot if it was away for so long that no node has
 // the transactions that it missed, and offers snapshots to other such nodes.
 type CatchUp struct {
-	*core.Base
+	CatchUpDeps
 	initial  *StartSnapshot
 	client   *join.Client
 	backfill *Backfill
@@ -36,9 +38,29 @@ type CatchUp struct {
 	resumedFrom atomic.Uint64 // the seqno of the snapshot that this node resumed from, or 0
 }
 
+// CatchUpDeps has what the CatchUp uses of its node. All fields are required.
+type CatchUpDeps struct {
+	Config    *config.Config
+	Log       core.Logger
+	Progress  *core.Progress
+	Self      synod.NodeID
+	Service   *custody.Service
+	Origin    *core.Origin
+	State     *core.State
+	Machine   *apply.Machine
+	Snapshots *snapshot.Dir
+	Replica   *consensus.Replica
+	Transact  core.Transact
+	Roster    *core.Roster
+	History   *historical.History
+
+	// ContinueKeys is the key gate's Continue.
+	ContinueKeys func(k *custody.Keys, origin, seqno synod.SeqNo) (*custody.Continuation, error)
+}
+
 // NewCatchUp returns the part that offers and fetches snapshots for consensus.
-func NewCatchUp(b *core.Base, initial *StartSnapshot, client *join.Client, backfill *Backfill) *CatchUp {
-	return &CatchUp{Base: b, initial: initial, client: client, backfill: backfill, wanted: make(chan struct{}, 1), toFetch: make(chan uint64, 1)}
+func NewCatchUp(initial *StartSnapshot, client *join.Client, backfill *Backfill, deps CatchUpDeps) *CatchUp {
+	return &CatchUp{CatchUpDeps: deps, initial: initial, client: client, backfill: backfill, wanted: make(chan struct{}, 1), toFetch: make(chan uint64, 1)}
 }
 
 const (
@@ -82,7 +104,7 @@ type offered struct {
 func (c *CatchUp) requestSnapshot() error {
 	return c.Transact(func(tx *kv.Tx) error {
 		tx.SetFlag(kv.FlagSnapshot)
-		return tables.PutJSON(tx, tables.NodeStarts, []byte(c.ID.Node), c.LogStart())
+		return tables.PutJSON(tx, tables.NodeStarts, []byte(c.Self), c.LogStart())
 	})
 }
 
@@ -108,7 +130,7 @@ func (c *CatchUp) Run(ctx context.Context) error {
 		case <-ctx.Done():
 			return nil
 		case <-c.wanted:
-			c.WarnIfFailed(ctx, "failed to request a snapshot for another node", c.requestSnapshot())
+			c.Log.WarnIfFailed(ctx, "failed to request a snapshot for another node", c.requestSnapshot())
 		case from := <-c.toFetch:
 			err := c.resume(ctx, from)
 			if errors.Is(err, custody.ErrNoCatchUp) {
@@ -124,14 +146,14 @@ func (c *CatchUp) Run(ctx context.Context) error {
 // resume fetches the newest snapshot from a node, verifies it as a joining node does, and
 // resumes from it.
 func (c *CatchUp) resume(ctx context.Context, from uint64) error {
-	if c.Ready.Hidden.Load() {
+	if c.State.PrivateHidden() {
 		return errors.New("the service is being recovered, and this node does not have the private tables yet")
 	}
 	addresses := c.Roster.ClientAddresses(from)
 	if len(addresses) == 0 {
 		return fmt.Errorf("the node that offers the snapshot (raft ID %d) has no address for clients", from)
 	}
-	ctx, done := c.ShowProgress(ctx)
+	ctx, done := c.Progress.Show(ctx)
 	defer done()
 	client := c.client.Open()
 	defer client.CloseIdleConnections()
@@ -157,7 +179,7 @@ func catchUpLimit(c *config.Command) join.FetchLimit {
 
 func (c *CatchUp) resumeFrom(ctx context.Context, client *http.Client, address string) error {
 	service := c.Service.PEM()
-	name, err := c.client.Fetch(ctx, client, "https://"+address+"/node/snapshot", catchUpLimit(&c.Config.Command), func(in *snapshot.Incoming) error { return keepOwn(ctx, c.Base, in) })
+	name, err := c.client.Fetch(ctx, client, "https://"+address+"/node/snapshot", catchUpLimit(&c.Config.Command), func(in *snapshot.Incoming) error { return keepOwn(ctx, c.Service, in) })
 	if err != nil {
 		return err
 	}
@@ -177,7 +199,7 @@ func (c *CatchUp) resumeFrom(ctx context.Context, client *http.Client, address s
 	if err != nil {
 		return fmt.Errorf("load %s: %w", f.Path, err)
 	}
-	c.Info(ctx, "Resuming from snapshot: no node holds the transactions that this node missed",
+	c.Log.Info(ctx, "Resuming from snapshot: no node holds the transactions that this node missed",
 		slog.String("file", f.Path), slog.Uint64("seqno", uint64(f.Name.SeqNo)))
 	ctx, cancel := context.WithTimeout(ctx, installTimeout)
 	defer cancel()
@@ -193,7 +215,7 @@ func responseStatus(response *join.Response) tables.NodeStatus {
 
 // load loads a snapshot into a separate store, with the secrets that the service sent.
 func (c *CatchUp) load(ctx context.Context, f *snapshot.File, service string, response *join.Response) (*consensus.State, error) {
-	given, err := c.Gate.Continue(&response.NetworkInfo.Keys, response.Synod.Origin, f.Name.SeqNo)
+	given, err := c.ContinueKeys(&response.NetworkInfo.Keys, response.Synod.Origin, f.Name.SeqNo)
 	if err != nil {
 		return nil, err
 	}

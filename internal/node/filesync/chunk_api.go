@@ -9,29 +9,49 @@ import (
 
 	"synod"
 	"synod/app"
+	"synod/internal/consensus"
+	"synod/internal/node/config"
 	"synod/internal/node/core"
 	"synod/internal/node/nodewire"
+	"synod/internal/store/kv"
 	"synod/internal/store/ledger"
+	"synod/internal/store/snapshot"
 )
 
 // FileServer serves ledger chunks and snapshots.
 type FileServer struct {
-	*core.Base
+	FileServerDeps
 	catchUp *CatchUp
 
 	snapshotDigests, chunkDigests fileDigests
 }
 
+// FileServerDeps has what the FileServer uses of its node. All fields are required.
+type FileServerDeps struct {
+	Config    *config.Config
+	Log       core.Logger
+	Self      synod.NodeID
+	State     *core.State
+	Listeners *core.Listeners
+	Store     *kv.Store
+	Ledger    *ledger.Log
+	Snapshots *snapshot.Dir
+	Replica   *consensus.Replica
+	Transact  core.Transact
+	Roster    *core.Roster
+	Locator   *core.Locator
+}
+
 // NewFileServer returns the server of this node's files.
-func NewFileServer(b *core.Base, catchUp *CatchUp) *FileServer {
-	return &FileServer{Base: b, catchUp: catchUp}
+func NewFileServer(catchUp *CatchUp, deps FileServerDeps) *FileServer {
+	return &FileServer{FileServerDeps: deps, catchUp: catchUp}
 }
 
 // mayReadChunks allows access to the ledger for members, who may audit it, for trusted nodes,
 // which fetch earlier files, and for all clients of an interface with LedgerChunkRead. Public maps are readable in the ledger,
 // including those of an application.
 func (s *FileServer) mayReadChunks(c *app.Context) error {
-	if c.Caller.Policy == app.MemberCert.Name() || s.Listeners.Enables(c.Request.Interface, core.ReadChunks) || s.OfTrustedNode(c.Request.ClientCert) {
+	if c.Caller.Policy == app.MemberCert.Name() || s.Listeners.Enables(c.Request.Interface, core.ReadChunks) || s.Roster.OfTrustedNode(c.Request.ClientCert) {
 		return nil
 	}
 	return synod.Errorf(403, synod.CodeAuthorizationFailed,
@@ -104,13 +124,13 @@ func (s *FileServer) ServeFindChunk(c *app.Context) error {
 // entry is older than those of this node, and asked is the number of nodes that lacked it.
 func (s *FileServer) redirectElsewhere(c *app.Context, path string, since, asked uint64, before bool) error {
 	nodes := s.Roster.Trusted()
-	switch primary, known := s.Primary(); {
+	switch primary, known := s.Locator.Primary(); {
 	case since == 0 || asked >= uint64(len(nodes)):
 	case before && len(nodes) > 1:
-		i, _ := slices.BinarySearch(nodes, s.ID.Node+"\x00")
-		return s.RedirectToNode(c, nodes[i%len(nodes)], path, "Node does not have ledger chunk; redirecting to next node")
-	case known && primary != s.ID.Node:
-		return s.RedirectToNode(c, primary, path, fmt.Sprintf("Ledger chunk including index %d not found locally; redirecting to primary", since))
+		i, _ := slices.BinarySearch(nodes, s.Self+"\x00")
+		return s.Locator.RedirectToNode(c, nodes[i%len(nodes)], path, "Node does not have ledger chunk; redirecting to next node")
+	case known && primary != s.Self:
+		return s.Locator.RedirectToNode(c, primary, path, fmt.Sprintf("Ledger chunk including index %d not found locally; redirecting to primary", since))
 	}
 	return synod.Errorf(404, synod.CodeResourceNotFound, "This node has no ledger chunk including index %d", since)
 }

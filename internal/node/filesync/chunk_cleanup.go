@@ -22,7 +22,7 @@ func (s *FileServer) CleanChunks(ctx context.Context) error {
 	said := ""
 	for s.Config.FilesCleanup.ChunksMax != config.KeepAll && ctx.Err() == nil {
 		core.Sleep(ctx, s.Config.FilesCleanup.Interval)
-		if *s.Ready.State.Load() != core.StatePartOfNetwork {
+		if s.State.Startup() != core.StatePartOfNetwork {
 			continue // a recovery reads and renames the files
 		}
 		if err := s.removeCopiedChunks(ctx); err != nil && err.Error() != said {
@@ -52,7 +52,7 @@ func (s *FileServer) removeCopiedChunks(ctx context.Context) error {
 		path := filepath.Join(s.Config.Ledger.Directory, name.String())
 		err := removeIfCopied(path, s.Config.Ledger.ReadOnlyDirectories)
 		if err == nil {
-			s.Info(ctx, "Removed an old ledger file that has a copy", slog.String("file", path))
+			s.Log.Info(ctx, "Removed an old ledger file that has a copy", slog.String("file", path))
 		}
 		first = cmp.Or(first, err)
 	}

@@ -12,7 +12,10 @@ import (
 	"time"
 
 	"synod"
+	"synod/internal/consensus"
+	"synod/internal/node/config"
 	"synod/internal/node/core"
+	"synod/internal/node/historical"
 	"synod/internal/store/ledger"
 )
 
@@ -37,7 +40,7 @@ const (
 // file. So no request can raise the alarm for a sound ledger. The scrubber also makes slow passes over
 // all files, because nothing else reads most of them, above all on a follower.
 type Scrubber struct {
-	*core.Base
+	ScrubberDeps
 	anyDamaged   atomic.Bool
 	scrubbedFrom atomic.Uint64 // first entry of the last complete pass; 0 before it
 
@@ -55,9 +58,19 @@ type scrubPass struct {
 	bytes             int64
 }
 
+// ScrubberDeps has what the Scrubber uses of its node. All fields are required.
+type ScrubberDeps struct {
+	Config  *config.Config
+	Log     core.Logger
+	State   *core.State
+	Ledger  *ledger.Log
+	Replica *consensus.Replica
+	History *historical.History
+}
+
 // NewScrubber returns the part that verifies the node's own ledger files.
-func NewScrubber(b *core.Base) *Scrubber {
-	return &Scrubber{Base: b, damaged: map[synod.SeqNo]bool{}}
+func NewScrubber(deps ScrubberDeps) *Scrubber {
+	return &Scrubber{ScrubberDeps: deps, damaged: map[synod.SeqNo]bool{}}
 }
 
 // Damaged reports whether a ledger file is known to be damaged or missing. It also asks the replica,
@@ -76,7 +89,7 @@ func (s *Scrubber) Run(ctx context.Context) error {
 	for ctx.Err() == nil {
 		core.Sleep(ctx, scrubTick)
 		// A recovery renames the files, and lacks the secrets of earlier signatures.
-		if !s.Ready.HasRole.Load() || s.Ready.Unsettled.Load() || *s.Ready.State.Load() != core.StatePartOfNetwork {
+		if !s.State.HasRole() || s.State.FilesProvisional() || s.State.Startup() != core.StatePartOfNetwork {
 			continue
 		}
 		s.verifySuspects(ctx)
@@ -188,7 +201,7 @@ func (s *Scrubber) report(ctx context.Context, file ledger.Inspected, damage err
 			slog.String("file", file.Path), slog.String("err", damage.Error()))
 	case damage == nil && known:
 		s.Ledger.Forget() // readers may still have the damaged file open
-		s.Info(ctx, "A ledger file is repaired", slog.String("file", file.Path))
+		s.Log.Info(ctx, "A ledger file is repaired", slog.String("file", file.Path))
 	}
 	s.setDamaged(file.Start, damage != nil)
 }

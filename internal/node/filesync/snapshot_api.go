@@ -14,7 +14,7 @@ import (
 // mayReadSnapshots allows trusted nodes to fetch snapshots from every interface, and others from
 // those that serve snapshots.
 func (s *FileServer) mayReadSnapshots(c *app.Context) error {
-	if s.OfTrustedNode(c.Request.ClientCert) {
+	if s.Roster.OfTrustedNode(c.Request.ClientCert) {
 		return nil
 	}
 	return s.Listeners.ServesSnapshots(c.Request.Interface)
@@ -40,12 +40,12 @@ func (s *FileServer) ServeNewestSnapshot(c *app.Context) error {
 			return synod.Errorf(400, synod.CodeInvalidQueryParameterValue, "Unable to parse value '%s' in parameter 'since'", text)
 		}
 	}
-	if primary, ok := s.Primary(); ok && primary != s.ID.Node {
+	if primary, ok := s.Locator.Primary(); ok && primary != s.Self {
 		path := "/node/snapshot"
 		if since != 0 {
 			path += "?since=" + strconv.FormatUint(since, 10)
 		}
-		return s.RedirectToPrimary(c, path)
+		return s.Locator.RedirectToPrimary(c, path)
 	}
 	list, err := s.Snapshots.List()
 	if err != nil {

@@ -10,7 +10,10 @@ import (
 	"slices"
 
 	"synod"
+	"synod/internal/consensus"
+	"synod/internal/node/config"
 	"synod/internal/node/core"
+	"synod/internal/node/custody"
 	"synod/internal/node/join"
 	"synod/internal/store/kv"
 	"synod/internal/store/snapshot"
@@ -18,15 +21,27 @@ import (
 
 // SnapshotCopier gives a follower copies of the primary's snapshots (snapshots.backup_fetch).
 type SnapshotCopier struct {
-	*core.Base
+	SnapshotCopierDeps
 	client *join.Client
 	web    *http.Client
 	due    chan struct{} // buffer of one: the digest of a snapshot was committed
 }
 
+// SnapshotCopierDeps has what the SnapshotCopier uses of its node. All fields are required.
+type SnapshotCopierDeps struct {
+	Config    *config.Config
+	Log       core.Logger
+	Service   *custody.Service
+	Store     *kv.Store
+	Snapshots *snapshot.Dir
+	Replica   *consensus.Replica
+	Roster    *core.Roster
+	Locator   *core.Locator
+}
+
 // NewSnapshotCopier returns a copier that shares the connections of backfill.
-func NewSnapshotCopier(b *core.Base, client *join.Client, backfill *Backfill) *SnapshotCopier {
-	return &SnapshotCopier{Base: b, client: client, web: backfill.web.Client, due: make(chan struct{}, 1)}
+func NewSnapshotCopier(client *join.Client, backfill *Backfill, deps SnapshotCopierDeps) *SnapshotCopier {
+	return &SnapshotCopier{SnapshotCopierDeps: deps, client: client, web: backfill.web.Client, due: make(chan struct{}, 1)}
 }
 
 // OnEvidence is the commit hook for the record of a snapshot's digest.
@@ -46,7 +61,7 @@ func (s *SnapshotCopier) Run(ctx context.Context) error {
 			return nil
 		case <-s.due:
 		}
-		seqno := recordedSnapshot(s.Base)
+		seqno := recordedSnapshot(s.Store)
 		err := s.fetch(ctx, seqno)
 		for try := int64(1); err != nil && try < cfg.Tries && ctx.Err() == nil; try++ {
 			core.Sleep(ctx, cfg.Wait) // the primary completes the file only after the commit
@@ -66,7 +81,7 @@ func (s *SnapshotCopier) fetch(ctx context.Context, seqno synod.SeqNo) error {
 	if err != nil || len(have) > 0 && have[0].Name.SeqNo >= seqno || s.Replica.Role().Leading {
 		return err
 	}
-	primary, _ := s.Primary()
+	primary, _ := s.Locator.Primary()
 	info, ok := s.Roster.Get(primary)
 	if !ok {
 		return errors.New("the primary is not known")
@@ -83,9 +98,9 @@ func (s *SnapshotCopier) fetch(ctx context.Context, seqno synod.SeqNo) error {
 	for _, name := range names {
 		// One less, because since is exclusive on some interfaces.
 		target := fmt.Sprintf("https://%s/node/snapshot?since=%d", info.RPCInterfaces[name].PublishedAddress, seqno-1)
-		file, err := s.client.Fetch(ctx, s.web, target, join.FetchLimit{Bytes: cfg.SizeMax, Key: "snapshots.backup_fetch.max_size"}, func(in *snapshot.Incoming) error { return keepOwn(ctx, s.Base, in) })
+		file, err := s.client.Fetch(ctx, s.web, target, join.FetchLimit{Bytes: cfg.SizeMax, Key: "snapshots.backup_fetch.max_size"}, func(in *snapshot.Incoming) error { return keepOwn(ctx, s.Service, in) })
 		if err == nil {
-			s.Info(ctx, "Fetched the primary's snapshot", slog.String("file", file.String()))
+			s.Log.Info(ctx, "Fetched the primary's snapshot", slog.String("file", file.String()))
 			return nil
 		}
 		failed = errors.Join(failed, err)
@@ -94,7 +109,7 @@ func (s *SnapshotCopier) fetch(ctx context.Context, seqno synod.SeqNo) error {
 }
 
 // keepOwn keeps a fetched snapshot if it is a valid one of this service.
-func keepOwn(ctx context.Context, b *core.Base, in *snapshot.Incoming) error {
-	_, err := in.Keep(ctx, snapshot.Trust{Service: []byte(b.Service.PEM())})
+func keepOwn(ctx context.Context, service *custody.Service, in *snapshot.Incoming) error {
+	_, err := in.Keep(ctx, snapshot.Trust{Service: []byte(service.PEM())})
 	return err
 }

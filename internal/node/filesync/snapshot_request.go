@@ -15,7 +15,7 @@ import (
 // triggerSnapshot makes a snapshot due at the signature after tx.
 func (s *FileServer) triggerSnapshot(tx *kv.Tx) error {
 	tx.SetFlag(kv.FlagSnapshot)
-	return putLogStart(tx, s.ID.Node)
+	return putLogStart(tx, s.Self)
 }
 
 // putLogStart repeats the recorded beginning of a node's log, because a transaction needs a write.
@@ -31,10 +31,10 @@ func (s *FileServer) ServeCreateSnapshot(c *app.Context) error {
 	case !s.Listeners.Enables(c.Request.Interface, core.CreateSnapshots):
 		return synod.Errorf(404, synod.CodeResourceNotFound,
 			"This interface creates no snapshots: use an interface with %s in its enabled_operator_features.", core.CreateSnapshots)
-	case *s.Ready.State.Load() != core.StatePartOfNetwork:
+	case s.State.Startup() != core.StatePartOfNetwork:
 		return synod.Errorf(503, synod.CodeInvalidNodeState, "This node is still joining or recovering the service. Retry later.")
 	case !s.Replica.Role().Leading:
-		return s.RedirectToPrimary(c, "/node/snapshot:create")
+		return s.Locator.RedirectToPrimary(c, "/node/snapshot:create")
 	}
 	return s.triggerSnapshot(c.Tx().(*kv.Tx))
 }
@@ -66,12 +66,12 @@ func (k *snapshotClock) due(now time.Time, recorded, committed synod.SeqNo, lead
 func (s *FileServer) RunSnapshotClock(ctx context.Context) error {
 	cfg := &s.Config.Snapshots
 	clock := snapshotClock{interval: cfg.TimeInterval, countMin: synod.SeqNo(cfg.TxCountMin), at: time.Now()}
-	s.Ready.Watch(ctx, cfg.TimeInterval, func() {
-		if !clock.due(time.Now(), recordedSnapshot(s.Base), s.Replica.Committed().SeqNo, s.Replica.Role().Leading) {
+	s.State.Watch(ctx, cfg.TimeInterval, func() {
+		if !clock.due(time.Now(), recordedSnapshot(s.Store), s.Replica.Committed().SeqNo, s.Replica.Role().Leading) {
 			return
 		}
 		if err := s.Transact(s.triggerSnapshot); err != nil && ctx.Err() == nil {
-			clock.last = recordedSnapshot(s.Base)
+			clock.last = recordedSnapshot(s.Store)
 			s.Log.LogAttrs(ctx, slog.LevelWarn, "failed to trigger a snapshot; retrying after snapshots.time_interval", slog.String("err", err.Error()))
 		}
 	})
@@ -79,8 +79,8 @@ func (s *FileServer) RunSnapshotClock(ctx context.Context) error {
 }
 
 // recordedSnapshot returns the seqno of the newest snapshot whose digest is in the ledger, or 0.
-func recordedSnapshot(b *core.Base) synod.SeqNo {
-	tx := b.Store.Begin()
+func recordedSnapshot(store *kv.Store) synod.SeqNo {
+	tx := store.Begin()
 	defer tx.Release()
 	evidence, _ := core.Readable[tables.SnapshotEvidence](tx, tables.Snapshots, string(tables.UnitKey()))
 	return evidence.Version

@@ -8,25 +8,46 @@ import (
 	"time"
 
 	"synod"
+	"synod/internal/consensus"
 	"synod/internal/consensus/apply"
+	"synod/internal/node/config"
 	"synod/internal/node/core"
+	"synod/internal/node/host"
 	"synod/internal/store/kv"
 	"synod/internal/store/secrets"
 	"synod/internal/store/snapshot"
 	"synod/internal/store/tables"
+	"synod/internal/store/tree"
 )
 
 // SnapshotWriter writes the snapshots that are due, and removes old ones. The replica's
 // goroutine sends to due, and run receives.
 type SnapshotWriter struct {
-	*core.Base
+	SnapshotWriterDeps
 	due     chan snapshotJob
 	settled *secrets.Secret // the last one whose rekey a majority knows to be committed; belongs to Run
 }
 
+// SnapshotWriterDeps has what the SnapshotWriter uses of its node. All fields are required.
+type SnapshotWriterDeps struct {
+	Config     *config.Config
+	Log        core.Logger
+	Self       synod.NodeID
+	OnHardware bool
+	Origin     *core.Origin
+	State      *core.State
+	Store      *kv.Store
+	Tree       *tree.Tree
+	Machine    *apply.Machine
+	Snapshots  *snapshot.Dir
+	Replica    *consensus.Replica
+	Host       *host.Host
+	Secrets    *secrets.Chain
+}
+
 // NewSnapshotWriter returns a writer with an empty queue.
-func NewSnapshotWriter(b *core.Base) *SnapshotWriter {
-	return &SnapshotWriter{Base: b, due: make(chan snapshotJob, snapshotsWaitingMax)}
+func NewSnapshotWriter(deps SnapshotWriterDeps) *SnapshotWriter {
+	return &SnapshotWriter{SnapshotWriterDeps: deps, due: make(chan snapshotJob, snapshotsWaitingMax)}
 }
 
 // snapshotsWaitingMax is the maximum number of snapshots that wait to be written. As in
@@ -46,13 +67,13 @@ type snapshotJob struct {
 // secret must not put its tag on that state, so Pin copies the secrets too.
 func (s *SnapshotWriter) Pin(seqno synod.SeqNo) {
 	job := snapshotJob{seqno: seqno, secrets: secrets.NewChain()}
-	job.secrets.Add(s.Gate.LedgerSecrets().All()...)
+	job.secrets.Add(s.Secrets.All()...)
 	var err error
 	if job.leaf, err = s.Tree.Leaf(seqno); err == nil {
 		job.tx, err = s.Store.BeginAt(seqno)
 	}
 	if err != nil {
-		s.LogFailure("failed to take a snapshot", synod.TxID{SeqNo: seqno}, err)
+		s.Log.Failure("failed to take a snapshot", synod.TxID{SeqNo: seqno}, err)
 		return
 	}
 	select {
@@ -79,7 +100,7 @@ func (s *SnapshotWriter) Run(ctx context.Context) error {
 			job.tx.Release()
 			switch {
 			case err == nil:
-				s.Info(ctx, "Snapshot written", slog.String("file", name))
+				s.Log.Info(ctx, "Snapshot written", slog.String("file", name))
 			case ctx.Err() == nil:
 				s.Log.LogAttrs(ctx, slog.LevelWarn, "failed to write a snapshot", slog.Uint64("seqno", uint64(job.seqno)), slog.String("err", err.Error()))
 			}
@@ -91,7 +112,7 @@ func (s *SnapshotWriter) Run(ctx context.Context) error {
 func (s *SnapshotWriter) removeOld(ctx context.Context) {
 	removed, err := s.Snapshots.Collect(int(s.Config.FilesCleanup.SnapshotsMax))
 	for _, path := range removed {
-		s.Info(ctx, "Removed an old snapshot", slog.String("file", path))
+		s.Log.Info(ctx, "Removed an old snapshot", slog.String("file", path))
 	}
 	if err != nil {
 		s.Log.LogAttrs(ctx, slog.LevelWarn, "failed to remove old snapshots", slog.String("err", err.Error()))
@@ -125,7 +146,7 @@ func (s *SnapshotWriter) write(ctx context.Context, job snapshotJob) (string, er
 // awaitFinalLedger waits until the ledger files of a recovered service have their final names. After an
 // earlier crash, the next recovery ignores these files, and must not find a snapshot of their entries.
 func (s *SnapshotWriter) awaitFinalLedger(ctx context.Context) error {
-	for s.Ready.Unsettled.Load() && ctx.Err() == nil {
+	for s.State.FilesProvisional() && ctx.Err() == nil {
 		core.Sleep(ctx, 5*time.Millisecond)
 	}
 	return ctx.Err()
@@ -137,7 +158,7 @@ func (s *SnapshotWriter) awaitFinalLedger(ctx context.Context) error {
 // this transaction has got the commit with it.
 func (s *SnapshotWriter) settle(ctx context.Context, job snapshotJob) error {
 	secret, err := job.secrets.At(job.seqno)
-	if err != nil || !s.Gate.OnHardware() || secret == s.settled {
+	if err != nil || !s.OnHardware || secret == s.settled {
 		return err
 	}
 	if first, _ := job.secrets.At(synod.SeqNo(s.Origin.Load())); secret == first {
@@ -162,7 +183,7 @@ func (s *SnapshotWriter) settle(ctx context.Context, job snapshotJob) error {
 func (s *SnapshotWriter) repeatLogStart(ctx context.Context) (synod.TxID, synod.TxStatus, error) {
 	tx := s.Store.Begin()
 	defer tx.Release()
-	if err := putLogStart(tx, s.ID.Node); err != nil {
+	if err := putLogStart(tx, s.Self); err != nil {
 		return synod.TxID{}, "", err
 	}
 	id, status, _, err := s.Replica.SubmitAndWait(ctx, apply.Prepare(tx, [32]byte{}), false)

@@ -5,9 +5,6 @@ import (
 	"testing"
 
 	"synod"
-	"synod/internal/crypto/identity"
-	"synod/internal/node/core"
-	"synod/internal/node/custody"
 	"synod/internal/store/kv"
 	"synod/internal/store/secrets"
 	"synod/internal/store/snapshot"
@@ -27,20 +24,16 @@ func supersededSnapshot(t *testing.T) (w *SnapshotWriter, job snapshotJob, old *
 		}
 		return store
 	}
-	gate, err := custody.New(identity.Secp384r1, &custody.Service{})
-	if err != nil {
-		t.Fatal(err)
-	}
-	w = NewSnapshotWriter(&core.Base{Gate: gate, Store: storeAt(2), Tree: tree.NewTree()})
+	w = NewSnapshotWriter(SnapshotWriterDeps{Secrets: secrets.NewChain(), Store: storeAt(2), Tree: tree.NewTree()})
 	w.Tree.Append([32]byte{1})
 	w.Tree.Append([32]byte{2})
 	old = secrets.SecretFrom([secrets.Size]byte{1})
-	gate.LedgerSecrets().Set(1, old)
+	w.Secrets.Set(1, old)
 	w.Pin(2)
 	job = <-w.due
 	t.Cleanup(job.tx.Release)
 
-	gate.LedgerSecrets().Set(2, secrets.SecretFrom([secrets.Size]byte{2}))
+	w.Secrets.Set(2, secrets.SecretFrom([secrets.Size]byte{2}))
 	w.Store.Advance(storeAt(3))
 	return w, job, old
 }

@@ -10,15 +10,12 @@ import (
 
 	"synod"
 	"synod/internal/base/progress"
-	"synod/internal/consensus"
+	"synod/internal/node/config"
 	"synod/internal/node/core"
 	"synod/internal/node/custody"
 	"synod/internal/node/join"
-	"synod/internal/store/kv"
 	"synod/internal/store/ledger"
-	"synod/internal/store/secrets"
 	"synod/internal/store/snapshot"
-	"synod/internal/store/tables"
 	"synod/receipt"
 )
 
@@ -26,9 +23,8 @@ import (
 // chooses it. Then it belongs to runReplica, and after a recovery to privateRecovery, which
 // closes it.
 type StartSnapshot struct {
-	*core.Base
-	client   *join.Client
-	backfill *Backfill
+	StartSnapshotDeps
+	client *join.Client
 
 	File     *snapshot.File // nil if there is none, or if it is no longer needed
 	SignedBy string         // PEM of the service whose node signed it
@@ -38,9 +34,17 @@ type StartSnapshot struct {
 	Seqno    synod.SeqNo    // seqno of the state with which this node began, 0 without a snapshot; safe to read from any goroutine
 }
 
+// StartSnapshotDeps has what the StartSnapshot uses of its node. All fields are required.
+type StartSnapshotDeps struct {
+	Config    *config.Config
+	Log       core.Logger
+	Service   *custody.Service
+	Snapshots *snapshot.Dir
+}
+
 // NewStartSnapshot returns a choice without a snapshot.
-func NewStartSnapshot(b *core.Base, client *join.Client, backfill *Backfill) *StartSnapshot {
-	return &StartSnapshot{Base: b, client: client, backfill: backfill}
+func NewStartSnapshot(client *join.Client, deps StartSnapshotDeps) *StartSnapshot {
+	return &StartSnapshot{StartSnapshotDeps: deps, client: client}
 }
 
 // ChooseToJoin chooses the newest valid snapshot for a node that joins. It first fetches the
@@ -48,7 +52,7 @@ func NewStartSnapshot(b *core.Base, client *join.Client, backfill *Backfill) *St
 func (s *StartSnapshot) ChooseToJoin(ctx context.Context) error {
 	if s.Config.Command.Join.FetchRecentSnapshot {
 		if err := s.fetch(ctx); errors.Is(err, join.ErrNoSnapshot) {
-			s.Info(ctx, "The service has no snapshot to join from", slog.String("err", err.Error()))
+			s.Log.Info(ctx, "The service has no snapshot to join from", slog.String("err", err.Error()))
 		} else if err != nil {
 			s.Log.LogAttrs(ctx, slog.LevelWarn, "failed to fetch a snapshot", slog.String("err", err.Error()))
 		}
@@ -71,7 +75,7 @@ func (s *StartSnapshot) ChooseToJoin(ctx context.Context) error {
 		return err
 	}
 	s.File, s.Seqno, s.Digest = f, f.Name.SeqNo, digest
-	s.Info(ctx, "Joining from snapshot", slog.String("file", f.Path), slog.Uint64("seqno", uint64(f.Name.SeqNo)))
+	s.Log.Info(ctx, "Joining from snapshot", slog.String("file", f.Path), slog.Uint64("seqno", uint64(f.Name.SeqNo)))
 	return nil
 }
 
@@ -106,11 +110,11 @@ func (s *StartSnapshot) ChooseToRecover(ctx context.Context, previous string) er
 	case replay:
 		// Other nodes could not join from this snapshot, and so not at all until the service is open.
 		s.SignedBy, s.Evidence = "", nil
-		s.Info(ctx, "Reading the whole ledger: the newest snapshot is from before an earlier recovery", slog.String("file", f.Path))
+		s.Log.Info(ctx, "Reading the whole ledger: the newest snapshot is from before an earlier recovery", slog.String("file", f.Path))
 		return f.Close()
 	}
 	s.File, s.Seqno = f, f.Name.SeqNo
-	s.Info(ctx, "Recovering from snapshot", slog.String("file", f.Path), slog.Uint64("seqno", uint64(f.Name.SeqNo)))
+	s.Log.Info(ctx, "Recovering from snapshot", slog.String("file", f.Path), slog.Uint64("seqno", uint64(f.Name.SeqNo)))
 	return nil
 }
 
@@ -144,7 +148,7 @@ func damagedSnapshot(refused []snapshot.Refused) error {
 func (s *StartSnapshot) logRefused(ctx context.Context, refused []snapshot.Refused) {
 	for _, r := range refused {
 		if errors.Is(r.Err, snapshot.ErrEmpty) {
-			s.Info(ctx, "Ignoring empty snapshot file "+r.Name.String()) // CCF's text
+			s.Log.Info(ctx, "Ignoring empty snapshot file "+r.Name.String()) // CCF's text
 			continue
 		}
 		s.Log.LogAttrs(ctx, slog.LevelWarn, "snapshot refused", slog.String("file", r.Path), slog.String("err", r.Err.Error()))
@@ -174,96 +178,6 @@ func (s *StartSnapshot) Trust(f *snapshot.File) snapshot.Trust {
 	return trust
 }
 
-// TrustWithLedger is trust, with the snapshot's evidence if the recovered ledger has it. A
-// snapshot of CCF 7 needs this if the ledger secret changed before its evidence.
-func (s *StartSnapshot) TrustWithLedger(f *snapshot.File) snapshot.Trust {
-	trust := s.Trust(f)
-	if at := f.Name.Evidence; trust.Evidence == nil && uint64(at) < s.Origin.Load() {
-		if raw, err := s.Ledger.Read(at, at, 0); err == nil {
-			trust.Evidence = func(synod.SeqNo) ([]byte, error) { return raw[0], nil }
-		}
-	}
-	return trust
-}
-
-// LoadInto loads the chosen snapshot, which must still have its Digest. A recovery loads it twice, and
-// can check its evidence and its tag only the second time.
-func (s *StartSnapshot) LoadInto(ctx context.Context, store *kv.Store, trust snapshot.Trust, chain *secrets.Chain) (*snapshot.Loaded, error) {
-	trust.Digest = s.Digest
-	loaded, err := snapshot.Load(metered(ctx, "loading the snapshot", s.File), s.File.Size, trust, chain, store)
-	if err != nil {
-		return nil, fmt.Errorf("load %s: %w", s.File.Path, err)
-	}
-	s.Digest = loaded.Digest
-	return loaded, nil
-}
-
-// TellGate tells the gate which snapshot the store has loaded.
-func (s *StartSnapshot) TellGate(loaded *snapshot.Loaded) error {
-	f, trust := s.File, s.Trust(s.File)
-	trust.Digest = loaded.Digest
-	err := s.Gate.BeginsFrom(&custody.Snapshot{Proof: loaded.Proof, Open: func(chain *secrets.Chain) error {
-		_, err := snapshot.Load(f, f.Size, trust, chain, kv.NewForBase())
-		return err
-	}})
-	if err != nil {
-		return fmt.Errorf("snapshot %s: %w", f.Path, err)
-	}
-	return nil
-}
-
-// SecretsOf returns the ledger secrets for a snapshot. For a snapshot of an earlier service
-// these are only the secrets of that service, because the recovery may have replaced the
-// entries that recorded later ones.
-func (s *StartSnapshot) SecretsOf(f *snapshot.File) *secrets.Chain {
-	origin := synod.SeqNo(s.Origin.Load())
-	if f.Name.SeqNo >= origin {
-		return s.Gate.LedgerSecrets()
-	}
-	past := secrets.NewChain()
-	for _, e := range s.Gate.LedgerSecrets().All() {
-		if e.From < origin {
-			past.Add(e)
-		}
-	}
-	return past
-}
-
-// Load loads the chosen snapshot into store and tree, and returns the point from which
-// consensus continues. While the service is being recovered, only the public part is loaded.
-func (s *StartSnapshot) Load(ctx context.Context, start *join.Start) (*consensus.Start, error) {
-	if s.File == nil {
-		return &consensus.Start{Configuration: start.Configuration, Origin: start.Origin}, s.Gate.BeginsFrom(nil)
-	}
-	f := s.File
-	chain := s.SecretsOf(f)
-	if s.Ready.Hidden.Load() {
-		chain = nil
-	}
-	loaded, err := s.LoadInto(ctx, s.Store, s.Trust(f), chain)
-	if err != nil {
-		return nil, err
-	}
-	if chain != nil {
-		if err := f.Close(); err != nil {
-			return nil, err
-		}
-	}
-	s.backfill.after(loaded.TxID.SeqNo, loaded.Tree.Root())
-	s.Tree.Adopt(loaded.Tree)
-	s.Machine.Begin(loaded.TxID.SeqNo)
-	begin := &consensus.Start{After: loaded.TxID, ViewStarts: loaded.ViewStarts, Configuration: start.Configuration, Origin: start.Origin}
-	switch {
-	case s.previous && loaded.TxID.SeqNo >= start.Origin:
-		return nil, fmt.Errorf("%w: snapshot %s belongs to the previous service, and this service was recovered from an earlier state: remove the file", join.ErrRefused, f.Path)
-	case loaded.TxID.SeqNo >= start.Origin:
-		if begin.Configuration, err = loadedConfiguration(s.Store, loaded.TxID); err != nil {
-			return nil, err
-		}
-	}
-	return begin, s.TellGate(loaded)
-}
-
 // fetch fetches, verifies and saves the service's newest snapshot (CCF:
 // src/snapshots/fetch.h).
 func (s *StartSnapshot) fetch(ctx context.Context) error {
@@ -289,15 +203,4 @@ func (s *StartSnapshot) fetch(ctx context.Context) error {
 		}
 	}
 	return err
-}
-
-// loadedConfiguration returns raft's configuration from the state of a snapshot.
-func loadedConfiguration(store *kv.Store, id synod.TxID) ([]byte, error) {
-	tx := store.Begin()
-	defer tx.Release()
-	row, ok, err := tables.GetJSON[tables.RaftConfig](tx, tables.Raft, tables.UnitKey())
-	if err == nil && !ok {
-		err = fmt.Errorf("the snapshot at %s was not written by Synod: it has no table %s", id, tables.Raft)
-	}
-	return row.ConfState, err
 }

@@ -16,24 +16,41 @@ import (
 	"synod/internal/consensus"
 	"synod/internal/crypto/identity"
 	"synod/internal/node/auth"
+	"synod/internal/node/config"
 	"synod/internal/node/core"
 	"synod/internal/node/custody"
+	"synod/internal/store/kv"
 	"synod/internal/store/tables"
 	"synod/internal/store/tree"
 )
 
 // Admission decides about nodes that ask to join the service.
 type Admission struct {
-	*core.Base
+	AdmissionDeps
+	gate     *custody.Gate
 	logStart func() synod.SeqNo // the last transaction before this node's log
 	pending  *PendingNodes
 
 	madeRoom atomic.Pointer[madeRoom]
 }
 
+// AdmissionDeps has what the Admission uses of its node. All fields are required.
+type AdmissionDeps struct {
+	Config     *config.Config
+	Origin     *core.Origin
+	JoinPolicy *core.JoinPolicy
+	State      *core.State
+	Listeners  *core.Listeners
+	Store      *kv.Store
+	Replica    *consensus.Replica
+	Roster     *core.Roster
+	Locator    *core.Locator
+	SignedAs   func() (issuer, subject string)
+}
+
 // NewAdmission returns the handler of join requests.
-func NewAdmission(b *core.Base, logStart func() synod.SeqNo, pending *PendingNodes) *Admission {
-	return &Admission{Base: b, logStart: logStart, pending: pending}
+func NewAdmission(gate *custody.Gate, logStart func() synod.SeqNo, pending *PendingNodes, deps AdmissionDeps) *Admission {
+	return &Admission{AdmissionDeps: deps, gate: gate, logStart: logStart, pending: pending}
 }
 
 // ServeJoin lets a node into the service (CCF: src/node/rpc/node_frontend.h,
@@ -52,7 +69,7 @@ func (a *Admission) ServeJoin(c *app.Context) error {
 	if err := c.Decode(&in); err != nil {
 		return err
 	}
-	if !slices.Contains(core.TakesPart, *a.Ready.State.Load()) {
+	if !slices.Contains(core.TakesPart, a.State.Startup()) {
 		return synod.Errorf(500, synod.CodeInternalError, "Target node should be part of network to accept new nodes.")
 	}
 	cert, err := x509.ParseCertificate(c.Request.ClientCert)
@@ -62,7 +79,7 @@ func (a *Admission) ServeJoin(c *app.Context) error {
 	old := in.StartupSeqno != nil && synod.SeqNo(*in.StartupSeqno) < a.logStart()
 	if old && !a.Replica.Role().Leading {
 		// The primary may have begun earlier; if not, it has a snapshot to offer.
-		return a.RedirectToPrimary(c, "/node/join")
+		return a.Locator.RedirectToPrimary(c, "/node/join")
 	}
 	if old {
 		return synod.Errorf(400, synod.CodeStartupSeqnoIsOld,
@@ -92,7 +109,7 @@ func (a *Admission) ServeJoin(c *app.Context) error {
 		return a.respondKnown(c, id, info, in.Synod)
 	}
 	if !a.Replica.Role().Leading {
-		return a.RedirectToPrimary(c, "/node/join")
+		return a.Locator.RedirectToPrimary(c, "/node/join")
 	}
 	return a.admit(c, id, cert, &in)
 }
@@ -167,7 +184,7 @@ func (a *Admission) networkInfo(id synod.NodeID) (*networkInfo, error) {
 		return nil, err
 	}
 	defer tx.Release()
-	keys, err := a.Gate.Release(tx, id)
+	keys, err := a.gate.Release(tx, id)
 	if keys == nil {
 		return nil, err
 	}
@@ -176,7 +193,7 @@ func (a *Admission) networkInfo(id synod.NodeID) (*networkInfo, error) {
 		return nil, err
 	}
 	endorsed, _ := tx.Get(tables.NodeEndorsedCertificates, []byte(id))
-	issuer, subject := a.Host.SignedAs()
+	issuer, subject := a.SignedAs()
 	return &networkInfo{
 		Keys: *keys, PublicOnly: keys.Recovery != nil, LastRecoveredSignedIdx: a.Origin.Load() - 1,
 		ServiceStatus: string(service.Status), EndorsedCertificate: string(endorsed),
@@ -207,7 +224,7 @@ func (a *Admission) admit(c *app.Context, id synod.NodeID, cert *x509.Certificat
 	if err := checkRaftID(c.Tx(), id); err != nil {
 		return err
 	}
-	claims, accepted, err := a.CheckEvidence(c.Context(), c.Tx(), cert.PublicKey, in.QuoteInfo, in.Statement)
+	claims, accepted, err := a.JoinPolicy.CheckEvidence(c.Context(), c.Tx(), cert.PublicKey, in.QuoteInfo, in.Statement)
 	if err != nil {
 		return core.WithExactText(err)
 	}
@@ -238,9 +255,9 @@ func (a *Admission) admit(c *app.Context, id synod.NodeID, cert *x509.Certificat
 		Status: tables.NodePending, WillLocallySealLedgerSecrets: in.NodeInfoNetwork.WillLocallySealLedgerSecrets,
 	}
 	notOpen := service.Status == tables.ServiceOpening || service.Status == tables.ServiceRecovering
-	if notOpen && a.trustsAtOnce(c.Request, cert, in) && a.Gate.Admits(id, in.QuoteInfo) == nil {
+	if notOpen && a.trustsAtOnce(c.Request, cert, in) && a.gate.Admits(id, in.QuoteInfo) == nil {
 		info.Status = tables.NodeTrusted
-		from, _ := a.Gate.LedgerSecrets().Latest()
+		from, _ := a.gate.LedgerSecrets().Latest()
 		info.LedgerSecretSeqno = new(uint64(from))
 	}
 	if info.Status == tables.NodePending {
@@ -253,7 +270,7 @@ func (a *Admission) admit(c *app.Context, id synod.NodeID, cert *x509.Certificat
 	}
 	if info.Status == tables.NodeTrusted {
 		days := int(cert.NotAfter.Sub(cert.NotBefore).Hours()+23) / 24
-		endorsed, err := a.Gate.Certify(c.Tx(), in.CertificateSigningRequest, cert.NotBefore, days)
+		endorsed, err := a.gate.Certify(c.Tx(), in.CertificateSigningRequest, cert.NotBefore, days)
 		if err != nil {
 			return synod.Errorf(400, synod.CodeInvalidInput, "certificate_signing_request cannot be endorsed: %s", err)
 		}

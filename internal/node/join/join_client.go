@@ -19,19 +19,29 @@ import (
 	"synod/internal/base/textfile"
 	"synod/internal/crypto/identity"
 	"synod/internal/net/transport"
+	"synod/internal/node/config"
 	"synod/internal/node/core"
 	"synod/internal/node/custody"
 	"synod/internal/node/nodewire"
 	"synod/internal/store/sealing"
+	"synod/internal/store/snapshot"
 	"synod/internal/store/tables"
 )
 
 // Client sends requests to nodes of the service, for a node that joins it or that needs
 // a snapshot.
 type Client struct {
-	*core.Base
+	Config      *config.Config
+	Log         core.Logger
+	ID          *core.Identity
+	ReadReplica bool
+	Service     *custody.Service
+	Platform    *core.Platform
+	Listeners   *core.Listeners
+	Snapshots   *snapshot.Dir
+
 	KeyProof  []byte // proves that this node has the service's keys; see proveKey; set before the first request to join
-	statement []byte // transparent statement about this node's host data, or nil; set by Start
+	Statement []byte // transparent statement about this node's host data, or nil; see ReadStatement
 }
 
 const (
@@ -85,19 +95,19 @@ func (j *Client) Open() *http.Client {
 // AskToJoin sends one request to join. after is the transaction after which this node's log
 // begins. next is the address for the next request, if it is another one.
 func (j *Client) AskToJoin(ctx context.Context, client *http.Client, target string, after synod.SeqNo) (response *Response, next string, err error) {
-	info, err := j.Listeners.NodeInfo()
+	info, err := j.Listeners.NodeInfo(j.ID, j.Platform)
 	if err != nil {
 		return nil, "", err
 	}
 	versions := &SpokenJoins
-	if j.IsReader() {
+	if j.ReadReplica {
 		versions = &readerJoins
 	}
 	body, err := json.Marshal(joinRequest{
 		NodeInfoNetwork: tables.NodeInfo{NodeToNodeInterface: info.NodeToNodeInterface, RPCInterfaces: info.RPCInterfaces, WillLocallySealLedgerSecrets: info.WillLocallySealLedgerSecrets},
 		QuoteInfo:       info.QuoteInfo, PublicEncryptionKey: info.EncryptionPubKey, StartupSeqno: new(uint64(after)),
 		CertificateSigningRequest: info.CertificateSigningRequest, NodeData: info.NodeData, Synod: versions, KeyProof: j.KeyProof,
-		Statement: j.statement, Reader: j.IsReader(),
+		Statement: j.Statement, Reader: j.ReadReplica,
 	})
 	if err != nil {
 		return nil, "", err
@@ -139,7 +149,7 @@ func (j *Client) readResponse(resp *http.Response, text []byte) (*Response, stri
 			return nil, "", fmt.Errorf("redirected to %q, and command.join.follow_redirect is false: join through that node", resp.Header.Get("location"))
 		}
 		return nil, to.Host, nil
-	case code == http.StatusBadRequest && j.IsReader() && bytes.Contains(text, []byte("of the join protocol")):
+	case code == http.StatusBadRequest && j.ReadReplica && bytes.Contains(text, []byte("of the join protocol")):
 		return nil, "", fmt.Errorf("%w: %s runs a release without read replicas: upgrade the service's nodes first, or remove command.join.reader", ErrRefused, resp.Request.URL.Host)
 	case code >= 400 && code < 500:
 		// CCF's test suites search for the body in the log (CCF: tests/infra/network.py).

@@ -6,6 +6,7 @@ import (
 	"synod"
 	"synod/app"
 	"synod/internal/crypto/cose"
+	"synod/internal/node/config"
 	"synod/internal/node/core"
 	"synod/internal/node/statement"
 	"synod/internal/store/hostfile"
@@ -13,18 +14,20 @@ import (
 )
 
 // ReadStatement reads the transparent statement that this node shows when it asks to join.
-func (j *Client) ReadStatement() (err error) {
-	name := j.Config.Command.Join.StatementFile
+// It returns nil if none is configured.
+func ReadStatement(cfg *config.Config) ([]byte, error) {
+	name := cfg.Command.Join.StatementFile
 	if name == "" {
-		return nil
+		return nil, nil
 	}
-	if j.statement, err = hostfile.ReadBytes(name, statement.SizeMax); err == nil {
-		_, err = cose.Parse(j.statement)
+	signed, err := hostfile.ReadBytes(name, statement.SizeMax)
+	if err == nil {
+		_, err = cose.Parse(signed)
 	}
 	if err != nil {
-		return &core.Error{Exit: core.ExitValidation, Err: fmt.Errorf("command.join.host_data_transparent_statement_path: %s must be a binary COSE_Sign1 message: %w", name, err)}
+		return nil, &core.Error{Exit: core.ExitValidation, Err: fmt.Errorf("command.join.host_data_transparent_statement_path: %s must be a binary COSE_Sign1 message: %w", name, err)}
 	}
-	return nil
+	return signed, nil
 }
 
 // checkPending handles a further request of a Pending node. If the node join policy has changed,
@@ -33,12 +36,12 @@ func (a *Admission) checkPending(c *app.Context, id synod.NodeID, key any, q tab
 	row, stated := core.Readable[tables.NodeStatement](c.Tx(), tables.NodeStatements, string(id))
 	outdated := stated && row.Policy != core.NodeJoinPolicyDigest(c.Tx())
 	if a.pending.asks(id) || outdated && !a.Replica.Role().Leading {
-		return a.RedirectToPrimary(c, "/node/join")
+		return a.Locator.RedirectToPrimary(c, "/node/join")
 	}
 	if !outdated {
 		return nil
 	}
-	_, accepted, err := a.CheckEvidence(c.Context(), c.Tx(), key, q, row.Statement)
+	_, accepted, err := a.JoinPolicy.CheckEvidence(c.Context(), c.Tx(), key, q, row.Statement)
 	if accepted == nil {
 		return err
 	}

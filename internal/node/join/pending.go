@@ -8,6 +8,8 @@ import (
 	"time"
 
 	"synod"
+	"synod/internal/consensus"
+	"synod/internal/node/config"
 	"synod/internal/node/core"
 	"synod/internal/store/kv"
 	"synod/internal/store/tables"
@@ -17,7 +19,7 @@ import (
 // are in memory only, so that waiting nodes do not fill the ledger. A new primary counts from
 // its election.
 type PendingNodes struct {
-	*core.Base
+	PendingNodesDeps
 
 	mu      sync.Mutex
 	view    synod.View                 // guarded by mu
@@ -25,9 +27,18 @@ type PendingNodes struct {
 	since   map[synod.NodeID]time.Time // last request on a primary, first one on a follower; guarded by mu
 }
 
+// PendingNodesDeps has what the PendingNodes uses of its node. All fields are required.
+type PendingNodesDeps struct {
+	Config   *config.Config
+	Log      core.Logger
+	State    *core.State
+	Replica  *consensus.Replica
+	Transact core.Transact
+}
+
 // NewPendingNodes returns the part that removes silent Pending nodes.
-func NewPendingNodes(b *core.Base) *PendingNodes {
-	return &PendingNodes{Base: b, since: map[synod.NodeID]time.Time{}}
+func NewPendingNodes(deps PendingNodesDeps) *PendingNodes {
+	return &PendingNodes{PendingNodesDeps: deps, since: map[synod.NodeID]time.Time{}}
 }
 
 // asks records the request of a Pending node. It returns true if this is a follower, and it is time
@@ -77,7 +88,7 @@ func (p *PendingNodes) silent(tx *kv.Tx) []synod.NodeID {
 
 // Run removes silent nodes until ctx ends.
 func (p *PendingNodes) Run(ctx context.Context) error {
-	p.Ready.Watch(ctx, p.Config.PendingNodeTimeout, func() {
+	p.State.Watch(ctx, p.Config.PendingNodeTimeout, func() {
 		var removed []synod.NodeID
 		err := p.Transact(func(tx *kv.Tx) error {
 			if removed = p.silent(tx); len(removed) == 0 {
@@ -94,7 +105,7 @@ func (p *PendingNodes) Run(ctx context.Context) error {
 			return
 		}
 		for _, id := range removed {
-			p.Info(ctx, "Removed a Pending node that has not asked to join within pending_node_timeout", slog.String("node", string(id)))
+			p.Log.Info(ctx, "Removed a Pending node that has not asked to join within pending_node_timeout", slog.String("node", string(id)))
 		}
 	})
 	return nil

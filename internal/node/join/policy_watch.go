@@ -17,15 +17,24 @@ import (
 // nodes have joined, for example because of a fault in the firmware, and these nodes continue
 // to run.
 type PolicyWatch struct {
-	*core.Base
+	PolicyWatchDeps
 	client  *Client
 	due     chan struct{} // buffer of one: the policy has changed
 	Refused atomic.Bool
 }
 
+// PolicyWatchDeps has what the PolicyWatch uses of its node. All fields are required.
+type PolicyWatchDeps struct {
+	Log        core.Logger
+	Self       synod.NodeID
+	Platform   *core.Platform
+	JoinPolicy *core.JoinPolicy
+	Store      *kv.Store
+}
+
 // NewPolicyWatch returns the part that compares this node with the join policy.
-func NewPolicyWatch(b *core.Base, client *Client) *PolicyWatch {
-	return &PolicyWatch{Base: b, client: client, due: make(chan struct{}, 1)}
+func NewPolicyWatch(client *Client, deps PolicyWatchDeps) *PolicyWatch {
+	return &PolicyWatch{PolicyWatchDeps: deps, client: client, due: make(chan struct{}, 1)}
 }
 
 // OnPolicy is the commit hook for the tables of the join policy.
@@ -89,17 +98,17 @@ func (s *PolicyWatch) compare(ctx context.Context) error {
 		return err
 	}
 	defer tx.Release()
-	info, _, err := tables.GetJSON[tables.NodeInfo](tx, tables.Nodes, []byte(s.ID.Node))
+	info, _, err := tables.GetJSON[tables.NodeInfo](tx, tables.Nodes, []byte(s.Self))
 	if err != nil || info.Status != tables.NodeTrusted {
 		return err // it has not joined yet, or it leaves
 	}
-	_, _, err = s.CheckEvidence(ctx, tx, s.Gate.PublicKey(), info.QuoteInfo, s.client.statement)
+	_, _, err = s.JoinPolicy.CheckEvidence(ctx, tx, s.Platform.Evidence.Key, info.QuoteInfo, s.client.Statement)
 	switch was := s.Refused.Load(); {
 	case err != nil && !was:
 		s.Log.LogAttrs(ctx, slog.LevelWarn, "The join policy no longer allows the code or the firmware of this node: replace the node, or update its host",
 			slog.String("reason", err.Error()))
 	case err == nil && was:
-		s.Info(ctx, "The join policy allows the code and the firmware of this node again")
+		s.Log.Info(ctx, "The join policy allows the code and the firmware of this node again")
 	}
 	s.Refused.Store(err != nil)
 	return nil

@@ -16,7 +16,6 @@ import (
 	"time"
 
 	"synod/internal/base/progress"
-	"synod/internal/node/core"
 	"synod/internal/store/ledger"
 	"synod/internal/store/snapshot"
 )
@@ -114,7 +113,7 @@ func TestDownloadEndsOnlyWithoutProgress(t *testing.T) {
 				var last progress.Status
 				var kept []byte
 				ctx := progress.Listen(t.Context(), func(s progress.Status) { last = s })
-				j := &Client{Base: &core.Base{Snapshots: snapshots}}
+				j := &Client{Snapshots: snapshots}
 				_, err = j.Fetch(ctx, &http.Client{Transport: link, Timeout: FetchTimeout}, "https://node/snapshot", FetchLimit{Bytes: 1e7}, func(*snapshot.Incoming) error {
 					files, err := os.ReadDir(dir)
 					if err == nil {

@@ -15,7 +15,7 @@ import (
 // evidence. So only two types of nodes are trusted: processes of the same user on this
 // machine, and nodes that already have the keys of a resuming service.
 func (a *Admission) trustsAtOnce(r *app.Request, cert *x509.Certificate, in *joinRequest) bool {
-	if a.Gate.HasSealed(cert, in.KeyProof) {
+	if a.gate.HasSealed(cert, in.KeyProof) {
 		return true
 	}
 	itf, l := a.Config.Network.RPCInterfaces[r.Interface], a.Listeners.Clients[r.Interface]

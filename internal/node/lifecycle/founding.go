@@ -57,7 +57,7 @@ func (f *Founder) putStatement(ctx context.Context, tx *kv.Tx) error {
 	if s.Previous != nil {
 		first += s.Previous.Last.SeqNo
 	}
-	f.Info(ctx, "Made the founding statement", slog.String("digest", founding.Digest(text)))
+	f.Log.Info(ctx, "Made the founding statement", slog.String("digest", founding.Digest(text)))
 	return tables.PutJSON(tx, tables.Foundings, founding.RowKey(first), tables.Founding{Statement: text, Evidence: core.QuoteInfo(quote)})
 }
 
@@ -73,7 +73,7 @@ func (f *Founder) statement(tx *kv.Tx) (*founding.Statement, error) {
 		Version: founding.Version, Kind: founding.Start, Node: f.ID.Node, ServiceKey: key,
 		TwinsOnly: hardware, Rekeys: hardware,
 	}
-	if s.Ceiling, err = f.Gate.SetCeiling(tx, !f.Config.Attestation.AllowVirtualNodes); err != nil {
+	if s.Ceiling, err = f.gate.SetCeiling(tx, !f.Config.Attestation.AllowVirtualNodes); err != nil {
 		return nil, err
 	}
 	if s.Tables, err = founding.DigestsOf(tx, core.PolicyTables); err != nil {
@@ -86,12 +86,12 @@ func (f *Founder) statement(tx *kv.Tx) (*founding.Statement, error) {
 	if s.Kind = founding.Recovery; previous.resumed {
 		s.Kind = founding.Resume
 	}
-	if s.ShareKey, err = f.Gate.ShareKey(); err != nil {
+	if s.ShareKey, err = f.gate.ShareKey(); err != nil {
 		return nil, err
 	}
 	if f.Platform.Evidence.Claims.SNP != nil { // twins are on this node's platform, and only AMD's chips are listed
 		s.TwinChips = core.AllowedChips(tx)
-		f.Gate.LimitTwins(s.TwinChips)
+		f.gate.LimitTwins(s.TwinChips)
 	}
 	out, root := previous.outcome, f.Tree.Root()
 	s.Previous = &founding.Previous{Last: out.Last, Root: hex.EncodeToString(root[:]), ViewStarts: out.ViewStarts}
@@ -101,7 +101,7 @@ func (f *Founder) statement(tx *kv.Tx) (*founding.Statement, error) {
 		return nil, err
 	}
 	if digest := f.recovery.initial.Digest; digest != [32]byte{} {
-		s.Previous.Snapshot, s.Previous.SnapshotRecorded = hex.EncodeToString(digest[:]), f.Gate.SnapshotRecorded(out.Last.SeqNo)
+		s.Previous.Snapshot, s.Previous.SnapshotRecorded = hex.EncodeToString(digest[:]), f.gate.SnapshotRecorded(out.Last.SeqNo)
 	}
 	s.Previous.Statements, err = founding.Earlier(tx)
 	return s, err

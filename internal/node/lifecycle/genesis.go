@@ -15,24 +15,40 @@ import (
 	"synod/internal/node/membership"
 	"synod/internal/script/js"
 	"synod/internal/store/kv"
+	"synod/internal/store/ledger"
 	"synod/internal/store/tables"
+	"synod/internal/store/tree"
 )
 
 // Founder makes the first transaction of a new or a recovered service. Start and the replica
 // goroutine use it, one after the other.
 type Founder struct {
-	*core.Base
+	FounderDeps
+	gate       *custody.Gate
 	app        *app.App // nil: the JavaScript application that members deploy
 	membership *membership.Keeper
 	recovery   *PublicRecovery
 
-	Genesis *genesis        // read at start; nil once the service is created
+	genesis *Genesis        // read at start; nil once the service is created
 	first   *apply.Prepared // made by found; nil once the replica has it
 }
 
-// NewFounder returns the part that makes the first transaction.
-func NewFounder(b *core.Base, app *app.App, membership *membership.Keeper, recovery *PublicRecovery) *Founder {
-	return &Founder{Base: b, app: app, membership: membership, recovery: recovery}
+// FounderDeps has what the Founder uses of its node. All fields are required.
+type FounderDeps struct {
+	Config    *config.Config
+	Log       core.Logger
+	ID        *core.Identity
+	Service   *custody.Service
+	Platform  *core.Platform
+	Listeners *core.Listeners
+	Store     *kv.Store
+	Tree      *tree.Tree
+	Ledger    *ledger.Log
+}
+
+// NewFounder returns the part that makes the first transaction. genesis is nil unless the node starts a service.
+func NewFounder(gate *custody.Gate, genesis *Genesis, app *app.App, membership *membership.Keeper, recovery *PublicRecovery, deps FounderDeps) *Founder {
+	return &Founder{FounderDeps: deps, gate: gate, genesis: genesis, app: app, membership: membership, recovery: recovery}
 }
 
 // create makes the first transaction of a new service: its identity, its
@@ -40,7 +56,7 @@ func NewFounder(b *core.Base, app *app.App, membership *membership.Keeper, recov
 // (CCF: src/node/rpc/node_frontend.h, /node/create).
 func (f *Founder) create(ctx context.Context) (*apply.Prepared, error) {
 	tx := f.Store.Begin()
-	for _, write := range []func(*kv.Tx) error{f.createService, f.createMembers, f.createNode, func(tx *kv.Tx) error { return f.putStatement(ctx, tx) }} {
+	for _, write := range []func(*kv.Tx) error{f.createService, f.genesis.createMembers, f.createNode, func(tx *kv.Tx) error { return f.putStatement(ctx, tx) }} {
 		if err := write(tx); err != nil {
 			tx.Release()
 			return nil, err
@@ -51,7 +67,7 @@ func (f *Founder) create(ctx context.Context) (*apply.Prepared, error) {
 		tx.Release()
 		return nil, err
 	}
-	f.Genesis = nil
+	f.genesis = nil
 	return apply.Prepare(tx, claims), nil
 }
 
@@ -67,9 +83,10 @@ func (f *Founder) applicationClaims(tx *kv.Tx) ([32]byte, error) {
 	return claims, nil
 }
 
-// genesis is what the files that a Start configuration names say, read and
+// Genesis is what the files that a Start configuration names say, read and
 // checked before anything is written: a service must not fail half-made.
-type genesis struct {
+type Genesis struct {
+	start        *config.Start
 	serviceData  json.RawMessage
 	constitution string
 	threshold    int
@@ -82,9 +99,9 @@ type genesisMember struct {
 }
 
 // ReadGenesis reads and checks the files of a Start configuration.
-func ReadGenesis(cfg *config.Config) (*genesis, error) {
+func ReadGenesis(cfg *config.Config) (*Genesis, error) {
 	start := &cfg.Command.Start
-	g := &genesis{}
+	g := &Genesis{start: start}
 	var err error
 	if g.serviceData, err = cfg.ReadServiceData(); err != nil {
 		return nil, err
@@ -125,43 +142,45 @@ func ReadGenesis(cfg *config.Config) (*genesis, error) {
 
 // CheckConstitution refuses to start a service in which no proposal could ever be
 // made. Its text may read the tables that the first transaction writes.
-func (f *Founder) CheckConstitution(engine *js.Engine) error {
+func (g *Genesis) CheckConstitution(engine *js.Engine) error {
 	tx := kv.New().Begin()
 	defer tx.Release()
-	if err := f.createMembers(tx); err != nil {
+	if err := g.createMembers(tx); err != nil {
 		return err
 	}
-	if err := f.createSettings(tx, ""); err != nil {
+	if err := g.createSettings(tx, ""); err != nil {
 		return err
 	}
-	if err := engine.CheckConstitution(context.Background(), f.Genesis.constitution, tx, js.DefaultLimits()); err != nil {
+	if err := engine.CheckConstitution(context.Background(), g.constitution, tx, js.DefaultLimits()); err != nil {
 		return fmt.Errorf("command.start.constitution_files: the constitution cannot be evaluated, so no proposal could ever be made: %w", err)
 	}
 	return nil
 }
 
-func (f *Founder) createService(tx *kv.Tx) error { return f.createSettings(tx, f.Service.PEM()) }
+func (f *Founder) createService(tx *kv.Tx) error {
+	return f.genesis.createSettings(tx, f.Service.PEM())
+}
 
 // createSettings writes what a service is, with its certificate.
-func (f *Founder) createSettings(tx *kv.Tx, cert string) error {
+func (g *Genesis) createSettings(tx *kv.Tx, cert string) error {
 	created := synod.TxID{View: 2, SeqNo: 1}
-	sc := f.Config.Command.Start.ServiceConfiguration
+	sc := g.start.ServiceConfiguration
 	for _, row := range []struct {
 		table string
 		value any
 	}{
 		{tables.Service, tables.ServiceInfo{
 			Cert: cert, CurrentServiceCreateTxID: &created, RecoveryCount: new(uint64(0)),
-			ServiceData: f.Genesis.serviceData, Status: tables.ServiceOpening,
+			ServiceData: g.serviceData, Status: tables.ServiceOpening,
 		}},
 		{tables.ServiceConfiguration, tables.ServiceConfig{
 			Consensus:                             "CFT",
 			MaximumNodeCertificateValidityDays:    new(uint64(sc.MaximumNodeValidityDays)),
 			MaximumServiceCertificateValidityDays: new(uint64(sc.MaximumServiceValidityDays)),
 			RecentCOSEProposalsWindowSize:         new(uint64(sc.RecentProposalsWindow)),
-			RecoveryThreshold:                     uint64(f.Genesis.threshold), //nolint:gosec // the configuration refuses negative values
+			RecoveryThreshold:                     uint64(g.threshold), //nolint:gosec // the configuration refuses negative values
 		}},
-		{tables.Constitution, f.Genesis.constitution},
+		{tables.Constitution, g.constitution},
 	} {
 		if err := tables.PutJSON(tx, row.table, tables.UnitKey(), row.value); err != nil {
 			return err
@@ -170,8 +189,8 @@ func (f *Founder) createSettings(tx *kv.Tx, cert string) error {
 	return nil
 }
 
-func (f *Founder) createMembers(tx *kv.Tx) error {
-	for _, m := range f.Genesis.members {
+func (g *Genesis) createMembers(tx *kv.Tx) error {
+	for _, m := range g.members {
 		key := []byte(m.id)
 		tx.Put(tables.MemberCerts, key, m.Certificate)
 		info := tables.MemberInfo{MemberData: m.Data, Status: tables.MemberAccepted}
@@ -190,7 +209,7 @@ func (f *Founder) createMembers(tx *kv.Tx) error {
 }
 
 func (f *Founder) createNode(tx *kv.Tx) error {
-	info, err := f.Listeners.NodeInfo()
+	info, err := f.Listeners.NodeInfo(f.ID, f.Platform)
 	if err != nil {
 		return err
 	}
@@ -210,7 +229,7 @@ func (f *Founder) createNode(tx *kv.Tx) error {
 	if err != nil {
 		return err
 	}
-	endorsed, err := f.Gate.Certify(tx, f.ID.CSR, self.NotBefore, int(f.Config.NodeCertificate.InitialValidityDays))
+	endorsed, err := f.gate.Certify(tx, f.ID.CSR, self.NotBefore, int(f.Config.NodeCertificate.InitialValidityDays))
 	if err != nil {
 		return fmt.Errorf("endorse the node's certificate: %w", err)
 	}

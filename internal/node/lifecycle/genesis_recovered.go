@@ -118,7 +118,7 @@ func (f *Founder) retireNodes(tx *kv.Tx) error {
 		}
 	}
 	tx.Clear(tables.NodeStarts)
-	if first := f.FirstHeld(f.recovery.Previous.outcome.Last.SeqNo); first != 1 {
+	if first := firstHeld(f.Ledger, f.recovery.Previous.outcome.Last.SeqNo); first != 1 {
 		if first == 0 {
 			first = f.recovery.Previous.outcome.Last.SeqNo + 1
 		}
@@ -141,7 +141,7 @@ func dropAliases(row map[string]json.RawMessage) bool {
 // members: open proposals with their ballots, fetched token keys, and accepted statements about code.
 // Each could give it the data or the keys of the recovered service. A resume keeps the key, and so these.
 func (f *Founder) dropUnchecked(tx *kv.Tx) error {
-	if !f.Gate.OnHardware() || f.recovery.Previous.resumed {
+	if !f.gate.OnHardware() || f.recovery.Previous.resumed {
 		return nil
 	}
 	if err := gov.DropOpen(tx); err != nil {

@@ -8,9 +8,15 @@ import (
 	"net/http"
 	"time"
 
+	"synod"
+	"synod/internal/consensus"
+	"synod/internal/consensus/apply"
 	"synod/internal/net/transport"
+	"synod/internal/node/config"
 	"synod/internal/node/core"
+	"synod/internal/node/custody"
 	"synod/internal/node/filesync"
+	"synod/internal/node/host"
 	"synod/internal/node/join"
 	"synod/internal/store/tables"
 )
@@ -18,14 +24,31 @@ import (
 // Joiner makes this node a replica of an existing service. It runs before the replica, and
 // has no state.
 type Joiner struct {
-	*core.Base
-	initial *filesync.StartSnapshot
+	JoinerDeps
+	initial *filesync.SnapshotLoader
 	client  *join.Client
 }
 
+// JoinerDeps has what the Joiner uses of its node. All fields are required.
+type JoinerDeps struct {
+	Config   *config.Config
+	Log      core.Logger
+	Progress *core.Progress
+	ID       *core.Identity
+	Origin   *core.Origin
+	Life     *core.LifeCycle
+	Machine  *apply.Machine
+	Replica  *consensus.Replica
+	Roster   *core.Roster
+	Host     *host.Host
+
+	// AcceptKeys is the key gate's Accept.
+	AcceptKeys func(k *custody.Keys, origin synod.SeqNo, recovering bool) error
+}
+
 // NewJoiner returns the part that joins a service.
-func NewJoiner(b *core.Base, initial *filesync.StartSnapshot, client *join.Client) *Joiner {
-	return &Joiner{Base: b, initial: initial, client: client}
+func NewJoiner(initial *filesync.SnapshotLoader, client *join.Client, deps JoinerDeps) *Joiner {
+	return &Joiner{JoinerDeps: deps, initial: initial, client: client}
 }
 
 // Join sends requests until the service trusts this node, and then makes it a replica.
@@ -53,13 +76,13 @@ func (j *Joiner) Join(ctx context.Context) error {
 			// one.
 			target = j.Config.Command.Join.TargetRPCAddress
 		case next != "":
-			j.Info(ctx, "Target node redirected to "+next)
+			j.Log.Info(ctx, "Target node redirected to "+next)
 			target = next
 		case response.NetworkInfo != nil:
 			return j.becomeReplica(ctx, response)
 		case !waiting:
 			waiting = true
-			j.Info(ctx, fmt.Sprintf("Node %s is waiting for votes of members to be trusted", j.ID.Node))
+			j.Log.Info(ctx, fmt.Sprintf("Node %s is waiting for votes of members to be trusted", j.ID.Node))
 		}
 		select {
 		case <-ctx.Done():
@@ -73,7 +96,7 @@ func (j *Joiner) Join(ctx context.Context) error {
 // becomeReplica uses the service's response to make this node a replica, after the node was
 // trusted.
 func (j *Joiner) becomeReplica(ctx context.Context, response *join.Response) error {
-	ctx, done := j.ShowProgress(ctx)
+	ctx, done := j.Progress.Show(ctx)
 	defer done()
 	network, start := response.NetworkInfo, response.Synod
 	if start == nil || start.Origin == 0 {
@@ -83,21 +106,21 @@ func (j *Joiner) becomeReplica(ctx context.Context, response *join.Response) err
 		return fmt.Errorf("%w: the service uses version %d of the join protocol, this node supports %d to %d: upgrade one release at a time",
 			join.ErrRefused, start.Version, join.SpokenJoins.Oldest, join.SpokenJoins.Newest)
 	}
-	if err := j.Gate.Accept(&network.Keys, start.Origin, network.PublicOnly); err != nil {
+	if err := j.AcceptKeys(&network.Keys, start.Origin, network.PublicOnly); err != nil {
 		return fmt.Errorf("%w: %w", join.ErrRefused, err)
 	}
 	j.Host.Issuer, j.Host.Subject = network.COSESignaturesConfig.Issuer, network.COSESignaturesConfig.Subject
-	if err := j.UsePeerCertificate(network.EndorsedCertificate); err != nil {
+	if err := j.ID.UsePeerCertificate(network.EndorsedCertificate); err != nil {
 		return err
 	}
 	j.Roster.AddPeers(start.Peers)
 	if network.PublicOnly {
-		j.Ready.HidePrivate()
+		j.Life.HidePrivate()
 	}
 	j.Origin.Store(uint64(start.Origin))
 	j.Machine.After(start.Origin)
 	if start.Origin > 1 && network.ServiceStatus != string(tables.ServiceOpen) {
-		j.Ready.AwaitOpening(start.Origin - 1)
+		j.Life.AwaitOpening(start.Origin - 1)
 	}
 	begin, err := j.initial.Load(ctx, start)
 	if err != nil {
@@ -106,11 +129,7 @@ func (j *Joiner) becomeReplica(ctx context.Context, response *join.Response) err
 	if err := j.Replica.Join(begin); err != nil {
 		return err
 	}
-	if network.PublicOnly {
-		j.Ready.SetState(core.StatePartOfPublicNetwork)
-	} else {
-		j.Ready.SetState(core.StatePartOfNetwork)
-	}
-	j.Info(ctx, "Node has now joined the network as node "+string(j.ID.Node))
+	j.Life.EnterService()
+	j.Log.Info(ctx, "Node has now joined the network as node "+string(j.ID.Node))
 	return nil
 }

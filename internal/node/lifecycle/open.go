@@ -11,19 +11,29 @@ import (
 	"synod/internal/crypto/cose"
 	"synod/internal/crypto/identity"
 	"synod/internal/node/core"
+	"synod/internal/node/custody"
 	"synod/internal/store/kv"
 	"synod/internal/store/tables"
 )
 
 // ServiceOpener opens the service, in transactions. It has no state.
 type ServiceOpener struct {
-	*core.Base
+	ServiceOpenerDeps
+	gate     *custody.Gate
 	recovery *PublicRecovery
 }
 
+// ServiceOpenerDeps has what the ServiceOpener uses of its node. All fields are required.
+type ServiceOpenerDeps struct {
+	Log      core.Logger
+	Service  *custody.Service
+	State    *core.State
+	Transact core.Transact
+}
+
 // NewServiceOpener returns the part that opens a service.
-func NewServiceOpener(b *core.Base, recovery *PublicRecovery) *ServiceOpener {
-	return &ServiceOpener{Base: b, recovery: recovery}
+func NewServiceOpener(gate *custody.Gate, recovery *PublicRecovery, deps ServiceOpenerDeps) *ServiceOpener {
+	return &ServiceOpener{ServiceOpenerDeps: deps, gate: gate, recovery: recovery}
 }
 
 // Open opens a new service. It sets the status, and makes the recovery shares and the
@@ -86,7 +96,7 @@ func checkPrevious(tx *kv.Tx, previous []byte) error {
 // markOpen opens the service. It makes the recovery shares and the endorsement of the
 // previous service, and updates the service's row.
 func (o *ServiceOpener) markOpen(tx *kv.Tx, info tables.ServiceInfo) error {
-	if err := o.Gate.IssueShares(tx); err != nil {
+	if err := o.gate.IssueShares(tx); err != nil {
 		return err
 	}
 	if err := o.endorsePrevious(tx, info); err != nil {
@@ -130,7 +140,7 @@ func (o *ServiceOpener) endorsePrevious(tx *kv.Tx, info tables.ServiceInfo) erro
 		}
 	}
 	row.EndorsementEpochBegin = e.EpochStart
-	if row.Endorsement, err = o.Gate.EndorseEpoch(e); err != nil {
+	if row.Endorsement, err = o.gate.EndorseEpoch(e); err != nil {
 		return fmt.Errorf("endorse the previous identity of the service: %w", err)
 	}
 	return tables.PutJSON(tx, tables.ServiceEndorsement, tables.UnitKey(), row)
@@ -153,7 +163,7 @@ func lastRoot(tx *kv.Tx) ([]byte, error) {
 // data. It makes shares of the new ledger secret, stores the older secrets, and endorses
 // the previous identity (CCF: src/node/node_state.h, recover_private_ledger_end).
 func (o *ServiceOpener) openRecovered() error {
-	if o.Ready.Hidden.Load() || o.Ready.ServiceOpen.Load() {
+	if o.State.PrivateHidden() || o.State.ServiceOpen() {
 		return nil
 	}
 	return o.Transact(func(tx *kv.Tx) error {
@@ -169,5 +179,5 @@ func (o *ServiceOpener) openRecovered() error {
 // TryOpenRecovered opens a recovered service, if this node is primary and the service is
 // ready.
 func (o *ServiceOpener) TryOpenRecovered(ctx context.Context) {
-	o.WarnIfFailed(ctx, "failed to open the recovered service; retrying", o.openRecovered())
+	o.Log.WarnIfFailed(ctx, "failed to open the recovered service; retrying", o.openRecovered())
 }

@@ -10,19 +10,24 @@ import (
 
 	"synod"
 	"synod/internal/consensus"
+	"synod/internal/consensus/apply"
 	"synod/internal/consensus/recovery"
 	"synod/internal/crypto/merkle"
 	"synod/internal/node/core"
+	"synod/internal/node/custody"
 	"synod/internal/node/filesync"
 	"synod/internal/node/membership"
 	"synod/internal/store/kv"
+	"synod/internal/store/ledger"
+	"synod/internal/store/tree"
 )
 
 // PrivateRecovery reads the private part of the ledger, when members or sealed files have
 // provided the ledger secrets. The fields belong to the goroutine of run.
 type PrivateRecovery struct {
-	*core.Base
-	initial    *filesync.StartSnapshot
+	PrivateRecoveryDeps
+	gate       *custody.Gate
+	initial    *filesync.SnapshotLoader
 	sealer     *Sealer
 	membership *membership.Keeper
 
@@ -31,9 +36,21 @@ type PrivateRecovery struct {
 	ServiceOpened chan struct{}                 // closed when the service is open
 }
 
+// PrivateRecoveryDeps has what the PrivateRecovery uses of its node. All fields are required.
+type PrivateRecoveryDeps struct {
+	Log      core.Logger
+	Progress *core.Progress
+	Life     *core.LifeCycle
+	Store    *kv.Store
+	Tree     *tree.Tree
+	Machine  *apply.Machine
+	Ledger   *ledger.Log
+	Replica  *consensus.Replica
+}
+
 // NewPrivateRecovery returns the second part of a recovery.
-func NewPrivateRecovery(b *core.Base, initial *filesync.StartSnapshot, sealer *Sealer, membership *membership.Keeper) *PrivateRecovery {
-	return &PrivateRecovery{Base: b, initial: initial, sealer: sealer, membership: membership, due: make(chan synod.SeqNo, 1), ServiceOpened: make(chan struct{})}
+func NewPrivateRecovery(gate *custody.Gate, initial *filesync.SnapshotLoader, sealer *Sealer, membership *membership.Keeper, deps PrivateRecoveryDeps) *PrivateRecovery {
+	return &PrivateRecovery{PrivateRecoveryDeps: deps, gate: gate, initial: initial, sealer: sealer, membership: membership, due: make(chan synod.SeqNo, 1), ServiceOpened: make(chan struct{})}
 }
 
 // privateReader reads the private ledger.
@@ -45,15 +62,15 @@ type privateReader struct {
 // OnPastSecrets handles the older ledger secrets of a recovery when they are committed. The
 // private ledger can be read after that. It runs on the replica's goroutine.
 func (r *PrivateRecovery) OnPastSecrets(id synod.TxID, w kv.MapWrites) {
-	if !r.Ready.Hidden.Load() || *r.Ready.State.Load() != core.StatePartOfPublicNetwork {
+	if !r.Life.PrivateHidden() || r.Life.Startup() != core.StatePartOfPublicNetwork {
 		return
 	}
-	taken, err := r.Gate.TakePast(w)
+	taken, err := r.gate.TakePast(w)
 	if err != nil {
-		r.LogFailure("cannot read the recovered ledger secrets", id, err)
+		r.Log.Failure("cannot read the recovered ledger secrets", id, err)
 	}
 	if taken {
-		r.Ready.SetState(core.StateReadingPrivateLedger)
+		r.Life.ReadPrivateLedger()
 		r.due <- id.SeqNo // never blocks, because this happens once
 	}
 }
@@ -79,11 +96,12 @@ func (r *PrivateRecovery) Run(ctx context.Context) error {
 				return fmt.Errorf("end the recovery: %w", err)
 			}
 			ended = nil
-			if !r.Ready.Unsettled.Swap(false) {
+			changed := r.Life.FinalizeFiles()
+			if !changed {
 				continue
 			}
 			r.sealer.Wake()
-			if err := r.Replica.Do(ctx, r.Ready.OpenFrontends); err != nil && !errors.Is(err, consensus.ErrStopped) && ctx.Err() == nil {
+			if err := r.Replica.Do(ctx, r.Life.OpenFrontends); err != nil && !errors.Is(err, consensus.ErrStopped) && ctx.Err() == nil {
 				return err
 			}
 		}
@@ -97,7 +115,7 @@ const sealTries = 5
 // ledger needs this secret, so in the other order a crash in between would leave a service that cannot resume.
 // A node that cannot seal still serves, and the Sealer tries again.
 func (r *PrivateRecovery) sealBeforeEnd(ctx context.Context) {
-	if !r.Ready.Unsettled.Load() || r.Ready.Hidden.Load() {
+	if !r.Life.FilesProvisional() || r.Life.PrivateHidden() {
 		return
 	}
 	var err error
@@ -118,8 +136,8 @@ const readEvery = 2 * time.Millisecond
 // read reads the ledger again, with its private part, up to the last commit. Then it adds
 // the private maps to the store.
 func (r *PrivateRecovery) read(ctx context.Context, target synod.SeqNo) error {
-	r.Info(ctx, "Beginning private recovery", slog.Uint64("seqno", uint64(target)))
-	ctx, end := r.ShowProgress(ctx)
+	r.Log.Info(ctx, "Beginning private recovery", slog.Uint64("seqno", uint64(target)))
+	ctx, end := r.Progress.Show(ctx)
 	defer end()
 	p, err := r.begin(ctx, target)
 	if err != nil {
@@ -142,7 +160,7 @@ func (r *PrivateRecovery) read(ctx context.Context, target synod.SeqNo) error {
 		}
 		if done {
 			r.Reading.Store(nil)
-			r.Info(ctx, "Private recovery complete", slog.Uint64("seqno", uint64(p.At())))
+			r.Log.Info(ctx, "Private recovery complete", slog.Uint64("seqno", uint64(p.At())))
 			return nil
 		}
 		select {
@@ -158,7 +176,7 @@ func (r *PrivateRecovery) read(ctx context.Context, target synod.SeqNo) error {
 func (r *PrivateRecovery) begin(ctx context.Context, target synod.SeqNo) (*privateReader, error) {
 	f := r.initial.File
 	if f == nil {
-		p := recovery.NewPrivate(r.Ledger, r.Gate.LedgerSecrets(), kv.NewBase(), merkle.New(), 0)
+		p := recovery.NewPrivate(r.Ledger, r.gate.LedgerSecrets(), kv.NewBase(), merkle.New(), 0)
 		return &privateReader{p, target}, nil
 	}
 	store := kv.NewForBase()
@@ -170,7 +188,7 @@ func (r *PrivateRecovery) begin(ctx context.Context, target synod.SeqNo) (*priva
 		return nil, err
 	}
 	r.initial.File = nil
-	p := recovery.NewPrivate(r.Ledger, r.Gate.LedgerSecrets(), kv.BaseOf(store), loaded.Tree.Release(), loaded.TxID.SeqNo)
+	p := recovery.NewPrivate(r.Ledger, r.gate.LedgerSecrets(), kv.BaseOf(store), loaded.Tree.Release(), loaded.TxID.SeqNo)
 	return &privateReader{p, target}, nil
 }
 
@@ -192,9 +210,7 @@ func (r *PrivateRecovery) install(p *privateReader) (bool, error) {
 	if !r.Machine.Reveal(base, at) {
 		return false, nil
 	}
-	r.Ready.Hidden.Store(false)
-	r.Ready.SetState(core.StatePartOfNetwork)
-	r.Ready.OpenFrontends()
+	r.Life.RevealPrivate()
 	r.membership.Wake()
 	r.sealer.Wake()
 	return true, nil

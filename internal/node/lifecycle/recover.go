@@ -12,13 +12,17 @@ import (
 
 	"synod"
 	"synod/internal/consensus"
+	"synod/internal/consensus/apply"
 	"synod/internal/consensus/recovery"
 	"synod/internal/crypto/cose"
 	"synod/internal/crypto/identity"
 	"synod/internal/node/config"
 	"synod/internal/node/core"
+	"synod/internal/node/custody"
 	"synod/internal/node/filesync"
+	"synod/internal/node/host"
 	"synod/internal/store/kv"
+	"synod/internal/store/ledger"
 	"synod/internal/store/tables"
 	"synod/internal/store/tree"
 )
@@ -26,20 +30,42 @@ import (
 // PublicRecovery makes a new service from the public part of a ledger. It runs before the
 // replica. Later, the transactions that open the service read its fields.
 type PublicRecovery struct {
-	*core.Base
-	initial *filesync.StartSnapshot
+	PublicRecoveryDeps
+	gate    *custody.Gate
+	initial *filesync.SnapshotLoader
 
-	Previous *previousService // nil unless this node recovers a service
+	Previous *PreviousService // nil unless this node recovers a service
 	resumed  atomic.Pointer[resumeStart]
 }
 
-// NewPublicRecovery returns the first part of a recovery.
-func NewPublicRecovery(b *core.Base, initial *filesync.StartSnapshot) *PublicRecovery {
-	return &PublicRecovery{Base: b, initial: initial}
+// PublicRecoveryDeps has what the PublicRecovery uses of its node. All fields are required.
+type PublicRecoveryDeps struct {
+	Config            *config.Config
+	Log               core.Logger
+	Progress          *core.Progress
+	Self              synod.NodeID
+	Service           *custody.Service
+	Origin            *core.Origin
+	Platform          *core.Platform
+	Life              *core.LifeCycle
+	Store             *kv.Store
+	Tree              *tree.Tree
+	Machine           *apply.Machine
+	Ledger            *ledger.Log
+	Replica           *consensus.Replica
+	Transact          core.Transact
+	Roster            *core.Roster
+	Host              *host.Host
+	WriteCertificates func() error
 }
 
-// previousService describes the service that this node recovers.
-type previousService struct {
+// NewPublicRecovery returns the first part of a recovery.
+func NewPublicRecovery(gate *custody.Gate, previous *PreviousService, initial *filesync.SnapshotLoader, deps PublicRecoveryDeps) *PublicRecovery {
+	return &PublicRecovery{PublicRecoveryDeps: deps, gate: gate, Previous: previous, initial: initial}
+}
+
+// PreviousService describes the service that this node recovers.
+type PreviousService struct {
 	Cert        string // PEM of the service's certificate
 	Subject     []byte // of that certificate, DER
 	serviceData json.RawMessage
@@ -51,7 +77,7 @@ type previousService struct {
 }
 
 // ReadPreviousService reads the files in a Recover configuration.
-func ReadPreviousService(cfg *config.Config) (*previousService, error) {
+func ReadPreviousService(cfg *config.Config) (*PreviousService, error) {
 	if cfg.Command.Recover.PreviousServiceIdentityFile == "" {
 		return nil, errors.New("Recovery requires a previous service identity certificate") //nolint:staticcheck // CCF's text
 	}
@@ -63,7 +89,7 @@ func ReadPreviousService(cfg *config.Config) (*previousService, error) {
 	if err != nil {
 		return nil, fmt.Errorf("command.recover.previous_service_identity_file: %w", err)
 	}
-	r := &previousService{Cert: identity.CertPEM(cert.Raw), Subject: cert.RawSubject}
+	r := &PreviousService{Cert: identity.CertPEM(cert.Raw), Subject: cert.RawSubject}
 	if r.serviceData, err = cfg.ReadServiceData(); err != nil {
 		return nil, err
 	}
@@ -75,7 +101,7 @@ func ReadPreviousService(cfg *config.Config) (*previousService, error) {
 // node the first of the recovered service
 // (CCF: src/node/node_state.h, recover_public_ledger_end).
 func (r *PublicRecovery) run(ctx context.Context) error {
-	ctx, done := r.ShowProgress(ctx)
+	ctx, done := r.Progress.Show(ctx)
 	defer done()
 	begin := recovery.Begin{}
 	if f := r.initial.File; f != nil {
@@ -88,7 +114,7 @@ func (r *PublicRecovery) run(ctx context.Context) error {
 		}
 		begin = recovery.Begin{TxID: loaded.TxID, Tree: loaded.Tree.Release(), ViewStarts: loaded.ViewStarts, Evidence: r.initial.Evidence}
 	}
-	r.Info(ctx, "Starting to read public ledger", slog.Uint64("after", uint64(begin.TxID.SeqNo)))
+	r.Log.Info(ctx, "Starting to read public ledger", slog.Uint64("after", uint64(begin.TxID.SeqNo)))
 	out, err := recovery.Public(ctx, r.Ledger, r.Store, begin, func(synod.TxID) {})
 	if err != nil {
 		return fmt.Errorf("recover the public ledger: %w", err)
@@ -111,7 +137,7 @@ func (r *PublicRecovery) run(ctx context.Context) error {
 func (r *PublicRecovery) check(out *recovery.Outcome) error {
 	tx := r.Store.Begin()
 	defer tx.Release()
-	if err := r.Gate.CheckSnapshot(tx); err != nil {
+	if err := r.gate.CheckSnapshot(tx); err != nil {
 		return err
 	}
 	if err := r.checkSnapshotKey(tx, out); err != nil {
@@ -127,7 +153,7 @@ func (r *PublicRecovery) check(out *recovery.Outcome) error {
 // receipt, or by a signature over its evidence. The host could otherwise put tables under its own key and
 // secret before a true signature, and give that a new tag.
 func (r *PublicRecovery) checkSnapshotKey(tx *kv.Tx, out *recovery.Outcome) error {
-	if !r.Gate.OnHardware() || r.initial.File == nil || r.initial.Evidence != nil {
+	if !r.gate.OnHardware() || r.initial.File == nil || r.initial.Evidence != nil {
 		return nil
 	}
 	signer, err := KeyIDOf(r.initial.SignedBy)
@@ -154,7 +180,7 @@ func (r *PublicRecovery) checkSnapshotKey(tx *kv.Tx, out *recovery.Outcome) erro
 // shows its new key before it reads the ledger, so a former primary can name that key in an entry or a
 // snapshot, for which the new nodes give receipts. But the key certifies no node until the ledger is read.
 func (r *PublicRecovery) checkKeyInUse(tx *kv.Tx, out *recovery.Outcome) error {
-	if !r.Gate.OnHardware() {
+	if !r.gate.OnHardware() {
 		return nil
 	}
 	var key crypto.PublicKey = out.Key
@@ -178,7 +204,7 @@ func (r *PublicRecovery) checkKeyInUse(tx *kv.Tx, out *recovery.Outcome) error {
 
 // logDropped logs the end of the recovered ledger, and the dropped entries.
 func (r *PublicRecovery) logDropped(ctx context.Context, out *recovery.Outcome) {
-	r.Info(ctx, fmt.Sprintf("End of public ledger recovery - Truncating ledger to last signed TxID: %s", out.Last))
+	r.Log.Info(ctx, fmt.Sprintf("End of public ledger recovery - Truncating ledger to last signed TxID: %s", out.Last))
 	if out.Reason != "" {
 		r.Log.LogAttrs(ctx, slog.LevelWarn, "The recovery drops entries at the end of the ledger",
 			slog.Uint64("from", uint64(out.Last.SeqNo+1)), slog.Uint64("to", uint64(out.Present)),
@@ -212,23 +238,32 @@ func (r *PublicRecovery) adoptSignatureNames() error {
 func (r *PublicRecovery) foundService(out *recovery.Outcome) error {
 	origin := out.Last.SeqNo + 1
 	r.Tree.Adopt(tree.Of(out.Tree, out.Last.SeqNo))
-	if err := r.Gate.FoundRecovered(out.Last.SeqNo); err != nil {
+	if err := r.gate.FoundRecovered(out.Last.SeqNo); err != nil {
 		return err
 	}
 	r.Machine.After(origin)
 	r.Machine.Begin(out.Last.SeqNo)
-	r.Ready.AwaitOpening(out.Last.SeqNo)
+	r.Life.AwaitOpening(out.Last.SeqNo)
 	r.Origin.Store(uint64(origin))
-	name, err := consensus.RaftID(r.ID.Node)
+	name, err := consensus.RaftID(r.Self)
 	if err != nil {
 		return err
 	}
 	if err := r.Replica.Join(&consensus.Start{
-		After: out.Last, First: r.FirstHeld(out.Last.SeqNo), ViewStarts: out.ViewStarts, Signatures: out.Signatures,
+		After: out.Last, First: firstHeld(r.Ledger, out.Last.SeqNo), ViewStarts: out.ViewStarts, Signatures: out.Signatures,
 		Origin: origin, Configuration: consensus.Founding(name),
 	}); err != nil {
 		return err
 	}
-	r.Ready.SetState(core.StatePartOfPublicNetwork)
+	r.Life.EnterService()
 	return nil
+}
+
+// firstHeld returns the oldest entry from which no entry is missing up to last, or 0 if the
+// ledger lacks last.
+func firstHeld(files *ledger.Log, last synod.SeqNo) synod.SeqNo {
+	if first := files.First(); first <= last {
+		return first
+	}
+	return 0
 }

@@ -8,24 +8,26 @@ import (
 	"time"
 
 	"synod/internal/consensus/recovery"
+	"synod/internal/node/config"
 	"synod/internal/node/core"
+	"synod/internal/node/custody"
 	"synod/internal/store/founding"
 	"synod/internal/store/kv"
 	"synod/internal/store/sealing"
 	"synod/internal/store/tables"
 )
 
-// UnsealService reads the identity of the service to resume from this node's disk.
-func (r *PublicRecovery) UnsealService() error {
-	if err := r.Gate.Unseal(r.previousSealed(), r.Previous.Cert); err != nil {
+// Unseal reads the identity of the service to resume from this node's disk.
+func (p *PreviousService) Unseal(gate *custody.Gate, cfg *config.Config, platform *core.Platform) error {
+	if err := gate.Unseal(previousSealed(cfg, platform), p.Cert); err != nil {
 		return &core.Error{Exit: core.ExitValidation, Err: fmt.Errorf("sealed resume: %w", err)}
 	}
-	r.Previous.resumed = true
+	p.resumed = true
 	return nil
 }
 
-func (r *PublicRecovery) previousSealed() *sealing.Dir {
-	return sealing.NewDir(r.Config.Command.Recover.PreviousSealedSecretLocation, nil, r.Platform.SealingKey)
+func previousSealed(cfg *config.Config, platform *core.Platform) *sealing.Dir {
+	return sealing.NewDir(cfg.Command.Recover.PreviousSealedSecretLocation, nil, platform.SealingKey)
 }
 
 // checkResume returns an error if the service cannot resume with this ledger. It uses the
@@ -43,12 +45,12 @@ func (r *PublicRecovery) checkResume(tx *kv.Tx, out *recovery.Outcome) error {
 	// No member takes part in a resume, so it adds no code to the join policy. This check is the
 	// first: a node that members have removed has also sealed no later secret.
 	r.Previous.addsNoCode = true
-	if err := r.CheckOwnEvidence(tx); err != nil {
+	if err := r.Platform.CheckOwnEvidence(tx); err != nil {
 		return fmt.Errorf("sealed resume: the join policy does not allow this node: %w: remove sealed_resume, and recover with members' shares", err)
 	}
 	leaf, err := out.Tree.Leaf(uint64(out.Last.SeqNo))
 	if err == nil {
-		err = r.Gate.Resume(tx, out.Last, leaf)
+		err = r.gate.Resume(tx, out.Last, leaf)
 	}
 	if err != nil {
 		return fmt.Errorf("sealed resume: %w", err)
@@ -65,7 +67,7 @@ func (r *PublicRecovery) checkResume(tx *kv.Tx, out *recovery.Outcome) error {
 
 // checkUnsealing returns an error if the recovered service would give its keys to nodes that the lost one refused.
 func (r *PublicRecovery) checkUnsealing(tx *kv.Tx) error {
-	if err := r.CheckOwnEvidence(tx); err != nil {
+	if err := r.Platform.CheckOwnEvidence(tx); err != nil {
 		return fmt.Errorf("the join policy of the ledger does not allow this node: %w", err)
 	}
 	if !r.Config.Attestation.AllowVirtualNodes {
@@ -91,7 +93,7 @@ func (r *PublicRecovery) useSealed(tx *kv.Tx) (bool, error) {
 	if err := r.Previous.notAllowed; err != nil {
 		return false, err
 	}
-	err := r.Gate.RecoverUnsealed(tx, r.previousSealed())
+	err := r.gate.RecoverUnsealed(tx, previousSealed(r.Config, r.Platform))
 	return err == nil, err
 }
 
@@ -126,7 +128,7 @@ type resumeStart struct {
 // does not resume a service.
 func (r *PublicRecovery) ResumeProgress() (missing, of int, until time.Time, ok bool) {
 	begun := r.resumed.Load()
-	if begun == nil || r.Ready.ServiceOpen.Load() || !r.Ready.Hidden.Load() {
+	if begun == nil || r.Life.ServiceOpen() || !r.Life.PrivateHidden() {
 		return 0, 0, time.Time{}, false
 	}
 	return max(begun.nodes-len(r.Roster.TrustedVoters()), 0), begun.nodes, begun.at.Add(r.Config.Command.Recover.SealedResumeWait), true
@@ -147,5 +149,5 @@ func (r *PublicRecovery) TryResume(ctx context.Context) {
 		}
 		return r.awaitShares(tx, info)
 	})
-	r.WarnIfFailed(ctx, "failed to resume the service; retrying", err)
+	r.Log.WarnIfFailed(ctx, "failed to resume the service; retrying", err)
 }

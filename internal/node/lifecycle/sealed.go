@@ -9,6 +9,7 @@ import (
 
 	"synod"
 	"synod/app"
+	"synod/internal/node/config"
 	"synod/internal/node/core"
 	"synod/internal/node/custody"
 	"synod/internal/node/nodewire"
@@ -20,16 +21,27 @@ import (
 // Sealer stores the service's secrets on this node's disk, encrypted for this machine, if
 // members allow it. The fields belong to the goroutine of run.
 type Sealer struct {
-	*core.Base
+	SealerDeps
+	gate *custody.Gate
 
 	changed chan struct{}               // buffer of one: run has work
 	dir     *sealing.Dir                // nil if the configuration has no directory
 	last    atomic.Pointer[sealedState] // safe to read from any goroutine
 }
 
+// SealerDeps has what the Sealer uses of its node. All fields are required.
+type SealerDeps struct {
+	Config   *config.Config
+	Log      core.Logger
+	Service  *custody.Service
+	Platform *core.Platform
+	State    *core.State
+	Store    *kv.Store
+}
+
 // NewSealer returns a sealer that has sealed nothing.
-func NewSealer(b *core.Base) *Sealer {
-	return &Sealer{Base: b, changed: make(chan struct{}, 1)}
+func NewSealer(gate *custody.Gate, deps SealerDeps) *Sealer {
+	return &Sealer{SealerDeps: deps, gate: gate, changed: make(chan struct{}, 1)}
 }
 
 // sealedState describes the last sealing.
@@ -136,7 +148,7 @@ func (s *Sealer) warnOfPermission(ctx context.Context) error {
 }
 
 func (s *Sealer) seal(ctx context.Context) error {
-	if !s.Ready.ServiceOpen.Load() || s.Ready.Hidden.Load() || s.Ready.Unsettled.Load() {
+	if !s.State.Established() {
 		return nil
 	}
 	tx, err := s.Store.BeginAt(s.Store.Compacted().SeqNo)
@@ -154,13 +166,13 @@ func (s *Sealer) seal(ctx context.Context) error {
 	newest := s.Store.Begin()
 	defer newest.Release()
 	next := &sealedState{policyAt: allowed, cert: s.Service.PEM(), committed: tx.ReadVersion()}
-	next.latest, next.secret = s.Gate.LedgerSecrets().Latest()
+	next.latest, next.secret = s.gate.LedgerSecrets().Latest()
 	if last := s.last.Load(); last != nil && last.err == nil && last.policyAt == next.policyAt && last.latest == next.latest &&
 		last.secret == next.secret && last.cert == next.cert && last.settled() == next.settled() {
 		return nil
 	}
-	if err = s.MaySeal(newest); err == nil {
-		next.source, err = s.Gate.Seal(s.dir, tx, newest)
+	if err = s.Platform.MaySeal(newest); err == nil {
+		next.source, err = s.gate.Seal(s.dir, tx, newest)
 	}
 	if errors.Is(err, custody.ErrRekeyPending) || errors.Is(err, sealing.ErrNotAllowed) {
 		return err
@@ -170,7 +182,7 @@ func (s *Sealer) seal(ctx context.Context) error {
 		return err
 	}
 	s.last.Store(next)
-	s.Info(ctx, "Sealed the service key and ledger secrets on this node's disk, as members allow",
+	s.Log.Info(ctx, "Sealed the service key and ledger secrets on this node's disk, as members allow",
 		slog.String("directory", s.dir.Path()), slog.String("sealing_key", next.source), slog.Uint64("ledger_secret_seqno", uint64(next.latest)))
 	return nil
 }
@@ -193,10 +205,10 @@ func (s *Sealer) sealOpening() error {
 	}
 	newest := s.Store.Begin()
 	defer newest.Release()
-	if err := s.MaySeal(newest); err != nil {
+	if err := s.Platform.MaySeal(newest); err != nil {
 		return err
 	}
-	_, err = s.Gate.SealOpening(sealing.NewDir(path, nil, s.Platform.SealingKey), committed, newest)
+	_, err = s.gate.SealOpening(sealing.NewDir(path, nil, s.Platform.SealingKey), committed, newest)
 	return err
 }
 
@@ -206,7 +218,7 @@ func (s *Sealer) remove(ctx context.Context) error {
 		return err
 	}
 	if s.last.Swap(nil) != nil {
-		s.Info(ctx, "Removed the sealed secrets: members no longer allow them", slog.String("directory", s.dir.Path()))
+		s.Log.Info(ctx, "Removed the sealed secrets: members no longer allow them", slog.String("directory", s.dir.Path()))
 	}
 	return nil
 }

@@ -20,16 +20,30 @@ import (
 // Keeper keeps consensus and the table of nodes consistent. Its goroutine is run. The
 // replica's goroutine calls the hooks.
 type Keeper struct {
-	*core.Base
+	KeeperDeps
 	peers        *Peers
 	WhileLeading []func(context.Context) // called regularly on the primary
 
 	changed chan struct{} // buffer of one: run has work
 }
 
+// KeeperDeps has what the Keeper uses of its node. All fields are required.
+type KeeperDeps struct {
+	Log         core.Logger
+	Self        synod.NodeID
+	ReadReplica bool
+	Life        *core.LifeCycle
+	Listeners   *core.Listeners
+	Store       *kv.Store
+	Replica     *consensus.Replica
+	Transact    core.Transact
+	Roster      *core.Roster
+	RekeyIfDue  func(*kv.Tx) error
+}
+
 // NewKeeper returns the part that follows the table of nodes.
-func NewKeeper(b *core.Base, peers *Peers) *Keeper {
-	return &Keeper{Base: b, peers: peers, changed: make(chan struct{}, 1)}
+func NewKeeper(peers *Peers, deps KeeperDeps) *Keeper {
+	return &Keeper{KeeperDeps: deps, peers: peers, changed: make(chan struct{}, 1)}
 }
 
 // RecordChange returns the transaction that records a change of raft's configuration.
@@ -58,7 +72,7 @@ func (m *Keeper) recordNames(row *tables.RaftConfig) error {
 	if row.Nodes == nil {
 		row.Nodes = map[synod.NodeID]uint64{}
 	}
-	for _, id := range append(m.Roster.Trusted(), m.ID.Node) {
+	for _, id := range append(m.Roster.Trusted(), m.Self) {
 		name, err := consensus.RaftID(id)
 		if err != nil {
 			return err
@@ -72,7 +86,7 @@ func (m *Keeper) recordNames(row *tables.RaftConfig) error {
 // service before a recovery: a resumed service has the same key, so nodes that were removed
 // must stay known.
 func (m *Keeper) FoundingRow(tx *kv.Tx) (tables.RaftConfig, error) {
-	name, err := consensus.RaftID(m.ID.Node)
+	name, err := consensus.RaftID(m.Self)
 	if err != nil {
 		return tables.RaftConfig{}, err
 	}
@@ -80,7 +94,7 @@ func (m *Keeper) FoundingRow(tx *kv.Tx) (tables.RaftConfig, error) {
 	if err != nil {
 		return tables.RaftConfig{}, err
 	}
-	row := tables.RaftConfig{ConfState: consensus.Founding(name), Founder: m.ID.Node, Nodes: before.Nodes}
+	row := tables.RaftConfig{ConfState: consensus.Founding(name), Founder: m.Self, Nodes: before.Nodes}
 	return row, m.recordNames(&row)
 }
 
@@ -88,12 +102,12 @@ func (m *Keeper) FoundingRow(tx *kv.Tx) (tables.RaftConfig, error) {
 func (m *Keeper) OnNodes(id synod.TxID, w kv.MapWrites) {
 	removed, err := m.Roster.ApplyNodes(w)
 	if err != nil {
-		m.LogFailure("cannot read a change of the node table", id, err)
+		m.Log.Failure("cannot read a change of the node table", id, err)
 	}
 	for _, gone := range removed {
 		m.peers.Links.Forget(gone)
 	}
-	if m.Roster.Retired(m.ID.Node) {
+	if m.Roster.Retired(m.Self) {
 		m.Listeners.Drain()
 	}
 	m.Wake()
@@ -102,7 +116,7 @@ func (m *Keeper) OnNodes(id synod.TxID, w kv.MapWrites) {
 // OnNodeStarts handles committed changes of the positions where logs begin.
 func (m *Keeper) OnNodeStarts(id synod.TxID, w kv.MapWrites) {
 	if err := m.Roster.ApplyStarts(w); err != nil {
-		m.LogFailure("cannot read the first entries of the nodes' logs", id, err)
+		m.Log.Failure("cannot read the first entries of the nodes' logs", id, err)
 	}
 }
 
@@ -112,23 +126,22 @@ func (m *Keeper) OnConfiguration(id synod.TxID, w kv.MapWrites) {
 	for _, row := range w.Writes {
 		var config tables.RaftConfig
 		if err := json.Unmarshal(row.Value, &config); err != nil {
-			m.LogFailure("cannot read a change of the consensus configuration", id, err)
+			m.Log.Failure("cannot read a change of the consensus configuration", id, err)
 			return
 		}
 		conf := &pb.ConfState{}
 		if err := proto.Unmarshal(config.ConfState, conf); err != nil {
-			m.LogFailure("cannot read a change of the consensus configuration", id, err)
+			m.Log.Failure("cannot read a change of the consensus configuration", id, err)
 			return
 		}
 		m.Roster.Voters.Store(conf)
 		m.Roster.SetServed(config.Nodes)
 		peers := conf.GetVoters()
-		if m.IsReader() {
+		if m.ReadReplica {
 			peers = conf.GetLearners()
 		}
-		if name, err := consensus.RaftID(m.ID.Node); err == nil && slices.Contains(peers, name) {
-			m.Ready.HasRole.Store(true)
-			m.Ready.OpenFrontends()
+		if name, err := consensus.RaftID(m.Self); err == nil && slices.Contains(peers, name) {
+			m.Life.TakeRole()
 		}
 	}
 	m.Wake()
@@ -159,7 +172,7 @@ func (m *Keeper) Run(ctx context.Context) error {
 		case <-ticker.C:
 		case <-m.changed:
 		}
-		if m.Ready.HasRole.Load() {
+		if m.Life.HasRole() {
 			for _, id := range m.Roster.TrustedVoters() {
 				m.peers.Links.Connect(id)
 			}
@@ -170,8 +183,8 @@ func (m *Keeper) Run(ctx context.Context) error {
 		for _, f := range m.WhileLeading {
 			f(ctx)
 		}
-		m.WarnIfFailed(ctx, "failed to replace the ledger secret; retrying", m.Transact(m.Gate.RekeyIfDue))
-		m.WarnIfFailed(ctx, "failed to record that a node has left; retrying", m.completeRetirements())
+		m.Log.WarnIfFailed(ctx, "failed to replace the ledger secret; retrying", m.Transact(m.RekeyIfDue))
+		m.Log.WarnIfFailed(ctx, "failed to record that a node has left; retrying", m.completeRetirements())
 	}
 }
 

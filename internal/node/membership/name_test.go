@@ -50,8 +50,7 @@ func TestOnlyTheOwnerOfARaftNameSpeaksInIt(t *testing.T) {
 			})
 			check(t, err)
 			check(t, replica.Join(&consensus.Start{Configuration: consensus.Founding(name)}))
-			p := &Peers{Base: &core.Base{}}
-			p.Roster, p.Replica = core.NewRoster(), replica
+			p := &Peers{Roster: core.NewRoster(), Replica: replica}
 			heartbeat := func(from synod.NodeID, view uint64) {
 				b, err := proto.Marshal(&pb.Message{Type: pb.MsgHeartbeat.Enum(), From: new(uint64(name)), To: new(uint64(self)), Term: new(view)})
 				check(t, err)

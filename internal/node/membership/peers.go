@@ -15,12 +15,19 @@ import (
 	"synod/internal/consensus/peer"
 	"synod/internal/node/config"
 	"synod/internal/node/core"
+	"synod/internal/node/custody"
 	"synod/internal/store/tree"
 )
 
 // Peers exchanges messages of consensus with the other nodes.
 type Peers struct {
-	*core.Base
+	Config  *config.Config
+	Log     core.Logger
+	Service *custody.Service
+	Origin  *core.Origin
+	Replica *consensus.Replica
+	Roster  *core.Roster
+
 	Links    *peer.Links
 	verifier *tree.Verifier // for signatures of other nodes; belongs to the verifying worker
 }
@@ -120,6 +127,6 @@ func (p *Peers) AdmitUnknownNode(id synod.NodeID, node, client string) bool {
 	if !p.Replica.LeaderOverdue() || !p.Roster.AddUnknownNode(id, node, client) {
 		return false
 	}
-	p.Info(context.Background(), "Accepted a connection from a node that joined while this node had no contact to the service", slog.String("node", string(id)), slog.String("address", node))
+	p.Log.Info(context.Background(), "Accepted a connection from a node that joined while this node had no contact to the service", slog.String("node", string(id)), slog.String("address", node))
 	return true
 }

@@ -5,7 +5,6 @@ import (
 	"testing"
 
 	"synod/internal/node/config"
-	"synod/internal/node/core"
 )
 
 // TestPeersAreDialledFromTheConfiguredAddress: CCF's partitions, and firewalls,
@@ -17,7 +16,7 @@ func TestPeersAreDialledFromTheConfiguredAddress(t *testing.T) {
 	}
 	defer l.Close()
 	for from, want := range map[string]string{"127.0.0.9": "127.0.0.9", "127.0.0.9:0": "127.0.0.9", "": "127.0.0.1"} {
-		n := &Peers{Base: &core.Base{Config: &config.Config{NodeClientInterface: from}}}
+		n := &Peers{Config: &config.Config{NodeClientInterface: from}}
 		conn, err := n.Dial(t.Context(), "tcp", l.Addr().String())
 		if err != nil {
 			t.Fatal(err)
@@ -27,7 +26,7 @@ func TestPeersAreDialledFromTheConfiguredAddress(t *testing.T) {
 		}
 		_ = conn.Close()
 	}
-	n := &Peers{Base: &core.Base{Config: &config.Config{NodeClientInterface: "not an address"}}}
+	n := &Peers{Config: &config.Config{NodeClientInterface: "not an address"}}
 	if conn, err := n.Dial(t.Context(), "tcp", l.Addr().String()); err == nil {
 		_ = conn.Close()
 		t.Error("dialled from no address")

@@ -6,8 +6,10 @@ import (
 	"sync/atomic"
 
 	"synod"
+	"synod/internal/consensus"
 	"synod/internal/node/core"
 	"synod/internal/node/custody"
+	"synod/internal/store/kv"
 	"synod/internal/store/tables"
 	"synod/internal/store/tree"
 )
@@ -17,7 +19,14 @@ import (
 
 // Signer makes the signatures that this node writes as primary.
 type Signer struct {
-	*core.Base
+	Log          core.Logger
+	Self         synod.NodeID
+	Store        *kv.Store
+	Replica      *consensus.Replica
+	Roster       *core.Roster
+	SignedAs     func() (issuer, subject string)
+	SignWithKeys func(s custody.Signing, id synod.TxID, root [32]byte, leaves []byte) (*tree.Signature, error)
+
 	Peers *Peers
 
 	reported atomic.Value // the synod.NodeID in the last warning
@@ -25,8 +34,8 @@ type Signer struct {
 
 // Sign makes a signature transaction.
 func (s *Signer) Sign(id synod.TxID, root [32]byte, leaves []byte) (*tree.Signature, error) {
-	issuer, subject := s.Host.SignedAs()
-	return s.Gate.Sign(custody.Signing{NodeCert: s.SigningCert, Issuer: issuer, Subject: subject, COSEOnly: s.coseOnly}, id, root, leaves)
+	issuer, subject := s.SignedAs()
+	return s.SignWithKeys(custody.Signing{NodeCert: s.signingCert, Issuer: issuer, Subject: subject, COSEOnly: s.coseOnly}, id, root, leaves)
 }
 
 // coseOnly reports whether the next signature transaction has only the service's signature.
@@ -45,7 +54,7 @@ func (s *Signer) coseOnly() bool {
 		return false
 	}
 	for _, id := range s.Roster.Following() {
-		if id == s.ID.Node || s.Peers.Links.ReadsCOSEOnly(id) {
+		if id == s.Self || s.Peers.Links.ReadsCOSEOnly(id) {
 			continue
 		}
 		if s.reported.Swap(id) != id {
@@ -55,4 +64,14 @@ func (s *Signer) coseOnly() bool {
 		return false
 	}
 	return true
+}
+
+// signingCert returns the certificate for signatures. It is the one in the tables that the
+// signature covers, even if it is not committed yet. So the first signatures of a service
+// have a certificate.
+func (s *Signer) signingCert() string {
+	tx := s.Store.Begin()
+	defer tx.Release()
+	pem, _ := tx.Get(tables.NodeEndorsedCertificates, []byte(s.Self))
+	return string(pem)
 }

@@ -5,19 +5,47 @@ import (
 
 	"synod"
 	"synod/app"
+	"synod/internal/consensus"
+	"synod/internal/node/config"
 	"synod/internal/node/core"
+	"synod/internal/node/custody"
 	"synod/internal/node/filesync"
 	"synod/internal/node/frontend"
+	"synod/internal/node/historical"
+	"synod/internal/node/host"
 	"synod/internal/node/join"
 	"synod/internal/node/lifecycle"
 	"synod/internal/node/membership"
 	"synod/internal/node/nodewire"
+	"synod/internal/script/js"
 	"synod/internal/store/founding"
+	"synod/internal/store/kv"
+	"synod/internal/store/ledger"
+	"synod/internal/store/sharekey"
+	"synod/internal/store/tables"
 )
 
 // API serves the endpoints under /node. It reads the other parts of a node.
 type API struct {
-	*core.Base
+	Config      *config.Config
+	Log         core.Logger
+	Progress    *core.Progress
+	ID          *core.Identity
+	ReadReplica bool
+	Service     *custody.Service
+	Platform    *core.Platform
+	State       *core.State
+	Listeners   *core.Listeners
+	Store       *kv.Store
+	Ledger      *ledger.Log
+	Replica     *consensus.Replica
+	Roster      *core.Roster
+	Locator     *core.Locator
+	Host        *host.Host
+	History     *historical.History
+	Engine      *js.Engine
+	Custody     Custody
+
 	Version string
 	App     *app.App // nil: the JavaScript application that members deploy
 	Front   *frontend.Server
@@ -38,6 +66,13 @@ type API struct {
 	AppEndpoints, AppModules atomic.Uint32
 	usage                    usage
 	digests                  founding.DigestCache
+}
+
+// Custody is what the endpoints may ask of the key gate. None of these methods returns a secret.
+type Custody interface {
+	OfferShareKey(certificate string, evidence tables.QuoteInfo, shares map[synod.MemberID]tables.Bytes) (*sharekey.Offer, error)
+	RekeysAfter(tx *kv.Tx, id synod.NodeID) bool
+	SignRecord(nonce []byte) (*founding.SignedRecord, error)
 }
 
 // Endpoints are the endpoints under /node (CCF: src/node/rpc/node_frontend.h).

@@ -62,7 +62,7 @@ func (n *API) keyHolders(c *app.Context) (*founding.SignedRecord, error) {
 	if err != nil {
 		return nil, err
 	}
-	signed, err := n.Gate.SignRecord(nonce)
+	signed, err := n.Custody.SignRecord(nonce)
 	switch {
 	case errors.Is(err, custody.ErrUnproven):
 		return nil, synod.Errorf(503, synod.CodeInvalidNodeState, "This node does not have the service's key yet: ask another node.")
@@ -95,7 +95,7 @@ func (n *API) freshAttestation(c *app.Context, digits string) (*nodewire.Attesta
 			return nil, synod.Errorf(503, synod.CodeNodeBusy, "The node's firmware serves one request for fresh evidence at a time. Retry later.")
 		}
 		defer n.Platform.Fresh.End()
-		data, err := attest.ReportDataOf(n.Gate.PublicKey())
+		data, err := attest.ReportDataOf(n.Platform.Evidence.Key)
 		if err != nil {
 			return nil, err
 		}

@@ -33,7 +33,7 @@ func (n *API) consensusRoutes(a *app.App) {
 func (n *API) checkPrimary(c *app.Context) error {
 	if !n.Replica.Role().Leading {
 		if c.Request.Method == "HEAD" {
-			return n.RedirectToPrimary(c, "/node/primary")
+			return n.Locator.RedirectToPrimary(c, "/node/primary")
 		}
 		return synod.Errorf(404, synod.CodeResourceNotFound, "Node is not primary")
 	}
@@ -51,7 +51,7 @@ func (n *API) checkNotPrimary(c *app.Context) error {
 
 // primaryID returns the ID of the primary, or "" if it is unknown.
 func (n *API) primaryID() nodewire.PrimaryID {
-	if id, ok := n.Primary(); ok {
+	if id, ok := n.Locator.Primary(); ok {
 		return nodewire.PrimaryID(id)
 	}
 	return ""
@@ -90,7 +90,7 @@ func (n *API) consensus() nodewire.Consensus {
 		MembershipState: "Active", RetirementPhase: phase, ReconfigurationType: "OneTransaction",
 		Configs:      []nodewire.Configuration{{Idx: 1, RID: 1, Nodes: n.voters(status.Configuration)}},
 		ReadReplicas: n.readReplicas(status), Acks: map[string]nodewire.Ack{},
-		Ticking: n.Ready.HasRole.Load(), DiskFull: n.Replica.Full(), Drains: true,
+		Ticking: n.State.HasRole(), DiskFull: n.Replica.Full(), Drains: true,
 	}
 	if phase != "" {
 		d.MembershipState = "Retired"
@@ -107,7 +107,7 @@ func (n *API) consensus() nodewire.Consensus {
 // no role.
 func (n *API) leadership(role consensus.Role, phase string) string {
 	switch {
-	case *n.Ready.State.Load() == core.StatePending || phase == retiredCommitted:
+	case n.State.Startup() == core.StatePending || phase == retiredCommitted:
 		return "None"
 	case role.Leading:
 		return "Leader"
@@ -154,4 +154,4 @@ func (n *API) readReplicas(status *consensus.Status) map[string]nodewire.Voter {
 
 // isCutOff reports whether this node is a read replica that hears from no primary. Its state may
 // then be arbitrarily stale.
-func (n *API) isCutOff() bool { return n.IsReader() && n.Replica.Role().Leader == 0 }
+func (n *API) isCutOff() bool { return n.ReadReplica && n.Replica.Role().Leader == 0 }

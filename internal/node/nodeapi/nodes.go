@@ -30,7 +30,7 @@ func (n *API) nodeRoutes(a *app.App) {
 // nodeInfo describes the node of a row.
 func (n *API) nodeInfo(tx app.Tx, id string, row tables.NodeInfo) nodewire.NodeInfo {
 	written, _ := tx.VersionOfPreviousWrite(tables.Nodes, []byte(id))
-	primary, known := n.Primary()
+	primary, known := n.Locator.Primary()
 	return nodewire.NodeInfo{
 		NodeID: id, Status: row.Status, RPCInterfaces: row.RPCInterfaces, NodeData: row.NodeData, LastWritten: written,
 		Primary: known && string(primary) == id, ReadReplica: tx.Has(tables.NodeReaders, []byte(id)),
@@ -90,17 +90,17 @@ func (n *API) selfNode(c *app.Context) (*nodewire.NodeInfo, error) {
 	if c.Tx().Has(tables.Nodes, []byte(n.ID.Node)) {
 		return n.nodeByID(c, string(n.ID.Node))
 	}
-	info, err := n.Listeners.NodeInfo()
+	info, err := n.Listeners.NodeInfo(n.ID, n.Platform)
 	if err != nil {
 		return nil, err
 	}
 	return &nodewire.NodeInfo{
-		NodeID: string(n.ID.Node), Status: tables.NodePending, RPCInterfaces: info.RPCInterfaces, NodeData: info.NodeData, ReadReplica: n.IsReader(),
+		NodeID: string(n.ID.Node), Status: tables.NodePending, RPCInterfaces: info.RPCInterfaces, NodeData: info.NodeData, ReadReplica: n.ReadReplica,
 	}, nil
 }
 
 func (n *API) primaryNode(c *app.Context) (*nodewire.NodeInfo, error) {
-	primary, ok := n.Primary()
+	primary, ok := n.Locator.Primary()
 	if !ok {
 		return nil, synod.Errorf(500, synod.CodeInternalError, "Primary unknown")
 	}
@@ -138,7 +138,7 @@ func (n *API) deleteNode(c *app.Context) (bool, error) {
 
 // isRemovable reports whether a node's retirement is complete. On hardware, that includes its rekey.
 func (n *API) isRemovable(committed *kv.Tx, id string, info *tables.NodeInfo) bool {
-	return info.Status == tables.NodeRetired && info.RetiredCommitted && !n.Gate.RekeysAfter(committed, synod.NodeID(id))
+	return info.Status == tables.NodeRetired && info.RetiredCommitted && !n.Custody.RekeysAfter(committed, synod.NodeID(id))
 }
 
 // removableNodes lists the nodes that may be stopped and removed. Only what is

@@ -47,7 +47,7 @@ func (n *API) recovery(c *app.Context) (*nodewire.Recovery, error) {
 		members[id] = c.Tx().Has(tables.SubmittedShares, []byte(id))
 	}
 	out := &nodewire.Recovery{
-		NodeState: string(*n.Ready.State.Load()), ServiceStatus: info.Status, RecoveryCount: info.RecoveryCount,
+		NodeState: string(n.State.Startup()), ServiceStatus: info.Status, RecoveryCount: info.RecoveryCount,
 		RecoveredAfter: report.After, DroppedTo: report.DroppedTo, ReadableTo: report.ReadableTo, Resumed: report.Resumed,
 		RecoveryThreshold: conf.RecoveryThreshold, Members: members,
 	}
@@ -66,12 +66,12 @@ func (n *API) shareKey(c *app.Context) (*sharekey.Offer, error) {
 		return nil, err
 	}
 	certificate := n.ID.Endorsed.Load()
-	if info.Status != tables.ServiceWaitingForRecoveryShares || certificate == nil || *n.Ready.State.Load() != core.StatePartOfPublicNetwork {
+	if info.Status != tables.ServiceWaitingForRecoveryShares || certificate == nil || n.State.Startup() != core.StatePartOfPublicNetwork {
 		return nil, synod.Errorf(403, "ServiceNotWaitingForRecoveryShares", "Service is not waiting for recovery shares.")
 	}
 	shares, _, err := tables.GetJSON[tables.RecoveryShares](c.Tx(), tables.Shares, tables.UnitKey())
 	if err != nil {
 		return nil, err
 	}
-	return n.Gate.OfferShareKey(certificate.PEM, n.Platform.Evidence.Quote, shares.EncryptedShares)
+	return n.Custody.OfferShareKey(certificate.PEM, n.Platform.Evidence.Quote, shares.EncryptedShares)
 }

@@ -20,11 +20,11 @@ func (n *API) stateRoutes(a *app.App) {
 	get(a, "/version", n.version, text{summary: "Version of this node, and kind of its application"}).NoTx()
 	get(a, "/self_signed_certificate", n.selfSigned, text{summary: "Self-signed certificate of this node"}).NoTx()
 	get(a, "/index/strategies", n.indexes, text{summary: "Names of the application's indexes"}).NoTx()
-	get(a, "/ready/app", n.ready(n.Ready.AppOpen.Load, core.StatePartOfNetwork), text{
+	get(a, "/ready/app", n.ready(n.State.AppOpen, core.StatePartOfNetwork), text{
 		summary:     "Check whether this node serves the application",
 		description: "Status 204 if ready, otherwise 503. A read replica that hears from no primary is not ready. For load balancers.",
 	}).NoTx()
-	get(a, "/ready/gov", n.ready(n.Ready.GovOpen.Load, core.TakesPart...), text{
+	get(a, "/ready/gov", n.ready(n.State.GovOpen, core.TakesPart...), text{
 		summary:     "Check whether this node serves governance",
 		description: "Status 204 if ready, otherwise 503.",
 	}).NoTx()
@@ -36,8 +36,8 @@ func (n *API) state(c *app.Context) (*nodewire.NodeState, error) {
 		return nil, err
 	}
 	out := &nodewire.NodeState{
-		NodeID: string(n.ID.Node), State: string(*n.Ready.State.Load()), StopNotice: n.Ready.StopNotice.Load(),
-		LastSignedSeqno: signed, StartupSeqno: n.Initial.Seqno, LedgerFirstSeqno: n.Ledger.Oldest(), Progress: n.Progress(),
+		NodeID: string(n.ID.Node), State: string(n.State.Startup()), StopNotice: n.State.StopNotice(),
+		LastSignedSeqno: signed, StartupSeqno: n.Initial.Seqno, LedgerFirstSeqno: n.Ledger.Oldest(), Progress: n.Progress.String(),
 	}
 	out.LastRecoveredSeqno, out.RecoveryTargetSeqno = n.privateProgress()
 	return out, nil
@@ -75,7 +75,7 @@ func (n *API) indexes(*app.Context) ([]nodewire.Index, error) {
 func (n *API) ready(open func() bool, states ...core.StartupState) func(*app.Context) (app.None, error) {
 	return func(c *app.Context) (app.None, error) {
 		c.Status(503)
-		if open() && !n.Ready.StopNotice.Load() && !n.isCutOff() && slices.Contains(states, *n.Ready.State.Load()) {
+		if open() && !n.State.StopNotice() && !n.isCutOff() && slices.Contains(states, n.State.Startup()) {
 			c.Status(204)
 		}
 		return app.None{}, nil

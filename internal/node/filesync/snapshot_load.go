@@ -1,0 +1,144 @@
+package filesync
+
+import (
+	"context"
+	"fmt"
+
+	"synod"
+	"synod/internal/consensus"
+	"synod/internal/consensus/apply"
+	"synod/internal/node/core"
+	"synod/internal/node/custody"
+	"synod/internal/node/join"
+	"synod/internal/store/kv"
+	"synod/internal/store/ledger"
+	"synod/internal/store/secrets"
+	"synod/internal/store/snapshot"
+	"synod/internal/store/tables"
+	"synod/internal/store/tree"
+)
+
+// SnapshotLoader loads the StartSnapshot, and belongs to the same goroutine. It is a separate part
+// because it needs the ledger, which can be opened only after the snapshot is chosen.
+type SnapshotLoader struct {
+	SnapshotLoaderDeps
+	gate *custody.Gate
+	*StartSnapshot
+	backfill *Backfill
+}
+
+// SnapshotLoaderDeps has what the SnapshotLoader uses of its node. All fields are required.
+type SnapshotLoaderDeps struct {
+	Origin  *core.Origin
+	State   *core.State
+	Store   *kv.Store
+	Tree    *tree.Tree
+	Machine *apply.Machine
+	Ledger  *ledger.Log
+}
+
+// NewSnapshotLoader returns the loader of the chosen snapshot.
+func NewSnapshotLoader(gate *custody.Gate, chosen *StartSnapshot, backfill *Backfill, deps SnapshotLoaderDeps) *SnapshotLoader {
+	return &SnapshotLoader{SnapshotLoaderDeps: deps, gate: gate, StartSnapshot: chosen, backfill: backfill}
+}
+
+// TrustWithLedger is trust, with the snapshot's evidence if the recovered ledger has it. A
+// snapshot of CCF 7 needs this if the ledger secret changed before its evidence.
+func (s *SnapshotLoader) TrustWithLedger(f *snapshot.File) snapshot.Trust {
+	trust := s.Trust(f)
+	if at := f.Name.Evidence; trust.Evidence == nil && uint64(at) < s.Origin.Load() {
+		if raw, err := s.Ledger.Read(at, at, 0); err == nil {
+			trust.Evidence = func(synod.SeqNo) ([]byte, error) { return raw[0], nil }
+		}
+	}
+	return trust
+}
+
+// LoadInto loads the chosen snapshot, which must still have its Digest. A recovery loads it twice, and
+// can check its evidence and its tag only the second time.
+func (s *SnapshotLoader) LoadInto(ctx context.Context, store *kv.Store, trust snapshot.Trust, chain *secrets.Chain) (*snapshot.Loaded, error) {
+	trust.Digest = s.Digest
+	loaded, err := snapshot.Load(metered(ctx, "loading the snapshot", s.File), s.File.Size, trust, chain, store)
+	if err != nil {
+		return nil, fmt.Errorf("load %s: %w", s.File.Path, err)
+	}
+	s.Digest = loaded.Digest
+	return loaded, nil
+}
+
+// TellGate tells the gate which snapshot the store has loaded.
+func (s *SnapshotLoader) TellGate(loaded *snapshot.Loaded) error {
+	f, trust := s.File, s.Trust(s.File)
+	trust.Digest = loaded.Digest
+	err := s.gate.BeginsFrom(&custody.Snapshot{Proof: loaded.Proof, Open: func(chain *secrets.Chain) error {
+		_, err := snapshot.Load(f, f.Size, trust, chain, kv.NewForBase())
+		return err
+	}})
+	if err != nil {
+		return fmt.Errorf("snapshot %s: %w", f.Path, err)
+	}
+	return nil
+}
+
+// SecretsOf returns the ledger secrets for a snapshot. For a snapshot of an earlier service
+// these are only the secrets of that service, because the recovery may have replaced the
+// entries that recorded later ones.
+func (s *SnapshotLoader) SecretsOf(f *snapshot.File) *secrets.Chain {
+	origin := synod.SeqNo(s.Origin.Load())
+	if f.Name.SeqNo >= origin {
+		return s.gate.LedgerSecrets()
+	}
+	past := secrets.NewChain()
+	for _, e := range s.gate.LedgerSecrets().All() {
+		if e.From < origin {
+			past.Add(e)
+		}
+	}
+	return past
+}
+
+// Load loads the chosen snapshot into store and tree, and returns the point from which
+// consensus continues. While the service is being recovered, only the public part is loaded.
+func (s *SnapshotLoader) Load(ctx context.Context, start *join.Start) (*consensus.Start, error) {
+	if s.File == nil {
+		return &consensus.Start{Configuration: start.Configuration, Origin: start.Origin}, s.gate.BeginsFrom(nil)
+	}
+	f := s.File
+	chain := s.SecretsOf(f)
+	if s.State.PrivateHidden() {
+		chain = nil
+	}
+	loaded, err := s.LoadInto(ctx, s.Store, s.Trust(f), chain)
+	if err != nil {
+		return nil, err
+	}
+	if chain != nil {
+		if err := f.Close(); err != nil {
+			return nil, err
+		}
+	}
+	s.backfill.after(loaded.TxID.SeqNo, loaded.Tree.Root())
+	s.Tree.Adopt(loaded.Tree)
+	s.Machine.Begin(loaded.TxID.SeqNo)
+	begin := &consensus.Start{After: loaded.TxID, ViewStarts: loaded.ViewStarts, Configuration: start.Configuration, Origin: start.Origin}
+	switch {
+	case s.previous && loaded.TxID.SeqNo >= start.Origin:
+		return nil, fmt.Errorf("%w: snapshot %s belongs to the previous service, and this service was recovered from an earlier state: remove the file", join.ErrRefused, f.Path)
+	case loaded.TxID.SeqNo >= start.Origin:
+		if begin.Configuration, err = loadedConfiguration(s.Store, loaded.TxID); err != nil {
+			return nil, err
+		}
+	}
+	return begin, s.TellGate(loaded)
+}
+
+// loadedConfiguration returns raft's configuration from the state of a snapshot.
+func loadedConfiguration(store *kv.Store, id synod.TxID) ([]byte, error) {
+	tx := store.Begin()
+	defer tx.Release()
+	row, ok, err := tables.GetJSON[tables.RaftConfig](tx, tables.Raft, tables.UnitKey())
+	if err == nil && !ok {
+		err = fmt.Errorf("the snapshot at %s was not written by Synod: it has no table %s", id, tables.Raft)
+	}
+	return row.ConfState, err
+}
