@@ -191,7 +191,7 @@ export function VerifyReceipt({ links }: { links?: React.ReactNode }) {
 function Verdict({ v }: { v: ReceiptVerdict }) {
   return (
     <Panel
-      title={v.verified ? 'Verified' : 'Not verified'}
+      title={!v.verified ? 'Not verified' : v.transaction_id ? 'Verified' : 'Signed hash only'}
       tone={v.verified ? undefined : 'red'}
       actions={
         <Button onPress={() => download('verdict.json', JSON.stringify(v, null, 2), 'application/json')}>
