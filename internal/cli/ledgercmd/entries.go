@@ -3,7 +3,6 @@ package ledgercmd
 import (
 	"context"
 	"errors"
-	"fmt"
 
 	"github.com/spf13/cobra"
 
@@ -16,22 +15,30 @@ func ledgerCertFlag(env *command.Env, c *cobra.Command) *string {
 	return c.Flags().String("service-cert", env.Getenv("SYNOD_SERVICE_CERT"), "current certificate of the ledger's service, PEM (SYNOD_SERVICE_CERT)")
 }
 
-// entryChecker is command.LedgerChecker for show and export. Up to 0.3.0 they ignored SYNOD_SERVICE_CERT, so a script
-// may have set it for another service. A refusal therefore says where the certificate is from.
-func entryChecker(cmd *cobra.Command, cert string) (ledgercheck.Checker, error) {
+// entryChecker is command.LedgerChecker for show and export.
+//
+// Released scripts read any ledger with these commands, while SYNOD_SERVICE_CERT names the service that they call.
+// So only --service-cert refuses another service's ledger. If the variable does not fit, a warning says so, and no
+// entry names a trusted key.
+func entryChecker(env *command.Env, cmd *cobra.Command, cert string) (ledgercheck.Checker, error) {
 	checker, err := command.LedgerChecker(cert)
 	if cert == "" || cmd.Flags().Changed("service-cert") {
 		return checker, err
 	}
+	warn := func(cause error) {
+		command.Warn(env, "%s, from SYNOD_SERVICE_CERT: %v. Anybody could have written these entries: pass --service-cert to refuse them", cert, cause)
+	}
 	if err != nil {
-		return nil, fmt.Errorf("SYNOD_SERVICE_CERT: %w", err)
+		warn(err)
+		return ledgercheck.Inspect, nil
 	}
 	return func(ctx context.Context, o ledgercheck.Options, dirs ...string) (*ledgercheck.Report, error) {
 		r, err := checker(ctx, o, dirs...)
-		if mismatch, ok := errors.AsType[*ledgercheck.Mismatch](err); ok {
-			mismatch.Hint += fmt.Sprintf(". The certificate is %s, from SYNOD_SERVICE_CERT: unset that to read the entries without a trusted key", cert)
+		if !errors.As(err, new(*ledgercheck.Mismatch)) {
+			return r, err
 		}
-		return r, err
+		warn(err)
+		return ledgercheck.Inspect(ctx, o, dirs...)
 	}, nil
 }
 

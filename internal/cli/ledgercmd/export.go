@@ -30,7 +30,8 @@ need not exist.
 The entries are first verified with --service-cert, whose fingerprint is then in
 "trusted". Without it, the files are only checked for consistency. Entries after
 the last signature have "signed": false, and that signature itself has null.
-Exit code 3: the files were damaged or changed, or are of another service.`,
+Exit code 3: the files were damaged or changed, or are of another service.
+If only SYNOD_SERVICE_CERT names another service, a warning says so instead.`,
 		Example: "  synod ledger export workspace/0.ledger --table public:records --out records.jsonl",
 		Args:    command.Args(cobra.MinimumNArgs(1)),
 	}
@@ -40,7 +41,7 @@ Exit code 3: the files were damaged or changed, or are of another service.`,
 	out := c.Flags().String("out", "", "write to this file instead of standard output")
 	cert := ledgerCertFlag(env, c)
 	c.RunE = func(cmd *cobra.Command, dirs []string) error {
-		checker, err := entryChecker(cmd, *cert)
+		checker, err := entryChecker(env, cmd, *cert)
 		if err != nil {
 			return err
 		}

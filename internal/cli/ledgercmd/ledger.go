@@ -86,7 +86,7 @@ another service.`,
 		if err != nil {
 			return command.Usagef(cmd, "%w", err)
 		}
-		checker, err := entryChecker(cmd, *cert)
+		checker, err := entryChecker(env, cmd, *cert)
 		if err != nil {
 			return err
 		}

@@ -141,7 +141,7 @@ func (d *reader) committedIsSigned() error {
 			return &ledger.CorruptError{
 				File:   c.File,
 				Reason: fmt.Sprintf("entries %d to %d are unsigned, but a committed file ends with a signature of the service", max(c.First, r.Good.SeqNo+1), c.Last),
-				Hint:   "the file was rewritten or renamed: restore it from a backup or another node",
+				Hint:   "the file was rewritten or renamed: restore it from a backup or another node. The files of early versions of CCF verify only together with later ones",
 			}
 		}
 	}
