@@ -6,8 +6,7 @@
 //
 // Do not use it for production, because the keys of all members are in one directory.
 //
-// Goroutines: those of the first node, one for each process of a node, and short ones
-// that make keys and activate members.
+// Goroutines: those of the first node, those of package launcher, and short ones that make keys.
 //
 // Reading order: sandbox.go (one run), service.go (from keys to an open service), nodes.go
 // (more nodes), native.go (native applications), watch.go (changes of the application), scripts.go (output of its scripts),

@@ -34,7 +34,7 @@ type Info struct {
 func (s *sandbox) info(r *service, bundleJSON []byte, took time.Duration) (*Info, error) {
 	info := &Info{
 		URL: r.url, Dir: s.dir, Ledger: s.storage(0, "ledger"), ServiceCert: s.path("service_cert.pem"), User: s.path("user0"),
-		Others: r.others, App: s.App, OpenSeconds: took.Round(time.Millisecond).Seconds(),
+		Others: r.described, App: s.App, OpenSeconds: took.Round(time.Millisecond).Seconds(),
 	}
 	for i := range s.Members {
 		info.Members = append(info.Members, s.path(memberName(i)))

@@ -4,13 +4,11 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"net/http"
 	"os"
 	"path/filepath"
 
-	"synod"
-	"synod/client"
 	"synod/internal/base/textfile"
+	"synod/internal/lab/launcher"
 )
 
 // Recovery names the directories of an earlier sandbox, which may be CCF's.
@@ -46,7 +44,7 @@ func (s *sandbox) takeOver(ctx context.Context, nodeDir string) (err error) {
 	if err := s.restoreCertificate(); err != nil {
 		return err
 	}
-	for _, stale := range []string{"node.pid", "rpc_addresses.json", "sandbox.json"} {
+	for _, stale := range []string{launcher.PIDFile, launcher.AddressesFile, "sandbox.json"} {
 		err = errors.Join(err, os.RemoveAll(s.path(stale)))
 	}
 	return err
@@ -70,8 +68,8 @@ func (s *sandbox) runRecovered(ctx context.Context, opened func(*Info) error) er
 }
 
 // recover has the members accept the recovered service, and submit their shares.
-func (r *service) recover(ctx context.Context, c *client.Client, members []*client.Member) error {
-	if err := r.await(ctx, r.url, "/node/ready/gov"); err != nil {
+func (r *service) recover(ctx context.Context) error {
+	if err := r.first.Ready(ctx, launcher.ReadyForMembers); err != nil {
 		return err
 	}
 	if err := r.join(ctx); err != nil {
@@ -81,40 +79,8 @@ func (r *service) recover(ctx context.Context, c *client.Client, members []*clie
 	if err != nil {
 		return err
 	}
-	body, err := client.ProposalBody(client.Action{Name: "transition_service_to_open", Args: object{
-		"previous_service_identity": string(previous), "next_service_identity": string(r.certificate),
-	}})
-	if err != nil {
+	if _, err := r.members.Commit(ctx, launcher.OpenAction(r.certificate, previous)); err != nil {
 		return err
 	}
-	if _, err := pass(ctx, c, members, body); err != nil {
-		return err
-	}
-	for i, m := range members {
-		if enough, err := submitShare(ctx, c, m, r.s.path(memberName(i)+"_enc_privk.pem")); enough || err != nil {
-			return err
-		}
-	}
-	return fmt.Errorf("the members in %s have too few recovery shares", r.s.dir)
-}
-
-// submitShare submits a member's share, if the member has one.
-func submitShare(ctx context.Context, c *client.Client, m *client.Member, keyFile string) (enough bool, err error) {
-	encrypted, err := c.EncryptedShare(ctx, m.ID())
-	if refused, ok := errors.AsType[*synod.Error](err); ok && refused.Status == http.StatusNotFound {
-		return false, nil
-	}
-	if err != nil {
-		return false, err
-	}
-	key, err := textfile.ReadPEM(keyFile)
-	if err != nil {
-		return false, err
-	}
-	share, err := client.DecryptBoundShare(key, encrypted) // the sandbox started the node itself
-	if err != nil {
-		return false, fmt.Errorf("%s: %w", keyFile, err)
-	}
-	response, err := m.SubmitShare(ctx, share)
-	return err == nil && (response.Full || response.Submitted >= response.Threshold), err
+	return r.members.SubmitShares(ctx, nil)
 }

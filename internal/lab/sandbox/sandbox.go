@@ -150,10 +150,11 @@ func (s *sandbox) run(ctx context.Context, opened func(*Info) error) error {
 	if err != nil {
 		return err
 	}
-	running, err := s.start(ctx)
+	first, err := s.start()
 	if err != nil {
 		return err
 	}
+	running := &service{s: s, first: first}
 	wait := openWait
 	if s.Recover != nil {
 		wait = recoverWait
@@ -163,18 +164,18 @@ func (s *sandbox) run(ctx context.Context, opened func(*Info) error) error {
 	cancel()
 	switch {
 	case ctx.Err() != nil:
-		return running.stop()
+		return running.stop(nil)
 	case err != nil:
-		return errors.Join(s.explain(err), running.stop())
+		return running.stop(running.explain(err))
 	}
 	info, err := s.info(running, bundleJSON, time.Since(began))
 	if err == nil {
 		err = opened(info)
 	}
 	if err != nil {
-		return errors.Join(err, running.stop())
+		return running.stop(err)
 	}
-	return errors.Join(s.wait(ctx, running, bundleJSON), running.stop())
+	return running.stop(s.wait(ctx, running, bundleJSON))
 }
 
 // wait returns when ctx ends, or with an error when the node ends by itself.
@@ -185,25 +186,21 @@ func (s *sandbox) wait(ctx context.Context, r *service, deployed []byte) error {
 		if err != nil {
 			return err
 		}
-		return errors.Join(w.run(ctx, r), w.close())
+		return errors.Join(w.run(ctx, r), w.files.Close())
 	}
 	select {
 	case <-ctx.Done():
 		return nil
-	case err := <-r.ended:
-		return s.explain(r.ending(err))
+	case <-r.first.Done():
+		return r.explain(r.first.Err())
 	}
 }
 
 // explain shows the end of the node's log with an error, since a temporary
 // directory is gone in a moment.
-func (s *sandbox) explain(err error) error {
+func (r *service) explain(err error) error {
 	const shown = 2048 // bytes
-	b, rerr := os.ReadFile(s.logFile(0))
-	if rerr != nil {
-		return err
-	}
-	fmt.Fprintf(s.Messages, "last lines of the node's log:\n%s\n", b[max(len(b)-shown, 0):])
+	fmt.Fprintf(r.s.Messages, "last lines of the node's log:\n%s\n", r.first.LogTail(shown))
 	return err
 }
 

@@ -7,16 +7,15 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
-	"net/http"
-	"net/url"
 	"os"
+	"path/filepath"
 	"strings"
 	"sync"
 
-	"synod"
 	"synod/client"
 	"synod/internal/base/hint"
 	"synod/internal/crypto/identity"
+	"synod/internal/lab/launcher"
 	"synod/internal/node"
 	"synod/internal/node/config"
 	"synod/internal/node/logfmt"
@@ -65,299 +64,182 @@ func (s *sandbox) prepare(ctx context.Context) ([]byte, error) {
 			return nil, fmt.Errorf("write constitution and member data: %w", err)
 		}
 	}
-	if err := writeZone(s.path("node_data.json"), zones[0]); err != nil {
-		return nil, err
-	}
-	return bundleJSON, writeConfig(s.path("node.json"), s.complete(s.config(0)))
+	return bundleJSON, writeZone(s.path(nodeDataFile), zones[0])
 }
 
-func writeConfig(name string, cfg object) error {
-	text, err := json.MarshalIndent(cfg, "", "  ")
-	if err != nil {
-		return fmt.Errorf("encode configuration: %w", err)
-	}
-	if err := os.WriteFile(name, append(text, '\n'), 0o644); err != nil { //nolint:gosec // no secret
-		return fmt.Errorf("write configuration: %w", err)
-	}
-	return nil
-}
+const nodeDataFile = "node_data.json"
 
 // joinInterface is the interface where the sandbox's other nodes join, wherever it
 // listens for clients: they are trusted there without members.
 const joinInterface = "joins"
 
-// config is the i-th node's configuration before Settings, as a file of its own would say it. Paths
-// are absolute, so that the same file runs the node by hand.
-func (s *sandbox) config(i int) object {
+// config is the i-th node's configuration before Settings. The node runs in dir. Paths are absolute, so
+// that the same file runs the node by hand.
+func (s *sandbox) config(i int, dir string, command object) launcher.Config {
 	protocol := config.AppHTTP1
 	if s.HTTP2 {
 		protocol = config.AppHTTP2
 	}
-	return s.address(i).applyTo(object{
-		"node_data_json_file": s.path("node_data.json"),
-		"network": object{
-			"node_to_node_interface": object{"bind_address": "127.0.0.1:0"},
-			"rpc_interfaces": object{
-				"main": object{
-					"app_protocol":       protocol,
-					"http_configuration": object{"max_body_size": "64MB"}, // a bundle is one request
-				},
-				joinInterface: object{"bind_address": "127.0.0.1:0", "accepted_endpoints": []string{"/node/.*"}},
-			},
-		},
-		"node_certificate": object{"initial_validity_days": certificateDays},
-		"command":          s.command(),
-		"ledger":           object{"directory": s.storage(i, "ledger")},
-		"snapshots":        object{"directory": s.storage(i, "snapshots")},
-		"output_files": object{
-			"node_certificate_file":     s.path("node_cert.pem"),
-			"pid_file":                  s.path("node.pid"),
-			"rpc_addresses_file":        s.path("rpc_addresses.json"),
-			"node_to_node_address_file": s.path("node_address.json"),
-			// Nothing is there unless members allow it.
-			"sealed_ledger_secret_location": s.path("sealed"),
-		},
-	})
+	cfg := launcher.NewConfig(command)
+	cfg.Set("node_data_json_file", filepath.Join(dir, nodeDataFile))
+	cfg.Set(ClientInterface+".app_protocol", protocol)
+	cfg.Set(ClientInterface+".http_configuration.max_body_size", "64MB") // a bundle is one request
+	cfg.Set("network.rpc_interfaces."+joinInterface, object{"bind_address": launcher.FreeAddress, "accepted_endpoints": []string{"/node/.*"}})
+	cfg.Set("node_certificate.initial_validity_days", certificateDays)
+	cfg.Set("ledger.directory", s.storage(i, "ledger"))
+	cfg.Set("snapshots.directory", s.storage(i, "snapshots"))
+	cfg.Set("output_files", object{"pid_file": filepath.Join(dir, launcher.PIDFile), "rpc_addresses_file": filepath.Join(dir, launcher.AddressesFile)})
+	s.address(i).applyTo(cfg)
+	return cfg
 }
 
-// command is how the first node starts.
-func (s *sandbox) command() object {
-	how := object{"initial_service_certificate_validity_days": certificateDays}
+// firstConfig is the whole configuration of the first node.
+func (s *sandbox) firstConfig() launcher.Config {
+	var cfg launcher.Config
 	if s.Recover != nil {
-		how["previous_service_identity_file"] = s.path(predecessorFile)
-		return object{"type": "Recover", "service_certificate_file": s.path("service_cert.pem"), "recover": how}
+		cfg = s.config(0, s.dir, launcher.RecoverCommand(s.path(predecessorFile)))
+		cfg.Set("command.recover.initial_service_certificate_validity_days", certificateDays)
+	} else {
+		var members []object
+		for i := range s.Members {
+			members = append(members, s.memberConfig(i))
+		}
+		cfg = s.config(0, s.dir, launcher.StartCommand(s.path("constitution.js"), members...))
+		cfg.Set("command.start.initial_service_certificate_validity_days", certificateDays)
+		cfg.Set("command.start.service_configuration.recovery_threshold", s.Roles.threshold())
 	}
-	members := []object{}
-	for i := range s.Members {
-		members = append(members, s.memberConfig(i))
-	}
-	how["members"], how["constitution_files"] = members, []string{s.path("constitution.js")}
-	how["service_configuration"] = object{"recovery_threshold": s.Roles.threshold()}
-	return object{"type": "Start", "service_certificate_file": s.path("service_cert.pem"), "start": how}
+	cfg.Set("command.service_certificate_file", s.path(launcher.CertificateFile))
+	cfg.Set("output_files.node_certificate_file", s.path("node_cert.pem"))
+	cfg.Set("output_files.node_to_node_address_file", s.path(launcher.PeerAddressFile))
+	cfg.Set("output_files.sealed_ledger_secret_location", s.path("sealed")) // nothing is there unless members allow it
+	s.complete(cfg)
+	return cfg
 }
 
 // service is a running sandbox: its first node and the others.
 type service struct {
 	s           *sandbox
+	first       *launcher.Node
 	url         string // of the first node
-	joins       string // address where other nodes join
 	certificate []byte // of the service, PEM
-	cancel      context.CancelFunc
-	ended       chan error // gets the first node's result, once
-	log         *os.File
-	others      []*Node
+	members     *launcher.Consortium
+	others      []*launcher.Node
+	described   []*Node // others, as Info shows them
 }
 
 // start starts the first node in the sandbox's directory, since a node writes some files where
 // it runs.
-func (s *sandbox) start(ctx context.Context) (*service, error) {
+func (s *sandbox) start() (*launcher.Node, error) {
 	if err := os.Chdir(s.dir); err != nil {
 		return nil, fmt.Errorf("enter directory: %w", err)
 	}
-	file, err := os.OpenFile(s.logFile(0), os.O_RDWR|os.O_CREATE|os.O_TRUNC, 0o644)
-	if err != nil {
-		return nil, fmt.Errorf("make log: %w", err)
-	}
-	// Ctrl-C ends this command's context; the node is stopped by stop, in order.
-	running, cancel := context.WithCancel(context.WithoutCancel(ctx))
-	r := &service{s: s, cancel: cancel, ended: make(chan error, 1), log: file}
 	if s.native {
-		err = r.startBinary(ctx, running)
-	} else {
-		err = r.startNode(running)
+		return launcher.Start(s.dir, s.firstConfig(), s.processOptions(0))
 	}
+	return s.startInProcess()
+}
+
+// startInProcess starts the first node in this process, where the output of its scripts can be shown.
+func (s *sandbox) startInProcess() (*launcher.Node, error) {
+	level, err := logfmt.ParseLevel(s.LogLevel)
 	if err != nil {
-		_ = r.stop() // the first error is the reason
+		return nil, fmt.Errorf("--log-level: %w", err)
+	}
+	if err := s.firstConfig().Write(s.dir); err != nil {
 		return nil, err
 	}
-	return r, nil
+	cfg, err := config.Load(s.path(launcher.ConfigFile), 0)
+	if err != nil {
+		return nil, err
+	}
+	file, err := launcher.OpenLog(s.logFile(0))
+	if err != nil {
+		return nil, err
+	}
+	log := slog.New(&scriptLog{Handler: logfmt.New(file, logfmt.Options{Level: level, Format: logfmt.Format(cfg.Logging.Format)}), s: s})
+	n, err := node.Start(node.Options{Config: cfg, Logger: log, Version: s.Version, Machine: tee.Virtual()})
+	if err != nil {
+		_ = file.Close() // the first error is the reason
+		return nil, hint.Add(err, "if another service runs at "+s.Addresses[0]+", pass another --address")
+	}
+	return launcher.Go(s.dir, file.Name(), func(ctx context.Context) error { return errors.Join(n.Run(ctx), file.Close()) }), nil
 }
 
-// startNode starts the first node in this process.
-func (r *service) startNode(running context.Context) (err error) {
-	defer func() {
-		if err != nil {
-			r.ended <- err
-		}
-	}()
-	level, err := logfmt.ParseLevel(r.s.LogLevel)
-	if err != nil {
-		return fmt.Errorf("--log-level: %w", err)
+// stop stops all nodes, and returns cause together with a failure of the node in this process. Nodes in
+// other processes may fail, because users kill them to see what happens.
+func (r *service) stop(cause error) error {
+	if r.members != nil {
+		r.members.Client.Close()
 	}
-	cfg, err := config.Load(r.s.path("node.json"), 0)
-	if err != nil {
-		return err
+	_ = launcher.StopAll(r.others)
+	err := r.first.Stop()
+	if r.s.native || errors.Is(cause, launcher.ErrEnded) {
+		return cause
 	}
-	log := slog.New(&scriptLog{Handler: logfmt.New(r.log, logfmt.Options{Level: level, Format: logfmt.Format(cfg.Logging.Format)}), s: r.s})
-	n, err := node.Start(node.Options{Config: cfg, Logger: log, Version: r.s.Version, Machine: tee.Virtual()})
-	if err != nil {
-		return hint.Add(err, "if another service runs at "+r.s.Addresses[0]+", pass another --address")
-	}
-	r.url, r.joins, r.certificate = urlOf(n.Address("main")), n.Address(joinInterface), []byte(n.ServiceCertificate())
-	// Goroutine: runs the node. service.stop ends it, and waits.
-	go func() { r.ended <- n.Run(running) }()
-	return nil
-}
-
-func (r *service) stop() error {
-	err := r.stopOthers()
-	r.cancel()
-	return errors.Join(err, <-r.ended, r.log.Close())
-}
-
-// ending is the error for a node that ended before stop was called. It puts the result back
-// for stop.
-func (r *service) ending(err error) error {
-	r.ended <- err
-	return fmt.Errorf("the node ended unexpectedly: %w", err)
+	return errors.Join(cause, err)
 }
 
 // open takes the service from its first transaction until all nodes serve the application.
 func (r *service) open(ctx context.Context, bundleJSON []byte) error {
-	c, members, err := r.asMembers()
+	err := r.connect(ctx)
 	if err != nil {
 		return err
 	}
-	defer c.Close()
+	defer r.members.Client.Close() // an idle connection would count against the limits of sessions
 	if r.s.Recover != nil {
-		err = r.recover(ctx, c, members)
+		err = r.recover(ctx)
 	} else {
-		err = r.create(ctx, c, members, bundleJSON)
+		err = r.create(ctx, bundleJSON)
 	}
 	if err != nil {
 		return err
 	}
-	for _, address := range r.urls() {
-		if err := r.await(ctx, address, "/node/ready/app"); err != nil {
-			return err
+	for _, n := range append([]*launcher.Node{r.first}, r.others...) {
+		if err := n.Ready(ctx, launcher.ReadyForUsers); err != nil {
+			return fmt.Errorf("wait for the service to open: %w", err)
 		}
 	}
 	return nil
 }
 
+// connect waits until the first node listens, and connects the members to it.
+func (r *service) connect(ctx context.Context) (err error) {
+	if r.certificate, err = r.first.ServiceCertificate(ctx); err != nil {
+		return err
+	}
+	if r.url, err = r.first.URL(ctx); err != nil {
+		return err
+	}
+	c, err := launcher.Dial(r.url, r.certificate)
+	if err != nil {
+		return err
+	}
+	var names []string
+	for i := range r.s.Members {
+		names = append(names, r.s.path(memberName(i)))
+	}
+	r.members, err = launcher.NewConsortium(c, names...)
+	return err
+}
+
 // create opens a new service: the members acknowledge its state, then one proposal adds the
 // users, deploys the application and opens the service.
-func (r *service) create(ctx context.Context, c *client.Client, members []*client.Member, bundleJSON []byte) error {
-	if err := r.activate(ctx, members); err != nil {
+func (r *service) create(ctx context.Context, bundleJSON []byte) error {
+	if err := r.members.Activate(ctx, r.first); err != nil {
 		return err
 	}
 	if err := r.join(ctx); err != nil {
 		return err
 	}
-	body, err := r.firstProposal(bundleJSON)
-	if err == nil {
-		_, err = pass(ctx, c, members, body)
-	}
-	return err
-}
-
-// urls returns the addresses of all nodes.
-func (r *service) urls() []string {
-	all := []string{r.url}
-	for _, o := range r.others {
-		all = append(all, o.URL)
-	}
-	return all
-}
-
-// await asks a node for a path until it responds with success.
-func (r *service) await(ctx context.Context, address, path string) error {
-	c, err := client.Dial(address, client.WithServiceCertificate(r.certificate), client.WithoutProxy())
+	actions, err := r.firstProposal(bundleJSON)
 	if err != nil {
 		return err
 	}
-	defer c.Close()
-	for {
-		if _, err := c.Get(ctx, path, nil); err == nil {
-			return nil
-		}
-		if err := r.look(ctx); err != nil {
-			return fmt.Errorf("wait for the service to open: %w", err)
-		}
-	}
+	_, err = r.members.Commit(ctx, actions...)
+	return err
 }
 
-// asMembers returns a connection and the members on it.
-func (r *service) asMembers() (*client.Client, []*client.Member, error) {
-	c, err := client.Dial(r.url, client.WithServiceCertificate(r.certificate), client.WithoutProxy())
-	if err != nil {
-		return nil, nil, err
-	}
-	members := make([]*client.Member, r.s.Members)
-	for i := range members {
-		signer, err := loadMember(r.s.path(memberName(i)))
-		if err != nil {
-			c.Close()
-			return nil, nil, err
-		}
-		members[i] = client.NewMember(c, signer)
-	}
-	return c, members, nil
-}
-
-func loadMember(name string) (*client.KeySigner, error) {
-	cert, key, err := keyfile.Read(name)
-	if err != nil {
-		return nil, err
-	}
-	return client.NewKeySigner(cert, key)
-}
-
-// pass proposes as the first member and has the members vote until the proposal is accepted
-// and committed.
-func pass(ctx context.Context, c *client.Client, members []*client.Member, body []byte) (*client.Proposal, error) {
-	p, err := members[0].Propose(ctx, body)
-	for i := 0; err == nil && p.State == client.ProposalOpen && i < len(members); i++ {
-		p, err = members[i].Vote(ctx, p.ID, client.BallotFor)
-	}
-	if err == nil {
-		err = c.WaitCommitted(ctx, p.TxID)
-	}
-	switch {
-	case err != nil:
-		return nil, err
-	case p.State == client.ProposalAccepted:
-		return p, nil
-	case p.Failure != nil:
-		return nil, fmt.Errorf("proposal %s is %s: %s", p.ID, p.State, p.Failure.Reason)
-	}
-	return nil, fmt.Errorf("proposal %s is %s after all members have voted", p.ID, p.State)
-}
-
-// activate activates every member. Until the node has its certificate, and
-// until there is a first signature to acknowledge, it tries again.
-func (r *service) activate(ctx context.Context, members []*client.Member) error {
-	for {
-		_, err := members[0].Activate(ctx)
-		if err == nil {
-			break
-		}
-		if !starting(err) {
-			return err
-		}
-		if failed := r.look(ctx); failed != nil {
-			return fmt.Errorf("activate %s: %w: %w", memberName(0), failed, err)
-		}
-	}
-	var tasks sync.WaitGroup
-	errs := make([]error, len(members))
-	for i := 1; i < len(members); i++ {
-		// Goroutines: one for each member. The caller waits.
-		tasks.Go(func() { _, errs[i] = members[i].Activate(ctx) })
-	}
-	tasks.Wait()
-	return errors.Join(errs...)
-}
-
-// starting reports whether a request failed because the node is not ready for it yet.
-func starting(err error) bool {
-	if refused, ok := errors.AsType[*synod.Error](err); ok {
-		return refused.Status == http.StatusInternalServerError || refused.Code == synod.CodeFrontendNotOpen
-	}
-	return errors.As(err, new(*client.UnansweredError)) || errors.As(err, new(*url.Error))
-}
-
-func (r *service) firstProposal(bundleJSON []byte) ([]byte, error) {
+func (r *service) firstProposal(bundleJSON []byte) ([]client.Action, error) {
 	var actions []client.Action
 	for i := range r.s.Users {
 		cert, err := os.ReadFile(r.s.path(userName(i) + "_cert.pem"))
@@ -391,10 +273,7 @@ func (r *service) firstProposal(bundleJSON []byte) ([]byte, error) {
 			"log_exception_details": true, "return_exception_details": true,
 		}})
 	}
-	actions = append(actions, client.Action{Name: "transition_service_to_open", Args: map[string]any{
-		"next_service_identity": string(r.certificate),
-	}})
-	return client.ProposalBody(actions...)
+	return append(actions, launcher.OpenAction(r.certificate, nil)), nil
 }
 
 // deployment is the action that deploys a bundle.

@@ -5,11 +5,11 @@ import (
 	"fmt"
 	"io"
 	"maps"
-	"net/netip"
 	"slices"
 	"strings"
 
 	"synod/internal/base/textfile"
+	"synod/internal/lab/launcher"
 	"synod/internal/node/config"
 )
 
@@ -22,20 +22,11 @@ const ClientInterface = "network.rpc_interfaces.main"
 // with dots, such as "ledger.chunk_size". Lists and objects are []any and map[string]any.
 type Settings map[string]any
 
-// applyTo sets the keys in a configuration.
-func (s Settings) applyTo(cfg object) object {
+// applyTo sets the keys in a configuration. The order puts an object before the keys inside it.
+func (s Settings) applyTo(cfg launcher.Config) {
 	for _, path := range slices.Sorted(maps.Keys(s)) {
-		keys, at := strings.Split(path, "."), cfg
-		for _, key := range keys[:len(keys)-1] {
-			next := object{}
-			if old, ok := at[key].(object); ok {
-				next = maps.Clone(old) // it can be a value of s
-			}
-			at[key], at = next, next
-		}
-		at[keys[len(keys)-1]] = s[path]
+		cfg.Set(path, s[path])
 	}
-	return cfg
 }
 
 // ReadSettings reads a node's configuration file of any release. It leaves out the command and the
@@ -85,7 +76,7 @@ func ReadSettings(file string, warnings io.Writer) (Settings, error) {
 
 // address returns the settings for the address of the i-th node.
 func (s *sandbox) address(i int) Settings {
-	text := "127.0.0.1:0"
+	text := launcher.FreeAddress
 	if i < len(s.Addresses) {
 		text = s.Addresses[i]
 	}
@@ -95,18 +86,10 @@ func (s *sandbox) address(i int) Settings {
 
 // complete applies Settings to a node's configuration. The certificate keeps the address at which
 // the sandbox itself reaches the node.
-func (s *sandbox) complete(cfg object) object {
-	certificate := s.Settings.applyTo(cfg)["node_certificate"].(object)
-	if names, _ := certificate["subject_alt_names"].([]any); len(names) > 0 {
-		certificate["subject_alt_names"] = append(slices.Clip(names), "iPAddress:127.0.0.1")
+func (s *sandbox) complete(cfg launcher.Config) {
+	const key = "node_certificate.subject_alt_names"
+	s.Settings.applyTo(cfg)
+	if names, _ := cfg.Get(key).([]any); len(names) > 0 {
+		cfg.Set(key, append(slices.Clip(names), "iPAddress:127.0.0.1"))
 	}
-	return cfg
-}
-
-// urlOf returns the URL of a bound address for clients on this machine.
-func urlOf(bound string) string {
-	if a, err := netip.ParseAddrPort(bound); err == nil && a.Addr().IsUnspecified() {
-		return fmt.Sprintf("https://127.0.0.1:%d", a.Port())
-	}
-	return "https://" + bound
 }

@@ -14,7 +14,7 @@ import (
 
 	"github.com/fsnotify/fsnotify"
 
-	"synod/client"
+	"synod/internal/lab/launcher"
 )
 
 const (
@@ -30,8 +30,7 @@ type watcher struct {
 	s       *sandbox
 	root    string // absolute path of the application
 	files   *fsnotify.Watcher
-	client  *client.Client
-	members []*client.Member
+	members *launcher.Consortium
 	bundle  []byte // what is deployed
 	failed  bool   // the last change is not served, and its author was told so
 }
@@ -42,7 +41,7 @@ func (s *sandbox) newWatcher(r *service, deployed []byte) (*watcher, error) {
 	if err != nil {
 		return nil, fmt.Errorf("watch sources: %w", err)
 	}
-	w := &watcher{s: s, files: files, bundle: deployed}
+	w := &watcher{s: s, files: files, members: r.members, bundle: deployed}
 	if w.root, err = filepath.Abs(s.App); err == nil {
 		err = files.Add(w.root)
 	}
@@ -52,15 +51,7 @@ func (s *sandbox) newWatcher(r *service, deployed []byte) (*watcher, error) {
 	if err := w.add(filepath.Join(w.root, "src")); err != nil {
 		return nil, errors.Join(err, files.Close())
 	}
-	if w.client, w.members, err = r.asMembers(); err != nil {
-		return nil, errors.Join(err, files.Close())
-	}
 	return w, nil
-}
-
-func (w *watcher) close() error {
-	w.client.Close()
-	return w.files.Close()
 }
 
 // add watches a directory and those below it: the operating system reports only
@@ -151,8 +142,8 @@ func (w *watcher) run(ctx context.Context, r *service) error {
 		select {
 		case <-ctx.Done():
 			return nil
-		case err := <-r.ended:
-			return w.s.explain(r.ending(err))
+		case <-r.first.Done():
+			return r.explain(r.first.Err())
 		case e := <-w.files.Events:
 			if !w.concerns(e) {
 				continue
@@ -191,13 +182,9 @@ func (w *watcher) redeploy(ctx context.Context, saved time.Time) error {
 	if err := w.s.load(ctx, text); err != nil {
 		return err
 	}
-	body, err := client.ProposalBody(deployment(text))
-	if err != nil {
-		return err
-	}
 	ctx, cancel := context.WithTimeout(ctx, deployWait)
 	defer cancel()
-	p, err := pass(ctx, w.client, w.members, body)
+	p, err := w.members.Commit(ctx, deployment(text))
 	if err != nil {
 		return err
 	}
