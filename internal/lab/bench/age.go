@@ -14,6 +14,8 @@ import (
 	"synod"
 	"synod/client"
 	"synod/internal/base/ctxtime"
+	"synod/internal/lab/launcher"
+	"synod/internal/store/keyfile"
 )
 
 const (
@@ -121,7 +123,7 @@ func (s *Suite) fillAged(ctx context.Context, to Target, n int, lone bool) (writ
 
 // aged fills a service and measures it.
 func (s *Suite) aged(ctx context.Context, c AgeCase) error {
-	plan := Plan{Binary: "logging", Nodes: 1, Patience: patienceFor(c.Writes), Config: map[string]any{"ledger": map[string]any{"fetch_missing_files": true}}}
+	plan := Plan{Binary: "logging", Nodes: 1, Patience: patienceFor(c.Writes), Config: map[string]any{"ledger.fetch_missing_files": true}}
 	s.subject = fmt.Sprintf("%d writes in batches", c.Writes)
 	switch c.Kind {
 	case "managed":
@@ -250,7 +252,7 @@ func (a *age) joinFrom(ctx context.Context, source string, snapshot bool) error 
 		return err
 	}
 	d, err := timed(n.PID, func() error {
-		if err := a.service.trust(ctx); err != nil {
+		if err := a.service.trust(ctx, n); err != nil {
 			return err
 		}
 		if err := a.service.serving(ctx, n); err != nil {
@@ -269,7 +271,8 @@ func (a *age) joinFrom(ctx context.Context, source string, snapshot bool) error 
 		return err
 	}
 	a.pass("then its index", d)
-	return errors.Join(n.Kill(), os.RemoveAll(n.Dir))
+	n.process.Kill()
+	return os.RemoveAll(n.Dir)
 }
 
 func (a *age) recover(ctx context.Context) error {
@@ -300,8 +303,11 @@ func (a *age) recover(ctx context.Context) error {
 
 // readFeed reads the first events of the feed of public records.
 func (s *Service) readFeed(ctx context.Context, events int) error {
-	auditor, err := client.Dial("https://"+s.Nodes[0].Address, client.WithServiceCertificate(s.cert),
-		client.WithClientCertificate([]byte(s.auditor.CertPEM), []byte(s.auditor.KeyPEM)))
+	cert, key, err := keyfile.Read(s.lab.MemberNames[0])
+	if err != nil {
+		return err
+	}
+	auditor, err := launcher.Dial("https://"+s.Nodes[0].Address, s.lab.Certificate, client.WithClientCertificate(cert, key))
 	if err != nil {
 		return err
 	}

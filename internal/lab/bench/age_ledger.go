@@ -73,7 +73,7 @@ func (l *oldLedger) grow(ctx context.Context, count int) error {
 	}
 	size, sizeErr := bytesBelow(n.Ledger())
 	var m nodewire.Metrics
-	_, err = l.service.client.Get(ctx, "/node/metrics", &m)
+	_, err = l.service.lab.Client.Get(ctx, "/node/metrics", &m)
 	l.note("filling", n, map[string]float64{
 		"requests_per_s": float64(count) / d.took.Seconds(), "cpu_us_per_request": micros(d.cpu) / float64(count),
 		"ledger_mb": mb(size), "signatures": float64(m.Synod.Signatures),
@@ -149,7 +149,7 @@ func (l *oldLedger) join(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if err := l.service.trust(ctx); err != nil {
+	if err := l.service.trust(ctx, n); err != nil {
 		return err
 	}
 	if err := l.service.serving(ctx, n); err != nil {

@@ -76,16 +76,16 @@ func (s *Suite) measureBusy(ctx context.Context) error {
 		}
 		for range busyProposals {
 			var p *client.Proposal
-			if err := timed("proposal", func() (err error) { p, err = service.members[0].Propose(ctx, body); return err }); err != nil {
+			if err := timed("proposal", func() (err error) { p, err = service.lab.Members[0].Propose(ctx, body); return err }); err != nil {
 				return err
 			}
 			for i := 0; p.State == client.ProposalOpen; i++ {
-				if err := timed("vote", func() (err error) { p, err = service.members[i].Vote(ctx, p.ID, client.BallotFor); return err }); err != nil {
+				if err := timed("vote", func() (err error) { p, err = service.lab.Members[i].Vote(ctx, p.ID, client.BallotFor); return err }); err != nil {
 					return err
 				}
 			}
 			for _, path := range []string{"/node/state", "/node/ready/gov"} {
-				if err := timed(path, func() error { _, err := service.client.Get(ctx, path, nil); return err }); err != nil {
+				if err := timed(path, func() error { _, err := service.lab.Client.Get(ctx, path, nil); return err }); err != nil {
 					return err
 				}
 			}

@@ -72,8 +72,8 @@ func (s *Suite) measureCCF(ctx context.Context) error {
 }
 
 func (s *Suite) compare(ctx context.Context, ours, ccf *Service) error {
-	for _, service := range []*Service{ours, ccf} { // reads need all keys, however short the writes are
-		if _, err := s.run(ctx, Load{Connections: 64, Each: 100, Request: post}, service); err != nil {
+	for _, service := range []*Service{ours, ccf} {
+		if err := s.writeKeys(ctx, service); err != nil {
 			return err
 		}
 	}

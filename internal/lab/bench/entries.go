@@ -175,7 +175,7 @@ func (e *entries) verify(body []byte, want writtenEntry) error {
 	if err := json.Unmarshal(body, &proof); err != nil {
 		return fmt.Errorf("the receipt of %s: %w", want.id, err)
 	}
-	got, err := proof.Verify(receipt.Options{ServiceCert: e.service.cert})
+	got, err := proof.Verify(receipt.Options{ServiceCert: e.service.lab.Certificate})
 	if err != nil {
 		return fmt.Errorf("the receipt of %s: %w", want.id, err)
 	}

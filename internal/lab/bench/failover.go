@@ -65,9 +65,7 @@ func loseThePrimary(ctx context.Context, service *Service) (failover, error) {
 		return failover{}, err
 	}
 	start := time.Now()
-	if err := service.Nodes[0].Kill(); err != nil {
-		return failover{}, err
-	}
+	service.Nodes[0].process.Kill()
 	var (
 		f    failover
 		mu   sync.Mutex // guards f and errs

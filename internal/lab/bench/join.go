@@ -117,7 +117,7 @@ func (s *Suite) catchUp(ctx context.Context, service *Service, snapshot bool) er
 	if err != nil {
 		return err
 	}
-	if err := service.trust(ctx); err != nil {
+	if err := service.trust(ctx, n); err != nil {
 		return err
 	}
 	trusted := time.Now()
@@ -143,22 +143,4 @@ func (s *Suite) catchUp(ctx context.Context, service *Service, snapshot bool) er
 	}
 	s.printf("; RSS %.0f MB\n", mb(residentBytes(n.PID)))
 	return nil
-}
-
-// trust has members vote for the node that waits.
-func (s *Service) trust(ctx context.Context) error {
-	var pending []string
-	err := s.poll(ctx, func() (err error) {
-		pending, err = s.nodes(ctx, "Pending")
-		if err == nil && len(pending) == 0 {
-			err = errors.New("no node asks to join")
-		}
-		return err
-	})
-	if err != nil {
-		return err
-	}
-	return s.pass(ctx, client.Action{Name: "transition_node_to_trusted", Args: map[string]any{
-		"node_id": pending[0], "valid_from": time.Now().UTC().Format("060102150405Z"),
-	}})
 }

@@ -113,15 +113,13 @@ func (m *network) open(ctx context.Context) error {
 
 // pin makes the user trust the service's present certificate.
 func (m *network) pin() error {
-	text, readErr := os.ReadFile(filepath.Join(m.dir, "age", "service_cert.pem"))
-	service, certErr := identity.ParseCertPEM(text)
-	pair, err := tls.X509KeyPair([]byte(m.user.CertPEM), []byte(m.user.KeyPEM))
-	if err := errors.Join(readErr, certErr, err); err != nil {
+	certificate, err := os.ReadFile(filepath.Join(m.dir, "age", "service_cert.pem"))
+	if err != nil {
 		return err
 	}
-	m.endpoint = Target{Address: strings.TrimPrefix(m.url, "https://"), TLS: transport.Pinned(service)}
-	m.endpoint.TLS.Certificates = []tls.Certificate{pair}
-	return nil
+	m.endpoint.Address = strings.TrimPrefix(m.url, "https://")
+	m.endpoint.TLS, err = userTLS(m.user, certificate)
+	return err
 }
 
 type managedNode struct {

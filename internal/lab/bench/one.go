@@ -42,6 +42,9 @@ func (s *Suite) measureOne(ctx context.Context) error {
 
 // loads measures writes and reads on the primary, with 1, 16 and 64 connections.
 func (s *Suite) loads(ctx context.Context, service *Service, g goal) error {
+	if err := s.writeKeys(ctx, service); err != nil {
+		return err
+	}
 	t := newTable(s.Out)
 	for _, kind := range []string{"write", "read"} {
 		for _, connections := range []int{1, 16, 64} {
@@ -60,6 +63,13 @@ func (s *Suite) loads(ctx context.Context, service *Service, g goal) error {
 		}
 	}
 	return t.Flush()
+}
+
+// writeKeys writes each key that get can ask for. A timed load of writes is not enough: on a busy
+// machine it ends before it has reached them all, and a read then fails with 404.
+func (s *Suite) writeKeys(ctx context.Context, service *Service) error {
+	_, err := s.run(ctx, Load{Connections: 64, Each: 100, Request: post}, service)
+	return err
 }
 
 func newTable(out interface{ Write([]byte) (int, error) }) *tabwriter.Writer {

@@ -2,13 +2,10 @@ package bench
 
 import (
 	"context"
-	"errors"
 	"fmt"
-	"os"
-	"path/filepath"
 	"time"
 
-	"synod/client"
+	"synod/internal/lab/launcher"
 )
 
 // measureRecovery fills a service of one node, loses it, and recovers it from its
@@ -72,82 +69,28 @@ type recovered struct{ public, private step }
 // recover stops the node and recovers the service from its ledger.
 func (s *Service) recover(ctx context.Context) (r recovered, err error) {
 	old := s.Nodes[0]
-	if err := s.Stop(); err != nil {
+	if err := s.Stop(); err != nil { // before the clock starts
 		return r, err
 	}
-	previous := s.cert
-	file := filepath.Join(s.plan.Dir, "previous.pem")
-	if err := os.WriteFile(file, previous, 0o600); err != nil {
-		return r, err
-	}
-	s.Nodes = s.Nodes[:0]
-	s.ledger = old.Ledger()
-	began := time.Now()
-	n, err := s.start(ctx, map[string]any{
-		"type": "Recover", "service_certificate_file": "service_cert.pem",
-		"recover": map[string]any{"previous_service_identity_file": file},
+	s.Nodes = nil
+	began, cpu := time.Now(), time.Duration(0)
+	n, err := s.add(ctx, func(ctx context.Context, changes ...launcher.Change) (*launcher.Node, error) {
+		return s.lab.Recover(ctx, old.Ledger(), changes...)
 	})
 	if err != nil {
 		return r, err
 	}
-	measured := func(since time.Time, cpu time.Duration) step {
-		return step{time.Since(since), cpuTime(n.PID) - cpu, residentBytes(n.PID)}
-	}
-	if err := s.reach(ctx, n); err != nil {
+	measured := func() step { return step{time.Since(began), cpuTime(n.PID) - cpu, residentBytes(n.PID)} }
+	r.public = measured()
+	if err := s.pass(ctx, launcher.OpenAction(s.lab.Certificate, s.lab.Previous)); err != nil {
 		return r, err
 	}
-	if err := s.wait(ctx, "/node/state", "state", "PartOfPublicNetwork"); err != nil {
+	if err := s.lab.SubmitShares(ctx, func() { began, cpu = time.Now(), cpuTime(n.PID) }); err != nil {
 		return r, err
 	}
-	r.public = measured(began, 0)
-	s.members = nil
-	for _, signer := range s.signers {
-		s.members = append(s.members, client.NewMember(s.client, signer))
-	}
-	if err := poll(ctx, func() error { _, err := s.client.Get(ctx, "/node/ready/gov", nil); return err }); err != nil {
+	if err := s.serving(ctx, n); err != nil {
 		return r, err
 	}
-	if err := s.pass(ctx, client.Action{Name: "transition_service_to_open", Args: map[string]any{
-		"previous_service_identity": string(previous), "next_service_identity": string(s.cert),
-	}}); err != nil {
-		return r, err
-	}
-	cpu := cpuTime(n.PID)
-	for i, m := range s.members {
-		encrypted, err := s.client.EncryptedShare(ctx, m.ID())
-		if err != nil {
-			return r, err
-		}
-		share, err := client.DecryptShare([]byte(s.encryption[i]), encrypted)
-		if err != nil {
-			return r, err
-		}
-		began, cpu = time.Now(), cpuTime(n.PID)
-		reply, err := m.SubmitShare(ctx, share)
-		if err != nil {
-			return r, err
-		}
-		if reply.Enough() {
-			break
-		}
-	}
-	if err := s.wait(ctx, "/node/network", "service_status", "Open"); err != nil {
-		return r, err
-	}
-	r.private = measured(began, cpu)
+	r.private = measured()
 	return r, nil
-}
-
-// wait waits until a field of a response of the first node has a value.
-func (s *Service) wait(ctx context.Context, path, field, want string) error {
-	return s.poll(ctx, func() error {
-		var reply map[string]any
-		if _, err := s.client.Get(ctx, path, &reply); err != nil {
-			return err
-		}
-		if reply[field] != want {
-			return errors.New(path + ": " + field + " is not " + want)
-		}
-		return nil
-	})
 }

@@ -168,10 +168,10 @@ func (s *Suite) beside(ctx context.Context, service *Service, of string, clients
 	var slowest time.Duration
 	for loaded.Err() == nil {
 		start := time.Now()
-		if _, err := service.members[0].Propose(ctx, body); err != nil {
+		if _, err := service.lab.Members[0].Propose(ctx, body); err != nil {
 			return fmt.Errorf("a proposal: %w", err)
 		}
-		if _, err := service.client.Get(ctx, "/node/network", nil); err != nil {
+		if _, err := service.lab.Client.Get(ctx, "/node/network", nil); err != nil {
 			return err
 		}
 		slowest = max(slowest, time.Since(start))

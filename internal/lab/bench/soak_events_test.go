@@ -14,7 +14,6 @@ import (
 	"slices"
 	"strconv"
 	"sync/atomic"
-	"syscall"
 	"time"
 
 	"synod/client"
@@ -79,7 +78,7 @@ func (s *soak) changeMembers() {
 	_, public, err := identity.NewEncryptionKey()
 	s.must(err)
 	s.decide("set_member", object{"cert": m.CertPEM, "encryption_pub_key": public})
-	_, err = client.NewMember(s.client, signer).Activate(s.t.Context())
+	_, err = client.NewMember(s.lab.Client, signer).Activate(s.t.Context())
 	s.must(err)
 	if s.guest != "" {
 		s.decide("remove_member", object{"member_id": s.guest})
@@ -90,9 +89,9 @@ func (s *soak) changeMembers() {
 // elect pauses the primary until another node leads. A kill would hide what it has leaked.
 func (s *soak) elect() {
 	old := s.findPrimary(-1)
-	s.must(syscall.Kill(s.Nodes[old].PID, syscall.SIGSTOP))
+	s.must(s.Nodes[old].process.Pause())
 	s.findPrimary(old)
-	s.must(syscall.Kill(s.Nodes[old].PID, syscall.SIGCONT))
+	s.must(s.Nodes[old].process.Resume())
 	s.await(old, Get("/node/backup"), "its step down", func(a reply) bool { return a.status == 200 })
 }
 
@@ -110,11 +109,7 @@ func (s *soak) findPrimary(except int) (primary int) {
 		}
 		return errors.New("no node leads")
 	}))
-	s.client.Close()
-	s.client = s.clients[primary]
-	for i, signer := range s.signers {
-		s.members[i] = client.NewMember(s.client, signer)
-	}
+	s.must(s.lab.Connect(s.t.Context(), s.Nodes[primary].process))
 	return primary
 }
 

@@ -77,15 +77,17 @@ func startSoak(t *testing.T) *soak {
 	})
 	s.must(err)
 	t.Cleanup(func() {
-		_ = s.Stop() // the end of the test's context has killed the nodes
+		if err := s.Stop(); err != nil {
+			t.Error(err)
+		}
 		for _, n := range s.Nodes {
-			if log, _ := os.ReadFile(filepath.Join(n.Dir, "node.log")); t.Failed() {
-				t.Logf("end of the log of %s:\n%s", n.Dir, log[max(0, len(log)-2000):])
+			if t.Failed() {
+				t.Logf("end of the log of %s:\n%s", n.Dir, n.process.LogTail(2000))
 			}
 		}
 	})
 	for _, n := range s.Nodes {
-		c, err := client.Dial("https://"+n.Address, client.WithServiceCertificate(s.cert))
+		c, err := client.Dial("https://"+n.Address, client.WithServiceCertificate(s.lab.Certificate))
 		s.must(err)
 		t.Cleanup(c.Close)
 		s.clients = append(s.clients, c)
