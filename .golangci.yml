@@ -326,6 +326,7 @@ linters:
             - synod/internal/managed/model
             - synod/internal/managed/provision
             - synod/internal/net
+            - synod/internal/node/logfmt
             - synod/internal/node/nodewire
             - synod/internal/script
             - synod/internal/store

@@ -3,7 +3,7 @@
 //
 // The report is meant to be shared, so it has no key and identifies no chip.
 //
-// Goroutines: one for each running node or machine, which running.stop ends.
+// Goroutines: those of packages launcher and vm, which end with the node.
 //
 // Reading order: selftest.go (the command), run.go (the steps), service.go (the member's part),
 // local.go (a node on this machine), qemu.go (a node in the measured image), image.go (the values of

@@ -9,12 +9,14 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"synod/internal/image/launch"
 	"synod/internal/image/measure"
 	"synod/internal/image/pack"
 	"synod/internal/image/vm"
+	"synod/internal/lab/launcher"
 	"synod/internal/verify/evidence"
 )
 
@@ -29,6 +31,7 @@ const (
 type qemu struct {
 	machine  vm.Machine
 	document []byte
+	port     int // of this host, which leads to the last node
 }
 
 // newQEMU adds the step that examines this host. It returns nil if no machine can run here.
@@ -72,8 +75,8 @@ func newQEMU(ctx context.Context, r *report, image *measured, virtual bool) mach
 	return q
 }
 
-func (q *qemu) boot(ctx context.Context, dir string, command object) (*running, error) {
-	values, err := json.Marshal(object{"command": command, "node_certificate": object{"subject_alt_names": []string{"iPAddress:127.0.0.1"}}})
+func (q *qemu) boot(ctx context.Context, dir string, cfg launcher.Config) (*launcher.Node, error) {
+	values, err := json.Marshal(object{"command": cfg["command"], "node_certificate": object{"subject_alt_names": []string{"iPAddress:127.0.0.1"}}})
 	if err != nil {
 		return nil, err
 	}
@@ -95,51 +98,48 @@ func (q *qemu) boot(ctx context.Context, dir string, command object) (*running, 
 		return nil, err
 	}
 	m.Forwards = []vm.Forward{{Host: port.Number, Guest: guestPort}}
-	n := begin(ctx, func(ctx context.Context) error { return runMachine(ctx, m, dir) })
-	n.url = fmt.Sprintf("https://127.0.0.1:%d", port.Number)
-	return n, n.await(ctx, func() error { return started(dir) })
+	q.port = port.Number
+	return launcher.Go(dir, logFile(dir), func(ctx context.Context) error { return runMachine(ctx, m, dir) }), nil
+}
+
+func (q *qemu) url(context.Context, *launcher.Node) (string, error) {
+	return fmt.Sprintf("https://127.0.0.1:%d", q.port), nil
 }
 
 // runMachine runs a machine until ctx ends, and then copies its node's files into dir.
 func runMachine(ctx context.Context, m vm.Machine, dir string) error {
-	log, err := openLog(dir)
+	log, err := launcher.OpenLog(logFile(dir))
 	if err != nil {
 		return err
 	}
 	defer func() { _ = log.Close() }()
-	failure := errors.New("the machine has ended without a status") // only Status writes it, before Wait returns
-	guest, err := vm.Start(m, vm.Options{Log: log, Status: func(line []byte) {
-		var s launch.Status
-		switch {
-		case json.Unmarshal(line, &s) != nil: // firmware writes to this port too
-		case s.File == serviceFile:
-			if err := os.WriteFile(filepath.Join(dir, serviceFile), s.Content, 0o600); err != nil {
-				_, _ = fmt.Fprintln(log, err)
-			}
-		case s.Error != "":
-			failure = fmt.Errorf("the machine has stopped: %.1000s", s.Error)
-		case s.Exit != nil && *s.Exit == 0:
-			failure = nil
-		case s.Exit != nil:
-			failure = fmt.Errorf("the node has ended with exit code %d", *s.Exit)
+	var booted atomic.Bool
+	guest, err := vm.Start(m, vm.Options{Log: log, Certificate: func(name string, content []byte) error {
+		if name != serviceFile {
+			return nil
 		}
+		booted.Store(true)
+		return os.WriteFile(filepath.Join(dir, serviceFile), content, 0o600)
 	}})
 	if err != nil {
 		return err
 	}
-	defer context.AfterFunc(ctx, func() {
-		limit := stopTimeout
-		if started(dir) != nil { // it would not notice the button
+	release := context.AfterFunc(ctx, func() {
+		limit := launcher.StopTimeout
+		if !booted.Load() { // it has nothing to save
 			limit = 0
 		}
-		_ = guest.PressPowerButton() // it may have ended
 		time.AfterFunc(limit, func() { _ = guest.Process.Kill() })
-	})()
-	guest.Wait()
-	if failure != nil {
-		return fmt.Errorf("%w%s", failure, lastWords(log.Name()))
+	})
+	defer release()
+	code, err := guest.Wait(ctx)
+	if err != nil {
+		return fmt.Errorf("%.1000s", err.Error()) // the guest chooses the text
 	}
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), stopTimeout)
+	if code != 0 {
+		return fmt.Errorf("exit code %d", code)
+	}
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), launcher.StopTimeout)
 	defer cancel()
 	return vm.ExtractDisk(ctx, m.Disk, dir, launch.LedgerDir, launch.SnapshotsDir, launch.SealedDir, launch.EndorsementsDir)
 }

@@ -39,13 +39,13 @@ type selftest struct {
 
 // run starts a service on a machine whose files are in dir, and takes all steps.
 func (t *selftest) run(ctx context.Context, m machine, dir string) {
-	s, err := startService(ctx, m, dir)
-	if !t.step(stepStart, "", err, sendReport) {
+	s := &service{machine: m, dir: dir}
+	defer s.close()
+	if !t.step(stepStart, "", s.explain(s.start(ctx)), sendReport) {
 		return
 	}
-	defer s.close()
-	t.inspect(ctx, s.node.url, s.trusted)
-	if !t.step(stepWrite, "", s.open(ctx), sendReport) {
+	t.inspect(ctx, s.url, s.trusted)
+	if !t.step(stepWrite, "", s.explain(s.open(ctx)), sendReport) {
 		return
 	}
 	if t.Platform == attest.PlatformTDX || t.Platform == attest.PlatformAzureCVM {
@@ -55,8 +55,8 @@ func (t *selftest) run(ctx context.Context, m machine, dir string) {
 		return
 	}
 	key, err := s.seal(ctx)
-	if t.step(stepSeal, key, err, "the key comes from /dev/sev-guest: give the node this device") {
-		t.step(stepResume, "", s.resume(ctx), sendReport)
+	if t.step(stepSeal, key, s.explain(err), "the key comes from /dev/sev-guest: give the node this device") {
+		t.step(stepResume, "", s.explain(s.resume(ctx)), sendReport)
 	}
 }
 

@@ -156,9 +156,7 @@ func (o *options) run(ctx context.Context, t *selftest) (err error) {
 		}
 	} else {
 		t.report = newReport("a node on this machine")
-		if m, err = newLocal(o.node); err != nil {
-			return err
-		}
+		m = newLocal(o.node)
 	}
 	dir := o.dir
 	if dir != "" {

@@ -21,6 +21,7 @@ import (
 	"synod/internal/image/pack"
 	"synod/internal/image/pack/packtest"
 	"synod/internal/lab/fakesnp"
+	"synod/internal/lab/launcher"
 	"synod/internal/node"
 	"synod/internal/node/config"
 	"synod/internal/node/tee"
@@ -40,20 +41,20 @@ func must[T any](v T, err error) func(*testing.T) T {
 func runOn(t *testing.T, s *selftest, boot func(*config.Attestation) tee.Machine) string {
 	t.Helper()
 	dir := t.TempDir()
-	t.Chdir(dir)
-	m := &local{attestation: object{}, run: func(ctx context.Context, dir string) error {
-		if err := os.Chdir(dir); err != nil { //nolint:usetesting // not the test's goroutine; t.Chdir above undoes it
-			return err
+	m := &local{attestation: object{}, start: func(dir string, written launcher.Config) (*launcher.Node, error) {
+		t.Chdir(dir)
+		if err := written.Write(dir); err != nil {
+			return nil, err
 		}
-		cfg, err := config.Load(configFile, 0)
+		cfg, err := config.Load(launcher.ConfigFile, 0)
 		if err != nil {
-			return err
+			return nil, err
 		}
 		n, err := node.Start(node.Options{Machine: boot(&cfg.Attestation), Config: cfg, Logger: slog.New(slog.DiscardHandler), Version: "test"})
 		if err != nil {
-			return err
+			return nil, err
 		}
-		return n.Run(ctx)
+		return launcher.Go(dir, "", n.Run), nil
 	}}
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()

@@ -14,5 +14,5 @@
 //
 // Goroutines: three for each running machine. Two read its serial ports, and one waits for its end.
 //
-// Reading order: machine.go, start.go, ports.go, disk.go, extract.go, probe.go.
+// Reading order: machine.go, start.go, status.go, ports.go, disk.go, extract.go, probe.go.
 package vm

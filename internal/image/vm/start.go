@@ -3,6 +3,7 @@ package vm
 import (
 	"bufio"
 	"bytes"
+	"context"
 	"errors"
 	"fmt"
 	"io"
@@ -10,6 +11,7 @@ import (
 	"os/exec"
 	"runtime"
 	"sync"
+	"time"
 )
 
 // Limits of a line of a serial port, in bytes. Longer lines arrive in pieces.
@@ -23,9 +25,9 @@ type Options struct {
 	// Log gets the lines of the first serial port, and QEMU's own messages. It must be safe for
 	// concurrent use.
 	Log io.Writer
-	// Status is called with each line of the second serial port: a launch.Status, if the guest is honest.
-	// The line is valid only during the call.
-	Status func(line []byte)
+	// Certificate gets each certificate that the guest reports on the second serial port. name is
+	// launch.NodeCertificateFile or launch.ServiceCertificateFile. Wait returns its error.
+	Certificate func(name string, content []byte) error
 }
 
 // Running is a machine that was started.
@@ -35,6 +37,8 @@ type Running struct {
 	cmd     *exec.Cmd
 	monitor io.Writer
 	running sync.WaitGroup
+	ended   chan struct{} // closed when QEMU has ended
+	status  status        // belongs to the reader of its port until that ends
 }
 
 // Start starts a machine. On Linux, it ends with this process. The caller must call Wait.
@@ -43,13 +47,17 @@ func Start(m Machine, o Options) (*Running, error) {
 	if err != nil {
 		return nil, err
 	}
-	r := &Running{cmd: &exec.Cmd{Path: m.QEMU, Args: append([]string{m.QEMU}, args...), Stderr: o.Log, SysProcAttr: endWithThread()}}
+	r := &Running{
+		cmd:    &exec.Cmd{Path: m.QEMU, Args: append([]string{m.QEMU}, args...), Stderr: o.Log, SysProcAttr: endWithThread()},
+		ended:  make(chan struct{}),
+		status: status{certificate: o.Certificate},
+	}
 	for _, port := range []struct {
 		lineMax int
 		take    func([]byte)
 	}{
 		{logLineMax, func(line []byte) { _, _ = fmt.Fprintf(o.Log, "%s\n", line) }}, // a full disk must not block the guest
-		{statusLineMax, o.Status},
+		{statusLineMax, r.status.read},
 	} {
 		from, to, err := os.Pipe()
 		if err != nil {
@@ -73,6 +81,7 @@ func Start(m Machine, o Options) (*Running, error) {
 		defer runtime.UnlockOSThread()
 		started <- r.cmd.Start()
 		_ = r.cmd.Wait() // only the state matters
+		close(r.ended)
 	})
 	if err := <-started; err != nil {
 		return nil, fmt.Errorf("start QEMU: %w", err)
@@ -87,7 +96,7 @@ func readLines(from io.Reader, lineMax int, take func([]byte)) {
 	lines := bufio.NewReaderSize(from, lineMax)
 	for {
 		line, err := lines.ReadSlice('\n')
-		if line = bytes.TrimRight(line, "\r\n"); len(line) > 0 && take != nil {
+		if line = bytes.TrimRight(line, "\r\n"); len(line) > 0 {
 			take(line)
 		}
 		if err != nil && !errors.Is(err, bufio.ErrBufferFull) {
@@ -101,12 +110,26 @@ func (r *Running) execute(command string) error {
 	return err
 }
 
-// PressPowerButton asks the guest to stop. A guest that is still booting does not notice it.
-func (r *Running) PressPowerButton() error { return r.execute("system_powerdown") }
-
-// Wait waits for the end of QEMU and of its output. QEMU's exit code is 0 whenever the guest has powered
-// off or reset: only the status lines say how the node ended.
-func (r *Running) Wait() *os.ProcessState {
+// Wait waits for the end of QEMU and of its output. It returns the node's exit code, and the cause of a
+// failure unless the log has it. Once ctx has ended, it asks the guest to stop with the power button.
+func (r *Running) Wait(ctx context.Context) (code int, err error) {
+	select {
+	case <-r.ended:
+	case <-ctx.Done():
+		r.powerDown()
+	}
 	r.running.Wait()
-	return r.cmd.ProcessState
+	return r.status.result(r.cmd.ProcessState)
+}
+
+// powerDown presses the power button until QEMU has ended, because a guest that is booting misses it.
+func (r *Running) powerDown() {
+	for {
+		_ = r.execute("system_powerdown") // QEMU may have ended
+		select {
+		case <-r.ended:
+			return
+		case <-time.After(2 * time.Second):
+		}
+	}
 }

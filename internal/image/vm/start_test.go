@@ -19,7 +19,7 @@ func TestMachineEndsWithTheProcessThatStartedIt(t *testing.T) {
 	if m.QEMU = os.Getenv(variable); m.QEMU != "" { // this is that process
 		r, err := Start(m, Options{Log: os.Stdout})
 		succeed(t, err)
-		r.Wait()
+		_, _ = r.Wait(t.Context())
 		return
 	}
 	qemu := filepath.Join(t.TempDir(), "qemu")

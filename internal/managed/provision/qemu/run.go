@@ -2,10 +2,11 @@ package qemu
 
 import (
 	"cmp"
+	"context"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"io"
+	"log/slog"
 	"os"
 	"os/signal"
 	"path/filepath"
@@ -18,6 +19,7 @@ import (
 	"synod/internal/image/vm"
 	"synod/internal/managed/provision/driver"
 	"synod/internal/managed/provision/process"
+	"synod/internal/node/logfmt"
 	"synod/internal/store/wholefile"
 )
 
@@ -25,27 +27,23 @@ import (
 // configuration file, by which package process knows the node.
 const RunCommand = "run-machine"
 
-const (
-	// bootTimeout is how long a machine may show no progress until its node has a certificate.
-	bootTimeout = 5 * time.Minute
-	// certificateMax bounds a certificate from a guest, in bytes.
-	certificateMax = 64 << 10
-)
+// bootTimeout is how long a machine may show no progress until its node has a certificate.
+const bootTimeout = 5 * time.Minute
 
 // Run runs the machine of a node until it ends, and returns the node's exit code. SIGTERM presses the power
 // button. If this process dies, so does the machine. The log goes to standard output.
 func Run(configFile string) int {
-	code, err := run(filepath.Dir(configFile))
+	ctx, release := signal.NotifyContext(context.Background(), syscall.SIGTERM, syscall.SIGINT)
+	defer release()
+	code, err := run(ctx, filepath.Dir(configFile))
 	if err != nil {
-		_, _ = fmt.Fprintf(os.Stdout, "%s [fatal] | %s\n", time.Now().UTC().Format("2006-01-02T15:04:05.000000Z"), driver.ShortLine(err.Error()))
+		slog.New(logfmt.New(os.Stdout, logfmt.Options{})).LogAttrs(ctx, logfmt.LevelFatal, driver.ShortLine(err.Error()))
 		return cmp.Or(code, 1)
 	}
 	return code
 }
 
-func run(home string) (code int, err error) {
-	stop := make(chan os.Signal, 1)
-	signal.Notify(stop, syscall.SIGTERM, syscall.SIGINT)
+func run(ctx context.Context, home string) (code int, err error) {
 	g := &guest{home: home}
 	text, err := os.ReadFile(filepath.Join(home, machineFile)) //nolint:gosec // the server's own directory
 	if err == nil {
@@ -56,31 +54,27 @@ func run(home string) (code int, err error) {
 	}
 	late := time.NewTimer(bootTimeout)
 	defer late.Stop()
-	m, err := vm.Start(g.spec.Machine, vm.Options{Log: bootLog{os.Stdout, late}, Status: g.take})
+	m, err := vm.Start(g.spec.Machine, vm.Options{Log: bootLog{os.Stdout, late}, Certificate: g.saveCertificate})
 	if err != nil {
 		return 1, err
 	}
-	ended := make(chan *os.ProcessState, 1)
-	// Goroutine: ends with QEMU, for which the loop below waits.
-	go func() { ended <- m.Wait() }()
-	var again <-chan time.Time
-	for {
-		select {
-		case <-stop:
-			again = time.After(0)
-		case <-again: // a guest that is booting misses the button
-			_ = m.PressPowerButton() // QEMU may have ended
-			again = time.After(2 * time.Second)
-		case <-late.C:
-			if !g.booted.Load() {
-				_ = m.Process.Kill()
-				<-ended
-				return 1, cmp.Or(g.err, fmt.Errorf("the machine did not boot within %v", bootTimeout))
-			}
-		case state := <-ended:
-			return g.end(state)
+	ended := make(chan struct{})
+	// Goroutine: ends with QEMU. Both paths below wait for it.
+	go func() {
+		code, err = m.Wait(ctx)
+		close(ended)
+	}()
+	select {
+	case <-ended:
+	case <-late.C:
+		if !g.booted.Load() {
+			_ = m.Process.Kill()
+			<-ended
+			return 1, cmp.Or(err, fmt.Errorf("the machine did not boot within %v", bootTimeout))
 		}
+		<-ended
 	}
+	return code, err
 }
 
 // bootLog gives a machine more time for each line about progress: a node fetches and verifies its snapshot
@@ -97,50 +91,18 @@ func (l bootLog) Write(line []byte) (int, error) {
 	return l.to.Write(line)
 }
 
-// guest has what a machine has said on its status port. All of it may be lies.
+// guest writes the files of a machine's node that package process expects of any node.
 type guest struct {
-	home string
-	spec machineSpec
-
+	home   string
+	spec   machineSpec
 	booted atomic.Bool
-	// These are read after the machine's end.
-	exit *int
-	err  error
 }
 
-func (g *guest) take(line []byte) {
-	var s launch.Status
-	if json.Unmarshal(line, &s) != nil {
-		return
-	}
-	if s.Exit != nil && *s.Exit >= 0 && *s.Exit <= 255 {
-		g.exit = s.Exit
-	}
-	if s.Error != "" {
-		g.err = errors.New(s.Error)
-	}
-	if s.File != launch.NodeCertificateFile && s.File != launch.ServiceCertificateFile || len(s.Content) > certificateMax {
-		return
-	}
-	err := wholefile.Write(filepath.Join(g.home, s.File), s.Content, 0o600)
-	if err == nil && s.File == launch.NodeCertificateFile && !g.booted.Load() {
+func (g *guest) saveCertificate(name string, content []byte) error {
+	err := wholefile.Write(filepath.Join(g.home, name), content, 0o600)
+	if err == nil && name == launch.NodeCertificateFile && !g.booted.Load() {
 		err = wholefile.WriteJSON(filepath.Join(g.home, process.AddressesFile), g.spec.Ports.addresses())
 		g.booted.Store(err == nil)
 	}
-	g.err = cmp.Or(g.err, err)
-}
-
-// end returns the exit code of a machine whose QEMU has ended, and the cause unless the node has logged it.
-func (g *guest) end(qemu *os.ProcessState) (int, error) {
-	switch status, _ := qemu.Sys().(syscall.WaitStatus); {
-	case g.exit != nil:
-		return *g.exit, g.err
-	case g.err != nil:
-		return 1, g.err
-	case status.Signaled():
-		return driver.SignalBase + int(status.Signal()), nil
-	case !qemu.Success():
-		return qemu.ExitCode(), nil // the log ends with QEMU's message
-	}
-	return 1, errors.New("the machine stopped before its node: its kernel has failed, or QEMU was told to end")
+	return err
 }
