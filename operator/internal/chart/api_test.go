@@ -102,12 +102,14 @@ func TestAPIServerAcceptsTheExamples(t *testing.T) {
 		}
 		examples[filepath.Base(file)] = string(text)
 	}
-	page, err := os.ReadFile("../../../docs/operate/kubernetes.md")
-	if err != nil {
-		t.Fatal(err)
-	}
-	for i, block := range regexp.MustCompile("(?s)```yaml\n(apiVersion.*?)```").FindAllStringSubmatch(string(page), -1) {
-		examples[fmt.Sprint("docs/operate/kubernetes.md, example ", i+1)] = block[1]
+	for _, name := range []string{"kubernetes.md", "kubernetes-backup.md", "kubernetes-confidential.md"} {
+		page, err := os.ReadFile("../../../docs/operate/" + name)
+		if err != nil {
+			t.Fatal(err)
+		}
+		for i, block := range regexp.MustCompile("(?s)```yaml\n(apiVersion.*?)```").FindAllStringSubmatch(string(page), -1) {
+			examples[fmt.Sprint(name, ", example ", i+1)] = block[1]
+		}
 	}
 	for name, text := range examples {
 		for one := range strings.SplitSeq(text, "\n---\n") {
