@@ -103,7 +103,7 @@ func TestNodesPageCommandsRun(t *testing.T) {
 // TestRehearsalCommandsRun types the rehearsal of docs/operate/disaster-recovery.md: a sandbox that is killed
 // comes back with its user.
 func TestRehearsalCommandsRun(t *testing.T) {
-	dir, out := typed(t, "docs/operate/disaster-recovery.md", 3)
+	dir, out := typeIn(t, append([]string{onlyPrograms("curl")}, blocks(t, "docs/operate/disaster-recovery.md", 9)...))
 	user := must(t, dir, "sh", "-c", "openssl x509 -in user1_cert.pem -outform DER | sha256sum | cut -c1-64")
 	for _, want := range []string{
 		"next: start the other nodes", "the service waits for recovery shares by proposal", "1/1 recovery shares successfully submitted",
@@ -112,5 +112,47 @@ func TestRehearsalCommandsRun(t *testing.T) {
 		if !strings.Contains(out, want) {
 			t.Errorf("the page's commands do not say %q:\n%s", want, out)
 		}
+	}
+}
+
+// onlyPrograms returns commands that leave only Synod, some POSIX utilities and the named programs on the PATH,
+// so that a guide fails if it needs a program that it does not name.
+func onlyPrograms(names string) string {
+	return `mkdir .path
+for program in awk cat cp date grep mkdir sleep ` + names + `; do ln -s "$(command -v $program)" .path/; done
+export PATH=$(dirname "$(command -v synod)"):$PWD/.path XDG_STATE_HOME=$PWD/.state
+`
+}
+
+// TestManagedGuidesRun types each guide to the managed service in an empty directory.
+func TestManagedGuidesRun(t *testing.T) {
+	// Nodes outlive their server, so a guide that fails halfway would leave them running.
+	const cleanUp = `trap 'for name in bank audit audit2; do synod network delete $name --yes || true; done' ERR
+`
+	for _, guide := range []struct {
+		page, programs string
+		want           []string
+		lost           string
+	}{
+		{page: "managed-service", programs: "jq", want: []string{"(Opening)", "is active", "Primary  Ok", "bank: deleted"}},
+		{page: "backup", want: []string{"verified: ", "served by a recovered node", "keeping the last 7"}},
+		{
+			page: "restore", programs: "jq", lost: "after the backup",
+			want: []string{"(Recovering)", "subledger:0        before the backup", "verified: entry"},
+		},
+		{page: "recover-network", programs: "jq", want: []string{"(QuorumLost)", "(Recovering)", "before the outage"}},
+	} {
+		t.Run(guide.page, func(t *testing.T) {
+			commands := blocks(t, "docs/operate/"+guide.page+".md", 4)
+			_, out := typeIn(t, append([]string{onlyPrograms(guide.programs), cleanUp}, commands...))
+			for _, want := range guide.want {
+				if !strings.Contains(out, want) {
+					t.Errorf("the page's commands do not say %q:\n%s", want, out)
+				}
+			}
+			if guide.lost != "" && strings.Contains(out, guide.lost) {
+				t.Errorf("got the entry %q, which the page says is lost:\n%s", guide.lost, out)
+			}
+		})
 	}
 }

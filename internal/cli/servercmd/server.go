@@ -27,7 +27,7 @@ type serverFlags struct {
 
 func (f *serverFlags) add(env *command.Env, c *cobra.Command) {
 	c.Flags().StringVar(&f.data, "data", command.ServerData(env), "data directory of the server (SYNOD_SERVER_DATA)")
-	c.Flags().StringVar(&f.config, "config", "", "configuration file, JSON; docs/operate/managed-service.md lists its keys")
+	c.Flags().StringVar(&f.config, "config", "", "configuration file, JSON; docs/reference/server.md lists its keys")
 	c.Flags().StringVar(&f.listen, "listen", "", "address to listen on, host:port; port 0: any free port (default "+armclient.DefaultListen+")")
 	c.Flags().StringVar(&f.nodeBinary, "node-binary", "", "the nodes' binary (default: synod-node beside this binary, else this binary)")
 	c.Flags().StringVar(&f.driver, "driver", "", "how nodes run: process (default), or qemu for virtual machines of a measured image")
@@ -40,7 +40,7 @@ func (f *serverFlags) add(env *command.Env, c *cobra.Command) {
 func (f *serverFlags) options(env *command.Env, c *cobra.Command) (server.Options, error) {
 	config, err := server.ReadConfig(f.config)
 	if err != nil {
-		return server.Options{}, hint.Add(err, "docs/operate/managed-service.md lists the keys")
+		return server.Options{}, hint.Add(err, "docs/reference/server.md lists the keys")
 	}
 	config.Listen = cmp.Or(f.listen, config.Listen, armclient.DefaultListen)
 	config.NodeBinary = cmp.Or(f.nodeBinary, config.NodeBinary)

@@ -12,7 +12,7 @@ import (
 	"synod/internal/managed/provision/qemu"
 )
 
-// Config is the configuration file of a managed service, JSON. docs/operate/managed-service.md
+// Config is the configuration file of a managed service, JSON. docs/reference/server.md
 // describes the keys.
 type Config struct {
 	Listen string   `json:"listen"` // host:port
