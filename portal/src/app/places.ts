@@ -17,7 +17,7 @@ export interface Place {
 const groups: { name: string; places: Place[] }[] = [
   {
     name: '',
-    places: [{ at: '', name: 'Overview', icon: 'overview', doc: 'operate/managed-service#managed-networks' }],
+    places: [{ at: '', name: 'Overview', icon: 'overview', doc: 'reference/managed-networks' }],
   },
   {
     name: 'Run',
@@ -49,11 +49,11 @@ const groups: { name: string; places: Place[] }[] = [
   {
     name: 'Operate',
     places: [
-      { at: 'nodes', name: 'Nodes', icon: 'nodes', doc: 'operate/managed-service#managed-networks' },
-      { at: 'incidents', name: 'Incidents', icon: 'incidents', doc: 'operate/managed-service#managed-networks' },
+      { at: 'nodes', name: 'Nodes', icon: 'nodes', doc: 'reference/managed-networks' },
+      { at: 'incidents', name: 'Incidents', icon: 'incidents', doc: 'reference/managed-networks' },
       { at: 'upgrades', name: 'Upgrades', icon: 'upgrades', doc: 'operate/upgrade#a-managed-network' },
       { at: 'recovery', name: 'Recovery', icon: 'recovery', doc: 'operate/disaster-recovery' },
-      { at: 'settings', name: 'Settings', icon: 'settings', doc: 'operate/managed-service#managed-networks' },
+      { at: 'settings', name: 'Settings', icon: 'settings', doc: 'reference/managed-networks' },
     ],
   },
 ]
@@ -66,7 +66,7 @@ export const groupsOf = (n?: Network) =>
 export const places: (Place & { open?: boolean })[] = [
   { at: '/networks', name: 'Networks', icon: 'networks', doc: 'operate/managed-service' },
   { at: '/alerts', name: 'Alerts', icon: 'alerts', doc: 'operate/monitoring' },
-  { at: '/people', name: 'People and access', icon: 'people', doc: 'operate/managed-service#access' },
+  { at: '/people', name: 'People and access', icon: 'people', doc: 'operate/access' },
   { at: '/activity', name: 'Activity', icon: 'activity', doc: 'operate/managed-service' },
   { at: '/verify', name: 'Verify', icon: 'verify', doc: 'govern/audit', open: true },
   { at: '/keys', name: 'Keys', icon: 'keys', doc: 'operate/portal', open: true },
