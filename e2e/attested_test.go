@@ -10,13 +10,16 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"synod/e2e/harness"
+	"synod/internal/lab/testkit"
 )
 
 // TestAttestationCommandsRun types what docs/security/attestation.md says, in the service of
 // docs/operate/nodes.md: it moves from virtual nodes to simulated SEV-SNP machines, and then to new
 // code.
 func TestAttestationCommandsRun(t *testing.T) {
-	operate, page := blocks(t, "docs/operate/nodes.md", 8), blocks(t, "docs/security/attestation.md", 4)
+	operate, page := harness.PageCommands(t, "docs/operate/nodes.md", 8), harness.PageCommands(t, "docs/security/attestation.md", 4)
 	allow, disallow, firmware, virtual := page[0], page[1], page[2], page[3]
 	replace := 0
 	for i, b := range operate {
@@ -29,8 +32,8 @@ func TestAttestationCommandsRun(t *testing.T) {
 	}
 
 	bin := t.TempDir()
-	must(t, repo(t), "go", "build", "-o", filepath.Join(bin, "synod-node"), "./e2e/snpnode")
-	must(t, bin, filepath.Join(bin, "synod-node"), "--make-root", "root.pem")
+	in(testkit.Repo()).Run(t, "go", "build", "-o", filepath.Join(bin, "synod-node"), "./e2e/snpnode")
+	in(bin).Run(t, filepath.Join(bin, "synod-node"), "--make-root", "root.pem")
 	machine := func(name string, fields map[string]any) string {
 		fields["root"] = "root.pem"
 		text, err := json.Marshal(fields)
@@ -60,7 +63,7 @@ virtual_host_data=$(sha256sum $(which synod-node) | cut -d' ' -f1) virtual_measu
 		"replace node4 127.0.0.1:8004 node8 127.0.0.1:8008 127.0.0.1:8108\n", disallow,
 		`get "/gov/service/join-policy?api-version=2024-07-01"; get "/node/attestations/self?nonce=$(openssl rand -hex 32)"`+"\n",
 	)
-	dir, out := typeIn(t, script)
+	dir, out := harness.RunBlocks(t, script)
 	before, err := os.ReadFile(filepath.Join(dir, "policy.json"))
 	if err != nil {
 		t.Fatal(err)

@@ -10,27 +10,24 @@ import (
 	"go/token"
 	"go/types"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
 	"testing"
+
+	"synod/e2e/harness"
+	"synod/internal/lab/testkit"
 )
 
 // These tests compile Synod for other systems and in other modules. Go's cache has little of
 // that from make build, so the first run takes minutes. make portability runs them.
 
-// compile runs a command with more variables. Unlike must, it has no time limit of its own.
+// compile runs a command with more variables. It has no time limit of its own.
 func compile(t *testing.T, dir string, env []string, args ...string) string {
 	t.Helper()
-	cmd := exec.CommandContext(t.Context(), args[0], args[1:]...)
-	cmd.Dir, cmd.Env = dir, slices.Concat(os.Environ(), []string{"CGO_ENABLED=0", "GOWORK=off"}, env)
-	out, err := cmd.CombinedOutput()
-	if err != nil {
-		t.Fatalf("%s %s: %v\n%s", env, strings.Join(args, " "), err, out)
-	}
-	return string(out)
+	env = slices.Concat(os.Environ(), []string{"CGO_ENABLED=0", "GOWORK=off"}, env)
+	return harness.Runner{Dir: dir, Env: env}.RunCombined(t, args[0], args[1:]...)
 }
 
 // offline is the environment of a Go without network.
@@ -60,8 +57,8 @@ func TestCompileOtherSystems(t *testing.T) {
 func checkTypes(t *testing.T, system, arch, pattern string) map[string]*types.Package {
 	t.Helper()
 	env := []string{"GOOS=" + system, "GOARCH=" + arch}
-	compile(t, repo(t), env, "go", "list", "-deps", pattern) // its messages about downloads are no JSON
-	list := json.NewDecoder(strings.NewReader(compile(t, repo(t), env, "go", "list", "-deps", "-json=ImportPath,Dir,Standard,GoFiles,ImportMap", pattern)))
+	compile(t, testkit.Repo(), env, "go", "list", "-deps", pattern) // its messages about downloads are no JSON
+	list := json.NewDecoder(strings.NewReader(compile(t, testkit.Repo(), env, "go", "list", "-deps", "-json=ImportPath,Dir,Standard,GoFiles,ImportMap", pattern)))
 	checked, positions := map[string]*types.Package{"unsafe": types.Unsafe}, token.NewFileSet()
 	for list.More() { // each package comes after its imports
 		var p struct {
@@ -105,30 +102,30 @@ func (find imports) Import(path string) (*types.Package, error) { return find(pa
 // those that run nodes, and says where these work.
 func TestCompileWithoutNodes(t *testing.T) {
 	other := filepath.Join(t.TempDir(), "synod")
-	compile(t, repo(t), nil, "go", "build", "-tags", "nonodes", "-o", other, "./cmd/synod")
+	compile(t, testkit.Repo(), nil, "go", "build", "-tags", "nonodes", "-o", other, "./cmd/synod")
 	commands := func(binary string) (names []string) {
-		for _, m := range regexp.MustCompile(`(?m)^  ([a-z]+) +[A-Z]`).FindAllStringSubmatch(must(t, ".", binary, "--help"), -1) {
+		for _, m := range regexp.MustCompile(`(?m)^  ([a-z]+) +[A-Z]`).FindAllStringSubmatch(in(".").Run(t, binary, "--help"), -1) {
 			names = append(names, m[1])
 		}
 		return names
 	}
-	linux, linuxOnly := repo(t, "bin", "synod"), []string{"bench", "node", "sandbox", "selftest", "server", "sim"}
+	linux, linuxOnly := harness.Bin("synod"), []string{"bench", "node", "sandbox", "selftest", "server", "sim"}
 	want := slices.DeleteFunc(commands(linux), func(name string) bool { return slices.Contains(linuxOnly, name) })
 	if got := commands(other); len(got) == 0 || !slices.Equal(got, want) {
 		t.Errorf("commands: got %v, want %v", got, want)
 	}
 	for _, name := range linuxOnly {
-		if must(t, ".", linux, name, "--help") == must(t, ".", linux, "--help") {
+		if in(".").Run(t, linux, name, "--help") == in(".").Run(t, linux, "--help") {
 			t.Errorf("synod %s --help on Linux: got the help of synod, want that of the command", name)
 		}
 	}
 	for _, name := range append(linuxOnly, "--config") {
 		const want = "works on Linux only\nhint: use a Linux machine"
-		if _, said, code := run(t, ".", other, name, "--any", "thing"); !strings.Contains(said, want) || code != 2 {
+		if _, said, code := in(".").Try(t, other, name, "--any", "thing"); !strings.Contains(said, want) || code != 2 {
 			t.Errorf("synod %s: got exit code %d and %q, want 2 and %q", name, code, said, want)
 		}
 	}
-	if version := must(t, ".", other, "--version"); !strings.HasPrefix(version, "synod-") {
+	if version := in(".").Run(t, other, "--version"); !strings.HasPrefix(version, "synod-") {
 		t.Errorf("synod --version: got %q, want synod-VERSION", version)
 	}
 }
@@ -136,12 +133,12 @@ func TestCompileWithoutNodes(t *testing.T) {
 // TestCompileOutsider runs the commands of docs/develop/go.md in examples/bank, a module that uses
 // only what is public. Its go.mod and go.sum stay as they are.
 func TestCompileOutsider(t *testing.T) {
-	bank, dir := repo(t, "examples", "bank"), t.TempDir()
-	must(t, bank, "cp", "go.mod", "go.sum", dir)
+	bank, dir := testkit.Repo("examples", "bank"), t.TempDir()
+	in(bank).Run(t, "cp", "go.mod", "go.sum", dir)
 	env := offline("-mod=mod -modfile=" + filepath.Join(dir, "go.mod"))
 	binary := filepath.Join(dir, "bank")
 	var last string
-	for line := range strings.Lines(blocks(t, "docs/develop/go.md", 4)[1]) { // TestAppBuildsFromThePublishedModule runs the others
+	for line := range strings.Lines(harness.PageCommands(t, "docs/develop/go.md", 4)[1]) { // TestAppBuildsFromThePublishedModule runs the others
 		last = compile(t, bank, env, strings.Fields(strings.NewReplacer(" bank ", " "+binary+" ", "./bank", binary).Replace(line))...)
 	}
 	if want := "CCF host: synod-"; !strings.Contains(last, want) {
@@ -152,11 +149,11 @@ func TestCompileOutsider(t *testing.T) {
 // TestCompileGoTemplate builds and tests what synod app init writes for Go, without network.
 func TestCompileGoTemplate(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "ledger")
-	must(t, ".", repo(t, "bin", "synod"), "app", "init", dir, "--lang", "go", "--name", "example.com/ledger", "--synod-source", repo(t))
+	in(".").Run(t, harness.Bin("synod"), "app", "init", dir, "--lang", "go", "--name", "example.com/ledger", "--synod-source", testkit.Repo())
 	compile(t, dir, offline("-mod=mod"), "go", "test", "./...")
 	compile(t, dir, offline(""), "go", "test", "./...")
 	compile(t, dir, offline(""), "go", "build")
-	if got := must(t, dir, filepath.Join(dir, "ledger"), "--version"); !strings.Contains(got, "synod-") {
+	if got := in(dir).Run(t, filepath.Join(dir, "ledger"), "--version"); !strings.Contains(got, "synod-") {
 		t.Errorf("ledger --version: got %q, want synod-VERSION", got)
 	}
 }
@@ -165,6 +162,6 @@ func TestCompileGoTemplate(t *testing.T) {
 // of its dependencies too, which make tidy writes.
 func TestCompileOtherModules(t *testing.T) {
 	for _, dir := range []string{"examples/bank", "operator", "tools/release"} {
-		compile(t, repo(t, dir), nil, "go", "list", "-deps", "-test", "./...")
+		compile(t, testkit.Repo(dir), nil, "go", "list", "-deps", "-test", "./...")
 	}
 }

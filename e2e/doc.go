@@ -4,5 +4,5 @@
 // The tests have the build tag e2e and are run by `make e2e`, which builds
 // bin/ and .venv first. `make test` runs TestLifecycle, and `make portability`
 // those of compile_test.go. e2e/python is what calls the Python package; e2e/ccf
-// runs CCF's own suites.
+// runs CCF's own suites; e2e/harness has the helpers that all of these tests share.
 package e2e

@@ -13,6 +13,8 @@ import (
 	"strings"
 	"testing"
 
+	"synod/e2e/harness"
+	"synod/internal/lab/testkit"
 	"synod/serve"
 )
 
@@ -21,7 +23,7 @@ import (
 func TestAppBuildsFromThePublishedModule(t *testing.T) {
 	home := t.TempDir()
 	clone, bank := filepath.Join(home, "synod"), filepath.Join(home, "bank")
-	page, err := os.ReadFile(repo(t, "docs/develop/go.md"))
+	page, err := os.ReadFile(testkit.Repo("docs/develop/go.md"))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -39,8 +41,8 @@ func TestAppBuildsFromThePublishedModule(t *testing.T) {
 	if err := os.WriteFile(filepath.Join(home, "gitconfig"), []byte(config), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	cache := strings.TrimSpace(must(t, ".", "go", "env", "GOMODCACHE"))
-	proxies := strings.TrimSpace(must(t, ".", "go", "env", "GOPROXY"))
+	cache := strings.TrimSpace(in(".").Run(t, "go", "env", "GOMODCACHE"))
+	proxies := strings.TrimSpace(in(".").Run(t, "go", "env", "GOPROXY"))
 	for name, value := range map[string]string{
 		"CGO_ENABLED":         "0",
 		"GIT_CONFIG_GLOBAL":   filepath.Join(home, "gitconfig"),
@@ -52,28 +54,28 @@ func TestAppBuildsFromThePublishedModule(t *testing.T) {
 	}
 
 	// A clone of the sources as they are, committed or not, with the generated files.
-	must(t, home, "git", "init", "-q", clone)
-	must(t, clone, "git", "--git-dir=.git", "--work-tree="+repo(t), "add", "-A")
-	must(t, clone, "git", "commit", "-q", "-m", "all")
-	must(t, clone, "git", "reset", "-q", "--hard")
+	in(home).Run(t, "git", "init", "-q", clone)
+	in(clone).Run(t, "git", "--git-dir=.git", "--work-tree="+testkit.Repo(), "add", "-A")
+	in(clone).Run(t, "git", "commit", "-q", "-m", "all")
+	in(clone).Run(t, "git", "reset", "-q", "--hard")
 	for _, dir := range []string{"internal/script/js/engine", "internal/script/webapi/built", "internal/managed/portal/dist", "internal/managed/provision/built"} {
 		to := filepath.Join(clone, filepath.FromSlash(dir))
 		if err := os.RemoveAll(to); err != nil {
 			t.Fatal(err)
 		}
-		if err := os.CopyFS(to, os.DirFS(repo(t, filepath.FromSlash(dir)))); err != nil {
+		if err := os.CopyFS(to, os.DirFS(testkit.Repo(filepath.FromSlash(dir)))); err != nil {
 			t.Fatal(err)
 		}
 	}
 	proxy := filepath.Join(home, "proxy")
-	t.Log(must(t, clone, "go", "-C", "tools/release", "run", "./cmd/gotag", "-proxy", proxy, "-path", module+".git"))
+	t.Log(in(clone).Run(t, "go", "-C", "tools/release", "run", "./cmd/gotag", "-proxy", proxy, "-path", module+".git"))
 
 	// Other modules come from this machine's cache if it has them.
 	t.Setenv("GOMODCACHE", filepath.Join(home, "modules"))
 	t.Setenv("GOPROXY", "file://"+filepath.ToSlash(filepath.Join(cache, "cache", "download"))+","+proxies)
 	t.Setenv("GOPRIVATE", module+".git")
 	t.Setenv("GOSUMDB", "off")
-	t.Setenv("PATH", repo(t, "bin")+string(filepath.ListSeparator)+os.Getenv("PATH"))
+	t.Setenv("PATH", testkit.Repo("bin")+string(filepath.ListSeparator)+os.Getenv("PATH"))
 	var blocks []string // create; test and build; run; upgrade
 	for i, part := range strings.Split(string(page), "\n```") {
 		if commands, ok := strings.CutPrefix(part, "sh\n"); ok && i%2 == 1 {
@@ -84,13 +86,7 @@ func TestAppBuildsFromThePublishedModule(t *testing.T) {
 		t.Fatalf("the page has %d blocks of commands, want 4", len(blocks))
 	}
 	follow := func(dir, commands string) string {
-		cmd := exec.CommandContext(t.Context(), "sh", "-exc", commands) // compiles for long, the first time
-		cmd.Dir = dir
-		text, err := cmd.CombinedOutput()
-		if err != nil {
-			t.Fatalf("%v\n%s", err, text)
-		}
-		return string(text)
+		return harness.Runner{Dir: dir}.RunCombined(t, "sh", "-exc", commands) // compiles for long, the first time
 	}
 	out := follow(home, blocks[0]+"\n"+blocks[1])
 	serveOnce(t, bank, strings.TrimSpace(blocks[2])+" --address 127.0.0.1:0")
@@ -104,7 +100,7 @@ func TestAppBuildsFromThePublishedModule(t *testing.T) {
 	t.Setenv("GOPROXY", "file://"+filepath.ToSlash(proxy))
 	t.Setenv("GONOPROXY", "none")
 	var download struct{ Sum string }
-	if err := json.Unmarshal([]byte(must(t, home, "go", "mod", "download", "-json", module+".git@v"+version)), &download); err != nil {
+	if err := json.Unmarshal([]byte(in(home).Run(t, "go", "mod", "download", "-json", module+".git@v"+version)), &download); err != nil {
 		t.Fatal(err)
 	}
 	sums, err := os.ReadFile(filepath.Join(bank, "go.sum"))

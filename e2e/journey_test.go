@@ -5,78 +5,28 @@ package e2e
 import (
 	"encoding/json"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"regexp"
 	"strings"
-	"syscall"
 	"testing"
 	"time"
-)
 
-// sandbox is what `synod sandbox` says of itself in sandbox.json.
-type sandbox struct {
-	URL      string   `json:"url"`
-	Dir      string   `json:"dir"`
-	Members  []string `json:"members"`
-	Commands []string `json:"commands"`
-	Others   []struct {
-		URL string `json:"url"`
-		PID int    `json:"pid"`
-	} `json:"others"`
-	cmd    *exec.Cmd
-	exited chan struct{}
-}
+	"synod/e2e/harness"
+	"synod/internal/lab/testkit"
+)
 
 // startSandbox runs the TypeScript sample, with more flags, and waits until the
 // service is open.
-func startSandbox(t *testing.T, flags ...string) *sandbox {
+func startSandbox(t *testing.T, flags ...string) harness.Sandbox {
 	t.Helper()
 	dir := filepath.Join(t.TempDir(), "service")
-	s := &sandbox{exited: make(chan struct{})}
-	args := []string{"sandbox", "--app", repo(t, "examples", "logging-ts"), "--dir", dir, "--address", "127.0.0.1:0"}
-	s.cmd = exec.Command(repo(t, "bin", "synod"), append(args, flags...)...)
-	var said strings.Builder
-	s.cmd.Stdout, s.cmd.Stderr = &said, &said
-	if err := s.cmd.Start(); err != nil {
-		t.Fatal(err)
-	}
-	go func() { _ = s.cmd.Wait(); close(s.exited) }()
-	t.Cleanup(func() {
-		_ = s.cmd.Process.Signal(os.Interrupt) // it ends the other nodes
-		select {
-		case <-s.exited:
-		case <-time.After(15 * time.Second):
-			_ = s.cmd.Process.Kill()
-			<-s.exited
-		}
-	})
-	eventually(t, time.Minute, "an open sandbox", func() bool {
-		select {
-		case <-s.exited:
-			t.Fatalf("sandbox ended: %s", said.String())
-		default:
-		}
-		text, err := os.ReadFile(filepath.Join(dir, "sandbox.json"))
-		return err == nil && json.Unmarshal(text, s) == nil
-	})
+	args := []string{"--app", testkit.Repo("examples", "logging-ts"), "--dir", dir, "--address", "127.0.0.1:0"}
+	started := harness.Runner{Timeout: time.Minute}.StartSandbox(t, append(args, flags...)...)
+	// Users' scripts read sandbox.json, so these tests go by that file and not by the output.
+	s := harness.Sandbox{Process: started.Process}
+	text := harness.ReadText(t, filepath.Join(dir, "sandbox.json"))
+	testkit.NoError(t, json.Unmarshal([]byte(text), &s))
 	return s
-}
-
-// stop ends the sandbox as Ctrl-C does.
-func (s *sandbox) stop(t *testing.T) {
-	t.Helper()
-	if err := s.cmd.Process.Signal(os.Interrupt); err != nil {
-		t.Fatal(err)
-	}
-	select {
-	case <-s.exited:
-	case <-time.After(time.Minute):
-		t.Fatal("sandbox does not end")
-	}
-	if code := s.cmd.ProcessState.ExitCode(); code != 0 {
-		t.Errorf("exit code %d", code)
-	}
 }
 
 // TestNewcomerGetsVerifiableReceipts is a newcomer's way: an open service with three members' votes,
@@ -90,14 +40,14 @@ func TestNewcomerGetsVerifiableReceipts(t *testing.T) {
 		t.Errorf("%d members, want 3", len(s.Members))
 	}
 	for _, command := range s.Commands {
-		out := must(t, s.Dir, "bash", "-c", command+` --fail-with-body -w '\n%{http_code}'`)
+		out := in(s.Dir).Run(t, "bash", "-c", command+` --fail-with-body -w '\n%{http_code}'`)
 		if !strings.Contains(out[strings.LastIndex(out, "\n"):], "2") {
 			t.Errorf("%s: got\n%s\nwant 2 in the last line", command, out)
 		}
 	}
 
 	curl := func(args ...string) string {
-		return must(t, s.Dir, "curl", append([]string{
+		return in(s.Dir).Run(t, "curl", append([]string{
 			"-sS", "--fail-with-body", "--cacert", service,
 			"--cert", "user0_cert.pem", "--key", "user0_privk.pem",
 		}, args...)...)
@@ -114,8 +64,8 @@ func TestNewcomerGetsVerifiableReceipts(t *testing.T) {
 			t.Errorf("read back %s", got)
 		}
 		file := filepath.Join(s.Dir, path+".json")
-		must(t, s.Dir, repo(t, "bin", "synod"), "receipt", "get", m[1], "--url", s.URL, "--service-cert", service, "--as", "user0", "--out", file)
-		must(t, s.Dir, repo(t, "bin", "synod"), "receipt", "verify", file, "--service-cert", service, "--tx", m[1])
+		in(s.Dir).Run(t, harness.Bin("synod"), "receipt", "get", m[1], "--url", s.URL, "--service-cert", service, "--as", "user0", "--out", file)
+		in(s.Dir).Run(t, harness.Bin("synod"), "receipt", "verify", file, "--service-cert", service, "--tx", m[1])
 		if says, ok := verify(t, "receipt", file, "--service", service); !ok {
 			t.Errorf("got %+v, want a receipt that verifies", says)
 		}
@@ -123,12 +73,9 @@ func TestNewcomerGetsVerifiableReceipts(t *testing.T) {
 	}
 
 	// Kill, not stop: what was committed is on disk.
-	if err := s.cmd.Process.Signal(syscall.SIGKILL); err != nil {
-		t.Fatal(err)
-	}
-	<-s.exited
+	s.Kill(t)
 	ledger := filepath.Join(s.Dir, "ledger")
-	must(t, s.Dir, repo(t, "bin", "synod"), "ledger", "verify", ledger)
+	in(s.Dir).Run(t, harness.Bin("synod"), "ledger", "verify", ledger)
 	says, ok := verify(t, "ledger", ledger, "--uncommitted", "--at-least", "15")
 	if !ok {
 		t.Errorf("got %+v, want successful verification", says)
@@ -154,7 +101,7 @@ func flipped(t *testing.T, file, service string) {
 	if err := os.WriteFile(bad, text, 0o600); err != nil {
 		t.Fatal(err)
 	}
-	if out, errs, code := run(t, ".", repo(t, "bin", "synod"), "receipt", "verify", bad, "--service-cert", service); code != 3 {
+	if out, errs, code := in(".").Try(t, harness.Bin("synod"), "receipt", "verify", bad, "--service-cert", service); code != 3 {
 		t.Errorf("changed receipt: exit code %d, want 3: %s%s", code, out, errs)
 	}
 	if says, ok := verify(t, "receipt", bad, "--service", service); ok {
@@ -164,7 +111,7 @@ func flipped(t *testing.T, file, service string) {
 
 // TestTourCommandsRun types docs/start/tour.md.
 func TestTourCommandsRun(t *testing.T) {
-	text, err := os.ReadFile(repo(t, "docs/start/tour.md"))
+	text, err := os.ReadFile(testkit.Repo("docs/start/tour.md"))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -175,15 +122,17 @@ func TestTourCommandsRun(t *testing.T) {
 		t.Fatal("docs/start/tour.md has no marked blocks of commands")
 	}
 	s := startSandbox(t)
-	script := "set -eu\nexport PATH=" + repo(t, "bin") + ":$PATH SYNOD_URL=" + s.URL + "\n"
+	script := "set -eu\nexport PATH=" + testkit.Repo("bin") + ":$PATH SYNOD_URL=" + s.URL + "\n"
 	for _, b := range blocks {
 		script += b[1]
 	}
-	out := must(t, s.Dir, "bash", "-c", script)
+	out := in(s.Dir).Run(t, "bash", "-c", script)
 	for _, want := range []string{"hello", "verified: JSON receipt", "good      up to 2."} {
 		if !strings.Contains(out, want) {
 			t.Errorf("the tour does not say %q:\n%s", want, out)
 		}
 	}
-	s.stop(t)
+	if code := s.Stop(); code != 0 {
+		t.Errorf("exit code %d after Ctrl-C, want 0", code)
+	}
 }

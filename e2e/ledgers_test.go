@@ -15,6 +15,8 @@ import (
 	"time"
 
 	"synod"
+	"synod/e2e/harness"
+	"synod/internal/lab/testkit"
 	"synod/internal/store/ledger"
 )
 
@@ -28,7 +30,7 @@ type cluster struct {
 
 // member is a node of a cluster.
 type member struct {
-	*node
+	*harness.Node
 	name, id, url string
 }
 
@@ -37,7 +39,7 @@ type member struct {
 func found(t *testing.T) *cluster {
 	c := &cluster{t: t}
 	c.home = prepare(t, small)
-	c.add(startApp(t, c.home, "logging"))
+	c.add(start(t, c.home, "logging"))
 	c.synod("member", "activate", "--as", "member0")
 	c.propose("transition_service_to_open", "next_service_identity="+c.pem("service_cert.pem"))
 	return c
@@ -62,9 +64,9 @@ func (c *cluster) join() *member {
 	if err := os.Symlink(filepath.Join(c.home, "service_cert.pem"), filepath.Join(dir, "service_cert.pem")); err != nil {
 		c.t.Fatal(err)
 	}
-	n := startApp(c.t, dir, "logging")
+	n := start(c.t, dir, "logging")
 	id := ""
-	eventually(c.t, 20*time.Second, "a pending node", func() bool {
+	testkit.Eventually(c.t, 20*time.Second, "a pending node", func() bool {
 		for _, info := range c.nodes() {
 			if info.Status == "Pending" {
 				id = info.NodeID
@@ -77,9 +79,9 @@ func (c *cluster) join() *member {
 }
 
 // add waits until a node is one of the service's.
-func (c *cluster) add(n *node) *member {
+func (c *cluster) add(n *harness.Node) *member {
 	c.t.Helper()
-	m := &member{node: n, name: fmt.Sprintf("node%d", len(c.all)), url: n.ready(c.t)}
+	m := &member{Node: n, name: fmt.Sprintf("node%d", len(c.all)), url: n.AwaitRoute(c.t, commitRoute)}
 	var self struct {
 		NodeID string `json:"node_id"`
 	}
@@ -95,7 +97,7 @@ func (c *cluster) add(n *node) *member {
 func (c *cluster) up() []*member {
 	return slices.DeleteFunc(slices.Clone(c.all), func(m *member) bool {
 		select {
-		case <-m.exited:
+		case <-m.Done():
 			return true
 		default:
 			return false
@@ -104,7 +106,7 @@ func (c *cluster) up() []*member {
 }
 
 func (c *cluster) pem(name string) string {
-	text, err := json.Marshal(c.all[0].file(name))
+	text, err := json.Marshal(harness.ReadText(c.t, filepath.Join(c.all[0].Dir, name)))
 	if err != nil {
 		panic(err)
 	}
@@ -113,7 +115,7 @@ func (c *cluster) pem(name string) string {
 
 func (c *cluster) synod(args ...string) string {
 	c.t.Helper()
-	return must(c.t, c.home, repo(c.t, "bin", "synod"), append(args, "--url", c.up()[0].url, "--service-cert", "service_cert.pem")...)
+	return in(c.home).Run(c.t, harness.Bin("synod"), append(args, "--url", c.up()[0].url, "--service-cert", "service_cert.pem")...)
 }
 
 func (c *cluster) propose(action string, args ...string) {
@@ -129,7 +131,7 @@ func (c *cluster) propose(action string, args ...string) {
 
 func (c *cluster) curl(m *member, path string, args ...string) string {
 	c.t.Helper()
-	return must(c.t, c.home, "curl", append([]string{"-sS", "-L", "--fail-with-body", "--max-time", "20", "--cacert", "service_cert.pem", m.url + path}, args...)...)
+	return in(c.home).Run(c.t, "curl", append([]string{"-sS", "-L", "--fail-with-body", "--max-time", "20", "--cacert", "service_cert.pem", m.url + path}, args...)...)
 }
 
 type nodeInfo struct {
@@ -151,11 +153,11 @@ func (c *cluster) nodes() []nodeInfo {
 func (c *cluster) primary() *member {
 	c.t.Helper()
 	var found *member
-	eventually(c.t, 30*time.Second, "one primary", func() bool {
+	testkit.Eventually(c.t, 30*time.Second, "one primary", func() bool {
 		found = nil
 		for _, m := range c.up() {
 			var state struct{ Details struct{ PrimaryID string } }
-			out, _, code := run(c.t, c.home, "curl", "-sS", "--fail", "--cacert", "service_cert.pem", m.url+"/node/consensus")
+			out, _, code := in(c.home).Try(c.t, "curl", "-sS", "--fail", "--cacert", "service_cert.pem", m.url+"/node/consensus")
 			if code != 0 || json.Unmarshal([]byte(strings.ReplaceAll(out, "primary_id", "PrimaryID")), &state) != nil {
 				return false
 			}
@@ -185,8 +187,8 @@ func (c *cluster) write(n int) {
 func (c *cluster) leave(m *member) {
 	c.t.Helper()
 	c.propose("remove_node", "node_id="+m.id)
-	eventually(c.t, 20*time.Second, m.name+" may be stopped", func() bool {
-		out, _, _ := run(c.t, c.home, "curl", "-sS", "-L", "--cacert", "service_cert.pem", c.stays(m).url+"/node/network/removable_nodes")
+	testkit.Eventually(c.t, 20*time.Second, m.name+" may be stopped", func() bool {
+		out, _, _ := in(c.home).Try(c.t, "curl", "-sS", "-L", "--cacert", "service_cert.pem", c.stays(m).url+"/node/network/removable_nodes")
 		return strings.Contains(out, m.id)
 	})
 	c.stop(m)
@@ -201,11 +203,11 @@ func (c *cluster) stays(m *member) *member {
 
 func (c *cluster) stop(m *member) {
 	c.t.Helper()
-	if err := m.cmd.Process.Signal(syscall.SIGTERM); err != nil {
+	if err := m.Process.Signal(syscall.SIGTERM); err != nil {
 		c.t.Fatal(err)
 	}
-	if code := m.exit(c.t); code != 0 || m.file("err") != "" {
-		c.t.Errorf("%s: exit code %d, %s", m.name, code, m.file("err"))
+	if code := m.AwaitExit(c.t); code != 0 || m.Stderr(c.t) != "" {
+		c.t.Errorf("%s: exit code %d, %s", m.name, code, m.Stderr(c.t))
 	}
 }
 
@@ -220,10 +222,10 @@ func TestLedgersOfAllNodesAgree(t *testing.T) {
 	c.write(15)
 
 	dead := c.primary()
-	if err := dead.cmd.Process.Kill(); err != nil {
+	if err := dead.Process.Kill(); err != nil {
 		t.Fatal(err)
 	}
-	<-dead.exited
+	<-dead.Done()
 	c.primary()
 	c.propose("remove_node", "node_id="+dead.id)
 	c.join()
@@ -267,7 +269,7 @@ func TestLedgersOfAllNodesAgree(t *testing.T) {
 func (c *cluster) settle() synod.TxID {
 	c.t.Helper()
 	var final synod.TxID
-	eventually(c.t, 20*time.Second, "one commit on all nodes", func() bool {
+	testkit.Eventually(c.t, 20*time.Second, "one commit on all nodes", func() bool {
 		final = synod.TxID{}
 		for _, m := range c.up() {
 			var commit struct {
@@ -298,7 +300,7 @@ type history struct {
 // another node. Of a node that saw the final commit, all up to there counts as
 // committed; of others, what is in files named so.
 func (h *history) add(m *member, whole bool) error {
-	dir := filepath.Join(m.dir, "ledger")
+	dir := filepath.Join(m.Dir, "ledger")
 	err := ledger.Walk(dir, ledger.WalkOptions{Uncommitted: true}, func(p ledger.Place, e *ledger.Entry) error {
 		if other := h.places[e.TxID]; other != nil && !bytes.Equal(other, e.Raw) {
 			return fmt.Errorf("%s in %s is not what another node has", e.TxID, filepath.Base(p.File))
@@ -347,7 +349,7 @@ func (h *history) add(m *member, whole bool) error {
 func (c *cluster) judge(m *member, h *history) (snapshots int) {
 	c.t.Helper()
 	dir := c.t.TempDir()
-	chunks, _, err := ledger.List(filepath.Join(m.dir, "ledger"))
+	chunks, _, err := ledger.List(filepath.Join(m.Dir, "ledger"))
 	if err != nil || len(chunks) == 0 {
 		c.t.Fatalf("%s: %d chunks, %v", m.name, len(chunks), err)
 	}
@@ -369,13 +371,13 @@ func (c *cluster) judge(m *member, h *history) (snapshots int) {
 			c.t.Fatal(err)
 		}
 	}
-	must(c.t, dir, repo(c.t, "bin", "synod"), "ledger", "verify", dir, "--governance", "--service-cert", filepath.Join(c.home, "service_cert.pem"))
+	in(dir).Run(c.t, harness.Bin("synod"), "ledger", "verify", dir, "--governance", "--service-cert", filepath.Join(c.home, "service_cert.pem"))
 	says, ok := verify(c.t, "ledger", dir, "--uncommitted")
 	if !ok {
 		c.t.Errorf("%s: got %s, want successful verification", m.name, says)
 	}
 	c.t.Logf("%s: begins at %d; %s", m.name, chunks[0].First, strings.TrimSpace(says))
-	files, err := filepath.Glob(filepath.Join(m.dir, "snapshots", "snapshot_*.committed"))
+	files, err := filepath.Glob(filepath.Join(m.Dir, "snapshots", "snapshot_*.committed"))
 	if err != nil {
 		c.t.Fatal(err)
 	}

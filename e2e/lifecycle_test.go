@@ -11,6 +11,9 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"synod/e2e/harness"
+	"synod/internal/lab/testkit"
 )
 
 // TestLifecycle takes one service through its life: create, vote, write, receipt, loss of a
@@ -20,8 +23,8 @@ func TestLifecycle(t *testing.T) {
 	url, service := s.URL, filepath.Join(s.Dir, "service_cert.pem")
 	synod := func(want int, args ...string) string {
 		t.Helper()
-		env := []string{"SYNOD_URL=" + url, "SYNOD_SERVICE_CERT=" + service, repo(t, "bin", "synod")}
-		out, errs, code := run(t, s.Dir, "env", append(env, args...)...)
+		env := []string{"SYNOD_URL=" + url, "SYNOD_SERVICE_CERT=" + service, harness.Bin("synod")}
+		out, errs, code := in(s.Dir).Try(t, "env", append(env, args...)...)
 		if code != want {
 			t.Fatalf("synod %s: exit code %d, want %d\n%s%s", strings.Join(args, " "), code, want, out, errs)
 		}
@@ -29,7 +32,7 @@ func TestLifecycle(t *testing.T) {
 	}
 	curl := func(path string, args ...string) string {
 		t.Helper()
-		return must(t, s.Dir, "curl", append(args, "-sS", "-i", "--cacert", service, "--cert", "alice_cert.pem", "--key", "alice_privk.pem", url+path)...)
+		return in(s.Dir).Run(t, "curl", append(args, "-sS", "-i", "--cacert", service, "--cert", "alice_cert.pem", "--key", "alice_privk.pem", url+path)...)
 	}
 	write := func(id int) (tx string) {
 		t.Helper()
@@ -60,8 +63,7 @@ func TestLifecycle(t *testing.T) {
 	second := write(2)
 
 	kill(t, s.Others[1].PID)
-	kill(t, s.cmd.Process.Pid)
-	<-s.exited
+	s.Kill(t)
 	synod(0, "ledger", "verify", "ledger", "--service-cert", service, "--contains", second)
 
 	previous := service
@@ -71,16 +73,16 @@ func TestLifecycle(t *testing.T) {
 	if err := os.CopyFS(filepath.Join(dir, "ledger"), os.DirFS(filepath.Join(s.Dir, "ledger"))); err != nil {
 		t.Fatal(err)
 	}
-	url, service = start(t, dir).ready(t), filepath.Join(dir, "service_cert.pem")
+	url, service = start(t, dir, "synod-node").AwaitRoute(t, commitRoute), filepath.Join(dir, "service_cert.pem")
 	await := func(status string) {
 		t.Helper()
-		eventually(t, time.Minute, status, func() bool { return strings.Contains(synod(0, "recovery", "status"), status) })
+		testkit.Eventually(t, time.Minute, status, func() bool { return strings.Contains(synod(0, "recovery", "status"), status) })
 	}
 	await("PartOfPublicNetwork")
 	synod(0, "recovery", "open", "--previous-identity", previous, "--as", s.Members[0], "--as", s.Members[1])
 	synod(0, "recovery", "share", "submit", "--as", s.Members[0])
 	await("the service is open")
-	eventually(t, time.Minute, "the application", func() bool { return strings.HasPrefix(curl("/node/ready/app"), "HTTP/1.1 204") })
+	testkit.Eventually(t, time.Minute, "the application", func() bool { return strings.HasPrefix(curl("/node/ready/app"), "HTTP/1.1 204") })
 
 	write(3)
 	for id := 1; id <= 3; id++ {

@@ -9,16 +9,19 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"synod/e2e/harness"
+	"synod/internal/lab/testkit"
 )
 
 // TestMigrationCommandsRun types the paths of docs/ccf/migrate.md. CCF's package verifies the receipts of
 // the moved service.
 func TestMigrationCommandsRun(t *testing.T) {
-	page := blocks(t, "docs/ccf/migrate.md", 7)
-	releases := repo(t, "internal", "node", "testdata", "ccf-releases")
+	page := harness.PageCommands(t, "docs/ccf/migrate.md", 7)
+	releases := testkit.Repo("internal", "node", "testdata", "ccf-releases")
 	const (
 		backup = "mkdir backup; cp ccf/ledger/* ccf/snapshots/* backup\n"
-		// typeIn replaces the second address of each pair by a free one.
+		// RunBlocks replaces the second address of each pair by a free one.
 		ports = "sed -i -E 's/127.0.0.1:(8000)/127.0.0.1:8000/; s/127.0.0.1:(8081|8100)\"/127.0.0.1:8100\"/' moved/node.json\n"
 		use   = `ask() { curl -sf --cacert $SYNOD_SERVICE_CERT "$SYNOD_URL$@"; }
 			fetch() { until [ "$(ask "$1" -o $2 -w '%{http_code}')" = 200 ]; do sleep 0.1; done; }
@@ -42,7 +45,7 @@ func TestMigrationCommandsRun(t *testing.T) {
 				t.Fatalf("%s: %v", text, err)
 			}
 			last := notes[len(notes)-1]
-			dir, out := typeIn(t, []string{
+			dir, out := harness.RunBlocks(t, []string{
 				given(x.release), x.path, ports, page[5], page[6], use,
 				"ask /app/notes/" + last.ID + "\nsynod receipt get " + last.Tx + " --out old.json\n",
 				"synod receipt verify ccf/receipt.* --service-cert moved/previous_cert.pem\n",
@@ -59,7 +62,7 @@ func TestMigrationCommandsRun(t *testing.T) {
 		})
 	}
 	t.Run("without recovery shares", func(t *testing.T) {
-		_, out := typeIn(t, []string{given("managed"), backup, page[1], page[2], use, "grep -q 'Microsoft Azure' public.jsonl\n"})
+		_, out := harness.RunBlocks(t, []string{given("managed"), backup, page[1], page[2], use, "grep -q 'Microsoft Azure' public.jsonl\n"})
 		if !strings.Contains(out, "by Synod") {
 			t.Errorf("the application does not respond:\n%s", out)
 		}

@@ -8,6 +8,9 @@ import (
 	"strings"
 	"syscall"
 	"testing"
+
+	"synod/e2e/harness"
+	"synod/internal/lab/launcher"
 )
 
 // sub returns an object inside cfg.
@@ -55,14 +58,14 @@ func TestNodeSaysWhyItRefusesToStart(t *testing.T) {
 					t.Fatal(err)
 				}
 			}
-			n := start(t, dir)
-			if code := n.exit(t); code != tc.code {
+			n := start(t, dir, "synod-node")
+			if code := n.AwaitExit(t); code != tc.code {
 				t.Errorf("exit code %d, want %d", code, tc.code)
 			}
-			if out := n.file("out"); !strings.Contains(out, tc.says) {
+			if out := n.Stdout(t); !strings.Contains(out, tc.says) {
 				t.Errorf("the log lacks %q:\n%s", tc.says, out)
 			}
-			if errs := n.file("err"); errs != "" {
+			if errs := n.Stderr(t); errs != "" {
 				t.Errorf("standard error: %s", errs)
 			}
 		})
@@ -72,7 +75,7 @@ func TestNodeSaysWhyItRefusesToStart(t *testing.T) {
 // TestCheckFlagOnlyValidates validates and does nothing else.
 func TestCheckFlagOnlyValidates(t *testing.T) {
 	dir := prepare(t, nil)
-	must(t, dir, repo(t, "bin", "synod-node"), "--config", "config.json", "--check")
+	in(dir).Run(t, harness.Bin("synod-node"), "--config", launcher.ConfigFile, "--check")
 	if _, err := os.Stat(filepath.Join(dir, "node.pid")); err == nil {
 		t.Error("--check wrote the PID file")
 	}
@@ -83,25 +86,25 @@ func TestCheckFlagOnlyValidates(t *testing.T) {
 func TestSignalsLeaveAVerifiableLedger(t *testing.T) {
 	for _, signal := range []syscall.Signal{syscall.SIGTERM, syscall.SIGHUP, syscall.SIGKILL} {
 		t.Run(signal.String(), func(t *testing.T) {
-			n := start(t, prepare(t, nil))
-			n.ready(t)
-			if err := n.cmd.Process.Signal(signal); err != nil {
+			n := start(t, prepare(t, nil), "synod-node")
+			n.AwaitRoute(t, commitRoute)
+			if err := n.Process.Signal(signal); err != nil {
 				t.Fatal(err)
 			}
-			code := n.exit(t)
+			code := n.AwaitExit(t)
 			if signal != syscall.SIGKILL {
 				if code != 0 {
 					t.Errorf("exit code %d", code)
 				}
-				if want := map[syscall.Signal]string{syscall.SIGTERM: "Terminated: ", syscall.SIGHUP: "Hangup: "}[signal]; !strings.Contains(n.file("out"), want) {
+				if want := map[syscall.Signal]string{syscall.SIGTERM: "Terminated: ", syscall.SIGHUP: "Hangup: "}[signal]; !strings.Contains(n.Stdout(t), want) {
 					t.Errorf("the log lacks %q", want)
 				}
 			}
-			if errs := n.file("err"); errs != "" {
+			if errs := n.Stderr(t); errs != "" {
 				t.Errorf("standard error: %s", errs)
 			}
-			must(t, n.dir, repo(t, "bin", "synod"), "ledger", "verify", "ledger")
-			if says, ok := verify(t, "ledger", filepath.Join(n.dir, "ledger"), "--uncommitted"); !ok {
+			in(n.Dir).Run(t, harness.Bin("synod"), "ledger", "verify", "ledger")
+			if says, ok := verify(t, "ledger", filepath.Join(n.Dir, "ledger"), "--uncommitted"); !ok {
 				t.Errorf("got %+v, want a ledger that verifies", says)
 			}
 		})

@@ -13,6 +13,8 @@ import (
 	"testing"
 	"time"
 
+	"synod/e2e/harness"
+	"synod/internal/lab/testkit"
 	"synod/internal/store/ledger"
 	"synod/internal/store/tables"
 )
@@ -60,7 +62,7 @@ func TestLedgerVerifiesAfterTwoRecoveries(t *testing.T) {
 			t.Errorf("%v: got %s, want successful verification", args, says)
 		}
 	}
-	must(t, c.home, repo(t, "bin", "synod"), "ledger", "verify", "--governance", filepath.Join(third.dir, "ledger"), filepath.Join(third.dir, "old"), "--service-cert", "service_cert.pem")
+	in(c.home).Run(t, harness.Bin("synod"), "ledger", "verify", "--governance", filepath.Join(third.dir, "ledger"), filepath.Join(third.dir, "old"), "--service-cert", "service_cert.pem")
 	if says, ok := verify(t, "ledger", filepath.Join(third.dir, "ledger")); ok {
 		t.Errorf("without the read-only directory: %s", says)
 	}
@@ -102,7 +104,7 @@ func TestSealedResumeKeepsTheIdentity(t *testing.T) {
 	if !ok {
 		t.Errorf("got %+v, want successful verification", says)
 	}
-	must(t, c.home, repo(t, "bin", "synod"), "ledger", "verify", "--governance", filepath.Join(last.dir, "ledger"), "--service-cert", "service_cert.pem")
+	in(c.home).Run(t, harness.Bin("synod"), "ledger", "verify", "--governance", filepath.Join(last.dir, "ledger"), "--service-cert", "service_cert.pem")
 }
 
 // TestCOSEOnlyLedgerSurvivesRestarts has members choose COSE-only signatures. The service resumes by itself, is recovered,
@@ -136,7 +138,7 @@ func TestCOSEOnlyLedgerSurvivesRestarts(t *testing.T) {
 	if says, ok := verify(t, "ledger", dir, "--uncommitted"); !ok {
 		t.Errorf("got %+v, want a ledger that verifies", says)
 	}
-	must(t, c.home, repo(t, "bin", "synod"), "ledger", "verify", "--governance", dir, "--service-cert", "service_cert.pem")
+	in(c.home).Run(t, harness.Bin("synod"), "ledger", "verify", "--governance", dir, "--service-cert", "service_cert.pem")
 	files, err := filepath.Glob(filepath.Join(first.dir, "snapshots", "*.committed"))
 	if err != nil || len(files) == 0 {
 		t.Fatalf("the snapshots: %v, %v", files, err)
@@ -150,10 +152,10 @@ func TestCOSEOnlyLedgerSurvivesRestarts(t *testing.T) {
 func (c *lives) resume() {
 	c.t.Helper()
 	m := c.all[0]
-	if err := m.cmd.Process.Kill(); err != nil {
+	if err := m.Process.Kill(); err != nil {
 		c.t.Fatal(err)
 	}
-	<-m.exited
+	<-m.Done()
 	dir := prepare(c.t, func(cfg map[string]any) {
 		small(cfg)
 		cfg["command"] = map[string]any{
@@ -165,12 +167,12 @@ func (c *lives) resume() {
 		}
 	})
 	for _, name := range []string{"ledger", "snapshots", "sealed"} {
-		must(c.t, dir, "cp", "-r", filepath.Join(m.dir, name), name)
+		in(dir).Run(c.t, "cp", "-r", filepath.Join(m.Dir, name), name)
 	}
-	n := startApp(c.t, dir, "logging")
-	url := n.ready(c.t)
-	must(c.t, c.home, "cp", filepath.Join(dir, "service_cert.pem"), "service_cert.pem")
-	c.all = []*member{{node: n, name: filepath.Base(dir), url: url}}
+	n := start(c.t, dir, "logging")
+	url := n.AwaitRoute(c.t, commitRoute)
+	in(c.home).Run(c.t, "cp", filepath.Join(dir, "service_cert.pem"), "service_cert.pem")
+	c.all = []*member{{Node: n, name: filepath.Base(dir), url: url}}
 	c.until("/node/network", `"service_status":"Open"`)
 	c.until("/node/ready/app", "204")
 	c.until("/node/sealing", `"sealed_at"`)
@@ -213,12 +215,12 @@ func (c *lives) lose() *remains {
 	c.t.Helper()
 	m := c.all[0]
 	c.stop(m)
-	if strings.Contains(m.file("out"), "cannot be read") {
+	if strings.Contains(m.Stdout(c.t), "cannot be read") {
 		c.t.Error("a node complains about a ledger that is sound")
 	}
-	r := &remains{dir: m.dir, identity: filepath.Join(m.dir, "lost.pem")}
-	must(c.t, c.home, "cp", "service_cert.pem", r.identity)
-	chunks, _, err := ledger.List(filepath.Join(m.dir, "ledger"))
+	r := &remains{dir: m.Dir, identity: filepath.Join(m.Dir, "lost.pem")}
+	in(c.home).Run(c.t, "cp", "service_cert.pem", r.identity)
+	chunks, _, err := ledger.List(filepath.Join(m.Dir, "ledger"))
 	chunks = ledger.OnlyCommitted(chunks)
 	if err != nil {
 		c.t.Fatal(err)
@@ -226,7 +228,7 @@ func (c *lives) lose() *remains {
 	for _, chunk := range chunks {
 		r.chunks = append(r.chunks, filepath.Base(chunk.File))
 	}
-	files, err := filepath.Glob(filepath.Join(m.dir, "snapshots", "*.committed"))
+	files, err := filepath.Glob(filepath.Join(m.Dir, "snapshots", "*.committed"))
 	if err != nil {
 		c.t.Fatal(err)
 	}
@@ -248,16 +250,16 @@ func (c *lives) recover(r *remains, change func(node string)) {
 	for _, name := range []string{"ledger", "snapshots", "old"} {
 		from := filepath.Join(r.dir, name)
 		if _, err := os.Stat(from); err != nil {
-			must(c.t, dir, "mkdir", name)
+			in(dir).Run(c.t, "mkdir", name)
 			continue
 		}
-		must(c.t, dir, "cp", "-r", from, name)
+		in(dir).Run(c.t, "cp", "-r", from, name)
 	}
 	change(dir)
-	n := startApp(c.t, dir, "logging")
-	url := n.ready(c.t)
-	must(c.t, c.home, "cp", filepath.Join(dir, "service_cert.pem"), "service_cert.pem")
-	c.all = []*member{{node: n, name: filepath.Base(dir), url: url}}
+	n := start(c.t, dir, "logging")
+	url := n.AwaitRoute(c.t, commitRoute)
+	in(c.home).Run(c.t, "cp", filepath.Join(dir, "service_cert.pem"), "service_cert.pem")
+	c.all = []*member{{Node: n, name: filepath.Base(dir), url: url}}
 	c.until(`/node/state`, `"state":"PartOfPublicNetwork"`)
 	c.synod("recovery", "open", "--previous-identity", r.identity, "--as", "member0")
 	c.synod("recovery", "share", "submit", "--as", "member0")
@@ -268,8 +270,8 @@ func (c *lives) recover(r *remains, change func(node string)) {
 // until polls the node: its response, and then the status, contain what is wanted.
 func (c *lives) until(path, want string) {
 	c.t.Helper()
-	eventually(c.t, 30*time.Second, want, func() bool {
-		out, _, _ := run(c.t, c.home, "curl", "-sS", "-w", "\n%{http_code}", "--cacert", "service_cert.pem", c.all[0].url+path)
+	testkit.Eventually(c.t, 30*time.Second, want, func() bool {
+		out, _, _ := in(c.home).Try(c.t, "curl", "-sS", "-w", "\n%{http_code}", "--cacert", "service_cert.pem", c.all[0].url+path)
 		return strings.Contains(out, want)
 	})
 }
@@ -278,8 +280,8 @@ func (c *lives) until(path, want string) {
 func (c *lives) proves(i int, id string) {
 	c.t.Helper()
 	file := filepath.Join(c.home, "receipt.json")
-	eventually(c.t, 30*time.Second, "a receipt of "+id, func() bool {
-		code := must(c.t, c.home, "curl", "-sS", "--cacert", "service_cert.pem", "-o", file, "-w", "%{http_code}", c.all[0].url+"/app/receipt?transaction_id="+id)
+	testkit.Eventually(c.t, 30*time.Second, "a receipt of "+id, func() bool {
+		code := in(c.home).Run(c.t, "curl", "-sS", "--cacert", "service_cert.pem", "-o", file, "-w", "%{http_code}", c.all[0].url+"/app/receipt?transaction_id="+id)
 		if !slices.Contains([]string{"200", "202"}, code) {
 			c.t.Fatalf("receipt of %s: %s", id, code)
 		}
@@ -292,5 +294,5 @@ func (c *lives) proves(i int, id string) {
 
 func move(t *testing.T, file, dir string) {
 	t.Helper()
-	must(t, ".", "mv", file, dir)
+	in(".").Run(t, "mv", file, dir)
 }

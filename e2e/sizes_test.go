@@ -13,6 +13,8 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"synod/internal/lab/testkit"
 )
 
 // TestEachSizeSurvivesLosingAMinority runs services of every size that there is: each node takes writes
@@ -31,7 +33,7 @@ func TestEachSizeSurvivesLosingAMinority(t *testing.T) {
 			}
 			user := []string{"-sS", "--max-time", "20", "--cacert", "service_cert.pem", "--cert", "user0_cert.pem", "--key", "user0_privk.pem", "-w", "\n%{http_code}"}
 			curl := func(url string, args ...string) (string, int) {
-				out, _, code := run(t, s.Dir, "curl", slices.Concat(user, []string{url}, args)...)
+				out, _, code := in(s.Dir).Try(t, "curl", slices.Concat(user, []string{url}, args)...)
 				body, status, _ := strings.Cut(out, "\n")
 				n, err := strconv.Atoi(status)
 				if code != 0 || err != nil {
@@ -44,7 +46,7 @@ func TestEachSizeSurvivesLosingAMinority(t *testing.T) {
 				t.Helper()
 				for _, writer := range urls {
 					id++
-					eventually(t, 30*time.Second, "a committed write by way of "+writer, func() bool {
+					testkit.Eventually(t, 30*time.Second, "a committed write by way of "+writer, func() bool {
 						body, status := curl(writer+"/app/log/private", "-X", "POST", "-H", "content-type: application/json", "-H", "x-synod-wait: committed",
 							"--data", fmt.Sprintf(`{"id": %d, "msg": "message %d"}`, id, id))
 						if status != 200 {

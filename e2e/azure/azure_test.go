@@ -3,7 +3,6 @@
 package azure
 
 import (
-	"bytes"
 	"context"
 	"crypto/tls"
 	"crypto/x509"
@@ -15,18 +14,18 @@ import (
 	"net"
 	"net/http"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"strings"
 	"sync"
 	"sync/atomic"
-	"syscall"
 	"testing"
 	"time"
 
 	_ "modernc.org/sqlite" // the store's driver
 
+	"synod/e2e/harness"
 	"synod/internal/crypto/identity"
+	"synod/internal/lab/testkit"
 	"synod/internal/managed/azure"
 	"synod/internal/managed/model"
 	"synod/internal/managed/server/credentials"
@@ -38,14 +37,6 @@ type target struct {
 	pid                     int    // of the server
 	backup, share, restarts string // "" if there is none
 	broken                  string
-}
-
-func repo(path ...string) string {
-	root, err := filepath.Abs("../..")
-	if err != nil {
-		panic(err)
-	}
-	return filepath.Join(append([]string{root}, path...)...)
 }
 
 // member writes a member's certificate and returns the file.
@@ -99,16 +90,13 @@ func TestElsewhere(t *testing.T) {
 func allClients(t *testing.T, to *target, nodes int) {
 	t.Run("go", func(t *testing.T) {
 		command := filepath.Join(t.TempDir(), "life")
-		build := exec.CommandContext(t.Context(), "go", "build", "-o", command, ".")
-		build.Dir, build.Env = repo("e2e", "azure", "go"), append(os.Environ(), "GOWORK=off", "CGO_ENABLED=0")
-		if out, err := build.CombinedOutput(); err != nil {
-			t.Fatalf("go build: %v\n%s", err, out)
-		}
+		env := append(os.Environ(), "GOWORK=off", "CGO_ENABLED=0")
+		harness.Runner{Dir: testkit.Repo("e2e", "azure", "go"), Env: env}.Run(t, "go", "build", "-o", command, ".")
 		to.run(t, nodes, command)
 	})
-	t.Run("javascript", func(t *testing.T) { to.run(t, nodes, "node", repo("e2e", "azure", "js", "life.mjs")) })
+	t.Run("javascript", func(t *testing.T) { to.run(t, nodes, "node", testkit.Repo("e2e", "azure", "js", "life.mjs")) })
 	t.Run("python", func(t *testing.T) {
-		to.run(t, nodes, repo(".venv", "bin", "python3"), repo("e2e", "azure", "python", "life.py"))
+		to.run(t, nodes, testkit.Repo(".venv", "bin", "python3"), testkit.Repo("e2e", "azure", "python", "life.py"))
 	})
 	t.Run("az", func(t *testing.T) { replayAz(t, to, nodes) })
 }
@@ -118,18 +106,14 @@ func (to *target) run(t *testing.T, nodes int, command ...string) {
 	t.Helper()
 	name := "net-" + strings.ReplaceAll(filepath.Base(t.Name()), "/", "-")
 	to.makeGroup(t, "group-"+name)
-	ctx, cancel := context.WithTimeout(t.Context(), 2*time.Minute)
-	defer cancel()
-	cmd := exec.CommandContext(ctx, command[0], command[1:]...)
-	cmd.Env = append(os.Environ(), "SYNOD_URL="+to.url, "SYNOD_CA="+to.ca, "NODE_EXTRA_CA_CERTS="+to.ca, "REQUESTS_CA_BUNDLE="+to.ca,
+	env := append(os.Environ(), "SYNOD_URL="+to.url, "SYNOD_CA="+to.ca, "NODE_EXTRA_CA_CERTS="+to.ca, "REQUESTS_CA_BUNDLE="+to.ca,
 		"SYNOD_TOKEN="+to.token, "SYNOD_SUBSCRIPTION="+model.DefaultSubscription, "SYNOD_GROUP=group-"+name, "SYNOD_NETWORK="+name,
 		fmt.Sprint("SYNOD_NODES=", nodes), "SYNOD_MEMBER="+member(t), "SYNOD_BACKUP="+to.backup, "SYNOD_SHARE="+to.share,
 		"SYNOD_RESTART="+to.restarts, "SYNOD_BROKEN="+to.broken)
-	cmd.WaitDelay = time.Second
-	out, err := cmd.CombinedOutput()
-	t.Logf("%s", out)
-	if err != nil || !bytes.Contains(out, []byte("passed")) {
-		t.Fatal(err)
+	out := harness.Runner{Env: env, Timeout: 2 * time.Minute}.RunCombined(t, command[0], command[1:]...)
+	t.Log(out)
+	if !strings.Contains(out, "passed") {
+		t.Fatal("the client does not say that it has passed")
 	}
 }
 
@@ -223,16 +207,17 @@ func replayAz(t *testing.T, to *target, nodes int) {
 	}
 	poll := func(at string, header map[string]string, running int) {
 		t.Helper()
-		deadline := time.Now().Add(time.Minute)
-		for {
-			r := send(t, to, "GET", at, "", header)
-			if strings.Contains(r.body, `"status":"Succeeded"`) && r.status == 200 {
-				return
+		var r reply
+		ended := testkit.Poll(time.Minute, 50*time.Millisecond, func() bool {
+			r = send(t, to, "GET", at, "", header)
+			succeeded := strings.Contains(r.body, `"status":"Succeeded"`) && r.status == 200
+			if !succeeded && r.status != running {
+				t.Fatalf("got %+v, want the operation to run until it succeeds", r)
 			}
-			if r.status != running || time.Now().After(deadline) {
-				t.Fatalf("got %+v, want the operation to run until it ends in time", r)
-			}
-			<-time.After(50 * time.Millisecond)
+			return succeeded
+		})
+		if !ended {
+			t.Fatalf("got %+v, want the operation to end in time", r)
 		}
 	}
 	poll(made.header.Get("Azure-AsyncOperation"), create, 200)
@@ -277,45 +262,19 @@ func startServer(t *testing.T) *target {
 func startServerOn(t *testing.T, data string, more ...string) *target {
 	t.Helper()
 	dir := t.TempDir()
-	log, err := os.Create(filepath.Join(dir, "log"))
-	if err != nil {
-		t.Fatal(err)
-	}
 	config := filepath.Join(dir, "config.json")
 	if err := os.WriteFile(config, []byte("{"+strings.Join(append(more, `"endpoint":{"portsFrom":19600,"portsTo":19900}`), ",")+"}"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	cmd := exec.CommandContext(t.Context(), repo("bin", "synod"), "server", "--data", data, "--listen", "127.0.0.1:0", "--config", config)
-	cmd.Stdout, cmd.Stderr = log, log
-	cmd.Cancel = func() error { return cmd.Process.Signal(syscall.SIGINT) }
-	cmd.WaitDelay = 20 * time.Second
-	if err := cmd.Start(); err != nil {
-		t.Fatal(err)
-	}
+	runner := harness.Runner{Timeout: 30 * time.Second, StopTimeout: 20 * time.Second}
+	s := runner.StartServer(t, harness.Bin("synod"), "--data", data, "--config", config)
 	t.Cleanup(func() {
-		cmd.Process.Signal(syscall.SIGINT) //nolint:errcheck // it may have ended
-		if err := cmd.Wait(); err != nil && !errors.Is(err, context.Canceled) {
-			t.Error(err)
-		}
-		if text, err := os.ReadFile(log.Name()); t.Failed() && err == nil {
-			t.Logf("%s", text)
+		if code := s.Stop(); code != 0 {
+			t.Errorf("the server has the exit code %d after Ctrl-C, want 0", code)
 		}
 	})
-	var info struct{ URL, CA, TokenFile string }
-	for deadline := time.Now().Add(30 * time.Second); ; <-time.After(20 * time.Millisecond) {
-		text, err := os.ReadFile(filepath.Join(data, "server.json"))
-		if err == nil && json.Unmarshal(text, &info) == nil {
-			break
-		}
-		if time.Now().After(deadline) {
-			t.Fatal("the server does not start")
-		}
-	}
-	token, err := os.ReadFile(info.TokenFile)
-	if err != nil {
-		t.Fatal(err)
-	}
-	return &target{url: info.URL, ca: info.CA, token: strings.TrimSpace(string(token)), data: data, pid: cmd.Process.Pid, backup: "store:default"}
+	token := strings.TrimSpace(harness.ReadText(t, s.TokenFile))
+	return &target{url: s.URL, ca: s.CA, token: token, data: data, pid: s.PID(), backup: "store:default"}
 }
 
 // stub is the API over a store whose operations end by themselves.

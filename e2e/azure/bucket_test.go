@@ -12,6 +12,7 @@ import (
 
 	"github.com/minio/minio-go/v7"
 
+	"synod/internal/lab/testkit"
 	"synod/internal/managed/backup"
 	"synod/internal/managed/model"
 )
@@ -31,7 +32,7 @@ func (s *shell) backUp(arguments string) string {
 	s.t.Helper()
 	out := s.synod("backup create "+arguments, "verified")
 	ended := time.Now().Unix()
-	eventually(s.t, "the next second", func() bool { return time.Now().Unix() > ended })
+	await(s.t, "the next second", func() bool { return time.Now().Unix() > ended })
 	return regexp.MustCompile(`\w+-\d{8}-\d{6}`).FindString(out)
 }
 
@@ -64,11 +65,11 @@ func TestBackupsInABucket(t *testing.T) {
 		held := s3.lockedBucket(t, "held", 0)
 		older, newer := s.backUp("bank --to "+held), s.backUp("bank --to "+held)
 		file := s3.keys(t, "held", "ledger_1-")[0]
-		must(t, s3.PutObjectLegalHold(t.Context(), "held", file, minio.PutObjectLegalHoldOptions{Status: new(minio.LegalHoldEnabled)}))
+		testkit.NoError(t, s3.PutObjectLegalHold(t.Context(), "held", file, minio.PutObjectLegalHoldOptions{Status: new(minio.LegalHoldEnabled)}))
 		s.synod("backup delete --yes "+held+" "+older, "deleted")
 		s.refused("backup delete --yes "+held+" "+newer, "legal hold")
 		s.synod("backup verify "+held+" "+newer, "verified")
-		must(t, s3.PutObjectLegalHold(t.Context(), "held", file, minio.PutObjectLegalHoldOptions{Status: new(minio.LegalHoldDisabled)}))
+		testkit.NoError(t, s3.PutObjectLegalHold(t.Context(), "held", file, minio.PutObjectLegalHoldOptions{Status: new(minio.LegalHoldDisabled)}))
 		s.synod("backup delete --yes "+held+" "+newer, "deleted")
 		if left := s3.keys(t, "held", ".committed"); len(left) > 0 {
 			t.Errorf("got %v, want no files", left)
@@ -80,11 +81,11 @@ func TestBackupsInABucket(t *testing.T) {
 		core := minio.Core{Client: s3.Client}
 		for _, key := range []string{"b/_shared/" + series + "/snapshots/snapshot_1_2.committed", "b/unrelated"} {
 			_, err := core.NewMultipartUpload(t.Context(), "locked", key, minio.PutObjectOptions{})
-			must(t, err)
+			testkit.NoError(t, err)
 		}
 		st, err := backup.Policy{S3: true}.Open(locked)
-		must(t, err)
-		must(t, backup.DropPartial(t.Context(), st, "killed"))
+		testkit.NoError(t, err)
+		testkit.NoError(t, backup.DropPartial(t.Context(), st, "killed"))
 		left, err := core.ListMultipartUploads(t.Context(), "locked", "", "", "", "", 10)
 		if err != nil || len(left.Uploads) != 1 || left.Uploads[0].Key != "b/unrelated" {
 			t.Errorf("got %+v, %v, want only the unrelated upload", left.Uploads, err)
@@ -109,7 +110,7 @@ func TestBackupsInABucket(t *testing.T) {
 		s3.overwrite(t, "locked", "b/"+name+"/manifest.json")
 		s.synod("backup list bank --hidden", name)
 		for _, key := range s3.keys(t, "locked", "") {
-			must(t, s3.RemoveObject(t.Context(), "locked", key, minio.RemoveObjectOptions{}))
+			testkit.NoError(t, s3.RemoveObject(t.Context(), "locked", key, minio.RemoveObjectOptions{}))
 		}
 		s.synod("backup list bank", "--hidden")
 		s.synod("backup list bank"+asOf, name)
@@ -126,14 +127,14 @@ func TestBackupsInABucket(t *testing.T) {
 	})
 	step("a pod reads a hidden backup by signed addresses", func(t *testing.T, s *shell) {
 		var hidden []model.BackupRecord
-		must(t, json.Unmarshal([]byte(s.synod("backup list bank --hidden -o json", name)), &hidden))
+		testkit.NoError(t, json.Unmarshal([]byte(s.synod("backup list bank --hidden -o json", name)), &hidden))
 		st, err := backup.Policy{S3: true}.Open(backup.AddressAsOf(locked, hidden[len(hidden)-1].AsOf))
-		must(t, err)
+		testkit.NoError(t, err)
 		list, err := backup.PresignBackup(t.Context(), st, name, time.Hour)
-		must(t, err)
+		testkit.NoError(t, err)
 		st, err = backup.OpenPresigned(s.write("presigned", string(list)))
-		must(t, err)
+		testkit.NoError(t, err)
 		_, err = backup.Verify(t.Context(), st, name, t.TempDir(), backup.Options{WithoutKey: true})
-		must(t, err)
+		testkit.NoError(t, err)
 	})
 }

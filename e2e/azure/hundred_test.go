@@ -17,6 +17,7 @@ import (
 	"testing"
 	"time"
 
+	"synod/internal/lab/testkit"
 	"synod/internal/managed/azure"
 	"synod/internal/managed/model"
 )
@@ -80,20 +81,18 @@ func TestManyNetworks(t *testing.T) {
 		makers.Go(func() {
 			for name := range names {
 				made, _ := ask("PUT", base+"/"+name+version, body)
-				deadline := time.Now().Add(3 * time.Minute)
-				for made.status == 201 {
-					r, _ := ask("GET", made.header.Get("Azure-AsyncOperation"), nil)
-					if strings.Contains(r.body, `"Succeeded"`) {
-						break
-					}
-					if strings.Contains(r.body, `"Failed"`) || time.Now().After(deadline) {
-						t.Errorf("%s: got %s, want success before the deadline", name, r.body)
-						return
-					}
-					<-time.After(200 * time.Millisecond)
-				}
 				if made.status != 201 {
 					t.Errorf("got %+v, want 201", made)
+					continue
+				}
+				var r reply
+				testkit.Poll(3*time.Minute, 200*time.Millisecond, func() bool {
+					r, _ = ask("GET", made.header.Get("Azure-AsyncOperation"), nil)
+					return strings.Contains(r.body, `"Succeeded"`) || strings.Contains(r.body, `"Failed"`)
+				})
+				if !strings.Contains(r.body, `"Succeeded"`) {
+					t.Errorf("%s: got %s, want success before the deadline", name, r.body)
+					return
 				}
 			}
 		})
@@ -115,22 +114,25 @@ func TestManyNetworks(t *testing.T) {
 			t.Errorf("got %+v, want 200", r)
 		}
 		took[kind], took["all"] = append(took[kind], d), append(took["all"], d)
-		<-time.After(5 * time.Millisecond)
+		testkit.Elapse(5*time.Millisecond, "latency is measured at a moderate rate of requests")
 	}
 	for kind, all := range took {
 		slices.Sort(all)
 		t.Logf("API with %d networks, %s: p50 %v, p99 %v, longest %v", *networks, kind, all[len(all)/2], all[len(all)*99/100], all[len(all)-1])
 	}
 
-	<-time.After(5 * time.Second)
+	testkit.Elapse(5*time.Second, "the measurement leaves out the work that the requests have caused")
 	used, began := cpu(t, to.pid), time.Now()
-	<-time.After(30 * time.Second)
+	testkit.Elapse(30*time.Second, "the period that is measured")
 	t.Logf("control plane at rest: %.1f %% of a core", 100*float64(cpu(t, to.pid)-used)/float64(time.Since(began)))
 
 	r, _ := ask("DELETE", "/subscriptions/"+model.DefaultSubscription+"/resourcegroups/many?api-version=2021-04-01", nil)
-	for deadline := time.Now().Add(3 * time.Minute); r.status == http.StatusAccepted && time.Now().Before(deadline); <-time.After(time.Second) {
-		r, _ = ask("GET", r.header.Get("Location"), nil)
-	}
+	testkit.Poll(3*time.Minute, time.Second, func() bool {
+		if r.status == http.StatusAccepted {
+			r, _ = ask("GET", r.header.Get("Location"), nil)
+		}
+		return r.status != http.StatusAccepted
+	})
 	if r.status != http.StatusOK {
 		t.Errorf("got %+v, want 200", r)
 	}

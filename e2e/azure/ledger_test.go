@@ -14,34 +14,28 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"os"
-	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"syscall"
 	"testing"
 	"time"
 
 	"synod/client"
+	"synod/e2e/harness"
 	"synod/internal/crypto/identity"
+	"synod/internal/lab/testkit"
 	"synod/internal/ledgerapp/wire"
 	"synod/internal/managed/api"
 	"synod/internal/managed/model"
 	"synod/internal/managed/provision/process"
 )
 
-func must(t *testing.T, err error) {
+// await is testkit.Eventually with long pauses, because most conditions here run a command.
+func await(t *testing.T, what string, ok func() bool) {
 	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
-}
-
-func eventually(t *testing.T, what string, ok func() bool) {
-	t.Helper()
-	for deadline := time.Now().Add(2 * time.Minute); !ok(); <-time.After(250 * time.Millisecond) {
-		if time.Now().After(deadline) {
-			t.Fatal("timed out: " + what)
-		}
+	if !testkit.Poll(2*time.Minute, 250*time.Millisecond, ok) {
+		t.Fatal("timed out: " + what)
 	}
 }
 
@@ -58,17 +52,20 @@ func newShell(t *testing.T, dir, data, config string) *shell {
 	s := &shell{target: startServerOn(t, filepath.Join(dir, data), config), t: t, dir: dir}
 	t.Cleanup(func() {
 		d, err := process.New(process.Options{Dir: filepath.Join(s.data, "networks")})
-		must(t, err)
-		must(t, d.StopAll(context.WithoutCancel(t.Context())))
+		testkit.NoError(t, err)
+		testkit.NoError(t, d.StopAll(context.WithoutCancel(t.Context())))
 	})
 	return s
 }
 
 func (s *shell) try(line string) (string, error) {
-	cmd := exec.CommandContext(s.t.Context(), repo("bin", "synod"), strings.Fields(line)...)
-	cmd.Dir, cmd.Env = s.dir, append(append(os.Environ(), "SYNOD_SERVER_DATA="+s.data), s.env...)
-	out, err := cmd.CombinedOutput()
-	return string(out), err
+	s.t.Helper()
+	env := slices.Concat(os.Environ(), []string{"SYNOD_SERVER_DATA=" + s.data}, s.env)
+	out, code := harness.Runner{Dir: s.dir, Env: env}.TryCombined(s.t, harness.Bin("synod"), strings.Fields(line)...)
+	if code != 0 {
+		return out, fmt.Errorf("exit code %d", code)
+	}
+	return out, nil
 }
 
 // synod runs a command that must succeed and print want.
@@ -85,26 +82,26 @@ func (s *shell) network(group, name string) api.NetworkProperties {
 	s.t.Helper()
 	var n api.Network
 	id := model.NetworkID{Subscription: model.DefaultSubscription, Group: group, Name: name}
-	must(s.t, json.Unmarshal([]byte(send(s.t, s.target, "GET", id.ResourceID()+"?api-version=2026-11-01-synod", "", nil).body), &n))
+	testkit.NoError(s.t, json.Unmarshal([]byte(send(s.t, s.target, "GET", id.ResourceID()+"?api-version=2026-11-01-synod", "", nil).body), &n))
 	return n.Properties
 }
 
 func (s *shell) write(name, text string) string {
 	s.t.Helper()
-	must(s.t, os.WriteFile(filepath.Join(s.dir, name), []byte(text), 0o600))
+	testkit.NoError(s.t, os.WriteFile(filepath.Join(s.dir, name), []byte(text), 0o600))
 	return filepath.Join(s.dir, name)
 }
 
 func (s *shell) awaitCondition(group, name, reason string) {
 	s.t.Helper()
-	eventually(s.t, reason, func() bool { return strings.Contains(fmt.Sprint(s.network(group, name).Conditions), reason) })
+	await(s.t, reason, func() bool { return strings.Contains(fmt.Sprint(s.network(group, name).Conditions), reason) })
 }
 
 // mockEntra serves the metadata and keys of any tenant. It returns a function that signs tokens.
 func mockEntra(t *testing.T) (*httptest.Server, func(claims map[string]any) string) {
 	t.Helper()
 	key, err := rsa.GenerateKey(rand.Reader, 2048)
-	must(t, err)
+	testkit.NoError(t, err)
 	encode := base64.RawURLEncoding.EncodeToString
 	server := httptest.NewTLSServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		var body any = map[string]any{"keys": []any{map[string]string{"kty": "RSA", "kid": "one", "e": "AQAB", "n": encode(key.N.Bytes())}}}
@@ -117,11 +114,11 @@ func mockEntra(t *testing.T) (*httptest.Server, func(claims map[string]any) stri
 	return server, func(claims map[string]any) string {
 		claims["nbf"], claims["exp"] = time.Now().Unix()-60, time.Now().Unix()+600
 		payload, err := json.Marshal(claims)
-		must(t, err)
+		testkit.NoError(t, err)
 		signed := encode([]byte(`{"alg":"RS256","kid":"one"}`)) + "." + encode(payload)
 		digest := sha256.Sum256([]byte(signed))
 		signature, err := rsa.SignPKCS1v15(nil, key, crypto.SHA256, digest[:])
-		must(t, err)
+		testkit.NoError(t, err)
 		return signed + "." + encode(signature)
 	}
 }
@@ -131,9 +128,9 @@ func TestLedgerOfTheSDK(t *testing.T) {
 	const user, tenant, other = "aaaaaaaa-1111-1111-1111-111111111111", "bbbbbbbb-2222-2222-2222-222222222222", "cccccccc-3333-3333-3333-333333333333"
 	entra, sign := mockEntra(t)
 	ca := filepath.Join(t.TempDir(), "entra.pem")
-	must(t, os.WriteFile(ca, []byte(identity.CertPEM(entra.Certificate().Raw)), 0o600))
+	testkit.NoError(t, os.WriteFile(ca, []byte(identity.CertPEM(entra.Certificate().Raw)), 0o600))
 	s := newShell(t, t.TempDir(), "managed", fmt.Sprintf(`"entra":{"authority":%q,"issuerV1":%[1]q,"ca":%q}`, entra.URL, ca))
-	python, script, name := repo(".venv", "bin", "python3"), repo("e2e", "azure", "python", "ledger.py"), "net-"+t.Name()
+	python, script, name := testkit.Repo(".venv", "bin", "python3"), testkit.Repo("e2e", "azure", "python", "ledger.py"), "net-"+t.Name()
 	s.run(t, 1, python, script, "create", strings.ToUpper(user), strings.ToUpper(tenant))
 	s.awaitCondition("group-"+name, name, "NoMembers")
 
@@ -144,7 +141,7 @@ func TestLedgerOfTheSDK(t *testing.T) {
 		return send(t, ledger, "POST", "/app/transactions?api-version=2022-05-13", `{"contents":"hello"}`, nil).status
 	}
 	for version, audience := range map[string]string{"": wire.DefaultAudience, "v2.0": "4353526e-1c33-4fcf-9e82-9683edf52848"} {
-		eventually(t, "a token of version "+version, func() bool { return appendAs(user, tenant, version, audience) == http.StatusOK })
+		await(t, "a token of version "+version, func() bool { return appendAs(user, tenant, version, audience) == http.StatusOK })
 		got := [3]int{appendAs(other, tenant, version, audience), appendAs(user, other, version, audience), appendAs(user, tenant, version, other)}
 		if got != [3]int{401, 401, 401} {
 			t.Errorf("another user, tenant and audience: got %v, want 401 for each", got)
@@ -164,16 +161,16 @@ func TestLedgerKeepsItsEntry(t *testing.T) {
 	s.awaitCondition("default", "audit", "MembersRecover")
 
 	s.synod("network update audit --node-count 3", "")
-	must(t, syscall.Kill(s.network("default", "audit").Nodes[0].PID, syscall.SIGKILL))
-	eventually(t, "the first node is replaced", func() bool {
+	testkit.NoError(t, syscall.Kill(s.network("default", "audit").Nodes[0].PID, syscall.SIGKILL))
+	await(t, "the first node is replaced", func() bool {
 		nodes := s.network("default", "audit").Nodes
 		return len(nodes) == 3 && nodes[0].Ordinal > 0 && nodes[2].Role == model.RoleBackup
 	})
 	s.synod("entry get", "hello") // it verifies the receipt
 	s.synod("network update audit --node-count 1", "")
 
-	binary, err := os.ReadFile(repo("bin", "synod-ledger"))
-	must(t, err)
+	binary, err := os.ReadFile(harness.Bin("synod-ledger"))
+	testkit.NoError(t, err)
 	s.write("next", string(binary)+"next")
 	s.synod("server releases add without next", "")
 	if out, err := s.try("upgrade start audit without"); err == nil || !strings.Contains(out, "has no synod-ledger") {
@@ -184,13 +181,13 @@ func TestLedgerKeepsItsEntry(t *testing.T) {
 	s.synod("upgrade start audit next --no-wait", "")
 	s.awaitCondition("default", "audit", "ReleaseApproval")
 	var proposals []client.Proposal
-	must(t, json.Unmarshal([]byte(s.synod("proposal list -o json", "Open")), &proposals))
+	testkit.NoError(t, json.Unmarshal([]byte(s.synod("proposal list -o json", "Open")), &proposals))
 	for _, p := range proposals {
 		if p.State == client.ProposalOpen {
 			s.synod("proposal vote --as audit/member0 "+p.ID, "")
 		}
 	}
-	eventually(t, "the upgrade ends", func() bool {
+	await(t, "the upgrade ends", func() bool {
 		n := s.network("default", "audit")
 		return n.RunningRelease == "next" && n.ProvisioningState == model.StateSucceeded
 	})
@@ -199,8 +196,8 @@ func TestLedgerKeepsItsEntry(t *testing.T) {
 	s.synod("backup test audit", "")
 	backup := s.network("default", "audit").LastBackup.Share
 
-	must(t, os.Mkdir(filepath.Join(dir, "second"), 0o700))
-	must(t, exec.CommandContext(t.Context(), "cp", "-a", filepath.Join(s.data, "operator"), filepath.Join(dir, "second")).Run())
+	testkit.NoError(t, os.Mkdir(filepath.Join(dir, "second"), 0o700))
+	harness.In(".").Run(t, "cp", "-a", filepath.Join(s.data, "operator"), filepath.Join(dir, "second"))
 	s = newShell(t, dir, "second", store)
 	s.synod("backup restore copy --no-wait "+backup, "")
 	s.awaitCondition("default", "copy", "RecoveryVote")
@@ -208,7 +205,7 @@ func TestLedgerKeepsItsEntry(t *testing.T) {
 	s.env = []string{"SYNOD_URL=" + n.AppURI, "SYNOD_SERVICE_CERT=" + s.write("new.pem", n.ServiceCertificate), "SYNOD_USER=audit/member0"}
 	s.synod("recovery open --previous-identity audit/service_cert.pem --as audit/member0", "")
 	s.synod("recovery share submit --as audit/member0", "")
-	eventually(t, "the restore ends", func() bool { return s.network("default", "copy").ProvisioningState == model.StateSucceeded })
+	await(t, "the restore ends", func() bool { return s.network("default", "copy").ProvisioningState == model.StateSucceeded })
 	s.synod("network show copy", "public ledger")
 	s.synod("entry get", "hello")
 	s.synod("identity history copy --out identities.pem", "")

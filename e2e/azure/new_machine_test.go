@@ -11,14 +11,15 @@ import (
 	"syscall"
 	"testing"
 
+	"synod/internal/lab/testkit"
 	"synod/internal/managed/model"
 )
 
 // restoreAsDocumented types the manual's commands for a restore on a new machine.
 func (s *shell) restoreAsDocumented(backup, member string) {
 	s.t.Helper()
-	page, err := os.ReadFile(repo("docs", "operate", "restore-new-machine.md"))
-	must(s.t, err)
+	page, err := os.ReadFile(testkit.Repo("docs", "operate", "restore-new-machine.md"))
+	testkit.NoError(s.t, err)
 	blocks := regexp.MustCompile("(?s)```sh\n(.*?)```").FindAllStringSubmatch(string(page), -1)
 	if len(blocks) != 4 {
 		s.t.Fatalf("got %d blocks of commands, want 4", len(blocks))
@@ -53,8 +54,8 @@ func (s *shell) restoreAsDocumented(backup, member string) {
 func (s *shell) losesANode(name string) {
 	s.t.Helper()
 	lost := s.network("default", name).Nodes[2]
-	must(s.t, syscall.Kill(lost.PID, syscall.SIGKILL))
-	eventually(s.t, "the node is replaced", func() bool {
+	testkit.NoError(s.t, syscall.Kill(lost.PID, syscall.SIGKILL))
+	await(s.t, "the node is replaced", func() bool {
 		nodes := s.network("default", name).Nodes
 		return len(nodes) == 3 && nodes[2].Ordinal > lost.Ordinal && nodes[2].Role == model.RoleBackup
 	})

@@ -16,6 +16,8 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"synod/internal/lab/testkit"
 )
 
 var (
@@ -37,10 +39,7 @@ func TestChaos(t *testing.T) {
 	if seed == 0 {
 		seed = rand.Uint64()
 	}
-	root, err := filepath.Abs("../..")
-	if err != nil {
-		t.Fatal(err)
-	}
+	root := testkit.Repo()
 	dir, err := os.MkdirTemp("", "synod-chaos-") //nolint:usetesting // it is kept if the run fails
 	if err != nil {
 		t.Fatal(err)

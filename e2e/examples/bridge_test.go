@@ -12,7 +12,9 @@ import (
 
 	"synod"
 	"synod/client"
+	"synod/e2e/harness"
 	"synod/examples/bridge/bridgeapp"
+	"synod/internal/lab/testkit"
 	"synod/receipt"
 )
 
@@ -24,11 +26,10 @@ type bridge struct {
 
 func startBridge(t *testing.T, name string, flags ...string) bridge {
 	t.Helper()
-	s := &service{bin: repo(t, "bin")}
-	background(t, s, nil, append([]string{
-		"sandbox", "--app", repo(t, "bin", "bridge"), "--actions", repo(t, "examples", "bridge", "constitution"),
+	s := &service{harness.In(".").StartSandbox(t, append([]string{
+		"--app", harness.Bin("bridge"), "--actions", testkit.Repo("examples", "bridge", "constitution"),
 		"--dir", filepath.Join(t.TempDir(), name), "--address", "127.0.0.1:0",
-	}, flags...)...)
+	}, flags...)...)}
 	s.propose(t, "set_bridge_name", map[string]any{"name": name})
 	return bridge{s, t}
 }

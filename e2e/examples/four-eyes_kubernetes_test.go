@@ -6,12 +6,14 @@ import (
 	"fmt"
 	"net"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"regexp"
 	"strings"
 	"testing"
 	"time"
+
+	"synod/e2e/harness"
+	"synod/internal/lab/testkit"
 )
 
 // TestFourEyesKubernetes installs the webhook as its README says, on a real API server with real
@@ -19,11 +21,11 @@ import (
 func TestFourEyesKubernetes(t *testing.T) {
 	k := startEyesCluster(t)
 	s := startEyes(t, "cluster")
-	manifests := repo(t, "examples", "four-eyes", "kubernetes")
-	must(t, k.dir, "cp", s.ServiceCert, filepath.Join(manifests, "webhook.yaml"), ".")
-	mustWith(t, append(k.env, "IMAGE=localhost/four-eyes-webhook"), k.dir, "bash", "-euc", eyesCommands(eyesRead(t, filepath.Join(manifests, "README.md"))))
+	manifests := testkit.Repo("examples", "four-eyes", "kubernetes")
+	harness.In(k.dir).Run(t, "cp", s.ServiceCert, filepath.Join(manifests, "webhook.yaml"), ".")
+	harness.In(k.dir).WithEnv(append(k.env, "IMAGE=localhost/four-eyes-webhook")).Run(t, "bash", "-euc", eyesCommands(harness.ReadText(t, filepath.Join(manifests, "README.md"))))
 
-	address := eyesFreeAddress(t)
+	address := harness.FreeAddress(t)
 	host, port, _ := net.SplitHostPort(address)
 	k.must(t, "-n", "four-eyes", "delete", "service", "four-eyes")
 	k.must(t, "-n", "four-eyes", "create", "service", "externalname", "four-eyes", "--external-name", host)
@@ -31,10 +33,10 @@ func TestFourEyesKubernetes(t *testing.T) {
 	app, tool := "localhost/app@sha256:"+strings.Repeat("a", 64), "localhost/tool@sha256:"+strings.Repeat("b", 64)
 	k.await(t, "failed calling webhook", "run", "unseen", "--image", app, "--dry-run=server")
 
-	k.start(t, repo(t, "bin", "four-eyes-webhook"), "--listen", address, "--system", "cluster", "--service-cert", "service_cert.pem", "--tls-cert", "tls.crt", "--tls-key", "tls.key")
+	k.start(t, harness.Bin("four-eyes-webhook"), "--listen", address, "--system", "cluster", "--service-cert", "service_cert.pem", "--tls-cert", "tls.crt", "--tls-key", "tls.key")
 	refusal := k.await(t, "needs an approval", "run", "unseen", "--image", app, "--dry-run=server")
 	change := regexp.MustCompile(`(?m)^in shop run .*`).FindString(refusal)
-	approval := eyesRead(t, s.download(t, s.approve(t, "cluster", change, "")))
+	approval := harness.ReadText(t, s.download(t, s.approve(t, "cluster", change, "")))
 
 	type object = map[string]any
 	template := func(image, approval string, init ...object) object {
@@ -56,7 +58,7 @@ func TestFourEyesKubernetes(t *testing.T) {
 	k.refuses(t, "refused (change)", "set", "image", "deployment/shop", "app="+tool)
 	k.refuses(t, "refused (change)", "set", "image", pod, "app="+tool)
 	k.refuses(t, "container debugger needs", "debug", pod, "--image", tool, "-c", "debugger")
-	k.must(t, "annotate", pod, "four-eyes/debugger="+eyesRead(t, s.download(t, s.approve(t, "cluster", "in shop run "+tool, ""))))
+	k.must(t, "annotate", pod, "four-eyes/debugger="+harness.ReadText(t, s.download(t, s.approve(t, "cluster", "in shop run "+tool, ""))))
 	k.must(t, "debug", pod, "--image", tool, "-c", "debugger")
 
 	// After the window, a controller may start a pod and a person may not. The window is as short
@@ -69,7 +71,7 @@ func TestFourEyesKubernetes(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	expired := eyesRead(t, s.download(t, id))
+	expired := harness.ReadText(t, s.download(t, id))
 	k.must(t, "create", "namespace", "old")
 	k.must(t, "-n", "old", "apply", "-f", deployment(0, template(app, expired)))
 	k.must(t, "label", "namespace", "old", "four-eyes=required")
@@ -85,15 +87,15 @@ type eyesCluster struct {
 }
 
 func startEyesCluster(t *testing.T) *eyesCluster {
-	k := &eyesCluster{bin: repo(t, ".cache", "kubernetes", "bin"), dir: t.TempDir()}
+	k := &eyesCluster{bin: testkit.Repo(".cache", "kubernetes", "bin"), dir: t.TempDir()}
 	if _, err := os.Stat(filepath.Join(k.bin, "kube")); err != nil && os.Getenv("SYNOD_KUBE") == "" {
 		t.Skip("no Kubernetes for tests: run make kube once, or name a built one in SYNOD_KUBE")
 	}
-	must(t, ".", repo(t, "operator", "cluster", "binaries"), "api")
-	must(t, k.dir, "openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes", "-keyout", "api.key", "-out", "api.crt",
+	harness.In(".").Run(t, testkit.Repo("operator", "cluster", "binaries"), "api")
+	harness.In(k.dir).Run(t, "openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes", "-keyout", "api.key", "-out", "api.crt",
 		"-subj", "/CN=admin/O=system:masters", "-addext", "subjectAltName=IP:127.0.0.1")
-	api := eyesFreeAddress(t)
-	etcd := "http://" + eyesFreeAddress(t, api)
+	api := harness.FreeAddress(t)
+	etcd := "http://" + harness.FreeAddress(t, api)
 	host, port, _ := net.SplitHostPort(api)
 	config := eyesWrite(t, fmt.Sprintf(`
 clusters: [{name: c, cluster: {server: "https://%s", certificate-authority: "%[2]s/api.crt"}}]
@@ -120,28 +122,17 @@ current-context: x`, api, k.dir))
 // start runs a binary until the test ends.
 func (k *eyesCluster) start(t *testing.T, binary string, args ...string) {
 	t.Helper()
-	var out strings.Builder
-	cmd := exec.CommandContext(t.Context(), binary, args...)
-	cmd.Dir, cmd.Env, cmd.Stdout, cmd.Stderr = k.dir, k.env, &out, &out
-	if err := cmd.Start(); err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() {
-		_ = cmd.Wait() // always reports the cancellation
-		if t.Failed() {
-			t.Logf("%s:\n%s", filepath.Base(binary), out.String()[max(0, out.Len()-2000):])
-		}
-	})
+	harness.In(k.dir).WithEnv(k.env).Start(t, os.Kill, binary, args...)
 }
 
 func (k *eyesCluster) run(t *testing.T, args ...string) (string, int) {
 	t.Helper()
-	return eyesRun(t, k.env, filepath.Join(k.bin, "kubectl"), args...)
+	return harness.In(".").WithEnv(k.env).TryCombined(t, filepath.Join(k.bin, "kubectl"), args...)
 }
 
 func (k *eyesCluster) must(t *testing.T, args ...string) {
 	t.Helper()
-	mustWith(t, k.env, k.dir, filepath.Join(k.bin, "kubectl"), args...)
+	harness.In(k.dir).WithEnv(k.env).Run(t, filepath.Join(k.bin, "kubectl"), args...)
 }
 
 func (k *eyesCluster) refuses(t *testing.T, want string, args ...string) {

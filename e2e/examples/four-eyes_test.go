@@ -4,11 +4,8 @@ package examples
 
 import (
 	"encoding/json"
-	"errors"
 	"fmt"
-	"net"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"regexp"
 	"slices"
@@ -16,32 +13,33 @@ import (
 	"testing"
 	"time"
 
+	"synod/e2e/harness"
 	"synod/internal/crypto/trusted"
+	"synod/internal/lab/testkit"
 )
 
 func TestFourEyesSources(t *testing.T) {
 	checkSources(t, "four-eyes")
-	verifiers := repo(t, "examples", "four-eyes", "verifiers")
+	verifiers := testkit.Repo("examples", "four-eyes", "verifiers")
 	built := t.TempDir()
-	must(t, verifiers, repo(t, "examples", "node_modules", ".bin", "tsc"), "-p", "typescript", "--outDir", built)
-	must(t, verifiers, "diff", "-r", built, "typescript/dist") // else: see verifiers/README.md
-	must(t, verifiers, "node", "--test", "typescript/approval.test.mjs")
-	must(t, verifiers, repo(t, ".venv", "bin", "python"), "-B", "python/test_four_eyes.py")
+	harness.In(verifiers).Run(t, testkit.Repo("examples", "node_modules", ".bin", "tsc"), "-p", "typescript", "--outDir", built)
+	harness.In(verifiers).Run(t, "diff", "-r", built, "typescript/dist") // else: see verifiers/README.md
+	harness.In(verifiers).Run(t, "node", "--test", "typescript/approval.test.mjs")
+	harness.In(verifiers).Run(t, testkit.Repo(".venv", "bin", "python"), "-B", "python/test_four_eyes.py")
 }
 
 // TestFourEyesPage types the commands of the page, and does its step 3 in Chromium.
 func TestFourEyesPage(t *testing.T) {
-	must(t, ".", repo(t, "tools", "browser"))
-	dir, address := t.TempDir(), eyesFreeAddress(t)
-	s := &service{
+	harness.RequireBrowser(t)
+	dir, address := t.TempDir(), harness.FreeAddress(t)
+	s := &service{harness.Sandbox{
 		URL: "https://" + address, Dir: dir, ServiceCert: filepath.Join(dir, "sb", "service_cert.pem"),
 		Members: []string{filepath.Join(dir, "sb", "member0"), filepath.Join(dir, "sb", "member1")},
-		bin:     repo(t, "bin") + string(filepath.ListSeparator) + repo(t, ".venv", "bin"),
-	}
-	before, after, _ := strings.Cut(eyesRead(t, repo(t, "docs/develop/example-four-eyes.md")), "<!-- browser -->")
-	script := "trap 'kill $(jobs -p) 2>/dev/null || true; wait' EXIT\n" + eyesCommands(before) + "node \"$TEST_SCRIPT\" http://127.0.0.1:8080/app/\n" + eyesCommands(after)
-	env := append(s.env(), "EXAMPLE="+exampleDir(t, "four-eyes"), "TEST_SCRIPT="+repo(t, "e2e", "examples", "four-eyes.mjs"), "TEST_SERVICE="+eyesJSON(t, s))
-	out := mustWith(t, env, dir, "bash", "-euc", strings.NewReplacer("127.0.0.1:8000", address, "127.0.0.1:8080", eyesFreeAddress(t, address)).Replace(script))
+	}}
+	before, after, _ := strings.Cut(harness.ReadText(t, testkit.Repo("docs/develop/example-four-eyes.md")), "<!-- browser -->")
+	script := harness.StopJobs + eyesCommands(before) + "node \"$TEST_SCRIPT\" http://127.0.0.1:8080/app/\n" + eyesCommands(after)
+	env := append(s.env(testkit.Repo(".venv", "bin")), "EXAMPLE="+exampleDir(t, "four-eyes"), "TEST_SCRIPT="+testkit.Repo("e2e", "examples", "four-eyes.mjs"), "TEST_SERVICE="+eyesJSON(t, s))
+	out := harness.In(dir).WithEnv(env).Run(t, "bash", "-euc", strings.NewReplacer("127.0.0.1:8000", address, "127.0.0.1:8080", harness.FreeAddress(t, address)).Replace(script))
 
 	const approved = `approved by Beta, Gamma until \S+\n`
 	want := `(?s)(` + approved + `){3}stopped: another change\nstopped: the receipt does not match\n` +
@@ -73,7 +71,7 @@ func TestFourEyesService(t *testing.T) {
 					command = append(command, "--arg", good)
 				}
 			}
-			if out, code := eyesRun(t, s.env(), repo(t, "bin", "synod"), command...); code != 4 || !strings.Contains(out, want) {
+			if out, code := harness.In(".").WithEnv(s.env()).TryCombined(t, harness.Bin("synod"), command...); code != 4 || !strings.Contains(out, want) {
 				t.Errorf("%s: exit code %d: %s", args, code, out)
 			}
 		}
@@ -81,7 +79,7 @@ func TestFourEyesService(t *testing.T) {
 
 	t.Run("one member cannot remove a policy, a majority can", func(t *testing.T) {
 		s.propose(t, "set_approval_policy", eyesPolicy("vault"))
-		s.synod(t, "proposal", "create", "--action", "remove_approval_policy", "--arg", "system=shop", "--as", s.Members[0], "--vote")
+		s.Synod(t, "proposal", "create", "--action", "remove_approval_policy", "--arg", "system=shop", "--as", s.Members[0], "--vote")
 		s.propose(t, "remove_approval_policy", map[string]any{"system": "vault"})
 		if got := string(s.call(t, "", "GET", "/app/policies", nil).Body); !strings.Contains(got, `"shop"`) || strings.Contains(got, `"vault"`) {
 			t.Errorf("got %+v, want the policy shop, and not vault", got)
@@ -103,10 +101,10 @@ func TestFourEyesService(t *testing.T) {
 	})
 
 	t.Run("an edited approval is no reason for another certificate", func(t *testing.T) {
-		edited := eyesWrite(t, strings.Replace(eyesRead(t, file), "Beta", "Alpha", 1))
+		edited := eyesWrite(t, strings.Replace(harness.ReadText(t, file), "Beta", "Alpha", 1))
 		for _, v := range eyesVerifiers(t) {
 			args := slices.Concat(v[1:], []string{"--service-cert", s.ServiceCert, "--system", "shop", "--change", change, edited})
-			if out, _ := eyesRun(t, nil, v[0], args...); !strings.Contains(out, "refused (untrusted)") || strings.Contains(out, "recovery") {
+			if out, _ := harness.In(".").TryCombined(t, v[0], args...); !strings.Contains(out, "refused (untrusted)") || strings.Contains(out, "recovery") {
 				t.Errorf("%s: got %s, want a refusal as untrusted that names no recovery", v, out)
 			}
 		}
@@ -115,7 +113,7 @@ func TestFourEyesService(t *testing.T) {
 	t.Run("action", func(t *testing.T) { eyesAction(t, s, id, change, file) })
 
 	t.Run("the ledger and the log have the policy, and not the change", func(t *testing.T) {
-		public := must(t, s.Dir, "bash", "-c", "cat ledger/* node.log")
+		public := harness.In(s.Dir).Run(t, "bash", "-c", "cat ledger/* node.log")
 		if !strings.Contains(public, "max_window_minutes") || strings.Contains(public, "release the key") {
 			t.Error("they do not")
 		}
@@ -123,13 +121,13 @@ func TestFourEyesService(t *testing.T) {
 
 	t.Run("recovery", func(t *testing.T) {
 		copied := t.TempDir()
-		must(t, s.Dir, "bash", "-c", `cp -r *.pem ledger "$0"`, copied)
-		again := eyes{&service{bin: s.bin}}
-		background(t, again.service, nil, "sandbox", "--recover", "--common-dir", copied, "--ledger-dir", filepath.Join(copied, "ledger"),
+		harness.In(s.Dir).Run(t, "bash", "-c", `cp -r *.pem ledger "$0"`, copied)
+		recovered := harness.In(".").StartSandbox(t, "--recover", "--common-dir", copied, "--ledger-dir", filepath.Join(copied, "ledger"),
 			"--workspace", t.TempDir(), "--node", "local://127.0.0.1:0")
+		again := eyes{&service{recovered}}
 		again.Users = s.Users
 		fresh, later := again.download(t, id), again.download(t, again.approve(t, "shop", change, ""))
-		both := eyesWrite(t, eyesRead(t, again.ServiceCert)+eyesRead(t, s.ServiceCert))
+		both := eyesWrite(t, harness.ReadText(t, again.ServiceCert)+harness.ReadText(t, s.ServiceCert))
 		old, err := trusted.FirstFingerprint(s.ServiceCert)
 		if err != nil {
 			t.Fatal(err)
@@ -149,8 +147,8 @@ func TestFourEyesService(t *testing.T) {
 func eyesAction(t *testing.T, s eyes, id, change, file string) {
 	// A copy, as in a user's repository: without the package.json and the modules of examples.
 	copied := t.TempDir()
-	must(t, exampleDir(t, "four-eyes"), "cp", "-r", "action", "verifiers", copied)
-	metadata := eyesRead(t, filepath.Join(copied, "action", "action.yml"))
+	harness.In(exampleDir(t, "four-eyes")).Run(t, "cp", "-r", "action", "verifiers", copied)
+	metadata := harness.ReadText(t, filepath.Join(copied, "action", "action.yml"))
 	binary := filepath.Join(copied, "action", regexp.MustCompile(`main: (\S+)`).FindStringSubmatch(metadata)[1])
 	used := t.TempDir()
 	for _, c := range []struct {
@@ -169,14 +167,14 @@ func eyesAction(t *testing.T, s eyes, id, change, file string) {
 	} {
 		outputs := eyesWrite(t, "")
 		env := []string{"GITHUB_OUTPUT=" + outputs, "INPUT_USED=" + regexp.MustCompile(`default: (\S+)`).FindStringSubmatch(metadata)[1]}
-		for _, input := range append([]string{"service-cert=" + eyesRead(t, s.ServiceCert), "system=shop", "change=" + change, "approval=" + eyesRead(t, file)}, c.inputs...) {
+		for _, input := range append([]string{"service-cert=" + harness.ReadText(t, s.ServiceCert), "system=shop", "change=" + change, "approval=" + harness.ReadText(t, file)}, c.inputs...) {
 			name, value, _ := strings.Cut(input, "=")
 			if !strings.Contains(metadata, "\n  "+name+":\n") {
 				t.Errorf("action.yml has no input %s", name)
 			}
 			env = append(env, "INPUT_"+strings.ToUpper(name)+"="+value)
 		}
-		out, code := eyesRun(t, env, "node", binary)
+		out, code := harness.In(".").WithEnv(env).TryCombined(t, "node", binary)
 		allowed := strings.HasPrefix(c.want, "::notice")
 		if !strings.Contains(out, c.want) || allowed != (code == 0) || !regexp.MustCompile(`^::(notice|error) [^\r\n]*\n$`).MatchString(out) {
 			t.Errorf("%q: exit code %d: %s", c.inputs, code, out)
@@ -185,7 +183,7 @@ func eyesAction(t *testing.T, s eyes, id, change, file string) {
 		if allowed {
 			want = `^id<<\S+\n` + id + `\n\S+\norganisations<<\S+\n\["Beta","Société"\]\n\S+\nnot-after<<\S+\n\S+Z\n\S+\n$`
 		}
-		if got := eyesRead(t, outputs); !regexp.MustCompile(want).MatchString(got) {
+		if got := harness.ReadText(t, outputs); !regexp.MustCompile(want).MatchString(got) {
 			t.Errorf("%q: outputs: %s", c.inputs, got)
 		}
 	}
@@ -251,75 +249,32 @@ func (s eyes) download(t *testing.T, id string) string {
 type eyesVerifier []string
 
 func eyesVerifiers(t *testing.T) []eyesVerifier {
-	dir := repo(t, "examples", "four-eyes", "verifiers")
+	dir := testkit.Repo("examples", "four-eyes", "verifiers")
 	return []eyesVerifier{
-		{repo(t, "bin", "four-eyes-verify")},
+		{harness.Bin("four-eyes-verify")},
 		{"node", filepath.Join(dir, "typescript", "dist", "cli.mjs")},
-		{repo(t, ".venv", "bin", "python"), filepath.Join(dir, "python", "four_eyes.py")},
+		{testkit.Repo(".venv", "bin", "python"), filepath.Join(dir, "python", "four_eyes.py")},
 	}
 }
 
 func (v eyesVerifier) wants(t *testing.T, code int, text, cert, change string, rest ...string) {
 	t.Helper()
 	args := slices.Concat(v[1:], []string{"--service-cert", cert, "--system", "shop", "--change", change}, rest)
-	if out, got := eyesRun(t, nil, v[0], args...); got != code || !strings.Contains(out, text) {
+	if out, got := harness.In(".").TryCombined(t, v[0], args...); got != code || !strings.Contains(out, text) {
 		t.Errorf("%s: exit code %d, want %d with %q: %s", v, got, code, text, out)
 	}
 }
 
-// eyesRun runs a binary that may fail. It returns all that it prints, and its exit code.
-func eyesRun(t *testing.T, env []string, binary string, args ...string) (string, int) {
-	t.Helper()
-	cmd := exec.CommandContext(t.Context(), binary, args...)
-	cmd.Env = env
-	out, err := cmd.CombinedOutput()
-	if _, ended := errors.AsType[*exec.ExitError](err); err != nil && !ended {
-		t.Fatal(err)
-	}
-	return string(out), cmd.ProcessState.ExitCode()
-}
-
 // eyesCommands returns the blocks of commands in a page.
 func eyesCommands(page string) string {
-	var all strings.Builder
-	for _, block := range regexp.MustCompile("(?s)```sh\n(.*?)```").FindAllStringSubmatch(page, -1) {
-		all.WriteString(block[1])
-	}
-	return all.String()
+	return strings.Join(harness.CodeBlocks(page, "sh"), "")
 }
 
 func eyesAwait(t *testing.T, what string, done func() bool) {
 	t.Helper()
-	for limit, tick := time.After(5*time.Minute), time.Tick(300*time.Millisecond); !done(); {
-		select {
-		case <-limit:
-			t.Fatal("waited in vain for ", what)
-		case <-tick:
-		}
+	if !testkit.Poll(5*time.Minute, 300*time.Millisecond, done) {
+		t.Fatal("waited in vain for ", what)
 	}
-}
-
-// eyesFreeAddress returns an address that nobody listens on, and that is not one of those taken.
-func eyesFreeAddress(t *testing.T, taken ...string) string {
-	t.Helper()
-	l, err := new(net.ListenConfig).Listen(t.Context(), "tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer l.Close()
-	if slices.Contains(taken, l.Addr().String()) {
-		return eyesFreeAddress(t, taken...)
-	}
-	return l.Addr().String()
-}
-
-func eyesRead(t *testing.T, name string) string {
-	t.Helper()
-	b, err := os.ReadFile(name)
-	if err != nil {
-		t.Fatal(err)
-	}
-	return string(b)
 }
 
 func eyesWrite(t *testing.T, text string) string {

@@ -4,131 +4,57 @@ package examples
 
 import (
 	"bytes"
-	"context"
 	"crypto/tls"
 	"crypto/x509"
 	"encoding/json"
 	"io"
 	"net/http"
 	"os"
-	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
-	"time"
+
+	"synod/e2e/harness"
+	"synod/internal/lab/testkit"
 )
 
-// commandTime limits one command, also a whole test in the browser.
-const commandTime = 10 * time.Minute
-
-// repo returns an absolute path in the repository.
-func repo(t testing.TB, path ...string) string {
-	t.Helper()
-	root, err := filepath.Abs(filepath.Join("..", ".."))
-	if err != nil {
-		t.Fatal(err)
-	}
-	return filepath.Join(append([]string{root}, path...)...)
-}
-
-// directory returns the directory of an example. name can also be an absolute path.
+// exampleDir returns the directory of an example. name can also be an absolute path.
 func exampleDir(t testing.TB, name string) string {
 	t.Helper()
 	if filepath.IsAbs(name) {
 		return name
 	}
-	return repo(t, "examples", name)
-}
-
-// must runs a binary in dir and returns its standard output. The binary must succeed.
-func must(t testing.TB, dir, binary string, args ...string) string {
-	t.Helper()
-	return mustWith(t, nil, dir, binary, args...)
-}
-
-func mustWith(t testing.TB, env []string, dir, binary string, args ...string) string {
-	t.Helper()
-	ctx, cancel := context.WithTimeout(t.Context(), commandTime)
-	defer cancel()
-	var out, errs bytes.Buffer
-	cmd := exec.CommandContext(ctx, binary, args...)
-	cmd.Dir, cmd.Env, cmd.Stdout, cmd.Stderr = dir, env, &out, &errs
-	cmd.WaitDelay = 5 * time.Second // its children may keep its output open
-	if err := cmd.Run(); err != nil {
-		t.Fatalf("%s %s: %v\n%s%s", filepath.Base(binary), strings.Join(args, " "), err, &out, &errs)
-	}
-	return out.String()
+	return testkit.Repo("examples", name)
 }
 
 // checkSources checks the types of an example, runs its unit tests and lints its constitution.
 func checkSources(t *testing.T, name string) {
 	t.Helper()
-	dir, tsc, synod := exampleDir(t, name), repo(t, "examples", "node_modules", ".bin", "tsc"), repo(t, "bin", "synod")
-	must(t, dir, tsc, "-p", ".")
-	must(t, dir, tsc, "-p", "web")
-	must(t, dir, synod, "app", "test", ".")
-	must(t, dir, synod, "constitution", "lint", "default", "--actions", "constitution")
+	dir, tsc, synod := exampleDir(t, name), testkit.Repo("examples", "node_modules", ".bin", "tsc"), harness.Bin("synod")
+	harness.In(dir).Run(t, tsc, "-p", ".")
+	harness.In(dir).Run(t, tsc, "-p", "web")
+	harness.In(dir).Run(t, synod, "app", "test", ".")
+	harness.In(dir).Run(t, synod, "constitution", "lint", "default", "--actions", "constitution")
 }
 
-// service is a running sandbox. Members and Users are the beginnings of the names of their
-// files, which end with _cert.pem and _privk.pem.
-type service struct {
-	URL         string   `json:"url"`
-	Dir         string   `json:"dir"`
-	ServiceCert string   `json:"service_cert"`
-	Members     []string `json:"members"`
-	Users       []string `json:"users"`
-	bin         string
-}
+// service runs an example.
+type service struct{ harness.Sandbox }
 
 // start runs a sandbox with an example and its actions, until the test ends.
 func start(t *testing.T, name string, flags ...string) *service {
 	t.Helper()
-	s := &service{bin: repo(t, "bin")}
 	dir := exampleDir(t, name)
-	background(t, s, nil, append([]string{
-		"sandbox", "--app", dir, "--actions", filepath.Join(dir, "constitution"), "--dir", filepath.Join(t.TempDir(), "sandbox"), "--address", "127.0.0.1:0",
-	}, flags...)...)
-	return s
+	return &service{harness.In(".").StartSandbox(t, append([]string{
+		"--app", dir, "--actions", filepath.Join(dir, "constitution"), "--dir", filepath.Join(t.TempDir(), "sandbox"), "--address", "127.0.0.1:0",
+	}, flags...)...)}
 }
 
-// background runs a command of synod until the test ends. It reads the JSON that the command
-// prints at its start into info.
-func background(t *testing.T, info any, env []string, args ...string) {
-	t.Helper()
-	cmd := exec.CommandContext(t.Context(), repo(t, "bin", "synod"), append(args, "-o", "json")...)
-	cmd.Cancel = func() error { return cmd.Process.Signal(os.Interrupt) } // ends its nodes too
-	cmd.WaitDelay = time.Minute
-	var errs bytes.Buffer
-	cmd.Env, cmd.Stderr = env, &errs
-	out, err := cmd.StdoutPipe()
-	if err != nil {
-		t.Fatal(err)
-	}
-	if err := cmd.Start(); err != nil {
-		t.Fatalf("%v: run make build first", err)
-	}
-	t.Cleanup(func() {
-		_ = cmd.Wait() // always reports the cancellation
-		if t.Failed() {
-			t.Logf("synod %s:\n%s", args[0], &errs)
-		}
-	})
-	if err := json.NewDecoder(out).Decode(info); err != nil {
-		t.Fatalf("synod %s did not start: %v", args[0], err)
-	}
-}
-
-// env returns an environment in which synod is on the path, and knows the service.
-func (s *service) env() []string {
-	return append(os.Environ(), "SYNOD_URL="+s.URL, "SYNOD_SERVICE_CERT="+s.ServiceCert,
-		"PATH="+s.bin+string(filepath.ListSeparator)+os.Getenv("PATH"))
-}
-
-// synod runs a command for the service and returns its output. The command must succeed.
-func (s *service) synod(t testing.TB, args ...string) string {
-	t.Helper()
-	return mustWith(t, s.env(), s.Dir, filepath.Join(s.bin, "synod"), args...)
+// env returns an environment in which synod is on the path, and knows the service. The directories of
+// more follow bin on the path.
+func (s *service) env(more ...string) []string {
+	path := slices.Concat([]string{testkit.Repo("bin")}, more, []string{os.Getenv("PATH")})
+	return append(s.Env(), "PATH="+strings.Join(path, string(filepath.ListSeparator)))
 }
 
 // govern runs a command as all members.
@@ -137,20 +63,14 @@ func (s *service) govern(t testing.TB, args ...string) string {
 	for _, member := range s.Members {
 		args = append(args, "--as", member)
 	}
-	return s.synod(t, args...)
+	return s.Synod(t, args...)
 }
 
 // propose has the members accept one action.
 func (s *service) propose(t testing.TB, action string, args any) {
 	t.Helper()
-	text, err := json.Marshal(map[string]any{"actions": []any{map[string]any{"name": action, "args": args}}})
-	if err != nil {
-		t.Fatal(err)
-	}
-	file := filepath.Join(t.TempDir(), "proposal.json")
-	if err := os.WriteFile(file, text, 0o600); err != nil {
-		t.Fatal(err)
-	}
+	proposal := map[string]any{"actions": []any{map[string]any{"name": action, "args": args}}}
+	file := harness.WriteJSON(t, filepath.Join(t.TempDir(), "proposal.json"), proposal)
 	s.govern(t, "proposal", "create", file, "--vote")
 }
 
@@ -200,10 +120,7 @@ func (s *service) call(t testing.TB, user, method, path string, body []byte, hea
 // runScript runs a script of this directory with Node.js. harness.mjs gives it the service and Chromium.
 func (s *service) runScript(t *testing.T, script string, args ...string) {
 	t.Helper()
-	must(t, ".", repo(t, "tools", "browser"))
 	info, err := json.Marshal(s)
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Log(mustWith(t, append(s.env(), "TEST_SERVICE="+string(info)), ".", "node", append([]string{script}, args...)...))
+	testkit.NoError(t, err)
+	harness.In(".").WithEnv(append(s.env(), "TEST_SERVICE="+string(info))).Browse(t, script, args...)
 }

@@ -15,18 +15,20 @@ import (
 	"testing"
 	"time"
 
+	"synod/e2e/harness"
 	"synod/internal/crypto/cose"
 	"synod/internal/crypto/identity"
+	"synod/internal/lab/testkit"
 )
 
-func notes(t *testing.T) string { return repo(t, "e2e", "examples", "testdata", "notes") }
+func notes(t *testing.T) string { return testkit.Repo("e2e", "examples", "testdata", "notes") }
 
 func TestKitWorksInABrowser(t *testing.T) {
 	checkSources(t, notes(t))
 	s := start(t, notes(t))
 	s.propose(t, "set_greeting", map[string]string{"text": "Hello"})
 	var page struct{ URL string }
-	background(t, &page, s.env(), "app", "page", notes(t), "--listen", "127.0.0.1:0")
+	harness.In(".").WithEnv(s.env()).StartSynod(t, &page, "app", "page", notes(t), "--listen", "127.0.0.1:0")
 	s.runScript(t, "kit.mjs", page.URL)
 }
 

@@ -8,13 +8,16 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+
+	"synod/e2e/harness"
+	"synod/internal/lab/testkit"
 )
 
 // withPyscitt installs pyscitt, and returns the directory with its binaries.
 func withPyscitt(t *testing.T) string {
 	t.Helper()
-	must(t, ".", repo(t, "tools", "python", "setup"), "e2e/examples/registry-requirements.txt", ".cache/pyscitt")
-	return repo(t, ".cache", "pyscitt", "bin")
+	harness.In(".").Run(t, testkit.Repo("tools", "python", "setup"), "e2e/examples/registry-requirements.txt", ".cache/pyscitt")
+	return testkit.Repo(".cache", "pyscitt", "bin")
 }
 
 func TestRegistrySources(t *testing.T) { checkSources(t, "registry") }
@@ -23,14 +26,14 @@ func TestRegistrySources(t *testing.T) { checkSources(t, "registry") }
 func TestRegistry(t *testing.T) {
 	python := filepath.Join(withPyscitt(t), "python")
 	s := start(t, "registry")
-	t.Log(mustWith(t, s.env(), s.Dir, python, "-B", repo(t, "e2e", "examples", "registry.py"), exampleDir(t, "registry")))
+	t.Log(harness.In(s.Dir).WithEnv(s.env()).Run(t, python, "-B", testkit.Repo("e2e", "examples", "registry.py"), exampleDir(t, "registry")))
 	s.runScript(t, "registry.mjs", python, exampleDir(t, "registry"))
 }
 
 // TestRegistryPage types the commands of the manual, and then recovers their service.
 func TestRegistryPage(t *testing.T) {
 	bin := withPyscitt(t)
-	page, err := os.ReadFile(repo(t, "docs/develop/example-registry.md"))
+	page, err := os.ReadFile(testkit.Repo("docs/develop/example-registry.md"))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -39,7 +42,7 @@ func TestRegistryPage(t *testing.T) {
 		t.Fatal(err)
 	}
 	blocks := regexp.MustCompile("(?s)```(sh)?\n(.*?)```").FindAllStringSubmatch(string(page), -1)
-	script := "set -e; exec 2>&1; trap 'kill $(jobs -p) 2>/dev/null || true; wait' EXIT\n"
+	script := "set -e; exec 2>&1; " + harness.StopJobs
 	wanted := []string{"PolicyFailed: Members have not admitted the issuer", "Statement is transparent: 1.0.receipt.cose"}
 	for _, block := range blocks[1:] { // the first is the diagram
 		pin := regexp.MustCompile(`pip install (\S+)`).FindStringSubmatch(block[2])
@@ -55,9 +58,9 @@ func TestRegistryPage(t *testing.T) {
 	script = strings.NewReplacer(
 		"https://127.0.0.1:8000", `$(grep -om1 'https://[0-9.]*:[0-9]*' sandbox.log)`,
 		"127.0.0.1:8000", "127.0.0.1:0",
-	).Replace(script) + ". " + shellWord(repo(t, "e2e", "examples", "registry-recovery.sh"))
-	path := strings.Join([]string{bin, repo(t, "bin"), os.Getenv("PATH")}, string(filepath.ListSeparator))
-	out := mustWith(t, append(os.Environ(), "PATH="+path), t.TempDir(), "bash", "-c", script)
+	).Replace(script) + ". " + shellWord(testkit.Repo("e2e", "examples", "registry-recovery.sh"))
+	path := strings.Join([]string{bin, testkit.Repo("bin"), os.Getenv("PATH")}, string(filepath.ListSeparator))
+	out := harness.In(t.TempDir()).WithEnv(append(os.Environ(), "PATH="+path)).Run(t, "bash", "-c", script)
 	for _, want := range append(wanted, "The recovered register has passed.") {
 		if !strings.Contains(out, want) {
 			t.Errorf("the output lacks %q:\n%s", want, out)

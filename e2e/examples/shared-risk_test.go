@@ -9,13 +9,16 @@ import (
 	"strings"
 	"sync"
 	"testing"
+
+	"synod/e2e/harness"
+	"synod/internal/lab/testkit"
 )
 
 func TestSharedRiskSources(t *testing.T) { checkSources(t, "shared-risk") }
 
 // TestSharedRiskFollowsItsPage follows docs/develop/example-shared-risk.md, which also starts the service.
 func TestSharedRiskFollowsItsPage(t *testing.T) {
-	s := &service{bin: repo(t, "bin")}
+	s := &service{}
 	s.runScript(t, "shared-risk.mjs", t.TempDir())
 }
 
@@ -24,9 +27,9 @@ func TestSharedRiskFollowsItsPage(t *testing.T) {
 func TestSharedRiskBudgetHoldsInARace(t *testing.T) {
 	const round = "/app/rounds/2027-Q1"
 	s := start(t, "shared-risk", "--users", "5")
-	samples := repo(t, "examples", "shared-risk", "samples")
+	samples := testkit.Repo("examples", "shared-risk", "samples")
 	s.govern(t, "proposal", "create", samples+"/first-round.json", "--vote")
-	mustWith(t, s.env(), samples, "node", "make-banks.mjs", s.Dir)
+	harness.In(samples).WithEnv(s.env()).Run(t, "node", "make-banks.mjs", s.Dir)
 	s.propose(t, "close_round", map[string]string{"round": "2027-Q1"})
 
 	var wg sync.WaitGroup

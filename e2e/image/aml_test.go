@@ -12,6 +12,7 @@ import (
 	"testing"
 
 	"synod/internal/image/launch"
+	"synod/internal/lab/testkit"
 )
 
 // The functions below encode AML as in chapter 20 of the ACPI specification.
@@ -67,7 +68,7 @@ func TestHostsACPICodeCannotReachRAM(t *testing.T) {
 	}
 	dir := t.TempDir()
 	ssdt, said := filepath.Join(dir, "ssdt"), filepath.Join(dir, "said")
-	succeed(t, os.WriteFile(ssdt, []byte(table), 0o600))
+	testkit.NoError(t, os.WriteFile(ssdt, []byte(table), 0o600))
 
 	boot := slices.Concat(directBoot(launch.CommandLine),
 		[]string{"-acpitable", "sig=SSDT,data=" + strings.ReplaceAll(ssdt, ",", ",,"), "-debugcon", "file:" + said})
@@ -79,7 +80,7 @@ func TestHostsACPICodeCannotReachRAM(t *testing.T) {
 	}
 
 	got, err := os.ReadFile(said) //nolint:gosec // the test's own file
-	succeed(t, err)
+	testkit.NoError(t, err)
 	if string(got) != string(want) {
 		t.Errorf("the table's code said %q, want %q", got, want)
 	}

@@ -27,6 +27,7 @@ import (
 	"synod/internal/crypto/attest/snp"
 	"synod/internal/image/launch"
 	"synod/internal/image/pack"
+	"synod/internal/lab/testkit"
 	"synod/internal/verify/evidence"
 )
 
@@ -63,11 +64,11 @@ type azure struct {
 func newAzure(t *testing.T) *azure {
 	t.Helper()
 	root, err := simulated.NewRoot()
-	succeed(t, err)
+	testkit.NoError(t, err)
 	a := &azure{dir: t.TempDir(), firmware: simulated.Guest{Measurement: [48]byte{0xf1}}}
 	a.chip, err = root.NewChip(simulated.Model{TCB: snp.TCB{4, 0, 0, 0, 0, 0, 0x18, 0xdb}, ID: [64]byte{1}})
-	succeed(t, err)
-	succeed(t, os.WriteFile(filepath.Join(a.dir, "root.pem"), root.PEM(), 0o600))
+	testkit.NoError(t, err)
+	testkit.NoError(t, os.WriteFile(filepath.Join(a.dir, "root.pem"), root.PEM(), 0o600))
 	t.Setenv("CGO_ENABLED", "0")
 	outputOf(t, "go", "build", "-ldflags", "-s -X main.trusted="+root.Fingerprints(), "-o", a.dir, "../snpnode", "../snpnode/synod")
 	a.image.Dir = filepath.Join(a.dir, "image")
@@ -93,24 +94,24 @@ func (a *azure) policy(t *testing.T, document string, firmware [48]byte) string 
 	t.Helper()
 	dir := t.TempDir()
 	file, documentFile := filepath.Join(dir, "policy.json"), filepath.Join(dir, launch.DocumentFile)
-	succeed(t, os.WriteFile(documentFile, []byte(document), 0o600))
+	testkit.NoError(t, os.WriteFile(documentFile, []byte(document), 0o600))
 	a.synod(t, 0, "image", "measure", a.image.Dir, "--launch", documentFile, "--azure-firmware", hex.EncodeToString(firmware[:]),
 		"--cpu-type", "EPYC-Milan", "--cpus", "1", "--policy-out", file)
 	policy, err := evidence.ParsePolicy(contentOf(t, file))
-	succeed(t, err)
+	testkit.NoError(t, err)
 	policy.SNP.TCB = []evidence.TCB{{CPUID: "00a00f11", MinimumTCB: snp.MinimumTCB{
 		BootLoader: new(uint32(4)), TEE: new(uint32(0)), SNP: new(uint32(0x18)), Microcode: new(uint32(0xdb)),
 	}}}
 	text, err := policy.Encode()
-	succeed(t, err)
-	succeed(t, os.WriteFile(file, text, 0o600))
+	testkit.NoError(t, err)
+	testkit.NoError(t, os.WriteFile(file, text, 0o600))
 	return file
 }
 
 func contentOf(t *testing.T, file string) []byte {
 	t.Helper()
 	content, err := os.ReadFile(file) //nolint:gosec // the test's own file
-	succeed(t, err)
+	testkit.NoError(t, err)
 	return content
 }
 
@@ -120,31 +121,31 @@ func contentOf(t *testing.T, file string) []byte {
 func (a *azure) provision(t *testing.T) []byte {
 	t.Helper()
 	pair, err := syscall.Socketpair(syscall.AF_UNIX, syscall.SOCK_STREAM|syscall.SOCK_CLOEXEC, 0)
-	succeed(t, err)
+	testkit.NoError(t, err)
 	ours, theirs := os.NewFile(uintptr(pair[0]), "ours"), os.NewFile(uintptr(pair[1]), "theirs")
 	device, err := net.FileConn(ours)
-	succeed(t, err)
+	testkit.NoError(t, err)
 	dir := t.TempDir()
 	ctx, stop := context.WithCancel(t.Context())
 	defer stop()
 	cmd := exec.CommandContext(ctx, "swtpm", "chardev", "--tpm2", "--fd", "3", "--tpmstate", "dir="+dir, "--flags", "not-need-init,startup-clear")
 	cmd.ExtraFiles, cmd.Stderr = []*os.File{theirs}, os.Stderr
-	succeed(t, errors.Join(cmd.Start(), ours.Close(), theirs.Close(), device.SetDeadline(time.Now().Add(bootWait))))
+	testkit.NoError(t, errors.Join(cmd.Start(), ours.Close(), theirs.Close(), device.SetDeadline(time.Now().Add(bootWait))))
 	defer func() { stop(); _, _ = cmd.Wait(), device.Close() }()
 
 	be := binary.BigEndian
 	unhex := func(text string) []byte {
 		b, err := hex.DecodeString(strings.ReplaceAll(text, " ", ""))
-		succeed(t, err)
+		testkit.NoError(t, err)
 		return b
 	}
 	sized := func(b []byte) []byte { return append(be.AppendUint16(nil, uint16(len(b))), b...) }
 	send := func(parts ...[]byte) []byte {
 		body, response := slices.Concat(parts...), make([]byte, 4096)
 		_, err := device.Write(append(be.AppendUint32(unhex("8002"), uint32(6+len(body))), body...))
-		succeed(t, err)
+		testkit.NoError(t, err)
 		n, err := io.ReadAtLeast(device, response, 10)
-		succeed(t, err)
+		testkit.NoError(t, err)
 		if result := be.Uint32(response[6:]); result != 0 {
 			t.Fatalf("command %x of the TPM: error %#x", body[:4], result)
 		}
@@ -157,7 +158,7 @@ func (a *azure) provision(t *testing.T) []byte {
 	created := send(unhex("00000131"+owner+password+"0004 0000 0000"), sized(append(slices.Clone(public), 0, 0)), unhex("0000 00000000"))
 	send(unhex("00000120"+owner), created[:4], unhex(password), be.AppendUint32(nil, azurecvm.KeyHandle)) // TPM2_EvictControl
 	report, err := a.chip.HCLReport(a.firmware, &rsa.PublicKey{N: new(big.Int).SetBytes(created[4+4+2+len(public)+2:][:256]), E: 65537})
-	succeed(t, err)
+	testkit.NoError(t, err)
 	// TPM2_NV_DefineSpace for the owner, and TPM2_NV_Write.
 	send(unhex("0000012a"+owner+password+"0000 000e"+index+"000b 00020002 0000"), sized(report)[:2])
 	const most = 512 // bytes in one command
@@ -172,12 +173,12 @@ func (a *azure) boot(t *testing.T, bootDisk, document string, more ...string) (*
 	t.Helper()
 	files := startFiles(t)
 	cache := filepath.Join(files, launch.EndorsementsDir)
-	succeed(t, os.Mkdir(cache, 0o700))
-	succeed(t, os.WriteFile(filepath.Join(cache, fmt.Sprintf("%x_%s.pem", a.chip.ID, a.chip.TCB)), a.chip.Endorsements(), 0o600))
-	succeed(t, os.WriteFile(filepath.Join(files, launch.DocumentFile), []byte(document), 0o600))
-	succeed(t, os.WriteFile(filepath.Join(files, "constitution.js"), []byte(shortConstitution), 0o600))
+	testkit.NoError(t, os.Mkdir(cache, 0o700))
+	testkit.NoError(t, os.WriteFile(filepath.Join(cache, fmt.Sprintf("%x_%s.pem", a.chip.ID, a.chip.TCB)), a.chip.Endorsements(), 0o600))
+	testkit.NoError(t, os.WriteFile(filepath.Join(files, launch.DocumentFile), []byte(document), 0o600))
+	testkit.NoError(t, os.WriteFile(filepath.Join(files, "constitution.js"), []byte(shortConstitution), 0o600))
 	tpm := startTPM(t) // it reads its state when QEMU starts
-	succeed(t, os.WriteFile(filepath.Join(filepath.Dir(tpm.socket), tpmStateFile), a.tpmState, 0o600))
+	testkit.NoError(t, os.WriteFile(filepath.Join(filepath.Dir(tpm.socket), tpmStateFile), a.tpmState, 0o600))
 	return tpm.boot(t, bootDisk, dataDisk(t, files), more...), tpm
 }
 

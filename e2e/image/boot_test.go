@@ -20,6 +20,7 @@ import (
 	"synod/internal/image/launch"
 	"synod/internal/image/pack"
 	"synod/internal/image/vm"
+	"synod/internal/lab/testkit"
 )
 
 func TestImageIsUnder40MB(t *testing.T) {
@@ -27,7 +28,7 @@ func TestImageIsUnder40MB(t *testing.T) {
 		var size int64
 		for _, name := range packing {
 			info, err := os.Stat(filepath.Join(builtImage, name))
-			succeed(t, err)
+			testkit.NoError(t, err)
 			size += info.Size()
 		}
 		if t.Logf("%v: %d bytes", packing, size); size >= 40e6 {
@@ -48,10 +49,10 @@ func TestNodeRunsIn256MBAndKeepsItsLedger(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			dir := startFiles(t)
-			succeed(t, os.WriteFile(filepath.Join(dir, launch.ValuesFile), startValues(c.values), 0o600))
+			testkit.NoError(t, os.WriteFile(filepath.Join(dir, launch.ValuesFile), startValues(c.values), 0o600))
 			disk := dataDisk(t, dir, "mkdir ledger", "set_inode_field ledger mode 040000", "set_inode_field ledger uid 7")
 			const size = 9 << 30 // above 8 GiB, ext4 needs a second block of group descriptors
-			succeed(t, os.Truncate(disk, size))
+			testkit.NoError(t, os.Truncate(disk, size))
 			g := bootGuest(t, slices.Concat(directBoot(launch.CommandLine), drive(disk, "if=none,id=data"), strings.Fields(c.devices)))
 			awaitCommit(t, g, g.output(t, launch.ServiceCertificateFile))
 			g.pressPowerButton(t)
@@ -71,7 +72,7 @@ func TestNodeRunsIn256MBAndKeepsItsLedger(t *testing.T) {
 				t.Errorf("e2fsck: %v: %s", err, out)
 			}
 			to := t.TempDir()
-			succeed(t, vm.ExtractDisk(t.Context(), disk, to, launch.LedgerDir))
+			testkit.NoError(t, vm.ExtractDisk(t.Context(), disk, to, launch.LedgerDir))
 			if files, _ := filepath.Glob(filepath.Join(to, launch.LedgerDir, "ledger_1*")); len(files) == 0 {
 				t.Error("the disk has no ledger")
 			}
@@ -90,7 +91,7 @@ func awaitCommit(t *testing.T, g *guest, service []byte) {
 	committed := regexp.MustCompile(`"transaction_id": ?"[1-9]\d*\.[1-9]`)
 	for end, tick := time.Now().Add(bootWait/2), time.Tick(200*time.Millisecond); ; <-tick {
 		request, err := http.NewRequestWithContext(t.Context(), http.MethodGet, "https://"+g.address+"/node/commit", nil)
-		succeed(t, err)
+		testkit.NoError(t, err)
 		var body []byte
 		response, err := client.Do(request)
 		if err == nil {

@@ -14,6 +14,7 @@ import (
 	"github.com/insomniacslk/dhcp/dhcpv4"
 
 	"synod/internal/image/launch"
+	"synod/internal/lab/testkit"
 )
 
 // serveDHCP answers a machine's DHCP messages until it has powered off. QEMU sends each Ethernet
@@ -24,13 +25,13 @@ func serveDHCP(t *testing.T, cable io.ReadWriter, reply func(*dhcpv4.DHCPv4) []d
 	for size := uint32(0); binary.Read(cable, binary.BigEndian, &size) == nil; {
 		frame := make([]byte, size)
 		_, err := io.ReadFull(cable, frame)
-		succeed(t, err)
+		testkit.NoError(t, err)
 		request, err := dhcpv4.FromBytes(frame[min(len(frame), payloadAt):])
 		if err != nil {
 			continue
 		}
 		response, err := dhcpv4.NewReplyFromRequest(request, reply(request)...)
-		succeed(t, err)
+		testkit.NoError(t, err)
 		// The request was a broadcast, so its headers serve with other ports and lengths. The
 		// client's packet socket checks no sums.
 		frame = append(frame[:payloadAt], response.ToBytes()...)
@@ -45,16 +46,16 @@ func serveDHCP(t *testing.T, cable io.ReadWriter, reply func(*dhcpv4.DHCPv4) []d
 
 func TestMachineRenewsItsLeaseAndTakesNoOtherAddress(t *testing.T) {
 	listener, err := net.ListenTCP("tcp", &net.TCPAddr{IP: net.IPv4(127, 0, 0, 1)})
-	succeed(t, err)
+	testkit.NoError(t, err)
 	defer func() { _ = listener.Close() }()
 	end := time.Now().Add(bootWait)
-	succeed(t, listener.SetDeadline(end))
+	testkit.NoError(t, listener.SetDeadline(end))
 	g := bootGuest(t, slices.Concat(directBoot(launch.CommandLine), []string{"-netdev", "socket,id=net,connect=" + listener.Addr().String()}),
 		dataDisk(t, startFiles(t)))
 	conn, err := listener.Accept()
-	succeed(t, err)
+	testkit.NoError(t, err)
 	defer func() { _ = conn.Close() }()
-	succeed(t, conn.SetDeadline(end))
+	testkit.NoError(t, conn.SetDeadline(end))
 
 	// As in Google's networks, the address stands alone, and a route leads to the router. The server
 	// grants one renewal. After the second it has another address.

@@ -19,6 +19,7 @@ import (
 
 	"synod/internal/image/launch"
 	"synod/internal/image/pack"
+	"synod/internal/lab/testkit"
 )
 
 const (
@@ -34,7 +35,7 @@ func littleEndian(t *testing.T, size int, values ...any) (b []byte) {
 	for _, v := range values {
 		var err error
 		b, err = binary.Append(b, binary.LittleEndian, v)
-		succeed(t, err)
+		testkit.NoError(t, err)
 	}
 	return append(b, make([]byte, max(size-len(b), 0))...)
 }
@@ -73,14 +74,14 @@ func markerROM(t *testing.T) []byte {
 func optionFile(t *testing.T, content []byte) string {
 	t.Helper()
 	path := filepath.Join(t.TempDir(), "file")
-	succeed(t, os.WriteFile(path, content, 0o600))
+	testkit.NoError(t, os.WriteFile(path, content, 0o600))
 	return strings.ReplaceAll(path, ",", ",,")
 }
 
 func imageFile(t *testing.T, name string) []byte {
 	t.Helper()
 	content, err := os.ReadFile(filepath.Join(builtImage, name)) //nolint:gosec // a file of the image
-	succeed(t, err)
+	testkit.NoError(t, err)
 	return content
 }
 
@@ -90,7 +91,7 @@ func firmwareBoot(t *testing.T, hashed, given, initrd []byte) []string {
 	t.Helper()
 	entry := func(guid string, content []byte) []byte {
 		id, err := hex.DecodeString(guid)
-		succeed(t, err)
+		testkit.NoError(t, err)
 		return littleEndian(t, 0, id, uint16(len(content)+18), content) //nolint:gosec // at most three hashes
 	}
 	hash := func(guid string, content []byte) []byte {
@@ -116,8 +117,8 @@ func firmwareBoot(t *testing.T, hashed, given, initrd []byte) []string {
 func offerMarker(t *testing.T) []string {
 	t.Helper()
 	program, disk := marker(t, pe.IMAGE_SUBSYSTEM_EFI_APPLICATION), t.TempDir()
-	succeed(t, os.MkdirAll(filepath.Join(disk, "EFI/BOOT"), 0o700))
-	succeed(t, os.WriteFile(filepath.Join(disk, "EFI/BOOT/BOOTX64.EFI"), program, 0o600))
+	testkit.NoError(t, os.MkdirAll(filepath.Join(disk, "EFI/BOOT"), 0o700))
+	testkit.NoError(t, os.WriteFile(filepath.Join(disk, "EFI/BOOT/BOOTX64.EFI"), program, 0o600))
 	return append(drive("fat:"+disk, "if=virtio,readonly=on"),
 		"-fw_cfg", "name=etc/boot/shim,file="+optionFile(t, program),
 		"-fw_cfg", `name=etc/boot/EFI\BOOT\BOOTX64.EFI,file=`+optionFile(t, program),

@@ -23,9 +23,11 @@ import (
 	"testing"
 	"time"
 
+	"synod/e2e/harness"
 	"synod/internal/image/launch"
 	"synod/internal/image/pack"
 	"synod/internal/image/vm"
+	"synod/internal/lab/testkit"
 )
 
 // builtImage is where make image leaves the image.
@@ -33,13 +35,6 @@ const builtImage = "../../.cache/image/synod"
 
 // bootWait limits the life of a machine. Emulation is slow on a busy computer.
 const bootWait = 10 * time.Minute
-
-func succeed(t *testing.T, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
-}
 
 // virtualDocument is the default launch document, for machines without a TEE.
 func virtualDocument() []byte {
@@ -57,19 +52,18 @@ func startValues(more string) []byte {
 func startFiles(t *testing.T) string {
 	t.Helper()
 	key, err := ecdsa.GenerateKey(elliptic.P384(), rand.Reader)
-	succeed(t, err)
+	testkit.NoError(t, err)
 	template := &x509.Certificate{SerialNumber: big.NewInt(1), NotBefore: time.Now().Add(-time.Hour), NotAfter: time.Now().Add(time.Hour)}
 	template.Subject.CommonName = "member"
 	cert, err := x509.CreateCertificate(rand.Reader, template, template, key.Public(), key)
-	succeed(t, err)
+	testkit.NoError(t, err)
 	encryption, err := rsa.GenerateKey(rand.Reader, 2048)
-	succeed(t, err)
+	testkit.NoError(t, err)
 	public, err := x509.MarshalPKIXPublicKey(encryption.Public())
-	succeed(t, err)
+	testkit.NoError(t, err)
 	var constitution []byte
 	for _, name := range []string{"actions.js", "validate.js", "resolve.js", "apply.js"} {
-		text, err := os.ReadFile(filepath.Join("../../constitutions/default", name)) //nolint:gosec // a file of the repository
-		succeed(t, err)
+		text := harness.ReadText(t, testkit.Repo("constitutions", "default", name))
 		constitution = append(constitution, text...)
 	}
 	dir := t.TempDir()
@@ -78,7 +72,7 @@ func startFiles(t *testing.T) string {
 		"member.pem":     pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: cert}),
 		"member_enc.pem": pem.EncodeToMemory(&pem.Block{Type: "PUBLIC KEY", Bytes: public}),
 	} {
-		succeed(t, os.WriteFile(filepath.Join(dir, name), content, 0o600))
+		testkit.NoError(t, os.WriteFile(filepath.Join(dir, name), content, 0o600))
 	}
 	return dir
 }
@@ -87,7 +81,7 @@ func startFiles(t *testing.T) string {
 func dataDisk(t *testing.T, dir string, edits ...string) string {
 	t.Helper()
 	disk := filepath.Join(t.TempDir(), "data.raw")
-	succeed(t, vm.MakeDisk(t.Context(), disk, dir, 64<<20))
+	testkit.NoError(t, vm.MakeDisk(t.Context(), disk, dir, 64<<20))
 	if len(edits) > 0 {
 		debugfs(t, disk, edits...)
 	}
@@ -129,10 +123,10 @@ type guest struct {
 func bootGuest(t *testing.T, boot []string, disks ...string) *guest {
 	t.Helper()
 	port, err := vm.ReservePort()
-	succeed(t, err)
-	succeed(t, port.Release(t.Context()))
+	testkit.NoError(t, err)
+	testkit.NoError(t, port.Release(t.Context()))
 	g := &guest{address: fmt.Sprintf("127.0.0.1:%d", port.Number), log: filepath.Join(t.TempDir(), "console")}
-	succeed(t, os.WriteFile(g.log, nil, 0o600)) // console may read it before QEMU has started
+	testkit.NoError(t, os.WriteFile(g.log, nil, 0o600)) // console may read it before QEMU has started
 	args := append([]string{
 		"-nodefaults", "-no-reboot", "-display", "none", "-machine", "q35", "-accel", "tcg", "-cpu", "max", "-m", "256", "-qmp", "stdio",
 		"-serial", "file:" + g.log, "-serial", "file:/dev/fd/3",
@@ -147,12 +141,12 @@ func bootGuest(t *testing.T, boot []string, disks ...string) *guest {
 	ctx, cancel := context.WithTimeout(t.Context(), bootWait)
 	cmd := exec.CommandContext(ctx, "qemu-system-x86_64", args...) //nolint:gosec // the test's own arguments
 	r, w, err := os.Pipe()
-	succeed(t, err)
+	testkit.NoError(t, err)
 	cmd.ExtraFiles, cmd.Stderr, g.status, g.wait = []*os.File{w}, os.Stderr, json.NewDecoder(r), cmd.Wait
 	g.monitor, err = cmd.StdinPipe()
-	succeed(t, err)
-	succeed(t, cmd.Start())
-	succeed(t, w.Close())
+	testkit.NoError(t, err)
+	testkit.NoError(t, cmd.Start())
+	testkit.NoError(t, w.Close())
 	t.Cleanup(func() {
 		cancel()
 		_, _ = cmd.Wait(), r.Close()
@@ -166,9 +160,7 @@ func bootGuest(t *testing.T, boot []string, disks ...string) *guest {
 
 func (g *guest) console(t *testing.T) string {
 	t.Helper()
-	text, err := os.ReadFile(g.log)
-	succeed(t, err)
-	return string(text)
+	return harness.ReadText(t, g.log)
 }
 
 // output waits for one of the node's output files.
@@ -188,7 +180,7 @@ func (g *guest) output(t *testing.T, name string) []byte {
 func (g *guest) pressPowerButton(t *testing.T) {
 	t.Helper()
 	_, err := io.WriteString(g.monitor, `{"execute": "qmp_capabilities"} {"execute": "system_powerdown"}`+"\n")
-	succeed(t, err)
+	testkit.NoError(t, err)
 }
 
 // end waits until the machine has powered off, and returns its last status.
@@ -196,11 +188,11 @@ func (g *guest) end(t *testing.T) launch.Status {
 	t.Helper()
 	for {
 		var s launch.Status
-		succeed(t, g.status.Decode(&s))
+		testkit.NoError(t, g.status.Decode(&s))
 		if s.File != "" {
 			continue
 		}
-		succeed(t, g.wait())
+		testkit.NoError(t, g.wait())
 		for _, never := range []string{"PRIVATE KEY", "goroutine ", "Kernel panic", "RIP: "} {
 			if strings.Contains(g.console(t), never) {
 				t.Errorf("the console shows %q", never)

@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"synod/internal/image/launch"
+	"synod/internal/lab/testkit"
 )
 
 func TestHostileInputStopsTheMachineWithItsReason(t *testing.T) {
@@ -39,7 +40,7 @@ func TestHostileInputStopsTheMachineWithItsReason(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			dir := startFiles(t)
-			succeed(t, os.WriteFile(filepath.Join(dir, launch.ValuesFile), startValues(c.values), 0o600))
+			testkit.NoError(t, os.WriteFile(filepath.Join(dir, launch.ValuesFile), startValues(c.values), 0o600))
 			var disks []string
 			for range 1 + c.moreDisks {
 				disks = append(disks, dataDisk(t, dir, c.edits...))
@@ -69,9 +70,9 @@ func TestNodeThatCannotRunStopsTheMachineWithItsReason(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			dir := startFiles(t)
-			succeed(t, os.WriteFile(filepath.Join(dir, launch.DocumentFile), c.document, 0o600))
+			testkit.NoError(t, os.WriteFile(filepath.Join(dir, launch.DocumentFile), c.document, 0o600))
 			const quick = "export function validate() {} export function resolve() {} export function apply() {}"
-			succeed(t, os.WriteFile(filepath.Join(dir, "constitution.js"), []byte(quick), 0o600))
+			testkit.NoError(t, os.WriteFile(filepath.Join(dir, "constitution.js"), []byte(quick), 0o600))
 			disk := dataDisk(t, dir, c.edits...)
 			g := bootGuest(t, directBoot(launch.CommandLine), disk)
 			if s := g.end(t); s.Exit == nil || *s.Exit == 0 {
@@ -81,7 +82,7 @@ func TestNodeThatCannotRunStopsTheMachineWithItsReason(t *testing.T) {
 				t.Errorf("the console lacks a fatal line with %q", c.want)
 			}
 			content, err := os.ReadFile(disk) //nolint:gosec // the test's own file
-			succeed(t, err)
+			testkit.NoError(t, err)
 			if bytes.Contains(content, []byte("PRIVATE KEY-----")) {
 				t.Error("the disk has a private key")
 			}

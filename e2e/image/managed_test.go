@@ -22,9 +22,11 @@ import (
 	_ "modernc.org/sqlite" // the store's driver
 
 	"synod/client"
+	"synod/e2e/harness"
 	"synod/internal/crypto/identity"
 	"synod/internal/image/pack"
 	"synod/internal/image/vm"
+	"synod/internal/lab/testkit"
 	"synod/internal/managed/backup"
 	"synod/internal/managed/model"
 	"synod/internal/managed/provision"
@@ -57,7 +59,7 @@ func TestManagedServiceRunsANetworkOfMachines(t *testing.T) {
 			Members: []model.Member{{Certificate: s.member.CertPEM, Tags: json.RawMessage(`{"identifier":"member0"}`)}},
 		}))
 		_, err := s.asMember().Activate(t.Context())
-		succeed(t, err)
+		testkit.NoError(t, err)
 		s.until("the service is open", func(n model.Network) bool { return n.Status.ServiceStatus == "Open" })
 		s.request(http.MethodPut, "/app/account/alice", "")
 		if c := s.network().Condition(model.ConditionConfidential); c.Status != "False" || c.Reason != release.PlatformVirtual {
@@ -75,7 +77,7 @@ func TestManagedServiceRunsANetworkOfMachines(t *testing.T) {
 	step("lose the primary", 3, func() {
 		nodes := s.network().Status.Nodes
 		lost := nodes[slices.IndexFunc(nodes, func(n model.NodeStatus) bool { return n.Role == model.RolePrimary })].Ordinal
-		succeed(t, s.driver.Signal(bank.Name, lost, syscall.SIGKILL))
+		testkit.NoError(t, s.driver.Signal(bank.Name, lost, syscall.SIGKILL))
 		s.until("another primary", func(n model.Network) bool {
 			return slices.ContainsFunc(n.Status.Nodes, func(n model.NodeStatus) bool { return n.Role == model.RolePrimary && n.Ordinal != lost })
 		})
@@ -111,9 +113,9 @@ func TestManagedServiceRunsANetworkOfMachines(t *testing.T) {
 	})
 	step("pause, and resume from sealed secrets", 1, func() {
 		body, err := client.ProposalBody(client.Action{Name: "set_sealed_resume", Args: map[string]any{"allowed": true}})
-		succeed(t, err)
+		testkit.NoError(t, err)
 		p, err := s.asMember().Propose(t.Context(), body)
-		if succeed(t, err); p.State == client.ProposalOpen {
+		if testkit.NoError(t, err); p.State == client.ProposalOpen {
 			s.acceptOpenProposal()
 		}
 		s.deposit()
@@ -148,12 +150,12 @@ func newManagedService(t *testing.T) *managedService {
 	s := &managedService{t: t, dir: filepath.Join(t.TempDir(), "a,b=c d")}
 	var err error
 	s.member, err = identity.NewMember("member", "", time.Now())
-	succeed(t, err)
+	testkit.NoError(t, err)
 	s.start()
 	t.Cleanup(func() {
 		s.stop()
 		s.cutPower()
-		succeed(t, s.driver.StopAll(context.Background())) //nolint:usetesting // the test's context has ended
+		testkit.NoError(t, s.driver.StopAll(context.Background())) //nolint:usetesting // the test's context has ended
 		logs, _ := filepath.Glob(filepath.Join(s.dir, "networks", "*", "logs", "*.log"))
 		for _, name := range logs {
 			if text, _ := os.ReadFile(name); t.Failed() {
@@ -166,32 +168,31 @@ func newManagedService(t *testing.T) *managedService {
 
 func (s *managedService) start() {
 	t := s.t
-	keeper, err := filepath.Abs("../../bin/synod")
-	succeed(t, err)
+	keeper := harness.Bin("synod")
 	options := process.Options{Dir: filepath.Join(s.dir, "networks"), Keeper: keeper}
 	config := qemu.Config{Accelerator: vm.TCG, CPUs: 1, MemoryBytes: 512 << 20, DiskBytes: 256 << 20}
 	settings, err := qemu.Choose(config, vm.Probe(t.Context(), "/", ""), options)
-	succeed(t, err)
+	testkit.NoError(t, err)
 	s.template = settings.Template
 	s.driver, err = qemu.New(options, settings)
-	succeed(t, err)
+	testkit.NoError(t, err)
 	s.store, err = model.OpenStore(t.Context(), filepath.Join(s.dir, "server.db"), time.Now)
-	succeed(t, err)
+	testkit.NoError(t, err)
 	s.releases, err = release.Open(filepath.Join(s.dir, "releases"))
-	succeed(t, err)
+	testkit.NoError(t, err)
 	_, err = s.template.AddRelease(s.releases, "first", "", builtImage, "")
-	succeed(t, err)
+	testkit.NoError(t, err)
 	s.releases.SetCurrent("first")
 	operator, err := member.Load(member.Options{Dir: filepath.Join(s.dir, "operator")}, time.Now)
-	succeed(t, err)
+	testkit.NoError(t, err)
 	backups, err := backup.OpenDir(filepath.Join(s.dir, "backups"))
-	succeed(t, err)
-	succeed(t, os.MkdirAll(filepath.Join(s.dir, "scratch"), 0o700))
+	testkit.NoError(t, err)
+	testkit.NoError(t, os.MkdirAll(filepath.Join(s.dir, "scratch"), 0o700))
 	manager, err := provision.New(provision.Options{
 		Store: s.store, Driver: s.driver, Operator: operator, Releases: s.releases, Log: slog.New(slog.NewTextHandler(t.Output(), nil)),
 		Stores: backup.Policy{Named: map[string]backup.Store{"default": backups}}, Scratch: filepath.Join(s.dir, "scratch"), PortsFrom: 19500, PortsTo: 20500,
 	})
-	succeed(t, err)
+	testkit.NoError(t, err)
 	ctx, cancel := context.WithCancel(t.Context())
 	ended := make(chan error, 1)
 	// Goroutine: stop ends it, and waits.
@@ -199,26 +200,26 @@ func (s *managedService) start() {
 	s.stop = func() {
 		s.stop = func() {}
 		cancel()
-		succeed(t, <-ended)
-		succeed(t, s.store.Close())
+		testkit.NoError(t, <-ended)
+		testkit.NoError(t, s.store.Close())
 	}
 }
 
 // addSecondImage adds an image whose node has other bytes.
 func (s *managedService) addSecondImage() {
-	node, err := os.ReadFile("../../bin/synod-node")
-	succeed(s.t, err)
+	node, err := os.ReadFile(harness.Bin("synod-node"))
+	testkit.NoError(s.t, err)
 	o := pack.Options{Parts: builtImage, OwnParts: true, Node: filepath.Join(s.dir, "second-node"), Out: filepath.Join(s.dir, "second")}
-	succeed(s.t, os.WriteFile(o.Node, append(node, "second"...), 0o600))
+	testkit.NoError(s.t, os.WriteFile(o.Node, append(node, "second"...), 0o600))
 	_, err = pack.Build(o)
-	succeed(s.t, err)
+	testkit.NoError(s.t, err)
 	_, err = s.template.AddRelease(s.releases, "second", "", o.Out, "")
-	succeed(s.t, err)
+	testkit.NoError(s.t, err)
 }
 
 func (s *managedService) processes() (pids []int) {
 	nodes, err := s.driver.Nodes(context.Background(), bank.Name)
-	succeed(s.t, err)
+	testkit.NoError(s.t, err)
 	for _, n := range nodes {
 		if n.Alive {
 			pids = append(pids, n.PID)
@@ -230,20 +231,20 @@ func (s *managedService) processes() (pids []int) {
 // cutPower kills all machines, so that their file systems are not unmounted.
 func (s *managedService) cutPower() {
 	for _, pid := range s.processes() {
-		succeed(s.t, syscall.Kill(pid, syscall.SIGKILL))
+		testkit.NoError(s.t, syscall.Kill(pid, syscall.SIGKILL))
 	}
 }
 
 func (s *managedService) network() model.Network {
 	n, err := s.store.Network(s.t.Context(), bank)
-	succeed(s.t, err)
+	testkit.NoError(s.t, err)
 	return n
 }
 
 func (s *managedService) put(kind string, d model.Desired) *model.Operation {
 	op := &model.Operation{Kind: kind}
 	_, err := s.store.PutDesired(s.t.Context(), model.Network{ID: bank, Location: "local", Desired: d}, model.Precondition{}, op)
-	succeed(s.t, err)
+	testkit.NoError(s.t, err)
 	return op
 }
 
@@ -257,19 +258,17 @@ func (s *managedService) change(kind string, change func(*model.Desired)) *model
 func (s *managedService) operate(kind string, input any) (result model.MessageResult) {
 	s.t.Helper()
 	text, err := json.Marshal(input)
-	succeed(s.t, err)
+	testkit.NoError(s.t, err)
 	op := &model.Operation{Kind: kind, Network: bank, Input: text}
-	succeed(s.t, s.store.StartOperation(s.t.Context(), op))
-	succeed(s.t, json.Unmarshal(s.await(op).Result, &result))
+	testkit.NoError(s.t, s.store.StartOperation(s.t.Context(), op))
+	testkit.NoError(s.t, json.Unmarshal(s.await(op).Result, &result))
 	return result
 }
 
 func (s *managedService) until(what string, ok func(model.Network) bool) {
 	s.t.Helper()
-	for deadline := time.Now().Add(stepWait); !ok(s.network()); <-time.After(200 * time.Millisecond) {
-		if time.Now().After(deadline) {
-			s.t.Fatalf("%s: not within %v: %+v", what, stepWait, s.network().Status)
-		}
+	if !testkit.Poll(stepWait, 200*time.Millisecond, func() bool { return ok(s.network()) }) {
+		s.t.Fatalf("%s: not within %v: %+v", what, stepWait, s.network().Status)
 	}
 }
 
@@ -279,7 +278,7 @@ func (s *managedService) await(op *model.Operation) (last model.Operation) {
 	s.until("the end of "+op.Kind, func(model.Network) bool {
 		var err error
 		last, err = s.store.Operation(s.t.Context(), op.ID)
-		succeed(s.t, err)
+		testkit.NoError(s.t, err)
 		return last.Ended()
 	})
 	if last.Status != model.OperationSucceeded {
@@ -308,25 +307,25 @@ func (s *managedService) wantRelease(name string) {
 func (s *managedService) dial() *client.Client {
 	status := s.network().Status
 	c, err := client.Dial(status.AppURI, client.WithServiceCertificate([]byte(status.ServiceCertificate)))
-	succeed(s.t, err)
+	testkit.NoError(s.t, err)
 	s.t.Cleanup(func() { c.Close() })
 	return c
 }
 
 func (s *managedService) asMember() *client.Member {
 	signer, err := client.NewKeySigner([]byte(s.member.CertPEM), []byte(s.member.KeyPEM))
-	succeed(s.t, err)
+	testkit.NoError(s.t, err)
 	return client.NewMember(s.dial(), signer)
 }
 
 func (s *managedService) acceptOpenProposal() {
 	s.t.Helper()
 	all, err := s.dial().Proposals(s.t.Context())
-	succeed(s.t, err)
+	testkit.NoError(s.t, err)
 	for _, p := range all {
 		if p.State == client.ProposalOpen {
 			voted, err := s.asMember().Vote(s.t.Context(), p.ID, client.BallotFor)
-			if succeed(s.t, err); voted.State == client.ProposalAccepted {
+			if testkit.NoError(s.t, err); voted.State == client.ProposalAccepted {
 				return
 			}
 		}
@@ -348,7 +347,7 @@ func (s *managedService) deposit() {
 func (s *managedService) request(method, path, body string) string {
 	s.t.Helper()
 	pair, err := tls.X509KeyPair([]byte(s.member.CertPEM), []byte(s.member.KeyPEM))
-	succeed(s.t, err)
+	testkit.NoError(s.t, err)
 	pool := x509.NewCertPool()
 	pool.AppendCertsFromPEM([]byte(s.network().Status.ServiceCertificate))
 	config := &tls.Config{RootCAs: pool, Certificates: []tls.Certificate{pair}, MinVersion: tls.VersionTLS12}
@@ -357,16 +356,16 @@ func (s *managedService) request(method, path, body string) string {
 		return err == nil && conn.Close() == nil
 	})
 	req, err := http.NewRequestWithContext(s.t.Context(), method, s.network().Status.AppURI+path, strings.NewReader(body))
-	succeed(s.t, err)
+	testkit.NoError(s.t, err)
 	req.Header.Set("content-type", "application/json")
 	if method != http.MethodGet {
 		req.Header.Set("x-synod-wait", "committed")
 	}
 	resp, err := (&http.Client{Timeout: time.Minute, Transport: &http.Transport{TLSClientConfig: config, DisableKeepAlives: true}}).Do(req)
-	succeed(s.t, err)
+	testkit.NoError(s.t, err)
 	text, err := io.ReadAll(resp.Body)
-	succeed(s.t, err)
-	succeed(s.t, resp.Body.Close())
+	testkit.NoError(s.t, err)
+	testkit.NoError(s.t, resp.Body.Close())
 	if status := resp.Header.Get("x-synod-status"); resp.StatusCode >= 400 || method != http.MethodGet && status != "Committed" {
 		s.t.Fatalf("%s %s: got %d %s: %s", method, path, resp.StatusCode, status, text)
 	}

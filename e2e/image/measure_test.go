@@ -4,35 +4,29 @@ package image
 
 import (
 	"maps"
-	"os"
-	"os/exec"
 	"path/filepath"
 	"strconv"
 	"strings"
 	"syscall"
 	"testing"
 
+	"synod/e2e/harness"
 	"synod/internal/image/measure"
 	"synod/internal/image/pack"
+	"synod/internal/lab/testkit"
 )
 
 func loadImage(t *testing.T) *pack.Contents {
 	t.Helper()
 	image, err := pack.Load(builtImage)
-	succeed(t, err)
+	testkit.NoError(t, err)
 	return image
 }
 
 // outputOf runs a program that must succeed.
 func outputOf(t *testing.T, name string, args ...string) string {
 	t.Helper()
-	cmd := exec.CommandContext(t.Context(), name, args...)
-	cmd.Stderr = os.Stderr
-	out, err := cmd.Output()
-	if err != nil {
-		t.Fatalf("%s: %v: %s", cmd, err, out)
-	}
-	return strings.TrimSpace(string(out))
+	return strings.TrimSpace(harness.Runner{}.Run(t, name, args...))
 }
 
 func TestSNPMeasurementEqualsThatOfSevSnpMeasure(t *testing.T) {
@@ -40,7 +34,7 @@ func TestSNPMeasurementEqualsThatOfSevSnpMeasure(t *testing.T) {
 	outputOf(t, "../../tools/python/setup", "e2e/image/requirements.txt", venv)
 	image := loadImage(t)
 	values, err := image.Measure(image.Document(), measure.CPUTypes(), []int{1, 2, 16})
-	succeed(t, err)
+	testkit.NoError(t, err)
 	if len(values.SNP) < 9 {
 		t.Fatalf("got %d measurements, want three counts of at least three types", len(values.SNP))
 	}
@@ -57,9 +51,9 @@ func TestImageIsBuiltAgainWithTheSameBytes(t *testing.T) {
 	image, dir := loadImage(t), t.TempDir()
 	defer syscall.Umask(syscall.Umask(0o077))
 	node := filepath.Join(dir, "another-name")
-	outputOf(t, "cp", "../../bin/synod-node", node)
+	outputOf(t, "cp", harness.Bin("synod-node"), node)
 	again, err := pack.Build(pack.Options{Parts: builtImage, Node: node, Out: filepath.Join(dir, "image")})
-	succeed(t, err)
+	testkit.NoError(t, err)
 	if !maps.Equal(again.Files, image.Files) {
 		t.Errorf("one build has\n%v\nand the other\n%v", image.Files, again.Files)
 	}

@@ -15,6 +15,7 @@ import (
 	"synod/internal/cli/command"
 	"synod/internal/image/launch"
 	"synod/internal/image/pack"
+	"synod/internal/lab/testkit"
 )
 
 // TestOnlyTheMeasuredBootIsAccepted boots one image in several ways, and has one policy for all.
@@ -39,7 +40,7 @@ func TestOnlyTheMeasuredBootIsAccepted(t *testing.T) {
 		}
 		content[initrd+timeOffset] ^= 1
 		changed := filepath.Join(t.TempDir(), pack.BootDiskFile)
-		succeed(t, os.WriteFile(changed, content, 0o600))
+		testkit.NoError(t, os.WriteFile(changed, content, 0o600))
 		g, _ := a.boot(t, changed, azureDocument)
 		out := a.verify(t, g, policy, command.ExitUnverified)
 		pcrs := loggedPCRs(t, g)
@@ -67,8 +68,8 @@ func TestOnlyTheMeasuredBootIsAccepted(t *testing.T) {
 	// The init cannot tell this line from the image's. So the node starts, and its evidence fails.
 	t.Run("the image's command line from the UEFI shell", func(t *testing.T) {
 		dir := t.TempDir()
-		succeed(t, os.WriteFile(filepath.Join(dir, pack.UKIFile), contentOf(t, a.image.Path(pack.UKIFile)), 0o600))
-		succeed(t, os.WriteFile(filepath.Join(dir, "startup.nsh"), []byte(`fs0:\`+pack.UKIFile+" "+launch.CommandLine+"\r\n"), 0o600))
+		testkit.NoError(t, os.WriteFile(filepath.Join(dir, pack.UKIFile), contentOf(t, a.image.Path(pack.UKIFile)), 0o600))
+		testkit.NoError(t, os.WriteFile(filepath.Join(dir, "startup.nsh"), []byte(`fs0:\`+pack.UKIFile+" "+launch.CommandLine+"\r\n"), 0o600))
 		g, tpm := a.boot(t, "fat:"+dir, azureDocument) // QEMU makes a disk of the directory
 		line := fatalLine(t, g)
 		wantReason(t, line, "input from outside its image: PCR 12 is "+loggedPCRs(t, g)[12]+", so it got a command line")
@@ -95,7 +96,7 @@ func wantReason(t *testing.T, text, want string) {
 // fatalLine waits until the machine has powered off, and returns why.
 func fatalLine(t *testing.T, g *guest) string {
 	t.Helper()
-	succeed(t, g.wait())
+	testkit.NoError(t, g.wait())
 	_, rest, _ := strings.Cut(g.console(t), "[fatal]")
 	line, _, _ := strings.Cut(rest, "\n")
 	t.Log(line)

@@ -10,12 +10,14 @@ import (
 	"strings"
 	"testing"
 
+	"synod/e2e/harness"
+	"synod/internal/lab/testkit"
 	"synod/internal/verify/evidence"
 )
 
 // TestSelftestInEmulation: without hardware, the real image takes all steps, and nothing is proven.
 func TestSelftestInEmulation(t *testing.T) {
-	cmd := exec.CommandContext(t.Context(), "../../bin/synod", "selftest", "--image", builtImage, "-o", "json")
+	cmd := exec.CommandContext(t.Context(), harness.Bin("synod"), "selftest", "--image", builtImage, "-o", "json")
 	cmd.Env, cmd.Stderr = append(os.Environ(), "CCF_PLATFORM_OVERRIDE=Virtual"), t.Output() // also on a host with SEV-SNP
 	out, err := cmd.Output()
 	if cmd.ProcessState.ExitCode() != 3 {
@@ -26,7 +28,7 @@ func TestSelftestInEmulation(t *testing.T) {
 		Verdict string
 		Steps   []evidence.Step
 	}
-	succeed(t, json.Unmarshal(out, &report))
+	testkit.NoError(t, json.Unmarshal(out, &report))
 	if report.Passed || !strings.HasPrefix(report.Verdict, "nothing was proven") || bytes.Contains(out, []byte("PRIVATE")) {
 		t.Fatalf("got %s, want that nothing was proven, and no key", out)
 	}

@@ -19,6 +19,7 @@ import (
 
 	"synod/internal/image/launch"
 	"synod/internal/image/pack"
+	"synod/internal/lab/testkit"
 )
 
 // softwareTPM is a running swtpm.
@@ -30,17 +31,17 @@ type softwareTPM struct {
 func startTPM(t *testing.T) softwareTPM {
 	t.Helper()
 	dir, err := os.MkdirTemp("", "tpm") //nolint:usetesting // the path of a socket must be short
-	succeed(t, err)
+	testkit.NoError(t, err)
 	tpm := softwareTPM{filepath.Join(dir, "socket"), filepath.Join(dir, "log")}
 	// The test listens, so that QEMU can connect before swtpm has started.
 	listener, err := net.ListenUnix("unix", &net.UnixAddr{Name: tpm.socket})
-	succeed(t, err)
+	testkit.NoError(t, err)
 	socket, err := listener.File()
-	succeed(t, err)
+	testkit.NoError(t, err)
 	cmd := exec.CommandContext(t.Context(), "swtpm", "socket", "--tpm2", "--tpmstate", "dir="+dir,
 		"--ctrl", "type=unixio,fd=3", "--log", "level=5,file="+tpm.log)
 	cmd.ExtraFiles, cmd.Stderr = []*os.File{socket}, os.Stderr
-	succeed(t, cmd.Start())
+	testkit.NoError(t, cmd.Start())
 	t.Cleanup(func() { _, _, _, _ = cmd.Wait(), socket.Close(), listener.Close(), os.RemoveAll(dir) })
 	return tpm
 }
@@ -71,7 +72,7 @@ func loggedPCRs(t *testing.T, g *guest) map[int]string {
 	pcrs := map[int]string{}
 	for _, m := range regexp.MustCompile(`PCR (\d+) is ([0-9a-f]{64})`).FindAllStringSubmatch(g.console(t), -1) {
 		pcr, err := strconv.Atoi(m[1])
-		succeed(t, err)
+		testkit.NoError(t, err)
 		pcrs[pcr] = m[2]
 	}
 	return pcrs
@@ -82,7 +83,7 @@ func loggedPCRs(t *testing.T, g *guest) map[int]string {
 func (tpm softwareTPM) rtmr(t *testing.T, pcrs ...uint32) string {
 	t.Helper()
 	log, err := os.ReadFile(tpm.log)
-	succeed(t, err)
+	testkit.NoError(t, err)
 	be := binary.BigEndian
 	const extend, algorithmSHA384 = 0x182, 0x0c // TPM2_PCR_Extend
 	digestSize := map[uint16]int{0x04: 20, 0x0b: 32, algorithmSHA384: 48, 0x0d: 64}
@@ -90,7 +91,7 @@ func (tpm softwareTPM) rtmr(t *testing.T, pcrs ...uint32) string {
 	var register [48]byte
 	for _, m := range regexp.MustCompile(`SWTPM_IO_Read: length \d+\n((?: (?:[0-9A-F]{2} )+\n)+)`).FindAllSubmatch(log, -1) {
 		command, err := hex.DecodeString(string(bytes.Join(bytes.Fields(m[1]), nil)))
-		succeed(t, err)
+		testkit.NoError(t, err)
 		if be.Uint32(command[6:]) != extend || !slices.Contains(pcrs, be.Uint32(command[10:])) {
 			continue
 		}
@@ -111,11 +112,11 @@ func (tpm softwareTPM) rtmr(t *testing.T, pcrs ...uint32) string {
 func TestUKIBootsWithTheComputedRegisters(t *testing.T) {
 	image := loadImage(t)
 	want, err := image.Measure(virtualDocument(), nil, nil)
-	succeed(t, err)
+	testkit.NoError(t, err)
 	// Without values, the init binds the document, logs the registers and powers off.
 	dir, files := t.TempDir(), t.TempDir()
-	succeed(t, os.WriteFile(filepath.Join(files, launch.DocumentFile), virtualDocument(), 0o600))
-	succeed(t, image.WriteBootDisk(filepath.Join(dir, "google.tar.gz"), pack.Google))
+	testkit.NoError(t, os.WriteFile(filepath.Join(files, launch.DocumentFile), virtualDocument(), 0o600))
+	testkit.NoError(t, image.WriteBootDisk(filepath.Join(dir, "google.tar.gz"), pack.Google))
 	outputOf(t, "tar", "-xSf", filepath.Join(dir, "google.tar.gz"), "-C", dir)
 	for _, tt := range []struct{ name, disk, rtmr1 string }{
 		{"raw", image.Path(pack.BootDiskFile), want.RTMR1},
@@ -123,7 +124,7 @@ func TestUKIBootsWithTheComputedRegisters(t *testing.T) {
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			g, tpm := bootUKI(t, tt.disk, dataDisk(t, files))
-			succeed(t, g.wait())
+			testkit.NoError(t, g.wait())
 			got, zero := loggedPCRs(t, g), strings.Repeat("0", 64)
 			for pcr, want := range map[int]string{4: want.PCR4, 9: want.PCR9, 11: want.PCR11, 12: zero, 13: zero, 14: want.PCR14} {
 				if got[pcr] != want {

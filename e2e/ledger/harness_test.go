@@ -3,13 +3,6 @@
 package ledger
 
 import (
-	"bytes"
-	"context"
-	"crypto"
-	"crypto/rand"
-	"crypto/rsa"
-	"crypto/sha256"
-	"encoding/base64"
 	"encoding/json"
 	"encoding/pem"
 	"fmt"
@@ -17,78 +10,48 @@ import (
 	"net/http/httptest"
 	"net/url"
 	"os"
-	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
-	"sync"
 	"testing"
 	"time"
 
 	"synod/client"
+	"synod/e2e/harness"
+	"synod/internal/lab/testkit"
 	"synod/internal/ledgerapp/wire"
 )
 
 const (
-	issuer  = "https://issuer.example"
 	adminID = "00000000-0000-0000-0000-00000000000a"
 	guestID = "00000000-0000-0000-0000-00000000000b"
 )
 
 type object = map[string]any
 
-func check(t *testing.T, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
-}
-
-// repo returns an absolute path in the repository.
-func repo(t *testing.T, path string) string {
-	t.Helper()
-	name, err := filepath.Abs(filepath.Join("..", "..", path))
-	check(t, err)
-	return name
-}
-
-func readFile(t *testing.T, name string) string {
-	t.Helper()
-	content, err := os.ReadFile(name)
-	check(t, err)
-	return string(content)
-}
-
 // ledger is a running sandbox, and the files that doc.go describes.
 type ledger struct {
-	URL         string   `json:"url"`
-	Common      string   `json:"dir"`
-	Ledger      string   `json:"ledger"`
-	ServiceCert string   `json:"service_cert"`
-	Users       []string `json:"users"`
-	Others      []struct {
-		URL string `json:"url"`
-	} `json:"others"`
+	harness.Sandbox
 
-	dir        string
+	home       string // the directory of the programs
 	identities string // the address of the identity service
-	stop       func()
 }
 
 func (l *ledger) write(t *testing.T, name, content string) {
 	t.Helper()
-	check(t, os.WriteFile(filepath.Join(l.dir, name), []byte(content), 0o600))
+	testkit.NoError(t, os.WriteFile(filepath.Join(l.home, name), []byte(content), 0o600))
 }
 
 // newLedger runs a private ledger with three nodes until the test ends.
 func newLedger(t *testing.T) *ledger {
 	t.Helper()
-	l := &ledger{dir: t.TempDir()}
+	l := &ledger{home: t.TempDir()}
 	l.issueTokens(t)
-	l.start(t, 3, "--members", "1", "--users", "2", "--jwt-issuer", "issuer.json")
+	l.start(t, 3, "--members", "1", "--users", "2", "--jwt-issuer", harness.IssuerFile(t))
 	for i, name := range []string{"admin.pem", "guest.pem"} {
-		cert := readFile(t, l.Users[i]+"_cert.pem")
+		cert := harness.ReadText(t, l.Users[i]+"_cert.pem")
 		block, _ := pem.Decode([]byte(cert))
-		l.write(t, name, cert+readFile(t, l.Users[i]+"_privk.pem"))
+		l.write(t, name, cert+harness.ReadText(t, l.Users[i]+"_privk.pem"))
 		l.write(t, name+".id", wire.Fingerprint(block.Bytes))
 	}
 	l.fill(t)
@@ -97,20 +60,8 @@ func newLedger(t *testing.T) *ledger {
 
 func (l *ledger) issueTokens(t *testing.T) {
 	t.Helper()
-	key, err := rsa.GenerateKey(rand.Reader, 2048)
-	check(t, err)
-	encode := base64.RawURLEncoding.EncodeToString
-	l.write(t, "issuer.json", fmt.Sprintf(`{"issuer":%q,"jwks":{"keys":[{"kty":"RSA","kid":"1","e":"AQAB","n":%q}]}}`, issuer, encode(key.N.Bytes())))
 	for name, id := range map[string]string{"admin.token": adminID, "guest.token": guestID} {
-		claims, err := json.Marshal(object{
-			"iss": issuer, "aud": wire.DefaultAudience, "oid": id, "sub": "not the user ID", "nbf": 1, "exp": time.Now().Add(time.Hour).Unix(),
-		})
-		check(t, err)
-		text := encode([]byte(`{"alg":"RS256","kid":"1"}`)) + "." + encode(claims)
-		digest := sha256.Sum256([]byte(text))
-		signature, err := rsa.SignPKCS1v15(nil, key, crypto.SHA256, digest[:])
-		check(t, err)
-		l.write(t, name, text+"."+encode(signature))
+		l.write(t, name, harness.Token(t, object{"aud": wire.DefaultAudience, "oid": id, "sub": "not the user ID"}))
 		l.write(t, name+".id", id)
 	}
 }
@@ -118,39 +69,15 @@ func (l *ledger) issueTokens(t *testing.T) {
 func (l *ledger) start(t *testing.T, nodes int, flags ...string) {
 	t.Helper()
 	// The programs do not expect an election, however busy the machine is.
-	args := append([]string{"sandbox", "-o", "json", "--kind", "ledger", "--workspace", t.TempDir(), "--election-timeout-ms", "30000"}, flags...)
-	for range nodes {
-		args = append(args, "--node", "local://127.0.0.1:0")
-	}
-	ctx, cancel := context.WithCancel(t.Context())
-	t.Cleanup(cancel)
-	cmd := exec.CommandContext(ctx, repo(t, "bin/synod"), args...)
-	cmd.Cancel = func() error { return cmd.Process.Signal(os.Interrupt) } // ends its nodes too
-	var errs bytes.Buffer
-	cmd.Dir, cmd.Stderr, cmd.WaitDelay = l.dir, &errs, time.Minute
-	out, err := cmd.StdoutPipe()
-	check(t, err)
-	if err := cmd.Start(); err != nil {
-		t.Fatalf("%v: run make build first", err)
-	}
-	l.stop = sync.OnceFunc(func() {
-		cancel()
-		_ = cmd.Wait() // always reports the cancellation
-		if t.Failed() {
-			t.Logf("synod sandbox:\n%s", &errs)
-		}
-	})
-	t.Cleanup(l.stop)
-	if err := json.NewDecoder(out).Decode(l); err != nil {
-		t.Fatalf("synod sandbox did not start: %v", err)
-	}
+	args := append([]string{"--kind", "ledger", "--workspace", t.TempDir(), "--election-timeout-ms", "30000"}, flags...)
+	l.Sandbox = harness.In(l.home).StartSandbox(t, append(args, harness.LocalNodes(nodes)...)...)
 	l.serveIdentity(t)
 }
 
 // serveIdentity stands in for synod server, because a sandbox has no identity service.
 func (l *ledger) serveIdentity(t *testing.T) {
 	t.Helper()
-	identity := object{"ledgerId": "audit", "ledgerTlsCertificate": readFile(t, l.ServiceCert)}
+	identity := object{"ledgerId": "audit", "ledgerTlsCertificate": harness.ReadText(t, l.ServiceCert)}
 	mux := http.NewServeMux()
 	mux.HandleFunc("GET /ledgerIdentity/audit", func(w http.ResponseWriter, _ *http.Request) {
 		w.Header().Set("Content-Type", "application/json")
@@ -167,19 +94,19 @@ func (l *ledger) fill(t *testing.T) {
 	t.Helper()
 	c, err := client.Dial(l.URL, client.WithoutProxy(), client.WithServiceCertificateFile(l.ServiceCert),
 		client.WithClientCertificateFiles(l.Users[0]+"_cert.pem", l.Users[0]+"_privk.pem"))
-	check(t, err)
+	testkit.NoError(t, err)
 	defer c.Close()
 	const version = "?api-version=" + wire.APIVersion
 	_, err = c.Do(t.Context(), client.Request{
 		Method: http.MethodPatch, Path: "/app/users/" + adminID + version,
 		Header: http.Header{"Content-Type": {"application/merge-patch+json"}}, Body: []byte(`{"assignedRole":"Administrator"}`),
 	})
-	check(t, err)
+	testkit.NoError(t, err)
 	names := make([]string, wire.PageMax+1)
 	for i := range names {
 		names[i] = fmt.Sprint("a/b:c &d=e+f#g%41{h}?é;", i)
 		_, err = c.Post(t.Context(), "/app/transactions"+version+"&collectionId="+url.QueryEscape(names[i]), object{"contents": "first"}, nil)
-		check(t, err)
+		testkit.NoError(t, err)
 	}
 	l.write(t, "collections.txt", strings.Join(names, "\n"))
 }
@@ -187,12 +114,10 @@ func (l *ledger) fill(t *testing.T) {
 // run runs a program that must succeed. It inherits no proxy and no setting for Azure.
 func (l *ledger) run(t *testing.T, p program, args ...string) {
 	t.Helper()
-	ctx, cancel := context.WithTimeout(t.Context(), 5*time.Minute)
-	defer cancel()
-	cmd := exec.CommandContext(ctx, p.command[0], p.command[1:]...)
-	cmd.Args = append(append(cmd.Args, l.identities), args...)
-	cmd.Dir, cmd.Env = l.dir, append([]string{"PATH=" + os.Getenv("PATH"), "HOME=" + os.Getenv("HOME")}, p.env...)
-	if out, err := cmd.CombinedOutput(); err != nil {
-		t.Fatalf("%v (make ledger-sdks installs and compiles the programs)\n%s", err, out)
+	env := append([]string{"PATH=" + os.Getenv("PATH"), "HOME=" + os.Getenv("HOME")}, p.env...)
+	args = slices.Concat(p.command[1:], []string{l.identities}, args)
+	out, code := harness.Runner{Dir: l.home, Env: env, Timeout: 5 * time.Minute}.TryCombined(t, p.command[0], args...)
+	if code != 0 {
+		t.Fatalf("exit code %d (make ledger-sdks installs and compiles the programs)\n%s", code, out)
 	}
 }

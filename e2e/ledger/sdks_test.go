@@ -3,29 +3,30 @@
 package ledger
 
 import (
-	"regexp"
 	"strconv"
 	"strings"
 	"testing"
+
+	"synod/e2e/harness"
+	"synod/internal/lab/testkit"
 )
 
 type program struct{ command, env []string }
 
-func python(t *testing.T, sdk, file string) program {
-	t.Helper()
+func python(sdk, file string) program {
 	return program{
-		[]string{repo(t, ".venv/bin/python"), "-B", repo(t, "e2e/ledger/python/"+file)},
-		[]string{"PYTHONPATH=" + repo(t, ".cache/ledger-"+sdk)},
+		[]string{testkit.Repo(".venv/bin/python"), "-B", testkit.Repo("e2e/ledger/python/" + file)},
+		[]string{"PYTHONPATH=" + testkit.Repo(".cache/ledger-"+sdk)},
 	}
 }
 
 func TestSDKs(t *testing.T) {
 	l := newLedger(t)
-	classes := repo(t, ".cache/ledger-java")
+	classes := testkit.Repo(".cache/ledger-java")
 	for name, p := range map[string]program{
-		"Python":         python(t, "stable", "story.py"),
-		"Python preview": python(t, "preview", "preview.py"),
-		"JavaScript":     {[]string{"node", repo(t, "e2e/ledger/js/node_modules/.story/story.js")}, []string{"NODE_EXTRA_CA_CERTS=ca.pem"}},
+		"Python":         python("stable", "story.py"),
+		"Python preview": python("preview", "preview.py"),
+		"JavaScript":     {[]string{"node", testkit.Repo("e2e/ledger/js/node_modules/.story/story.js")}, []string{"NODE_EXTRA_CA_CERTS=ca.pem"}},
 		// The optimizing compiler would cost more time than it saves.
 		"Java": {[]string{"java", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-cp", classes + ":" + classes + "/*", "Story"}, nil},
 	} {
@@ -36,24 +37,24 @@ func TestSDKs(t *testing.T) {
 	t.Run("recoveries", func(t *testing.T) {
 		for recoveries, sdk := range []string{"stable", "preview", "stable"} {
 			if recoveries > 0 {
-				l.stop()
-				l.start(t, 1, "--recover", "--ledger-dir", l.Ledger, "--common-dir", l.Common)
+				l.Stop()
+				l.start(t, 1, "--recover", "--ledger-dir", l.Ledger, "--common-dir", l.Dir)
 			}
-			l.run(t, python(t, sdk, "recovered.py"), l.URL, strconv.Itoa(recoveries))
+			l.run(t, python(sdk, "recovered.py"), l.URL, strconv.Itoa(recoveries))
 		}
 	})
 }
 
 func TestDocsQuoteThePrograms(t *testing.T) {
-	page := readFile(t, repo(t, "docs/ledger/sdks.md"))
+	page := harness.ReadText(t, testkit.Repo("docs/ledger/sdks.md"))
 	for language, file := range map[string]string{"python": "python/story.py", "ts": "js/story.ts", "java": "java/Story.java"} {
-		code := readFile(t, file)
-		blocks := regexp.MustCompile("(?s)```"+language+"\n(.*?)```").FindAllStringSubmatch(page, -1)
+		code := harness.ReadText(t, file)
+		blocks := harness.CodeBlocks(page, language)
 		if len(blocks) == 0 {
 			t.Errorf("the page quotes nothing of %s", file)
 		}
 		for _, block := range blocks {
-			for line := range strings.Lines(block[1]) {
+			for line := range strings.Lines(block) {
 				if !strings.Contains(code, line) {
 					t.Errorf("%s lacks this line of the page: %s", file, line)
 				}

@@ -14,6 +14,7 @@ import (
 	"strings"
 	"time"
 
+	"synod/internal/lab/testkit"
 	"synod/internal/managed/alerts"
 	"synod/internal/managed/history"
 	"synod/internal/managed/model"
@@ -57,14 +58,14 @@ func (w *world) watch(d model.Desired, exporter *telemetry.Exporter) *watched {
 func (w *world) inBackground(run func(context.Context) error) {
 	ended := make(chan error, 1)
 	go func() { ended <- run(w.t.Context()) }()
-	w.t.Cleanup(func() { must(w.t, <-ended) })
+	w.t.Cleanup(func() { testkit.NoError(w.t, <-ended) })
 }
 
 // ownAlerts returns the server's evaluator, with a recorder that measures the nodes.
 func (w *world) ownAlerts() *alerts.Alerts {
 	log := slog.New(slog.NewTextHandler(w.log, nil))
 	measurements, err := history.Open(filepath.Join(w.dir, "metrics"), log)
-	must(w.t, err)
+	testkit.NoError(w.t, err)
 	recorder := &history.Recorder{Store: measurements, Log: log, Networks: func(ctx context.Context) ([]model.Network, error) {
 		return w.store.Networks(ctx, model.Filter{})
 	}}
@@ -75,10 +76,10 @@ func (w *world) ownAlerts() *alerts.Alerts {
 			return measurements.Latest(n, time.Now())
 		},
 	})
-	must(w.t, err)
+	testkit.NoError(w.t, err)
 	for _, r := range telemetry.Rules {
 		if serverEvaluates(r.Name) {
-			must(w.t, own.Set(alerts.Setting{Rule: r.Name, Above: r.Above}))
+			testkit.NoError(w.t, own.Set(alerts.Setting{Rule: r.Name, Above: r.Above}))
 		}
 	}
 	return own

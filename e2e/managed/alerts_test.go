@@ -19,7 +19,9 @@ import (
 	"time"
 
 	"synod/client"
+	"synod/e2e/harness"
 	"synod/internal/crypto/attest"
+	"synod/internal/lab/testkit"
 	"synod/internal/managed/model"
 	"synod/internal/managed/provision"
 	"synod/internal/managed/provision/driver"
@@ -124,16 +126,16 @@ func fillDisk(t *testing.T) *watched {
 	const size = 64 << 20
 	dir := t.TempDir()
 	disk := filepath.Join(dir, "networks")
-	must(t, os.Mkdir(disk, 0o700))
+	testkit.NoError(t, os.Mkdir(disk, 0o700))
 	err := syscall.Mount("tmpfs", disk, "tmpfs", 0, fmt.Sprintf("size=%d,mode=700", size))
 	if errors.Is(err, os.ErrPermission) {
 		t.Skipf("this scenario needs the right to mount a small file system: %v", err)
 	}
-	must(t, err)
-	t.Cleanup(func() { must(t, syscall.Unmount(disk, syscall.MNT_DETACH)) })
+	testkit.NoError(t, err)
+	t.Cleanup(func() { testkit.NoError(t, syscall.Unmount(disk, syscall.MNT_DETACH)) })
 	x := newWorldOn(t, dir).watch(desired(1, newMember(t, false)), nil)
 	x.turn(func() {
-		must(t, os.WriteFile(filepath.Join(disk, "net1", "ballast"), make([]byte, size*95/100), 0o600))
+		testkit.NoError(t, os.WriteFile(filepath.Join(disk, "net1", "ballast"), make([]byte, size*95/100), 0o600))
 	}, "SynodDiskNearlyFull")
 	return x
 }
@@ -168,22 +170,22 @@ func obstructUpkeep(t *testing.T) *watched {
 
 	x.turn(func() {
 		var policy attest.Policy
-		must(t, c.Governance(t.Context(), "service/join-policy", &policy))
+		testkit.NoError(t, c.Governance(t.Context(), "service/join-policy", &policy))
 		for _, measurement := range policy.Virtual.Measurements {
 			x.vote(c, client.Action{Name: "remove_virtual_measurement", Args: map[string]any{"measurement": measurement}}, m)
 		}
 		x.await(`synod_node_allowed_to_join == 0`, "network", "bank", "net1")
 		// Without its data, the operator member cannot pass a renewal alone.
 		var members struct{ Value []struct{ MemberID string } }
-		must(t, c.Governance(t.Context(), "service/members", &members))
+		testkit.NoError(t, c.Governance(t.Context(), "service/members", &members))
 		for _, one := range members.Value {
 			if one.MemberID != string(m.signer(t).ID()) {
 				x.vote(c, client.Action{Name: "set_member_data", Args: map[string]any{"member_id": one.MemberID, "member_data": struct{}{}}}, m)
 			}
 		}
 		store := filepath.Join(dir, "backups")
-		must(t, os.Rename(store, store+".gone"))
-		must(t, os.WriteFile(store, nil, 0o600))
+		testkit.NoError(t, os.Rename(store, store+".gone"))
+		testkit.NoError(t, os.WriteFile(store, nil, 0o600))
 		x.move(22 * time.Hour)
 	}, "SynodNodeNotAllowed", "SynodCertificateEndsSoon", "SynodBackupOverdue")
 	return x
@@ -205,11 +207,11 @@ func loseQuorum(t *testing.T) *watched {
 	}
 	x.turn(func() {
 		ledger := x.driver.Files("net1", []int{x.nodes[0].Ordinal}).Ledgers[0]
-		must(t, os.Rename(ledger, ledger+".gone"))
-		must(t, os.WriteFile(ledger, nil, 0o600))
+		testkit.NoError(t, os.Rename(ledger, ledger+".gone"))
+		testkit.NoError(t, os.WriteFile(ledger, nil, 0o600))
 		x.succeed(x.operate("net1", model.KindRecover, struct{}{}), 2*time.Minute)
 	}, "SynodDisksKept")
-	must(t, os.RemoveAll(filepath.Join(x.dir, "networks", "net1", "unread")))
+	testkit.NoError(t, os.RemoveAll(filepath.Join(x.dir, "networks", "net1", "unread")))
 	x.quiet(outage...)
 	x.quiet("SynodDisksKept")
 	return x
@@ -240,7 +242,7 @@ func (w *world) leaderExcept(ordinal int) (leader model.NodeStatus) {
 	for i, n := range status.Nodes {
 		if n.Ordinal != ordinal {
 			c, err := telemetry.Dial(n.Address, status.ServiceCertificate)
-			must(w.t, err)
+			testkit.NoError(w.t, err)
 			defer c.Close()
 			clients[i] = c
 		}
@@ -265,16 +267,16 @@ func joinWhileOpening(t *testing.T) *watched {
 	x.fire("SynodWaitingForMembers")
 	x.turn(func() {
 		own, err := x.driver.Nodes(t.Context(), "net1")
-		must(t, err)
-		theirs, err := process.New(process.Options{Dir: t.TempDir(), Keeper: repo("bin", "synod")})
-		must(t, err)
-		t.Cleanup(func() { must(t, theirs.StopAll(context.WithoutCancel(t.Context()))) })
+		testkit.NoError(t, err)
+		theirs, err := process.New(process.Options{Dir: t.TempDir(), Keeper: harness.Bin("synod")})
+		testkit.NoError(t, err)
+		t.Cleanup(func() { testkit.NoError(t, theirs.StopAll(context.WithoutCancel(t.Context()))) })
 		release, _ := x.releases.Get("")
 		_, err = theirs.Start(t.Context(), driver.NodeSpec{
 			Network: "theirs", Release: release, Kind: driver.KindJoin, CertificateDays: 1,
 			Join: driver.Join{Target: own[0].JoinAddress, ServiceCertificate: x.network("net1").Status.ServiceCertificate},
 		})
-		must(t, err)
+		testkit.NoError(t, err)
 	}, "SynodForeignNode")
 	x.quiet("SynodRevocationListMissing") // virtual nodes need no list
 	return x

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"synod/client"
+	"synod/internal/lab/testkit"
 	"synod/internal/managed/model"
 	"synod/internal/managed/provision/plan"
 )
@@ -83,8 +84,8 @@ func TestConditionsTurnWhenNodesAreLost(t *testing.T) {
 		w.signal("net1", n, syscall.SIGKILL)
 	}
 	ledger := w.driver.Files("net1", []int{backups(nodes)[0].Ordinal}).Ledgers[0]
-	must(t, os.Rename(ledger, filepath.Join(t.TempDir(), "ledger")))
-	must(t, os.Symlink("not-mounted", ledger))
+	testkit.NoError(t, os.Rename(ledger, filepath.Join(t.TempDir(), "ledger")))
+	testkit.NoError(t, os.Symlink("not-mounted", ledger))
 	release = w.hold(plan.StepStart)
 	w.start()
 	w.turns(model.ConditionAvailable, "False", "NoAnswer")

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"synod/client"
+	"synod/internal/lab/testkit"
 	"synod/internal/managed/model"
 )
 
@@ -133,12 +134,12 @@ func (w *world) voteWhenAsked(m member) {
 		w.t.Error(err)
 		return
 	}
-	for deadline := time.Now().Add(time.Minute); time.Now().Before(deadline); <-time.After(50 * time.Millisecond) {
+	ended := testkit.Poll(time.Minute, 50*time.Millisecond, func() bool {
 		for _, node := range n.Status.Nodes {
 			c, err := client.Dial("https://"+node.Address, client.WithServiceCertificate([]byte(n.Status.ServiceCertificate)))
 			if err != nil {
 				w.t.Error(err)
-				return
+				return true
 			}
 			all, err := c.Proposals(context.Background())
 			for _, p := range all {
@@ -146,12 +147,15 @@ func (w *world) voteWhenAsked(m member) {
 					p2, err := client.NewMember(c, m.signer(w.t)).Vote(context.Background(), p.ID, client.BallotFor)
 					if err == nil && p2.State == client.ProposalAccepted {
 						c.Close()
-						return
+						return true
 					}
 				}
 			}
 			c.Close()
 		}
+		return false
+	})
+	if !ended {
+		w.t.Error("nobody asked for a vote")
 	}
-	w.t.Error("nobody asked for a vote")
 }

@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"synod/internal/lab/testkit"
 	"synod/internal/managed/model"
 )
 
@@ -20,15 +21,15 @@ func (w *world) flipLedgerByte(n model.NodeStatus) {
 		return len(files) == 1
 	}, func() any { return files })
 	f, err := os.OpenFile(files[0], os.O_RDWR, 0)
-	must(w.t, err)
+	testkit.NoError(w.t, err)
 	const at = 1000
 	b := make([]byte, 1)
 	_, err = f.ReadAt(b, at)
-	must(w.t, err)
+	testkit.NoError(w.t, err)
 	b[0] ^= 1
 	_, err = f.WriteAt(b, at)
-	must(w.t, err)
-	must(w.t, f.Close())
+	testkit.NoError(w.t, err)
+	testkit.NoError(w.t, f.Close())
 }
 
 // TestDamageOutlastsRestartsUntilTheNodeIsReplaced: the server remembers the damage, leaves the node alone, and

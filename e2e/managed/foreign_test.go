@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"synod/e2e/harness"
 	"synod/internal/managed/model"
 	"synod/internal/managed/provision/driver"
 	"synod/internal/managed/provision/process"
@@ -28,7 +29,7 @@ func TestForeignNodeIsRemovedAndReported(t *testing.T) {
 	if err != nil || len(own) != 1 || own[0].JoinAddress == "" {
 		t.Fatalf("got %+v, %v, want one node with a join address", own, err)
 	}
-	theirs, err := process.New(process.Options{Dir: t.TempDir(), Keeper: repo("bin", "synod")})
+	theirs, err := process.New(process.Options{Dir: t.TempDir(), Keeper: harness.Bin("synod")})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -27,9 +27,11 @@ import (
 	_ "modernc.org/sqlite" // the store's driver
 
 	"synod/client"
+	"synod/e2e/harness"
 	"synod/internal/crypto/attest/simulated"
 	"synod/internal/crypto/attest/snp"
 	"synod/internal/crypto/identity"
+	"synod/internal/lab/testkit"
 	"synod/internal/managed/backup"
 	"synod/internal/managed/model"
 	"synod/internal/managed/provision"
@@ -62,21 +64,13 @@ type control struct {
 	manager  *provision.Manager
 }
 
-func repo(path ...string) string {
-	root, err := filepath.Abs("../..")
-	if err != nil {
-		panic(err)
-	}
-	return filepath.Join(append([]string{root}, path...)...)
-}
-
 func openControl(ctx context.Context, dir string, log *slog.Logger, now func() time.Time, fault func(string, plan.Step), changes ...func(*provision.Options)) (*control, error) {
 	c := &control{}
 	var err error
 	if c.store, err = model.OpenStore(ctx, filepath.Join(dir, "server.db"), now); err != nil {
 		return nil, err
 	}
-	options := process.Options{Dir: filepath.Join(dir, "networks"), Keeper: repo("bin", "synod")}
+	options := process.Options{Dir: filepath.Join(dir, "networks"), Keeper: harness.Bin("synod")}
 	var roots snp.Roots
 	if text, err := os.ReadFile(filepath.Join(dir, simulatedRoot)); err == nil {
 		if roots, err = simulated.ParseRoot(text); err != nil {
@@ -94,13 +88,13 @@ func openControl(ctx context.Context, dir string, log *slog.Logger, now func() t
 	if c.releases, err = release.Open(filepath.Join(dir, "releases")); err != nil {
 		return nil, err
 	}
-	own, err := c.releases.AddBinaries(release.Release{Name: "first", Path: repo("bin", "synod-node")}, "")
+	own, err := c.releases.AddBinaries(release.Release{Name: "first", Path: harness.Bin("synod-node")}, "")
 	if err != nil {
 		return nil, err
 	}
 	c.releases.SetCurrent(own.Name)
 	// Another binary of the same code: with something after its end.
-	text, err := os.ReadFile(repo("bin", "synod-node"))
+	text, err := os.ReadFile(harness.Bin("synod-node"))
 	if err != nil {
 		return nil, err
 	}
@@ -205,20 +199,15 @@ func newWorldOn(t *testing.T, dir string, changes ...func(*provision.Options)) *
 		w.killAll()
 		if t.Failed() {
 			text, _ := os.ReadFile(w.log.Name())
-			t.Logf("control plane:\n%s", tail(string(text), 60))
+			t.Logf("control plane:\n%s", harness.Tail(string(text), 60))
 			logs, _ := filepath.Glob(filepath.Join(w.dir, "networks", "*", "logs", "*.log"))
 			for _, name := range logs {
 				text, _ := os.ReadFile(name)
-				t.Logf("%s:\n%s", name, tail(string(text), 12))
+				t.Logf("%s:\n%s", name, harness.Tail(string(text), 12))
 			}
 		}
 	})
 	return w
-}
-
-func tail(text string, lines int) string {
-	all := strings.Split(strings.TrimSpace(text), "\n")
-	return strings.Join(all[max(len(all)-lines, 0):], "\n")
 }
 
 // start starts the control plane in this process.
@@ -367,13 +356,11 @@ func (w *world) succeed(op *model.Operation, within time.Duration) {
 	}
 }
 
-// eventually polls until ok.
+// eventually is testkit.Eventually, and shows the result of state at a failure.
 func (w *world) eventually(within time.Duration, what string, ok func() bool, state func() any) {
 	w.t.Helper()
-	for deadline := time.Now().Add(within); !ok(); <-time.After(20 * time.Millisecond) {
-		if time.Now().After(deadline) {
-			w.t.Fatalf("%s: not within %v: %+v", what, within, state())
-		}
+	if !testkit.Poll(within, testkit.PollInterval, ok) {
+		w.t.Fatalf("%s: not within %v: %+v", what, within, state())
 	}
 }
 

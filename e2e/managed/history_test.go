@@ -4,7 +4,6 @@ package managed
 
 import (
 	"os"
-	"os/exec"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -12,6 +11,7 @@ import (
 	"time"
 
 	"synod/client"
+	"synod/e2e/harness"
 	"synod/internal/managed/model"
 )
 
@@ -79,19 +79,13 @@ func TestNewNodesGetTheWholeLedger(t *testing.T) {
 		t.Errorf("the last backup ends at %d, the first at %d", last.Seqno, first.Seqno)
 	}
 	fetched := t.TempDir()
-	if out, err := exec.Command(repo("bin", "synod"), "backup", "verify", "file://"+filepath.Join(w.dir, "backups"), last.Share, "--to", fetched).CombinedOutput(); err != nil {
-		t.Fatalf("synod backup verify: %v: %s", err, out)
-	}
+	harness.In(".").Run(t, harness.Bin("synod"), "backup", "verify", "file://"+filepath.Join(w.dir, "backups"), last.Share, "--to", fetched)
 	dir := filepath.Join(fetched, "ledger")
 	cert := filepath.Join(t.TempDir(), "service_cert.pem")
 	if err := os.WriteFile(cert, []byte(w.network("bank").Status.ServiceCertificate), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	out, err := exec.Command(repo("bin", "synod"), "ledger", "verify", dir, "--service-cert", cert).CombinedOutput()
-	if err != nil {
-		t.Errorf("synod ledger verify: %v: %s", err, out)
-	}
-	t.Logf("%s", out)
+	t.Log(harness.In(".").RunCombined(t, harness.Bin("synod"), "ledger", "verify", dir, "--service-cert", cert))
 	files, err := os.ReadDir(dir)
 	if err != nil || !slices.ContainsFunc(files, func(f os.DirEntry) bool { return strings.HasPrefix(f.Name(), "ledger_1-") }) {
 		t.Errorf("got %v, %v, want the first ledger file", files, err)

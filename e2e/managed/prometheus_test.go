@@ -26,6 +26,8 @@ import (
 	"time"
 
 	"synod/client"
+	"synod/e2e/harness"
+	"synod/internal/lab/testkit"
 	"synod/internal/managed/azure"
 	"synod/internal/managed/model"
 	"synod/internal/managed/telemetry"
@@ -60,14 +62,14 @@ func TestAlertRulesFireOnlyOnFaults(t *testing.T) {
 			status.Nodes = append(status.Nodes, model.NodeStatus{Ordinal: 1, Address: dead})
 		}
 		put(t, w.store, name, model.KindCreate, desired(1))
-		must(t, w.store.PutStatus(t.Context(), id(name), status))
+		testkit.NoError(t, w.store.PutStatus(t.Context(), id(name), status))
 	}
 	var logged atomic.Bool
 	token := model.NewGUID()
 	api := w.serveAPI(token, w.exportToRefuser(&logged))
 
-	rules, err := exec.CommandContext(t.Context(), repo("bin", "synod"), "server", "alerts").Output() //nolint:gosec // the binary under test
-	must(t, err)
+	rules, err := exec.CommandContext(t.Context(), harness.Bin("synod"), "server", "alerts").Output() //nolint:gosec // the binary under test
+	testkit.NoError(t, err)
 	query := w.startPrometheus(map[string]string{
 		"prometheus.yml": documentedConfiguration(t, "127.0.0.1:8400", api.Listener.Addr().String(),
 			`"10.0.0.1:8000", "10.0.0.2:8000", "10.0.0.3:8000"`, fmt.Sprintf("%q, %q", address, dead)),
@@ -111,13 +113,6 @@ func TestAlertRulesFireOnlyOnFaults(t *testing.T) {
 	})
 }
 
-func must(t *testing.T, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
-}
-
 func certificateOf(s *httptest.Server) string {
 	return string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: s.Certificate().Raw}))
 }
@@ -145,13 +140,13 @@ func conditionsOfRules(faults bool) (all []model.Condition) {
 func readNode(t *testing.T, address, certificate string) map[string]json.RawMessage {
 	t.Helper()
 	c, err := client.Dial("https://"+address, client.WithServiceCertificate([]byte(certificate)))
-	must(t, err)
+	testkit.NoError(t, err)
 	defer c.Close()
 	responses := map[string]json.RawMessage{}
 	for _, path := range []string{"/node/metrics", "/node/consensus", "/node/js_metrics"} {
 		var response json.RawMessage
 		_, err := c.Get(t.Context(), path, &response)
-		must(t, err)
+		testkit.NoError(t, err)
 		responses[path] = response
 	}
 	return responses
@@ -200,7 +195,7 @@ func (w *world) exportToRefuser(logged *atomic.Bool) *telemetry.Exporter {
 	}
 	ended := make(chan error, 1)
 	go func() { ended <- e.Run(w.t.Context()) }()
-	w.t.Cleanup(func() { must(w.t, <-ended) })
+	w.t.Cleanup(func() { testkit.NoError(w.t, <-ended) })
 	return e
 }
 
@@ -208,11 +203,11 @@ func (w *world) exportToRefuser(logged *atomic.Bool) *telemetry.Exporter {
 func (w *world) serveAPI(token string, exporter *telemetry.Exporter) *httptest.Server {
 	w.t.Helper()
 	auth, err := azure.NewAuth(azure.AuthConfig{Token: token, Now: time.Now})
-	must(w.t, err)
+	testkit.NoError(w.t, err)
 	api, err := azure.NewServer(w.t.Context(), azure.Config{
 		Store: w.store, Auth: auth, Now: time.Now, Log: slog.New(slog.NewTextHandler(w.log, nil)), Scraper: telemetry.NewScraper(nil), Exporter: exporter,
 	})
-	must(w.t, err)
+	testkit.NoError(w.t, err)
 	s := httptest.NewTLSServer(api)
 	w.t.Cleanup(s.Close)
 	return s
@@ -223,8 +218,8 @@ func (w *world) serveAPI(token string, exporter *telemetry.Exporter) *httptest.S
 // addresses are pairs of an address in the page, and the test's own.
 func documentedConfiguration(t *testing.T, addresses ...string) string {
 	t.Helper()
-	page, err := os.ReadFile(repo("docs/operate/monitoring.md"))
-	must(t, err)
+	page, err := os.ReadFile(testkit.Repo("docs/operate/monitoring.md"))
+	testkit.NoError(t, err)
 	found := regexp.MustCompile("(?s)```yaml\n(global: [^`]*?scrape_configs:\n)(.*?)```").FindAllStringSubmatch(string(page), -1)
 	if len(found) != 2 || found[0][1] != found[1][1] {
 		t.Fatalf("got %q, want two configurations that differ only in their jobs", found)
@@ -245,15 +240,15 @@ func (w *world) startPrometheus(files map[string]string) func(expression, label 
 	t, dir := w.t, w.t.TempDir()
 	t.Helper()
 	for name, text := range files {
-		must(t, os.MkdirAll(filepath.Dir(filepath.Join(dir, name)), 0o700))
-		must(t, os.WriteFile(filepath.Join(dir, name), []byte(text), 0o600))
+		testkit.NoError(t, os.MkdirAll(filepath.Dir(filepath.Join(dir, name)), 0o700))
+		testkit.NoError(t, os.WriteFile(filepath.Join(dir, name), []byte(text), 0o600))
 	}
 	binary, err := exec.LookPath("prometheus")
 	if err != nil {
-		binary = repo(".cache", "prometheus", "usr", "bin", "prometheus")
+		binary = testkit.Repo(".cache", "prometheus", "usr", "bin", "prometheus")
 	}
 	log, err := os.Create(filepath.Join(dir, "log")) //nolint:gosec // the test's directory
-	must(t, err)
+	testkit.NoError(t, err)
 	cmd := exec.CommandContext(t.Context(), binary, "--config.file=prometheus.yml", "--storage.tsdb.path=data", "--web.listen-address=127.0.0.1:0") //nolint:gosec // see above
 	cmd.Dir, cmd.Stderr, cmd.SysProcAttr = dir, log, &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
 	if err := cmd.Start(); err != nil {
@@ -270,9 +265,9 @@ func (w *world) startPrometheus(files map[string]string) func(expression, label 
 	return func(expression, label string) []string {
 		t.Helper()
 		request, err := http.NewRequestWithContext(t.Context(), http.MethodGet, fmt.Sprintf("http://%s/api/v1/query?query=%s", listening[1], url.QueryEscape(expression)), nil)
-		must(t, err)
+		testkit.NoError(t, err)
 		response, err := http.DefaultClient.Do(request)
-		must(t, err)
+		testkit.NoError(t, err)
 		defer func() { _ = response.Body.Close() }()
 		var reply struct {
 			Error string

@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"synod/e2e/harness"
 	"synod/internal/crypto/identity"
 	"synod/internal/lab/promises"
 	"synod/internal/managed/model"
@@ -63,7 +64,7 @@ func takeOver(t *testing.T, release string) {
 		}
 	}
 	// The release's own binary of nodes is too large to keep.
-	binary, err := os.ReadFile(repo("bin", "synod-node"))
+	binary, err := os.ReadFile(harness.Bin("synod-node"))
 	if err != nil {
 		t.Fatal(err)
 	}

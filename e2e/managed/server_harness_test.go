@@ -5,7 +5,6 @@ package managed
 import (
 	"context"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"io"
 	"net"
@@ -13,7 +12,6 @@ import (
 	"net/http/httptest"
 	"net/textproto"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"regexp"
 	"strings"
@@ -22,6 +20,8 @@ import (
 	"testing"
 	"time"
 
+	"synod/e2e/harness"
+	"synod/internal/lab/testkit"
 	"synod/internal/managed/alerts"
 	"synod/internal/managed/model"
 	"synod/internal/managed/provision/process"
@@ -32,7 +32,7 @@ type realServer struct {
 	t         *testing.T
 	dir, data string
 	env       []string
-	cmd       *exec.Cmd
+	process   *harness.Process
 	driver    *process.Driver
 
 	mu       sync.Mutex
@@ -45,24 +45,22 @@ func newRealServer(t *testing.T, data string, nodes int, settings map[string]any
 	t.Helper()
 	s := &realServer{t: t, dir: t.TempDir(), data: data}
 	s.env = append(os.Environ(), "SYNOD_SERVER_DATA="+data, "XDG_STATE_HOME="+s.dir, "XDG_CONFIG_HOME="+s.dir)
-	must(t, os.Chmod(data, 0o700)) //nolint:gosec // a directory
+	testkit.NoError(t, os.Chmod(data, 0o700)) //nolint:gosec // a directory
 	store, err := model.OpenStore(t.Context(), filepath.Join(data, "server.db"), time.Now)
-	must(t, err)
-	must(t, store.Document("alerts").Save(alerts.State{Settings: []alerts.Setting{{Rule: "SynodNetworkUnavailable"}}}))
-	must(t, store.Close())
+	testkit.NoError(t, err)
+	testkit.NoError(t, store.Document("alerts").Save(alerts.State{Settings: []alerts.Setting{{Rule: "SynodNetworkUnavailable"}}}))
+	testkit.NoError(t, store.Close())
 
 	settings["notifications"] = map[string]any{
 		"webhooks": []any{map[string]string{"url": s.receiveWebhooks(), "secret": "whsec_" + strings.Repeat("QUJD", 10)}},
 		"email":    map[string]any{"server": s.receiveMail(), "security": "none", "from": "synod@example.com", "to": []string{"ops@example.com"}},
 	}
-	config, err := json.Marshal(settings)
-	must(t, err)
-	must(t, os.WriteFile(filepath.Join(s.dir, "config.json"), config, 0o600))
+	harness.WriteJSON(t, filepath.Join(s.dir, "config.json"), settings)
 	s.driver, err = process.New(process.Options{Dir: filepath.Join(data, "networks")})
-	must(t, err)
+	testkit.NoError(t, err)
 	t.Cleanup(func() {
 		s.cutPower()
-		must(t, s.driver.StopAll(context.Background())) // of other networks
+		testkit.NoError(t, s.driver.StopAll(context.Background())) // of other networks
 	})
 	s.start()
 	out, code := s.run("network", "up", "book", "--kind", "ledger", "--node-count", fmt.Sprint(nodes))
@@ -79,31 +77,19 @@ func endpointPorts(from int) map[string]any {
 	return map[string]any{"endpoint": map[string]int{"portsFrom": from, "portsTo": from + 10}}
 }
 
-func (s *realServer) command(ctx context.Context, args ...string) *exec.Cmd {
-	cmd := exec.CommandContext(ctx, repo("bin", "synod"), args...) //nolint:gosec // the test's own arguments
-	cmd.Dir, cmd.Env = s.dir, s.env
-	return cmd
-}
-
 func (s *realServer) start() {
 	s.t.Helper()
-	s.cmd = s.command(context.Background(), "server", "--no-portal", "--config", "config.json", "--listen", "127.0.0.1:0")
-	s.cmd.Stderr = s.t.Output()
-	must(s.t, s.cmd.Start())
+	s.process = harness.In(s.dir).WithEnv(s.env).Start(s.t, os.Kill, harness.Bin("synod"),
+		"server", "--no-portal", "--config", "config.json", "--listen", "127.0.0.1:0")
 	s.prints(0, "", "network", "list")
 }
 
 // kill ends the server. Its nodes go on.
 func (s *realServer) kill() {
 	s.t.Helper()
-	if s.cmd == nil {
-		return
+	if s.process != nil && s.process.Stop() == 0 {
+		s.t.Error("the server had ended before it was killed")
 	}
-	must(s.t, s.cmd.Process.Kill())
-	if err := s.cmd.Wait(); !errors.As(err, new(*exec.ExitError)) {
-		s.t.Errorf("the killed server ended with %v", err)
-	}
-	s.cmd = nil
 }
 
 // cutPower ends the server and its nodes. Each keeper ends before its node, so that no end is recorded.
@@ -111,40 +97,36 @@ func (s *realServer) cutPower() {
 	s.t.Helper()
 	s.kill()
 	nodes, err := s.driver.Nodes(context.Background(), "book")
-	must(s.t, err)
+	testkit.NoError(s.t, err)
 	for _, n := range nodes {
 		if !n.Alive {
 			continue
 		}
 		text, err := os.ReadFile(filepath.Join(s.data, "networks", "book", "nodes", fmt.Sprint(n.Ordinal), process.ProcessFile))
-		must(s.t, err)
+		testkit.NoError(s.t, err)
 		var recorded struct{ Parent *struct{ PID int } }
-		must(s.t, json.Unmarshal(text, &recorded))
-		must(s.t, syscall.Kill(recorded.Parent.PID, syscall.SIGKILL))
-		must(s.t, syscall.Kill(n.PID, syscall.SIGKILL))
+		testkit.NoError(s.t, json.Unmarshal(text, &recorded))
+		testkit.NoError(s.t, syscall.Kill(recorded.Parent.PID, syscall.SIGKILL))
+		testkit.NoError(s.t, syscall.Kill(n.PID, syscall.SIGKILL))
 	}
 }
 
 // run runs the command synod, and returns its output and exit code.
 func (s *realServer) run(args ...string) (string, int) {
 	s.t.Helper()
-	cmd := s.command(s.t.Context(), args...)
-	out, err := cmd.CombinedOutput()
-	if !errors.As(err, new(*exec.ExitError)) {
-		must(s.t, err)
-	}
-	return string(out), cmd.ProcessState.ExitCode()
+	return harness.Runner{Dir: s.dir, Env: s.env}.TryCombined(s.t, harness.Bin("synod"), args...)
 }
 
 // await waits until the result of read matches a pattern.
 func (s *realServer) await(pattern string, read func() string) {
 	s.t.Helper()
-	want, deadline := regexp.MustCompile(pattern), time.Now().Add(90*time.Second)
-	for got := read(); !want.MatchString(got); got = read() {
-		if time.Now().After(deadline) {
-			s.t.Fatalf("got:\n%s\nwant %s", got, pattern)
-		}
-		<-time.After(500 * time.Millisecond)
+	want, got := regexp.MustCompile(pattern), ""
+	matches := func() bool {
+		got = read()
+		return want.MatchString(got)
+	}
+	if !testkit.Poll(90*time.Second, 500*time.Millisecond, matches) {
+		s.t.Fatalf("got:\n%s\nwant %s", got, pattern)
 	}
 }
 
@@ -181,8 +163,8 @@ func (s *realServer) receiveWebhooks() (url string) {
 
 func (s *realServer) receiveMail() (address string) {
 	l, err := (&net.ListenConfig{}).Listen(s.t.Context(), "tcp", "127.0.0.1:0")
-	must(s.t, err)
-	s.t.Cleanup(func() { must(s.t, l.Close()) })
+	testkit.NoError(s.t, err)
+	s.t.Cleanup(func() { testkit.NoError(s.t, l.Close()) })
 	go func() {
 		for conn, err := l.Accept(); err == nil; conn, err = l.Accept() {
 			s.serveSMTP(textproto.NewConn(conn))

@@ -8,7 +8,6 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"slices"
 	"sync"
@@ -17,6 +16,8 @@ import (
 	"testing"
 	"time"
 
+	"synod/e2e/harness"
+	"synod/internal/lab/testkit"
 	"synod/internal/managed/history"
 	"synod/internal/managed/model"
 )
@@ -34,14 +35,11 @@ func TestFullDiskTurnsHealthAndSendsAlerts(t *testing.T) {
 	t.Parallel()
 	data := os.Getenv(smallDiskDir)
 	if data == "" {
-		cmd := exec.CommandContext(t.Context(), "unshare", "--map-root-user", "--mount", os.Args[0], "-test.run=^"+t.Name()+"$") //nolint:gosec // this test
-		cmd.Env = append(os.Environ(), smallDiskDir+"="+t.TempDir())
-		if out, err := cmd.CombinedOutput(); err != nil {
-			t.Fatalf("%v:\n%s", err, out)
-		}
+		env := append(os.Environ(), smallDiskDir+"="+t.TempDir())
+		harness.Runner{Env: env}.Run(t, "unshare", "--map-root-user", "--mount", os.Args[0], "-test.run=^"+t.Name()+"$")
 		return
 	}
-	must(t, syscall.Mount("tmpfs", data, "tmpfs", 0, "size=200m"))
+	testkit.NoError(t, syscall.Mount("tmpfs", data, "tmpfs", 0, "size=200m"))
 	s := newRealServer(t, data, 3, endpointPorts(23450))
 	write := []string{"entry", "append", "text", "--timeout", "2s"}
 	s.prints(0, "", write...)
@@ -60,7 +58,7 @@ func TestFullDiskTurnsHealthAndSendsAlerts(t *testing.T) {
 	s.await(`webhook: .*free space`, s.notifications)
 	s.await(`mail: .*book is not available.*free space`, s.notifications)
 
-	must(t, os.Remove(filler))
+	testkit.NoError(t, os.Remove(filler))
 	s.prints(0, "", write...)
 	s.health(0, `Available +True`)
 	s.prints(0, `available +(-|\S+ %) +\d?\d\.\d\d %`, "network", "metrics", "book")
@@ -72,20 +70,20 @@ func TestPowerCutCountsInIncidentAndAvailability(t *testing.T) {
 	s.prints(0, "", "proposal", "create", "--action", "set_sealed_resume", "--arg", "allowed=true", "--as", "book/member0", "--vote")
 	s.await(`service.sealed.json`, func() string {
 		sealed, err := filepath.Glob(filepath.Join(s.data, "networks", "book", "nodes", "0", "sealed", "*"))
-		must(t, err)
+		testkit.NoError(t, err)
 		return filepath.Join(sealed...)
 	})
 	s.prints(0, `available +100.00 %`, "network", "metrics", "book")
 	s.cutPower()
 	cut := time.Now()
-	<-time.After(history.Step) // the outage itself: one measurement is missed
+	testkit.Elapse(history.Step, "the outage itself: one measurement is missed")
 	s.start()
 
 	s.prints(0, `incident +Healed.*no writes for \S+ \(estimated`, "network", "events", "book")
 	type event struct{ Incident *model.Incident }
 	var events []event
 	out, _ := s.run("network", "events", "book", "-o", "json")
-	must(t, json.Unmarshal([]byte(out), &events))
+	testkit.NoError(t, json.Unmarshal([]byte(out), &events))
 	incident := events[slices.IndexFunc(events, func(e event) bool { return e.Incident != nil })].Incident
 	if early := cut.Sub(incident.WritesStoppedAt); early < 0 || early > model.StatusMaxAge {
 		t.Errorf("writes stopped at %v, want shortly before the power cut at %v", incident.WritesStoppedAt, cut)
@@ -99,16 +97,16 @@ func TestPowerCutCountsInIncidentAndAvailability(t *testing.T) {
 func blockReads(t *testing.T, name string) (unblock func()) {
 	t.Helper()
 	text, err := os.ReadFile(name)
-	must(t, err)
-	must(t, os.Link(name, name+".kept"))
-	must(t, syscall.Mkfifo(name+".pipe", 0o600))
-	must(t, os.Rename(name+".pipe", name))
+	testkit.NoError(t, err)
+	testkit.NoError(t, os.Link(name, name+".kept"))
+	testkit.NoError(t, syscall.Mkfifo(name+".pipe", 0o600))
+	testkit.NoError(t, os.Rename(name+".pipe", name))
 	unblock = sync.OnceFunc(func() {
 		pipe, err := os.OpenFile(name, os.O_RDWR, 0)
-		must(t, err)
-		must(t, os.Rename(name+".kept", name))
+		testkit.NoError(t, err)
+		testkit.NoError(t, os.Rename(name+".kept", name))
 		_, err = pipe.Write(text)
-		must(t, errors.Join(err, pipe.Close()))
+		testkit.NoError(t, errors.Join(err, pipe.Close()))
 	})
 	t.Cleanup(unblock)
 	return unblock
@@ -174,9 +172,12 @@ func TestStatusStaysRecentDuringALongStep(t *testing.T) {
 	w.signal("net1", node, syscall.SIGKILL)
 	w.move(time.Minute)
 	const longerThanOneCheck = 6 * time.Second
-	for end := time.Now().Add(longerThanOneCheck); time.Now().Before(end); <-time.After(100 * time.Millisecond) {
-		if got := shown(); got != "Unknown" {
-			t.Fatalf("got %s, want Unknown for a network whose node has ended during the step", got)
-		}
+	var got any
+	changed := func() bool {
+		got = shown()
+		return got != "Unknown"
+	}
+	if testkit.Poll(longerThanOneCheck, 100*time.Millisecond, changed) {
+		t.Fatalf("got %s, want Unknown for a network whose node has ended during the step", got)
 	}
 }

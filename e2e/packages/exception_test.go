@@ -5,12 +5,12 @@ package packages
 import (
 	"fmt"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"strings"
 	"testing"
 
 	"synod/client"
+	"synod/internal/lab/testkit"
 )
 
 // careless writes, and then fails in line 3 with the request's body in the exception's message.
@@ -30,11 +30,9 @@ export const size = () => ({ body: ccf.kv.t.size });
 func (s *service) hideExceptionDetails(t *testing.T) {
 	t.Helper()
 	proposal := filepath.Join(t.TempDir(), "options.json")
-	must(0, os.WriteFile(proposal, []byte(`{"actions":[{"name":"set_js_runtime_options","args":{"max_heap_bytes":104857600,
+	testkit.NoError(t, os.WriteFile(proposal, []byte(`{"actions":[{"name":"set_js_runtime_options","args":{"max_heap_bytes":104857600,
 		"max_stack_bytes":1048576,"max_execution_time_ms":20000,"log_exception_details":false,"return_exception_details":false}}]}`), 0o600))
-	cmd := exec.CommandContext(t.Context(), binary, "proposal", "create", proposal, "--vote", "--url", s.URL, "--service-cert", s.ServiceCert, "--as", filepath.Join(s.dir, "member0"))
-	cmd.Env = append(os.Environ(), "XDG_STATE_HOME="+s.dir)
-	if out, err := cmd.CombinedOutput(); err != nil {
+	if out, err := s.govern(t, "proposal", "create", proposal, "--vote"); err != nil {
 		t.Fatalf("%v\n%s", err, out)
 	}
 }
@@ -60,14 +58,14 @@ func TestExceptionUnderHonoLeavesOnlyItsLine(t *testing.T) {
 		t.Errorf("the failed requests have left %s rows", rows)
 	}
 
-	member := must(client.Dial(s.URL, client.WithServiceCertificateFile(s.ServiceCert),
-		client.WithClientCertificateFiles(filepath.Join(s.dir, "member0_cert.pem"), filepath.Join(s.dir, "member0_privk.pem"))))
+	member := testkit.Must(client.Dial(s.URL, client.WithServiceCertificateFile(s.ServiceCert),
+		client.WithClientCertificateFiles(filepath.Join(s.Dir, "member0_cert.pem"), filepath.Join(s.Dir, "member0_privk.pem"))))
 	defer member.Close()
-	listed := string(must(member.Do(t.Context(), client.Request{Path: "/node/requests"})).Body)
+	listed := string(testkit.Must(member.Do(t.Context(), client.Request{Path: "/node/requests"})).Body)
 	if strings.Count(listed, `"type":"TypeError","stack":[{"file":"src/app.ts","line":3}`) != len(failing) || strings.Contains(listed, "PRIVATE") {
 		t.Errorf("the list of requests is %s, want each exception with its line and without its message", listed)
 	}
-	log := string(must(os.ReadFile(filepath.Join(s.dir, "node.log"))))
+	log := string(testkit.Must(os.ReadFile(filepath.Join(s.Dir, "node.log"))))
 	if strings.Contains(log, "PRIVATE") || !strings.Contains(log, "POST /app/framed: TypeError at src/app.ts:3") {
 		t.Errorf("want the line and no message in the log:\n%s", log)
 	}

@@ -3,49 +3,28 @@
 package packages
 
 import (
-	"bytes"
-	"encoding/json"
+	"fmt"
 	"net/http"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"testing"
 	"time"
 
 	"synod/client"
+	"synod/e2e/harness"
+	"synod/internal/lab/testkit"
 )
-
-func must[T any](v T, err error) T {
-	if err != nil {
-		panic(err)
-	}
-	return v
-}
-
-var binary = must(filepath.Abs("../../bin/synod"))
 
 // service is a sandbox with one member.
 type service struct {
-	URL         string
-	ServiceCert string `json:"service_cert"`
-	dir         string
-	client      *client.Client
+	harness.Sandbox
+	client *client.Client
 }
 
 func start(t testing.TB) *service {
 	t.Helper()
-	s := &service{dir: t.TempDir()}
-	cmd := exec.CommandContext(t.Context(), binary, "sandbox", "-o", "json", "--members", "1", "--dir", s.dir, "--address", "127.0.0.1:0")
-	cmd.Cancel, cmd.WaitDelay = func() error { return cmd.Process.Signal(os.Interrupt) }, time.Minute
-	out := must(cmd.StdoutPipe())
-	if err := cmd.Start(); err != nil {
-		t.Fatalf("%v: run make build first", err)
-	}
-	t.Cleanup(func() { _ = cmd.Wait() }) // always reports the cancellation
-	if err := json.NewDecoder(out).Decode(s); err != nil {
-		t.Fatalf("synod sandbox did not start: %v", err)
-	}
-	s.client = must(client.Dial(s.URL, client.WithServiceCertificate(must(os.ReadFile(s.ServiceCert))), client.WithTimeout(2*time.Minute)))
+	s := &service{Sandbox: harness.In(".").StartSandbox(t, "--members", "1", "--dir", t.TempDir(), "--address", "127.0.0.1:0")}
+	s.client = testkit.Must(client.Dial(s.URL, client.WithServiceCertificate(testkit.Must(os.ReadFile(s.ServiceCert))), client.WithTimeout(2*time.Minute)))
 	t.Cleanup(s.client.Close)
 	return s
 }
@@ -54,27 +33,34 @@ func start(t testing.TB) *service {
 func application(t testing.TB, files map[string]string) string {
 	t.Helper()
 	dir := t.TempDir()
-	packages := must(filepath.Abs("testdata/node_modules"))
+	packages := testkit.Must(filepath.Abs("testdata/node_modules"))
 	if _, err := os.Stat(packages); err != nil {
 		t.Fatalf("%v: run npm --prefix e2e/packages/testdata ci", err)
 	}
 	files["package.json"] = `{"type":"module"}`
-	must(0, os.Symlink(packages, filepath.Join(dir, "node_modules")))
-	must(0, os.Mkdir(filepath.Join(dir, "src"), 0o700))
+	testkit.NoError(t, os.Symlink(packages, filepath.Join(dir, "node_modules")))
+	testkit.NoError(t, os.Mkdir(filepath.Join(dir, "src"), 0o700))
 	for name, text := range files {
-		must(0, os.WriteFile(filepath.Join(dir, name), []byte(text), 0o600))
+		testkit.NoError(t, os.WriteFile(filepath.Join(dir, name), []byte(text), 0o600))
 	}
 	return dir
+}
+
+// govern runs a command of synod as the member, and returns its standard error.
+func (s *service) govern(t testing.TB, args ...string) (string, error) {
+	t.Helper()
+	args = append(args, "--url", s.URL, "--service-cert", s.ServiceCert, "--as", s.Members[0])
+	_, stderr, code := harness.Runner{Env: append(os.Environ(), "XDG_STATE_HOME="+s.Dir)}.Try(t, harness.Bin("synod"), args...)
+	if code != 0 {
+		return stderr, fmt.Errorf("exit code %d", code)
+	}
+	return stderr, nil
 }
 
 // deploy returns what synod app deploy prints on standard error.
 func (s *service) deploy(t testing.TB, dir string) (string, error) {
 	t.Helper()
-	cmd := exec.CommandContext(t.Context(), binary, "app", "deploy", dir, "--url", s.URL, "--service-cert", s.ServiceCert, "--as", filepath.Join(s.dir, "member0"))
-	var said bytes.Buffer
-	cmd.Stderr, cmd.Env = &said, append(os.Environ(), "XDG_STATE_HOME="+s.dir)
-	err := cmd.Run()
-	return said.String(), err
+	return s.govern(t, "app", "deploy", dir)
 }
 
 // call returns the response, whatever its status. A body is sent as JSON.

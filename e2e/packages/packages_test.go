@@ -16,6 +16,7 @@ import (
 	"github.com/rogpeppe/go-internal/txtar"
 
 	"synod/internal/lab/refpage"
+	"synod/internal/lab/testkit"
 )
 
 // program returns the files of an application whose GET /run responds with the result of a file's default export.
@@ -60,8 +61,8 @@ func TestPackages(t *testing.T) {
 	t.Parallel()
 	s := start(t)
 	var pinned struct{ Dependencies map[string]string }
-	must(0, json.Unmarshal(must(os.ReadFile("testdata/package.json")), &pinned))
-	files := must(txtar.ParseFile("testdata/packages.txtar")).Files
+	testkit.NoError(t, json.Unmarshal(testkit.Must(os.ReadFile("testdata/package.json")), &pinned))
+	files := testkit.Must(txtar.ParseFile("testdata/packages.txtar")).Files
 	var rows []string
 	for _, f := range files {
 		head, _, _ := strings.Cut(string(f.Data), "\n")
@@ -97,7 +98,7 @@ func TestPackages(t *testing.T) {
 func TestWebAPI(t *testing.T) {
 	t.Parallel()
 	s := start(t)
-	files := must(txtar.ParseFile("testdata/web.txtar")).Files
+	files := testkit.Must(txtar.ParseFile("testdata/web.txtar")).Files
 	lazy := files[len(files)-1]
 	for _, f := range files[:len(files)-1] {
 		t.Run(f.Name, func(t *testing.T) {
@@ -124,7 +125,7 @@ func TestLocalesThatANodeLacksThrow(t *testing.T) {
 		t.Fatalf("deploy: %v, want a warning\n%s", err, said)
 	}
 	var got []string
-	must(0, json.Unmarshal(s.call(t, "GET", "/app/run", "").Body, &got))
+	testkit.NoError(t, json.Unmarshal(s.call(t, "GET", "/app/run", "").Body, &got))
 	want := []string{"intl-datetimeformat", "intl-datetimeformat", "intl-datetimeformat", "intl-numberformat", "collation", "collation", "rules of tr"}
 	if !slices.EqualFunc(got, want, strings.Contains) {
 		t.Errorf("got %q, want errors with %q", got, want)

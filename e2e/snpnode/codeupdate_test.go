@@ -27,6 +27,7 @@ import (
 	"synod/internal/crypto/attest/simulated"
 	"synod/internal/crypto/attest/snp"
 	"synod/internal/crypto/identity"
+	"synod/internal/lab/testkit"
 )
 
 type object = map[string]any
@@ -712,17 +713,10 @@ func (s *service) pending() (id synod.NodeID) {
 
 func (s *service) eventually(what string, try func() error) {
 	s.t.Helper()
-	tick, deadline := time.NewTicker(10*time.Millisecond), time.After(time.Minute)
-	defer tick.Stop()
-	for {
-		err := try()
-		if err == nil {
-			return
+	testkit.Retry(s.t, time.Minute, func() error {
+		if err := try(); err != nil {
+			return fmt.Errorf("%s: %w", what, err)
 		}
-		select {
-		case <-tick.C:
-		case <-deadline:
-			s.t.Fatalf("waited for %s: %v", what, err)
-		}
-	}
+		return nil
+	})
 }

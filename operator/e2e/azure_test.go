@@ -17,6 +17,7 @@ import (
 	"strings"
 	"testing"
 
+	"synod/internal/lab/testkit"
 	"synod/operator/api/v1alpha1"
 )
 
@@ -54,7 +55,7 @@ func TestAzureSDKsWork(t *testing.T) {
 		}
 	}
 	clients := exec.CommandContext(t.Context(), "go", "test", "-tags", "e2e", "-count=1", "-v", "-run", "^TestElsewhere$", "./e2e/azure")
-	clients.Dir = repo(t)
+	clients.Dir = testkit.Repo()
 	clients.Env = append(os.Environ(), "SYNOD_AZURE_TARGET="+target)
 	out, err := clients.CombinedOutput()
 	t.Logf("%s", out)

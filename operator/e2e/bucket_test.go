@@ -11,6 +11,8 @@ import (
 	"path/filepath"
 	"strings"
 	"syscall"
+
+	"synod/internal/lab/testkit"
 )
 
 // gateway is the S3 server of these tests, as a Go module. Its first build takes about two minutes of
@@ -32,7 +34,7 @@ type bucket struct {
 
 func (s fixture) bucket() bucket {
 	s.t.Helper()
-	binary := repo(s.t, ".cache/s3/versitygw")
+	binary := testkit.Repo(".cache/s3/versitygw")
 	if _, err := os.Stat(binary); err != nil {
 		install := exec.CommandContext(s.t.Context(), "go", "install", gateway)
 		install.Env = append(os.Environ(), "GOBIN="+filepath.Dir(binary), "GOFLAGS=-trimpath")
@@ -93,7 +95,7 @@ func (b bucket) secret(namespace, name, access, secret string) {
 // plugin runs kubectl synod in the test's namespace, and returns all that it prints.
 func (s fixture) plugin(args ...string) (string, error) {
 	s.t.Helper()
-	cmd := exec.CommandContext(s.t.Context(), repo(s.t, "bin/kubectl-synod"), append(args, "--namespace", s.namespace)...)
+	cmd := exec.CommandContext(s.t.Context(), testkit.Repo("bin/kubectl-synod"), append(args, "--namespace", s.namespace)...)
 	cmd.Env = append(os.Environ(), "KUBECONFIG="+s.Kubeconfig())
 	out, err := cmd.CombinedOutput()
 	return string(out), err

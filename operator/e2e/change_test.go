@@ -19,6 +19,8 @@ import (
 	"k8s.io/apimachinery/pkg/api/resource"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"synod/e2e/harness"
+	"synod/internal/lab/testkit"
 	"synod/operator/api/v1alpha1"
 )
 
@@ -225,10 +227,10 @@ func (s fixture) runs(name, release string, nodes int) {
 // nextRelease registers a release with other binaries of the same code: with something after their end.
 func (s fixture) nextRelease(name string) {
 	s.t.Helper()
-	dir := repo(s.t, ".cache/images", name) // machines that start later read it too
+	dir := testkit.Repo(".cache/images", name) // machines that start later read it too
 	digests := map[string]string{}
 	for _, file := range []string{"synod-node", "synod-ledger"} {
-		binary, err := os.ReadFile(repo(s.t, "bin", file))
+		binary, err := os.ReadFile(harness.Bin(file))
 		if err != nil {
 			s.t.Fatal(err)
 		}
@@ -239,7 +241,7 @@ func (s fixture) nextRelease(name string) {
 		digest := sha256.Sum256(binary)
 		digests[file] = hex.EncodeToString(digest[:])
 	}
-	s.run(repo(s.t, "tools/release"), "go", "run", "./cmd/images", "-binaries", dir, "-tag", name, dir)
+	s.run(testkit.Repo("tools/release"), "go", "run", "./cmd/images", "-binaries", dir, "-tag", name, dir)
 	for file := range digests {
 		if err := s.Load(s.t.Context(), fmt.Sprintf("%s/%s-%s-image.tar", dir, file, name)); err != nil {
 			s.t.Fatal(err)

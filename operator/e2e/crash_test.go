@@ -13,6 +13,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"synod/internal/lab/testkit"
 )
 
 // The operator is killed again and again, each time after a few changes, while it creates a network,
@@ -61,7 +63,7 @@ func (s fixture) killOperators() (kills func() int) {
 	}
 	s.t.Logf("SYNOD_SEED=%d", seed)
 	random := rand.New(rand.NewPCG(seed, 0))
-	log, err := os.Create(repo(s.t, ".cache/kubernetes/logs/killed-operators.log"))
+	log, err := os.Create(testkit.Repo(".cache/kubernetes/logs/killed-operators.log"))
 	if err != nil {
 		s.t.Fatal(err)
 	}
@@ -98,7 +100,7 @@ func (s fixture) killOperators() (kills func() int) {
 	}()
 	live := func() error {
 		// The operator keeps its keys in memory. As in a pod, they end with it.
-		cmd := s.Command(ctx, "sh", "-c", `mount -t tmpfs tmpfs /dev/shm && exec "$@"`, "sh", repo(s.t, "bin/synod-operator"), "manager", "--namespace=synod", "--image=localhost/synod-operator:dev", "--scratch="+scratch, "--metrics=0", "--health=0")
+		cmd := s.Command(ctx, "sh", "-c", `mount -t tmpfs tmpfs /dev/shm && exec "$@"`, "sh", testkit.Repo("bin/synod-operator"), "manager", "--namespace=synod", "--image=localhost/synod-operator:dev", "--scratch="+scratch, "--metrics=0", "--health=0")
 		out, err := cmd.StderrPipe()
 		if err != nil {
 			return err

@@ -6,13 +6,14 @@ import (
 	"context"
 	"fmt"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"strings"
 	"sync"
 	"testing"
 	"time"
 
+	"synod/e2e/harness"
+	"synod/internal/lab/testkit"
 	"synod/operator/cluster"
 )
 
@@ -34,16 +35,6 @@ func TestMain(m *testing.M) {
 	os.Exit(code)
 }
 
-// repo is an absolute path in the repository.
-func repo(t *testing.T, path ...string) string {
-	t.Helper()
-	root, err := filepath.Abs("../..")
-	if err != nil {
-		t.Fatal(err)
-	}
-	return filepath.Join(append([]string{root}, path...)...)
-}
-
 // fixture is a test in a namespace of its own. Tests that take machines or operators away run one after
 // the other, and leave all running. Others call t.Parallel.
 type fixture struct {
@@ -56,14 +47,14 @@ type fixture struct {
 func newFixture(t *testing.T) fixture {
 	t.Helper()
 	shared.once.Do(func() {
-		images, err := filepath.Glob(repo(t, ".cache/images/*-image.tar"))
+		images, err := filepath.Glob(testkit.Repo(".cache/images/*-image.tar"))
 		if err != nil || len(images) == 0 {
 			shared.err = fmt.Errorf("no images in .cache/images: run make images (%w)", err)
 			return
 		}
 		ctx, cancel := context.WithTimeout(context.Background(), 2*time.Minute)
 		defer cancel()
-		shared.cluster, shared.err = cluster.Start(ctx, cluster.Options{Images: images, Logs: repo(t, ".cache/kubernetes/logs")})
+		shared.cluster, shared.err = cluster.Start(ctx, cluster.Options{Images: images, Logs: testkit.Repo(".cache/kubernetes/logs")})
 	})
 	if shared.err != nil {
 		t.Fatal(shared.err)
@@ -98,29 +89,20 @@ func (s fixture) kubectl(args ...string) string {
 // how long an event took.
 func (s fixture) wait(what string, check func() error) {
 	s.t.Helper()
-	began, tick := time.Now(), time.NewTicker(100*time.Millisecond)
-	defer tick.Stop()
-	for {
-		err := check()
-		if err == nil {
-			s.t.Logf("%s after %.1f s", what, time.Since(began).Seconds())
-			return
-		}
-		if time.Since(began) > s.waitTimeout {
-			s.t.Fatalf("not in %v: %s: %v", s.waitTimeout, what, err)
-		}
-		<-tick.C
+	began := time.Now()
+	var err error
+	testkit.Poll(s.waitTimeout, 100*time.Millisecond, func() bool {
+		err = check()
+		return err == nil
+	})
+	if err != nil {
+		s.t.Fatalf("not in %v: %s: %v", s.waitTimeout, what, err)
 	}
+	s.t.Logf("%s after %.1f s", what, time.Since(began).Seconds())
 }
 
 // run runs a binary in a directory.
 func (s fixture) run(dir, name string, args ...string) string {
 	s.t.Helper()
-	cmd := exec.CommandContext(s.t.Context(), name, args...)
-	cmd.Dir = dir
-	out, err := cmd.CombinedOutput()
-	if err != nil {
-		s.t.Fatalf("%s: %v\n%s", cmd, err, out)
-	}
-	return string(out)
+	return harness.Runner{Dir: dir}.RunCombined(s.t, name, args...)
 }

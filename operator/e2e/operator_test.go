@@ -12,7 +12,9 @@ import (
 	"strings"
 	"sync"
 
+	"synod/e2e/harness"
 	"synod/internal/base/sha256hex"
+	"synod/internal/lab/testkit"
 	"synod/operator/api/v1alpha1"
 	"synod/operator/internal/chart"
 )
@@ -37,13 +39,13 @@ func (s fixture) operator() {
 func (s fixture) install(version string) {
 	s.t.Helper()
 	digests := func(binary string) map[string]string {
-		digest, err := sha256hex.File(repo(s.t, "bin", binary))
+		digest, err := sha256hex.File(harness.Bin(binary))
 		if err != nil {
 			s.t.Fatal(err)
 		}
 		return map[string]string{runtime.GOARCH: digest}
 	}
-	c, err := chart.Read(repo(s.t, "operator/chart"))
+	c, err := chart.Read(testkit.Repo("operator/chart"))
 	if err != nil {
 		s.t.Fatal(err)
 	}

@@ -16,6 +16,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"synod/client"
+	"synod/internal/lab/testkit"
 	"synod/operator/api/v1alpha1"
 	"synod/operator/cluster"
 )
@@ -195,7 +196,7 @@ func (d *desk) try(input, name string, args ...string) (string, error) {
 	cmd.Env = append(cmd.Env, "SYNOD_URL=https://"+d.host(), "SYNOD_SERVICE_CERT=service_cert.pem")
 	for i, v := range cmd.Env {
 		if path, ok := strings.CutPrefix(v, "PATH="); ok {
-			cmd.Env[i] = "PATH=" + repo(d.t, "bin") + ":" + path
+			cmd.Env[i] = "PATH=" + testkit.Repo("bin") + ":" + path
 		}
 	}
 	out, err := cmd.CombinedOutput()

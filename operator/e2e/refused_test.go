@@ -15,6 +15,7 @@ import (
 	"k8s.io/utils/ptr"
 
 	"synod/constitutions"
+	"synod/internal/lab/testkit"
 	"synod/operator/api/v1alpha1"
 	"synod/operator/internal/chart"
 )
@@ -92,7 +93,7 @@ func (s fixture) try(name string, spec v1alpha1.NetworkSpec) error {
 func TestSecondOperatorWaits(t *testing.T) {
 	s := newFixture(t)
 	s.operator()
-	c, err := chart.Read(repo(t, "operator/chart"))
+	c, err := chart.Read(testkit.Repo("operator/chart"))
 	if err != nil {
 		t.Fatal(err)
 	}

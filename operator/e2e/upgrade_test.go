@@ -5,6 +5,8 @@ package e2e
 import (
 	"fmt"
 	"testing"
+
+	"synod/internal/lab/testkit"
 )
 
 // The operator and its resources get a new version, which brings a new release. Networks keep their pods
@@ -20,8 +22,8 @@ func TestNewOperatorKeepsPods(t *testing.T) {
 	before := pods()
 
 	const version = "99.0.0"
-	dir := repo(t, ".cache/images", version)
-	s.run(repo(t, "tools/release"), "go", "run", "./cmd/images", "-tag", version, dir)
+	dir := testkit.Repo(".cache/images", version)
+	s.run(testkit.Repo("tools/release"), "go", "run", "./cmd/images", "-tag", version, dir)
 	if err := s.Load(t.Context(), fmt.Sprintf("%s/synod-operator-%s-image.tar", dir, version)); err != nil {
 		t.Fatal(err)
 	}

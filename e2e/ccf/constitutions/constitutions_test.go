@@ -12,6 +12,7 @@ import (
 
 	"synod/client"
 	"synod/internal/crypto/identity"
+	"synod/internal/lab/testkit"
 )
 
 // Most outcomes are these. A refusal is its status and message.
@@ -144,7 +145,7 @@ func TestRolesAddsAnAction(t *testing.T) {
 	s.expect("no role", "operator", action("set_role_definition", map[string]any{"role": "auditor", "actions": "x"}), nil, "400 Proposal failed to validate: ")
 	// The role's table is public: once committed it is in the ledger in the clear.
 	for _, want := range []string{"public:programmability.roles.auditor", `"/log/read"`, `"/log/list"`} {
-		s.eventually("the ledger has "+want, func() bool { return bytes.Contains(s.ledger(), []byte(want)) })
+		testkit.Eventually(t, 30*time.Second, "the ledger has "+want, func() bool { return bytes.Contains(s.ledger(), []byte(want)) })
 	}
 }
 

@@ -3,11 +3,9 @@
 package constitutions
 
 import (
-	"encoding/json"
 	"errors"
 	"fmt"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -15,7 +13,9 @@ import (
 
 	"synod"
 	"synod/client"
+	"synod/e2e/harness"
 	"synod/internal/crypto/identity"
+	"synod/internal/lab/launcher"
 )
 
 // service is one node under one of CCF's constitutions, with three members who
@@ -54,22 +54,12 @@ func start(t *testing.T, constitution string) *service {
 	} {
 		members = append(members, s.newMember(name, data))
 	}
-	config, err := json.Marshal(map[string]any{
-		"network": map[string]any{
-			"node_to_node_interface": map[string]any{"bind_address": "127.0.0.1:0"},
-			"rpc_interfaces":         map[string]any{"main": map[string]any{"bind_address": "127.0.0.1:0"}},
-		},
-		"command": map[string]any{"type": "Start", "start": map[string]any{
-			"constitution_files": files, "members": members,
-			"service_configuration": map[string]any{"recovery_threshold": 1},
-		}},
-		"output_files": map[string]any{"rpc_addresses_file": "rpc.json"},
-	})
-	if err != nil {
-		t.Fatal(err)
-	}
-	s.write("node.json", string(config))
-	s.run()
+	cfg := launcher.NewConfig(map[string]any{"type": "Start", "start": map[string]any{
+		"constitution_files": files, "members": members,
+		"service_configuration": map[string]any{"recovery_threshold": 1},
+	}})
+	node := harness.StartNode(t, harness.Bin("synod-node"), s.dir, cfg)
+	s.url = node.AwaitRoute(t, "/gov/service/info?api-version=2024-07-01")
 	for name := range s.members {
 		if _, err := s.member(name).Activate(t.Context()); err != nil {
 			t.Fatalf("%s cannot become active: %v", name, err)
@@ -108,74 +98,9 @@ func (s *service) newMember(name, data string) map[string]string {
 	return files
 }
 
-// run starts the process and waits until it responds.
-func (s *service) run() {
-	s.t.Helper()
-	binary, err := filepath.Abs("../../../bin/synod-node")
-	if err != nil {
-		s.t.Fatal(err)
-	}
-	out, err := os.Create(filepath.Join(s.dir, "out"))
-	if err != nil {
-		s.t.Fatal(err)
-	}
-	defer out.Close()
-	cmd := exec.Command(binary, "--config", "node.json")
-	cmd.Dir, cmd.Stdout, cmd.Stderr = s.dir, out, out
-	if err := cmd.Start(); err != nil {
-		s.t.Fatal(err)
-	}
-	exited := make(chan struct{})
-	go func() { _ = cmd.Wait(); close(exited) }()
-	s.t.Cleanup(func() { _ = cmd.Process.Kill(); <-exited })
-	s.eventually("the node serves", func() bool {
-		select {
-		case <-exited:
-			log, _ := os.ReadFile(filepath.Join(s.dir, "out"))
-			s.t.Fatalf("the node has ended; its log:\n%s", log)
-		default:
-		}
-		return s.ready()
-	})
-}
-
-// eventually polls until ok.
-func (s *service) eventually(what string, ok func() bool) {
-	s.t.Helper()
-	deadline, tick := time.After(30*time.Second), time.NewTicker(20*time.Millisecond)
-	defer tick.Stop()
-	for !ok() {
-		select {
-		case <-tick.C:
-		case <-deadline:
-			log, _ := os.ReadFile(filepath.Join(s.dir, "out"))
-			s.t.Fatalf("%s: not within 30 s; the node's log:\n%s", what, log)
-		}
-	}
-}
-
-// ready says whether the node responds for its service.
-func (s *service) ready() bool {
-	var addresses map[string]string
-	text, err := os.ReadFile(filepath.Join(s.dir, "rpc.json"))
-	if err != nil || json.Unmarshal(text, &addresses) != nil {
-		return false
-	}
-	s.url = "https://" + addresses["main"]
-	if _, err := os.Stat(filepath.Join(s.dir, "service_cert.pem")); err != nil {
-		return false
-	}
-	_, err = s.dial().Do(s.t.Context(), client.Request{Method: "GET", Path: "/gov/service/info?api-version=2024-07-01"})
-	return err == nil
-}
-
 func (s *service) certificate() string {
 	s.t.Helper()
-	text, err := os.ReadFile(filepath.Join(s.dir, "service_cert.pem"))
-	if err != nil {
-		s.t.Fatal(err)
-	}
-	return string(text)
+	return harness.ReadText(s.t, filepath.Join(s.dir, launcher.CertificateFile))
 }
 
 func (s *service) dial() *client.Client {

@@ -23,6 +23,7 @@ type Options struct {
 	Env         []string // the whole environment; nil for that of this process
 	LogLevel    string   // "" for the node's default
 	Log         string   // file to which the output is appended; "" for LogFile in the node's directory
+	Stderr      *os.File // gets standard error; nil to have that in the log too
 	StopTimeout time.Duration
 	// OwnGroup keeps Ctrl-C in a terminal from the node, so that the caller can stop its nodes in order.
 	OwnGroup bool
@@ -69,6 +70,9 @@ func Start(dir string, cfg Config, o Options) (*Node, error) {
 		cmd.Stdout = io.MultiWriter(log) // package exec makes a pipe for all but files
 	}
 	cmd.Stderr = cmd.Stdout
+	if o.Stderr != nil {
+		cmd.Stderr = o.Stderr
+	}
 	if err := cmd.Start(); err != nil {
 		return nil, errors.Join(fmt.Errorf("start a node: %w", err), log.Close())
 	}

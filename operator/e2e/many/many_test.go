@@ -25,6 +25,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/cache"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
+	"synod/internal/lab/testkit"
 	"synod/internal/managed/provision/member"
 	"synod/operator/api/v1alpha1"
 	"synod/operator/internal/apiserver"
@@ -39,25 +40,18 @@ const (
 
 func TestMain(m *testing.M) { apiserver.Main(m) }
 
-func check(t *testing.T, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
-}
-
 func TestManyNetworks(t *testing.T) {
 	if *networks == 0 {
 		t.Skip("a measurement: make -C operator bench runs it")
 	}
 	ctx := t.Context()
-	check(t, exec.CommandContext(ctx, "ip", "link", "set", "lo", "up").Run())
+	testkit.NoError(t, exec.CommandContext(ctx, "ip", "link", "set", "lo", "up").Run())
 	config := apiserver.Start(t, "service-cluster-ip-range=127.2.0.0/16", "advertise-address=127.0.0.1", "endpoint-reconciler-type=none")
-	check(t, v1alpha1.AddToScheme(scheme.Scheme))
+	testkit.NoError(t, v1alpha1.AddToScheme(scheme.Scheme))
 	kubectl, err := client.New(config, client.Options{})
-	check(t, err)
+	testkit.NoError(t, err)
 	apiserver.MakeNamespace(t, kubectl, namespace)
-	check(t, kubectl.Create(ctx, &v1alpha1.Release{
+	testkit.NoError(t, kubectl.Create(ctx, &v1alpha1.Release{
 		ObjectMeta: metav1.ObjectMeta{Name: "r1"}, Spec: v1alpha1.ReleaseSpec{Image: "r1", HostData: strings.Repeat("a1", 32), Current: true},
 	}))
 	cluster := runPods(t, config, kubectl, simulate(t, makeMember(t, kubectl)))
@@ -67,7 +61,7 @@ func TestManyNetworks(t *testing.T) {
 	for made, ready := 0, 0; ready < *networks; ready = countReady(t, cluster) {
 		for ; made < min(ready+together, *networks); made++ {
 			meta := metav1.ObjectMeta{Namespace: namespace, Name: fmt.Sprintf("net%04d", made)}
-			check(t, kubectl.Create(ctx, &v1alpha1.Network{ObjectMeta: meta, Spec: v1alpha1.NetworkSpec{Nodes: 3}}))
+			testkit.NoError(t, kubectl.Create(ctx, &v1alpha1.Network{ObjectMeta: meta, Spec: v1alpha1.NetworkSpec{Nodes: 3}}))
 			if progress = time.Now(); made%100 == 0 {
 				t.Logf("%d networks after %.0f s", made, time.Since(began).Seconds())
 			}
@@ -75,12 +69,12 @@ func TestManyNetworks(t *testing.T) {
 		if time.Since(progress) > 3*time.Minute {
 			t.Fatalf("only %d of %d networks become ready", ready, made)
 		}
-		<-time.After(time.Second)
+		testkit.Elapse(time.Second, "networks are created in one batch each second")
 	}
 	before := readMetrics(t)
 	t.Logf("FIGURE %d networks created in %.0f s, with %.0f requests each", *networks, time.Since(began).Seconds(), before["rest_client_requests_total"]/float64(*networks))
 
-	<-time.After(time.Minute) // the period that is measured
+	testkit.Elapse(time.Minute, "the period that is measured")
 	after := readMetrics(t)
 	rate := func(name string) float64 { return (after[name] - before[name]) / time.Minute.Seconds() }
 	requests, memory := rate("rest_client_requests_total"), after["process_resident_memory_bytes"]
@@ -98,9 +92,9 @@ func runPods(t *testing.T, config *rest.Config, kubectl client.Client, simulated
 	t.Helper()
 	ctx := t.Context()
 	cluster, err := cache.New(config, cache.Options{})
-	check(t, err)
+	testkit.NoError(t, err)
 	pods, err := cluster.GetInformer(ctx, &corev1.Pod{})
-	check(t, err)
+	testkit.NoError(t, err)
 	_, err = pods.AddEventHandler(toolscache.ResourceEventHandlerFuncs{AddFunc: func(o any) {
 		if pod, ok := o.(*corev1.Pod); ok {
 			if err := simulated.start(ctx, kubectl, pod); err != nil && ctx.Err() == nil {
@@ -108,7 +102,7 @@ func runPods(t *testing.T, config *rest.Config, kubectl client.Client, simulated
 			}
 		}
 	}})
-	check(t, err)
+	testkit.NoError(t, err)
 	go func() { _ = cluster.Start(ctx) }() // until the test ends
 	cluster.WaitForCacheSync(ctx)
 	return cluster
@@ -117,7 +111,7 @@ func runPods(t *testing.T, config *rest.Config, kubectl client.Client, simulated
 func countReady(t *testing.T, cluster client.Reader) (ready int) {
 	t.Helper()
 	var all v1alpha1.NetworkList
-	check(t, cluster.List(t.Context(), &all, client.UnsafeDisableDeepCopy))
+	testkit.NoError(t, cluster.List(t.Context(), &all, client.UnsafeDisableDeepCopy))
 	for i := range all.Items {
 		if s := &all.Items[i].Status; s.State == "Active" && s.Ready == 3 {
 			ready++
@@ -131,22 +125,22 @@ func makeMember(t *testing.T, kubectl client.Client) string {
 	t.Helper()
 	dir := t.TempDir()
 	op, err := member.Load(member.Options{Dir: dir}, time.Now)
-	check(t, err)
+	testkit.NoError(t, err)
 	secret := &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: "synod-operator-member"}, Data: map[string][]byte{}}
 	files, err := os.ReadDir(dir)
-	check(t, err)
+	testkit.NoError(t, err)
 	for _, f := range files {
 		secret.Data[f.Name()], err = os.ReadFile(filepath.Join(dir, f.Name()))
-		check(t, err)
+		testkit.NoError(t, err)
 	}
-	check(t, kubectl.Create(t.Context(), secret))
+	testkit.NoError(t, kubectl.Create(t.Context(), secret))
 	return string(op.ID())
 }
 
 func startOperator(t *testing.T, config *rest.Config) {
 	t.Helper()
 	dir := t.TempDir()
-	check(t, clientcmd.WriteToFile(api.Config{
+	testkit.NoError(t, clientcmd.WriteToFile(api.Config{
 		Clusters:  map[string]*api.Cluster{"test": {Server: config.Host, CertificateAuthorityData: config.CAData}},
 		AuthInfos: map[string]*api.AuthInfo{"test": {ClientCertificateData: config.CertData, ClientKeyData: config.KeyData}},
 		Contexts:  map[string]*api.Context{"test": {Cluster: "test", AuthInfo: "test"}}, CurrentContext: "test",
@@ -154,7 +148,7 @@ func startOperator(t *testing.T, config *rest.Config) {
 	cmd := exec.CommandContext(t.Context(), filepath.Join(apiserver.Module(t), "../bin/synod-operator"),
 		"manager", "--namespace", namespace, "--image", "operator", "--scratch", dir, "--log-level", "warn", "--node-metrics=false")
 	cmd.Env, cmd.Stderr = append(os.Environ(), "KUBECONFIG="+dir+"/config"), t.Output()
-	check(t, cmd.Start())
+	testkit.NoError(t, cmd.Start())
 	t.Cleanup(func() { _ = cmd.Wait() }) // the end of the test has killed it
 }
 
@@ -162,10 +156,10 @@ func startOperator(t *testing.T, config *rest.Config) {
 func readMetrics(t *testing.T) map[string]float64 {
 	t.Helper()
 	response, err := http.Get("http://127.0.0.1:8080/metrics")
-	check(t, err)
+	testkit.NoError(t, err)
 	defer response.Body.Close()
 	text, err := io.ReadAll(response.Body)
-	check(t, err)
+	testkit.NoError(t, err)
 	sums := map[string]float64{}
 	for line := range strings.Lines(string(text)) {
 		words := strings.Fields(line)

@@ -26,6 +26,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"synod/internal/crypto/identity"
+	"synod/internal/lab/testkit"
 	"synod/operator/api/v1alpha1"
 )
 
@@ -72,7 +73,7 @@ func certify(issuer *tls.Certificate, addresses ...net.IP) (*tls.Certificate, er
 func simulate(t *testing.T, operator string) *nodes {
 	t.Helper()
 	service, err := certify(nil)
-	check(t, err)
+	testkit.NoError(t, err)
 	s := &nodes{service: service, operator: operator, byAddress: map[string]*node{}, byNetwork: map[string][]*node{}}
 	config := &tls.Config{GetCertificate: func(hello *tls.ClientHelloInfo) (*tls.Certificate, error) {
 		if n, _ := s.at(hello.Conn.LocalAddr()); n != nil {
@@ -81,10 +82,10 @@ func simulate(t *testing.T, operator string) *nodes {
 		return service, nil
 	}}
 	server := &http.Server{Handler: s, ReadHeaderTimeout: time.Minute}
-	t.Cleanup(func() { check(t, server.Close()) })
+	t.Cleanup(func() { testkit.NoError(t, server.Close()) })
 	for _, port := range []string{":443", ":8000", ":8002"} {
 		l, err := tls.Listen("tcp4", port, config)
-		check(t, err)
+		testkit.NoError(t, err)
 		go func() { _ = server.Serve(l) }() // until Close
 	}
 	return s

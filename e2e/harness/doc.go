@@ -1,0 +1,13 @@
+// Package harness runs the real binaries for all end-to-end tests. It needs the build tag e2e, and
+// the binaries that make build leaves in bin.
+//
+// Whatever a test starts here ends with that test, and shows its log if the test has failed. A helper
+// that cannot do its work ends the test, so it must be called from the test's own goroutine.
+//
+// Reading order: run.go (commands, and scripts for Chromium), process.go (programs in the background),
+// then the three ways to get a service: sandbox.go, server.go (the managed service) and node.go (single
+// nodes). page.go runs the commands of a page of the docs, and token.go issues tokens.
+//
+// Waiting for a condition and paths in the repository are in internal/lab/testkit, because unit tests
+// need them too.
+package harness

@@ -1,0 +1,106 @@
+//go:build e2e
+
+package harness
+
+import (
+	"errors"
+	"io/fs"
+	"net"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"synod/internal/lab/testkit"
+)
+
+// pageTimeout limits all commands of a page together.
+const pageTimeout = 2 * time.Minute
+
+// StopJobs is a line for bash that ends a script's background jobs with the script.
+const StopJobs = "trap 'kill $(jobs -p) 2>/dev/null || true; wait' EXIT\n"
+
+// CodeBlocks returns the blocks of one language in a Markdown text.
+func CodeBlocks(markdown, language string) []string {
+	var blocks []string
+	for _, match := range regexp.MustCompile("(?s)```"+language+"\n(.*?)```").FindAllStringSubmatch(markdown, -1) {
+		blocks = append(blocks, match[1])
+	}
+	return blocks
+}
+
+// PageCommands returns the blocks of commands of a page, given by its path in the repository. It wants a
+// least number of them, so that a test does not pass because the page has lost its commands.
+func PageCommands(t testing.TB, page string, least int) []string {
+	t.Helper()
+	blocks := CodeBlocks(ReadText(t, testkit.Repo(page)), "sh")
+	if len(blocks) < least {
+		t.Fatalf("%s has %d blocks of commands, want at least %d", page, len(blocks), least)
+	}
+	return blocks
+}
+
+// RunPage is RunBlocks for all of PageCommands.
+func RunPage(t testing.TB, page string, least int) (dir, stdout string) {
+	t.Helper()
+	return RunBlocks(t, PageCommands(t, page, least))
+}
+
+// RunBlocks runs blocks of commands as a reader would: in one shell, in a new directory, with bin on the
+// path. Each command must succeed, and no node may log a fatal error.
+func RunBlocks(t testing.TB, blocks []string) (dir, stdout string) {
+	t.Helper()
+	script := "set -eu\n" + StopJobs +
+		"export PATH=" + testkit.Repo("bin") + ":$PATH CONSTITUTIONS=" + testkit.Repo("constitutions") + "\n"
+	for _, block := range blocks {
+		script += "echo \"# $(date +%T)\"\n" + block
+	}
+	dir = t.TempDir()
+	stdout, stderr, code := Runner{Dir: dir, Timeout: pageTimeout}.Try(t, "bash", "-c", withFreePorts(t, script))
+	logs, err := filepath.Glob(dir + "/*/node.log")
+	testkit.NoError(t, err)
+	for _, file := range append(logs, dir+"/node.log") {
+		log, err := os.ReadFile(file) //nolint:gosec // the test's own file
+		if err != nil && !errors.Is(err, fs.ErrNotExist) {
+			t.Error(err)
+		}
+		if strings.Contains(string(log), "[fatal]") || code != 0 {
+			t.Errorf("%s: got this log, want exit code 0 and no fatal line:\n%s", file, log)
+		}
+	}
+	if code != 0 {
+		t.Fatalf("exit code %d\n%s\n%s", code, stdout, stderr)
+	}
+	return dir, stdout
+}
+
+// withFreePorts replaces the local addresses that pages use, because they may be taken on this machine.
+func withFreePorts(t testing.TB, script string) string {
+	t.Helper()
+	free := map[string]string{}
+	var taken []string
+	return regexp.MustCompile(`127\.0\.0\.1:8\d{3}`).ReplaceAllStringFunc(script, func(address string) string {
+		if free[address] == "" {
+			free[address] = FreeAddress(t, taken...)
+			taken = append(taken, free[address])
+		}
+		return free[address]
+	})
+}
+
+// FreeAddress returns a local address on which nobody listens, and which is none of taken. Another
+// process can still take it, so prefer port 0 where a program tells which port it has got.
+func FreeAddress(t testing.TB, taken ...string) string {
+	t.Helper()
+	for {
+		l, err := new(net.ListenConfig).Listen(t.Context(), "tcp", "127.0.0.1:0")
+		testkit.NoError(t, err)
+		testkit.NoError(t, l.Close())
+		if !slices.Contains(taken, l.Addr().String()) {
+			return l.Addr().String()
+		}
+	}
+}
