@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"synod"
+	"synod/internal/base/backoff"
 	"synod/internal/base/ctxtime"
 )
 
@@ -64,7 +65,7 @@ func (c *Client) resend(send func() (*Response, error)) (resp *Response, err err
 // it never will be, or the context's error.
 func (c *Client) WaitCommitted(ctx context.Context, id synod.TxID) error {
 	var last synod.TxStatus
-	for pause := pollMin; ; pause = min(2*pause, pollMax) {
+	for pause := pollMin; ; pause = backoff.Next(pause, pollMin, pollMax) {
 		status, err := c.Status(ctx, id)
 		if err != nil && ctx.Err() != nil && last != "" {
 			return fmt.Errorf("wait for transaction %s, which is %s: %w", id, last, ctx.Err())

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"synod"
+	"synod/internal/base/backoff"
 	"synod/internal/base/ctxtime"
 	"synod/internal/base/redact"
 	"synod/receipt"
@@ -156,7 +157,7 @@ func (s *Service) persist(ctx context.Context, unreachedMax int, attempt func(co
 				return last
 			}
 		}
-		pause := min(pauseMin<<min(failures/len(s.nodes), 10), pauseMax)
+		pause := backoff.Pause(failures/len(s.nodes), pauseMin, pauseMax)
 		if ctx.Err() != nil || ctxtime.Sleep(ctx, pause) != nil {
 			return &ConnectionError{fmt.Errorf("%w (stopped trying: %w)", last.Err, ctx.Err())}
 		}

@@ -13,6 +13,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"synod/internal/base/ctxtime"
 	"synod/internal/image/launch"
 	"synod/internal/node/logfmt"
 )
@@ -122,10 +123,8 @@ func await[T any](ctx context.Context, missing error, find func() (*T, error)) (
 		if found, err := find(); found != nil || err != nil {
 			return found, err
 		}
-		select {
-		case <-ctx.Done():
+		if ctxtime.Sleep(ctx, 100*time.Millisecond) != nil {
 			return nil, context.Cause(ctx)
-		case <-time.After(100 * time.Millisecond):
 		}
 	}
 }

@@ -15,6 +15,7 @@ import (
 	"github.com/insomniacslk/dhcp/dhcpv4/nclient4"
 	"golang.org/x/sys/unix"
 
+	"synod/internal/base/ctxtime"
 	"synod/internal/image/launch"
 )
 
@@ -95,10 +96,8 @@ func (m *machine) renew(ctx context.Context, device *net.Interface, lease *nclie
 		if lease != nil {
 			wait = min(max(lease.ACK.IPAddressRenewalTime(lease.ACK.IPAddressLeaseTime(time.Hour)/2), renewalMin), renewalMax)
 		}
-		select {
-		case <-ctx.Done():
+		if ctxtime.Sleep(ctx, wait) != nil {
 			return context.Cause(ctx)
-		case <-time.After(wait):
 		}
 		next, s, err := askDHCP(ctx, device, lease)
 		if err == nil && s.address.Addr() != address.Addr() {

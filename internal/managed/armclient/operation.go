@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"synod/internal/base/backoff"
 	"synod/internal/base/ctxtime"
 	"synod/internal/managed/api"
 	"synod/internal/managed/model"
@@ -97,6 +98,6 @@ func (c *Client) Wait(ctx context.Context, address string, see func(*Operation))
 		if err := ctxtime.Sleep(ctx, pause); err != nil {
 			return &op, fmt.Errorf("stopped waiting; the operation continues on the server: %w", context.Cause(ctx))
 		}
-		pause = min(2*pause, pollMax)
+		pause = backoff.Next(pause, pollMin, pollMax)
 	}
 }

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"synod/client"
+	"synod/internal/base/ctxtime"
 	"synod/internal/managed/model"
 	"synod/internal/managed/telemetry"
 )
@@ -52,10 +53,8 @@ func (r *Recorder) Run(ctx context.Context) error {
 	for {
 		now := time.Now()
 		next := now.Truncate(Step).Add(Step)
-		select {
-		case <-time.After(next.Sub(now)):
-		case <-ctx.Done():
-			return nil
+		if ctxtime.Sleep(ctx, next.Sub(now)) != nil {
+			return nil //nolint:nilerr // the server stops
 		}
 		networks, err := r.Networks(ctx)
 		if err == nil {

@@ -10,6 +10,7 @@ import (
 	"sync"
 	"time"
 
+	"synod/internal/base/backoff"
 	"synod/internal/base/ctxtime"
 	"synod/internal/base/redact"
 )
@@ -324,7 +325,7 @@ func (n *Notifier) deliver(ctx context.Context, c Channel) {
 		n.o.Log.WarnContext(ctx, "notification was not delivered within a day; it is dropped", "channel", c.Name, "title", d.Title)
 		n.state.Waiting[c.ID] = queue[1:]
 	default:
-		wait := retryAfter << min(d.Attempts, 10)
+		wait := backoff.Pause(d.Attempts, retryAfter, retryMax)
 		if busy, ok := errors.AsType[busyError](err); ok {
 			wait = max(wait, busy.wait)
 		}

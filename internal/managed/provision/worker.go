@@ -9,6 +9,7 @@ import (
 	"sync"
 	"time"
 
+	"synod/internal/base/backoff"
 	"synod/internal/base/sha256hex"
 	"synod/internal/managed/model"
 	"synod/internal/managed/provision/driver"
@@ -326,7 +327,7 @@ func (w *worker) delayRestarts(s plan.Step) {
 	// The next start removes the nodes of a failed recovery, so there is no plan.StepDiscard for them.
 	again := s.Kind == plan.StepStart && s.NodeKind == driver.KindRecover
 	if again || s.Kind == plan.StepDiscard && (s.Reason == "Ended" || s.Reason == plan.ReasonNotJoined) {
-		w.startPause = min(max(2*w.startPause, backoffMin), backoffMax)
+		w.startPause = backoff.Next(w.startPause, backoffMin, backoffMax)
 		w.startAfter, w.readerFailed = time.Now().Add(w.startPause), s.Reader
 		w.restarts++
 	}
@@ -360,7 +361,7 @@ func (w *worker) retryLater(ctx context.Context, s plan.Step, err error) time.Du
 }
 
 // backoff returns the pause after consecutive failures.
-func (w *worker) backoff() time.Duration { return min(backoffMin<<min(w.failures-1, 7), backoffMax) }
+func (w *worker) backoff() time.Duration { return backoff.Pause(w.failures-1, backoffMin, backoffMax) }
 
 // renewalStep returns the step of a renewal that a user requested. It returns false if the step is
 // done. The message of the step, which is stored before the renewal, has the digest of the old

@@ -16,6 +16,7 @@ import (
 	"sync"
 	"time"
 
+	"synod/internal/base/backoff"
 	"synod/internal/base/ctxtime"
 	"synod/internal/store/wholefile"
 )
@@ -209,7 +210,7 @@ func (e *Exporter) advance(ctx context.Context, network string, p *progress, nex
 func (e *Exporter) delayRetry(ctx context.Context, network string, p *progress, o outcome) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	p.pause = min(max(2*p.pause, exportEvery), exportBackoffMax)
+	p.pause = backoff.Next(p.pause, exportEvery, exportBackoffMax)
 	p.due = time.Now().Add(max(p.pause/2+rand.N(p.pause/2+1), o.retryAfter)) //nolint:gosec // no secret
 	if o.verdict == again && p.said != o.reason {
 		e.Log.WarnContext(ctx, "log export failed; retrying", "network", network, "reason", o.reason)

@@ -24,6 +24,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/cluster"
 
+	"synod/internal/base/backoff"
 	"synod/internal/base/ctxtime"
 	"synod/internal/managed/model"
 	"synod/operator/api/v1alpha1"
@@ -34,7 +35,8 @@ const (
 	// writesMax bounds the attempts of a write that conflicts with others.
 	writesMax = 20
 	// writePause is the longest pause before the second attempt. It grows with each attempt.
-	writePause = 5 * time.Millisecond
+	writePause    = 5 * time.Millisecond
+	writePauseMax = 320 * time.Millisecond
 	// effectMax is how long a read of an ended operation waits until the cache has its effect.
 	effectMax = 5 * time.Second
 )
@@ -192,7 +194,7 @@ func (s *Store) retry(ctx context.Context, write func(live bool) error) error {
 		if !isConflict(err) || n == writesMax {
 			return explain("write resource", err)
 		}
-		if err := ctxtime.Sleep(ctx, rand.N(writePause<<min(n, 6))); err != nil { //nolint:gosec // no secret
+		if err := ctxtime.Sleep(ctx, rand.N(backoff.Pause(n, writePause, writePauseMax))); err != nil { //nolint:gosec // no secret
 			return err
 		}
 	}

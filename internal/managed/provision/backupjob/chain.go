@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"synod/internal/base/backoff"
 	"synod/internal/managed/backup"
 	"synod/internal/managed/model"
 )
@@ -59,7 +60,7 @@ func (r *Runner) liveChain(ctx context.Context, n model.Network, st backup.Store
 		err = e.Manifest.ContinuesIn(ctx, st, src)
 	}
 	switch {
-	case e.Damage != "" && e.Manifest != nil && r.within(e.Manifest.CreatedAt, backoff(number, replaceAfterMax)):
+	case e.Damage != "" && e.Manifest != nil && r.within(e.Manifest.CreatedAt, backoff.Pause(number, scheduleEvery, replaceAfterMax)):
 		return "", backup.ErrNothing
 	case e.Damage != "":
 		r.o.Log.WarnContext(ctx, "the continuous backup is damaged; beginning a new one", "network", n.ID.Name, "kept", name, "backup", next)

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"synod"
+	"synod/internal/base/backoff"
 	"synod/internal/base/progress"
 	"synod/internal/managed/backup"
 	"synod/internal/managed/model"
@@ -180,7 +181,7 @@ func (r *Runner) rotateLive(ctx context.Context, n model.Network, known commitPo
 	case last.failure == "":
 		next.pause = scheduleEvery
 	default:
-		next.pause = min(2*last.pause, liveEvery)
+		next.pause = backoff.Next(last.pause, scheduleEvery, liveEvery)
 	}
 	if err != nil {
 		r.o.Log.WarnContext(ctx, "failed to end the ledger file for the continuous backup", "network", n.ID.Name, "err", err.Error())

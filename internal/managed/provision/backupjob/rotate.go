@@ -9,6 +9,7 @@ import (
 
 	"synod"
 	"synod/client"
+	"synod/internal/base/backoff"
 	"synod/internal/base/ctxtime"
 	"synod/internal/managed/backup"
 	"synod/internal/managed/model"
@@ -117,7 +118,7 @@ var errNotReady = errors.New("the file is not ready")
 func await(ctx context.Context, limit time.Duration, ready func() (bool, error)) error {
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
-	for next := rotatePauseMin; ; next = min(2*next, rotatePauseMax) {
+	for next := rotatePauseMin; ; next = backoff.Next(next, rotatePauseMin, rotatePauseMax) {
 		found, err := ready()
 		if found && err == nil {
 			return nil

@@ -9,6 +9,7 @@ import (
 	"sync"
 	"time"
 
+	"synod/internal/base/backoff"
 	"synod/internal/base/ctxtime"
 	"synod/internal/managed/model"
 )
@@ -113,7 +114,7 @@ func (r *Runner) rested(ctx context.Context, n model.Network) bool {
 	recent := slices.DeleteFunc(operations, func(op model.Operation) bool {
 		return op.Kind != model.KindBackup || op.RequestedBy != scheduler || !r.within(op.StartedAt, retryWindow)
 	})
-	pause := backoff(len(recent), retryAfter)
+	pause := backoff.Pause(len(recent), scheduleEvery, retryAfter)
 	if every := n.Desired.Backup.Every; every > 0 {
 		pause = min(pause, every)
 	}
@@ -124,12 +125,6 @@ func (r *Runner) rested(ctx context.Context, n model.Network) bool {
 func (r *Runner) aheadOfSchedule(n model.Network) bool {
 	last := cmp.Or(n.Status.LastWholeBackup, n.Status.MadeAt)
 	return r.within(last, n.Desired.Backup.Every) && r.backupState(n.ID).survey.unusable.Damage == ""
-}
-
-// backoff returns a pause that doubles with each attempt, up to limit.
-func backoff(attempts int, limit time.Duration) time.Duration {
-	const doublingsMax = 20 // 24 days; many more would overflow
-	return min(scheduleEvery<<min(attempts, doublingsMax), limit)
 }
 
 func (r *Runner) startScheduled(ctx context.Context, n model.Network) {

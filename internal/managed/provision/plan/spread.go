@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"synod/internal/base/backoff"
 	"synod/internal/managed/model"
 	"synod/internal/managed/provision/driver"
 	"synod/internal/store/tables"
@@ -261,7 +262,7 @@ func (m *Mover) Delay(steps []Step, now time.Time, idle bool) []Step {
 		m.since = time.Time{}
 	case m.since.IsZero():
 		m.since = now
-	case now.Sub(m.since) >= min(moveAfter<<min(m.tries, 10), moveAfterMax):
+	case now.Sub(m.since) >= backoff.Pause(m.tries, moveAfter, moveAfterMax):
 		m.since, m.tries = time.Time{}, m.tries+1
 		return steps
 	}
