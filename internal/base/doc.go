@@ -1,6 +1,5 @@
-// Package base has small helpers that any layer may use: errors with advice (hint), text files in
-// the usual encodings (textfile), secrets that do not print (redact), waits that end with a
-// context (ctxtime), and SHA-256 in hex (sha256hex).
+// Package base has small helpers that any layer may use, such as errors with advice (hint), text files
+// in the usual encodings (textfile) and secrets that do not print (redact). ARCHITECTURE.md lists them all.
 //
 // Of this module, its packages import only each other.
 package base

@@ -10,8 +10,9 @@ import (
 	"regexp"
 	"slices"
 	"strings"
-	"unicode"
 	"unicode/utf8"
+
+	"synod/internal/base/printable"
 )
 
 // Limits in characters. linksMax is a number of links.
@@ -140,15 +141,7 @@ func Quote(indent, text string) string {
 		if len(words) == 0 {
 			continue
 		}
-		out.WriteString(indent + "> ")
-		for _, r := range strings.Join(words, " ") {
-			if unicode.IsPrint(r) && !unicode.Is(unicode.Other_Default_Ignorable_Code_Point, r) {
-				out.WriteRune(r)
-			} else {
-				fmt.Fprintf(&out, "<%U>", r)
-			}
-		}
-		out.WriteByte('\n')
+		out.WriteString(indent + "> " + printable.Escape(strings.Join(words, " ")) + "\n")
 	}
 	return out.String()
 }

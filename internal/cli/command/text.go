@@ -3,7 +3,8 @@ package command
 import (
 	"fmt"
 	"strings"
-	"unicode"
+
+	"synod/internal/base/printable"
 )
 
 // Counted returns a number with its noun: "1 entry", "2 entries".
@@ -42,14 +43,4 @@ func Prefixed(prefix, s string) string {
 
 // Visible spells out what could hide a change on a terminal: control
 // characters and those that turn the direction of text.
-func Visible(text string) string {
-	var out strings.Builder
-	for _, r := range text {
-		if r == '\n' || r == '\t' || unicode.IsPrint(r) {
-			out.WriteRune(r)
-			continue
-		}
-		fmt.Fprintf(&out, "<%U>", r)
-	}
-	return out.String()
-}
+func Visible(text string) string { return printable.Escape(text) }

@@ -6,13 +6,12 @@ import (
 	"fmt"
 	"net/http"
 	"strconv"
-	"strings"
 	"time"
-	"unicode"
 
 	"github.com/spf13/cobra"
 
 	"synod/internal/base/ctxtime"
+	"synod/internal/base/printable"
 	"synod/internal/cli/command"
 	"synod/internal/managed/armclient"
 )
@@ -44,13 +43,7 @@ func (l logLine) String() string {
 	if l.Tag != "" {
 		tag = " [" + l.Tag + "]"
 	}
-	printable := strings.Map(func(r rune) rune {
-		if r == '\t' || unicode.IsPrint(r) {
-			return r
-		}
-		return unicode.ReplacementChar
-	}, tag+" "+l.Text)
-	return l.Time.Local().Format("15:04:05.000") + " " + strconv.Itoa(l.Node) + " " + l.Level + printable
+	return l.Time.Local().Format("15:04:05.000") + " " + strconv.Itoa(l.Node) + " " + l.Level + printable.LogLine(tag+" "+l.Text)
 }
 
 // NewLogs makes the command synod logs.

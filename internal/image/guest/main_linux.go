@@ -9,11 +9,11 @@ import (
 	"os"
 	"strings"
 	"time"
-	"unicode"
 
 	"golang.org/x/sys/unix"
 
 	"synod/internal/base/ctxtime"
+	"synod/internal/base/printable"
 	"synod/internal/image/launch"
 	"synod/internal/node/logfmt"
 )
@@ -104,12 +104,7 @@ func (m *machine) report(s launch.Status) {
 // oneLine makes an error with the host's text short, and safe to show in a terminal.
 func oneLine(text string) string {
 	const most = 2000 // bytes
-	return strings.Map(func(r rune) rune {
-		if unicode.IsControl(r) {
-			return ' '
-		}
-		return r
-	}, strings.ToValidUTF8(text[:min(len(text), most)], ""))
+	return printable.OneLine(strings.ToValidUTF8(text[:min(len(text), most)], ""))
 }
 
 // deviceWait is how long the init waits for the disk, and for the network device.

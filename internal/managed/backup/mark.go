@@ -10,7 +10,8 @@ import (
 	"path"
 	"slices"
 	"strings"
-	"unicode"
+
+	"synod/internal/base/printable"
 )
 
 // A damaged backup has a mark beside its manifest. The mark is in the store, because a check may run on any
@@ -180,21 +181,14 @@ func readMark(ctx context.Context, st Store, name string) (mark, error) {
 	if json.Unmarshal(text, &m) != nil {
 		m = mark{BadFile, markName + " cannot be read"}
 	}
-	m.Reason = printable(m.Reason)
+	m.Reason = shortLine(m.Reason)
 	return m, nil
 }
 
 // reasonOf returns the text of an error about a damaged backup, without the words that all of them begin with.
 func reasonOf(name string, err error) string {
-	return printable(strings.TrimPrefix(err.Error(), fmt.Sprintf("backup %s: %v: ", name, ErrDamaged)))
+	return shortLine(strings.TrimPrefix(err.Error(), fmt.Sprintf("backup %s: %v: ", name, ErrDamaged)))
 }
 
-// printable makes a text from the store safe for one line of a terminal.
-func printable(text string) string {
-	return strings.Map(func(r rune) rune {
-		if unicode.IsPrint(r) {
-			return r
-		}
-		return ' '
-	}, fmt.Sprintf("%.*s", reasonMax, text))
-}
+// shortLine makes a text from the store short, and safe for one line of a terminal.
+func shortLine(text string) string { return printable.OneLine(fmt.Sprintf("%.*s", reasonMax, text)) }

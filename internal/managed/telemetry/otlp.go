@@ -23,6 +23,7 @@ import (
 	"google.golang.org/protobuf/encoding/protowire"
 	"google.golang.org/protobuf/proto"
 
+	"synod/internal/base/printable"
 	"synod/internal/base/textfile"
 	"synod/internal/store/keyfile"
 )
@@ -205,7 +206,7 @@ func partialSuccess(response []byte) (rejected int, reason string) {
 			case 1:
 				rejected = int(min(value, 1<<31)) //nolint:gosec // it fits
 			case 2:
-				reason = printable(strings.ToValidUTF8(string(text[:min(len(text), receiverTextMax)]), ""))
+				reason = printable.LogLine(strings.ToValidUTF8(string(text[:min(len(text), receiverTextMax)]), ""))
 			}
 		})
 	})

@@ -8,7 +8,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-	"unicode"
+
+	"synod/internal/base/printable"
 )
 
 const (
@@ -195,14 +196,5 @@ func (l Line) String() string {
 	if l.Tag != "" {
 		tag = " [" + l.Tag + "]"
 	}
-	return l.Time.Local().Format("15:04:05.000") + " " + strconv.Itoa(l.Node) + " " + l.Level + printable(tag+" "+l.Text)
-}
-
-func printable(text string) string {
-	return strings.Map(func(r rune) rune {
-		if r == '\t' || unicode.IsPrint(r) {
-			return r
-		}
-		return unicode.ReplacementChar
-	}, text)
+	return l.Time.Local().Format("15:04:05.000") + " " + strconv.Itoa(l.Node) + " " + l.Level + printable.LogLine(tag+" "+l.Text)
 }

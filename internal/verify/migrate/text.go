@@ -3,7 +3,8 @@ package migrate
 import (
 	"fmt"
 	"strings"
-	"unicode"
+
+	"synod/internal/base/printable"
 )
 
 const (
@@ -70,7 +71,7 @@ func (p *Plan) Text() string {
 func wrap(text string) string {
 	const indent, width = 16, 88
 	var lines []string
-	for _, word := range strings.FieldsFunc(text, func(r rune) bool { return r == ' ' || !unicode.IsPrint(r) }) {
+	for _, word := range strings.Fields(printable.OneLine(text)) {
 		if last := len(lines) - 1; last >= 0 && len(lines[last])+len(word) < width {
 			lines[last] += " " + word
 		} else {

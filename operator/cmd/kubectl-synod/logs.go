@@ -9,7 +9,6 @@ import (
 	"strings"
 	"sync"
 	"time"
-	"unicode"
 
 	"github.com/spf13/cobra"
 	corev1 "k8s.io/api/core/v1"
@@ -18,6 +17,7 @@ import (
 
 	"synod/internal/base/ctxtime"
 	"synod/internal/base/hint"
+	"synod/internal/base/printable"
 	"synod/operator/api/v1alpha1"
 	"synod/operator/internal/podlog"
 )
@@ -130,17 +130,7 @@ func readLines(pod string, log io.Reader, last time.Time) ([]line, error) {
 		if err != nil {
 			return nil, fmt.Errorf("log of %s: %w", pod, err)
 		}
-		lines = append(lines, line{pod, one.Time, printable(strings.TrimSuffix(one.Text, "\n"))})
+		lines = append(lines, line{pod, one.Time, printable.LogLine(strings.TrimSuffix(one.Text, "\n"))})
 	}
 	return lines, nil
-}
-
-// printable replaces control characters, because an application may have written the text.
-func printable(text string) string {
-	return strings.Map(func(r rune) rune {
-		if r == '\t' || unicode.IsPrint(r) {
-			return r
-		}
-		return unicode.ReplacementChar
-	}, text)
 }

@@ -6,7 +6,8 @@ import (
 	"slices"
 	"strings"
 	"syscall"
-	"unicode"
+
+	"synod/internal/base/printable"
 )
 
 // LogTailMax is the size of the part at the end of a log that ParseLogTail needs, in bytes.
@@ -49,12 +50,7 @@ func ShortLine(line string) string {
 	if _, after, ok := strings.Cut(line, " | "); ok {
 		line = after
 	}
-	return strings.TrimSpace(strings.Map(func(r rune) rune { // an application may have written it, and terminals show it
-		if unicode.IsControl(r) {
-			return ' '
-		}
-		return r
-	}, strings.ToValidUTF8(line[:min(len(line), most)], "")))
+	return strings.TrimSpace(printable.OneLine(strings.ToValidUTF8(line[:min(len(line), most)], "")))
 }
 
 // SignalBase is added to the number of a signal that ended a process, as shells do.

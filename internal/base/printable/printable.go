@@ -1,0 +1,48 @@
+package printable
+
+import (
+	"fmt"
+	"strings"
+	"unicode"
+)
+
+// Is reports whether a character may be shown as it is. unicode.IsPrint alone is not enough: it
+// accepts letters that have no shape, such as the Hangul filler.
+func Is(r rune) bool {
+	return unicode.IsPrint(r) && !unicode.Is(unicode.Other_Default_Ignorable_Code_Point, r)
+}
+
+// Escape names each unsafe character, as in <U+202E>, and keeps line ends and tabs. Use it for
+// text that somebody reviews.
+func Escape(text string) string {
+	var out strings.Builder
+	for _, r := range text {
+		if r == '\n' || r == '\t' || Is(r) {
+			out.WriteRune(r)
+		} else {
+			fmt.Fprintf(&out, "<%U>", r)
+		}
+	}
+	return out.String()
+}
+
+// LogLine replaces line ends and other unsafe characters with U+FFFD, and keeps tabs.
+func LogLine(text string) string {
+	return strings.Map(func(r rune) rune {
+		if r == '\t' || Is(r) {
+			return r
+		}
+		return unicode.ReplacementChar
+	}, text)
+}
+
+// OneLine replaces line ends, tabs and other unsafe characters with spaces. Use it for text that
+// becomes part of a message.
+func OneLine(text string) string {
+	return strings.Map(func(r rune) rune {
+		if Is(r) {
+			return r
+		}
+		return ' '
+	}, text)
+}
