@@ -4,7 +4,6 @@ import (
 	"context"
 	"crypto/tls"
 	"crypto/x509"
-	"encoding/pem"
 	"errors"
 	"fmt"
 	"log/slog"
@@ -18,6 +17,7 @@ import (
 	"synod/internal/base/redact"
 	"synod/internal/base/textfile"
 	"synod/internal/crypto/anykey"
+	"synod/internal/crypto/identity"
 	"synod/internal/net/transport"
 )
 
@@ -97,19 +97,11 @@ type options struct {
 // refused. Of several certificates, only the first counts. Dial requires this option.
 func WithServiceCertificate(certPEM []byte) Option {
 	return func(o *options) error {
-		certPEM, err := textfile.PEM(certPEM)
+		cert, err := textfile.Certificate(certPEM)
 		if err != nil {
 			return fmt.Errorf("service certificate: %w", err)
 		}
-		block, _ := pem.Decode(certPEM)
-		if block == nil || block.Type != "CERTIFICATE" {
-			return errors.New("service certificate: not a PEM certificate")
-		}
-		cert, err := x509.ParseCertificate(block.Bytes)
-		if err != nil {
-			return fmt.Errorf("service certificate: %w", err)
-		}
-		o.service, o.serviceCert = cert, pem.EncodeToMemory(block)
+		o.service, o.serviceCert = cert, []byte(identity.CertPEM(cert.Raw))
 		return nil
 	}
 }

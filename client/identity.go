@@ -5,7 +5,6 @@ import (
 	"crypto/tls"
 	"crypto/x509"
 	"encoding/json"
-	"encoding/pem"
 	"errors"
 	"fmt"
 	"net/http"
@@ -13,6 +12,7 @@ import (
 	"time"
 
 	"synod/internal/base/textfile"
+	"synod/internal/crypto/identity"
 	"synod/internal/net/transport"
 )
 
@@ -70,19 +70,18 @@ func FetchIdentity(ctx context.Context, rawURL string, timeout time.Duration) (*
 // identityOf checks that the node's certificate was signed by the service that the node
 // reports.
 func identityOf(network *Network, node *x509.Certificate) (*Identity, error) {
-	block, _ := pem.Decode([]byte(network.ServiceCertificate))
-	if block == nil {
+	service, err := identity.ParseCertPEM([]byte(network.ServiceCertificate))
+	if errors.Is(err, identity.ErrNoPEM) {
 		return nil, errors.New("network: the node reports no service certificate")
 	}
-	service, err := x509.ParseCertificate(block.Bytes)
 	if err != nil {
-		return nil, fmt.Errorf("network: service certificate: %w", err)
+		return nil, fmt.Errorf("network: service %w", err)
 	}
 	if err := transport.CheckPinned(node, service); err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrNotOfService, err)
 	}
 	return &Identity{
-		ServiceCertificate: pem.EncodeToMemory(block), NodeCertificate: node,
+		ServiceCertificate: []byte(identity.CertPEM(service.Raw)), NodeCertificate: node,
 		ServiceStatus: network.ServiceStatus, RecoveryCount: network.RecoveryCount,
 	}, nil
 }

@@ -124,11 +124,7 @@ type Message struct {
 // public key in DER. The ID stays the same when the certificate is renewed, and changes
 // when members recover the service.
 func ServiceIDOf(certPEM []byte) (string, error) {
-	certPEM, err := textfile.PEM(certPEM)
-	if err != nil {
-		return "", fmt.Errorf("service certificate: %w", err)
-	}
-	cert, err := identity.ParseCertPEM(certPEM)
+	cert, err := textfile.Certificate(certPEM)
 	if err != nil {
 		return "", fmt.Errorf("service certificate: %w", err)
 	}

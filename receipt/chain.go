@@ -3,7 +3,6 @@ package receipt
 import (
 	"crypto/ecdsa"
 	"crypto/x509"
-	"encoding/pem"
 	"fmt"
 	"strconv"
 	"strings"
@@ -14,7 +13,7 @@ import (
 
 // trusted returns the service's certificate.
 func (o Options) trusted() (*x509.Certificate, error) {
-	cert, err := parseCert(o.ServiceCert)
+	cert, err := textfile.Certificate(o.ServiceCert)
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrTrust, err)
 	}
@@ -22,18 +21,6 @@ func (o Options) trusted() (*x509.Certificate, error) {
 		return nil, fmt.Errorf("%w: its key is a %T", ErrTrust, cert.PublicKey)
 	}
 	return cert, nil
-}
-
-func parseCert(b []byte) (*x509.Certificate, error) {
-	b, err := textfile.PEM(b)
-	if err != nil {
-		return nil, err
-	}
-	block, _ := pem.Decode(b)
-	if block == nil || block.Type != "CERTIFICATE" {
-		return nil, fmt.Errorf("not a PEM certificate")
-	}
-	return x509.ParseCertificate(block.Bytes)
 }
 
 // node returns the certificate of the signing node.
@@ -45,7 +32,7 @@ func (r *Receipt) node(o Options) (*x509.Certificate, error) {
 	if len(text) == 0 {
 		return nil, ErrNoCertificate
 	}
-	cert, err := parseCert(text)
+	cert, err := textfile.Certificate(text)
 	if err != nil {
 		return nil, malformed("certificate 0: %w", err)
 	}
@@ -58,7 +45,7 @@ func (r *Receipt) node(o Options) (*x509.Certificate, error) {
 func (r *Receipt) checkChain(node, trusted *x509.Certificate, id synod.TxID, cache *Cache) error {
 	chain := []*x509.Certificate{node}
 	for i, text := range r.ServiceEndorsements {
-		cert, err := parseCert([]byte(text))
+		cert, err := textfile.Certificate([]byte(text))
 		if err != nil {
 			return malformed("certificate %d: %w", i+1, err)
 		}

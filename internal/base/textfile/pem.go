@@ -2,6 +2,7 @@ package textfile
 
 import (
 	"bytes"
+	"crypto/x509"
 	"encoding/base64"
 	"encoding/pem"
 	"errors"
@@ -61,6 +62,19 @@ func PEM(b []byte) ([]byte, error) {
 		}
 	}
 	return text, nil
+}
+
+// Certificate reads a certificate in any form that PEM accepts. It must be the first block.
+func Certificate(b []byte) (*x509.Certificate, error) {
+	blocks, err := PEM(b)
+	if err != nil {
+		return nil, err
+	}
+	block, _ := pem.Decode(blocks)
+	if block == nil || block.Type != "CERTIFICATE" {
+		return nil, errors.New("not a PEM certificate")
+	}
+	return x509.ParseCertificate(block.Bytes)
 }
 
 // HasKey reports whether b is a file of certificates or keys, in any form that PEM reads or names. A

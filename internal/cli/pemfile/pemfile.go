@@ -3,7 +3,6 @@ package pemfile
 import (
 	"crypto/elliptic"
 	"crypto/rsa"
-	"encoding/pem"
 	"errors"
 	"fmt"
 	"os"
@@ -70,16 +69,11 @@ func EncryptionKey(text []byte) (string, error) {
 
 // Certificates returns all certificates of a text.
 func Certificates(text []byte) (string, error) {
-	var out []byte
-	for block, rest := pem.Decode(text); block != nil; block, rest = pem.Decode(rest) {
-		if block.Type == "CERTIFICATE" {
-			out = append(out, pem.EncodeToMemory(block)...)
-		}
-	}
-	if len(out) == 0 {
+	certs := identity.OnlyCerts(text)
+	if certs == "" {
 		return "", errors.New("no PEM block of type CERTIFICATE")
 	}
-	return string(out), nil
+	return certs, nil
 }
 
 // readPair reads the files that --as names.
@@ -118,9 +112,9 @@ func ReadClientCertificate(name string) ([]client.Option, error) {
 
 // CertificateDigest returns the SHA-256 of a certificate in hex: the ID of a member or a user.
 func CertificateDigest(certPEM []byte) (string, error) {
-	block, _ := pem.Decode(certPEM)
-	if block == nil || block.Type != "CERTIFICATE" {
-		return "", fmt.Errorf("not a PEM certificate")
+	cert, err := textfile.Certificate(certPEM)
+	if err != nil {
+		return "", err
 	}
-	return sha256hex.Sum(block.Bytes), nil
+	return sha256hex.Sum(cert.Raw), nil
 }

@@ -2,8 +2,6 @@ package propose
 
 import (
 	"context"
-	"crypto/x509"
-	"encoding/pem"
 	"errors"
 	"fmt"
 	"slices"
@@ -12,6 +10,7 @@ import (
 	"synod"
 	"synod/client"
 	"synod/internal/cli/command"
+	"synod/internal/crypto/identity"
 )
 
 // Undecided is the error of a proposal that is submitted and waits for votes.
@@ -80,10 +79,8 @@ func waitsForVotes(ctx context.Context, c *client.Client, p *client.Proposal) *U
 // nameOf is what a member's certificate calls it, with the start of its ID.
 func nameOf(m client.MemberInfo) string {
 	id := command.ShortID(string(m.ID))
-	if block, _ := pem.Decode([]byte(m.Certificate)); block != nil {
-		if c, err := x509.ParseCertificate(block.Bytes); err == nil && c.Subject.CommonName != "" {
-			return fmt.Sprintf("%s (%s)", command.Visible(c.Subject.CommonName), id)
-		}
+	if c, err := identity.ParseCertPEM([]byte(m.Certificate)); err == nil && c.Subject.CommonName != "" {
+		return fmt.Sprintf("%s (%s)", command.Visible(c.Subject.CommonName), id)
 	}
 	return id
 }

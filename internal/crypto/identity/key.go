@@ -10,6 +10,7 @@ import (
 	"encoding/pem"
 	"errors"
 	"fmt"
+	"strings"
 )
 
 // Curve is the name of an elliptic curve, as in a node's configuration
@@ -131,7 +132,7 @@ func ParsePublicKeyPEM(b []byte) (crypto.PublicKey, error) {
 func CertPEM(der []byte) string { return encode(pemCertificate, der) }
 
 // ParseCertPEM reads the first certificate of a PEM text. It must be the first block of the
-// text.
+// text. For a file that a person has saved, use textfile.Certificate, which accepts more encodings.
 func ParseCertPEM(b []byte) (*x509.Certificate, error) {
 	der, err := decode(b, pemCertificate)
 	if err != nil {
@@ -142,6 +143,27 @@ func ParseCertPEM(b []byte) (*x509.Certificate, error) {
 		return nil, fmt.Errorf("certificate: %w", err)
 	}
 	return cert, nil
+}
+
+// CertsDER returns the contents of all certificate blocks in a PEM text, and does not parse them.
+func CertsDER(b []byte) [][]byte {
+	var certs [][]byte
+	for block, rest := pem.Decode(b); block != nil; block, rest = pem.Decode(rest) {
+		if block.Type == pemCertificate {
+			certs = append(certs, block.Bytes)
+		}
+	}
+	return certs
+}
+
+// OnlyCerts returns the certificates of a PEM text, or "" if it has none. Call it before a bundle is
+// published, because people keep private keys in the same file.
+func OnlyCerts(b []byte) string {
+	var out strings.Builder
+	for _, der := range CertsDER(b) {
+		out.WriteString(CertPEM(der))
+	}
+	return out.String()
 }
 
 func encode(kind string, der []byte) string {

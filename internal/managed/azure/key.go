@@ -5,9 +5,7 @@ import (
 	"crypto/ecdsa"
 	"crypto/sha256"
 	"crypto/sha512"
-	"crypto/x509"
 	"encoding/hex"
-	"encoding/pem"
 	"errors"
 	"math/big"
 	"net/http"
@@ -58,8 +56,7 @@ func (p KeyProof) Check() (Key, error) {
 	if err := f.Err(); err != nil {
 		return Key{}, err
 	}
-	block, _ := pem.Decode([]byte(m.Certificate))
-	cert, err := x509.ParseCertificate(block.Bytes)
+	cert, err := identity.ParseCertPEM([]byte(m.Certificate))
 	if err != nil {
 		return Key{}, err
 	}

@@ -1,14 +1,13 @@
 package portal
 
 import (
-	"crypto/x509"
 	"encoding/json"
 	"io"
 	"net/http"
 	"net/url"
 	"strings"
 
-	"synod/internal/base/sha256hex"
+	"synod/internal/crypto/trusted"
 	"synod/internal/managed/azure"
 )
 
@@ -21,10 +20,6 @@ const (
 	// bindingMark is between a challenge, which is base64url, and the digest of a server's key.
 	bindingMark = "."
 )
-
-func bindingOf(server *x509.Certificate) string {
-	return sha256hex.Sum(server.RawSubjectPublicKeyInfo)
-}
 
 // boundChallenge gets a challenge from a server, and binds it to the key of this connection.
 func boundChallenge(r *http.Request, web http.RoundTripper, server *url.URL) (challenge string, ok bool) {
@@ -41,7 +36,7 @@ func boundChallenge(r *http.Request, web http.RoundTripper, server *url.URL) (ch
 	if resp.StatusCode != http.StatusOK || resp.TLS == nil || json.NewDecoder(io.LimitReader(resp.Body, signInMax)).Decode(&in) != nil {
 		return "", false
 	}
-	return in.Challenge + bindingMark + bindingOf(resp.TLS.PeerCertificates[0]), true
+	return in.Challenge + bindingMark + trusted.Fingerprint(resp.TLS.PeerCertificates[0]), true
 }
 
 var errOtherServer = &problem{
@@ -60,7 +55,7 @@ func (p *Portal) ownChallenge(r *http.Request, proof *azure.KeyProof) (string, e
 	case p.c.Certificate == nil:
 		return "", errOtherServer
 	}
-	if own := p.c.Certificate(); own == nil || binding != bindingOf(own) {
+	if own := p.c.Certificate(); own == nil || binding != trusted.Fingerprint(own) {
 		return "", errOtherServer
 	}
 	return challenge, nil

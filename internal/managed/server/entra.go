@@ -1,11 +1,11 @@
 package server
 
 import (
-	"encoding/pem"
 	"fmt"
 	"net/url"
 
 	"synod/internal/base/textfile"
+	"synod/internal/crypto/identity"
 	"synod/internal/managed/provision"
 )
 
@@ -24,11 +24,7 @@ func (c *Config) EntraCloud() (provision.Entra, error) {
 	if err != nil {
 		return e, fmt.Errorf("configuration: entra.ca: %w", err)
 	}
-	for block, rest := pem.Decode(text); block != nil; block, rest = pem.Decode(rest) {
-		if block.Type == "CERTIFICATE" { // a key in the file must not become public
-			e.Roots += string(pem.EncodeToMemory(block))
-		}
-	}
+	e.Roots = identity.OnlyCerts(text)
 	if e.Roots == "" {
 		return e, fmt.Errorf("configuration: entra.ca: %s has no certificate in PEM", c.Entra.CA)
 	}

@@ -6,9 +6,7 @@ import (
 	"crypto/rand"
 	"crypto/sha256"
 	"crypto/sha512"
-	"crypto/x509"
 	"encoding/hex"
-	"encoding/pem"
 	"errors"
 	"fmt"
 	"maps"
@@ -115,11 +113,11 @@ func (o *Offer) Verify(service []byte, now time.Time) (*Proof, error) {
 
 // signer returns the key of the node that has signed the offer, if that is a node of the service.
 func (o *Offer) signer(service []byte) (*ecdsa.PublicKey, error) {
-	trusted, err := certificate(service)
+	trusted, err := identity.ParseCertPEM(service)
 	if err != nil {
-		return nil, fmt.Errorf("the service's certificate: %w", err)
+		return nil, fmt.Errorf("the service's %w", err)
 	}
-	node, err := certificate([]byte(o.NodeCertificate))
+	node, err := identity.ParseCertPEM([]byte(o.NodeCertificate))
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrService, err)
 	}
@@ -159,12 +157,4 @@ func (o *Offer) verify(service []byte, v attest.Verifier) (*Proof, error) {
 		proof.Platform, proof.Measurement, proof.HostData = claims.Platform, hex.EncodeToString(claims.Measurement), hex.EncodeToString(claims.HostData[:])
 	}
 	return proof, nil
-}
-
-func certificate(text []byte) (*x509.Certificate, error) {
-	block, _ := pem.Decode(text)
-	if block == nil || block.Type != "CERTIFICATE" {
-		return nil, errors.New("not a PEM certificate")
-	}
-	return x509.ParseCertificate(block.Bytes)
 }

@@ -4,9 +4,7 @@ import (
 	"bytes"
 	"cmp"
 	"context"
-	"crypto/x509"
 	"encoding/json"
-	"encoding/pem"
 	"fmt"
 	"reflect"
 	"slices"
@@ -21,6 +19,8 @@ import (
 	"k8s.io/utils/ptr"
 
 	"synod/internal/base/sha256hex"
+	"synod/internal/crypto/identity"
+	"synod/internal/crypto/trusted"
 	"synod/internal/managed/model"
 	"synod/operator/api/v1alpha1"
 )
@@ -248,12 +248,10 @@ func describe(o *v1alpha1.Network, s model.Status, now time.Time) {
 			to.CertificatesNotAfter = ptr.To(metav1.NewTime(at))
 		}
 	}
-	if block, _ := pem.Decode([]byte(s.ServiceCertificate)); block != nil {
-		to.ServiceFingerprint = sha256hex.Sum(block.Bytes)
-		if cert, err := x509.ParseCertificate(block.Bytes); err == nil {
-			to.Fingerprint = sha256hex.Sum(cert.RawSubjectPublicKeyInfo)
-			first(cert.NotAfter)
-		}
+	if cert, err := identity.ParseCertPEM([]byte(s.ServiceCertificate)); err == nil {
+		to.ServiceFingerprint = sha256hex.Sum(cert.Raw)
+		to.Fingerprint = trusted.Fingerprint(cert)
+		first(cert.NotAfter)
 	}
 	for _, n := range s.Nodes {
 		pod := fmt.Sprintf("%s-%d", o.Name, n.Ordinal)

@@ -10,6 +10,8 @@ import (
 	"fmt"
 	"strconv"
 	"time"
+
+	"synod/internal/crypto/identity"
 )
 
 // revocationListMax bounds a list, in bytes; AMD's have less than 1 KB.
@@ -113,11 +115,8 @@ func VerifyRevocationList(p Product, list, certs []byte, roots Roots) (*x509.Rev
 		return nil, fmt.Errorf("the revocation list of %s%w", p, err)
 	}
 	var root *x509.Certificate
-	for block, rest := pem.Decode(certs); block != nil; block, rest = pem.Decode(rest) {
-		if block.Type != "CERTIFICATE" {
-			continue
-		}
-		if root, err = parseCertificate(block.Bytes); err != nil {
+	for _, der := range identity.CertsDER(certs) {
+		if root, err = parseCertificate(der); err != nil {
 			return nil, fmt.Errorf("the root certificate of %s: %w", p, err)
 		}
 	}

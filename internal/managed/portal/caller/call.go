@@ -5,7 +5,6 @@ import (
 	"bytes"
 	"context"
 	"crypto"
-	"crypto/sha256"
 	"crypto/tls"
 	"crypto/x509"
 	"errors"
@@ -14,6 +13,7 @@ import (
 	"net"
 	"net/http"
 
+	"synod/internal/crypto/trusted"
 	"synod/internal/net/transport"
 )
 
@@ -69,7 +69,7 @@ func call(ctx context.Context, r *request, exchange, sign pageFunc) (*response, 
 func connect(ctx context.Context, r *request, exchange, sign pageFunc) (*tls.Conn, error) {
 	// The certificate came from the managed service. Only its key is pinned.
 	service, err := x509.ParseCertificate(r.Service)
-	if err != nil || fmt.Sprintf("%x", sha256.Sum256(service.RawSubjectPublicKeyInfo)) != r.Pin {
+	if err != nil || trusted.Fingerprint(service) != r.Pin {
 		return nil, errors.New("this browser has not pinned the service's identity")
 	}
 	roots := x509.NewCertPool()

@@ -9,7 +9,6 @@ import (
 	"crypto/tls"
 	"encoding/asn1"
 	"encoding/hex"
-	"encoding/pem"
 	"errors"
 	"fmt"
 	"io"
@@ -22,6 +21,7 @@ import (
 
 	"synod"
 	"synod/client"
+	"synod/internal/crypto/anykey"
 	"synod/internal/store/wholefile"
 )
 
@@ -62,8 +62,11 @@ func tlsCertificate(certPEM []byte, signer client.Signer) (*tls.Certificate, err
 	if err != nil {
 		return nil, fmt.Errorf("operator: %w", err)
 	}
-	block, _ := pem.Decode(certPEM)
-	return &tls.Certificate{Certificate: [][]byte{block.Bytes}, PrivateKey: &tlsKey{key, signer}}, nil
+	leaf, err := anykey.Leaf(certPEM) // the one whose key MemberOf returns
+	if err != nil {
+		return nil, fmt.Errorf("operator: %w", err)
+	}
+	return &tls.Certificate{Certificate: [][]byte{leaf.Raw}, PrivateKey: &tlsKey{key, signer}}, nil
 }
 
 // tlsKey is a crypto.Signer that signs with a client.Signer.

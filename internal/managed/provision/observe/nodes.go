@@ -2,10 +2,7 @@ package observe
 
 import (
 	"context"
-	"crypto/x509"
 	"encoding/json"
-	"encoding/pem"
-	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -13,6 +10,7 @@ import (
 	"time"
 
 	"synod/client"
+	"synod/internal/crypto/identity"
 	"synod/internal/managed/provision/driver"
 	"synod/internal/managed/provision/plan"
 	"synod/internal/node/nodewire"
@@ -128,13 +126,9 @@ func matchNodes(o *plan.Observed, network string, all, removable []nodeRow) {
 }
 
 func expiryOf(certPEM string) (time.Time, error) {
-	block, _ := pem.Decode([]byte(certPEM))
-	if block == nil {
-		return time.Time{}, errors.New("service certificate: not PEM")
-	}
-	cert, err := x509.ParseCertificate(block.Bytes)
+	cert, err := identity.ParseCertPEM([]byte(certPEM))
 	if err != nil {
-		return time.Time{}, fmt.Errorf("service certificate: %w", err)
+		return time.Time{}, fmt.Errorf("service %w", err)
 	}
 	return cert.NotAfter, nil
 }

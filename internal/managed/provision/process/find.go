@@ -2,9 +2,7 @@ package process
 
 import (
 	"bytes"
-	"crypto/x509"
 	"encoding/json"
-	"encoding/pem"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -15,7 +13,7 @@ import (
 	"strings"
 	"syscall"
 
-	"synod/internal/base/sha256hex"
+	"synod/internal/crypto/identity"
 	"synod/internal/managed/provision/driver"
 	"synod/internal/store/wholefile"
 )
@@ -207,13 +205,9 @@ func (l *look) nodeID(file string) string {
 	if !ok {
 		return ""
 	}
-	block, _ := pem.Decode(text)
-	if block == nil {
-		return ""
-	}
-	cert, err := x509.ParseCertificate(block.Bytes)
+	cert, err := identity.ParseCertPEM(text)
 	if err != nil {
 		return ""
 	}
-	return sha256hex.Sum(cert.RawSubjectPublicKeyInfo)
+	return string(identity.NodeIDOf(cert.PublicKey))
 }

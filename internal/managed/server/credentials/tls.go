@@ -24,6 +24,7 @@ import (
 	"synod/internal/base/redact"
 	"synod/internal/base/sha256hex"
 	"synod/internal/base/textfile"
+	"synod/internal/crypto/identity"
 	"synod/internal/store/keyfile"
 	"synod/internal/store/wholefile"
 )
@@ -126,11 +127,7 @@ func parseKey(text []byte) (crypto.Signer, error) {
 }
 
 func parseAuthority(text []byte, key crypto.Signer) (*x509.Certificate, error) {
-	block, _ := pem.Decode(text)
-	if block == nil {
-		return nil, errors.New("not a PEM certificate")
-	}
-	cert, err := x509.ParseCertificate(block.Bytes)
+	cert, err := identity.ParseCertPEM(text)
 	if err != nil {
 		return nil, err
 	}
