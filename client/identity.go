@@ -2,7 +2,6 @@ package client
 
 import (
 	"context"
-	"crypto/tls"
 	"crypto/x509"
 	"encoding/json"
 	"errors"
@@ -44,7 +43,7 @@ func FetchIdentity(ctx context.Context, rawURL string, timeout time.Duration) (*
 	}
 	// This request is made to learn the service certificate. It is checked after the
 	// response.
-	web := transport.New(&tls.Config{MinVersion: tls.VersionTLS12, InsecureSkipVerify: true})
+	web := transport.New(transport.Unverified())
 	web.DisableKeepAlives = true
 	defer web.CloseIdleConnections()
 	req, err := http.NewRequestWithContext(ctx, http.MethodGet, "https://"+base.Host+"/node/network", http.NoBody)

@@ -5,8 +5,6 @@ import (
 	"context"
 	"crypto/ecdsa"
 	"crypto/rand"
-	"crypto/tls"
-	"crypto/x509"
 	"encoding/hex"
 	"encoding/json"
 	"errors"
@@ -24,6 +22,7 @@ import (
 	"synod/internal/crypto/cose"
 	"synod/internal/crypto/identity"
 	"synod/internal/crypto/trusted"
+	"synod/internal/net/transport"
 	"synod/internal/verify/evidence"
 	"synod/internal/verify/trust"
 	"synod/receipt"
@@ -136,8 +135,8 @@ func (s *Service) checkTrust(ctx context.Context, node *url.URL) (*serviceIdenti
 			Version: trust.StateVersion, ServiceCertificate: string(known.pem), Previous: known.previous, Hardware: known.hardware,
 		}
 	}
-	stranger := s.newStranger(node)
-	defer stranger.Close()
+	unverified := s.newUnverifiedClient(node)
+	defer unverified.Close()
 	for range trust.RoundsMax {
 		in.Time = time.Now()
 		out := trust.Check(in)
@@ -157,13 +156,13 @@ func (s *Service) checkTrust(ctx context.Context, node *url.URL) (*serviceIdenti
 			return id, nil
 		}
 		for _, path := range out.Need {
-			resp, err := stranger.get(ctx, path)
+			resp, err := unverified.get(ctx, path)
 			if err != nil {
 				return nil, err
 			}
 			in.Responses[path] = trust.Response{Status: resp.Status, Body: resp.Body}
 		}
-		if peer := stranger.peer.Load(); peer != nil {
+		if peer := unverified.peer.Certificate(); peer != nil {
 			in.NodeCertificate = identity.CertPEM(peer.Raw)
 		}
 	}
@@ -187,43 +186,32 @@ func refusal(e *trust.Error, network []byte) error {
 	return err
 }
 
-// stranger is a client for a node that is not verified yet. It has no credentials, and talks to
-// only one certificate, because the verdict is about that one.
-type stranger struct {
+// unverifiedClient is a client for a node that is not verified yet. It has no credentials.
+type unverifiedClient struct {
 	*Client
-	peer atomic.Pointer[x509.Certificate]
+	peer transport.UnverifiedNode
 	size int // of all responses so far
 }
 
-func (s *Service) newStranger(node *url.URL) *stranger {
-	st := &stranger{}
-	st.Client = s.o.client(node, nil, s.o.transport(&tls.Config{
-		MinVersion:         tls.VersionTLS12,
-		InsecureSkipVerify: true, //nolint:gosec // trust.Check judges the certificate
-		VerifyConnection: func(state tls.ConnectionState) error {
-			st.peer.CompareAndSwap(nil, state.PeerCertificates[0])
-			if !st.peer.Load().Equal(state.PeerCertificates[0]) {
-				return errors.New("another node took over the address during the check of its evidence")
-			}
-			return nil
-		},
-	}))
-	st.token = nil
-	return st
+func (s *Service) newUnverifiedClient(node *url.URL) *unverifiedClient {
+	c := &unverifiedClient{}
+	c.Client = s.o.client(node, nil, s.o.transport(c.peer.TLSConfig()))
+	c.token = nil
+	return c
 }
 
 // get returns the node's final response. It follows no redirect.
-func (st *stranger) get(ctx context.Context, path string) (*Response, error) {
-	target, err := resolve(st.base, path)
+func (c *unverifiedClient) get(ctx context.Context, path string) (*Response, error) {
+	target, err := resolve(c.base, path)
 	if err != nil {
 		return nil, &EvidenceError{Reason: trust.ReasonMalformed, Message: err.Error()}
 	}
 	for start := time.Now(); ; {
-		resp, err := st.once(ctx, Request{Path: path}, target.String())
+		resp, err := c.once(ctx, Request{Path: path}, target.String())
 		if err == nil {
-			st.size += len(resp.Body)
+			c.size += len(resp.Body)
 		}
-		if errors.Is(err, ErrTooLarge) || st.size > evidenceMax {
+		if errors.Is(err, ErrTooLarge) || c.size > evidenceMax {
 			return nil, &EvidenceError{Reason: trust.ReasonMalformed, Message: fmt.Sprintf(
 				"it is too large: a response may have %d bytes, and all together %d", DefaultBodyMax, evidenceMax)}
 		}
@@ -242,7 +230,7 @@ func (st *stranger) get(ctx context.Context, path string) (*Response, error) {
 			return nil, &ConnectionError{err} // the node has not joined yet
 		case wire.Status == http.StatusAccepted || wire.Status == http.StatusServiceUnavailable:
 			// A node makes fresh evidence only once in a second.
-			if time.Since(start) > st.timeout || ctxtime.Sleep(ctx, evidencePause) != nil {
+			if time.Since(start) > c.timeout || ctxtime.Sleep(ctx, evidencePause) != nil {
 				return nil, &ConnectionError{err}
 			}
 		case is[*ConnectionError](retriable(err)):

@@ -113,7 +113,7 @@ func withFingerprint(env *command.Env, cmd *cobra.Command, listed trusted.List, 
 func Collect(ctx context.Context, env *command.Env, n *command.Conn, file string) (*audit.Record, error) {
 	ctx, cancel := command.WithTimeout(ctx, n.Timeout)
 	defer cancel()
-	node, err := newPinnedNode(cmp.Or(n.URL, command.DefaultURL))
+	node, err := newUnverifiedClient(cmp.Or(n.URL, command.DefaultURL))
 	if err != nil {
 		return nil, err
 	}
@@ -130,7 +130,7 @@ func Collect(ctx context.Context, env *command.Env, n *command.Conn, file string
 }
 
 // Open sends a GET request. See audit.Node.
-func (n *pinnedNode) Open(ctx context.Context, path string) (int, io.ReadCloser, error) {
+func (n *unverifiedClient) Open(ctx context.Context, path string) (int, io.ReadCloser, error) {
 	req, err := http.NewRequestWithContext(ctx, http.MethodGet, n.base+path, http.NoBody)
 	if err != nil {
 		return 0, nil, err
@@ -143,10 +143,8 @@ func (n *pinnedNode) Open(ctx context.Context, path string) (int, io.ReadCloser,
 }
 
 // Certificate returns the pinned certificate. See audit.Node.
-func (n *pinnedNode) Certificate() []byte {
-	n.mu.Lock()
-	defer n.mu.Unlock()
-	return n.peer.Raw
+func (n *unverifiedClient) Certificate() []byte {
+	return n.peer.Certificate().Raw
 }
 
 func printAudit(p *command.Printer, r *audit.Report) {

@@ -1,20 +1,15 @@
 package attestcmd
 
 import (
-	"bytes"
 	"cmp"
 	"context"
 	"crypto/rand"
-	"crypto/tls"
-	"crypto/x509"
 	"encoding/json"
-	"encoding/pem"
 	"errors"
 	"fmt"
 	"net/http"
 	"net/url"
 	"strconv"
-	"sync"
 	"time"
 
 	"synod/client"
@@ -22,6 +17,7 @@ import (
 	"synod/internal/base/hint"
 	"synod/internal/base/textfile"
 	"synod/internal/cli/command"
+	"synod/internal/crypto/identity"
 	"synod/internal/net/transport"
 	"synod/internal/verify/evidence"
 )
@@ -30,7 +26,7 @@ import (
 func Fetch(ctx context.Context, n *command.Conn, nonce []byte) (*evidence.Answers, *client.Network, error) {
 	ctx, cancel := command.WithTimeout(ctx, n.Timeout)
 	defer cancel()
-	node, err := newPinnedNode(cmp.Or(n.URL, command.DefaultURL))
+	node, err := newUnverifiedClient(cmp.Or(n.URL, command.DefaultURL))
 	if err != nil {
 		return nil, nil, err
 	}
@@ -38,20 +34,14 @@ func Fetch(ctx context.Context, n *command.Conn, nonce []byte) (*evidence.Answer
 	return node.fetchAll(ctx, nonce)
 }
 
-// pinnedNode is a client that pins the first TLS key that it sees, so that all responses come from
-// the node that the evidence is about. Package evidence checks whose key that is.
-type pinnedNode struct {
+// unverifiedClient fetches evidence from one node. Package evidence then checks whose TLS key that node has.
+type unverifiedClient struct {
 	base string
 	http *http.Client
-
-	mu   sync.Mutex
-	peer *x509.Certificate
+	peer transport.UnverifiedNode
 }
 
-// errSeveralNodes means that the address leads to more than one node, as a load balancer does.
-var errSeveralNodes = errors.New("several nodes respond at this address")
-
-func newPinnedNode(rawURL string) (*pinnedNode, error) {
+func newUnverifiedClient(rawURL string) (*unverifiedClient, error) {
 	base, err := url.Parse(rawURL)
 	if err != nil {
 		return nil, fmt.Errorf("service URL: %w", err)
@@ -59,37 +49,24 @@ func newPinnedNode(rawURL string) (*pinnedNode, error) {
 	if base.Scheme != "https" || base.Host == "" {
 		return nil, fmt.Errorf("service URL %q: %w", rawURL, client.ErrNotSecure)
 	}
-	n := &pinnedNode{base: "https://" + base.Host}
+	n := &unverifiedClient{base: "https://" + base.Host}
 	n.http = &http.Client{
-		Transport:     transport.New(&tls.Config{MinVersion: tls.VersionTLS12, InsecureSkipVerify: true, VerifyConnection: n.checkPin}), //nolint:gosec // checkPin pins the key, and package evidence verifies it
+		Transport:     transport.New(n.peer.TLSConfig()),
 		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
 	}
 	return n, nil
 }
 
-// checkPin accepts any first certificate, and later only those with its key.
-func (n *pinnedNode) checkPin(c tls.ConnectionState) error {
-	n.mu.Lock()
-	defer n.mu.Unlock()
-	if n.peer == nil {
-		n.peer = c.PeerCertificates[0]
-	}
-	if !bytes.Equal(n.peer.RawSubjectPublicKeyInfo, c.PeerCertificates[0].RawSubjectPublicKeyInfo) {
-		return errSeveralNodes
-	}
-	return nil
-}
-
 // get returns a response. A node that is busy is asked again.
-func (n *pinnedNode) get(ctx context.Context, path string) (evidence.Response, error) {
+func (n *unverifiedClient) get(ctx context.Context, path string) (evidence.Response, error) {
 	for {
 		req, err := http.NewRequestWithContext(ctx, http.MethodGet, n.base+path, http.NoBody)
 		if err != nil {
 			return evidence.Response{}, err
 		}
 		resp, err := n.http.Do(req)
-		if errors.Is(err, errSeveralNodes) {
-			err = hint.Add(command.Unverified(errSeveralNodes), "use the address of one node")
+		if errors.Is(err, transport.ErrSeveralNodes) {
+			err = hint.Add(command.Unverified(transport.ErrSeveralNodes), "use the address of one node")
 		}
 		if err != nil {
 			return evidence.Response{}, err
@@ -112,7 +89,7 @@ func (n *pinnedNode) get(ctx context.Context, path string) (evidence.Response, e
 const nonceBytes = 32
 
 // fetchAll asks for all that package evidence checks. A nil nonce is a random one.
-func (n *pinnedNode) fetchAll(ctx context.Context, nonce []byte) (*evidence.Answers, *client.Network, error) {
+func (n *unverifiedClient) fetchAll(ctx context.Context, nonce []byte) (*evidence.Answers, *client.Network, error) {
 	if nonce == nil {
 		nonce = make([]byte, nonceBytes)
 		_, _ = rand.Read(nonce) // never fails
@@ -136,7 +113,7 @@ func (n *pinnedNode) fetchAll(ctx context.Context, nonce []byte) (*evidence.Answ
 }
 
 // gather is one round of fetchAll.
-func (n *pinnedNode) gather(g *evidence.Gatherer, nonce []byte) (*evidence.Answers, *client.Network, error) {
+func (n *unverifiedClient) gather(g *evidence.Gatherer, nonce []byte) (*evidence.Answers, *client.Network, error) {
 	body, err := g.Get(evidence.PathNetwork)
 	if body == nil {
 		return nil, nil, err
@@ -150,6 +127,6 @@ func (n *pinnedNode) gather(g *evidence.Gatherer, nonce []byte) (*evidence.Answe
 		return nil, nil, err
 	}
 	out.ServiceCertificate = network.ServiceCertificate
-	out.NodeCertificate = string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: n.peer.Raw}))
+	out.NodeCertificate = identity.CertPEM(n.peer.Certificate().Raw)
 	return out, &network, nil
 }
