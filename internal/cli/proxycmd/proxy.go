@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"io"
 	"log"
-	"net"
 	"net/http"
 	"strings"
 	"time"
@@ -19,13 +18,6 @@ import (
 	"synod/internal/cli/command"
 	"synod/internal/cli/pemfile"
 	"synod/internal/net/forward"
-)
-
-const (
-	// headerTimeout limits the time in which a caller sends the headers of a request.
-	headerTimeout = 10 * time.Second
-	// endTimeout is how long interrupted requests have to tell their callers so.
-	endTimeout = 2 * time.Second
 )
 
 const long = `Checks the service's identity and evidence, and then serves plain HTTP on a
@@ -127,7 +119,7 @@ func (f *flags) run(ctx context.Context, env *command.Env, p *command.Printer) e
 	if err := p.Line(started, "%s\nfingerprint %s\nstate %s\ntrusted %s", address, fingerprint, f.state, trusted); err != nil {
 		return err
 	}
-	return serve(ctx, listener, h)
+	return forward.Serve(ctx, listener, &http.Server{Handler: h, ReadHeaderTimeout: forward.HeaderTimeout, ErrorLog: log.New(io.Discard, "", 0)})
 }
 
 func (f *flags) credentials() ([]client.Option, error) {
@@ -155,23 +147,4 @@ func (f *flags) token() (string, error) {
 		return "", fmt.Errorf("--token-file: %w", err)
 	}
 	return strings.TrimSpace(string(text)), nil
-}
-
-// serve serves until ctx ends, which also ends all requests.
-func serve(ctx context.Context, listener net.Listener, h http.Handler) error {
-	web := &http.Server{
-		Handler: h, ReadHeaderTimeout: headerTimeout, ErrorLog: log.New(io.Discard, "", 0),
-		BaseContext: func(net.Listener) context.Context { return ctx },
-	}
-	defer context.AfterFunc(ctx, func() { _ = listener.Close() })() // Serve returns
-	err := web.Serve(listener)
-	ending, cancel := context.WithTimeout(context.WithoutCancel(ctx), endTimeout)
-	defer cancel()
-	if web.Shutdown(ending) != nil {
-		_ = web.Close() // the process ends
-	}
-	if ctx.Err() == nil {
-		return fmt.Errorf("serve: %w", err)
-	}
-	return nil
 }

@@ -5,7 +5,6 @@ import (
 	"crypto/tls"
 	"crypto/x509"
 	"errors"
-	"fmt"
 	"io"
 	"log/slog"
 	"net"
@@ -13,7 +12,7 @@ import (
 	"net/url"
 	"time"
 
-	"synod/internal/base/hint"
+	"synod/internal/net/forward"
 )
 
 // ErrNotLoopback means that other machines could reach the address for the portal.
@@ -21,7 +20,6 @@ var ErrNotLoopback = errors.New("the address is not a loopback address: other ma
 
 // Limits of the connections of a LocalServer.
 const (
-	localHeaderTimeout  = 10 * time.Second
 	localIdleTimeout    = 2 * time.Minute
 	localHeaderBytesMax = 64 << 10
 )
@@ -40,39 +38,24 @@ func (l *LocalServer) Run(ctx context.Context, started func(address string) erro
 	if !trust.RootCAs.AppendCertsFromPEM(l.Authority) {
 		return errors.New("CA certificate of the server is not PEM")
 	}
-	listener, err := (&net.ListenConfig{}).Listen(ctx, "tcp", l.Listen)
-	if err != nil {
-		return hint.Add(fmt.Errorf("listen: %w", err), "pass another address with --listen")
-	}
-	defer listener.Close()
-	at, ok := listener.Addr().(*net.TCPAddr)
-	if !ok || !at.IP.IsLoopback() {
+	listener, err := forward.Listen(ctx, l.Listen)
+	if errors.Is(err, forward.ErrNotLoopback) {
 		return ErrNotLoopback
 	}
-	hosts := []string{at.String(), fmt.Sprintf("localhost:%d", at.Port)}
+	if err != nil {
+		return err
+	}
+	defer listener.Close()
+	at := listener.Addr()
+	_, port, _ := net.SplitHostPort(at.String()) // a TCP address has one
+	hosts := []string{at.String(), "localhost:" + port}
 	web := &http.Server{
 		Handler:           Local(l.Server, trust, hosts, slog.New(slog.NewTextHandler(l.Log, nil))),
-		ReadHeaderTimeout: localHeaderTimeout, IdleTimeout: localIdleTimeout, MaxHeaderBytes: localHeaderBytesMax,
+		ReadHeaderTimeout: forward.HeaderTimeout, IdleTimeout: localIdleTimeout, MaxHeaderBytes: localHeaderBytesMax,
 	}
 	address := "http://" + at.String() + "/portal/"
 	if err := started(address); err != nil {
 		return err
 	}
-	ended := make(chan error, 1)
-	// Goroutine: serves until the context ends. Run waits.
-	go func() { ended <- web.Serve(listener) }()
-	select {
-	case err = <-ended:
-	case <-ctx.Done():
-		stopping, cancel := context.WithTimeout(context.WithoutCancel(ctx), time.Second)
-		defer cancel()
-		if web.Shutdown(stopping) != nil {
-			err = web.Close()
-		}
-		<-ended
-	}
-	if errors.Is(err, http.ErrServerClosed) {
-		return nil
-	}
-	return err
+	return forward.Serve(ctx, listener, web)
 }

@@ -1,2 +1,2 @@
-// Package forward has what the proxies on a user's own machine share.
+// Package forward has what the proxies and other HTTP servers on a user's own machine share.
 package forward

@@ -4,7 +4,6 @@ import (
 	"context"
 	"crypto/tls"
 	"errors"
-	"fmt"
 	"io"
 	"log"
 	"net"
@@ -12,7 +11,6 @@ import (
 	"net/http/httputil"
 	"net/url"
 	"strings"
-	"time"
 
 	"synod"
 	"synod/internal/crypto/identity"
@@ -22,9 +20,6 @@ import (
 
 // pagePath is the address of an application's endpoint GET /.
 const pagePath = "/app/"
-
-// headerTimeout limits the time in which a browser sends the headers of a request.
-const headerTimeout = 10 * time.Second
 
 // ErrNotLoopback means that other machines could reach the address.
 var ErrNotLoopback = forward.ErrNotLoopback
@@ -53,12 +48,8 @@ func (s *Server) Run(ctx context.Context, listen string, started func(address st
 	if err := started("http://" + at.String() + pagePath); err != nil {
 		return err
 	}
-	web := &http.Server{Handler: s.handler(at, transport.Pinned(service)), ReadHeaderTimeout: headerTimeout}
-	defer context.AfterFunc(ctx, func() { _ = web.Close() })() // Serve reports what matters
-	if err := web.Serve(listener); !errors.Is(err, http.ErrServerClosed) {
-		return fmt.Errorf("serve the page: %w", err)
-	}
-	return nil
+	web := &http.Server{Handler: s.handler(at, transport.Pinned(service)), ReadHeaderTimeout: forward.HeaderTimeout}
+	return forward.Serve(ctx, listener, web)
 }
 
 func (s *Server) handler(at net.Addr, trust *tls.Config) http.Handler {
