@@ -102,6 +102,8 @@ func after(text string, sign byte) (string, bool) {
 	return skipSpace(text[1:]), true
 }
 
+const jsonSpace = " \t\r\n"
+
 func skipSpace(text string) string {
 	for text != "" && text[0] <= ' ' && strings.IndexByte(jsonSpace, text[0]) >= 0 {
 		text = text[1:]

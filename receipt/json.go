@@ -1,16 +1,15 @@
 package receipt
 
 import (
-	"bytes"
 	"encoding/base64"
 	"encoding/hex"
 	"encoding/json"
 	"encoding/pem"
 	"errors"
 	"fmt"
-	"io"
 
 	"synod"
+	"synod/internal/base/jsonwalk"
 	"synod/internal/base/textfile"
 )
 
@@ -93,36 +92,12 @@ func Parse(b []byte) (*Receipt, error) {
 
 // object calls visit for each field of a JSON object. A repeated field is an error.
 func object(b []byte, visit func(key string, value json.RawMessage) error) error {
-	dec := json.NewDecoder(bytes.NewReader(b))
-	if t, err := dec.Token(); err != nil || t != json.Delim('{') {
-		return errors.New("not a JSON object")
-	}
-	seen := map[string]bool{}
-	for dec.More() {
-		t, err := dec.Token()
-		if err != nil {
-			return errors.New("not JSON")
-		}
-		key := t.(string) // inside an object, More is followed by a name
-		if seen[key] {
-			return fmt.Errorf("%s: repeated field", key)
-		}
-		seen[key] = true
-		var value json.RawMessage
-		if err := dec.Decode(&value); err != nil {
-			return errors.New("not JSON")
-		}
+	return jsonwalk.Object(b, func(key string, value json.RawMessage) error {
 		if err := visit(key, value); err != nil {
 			return fmt.Errorf("%s: %w", key, err)
 		}
-	}
-	if _, err := dec.Token(); err != nil {
-		return errors.New("not JSON")
-	}
-	if _, err := dec.Token(); err != io.EOF {
-		return errors.New("bytes follow the object")
-	}
-	return nil
+		return nil
+	})
 }
 
 func parseString(v json.RawMessage) (string, error) {

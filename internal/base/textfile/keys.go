@@ -1,7 +1,6 @@
 package textfile
 
 import (
-	"bytes"
 	"encoding/json"
 	"fmt"
 	"maps"
@@ -9,6 +8,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"synod/internal/base/jsonwalk"
 )
 
 // KeyError is the error for a key of a JSON object that appears twice, or is not known.
@@ -60,8 +61,7 @@ func CheckKeys(text []byte, v any) (unknown []*KeyError, err error) {
 	if !json.Valid(text) { // this also limits the depth
 		return nil, nil
 	}
-	w := &walker{text: text, dec: json.NewDecoder(bytes.NewReader(text)), root: reflect.TypeOf(v)}
-	w.dec.UseNumber()
+	w := &walker{text: text, in: jsonwalk.New(text), root: reflect.TypeOf(v)}
 	err = w.value(w.root)
 	return w.unknown, err
 }
@@ -69,7 +69,7 @@ func CheckKeys(text []byte, v any) (unknown []*KeyError, err error) {
 // walker reads a JSON text beside the Go type that it is meant for.
 type walker struct {
 	text    []byte
-	dec     *json.Decoder
+	in      *jsonwalk.Walker
 	root    reflect.Type
 	path    []string // ".key" or "[index]"
 	unknown []*KeyError
@@ -77,7 +77,7 @@ type walker struct {
 
 // fault returns an error for the key that was just read. format gets the key, and its place.
 func (w *walker) fault(format, key, advice string) *KeyError {
-	line, column := Position(w.text, int(w.dec.InputOffset())-1)
+	line, column := Position(w.text, w.in.Offset()-1)
 	place := ""
 	if len(w.path) > 1 {
 		place = fmt.Sprintf(" in %q", strings.TrimPrefix(strings.Join(w.path[:len(w.path)-1], ""), "."))
@@ -85,15 +85,18 @@ func (w *walker) fault(format, key, advice string) *KeyError {
 	return &KeyError{line, column, key, fmt.Sprintf(format, key, place) + advice}
 }
 
-func (w *walker) value(t reflect.Type) error {
-	first, err := w.dec.Token()
-	if _, nested := first.(json.Delim); err != nil || !nested {
-		return err
+func (w *walker) value(t reflect.Type) (err error) {
+	first := w.in.Peek()
+	if first != '{' && first != '[' {
+		w.in.Value()
+		return nil
 	}
 	seen := map[string]bool{}
-	for i := 0; w.dec.More(); i++ {
-		inner, _ := Inner(t, "")
-		if first == json.Delim('[') {
+	w.in.Enter()
+	for i := 0; w.in.More(); i++ {
+		var inner reflect.Type
+		if first == '[' {
+			inner, _ = Inner(t, "")
 			w.path = append(w.path, "["+strconv.Itoa(i)+"]")
 		} else if inner, err = w.key(t, seen); err != nil {
 			return err
@@ -103,17 +106,12 @@ func (w *walker) value(t reflect.Type) error {
 		}
 		w.path = w.path[:len(w.path)-1]
 	}
-	_, err = w.dec.Token()
-	return err
+	return nil
 }
 
 // key reads a key of an object of type t, adds it to the path, and returns the type of its value.
 func (w *walker) key(t reflect.Type, seen map[string]bool) (reflect.Type, error) {
-	token, err := w.dec.Token()
-	if err != nil {
-		return nil, err
-	}
-	key, _ := token.(string) // the syntax was checked
+	key := string(w.in.Key())
 	w.path = append(w.path, "."+key)
 	inner, name := Inner(t, key)
 	if seen[name] {

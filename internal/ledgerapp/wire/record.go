@@ -1,11 +1,11 @@
 package wire
 
 import (
-	"bytes"
 	"encoding/json"
 	"errors"
 	"fmt"
 
+	"synod/internal/base/jsonwalk"
 	"synod/internal/base/textfile"
 	"synod/receipt"
 )
@@ -46,27 +46,18 @@ func ParseRecord(text []byte) (r Record, _ error) {
 	if half := textfile.LoneSurrogate(text); half != "" {
 		return r, fmt.Errorf("%s is half of a surrogate pair, not a character", half)
 	}
-	dec := json.NewDecoder(bytes.NewReader(text))
-	if first, _ := dec.Token(); first != json.Delim('{') {
-		return r, errors.New("not a JSON object: want one object on each line")
+	err := jsonwalk.Object(text, r.decode)
+	if errors.Is(err, jsonwalk.ErrNotObject) {
+		return r, fmt.Errorf("%w: want one object on each line", err)
 	}
-	seen := map[string]bool{}
-	for dec.More() {
-		token, _ := dec.Token() // the syntax was checked
-		key, _ := token.(string)
-		if seen[key] {
-			return r, fmt.Errorf("key %q appears twice", key)
-		}
-		seen[key] = true
-		if err := r.decode(dec, key); err != nil {
-			return r, err
-		}
+	if repeated, ok := errors.AsType[*jsonwalk.RepeatedError](err); ok {
+		return r, fmt.Errorf("key %q appears twice", repeated.Key)
 	}
-	return r, nil
+	return r, err
 }
 
 // decode reads the value of a key.
-func (r *Record) decode(dec *json.Decoder, key string) error {
+func (r *Record) decode(key string, raw json.RawMessage) error {
 	var into any
 	want := "a string"
 	switch key {
@@ -83,24 +74,19 @@ func (r *Record) decode(dec *json.Decoder, key string) error {
 	case "receipt":
 		into = &r.Receipt // package receipt is strict itself
 	case "applicationClaims":
-		return decodeStrictly(dec, key, &r.ApplicationClaims)
+		return decodeStrictly(key, raw, &r.ApplicationClaims)
 	case "export":
-		return decodeStrictly(dec, key, &r.Export)
+		return decodeStrictly(key, raw, &r.Export)
 	default:
 		return fmt.Errorf("unknown field %.40q", key)
 	}
-	var raw json.RawMessage
-	if dec.Decode(&raw) != nil || json.Unmarshal(raw, into) != nil || string(raw) == "null" && key != "tags" {
+	if json.Unmarshal(raw, into) != nil || (string(raw) == "null" && key != "tags") {
 		return fmt.Errorf("the field %s is not %s", key, want)
 	}
 	return nil
 }
 
-func decodeStrictly(dec *json.Decoder, key string, into any) error {
-	var raw json.RawMessage
-	if err := dec.Decode(&raw); err != nil {
-		return err
-	}
+func decodeStrictly(key string, raw json.RawMessage, into any) error {
 	// The positions in the errors of textfile would count from the start of the value.
 	unknown, err := textfile.CheckKeys(raw, into)
 	if twice, ok := errors.AsType[*textfile.KeyError](err); ok {

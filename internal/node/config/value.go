@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strconv"
 
+	"synod/internal/base/jsonwalk"
 	"synod/internal/base/textfile"
 )
 
@@ -37,8 +38,7 @@ func decode(text []byte) (*value, []Fault, error) {
 	if err != nil {
 		return nil, nil, &Error{Syntax: true, Faults: []Fault{{Path: rootPath, Message: "is not JSON: " + err.Error()}}}
 	}
-	d := &decoder{dec: json.NewDecoder(bytes.NewReader(text))}
-	d.dec.UseNumber()
+	d := &decoder{in: jsonwalk.New(text)}
 	v, err := d.value(rootPath, 0)
 	if err != nil {
 		return nil, nil, &Error{Syntax: true, Faults: []Fault{{Path: rootPath, Message: err.Error()}}}
@@ -47,7 +47,7 @@ func decode(text []byte) (*value, []Fault, error) {
 }
 
 type decoder struct {
-	dec    *json.Decoder
+	in     *jsonwalk.Walker
 	faults []Fault
 }
 
@@ -55,33 +55,34 @@ func (d *decoder) value(path string, depth int) (*value, error) {
 	if depth > depthMax {
 		return nil, fmt.Errorf("%s: nested deeper than %d", path, depthMax)
 	}
-	tok, err := d.dec.Token()
-	if err != nil {
-		return nil, err
+	first := d.in.Peek()
+	if first != '{' && first != '[' {
+		return scalar(d.in.Value()), nil
 	}
-	switch t := tok.(type) {
-	case json.Delim:
-		v := &value{kind: "array"}
-		if t == '{' {
-			v.kind, v.fields = "object", map[string]*value{}
-		}
-		for i := 0; d.dec.More(); i++ {
-			if err := d.member(v, path, i, depth); err != nil {
-				return nil, err
-			}
-		}
-		if _, err := d.dec.Token(); err != nil {
+	v := &value{kind: "array"}
+	if first == '{' {
+		v.kind, v.fields = "object", map[string]*value{}
+	}
+	d.in.Enter()
+	for i := 0; d.in.More(); i++ {
+		if err := d.member(v, path, i, depth); err != nil {
 			return nil, err
 		}
-		return v, nil
-	case string:
-		return &value{kind: "string", text: t}, nil
-	case json.Number:
-		return &value{kind: "number", text: t.String()}, nil
-	case bool:
-		return &value{kind: "boolean", truth: t}, nil
+	}
+	return v, nil
+}
+
+// scalar returns the value of valid JSON that is neither an object nor an array.
+func scalar(text []byte) *value {
+	switch text[0] {
+	case '"':
+		return stringValue(string(jsonwalk.Unquote(text)))
+	case 't', 'f':
+		return &value{kind: "boolean", truth: text[0] == 't'}
+	case 'n':
+		return &value{kind: "null"}
 	default:
-		return &value{kind: "null"}, nil
+		return &value{kind: "number", text: string(text)}
 	}
 }
 
@@ -92,11 +93,7 @@ func (d *decoder) member(v *value, path string, i, depth int) error {
 		v.items = append(v.items, item)
 		return err
 	}
-	tok, err := d.dec.Token()
-	if err != nil {
-		return err
-	}
-	key, _ := tok.(string) // the syntax was checked before
+	key := string(d.in.Key())
 	at := path + "." + key
 	field, err := d.value(at, depth+1)
 	if err != nil {

@@ -1,15 +1,14 @@
 package check
 
 import (
-	"bytes"
 	"encoding/json"
 	"errors"
 	"fmt"
-	"io"
 	"slices"
 	"unicode/utf8"
 
 	"synod"
+	"synod/internal/base/jsonwalk"
 	"synod/internal/store/kv"
 	"synod/internal/store/tables"
 )
@@ -135,24 +134,8 @@ func plain(value []byte, fields map[string]string) error {
 	if !utf8.Valid(value) {
 		return errors.New("it is not valid UTF-8")
 	}
-	depth := 0
-	for d := json.NewDecoder(bytes.NewReader(value)); ; {
-		token, err := d.Token()
-		if errors.Is(err, io.EOF) {
-			break
-		}
-		if err != nil {
-			return err
-		}
-		switch token {
-		case json.Delim('{'), json.Delim('['):
-			depth++
-		case json.Delim('}'), json.Delim(']'):
-			depth--
-		}
-		if depth > nestedMax {
-			return fmt.Errorf("it is nested more than %d levels deep", nestedMax)
-		}
+	if jsonwalk.Depth(value) > nestedMax {
+		return fmt.Errorf("it is nested more than %d levels deep", nestedMax)
 	}
 	var found map[string]any
 	if err := json.Unmarshal(value, &found); err != nil {
