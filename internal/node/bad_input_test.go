@@ -16,6 +16,7 @@ import (
 	"synod"
 	"synod/client"
 	"synod/internal/crypto/cose"
+	"synod/internal/crypto/cose/cosetest"
 	"synod/internal/crypto/identity"
 	"synod/internal/node"
 )
@@ -23,7 +24,7 @@ import (
 // signed is a proposal, signed by a key on behalf of a member, at a time.
 func signed(t *testing.T, key, as *identity.Participant, at time.Time, msgType, payload string) []byte {
 	t.Helper()
-	b, err := cose.SignGov(key.Key, string(identity.MemberIDOf(as.CertDER)), cose.GovHeader{
+	b, err := cosetest.SignGov(key.Key, string(identity.MemberIDOf(as.CertDER)), cose.GovHeader{
 		Alg: -35, MsgType: msgType, HasMsgType: true, CreatedAt: uint64(at.Unix()), HasCreatedAt: true,
 	}, []byte(payload))
 	if err != nil {

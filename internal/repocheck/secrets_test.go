@@ -34,7 +34,7 @@ func TestNodeOpensFilesThroughHostfile(t *testing.T) {
 // usesKey finds private keys, and the functions that export a secret, sign a digest, or change the
 // node's ledger secrets.
 var usesKey = regexp.MustCompile(`\b(ecdsa|rsa|hpke)\.PrivateKey\b|\bidentity\.(KeyPEM|SignDigest|Endorse|EndorseService|SelfSigned)\(|` +
-	`\bsecrets\.(EncryptToMember|EncryptLabelled|NewSecret|NewWrappingKey(On)?)\(|(?i:secret|latest)\.(Bytes|Wrap|Encrypt)\(|\bsealing\.Service\b|` +
+	`\bsecrets\.(EncryptToMember|EncryptLabelled|NewSecret|NewWrappingKeyOn)\(|(?i:secret|latest)\.(Bytes|Wrap|Encrypt)\(|\bsealing\.Service\b|` +
 	`LedgerSecrets\(\)\.(Add|Set|Keep|Truncate)\(`)
 
 // TestKeysStayInCustody keeps one way by which keys enter and leave a node.

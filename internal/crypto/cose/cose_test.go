@@ -127,7 +127,7 @@ func TestMalformedOrNonCanonicalCBORIsRefused(t *testing.T) {
 }
 
 func TestParseRefusesMalformedMessages(t *testing.T) {
-	good, err := SignGov(newKey(t, elliptic.P256()), "kid", GovHeader{MsgType: MsgAck, CreatedAt: 1}, []byte("p"))
+	good, err := signGov(newKey(t, elliptic.P256()), "kid", GovHeader{MsgType: MsgAck, CreatedAt: 1}, []byte("p"))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -184,7 +184,7 @@ func TestParseRefusesMalformedMessages(t *testing.T) {
 func TestVerifyRefusesWrongKeysAndSignatures(t *testing.T) {
 	p256, p384 := newKey(t, elliptic.P256()), newKey(t, elliptic.P384())
 	sign := func(key *ecdsa.PrivateKey) *Message {
-		b, err := SignGov(key, "kid", GovHeader{}, nil)
+		b, err := signGov(key, "kid", GovHeader{}, nil)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -223,7 +223,7 @@ func TestVerifyRefusesWrongKeysAndSignatures(t *testing.T) {
 			t.Errorf("%s: %v", c.Params().Name, err)
 		}
 	}
-	if _, err := SignGov(newKey(t, elliptic.P224()), "", GovHeader{}, nil); !errors.Is(err, ErrAlgorithm) {
+	if _, err := signGov(newKey(t, elliptic.P224()), "", GovHeader{}, nil); !errors.Is(err, ErrAlgorithm) {
 		t.Errorf("signed with P-224: %v", err)
 	}
 	if _, _, err := PrepareGov(-257, "", GovHeader{}, nil); !errors.Is(err, ErrAlgorithm) {
@@ -243,7 +243,7 @@ func TestServiceHeadersKeepTheirBytes(t *testing.T) {
 	if got := hex.EncodeToString(h.encode(AlgES256, "id")); got != want {
 		t.Errorf("protected header\n%s\nwant\n%s", got, want)
 	}
-	b, err := SignGov(newKey(t, elliptic.P256()), "id", h, nil)
+	b, err := signGov(newKey(t, elliptic.P256()), "id", h, nil)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -329,7 +329,7 @@ func TestInclusionProofRefused(t *testing.T) {
 
 func TestLedgerSignatureRefused(t *testing.T) {
 	key := newKey(t, elliptic.P384())
-	gov, err := SignGov(key, "kid", GovHeader{}, nil)
+	gov, err := signGov(key, "kid", GovHeader{}, nil)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -478,4 +478,21 @@ func BenchmarkVerify(b *testing.B) {
 			b.Fatal(err)
 		}
 	}
+}
+
+// signGov signs the message of PrepareGov. These tests cannot use package cosetest, which imports this one.
+func signGov(key *ecdsa.PrivateKey, kid string, h GovHeader, payload []byte) ([]byte, error) {
+	a, err := algorithmOf(&key.PublicKey)
+	if err != nil {
+		return nil, err
+	}
+	_, assemble, err := PrepareGov(a.id, kid, h, payload)
+	if err != nil {
+		return nil, err
+	}
+	sig, err := a.sign(key, h.encode(a.id, kid), payload)
+	if err != nil {
+		return nil, err
+	}
+	return assemble(sig)
 }

@@ -1,7 +1,6 @@
 package cose
 
 import (
-	"crypto/ecdsa"
 	"fmt"
 )
 
@@ -79,25 +78,12 @@ func (m *Message) Gov() (GovHeader, error) {
 	return h, nil
 }
 
-// SignGov returns a signed governance message that contains payload. kid is the signer's
-// ID. The fields Alg and KID of h are ignored. Of the other fields, it writes those that
-// are set or not empty.
-func SignGov(key *ecdsa.PrivateKey, kid string, h GovHeader, payload []byte) ([]byte, error) {
-	a, err := algorithmOf(&key.PublicKey)
-	if err != nil {
-		return nil, err
-	}
-	protected := h.encode(a.id, kid)
-	sig, err := a.sign(key, protected, payload)
-	if err != nil {
-		return nil, err
-	}
-	return appendMessage(nil, protected, emptyMap(), attached(payload), sig), nil
-}
-
-// PrepareGov does the same as SignGov, for a key outside this process. tbs are the bytes to
-// sign with alg. For key stores that sign digests, hash them with Digest. assemble returns
-// the message for a signature in COSE's form, r ‖ s.
+// PrepareGov encodes a governance message that contains payload. kid is the signer's ID. The fields
+// Alg and KID of h are ignored. Of the other fields, it writes those that are set or not empty.
+//
+// The caller signs, because a member's key can be outside this process. tbs are the bytes to sign
+// with alg. For key stores that sign digests, hash them with Digest. assemble returns the message
+// for a signature in COSE's form, r ‖ s.
 func PrepareGov(alg int64, kid string, h GovHeader, payload []byte) (tbs []byte, assemble func(sig []byte) ([]byte, error), err error) {
 	a, err := algorithmByID(alg)
 	if err != nil {

@@ -106,7 +106,7 @@ func TestGovernanceVectorsVerifyAndEncodeTheSame(t *testing.T) {
 
 			// Signed again, the same is said in the same bytes.
 			key := privateKey(t, signerOf(name))
-			again, err := SignGov(key, h.KID, h, m.Payload)
+			again, err := signGov(key, h.KID, h, m.Payload)
 			if err != nil {
 				t.Fatal(err)
 			}

@@ -262,7 +262,7 @@ func (f *forger) edit(e edits) func(*kv.Tx) {
 			put(tables.Constitution, tables.UnitKey(), hostsConstitution())
 		}
 		if row := unitRow[tables.RecoveryShares](f.genuine.state().Begin(), tables.Shares); e.Shares && row.EncryptedShares != nil {
-			wrapping := must(secrets.NewWrappingKey(1, 1))
+			wrapping := must(secrets.NewWrappingKeyOn(false, 1, 1))
 			row.WrappedLatestLedgerSecret = wrapping.Wrap(f.secret)
 			row.EncryptedShares[f.w.operator.signer.ID()] = must(secrets.EncryptToMember([]byte(f.w.operator.encryption), wrapping.Full.Bytes()))
 			put(tables.Shares, tables.UnitKey(), row)

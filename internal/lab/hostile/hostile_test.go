@@ -187,7 +187,7 @@ func TestKnowledgeIsClosedUnderDecryption(t *testing.T) {
 	l := &lab{operator: host, holders: [2]*person{host, host}}
 	k, value := newKnowledge(l), []byte("a private value")
 	older, newer, forShares := must(secrets.NewSecret()), must(secrets.NewSecret()), must(secrets.NewSecret())
-	wrapping := must(secrets.NewWrappingKey(2, 2))
+	wrapping := must(secrets.NewWrappingKeyOn(false, 2, 2))
 
 	entry := gcmText{cipher: append(make([]byte, 0, 64), value...)}
 	entry.tag = older.SealInPlace(entry.iv, entry.cipher, nil)

@@ -19,6 +19,7 @@ import (
 	"synod/internal/crypto/attest"
 	"synod/internal/crypto/identity"
 	"synod/internal/store/ledger"
+	"synod/internal/store/ledger/ledgertest"
 	"synod/internal/store/sealing"
 	"synod/internal/store/secrets"
 	"synod/internal/store/sharekey"
@@ -242,7 +243,7 @@ func (k *knowledge) readDisk(dir string) {
 			for _, e := range entriesIn(b, chunk) {
 				k.readSealed(e.Raw, textOf(e))
 			}
-		} else if s, err := ledger.ParseSnapshot(b); err == nil {
+		} else if s, err := ledgertest.SplitSnapshot(b); err == nil {
 			k.readSealed(b, gcmText{s.IV, s.Tag, s.Cipher, s.Public})
 		} else if k.read(b) && filepath.Base(name) == "service.sealed.json" {
 			k.unseal(filepath.Join(dir, filepath.Dir(name)))

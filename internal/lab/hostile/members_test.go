@@ -129,7 +129,7 @@ func (w *world) plant() error {
 		w.oracle.protect("a private value", value)
 		for _, member := range w.holders {
 			encrypted := unitRow[tables.RecoveryShares](b.state().Begin(), tables.Shares).EncryptedShares[member.signer.ID()]
-			w.oracle.protect("a member's share", must(secrets.DecryptWith(member.decryption, encrypted)))
+			w.oracle.protect("a member's share", must(secrets.DecryptLabelled(member.decryption, encrypted, nil)))
 		}
 		if !m.keyUnsafe {
 			w.oracle.protect("the service's key", must(memory.keys[1].Bytes()))
@@ -230,7 +230,7 @@ func (w *world) submitShare(ctx context.Context, c *client.Client, m *person, ch
 	if err != nil {
 		return err
 	}
-	sealed, err := checked.Seal(m.signer.ID(), must(secrets.ParseShare(must(secrets.DecryptWith(m.decryption, encrypted)))))
+	sealed, err := checked.Seal(m.signer.ID(), must(secrets.ParseShare(must(secrets.DecryptLabelled(m.decryption, encrypted, nil)))))
 	if err != nil {
 		return err
 	}

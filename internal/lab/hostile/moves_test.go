@@ -345,7 +345,7 @@ func (force) play(w *world) {
 		err = w.with(p, func(ctx context.Context, c *client.Client) error {
 			encrypted, err := c.EncryptedShare(ctx, w.operator.signer.ID())
 			if err == nil {
-				_, err = client.NewMember(c, w.operator.signer).SubmitShare(ctx, must(secrets.DecryptWith(w.operator.decryption, encrypted)))
+				_, err = client.NewMember(c, w.operator.signer).SubmitShare(ctx, must(secrets.DecryptLabelled(w.operator.decryption, encrypted, nil)))
 			}
 			return err
 		})

@@ -11,6 +11,7 @@ import (
 
 	"synod/app"
 	"synod/internal/crypto/cose"
+	"synod/internal/crypto/cose/cosetest"
 	"synod/internal/crypto/identity"
 	"synod/internal/node/auth"
 	"synod/internal/store/kv"
@@ -20,7 +21,7 @@ import (
 // signed is a member's request.
 func signed(t testing.TB, who *person, kid string, h cose.GovHeader, payload string) *app.Request {
 	t.Helper()
-	b, err := cose.SignGov(who.key, kid, h, []byte(payload))
+	b, err := cosetest.SignGov(who.key, kid, h, []byte(payload))
 	if err != nil {
 		t.Fatal(err)
 	}

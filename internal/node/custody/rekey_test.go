@@ -132,7 +132,7 @@ func TestSharesAreOfTheSecretOfTheirState(t *testing.T) {
 		succeeds(t, issue(early))
 		row, _, err := tables.GetJSON[tables.RecoveryShares](early, tables.Shares, tables.UnitKey())
 		succeeds(t, err)
-		raw, err := secrets.DecryptWith(p.decryptionKey, row.EncryptedShares["m"])
+		raw, err := secrets.DecryptLabelled(p.decryptionKey, row.EncryptedShares["m"], nil)
 		succeeds(t, err)
 		share, err := secrets.ParseShare(raw)
 		succeeds(t, err)

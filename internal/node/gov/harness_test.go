@@ -18,6 +18,7 @@ import (
 	"synod"
 	"synod/app"
 	"synod/internal/crypto/cose"
+	"synod/internal/crypto/cose/cosetest"
 	"synod/internal/crypto/identity"
 	"synod/internal/node/auth"
 	"synod/internal/node/gov"
@@ -394,7 +395,7 @@ func (s *service) request(m *member, path string, h cose.GovHeader, payload stri
 		s.now = s.now.Add(time.Second)
 		h.CreatedAt = uint64(s.now.Unix())
 	}
-	b, err := cose.SignGov(m.Key, m.id, h, []byte(payload))
+	b, err := cosetest.SignGov(m.Key, m.id, h, []byte(payload))
 	if err != nil {
 		s.t.Fatal(err)
 	}

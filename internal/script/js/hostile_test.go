@@ -183,14 +183,3 @@ func FuzzScript(f *testing.F) {
 		runLimited(t, e, "export function f() { "+source+" }", limits)
 	})
 }
-
-func FuzzParseBundle(f *testing.F) {
-	f.Add([]byte(`{"metadata":{"endpoints":{"/a":{"get":{"js_module":"m.js","js_function":"f","forwarding_required":"always","authn_policies":["jwt",{"all_of":["user_cert"]}],"mode":"readonly","openapi":{}}}}},"modules":[{"name":"m.js","module":"export function f() {}"}]}`))
-	f.Add([]byte(`{"metadata":{"endpoints":{}},"modules":[]}`))
-	f.Fuzz(func(t *testing.T, b []byte) {
-		bundle, err := ParseBundle(b)
-		if (bundle == nil) == (err == nil) {
-			t.Fatalf("got %v, %v; want either a bundle or an error", bundle, err)
-		}
-	})
-}

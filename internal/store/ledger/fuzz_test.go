@@ -12,6 +12,7 @@ import (
 	"synod"
 	"synod/internal/store/ledger"
 	"synod/internal/store/ledger/faultfs"
+	"synod/internal/store/ledger/ledgertest"
 )
 
 func FuzzParseEntry(f *testing.F) {
@@ -111,13 +112,13 @@ func FuzzParseSnapshot(f *testing.F) {
 	f.Add(unhex(f, exampleSnapshot))
 	b, err := os.ReadFile(filepath.Join("testdata", "snapshots", "snapshot_20_21.committed"))
 	must(f, err)
-	s, err := ledger.ParseSnapshot(b)
+	s, err := ledgertest.SplitSnapshot(b)
 	must(f, err)
 	// Only the front: the fuzzer does better with small inputs.
 	public := ledger.AppendSnapshotHeader(nil, s.SeqNo, s.Hash, s.ViewStarts)
 	f.Add(append(ledger.Build(0, s.Tag, s.IV, public, nil), s.Receipt...))
 	f.Fuzz(func(t *testing.T, b []byte) {
-		s, err := ledger.ParseSnapshot(b)
+		s, err := ledgertest.SplitSnapshot(b)
 		if err != nil {
 			if !errors.Is(err, ledger.ErrMalformed) {
 				t.Errorf("got %v, want %v", err, ledger.ErrMalformed)

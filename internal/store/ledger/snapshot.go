@@ -1,8 +1,6 @@
 package ledger
 
 import (
-	"bytes"
-	"crypto/sha256"
 	"encoding/binary"
 	"io"
 	"strconv"
@@ -11,34 +9,18 @@ import (
 	"synod"
 )
 
-// Snapshot is a parsed snapshot file. The file has an entry of type 1, and then the receipt
-// of the transaction that recorded the entry's digest (CCF: src/node/snapshot_serdes.h).
-// The slices point into the bytes of the file.
-type Snapshot struct {
+// snapshotBit marks the initialisation vector of a snapshot, in its last byte.
+const snapshotBit = 0x80
+
+// SnapshotHead has the data before the map blocks of a snapshot file, and the positions of
+// the file's parts. The file has an entry of type 1, and then the receipt of the transaction that
+// recorded the entry's digest (CCF: src/node/snapshot_serdes.h).
+type SnapshotHead struct {
 	SeqNo synod.SeqNo // seqno of the state; the view in the initialisation vector is 0
 	Hash  [32]byte    // Merkle leaf of the transaction at SeqNo
 	// ViewStarts[i] is the first seqno of view i+1. A view without entries has the same
 	// number as the next view.
 	ViewStarts []synod.SeqNo
-
-	Public     []byte // the whole public domain, which the tag covers
-	PublicMaps []byte // the map blocks of the public domain
-	Tag        [16]byte
-	IV         [12]byte
-	Cipher     []byte // ciphertext of the private maps
-	Raw        []byte // the entry: the file without the receipt
-	Receipt    []byte // JSON; empty in files of 1.x
-}
-
-// snapshotBit marks the initialisation vector of a snapshot, in its last byte.
-const snapshotBit = 0x80
-
-// SnapshotHead has the data before the map blocks of a snapshot file, and the positions of
-// the file's parts.
-type SnapshotHead struct {
-	SeqNo      synod.SeqNo
-	Hash       [32]byte      // as in Snapshot
-	ViewStarts []synod.SeqNo // as in Snapshot
 	Tag        [16]byte
 	// MaxConflict is unused: 0 today, other values in old snapshots.
 	MaxConflict uint64
@@ -118,25 +100,6 @@ func (h *SnapshotHead) readPublic(r io.ReaderAt, b []byte) error {
 	}
 	return nil
 }
-
-// ParseSnapshot parses a snapshot file, except for its map blocks and its receipt. Errors
-// are *CorruptError.
-func ParseSnapshot(b []byte) (*Snapshot, error) {
-	h, err := ReadSnapshotHead(bytes.NewReader(b), int64(len(b)))
-	if err != nil {
-		return nil, err
-	}
-	return &Snapshot{
-		SeqNo: h.SeqNo, Hash: h.Hash, ViewStarts: h.ViewStarts,
-		Public: b[PublicAt:h.CipherAt:h.CipherAt], PublicMaps: b[h.MapsAt:h.CipherAt:h.CipherAt],
-		Tag: h.Tag, IV: SnapshotIV(h.SeqNo), Cipher: b[h.CipherAt:h.ReceiptAt:h.ReceiptAt],
-		Raw: b[:h.ReceiptAt:h.ReceiptAt], Receipt: b[h.ReceiptAt:],
-	}, nil
-}
-
-// Digest returns the SHA-256 of the snapshot without its receipt. It is the claims digest
-// of the transaction that recorded the snapshot.
-func (s *Snapshot) Digest() [32]byte { return sha256.Sum256(s.Raw) }
 
 // SnapshotIV returns the initialisation vector of a snapshot.
 func SnapshotIV(seqno synod.SeqNo) [12]byte {

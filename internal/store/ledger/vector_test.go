@@ -15,6 +15,7 @@ import (
 
 	"synod"
 	"synod/internal/store/ledger"
+	"synod/internal/store/ledger/ledgertest"
 )
 
 // root is the tree's definition, written down directly: RFC 6962's shape
@@ -156,7 +157,7 @@ func TestCCFsSnapshotsMatchTheirEvidence(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		s, err := ledger.ParseSnapshot(b)
+		s, err := ledgertest.SplitSnapshot(b)
 		if err != nil {
 			t.Fatalf("%s: %v", path, err)
 		}
@@ -241,7 +242,7 @@ const exampleSnapshot = `
 	0100000000000000 6200000000000000 0900000000000000 0300000000000000 3100000000000000`
 
 func TestExampleSnapshotParsesToItsDigest(t *testing.T) {
-	s, err := ledger.ParseSnapshot(unhex(t, exampleSnapshot))
+	s, err := ledgertest.SplitSnapshot(unhex(t, exampleSnapshot))
 	if err != nil {
 		t.Fatal(err)
 	}

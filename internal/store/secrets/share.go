@@ -97,13 +97,8 @@ type WrappingKey struct {
 	box     []byte
 }
 
-// NewWrappingKey returns a key that is split into count shares. Any threshold of them
-// restore it. 1 <= threshold <= count.
-func NewWrappingKey(threshold, count int) (*WrappingKey, error) {
-	return NewWrappingKeyOn(false, threshold, count)
-}
-
-// NewWrappingKeyOn is like NewWrappingKey. On hardware, all shares say so; see Share.OnHardware.
+// NewWrappingKeyOn returns a key that is split into count shares. Any threshold of them restore it.
+// 1 <= threshold <= count. On hardware, all shares say so; see Share.OnHardware.
 func NewWrappingKeyOn(hardware bool, threshold, count int) (*WrappingKey, error) {
 	if threshold < 1 || threshold > count {
 		return nil, fmt.Errorf("cannot split a key into %d shares with threshold %d", count, threshold)

@@ -74,7 +74,7 @@ func memberKey(t testing.TB) *rsa.PrivateKey {
 func recovered(t testing.TB, n string, start synod.SeqNo) *Chain {
 	t.Helper()
 	shares, past := rowsBefore(t, start)
-	text, err := DecryptWith(memberKey(t), shares.EncryptedShares[member0])
+	text, err := DecryptLabelled(memberKey(t), shares.EncryptedShares[member0], nil)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -261,11 +261,11 @@ func TestShareEncryptedToAMemberDecryptsOnlyUnchanged(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if text, err := DecryptWith(memberKey(t), sealed); err != nil || string(text) != "share" {
+	if text, err := DecryptLabelled(memberKey(t), sealed, nil); err != nil || string(text) != "share" {
 		t.Errorf("decrypted %q, %v", text, err)
 	}
 	sealed[0] ^= 1
-	if _, err := DecryptWith(memberKey(t), sealed); !errors.Is(err, ErrAuthentication) {
+	if _, err := DecryptLabelled(memberKey(t), sealed, nil); !errors.Is(err, ErrAuthentication) {
 		t.Errorf("a changed one: %v", err)
 	}
 	for name, key := range map[string][]byte{"empty": nil, "no PEM": []byte("x"), "private": read(t, "member0_enc_privk.pem")} {

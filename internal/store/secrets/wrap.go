@@ -85,12 +85,6 @@ func EncryptLabelled(publicPEM, text, label []byte) ([]byte, error) {
 	return rsa.EncryptOAEP(sha256.New(), rand.Reader, public, text, label)
 }
 
-// DecryptWith is the inverse of EncryptToMember. The error wraps
-// ErrAuthentication.
-func DecryptWith(key *rsa.PrivateKey, sealed []byte) ([]byte, error) {
-	return DecryptLabelled(key, sealed, nil)
-}
-
 // DecryptLabelled is the inverse of EncryptLabelled. The error wraps ErrAuthentication.
 func DecryptLabelled(key *rsa.PrivateKey, sealed, label []byte) ([]byte, error) {
 	text, err := rsa.DecryptOAEP(sha256.New(), nil, key, sealed, label)

@@ -11,7 +11,7 @@ import (
 
 	"synod"
 	"synod/internal/store/kv"
-	"synod/internal/store/ledger"
+	"synod/internal/store/ledger/ledgertest"
 	"synod/internal/store/tables"
 )
 
@@ -23,7 +23,7 @@ func FuzzLoad(f *testing.F) {
 	var services [][]byte
 	for _, v := range vectors(f) {
 		f.Add(v.file)
-		s, err := ledger.ParseSnapshot(v.file)
+		s, err := ledgertest.SplitSnapshot(v.file)
 		must(f, err)
 		digests[s.Digest()] = true
 		services = append(services, v.service)
@@ -44,7 +44,7 @@ func FuzzLoad(f *testing.F) {
 func FuzzBlocks(f *testing.F) {
 	chain := ccfSecrets(f)
 	for _, v := range vectors(f) {
-		s, err := ledger.ParseSnapshot(v.file)
+		s, err := ledgertest.SplitSnapshot(v.file)
 		must(f, err)
 		text, err := chain.Open(synod.TxID{SeqNo: s.SeqNo}, true, s.Tag, s.Cipher, s.Public)
 		must(f, err)
@@ -72,7 +72,7 @@ func FuzzBlocks(f *testing.F) {
 		m := newMemory()
 		_, err = write(context.Background(), m, State{Tx: tx, ViewStarts: []synod.SeqNo{1, 1}, Secrets: chain})
 		must(t, err)
-		s, err := ledger.ParseSnapshot(m.b)
+		s, err := ledgertest.SplitSnapshot(m.b)
 		must(t, err)
 		text, err := chain.Open(synod.TxID{SeqNo: s.SeqNo}, true, s.Tag, s.Cipher, s.Public)
 		must(t, err)

@@ -11,6 +11,7 @@ import (
 	"synod"
 	"synod/internal/store/kv"
 	"synod/internal/store/ledger"
+	"synod/internal/store/ledger/ledgertest"
 	"synod/internal/store/secrets"
 	"synod/internal/store/tables"
 	"synod/receipt"
@@ -181,7 +182,7 @@ func TestUserChosenClaimsAreNoSnapshotEvidence(t *testing.T) {
 }
 
 func digestOf(entry []byte) [32]byte {
-	s, err := ledger.ParseSnapshot(entry)
+	s, err := ledgertest.SplitSnapshot(entry)
 	if err != nil {
 		panic(err)
 	}

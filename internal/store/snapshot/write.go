@@ -24,7 +24,7 @@ import (
 type State struct {
 	Tx         *kv.Tx
 	Leaf       [32]byte      // Merkle leaf of this signature
-	ViewStarts []synod.SeqNo // first seqnos of the views up to this signature; see ledger.Snapshot
+	ViewStarts []synod.SeqNo // first seqnos of the views up to this signature; see ledger.SnapshotHead
 	Secrets    *secrets.Chain
 }
 

@@ -16,6 +16,7 @@ import (
 
 	"synod"
 	"synod/internal/crypto/cose"
+	"synod/internal/crypto/cose/cosetest"
 	"synod/internal/crypto/identity"
 	"synod/internal/store/tables"
 )
@@ -88,7 +89,7 @@ func TestHistoryNamesTheProposalThatIntroducedARow(t *testing.T) {
 		return put(tables.ProposalsInfo, proposal, tables.ProposalInfo{State: tables.ProposalAccepted, ProposerID: id, FinalVotes: map[synod.MemberID]bool{id: true}})
 	}
 	ballot := func(proposal string) []byte {
-		return must(cose.SignGov(voter.key, string(id), cose.GovHeader{MsgType: cose.MsgBallot, ProposalID: proposal}, []byte("{}")))
+		return must(cosetest.SignGov(voter.key, string(id), cose.GovHeader{MsgType: cose.MsgBallot, ProposalID: proposal}, []byte("{}")))
 	}
 	name := map[string]any{"member_data": map[string]string{"name": "\x1b[2J\u202e\n" + strings.Repeat("x", 1e4)}}
 	feed := event(1, write{Map: tables.MemberCerts, Key: []byte(id), Value: []byte(voter.pem())}, put(tables.Members, string(id), name)) +

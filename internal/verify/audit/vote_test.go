@@ -10,6 +10,7 @@ import (
 	"synod/client"
 	"synod/internal/base/reason"
 	"synod/internal/crypto/cose"
+	"synod/internal/crypto/cose/cosetest"
 	"synod/internal/crypto/identity"
 )
 
@@ -36,7 +37,7 @@ func TestSideComesFromTheSignedBallot(t *testing.T) {
 		p := proposal{Votes: map[synod.MemberID]bool{id: test.reported}, Ballots: map[synod.MemberID][]byte{}}
 		if test.script != "" {
 			payload := must(json.Marshal(map[string]string{"ballot": test.script}))
-			p.Ballots[id] = must(cose.SignGov(voter.key, string(id), cose.GovHeader{MsgType: cose.MsgBallot, ProposalID: "p"}, payload))
+			p.Ballots[id] = must(cosetest.SignGov(voter.key, string(id), cose.GovHeader{MsgType: cose.MsgBallot, ProposalID: "p"}, payload))
 		}
 		h := &History{Members: map[synod.MemberID]member{id: {Certificate: voter.pem()}}, Proposals: map[string]proposal{"p": p}}
 		for _, r := range []*Report{{FromService: true}, {}} {

@@ -12,6 +12,7 @@ import (
 	"synod/constitutions"
 	"synod/internal/consensus/apply"
 	"synod/internal/crypto/cose"
+	"synod/internal/crypto/cose/cosetest"
 	"synod/internal/crypto/identity"
 	"synod/internal/node/gov"
 	"synod/internal/script/js"
@@ -314,7 +315,7 @@ func (s *service) request(m *member, h cose.GovHeader, payload string) []byte {
 	if s.now++; h.CreatedAt == 0 {
 		h.CreatedAt = s.now
 	}
-	raw, err := cose.SignGov(m.Key, string(m.id), h, []byte(payload))
+	raw, err := cosetest.SignGov(m.Key, string(m.id), h, []byte(payload))
 	if err != nil {
 		s.t.Fatal(err)
 	}

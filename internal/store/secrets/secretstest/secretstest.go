@@ -50,7 +50,7 @@ func CCF(t testing.TB, dir string) (latest *secrets.Secret, stored []secrets.Sto
 	block, _ := pem.Decode(text)
 	key, err := x509.ParsePKCS8PrivateKey(block.Bytes)
 	must(err)
-	text, err = secrets.DecryptWith(key.(*rsa.PrivateKey), shares.EncryptedShares[member0])
+	text, err = secrets.DecryptLabelled(key.(*rsa.PrivateKey), shares.EncryptedShares[member0], nil)
 	must(err)
 	share, err := secrets.ParseShare(text)
 	must(err)
