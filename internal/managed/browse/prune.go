@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 
 	"synod"
+	"synod/internal/store/ledger"
 	"synod/internal/store/tables"
 )
 
@@ -19,10 +20,8 @@ const (
 	// rowOverhead is about what SQLite and its indexes add to a write, in bytes.
 	rowOverhead = 100
 
-	// An index of more than smallBytes leaves a tenth of the disk free, or freeBytes if that is less.
-	// The rest of the managed service needs the same disk.
+	// smallBytes is the size up to which an index may use the reserve of the disk.
 	smallBytes = 128 << 20
-	freeBytes  = 4 << 30
 )
 
 // stretch is a part of the ledger whose history goes at once.
@@ -78,6 +77,9 @@ func (x *Index) prune(ctx context.Context) error {
 	return nil
 }
 
+// reserve is what an index leaves free. The rest of the managed service needs the same disk.
+var reserve = ledger.Reserve{Divisor: 10, BytesMax: 4 << 30}
+
 // ErrFull means that an index lacks later transactions because the disk has no room for them.
 var ErrFull = errors.New("the disk of the managed service is nearly full")
 
@@ -86,7 +88,7 @@ func (x *Index) checkSpace() error {
 	if err != nil {
 		return err
 	}
-	if free, size, ok := x.space(filepath.Dir(x.file)); ok && info.Size() > smallBytes && free < min(size/10, freeBytes) {
+	if info.Size() > smallBytes && !reserve.Allows(x.space, filepath.Dir(x.file), 0) {
 		return fmt.Errorf("%w: its operator can make room, or you can download the ledger", ErrFull)
 	}
 	return nil

@@ -110,9 +110,6 @@ const (
 	// backfillPauseStuck is the pause from which clients learn of the failure. Before, another node may be
 	// about to complete the file.
 	backfillPauseStuck = 16 * time.Second
-	// backfillSpareMax is the size that remains free on the disk for new entries, in bytes, or a
-	// twentieth of the disk if that is less.
-	backfillSpareMax = 10 << 30
 	// backfillUnsyncedMax is the number of bytes after which a file is synced while it is being
 	// received. A sync of more could delay the syncs of new entries.
 	backfillUnsyncedMax = 8 << 20
@@ -345,10 +342,12 @@ func localFault(err error) bool {
 	return errors.As(err, new(*ledger.IOError)) || errors.Is(err, errDiskFull)
 }
 
+// backfillReserve is what remains free on the disk for new entries.
+var backfillReserve = ledger.Reserve{Divisor: 20, BytesMax: 10 << 30}
+
 // spare returns errDiskFull if the disk would have too little free space after more bytes.
 func (b *Backfill) spare(more int64) error {
-	free, size, ok := b.space(b.Config.Ledger.Directory)
-	if ok && free-more < min(size/20, backfillSpareMax) {
+	if !backfillReserve.Allows(b.space, b.Config.Ledger.Directory, more) {
 		return errDiskFull
 	}
 	return nil

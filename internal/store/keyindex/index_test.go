@@ -229,7 +229,9 @@ func TestIndexLeavesRoomForTheLedger(t *testing.T) {
 	const keys = fanIn * blockEntries
 	ix, disk := newIndex(t, blockEntries)
 	var spare atomic.Int64 // blocks
-	ix.space = func(string) (free, size int64, ok bool) { return spareMax + spare.Load()*blockSize, 1 << 40, true }
+	ix.space = func(string) (free, size int64, ok bool) {
+		return reserve.BytesMax + spare.Load()*blockSize, 1 << 40, true
+	}
 	last := synod.SeqNo(0)
 	for _, c := range []struct{ spare, files int64 }{{fanIn / 2, fanIn}, {2 * fanIn, 2}, {0, 0}} {
 		spare.Store(c.spare)

@@ -3,20 +3,25 @@ package keyindex
 import (
 	"errors"
 	"slices"
+
+	"synod/internal/store/ledger"
 )
 
 // fanIn is the number of files that are merged at once. A search reads fewer than this of each level.
 const fanIn = 8
 
-// spareMax is the number of bytes that an index leaves free for the ledger, or a twentieth of the disk if that is less.
-const spareMax = 1 << 30
+// reserve is what an index leaves free for the ledger.
+var reserve = ledger.Reserve{Divisor: 20, BytesMax: 1 << 30}
+
+// roomEvery is the number of entries, about 800 kB, after which a merge asks for the free space again.
+// The ledger and other merges write meanwhile.
+const roomEvery = 64 * blockEntries
 
 var errNoRoom = errors.New("the disk is nearly full, and the ledger needs the rest")
 
 // room returns errNoRoom unless the disk can spare the bytes of more entries.
 func (ix *Index) room(entries int) error {
-	free, size, ok := ix.space(ix.dir)
-	if ok && free-int64(entries/blockEntries+1)*blockSize < min(size/20, spareMax) {
+	if !reserve.Allows(ix.space, ix.dir, int64(entries/blockEntries+1)*blockSize) {
 		return errNoRoom
 	}
 	return nil
@@ -80,8 +85,11 @@ func (ix *Index) fill(merged *run, inputs []*run) error {
 	block := buf.entries[:0]
 	err := inOrder(inputs, func(e entry) error {
 		if len(block) == blockEntries {
-			// The ledger and other merges write meanwhile.
-			if err := errors.Join(ix.Err(), ix.room(total-merged.count)); err != nil {
+			err := ix.Err()
+			if err == nil && merged.count%roomEvery == 0 {
+				err = ix.room(total - merged.count)
+			}
+			if err != nil {
 				return err
 			}
 			if err := merged.write(block, &buf); err != nil {
