@@ -5,6 +5,7 @@ import (
 	"encoding/pem"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 
 	"synod/internal/base/textfile"
@@ -114,6 +115,12 @@ func (l List) Match(cert *x509.Certificate) (Identity, bool) {
 		}
 	}
 	return Identity{}, false
+}
+
+// HasKey reports whether the list has the key with a fingerprint, as a founding statement names it.
+// Unlike Match, it never takes the digest of a whole certificate for a key.
+func (l List) HasKey(fingerprint string) bool {
+	return fingerprint != "" && slices.ContainsFunc(l, func(id Identity) bool { return id.fingerprint == fingerprint })
 }
 
 // String returns the fingerprints, for messages.

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"synod"
+	"synod/internal/base/textfile"
 	"synod/internal/crypto/attest"
 	"synod/internal/crypto/trusted"
 	"synod/internal/store/tables"
@@ -86,8 +87,8 @@ func (c *check) identify() (*Trusted, *Error) {
 	t := &Trusted{ServiceCertificate: c.certificate(), Fingerprint: c.key}
 	var sinceState, sinceTrusted []string
 	var err *Error
-	if c.remembered != "" {
-		sinceState, err = c.follow([]string{c.remembered})
+	if c.remembered != nil {
+		sinceState, err = c.follow(trusted.List{*c.remembered})
 		if err != nil || c.waits() {
 			return nil, err
 		}
@@ -98,14 +99,13 @@ func (c *check) identify() (*Trusted, *Error) {
 			return nil, err
 		}
 		proven := append(slices.Clone(sinceTrusted), c.key)
-		listed := func(key string) bool { return slices.Contains(c.listed, key) }
-		if len(c.listed) > 0 && !slices.ContainsFunc(proven, listed) {
+		if len(c.listed) > 0 && !slices.ContainsFunc(proven, c.listed.HasKey) {
 			return nil, refuse(StageIdentity, ReasonOtherService,
 				"the service is %s, but the policy names other keys in service_keys. If members confirm this fingerprint, put it there", c.key)
 		}
 		t.Matched = proven[0]
 	}
-	if c.remembered == "" {
+	if c.remembered == nil {
 		if len(c.trusted) == 0 && c.status != tables.ServiceOpen && c.status != tables.ServiceOpening {
 			return nil, c.notOpen() // members can give it up, and the caller would remember its key
 		}
@@ -152,7 +152,7 @@ func (c *check) readNetwork() *Error {
 		err = json.Unmarshal(body, &network)
 	}
 	if err == nil {
-		c.service, err = parseCertificate(network.Certificate)
+		c.service, err = textfile.Certificate([]byte(network.Certificate))
 	}
 	if err != nil {
 		return refuse(StageIdentity, ReasonMalformed, "this is not a node of a service: %s: %v", evidence.PathNetwork, err)
@@ -221,7 +221,7 @@ func (c *check) endorsedCertificate(attestation []byte) (string, error) {
 
 // validNow gives wrong dates a reason of their own, because they rarely mean an attack.
 func (c *check) validNow(nodeCertificate string) *Error {
-	node, err := parseCertificate(nodeCertificate)
+	node, err := textfile.Certificate([]byte(nodeCertificate))
 	if err != nil {
 		return refuse(StageIdentity, ReasonCertificate, "the node's certificate: %v", err)
 	}

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 
+	"synod/internal/crypto/trusted"
 	"synod/internal/store/founding"
 	"synod/internal/store/tables"
 	"synod/internal/verify/evidence"
@@ -19,9 +20,9 @@ const pathFounding = "/node/founding?earlier=true"
 // An endorsement of the old key proves nothing: anybody can make one. A founding statement proves that
 // accepted code has made the new key, and has read a ledger that the old key signed. The host can have
 // that done at any time. But the code opens the service only if the members in that ledger agree.
-func (c *check) follow(from []string) ([]string, *Error) {
+func (c *check) follow(from trusted.List) ([]string, *Error) {
 	switch {
-	case slices.Contains(from, c.key):
+	case from.HasKey(c.key):
 		return nil, nil
 	case slices.Contains(c.previous, c.key):
 		return nil, c.changed("a recovery has replaced this key: the address leads to a node of the lost service")
@@ -54,7 +55,7 @@ func (c *check) follow(from []string) ([]string, *Error) {
 }
 
 // leadBack checks the statement that made each key, from the node's key to a known one.
-func (c *check) leadBack(answer *founding.Answer, known []string) ([]string, error) {
+func (c *check) leadBack(answer *founding.Answer, known trusted.List) ([]string, error) {
 	if len(answer.Earlier) > founding.EarlierMax {
 		return nil, fmt.Errorf("the node shows %d founding statements, more than %d", len(answer.Earlier), founding.EarlierMax)
 	}
@@ -72,7 +73,7 @@ func (c *check) leadBack(answer *founding.Answer, known []string) ([]string, err
 		}
 	}
 	var left []string
-	for key := c.key; !slices.Contains(known, key); {
+	for key := c.key; !known.HasKey(key); {
 		r, ok := byKey[key]
 		if !ok {
 			return nil, fmt.Errorf("no founding statement says that a recovery has made the key %.64q", key)
@@ -111,17 +112,17 @@ func (c *check) changed(why string) *Error {
 	if c.in.Pinned == "" && len(c.listed) > 0 {
 		step = "put it into the policy's service_keys"
 	}
-	if c.remembered == c.key {
+	if c.remembered != nil && c.remembered.Fingerprint() == c.key {
 		return refuse(StageIdentity, ReasonOtherService,
 			"the state is of the service %s, but nothing proves that it follows from the trusted key %s: %s. If members confirm the new fingerprint, %s, and keep the state",
-			c.key, c.trusted[0], why, step)
+			c.key, c.trusted[0].Fingerprint(), why, step)
 	}
 	expected := c.remembered
-	if expected == "" {
-		expected = c.trusted[0]
+	if expected == nil {
+		expected = &c.trusted[0]
 	}
 	return refuse(StageIdentity, ReasonChanged, "the service at this address is %s, not %s: %s. If members confirm the new fingerprint, %s, and move a state file on with synod monitor accept --state",
-		c.key, expected, why, step)
+		c.key, expected.Fingerprint(), why, step)
 }
 
 func (c *check) notOpen() *Error {

@@ -1,28 +1,26 @@
 package trust
 
 import (
-	"crypto/x509"
 	"slices"
 
 	"synod/internal/base/hint"
 	"synod/internal/base/textfile"
-	"synod/internal/crypto/identity"
 	"synod/internal/crypto/trusted"
 	"synod/internal/verify/evidence"
 )
 
-// known is what a caller knows before it asks a node. Keys are fingerprints.
+// known is what a caller knows before it asks a node.
 type known struct {
 	// policy is nil, or has no service keys: a recovery leads away from them, as it does from a pin.
 	policy *evidence.Policy
-	listed []string // the policy's service keys
+	listed trusted.List // the policy's service keys
 	// trusted has the pin, or else the policy's service keys. The service must have one of them, or prove
 	// a recovery from one. It is empty if the policy names only code.
-	trusted []string
+	trusted trusted.List
 
 	// The rest is from the state. Nobody has signed that, so it is only ever a reason to refuse.
-	remembered string // "" without a state
-	previous   []string
+	remembered *trusted.Identity // nil without a state
+	previous   []string          // fingerprints of the keys that the client has left
 	hardware   bool
 }
 
@@ -34,19 +32,23 @@ func readKnown(in *Input) (*known, *Error) {
 			return nil, refuse(StagePolicy, ReasonMalformed, "the policy: %s", withHint(err.Error(), hint.Of(err)))
 		}
 		for _, v := range p.Service {
-			k.listed = append(k.listed, v.Value)
+			id, err := trusted.ParseFingerprint(v.Value)
+			if err != nil {
+				return nil, refuse(StagePolicy, ReasonMalformed, "the policy: service_keys: %v", err)
+			}
+			k.listed = append(k.listed, id)
 		}
 		p.Service = nil
 		k.policy, k.trusted = p, k.listed
 	}
-	pin := ""
+	var pin *trusted.Identity
 	if in.Pinned != "" {
-		cert, err := parseCertificate(in.Pinned)
+		cert, err := textfile.Certificate([]byte(in.Pinned))
 		if err != nil {
 			return nil, refuse(StagePolicy, ReasonMalformed, "the pinned certificate: %v", err)
 		}
-		pin = trusted.Fingerprint(cert)
-		k.trusted = []string{pin}
+		pin = new(trusted.FromCertificate(cert))
+		k.trusted = trusted.List{*pin}
 	}
 	if len(k.trusted) == 0 && !k.policy.NamesCode() {
 		return nil, refuse(StagePolicy, ReasonMissing, "nothing says which service to trust: pass its certificate, or a policy that names its code or its key")
@@ -58,28 +60,21 @@ func readKnown(in *Input) (*known, *Error) {
 }
 
 // remember reads the state, so that no client goes back to a key that it has left.
-func (k *known) remember(s *State, pin string) *Error {
+func (k *known) remember(s *State, pin *trusted.Identity) *Error {
 	if s.Version != StateVersion {
 		return refuse(StageIdentity, ReasonState, "the state has version %d, and this client reads version %d", s.Version, StateVersion)
 	}
-	cert, err := parseCertificate(s.ServiceCertificate)
+	cert, err := textfile.Certificate([]byte(s.ServiceCertificate))
 	if err != nil {
 		return refuse(StageIdentity, ReasonState, "the state is damaged: %v", err)
 	}
 	key := trusted.Fingerprint(cert)
-	if pin != "" && pin != key && !slices.Contains(s.Previous, pin) {
-		return refuse(StageIdentity, ReasonOtherService, "the state is of the service %s, but the pinned certificate is of %s: keep one state for each service. After a recovery, move the state on with synod monitor accept --state", key, pin)
+	if pin != nil && pin.Fingerprint() != key && !slices.Contains(s.Previous, pin.Fingerprint()) {
+		return refuse(StageIdentity, ReasonOtherService, "the state is of the service %s, but the pinned certificate is of %s: keep one state for each service. After a recovery, move the state on with synod monitor accept --state", key, pin.Fingerprint())
 	}
-	k.remembered, k.previous, k.hardware = key, s.Previous, s.Hardware
+	k.remembered = new(trusted.FromCertificate(cert))
+	k.previous, k.hardware = s.Previous, s.Hardware
 	return nil
-}
-
-func parseCertificate(text string) (*x509.Certificate, error) {
-	blocks, err := textfile.PEM([]byte(text))
-	if err != nil {
-		return nil, err
-	}
-	return identity.ParseCertPEM(blocks)
 }
 
 func withHint(text, advice string) string {
