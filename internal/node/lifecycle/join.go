@@ -9,6 +9,8 @@ import (
 	"time"
 
 	"synod"
+	"synod/internal/base/backoff"
+	"synod/internal/base/ctxtime"
 	"synod/internal/consensus"
 	"synod/internal/consensus/apply"
 	"synod/internal/net/transport"
@@ -61,7 +63,7 @@ func (j *Joiner) Join(ctx context.Context) error {
 		Timeout:       join.TryTimeout,
 	}
 	target := j.Config.Command.Join.TargetRPCAddress
-	pause := join.FirstRetry
+	var pause time.Duration
 	j.client.KeyProof = j.client.ProveKey(ctx)
 	waiting := false
 	for {
@@ -84,11 +86,9 @@ func (j *Joiner) Join(ctx context.Context) error {
 			waiting = true
 			j.Log.Info(ctx, fmt.Sprintf("Node %s is waiting for votes of members to be trusted", j.ID.Node))
 		}
-		select {
-		case <-ctx.Done():
-			return nil
-		case <-time.After(min(pause, j.Config.Command.Join.RetryTimeout)):
-			pause *= 2
+		pause = backoff.Next(pause, join.FirstRetry, j.Config.Command.Join.RetryTimeout)
+		if ctxtime.Sleep(ctx, pause) != nil {
+			return nil //nolint:nilerr // the node was told to stop
 		}
 	}
 }
