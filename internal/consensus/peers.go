@@ -13,6 +13,7 @@ import (
 	pb "go.etcd.io/raft/v3/raftpb"
 
 	"synod"
+	"synod/internal/base/ctxtime"
 	"synod/internal/store/kv"
 	"synod/internal/store/ledger"
 	"synod/internal/store/tables"
@@ -199,10 +200,7 @@ func (r *Replica) runVerifier(ctx context.Context) {
 			default:
 			}
 		}
-		select {
-		case <-time.After((verifyingShare - 1) * (threadTime() - start)):
-		case <-ctx.Done():
-		}
+		_ = ctxtime.Sleep(ctx, (verifyingShare-1)*(threadTime()-start))
 	}
 }
 

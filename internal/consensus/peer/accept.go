@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"synod"
+	"synod/internal/base/ctxtime"
 	"synod/internal/net/socket"
 )
 
@@ -58,10 +59,7 @@ func (l *Links) Serve(ctx context.Context, ln net.Listener) error {
 			return fmt.Errorf("peer: accept: %w", err)
 		case err != nil:
 			l.refuse("", err)
-			select {
-			case <-time.After(acceptRetryInterval):
-			case <-ctx.Done():
-			}
+			_ = ctxtime.Sleep(ctx, acceptRetryInterval)
 		default:
 			// Goroutines: one reads each connection, until the context ends or Close. Serve waits.
 			conns.Go(func() { l.receive(ctx, conn) })

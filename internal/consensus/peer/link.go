@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"synod"
+	"synod/internal/base/backoff"
 	"synod/internal/net/socket"
 )
 
@@ -118,7 +119,7 @@ func (k *link) run(ctx context.Context) {
 		case <-k.nudge: // the network works again, and the peer knows this node
 		case <-ctx.Done():
 		}
-		wait = min(2*wait, backoffMax)
+		wait = backoff.Next(wait, backoffMin, backoffMax)
 	}
 	k.end()
 }

@@ -4,6 +4,8 @@ import (
 	"context"
 	"sync/atomic"
 	"time"
+
+	"synod/internal/base/ctxtime"
 )
 
 // StartupState is a node's own state (CCF: include/ccf/node_startup_state.h).
@@ -91,6 +93,6 @@ func (s *State) Watch(ctx context.Context, period time.Duration, poll func()) {
 		if s.HasRole() && s.Startup() == StatePartOfNetwork {
 			poll()
 		}
-		Sleep(ctx, min(max(period/10, 10*time.Millisecond), 10*time.Second))
+		_ = ctxtime.Sleep(ctx, min(max(period/10, 10*time.Millisecond), 10*time.Second))
 	}
 }

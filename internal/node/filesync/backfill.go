@@ -12,6 +12,8 @@ import (
 	"time"
 
 	"synod"
+	"synod/internal/base/backoff"
+	"synod/internal/base/ctxtime"
 	"synod/internal/node/config"
 	"synod/internal/node/core"
 	"synod/internal/node/join"
@@ -151,7 +153,7 @@ func (b *Backfill) complete(ctx context.Context, at provenRoot) {
 	defer b.web.CloseIdleConnections()
 	for len(b.begun) == 0 && ctx.Err() == nil {
 		if !b.State.HasRole() {
-			core.Sleep(ctx, 100*time.Millisecond)
+			_ = ctxtime.Sleep(ctx, 100*time.Millisecond)
 			continue
 		}
 		from, to := b.Ledger.Missing()
@@ -173,7 +175,7 @@ func (b *Backfill) complete(ctx context.Context, at provenRoot) {
 			b.sayOnce(ctx, "", "earlier ledger files are missing; retrying", err, slog.Uint64("from", uint64(from)), slog.Uint64("to", uint64(to)))
 		}
 		if b.rest(ctx, pause, asked) {
-			pause = min(2*pause, backfillPauseMax)
+			pause = backoff.Next(pause, backfillPauseMin, backfillPauseMax)
 		} else {
 			pause = backfillPauseMin
 		}
@@ -183,7 +185,7 @@ func (b *Backfill) complete(ctx context.Context, at provenRoot) {
 // rest sleeps for a pause. It returns false as soon as there are other nodes to ask than before.
 func (b *Backfill) rest(ctx context.Context, pause time.Duration, asked []peerAddress) bool {
 	for end := time.Now().Add(pause); ctx.Err() == nil && time.Now().Before(end); {
-		core.Sleep(ctx, min(time.Until(end), backfillPauseMin))
+		_ = ctxtime.Sleep(ctx, min(time.Until(end), backfillPauseMin))
 		if !slices.Equal(b.nodes(), asked) {
 			return false
 		}
@@ -355,7 +357,7 @@ func (b *Backfill) spare(more int64) error {
 
 // pace waits after some bytes were read, if the node is busy.
 func (b *Backfill) pace(ctx context.Context, bytes int64) error {
-	core.Sleep(ctx, b.pacer.pause(time.Now(), b.Ledger.Last(), bytes))
+	_ = ctxtime.Sleep(ctx, b.pacer.pause(time.Now(), b.Ledger.Last(), bytes))
 	return ctx.Err()
 }
 

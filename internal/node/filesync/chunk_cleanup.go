@@ -10,6 +10,7 @@ import (
 	"path/filepath"
 	"slices"
 
+	"synod/internal/base/ctxtime"
 	"synod/internal/node/config"
 	"synod/internal/node/core"
 	"synod/internal/store/ledger"
@@ -21,7 +22,7 @@ import (
 func (s *FileServer) CleanChunks(ctx context.Context) error {
 	said := ""
 	for s.Config.FilesCleanup.ChunksMax != config.KeepAll && ctx.Err() == nil {
-		core.Sleep(ctx, s.Config.FilesCleanup.Interval)
+		_ = ctxtime.Sleep(ctx, s.Config.FilesCleanup.Interval)
 		if s.State.Startup() != core.StatePartOfNetwork {
 			continue // a recovery reads and renames the files
 		}

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"synod"
+	"synod/internal/base/ctxtime"
 	"synod/internal/consensus"
 	"synod/internal/node/config"
 	"synod/internal/node/core"
@@ -87,7 +88,7 @@ func (s *Scrubber) Scrubbed() bool {
 // Run verifies files until ctx ends.
 func (s *Scrubber) Run(ctx context.Context) error {
 	for ctx.Err() == nil {
-		core.Sleep(ctx, scrubTick)
+		_ = ctxtime.Sleep(ctx, scrubTick)
 		// A recovery renames the files, and lacks the secrets of earlier signatures.
 		if !s.State.HasRole() || s.State.FilesProvisional() || s.State.Startup() != core.StatePartOfNetwork {
 			continue
@@ -182,7 +183,7 @@ func (s *Scrubber) verify(ctx context.Context, seqno synod.SeqNo, needed bool) (
 	case needed || !errors.Is(err, fs.ErrNotExist):
 		s.report(ctx, file, err)
 	}
-	core.Sleep(ctx, time.Duration(max(file.Bytes, scrubFileMin))*(time.Second/scrubRate))
+	_ = ctxtime.Sleep(ctx, time.Duration(max(file.Bytes, scrubFileMin))*(time.Second/scrubRate))
 	return file, true
 }
 

@@ -10,6 +10,7 @@ import (
 	"slices"
 
 	"synod"
+	"synod/internal/base/ctxtime"
 	"synod/internal/consensus"
 	"synod/internal/node/config"
 	"synod/internal/node/core"
@@ -64,7 +65,7 @@ func (s *SnapshotCopier) Run(ctx context.Context) error {
 		seqno := recordedSnapshot(s.Store)
 		err := s.fetch(ctx, seqno)
 		for try := int64(1); err != nil && try < cfg.Tries && ctx.Err() == nil; try++ {
-			core.Sleep(ctx, cfg.Wait) // the primary completes the file only after the commit
+			_ = ctxtime.Sleep(ctx, cfg.Wait) // the primary completes the file only after the commit
 			err = s.fetch(ctx, seqno)
 		}
 		s.web.CloseIdleConnections()

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"synod"
+	"synod/internal/base/ctxtime"
 	"synod/internal/consensus"
 	"synod/internal/consensus/apply"
 	"synod/internal/node/config"
@@ -147,7 +148,7 @@ func (s *SnapshotWriter) write(ctx context.Context, job snapshotJob) (string, er
 // earlier crash, the next recovery ignores these files, and must not find a snapshot of their entries.
 func (s *SnapshotWriter) awaitFinalLedger(ctx context.Context) error {
 	for s.State.FilesProvisional() && ctx.Err() == nil {
-		core.Sleep(ctx, 5*time.Millisecond)
+		_ = ctxtime.Sleep(ctx, 5*time.Millisecond)
 	}
 	return ctx.Err()
 }

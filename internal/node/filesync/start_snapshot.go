@@ -6,9 +6,9 @@ import (
 	"fmt"
 	"io"
 	"log/slog"
-	"time"
 
 	"synod"
+	"synod/internal/base/ctxtime"
 	"synod/internal/base/progress"
 	"synod/internal/node/config"
 	"synod/internal/node/core"
@@ -196,10 +196,8 @@ func (s *StartSnapshot) fetch(ctx context.Context) error {
 		if err == nil || errors.Is(err, join.ErrNoSnapshot) || errors.Is(err, join.ErrForeign) {
 			return err
 		}
-		select {
-		case <-ctx.Done():
-			return ctx.Err()
-		case <-time.After(j.FetchSnapshotWait):
+		if err := ctxtime.Sleep(ctx, j.FetchSnapshotWait); err != nil {
+			return err
 		}
 	}
 	return err

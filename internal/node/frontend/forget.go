@@ -7,6 +7,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"synod/internal/base/ctxtime"
 	"synod/internal/consensus"
 	"synod/internal/consensus/apply"
 	"synod/internal/node/idempotency"
@@ -69,7 +70,7 @@ func (s *Server) ForgetKeys(ctx context.Context) {
 		added := s.records.added.Load()
 		if err := s.forgetSurplus(); err != nil {
 			s.cfg.Logger.LogAttrs(ctx, slog.LevelInfo, "failed to remove old idempotency keys; retrying", slog.String("err", err.Error()))
-			pause(ctx, time.Second)
+			_ = ctxtime.Sleep(ctx, time.Second)
 			continue
 		}
 		s.records.added.Add(-added)

@@ -12,6 +12,7 @@ import (
 
 	"synod"
 	"synod/app"
+	"synod/internal/base/ctxtime"
 	"synod/internal/node/auth"
 	"synod/internal/store/kv"
 )
@@ -83,7 +84,11 @@ var errUndecided = errors.New("the right to follow the feed could not be checked
 // for a busy application, because the host can keep it busy.
 func (g *guard) admit(ctx context.Context, part []byte) error {
 	for {
-		if err := g.checkAccess(ctx, part); !errors.Is(err, errUndecided) || !pause(ctx, guardEvery) {
+		err := g.checkAccess(ctx, part)
+		if !errors.Is(err, errUndecided) {
+			return err
+		}
+		if ctxtime.Sleep(ctx, guardEvery) != nil {
 			return err
 		}
 	}

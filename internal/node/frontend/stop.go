@@ -4,6 +4,8 @@ import (
 	"context"
 	"sync/atomic"
 	"time"
+
+	"synod/internal/base/ctxtime"
 )
 
 const (
@@ -38,7 +40,10 @@ func (w *writes) end() { w.running.Add(-1) }
 // it would never learn whether a later write was committed.
 func (s *Server) StopWrites(ctx context.Context) {
 	s.writes.stopped.Store(true)
-	for s.writes.running.Load() > 0 && pause(ctx, writesPoll) {
+	for s.writes.running.Load() > 0 {
+		if ctxtime.Sleep(ctx, writesPoll) != nil {
+			return
+		}
 	}
 }
 
@@ -48,18 +53,11 @@ func (s *Server) StopWrites(ctx context.Context) {
 func (s *Server) DrainForwarded(ctx context.Context) {
 	for {
 		received, serving := s.routing.received.Load(), s.routing.serving.Load()
-		if !pause(ctx, forwardedQuiet) || serving == 0 && s.routing.received.Load() == received {
+		if ctxtime.Sleep(ctx, forwardedQuiet) != nil {
 			return
 		}
-	}
-}
-
-// pause waits for d. It returns false if ctx ends first.
-func pause(ctx context.Context, d time.Duration) bool {
-	select {
-	case <-ctx.Done():
-		return false
-	case <-time.After(d):
-		return true
+		if serving == 0 && s.routing.received.Load() == received {
+			return
+		}
 	}
 }

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"synod"
+	"synod/internal/base/ctxtime"
 	"synod/internal/store/kv"
 	"synod/internal/store/ledger"
 	"synod/internal/store/secrets"
@@ -224,7 +225,7 @@ func (h *History) catchUp(ctx context.Context, behind []*Follower) {
 			if errors.Is(err, ErrNotBelieved) {
 				s = h.newScanner(s.upTo) // earlier data may have been wrong too
 			}
-			pause(ctx, scanRetry)
+			_ = ctxtime.Sleep(ctx, scanRetry)
 		case !more && len(behind) > 0 && h.othersWait():
 			// Others wait, and a hidden map can keep this scan going for as long as a recovery
 			// lasts. All begin a new scan together.
@@ -236,17 +237,8 @@ func (h *History) catchUp(ctx context.Context, behind []*Follower) {
 			h.catchUpLater(behind...)
 			return
 		case !more:
-			pause(ctx, scanPause)
+			_ = ctxtime.Sleep(ctx, scanPause)
 		}
-	}
-}
-
-func pause(ctx context.Context, d time.Duration) {
-	timer := time.NewTimer(d)
-	defer timer.Stop()
-	select {
-	case <-ctx.Done():
-	case <-timer.C:
 	}
 }
 

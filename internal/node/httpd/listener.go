@@ -14,6 +14,9 @@ import (
 	"time"
 
 	"golang.org/x/net/http2"
+
+	"synod/internal/base/backoff"
+	"synod/internal/base/ctxtime"
 )
 
 const (
@@ -201,10 +204,10 @@ func (l *Listener) accept(ctx context.Context) (c *conn, ok bool) {
 			return nil, false
 		}
 		l.log.DebugContext(ctx, "accept failed", slog.String("interface", l.cfg.Name), slog.String("err", err.Error()))
-		if waitFor(ctx.Done(), pause) {
+		if ctxtime.Sleep(ctx, pause) != nil {
 			return nil, false
 		}
-		pause = min(2*pause, acceptRetryMax)
+		pause = backoff.Next(pause, time.Millisecond, acceptRetryMax)
 	}
 }
 

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"synod"
+	"synod/internal/base/ctxtime"
 	"synod/internal/consensus"
 	"synod/internal/consensus/apply"
 	"synod/internal/consensus/recovery"
@@ -124,7 +125,7 @@ func (r *PrivateRecovery) sealBeforeEnd(ctx context.Context) {
 		if err == nil {
 			return
 		}
-		core.Sleep(ctx, installEvery)
+		_ = ctxtime.Sleep(ctx, installEvery)
 	}
 	r.Log.LogAttrs(ctx, slog.LevelWarn, "failed to seal the secrets of the recovered service before it serves", slog.String("err", err.Error()))
 }

@@ -5,7 +5,6 @@ import (
 	"crypto/tls"
 	"crypto/x509"
 	"encoding/json"
-	"encoding/pem"
 	"errors"
 	"fmt"
 	"io"
@@ -16,6 +15,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"synod/internal/crypto/identity"
 	"synod/internal/net/transport"
 )
 
@@ -80,16 +80,8 @@ func Fetch(ctx context.Context, issuer string, bundle []byte, bodyMax int64) (*K
 
 func parseBundle(bundle []byte) ([]*x509.Certificate, error) {
 	var trusted []*x509.Certificate
-	for {
-		block, rest := pem.Decode(bundle)
-		if block == nil {
-			break
-		}
-		bundle = rest
-		if block.Type != "CERTIFICATE" {
-			continue
-		}
-		cert, err := x509.ParseCertificate(block.Bytes)
+	for _, der := range identity.CertsDER(bundle) {
+		cert, err := x509.ParseCertificate(der)
 		if err != nil {
 			return nil, fmt.Errorf("the CA certificate bundle: %w", err)
 		}

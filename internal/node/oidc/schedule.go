@@ -7,6 +7,7 @@ import (
 	"sync"
 	"time"
 
+	"synod/internal/base/backoff"
 	"synod/internal/node/auth"
 )
 
@@ -126,7 +127,7 @@ func (s *Schedule) End(name string, now time.Time, err error) {
 			i.failures, i.retry = 0, time.Time{}
 			return
 		}
-		i.retry = now.Add(min(retryMin<<min(i.failures, 16), retryMax))
+		i.retry = now.Add(backoff.Pause(i.failures, retryMin, retryMax))
 		i.failures++
 	})
 }

@@ -14,6 +14,7 @@ import (
 	"strings"
 	"time"
 
+	"synod/internal/base/ctxtime"
 	"synod/internal/base/textfile"
 	"synod/internal/crypto/attest/snp"
 	"synod/internal/node/config"
@@ -168,10 +169,8 @@ func (g *Guest) getAll(ctx context.Context, kind string, retriesMax int64, todo 
 		}
 		g.log.LogAttrs(ctx, slog.LevelWarn, "cannot fetch the endorsements of the CPU; retrying",
 			slog.String("server", todo[0].from.Host), slog.Duration("after", pause), slog.String("err", err.Error()))
-		select {
-		case <-ctx.Done():
-			return ctx.Err()
-		case <-time.After(pause):
+		if err := ctxtime.Sleep(ctx, pause); err != nil {
+			return err
 		}
 	}
 	return nil
