@@ -20,6 +20,7 @@ import (
 	"synod"
 	"synod/internal/consensus/apply"
 	"synod/internal/crypto/identity"
+	"synod/internal/lab/testkit"
 	"synod/internal/store/kv"
 	"synod/internal/store/ledger"
 	"synod/internal/store/secrets"
@@ -197,19 +198,13 @@ func (g *group) lose(loses func(*pb.Message) bool) {
 // eventually polls.
 func (g *group) eventually(what string, ok func() bool) {
 	g.t.Helper()
-	deadline := time.After(time.Minute)
-	tick := time.NewTicker(2 * time.Millisecond)
-	defer tick.Stop()
-	for !ok() {
-		select {
-		case <-tick.C:
-		case <-deadline:
-			for id, m := range g.members {
-				g.t.Logf("node %d: %+v ordered %d committed %s conf %s", id, m.Role(), m.Ordered(), m.Committed(), m.Peers().Configuration)
-			}
-			g.t.Fatalf("not within 20 s: %s", what)
-		}
+	if testkit.Poll(time.Minute, 2*time.Millisecond, ok) {
+		return
 	}
+	for id, m := range g.members {
+		g.t.Logf("node %d: %+v ordered %d committed %s conf %s", id, m.Role(), m.Ordered(), m.Committed(), m.Peers().Configuration)
+	}
+	g.t.Fatalf("not within a minute: %s", what)
 }
 
 // settle waits until there is one leader over that many voters.

@@ -14,7 +14,7 @@ func TestLogHasOnlyLongWork(t *testing.T) {
 		Begin(ctx, "reading", 1e6).Add(1e6)
 		m := Begin(ctx, "copying", 5e6)
 		for range 5 {
-			<-time.After(time.Second)
+			time.Sleep(time.Second)
 			m.Add(1e6)
 		}
 		want := []string{
@@ -38,7 +38,7 @@ func TestLastInReadsWhatLogWrites(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			var line string
 			ctx := Log(t.Context(), func(l string) { line = l })
-			<-time.After(LogEvery)
+			time.Sleep(LogEvery)
 			Report(ctx, want)
 			for log, found := range map[string]bool{
 				line: true, node + "Progress: earlier: 0.0 MB (1/0)\n" + node + line + "\r\n" + node + "other\n": true,

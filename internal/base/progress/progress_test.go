@@ -15,7 +15,7 @@ func TestMeterReportsShareAndEstimate(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var lines []string
 		m := Begin(Listen(t.Context(), func(s Status) { lines = append(lines, s.String()) }), "copying", 4e6)
-		<-time.After(3 * time.Second)
+		time.Sleep(3 * time.Second)
 		m.Add(1e6)
 		m.Add(1e6) // too soon for another report
 		if _, err := io.Copy(io.Discard, m.Reader(strings.NewReader(strings.Repeat("x", 2e6)))); err != nil {
@@ -35,14 +35,14 @@ func TestWatchEndsOnlyWorkThatStands(t *testing.T) {
 		defer cancel()
 		m := Begin(ctx, "copying", 0)
 		for range 100 {
-			<-time.After(59 * time.Second)
+			time.Sleep(59 * time.Second)
 			m.Add(1)
 		}
 		if ctx.Err() != nil || heard != 101 {
 			t.Fatalf("after slow work: %v, and %d reports", context.Cause(ctx), heard)
 		}
 		stood := time.Now()
-		<-time.After(30 * time.Second)
+		time.Sleep(30 * time.Second)
 		m.Add(0)
 		<-ctx.Done()
 		if time.Since(stood) != time.Minute || !errors.Is(context.Cause(ctx), ErrStalled) {
@@ -57,7 +57,7 @@ func TestPaceEndsOnlyATrickle(t *testing.T) {
 			var p Pace
 			began := time.Now()
 			for err := errors.Join(p.Add(0), p.Add(1e10)); err == nil && time.Since(began) < time.Hour; err = p.Add(rate) {
-				<-time.After(time.Second)
+				time.Sleep(time.Second)
 			}
 			if took := time.Since(began).Truncate(time.Minute); took != want {
 				t.Errorf("%d bytes a second: ended after %v, want %v", rate, took, want)

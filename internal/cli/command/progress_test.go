@@ -22,7 +22,7 @@ func TestProgressAppearsAfterTwoSeconds(t *testing.T) {
 			ctx, end := showProgress(t.Context(), env, terminal)
 			m := progress.Begin(ctx, "copying", 4e6)
 			for range 3 {
-				<-time.After(time.Second)
+				time.Sleep(time.Second)
 				m.Add(1e6)
 			}
 			fmt.Fprintln(env.Stdout, "done")

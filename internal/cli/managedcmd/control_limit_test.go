@@ -33,7 +33,7 @@ func TestOnlyAGivenTimeoutEndsTheWaitForWorkThatAdvances(t *testing.T) {
 			for ctx.Err() == nil && time.Since(began) < 2*time.Hour {
 				done := int64(min(time.Since(began), time.Hour) / time.Minute)
 				see(&armclient.Operation{Steps: []armclient.Step{{Name: "Wait: Joining", Progress: &model.Progress{Done: done, Total: 100}}}})
-				<-time.After(time.Minute)
+				time.Sleep(time.Minute)
 				synctest.Wait()
 			}
 			if took := time.Since(began); took != want || !errors.Is(context.Cause(ctx), context.DeadlineExceeded) || reports != min(int(want/time.Minute), 61) {
@@ -61,7 +61,7 @@ func TestNetworkWaitLastsWhileWorkAdvances(t *testing.T) {
 				if work.advanced(props, ops) {
 					advanced(ctx)
 				}
-				<-time.After(time.Minute)
+				time.Sleep(time.Minute)
 				synctest.Wait()
 			}
 			want := works + time.Hour

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"synod"
+	"synod/internal/lab/testkit"
 )
 
 // BenchmarkSend is messages one way over loopback, the sender never ahead by more
@@ -22,16 +23,16 @@ func BenchmarkSend(b *testing.B) {
 			s.set(from.id, "")
 			m := make([]byte, size)
 			from.Send(to.id, m)
-			until(b, "the link is up", func() bool { return arrived.Load() == 1 })
+			testkit.Eventually(b, time.Minute, "the link is up", func() bool { return arrived.Load() == 1 })
 			arrived.Store(0)
 			b.SetBytes(int64(size))
 			b.ReportAllocs()
 			for b.Loop() {
 				for !from.Send(to.id, m) {
-					<-time.After(100 * time.Microsecond)
+					testkit.Elapse(100*time.Microsecond, "a sender that spins at a full queue takes the CPU from the link that is measured")
 				}
 			}
-			until(b, "all arrived", func() bool { return arrived.Load() >= int64(b.N) })
+			testkit.Eventually(b, time.Minute, "all arrived", func() bool { return arrived.Load() >= int64(b.N) })
 			b.ReportMetric(float64(b.N)/b.Elapsed().Seconds(), "msg/s")
 		})
 	}

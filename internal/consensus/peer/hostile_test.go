@@ -12,6 +12,8 @@ import (
 	"sync"
 	"testing"
 	"time"
+
+	"synod/internal/lab/testkit"
 )
 
 // authenticated dials a node as a peer does, up to the hellos, and hands out the
@@ -92,8 +94,8 @@ func TestGarbageOnThePortDoesNotDisturbPeers(t *testing.T) {
 		b.next(t)
 	}
 	wg.Wait()
-	until(t, "all are refused", func() bool { return b.Refused() == uint64(rounds*len(garbage)) })
-	until(t, "no goroutine is left", func() bool { return runtime.NumGoroutine() <= before })
+	testkit.Eventually(t, time.Minute, "all are refused", func() bool { return b.Refused() == uint64(rounds*len(garbage)) })
+	testkit.Eventually(t, time.Minute, "no goroutine is left", func() bool { return runtime.NumGoroutine() <= before })
 	if n := len(lines); n > 2 {
 		t.Errorf("%d lines were logged", n)
 	}
@@ -134,7 +136,7 @@ func TestInvalidFramesOfAnAuthenticatedPeerAreNotDelivered(t *testing.T) {
 			t.Fatal(err)
 		}
 		ended(t, w.raw)
-		until(t, name, func() bool { return len(b.Stats()) == 0 })
+		testkit.Eventually(t, time.Minute, name, func() bool { return len(b.Stats()) == 0 })
 	}
 	if len(b.got) != 0 {
 		t.Error("something was delivered")
@@ -154,7 +156,7 @@ func TestMemoryForAnnouncedFramesIsBounded(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	until(t, "the slots are taken", func() bool { return len(b.large) == largeFramesMax })
+	testkit.Eventually(t, time.Minute, "the slots are taken", func() bool { return len(b.large) == largeFramesMax })
 	b.stop()
 	if len(b.large) != 0 {
 		t.Error("slots stay taken")
@@ -216,5 +218,5 @@ func TestWrongHelloIsRefusedWithItsReason(t *testing.T) {
 			t.Errorf("%s: response %q", name, response)
 		}
 	}
-	until(t, "nothing of it stays", func() bool { return len(b.Stats()) == 0 })
+	testkit.Eventually(t, time.Minute, "nothing of it stays", func() bool { return len(b.Stats()) == 0 })
 }

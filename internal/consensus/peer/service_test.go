@@ -157,16 +157,6 @@ func (n *testNode) next(t testing.TB) received {
 	}
 }
 
-func until(t testing.TB, what string, ok func() bool) {
-	t.Helper()
-	for end := time.Now().Add(time.Minute); !ok(); {
-		if time.Now().After(end) {
-			t.Fatalf("not yet: %s", what)
-		}
-		<-time.After(time.Millisecond)
-	}
-}
-
 func (n *testNode) stat(id synod.NodeID) Stat {
 	for _, s := range n.Stats() {
 		if s.Peer == id {

@@ -13,6 +13,7 @@ import (
 
 	"synod"
 	"synod/internal/crypto/identity"
+	"synod/internal/lab/testkit"
 )
 
 // selfSigned makes a certificate by the node's own key.
@@ -99,7 +100,7 @@ func TestOnlyEndorsedCertificatesAreTrusted(t *testing.T) {
 			if err == nil || !strings.Contains(err.Error(), "tls: bad certificate") {
 				t.Errorf("dialled by it: %v, want the TLS alert", err)
 			}
-			until(t, "the log says why", func() bool {
+			testkit.Eventually(t, time.Minute, "the log says why", func() bool {
 				select {
 				case line := <-verdicts:
 					return strings.Contains(line, "refused a connection") && strings.Contains(line, c.want)
@@ -172,7 +173,7 @@ func TestUnknownNodeIsRefusedUntilItIsKnown(t *testing.T) {
 		t.Errorf("Call: %v, want %q", err, want)
 	}
 	s.set(a.id, "")
-	until(t, "the link comes up once the node is known", func() bool {
+	testkit.Eventually(t, time.Minute, "the link comes up once the node is known", func() bool {
 		_, err := a.Links.Call(t.Context(), b.id, nil)
 		return err == nil
 	})
@@ -200,7 +201,7 @@ func TestOnlyEndorsedUnknownNodeCanBeAdmitted(t *testing.T) {
 		t.Error("a link with a node that does not want one")
 	}
 	willing <- true
-	until(t, "the link comes up", func() bool {
+	testkit.Eventually(t, time.Minute, "the link comes up", func() bool {
 		_, err := a.Links.Call(t.Context(), b.id, nil)
 		return err == nil
 	})
@@ -214,7 +215,7 @@ func TestRemovedNodeIsNotDialled(t *testing.T) {
 	s.set(b.id, "127.0.0.1:1")
 	a.Connect(b.id)
 	s.remove(b.id)
-	until(t, "the link is dropped", func() bool { return len(a.Stats()) == 0 })
+	testkit.Eventually(t, time.Minute, "the link is dropped", func() bool { return len(a.Stats()) == 0 })
 }
 
 // TestLinkNeedsACommonProtocolVersion lets releases meet.
@@ -278,7 +279,7 @@ func TestRenewedCertificateIsUsedByTheNextLink(t *testing.T) {
 		t.Error("the connection was replaced")
 	}
 	b.Forget(a.id)
-	until(t, "the new certificate is shown", func() bool {
+	testkit.Eventually(t, time.Minute, "the new certificate is shown", func() bool {
 		cert := served()
 		return cert != nil && cert.Equal(mustParse(t, renewed))
 	})

@@ -24,7 +24,7 @@ func TestOpenLoopCountsWaiting(t *testing.T) {
 				if n == 1 {
 					took = 35 * ms
 				}
-				<-time.After(took)
+				time.Sleep(took)
 				return nil
 			})
 			if err != nil || rate > 0 && len(got) != len(want) || !slices.Equal(got[:len(want)], want) {

@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-// PollInterval is the pause of Eventually and Retry between two attempts.
+// PollInterval is the longest pause of Eventually and Retry between two attempts.
 const PollInterval = 20 * time.Millisecond
 
 // Eventually waits until ok returns true, and ends the test if that takes longer than limit. what
@@ -33,12 +33,14 @@ func Retry(t testing.TB, limit time.Duration, try func() error) {
 // Poll calls ok, at least once, until it returns true or limit has passed. It returns the last result.
 // It is for a caller that needs another interval than Eventually, or reports the failure itself.
 func Poll(limit, interval time.Duration, ok func() bool) bool {
-	deadline := time.Now().Add(limit)
+	began := time.Now()
 	for !ok() {
-		if time.Now().After(deadline) {
+		waited := time.Since(began)
+		if waited > limit {
 			return false
 		}
-		time.Sleep(interval)
+		// The first pauses are shorter, because most conditions in unit tests hold within milliseconds.
+		time.Sleep(min(time.Millisecond+waited/4, interval))
 	}
 	return true
 }

@@ -16,6 +16,7 @@ import (
 	_ "modernc.org/sqlite" // the store's driver
 
 	"synod/internal/base/progress"
+	"synod/internal/lab/testkit"
 	"synod/internal/managed/backup"
 	"synod/internal/managed/model"
 	"synod/internal/managed/provision/backupjob"
@@ -250,10 +251,8 @@ func (m *managed) put(kind string, d model.Desired) *model.Operation {
 
 func (m *managed) wait(what string, ok func() bool) {
 	m.t.Helper()
-	for deadline := time.Now().Add(time.Minute); !ok(); <-time.After(5 * time.Millisecond) {
-		if time.Now().After(deadline) {
-			m.t.Fatalf("%s: not in time", what)
-		}
+	if !testkit.Poll(time.Minute, 5*time.Millisecond, ok) {
+		m.t.Fatalf("%s: not in time", what)
 	}
 }
 

@@ -46,7 +46,7 @@ func TestMetersShowInTheStepAndKeepItAlive(t *testing.T) {
 		err := w.runAlongside(t.Context(), func(context.Context) time.Duration { return time.Hour }, func(ctx context.Context, _ func(func())) error {
 			return w.m.whileWanted(ctx, "", func(ctx context.Context, _ func()) error {
 				for m := progress.Begin(ctx, "copying", 1e9); time.Since(began) < time.Hour && ctx.Err() == nil; m.Add(5e4) {
-					<-time.After(time.Second)
+					time.Sleep(time.Second)
 				}
 				return ctx.Err()
 			})
@@ -73,7 +73,7 @@ func TestOperationFailsOnlyWithoutProgress(t *testing.T) {
 				w.delayRestarts(plan.Step{Kind: plan.StepDiscard, Reason: plan.ReasonNotJoined})
 			}
 			for w.op != nil && time.Since(began) < 2*works {
-				<-time.After(time.Minute)
+				time.Sleep(time.Minute)
 				if time.Since(began) <= works {
 					w.showProgress(t.Context(), &model.Progress{Done: 1})
 				}

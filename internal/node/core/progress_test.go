@@ -18,7 +18,7 @@ func TestProgressShowsInTheStateAndInEveryLog(t *testing.T) {
 		p := NewProgress(slog.New(logfmt.New(&log, logfmt.Options{Level: slog.LevelError})))
 		ctx, done := p.Show(t.Context())
 		m := progress.Begin(ctx, "loading the snapshot", 4e6)
-		<-time.After(3 * time.Second)
+		time.Sleep(3 * time.Second)
 		m.Add(1e6)
 		want := progress.Status{Step: "loading the snapshot", Done: 1e6, Total: 4e6, Left: 9 * time.Second}
 		if got, _ := progress.LastIn(log.Bytes()); got != want || p.String() != want.String() {

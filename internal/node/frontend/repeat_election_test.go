@@ -102,9 +102,9 @@ func TestExpiredKeyDoesNotRunARetry(t *testing.T) {
 		c, primary := s.dial(t, "n2"), s.nodes["n1"]
 		c.do(put, withKey)
 		s.commit()
-		<-time.After(idempotency.AgeMax - time.Second)
+		time.Sleep(idempotency.AgeMax - time.Second)
 		wantFields(t, c.do(put, withKey, "x-synod-retry: 2"), replayedHeader, "true")
-		<-time.After(10 * idempotency.AgeMax)
+		time.Sleep(10 * idempotency.AgeMax)
 		if tip := primary.store.Tip(); tip.SeqNo != 3 {
 			t.Errorf("the last transaction is %s, want one after the write", tip)
 		}

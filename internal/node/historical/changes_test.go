@@ -183,7 +183,7 @@ func TestFeedReportsItsPositionOnALongStretchWithoutEvents(t *testing.T) {
 	all, enough := p.cfg.Entries, errors.New("enough")
 	synctest.Test(t, func(t *testing.T) {
 		p.cfg.Entries = func(from, to synod.SeqNo, _ int) ([][]byte, error) {
-			<-time.After(aliveEvery / 4)
+			time.Sleep(aliveEvery / 4)
 			return all(from, to, 1)
 		}
 		var at synod.TxID

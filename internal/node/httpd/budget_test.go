@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"synod/app"
+	"synod/internal/lab/testkit"
 )
 
 // sized responds with as many bytes as the query says, as a whole or as a stream.
@@ -91,7 +92,7 @@ func (b *budgeted) want(status int, method, path string, size int) string {
 // empty waits until nothing is held.
 func (b *budgeted) empty() {
 	b.Helper()
-	eventually(b, "everything to be given back", func() bool { held, _, _ := b.budget.Read(); return held == 0 })
+	testkit.Eventually(b, waitMax, "everything to be given back", func() bool { held, _, _ := b.budget.Read(); return held == 0 })
 }
 
 const mb = 1 << 20
@@ -164,7 +165,7 @@ func TestSlowSendersLeaveMemoryForVitalRequests(t *testing.T) {
 		if _, err := w.Write(make([]byte, 33*mb)); err != nil {
 			b.Fatal(err)
 		}
-		eventually(b, "the body to arrive", func() bool { held, _, _ := b.budget.Read(); return held >= 33*mb })
+		testkit.Eventually(b, waitMax, "the body to arrive", func() bool { held, _, _ := b.budget.Read(); return held >= 33*mb })
 		b.want(503, "POST", "/app/x?1", mb)
 		b.want(200, "POST", "/app/x?1", 1000)
 		w.CloseWithError(errors.New("the client leaves"))
@@ -194,7 +195,7 @@ func TestWaitingStreamsCount(t *testing.T) {
 			}
 		}()
 	}
-	eventually(b, "all to be there", func() bool { held, _, _ := b.budget.Read(); return held >= 50*streamCost-sessionFree })
+	testkit.Eventually(b, waitMax, "all to be there", func() bool { held, _, _ := b.budget.Read(); return held >= 50*streamCost-sessionFree })
 	leave()
 	b.empty()
 }

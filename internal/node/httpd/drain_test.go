@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"synod/app"
+	"synod/internal/lab/testkit"
 )
 
 // wantLast reads a response that announces the end of its session, and this end.
@@ -26,7 +27,7 @@ func beginStop(t *testing.T, l *Listener, stop func() error) (wait func()) {
 	t.Helper()
 	stopped := make(chan error, 1)
 	go func() { stopped <- stop() }()
-	eventually(t, "stopping", l.stopping.Load)
+	testkit.Eventually(t, waitMax, "stopping", l.stopping.Load)
 	return func() {
 		t.Helper()
 		if err := <-stopped; err != nil {
@@ -56,7 +57,7 @@ func TestDrainEndsIdleSessionsButNoRequestThatHasBegun(t *testing.T) {
 	c.send("POST / HTTP/1.1\r\nexpect: 100-continue\r\ncontent-length: 2\r\n\r\n")
 	c.response()
 	idle.wantGet("/", "GET / 0 cert=0 ")
-	eventually(t, "both sessions to wait for their clients", func() bool {
+	testkit.Eventually(t, waitMax, "both sessions to wait for their clients", func() bool {
 		l.mu.Lock()
 		defer l.mu.Unlock()
 		for s := range l.sessions {
@@ -118,7 +119,7 @@ func TestDrainEndsHTTP2Sessions(t *testing.T) {
 	c := client2(t, l, nil)
 	do(t, c, l, "GET", "/", "")
 	l.Drain()
-	eventually(t, "the session to end", func() bool { return l.Metrics().Active == 0 })
+	testkit.Eventually(t, waitMax, "the session to end", func() bool { return l.Metrics().Active == 0 })
 	if _, got := do(t, c, l, "GET", "/", ""); got != "GET / 0 cert=0 " {
 		t.Errorf("a new session: got %q, want an echo", got)
 	}

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"synod/app"
+	"synod/internal/lab/testkit"
 )
 
 // TestHandlerSeesThatClientDisconnected: a handler can see that its client has left, and is not misled by one that sends
@@ -17,7 +18,7 @@ func TestHandlerSeesThatClientDisconnected(t *testing.T) {
 			l := start(t, Interface{Unsecured: unsecured}, handlerFunc(func(_ context.Context, s *Session, r *app.Request) *app.Response {
 				began <- s.Gone()
 				if r.Path == "/leaves" {
-					eventually(t, "its client to be gone", s.Gone)
+					testkit.Eventually(t, waitMax, "its client to be gone", s.Gone)
 					close(left)
 				}
 				return nil

@@ -13,6 +13,7 @@ import (
 	"golang.org/x/net/http2"
 
 	"synod/app"
+	"synod/internal/lab/testkit"
 )
 
 // client2 is an HTTP/2 client of a listener, over one connection.
@@ -73,7 +74,7 @@ func TestHTTP2ServesRequestsWithStatePerStream(t *testing.T) {
 	}
 	// A closing response ends the session; the client opens another.
 	do(t, c, l, "GET", "/close", "")
-	eventually(t, "the end of the session", func() bool { return l.Metrics().Active == 0 })
+	testkit.Eventually(t, waitMax, "the end of the session", func() bool { return l.Metrics().Active == 0 })
 	do(t, c, l, "GET", "/", "")
 }
 
@@ -171,7 +172,7 @@ func TestHTTP2BadPreface(t *testing.T) {
 	c := dial(t, l, nil)
 	c.send("PRI")
 	c.Close()
-	eventually(t, "the end of sessions", func() bool { return l.Metrics().Active == 0 })
+	testkit.Eventually(t, waitMax, "the end of sessions", func() bool { return l.Metrics().Active == 0 })
 	if got := l.Metrics().Errors.Parsing; got != 5 {
 		t.Errorf("%d errors", got)
 	}
@@ -185,7 +186,7 @@ func TestSessionCapsApplyToHTTP2(t *testing.T) {
 	if resp.StatusCode != 503 || !strings.Contains(body, "SessionCapExhausted") {
 		t.Errorf("got %d %s", resp.StatusCode, body)
 	}
-	eventually(t, "the end of the session over the cap", func() bool { return l.Metrics().Active == 1 })
+	testkit.Eventually(t, waitMax, "the end of the session over the cap", func() bool { return l.Metrics().Active == 1 })
 	do(t, served, l, "GET", "/", "")
 }
 
@@ -194,7 +195,7 @@ func TestHTTP2ClosesIdleSessions(t *testing.T) {
 	c := client2(t, l, nil)
 	do(t, c, l, "GET", "/", "")
 	waiting := dial(t, l, nil) // sends no preface
-	eventually(t, "the end of idle sessions", func() bool { return l.Metrics().Active == 0 })
+	testkit.Eventually(t, waitMax, "the end of idle sessions", func() bool { return l.Metrics().Active == 0 })
 	waiting.closed()
 }
 
@@ -215,7 +216,7 @@ func TestHTTP2DrainFinishesRequestsInFlight(t *testing.T) {
 	<-entered
 	stopped := make(chan error, 1)
 	go func() { stopped <- stop() }()
-	eventually(t, "draining", l.draining.Load)
+	testkit.Eventually(t, waitMax, "draining", l.draining.Load)
 	close(release)
 	if body := <-responded; body != "GET / 0 cert=0 " {
 		t.Errorf("got %q", body)

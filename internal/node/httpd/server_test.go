@@ -18,6 +18,7 @@ import (
 	"time"
 
 	"synod/app"
+	"synod/internal/lab/testkit"
 )
 
 const waitMax = time.Minute // for what must happen soon
@@ -167,21 +168,6 @@ func (p *peer) wantGet(path, body string) {
 	p.send("GET " + path + " HTTP/1.1\r\n\r\n")
 	if head, got := p.response(); !strings.HasPrefix(head, "HTTP/1.1 200 OK\r\n") || got != body {
 		p.tb.Fatalf("got %s%q, want %q", head, got, body)
-	}
-}
-
-// eventually polls until ok.
-func eventually(tb testing.TB, what string, ok func() bool) {
-	tb.Helper()
-	deadline := time.Now().Add(waitMax)
-	for tick := time.NewTicker(time.Millisecond); ; <-tick.C {
-		if ok() {
-			tick.Stop()
-			return
-		}
-		if time.Now().After(deadline) {
-			tb.Fatalf("%s did not happen", what)
-		}
 	}
 }
 
@@ -446,7 +432,7 @@ func TestSessionsAboveTheCapsAreRefused(t *testing.T) {
 		c.wantGet("/", "GET / 1 cert=0 ")
 		c.Close()
 	}
-	eventually(t, "the end of sessions", func() bool { return l.Metrics().Active == 0 })
+	testkit.Eventually(t, waitMax, "the end of sessions", func() bool { return l.Metrics().Active == 0 })
 	if m := l.Metrics(); m.Peak != 4 {
 		t.Errorf("got %+v", m)
 	}
@@ -480,7 +466,7 @@ func TestIdleTimeoutClosesOnlyIdleSessions(t *testing.T) {
 	if n, err := silent.Read(make([]byte, 1)); n != 0 || err == nil {
 		t.Errorf("without a handshake: %d bytes, %v", n, err)
 	}
-	eventually(t, "the end of the idle", func() bool { return l.Metrics().Active == 1 })
+	testkit.Eventually(t, waitMax, "the end of the idle", func() bool { return l.Metrics().Active == 1 })
 	close(release)
 	if _, body := slow.response(); body != "GET /slow 0 cert=0 " {
 		t.Errorf("got %q", body)
@@ -646,7 +632,7 @@ func TestSessionEndsWhenTheClientReadsNothing(t *testing.T) {
 	}))
 	c := dial(t, l, nil)
 	c.send("GET / HTTP/1.1\r\n\r\n")
-	eventually(t, "the end of the session", func() bool { return l.Metrics().Active == 0 })
+	testkit.Eventually(t, waitMax, "the end of the session", func() bool { return l.Metrics().Active == 0 })
 }
 
 func TestCloseIsIdempotent(t *testing.T) {

@@ -96,7 +96,7 @@ func TestDownloadEndsOnlyWithoutProgress(t *testing.T) {
 			return nil
 		}}, asked: []int{0, 500, 500, 500, 500, 500}, fails: true},
 		"trickles": {link: slowLink{fault: func(context.Context, int, int) error {
-			<-time.After(FetchTimeout / 2)
+			time.Sleep(FetchTimeout / 2)
 			return nil
 		}}, asked: []int{0}, fails: true},
 		"removed meanwhile": {link: slowLink{gone: true, fault: func(context.Context, int, int) error { return io.ErrUnexpectedEOF }}, asked: []int{0, 0}, fails: true},

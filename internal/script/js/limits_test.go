@@ -5,6 +5,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"synod/internal/lab/testkit"
 )
 
 const limitsModule = `
@@ -214,7 +216,9 @@ func TestReusedInterpreterHasCompileTimeForFurtherModules(t *testing.T) {
 func TestGovernanceCountsOnlyCPUTime(t *testing.T) {
 	s := newService(t, Wasm2Go)
 	const limit = 50 * time.Millisecond
-	waits := slowTx{s.tx, func() { <-time.NewTimer(limit + watchdogGrace + limit).C }}
+	waits := slowTx{s.tx, func() {
+		testkit.Elapse(limit+watchdogGrace+limit, "the call must outlast its limit without using the CPU")
+	}}
 	call := func(source string) error {
 		_, err := s.eng.CallGov(t.Context(), GovCall{Module: "c", Source: "export function f() { " + source + " }", Function: "f", Access: GovReadWrite, Tx: waits, Within: limit})
 		return err

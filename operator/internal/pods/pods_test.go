@@ -43,6 +43,7 @@ import (
 	"sigs.k8s.io/yaml"
 
 	"synod/internal/crypto/identity"
+	"synod/internal/lab/testkit"
 	"synod/internal/managed/backup"
 	"synod/internal/managed/model"
 	"synod/internal/managed/provision/driver"
@@ -639,9 +640,9 @@ func TestFurthestPicksTheLastSignature(t *testing.T) {
 func (b *bench) respond(responses map[string]string) {
 	go func() {
 		for name, response := range responses {
-			for b.Client.Get(b.t.Context(), client.ObjectKey{Namespace: "money", Name: name}, &corev1.Pod{}) != nil && b.t.Context().Err() == nil {
-				<-time.After(time.Millisecond)
-			}
+			testkit.Poll(time.Hour, time.Millisecond, func() bool {
+				return b.Client.Get(b.t.Context(), client.ObjectKey{Namespace: "money", Name: name}, &corev1.Pod{}) == nil || b.t.Context().Err() != nil
+			})
 			b.pod(name, ended(0, response))
 		}
 	}()

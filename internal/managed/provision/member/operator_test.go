@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"synod/client"
+	"synod/internal/lab/testkit"
 	"synod/internal/managed/backup"
 	"synod/internal/managed/provision/provisiontest"
 	"synod/internal/store/wholefile"
@@ -139,27 +140,13 @@ func TestHandOffWaitsForASignatureUntilItsTimeout(t *testing.T) {
 	}
 	done := make(chan error, 1)
 	go func() { done <- message(op.signer) }()
-	for {
-		found, err := filepath.Glob(filepath.Join(desk, "*.digest"))
-		if err != nil {
-			t.Fatal(err)
-		}
-		if len(found) == 1 {
-			digest, err := os.ReadFile(found[0])
-			if err != nil {
-				t.Fatal(err)
-			}
-			signature, err := key.Sign(rand.Reader, digest, nil)
-			if err != nil {
-				t.Fatal(err)
-			}
-			if err := wholefile.Write(strings.TrimSuffix(found[0], ".digest")+".signature", signature, 0o600); err != nil {
-				t.Fatal(err)
-			}
-			break
-		}
-		<-time.After(5 * time.Millisecond)
-	}
+	var found []string
+	testkit.Eventually(t, time.Minute, "a digest to sign", func() bool {
+		found = testkit.Must(filepath.Glob(filepath.Join(desk, "*.digest")))
+		return len(found) == 1
+	})
+	signature := testkit.Must(key.Sign(rand.Reader, testkit.Must(os.ReadFile(found[0])), nil))
+	testkit.NoError(t, wholefile.Write(strings.TrimSuffix(found[0], ".digest")+".signature", signature, 0o600))
 	if err := <-done; err != nil {
 		t.Error(err)
 	}

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"synod/client"
+	"synod/internal/lab/testkit"
 	"synod/internal/managed/model"
 	"synod/internal/managed/provision/driver"
 	"synod/internal/managed/provision/member"
@@ -152,7 +153,7 @@ func TestReadReplicaWithoutPrimaryGetsNoClients(t *testing.T) {
 func TestEmulatedNodeMayRespondSlowly(t *testing.T) {
 	t.Parallel()
 	address, service := provisiontest.NewNode(t, func(w http.ResponseWriter, _ *http.Request) {
-		<-time.After(2 * retryTimeout)
+		testkit.Elapse(2*retryTimeout, "the node must be slower than the short timeout")
 		_, _ = w.Write([]byte("{}"))
 	})
 	for _, emulated := range []bool{false, true} {

@@ -14,6 +14,7 @@ import (
 	"testing"
 	"time"
 
+	"synod/internal/lab/testkit"
 	"synod/internal/managed/provision/driver"
 	"synod/internal/managed/provision/release"
 	"synod/internal/store/wholefile"
@@ -91,25 +92,22 @@ func start(t *testing.T, d *Driver, s driver.NodeSpec) driver.Node {
 	return n
 }
 
-// look lists the nodes until one of the ordinal is as wanted.
+// await lists the nodes until one of the ordinal is as wanted.
 func await(t *testing.T, d *Driver, ordinal int, want func(driver.Node) bool) driver.Node {
 	t.Helper()
-	deadline := time.Now().Add(time.Minute)
-	for {
+	var found driver.Node
+	testkit.Retry(t, time.Minute, func() error {
 		nodes, err := d.Nodes(t.Context(), "net-1")
-		if err != nil {
-			t.Fatal(err)
-		}
+		testkit.NoError(t, err)
 		for _, n := range nodes {
 			if n.Ordinal == ordinal && want(n) {
-				return n
+				found = n
+				return nil
 			}
 		}
-		if time.Now().After(deadline) {
-			t.Fatalf("not as wanted: %+v", nodes)
-		}
-		<-time.After(5 * time.Millisecond)
-	}
+		return fmt.Errorf("not as wanted: %+v", nodes)
+	})
+	return found
 }
 
 func listens(n driver.Node) bool { return n.Alive && n.Address != "" }

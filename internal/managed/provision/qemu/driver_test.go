@@ -11,6 +11,7 @@ import (
 
 	"synod/internal/image/launch"
 	"synod/internal/image/vm"
+	"synod/internal/lab/testkit"
 	"synod/internal/managed/model"
 	"synod/internal/managed/provision/driver"
 	"synod/internal/managed/provision/process"
@@ -67,13 +68,13 @@ func (r *rig) start(script string) driver.Node {
 	succeed(r.t, os.WriteFile(filepath.Join(r.dir, "qemu"), []byte("#!/bin/sh\n"+script+"\n"), 0o700)) //nolint:gosec // a program
 	_, err := r.Start(r.t.Context(), r.spec)
 	succeed(r.t, err)
-	for deadline := time.Now().Add(time.Minute); time.Now().Before(deadline); <-time.After(5 * time.Millisecond) {
-		if all := r.nodes(); all[len(all)-1].Waiting == "" {
-			return all[len(all)-1]
-		}
-	}
-	r.t.Fatal("the machine has neither booted nor ended")
-	return driver.Node{}
+	var last driver.Node
+	testkit.Eventually(r.t, time.Minute, "the machine boots or ends", func() bool {
+		all := r.nodes()
+		last = all[len(all)-1]
+		return last.Waiting == ""
+	})
+	return last
 }
 
 func (r *rig) nodes() []driver.Node {
