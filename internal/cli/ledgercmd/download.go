@@ -1,6 +1,7 @@
 package ledgercmd
 
 import (
+	"bytes"
 	"context"
 	"crypto/sha256"
 	"encoding/base64"
@@ -22,6 +23,7 @@ import (
 	"synod/internal/cli/command"
 	"synod/internal/cli/pemfile"
 	"synod/internal/crypto/trusted"
+	"synod/internal/net/download"
 	"synod/internal/store/ledger"
 	"synod/internal/verify/ledgercheck"
 )
@@ -59,7 +61,7 @@ enabled_operator_features.`,
 			return err
 		}
 		defer done()
-		d := &download{client: cl, dir: a[0], next: synod.SeqNo(*from), part: partBytes}
+		d := &ledgerCopy{client: cl, dir: a[0], next: synod.SeqNo(*from), part: partBytes}
 		if err := d.run(ctx); err != nil {
 			return err
 		}
@@ -92,9 +94,9 @@ const (
 // chunkMax bounds a chunk that is fetched, in bytes: positions in it are 32 bits.
 const chunkMax = 8 << 30
 
-// download brings a directory up to date. Incomplete files are in a
+// ledgerCopy brings a directory up to date. Incomplete files are in a
 // subdirectory.
-type download struct {
+type ledgerCopy struct {
 	client  *client.Client
 	dir     string
 	next    synod.SeqNo // the entry to fetch
@@ -106,7 +108,10 @@ type download struct {
 
 const partsDir = ".download"
 
-func (d *download) run(ctx context.Context) error {
+// nameHeader has the name of the ledger file in a response.
+const nameHeader = "x-ms-ccf-ledger-chunk-name"
+
+func (d *ledgerCopy) run(ctx context.Context) error {
 	d.fetched = []string{}
 	parts := filepath.Join(d.dir, partsDir)
 	if err := os.MkdirAll(parts, 0o755); err != nil {
@@ -146,16 +151,16 @@ func (d *download) run(ctx context.Context) error {
 
 // chunk fetches the chunk that holds the next entry, part by part, each from any
 // node: committed chunks are the same on all.
-func (d *download) chunk(ctx context.Context) (ledger.Name, error) {
+func (d *ledgerCopy) chunk(ctx context.Context) (ledger.Name, error) {
 	path := "/node/ledger_chunk?since=" + strconv.FormatUint(uint64(d.next), 10)
 	head, err := d.client.Do(ctx, client.Request{Path: path, Header: http.Header{"Range": {"bytes=0-0"}, "Want-Repr-Digest": {"sha-256=10"}}})
 	if err != nil {
 		return ledger.Name{}, err
 	}
-	name, ok := ledger.ParseName(head.Header.Get("x-ms-ccf-ledger-chunk-name"))
+	name, ok := ledger.ParseName(head.Header.Get(nameHeader))
 	if !ok || !name.Committed || name.Recovery || name.Ignored || d.next < name.Start || d.next > name.End ||
 		d.next > d.first && name.Start != d.next {
-		return name, fmt.Errorf("the service offers %q", head.Header.Get("x-ms-ccf-ledger-chunk-name"))
+		return name, fmt.Errorf("the service offers %q", head.Header.Get(nameHeader))
 	}
 	length, _ := strings.CutPrefix(head.Header.Get("content-range"), "bytes 0-0/")
 	size, err := strconv.ParseInt(length, 10, 64)
@@ -190,7 +195,7 @@ func (d *download) chunk(ctx context.Context) (ledger.Name, error) {
 }
 
 // fill fetches what a file lacks.
-func (d *download) fill(ctx context.Context, f *os.File, path string, name ledger.Name, size int64) error {
+func (d *ledgerCopy) fill(ctx context.Context, f *os.File, path string, name ledger.Name, size int64) error {
 	info, err := f.Stat()
 	if err != nil {
 		return err
@@ -199,26 +204,28 @@ func (d *download) fill(ctx context.Context, f *os.File, path string, name ledge
 	if at > size {
 		at = 0
 	}
-	for at < size {
-		resp, err := d.client.Do(ctx, client.Request{Path: path, Header: http.Header{
-			"Range": {fmt.Sprintf("bytes=%d-%d", at, min(at+d.part, size)-1)},
-		}})
-		switch {
-		case errors.Is(err, context.DeadlineExceeded) && ctx.Err() == nil && d.part > partBytesMin:
-			d.part /= 8
-			continue
-		case err != nil:
-			return err
-		case resp.Status != http.StatusPartialContent || len(resp.Body) == 0 || resp.Header.Get("x-ms-ccf-ledger-chunk-name") != name.String() ||
-			resp.Header.Get("content-range") != fmt.Sprintf("bytes %d-%d/%d", at, at+int64(len(resp.Body))-1, size):
-			return fmt.Errorf("status %d, content-range %q of %s where bytes from %d on of %d were asked for",
-				resp.Status, resp.Header.Get("content-range"), resp.Header.Get("x-ms-ccf-ledger-chunk-name"), at, size)
+	get := func(ctx context.Context, at int64) (*http.Response, error) {
+		span := fmt.Sprintf("bytes=%d-%d", at, min(at+d.part, size)-1)
+		resp, err := d.client.Do(ctx, client.Request{Path: path, Header: http.Header{"Range": {span}}})
+		if err != nil {
+			return nil, err
 		}
-		if _, err := f.WriteAt(resp.Body, at); err != nil {
-			return err
+		return &http.Response{StatusCode: resp.Status, Header: resp.Header, ContentLength: int64(len(resp.Body)), Body: io.NopCloser(bytes.NewReader(resp.Body))}, nil
+	}
+	// The client retries other failures itself.
+	askForLess := func(err error, _ int) bool {
+		if !errors.Is(err, context.DeadlineExceeded) || ctx.Err() != nil || d.part <= partBytesMin {
+			return false
 		}
-		at += int64(len(resp.Body))
-		d.bytes += int64(len(resp.Body))
+		d.part /= 8
+		return true
+	}
+	rest := download.NewReader(ctx, download.File{Get: get, Retry: askForLess, Size: size, Version: name.String(), VersionHeader: nameHeader}, at)
+	defer func() { _ = rest.Close() }()
+	n, err := io.Copy(io.NewOffsetWriter(f, at), rest)
+	d.bytes += n
+	if err != nil {
+		return err
 	}
 	if err := f.Sync(); err != nil {
 		return &unsynced{err}
@@ -261,7 +268,7 @@ func checkChunk(f *os.File, name ledger.Name, size int64, digest string) error {
 }
 
 // verify verifies the directory, from whichever entry it begins with.
-func (d *download) verify(ctx context.Context, cert []byte) (*ledgercheck.Report, error) {
+func (d *ledgerCopy) verify(ctx context.Context, cert []byte) (*ledgercheck.Report, error) {
 	keys, err := trusted.ParseList(cert)
 	if err != nil {
 		return nil, err

@@ -31,7 +31,7 @@ func TestDownloadAsksForLessOnASlowLink(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer cl.Close()
-	d := &download{client: cl, part: partBytes}
+	d := &ledgerCopy{client: cl, part: partBytes}
 	if err := errors.Join(d.fill(t.Context(), f, "/", name, size), f.Close()); err != nil || d.bytes != size {
 		t.Errorf("got %d bytes and %v, want %d", d.bytes, err, size)
 	}

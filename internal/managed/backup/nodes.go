@@ -13,7 +13,6 @@ import (
 	"net/http"
 	"net/url"
 	"os"
-	"strconv"
 	"strings"
 	"time"
 
@@ -21,6 +20,7 @@ import (
 	"synod/internal/base/progress"
 	"synod/internal/base/redact"
 	"synod/internal/crypto/identity"
+	"synod/internal/net/download"
 	"synod/internal/net/transport"
 	"synod/internal/node/nodewire"
 	"synod/internal/store/ledger"
@@ -92,9 +92,6 @@ func (s *Nodes) Close() { s.web.CloseIdleConnections() }
 
 // errAbsent means that a node does not have a file.
 var errAbsent = errors.New("file not found")
-
-// errSilent means that a node has not begun to respond.
-var errSilent = errors.New("timeout awaiting the response")
 
 // ErrNoNode means that no running node of a network is known.
 var ErrNoNode = errors.New("no node of the network responds")
@@ -242,7 +239,7 @@ func (s *Nodes) Snapshot(ctx context.Context) (found *SourceFile, err error) {
 		case resp.StatusCode == http.StatusPermanentRedirect, resp.StatusCode == http.StatusTemporaryRedirect, resp.StatusCode == http.StatusNotFound:
 			return false, nil // another node has it, or there is none
 		default:
-			return false, refusalOf(resp)
+			return false, download.Refusal(resp)
 		}
 		head, err := s.get(ctx, http.MethodHead, address, path+"/"+name, nil)
 		if err != nil {
@@ -311,64 +308,41 @@ func (t *transfer) run(ctx context.Context) error {
 
 // from copies the missing part of the file from one node, and checks the digest of the whole.
 func (t *transfer) from(ctx context.Context, address string) error {
-	header := http.Header{"Want-Repr-Digest": {"sha-256=10"}}
-	if t.at > 0 {
-		header.Set("Range", fmt.Sprintf("bytes=%d-", t.at))
+	get := func(ctx context.Context, at int64) (*http.Response, error) {
+		header := http.Header{"Want-Repr-Digest": {"sha-256=10"}}
+		if at > 0 {
+			header.Set("Range", fmt.Sprintf("bytes=%d-", at))
+		}
+		resp, err := t.nodes.get(ctx, http.MethodGet, address, t.path, header)
+		if err == nil && resp.StatusCode == http.StatusNotFound {
+			return nil, errors.Join(errAbsent, resp.Body.Close())
+		}
+		return resp, err
 	}
-	ctx, cancel := context.WithCancel(ctx)
-	defer cancel()
-	waiting := time.AfterFunc(nodeResponseMax+time.Duration(t.size/nodeReadMin)*time.Second, cancel)
-	resp, err := t.nodes.get(ctx, http.MethodGet, address, t.path, header)
-	if !waiting.Stop() && err != nil {
-		return errSilent
+	file := download.NewReader(ctx, download.File{
+		Get: get, Size: t.size, Version: t.digest, VersionHeader: "repr-digest",
+		Wait: nodeResponseMax + time.Duration(t.size/nodeReadMin)*time.Second, Stall: t.nodes.stall,
+	}, t.at)
+	defer func() { _ = file.Close() }()
+	n, err := io.Copy(io.MultiWriter(io.NewOffsetWriter(t.to, t.at), t.received), file)
+	t.at += n
+	t.digest = file.Version
+	if errors.As(err, new(download.MismatchError)) {
+		t.at, t.digest = 0, "" // the part may come from a damaged file
+		return fmt.Errorf("the file differs from that of another node: %w", err)
 	}
 	if err != nil {
-		return err
-	}
-	defer resp.Body.Close()
-	digest := resp.Header.Get("repr-digest")
-	switch {
-	case resp.StatusCode == http.StatusNotFound:
-		return errAbsent
-	case resp.StatusCode != http.StatusOK && resp.StatusCode != http.StatusPartialContent:
-		return refusalOf(resp)
-	case resp.ContentLength != t.size-t.at || t.digest != "" && digest != t.digest:
-		t.at, t.digest = 0, "" // the part may come from a damaged file
-		return fmt.Errorf("the file differs from that of another node: %d bytes, digest %.100q", resp.ContentLength, digest)
-	}
-	t.digest = digest
-	n, err := io.Copy(io.MultiWriter(io.NewOffsetWriter(t.to, t.at), t.received), &stallReader{r: resp.Body, most: t.nodes.stall, cancel: cancel})
-	if t.at += n; err != nil {
 		return err
 	}
 	h := sha256.New()
 	if _, err := io.Copy(h, &contextReader{ctx, io.NewSectionReader(t.to, 0, t.size)}); err != nil {
 		return err
 	}
-	if got := "sha-256=:" + base64.StdEncoding.EncodeToString(h.Sum(nil)) + ":"; got != digest {
+	if got := "sha-256=:" + base64.StdEncoding.EncodeToString(h.Sum(nil)) + ":"; got != file.Version {
 		t.at, t.digest = 0, ""
-		return fmt.Errorf("the digest is %s; the node announced %.100q", got, digest)
+		return fmt.Errorf("the digest is %s; the node announced %.100q", got, file.Version)
 	}
 	return nil
-}
-
-// stallReader ends a download that receives no data for a time, or too little.
-type stallReader struct {
-	r      io.Reader
-	most   time.Duration
-	cancel context.CancelFunc
-	pace   progress.Pace
-}
-
-// Read implements io.Reader.
-func (s *stallReader) Read(p []byte) (int, error) {
-	watch := time.AfterFunc(s.most, s.cancel)
-	defer watch.Stop()
-	n, err := s.r.Read(p)
-	if err == nil {
-		err = s.pace.Add(int64(n))
-	}
-	return n, err
 }
 
 func (s *Nodes) get(ctx context.Context, method, address, path string, header http.Header) (*http.Response, error) {
@@ -384,11 +358,4 @@ func (s *Nodes) get(ctx context.Context, method, address, path string, header ht
 		return nil, wrapped.Err // the caller names the address
 	}
 	return resp, err
-}
-
-// refusalOf returns the error for a response without the requested data.
-func refusalOf(resp *http.Response) error {
-	const shownMax = 300 // bytes
-	text, _ := io.ReadAll(io.LimitReader(resp.Body, shownMax))
-	return errors.New("status " + strconv.Itoa(resp.StatusCode) + ": " + strings.ToValidUTF8(string(text), ""))
 }

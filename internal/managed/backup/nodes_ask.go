@@ -5,7 +5,8 @@ import (
 	"fmt"
 	"io"
 	"net/http"
-	"time"
+
+	"synod/internal/net/download"
 )
 
 // askedMax bounds the response to Ask, in bytes.
@@ -18,22 +19,16 @@ func (s *Nodes) Ask(ctx context.Context, address, path string) ([]byte, error) {
 
 // read returns a response of at most limit bytes. It takes as long as they arrive.
 func (s *Nodes) read(ctx context.Context, address, path string, limit int64) ([]byte, error) {
-	ctx, cancel := context.WithCancel(ctx)
-	defer cancel()
-	waiting := time.AfterFunc(s.stall, cancel)
-	resp, err := s.get(ctx, http.MethodGet, address, path, nil)
-	if !waiting.Stop() && err != nil {
-		return nil, errSilent
+	get := func(ctx context.Context, _ int64) (*http.Response, error) {
+		resp, err := s.get(ctx, http.MethodGet, address, path, nil)
+		if err == nil && resp.StatusCode != http.StatusOK {
+			return nil, download.Refusal(resp)
+		}
+		return resp, err
 	}
-	if err != nil {
-		return nil, err
-	}
-	defer resp.Body.Close()
-	resp.Body = io.NopCloser(&stallReader{r: resp.Body, most: s.stall, cancel: cancel})
-	if resp.StatusCode != http.StatusOK {
-		return nil, refusalOf(resp)
-	}
-	body, err := io.ReadAll(io.LimitReader(resp.Body, limit+1))
+	response := download.NewReader(ctx, download.File{Get: get, Wait: s.stall, Stall: s.stall}, 0)
+	defer func() { _ = response.Close() }()
+	body, err := io.ReadAll(io.LimitReader(response, limit+1))
 	if int64(len(body)) > limit {
 		return nil, fmt.Errorf("the response has more than %d bytes", limit)
 	}

@@ -7,6 +7,7 @@ import (
 	"path"
 
 	"synod"
+	"synod/internal/net/download"
 	"synod/internal/store/ledger"
 )
 
@@ -47,7 +48,7 @@ func (s prefixed) prefix(ctx context.Context, address string, start synod.SeqNo)
 	}
 	defer resp.Body.Close()
 	if resp.StatusCode >= http.StatusBadRequest && resp.StatusCode != http.StatusNotFound {
-		return nil, refusalOf(resp)
+		return nil, download.Refusal(resp)
 	}
 	// Only the name counts: the node's published address may be for other clients.
 	name, ok := ledger.ParsePrefixName(path.Base(resp.Header.Get("location")))

@@ -120,8 +120,8 @@ func (s *s3Store) Get(ctx context.Context, key string) (io.ReadCloser, error) {
 	if err != nil {
 		return nil, err
 	}
-	o := &s3Object{ctx: ctx, store: s, key: key, version: version}
-	if err := again(ctx, o.open); err != nil {
+	o := s.object(ctx, key, version)
+	if err := again(ctx, o.Open); err != nil {
 		return nil, s.explain(key, err)
 	}
 	return o, nil

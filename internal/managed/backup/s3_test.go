@@ -203,7 +203,8 @@ func TestS3ResumesAStalledDownload(t *testing.T) {
 		}
 	})
 	store(t, st, "a", want)
-	o := &s3Object{ctx: t.Context(), store: st, key: "a", stall: 500 * time.Millisecond}
+	o := st.object(t.Context(), "a", "")
+	o.Stall = 500 * time.Millisecond
 	defer o.Close()
 	if got, err := io.ReadAll(o); err != nil || !bytes.Equal(got, want) {
 		t.Errorf("%d bytes of %d, %v", len(got), len(want), err)

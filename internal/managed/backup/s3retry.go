@@ -1,18 +1,19 @@
 package backup
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"io"
+	"net/http"
 	"net/url"
+	"strings"
 	"time"
 
 	"github.com/minio/minio-go/v7"
 
 	"synod/internal/base/ctxtime"
-	"synod/internal/base/progress"
+	"synod/internal/net/download"
 )
 
 const (
@@ -54,92 +55,49 @@ func rest(ctx context.Context, try int) bool {
 // s3Object is an object that is being read. If the connection breaks off or stalls, the download
 // resumes on another one.
 type s3Object struct {
-	ctx     context.Context // of the whole download
-	store   *s3Store
-	key     string
-	version string        // "" for the current one
-	stall   time.Duration // 0 for stallMax
-
-	body   io.ReadCloser // nil between two connections
-	cancel context.CancelFunc
-	etag   string
-	at     int64 // bytes read
-	failed int   // consecutive connections without data
-	pace   progress.Pace
+	*download.Reader
+	ctx       context.Context // of the whole download
+	store     *s3Store
+	key       string
+	versionID string // "" for the current one
 }
 
-// open requests the bytes that have not been read yet.
-func (o *s3Object) open() error {
-	ctx, cancel := context.WithCancel(o.ctx)
-	opts := minio.GetObjectOptions{VersionID: o.version}
-	if o.at > 0 {
-		opts.Set("Range", fmt.Sprintf("bytes=%d-", o.at))
-		if o.etag != "" {
-			opts.Set("If-Match", `"`+o.etag+`"`)
+func (s *s3Store) object(ctx context.Context, key, versionID string) *s3Object {
+	o := &s3Object{ctx: ctx, store: s, key: key, versionID: versionID}
+	o.Reader = download.NewReader(ctx, download.File{
+		Get: o.get, Stall: stallMax, VersionHeader: "ETag",
+		Retry: func(err error, failures int) bool { return failures < triesMax && passes(err) && rest(ctx, failures) },
+	}, 0)
+	return o
+}
+
+// get requests the object from a byte on.
+func (o *s3Object) get(ctx context.Context, at int64) (*http.Response, error) {
+	opts := minio.GetObjectOptions{VersionID: o.versionID}
+	if at > 0 {
+		opts.Set("Range", fmt.Sprintf("bytes=%d-", at))
+		if etag := strings.Trim(o.Version, `"`); etag != "" {
+			opts.Set("If-Match", `"`+etag+`"`)
 		}
 	}
 	core := minio.Core{Client: o.store.client}
 	body, info, header, err := core.GetObject(ctx, o.store.cfg.Bucket, o.store.key(o.key), opts)
 	if err != nil {
-		cancel()
-		return err
+		return nil, err
 	}
-	o.body, o.cancel, o.etag = body, cancel, info.ETag
-	if o.at > 0 && header.Get("Content-Range") == "" { // the store ignored Range and sends the whole object
-		if _, err := io.CopyN(io.Discard, body, o.at); err != nil {
-			o.drop()
-			return err
-		}
+	// The S3 client hides the status. Some stores ignore Range, and send the whole object.
+	status := http.StatusOK
+	if at > 0 && header.Get("Content-Range") != "" {
+		status = http.StatusPartialContent
 	}
-	return nil
-}
-
-func (o *s3Object) drop() {
-	if o.body != nil {
-		o.cancel()
-		o.body.Close()
-		o.body = nil
-	}
+	return &http.Response{StatusCode: status, Header: header, ContentLength: info.Size, Body: body}, nil
 }
 
 // Read implements io.Reader.
 func (o *s3Object) Read(p []byte) (int, error) {
-	if len(p) == 0 {
-		return 0, nil
-	}
-	for {
-		n, err := o.read(p)
-		o.at += int64(n)
-		if n > 0 {
-			o.failed = 0
-			if err := o.pace.Add(int64(n)); err != nil {
-				return n, o.store.explain(o.key, err)
-			}
-		}
-		if err == nil || errors.Is(err, io.EOF) && o.body != nil { // without a body, the connection ended before the response's header was complete
-			return n, err
-		}
-		o.drop()
-		if n > 0 {
-			return n, nil
-		}
-		if o.failed++; o.failed >= triesMax || !passes(err) || !rest(o.ctx, o.failed) {
-			return 0, o.store.explain(o.key, errors.Join(err, o.ctx.Err()))
-		}
-	}
-}
-
-func (o *s3Object) read(p []byte) (int, error) {
-	if o.body == nil {
-		if err := o.open(); err != nil {
-			return 0, err
-		}
-	}
-	stall := cmp.Or(o.stall, stallMax)
-	watch := time.AfterFunc(stall, o.cancel)
-	n, err := o.body.Read(p)
-	if !watch.Stop() && err != nil && o.ctx.Err() == nil {
-		err = fmt.Errorf("no data received for %v", stall)
+	n, err := o.Reader.Read(p)
+	if err != nil && err != io.EOF { //nolint:errorlint // only this very value is the end of the object
+		err = o.store.explain(o.key, err)
 	}
 	return n, err
 }
@@ -147,15 +105,9 @@ func (o *s3Object) read(p []byte) (int, error) {
 // Seek implements io.Seeker, for positions from the start.
 func (o *s3Object) Seek(offset int64, whence int) (int64, error) {
 	if whence != io.SeekStart || offset < 0 {
-		return o.at, errors.ErrUnsupported
+		return 0, errors.ErrUnsupported
 	}
-	o.drop()
-	o.at = offset
-	return offset, nil
-}
-
-// Close implements io.Closer.
-func (o *s3Object) Close() error {
-	o.drop()
-	return nil
+	err := o.Close()
+	o.Reader = download.NewReader(o.ctx, o.File, offset)
+	return offset, err
 }

@@ -21,13 +21,16 @@ type slowSender int64
 
 func (rate slowSender) RoundTrip(r *http.Request) (*http.Response, error) {
 	var at int64
+	status, header := http.StatusOK, http.Header{"Last-Modified": {time.Now().UTC().Format(http.TimeFormat)}}
 	if span := r.Header.Get("Range"); span != "" {
 		if _, err := fmt.Sscanf(span, "bytes=%d-", &at); err != nil {
 			return nil, err
 		}
+		status = http.StatusPartialContent
+		header.Set("Content-Range", fmt.Sprintf("bytes %d-%d/%d", at, slowBytes-1, slowBytes))
 	}
 	return &http.Response{
-		StatusCode: http.StatusOK, ContentLength: slowBytes - at, Header: http.Header{"Last-Modified": {time.Now().UTC().Format(http.TimeFormat)}},
+		StatusCode: status, ContentLength: slowBytes - at, Header: header,
 		Body: io.NopCloser(io.LimitReader(slowBody{r.Context(), int(rate)}, slowBytes-at)),
 	}, nil
 }
