@@ -193,7 +193,7 @@ func (p *commandPage) options(c *cobra.Command) {
 		p.flags(c, own)
 	}
 	if ofCCF != nil {
-		p.b.WriteString("\nFurther [options of CCF's sandbox.sh](../develop/javascript.md#scripts-for-ccfs-sandbox): " + strings.Join(ofCCF, ", ") + ".\n")
+		p.b.WriteString("\nFurther [options of CCF's sandbox.sh](javascript.md#scripts-for-ccfs-sandbox): " + strings.Join(ofCCF, ", ") + ".\n")
 	}
 	var links []string
 	for _, group := range sharedFlags {

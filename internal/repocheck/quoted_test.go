@@ -74,7 +74,7 @@ func TestCodeInDocsMatchesTheExamples(t *testing.T) {
 // TestInstallCommandsNameARelease has the commands that install Synod name a version that users can have: the newest
 // release, or the version of this build, which a release writes there.
 func TestInstallCommandsNameARelease(t *testing.T) {
-	named := regexp.MustCompile(`(synod(?:-node|\.git)?[-_:@]v?)[0-9]+\.[0-9]+\.[0-9]+`)
+	named := regexp.MustCompile(`(synod(?:-node|\.git)?[-_:@]v?|VERSION=)[0-9]+\.[0-9]+\.[0-9]+`)
 	newest := promises.Releases[len(promises.Releases)-1]
 	for _, page := range []string{"docs/develop/go.md", "docs/start/install.md"} {
 		old := readText(t, page)

@@ -23,7 +23,7 @@ func newConstitutionLint(env *command.Env) *cobra.Command {
 		Short: "Analyse a constitution: required votes for each action, and faults",
 		Long: `Runs a constitution on this machine, without a service, for example consortia.
 Shows how many votes each action needs and who can pass it alone, and reports
-dangerous or broken rules. See docs/govern/constitutions.md for each finding.
+dangerous or broken rules. See docs/reference/constitutions.md for each finding.
 
 FILE... are its parts in the order of a node's constitution_files. DIR is a
 directory with actions.js, validate.js, resolve.js and apply.js; other files there

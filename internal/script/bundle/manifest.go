@@ -147,7 +147,7 @@ func checkProperties(p properties, where string, fault func(where, text, hint st
 	return e
 }
 
-// checkFeed looks at what makes an endpoint a change feed: see docs/develop/history.md.
+// checkFeed looks at what makes an endpoint a change feed: see docs/develop/feeds.md.
 func checkFeed(openapi json.RawMessage, where string, fault func(where, text, hint string)) {
 	var has struct {
 		Feed json.RawMessage `json:"x-synod-feed"`

@@ -3,7 +3,8 @@ import { movedTo } from './moved-docs'
 
 test('old addresses of the documentation lead to the present page and section', () => {
   expect(movedTo('backups', '')).toBe('/docs/operate/backup')
-  expect(movedTo('feeds', '')).toBe('/docs/develop/history#change-feeds')
+  expect(movedTo('feeds', '')).toBe('/docs/develop/feeds')
+  expect(movedTo('platforms', '')).toBe('/docs/start/install#macos-and-windows')
   expect(movedTo('sealed-resume', '#prepare')).toBe('/docs/operate/sealed-resume#prepare')
   expect(movedTo('formats/ledger', '')).toBe('/docs/reference/formats/ledger')
   expect(movedTo('advisories/key-custody', '')).toBe('/docs/security/advisories/key-custody')

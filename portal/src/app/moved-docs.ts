@@ -17,7 +17,7 @@ const pages = new Map([
   ['example-four-eyes', 'docs/develop/example-four-eyes.md'],
   ['example-registry', 'docs/develop/example-registry.md'],
   ['example-shared-risk', 'docs/develop/example-shared-risk.md'],
-  ['feeds', 'docs/develop/history.md#change-feeds'],
+  ['feeds', 'docs/develop/feeds.md'],
   ['files', 'docs/reference/files.md'],
   ['fips', 'docs/security/fips.md'],
   ['history', 'docs/develop/history.md'],
