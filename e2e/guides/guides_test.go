@@ -1,0 +1,143 @@
+//go:build e2e
+
+package guides
+
+import (
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+
+	"synod/e2e/harness"
+	"synod/internal/lab/testkit"
+)
+
+// baseTools are on every Linux machine, so a page need not ask for them.
+var baseTools = []string{"cat", "cp", "cut", "date", "grep", "head", "sed", "sleep", "tee"}
+
+// step is a block of commands, and the output that the page shows for it, if any.
+type step struct{ commands, shown string }
+
+func TestGuidesPrintWhatTheyShow(t *testing.T) {
+	for _, guide := range []struct {
+		page    string
+		needs   []string // the programs that the page asks for, besides Synod
+		network string   // the managed network that it creates, if any
+	}{
+		{page: "docs/start/first-application.md", needs: []string{"curl"}},
+		{page: "docs/start/tutorial.md", needs: []string{"curl"}, network: "notes"},
+		{page: "docs/govern/vote.md"},
+		{page: "docs/govern/audit.md"},
+		{page: "docs/ledger/start.md", needs: []string{"curl", "openssl"}, network: "audit"},
+	} {
+		t.Run(filepath.Base(guide.page), func(t *testing.T) {
+			page := harness.ReadText(t, testkit.Repo(guide.page))
+			introduction, _, _ := strings.Cut(page, "\n## ")
+			for _, program := range guide.needs {
+				if !strings.Contains(introduction, program) {
+					t.Errorf("the page's introduction does not ask for %s", program)
+				}
+			}
+			var steps []step
+			blocks := regexp.MustCompile("(?s)```sh\n(.*?)```\n(?:\n```text\n(.*?)```)?")
+			for _, match := range blocks.FindAllStringSubmatch(page, -1) {
+				steps = append(steps, step{commands: match[1], shown: match[2]})
+			}
+			follow(t, steps, guide.needs, guide.network)
+		})
+	}
+}
+
+// TestReadmePrintsWhatItShows follows the transcript under "Try it", and the instructions around it.
+func TestReadmePrintsWhatItShows(t *testing.T) {
+	transcript := strings.Join(harness.CodeBlocks(harness.ReadText(t, testkit.Repo("README.md")), "console"), "")
+	var steps []step
+	for _, part := range strings.Split("\n"+transcript, "\n$ ")[1:] {
+		command, shown, _ := strings.Cut(part, "\n")
+		switch {
+		case strings.HasPrefix(command, "synod server"): // the default port may be taken on this machine
+			command = strings.Replace(command, "server", "server --listen 127.0.0.1:0", 1)
+		case strings.HasPrefix(command, "synod network up"): // the reader pastes the line with export
+			command += ` | tee up.txt; eval "$(grep '^  export ' up.txt)"`
+		case strings.HasPrefix(shown, "synod: "): // an error
+			command = "if " + command + "; then exit 1; fi"
+		}
+		steps = append(steps, step{commands: command + "\n", shown: shown})
+	}
+	follow(t, append(steps, step{commands: "synod network delete audit --yes\nkill %1\n"}), nil, "audit")
+}
+
+// follow runs the steps in one shell, whose PATH has only Synod, baseTools and needs.
+func follow(t *testing.T, steps []step, needs []string, network string) {
+	t.Helper()
+	if !slices.ContainsFunc(steps, func(s step) bool { return s.shown != "" }) {
+		t.Fatal("the page shows no command with its output")
+	}
+	tools := t.TempDir()
+	for _, name := range slices.Concat(baseTools, needs) {
+		path, err := exec.LookPath(name)
+		testkit.NoError(t, err)
+		testkit.NoError(t, os.Symlink(path, filepath.Join(tools, name)))
+	}
+	blocks := []string{"exec 2>&1\nset -o pipefail\nexport PATH=" + testkit.Repo("bin") + ":" + tools + " XDG_STATE_HOME=" + t.TempDir() + "\n"}
+	if network != "" {
+		// Nodes outlive their server, so a failure must delete the network too.
+		blocks = append(blocks, "trap '[ $? = 0 ] || synod network delete "+network+" --yes || true; kill $(jobs -p) 2>/dev/null || true; wait' EXIT\n")
+	}
+	const separator = "==next-step=="
+	for _, s := range steps {
+		blocks = append(blocks, "echo "+separator+"\n"+s.commands)
+	}
+	_, out := harness.RunBlocks(t, blocks)
+	printed := strings.Split(out, separator)[1:]
+	if len(printed) != len(steps) {
+		t.Fatalf("%d steps have run, want %d", len(printed), len(steps))
+	}
+	for i, s := range steps {
+		if line := missingLine(s.shown, printed[i]); line != "" {
+			t.Errorf("%sdoes not print %q at its place:%s", s.commands, line, printed[i])
+		}
+	}
+}
+
+// varying matches what differs between runs: times, addresses, IDs in hex, and transaction IDs.
+var varying = regexp.MustCompile(`\d{4}-\d\d-\d\dT[\d:]+Z|127\.0\.0\.1:\d+|\b[0-9a-f]{8,}\b|\b\d+\.\d+\b`)
+
+// missingLine returns the first shown line that was not printed after those before it, or "". In a shown
+// line, "…" stands for any text, and the widths of columns do not count.
+func missingLine(shown, printed string) string {
+	normalize := func(line string) string {
+		return varying.ReplaceAllString(strings.Join(strings.Fields(line), " "), "#")
+	}
+	rest := strings.Split(printed, "\n")
+	for line := range strings.Lines(shown) {
+		want := normalize(line)
+		if want == "…" {
+			continue
+		}
+		pattern := regexp.MustCompile("^" + strings.ReplaceAll(regexp.QuoteMeta(want), "…", ".*") + "$")
+		at := slices.IndexFunc(rest, func(got string) bool { return pattern.MatchString(normalize(got)) })
+		if at < 0 {
+			return line
+		}
+		rest = rest[at+1:]
+	}
+	return ""
+}
+
+func TestOtherOutputIsNoticed(t *testing.T) {
+	const shown = "verified: entry 2.15 of 0b46a56c…\n…\nexit code 3\n"
+	for printed, want := range map[string]bool{
+		"verified:  entry 4.7 of c9e2fe78ba7c\nmore\nexit code 3\n": true,
+		"NOT verified: entry 2.15 of 0b46a56c\nexit code 3\n":       false,
+		"verified: entry 2.15 of 0b46a56c\nexit code 0\n":           false,
+		"exit code 3\nverified: entry 2.15 of 0b46a56c\n":           false,
+	} {
+		if got := missingLine(shown, printed) == ""; got != want {
+			t.Errorf("%q matches: %t, want %t", printed, got, want)
+		}
+	}
+}
