@@ -80,7 +80,7 @@ func TestBadSnapshotDownloadIsDiscarded(t *testing.T) {
 		"more than it says":  {func(w http.ResponseWriter, _ *http.Request) { serve(w, name, "0-10/10", real[:20]) }, "does not match a body of 20 bytes", 3},
 		"the same part again": {func(w http.ResponseWriter, _ *http.Request) {
 			serve(w, name, fmt.Sprintf("0-10/%d", len(real)), real[:10])
-		}, "does not serve the snapshot from byte 10", 6},
+		}, "begins at byte 0, not at the requested byte 10", 6},
 	} {
 		t.Run(caseName, func(t *testing.T) {
 			fake := s.respondsTo(t, "fake.pem", func(w http.ResponseWriter, r *http.Request) {

@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"synod"
+	"synod/internal/net/download"
 	"synod/internal/net/transport"
 	"synod/internal/node/join"
 	"synod/internal/store/ledger"
@@ -30,8 +31,6 @@ const (
 	chunkFileMax = 8 << 30
 	// chunkDialTimeout is the time limit for a connection to another node.
 	chunkDialTimeout = 5 * time.Second
-	// chunkRefusalMax is the number of bytes that are read of a response without a file.
-	chunkRefusalMax = 300
 )
 
 var (
@@ -90,46 +89,31 @@ func (c chunkClient) find(ctx context.Context, address string, seqno synod.SeqNo
 // fill fetches a file from the byte have on, part by part, and returns the size of the whole file.
 // got is called after each part with its size and the number of bytes that are still missing.
 func (c chunkClient) fill(ctx context.Context, address string, name ledger.Name, to io.WriterAt, have int64, got func(bytes, left int64) error) (int64, error) {
-	size := int64(-1)
-	for at := max(have-1, 0); at != size; { // the last byte again, because the response has the size
-		n, total, err := c.part(ctx, address, name, to, at)
-		if err != nil {
+	get := func(ctx context.Context, at int64) (*http.Response, error) {
+		resp, err := c.get(ctx, address, "/node/ledger_chunk/"+name.String(), fmt.Sprintf("bytes=%d-%d", at, at+chunkPart-1))
+		if err == nil && resp.StatusCode != http.StatusPartialContent {
+			return nil, refusalOf(resp)
+		}
+		return resp, err
+	}
+	at := max(have-1, 0) // the last byte again, because the response has the size
+	file := download.NewReader(ctx, download.File{Get: get, SizeMax: chunkFileMax, LimitName: "the format of ledger files"}, at)
+	defer func() { _ = file.Close() }()
+	for {
+		n, err := io.Copy(io.NewOffsetWriter(to, at), io.LimitReader(file, chunkPart))
+		switch {
+		case errors.As(err, new(download.MismatchError)):
+			return 0, fmt.Errorf("%w: %w", errWrongChunk, err)
+		case err != nil:
+			return 0, err
+		case n == 0:
+			return file.Size, nil
+		}
+		at += n
+		if err := got(n, file.Size-at); err != nil {
 			return 0, err
 		}
-		if size >= 0 && total != size || have > total {
-			return 0, fmt.Errorf("%w: the size of %s changes to %d bytes", errWrongChunk, name, total)
-		}
-		size, at = total, at+n
-		if err := got(n, size-at); err != nil {
-			return 0, err
-		}
 	}
-	return size, nil
-}
-
-// part fetches one part of a file. It returns the sizes of the part and of the file.
-func (c chunkClient) part(ctx context.Context, address string, name ledger.Name, to io.WriterAt, at int64) (n, size int64, err error) {
-	resp, err := c.get(ctx, address, "/node/ledger_chunk/"+name.String(), fmt.Sprintf("bytes=%d-%d", at, at+chunkPart-1))
-	if err != nil {
-		return 0, 0, err
-	}
-	defer resp.Body.Close()
-	if resp.StatusCode != http.StatusPartialContent {
-		return 0, 0, refusalOf(resp)
-	}
-	var first, last int64
-	span := resp.Header.Get("content-range")
-	if _, err := fmt.Sscanf(span, "bytes %d-%d/%d", &first, &last, &size); err != nil || first != at || last < first || last-first >= chunkPart || last >= size || size > chunkFileMax {
-		return 0, 0, fmt.Errorf("%w: content-range %.100q in the response to bytes %d to %d", errWrongChunk, span, at, at+chunkPart-1)
-	}
-	n = last - first + 1
-	if _, err := io.CopyN(io.NewOffsetWriter(to, at), resp.Body, n); err != nil {
-		return 0, 0, fmt.Errorf("fetch %s: %w", name, err)
-	}
-	if more, _ := io.ReadFull(resp.Body, make([]byte, 1)); more > 0 {
-		return 0, 0, fmt.Errorf("%w: the response is longer than its content-range %q", errWrongChunk, span)
-	}
-	return n, size, nil
 }
 
 func (c chunkClient) get(ctx context.Context, address, path, span string) (*http.Response, error) {
@@ -143,8 +127,9 @@ func (c chunkClient) get(ctx context.Context, address, path, span string) (*http
 	return c.Do(req)
 }
 
-// refusalOf returns the error for a response without a file.
+// refusalOf closes a response without a file, and returns its error.
 func refusalOf(resp *http.Response) error {
+	refusal := download.Refusal(resp)
 	switch resp.StatusCode {
 	case http.StatusUnauthorized, http.StatusForbidden:
 		return errChunkRefused
@@ -153,6 +138,5 @@ func refusalOf(resp *http.Response) error {
 	case http.StatusBadRequest, http.StatusRequestedRangeNotSatisfiable:
 		return fmt.Errorf("%w: the node has fewer bytes of it", errWrongChunk)
 	}
-	text, _ := io.ReadAll(io.LimitReader(resp.Body, chunkRefusalMax))
-	return fmt.Errorf("status %d: %s", resp.StatusCode, text)
+	return refusal
 }
