@@ -13,11 +13,14 @@ import (
 	"testing"
 
 	"github.com/evanw/esbuild/pkg/api"
+
+	"synod/e2e/harness"
+	"synod/internal/lab/testkit"
 )
 
 // TestBrowserOnAnotherOrigin runs the packed TypeScript client in Chromium. browser.mjs has the steps.
 func TestBrowserOnAnotherOrigin(t *testing.T) {
-	must(t, ".", repo(t, "tools", "browser"))
+	harness.RequireBrowser(t)
 	site := http.FileServer(http.Dir(bundleForBrowser(t)))
 	listed, other := httptest.NewServer(site), httptest.NewServer(site)
 	defer listed.Close()
@@ -25,7 +28,7 @@ func TestBrowserOnAnotherOrigin(t *testing.T) {
 	s := startService(t, counterApp(t, object{"cors": object{"origins": []string{listed.URL}}}), 1)
 	block, _ := pem.Decode(readFile(t, s.ServiceCert))
 	certificate, err := x509.ParseCertificate(block.Bytes)
-	check(t, err)
+	testkit.NoError(t, err)
 	settings, err := json.Marshal(object{
 		"url": s.URL, "listed": listed.URL, "other": other.URL, "token": token(t, "alice"),
 		"policy": string(readFile(t, policyFor(t, s))), "serviceKey": certificate.RawSubjectPublicKeyInfo,
@@ -33,8 +36,8 @@ func TestBrowserOnAnotherOrigin(t *testing.T) {
 			"certificate": string(readFile(t, s.Users[0]+"_cert.pem")), "key": string(readFile(t, s.Users[0]+"_privk.pem")),
 		},
 	})
-	check(t, err)
-	must(t, ".", "node", "browser.mjs", writeJSON(t, filepath.Join(t.TempDir(), "settings.json"), json.RawMessage(settings)))
+	testkit.NoError(t, err)
+	harness.In(".").Run(t, "node", "browser.mjs", harness.WriteJSON(t, filepath.Join(t.TempDir(), "settings.json"), json.RawMessage(settings)))
 }
 
 // bundleForBrowser returns a directory with a page, the installed package as one script, and its verifier.
@@ -49,8 +52,8 @@ func bundleForBrowser(t *testing.T) string {
 		t.Fatal(built.Errors)
 	}
 	verifier := readFile(t, filepath.Join(project, "node_modules", "synod-client", "verifier.wasm"))
-	check(t, os.WriteFile(filepath.Join(dir, "verifier.wasm"), verifier, 0o600))
+	testkit.NoError(t, os.WriteFile(filepath.Join(dir, "verifier.wasm"), verifier, 0o600))
 	const page = `<!doctype html><title>Client</title><link rel="icon" href="data:,"><script type="module" src="js/main.js"></script>`
-	check(t, os.WriteFile(filepath.Join(dir, "index.html"), []byte(page), 0o600))
+	testkit.NoError(t, os.WriteFile(filepath.Join(dir, "index.html"), []byte(page), 0o600))
 	return dir
 }

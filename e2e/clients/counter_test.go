@@ -19,6 +19,8 @@ import (
 	"testing"
 
 	"synod"
+	"synod/e2e/harness"
+	"synod/internal/lab/testkit"
 	"synod/receipt"
 )
 
@@ -36,7 +38,7 @@ func newDropper(t *testing.T, s *service) *dropper {
 	d := &dropper{}
 	for _, url := range s.urls() {
 		listener, err := net.Listen("tcp", "127.0.0.1:0")
-		check(t, err)
+		testkit.NoError(t, err)
 		t.Cleanup(func() { _ = listener.Close() })
 		d.urls = append(d.urls, "https://"+listener.Addr().String())
 		// Goroutine: ends with the listener. Those of its connections end with the node or the driver.
@@ -79,7 +81,7 @@ func (d *dropper) relay(client net.Conn, address string) {
 func counterValue(t testing.TB, r reply) int {
 	t.Helper()
 	var body struct{ Value int }
-	check(t, json.Unmarshal(r.Body, &body))
+	testkit.NoError(t, json.Unmarshal(r.Body, &body))
 	return body.Value
 }
 
@@ -87,9 +89,9 @@ func counterValue(t testing.TB, r reply) int {
 func verifyReceipt(t testing.TB, s *service, r reply, counter string, value int) {
 	t.Helper()
 	id, err := synod.ParseTxID(r.TransactionID)
-	check(t, err)
+	testkit.NoError(t, err)
 	parsed, err := receipt.ParseCOSE(r.Receipt)
-	check(t, err)
+	testkit.NoError(t, err)
 	claims := sha256.Sum256(fmt.Appendf(nil, "%s=%d", counter, value))
 	if _, err := parsed.Verify(receipt.Options{ServiceCert: readFile(t, s.ServiceCert), TxID: id, Claims: &claims}); err != nil {
 		t.Fatalf("the receipt of %s=%d: %v", counter, value, err)
@@ -136,7 +138,7 @@ func countThroughAKill(t *testing.T, s *service, all []*counting, times int) {
 		})
 	}
 	clients.Wait()
-	check(t, errors.Join(errs...))
+	testkit.NoError(t, errors.Join(errs...))
 }
 
 // TestExactlyOnce has each client increment a counter while the primary is killed three times and
@@ -213,7 +215,7 @@ func (c *counting) judge(t *testing.T, s *service) (ids []synod.TxID) {
 func policyFor(t testing.TB, s *service, flags ...string) string {
 	t.Helper()
 	file := filepath.Join(t.TempDir(), "policy.json")
-	s.synod(t, append([]string{"attest", "policy", s.URL, "--out", file}, flags...)...)
+	s.Synod(t, append([]string{"attest", "policy", s.URL, "--out", file}, flags...)...)
 	return file
 }
 
@@ -272,9 +274,9 @@ func TestAuthentication(t *testing.T) {
 func TestInstallFromGit(t *testing.T) {
 	t.Parallel()
 	clone := t.TempDir()
-	must(t, clone, "git", "init", "-q")
-	must(t, clone, "git", "--git-dir=.git", "--work-tree="+repo(t), "add", "-A")
-	must(t, clone, "git", "-c", "user.name=Test", "-c", "user.email=test@example.com", "-c", "commit.gpgsign=false", "commit", "-q", "-m", "all")
+	harness.In(clone).Run(t, "git", "init", "-q")
+	harness.In(clone).Run(t, "git", "--git-dir=.git", "--work-tree="+testkit.Repo(), "add", "-A")
+	harness.In(clone).Run(t, "git", "-c", "user.name=Test", "-c", "user.email=test@example.com", "-c", "commit.gpgsign=false", "commit", "-q", "-m", "all")
 	address := "git+file://" + filepath.ToSlash(clone)
 	s := startService(t, counterApp(t, nil), 1)
 	policy := policyFor(t, s)
@@ -283,8 +285,8 @@ func TestInstallFromGit(t *testing.T) {
 			return pipInstall(t, dir, address+"#subdirectory=clients/python")
 		},
 		"typescript": func(t *testing.T, dir string) []string {
-			check(t, os.WriteFile(filepath.Join(dir, "package.json"), []byte("{}"), 0o600))
-			must(t, dir, "npm", "install", "--no-audit", "--no-fund", "--prefer-offline", address)
+			testkit.NoError(t, os.WriteFile(filepath.Join(dir, "package.json"), []byte("{}"), 0o600))
+			harness.In(dir).Run(t, "npm", "install", "--no-audit", "--no-fund", "--prefer-offline", address)
 			return []string{"node", copyInto(t, dir, "e2e/clients/drivers/driver.mjs")}
 		},
 	} {

@@ -14,13 +14,14 @@ import (
 
 	"synod"
 	"synod/client"
+	"synod/internal/lab/testkit"
 	"synod/receipt"
 )
 
 func connectGo(t *testing.T, s *service, opts ...client.Option) *client.Service {
 	t.Helper()
 	c, err := client.Connect(t.Context(), s.URL, append(opts, client.WithNodes(s.urls()[1:]...))...)
-	check(t, err)
+	testkit.NoError(t, err)
 	t.Cleanup(c.Close)
 	return c
 }
@@ -30,10 +31,10 @@ func TestGoWritersAndFeedThroughChangeOfPrimary(t *testing.T) {
 	const writers, each = 4, 10
 	s := startService(t, counterApp(t, nil), 3)
 	policy := filepath.Join(t.TempDir(), "policy.json")
-	s.synod(t, "attest", "policy", s.URL, "--out", policy)
+	s.Synod(t, "attest", "policy", s.URL, "--out", policy)
 	trust, user := client.WithPolicyFile(policy), s.Users[0]
 	signer, err := client.NewKeySigner(readFile(t, user+"_cert.pem"), readFile(t, user+"_privk.pem"))
-	check(t, err)
+	testkit.NoError(t, err)
 	anonymous := connectGo(t, s, trust)
 	callers := map[string]*client.Service{
 		"/app/counters/n": anonymous,
@@ -42,7 +43,7 @@ func TestGoWritersAndFeedThroughChangeOfPrimary(t *testing.T) {
 		"/app/cose/n":     connectGo(t, s, trust, client.WithSigner(signer)),
 	}
 	first, err := anonymous.Write(t.Context(), "/app/counters/n", nil, nil, client.ExpectClaims([]byte("n=1")))
-	check(t, err)
+	testkit.NoError(t, err)
 	primary, total := s.primary(t), len(callers)*writers*each
 
 	var wg sync.WaitGroup
@@ -97,12 +98,12 @@ func TestGoReceiptFromBeforeRecovery(t *testing.T) {
 	app := counterApp(t, nil)
 	s := startService(t, app, 1)
 	policy := filepath.Join(t.TempDir(), "policy.json")
-	s.synod(t, "attest", "policy", s.URL, "--out", policy)
+	s.Synod(t, "attest", "policy", s.URL, "--out", policy)
 	opts := []client.Option{client.WithPolicyFile(policy), client.WithStateFile(filepath.Join(t.TempDir(), "state.json"))}
 	key, claims := client.IdempotencyKey("the-same-key-before-and-after"), client.ExpectClaims([]byte("n=1"))
 	before := connectGo(t, s, opts...)
 	first, err := before.Write(t.Context(), "/app/counters/n", nil, nil, key, claims)
-	check(t, err)
+	testkit.NoError(t, err)
 	s.kill()
 
 	s = startService(t, app, 1, "--recover", "--ledger-dir", s.Ledger, "--common-dir", filepath.Dir(s.ServiceCert))
@@ -111,11 +112,11 @@ func TestGoReceiptFromBeforeRecovery(t *testing.T) {
 		t.Errorf("earlier identities: %v", got)
 	}
 	proven, err := after.Receipt(t.Context(), first.TxID, claims)
-	check(t, err)
+	testkit.NoError(t, err)
 	parsed, err := receipt.Parse(proven.Bytes)
-	check(t, err)
+	testkit.NoError(t, err)
 	_, err = parsed.Verify(receipt.Options{ServiceCert: readFile(t, s.ServiceCert), TxID: first.TxID})
-	check(t, err)
+	testkit.NoError(t, err)
 	again, err := after.Write(t.Context(), "/app/counters/n", nil, nil, key, claims)
 	if err != nil || !again.Replayed || again.TxID != first.TxID || !again.Wrote {
 		t.Errorf("the repeated write: %+v, %v", again, err)

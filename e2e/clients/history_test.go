@@ -19,9 +19,11 @@ import (
 
 	"synod"
 	"synod/client"
+	"synod/e2e/harness"
 	"synod/internal/base/textfile"
 	"synod/internal/crypto/identity"
 	"synod/internal/lab/bench"
+	"synod/internal/lab/testkit"
 	"synod/internal/store/founding"
 	"synod/receipt"
 )
@@ -55,9 +57,9 @@ func loseService(t *testing.T) *lostService {
 	}
 	s := startService(t, counterApp(t, nil), 1)
 	l.member, l.cert, l.policy = s.Members[0], s.ServiceCert, filepath.Join(t.TempDir(), "policy.json")
-	s.synod(t, "proposal", "create", "--action", "set_sealed_resume", "--arg", "allowed=true", "--as", l.member, "--vote")
-	s.synod(t, "attest", "policy", s.URL, "--out", l.policy)
-	eventually(t, func() error {
+	s.Synod(t, "proposal", "create", "--action", "set_sealed_resume", "--arg", "allowed=true", "--as", l.member, "--vote")
+	s.Synod(t, "attest", "policy", s.URL, "--out", l.policy)
+	testkit.Retry(t, waitLimit, func() error {
 		var sealing object
 		if err := s.get(t, s.Nodes[0], "/node/sealing", &sealing); err != nil || sealing["sealed_at"] == nil {
 			return fmt.Errorf("the node has not sealed: %v, %v", sealing, err)
@@ -66,8 +68,8 @@ func loseService(t *testing.T) *lostService {
 	})
 	disk := func() (string, synod.TxID) {
 		dir, end := t.TempDir(), s.settled(t)
-		check(t, os.CopyFS(filepath.Join(dir, "ledger"), os.DirFS(s.Ledger)))
-		check(t, os.CopyFS(filepath.Join(dir, "sealed"), os.DirFS(filepath.Join(s.Dir, "sealed"))))
+		testkit.NoError(t, os.CopyFS(filepath.Join(dir, "ledger"), os.DirFS(s.Ledger)))
+		testkit.NoError(t, os.CopyFS(filepath.Join(dir, "sealed"), os.DirFS(filepath.Join(s.Dir, "sealed"))))
 		return dir, end
 	}
 	s.commitWrites(t, 1)
@@ -86,7 +88,7 @@ func loseService(t *testing.T) *lostService {
 // witnesses returns a copy of those who knew the lost service.
 func (l *lostService) witnesses(t *testing.T, trust object) *witnesses {
 	w := &witnesses{drivers: l.drivers, dir: t.TempDir(), trust: trust}
-	check(t, os.CopyFS(w.dir, os.DirFS(l.memory)))
+	testkit.NoError(t, os.CopyFS(w.dir, os.DirFS(l.memory)))
 	return w
 }
 
@@ -195,10 +197,10 @@ func (l *lostService) recoverWhole(t *testing.T) {
 	}
 
 	recovered, err := client.Connect(t.Context(), s.URL, client.WithPolicyFile(l.policy), client.WithStateFile(filepath.Join(w.dir, "go.json")))
-	check(t, err)
+	testkit.NoError(t, err)
 	defer recovered.Close()
 	id, err := synod.ParseTxID(l.written.TransactionID)
-	check(t, err)
+	testkit.NoError(t, err)
 	if _, err := recovered.Receipt(t.Context(), id); err != nil {
 		t.Errorf("the receipt of %s, from before the recovery: %v", id, err)
 	}
@@ -213,9 +215,9 @@ func (l *lostService) recoverWhole(t *testing.T) {
 
 	// With the old key in its policy, each new client proves the recovery again.
 	var policy object
-	check(t, json.Unmarshal(readFile(t, l.policy), &policy))
+	testkit.NoError(t, json.Unmarshal(readFile(t, l.policy), &policy))
 	policy["service_keys"] = []object{{"value": fingerprintIn(t, l.cert)}}
-	w = l.witnesses(t, object{"policy": writeJSON(t, filepath.Join(t.TempDir(), "policy.json"), policy)})
+	w = l.witnesses(t, object{"policy": harness.WriteJSON(t, filepath.Join(t.TempDir(), "policy.json"), policy)})
 	w.use(t, s.URL)
 	for i, r := range w.eachDoes(t, func(d *driver) object { return w.connect(d, s.URL) }) {
 		if r.Trusted != fingerprintIn(t, l.cert) {
@@ -232,7 +234,7 @@ func failOver(t *testing.T, drivers []*driver) {
 	followers := slices.DeleteFunc(slices.Clone(s.Nodes), func(n *node) bool { return n == primary })
 	lagging, signal := followers[0], func(sig syscall.Signal, nodes ...*node) {
 		for _, n := range nodes {
-			check(t, n.process.Signal(sig))
+			testkit.NoError(t, n.process.Signal(sig))
 		}
 	}
 	signal(syscall.SIGSTOP, lagging)
@@ -259,7 +261,7 @@ func failOver(t *testing.T, drivers []*driver) {
 	}
 	monitor.Wait()
 	var behind struct{ Root receipt.SignedRoot }
-	if check(t, s.get(t, lagging, "/node/root", &behind)); behind.Root.TxID.SeqNo >= known.SeqNo {
+	if testkit.NoError(t, s.get(t, lagging, "/node/root", &behind)); behind.Root.TxID.SeqNo >= known.SeqNo {
 		t.Fatalf("the follower has %s, want less than %s", behind.Root.TxID, known)
 	}
 	signal(syscall.SIGCONT, primary, followers[1])
@@ -273,29 +275,21 @@ func failOver(t *testing.T, drivers []*driver) {
 // restart runs one node on a copy of a disk, and waits until the service is open again.
 func (l *lostService) restart(t *testing.T, disk string, resume bool) *service {
 	t.Helper()
-	s := &service{Dir: t.TempDir()}
+	s := &service{Sandbox: harness.Sandbox{Dir: t.TempDir()}}
 	s.ServiceCert = filepath.Join(s.Dir, "service_cert.pem")
-	check(t, os.CopyFS(s.Dir, os.DirFS(disk)))
+	testkit.NoError(t, os.CopyFS(s.Dir, os.DirFS(disk)))
 	from, anywhere := object{"previous_service_identity_file": l.cert}, object{"bind_address": "127.0.0.1:0"}
 	if resume {
 		from["sealed_resume"], from["previous_sealed_ledger_secret_location"] = true, "sealed"
 	}
-	config := writeJSON(t, filepath.Join(s.Dir, "config.json"), object{
+	config := harness.WriteJSON(t, filepath.Join(s.Dir, "config.json"), object{
 		"command":      object{"type": "Recover", "service_certificate_file": s.ServiceCert, "recover": from},
 		"network":      object{"node_to_node_interface": anywhere, "rpc_interfaces": object{"main": anywhere}},
 		"ledger":       object{"directory": "ledger"},
 		"output_files": object{"rpc_addresses_file": "rpc.json", "sealed_ledger_secret_location": "sealed"},
 	})
-	cmd := exec.CommandContext(t.Context(), repo(t, "bin", "synod"), "node", "--config", config, "--log-level", "fail") // the binary that has sealed
-	var log bytes.Buffer
-	cmd.Dir, cmd.Stdout, cmd.Stderr = s.Dir, &log, &log
-	check(t, cmd.Start())
-	t.Cleanup(func() {
-		if _ = cmd.Wait(); t.Failed() {
-			t.Logf("the node:\n%s", &log)
-		}
-	})
-	eventually(t, func() error {
+	s.Process = harness.In(s.Dir).Start(t, os.Kill, harness.Bin("synod"), "node", "--config", config, "--log-level", "fail") // the binary that has sealed
+	testkit.Retry(t, waitLimit, func() error {
 		var addresses map[string]string
 		text, err := os.ReadFile(filepath.Join(s.Dir, "rpc.json"))
 		_, missing := textfile.ReadPEM(s.ServiceCert)
@@ -303,13 +297,13 @@ func (l *lostService) restart(t *testing.T, disk string, resume bool) *service {
 		s.URL = "https://" + addresses["main"]
 		return err
 	})
-	s.Nodes = []*node{{URL: s.URL, process: cmd.Process}}
+	s.Nodes = []*node{newNode(t, s.URL, s.PID())}
 	if !resume {
-		eventually(t, func() error { return s.get(t, s.Nodes[0], "/node/ready/gov", nil) })
-		s.synod(t, "recovery", "open", "--previous-identity", l.cert, "--as", l.member)
-		s.synod(t, "recovery", "share", "submit", "--as", l.member)
+		testkit.Retry(t, waitLimit, func() error { return s.get(t, s.Nodes[0], "/node/ready/gov", nil) })
+		s.Synod(t, "recovery", "open", "--previous-identity", l.cert, "--as", l.member)
+		s.Synod(t, "recovery", "share", "submit", "--as", l.member)
 	}
-	eventually(t, func() error {
+	testkit.Retry(t, waitLimit, func() error {
 		return errors.Join(s.get(t, s.Nodes[0], "/node/ready/app", nil), s.get(t, s.Nodes[0], "/node/watch", nil))
 	})
 	return s
@@ -323,8 +317,8 @@ func (l *lostService) wantFork(t *testing.T, pattern string) {
 		t.Fatalf("%s: got %v, %v, want one file", pattern, files, err)
 	}
 	fork, err := receipt.ParseFork(readFile(t, files[0]))
-	check(t, err)
-	check(t, fork.Verify(receipt.Options{ServiceCert: readFile(t, l.cert)}))
+	testkit.NoError(t, err)
+	testkit.NoError(t, fork.Verify(receipt.Options{ServiceCert: readFile(t, l.cert)}))
 }
 
 var oneWrite = object{"op": "write", "path": "/app/counters/history", "body": object{}}
@@ -333,11 +327,11 @@ var oneWrite = object{"op": "write", "path": "/app/counters/history", "body": ob
 func (s *service) commitWrites(t *testing.T, count int) {
 	t.Helper()
 	c, err := client.Dial(s.URL, client.WithServiceCertificate(readFile(t, s.ServiceCert)))
-	check(t, err)
+	testkit.NoError(t, err)
 	defer c.Close()
 	for range count {
 		_, err := c.Do(t.Context(), client.Request{Method: "POST", Path: "/app/counters/history", Wait: client.WaitCommitted})
-		check(t, err)
+		testkit.NoError(t, err)
 	}
 }
 
@@ -345,10 +339,10 @@ func (s *service) commitWrites(t *testing.T, count int) {
 func (s *service) settled(t *testing.T) synod.TxID {
 	t.Helper()
 	c, err := client.Dial(s.URL, client.WithServiceCertificate(readFile(t, s.ServiceCert)))
-	check(t, err)
+	testkit.NoError(t, err)
 	defer c.Close()
 	var newest struct{ Root receipt.SignedRoot }
-	eventually(t, func() error {
+	testkit.Retry(t, waitLimit, func() error {
 		if _, err := c.Get(t.Context(), "/node/root", &newest); err != nil {
 			return err
 		}
@@ -364,7 +358,7 @@ func (s *service) settled(t *testing.T) synod.TxID {
 func fingerprintIn(t *testing.T, file string) string {
 	t.Helper()
 	cert, err := identity.ParseCertPEM(readFile(t, file))
-	check(t, err)
+	testkit.NoError(t, err)
 	return identity.ServiceKID(cert.PublicKey)
 }
 
@@ -444,14 +438,11 @@ func (w *witnesses) flags(urls string) []string {
 // wantExit runs synod, which must print a text, and returns its standard output.
 func (w *witnesses) wantExit(t *testing.T, code int, text string, args ...string) []byte {
 	t.Helper()
-	cmd := exec.CommandContext(t.Context(), repo(t, "bin", "synod"), args...)
-	var errs bytes.Buffer
-	cmd.Dir, cmd.Env, cmd.Stderr = w.dir, []string{"XDG_STATE_HOME=" + w.dir}, &errs
-	out, err := cmd.Output()
-	if cmd.ProcessState.ExitCode() != code || !strings.Contains(string(out)+errs.String(), text) {
-		t.Errorf("synod %s: got %v\n%s%s\nwant exit code %d and %q", strings.Join(args, " "), err, out, &errs, code, text)
+	out, errs, got := harness.Runner{Dir: w.dir, Env: []string{"XDG_STATE_HOME=" + w.dir}}.Try(t, harness.Bin("synod"), args...)
+	if got != code || !strings.Contains(out+errs, text) {
+		t.Errorf("synod %s: got exit code %d\n%s%s\nwant %d and %q", strings.Join(args, " "), got, out, errs, code, text)
 	}
-	return out
+	return []byte(out)
 }
 
 // wantText polls once. A monitor that fails must not say "verified".
@@ -468,7 +459,7 @@ func (w *witnesses) wantAlerts(t *testing.T, urls string, want ...string) {
 	t.Helper()
 	out := w.wantExit(t, 3*min(len(want), 1), "", slices.Concat([]string{"monitor", "--once", "--dir", "monitor", "-o", "json"}, w.flags(urls))...)
 	var status struct{ Alerts []struct{ Kind string } }
-	check(t, json.Unmarshal(out, &status))
+	testkit.NoError(t, json.Unmarshal(out, &status))
 	var got []string
 	for _, a := range status.Alerts {
 		got = append(got, a.Kind)
@@ -481,7 +472,7 @@ func (w *witnesses) wantAlerts(t *testing.T, urls string, want ...string) {
 // anchor reads the anchor of a service where the recovery commands look for it.
 func (w *witnesses) anchor(t *testing.T, cert string) (a founding.Anchor) {
 	t.Helper()
-	check(t, json.Unmarshal(readFile(t, filepath.Join(w.dir, "synod", "anchors", fingerprintIn(t, cert)+".json")), &a))
+	testkit.NoError(t, json.Unmarshal(readFile(t, filepath.Join(w.dir, "synod", "anchors", fingerprintIn(t, cert)+".json")), &a))
 	return a
 }
 
@@ -489,16 +480,16 @@ func (w *witnesses) anchor(t *testing.T, cert string) (a founding.Anchor) {
 // writes a second, or as many as the machine can do. It polls five times as often as by default, so
 // that a short run includes a check of the evidence.
 func BenchmarkMonitor(b *testing.B) {
-	s, err := bench.StartService(b.Context(), bench.Plan{Binary: repo(b, "bin", "logging"), Dir: b.TempDir(), Nodes: 1})
-	check(b, err)
-	defer func() { check(b, s.Stop()) }()
+	s, err := bench.StartService(b.Context(), bench.Plan{Binary: harness.Bin("logging"), Dir: b.TempDir(), Nodes: 1})
+	testkit.NoError(b, err)
+	defer func() { testkit.NoError(b, s.Stop()) }()
 	dir, url := b.TempDir(), "https://"+s.Nodes[0].Address
 	id, err := client.FetchIdentity(b.Context(), url, time.Minute)
-	check(b, err)
-	check(b, os.WriteFile(filepath.Join(dir, "service.pem"), id.ServiceCertificate, 0o600))
-	cmd := exec.CommandContext(b.Context(), repo(b, "bin", "synod"), "monitor", "--dir", ".", "--url", url, "--service-cert", "service.pem", "--interval", "1s", "--exit-on-alert")
+	testkit.NoError(b, err)
+	testkit.NoError(b, os.WriteFile(filepath.Join(dir, "service.pem"), id.ServiceCertificate, 0o600))
+	cmd := exec.CommandContext(b.Context(), harness.Bin("synod"), "monitor", "--dir", ".", "--url", url, "--service-cert", "service.pem", "--interval", "1s", "--exit-on-alert")
 	cmd.Dir, cmd.Env, cmd.Stdout = dir, []string{"XDG_STATE_HOME=" + dir}, os.Stderr
-	check(b, cmd.Start())
+	testkit.NoError(b, cmd.Start())
 	b.Cleanup(func() { _ = cmd.Wait() })
 	reaches := func(seqno int) func() error {
 		return func() error {
@@ -510,7 +501,7 @@ func BenchmarkMonitor(b *testing.B) {
 			return err
 		}
 	}
-	eventually(b, reaches(1))
+	testkit.Retry(b, waitLimit, reaches(1))
 	for b.Loop() {
 		r, err := bench.Load{
 			Targets: []bench.Target{s.Nodes[0].Target}, Watch: []int{cmd.Process.Pid}, Connections: 32, Rate: 10_000, Duration: 12 * time.Second,
@@ -518,8 +509,8 @@ func BenchmarkMonitor(b *testing.B) {
 				return bench.Post("/app/log/private", fmt.Sprintf(`{"id":%d,"msg":"a message"}`, c*1000+i))
 			},
 		}.Run(b.Context())
-		check(b, err)
-		eventually(b, reaches(r.Requests))
+		testkit.NoError(b, err)
+		testkit.Retry(b, waitLimit, reaches(r.Requests))
 		b.ReportMetric(r.PerSecond(), "writes/s")
 		b.ReportMetric(100*r.CPU[0].Seconds()*r.PerSecond(), "%core")
 		b.ReportMetric(0, "ns/op")

@@ -8,6 +8,8 @@ import (
 	"sync"
 	"testing"
 	"time"
+
+	"synod/internal/lab/testkit"
 )
 
 // output is the standard error of a running process.
@@ -36,15 +38,7 @@ func (o *output) reset() {
 
 // await waits for a text, for the five seconds in which a client must warn.
 func (o *output) await(t testing.TB, text string) {
-	deadline := time.After(5 * time.Second)
-	tick := time.NewTicker(10 * time.Millisecond)
-	defer tick.Stop()
-	for !strings.Contains(o.String(), text) {
-		select {
-		case <-tick.C:
-		case <-deadline:
-			t.Errorf("no %q within five seconds in: %s", text, o)
-			return
-		}
+	if !testkit.Poll(5*time.Second, 10*time.Millisecond, func() bool { return strings.Contains(o.String(), text) }) {
+		t.Errorf("no %q within five seconds in: %s", text, o)
 	}
 }

@@ -13,8 +13,10 @@ import (
 	"testing"
 
 	"synod/client"
+	"synod/e2e/harness"
 	"synod/internal/base/textfile"
 	"synod/internal/lab/fakeledger"
+	"synod/internal/lab/testkit"
 )
 
 // scenario is one call in testdata/protocol.json. The ledger ends at 2.4, so an honest write is 2.5.
@@ -45,7 +47,7 @@ type caller interface {
 // TestProtocol plays one script against all clients. docs/reference/call-protocol.md has its rules.
 func TestProtocol(t *testing.T) {
 	var script []scenario
-	check(t, textfile.UnmarshalStrict(readFile(t, "testdata/protocol.json"), &script))
+	testkit.NoError(t, textfile.UnmarshalStrict(readFile(t, "testdata/protocol.json"), &script))
 	own, other := fakeledger.New(), fakeledger.New().Grow(1)
 	var all sync.WaitGroup // t.Parallel would run only as many as there are CPUs, and they mostly wait
 	for _, name := range append([]string{"asyncio", "proxy"}, languages...) {
@@ -68,7 +70,7 @@ func startCaller(t *testing.T, name string) (caller, *output) {
 	var d *driver
 	switch name {
 	case "proxy":
-		p := &proxyDriver{t: t, binary: repo(t, "bin", "synod"), log: &output{}}
+		p := &proxyDriver{t: t, binary: harness.Bin("synod"), log: &output{}}
 		t.Cleanup(p.stop)
 		return p, p.log
 	case "asyncio":
@@ -129,9 +131,9 @@ func (s *scenario) connect(t *testing.T, c caller, p *player) (r reply) {
 	dir, own, other := t.TempDir(), p.start.ID, p.other.ID
 	pin, state := filepath.Join(dir, "pin.pem"), filepath.Join(dir, "state.json")
 	certificates := strings.NewReplacer("own", own.Cert, "other", other.Cert).Replace(cmp.Or(strings.Join(s.Pin, ""), "own"))
-	check(t, os.WriteFile(pin, []byte(certificates), 0o600))
+	testkit.NoError(t, os.WriteFile(pin, []byte(certificates), 0o600))
 	if s.StateClaimsPin {
-		writeJSON(t, state, client.State{ServiceCertificate: own.Cert, Previous: []string{other.Fingerprint()}, Root: p.start.Newest()})
+		harness.WriteJSON(t, state, client.State{ServiceCertificate: own.Cert, Previous: []string{other.Fingerprint()}, Root: p.start.Newest()})
 	}
 	r = c.try(object{
 		"op": "connect", "urls": []string{p.URL}, "service_certificate": pin, "state": state,

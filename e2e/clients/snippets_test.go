@@ -3,14 +3,15 @@
 package clients
 
 import (
-	"encoding/base64"
 	"encoding/json"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"strings"
 	"testing"
-	"time"
+
+	"synod/e2e/harness"
+	"synod/internal/lab/testkit"
 )
 
 // These end a string or run code in one of the languages, unless they are quoted.
@@ -22,29 +23,28 @@ const (
 // TestPortalSnippets runs the code that the portal's panel Connect shows.
 func TestPortalSnippets(t *testing.T) {
 	t.Parallel()
-	must(t, ".", repo(t, "tools", "browser"))
-	dir, synod := t.TempDir(), repo(t, "bin", "synod")
-	portal, data := startManaged(t)
+	harness.RequireBrowser(t)
+	dir, synod := t.TempDir(), harness.Bin("synod")
+	server := harness.StartTempServer(t, synod)
 	var network struct {
 		URL    string `json:"url"`
 		Cert   string `json:"service_cert"`
 		Member string `json:"member"`
 	}
-	check(t, json.Unmarshal([]byte(must(t, dir, synod, "network", "up", "echo", "--data", data, "-o", "json")), &network))
-	key := object{"kty": "RSA", "kid": "1", "e": "AQAB", "n": base64.RawURLEncoding.EncodeToString(issuerKey(t).N.Bytes())}
-	must(t, dir, synod, "user", "keygen", "--name", "user0")
+	testkit.NoError(t, json.Unmarshal([]byte(harness.In(dir).Run(t, synod, "network", "up", "echo", "--data", server.Data, "-o", "json")), &network))
+	harness.In(dir).Run(t, synod, "user", "keygen", "--name", "user0")
 	for _, args := range [][]string{
 		{"app", "deploy", echoApp(t)},
 		{"user", "add", "user0_cert.pem"},
-		{"jwt", "add", issuer, "--jwks", writeJSON(t, filepath.Join(dir, "keys.json"), object{"keys": []any{key}})},
+		{"jwt", "add", harness.Issuer, "--jwks", harness.WriteJSON(t, filepath.Join(dir, "keys.json"), harness.IssuerKeys())},
 	} {
-		must(t, dir, synod, append(args, "--as", network.Member, "--url", network.URL, "--service-cert", network.Cert)...)
+		harness.In(dir).Run(t, synod, append(args, "--as", network.Member, "--url", network.URL, "--service-cert", network.Cert)...)
 	}
 	var shown struct{ Virtual, Confidential map[string]string }
-	check(t, json.Unmarshal([]byte(must(t, ".", "node", "snippets.mjs", portal, "echo", dir)), &shown))
+	testkit.NoError(t, json.Unmarshal([]byte(harness.In(".").Run(t, "node", "snippets.mjs", server.Portal, "echo", dir)), &shown))
 	record := []string{"attest", "policy", network.URL, "--service-cert", network.Cert, "--out"}
-	must(t, dir, synod, append(record, "policy.json")...)
-	must(t, dir, synod, append(record, "other.json", "--constitution", "default")...)
+	harness.In(dir).Run(t, synod, append(record, "policy.json")...)
+	harness.In(dir).Run(t, synod, append(record, "other.json", "--constitution", "default")...)
 
 	for _, language := range append([]string{"curl"}, languages...) {
 		t.Run(language, func(t *testing.T) {
@@ -62,21 +62,6 @@ func TestPortalSnippets(t *testing.T) {
 	}
 }
 
-// startManaged runs a managed service until the test ends. It returns an address that signs in, and its directory.
-func startManaged(t *testing.T) (portal, data string) {
-	t.Helper()
-	cmd := exec.CommandContext(t.Context(), repo(t, "bin", "synod"), "server", "--temp", "--listen", "127.0.0.1:0", "-o", "json")
-	cmd.Cancel = func() error { return cmd.Process.Signal(os.Interrupt) } // ends its nodes too
-	cmd.WaitDelay = time.Minute
-	out, err := cmd.StdoutPipe()
-	check(t, err)
-	check(t, cmd.Start())
-	t.Cleanup(func() { _ = cmd.Wait() }) // always reports the cancellation
-	var info struct{ Portal, Data string }
-	check(t, json.NewDecoder(out).Decode(&info))
-	return info.Portal, info.Data
-}
-
 // echo is the response of testdata/echo.
 type echo struct{ Policy, Path, Note, Body string }
 
@@ -84,14 +69,14 @@ type echo struct{ Policy, Path, Note, Body string }
 func echoApp(t *testing.T) string {
 	t.Helper()
 	dir := t.TempDir()
-	check(t, os.CopyFS(dir, os.DirFS(filepath.Join("testdata", "echo"))))
+	testkit.NoError(t, os.CopyFS(dir, os.DirFS(filepath.Join("testdata", "echo"))))
 	endpoint := func(policy, mode string, openapi object) object {
 		return object{
 			"js_module": "app.js", "js_function": "echo", "forwarding_required": "always",
 			"authn_policies": []string{policy}, "mode": mode, "openapi": openapi,
 		}
 	}
-	writeJSON(t, filepath.Join(dir, "app.json"), object{"endpoints": object{
+	harness.WriteJSON(t, filepath.Join(dir, "app.json"), object{"endpoints": object{
 		"/who": object{"get": endpoint("jwt", "readonly", object{})},
 		"/notes/{id}": object{"put": endpoint("user_cert", "readwrite", object{
 			"parameters": []object{
@@ -119,14 +104,14 @@ func newSnippet(t *testing.T, language, text, files string) snippet {
 	}
 	save := func(name string) string {
 		file := filepath.Join(installed(t, language), "snippet", name)
-		check(t, os.MkdirAll(filepath.Dir(file), 0o700))
-		check(t, os.WriteFile(file, []byte(text), 0o600))
+		testkit.NoError(t, os.MkdirAll(filepath.Dir(file), 0o700))
+		testkit.NoError(t, os.WriteFile(file, []byte(text), 0o600))
 		return file
 	}
 	switch language {
 	case "go":
 		s.command = []string{filepath.Join(s.dir, "main")}
-		must(t, installed(t, language), "go", "build", "-o", s.command[0], save("main.go"))
+		harness.In(installed(t, language)).Run(t, "go", "build", "-o", s.command[0], save("main.go"))
 	case "typescript":
 		s.command = []string{"node", save("main.mjs")}
 	case "python":
@@ -138,17 +123,17 @@ func newSnippet(t *testing.T, language, text, files string) snippet {
 // put gives the program a copy of a file.
 func (s snippet) put(t *testing.T, name, from string) {
 	t.Helper()
-	check(t, os.WriteFile(filepath.Join(s.dir, name), readFile(t, from), 0o600))
+	testkit.NoError(t, os.WriteFile(filepath.Join(s.dir, name), readFile(t, from), 0o600))
 }
 
 // cmd returns the program's command, without the state of an earlier run.
 func (s snippet) cmd(t *testing.T) *exec.Cmd {
 	t.Helper()
-	check(t, os.RemoveAll(filepath.Join(s.dir, "state.json")))
+	testkit.NoError(t, os.RemoveAll(filepath.Join(s.dir, "state.json")))
 	cmd := exec.CommandContext(t.Context(), s.command[0], s.command[1:]...)
 	cmd.Dir = s.dir
 	cmd.Env = append(os.Environ(), "TOKEN="+token(t, "alice"), "XDG_CACHE_HOME="+filepath.Join(home, "cache"),
-		"PATH="+repo(t, "bin")+string(filepath.ListSeparator)+os.Getenv("PATH"))
+		"PATH="+testkit.Repo("bin")+string(filepath.ListSeparator)+os.Getenv("PATH"))
 	return cmd
 }
 
