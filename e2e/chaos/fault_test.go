@@ -191,7 +191,7 @@ func (r *run) vanished(n *node) (time.Time, error) {
 func (r *run) terminated(n *node) (time.Time, error) {
 	lost := time.Now()
 	n.leave()
-	return lost, n.cmd.Process.Signal(syscall.SIGTERM)
+	return lost, n.launched.Process.Signal(syscall.SIGTERM)
 }
 
 // filled leaves some room for the last write to be torn, or none. A chunk that

@@ -12,6 +12,8 @@ import (
 	"strings"
 	"sync"
 	"time"
+
+	"synod/internal/lab/launcher"
 )
 
 // rule is what happens to bytes from one node to another.
@@ -164,7 +166,7 @@ func (d *door) serve(conn *net.TCPConn) {
 
 // dial connects to the node behind the door.
 func (d *door) dial() (*net.TCPConn, error) {
-	text, err := os.ReadFile(filepath.Join(d.dir, "peer_address.json"))
+	text, err := os.ReadFile(filepath.Join(d.dir, launcher.PeerAddressFile))
 	var addresses map[string]string
 	if err == nil {
 		err = json.Unmarshal(text, &addresses)

@@ -10,9 +10,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"io"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"slices"
 	"sync"
@@ -24,6 +22,7 @@ import (
 	"synod/client"
 	"synod/constitutions"
 	"synod/internal/crypto/identity"
+	"synod/internal/lab/launcher"
 )
 
 // service is a service and all nodes that it ever had.
@@ -44,8 +43,7 @@ type node struct {
 	name, dir string
 	snapshot  bool // joined from a snapshot, if there was one
 	door      *door
-	cmd       *exec.Cmd
-	exited    chan struct{} // closed when the process has ended
+	launched  *launcher.Node
 
 	// Set while the node starts or joins.
 	address string // for clients
@@ -145,7 +143,7 @@ const (
 // start runs a new node with a command of its configuration.
 func (s *service) start(command string, options map[string]any, snapshot bool) (*node, error) {
 	s.mu.Lock()
-	n := &node{name: fmt.Sprintf("n%d", len(s.nodes)), snapshot: snapshot, exited: make(chan struct{})}
+	n := &node{name: fmt.Sprintf("n%d", len(s.nodes)), snapshot: snapshot}
 	s.mu.Unlock()
 	n.dir = filepath.Join(s.dir, n.name)
 	if err := os.Mkdir(n.dir, 0o755); err != nil {
@@ -156,40 +154,17 @@ func (s *service) start(command string, options map[string]any, snapshot bool) (
 		return nil, err
 	}
 	options["type"], options["service_certificate_file"] = command, filepath.Join(s.dir, "service_cert.pem")
-	type object = map[string]any
-	config, err := json.MarshalIndent(object{
-		"network": object{
-			"node_to_node_interface": object{"bind_address": "127.0.0.1:0", "published_address": n.door.address()},
-			"rpc_interfaces":         object{"main": object{"bind_address": "127.0.0.1:0"}},
-		},
-		"command":      options,
-		"consensus":    object{"election_timeout": fmt.Sprintf("%dms", s.election.Milliseconds())},
-		"ledger":       object{"directory": "ledger", "chunk_size": chunkSize, "fetch_missing_files": true},
-		"snapshots":    object{"directory": "snapshots", "tx_count": snapshotTxCount},
-		"output_files": object{"pid_file": "node.pid", "rpc_addresses_file": "addresses.json", "node_to_node_address_file": "peer_address.json"},
-	}, "", "  ")
-	if err != nil {
-		return nil, err
-	}
-	if err := os.WriteFile(filepath.Join(n.dir, "node.json"), config, 0o644); err != nil {
-		return nil, err
-	}
-	log, err := os.Create(filepath.Join(n.dir, "log"))
-	if err != nil {
-		return nil, err
-	}
-	n.cmd = exec.Command(s.binary, "--config", "node.json", "--log-level", "info")
+	cfg := launcher.NewConfig(options)
+	cfg.Set("network.node_to_node_interface.published_address", n.door.address())
+	cfg.Set("consensus.election_timeout", fmt.Sprintf("%dms", s.election.Milliseconds()))
+	cfg.Set("ledger", map[string]any{"directory": "ledger", "chunk_size": chunkSize, "fetch_missing_files": true})
+	cfg.Set("snapshots", map[string]any{"directory": "snapshots", "tx_count": snapshotTxCount})
 	// The log goes through a pipe: it is not what a full disk is about.
-	n.cmd.Dir, n.cmd.Stdout, n.cmd.Stderr = n.dir, io.MultiWriter(log), io.MultiWriter(log)
-	if err := n.cmd.Start(); err != nil {
-		return nil, errors.Join(err, log.Close())
+	n.launched, err = launcher.Start(n.dir, cfg, launcher.Options{Binary: s.binary, LogLevel: "info", Log: filepath.Join(n.dir, "log"), PipeLog: true})
+	if err != nil {
+		return nil, err
 	}
-	n.door.runs(n.cmd.Process.Pid)
-	go func() {
-		_ = n.cmd.Wait()
-		_ = log.Close()
-		close(n.exited)
-	}()
+	n.door.runs(n.launched.Process.Pid)
 	s.mu.Lock()
 	s.nodes = append(s.nodes, n)
 	s.mu.Unlock()
@@ -209,7 +184,7 @@ func (s *service) learn(ctx context.Context, n *node) error {
 		if err := n.running(); err != nil {
 			return err
 		}
-		text, err := os.ReadFile(filepath.Join(n.dir, "addresses.json"))
+		text, err := os.ReadFile(filepath.Join(n.dir, launcher.AddressesFile))
 		if err != nil {
 			return err
 		}
@@ -280,8 +255,8 @@ func (s *service) get(ctx context.Context, n *node, path string, out any) error 
 // running is an error once the process has ended.
 func (n *node) running() error {
 	select {
-	case <-n.exited:
-		return fatal{fmt.Errorf("%s has ended (%s): see %s", n.name, n.cmd.ProcessState, filepath.Join(n.dir, "log"))}
+	case <-n.launched.Done():
+		return fatal{fmt.Errorf("%s: %w: see %s", n.name, n.launched.Err(), n.launched.Log)}
 	default:
 		return nil
 	}
@@ -328,8 +303,7 @@ func (n *node) leave() {
 // kill ends the process without a warning.
 func (n *node) kill() {
 	n.leave()
-	_ = n.cmd.Process.Kill()
-	<-n.exited
+	n.launched.Kill()
 }
 
 // logged says whether the node's log has a text.
@@ -347,7 +321,7 @@ func (n *node) hold(stop bool) error {
 	n.mu.Lock()
 	n.held = stop
 	n.mu.Unlock()
-	return n.cmd.Process.Signal(signal)
+	return n.launched.Process.Signal(signal)
 }
 
 // longest is the size of the longest file of the node's ledger, in bytes.
@@ -367,7 +341,7 @@ func (n *node) longest() (int64, error) {
 
 // limit lets no file of the node grow beyond so many bytes, as a full disk does.
 func (n *node) limit(size int64) error {
-	return unix.Prlimit(n.cmd.Process.Pid, unix.RLIMIT_FSIZE, &unix.Rlimit{Cur: uint64(size), Max: unix.RLIM_INFINITY}, nil)
+	return unix.Prlimit(n.launched.Process.Pid, unix.RLIMIT_FSIZE, &unix.Rlimit{Cur: uint64(size), Max: unix.RLIM_INFINITY}, nil)
 }
 
 // govern has the members pass a proposal, at one node after the other.
@@ -596,8 +570,7 @@ func (s *service) settled(ctx context.Context) error {
 // stop ends all processes.
 func (s *service) stop() {
 	for _, n := range s.nodes {
-		_ = n.cmd.Process.Kill()
-		<-n.exited
+		n.launched.Kill()
 	}
 	s.network.close()
 }

@@ -4,6 +4,7 @@ package main
 
 import (
 	"cmp"
+	"context"
 	"crypto/sha256"
 	"encoding/base64"
 	"encoding/hex"
@@ -12,7 +13,6 @@ import (
 	"fmt"
 	"maps"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"reflect"
 	"slices"
@@ -27,6 +27,7 @@ import (
 	"synod/internal/crypto/attest/simulated"
 	"synod/internal/crypto/attest/snp"
 	"synod/internal/crypto/identity"
+	"synod/internal/lab/launcher"
 	"synod/internal/lab/testkit"
 )
 
@@ -101,10 +102,10 @@ func verifyQuotes(s *service) {
 			s.t.Fatal(err)
 		}
 		if _, err := v.Verify(attest.Quote{Format: q.Format, Evidence: q.Raw, Endorsements: q.Endorsements, UVMEndorsements: q.UVM}, attest.ReportData(id)); err != nil {
-			s.t.Errorf("node %s: %v", n.dir, err)
+			s.t.Errorf("node %s: %v", n.Dir, err)
 		}
 		if !slices.ContainsFunc(all.Attestations, func(o quote) bool { return reflect.DeepEqual(o, q) }) {
-			s.t.Errorf("the quote of %s is not in the collection", n.dir)
+			s.t.Errorf("the quote of %s is not in the collection", n.Dir)
 		}
 	}
 }
@@ -236,7 +237,7 @@ func addNodeWithNoUVMEndorsements(s *service) {
 	s.pass("add_snp_measurement", object{"measurement": m.measurement})
 	// Add new node without UVM endorsements (expect success)
 	n := s.join(m)
-	n.stop()
+	n.Kill()
 	s.pass("remove_node", object{"node_id": n.id})
 	s.pass("remove_snp_measurement", object{"measurement": m.measurement})
 }
@@ -296,7 +297,7 @@ func updateAllNodes(s *service) {
 			}
 			return err
 		})
-		n.stop()
+		n.Kill()
 		s.eventually("another primary", func() error {
 			list, err := s.list("/node/network/nodes")
 			if err == nil && !slices.ContainsFunc(list, func(r row) bool { return r.Primary && r.NodeID != n.id }) {
@@ -381,22 +382,13 @@ func (s *service) securityContext(name, policy string, uvm []byte) string {
 
 // process is a node.
 type process struct {
-	dir    string
-	id     synod.NodeID
-	url    string
-	cmd    *exec.Cmd
-	log    *os.File
-	exited chan struct{}
-}
-
-// stop ends a node, if it still runs.
-func (p *process) stop() {
-	_ = p.cmd.Process.Kill()
-	<-p.exited
+	*launcher.Node
+	id  synod.NodeID
+	url string
 }
 
 func (p *process) said() string {
-	text, _ := os.ReadFile(p.log.Name()) // for messages
+	text, _ := os.ReadFile(p.Log) // for messages
 	return string(text)
 }
 
@@ -418,38 +410,21 @@ func (s *service) start(m build) *process {
 			"target_rpc_address": strings.TrimPrefix(s.nodes[0].url, "https://"), "retry_timeout": "100ms",
 		}}
 	}
-	cfg, err := json.Marshal(object{
-		"network": object{
-			"node_to_node_interface": object{"bind_address": "127.0.0.1:0"},
-			"rpc_interfaces":         object{"main": object{"bind_address": "127.0.0.1:0", "endorsement": object{"authority": "Service"}}},
-		},
-		"command": command,
-		"attestation": object{
-			"require_hardware":          true,
-			"snp_security_policy_file":  "$UVM_SECURITY_CONTEXT_DIR/security-policy-base64",
-			"snp_uvm_endorsements_file": "$UVM_SECURITY_CONTEXT_DIR/reference-info-base64",
-			"snp_endorsements_file":     "$UVM_SECURITY_CONTEXT_DIR/host-amd-cert-base64",
-		},
-		"output_files": object{"rpc_addresses_file": "rpc.json"},
+	cfg := launcher.NewConfig(command)
+	cfg.Set("network.rpc_interfaces.main.endorsement.authority", "Service")
+	cfg.Set("attestation", object{
+		"require_hardware":          true,
+		"snp_security_policy_file":  "$UVM_SECURITY_CONTEXT_DIR/security-policy-base64",
+		"snp_uvm_endorsements_file": "$UVM_SECURITY_CONTEXT_DIR/reference-info-base64",
+		"snp_endorsements_file":     "$UVM_SECURITY_CONTEXT_DIR/host-amd-cert-base64",
 	})
-	if err != nil {
-		s.t.Fatal(err)
-	}
 	s.write(name+"/machine.json", description)
-	s.write(name+"/config.json", cfg)
-	p := &process{dir: filepath.Join(s.dir, name), exited: make(chan struct{})}
-	if p.log, err = os.Create(filepath.Join(p.dir, "log")); err != nil {
-		s.t.Fatal(err)
-	}
-	p.cmd = exec.Command(os.Args[0], "--config", "config.json")
-	p.cmd.Dir, p.cmd.Stdout, p.cmd.Stderr = p.dir, p.log, p.log
-	p.cmd.Env = []string{"SYNOD_SIMULATED_SNP=machine.json", "UVM_SECURITY_CONTEXT_DIR=" + m.context}
-	if err := p.cmd.Start(); err != nil {
-		s.t.Fatal(err)
-	}
-	go func() { _ = p.cmd.Wait(); p.log.Close(); close(p.exited) }()
-	s.cleanup(p.stop)
-	return p
+	n, err := launcher.Start(filepath.Join(s.dir, name), cfg, launcher.Options{
+		Binary: os.Args[0], Env: []string{"SYNOD_SIMULATED_SNP=machine.json", "UVM_SECURITY_CONTEXT_DIR=" + m.context},
+	})
+	testkit.NoError(s.t, err)
+	s.cleanup(n.Kill)
+	return &process{Node: n}
 }
 
 // join starts a node, and waits until the service has it: trusted before the service is open,
@@ -457,17 +432,13 @@ func (s *service) start(m build) *process {
 func (s *service) join(m build) *process {
 	s.t.Helper()
 	p := s.start(m)
-	var addresses struct{ Main string }
-	s.eventually("the node's address", func() error {
-		select {
-		case <-p.exited:
-			s.t.Fatalf("the node ended:\n%s", p.said())
-		default:
-		}
-		text, err := os.ReadFile(filepath.Join(p.dir, "rpc.json"))
-		return cmp.Or(err, json.Unmarshal(text, &addresses))
-	})
-	p.url = "https://" + addresses.Main
+	ctx, cancel := context.WithTimeout(s.t.Context(), time.Minute)
+	defer cancel()
+	url, err := p.URL(ctx)
+	if err != nil {
+		s.t.Fatalf("%v:\n%s", err, p.said())
+	}
+	p.url = url
 	if s.opened {
 		p.id = s.pending()
 		return p
@@ -482,14 +453,14 @@ func (s *service) join(m build) *process {
 func (s *service) joinRefused(m build, reason string) {
 	s.t.Helper()
 	p := s.start(m)
-	defer p.stop()
+	defer p.Kill()
 	s.eventually("the reason "+reason, func() error {
 		said := p.said()
 		if strings.Contains(said, reason) {
 			return nil
 		}
 		select {
-		case <-p.exited:
+		case <-p.Done():
 			s.t.Fatalf("the node does not say %q:\n%s", reason, said)
 		default:
 		}
