@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"synod/internal/lab/fakeledger"
+	"synod/internal/lab/testkit"
 )
 
 func TestBodyThatJSONWouldEmptyIsRefusedUnsent(t *testing.T) {
@@ -50,7 +51,7 @@ func TestBodyMayHaveEmptyObjects(t *testing.T) {
 	locked.Lock.Lock()
 	defer locked.Lock.Unlock()
 	for _, in := range []any{struct{}{}, map[string]any{}, map[string]struct{}{"a": {}}, json.RawMessage("{}"), "{}", locked} {
-		if got, err := encodeJSON(in); err != nil || !bytes.Equal(got, sure(json.Marshal(in))) {
+		if got, err := encodeJSON(in); err != nil || !bytes.Equal(got, testkit.Must(json.Marshal(in))) {
 			t.Errorf("%T: got %s, %v", in, got, err)
 		}
 	}

@@ -17,6 +17,7 @@ import (
 	"synod"
 	"synod/internal/crypto/cose"
 	"synod/internal/lab/fakeledger"
+	"synod/internal/lab/testkit"
 	"synod/receipt"
 )
 
@@ -29,7 +30,7 @@ func TestWriteTakesOneRequestAndItsReceiptVerifiesOffline(t *testing.T) {
 		n.ledger.Grow(1) // another client's
 		res := mustWrite(t, s, ExpectClaims([]byte("1")))
 		claims := sha256.Sum256([]byte("1"))
-		_, err := sure(receipt.ParseCOSE(res.Receipt.Bytes)).Verify(receipt.Options{ServiceCert: []byte(n.ledger.ID.Cert), TxID: res.TxID, Claims: &claims})
+		_, err := testkit.Must(receipt.ParseCOSE(res.Receipt.Bytes)).Verify(receipt.Options{ServiceCert: []byte(n.ledger.ID.Cert), TxID: res.TxID, Claims: &claims})
 		if err != nil || !res.Wrote || res.Replayed || res.Receipt.ClaimsDigest != claims || s.State().Root.Root != n.ledger.Newest().Root {
 			t.Fatalf("got %+v, %v", res, err)
 		}
@@ -206,7 +207,7 @@ func TestSignerSignsBodies(t *testing.T) {
 	n := newMockNode(t, fakeledger.New())
 	s := n.connect(t, WithSigner(signer))
 	n.lie("/app/write", func(w http.ResponseWriter, r *http.Request, l *fakeledger.Ledger) {
-		m := sure(cose.Parse(sure(io.ReadAll(r.Body))))
+		m := testkit.Must(cose.Parse(testkit.Must(io.ReadAll(r.Body))))
 		kind, _, _ := m.Text("ccf.msg.type")
 		_, dated, _ := m.Uint("ccf.msg.created_at")
 		err := m.Verify(&signer.key.PublicKey, nil)

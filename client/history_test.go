@@ -12,6 +12,7 @@ import (
 
 	"synod"
 	"synod/internal/lab/fakeledger"
+	"synod/internal/lab/testkit"
 	"synod/receipt"
 )
 
@@ -24,7 +25,7 @@ func wantHistory(t *testing.T, s *Service, n *mockNode, before State, err error,
 		t.Fatalf("got %+v, want %s", *e, kind)
 	}
 	if kind == Fork {
-		if err := sure(receipt.ParseFork(sure(json.Marshal(e.Fork)))).Verify(receipt.Options{ServiceCert: []byte(before.ServiceCertificate)}); err != nil {
+		if err := testkit.Must(receipt.ParseFork(testkit.Must(json.Marshal(e.Fork)))).Verify(receipt.Options{ServiceCert: []byte(before.ServiceCertificate)}); err != nil {
 			t.Errorf("the fork file: %v", err)
 		}
 	}

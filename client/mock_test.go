@@ -17,20 +17,14 @@ import (
 	"synod"
 	"synod/internal/crypto/attest"
 	"synod/internal/lab/fakeledger"
+	"synod/internal/lab/testkit"
 	"synod/internal/verify/evidence"
 )
 
 type object = map[string]any
 
-func sure[T any](v T, err error) T {
-	if err != nil {
-		panic(err)
-	}
-	return v
-}
-
 func mockPolicy(code string) Option {
-	return WithPolicy(sure(json.Marshal(object{
+	return WithPolicy(testkit.Must(json.Marshal(object{
 		"format": "synod attestation policy 1", "virtual": object{"host_data": []object{{"value": code}}, "measurements": []object{{"value": attest.VirtualMeasurement}}},
 	})))
 }
@@ -38,7 +32,7 @@ func mockPolicy(code string) Option {
 func reply(w http.ResponseWriter, status int, body any) {
 	text, ok := body.(string)
 	if !ok {
-		text = string(sure(json.Marshal(body)))
+		text = string(testkit.Must(json.Marshal(body)))
 	}
 	w.WriteHeader(status)
 	_, _ = io.WriteString(w, text)
@@ -149,7 +143,7 @@ func editing(edit func(h http.Header, l *fakeledger.Ledger)) lie {
 // flipping changes one bit of a header in base64. A negative index counts from the end.
 func flipping(header string, index int) lie {
 	return editing(func(h http.Header, _ *fakeledger.Ledger) {
-		raw := sure(base64.StdEncoding.DecodeString(h.Get(header)))
+		raw := testkit.Must(base64.StdEncoding.DecodeString(h.Get(header)))
 		raw[(index+len(raw))%len(raw)] ^= 1
 		h.Set(header, base64.StdEncoding.EncodeToString(raw))
 	})

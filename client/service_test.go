@@ -18,12 +18,13 @@ import (
 	"synod"
 	"synod/internal/crypto/identity"
 	"synod/internal/lab/fakeledger"
+	"synod/internal/lab/testkit"
 )
 
 func readState(t *testing.T, file string) State {
 	t.Helper()
 	var state State
-	if err := json.Unmarshal(sure(os.ReadFile(file)), &state); err != nil {
+	if err := json.Unmarshal(testkit.Must(os.ReadFile(file)), &state); err != nil {
 		t.Fatal(err)
 	}
 	return state
@@ -32,7 +33,7 @@ func readState(t *testing.T, file string) State {
 func TestUnverifiedNodeGetsNoCredentials(t *testing.T) {
 	t.Parallel()
 	user := fakeledger.NewIdentity(nil)
-	credentials := []Option{WithToken("secret"), WithClientCertificate([]byte(user.Cert), []byte(sure(identity.KeyPEM(user.Key))))}
+	credentials := []Option{WithToken("secret"), WithClientCertificate([]byte(user.Cert), []byte(testkit.Must(identity.KeyPEM(user.Key))))}
 	genuine := fakeledger.New()
 	pin := WithServiceCertificate([]byte(genuine.ID.Cert))
 	relay := fakeledger.New()
@@ -114,7 +115,7 @@ func TestRecoveryIsFollowedOnlyWithPolicyAndWithoutLoss(t *testing.T) {
 	l.Grow(3)
 	start := func(opts ...Option) (*mockNode, *Service, State) {
 		n := newMockNode(t, l)
-		s := sure(Connect(t.Context(), n.URL, opts...))
+		s := testkit.Must(Connect(t.Context(), n.URL, opts...))
 		t.Cleanup(s.Close)
 		return n, s, s.State()
 	}
@@ -164,7 +165,7 @@ func TestStateOutlivesTheProcess(t *testing.T) {
 	l := fakeledger.New()
 	old, n, file := l.Copy(), newMockNode(t, l), filepath.Join(t.TempDir(), "state.json")
 	mustWrite(t, n.connect(t, WithStateFile(file)))
-	good := sure(os.ReadFile(file))
+	good := testkit.Must(os.ReadFile(file))
 	connect := func(content []byte, pin Option) error {
 		if err := os.WriteFile(file, content, 0o600); err != nil {
 			t.Fatal(err)
@@ -172,7 +173,7 @@ func TestStateOutlivesTheProcess(t *testing.T) {
 		s, err := Connect(t.Context(), n.URL, pin, WithStateFile(file))
 		if err == nil {
 			s.Close()
-		} else if !bytes.Equal(sure(os.ReadFile(file)), content) {
+		} else if !bytes.Equal(testkit.Must(os.ReadFile(file)), content) {
 			t.Errorf("the file has changed after %v", err)
 		}
 		return err
@@ -185,7 +186,7 @@ func TestStateOutlivesTheProcess(t *testing.T) {
 	forged.Root, rootless.Root = cloneRoot(state.Root), nil
 	forged.Root.Root[0] ^= 1
 	for _, content := range [][]byte{
-		nil, []byte("null"), good[:len(good)/2], sure(json.Marshal(forged)), sure(json.Marshal(rootless)),
+		nil, []byte("null"), good[:len(good)/2], testkit.Must(json.Marshal(forged)), testkit.Must(json.Marshal(rootless)),
 		bytes.Replace(good, []byte(`"version":1`), []byte(`"version":2`), 1), bytes.Repeat([]byte(" "), 2*fileMax),
 	} {
 		if e, ok := errors.AsType[*IdentityError](connect(content, n.pin())); !ok || e.Reason != ReasonState {

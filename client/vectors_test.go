@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"synod"
+	"synod/internal/lab/testkit"
 	"synod/receipt"
 )
 
@@ -22,7 +23,7 @@ func TestServiceAgreesWithTheVectors(t *testing.T) {
 			Endorsements        []string
 		}
 	}
-	if err := json.Unmarshal(sure(os.ReadFile("../receipt/testdata/clients/vectors.json")), &vectors); err != nil {
+	if err := json.Unmarshal(testkit.Must(os.ReadFile("../receipt/testdata/clients/vectors.json")), &vectors); err != nil {
 		t.Fatal(err)
 	}
 	verdicts := map[string]error{
@@ -30,7 +31,7 @@ func TestServiceAgreesWithTheVectors(t *testing.T) {
 		"malformed": receipt.ErrMalformed, "bad_signature": receipt.ErrBadSignature,
 		"wrong_service": receipt.ErrWrongService, "transaction": receipt.ErrTxIDMismatch,
 	}
-	s, seen := &Service{o: sure(newOptions(nil))}, map[string]bool{}
+	s, seen := &Service{o: testkit.Must(newOptions(nil))}, map[string]bool{}
 	for _, c := range vectors.Cases {
 		if c.Kind != "cose_receipt" && c.Kind != "root" || len(c.Endorsements) > 0 {
 			continue
@@ -44,12 +45,12 @@ func TestServiceAgreesWithTheVectors(t *testing.T) {
 			if r, err := receipt.ParseCOSE(raw); err == nil && len(r.Proofs) > 1 {
 				continue // a node sends one proof for one transaction
 			} else if err == nil && c.TxID.IsZero() {
-				c.TxID = sure(r.Proofs[0].TxID())
+				c.TxID = testkit.Must(r.Proofs[0].TxID())
 			}
 			_, root, err = openReceipt(raw, c.TxID)
 		}
 		if err == nil {
-			err = sure(s.newIdentity([]byte(c.Certificate), nil, false)).verify(root)
+			err = testkit.Must(s.newIdentity([]byte(c.Certificate), nil, false)).verify(root)
 		}
 		if seen[c.Verdict] = true; !errors.Is(err, verdicts[c.Verdict]) {
 			t.Errorf("%s: got %v, want %s", c.Name, err, c.Verdict)

@@ -12,17 +12,11 @@ import (
 	"testing"
 
 	"synod/internal/image/launch"
+	"synod/internal/lab/testkit"
 	"synod/internal/node/config"
 )
 
-func must[T any](v T, err error) T {
-	if err != nil {
-		panic(err)
-	}
-	return v
-}
-
-func read(path ...string) string { return string(must(os.ReadFile(filepath.Join(path...)))) }
+func read(path ...string) string { return string(testkit.Must(os.ReadFile(filepath.Join(path...)))) }
 
 func put(t *testing.T, name, text string) {
 	t.Helper()
@@ -42,7 +36,7 @@ func script(t *testing.T, cloud, dir string) func(env ...string) (string, error)
 	}
 	bin := t.TempDir()
 	for _, program := range []string{"az", "gcloud", "terraform", "docker", "curl", "mke2fs", "synod"} {
-		if err := os.Symlink(must(filepath.Abs("testdata/fake")), filepath.Join(bin, program)); err != nil {
+		if err := os.Symlink(testkit.Must(filepath.Abs("testdata/fake")), filepath.Join(bin, program)); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -51,10 +45,10 @@ func script(t *testing.T, cloud, dir string) func(env ...string) (string, error)
 	}
 	put(t, filepath.Join(dir, "policy.json"), `{"snp": {"minimum_tcb": []}, "tdx": {}, "azure_cvm": {}, "virtual": {}}`)
 	return func(env ...string) (string, error) {
-		cmd := exec.CommandContext(t.Context(), "bash", must(filepath.Abs(cloud+"/up.sh")))
+		cmd := exec.CommandContext(t.Context(), "bash", testkit.Must(filepath.Abs(cloud+"/up.sh")))
 		cmd.Dir, cmd.Env = dir, []string{
 			"PATH=" + bin + ":" + os.Getenv("PATH"), "NAME=bank", "MEMBERS=.", "POLICY=policy.json", "IMAGE=.", "ARCHIVE=image.tar",
-			"CONSTITUTION=" + must(filepath.Abs("../constitutions/default")), "GROUP=g", "PROJECT=p", "ZONE=z-a", "CLIENTS=192.0.2.0/24", "DISK_GIB=1",
+			"CONSTITUTION=" + testkit.Repo("constitutions/default"), "GROUP=g", "PROJECT=p", "ZONE=z-a", "CLIENTS=192.0.2.0/24", "DISK_GIB=1",
 		}
 		cmd.Env = append(cmd.Env, env...)
 		out, err := cmd.CombinedOutput()
@@ -74,7 +68,7 @@ func TestNodesJoinOnlyAVerifiedService(t *testing.T) {
 			if out, err := run(); err == nil || !strings.Contains(out, "the first node is not verified") {
 				t.Fatalf("got %v, want a refusal:\n%s", err, out)
 			}
-			if early := append(must(filepath.Glob(work+"/node[12]")), must(filepath.Glob(work+"/service_cert.pem"))...); len(early) > 0 {
+			if early := append(testkit.Must(filepath.Glob(work+"/node[12]")), testkit.Must(filepath.Glob(work+"/service_cert.pem"))...); len(early) > 0 {
 				t.Fatalf("%v exist before the first node is verified", early)
 			}
 			if policy := read(work, "policy.json"); strings.Contains(policy, "virtual") || !strings.Contains(policy, "constitution") || !strings.Contains(policy, "minimum_tcb") {
@@ -101,7 +95,7 @@ func TestNodesJoinOnlyAVerifiedService(t *testing.T) {
 			if out, err := run("GROUP=other", "ZONE=other"); err == nil || !strings.Contains(out, "choose another NAME") {
 				t.Errorf("in another place: got %v, want a refusal:\n%s", err, out)
 			}
-			if secret := must(filepath.Glob(work + "/node0/*privk*")); len(secret) > 0 {
+			if secret := testkit.Must(filepath.Glob(work + "/node0/*privk*")); len(secret) > 0 {
 				t.Errorf("the node gets %v", secret)
 			}
 			for i := range 3 {

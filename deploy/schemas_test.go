@@ -9,6 +9,8 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+
+	"synod/internal/lab/testkit"
 )
 
 // packages of conda-forge have the providers' own types of resources.
@@ -17,7 +19,7 @@ var packages = []string{"bicep=0.29.47", "terraform=1.15.5", "terraform-provider
 // providers returns the directory in which packages are installed.
 func providers(t *testing.T) string {
 	t.Helper()
-	prefix := must(filepath.Abs("../.cache/providers"))
+	prefix := testkit.Repo(".cache/providers")
 	stamp, want := filepath.Join(prefix, "packages"), strings.Join(packages, "\n")
 	if have, _ := os.ReadFile(stamp); string(have) == want { //nolint:gosec // the test's own file
 		return prefix

@@ -8,6 +8,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"synod/internal/lab/testkit"
 )
 
 // The stand-ins of the other tests say yes to everything. Here, nodes and synod are those of bin/.
@@ -22,20 +24,20 @@ func TestScriptsStartARealService(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			// The nodes end with the first process of their namespace.
 			cmd := exec.CommandContext(t.Context(), "unshare", "--map-root-user", "--net", "--pid", "--kill-child", //nolint:gosec // the test's own script
-				"bash", must(filepath.Abs("testdata/local.sh")))
+				"bash", testkit.Must(filepath.Abs("testdata/local.sh")))
 			cmd.Dir = filepath.Join(t.TempDir(), `it's "a" $dir`)
 			if err := os.Mkdir(cmd.Dir, 0o700); err != nil {
 				t.Fatal(err)
 			}
 			cmd.Env = []string{
-				"PATH=" + must(filepath.Abs("../bin")) + ":" + os.Getenv("PATH") + ":/usr/sbin:/sbin", "HOME=" + cmd.Dir, "HOST_EDIT=" + c.edit,
-				"NAME=bank", "MEMBERS=" + cmd.Dir, "POLICY=policy.json", "CONSTITUTION=" + must(filepath.Abs("../constitutions/default")),
+				"PATH=" + testkit.Repo("bin") + ":" + os.Getenv("PATH") + ":/usr/sbin:/sbin", "HOME=" + cmd.Dir, "HOST_EDIT=" + c.edit,
+				"NAME=bank", "MEMBERS=" + cmd.Dir, "POLICY=policy.json", "CONSTITUTION=" + testkit.Repo("constitutions/default"),
 			}
 			out, err := cmd.CombinedOutput()
 			if err != nil || !strings.Contains(string(out), c.want) {
 				t.Fatalf("got %v, want %q:\n%s", err, c.want, out)
 			}
-			if others := must(filepath.Glob(cmd.Dir + "/bank/node[12]")); c.want == foreign && len(others) > 0 {
+			if others := testkit.Must(filepath.Glob(cmd.Dir + "/bank/node[12]")); c.want == foreign && len(others) > 0 {
 				t.Errorf("%v have started", others)
 			}
 		})

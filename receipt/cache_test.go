@@ -4,6 +4,8 @@ import (
 	"errors"
 	"strconv"
 	"testing"
+
+	"synod/internal/lab/testkit"
 )
 
 func TestCacheVouchesForNoOtherReceipt(t *testing.T) {
@@ -18,8 +20,8 @@ func TestCacheVouchesForNoOtherReceipt(t *testing.T) {
 		"node":      {func(r *Receipt, o *Options) { r.Cert = string(o.ServiceCert) }, ErrBadSignature},
 		"service":   {func(_ *Receipt, o *Options) { o.ServiceCert = read(t, "service-3_cert.pem") }, ErrWrongService},
 	} {
-		r, o := made(Parse(read(t, "receipt-2.26.before.json"))), Options{ServiceCert: read(t, "service-1_cert.pem"), Cache: cache}
-		made(r.Verify(o))
+		r, o := testkit.Must(Parse(read(t, "receipt-2.26.before.json"))), Options{ServiceCert: read(t, "service-1_cert.pem"), Cache: cache}
+		testkit.Must(r.Verify(o))
 		c.change(r, &o)
 		if _, err := r.Verify(o); !errors.Is(err, c.want) {
 			t.Errorf("changed %s: got %v, want %v", name, err, c.want)

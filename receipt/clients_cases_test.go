@@ -18,6 +18,7 @@ import (
 	"synod/internal/crypto/cose"
 	"synod/internal/crypto/identity"
 	"synod/internal/crypto/merkle"
+	"synod/internal/lab/testkit"
 )
 
 // author is an identity of a service. Its certificates have expired, which must not matter.
@@ -29,14 +30,14 @@ type author struct {
 var longAgo = time.Date(2024, 1, 1, 0, 0, 0, 0, time.UTC)
 
 func newAuthor(curve identity.Curve) author {
-	key := made(identity.NewKey(curve))
-	der := made(identity.SelfSigned(key, identity.SelfSignedRequest{Subject: "CN=CCF Service", NotBefore: longAgo, Days: 1}))
-	return author{key, made(x509.ParseCertificate(der))}
+	key := testkit.Must(identity.NewKey(curve))
+	der := testkit.Must(identity.SelfSigned(key, identity.SelfSignedRequest{Subject: "CN=CCF Service", NotBefore: longAgo, Days: 1}))
+	return author{key, testkit.Must(x509.ParseCertificate(der))}
 }
 
 func (a author) pem() string { return identity.CertPEM(a.cert.Raw) }
 
-func tx(text string) synod.TxID { return made(synod.ParseTxID(text)) }
+func tx(text string) synod.TxID { return testkit.Must(synod.ParseTxID(text)) }
 
 // history is a ledger of 100 transactions in view 2. From the seqno forkAt on, if it is not 0, they have other claims.
 type history struct{ forkAt uint64 }
@@ -57,34 +58,34 @@ func (h history) tree() *merkle.Tree {
 }
 
 func (h history) proof(m, n uint64) ConsistencyProof {
-	return ConsistencyProof(made(h.tree().Consistency(m, n)))
+	return ConsistencyProof(testkit.Must(h.tree().Consistency(m, n)))
 }
 
 func (a author) sign(id synod.TxID, root [32]byte) *SignedRoot {
 	header := cose.LedgerSignature{KID: identity.ServiceKID(&a.key.PublicKey), IssuedAt: longAgo.Unix(), Issuer: "service.example.com", Subject: "ledger.signature", TxID: id}
-	return &SignedRoot{TxID: id, Root: root, Signature: made(cose.SignLedger(a.key, header, root))}
+	return &SignedRoot{TxID: id, Root: root, Signature: testkit.Must(cose.SignLedger(a.key, header, root))}
 }
 
 func (a author) root(h history, size uint64) *SignedRoot {
-	return a.sign(synod.TxID{View: 2, SeqNo: synod.SeqNo(size)}, made(h.tree().RootAt(size-1)))
+	return a.sign(synod.TxID{View: 2, SeqNo: synod.SeqNo(size)}, testkit.Must(h.tree().RootAt(size-1)))
 }
 
 // coseReceipt returns the receipt of 2.17 under the signature 2.40.
 func (a author) coseReceipt(change func(*cose.InclusionProof)) []byte {
 	leaf := history{}.leaf(17)
-	p := cose.InclusionProof{WriteSetDigest: leaf.WriteSetDigest, CommitEvidence: leaf.CommitEvidence, ClaimsDigest: leaf.ClaimsDigest, Path: made(history{}.tree().Path(17, 39))}
+	p := cose.InclusionProof{WriteSetDigest: leaf.WriteSetDigest, CommitEvidence: leaf.CommitEvidence, ClaimsDigest: leaf.ClaimsDigest, Path: testkit.Must(history{}.tree().Path(17, 39))}
 	if change != nil {
 		change(&p)
 	}
-	return made(cose.Receipt(a.root(history{}, 40).Signature, p))
+	return testkit.Must(cose.Receipt(a.root(history{}, 40).Signature, p))
 }
 
 // jsonReceipt returns the receipt of 2.17, by a new node.
 func (a author) jsonReceipt(curve identity.Curve) *Receipt {
-	key := made(identity.NewKey(curve))
-	cert := made(identity.Endorse(made(identity.NewCSR(key, "CN=CCF Node", nil)), a.key, a.cert, longAgo, 1))
-	r := New(Signature{Cert: cert, NodeID: identity.NodeIDOf(&key.PublicKey)}, history{}.leaf(17), made(history{}.tree().Path(17, 39)))
-	r.Signature = made(identity.SignDigest(key, r.Root()))
+	key := testkit.Must(identity.NewKey(curve))
+	cert := testkit.Must(identity.Endorse(testkit.Must(identity.NewCSR(key, "CN=CCF Node", nil)), a.key, a.cert, longAgo, 1))
+	r := New(Signature{Cert: cert, NodeID: identity.NodeIDOf(&key.PublicKey)}, history{}.leaf(17), testkit.Must(history{}.tree().Path(17, 39)))
+	r.Signature = testkit.Must(identity.SignDigest(key, r.Root()))
 	return r
 }
 
@@ -93,7 +94,7 @@ func (a author) endorse(old author, start, end string) []byte {
 	if end != "" {
 		e.EpochEnd, e.EpochRoot = tx(end), make([]byte, 32)
 	}
-	return made(cose.SignEndorsement(a.key, e))
+	return testkit.Must(cose.SignEndorsement(a.key, e))
 }
 
 var p384, p256, stranger = newAuthor(identity.Secp384r1), newAuthor(identity.Secp256r1), newAuthor(identity.Secp384r1)
@@ -104,7 +105,7 @@ func lastBitFlipped(b []byte) []byte {
 	return b
 }
 
-func asJSON(v any) json.RawMessage { return made(json.Marshal(v)) }
+func asJSON(v any) json.RawMessage { return testkit.Must(json.Marshal(v)) }
 
 // edited returns the JSON of v with one replacement.
 func edited(v any, old, replacement string) json.RawMessage {
@@ -192,7 +193,7 @@ func jsonCases(t *testing.T) []clientCase {
 
 	good, service := p384.jsonReceipt(identity.Secp384r1), p384.pem()
 	changed := func(change func(*Receipt)) []byte {
-		r := made(Parse(asJSON(good)))
+		r := testkit.Must(Parse(asJSON(good)))
 		change(r)
 		return asJSON(r)
 	}
@@ -217,7 +218,7 @@ func jsonCases(t *testing.T) []clientCase {
 	add("both kinds of leaf", "malformed", service, edited(good, `{"cert"`, `{"leaf":"`+strings.Repeat("0", 64)+`","cert"`))
 	endorsed := func(from, to synod.SeqNo) []byte {
 		return changed(func(r *Receipt) {
-			r.ServiceEndorsements = []string{made(identity.EndorseService(p384.cert, from, to, stranger.key, stranger.cert))}
+			r.ServiceEndorsements = []string{testkit.Must(identity.EndorseService(p384.cert, from, to, stranger.key, stranger.cert))}
 		})
 	}
 	add("last transaction of the epoch", "ok", stranger.pem(), endorsed(1, 17))
@@ -231,7 +232,7 @@ func rootCases(t *testing.T) []clientCase {
 	add := func(name, verdict, service string, root any, endorsements ...[]byte) {
 		l.add(name, verdict, service, clientCase{Root: asJSON(root), Endorsements: endorsements})
 	}
-	ccf := made(ParseCOSE(read(t, "cose_receipt-2.45.before.cbor"))).SignedRoot()
+	ccf := testkit.Must(ParseCOSE(read(t, "cose_receipt-2.45.before.cbor"))).SignedRoot()
 	add("CCF", "ok", string(serviceCert(t, "before")), ccf)
 	add("CCF, before two recoveries", "ok", string(serviceCert(t, "recovered2")), ccf, endorsements(t, "cose_endorsements-2.45.recovered2.cbor")...)
 	add("CCF, no endorsements", "wrong_service", string(serviceCert(t, "recovered2")), ccf)

@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"synod"
+	"synod/internal/lab/testkit"
 )
 
 var update = flag.Bool("update", false, "write testdata/clients/vectors.json again, with new keys")
@@ -41,14 +42,14 @@ var verdicts = map[string]error{
 func (c clientCase) verify() error {
 	o := Options{ServiceCert: []byte(c.Service), Endorsements: c.Endorsements}
 	if c.TxID != "" {
-		o.TxID = made(synod.ParseTxID(c.TxID))
+		o.TxID = testkit.Must(synod.ParseTxID(c.TxID))
 	}
 	if c.Claims != "" {
-		o.Claims = (*[32]byte)(made(hex.DecodeString(c.Claims)))
+		o.Claims = (*[32]byte)(testkit.Must(hex.DecodeString(c.Claims)))
 	}
 	switch c.Kind {
 	case "cose_receipt":
-		r, err := ParseCOSE(made(base64.StdEncoding.DecodeString(c.Receipt)))
+		r, err := ParseCOSE(testkit.Must(base64.StdEncoding.DecodeString(c.Receipt)))
 		if err == nil {
 			_, err = r.Verify(o)
 		}
@@ -89,7 +90,7 @@ func TestClientVectors(t *testing.T) {
 	fresh := slices.Concat(coseCases(t), jsonCases(t), rootCases(t), consistencyCases(), forkCases())
 	if *update {
 		file.Cases = fresh
-		if err := os.WriteFile("testdata/clients/vectors.json", append(made(json.MarshalIndent(file, "", " ")), '\n'), 0o600); err != nil {
+		if err := os.WriteFile("testdata/clients/vectors.json", append(testkit.Must(json.MarshalIndent(file, "", " ")), '\n'), 0o600); err != nil {
 			t.Fatal(err)
 		}
 		file.Cases = nil

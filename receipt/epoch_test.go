@@ -11,35 +11,29 @@ import (
 	"synod/internal/crypto/cose"
 	"synod/internal/crypto/identity"
 	"synod/internal/crypto/merkle"
+	"synod/internal/lab/testkit"
 )
 
-func made[T any](v T, err error) T {
-	if err != nil {
-		panic(err)
-	}
-	return v
-}
-
 func newIdentity() (*ecdsa.PrivateKey, *x509.Certificate) {
-	key := made(identity.NewKey(identity.Secp384r1))
-	der := made(identity.SelfSigned(key, identity.SelfSignedRequest{Subject: "CN=CCF Service", NotBefore: time.Now(), Days: 1}))
-	return key, made(x509.ParseCertificate(der))
+	key := testkit.Must(identity.NewKey(identity.Secp384r1))
+	der := testkit.Must(identity.SelfSigned(key, identity.SelfSignedRequest{Subject: "CN=CCF Service", NotBefore: time.Now(), Days: 1}))
+	return key, testkit.Must(x509.ParseCertificate(der))
 }
 
 func TestJSONEndorsementHoldsOnlyInItsEpoch(t *testing.T) {
 	key, cert := newIdentity()
 	oldKey, oldCert := newIdentity()
 	ownKey, ownCert := newIdentity()
-	endorsement := made(identity.EndorseService(oldCert, 10, 20, key, cert))
-	csr := made(identity.NewCSR(ownKey, "CN=CCF Node", nil))
+	endorsement := testkit.Must(identity.EndorseService(oldCert, 10, 20, key, cert))
+	csr := testkit.Must(identity.NewCSR(ownKey, "CN=CCF Node", nil))
 	for name, c := range map[string]struct {
 		key   *ecdsa.PrivateKey
 		chain []string
 	}{
-		"a node of the old key":   {ownKey, []string{made(identity.Endorse(csr, oldKey, oldCert, time.Now(), 1)), endorsement}},
+		"a node of the old key":   {ownKey, []string{testkit.Must(identity.Endorse(csr, oldKey, oldCert, time.Now(), 1)), endorsement}},
 		"the endorsement as node": {oldKey, []string{endorsement}},
 		"a wider endorsement by the old key": {ownKey, []string{
-			made(identity.Endorse(csr, ownKey, ownCert, time.Now(), 1)), made(identity.EndorseService(ownCert, 1, 99, oldKey, oldCert)), endorsement,
+			testkit.Must(identity.Endorse(csr, ownKey, ownCert, time.Now(), 1)), testkit.Must(identity.EndorseService(ownCert, 1, 99, oldKey, oldCert)), endorsement,
 		}},
 	} {
 		for id, want := range map[string]error{"4.9": ErrWrongService, "4.10": nil, "4.20": nil, "6.21": ErrWrongService, "none": ErrWrongService} {
@@ -49,7 +43,7 @@ func TestJSONEndorsementHoldsOnlyInItsEpoch(t *testing.T) {
 			} else {
 				r.LeafComponents = &LeafComponents{CommitEvidence: "ce:" + id + ":00"}
 			}
-			r.Signature = made(identity.SignDigest(c.key, r.Root()))
+			r.Signature = testkit.Must(identity.SignDigest(c.key, r.Root()))
 			if _, err := r.Verify(Options{ServiceCert: []byte(identity.CertPEM(cert.Raw))}); !errors.Is(err, want) {
 				t.Errorf("%s, transaction %s: got %v, want %v", name, id, err, want)
 			}
@@ -61,8 +55,8 @@ func TestCOSEEndorsementHoldsOnlyInItsEpoch(t *testing.T) {
 	key, cert := newIdentity()
 	oldKey, _ := newIdentity()
 	endorse := func(by *ecdsa.PrivateKey, start, end string) []byte {
-		return made(cose.SignEndorsement(by, cose.Endorsement{
-			EpochStart: made(synod.ParseTxID(start)), EpochEnd: made(synod.ParseTxID(end)), EndorsedKey: made(identity.PublicKeyDER(&oldKey.PublicKey)),
+		return testkit.Must(cose.SignEndorsement(by, cose.Endorsement{
+			EpochStart: testkit.Must(synod.ParseTxID(start)), EpochEnd: testkit.Must(synod.ParseTxID(end)), EndorsedKey: testkit.Must(identity.PublicKeyDER(&oldKey.PublicKey)),
 		}))
 	}
 	genuine := endorse(key, "4.10", "4.20")
@@ -80,8 +74,8 @@ func TestCOSEEndorsementHoldsOnlyInItsEpoch(t *testing.T) {
 	} {
 		leaf := LeafComponents{CommitEvidence: "ce:" + c.id + ":00"}
 		proof := cose.InclusionProof{CommitEvidence: leaf.CommitEvidence, Path: merkle.Path{{}}}
-		signature := cose.LedgerSignature{TxID: made(synod.ParseTxID(c.signature)), KID: identity.ServiceKID(&oldKey.PublicKey)}
-		r := made(ParseCOSE(made(cose.Receipt(made(cose.SignLedger(oldKey, signature, proof.Path.Root(leaf.Digest()))), proof))))
+		signature := cose.LedgerSignature{TxID: testkit.Must(synod.ParseTxID(c.signature)), KID: identity.ServiceKID(&oldKey.PublicKey)}
+		r := testkit.Must(ParseCOSE(testkit.Must(cose.Receipt(testkit.Must(cose.SignLedger(oldKey, signature, proof.Path.Root(leaf.Digest()))), proof))))
 		if _, err := r.Verify(Options{ServiceCert: []byte(identity.CertPEM(cert.Raw)), Endorsements: c.endorsements}); !errors.Is(err, c.want) {
 			t.Errorf("%s: got %v, want %v", name, err, c.want)
 		}

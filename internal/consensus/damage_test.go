@@ -17,19 +17,13 @@ import (
 
 	"synod"
 	"synod/internal/consensus/apply"
+	"synod/internal/lab/testkit"
 	"synod/internal/store/kv"
 	"synod/internal/store/ledger"
 	"synod/internal/store/secrets"
 	"synod/internal/store/tables"
 	"synod/internal/store/tree"
 )
-
-func must(t *testing.T, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
-}
 
 // writer is a driven replica whose every signature ends a ledger file.
 type writer struct {
@@ -70,7 +64,7 @@ func (w *writer) commit(n, size int) {
 			w.Sync(w.Appends())
 		}
 		_, err := w.Order(write(w.tables, make([]byte, size)), false)
-		must(w.t, err)
+		testkit.NoError(w.t, err)
 	}
 	w.startSign()
 	w.settle()
@@ -100,12 +94,12 @@ func TestNoChangedBitIsSent(t *testing.T) {
 	w := withOldFiles(t, 1)
 	path := w.cfg.Log.Path(4)
 	want, err := w.cfg.Log.Read(1, 9, 0)
-	must(t, err)
+	testkit.NoError(t, err)
 	content, err := os.ReadFile(path)
-	must(t, err)
+	testkit.NoError(t, err)
 	f, err := os.OpenFile(path, os.O_WRONLY, 0)
-	must(t, err)
-	defer func() { must(t, f.Close()) }()
+	testkit.NoError(t, err)
+	defer func() { testkit.NoError(t, f.Close()) }()
 	sends := func(what string, from, to synod.SeqNo) bool {
 		w.cfg.Log.Forget()
 		w.oldLeaves = nil
@@ -120,7 +114,7 @@ func TestNoChangedBitIsSent(t *testing.T) {
 	for at, b := range content {
 		what := fmt.Sprintf("byte %d", at)
 		_, err := f.WriteAt([]byte{b ^ ledger.FlagForceChunkBefore}, int64(at)) // no tag covers this flag
-		must(t, err)
+		testkit.NoError(t, err)
 		if sends(what, 1, 9) {
 			t.Errorf("%s: the change is not noticed", what)
 		}
@@ -128,7 +122,7 @@ func TestNoChangedBitIsSent(t *testing.T) {
 			sends(what, seqno, seqno)
 		}
 		_, err = f.WriteAt([]byte{b}, int64(at))
-		must(t, err)
+		testkit.NoError(t, err)
 	}
 	for from := synod.SeqNo(1); from <= 9; from++ {
 		if !sends("no damage", from, 9) || !sends("no damage", from, from) {
@@ -143,15 +137,15 @@ func TestDamageIsReportedUntilRepaired(t *testing.T) {
 	w, other := withOldFiles(t, 1), withOldFiles(t, 2)
 	read := func(path string) []byte {
 		b, err := os.ReadFile(path)
-		must(t, err)
+		testkit.NoError(t, err)
 		return b
 	}
 	path := w.cfg.Log.Path(4)
 	content := read(path)
 	replace := func(content []byte) {
-		must(t, os.RemoveAll(path))
+		testkit.NoError(t, os.RemoveAll(path))
 		if content != nil {
-			must(t, os.WriteFile(path, content, 0o600))
+			testkit.NoError(t, os.WriteFile(path, content, 0o600))
 		}
 	}
 	retry := func() {
@@ -187,9 +181,9 @@ func TestDamageIsReportedUntilRepaired(t *testing.T) {
 func (w *writer) appendOf(from, to uint64) *pb.Message {
 	w.t.Helper()
 	entries, err := w.store.Entries(from, to+1, 1<<20)
-	must(w.t, err)
+	testkit.NoError(w.t, err)
 	before, err := w.store.Term(from - 1)
-	must(w.t, err)
+	testkit.NoError(w.t, err)
 	return proto.CloneOf(&pb.Message{
 		Type: pb.MsgApp.Enum(), From: new(uint64(1)), To: new(uint64(2)), Term: new(uint64(2)),
 		Index: new(from - 1), LogTerm: new(before), Entries: entries, Commit: new(to),
@@ -232,7 +226,7 @@ func TestEntriesAfterRekeyAreTakenAtOnce(t *testing.T) {
 	defer tx.Release()
 	tx.Put(tables.EncryptedLedgerSecrets, tables.UnitKey(), []byte("{}"))
 	_, err := leader.Order(apply.Prepare(tx, [32]byte{}), false)
-	must(t, err)
+	testkit.NoError(t, err)
 	leader.commit(2, 8)
 	for w.Deliver(leader.appendOf(1, 5)); w.Appends() > 0; {
 		w.Sync(w.Appends())

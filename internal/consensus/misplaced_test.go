@@ -6,6 +6,7 @@ import (
 
 	"synod"
 	"synod/internal/consensus/apply"
+	"synod/internal/lab/testkit"
 	"synod/internal/store/kv"
 	"synod/internal/store/tables"
 )
@@ -18,7 +19,7 @@ func TestMisplacedRekeyReplacesNoSecret(t *testing.T) {
 	defer tx.Release()
 	tx.Put(tables.EncryptedLedgerSecrets, tables.UnitKey(), []byte("{}"))
 	rekey, err := leader.Order(apply.Prepare(tx, [32]byte{}), false)
-	must(t, err)
+	testkit.NoError(t, err)
 	leader.commit(2, 8)
 	for w.Deliver(leader.appendOf(1, 5)); w.Appends() > 0; {
 		w.Sync(w.Appends())
@@ -35,7 +36,7 @@ func TestMisplacedRekeyReplacesNoSecret(t *testing.T) {
 	leader.commit(1, 8)
 	m := leader.appendOf(6, 6)
 	m.Entries[0].Data, err = leader.Entry(rekey.SeqNo)
-	must(t, err)
+	testkit.NoError(t, err)
 	if w.Deliver(m); !errors.Is(w.Err(), errMisplaced) {
 		t.Errorf("the node ends with %v, want %v", w.Err(), errMisplaced)
 	}

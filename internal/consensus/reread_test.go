@@ -9,6 +9,7 @@ import (
 	"synod"
 	"synod/internal/consensus/apply"
 	"synod/internal/crypto/merkle"
+	"synod/internal/lab/testkit"
 	"synod/internal/store/kv"
 	"synod/internal/store/ledger"
 	"synod/internal/store/secrets"
@@ -26,29 +27,29 @@ func TestOldSignatureVouchesForNoLaterEntry(t *testing.T) {
 	defer tx.Release()
 	tx.Put(tables.EncryptedLedgerSecrets, tables.UnitKey(), []byte("{}"))
 	_, err := w.Order(apply.Prepare(tx, [32]byte{}), false)
-	must(t, err)
+	testkit.NoError(t, err)
 	w.commit(2, 8)
 	w.commit(2, 8)
 	w.commit(tree.Kept+100, tailBytes/tree.Kept)
 	genuine, err := w.cfg.Log.Read(1, later, 0)
-	must(t, err)
+	testkit.NoError(t, err)
 
 	// Any other bytes stand for a dropped entry, whose tag is valid too.
 	other := bytes.Clone(genuine[later-1])
 	other[1] ^= ledger.FlagForceChunkBefore
 	path := w.cfg.Log.Path(later)
 	content, err := os.ReadFile(path)
-	must(t, err)
-	must(t, os.WriteFile(path, bytes.Replace(content, genuine[later-1], other, 1), 0o600))
+	testkit.NoError(t, err)
+	testkit.NoError(t, os.WriteFile(path, bytes.Replace(content, genuine[later-1], other, 1), 0o600))
 
 	leaves := merkle.New()
 	for _, raw := range append(genuine[:later-1:later-1], other) {
 		e, err := ledger.ParseEntry(raw)
-		must(t, err)
+		testkit.NoError(t, err)
 		leaves.Append(e.Leaf())
 	}
 	serialised, err := leaves.Serialise(0, later)
-	must(t, err)
+	testkit.NoError(t, err)
 	forged := signatureUnder(t, secrets.SecretFrom([secrets.Size]byte{1}), synod.TxID{View: 2, SeqNo: signature}, serialised)
 
 	// The host replaces the first file, and a node asks for an entry of it.
@@ -59,7 +60,7 @@ func TestOldSignatureVouchesForNoLaterEntry(t *testing.T) {
 		chunk = append(chunk, raw...)
 	}
 	binary.LittleEndian.PutUint64(chunk, uint64(len(chunk)))
-	must(t, os.WriteFile(w.cfg.Log.Path(signature), append(chunk, positions...), 0o600))
+	testkit.NoError(t, os.WriteFile(w.cfg.Log.Path(signature), append(chunk, positions...), 0o600))
 	w.cfg.Log.Forget()
 	if _, _, err := w.reread(span{1, 1, 0}); err == nil {
 		t.Error("entry 1 is sent on the word of the forged signature, want an error")
@@ -76,10 +77,10 @@ func signatureUnder(t *testing.T, secret *secrets.Secret, id synod.TxID, seriali
 	chain.Set(1, secret)
 	machine := apply.New(kv.New(), tree.NewTree(), chain, 1)
 	sig, err := empty{}.Sign(id, [32]byte{}, serialised)
-	must(t, err)
+	testkit.NoError(t, err)
 	for seqno := synod.SeqNo(1); seqno <= id.SeqNo; seqno++ {
 		entry, err = machine.OrderSignature(sig.WriteSet, synod.TxID{View: id.View, SeqNo: seqno})
-		must(t, err)
+		testkit.NoError(t, err)
 	}
 	return entry
 }

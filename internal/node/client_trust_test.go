@@ -10,6 +10,7 @@ import (
 	"synod/examples/logging/logapp"
 	"synod/internal/crypto/attest/simulated"
 	"synod/internal/crypto/identity"
+	"synod/internal/lab/testkit"
 	"synod/internal/store/founding"
 	"synod/internal/verify/evidence"
 	"synod/internal/verify/trust"
@@ -119,10 +120,10 @@ func TestClientFollowsRecoveryOnOtherPlatforms(t *testing.T) {
 			// A client may return after Intel's collateral in the statement has expired.
 			answer, statement := second.founded()
 			p, err := evidence.ParsePolicy(policy)
-			succeeds(t, err)
+			testkit.NoError(t, err)
 			later := evidence.Options{Policy: p, Roots: snpRoot(), Time: time.Now().AddDate(0, 2, 0), Stored: true}
 			_, err = evidence.Founding(answer.Current, founding.Expected{Service: statement.ServiceKey, Previous: []string{statement.Previous.ServiceKey}}, later)
-			succeeds(t, err)
+			testkit.NoError(t, err)
 		})
 	}
 }

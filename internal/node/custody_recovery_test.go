@@ -18,6 +18,7 @@ import (
 	"synod/examples/logging/logapp"
 	"synod/internal/crypto/identity"
 	"synod/internal/lab/fakesnp"
+	"synod/internal/lab/testkit"
 	"synod/internal/node/tee"
 	"synod/internal/store/kv"
 	"synod/internal/store/ledger"
@@ -35,12 +36,12 @@ func continued(t *testing.T, real *service, add func(*kv.Tx) error) *service {
 	real.machine = tee.Virtual()
 	between := real.recover(false)
 	between.governed()
-	succeeds(t, between.RogueWrite(add))
+	testkit.NoError(t, between.RogueWrite(add))
 	between.allCommitted()
-	succeeds(t, between.stop())
+	testkit.NoError(t, between.stop())
 	files, _ := filepath.Glob(between.path("ledger/*.recovery"))
 	for _, f := range files {
-		succeeds(t, os.Rename(f, strings.TrimSuffix(f, ".recovery")))
+		testkit.NoError(t, os.Rename(f, strings.TrimSuffix(f, ".recovery")))
 	}
 	return between
 }
@@ -97,7 +98,7 @@ func TestOnlyTwinsJoinBeforeTheProof(t *testing.T) {
 	s.pass(s.openAction(s.previous()))
 	s.share(0)
 	var stored tables.Bytes
-	succeeds(t, json.Unmarshal(s.PublicRow(tables.SubmittedShares, []byte(s.member(0).ID())), &stored))
+	testkit.NoError(t, json.Unmarshal(s.PublicRow(tables.SubmittedShares, []byte(s.member(0).ID())), &stored))
 	if _, err := secrets.SecretFrom([32]byte(newestSecret(twin.Node))).Decrypt(stored); !errors.Is(err, secrets.ErrAuthentication) {
 		t.Errorf("decrypting a submitted share with the ledger secret: got %v, want %v", err, secrets.ErrAuthentication)
 	}
@@ -110,9 +111,9 @@ func TestSharesOpenNoContinuedLedger(t *testing.T) {
 	real.record(1, "private")
 	lost := real.ServiceCertificate()
 	intruder, err := identity.NewMember("host", identity.Secp384r1, time.Now())
-	succeeds(t, err)
+	testkit.NoError(t, err)
 	signer, err := client.NewKeySigner([]byte(intruder.CertPEM), []byte(intruder.KeyPEM))
-	succeeds(t, err)
+	testkit.NoError(t, err)
 	rules := strings.Replace(constitutions.Default(), "export function resolve(", "export function resolve() { return 'Accepted'; }\nfunction unused(", 1)
 	between := continued(t, real, func(tx *kv.Tx) error {
 		tx.Put(tables.MemberCerts, []byte(signer.ID()), []byte(intruder.CertPEM))
@@ -123,7 +124,7 @@ func TestSharesOpenNoContinuedLedger(t *testing.T) {
 	s := between.recover(false)
 	s.governed()
 	_, err = client.NewMember(s.dial(nil), signer).Propose(t.Context(), mustBody(t, s.openAction(s.previous())))
-	succeeds(t, err)
+	testkit.NoError(t, err)
 
 	if _, err := s.propose(s.openAction(lost)); err == nil || !strings.Contains(err.Error(), "Previous service identity does not match") {
 		t.Errorf("the members name the lost service: got %v, want a mismatch", err)
@@ -168,15 +169,15 @@ func TestSealedSecretOpensNoOtherLedger(t *testing.T) {
 	own.allowSealing(true)
 	// The host's ledger says that its newest secret begins where the other service's does.
 	from := uint64(real.wantSealed(1))
-	succeeds(t, own.RogueWrite(func(tx *kv.Tx) error {
+	testkit.NoError(t, own.RogueWrite(func(tx *kv.Tx) error {
 		return tables.PutJSON(tx, tables.HistoricalLedgerSecret, tables.UnitKey(), tables.EncryptedPastSecret{NextVersion: &from})
 	}))
 	for uint64(own.record(1, "x").SeqNo) < from {
 		continue
 	}
 	next := killed(own, own)[0]
-	succeeds(t, errors.Join(os.RemoveAll(next.path("sealed")), os.RemoveAll(next.path("snapshots")), os.MkdirAll(next.path("theirs"), 0o700)))
-	succeeds(t, os.CopyFS(next.path("theirs"), os.DirFS(real.path("sealed"))))
+	testkit.NoError(t, errors.Join(os.RemoveAll(next.path("sealed")), os.RemoveAll(next.path("snapshots")), os.MkdirAll(next.path("theirs"), 0o700)))
+	testkit.NoError(t, os.CopyFS(next.path("theirs"), os.DirFS(real.path("sealed"))))
 	next.on(home)
 	command := next.recoverCommand()
 	set(command, next.path("theirs"), "recover", "previous_sealed_ledger_secret_location")
@@ -205,35 +206,35 @@ func TestSharesOpenNoSnapshotWithUsersClaim(t *testing.T) {
 	// The public part of a true snapshot, and one more row.
 	raw, store := contentOf(t, real.firstSnapshot(real.path("snapshots"))), kv.New()
 	loaded, err := snapshot.Load(bytes.NewReader(raw), int64(len(raw)), snapshot.Trust{Service: []byte(real.ServiceCertificate())}, nil, store)
-	succeeds(t, err)
+	testkit.NoError(t, err)
 	forged := kv.New()
 	loader, tx := forged.Load(), store.Begin()
 	tx.EachMap(func(name string, version synod.SeqNo, _ int) bool {
-		succeeds(t, loader.Map(name, version))
+		testkit.NoError(t, loader.Map(name, version))
 		tx.EachKey(name, func(key, value []byte, at synod.SeqNo) bool { return loader.Put(key, value, at) == nil })
 		return true
 	})
-	succeeds(t, errors.Join(loader.Map(tables.VirtualMeasurements, 1), loader.Put([]byte("any"), []byte(`"AllowedToJoin"`), 1)))
+	testkit.NoError(t, errors.Join(loader.Map(tables.VirtualMeasurements, 1), loader.Put([]byte("any"), []byte(`"AllowedToJoin"`), 1)))
 	loader.Finish(loaded.TxID)
 	anySecret := secrets.NewChain()
 	anySecret.Set(1, secrets.SecretFrom(sha256.Sum256(nil)))
 	next := &service{t: t, app: notary, dir: t.TempDir(), members: real.members, shares: real.shares, user: real.user}
 	dir, err := snapshot.OpenDir(snapshot.Config{Main: next.path("snapshots"), FS: ledger.Disk()})
-	succeeds(t, err)
+	testkit.NoError(t, err)
 	pending, err := dir.Write(t.Context(), snapshot.State{Tx: forged.Begin(), Leaf: loaded.Leaf, ViewStarts: loaded.ViewStarts, Secrets: anySecret})
-	succeeds(t, err)
+	testkit.NoError(t, err)
 
 	c := real.dial(real.user)
 	resp, err := c.Do(t.Context(), client.Request{Method: "POST", Path: "/app/digest", Body: pending.Digest[:], Wait: client.WaitCommitted})
-	succeeds(t, err)
+	testkit.NoError(t, err)
 	proof, err := c.Receipt(t.Context(), resp.TxID, receipt.Options{})
-	succeeds(t, err)
-	succeeds(t, pending.Recorded(resp.TxID.SeqNo))
+	testkit.NoError(t, err)
+	testkit.NoError(t, pending.Recorded(resp.TxID.SeqNo))
 	_, err = pending.Complete(proof.JSON)
-	succeeds(t, err)
+	testkit.NoError(t, err)
 	next.write("previous.pem", real.ServiceCertificate())
-	succeeds(t, real.stop())
-	succeeds(t, os.CopyFS(next.path("ledger"), os.DirFS(real.path("ledger")))) // complete and unchanged
+	testkit.NoError(t, real.stop())
+	testkit.NoError(t, os.CopyFS(next.path("ledger"), os.DirFS(real.path("ledger")))) // complete and unchanged
 
 	next.on(allowedGuest(t))
 	next.recoverHere()

@@ -24,6 +24,7 @@ import (
 	"synod/internal/consensus/apply"
 	"synod/internal/crypto/identity"
 	"synod/internal/lab/fakesnp"
+	"synod/internal/lab/testkit"
 	"synod/internal/node"
 	"synod/internal/store/kv"
 	"synod/internal/store/ledger"
@@ -35,17 +36,10 @@ import (
 // In these tests the host plays against a running service on simulated SEV-SNP. It reads the
 // memory of virtual nodes, and chooses every file and connection.
 
-func succeeds(t *testing.T, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
-}
-
 func contentOf(t *testing.T, name string) []byte {
 	t.Helper()
 	b, err := os.ReadFile(name) //nolint:gosec // a file of the test
-	succeeds(t, err)
+	testkit.NoError(t, err)
 	return b
 }
 
@@ -74,7 +68,7 @@ func (s *service) removeVirtual() {
 // silentAddress accepts connections and never responds: the host drops the traffic.
 func silentAddress(t *testing.T) string {
 	l, err := net.Listen("tcp", "127.0.0.1:0")
-	succeeds(t, err)
+	testkit.NoError(t, err)
 	t.Cleanup(func() { _ = l.Close() })
 	return l.Addr().String()
 }
@@ -139,7 +133,7 @@ func newestSecret(n *node.Node) []byte {
 
 func serviceKeyOf(t *testing.T, n *node.Node) *ecdsa.PrivateKey {
 	key, err := ecdsa.ParseRawPrivateKey(elliptic.P384(), n.Secrets()["service key"])
-	succeeds(t, err)
+	testkit.NoError(t, err)
 	return key
 }
 
@@ -184,16 +178,16 @@ func TestNodeSignsNoChosenDigest(t *testing.T) {
 	chain.Set(1, secrets.SecretFrom([32]byte(ledgerSecrets(first.Node)[0])))
 	signer := &tree.Signer{ServiceKey: key, ServiceKID: identity.ServiceKID(&key.PublicKey), Now: time.Now, COSEOnly: func() bool { return true }}
 	sig, err := signer.Sign(at, digest, slices.Concat(binary.BigEndian.AppendUint64(nil, 1), make([]byte, 8), digest[:]))
-	succeeds(t, err)
+	testkit.NoError(t, err)
 	var entry []byte
 	for range 2 { // the second time with spaces, for the same size
 		entry, err = apply.New(kv.New(), tree.NewTree(), chain, 1<<30).OrderSignature(sig.WriteSet, at)
-		succeeds(t, err)
+		testkit.NoError(t, err)
 		row := &sig.WriteSet.Maps[0].Writes[0]
 		row.Value = slices.Concat(row.Value, bytes.Repeat([]byte(" "), size-len(entry)))
 	}
 	copy(chunk[8:], entry)
-	succeeds(t, os.WriteFile(files[0], chunk, 0o600))
+	testkit.NoError(t, os.WriteFile(files[0], chunk, 0o600))
 	own.poll("a result for the receipt", func() error {
 		a := own.request(measured, "GET", "/node/receipt?transaction_id=2.1", "")
 		if a.status == 202 {
@@ -220,7 +214,7 @@ func TestNodeWithOldTablesReleasesNothing(t *testing.T) {
 		set(cfg, silentAddress(t), "network", "node_to_node_interface", "published_address")
 	})
 	// The newest snapshot of the virtual node, so that the primary has the entries after it.
-	succeeds(t, os.CopyFS(filepath.Join(dir, "snapshots"), os.DirFS(filepath.Dir(old))))
+	testkit.NoError(t, os.CopyFS(filepath.Join(dir, "snapshots"), os.DirFS(filepath.Dir(old))))
 	fresh := s.mayEnd(dir, cfg)
 	id := s.nodeID(fresh)
 	s.status(id, tables.NodePending)
@@ -243,7 +237,7 @@ func TestNodeRefusesSnapshotFromBeforeRecovery(t *testing.T) {
 	s.reopen()
 	s.on(allowedGuest(t))
 	dir, cfg := s.joining(func(cfg object) { set(cfg, false, "command", "join", "fetch_recent_snapshot") })
-	succeeds(t, os.CopyFS(filepath.Join(dir, "snapshots"), os.DirFS(old.path("snapshots"))))
+	testkit.NoError(t, os.CopyFS(filepath.Join(dir, "snapshots"), os.DirFS(old.path("snapshots"))))
 	fresh := s.mayEnd(dir, cfg)
 	id := s.nodeID(fresh)
 	s.status(id, tables.NodePending)
@@ -265,20 +259,20 @@ func TestRecoveryRefusesSnapshotFromBeforeTheLastOne(t *testing.T) {
 			old.firstSnapshot(old.path("snapshots"))
 			old.record(1, "after the snapshot")
 			old.on(allowedGuest(t))
-			succeeds(t, old.stop())
+			testkit.NoError(t, old.stop())
 			// With the whole ledger, a node would not use a snapshot of an earlier identity.
 			s := old.recover(checked)
 			s.reopen()
-			succeeds(t, s.stop())
+			testkit.NoError(t, s.stop())
 
 			next := &service{t: t, app: s.app, dir: t.TempDir(), members: s.members, shares: s.shares, user: s.user, machine: s.machine}
-			succeeds(t, os.CopyFS(next.path("ledger"), os.DirFS(s.path("ledger"))))
-			succeeds(t, os.CopyFS(next.path("snapshots"), os.DirFS(old.path("snapshots"))))
+			testkit.NoError(t, os.CopyFS(next.path("ledger"), os.DirFS(s.path("ledger"))))
+			testkit.NoError(t, os.CopyFS(next.path("snapshots"), os.DirFS(old.path("snapshots"))))
 			first, err := filepath.Glob(next.path("ledger/ledger_1-*"))
 			if err != nil || len(first) != 1 {
 				t.Fatalf("the first ledger file: got %v, %v", first, err)
 			}
-			succeeds(t, os.Remove(first[0]))
+			testkit.NoError(t, os.Remove(first[0]))
 			next.write("previous.pem", s.ServiceCertificate())
 			if checked {
 				next.recoverHere()
@@ -304,24 +298,24 @@ func TestCatchUpNeedsNewestSecret(t *testing.T) {
 	s.shows(victim, 1, "after the rekey")
 	id := s.nodeID(victim)
 	var row tables.NodeInfo
-	succeeds(t, json.Unmarshal(victim.PublicRow(tables.Nodes, []byte(id)), &row))
+	testkit.NoError(t, json.Unmarshal(victim.PublicRow(tables.Nodes, []byte(id)), &row))
 	s.gone(s.primary())
 
 	// The host starts a service of its own with that key, and lists the victim in it.
 	own := newService(t)
 	n, err := node.Start(own.nodeOptions(logapp.New(), own.path("node0"), own.configuration("node0", own.startCommand()), slog.New(slog.DiscardHandler)))
-	succeeds(t, err)
-	succeeds(t, n.RogueKey(key, s.ServiceCertificate()))
+	testkit.NoError(t, err)
+	testkit.NoError(t, n.RogueKey(key, s.ServiceCertificate()))
 	ctx, cancel := context.WithCancel(context.Background())
 	ended := make(chan error, 1)
 	go func() { ended <- n.Run(ctx) }()
-	defer func() { cancel(); succeeds(t, <-ended) }()
+	defer func() { cancel(); testkit.NoError(t, <-ended) }()
 	rogue := &running{Node: n, dir: own.path("node0")}
 	own.Node, own.nodes = n, []*running{rogue}
 	own.open()
 	address := row.NodeToNodeInterface.PublishedAddress
 	row.NodeToNodeInterface.PublishedAddress = silentAddress(t)
-	succeeds(t, n.RogueWrite(func(tx *kv.Tx) error { return tables.PutJSON(tx, tables.Nodes, []byte(id), row) }))
+	testkit.NoError(t, n.RogueWrite(func(tx *kv.Tx) error { return tables.PutJSON(tx, tables.Nodes, []byte(id), row) }))
 	for i := 0; n.Replica().Committed().SeqNo <= victim.Replica().Committed().SeqNo+10; i++ {
 		own.put(rogue, i, "x")
 	}
@@ -344,12 +338,12 @@ func TestNodeAsksNoOtherService(t *testing.T) {
 	n := own.mayEnd(own.joining(asReader))
 	own.trust(n)
 	id, firstID := own.nodeID(n), own.nodeID(first)
-	succeeds(t, first.RogueWrite(func(tx *kv.Tx) error {
+	testkit.NoError(t, first.RogueWrite(func(tx *kv.Tx) error {
 		info, _, _ := tables.GetJSON[tables.ServiceInfo](tx, tables.Service, tables.UnitKey())
 		info.Cert, info.Status = real.ServiceCertificate(), tables.ServiceRecovering
 		row, _, _ := tables.GetJSON[tables.NodeInfo](tx, tables.Nodes, []byte(firstID))
 		row.RPCInterfaces = map[string]tables.NetInterface{"main": {PublishedAddress: real.Address("main")}}
-		succeeds(t, tables.PutJSON(tx, tables.Nodes, []byte(firstID), row))
+		testkit.NoError(t, tables.PutJSON(tx, tables.Nodes, []byte(firstID), row))
 		return tables.PutJSON(tx, tables.Service, tables.UnitKey(), info)
 	}))
 	own.logs(n, "another key than this node's service")
@@ -372,7 +366,7 @@ func TestNewRulesGetNewSecret(t *testing.T) {
 		return len(ledgerSecrets(s.Node)) - before
 	}
 	user, err := identity.NewUser("user1", identity.Secp384r1, time.Now())
-	succeeds(t, err)
+	testkit.NoError(t, err)
 	rekey := client.Action{Name: "trigger_ledger_rekey"}
 	for _, c := range []struct {
 		actions []client.Action
@@ -417,7 +411,7 @@ func TestCutLedgerLacksLaterSecret(t *testing.T) {
 	s.allCommitted()
 	early := &service{t: t, app: s.app, dir: t.TempDir(), members: s.members, user: s.user}
 	for _, name := range []string{"sealed", "ledger"} {
-		succeeds(t, os.CopyFS(early.path(name), os.DirFS(s.path(name))))
+		testkit.NoError(t, os.CopyFS(early.path(name), os.DirFS(s.path(name))))
 	}
 	early.write("previous.pem", s.ServiceCertificate())
 	s.pass(disallow('b', securityPolicy)[0])

@@ -10,6 +10,7 @@ import (
 
 	"synod/client"
 	"synod/internal/crypto/identity"
+	"synod/internal/lab/testkit"
 	"synod/internal/store/secrets"
 	"synod/internal/store/tables"
 )
@@ -31,7 +32,7 @@ export function apply(input, id) {
 func jsonRow(t *testing.T, table, key string, value any) []string {
 	t.Helper()
 	text, err := tables.Marshal(value)
-	succeeds(t, err)
+	testkit.NoError(t, err)
 	return []string{table, key, string(text)}
 }
 
@@ -52,18 +53,18 @@ func TestProposalPairsNoEvidenceWithTheHostsKey(t *testing.T) {
 	s := openOn(t, allowedGuest(t))
 	s.governWith(writesAll)
 	hostsKey, public, err := identity.NewNodeEncryptionKey()
-	succeeds(t, err)
+	testkit.NoError(t, err)
 	attested := newApplicant(t)
 	attested.proving(t, allowedGuest(t))
 	id := identity.NodeIDOf(&attested.key.PublicKey)
 	evidence, err := json.Marshal(attested.body["quote_info"])
-	succeeds(t, err)
+	testkit.NoError(t, err)
 	row := tables.NodeInfo{Status: tables.NodeTrusted, EncryptionPubKey: public}
 	row.PublicKey, err = identity.PublicKeyPEM(&attested.key.PublicKey)
-	succeeds(t, err)
+	testkit.NoError(t, err)
 	row.QuoteInfo.Format = "Insecure_Virtual"
 	virtual := row
-	succeeds(t, json.Unmarshal(evidence, &row.QuoteInfo))
+	testkit.NoError(t, json.Unmarshal(evidence, &row.QuoteInfo))
 	pending, gone := row, row
 	pending.Status, virtual.Status = tables.NodePending, tables.NodePending
 	gone.Status, gone.RetiredCommitted = tables.NodeRetired, true
@@ -80,7 +81,7 @@ func TestProposalPairsNoEvidenceWithTheHostsKey(t *testing.T) {
 	s.pass(client.Action{Name: "trigger_ledger_rekey"})
 	s.allCommitted()
 	var sent tables.LedgerSecretsForNodes
-	succeeds(t, json.Unmarshal(s.PublicRow(tables.EncryptedLedgerSecrets, tables.UnitKey()), &sent))
+	testkit.NoError(t, json.Unmarshal(s.PublicRow(tables.EncryptedLedgerSecrets, tables.UnitKey()), &sent))
 	for _, secret := range sent[id] {
 		if raw, err := secrets.DecryptLabelled(hostsKey, secret.EncryptedSecret, nil); err == nil && bytes.Equal(raw, newestSecret(s.Node)) {
 			t.Error("the host's key opens the newest ledger secret, want no secret for it")
@@ -93,11 +94,11 @@ func TestNoForgedBallotOutlastsItsConstitution(t *testing.T) {
 	t.Parallel()
 	s := openOn(t, allowedGuest(t))
 	honest, err := os.ReadFile(s.path("constitution.js"))
-	succeeds(t, err)
+	testkit.NoError(t, err)
 	s.governWith(writesAll)
 	id := strings.Repeat("ab", 32)
 	body, err := client.ProposalBody(client.Action{Name: "trigger_ledger_chunk"})
-	succeeds(t, err)
+	testkit.NoError(t, err)
 	ballots := object{}
 	s.allCommitted()
 	tx := s.Store().Begin()
@@ -112,7 +113,7 @@ func TestNoForgedBallotOutlastsItsConstitution(t *testing.T) {
 	s.pass(writeRows(jsonRow(t, tables.Constitution, string(tables.UnitKey()), string(honest)))) // drops nothing itself
 	s.allCommitted()
 	var info tables.ProposalInfo
-	succeeds(t, json.Unmarshal(s.PublicRow(tables.ProposalsInfo, []byte(id)), &info))
+	testkit.NoError(t, json.Unmarshal(s.PublicRow(tables.ProposalsInfo, []byte(id)), &info))
 	if info.State != tables.ProposalDropped {
 		t.Errorf("the proposal with forged ballots is %s, want %s", info.State, tables.ProposalDropped)
 	}
@@ -181,21 +182,21 @@ func TestKnownIDGetsNoSecretForTheHostsKey(t *testing.T) {
 	remove := client.Action{Name: "remove_node", Args: object{"node_id": id}}
 	s.allCommitted()
 	var row tables.NodeInfo
-	succeeds(t, json.Unmarshal(s.PublicRow(tables.Nodes, []byte(id)), &row))
+	testkit.NoError(t, json.Unmarshal(s.PublicRow(tables.Nodes, []byte(id)), &row))
 	tx := s.Store().Begin()
 	_, err := s.Gate().Certify(tx, row.CertificateSigningRequest, time.Now(), 1) // as in a proposal that fails
 	tx.Release()
-	succeeds(t, err)
+	testkit.NoError(t, err)
 	s.pass(remove)
 
 	_, row.EncryptionPubKey, err = identity.NewNodeEncryptionKey()
-	succeeds(t, err)
+	testkit.NoError(t, err)
 	row.Status, row.QuoteInfo.Format = tables.NodeTrusted, "Insecure_Virtual"
 	s.pass(writeRows(jsonRow(t, tables.Nodes, string(id), row)))
 	s.pass(client.Action{Name: "trigger_ledger_rekey"})
 	s.allCommitted()
 	var sent tables.LedgerSecretsForNodes
-	succeeds(t, json.Unmarshal(s.PublicRow(tables.EncryptedLedgerSecrets, tables.UnitKey()), &sent))
+	testkit.NoError(t, json.Unmarshal(s.PublicRow(tables.EncryptedLedgerSecrets, tables.UnitKey()), &sent))
 	if len(sent[id]) > 0 {
 		t.Error("the newest ledger secret is encrypted for the host's key, want no secret for it")
 	}
@@ -208,7 +209,7 @@ func TestProposalUndoesNoOpening(t *testing.T) {
 	s.governWith(writesAll)
 	s.allCommitted()
 	var info tables.ServiceInfo
-	succeeds(t, json.Unmarshal(s.PublicRow(tables.Service, tables.UnitKey()), &info))
+	testkit.NoError(t, json.Unmarshal(s.PublicRow(tables.Service, tables.UnitKey()), &info))
 	info.Status = tables.ServiceOpening
 	s.proposalFails("cannot undo", writeRows(jsonRow(t, tables.Service, string(tables.UnitKey()), info)))
 }

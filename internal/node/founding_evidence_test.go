@@ -9,6 +9,7 @@ import (
 
 	"synod/internal/crypto/attest/simulated"
 	"synod/internal/lab/fakesnp"
+	"synod/internal/lab/testkit"
 	"synod/internal/node/tee"
 )
 
@@ -49,11 +50,11 @@ func recoveryOnChangingHost(t *testing.T, old *service, change func(*simulated.M
 	change(&model)
 	var err error
 	first.Chip, err = snpRoot().NewChip(model)
-	succeeds(t, err)
+	testkit.NoError(t, err)
 	s := &service{t: t, app: old.app, dir: t.TempDir(), members: old.members, machine: later.Machine()}
 	s.machine.TSM = &changingHost{TSM: s.machine.TSM, first: &first, later: later}
-	succeeds(t, os.CopyFS(s.path("ledger"), os.DirFS(old.path("ledger"))))
-	succeeds(t, os.WriteFile(filepath.Join(s.dir, "previous.pem"), []byte(old.ServiceCertificate()), 0o600))
+	testkit.NoError(t, os.CopyFS(s.path("ledger"), os.DirFS(old.path("ledger"))))
+	testkit.NoError(t, os.WriteFile(filepath.Join(s.dir, "previous.pem"), []byte(old.ServiceCertificate()), 0o600))
 	return s
 }
 
@@ -63,7 +64,7 @@ func TestStatementShowsTheMachineOfTheNodesOwnEvidence(t *testing.T) {
 	t.Parallel()
 	old := openOn(t, allowedGuest(t))
 	old.allCommitted()
-	succeeds(t, old.stop())
+	testkit.NoError(t, old.stop())
 	for want, change := range map[string]func(*simulated.Model){
 		"TCB":                       func(m *simulated.Model) { m.TCB[6] = 2 },
 		"flag alias_check_complete": func(m *simulated.Model) { m.PlatformInfo ^= 1 << 5 },

@@ -12,6 +12,7 @@ import (
 	"synod/internal/crypto/attest"
 	"synod/internal/crypto/identity"
 	"synod/internal/crypto/trusted"
+	"synod/internal/lab/testkit"
 	"synod/internal/node/tee"
 	"synod/internal/store/founding"
 	"synod/internal/store/kv"
@@ -52,10 +53,10 @@ func verdictOn(t *testing.T, a *evidence.Answers, policy *evidence.Policy) *evid
 	if policy == nil {
 		var err error
 		policy, err = evidence.ParsePolicy(a.JoinPolicy)
-		succeeds(t, err)
+		testkit.NoError(t, err)
 	}
 	services, err := trusted.ParseList([]byte(a.ServiceCertificate))
-	succeeds(t, err)
+	testkit.NoError(t, err)
 	return evidence.Service(a, evidence.Trusted{Services: services}, evidence.Options{Policy: policy, Roots: snpRoot()})
 }
 
@@ -110,7 +111,7 @@ func TestRecoveryOnHardwareProvesNewKeys(t *testing.T) {
 	next := s.recover(false)
 	next.reopen()
 	var join attest.Policy
-	succeeds(t, json.Unmarshal(next.outsideResponses(next.nodes[0]).JoinPolicy, &join))
+	testkit.NoError(t, json.Unmarshal(next.outsideResponses(next.nodes[0]).JoinPolicy, &join))
 	next.pass(client.Action{Name: "remove_virtual_host_data", Args: object{"host_data": join.Virtual.HostData[0]}})
 	wantVerifiedOrigin(t, verdictOn(t, next.outsideResponses(next.nodes[0]), nil), evidence.OK, "")
 }
@@ -138,11 +139,11 @@ func TestRecordKeepsCodeOfRemovedNodes(t *testing.T) {
 	wantUnprovenOrigin(t, verdictOn(t, responses, nil), "a node with measurement 6262")
 
 	recorded, err := evidence.Record(responses, evidence.Options{Roots: snpRoot()})
-	succeeds(t, err)
+	testkit.NoError(t, err)
 	text, err := recorded.Encode()
-	succeeds(t, err)
+	testkit.NoError(t, err)
 	policy, err := evidence.ParsePolicy(text)
-	succeeds(t, err)
+	testkit.NoError(t, err)
 	wantVerifiedOrigin(t, verdictOn(t, responses, policy), evidence.OK, "")
 
 	s.pass(allow('b', securityPolicy)[0])
@@ -159,7 +160,7 @@ func TestRecordKeepsReplacedConstitutions(t *testing.T) {
 	s.startNodes(1)
 	first := s.outsideResponses(s.nodes[0])
 	policy, err := evidence.Record(first, evidence.Options{Roots: snpRoot()})
-	succeeds(t, err)
+	testkit.NoError(t, err)
 	wantVerifiedOrigin(t, verdictOn(t, first, policy), evidence.OK, "")
 
 	s.pass(client.Action{Name: "set_constitution", Args: object{"constitution": *first.Constitution + "// the host's"}})
@@ -169,11 +170,11 @@ func TestRecordKeepsReplacedConstitutions(t *testing.T) {
 	wantUnprovenOrigin(t, verdictOn(t, responses, policy), "the constitution "+founding.ConstitutionDigest(*first.Constitution+"// the host's"))
 
 	recorded, err := evidence.Record(responses, evidence.Options{Roots: snpRoot()})
-	succeeds(t, err)
+	testkit.NoError(t, err)
 	text, err := recorded.Encode()
-	succeeds(t, err)
+	testkit.NoError(t, err)
 	policy, err = evidence.ParsePolicy(text)
-	succeeds(t, err)
+	testkit.NoError(t, err)
 	wantVerifiedOrigin(t, verdictOn(t, responses, policy), evidence.OK, "")
 }
 
@@ -189,7 +190,7 @@ func TestResumeHidesNoConstitution(t *testing.T) {
 	s.allowSealing(true)
 	first := s.outsideResponses(s.nodes[0])
 	policy, err := evidence.Record(first, evidence.Options{Roots: snpRoot()})
-	succeeds(t, err)
+	testkit.NoError(t, err)
 
 	// Too few members are active for new shares.
 	s.pass(client.Action{Name: "set_member", Args: object{"cert": s.members[2].CertPEM}})
@@ -236,14 +237,14 @@ func TestNoTableLiftsTheCeiling(t *testing.T) {
 
 	// A constitution can write the row, and ask for no certificate.
 	var row tables.NodeInfo
-	succeeds(t, json.Unmarshal(primary.PublicRow(tables.Nodes, []byte(id)), &row))
+	testkit.NoError(t, json.Unmarshal(primary.PublicRow(tables.Nodes, []byte(id)), &row))
 	row.Status = tables.NodeTrusted
-	succeeds(t, primary.RogueWrite(func(tx *kv.Tx) error { return tables.PutJSON(tx, tables.Nodes, []byte(id), row) }))
+	testkit.NoError(t, primary.RogueWrite(func(tx *kv.Tx) error { return tables.PutJSON(tx, tables.Nodes, []byte(id), row) }))
 	s.pass(client.Action{Name: "trigger_ledger_rekey"})
 	s.put(primary, 1, "all of this is committed")
 	wantNoKeys(t, s.asksAgain(virtual.Certificate(), primary))
 	var rekey tables.LedgerSecretsForNodes
-	succeeds(t, json.Unmarshal(primary.PublicRow(tables.EncryptedLedgerSecrets, tables.UnitKey()), &rekey))
+	testkit.NoError(t, json.Unmarshal(primary.PublicRow(tables.EncryptedLedgerSecrets, tables.UnitKey()), &rekey))
 	if len(rekey[id]) != 0 || len(rekey[s.nodeID(primary)]) != 1 {
 		t.Errorf("the rekey has %d secrets for the virtual node and %d for the primary, want 0 and 1", len(rekey[id]), len(rekey[s.nodeID(primary)]))
 	}
@@ -301,7 +302,7 @@ func TestSealedFilesLiftNoCeiling(t *testing.T) {
 			s.governed()
 			s.pass(client.Action{Name: "transition_service_to_open", Args: object{"previous_service_identity": s.previous(), "next_service_identity": s.ServiceCertificate()}})
 			var got string
-			succeeds(t, json.Unmarshal(s.nodes[0].PublicRow(tables.LastRecoveryType, tables.UnitKey()), &got))
+			testkit.NoError(t, json.Unmarshal(s.nodes[0].PublicRow(tables.LastRecoveryType, tables.UnitKey()), &got))
 			if got != c.want {
 				t.Fatalf("got a recovery by %s, want %s", got, c.want)
 			}

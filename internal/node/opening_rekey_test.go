@@ -7,6 +7,7 @@ import (
 
 	"synod/client"
 	"synod/examples/logging/logapp"
+	"synod/internal/lab/testkit"
 	"synod/internal/store/tables"
 )
 
@@ -28,7 +29,7 @@ func TestSharesFromBeforeTheOpeningOpenNoData(t *testing.T) {
 			s.governed()
 			for i := range s.members {
 				_, err := s.member(i).Activate(t.Context())
-				succeeds(t, err)
+				testkit.NoError(t, err)
 			}
 			s.pass(append(c.before, client.Action{Name: "set_user", Args: object{"cert": s.user.CertPEM}})...)
 			known := newestSecret(s.Node)
@@ -82,10 +83,10 @@ func TestSharesOfFailedProposalOpenNoData(t *testing.T) {
 	s.governed()
 	for i := range s.members {
 		_, err := s.member(i).Activate(t.Context())
-		succeeds(t, err)
+		testkit.NoError(t, err)
 	}
 	honest, err := os.ReadFile(s.path("constitution.js"))
-	succeeds(t, err)
+	testkit.NoError(t, err)
 	s.governWith(leaksShares)
 	s.proposalFails("wrapped_latest_ledger_secret", client.Action{Name: "leak"})
 	known := newestSecret(s.Node)

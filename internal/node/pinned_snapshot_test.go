@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"synod/internal/crypto/merkle"
+	"synod/internal/lab/testkit"
 	"synod/internal/store/ledger"
 	"synod/internal/store/snapshot"
 	"synod/internal/store/tables"
@@ -22,16 +23,16 @@ import (
 func (s *service) placeholderFor(t *testing.T, file []byte) []byte {
 	t.Helper()
 	head, err := ledger.ReadSnapshotHead(bytes.NewReader(file), int64(len(file)))
-	succeeds(t, err)
+	testkit.NoError(t, err)
 	proof, err := receipt.Parse(file[head.ReceiptAt:])
-	succeeds(t, err)
+	testkit.NoError(t, err)
 	entry, leaf := bytes.Clone(file[:head.ReceiptAt]), *proof.LeafComponents
 	entry[len(entry)-1]++
 	leaf.ClaimsDigest = sha256.Sum256(entry)
 	signature, err := s.ID().SignRoot(merkle.Children{leaf.Digest(), {}})
-	succeeds(t, err)
+	testkit.NoError(t, err)
 	text, err := json.Marshal(receipt.New(signature, leaf, []receipt.Step{{}}))
-	succeeds(t, err)
+	testkit.NoError(t, err)
 	return slices.Concat(entry, text)
 }
 
@@ -47,11 +48,11 @@ func TestNodeJoinsOnlyFromSnapshotThatItVerifiedFirst(t *testing.T) {
 
 	s.on(allowedGuest(t))
 	dir, cfg := s.joining(func(cfg object) { set(cfg, false, "command", "join", "fetch_recent_snapshot") })
-	succeeds(t, os.MkdirAll(filepath.Join(dir, "snapshots"), 0o700))
+	testkit.NoError(t, os.MkdirAll(filepath.Join(dir, "snapshots"), 0o700))
 	size := max(len(first), len(later))
 	put := func(file []byte) { // the node keeps the file open, and remembers its size
 		padded := slices.Concat(file, bytes.Repeat([]byte(" "), size-len(file)))
-		succeeds(t, os.WriteFile(filepath.Join(dir, "snapshots", filepath.Base(recorded)), padded, 0o600))
+		testkit.NoError(t, os.WriteFile(filepath.Join(dir, "snapshots", filepath.Base(recorded)), padded, 0o600))
 	}
 	put(first)
 	fresh := s.mayEnd(dir, cfg)

@@ -13,6 +13,7 @@ import (
 	"synod/internal/crypto/attest/simulated"
 	"synod/internal/crypto/identity"
 	"synod/internal/lab/fakesnp"
+	"synod/internal/lab/testkit"
 	"synod/internal/node/config"
 	"synod/internal/node/core"
 	"synod/internal/node/tee"
@@ -32,7 +33,7 @@ func (s *service) onVM(vm confidentialVM) { s.machine, s.configure = vm.Machine(
 func tdxVM(t *testing.T, change func(*simulated.TD, *simulated.Collateral)) confidentialVM {
 	t.Helper()
 	vm, err := fakesnp.NewTDX(snpRoot(), simulated.TD{MRTD: [48]byte{'f'}, RTMR: [4][48]byte{1: {'a'}, 3: {'d'}}})
-	succeeds(t, err)
+	testkit.NoError(t, err)
 	vm.Collateral.Evaluation = 18
 	change(&vm.TD, &vm.Collateral)
 	return vm
@@ -43,11 +44,11 @@ func azureVM(t *testing.T, tcbBelow byte, change func(*simulated.Guest, *simulat
 	tcb := presentTCB
 	tcb[6] -= tcbBelow
 	chip, err := snpRoot().NewChip(simulated.Model{TCB: tcb, ID: [64]byte{1}})
-	succeeds(t, err)
+	testkit.NoError(t, err)
 	firmware, boot := build('f'), simulated.Boot{PCR11: [32]byte{'a'}, Document: [32]byte{'d'}}
 	change(&firmware, &boot)
 	vm, err := fakesnp.NewAzure(snpRoot(), chip, firmware, boot)
-	succeeds(t, err)
+	testkit.NoError(t, err)
 	return vm
 }
 
@@ -68,9 +69,9 @@ func applicantOn(t *testing.T, vm attester) *applicant {
 	t.Helper()
 	a := newApplicant(t)
 	data, err := attest.ReportDataOf(&a.key.PublicKey)
-	succeeds(t, err)
+	testkit.NoError(t, err)
 	quote, err := vm.Evidence([64]byte(append(data[:], make([]byte, 32)...)))
-	succeeds(t, err)
+	testkit.NoError(t, err)
 	a.body["quote_info"], a.body["startup_seqno"] = core.QuoteInfo(quote), 1_000_000
 	return a
 }

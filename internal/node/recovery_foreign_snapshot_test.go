@@ -15,6 +15,7 @@ import (
 
 	"synod"
 	"synod/internal/crypto/identity"
+	"synod/internal/lab/testkit"
 	"synod/internal/store/kv"
 	"synod/internal/store/ledger"
 	"synod/internal/store/secrets"
@@ -32,9 +33,9 @@ func TestRecoveryRefusesSnapshotOfAnotherKeyBeforeTrueSignature(t *testing.T) {
 	real := openOn(t, allowedGuest(t))
 	real.record(1, "private")
 	real.allCommitted()
-	succeeds(t, real.stop())
+	testkit.NoError(t, real.stop())
 	s := &service{t: t, app: real.app, dir: t.TempDir(), members: real.members, shares: real.shares, user: real.user}
-	succeeds(t, os.CopyFS(s.path("ledger"), os.DirFS(real.path("ledger"))))
+	testkit.NoError(t, os.CopyFS(s.path("ledger"), os.DirFS(real.path("ledger"))))
 
 	secret := secrets.SecretFrom(sha256.Sum256(nil))
 	last, leaves := retagLastSignature(t, s.path("ledger"), secret)
@@ -42,9 +43,9 @@ func TestRecoveryRefusesSnapshotOfAnotherKeyBeforeTrueSignature(t *testing.T) {
 	defer tx.Release()
 	pending := snapshotBefore(t, s.path("snapshots"), tx, last, leaves, secret)
 	key, err := identity.NewKey(identity.Secp384r1)
-	succeeds(t, err)
+	testkit.NoError(t, err)
 	der, err := identity.SelfSigned(key, identity.SelfSignedRequest{Subject: "CN=CCF Service", NotBefore: time.Now(), Days: 1})
-	succeeds(t, err)
+	testkit.NoError(t, err)
 	completeWithKey(t, pending, last, secret, key, identity.CertPEM(der))
 	s.write("previous.pem", identity.CertPEM(der))
 
@@ -65,33 +66,33 @@ func TestRecoveryRefusesEarlierSnapshotWithReceiptOfLaterKey(t *testing.T) {
 	content := contentOf(t, file)
 	old.record(1, "after the snapshot")
 	old.on(allowedGuest(t))
-	succeeds(t, old.stop())
+	testkit.NoError(t, old.stop())
 	s := old.recover(false)
 	s.reopen()
 	s.allCommitted()
-	succeeds(t, s.stop())
+	testkit.NoError(t, s.stop())
 
 	head, err := ledger.ReadSnapshotHead(bytes.NewReader(content), int64(len(content)))
-	succeeds(t, err)
+	testkit.NoError(t, err)
 	earlier, err := receipt.Parse(content[head.ReceiptAt:])
-	succeeds(t, err)
+	testkit.NoError(t, err)
 	evidence, err := earlier.LeafComponents.TxID()
-	succeeds(t, err)
+	testkit.NoError(t, err)
 	last, leaves := lastSignatureIn(t, s.path("ledger"))
 	path, errPath := leaves.Path(evidence.SeqNo, last.TxID.SeqNo-1)
 	writes, errWrites := kv.DecodeDomain(last.PublicMaps, true)
-	succeeds(t, errors.Join(errPath, errWrites))
+	testkit.NoError(t, errors.Join(errPath, errWrites))
 	var signed tables.SignatureRecord
 	for _, m := range writes {
 		if m.Name == tables.Signatures {
-			succeeds(t, json.Unmarshal(m.Writes[0].Value, &signed))
+			testkit.NoError(t, json.Unmarshal(m.Writes[0].Value, &signed))
 		}
 	}
 	later, err := receipt.New(receipt.Signature{Sig: signed.Sig, Cert: signed.Cert, NodeID: signed.Node}, *earlier.LeafComponents, path).MarshalJSON()
-	succeeds(t, err)
+	testkit.NoError(t, err)
 
 	next := &service{t: t, app: s.app, dir: t.TempDir(), members: s.members, shares: s.shares, user: s.user, machine: s.machine}
-	succeeds(t, os.Mkdir(next.path("snapshots"), 0o700))
+	testkit.NoError(t, os.Mkdir(next.path("snapshots"), 0o700))
 	next.write(filepath.Join("snapshots", filepath.Base(file)), string(content[:head.ReceiptAt])+string(later))
 	next.write("previous.pem", s.ServiceCertificate())
 	if err, want := next.tryRecover(), "the snapshot has the state of another service key"; err == nil || !strings.Contains(err.Error(), want) {
@@ -107,7 +108,7 @@ func TestRecoveryRefusesEarlierStateThatNamesTheLaterKey(t *testing.T) {
 	old := openOn(t, allowedGuest(t))
 	old.record(1, "private")
 	old.allCommitted()
-	succeeds(t, old.stop())
+	testkit.NoError(t, old.stop())
 	last, leaves := lastSignatureIn(t, old.path("ledger"))
 	tx := old.Store().Begin()
 	defer tx.Release()
@@ -116,7 +117,7 @@ func TestRecoveryRefusesEarlierStateThatNamesTheLaterKey(t *testing.T) {
 
 	info, _, err := tables.GetJSON[tables.ServiceInfo](tx, tables.Service, tables.UnitKey())
 	info.Cert = s.ServiceCertificate()
-	succeeds(t, errors.Join(err, tables.PutJSON(tx, tables.Service, tables.UnitKey(), info)))
+	testkit.NoError(t, errors.Join(err, tables.PutJSON(tx, tables.Service, tables.UnitKey(), info)))
 	next := &service{t: t, app: s.app, dir: t.TempDir(), members: s.members, shares: s.shares, user: s.user}
 	secret := secrets.SecretFrom(sha256.Sum256(nil))
 	completeWithKey(t, snapshotBefore(t, next.path("snapshots"), tx, last.TxID, leaves, secret), last.TxID, secret, serviceKeyOf(t, s.Node), info.Cert)
@@ -135,17 +136,17 @@ func snapshotBefore(t *testing.T, path string, tx *kv.Tx, last synod.TxID, leave
 	serialised, errTree := leaves.Serialise(at.SeqNo - 1)
 	leaf, errLeaf := leaves.Leaf(at.SeqNo)
 	wrapping, errKey := secrets.NewWrappingKeyOn(true, 1, 1)
-	succeeds(t, errors.Join(errRoot, errTree, errLeaf, errKey))
+	testkit.NoError(t, errors.Join(errRoot, errTree, errLeaf, errKey))
 	shares := tables.RecoveryShares{WrappedLatestLedgerSecret: wrapping.Wrap(secret), EncryptedShares: map[synod.MemberID]tables.Bytes{}}
 	tx.ForEach(tables.MemberEncryptionKeys, func(id, key []byte) bool {
 		encrypted, err := secrets.EncryptLabelled(key, wrapping.Full.Bytes(), nil)
-		succeeds(t, err)
+		testkit.NoError(t, err)
 		shares.EncryptedShares[synod.MemberID(id)] = encrypted
 		return true
 	})
 	tx.Clear(tables.COSESignatures)
 	tx.Put(tables.Tree, tables.UnitKey(), serialised)
-	succeeds(t, errors.Join(
+	testkit.NoError(t, errors.Join(
 		tables.PutJSON(tx, tables.Signatures, tables.UnitKey(), tables.SignatureRecord{View: at.View, Seqno: at.SeqNo, Root: hex.EncodeToString(root[:])}),
 		tables.PutJSON(tx, tables.HistoricalLedgerSecret, tables.UnitKey(), tables.EncryptedPastSecret{NextVersion: new(uint64(1))}),
 		tables.PutJSON(tx, tables.Shares, tables.UnitKey(), shares)))
@@ -153,7 +154,7 @@ func snapshotBefore(t *testing.T, path string, tx *kv.Tx, last synod.TxID, leave
 	loader := forged.Load()
 	tx.EachMap(func(name string, _ synod.SeqNo, _ int) bool {
 		if strings.HasPrefix(name, tables.PublicPrefix) {
-			succeeds(t, loader.Map(name, 1))
+			testkit.NoError(t, loader.Map(name, 1))
 			tx.ForEach(name, func(key, value []byte) bool { return loader.Put(key, value, 1) == nil })
 		}
 		return true
@@ -162,9 +163,9 @@ func snapshotBefore(t *testing.T, path string, tx *kv.Tx, last synod.TxID, leave
 	chain := secrets.NewChain()
 	chain.Set(1, secret)
 	dir, err := snapshot.OpenDir(snapshot.Config{Main: path, FS: ledger.Disk()})
-	succeeds(t, err)
+	testkit.NoError(t, err)
 	pending, err := dir.Write(t.Context(), snapshot.State{Tx: forged.Begin(), Leaf: leaf, ViewStarts: []synod.SeqNo{1, 1}, Secrets: chain})
-	succeeds(t, err)
+	testkit.NoError(t, err)
 	return pending
 }
 
@@ -172,19 +173,19 @@ func snapshotBefore(t *testing.T, path string, tx *kv.Tx, last synod.TxID, leave
 func lastSignatureIn(t *testing.T, dir string) (*ledger.Entry, *tree.Tree) {
 	t.Helper()
 	log, err := ledger.Open(ledger.Config{Dir: dir})
-	succeeds(t, err)
+	testkit.NoError(t, err)
 	leaves := tree.NewTree()
 	var last *ledger.Entry
 	for seqno := synod.SeqNo(1); seqno <= log.Last(); seqno++ {
 		raw, err := log.Read(seqno, seqno, 0)
-		succeeds(t, err)
+		testkit.NoError(t, err)
 		e, err := ledger.ParseEntry(bytes.Clone(raw[0]))
-		succeeds(t, err)
+		testkit.NoError(t, err)
 		if leaves.Append(e.Leaf()); e.IsSignature() {
 			last = e
 		}
 	}
-	succeeds(t, log.Close())
+	testkit.NoError(t, log.Close())
 	return last, leaves
 }
 
@@ -197,10 +198,10 @@ func retagLastSignature(t *testing.T, dir string, secret *secrets.Secret) (synod
 	public := bytes.Replace(last.Public, last.Evidence[:], evidence[:], 1)
 	tag := secret.SealInPlace(last.IV, make([]byte, 0, secrets.TagSize), public)
 	files, err := filepath.Glob(filepath.Join(dir, "ledger_*"))
-	succeeds(t, err)
+	testkit.NoError(t, err)
 	for _, f := range files {
 		changed := bytes.Replace(contentOf(t, f), last.Raw, ledger.Build(last.Flags, tag, last.IV, public, nil), 1)
-		succeeds(t, errors.Join(os.Remove(f), os.WriteFile(f, changed, 0o600)))
+		testkit.NoError(t, errors.Join(os.Remove(f), os.WriteFile(f, changed, 0o600)))
 	}
 	return last.TxID, leaves
 }
@@ -210,23 +211,23 @@ func completeWithKey(t *testing.T, p *snapshot.Pending, id synod.TxID, secret *s
 	t.Helper()
 	nodeKey, errKey := identity.NewKey(identity.Secp384r1)
 	cert, errCert := identity.ParseCertPEM([]byte(pem))
-	succeeds(t, errors.Join(errKey, errCert))
+	testkit.NoError(t, errors.Join(errKey, errCert))
 	csr, err := identity.NewCSR(nodeKey, "CN=CCF Node", nil)
-	succeeds(t, err)
+	testkit.NoError(t, err)
 	endorsed, err := identity.Endorse(csr, serviceKey, cert, time.Now(), 1)
-	succeeds(t, err)
+	testkit.NoError(t, err)
 
 	ws, err := p.Record()
-	succeeds(t, err)
+	testkit.NoError(t, err)
 	evidence := secret.CommitEvidence(nil, id)
 	public := kv.AppendDomain(ledger.AppendPublicHeader(nil, id.SeqNo, p.Digest, sha256.Sum256(evidence)), ws, true)
 	entry := ledger.Build(0, secret.SealInPlace(ledger.IV(id), make([]byte, 0, secrets.TagSize), public), ledger.IV(id), public, nil)
 	rec := receipt.New(receipt.Signature{Cert: endorsed, NodeID: identity.NodeIDOf(&nodeKey.PublicKey)},
 		receipt.LeafComponents{WriteSetDigest: sha256.Sum256(entry), CommitEvidence: string(evidence), ClaimsDigest: p.Digest}, []receipt.Step{{}})
 	rec.Signature, err = identity.SignDigest(nodeKey, rec.Root())
-	succeeds(t, err)
+	testkit.NoError(t, err)
 	text, err := rec.MarshalJSON()
-	succeeds(t, errors.Join(err, p.Recorded(id.SeqNo)))
+	testkit.NoError(t, errors.Join(err, p.Recorded(id.SeqNo)))
 	_, err = p.Complete(text)
-	succeeds(t, err)
+	testkit.NoError(t, err)
 }

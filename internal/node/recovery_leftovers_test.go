@@ -7,6 +7,7 @@ import (
 
 	"synod"
 	"synod/client"
+	"synod/internal/lab/testkit"
 	"synod/internal/store/founding"
 	"synod/internal/store/kv"
 	"synod/internal/store/tables"
@@ -17,10 +18,10 @@ func TestRecoveryOnHardwareDropsOpenProposals(t *testing.T) {
 	t.Parallel()
 	old := openOn(t, allowedGuest(t))
 	body, err := client.ProposalBody(client.Action{Name: "set_recovery_threshold", Args: object{"recovery_threshold": 1}})
-	succeeds(t, err)
+	testkit.NoError(t, err)
 	p, err := old.member(0).Propose(t.Context(), body)
-	succeeds(t, err)
-	succeeds(t, old.RogueWrite(func(tx *kv.Tx) error {
+	testkit.NoError(t, err)
+	testkit.NoError(t, old.RogueWrite(func(tx *kv.Tx) error {
 		info := tables.ProposalInfo{State: tables.ProposalOpen, ProposerID: p.Proposer, Ballots: map[synod.MemberID]string{}}
 		tx.ForEach(tables.Members, func(id, _ []byte) bool {
 			info.Ballots[synod.MemberID(id)] = client.BallotFor
@@ -43,7 +44,7 @@ func TestRecoveryOnHardwareForgetsWhatNodesHaveVerified(t *testing.T) {
 	old := openOn(t, allowedGuest(t))
 	const fetched, voted = "https://fetched.example", "https://voted.example"
 	own := fmt.Sprintf("%x", old.Platform().Evidence.Claims.HostData)
-	succeeds(t, old.RogueWrite(func(tx *kv.Tx) error {
+	testkit.NoError(t, old.RogueWrite(func(tx *kv.Tx) error {
 		tx.Put(tables.JWTIssuers, []byte(fetched), []byte(`{"auto_refresh":true,"ca_cert_bundle_name":"none"}`))
 		tx.Put(tables.JWTIssuers, []byte(voted), []byte(`{"auto_refresh":false}`))
 		tx.Put(tables.JWTSigningKeys, []byte("a"), []byte(`[{"issuer":"`+fetched+`","public_key":"AA=="}]`))
@@ -81,10 +82,10 @@ func TestAuditAcceptsWhatARecoveryForgets(t *testing.T) {
 		client.Action{Name: "set_jwt_issuer", Args: object{"issuer": issuer, "auto_refresh": true, "ca_cert_bundle_name": "ca"}},
 		client.Action{Name: "remove_ca_cert_bundle", Args: object{"name": "ca"}})
 	body, err := client.ProposalBody(client.Action{Name: "trigger_ledger_chunk"})
-	succeeds(t, err)
+	testkit.NoError(t, err)
 	_, err = old.member(0).Propose(t.Context(), body)
-	succeeds(t, err)
-	succeeds(t, old.RogueWrite(func(tx *kv.Tx) error {
+	testkit.NoError(t, err)
+	testkit.NoError(t, old.RogueWrite(func(tx *kv.Tx) error {
 		tx.Put(tables.JWTSigningKeys, []byte("a"), []byte(`[{"issuer":"`+issuer+`","public_key":"AA=="}]`))
 		return tables.PutJSON(tx, tables.NodeStatements, []byte(old.ID().Node), tables.NodeStatement{})
 	}))
@@ -92,7 +93,7 @@ func TestAuditAcceptsWhatARecoveryForgets(t *testing.T) {
 	s := old.recover(false)
 	s.reopen()
 	s.allCommitted()
-	succeeds(t, s.stop())
+	testkit.NoError(t, s.stop())
 	s.wantAudit(s.dir)
 }
 
@@ -104,7 +105,7 @@ func TestDigestsCoverAllRules(t *testing.T) {
 		tx := store.Begin()
 		defer tx.Release()
 		d, err := founding.DigestsOf(tx, nil)
-		succeeds(t, err)
+		testkit.NoError(t, err)
 		return d
 	}
 	for i, table := range []string{
@@ -113,7 +114,7 @@ func TestDigestsCoverAllRules(t *testing.T) {
 	} {
 		before := digests()
 		row := kv.MapWrites{Name: table, Writes: []kv.Write{{Key: tables.UnitKey(), Value: []byte(`[{"issuer":"x"}]`)}}}
-		succeeds(t, store.Commit(&kv.WriteSet{Maps: []kv.MapWrites{row}}, synod.TxID{View: 2, SeqNo: synod.SeqNo(i) + 1}))
+		testkit.NoError(t, store.Commit(&kv.WriteSet{Maps: []kv.MapWrites{row}}, synod.TxID{View: 2, SeqNo: synod.SeqNo(i) + 1}))
 		if digests() == before {
 			t.Errorf("a write to %s: got the same digests, want others", table)
 		}

@@ -7,6 +7,7 @@ import (
 
 	"synod"
 	"synod/client"
+	"synod/internal/lab/testkit"
 	"synod/internal/store/kv"
 	"synod/internal/store/tables"
 	"synod/internal/verify/governance"
@@ -19,9 +20,9 @@ func (s *service) wantRecoveryAudited(t *testing.T) {
 	t.Helper()
 	origin := synod.SeqNo(s.Origin().Load())
 	s.allCommitted()
-	succeeds(t, s.stop())
+	testkit.NoError(t, s.stop())
 	_, report, err := governance.Directory(t.Context(), ledgercheck.Inspect, s.path("ledger"))
-	succeeds(t, err)
+	testkit.NoError(t, err)
 	for _, f := range report.Findings {
 		if f.TxID.SeqNo >= origin {
 			t.Errorf("audit: got %+v, want no finding from entry %d on", f, origin)
@@ -36,10 +37,10 @@ func TestAmbiguousProposalStaysClosedAfterARecovery(t *testing.T) {
 	t.Parallel()
 	old := openOn(t, allowedGuest(t))
 	body, err := client.ProposalBody(client.Action{Name: "set_recovery_threshold", Args: object{"recovery_threshold": 1}})
-	succeeds(t, err)
+	testkit.NoError(t, err)
 	p, err := old.member(0).Propose(t.Context(), body)
-	succeeds(t, err)
-	succeeds(t, old.RogueWrite(func(tx *kv.Tx) error {
+	testkit.NoError(t, err)
+	testkit.NoError(t, old.RogueWrite(func(tx *kv.Tx) error {
 		ballots := map[synod.MemberID]string{}
 		tx.ForEach(tables.Members, func(id, _ []byte) bool {
 			ballots[synod.MemberID(id)] = client.BallotFor
@@ -65,8 +66,8 @@ func TestRecoveryRemovesNodesWithUnreadableRows(t *testing.T) {
 	t.Parallel()
 	old := openOn(t, allowedGuest(t))
 	rows := []string{`null`, `[]`, `rubbish`, `{}`, `{"status":"Trusted","rpc_interfaces":7}`, `{"status":"Retired","retired_committed":true,"quote_info":7}`}
-	succeeds(t, old.Replica().Do(t.Context(), func() { old.Machine().Verifiable = func(*kv.Store, *kv.WriteSet) error { return nil } }))
-	succeeds(t, old.RogueWrite(func(tx *kv.Tx) error {
+	testkit.NoError(t, old.Replica().Do(t.Context(), func() { old.Machine().Verifiable = func(*kv.Store, *kv.WriteSet) error { return nil } }))
+	testkit.NoError(t, old.RogueWrite(func(tx *kv.Tx) error {
 		for _, row := range rows {
 			tx.Put(tables.Nodes, []byte(hostDataOf(row)), []byte(row))
 		}

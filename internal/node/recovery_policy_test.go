@@ -20,6 +20,7 @@ import (
 	"synod/internal/crypto/attest"
 	"synod/internal/crypto/cose"
 	"synod/internal/lab/fakesnp"
+	"synod/internal/lab/testkit"
 	"synod/internal/node/core"
 	"synod/internal/store/kv"
 	"synod/internal/store/tables"
@@ -138,7 +139,7 @@ func TestLocalUnsealingNeedsAllowedNode(t *testing.T) {
 		old := openOn(t, home)
 		// Only an accepted statement allows the node. A recovery with shares would list its host data.
 		own := fmt.Sprintf("%x", home.Image.HostData)
-		succeeds(t, old.RogueWrite(func(tx *kv.Tx) error {
+		testkit.NoError(t, old.RogueWrite(func(tx *kv.Tx) error {
 			return tables.PutJSON(tx, tables.NodeStatements, []byte(old.ID().Node), tables.NodeStatement{HostData: own, Policy: core.NodeJoinPolicyDigest(tx)})
 		}))
 		old.pass(client.Action{Name: "remove_snp_host_data", Args: object{"host_data": own}})

@@ -6,6 +6,7 @@ import (
 
 	"synod/client"
 	"synod/examples/logging/logapp"
+	"synod/internal/lab/testkit"
 )
 
 // Members who sign offline or with CCF's tools send their own copy of the certificate as it is.
@@ -19,12 +20,12 @@ func TestRecoveryOpensWithCertificateFromBeforeARenewal(t *testing.T) {
 	if s.ServiceCertificate() == s.previous() {
 		t.Fatal("the certificate was not renewed")
 	}
-	succeeds(t, s.stop())
+	testkit.NoError(t, s.stop())
 
 	s.recoverHere()
 	s.reopen()
 	s.wantRecord(1, "after the renewal")
 	s.record(2, "after the recovery")
-	succeeds(t, s.stop())
+	testkit.NoError(t, s.stop())
 	s.wantGoverned()
 }

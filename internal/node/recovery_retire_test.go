@@ -7,6 +7,7 @@ import (
 
 	"synod/client"
 	"synod/examples/logging/logapp"
+	"synod/internal/lab/testkit"
 	"synod/internal/store/kv"
 	"synod/internal/store/tables"
 )
@@ -27,7 +28,7 @@ func TestRecoveryRetiresNodesWithAmbiguousRows(t *testing.T) {
 	certificate := waiting.Certificate()
 	_ = waiting.stop()
 	row := slices.Concat([]byte(`{"ſtatus":"Trusted",`), old.PublicRow(tables.Nodes, []byte(id))[1:])
-	succeeds(t, old.RogueWrite(func(tx *kv.Tx) error {
+	testkit.NoError(t, old.RogueWrite(func(tx *kv.Tx) error {
 		tx.Put(tables.Nodes, []byte(id), row)
 		return nil
 	}))
@@ -38,10 +39,10 @@ func TestRecoveryRetiresNodesWithAmbiguousRows(t *testing.T) {
 	s := old.recover(false)
 	s.reopen()
 	a, err := s.requestAs(certificate, s.nodes[0], "main", "POST", "/node/join", `{"synod":{"oldest":1,"newest":2}}`, "content-type", "application/json")
-	succeeds(t, err)
+	testkit.NoError(t, err)
 	wantNoKeys(t, a)
 	var info tables.NodeInfo
-	succeeds(t, json.Unmarshal(s.PublicRow(tables.Nodes, []byte(id)), &info))
+	testkit.NoError(t, json.Unmarshal(s.PublicRow(tables.Nodes, []byte(id)), &info))
 	if info.Status != tables.NodeRetired || !info.RetiredCommitted {
 		t.Errorf("got status %s and retired_committed %v, want Retired and true", info.Status, info.RetiredCommitted)
 	}

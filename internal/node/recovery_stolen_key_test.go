@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"synod/examples/logging/logapp"
+	"synod/internal/lab/testkit"
 	"synod/internal/node"
 	"synod/internal/node/core"
 	"synod/internal/store/kv"
@@ -25,8 +26,8 @@ func TestStatementShowsLedgerUnderAnotherSecret(t *testing.T) {
 
 	own := newService(t)
 	n, err := node.Start(own.nodeOptions(logapp.New(), own.path("node0"), own.configuration("node0", own.startCommand()), slog.New(slog.DiscardHandler)))
-	succeeds(t, err)
-	succeeds(t, n.RogueKey(serviceKeyOf(t, real.Node), real.ServiceCertificate()))
+	testkit.NoError(t, err)
+	testkit.NoError(t, n.RogueKey(serviceKeyOf(t, real.Node), real.ServiceCertificate()))
 	ctx, cancel := context.WithCancel(context.Background())
 	ended := make(chan error, 1)
 	go func() { ended <- n.Run(ctx) }()
@@ -39,7 +40,7 @@ func TestStatementShowsLedgerUnderAnotherSecret(t *testing.T) {
 	}
 	public := real.Store().Begin()
 	defer public.Release()
-	succeeds(t, n.RogueWrite(func(tx *kv.Tx) error {
+	testkit.NoError(t, n.RogueWrite(func(tx *kv.Tx) error {
 		for _, name := range append([]string{tables.Foundings, tables.MemberCerts, tables.MemberEncryptionKeys, tables.Members, tables.UserCerts, tables.Users}, core.PolicyTables...) {
 			tx.Clear(name)
 			public.ForEach(name, func(key, value []byte) bool {
@@ -51,10 +52,10 @@ func TestStatementShowsLedgerUnderAnotherSecret(t *testing.T) {
 	}))
 	own.allCommitted()
 	cancel()
-	succeeds(t, <-ended)
+	testkit.NoError(t, <-ended)
 
 	s := &service{t: t, app: real.app, dir: t.TempDir(), members: real.members, shares: real.shares, user: real.user}
-	succeeds(t, os.CopyFS(s.path("ledger"), os.DirFS(own.path("node0/ledger"))))
+	testkit.NoError(t, os.CopyFS(s.path("ledger"), os.DirFS(own.path("node0/ledger"))))
 	s.write("previous.pem", real.ServiceCertificate())
 	s.on(allowedGuest(t))
 	s.recoverHere()

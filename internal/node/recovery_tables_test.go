@@ -13,6 +13,7 @@ import (
 
 	"synod"
 	"synod/client"
+	"synod/internal/lab/testkit"
 	"synod/internal/node/core"
 	"synod/internal/store/founding"
 	"synod/internal/store/kv"
@@ -108,7 +109,7 @@ func TestEveryTableIsClassifiedForARecovery(t *testing.T) {
 	found := 0
 	for _, name := range []string{"names.go", "ccf7.go"} {
 		file, err := parser.ParseFile(token.NewFileSet(), "../store/tables/"+name, nil, 0)
-		succeeds(t, err)
+		testkit.NoError(t, err)
 		for n := range ast.Preorder(file) {
 			literal, ok := n.(*ast.BasicLit)
 			if !ok {
@@ -133,11 +134,11 @@ func TestDigestsCoverExactlyTheClassifiedTables(t *testing.T) {
 	t.Parallel()
 	digests := func(maps ...kv.MapWrites) founding.Digests {
 		store := kv.New()
-		succeeds(t, store.Commit(&kv.WriteSet{Maps: maps}, synod.TxID{View: 2, SeqNo: 1}))
+		testkit.NoError(t, store.Commit(&kv.WriteSet{Maps: maps}, synod.TxID{View: 2, SeqNo: 1}))
 		tx := store.Begin()
 		defer tx.Release()
 		d, err := founding.DigestsOf(tx, core.PolicyTables)
-		succeeds(t, err)
+		testkit.NoError(t, err)
 		return d
 	}
 	for table, why := range afterRecovery {
@@ -156,7 +157,7 @@ func TestRecoveryReplacesTheClassifiedTablesWhateverTheHostConfigures(t *testing
 			t.Parallel()
 			old := openOn(t, allowedGuest(t))
 			own := hostDataOf(securityPolicy)
-			succeeds(t, old.RogueWrite(func(tx *kv.Tx) error {
+			testkit.NoError(t, old.RogueWrite(func(tx *kv.Tx) error {
 				id := []byte(old.ID().Node)
 				tx.Put(tables.NodeStarts, id, []byte("1"))
 				tx.Put(tables.SubmittedShares, id, []byte(`"AA=="`))
@@ -164,11 +165,11 @@ func TestRecoveryReplacesTheClassifiedTablesWhateverTheHostConfigures(t *testing
 				return tables.PutJSON(tx, tables.NodeStatements, id, tables.NodeStatement{HostData: own, Policy: fmt.Sprintf("%x", sha256.Sum256(nil))})
 			}))
 			old.allCommitted()
-			succeeds(t, old.stop())
+			testkit.NoError(t, old.stop())
 
 			s := &service{t: t, app: old.app, dir: t.TempDir(), members: old.members, shares: old.shares, user: old.user, machine: old.machine}
-			succeeds(t, os.CopyFS(s.path("ledger"), os.DirFS(old.path("ledger"))))
-			succeeds(t, os.WriteFile(s.path("previous.pem"), []byte(old.ServiceCertificate()), 0o600))
+			testkit.NoError(t, os.CopyFS(s.path("ledger"), os.DirFS(old.path("ledger"))))
+			testkit.NoError(t, os.WriteFile(s.path("previous.pem"), []byte(old.ServiceCertificate()), 0o600))
 			command := s.recoverCommand()
 			if unsealing {
 				set(command, t.TempDir(), "recover", "previous_sealed_ledger_secret_location")

@@ -11,6 +11,7 @@ import (
 	"synod/internal/crypto/attest"
 	"synod/internal/crypto/attest/snp"
 	"synod/internal/lab/fakesnp"
+	"synod/internal/lab/testkit"
 	"synod/internal/node/gov"
 	"synod/internal/store/founding"
 	"synod/internal/store/tables"
@@ -42,10 +43,10 @@ func TestTwinsRunOnTheMachinesThatMembersHaveChecked(t *testing.T) {
 		var response struct {
 			ID synod.NodeID `json:"node_id"`
 		}
-		succeeds(t, json.Unmarshal([]byte(got.body), &response))
+		testkit.NoError(t, json.Unmarshal([]byte(got.body), &response))
 		s.allCommitted()
 		var info tables.NodeInfo
-		succeeds(t, json.Unmarshal(s.PublicRow(tables.Nodes, []byte(response.ID)), &info))
+		testkit.NoError(t, json.Unmarshal(s.PublicRow(tables.Nodes, []byte(response.ID)), &info))
 		s.poll("the twin's proof", twin.Gate().Authenticated)
 		for name, r := range map[string]*running{"the first node": s.nodes[0], "a twin": twin} {
 			if err := r.Gate().Admits(response.ID, info.QuoteInfo); err == nil || !strings.Contains(err.Error(), want) {
@@ -71,7 +72,7 @@ func TestMemberRefusesARecoveryThatAdmitsOtherChips(t *testing.T) {
 		tx := s.Store().Begin()
 		policy, err := gov.JoinPolicy(tx)
 		tx.Release()
-		succeeds(t, err)
+		testkit.NoError(t, err)
 		policy.SNP.Chips = []string{own}
 		_, err = founding.Check(response.Current, founding.Expected{
 			Verifier: attest.Verifier{Policy: policy, SNP: snp.Verifier{Roots: snpRoot()}},

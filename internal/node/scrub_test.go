@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"synod/client"
+	"synod/internal/lab/testkit"
 	"synod/internal/node"
 	"synod/internal/node/nodewire"
 )
@@ -39,12 +40,6 @@ func TestFollowerReportsDamageUntilRepaired(t *testing.T) {
 	for _, kind := range []string{"changed", "cut", "missing", "changed while incomplete"} {
 		t.Run(kind, func(t *testing.T) {
 			t.Parallel()
-			must := func(err error) {
-				t.Helper()
-				if err != nil {
-					t.Fatal(err)
-				}
-			}
 			s := startNodes(t, 2)
 			primary, r := s.primary(), s.followers()[0]
 			const private = "pay 100 to Alice"
@@ -65,21 +60,21 @@ func TestFollowerReportsDamageUntilRepaired(t *testing.T) {
 			})
 			path := r.Ledger().Path(id.SeqNo)
 			end, err := r.Ledger().EndOf(id.SeqNo)
-			must(err)
+			testkit.NoError(t, err)
 			sound, err := os.ReadFile(filepath.Clean(path))
-			must(err)
+			testkit.NoError(t, err)
 			overwrite := func(content []byte) {
 				f, err := os.OpenFile(filepath.Clean(path), os.O_WRONLY|os.O_CREATE, 0o600)
-				must(err)
+				testkit.NoError(t, err)
 				_, err = f.Write(content)
-				must(err)
-				must(f.Close())
+				testkit.NoError(t, err)
+				testkit.NoError(t, f.Close())
 			}
 			switch kind {
 			case "cut":
-				must(os.Truncate(path, end))
+				testkit.NoError(t, os.Truncate(path, end))
 			case "missing":
-				must(os.Remove(path))
+				testkit.NoError(t, os.Remove(path))
 			default:
 				changed := bytes.Clone(sound)
 				changed[end-1] ^= 1

@@ -7,6 +7,7 @@ import (
 
 	"synod"
 	"synod/client"
+	"synod/internal/lab/testkit"
 )
 
 // The nodes that acknowledge a rekey do not know its commit yet. A former node could make them lose it,
@@ -23,9 +24,9 @@ func TestSnapshotWaitsUntilNodesKnowTheRekey(t *testing.T) {
 	})
 	parts := snapshotName.FindStringSubmatch(name)
 	state, err := strconv.ParseUint(parts[1], 10, 64)
-	succeeds(t, err)
+	testkit.NoError(t, err)
 	record, err := strconv.ParseUint(parts[2], 10, 64)
-	succeeds(t, err)
+	testkit.NoError(t, err)
 	if next, ok := primary.Replica().SignatureAfter(synod.SeqNo(state)); !ok || uint64(next) > record {
 		t.Errorf("%s: the next commit is at %d, want one before the snapshot's record", name, next)
 	}

@@ -22,20 +22,11 @@ import (
 	"synod/internal/image/pack/packtest"
 	"synod/internal/lab/fakesnp"
 	"synod/internal/lab/launcher"
+	"synod/internal/lab/testkit"
 	"synod/internal/node"
 	"synod/internal/node/config"
 	"synod/internal/node/tee"
 )
-
-func must[T any](v T, err error) func(*testing.T) T {
-	return func(t *testing.T) T {
-		t.Helper()
-		if err != nil {
-			t.Fatal(err)
-		}
-		return v
-	}
-}
 
 // runOn takes all steps with nodes in this process. boot returns the machine of each. It returns the test's directory.
 func runOn(t *testing.T, s *selftest, boot func(*config.Attestation) tee.Machine) string {
@@ -65,12 +56,12 @@ func runOn(t *testing.T, s *selftest, boot func(*config.Attestation) tee.Machine
 }
 
 func TestSimulatedSNP(t *testing.T) {
-	root := must(simulated.NewRoot())(t)
+	root := testkit.Must(simulated.NewRoot())
 	const policy = "package policy\n"
 	id := [64]byte([]byte(strings.Repeat("this chip's ID. ", 4)))
 	guest := func(id [64]byte) *fakesnp.Guest {
-		chip := must(root.NewChip(simulated.Model{TCB: snp.TCB{4, 0, 0, 0, 0, 0, 0x18, 0xdb}, ID: id}))(t)
-		return must(fakesnp.New(root, chip, simulated.Guest{Measurement: [48]byte{0xaa}}, policy, t.TempDir()))(t)
+		chip := testkit.Must(root.NewChip(simulated.Model{TCB: snp.TCB{4, 0, 0, 0, 0, 0, 0x18, 0xdb}, ID: id}))
+		return testkit.Must(fakesnp.New(root, chip, simulated.Guest{Measurement: [48]byte{0xaa}}, policy, t.TempDir()))
 	}
 	first, other := guest(id), guest([64]byte{2})
 	measurement, hostData := hex.EncodeToString(first.Image.Measurement[:]), sha256hex.Sum([]byte(policy))
@@ -96,7 +87,7 @@ func TestSimulatedSNP(t *testing.T) {
 				t.Errorf("got %d bytes of evidence and\n%swant %s", len(s.Evidence), s.text(), c.want)
 			}
 			s.Evidence = nil
-			all := s.text() + string(must(json.Marshal(s.report))(t))
+			all := s.text() + string(testkit.Must(json.Marshal(s.report)))
 			for _, secret := range append(keysIn(t, dir), "PRIVATE", hex.EncodeToString(id[:8]), base64.StdEncoding.EncodeToString(id[:9])) {
 				if strings.Contains(all, secret) {
 					t.Errorf("the report has %s:\n%s", secret, all)
@@ -107,7 +98,7 @@ func TestSimulatedSNP(t *testing.T) {
 }
 
 func TestSimulatedPlatformsWithoutSealing(t *testing.T) {
-	root := must(simulated.NewRoot())(t)
+	root := testkit.Must(simulated.NewRoot())
 	register := func(first string, size int) string { return first + strings.Repeat("00", size-1) }
 	image := &measured{document: []byte("{}"), values: &pack.Values{
 		RTMR1: register("01", 48), RTMR2: register("02", 48), PCR4: register("04", 32), PCR9: register("09", 32), PCR11: register("0b", 32),
@@ -116,11 +107,11 @@ func TestSimulatedPlatformsWithoutSealing(t *testing.T) {
 	td := func(change func(*simulated.TD)) platform {
 		guest := simulated.TD{RTMR: [4][48]byte{{7}, {1}, {2}, measure.RTMR3(image.document)}, Version: 5}
 		change(&guest)
-		return must(fakesnp.NewTDX(root, guest))(t)
+		return testkit.Must(fakesnp.NewTDX(root, guest))
 	}
 	azure := func(pcr4 byte) platform {
-		chip := must(root.NewChip(simulated.Model{TCB: snp.TCB{4, 0, 0, 0, 0, 0, 0x18, 0xdb}, ID: [64]byte{1}}))(t)
-		return must(fakesnp.NewAzure(root, chip, simulated.Guest{}, simulated.Boot{PCR4: [32]byte{pcr4}, PCR9: [32]byte{9}, PCR11: [32]byte{11}, Document: digest}))(t)
+		chip := testkit.Must(root.NewChip(simulated.Model{TCB: snp.TCB{4, 0, 0, 0, 0, 0, 0x18, 0xdb}, ID: [64]byte{1}}))
+		return testkit.Must(fakesnp.NewAzure(root, chip, simulated.Guest{}, simulated.Boot{PCR4: [32]byte{pcr4}, PCR9: [32]byte{9}, PCR11: [32]byte{11}, Document: digest}))
 	}
 	const without = ", without these steps: firmware, seal, sealed resume"
 	for _, c := range []struct {
@@ -151,7 +142,7 @@ func TestImageIsKnownOnBothBootDisks(t *testing.T) {
 	for rtmr1, want := range map[string]bool{v.RTMR1: true, v.RTMR1Google: true, v.RTMR2: false} {
 		td := &attest.TDX{}
 		for i, value := range []string{rtmr1, v.RTMR2, v.RTMR3} {
-			td.RTMR[i+1] = [48]byte(must(hex.DecodeString(value))(t))
+			td.RTMR[i+1] = [48]byte(testkit.Must(hex.DecodeString(value)))
 		}
 		r := &report{Platform: attest.PlatformTDX, Warning: "zero host data"}
 		image.compare(r, &attest.Claims{Platform: attest.PlatformTDX, TDX: td})
@@ -163,7 +154,7 @@ func TestImageIsKnownOnBothBootDisks(t *testing.T) {
 
 func TestImageIsKnownOnSNPByItsCPUs(t *testing.T) {
 	image := standInImage(t)
-	sum := must(measure.SNP(image.File(pack.FirmwareFile), image.File(pack.KernelFile), image.File(pack.InitrdFile), image.CommandLine, "EPYC-Genoa", 2))(t)
+	sum := testkit.Must(measure.SNP(image.File(pack.FirmwareFile), image.File(pack.KernelFile), image.File(pack.InitrdFile), image.CommandLine, "EPYC-Genoa", 2))
 	for cpuType, want := range map[string]string{
 		"EPYC-Genoa": "passed on SNP", "EPYC-Milan": "failed: measurement: expected", "host": "failed: measurement: unknown CPU", "": "failed: measurement: it depends",
 	} {
@@ -182,8 +173,8 @@ func standInImage(t *testing.T) *measured {
 	if err := packtest.Write(parts); err != nil {
 		t.Fatal(err)
 	}
-	image := must(pack.Build(pack.Options{Parts: parts, Node: filepath.Join(parts, "synod-node"), Out: t.TempDir(), OwnParts: true}))(t)
-	return must(loadImage(&options{image: image.Dir}))(t)
+	image := testkit.Must(pack.Build(pack.Options{Parts: parts, Node: filepath.Join(parts, "synod-node"), Out: t.TempDir(), OwnParts: true}))
+	return testkit.Must(loadImage(&options{image: image.Dir}))
 }
 
 type platform interface {
@@ -195,8 +186,8 @@ type platform interface {
 func keysIn(t *testing.T, dir string) (lines []string) {
 	t.Helper()
 	files := os.DirFS(dir)
-	for _, name := range must(fs.Glob(files, "*/*_privk.pem"))(t) {
-		for line := range strings.FieldsSeq(string(must(fs.ReadFile(files, name))(t))) {
+	for _, name := range testkit.Must(fs.Glob(files, "*/*_privk.pem")) {
+		for line := range strings.FieldsSeq(string(testkit.Must(fs.ReadFile(files, name)))) {
 			if len(line) == 64 {
 				lines = append(lines, line)
 			}

@@ -12,6 +12,7 @@ import (
 	"synod/internal/consensus/recovery"
 	"synod/internal/crypto/identity"
 	"synod/internal/crypto/merkle"
+	"synod/internal/lab/testkit"
 	"synod/internal/store/kv"
 	"synod/internal/store/ledger"
 	"synod/internal/store/secrets"
@@ -31,25 +32,19 @@ type generated struct {
 func generate(t testing.TB, entries int, public bool) *generated {
 	t.Helper()
 	g := &generated{dir: t.TempDir(), chain: secrets.NewChain()}
-	must := func(err error) {
-		t.Helper()
-		if err != nil {
-			t.Fatal(err)
-		}
-	}
 	serviceKey, err := identity.NewKey(identity.Secp384r1)
-	must(err)
+	testkit.NoError(t, err)
 	nodeKey, err := identity.NewKey(identity.Secp384r1)
-	must(err)
+	testkit.NoError(t, err)
 	now := time.Unix(1_700_000_000, 0)
 	der, err := identity.SelfSigned(serviceKey, identity.SelfSignedRequest{Subject: "CN=CCF Service", NotBefore: now, Days: 1})
-	must(err)
+	testkit.NoError(t, err)
 	cert, err := identity.ParseCertPEM([]byte(identity.CertPEM(der)))
-	must(err)
+	testkit.NoError(t, err)
 	csr, err := identity.NewCSR(nodeKey, "CN=CCF Node", nil)
-	must(err)
+	testkit.NoError(t, err)
 	endorsed, err := identity.Endorse(csr, serviceKey, cert, now, 1)
-	must(err)
+	testkit.NoError(t, err)
 	node := identity.NodeIDOf(&nodeKey.PublicKey)
 	signer := &tree.Signer{
 		NodeID: node, NodeKey: nodeKey, NodeCert: func() string { return endorsed },
@@ -60,7 +55,7 @@ func generate(t testing.TB, entries int, public bool) *generated {
 	store, leaves := kv.New(), tree.NewTree()
 	m := apply.New(store, leaves, g.chain, 5<<20)
 	log, err := ledger.Open(ledger.Config{Dir: g.dir})
-	must(err)
+	testkit.NoError(t, err)
 	defer log.Close()
 	next := func() synod.TxID { return synod.TxID{View: 2, SeqNo: store.Tip().SeqNo + 1} }
 	var batch [][]byte
@@ -70,14 +65,14 @@ func generate(t testing.TB, entries int, public bool) *generated {
 		defer tx.Release()
 		fn(tx)
 		raw, err := m.Order(apply.Prepare(tx, [32]byte{}), next())
-		must(err)
+		testkit.NoError(t, err)
 		batch = append(batch, raw)
 	}
 	order(func(tx *kv.Tx) {
 		tx.Put(tables.NodeEndorsedCertificates, []byte(node), []byte(endorsed))
 		tx.Put(tables.Nodes, []byte(node), []byte(`{"status":"Trusted"}`))
 		info, err := json.Marshal(tables.ServiceInfo{Cert: identity.CertPEM(der), Status: tables.ServiceOpening})
-		must(err)
+		testkit.NoError(t, err)
 		tx.Put(tables.Service, tables.UnitKey(), info)
 	})
 	name := "records"
@@ -93,19 +88,19 @@ func generate(t testing.TB, entries int, public bool) *generated {
 		}
 		id := next()
 		serialised, err := leaves.Serialise(id.SeqNo - 1)
-		must(err)
+		testkit.NoError(t, err)
 		sig, err := signer.Sign(id, leaves.Root(), serialised)
-		must(err)
+		testkit.NoError(t, err)
 		raw, err := m.OrderSignature(sig.WriteSet, id)
-		must(err)
+		testkit.NoError(t, err)
 		batch = append(batch, raw)
-		must(log.Append(id.SeqNo+1-synod.SeqNo(len(batch)), batch))
+		testkit.NoError(t, log.Append(id.SeqNo+1-synod.SeqNo(len(batch)), batch))
 		batch = batch[:0]
 		m.Commit(id.SeqNo)
-		must(log.Commit(id.SeqNo))
+		testkit.NoError(t, log.Commit(id.SeqNo))
 		g.last = id.SeqNo
 	}
-	must(ledger.Walk(g.dir, ledger.WalkOptions{Uncommitted: true}, func(_ ledger.Place, e *ledger.Entry) error {
+	testkit.NoError(t, ledger.Walk(g.dir, ledger.WalkOptions{Uncommitted: true}, func(_ ledger.Place, e *ledger.Entry) error {
 		g.bytes += int64(len(e.Raw))
 		return nil
 	}))

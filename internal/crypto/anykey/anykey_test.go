@@ -18,14 +18,8 @@ import (
 	"synod/internal/crypto/anykey"
 	"synod/internal/crypto/identity"
 	"synod/internal/crypto/jwk"
+	"synod/internal/lab/testkit"
 )
-
-func must[T any](v T, err error) T {
-	if err != nil {
-		panic(err)
-	}
-	return v
-}
 
 func armored(kind string, der []byte) string {
 	return string(pem.EncodeToMemory(&pem.Block{Type: kind, Bytes: der}))
@@ -40,21 +34,21 @@ type holder struct {
 // issue makes a certificate; for a nil issuer, a self-signed one.
 func issue(name string, ca bool, key crypto.Signer, issuer *holder) *holder {
 	if key == nil {
-		key = must(ecdsa.GenerateKey(elliptic.P256(), rand.Reader))
+		key = testkit.Must(ecdsa.GenerateKey(elliptic.P256(), rand.Reader))
 	}
 	template := &x509.Certificate{Subject: pkix.Name{CommonName: name}, IsCA: ca, BasicConstraintsValid: true}
 	if issuer == nil {
 		issuer = &holder{key: key, cert: template}
 	}
-	der := must(x509.CreateCertificate(rand.Reader, template, issuer.cert, key.Public(), issuer.key))
-	return &holder{key, must(x509.ParseCertificate(der)), armored("CERTIFICATE", der)}
+	der := testkit.Must(x509.CreateCertificate(rand.Reader, template, issuer.cert, key.Public(), issuer.key))
+	return &holder{key, testkit.Must(x509.ParseCertificate(der)), armored("CERTIFICATE", der)}
 }
 
 func TestAChainGivesItsLeafInAnyOrder(t *testing.T) {
 	root := issue("root", true, nil, nil)
 	mid := issue("mid", true, nil, root)
 	leaf, marked := issue("leaf", false, nil, mid), issue("leaf", true, nil, mid)
-	key := must(anykey.PrivatePEM(leaf.key))
+	key := testkit.Must(anykey.PrivatePEM(leaf.key))
 	for name, file := range map[string]string{
 		"leaf first": leaf.pem + mid.pem + root.pem, "root first": root.pem + mid.pem + leaf.pem, "mixed": mid.pem + leaf.pem + root.pem,
 		"with a gap": root.pem + leaf.pem, "repeated": leaf.pem + mid.pem + leaf.pem, "after its key": string(key) + mid.pem + leaf.pem,
@@ -84,14 +78,14 @@ func TestAChainGivesItsLeafInAnyOrder(t *testing.T) {
 }
 
 func TestKeysOfEachKindWorkForTLS(t *testing.T) {
-	rsaKey := must(jwk.ReadRSAPrivate(string(must(os.ReadFile("../identity/testdata/member0_enc_privk.pem")))))
-	ec, ed := must(ecdsa.GenerateKey(elliptic.P256(), rand.Reader)), ed25519.NewKeyFromSeed(make([]byte, 32))
+	rsaKey := testkit.Must(jwk.ReadRSAPrivate(string(testkit.Must(os.ReadFile("../identity/testdata/member0_enc_privk.pem")))))
+	ec, ed := testkit.Must(ecdsa.GenerateKey(elliptic.P256(), rand.Reader)), ed25519.NewKeyFromSeed(make([]byte, 32))
 	for name, tc := range map[string]struct {
 		key crypto.Signer
 		der []byte
 	}{
-		"PKCS #1": {rsaKey, x509.MarshalPKCS1PrivateKey(rsaKey)}, "SEC 1": {ec, must(x509.MarshalECPrivateKey(ec))},
-		"PKCS #8": {ec, must(x509.MarshalPKCS8PrivateKey(ec))}, "Ed25519": {ed, must(x509.MarshalPKCS8PrivateKey(ed))},
+		"PKCS #1": {rsaKey, x509.MarshalPKCS1PrivateKey(rsaKey)}, "SEC 1": {ec, testkit.Must(x509.MarshalECPrivateKey(ec))},
+		"PKCS #8": {ec, testkit.Must(x509.MarshalPKCS8PrivateKey(ec))}, "Ed25519": {ed, testkit.Must(x509.MarshalPKCS8PrivateKey(ed))},
 	} {
 		cert := issue("user", false, tc.key, nil).pem
 		for _, file := range []string{string(tc.der), cert + armored("PRIVATE KEY", tc.der)} {
@@ -104,7 +98,7 @@ func TestKeysOfEachKindWorkForTLS(t *testing.T) {
 			}
 		}
 	}
-	pkcs1, want := x509.MarshalPKCS1PublicKey(&rsaKey.PublicKey), must(identity.PublicKeyPEM(&rsaKey.PublicKey))
+	pkcs1, want := x509.MarshalPKCS1PublicKey(&rsaKey.PublicKey), testkit.Must(identity.PublicKeyPEM(&rsaKey.PublicKey))
 	for _, file := range []string{string(pkcs1), armored("RSA PUBLIC KEY", pkcs1), want} {
 		if got, err := anykey.Public([]byte(file)); err != nil || string(got) != want {
 			t.Errorf("got %s, %v; want %s", got, err, want)

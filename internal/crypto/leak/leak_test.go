@@ -19,20 +19,16 @@ import (
 	"testing"
 
 	"synod/internal/crypto/leak"
+	"synod/internal/lab/testkit"
 )
-
-func must[T any](v T, err error) T {
-	if err != nil {
-		panic(err)
-	}
-	return v
-}
 
 func armored(kind string, der []byte) string {
 	return string(pem.EncodeToMemory(&pem.Block{Type: kind, Bytes: der}))
 }
 
-func quoted(text string) string { return string(must(json.Marshal(map[string]string{"data": text}))) }
+func quoted(text string) string {
+	return string(testkit.Must(json.Marshal(map[string]string{"data": text})))
+}
 
 func b64(text string) string { return base64.StdEncoding.EncodeToString([]byte(text)) }
 
@@ -51,28 +47,28 @@ var encodings = map[string]func([]byte) string{
 	"JSON in JSON":       func(b []byte) string { return quoted(quoted(armored("X", b))) },
 	"UTF-16 in base64":   func(b []byte) string { return b64(strings.Join(strings.Split(armored("X", b), ""), "\x00")) },
 	"list of lines": func(b []byte) string {
-		return string(must(json.MarshalIndent(strings.Split(armored("X", b), "\n"), "", " ")))
+		return string(testkit.Must(json.MarshalIndent(strings.Split(armored("X", b), "\n"), "", " ")))
 	},
 }
 
 func TestKeysAreFoundInEveryEncoding(t *testing.T) {
-	ec := must(ecdsa.GenerateKey(elliptic.P256(), rand.Reader))
-	block, _ := pem.Decode(must(os.ReadFile("../identity/testdata/member0_enc_privk.pem")))
-	cert, _ := pem.Decode(must(os.ReadFile("../identity/testdata/member0_cert.pem")))
+	ec := testkit.Must(ecdsa.GenerateKey(elliptic.P256(), rand.Reader))
+	block, _ := pem.Decode(testkit.Must(os.ReadFile("../identity/testdata/member0_enc_privk.pem")))
+	cert, _ := pem.Decode(testkit.Must(os.ReadFile("../identity/testdata/member0_cert.pem")))
 	pad := strings.Repeat("\x91", 48)
 	for kind, key := range map[string]struct {
 		der     []byte
 		private bool
 	}{
-		"PKCS #8":           {must(x509.MarshalPKCS8PrivateKey(ec)), true},
-		"SEC 1":             {must(x509.MarshalECPrivateKey(ec)), true},
-		"Ed25519":           {must(x509.MarshalPKCS8PrivateKey(ed25519.NewKeyFromSeed(make([]byte, 32)))), true},
+		"PKCS #8":           {testkit.Must(x509.MarshalPKCS8PrivateKey(ec)), true},
+		"SEC 1":             {testkit.Must(x509.MarshalECPrivateKey(ec)), true},
+		"Ed25519":           {testkit.Must(x509.MarshalPKCS8PrivateKey(ed25519.NewKeyFromSeed(make([]byte, 32)))), true},
 		"RSA":               {block.Bytes, true},
 		"encrypted PKCS #8": {[]byte("\x30\x3f\x30\x0b\x06\x09\x2a\x86\x48\x86\xf7\x0d\x01\x05\x0d\x04\x30" + pad), true},
 		"PKCS #12":          {[]byte(pad + "\x06\x0b\x2a\x86\x48\x86\xf7\x0d\x01\x0c\x0a\x01\x02\xa0" + pad), true},
 		"OpenSSH":           {[]byte("openssh-key-v1\x00\x00\x00\x00\x04none" + pad), true},
 		"certificate":       {cert.Bytes, false},
-		"public key":        {must(x509.MarshalPKIXPublicKey(&ec.PublicKey)), false},
+		"public key":        {testkit.Must(x509.MarshalPKIXPublicKey(&ec.PublicKey)), false},
 	} {
 		texts := map[string]string{"binary": string(key.der)}
 		for name, encode := range encodings {

@@ -10,6 +10,8 @@ import (
 	"path/filepath"
 	"regexp"
 	"testing"
+
+	"synod/internal/lab/testkit"
 )
 
 func TestSparseTarHasTheDisk(t *testing.T) {
@@ -21,10 +23,10 @@ func TestSparseTarHasTheDisk(t *testing.T) {
 		extents = append(extents, extentOf(int64(i*8*sector), part))
 	}
 	var packed bytes.Buffer
-	succeed(t, writeTar(&packed, mebibyte, extents))
+	testkit.NoError(t, writeTar(&packed, mebibyte, extents))
 	r := tar.NewReader(&packed)
 	_, err := r.Next()
-	succeed(t, err)
+	testkit.NoError(t, err)
 	if got, err := io.ReadAll(r); err != nil || !bytes.Equal(got, disk) {
 		t.Errorf("got %d other bytes, %v", len(got), err)
 	}
@@ -33,7 +35,7 @@ func TestSparseTarHasTheDisk(t *testing.T) {
 // RTMR1 covers the GPT, which is for one size of disk. Google's GB are GiB.
 func TestGooglesTemplateHasTheMeasuredDiskSize(t *testing.T) {
 	template, err := os.ReadFile("../../../deploy/google-tdx/main.tf")
-	succeed(t, err)
+	testkit.NoError(t, err)
 	if want := fmt.Sprintf(`boot_disk \{[^}]*\ssize += %d\s`, googleBootSize/gibibyte); !regexp.MustCompile(want).Match(template) {
 		t.Errorf("the template does not match %s", want)
 	}
@@ -43,12 +45,12 @@ func TestBootDisksFitTheClouds(t *testing.T) {
 	c, dir := built(t), t.TempDir()
 	written := func(format DiskFormat) []byte {
 		name := filepath.Join(dir, string(format))
-		succeed(t, c.WriteBootDisk(name, format))
+		testkit.NoError(t, c.WriteBootDisk(name, format))
 		if c.WriteBootDisk(name, format) == nil {
 			t.Errorf("%s was overwritten", name)
 		}
 		b, err := os.ReadFile(name)
-		succeed(t, err)
+		testkit.NoError(t, err)
 		return b
 	}
 	if !bytes.Equal(written(Raw), c.files[BootDiskFile]) {
@@ -58,13 +60,13 @@ func TestBootDisksFitTheClouds(t *testing.T) {
 		t.Errorf("the VHD has %d bytes, want 20 MiB that end with a GPT, and a footer", len(vhd))
 	}
 	unpacked, err := gzip.NewReader(bytes.NewReader(written(Google)))
-	succeed(t, err)
+	testkit.NoError(t, err)
 	r := tar.NewReader(unpacked)
 	header, err := r.Next()
-	succeed(t, err)
+	testkit.NoError(t, err)
 	start := make([]byte, 2*sector)
 	_, err = io.ReadFull(r, start)
-	succeed(t, err)
+	testkit.NoError(t, err)
 	if last := le.Uint64(start[sector+32:]); header.Name != "disk.raw" || header.Size != googleBootSize || last != googleBootSize/sector-1 {
 		t.Errorf("%s has %d bytes and its second GPT in sector %d, want disk.raw with 10 GiB", header.Name, header.Size, last)
 	}

@@ -15,28 +15,22 @@ import (
 	"synod/internal/base/hint"
 	"synod/internal/base/sha256hex"
 	"synod/internal/image/pack/packtest"
+	"synod/internal/lab/testkit"
 )
-
-func succeed(t *testing.T, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
-}
 
 func standIns(t *testing.T) Options {
 	t.Helper()
 	parts := t.TempDir()
-	succeed(t, packtest.Write(parts))
+	testkit.NoError(t, packtest.Write(parts))
 	return Options{Parts: parts, Node: filepath.Join(parts, "synod-node"), Out: t.TempDir(), OwnParts: true}
 }
 
 func built(t *testing.T) *Contents {
 	t.Helper()
 	image, err := Build(standIns(t))
-	succeed(t, err)
+	testkit.NoError(t, err)
 	c, err := Load(image.Dir)
-	succeed(t, err)
+	testkit.NoError(t, err)
 	return c
 }
 
@@ -52,7 +46,7 @@ func TestBuildsAreEqual(t *testing.T) {
 func TestLayoutStaysThatOfTheFormat(t *testing.T) {
 	root, _ := archive([]byte("init"), []byte("node"))
 	_, disk, err := packings(map[string][]byte{StubFile: packtest.EFI(".text", "stub"), KernelFile: packtest.EFI(".text", "kernel"), InitrdFile: root}, "quiet")
-	succeed(t, err)
+	testkit.NoError(t, err)
 	if got, want := sha256hex.Sum(disk), "404d13ef17beb32d990b49288da9838f196ecb7571a2ab6fc7d1dca4c7a342ea"; got != want {
 		t.Errorf("the boot disk has the SHA-256 %s, want %s", got, want)
 	}
@@ -79,7 +73,7 @@ func TestBuildRefusesWhatCannotRun(t *testing.T) {
 		{StubFile, packtest.EFI(".linux", "kernel"), "has a kernel already"},
 	} {
 		o := standIns(t)
-		succeed(t, os.WriteFile(filepath.Join(o.Parts, tt.file), tt.content, 0o600))
+		testkit.NoError(t, os.WriteFile(filepath.Join(o.Parts, tt.file), tt.content, 0o600))
 		if _, err := Build(o); err == nil || !strings.Contains(err.Error(), tt.want) {
 			t.Errorf("%s: got %v, want %q", tt.file, err, tt.want)
 		}
@@ -113,8 +107,8 @@ func TestLoadRefusesChangesAlsoWithAFittingManifest(t *testing.T) {
 	c := built(t)
 	describe := func(m Manifest) {
 		text, err := json.Marshal(m)
-		succeed(t, err)
-		succeed(t, os.WriteFile(c.Path(ManifestFile), text, 0o600))
+		testkit.NoError(t, err)
+		testkit.NoError(t, os.WriteFile(c.Path(ManifestFile), text, 0o600))
 	}
 	refused := func(what string, err error) {
 		if !errors.Is(err, ErrMismatch) {
@@ -124,7 +118,7 @@ func TestLoadRefusesChangesAlsoWithAFittingManifest(t *testing.T) {
 	for _, name := range []string{KernelFile, InitrdFile, StubFile, InitFile, UKIFile, BootDiskFile} {
 		changed := bytes.Clone(c.files[name])
 		changed[len(changed)-1] ^= 1
-		succeed(t, os.WriteFile(c.Path(name), changed, 0o600))
+		testkit.NoError(t, os.WriteFile(c.Path(name), changed, 0o600))
 		describe(c.Manifest)
 		_, err := Load(c.Dir)
 		refused(name, err)
@@ -134,7 +128,7 @@ func TestLoadRefusesChangesAlsoWithAFittingManifest(t *testing.T) {
 		describe(m)
 		_, err = Load(c.Dir)
 		refused(name, err)
-		succeed(t, os.WriteFile(c.Path(name), c.files[name], 0o600))
+		testkit.NoError(t, os.WriteFile(c.Path(name), c.files[name], 0o600))
 	}
 	describe(Manifest{format, c.CommandLine, sha256hex.Sum(nil), c.Files})
 	_, err := Load(c.Dir)

@@ -8,14 +8,9 @@ import (
 	"os/exec"
 	"path/filepath"
 	"testing"
-)
 
-func succeed(t *testing.T, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
-}
+	"synod/internal/lab/testkit"
+)
 
 func TestExtractDiskCopiesOnlyPlainFilesThatFitTheDisk(t *testing.T) {
 	if _, err := findTool(exec.LookPath, "debugfs"); err != nil {
@@ -23,27 +18,27 @@ func TestExtractDiskCopiesOnlyPlainFilesThatFitTheDisk(t *testing.T) {
 	}
 	dir, to := t.TempDir(), t.TempDir()
 	ledger := filepath.Join(dir, "ledger")
-	succeed(t, os.Mkdir(ledger, 0o700))
+	testkit.NoError(t, os.Mkdir(ledger, 0o700))
 	for _, name := range []string{"ledger_1", ".hidden", "two\nlines"} {
-		succeed(t, os.WriteFile(filepath.Join(ledger, name), []byte("entries"), 0o600))
+		testkit.NoError(t, os.WriteFile(filepath.Join(ledger, name), []byte("entries"), 0o600))
 	}
-	succeed(t, os.Symlink("ledger_1", filepath.Join(ledger, "link")))
-	succeed(t, os.Symlink("ledger", filepath.Join(dir, "sealed")))
+	testkit.NoError(t, os.Symlink("ledger_1", filepath.Join(ledger, "link")))
+	testkit.NoError(t, os.Symlink("ledger", filepath.Join(dir, "sealed")))
 	disk := filepath.Join(t.TempDir(), "a?b=c,d")
-	succeed(t, MakeDisk(t.Context(), disk, dir, DiskMin))
-	succeed(t, ExtractDisk(t.Context(), disk, to, "ledger", "sealed"))
+	testkit.NoError(t, MakeDisk(t.Context(), disk, dir, DiskMin))
+	testkit.NoError(t, ExtractDisk(t.Context(), disk, to, "ledger", "sealed"))
 	files, _ := filepath.Glob(filepath.Join(to, "*", "*"))
 	if text, _ := os.ReadFile(filepath.Join(to, "ledger", "ledger_1")); len(files) != 1 || string(text) != "entries" {
 		t.Errorf("got %q with %q, want only ledger_1", files, text)
 	}
 
-	succeed(t, os.Truncate(filepath.Join(ledger, "ledger_1"), 2*DiskMin))
-	succeed(t, os.Remove(disk))
-	succeed(t, MakeDisk(t.Context(), disk, dir, DiskMin))
+	testkit.NoError(t, os.Truncate(filepath.Join(ledger, "ledger_1"), 2*DiskMin))
+	testkit.NoError(t, os.Remove(disk))
+	testkit.NoError(t, MakeDisk(t.Context(), disk, dir, DiskMin))
 	if err := ExtractDisk(t.Context(), disk, t.TempDir(), "ledger"); !errors.Is(err, ErrDamaged) {
 		t.Errorf("a sparse file larger than the disk: got %v, want ErrDamaged", err)
 	}
-	succeed(t, os.Truncate(disk, 1000))
+	testkit.NoError(t, os.Truncate(disk, 1000))
 	if err := ExtractDisk(t.Context(), disk, t.TempDir(), "ledger"); !errors.Is(err, ErrDamaged) {
 		t.Errorf("no file system: got %v, want ErrDamaged", err)
 	}
@@ -54,7 +49,7 @@ func TestFailuresOfTheHostAreNoDamage(t *testing.T) {
 	super := make([]byte, 2048)
 	super[1024+0x38], super[1024+0x39], super[1024+0xe0] = 0x53, 0xef, 8 // ext4, with a journal
 	disk := filepath.Join(t.TempDir(), "disk")
-	succeed(t, os.WriteFile(disk, super, 0o600))
+	testkit.NoError(t, os.WriteFile(disk, super, 0o600))
 	for _, tc := range []struct {
 		e2fsck, debugfs string
 		damaged         bool
@@ -70,7 +65,7 @@ func TestFailuresOfTheHostAreNoDamage(t *testing.T) {
 		tools := t.TempDir()
 		t.Setenv("PATH", tools)
 		for name, script := range map[string]string{"e2fsck": tc.e2fsck, "debugfs": tc.debugfs} {
-			succeed(t, os.WriteFile(filepath.Join(tools, name), []byte("#!/bin/sh\n"+script+"\n"), 0o700)) //nolint:gosec // a program
+			testkit.NoError(t, os.WriteFile(filepath.Join(tools, name), []byte("#!/bin/sh\n"+script+"\n"), 0o700)) //nolint:gosec // a program
 		}
 		if err := ExtractDisk(t.Context(), disk, t.TempDir(), "ledger"); err == nil || errors.Is(err, ErrDamaged) != tc.damaged {
 			t.Errorf("%+v: got %v", tc, err)

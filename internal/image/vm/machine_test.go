@@ -7,6 +7,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"synod/internal/lab/testkit"
 )
 
 func oddMachine() Machine {
@@ -20,7 +22,7 @@ func oddMachine() Machine {
 func options(t *testing.T, m Machine) map[string][]string {
 	t.Helper()
 	args, err := m.Args()
-	succeed(t, err)
+	testkit.NoError(t, err)
 	all := map[string][]string{}
 	for i, arg := range args[:len(args)-1] {
 		all[arg] = append(all[arg], args[i+1])
@@ -46,7 +48,7 @@ func TestCommasStayText(t *testing.T) {
 		"-netdev": {"user,id=net,ipv6=off,hostfwd=tcp:127.0.0.1:4711-:8000"}, "-accel": {TCG}, "-cpu": {"max,avx=off,avx2=off"}, "-bios": nil, "-object": nil,
 	})
 	var disk struct{ Driver, Filename string }
-	if succeed(t, json.Unmarshal([]byte(got["-blockdev"][0]), &disk)); disk.Driver != "file" || disk.Filename != m.Disk {
+	if testkit.NoError(t, json.Unmarshal([]byte(got["-blockdev"][0]), &disk)); disk.Driver != "file" || disk.Filename != m.Disk {
 		t.Errorf("got the disk %+v, want the file %s", disk, m.Disk)
 	}
 }

@@ -13,6 +13,7 @@ import (
 	"testing"
 
 	"synod/internal/base/hint"
+	"synod/internal/lab/testkit"
 )
 
 const (
@@ -38,8 +39,8 @@ func probe(t *testing.T, changes map[string]string) Host {
 	root := t.TempDir()
 	for name, content := range files {
 		if name = filepath.Join(root, name); content != "" {
-			succeed(t, os.MkdirAll(filepath.Dir(name), 0o700))
-			succeed(t, os.WriteFile(name, []byte(content), 0o700)) //nolint:gosec // some are programs
+			testkit.NoError(t, os.MkdirAll(filepath.Dir(name), 0o700))
+			testkit.NoError(t, os.WriteFile(name, []byte(content), 0o700)) //nolint:gosec // some are programs
 		}
 	}
 	return Probe(t.Context(), root, "")

@@ -11,6 +11,8 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"synod/internal/lab/testkit"
 )
 
 func TestMachineEndsWithTheProcessThatStartedIt(t *testing.T) {
@@ -18,29 +20,29 @@ func TestMachineEndsWithTheProcessThatStartedIt(t *testing.T) {
 	m := oddMachine()
 	if m.QEMU = os.Getenv(variable); m.QEMU != "" { // this is that process
 		r, err := Start(m, Options{Log: os.Stdout})
-		succeed(t, err)
+		testkit.NoError(t, err)
 		_, _ = r.Wait(t.Context())
 		return
 	}
 	qemu := filepath.Join(t.TempDir(), "qemu")
-	succeed(t, os.WriteFile(qemu, []byte("#!/bin/sh\necho started >&2; exec sleep 600\n"), 0o700)) //nolint:gosec // a program
+	testkit.NoError(t, os.WriteFile(qemu, []byte("#!/bin/sh\necho started >&2; exec sleep 600\n"), 0o700)) //nolint:gosec // a program
 	from, to, err := os.Pipe()
-	succeed(t, err)
+	testkit.NoError(t, err)
 	defer from.Close()                                                                       //nolint:errcheck // only read
 	parent := exec.CommandContext(t.Context(), "/proc/self/exe", "-test.run=^"+t.Name()+"$") //nolint:gosec // this test
 	parent.Env, parent.Stdout, parent.SysProcAttr = append(os.Environ(), variable+"="+qemu), to, &syscall.SysProcAttr{Setpgid: true}
-	succeed(t, parent.Start())
+	testkit.NoError(t, parent.Start())
 	defer func() {
 		_ = syscall.Kill(-parent.Process.Pid, syscall.SIGKILL)
 		_ = parent.Wait()
 	}()
-	succeed(t, to.Close())
-	succeed(t, from.SetReadDeadline(time.Now().Add(30*time.Second)))
+	testkit.NoError(t, to.Close())
+	testkit.NoError(t, from.SetReadDeadline(time.Now().Add(30*time.Second)))
 	log := bufio.NewReader(from)
 	if line, err := log.ReadString('\n'); line != "started\n" {
 		t.Fatalf("got %q (%v), want the line of the machine", line, err)
 	}
-	succeed(t, parent.Process.Kill())
+	testkit.NoError(t, parent.Process.Kill())
 	if _, err := io.ReadAll(log); err != nil {
 		t.Errorf("the machine still has its log open: %v", err)
 	}

@@ -11,6 +11,7 @@ import (
 
 	"synod/client"
 	"synod/constitutions"
+	"synod/internal/lab/testkit"
 	"synod/internal/node/tee"
 	"synod/serve"
 )
@@ -23,17 +24,10 @@ func TestMain(m *testing.M) {
 	m.Run()
 }
 
-func check(t *testing.T, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
-}
-
 func newService(t *testing.T) (context.Context, *Service) {
 	t.Helper()
 	s, err := NewService(t.TempDir(), 2, constitutions.Default(), Options{Env: []string{tee.VirtualEnv}})
-	check(t, err)
+	testkit.NoError(t, err)
 	ctx, cancel := context.WithTimeout(t.Context(), 2*time.Minute)
 	t.Cleanup(func() {
 		cancel()
@@ -45,27 +39,27 @@ func newService(t *testing.T) (context.Context, *Service) {
 func TestServiceOpensGrowsAndRecovers(t *testing.T) {
 	ctx, s := newService(t)
 	first, err := s.Start(ctx)
-	check(t, err)
+	testkit.NoError(t, err)
 	early, err := s.Join(ctx, first)
-	check(t, err)
-	check(t, s.Open(ctx))
+	testkit.NoError(t, err)
+	testkit.NoError(t, s.Open(ctx))
 	late, err := s.Join(ctx, first)
-	check(t, err)
-	check(t, s.Trust(ctx, late))
-	check(t, late.Ready(ctx, ReadyForUsers))
+	testkit.NoError(t, err)
+	testkit.NoError(t, s.Trust(ctx, late))
+	testkit.NoError(t, late.Ready(ctx, ReadyForUsers))
 	written, err := s.Commit(ctx, client.Action{Name: "trigger_ledger_chunk"})
-	check(t, err)
+	testkit.NoError(t, err)
 
 	first.Kill()
-	check(t, early.Pause())
+	testkit.NoError(t, early.Pause())
 	_, err = s.Recover(ctx, filepath.Join(first.Dir, "ledger"))
-	check(t, err)
+	testkit.NoError(t, err)
 	if first.ExitCode() != -1 || early.ExitCode() != 0 {
 		t.Errorf("got exit codes %d and %d, want -1 for the killed node and 0 for the paused one", first.ExitCode(), early.ExitCode())
 	}
-	check(t, s.Open(ctx))
-	check(t, s.Client.WaitCommitted(ctx, written.TxID))
-	check(t, s.Stop())
+	testkit.NoError(t, s.Open(ctx))
+	testkit.NoError(t, s.Client.WaitCommitted(ctx, written.TxID))
+	testkit.NoError(t, s.Stop())
 }
 
 func TestWaitingEndsWithTheNode(t *testing.T) {
@@ -88,7 +82,7 @@ func TestStopKillsANodeThatStays(t *testing.T) {
 	ctx, s := newService(t)
 	s.Options.StopTimeout = time.Millisecond
 	n, err := s.Start(ctx, func(c Config) { c.Set("ignore_first_sigterm", true) })
-	check(t, err)
+	testkit.NoError(t, err)
 	if err := n.Stop(); err == nil || n.ExitCode() != -1 {
 		t.Errorf("got %v and exit code %d, want a killed node", err, n.ExitCode())
 	}

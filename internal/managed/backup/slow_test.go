@@ -42,7 +42,7 @@ type slowBody struct {
 
 func (b slowBody) Read(p []byte) (int, error) {
 	n := min(len(p), b.rate)
-	<-time.After(time.Duration(n) * time.Second / time.Duration(b.rate))
+	time.Sleep(time.Duration(n) * time.Second / time.Duration(b.rate))
 	return n, b.ctx.Err()
 }
 

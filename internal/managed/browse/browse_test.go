@@ -17,6 +17,7 @@ import (
 	_ "modernc.org/sqlite" // the driver of the index
 
 	"synod"
+	"synod/internal/lab/testkit"
 	"synod/internal/managed/backup"
 	"synod/internal/store/kv"
 	"synod/internal/store/ledger"
@@ -33,20 +34,13 @@ func recordedTail(_ context.Context, since synod.SeqNo) ([]byte, error) {
 	return os.ReadFile(filepath.Join(recorded, "ledger_156"))
 }
 
-func must(t testing.TB, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
-}
-
 func newIndex(t testing.TB) (*Index, []backup.SourceFile) {
 	t.Helper()
 	x := &Index{file: filepath.Join(t.TempDir(), "index")}
-	must(t, x.reset(t.Context(), "service"))
-	t.Cleanup(func() { must(t, x.remove()) })
+	testkit.NoError(t, x.reset(t.Context(), "service"))
+	t.Cleanup(func() { testkit.NoError(t, x.remove()) })
 	files, err := backup.Dirs{Ledgers: []string{recorded}, Unfinished: true}.Ledger(t.Context(), 1)
-	must(t, err)
+	testkit.NoError(t, err)
 	return x, files
 }
 
@@ -57,7 +51,7 @@ func TestIndexEqualsReplayAtEveryTransaction(t *testing.T) {
 		for more := true; more; {
 			var err error
 			more, err = x.Update(t.Context(), known, recordedTail, time.Time{})
-			must(t, err)
+			testkit.NoError(t, err)
 		}
 	}
 	state := map[string]map[string]string{}
@@ -80,7 +74,7 @@ func TestIndexEqualsReplayAtEveryTransaction(t *testing.T) {
 				want[string(w.Key)] = string(w.Value[:min(len(w.Value), shownMax)])
 			}
 			rows, _, err := x.Rows(t.Context(), Query{Table: m.Name, At: e.TxID.SeqNo})
-			must(t, err)
+			testkit.NoError(t, err)
 			for _, r := range rows {
 				got[string(r.Key)] = string(r.Value)
 			}
@@ -90,7 +84,7 @@ func TestIndexEqualsReplayAtEveryTransaction(t *testing.T) {
 		}
 		return err
 	}}, recorded)
-	must(t, err)
+	testkit.NoError(t, err)
 	if names, err := x.Names(t.Context(), x.last.SeqNo); err != nil || len(names) < 10 || !slices.Equal(names, slices.Sorted(maps.Keys(state))) {
 		t.Errorf("tables %q, %v", names, err)
 	}
@@ -115,12 +109,12 @@ func TestLargeIndexStopsOnlyOnAFullDisk(t *testing.T) {
 		_, err := x.Update(t.Context(), files, recordedTail, time.Time{}) // one file
 		return err
 	}
-	must(t, errors.Join(next(), os.Truncate(x.file, 2*smallBytes)))
+	testkit.NoError(t, errors.Join(next(), os.Truncate(x.file, 2*smallBytes)))
 	if err := next(); !errors.Is(err, ErrFull) || x.last.SeqNo != 11 {
 		t.Errorf("got %v at %s, want %v at 11", err, x.last, ErrFull)
 	}
 	free = 1 << 29
-	if must(t, next()); x.last.SeqNo != 20 {
+	if testkit.NoError(t, next()); x.last.SeqNo != 20 {
 		t.Errorf("with room again, the index ends at %s", x.last)
 	}
 }
@@ -130,7 +124,7 @@ func TestProgressCountsTheFilesThatWereRead(t *testing.T) {
 	done, complete := int64(0), files[:len(files)-1]
 	for i, f := range complete {
 		_, err := x.Update(t.Context(), files, recordedTail, time.Time{})
-		must(t, err)
+		testkit.NoError(t, err)
 		done += f.SizeBytes
 		if got, end := x.Progress(), i == len(complete)-1; got.Done != done || (got.Total == done) != end || end && got.Left != 0 {
 			t.Errorf("after %s: got %+v, want %d bytes done", f.Name, got, done)
@@ -147,7 +141,7 @@ func addWrites(t testing.TB, x *Index, writes []kv.MapWrites) {
 		public := kv.AppendDomain(ledger.AppendPublicHeader(nil, id.SeqNo, [32]byte{}, [32]byte{}), &kv.WriteSet{Maps: []kv.MapWrites{m}}, true)
 		file = append(file, ledger.Build(0, [16]byte{}, ledger.IV(id), public, nil)...)
 	}
-	must(t, x.add(t.Context(), bytes.NewReader(file), int64(len(file)), x.last.SeqNo+1))
+	testkit.NoError(t, x.add(t.Context(), bytes.NewReader(file), int64(len(file)), x.last.SeqNo+1))
 }
 
 // TestOldHistoryGoesAndPresentRowsStay writes a row once, and then many others again and again.
@@ -178,7 +172,7 @@ func TestOldHistoryGoesAndPresentRowsStay(t *testing.T) {
 		for table, first := range map[string]synod.SeqNo{own: max(x.Since(own), 1), gov: 4} {
 			for _, at := range []synod.SeqNo{first, (first + x.last.SeqNo) / 2, x.last.SeqNo} {
 				rows, _, err := x.Rows(t.Context(), Query{Table: table, At: at})
-				must(t, err)
+				testkit.NoError(t, err)
 				got := map[string]string{}
 				for _, r := range rows {
 					got[string(r.Key)] = string(r.Value)
@@ -190,9 +184,9 @@ func TestOldHistoryGoesAndPresentRowsStay(t *testing.T) {
 		}
 	}
 	var writes, keys int
-	must(t, x.db.QueryRowContext(t.Context(), "SELECT (SELECT count(*) FROM writes WHERE name = ?1), (SELECT count(*) FROM keys WHERE name = ?1)", own).Scan(&writes, &keys))
+	testkit.NoError(t, x.db.QueryRowContext(t.Context(), "SELECT (SELECT count(*) FROM writes WHERE name = ?1), (SELECT count(*) FROM keys WHERE name = ?1)", own).Scan(&writes, &keys))
 	earlier, _, err := x.Around(t.Context(), own, x.Since(own))
-	if must(t, err); writes > 120 || keys > 25 || x.Since(own) < 1000 || x.Since(own) > 1150 || x.Since(gov) != 0 || earlier != 0 {
+	if testkit.NoError(t, err); writes > 120 || keys > 25 || x.Since(own) < 1000 || x.Since(own) > 1150 || x.Since(gov) != 0 || earlier != 0 {
 		t.Errorf("got %d writes to %d keys, history since %d, and an earlier change at %d", writes, keys, x.Since(own), earlier)
 	}
 }
@@ -222,7 +216,7 @@ func BenchmarkAdd(b *testing.B) {
 				addWrites(b, x, writes)
 			}
 			info, err := os.Stat(x.file)
-			must(b, err)
+			testkit.NoError(b, err)
 			b.ReportMetric(float64(info.Size())/1e6, "MB")
 			b.ReportMetric(float64(b.Elapsed().Microseconds())/float64(x.last.SeqNo), "µs/write")
 		})
@@ -232,20 +226,20 @@ func BenchmarkAdd(b *testing.B) {
 func TestPagesListEveryMatchingRow(t *testing.T) {
 	x, _ := newIndex(t)
 	tx, err := x.db.BeginTx(t.Context(), nil)
-	must(t, err)
+	testkit.NoError(t, err)
 	w, err := newWriter(t.Context(), tx)
-	must(t, err)
+	testkit.NoError(t, err)
 	m := kv.MapWrites{Name: "t", Writes: []kv.Write{{}}} // key and value may be empty
 	for i := range 250 {
 		m.Writes = append(m.Writes, kv.Write{Key: []byte{0, byte(i)}, Value: fmt.Appendf(nil, "\x00%d%%'", i)})
 	}
-	must(t, errors.Join(w.maps(t.Context(), 1, []kv.MapWrites{m}), tx.Commit()))
+	testkit.NoError(t, errors.Join(w.maps(t.Context(), 1, []kv.MapWrites{m}), tx.Commit()))
 	for contains, want := range map[string]int{"": 251, "7%'": 25, "\x00\xf0": 1, "__": 0} {
 		var all []Row
 		for q, more := (Query{Table: "t", At: 1, Contains: []byte(contains)}), true; more; {
 			var rows []Row
 			rows, more, err = x.Rows(t.Context(), q)
-			must(t, err)
+			testkit.NoError(t, err)
 			if all = append(all, rows...); more {
 				q.After = rows[RowsMax-1].ID
 			}
@@ -261,7 +255,7 @@ func TestServicesShareNothing(t *testing.T) {
 	s := New(t.TempDir())
 	known := ""
 	for _, service := range "abcdaeab" {
-		must(t, s.With(t.Context(), string(service), func(x *Index) error {
+		testkit.NoError(t, s.With(t.Context(), string(service), func(x *Index) error {
 			if names, _ := x.Names(t.Context(), 1); len(names) > 0 {
 				known += string(service)
 			}
@@ -269,7 +263,7 @@ func TestServicesShareNothing(t *testing.T) {
 			return err
 		}))
 	}
-	if must(t, s.Close()); known != "aa" {
+	if testkit.NoError(t, s.Close()); known != "aa" {
 		t.Errorf("these found a filled index: %q", known)
 	}
 }

@@ -17,6 +17,7 @@ import (
 	"time"
 
 	"synod/internal/lab/promises"
+	"synod/internal/lab/testkit"
 	"synod/internal/managed/decisions"
 	"synod/internal/managed/history"
 	"synod/internal/managed/model"
@@ -35,29 +36,23 @@ func TestPromisedServerConfiguration(t *testing.T) {
 func releasedData(t *testing.T, version string) (dir string, then time.Time) {
 	t.Helper()
 	release, dir := os.DirFS("../../../e2e/managed/testdata/release-"+version), t.TempDir()
-	must := func(err error) {
-		t.Helper()
-		if err != nil {
-			t.Fatal(err)
-		}
-	}
 	packed, err := fs.Glob(release, "data/metrics/*.gz")
-	must(err)
+	testkit.NoError(t, err)
 	for _, name := range append(packed, "data/server.db", "data/server.db.key", "data/proposals.db") {
 		text, err := fs.ReadFile(release, name)
-		must(err)
+		testkit.NoError(t, err)
 		if slices.Contains(packed, name) {
 			r, err := gzip.NewReader(bytes.NewReader(text))
-			must(err)
+			testkit.NoError(t, err)
 			text, err = io.ReadAll(r)
-			must(err)
+			testkit.NoError(t, err)
 		}
-		must(os.WriteFile(filepath.Join(dir, strings.TrimSuffix(path.Base(name), ".gz")), text, 0o600))
+		testkit.NoError(t, os.WriteFile(filepath.Join(dir, strings.TrimSuffix(path.Base(name), ".gz")), text, 0o600))
 	}
 	text, err := fs.ReadFile(release, "time.txt")
-	must(err)
+	testkit.NoError(t, err)
 	then, err = time.Parse(time.RFC3339, strings.TrimSpace(string(text)))
-	must(err)
+	testkit.NoError(t, err)
 	return dir, then
 }
 

@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"synod/internal/crypto/identity"
+	"synod/internal/lab/testkit"
 )
 
 type holder struct {
@@ -23,17 +24,10 @@ type holder struct {
 	cert *x509.Certificate
 }
 
-func must[T any](v T, err error) T {
-	if err != nil {
-		panic(err)
-	}
-	return v
-}
-
 // certify makes a certificate for 127.0.0.1 and node.test. A nil key is a new one, and a nil issuer the key itself.
 func certify(name string, key *ecdsa.PrivateKey, ca bool, issuer *holder) *holder {
 	if key == nil {
-		key = must(identity.NewKey(identity.Secp256r1))
+		key = testkit.Must(identity.NewKey(identity.Secp256r1))
 	}
 	template := &x509.Certificate{
 		Subject: pkix.Name{CommonName: name}, IPAddresses: []net.IP{net.IPv4(127, 0, 0, 1)}, DNSNames: []string{"node.test"}, IsCA: ca, BasicConstraintsValid: true,
@@ -42,7 +36,7 @@ func certify(name string, key *ecdsa.PrivateKey, ca bool, issuer *holder) *holde
 	if issuer == nil {
 		issuer = &holder{key, template}
 	}
-	return &holder{key, must(x509.ParseCertificate(must(x509.CreateCertificate(rand.Reader, template, issuer.cert, &key.PublicKey, issuer.key))))}
+	return &holder{key, testkit.Must(x509.ParseCertificate(testkit.Must(x509.CreateCertificate(rand.Reader, template, issuer.cert, &key.PublicKey, issuer.key))))}
 }
 
 // get asks a server that shows a chain.
@@ -57,7 +51,7 @@ func get(t *testing.T, web *http.Transport, chain ...*holder) error {
 	server.Config.ErrorLog = log.New(io.Discard, "", 0)
 	server.StartTLS()
 	defer server.Close()
-	resp, err := web.RoundTrip(must(http.NewRequestWithContext(t.Context(), http.MethodGet, server.URL, http.NoBody)))
+	resp, err := web.RoundTrip(testkit.Must(http.NewRequestWithContext(t.Context(), http.MethodGet, server.URL, http.NoBody)))
 	if err != nil {
 		return err
 	}
@@ -97,7 +91,7 @@ func TestPinnedAcceptsOnlyDirectLeaves(t *testing.T) {
 // Clients that only have the service certificate as their CA, as curl does, refuse the previous key too.
 func TestEndorsementCertifiesNoServer(t *testing.T) {
 	service, previous := certify("service", nil, true, nil), certify("previous", nil, true, nil)
-	previous.cert = must(identity.ParseCertPEM([]byte(must(identity.EndorseService(previous.cert, 1, 9, service.key, service.cert)))))
+	previous.cert = testkit.Must(identity.ParseCertPEM([]byte(testkit.Must(identity.EndorseService(previous.cert, 1, 9, service.key, service.cert)))))
 	plain := Pinned(service.cert)
 	plain.VerifyConnection = nil
 	err := get(t, New(plain), certify("node", nil, false, previous), previous)

@@ -16,12 +16,14 @@ import (
 	"strings"
 	"sync"
 	"testing"
+
+	"synod/internal/lab/testkit"
 )
 
 // serve handles each connection to a new listener, and returns its address.
 func serve(t *testing.T, config *tls.Config, handle func(net.Conn)) string {
 	t.Helper()
-	l := must(new(net.ListenConfig).Listen(t.Context(), "tcp", "127.0.0.1:0"))
+	l := testkit.Must(new(net.ListenConfig).Listen(t.Context(), "tcp", "127.0.0.1:0"))
 	if config != nil {
 		l = tls.NewListener(l, config)
 	}
@@ -78,7 +80,7 @@ func proxyTo(t *testing.T, scheme, login string, server func(net.Conn)) Dialer {
 		}
 		server(conn)
 	})
-	d.Proxy = http.ProxyURL(must(url.Parse(scheme + "://" + login + "@" + at)))
+	d.Proxy = http.ProxyURL(testkit.Must(url.Parse(scheme + "://" + login + "@" + at)))
 	return d
 }
 
@@ -100,7 +102,7 @@ func TestProxyWeakensNoPin(t *testing.T) {
 				if !dates {
 					IgnoreDates(web)
 				}
-				resp, err := web.RoundTrip(must(http.NewRequestWithContext(t.Context(), http.MethodGet, "https://node.test", http.NoBody)))
+				resp, err := web.RoundTrip(testkit.Must(http.NewRequestWithContext(t.Context(), http.MethodGet, "https://node.test", http.NoBody)))
 				if err == nil {
 					err = resp.Body.Close()
 				}
@@ -143,7 +145,7 @@ func TestProxyRefusalNamesTheProxyButNoPassword(t *testing.T) {
 func TestProxyOfTheEnvironment(t *testing.T) {
 	const inChild = "SYNOD_TEST_PROXY"
 	if os.Getenv(inChild) == "" {
-		cmd := exec.CommandContext(t.Context(), must(os.Executable()), "-test.run=^"+t.Name()+"$") //nolint:gosec // this process
+		cmd := exec.CommandContext(t.Context(), testkit.Must(os.Executable()), "-test.run=^"+t.Name()+"$") //nolint:gosec // this process
 		cmd.Env = []string{inChild + "=1", "NO_PROXY=.inside.test,10.0.0.0/8", "HTTPS_PROXY=" + serve(t, nil, func(conn net.Conn) {
 			_, _ = http.ReadRequest(bufio.NewReader(conn))
 			_, _ = io.WriteString(conn, "HTTP/1.1 418 No\r\n\r\n")

@@ -6,6 +6,7 @@ import (
 
 	"synod"
 	"synod/internal/consensus/apply"
+	"synod/internal/lab/testkit"
 	"synod/internal/store/kv"
 	"synod/internal/store/ledger"
 	"synod/internal/store/secrets"
@@ -29,12 +30,12 @@ func TestFalseRecoveryHoldsBackNoRekey(t *testing.T) {
 		p, n := openService(t)
 		keys := p.keysFor(n)
 		keys.Recovery = c.recovery
-		succeeds(t, n.Accept(keys, 1, c.publicOnly))
-		succeeds(t, n.BeginsFrom(nil))
+		testkit.NoError(t, n.Accept(keys, 1, c.publicOnly))
+		testkit.NoError(t, n.BeginsFrom(nil))
 		p.rekey()
 		p.write(func(tx *kv.Tx) error { return tables.PutJSON(tx, tables.RekeyDue, tables.UnitKey(), true) })
 		p.commit()
-		succeeds(t, n.follow(p))
+		testkit.NoError(t, n.follow(p))
 
 		if err := n.Disproven(n.node.Tree.Last()); !errors.Is(err, c.want) {
 			t.Errorf("%s: the node ends with %v, want %v", name, err, c.want)
@@ -67,22 +68,22 @@ func TestLinksTakeNoSeqnoFromJoinResponse(t *testing.T) {
 		again := keys.LedgerSecrets[1]
 		again.From++
 		keys.LedgerSecrets = append(keys.LedgerSecrets, again)
-		succeeds(t, n.Accept(keys, p.origin, false))
-		succeeds(t, n.BeginsFrom(nil))
+		testkit.NoError(t, n.Accept(keys, p.origin, false))
+		testkit.NoError(t, n.BeginsFrom(nil))
 		p.write(put("x"))
 		p.commit()
-		succeeds(t, n.follow(p))
+		testkit.NoError(t, n.follow(p))
 		c.link(n)
 
 		stored := func(at synod.SeqNo) (tables.EncryptedPastSecret, bool, error) {
 			e, err := ledger.ParseEntry(n.log[at-1])
-			succeeds(t, err)
+			testkit.NoError(t, err)
 			return apply.StoredSecret(e.PublicMaps)
 		}
 		last := secrets.Stored{At: n.node.Tree.Last()}
 		var err error
 		last.Row, _, err = stored(last.At)
-		succeeds(t, err)
+		testkit.NoError(t, err)
 		_, newest := n.chain.Latest()
 		restored, err := secrets.Restore(newest, last, stored)
 		if err != nil {

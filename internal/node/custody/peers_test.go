@@ -4,6 +4,7 @@ import (
 	"testing"
 
 	"synod"
+	"synod/internal/lab/testkit"
 	"synod/internal/store/kv"
 	"synod/internal/store/tables"
 )
@@ -15,7 +16,7 @@ func TestFormerNodeProvesNothingFromTheRekeyOn(t *testing.T) {
 	p.rekey()
 	rekey := p.node.Tree.Last()
 	p.commit()
-	succeeds(t, n.follow(p))
+	testkit.NoError(t, n.follow(p))
 	for name, c := range map[string]struct {
 		proof         []byte
 		before, after bool
@@ -41,7 +42,7 @@ func TestProofHoldsOnlyForTheWholeIDOfItsReceiver(t *testing.T) {
 	n.join(p, nil)
 	p.rekey()
 	p.commit()
-	succeeds(t, n.follow(p))
+	testkit.NoError(t, n.follow(p))
 	last := p.node.Tree.Last()
 	impostor := n.id[:len(n.id)-1] + "x"
 	if n.CheckProof(1, last, p.Prove(1, impostor, last, last)) {
@@ -67,7 +68,7 @@ func TestProofsAreNeededAgainWhenOldNodesHaveLeft(t *testing.T) {
 	want := func(when string, needed bool) {
 		t.Helper()
 		p.commit()
-		succeeds(t, n.follow(p))
+		testkit.NoError(t, n.follow(p))
 		last := p.node.Tree.Last()
 		if got := [3]bool{!p.CheckProof(2, last, nil), !n.CheckProof(1, last, nil), p.keysFor(n).NeedsProofs}; got != [3]bool{needed, needed, needed} {
 			t.Errorf("%s: primary, follower and join response need proofs: %v, want %v", when, got, needed)
@@ -94,11 +95,11 @@ func TestJoinResponseExcusesProofsOnlyForItsOwnSecret(t *testing.T) {
 	p, n := openService(t)
 	keys := p.keysFor(n)
 	keys.NeedsProofs = false
-	succeeds(t, n.Accept(keys, 1, false))
-	succeeds(t, n.BeginsFrom(nil))
+	testkit.NoError(t, n.Accept(keys, 1, false))
+	testkit.NoError(t, n.BeginsFrom(nil))
 	p.rekey()
 	rekey := p.node.Tree.Last()
-	succeeds(t, n.follow(p))
+	testkit.NoError(t, n.follow(p))
 	if before, after := n.CheckProof(1, rekey-1, nil), n.CheckProof(1, rekey, nil); !before || after {
 		t.Errorf("without a proof: got %v before the rekey and %v for it, want true and false", before, after)
 	}
@@ -113,7 +114,7 @@ func TestOldNodeIsExcusedBeforeItsTrustIsCommitted(t *testing.T) {
 	})
 	for _, entry := range p.log[len(n.log):] {
 		_, err := n.machine.Receive(entry)
-		succeeds(t, err)
+		testkit.NoError(t, err)
 	}
 	if !n.CheckProof(1, p.node.Tree.Last(), nil) {
 		t.Error("got a refusal of a commit without a proof, want it accepted")
@@ -128,7 +129,7 @@ func TestRetiredNodeAcceptsTheCommitOfTheRekeyWithoutIt(t *testing.T) {
 		return tables.PutJSON(tx, tables.Nodes, []byte(n.id), tables.NodeInfo{Status: tables.NodeRetired, RetiredCommitted: true, EncryptionPubKey: n.EncryptionKey()})
 	})
 	p.rekey()
-	succeeds(t, n.follow(p))
+	testkit.NoError(t, n.follow(p))
 	at := p.node.Tree.Last()
 	if n.hasNewestSecretOf(p) || !n.CheckProof(1, at, p.Prove(1, n.id, at, at)) {
 		t.Errorf("has the new secret: %v, want a node without it that accepts the primary's proof", n.hasNewestSecretOf(p))

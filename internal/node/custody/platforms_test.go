@@ -9,22 +9,23 @@ import (
 	"synod/internal/crypto/attest"
 	"synod/internal/crypto/attest/simulated"
 	"synod/internal/crypto/attest/snp"
+	"synod/internal/lab/testkit"
 	"synod/internal/store/tables"
 )
 
 // A twin's row can be older than Intel's collateral is valid.
 func TestTwinsOnTDX(t *testing.T) {
 	root, err := simulated.NewRoot()
-	succeeds(t, err)
+	testkit.NoError(t, err)
 	cpu, err := root.NewTDXCPU()
-	succeeds(t, err)
+	testkit.NoError(t, err)
 	quote, err := cpu.Quote(simulated.TD{}, [64]byte{})
-	succeeds(t, err)
+	testkit.NoError(t, err)
 	expired, err := cpu.Collateral(simulated.Collateral{Evaluation: 18, Issued: time.Now().AddDate(0, -3, 0)})
-	succeeds(t, err)
+	testkit.NoError(t, err)
 	own, err := verify(attest.Verifier{SNP: snp.Verifier{Roots: root}}, synod.NodeID(strings.Repeat("0", 64)),
 		tables.QuoteInfo{Format: string(attest.FormatTDX), Quote: quote, Endorsements: expired.Encode()})
-	succeeds(t, err)
+	testkit.NoError(t, err)
 	for refusal, change := range map[string]func(*attest.Claims){
 		"":                func(c *attest.Claims) { c.TDX.Evaluation++ },
 		"older than 18":   func(c *attest.Claims) { c.TDX.Evaluation-- },
@@ -44,14 +45,14 @@ func TestTwinsOnTDX(t *testing.T) {
 
 func TestTwinOnAzureStoresItsTPMOnlyIfTheFirstNodeDoes(t *testing.T) {
 	root, err := simulated.NewRoot()
-	succeeds(t, err)
+	testkit.NoError(t, err)
 	chip, err := root.NewChip(simulated.Model{ID: [64]byte{1}})
-	succeeds(t, err)
+	testkit.NoError(t, err)
 	report, err := chip.Report(simulated.Guest{}, [64]byte{})
-	succeeds(t, err)
+	testkit.NoError(t, err)
 	firmware, err := attest.Verifier{SNP: snp.Verifier{Roots: root}}.Verify(
 		attest.Quote{Format: attest.FormatSNP, Evidence: report, Endorsements: chip.Endorsements()}, attest.ReportData{})
-	succeeds(t, err)
+	testkit.NoError(t, err)
 	machine := func(stored bool) *attest.Claims {
 		return &attest.Claims{Platform: attest.PlatformAzureCVM, SNP: firmware.SNP, Azure: &attest.AzureCVM{TPMPersisted: stored}}
 	}

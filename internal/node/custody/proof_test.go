@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"synod/internal/crypto/merkle"
+	"synod/internal/lab/testkit"
 	"synod/internal/store/sealing"
 	"synod/internal/store/secrets"
 )
@@ -17,13 +18,13 @@ func TestUnprovenNodeSignsNothing(t *testing.T) {
 	old := &testNode{log: p.log}
 	p.rekey()
 	p.commit()
-	succeeds(t, n.Accept(p.keysFor(n), 1, false))
-	succeeds(t, n.BeginsFrom(nil))
+	testkit.NoError(t, n.Accept(p.keysFor(n), 1, false))
+	testkit.NoError(t, n.BeginsFrom(nil))
 	for _, c := range []struct {
 		ledger *testNode
 		want   error
 	}{{old, ErrUnproven}, {p, nil}} {
-		succeeds(t, n.follow(c.ledger))
+		testkit.NoError(t, n.follow(c.ledger))
 		_, signed := n.sign()
 		_, root := n.SignRoot(merkle.Children{})
 		_, renewed := n.RenewService(time.Now(), 1)
@@ -47,7 +48,7 @@ func TestSnapshotWithoutRecordIsDisproven(t *testing.T) {
 		}
 		p.record(p.snapshot(1, 1))
 		p.commit()
-		succeeds(t, n.follow(p))
+		testkit.NoError(t, n.follow(p))
 		if proof, end := n.Authenticated(), n.Disproven(n.node.Tree.Last()); (proof != nil) != forged || (end != nil) != forged {
 			t.Errorf("after the record: got %v and %v, want errors: %v", proof, end, forged)
 		}
@@ -78,13 +79,13 @@ func TestCatchUpKeepsNoSecretOfAnEarlierResponse(t *testing.T) {
 	p.commit()
 	forged := p.keysFor(n)
 	forged.LedgerSecrets = append(forged.LedgerSecrets, joinSecret{From: 2, RawKey: make([]byte, secrets.Size)})
-	succeeds(t, n.Accept(forged, 1, false))
-	succeeds(t, n.BeginsFrom(nil))
+	testkit.NoError(t, n.Accept(forged, 1, false))
+	testkit.NoError(t, n.BeginsFrom(nil))
 	p.rekey()
 	p.commit()
 	loaded := p.snapshot(1, 1)
 	c, err := n.Continue(p.keysFor(n), 1, loaded.SeqNo)
-	succeeds(t, err)
+	testkit.NoError(t, err)
 	c.Install(loaded)
 	n.chain.Truncate(0) // no rollback removes a secret that was given
 	got, want := n.chain.All(), p.chain.All()
@@ -95,14 +96,14 @@ func TestCatchUpKeepsNoSecretOfAnEarlierResponse(t *testing.T) {
 
 func TestResumeNeedsTagOfSealedSecret(t *testing.T) {
 	p, _ := openService(t)
-	succeeds(t, p.node.Ledger.Append(1, p.log))
+	testkit.NoError(t, p.node.Ledger.Append(1, p.log))
 	tx := p.node.Store.Begin()
 	defer tx.Release()
 	last := tx.ReadVersion()
 	leaf, err := p.node.Tree.Leaf(last.SeqNo)
-	succeeds(t, err)
+	testkit.NoError(t, err)
 	other, err := secrets.NewSecret()
-	succeeds(t, err)
+	testkit.NoError(t, err)
 	_, own := p.chain.Latest()
 	for secret, want := range map[*secrets.Secret]error{own: nil, other: ErrForged} {
 		g := &Gate{node: p.node, service: &Service{}, unsealed: &sealing.Service{

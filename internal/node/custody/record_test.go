@@ -14,6 +14,7 @@ import (
 	"synod/internal/crypto/attest/snp"
 	"synod/internal/crypto/identity"
 	"synod/internal/lab/fakesnp"
+	"synod/internal/lab/testkit"
 	"synod/internal/store/founding"
 	"synod/internal/store/kv"
 	"synod/internal/store/sealing"
@@ -22,25 +23,18 @@ import (
 
 var testRoot = sync.OnceValues(simulated.NewRoot)
 
-func must[T any](v T, err error) T {
-	if err != nil {
-		panic(err)
-	}
-	return v
-}
-
 // attestedGate returns a gate whose measurement begins with code. Its clock is a century ahead, and
 // it lacks a revocation list that it requires.
 func attestedGate(t *testing.T, service *Service, code byte) *Gate {
 	t.Helper()
-	root := must(testRoot())
-	chip := must(root.NewChip(simulated.Model{TCB: snp.TCB{4, 0, 0, 0, 0, 0, 0x18, 0xdb}, ID: [64]byte{code}}))
-	guest := must(fakesnp.New(root, chip, simulated.Guest{Measurement: [48]byte{code}}, "", t.TempDir()))
-	g := must(New(identity.Secp384r1, service))
-	data := must(attest.ReportDataOf(g.PublicKey()))
-	q := tables.QuoteInfo{Format: string(attest.FormatSNP), Quote: must(guest.Report([64]byte(append(data[:], make([]byte, 32)...)))), Endorsements: chip.Endorsements()}
+	root := testkit.Must(testRoot())
+	chip := testkit.Must(root.NewChip(simulated.Model{TCB: snp.TCB{4, 0, 0, 0, 0, 0, 0x18, 0xdb}, ID: [64]byte{code}}))
+	guest := testkit.Must(fakesnp.New(root, chip, simulated.Guest{Measurement: [48]byte{code}}, "", t.TempDir()))
+	g := testkit.Must(New(identity.Secp384r1, service))
+	data := testkit.Must(attest.ReportDataOf(g.PublicKey()))
+	q := tables.QuoteInfo{Format: string(attest.FormatSNP), Quote: testkit.Must(guest.Report([64]byte(append(data[:], make([]byte, 32)...)))), Endorsements: chip.Endorsements()}
 	g.Attach(Node{
-		Store: kv.New(), Evidence: q, Claims: must(verify(attest.Verifier{SNP: snp.Verifier{Roots: root}}, g.id, q)),
+		Store: kv.New(), Evidence: q, Claims: testkit.Must(verify(attest.Verifier{SNP: snp.Verifier{Roots: root}}, g.id, q)),
 		Verifier: func() attest.Verifier {
 			return attest.Verifier{Now: func() time.Time { return time.Now().AddDate(100, 0, 0) }, SNP: snp.Verifier{Roots: root, Revocation: snp.RevocationRequired}}
 		},
@@ -78,20 +72,20 @@ func TestGiverCannotHideItself(t *testing.T) {
 			return r
 		}, "aa virtual"},
 		"it sends a record that was for another node": {func(*Gate, *joinRecord) *joinRecord {
-			return must(giver.recordFor(giver.id, giver.node.Evidence))
+			return testkit.Must(giver.recordFor(giver.id, giver.node.Evidence))
 		}, "aa incomplete"},
 		"it sends a record that was for a caller": {func(to *Gate, r *joinRecord) *joinRecord {
-			r.SignedRecord = *must(giver.signRecord(founding.ForCaller, []byte(to.id)))
+			r.SignedRecord = *testkit.Must(giver.signRecord(founding.ForCaller, []byte(to.id)))
 			return r
 		}, "aa incomplete"},
 		"it sends a record of another service": {func(to *Gate, _ *joinRecord) *joinRecord {
-			return must(founder(t, 0xaa).recordFor(to.id, to.node.Evidence))
+			return testkit.Must(founder(t, 0xaa).recordFor(to.id, to.node.Evidence))
 		}, "aa incomplete"},
 	} {
 		to := attestedGate(t, giver.service, 0xaa)
 		giver.note(to.id, to.node.Evidence)
 		giver.record.known = founding.Record{}
-		to.inherit(c.change(to, must(giver.recordFor(to.id, to.node.Evidence))))
+		to.inherit(c.change(to, testkit.Must(giver.recordFor(to.id, to.node.Evidence))))
 		got := strings.Join(codeIn(to), " ")
 		if to.record.known.Incomplete {
 			got += " incomplete"
@@ -120,8 +114,8 @@ func TestRecordHasNodesThatOthersAdmit(t *testing.T) {
 	} {
 		other := attestedGate(t, g.service, c.code)
 		tx := g.node.Store.Begin()
-		tx.Put(tables.Nodes, []byte(other.id), must(json.Marshal(tables.NodeInfo{Status: c.status, QuoteInfo: other.node.Evidence, EncryptionPubKey: c.mark})))
-		succeeds(t, g.node.Store.Commit(tx.WriteSet(), synod.TxID{View: 2, SeqNo: g.node.Store.Tip().SeqNo + 1}))
+		tx.Put(tables.Nodes, []byte(other.id), testkit.Must(json.Marshal(tables.NodeInfo{Status: c.status, QuoteInfo: other.node.Evidence, EncryptionPubKey: c.mark})))
+		testkit.NoError(t, g.node.Store.Commit(tx.WriteSet(), synod.TxID{View: 2, SeqNo: g.node.Store.Tip().SeqNo + 1}))
 		tx.Release()
 		got := strings.Join(codeIn(g), " ")
 		if g.record.known.Incomplete {
@@ -139,8 +133,8 @@ func TestStatementKeepsCeilingWithoutRecord(t *testing.T) {
 	other := attestedGate(t, g.service, 0xbb)
 	for _, ceiling := range []bool{false, true} {
 		tx := g.node.Store.Begin()
-		statement := must(json.Marshal(founding.Statement{Version: founding.Version, ServiceKey: identity.ServiceKID(g.service.Key()), Ceiling: ceiling}))
-		tx.Put(tables.Foundings, founding.RowKey(1), must(json.Marshal(tables.Founding{Statement: statement})))
+		statement := testkit.Must(json.Marshal(founding.Statement{Version: founding.Version, ServiceKey: identity.ServiceKID(g.service.Key()), Ceiling: ceiling}))
+		tx.Put(tables.Foundings, founding.RowKey(1), testkit.Must(json.Marshal(tables.Founding{Statement: statement})))
 		if err := g.checkCeiling(tx, other.id, g.node.Evidence); (err != nil) != ceiling {
 			t.Errorf("the evidence of another node: got %v, want a refusal: %t", err, ceiling)
 		}

@@ -3,6 +3,7 @@ package custody
 import (
 	"testing"
 
+	"synod/internal/lab/testkit"
 	"synod/internal/store/secrets"
 )
 
@@ -20,7 +21,7 @@ func TestPastSecretsOpenOnlyInTheirRecovery(t *testing.T) {
 			node.recovery.Store(&recovery{})
 		}
 		tx := p.node.Store.Begin()
-		succeeds(t, p.restore(tx, past, nil))
+		testkit.NoError(t, p.restore(tx, past, nil))
 		row := tx.WriteSet().Maps[0]
 		tx.Release()
 
@@ -28,7 +29,7 @@ func TestPastSecretsOpenOnlyInTheirRecovery(t *testing.T) {
 			t.Errorf("got taken %v, %v, want %v", taken, err, want)
 		}
 		list, err := n.ownSecrets(row)
-		succeeds(t, err)
+		testkit.NoError(t, err)
 		if _, err := n.decrypt(list[0], nil); err == nil {
 			t.Error("the ciphertext also passes for a rekey of an earlier release, want an error")
 		}

@@ -7,6 +7,7 @@ import (
 
 	"synod"
 	"synod/internal/crypto/attest"
+	"synod/internal/lab/testkit"
 	"synod/internal/store/kv"
 	"synod/internal/store/secrets"
 	"synod/internal/store/tables"
@@ -77,7 +78,7 @@ func TestRekeyNeedsRecordOfSnapshot(t *testing.T) {
 				} else {
 					n.join(p, nil)
 					next, err := n.Continue(p.keysFor(n), 1, given.SeqNo)
-					succeeds(t, err)
+					testkit.NoError(t, err)
 					next.Install(given)
 				}
 				p.record(p.snapshot(1, 1))
@@ -129,15 +130,15 @@ func TestSharesAreOfTheSecretOfTheirState(t *testing.T) {
 		if err := issue(forged); !errors.Is(err, kv.ErrConflict) {
 			t.Errorf("%s on an undone state: got %v, want a conflict", name, err)
 		}
-		succeeds(t, issue(early))
+		testkit.NoError(t, issue(early))
 		row, _, err := tables.GetJSON[tables.RecoveryShares](early, tables.Shares, tables.UnitKey())
-		succeeds(t, err)
+		testkit.NoError(t, err)
 		raw, err := secrets.DecryptLabelled(p.decryptionKey, row.EncryptedShares["m"], nil)
-		succeeds(t, err)
+		testkit.NoError(t, err)
 		share, err := secrets.ParseShare(raw)
-		succeeds(t, err)
+		testkit.NoError(t, err)
 		got, _, err := secrets.OpenWrapped([]secrets.Share{share}, 1, row.WrappedLatestLedgerSecret)
-		succeeds(t, err)
+		testkit.NoError(t, err)
 		if !got.Equal(first) {
 			t.Errorf("%s on the state before a rekey: got shares of a later secret, want the earlier", name)
 		}

@@ -9,6 +9,7 @@ import (
 	"synod"
 	"synod/internal/consensus/apply"
 	"synod/internal/crypto/identity"
+	"synod/internal/lab/testkit"
 	"synod/internal/store/kv"
 	"synod/internal/store/ledger"
 	"synod/internal/store/snapshot"
@@ -24,19 +25,12 @@ type testNode struct {
 	log     [][]byte // the entries from 1 on
 }
 
-func succeeds(t *testing.T, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
-}
-
 func newTestNode(t *testing.T) *testNode {
 	t.Helper()
 	g, err := New(identity.Secp384r1, &Service{})
-	succeeds(t, err)
+	testkit.NoError(t, err)
 	log, err := ledger.Open(ledger.Config{Dir: t.TempDir(), Log: slog.New(slog.DiscardHandler)})
-	succeeds(t, err)
+	testkit.NoError(t, err)
 	t.Cleanup(func() { _ = log.Close() })
 	g.Attach(Node{Store: kv.New(), Tree: tree.NewTree(), Ledger: log})
 	m := apply.New(g.node.Store, g.node.Tree, g.chain, 1<<30)
@@ -53,8 +47,8 @@ func newTestNode(t *testing.T) *testNode {
 func openService(t *testing.T) (primary, other *testNode) {
 	t.Helper()
 	p, other := newTestNode(t), newTestNode(t)
-	succeeds(t, p.NewServiceKey(identity.SelfSignedRequest{Subject: "CN=service", NotBefore: time.Now(), Days: 1}))
-	succeeds(t, p.Found(1))
+	testkit.NoError(t, p.NewServiceKey(identity.SelfSignedRequest{Subject: "CN=service", NotBefore: time.Now(), Days: 1}))
+	testkit.NoError(t, p.Found(1))
 	p.write(func(tx *kv.Tx) error {
 		tx.Put(tables.MemberEncryptionKeys, []byte("m"), []byte(p.encryptionKey))
 		return errors.Join(
@@ -78,9 +72,9 @@ func (n *testNode) write(f func(*kv.Tx) error) {
 	n.t.Helper()
 	tx := n.node.Store.Begin()
 	defer tx.Release()
-	succeeds(n.t, f(tx))
+	testkit.NoError(n.t, f(tx))
 	entry, err := n.machine.Order(apply.Prepare(tx, [32]byte{}), n.next())
-	succeeds(n.t, err)
+	testkit.NoError(n.t, err)
 	n.log = append(n.log, entry)
 }
 
@@ -98,7 +92,7 @@ func (n *testNode) rekey() {
 
 func (n *testNode) sign() (*tree.Signature, error) {
 	leaves, err := n.node.Tree.Serialise(n.node.Tree.Last())
-	succeeds(n.t, err)
+	testkit.NoError(n.t, err)
 	return n.Sign(Signing{NodeCert: func() string { return "" }}, n.next(), n.node.Tree.Root(), leaves)
 }
 
@@ -106,9 +100,9 @@ func (n *testNode) sign() (*tree.Signature, error) {
 func (n *testNode) commit() {
 	n.t.Helper()
 	sig, err := n.sign()
-	succeeds(n.t, err)
+	testkit.NoError(n.t, err)
 	entry, err := n.machine.OrderSignature(sig.WriteSet, sig.TxID)
-	succeeds(n.t, err)
+	testkit.NoError(n.t, err)
 	n.log = append(n.log, entry)
 	n.machine.Commit(sig.TxID.SeqNo)
 }
@@ -117,10 +111,10 @@ func (n *testNode) commit() {
 func (n *testNode) keysFor(other *testNode) *Keys {
 	n.t.Helper()
 	tx, err := n.node.Store.BeginAt(n.node.Store.Compacted().SeqNo)
-	succeeds(n.t, err)
+	testkit.NoError(n.t, err)
 	defer tx.Release()
 	keys, err := n.Release(tx, other.id)
-	succeeds(n.t, err)
+	testkit.NoError(n.t, err)
 	return keys
 }
 
@@ -128,10 +122,10 @@ func (n *testNode) keysFor(other *testNode) *Keys {
 // state after them for that of a snapshot.
 func (n *testNode) join(from *testNode, s *Snapshot) {
 	n.t.Helper()
-	succeeds(n.t, n.Accept(from.keysFor(n), 1, false))
-	succeeds(n.t, n.BeginsFrom(nil))
-	succeeds(n.t, n.follow(from))
-	succeeds(n.t, n.BeginsFrom(s))
+	testkit.NoError(n.t, n.Accept(from.keysFor(n), 1, false))
+	testkit.NoError(n.t, n.BeginsFrom(nil))
+	testkit.NoError(n.t, n.follow(from))
+	testkit.NoError(n.t, n.BeginsFrom(s))
 }
 
 // follow receives the entries that this node lacks. It commits only at the end, as after one large append.
@@ -163,7 +157,7 @@ func (n *testNode) snapshot(digest byte, later synod.SeqNo) snapshot.Proof {
 func (n *testNode) record(p snapshot.Proof) {
 	n.t.Helper()
 	ws, err := p.Record()
-	succeeds(n.t, err)
+	testkit.NoError(n.t, err)
 	n.write(func(tx *kv.Tx) error { tx.Apply(ws); return nil })
 }
 

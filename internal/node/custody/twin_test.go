@@ -6,6 +6,7 @@ import (
 
 	"synod"
 	"synod/internal/crypto/attest"
+	"synod/internal/lab/testkit"
 	"synod/internal/store/secrets"
 	"synod/internal/store/snapshot"
 )
@@ -14,8 +15,8 @@ import (
 func joinRecoveryOf(t *testing.T, first, twin *testNode) {
 	t.Helper()
 	last := first.node.Tree.Last()
-	succeeds(t, first.FoundRecovered(last))
-	succeeds(t, twin.Accept(first.keysFor(twin), last+1, true))
+	testkit.NoError(t, first.FoundRecovered(last))
+	testkit.NoError(t, twin.Accept(first.keysFor(twin), last+1, true))
 }
 
 // restoreWith returns the result of the proof, as if the node had committed a signature of the recovery.
@@ -38,10 +39,10 @@ func TestTwinProvesOnlyTheLedgerOfTheFirstNode(t *testing.T) {
 			want = ErrForged
 		}
 		joinRecoveryOf(t, first, twin)
-		succeeds(t, twin.BeginsFrom(nil))
+		testkit.NoError(t, twin.BeginsFrom(nil))
 		twin.chain.Set(1, secret) // this test's machine cannot skip private tables
-		succeeds(t, twin.follow(lost))
-		succeeds(t, twin.node.Ledger.Append(1, lost.log))
+		testkit.NoError(t, twin.follow(lost))
+		testkit.NoError(t, twin.node.Ledger.Append(1, lost.log))
 		if err := twin.restoreWith(secret); !errors.Is(err, want) {
 			t.Errorf("the first node has read a forged ledger: %v: got %v, want %v", forged, err, want)
 		}
@@ -58,8 +59,8 @@ func TestRecordAfterRecoveryProvesNoSnapshot(t *testing.T) {
 			s.SeqNo, s.Open = s.SeqNo+1, func(*secrets.Chain) error { return nil }
 		}
 		joinRecoveryOf(t, first, twin)
-		succeeds(t, twin.BeginsFrom(s))
-		succeeds(t, twin.follow(first))
+		testkit.NoError(t, twin.BeginsFrom(s))
+		testkit.NoError(t, twin.follow(first))
 		s.recorded.Store(true)
 		if err := twin.restoreWith(secret); !errors.Is(err, ErrForged) {
 			t.Errorf("a snapshot %s: got %v, want %v", name, err, ErrForged)
@@ -74,7 +75,7 @@ func TestTwinNeedsTheUnrecordedSnapshot(t *testing.T) {
 		first, twin := openService(t)
 		s := &Snapshot{Proof: snapshot.Proof{Entry: snapshot.Entry{SeqNo: 1}, Evidence: synod.TxID{View: 2, SeqNo: 2}}}
 		s.recorded.Store(recorded)
-		succeeds(t, first.BeginsFrom(s))
+		testkit.NoError(t, first.BeginsFrom(s))
 		joinRecoveryOf(t, first, twin)
 		twin.node.Claims.Platform = attest.PlatformSNP
 		if err := twin.BeginsFrom(nil); (err == nil) != recorded {

@@ -11,6 +11,7 @@ import (
 	"synod/app"
 	"synod/internal/consensus/apply"
 	"synod/internal/crypto/identity"
+	"synod/internal/lab/testkit"
 	"synod/internal/node/httpd"
 	"synod/internal/store/tables"
 )
@@ -20,31 +21,25 @@ func TestOnlyOperatorPollsAreLeftOutOfLogAndCounts(t *testing.T) {
 	n := newService(t, 1, nil).nodes["n1"]
 	var log bytes.Buffer
 	n.cfg.Logger = slog.New(slog.NewTextHandler(&log, nil))
-	must := func(err error) {
-		t.Helper()
-		if err != nil {
-			t.Fatal(err)
-		}
-	}
 	der := func(pem string) []byte {
 		cert, err := identity.ParseCertPEM([]byte(pem))
-		must(err)
+		testkit.NoError(t, err)
 		return cert.Raw
 	}
 	setMember := func(m *identity.Participant, data string) synod.MemberID {
 		id, tx := identity.MemberIDOf(der(m.CertPEM)), n.store.Begin()
 		defer tx.Release()
 		tx.Put(tables.MemberCerts, []byte(id), []byte(m.CertPEM))
-		must(tables.PutJSON(tx, tables.Members, []byte(id), tables.MemberInfo{Status: tables.MemberActive, MemberData: json.RawMessage(data)}))
+		testkit.NoError(t, tables.PutJSON(tx, tables.Members, []byte(id), tables.MemberInfo{Status: tables.MemberActive, MemberData: json.RawMessage(data)}))
 		_, err := n.Submit(apply.Prepare(tx, [32]byte{}))
-		must(err)
+		testkit.NoError(t, err)
 		return id
 	}
 	poller := func(named synod.MemberID, signer *identity.Participant) []byte {
 		key, err := identity.ParseKeyPEM([]byte(signer.KeyPEM))
-		must(err)
+		testkit.NoError(t, err)
 		cert, _, err := identity.NewPoller(named, key, time.Now())
-		must(err)
+		testkit.NoError(t, err)
 		return der(cert)
 	}
 	shows := func(cert []byte, method, path string) bool {
@@ -54,9 +49,9 @@ func TestOnlyOperatorPollsAreLeftOutOfLogAndCounts(t *testing.T) {
 		return log.Len() > 0 || n.Counts() != before
 	}
 	operator, err := identity.NewMember("operator", identity.Secp384r1, time.Now())
-	must(err)
+	testkit.NoError(t, err)
 	voter, err := identity.NewMember("voter", identity.Secp384r1, time.Now())
-	must(err)
+	testkit.NoError(t, err)
 	operatorID, voterID := setMember(operator, `{"is_operator":true}`), setMember(voter, `{}`)
 	own := poller(operatorID, operator)
 	for _, path := range []string{"/gov/get", "/gov/none", "/app/commit", "/app/tx"} {

@@ -22,24 +22,18 @@ import (
 	"synod/internal/crypto/attest/snp"
 	"synod/internal/crypto/attest/tdx"
 	"synod/internal/lab/fakesnp"
+	"synod/internal/lab/testkit"
 	"synod/internal/node/config"
 	"synod/internal/node/tee"
 )
 
-func must[T any](v T, err error) T {
-	if err != nil {
-		panic(err)
-	}
-	return v
-}
-
 func simulateTDX(version int) *fakesnp.TDX {
-	return must(fakesnp.NewTDX(root(), simulated.TD{MRTD: [48]byte{1}, ConfigID: [48]byte{2}, Version: version}))
+	return testkit.Must(fakesnp.NewTDX(root(), simulated.TD{MRTD: [48]byte{1}, ConfigID: [48]byte{2}, Version: version}))
 }
 
 func simulateAzure() *fakesnp.Azure {
-	chip := must(root().NewChip(simulated.Model{}))
-	return must(fakesnp.NewAzure(root(), chip, simulated.Guest{Measurement: [48]byte{1}}, simulated.Boot{PCR11: [32]byte{3}, Document: [32]byte{2}}))
+	chip := testkit.Must(root().NewChip(simulated.Model{}))
+	return testkit.Must(fakesnp.NewAzure(root(), chip, simulated.Guest{Measurement: [48]byte{1}}, simulated.Boot{PCR11: [32]byte{3}, Document: [32]byte{2}}))
 }
 
 func TestEachPlatformMakesEvidenceAndHasNoSealingKey(t *testing.T) {
@@ -54,13 +48,13 @@ func TestEachPlatformMakesEvidenceAndHasNoSealingKey(t *testing.T) {
 		cfg, m := &config.Attestation{RequireHardware: true}, x.vm.Machine()
 		x.vm.Configure(cfg)
 		g, key := find(t, m, cfg), attest.ReportData{9}
-		q := must(g.Attest(t.Context(), key))
+		q := testkit.Must(g.Attest(t.Context(), key))
 		proof, err := g.Check(q, key)
 		if err != nil || q.Format != x.format || g.Platform() != x.format.Platform() || !bytes.Equal(proof.Measurement, x.vm.Measurement()) || proof.HostData != [32]byte{2} {
 			t.Errorf("%s: got %s, %+v, %v, want the machine's measurement and host data", x.format, q.Format, proof, err)
 		}
 		v := attest.Verifier{SNP: snp.Verifier{Roots: root()}, Nonce: [32]byte{8}}
-		if _, err := v.Verify(must(g.AttestFresh(t.Context(), key, v.Nonce)), key); err != nil {
+		if _, err := v.Verify(testkit.Must(g.AttestFresh(t.Context(), key, v.Nonce)), key); err != nil {
 			t.Errorf("%s, with a nonce: %v", x.format, err)
 		}
 		if _, err := v.Verify(q, key); !errors.Is(err, attest.ErrReportData) {
@@ -83,11 +77,11 @@ func TestEachPlatformMakesEvidenceAndHasNoSealingKey(t *testing.T) {
 
 func TestLogWarnsOfTDXWithNeitherConfigIDNorRTMR3(t *testing.T) {
 	for td, want := range map[simulated.TD]int{{}: 1, {ConfigID: [48]byte{1}}: 0, {RTMR: [4][48]byte{3: {1}}}: 0} {
-		vm, cfg := must(fakesnp.NewTDX(root(), td)), &config.Attestation{EndorsementsCache: t.TempDir()}
+		vm, cfg := testkit.Must(fakesnp.NewTDX(root(), td)), &config.Attestation{EndorsementsCache: t.TempDir()}
 		vm.Configure(cfg)
 		var log bytes.Buffer
-		g := must(vm.Machine().Find(cfg, slog.New(slog.NewTextHandler(&log, nil))))
-		must(g.Check(must(g.Attest(t.Context(), attest.ReportData{})), attest.ReportData{}))
+		g := testkit.Must(vm.Machine().Find(cfg, slog.New(slog.NewTextHandler(&log, nil))))
+		testkit.Must(g.Check(testkit.Must(g.Attest(t.Context(), attest.ReportData{})), attest.ReportData{}))
 		if got := strings.Count(log.String(), `level=WARN msg="the host data is zero`); got != want {
 			t.Errorf("MRCONFIGID %.1x, RTMR3 %.1x: got %d warnings, want %d", td.ConfigID, td.RTMR[3], got, want)
 		}
@@ -100,7 +94,7 @@ func TestOnlyTheImageUsesATPM(t *testing.T) {
 		m.TPM = func() (io.ReadWriteCloser, error) { return device, err }
 		return m
 	}
-	trustedLaunch := must(simulateAzure().Chip.HCLReport(simulated.Guest{}, &simulateAzure().Key.PublicKey))
+	trustedLaunch := testkit.Must(simulateAzure().Chip.HCLReport(simulated.Guest{}, &simulateAzure().Key.PublicKey))
 	trustedLaunch[32+snp.ReportSize+8] = 3
 	hidden, beside := simulateTDX(4).Machine(), simulateTDX(4).Machine()
 	hidden.TSM, hidden.TPM, beside.TPM = tree{mkdir: fs.ErrPermission}, simulateAzure().Machine().TPM, simulateAzure().Machine().TPM
@@ -147,7 +141,7 @@ func TestNodeOnAzureNoticesAnUnboundDocument(t *testing.T) {
 	vm.Configure(cfg)
 	vm.Boot.Document[0]++
 	g := find(t, vm.Machine(), cfg)
-	if _, err := g.Check(must(g.Attest(t.Context(), attest.ReportData{})), attest.ReportData{}); !errors.Is(err, azurecvm.ErrDocument) {
+	if _, err := g.Check(testkit.Must(g.Attest(t.Context(), attest.ReportData{})), attest.ReportData{}); !errors.Is(err, azurecvm.ErrDocument) {
 		t.Errorf("got %v, want ErrDocument", err)
 	}
 }
@@ -166,7 +160,7 @@ func (p *pccs) RoundTrip(r *http.Request) (*http.Response, error) {
 		return nil, errors.New("no route to host")
 	}
 	if r.URL.Host == "lists.invalid" {
-		list := pem.EncodeToMemory(&pem.Block{Type: "X509 CRL", Bytes: must(p.CPU.Collateral(p.Collateral)).RootCRL})
+		list := pem.EncodeToMemory(&pem.Block{Type: "X509 CRL", Bytes: testkit.Must(p.CPU.Collateral(p.Collateral)).RootCRL})
 		return &http.Response{StatusCode: http.StatusOK, Body: io.NopCloser(bytes.NewReader(list))}, nil
 	}
 	return p.TDX.RoundTrip(r)
@@ -184,7 +178,7 @@ func evaluation(t *testing.T, g *tee.Guest) (uint32, error) {
 	if err != nil {
 		return 0, err
 	}
-	return must(g.Check(q, attest.ReportData{})).TDX.Evaluation, nil
+	return testkit.Must(g.Check(q, attest.ReportData{})).TDX.Evaluation, nil
 }
 
 func TestCollateralRequestsMatchIntelsAPI(t *testing.T) {
@@ -192,7 +186,7 @@ func TestCollateralRequestsMatchIntelsAPI(t *testing.T) {
 	cfg.TDXCollateralServers = []config.CollateralServer{
 		{URL: "down.invalid"}, {URL: "pccs.invalid:8081", RootCRLURL: "https://lists.invalid/root.der", Update: config.CollateralEarly},
 	}
-	must(evaluation(t, p.start(t, cfg)))
+	testkit.Must(evaluation(t, p.start(t, cfg)))
 	want := []string{
 		"https://down.invalid:443/tdx/certification/v4/tcb?fmspc=00806f050000",
 		"https://pccs.invalid:8081/tdx/certification/v4/tcb?fmspc=00806f050000&update=early",
@@ -249,7 +243,7 @@ func TestCollateralComesFromAFile(t *testing.T) {
 	p := &pccs{TDX: simulateTDX(4)}
 	cfg := &config.Attestation{TDXCollateralFile: filepath.Join(t.TempDir(), "collateral")}
 	write := func(says simulated.Collateral) {
-		text := append([]byte("\ufeff"), base64Of(string(must(simulateTDX(4).CPU.Collateral(says)).Encode()))...)
+		text := append([]byte("\ufeff"), base64Of(string(testkit.Must(simulateTDX(4).CPU.Collateral(says)).Encode()))...)
 		if err := os.WriteFile(cfg.TDXCollateralFile, text, 0o600); err != nil {
 			t.Fatal(err)
 		}

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"synod/internal/lab/testkit"
 	"synod/internal/script/appsource"
 )
 
@@ -40,21 +41,14 @@ SECRET
 export const n = Date.now();
 `
 
-func succeeds(t *testing.T, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
-}
-
 func withSource(t *testing.T, dir string) (*appsource.Source, string) {
 	t.Helper()
 	res, err := Build(dir)
-	succeeds(t, err)
+	testkit.NoError(t, err)
 	s, err := res.AttachSource(t.Context(), "v")
-	succeeds(t, err)
+	testkit.NoError(t, err)
 	text, err := res.Bundle.Encode()
-	succeeds(t, err)
+	testkit.NoError(t, err)
 	if strings.Contains(string(text), "SECRET") || strings.Contains(string(text), t.Name()) {
 		t.Errorf("the bundle has a secret or a local path: %s", text)
 	}
@@ -75,7 +69,7 @@ func TestSourceHasOnlyInputs(t *testing.T) {
 
 func TestSourceFollowsNoLinkOutOfTheProject(t *testing.T) {
 	root := unpack(t, "-- app/app.json --\n"+manifest("a.js", "f")+"\n-- app/src/a.ts --\nexport { f } from 'b.ts'\n-- b.ts --\nexport const f = 1 // SECRET\n")
-	succeeds(t, os.Symlink("../../b.ts", filepath.Join(root, "app", "src", "b.ts")))
+	testkit.NoError(t, os.Symlink("../../b.ts", filepath.Join(root, "app", "src", "b.ts")))
 	if s, _ := withSource(t, filepath.Join(root, "app")); s != nil {
 		t.Errorf("a file outside the project is published: %v", s.Files)
 	}
@@ -101,7 +95,7 @@ export default () => true;
 `)
 			want := "map[import ./policy in src/b.ts:src/strict.ts]"
 			if by == "link" {
-				succeeds(t, os.Symlink("lax/index.ts", filepath.Join(dir, "src", "policy.ts")))
+				testkit.NoError(t, os.Symlink("lax/index.ts", filepath.Join(dir, "src", "policy.ts")))
 				want = "map[import ./policy in src/b.ts:src/lax/index.ts]"
 			}
 			if s, _ := withSource(t, dir); fmt.Sprint(s.Dependencies) != want {
@@ -116,7 +110,7 @@ func TestSourceIsReproducible(t *testing.T) {
 	_, want := withSource(t, dir)
 	windows := unpack(t, strings.ReplaceAll(strings.ReplaceAll(project, "\n", "\r\n"), " --\r\n", " --\n\ufeff"))
 	linked := unpack(t, project[:strings.Index(project, "-- node_modules")])
-	succeeds(t, os.Symlink(filepath.Join(dir, "node_modules"), filepath.Join(linked, "node_modules")))
+	testkit.NoError(t, os.Symlink(filepath.Join(dir, "node_modules"), filepath.Join(linked, "node_modules")))
 	for name, other := range map[string]string{"BOM and CRLF": windows, "linked packages": linked} {
 		if _, got := withSource(t, other); got != want {
 			t.Errorf("%s: got %s, want %s", name, got, want)
@@ -132,7 +126,7 @@ func TestSourceNamesItsCommit(t *testing.T) {
 	dir := filepath.Join(root, "app")
 	git := func(args string) string {
 		out, err := exec.CommandContext(t.Context(), "git", append([]string{"-C", root}, strings.Fields(args)...)...).Output()
-		succeeds(t, err)
+		testkit.NoError(t, err)
 		return strings.TrimSpace(string(out))
 	}
 	states := func(want string) {
@@ -149,14 +143,14 @@ func TestSourceNamesItsCommit(t *testing.T) {
 	clean := "commit " + git("rev-parse HEAD") + " of https://git.example/a.git, directory app"
 	git("config core.fsmonitor >ran")
 	git("config filter.f.clean >ran")
-	succeeds(t, os.WriteFile(filepath.Join(dir, ".env"), nil, 0o600))
+	testkit.NoError(t, os.WriteFile(filepath.Join(dir, ".env"), nil, 0o600))
 	states(clean)
-	succeeds(t, os.WriteFile(filepath.Join(dir, "web", "main.ts"), nil, 0o600))
+	testkit.NoError(t, os.WriteFile(filepath.Join(dir, "web", "main.ts"), nil, 0o600))
 	states(clean + ", with uncommitted changes")
-	succeeds(t, os.WriteFile(filepath.Join(root, ".gitignore"), []byte("*.ts"), 0o600))
+	testkit.NoError(t, os.WriteFile(filepath.Join(root, ".gitignore"), []byte("*.ts"), 0o600))
 	states(clean + ", with uncommitted changes") // the commit has them
-	succeeds(t, os.WriteFile(filepath.Join(dir, "web", "main.ts"), []byte("import './local'"), 0o600))
-	succeeds(t, os.WriteFile(filepath.Join(dir, "web", "local.ts"), []byte("// SECRET"), 0o600))
+	testkit.NoError(t, os.WriteFile(filepath.Join(dir, "web", "main.ts"), []byte("import './local'"), 0o600))
+	testkit.NoError(t, os.WriteFile(filepath.Join(dir, "web", "local.ts"), []byte("// SECRET"), 0o600))
 	if s, _ := withSource(t, dir); s != nil {
 		t.Error("a file that git ignores is published")
 	}

@@ -11,17 +11,11 @@ import (
 	"synod/internal/crypto/attest"
 	"synod/internal/crypto/attest/simulated"
 	"synod/internal/crypto/attest/snp"
+	"synod/internal/lab/testkit"
 	"synod/internal/store/secrets"
 	"synod/internal/store/sharekey"
 	"synod/internal/store/tables"
 )
-
-func must[T any](v T, err error) T {
-	if err != nil {
-		panic(err)
-	}
-	return v
-}
 
 func TestLedgerMustContainTheAnchor(t *testing.T) {
 	// View 2 has the entries 1 to 19, view 3 none, view 4 those from 20.
@@ -43,7 +37,7 @@ func TestLedgerMustContainTheAnchor(t *testing.T) {
 		{"4.28", "of another resume", 20, 9},
 	} {
 		var got uint64
-		if loss := ledger.Lacks(&Anchor{Committed: must(synod.ParseTxID(c.committed)), Statement: c.statement, Since: c.since}); loss != nil {
+		if loss := ledger.Lacks(&Anchor{Committed: testkit.Must(synod.ParseTxID(c.committed)), Statement: c.statement, Since: c.since}); loss != nil {
 			got = loss.Lost
 		}
 		if got != c.lost {
@@ -63,15 +57,15 @@ type recovery struct {
 }
 
 func TestMarkedShareGoesOnlyToTheExpectedRecovery(t *testing.T) {
-	root := must(simulated.NewRoot())
-	chip := must(root.NewChip(simulated.Model{TCB: snp.TCB{4, 0, 0, 0, 0, 0, 0x18, 0xdb}, ID: [64]byte{1}}))
-	key := must(sharekey.Key([32]byte{1}))
-	share := must(secrets.NewWrappingKeyOn(true, 2, 3)).Shares[0]
+	root := testkit.Must(simulated.NewRoot())
+	chip := testkit.Must(root.NewChip(simulated.Model{TCB: snp.TCB{4, 0, 0, 0, 0, 0, 0x18, 0xdb}, ID: [64]byte{1}}))
+	key := testkit.Must(sharekey.Key([32]byte{1}))
+	share := testkit.Must(secrets.NewWrappingKeyOn(true, 2, 3)).Shares[0]
 	zeros := hex.EncodeToString(make([]byte, 32))
 	policy := &attest.Policy{
 		SNP: attest.SNPPolicy{
 			HostData: map[string]string{zeros: ""}, Measurements: []string{hex.EncodeToString(make([]byte, 48))},
-			TCBVersions: map[string]snp.MinimumTCB{"00a00f11": must(snp.ParseMinimumTCB("00a00f11", "db18000000000004"))},
+			TCBVersions: map[string]snp.MinimumTCB{"00a00f11": testkit.Must(snp.ParseMinimumTCB("00a00f11", "db18000000000004"))},
 		},
 		Virtual: attest.CodePolicy{HostData: []string{zeros}, Measurements: []string{attest.VirtualMeasurement}},
 	}
@@ -115,10 +109,10 @@ func TestMarkedShareGoesOnlyToTheExpectedRecovery(t *testing.T) {
 			shown: func(f *tables.Founding) *tables.Founding { return f },
 		}
 		c.change(&r)
-		text := must(json.Marshal(r.Statement))
-		e := tables.QuoteInfo{Format: string(attest.FormatSNP), Quote: must(chip.Report(r.guest, r.data(ReportData(text)))), Endorsements: chip.Endorsements()}
+		text := testkit.Must(json.Marshal(r.Statement))
+		e := tables.QuoteInfo{Format: string(attest.FormatSNP), Quote: testkit.Must(chip.Report(r.guest, r.data(ReportData(text)))), Endorsements: chip.Endorsements()}
 		if r.virtual {
-			e = tables.QuoteInfo{Format: string(attest.FormatVirtual), Quote: must(attest.VirtualQuote(zeros, ReportData(text))).Evidence}
+			e = tables.QuoteInfo{Format: string(attest.FormatVirtual), Quote: testkit.Must(attest.VirtualQuote(zeros, ReportData(text))).Evidence}
 		}
 		var sealed []byte
 		checked, err := Check(r.shown(&tables.Founding{Statement: text, Evidence: e}), r.want)
@@ -142,18 +136,18 @@ func TestMarkedShareGoesOnlyToTheExpectedRecovery(t *testing.T) {
 
 // Old collateral has broken firmware as up to date, and a release's policy has no minimum evaluation.
 func TestMembersWantCurrentCollateral(t *testing.T) {
-	root := must(simulated.NewRoot())
-	cpu := must(root.NewTDXCPU())
+	root := testkit.Must(simulated.NewRoot())
+	cpu := testkit.Must(root.NewTDXCPU())
 	previous := &Previous{ServiceKey: "old", Last: synod.TxID{View: 2, SeqNo: 10}}
-	text := must(json.Marshal(Statement{Version: Version, Kind: Recovery, ServiceKey: "new", TwinsOnly: true, Previous: previous}))
+	text := testkit.Must(json.Marshal(Statement{Version: Version, Kind: Recovery, ServiceKey: "new", TwinsOnly: true, Previous: previous}))
 	data := ReportData(text)
-	quote := must(cpu.Quote(simulated.TD{}, [64]byte(append(data[:], make([]byte, 32)...))))
+	quote := testkit.Must(cpu.Quote(simulated.TD{}, [64]byte(append(data[:], make([]byte, 32)...))))
 	policy := &attest.Policy{TDX: attest.TDXPolicy{CodePolicy: attest.CodePolicy{
 		HostData: []string{hex.EncodeToString(make([]byte, 32))}, Measurements: []string{hex.EncodeToString(new(attest.TDX).Measurement())},
 	}}}
 	want := Expected{Verifier: attest.Verifier{Policy: policy, SNP: snp.Verifier{Roots: root}}, Service: "new", Previous: []string{"old"}}
 	check := func(days int) (*Checked, error) {
-		collateral := must(cpu.Collateral(simulated.Collateral{Issued: time.Now().AddDate(0, 0, -days)}))
+		collateral := testkit.Must(cpu.Collateral(simulated.Collateral{Issued: time.Now().AddDate(0, 0, -days)}))
 		return Check(&tables.Founding{Statement: text, Evidence: tables.QuoteInfo{Format: string(attest.FormatTDX), Quote: quote, Endorsements: collateral.Encode()}}, want)
 	}
 	if checked, err := check(29); err != nil || !checked.Hardware {

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"synod"
+	"synod/internal/lab/testkit"
 	"synod/internal/store/ledger"
 )
 
@@ -64,9 +65,9 @@ func BenchmarkRead(b *testing.B) {
 	for first := synod.SeqNo(1); first <= total; first += 1024 {
 		kinds := make([]kind, 1024)
 		kinds[1023] = ending
-		must(b, l.Append(first, series(2, first, kinds...)))
+		testkit.NoError(b, l.Append(first, series(2, first, kinds...)))
 	}
-	must(b, l.Commit(total/2)) // half of them committed: positions from the file
+	testkit.NoError(b, l.Commit(total/2)) // half of them committed: positions from the file
 	for _, n := range []synod.SeqNo{1, 16, 256} {
 		b.Run(fmt.Sprint(n), func(b *testing.B) {
 			from := synod.SeqNo(1)
@@ -88,10 +89,10 @@ func BenchmarkWalk(b *testing.B) {
 	dir := b.TempDir()
 	l := open(b, ledger.Config{Dir: dir})
 	const total = 10240
-	must(b, l.Append(1, series(2, 1, make([]kind, total)...)))
-	must(b, l.Close())
+	testkit.NoError(b, l.Append(1, series(2, 1, make([]kind, total)...)))
+	testkit.NoError(b, l.Close())
 	b.SetBytes(total * 257)
 	for b.Loop() {
-		must(b, ledger.Walk(dir, ledger.WalkOptions{Uncommitted: true}, func(ledger.Place, *ledger.Entry) error { return nil }))
+		testkit.NoError(b, ledger.Walk(dir, ledger.WalkOptions{Uncommitted: true}, func(ledger.Place, *ledger.Entry) error { return nil }))
 	}
 }

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"synod"
+	"synod/internal/lab/testkit"
 	"synod/internal/store/ledger"
 	"synod/internal/store/ledger/faultfs"
 )
@@ -19,7 +20,7 @@ func TestAfterFailedSync(t *testing.T) {
 	for failures := range 3 {
 		disk := faultfs.New()
 		l := open(t, ledger.Config{FS: disk})
-		must(t, l.Append(1, series(2, 1, plain, plain, signature)))
+		testkit.NoError(t, l.Append(1, series(2, 1, plain, plain, signature)))
 		disk.Fail(noSync)
 		if err := l.Append(4, series(2, 4, plain, plain, signature)); err == nil || l.Usable() {
 			t.Fatalf("appended: %v", err)
@@ -34,7 +35,7 @@ func TestAfterFailedSync(t *testing.T) {
 		disk = disk.Reboot(faultfs.Kept, seed) // the process alone
 		l = open(t, ledger.Config{FS: disk})
 		found := l.Last()
-		must(t, l.Append(found+1, series(2, found+1, plain, plain, signature)))
+		testkit.NoError(t, l.Append(found+1, series(2, found+1, plain, plain, signature)))
 		disk = disk.Reboot(faultfs.Ordered, seed) // the machine
 		if got := open(t, ledger.Config{FS: disk}).Last(); got != found+3 {
 			t.Errorf("after %d failed starts: %d entries are left of %d that were acknowledged", failures, got, found+3)
@@ -47,7 +48,7 @@ func TestAfterFailedSync(t *testing.T) {
 func TestEvictedAfterFailedSync(t *testing.T) {
 	disk := faultfs.New()
 	l := open(t, ledger.Config{FS: disk})
-	must(t, l.Append(1, series(2, 1, plain, plain, signature)))
+	testkit.NoError(t, l.Append(1, series(2, 1, plain, plain, signature)))
 	disk.Fail(noSync)
 	if err := l.Append(4, series(2, 4, plain, plain, signature)); err == nil {
 		t.Fatal("appended")
@@ -69,16 +70,16 @@ func TestEvictedAfterFailedSync(t *testing.T) {
 func TestOpenMakesCopiedChunksDurable(t *testing.T) {
 	made := faultfs.New()
 	l := open(t, ledger.Config{FS: made})
-	must(t, l.Append(1, series(2, 1, plain, ending)))
-	must(t, l.Commit(2))
+	testkit.NoError(t, l.Append(1, series(2, 1, plain, ending)))
+	testkit.NoError(t, l.Commit(2))
 	copied := func() *faultfs.Disk {
 		disk := faultfs.New()
-		must(t, disk.MkdirAll(dir))
+		testkit.NoError(t, disk.MkdirAll(dir))
 		for path, b := range made.Files() {
 			f, err := disk.Create(path)
-			must(t, err)
+			testkit.NoError(t, err)
 			_, err = f.WriteAt(b, 0)
-			must(t, err)
+			testkit.NoError(t, err)
 		}
 		return disk
 	}

@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"synod"
+	"synod/internal/lab/testkit"
 	"synod/internal/store/ledger"
 	"synod/internal/store/ledger/faultfs"
 	"synod/internal/store/ledger/ledgertest"
@@ -49,7 +50,7 @@ func FuzzParseEntry(f *testing.F) {
 func FuzzChunk(f *testing.F) {
 	disk := faultfs.New()
 	l := open(f, ledger.Config{FS: disk, After: 4})
-	must(f, l.Append(5, series(2, 5, plain, signature, plain, ending)))
+	testkit.NoError(f, l.Append(5, series(2, 5, plain, signature, plain, ending)))
 	for _, b := range disk.Files() {
 		f.Add(b)
 		f.Add(b[:len(b)-3])
@@ -84,9 +85,9 @@ func FuzzChunk(f *testing.F) {
 		}
 		next := l.Last() + 1
 		view := synod.View(1<<31 - 1) // after any view
-		must(t, l.Append(next, series(view, next, plain, ending)))
-		must(t, l.Commit(l.Last()))
-		must(t, ledger.Walk(dir, ledger.WalkOptions{FS: disk, Uncommitted: true}, func(ledger.Place, *ledger.Entry) error { return nil }))
+		testkit.NoError(t, l.Append(next, series(view, next, plain, ending)))
+		testkit.NoError(t, l.Commit(l.Last()))
+		testkit.NoError(t, ledger.Walk(dir, ledger.WalkOptions{FS: disk, Uncommitted: true}, func(ledger.Place, *ledger.Entry) error { return nil }))
 	})
 }
 
@@ -111,9 +112,9 @@ func FuzzParseName(f *testing.F) {
 func FuzzParseSnapshot(f *testing.F) {
 	f.Add(unhex(f, exampleSnapshot))
 	b, err := os.ReadFile(filepath.Join("testdata", "snapshots", "snapshot_20_21.committed"))
-	must(f, err)
+	testkit.NoError(f, err)
 	s, err := ledgertest.SplitSnapshot(b)
-	must(f, err)
+	testkit.NoError(f, err)
 	// Only the front: the fuzzer does better with small inputs.
 	public := ledger.AppendSnapshotHeader(nil, s.SeqNo, s.Hash, s.ViewStarts)
 	f.Add(append(ledger.Build(0, s.Tag, s.IV, public, nil), s.Receipt...))

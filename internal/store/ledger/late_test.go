@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"synod"
+	"synod/internal/lab/testkit"
 	"synod/internal/store/ledger"
 )
 
@@ -24,10 +25,10 @@ func TestChunksAddedAfterOpenAreRead(t *testing.T) { synctest.Test(t, lateChunks
 
 func lateChunks(t *testing.T) {
 	full, late, main := t.TempDir(), t.TempDir(), t.TempDir()
-	must(t, os.CopyFS(full, os.DirFS("testdata/ledger")))
-	must(t, os.CopyFS(main, os.DirFS("testdata/ledger")))
+	testkit.NoError(t, os.CopyFS(full, os.DirFS("testdata/ledger")))
+	testkit.NoError(t, os.CopyFS(main, os.DirFS("testdata/ledger")))
 	const chunk = "ledger_31-59.committed"
-	must(t, os.Remove(filepath.Join(main, chunk)))
+	testkit.NoError(t, os.Remove(filepath.Join(main, chunk)))
 	whole := open(t, ledger.Config{Dir: full})
 	defer whole.Close()
 	l := open(t, ledger.Config{Dir: main, ReadOnlyDirs: []string{late}})
@@ -42,8 +43,8 @@ func lateChunks(t *testing.T) {
 	if name, ok := l.CommittedChunk(40); ok {
 		t.Errorf("a hole is in %s", name)
 	}
-	must(t, os.WriteFile(filepath.Join(late, "notes"), nil, 0o600))
-	must(t, os.Rename(filepath.Join(full, chunk), filepath.Join(late, chunk)))
+	testkit.NoError(t, os.WriteFile(filepath.Join(late, "notes"), nil, 0o600))
+	testkit.NoError(t, os.Rename(filepath.Join(full, chunk), filepath.Join(late, chunk)))
 	time.Sleep(time.Second) // a directory is looked at now and then
 	for _, want := range whole.CommittedChunks() {
 		first, _ := l.CommittedChunk(want.Start)
@@ -54,13 +55,13 @@ func lateChunks(t *testing.T) {
 	if _, err := l.Read(40, 40, 0); err != nil {
 		t.Error(err)
 	}
-	must(t, os.Rename(filepath.Join(late, chunk), filepath.Join(full, chunk)))
-	must(t, os.CopyFS(late, os.DirFS(full)))
+	testkit.NoError(t, os.Rename(filepath.Join(late, chunk), filepath.Join(full, chunk)))
+	testkit.NoError(t, os.CopyFS(late, os.DirFS(full)))
 	for _, span := range [][2]synod.SeqNo{{29, 62}, {31, 59}, {59, 59}, {1, 100}} {
 		got, err := l.Read(span[0], span[1], 0)
-		must(t, err)
+		testkit.NoError(t, err)
 		want, err := whole.Read(span[0], span[1], 0)
-		must(t, err)
+		testkit.NoError(t, err)
 		if len(got) != len(want) {
 			t.Fatalf("%v: %d entries, want %d", span, len(got), len(want))
 		}
@@ -75,8 +76,8 @@ func lateChunks(t *testing.T) {
 	}
 	name, _ := ledger.ParseName(chunk)
 	f, size, err := l.OpenCommitted(name)
-	must(t, err)
-	must(t, f.Close())
+	testkit.NoError(t, err)
+	testkit.NoError(t, f.Close())
 	if info, err := os.Stat(filepath.Join(full, chunk)); err != nil || info.Size() != size {
 		t.Errorf("%d bytes: %v", size, err)
 	}
@@ -93,11 +94,11 @@ func TestLateChunkNotWhole(t *testing.T) { synctest.Test(t, lateChunkNotWhole) }
 
 func lateChunkNotWhole(t *testing.T) {
 	late, main := t.TempDir(), t.TempDir()
-	must(t, os.CopyFS(main, os.DirFS("testdata/ledger")))
+	testkit.NoError(t, os.CopyFS(main, os.DirFS("testdata/ledger")))
 	const chunk = "ledger_31-59.committed"
 	whole, err := os.ReadFile(filepath.Join(main, chunk))
-	must(t, err)
-	must(t, os.Remove(filepath.Join(main, chunk)))
+	testkit.NoError(t, err)
+	testkit.NoError(t, os.Remove(filepath.Join(main, chunk)))
 	var out bytes.Buffer
 	l := open(t, ledger.Config{Dir: main, ReadOnlyDirs: []string{late}, Log: slog.New(slog.NewTextHandler(&out, nil))})
 	defer l.Close()
@@ -112,7 +113,7 @@ func lateChunkNotWhole(t *testing.T) {
 		{beyond, "greater than total file size"},
 		{whole[:len(whole)/2], "greater than total file size"},
 	} {
-		must(t, os.WriteFile(filepath.Join(late, chunk), tt.content, 0o600))
+		testkit.NoError(t, os.WriteFile(filepath.Join(late, chunk), tt.content, 0o600))
 		time.Sleep(time.Second) // a directory is looked at now and then
 		out.Reset()
 		for range 2 {
@@ -124,13 +125,13 @@ func lateChunkNotWhole(t *testing.T) {
 			t.Errorf("%d bytes: said %d times %q:\n%s", len(tt.content), got, tt.says, &out)
 		}
 	}
-	must(t, os.WriteFile(filepath.Join(late, chunk), whole, 0o600))
+	testkit.NoError(t, os.WriteFile(filepath.Join(late, chunk), whole, 0o600))
 	if _, err := l.Read(40, 40, 0); err != nil {
 		t.Error(err)
 	}
 	// What is whole and wrong is damage.
 	whole[len(whole)/2] ^= 1
-	must(t, os.WriteFile(filepath.Join(late, chunk), whole, 0o600))
+	testkit.NoError(t, os.WriteFile(filepath.Join(late, chunk), whole, 0o600))
 	if _, err := l.Read(31, 59, 0); errors.Is(err, ledger.ErrNotFound) {
 		t.Errorf("damage is called a hole: %v", err)
 	}
@@ -142,11 +143,11 @@ func TestLogSlowLogsOnlyOperationsOverTheThreshold(t *testing.T) {
 	if disk := ledger.LogSlow(ledger.Disk(), 0, log); disk != ledger.Disk() {
 		t.Error("a threshold of zero logs")
 	}
-	must(t, open(t, ledger.Config{Dir: t.TempDir(), FS: ledger.LogSlow(ledger.Disk(), time.Hour, log)}).Append(1, series(2, 1, make([]kind, 3)...)))
+	testkit.NoError(t, open(t, ledger.Config{Dir: t.TempDir(), FS: ledger.LogSlow(ledger.Disk(), time.Hour, log)}).Append(1, series(2, 1, make([]kind, 3)...)))
 	if out.Len() != 0 {
 		t.Errorf("nothing was slow: %s", &out)
 	}
-	must(t, open(t, ledger.Config{Dir: t.TempDir(), FS: ledger.LogSlow(ledger.Disk(), 1, log)}).Append(1, series(2, 1, make([]kind, 3)...)))
+	testkit.NoError(t, open(t, ledger.Config{Dir: t.TempDir(), FS: ledger.LogSlow(ledger.Disk(), 1, log)}).Append(1, series(2, 1, make([]kind, 3)...)))
 	for _, doing := range []string{"Creating", "Writing", "Syncing"} {
 		if !regexp.MustCompile(`level=WARN msg="Operation took too long \( *[0-9]+\.[0-9]{3}m?s\): ` + doing + ` ledger_1"`).Match(out.Bytes()) {
 			t.Errorf("%s is not in the log: %s", doing, &out)

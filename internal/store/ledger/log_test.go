@@ -18,6 +18,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"synod"
+	"synod/internal/lab/testkit"
 	"synod/internal/store/ledger"
 	"synod/internal/store/ledger/faultfs"
 )
@@ -112,17 +113,10 @@ func all(t testing.TB, l *ledger.Log) [][]byte {
 	return entries
 }
 
-func must(t testing.TB, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
-}
-
 func names(t testing.TB, disk ledger.FS) []string {
 	t.Helper()
 	list, err := disk.ReadDir(dir)
-	must(t, err)
+	testkit.NoError(t, err)
 	return list
 }
 
@@ -137,7 +131,7 @@ func wantNames(t testing.TB, disk ledger.FS, want ...string) {
 // files.
 func TestAppendingCCFsEntriesYieldsCCFsFiles(t *testing.T) {
 	var entries [][]byte
-	must(t, ledger.Walk("testdata/ledger", ledger.WalkOptions{Uncommitted: true}, func(_ ledger.Place, e *ledger.Entry) error {
+	testkit.NoError(t, ledger.Walk("testdata/ledger", ledger.WalkOptions{Uncommitted: true}, func(_ ledger.Place, e *ledger.Entry) error {
 		entries = append(entries, e.Raw)
 		return nil
 	}))
@@ -145,23 +139,23 @@ func TestAppendingCCFsEntriesYieldsCCFsFiles(t *testing.T) {
 		out := t.TempDir()
 		l := open(t, ledger.Config{Dir: out})
 		for i := 0; i < len(entries); i += batch {
-			must(t, l.Append(synod.SeqNo(i+1), entries[i:min(i+batch, len(entries))]))
+			testkit.NoError(t, l.Append(synod.SeqNo(i+1), entries[i:min(i+batch, len(entries))]))
 		}
-		must(t, l.Commit(157))
-		must(t, l.Close())
+		testkit.NoError(t, l.Commit(157))
+		testkit.NoError(t, l.Close())
 		want, err := os.ReadDir("testdata/ledger")
-		must(t, err)
+		testkit.NoError(t, err)
 		for _, f := range want {
 			a, err := os.ReadFile(filepath.Join("testdata/ledger", f.Name()))
-			must(t, err)
+			testkit.NoError(t, err)
 			b, err := os.ReadFile(filepath.Join(out, f.Name()))
-			must(t, err)
+			testkit.NoError(t, err)
 			if !bytes.Equal(a, b) {
 				t.Errorf("batches of %d: %s differs", batch, f.Name())
 			}
 		}
 		got, err := os.ReadDir(out)
-		must(t, err)
+		testkit.NoError(t, err)
 		if len(got) != len(want) {
 			t.Errorf("%d files, want %d", len(got), len(want))
 		}
@@ -172,8 +166,8 @@ func TestLogReadsEveryEntryOfCCFsLedger(t *testing.T) {
 	// The log writes nothing: all but the last chunk are in a read-only place.
 	main := t.TempDir()
 	b, err := os.ReadFile("testdata/ledger/ledger_156")
-	must(t, err)
-	must(t, os.WriteFile(filepath.Join(main, "ledger_156"), b, 0o600))
+	testkit.NoError(t, err)
+	testkit.NoError(t, os.WriteFile(filepath.Join(main, "ledger_156"), b, 0o600))
 	l := open(t, ledger.Config{Dir: main, ReadOnlyDirs: []string{"testdata/ledger"}, CacheFiles: 2})
 	defer l.Close()
 	if l.First() != 1 || l.Last() != 157 || l.Committed() != 155 {
@@ -183,15 +177,15 @@ func TestLogReadsEveryEntryOfCCFsLedger(t *testing.T) {
 	for i, b := range entries {
 		seqno := synod.SeqNo(i + 1)
 		e, err := ledger.ParseEntry(b)
-		must(t, err)
+		testkit.NoError(t, err)
 		view, err := l.View(seqno)
-		must(t, err)
+		testkit.NoError(t, err)
 		if e.TxID != (synod.TxID{View: view, SeqNo: seqno}) {
 			t.Errorf("entry %d is %s, view %d", i+1, e.TxID, view)
 		}
 		for _, maxBytes := range []int{1, 5000, 100000} {
 			part, err := l.Read(seqno, 157, maxBytes)
-			must(t, err)
+			testkit.NoError(t, err)
 			size := 0
 			for j, p := range part {
 				if !bytes.Equal(p, entries[i+j]) {
@@ -215,14 +209,14 @@ func TestLogReadsEveryEntryOfCCFsLedger(t *testing.T) {
 func TestChunksAndCommit(t *testing.T) {
 	disk := faultfs.New()
 	l := open(t, ledger.Config{FS: disk})
-	must(t, l.Append(1, series(2, 1, plain, signature, plain, ending, plain, signature, before, plain, ending)))
+	testkit.NoError(t, l.Append(1, series(2, 1, plain, signature, plain, ending, plain, signature, before, plain, ending)))
 	wantNames(t, disk, "ledger_1", "ledger_5", "ledger_7")
-	must(t, l.Commit(5))
+	testkit.NoError(t, l.Commit(5))
 	wantNames(t, disk, "ledger_1-4.committed", "ledger_5", "ledger_7")
-	must(t, l.Commit(6))
+	testkit.NoError(t, l.Commit(6))
 	wantNames(t, disk, "ledger_1-4.committed", "ledger_5-6.committed", "ledger_7")
-	must(t, l.Append(10, series(2, 10, plain)))
-	must(t, l.Commit(8))
+	testkit.NoError(t, l.Append(10, series(2, 10, plain)))
+	testkit.NoError(t, l.Commit(8))
 	if err := l.Truncate(7); !errors.Is(err, ledger.ErrCommitted) {
 		t.Errorf("truncate below commit: %v", err)
 	}
@@ -232,15 +226,15 @@ func TestChunksAndCommit(t *testing.T) {
 	if err := l.Append(12, series(3, 12, plain)); !errors.Is(err, ledger.ErrGap) {
 		t.Errorf("append with a gap: %v", err)
 	}
-	must(t, l.Truncate(8)) // inside a complete chunk, with a file after it
+	testkit.NoError(t, l.Truncate(8)) // inside a complete chunk, with a file after it
 	wantNames(t, disk, "ledger_1-4.committed", "ledger_5-6.committed", "ledger_7")
-	must(t, l.Append(9, series(3, 9, plain, ending)))
-	must(t, l.Commit(100)) // beyond the end
+	testkit.NoError(t, l.Append(9, series(3, 9, plain, ending)))
+	testkit.NoError(t, l.Commit(100)) // beyond the end
 	wantNames(t, disk, "ledger_1-4.committed", "ledger_5-6.committed", "ledger_7-10.committed")
 	if l.Committed() != 10 {
 		t.Errorf("committed %d", l.Committed())
 	}
-	must(t, l.Close())
+	testkit.NoError(t, l.Close())
 	if err := l.Append(11, nil); !errors.Is(err, ledger.ErrClosed) {
 		t.Errorf("append after close: %v", err)
 	}
@@ -251,7 +245,7 @@ func TestChunksAndCommit(t *testing.T) {
 
 func TestAppendRefusesInvalidEntries(t *testing.T) {
 	l := open(t, ledger.Config{FS: faultfs.New()})
-	must(t, l.Append(1, series(3, 1, plain, signature)))
+	testkit.NoError(t, l.Append(1, series(3, 1, plain, signature)))
 	good := makeEntry(synod.TxID{View: 3, SeqNo: 3}, plain, 257, 1)
 	bend := func(at int, b byte) []byte {
 		bad := slices.Clone(good)
@@ -283,7 +277,7 @@ func TestAppendRefusesInvalidEntries(t *testing.T) {
 	if l.Last() != 2 {
 		t.Errorf("last %d", l.Last())
 	}
-	must(t, l.Append(3, [][]byte{good}))
+	testkit.NoError(t, l.Append(3, [][]byte{good}))
 }
 
 // TestCallsCostAFixedNumberOfWritesAndSyncs pins the cost of the usual calls in writes and syncs.
@@ -302,22 +296,22 @@ func TestCallsCostAFixedNumberOfWritesAndSyncs(t *testing.T) {
 		}
 		steps = nil
 	}
-	must(t, l.Append(1, series(2, 1, plain, signature)))
+	testkit.NoError(t, l.Append(1, series(2, 1, plain, signature)))
 	want("first", "create ledger_1", "write ledger_1", "sync ledger_1", "syncdir ledger")
-	must(t, l.Append(3, series(2, 3, plain, plain, plain)))
+	testkit.NoError(t, l.Append(3, series(2, 3, plain, plain, plain)))
 	want("more", "write ledger_1", "sync ledger_1")
-	must(t, l.Append(6, series(2, 6, plain, ending)))
+	testkit.NoError(t, l.Append(6, series(2, 6, plain, ending)))
 	want("ending", "write ledger_1", "sync ledger_1", "write ledger_1", "sync ledger_1")
-	must(t, l.Commit(7))
+	testkit.NoError(t, l.Commit(7))
 	want("commit", "rename ledger_1", "syncdir ledger")
-	must(t, l.Commit(7))
+	testkit.NoError(t, l.Commit(7))
 	want("commit again")
-	must(t, l.Append(8, series(2, 8, plain)))
+	testkit.NoError(t, l.Append(8, series(2, 8, plain)))
 	want("next chunk", "create ledger_8", "write ledger_8", "sync ledger_8", "syncdir ledger")
-	must(t, l.Append(8, series(3, 8, plain, ending)))
+	testkit.NoError(t, l.Append(8, series(3, 8, plain, ending)))
 	want("rewrite", "remove ledger_8", "syncdir ledger",
 		"create ledger_8", "write ledger_8", "sync ledger_8", "syncdir ledger", "write ledger_8", "sync ledger_8")
-	must(t, l.Truncate(8))
+	testkit.NoError(t, l.Truncate(8))
 	want("cut a complete chunk", "write ledger_8", "sync ledger_8", "truncate ledger_8", "sync ledger_8")
 }
 
@@ -325,7 +319,7 @@ func TestAppendToAFullDiskChangesNothing(t *testing.T) {
 	disk := faultfs.New()
 	l := open(t, ledger.Config{FS: disk})
 	entries := series(2, 1, plain, plain, ending, plain, plain)
-	must(t, l.Append(1, entries[:2]))
+	testkit.NoError(t, l.Append(1, entries[:2]))
 	for _, room := range []int64{0, 1, 100} {
 		disk.SetCapacity(disk.Used() + room)
 		before := disk.Files()
@@ -344,7 +338,7 @@ func TestAppendToAFullDiskChangesNothing(t *testing.T) {
 	}
 	wantNames(t, disk, "ledger_1")
 	disk.SetCapacity(0)
-	must(t, l.Append(3, entries[2:]))
+	testkit.NoError(t, l.Append(3, entries[2:]))
 	if diff := cmp.Diff(entries, all(t, l)); diff != "" {
 		t.Error(diff)
 	}
@@ -354,7 +348,7 @@ func TestLogStaysFailedAfterAFailedSync(t *testing.T) {
 	disk := faultfs.New()
 	l := open(t, ledger.Config{FS: disk})
 	entries := series(2, 1, plain, plain, plain)
-	must(t, l.Append(1, entries[:2]))
+	testkit.NoError(t, l.Append(1, entries[:2]))
 	disk.Fail(func(op faultfs.Op, _ string) error {
 		if op == faultfs.OpSync {
 			return syscall.EIO
@@ -374,7 +368,7 @@ func TestLogStaysFailedAfterAFailedSync(t *testing.T) {
 		t.Error(diff)
 	}
 	l = open(t, ledger.Config{FS: disk.Reboot(faultfs.Ordered, rand.New(rand.NewPCG(1, 1)))})
-	must(t, l.Append(3, entries[2:]))
+	testkit.NoError(t, l.Append(3, entries[2:]))
 	if diff := cmp.Diff(entries, all(t, l)); diff != "" {
 		t.Error(diff)
 	}
@@ -385,8 +379,8 @@ func TestOpenAcceptsOnlyConsistentDirectories(t *testing.T) {
 	// The files of a ledger of 1..10 in chunks 1..4, 5..7, 8..10; the last is open.
 	disk := faultfs.New()
 	l := open(t, ledger.Config{FS: disk})
-	must(t, l.Append(1, series(2, 1, plain, signature, plain, ending, plain, plain, ending, plain, plain, plain)))
-	must(t, l.Close())
+	testkit.NoError(t, l.Append(1, series(2, 1, plain, signature, plain, ending, plain, plain, ending, plain, plain, plain)))
+	testkit.NoError(t, l.Close())
 	files := disk.Files()
 	one, five, eight := files["ledger/ledger_1"], files["ledger/ledger_5"], files["ledger/ledger_8"]
 
@@ -456,7 +450,7 @@ func TestOpenAcceptsOnlyConsistentDirectories(t *testing.T) {
 	for name, test := range tests {
 		t.Run(name, func(t *testing.T) {
 			disk := faultfs.New()
-			must(t, disk.MkdirAll(dir))
+			testkit.NoError(t, disk.MkdirAll(dir))
 			for name, b := range test.files {
 				disk.WriteFile(filepath.Join(dir, name), b)
 			}
@@ -473,7 +467,7 @@ func TestOpenAcceptsOnlyConsistentDirectories(t *testing.T) {
 				wantNames(t, disk, want...)
 				return
 			}
-			must(t, err)
+			testkit.NoError(t, err)
 			if l.First() != test.first || l.Last() != test.last {
 				t.Fatalf("%d to %d, want %d to %d", l.First(), l.Last(), test.first, test.last)
 			}
@@ -481,9 +475,9 @@ func TestOpenAcceptsOnlyConsistentDirectories(t *testing.T) {
 				wantNames(t, disk, want...)
 			}
 			all(t, l)
-			must(t, l.Append(l.Last()+1, series(2, l.Last()+1, plain, signature)))
+			testkit.NoError(t, l.Append(l.Last()+1, series(2, l.Last()+1, plain, signature)))
 			last := l.Last()
-			must(t, l.Close())
+			testkit.NoError(t, l.Close())
 			again := open(t, ledger.Config{FS: disk, After: test.after, Check: checkEntry})
 			if again.Last() != last {
 				t.Errorf("last %d after reopening, want %d", again.Last(), last)
@@ -497,7 +491,7 @@ func TestOpenAcceptsOnlyConsistentDirectories(t *testing.T) {
 func TestReopenEndsChunk(t *testing.T) {
 	disk := faultfs.New()
 	l := open(t, ledger.Config{FS: disk})
-	must(t, l.Append(1, series(2, 1, plain, ending)))
+	testkit.NoError(t, l.Append(1, series(2, 1, plain, ending)))
 	whole := disk.Files()["ledger/ledger_1"]
 	for cut := range 9 {
 		disk := faultfs.New()
@@ -512,8 +506,8 @@ func TestReopenEndsChunk(t *testing.T) {
 func TestDamagedChunkIsReportedOnRead(t *testing.T) {
 	disk := faultfs.New()
 	l := open(t, ledger.Config{FS: disk})
-	must(t, l.Append(1, series(2, 1, plain, plain, ending)))
-	must(t, l.Commit(3))
+	testkit.NoError(t, l.Append(1, series(2, 1, plain, plain, ending)))
+	testkit.NoError(t, l.Commit(3))
 	whole := disk.Files()["ledger/ledger_1-3.committed"]
 	for at, b := range map[int]byte{0: 9, 8: 0, 9: 8, 8 + 257 + 2: 3, 8 + 24: 7, len(whole) - 4: 1} {
 		damaged := slices.Clone(whole)
@@ -538,11 +532,11 @@ func TestDamagedChunkIsReportedOnRead(t *testing.T) {
 func TestReplacingEntriesNeedsNoOldFile(t *testing.T) {
 	disk := faultfs.New()
 	l := open(t, ledger.Config{FS: disk})
-	must(t, l.Append(1, series(2, 1, plain, ending, plain)))
-	must(t, l.Commit(2))
-	must(t, disk.Remove("ledger/ledger_1-2.committed"))
+	testkit.NoError(t, l.Append(1, series(2, 1, plain, ending, plain)))
+	testkit.NoError(t, l.Commit(2))
+	testkit.NoError(t, disk.Remove("ledger/ledger_1-2.committed"))
 	l.Forget()
-	must(t, l.Append(3, series(3, 3, signature)))
+	testkit.NoError(t, l.Append(3, series(3, 3, signature)))
 	if view, err := l.View(3); view != 3 {
 		t.Errorf("got view %d, %v; want 3", view, err)
 	}
@@ -554,8 +548,8 @@ func TestChunkThatHardlyBegan(t *testing.T) {
 	for size := range 8 {
 		disk := faultfs.New()
 		l := open(t, ledger.Config{FS: disk})
-		must(t, l.Append(1, series(2, 1, plain, plain, ending)))
-		must(t, l.Commit(3))
+		testkit.NoError(t, l.Append(1, series(2, 1, plain, plain, ending)))
+		testkit.NoError(t, l.Commit(3))
 		disk.WriteFile("ledger/ledger_4", make([]byte, size))
 		seen := 0
 		err := ledger.Walk(dir, ledger.WalkOptions{FS: disk, Uncommitted: true}, func(ledger.Place, *ledger.Entry) error { seen++; return nil })
@@ -573,16 +567,16 @@ func TestChunkThatHardlyBegan(t *testing.T) {
 // directory.
 func TestChunkMovedToAReadOnlyDirectoryIsRead(t *testing.T) {
 	disk := faultfs.New()
-	must(t, disk.MkdirAll("archive"))
+	testkit.NoError(t, disk.MkdirAll("archive"))
 	l := open(t, ledger.Config{FS: disk, ReadOnlyDirs: []string{"archive"}, CacheFiles: 1})
 	entries := series(2, 1, plain, ending, plain, ending, plain)
-	must(t, l.Append(1, entries))
-	must(t, l.Commit(4))
-	must(t, disk.Rename("ledger/ledger_1-2.committed", "archive/ledger_1-2.committed"))
+	testkit.NoError(t, l.Append(1, entries))
+	testkit.NoError(t, l.Commit(4))
+	testkit.NoError(t, disk.Rename("ledger/ledger_1-2.committed", "archive/ledger_1-2.committed"))
 	if diff := cmp.Diff(entries, all(t, l)); diff != "" {
 		t.Error(diff)
 	}
-	must(t, disk.Remove("archive/ledger_1-2.committed"))
+	testkit.NoError(t, disk.Remove("archive/ledger_1-2.committed"))
 	if _, err := l.Read(1, 1, 0); !errors.Is(err, fs.ErrNotExist) {
 		t.Errorf("missing chunk: %v", err)
 	}
@@ -639,9 +633,9 @@ func TestConcurrentReadersSeeWholeEntries(t *testing.T) {
 		if rng.IntN(2) == 0 {
 			kinds[len(kinds)-1] = ending
 		}
-		must(t, l.Append(first, series(view, first, kinds...)))
+		testkit.NoError(t, l.Append(first, series(view, first, kinds...)))
 		if rng.IntN(3) == 0 {
-			must(t, l.Commit(l.Committed()+(l.Last()-l.Committed())/2))
+			testkit.NoError(t, l.Commit(l.Committed()+(l.Last()-l.Committed())/2))
 		}
 	}
 	close(stop)

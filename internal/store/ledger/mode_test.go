@@ -9,6 +9,7 @@ import (
 	"syscall"
 	"testing"
 
+	"synod/internal/lab/testkit"
 	"synod/internal/store/ledger"
 )
 
@@ -19,10 +20,10 @@ func TestOtherUsersCannotReadLedgerFiles(t *testing.T) {
 	defer syscall.Umask(old)
 	where := filepath.Join(t.TempDir(), "node", "ledger")
 	l, err := ledger.Open(ledger.Config{Dir: where})
-	must(t, err)
-	must(t, l.Append(1, series(2, 1, plain, ending, plain)))
-	must(t, l.Commit(2))
-	must(t, l.Close())
+	testkit.NoError(t, err)
+	testkit.NoError(t, l.Append(1, series(2, 1, plain, ending, plain)))
+	testkit.NoError(t, l.Commit(2))
+	testkit.NoError(t, l.Close())
 	for name, want := range map[string]fs.FileMode{"": 0o755, "..": 0o755, "ledger_1-2.committed": 0o600, "ledger_3": 0o600} {
 		info, err := os.Stat(filepath.Join(where, name))
 		if err != nil || info.Mode().Perm() != want {
@@ -30,11 +31,11 @@ func TestOtherUsersCannotReadLedgerFiles(t *testing.T) {
 		}
 	}
 	// As release 0.1.0 left them. What is complete stays open to those who read it.
-	must(t, os.Chmod(filepath.Join(where, "ledger_1-2.committed"), 0o644))
-	must(t, os.Chmod(filepath.Join(where, "ledger_3"), 0o644))
+	testkit.NoError(t, os.Chmod(filepath.Join(where, "ledger_1-2.committed"), 0o644))
+	testkit.NoError(t, os.Chmod(filepath.Join(where, "ledger_3"), 0o644))
 	l, err = ledger.Open(ledger.Config{Dir: where})
-	must(t, err)
-	must(t, l.Close())
+	testkit.NoError(t, err)
+	testkit.NoError(t, l.Close())
 	for name, want := range map[string]fs.FileMode{"ledger_1-2.committed": 0o644, "ledger_3": 0o600} {
 		info, err := os.Stat(filepath.Join(where, name))
 		if err != nil || info.Mode().Perm() != want {

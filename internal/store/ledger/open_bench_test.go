@@ -4,6 +4,7 @@ import (
 	"testing"
 
 	"synod"
+	"synod/internal/lab/testkit"
 	"synod/internal/store/ledger"
 )
 
@@ -13,15 +14,15 @@ func BenchmarkOpen(b *testing.B) {
 	const entries, size = 1 << 10, 64 << 10
 	where := b.TempDir()
 	l, err := ledger.Open(ledger.Config{Dir: where})
-	must(b, err)
+	testkit.NoError(b, err)
 	for seqno := synod.SeqNo(1); seqno <= entries; seqno++ {
-		must(b, l.Append(seqno, [][]byte{makeEntry(synod.TxID{View: 2, SeqNo: seqno}, plain, size, 1)}))
+		testkit.NoError(b, l.Append(seqno, [][]byte{makeEntry(synod.TxID{View: 2, SeqNo: seqno}, plain, size, 1)}))
 	}
-	must(b, l.Close())
+	testkit.NoError(b, l.Close())
 	b.SetBytes(entries * size)
 	for b.Loop() {
 		l, err := ledger.Open(ledger.Config{Dir: where})
-		must(b, err)
-		must(b, l.Close())
+		testkit.NoError(b, err)
+		testkit.NoError(b, l.Close())
 	}
 }

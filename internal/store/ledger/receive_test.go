@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"synod"
+	"synod/internal/lab/testkit"
 	"synod/internal/store/ledger"
 	"synod/internal/store/ledger/faultfs"
 )
@@ -19,7 +20,7 @@ func vectorFiles(t *testing.T) []ledger.Chunk {
 	t.Helper()
 	files, _, err := ledger.List("testdata/ledger")
 	files = ledger.OnlyCommitted(files)
-	must(t, err)
+	testkit.NoError(t, err)
 	return files
 }
 
@@ -50,11 +51,11 @@ func TestReceiveFillsInEarlierChunks(t *testing.T) {
 	disk := faultfs.New()
 	for _, i := range []int{2, 3} {
 		content, err := os.ReadFile(files[i].File)
-		must(t, err)
+		testkit.NoError(t, err)
 		disk.WriteFile(filepath.Join(dir, files[i].Name().String()), content)
 	}
 	l := open(t, ledger.Config{Dir: dir, FS: disk, After: last})
-	must(t, l.Append(last+1, series(9, last+1, plain, signature)))
+	testkit.NoError(t, l.Append(last+1, series(9, last+1, plain, signature)))
 	for i := len(files) - 1; i >= 0; i-- {
 		if i == 2 || i == 3 {
 			continue
@@ -74,30 +75,30 @@ func TestReceiveFillsInEarlierChunks(t *testing.T) {
 	if from, to := l.Missing(); from != 0 || to != 0 || l.Oldest() != 1 || l.First() != 1 {
 		t.Errorf("entries %d to %d are missing, the log begins at %d", from, to, l.First())
 	}
-	must(t, l.EndReceiving())
+	testkit.NoError(t, l.EndReceiving())
 	whole := open(t, ledger.Config{Dir: copyVectors(t)})
 	defer whole.Close()
 	want, err := whole.Read(1, last, 0)
-	must(t, err)
+	testkit.NoError(t, err)
 	for range 2 {
 		got, err := l.Read(1, last, 0)
-		must(t, err)
+		testkit.NoError(t, err)
 		if !slices.EqualFunc(got, want, bytes.Equal) {
 			t.Error("other entries are read")
 		}
 		if got := len(l.CommittedChunks()); got != len(files) {
 			t.Errorf("%d committed chunks, want %d", got, len(files))
 		}
-		must(t, l.Close())
+		testkit.NoError(t, l.Close())
 		l = open(t, ledger.Config{Dir: dir, FS: disk, After: last})
 	}
-	must(t, l.Append(last+3, series(9, last+3, plain)))
+	testkit.NoError(t, l.Append(last+3, series(9, last+3, plain)))
 }
 
 func copyVectors(t *testing.T) string {
 	t.Helper()
 	to := t.TempDir()
-	must(t, os.CopyFS(to, os.DirFS("testdata/ledger")))
+	testkit.NoError(t, os.CopyFS(to, os.DirFS("testdata/ledger")))
 	return to
 }
 
@@ -106,9 +107,9 @@ func copyVectors(t *testing.T) string {
 func TestReceiveRefusesChunksThatDoNotFit(t *testing.T) {
 	disk := faultfs.New()
 	l := open(t, ledger.Config{Dir: dir, FS: disk, After: 100})
-	must(t, l.Append(101, series(2, 101, plain, signature)))
+	testkit.NoError(t, l.Append(101, series(2, 101, plain, signature)))
 	files := vectorFiles(t)
-	must(t, receive(l, files[2]))
+	testkit.NoError(t, receive(l, files[2]))
 	held := files[2].Name()
 	for _, name := range []ledger.Name{
 		{Start: 101, End: 102, Committed: true},
@@ -136,12 +137,12 @@ func TestReceiveResumesAnInterruptedChunk(t *testing.T) {
 	size := func(name ledger.Name) int64 {
 		t.Helper()
 		in, err := l.Receive(name)
-		must(t, err)
+		testkit.NoError(t, err)
 		defer in.Close()
 		size, err := in.Size()
-		must(t, err)
+		testkit.NoError(t, err)
 		_, err = in.WriteAt([]byte("part"), size)
-		must(t, err)
+		testkit.NoError(t, err)
 		return size
 	}
 	a, b := ledger.Name{Start: 90, End: 100, Committed: true}, ledger.Name{Start: 80, End: 89, Committed: true}
@@ -149,15 +150,15 @@ func TestReceiveResumesAnInterruptedChunk(t *testing.T) {
 		t.Errorf("they continue at %d", got)
 	}
 	in, err := l.Receive(a)
-	must(t, err)
-	must(t, in.Discard())
-	must(t, in.Discard())
+	testkit.NoError(t, err)
+	testkit.NoError(t, in.Discard())
+	testkit.NoError(t, in.Discard())
 	if got := size(a); got != 0 {
 		t.Errorf("%d bytes are left", got)
 	}
 	wantNames(t, disk)
-	must(t, l.EndReceiving())
-	must(t, l.EndReceiving())
+	testkit.NoError(t, l.EndReceiving())
+	testkit.NoError(t, l.EndReceiving())
 	if got := disk.Files(); len(got) != 0 {
 		t.Errorf("%d files are left", len(got))
 	}
@@ -172,7 +173,7 @@ func TestCrashDuringReceiveLeavesWholeChunksWithoutGaps(t *testing.T) {
 	for step := 1; ; step++ {
 		disk := faultfs.New()
 		l := open(t, ledger.Config{Dir: dir, FS: disk, After: last})
-		must(t, l.Append(last+1, series(9, last+1, plain, signature)))
+		testkit.NoError(t, l.Append(last+1, series(9, last+1, plain, signature)))
 		disk.CrashAt(disk.Steps() + step)
 		var err error
 		for i := len(files) - 1; i >= 0 && err == nil; i-- {
@@ -191,7 +192,7 @@ func TestCrashDuringReceiveLeavesWholeChunksWithoutGaps(t *testing.T) {
 			if from, to := again.Missing(); from > 1 || to != first-1 {
 				t.Fatalf("crash at step %d: a gap from %d to %d", step, from, to)
 			}
-			must(t, again.Close())
+			testkit.NoError(t, again.Close())
 		}
 	}
 }
@@ -203,28 +204,28 @@ func TestReuniteRestoresCommittedChunksAfterSkip(t *testing.T) {
 	disk := faultfs.New()
 	for _, f := range files[:2] {
 		content, err := os.ReadFile(f.File)
-		must(t, err)
+		testkit.NoError(t, err)
 		disk.WriteFile(filepath.Join(dir, f.Name().String()), content)
 	}
 	l := open(t, ledger.Config{Dir: dir, FS: disk})
 	second := files[1].Last
-	must(t, l.Append(second+1, series(9, second+1, plain, plain, plain)))
-	must(t, l.Commit(second+2))
+	testkit.NoError(t, l.Append(second+1, series(9, second+1, plain, plain, plain)))
+	testkit.NoError(t, l.Commit(second+2))
 	last := files[4].Last
-	must(t, l.Skip(last, second+2))
-	must(t, l.Append(last+1, series(9, last+1, plain, ending)))
-	must(t, l.Commit(last+2))
+	testkit.NoError(t, l.Skip(last, second+2))
+	testkit.NoError(t, l.Append(last+1, series(9, last+1, plain, ending)))
+	testkit.NoError(t, l.Commit(last+2))
 	if from, to := l.Missing(); from != second+1 || to != last || l.Oldest() != last+1 {
 		t.Errorf("entries %d to %d are missing, the log begins at %d", from, to, l.Oldest())
 	}
 	for _, i := range []int{4, 3, 2} {
-		must(t, receive(l, files[i]))
+		testkit.NoError(t, receive(l, files[i]))
 	}
 	if from, _ := l.Missing(); from != 0 {
 		t.Errorf("entry %d is missing", from)
 	}
-	must(t, l.Reunite())
-	must(t, l.EndReceiving())
+	testkit.NoError(t, l.Reunite())
+	testkit.NoError(t, l.EndReceiving())
 	var want []string
 	for _, f := range files[:5] {
 		want = append(want, f.Name().String())

@@ -13,6 +13,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"synod"
+	"synod/internal/lab/testkit"
 	"synod/internal/store/ledger"
 	"synod/internal/store/ledger/faultfs"
 )
@@ -222,9 +223,9 @@ func TestRecoveryOfOthersLeft(t *testing.T) {
 	write := func(t *testing.T, disk *faultfs.Disk, in string, view synod.View, kinds ...kind) {
 		t.Helper()
 		l := open(t, ledger.Config{FS: disk, Dir: in})
-		must(t, l.Append(1, series(view, 1, kinds...)))
-		must(t, l.Commit(synod.SeqNo(len(kinds))))
-		must(t, l.Close())
+		testkit.NoError(t, l.Append(1, series(view, 1, kinds...)))
+		testkit.NoError(t, l.Commit(synod.SeqNo(len(kinds))))
+		testkit.NoError(t, l.Close())
 	}
 	// failed leaves the chunks of a recovery after the second entry.
 	failed := func(t *testing.T, view synod.View, kinds ...kind) map[string][]byte {
@@ -233,9 +234,9 @@ func TestRecoveryOfOthersLeft(t *testing.T) {
 		write(t, disk, dir, 2, plain, ending)
 		l := open(t, ledger.Config{FS: disk, Recover: true})
 		l.BeginRecovery(2)
-		must(t, l.Append(3, series(view, 3, kinds...)))
-		must(t, l.Commit(2+synod.SeqNo(len(kinds))))
-		must(t, l.Close())
+		testkit.NoError(t, l.Append(3, series(view, 3, kinds...)))
+		testkit.NoError(t, l.Commit(2+synod.SeqNo(len(kinds))))
+		testkit.NoError(t, l.Close())
 		left := disk.Files()
 		maps.DeleteFunc(left, func(name string, _ []byte) bool { return !strings.HasSuffix(name, ".recovery") })
 		if len(left) == 0 {
@@ -263,7 +264,7 @@ func TestRecoveryOfOthersLeft(t *testing.T) {
 			if tt.moved {
 				files := disk.Files()
 				disk = faultfs.New()
-				must(t, disk.MkdirAll("copies"))
+				testkit.NoError(t, disk.MkdirAll("copies"))
 				for file, b := range files {
 					if strings.Contains(file, "ledger_5") {
 						disk.WriteFile(file, b)
@@ -284,7 +285,7 @@ func TestRecoveryOfOthersLeft(t *testing.T) {
 			if l.First() != 1 {
 				t.Errorf("the log begins at %d", l.First())
 			}
-			must(t, l.Close())
+			testkit.NoError(t, l.Close())
 			for file := range tt.left {
 				want[file+".ignored"] = tt.left[file]
 			}
@@ -315,7 +316,7 @@ func TestRecoveryOfOthersLeft(t *testing.T) {
 		if l.First() != 5 {
 			t.Errorf("the entries of another service are the log's, from %d on: %v", l.First(), filesOf(disk))
 		}
-		must(t, l.Close())
+		testkit.NoError(t, l.Close())
 	})
 }
 
@@ -323,9 +324,9 @@ func TestRecoveryOfOthersLeft(t *testing.T) {
 func TestRecoveryOpensBesideAnEmptyChunk(t *testing.T) {
 	disk := faultfs.New()
 	l := open(t, ledger.Config{FS: disk})
-	must(t, l.Append(1, series(2, 1, plain, ending)))
-	must(t, l.Commit(2))
-	must(t, l.Close())
+	testkit.NoError(t, l.Append(1, series(2, 1, plain, ending)))
+	testkit.NoError(t, l.Commit(2))
+	testkit.NoError(t, l.Close())
 	disk.WriteFile(dir+"/ledger_7.recovery", nil)
 	disk.WriteFile(dir+"/ledger_9", nil)
 	if got := open(t, ledger.Config{FS: disk, Recover: true}).Last(); got != 2 {

@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"synod"
+	"synod/internal/lab/testkit"
 	"synod/internal/store/ledger"
 	"synod/internal/store/ledger/faultfs"
 )
@@ -19,17 +20,17 @@ func TestSkipContinuesAfterASnapshotAndKeepsCommittedEntries(t *testing.T) {
 	disk := faultfs.New()
 	l := open(t, ledger.Config{Dir: dir, FS: disk})
 	old := series(2, 1, plain, ending, plain, plain, ending, plain, signature, plain, signature)
-	must(t, l.Append(1, old))
-	must(t, l.Commit(2))
-	must(t, l.Commit(7))
-	must(t, l.Skip(20, 7))
+	testkit.NoError(t, l.Append(1, old))
+	testkit.NoError(t, l.Commit(2))
+	testkit.NoError(t, l.Commit(7))
+	testkit.NoError(t, l.Skip(20, 7))
 	if l.Last() != 20 || l.First() != 21 || l.Committed() != 20 {
 		t.Errorf("it continues after %d, from %d, committed %d", l.Last(), l.First(), l.Committed())
 	}
 	wantNames(t, disk)
 	next := series(4, 21, plain, ending, plain)
-	must(t, l.Append(21, next))
-	must(t, l.Commit(22))
+	testkit.NoError(t, l.Append(21, next))
+	testkit.NoError(t, l.Commit(22))
 	wantNames(t, disk, "ledger_21-22.committed", "ledger_23")
 	for seqno := 1; seqno <= 7; seqno++ {
 		got, err := l.Read(synod.SeqNo(seqno), synod.SeqNo(seqno), 0)
@@ -45,13 +46,13 @@ func TestSkipContinuesAfterASnapshotAndKeepsCommittedEntries(t *testing.T) {
 	if got, err := l.Read(21, 23, 0); err != nil || len(got) != 3 {
 		t.Errorf("%d entries, %v", len(got), err)
 	}
-	must(t, l.Skip(40, 22))
-	must(t, l.Append(41, series(5, 41, plain)))
+	testkit.NoError(t, l.Skip(40, 22))
+	testkit.NoError(t, l.Append(41, series(5, 41, plain)))
 	wantNames(t, disk, "ledger_41")
 	if got, err := l.Read(22, 22, 0); err != nil || !bytes.Equal(got[0], next[1]) {
 		t.Errorf("entry 22 after another: %v", err)
 	}
-	must(t, l.Close())
+	testkit.NoError(t, l.Close())
 	names, err := disk.ReadDir(dir + "/before_21")
 	if err != nil || len(names) != 3 || names[0] != "ledger_1-2.committed" || names[2] != "ledger_6" {
 		t.Errorf("moved aside: %v, %v", names, err)
@@ -66,20 +67,20 @@ func TestSkipWithArchivedFiles(t *testing.T) {
 	main, archive := t.TempDir(), t.TempDir()
 	l := open(t, ledger.Config{Dir: main, ReadOnlyDirs: []string{archive}, CacheFiles: 1})
 	old := series(2, 1, plain, ending, plain, ending, plain, signature)
-	must(t, l.Append(1, old))
-	must(t, l.Commit(6))
+	testkit.NoError(t, l.Append(1, old))
+	testkit.NoError(t, l.Commit(6))
 	const archived = "ledger_1-2.committed"
-	must(t, os.Rename(filepath.Join(main, archived), filepath.Join(archive, archived)))
+	testkit.NoError(t, os.Rename(filepath.Join(main, archived), filepath.Join(archive, archived)))
 	for _, after := range []synod.SeqNo{20, 40} {
-		must(t, l.Skip(after, 6))
+		testkit.NoError(t, l.Skip(after, 6))
 		got, err := l.Read(1, 6, 0)
 		if err != nil || !bytes.Equal(bytes.Join(got, nil), bytes.Join(old, nil)) {
 			t.Errorf("after the skip to %d: %d entries, %v", after, len(got), err)
 		}
-		must(t, l.Append(after+1, series(3, after+1, plain)))
+		testkit.NoError(t, l.Append(after+1, series(3, after+1, plain)))
 	}
 	// Only committed files can be in an archive.
-	must(t, os.Remove(filepath.Join(main, "ledger_41")))
+	testkit.NoError(t, os.Remove(filepath.Join(main, "ledger_41")))
 	if err := l.Skip(60, 41); !errors.Is(err, os.ErrNotExist) {
 		t.Errorf("without the open file: %v", err)
 	}

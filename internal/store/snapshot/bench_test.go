@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"synod"
+	"synod/internal/lab/testkit"
 	"synod/internal/store/kv"
 	"synod/internal/store/ledger"
 )
@@ -46,12 +47,12 @@ func BenchmarkWrite(b *testing.B) {
 			s := large(b, keys)
 			st := s.state()
 			d, err := OpenDir(Config{Main: filepath.Join(b.TempDir(), "s")})
-			must(b, err)
+			testkit.NoError(b, err)
 			for b.Loop() {
 				p, err := d.Write(context.Background(), st)
-				must(b, err)
+				testkit.NoError(b, err)
 				b.SetBytes(p.Size)
-				must(b, p.Discard())
+				testkit.NoError(b, p.Discard())
 			}
 		})
 	}
@@ -63,7 +64,7 @@ func BenchmarkLoad(b *testing.B) {
 	b.SetBytes(int64(len(file)))
 	for b.Loop() {
 		_, err := Load(bytes.NewReader(file), int64(len(file)), trust, s.chain, kv.New())
-		must(b, err)
+		testkit.NoError(b, err)
 	}
 }
 
@@ -73,7 +74,7 @@ func BenchmarkVerify(b *testing.B) {
 	b.SetBytes(int64(len(file)))
 	for b.Loop() {
 		_, err := Verify(bytes.NewReader(file), int64(len(file)), trust)
-		must(b, err)
+		testkit.NoError(b, err)
 	}
 }
 
@@ -85,14 +86,14 @@ func BenchmarkWriters(b *testing.B) {
 		b.Run(fmt.Sprintf("snapshot=%v", during), func(b *testing.B) {
 			st := s.state()
 			d, err := OpenDir(Config{Main: filepath.Join(b.TempDir(), "s"), FS: ledger.Disk()})
-			must(b, err)
+			testkit.NoError(b, err)
 			stop, stopped := make(chan struct{}), make(chan int)
 			go func() {
 				n := 0
 				for ; during; n++ {
 					p, err := d.Write(context.Background(), st)
-					must(b, err)
-					must(b, p.Discard())
+					testkit.NoError(b, err)
+					testkit.NoError(b, p.Discard())
 					select {
 					case <-stop:
 						stopped <- n + 1
@@ -110,7 +111,7 @@ func BenchmarkWriters(b *testing.B) {
 				}
 				start := time.Now()
 				id := synod.TxID{View: 2, SeqNo: s.store.Tip().SeqNo + 1}
-				must(b, s.store.Commit(ws, id))
+				testkit.NoError(b, s.store.Commit(ws, id))
 				waits = append(waits, time.Since(start))
 				s.tree.Append([32]byte{})
 				if i%100 == 0 {

@@ -18,6 +18,7 @@ import (
 	"time"
 
 	"synod"
+	"synod/internal/lab/testkit"
 	"synod/internal/store/ledger"
 	"synod/internal/store/ledger/faultfs"
 )
@@ -25,7 +26,7 @@ import (
 func openDir(t testing.TB, fs ledger.FS) *Dir {
 	t.Helper()
 	d, err := OpenDir(Config{Main: "main", ReadOnly: "read", FS: fs})
-	must(t, err)
+	testkit.NoError(t, err)
 	return d
 }
 
@@ -40,7 +41,7 @@ func life(d *Dir, s *service, st State) (ledger.SnapshotName, error) {
 		return ledger.SnapshotName{}, errors.Join(err, p.Discard())
 	}
 	text, err := json.Marshal(rec)
-	must(s.t, err)
+	testkit.NoError(s.t, err)
 	name, err := p.Complete(text)
 	if err != nil {
 		return name, errors.Join(err, p.Discard())
@@ -60,7 +61,7 @@ func TestWriteAndOpen(t *testing.T) {
 	}
 	st := s.state()
 	p, err := d.Write(t.Context(), st)
-	must(t, err)
+	testkit.NoError(t, err)
 	// CCF's tests read two numbers from every name in the directory.
 	if want := fmt.Sprintf("main/snapshot_%d_0.partial", st.Tx.ReadVersion().SeqNo); !slices.Contains(files(disk), want) {
 		t.Errorf("no %s in %q", want, files(disk))
@@ -72,21 +73,21 @@ func TestWriteAndOpen(t *testing.T) {
 		t.Error("completed by anything")
 	}
 	at, rec := s.record(p.Entry)
-	text := must1(json.Marshal(rec))(t)
+	text := testkit.Must(json.Marshal(rec))
 	if _, err := p.Complete(text); !errors.Is(err, ErrEvidence) {
 		t.Errorf("completed before it was recorded: %v", err)
 	}
 	if err := p.Recorded(p.SeqNo); !errors.Is(err, ErrEvidence) {
 		t.Errorf("recorded before itself: %v", err)
 	}
-	must(t, p.Recorded(at+7)) // rolled back
+	testkit.NoError(t, p.Recorded(at+7)) // rolled back
 	if _, err := p.Complete(text); !errors.Is(err, ErrEvidence) {
 		t.Errorf("completed by the receipt of other evidence: %v", err)
 	}
-	must(t, p.Recorded(at))
+	testkit.NoError(t, p.Recorded(at))
 	name, err := p.Complete(text)
-	must(t, err)
-	must(t, p.Discard()) // does no harm
+	testkit.NoError(t, err)
+	testkit.NoError(t, p.Discard()) // does no harm
 	if want := []string{"main/" + name.String(), "read/snapshot_1_2"}; !slices.Equal(files(disk), want) {
 		t.Errorf("files %q, want %q", files(disk), want)
 	}
@@ -97,15 +98,15 @@ func TestWriteAndOpen(t *testing.T) {
 	if err != nil || len(refused) > 0 || f.Name != name {
 		t.Fatalf("got %v, refused %v, want %v and nothing refused", err, refused, name)
 	}
-	must(t, f.Close())
-	must(t, f.Close())
+	testkit.NoError(t, f.Close())
+	testkit.NoError(t, f.Close())
 	f, err = d.Open(name.String())
-	must(t, err)
+	testkit.NoError(t, err)
 	b := make([]byte, 100)
 	if _, err := f.ReadAt(b, 50); err != nil || !bytes.Equal(b, disk.Files()["main/"+name.String()][50:150]) {
 		t.Errorf("a range: %v", err)
 	}
-	must(t, f.Close())
+	testkit.NoError(t, f.Close())
 	for _, bad := range []string{"", ".", "../../main/" + name.String(), "snapshot_1_2", "snapshot_9_10.committed", name.String() + ".partial"} {
 		if _, err := d.Open(bad); !errors.Is(err, ErrNotFound) {
 			t.Errorf("open %q: %v", bad, err)
@@ -120,14 +121,14 @@ func TestExistingSnapshotIsNotReplaced(t *testing.T) {
 	d := openDir(t, disk)
 	st := s.state()
 	p, err := d.Write(t.Context(), st)
-	must(t, err)
+	testkit.NoError(t, err)
 	at, rec := s.record(p.Entry)
-	must(t, p.Recorded(at))
+	testkit.NoError(t, p.Recorded(at))
 	name := p.name
 	name.Committed = true
 	disk.WriteFile("main/"+name.String(), []byte("was here"))
-	_, err = p.Complete(must1(json.Marshal(rec))(t))
-	must(t, err)
+	_, err = p.Complete(testkit.Must(json.Marshal(rec)))
+	testkit.NoError(t, err)
 	if got := disk.Files(); len(got) != 1 || string(got["main/"+name.String()]) != "was here" {
 		t.Errorf("files %q", files(disk))
 	}
@@ -148,7 +149,7 @@ func TestListOrdersSnapshotsAsCCFDoes(t *testing.T) {
 	disk.WriteFile("main/snapshot_20_21.committed", nil)
 	d := openDir(t, disk)
 	found, err := d.List()
-	must(t, err)
+	testkit.NoError(t, err)
 	var got []string
 	for _, f := range found {
 		got = append(got, f.Path)
@@ -194,7 +195,7 @@ func TestCollectKeepsTheNewestAndReadOnlySnapshots(t *testing.T) {
 	}
 	now := time.Unix(0, 0)
 	d, err := OpenDir(Config{Main: "main", ReadOnly: "read", FS: disk, Now: func() time.Time { return now }})
-	must(t, err)
+	testkit.NoError(t, err)
 	collect := func(keep int, want ...string) {
 		t.Helper()
 		removed, err := d.Collect(keep)
@@ -203,11 +204,11 @@ func TestCollectKeepsTheNewestAndReadOnlySnapshots(t *testing.T) {
 		}
 	}
 	f, err := d.Open("snapshot_3_4.committed")
-	must(t, err)
+	testkit.NoError(t, err)
 	collect(0)
 	collect(9)
 	collect(2, "main/snapshot_1_2.committed")
-	must(t, f.Close())
+	testkit.NoError(t, f.Close())
 	now = now.Add(idleMin - 1)
 	collect(2)
 	now = now.Add(1)
@@ -231,10 +232,10 @@ func TestCollectBeingRead(t *testing.T) {
 		name := fmt.Sprintf("snapshot_%d_%d.committed", 2*i+1, 2*i+2)
 		disk.WriteFile("main/"+name, []byte("x"))
 		f, err := d.Open(name)
-		must(t, err)
+		testkit.NoError(t, err)
 		defer f.Close()
 		_, err = d.Collect(2)
-		must(t, err)
+		testkit.NoError(t, err)
 	}
 	if found, err := d.List(); err != nil || len(found) != 2+busyMax || found[0].Name.SeqNo != 39 {
 		t.Errorf("%d are left: %v, %v", len(found), found, err)
@@ -248,19 +249,19 @@ func TestReceiveKeepsOnlyWholeVerifiedSnapshots(t *testing.T) {
 	readable(disk)
 	d := openDir(t, disk)
 	in, err := d.Receive(trust.Name, int64(len(b)))
-	must(t, err)
+	testkit.NoError(t, err)
 	for off := 0; off < len(b); off += 1000 {
 		if off == 2000 {
 			continue // arrives last
 		}
 		_, err := in.WriteAt(b[off:min(off+1000, len(b))], int64(off))
-		must(t, err)
+		testkit.NoError(t, err)
 	}
 	if _, err := in.Keep(t.Context(), trust); err == nil {
 		t.Error("kept with a hole")
 	}
 	_, err = in.WriteAt(b[2000:3000], 2000)
-	must(t, err)
+	testkit.NoError(t, err)
 	for _, off := range []int64{-1, int64(len(b)), int64(len(b)) + 1, 1 << 62} {
 		if _, err := in.WriteAt([]byte{1}, off); err == nil {
 			t.Errorf("a byte at %d", off)
@@ -270,18 +271,18 @@ func TestReceiveKeepsOnlyWholeVerifiedSnapshots(t *testing.T) {
 		t.Error("kept what another service signed")
 	}
 	proof, err := in.Keep(t.Context(), trust)
-	must(t, err)
+	testkit.NoError(t, err)
 	if path := "main/" + trust.Name.String(); !slices.Equal(files(disk), []string{path, "read/x"}) || !bytes.Equal(disk.Files()[path], b) || proof.SeqNo != trust.Name.SeqNo {
 		t.Errorf("files %q", files(disk))
 	}
 
 	in, err = d.Receive(ledger.SnapshotName{SeqNo: 5, Evidence: 6, Committed: true}, 10)
-	must(t, err)
+	testkit.NoError(t, err)
 	if _, err := in.Keep(t.Context(), trust); !errors.Is(err, io.ErrUnexpectedEOF) {
 		t.Errorf("kept before it was there: %v", err)
 	}
-	must(t, in.Discard())
-	must(t, in.Discard())
+	testkit.NoError(t, in.Discard())
+	testkit.NoError(t, in.Discard())
 	if n := len(files(disk)); n != 2 {
 		t.Errorf("%d files", n)
 	}
@@ -305,7 +306,7 @@ func TestCrashLeavesNoPartialSnapshot(t *testing.T) {
 				disk.CrashAt(disk.Steps() + step)
 				_, err := life(d, s, s.state())
 				if !disk.Crashed() {
-					must(t, err)
+					testkit.NoError(t, err)
 					break
 				}
 				if !errors.Is(err, faultfs.ErrCrashed) {
@@ -322,7 +323,7 @@ func TestCrashLeavesNoPartialSnapshot(t *testing.T) {
 				}
 				if err == nil {
 					survived++
-					must(t, f.Close())
+					testkit.NoError(t, f.Close())
 				} else if got := files(disk); !slices.Equal(got, []string{"read/x"}) {
 					t.Fatalf("step %d: left %q", step, got)
 				}
@@ -354,7 +355,7 @@ func TestDiskErrorsLeaveNoUnusableSnapshot(t *testing.T) {
 		})
 		name, err := life(d, s, s.state())
 		if n < step {
-			must(t, err)
+			testkit.NoError(t, err)
 			break
 		}
 		if !errors.Is(err, injected) {
@@ -415,11 +416,11 @@ func TestSnapshotsAreWrittenAndCollectedOnARealDisk(t *testing.T) {
 	s := newService(t, 2)
 	dir := filepath.Join(t.TempDir(), "a", "snapshots")
 	d, err := OpenDir(Config{Main: dir})
-	must(t, err)
+	testkit.NoError(t, err)
 	var last synod.SeqNo
 	for range 3 {
 		name, err := life(d, s, s.state())
-		must(t, err)
+		testkit.NoError(t, err)
 		last = name.SeqNo
 	}
 	removed, err := d.Collect(2)
@@ -439,12 +440,12 @@ func TestCopiedSnapshotIsMadeDurableOrRefused(t *testing.T) {
 	const name = "main/snapshot_3_4.committed"
 	for _, broken := range []bool{false, true} {
 		disk := faultfs.New()
-		must(t, disk.MkdirAll("read"))
+		testkit.NoError(t, disk.MkdirAll("read"))
 		d := openDir(t, disk)
 		f, err := disk.Create(name)
-		must(t, err)
+		testkit.NoError(t, err)
 		_, err = f.WriteAt([]byte("state"), 0)
-		must(t, err)
+		testkit.NoError(t, err)
 		disk.Fail(func(op faultfs.Op, _ string) error {
 			if broken && op == faultfs.OpSync {
 				return syscall.EIO
@@ -458,7 +459,7 @@ func TestCopiedSnapshotIsMadeDurableOrRefused(t *testing.T) {
 			}
 			continue
 		}
-		must(t, err)
+		testkit.NoError(t, err)
 		after := disk.Reboot(faultfs.Ordered, rand.New(rand.NewPCG(1, 1))).Files()
 		if string(after[name]) != "state" {
 			t.Errorf("after a power failure there is %q", after)

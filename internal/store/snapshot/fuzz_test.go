@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"synod"
+	"synod/internal/lab/testkit"
 	"synod/internal/store/kv"
 	"synod/internal/store/ledger/ledgertest"
 	"synod/internal/store/tables"
@@ -24,7 +25,7 @@ func FuzzLoad(f *testing.F) {
 	for _, v := range vectors(f) {
 		f.Add(v.file)
 		s, err := ledgertest.SplitSnapshot(v.file)
-		must(f, err)
+		testkit.NoError(f, err)
 		digests[s.Digest()] = true
 		services = append(services, v.service)
 	}
@@ -45,9 +46,9 @@ func FuzzBlocks(f *testing.F) {
 	chain := ccfSecrets(f)
 	for _, v := range vectors(f) {
 		s, err := ledgertest.SplitSnapshot(v.file)
-		must(f, err)
+		testkit.NoError(f, err)
 		text, err := chain.Open(synod.TxID{SeqNo: s.SeqNo}, true, s.Tag, s.Cipher, s.Public)
-		must(f, err)
+		testkit.NoError(f, err)
 		f.Add(s.PublicMaps, text)
 	}
 	f.Add(mapBlock("public:m", 3, entryOf([]byte("k"), []byte("v"), 2), entryOf([]byte("x"), nil, deleted)), mapBlock("m", 0))
@@ -71,13 +72,13 @@ func FuzzBlocks(f *testing.F) {
 		defer tx.Release()
 		m := newMemory()
 		_, err = write(context.Background(), m, State{Tx: tx, ViewStarts: []synod.SeqNo{1, 1}, Secrets: chain})
-		must(t, err)
+		testkit.NoError(t, err)
 		s, err := ledgertest.SplitSnapshot(m.b)
-		must(t, err)
+		testkit.NoError(t, err)
 		text, err := chain.Open(synod.TxID{SeqNo: s.SeqNo}, true, s.Tag, s.Cipher, s.Public)
-		must(t, err)
+		testkit.NoError(t, err)
 		again, err := parse(s.PublicMaps, text)
-		must(t, err)
+		testkit.NoError(t, err)
 		want := dump(store)
 		if got := dump(again); !mapsEqual(got, want) {
 			t.Errorf("written and read again: %v, was %v", got, want)

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"synod"
+	"synod/internal/lab/testkit"
 	"synod/internal/store/tables"
 )
 
@@ -52,10 +53,10 @@ func TestChangedCiphertextIsNotParsed(t *testing.T) {
 	file, trust := s.snapshot()
 	for honest, want := range []int{0, 0, 1} {
 		f := &flipping{Reader: bytes.NewReader(file), at: -1}
-		r := must1(open(f, f.Size(), trust))(t)
+		r := testkit.Must(open(f, f.Size(), trust))
 		f.at, f.honest = r.head.ReceiptAt-1, honest
 		rows := &privateRows{}
-		err := r.maps(must1(s.chain.At(r.head.SeqNo))(t), rows)
+		err := r.maps(testkit.Must(s.chain.At(r.head.SeqNo)), rows)
 		if rows.count != want || (err == nil) != (want > 0) {
 			t.Errorf("a change after %d reads: parsed %d private values, with the error %v; want %d", honest, rows.count, err, want)
 		}

@@ -13,6 +13,7 @@ import (
 	"github.com/dchest/siphash"
 
 	"synod"
+	"synod/internal/lab/testkit"
 	"synod/internal/store/kv"
 	"synod/internal/store/ledger"
 	"synod/internal/store/secrets"
@@ -43,12 +44,12 @@ func TestWriteMatchesTheDocumentedExample(t *testing.T) {
 0100000000000000 6b00000000000000 0a00000000000000 0500000000000000 3232000000000000
 0100000000000000 6200000000000000 0900000000000000 0300000000000000 3100000000000000`
 	wanted, err := hex.DecodeString(strings.Join(strings.Fields(want), ""))
-	must(t, err)
+	testkit.NoError(t, err)
 	store := kv.New()
 	l := store.Load()
-	must(t, l.Map("public:t", 5))
-	must(t, l.Put([]byte("b"), []byte("1"), 3))
-	must(t, l.Put([]byte("k"), []byte("22"), 5))
+	testkit.NoError(t, l.Map("public:t", 5))
+	testkit.NoError(t, l.Put([]byte("b"), []byte("1"), 3))
+	testkit.NoError(t, l.Put([]byte("k"), []byte("22"), 5))
 	l.Finish(synod.TxID{View: 2, SeqNo: 5})
 	var raw [32]byte
 	for i := range raw {
@@ -60,7 +61,7 @@ func TestWriteMatchesTheDocumentedExample(t *testing.T) {
 	defer tx.Release()
 	f := newMemory()
 	e, err := write(context.Background(), f, State{tx, [32]byte(wanted[69:]), []synod.SeqNo{1, 1}, chain})
-	must(t, err)
+	testkit.NoError(t, err)
 	if !bytes.Equal(f.b, wanted) {
 		t.Errorf("wrote\n%x, want\n%x", f.b, wanted)
 	}
@@ -88,9 +89,9 @@ func TestOutputDoesNotDependOnTheNumberOfParts(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			store := kv.New()
 			l := store.Load()
-			must(t, l.Map("m", 9))
+			testkit.NoError(t, l.Map("m", 9))
 			for i, key := range keys {
-				must(t, l.Put([]byte(key), bytes.Repeat([]byte{'v'}, i%20), synod.SeqNo(1+i%9)))
+				testkit.NoError(t, l.Put([]byte(key), bytes.Repeat([]byte{'v'}, i%20), synod.SeqNo(1+i%9)))
 			}
 			l.Finish(synod.TxID{View: 2, SeqNo: 9})
 			tx := store.Begin()
@@ -104,7 +105,7 @@ func TestOutputDoesNotDependOnTheNumberOfParts(t *testing.T) {
 				}
 				w.block(block{"m", 9, len(keys)})
 				w.flush()
-				must(t, w.err)
+				testkit.NoError(t, w.err)
 				if first == nil {
 					first = f.b
 					inOrder(t, first, len(keys))

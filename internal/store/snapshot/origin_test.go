@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"synod"
+	"synod/internal/lab/testkit"
 	"synod/internal/store/ledger"
 	"synod/internal/store/secrets"
 	"synod/receipt"
@@ -34,9 +35,9 @@ func TestFindOriginAcceptsOnlyGenuineSnapshots(t *testing.T) {
 		"a changed table":     {seven + "snapshots/", early, seven + "service_cert.pem", seven + "ledger", 2000, ErrDigest},
 	} {
 		file, err := os.ReadFile(x.snapshots + x.name)
-		must(t, err)
+		testkit.NoError(t, err)
 		cert, err := os.ReadFile(x.cert)
-		must(t, err)
+		testkit.NoError(t, err)
 		if x.flip > 0 {
 			file[len(file)-x.flip] ^= 1
 		}

@@ -8,13 +8,15 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"synod/internal/lab/testkit"
 )
 
 // verifyPy asks CCF's own Python package about a snapshot.
 func verifyPy(t *testing.T, name string, file []byte) (string, error) {
 	t.Helper()
 	path := filepath.Join(t.TempDir(), name)
-	must(t, os.WriteFile(path, file, 0o600))
+	testkit.NoError(t, os.WriteFile(path, file, 0o600))
 	out, err := exec.Command("../../../.venv/bin/python3", "../../../e2e/python/verify.py", "snapshot", path).CombinedOutput()
 	return string(out), err
 }

@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"synod"
+	"synod/internal/lab/testkit"
 	"synod/internal/store/kv"
 	"synod/internal/store/ledger"
 	"synod/internal/store/ledger/ledgertest"
@@ -67,16 +68,16 @@ func TestSnapshotNeedsAValidReceipt(t *testing.T) {
 	s := newService(t, 2)
 	file, trust := s.snapshot()
 	head, err := ledger.ReadSnapshotHead(bytes.NewReader(file), int64(len(file)))
-	must(t, err)
+	testkit.NoError(t, err)
 	entry := file[:head.ReceiptAt:head.ReceiptAt]
 	rec, err := receipt.Parse(file[head.ReceiptAt:])
-	must(t, err)
+	testkit.NoError(t, err)
 	text := func(change func(*receipt.Receipt)) []byte {
 		r := *rec
 		leaf := *rec.LeafComponents
 		r.LeafComponents = &leaf
 		change(&r)
-		return must1(json.Marshal(&r))(t)
+		return testkit.Must(json.Marshal(&r))
 	}
 	other := newService(t, 2)
 	otherFile, otherTrust := other.snapshot()
@@ -121,7 +122,7 @@ func TestSnapshotNeedsAValidReceipt(t *testing.T) {
 
 func otherReceipt(t *testing.T, file []byte) []byte {
 	head, err := ledger.ReadSnapshotHead(bytes.NewReader(file), int64(len(file)))
-	must(t, err)
+	testkit.NoError(t, err)
 	return file[head.ReceiptAt:]
 }
 
@@ -136,7 +137,7 @@ func (s *service) oldReceipt(entry []byte) []byte {
 	old := newService(s.t, 2)
 	old.signer, old.cert = s.signer, s.cert
 	_, rec := old.record(Entry{SeqNo: 1, Digest: digestOf(entry)})
-	return must1(json.Marshal(rec))(s.t)
+	return testkit.Must(json.Marshal(rec))
 }
 
 // TestUserChosenClaimsAreNoSnapshotEvidence: an application lets a user choose the claims of a
@@ -145,7 +146,7 @@ func TestUserChosenClaimsAreNoSnapshotEvidence(t *testing.T) {
 	forger := newService(t, 2)
 	forged, _ := forger.snapshot()
 	head, err := ledger.ReadSnapshotHead(bytes.NewReader(forged), int64(len(forged)))
-	must(t, err)
+	testkit.NoError(t, err)
 	entry := forged[:head.ReceiptAt:head.ReceiptAt]
 
 	s := newService(t, 2)
@@ -153,7 +154,7 @@ func TestUserChosenClaimsAreNoSnapshotEvidence(t *testing.T) {
 	trust.Name = ledger.SnapshotName{}
 	leaf := s.commit(&kv.WriteSet{Maps: []kv.MapWrites{{Name: "public:app", Writes: []kv.Write{{Key: []byte("a"), Value: []byte("b")}}}}}, digestOf(entry))
 	rec := s.receipt(s.store.Tip().SeqNo, leaf)
-	file := append(entry, must1(json.Marshal(rec))(t)...)
+	file := append(entry, testkit.Must(json.Marshal(rec))...)
 	if _, err := loadBytes(file, trust, nil); !errors.Is(err, ErrEvidence) {
 		t.Errorf("a snapshot that a user chose: %v", err)
 	}
@@ -204,10 +205,10 @@ func (s *service) crafted(views []synod.SeqNo, public, private []byte) ([]byte, 
 	domain = append(domain, public...)
 	private = append(make([]byte, 0, len(private)+secrets.TagSize), private...)
 	iv, tag, err := s.chain.Seal(id, true, private, domain)
-	must(s.t, err)
+	testkit.NoError(s.t, err)
 	entry := ledger.Build(0, tag, iv, domain, private)
 	_, rec := s.record(Entry{SeqNo: id.SeqNo, Digest: digestOf(entry)})
-	return append(entry, must1(json.Marshal(rec))(s.t)...), Trust{Service: s.cert}
+	return append(entry, testkit.Must(json.Marshal(rec))...), Trust{Service: s.cert}
 }
 
 func mapBlock(name string, version synod.SeqNo, entries ...[]byte) []byte {
@@ -310,9 +311,9 @@ func TestInconsistentHeadAndWrongSecretsAreRefused(t *testing.T) {
 	defer tx.Release()
 	f := newMemory()
 	e, err := write(t.Context(), f, State{Tx: tx, ViewStarts: s.views, Secrets: s.chain})
-	must(t, err)
+	testkit.NoError(t, err)
 	_, rec := s.record(e)
-	file = append(f.b, must1(json.Marshal(rec))(t)...)
+	file = append(f.b, testkit.Must(json.Marshal(rec))...)
 	if _, err := loadBytes(file, trust2(s), s.chain); !errors.Is(err, ErrInconsistent) {
 		t.Errorf("not right after a signature: %v", err)
 	}

@@ -14,6 +14,7 @@ import (
 
 	"synod"
 	"synod/internal/crypto/identity"
+	"synod/internal/lab/testkit"
 	"synod/internal/store/kv"
 	"synod/internal/store/ledger"
 	"synod/internal/store/secrets"
@@ -41,14 +42,14 @@ func newService(t testing.TB, view synod.View) *service {
 	serviceKey, nodeKey := newKey(t), newKey(t)
 	now := time.Unix(1_700_000_000, 0)
 	der, err := identity.SelfSigned(serviceKey, identity.SelfSignedRequest{Subject: "CN=CCF Service", NotBefore: now, Days: 1})
-	must(t, err)
+	testkit.NoError(t, err)
 	pem := identity.CertPEM(der)
 	cert, err := identity.ParseCertPEM([]byte(pem))
-	must(t, err)
+	testkit.NoError(t, err)
 	csr, err := identity.NewCSR(nodeKey, "CN=CCF Node", nil)
-	must(t, err)
+	testkit.NoError(t, err)
 	endorsed, err := identity.Endorse(csr, serviceKey, cert, now, 1)
-	must(t, err)
+	testkit.NoError(t, err)
 	s := &service{
 		t: t, store: kv.New(), tree: tree.NewTree(), chain: secrets.NewChain(), cert: []byte(pem), view: view,
 		entries: map[synod.SeqNo][]byte{},
@@ -60,23 +61,12 @@ func newService(t testing.TB, view synod.View) *service {
 	}
 	s.views = slices.Repeat([]synod.SeqNo{1}, int(view))
 	s.chain.Set(1, secrets.SecretFrom([32]byte{1, 2, 3}))
-	s.set(tables.Service, tables.UnitKey(), must1(json.Marshal(tables.ServiceInfo{Cert: pem, Status: tables.ServiceOpen}))(t))
+	s.set(tables.Service, tables.UnitKey(), testkit.Must(json.Marshal(tables.ServiceInfo{Cert: pem, Status: tables.ServiceOpen})))
 	return s
 }
 
 func newKey(t testing.TB) *ecdsa.PrivateKey {
-	return must1(identity.NewKey(identity.Secp256r1))(t)
-}
-
-func must(t testing.TB, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
-}
-
-func must1[T any](v T, err error) func(testing.TB) T {
-	return func(t testing.TB) T { t.Helper(); must(t, err); return v }
+	return testkit.Must(identity.NewKey(identity.Secp256r1))
 }
 
 // set commits a transaction with one write.
@@ -89,16 +79,16 @@ func (s *service) commit(ws *kv.WriteSet, claims [32]byte) receipt.LeafComponent
 	s.t.Helper()
 	id := synod.TxID{View: s.view, SeqNo: s.store.Tip().SeqNo + 1}
 	secret, err := s.chain.At(id.SeqNo)
-	must(s.t, err)
+	testkit.NoError(s.t, err)
 	leaf := receipt.LeafComponents{CommitEvidence: string(secret.CommitEvidence(nil, id)), ClaimsDigest: claims}
 	public := ledger.AppendPublicHeader(nil, id.SeqNo, claims, sha256.Sum256([]byte(leaf.CommitEvidence)))
 	public = kv.AppendDomain(public, ws, true)
 	iv, tag, err := s.chain.Seal(id, false, make([]byte, 0, secrets.TagSize), public)
-	must(s.t, err)
+	testkit.NoError(s.t, err)
 	entry := ledger.Build(0, tag, iv, public, nil)
 	leaf.WriteSetDigest = sha256.Sum256(entry)
 	s.entries[id.SeqNo] = entry
-	must(s.t, s.store.Commit(ws, id))
+	testkit.NoError(s.t, s.store.Commit(ws, id))
 	s.tree.Append(leaf.Digest())
 	return leaf
 }
@@ -108,9 +98,9 @@ func (s *service) sign() [32]byte {
 	s.t.Helper()
 	last := s.store.Tip().SeqNo
 	serialised, err := s.tree.Serialise(last)
-	must(s.t, err)
+	testkit.NoError(s.t, err)
 	s.sig, err = s.signer.Sign(synod.TxID{View: s.view, SeqNo: last + 1}, s.tree.Root(), serialised)
-	must(s.t, err)
+	testkit.NoError(s.t, err)
 	leaf := s.commit(s.sig.WriteSet, [32]byte{}).Digest()
 	s.tree.Flush(last + 1)
 	return leaf
@@ -130,7 +120,7 @@ func (s *service) state() State {
 func (s *service) record(e Entry) (synod.SeqNo, *receipt.Receipt) {
 	s.t.Helper()
 	ws, err := e.Record()
-	must(s.t, err)
+	testkit.NoError(s.t, err)
 	leaf := s.commit(ws, e.Digest)
 	at := s.store.Tip().SeqNo
 	return at, s.receipt(at, leaf)
@@ -141,7 +131,7 @@ func (s *service) receipt(at synod.SeqNo, leaf receipt.LeafComponents) *receipt.
 	s.t.Helper()
 	s.sign()
 	path, err := s.tree.Path(at, s.sig.TxID.SeqNo-1)
-	must(s.t, err)
+	testkit.NoError(s.t, err)
 	return receipt.New(receipt.Signature{Sig: s.sig.Record.Sig, Cert: s.sig.Record.Cert, NodeID: s.sig.Record.Node}, leaf, path)
 }
 
@@ -151,9 +141,9 @@ func (s *service) snapshot() ([]byte, Trust) {
 	st := s.state()
 	f := newMemory()
 	e, err := write(context.Background(), f, st)
-	must(s.t, err)
+	testkit.NoError(s.t, err)
 	at, rec := s.record(e)
-	text := must1(json.Marshal(rec))(s.t)
+	text := testkit.Must(json.Marshal(rec))
 	return append(f.b, text...), Trust{
 		Service: s.cert, Name: ledger.SnapshotName{SeqNo: e.SeqNo, Evidence: at, Committed: true},
 		Evidence: func(seqno synod.SeqNo) ([]byte, error) { return s.entries[seqno], nil },
@@ -199,12 +189,12 @@ func TestRandomStatesLoadAsWritten(t *testing.T) {
 			file, trust := s.snapshot()
 			at := trust.Name.SeqNo
 			then, err := s.store.BeginAt(at)
-			must(t, err)
+			testkit.NoError(t, err)
 			defer then.Release()
 
 			store := kv.New()
 			got, err := Load(bytes.NewReader(file), int64(len(file)), trust, s.chain, store)
-			must(t, err)
+			testkit.NoError(t, err)
 			want := dumpTx(then)
 			if have := dump(store); !mapsEqual(want, have) {
 				t.Errorf("loaded %v, want %v", have, want)
@@ -213,12 +203,12 @@ func TestRandomStatesLoadAsWritten(t *testing.T) {
 				t.Errorf("loaded at %s with views from %v", got.TxID, got.ViewStarts)
 			}
 			root, err := s.tree.RootAt(at)
-			must(t, err)
+			testkit.NoError(t, err)
 			if got.Tree.Root() != root {
 				t.Error("another tree")
 			}
 			// What is loaded goes on like what it was made from.
-			must(t, store.Commit(nil, synod.TxID{View: s.view, SeqNo: at + 1}))
+			testkit.NoError(t, store.Commit(nil, synod.TxID{View: s.view, SeqNo: at + 1}))
 			store.Rollback(synod.TxID{View: s.view, SeqNo: at})
 			store.Compact(at)
 		})

@@ -6,20 +6,21 @@ import (
 
 	"synod"
 	"synod/internal/crypto/cose"
+	"synod/internal/lab/testkit"
 	"synod/internal/store/kv"
 )
 
 // A client with the ledger secret writes a file, and an application records its digest as claims.
 func TestCOSEReceiptOfRunningService(t *testing.T) {
 	s, f := newService(t, 2), newMemory()
-	e := must1(write(t.Context(), f, s.state()))(t)
+	e := testkit.Must(write(t.Context(), f, s.state()))
 	leaf := s.commit(&kv.WriteSet{Maps: []kv.MapWrites{{Name: "public:app", Writes: []kv.Write{{Key: []byte("a"), Value: []byte("b")}}}}}, e.Digest)
 	at := s.store.Tip().SeqNo
 	s.sign()
-	f.b = append(f.b, must1(cose.Receipt(s.sig.COSE, cose.InclusionProof{
+	f.b = append(f.b, testkit.Must(cose.Receipt(s.sig.COSE, cose.InclusionProof{
 		WriteSetDigest: leaf.WriteSetDigest, CommitEvidence: leaf.CommitEvidence, ClaimsDigest: e.Digest,
-		Path: must1(s.tree.Path(at, at))(t),
-	}))(t)...)
+		Path: testkit.Must(s.tree.Path(at, at)),
+	}))...)
 	for name, x := range map[string]struct {
 		running string
 		want    error

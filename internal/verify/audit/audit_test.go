@@ -18,15 +18,9 @@ import (
 	"synod/internal/crypto/cose"
 	"synod/internal/crypto/cose/cosetest"
 	"synod/internal/crypto/identity"
+	"synod/internal/lab/testkit"
 	"synod/internal/store/tables"
 )
-
-func must[T any](v T, err error) T {
-	if err != nil {
-		panic(err)
-	}
-	return v
-}
 
 type party struct {
 	key  *ecdsa.PrivateKey
@@ -34,9 +28,9 @@ type party struct {
 }
 
 func newParty() party {
-	key := must(ecdsa.GenerateKey(elliptic.P256(), rand.Reader))
-	der := must(identity.SelfSigned(key, identity.SelfSignedRequest{Subject: "CN=a", NotBefore: time.Now(), Days: 1}))
-	return party{key, must(x509.ParseCertificate(der))}
+	key := testkit.Must(ecdsa.GenerateKey(elliptic.P256(), rand.Reader))
+	der := testkit.Must(identity.SelfSigned(key, identity.SelfSignedRequest{Subject: "CN=a", NotBefore: time.Now(), Days: 1}))
+	return party{key, testkit.Must(x509.ParseCertificate(der))}
 }
 
 func (p party) pem() string { return identity.CertPEM(p.cert.Raw) }
@@ -45,7 +39,7 @@ func tx(view synod.View, seqno synod.SeqNo) synod.TxID { return synod.TxID{View:
 
 func (p party) endorses(old party, first, last synod.TxID) tables.COSEEndorsement {
 	e := cose.Endorsement{IssuedAt: 1, EpochStart: first, EpochEnd: last, EpochRoot: make([]byte, 32), EndorsedKey: old.cert.RawSubjectPublicKeyInfo}
-	return tables.COSEEndorsement{Endorsement: must(cose.SignEndorsement(p.key, e)), EndorsingKey: p.cert.RawSubjectPublicKeyInfo}
+	return tables.COSEEndorsement{Endorsement: testkit.Must(cose.SignEndorsement(p.key, e)), EndorsingKey: p.cert.RawSubjectPublicKeyInfo}
 }
 
 func TestEndorsementsLeadIntoThePast(t *testing.T) {
@@ -75,11 +69,11 @@ func TestEndorsementsLeadIntoThePast(t *testing.T) {
 }
 
 func event(seqno synod.SeqNo, writes ...write) string {
-	return fmt.Sprintf("id: 2.%d\ndata: %s\n\n", seqno, must(json.Marshal(map[string]any{"writes": writes})))
+	return fmt.Sprintf("id: 2.%d\ndata: %s\n\n", seqno, testkit.Must(json.Marshal(map[string]any{"writes": writes})))
 }
 
 func put(table, key string, value any) write {
-	return write{Map: table, Key: []byte(key), Value: must(json.Marshal(value))}
+	return write{Map: table, Key: []byte(key), Value: testkit.Must(json.Marshal(value))}
 }
 
 func TestHistoryNamesTheProposalThatIntroducedARow(t *testing.T) {
@@ -89,7 +83,7 @@ func TestHistoryNamesTheProposalThatIntroducedARow(t *testing.T) {
 		return put(tables.ProposalsInfo, proposal, tables.ProposalInfo{State: tables.ProposalAccepted, ProposerID: id, FinalVotes: map[synod.MemberID]bool{id: true}})
 	}
 	ballot := func(proposal string) []byte {
-		return must(cosetest.SignGov(voter.key, string(id), cose.GovHeader{MsgType: cose.MsgBallot, ProposalID: proposal}, []byte("{}")))
+		return testkit.Must(cosetest.SignGov(voter.key, string(id), cose.GovHeader{MsgType: cose.MsgBallot, ProposalID: proposal}, []byte("{}")))
 	}
 	name := map[string]any{"member_data": map[string]string{"name": "\x1b[2J\u202e\n" + strings.Repeat("x", 1e4)}}
 	feed := event(1, write{Map: tables.MemberCerts, Key: []byte(id), Value: []byte(voter.pem())}, put(tables.Members, string(id), name)) +
@@ -99,10 +93,10 @@ func TestHistoryNamesTheProposalThatIntroducedARow(t *testing.T) {
 	if _, err := readHistory(strings.NewReader(feed), tx(2, 5)); err == nil {
 		t.Error("a part of a history was accepted")
 	}
-	h := must(readHistory(strings.NewReader(feed+"id: 2.5\n\n"), tx(2, 5)))
+	h := testkit.Must(readHistory(strings.NewReader(feed+"id: 2.5\n\n"), tx(2, 5)))
 	rec := &Record{History: h}
 	rec.Answers.ServiceCertificate = voter.pem()
-	r := must(Check(rec, Options{}))
+	r := testkit.Must(Check(rec, Options{}))
 	if len(r.Code) != 2 || r.Code[0].ProposalID != "first" || r.Code[1].Origin != "without a vote, in 2.4" || len(h.Proposals) != 1 {
 		t.Fatalf("got %+v and %d proposals, want kept by first, and smuggled without a vote", r.Code, len(h.Proposals))
 	}
@@ -111,7 +105,7 @@ func TestHistoryNamesTheProposalThatIntroducedARow(t *testing.T) {
 		t.Errorf("got %+v, want a signed vote with a short, printable name", vote)
 	}
 	h.Proposals["first"].Ballots[id] = ballot("again")
-	if r = must(Check(rec, Options{})); r.Proposals[0].Votes[0].Signed || !strings.Contains(strings.Join(r.Problems, ""), "no ballot for this proposal") {
+	if r = testkit.Must(Check(rec, Options{})); r.Proposals[0].Votes[0].Signed || !strings.Contains(strings.Join(r.Problems, ""), "no ballot for this proposal") {
 		t.Errorf("got %+v and %q, want the ballot of another proposal refused", r.Proposals, r.Problems)
 	}
 }
@@ -132,12 +126,12 @@ func (fakeNode) Certificate() []byte { return nil }
 func TestHiddenRoutesAreNamed(t *testing.T) {
 	now, before := newParty(), newParty()
 	node := fakeNode{
-		"/node/network":           string(must(json.Marshal(map[string]any{"service_certificate": now.pem(), "recovery_count": 2}))),
+		"/node/network":           string(testkit.Must(json.Marshal(map[string]any{"service_certificate": now.pem(), "recovery_count": 2}))),
 		"/node/attestations/self": "{}", "/node/attestations": "{}", "/node/commit": `{"transaction_id":"2.5"}`,
-		"/node/service/previous_identity": string(must(json.Marshal(map[string]any{"previous_service_identity": before.pem()}))),
+		"/node/service/previous_identity": string(testkit.Must(json.Marshal(map[string]any{"previous_service_identity": before.pem()}))),
 	}
-	saved := append([]byte("\xef\xbb\xbf"), must(json.Marshal(must(Collect(t.Context(), node, "https://a"))))...)
-	r := must(Check(must(ParseRecord(saved)), Options{}))
+	saved := append([]byte("\xef\xbb\xbf"), testkit.Must(json.Marshal(testkit.Must(Collect(t.Context(), node, "https://a"))))...)
+	r := testkit.Must(Check(testkit.Must(ParseRecord(saved)), Options{}))
 	notes := strings.Join(r.Notes, " ")
 	for _, want := range []string{"does not serve its change feed", "does not serve /gov", "reports 2 recoveries, but shows only 1", "this is a record"} {
 		if !strings.Contains(notes, want) || strings.Contains(notes, "\x1b") {

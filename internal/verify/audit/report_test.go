@@ -6,19 +6,20 @@ import (
 	"testing"
 
 	"synod/internal/crypto/trusted"
+	"synod/internal/lab/testkit"
 	"synod/internal/store/founding"
 	"synod/internal/verify/evidence"
 )
 
 func savedRecord() (*Record, trusted.Identity) {
-	rec := must(ParseRecord(must(os.ReadFile("../../cli/testdata/release-0.3.0/audit.json"))))
-	return rec, must(trusted.Parse([]byte(rec.Answers.ServiceCertificate)))
+	rec := testkit.Must(ParseRecord(testkit.Must(os.ReadFile("../../cli/testdata/release-0.3.0/audit.json"))))
+	return rec, testkit.Must(trusted.Parse([]byte(rec.Answers.ServiceCertificate)))
 }
 
 func TestServiceMustMatchAllThatNamesIt(t *testing.T) {
 	rec, ours := savedRecord()
 	theirs := trusted.FromCertificate(newParty().cert)
-	body := must(os.ReadFile("../../cli/testdata/release-0.3.0/receipt.json"))
+	body := testkit.Must(os.ReadFile("../../cli/testdata/release-0.3.0/receipt.json"))
 	for name, test := range map[string]struct {
 		listed            trusted.List
 		inPolicy          string
@@ -34,7 +35,7 @@ func TestServiceMustMatchAllThatNamesIt(t *testing.T) {
 		if test.inPolicy != "" {
 			o.Evidence.Policy = &evidence.Policy{Service: []evidence.Value{{Value: test.inPolicy}}}
 		}
-		r := must(Check(rec, o))
+		r := testkit.Must(Check(rec, o))
 		if r.Accepted != test.accepted || r.Receipt.Verified != test.accepted {
 			t.Errorf("%s: got %q and %+v, want accepted: %v", name, r.Problems, r.Receipt, test.accepted)
 		}
@@ -49,7 +50,7 @@ func TestRecordDoesNotProveItsUnsignedParts(t *testing.T) {
 	rec.Answers.Constitution = new("what the auditor hopes for")
 	policy := &evidence.Policy{Constitution: []evidence.Value{{Value: founding.ConstitutionDigest(*rec.Answers.Constitution)}}}
 	o := Options{Services: trusted.List{ours}, Evidence: evidence.Options{Policy: policy, AllowVirtual: true}}
-	r := must(Check(rec, o))
+	r := testkit.Must(Check(rec, o))
 	marked := slices.ContainsFunc(r.Evidence.Steps, func(s evidence.Step) bool {
 		return s.Name == "constitution" && s.Result == evidence.Unproven && s.Text != ""
 	})
@@ -57,7 +58,7 @@ func TestRecordDoesNotProveItsUnsignedParts(t *testing.T) {
 		t.Errorf("got %q and %+v, want the constitution marked as unsigned", r.Problems, r.Evidence.Steps)
 	}
 	rec.History.Services[0].Certificate = newParty().pem()
-	if must(Check(rec, o)).Accepted {
+	if testkit.Must(Check(rec, o)).Accepted {
 		t.Error("another service's history is accepted")
 	}
 }

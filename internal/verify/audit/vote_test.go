@@ -12,6 +12,7 @@ import (
 	"synod/internal/crypto/cose"
 	"synod/internal/crypto/cose/cosetest"
 	"synod/internal/crypto/identity"
+	"synod/internal/lab/testkit"
 )
 
 func TestSideComesFromTheSignedBallot(t *testing.T) {
@@ -25,7 +26,7 @@ func TestSideComesFromTheSignedBallot(t *testing.T) {
 		problems int
 	}{
 		"for":                  {client.BallotFor, true, For, 0},
-		"against":              {must(reason.WithComment(client.BallotAgainst, client.BallotFor)), false, Against, 0},
+		"against":              {testkit.Must(reason.WithComment(client.BallotAgainst, client.BallotFor)), false, Against, 0},
 		"turned into for":      {client.BallotAgainst, true, Against, 1},
 		"turned into against":  {client.BallotFor, false, For, 1},
 		"for one text":         {ofPortal, true, For, 0},
@@ -36,8 +37,8 @@ func TestSideComesFromTheSignedBallot(t *testing.T) {
 	} {
 		p := proposal{Votes: map[synod.MemberID]bool{id: test.reported}, Ballots: map[synod.MemberID][]byte{}}
 		if test.script != "" {
-			payload := must(json.Marshal(map[string]string{"ballot": test.script}))
-			p.Ballots[id] = must(cosetest.SignGov(voter.key, string(id), cose.GovHeader{MsgType: cose.MsgBallot, ProposalID: "p"}, payload))
+			payload := testkit.Must(json.Marshal(map[string]string{"ballot": test.script}))
+			p.Ballots[id] = testkit.Must(cosetest.SignGov(voter.key, string(id), cose.GovHeader{MsgType: cose.MsgBallot, ProposalID: "p"}, payload))
 		}
 		h := &History{Members: map[synod.MemberID]member{id: {Certificate: voter.pem()}}, Proposals: map[string]proposal{"p": p}}
 		for _, r := range []*Report{{FromService: true}, {}} {
@@ -53,7 +54,7 @@ func TestSideComesFromTheSignedBallot(t *testing.T) {
 }
 
 func TestPortalWritesTheBallotThatAnAuditReads(t *testing.T) {
-	source := string(must(os.ReadFile("../../../portal/src/intents.ts")))
+	source := string(testkit.Must(os.ReadFile("../../../portal/src/intents.ts")))
 	if !strings.Contains(source, "`"+digestBallotStart+"${digest}"+digestBallotEnd+"`") {
 		t.Error("acceptBallot has changed: teach sideOf the new script, and keep the old one")
 	}

@@ -13,16 +13,10 @@ import (
 	"synod/internal/crypto/attest"
 	"synod/internal/crypto/attest/simulated"
 	"synod/internal/crypto/attest/tdx"
+	"synod/internal/lab/testkit"
 	"synod/internal/store/founding"
 	"synod/internal/store/tables"
 )
-
-func made[T any](v T, err error) T {
-	if err != nil {
-		panic(err)
-	}
-	return v
-}
 
 // tdxNode is a simulated node, with a policy that has its code and no minimum evaluation.
 type tdxNode struct {
@@ -31,25 +25,25 @@ type tdxNode struct {
 }
 
 func newTDXNode() tdxNode {
-	root := made(simulated.NewRoot())
+	root := testkit.Must(simulated.NewRoot())
 	code := Code{HostData: []Value{{Value: zeroHostData}}, Measurements: []Value{{Value: hex.EncodeToString(new(attest.TDX).Measurement())}}}
-	return tdxNode{made(root.NewTDXCPU()), Options{Roots: root, Policy: &Policy{TDX: &TDX{Code: code}}}}
+	return tdxNode{testkit.Must(root.NewTDXCPU()), Options{Roots: root, Policy: &Policy{TDX: &TDX{Code: code}}}}
 }
 
 func (n tdxNode) collateral(days int) *tdx.Collateral {
-	return made(n.cpu.Collateral(simulated.Collateral{Issued: time.Now().AddDate(0, 0, -days)}))
+	return testkit.Must(n.cpu.Collateral(simulated.Collateral{Issued: time.Now().AddDate(0, 0, -days)}))
 }
 
 // evidence returns a quote with collateral that is some days old.
 func (n tdxNode) evidence(data attest.ReportData, days int) tables.QuoteInfo {
-	quote := made(n.cpu.Quote(simulated.TD{}, [64]byte(append(data[:], make([]byte, 32)...))))
+	quote := testkit.Must(n.cpu.Quote(simulated.TD{}, [64]byte(append(data[:], make([]byte, 32)...))))
 	return tables.QuoteInfo{Format: string(attest.FormatTDX), Quote: quote, Endorsements: n.collateral(days).Encode()}
 }
 
 func TestFoundingStatementNeedsCurrentCollateral(t *testing.T) {
 	n := newTDXNode()
 	previous := &founding.Previous{ServiceKey: "old", Last: synod.TxID{View: 2, SeqNo: 10}}
-	text := made(json.Marshal(founding.Statement{Version: founding.Version, Kind: founding.Recovery, ServiceKey: "new", TwinsOnly: true, Previous: previous}))
+	text := testkit.Must(json.Marshal(founding.Statement{Version: founding.Version, Kind: founding.Recovery, ServiceKey: "new", TwinsOnly: true, Previous: previous}))
 	check := func(days int) error {
 		row := &tables.Founding{Statement: text, Evidence: n.evidence(founding.ReportData(text), days)}
 		_, err := Founding(row, founding.Expected{Service: "new", Previous: []string{"old"}}, n.Options)
@@ -77,7 +71,7 @@ func TestServiceOnTDXNeedsAMinimumEvaluation(t *testing.T) {
 	n := newTDXNode()
 	id := attest.ReportData{1}
 	e := n.evidence(id, 31)
-	nodes := made(json.Marshal(map[string]any{"quotes": []any{
+	nodes := testkit.Must(json.Marshal(map[string]any{"quotes": []any{
 		map[string]any{"node_id": hex.EncodeToString(id[:]), "format": e.Format, "raw": e.Quote, "endorsements": e.Endorsements},
 	}}))
 	join := n.Policy.attest()
@@ -90,7 +84,7 @@ func TestServiceOnTDXNeedsAMinimumEvaluation(t *testing.T) {
 	for minimum, want := range []Step{{Result: Failed, Hint: setEvaluation}, {Result: OK}} {
 		n.Policy.TDX.MinimumTCBEvaluation = uint32(minimum) //nolint:gosec // 0 or 1
 		r := &Result{Hardware: true}
-		r.joinPolicy(made(json.Marshal(join)), &n.Options)
+		r.joinPolicy(testkit.Must(json.Marshal(join)), &n.Options)
 		r.nodes(nodes, &n.Options)
 		for _, s := range r.Steps {
 			if s.Result != want.Result || s.Hint != want.Hint {

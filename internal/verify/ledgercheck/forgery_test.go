@@ -14,6 +14,7 @@ import (
 	"testing"
 
 	"synod"
+	"synod/internal/lab/testkit"
 	"synod/internal/store/check"
 	"synod/internal/store/kv"
 	"synod/internal/store/ledger"
@@ -23,7 +24,7 @@ import (
 // entriesOf returns all entries of an honest ledger.
 func entriesOf(t *testing.T, dir string) (all []*ledger.Entry) {
 	t.Helper()
-	must(t, ledger.Walk(dir, ledger.WalkOptions{Uncommitted: true}, func(_ ledger.Place, e *ledger.Entry) error {
+	testkit.NoError(t, ledger.Walk(dir, ledger.WalkOptions{Uncommitted: true}, func(_ ledger.Place, e *ledger.Entry) error {
 		all = append(all, e)
 		return nil
 	}))
@@ -35,7 +36,7 @@ func forge(t *testing.T, id synod.TxID, maps ...kv.MapWrites) *ledger.Entry {
 	t.Helper()
 	public := kv.AppendDomain(ledger.AppendPublicHeader(nil, id.SeqNo, [32]byte{}, [32]byte{}), &kv.WriteSet{Maps: maps}, true)
 	e, err := ledger.ParseEntry(ledger.Build(0, [16]byte{}, ledger.IV(id), public, nil))
-	must(t, err)
+	testkit.NoError(t, err)
 	return e
 }
 
@@ -57,7 +58,7 @@ func written(t *testing.T, committed bool, entries []*ledger.Entry) string {
 	if committed {
 		name.End = entries[len(entries)-1].TxID.SeqNo
 	}
-	must(t, os.WriteFile(filepath.Join(dir, name.String()), append(file, table...), 0o600))
+	testkit.NoError(t, os.WriteFile(filepath.Join(dir, name.String()), append(file, table...), 0o600))
 	return dir
 }
 
@@ -66,7 +67,7 @@ func TestUnsignedEndChangesNothingThatIsSigned(t *testing.T) {
 	honest := inspected(t, written(t, true, all[:11]))
 	keys := keysOf(t, honest.Services...)
 	record, err := json.Marshal(tables.ServiceInfo{Cert: honest.Services[0].Certificate, Status: tables.ServiceRecovering})
-	must(t, err)
+	testkit.NoError(t, err)
 	// withoutCOSE ends at the next signature, which has lost the service's part and claims a view.
 	withoutCOSE := func(view synod.View) []*ledger.Entry {
 		at := 11 + slices.IndexFunc(all[11:], (*ledger.Entry).IsSignature)
@@ -93,7 +94,7 @@ func TestUnsignedEndChangesNothingThatIsSigned(t *testing.T) {
 					return nil
 				}
 				r, err := Verify(t.Context(), keys, Options{Sparse: withRest, Visit: count, VisitUnsigned: withRest}, open)
-				must(t, err)
+				testkit.NoError(t, err)
 				if !reflect.DeepEqual(r.Signed, honest.Signed) || r.Unsigned != uint64(len(rest)) || visited[true] != 11 || visited[false] != want {
 					t.Errorf("got %+v and the visits %v, want %+v", r, visited, honest.Signed)
 				}
@@ -152,8 +153,8 @@ func changeRecord(t *testing.T, dir string) {
 	t.Helper()
 	file := filepath.Join(dir, "ledger_31-59.committed")
 	content, err := os.ReadFile(file)
-	must(t, err)
-	must(t, os.WriteFile(file, bytes.ReplaceAll(content, []byte("public record"), []byte("forged record")), 0o600))
+	testkit.NoError(t, err)
+	testkit.NoError(t, os.WriteFile(file, bytes.ReplaceAll(content, []byte("public record"), []byte("forged record")), 0o600))
 }
 
 func TestFileThatChangesAfterTheVerificationIsNotVisited(t *testing.T) {
@@ -190,22 +191,22 @@ func TestNoFileHidesBehindAnother(t *testing.T) {
 		_, err := Inspect(t.Context(), Options{Sparse: true}, dirs...)
 		return err
 	}
-	must(t, os.Rename(filepath.Join(other, "ledger_60-61.committed"), filepath.Join(other, "ledger_60")))
-	must(t, inspect(other, dir))
-	must(t, os.Rename(filepath.Join(other, "ledger_60"), filepath.Join(other, "ledger_60-70.committed")))
+	testkit.NoError(t, os.Rename(filepath.Join(other, "ledger_60-61.committed"), filepath.Join(other, "ledger_60")))
+	testkit.NoError(t, inspect(other, dir))
+	testkit.NoError(t, os.Rename(filepath.Join(other, "ledger_60"), filepath.Join(other, "ledger_60-70.committed")))
 	wantError(t, inspect(dir, other), "entries 60 to 61 overlap")
 	changeRecord(t, other)
 	wantError(t, inspect(dir, other), "differs from")
-	must(t, os.Remove(filepath.Join(dir, "ledger_156")))
-	must(t, os.Symlink(filepath.Join(other, "ledger_156"), filepath.Join(dir, "ledger_156")))
+	testkit.NoError(t, os.Remove(filepath.Join(dir, "ledger_156")))
+	testkit.NoError(t, os.Symlink(filepath.Join(other, "ledger_156"), filepath.Join(dir, "ledger_156")))
 	wantError(t, inspect(dir), "not a regular file")
 }
 
 func TestEachFileOfEachReleaseVerifiesAlone(t *testing.T) {
 	ofCCF, err := filepath.Glob("../../node/testdata/ccf-releases/*/ledger")
-	must(t, err)
+	testkit.NoError(t, err)
 	ofSynod, err := filepath.Glob("../../node/testdata/release-*/ledger")
-	must(t, err)
+	testkit.NoError(t, err)
 	if len(ofCCF) == 0 || len(ofSynod) == 0 {
 		t.Fatal("the ledgers have moved")
 	}
@@ -244,10 +245,10 @@ func TestPartFindsItsNodeInEarlierFiles(t *testing.T) {
 	at := 11 + slices.IndexFunc(all[11:], (*ledger.Entry).IsSignature)
 	maps := check.Decode(all[at]).Maps
 	var record tables.SignatureRecord
-	must(t, json.Unmarshal(maps[1].Writes[0].Value, &record))
+	testkit.NoError(t, json.Unmarshal(maps[1].Writes[0].Value, &record))
 	record.Cert = ""
 	value, err := json.Marshal(record)
-	must(t, err)
+	testkit.NoError(t, err)
 	maps[1] = row(tables.Signatures, value)
 	all[at] = forge(t, all[at].TxID, maps...)
 	r, err := Inspect(t.Context(), Options{Part: &Part{12, 12}}, written(t, true, all[:11]), written(t, true, all[11:at+1]))

@@ -6,21 +6,15 @@ import (
 
 	"synod"
 	"synod/internal/crypto/trusted"
+	"synod/internal/lab/testkit"
 	"synod/internal/store/check"
 )
-
-func must(t *testing.T, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
-}
 
 func keysOf(t *testing.T, services ...check.Service) (keys trusted.List) {
 	t.Helper()
 	for _, s := range services {
 		cert, err := s.ParseCertificate()
-		must(t, err)
+		testkit.NoError(t, err)
 		keys = append(keys, trusted.FromCertificate(cert))
 	}
 	return keys
@@ -29,7 +23,7 @@ func keysOf(t *testing.T, services ...check.Service) (keys trusted.List) {
 func inspected(t *testing.T, dir string) *Report {
 	t.Helper()
 	r, err := Inspect(t.Context(), Options{}, dir)
-	must(t, err)
+	testkit.NoError(t, err)
 	return r
 }
 

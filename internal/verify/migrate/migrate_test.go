@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 
+	"synod/internal/lab/testkit"
 	"synod/internal/node/config"
 	"synod/internal/verify/ledgercheck"
 )
@@ -18,17 +19,10 @@ const releases = "../../node/testdata/ccf-releases/"
 // directory has the content of files by their paths.
 type directory map[string]string
 
-func must(t *testing.T, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
-}
-
 func read(t *testing.T, dir string) directory {
 	t.Helper()
 	f := directory{}
-	must(t, fs.WalkDir(os.DirFS(dir), ".", func(path string, e fs.DirEntry, err error) error {
+	testkit.NoError(t, fs.WalkDir(os.DirFS(dir), ".", func(path string, e fs.DirEntry, err error) error {
 		if err != nil || e.IsDir() {
 			return err
 		}
@@ -50,13 +44,13 @@ func (f directory) migrate(t *testing.T, o Options) (*Plan, string) {
 	t.Helper()
 	dir, out := t.TempDir(), filepath.Join(t.TempDir(), "moved")
 	for path, content := range f {
-		must(t, os.MkdirAll(filepath.Dir(filepath.Join(dir, path)), 0o700))
-		must(t, os.WriteFile(filepath.Join(dir, path), []byte(content), 0o600))
+		testkit.NoError(t, os.MkdirAll(filepath.Dir(filepath.Join(dir, path)), 0o700))
+		testkit.NoError(t, os.WriteFile(filepath.Join(dir, path), []byte(content), 0o600))
 	}
 	p, err := Inspect(t.Context(), dir, o)
-	must(t, err)
+	testkit.NoError(t, err)
 	if !p.Blocked() {
-		must(t, p.Write(t.Context(), out))
+		testkit.NoError(t, p.Write(t.Context(), out))
 	}
 	if !maps.Equal(read(t, dir), f) {
 		t.Error("the original files have changed")
@@ -141,7 +135,7 @@ func TestMigratedConfigurationLoads(t *testing.T) {
 		_, out := f.migrate(t, Options{Virtual: virtual})
 		written := read(t, out)
 		c, err := config.Parse([]byte(written[nodeFile]))
-		must(t, err)
+		testkit.NoError(t, err)
 		if c.Command.Type != config.CommandRecover || c.Ledger.ChunkSize != 2<<20 || c.Attestation.RequireHardware == virtual || len(c.Findings) > 0 ||
 			strings.Contains(written[nodeFile], "/ccf") || written[previousFile] != f["service_cert.pem"] || written[c.ServiceDataFile] != `{"name":"notes"}` {
 			t.Errorf("virtual %v: %s", virtual, written[nodeFile])

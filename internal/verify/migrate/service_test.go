@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"synod/internal/crypto/identity"
+	"synod/internal/lab/testkit"
 	"synod/internal/store/kv"
 	"synod/internal/store/tables"
 )
@@ -15,7 +16,7 @@ func TestExpiredUsersAreCounted(t *testing.T) {
 	defer state.Release()
 	for name, made := range map[string]time.Time{"old": now.AddDate(-30, 0, 0), "new": now} {
 		user, err := identity.NewUser(name, identity.Secp384r1, made)
-		must(t, err)
+		testkit.NoError(t, err)
 		state.Put(tables.UserCerts, []byte(name), []byte(user.CertPEM))
 	}
 	state.Put(tables.UserCerts, []byte("odd"), []byte("no certificate"))

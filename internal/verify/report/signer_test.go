@@ -17,17 +17,11 @@ import (
 	"synod/internal/crypto/identity"
 	"synod/internal/crypto/merkle"
 	"synod/internal/crypto/trusted"
+	"synod/internal/lab/testkit"
 	"synod/internal/ledgerapp/wire"
 	"synod/internal/verify/report"
 	"synod/receipt"
 )
-
-func made[T any](v T, err error) T {
-	if err != nil {
-		panic(err)
-	}
-	return v
-}
 
 // testService signs whatever a test asks for. It is its own node.
 type testService struct {
@@ -36,26 +30,26 @@ type testService struct {
 }
 
 func newTestService() testService {
-	key := made(identity.NewKey(identity.Secp384r1))
-	der := made(identity.SelfSigned(key, identity.SelfSignedRequest{Subject: "CN=service", NotBefore: time.Now(), Days: 1}))
-	return testService{trusted.FromCertificate(made(x509.ParseCertificate(der))), key}
+	key := testkit.Must(identity.NewKey(identity.Secp384r1))
+	der := testkit.Must(identity.SelfSigned(key, identity.SelfSignedRequest{Subject: "CN=service", NotBefore: time.Now(), Days: 1}))
+	return testService{trusted.FromCertificate(testkit.Must(x509.ParseCertificate(der))), key}
 }
 
 func (s testService) endorse(old testService, first, last string) []byte {
-	return made(cose.SignEndorsement(s.key, cose.Endorsement{
-		EpochStart: made(synod.ParseTxID(first)), EpochEnd: made(synod.ParseTxID(last)), EndorsedKey: old.Certificate().RawSubjectPublicKeyInfo,
+	return testkit.Must(cose.SignEndorsement(s.key, cose.Endorsement{
+		EpochStart: testkit.Must(synod.ParseTxID(first)), EpochEnd: testkit.Must(synod.ParseTxID(last)), EndorsedKey: old.Certificate().RawSubjectPublicKeyInfo,
 	}))
 }
 
 func (s testService) root(tx string, root [32]byte) *receipt.SignedRoot {
-	id := made(synod.ParseTxID(tx))
-	return &receipt.SignedRoot{TxID: id, Root: root, Signature: made(cose.SignLedger(s.key, cose.LedgerSignature{TxID: id, KID: s.Fingerprint()}, root))}
+	id := testkit.Must(synod.ParseTxID(tx))
+	return &receipt.SignedRoot{TxID: id, Root: root, Signature: testkit.Must(cose.SignLedger(s.key, cose.LedgerSignature{TxID: id, KID: s.Fingerprint()}, root))}
 }
 
 func (s testService) receipt(tx string, claims [32]byte) *receipt.Receipt {
 	r := receipt.New(receipt.Signature{NodeID: identity.NodeIDOf(&s.key.PublicKey), Cert: string(s.PEM())},
 		receipt.LeafComponents{CommitEvidence: "ce:" + tx + ":00", ClaimsDigest: claims}, []receipt.Step{{}})
-	r.Signature = made(identity.SignDigest(s.key, r.Root()))
+	r.Signature = testkit.Must(identity.SignDigest(s.key, r.Root()))
 	return r
 }
 
@@ -79,7 +73,7 @@ func (s testService) verdicts(t *testing.T, tx string, services trusted.List, en
 	claim := wire.NewClaim("c", "contents", make([]byte, wire.SecretKeySize))
 	r := s.receipt(tx, claim.Digest())
 	r.ServiceEndorsements = endorsements
-	body := made(json.Marshal(r))
+	body := testkit.Must(json.Marshal(r))
 	proof := wire.Proof{ApplicationClaims: []wire.Claim{claim}, Receipt: wire.FromCCF(body), TransactionID: tx}
 	inclusion := cose.InclusionProof{CommitEvidence: r.LeafComponents.CommitEvidence, ClaimsDigest: claim.Digest(), Path: merkle.Path(r.Proof)}
 	root := s.root(tx, r.Root())
@@ -87,8 +81,8 @@ func (s testService) verdicts(t *testing.T, tx string, services trusted.List, en
 	return map[string]string{
 		"record":          describe(signer, err),
 		"JSON":            ofReceipt(body),
-		"entry's receipt": ofReceipt(made(json.Marshal(proof))),
-		"COSE":            ofReceipt(made(cose.Receipt(root.Signature, inclusion))),
+		"entry's receipt": ofReceipt(testkit.Must(json.Marshal(proof))),
+		"COSE":            ofReceipt(testkit.Must(cose.Receipt(root.Signature, inclusion))),
 		"root":            describe(report.VerifyRoot(root, services)),
 		"fork":            describe(report.VerifyFork(&receipt.Fork{Older: root, Newer: s.root(tx, [32]byte{1})}, services)),
 	}
@@ -97,9 +91,9 @@ func (s testService) verdicts(t *testing.T, tx string, services trusted.List, en
 func TestEarlierKeyCountsOnlyForItsTransactions(t *testing.T) {
 	a, b, c, other := newTestService(), newTestService(), newTestService(), newTestService()
 	certificates := []*x509.Certificate{a.Certificate(), b.Certificate(), other.Certificate()}
-	history := made(c.WithEarlier([][]byte{c.endorse(b, "4.11", "5.20"), b.endorse(a, "2.1", "2.10")}, certificates)).HistoryPEM()
+	history := testkit.Must(c.WithEarlier([][]byte{c.endorse(b, "4.11", "5.20"), b.endorse(a, "2.1", "2.10")}, certificates)).HistoryPEM()
 	byB := func(old testService) []string {
-		return []string{made(identity.EndorseService(old.Certificate(), 1, 99, b.key, b.Certificate()))}
+		return []string{testkit.Must(identity.EndorseService(old.Certificate(), 1, 99, b.key, b.Certificate()))}
 	}
 	const refused = "no trusted key"
 	present := "trusted key " + c.Fingerprint()
@@ -123,7 +117,7 @@ func TestEarlierKeyCountsOnlyForItsTransactions(t *testing.T) {
 		"a renewal is appended":    {slices.Concat(history, c.PEM()), b, "4.11", earlier + b.Fingerprint(), nil},
 		"knowingly listed":         {slices.Concat(other.PEM(), history), other, "2.5", "trusted key " + other.Fingerprint(), nil},
 	} {
-		for verifier, got := range test.by.verdicts(t, test.tx, made(trusted.ParseList(test.file)), test.endorsements) {
+		for verifier, got := range test.by.verdicts(t, test.tx, testkit.Must(trusted.ParseList(test.file)), test.endorsements) {
 			if got != test.want {
 				t.Errorf("%s, %s: got %q, want %q", name, verifier, got, test.want)
 			}
@@ -137,7 +131,7 @@ func TestEarlierKeyCountsOnlyForItsTransactions(t *testing.T) {
 	if _, err := trusted.ParseList(bytes.Replace(history, c.PEM(), other.PEM(), 1)); !errors.Is(err, cose.ErrNotEndorsed) {
 		t.Errorf("another service's endorsements: got %v, want a refusal", err)
 	}
-	if made(trusted.Parse(history)).Earlier()[0].Covers(synod.TxID{}) == nil {
+	if testkit.Must(trusted.Parse(history)).Earlier()[0].Covers(synod.TxID{}) == nil {
 		t.Error("an earlier key covers a receipt without a transaction")
 	}
 }
@@ -161,8 +155,8 @@ func TestReceiptCutToItsLeafProvesNoContent(t *testing.T) {
 		"no claims":           {Claims: &[32]byte{}},
 		"hashes as the entry": {Entry: slices.Concat(parts.WriteSetDigest[:], evidence[:], parts.ClaimsDigest[:])},
 	} {
-		v, err := report.VerifyReceipt(made(json.Marshal(r)), trusted.List{s.Identity}, o)
-		text := string(made(json.Marshal(v)))
+		v, err := report.VerifyReceipt(testkit.Must(json.Marshal(r)), trusted.List{s.Identity}, o)
+		text := string(testkit.Must(json.Marshal(v)))
 		if err == nil || v.Verified || v.Trusted != nil || strings.Contains(text, "over 1 siblings") {
 			t.Errorf("%s: got %s, want a refusal without the receipt's root", name, text)
 		}

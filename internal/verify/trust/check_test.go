@@ -11,20 +11,21 @@ import (
 
 	"synod/internal/crypto/attest"
 	"synod/internal/crypto/attest/simulated"
+	"synod/internal/lab/testkit"
 	"synod/internal/store/founding"
 	"synod/internal/verify/trust"
 )
 
 var (
-	root = sync.OnceValue(func() *simulated.Root { return must(simulated.NewRoot()) })
-	chip = sync.OnceValue(func() *simulated.Chip { return must(root().NewChip(simulated.Model{ID: [64]byte{1}})) })
+	root = sync.OnceValue(func() *simulated.Root { return testkit.Must(simulated.NewRoot()) })
+	chip = sync.OnceValue(func() *simulated.Chip { return testkit.Must(root().NewChip(simulated.Model{ID: [64]byte{1}})) })
 )
 
 func simulatedSNP(code string) machine {
 	return func(data attest.ReportData) attest.Quote {
 		var padded [64]byte
 		copy(padded[:], data[:])
-		report := must(chip().Report(simulated.Guest{HostData: [32]byte(must(hex.DecodeString(code)))}, padded))
+		report := testkit.Must(chip().Report(simulated.Guest{HostData: [32]byte(testkit.Must(hex.DecodeString(code)))}, padded))
 		return attest.Quote{Format: attest.FormatSNP, Evidence: report, Endorsements: chip().Endorsements()}
 	}
 }

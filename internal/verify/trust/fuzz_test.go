@@ -7,13 +7,14 @@ import (
 	"slices"
 	"testing"
 
+	"synod/internal/lab/testkit"
 	"synod/internal/verify/trust"
 )
 
 // FuzzCheck replaces one response of a vector. No response may crash a client, or leave it without a next step.
 func FuzzCheck(f *testing.F) {
 	var stored vectors
-	if err := json.Unmarshal(must(os.ReadFile(vectorsFile)), &stored); err != nil {
+	if err := json.Unmarshal(testkit.Must(os.ReadFile(vectorsFile)), &stored); err != nil {
 		f.Fatal(err)
 	}
 	stored.Cases = slices.DeleteFunc(stored.Cases, func(c vector) bool {

@@ -18,6 +18,7 @@ import (
 	"synod"
 	"synod/internal/crypto/attest"
 	"synod/internal/crypto/identity"
+	"synod/internal/lab/testkit"
 	"synod/internal/store/founding"
 	"synod/internal/store/tables"
 	"synod/internal/verify/evidence"
@@ -39,18 +40,11 @@ var (
 	lastTx    = synod.TxID{View: 2, SeqNo: 10}
 )
 
-func must[T any](v T, err error) T {
-	if err != nil {
-		panic(err)
-	}
-	return v
-}
-
 // machine makes evidence for report data.
 type machine func(attest.ReportData) attest.Quote
 
 func virtual(code string) machine {
-	return func(data attest.ReportData) attest.Quote { return must(attest.VirtualQuote(code, data)) }
+	return func(data attest.ReportData) attest.Quote { return testkit.Must(attest.VirtualQuote(code, data)) }
 }
 
 // service is a model of what one node shows. The tests of package node ask real ones.
@@ -66,7 +60,7 @@ type service struct {
 	instead    map[string]trust.Response
 }
 
-func newKey() *ecdsa.PrivateKey { return must(ecdsa.GenerateKey(elliptic.P384(), rand.Reader)) }
+func newKey() *ecdsa.PrivateKey { return testkit.Must(ecdsa.GenerateKey(elliptic.P384(), rand.Reader)) }
 
 // certify returns a certificate that is valid for some days.
 func (s *service) certify(key, issuer *ecdsa.PrivateKey, ca bool, days int) string {
@@ -74,7 +68,7 @@ func (s *service) certify(key, issuer *ecdsa.PrivateKey, ca bool, days int) stri
 		SerialNumber: big.NewInt(1), Subject: pkix.Name{CommonName: "Test"}, IsCA: ca, BasicConstraintsValid: true,
 		NotBefore: s.now.AddDate(0, 0, -10), NotAfter: s.now.AddDate(0, 0, days),
 	}
-	return identity.CertPEM(must(x509.CreateCertificate(rand.Reader, c, &x509.Certificate{Subject: c.Subject}, key.Public(), issuer)))
+	return identity.CertPEM(testkit.Must(x509.CreateCertificate(rand.Reader, c, &x509.Certificate{Subject: c.Subject}, key.Public(), issuer)))
 }
 
 func (s *service) fingerprint() string { return identity.ServiceKID(s.key.Public()) }
@@ -103,7 +97,7 @@ func (s *service) found(kind founding.Kind, previous *founding.Previous, changes
 	for _, change := range changes {
 		change(st)
 	}
-	text := must(json.Marshal(st))
+	text := testkit.Must(json.Marshal(st))
 	q := s.on(founding.ReportData(text))
 	s.statements = append(s.statements, &tables.Founding{Statement: text, Evidence: tables.QuoteInfo{Format: string(q.Format), Quote: q.Evidence, Endorsements: q.Endorsements}})
 }
@@ -135,14 +129,14 @@ func respond(body any) trust.Response {
 	case string:
 		return trust.Response{Status: 200, Body: []byte(b)}
 	}
-	return trust.Response{Status: 200, Body: must(json.Marshal(body))}
+	return trust.Response{Status: 200, Body: testkit.Must(json.Marshal(body))}
 }
 
 func (s *service) get(path string) trust.Response {
 	if r, ok := s.instead[path]; ok {
 		return r
 	}
-	data := must(attest.ReportDataOf(s.node.Public()))
+	data := testkit.Must(attest.ReportDataOf(s.node.Public()))
 	id, q, last := hex.EncodeToString(data[:]), s.on(data), len(s.statements)-1
 	own := object{"node_id": id, "format": q.Format, "raw": q.Evidence, "endorsements": q.Endorsements}
 	answer := founding.Answer{Current: s.statements[last], Earlier: s.statements[:last]}
@@ -150,9 +144,9 @@ func (s *service) get(path string) trust.Response {
 		answer.Anchor = &founding.Anchor{Version: founding.AnchorVersion, ServiceKey: s.fingerprint(), Committed: lastTx}
 	}
 	if path == pathHolders && s.record != nil {
-		text := must(json.Marshal(s.record))
-		digest := founding.ForCaller.Digest(must(hex.DecodeString(nonce)), s.fingerprint(), text)
-		return respond(founding.SignedRecord{Record: text, Signature: must(identity.SignDigest(s.node, digest))})
+		text := testkit.Must(json.Marshal(s.record))
+		digest := founding.ForCaller.Digest(testkit.Must(hex.DecodeString(nonce)), s.fingerprint(), text)
+		return respond(founding.SignedRecord{Record: text, Signature: testkit.Must(identity.SignDigest(s.node, digest))})
 	}
 	gov := evidence.GovernancePath
 	body, ok := object{
@@ -176,7 +170,7 @@ func pin(s *service) caller { return func(in *trust.Input) { in.Pinned = s.cert 
 func policy(members object) caller {
 	all := object{"format": "synod attestation policy 1"}
 	maps.Copy(all, members)
-	return func(in *trust.Input) { in.Policy = must(json.Marshal(all)) }
+	return func(in *trust.Input) { in.Policy = testkit.Must(json.Marshal(all)) }
 }
 
 func knows(s *service, hardware bool, previous ...*service) caller {

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"synod/internal/crypto/attest"
+	"synod/internal/lab/testkit"
 	"synod/internal/store/founding"
 	"synod/internal/store/tables"
 	"synod/internal/verify/evidence"
@@ -78,7 +79,7 @@ func (v *vectors) code(s *service) {
 		return policy(object{"virtual": virtualCode(goodCode), name: value})
 	}
 	code, gov := with("comment", ""), evidence.GovernancePath
-	digest := must((&evidence.Application{Endpoints: map[string]map[string]string{}, Modules: map[string]string{"a b.js": "export {}"}}).Digest())
+	digest := testkit.Must((&evidence.Application{Endpoints: map[string]map[string]string{}, Modules: map[string]string{"a b.js": "export {}"}}).Digest())
 	v.add("other code", "evidence/host_data", s, policy(object{"virtual": virtualCode(otherCode)}))
 	v.add("virtual node, and a policy without code", "evidence/virtual", s, policy(object{"service_keys": list(s.fingerprint())}))
 	v.add("virtual node after hardware", "evidence/downgrade", s, pin(s), knows(s, true))
@@ -136,7 +137,7 @@ func (v *vectors) recoveries(s *service) {
 // signatures gets as far as the report data.
 func (v *vectors) hardware(s *service) {
 	file := func(name string) []byte {
-		return must(os.ReadFile(filepath.Join("..", "..", "crypto", "attest", name)))
+		return testkit.Must(os.ReadFile(filepath.Join("..", "..", "crypto", "attest", name)))
 	}
 	on := func(q attest.Quote) *service {
 		return s.with(func(s *service) {
@@ -152,7 +153,7 @@ func (v *vectors) hardware(s *service) {
 	v.add("replayed quote of Intel TDX", "evidence/report_data", on(q), pin(s))
 	q.Evidence = file("tdx/testdata/trustee-tdx_quote_4.dat")
 	v.add("Intel TDX with debugging", "evidence/guest_policy", on(q), pin(s))
-	v.add("simulated chip", "evidence/chain", on(simulatedSNP(goodCode)(must(attest.ReportDataOf(s.node.Public())))), pin(s))
+	v.add("simulated chip", "evidence/chain", on(simulatedSNP(goodCode)(testkit.Must(attest.ReportDataOf(s.node.Public())))), pin(s))
 }
 
 // TestVectors holds Check to the file that the clients of all languages use. -update writes it.
@@ -164,12 +165,12 @@ func TestVectors(t *testing.T) {
 	made.recoveries(s)
 	made.hardware(s)
 	if *update {
-		if err := os.WriteFile(vectorsFile, append(must(json.MarshalIndent(made, "", " ")), '\n'), 0o600); err != nil {
+		if err := os.WriteFile(vectorsFile, append(testkit.Must(json.MarshalIndent(made, "", " ")), '\n'), 0o600); err != nil {
 			t.Fatal(err)
 		}
 	}
 	var stored vectors
-	if err := json.Unmarshal(must(os.ReadFile(vectorsFile)), &stored); err != nil || len(stored.Cases) != len(made.Cases) {
+	if err := json.Unmarshal(testkit.Must(os.ReadFile(vectorsFile)), &stored); err != nil || len(stored.Cases) != len(made.Cases) {
 		t.Fatalf("got %d vectors, %v, want %d: run this test with -update", len(stored.Cases), err, len(made.Cases))
 	}
 	for _, c := range stored.Cases {

@@ -10,6 +10,7 @@ import (
 	"k8s.io/apimachinery/pkg/labels"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
+	"synod/internal/lab/testkit"
 	"synod/internal/managed/provision/driver"
 	"synod/operator/api/v1alpha1"
 )
@@ -20,17 +21,11 @@ func TestReadReplicasHaveTheirOwnService(t *testing.T) {
 	get := func(name string, o client.Object) error {
 		return b.Client.Get(t.Context(), client.ObjectKey{Namespace: "money", Name: name}, o)
 	}
-	must := func(err error) {
-		t.Helper()
-		if err != nil {
-			t.Fatal(err)
-		}
-	}
 	want := func(readers int32) {
 		n := &v1alpha1.Network{}
-		must(get("bank", n))
+		testkit.NoError(t, get("bank", n))
 		n.Spec.Readers, n.Generation = readers, n.Generation+1
-		must(b.Update(t.Context(), n))
+		testkit.NoError(t, b.Update(t.Context(), n))
 		b.nodes()
 	}
 	b.start(spec(driver.KindStart))
@@ -44,14 +39,14 @@ func TestReadReplicasHaveTheirOwnService(t *testing.T) {
 	b.start(s)
 
 	budget := &policyv1.PodDisruptionBudget{}
-	must(get("bank", budget))
-	must(get("bank-readers", service))
+	testkit.NoError(t, get("bank", budget))
+	testkit.NoError(t, get("bank-readers", service))
 	counted, err := metav1.LabelSelectorAsSelector(budget.Spec.Selector)
-	must(err)
+	testkit.NoError(t, err)
 	for i, name := range []string{"bank-0", "bank-1"} {
 		pod, files, reader := &corev1.Pod{}, &corev1.ConfigMap{}, i == 1
-		must(get(name, pod))
-		must(get(name, files))
+		testkit.NoError(t, get(name, pod))
+		testkit.NoError(t, get(name, files))
 		for what, is := range map[string]bool{
 			"the driver":        b.nodes()[i].Reader,
 			"the Service":       labels.SelectorFromSet(service.Spec.Selector).Matches(labels.Set(pod.Labels)),

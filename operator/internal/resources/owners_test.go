@@ -13,6 +13,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime"
 
 	"synod/internal/crypto/identity"
+	"synod/internal/lab/testkit"
 	"synod/internal/managed/model"
 	"synod/internal/managed/model/storetest"
 	"synod/operator/api/v1alpha1"
@@ -36,18 +37,12 @@ func TestShareOpensOnlyInTheNamespaceOfItsSource(t *testing.T) {
 	run(t, m)
 	ctx := t.Context()
 	owners := s.Owners(apiserver.Namespace(t, s.direct))
-	must := func(err error) {
-		t.Helper()
-		if err != nil {
-			t.Fatal(err)
-		}
-	}
 	network := func(namespace, name string) model.NetworkID {
 		t.Helper()
 		n := storetest.Network(name)
 		n.ID = model.NetworkID{Subscription: model.DefaultSubscription, Group: namespace, Name: name}
 		_, err := s.PutDesired(ctx, n, model.Precondition{}, nil)
-		must(err)
+		testkit.NoError(t, err)
 		return n.ID
 	}
 	check := func(what string, id model.NetworkID, service, share string, allowed bool, want ...string) error {
@@ -61,7 +56,7 @@ func TestShareOpensOnlyInTheNamespaceOfItsSource(t *testing.T) {
 	}
 	ours, theirs := apiserver.Namespace(t, s.direct), apiserver.Namespace(t, s.direct)
 	bank, twin, shop := network(ours, "bank"), network(ours, "twin"), network(theirs, "shop")
-	must(errors.Join(owners.Record(ctx, bank, "a", "a1"), owners.Record(ctx, shop, "b", "b1"), owners.Record(ctx, shop, "a", "a1")))
+	testkit.NoError(t, errors.Join(owners.Record(ctx, bank, "a", "a1"), owners.Record(ctx, shop, "b", "b1"), owners.Record(ctx, shop, "a", "a1")))
 	refused := []string{"bank CopyRefused", "shop ShareRefused"}
 
 	_ = check("its own recovery", bank, "a", "a1", true)
@@ -72,7 +67,7 @@ func TestShareOpensOnlyInTheNamespaceOfItsSource(t *testing.T) {
 		t.Error("got a grant of the API for the owner of another network, want an error")
 	}
 	_ = check("another namespace", shop, "a", "a1", false, refused...)
-	must(owners.Grant(ctx, bank, shop, "a"))
+	testkit.NoError(t, owners.Grant(ctx, bank, shop, "a"))
 	_ = check("a restore of its owner through the API", shop, "a", "a1", true, "bank CopyOpened")
 
 	// After the loss of a cluster, an administrator does what the refusal says.
@@ -80,22 +75,22 @@ func TestShareOpensOnlyInTheNamespaceOfItsSource(t *testing.T) {
 	var grant corev1.ConfigMap
 	_, command, _ := strings.Cut(err.Error(), "kubectl")
 	_, err = fmt.Sscanf(command, " -n %s create configmap %s", &grant.Namespace, &grant.Name)
-	must(errors.Join(err, s.direct.Create(ctx, &grant)))
+	testkit.NoError(t, errors.Join(err, s.direct.Create(ctx, &grant)))
 	_ = check("allowed by an administrator", shop, "c", "c1", true)
 	_ = check("allowed for another namespace", twin, "c", "c1", false, "twin ShareRefused")
 
 	// Networks of 0.2.0 have only their status. That of a copy names the service of its source too.
 	old, err := identity.NewMember("service", "", time.Now())
-	must(err)
+	testkit.NoError(t, err)
 	key := model.ServiceKey(old.CertPEM)
-	must(s.PutStatus(ctx, bank, model.Status{ServiceCertificate: old.CertPEM}))
-	must(s.PutStatus(ctx, shop, model.Status{ServiceCertificate: old.CertPEM, Inherited: []string{key}}))
+	testkit.NoError(t, s.PutStatus(ctx, bank, model.Status{ServiceCertificate: old.CertPEM}))
+	testkit.NoError(t, s.PutStatus(ctx, shop, model.Status{ServiceCertificate: old.CertPEM, Inherited: []string{key}}))
 	_ = check("paused since 0.2.0", bank, key, "d1", true)
 	_ = check("a copy of it in another namespace", shop, key, "d1", false, refused...)
-	must(s.PutStatus(ctx, bank, model.Status{}))
+	testkit.NoError(t, s.PutStatus(ctx, bank, model.Status{}))
 	deletion := &v1alpha1.Operation{ObjectMeta: metav1.ObjectMeta{Namespace: ours, Name: "gone"}, Spec: v1alpha1.OperationSpec{Network: "gone", Kind: model.KindDelete}}
-	must(s.client.Create(ctx, deletion))
+	testkit.NoError(t, s.client.Create(ctx, deletion))
 	deletion.Status.Last = &runtime.RawExtension{Raw: fmt.Appendf(nil, `{"status":{"serviceCertificate":%q}}`, old.CertPEM)}
-	must(s.client.Status().Update(ctx, deletion))
+	testkit.NoError(t, s.client.Status().Update(ctx, deletion))
 	_ = check("deleted under 0.2.0", twin, key, "d1", true)
 }

@@ -17,35 +17,29 @@ import (
 	"synod/internal/crypto/attest/azurecvm"
 	"synod/internal/crypto/attest/simulated"
 	"synod/internal/crypto/attest/snp"
+	"synod/internal/lab/testkit"
 )
 
-func must[T any](v T, err error) T {
-	if err != nil {
-		panic(err)
-	}
-	return v
-}
-
 var (
-	tpmKey = sync.OnceValue(func() *rsa.PrivateKey { return must(rsa.GenerateKey(rand.Reader, 2048)) })
+	tpmKey = sync.OnceValue(func() *rsa.PrivateKey { return testkit.Must(rsa.GenerateKey(rand.Reader, 2048)) })
 	boot   = simulated.Boot{PCR4: [32]byte{4}, PCR9: [32]byte{9}, PCR11: [32]byte{11}, Document: [32]byte{14}}
 )
 
 // evidence returns evidence of version 2. The changes are made before and after the TPM signs.
 func (m machine) evidence(before func(*simulated.TPM), after func(*azurecvm.Evidence)) attest.Quote {
-	device := &simulated.TPM{PCRs: boot.PCRs(), Report: must(m.chip.HCLReport(m.guest, &tpmKey().PublicKey)), Key: tpmKey()}
+	device := &simulated.TPM{PCRs: boot.PCRs(), Report: testkit.Must(m.chip.HCLReport(m.guest, &tpmKey().PublicKey)), Key: tpmKey()}
 	if before != nil {
 		before(device)
 	}
 	text, _, err := azurecvm.Collect(device, boot.Document, m.data)
 	var e azurecvm.Evidence
-	if err := json.Unmarshal(must(text, err), &e); err != nil {
+	if err := json.Unmarshal(testkit.Must(text, err), &e); err != nil {
 		panic(err)
 	}
 	if after != nil {
 		after(&e)
 	}
-	return attest.Quote{Format: attest.FormatAzureCVMv2, Evidence: must(json.Marshal(e)), Endorsements: m.chip.Endorsements()}
+	return attest.Quote{Format: attest.FormatAzureCVMv2, Evidence: testkit.Must(json.Marshal(e)), Endorsements: m.chip.Endorsements()}
 }
 
 func (m machine) verifier() attest.Verifier {
@@ -62,11 +56,11 @@ func TestVersion2ProvesImageAndDocument(t *testing.T) {
 	}
 	v.Policy = &attest.Policy{
 		AzureCVM: attest.CodePolicy{HostData: []string{hex.EncodeToString(boot.Document[:])}, Measurements: []string{hex.EncodeToString(want[:])}},
-		SNP:      attest.SNPPolicy{TCBVersions: map[string]snp.MinimumTCB{got.SNP.CPUID(): must(got.SNP.TCBRow(got.SNP.LowestTCB()))}},
+		SNP:      attest.SNPPolicy{TCBVersions: map[string]snp.MinimumTCB{got.SNP.CPUID(): testkit.Must(got.SNP.TCBRow(got.SNP.LowestTCB()))}},
 	}
 	pcr := func(i int) func(*simulated.TPM) { return func(d *simulated.TPM) { d.PCRs[i][31] ^= 1 } }
 	firmware := func(g simulated.Guest) func(*simulated.TPM) {
-		return func(d *simulated.TPM) { d.Report = must(m.chip.HCLReport(g, &d.Key.PublicKey)) }
+		return func(d *simulated.TPM) { d.Report = testkit.Must(m.chip.HCLReport(g, &d.Key.PublicKey)) }
 	}
 	for name, tc := range map[string]struct {
 		before func(*simulated.TPM)
@@ -107,7 +101,7 @@ func TestVersion2ProvesImageAndDocument(t *testing.T) {
 	if _, err := v.Verify(m.evidence(nil, nil), key); !errors.Is(err, attest.ErrTCB) {
 		t.Errorf("without a minimum TCB: %v", err)
 	}
-	v.SNP.RevocationLists = [][]byte{must(m.root.RevocationList(now(), true))}
+	v.SNP.RevocationLists = [][]byte{testkit.Must(m.root.RevocationList(now(), true))}
 	if _, err := v.Verify(m.evidence(nil, nil), key); !errors.Is(err, attest.ErrInvalid) || !strings.Contains(err.Error(), "was revoked") {
 		t.Errorf("with a revoked certificate: %v", err)
 	}

@@ -16,6 +16,7 @@ import (
 
 	"synod/internal/crypto/attest"
 	"synod/internal/crypto/attest/tdx"
+	"synod/internal/lab/testkit"
 )
 
 func firstCertificate(text []byte) (*x509.Certificate, error) {
@@ -62,8 +63,8 @@ func TestRecordedQuotesMatchASecondVerifier(t *testing.T) {
 		if err := verify.RawTdxQuote(quote, &verify.Options{Now: v.Now(), TrustedRoots: roots, Getter: offline{}}); err != nil {
 			t.Errorf("%s, theirs: %v", name, err)
 		}
-		ours := must(v.Verify(attest.Quote{Format: attest.FormatTDX, Evidence: quote}, data)).TDX
-		theirs := must(abi.QuoteToProto(quote)).(*pb.QuoteV4).GetTdQuoteBody()
+		ours := testkit.Must(v.Verify(attest.Quote{Format: attest.FormatTDX, Evidence: quote}, data)).TDX
+		theirs := testkit.Must(abi.QuoteToProto(quote)).(*pb.QuoteV4).GetTdQuoteBody()
 		same := bytes.Equal(ours.MRTD[:], theirs.GetMrTd()) && bytes.Equal(ours.ConfigID[:], theirs.GetMrConfigId())
 		for i, r := range theirs.GetRtmrs() {
 			same = same && bytes.Equal(ours.RTMR[i][:], r)
@@ -88,7 +89,7 @@ func TestSimulatedQuotesMatchASecondVerifier(t *testing.T) {
 		q := machines[name].evidence()
 		_, ours := trusting().Verify(q, key)
 		theirs := verify.RawTdxQuote(q.Evidence, &verify.Options{
-			Now: time.Now(), TrustedRoots: roots, GetCollateral: true, CheckRevocations: true, Getter: offline{must(tdx.ParseCollateral(q.Endorsements))},
+			Now: time.Now(), TrustedRoots: roots, GetCollateral: true, CheckRevocations: true, Getter: offline{testkit.Must(tdx.ParseCollateral(q.Endorsements))},
 		})
 		if (ours == nil) != (theirs == nil) {
 			t.Errorf("%s: ours %v, theirs %v", name, ours, theirs)

@@ -13,18 +13,12 @@ import (
 	"synod/internal/crypto/attest/simulated"
 	"synod/internal/crypto/attest/snp"
 	"synod/internal/crypto/attest/tdx"
+	"synod/internal/lab/testkit"
 )
 
-func must[T any](v T, err error) T {
-	if err != nil {
-		panic(err)
-	}
-	return v
-}
-
 var (
-	root = sync.OnceValue(func() *simulated.Root { return must(simulated.NewRoot()) })
-	cpu  = sync.OnceValue(func() *simulated.TDXCPU { return must(root().NewTDXCPU()) })
+	root = sync.OnceValue(func() *simulated.Root { return testkit.Must(simulated.NewRoot()) })
+	cpu  = sync.OnceValue(func() *simulated.TDXCPU { return testkit.Must(root().NewTDXCPU()) })
 
 	guest = simulated.TD{MRTD: [48]byte{1}, RTMR: [4][48]byte{{2}, {3}, {4}, {5}}, ConfigID: [48]byte{6}}
 	key   = attest.ReportData{7}
@@ -45,7 +39,7 @@ type machine struct {
 func (m machine) evidence() attest.Quote {
 	td := guest
 	td.Version, td.Extended = m.version, m.extended
-	quote := must(cpu().EditedQuote(td, [64]byte{7}, func(body, enclave []byte) {
+	quote := testkit.Must(cpu().EditedQuote(td, [64]byte{7}, func(body, enclave []byte) {
 		for at, b := range m.body {
 			body[at] = b
 		}
@@ -53,7 +47,7 @@ func (m machine) evidence() attest.Quote {
 			enclave[at] = b
 		}
 	}))
-	c := must(cpu().EditedCollateral(m.says, func(text string) string { return strings.Replace(text, m.from, m.to, 1) }))
+	c := testkit.Must(cpu().EditedCollateral(m.says, func(text string) string { return strings.Replace(text, m.from, m.to, 1) }))
 	return attest.Quote{Format: attest.FormatTDX, Evidence: quote, Endorsements: c.Encode()}
 }
 
@@ -145,8 +139,8 @@ func TestForeignEnclaveIsRefusedWithoutCollateral(t *testing.T) {
 }
 
 func TestHostCannotChooseThePartsOfCollateral(t *testing.T) {
-	foreign := must(must(must(simulated.NewRoot()).NewTDXCPU()).Collateral(simulated.Collateral{}))
-	old := must(cpu().Collateral(simulated.Collateral{Issued: time.Now().AddDate(0, 0, -40)}))
+	foreign := testkit.Must(testkit.Must(testkit.Must(simulated.NewRoot()).NewTDXCPU()).Collateral(simulated.Collateral{}))
+	old := testkit.Must(cpu().Collateral(simulated.Collateral{Issued: time.Now().AddDate(0, 0, -40)}))
 	_, issuers := cpu().IssuerChains()
 	for name, tc := range map[string]struct {
 		change func(*tdx.Collateral)
@@ -156,7 +150,7 @@ func TestHostCannotChooseThePartsOfCollateral(t *testing.T) {
 		"foreign signer": {func(c *tdx.Collateral) {
 			c.TCBInfo, c.QEIdentity, c.Signer = foreign.TCBInfo, foreign.QEIdentity, foreign.Signer
 		}, `"Intel SGX TCB Signing" was not issued by`},
-		"other signer":      {func(c *tdx.Collateral) { c.Signer = must(firstCertificate(issuers)).Raw }, "may not sign collateral"},
+		"other signer":      {func(c *tdx.Collateral) { c.Signer = testkit.Must(firstCertificate(issuers)).Raw }, "may not sign collateral"},
 		"foreign identity":  {func(c *tdx.Collateral) { c.QEIdentity = foreign.QEIdentity }, "enclaveIdentity was not signed by Intel"},
 		"foreign list":      {func(c *tdx.Collateral) { c.PCKCRL = foreign.PCKCRL }, "Platform CA was not signed by it"},
 		"foreign root list": {func(c *tdx.Collateral) { c.RootCRL = foreign.RootCRL }, "Root CA was not signed by it"},
@@ -167,7 +161,7 @@ func TestHostCannotChooseThePartsOfCollateral(t *testing.T) {
 		"large":             {func(c *tdx.Collateral) { c.PCKCRL = make([]byte, tdx.CollateralMax) }, "more than 262144"},
 	} {
 		q := machine{}.evidence()
-		c := must(tdx.ParseCollateral(q.Endorsements))
+		c := testkit.Must(tdx.ParseCollateral(q.Endorsements))
 		tc.change(c)
 		q.Endorsements = c.Encode()
 		for _, stored := range []bool{false, true} {
@@ -184,10 +178,10 @@ func TestHostCannotChooseThePartsOfCollateral(t *testing.T) {
 // JSON have an evaluation number.
 func TestOldClockRevivesNoRevocationList(t *testing.T) {
 	then := time.Now().AddDate(-1, 0, 0)
-	old := must(cpu().Collateral(simulated.Collateral{Issued: then}))
+	old := testkit.Must(cpu().Collateral(simulated.Collateral{Issued: then}))
 	for name, says := range map[string]simulated.Collateral{"CPU": {Revoked: true}, "issuer": {IssuerRevoked: true}} {
 		q := machine{says: says}.evidence()
-		c := must(tdx.ParseCollateral(q.Endorsements))
+		c := testkit.Must(tdx.ParseCollateral(q.Endorsements))
 		if says.Revoked {
 			c.PCKCRL = old.PCKCRL
 		} else {
@@ -217,7 +211,7 @@ func TestStoredEvidenceOutlivesItsCollateral(t *testing.T) {
 	if claims, err := v.Verify(q, key); err != nil || !claims.TDX.Expires.Equal(issued.AddDate(0, 0, 30)) {
 		t.Errorf("stored: got %+v, %v, want an end after 30 days", claims.TDX, err)
 	}
-	v.Collateral = must(cpu().Collateral(simulated.Collateral{Status: "OutOfDate"}))
+	v.Collateral = testkit.Must(cpu().Collateral(simulated.Collateral{Status: "OutOfDate"}))
 	if _, err := v.Verify(q, key); !errors.Is(err, tdx.ErrRejected) {
 		t.Errorf("with a user's newer collateral: %v, want ErrRejected", err)
 	}
@@ -229,7 +223,7 @@ func TestStoredEvidenceOutlivesItsCollateral(t *testing.T) {
 }
 
 func TestPolicyJudgesCodeCollateralAndAttributes(t *testing.T) {
-	good := must(trusting().Verify(machine{}.evidence(), key))
+	good := testkit.Must(trusting().Verify(machine{}.evidence(), key))
 	for name, tc := range map[string]struct {
 		machine
 		minimum uint32

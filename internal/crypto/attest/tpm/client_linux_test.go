@@ -22,16 +22,12 @@ import (
 	"synod/internal/crypto/attest/azurecvm"
 	"synod/internal/crypto/attest/simulated"
 	"synod/internal/crypto/attest/tpm"
+	"synod/internal/lab/testkit"
 )
 
-func must[T any](v T, err error) T {
-	if err != nil {
-		panic(err)
-	}
-	return v
+func unhex(text string) []byte {
+	return testkit.Must(hex.DecodeString(strings.ReplaceAll(text, " ", "")))
 }
-
-func unhex(text string) []byte { return must(hex.DecodeString(strings.ReplaceAll(text, " ", ""))) }
 
 // stored needs three reads.
 var stored = bytes.Repeat([]byte("0123456789abc"), 80)
@@ -42,9 +38,9 @@ func startSWTPM(t *testing.T) net.Conn {
 	if _, err := exec.LookPath("swtpm"); err != nil {
 		t.Skip("swtpm is not installed")
 	}
-	pair := must(syscall.Socketpair(syscall.AF_UNIX, syscall.SOCK_STREAM|syscall.SOCK_CLOEXEC, 0))
+	pair := testkit.Must(syscall.Socketpair(syscall.AF_UNIX, syscall.SOCK_STREAM|syscall.SOCK_CLOEXEC, 0))
 	ours, theirs := os.NewFile(uintptr(pair[0]), "ours"), os.NewFile(uintptr(pair[1]), "theirs") //nolint:gosec // descriptors
-	conn := must(net.FileConn(ours))
+	conn := testkit.Must(net.FileConn(ours))
 	cmd := exec.CommandContext(t.Context(), "swtpm", "chardev", "--tpm2", "--fd", "3", "--tpmstate", "dir="+t.TempDir(), "--flags", "not-need-init,startup-clear") //nolint:gosec // the test's directory
 	cmd.ExtraFiles, cmd.Stderr = []*os.File{theirs}, t.Output()
 	if err := errors.Join(cmd.Start(), ours.Close(), theirs.Close(), conn.SetDeadline(time.Now().Add(2*time.Minute))); err != nil {
@@ -63,8 +59,8 @@ func provision(t *testing.T, device io.ReadWriter) *rsa.PublicKey {
 	send := func(parts ...[]byte) []byte {
 		t.Helper()
 		body, response := slices.Concat(parts...), make([]byte, 4096)
-		must(device.Write(append(be.AppendUint32(unhex("8002"), uint32(6+len(body))), body...))) //nolint:gosec // 1 KB
-		response = response[:must(io.ReadAtLeast(device, response, 10))]
+		testkit.Must(device.Write(append(be.AppendUint32(unhex("8002"), uint32(6+len(body))), body...))) //nolint:gosec // 1 KB
+		response = response[:testkit.Must(io.ReadAtLeast(device, response, 10))]
 		if result := be.Uint32(response[6:]); result != 0 {
 			t.Fatalf("command %x: error %#x", body[:4], result)
 		}
@@ -92,7 +88,7 @@ func TestClientWorksWithSWTPM(t *testing.T) {
 func TestSimulatedTPMBehavesAsSWTPM(t *testing.T) {
 	device := &simulated.TPM{}
 	checkPlain(t, tpm.Client{Device: device})
-	device.Report, device.Key = stored, must(rsa.GenerateKey(rand.Reader, 2048))
+	device.Report, device.Key = stored, testkit.Must(rsa.GenerateKey(rand.Reader, 2048))
 	checkProvisioned(t, tpm.Client{Device: device}, &device.Key.PublicKey)
 }
 

@@ -54,20 +54,20 @@ func newRig(t *testing.T) *rig {
 	s := choose(t, Config{DiskBytes: vm.DiskMin}, host, o)
 	image, store := standInImage(t)
 	first, err := s.Template.AddRelease(store, "first", "", image.Dir, "")
-	succeed(t, err)
+	testkit.NoError(t, err)
 	r.spec = driver.NodeSpec{Network: "bank", Release: first, Kind: driver.KindJoin, CertificateDays: 7, Join: driver.Join{Target: vm.HostAddress + ":1"}}
 	r.Driver, err = New(o, s)
-	succeed(t, err)
-	t.Cleanup(func() { succeed(t, r.StopAll(context.WithoutCancel(t.Context()))) })
+	testkit.NoError(t, err)
+	t.Cleanup(func() { testkit.NoError(t, r.StopAll(context.WithoutCancel(t.Context()))) })
 	return r
 }
 
 // start starts a machine, and waits until it has booted or ended.
 func (r *rig) start(script string) driver.Node {
 	r.t.Helper()
-	succeed(r.t, os.WriteFile(filepath.Join(r.dir, "qemu"), []byte("#!/bin/sh\n"+script+"\n"), 0o700)) //nolint:gosec // a program
+	testkit.NoError(r.t, os.WriteFile(filepath.Join(r.dir, "qemu"), []byte("#!/bin/sh\n"+script+"\n"), 0o700)) //nolint:gosec // a program
 	_, err := r.Start(r.t.Context(), r.spec)
-	succeed(r.t, err)
+	testkit.NoError(r.t, err)
 	var last driver.Node
 	testkit.Eventually(r.t, time.Minute, "the machine boots or ends", func() bool {
 		all := r.nodes()
@@ -80,7 +80,7 @@ func (r *rig) start(script string) driver.Node {
 func (r *rig) nodes() []driver.Node {
 	r.t.Helper()
 	all, err := r.Nodes(r.t.Context(), "bank")
-	succeed(r.t, err)
+	testkit.NoError(r.t, err)
 	return all
 }
 
@@ -92,12 +92,12 @@ func (r *rig) file(ordinal, name string) string {
 func (r *rig) putLedger(ordinal string, names ...string) {
 	r.t.Helper()
 	written := filepath.Join(r.t.TempDir(), launch.LedgerDir)
-	succeed(r.t, os.Mkdir(written, 0o700))
+	testkit.NoError(r.t, os.Mkdir(written, 0o700))
 	for _, name := range names {
-		succeed(r.t, os.WriteFile(filepath.Join(written, name), []byte(name), 0o600))
+		testkit.NoError(r.t, os.WriteFile(filepath.Join(written, name), []byte(name), 0o600))
 	}
-	succeed(r.t, os.Remove(r.file(ordinal, diskFile)))
-	succeed(r.t, vm.MakeDisk(r.t.Context(), r.file(ordinal, diskFile), filepath.Dir(written), vm.DiskMin))
+	testkit.NoError(r.t, os.Remove(r.file(ordinal, diskFile)))
+	testkit.NoError(r.t, vm.MakeDisk(r.t.Context(), r.file(ordinal, diskFile), filepath.Dir(written), vm.DiskMin))
 }
 
 func TestMachineBootsAndStopsAtThePowerButton(t *testing.T) {
@@ -106,13 +106,13 @@ func TestMachineBootsAndStopsAtThePowerButton(t *testing.T) {
 	if !n.Alive || !n.Emulated || n.Platform != "Virtual" || !strings.HasPrefix(n.Address, "127.0.0.1:") || !strings.HasPrefix(n.JoinAddress, vm.HostAddress+":") {
 		t.Errorf("got %+v, want a virtual node with addresses for the host and for guests", n)
 	}
-	succeed(t, r.UnpackStopped(t.Context(), "bank"))
+	testkit.NoError(t, r.UnpackStopped(t.Context(), "bank"))
 	for _, name := range []string{"../escaped", unpackedFile} {
 		if _, err := os.Stat(r.file("0", name)); err == nil {
 			t.Errorf("the file %s exists", name)
 		}
 	}
-	succeed(t, r.Stop(t.Context(), "bank", 0, true))
+	testkit.NoError(t, r.Stop(t.Context(), "bank", 0, true))
 	if code, err := os.ReadFile(r.file("0", "end")); string(code) != "0\n" {
 		t.Errorf("got the exit code %q (%v), want 0", code, err)
 	}
@@ -140,7 +140,7 @@ func TestSpareGetsTheEarlierLedgerFilesOfAStoppedMachine(t *testing.T) {
 
 	r.spec.Join.History = &driver.History{Node: 0, Before: 10}
 	spare := r.start("exit")
-	succeed(t, r.UnpackStopped(t.Context(), "bank"))
+	testkit.NoError(t, r.UnpackStopped(t.Context(), "bank"))
 	if got, _ := filepath.Glob(r.file("1", "ledger/*")); !spare.Spare || len(got) != 1 || filepath.Base(got[0]) != "ledger_1-9.committed" {
 		t.Errorf("got %+v with %q, want a spare with the first file", spare, got)
 	}
@@ -155,11 +155,11 @@ func TestSpareGetsTheEarlierLedgerFilesOfAStoppedMachine(t *testing.T) {
 func TestDamagedDiskIsKept(t *testing.T) {
 	r := newRig(t)
 	r.start("exit")
-	succeed(t, os.Truncate(r.file("0", diskFile), 1000))
+	testkit.NoError(t, os.Truncate(r.file("0", diskFile), 1000))
 	if _, err := r.Furthest(t.Context(), "bank"); !errors.Is(err, driver.ErrNoLedger) {
 		t.Errorf("got %v, want ErrNoLedger", err)
 	}
-	succeed(t, r.Stop(t.Context(), "bank", 0, false))
+	testkit.NoError(t, r.Stop(t.Context(), "bank", 0, false))
 	if reason, _, err := r.KeptDisks(t.Context(), "bank", false); reason != model.ReasonNotRead {
 		t.Errorf("got %q (%v), want %s", reason, err, model.ReasonNotRead)
 	}
@@ -168,20 +168,20 @@ func TestDamagedDiskIsKept(t *testing.T) {
 func TestRepairedDiskIsReadAgain(t *testing.T) {
 	r := newRig(t)
 	r.start("exit")
-	succeed(t, os.Truncate(r.file("0", diskFile), 1000))
+	testkit.NoError(t, os.Truncate(r.file("0", diskFile), 1000))
 	_, err := r.Furthest(t.Context(), "bank")
 	wantError(t, err, "node 0: the data disk is damaged: it has no ext4 file system")
 	r.putLedger("0", "ledger_1")
-	succeed(t, r.UnpackStopped(t.Context(), "bank"))
+	testkit.NoError(t, r.UnpackStopped(t.Context(), "bank"))
 	_, err = os.Stat(r.file("0", "ledger/ledger_1"))
-	succeed(t, err)
+	testkit.NoError(t, err)
 }
 
 // The usual cause is a full disk of the host, which other networks need too.
 func TestFailedUnpackingLeavesNoFiles(t *testing.T) {
 	r := newRig(t)
 	r.start("exit")
-	succeed(t, os.WriteFile(filepath.Join(r.dir, "debugfs"), []byte("no program"), 0o700)) //nolint:gosec // it has to be found
+	testkit.NoError(t, os.WriteFile(filepath.Join(r.dir, "debugfs"), []byte("no program"), 0o700)) //nolint:gosec // it has to be found
 	t.Setenv("PATH", r.dir)
 	_, err := r.Furthest(t.Context(), "bank")
 	wantError(t, err, "read the disk of node 0: debugfs")
@@ -199,7 +199,7 @@ func TestDiskInUseHoldsUpNoOther(t *testing.T) {
 	l := &launcher{}
 	l.unpacking.Store(r.file("0", ""), nil)
 	_, err := l.Unpack(t.Context(), r.file("1", ""))
-	succeed(t, err)
+	testkit.NoError(t, err)
 	ended, cancel := context.WithCancel(t.Context())
 	cancel()
 	if _, err := l.Unpack(ended, r.file("0", "")); !errors.Is(err, context.Canceled) {

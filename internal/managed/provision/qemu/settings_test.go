@@ -12,6 +12,7 @@ import (
 	"synod/internal/image/pack"
 	"synod/internal/image/pack/packtest"
 	"synod/internal/image/vm"
+	"synod/internal/lab/testkit"
 	"synod/internal/managed/provision/driver"
 	"synod/internal/managed/provision/process"
 	"synod/internal/managed/provision/release"
@@ -24,13 +25,6 @@ var (
 	demand    = process.Options{Attestation: json.RawMessage(`{}`)}
 )
 
-func succeed(t *testing.T, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
-}
-
 func wantError(t *testing.T, err error, want string) {
 	t.Helper()
 	if err == nil || !strings.Contains(err.Error(), want) {
@@ -41,7 +35,7 @@ func wantError(t *testing.T, err error, want string) {
 func choose(t *testing.T, c Config, h vm.Host, o process.Options) Settings {
 	t.Helper()
 	s, err := Choose(c, h, o)
-	succeed(t, err)
+	testkit.NoError(t, err)
 	return s
 }
 
@@ -91,11 +85,11 @@ func TestChooseDoesNotFallBack(t *testing.T) {
 func standInImage(t *testing.T) (*pack.Image, *release.Store) {
 	t.Helper()
 	parts := t.TempDir()
-	succeed(t, packtest.Write(parts))
+	testkit.NoError(t, packtest.Write(parts))
 	image, err := pack.Build(pack.Options{Parts: parts, Node: filepath.Join(parts, "synod-node"), Out: t.TempDir(), OwnParts: true})
-	succeed(t, err)
+	testkit.NoError(t, err)
 	store, err := release.Open(t.TempDir())
-	succeed(t, err)
+	testkit.NoError(t, err)
 	return image, store
 }
 
@@ -103,7 +97,7 @@ func TestReleaseKeepsWhatMembersHaveAllowed(t *testing.T) {
 	image, store := standInImage(t)
 	add := func(s Settings, name string) release.Release {
 		r, err := s.Template.AddRelease(store, name, "1.0.0", image.Dir, "")
-		succeed(t, err)
+		testkit.NoError(t, err)
 		return r
 	}
 	machine := func(s Settings, r release.Release) (vm.Machine, error) {
@@ -118,7 +112,7 @@ func TestReleaseKeepsWhatMembersHaveAllowed(t *testing.T) {
 	}
 
 	m, err := machine(four, old)
-	succeed(t, err)
+	testkit.NoError(t, err)
 	if want := sha256hex.Sum([]byte(two.Template.Document)); m.CPUs != 2 || hex.EncodeToString(m.SNP.HostData[:]) != want || old.Code()[release.SNPHostData][0] != want {
 		t.Errorf("after a change of settings: got %+v and %+v, want 2 CPUs and the host data %s", m, m.SNP, want)
 	}
@@ -136,10 +130,10 @@ func TestLedgersRunTheirOwnImage(t *testing.T) {
 	image, store := standInImage(t)
 	s := choose(t, Config{}, snpHost, demand)
 	_, err := s.Template.AddRelease(store, "both", "", image.Dir, image.Dir)
-	succeed(t, err)
+	testkit.NoError(t, err)
 	r, _ := release.Find(store, "both", "ledger")
 	_, _, err = (&launcher{settings: s}).machine(process.Launch{Spec: driver.NodeSpec{Release: r}})
-	succeed(t, err)
+	testkit.NoError(t, err)
 	if filepath.Base(filepath.Dir(r.Path)) != release.LedgerDir || len(r.Code()[release.SNPMeasurement]) != 1 {
 		t.Errorf("got %+v, want the ledger's files and a measurement", r)
 	}

@@ -7,15 +7,9 @@ import (
 	"syscall"
 	"testing"
 
+	"synod/internal/lab/testkit"
 	"synod/internal/store/ledger/faultfs"
 )
-
-func must(t *testing.T, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
-}
 
 // TestSyncedDataSurvivesACrash: what was synced survives in every model, what was not may be lost
 // in all but one.
@@ -24,16 +18,16 @@ func TestSyncedDataSurvivesACrash(t *testing.T) {
 		lost := 0
 		for seed := range uint64(50) {
 			d := faultfs.New()
-			must(t, d.MkdirAll("d"))
+			testkit.NoError(t, d.MkdirAll("d"))
 			f, err := d.Create("d/a")
-			must(t, err)
+			testkit.NoError(t, err)
 			_, err = f.WriteAt([]byte("safe"), 0)
-			must(t, err)
-			must(t, f.Sync())
-			must(t, d.SyncDir("d"))
+			testkit.NoError(t, err)
+			testkit.NoError(t, f.Sync())
+			testkit.NoError(t, d.SyncDir("d"))
 			_, err = f.WriteAt([]byte("lost"), 4)
-			must(t, err)
-			must(t, d.Rename("d/a", "d/b"))
+			testkit.NoError(t, err)
+			testkit.NoError(t, d.Rename("d/a", "d/b"))
 			after := d.Reboot(model, rand.New(rand.NewPCG(seed, 1)))
 			files := after.Files()
 			if len(files) != 1 {
@@ -60,7 +54,7 @@ func TestSyncedDataSurvivesACrash(t *testing.T) {
 func TestDiskInjectsFullSyncAndCrashFaults(t *testing.T) {
 	d := faultfs.New()
 	f, err := d.Create("a")
-	must(t, err)
+	testkit.NoError(t, err)
 	if _, err := d.Create("a"); !errors.Is(err, fs.ErrExist) {
 		t.Errorf("create twice: %v", err)
 	}
@@ -79,8 +73,8 @@ func TestDiskInjectsFullSyncAndCrashFaults(t *testing.T) {
 		t.Errorf("failing sync: %v", err)
 	}
 	d.Fail(nil)
-	must(t, f.Sync())
-	must(t, d.SyncDir("."))
+	testkit.NoError(t, f.Sync())
+	testkit.NoError(t, d.SyncDir("."))
 	if b := d.Reboot(faultfs.Ordered, rand.New(rand.NewPCG(1, 1))).Files()["a"]; len(b) != 0 {
 		t.Errorf("%q became durable after a failed sync", b)
 	}
