@@ -1,6 +1,6 @@
 // As much of X.509 (RFC 5280) as receipts need. Names and dates are not checked: receipts outlive them.
-import { type AsnType, type BitString, fromBER, type ObjectIdentifier } from 'asn1js'
-import { type Bytes, type Content, concat, decodePEM, encodePEM, equal, hex, sha256 } from './bytes.js'
+import { type Bytes, type Content, decodePEM, encodePEM, equal, hex, sha256 } from './bytes.js'
+import { type AsnType, bitsOf, content, encoded, expect, items, oidOf, parse, rawSignature, tag, tagOf } from './der.js'
 
 export interface Curve {
   namedCurve: 'P-256' | 'P-384' | 'P-521'
@@ -24,49 +24,6 @@ const hashes: Record<string, string | undefined> = {
 }
 
 const oid = { ecKey: '1.2.840.10045.2.1', keyUsage: '2.5.29.15', altNames: '2.5.29.17', constraints: '2.5.29.19' }
-const tag = {
-  boolean: 1,
-  integer: 2,
-  bits: 3,
-  octets: 4,
-  oid: 6,
-  sequence: 0x30,
-  uri: 0x86,
-  version: 0xa0,
-  extensions: 0xa3,
-}
-
-function parse(der: Uint8Array): AsnType {
-  const { offset, result } = fromBER(der)
-  if (offset !== der.length) throw new Error('not DER')
-  return result
-}
-
-const encoded = (item: AsnType) => new Uint8Array(item.valueBeforeDecodeView)
-const tagOf = (item?: AsnType) => item?.valueBeforeDecodeView[0]
-
-function expect(item: AsnType | undefined, wanted: number): AsnType {
-  if (!item || tagOf(item) !== wanted) throw new Error('not the structure of X.509')
-  // The library also reads BER, which has several encodings of a length.
-  const { length, blockLength, isIndefiniteForm } = item.lenBlock
-  const shortest = length < 128 ? 1 : 1 + Math.ceil(length.toString(16).length / 2)
-  if (isIndefiniteForm || blockLength !== shortest || item.blockLength !== 1 + shortest + length)
-    throw new Error('not DER')
-  return item
-}
-
-const content = (item: AsnType | undefined, wanted: number) =>
-  encoded(expect(item, wanted)).subarray(1 + item!.lenBlock.blockLength)
-const items = (item?: AsnType, wanted = tag.sequence) => [
-  ...(expect(item, wanted).valueBlock as { value: AsnType[] }).value,
-]
-const oidOf = (item?: AsnType) => (expect(item, tag.oid) as ObjectIdentifier).getValue()
-
-function bitsOf(item?: AsnType): Bytes {
-  if ((expect(item, tag.bits) as BitString).valueBlock.unusedBits)
-    throw new Error('a key or signature has a part of a byte')
-  return content(item, tag.bits).subarray(1)
-}
 
 export class PublicKey {
   /** Hex SHA-256 of the SubjectPublicKeyInfo. */
@@ -153,22 +110,6 @@ function extensionsOf(field?: AsnType): Map<string, Bytes> {
     found.set(oidOf(parts[0]), content(parts.at(-1), tag.octets))
   }
   return found
-}
-
-/** Converts an ECDSA signature from DER to r‖s. */
-function rawSignature(der: Bytes, size: number): Bytes | undefined {
-  try {
-    const halves = items(parse(der)).map(item => {
-      const digits = content(item, tag.integer)
-      const padded = digits[0] === 0
-      if (digits[0] > 127 || (padded && !(digits[1] > 127))) throw new Error('not DER')
-      const number = digits.subarray(padded ? 1 : 0)
-      return concat([new Uint8Array(size - number.length), number])
-    })
-    return halves.length === 2 ? concat(halves) : undefined
-  } catch {
-    return undefined
-  }
 }
 
 /** Reads a certificate that the caller has given. */

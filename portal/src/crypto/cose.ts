@@ -4,7 +4,7 @@
 import { decode, encodeHeader, type Header } from '../../../clients/typescript/src/cbor'
 import { encodeMessage, label, parseMessage, toBeSigned } from '../../../clients/typescript/src/cose'
 import { text, utf8, type Bytes } from './bytes'
-import { rawSignature } from './der'
+import { rawSignature } from '../../../clients/typescript/src/der'
 import { publicKeyOf, type Certificate } from './x509'
 
 export type Kind = 'proposal' | 'ballot' | 'withdrawal' | 'ack' | 'state_digest' | 'recovery_share'
@@ -52,7 +52,7 @@ export function prepare(memberId: string, curve: string, m: Message): Unsigned {
   return {
     tbs,
     digest: async () => new Uint8Array(await crypto.subtle.digest(alg.hash, tbs)),
-    assemble: sig => encodeMessage({ headerBytes, payload: m.payload, signature: rawSignature(sig, alg.size) }),
+    assemble: sig => encodeMessage({ headerBytes, payload: m.payload, signature: coseSignature(sig, alg.size) }),
   }
 }
 
@@ -122,4 +122,12 @@ export async function verify(b: Bytes, signer: Certificate): Promise<Parsed> {
   )
   if (!good) throw new Error('the signature is not by this certificate')
   return m
+}
+
+// coseSignature returns r‖s of 2 × size bytes. Key stores give either that, or a pair in DER.
+export function coseSignature(sig: Uint8Array, size: number): Bytes {
+  const bytes = new Uint8Array(sig)
+  const raw = bytes.length === 2 * size ? bytes : rawSignature(bytes, size)
+  if (!raw) throw new Error('neither r‖s nor a DER signature')
+  return raw
 }

@@ -5,13 +5,14 @@ import { join } from 'node:path'
 import { describe, expect, test } from 'vitest'
 import { base64, concat, equal, hex, unbase64, unhex, utf8, type Bytes } from './bytes'
 import * as cbor from '../../../clients/typescript/src/cbor'
+import { items, parse } from '../../../clients/typescript/src/der'
 import { Certificate } from '../../../clients/typescript/src/x509'
 import * as cose from './cose'
 import * as der from './der'
 import { decryptShare, hold, keyFile, makeMember, openKeyFile, readSignature } from './keys'
 import { encryptKey, decryptKey, WrongPassphrase } from './pbes2'
 import { decodePEM, encodePEM } from './pem'
-import { memberID, parsePEMCertificate } from './x509'
+import { memberID, parsePEMCertificate, readTime } from './x509'
 
 const data = (path: string) => new Uint8Array(readFileSync(join(__dirname, '../../..', path))) as Bytes
 
@@ -30,7 +31,7 @@ describe('DER', () => {
     expect(hex(der.time(new Date('2050-01-01T00:00:00Z')))).toBe('180f' + hex(utf8('20500101000000Z')))
     for (const t of ['2049-12-31T23:59:59Z', '2050-01-01T00:00:00Z', '1999-01-01T00:00:00Z']) {
       const at = new Date(t)
-      if (at.getUTCFullYear() >= 2000) expect(der.readTime(der.one(der.time(at))).getTime()).toBe(at.getTime())
+      if (at.getUTCFullYear() >= 2000) expect(readTime(parse(der.time(at))).getTime()).toBe(at.getTime())
     }
   })
   test('signatures survive both forms', () => {
@@ -38,14 +39,14 @@ describe('DER', () => {
       const raw = crypto.getRandomValues(new Uint8Array(96))
       if (i % 3 === 0) raw.fill(0, 0, i % 5)
       const d = der.derSignature(raw)
-      expect(equal(der.rawSignature(d, 48), raw)).toBe(true)
+      expect(equal(cose.coseSignature(d, 48), raw)).toBe(true)
     }
-    expect(() => der.rawSignature(new Uint8Array(95), 48)).toThrow()
+    expect(() => cose.coseSignature(new Uint8Array(95), 48)).toThrow()
   })
   test.each(['3003020101ff', '30800201010000', '3082000302010 1'.replace(' ', ''), '30', '3005020101'])(
     'refuses %s',
     h => {
-      expect(() => der.children(der.one(unhex(h)))).toThrow()
+      expect(() => items(parse(unhex(h)))).toThrow()
     },
   )
 })

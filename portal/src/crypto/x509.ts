@@ -1,21 +1,16 @@
 // Certificates: made for members' keys, and read for what the page shows.
 import {
-  bits,
-  bool,
-  children,
-  derSignature,
-  explicit,
-  integer,
-  octets,
-  oid,
-  one,
-  readOID,
-  readTime,
-  seq,
-  set,
-  time,
-  utf8String,
-} from './der'
+  type AsnType,
+  content,
+  encoded,
+  expect,
+  items,
+  oidOf,
+  parse,
+  tag,
+  tagOf,
+} from '../../../clients/typescript/src/der'
+import { bits, bool, derSignature, explicit, integer, octets, oid, seq, set, time, utf8String } from './der'
 import { hex, sha256, type Bytes } from './bytes'
 import { decodeOne } from './pem'
 
@@ -61,35 +56,48 @@ const curves: Record<string, string> = {
 }
 
 export function parseCertificate(der: Bytes): Certificate {
-  const [tbs] = children(one(der, 0x30))
-  const fields = children(tbs!)
-  if (fields[0]!.tag === 0xa0) fields.shift()
+  const [tbs] = items(parse(der))
+  const fields = items(tbs)
+  if (tagOf(fields[0]) === tag.version) fields.shift()
   const [, , issuer, validity, subject, key] = fields
-  const [from, to] = children(validity!)
-  const [algorithm] = children(key!)
-  const [kind, curve] = children(algorithm!)
-  const id = readOID(kind!)
+  const [from, to] = items(validity)
   return {
     der,
-    spki: key!.raw,
-    subject: common(subject!),
-    issuer: common(issuer!),
-    notBefore: readTime(from!),
-    notAfter: readTime(to!),
-    algorithm: id === '1.2.840.113549.1.1.1' ? 'RSA' : curve ? (curves[readOID(curve)] ?? readOID(curve)) : id,
+    spki: encoded(expect(key, tag.sequence)),
+    subject: readName(subject),
+    issuer: readName(issuer),
+    notBefore: readTime(from),
+    notAfter: readTime(to),
+    algorithm: readAlgorithm(items(key)[0]),
   }
 }
 
-function common(n: { tag: number; content: Bytes; raw: Bytes }): string {
+function readAlgorithm(algorithm?: AsnType): string {
+  const [kind, parameters] = items(algorithm)
+  if (oidOf(kind) === '1.2.840.113549.1.1.1') return 'RSA'
+  if (tagOf(parameters) !== tag.oid) return oidOf(kind)
+  return curves[oidOf(parameters)] ?? oidOf(parameters)
+}
+
+// readText accepts each of ASN.1's types of strings and times.
+const readText = (item?: AsnType): string => new TextDecoder().decode(content(item, tagOf(item) ?? 0))
+
+function readName(distinguished?: AsnType): string {
   const parts: string[] = []
-  for (const rdn of children(n)) {
-    for (const attribute of children(rdn)) {
-      const [type, value] = children(attribute)
-      const label = readOID(type!) === '2.5.4.3' ? 'CN' : readOID(type!)
-      parts.push(`${label}=${new TextDecoder().decode(value!.content)}`)
-    }
+  for (const attribute of items(distinguished).flatMap(rdn => items(rdn, tag.set))) {
+    const [type, value] = items(attribute)
+    const label = oidOf(type) === '2.5.4.3' ? 'CN' : oidOf(type)
+    parts.push(`${label}=${readText(value)}`)
   }
   return parts.join(', ')
+}
+
+export function readTime(item?: AsnType): Date {
+  let s = readText(item)
+  if (tagOf(item) === tag.utcTime) s = (Number(s.slice(0, 2)) < 50 ? '20' : '19') + s
+  const m = /^(\d{4})(\d\d)(\d\d)(\d\d)(\d\d)(\d\d)Z$/.exec(s)
+  if (!m) throw new Error('DER: not a time')
+  return new Date(Date.UTC(+m[1]!, +m[2]! - 1, +m[3]!, +m[4]!, +m[5]!, +m[6]!))
 }
 
 export const parsePEMCertificate = (pem: string) => parseCertificate(decodeOne(pem, 'CERTIFICATE'))
