@@ -38,7 +38,9 @@ func TestFourEyesPage(t *testing.T) {
 	}}
 	before, after, _ := strings.Cut(harness.ReadText(t, testkit.Repo("docs/develop/example-four-eyes.md")), "<!-- browser -->")
 	script := harness.StopJobs + eyesCommands(before) + "node \"$TEST_SCRIPT\" http://127.0.0.1:8080/app/\n" + eyesCommands(after)
-	env := append(s.env(testkit.Repo(".venv", "bin")), "EXAMPLE="+exampleDir(t, "four-eyes"), "TEST_SCRIPT="+testkit.Repo("e2e", "examples", "four-eyes.mjs"), "TEST_SERVICE="+eyesJSON(t, s))
+	// The page makes its own Python environment. That of the tests would hide a package that the page omits.
+	env := append(s.env(), "PIP_CONSTRAINT="+testkit.Repo("tools", "python", "client-requirements.txt"),
+		"EXAMPLE="+exampleDir(t, "four-eyes"), "TEST_SCRIPT="+testkit.Repo("e2e", "examples", "four-eyes.mjs"), "TEST_SERVICE="+eyesJSON(t, s))
 	out := harness.In(dir).WithEnv(env).Run(t, "bash", "-euc", strings.NewReplacer("127.0.0.1:8000", address, "127.0.0.1:8080", harness.FreeAddress(t, address)).Replace(script))
 
 	const approved = `approved by Beta, Gamma until \S+\n`

@@ -11,7 +11,6 @@ import (
 	"net/http"
 	"os"
 	"path/filepath"
-	"slices"
 	"strings"
 	"testing"
 
@@ -50,10 +49,9 @@ func start(t *testing.T, name string, flags ...string) *service {
 	}, flags...)...)}
 }
 
-// env returns an environment in which synod is on the path, and knows the service. The directories of
-// more follow bin on the path.
-func (s *service) env(more ...string) []string {
-	path := slices.Concat([]string{testkit.Repo("bin")}, more, []string{os.Getenv("PATH")})
+// env returns an environment in which synod is on the path, and knows the service.
+func (s *service) env() []string {
+	path := []string{testkit.Repo("bin"), os.Getenv("PATH")}
 	return append(s.Env(), "PATH="+strings.Join(path, string(filepath.ListSeparator)))
 }
 
