@@ -7,9 +7,7 @@ import (
 	"errors"
 	"flag"
 	"fmt"
-	"io/fs"
 	"maps"
-	"os"
 	"path/filepath"
 	"regexp"
 	"slices"
@@ -22,6 +20,7 @@ import (
 	"golang.org/x/tools/txtar"
 
 	"synod/internal/crypto/attest"
+	"synod/internal/lab/mutate"
 	"synod/internal/store/secrets"
 	"synod/internal/store/sharekey"
 )
@@ -81,35 +80,15 @@ func mutants(t *testing.T) (list []mutant) {
 	return list
 }
 
-// withSwitches returns the files that the mutants change, by path. The variable
-// checkOff selects a mutant in them.
-func withSwitches(t *testing.T, list []mutant) map[string]string {
-	sources, changed := map[string]string{}, map[string]bool{}
-	internal := must(filepath.Abs("../.."))
-	for _, dir := range []string{"node", "store/founding"} {
-		check(fs.WalkDir(os.DirFS(internal), dir, func(name string, _ fs.DirEntry, err error) error {
-			if strings.HasSuffix(name, ".go") && !strings.HasSuffix(name, "_test.go") {
-				sources[filepath.Join(internal, name)] = string(must(fs.ReadFile(os.DirFS(internal), name)))
-			}
-			return err
-		}))
-	}
+// withSwitches returns the nodes' sources with the mutants in them. The variable checkOff selects one.
+func withSwitches(t *testing.T, list []mutant) *mutate.Sources {
+	sources := must(mutate.Read(must(filepath.Abs("../..")), "node", "store/founding"))
 	for _, m := range list {
-		for _, change := range regexp.MustCompile(`(?m)^====.*\n`).Split(m.changes, -1) {
-			was, instead, _ := strings.Cut(strings.TrimSuffix(change, "\n"), "\n----\n")
-			instead = strings.ReplaceAll(instead, "OFF", fmt.Sprintf("(checkOff == %q)", m.what))
-			found := 0
-			for name, text := range sources {
-				if n := strings.Count(text, was); n > 0 {
-					found, changed[name], sources[name] = found+n, true, strings.Replace(text, was, instead, 1)
-				}
-			}
-			if found != 1 {
-				t.Errorf("%s: the code has this text %d times, want once: fit testdata/mutants.txtar to it:\n%s", m.what, found, was)
-			}
+		off := func(string) string { return fmt.Sprintf("(checkOff == %q)", m.what) }
+		if err := sources.Plant(m.changes, off); err != nil {
+			t.Errorf("%s: fit testdata/mutants.txtar to the code: %v", m.what, err)
 		}
 	}
-	maps.DeleteFunc(sources, func(name, _ string) bool { return !changed[name] })
 	return sources
 }
 

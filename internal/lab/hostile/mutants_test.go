@@ -4,8 +4,6 @@ package hostile
 
 import (
 	"cmp"
-	"crypto/sha256"
-	"encoding/json"
 	"flag"
 	"fmt"
 	"os"
@@ -52,18 +50,8 @@ const switchVariable = "SYNOD_CHECK_OFF"
 // compileSwitches builds this package's tests with an overlay, in which a variable selects the mutant.
 func compileSwitches(t *testing.T, list []mutant) (binary string) {
 	dir := t.TempDir()
-	replace := map[string]string{}
-	overlay := func(name, text string) {
-		replace[name] = filepath.Join(dir, fmt.Sprintf("%x.go", sha256.Sum256([]byte(name))))
-		check(os.WriteFile(replace[name], []byte(text), 0o600))
-	}
-	for name, text := range withSwitches(t, list) {
-		overlay(name, text)
-		overlay(filepath.Join(filepath.Dir(name), "check_off.go"),
-			fmt.Sprintf("package %s\n\nimport \"os\"\n\nvar checkOff = os.Getenv(%q)\n", filepath.Base(filepath.Dir(name)), switchVariable))
-	}
-	binary, listing := filepath.Join(dir, "hostile.test"), filepath.Join(dir, "overlay.json")
-	check(os.WriteFile(listing, must(json.Marshal(object{"Replace": replace})), 0o600))
+	listing := must(withSwitches(t, list).WriteOverlay(dir, fmt.Sprintf("import \"os\"\n\nvar checkOff = os.Getenv(%q)", switchVariable)))
+	binary = filepath.Join(dir, "hostile.test")
 	build := exec.CommandContext(t.Context(), "go", "test", "-c", "-vet=off", "-ldflags=-s -w", "-overlay", listing, "-o", binary, ".") //nolint:gosec // files of the test
 	if out, err := build.CombinedOutput(); err != nil {
 		t.Fatalf("build: %v\n%s", err, out)
