@@ -13,6 +13,7 @@ CHAOS_NODES   ?= 3
 CHAOS_SEED    ?= 0
 CHAOS_FLAGS   ?= -election 2s -strict
 SOAK_FLAGS    ?=
+VERIFIER_FLAGS ?=
 SEEDS         ?= 2000
 RELEASE       ?=
 # Another version of Go makes a release with other bytes.
@@ -35,7 +36,7 @@ LEDGER_JAVA    = .cache/ledger-java/Story.class
 UNWATCHED      = synod/internal/script/js/engine modernc.org/sqlite/lib crypto/internal/fips140/nistec/fiat crypto/internal/fips140/bigmod
 RACE           = CGO_ENABLED=1 GORACE=atexit_sleep_ms=0 $(GO) test -race -short -vet=off -timeout 30m $(UNWATCHED:%='-gcflags=%=-dwarf=false -race=false')
 
-.PHONY: help build portal examples clients portal-story example-shared-risk example-four-eyes example-registry run sandbox test check types vet unit unit-portal unit-clients unit-node lifecycle race lint model engine-check linked long mutants hostile hostile-mutants portability operator-test operator-rest fmt fuzz bench benchmarks bench-managed e2e ledger-sdks chaos kubernetes kubernetes-short kubernetes-shell kube images image-parts image image-test ccf-suites schemathesis soak upgrade release release-test generate sample needs setup tidy promises clean
+.PHONY: help build portal examples clients portal-story example-shared-risk example-four-eyes example-registry run sandbox test check types vet unit unit-portal unit-clients unit-node lifecycle race lint model engine-check linked long mutants hostile hostile-mutants verifiers verifier-mutants portability operator-test operator-rest fmt fuzz bench benchmarks bench-managed e2e ledger-sdks chaos kubernetes kubernetes-short kubernetes-shell kube images image-parts image image-test ccf-suites schemathesis soak upgrade release release-test generate sample needs setup tidy promises clean
 
 help: ## list the targets
 	@awk -F':.*## ' '/^[a-z][a-z0-9 -]*:.*## / { n = split($$1, names, " "); for (i = 1; i <= n; i++) printf "%-21s%s\n", names[i], $$2 }' Makefile
@@ -100,6 +101,12 @@ hostile: generate ## a hostile host plays SEEDS seeds against nodes on the three
 
 hostile-mutants: generate ## that host finds a leak for each check that is switched off
 	$(GO) test -tags e2e -vet=off -count=1 -timeout 40m -run '^TestMutants$$' ./internal/lab/hostile
+
+verifiers: needs build clients ## every verifier against every alteration of its input (part of e2e); VERIFIER_FLAGS='-seed N' repeats a run
+	$(GO) test -tags e2e -vet=off -count=1 -timeout 30m ./e2e/verifiers -args $(VERIFIER_FLAGS)
+
+verifier-mutants: needs build clients ## that test fails for each check that is switched off
+	$(GO) test -tags e2e -vet=off -count=1 -timeout 30m -run '^TestMutants$$' ./e2e/verifiers -args -mutants $(VERIFIER_FLAGS)
 
 portability: build ## synod passes the type check for macOS and Windows; Go applications build in modules of their own
 	$(GO) test -tags e2e -vet=off -count=1 -timeout 40m -run '^TestCompile' ./e2e
