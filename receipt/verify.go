@@ -68,7 +68,9 @@ type Result struct {
 	TxID synod.TxID // ID of the transaction; zero if the receipt does not have it
 	Root [32]byte   // signed Merkle root
 
-	WriteSetDigest [32]byte // zero for signature transactions
+	// WriteSetDigest is zero for signature transactions. If TxID is zero, it is only some hash in the signed
+	// tree: CCF before 2.0 made such receipts for write sets, but anybody can cut a receipt down to one.
+	WriteSetDigest [32]byte
 	ClaimsDigest   [32]byte // zero without claims
 	IsSignature    bool     // the receipt belongs to a signature transaction and proves only Root
 
