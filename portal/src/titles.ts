@@ -4,6 +4,7 @@ import sentences from '../../internal/verify/propdiff/titles.json'
 import { parsePEMCertificate } from './crypto/x509'
 import { fields, own, requiredOf, type Description, type Descriptions } from './descriptions'
 import type { Action } from './intents'
+import { isOperator } from './operator'
 import { plain } from './ui/format'
 
 const VALUE_MAX = 60 // characters
@@ -71,7 +72,7 @@ export function nameOf(data: unknown, certificate: string): string {
     const name = own(data, key)
     if (typeof name === 'string' && name) return name
   }
-  if (own(data, 'is_operator') === true || own(data, 'isOperator') === true) return 'operator'
+  if (isOperator({ memberData: data })) return 'operator'
   try {
     return /(?:^|, ?)CN=([^,]*)/.exec(parsePEMCertificate(certificate).subject)?.[1] ?? ''
   } catch {

@@ -328,20 +328,12 @@ func (w *writer) voters() (n int, err error) {
 		if value, err = unpack(value); err != nil {
 			return 0, err
 		}
-		var info struct {
-			Status tables.MemberStatus `json:"status"`
-			Data   any                 `json:"member_data"`
-		}
-		if json.Unmarshal(value, &info) == nil && info.Status == tables.MemberActive && !isOperator(info.Data) {
+		var info tables.MemberInfo
+		if json.Unmarshal(value, &info) == nil && tables.IsVoter(info.Status, info.MemberData) {
 			n++
 		}
 	}
 	return n, nil
-}
-
-func isOperator(data any) bool {
-	fields, _ := data.(map[string]any)
-	return fields["is_operator"] == true || fields["isOperator"] == true
 }
 
 // pack compresses a value; nil stays nil.

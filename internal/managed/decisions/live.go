@@ -83,7 +83,7 @@ func membersOf(ctx context.Context, c *client.Client) (*people, error) {
 		var data any
 		_ = json.Unmarshal(m.Data, &data) // without data, the certificate has the name
 		p.names[string(m.ID)] = propdiff.NameOf(data, m.Certificate)
-		if m.Status == string(tables.MemberActive) && !isOperator(data) {
+		if tables.IsVoter(tables.MemberStatus(m.Status), m.Data) {
 			p.voters++
 		}
 	}

@@ -7,6 +7,7 @@ import (
 	"synod/internal/managed/model"
 	"synod/internal/managed/provision/driver"
 	"synod/internal/managed/provision/member"
+	"synod/internal/store/tables"
 )
 
 // genesisOf returns the initial constitution and members of a new network's service.
@@ -37,7 +38,7 @@ func genesisOf(d model.Desired, op *member.Operator, entra Entra) (driver.Genesi
 	}
 	holders := 0
 	for i, m := range d.Members {
-		if member.IsOperatorData(m.Tags) {
+		if tables.IsOperator(m.Tags) {
 			return g, &model.Error{
 				Code: model.CodeInvalidContent, Target: fmt.Sprintf("%s[%d].tags", model.TargetMembers, i),
 				Message: "Tag is_operator is reserved for the operator, whose votes do not count. Remove it.",

@@ -3,7 +3,6 @@ package frontend
 import (
 	"bytes"
 	"crypto/ecdsa"
-	"encoding/json"
 	"slices"
 	"sync"
 
@@ -34,8 +33,7 @@ func (x *execution) ownPoll() bool {
 	tx := x.server.cfg.Store.Begin()
 	defer tx.Release()
 	info, _, err := tables.GetJSON[tables.MemberInfo](tx, tables.Members, []byte(member))
-	var data map[string]any
-	if err != nil || json.Unmarshal(info.MemberData, &data) != nil || data["is_operator"] != true {
+	if err != nil || !tables.IsOperator(info.MemberData) {
 		return false
 	}
 	if x.server.pollers.has(cert.Raw) {

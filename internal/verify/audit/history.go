@@ -309,15 +309,14 @@ func (r *replay) keepBallot(id synod.MemberID, row []byte) {
 
 // nameIn returns the name in a member's public data, or "".
 func nameIn(row []byte) string {
-	var info struct {
-		Data struct {
-			Identifier, Name, Owner string
-			Operator                bool `json:"is_operator"`
-		} `json:"member_data"`
+	var info tables.MemberInfo
+	if json.Unmarshal(row, &info) != nil {
+		return ""
 	}
-	_ = json.Unmarshal(row, &info) // the data can be any JSON
-	name := cmp.Or(info.Data.Identifier, info.Data.Name, info.Data.Owner)
-	if name == "" && info.Data.Operator {
+	var data struct{ Identifier, Name, Owner string }
+	_ = json.Unmarshal(info.MemberData, &data) //nolint:errcheck // the data can be any JSON
+	name := cmp.Or(data.Identifier, data.Name, data.Owner)
+	if name == "" && tables.IsOperator(info.MemberData) {
 		return "operator"
 	}
 	return printable(name)

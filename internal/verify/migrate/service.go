@@ -131,7 +131,6 @@ func expiredUsers(state *kv.Tx, now time.Time) (n int) {
 type memberData struct {
 	Identifier string `json:"identifier"`
 	Owner      string `json:"owner"`
-	Operator   bool   `json:"is_operator"`
 }
 
 // shares checks that enough members have recovery shares. The operator of Managed CCF does not
@@ -154,7 +153,7 @@ func (p *Plan) shares(state *kv.Tx) error {
 		name := strings.TrimSpace(fmt.Sprintf("%.12s %s", string(id), data.Identifier))
 		switch {
 		case member.Status != tables.MemberActive:
-		case data.Operator && data.Owner == "Microsoft Azure":
+		case tables.IsOperator(member.MemberData) && data.Owner == "Microsoft Azure":
 			why = " The share of Azure's operator does not count."
 			p.add(Members, "governance", "afterwards, remove Azure's operator, which keeps its rights and gets a new share: remove_member %s", string(id))
 		case member.RecoveryRole == tables.RecoveryOwner:

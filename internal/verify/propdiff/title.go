@@ -162,7 +162,7 @@ func NameOf(data any, cert string) string {
 				return name
 			}
 		}
-		if fields["is_operator"] == true || fields["isOperator"] == true {
+		if text, err := json.Marshal(fields); err == nil && tables.IsOperator(text) {
 			return "operator"
 		}
 	}

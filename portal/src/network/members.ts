@@ -6,6 +6,7 @@ import { queries } from '../api/live'
 import * as db from '../crypto/db'
 import type { Held } from '../crypto/keys'
 import { parsePEMCertificate } from '../crypto/x509'
+import { isOperator } from '../operator'
 
 // useMembers returns the members of a network, and those keys of this browser that are theirs.
 export function useMembers(network: string) {
@@ -37,7 +38,7 @@ export function memberName(m: api.Member | undefined, id: string): string {
   const d = m?.memberData as Record<string, unknown> | null | undefined
   if (d && typeof d === 'object') {
     for (const key of ['identifier', 'name', 'owner']) if (typeof d[key] === 'string') return d[key] as string
-    if (d.is_operator || d.isOperator) return 'operator'
+    if (isOperator({ memberData: d })) return 'operator'
   }
   try {
     if (m?.certificate) return parsePEMCertificate(m.certificate).subject.replace(/^CN=/, '')
@@ -45,9 +46,4 @@ export function memberName(m: api.Member | undefined, id: string): string {
     /* not one of ours */
   }
   return id.slice(0, 8)
-}
-
-export const isOperator = (m: api.Member) => {
-  const d = m.memberData as Record<string, unknown> | null | undefined
-  return !!(d && typeof d === 'object' && (d.is_operator || d.isOperator))
 }

@@ -220,12 +220,3 @@ func (op *Operator) GenesisMember(withShare bool) (driver.GenesisMember, error) 
 	}
 	return m, nil
 }
-
-// IsOperatorData reports whether a member's data makes the member an operator.
-func IsOperatorData(data json.RawMessage) bool {
-	var mark struct {
-		IsOperator any `json:"is_operator"`
-	}
-	// Data that is not an object has no marks.
-	return json.Unmarshal(data, &mark) == nil && mark.IsOperator != nil && mark.IsOperator != false
-}

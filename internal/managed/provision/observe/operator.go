@@ -2,14 +2,13 @@ package observe
 
 import (
 	"synod/client"
-	"synod/internal/managed/provision/member"
 	"synod/internal/store/tables"
 )
 
 // operatorsOf returns the members that are marked as operators.
 func operatorsOf(all []client.MemberInfo) (ids []string) {
 	for _, m := range all {
-		if member.IsOperatorData(m.Data) {
+		if tables.IsOperator(m.Data) {
 			ids = append(ids, string(m.ID))
 		}
 	}
@@ -21,7 +20,7 @@ func membersCanRecover(all []client.MemberInfo, recovery *client.Recovery) bool 
 	shares := 0
 	for _, m := range all {
 		_, holds := recovery.Members[m.ID]
-		if !holds || member.IsOperatorData(m.Data) {
+		if !holds || tables.IsOperator(m.Data) {
 			continue
 		}
 		if tables.RecoveryRole(m.RecoveryRole) == tables.RecoveryOwner {

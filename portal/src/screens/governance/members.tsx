@@ -6,7 +6,8 @@ import { activate, askState, propose } from '../../intents'
 import { Button, Dialog, EmptyState, Loading, Mark, Notice, Panel, ProblemView, Table, Title, plain } from '../../ui/ui'
 import { ActionDialog } from '../../propose/dialog'
 import { Crumb, type PageProps } from '../../network/page'
-import { isOperator, memberName, useMembers } from '../../network/members'
+import { memberName, useMembers } from '../../network/members'
+import { isOperator, isVoter } from '../../operator'
 import { stateDigestOf } from '../../signing/activate'
 import { SignDialog } from '../../signing/dialog'
 import { curveOf, prepare, signHere, toSign } from '../../signing/message'
@@ -31,7 +32,7 @@ export function Members({ n }: PageProps) {
   const [removing, setRemoving] = useState<api.Member>()
   const [done, setDone] = useState('')
   const [, go] = useLocation()
-  const voters = members.filter(m => m.status === 'Active' && !isOperator(m))
+  const voters = members.filter(isVoter)
   const recovery = members.filter(m => m.publicEncryptionKey && m.status === 'Active')
   const keyless = members.filter(m => !isOperator(m) && !m.publicEncryptionKey)
   return (

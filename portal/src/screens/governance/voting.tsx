@@ -5,7 +5,8 @@ import type * as api from '../../api/portal'
 import type { Held } from '../../crypto/keys'
 import { acceptBallot, rejectBallot, vote, withdraw } from '../../intents'
 import { Button, Field, Icon, Mark, Panel, count, plain } from '../../ui/ui'
-import { isOperator, memberName } from '../../network/members'
+import { memberName } from '../../network/members'
+import { isVoter } from '../../operator'
 import { SignDialog } from '../../signing/dialog'
 import { toSign } from '../../signing/message'
 import type { Checked } from './timeline'
@@ -35,7 +36,7 @@ interface Props {
 
 export function Votes({ n, id, p, members, held }: Pick<Props, 'n' | 'id' | 'p' | 'members' | 'held'>) {
   const voters = members
-    .filter(m => m.status === 'Active' && !isOperator(m))
+    .filter(isVoter)
     .sort((a, b) => memberName(a, a.memberId).localeCompare(memberName(b, b.memberId)))
   const votes = useQuery({
     queryKey: ['network', n.name.toLowerCase(), 'proposal', id, 'votes', p.ballotCount, members.length],

@@ -1,6 +1,7 @@
 // The next step of a recovery, and the members who have to take it.
 import type { Member, Network } from '../../api/portal'
-import { isOperator, memberName } from '../../network/members'
+import { memberName } from '../../network/members'
+import { isOperator } from '../../operator'
 import { quorumLost } from '../../network/state'
 
 export interface Recovering {

@@ -21,7 +21,8 @@ import {
   Title,
   count,
 } from '../../ui/ui'
-import { isOperator, memberName, useMembers } from '../../network/members'
+import { memberName, useMembers } from '../../network/members'
+import { isOperator } from '../../operator'
 import { Crumb, type PageProps } from '../../network/page'
 import { nextStep, type Recovering } from './next_step'
 import { LostNodes } from './lost_nodes'

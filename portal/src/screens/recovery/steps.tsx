@@ -3,7 +3,8 @@ import { Link } from 'wouter'
 import type * as api from '../../api/portal'
 import { recover } from '../../intents'
 import { Act } from '../../network/act'
-import { isOperator, memberName } from '../../network/members'
+import { memberName } from '../../network/members'
+import { isOperator, isVoter } from '../../operator'
 import { OperationSteps } from '../../network/operation_steps'
 import { Glyph, Panel, Status, count, type Tone } from '../../ui/ui'
 import type { Next, Recovering } from './next_step'
@@ -49,7 +50,7 @@ export function Steps({
 }) {
   const names = (all: api.Member[], isDone: (m: api.Member) => boolean): Person[] =>
     all.map(m => ({ name: memberName(m, m.memberId), done: isDone(m) })).sort((a, b) => a.name.localeCompare(b.name))
-  const people = members.filter(m => m.status === 'Active' && !isOperator(m))
+  const people = members.filter(isVoter)
   const byMembers = holders.some(m => !isOperator(m)) || !members.length
   const status = recovery?.service_status
   const now = lost
