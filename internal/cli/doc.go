@@ -5,7 +5,6 @@
 //   - command: the environment, output, input, the connection to a node, and exit codes
 //   - propose: proposing and voting as members
 //   - pemfile: certificates and keys that flags name
-//   - anchors: what a member has last seen of each service
 //
 // Every command has --help with an example, and prints -o table or -o json on standard output.
 // Errors go to standard error, with a hint on a separate line. Private keys are written with mode

@@ -12,6 +12,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"synod/internal/base/ctxtime"
 	"synod/internal/base/reason"
 	"synod/internal/cli/command"
 	"synod/internal/crypto/identity"
@@ -111,7 +112,7 @@ func withFingerprint(env *command.Env, cmd *cobra.Command, listed trusted.List, 
 
 // Collect asks the node of n, and writes the record to a file if one is named.
 func Collect(ctx context.Context, env *command.Env, n *command.Conn, file string) (*audit.Record, error) {
-	ctx, cancel := command.WithTimeout(ctx, n.Timeout)
+	ctx, cancel := ctxtime.WithTimeout(ctx, n.Timeout)
 	defer cancel()
 	node, err := newUnverifiedClient(cmp.Or(n.URL, command.DefaultURL))
 	if err != nil {

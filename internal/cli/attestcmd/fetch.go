@@ -24,7 +24,7 @@ import (
 
 // Fetch gets all that can be verified from the node at the address of n. A nil nonce is a random one.
 func Fetch(ctx context.Context, n *command.Conn, nonce []byte) (*evidence.Answers, *client.Network, error) {
-	ctx, cancel := command.WithTimeout(ctx, n.Timeout)
+	ctx, cancel := ctxtime.WithTimeout(ctx, n.Timeout)
 	defer cancel()
 	node, err := newUnverifiedClient(cmp.Or(n.URL, command.DefaultURL))
 	if err != nil {

@@ -10,8 +10,9 @@ import (
 	"github.com/spf13/cobra"
 
 	"synod/client"
+	"synod/internal/base/ctxtime"
 	"synod/internal/base/textfile"
-	"synod/internal/cli/anchors"
+	"synod/internal/verify/anchors"
 )
 
 // Conn is how a command reaches a service.
@@ -72,7 +73,7 @@ func (n *Conn) Dial(ctx context.Context, opts ...client.Option) (context.Context
 	if err != nil {
 		return nil, nil, nil, err
 	}
-	ctx, cancel := WithTimeout(ctx, n.timeLimit())
+	ctx, cancel := ctxtime.WithTimeout(ctx, n.timeLimit())
 	return ctx, c, func() {
 		if n.signs() {
 			if err := anchors.Refresh(ctx, n.env.Getenv, c, n.ServiceCert); err != nil {
@@ -125,12 +126,4 @@ func (n *Conn) timeLimit() time.Duration {
 		return max(n.Timeout, client.GovernanceTimeout)
 	}
 	return n.Timeout
-}
-
-// WithTimeout is context.WithTimeout, except that a limit of 0 means none.
-func WithTimeout(ctx context.Context, limit time.Duration) (context.Context, context.CancelFunc) {
-	if limit == 0 {
-		return context.WithCancel(ctx)
-	}
-	return context.WithTimeout(ctx, limit)
 }

@@ -5,9 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"net"
 	"net/http"
-	"net/url"
 	"slices"
 
 	"github.com/spf13/cobra"
@@ -16,6 +14,7 @@ import (
 	"synod/client"
 	"synod/internal/base/hint"
 	"synod/internal/managed/armclient"
+	"synod/internal/net/transport"
 	"synod/internal/verify/report"
 )
 
@@ -98,13 +97,10 @@ func Usagef(c *cobra.Command, format string, a ...any) error {
 var ErrUndecided = errors.New("the proposal needs more votes")
 
 // UnverifiedError is a failed verification. Its exit code is ExitUnverified.
-type UnverifiedError struct{ error }
-
-// Unwrap returns the cause.
-func (e *UnverifiedError) Unwrap() error { return e.error }
+type UnverifiedError = report.UnverifiedError
 
 // Unverified marks err as a failed verification.
-func Unverified(err error) error { return &UnverifiedError{err} }
+func Unverified(err error) error { return report.Unverified(err) }
 
 // LedgerError gives the error of a damaged ledger its exit code, and a hint unless it has one.
 func LedgerError(err error) error {
@@ -116,6 +112,5 @@ func LedgerError(err error) error {
 
 // Unreachable reports whether err means that the service did not respond.
 func Unreachable(err error) bool {
-	return errors.As(err, new(*client.UnansweredError)) || errors.As(err, new(*net.OpError)) ||
-		errors.As(err, new(*net.DNSError)) || errors.As(err, new(*url.Error))
+	return errors.As(err, new(*client.UnansweredError)) || transport.IsNetworkError(err)
 }

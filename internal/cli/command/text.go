@@ -1,29 +1,15 @@
 package command
 
 import (
-	"fmt"
-	"strings"
-
 	"synod/internal/base/printable"
+	"synod/internal/verify/report"
 )
 
-// Counted returns a number with its noun: "1 entry", "2 entries".
-func Counted[N ~int | ~int64 | ~uint64](n N, noun string) string {
-	switch {
-	case n == 1:
-	case strings.HasSuffix(noun, "y"):
-		noun = strings.TrimSuffix(noun, "y") + "ies"
-	default:
-		noun += "s"
-	}
-	return fmt.Sprintf("%d %s", n, noun)
-}
+// Counted is report.Counted.
+func Counted[N ~int | ~int64 | ~uint64](n N, noun string) string { return report.Counted(n, noun) }
 
-// ShortID is the beginning of an identifier, for tables.
-func ShortID(id string) string {
-	const shown = 12
-	return id[:min(len(id), shown)]
-}
+// ShortID is report.ShortID.
+func ShortID(id string) string { return report.ShortID(id) }
 
 // Beginning shortens a text for an error message.
 func Beginning(s string) string {

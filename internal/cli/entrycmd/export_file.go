@@ -17,6 +17,7 @@ import (
 	"synod/internal/base/progress"
 	"synod/internal/cli/command"
 	"synod/internal/ledgerapp/wire"
+	"synod/internal/store/filelock"
 	"synod/internal/store/wholefile"
 )
 
@@ -35,7 +36,7 @@ func (x *exporter) toFile(ctx context.Context, name string) error {
 	if err != nil || !info.Mode().IsRegular() {
 		return cmp.Or(err, fmt.Errorf("%s is not a regular file: pass - for standard output", name))
 	}
-	f, err := command.TryLock(name)
+	f, err := filelock.TryLock(name)
 	if err != nil {
 		return fmt.Errorf("%s: %w", name, err)
 	}

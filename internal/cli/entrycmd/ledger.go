@@ -104,7 +104,7 @@ func write(e wire.Entry, query url.Values) client.Request {
 // read gets what is committed already. Service.Read outlasts failures, but also waits for the
 // writes of other users, so it comes second.
 func (l *ledger) read(ctx context.Context, path string, out any) error {
-	ctx, cancel := command.WithTimeout(ctx, l.timeout)
+	ctx, cancel := ctxtime.WithTimeout(ctx, l.timeout)
 	defer cancel()
 	_, err := l.Client().Get(ctx, path, out)
 	if refused := refusal(err); command.Unreachable(err) || refused.Status >= http.StatusInternalServerError && refused.Code != wire.CodeNotSetUp {
@@ -115,7 +115,7 @@ func (l *ledger) read(ctx context.Context, path string, out any) error {
 
 // prove fetches the receipt of r.TransactionID into r, verifies r, and returns its entry.
 func (l *ledger) prove(ctx context.Context, r *wire.Record) (proven, error) {
-	ctx, cancel := command.WithTimeout(ctx, l.timeout)
+	ctx, cancel := ctxtime.WithTimeout(ctx, l.timeout)
 	defer cancel()
 	id := r.TransactionID
 	for r.Receipt == nil {

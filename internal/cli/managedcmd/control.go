@@ -14,6 +14,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"synod/internal/base/ctxtime"
 	"synod/internal/base/hint"
 	"synod/internal/base/progress"
 	"synod/internal/base/textfile"
@@ -92,7 +93,7 @@ func (n *control) dial(ctx context.Context) (context.Context, *armclient.Client,
 // limit returns a context that ends with the command's time limit.
 func (n *control) limit(ctx context.Context) (context.Context, context.CancelFunc) {
 	if n.timeout == 0 || n.timeoutGiven() {
-		return command.WithTimeout(ctx, n.timeout)
+		return ctxtime.WithTimeout(ctx, n.timeout)
 	}
 	ctx, cancel := context.WithCancelCause(ctx)
 	timer := time.AfterFunc(n.timeout, func() { cancel(context.DeadlineExceeded) })

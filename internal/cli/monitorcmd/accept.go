@@ -16,11 +16,11 @@ import (
 	"synod"
 	"synod/client"
 	"synod/internal/base/hint"
-	"synod/internal/cli/anchors"
 	"synod/internal/cli/command"
 	"synod/internal/crypto/trusted"
 	"synod/internal/store/founding"
 	"synod/internal/store/wholefile"
+	"synod/internal/verify/anchors"
 	"synod/internal/verify/evidence"
 )
 

@@ -11,6 +11,7 @@ import (
 
 	"synod"
 	"synod/client"
+	"synod/internal/base/ctxtime"
 	"synod/internal/base/hint"
 	"synod/internal/cli/command"
 	"synod/internal/store/wholefile"
@@ -111,7 +112,7 @@ func findFork(ctx context.Context, url string, timeout time.Duration, yours *cli
 		return nil, err
 	}
 	defer cl.Close()
-	ctx, cancel := command.WithTimeout(ctx, timeout)
+	ctx, cancel := ctxtime.WithTimeout(ctx, timeout)
 	defer cancel()
 	newest, err := newestRoot(ctx, cl)
 	if err != nil {

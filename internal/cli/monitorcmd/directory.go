@@ -13,9 +13,9 @@ import (
 	"synod/internal/base/ctxtime"
 	"synod/internal/base/hint"
 	"synod/internal/base/textfile"
-	"synod/internal/cli/command"
 	"synod/internal/crypto/identity"
 	"synod/internal/crypto/trusted"
+	"synod/internal/store/filelock"
 	"synod/internal/store/founding"
 	"synod/internal/store/wholefile"
 )
@@ -64,8 +64,8 @@ func (d directory) path(name string) string { return filepath.Join(string(d), na
 // lock waits until no other process changes the files.
 func (d directory) lock(ctx context.Context) (*os.File, error) {
 	for {
-		f, err := command.TryLock(d.path(pollLock))
-		if !errors.Is(err, command.ErrLocked) {
+		f, err := filelock.TryLock(d.path(pollLock))
+		if !errors.Is(err, filelock.ErrLocked) {
 			return f, err
 		}
 		if err := ctxtime.Sleep(ctx, lockRetry); err != nil {

@@ -15,8 +15,9 @@ import (
 	"synod/client"
 	"synod/internal/base/ctxtime"
 	"synod/internal/base/hint"
-	"synod/internal/cli/anchors"
 	"synod/internal/cli/command"
+	"synod/internal/store/filelock"
+	"synod/internal/verify/anchors"
 )
 
 const (
@@ -129,8 +130,8 @@ func (m *monitor) run(ctx context.Context) error {
 	if err := os.MkdirAll(string(m.dir), 0o700); err != nil {
 		return err
 	}
-	lock, err := command.TryLock(m.dir.path(runLock))
-	if errors.Is(err, command.ErrLocked) {
+	lock, err := filelock.TryLock(m.dir.path(runLock))
+	if errors.Is(err, filelock.ErrLocked) {
 		return hint.Add(fmt.Errorf("another monitor uses %s", m.dir), "end it, or pass another --dir")
 	}
 	if err != nil {

@@ -7,9 +7,9 @@ import (
 	"time"
 
 	"synod/client"
-	"synod/internal/cli/anchors"
 	"synod/internal/store/founding"
 	"synod/internal/store/wholefile"
+	"synod/internal/verify/anchors"
 	"synod/receipt"
 )
 

@@ -14,9 +14,9 @@ import (
 
 	"synod/client"
 	"synod/internal/base/ctxtime"
-	"synod/internal/cli/anchors"
 	"synod/internal/cli/command"
 	"synod/internal/store/founding"
+	"synod/internal/verify/anchors"
 	"synod/receipt"
 )
 

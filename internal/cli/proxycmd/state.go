@@ -14,9 +14,9 @@ import (
 	"synod/internal/base/hint"
 	"synod/internal/base/sha256hex"
 	"synod/internal/base/textfile"
-	"synod/internal/cli/anchors"
 	"synod/internal/cli/command"
 	"synod/internal/crypto/trusted"
+	"synod/internal/verify/anchors"
 	"synod/internal/verify/evidence"
 )
 
