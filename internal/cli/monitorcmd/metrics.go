@@ -10,16 +10,19 @@ import (
 	"time"
 
 	"synod/internal/node/series"
+	"synod/internal/verify/monitor"
 )
 
 // scrapeTimeout bounds a request of Prometheus.
 const scrapeTimeout = 10 * time.Second
 
 // metrics has the last poll, which nobody changes any more.
-type metrics struct{ last atomic.Pointer[outcome] }
+type metrics struct {
+	last atomic.Pointer[monitor.Outcome]
+}
 
 // serveMetrics serves until ctx ends, if the monitor has an address.
-func (m *monitor) serveMetrics(ctx context.Context, helpers *sync.WaitGroup) error {
+func (m *runner) serveMetrics(ctx context.Context, helpers *sync.WaitGroup) error {
 	if m.address == "" {
 		return nil
 	}
@@ -35,7 +38,7 @@ func (m *monitor) serveMetrics(ctx context.Context, helpers *sync.WaitGroup) err
 			return
 		}
 		w.Header().Set("Content-Type", series.ContentType)
-		_, _ = w.Write(series.Text(o.samples(m.hook.waiting())))
+		_, _ = w.Write(series.Text(samples(o, m.hook.waiting())))
 	})
 	server := &http.Server{Handler: routes, ReadTimeout: scrapeTimeout, WriteTimeout: scrapeTimeout}
 	context.AfterFunc(ctx, func() { _ = server.Close() })
@@ -45,19 +48,19 @@ func (m *monitor) serveMetrics(ctx context.Context, helpers *sync.WaitGroup) err
 	return nil
 }
 
-func (o *outcome) samples(undelivered int) []series.Sample {
+func samples(o *monitor.Outcome, undelivered int) []series.Sample {
 	count := map[string]float64{}
 	for _, a := range o.Alerts {
 		count[a.Kind]++
 	}
 	var all []series.Sample
-	for _, kind := range kinds {
+	for _, kind := range monitor.Kinds {
 		all = append(all, series.Sample{
 			Name: "synod_monitor_alerts", Help: "Alerts that the member has not accepted.", Labels: []series.Label{{Name: "kind", Value: kind}}, Value: count[kind],
 		})
 	}
 	return append(all,
-		series.Sample{Name: "synod_monitor_seqno", Help: "Sequence number of the newest verified root.", Value: float64(o.state.Root.TxID.SeqNo)},
+		series.Sample{Name: "synod_monitor_seqno", Help: "Sequence number of the newest verified root.", Value: float64(o.Verified.Root.TxID.SeqNo)},
 		series.Sample{Name: "synod_monitor_proven_timestamp_seconds", Help: "Time of the last complete poll.", Value: float64(max(o.Proven.Unix(), 0))},
 		series.Sample{Name: "synod_monitor_webhook_waiting", Help: "Alerts that the webhook has not taken yet.", Value: float64(undelivered)},
 	)

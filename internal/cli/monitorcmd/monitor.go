@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"os"
 	"slices"
 	"sync"
 	"time"
@@ -16,8 +15,7 @@ import (
 	"synod/internal/base/ctxtime"
 	"synod/internal/base/hint"
 	"synod/internal/cli/command"
-	"synod/internal/store/filelock"
-	"synod/internal/verify/anchors"
+	"synod/internal/verify/monitor"
 )
 
 const (
@@ -37,25 +35,29 @@ the anchor does not move.
 With --once or --exit-on-alert, exit code 3 means that there is an alert, or that
 the service is refused.`
 
-// monitor is the command that follows a service.
-type monitor struct {
-	poller
+// runner is the command that follows a service.
+type runner struct {
+	env               *command.Env
+	cfg               *monitor.Config
+	dir               monitor.Directory
+	unprovenAfter     time.Duration
 	printer           *command.Printer
 	interval          time.Duration
 	once, exitOnAlert bool
 	address, hookFile string
 
+	monitor *monitor.Monitor
 	metrics metrics
 	hook    *webhook // nil without one
 }
 
 // status is the result of --once.
 type status struct {
-	Fingerprint   string     `json:"fingerprint"`
-	TransactionID synod.TxID `json:"transaction_id"` // of the newest verified root
-	Proven        bool       `json:"proven"`         // whether this poll was complete
-	Alerts        []alert    `json:"alerts"`
-	Trusted       *string    `json:"trusted"` // the member's key that a node has matched in this poll
+	Fingerprint   string          `json:"fingerprint"`
+	TransactionID synod.TxID      `json:"transaction_id"` // of the newest verified root
+	Proven        bool            `json:"proven"`         // whether this poll was complete
+	Alerts        []monitor.Alert `json:"alerts"`
+	Trusted       *string         `json:"trusted"` // the member's key that a node has matched in this poll
 }
 
 // text says "verified" only if this poll has proven the history under the member's key, without an alert.
@@ -90,7 +92,7 @@ func newMonitor(env *command.Env) *cobra.Command {
 		Use: "monitor --dir DIR", Short: "Follow a service, and raise an alert if its history or its rules change", Long: monitorHelp,
 		Example: "  synod monitor --dir monitor --policy policy.json --once", Args: command.Args(cobra.NoArgs),
 	}
-	m := &monitor{poller: poller{service: newService(env, c)}, printer: command.NewPrinter(env, c)}
+	m := &runner{env: env, cfg: configFlags(env, c), printer: command.NewPrinter(env, c)}
 	f := c.Flags()
 	f.StringVar((*string)(&m.dir), "dir", "", "directory for what the monitor remembers; one for each service")
 	f.DurationVar(&m.interval, "interval", intervalDefault, "pause between two polls")
@@ -108,7 +110,7 @@ func newMonitor(env *command.Env) *cobra.Command {
 	return c
 }
 
-func (m *monitor) checkFlags(c *cobra.Command) error {
+func (m *runner) checkFlags(c *cobra.Command) error {
 	switch {
 	case m.dir == "":
 		return command.Usagef(c, "pass --dir, a directory in which the monitor remembers the service")
@@ -117,28 +119,15 @@ func (m *monitor) checkFlags(c *cobra.Command) error {
 	case m.once && m.address != "":
 		return command.Usagef(c, "--metrics needs a monitor that keeps running: remove --once")
 	}
-	if err := m.check(c); err != nil {
-		return err
-	}
-	if anchors.File(m.env.Getenv, "") == "" {
-		return hint.Add(errors.New("there is no home directory for the anchor"), "set XDG_STATE_HOME to the directory that your recovery commands use")
-	}
-	return nil
+	return withUsage(c, m.cfg.Check())
 }
 
-func (m *monitor) run(ctx context.Context) error {
-	if err := os.MkdirAll(string(m.dir), 0o700); err != nil {
-		return err
-	}
-	lock, err := filelock.TryLock(m.dir.path(runLock))
-	if errors.Is(err, filelock.ErrLocked) {
-		return hint.Add(fmt.Errorf("another monitor uses %s", m.dir), "end it, or pass another --dir")
-	}
+func (m *runner) run(ctx context.Context) (err error) {
+	m.monitor, err = monitor.Open(*m.cfg, m.dir, m.unprovenAfter)
 	if err != nil {
 		return err
 	}
-	defer lock.Close()
-	defer m.close()
+	defer m.monitor.Close()
 	if m.hook, err = openWebhook(ctx, m.env, m.hookFile, m.dir); err != nil {
 		return err
 	}
@@ -147,24 +136,24 @@ func (m *monitor) run(ctx context.Context) error {
 	} else {
 		err = m.runOn(ctx)
 	}
-	m.hook.drain(ctx, m.timeout)
+	m.hook.drain(ctx, m.cfg.Timeout)
 	return err
 }
 
-func (m *monitor) runOnce(ctx context.Context) error {
-	o, err := m.poll(ctx)
+func (m *runner) runOnce(ctx context.Context) error {
+	o, err := m.monitor.Poll(ctx)
 	if err != nil {
 		return withExitCode(err)
 	}
-	s := status{Fingerprint: fingerprint(o.state), TransactionID: o.state.Root.TxID, Proven: o.failure == nil, Alerts: o.Alerts}
-	s.Trusted = trustedBy(m.node)
-	if err := errors.Join(m.hook.send(o.memory), m.printer.Line(s, "%s", s.text())); err != nil {
+	s := status{Fingerprint: monitor.Fingerprint(o.Verified), TransactionID: o.Verified.Root.TxID, Proven: o.Failure == nil, Alerts: o.Alerts}
+	s.Trusted = m.monitor.Trusted()
+	if err := errors.Join(m.hook.send(o.State), m.printer.Line(s, "%s", s.text())); err != nil {
 		return err
 	}
 	if len(o.Alerts) > 0 {
 		return m.alarm(o)
 	}
-	return withExitCode(o.failure)
+	return withExitCode(o.Failure)
 }
 
 // withExitCode marks the refusal of a service. An outage or an unusable file is none.
@@ -177,13 +166,13 @@ func withExitCode(err error) error {
 	return err
 }
 
-func (m *monitor) alarm(o outcome) error {
+func (m *runner) alarm(o monitor.Outcome) error {
 	return hint.Add(command.Unverified(fmt.Errorf("%s in %s", command.Counted(len(o.Alerts), "alert"), m.dir)),
 		"find the cause, with the other members. If it is harmless, run synod monitor accept")
 }
 
 // runOn polls until ctx ends, which is no error.
-func (m *monitor) runOn(ctx context.Context) error {
+func (m *runner) runOn(ctx context.Context) error {
 	var helpers sync.WaitGroup
 	defer helpers.Wait()
 	ctx, cancel := context.WithCancel(ctx)
@@ -193,9 +182,9 @@ func (m *monitor) runOn(ctx context.Context) error {
 	}
 	// Goroutine: delivers until ctx ends. runOn waits.
 	helpers.Go(func() { m.hook.run(ctx) })
-	var last outcome
+	var last monitor.Outcome
 	for {
-		o, err := m.poll(ctx)
+		o, err := m.monitor.Poll(ctx)
 		if ctx.Err() != nil {
 			return nil //nolint:nilerr // the user has ended it
 		}
@@ -203,7 +192,7 @@ func (m *monitor) runOn(ctx context.Context) error {
 			return withExitCode(err)
 		}
 		m.metrics.last.Store(&o)
-		if err := errors.Join(m.hook.send(o.memory), m.report(last, o)); err != nil {
+		if err := errors.Join(m.hook.send(o.State), m.report(last, o)); err != nil {
 			return err
 		}
 		if last = o; m.exitOnAlert && len(o.Alerts) > 0 {
@@ -216,17 +205,17 @@ func (m *monitor) runOn(ctx context.Context) error {
 }
 
 // report prints what is new since the last poll. Standard output has only alerts.
-func (m *monitor) report(last, o outcome) error {
-	switch first := last.memory == nil; {
-	case o.failure != nil && (first || last.failure == nil):
-		command.Warn(m.env, "%s", o.failure)
-	case o.failure == nil && (first || last.failure != nil):
-		_, _ = fmt.Fprintf(m.env.Stderr, "following service %s from %s\n", fingerprint(o.state), o.state.Root.TxID)
+func (m *runner) report(last, o monitor.Outcome) error {
+	switch first := last.State == nil; {
+	case o.Failure != nil && (first || last.Failure == nil):
+		command.Warn(m.env, "%s", o.Failure)
+	case o.Failure == nil && (first || last.Failure != nil):
+		_, _ = fmt.Fprintf(m.env.Stderr, "following service %s from %s\n", monitor.Fingerprint(o.Verified), o.Verified.Root.TxID)
 	}
 	for _, a := range o.Alerts {
 		var err error
 		switch {
-		case last.memory != nil && slices.ContainsFunc(last.Alerts, func(old alert) bool { return old.ID == a.ID }):
+		case last.State != nil && slices.ContainsFunc(last.Alerts, func(old monitor.Alert) bool { return old.ID == a.ID }):
 		case m.printer.WantsJSON():
 			err = m.printer.JSONLine(a)
 		default:

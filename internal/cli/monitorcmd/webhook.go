@@ -12,7 +12,7 @@ import (
 	"synod/internal/base/textfile"
 	"synod/internal/cli/command"
 	"synod/internal/managed/notify"
-	"synod/internal/store/wholefile"
+	"synod/internal/verify/monitor"
 )
 
 // webhook delivers alerts, also across restarts. A nil webhook does nothing.
@@ -22,7 +22,7 @@ type webhook struct {
 }
 
 // openWebhook reads the URL from a file, because other users can see a command line.
-func openWebhook(ctx context.Context, env *command.Env, file string, dir directory) (*webhook, error) {
+func openWebhook(ctx context.Context, env *command.Env, file string, dir monitor.Directory) (*webhook, error) {
 	if file == "" {
 		return nil, nil
 	}
@@ -44,7 +44,7 @@ func openWebhook(ctx context.Context, env *command.Env, file string, dir directo
 		return nil, fmt.Errorf(`%s: want JSON such as {"url": "https://hooks.example.com/synod", "secret": "whsec_…"}`, file)
 	}
 	notifier, err := notify.New(ctx, notify.Options{
-		Document: document(dir.path(webhookFile)), Channels: []notify.Channel{{Name: "webhook", URL: settings.URL, Secret: settings.Secret}},
+		Document: dir.WebhookQueue(), Channels: []notify.Channel{{Name: "webhook", URL: settings.URL, Secret: settings.Secret}},
 		Log: slog.New(slog.NewTextHandler(env.Stderr, nil)),
 	})
 	if err != nil {
@@ -54,14 +54,14 @@ func openWebhook(ctx context.Context, env *command.Env, file string, dir directo
 }
 
 // send queues the alerts. The notifier takes each only once.
-func (w *webhook) send(m *memory) error {
+func (w *webhook) send(m *monitor.State) error {
 	if w == nil {
 		return nil
 	}
 	for _, a := range m.Alerts {
 		err := w.notifier.Send(notify.Notification{
 			ID: a.ID, State: notify.Began, Kind: notify.KindAlert, At: a.At, Severity: "Error",
-			Network: command.ShortID(fingerprint(m.state)), Title: a.Kind, Text: a.Text,
+			Network: command.ShortID(monitor.Fingerprint(m.Verified)), Title: a.Kind, Text: a.Text,
 		})
 		if err != nil {
 			return err
@@ -94,17 +94,3 @@ func (w *webhook) waiting() int {
 	}
 	return w.notifier.Channels()[0].Waiting
 }
-
-// document is a file with the notifier's state.
-type document string
-
-// Load implements notify.Document.
-func (d document) Load(_ context.Context, into any) error {
-	if err := readJSON(string(d), into); !errors.Is(err, fs.ErrNotExist) {
-		return err
-	}
-	return nil
-}
-
-// Save implements notify.Document.
-func (d document) Save(value any) error { return wholefile.WriteJSON(string(d), value) }

@@ -1,7 +1,6 @@
-package monitorcmd
+package monitor
 
 import (
-	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -10,58 +9,77 @@ import (
 	"net/http"
 	"time"
 
-	"github.com/spf13/cobra"
-
 	"synod/client"
 	"synod/internal/base/ctxtime"
-	"synod/internal/cli/command"
+	"synod/internal/base/textfile"
+	"synod/internal/crypto/attest/snp"
 	"synod/internal/store/founding"
 	"synod/internal/verify/anchors"
+	"synod/internal/verify/evidence"
 	"synod/receipt"
 )
 
-// service has the flags that say where a service is, and whom to trust.
-type service struct {
-	env         *command.Env
-	urls        []string
-	policy, pin string
-	timeout     time.Duration
-	// confirmed replaces the pin and the policy's keys, once a member has named a new fingerprint.
-	confirmed []client.Option
+// Config says where a service is, and whom to trust.
+type Config struct {
+	URLs []string // of nodes
+	// At least one of these files is required.
+	PolicyFile, ServiceCertFile string
+	Timeout                     time.Duration       // for each request to a node
+	Getenv                      func(string) string // locates the member's anchors
+	Roots                       snp.Roots           // of simulated hardware, in tests
 }
 
-func newService(env *command.Env, c *cobra.Command) *service {
-	s := &service{env: env}
-	f := c.Flags()
-	f.StringSliceVar(&s.urls, "url", []string{cmp.Or(env.Getenv("SYNOD_URL"), command.DefaultURL)}, "address of a node; may be repeated (SYNOD_URL)")
-	f.StringVar(&s.pin, "service-cert", env.Getenv("SYNOD_SERVICE_CERT"), "the service's certificate, PEM (SYNOD_SERVICE_CERT)")
-	f.StringVar(&s.policy, "policy", "", "file with the code that the service may run; see synod attest policy")
-	f.DurationVar(&s.timeout, "timeout", command.DefaultTimeout, "time limit for each question to a node")
-	return s
-}
+// ConfigError says what a Config lacks.
+type ConfigError string
 
-func (s *service) check(c *cobra.Command) error {
+func (e ConfigError) Error() string { return string(e) }
+
+// Check returns a ConfigError if no node can be verified with c.
+func (c *Config) Check() error {
 	switch {
-	case s.pin == "" && s.policy == "":
-		return command.Usagef(c, "say whom to trust: pass --policy, --service-cert or both")
-	case len(s.urls) == 0:
-		return command.Usagef(c, "--url is empty: pass the address of a node")
-	case s.timeout <= 0:
-		return command.Usagef(c, "--timeout is %s, want more than 0", s.timeout)
+	case c.ServiceCertFile == "" && c.PolicyFile == "":
+		return ConfigError("say whom to trust: pass --policy, --service-cert or both")
+	case len(c.URLs) == 0:
+		return ConfigError("--url is empty: pass the address of a node")
+	case c.Timeout <= 0:
+		return ConfigError(fmt.Sprintf("--timeout is %s, want more than 0", c.Timeout))
 	}
 	return nil
+}
+
+// readPolicy returns nil if there is no policy.
+func (c *Config) readPolicy() (*evidence.Policy, error) {
+	if c.PolicyFile == "" {
+		return nil, nil
+	}
+	text, err := textfile.Read(c.PolicyFile)
+	if err != nil {
+		return nil, fmt.Errorf("read policy: %w", err)
+	}
+	policy, err := evidence.ParsePolicy(text)
+	if err != nil {
+		return nil, fmt.Errorf("%s: %w", c.PolicyFile, err)
+	}
+	return policy, nil
+}
+
+// service sends the requests to a service's nodes.
+type service struct {
+	Config
+	// confirmed replaces the pin and the policy's keys, once a member has named a new fingerprint.
+	confirmed []client.Option
 }
 
 // connect checks one node, and that it extends a state, which may be nil. It reads the policy each
 // time, so that a member can change it while the monitor runs.
 func (s *service) connect(ctx context.Context, url string, state *client.State) (*client.Service, error) {
-	opts := []client.Option{client.WithTimeout(s.timeout), client.WithCallTimeout(s.timeout)}
+	opts := []client.Option{client.WithTimeout(s.Timeout), client.WithCallTimeout(s.Timeout)}
 	opts = append(opts, client.WithLogger(slog.New(slog.DiscardHandler))) // the monitor reports an outage once, not at each poll
-	if s.pin != "" {
-		opts = append(opts, client.WithServiceCertificateFile(s.pin))
+	if s.ServiceCertFile != "" {
+		opts = append(opts, client.WithServiceCertificateFile(s.ServiceCertFile))
 	}
-	if s.policy != "" {
-		opts = append(opts, client.WithPolicyFile(s.policy))
+	if s.PolicyFile != "" {
+		opts = append(opts, client.WithPolicyFile(s.PolicyFile))
 	}
 	if state != nil {
 		opts = append(opts, client.WithState(*state))
@@ -81,7 +99,8 @@ func trusting(s *client.State) receipt.Options {
 	return receipt.Options{ServiceCert: []byte(s.ServiceCertificate)}
 }
 
-func fingerprint(s *client.State) string { return fingerprintOf([]byte(s.ServiceCertificate)) }
+// Fingerprint returns that of the service whose history a state follows.
+func Fingerprint(s *client.State) string { return fingerprintOf([]byte(s.ServiceCertificate)) }
 
 // same reports whether two states have one identity and one root.
 func same(a, b *client.State) bool {

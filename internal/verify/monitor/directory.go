@@ -1,4 +1,4 @@
-package monitorcmd
+package monitor
 
 import (
 	"context"
@@ -37,7 +37,7 @@ const (
 // record is what a monitor knows besides its state.
 type record struct {
 	Version int     `json:"version"`
-	Alerts  []alert `json:"alerts"`
+	Alerts  []Alert `json:"alerts"`
 	Seen    *seen   `json:"seen,omitempty"`
 	// Proven is the time of the last complete poll, and Failing that of the first failed one since.
 	Proven  time.Time `json:"proven,omitzero"`
@@ -50,19 +50,19 @@ type seen struct {
 	Code   []string        `json:"code"` // of the trusted nodes
 }
 
-// memory is the content of a directory.
-type memory struct {
+// State is the content of a directory.
+type State struct {
 	record
-	state *client.State // nil before the first contact
+	Verified *client.State // identity and newest root; nil before the first contact
 }
 
-// directory is the path of a monitor's files.
-type directory string
+// Directory is the path of a monitor's files.
+type Directory string
 
-func (d directory) path(name string) string { return filepath.Join(string(d), name) }
+func (d Directory) path(name string) string { return filepath.Join(string(d), name) }
 
 // lock waits until no other process changes the files.
-func (d directory) lock(ctx context.Context) (*os.File, error) {
+func (d Directory) lock(ctx context.Context) (*os.File, error) {
 	for {
 		f, err := filelock.TryLock(d.path(pollLock))
 		if !errors.Is(err, filelock.ErrLocked) {
@@ -74,19 +74,19 @@ func (d directory) lock(ctx context.Context) (*os.File, error) {
 	}
 }
 
-func (d directory) load() (*memory, error) {
-	m := &memory{}
+func (d Directory) load() (*State, error) {
+	m := &State{}
 	err := readJSON(d.path(recordFile), &m.record)
 	fresh := errors.Is(err, fs.ErrNotExist)
 	switch {
 	case fresh:
-		m.record = record{Version: recordVersion, Alerts: []alert{}}
+		m.record = record{Version: recordVersion, Alerts: []Alert{}}
 	case err != nil:
 		return nil, damaged(err)
 	case m.Version != recordVersion:
 		return nil, damaged(fmt.Errorf("%s has version %d, want %d", d.path(recordFile), m.Version, recordVersion))
 	}
-	if m.state, err = readState(d.path(stateFile)); err != nil && (!fresh || !errors.Is(err, fs.ErrNotExist)) {
+	if m.Verified, err = readState(d.path(stateFile)); err != nil && (!fresh || !errors.Is(err, fs.ErrNotExist)) {
 		return nil, damaged(err)
 	}
 	return m, nil
@@ -97,11 +97,11 @@ func damaged(err error) error {
 }
 
 // save writes the alerts first: after a crash, the older state only shows their cause again.
-func (d directory) save(m *memory) error {
+func (d Directory) save(m *State) error {
 	if err := wholefile.WriteJSON(d.path(recordFile), m.record); err != nil {
 		return err
 	}
-	return wholefile.WriteJSON(d.path(stateFile), m.state)
+	return wholefile.WriteJSON(d.path(stateFile), m.Verified)
 }
 
 func readJSON(name string, into any) error {
@@ -138,3 +138,20 @@ func fingerprintOf(certPEM []byte) string {
 	}
 	return trusted.Fingerprint(cert)
 }
+
+// WebhookQueue returns the file for the alerts that a webhook has not taken yet.
+func (d Directory) WebhookQueue() Document { return Document(d.path(webhookFile)) }
+
+// Document is a file with the notifier's state.
+type Document string
+
+// Load implements notify.Document.
+func (d Document) Load(_ context.Context, into any) error {
+	if err := readJSON(string(d), into); !errors.Is(err, fs.ErrNotExist) {
+		return err
+	}
+	return nil
+}
+
+// Save implements notify.Document.
+func (d Document) Save(value any) error { return wholefile.WriteJSON(string(d), value) }

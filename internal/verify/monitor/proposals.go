@@ -1,4 +1,4 @@
-package monitorcmd
+package monitor
 
 import (
 	"context"
@@ -13,8 +13,8 @@ import (
 	"synod"
 	"synod/client"
 	"synod/internal/base/reason"
-	"synod/internal/cli/command"
 	"synod/internal/store/tables"
+	"synod/internal/verify/report"
 )
 
 // reasonsMax bounds the reasons that one poll keeps in memory.
@@ -33,7 +33,7 @@ func (s *service) explain(ctx context.Context, cl *client.Client, before *seen, 
 	if last == 0 {
 		return
 	}
-	ctx, cancel := context.WithTimeout(ctx, s.timeout)
+	ctx, cancel := context.WithTimeout(ctx, s.Timeout)
 	defer cancel()
 	reasons := map[string]reason.Reason{}
 	feed := client.Feed{Path: "/node/changes?maps=" + url.QueryEscape(strings.Join(sorted(names), ",")), Since: before.Anchor.Committed}
@@ -68,7 +68,7 @@ func acceptedIn(ctx context.Context, cl *client.Client, change client.Change, re
 			continue
 		}
 		id := string(w.Key)
-		text := ". The node reports proposal " + command.ShortID(id)
+		text := ". The node reports proposal " + report.ShortID(id)
 		why, known := reasons[id]
 		if !known { // proposed before the last poll
 			body, err := cl.ProposalActions(ctx, id)
@@ -82,7 +82,7 @@ func acceptedIn(ctx context.Context, cl *client.Client, change client.Change, re
 		}
 		for _, member := range slices.Sorted(maps.Keys(info.Ballots)) {
 			if comment := reason.CommentOf(info.Ballots[member]); comment != "" && len(text) < alertTextMax {
-				text += fmt.Sprintf("; member %s commented %.200q", command.ShortID(string(member)), comment)
+				text += fmt.Sprintf("; member %s commented %.200q", report.ShortID(string(member)), comment)
 			}
 		}
 		return text

@@ -1,12 +1,15 @@
-package monitorcmd
+package monitor
 
 import (
 	"context"
 	"errors"
 	"fmt"
+	"os"
 	"time"
 
 	"synod/client"
+	"synod/internal/base/hint"
+	"synod/internal/store/filelock"
 	"synod/internal/store/founding"
 	"synod/internal/store/wholefile"
 	"synod/internal/verify/anchors"
@@ -17,36 +20,68 @@ import (
 // evidence. A node's firmware gives fresh evidence only once a second, to all clients together.
 const roundEvery = 10
 
-// poller polls one service.
-type poller struct {
-	*service
-	dir           directory
+// Monitor follows one service. It belongs to one goroutine.
+type Monitor struct {
+	service
+	dir           Directory
 	unprovenAfter time.Duration
+	running       *os.File // holds runLock
 
 	node  *client.Service // the last node that has proven the history, or nil
 	polls int
 }
 
-// outcome is the result of a poll.
-type outcome struct {
-	*memory
-	failure error // why no node has proven the history
+// Open takes a directory, which it creates if needed, until Close. If polls fail for the time
+// unprovenAfter, they raise an alert: otherwise a host could hide a rollback behind an outage.
+func Open(cfg Config, dir Directory, unprovenAfter time.Duration) (*Monitor, error) {
+	if err := cfg.Check(); err != nil {
+		return nil, err
+	}
+	if anchors.File(cfg.Getenv, "") == "" {
+		return nil, hint.Add(errors.New("there is no home directory for the anchor"), "set XDG_STATE_HOME to the directory that your recovery commands use")
+	}
+	if err := os.MkdirAll(string(dir), 0o700); err != nil {
+		return nil, err
+	}
+	lock, err := filelock.TryLock(dir.path(runLock))
+	if errors.Is(err, filelock.ErrLocked) {
+		return nil, hint.Add(fmt.Errorf("another monitor uses %s", dir), "end it, or pass another --dir")
+	}
+	if err != nil {
+		return nil, err
+	}
+	return &Monitor{service: service{Config: cfg}, dir: dir, unprovenAfter: unprovenAfter, running: lock}, nil
 }
 
-// poll asks the service once, and stores what it finds. An error ends the monitor.
-func (p *poller) poll(ctx context.Context) (outcome, error) {
+// Close ends the connection, and releases the directory.
+func (p *Monitor) Close() {
+	p.disconnect()
+	_ = p.running.Close() // nothing was written to it
+}
+
+// Trusted returns the member's key that a node has matched in the last poll, or nil.
+func (p *Monitor) Trusted() *string { return trustedBy(p.node) }
+
+// Outcome is the result of a poll.
+type Outcome struct {
+	*State
+	Failure error // why no node has proven the history
+}
+
+// Poll asks the service once, and stores what it finds. An error ends the monitor.
+func (p *Monitor) Poll(ctx context.Context) (Outcome, error) {
 	lock, err := p.dir.lock(ctx)
 	if err != nil {
-		return outcome{}, err
+		return Outcome{}, err
 	}
 	defer lock.Close()
 	m, err := p.dir.load() // accept may have changed it
 	if err != nil {
-		return outcome{}, err
+		return Outcome{}, err
 	}
 	failure := p.ask(ctx, m)
-	if m.state == nil { // a first contact that fails is a wrong address or file, not an alert
-		return outcome{}, failure
+	if m.Verified == nil { // a first contact that fails is a wrong address or file, not an alert
+		return Outcome{}, failure
 	}
 	if now := time.Now().UTC(); failure == nil {
 		m.Proven, m.Failing = now, time.Time{}
@@ -58,13 +93,13 @@ func (p *poller) poll(ctx context.Context) (outcome, error) {
 			m.raise(kindUnproven, "", "no node has proven the history since %s: %s", m.Failing.Format(time.RFC3339), failure)
 		}
 	}
-	return outcome{m, failure}, p.dir.save(m)
+	return Outcome{m, failure}, p.dir.save(m)
 }
 
 // ask returns nil if a node has proven the history.
-func (p *poller) ask(ctx context.Context, m *memory) error {
+func (p *Monitor) ask(ctx context.Context, m *State) error {
 	p.polls++
-	if p.node == nil || p.polls%roundEvery == 0 || !same(new(p.node.State()), m.state) || p.follow(ctx, p.node, m) != nil {
+	if p.node == nil || p.polls%roundEvery == 0 || !same(new(p.node.State()), m.Verified) || p.follow(ctx, p.node, m) != nil {
 		if err := p.round(ctx, m); err != nil {
 			return err
 		}
@@ -76,25 +111,25 @@ func (p *poller) ask(ctx context.Context, m *memory) error {
 }
 
 // round checks each node against the same history, so that it finds a fork behind one address.
-func (p *poller) round(ctx context.Context, m *memory) error {
-	p.close()
+func (p *Monitor) round(ctx context.Context, m *State) error {
+	p.disconnect()
 	var failures []error
-	for _, url := range p.urls {
-		known := m.state
+	for _, url := range p.URLs {
+		known := m.Verified
 		node, err := p.connect(ctx, url, known)
 		switch {
 		case err != nil && known != nil:
 			err = p.judge(m, url, err)
 		case err != nil:
 		case known == nil:
-			m.state = new(node.State())
-			err = wholefile.WriteJSON(p.dir.path(stateFile), m.state) // a record without a state counts as damage
+			m.Verified = new(node.State())
+			err = wholefile.WriteJSON(p.dir.path(stateFile), m.Verified) // a record without a state counts as damage
 		}
 		if err == nil {
 			err = p.follow(ctx, node, m)
 		}
 		if err == nil {
-			p.close()
+			p.disconnect()
 			p.node = node
 			continue
 		}
@@ -108,7 +143,7 @@ func (p *poller) round(ctx context.Context, m *memory) error {
 	return errors.Join(failures...)
 }
 
-func (p *poller) close() {
+func (p *Monitor) disconnect() {
 	if p.node != nil {
 		p.node.Close()
 		p.node = nil
@@ -116,10 +151,10 @@ func (p *poller) close() {
 }
 
 // follow moves the memory to what a node has committed.
-func (p *poller) follow(ctx context.Context, node *client.Service, m *memory) error {
+func (p *Monitor) follow(ctx context.Context, node *client.Service, m *State) error {
 	cl := node.Client()
 	now, unseen := p.look(ctx, cl, m.Seen)
-	ctx, cancel := context.WithTimeout(ctx, p.timeout)
+	ctx, cancel := context.WithTimeout(ctx, p.Timeout)
 	defer cancel()
 	if unseen == nil { // else the caller connects again, which shows a rollback too
 		if _, err := node.Sync(ctx); err != nil {
@@ -127,10 +162,10 @@ func (p *poller) follow(ctx context.Context, node *client.Service, m *memory) er
 		}
 	}
 	state := new(node.State())
-	if was, is := fingerprint(m.state), fingerprint(state); was != is {
-		m.raise(kindIdentity, is, "the service was recovered, as your policy allows and without a loss up to %s: its fingerprint was %s, and is %s", m.state.Root.TxID, was, is)
+	if was, is := Fingerprint(m.Verified), Fingerprint(state); was != is {
+		m.raise(kindIdentity, is, "the service was recovered, as your policy allows and without a loss up to %s: its fingerprint was %s, and is %s", m.Verified.Root.TxID, was, is)
 	}
-	if m.state = state; unseen != nil {
+	if m.Verified = state; unseen != nil {
 		return unseen
 	}
 	// The host can send each request to another node.
@@ -155,7 +190,7 @@ func (p *poller) follow(ctx context.Context, node *client.Service, m *memory) er
 }
 
 // judge raises the alert that a client's error calls for, if any, and returns the error.
-func (p *poller) judge(m *memory, url string, err error) error {
+func (p *Monitor) judge(m *State, url string, err error) error {
 	history, broken := errors.AsType[*client.HistoryError](err)
 	identity, stranger := errors.AsType[*client.IdentityError](err)
 	evidence, refused := errors.AsType[*client.EvidenceError](err)
@@ -167,7 +202,7 @@ func (p *poller) judge(m *memory, url string, err error) error {
 	case broken:
 		m.raise(kindRollback, string(history.Kind), "%s gives a wrong proof that its root at %s extends the known one at %s", url, history.Seen.TxID, history.Known.TxID)
 	case stranger && identity.Reason != client.ReasonOtherService:
-		m.raise(kindIdentity, "", "%s does not prove the identity %s: %s", url, fingerprint(m.state), identity.Message)
+		m.raise(kindIdentity, "", "%s does not prove the identity %s: %s", url, Fingerprint(m.Verified), identity.Message)
 	case refused && !evidence.Unusable:
 		m.raise(kindEvidence, evidence.Reason, "%s: %s", url, evidence)
 	}
@@ -175,7 +210,7 @@ func (p *poller) judge(m *memory, url string, err error) error {
 }
 
 // raiseFork writes the fork file. Each alert has its own, so that none replaces evidence.
-func (p *poller) raiseFork(m *memory, url string, fork *receipt.Fork) error {
+func (p *Monitor) raiseFork(m *State, url string, fork *receipt.Fork) error {
 	if m.has(kindFork) {
 		return nil
 	}
@@ -186,16 +221,16 @@ func (p *poller) raiseFork(m *memory, url string, fork *receipt.Fork) error {
 }
 
 // keepAnchor saves the anchor for the recovery commands.
-func (p *poller) keepAnchor(ctx context.Context, a *founding.Anchor) error {
-	ctx, cancel := context.WithTimeout(ctx, p.timeout)
+func (p *Monitor) keepAnchor(ctx context.Context, a *founding.Anchor) error {
+	ctx, cancel := context.WithTimeout(ctx, p.Timeout)
 	defer cancel()
 	var current *founding.Statement
-	old, err := anchors.Load(p.env.Getenv, a.ServiceKey)
+	old, err := anchors.Load(p.Getenv, a.ServiceKey)
 	if err == nil && old != nil && old.Statement != a.Statement {
 		current, err = statementOf(ctx, p.node.Client(), a)
 	}
 	if err == nil {
-		err = anchors.Save(p.env.Getenv, a, current)
+		err = anchors.Save(p.Getenv, a, current)
 	}
 	if err != nil {
 		return errors.New(anchors.NotSaved(err))

@@ -1,4 +1,4 @@
-package monitorcmd
+package monitor
 
 import (
 	"crypto/rand"
@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"synod/internal/cli/command"
+	"synod/internal/base/printable"
 )
 
 // The kinds of alerts.
@@ -22,7 +22,8 @@ const (
 	kindUnproven     = "unproven" // no node has proven the history for too long
 )
 
-var kinds = []string{kindRollback, kindFork, kindIdentity, kindEvidence, kindCode, kindConstitution, kindMembers, kindUnproven}
+// Kinds lists all kinds of alerts.
+var Kinds = []string{kindRollback, kindFork, kindIdentity, kindEvidence, kindCode, kindConstitution, kindMembers, kindUnproven}
 
 // Limits of the stored alerts. A service chooses some of their text.
 const (
@@ -30,8 +31,8 @@ const (
 	alertTextMax    = 2000
 )
 
-// alert is something that the member has to look at.
-type alert struct {
+// Alert is something that the member has to look at.
+type Alert struct {
 	ID   string    `json:"id"`
 	Kind string    `json:"kind"`
 	At   time.Time `json:"at"`
@@ -40,13 +41,13 @@ type alert struct {
 	Cause string `json:"cause"`
 }
 
-func (a alert) String() string {
+func (a Alert) String() string {
 	return fmt.Sprintf("%s %s: %s", a.At.Format(time.RFC3339), a.Kind, a.Text)
 }
 
 // raise adds an alert, unless one of that kind has the same cause.
 func (r *record) raise(kind, cause, format string, args ...any) {
-	ofKind := func(a alert) bool { return a.Kind == kind }
+	ofKind := func(a Alert) bool { return a.Kind == kind }
 	count := 0
 	for _, a := range r.Alerts {
 		if ofKind(a) {
@@ -59,11 +60,11 @@ func (r *record) raise(kind, cause, format string, args ...any) {
 		oldest := slices.IndexFunc(r.Alerts, ofKind)
 		r.Alerts = slices.Delete(r.Alerts, oldest, oldest+1)
 	}
-	text := command.Visible(strings.ReplaceAll(fmt.Sprintf("%.*s", alertTextMax, fmt.Sprintf(format, args...)), "\n", " "))
-	r.Alerts = append(r.Alerts, alert{ID: rand.Text(), Kind: kind, At: time.Now().UTC().Truncate(time.Second), Text: text, Cause: cause})
+	text := printable.Escape(strings.ReplaceAll(fmt.Sprintf("%.*s", alertTextMax, fmt.Sprintf(format, args...)), "\n", " "))
+	r.Alerts = append(r.Alerts, Alert{ID: rand.Text(), Kind: kind, At: time.Now().UTC().Truncate(time.Second), Text: text, Cause: cause})
 }
 
 // has reports whether an alert of one of these kinds waits.
 func (r *record) has(kinds ...string) bool {
-	return slices.ContainsFunc(r.Alerts, func(a alert) bool { return slices.Contains(kinds, a.Kind) })
+	return slices.ContainsFunc(r.Alerts, func(a Alert) bool { return slices.Contains(kinds, a.Kind) })
 }

@@ -1,4 +1,4 @@
-package monitorcmd
+package monitor
 
 import (
 	"context"
@@ -12,11 +12,11 @@ import (
 
 	"synod"
 	"synod/client"
-	"synod/internal/cli/command"
 	"synod/internal/node/nodewire"
 	"synod/internal/store/founding"
 	"synod/internal/store/tables"
 	"synod/internal/verify/evidence"
+	"synod/internal/verify/report"
 )
 
 // rule is a group of tables whose change raises an alert.
@@ -47,7 +47,7 @@ type sight struct {
 // look finds what a service's rules and code are, and what has happened to them since before,
 // which may be nil.
 func (s *service) look(ctx context.Context, cl *client.Client, before *seen) (*sight, error) {
-	limited, cancel := context.WithTimeout(ctx, s.timeout)
+	limited, cancel := context.WithTimeout(ctx, s.Timeout)
 	defer cancel()
 	w, err := watch(limited, cl)
 	if err != nil {
@@ -89,7 +89,7 @@ func sorted(list []string) []string { return slices.Compact(slices.Sorted(slices
 
 // codeOf names the code in a node's evidence.
 func (s *service) codeOf(q tables.QuoteInfo) string {
-	c := evidence.Check(&evidence.Recorded{Quote: q.ForVerifier()}, evidence.Options{Roots: s.env.Roots, AllowVirtual: true}).Claims
+	c := evidence.Check(&evidence.Recorded{Quote: q.ForVerifier()}, evidence.Options{Roots: s.Roots, AllowVirtual: true}).Claims
 	switch {
 	case c.Measurement == nil:
 		return fmt.Sprintf("%.40s evidence that does not verify", q.Format)
@@ -126,7 +126,7 @@ func (s *service) replay(ctx context.Context, cl *client.Client, before *seen, n
 	if last == 0 {
 		return nil
 	}
-	ctx, cancel := context.WithTimeout(ctx, s.timeout)
+	ctx, cancel := context.WithTimeout(ctx, s.Timeout)
 	defer cancel()
 	path := "/node/changes?maps=" + url.QueryEscape(strings.Join(slices.Sorted(maps.Keys(groupOf)), ","))
 	err := cl.Follow(ctx, client.Feed{Path: path, Since: before.Anchor.Committed}, func(e client.Event) error {
@@ -175,7 +175,7 @@ func (r *record) compare(before *seen, now *sight) {
 		was, is := rule.digest(before.Anchor.Tables), rule.digest(now.Anchor.Tables)
 		// One write that leaves the digest has changed nothing. A recovery makes such a write.
 		if writes := now.writes[rule.group]; was != is {
-			r.raise(rule.kind, cause, "%s has changed, last in transaction %d: its digest was %s, and is %s%s", rule.name, last, command.ShortID(was), command.ShortID(is), now.proposals[last])
+			r.raise(rule.kind, cause, "%s has changed, last in transaction %d: its digest was %s, and is %s%s", rule.name, last, report.ShortID(was), report.ShortID(is), now.proposals[last])
 		} else if len(writes) > 1 {
 			r.raise(rule.kind, cause, "%s is as before, but transactions %d and %d wrote to it: a change may have been undone", rule.name, writes[0], last)
 		}

@@ -1,4 +1,4 @@
-package monitorcmd
+package monitor
 
 import (
 	"os"
@@ -8,7 +8,7 @@ import (
 
 // TestEachKindOfAlertHasARealFault: a new kind needs a test in which the command raises it for a real service.
 func TestEachKindOfAlertHasARealFault(t *testing.T) {
-	script, err := os.ReadFile("../testdata/script/monitor.txtar")
+	script, err := os.ReadFile("../../cli/testdata/script/monitor.txtar")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -16,7 +16,7 @@ func TestEachKindOfAlertHasARealFault(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, kind := range kinds {
+	for _, kind := range Kinds {
 		inScript := regexp.MustCompile(`(?m)^(stdout|await alerts.txt) ' ?` + kind + `: `).Match(script)
 		inHistory := regexp.MustCompile(`wantAlerts\(.*"` + kind + `"`).Match(history)
 		if !inScript && !inHistory {

@@ -1,0 +1,308 @@
+package monitor
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"synod"
+	"synod/client"
+	"synod/internal/base/hint"
+	"synod/internal/crypto/trusted"
+	"synod/internal/store/founding"
+	"synod/internal/store/wholefile"
+	"synod/internal/verify/anchors"
+	"synod/internal/verify/evidence"
+	"synod/internal/verify/report"
+)
+
+// Consent is what the member agrees to. The host can present any history, so without it neither a
+// new identity nor a loss is accepted.
+type Consent struct {
+	// Fingerprint is that of the new identity, from other members, or "".
+	Fingerprint string
+	// ConfirmLoss returns nil if the member accepts a loss, with the alerts that come with it. It is required.
+	ConfirmLoss func(ctx context.Context, alerts []Alert, loss *Loss) error
+}
+
+// acceptance is one call of AcceptAlerts or AcceptStateFile.
+type acceptance struct {
+	service
+	Consent
+	dir Directory
+
+	trusted *string // the key that the node has matched
+	next    string  // what the member must change, or ""
+}
+
+// Accepted is what a member has accepted.
+type Accepted struct {
+	Alerts        []Alert    `json:"alerts"`
+	Lost          *Loss      `json:"lost,omitempty"`
+	Fingerprint   string     `json:"fingerprint"`
+	TransactionID synod.TxID `json:"transaction_id"` // of the root from which the history goes on
+	Trusted       *string    `json:"trusted"`
+	Next          string     `json:"next,omitempty"`
+}
+
+// Loss is a range of sequence numbers. Transactions after the last poll are lost too.
+type Loss struct {
+	First synod.SeqNo   `json:"first"`
+	Last  synod.SeqNo   `json:"last"`
+	Count uint64        `json:"count"`
+	By    founding.Kind `json:"by"`
+}
+
+func (l *Loss) String() string {
+	return fmt.Sprintf("the %s has lost transactions %d to %d (%d), and any later ones that you have not seen", l.By, l.First, l.Last, l.Count)
+}
+
+func (a *acceptance) result(m *State, loss *Loss) *Accepted {
+	return &Accepted{Alerts: m.Alerts, Lost: loss, Fingerprint: Fingerprint(m.Verified), TransactionID: m.Verified.Root.TxID, Trusted: a.trusted, Next: a.next}
+}
+
+// AcceptStateFile moves the state file of a client or of the proxy to the history of the first node.
+func AcceptStateFile(ctx context.Context, cfg Config, file string, consent Consent) (*Accepted, error) {
+	a := &acceptance{service: service{Config: cfg}, Consent: consent}
+	state, err := readState(file)
+	if err != nil {
+		return nil, err
+	}
+	m := &State{record: record{Alerts: []Alert{}}, Verified: state}
+	loss, err := a.moveOn(ctx, m)
+	if err != nil {
+		return nil, err
+	}
+	return a.result(m, loss), wholefile.WriteJSON(file, m.Verified)
+}
+
+// AcceptAlerts removes the alerts of a directory. After a rollback, a fork or a new identity, it also
+// moves the state and the anchor to the history of the first node. Only then does it need a valid cfg.
+//
+// The member may think for long, and the monitor must go on meanwhile. So the lock is taken only
+// afterwards, and alerts that were raised in between stay.
+func AcceptAlerts(ctx context.Context, cfg Config, dir Directory, consent Consent) (*Accepted, error) {
+	a := &acceptance{service: service{Config: cfg}, Consent: consent, dir: dir}
+	m, err := a.dir.load()
+	if err != nil {
+		return nil, err
+	}
+	if m.Verified == nil {
+		return nil, fmt.Errorf("no monitor has used %s: pass the --dir of synod monitor", a.dir)
+	}
+	before := m.Verified
+	var loss *Loss
+	if m.has(kindRollback, kindFork, kindIdentity) {
+		if loss, err = a.moveOn(ctx, m); err != nil {
+			return nil, err
+		}
+	}
+	lock, err := a.dir.lock(ctx)
+	if err != nil {
+		return nil, err
+	}
+	defer lock.Close()
+	stored, err := a.dir.load()
+	if err != nil {
+		return nil, err
+	}
+	if loss != nil || Fingerprint(before) != Fingerprint(m.Verified) {
+		if !same(stored.Verified, before) {
+			return nil, hint.Add(errors.New("the monitor has seen more of the old history meanwhile: nothing was accepted"), "a node still serves it: have the operator end that node")
+		}
+		if err := a.store(m, loss); err != nil {
+			return nil, err
+		}
+		stored.Seen = m.Seen
+	}
+	stored.Failing = time.Time{}
+	stored.Alerts = slices.DeleteFunc(stored.Alerts, func(x Alert) bool {
+		return slices.ContainsFunc(m.Alerts, func(named Alert) bool { return named.ID == x.ID })
+	})
+	return a.result(m, loss), wholefile.WriteJSON(a.dir.path(recordFile), stored.record)
+}
+
+// store moves the anchor and the state. The alerts go last, so that a crash leaves them.
+func (a *acceptance) store(m *State, loss *Loss) error {
+	if loss != nil {
+		if err := anchors.Replace(a.Getenv, &m.Seen.Anchor); err != nil {
+			return errors.New(anchors.NotSaved(err))
+		}
+	}
+	return wholefile.WriteJSON(a.dir.path(stateFile), m.Verified)
+}
+
+// moveOn moves the memory to the history that the service has now, if the member agrees. It returns
+// what that history has lost, or nil.
+func (a *acceptance) moveOn(ctx context.Context, m *State) (*Loss, error) {
+	if err := a.Check(); err != nil {
+		return nil, err
+	}
+	known := *m.Verified
+	node, err := a.connect(ctx, a.URLs[0], &known)
+	if refused, ok := errors.AsType[*client.IdentityError](err); ok && (refused.Reason == client.ReasonChanged || refused.Reason == client.ReasonOtherService) {
+		if err := a.takeIdentity(ctx, &known, err); err != nil {
+			return nil, err
+		}
+		node, err = a.connectToSuccessor(ctx, known)
+	}
+	broken := errors.As(err, new(*client.HistoryError))
+	if broken {
+		known.Root = nil
+		node, err = a.connect(ctx, a.URLs[0], &known)
+	}
+	if err != nil {
+		return nil, err
+	}
+	defer node.Close()
+	state := new(node.State())
+	if a.Fingerprint != "" && !strings.EqualFold(a.Fingerprint, Fingerprint(state)) {
+		return nil, otherFingerprint(a.URLs[0], Fingerprint(state))
+	}
+	var loss *Loss
+	if broken {
+		if loss, err = a.takeLoss(ctx, node, m); err != nil {
+			return nil, err
+		}
+		state = new(node.State())
+	}
+	m.Verified, a.trusted = state, trustedBy(node)
+	return loss, nil
+}
+
+// connectToSuccessor connects to a new identity, which has not signed the root of the state. The error
+// is a *client.HistoryError if its history lacks that root.
+func (a *acceptance) connectToSuccessor(ctx context.Context, s client.State) (*client.Service, error) {
+	old := s.Root
+	s.Root = nil
+	node, err := a.connect(ctx, a.URLs[0], &s)
+	if err != nil {
+		return nil, err
+	}
+	limited, cancel := context.WithTimeout(ctx, a.Timeout)
+	defer cancel()
+	if root := node.State().Root; root.TxID.SeqNo >= old.TxID.SeqNo {
+		fork, err := relate(limited, node.Client(), old, root)
+		if err != nil {
+			node.Close()
+			return nil, err
+		}
+		if fork == nil {
+			return node, nil
+		}
+	}
+	node.Close()
+	return nil, &client.HistoryError{Kind: client.Rollback, Known: old, Seen: node.State().Root}
+}
+
+func otherFingerprint(url, shown string) error {
+	return hint.Add(report.Unverified(fmt.Errorf("%s shows the fingerprint %s, not yours", url, shown)), "compare both with other members before you trust this node")
+}
+
+// takeIdentity puts an identity into a state, if the member has named its fingerprint.
+func (a *acceptance) takeIdentity(ctx context.Context, s *client.State, refusal error) error {
+	if a.Fingerprint == "" {
+		return hint.Add(report.Unverified(refusal), "if members have recovered the service, get its new fingerprint from them, not from the operator, and pass it with --fingerprint")
+	}
+	id, err := client.FetchIdentity(ctx, a.URLs[0], a.Timeout)
+	if err != nil {
+		return err
+	}
+	if shown := fingerprintOf(id.ServiceCertificate); !strings.EqualFold(shown, a.Fingerprint) {
+		return otherFingerprint(a.URLs[0], shown)
+	}
+	if old := Fingerprint(s); !strings.EqualFold(old, a.Fingerprint) {
+		s.Previous = append(slices.Clone(s.Previous), old)
+	}
+	s.ServiceCertificate = string(id.ServiceCertificate)
+	return a.trustConfirmed(id.ServiceCertificate)
+}
+
+// trustConfirmed trusts a certificate for the rest of this command. A state file cannot carry that trust
+// to the next one, so it also notes what the member must change.
+func (a *acceptance) trustConfirmed(cert []byte) error {
+	key := fingerprintOf(cert)
+	a.confirmed = []client.Option{client.WithServiceCertificate(cert)}
+	var steps []string
+	if a.ServiceCertFile != "" {
+		pinned, err := trusted.FirstFingerprint(a.ServiceCertFile)
+		if err != nil {
+			return err
+		}
+		if pinned != key {
+			steps = append(steps, fmt.Sprintf("change the pin: replace %s with the new certificate (synod identity get --url %s --fingerprint %s)", a.ServiceCertFile, a.URLs[0], key))
+		}
+	}
+	policy, err := a.readPolicy()
+	if err != nil {
+		return err
+	}
+	isKey := func(v evidence.Value) bool { return v.Value == key }
+	if policy != nil && len(policy.Service) > 0 && !slices.ContainsFunc(policy.Service, isKey) {
+		policy.Service = []evidence.Value{{Value: key}}
+		text, err := policy.Encode()
+		if err != nil {
+			return err
+		}
+		a.confirmed = append(a.confirmed, client.WithPolicy(text))
+		steps = append(steps, fmt.Sprintf("put %s into service_keys in %s", key, a.PolicyFile))
+	}
+	if len(steps) > 0 {
+		a.next = strings.Join(steps, ", and ") + ". Until then, the new identity is refused"
+	}
+	return nil
+}
+
+// takeLoss has the member confirm what a node's history lacks. A loss can bring back removed
+// members and code, so it adds the alerts for those.
+func (a *acceptance) takeLoss(ctx context.Context, node *client.Service, m *State) (*Loss, error) {
+	now, err := a.look(ctx, node.Client(), nil)
+	if err != nil {
+		return nil, err
+	}
+	limited, cancel := context.WithTimeout(ctx, a.Timeout)
+	defer cancel()
+	statement, err := statementOf(limited, node.Client(), &now.Anchor)
+	if err != nil {
+		return nil, err
+	}
+	root, err := node.Sync(limited)
+	if err != nil {
+		return nil, err
+	}
+	if fork, err := relate(limited, node.Client(), now.watch.Root, root); fork != nil || err != nil {
+		return nil, cmp.Or(err, report.Unverified(fmt.Errorf("%s serves more than one history", a.URLs[0])))
+	}
+	loss := lossOf(m, now.Anchor.Statement, statement)
+	if loss == nil {
+		return nil, hint.Add(report.Unverified(fmt.Errorf("%s lacks transaction %s, and no recovery or resume explains that", a.URLs[0], m.Verified.Root.TxID)),
+			"do not use this service. Keep your files, and show them to the other members")
+	}
+	if m.Seen != nil {
+		m.compare(m.Seen, now)
+	}
+	m.Seen = &now.seen
+	return loss, a.ConfirmLoss(ctx, m.Alerts, loss)
+}
+
+// lossOf returns what a founding statement admits to have lost, or nil.
+func lossOf(m *State, digest string, s *founding.Statement) *Loss {
+	known := founding.Anchor{}
+	if m.Seen != nil {
+		known = m.Seen.Anchor
+	}
+	known.Committed = m.Verified.Root.TxID
+	if s.Previous == nil || digest == known.Statement {
+		return nil
+	}
+	loss := s.Previous.Lacks(&known)
+	if loss == nil {
+		return nil
+	}
+	last := known.Committed.SeqNo
+	return &Loss{First: last + 1 - synod.SeqNo(loss.Lost), Last: last, Count: loss.Lost, By: s.Kind}
+}

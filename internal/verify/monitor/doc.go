@@ -1,0 +1,16 @@
+// Package monitor remembers a service's history outside the service. A host that rolls a service back,
+// or runs two copies of it, can be noticed only by somebody who has kept an earlier signed root.
+//
+// Package client decides whom to trust, and whether a root extends the last one. This package asks
+// it at intervals, compares the rules with those of the last poll, and keeps what it finds.
+//
+// Invariants:
+//
+//   - An alert is on disk before the state that would hide its cause. Only AcceptAlerts removes it.
+//   - While there is an alert, the monitor does not touch the member's anchor.
+//   - A poll costs the same at any rate of transactions: one root, and proofs of logarithmic size.
+//
+// The package prints nothing, and starts no goroutine. Package monitorcmd has its commands.
+//
+// Reading order: poll.go, directory.go, alert.go, service.go, changes.go, accept.go, compare.go.
+package monitor
