@@ -128,13 +128,14 @@ func (m *runner) run(ctx context.Context) (err error) {
 		return err
 	}
 	defer m.monitor.Close()
-	if m.hook, err = openWebhook(ctx, m.env, m.hookFile, m.dir); err != nil {
+	m.hook, err = openWebhook(ctx, m.env, m.hookFile, m.dir)
+	if err != nil {
 		return err
 	}
 	if m.once {
 		err = m.runOnce(ctx)
 	} else {
-		err = m.runOn(ctx)
+		err = m.runUntilStopped(ctx)
 	}
 	m.hook.drain(ctx, m.cfg.Timeout)
 	return err
@@ -151,7 +152,7 @@ func (m *runner) runOnce(ctx context.Context) error {
 		return err
 	}
 	if len(o.Alerts) > 0 {
-		return m.alarm(o)
+		return m.alertError(o)
 	}
 	return withExitCode(o.Failure)
 }
@@ -159,20 +160,20 @@ func (m *runner) runOnce(ctx context.Context) error {
 // withExitCode marks the refusal of a service. An outage or an unusable file is none.
 func withExitCode(err error) error {
 	evidence, refused := errors.AsType[*client.EvidenceError](err)
-	identity, stranger := errors.AsType[*client.IdentityError](err)
-	if (refused && !evidence.Unusable) || (stranger && identity.Reason != client.ReasonNotOpen) || client.StageOf(err) == client.StageReceipt {
+	identity, wrongIdentity := errors.AsType[*client.IdentityError](err)
+	if (refused && !evidence.Unusable) || (wrongIdentity && identity.Reason != client.ReasonNotOpen) || client.StageOf(err) == client.StageReceipt {
 		return command.Unverified(err)
 	}
 	return err
 }
 
-func (m *runner) alarm(o monitor.Outcome) error {
+func (m *runner) alertError(o monitor.Outcome) error {
 	return hint.Add(command.Unverified(fmt.Errorf("%s in %s", command.Counted(len(o.Alerts), "alert"), m.dir)),
 		"find the cause, with the other members. If it is harmless, run synod monitor accept")
 }
 
-// runOn polls until ctx ends, which is no error.
-func (m *runner) runOn(ctx context.Context) error {
+// runUntilStopped polls until ctx ends, which is no error.
+func (m *runner) runUntilStopped(ctx context.Context) error {
 	var helpers sync.WaitGroup
 	defer helpers.Wait()
 	ctx, cancel := context.WithCancel(ctx)
@@ -180,7 +181,7 @@ func (m *runner) runOn(ctx context.Context) error {
 	if err := m.serveMetrics(ctx, &helpers); err != nil {
 		return err
 	}
-	// Goroutine: delivers until ctx ends. runOn waits.
+	// Goroutine: delivers until ctx ends. runUntilStopped waits.
 	helpers.Go(func() { m.hook.run(ctx) })
 	var last monitor.Outcome
 	for {
@@ -195,8 +196,9 @@ func (m *runner) runOn(ctx context.Context) error {
 		if err := errors.Join(m.hook.send(o.State), m.report(last, o)); err != nil {
 			return err
 		}
-		if last = o; m.exitOnAlert && len(o.Alerts) > 0 {
-			return m.alarm(o)
+		last = o
+		if m.exitOnAlert && len(o.Alerts) > 0 {
+			return m.alertError(o)
 		}
 		if ctxtime.Sleep(ctx, m.interval) != nil {
 			return nil //nolint:nilerr // the user has ended it

@@ -83,7 +83,8 @@ func (w *webhook) drain(ctx context.Context, limit time.Duration) {
 	}
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
-	if w.notifier.Drain(ctx); w.waiting() > 0 {
+	w.notifier.Drain(ctx)
+	if w.waiting() > 0 {
 		command.Warn(w.env, "the webhook has not taken %s: the next run tries again", command.Counted(w.waiting(), "alert"))
 	}
 }

@@ -61,23 +61,23 @@ func (l *Loss) String() string {
 	return fmt.Sprintf("the %s has lost transactions %d to %d (%d), and any later ones that you have not seen", l.By, l.First, l.Last, l.Count)
 }
 
-func (a *acceptance) result(m *State, loss *Loss) *Accepted {
-	return &Accepted{Alerts: m.Alerts, Lost: loss, Fingerprint: Fingerprint(m.Verified), TransactionID: m.Verified.Root.TxID, Trusted: a.trusted, Next: a.next}
+func (a *acceptance) result(state *State, loss *Loss) *Accepted {
+	return &Accepted{Alerts: state.Alerts, Lost: loss, Fingerprint: Fingerprint(state.Verified), TransactionID: state.Verified.Root.TxID, Trusted: a.trusted, Next: a.next}
 }
 
 // AcceptStateFile moves the state file of a client or of the proxy to the history of the first node.
 func AcceptStateFile(ctx context.Context, cfg Config, file string, consent Consent) (*Accepted, error) {
 	a := &acceptance{service: service{Config: cfg}, Consent: consent}
-	state, err := readState(file)
+	verified, err := readState(file)
 	if err != nil {
 		return nil, err
 	}
-	m := &State{record: record{Alerts: []Alert{}}, Verified: state}
-	loss, err := a.moveOn(ctx, m)
+	state := &State{record: record{Alerts: []Alert{}}, Verified: verified}
+	loss, err := a.acceptNewHistory(ctx, state)
 	if err != nil {
 		return nil, err
 	}
-	return a.result(m, loss), wholefile.WriteJSON(file, m.Verified)
+	return a.result(state, loss), wholefile.WriteJSON(file, state.Verified)
 }
 
 // AcceptAlerts removes the alerts of a directory. After a rollback, a fork or a new identity, it also
@@ -87,17 +87,18 @@ func AcceptStateFile(ctx context.Context, cfg Config, file string, consent Conse
 // afterwards, and alerts that were raised in between stay.
 func AcceptAlerts(ctx context.Context, cfg Config, dir Directory, consent Consent) (*Accepted, error) {
 	a := &acceptance{service: service{Config: cfg}, Consent: consent, dir: dir}
-	m, err := a.dir.load()
+	state, err := a.dir.load()
 	if err != nil {
 		return nil, err
 	}
-	if m.Verified == nil {
+	if state.Verified == nil {
 		return nil, fmt.Errorf("no monitor has used %s: pass the --dir of synod monitor", a.dir)
 	}
-	before := m.Verified
+	before := state.Verified
 	var loss *Loss
-	if m.has(kindRollback, kindFork, kindIdentity) {
-		if loss, err = a.moveOn(ctx, m); err != nil {
+	if state.has(kindRollback, kindFork, kindIdentity) {
+		loss, err = a.acceptNewHistory(ctx, state)
+		if err != nil {
 			return nil, err
 		}
 	}
@@ -110,67 +111,69 @@ func AcceptAlerts(ctx context.Context, cfg Config, dir Directory, consent Consen
 	if err != nil {
 		return nil, err
 	}
-	if loss != nil || Fingerprint(before) != Fingerprint(m.Verified) {
-		if !same(stored.Verified, before) {
+	if loss != nil || Fingerprint(before) != Fingerprint(state.Verified) {
+		if !sameState(stored.Verified, before) {
 			return nil, hint.Add(errors.New("the monitor has seen more of the old history meanwhile: nothing was accepted"), "a node still serves it: have the operator end that node")
 		}
-		if err := a.store(m, loss); err != nil {
+		if err := a.store(state, loss); err != nil {
 			return nil, err
 		}
-		stored.Seen = m.Seen
+		stored.Baseline = state.Baseline
 	}
 	stored.Failing = time.Time{}
 	stored.Alerts = slices.DeleteFunc(stored.Alerts, func(x Alert) bool {
-		return slices.ContainsFunc(m.Alerts, func(named Alert) bool { return named.ID == x.ID })
+		return slices.ContainsFunc(state.Alerts, func(named Alert) bool { return named.ID == x.ID })
 	})
-	return a.result(m, loss), wholefile.WriteJSON(a.dir.path(recordFile), stored.record)
+	return a.result(state, loss), wholefile.WriteJSON(a.dir.path(recordFile), stored.record)
 }
 
 // store moves the anchor and the state. The alerts go last, so that a crash leaves them.
-func (a *acceptance) store(m *State, loss *Loss) error {
+func (a *acceptance) store(state *State, loss *Loss) error {
 	if loss != nil {
-		if err := anchors.Replace(a.Getenv, &m.Seen.Anchor); err != nil {
+		if err := anchors.Replace(a.Getenv, &state.Baseline.Anchor); err != nil {
 			return errors.New(anchors.NotSaved(err))
 		}
 	}
-	return wholefile.WriteJSON(a.dir.path(stateFile), m.Verified)
+	return wholefile.WriteJSON(a.dir.path(stateFile), state.Verified)
 }
 
-// moveOn moves the memory to the history that the service has now, if the member agrees. It returns
+// acceptNewHistory moves the state to the history that the service has now, if the member agrees. It returns
 // what that history has lost, or nil.
-func (a *acceptance) moveOn(ctx context.Context, m *State) (*Loss, error) {
+func (a *acceptance) acceptNewHistory(ctx context.Context, state *State) (*Loss, error) {
 	if err := a.Check(); err != nil {
 		return nil, err
 	}
-	known := *m.Verified
+	known := *state.Verified
 	node, err := a.connect(ctx, a.URLs[0], &known)
 	if refused, ok := errors.AsType[*client.IdentityError](err); ok && (refused.Reason == client.ReasonChanged || refused.Reason == client.ReasonOtherService) {
-		if err := a.takeIdentity(ctx, &known, err); err != nil {
+		if err := a.acceptIdentity(ctx, &known, err); err != nil {
 			return nil, err
 		}
 		node, err = a.connectToSuccessor(ctx, known)
 	}
 	broken := errors.As(err, new(*client.HistoryError))
 	if broken {
-		known.Root = nil
+		known.Root = nil // the client refuses every history that lacks this root; acceptLoss judges this one
 		node, err = a.connect(ctx, a.URLs[0], &known)
 	}
 	if err != nil {
 		return nil, err
 	}
 	defer node.Close()
-	state := new(node.State())
-	if a.Fingerprint != "" && !strings.EqualFold(a.Fingerprint, Fingerprint(state)) {
-		return nil, otherFingerprint(a.URLs[0], Fingerprint(state))
+	verified := new(node.State())
+	if a.Fingerprint != "" && !strings.EqualFold(a.Fingerprint, Fingerprint(verified)) {
+		return nil, otherFingerprint(a.URLs[0], Fingerprint(verified))
 	}
 	var loss *Loss
 	if broken {
-		if loss, err = a.takeLoss(ctx, node, m); err != nil {
+		loss, err = a.acceptLoss(ctx, node, state)
+		if err != nil {
 			return nil, err
 		}
-		state = new(node.State())
+		verified = new(node.State())
 	}
-	m.Verified, a.trusted = state, trustedBy(node)
+	state.Verified = verified
+	a.trusted = trustedBy(node)
 	return loss, nil
 }
 
@@ -186,7 +189,7 @@ func (a *acceptance) connectToSuccessor(ctx context.Context, s client.State) (*c
 	limited, cancel := context.WithTimeout(ctx, a.Timeout)
 	defer cancel()
 	if root := node.State().Root; root.TxID.SeqNo >= old.TxID.SeqNo {
-		fork, err := relate(limited, node.Client(), old, root)
+		fork, err := checkConsistency(limited, node.Client(), old, root)
 		if err != nil {
 			node.Close()
 			return nil, err
@@ -203,8 +206,8 @@ func otherFingerprint(url, shown string) error {
 	return hint.Add(report.Unverified(fmt.Errorf("%s shows the fingerprint %s, not yours", url, shown)), "compare both with other members before you trust this node")
 }
 
-// takeIdentity puts an identity into a state, if the member has named its fingerprint.
-func (a *acceptance) takeIdentity(ctx context.Context, s *client.State, refusal error) error {
+// acceptIdentity puts an identity into a state, if the member has named its fingerprint.
+func (a *acceptance) acceptIdentity(ctx context.Context, s *client.State, refusal error) error {
 	if a.Fingerprint == "" {
 		return hint.Add(report.Unverified(refusal), "if members have recovered the service, get its new fingerprint from them, not from the operator, and pass it with --fingerprint")
 	}
@@ -257,10 +260,10 @@ func (a *acceptance) trustConfirmed(cert []byte) error {
 	return nil
 }
 
-// takeLoss has the member confirm what a node's history lacks. A loss can bring back removed
+// acceptLoss has the member confirm what a node's history lacks. A loss can bring back removed
 // members and code, so it adds the alerts for those.
-func (a *acceptance) takeLoss(ctx context.Context, node *client.Service, m *State) (*Loss, error) {
-	now, err := a.look(ctx, node.Client(), nil)
+func (a *acceptance) acceptLoss(ctx context.Context, node *client.Service, state *State) (*Loss, error) {
+	now, err := a.observe(ctx, node.Client(), nil)
 	if err != nil {
 		return nil, err
 	}
@@ -274,28 +277,28 @@ func (a *acceptance) takeLoss(ctx context.Context, node *client.Service, m *Stat
 	if err != nil {
 		return nil, err
 	}
-	if fork, err := relate(limited, node.Client(), now.watch.Root, root); fork != nil || err != nil {
+	if fork, err := checkConsistency(limited, node.Client(), now.watch.Root, root); fork != nil || err != nil {
 		return nil, cmp.Or(err, report.Unverified(fmt.Errorf("%s serves more than one history", a.URLs[0])))
 	}
-	loss := lossOf(m, now.Anchor.Statement, statement)
+	loss := lossOf(state, now.Anchor.Statement, statement)
 	if loss == nil {
-		return nil, hint.Add(report.Unverified(fmt.Errorf("%s lacks transaction %s, and no recovery or resume explains that", a.URLs[0], m.Verified.Root.TxID)),
+		return nil, hint.Add(report.Unverified(fmt.Errorf("%s lacks transaction %s, and no recovery or resume explains that", a.URLs[0], state.Verified.Root.TxID)),
 			"do not use this service. Keep your files, and show them to the other members")
 	}
-	if m.Seen != nil {
-		m.compare(m.Seen, now)
+	if state.Baseline != nil {
+		state.compare(state.Baseline, now)
 	}
-	m.Seen = &now.seen
-	return loss, a.ConfirmLoss(ctx, m.Alerts, loss)
+	state.Baseline = &now.baseline
+	return loss, a.ConfirmLoss(ctx, state.Alerts, loss)
 }
 
 // lossOf returns what a founding statement admits to have lost, or nil.
-func lossOf(m *State, digest string, s *founding.Statement) *Loss {
+func lossOf(state *State, digest string, s *founding.Statement) *Loss {
 	known := founding.Anchor{}
-	if m.Seen != nil {
-		known = m.Seen.Anchor
+	if state.Baseline != nil {
+		known = state.Baseline.Anchor
 	}
-	known.Committed = m.Verified.Root.TxID
+	known.Committed = state.Verified.Root.TxID
 	if s.Previous == nil || digest == known.Statement {
 		return nil
 	}

@@ -45,22 +45,26 @@ func (a Alert) String() string {
 	return fmt.Sprintf("%s %s: %s", a.At.Format(time.RFC3339), a.Kind, a.Text)
 }
 
-// raise adds an alert, unless one of that kind has the same cause.
+// raise adds an alert, unless one of that kind has the same cause. Each kind has its own limit, so
+// that a flood of harmless alerts cannot push out that of a fork.
 func (r *record) raise(kind, cause, format string, args ...any) {
 	ofKind := func(a Alert) bool { return a.Kind == kind }
 	count := 0
 	for _, a := range r.Alerts {
-		if ofKind(a) {
-			if count++; a.Cause == cause {
-				return
-			}
+		if !ofKind(a) {
+			continue
 		}
+		if a.Cause == cause {
+			return
+		}
+		count++
 	}
 	if count >= alertsOfKindMax {
 		oldest := slices.IndexFunc(r.Alerts, ofKind)
 		r.Alerts = slices.Delete(r.Alerts, oldest, oldest+1)
 	}
-	text := printable.Escape(strings.ReplaceAll(fmt.Sprintf("%.*s", alertTextMax, fmt.Sprintf(format, args...)), "\n", " "))
+	text := fmt.Sprintf("%.*s", alertTextMax, fmt.Sprintf(format, args...))
+	text = printable.Escape(strings.ReplaceAll(text, "\n", " "))
 	r.Alerts = append(r.Alerts, Alert{ID: rand.Text(), Kind: kind, At: time.Now().UTC().Truncate(time.Second), Text: text, Cause: cause})
 }
 

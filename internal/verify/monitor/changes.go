@@ -32,41 +32,41 @@ var rules = []rule{
 	{founding.GroupApplication, kindCode, "the application", func(d founding.Digests) string { return d.Application }},
 }
 
-// sight is what one poll has found. It counts only once its root is known to extend the history.
-type sight struct {
-	seen
+// observation is what one poll has found. It counts only once its root is known to extend the history.
+type observation struct {
+	baseline
 	watch *founding.Watch
 	// The rest is about the transactions since the last poll.
-	writes map[string][]synod.SeqNo // by group: the first two that wrote to it
-	joined []string                 // code of the nodes that they made trusted
-	unread error                    // why they could not be read
+	writes  map[string][]synod.SeqNo // by group: the first two that wrote to it
+	joined  []string                 // code of the nodes that they made trusted
+	feedErr error                    // why they could not be read
 	// proposals describes the proposal of each transaction that last changed a rule.
 	proposals map[synod.SeqNo]string
 }
 
-// look finds what a service's rules and code are, and what has happened to them since before,
+// observe finds what a service's rules and code are, and what has happened to them since before,
 // which may be nil.
-func (s *service) look(ctx context.Context, cl *client.Client, before *seen) (*sight, error) {
+func (s *service) observe(ctx context.Context, cl *client.Client, before *baseline) (*observation, error) {
 	limited, cancel := context.WithTimeout(ctx, s.Timeout)
 	defer cancel()
 	w, err := watch(limited, cl)
 	if err != nil {
 		return nil, err
 	}
-	now := &sight{seen: seen{Anchor: w.Anchor}, watch: w, writes: map[string][]synod.SeqNo{}}
+	now := &observation{baseline: baseline{Anchor: w.Anchor}, watch: w, writes: map[string][]synod.SeqNo{}}
 	if before != nil && now.lastWrite(founding.GroupNodes) <= before.Anchor.Committed.SeqNo {
 		now.Code = before.Code
 	} else if now.Code, err = s.runningCode(limited, cl); err != nil {
 		return nil, err
 	}
 	if before != nil {
-		now.unread = s.replay(ctx, cl, before, now)
-		s.explain(ctx, cl, before, now)
+		now.feedErr = s.readWrites(ctx, cl, before, now)
+		s.findProposals(ctx, cl, before, now)
 	}
 	return now, nil
 }
 
-func (now *sight) lastWrite(group string) (last synod.SeqNo) {
+func (now *observation) lastWrite(group string) (last synod.SeqNo) {
 	for _, seqno := range now.watch.Written[group] {
 		last = max(last, seqno)
 	}
@@ -99,9 +99,10 @@ func (s *service) codeOf(q tables.QuoteInfo) string {
 	return fmt.Sprintf("%s, host data %x, measurement %x", c.Platform, c.HostData, c.Measurement)
 }
 
-// unclear returns the groups that were written since before, and whose digest does not tell
-// what happened.
-func (now *sight) unclear(before *seen) []string {
+// ambiguousGroups returns the groups that were written since before, and whose digest does not tell
+// what happened. Members could change a rule, use it and change it back between two polls. Likewise, a
+// node could join, get the secrets and leave.
+func (now *observation) ambiguousGroups(before *baseline) []string {
 	groups := []string{founding.GroupNodes}
 	for _, r := range rules {
 		if r.digest(before.Anchor.Tables) == r.digest(now.Anchor.Tables) {
@@ -113,11 +114,12 @@ func (now *sight) unclear(before *seen) []string {
 
 var errCaughtUp = errors.New("the feed has reached the last write")
 
-// replay reads the writes to the unclear groups from the change feed. Most polls have none, so the
+// readWrites reads the writes to the ambiguous groups from the change feed. Most polls have none, so the
 // node rarely reads its ledger.
-func (s *service) replay(ctx context.Context, cl *client.Client, before *seen, now *sight) error {
-	groupOf, last := map[string]string{}, synod.SeqNo(0)
-	for _, group := range now.unclear(before) {
+func (s *service) readWrites(ctx context.Context, cl *client.Client, before *baseline, now *observation) error {
+	groupOf := map[string]string{}
+	var last synod.SeqNo
+	for _, group := range now.ambiguousGroups(before) {
 		last = max(last, now.lastWrite(group))
 		for table := range now.watch.Written[group] {
 			groupOf[table] = group
@@ -128,16 +130,27 @@ func (s *service) replay(ctx context.Context, cl *client.Client, before *seen, n
 	}
 	ctx, cancel := context.WithTimeout(ctx, s.Timeout)
 	defer cancel()
-	path := "/node/changes?maps=" + url.QueryEscape(strings.Join(slices.Sorted(maps.Keys(groupOf)), ","))
-	err := cl.Follow(ctx, client.Feed{Path: path, Since: before.Anchor.Committed}, func(e client.Event) error {
+	return readChanges(ctx, cl, slices.Collect(maps.Keys(groupOf)), before.Anchor.Committed, last, func(seqno synod.SeqNo, change client.Change) error {
+		for _, w := range change.Writes {
+			if err := s.noteWrite(now, groupOf[w.Map], seqno, w); err != nil {
+				return err
+			}
+		}
+		return nil
+	})
+}
+
+// readChanges visits the writes to some tables, after the transaction since. The feed itself never
+// ends, so last must be a transaction that wrote to one of them.
+func readChanges(ctx context.Context, cl *client.Client, names []string, since synod.TxID, last synod.SeqNo, visit func(synod.SeqNo, client.Change) error) error {
+	path := "/node/changes?maps=" + url.QueryEscape(strings.Join(sorted(names), ","))
+	err := cl.Follow(ctx, client.Feed{Path: path, Since: since}, func(e client.Event) error {
 		var change client.Change
 		if err := json.Unmarshal(e.Data, &change); err != nil {
 			return err
 		}
-		for _, w := range change.Writes {
-			if err := s.note(now, groupOf[w.Map], e.ID.SeqNo, w); err != nil {
-				return err
-			}
+		if err := visit(e.ID.SeqNo, change); err != nil {
+			return err
 		}
 		if e.ID.SeqNo >= last {
 			return errCaughtUp
@@ -150,7 +163,7 @@ func (s *service) replay(ctx context.Context, cl *client.Client, before *seen, n
 	return err
 }
 
-func (s *service) note(now *sight, group string, seqno synod.SeqNo, w client.ChangedValue) error {
+func (s *service) noteWrite(now *observation, group string, seqno synod.SeqNo, w client.ChangedValue) error {
 	if writes := now.writes[group]; len(writes) < 2 && !slices.Contains(writes, seqno) {
 		now.writes[group] = append(writes, seqno)
 	}
@@ -168,11 +181,12 @@ func (s *service) note(now *sight, group string, seqno synod.SeqNo, w client.Cha
 }
 
 // compare raises an alert for each difference between two polls.
-func (r *record) compare(before *seen, now *sight) {
+func (r *record) compare(before *baseline, now *observation) {
 	for _, rule := range rules {
 		last := now.lastWrite(rule.group)
 		cause := fmt.Sprintf("%s %d", rule.group, last)
-		was, is := rule.digest(before.Anchor.Tables), rule.digest(now.Anchor.Tables)
+		was := rule.digest(before.Anchor.Tables)
+		is := rule.digest(now.Anchor.Tables)
 		// One write that leaves the digest has changed nothing. A recovery makes such a write.
 		if writes := now.writes[rule.group]; was != is {
 			r.raise(rule.kind, cause, "%s has changed, last in transaction %d: its digest was %s, and is %s%s", rule.name, last, report.ShortID(was), report.ShortID(is), now.proposals[last])
@@ -185,15 +199,16 @@ func (r *record) compare(before *seen, now *sight) {
 			r.raise(kindCode, code, "a node with other code became trusted: %s", code)
 		}
 	}
-	if now.unread == nil {
+	if now.feedErr == nil {
 		return
 	}
-	for _, group := range now.unclear(before) {
-		kind, last := kindCode, now.lastWrite(group)
+	for _, group := range now.ambiguousGroups(before) {
+		kind := kindCode
+		last := now.lastWrite(group)
 		if i := slices.IndexFunc(rules, func(r rule) bool { return r.group == group }); i >= 0 {
 			kind = rules[i].kind
 		}
 		r.raise(kind, fmt.Sprintf("%s %d", group, last), "transaction %d wrote to the tables of %s, and the node does not show whether a change was undone since %s: %s",
-			last, strings.ReplaceAll(group, "_", " "), before.Anchor.Committed, now.unread)
+			last, strings.ReplaceAll(group, "_", " "), before.Anchor.Committed, now.feedErr)
 	}
 }

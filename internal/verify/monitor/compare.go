@@ -22,10 +22,12 @@ func ReadPair(a, b string) (yours, theirs *client.State, err error) {
 		}
 		return readState(name)
 	}
-	if yours, err = read(a); err != nil {
+	yours, err = read(a)
+	if err != nil {
 		return nil, nil, err
 	}
-	if theirs, err = read(b); err != nil {
+	theirs, err = read(b)
+	if err != nil {
 		return nil, nil, err
 	}
 	if Fingerprint(yours) != Fingerprint(theirs) {
@@ -40,7 +42,7 @@ func ReadPair(a, b string) (yours, theirs *client.State, err error) {
 func FindFork(ctx context.Context, url string, timeout time.Duration, yours *client.State, theirs *receipt.SignedRoot) (*receipt.Fork, error) {
 	roots := []*receipt.SignedRoot{yours.Root, theirs}
 	if theirs.TxID.SeqNo == yours.Root.TxID.SeqNo {
-		return relate(ctx, nil, yours.Root, theirs)
+		return checkConsistency(ctx, nil, yours.Root, theirs)
 	}
 	if url == "" {
 		return nil, hint.Add(fmt.Errorf("the roots of %s and %s have different sizes, so their comparison needs a proof", yours.Root.TxID, theirs.TxID), "pass the address of a node with --url")
@@ -56,7 +58,7 @@ func FindFork(ctx context.Context, url string, timeout time.Duration, yours *cli
 	if err != nil {
 		return nil, err
 	}
-	if err := newest.Verify(trusting(yours)); err != nil {
+	if err := newest.Verify(receiptOptions(yours)); err != nil {
 		return nil, report.Unverified(err)
 	}
 	var lacks error
@@ -66,7 +68,7 @@ func FindFork(ctx context.Context, url string, timeout time.Duration, yours *cli
 				"this is a rollback or a fork. To get evidence, ask the node that has served the newer root")
 			continue
 		}
-		fork, err := relate(ctx, cl, root, newest)
+		fork, err := checkConsistency(ctx, cl, root, newest)
 		if errors.Is(err, receipt.ErrBadProof) {
 			return nil, report.Unverified(err)
 		}

@@ -34,18 +34,18 @@ const (
 	lockRetry     = 10 * time.Millisecond
 )
 
-// record is what a monitor knows besides its state.
+// record is what a monitor knows besides the verified root, whose file has the clients' format.
 type record struct {
-	Version int     `json:"version"`
-	Alerts  []Alert `json:"alerts"`
-	Seen    *seen   `json:"seen,omitempty"`
+	Version  int       `json:"version"`
+	Alerts   []Alert   `json:"alerts"`
+	Baseline *baseline `json:"seen,omitempty"`
 	// Proven is the time of the last complete poll, and Failing that of the first failed one since.
 	Proven  time.Time `json:"proven,omitzero"`
 	Failing time.Time `json:"failing,omitzero"`
 }
 
-// seen is what the last complete poll has found.
-type seen struct {
+// baseline is what the last complete poll has found. The next poll is compared with it.
+type baseline struct {
 	Anchor founding.Anchor `json:"anchor"`
 	Code   []string        `json:"code"` // of the trusted nodes
 }
@@ -75,21 +75,22 @@ func (d Directory) lock(ctx context.Context) (*os.File, error) {
 }
 
 func (d Directory) load() (*State, error) {
-	m := &State{}
-	err := readJSON(d.path(recordFile), &m.record)
+	state := &State{}
+	err := readJSON(d.path(recordFile), &state.record)
 	fresh := errors.Is(err, fs.ErrNotExist)
 	switch {
 	case fresh:
-		m.record = record{Version: recordVersion, Alerts: []Alert{}}
+		state.record = record{Version: recordVersion, Alerts: []Alert{}}
 	case err != nil:
 		return nil, damaged(err)
-	case m.Version != recordVersion:
-		return nil, damaged(fmt.Errorf("%s has version %d, want %d", d.path(recordFile), m.Version, recordVersion))
+	case state.Version != recordVersion:
+		return nil, damaged(fmt.Errorf("%s has version %d, want %d", d.path(recordFile), state.Version, recordVersion))
 	}
-	if m.Verified, err = readState(d.path(stateFile)); err != nil && (!fresh || !errors.Is(err, fs.ErrNotExist)) {
+	state.Verified, err = readState(d.path(stateFile))
+	if err != nil && (!fresh || !errors.Is(err, fs.ErrNotExist)) {
 		return nil, damaged(err)
 	}
-	return m, nil
+	return state, nil
 }
 
 func damaged(err error) error {
@@ -97,11 +98,11 @@ func damaged(err error) error {
 }
 
 // save writes the alerts first: after a crash, the older state only shows their cause again.
-func (d Directory) save(m *State) error {
-	if err := wholefile.WriteJSON(d.path(recordFile), m.record); err != nil {
+func (d Directory) save(state *State) error {
+	if err := wholefile.WriteJSON(d.path(recordFile), state.record); err != nil {
 		return err
 	}
-	return wholefile.WriteJSON(d.path(stateFile), m.Verified)
+	return wholefile.WriteJSON(d.path(stateFile), state.Verified)
 }
 
 func readJSON(name string, into any) error {
@@ -124,7 +125,7 @@ func readState(name string) (*client.State, error) {
 	if s.Root == nil {
 		return nil, fmt.Errorf("%s has no signed root: use the state file of a monitor, a client or the proxy", name)
 	}
-	if err := s.Root.Verify(trusting(s)); err != nil {
+	if err := s.Root.Verify(receiptOptions(s)); err != nil {
 		return nil, fmt.Errorf("%s: %w", name, err)
 	}
 	return s, nil

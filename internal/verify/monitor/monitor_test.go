@@ -36,16 +36,16 @@ func TestAlertsAreBoundedAndPrintable(t *testing.T) {
 	}
 }
 
-// sightAfter returns a poll at transaction 10, and a later one at which a group was written.
-func sightAfter(group string) (*seen, *sight) {
-	before := seen{Anchor: founding.Anchor{Committed: synod.TxID{View: 2, SeqNo: 10}}}
+// observationAfter returns a poll at transaction 10, and a later one at which a group was written.
+func observationAfter(group string) (*baseline, *observation) {
+	before := baseline{Anchor: founding.Anchor{Committed: synod.TxID{View: 2, SeqNo: 10}}}
 	written := map[string]map[string]synod.SeqNo{group: {"table": 15}}
-	return &before, &sight{seen: before, watch: &founding.Watch{Written: written}, writes: map[string][]synod.SeqNo{}}
+	return &before, &observation{baseline: before, watch: &founding.Watch{Written: written}, writes: map[string][]synod.SeqNo{}}
 }
 
 func TestNodeThatCameAndWentRaisesAnAlert(t *testing.T) {
 	s := &service{}
-	before, now := sightAfter(founding.GroupNodes)
+	before, now := observationAfter(founding.GroupNodes)
 	for digit, status := range map[string]tables.NodeStatus{"a": tables.NodeTrusted, "b": tables.NodePending, "c": tables.NodeTrusted} {
 		q, err := attest.VirtualQuote(strings.Repeat(digit, 64), attest.ReportData{})
 		if err != nil {
@@ -56,7 +56,7 @@ func TestNodeThatCameAndWentRaisesAnAlert(t *testing.T) {
 			before.Code = []string{s.codeOf(node.QuoteInfo)}
 		}
 		row, err := json.Marshal(node)
-		if err := errors.Join(err, s.note(now, founding.GroupNodes, 15, client.ChangedValue{Value: row})); err != nil {
+		if err := errors.Join(err, s.noteWrite(now, founding.GroupNodes, 15, client.ChangedValue{Value: row})); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -68,8 +68,8 @@ func TestNodeThatCameAndWentRaisesAnAlert(t *testing.T) {
 
 func TestWriteThatTheNodeHidesRaisesAnAlert(t *testing.T) {
 	for group, kind := range map[string]string{founding.GroupMembers: kindMembers, founding.GroupNodes: kindCode} {
-		before, now := sightAfter(group)
-		now.unread = errors.New("the ledger file is missing")
+		before, now := observationAfter(group)
+		now.feedErr = errors.New("the ledger file is missing")
 		var r record
 		if r.compare(before, now); len(r.Alerts) != 1 || r.Alerts[0].Kind != kind {
 			t.Errorf("%s: got %v, want one alert of kind %s", group, r.Alerts, kind)
@@ -78,20 +78,20 @@ func TestWriteThatTheNodeHidesRaisesAnAlert(t *testing.T) {
 }
 
 func TestOnlyAFoundingStatementExplainsALoss(t *testing.T) {
-	m := &State{Verified: &client.State{Root: &receipt.SignedRoot{TxID: synod.TxID{View: 2, SeqNo: 50}}}}
-	m.Seen = &seen{Anchor: founding.Anchor{Statement: "first", Since: 1}}
+	state := &State{Verified: &client.State{Root: &receipt.SignedRoot{TxID: synod.TxID{View: 2, SeqNo: 50}}}}
+	state.Baseline = &baseline{Anchor: founding.Anchor{Statement: "first", Since: 1}}
 	resume := func(last synod.SeqNo) *founding.Statement {
 		return &founding.Statement{Kind: founding.Resume, Previous: &founding.Previous{
 			Last: synod.TxID{View: 2, SeqNo: last}, ViewStarts: []synod.SeqNo{1, 1}, Statements: []string{"first"},
 		}}
 	}
-	if got, want := lossOf(m, "second", resume(40)), (Loss{41, 50, 10, founding.Resume}); got == nil || *got != want {
+	if got, want := lossOf(state, "second", resume(40)), (Loss{41, 50, 10, founding.Resume}); got == nil || *got != want {
 		t.Errorf("got %v, want %v", got, &want)
 	}
 	for name, got := range map[string]*Loss{
-		"a start":             lossOf(m, "second", &founding.Statement{Kind: founding.Start}),
-		"the known statement": lossOf(m, "first", resume(40)),
-		"a whole ledger":      lossOf(m, "second", resume(50)),
+		"a start":             lossOf(state, "second", &founding.Statement{Kind: founding.Start}),
+		"the known statement": lossOf(state, "first", resume(40)),
+		"a whole ledger":      lossOf(state, "second", resume(50)),
 	} {
 		if got != nil {
 			t.Errorf("%s: got %v, want no explanation", name, got)

@@ -16,9 +16,9 @@ import (
 	"synod/receipt"
 )
 
-// roundEvery is the number of polls after which the monitor checks all nodes again, with their
+// verifyAllEvery is the number of polls after which the monitor checks all nodes again, with their
 // evidence. A node's firmware gives fresh evidence only once a second, to all clients together.
-const roundEvery = 10
+const verifyAllEvery = 10
 
 // Monitor follows one service. It belongs to one goroutine.
 type Monitor struct {
@@ -54,13 +54,13 @@ func Open(cfg Config, dir Directory, unprovenAfter time.Duration) (*Monitor, err
 }
 
 // Close ends the connection, and releases the directory.
-func (p *Monitor) Close() {
-	p.disconnect()
-	_ = p.running.Close() // nothing was written to it
+func (m *Monitor) Close() {
+	m.disconnect()
+	_ = m.running.Close() // nothing was written to it
 }
 
 // Trusted returns the member's key that a node has matched in the last poll, or nil.
-func (p *Monitor) Trusted() *string { return trustedBy(p.node) }
+func (m *Monitor) Trusted() *string { return trustedBy(m.node) }
 
 // Outcome is the result of a poll.
 type Outcome struct {
@@ -69,168 +69,178 @@ type Outcome struct {
 }
 
 // Poll asks the service once, and stores what it finds. An error ends the monitor.
-func (p *Monitor) Poll(ctx context.Context) (Outcome, error) {
-	lock, err := p.dir.lock(ctx)
+func (m *Monitor) Poll(ctx context.Context) (Outcome, error) {
+	lock, err := m.dir.lock(ctx)
 	if err != nil {
 		return Outcome{}, err
 	}
 	defer lock.Close()
-	m, err := p.dir.load() // accept may have changed it
+	state, err := m.dir.load() // AcceptAlerts may have changed it
 	if err != nil {
 		return Outcome{}, err
 	}
-	failure := p.ask(ctx, m)
-	if m.Verified == nil { // a first contact that fails is a wrong address or file, not an alert
+	failure := m.verifyHistory(ctx, state)
+	if state.Verified == nil { // a first contact that fails is a wrong address or file, not an alert
 		return Outcome{}, failure
 	}
 	if now := time.Now().UTC(); failure == nil {
-		m.Proven, m.Failing = now, time.Time{}
+		state.Proven = now
+		state.Failing = time.Time{}
 	} else if ctx.Err() == nil {
-		if m.Failing.IsZero() {
-			m.Failing = now
+		if state.Failing.IsZero() {
+			state.Failing = now
 		}
-		if now.Sub(m.Failing) >= p.unprovenAfter {
-			m.raise(kindUnproven, "", "no node has proven the history since %s: %s", m.Failing.Format(time.RFC3339), failure)
+		if now.Sub(state.Failing) >= m.unprovenAfter {
+			state.raise(kindUnproven, "", "no node has proven the history since %s: %s", state.Failing.Format(time.RFC3339), failure)
 		}
 	}
-	return Outcome{m, failure}, p.dir.save(m)
+	return Outcome{state, failure}, m.dir.save(state)
 }
 
-// ask returns nil if a node has proven the history.
-func (p *Monitor) ask(ctx context.Context, m *State) error {
-	p.polls++
-	if p.node == nil || p.polls%roundEvery == 0 || !same(new(p.node.State()), m.Verified) || p.follow(ctx, p.node, m) != nil {
-		if err := p.round(ctx, m); err != nil {
+// verifyHistory returns nil if a node has proven the history.
+func (m *Monitor) verifyHistory(ctx context.Context, state *State) error {
+	m.polls++
+	// The connection is of no use once AcceptAlerts has moved the state to another history.
+	reusable := m.node != nil && sameState(new(m.node.State()), state.Verified)
+	proven := false
+	if reusable && m.polls%verifyAllEvery != 0 {
+		proven = m.follow(ctx, m.node, state) == nil
+	}
+	if !proven {
+		if err := m.verifyAllNodes(ctx, state); err != nil {
 			return err
 		}
 	}
-	if len(m.Alerts) > 0 {
-		return nil
+	if len(state.Alerts) > 0 {
+		return nil // a recovery is checked against the anchor, so it must not take in a change that is in doubt
 	}
-	return p.keepAnchor(ctx, &m.Seen.Anchor)
+	return m.saveAnchor(ctx, &state.Baseline.Anchor)
 }
 
-// round checks each node against the same history, so that it finds a fork behind one address.
-func (p *Monitor) round(ctx context.Context, m *State) error {
-	p.disconnect()
+// verifyAllNodes checks each node against the same history, so that it finds a fork behind one address.
+func (m *Monitor) verifyAllNodes(ctx context.Context, state *State) error {
+	m.disconnect()
 	var failures []error
-	for _, url := range p.URLs {
-		known := m.Verified
-		node, err := p.connect(ctx, url, known)
+	for _, url := range m.URLs {
+		known := state.Verified
+		node, err := m.connect(ctx, url, known)
 		switch {
 		case err != nil && known != nil:
-			err = p.judge(m, url, err)
+			err = m.raiseFor(state, url, err)
 		case err != nil:
 		case known == nil:
-			m.Verified = new(node.State())
-			err = wholefile.WriteJSON(p.dir.path(stateFile), m.Verified) // a record without a state counts as damage
+			state.Verified = new(node.State())
+			err = wholefile.WriteJSON(m.dir.path(stateFile), state.Verified) // a record without a state counts as damage
 		}
 		if err == nil {
-			err = p.follow(ctx, node, m)
+			err = m.follow(ctx, node, state)
 		}
 		if err == nil {
-			p.disconnect()
-			p.node = node
+			m.disconnect()
+			m.node = node
 			continue
 		}
-		if failures = append(failures, fmt.Errorf("%s: %w", url, err)); node != nil {
+		failures = append(failures, fmt.Errorf("%s: %w", url, err))
+		if node != nil {
 			node.Close()
 		}
 	}
-	if p.node != nil {
+	if m.node != nil {
 		return nil
 	}
 	return errors.Join(failures...)
 }
 
-func (p *Monitor) disconnect() {
-	if p.node != nil {
-		p.node.Close()
-		p.node = nil
+func (m *Monitor) disconnect() {
+	if m.node != nil {
+		m.node.Close()
+		m.node = nil
 	}
 }
 
-// follow moves the memory to what a node has committed.
-func (p *Monitor) follow(ctx context.Context, node *client.Service, m *State) error {
+// follow moves the state to what a node has committed.
+func (m *Monitor) follow(ctx context.Context, node *client.Service, state *State) error {
 	cl := node.Client()
-	now, unseen := p.look(ctx, cl, m.Seen)
-	ctx, cancel := context.WithTimeout(ctx, p.Timeout)
+	now, observeErr := m.observe(ctx, cl, state.Baseline)
+	ctx, cancel := context.WithTimeout(ctx, m.Timeout)
 	defer cancel()
-	if unseen == nil { // else the caller connects again, which shows a rollback too
+	if observeErr == nil { // else the caller connects again, which shows a rollback too
 		if _, err := node.Sync(ctx); err != nil {
-			return p.judge(m, cl.URL(), err)
+			return m.raiseFor(state, cl.URL(), err)
 		}
 	}
-	state := new(node.State())
-	if was, is := Fingerprint(m.Verified), Fingerprint(state); was != is {
-		m.raise(kindIdentity, is, "the service was recovered, as your policy allows and without a loss up to %s: its fingerprint was %s, and is %s", m.Verified.Root.TxID, was, is)
+	verified := new(node.State())
+	if was, is := Fingerprint(state.Verified), Fingerprint(verified); was != is {
+		state.raise(kindIdentity, is, "the service was recovered, as your policy allows and without a loss up to %s: its fingerprint was %s, and is %s", state.Verified.Root.TxID, was, is)
 	}
-	if m.Verified = state; unseen != nil {
-		return unseen
+	state.Verified = verified
+	if observeErr != nil {
+		return observeErr
 	}
-	// The host can send each request to another node.
-	if state.Root.TxID.SeqNo < now.watch.Root.TxID.SeqNo {
+	// The host can send each request to another node, so the observation may be of a fork. It counts
+	// only if its root is a part of the history that was just verified.
+	if verified.Root.TxID.SeqNo < now.watch.Root.TxID.SeqNo {
 		return fmt.Errorf("the node is behind transaction %s", now.watch.Root.TxID)
 	}
-	fork, err := relate(ctx, cl, now.watch.Root, state.Root)
+	fork, err := checkConsistency(ctx, cl, now.watch.Root, verified.Root)
 	if err != nil {
 		return err
 	}
 	if fork != nil {
-		return errors.Join(receipt.ErrFork, p.raiseFork(m, cl.URL(), fork))
+		return errors.Join(receipt.ErrFork, m.raiseFork(state, cl.URL(), fork))
 	}
-	if m.Seen != nil {
-		if last := m.Seen.Anchor.Committed; now.Anchor.Committed.SeqNo < last.SeqNo {
+	if state.Baseline != nil {
+		if last := state.Baseline.Anchor.Committed; now.Anchor.Committed.SeqNo < last.SeqNo {
 			return fmt.Errorf("the node is behind transaction %s", last)
 		}
-		m.compare(m.Seen, now)
+		state.compare(state.Baseline, now)
 	}
-	m.Seen = &now.seen
+	state.Baseline = &now.baseline
 	return nil
 }
 
-// judge raises the alert that a client's error calls for, if any, and returns the error.
-func (p *Monitor) judge(m *State, url string, err error) error {
+// raiseFor raises the alert that a client's error calls for, if any, and returns the error.
+func (m *Monitor) raiseFor(state *State, url string, err error) error {
 	history, broken := errors.AsType[*client.HistoryError](err)
-	identity, stranger := errors.AsType[*client.IdentityError](err)
+	identity, wrongIdentity := errors.AsType[*client.IdentityError](err)
 	evidence, refused := errors.AsType[*client.EvidenceError](err)
 	switch { // the member's own wrong files make a poll fail, and say nothing about the service
 	case broken && history.Fork != nil:
-		return errors.Join(err, p.raiseFork(m, url, history.Fork))
+		return errors.Join(err, m.raiseFork(state, url, history.Fork))
 	case broken && history.Kind == client.Rollback:
-		m.raise(kindRollback, "", "%s has lost committed transactions: its root at %s does not extend the known one at %s", url, history.Seen.TxID, history.Known.TxID)
+		state.raise(kindRollback, "", "%s has lost committed transactions: its root at %s does not extend the known one at %s", url, history.Seen.TxID, history.Known.TxID)
 	case broken:
-		m.raise(kindRollback, string(history.Kind), "%s gives a wrong proof that its root at %s extends the known one at %s", url, history.Seen.TxID, history.Known.TxID)
-	case stranger && identity.Reason != client.ReasonOtherService:
-		m.raise(kindIdentity, "", "%s does not prove the identity %s: %s", url, Fingerprint(m.Verified), identity.Message)
+		state.raise(kindRollback, string(history.Kind), "%s gives a wrong proof that its root at %s extends the known one at %s", url, history.Seen.TxID, history.Known.TxID)
+	case wrongIdentity && identity.Reason != client.ReasonOtherService:
+		state.raise(kindIdentity, "", "%s does not prove the identity %s: %s", url, Fingerprint(state.Verified), identity.Message)
 	case refused && !evidence.Unusable:
-		m.raise(kindEvidence, evidence.Reason, "%s: %s", url, evidence)
+		state.raise(kindEvidence, evidence.Reason, "%s: %s", url, evidence)
 	}
 	return err
 }
 
 // raiseFork writes the fork file. Each alert has its own, so that none replaces evidence.
-func (p *Monitor) raiseFork(m *State, url string, fork *receipt.Fork) error {
-	if m.has(kindFork) {
+func (m *Monitor) raiseFork(state *State, url string, fork *receipt.Fork) error {
+	if state.has(kindFork) {
 		return nil
 	}
-	file := p.dir.path(fmt.Sprintf("fork-%s-%x.json", fork.Newer.TxID, fork.Newer.Root[:4]))
-	m.raise(kindFork, "", "%s shows another history: the service has signed %s and %s, which contradict each other. The evidence is in %s",
+	file := m.dir.path(fmt.Sprintf("fork-%s-%x.json", fork.Newer.TxID, fork.Newer.Root[:4]))
+	state.raise(kindFork, "", "%s shows another history: the service has signed %s and %s, which contradict each other. The evidence is in %s",
 		url, fork.Older.TxID, fork.Newer.TxID, file)
 	return wholefile.WriteJSON(file, fork)
 }
 
-// keepAnchor saves the anchor for the recovery commands.
-func (p *Monitor) keepAnchor(ctx context.Context, a *founding.Anchor) error {
-	ctx, cancel := context.WithTimeout(ctx, p.Timeout)
+// saveAnchor saves the anchor for the recovery commands.
+func (m *Monitor) saveAnchor(ctx context.Context, a *founding.Anchor) error {
+	ctx, cancel := context.WithTimeout(ctx, m.Timeout)
 	defer cancel()
 	var current *founding.Statement
-	old, err := anchors.Load(p.Getenv, a.ServiceKey)
+	old, err := anchors.Load(m.Getenv, a.ServiceKey)
 	if err == nil && old != nil && old.Statement != a.Statement {
-		current, err = statementOf(ctx, p.node.Client(), a)
+		current, err = statementOf(ctx, m.node.Client(), a)
 	}
 	if err == nil {
-		err = anchors.Save(p.Getenv, a, current)
+		err = anchors.Save(m.Getenv, a, current)
 	}
 	if err != nil {
 		return errors.New(anchors.NotSaved(err))

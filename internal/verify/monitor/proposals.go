@@ -3,12 +3,9 @@ package monitor
 import (
 	"context"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"maps"
-	"net/url"
 	"slices"
-	"strings"
 
 	"synod"
 	"synod/client"
@@ -20,13 +17,15 @@ import (
 // reasonsMax bounds the reasons that one poll keeps in memory.
 const reasonsMax = 1000
 
-// explain finds the proposals that have changed the rules since before. No alert depends on its success.
-func (s *service) explain(ctx context.Context, cl *client.Client, before *seen, now *sight) {
+// findProposals finds the proposals that have changed the rules since before. No alert depends on its success.
+func (s *service) findProposals(ctx context.Context, cl *client.Client, before *baseline, now *observation) {
 	now.proposals = map[synod.SeqNo]string{}
-	names, last := []string{tables.Proposals, tables.ProposalsInfo}, synod.SeqNo(0)
+	names := []string{tables.Proposals, tables.ProposalsInfo}
+	var last synod.SeqNo
 	for _, r := range rules {
 		if seqno := now.lastWrite(r.group); seqno > before.Anchor.Committed.SeqNo && r.digest(before.Anchor.Tables) != r.digest(now.Anchor.Tables) {
-			now.proposals[seqno], last = "", max(last, seqno)
+			now.proposals[seqno] = ""
+			last = max(last, seqno)
 			names = slices.AppendSeq(names, maps.Keys(now.watch.Written[r.group])) // not every write has a proposal
 		}
 	}
@@ -36,26 +35,18 @@ func (s *service) explain(ctx context.Context, cl *client.Client, before *seen, 
 	ctx, cancel := context.WithTimeout(ctx, s.Timeout)
 	defer cancel()
 	reasons := map[string]reason.Reason{}
-	feed := client.Feed{Path: "/node/changes?maps=" + url.QueryEscape(strings.Join(sorted(names), ",")), Since: before.Anchor.Committed}
-	err := cl.Follow(ctx, feed, func(e client.Event) error {
-		var change client.Change
-		if err := json.Unmarshal(e.Data, &change); err != nil {
-			return err
-		}
+	err := readChanges(ctx, cl, names, before.Anchor.Committed, last, func(seqno synod.SeqNo, change client.Change) error {
 		for _, w := range change.Writes {
 			if w.Map == tables.Proposals && !w.Deleted && len(reasons) < reasonsMax {
 				reasons[string(w.Key)] = reason.Of(w.Value)
 			}
 		}
-		if _, wanted := now.proposals[e.ID.SeqNo]; wanted {
-			now.proposals[e.ID.SeqNo] = acceptedIn(ctx, cl, change, reasons)
-		}
-		if e.ID.SeqNo >= last {
-			return errCaughtUp
+		if _, wanted := now.proposals[seqno]; wanted {
+			now.proposals[seqno] = acceptedIn(ctx, cl, change, reasons)
 		}
 		return nil
 	})
-	if !errors.Is(err, errCaughtUp) {
+	if err != nil {
 		now.proposals[last] = ". The node does not show its proposal"
 	}
 }

@@ -95,15 +95,15 @@ func trustedBy(node *client.Service) *string {
 	return new(node.Trusted())
 }
 
-func trusting(s *client.State) receipt.Options {
+func receiptOptions(s *client.State) receipt.Options {
 	return receipt.Options{ServiceCert: []byte(s.ServiceCertificate)}
 }
 
 // Fingerprint returns that of the service whose history a state follows.
 func Fingerprint(s *client.State) string { return fingerprintOf([]byte(s.ServiceCertificate)) }
 
-// same reports whether two states have one identity and one root.
-func same(a, b *client.State) bool {
+// sameState reports whether two states have one identity and one root.
+func sameState(a, b *client.State) bool {
 	return a != nil && b != nil && a.ServiceCertificate == b.ServiceCertificate && a.Root.Root == b.Root.Root
 }
 
@@ -140,18 +140,18 @@ func watch(ctx context.Context, cl *client.Client) (*founding.Watch, error) {
 		if w.Root.TxID.SeqNo >= newest.TxID.SeqNo {
 			return w, w.Root.Verify(receipt.Options{ServiceCert: cl.ServiceCertificate()})
 		}
-		if err := ctxtime.Sleep(ctx, catchUp); err != nil {
+		if err := ctxtime.Sleep(ctx, catchUpPause); err != nil {
 			return nil, fmt.Errorf("%s stays behind transaction %s: %w", cl.URL(), newest.TxID, err)
 		}
 	}
 }
 
-// catchUp is the pause for a node that is behind.
-const catchUp = 100 * time.Millisecond
+// catchUpPause is the pause for a node that is behind.
+const catchUpPause = 100 * time.Millisecond
 
-// relate asks a node whether two verified roots belong to one history. If they do not, it returns
+// checkConsistency asks a node whether two verified roots belong to one history. If they do not, it returns
 // the fork.
-func relate(ctx context.Context, cl *client.Client, a, b *receipt.SignedRoot) (*receipt.Fork, error) {
+func checkConsistency(ctx context.Context, cl *client.Client, a, b *receipt.SignedRoot) (*receipt.Fork, error) {
 	if a.TxID.SeqNo > b.TxID.SeqNo {
 		a, b = b, a
 	}
