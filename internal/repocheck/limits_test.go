@@ -49,7 +49,7 @@ var limitConstants = map[string]string{
 	"Custom roles":                                                   "ledgerapp.rolesMax",
 	"Actions of a role":                                              "ledgerapp.roleActionsMax",
 	"Bytes of a user's ID, a role or an action":                      "ledgerapp.nameMax",
-	"Line of an import or export":                                    "cli/entrycmd.lineMax",
+	"Line of an import or export":                                    "ledgerapp/entries.lineMax",
 	"All actions of a role together":                                 "ledgerapp.roleBytesMax",
 	"Body of a request about users or roles":                         "ledgerapp.manageBodyMax",
 	"First users of a managed ledger, in each list":                  "managed/api.firstUsersMax",

@@ -1,18 +1,15 @@
 package entrycmd
 
 import (
-	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
-	"net/url"
 	"os"
 
 	"github.com/spf13/cobra"
 
-	"synod/client"
 	"synod/internal/base/hint"
 	"synod/internal/cli/command"
+	"synod/internal/ledgerapp/entries"
 	"synod/internal/ledgerapp/wire"
 	"synod/internal/store/wholefile"
 )
@@ -39,7 +36,7 @@ Nobody can change or delete an entry.`,
 		if e.Contents, err = contents(env, cmd, a, *file); err != nil {
 			return err
 		}
-		if err := check(e); err != nil {
+		if err := entries.Check(e); err != nil {
 			return err
 		}
 		if err := checkNew(*saveAs); err != nil {
@@ -50,12 +47,12 @@ Nobody can change or delete an entry.`,
 			return err
 		}
 		defer l.Close()
-		l.warnIfPublic(env)
-		id, err := l.append(cmd.Context(), e, *saveAs)
+		warnIfPublic(env, l)
+		id, err := l.Append(cmd.Context(), e, *saveAs)
 		if err != nil {
 			return err
 		}
-		return p.Line(map[string]string{"transactionId": id, "collectionId": e.CollectionID, "trusted": l.services[0].Fingerprint()},
+		return p.Line(map[string]string{"transactionId": id, "collectionId": e.CollectionID, "trusted": l.TrustedFingerprint()},
 			"appended %s to %s: committed, receipt verified", id, e.CollectionID)
 	}
 	return c
@@ -89,31 +86,4 @@ func checkNew(name string) error {
 		return fmt.Errorf("--receipt needs a new file: %w", err)
 	}
 	return errors.Join(f.Close(), os.Remove(name))
-}
-
-func saveReceipt(name string, r wire.Record) error {
-	if name == "" {
-		return nil
-	}
-	return wholefile.Write(name, jsonLine(r.Proof), 0o600)
-}
-
-func (l *ledger) append(ctx context.Context, e wire.Entry, saveAs string) (id string, _ error) {
-	res, err := l.Call(ctx, write(e, url.Values{"waitForCommit": {"true"}}))
-	if errors.As(err, new(*client.CommitError)) || errors.As(err, new(*client.ReceiptError)) {
-		err = hint.Add(err, "the entry may be written: check with `synod entry list --reverse` before you append it again")
-	}
-	if err != nil {
-		return "", err
-	}
-	r := wire.Record{CollectionID: &e.CollectionID, Contents: &e.Contents}
-	if json.Unmarshal(res.Body, &r.Proof) != nil || r.ApplicationClaims == nil {
-		r.Proof = wire.Proof{} // the response to a repeat can lack it, and prove fetches it
-	}
-	id = res.TxID.String()
-	r.TransactionID = id
-	if _, err = l.prove(ctx, &r); err == nil {
-		err = saveReceipt(saveAs, r)
-	}
-	return id, hint.Add(err, "transaction "+id+" is committed, so do not append the entry again. `synod entry get "+id+" --receipt FILE` saves its receipt")
 }

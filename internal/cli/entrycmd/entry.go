@@ -2,18 +2,18 @@ package entrycmd
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"os"
-	"sync"
-	"sync/atomic"
 
 	"github.com/spf13/cobra"
 
 	"synod/client"
+	"synod/internal/base/hint"
 	"synod/internal/base/textfile"
 	"synod/internal/cli/command"
 	"synod/internal/cli/pemfile"
-	"synod/internal/ledgerapp/wire"
+	"synod/internal/ledgerapp/entries"
 )
 
 // New makes the command synod entry.
@@ -66,35 +66,26 @@ func (n *access) credentials(cmd *cobra.Command) ([]client.Option, error) {
 	return []client.Option{client.WithToken(first)}, nil // a pipe can be read only once
 }
 
-// check is Entry.Check without the exit code of a service's refusal.
-func check(e wire.Entry) error {
-	err := e.Check()
-	if refused := refusal(err); refused.Message != "" {
-		return fmt.Errorf("%s", refused.Message)
+func (n *access) connect(cmd *cobra.Command) (*entries.Ledger, error) {
+	opts, err := n.credentials(cmd)
+	if err != nil {
+		return nil, err
 	}
-	return err
+	s, err := n.Connect(cmd.Context(), opts...)
+	// The client's own advice is about policies and state files, which these commands do not have.
+	if other, ok := errors.AsType[*client.IdentityError](err); ok && other.Reason == client.ReasonChanged {
+		err = hint.Add(command.Unverified(fmt.Errorf("%s is not the certificate of the service at %s", n.ServiceCert, n.URL)),
+			"check --service-cert and --url. After a recovery, `synod identity get` fetches the new certificate: let members confirm its fingerprint")
+	}
+	if err != nil {
+		return nil, err
+	}
+	return entries.Open(cmd.Context(), s, n.URL, n.Timeout)
 }
 
-// inParallel calls do for 0 to n-1. It returns the first index that failed, with its error, or n.
-func inParallel(n, workers int, do func(i int) error) (int, error) {
-	var next atomic.Int64
-	var running sync.WaitGroup
-	errs := make([]error, n)
-	for range min(n, workers) {
-		// Goroutine: takes indexes in order. It ends when none is left or one has failed; Wait is below.
-		running.Go(func() {
-			for i := int(next.Add(1)) - 1; i < n; i = int(next.Add(1)) - 1 {
-				if errs[i] = do(i); errs[i] != nil {
-					next.Store(int64(n))
-				}
-			}
-		})
+// warnIfPublic passes on the node's word, because the managed service could call a public ledger private.
+func warnIfPublic(env *command.Env, l *entries.Ledger) {
+	if !l.Private() {
+		command.Warn(env, "the ledger is public: its operator, and whoever has its files, can read the entries")
 	}
-	running.Wait()
-	for i, err := range errs {
-		if err != nil {
-			return i, err
-		}
-	}
-	return n, nil
 }

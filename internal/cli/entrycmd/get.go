@@ -1,13 +1,13 @@
 package entrycmd
 
 import (
-	"net/url"
 	"strings"
 
 	"github.com/spf13/cobra"
 
 	"synod"
 	"synod/internal/cli/command"
+	"synod/internal/ledgerapp/entries"
 	"synod/internal/ledgerapp/wire"
 	"synod/internal/store/wholefile"
 )
@@ -42,7 +42,7 @@ are shown as \uXXXX; --out and -o json give the exact contents.`,
 		if err != nil {
 			return err
 		}
-		if err := saveReceipt(*saveAs, r); err != nil {
+		if err := entries.SaveReceipt(*saveAs, r); err != nil {
 			return err
 		}
 		if *out == "" {
@@ -54,24 +54,23 @@ are shown as \uXXXX; --out and -o json give the exact contents.`,
 		if err := wholefile.Write(*out, []byte(e.Contents), 0o600); err != nil {
 			return err
 		}
-		return p.Line(e.Entry, "wrote %s: the contents of %s, verified\n%s", *out, e.TransactionID, e.signer.Describe())
+		return p.Line(e.Entry, "wrote %s: the contents of %s, verified\n%s", *out, e.TransactionID, e.Signer.Describe())
 	}
 	return c
 }
 
 // get proves the entry of r's transaction, or else the newest one of its collection.
-func (n *access) get(cmd *cobra.Command, r *wire.Record) (proven, error) {
+func (n *access) get(cmd *cobra.Command, r *wire.Record) (entries.Proven, error) {
 	l, err := n.connect(cmd)
 	if err != nil {
-		return proven{}, err
+		return entries.Proven{}, err
 	}
 	defer l.Close()
 	if r.TransactionID == "" {
-		res, err := l.Read(cmd.Context(), path("transactions/current", url.Values{"collectionId": {*r.CollectionID}}), nil)
+		r.TransactionID, err = l.Newest(cmd.Context(), *r.CollectionID)
 		if err != nil {
-			return proven{}, err
+			return entries.Proven{}, err
 		}
-		r.TransactionID = res.Header.Get(wire.WrittenHeader)
 	}
-	return l.prove(cmd.Context(), r)
+	return l.Prove(cmd.Context(), r)
 }

@@ -84,7 +84,7 @@ line. The command checks no receipts.`,
 			fmt.Fprintln(table, "TRANSACTION\tCOLLECTION\tTAGS\tCONTENTS")
 		}
 		listed, next := uint(0), ""
-		err = l.pages(cmd.Context(), query, func(page []wire.Entry) (bool, error) {
+		err = l.Pages(cmd.Context(), query, func(page []wire.Entry) (bool, error) {
 			for _, e := range page {
 				if listed++; *limit > 0 && listed > *limit {
 					next = e.TransactionID

@@ -1,18 +1,14 @@
 package entrycmd
 
 import (
-	"bytes"
-	"encoding/json"
 	"fmt"
 	"io"
 	"strings"
-	"unicode"
-	"unicode/utf16"
-	"unicode/utf8"
 
 	"github.com/spf13/cobra"
 
 	"synod/internal/cli/command"
+	"synod/internal/ledgerapp/entries"
 )
 
 // newPrinter adds -o to a command. What it prints cannot control a terminal.
@@ -22,40 +18,14 @@ func newPrinter(env *command.Env, c *cobra.Command) *command.Printer {
 	return p
 }
 
-// escaping writes invisible characters as \uXXXX, except tabs and line feeds. JSON keeps its
-// meaning. Each write must have whole characters.
+// escaping applies entries.Escape. Each write must have whole characters.
 type escaping struct{ out io.Writer }
 
 func (e escaping) Write(text []byte) (int, error) {
-	if _, err := e.out.Write(escaped(text)); err != nil {
+	if _, err := e.out.Write(entries.Escape(text)); err != nil {
 		return 0, err
 	}
 	return len(text), nil
-}
-
-func escaped(text []byte) []byte {
-	out := make([]byte, 0, len(text))
-	for _, r := range string(text) {
-		if r == '\n' || r == '\t' || unicode.IsGraphic(r) {
-			out = utf8.AppendRune(out, r)
-			continue
-		}
-		for _, unit := range utf16.AppendRune(nil, r) {
-			out = fmt.Appendf(out, `\u%04x`, unit)
-		}
-	}
-	return out
-}
-
-// jsonLine returns the JSON of one of this package's types, with a line feed.
-func jsonLine(v any) []byte {
-	var line bytes.Buffer
-	enc := json.NewEncoder(escaping{&line})
-	enc.SetEscapeHTML(false)
-	if err := enc.Encode(v); err != nil {
-		panic(err) // they hold only strings, and JSON that was parsed
-	}
-	return line.Bytes()
 }
 
 var breaks = strings.NewReplacer("\n", `\n`, "\t", `\t`)
@@ -66,7 +36,7 @@ func oneLine(text string, most int) string {
 	if len(start) < len(text) {
 		start += "…"
 	}
-	return breaks.Replace(string(escaped([]byte(start))))
+	return breaks.Replace(string(entries.Escape([]byte(start))))
 }
 
 // visibleError is an error that may quote a file or a service.

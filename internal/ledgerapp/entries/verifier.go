@@ -1,4 +1,4 @@
-package entrycmd
+package entries
 
 import (
 	"errors"
@@ -16,20 +16,20 @@ type verifier struct {
 	cache    receipt.Cache
 }
 
-// proven is an entry with the key that vouches for it.
-type proven struct {
+// Proven is an entry with the key that vouches for it.
+type Proven struct {
 	wire.Entry
-	signer report.Signer
+	Signer report.Signer
 }
 
 // verify is report.VerifyRecord with advice for the user.
-func (v *verifier) verify(r wire.Record) (proven, error) {
+func (v *verifier) verify(r wire.Record) (Proven, error) {
 	if r.Receipt == nil {
-		return proven{}, hint.Add(errors.New("it has no receipt"), "export with --receipts, or save the whole response to a request for a receipt, once its state is Ready")
+		return Proven{}, hint.Add(errors.New("it has no receipt"), "export with --receipts, or save the whole response to a request for a receipt, once its state is Ready")
 	}
 	e, signer, err := report.VerifyRecord(r, v.services, &v.cache)
 	if errors.Is(err, receipt.ErrWrongService) {
 		err = hint.Add(err, "check --service-cert. A receipt that was saved before a recovery needs the certificate of that time; the file may have several")
 	}
-	return proven{e, signer}, err
+	return Proven{e, signer}, err
 }

@@ -1,4 +1,4 @@
-package entrycmd
+package entries
 
 import (
 	"encoding/binary"

@@ -1,4 +1,4 @@
-package entrycmd
+package entries
 
 import (
 	"bufio"
@@ -15,10 +15,10 @@ import (
 	"synod"
 	"synod/internal/base/hint"
 	"synod/internal/base/progress"
-	"synod/internal/cli/command"
 	"synod/internal/ledgerapp/wire"
 	"synod/internal/store/filelock"
 	"synod/internal/store/wholefile"
+	"synod/internal/verify/report"
 )
 
 const otherFile = "the file is unchanged. Export to a new one"
@@ -107,13 +107,13 @@ func (x *exporter) recognize(ctx context.Context, text []byte) (synod.TxID, erro
 	if err != nil || notID != nil {
 		return id, errNoExport
 	}
-	if r.Export != nil && r.Export.Query != x.flags() {
-		return id, hint.Add(fmt.Errorf("it was exported with %s, not with %s", cmp.Or(r.Export.Query, "no options"), cmp.Or(x.flags(), "no options")),
+	if r.Export != nil && r.Export.Query != x.Label {
+		return id, hint.Add(fmt.Errorf("it was exported with %s, not with %s", cmp.Or(r.Export.Query, "no options"), cmp.Or(x.Label, "no options")),
 			"pass the same options, or export to a new file")
 	}
 	now, err := x.originOf(ctx, r)
 	if err == nil && r.Export != nil && *r.Export != *now || refusal(err).Status == http.StatusNotFound ||
-		errors.Is(err, errNoEntry) || errors.As(err, new(*command.UnverifiedError)) {
+		errors.Is(err, errNoEntry) || errors.As(err, new(*report.UnverifiedError)) {
 		return id, hint.Add(fmt.Errorf("this ledger does not have its entry %s: the file is from another ledger, or was changed, or a recovery has lost the entry", id), otherFile)
 	}
 	return id, err

@@ -1,4 +1,4 @@
-package entrycmd
+package entries
 
 import (
 	"bufio"
@@ -23,14 +23,14 @@ type line struct {
 	text   []byte
 }
 
-// lineError is a fault in a file's text.
-type lineError struct {
+// LineError is a fault in a file's text.
+type LineError struct {
 	number int
 	error
 }
 
-func (e lineError) Error() string { return fmt.Sprintf("line %d: %s", e.number, e.error) }
-func (e lineError) Unwrap() error { return e.error }
+func (e LineError) Error() string { return fmt.Sprintf("line %d: %s", e.number, e.error) }
+func (e LineError) Unwrap() error { return e.error }
 
 // lines yields the lines of a text that are not blank. It reads the encodings of textfile.Decode.
 func lines(ctx context.Context, r io.Reader) iter.Seq2[line, error] {
@@ -51,7 +51,7 @@ func lines(ctx context.Context, r io.Reader) iter.Seq2[line, error] {
 		for scanner.Scan() && scanner.Err() == nil {
 			text, err := textfile.Decode(slices.Concat(s.mark, scanner.Bytes()))
 			if wrong, ok := errors.AsType[*textfile.EncodingError](err); ok {
-				err = lineError{s.number, fmt.Errorf("column %d: %s: %s", wrong.Column, wrong.Found, wrong.Advice)}
+				err = LineError{s.number, fmt.Errorf("column %d: %s: %s", wrong.Column, wrong.Found, wrong.Advice)}
 			} else if err == nil {
 				err = ctx.Err()
 			}
@@ -63,7 +63,7 @@ func lines(ctx context.Context, r io.Reader) iter.Seq2[line, error] {
 			}
 		}
 		if err = scanner.Err(); errors.Is(err, bufio.ErrTooLong) {
-			err = lineError{s.number + 1, fmt.Errorf("it is longer than %d bytes: want one entry on each line", lineMax)}
+			err = LineError{s.number + 1, fmt.Errorf("it is longer than %d bytes: want one entry on each line", lineMax)}
 		}
 		if err != nil {
 			yield(line{}, err)
@@ -126,7 +126,7 @@ func inBatches(all iter.Seq2[line, error], do func([]line) error) error {
 		batch, size = append(batch, l), size+len(l.text)
 	}
 	if len(batch) == 0 {
-		return lineError{1, errors.New("the file is empty")}
+		return LineError{1, errors.New("the file is empty")}
 	}
 	return do(batch)
 }

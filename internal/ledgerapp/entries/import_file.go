@@ -1,11 +1,10 @@
-package entrycmd
+package entries
 
 import (
 	"context"
 	"errors"
 	"fmt"
 	"io"
-	"os"
 	"runtime"
 	"slices"
 
@@ -39,36 +38,6 @@ type step struct {
 	before, after wire.Source
 }
 
-// rereadable passes an input to use. It copies a pipe to a temporary file.
-func rereadable(in io.Reader, name string, use func(*io.SectionReader) error) error {
-	if name != "-" {
-		f, err := os.Open(name) //nolint:gosec // the user's own file
-		if err != nil {
-			return err
-		}
-		defer f.Close()
-		if info, err := f.Stat(); err == nil && info.Mode().IsRegular() {
-			return use(io.NewSectionReader(f, 0, info.Size()))
-		} else if err == nil && info.IsDir() {
-			return fmt.Errorf("%s is a directory: pass a file", name)
-		}
-		in = f
-	}
-	spool, err := os.CreateTemp("", "synod-import-")
-	if err != nil {
-		return err
-	}
-	if os.Remove(spool.Name()) != nil { // at once, so that a kill leaves nothing; Windows refuses
-		defer os.Remove(spool.Name())
-	}
-	defer spool.Close()
-	size, err := io.Copy(spool, in)
-	if err != nil {
-		return err
-	}
-	return use(io.NewSectionReader(spool, 0, size))
-}
-
 func (f *importFile) entry(text []byte) (wire.Entry, error) {
 	e := f.defaults
 	if f.raw {
@@ -76,7 +45,7 @@ func (f *importFile) entry(text []byte) (wire.Entry, error) {
 		if err := wire.CheckJSON(text); err != nil {
 			return e, err
 		}
-		return e, check(e)
+		return e, Check(e)
 	}
 	r, err := wire.ParseRecord(text)
 	_, notID := synod.ParseTxID(r.TransactionID)
@@ -98,7 +67,7 @@ func (f *importFile) entry(text []byte) (wire.Entry, error) {
 		e.CollectionID = *r.CollectionID
 	}
 	e.Contents, e.TransactionID, e.Tags = *r.Contents, r.TransactionID, wire.SortTags(slices.Concat(e.Tags, r.Tags))
-	return e, check(e)
+	return e, Check(e)
 }
 
 // each passes all entries to do, in batches.
@@ -112,7 +81,7 @@ func (f *importFile) each(ctx context.Context, do func([]step) error) error {
 			return err
 		})
 		if err != nil {
-			return lineError{batch[good].number, err}
+			return LineError{batch[good].number, err}
 		}
 		for i := range steps {
 			s := &steps[i]

@@ -1,4 +1,4 @@
-package entrycmd
+package entries
 
 import (
 	"strings"
@@ -52,7 +52,7 @@ func TestBothVerifiersGiveTheSameVerdict(t *testing.T) {
 	} {
 		text := strings.Replace(good, c.from, c.to, 1)
 		_, ofReport := report.VerifyReceipt([]byte(text), services, receipt.Options{})
-		for name, err := range map[string]error{"receipt": ofReport, "entry": new(verified).stream(t.Context(), strings.NewReader(text), &verifier{services: services})} {
+		for name, err := range map[string]error{"receipt": ofReport, "entry": new(Verified).AddFile(t.Context(), strings.NewReader(text), services)} {
 			if (err == nil) != (c.fault == "") || err != nil && !strings.Contains(err.Error(), c.fault) {
 				t.Errorf("%s verify, %q for %q: got %v, want %q", name, c.to, c.from, err, c.fault)
 			}

@@ -1,4 +1,4 @@
-package entrycmd
+package entries
 
 import (
 	"context"
@@ -10,15 +10,14 @@ import (
 	"strings"
 	"time"
 
-	"github.com/spf13/cobra"
-
 	"synod"
 	"synod/client"
 	"synod/internal/base/ctxtime"
 	"synod/internal/base/hint"
-	"synod/internal/cli/command"
 	"synod/internal/crypto/trusted"
 	"synod/internal/ledgerapp/wire"
+	"synod/internal/net/transport"
+	"synod/internal/verify/report"
 )
 
 // loadingPause is the time before a node that is still loading is asked again.
@@ -26,54 +25,51 @@ const loadingPause = 20 * time.Millisecond
 
 var errNoEntry = errors.New("wrote no entry")
 
-// ledger is a connection to a ledger.
-type ledger struct {
+// Ledger is a connection to a ledger.
+type Ledger struct {
 	*client.Service
 	*verifier
 	timeout time.Duration
 	about   wire.About
 }
 
-// connect makes sure that the service is a ledger, so that no other application gets an entry.
-func (n *access) connect(cmd *cobra.Command) (*ledger, error) {
-	opts, err := n.credentials(cmd)
-	if err != nil {
-		return nil, err
-	}
-	s, err := n.Connect(cmd.Context(), opts...)
-	// The client's own advice is about policies and state files, which these commands do not have.
-	if other, ok := errors.AsType[*client.IdentityError](err); ok && other.Reason == client.ReasonChanged {
-		err = hint.Add(command.Unverified(fmt.Errorf("%s is not the certificate of the service at %s", n.ServiceCert, n.URL)),
-			"check --service-cert and --url. After a recovery, `synod identity get` fetches the new certificate: let members confirm its fingerprint")
-	}
-	if err != nil {
-		return nil, err
-	}
+// Open makes sure that the service is a ledger, so that no other application gets an entry.
+// The Ledger takes over s, which is closed after an error. address is for messages. timeout limits
+// each read; 0 means no limit.
+func Open(ctx context.Context, s *client.Service, address string, timeout time.Duration) (*Ledger, error) {
 	services, err := trusted.ParseList(s.Client().ServiceCertificate())
 	if err != nil {
 		s.Close()
 		return nil, err
 	}
-	l := &ledger{Service: s, verifier: &verifier{services: services}, timeout: n.Timeout}
-	err = l.read(cmd.Context(), path("ledger", url.Values{}), &l.about)
+	l := &Ledger{Service: s, verifier: &verifier{services: services}, timeout: timeout}
+	err = l.read(ctx, path("ledger", url.Values{}), &l.about)
 	switch status := refusal(err).Status; {
 	case err == nil && l.about.LedgerType != "":
 		return l, nil
 	case status == http.StatusUnauthorized:
 		err = hint.Add(err, "name a user of the ledger with --as, SYNOD_USER or --token-file. An administrator adds users: see docs/ledger/start.md")
 	case status == http.StatusNotFound, status == http.StatusMethodNotAllowed, err == nil, errors.As(err, new(*json.SyntaxError)):
-		err = hint.Add(fmt.Errorf("the service at %s is not a ledger: it runs another application", n.URL),
+		err = hint.Add(fmt.Errorf("the service at %s is not a ledger: it runs another application", address),
 			"check --url, or create a ledger with `synod network up NAME --kind ledger` or `synod sandbox --kind ledger`")
 	}
 	s.Close()
 	return nil, err
 }
 
-// warnIfPublic passes on the node's word, because the managed service could call a public ledger private.
-func (l *ledger) warnIfPublic(env *command.Env) {
-	if l.about.LedgerType != wire.Private {
-		command.Warn(env, "the ledger is public: its operator, and whoever has its files, can read the entries")
+// Private reports whether the node says that it encrypts the entries.
+func (l *Ledger) Private() bool { return l.about.LedgerType == wire.Private }
+
+// TrustedFingerprint returns the fingerprint of the user's first service certificate.
+func (l *Ledger) TrustedFingerprint() string { return l.services[0].Fingerprint() }
+
+// Newest returns the transaction ID of a collection's newest entry.
+func (l *Ledger) Newest(ctx context.Context, collection string) (string, error) {
+	res, err := l.Read(ctx, path("transactions/current", url.Values{"collectionId": {collection}}), nil)
+	if err != nil {
+		return "", err
 	}
+	return res.Header.Get(wire.WrittenHeader), nil
 }
 
 // refusal returns the service's error in err, or an empty one.
@@ -103,18 +99,20 @@ func write(e wire.Entry, query url.Values) client.Request {
 
 // read gets what is committed already. Service.Read outlasts failures, but also waits for the
 // writes of other users, so it comes second.
-func (l *ledger) read(ctx context.Context, path string, out any) error {
+func (l *Ledger) read(ctx context.Context, path string, out any) error {
 	ctx, cancel := ctxtime.WithTimeout(ctx, l.timeout)
 	defer cancel()
 	_, err := l.Client().Get(ctx, path, out)
-	if refused := refusal(err); command.Unreachable(err) || refused.Status >= http.StatusInternalServerError && refused.Code != wire.CodeNotSetUp {
+	refused := refusal(err)
+	unreachable := errors.As(err, new(*client.UnansweredError)) || transport.IsNetworkError(err)
+	if unreachable || (refused.Status >= http.StatusInternalServerError && refused.Code != wire.CodeNotSetUp) {
 		_, err = l.Read(ctx, path, out)
 	}
 	return err
 }
 
-// prove fetches the receipt of r.TransactionID into r, verifies r, and returns its entry.
-func (l *ledger) prove(ctx context.Context, r *wire.Record) (proven, error) {
+// Prove fetches the receipt of r.TransactionID into r, verifies r, and returns its entry.
+func (l *Ledger) Prove(ctx context.Context, r *wire.Record) (Proven, error) {
 	ctx, cancel := ctxtime.WithTimeout(ctx, l.timeout)
 	defer cancel()
 	id := r.TransactionID
@@ -124,22 +122,22 @@ func (l *ledger) prove(ctx context.Context, r *wire.Record) (proven, error) {
 			err = ctxtime.Sleep(ctx, loadingPause)
 		}
 		if err != nil {
-			return proven{}, fmt.Errorf("receipt of %s: %w", id, err)
+			return Proven{}, fmt.Errorf("receipt of %s: %w", id, err)
 		}
 	}
 	if len(r.ApplicationClaims) == 0 {
-		return proven{}, hint.Add(fmt.Errorf("transaction %s %w", id, errNoEntry), "`synod entry list` shows the transaction of each entry")
+		return Proven{}, hint.Add(fmt.Errorf("transaction %s %w", id, errNoEntry), "`synod entry list` shows the transaction of each entry")
 	}
 	r.TransactionID = id // not the one in the response
 	e, err := l.verify(*r)
 	if err != nil {
-		return e, command.Unverified(fmt.Errorf("transaction %s: %w", id, err))
+		return e, report.Unverified(fmt.Errorf("transaction %s: %w", id, err))
 	}
 	return e, nil
 }
 
-// pages passes each page with entries to do, until do returns false. It changes query.
-func (l *ledger) pages(ctx context.Context, query url.Values, do func([]wire.Entry) (more bool, _ error)) error {
+// Pages passes each page with entries to do, until do returns false. It changes query.
+func (l *Ledger) Pages(ctx context.Context, query url.Values, do func([]wire.Entry) (more bool, _ error)) error {
 	if !query.Has("toTransactionId") {
 		// The list must end while others write, and have all earlier writes, also on a follower.
 		// Only the primary serves sources, so its response names the newest transaction.

@@ -1,0 +1,105 @@
+package entries
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"io"
+	"iter"
+	"runtime"
+
+	"synod"
+	"synod/internal/crypto/trusted"
+	"synod/internal/ledgerapp/wire"
+	"synod/internal/verify/report"
+)
+
+// Verified is what receipts have proved.
+type Verified struct {
+	Entries  int         `json:"entries"`
+	First    synod.TxID  `json:"first"`
+	Last     synod.TxID  `json:"last"`
+	Entry    *wire.Entry `json:"entry,omitempty"` // if there is only one
+	Unproven []string    `json:"unproven"`
+	// Trusted is the key of the last entry. Signers has all: a file of certificates may list unrelated services.
+	Trusted *string     `json:"trusted"`
+	Signers []SignedRun `json:"signers"`
+}
+
+// SignedRun is a sequence of entries for which the same key vouches.
+type SignedRun struct {
+	report.Signer
+	Entries int        `json:"entries"`
+	First   synod.TxID `json:"first"`
+	Last    synod.TxID `json:"last"`
+}
+
+// Add counts an entry. It demands the ledger's order, which finds duplicates without a list of all transactions.
+func (v *Verified) Add(e Proven) error {
+	id, err := synod.ParseTxID(e.TransactionID)
+	switch {
+	case err != nil:
+		return err
+	case id == v.Last:
+		return fmt.Errorf("transaction %s appears twice", id)
+	case id.SeqNo <= v.Last.SeqNo || id.View < v.Last.View:
+		return fmt.Errorf("transaction %s follows %s: it appears twice, or the order was changed", id, v.Last)
+	}
+	v.First, v.Last, v.Entry = cmp.Or(v.First, id), id, nil
+	v.Entries++
+	if v.Entries == 1 {
+		v.Entry = &e.Entry
+	}
+	v.Trusted = e.Signer.Trusted
+	if len(v.Signers) == 0 || v.Signers[len(v.Signers)-1].Describe() != e.Signer.Describe() {
+		v.Signers = append(v.Signers, SignedRun{Signer: e.Signer, First: id})
+	}
+	run := &v.Signers[len(v.Signers)-1]
+	run.Entries++
+	run.Last = id
+	return nil
+}
+
+// AddFile verifies an export or a saved receipt offline. A fault of its text is a LineError.
+func (v *Verified) AddFile(ctx context.Context, in io.Reader, services trusted.List) error {
+	by := &verifier{services: services}
+	return inBatches(joinIndented(lines(ctx, in)), func(batch []line) error {
+		entries := make([]Proven, len(batch))
+		good, err := inParallel(len(batch), runtime.GOMAXPROCS(0), func(i int) error {
+			r, err := wire.ParseRecord(batch[i].text)
+			if err == nil {
+				entries[i], err = by.verify(r)
+			}
+			return err
+		})
+		for i, e := range entries[:good] {
+			if err := v.Add(e); err != nil {
+				return LineError{batch[i].number, err}
+			}
+		}
+		if err != nil {
+			return LineError{batch[good].number, err}
+		}
+		return nil
+	})
+}
+
+// joinIndented takes all from a line "{" on as one line: a receipt that was saved as indented JSON.
+func joinIndented(all iter.Seq2[line, error]) iter.Seq2[line, error] {
+	return func(yield func(line, error) bool) {
+		var whole line
+		for l, err := range all {
+			if len(whole.text) > lineMax {
+				err = LineError{whole.number, fmt.Errorf("indented JSON of more than %d bytes: want one receipt, or one entry on each line", lineMax)}
+			}
+			if err == nil && (whole.text != nil || string(l.text) == "{") {
+				whole = line{cmp.Or(whole.number, l.number), append(append(whole.text, l.text...), '\n')}
+			} else if !yield(l, err) || err != nil {
+				return
+			}
+		}
+		if whole.text != nil {
+			yield(whole, nil)
+		}
+	}
+}
