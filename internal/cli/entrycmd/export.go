@@ -21,7 +21,8 @@ With --receipts, "synod entry verify" checks the file offline.`,
 		Example: "  synod entry export audit.jsonl --receipts\n  synod entry export reports.jsonl --collection reports --tag q4",
 		Args:    command.Args(cobra.ExactArgs(1)),
 	}
-	p, n := newPrinter(env, c), newAccess(env, c)
+	p := newPrinter(env, c)
+	n := newAccess(env, c)
 	addFilters(c)
 	receipts := c.Flags().Bool("receipts", false, "verify and include the receipt of each entry")
 	c.RunE = func(cmd *cobra.Command, a []string) error {

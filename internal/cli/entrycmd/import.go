@@ -25,7 +25,9 @@ file by its first entry, or by --source, and counts its entries.`,
 		Example: "  synod entry import entries.jsonl\n  synod entry import events.jsonl --raw --collection events",
 		Args:    command.Args(cobra.ExactArgs(1)),
 	}
-	p, n, f := newPrinter(env, c), newAccess(env, c), c.Flags()
+	p := newPrinter(env, c)
+	n := newAccess(env, c)
+	f := c.Flags()
 	var options entries.ImportOptions
 	f.BoolVar(&options.Raw, "raw", false, "store each line of JSON as the contents of an entry")
 	f.StringVar(&options.Defaults.CollectionID, "collection", wire.DefaultCollection, "collection of the lines that name none")

@@ -33,7 +33,7 @@ func SaveReceipt(name string, r wire.Record) error {
 // Append writes an entry once, verifies its receipt, and returns its transaction ID. It saves the
 // receipt in the file saveAs, unless that is empty.
 func (l *Ledger) Append(ctx context.Context, e wire.Entry, saveAs string) (id string, _ error) {
-	res, err := l.Call(ctx, write(e, url.Values{"waitForCommit": {"true"}}))
+	res, err := l.Call(ctx, appendRequest(e, url.Values{"waitForCommit": {"true"}}))
 	if errors.As(err, new(*client.CommitError)) || errors.As(err, new(*client.ReceiptError)) {
 		err = hint.Add(err, "the entry may be written: check with `synod entry list --reverse` before you append it again")
 	}
@@ -46,7 +46,8 @@ func (l *Ledger) Append(ctx context.Context, e wire.Entry, saveAs string) (id st
 	}
 	id = res.TxID.String()
 	r.TransactionID = id
-	if _, err = l.Prove(ctx, &r); err == nil {
+	_, err = l.Prove(ctx, &r)
+	if err == nil {
 		err = SaveReceipt(saveAs, r)
 	}
 	return id, hint.Add(err, "transaction "+id+" is committed, so do not append the entry again. `synod entry get "+id+" --receipt FILE` saves its receipt")

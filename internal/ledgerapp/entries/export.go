@@ -84,10 +84,11 @@ func (x *exporter) run(ctx context.Context, out io.Writer) error {
 			texts[i], err = x.line(ctx, page[i], i == 0 && x.kept+x.added == 0)
 			return err
 		})
-		_, unwritten := out.Write(slices.Concat(texts[:good]...))
+		// Only the lines before the first failure are written, so that the export has no gap.
+		_, writeErr := out.Write(slices.Concat(texts[:good]...))
 		x.added += int64(good)
 		progress.Report(ctx, progress.Status{Step: "exporting", Done: x.kept + x.added, Entries: true})
-		return true, cmp.Or(unwritten, err)
+		return true, cmp.Or(writeErr, err)
 	})
 }
 

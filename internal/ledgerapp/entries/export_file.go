@@ -50,11 +50,15 @@ func (x *exporter) toFile(ctx context.Context, name string) error {
 			return err
 		}
 	}
-	_, err = f.Seek(size, io.SeekStart)
-	if err := cmp.Or(err, f.Truncate(size)); err != nil {
+	if _, err := f.Seek(size, io.SeekStart); err != nil {
 		return err
 	}
-	if err = cmp.Or(x.run(ctx, f), f.Sync()); x.added > 0 {
+	if err := f.Truncate(size); err != nil {
+		return err
+	}
+	err = x.run(ctx, f)
+	err = cmp.Or(err, f.Sync()) // also after a failure: the next run continues from these lines
+	if x.added > 0 {
 		return hint.Add(err, cmp.Or(hint.Of(err), "run the command again to resume"))
 	}
 	return err
@@ -72,22 +76,29 @@ func (x *exporter) resume(ctx context.Context, in io.Reader) (size int64, _ erro
 		return n, data[:n], nil // with its line feed
 	})
 	var last []byte
-	for start := []byte(`{"export":{"ledger":"`); scanner.Scan(); start = []byte(`{"collectionId":"`) {
+	for scanner.Scan() {
 		text := scanner.Bytes()
+		start := []byte(`{"export":{"ledger":"`)
 		if x.kept > 0 {
+			start = []byte(`{"collectionId":"`)
 			text = bytes.TrimRight(text, "\x00") // what a power failure can leave at the end
 		}
-		if !bytes.HasPrefix(text, start) && !bytes.HasPrefix(start, text) || bytes.IndexByte(text, 0) >= 0 {
+		// The caller cuts off an incomplete last line. That must never destroy another program's text, so
+		// even such a line has to begin like one of an export.
+		ours := bytes.HasPrefix(text, start) || bytes.HasPrefix(start, text)
+		if !ours || bytes.IndexByte(text, 0) >= 0 {
 			return 0, fmt.Errorf("at line %d: %w", x.kept+1, errNoExport)
 		}
 		complete := bytes.HasSuffix(text, []byte("\n"))
 		if x.kept == 0 && (complete || wire.CheckJSON(text) == nil) {
-			if _, err := x.recognize(ctx, text); err != nil {
+			if _, err := x.checkLine(ctx, text); err != nil {
 				return 0, err
 			}
 		}
 		if complete {
-			x.kept, size, last = x.kept+1, size+int64(len(text)), append(last[:0], text...)
+			x.kept++
+			size += int64(len(text))
+			last = append(last[:0], text...)
 		}
 	}
 	err := scanner.Err()
@@ -95,13 +106,13 @@ func (x *exporter) resume(ctx context.Context, in io.Reader) (size int64, _ erro
 		return 0, errNoExport
 	}
 	if err == nil && last != nil {
-		x.last, err = x.recognize(ctx, last)
+		x.last, err = x.checkLine(ctx, last)
 	}
 	return size, err
 }
 
-// recognize checks that a line is from this ledger and this query, and returns its transaction.
-func (x *exporter) recognize(ctx context.Context, text []byte) (synod.TxID, error) {
+// checkLine checks that a line is from this ledger and this query, and returns its transaction.
+func (x *exporter) checkLine(ctx context.Context, text []byte) (synod.TxID, error) {
 	r, err := wire.ParseRecord(text)
 	id, notID := synod.ParseTxID(r.TransactionID)
 	if err != nil || notID != nil {
@@ -112,8 +123,9 @@ func (x *exporter) recognize(ctx context.Context, text []byte) (synod.TxID, erro
 			"pass the same options, or export to a new file")
 	}
 	now, err := x.originOf(ctx, r)
-	if err == nil && r.Export != nil && *r.Export != *now || refusal(err).Status == http.StatusNotFound ||
-		errors.Is(err, errNoEntry) || errors.As(err, new(*report.UnverifiedError)) {
+	otherLedger := err == nil && r.Export != nil && *r.Export != *now
+	missing := refusal(err).Status == http.StatusNotFound || errors.Is(err, errNoEntry)
+	if otherLedger || missing || errors.As(err, new(*report.UnverifiedError)) {
 		return id, hint.Add(fmt.Errorf("this ledger does not have its entry %s: the file is from another ledger, or was changed, or a recovery has lost the entry", id), otherFile)
 	}
 	return id, err

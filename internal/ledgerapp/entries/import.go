@@ -26,7 +26,7 @@ const (
 
 // ImportOptions say how the lines of a file become entries.
 type ImportOptions struct {
-	Raw      bool       // each line of JSON is the contents of an entry
+	Raw      bool       // eachBatch line of JSON is the contents of an entry
 	Defaults wire.Entry // the collection of lines that name none, and tags for all
 	Source   string     // the name by which the ledger knows the file; if empty, its first entry names it
 }
@@ -51,24 +51,24 @@ func CheckSource(name string) error {
 // Entries cannot be deleted, so it checks the whole text before it writes any. name is for messages.
 func (l *Ledger) Import(ctx context.Context, name string, text *io.SectionReader, o ImportOptions) (Imported, error) {
 	file := &importFile{text: text, raw: o.Raw, defaults: o.Defaults}
-	if err := file.survey(ctx); err != nil {
+	if err := file.validate(ctx); err != nil {
 		return Imported{}, fmt.Errorf("nothing was imported: %s: %w", name, err)
 	}
 	im := &importer{Ledger: l, source: cmp.Or(o.Source, file.source)}
 	skipped, err := im.run(ctx, file)
 	if err != nil {
-		resume := fmt.Sprintf("at least %d of %d entries are committed. Run the command again to resume", im.at.Sequence, file.whole.Sequence)
+		resume := fmt.Sprintf("at least %d of %d entries are committed. Run the command again to resume", im.committed.Sequence, file.end.Sequence)
 		return Imported{}, hint.Add(fmt.Errorf("%s: %w", name, err), cmp.Or(hint.Of(err), resume))
 	}
-	return Imported{Imported: file.whole.Sequence - skipped, Skipped: skipped, Source: im.source, FromExport: file.exported}, nil
+	return Imported{Imported: file.end.Sequence - skipped, Skipped: skipped, Source: im.source, FromExport: file.exported}, nil
 }
 
 // importer writes the entries of one source. The ledger takes each only directly after the one
 // before it, so no repeat, rollback or second importer can cause a duplicate or a gap.
 type importer struct {
 	*Ledger
-	source string
-	at     wire.Source // committed
+	source    string
+	committed wire.Source // how far the ledger has the source
 }
 
 // run returns the number of entries that the ledger had already.
@@ -76,41 +76,44 @@ func (im *importer) run(ctx context.Context, file *importFile) (skipped uint64, 
 	if err := im.refresh(ctx); err != nil {
 		return 0, err
 	}
-	if im.at.Sequence == 0 && im.source == file.source {
+	if im.committed.Sequence == 0 && im.source == file.source {
 		if err := im.checkTail(ctx, file.tail); err != nil {
 			return 0, err
 		}
 	}
-	if skipped = im.at.Sequence; im.at != file.whole && skipped <= file.whole.Sequence {
+	skipped = im.committed.Sequence
+	if im.committed != file.end && skipped <= file.end.Sequence {
 		err = im.commitAll(ctx, file)
 	}
 	switch {
 	case err != nil:
-	case im.at.Sequence > file.whole.Sequence:
+	case im.committed.Sequence > file.end.Sequence:
 		err = hint.Add(fmt.Errorf("it has %s, but %d were imported from it: it was shortened, or is another file with the same first entry or --source",
-			report.Counted(file.whole.Sequence, "entry"), im.at.Sequence), changedHint)
-	case im.at != file.whole:
+			report.Counted(file.end.Sequence, "entry"), im.committed.Sequence), changedHint)
+	case im.committed != file.end:
 		err = hint.Add(errors.New("it was changed during the import"), "`synod entry list --reverse` shows what was written")
 	}
 	return skipped, err
 }
 
 func (im *importer) commitAll(ctx context.Context, file *importFile) error {
-	began, skipped, total := time.Now(), int64(im.at.Sequence), int64(file.whole.Sequence) //nolint:gosec // at most the file's lines
-	return file.each(progress.Unheard(ctx), func(steps []step) error {
-		done := int64(steps[0].before.Sequence) //nolint:gosec // likewise
+	began := time.Now()
+	skipped := int64(im.committed.Sequence) //nolint:gosec // at most the file's lines
+	total := int64(file.end.Sequence)       //nolint:gosec // likewise
+	return file.eachBatch(progress.Unheard(ctx), func(entries []sourceEntry) error {
+		done := int64(entries[0].before.Sequence) //nolint:gosec // likewise
 		if done <= skipped {
-			began = time.Now()
+			began = time.Now() // skipped batches take no time, and would spoil the estimate
 		}
 		left := progress.Estimate(done-skipped, total-skipped, time.Since(began))
 		progress.Report(ctx, progress.Status{Step: "importing", Done: done, Total: total, Left: left, Entries: true})
-		return im.commit(ctx, steps)
+		return im.commit(ctx, entries)
 	})
 }
 
 // refresh waits until all that the source has is committed.
 func (im *importer) refresh(ctx context.Context) error {
-	_, err := im.Read(ctx, path("sources", url.Values{"source": {im.source}}), &im.at)
+	_, err := im.Read(ctx, path("sources", url.Values{"source": {im.source}}), &im.committed)
 	return err
 }
 
@@ -134,7 +137,7 @@ func (im *importer) checkTail(ctx context.Context, tail []wire.Entry) error {
 	if found == "" {
 		return err
 	}
-	if err := im.refresh(ctx); err != nil || im.at.Sequence > 0 { // another importer was faster
+	if err := im.refresh(ctx); err != nil || im.committed.Sequence > 0 { // another importer was faster
 		return err
 	}
 	return hint.Add(fmt.Errorf("the ledger already has its last %s, from %s on: its start was changed after an import, or it is a copy of these entries",
@@ -142,25 +145,29 @@ func (im *importer) checkTail(ctx context.Context, tail []wire.Entry) error {
 }
 
 // commit returns when the source has all these entries, or more. In that case, a later batch compares the digests.
-func (im *importer) commit(ctx context.Context, steps []step) error {
-	first, failed := steps[0].before.Sequence, false
-	for stalls := 0; ; {
-		was := im.at
+func (im *importer) commit(ctx context.Context, entries []sourceEntry) error {
+	first := entries[0].before.Sequence
+	failed := false
+	stalls := 0
+	for {
+		was := im.committed
 		if was.Sequence < first || stalls == stallsMax {
 			return fmt.Errorf("the ledger does not keep the entries after the first %d", was.Sequence)
 		}
 		done := was.Sequence - first
-		if done > 0 && done <= uint64(len(steps)) && steps[done-1].after != was {
+		if done > 0 && done <= uint64(len(entries)) && entries[done-1].after != was {
 			return hint.Add(fmt.Errorf("lines 1 to %d differ from the %s imported before: it was changed, or is another file with the same first entry or --source",
-				steps[done-1].line, report.Counted(was.Sequence, "entry")), changedHint)
+				entries[done-1].line, report.Counted(was.Sequence, "entry")), changedHint)
 		}
-		if done >= uint64(len(steps)) {
+		if done >= uint64(len(entries)) {
 			return nil
 		}
-		requests := im.requests(steps[done:])
-		if failed { // a call outlasts an election, and its error is final
+		requests := im.requests(entries[done:])
+		if failed {
+			// A pipeline fails at an election just as at a refused entry. A single call outlasts an
+			// election, so its error is final. CodeSequence only means that the source has moved meanwhile.
 			if _, err := im.Call(ctx, requests[0]); err != nil && refusal(err).Code != wire.CodeSequence {
-				return LineError{steps[done].line, err}
+				return LineError{entries[done].line, err}
 			}
 			requests = requests[1:]
 		}
@@ -169,20 +176,21 @@ func (im *importer) commit(ctx context.Context, steps []step) error {
 		if err := im.refresh(ctx); err != nil {
 			return err
 		}
-		if stalls++; im.at.Sequence > was.Sequence {
+		stalls++
+		if im.committed.Sequence > was.Sequence {
 			stalls = 0
 		}
 	}
 }
 
-func (im *importer) requests(steps []step) []client.Request {
-	requests := make([]client.Request, len(steps))
-	for i, s := range steps {
+func (im *importer) requests(entries []sourceEntry) []client.Request {
+	requests := make([]client.Request, len(entries))
+	for i, s := range entries {
 		query := url.Values{"source": {im.source}, "sequence": {strconv.FormatUint(s.after.Sequence, 10)}}
 		if s.before.Digest != "" {
 			query.Set("after", s.before.Digest)
 		}
-		requests[i] = write(s.Entry, query)
+		requests[i] = appendRequest(s.Entry, query)
 	}
 	return requests
 }

@@ -24,15 +24,15 @@ type importFile struct {
 	raw      bool
 	defaults wire.Entry
 
-	// Set by survey:
+	// Set by validate:
 	source   string       // named after the first entry, which stays if the file grows or is saved again
-	whole    wire.Source  // after the last entry
+	end      wire.Source  // after the last entry
 	tail     []wire.Entry // the last entries, without the first one
 	exported bool         // a line has a transaction ID
 }
 
-// step is an entry of a file, with the state of its source.
-type step struct {
+// sourceEntry is an entry of a file, with the state of its source.
+type sourceEntry struct {
 	wire.Entry
 	line          int
 	before, after wire.Source
@@ -66,42 +66,47 @@ func (f *importFile) entry(text []byte) (wire.Entry, error) {
 	if r.CollectionID != nil {
 		e.CollectionID = *r.CollectionID
 	}
-	e.Contents, e.TransactionID, e.Tags = *r.Contents, r.TransactionID, wire.SortTags(slices.Concat(e.Tags, r.Tags))
+	e.Contents = *r.Contents
+	e.TransactionID = r.TransactionID
+	e.Tags = wire.SortTags(slices.Concat(e.Tags, r.Tags))
 	return e, Check(e)
 }
 
-// each passes all entries to do, in batches.
-func (f *importFile) each(ctx context.Context, do func([]step) error) error {
+// eachBatch passes all entries to do, in batches.
+func (f *importFile) eachBatch(ctx context.Context, do func([]sourceEntry) error) error {
 	in := progress.Begin(ctx, "checking the file", f.text.Size()).Reader(io.NewSectionReader(f.text, 0, f.text.Size()))
 	var at wire.Source
 	return inBatches(lines(ctx, in), func(batch []line) error {
-		steps := make([]step, len(batch))
+		entries := make([]sourceEntry, len(batch))
 		good, err := inParallel(len(batch), runtime.GOMAXPROCS(0), func(i int) (err error) {
-			steps[i].Entry, err = f.entry(batch[i].text)
+			entries[i].Entry, err = f.entry(batch[i].text)
 			return err
 		})
 		if err != nil {
 			return LineError{batch[good].number, err}
 		}
-		for i := range steps {
-			s := &steps[i]
-			s.line, s.before, s.after = batch[i].number, at, at.After(s.Entry)
+		for i := range entries {
+			s := &entries[i]
+			s.line = batch[i].number
+			s.before = at
+			s.after = at.After(s.Entry)
 			at = s.after
 		}
-		return do(steps)
+		return do(entries)
 	})
 }
 
-// survey checks the whole file.
-func (f *importFile) survey(ctx context.Context) error {
-	return f.each(ctx, func(steps []step) error {
-		for _, s := range steps {
+// validate checks the whole file.
+func (f *importFile) validate(ctx context.Context) error {
+	return f.eachBatch(ctx, func(entries []sourceEntry) error {
+		for _, s := range entries {
 			if f.source == "" {
 				f.source = "import:" + sha256hex.Sum([]byte(s.after.Digest+s.TransactionID))
 			} else {
 				f.tail = append(f.tail[max(0, len(f.tail)+1-tailMax):], s.Entry)
 			}
-			f.whole, f.exported = s.after, f.exported || s.TransactionID != ""
+			f.end = s.after
+			f.exported = f.exported || s.TransactionID != ""
 		}
 		return nil
 	})

@@ -10,9 +10,9 @@ import (
 	"synod/internal/ledgerapp/wire"
 )
 
-func surveyed(t *testing.T, text string, raw bool) (*importFile, error) {
+func validated(t *testing.T, text string, raw bool) (*importFile, error) {
 	f := &importFile{text: io.NewSectionReader(strings.NewReader(text), 0, int64(len(text))), raw: raw, defaults: wire.Entry{CollectionID: wire.DefaultCollection}}
-	return f, f.survey(t.Context())
+	return f, f.validate(t.Context())
 }
 
 func asUTF16(order binary.AppendByteOrder, text string) string {
@@ -36,12 +36,12 @@ func TestFileThatIsSavedAgainIsTheSameSource(t *testing.T) {
 		"UTF-16 BE":    func(s string) string { return asUTF16(binary.BigEndian, s) },
 	} {
 		for _, raw := range []bool{false, true} {
-			want, _ := surveyed(t, text, raw)
-			if got, err := surveyed(t, save(text), raw); err != nil || got.source != want.source || got.whole != want.whole || got.whole.Sequence != batchMax+1 {
-				t.Errorf("%s, raw %t: got %v, %v, want %v", name, raw, got.whole, err, want.whole)
+			want, _ := validated(t, text, raw)
+			if got, err := validated(t, save(text), raw); err != nil || got.source != want.source || got.end != want.end || got.end.Sequence != batchMax+1 {
+				t.Errorf("%s, raw %t: got %v, %v, want %v", name, raw, got.end, err, want.end)
 			}
 		}
-		if _, err := surveyed(t, save("1\n\n2\n{\n"), true); err == nil || !strings.HasPrefix(err.Error(), "line 4: ") {
+		if _, err := validated(t, save("1\n\n2\n{\n"), true); err == nil || !strings.HasPrefix(err.Error(), "line 4: ") {
 			t.Errorf("%s: got %v, want an error in line 4", name, err)
 		}
 	}
@@ -69,7 +69,7 @@ func TestImportRefusesWhatItWouldLose(t *testing.T) {
 		{`{"contents":"` + strings.Repeat("x", wire.ContentsMax+1) + `"}`, "the maximum is 1048576"},
 		{strings.Repeat("x", lineMax+1), "longer than"},
 	} {
-		if _, err := surveyed(t, c[0], false); err == nil || !strings.Contains(err.Error(), c[1]) {
+		if _, err := validated(t, c[0], false); err == nil || !strings.Contains(err.Error(), c[1]) {
 			t.Errorf("%.60q: got %v, want %q", c[0], err, c[1])
 		}
 	}

@@ -85,8 +85,8 @@ func path(route string, query url.Values) string {
 	return "/app/" + route + "?" + strings.ReplaceAll(query.Encode(), "+", "%20")
 }
 
-// write returns the request that appends an entry.
-func write(e wire.Entry, query url.Values) client.Request {
+// appendRequest returns the request that appends an entry.
+func appendRequest(e wire.Entry, query url.Values) client.Request {
 	query.Set("collectionId", e.CollectionID)
 	if len(e.Tags) > 0 {
 		query.Set("tags", strings.Join(e.Tags, ","))
@@ -159,7 +159,8 @@ func (l *Ledger) Pages(ctx context.Context, query url.Values, do func([]wire.Ent
 			}
 		}
 		if page.NextLink != link {
-			link, advanced = page.NextLink, time.Now()
+			link = page.NextLink
+			advanced = time.Now()
 		} else if l.timeout > 0 && time.Since(advanced) > l.timeout {
 			return fmt.Errorf("the node is still loading the entries: %w", context.DeadlineExceeded)
 		} else if err := ctxtime.Sleep(ctx, loadingPause); err != nil {

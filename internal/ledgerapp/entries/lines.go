@@ -35,7 +35,8 @@ func (e LineError) Unwrap() error { return e.error }
 // lines yields the lines of a text that are not blank. It reads the encodings of textfile.Decode.
 func lines(ctx context.Context, r io.Reader) iter.Seq2[line, error] {
 	return func(yield func(line, error) bool) {
-		in, s := bufio.NewReader(r), &splitter{}
+		in := bufio.NewReader(r)
+		s := &splitter{}
 		start, err := in.Peek(2)
 		if err != nil && !errors.Is(err, io.EOF) {
 			yield(line{}, err)
@@ -55,14 +56,16 @@ func lines(ctx context.Context, r io.Reader) iter.Seq2[line, error] {
 			} else if err == nil {
 				err = ctx.Err()
 			}
-			if text = bytes.Trim(text, " \t"); len(text) == 0 && err == nil {
+			text = bytes.Trim(text, " \t")
+			if len(text) == 0 && err == nil {
 				continue
 			}
 			if !yield(line{s.number, text}, err) || err != nil {
 				return
 			}
 		}
-		if err = scanner.Err(); errors.Is(err, bufio.ErrTooLong) {
+		err = scanner.Err()
+		if errors.Is(err, bufio.ErrTooLong) {
 			err = LineError{s.number + 1, fmt.Errorf("it is longer than %d bytes: want one entry on each line", lineMax)}
 		}
 		if err != nil {
@@ -80,7 +83,8 @@ type splitter struct {
 }
 
 func (s *splitter) split(data []byte, atEOF bool) (advance int, token []byte, _ error) {
-	width, i := max(len(s.mark), 1), s.searched
+	width := max(len(s.mark), 1)
+	i := s.searched
 	for ; i+width <= len(data); i += width {
 		unit := rune(data[i])
 		if width == 2 && s.mark[0] == 0xff {
@@ -92,11 +96,13 @@ func (s *splitter) split(data []byte, atEOF bool) (advance int, token []byte, _ 
 			if !s.afterCR || i > 0 || unit == '\r' {
 				s.number++
 			}
-			s.searched, s.afterCR = 0, unit == '\r'
+			s.searched = 0
+			s.afterCR = unit == '\r'
 			return i + width, data[:i], nil
 		}
 	}
-	if s.searched = i; !atEOF || len(data) == 0 {
+	s.searched = i
+	if !atEOF || len(data) == 0 {
 		return 0, nil, nil
 	}
 	s.number++
@@ -121,9 +127,11 @@ func inBatches(all iter.Seq2[line, error], do func([]line) error) error {
 			if err := do(batch); err != nil {
 				return err
 			}
-			batch, size = nil, 0
+			batch = nil
+			size = 0
 		}
-		batch, size = append(batch, l), size+len(l.text)
+		batch = append(batch, l)
+		size += len(l.text)
 	}
 	if len(batch) == 0 {
 		return LineError{1, errors.New("the file is empty")}

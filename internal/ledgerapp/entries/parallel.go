@@ -14,7 +14,8 @@ func inParallel(n, workers int, do func(i int) error) (int, error) {
 		// Goroutine: takes indexes in order. It ends when none is left or one has failed; Wait is below.
 		running.Go(func() {
 			for i := int(next.Add(1)) - 1; i < n; i = int(next.Add(1)) - 1 {
-				if errs[i] = do(i); errs[i] != nil {
+				errs[i] = do(i)
+				if errs[i] != nil {
 					next.Store(int64(n))
 				}
 			}

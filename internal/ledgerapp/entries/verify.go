@@ -45,7 +45,9 @@ func (v *Verified) Add(e Proven) error {
 	case id.SeqNo <= v.Last.SeqNo || id.View < v.Last.View:
 		return fmt.Errorf("transaction %s follows %s: it appears twice, or the order was changed", id, v.Last)
 	}
-	v.First, v.Last, v.Entry = cmp.Or(v.First, id), id, nil
+	v.First = cmp.Or(v.First, id)
+	v.Last = id
+	v.Entry = nil
 	v.Entries++
 	if v.Entries == 1 {
 		v.Entry = &e.Entry
