@@ -12,6 +12,7 @@ import (
 
 	"synod"
 	"synod/internal/managed/backup"
+	"synod/internal/managed/follow"
 	"synod/internal/store/kv"
 	"synod/internal/store/ledger"
 	"synod/internal/store/tables"
@@ -28,74 +29,79 @@ type Tail func(ctx context.Context, since synod.SeqNo) ([]byte, error)
 // the time until, and then reports that there is more. After an error, the index is still valid.
 func (x *Index) Update(ctx context.Context, files []backup.SourceFile, tail Tail, until time.Time) (more bool, err error) {
 	defer x.count(files)
-	for _, f := range files {
-		name, _ := ledger.ParseName(f.Name)
-		if first, _ := x.Range(); name.Start < first.SeqNo { // the nodes have fetched earlier files
-			if err := x.reset(ctx, x.service); err != nil {
-				return false, err
-			}
+	if first, _ := x.Range(); follow.BeginsBefore(files, first.SeqNo) {
+		if err := x.reset(ctx, x.service); err != nil {
+			return false, err
 		}
-		if !name.Committed || name.Recovery || x.last.SeqNo != 0 && name.Start > x.last.SeqNo+1 {
-			break
-		}
-		if name.End <= x.last.SeqNo {
-			continue
-		}
+	}
+	for f, start := range follow.Files(follow.Committed(files), x.next) {
 		began := time.Now()
 		file, err := f.Open(ctx)
 		if err != nil {
 			return false, err
 		}
-		if err := errors.Join(x.add(ctx, file, f.SizeBytes, name.Start), file.Close()); err != nil {
+		if err := errors.Join(x.add(ctx, file, f.SizeBytes, start), file.Close()); err != nil {
 			return false, err
 		}
-		x.readBytes, x.readTime = x.readBytes+f.SizeBytes, x.readTime+time.Since(began)
+		x.readBytes += f.SizeBytes
+		x.readTime += time.Since(began)
 		if time.Now().After(until) {
 			return true, nil
 		}
 	}
-	return x.follow(ctx, tail, until)
+	return x.readTail(ctx, tail, until)
 }
 
 // count notes for Progress how much of the files is in the index.
 func (x *Index) count(files []backup.SourceFile) {
-	x.doneBytes, x.totalBytes = 0, 0
+	x.doneBytes = 0
+	x.totalBytes = 0
 	for _, f := range files {
 		if name, _ := ledger.ParseName(f.Name); name.Committed && !name.Recovery {
-			if x.totalBytes += f.SizeBytes; name.End <= x.last.SeqNo {
+			x.totalBytes += f.SizeBytes
+			if name.End <= x.last.SeqNo {
 				x.doneBytes += f.SizeBytes
 			}
 		}
 	}
 }
 
-// follow reads the tail. One short response can also mean that a very large entry is next, so it takes two.
-func (x *Index) follow(ctx context.Context, tail Tail, until time.Time) (more bool, err error) {
-	for short := 0; short < 2; short++ {
+// next returns the entry that the index needs, or 0 if it is empty.
+func (x *Index) next() synod.SeqNo {
+	if x.last.SeqNo == 0 {
+		return 0
+	}
+	return x.last.SeqNo + 1
+}
+
+// readTail reads the entries after the complete files. A short response usually means the end of the
+// ledger, but a node also stops before a very large entry. So only two in a row count as the end.
+func (x *Index) readTail(ctx context.Context, tail Tail, until time.Time) (more bool, err error) {
+	previousShort := false
+	for {
 		next := x.last.SeqNo + 1
 		b, err := tail(ctx, next)
-		if err == nil {
-			err = x.add(ctx, bytes.NewReader(b), int64(len(b)), next)
-		}
-		if err != nil || x.last.SeqNo < next {
+		if err != nil {
 			return false, err
 		}
-		if len(b) >= tailBytes {
-			if short = -1; time.Now().After(until) {
-				return true, nil
-			}
+		if err := x.add(ctx, bytes.NewReader(b), int64(len(b)), next); err != nil {
+			return false, err
 		}
+		empty := x.last.SeqNo < next
+		short := len(b) < tailBytes
+		if empty || (short && previousShort) {
+			return false, nil
+		}
+		if !short && time.Now().After(until) {
+			return true, nil
+		}
+		previousShort = short
 	}
-	return false, nil
 }
 
 // add adds all new entries of a file, or none.
 func (x *Index) add(ctx context.Context, file io.ReaderAt, size int64, start synod.SeqNo) error {
 	if err := x.checkSpace(); err != nil {
-		return err
-	}
-	scanner, err := ledger.NewScanner(file, size, start)
-	if err != nil {
 		return err
 	}
 	ctx = context.WithoutCancel(ctx) // the next caller needs this file too
@@ -108,13 +114,11 @@ func (x *Index) add(ctx context.Context, file io.ReaderAt, size int64, start syn
 	if err != nil {
 		return err
 	}
-	last, views := x.last, x.views
-	for e, err := scanner.Next(); !errors.Is(err, io.EOF); e, err = scanner.Next() {
+	last := x.last
+	views := x.views
+	for e, err := range follow.Entries(file, size, start, x.next()) {
 		if err != nil {
 			return err
-		}
-		if e.TxID.SeqNo <= last.SeqNo {
-			continue
 		}
 		if e.TxID.View != last.View {
 			views = append(views, e.TxID)
@@ -131,7 +135,8 @@ func (x *Index) add(ctx context.Context, file io.ReaderAt, size int64, start syn
 	if err := tx.Commit(); err != nil {
 		return err
 	}
-	x.last, x.views = last, views
+	x.last = last
+	x.views = views
 	x.remember(added)
 	return x.prune(ctx)
 }

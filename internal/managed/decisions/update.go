@@ -14,6 +14,7 @@ import (
 	"synod"
 	"synod/internal/base/sha256hex"
 	"synod/internal/managed/backup"
+	"synod/internal/managed/follow"
 	"synod/internal/store/kv"
 	"synod/internal/store/ledger"
 	"synod/internal/store/tables"
@@ -65,10 +66,11 @@ func (s *Store) Update(ctx context.Context, key, service string, src backup.Sour
 	if same {
 		return nil
 	}
-	err = s.follow(ctx, key, service, files)
+	err = s.readNew(ctx, key, service, files)
 	if errors.Is(err, errReplaced) {
-		if err = s.forget(ctx, key); err == nil {
-			err = s.follow(ctx, key, service, files)
+		err = s.forget(ctx, key)
+		if err == nil {
+			err = s.readNew(ctx, key, service, files)
 		}
 	}
 	if err != nil {
@@ -86,15 +88,15 @@ type entry struct {
 	maps []kv.MapWrites
 }
 
-// follow reads the entries after the cursor.
-func (s *Store) follow(ctx context.Context, key, service string, files []backup.SourceFile) error {
+// readNew reads the entries after the cursor.
+func (s *Store) readNew(ctx context.Context, key, service string, files []backup.SourceFile) error {
 	c, err := s.cursor(ctx, key)
 	if err != nil {
 		return err
 	}
 	first, _ := ledger.ParseName(files[0].Name)
-	if c.network != 0 && first.Start < c.first {
-		return errReplaced // earlier files have been found
+	if follow.BeginsBefore(files, c.first) {
+		return errReplaced
 	}
 	r := &indexer{store: s, ctx: context.WithoutCancel(ctx), key: key, cursor: c, service: service, next: max(c.id.SeqNo, first.Start), found: c.network == 0}
 	if c.network == 0 {
@@ -103,20 +105,15 @@ func (s *Store) follow(ctx context.Context, key, service string, files []backup.
 	defer r.abort()
 	// A call reads the cursor's file and the next one, however long they take. Otherwise the index would never
 	// advance over a slow link.
-	least := 2
-	for _, f := range files {
-		name, _ := ledger.ParseName(f.Name)
-		if name.End != 0 && name.End < r.next {
-			continue
-		}
-		if name.Start > r.next {
-			break // the file between is missing for now
-		}
+	const filesMin = 2
+	read := 0
+	for f, start := range follow.Files(files, func() synod.SeqNo { return r.next }) {
 		limited := ctx
-		if least--; least >= 0 {
+		if read < filesMin {
 			limited = r.ctx
 		}
-		err := r.file(limited, f, name)
+		read++
+		err := r.file(limited, f, start)
 		if err == nil && r.found { // the next call continues here; and opening the next file can take long
 			err = r.commit()
 		}
@@ -155,7 +152,7 @@ type indexer struct {
 
 // file reads the rest of a ledger file. What is torn or still being written ends it, and so does
 // the end of ctx.
-func (r *indexer) file(ctx context.Context, f backup.SourceFile, name ledger.Name) error {
+func (r *indexer) file(ctx context.Context, f backup.SourceFile, start synod.SeqNo) error {
 	file, err := f.Open(ctx)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil // renamed in between
@@ -164,17 +161,9 @@ func (r *indexer) file(ctx context.Context, f backup.SourceFile, name ledger.Nam
 		return err
 	}
 	defer file.Close()
-	scanner, err := ledger.NewScanner(file, f.SizeBytes, name.Start)
-	if err != nil {
-		return nil //nolint:nilerr // a file that has just begun
-	}
-	for ctx.Err() == nil {
-		e, err := scanner.Next()
-		if err != nil {
-			return nil //nolint:nilerr // io.EOF, or the end of what was written
-		}
-		if e.TxID.SeqNo < r.next {
-			continue
+	for e, err := range follow.Entries(file, f.SizeBytes, start, r.next) {
+		if err != nil || ctx.Err() != nil {
+			break // the next update reads on from the last signature
 		}
 		r.next = e.TxID.SeqNo + 1
 		if err := r.entry(e); err != nil {
@@ -217,7 +206,8 @@ func (r *indexer) entry(e *ledger.Entry) error {
 		return nil
 	}
 	digest := e.WriteSetDigest()
-	r.cursor.id, r.cursor.digest = e.TxID, digest[:]
+	r.cursor.id = e.TxID
+	r.cursor.digest = digest[:]
 	if len(r.waiting) == 0 {
 		return nil
 	}
@@ -241,7 +231,8 @@ func (r *indexer) begin() (err error) {
 	if r.tx != nil {
 		return nil
 	}
-	if r.tx, err = r.store.write.BeginTx(r.ctx, nil); err != nil || r.cursor.network != 0 {
+	r.tx, err = r.store.write.BeginTx(r.ctx, nil)
+	if err != nil || r.cursor.network != 0 {
 		return err
 	}
 	result, err := r.tx.ExecContext(r.ctx, "INSERT INTO networks (key, first, view, seqno, digest, service) VALUES (?, ?, 0, 0, x'', '')", r.key, r.cursor.first)
@@ -265,7 +256,8 @@ func (r *indexer) commit() error {
 		return err
 	}
 	tx := r.tx
-	r.tx, r.size = nil, 0
+	r.tx = nil
+	r.size = 0
 	return tx.Commit()
 }
 
