@@ -8,9 +8,9 @@ import (
 	"strings"
 
 	"synod"
-	"synod/internal/crypto/cose"
 	"synod/internal/managed/model"
 	"synod/internal/store/tables"
+	"synod/internal/verify/proposals"
 )
 
 // versionsMax is how many versions of an application are listed.
@@ -75,26 +75,20 @@ func (x *Index) version(ctx context.Context, at synod.SeqNo) (Version, error) {
 		return v, err
 	}
 	v.Digest = fmt.Sprintf("%x", sha256.Sum256(text))
-	rows, err := x.rows(ctx, "writes w WHERE name IN (?2, ?3) AND seqno = ?4", whole, tables.ProposalsInfo, tables.COSEHistory, at)
-	for _, row := range rows {
-		var info tables.ProposalInfo
-		var signed tables.Bytes
-		if json.Unmarshal(row.Value, &info) == nil && info.State == tables.ProposalAccepted {
-			v.Proposal, v.Proposer = string(row.Key), string(info.ProposerID)
-		} else if json.Unmarshal(row.Value, &signed) == nil {
-			v.At = signedAt(signed)
+	var decoded proposals.Transaction
+	for _, table := range []string{tables.ProposalsInfo, tables.COSEHistory} {
+		rows, err := x.rows(ctx, "writes w WHERE name = ?2 AND seqno = ?3", whole, table, at)
+		if err != nil {
+			return v, err
+		}
+		for _, row := range rows {
+			decoded.AddReadable(table, row.Key, row.Value)
 		}
 	}
-	return v, err
-}
-
-func signedAt(message []byte) uint64 {
-	m, err := cose.ParseRecorded(message)
-	if err != nil {
-		return 0
-	}
-	h, _ := m.Gov() // without valid headers the time is unknown
-	return h.CreatedAt
+	v.Proposal = decoded.Accepted
+	v.Proposer = string(decoded.Infos[decoded.Accepted].ProposerID)
+	v.At = decoded.Cause().Header.CreatedAt
+	return v, nil
 }
 
 // Bundle returns the application that was in force after a transaction.

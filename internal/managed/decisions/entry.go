@@ -18,6 +18,7 @@ import (
 	"synod/internal/store/kv"
 	"synod/internal/store/tables"
 	"synod/internal/verify/propdiff"
+	"synod/internal/verify/proposals"
 )
 
 // Values of Event.What.
@@ -40,9 +41,8 @@ type writer struct {
 	tx      *sql.Tx
 	network int64
 	entry
-	member  string // who signed the request
-	message []byte // the request
-	at      uint64 // when it was signed; 0: unknown
+	decoded proposals.Transaction
+	request proposals.Request // zero if it is unknown
 }
 
 func (w *writer) run(query string, args ...any) error {
@@ -59,41 +59,27 @@ func (w *writer) writes(table string) []kv.Write {
 	return nil
 }
 
-// add writes the proposals first, because the rows are as their voters knew them.
+// add indexes the entry. An accepted proposal can remove or rename members in this same entry, but it
+// must be listed with the names and the number of voters from before. So the proposals are written
+// first, while the index still has the old rows.
 func (w *writer) add() error {
-	if signed := w.writes(tables.COSEHistory); len(signed) == 1 {
-		var raw tables.Bytes
-		if json.Unmarshal(signed[0].Value, &raw) == nil {
-			w.member, w.message = string(signed[0].Key), raw
-			if m, err := cose.ParseRecorded(raw); err == nil {
-				if h, err := m.Gov(); err == nil {
-					w.at = h.CreatedAt
-				}
-			}
+	for _, m := range w.maps {
+		for _, row := range m.Writes {
+			w.decoded.AddReadable(m.Name, row.Key, row.Value)
 		}
 	}
-	accepted := ""
-	infos := map[string]tables.ProposalInfo{}
-	for _, row := range w.writes(tables.ProposalsInfo) {
-		var info tables.ProposalInfo
-		if json.Unmarshal(row.Value, &info) != nil {
-			continue // no service writes such a row
-		}
-		infos[string(row.Key)] = info
-		if info.State == tables.ProposalAccepted {
-			accepted = string(row.Key)
-		}
-	}
-	for _, id := range slices.Sorted(maps.Keys(infos)) {
+	w.request = w.decoded.Cause()
+	for _, id := range slices.Sorted(maps.Keys(w.decoded.Infos)) {
+		info := w.decoded.Infos[id]
 		cause := ""
-		if id != accepted && infos[id].State == tables.ProposalDropped {
-			cause = accepted
+		if info.State == tables.ProposalDropped {
+			cause = w.decoded.Accepted
 		}
-		if err := w.proposal(id, infos[id], cause); err != nil {
+		if err := w.proposal(id, info, cause); err != nil {
 			return err
 		}
 	}
-	return w.rows(accepted)
+	return w.rows(w.decoded.Accepted)
 }
 
 func (w *writer) proposal(id string, info tables.ProposalInfo, cause string) error {
@@ -118,40 +104,38 @@ func (w *writer) proposal(id string, info tables.ProposalInfo, cause string) err
 	if info.State == tables.ProposalOpen || state != string(tables.ProposalOpen) {
 		return w.run("UPDATE proposals SET ballots = ?2, voters = CASE WHEN ended_seqno = 0 THEN ?3 ELSE voters END WHERE network = ?1 AND id = ?4", len(info.Ballots), voters, id)
 	}
-	counted := [2]int{-1, -1} // some services before 6.0 do not store the votes
-	if info.FinalVotes != nil {
-		counted = [2]int{}
-		for _, vote := range info.FinalVotes {
-			if vote {
-				counted[0]++
-			} else {
-				counted[1]++
-			}
-		}
-	}
+	votedFor, votedAgainst := tally(info.FinalVotes)
 	failure := ""
 	if info.Failure != nil {
 		failure = info.Failure.Reason
 	}
 	err = w.run(`UPDATE proposals SET state = ?2, ballots = ?3, voted_for = ?4, voted_against = ?5, voters = ?6, ended_at = ?7, ended_seqno = ?8, reason = ?9
-		WHERE network = ?1 AND id = ?10`, string(info.State), len(info.Ballots), counted[0], counted[1], voters, w.at, w.id.SeqNo, failure, id)
+		WHERE network = ?1 AND id = ?10`, string(info.State), len(info.Ballots), votedFor, votedAgainst, voters, w.request.Header.CreatedAt, w.id.SeqNo, failure, id)
 	if err != nil {
 		return err
 	}
 	member, message := "", []byte(nil)
 	if info.State == tables.ProposalWithdrawn {
-		member, message = w.member, w.message
+		member, message = string(w.request.Member), w.request.Message
 	}
 	return w.event(id, Event{What: Ended, Member: member, State: string(info.State), Cause: cause, Message: message})
 }
 
-func (w *writer) newProposal(id string, info tables.ProposalInfo) error {
-	var body []byte
-	for _, row := range w.writes(tables.Proposals) {
-		if string(row.Key) == id {
-			body = row.Value
+// tally counts final votes. Some services before CCF 6.0 do not store them: both numbers are then -1.
+func tally[ID comparable](votes map[ID]bool) (votedFor, votedAgainst int) {
+	if votes == nil {
+		return -1, -1
+	}
+	for _, vote := range votes {
+		if vote {
+			votedFor++
 		}
 	}
+	return votedFor, len(votes) - votedFor
+}
+
+func (w *writer) newProposal(id string, info tables.ProposalInfo) error {
+	body := w.decoded.Bodies[id]
 	title := "Proposal made before the first ledger entry that is here"
 	if body != nil {
 		names, err := w.names()
@@ -170,7 +154,7 @@ func (w *writer) newProposal(id string, info tables.ProposalInfo) error {
 	if err != nil {
 		return err
 	}
-	at := w.at
+	at := w.request.Header.CreatedAt
 	if body == nil {
 		at = 0
 	}
@@ -180,7 +164,7 @@ func (w *writer) newProposal(id string, info tables.ProposalInfo) error {
 	if err != nil || body == nil {
 		return err
 	}
-	return w.event(id, Event{What: Proposed, Member: string(info.ProposerID), Message: cose.AttachProposal(w.message, body)})
+	return w.event(id, Event{What: Proposed, Member: string(info.ProposerID), Message: cose.AttachProposal(w.request.Message, body)})
 }
 
 // ballot records a new ballot, or the result of an earlier one.
@@ -199,8 +183,8 @@ func (w *writer) ballot(id string, info tables.ProposalInfo, member string) erro
 	if n, err := result.RowsAffected(); err != nil || n > 0 {
 		return err
 	}
-	message := w.message
-	if member != w.member {
+	message := w.request.Message
+	if member != string(w.request.Member) {
 		message = nil
 	}
 	return w.event(id, Event{What: Voted, Member: member, Vote: vote, Message: message})
@@ -212,7 +196,7 @@ func (w *writer) event(proposal string, e Event) error {
 		return err
 	}
 	return w.run("INSERT OR REPLACE INTO events (network, proposal, seqno, view, what, member, name, at, vote, state, cause, message) VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?)",
-		proposal, w.id.SeqNo, w.id.View, e.What, e.Member, name, w.at, e.Vote, e.State, e.Cause, pack(e.Message))
+		proposal, w.id.SeqNo, w.id.View, e.What, e.Member, name, w.request.Header.CreatedAt, e.Vote, e.State, e.Cause, pack(e.Message))
 }
 
 // unlisted are tables whose changes say nothing to people, or which the events have.

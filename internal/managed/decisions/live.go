@@ -54,14 +54,7 @@ func (s *Store) Live(ctx context.Context, key string, c *client.Client) ([]Propo
 		}
 		p.State, p.Ballots = string(now.State), max(p.Ballots, now.BallotCount)
 		if now.State != client.ProposalOpen && now.FinalVotes != nil && p.For < 0 {
-			p.For, p.Against = 0, 0
-			for _, vote := range now.FinalVotes {
-				if vote {
-					p.For++
-				} else {
-					p.Against++
-				}
-			}
+			p.For, p.Against = tally(now.FinalVotes)
 		}
 		out = append(out, p)
 	}

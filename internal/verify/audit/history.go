@@ -21,6 +21,7 @@ import (
 	"synod/internal/store/founding"
 	"synod/internal/store/tables"
 	"synod/internal/verify/evidence"
+	"synod/internal/verify/proposals"
 )
 
 const (
@@ -165,9 +166,13 @@ func readHistory(feed io.Reader, upTo synod.TxID) (*History, error) {
 
 // apply applies one transaction: first what says who decided, then what was decided.
 func (r *replay) apply(writes []write) error {
-	by := change{TxID: r.UpTo}
+	accepted, err := r.applyProposals(writes)
+	if err != nil {
+		return err
+	}
+	by := change{TxID: r.UpTo, Proposal: accepted}
 	for _, w := range writes {
-		if err := r.applyDecision(w, &by); err != nil {
+		if err := r.applyIdentity(w, &by); err != nil {
 			return fmt.Errorf("%.80s: %w", w.Map, err)
 		}
 	}
@@ -191,7 +196,8 @@ func (r *replay) apply(writes []write) error {
 		case r.app[w.Map] != nil:
 			rows, digest := r.app[w.Map], sha256hex.Sum(w.Value)
 			before := rows[key]
-			if rows[key] = digest; w.Deleted {
+			rows[key] = digest
+			if w.Deleted {
 				delete(rows, key)
 			}
 			changed = changed || rows[key] != before
@@ -233,9 +239,9 @@ func modulesDigest(modules map[string]string) string {
 	return sha256hex.Sum([]byte(strings.Join(lines, "\n")))
 }
 
-// applyDecision applies a write about identities, members and proposals, and notes in by what it
+// applyIdentity applies a write about the service's identity or a member, and notes in by what it
 // says about its transaction.
-func (r *replay) applyDecision(w write, by *change) error {
+func (r *replay) applyIdentity(w write, by *change) error {
 	if w.Deleted {
 		return nil
 	}
@@ -261,50 +267,60 @@ func (r *replay) applyDecision(w write, by *change) error {
 		r.Members[id] = member{string(bytes.TrimRight(w.Value, "\x00")), r.Members[id].Name}
 	case tables.Members:
 		r.Members[id] = member{r.Members[id].Certificate, nameIn(w.Value)}
-	case tables.Proposals:
-		actions, _ := tables.ProposedActions(w.Value) // a constitution may accept proposals of another form
-		p := r.Proposals[string(w.Key)]
-		p.Reason = reason.Of(w.Value)
-		for _, action := range actions {
-			if name := printable(action.Name); len(p.Actions) < actionsMax && !slices.Contains(p.Actions, name) {
-				p.Actions = append(p.Actions, name)
-			}
-		}
-		r.Proposals[string(w.Key)] = p
-	case tables.ProposalsInfo:
-		var row tables.ProposalInfo
-		if err := json.Unmarshal(w.Value, &row); err != nil {
-			return err
-		}
-		if row.State == tables.ProposalAccepted {
-			p := r.Proposals[string(w.Key)]
-			p.Proposer, p.Votes, by.Proposal = row.ProposerID, row.FinalVotes, string(w.Key)
-			r.Proposals[by.Proposal] = p
-		}
-	case tables.COSEHistory:
-		r.keepBallot(id, w.Value)
 	}
 	return nil
 }
 
-// keepBallot keeps a member's signed request if it is a ballot. Without it, a vote is the service's word.
-func (r *replay) keepBallot(id synod.MemberID, row []byte) {
-	var signed tables.Bytes
-	if len(row) > rowMax || json.Unmarshal(row, &signed) != nil {
-		return
-	}
-	message, err := cose.ParseRecorded(signed)
-	if err != nil {
-		return
-	}
-	if header, err := message.Gov(); err == nil && header.MsgType == cose.MsgBallot {
-		p := r.Proposals[header.ProposalID]
-		if p.Ballots == nil {
-			p.Ballots = map[synod.MemberID][]byte{}
+// applyProposals applies what a transaction says about proposals, and returns the accepted one, or "".
+func (r *replay) applyProposals(writes []write) (string, error) {
+	var decoded proposals.Transaction
+	for _, w := range writes {
+		if w.Deleted || (w.Map == tables.COSEHistory && len(w.Value) > rowMax) {
+			continue
 		}
-		p.Ballots[id] = signed
-		r.Proposals[header.ProposalID] = p
+		if err := decoded.Add(w.Map, w.Key, w.Value); err != nil {
+			return "", fmt.Errorf("%s: %w", w.Map, err)
+		}
 	}
+	for id, body := range decoded.Bodies {
+		r.keepBody(id, body)
+	}
+	for _, request := range decoded.Requests {
+		r.keepBallot(request)
+	}
+	if id := decoded.Accepted; id != "" {
+		p := r.Proposals[id]
+		p.Proposer = decoded.Infos[id].ProposerID
+		p.Votes = decoded.Infos[id].FinalVotes
+		r.Proposals[id] = p
+	}
+	return decoded.Accepted, nil
+}
+
+// keepBody keeps only a proposal's reason and the names of its actions: a body can be a whole application.
+func (r *replay) keepBody(id string, body []byte) {
+	actions, _ := tables.ProposedActions(body) //nolint:errcheck // a constitution may accept proposals of another form
+	p := r.Proposals[id]
+	p.Reason = reason.Of(body)
+	for _, action := range actions {
+		if name := printable(action.Name); len(p.Actions) < actionsMax && !slices.Contains(p.Actions, name) {
+			p.Actions = append(p.Actions, name)
+		}
+	}
+	r.Proposals[id] = p
+}
+
+// keepBallot keeps a member's signed request if it is a ballot. Without it, a vote is the service's word.
+func (r *replay) keepBallot(request proposals.Request) {
+	if request.Header.MsgType != cose.MsgBallot {
+		return
+	}
+	p := r.Proposals[request.Header.ProposalID]
+	if p.Ballots == nil {
+		p.Ballots = map[synod.MemberID][]byte{}
+	}
+	p.Ballots[request.Member] = request.Message
+	r.Proposals[request.Header.ProposalID] = p
 }
 
 // nameIn returns the name in a member's public data, or "".

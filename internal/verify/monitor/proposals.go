@@ -2,7 +2,6 @@ package monitor
 
 import (
 	"context"
-	"encoding/json"
 	"fmt"
 	"maps"
 	"slices"
@@ -11,6 +10,7 @@ import (
 	"synod/client"
 	"synod/internal/base/reason"
 	"synod/internal/store/tables"
+	"synod/internal/verify/proposals"
 	"synod/internal/verify/report"
 )
 
@@ -36,13 +36,20 @@ func (s *service) findProposals(ctx context.Context, cl *client.Client, before *
 	defer cancel()
 	reasons := map[string]reason.Reason{}
 	err := readChanges(ctx, cl, names, before.Anchor.Committed, last, func(seqno synod.SeqNo, change client.Change) error {
+		var decoded proposals.Transaction
 		for _, w := range change.Writes {
-			if w.Map == tables.Proposals && !w.Deleted && len(reasons) < reasonsMax {
-				reasons[string(w.Key)] = reason.Of(w.Value)
+			if !w.Deleted {
+				decoded.AddReadable(w.Map, w.Key, w.Value)
+			}
+		}
+		// A node soon forgets the body of a closed proposal, so its reason is taken from the feed.
+		for id, body := range decoded.Bodies {
+			if len(reasons) < reasonsMax {
+				reasons[id] = reason.Of(body)
 			}
 		}
 		if _, wanted := now.proposals[seqno]; wanted {
-			now.proposals[seqno] = acceptedIn(ctx, cl, change, reasons)
+			now.proposals[seqno] = acceptedIn(ctx, cl, &decoded, reasons)
 		}
 		return nil
 	})
@@ -52,31 +59,28 @@ func (s *service) findProposals(ctx context.Context, cl *client.Client, before *
 }
 
 // acceptedIn returns the end of an alert's text: the proposal that a transaction has accepted, or "".
-func acceptedIn(ctx context.Context, cl *client.Client, change client.Change, reasons map[string]reason.Reason) string {
-	for _, w := range change.Writes {
-		var info tables.ProposalInfo
-		if w.Map != tables.ProposalsInfo || json.Unmarshal(w.Value, &info) != nil || info.State != tables.ProposalAccepted {
-			continue
-		}
-		id := string(w.Key)
-		text := ". The node reports proposal " + report.ShortID(id)
-		why, known := reasons[id]
-		if !known { // proposed before the last poll
-			body, err := cl.ProposalActions(ctx, id)
-			if err != nil {
-				text += "; any reason is in the ledger"
-			}
-			why = reason.Of(body)
-		}
-		if !why.IsZero() {
-			text += fmt.Sprintf("; its proposer wrote %.600q", why)
-		}
-		for _, member := range slices.Sorted(maps.Keys(info.Ballots)) {
-			if comment := reason.CommentOf(info.Ballots[member]); comment != "" && len(text) < alertTextMax {
-				text += fmt.Sprintf("; member %s commented %.200q", report.ShortID(string(member)), comment)
-			}
-		}
-		return text
+func acceptedIn(ctx context.Context, cl *client.Client, decoded *proposals.Transaction, reasons map[string]reason.Reason) string {
+	id := decoded.Accepted
+	if id == "" {
+		return ""
 	}
-	return ""
+	info := decoded.Infos[id]
+	text := ". The node reports proposal " + report.ShortID(id)
+	why, known := reasons[id]
+	if !known { // proposed before the last poll
+		body, err := cl.ProposalActions(ctx, id)
+		if err != nil {
+			text += "; any reason is in the ledger"
+		}
+		why = reason.Of(body)
+	}
+	if !why.IsZero() {
+		text += fmt.Sprintf("; its proposer wrote %.600q", why)
+	}
+	for _, member := range slices.Sorted(maps.Keys(info.Ballots)) {
+		if comment := reason.CommentOf(info.Ballots[member]); comment != "" && len(text) < alertTextMax {
+			text += fmt.Sprintf("; member %s commented %.200q", report.ShortID(string(member)), comment)
+		}
+	}
+	return text
 }
