@@ -49,7 +49,7 @@ func (w *world) copiedWithinAMinute(name string) model.BackupRecord {
 	committed := w.lastCommit(name)
 	w.move(45 * time.Second)
 	return w.awaitBackup(name, "the continuous backup has the last write", func(b model.BackupRecord) bool {
-		return b.Continual && b.Restorable() && b.Seqno >= committed
+		return b.Continuous && b.Restorable() && b.Seqno >= committed
 	})
 }
 
@@ -116,7 +116,7 @@ func TestServerReplacesDamagedBackupsAndThenRests(t *testing.T) {
 	w.move(20 * time.Second)
 	for _, old := range []model.BackupRecord{whole, live} {
 		w.awaitBackup("bank", old.Share+" is marked", func(b model.BackupRecord) bool { return b.Share == old.Share && b.Damage != "" })
-		next := w.awaitBackup("bank", old.Share+" is replaced", func(b model.BackupRecord) bool { return b.Restorable() && b.Continual == old.Continual })
+		next := w.awaitBackup("bank", old.Share+" is replaced", func(b model.BackupRecord) bool { return b.Restorable() && b.Continuous == old.Continuous })
 		w.succeed(w.operate("bank", model.KindRehearse, model.RestoreInput{RestoreSource: model.RestoreSource{Share: next.Share}}), time.Minute)
 	}
 

@@ -205,7 +205,7 @@ func TestScheduledBackupsRestoreALostNetwork(t *testing.T) {
 			}
 			whole := 0
 			for _, b := range list {
-				if !b.Continual {
+				if !b.Continuous {
 					names[b.Share] = true
 					whole++
 				}

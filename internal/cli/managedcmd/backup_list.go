@@ -48,7 +48,7 @@ func newBackupList(env *command.Env) *cobra.Command {
 		}
 		return command.PrintList(p, backups, []string{"backup", "network", "made", "last entry", "bytes", "kind"}, func(b model.BackupRecord) []string {
 			kind := "on demand"
-			if b.Continual {
+			if b.Continuous {
 				kind = "continuous"
 			}
 			switch {

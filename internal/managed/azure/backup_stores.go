@@ -131,7 +131,7 @@ func (s *Server) findBackup(c *call, from model.RestoreSource, asOf time.Time, n
 		case errors.Is(err, model.ErrNotFound):
 		case err != nil:
 			failed = cmp.Or(failed, err)
-		case failed != nil && found.Continual:
+		case failed != nil && found.Continuous:
 			// It has the same name in each store, and this one may have ended long ago.
 		default:
 			found.Target = address
@@ -162,7 +162,7 @@ func (s *Server) findIn(c *call, address, name string) (model.BackupRecord, erro
 // store. Such a backup has the same name in each store that the network has used. A client that repeats a deletion
 // would otherwise delete one more of them each time.
 func (s *Server) checkInOwnStore(c *call, b model.BackupRecord) error {
-	if !b.Continual || c.query.Get("uri") != "" {
+	if !b.Continuous || c.query.Get("uri") != "" {
 		return nil
 	}
 	networks, err := s.networksNamed(c, path.Base(b.Network))

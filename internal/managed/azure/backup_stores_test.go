@@ -60,7 +60,7 @@ func TestVerifyAndDeleteNeedTheirRightOnTheNetwork(t *testing.T) {
 // The default store still has the continuous backup as it was when the network got its own store.
 func TestRestoreNeverFallsBackToAnOutdatedContinuousBackup(t *testing.T) {
 	b := newRestoreBench(t)
-	b.manifest.Continual = true
+	b.manifest.Continuous = true
 	var outage error = &model.Error{Code: model.CodeBackupStoreFailed, Message: "no response"}
 	b.FindBackup = func(_ context.Context, address, _ string) (model.BackupRecord, error) {
 		if address == bankStore {
@@ -132,7 +132,7 @@ func TestDeleteDoesNotChooseBetweenNetworksWithOneName(t *testing.T) {
 func TestRepeatedDeleteKeepsTheContinuousBackupOfAnotherStore(t *testing.T) {
 	b, files := newRestoreBench(t), &recordedFiles{}
 	b.BackupFiles = files
-	b.manifest.Continual = true
+	b.manifest.Continuous = true
 	b.FindBackup = func(_ context.Context, address, _ string) (model.BackupRecord, error) {
 		if slices.Contains(files.calls, "delete "+address) {
 			return model.BackupRecord{}, model.ErrNotFound

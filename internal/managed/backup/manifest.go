@@ -25,18 +25,18 @@ const (
 
 // Manifest describes a backup and lists its files.
 type Manifest struct {
-	Format    int         `json:"format"` // 1 or 2
-	Name      string      `json:"name"`
-	Network   string      `json:"network"`
-	CreatedAt time.Time   `json:"created_at"`
-	UpdatedAt time.Time   `json:"updated_at"`
-	Last      synod.SeqNo `json:"last"`                // last entry of the ledger files
-	Service   string      `json:"service,omitempty"`   // certificate of the service at that time, PEM
-	Region    string      `json:"region,omitempty"`    // where it may be restored; "" for anywhere
-	Release   string      `json:"release,omitempty"`   // release of the nodes
-	Continual bool        `json:"continual,omitempty"` // a continuous backup, which grows with the ledger
-	Scheduled bool        `json:"scheduled,omitempty"` // made by the network's backup policy, which also deletes old ones
-	Files     []File      `json:"files"`               // those that Earlier does not lead to
+	Format     int         `json:"format"` // 1 or 2
+	Name       string      `json:"name"`
+	Network    string      `json:"network"`
+	CreatedAt  time.Time   `json:"created_at"`
+	UpdatedAt  time.Time   `json:"updated_at"`
+	Last       synod.SeqNo `json:"last"`                // last entry of the ledger files
+	Service    string      `json:"service,omitempty"`   // certificate of the service at that time, PEM
+	Region     string      `json:"region,omitempty"`    // where it may be restored; "" for anywhere
+	Release    string      `json:"release,omitempty"`   // release of the nodes
+	Continuous bool        `json:"continual,omitempty"` // a continuous backup, which grows with the ledger
+	Scheduled  bool        `json:"scheduled,omitempty"` // made by the network's backup policy, which also deletes old ones
+	Files      []File      `json:"files"`               // those that Earlier does not lead to
 
 	// Format 1 has none of the following.
 

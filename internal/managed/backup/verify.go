@@ -138,7 +138,7 @@ func (m *Manifest) compareService(found *Check, o Options) error {
 	difference := fmt.Sprintf("the manifest names the key %s, but %s has signed the ledger", named.Fingerprint(), found.Service().KeyID)
 	// The continuous backup of a recovered service begins with the files of the previous one.
 	_, namedIsTrusted := o.Trusted.Match(named.Certificate())
-	if namedIsTrusted || (found.Trusted == nil && m.Continual) {
+	if namedIsTrusted || (found.Trusted == nil && m.Continuous) {
 		found.Warnings = append(found.Warnings, difference+": the backup was made during a recovery, or its files were replaced")
 		return nil
 	}

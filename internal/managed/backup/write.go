@@ -24,7 +24,7 @@ type About struct {
 	Region     string
 	Release    string
 	LedgerType string
-	Continual  bool
+	Continuous bool
 	Scheduled  bool
 	Now        time.Time
 	// Through is an entry that must be in the backup, or Create fails. A source may fall back on a node that lags.
@@ -72,7 +72,7 @@ func Append(ctx context.Context, st Store, name string, src Source, about About)
 // write stores the manifest.
 func (m *Manifest) write(ctx context.Context, st Store, about About) error {
 	m.Format, m.UpdatedAt, m.Scheduled, m.LedgerType = formatVersion, about.Now.UTC(), about.Scheduled, about.LedgerType
-	m.Network, m.Service, m.Region, m.Release, m.Continual = about.Network, about.Service, about.Region, about.Release, about.Continual
+	m.Network, m.Service, m.Region, m.Release, m.Continuous = about.Network, about.Service, about.Region, about.Release, about.Continuous
 	b, err := json.MarshalIndent(m, "", "  ")
 	if err != nil {
 		return err

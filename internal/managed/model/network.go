@@ -342,7 +342,7 @@ type BackupRecord struct {
 	SizeBytes  int64     `json:"sizeBytes,omitempty"`
 	Network    string    `json:"network,omitempty"`   // resource ID of its network
 	Region     string    `json:"region,omitempty"`    // where it may be restored; "" for anywhere
-	Continual  bool      `json:"continual,omitempty"` // a continuous backup, which grows with the ledger
+	Continuous bool      `json:"continual,omitempty"` // a continuous backup, which grows with the ledger
 	VerifiedAt time.Time `json:"verifiedAt,omitzero"`
 	// AsOf is set for a backup that was deleted or overwritten. Its bucket has it as of this time.
 	AsOf time.Time `json:"asOf,omitzero"`

@@ -259,7 +259,7 @@ func (p *Portal) backups(_ http.ResponseWriter, r *http.Request, n model.Network
 	own := []model.BackupRecord{}
 	for _, b := range all {
 		// By the network: another's name may begin with this one's.
-		if strings.EqualFold(b.Network, n.ID.ResourceID()) && (!b.Continual || b.Damage != "") {
+		if strings.EqualFold(b.Network, n.ID.ResourceID()) && (!b.Continuous || b.Damage != "") {
 			if then, ok := made[b.Share]; ok && b.Damage == "" {
 				b.View, b.VerifiedAt = then.View, then.VerifiedAt
 			}

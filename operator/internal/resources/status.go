@@ -189,8 +189,8 @@ func withoutCounters(s model.Status) model.Status {
 		s.Nodes[i].View, s.Nodes[i].Seqno = 0, 0
 	}
 	s.CommittedSeqno = 0
-	if b := s.LastBackup; b != nil && b.Continual { // it grows with the ledger
-		s.LastBackup = &model.BackupRecord{Share: b.Share, Target: b.Target, Continual: true}
+	if b := s.LastBackup; b != nil && b.Continuous { // it grows with the ledger
+		s.LastBackup = &model.BackupRecord{Share: b.Share, Target: b.Target, Continuous: true}
 	}
 	return s
 }

@@ -27,10 +27,10 @@ type chain struct {
 	valid string // the store, the service and the nodes for which this is known
 }
 
-// liveChain returns the name of the continuous backup to extend. It compares it with the ledger only when the
+// continuousChain returns the name of the continuous backup to extend. It compares it with the ledger only when the
 // nodes have changed, as they do in each resume.
-func (r *Runner) liveChain(ctx context.Context, n model.Network, st backup.Store) (string, error) {
-	first, err := liveName(n)
+func (r *Runner) continuousChain(ctx context.Context, n model.Network, st backup.Store) (string, error) {
+	first, err := continuousName(n)
 	if err != nil {
 		return "", err
 	}
@@ -38,9 +38,9 @@ func (r *Runner) liveChain(ctx context.Context, n model.Network, st backup.Store
 	for _, node := range n.Status.Nodes {
 		valid += fmt.Sprint(" ", node.NodeID, node.Role)
 	}
-	live := r.backupState(n.ID).live
-	if live.chain.valid == valid {
-		e, err := backup.Look(ctx, st, live.chain.name)
+	continuous := r.backupState(n.ID).continuous
+	if continuous.chain.valid == valid {
+		e, err := backup.Look(ctx, st, continuous.chain.name)
 		if err == nil && e.Damage == "" {
 			return e.Name, nil
 		}
@@ -72,17 +72,17 @@ func (r *Runner) liveChain(ctx context.Context, n model.Network, st backup.Store
 	case errors.Is(err, backup.ErrCut):
 		r.o.Log.WarnContext(ctx, "the ledger was cut; beginning a new continuous backup", "network", n.ID.Name, "kept", name, "backup", next)
 		name = next
-	case errors.Is(err, backup.ErrBehind) && !r.within(live.rotation.at, live.rotation.pause):
-		r.rotateLive(ctx, n, commitPoint{}, false)
+	case errors.Is(err, backup.ErrBehind) && !r.within(continuous.rotation.at, continuous.rotation.pause):
+		r.rotateContinuous(ctx, n, commitPoint{}, false)
 		return "", backup.ErrNothing // the next call compares the new file
 	case err != nil:
 		return "", err
 	}
-	r.changeState(n.ID, func(s *backupState) { s.live.chain = chain{name, valid} })
+	r.changeState(n.ID, func(s *backupState) { s.continuous.chain = chain{name, valid} })
 	return name, nil
 }
 
-// newestChain returns the number of a service's newest continuous backup among names. first is its liveName.
+// newestChain returns the number of a service's newest continuous backup among names. first is its continuousName.
 func newestChain(names []string, first string) int {
 	newest := 1
 	for _, name := range names {
@@ -101,9 +101,9 @@ func chainName(first string, number int) string {
 	return fmt.Sprintf("%s-%d", first, number)
 }
 
-// liveName returns the name of a service's first continuous backup. A recovered service gets a new
+// continuousName returns the name of a service's first continuous backup. A recovered service gets a new
 // backup, because the old one may have entries that the recovery dropped.
-func liveName(n model.Network) (string, error) {
+func continuousName(n model.Network) (string, error) {
 	key := model.ServiceKey(n.Status.ServiceCertificate)
 	if key == "" {
 		return "", errors.New("the service has no valid certificate yet")

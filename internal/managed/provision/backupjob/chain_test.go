@@ -45,7 +45,7 @@ func TestCutLedgerBeginsANewContinuousBackup(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-		if err := r.appendLive(t.Context(), n); !errors.Is(err, want) {
+		if err := r.appendContinuous(t.Context(), n); !errors.Is(err, want) {
 			t.Fatalf("%v: got %v, want %v", files, err, want)
 		}
 	}
@@ -57,7 +57,7 @@ func TestCutLedgerBeginsANewContinuousBackup(t *testing.T) {
 	r = New(o)
 	resume(nil, "1-4", "5-7", "8-9")
 	resume(nil, "1-4", "5-7", "8-30")
-	first, err := liveName(n)
+	first, err := continuousName(n)
 	if err != nil {
 		t.Fatal(err)
 	}

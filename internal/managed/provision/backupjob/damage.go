@@ -50,8 +50,8 @@ func (r *Runner) withdraw(id model.NetworkID, name string, cause error) {
 		case next.whole.Share:
 			next.unusable, next.whole = next.whole, model.BackupRecord{}
 			next.unusable.Damage = cause.Error()
-		case next.live.Share:
-			next.live.Damage = cause.Error()
+		case next.continuous.Share:
+			next.continuous.Damage = cause.Error()
 		}
 		s.setSurvey(next)
 	})
@@ -60,7 +60,7 @@ func (r *Runner) withdraw(id model.NetworkID, name string, cause error) {
 // recordOfEntry describes a backup for clients. Of one without a manifest, only the name says something.
 func recordOfEntry(e backup.Entry, address string) model.BackupRecord {
 	name := parseName(e.Name)
-	record := model.BackupRecord{Share: e.Name, Target: address, At: name.began, Continual: name.key != ""}
+	record := model.BackupRecord{Share: e.Name, Target: address, At: name.began, Continuous: name.key != ""}
 	if e.Manifest != nil {
 		record = recordOf(e.Manifest, address)
 	}

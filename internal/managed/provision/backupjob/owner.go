@@ -20,7 +20,7 @@ import (
 // nameTime is the form of the time in the name of a backup.
 const nameTime = "20060102-150405"
 
-// nameForm matches the results of Name and liveChain: the network, and then a time or the beginning of a key's ID.
+// nameForm matches the results of Name and continuousChain: the network, and then a time or the beginning of a key's ID.
 var nameForm = regexp.MustCompile(`^(.+?)-(?:(\d{8}-\d{6})|live-([0-9a-f]{8})(?:-\d{1,5})?)$`)
 
 // backupName is the parsed name of a backup. It is zero if no server has chosen the name.

@@ -34,12 +34,12 @@ func (r *Runner) Report(n *model.Network) {
 
 // shownBackups returns the backups among which the status names the newest. Some records may be zero.
 func shownBackups(n model.Network, state backupState) []model.BackupRecord {
-	shown := []model.BackupRecord{state.whole, state.live.record}
+	shown := []model.BackupRecord{state.whole, state.continuous.record}
 	if last := n.Status.LastBackup; last != nil {
 		shown = append(shown, *last)
 	}
 	// These come last, because they do not say when a backup was verified.
-	return append(shown, state.survey.whole, state.survey.live)
+	return append(shown, state.survey.whole, state.survey.continuous)
 }
 
 // lastBackup returns the newest backup that is not known to be damaged or gone, or nil.
@@ -60,7 +60,7 @@ func (r *Runner) backupRecent(n model.Network, state backupState) model.Conditio
 	}
 	faults := []model.Condition{r.surveyFault(n, state.survey)}
 	if n.Desired.Backup.Continuous {
-		faults = append(faults, r.liveFault(n, state))
+		faults = append(faults, r.continuousFault(n, state))
 	}
 	if n.Desired.Backup.Every > 0 {
 		faults = append(faults, r.scheduleFault(n, state))
@@ -107,26 +107,26 @@ func (r *Runner) scheduleFault(n model.Network, state backupState) model.Conditi
 	return model.Condition{}
 }
 
-func (r *Runner) liveFault(n model.Network, state backupState) model.Condition {
-	live, stored, committed := state.live, state.survey.live, n.Status.CommittedSeqno
+func (r *Runner) continuousFault(n model.Network, state backupState) model.Condition {
+	continuous, stored, committed := state.continuous, state.survey.continuous, n.Status.CommittedSeqno
 	paused := n.Status.RunningState == model.RunningPaused
 	copied := stored.Seqno
-	if live.record.Share == stored.Share {
-		copied = live.record.Seqno // it is more recent
+	if continuous.record.Share == stored.Share {
+		copied = continuous.record.Seqno // it is more recent
 	}
 	switch {
 	case stored.Damage != "":
 		return damaged(stored)
-	case live.failure != "":
-		return notRecent("BackupFailed", live.failure)
+	case continuous.failure != "":
+		return notRecent("BackupFailed", continuous.failure)
 	case !state.survey.covers(n): // see surveyFault
 	case stored.Share == "":
 		return notRecent("NoBackup", "the store has no continuous backup of this service")
-	case r.liveIsComplete(live, stored.Share), paused && committed > 0 && copied >= committed:
-	case copied < committed && (paused || !live.completeAt.IsZero() || live.rotation.failure != ""):
+	case r.continuousIsComplete(continuous, stored.Share), paused && committed > 0 && copied >= committed:
+	case copied < committed && (paused || !continuous.completeAt.IsZero() || continuous.rotation.failure != ""):
 		message := fmt.Sprintf("the continuous backup ends at entry %d, and the ledger at %d", copied, committed)
-		if live.rotation.failure != "" {
-			message += ": cannot end the ledger file: " + live.rotation.failure
+		if continuous.rotation.failure != "" {
+			message += ": cannot end the ledger file: " + continuous.rotation.failure
 		}
 		return notRecent("BackupBehind", message)
 	default:

@@ -273,25 +273,25 @@ func TestContinuousBackupIsRecentOnlyWhileItKeepsUp(t *testing.T) {
 	t.Parallel()
 	g := newRig(t, model.BackupPolicy{Continuous: true})
 	g.after(0).shows("False NoBackup")
-	g.r.copyLive(t.Context(), g.n)
+	g.r.copyContinuous(t.Context(), g.n)
 	g.after(0).shows("Unknown NotChecked") // no node says what is committed
-	live := *g.n.Status.LastBackup
+	continuous := *g.n.Status.LastBackup
 	round := func(committed uint64) {
 		g.n.Status.CommittedSeqno = committed
-		_, err := g.r.extendLive(t.Context(), g.n, g.st, live.Share, commitPoint{committed, g.now})
+		_, err := g.r.extendContinuous(t.Context(), g.n, g.st, continuous.Share, commitPoint{committed, g.now})
 		g.must(err)
 	}
-	round(live.Seqno)
-	g.after(livePromise / 2).shows("True Recent")
-	round(live.Seqno + 1) // the nodes do not end the file
-	g.after(livePromise / 2).shows("False BackupBehind")
-	round(live.Seqno)
+	round(continuous.Seqno)
+	g.after(continuousPromise / 2).shows("True Recent")
+	round(continuous.Seqno + 1) // the nodes do not end the file
+	g.after(continuousPromise / 2).shows("False BackupBehind")
+	round(continuous.Seqno)
 	g.shows("True Recent")
-	g.must(os.RemoveAll(filepath.Join(g.dir, live.Share, "ledger")))
+	g.must(os.RemoveAll(filepath.Join(g.dir, continuous.Share, "ledger")))
 	g.after(surveyEvery).shows("False BackupDamaged")
-	g.r.copyLive(t.Context(), g.n)
-	live = g.listed(live.Share + "-2")
-	round(live.Seqno)
+	g.r.copyContinuous(t.Context(), g.n)
+	continuous = g.listed(continuous.Share + "-2")
+	round(continuous.Seqno)
 	g.after(0).shows("True Recent")
 }
 

@@ -23,7 +23,7 @@ func prune(ctx context.Context, st backup.Store, n model.Network, checked string
 	if err != nil {
 		return err
 	}
-	first, err := liveName(n)
+	first, err := continuousName(n)
 	if err != nil {
 		return err
 	}
@@ -36,7 +36,7 @@ func prune(ctx context.Context, st backup.Store, n model.Network, checked string
 		}
 		progress.Report(ctx, progress.Status{Step: "finding old backups"})
 		// Without its manifest, nothing proves that the policy has made a backup.
-		if m := e.Manifest; ok && m != nil && (m.Scheduled || m.Continual) && name != growing {
+		if m := e.Manifest; ok && m != nil && (m.Scheduled || m.Continuous) && name != growing {
 			covered = append(covered, e)
 		}
 	}

@@ -17,8 +17,8 @@ func (g *rig) recoverService() string {
 	g.now = g.now.Add(time.Minute)
 	s.PreviousIdentities = append(s.PreviousIdentities, model.Identity{Certificate: s.ServiceCertificate, From: s.MadeAt, Until: g.now})
 	s.ServiceCertificate = g.newService()
-	g.must(g.r.appendLive(g.t.Context(), g.n))
-	return g.r.backupState(g.n.ID).live.record.Share
+	g.must(g.r.appendContinuous(g.t.Context(), g.n))
+	return g.r.backupState(g.n.ID).continuous.record.Share
 }
 
 // holds fails unless the store has exactly these backups.
@@ -61,7 +61,7 @@ func TestRetentionWithoutAScheduleWaitsForACompleteContinuousBackup(t *testing.T
 	g := newRig(t, model.BackupPolicy{Keep: 1, Continuous: true})
 	oldest, ended, growing := g.recoverService(), g.recoverService(), g.recoverService()
 	g.after(0).holds(oldest, ended, growing)
-	_, err := g.r.extendLive(t.Context(), g.n, g.st, growing, commitPoint{1, g.now})
+	_, err := g.r.extendContinuous(t.Context(), g.n, g.st, growing, commitPoint{1, g.now})
 	g.must(err)
 	g.after(0).holds(ended, growing)
 }

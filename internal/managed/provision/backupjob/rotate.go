@@ -172,7 +172,7 @@ func (r *Runner) flush(ctx context.Context, n model.Network) error {
 	for range attempts {
 		reached, err := r.rotate(ctx, n, 0)
 		if err == nil && n.Desired.Backup.Continuous {
-			err = await(ctx, pauseWait, func() (bool, error) { return r.backupState(n.ID).live.record.Seqno >= reached.seqno, nil })
+			err = await(ctx, pauseWait, func() (bool, error) { return r.backupState(n.ID).continuous.record.Seqno >= reached.seqno, nil })
 		}
 		if err != nil {
 			return err

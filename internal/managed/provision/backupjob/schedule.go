@@ -48,8 +48,8 @@ func (r *Runner) Run(ctx context.Context) {
 			if n.Desired.Deleted || n.Status.MadeAt.IsZero() {
 				continue
 			}
-			if r.liveDue(n) {
-				copying.start(n.ID, func() { r.copyLive(ctx, n) })
+			if r.continuousDue(n) {
+				copying.start(n.ID, func() { r.copyContinuous(ctx, n) })
 			}
 			if r.surveyDue(n) {
 				surveying.start(n.ID, func() { r.surveyStore(ctx, n) })

@@ -30,10 +30,10 @@ func TestContinuousBackupDoesNotDelayAScheduledOne(t *testing.T) {
 	}
 	m.recordBackup(n, model.BackupRecord{Share: "bank-20260508-110000", At: now.Add(-time.Hour)})
 	m.changeState(id, func(s *backupState) {
-		s.live.record = model.BackupRecord{Share: "bank-live-1", At: now.Add(-time.Minute), Continual: true}
+		s.continuous.record = model.BackupRecord{Share: "bank-live-1", At: now.Add(-time.Minute), Continuous: true}
 	})
 	m.Report(&n)
-	if last := n.Status.LastBackup; last == nil || !last.Continual {
+	if last := n.Status.LastBackup; last == nil || !last.Continuous {
 		t.Errorf("the last is %+v", last)
 	}
 	if m.due(n) {
@@ -58,7 +58,7 @@ func TestReplacedSnapshotsStayForARestore(t *testing.T) {
 		if err := st.Put(t.Context(), "live/"+file, strings.NewReader("a"), 1); err != nil {
 			t.Fatal(err)
 		}
-		if err := r.tendLive(t.Context(), testID, st, &backup.Manifest{Name: "live", UpdatedAt: now, Files: []backup.File{{Path: file}}}); err != nil {
+		if err := r.pruneAndLock(t.Context(), testID, st, &backup.Manifest{Name: "live", UpdatedAt: now, Files: []backup.File{{Path: file}}}); err != nil {
 			t.Fatal(err)
 		}
 		if left, err := st.List(t.Context(), "live/"); err != nil || len(left) != want {

@@ -13,7 +13,7 @@ type backupState struct {
 	whole   model.BackupRecord // the last backup that this process has made in any store, and is not continuous
 	failure string             // why the last scheduled backup failed; "" after a successful one
 
-	live liveState
+	continuous continuousState
 
 	survey    survey
 	scrubbers *scrubbers // only the running survey uses them

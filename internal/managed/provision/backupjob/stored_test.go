@@ -32,7 +32,7 @@ func TestContinuousBackupIsListedWithoutSharesUntilItHasTheOpening(t *testing.T)
 		noShares  bool
 	}{{"Opening", 1, true}, {"Open", 0, true}, {"Open", 1000, true}, {"Open", 1, false}, {"Open", 1000, false}} {
 		g.n.Status.ServiceStatus = step.status
-		_, err := g.r.extendLive(t.Context(), g.n, g.st, "live", commitPoint{seqno: step.committed})
+		_, err := g.r.extendContinuous(t.Context(), g.n, g.st, "live", commitPoint{seqno: step.committed})
 		g.must(err)
 		if got := g.listed("live"); got.NoRecoveryShares != step.noShares {
 			t.Errorf("%+v: got %+v", step, got)

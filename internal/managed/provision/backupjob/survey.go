@@ -33,10 +33,10 @@ type survey struct {
 	answered time.Time // when the store last responded; zero before the first result
 	failure  string    // why the last attempt failed; the rest is then from an earlier one
 
-	live     model.BackupRecord // the continuous backup of the present service
-	whole    model.BackupRecord // the newest restorable backup that is not continuous
-	unusable model.BackupRecord // a newer one than that, which is damaged or has no recovery shares
-	lost     map[string]bool    // backups that the status must not name: they are damaged or gone; read-only
+	continuous model.BackupRecord // the continuous backup of the present service
+	whole      model.BackupRecord // the newest restorable backup that is not continuous
+	unusable   model.BackupRecord // a newer one than that, which is damaged or has no recovery shares
+	lost       map[string]bool    // backups that the status must not name: they are damaged or gone; read-only
 }
 
 // covers reports whether the survey has a result for the network's present store.
@@ -49,28 +49,28 @@ func (s *backupState) setSurvey(next survey) {
 	if next.lost[s.whole.Share] {
 		s.whole = model.BackupRecord{}
 	}
-	if next.lost[s.live.record.Share] {
-		s.live.record, s.live.completeAt = model.BackupRecord{}, time.Time{}
+	if next.lost[s.continuous.record.Share] {
+		s.continuous.record, s.continuous.completeAt = model.BackupRecord{}, time.Time{}
 	}
 }
 
 // scrubbers has what lasts from one survey of a store to the next.
 type scrubbers struct {
-	target             string
-	live, whole, older backup.Scrubber
-	compared           *backup.Manifest // the whole backup that was last compared with the base
-	olderName          string           // the backup that older has reached
-	prunedFor          string           // the continuous backup at the last call of prune
-	prunedAt           time.Time        // when that was
+	target                   string
+	continuous, whole, older backup.Scrubber
+	compared                 *backup.Manifest // the whole backup that was last compared with the base
+	olderName                string           // the backup that older has reached
+	prunedFor                string           // the continuous backup at the last call of prune
+	prunedAt                 time.Time        // when that was
 }
 
 func (r *Runner) newScrubbers(target string) *scrubbers {
 	intact := backup.Intact{}
 	return &scrubbers{
-		target: target,
-		live:   backup.Scrubber{Intact: intact, Scratch: r.o.Scratch},
-		whole:  backup.Scrubber{Intact: intact, Scratch: r.o.Scratch},
-		older:  backup.Scrubber{Intact: intact},
+		target:     target,
+		continuous: backup.Scrubber{Intact: intact, Scratch: r.o.Scratch},
+		whole:      backup.Scrubber{Intact: intact, Scratch: r.o.Scratch},
+		older:      backup.Scrubber{Intact: intact},
 	}
 }
 
@@ -145,17 +145,17 @@ func (v *surveyor) run(ctx context.Context, shown []model.BackupRecord) (err err
 	if v.names, err = namesOf(ctx, v.st, v.n.ID); err != nil {
 		return err
 	}
-	v.live.Verification = new(trusting(keysOf(v.n)))
+	v.continuous.Verification = new(trusting(keysOf(v.n)))
 	v.checkOlder(ctx) // first, because it may mark the newest backup too
 	if err := v.findWhole(ctx); err != nil {
 		return err
 	}
-	first, err := liveName(v.n)
+	first, err := continuousName(v.n)
 	if err != nil {
 		return err
 	}
 	if name := chainName(first, newestChain(v.names, first)); slices.Contains(v.names, name) {
-		if v.found.live, err = v.check(ctx, &v.live, name); err != nil {
+		if v.found.continuous, err = v.check(ctx, &v.continuous, name); err != nil {
 			return err
 		}
 	}
@@ -221,7 +221,7 @@ func (v *surveyor) findWhole(ctx context.Context) error {
 // checkOlder scrubs all backups in turn. One that cannot be read says nothing about the newest, and loses its turn.
 func (v *surveyor) checkOlder(ctx context.Context) {
 	last := v.r.backupState(v.n.ID).survey
-	names := slices.DeleteFunc(slices.Clone(v.names), func(name string) bool { return name == last.whole.Share || name == last.live.Share })
+	names := slices.DeleteFunc(slices.Clone(v.names), func(name string) bool { return name == last.whole.Share || name == last.continuous.Share })
 	if len(names) == 0 || !last.covers(v.n) {
 		return
 	}
@@ -240,7 +240,7 @@ func (v *surveyor) checkOlder(ctx context.Context) {
 
 // findLost finds out which of the shown backups in this store are damaged or gone.
 func (v *surveyor) findLost(ctx context.Context, shown []model.BackupRecord) error {
-	seen := map[string]bool{"": true, v.found.whole.Share: true, v.found.live.Share: true}
+	seen := map[string]bool{"": true, v.found.whole.Share: true, v.found.continuous.Share: true}
 	for _, b := range shown {
 		if seen[b.Share] || v.found.lost[b.Share] || !sameStore(b.Target, v.target) {
 			continue
@@ -258,15 +258,15 @@ func (v *surveyor) findLost(ctx context.Context, shown []model.BackupRecord) err
 // pruneContinuous applies the retention of a network that has only continuous backups. For any other, each scheduled
 // backup does that.
 func (v *surveyor) pruneContinuous(ctx context.Context) {
-	live := v.found.live
-	if v.n.Desired.Backup.Every > 0 || !live.Restorable() || !v.r.liveIsComplete(v.r.backupState(v.n.ID).live, live.Share) {
+	continuous := v.found.continuous
+	if v.n.Desired.Backup.Every > 0 || !continuous.Restorable() || !v.r.continuousIsComplete(v.r.backupState(v.n.ID).continuous, continuous.Share) {
 		return
 	}
-	if v.n.Desired.Backup.Keep == 0 || (v.prunedFor == live.Share && v.r.within(v.prunedAt, retryAfter)) {
+	if v.n.Desired.Backup.Keep == 0 || (v.prunedFor == continuous.Share && v.r.within(v.prunedAt, retryAfter)) {
 		return
 	}
-	v.prunedFor, v.prunedAt = live.Share, v.r.o.Now()
-	if err := prune(ctx, v.st, v.n, live.Share); err != nil {
+	v.prunedFor, v.prunedAt = continuous.Share, v.r.o.Now()
+	if err := prune(ctx, v.st, v.n, continuous.Share); err != nil {
 		v.r.o.Log.WarnContext(ctx, "failed to delete old backups", "network", v.n.ID.Name, "err", err.Error())
 	}
 }

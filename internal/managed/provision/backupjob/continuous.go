@@ -20,14 +20,14 @@ import (
 // then has everything, and an idle network gets no further request.
 
 const (
-	// livePromise is the age at which a committed write must be in the continuous backup.
-	livePromise = time.Minute
-	// liveEvery is the least time between two ends of a ledger file. The rest of livePromise is for the copy.
-	liveEvery = 45 * time.Second
-	// liveIdleEvery is the time between two rounds while the network's status shows nothing new.
-	liveIdleEvery = 10 * time.Second
-	// liveSnapshotWait is how long a round waits for a new snapshot. A later round copies a slower one.
-	liveSnapshotWait = 3 * time.Second
+	// continuousPromise is the age at which a committed write must be in the continuous backup.
+	continuousPromise = time.Minute
+	// continuousEvery is the least time between two ends of a ledger file. The rest of continuousPromise is for the copy.
+	continuousEvery = 45 * time.Second
+	// continuousIdleEvery is the time between two rounds while the network's status shows nothing new.
+	continuousIdleEvery = 10 * time.Second
+	// continuousSnapshotWait is how long a round waits for a new snapshot. A later round copies a slower one.
+	continuousSnapshotWait = 3 * time.Second
 	// refusalEntries is what a refused request adds to the ledger: a proposal, its withdrawal, and their signatures.
 	refusalEntries = 4
 	// snapshotGrace is how long a replaced snapshot stays at least. A restore may begin with an earlier
@@ -35,8 +35,8 @@ const (
 	snapshotGrace = 2 * time.Hour
 )
 
-// liveState is what this process knows of a network's continuous backup.
-type liveState struct {
+// continuousState is what this process knows of a network's continuous backup.
+type continuousState struct {
 	record  model.BackupRecord
 	failure string    // why the last round failed
 	roundAt time.Time // when the last successful round began
@@ -44,7 +44,7 @@ type liveState struct {
 	completeAt time.Time
 
 	rotation rotation
-	tended   tended
+	retained retained
 	chain    chain
 }
 
@@ -60,73 +60,73 @@ type rotation struct {
 	refusedThrough uint64
 }
 
-// liveIsComplete reports whether the continuous backup with a name keeps livePromise.
-func (r *Runner) liveIsComplete(live liveState, name string) bool {
-	return live.record.Share == name && r.within(live.completeAt, livePromise)
+// continuousIsComplete reports whether the continuous backup with a name keeps continuousPromise.
+func (r *Runner) continuousIsComplete(continuous continuousState, name string) bool {
+	return continuous.record.Share == name && r.within(continuous.completeAt, continuousPromise)
 }
 
-// liveDue reports whether the next round of a continuous backup is due.
-func (r *Runner) liveDue(n model.Network) bool {
-	live := r.backupState(n.ID).live
-	idle := n.Status.CommittedSeqno == live.record.Seqno && r.within(live.roundAt, liveIdleEvery)
+// continuousDue reports whether the next round of a continuous backup is due.
+func (r *Runner) continuousDue(n model.Network) bool {
+	continuous := r.backupState(n.ID).continuous
+	idle := n.Status.CommittedSeqno == continuous.record.Seqno && r.within(continuous.roundAt, continuousIdleEvery)
 	pausing := n.Desired.RunningState == model.RunningPaused && n.Status.RunningState != model.RunningPaused // see BeforePause
 	return n.Desired.Backup.Continuous && (!idle || pausing)
 }
 
-// copyLive runs one round of a network's continuous backup, and records how it has ended.
-func (r *Runner) copyLive(ctx context.Context, n model.Network) {
+// copyContinuous runs one round of a network's continuous backup, and records how it has ended.
+func (r *Runner) copyContinuous(ctx context.Context, n model.Network) {
 	guarded, cancel := progress.Watch(ctx, StalledAfter)
 	defer cancel()
 	began := r.o.Now()
-	err := r.appendLive(guarded, n)
+	err := r.appendContinuous(guarded, n)
 	if refused, ok := errors.AsType[*model.Error](err); ok && refused.Code == model.CodeNoNodeRuns && n.Desired.RunningState == model.RunningPaused {
 		err = nil // the backup continues when the network is resumed
 	}
 	switch {
 	case ctx.Err() != nil:
 	case err == nil, errors.Is(err, backup.ErrNothing):
-		r.changeState(n.ID, func(s *backupState) { s.live.failure, s.live.roundAt = "", began })
+		r.changeState(n.ID, func(s *backupState) { s.continuous.failure, s.continuous.roundAt = "", began })
 	default:
 		err = cmp.Or(context.Cause(guarded), err)
 		r.o.Log.WarnContext(ctx, "continuous backup failed; retrying", "network", n.ID.Name, "err", err.Error())
-		r.changeState(n.ID, func(s *backupState) { s.live.failure, s.live.chain = err.Error(), chain{} })
+		r.changeState(n.ID, func(s *backupState) { s.continuous.failure, s.continuous.chain = err.Error(), chain{} })
 	}
 }
 
-// appendLive copies the complete ledger files. If committed entries are still missing, it has the network end its
+// appendContinuous copies the complete ledger files. If committed entries are still missing, it has the network end its
 // file, and copies that too. In this order, a store that fails causes no new entries.
-func (r *Runner) appendLive(ctx context.Context, n model.Network) error {
+func (r *Runner) appendContinuous(ctx context.Context, n model.Network) error {
 	st, err := r.storeOf(n.ID, n.Desired.Backup.Target)
 	if err != nil {
 		return err
 	}
-	name, err := r.liveChain(ctx, n, st)
+	name, err := r.continuousChain(ctx, n, st)
 	if err != nil {
 		return err
 	}
 	commit := r.readCommit(ctx, n)
-	m, err := r.extendLive(ctx, n, st, name, commit)
+	m, err := r.extendContinuous(ctx, n, st, name, commit)
 	if err != nil && !errors.Is(err, backup.ErrNothing) {
 		return err
 	}
 	if (m == nil || uint64(m.Last) < commit.seqno) && r.mayRotate(n, commit) {
-		commit = r.rotateLive(ctx, n, commit, m == nil || m.SnapshotDue())
-		m, err = r.extendLive(ctx, n, st, name, commit)
+		commit = r.rotateContinuous(ctx, n, commit, m == nil || m.SnapshotDue())
+		m, err = r.extendContinuous(ctx, n, st, name, commit)
 	}
 	if err != nil {
 		return err
 	}
-	return r.tendLive(ctx, n.ID, st, m)
+	return r.pruneAndLock(ctx, n.ID, st, m)
 }
 
-// extendLive copies the new files, and records whether the backup now reaches a commit.
-func (r *Runner) extendLive(ctx context.Context, n model.Network, st backup.Store, name string, commit commitPoint) (*backup.Manifest, error) {
+// extendContinuous copies the new files, and records whether the backup now reaches a commit.
+func (r *Runner) extendContinuous(ctx context.Context, n model.Network, st backup.Store, name string, commit commitPoint) (*backup.Manifest, error) {
 	src, err := r.Files(ctx, n)
 	if err != nil {
 		return nil, err
 	}
 	about := r.describeBackup(n)
-	about.Continual = true
+	about.Continuous = true
 	about.Opening = n.Status.ServiceStatus == string(tables.ServiceOpening)
 	if isOpen(n) {
 		about.Through = synod.SeqNo(commit.seqno)
@@ -137,14 +137,14 @@ func (r *Runner) extendLive(ctx context.Context, n model.Network, st backup.Stor
 	}
 	record := recordOf(m, n.Desired.Backup.Target)
 	r.changeState(n.ID, func(s *backupState) {
-		if was := s.live.record; was.Share != name || was.Target != record.Target {
+		if was := s.continuous.record; was.Share != name || was.Target != record.Target {
 			// Nothing is known about this backup yet.
-			s.live.completeAt, s.live.rotation.refusedThrough, s.survey.began = time.Time{}, 0, time.Time{}
+			s.continuous.completeAt, s.continuous.rotation.refusedThrough, s.survey.began = time.Time{}, 0, time.Time{}
 			s.changes++
 		}
-		s.live.record = record
+		s.continuous.record = record
 		if commit.seqno > 0 && record.Seqno >= commit.seqno && isOpen(n) {
-			s.live.completeAt = commit.at
+			s.continuous.completeAt = commit.at
 		}
 	})
 	return m, nil
@@ -152,25 +152,25 @@ func (r *Runner) extendLive(ctx context.Context, n model.Network, st backup.Stor
 
 // mayRotate reports whether the network may be asked to end its ledger file again.
 func (r *Runner) mayRotate(n model.Network, commit commitPoint) bool {
-	live := r.backupState(n.ID).live
-	last := live.rotation
+	continuous := r.backupState(n.ID).continuous
+	last := continuous.rotation
 	if isRecovering(n) || commit.seqno <= last.refusedThrough {
 		return false
 	}
 	// A new backup, or that of a service that has just opened, protects nothing until it is complete once.
-	first := live.completeAt.IsZero() && isOpen(n) && last.failure == "" && live.record.Seqno >= last.through
+	first := continuous.completeAt.IsZero() && isOpen(n) && last.failure == "" && continuous.record.Seqno >= last.through
 	return first || !r.within(last.at, last.pause)
 }
 
-// rotateLive has the network end its ledger file, and returns the commit that the complete files now reach. After a
+// rotateContinuous has the network end its ledger file, and returns the commit that the complete files now reach. After a
 // failure, it returns known. The first retries come soon, because the cause is often an election.
-func (r *Runner) rotateLive(ctx context.Context, n model.Network, known commitPoint, snapshotDue bool) commitPoint {
-	last := r.backupState(n.ID).live.rotation
+func (r *Runner) rotateContinuous(ctx context.Context, n model.Network, known commitPoint, snapshotDue bool) commitPoint {
+	last := r.backupState(n.ID).continuous.rotation
 	// A slow snapshot adds its evidence to the next file. Asking for another one then could go on for ever.
-	next := rotation{at: r.o.Now(), pause: liveEvery, snapshot: snapshotDue && !last.snapshot}
+	next := rotation{at: r.o.Now(), pause: continuousEvery, snapshot: snapshotDue && !last.snapshot}
 	var snapshotWait time.Duration
 	if next.snapshot {
-		snapshotWait = liveSnapshotWait
+		snapshotWait = continuousSnapshotWait
 	}
 	reached, err := r.rotate(ctx, n, snapshotWait)
 	next.through = reached.seqno
@@ -181,29 +181,29 @@ func (r *Runner) rotateLive(ctx context.Context, n model.Network, known commitPo
 	case last.failure == "":
 		next.pause = scheduleEvery
 	default:
-		next.pause = backoff.Next(last.pause, scheduleEvery, liveEvery)
+		next.pause = backoff.Next(last.pause, scheduleEvery, continuousEvery)
 	}
 	if err != nil {
 		r.o.Log.WarnContext(ctx, "failed to end the ledger file for the continuous backup", "network", n.ID.Name, "err", err.Error())
 		next.failure, reached = err.Error(), known
 	}
-	r.changeState(n.ID, func(s *backupState) { s.live.rotation = next })
+	r.changeState(n.ID, func(s *backupState) { s.continuous.rotation = next })
 	return reached
 }
 
-// tended is the version of a continuous backup that tendLive has last seen.
-type tended struct {
+// retained is the version of a continuous backup that pruneAndLock has last seen.
+type retained struct {
 	store, name      string
 	created, updated time.Time
 	locked           backup.Locked
 	aging            *backup.Manifest // the snapshots that it has replaced go after snapshotGrace
 }
 
-// tendLive removes the old snapshots of a continuous backup that has changed, and extends the retention of its files.
-func (r *Runner) tendLive(ctx context.Context, id model.NetworkID, st backup.Store, m *backup.Manifest) (err error) {
-	was := r.backupState(id).live.tended
+// pruneAndLock removes the old snapshots of a continuous backup that has changed, and extends the retention of its files.
+func (r *Runner) pruneAndLock(ctx context.Context, id model.NetworkID, st backup.Store, m *backup.Manifest) (err error) {
+	was := r.backupState(id).continuous.retained
 	if was.store != st.String() || was.name != m.Name || !was.created.Equal(m.CreatedAt) {
-		was = tended{store: st.String(), name: m.Name, created: m.CreatedAt, aging: m}
+		was = retained{store: st.String(), name: m.Name, created: m.CreatedAt, aging: m}
 	}
 	if was.updated.Equal(m.UpdatedAt) {
 		return nil
@@ -214,11 +214,11 @@ func (r *Runner) tendLive(ctx context.Context, id model.NetworkID, st backup.Sto
 		}
 		was.aging = m
 	}
-	r.changeState(id, func(s *backupState) { s.live.tended = was }) // also if Lock fails
+	r.changeState(id, func(s *backupState) { s.continuous.retained = was }) // also if Lock fails
 	if was.locked, err = backup.Lock(ctx, st, m, was.locked); err != nil {
 		return err
 	}
 	was.updated = m.UpdatedAt
-	r.changeState(id, func(s *backupState) { s.live.tended = was })
+	r.changeState(id, func(s *backupState) { s.continuous.retained = was })
 	return nil
 }
