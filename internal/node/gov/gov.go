@@ -82,60 +82,17 @@ type handler func(c *app.Context) error
 
 // New returns the /gov application with the endpoints of the dated API (CCF:
 // src/node/gov/handlers) and of the classic API. The dated ones have their own documents, and
-// are hidden from the generated one.
+// are hidden from that of the front end.
 func New(cfg Config) *app.App {
 	g := &gov{engine: cfg.Engine, node: cfg.Node, log: cfg.Log, now: cfg.Now, onHardware: cfg.OnHardware, app: app.New("gov")}
 	g.app.Describe("CCF Governance API",
 		"This API is used to submit and query proposals which affect CCF's public governance tables.", "4.9.0")
 
-	member, active := app.MemberCOSE, app.ActiveMemberCOSE
-	const digests = "/members/state-digests/{memberId}"
-	g.get(digests, preview, g.stateDigest)
-	g.post(digests+":update", g.updateStateDigest, member("state_digest"))
-	g.post(digests+":ack", g.ack, member("ack"))
-
-	const proposal = "/members/proposals/{proposalId}"
-	g.post("/members/proposals:create", g.createProposal, active("proposal"))
-	g.post(proposal+":withdraw", g.withdraw, active("withdrawal"))
-	g.get("/members/proposals", preview, g.listProposals)
-	g.get(proposal, preview, g.getProposal)
-	g.get(proposal+"/actions", preview, g.getActions)
-	const ballot = proposal + "/ballots/{memberId}"
-	g.post(ballot+":submit", g.submitBallot, active("ballot"))
-	g.get(ballot, preview, g.getBallot)
-
-	g.get("/recovery/encrypted-shares/{memberId}", preview, g.encryptedShare)
-	g.post("/recovery/members/{memberId}:recover", g.recover, active("recovery_share"))
-
-	g.get("/service/constitution", preview, g.constitution)
-	g.get("/service/info", preview, g.serviceInfo)
-	g.get("/service/javascript-app", v1, g.javascriptApp)
-	g.get("/service/javascript-modules", v1, g.listModules)
-	g.get("/service/javascript-modules/{moduleName}", v1, g.getModule)
-	g.get("/service/join-policy", preview, g.joinPolicy)
-	g.get("/service/jwk", preview, g.jwk)
-	g.get("/service/members", preview, g.listMembers)
-	g.get("/service/members/{memberId}", preview, g.getMember)
-	g.get("/service/users", preview, g.listUsers)
-	g.get("/service/users/{userId}", preview, g.getUser)
-	g.get("/service/nodes", preview, g.listNodes)
-	g.get("/service/nodes/{nodeId}", preview, g.getNode)
-	g.command("/service/transactions/commit", g.commit)
-	g.command("/service/transactions/{transactionId}", g.transaction)
+	for _, r := range g.routes() {
+		g.add(r)
+	}
 	g.addClassic()
 	return g.app
-}
-
-func (g *gov) get(path string, since version, h handler) {
-	g.app.Get(path, g.handle(since, h)).ReadOnly().Hide()
-}
-
-func (g *gov) command(path string, h handler) {
-	g.app.Get(path, g.handle(preview, h)).NoTx().Hide()
-}
-
-func (g *gov) post(path string, h handler, p app.Policy) {
-	g.app.Post(path, g.handle(preview, h), p).Hide()
 }
 
 // handle returns the handler for an endpoint of the dated API.

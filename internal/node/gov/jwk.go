@@ -19,6 +19,13 @@ type keyJSON struct {
 	PublicKey  string  `json:"publicKey"` // PEM
 }
 
+// jwkJSON has all that decides which tokens are accepted.
+type jwkJSON struct {
+	CACertBundles map[string]string     `json:"caCertBundles"`
+	Issuers       map[string]issuerJSON `json:"issuers"`
+	Keys          map[string][]keyJSON  `json:"keys"`
+}
+
 // jwk returns the accepted token issuers and their keys.
 func (g *gov) jwk(c *app.Context) error {
 	p := policyReader{tx: c.Tx()}
@@ -41,7 +48,7 @@ func (g *gov) jwk(c *app.Context) error {
 	if p.err != nil {
 		return errTable(p.err)
 	}
-	return c.JSON(map[string]any{"caCertBundles": bundles, "issuers": issuers, "keys": keys})
+	return c.JSON(jwkJSON{CACertBundles: bundles, Issuers: issuers, Keys: keys})
 }
 
 func publicKeyPEM(spki []byte) string {

@@ -12,6 +12,17 @@ import (
 	"synod/internal/store/tables"
 )
 
+// applicationJSON is the JavaScript application in the API's format.
+type applicationJSON struct {
+	Endpoints map[string]map[string]any `json:"endpoints"`
+	Modules   map[string]string         `json:"modules,omitzero"`
+}
+
+// moduleJSON names a module in a list.
+type moduleJSON struct {
+	ModuleName string `json:"moduleName"`
+}
+
 // operationJSON is one endpoint of the JavaScript application in the API's format.
 type operationJSON struct {
 	AuthnPolicies       []any  `json:"authnPolicies"`
@@ -59,11 +70,9 @@ func (g *gov) javascriptApp(c *app.Context) error {
 	if failed != nil {
 		return errTable(failed)
 	}
-	out := map[string]any{"endpoints": endpoints}
+	out := applicationJSON{Endpoints: endpoints}
 	if want, _ := c.Query("modules"); want == "true" {
-		if modules := inlineModules(c); modules != nil {
-			out["modules"] = modules
-		}
+		out.Modules = inlineModules(c)
 	}
 	return c.JSON(out)
 }
@@ -116,9 +125,9 @@ func operation(value []byte) (any, error) {
 }
 
 func (g *gov) listModules(c *app.Context) error {
-	list := []map[string]string{}
+	list := []moduleJSON{}
 	c.Tx().ForEach(tables.Modules, func(key, _ []byte) bool {
-		list = append(list, map[string]string{"moduleName": string(key)})
+		list = append(list, moduleJSON{ModuleName: string(key)})
 		return true
 	})
 	return c.JSON(values(list))

@@ -2,6 +2,9 @@ package gov_test
 
 import (
 	"encoding/json"
+	"errors"
+	"io/fs"
+	"os"
 	"regexp"
 	"slices"
 	"strings"
@@ -11,6 +14,8 @@ import (
 	"synod/app"
 	"synod/internal/crypto/cose"
 	"synod/internal/node/gov"
+	"synod/internal/store/kv"
+	"synod/internal/store/tables"
 )
 
 type document struct {
@@ -136,5 +141,78 @@ func TestResponsesMatchTheirSchemas(t *testing.T) {
 				t.Errorf("%s lacks %s: %s", schema, name, body)
 			}
 		}
+	}
+}
+
+// Go cannot list the constants of a type, so this test reads them from the source.
+func TestOpenAPIEnumerationsHaveAllConstants(t *testing.T) {
+	text, _, err := api(t, newService(t, plain), "api-version=latest")
+	if err != nil {
+		t.Fatal(err)
+	}
+	var documented [][]string
+	for _, match := range regexp.MustCompile(`"enum": (\[[^]]*\])`).FindAllStringSubmatch(text, -1) {
+		var values []string
+		if err := json.Unmarshal([]byte(match[1]), &values); err != nil {
+			t.Fatal(err)
+		}
+		slices.Sort(values)
+		documented = append(documented, values)
+	}
+	for dir, types := range map[string][]string{
+		"../../crypto/attest": {"Format"},
+		"../../store/tables":  {"ProposalState", "ServiceStatus", "MemberStatus", "RecoveryRole", "NodeStatus"},
+		"../../../app":        {"Mode", "Forwarding", "Redirection"},
+	} {
+		for _, name := range types {
+			want := constantsOf(t, os.DirFS(dir), name)
+			if !slices.ContainsFunc(documented, func(got []string) bool { return slices.Equal(got, want) }) {
+				t.Errorf("no enumeration has the values of %s, %q: update constraints in openapi_types.go", name, want)
+			}
+		}
+	}
+}
+
+// constantsOf returns the sorted values of a package's string constants of one type.
+func constantsOf(t *testing.T, dir fs.FS, typeName string) (values []string) {
+	t.Helper()
+	files, err := fs.Glob(dir, "*.go")
+	if err != nil {
+		t.Fatal(err)
+	}
+	constant := regexp.MustCompile(`\w +` + typeName + ` += "(\w+)"`)
+	for _, file := range files {
+		source, err := fs.ReadFile(dir, file)
+		if err != nil {
+			t.Fatal(err)
+		}
+		for _, match := range constant.FindAllSubmatch(source, -1) {
+			values = append(values, string(match[1]))
+		}
+	}
+	slices.Sort(values)
+	return values
+}
+
+// The first members of a service are added before there is a signed state.
+func TestOpenAPIAllowsTheStateDigestOfAFirstMember(t *testing.T) {
+	s := newService(t, plain)
+	id := s.addMembers(1)[0].id
+	s.write(func(tx *kv.Tx) { put(t, tx, tables.MemberAcks, id, tables.MemberAck{}) })
+	digest, ok := s.get("/members/state-digests/"+id).value(t, "stateDigest").(string)
+	var doc document
+	var schema struct {
+		Properties map[string]struct{ Pattern string }
+	}
+	text, _, err := api(t, s, "api-version=latest")
+	if err := errors.Join(err, json.Unmarshal([]byte(text), &doc)); err != nil {
+		t.Fatal(err)
+	}
+	if err := json.Unmarshal(doc.Components["schemas"]["StateDigest"], &schema); err != nil {
+		t.Fatal(err)
+	}
+	pattern := regexp.MustCompile(schema.Properties["stateDigest"].Pattern)
+	if !ok || !pattern.MatchString(digest) || pattern.MatchString("x") {
+		t.Errorf("got the pattern %s, want one that allows %q, but not any text", pattern, digest)
 	}
 }

@@ -10,6 +10,21 @@ import (
 	"synod/internal/store/tables"
 )
 
+// joinPolicyJSON is the join policy in the API's format.
+type joinPolicyJSON struct {
+	AzureCVM       *attest.CodePolicy `json:"azureCvm,omitzero"`
+	NodeJoinPolicy *string            `json:"nodeJoinPolicy,omitzero"`
+	SGX            sgxJSON            `json:"sgx"`
+	SNP            attest.SNPPolicy   `json:"snp"`
+	TDX            *attest.TDXPolicy  `json:"tdx,omitzero"`
+	Virtual        attest.CodePolicy  `json:"virtual"`
+}
+
+// sgxJSON is the policy of a platform that only old ledgers have.
+type sgxJSON struct {
+	Measurements []string `json:"measurements"`
+}
+
 // joinPolicy returns, for each platform, the evidence that a node needs to join (CCF:
 // src/node/gov/handlers/service_state.h).
 func (g *gov) joinPolicy(c *app.Context) error {
@@ -18,20 +33,20 @@ func (g *gov) joinPolicy(c *app.Context) error {
 		return errTable(err)
 	}
 	p := policyReader{tx: c.Tx()}
-	sgx := map[string]any{"measurements": p.measurements(tables.NodeCodeIDs)}
+	sgx := sgxJSON{Measurements: p.measurements(tables.NodeCodeIDs)}
 	if p.err != nil {
 		return errTable(p.err)
 	}
-	response := map[string]any{"sgx": sgx, "virtual": policy.Virtual, "snp": policy.SNP}
+	response := joinPolicyJSON{SGX: sgx, Virtual: policy.Virtual, SNP: policy.SNP}
 	// CCF does not have these platforms, so a service without their rows responds as CCF does.
 	if t := policy.TDX; len(t.HostData)+len(t.Measurements) > 0 || t.MinimumEvaluation > 0 {
-		response["tdx"] = t
+		response.TDX = &t
 	}
 	if a := policy.AzureCVM; len(a.HostData)+len(a.Measurements) > 0 {
-		response["azureCvm"] = a
+		response.AzureCVM = &a
 	}
 	if script, ok := c.Tx().Get(tables.NodeJoinPolicy, tables.UnitKey()); ok {
-		response["nodeJoinPolicy"] = string(script) // without it, clients would take the lists as complete
+		response.NodeJoinPolicy = new(string(script)) // without it, clients would take the lists as complete
 	}
 	return c.JSON(response)
 }

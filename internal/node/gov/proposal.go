@@ -19,7 +19,9 @@ type proposalJSON struct {
 	VoteFailures     map[synod.MemberID]tables.Failure `json:"voteFailures,omitzero"`
 }
 
-func (p *proposal) response() any {
+func (p *proposal) response() any { return p.describe() }
+
+func (p *proposal) describe() proposalJSON {
 	return proposalJSON{
 		BallotCount: len(p.info.Ballots), Failure: p.info.Failure, FinalVotes: p.info.FinalVotes,
 		ProposalID: p.id, ProposalState: p.info.State, ProposerID: p.info.ProposerID,
@@ -72,9 +74,9 @@ func (g *gov) getProposal(c *app.Context) error {
 }
 
 func (g *gov) listProposals(c *app.Context) error {
-	list := []any{}
+	list := []proposalJSON{}
 	err := tables.EachJSON(c.Tx(), tables.ProposalsInfo, func(id string, info tables.ProposalInfo) bool {
-		list = append(list, (&proposal{id: id, info: info}).response())
+		list = append(list, (&proposal{id: id, info: info}).describe())
 		return true
 	})
 	if err != nil {
@@ -83,10 +85,12 @@ func (g *gov) listProposals(c *app.Context) error {
 	return c.JSON(values(list))
 }
 
-// values returns the response body for a list.
-func values(list any) any {
-	return map[string]any{"value": list}
+// listJSON is the response body for a list.
+type listJSON[T any] struct {
+	Value []T `json:"value"`
 }
+
+func values[T any](list []T) listJSON[T] { return listJSON[T]{list} }
 
 // getActions returns the proposal's body as its proposer signed it.
 func (g *gov) getActions(c *app.Context) error {

@@ -28,10 +28,13 @@ func (g *gov) encryptedShare(c *app.Context) error {
 	if err != nil {
 		return err
 	}
-	return c.JSON(struct {
-		EncryptedShare tables.Bytes   `json:"encryptedShare"`
-		MemberID       synod.MemberID `json:"memberId"`
-	}{share, id})
+	return c.JSON(shareJSON{share, id})
+}
+
+// shareJSON is a member's recovery share in the API's format.
+type shareJSON struct {
+	EncryptedShare tables.Bytes   `json:"encryptedShare"`
+	MemberID       synod.MemberID `json:"memberId"`
 }
 
 func shareOf(tx app.Tx, id synod.MemberID) (tables.Bytes, error) {

@@ -22,6 +22,32 @@ func (g *gov) constitution(c *app.Context) error {
 	return nil
 }
 
+// serviceJSON is the service in the API's format. The fields are sorted, as CCF prints them.
+type serviceJSON struct {
+	Certificate                          string               `json:"certificate"`
+	Configuration                        *configurationJSON   `json:"configuration,omitempty"`
+	COSEOnlySignatures                   *coseOnlyJSON        `json:"coseOnlySignatures,omitempty"`
+	CreationTransactionID                *synod.TxID          `json:"creationTransactionId,omitempty"`
+	PreviousServiceCreationTransactionID *synod.TxID          `json:"previousServiceCreationTransactionId,omitempty"`
+	RecoveryCount                        uint64               `json:"recoveryCount"`
+	ServiceData                          any                  `json:"serviceData"`
+	Status                               tables.ServiceStatus `json:"status"`
+}
+
+// configurationJSON has the values in force, with defaults for those that members have not set.
+type configurationJSON struct {
+	MaximumNodeCertificateValidityDays    uint64 `json:"maximumNodeCertificateValidityDays"`
+	MaximumServiceCertificateValidityDays uint64 `json:"maximumServiceCertificateValidityDays"`
+	RecentCOSEProposalsWindowSize         uint64 `json:"recentCoseProposalsWindowSize"`
+	RecoveryThreshold                     uint64 `json:"recoveryThreshold"`
+}
+
+// coseOnlyJSON says whether the ledger gets only COSE signatures.
+type coseOnlyJSON struct {
+	Chosen  bool `json:"chosen"`
+	InForce bool `json:"inForce"`
+}
+
 // serviceInfo returns the status and the configuration of the service (CCF:
 // src/node/gov/handlers/service_state.h).
 func (g *gov) serviceInfo(c *app.Context) error {
@@ -36,14 +62,14 @@ func (g *gov) serviceInfo(c *app.Context) error {
 	if err != nil {
 		return internal("service data: %s", err)
 	}
-	body := map[string]any{
-		"certificate":   info.Cert,
-		"recoveryCount": orDefault(info.RecoveryCount, 0),
-		"serviceData":   data,
-		"status":        info.Status,
+	body := serviceJSON{
+		Certificate:   info.Cert,
+		RecoveryCount: orDefault(info.RecoveryCount, 0),
+		ServiceData:   data,
+		Status:        info.Status,
 	}
 	if info.CurrentServiceCreateTxID != nil {
-		body["creationTransactionId"] = info.CurrentServiceCreateTxID
+		body.CreationTransactionID = info.CurrentServiceCreateTxID
 	}
 	if info.PreviousServiceIdentityVersion != nil {
 		id := synod.TxID{SeqNo: synod.SeqNo(*info.PreviousServiceIdentityVersion)}
@@ -51,23 +77,23 @@ func (g *gov) serviceInfo(c *app.Context) error {
 		if v, ok := g.node.(viewer); ok {
 			id.View, _ = v.ViewOf(id.SeqNo)
 		}
-		body["previousServiceCreationTransactionId"] = id
+		body.PreviousServiceCreationTransactionID = &id
 	}
 	config, ok, err := tables.GetJSON[tables.ServiceConfig](c.Tx(), tables.ServiceConfiguration, tables.UnitKey())
 	if err != nil {
 		return errTable(err)
 	}
 	if ok {
-		body["configuration"] = map[string]uint64{
-			"maximumNodeCertificateValidityDays":    orDefault(config.MaximumNodeCertificateValidityDays, tables.DefaultNodeCertDays),
-			"maximumServiceCertificateValidityDays": orDefault(config.MaximumServiceCertificateValidityDays, tables.DefaultServiceCertDays),
-			"recentCoseProposalsWindowSize":         orDefault(config.RecentCOSEProposalsWindowSize, tables.DefaultRecentProposalsWindow),
-			"recoveryThreshold":                     config.RecoveryThreshold,
+		body.Configuration = &configurationJSON{
+			MaximumNodeCertificateValidityDays:    orDefault(config.MaximumNodeCertificateValidityDays, tables.DefaultNodeCertDays),
+			MaximumServiceCertificateValidityDays: orDefault(config.MaximumServiceCertificateValidityDays, tables.DefaultServiceCertDays),
+			RecentCOSEProposalsWindowSize:         orDefault(config.RecentCOSEProposalsWindowSize, tables.DefaultRecentProposalsWindow),
+			RecoveryThreshold:                     config.RecoveryThreshold,
 		}
 	}
 	// Nodes take a row that they cannot read as false.
 	if choice, ok, err := tables.GetJSON[tables.SignatureChoice](c.Tx(), tables.LedgerSignatures, tables.UnitKey()); ok && err == nil {
-		body["coseOnlySignatures"] = map[string]bool{"chosen": choice.COSEOnly, "inForce": tree.LastIsCOSEOnly(c.Tx())}
+		body.COSEOnlySignatures = &coseOnlyJSON{Chosen: choice.COSEOnly, InForce: tree.LastIsCOSEOnly(c.Tx())}
 	}
 	return c.JSON(body)
 }
