@@ -22,7 +22,7 @@
 // The package starts no goroutine. The App is read-only once made; handlers
 // run in the goroutines of requests.
 //
-// Reading order: gov.go, version.go, ident.go, create.go, replay.go,
+// Reading order: gov.go, routes.go, version.go, ident.go, create.go, replay.go,
 // resolve.go, script.go, proposal.go, ballot.go, ack.go, recovery.go; then the
 // read-only endpoints: service.go, module.go, policy.go, jwk.go,
 // entity.go, node.go, transaction.go, openapi.go; and jwtkey.go for apply. The
