@@ -206,7 +206,7 @@ linters:
             - synod/internal/base
         internal-verify:
           list-mode: strict
-          files: ["**/internal/verify/**", "!**/internal/verify/migrate/**", "!$test", "!**/e2e/**"]
+          files: ["**/internal/verify/**", "!**/internal/verify/anchors/**", "!**/internal/verify/monitor/**", "!**/internal/verify/migrate/**", "!$test", "!**/e2e/**"]
           allow:
             - $gostd
             - synod$
@@ -217,6 +217,30 @@ linters:
             - synod/internal/ledgerapp/wire
             - synod/internal/node/gov
             - synod/internal/script
+            - synod/internal/store
+            - synod/internal/verify
+            - synod/receipt
+        internal-verify-anchors:
+          list-mode: strict
+          files: ["**/internal/verify/anchors/**", "!$test", "!**/e2e/**"]
+          allow:
+            - $gostd
+            - synod$
+            - synod/client
+            - synod/internal/base
+            - synod/internal/crypto
+            - synod/internal/store
+            - synod/internal/verify/anchors
+        internal-verify-monitor:
+          list-mode: strict
+          files: ["**/internal/verify/monitor/**", "!$test", "!**/e2e/**"]
+          allow:
+            - $gostd
+            - synod$
+            - synod/client
+            - synod/internal/base
+            - synod/internal/crypto
+            - synod/internal/node/nodewire
             - synod/internal/store
             - synod/internal/verify
             - synod/receipt
@@ -235,7 +259,7 @@ linters:
             - synod/internal/verify/migrate
         internal-ledgerapp:
           list-mode: strict
-          files: ["**/internal/ledgerapp/**", "!**/internal/ledgerapp/wire/**", "!$test", "!**/e2e/**"]
+          files: ["**/internal/ledgerapp/**", "!**/internal/ledgerapp/wire/**", "!**/internal/ledgerapp/entries/**", "!$test", "!**/e2e/**"]
           allow:
             - $gostd
             - synod$
@@ -250,6 +274,22 @@ linters:
             - synod$
             - synod/internal/base
             - synod/internal/ledgerapp/wire
+            - synod/receipt
+        internal-ledgerapp-entries:
+          list-mode: strict
+          files: ["**/internal/ledgerapp/entries/**", "!$test", "!**/e2e/**"]
+          allow:
+            - $gostd
+            - synod$
+            - synod/client
+            - synod/internal/base
+            - synod/internal/crypto
+            - synod/internal/ledgerapp/entries
+            - synod/internal/ledgerapp/wire
+            - synod/internal/net
+            - synod/internal/store/filelock
+            - synod/internal/store/wholefile
+            - synod/internal/verify/report
             - synod/receipt
         internal-lab:
           list-mode: strict
@@ -378,6 +418,7 @@ linters:
             - synod/internal/crypto
             - synod/internal/image
             - synod/internal/lab
+            - synod/internal/ledgerapp/entries
             - synod/internal/ledgerapp/wire
             - synod/internal/managed
             - synod/internal/net
