@@ -59,7 +59,29 @@ func TestErrorCodesAreDocumented(t *testing.T) {
 	}
 }
 
-// TestThreatModelNamesExistingTests wants every test that docs/security/threat-model.md names to exist.
+// TestEachAttackHasTests keeps the list of tests in step with the pages that describe the defences.
+func TestEachAttackHasTests(t *testing.T) {
+	const list = "docs/internals/security-tests.md"
+	// An attack is a sentence in a row's first cell. Headers and terms have no full stop.
+	attack := regexp.MustCompile(`(?m)^\| [^|]+\. \|`)
+	described := attack.FindAllString(readText(t, "docs/security/defences.md")+readText(t, "docs/security/key-custody.md"), -1)
+	tested := attack.FindAllString(readText(t, list), -1)
+	if len(described) == 0 {
+		t.Error("docs/security describes no attack")
+	}
+	for _, row := range described {
+		if !slices.Contains(tested, row) {
+			t.Errorf("%s lacks the row %s", list, row)
+		}
+	}
+	for _, row := range tested {
+		if !slices.Contains(described, row) {
+			t.Errorf("%s has a row that docs/security lacks: %s", list, row)
+		}
+	}
+}
+
+// TestThreatModelNamesExistingTests wants every test that docs/internals/security-tests.md names to exist.
 func TestThreatModelNamesExistingTests(t *testing.T) {
 	exists := map[string]bool{}
 	sources(t, func(name, text string) {
@@ -70,13 +92,13 @@ func TestThreatModelNamesExistingTests(t *testing.T) {
 			exists[path.Base(path.Dir(name))+"."+m[1]] = true
 		}
 	})
-	named := regexp.MustCompile("`(\\w+\\.Test\\w+)`").FindAllStringSubmatch(readText(t, "docs/security/threat-model.md"), -1)
+	named := regexp.MustCompile("`(\\w+\\.Test\\w+)`").FindAllStringSubmatch(readText(t, "docs/internals/security-tests.md"), -1)
 	if len(named) == 0 {
-		t.Error("docs/security/threat-model.md names no test")
+		t.Error("docs/internals/security-tests.md names no test")
 	}
 	for _, m := range named {
 		if !exists[m[1]] {
-			t.Errorf("docs/security/threat-model.md names %s, which does not exist", m[1])
+			t.Errorf("docs/internals/security-tests.md names %s, which does not exist", m[1])
 		}
 	}
 }
