@@ -6,6 +6,7 @@ import (
 	"crypto/subtle"
 	"crypto/x509"
 	"encoding/hex"
+	"fmt"
 	"time"
 
 	"synod"
@@ -156,6 +157,10 @@ func (o Options) compare(res Result) error {
 	}
 	if o.Entry != nil && !equal(sha256.Sum256(o.Entry), res.WriteSetDigest) {
 		return ErrWriteSetMismatch
+	}
+	// In a receipt that was cut down to its leaf, the two or three hashes below that leaf would pass for an entry.
+	if res.TxID.IsZero() && (len(o.Entry) == 2*sha256.Size || len(o.Entry) == 3*sha256.Size) {
+		return fmt.Errorf("%w: the receipt names no transaction, and the entry can be a part of the Merkle tree", ErrWriteSetMismatch)
 	}
 	if o.Claims != nil && !equal(*o.Claims, res.ClaimsDigest) {
 		return ErrClaimsMismatch

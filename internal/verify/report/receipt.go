@@ -2,7 +2,6 @@ package report
 
 import (
 	"cmp"
-	"crypto/sha256"
 	"encoding/hex"
 	"errors"
 	"fmt"
@@ -107,11 +106,10 @@ func verifyBare(body []byte, services trusted.List, opts receipt.Options) (*Rece
 	switch {
 	case errors.Is(err, receipt.ErrWrongService), errors.Is(err, receipt.ErrTrust):
 		c.overrule(stepService, "fingerprint "+services.String(), err)
-	case err == nil && res.TxID.IsZero():
-		err = checkBareLeaf(opts)
-		if err != nil {
-			c.overrule(stepExpected, "", err)
-		}
+	case err == nil && res.TxID.IsZero() && opts.Claims != nil:
+		// Anybody can cut a receipt down to its leaf. Its claims then read as zeros, whatever they were.
+		err = fmt.Errorf("%w: it has none", receipt.ErrClaimsMismatch)
+		c.overrule(stepExpected, "", err)
 	}
 	if err != nil {
 		v.Steps, v.Error, v.Hint = withoutUnchecked(c.steps()), err.Error(), Hint(err)
@@ -129,19 +127,6 @@ func verifyBare(body []byte, services trusted.List, opts receipt.Options) (*Rece
 		v.ClaimsDigest = hex.EncodeToString(res.ClaimsDigest[:])
 	}
 	return v, nil
-}
-
-// checkBareLeaf refuses what a receipt without leaf components only seems to prove. CCF before 2.0
-// made such receipts, but anybody can cut a receipt down to one. Its claims then read as zeros, and
-// the two or three hashes below its leaf pass for an entry.
-func checkBareLeaf(o receipt.Options) error {
-	switch {
-	case o.Claims != nil:
-		return fmt.Errorf("%w: it has none", receipt.ErrClaimsMismatch)
-	case len(o.Entry) == 2*sha256.Size, len(o.Entry) == 3*sha256.Size:
-		return fmt.Errorf("%w: the receipt names no transaction, and the entry can be a part of the Merkle tree", receipt.ErrWriteSetMismatch)
-	}
-	return nil
 }
 
 // withoutUnchecked removes the values that came from a refused receipt. The user's own values stay.
