@@ -7,6 +7,7 @@ ifeq ($(findstring -trimpath,$(GOFLAGS)),)
 export GOFLAGS := $(shell $(GO) env GOFLAGS) -trimpath -gcflags=all=-dwarf=false '-toolexec=env GOGC=400 GOMEMLIMIT=2GiB'
 endif
 GOLANGCI_LINT ?= $(GO) run github.com/golangci/golangci-lint/v2/cmd/golangci-lint@v2.15.0
+GOVULNCHECK   ?= golang.org/x/vuln/cmd/govulncheck@v1.11.0
 FUZZTIME      ?= 30s
 CHAOS_TIME    ?= 5m
 CHAOS_NODES   ?= 3
@@ -36,13 +37,48 @@ LEDGER_JAVA    = .cache/ledger-java/Story.class
 UNWATCHED      = synod/internal/script/js/engine modernc.org/sqlite/lib crypto/internal/fips140/nistec/fiat crypto/internal/fips140/bigmod
 RACE           = CGO_ENABLED=1 GORACE=atexit_sleep_ms=0 $(GO) test -race -short -vet=off -timeout 30m $(UNWATCHED:%='-gcflags=%=-dwarf=false -race=false')
 
-.PHONY: help build portal examples clients portal-story example-shared-risk example-four-eyes example-registry run sandbox test check types vet unit unit-portal unit-clients unit-node lifecycle race lint model engine-check linked long mutants hostile hostile-mutants verifiers verifier-mutants portability operator-test operator-rest fmt fuzz bench benchmarks bench-managed e2e ledger-sdks chaos kubernetes kubernetes-short kubernetes-shell kube images image-parts image image-test ccf-suites schemathesis soak upgrade release release-test generate sample needs setup tidy promises clean
+##@ Every day
+.PHONY: help run sandbox build test check fmt tidy clean
 
 help: ## list the targets
-	@awk -F':.*## ' '/^[a-z][a-z0-9 -]*:.*## / { n = split($$1, names, " "); for (i = 1; i <= n; i++) printf "%-21s%s\n", names[i], $$2 }' Makefile
+	@awk -F':.*## ' '/^##@ / { printf "%s%s\n", gap, substr($$0, 5); gap = "\n" } \
+	  /^[a-z][a-z0-9 -]*:.*## / { n = split($$1, names, " "); for (i = 1; i <= n; i++) printf "  %-21s%s\n", names[i], $$2 }' Makefile
+
+run: build ## a managed service with its portal, gone again with Ctrl-C
+	bin/synod server --temp
+
+sandbox: build $(SAMPLE_DEPS) ## an open service with the TypeScript sample on https://127.0.0.1:8000
+	bin/synod sandbox --app examples/logging-ts
 
 build: generate portal examples ## all binaries into bin/
 	$(GO) build -o bin/ ./cmd/... ./examples/...
+
+test: ## vet, type checks, unit tests, and one pass through the real binaries; needs no root
+	@MAKE='$(MAKE)' tools/stages test
+
+check: ## the rest of CI: lint, race detector, browser, Kubernetes, packages, long simulations
+	@MAKE='$(MAKE)' tools/stages check
+
+fmt: ## format the code as lint wants it
+	$(GOLANGCI_LINT) fmt
+	@if command -v node >/dev/null; then node portal/lint.mjs fix; fi
+
+tidy: generate ## rewrite what is made from the code: docs/reference, depguard rules
+	$(GO) -C tools/release mod tidy
+	$(GO) -C operator mod tidy
+	$(GO) -C examples/bank mod tidy
+	$(GO) test -skip ^TestPromised ./internal/repocheck -args -update
+	$(GO) test -run '^TestReference' ./internal/cli ./internal/node/config ./internal/script/js ./internal/node ./internal/store/tables ./internal/managed/portal -args -update
+
+clean: ## remove what make has made
+	rm -rf bin dist .venv .cache workspace
+
+##@ Parts of the build
+.PHONY: generate portal examples clients needs setup ledger-sdks
+
+generate: ## the JavaScript engine, translated to Go, and the web's API for bundles (a second if up to date)
+	$(GO) run ./tools/js-engine
+	$(GO) run ./tools/web-api
 
 portal: $(if $(shell command -v npm),$(CLIENT_DEPS)) ## the browser portal into internal/managed/portal/dist (nothing to do if up to date); without Node.js it is left out
 	@if command -v node >/dev/null; then node portal/build.mjs; else echo "no Node.js: the portal is left out" >&2; fi
@@ -53,17 +89,17 @@ examples: generate ## the example applications that the managed service offers; 
 clients: $(CLIENT_DEPS) ## the TypeScript client, and the verifier that it shares with the Python client
 	npm --prefix clients/typescript run -s build
 
-run: build ## a managed service with its portal, gone again with Ctrl-C
-	bin/synod server --temp
+needs: ## tools that make check needs, from the distribution
+	tools/needs
 
-sandbox: build $(SAMPLE_DEPS) ## an open service with the TypeScript sample on https://127.0.0.1:8000
-	bin/synod sandbox --app examples/logging-ts
+setup: needs ## .venv with CCF's Python package, for e2e
+	tools/python/setup
 
-test: ## vet, type checks, unit tests, and one pass through the real binaries; needs no root
-	@MAKE='$(MAKE)' tools/stages test
+ledger-sdks: setup $(LEDGER_JS) $(LEDGER_JAVA) ## the SDKs of Azure Confidential Ledger, and the programs of e2e/ledger
+	@$(MAKE) -s $(LEDGER_PYTHON) # after setup, which may have to fetch Python
 
-check: ## the rest of CI: lint, race detector, browser, Kubernetes, packages, long simulations
-	@MAKE='$(MAKE)' tools/stages check
+##@ Parts of make test
+.PHONY: vet types unit unit-portal lifecycle
 
 vet: build ## go vet, also of the end-to-end tests
 	$(GO) vet -tags e2e ./...
@@ -77,6 +113,17 @@ unit: build $(SAMPLE_DEPS) ## unit tests of Go with -short, except those of unit
 unit-portal: portal ## unit tests of the portal
 	npm --prefix portal test
 
+lifecycle: build $(SAMPLE_DEPS) ## one service on the real binaries: create, vote, write, receipt, kill a node, recover
+	$(GO) test -tags e2e -vet=off -count=1 -run '^TestLifecycle$$' ./e2e
+
+##@ Parts of make check
+.PHONY: lint unit-clients unit-node race long e2e verifiers example-shared-risk example-four-eyes example-registry mutants hostile-mutants model engine-check portability
+
+lint: generate $(LEDGER_PYTHON) ## the rules of .golangci.yml and portal/biome.json; errcheck, gosec, ShellCheck, Ruff and mypy on new code
+	GOLANGCI_LINT='$(GOLANGCI_LINT)' tools/lint
+	tools/lint-scripts
+	@if command -v node >/dev/null; then node portal/lint.mjs; else echo "no Node.js: the portal is left out" >&2; fi
+
 unit-clients: clients ## type checks and unit tests of the TypeScript and Python clients
 	npm --prefix clients/typescript test
 	tools/python/client test
@@ -84,38 +131,29 @@ unit-clients: clients ## type checks and unit tests of the TypeScript and Python
 unit-node: generate ## the tests of internal/node, which start whole services; make check runs them with the race detector
 	$(GO) test -short -vet=off -timeout 20m -parallel 3 ./internal/node
 
-lifecycle: build $(SAMPLE_DEPS) ## one service on the real binaries: create, vote, write, receipt, kill a node, recover
-	$(GO) test -tags e2e -vet=off -count=1 -run '^TestLifecycle$$' ./e2e
-
 race: build $(SAMPLE_DEPS) ## the packages with goroutines under the race detector (needs a C compiler)
 	tools/race env $(RACE)
 
 long: build $(SAMPLE_DEPS) ## in full, the tests that -short skips or shortens
 	tools/long
 
-mutants: generate ## the simulation finds mistakes that are planted in the nodes' code
-	$(GO) test -tags e2e -vet=off -timeout 40m -run '^TestMutants$$' ./internal/lab/sim
-
-hostile: generate ## a hostile host plays SEEDS seeds against nodes on the three simulated platforms in turn, and must learn no secret
-	$(GO) test -vet=off -count=1 -timeout 0 -v -run '^TestHostLearns' ./internal/lab/hostile -args -seeds $(SEEDS)
-
-hostile-mutants: generate ## that host finds a leak for each check that is switched off
-	$(GO) test -tags e2e -vet=off -count=1 -timeout 40m -run '^TestMutants$$' ./internal/lab/hostile
+e2e: needs build clients setup ledger-sdks $(SAMPLE_DEPS) $(EXAMPLE_DEPS) $(AZURE_DEPS) $(PACKAGES_DEPS) ## real binaries, judged by CCF's own Python package and Azure's SDKs
+	$(GO) test -tags e2e -vet=off -count=1 -timeout 30m -p 3 -skip '^TestCompile' ./e2e/... ./internal/store/snapshot
 
 verifiers: needs build clients ## every verifier against every alteration of its input (part of e2e); VERIFIER_FLAGS='-seed N' repeats a run
 	$(GO) test -tags e2e -vet=off -count=1 -timeout 30m ./e2e/verifiers -args $(VERIFIER_FLAGS)
 
-verifier-mutants: needs build clients ## that test fails for each check that is switched off
-	$(GO) test -tags e2e -vet=off -count=1 -timeout 30m -run '^TestMutants$$' ./e2e/verifiers -args -mutants $(VERIFIER_FLAGS)
+example-shared-risk: EXAMPLE_TEST = TestSharedRisk
+example-four-eyes: EXAMPLE_TEST = TestFourEyes
+example-registry: EXAMPLE_TEST = TestRegistry
+example-shared-risk example-four-eyes example-registry: needs build setup $(EXAMPLE_DEPS) ## the end-to-end test of one example; SHOTS=DIR keeps screenshots
+	$(GO) test -tags e2e -count=1 -timeout 15m -v -run '^$(EXAMPLE_TEST)' ./e2e/examples
 
-portability: build ## synod passes the type check for macOS and Windows; Go applications build in modules of their own
-	$(GO) test -tags e2e -vet=off -count=1 -timeout 40m -run '^TestCompile' ./e2e
+mutants: generate ## the simulation finds mistakes that are planted in the nodes' code
+	$(GO) test -tags e2e -vet=off -timeout 40m -run '^TestMutants$$' ./internal/lab/sim
 
-operator-test: build ## unit tests of the Kubernetes operator; some need a built Kubernetes (make kube)
-	$(GO) -C operator test -vet=off ./...
-
-operator-rest: build ## those of them that make race does not run
-	cd operator && all=$$($(GO) list ./...) && raced=$$(../tools/concurrent) && $(GO) test -vet=off $$(echo "$$all" | grep -vxF "$$raced")
+hostile-mutants: generate ## that host finds a leak for each check that is switched off
+	$(GO) test -tags e2e -vet=off -count=1 -timeout 40m -run '^TestMutants$$' ./internal/lab/hostile
 
 model: ## Spin: the rules of key custody hold together, and fail without each
 	internal/node/custody/model/check
@@ -123,20 +161,45 @@ model: ## Spin: the rules of key custody hold together, and fail without each
 engine-check: generate ## the JavaScript engine is translated to the same bytes again
 	$(GO) run ./tools/js-engine -check
 
-linked: generate ## the table of what synod-node links: our lines, generated ones, and those of each module
-	@GO='$(GO)' tools/linked
+portability: build ## synod passes the type check for macOS and Windows; Go applications build in modules of their own
+	$(GO) test -tags e2e -vet=off -count=1 -timeout 40m -run '^TestCompile' ./e2e
 
-lint: generate $(LEDGER_PYTHON) ## the rules of .golangci.yml and portal/biome.json; errcheck, gosec, ShellCheck, Ruff and mypy on new code
-	GOLANGCI_LINT='$(GOLANGCI_LINT)' tools/lint
-	tools/lint-scripts
-	@if command -v node >/dev/null; then node portal/lint.mjs; else echo "no Node.js: the portal is left out" >&2; fi
+##@ Longer checks, which make check does not run
+.PHONY: upgrade fuzz vulncheck hostile verifier-mutants portal-story chaos soak ccf-suites schemathesis
 
-fmt: ## format the code as lint wants it
-	$(GOLANGCI_LINT) fmt
-	@if command -v node >/dev/null; then node portal/lint.mjs fix; fi
+upgrade: build ## exchange the nodes of each release with those of bin/ and back; RELEASE=VERSION or COMMIT selects one
+	e2e/upgrade/run $(RELEASE)
 
 fuzz: generate ## every fuzz target for FUZZTIME
 	tools/fuzz $(FUZZTIME)
+
+vulncheck: generate ## known vulnerabilities in the Go code that ships; needs the internet
+	for module in . operator; do $(GO) -C $$module run $(GOVULNCHECK) ./... || exit; done
+
+hostile: generate ## a hostile host plays SEEDS seeds against nodes on the three simulated platforms in turn, and must learn no secret
+	$(GO) test -vet=off -count=1 -timeout 0 -v -run '^TestHostLearns' ./internal/lab/hostile -args -seeds $(SEEDS)
+
+verifier-mutants: needs build clients ## that test fails for each check that is switched off
+	$(GO) test -tags e2e -vet=off -count=1 -timeout 30m -run '^TestMutants$$' ./e2e/verifiers -args -mutants $(VERIFIER_FLAGS)
+
+portal-story: needs build ## the whole end-to-end test of the portal in Chromium (a few minutes); SHOTS=DIR keeps screenshots
+	PORTAL_WHOLE=1 $(GO) test -tags e2e -count=1 -timeout 30m -v -run 'Test(Portal|Consortium)$$' ./e2e/portal
+
+chaos: build setup ## CHAOS_NODES processes under faults for CHAOS_TIME; CHAOS_SEED to repeat
+	$(GO) test -tags e2e -count=1 -timeout 0 -v -run TestChaos ./e2e/chaos -args \
+	  -time $(CHAOS_TIME) -nodes $(CHAOS_NODES) -seed $(CHAOS_SEED) $(CHAOS_FLAGS)
+
+soak: build ## ten million mixed requests on three nodes: memory, descriptors and goroutines must stay flat
+	$(GO) test -tags e2e -count=1 -timeout 3h -v -run TestSoak ./internal/lab/bench -args $(SOAK_FLAGS)
+
+ccf-suites: build ## CCF's own suites on our binaries; needs CCF_TREE=<a checkout of CCF>
+	e2e/ccf/run
+
+schemathesis: build $(SAMPLE_DEPS) ## requests generated from the nodes' OpenAPI documents, on three nodes
+	e2e/openapi/run
+
+##@ Measurements
+.PHONY: bench benchmarks bench-managed linked
 
 bench: build clients setup $(PACKAGES_DEPS) ## figures beside their goals; CCF_BIN=DIR compares with a build of CCF, BENCH_FLAGS go to synod bench
 	tools/bench $(if $(CCF_BIN),--ccf-bin '$(CCF_BIN)') $(BENCH_FLAGS)
@@ -148,40 +211,36 @@ bench-managed: build ## the managed service with 100 networks: its API's times, 
 	$(GO) test ./internal/managed/azure -run '^$$' -bench HundredNetworks -benchtime 5000x
 	$(GO) test -tags e2e -count=1 -timeout 30m -v -run TestManyNetworks ./e2e/azure -args -networks 100
 
-e2e: needs build clients setup ledger-sdks $(SAMPLE_DEPS) $(EXAMPLE_DEPS) $(AZURE_DEPS) $(PACKAGES_DEPS) ## real binaries, judged by CCF's own Python package and Azure's SDKs
-	$(GO) test -tags e2e -vet=off -count=1 -timeout 30m -p 3 -skip '^TestCompile' ./e2e/... ./internal/store/snapshot
+linked: generate ## the table of what synod-node links: our lines, generated ones, and those of each module
+	@GO='$(GO)' tools/linked
 
-ledger-sdks: setup $(LEDGER_JS) $(LEDGER_JAVA) ## the SDKs of Azure Confidential Ledger, and the programs of e2e/ledger
-	@$(MAKE) -s $(LEDGER_PYTHON) # after setup, which may have to fetch Python
-
-portal-story: needs build ## the whole end-to-end test of the portal in Chromium (a few minutes); SHOTS=DIR keeps screenshots
-	PORTAL_WHOLE=1 $(GO) test -tags e2e -count=1 -timeout 30m -v -run 'Test(Portal|Consortium)$$' ./e2e/portal
-
-example-shared-risk: EXAMPLE_TEST = TestSharedRisk
-example-four-eyes: EXAMPLE_TEST = TestFourEyes
-example-registry: EXAMPLE_TEST = TestRegistry
-example-shared-risk example-four-eyes example-registry: needs build setup $(EXAMPLE_DEPS) ## the end-to-end test of one example; SHOTS=DIR keeps screenshots
-	$(GO) test -tags e2e -count=1 -timeout 15m -v -run '^$(EXAMPLE_TEST)' ./e2e/examples
-
-chaos: build setup ## CHAOS_NODES processes under faults for CHAOS_TIME; CHAOS_SEED to repeat
-	$(GO) test -tags e2e -count=1 -timeout 0 -v -run TestChaos ./e2e/chaos -args \
-	  -time $(CHAOS_TIME) -nodes $(CHAOS_NODES) -seed $(CHAOS_SEED) $(CHAOS_FLAGS)
-
-kubernetes: images setup $(AZURE_DEPS) ## the end-to-end tests of the Kubernetes operator on a real Kubernetes with three machines; STORIES=PATTERN selects some
-	$(GO) -C operator test -tags e2e -count=1 -timeout 60m -p 1 -v -run '$(STORIES)' ./cluster ./e2e/...
-
-kubernetes-short: images ## the first of these tests, where a built Kubernetes is at hand
-	@if operator/cluster/binaries check; then $(GO) -C operator test -tags e2e -vet=off -count=1 -timeout 10m -v -run '$(SHORT_TESTS)' ./e2e/...; fi
+##@ Kubernetes
+.PHONY: kube images operator-test operator-rest kubernetes-short kubernetes kubernetes-shell
 
 kube: ## build Kubernetes for these tests, once (about 16 minutes of CPU time)
 	operator/cluster/binaries build
 
-kubernetes-shell: images ## a shell beside a Kubernetes, to try things on
-	@$(GO) -C operator run ./cluster/up -images ../.cache/images
-
 images: build ## container images of the binaries in bin/, for tests
 	$(GO) -C operator build -o ../bin/ ./cmd/...
 	$(GO) -C tools/release run ./cmd/images .cache/images
+
+operator-test: build ## unit tests of the Kubernetes operator; some need a built Kubernetes (make kube)
+	$(GO) -C operator test -vet=off ./...
+
+operator-rest: build ## those of them that make race does not run
+	cd operator && all=$$($(GO) list ./...) && raced=$$(../tools/concurrent) && $(GO) test -vet=off $$(echo "$$all" | grep -vxF "$$raced")
+
+kubernetes-short: images ## the first of these tests, where a built Kubernetes is at hand
+	@if operator/cluster/binaries check; then $(GO) -C operator test -tags e2e -vet=off -count=1 -timeout 10m -v -run '$(SHORT_TESTS)' ./e2e/...; fi
+
+kubernetes: images setup $(AZURE_DEPS) ## the end-to-end tests of the Kubernetes operator on a real Kubernetes with three machines; STORIES=PATTERN selects some
+	$(GO) -C operator test -tags e2e -count=1 -timeout 60m -p 1 -v -run '$(STORIES)' ./cluster ./e2e/...
+
+kubernetes-shell: images ## a shell beside a Kubernetes, to try things on
+	@$(GO) -C operator run ./cluster/up -images ../.cache/images
+
+##@ The measured image
+.PHONY: image-parts image image-test
 
 image-parts: ## kernel, firmware and UKI stub of the measured image, from Debian's pinned packages, once
 	tools/image/parts
@@ -194,17 +253,8 @@ image-test: image ## that image in QEMU's emulation: boots, hostile disks, the T
 	tools/needs image
 	$(GO) test -tags e2e,image -vet=off -count=1 -timeout 60m -v -run '$(STORIES)' ./e2e/image ./deploy
 
-ccf-suites: build ## CCF's own suites on our binaries; needs CCF_TREE=<a checkout of CCF>
-	e2e/ccf/run
-
-schemathesis: build $(SAMPLE_DEPS) ## requests generated from the nodes' OpenAPI documents, on three nodes
-	e2e/openapi/run
-
-soak: build ## ten million mixed requests on three nodes: memory, descriptors and goroutines must stay flat
-	$(GO) test -tags e2e -count=1 -timeout 3h -v -run TestSoak ./internal/lab/bench -args $(SOAK_FLAGS)
-
-upgrade: build ## exchange the nodes of each release with those of bin/ and back; RELEASE=VERSION or COMMIT selects one
-	e2e/upgrade/run $(RELEASE)
+##@ Releases
+.PHONY: release release-test promises
 
 release: image-parts ## all files of a release into OUT (dist); KEY=FILE signs them and tags the Go module, URL=ADDRESS is where users will find them
 	GOTOOLCHAIN=$(RELEASE_GO) $(GO) -C tools/release run ./cmd/release -out '$(OUT)' -key '$(KEY)' -url '$(URL)' $(RELEASE_FLAGS)
@@ -212,15 +262,13 @@ release: image-parts ## all files of a release into OUT (dist); KEY=FILE signs t
 release-test: needs setup build ## two releases in different directories have the same bytes; packages install, binaries and images run
 	$(GO) -C tools/release test -tags e2e -vet=off -count=1 -timeout 20m -p 1 ./...
 
-generate: ## the JavaScript engine, translated to Go, and the web's API for bundles (a second if up to date)
-	$(GO) run ./tools/js-engine
-	$(GO) run ./tools/web-api
+promises: generate ## with each release: add new names to the files of promises
+	$(GO) test -run '^TestPromised' ./internal/repocheck ./internal/managed/azure ./internal/managed/model ./internal/managed/server ./internal/cli ./internal/script/js ./internal/node -args -record
+	$(GO) -C operator test -run '^TestPromised' ./api/v1alpha1 ./cmd/kubectl-synod ./internal/pods -args -record
+	RECORD_PROMISES=1 $(MAKE) unit-clients
 
-needs: ## tools that make check needs, from the distribution
-	tools/needs
-
-setup: needs ## .venv with CCF's Python package, for e2e
-	tools/python/setup
+# Dependencies that the targets above install.
+.PHONY: sample
 
 sample: $(SAMPLE_DEPS)
 
@@ -254,18 +302,3 @@ $(LEDGER_JAVA): e2e/ledger/java/pom.xml e2e/ledger/java/Story.java | needs
 	rm -rf $(@D)
 	mvn --batch-mode --quiet --strict-checksums -f $< dependency:copy-dependencies '-DoutputDirectory=$(CURDIR)/$(@D)'
 	javac -encoding UTF-8 -Xlint:all,-classfile -Werror -cp '$(@D)/*' -d $(@D) e2e/ledger/java/Story.java
-
-tidy: generate ## rewrite what is made from the code: docs/reference, depguard rules
-	$(GO) -C tools/release mod tidy
-	$(GO) -C operator mod tidy
-	$(GO) -C examples/bank mod tidy
-	$(GO) test -skip ^TestPromised ./internal/repocheck -args -update
-	$(GO) test -run '^TestReference' ./internal/cli ./internal/node/config ./internal/script/js ./internal/node ./internal/store/tables ./internal/managed/portal -args -update
-
-promises: generate ## with each release: add new names to the files of promises
-	$(GO) test -run '^TestPromised' ./internal/repocheck ./internal/managed/azure ./internal/managed/model ./internal/managed/server ./internal/cli ./internal/script/js ./internal/node -args -record
-	$(GO) -C operator test -run '^TestPromised' ./api/v1alpha1 ./cmd/kubectl-synod ./internal/pods -args -record
-	RECORD_PROMISES=1 $(MAKE) unit-clients
-
-clean: ## remove what make has made
-	rm -rf bin dist .venv .cache workspace
