@@ -1,0 +1,12 @@
+name: Set up
+description: Installs Go and Node.js. The Makefile installs everything else.
+runs:
+  using: composite
+  steps:
+    - uses: actions/setup-go@v5
+      with:
+        go-version: "1.26"
+        check-latest: true # govulncheck also judges the standard library
+    - uses: actions/setup-node@v4
+      with:
+        node-version: 22
