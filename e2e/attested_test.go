@@ -15,12 +15,31 @@ import (
 	"synod/internal/lab/testkit"
 )
 
-// TestAttestationCommandsRun types what docs/security/attestation.md says, in the service of
-// docs/operate/nodes.md: it moves from virtual nodes to simulated SEV-SNP machines, and then to new
-// code.
+// TestPolicyGuideRuns types docs/security/policy.md, and wants the output that the page shows, in its order.
+func TestPolicyGuideRuns(t *testing.T) {
+	const page = "docs/security/policy.md"
+	script := append([]string{"SYNOD_SOURCE='" + testkit.Repo() + "'\n"}, harness.PageCommands(t, page, 6)...)
+	_, out := harness.RunBlocks(t, script)
+	shown := strings.Join(harness.CodeBlocks(harness.ReadText(t, testkit.Repo(page)), "text"), "…")
+	if shown == "" {
+		t.Fatalf("%s shows no output", page)
+	}
+	for want := range strings.SplitSeq(shown, "…") {
+		_, rest, found := strings.Cut(out, strings.TrimSpace(want))
+		if !found {
+			t.Fatalf("the page shows %q, but the remaining output is:\n%s", want, out)
+		}
+		out = rest
+	}
+}
+
+// TestAttestationCommandsRun types two guides in the service of docs/operate/nodes.md: it moves from
+// virtual nodes to simulated SEV-SNP machines, and then to new code.
 func TestAttestationCommandsRun(t *testing.T) {
-	operate, page := harness.PageCommands(t, "docs/operate/nodes.md", 8), harness.PageCommands(t, "docs/security/attestation.md", 4)
-	allow, disallow, firmware, virtual := page[0], page[1], page[2], page[3]
+	operate := harness.PageCommands(t, "docs/operate/nodes.md", 8)
+	update := harness.PageCommands(t, "docs/security/update-code.md", 2)
+	move := harness.PageCommands(t, "docs/security/move-to-hardware.md", 2)
+	allow, disallow, firmware, virtual := update[0], update[1], move[0], move[1]
 	replace := 0
 	for i, b := range operate {
 		if strings.HasPrefix(b, "replace()") {

@@ -141,7 +141,7 @@ func (s *service) wantRefused(g *fakesnp.Guest, text string) {
 }
 
 // TestUpdateSNPCode replaces the code of a service on SEV-SNP while it is used, as
-// docs/security/attestation.md describes it.
+// docs/security/update-code.md describes it.
 func TestUpdateSNPCode(t *testing.T) {
 	t.Parallel()
 	const newPolicy = securityPolicy + "# 2\n"
