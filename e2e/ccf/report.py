@@ -18,15 +18,15 @@ HEAD = """# Conformance
 These are the results of CCF's own end-to-end suites on Synod's nodes. `e2e/ccf/run` writes this page, and
 `e2e/ccf/run ROW` repeats one row. [Its manual](../../e2e/ccf/README.md) names the versions of the suites, and what they need.
 
-Each row is a sub-run. It shows its last result, and the commit of the build that it ran on (`+`: with uncommitted
-changes). "Failed by design" means that it failed at the place where it contradicts an [intended
+Each row is a *sub-run*: a group of tests that one of the suites' scripts runs by name. The page shows its last
+result. "Failed by design" means that it failed at the place where it contradicts an [intended
 difference](differences.md). Any other failure is "FAILED".
 
 **The totals are not the result of one build.** A run replaces only its own rows, and a result says nothing about a
 later build or a release. To check a build, run `make ccf-suites` on it.
 """
 
-Result = collections.namedtuple("Result", "verdict build reason")
+Result = collections.namedtuple("Result", "verdict reason")
 
 
 class Row(collections.namedtuple("Row", "number name needs script part arguments")):
@@ -68,22 +68,22 @@ def explain(row):
     return remark(row).get("text", "") + (f" See {links}." if links else "")
 
 
-def judge(row, passed, log, build):
+def judge(row, passed, log):
     """The result of a row, from the exit status and the output of its script."""
     if passed and not log.strip() and not remark(row).get("silent"):  # -R has matched nothing
-        return Result(FAILED, build, "the script has no such sub-run")
+        return Result(FAILED, "the script has no such sub-run")
     if passed:
-        return Result(PASSED, build, "")
+        return Result(PASSED, "")
     if "fails" in remark(row) and re.search(remark(row)["fails"], log):
-        return Result(INTENDED, build, "")
+        return Result(INTENDED, "")
     errors = list(re.finditer(r"^[\w.]*(Error|Exception|Refused|NotFound|NotMet|NotCreated|NotAccepted)\w*(:.*|$)", log, re.M))
     # Earlier errors can be expected ones. The summary of threads has no details.
     error = next((e for e in reversed(errors) if not e[0].startswith("RuntimeError: [")), None)
     if not error:
-        return Result(FAILED, build, "the script ended with an error")
+        return Result(FAILED, "the script ended with an error")
     functions = re.findall(r", in ((?:test|run)\w*)$", log[: error.start()], re.M)
     text = re.sub("[|`]", "", error[0].replace(f"{HERE.parents[1]}/", ""))[:120]
-    return Result(FAILED, build, f"`{text}`" + (f" in `{functions[-1]}`" if functions else ""))
+    return Result(FAILED, f"`{text}`" + (f" in `{functions[-1]}`" if functions else ""))
 
 
 def parse(page):
@@ -91,19 +91,19 @@ def parse(page):
     results = {}
     for line in page.splitlines():
         cells = [cell.strip() for cell in line.split("|")[1:-1]]
-        if len(cells) == 5 and cells[2] in VERDICTS:
+        if len(cells) == 4 and cells[2] in VERDICTS:
             results[cells[0]] = Result(*cells[2:])
-        elif passed := re.fullmatch(r"- On build (.*?): (.*)", line):
-            results |= {number: Result(PASSED, passed[1], "") for number in re.findall(r"(\w+) `\w+`", passed[2])}
+        elif passed := re.fullmatch(rf"- (?:{'|'.join(SECTIONS)}): (.*)", line):
+            results |= {number: Result(PASSED, "") for number in re.findall(r"(\w+) `\w+`", passed[1])}
     return results
 
 
 def shown(row, result):
     """The result with the present text of remarks.toml."""
     if inapplicable(row):
-        return Result(INAPPLICABLE, "", explain(row))
+        return Result(INAPPLICABLE, explain(row))
     if not result or result.verdict == NOT_RUN:
-        return Result(NOT_RUN, "", f"Needs `{row.needs}`" if row.needs else "")
+        return Result(NOT_RUN, f"Needs `{row.needs}`" if row.needs else "")
     if result.verdict == (INTENDED if "fails" in remark(row) else PASSED):
         return result._replace(reason=explain(row))
     return result
@@ -131,11 +131,11 @@ def render(results):
             if result.verdict == NOT_RUN:
                 not_run[result.reason or "Needs nothing else"].append(row)
             elif result.verdict == PASSED and not result.reason:
-                passed[f"On build {result.build}"].append(row)
+                passed[title].append(row)
             else:
                 exceptions.append((row.number, f"`{row.name}`", *result))
     parts = {
-        "Exceptions": table(("Row", "Sub-run", "Result", "Build", "Reason"), exceptions),
+        "Exceptions": table(("Row", "Sub-run", "Result", "Reason"), exceptions),
         "Passed": listing(passed),
         "Not run": listing(not_run),
     }
