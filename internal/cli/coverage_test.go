@@ -216,16 +216,14 @@ func TestEachDocumentedCommandIsRun(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		name, section, typed, block := strings.TrimPrefix(file, "../../"), "", false, false
+		name, typed, block := strings.TrimPrefix(file, "../../"), false, false
 		for i, line := range strings.Split(string(text), "\n") {
 			where := fmt.Sprintf("%s:%d", name, i+1)
 			switch {
-			case strings.HasPrefix(line, "## "):
-				section = line
 			case strings.HasSuffix(line, "tour -->"): // e2e.TestTourCommandsRun types it as it is
 				typed = !typed
 			case strings.HasPrefix(strings.TrimSpace(line), "```"):
-				block = strings.TrimSpace(line) == "```sh" && typedPages[name] && section != "## Check what runs" // e2e types the rest of that page
+				block = strings.TrimSpace(line) == "```sh" && typedPages[name]
 			}
 			if typed || block {
 				continue
