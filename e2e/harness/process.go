@@ -34,7 +34,7 @@ func (r Runner) Start(t testing.TB, stopSignal os.Signal, name string, args ...s
 	stdout, stderr := createLog(t, dir, "stdout"), createLog(t, dir, "stderr")
 	ctx, stop := context.WithCancel(t.Context())
 	t.Cleanup(stop)
-	cmd := r.command(ctx, name, args)
+	cmd := r.Command(ctx, name, args...)
 	cmd.Stdout, cmd.Stderr = stdout, stderr
 	cmd.Cancel = func() error { return cmd.Process.Signal(stopSignal) }
 	cmd.WaitDelay = cmp.Or(r.StopTimeout, time.Minute)

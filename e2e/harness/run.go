@@ -99,7 +99,7 @@ func (r Runner) execute(t testing.TB, stdout, stderr io.Writer, name string, arg
 	t.Helper()
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
-	cmd := r.command(ctx, name, args)
+	cmd := r.Command(ctx, name, args...)
 	cmd.Stdout, cmd.Stderr = stdout, stderr
 	if r.Timeout > 0 {
 		cmd.WaitDelay = 5 * time.Second // children of a killed command may keep its output open
@@ -116,7 +116,8 @@ func (r Runner) execute(t testing.TB, stdout, stderr io.Writer, name string, arg
 	return cmd.ProcessState.ExitCode(), err
 }
 
-func (r Runner) command(ctx context.Context, name string, args []string) *exec.Cmd {
+// Command only prepares a command, for a test that needs its pipes. ctx takes the place of Timeout.
+func (r Runner) Command(ctx context.Context, name string, args ...string) *exec.Cmd {
 	cmd := exec.CommandContext(ctx, name, args...) //nolint:gosec // the test's own command
 	cmd.Dir, cmd.Env = r.Dir, r.Env
 	return cmd

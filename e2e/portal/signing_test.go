@@ -3,15 +3,13 @@
 package portal
 
 import (
-	"context"
 	"testing"
+
+	"synod/e2e/harness"
 )
 
 // TestMembersSignWhatTheySee uses the pages of synod portal --connect, with a server that lies.
 func TestMembersSignWhatTheySee(t *testing.T) {
-	ctx, cancel := context.WithTimeout(t.Context(), testTimeout)
-	defer cancel()
-	run(ctx, t, "../../tools/browser")
-	address, data := server(ctx, t)
-	run(ctx, t, "node", "signing.mjs", address, data, t.TempDir())
+	server := harness.StartTempServer(t, harness.Bin("synod"))
+	scripts.Browse(t, "signing.mjs", server.Portal, server.Data, t.TempDir())
 }

@@ -4,12 +4,12 @@ package verifiers
 
 import (
 	"cmp"
-	"context"
-	"os/exec"
 	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
+
+	"synod/e2e/harness"
 )
 
 // Exit codes of synod.
@@ -24,30 +24,24 @@ type result struct {
 	stdout, stderr string
 }
 
-// command prepares a run of synod in dir. Nothing in the caller's environment gives it a key or a state.
-// As in a shell, the first argument may set a variable.
-func (w *world) command(ctx context.Context, dir string, args ...string) *exec.Cmd {
+// runner prepares a run of synod in dir. Nothing in the caller's environment gives it a key or a state.
+// As in a shell, the first argument may set a variable. rest has the other arguments.
+func (w *world) runner(dir string, args []string) (r harness.Runner, rest []string) {
 	env := []string{"HOME=" + dir, "TMPDIR=" + dir, "SYNOD_SERVER_DATA=" + w.server.Data, switchVariable + "=" + w.switchFile}
 	if strings.Contains(args[0], "=") {
 		env, args = append(env, args[0]), args[1:]
 	}
-	cmd := exec.CommandContext(ctx, filepath.Join(w.bin, "synod"), args...) //nolint:gosec // the binary under test
-	cmd.Dir, cmd.Env = dir, env
-	return cmd
+	return harness.Runner{Dir: dir, Env: env, Timeout: commandTime}, args
 }
 
 func (w *world) execute(t *testing.T, dir string, args ...string) result {
 	t.Helper()
-	ctx, cancel := context.WithTimeout(t.Context(), commandTime)
-	defer cancel()
-	var stdout, stderr strings.Builder
-	cmd := w.command(ctx, dir, args...)
-	cmd.Stdout, cmd.Stderr = &stdout, &stderr
-	err := cmd.Run()
-	if cmd.ProcessState.ExitCode() < 0 {
-		t.Fatalf("synod %s: %v\n%s", strings.Join(args, " "), err, &stderr)
+	r, rest := w.runner(dir, args)
+	stdout, stderr, code := r.Try(t, filepath.Join(w.bin, "synod"), rest...)
+	if code < 0 {
+		t.Fatalf("synod %s was killed:\n%s", strings.Join(args, " "), stderr)
 	}
-	return result{cmd.ProcessState.ExitCode(), stdout.String(), stderr.String()}
+	return result{code, stdout, stderr}
 }
 
 // synod runs a command that must succeed, and returns its JSON.

@@ -12,6 +12,9 @@ import (
 	"slices"
 	"sync"
 	"testing"
+
+	"synod/e2e/harness"
+	"synod/internal/lab/testkit"
 )
 
 // driver is a program in drivers/. It reads a request in JSON from each line, and writes a line for each.
@@ -39,7 +42,7 @@ func (w *world) prepareGo(t *testing.T, dir string) []string {
 func (w *world) prepareTypeScript(_ *testing.T, dir string) []string {
 	w.sources("clients/typescript/dist").writeTo(dir, "dist")
 	for _, name := range []string{"package.json", "node_modules", "verifier.wasm"} {
-		check(os.Symlink(repo("clients/typescript/"+name), filepath.Join(dir, name)))
+		check(os.Symlink(testkit.Repo("clients/typescript/"+name), filepath.Join(dir, name)))
 	}
 	return []string{"node", "drivers/client.mjs", filepath.Join(dir, "dist", "node.js")}
 }
@@ -47,11 +50,11 @@ func (w *world) prepareTypeScript(_ *testing.T, dir string) []string {
 func (w *world) preparePython(t *testing.T, dir string) []string {
 	tool(t, "env", "PYTHON=python3", "tools/python/setup", "tools/python/client-requirements.txt", ".cache/python-client")
 	w.sources("clients/python/src").writeTo(dir)
-	return []string{"env", "PYTHONPATH=" + dir, "XDG_CACHE_HOME=" + repo(".cache/python-client/cache"), repo(".cache/python-client/bin/python"), "drivers/client.py"}
+	return []string{"env", "PYTHONPATH=" + dir, "XDG_CACHE_HOME=" + testkit.Repo(".cache/python-client/cache"), testkit.Repo(".cache/python-client/bin/python"), "drivers/client.py"}
 }
 
 func (w *world) prepareBrowser(t *testing.T, dir string) []string {
-	tool(t, "tools/browser")
+	harness.RequireBrowser(t)
 	command := []string{"node", "drivers/pages.mjs", textAt(w.synod(t, "portal"), "url"), dir}
 	if w.overlay != "" {
 		command = append(command, w.overlay)
@@ -61,13 +64,13 @@ func (w *world) prepareBrowser(t *testing.T, dir string) []string {
 
 // sources returns the files of a directory of the repository, with the mutants in them if there are any.
 func (b build) sources(dir string) files {
-	all := readFiles(repo(dir))
+	all := readFiles(testkit.Repo(dir))
 	if b.overlay == "" {
 		return all
 	}
 	overlay := decode(read(b.overlay))
 	for name := range all {
-		if instead := textAt(overlay, "Replace", filepath.Join(repo(dir), name)); instead != "" {
+		if instead := textAt(overlay, "Replace", filepath.Join(testkit.Repo(dir), name)); instead != "" {
 			all[name] = read(instead)
 		}
 	}
@@ -98,7 +101,7 @@ func (c *cell) start(d *driver, dir string) {
 	command := d.prepare(c.t, dir)
 	cmd := exec.CommandContext(context.WithoutCancel(c.t.Context()), command[0], command[1:]...) //nolint:gosec // a driver of this test
 	cmd.Stderr = os.Stderr
-	in, out := must(cmd.StdinPipe()), must(cmd.StdoutPipe())
+	in, out := testkit.Must(cmd.StdinPipe()), testkit.Must(cmd.StdoutPipe())
 	check(cmd.Start())
 	c.cleanup(func() {
 		_ = in.Close()

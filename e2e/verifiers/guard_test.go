@@ -15,13 +15,14 @@ import (
 	"golang.org/x/tools/txtar"
 
 	"synod/internal/cli"
+	"synod/internal/lab/testkit"
 )
 
 // TestEveryVerifierHasARow compares the verifiers in the code with testdata/verifiers.txtar.
 func TestEveryVerifierHasARow(t *testing.T) {
 	found := append(verifyingCommands(cli.Command()), verifyingSources(t)...)
 	var listed []string
-	for _, section := range must(txtar.ParseFile("testdata/verifiers.txtar")).Files {
+	for _, section := range testkit.Must(txtar.ParseFile("testdata/verifiers.txtar")).Files {
 		switch class, text, _ := strings.Cut(section.Name, ": "); {
 		case class == "row":
 			rowNamed(t, text)
@@ -86,7 +87,7 @@ var searches = []struct{ paths, pattern string }{
 var notProduct = regexp.MustCompile(`^e2e/|^internal/lab/|/testdata/|[_.]test\.`)
 
 func verifyingSources(t *testing.T) (found []string) {
-	listing := must(exec.CommandContext(t.Context(), "git", "-C", "../..", "ls-files", "--cached", "--others", "--exclude-standard").Output())
+	listing := testkit.Must(exec.CommandContext(t.Context(), "git", "-C", "../..", "ls-files", "--cached", "--others", "--exclude-standard").Output())
 	names := slices.DeleteFunc(strings.Split(string(listing), "\n"), notProduct.MatchString)
 	for _, search := range searches {
 		paths, pattern := regexp.MustCompile(search.paths), regexp.MustCompile(search.pattern)
@@ -94,7 +95,7 @@ func verifyingSources(t *testing.T) (found []string) {
 			if !paths.MatchString(name) {
 				continue
 			}
-			text, _ := fs.ReadFile(os.DirFS(repo(".")), name) // git also lists a file that was just deleted
+			text, _ := fs.ReadFile(os.DirFS(testkit.Repo()), name) // git also lists a file that was just deleted
 			for _, match := range pattern.FindAllStringSubmatch(string(text), -1) {
 				found = append(found, strings.Join(append([]string{name}, match[1:]...), " "))
 			}

@@ -8,11 +8,12 @@ import (
 	"fmt"
 	"io/fs"
 	"os"
-	"os/exec"
 	"path/filepath"
-	"strings"
 	"testing"
 	"time"
+
+	"synod/e2e/harness"
+	"synod/internal/lab/testkit"
 )
 
 // commandTime limits one command.
@@ -27,15 +28,7 @@ func check(err error) {
 	}
 }
 
-func must[T any](value T, err error) T {
-	check(err)
-	return value
-}
-
-// repo returns an absolute path in the repository.
-func repo(path string) string { return must(filepath.Abs(filepath.Join("..", "..", path))) }
-
-func read(path ...string) []byte { return must(os.ReadFile(filepath.Join(path...))) } //nolint:gosec // files of the test
+func read(path ...string) []byte { return testkit.Must(os.ReadFile(filepath.Join(path...))) } //nolint:gosec // files of the test
 
 // write writes a file with its directory, and returns its path.
 func write(dir, name string, data []byte) string {
@@ -71,7 +64,7 @@ func (f files) writeTo(path ...string) string {
 	return dir
 }
 
-func encode(value any) []byte { return must(json.Marshal(value)) }
+func encode(value any) []byte { return testkit.Must(json.Marshal(value)) }
 
 // decode returns the value of a JSON text, or nil for any other text.
 func decode[T string | []byte](text T) (value any) {
@@ -107,27 +100,8 @@ func listAt(value any, path ...any) []any {
 	return list
 }
 
-// eventually polls until try returns no error.
-func eventually(t *testing.T, try func() error) {
-	t.Helper()
-	deadline := time.After(2 * time.Minute)
-	tick := time.NewTicker(100 * time.Millisecond)
-	defer tick.Stop()
-	for err := try(); err != nil; err = try() {
-		select {
-		case <-tick.C:
-		case <-deadline:
-			t.Fatalf("not within two minutes: %v", err)
-		}
-	}
-}
-
 // tool runs a program in the repository's root. It must succeed.
 func tool(t *testing.T, binary string, args ...string) {
 	t.Helper()
-	cmd := exec.CommandContext(t.Context(), binary, args...) //nolint:gosec // tools of the repository
-	cmd.Dir = repo(".")
-	if out, err := cmd.CombinedOutput(); err != nil {
-		t.Fatalf("%s %s: %v\n%s", binary, strings.Join(args, " "), err, out)
-	}
+	harness.Runner{Dir: testkit.Repo()}.Run(t, binary, args...)
 }

@@ -12,12 +12,14 @@ import (
 	"strings"
 	"sync/atomic"
 	"testing"
+
+	"synod/internal/lab/testkit"
 )
 
 var (
 	seed     = flag.Uint64("seed", 0, "selects the parts that are altered; 0 is a new seed")
 	allParts = flag.Bool("all", false, "alter every part of each JSON document, instead of those that the seed selects")
-	binDir   = flag.String("bin", repo("bin"), "absolute path of the directory with the binaries")
+	binDir   = flag.String("bin", testkit.Repo("bin"), "absolute path of the directory with the binaries")
 )
 
 // column is a class of alterations.

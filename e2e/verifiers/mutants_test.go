@@ -13,6 +13,7 @@ import (
 	"golang.org/x/tools/txtar"
 
 	"synod/internal/lab/mutate"
+	"synod/internal/lab/testkit"
 )
 
 var runMutants = flag.Bool("mutants", false, "run TestMutants, which builds synod and the portal again")
@@ -60,11 +61,11 @@ func rowNamed(t *testing.T, name string) row {
 }
 
 func plantMutants(t *testing.T) (list []mutant, sources *mutate.Sources) {
-	sources = must(mutate.Read(repo("."),
+	sources = testkit.Must(mutate.Read(testkit.Repo(),
 		"client", "receipt", "internal/cli", "internal/crypto/trusted", "internal/ledgerapp/wire", "internal/store/check", "internal/verify",
 		"internal/managed/backup", "internal/managed/model", "internal/managed/provision/backupjob",
 		"clients/python/src", "clients/typescript/dist", "portal/src"))
-	for _, file := range must(txtar.ParseFile("testdata/mutants.txtar")).Files {
+	for _, file := range testkit.Must(txtar.ParseFile("testdata/mutants.txtar")).Files {
 		what, where, _ := strings.Cut(file.Name, " @ ")
 		name, col, _ := strings.Cut(where, " / ")
 		m := mutant{what, rowNamed(t, name), column(col), string(file.Data)}
@@ -110,7 +111,7 @@ func TestMutants(t *testing.T) {
 // buildMutants builds synod once, with all mutants in it. The nodes' own binaries stay as they are.
 func buildMutants(t *testing.T, sources *mutate.Sources) build {
 	dir := t.TempDir()
-	b := build{bin: dir, overlay: must(sources.WriteOverlay(t.TempDir(), goSwitch)), switchFile: write(dir, "off", nil)}
+	b := build{bin: dir, overlay: testkit.Must(sources.WriteOverlay(t.TempDir(), goSwitch)), switchFile: write(dir, "off", nil)}
 	t.Setenv(switchVariable, b.switchFile)
 	tool(t, "go", "build", "-overlay", b.overlay, "-o", dir, "./cmd/synod")
 	for _, name := range []string{"synod-node", "synod-ledger"} {

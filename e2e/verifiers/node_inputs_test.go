@@ -12,6 +12,8 @@ import (
 	"net/http/httptest"
 	"net/http/httputil"
 	"net/url"
+
+	"synod/internal/lab/testkit"
 )
 
 var (
@@ -39,7 +41,7 @@ func certificateOf(server *httptest.Server) []byte {
 
 // relay passes on a service's responses. If it is told to, it adds its own certificate to that of the service.
 func (w *world) relay(s *service, addCertificate bool) string {
-	proxy := httputil.NewSingleHostReverseProxy(must(url.Parse(s.url)))
+	proxy := httputil.NewSingleHostReverseProxy(testkit.Must(url.Parse(s.url)))
 	proxy.Transport = transportFor(s.certificate)
 	routes := http.NewServeMux()
 	routes.Handle("/", proxy)

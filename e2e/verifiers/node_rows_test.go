@@ -8,6 +8,8 @@ import (
 	"encoding/pem"
 	"path/filepath"
 	"strings"
+
+	"synod/internal/lab/testkit"
 )
 
 func nodeRows() []row {
@@ -15,7 +17,7 @@ func nodeRows() []row {
 	return []row{
 		{name: "identity get", kind: nodeKind, run: identityGet},
 		{name: "identity verify", kind: nodeKind, run: identityVerify, options: map[string]string{"--policy": "", "--nonce": ""}},
-		{name: "identity audit", kind: nodeKind, run: identityAudit, audit: true, options: map[string]string{"--policy": "", "--receipt": repo("go.mod"), "--fingerprint": digest(nil)}},
+		{name: "identity audit", kind: nodeKind, run: identityAudit, audit: true, options: map[string]string{"--policy": "", "--receipt": testkit.Repo("go.mod"), "--fingerprint": digest(nil)}},
 		{name: "receipt get", kind: nodeKind, run: receiptGet},
 		{name: "entry verify, from a node", kind: nodeKind, run: entryFetch},
 		{name: "entry get", kind: nodeKind, run: entryGet},
@@ -144,10 +146,11 @@ func proxy(c *cell) {
 	ctx, cancel := context.WithTimeout(c.t.Context(), commandTime)
 	defer cancel()
 	args := c.withKey("proxy", "--url", c.url, "--state", c.stateFile(), "--listen", "127.0.0.1:0", "-o", "json")
-	cmd := c.command(ctx, c.dir, append(args, c.option...)...)
+	r, args := c.runner(c.dir, append(args, c.option...))
+	cmd := r.Command(ctx, filepath.Join(c.bin, "synod"), args...)
 	var stderr strings.Builder
 	cmd.Stderr = &stderr
-	stdout := must(cmd.StdoutPipe())
+	stdout := testkit.Must(cmd.StdoutPipe())
 	check(cmd.Start())
 	var listening any
 	if json.NewDecoder(stdout).Decode(&listening) != nil {

@@ -12,6 +12,8 @@ import (
 	"reflect"
 	"slices"
 	"strings"
+
+	"synod/internal/lab/testkit"
 )
 
 var (
@@ -44,7 +46,7 @@ func swapped(document []byte, a, b path) []byte {
 
 // leafOf returns a transaction's leaf in the Merkle tree. All digests are in hex.
 func leafOf(writeSet, evidence, claims string) string {
-	return digest(must(hex.DecodeString(writeSet + digest([]byte(evidence)) + claims)))
+	return digest(testkit.Must(hex.DecodeString(writeSet + digest([]byte(evidence)) + claims)))
 }
 
 func (p payment) leaf() string {
@@ -72,7 +74,7 @@ func jsonReceiptInputs(w *world, random *rand.Rand) []input {
 func coseReceiptInputs(w *world, random *rand.Rand) []input {
 	p := w.bank.lastPayment()
 	e := w.bank.ledger.entries()[seqnoOf(p.id)-1]
-	claims, writeSet := string(e[claimsAt:claimsAt+sha256.Size]), string(must(hex.DecodeString(digest(e))))
+	claims, writeSet := string(e[claimsAt:claimsAt+sha256.Size]), string(testkit.Must(hex.DecodeString(digest(e))))
 	replaced := func(pairs ...string) []byte { return []byte(strings.NewReplacer(pairs...).Replace(string(p.cose))) }
 	flipped := func(index int) []byte {
 		data := slices.Clone(p.cose)
@@ -151,7 +153,7 @@ func rootInputs(w *world, random *rand.Rand) []input {
 
 // forkInputs begin with a recorded fork, because only a service's key can make one.
 func forkInputs(w *world, random *rand.Rand) []input {
-	vectors := listAt(decode(read(repo("receipt/testdata/clients/vectors.json"))), "cases")
+	vectors := listAt(decode(read(testkit.Repo("receipt/testdata/clients/vectors.json"))), "cases")
 	vector := vectors[slices.IndexFunc(vectors, func(v any) bool { return at(v, "name") == "fork: two sizes" })]
 	forked := &service{name: "the forked service", identity: identityOf(textAt(vector, "service_certificate")), facts: facts{}}
 	forked.facts.add(0, "key", forked.fingerprint)

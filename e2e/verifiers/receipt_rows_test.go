@@ -5,12 +5,14 @@ package verifiers
 import (
 	"bytes"
 	"strings"
+
+	"synod/internal/lab/testkit"
 )
 
 func receiptRows() []row {
 	expectations := map[string]string{
 		"--tx": "2.1", "--claim": "pay 900 EUR", "--claim-digest": digest(nil),
-		"--claim-file": repo("go.mod"), "--entry": repo("go.mod"), "--endorsements": "",
+		"--claim-file": testkit.Repo("go.mod"), "--entry": testkit.Repo("go.mod"), "--endorsements": "",
 	}
 	return []row{
 		{name: "receipt verify, JSON", kind: jsonReceiptKind, run: receiptVerify, options: expectations},

@@ -14,6 +14,8 @@ import (
 	"time"
 
 	_ "modernc.org/sqlite"
+
+	"synod/internal/lab/testkit"
 )
 
 // the driver of the server's database
@@ -45,7 +47,7 @@ func backupOf(manifest []byte, chunks, snapshot files) ([]byte, files) {
 
 // writeBackup writes a backup of bank that shares no file with another. Its name is later than the manifest's.
 func writeBackup(store string, manifest []byte, content files, later time.Duration) (name string) {
-	made := must(time.Parse(time.RFC3339, textAt(decode(manifest), "created_at")))
+	made := testkit.Must(time.Parse(time.RFC3339, textAt(decode(manifest), "created_at")))
 	name = "bank-" + made.Add(later).Format("20060102-150405")
 	network, _, _ := strings.Cut(textAt(decode(manifest), "series"), "-")
 	series := network + "-" + digest([]byte(name))[:16]
@@ -122,19 +124,19 @@ type auditLog struct {
 }
 
 func openDatabase(dir string) *sql.DB {
-	return must(sql.Open("sqlite", "file:"+filepath.Join(dir, "server.db")+"?_pragma=busy_timeout(60000)"))
+	return testkit.Must(sql.Open("sqlite", "file:"+filepath.Join(dir, "server.db")+"?_pragma=busy_timeout(60000)"))
 }
 
 func (w *world) copyAuditLog(t *testing.T) auditLog {
 	dir := t.TempDir()
 	live := openDatabase(w.server.Data)
-	must(live.ExecContext(t.Context(), "VACUUM INTO ?", filepath.Join(dir, "server.db")))
+	testkit.Must(live.ExecContext(t.Context(), "VACUUM INTO ?", filepath.Join(dir, "server.db")))
 	check(live.Close())
 	write(dir, "server.db.key", read(w.server.Data, "server.db.key"))
 
 	owner := &service{name: "the server", facts: facts{}}
 	db := openDatabase(dir)
-	rows := must(db.QueryContext(t.Context(), "SELECT seq, principal, action, target, result, lower(hex(hash)) FROM audit ORDER BY seq"))
+	rows := testkit.Must(db.QueryContext(t.Context(), "SELECT seq, principal, action, target, result, lower(hex(hash)) FROM audit ORDER BY seq"))
 	for rows.Next() {
 		var seq int
 		var principal, action, target, outcome string

@@ -6,6 +6,8 @@ import (
 	"path/filepath"
 	"slices"
 	"time"
+
+	"synod/internal/lab/testkit"
 )
 
 func serverRows() []row {
@@ -141,7 +143,7 @@ func identityHistoryByHand(c *cell) {
 func serverAudit(c *cell) {
 	dir := c.auditLog.files.writeTo(c.dir, "data")
 	db := openDatabase(dir)
-	must(db.ExecContext(c.t.Context(), string(c.data)))
+	testkit.Must(db.ExecContext(c.t.Context(), string(c.data)))
 	check(db.Close())
 	_, value := c.twice(c.withFingerprint("--kept-hash", "server", "audit", "--data", dir)...)
 	c.claimWhole()

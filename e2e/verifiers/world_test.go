@@ -19,8 +19,10 @@ import (
 	"strings"
 	"sync/atomic"
 	"testing"
+	"time"
 
 	"synod/e2e/harness"
+	"synod/internal/lab/testkit"
 )
 
 // build is the code under test.
@@ -54,7 +56,7 @@ type identity struct{ certificate, fingerprint string }
 
 func identityOf(certificate string) identity {
 	block, _ := pem.Decode([]byte(certificate))
-	return identity{certificate, digest(must(x509.ParseCertificate(block.Bytes)).RawSubjectPublicKeyInfo)}
+	return identity{certificate, digest(testkit.Must(x509.ParseCertificate(block.Bytes)).RawSubjectPublicKeyInfo)}
 }
 
 // service is a network, with what is true of it.
@@ -174,12 +176,12 @@ func (w *world) recover(t *testing.T, s *service) {
 	}
 	previous := filepath.Join(s.dir, "previous.pem")
 	check(os.Rename(s.certificateFile(), previous))
-	eventually(t, func() error { return succeeds("identity", "get", "--url", s.url, "--out", s.certificateFile()) })
+	testkit.Retry(t, 2*time.Minute, func() error { return succeeds("identity", "get", "--url", s.url, "--out", s.certificateFile()) })
 	s.identity = identityOf(string(read(s.certificateFile())))
 	s.facts.add(s.recoveredAfter+1, "key", s.fingerprint)
 	w.synod(t, s.asMember("recovery", "open", "--previous-identity", previous)...)
 	w.synod(t, s.asMember("recovery", "share", "submit")...)
-	eventually(t, func() error { return succeeds("network", "health", s.name) })
+	testkit.Retry(t, 2*time.Minute, func() error { return succeeds("network", "health", s.name) })
 }
 
 // collect makes a last backup, and keeps the honest inputs.
@@ -225,8 +227,8 @@ func get(certificate, address string) []byte {
 	ctx, cancel := context.WithTimeout(context.Background(), commandTime)
 	defer cancel()
 	for {
-		response := must(transportFor(certificate).RoundTrip(must(http.NewRequestWithContext(ctx, http.MethodGet, address, nil))))
-		body := must(io.ReadAll(response.Body))
+		response := testkit.Must(transportFor(certificate).RoundTrip(testkit.Must(http.NewRequestWithContext(ctx, http.MethodGet, address, nil))))
+		body := testkit.Must(io.ReadAll(response.Body))
 		check(response.Body.Close())
 		if response.StatusCode == http.StatusOK {
 			return body
@@ -239,5 +241,5 @@ func get(certificate, address string) []byte {
 
 func seqnoOf(id string) int {
 	_, seqno, _ := strings.Cut(id, ".")
-	return must(strconv.Atoi(seqno))
+	return testkit.Must(strconv.Atoi(seqno))
 }
