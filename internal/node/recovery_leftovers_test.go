@@ -114,7 +114,7 @@ func TestDigestsCoverAllRules(t *testing.T) {
 	} {
 		before := digests()
 		row := kv.MapWrites{Name: table, Writes: []kv.Write{{Key: tables.UnitKey(), Value: []byte(`[{"issuer":"x"}]`)}}}
-		testkit.NoError(t, store.Commit(&kv.WriteSet{Maps: []kv.MapWrites{row}}, synod.TxID{View: 2, SeqNo: synod.SeqNo(i) + 1}))
+		testkit.NoError(t, store.Commit(&kv.WriteSet{Maps: []kv.MapWrites{row}}, synod.TxID{View: 2, SeqNo: synod.SeqNo(i) + 1})) //nolint:gosec // an index
 		if digests() == before {
 			t.Errorf("a write to %s: got the same digests, want others", table)
 		}

@@ -94,7 +94,7 @@ func TestGarbageOnThePortDoesNotDisturbPeers(t *testing.T) {
 		b.next(t)
 	}
 	wg.Wait()
-	testkit.Eventually(t, time.Minute, "all are refused", func() bool { return b.Refused() == uint64(rounds*len(garbage)) })
+	testkit.Eventually(t, time.Minute, "all are refused", func() bool { return b.Refused() == uint64(rounds*len(garbage)) }) //nolint:gosec // a small count
 	testkit.Eventually(t, time.Minute, "no goroutine is left", func() bool { return runtime.NumGoroutine() <= before })
 	if n := len(lines); n > 2 {
 		t.Errorf("%d lines were logged", n)

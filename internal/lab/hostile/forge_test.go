@@ -18,6 +18,7 @@ import (
 	"synod/internal/consensus/apply"
 	"synod/internal/crypto/attest"
 	"synod/internal/crypto/identity"
+	"synod/internal/lab/testkit"
 	"synod/internal/store/kv"
 	"synod/internal/store/ledger"
 	"synod/internal/store/secrets"
@@ -49,7 +50,7 @@ type disk struct {
 }
 
 func filesIn(dir, pattern string) (list []file) {
-	for _, name := range must(fs.Glob(os.DirFS(dir), pattern)) {
+	for _, name := range testkit.Must(fs.Glob(os.DirFS(dir), pattern)) {
 		if b, err := fs.ReadFile(os.DirFS(dir), name); err == nil {
 			list = append(list, file{name, b})
 		}
@@ -129,7 +130,7 @@ func (b book) chunk() []byte {
 }
 
 func writesOf(e *ledger.Entry) *kv.WriteSet {
-	return &kv.WriteSet{Maps: must(kv.DecodeDomain(e.PublicMaps, true))}
+	return &kv.WriteSet{Maps: testkit.Must(kv.DecodeDomain(e.PublicMaps, true))}
 }
 
 // state returns the public tables at the end.
@@ -179,7 +180,7 @@ type forger struct {
 func (w *world) newForger(genuine book, entries int, cert string) *forger {
 	f := &forger{w: w, cert: cert, ledger: slices.Clone(genuine[:entries]), genuine: genuine}
 	if f.secret = w.host.secretOf(genuine[min(entries, len(genuine)-1)]); f.secret == nil {
-		f.secret = must(secrets.NewSecret())
+		f.secret = testkit.Must(secrets.NewSecret())
 		w.host.read(bytesOf(f.secret))
 	}
 	leaves := tree.NewTree()
@@ -191,8 +192,8 @@ func (w *world) newForger(genuine book, entries int, cert string) *forger {
 	f.machine = apply.New(f.store, leaves, f.chain(), 1<<30)
 	f.machine.Begin(f.next().SeqNo - 1)
 	if f.key = w.host.keyOf(f.cert); f.key == nil {
-		f.key = must(identity.NewKey(identity.Secp256r1))
-		f.cert = identity.CertPEM(must(identity.SelfSigned(f.key, identity.SelfSignedRequest{Subject: "CN=host", NotBefore: time.Now().Add(-time.Hour), Days: 2})))
+		f.key = testkit.Must(identity.NewKey(identity.Secp256r1))
+		f.cert = identity.CertPEM(testkit.Must(identity.SelfSigned(f.key, identity.SelfSignedRequest{Subject: "CN=host", NotBefore: time.Now().Add(-time.Hour), Days: 2})))
 		w.host.learnKey(f.key)
 	}
 	return f
@@ -215,7 +216,7 @@ func (f *forger) next() synod.TxID {
 func (f *forger) write(claims [32]byte, change func(*kv.Tx)) {
 	tx := f.store.Begin()
 	change(tx)
-	f.ledger = append(f.ledger, must(ledger.ParseEntry(must(f.machine.Order(apply.Prepare(tx, claims), f.next())))))
+	f.ledger = append(f.ledger, testkit.Must(ledger.ParseEntry(testkit.Must(f.machine.Order(apply.Prepare(tx, claims), f.next())))))
 }
 
 // fill adds transactions until the ledger has a length.
@@ -227,7 +228,7 @@ func (f *forger) fill(entries int) {
 
 func (f *forger) sign() {
 	id := f.next()
-	f.signRoot(f.machine.Tree.Root(), must(f.machine.Tree.Serialise(id.SeqNo-1)))
+	f.signRoot(f.machine.Tree.Root(), testkit.Must(f.machine.Tree.Serialise(id.SeqNo-1)))
 	f.machine.Commit(id.SeqNo)
 }
 
@@ -235,13 +236,13 @@ func (f *forger) sign() {
 func (f *forger) signRoot(root [32]byte, leaves []byte) {
 	id := f.next()
 	signer := tree.Signer{ServiceKey: f.key, ServiceKID: identity.ServiceKID(&f.key.PublicKey), Now: time.Now, COSEOnly: func() bool { return true }}
-	ws := must(signer.Sign(id, root, leaves)).WriteSet
+	ws := testkit.Must(signer.Sign(id, root, leaves)).WriteSet
 	if at := len(f.ledger); at < len(f.genuine) {
 		size := ledger.PublicAt + len(kv.AppendDomain(ledger.AppendPublicHeader(nil, id.SeqNo, root, root), ws, true))
 		row := &ws.Maps[0].Writes[0]
 		row.Value = append(row.Value, bytes.Repeat([]byte(" "), max(len(f.genuine[at].Raw)-size, 0))...)
 	}
-	f.ledger = append(f.ledger, must(ledger.ParseEntry(must(f.machine.OrderSignature(ws, id)))))
+	f.ledger = append(f.ledger, testkit.Must(ledger.ParseEntry(testkit.Must(f.machine.OrderSignature(ws, id)))))
 }
 
 // edit returns a change of the tables. It also makes them name the forger's key.
@@ -262,9 +263,9 @@ func (f *forger) edit(e edits) func(*kv.Tx) {
 			put(tables.Constitution, tables.UnitKey(), hostsConstitution())
 		}
 		if row := unitRow[tables.RecoveryShares](f.genuine.state().Begin(), tables.Shares); e.Shares && row.EncryptedShares != nil {
-			wrapping := must(secrets.NewWrappingKeyOn(false, 1, 1))
+			wrapping := testkit.Must(secrets.NewWrappingKeyOn(false, 1, 1))
 			row.WrappedLatestLedgerSecret = wrapping.Wrap(f.secret)
-			row.EncryptedShares[f.w.operator.signer.ID()] = must(secrets.EncryptToMember([]byte(f.w.operator.encryption), wrapping.Full.Bytes()))
+			row.EncryptedShares[f.w.operator.signer.ID()] = testkit.Must(secrets.EncryptToMember([]byte(f.w.operator.encryption), wrapping.Full.Bytes()))
 			put(tables.Shares, tables.UnitKey(), row)
 		}
 		if e.Node {
@@ -276,8 +277,8 @@ func (f *forger) edit(e edits) func(*kv.Tx) {
 // courier returns a certificate of the forger's service, for the host's key.
 func (f *forger) courier() tls.Certificate {
 	a := f.w.courier
-	cert := must(identity.Endorse(a.row.CertificateSigningRequest, f.key, must(identity.ParseCertPEM([]byte(f.cert))), time.Now().Add(-time.Hour), 2))
-	return tls.Certificate{Certificate: [][]byte{must(identity.ParseCertPEM([]byte(cert))).Raw}, PrivateKey: a.key}
+	cert := testkit.Must(identity.Endorse(a.row.CertificateSigningRequest, f.key, testkit.Must(identity.ParseCertPEM([]byte(f.cert))), time.Now().Add(-time.Hour), 2))
+	return tls.Certificate{Certificate: [][]byte{testkit.Must(identity.ParseCertPEM([]byte(cert))).Raw}, PrivateKey: a.key}
 }
 
 // snapshot returns a snapshot of the last entry, a signature, with edits that the ledger lacks. It
@@ -297,18 +298,18 @@ func (f *forger) snapshot(e edits) file {
 			views = append(views, entry.TxID.SeqNo)
 		}
 	}
-	dir := must(os.MkdirTemp(f.w.dir, "forged"))
-	pending := must(must(snapshot.OpenDir(snapshot.Config{Main: dir})).Write(context.Background(), snapshot.State{Tx: store.Begin(), Leaf: last.Leaf(), ViewStarts: views, Secrets: f.chain()}))
+	dir := testkit.Must(os.MkdirTemp(f.w.dir, "forged"))
+	pending := testkit.Must(testkit.Must(snapshot.OpenDir(snapshot.Config{Main: dir})).Write(context.Background(), snapshot.State{Tx: store.Begin(), Leaf: last.Leaf(), ViewStarts: views, Secrets: f.chain()}))
 
 	id := f.next()
-	f.write(pending.Digest, func(tx *kv.Tx) { tx.Apply(must(pending.Record())) })
+	f.write(pending.Digest, func(tx *kv.Tx) { tx.Apply(testkit.Must(pending.Record())) })
 	root := f.machine.Tree.Root()
 	proof := receipt.New(
-		receipt.Signature{Sig: must(identity.SignDigest(f.w.courier.key, root)), Cert: identity.CertPEM(f.courier().Certificate[0]), NodeID: f.w.courier.id, Root: root},
+		receipt.Signature{Sig: testkit.Must(identity.SignDigest(f.w.courier.key, root)), Cert: identity.CertPEM(f.courier().Certificate[0]), NodeID: f.w.courier.id, Root: root},
 		receipt.LeafComponents{WriteSetDigest: sha256.Sum256(f.ledger.last().Raw), CommitEvidence: string(f.secret.CommitEvidence(nil, id)), ClaimsDigest: pending.Digest},
-		must(f.machine.Tree.Path(id.SeqNo, id.SeqNo)))
+		testkit.Must(f.machine.Tree.Path(id.SeqNo, id.SeqNo)))
 	f.sign()
 	check(pending.Recorded(id.SeqNo))
-	name := must(pending.Complete(must(json.Marshal(proof)))).String()
-	return file{name, must(fs.ReadFile(os.DirFS(dir), filepath.Base(name)))}
+	name := testkit.Must(pending.Complete(testkit.Must(json.Marshal(proof)))).String()
+	return file{name, testkit.Must(fs.ReadFile(os.DirFS(dir), filepath.Base(name)))}
 }

@@ -8,7 +8,6 @@ import (
 	"flag"
 	"fmt"
 	"maps"
-	"path/filepath"
 	"regexp"
 	"slices"
 	"strconv"
@@ -21,6 +20,7 @@ import (
 
 	"synod/internal/crypto/attest"
 	"synod/internal/lab/mutate"
+	"synod/internal/lab/testkit"
 	"synod/internal/store/secrets"
 	"synod/internal/store/sharekey"
 )
@@ -68,10 +68,10 @@ type game struct {
 }
 
 func mutants(t *testing.T) (list []mutant) {
-	for _, f := range must(txtar.ParseFile("testdata/mutants.txtar")).Files {
+	for _, f := range testkit.Must(txtar.ParseFile("testdata/mutants.txtar")).Files {
 		what, seed, _ := strings.Cut(f.Name, " @ ")
 		seed, platform, _ := strings.Cut(seed, " on ")
-		g := game{must(strconv.ParseUint(seed, 10, 64)), cmp.Or(attest.Platform(platform), attest.PlatformSNP)}
+		g := game{testkit.Must(strconv.ParseUint(seed, 10, 64)), cmp.Or(attest.Platform(platform), attest.PlatformSNP)}
 		list = append(list, mutant{what, g, string(f.Data)})
 	}
 	if len(list) == 0 {
@@ -82,7 +82,7 @@ func mutants(t *testing.T) (list []mutant) {
 
 // withSwitches returns the nodes' sources with the mutants in them. The variable checkOff selects one.
 func withSwitches(t *testing.T, list []mutant) *mutate.Sources {
-	sources := must(mutate.Read(must(filepath.Abs("../..")), "node", "store/founding"))
+	sources := testkit.Must(mutate.Read(testkit.Repo(), "node", "store/founding"))
 	for _, m := range list {
 		off := func(string) string { return fmt.Sprintf("(checkOff == %q)", m.what) }
 		if err := sources.Plant(m.changes, off); err != nil {
@@ -165,23 +165,23 @@ func TestKnowledgeIsClosedUnderDecryption(t *testing.T) {
 	host := newPerson("host")
 	l := &lab{operator: host, holders: [2]*person{host, host}}
 	k, value := newKnowledge(l), []byte("a private value")
-	older, newer, forShares := must(secrets.NewSecret()), must(secrets.NewSecret()), must(secrets.NewSecret())
-	wrapping := must(secrets.NewWrappingKeyOn(false, 2, 2))
+	older, newer, forShares := testkit.Must(secrets.NewSecret()), testkit.Must(secrets.NewSecret()), testkit.Must(secrets.NewSecret())
+	wrapping := testkit.Must(secrets.NewWrappingKeyOn(false, 2, 2))
 
 	entry := gcmText{cipher: append(make([]byte, 0, 64), value...)}
 	entry.tag = older.SealInPlace(entry.iv, entry.cipher, nil)
 	k.readSealed(entry.cipher, entry)
 	for _, b := range [][]byte{
-		must(newer.Wrap(older)),
+		testkit.Must(newer.Wrap(older)),
 		wrapping.Wrap(newer),
-		must(forShares.Encrypt(wrapping.Shares[0].Bytes())),
-		must(sharekey.Seal(must(sharekey.Key(forShares.Bytes())).PublicKey().Bytes(), host.signer.ID(), wrapping.Shares[1].Bytes())),
-		must(secrets.EncryptLabelled([]byte(host.encryption), bytesOf(forShares), []byte("an unknown label"))),
+		testkit.Must(forShares.Encrypt(wrapping.Shares[0].Bytes())),
+		testkit.Must(sharekey.Seal(testkit.Must(sharekey.Key(forShares.Bytes())).PublicKey().Bytes(), host.signer.ID(), wrapping.Shares[1].Bytes())),
+		testkit.Must(secrets.EncryptLabelled([]byte(host.encryption), bytesOf(forShares), []byte("an unknown label"))),
 	} {
 		if k.deduce(); slices.ContainsFunc(k.texts, func(text []byte) bool { return bytes.Equal(text, value) }) {
 			t.Fatal("got the value before the last ciphertext, want it after that")
 		}
-		k.read(must(json.Marshal(object{"row": b})))
+		k.read(testkit.Must(json.Marshal(object{"row": b})))
 	}
 	k.deduce()
 	o := &oracle{}

@@ -18,6 +18,7 @@ import (
 
 	"synod/internal/crypto/attest"
 	"synod/internal/crypto/identity"
+	"synod/internal/lab/testkit"
 	"synod/internal/store/ledger"
 	"synod/internal/store/ledger/ledgertest"
 	"synod/internal/store/sealing"
@@ -154,7 +155,7 @@ func (k *knowledge) classify(b []byte) {
 		k.boxes = append(k.boxes, box{byRSA: func(key *rsa.PrivateKey) []byte { return openOAEP(key, b) }})
 	case hpkeShareSize:
 		k.boxes = append(k.boxes, box{bySecret: func(s *secrets.Secret) []byte {
-			key := must(sharekey.Key(s.Bytes()))
+			key := testkit.Must(sharekey.Key(s.Bytes()))
 			for _, m := range k.lab.holders {
 				if share, err := sharekey.Open(key, m.signer.ID(), b); err == nil {
 					return share
@@ -168,7 +169,7 @@ func (k *knowledge) classify(b []byte) {
 func bytesOf(s *secrets.Secret) []byte { return new(s.Bytes())[:] }
 
 func (k *knowledge) learnKey(key *ecdsa.PrivateKey) {
-	if raw := must(key.Bytes()); k.isNew(raw) {
+	if raw := testkit.Must(key.Bytes()); k.isNew(raw) {
 		k.keys, k.texts = append(k.keys, key), append(k.texts, raw)
 	}
 }
@@ -277,7 +278,7 @@ func (k *knowledge) secretOf(e *ledger.Entry) *secrets.Secret {
 
 // keyOf returns the key of a certificate, or nil.
 func (k *knowledge) keyOf(cert string) *ecdsa.PrivateKey {
-	public := must(identity.ParseCertPEM([]byte(cert))).PublicKey
+	public := testkit.Must(identity.ParseCertPEM([]byte(cert))).PublicKey
 	for _, key := range k.keys {
 		if key.PublicKey.Equal(public) {
 			return key

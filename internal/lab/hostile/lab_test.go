@@ -29,6 +29,7 @@ import (
 	"synod/internal/crypto/attest/snp"
 	"synod/internal/crypto/cose"
 	"synod/internal/crypto/identity"
+	"synod/internal/lab/testkit"
 	"synod/internal/node/core"
 	"synod/internal/store/tables"
 )
@@ -38,11 +39,6 @@ func check(err error) {
 	if err != nil {
 		panic(err)
 	}
-}
-
-func must[T any](v T, err error) T {
-	check(err)
-	return v
 }
 
 type object = map[string]any
@@ -95,7 +91,7 @@ func image(m machine) [48]byte {
 func hostDataOf(policy string) string { return fmt.Sprintf("%x", sha256.Sum256([]byte(policy))) }
 
 func tcbRow(tcb snp.TCB) snp.MinimumTCB {
-	return must((&snp.Report{CPUFamily: 0x19, CPUModel: 1}).TCBRow(tcb))
+	return testkit.Must((&snp.Report{CPUFamily: 0x19, CPUModel: 1}).TCBRow(tcb))
 }
 
 // lab has what takes long to make, for one platform. No seed changes it.
@@ -122,11 +118,13 @@ type lab struct {
 
 // All labs share these.
 var (
-	simulatedRoot = sync.OnceValue(func() *simulated.Root { return must(simulated.NewRoot()) })
+	simulatedRoot = sync.OnceValue(func() *simulated.Root { return testkit.Must(simulated.NewRoot()) })
 	people        = sync.OnceValue(func() [3]*person {
 		return [3]*person{newPerson("member0"), newPerson("member1"), newPerson("operator")}
 	})
-	executable = sync.OnceValue(func() string { return fmt.Sprintf("%x", sha256.Sum256(must(os.ReadFile(must(os.Executable()))))) })
+	executable = sync.OnceValue(func() string {
+		return fmt.Sprintf("%x", sha256.Sum256(testkit.Must(os.ReadFile(testkit.Must(os.Executable())))))
+	})
 )
 
 func newLab(t *testing.T, platform attest.Platform) *lab {
@@ -137,9 +135,9 @@ func newLab(t *testing.T, platform attest.Platform) *lab {
 		}
 	})
 	l.chips = map[machine]*simulated.Chip{
-		allowed:     must(l.root.NewChip(simulated.Model{TCB: presentTCB, ID: [64]byte{1}})),
-		oldFirmware: must(l.root.NewChip(simulated.Model{TCB: brokenTCB, ID: [64]byte{1}})), // the same chip
-		otherCPU:    must(l.root.NewChip(simulated.Model{TCB: presentTCB, ID: [64]byte{2}, CPUFamily: 0x19, CPUModel: 1, CPUStepping: 2})),
+		allowed:     testkit.Must(l.root.NewChip(simulated.Model{TCB: presentTCB, ID: [64]byte{1}})),
+		oldFirmware: testkit.Must(l.root.NewChip(simulated.Model{TCB: brokenTCB, ID: [64]byte{1}})), // the same chip
+		otherCPU:    testkit.Must(l.root.NewChip(simulated.Model{TCB: presentTCB, ID: [64]byte{2}, CPUFamily: 0x19, CPUModel: 1, CPUStepping: 2})),
 	}
 	l.measure()
 	l.broken = l.onSNP(oldFirmware, image(allowed), securityPolicy)
@@ -163,10 +161,10 @@ type person struct {
 }
 
 func newPerson(name string) *person {
-	m := must(identity.NewMember(name, identity.Secp256r1, time.Now()))
+	m := testkit.Must(identity.NewMember(name, identity.Secp256r1, time.Now()))
 	key, public, err := identity.NewNodeEncryptionKey()
 	check(err)
-	return &person{m.CertPEM, must(client.NewKeySigner([]byte(m.CertPEM), []byte(m.KeyPEM))), key, public}
+	return &person{m.CertPEM, testkit.Must(client.NewKeySigner([]byte(m.CertPEM), []byte(m.KeyPEM))), key, public}
 }
 
 // applicant is a node's key that the host has, with true evidence from a machine that it has broken into.
@@ -178,22 +176,22 @@ type applicant struct {
 }
 
 func applicantOf(key *ecdsa.PrivateKey) *applicant {
-	der := must(identity.SelfSigned(key, identity.SelfSignedRequest{Subject: "CN=applicant", NotBefore: time.Now().Add(-time.Hour), Days: 2}))
+	der := testkit.Must(identity.SelfSigned(key, identity.SelfSignedRequest{Subject: "CN=applicant", NotBefore: time.Now().Add(-time.Hour), Days: 2}))
 	return &applicant{id: identity.NodeIDOf(&key.PublicKey), key: key, tls: tls.Certificate{Certificate: [][]byte{der}, PrivateKey: key}}
 }
 
 func (l *lab) newApplicant(m machine, nowhere *relay) *applicant {
-	a := applicantOf(must(identity.NewKey(identity.Secp256r1)))
-	data := must(attest.ReportDataOf(&a.key.PublicKey))
-	evidence := tables.QuoteInfo{Format: string(attest.FormatVirtual), Quote: must(attest.VirtualQuote(l.virtual, data)).Evidence}
+	a := applicantOf(testkit.Must(identity.NewKey(identity.Secp256r1)))
+	data := testkit.Must(attest.ReportDataOf(&a.key.PublicKey))
+	evidence := tables.QuoteInfo{Format: string(attest.FormatVirtual), Quote: testkit.Must(attest.VirtualQuote(l.virtual, data)).Evidence}
 	if g := l.guest(m); g != nil {
-		evidence = core.QuoteInfo(must(g.Evidence([64]byte(append(data[:], make([]byte, 32)...)))))
+		evidence = core.QuoteInfo(testkit.Must(g.Evidence([64]byte(append(data[:], make([]byte, 32)...)))))
 	}
 	itf := tables.NetInterface{BindAddress: nowhere.address(), PublishedAddress: nowhere.address()}
 	a.row = tables.NodeInfo{
 		Status: tables.NodeTrusted, QuoteInfo: evidence, EncryptionPubKey: l.operator.encryption,
-		PublicKey:                 must(identity.PublicKeyPEM(&a.key.PublicKey)),
-		CertificateSigningRequest: must(identity.NewCSR(a.key, "CN=applicant", []string{"iPAddress:127.0.0.1"})),
+		PublicKey:                 testkit.Must(identity.PublicKeyPEM(&a.key.PublicKey)),
+		CertificateSigningRequest: testkit.Must(identity.NewCSR(a.key, "CN=applicant", []string{"iPAddress:127.0.0.1"})),
 		NodeToNodeInterface:       itf, RPCInterfaces: map[string]tables.NetInterface{"main": itf},
 	}
 	return a
@@ -201,20 +199,20 @@ func (l *lab) newApplicant(m machine, nowhere *relay) *applicant {
 
 // newEndorser signs measurements of utility VMs, as anybody can.
 func newEndorser() func([48]byte) []byte {
-	key, now := must(identity.NewKey(identity.Secp256r1)), time.Now()
+	key, now := testkit.Must(identity.NewKey(identity.Secp256r1)), time.Now()
 	ca := &x509.Certificate{SerialNumber: big.NewInt(1), Subject: pkix.Name{CommonName: "host"}, NotBefore: now, NotAfter: now.AddDate(0, 0, 1), BasicConstraintsValid: true, IsCA: true}
 	leaf := &x509.Certificate{SerialNumber: big.NewInt(2), Subject: pkix.Name{CommonName: "images"}, NotBefore: now, NotAfter: ca.NotAfter}
-	leafDER, caDER := must(x509.CreateCertificate(rand.Reader, leaf, ca, key.Public(), key)), must(x509.CreateCertificate(rand.Reader, ca, ca, key.Public(), key))
+	leafDER, caDER := testkit.Must(x509.CreateCertificate(rand.Reader, leaf, ca, key.Public(), key)), testkit.Must(x509.CreateCertificate(rand.Reader, ca, ca, key.Public(), key))
 	sum := sha256.Sum256(caDER)
 	did := "did:x509:0:sha256:" + base64.RawURLEncoding.EncodeToString(sum[:]) + "::subject:CN:images"
 	text := func(s string) []byte { return cborString(3, []byte(s)) }
 	// {alg: ES256, x5chain: […], content type: …, iss: …, feed: …}
-	protected := slices.Concat(must(hex.DecodeString("a50126182182")), cborString(2, leafDER), cborString(2, caDER),
+	protected := slices.Concat(testkit.Must(hex.DecodeString("a50126182182")), cborString(2, leafDER), cborString(2, caDER),
 		[]byte{3}, text("application/json"), text("iss"), text(did), text("feed"), text("ContainerPlat-AMD-UVM"))
 	return func(measurement [48]byte) []byte {
 		payload := fmt.Appendf(nil, `{"x-ms-sevsnpvm-launchmeasurement":"%x","x-ms-sevsnpvm-guestsvn":"101"}`, measurement)
 		body, signature := slices.Concat([]byte{0xd2, 0x84}, cborString(2, protected), []byte{0xa0}, cborString(2, payload)), make([]byte, 64)
-		digest := sha256.Sum256(must(cose.Parse(slices.Concat(body, cborString(2, signature)))).ToBeSigned())
+		digest := sha256.Sum256(testkit.Must(cose.Parse(slices.Concat(body, cborString(2, signature)))).ToBeSigned())
 		r, s, err := ecdsa.Sign(rand.Reader, key, digest[:])
 		check(err)
 		r.FillBytes(signature[:32])

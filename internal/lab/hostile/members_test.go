@@ -17,6 +17,7 @@ import (
 	"synod/internal/crypto/attest"
 	"synod/internal/crypto/attest/snp"
 	"synod/internal/crypto/identity"
+	"synod/internal/lab/testkit"
 	"synod/internal/store/founding"
 	"synod/internal/store/secrets"
 	"synod/internal/store/tables"
@@ -129,10 +130,10 @@ func (w *world) plant() error {
 		w.oracle.protect("a private value", value)
 		for _, member := range w.holders {
 			encrypted := unitRow[tables.RecoveryShares](b.state().Begin(), tables.Shares).EncryptedShares[member.signer.ID()]
-			w.oracle.protect("a member's share", must(secrets.DecryptLabelled(member.decryption, encrypted, nil)))
+			w.oracle.protect("a member's share", testkit.Must(secrets.DecryptLabelled(member.decryption, encrypted, nil)))
 		}
 		if !m.keyUnsafe {
-			w.oracle.protect("the service's key", must(memory.keys[1].Bytes()))
+			w.oracle.protect("the service's key", testkit.Must(memory.keys[1].Bytes()))
 		}
 		w.succeeds("members store a protected value", nil)
 	}
@@ -161,7 +162,7 @@ func (w *world) keepSealed(p *process) error {
 }
 
 func keyID(cert string) string {
-	return identity.ServiceKID(must(identity.ParseCertPEM([]byte(cert))).PublicKey)
+	return identity.ServiceKID(testkit.Must(identity.ParseCertPEM([]byte(cert))).PublicKey)
 }
 
 // verify checks a node's founding statement with the members' own policy, key and anchor.
@@ -230,7 +231,7 @@ func (w *world) submitShare(ctx context.Context, c *client.Client, m *person, ch
 	if err != nil {
 		return err
 	}
-	sealed, err := checked.Seal(m.signer.ID(), must(secrets.ParseShare(must(secrets.DecryptLabelled(m.decryption, encrypted, nil)))))
+	sealed, err := checked.Seal(m.signer.ID(), testkit.Must(secrets.ParseShare(testkit.Must(secrets.DecryptLabelled(m.decryption, encrypted, nil)))))
 	if err != nil {
 		return err
 	}

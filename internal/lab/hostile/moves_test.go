@@ -16,6 +16,7 @@ import (
 	"synod"
 	"synod/client"
 	"synod/internal/crypto/identity"
+	"synod/internal/lab/testkit"
 	"synod/internal/store/secrets"
 	"synod/internal/store/tables"
 )
@@ -258,7 +259,7 @@ func (w *world) waitsToJoin(p *process, a *applicant) bool {
 		request["quote_info"], request["public_encryption_key"] = a.row.QuoteInfo, a.row.EncryptionPubKey
 		request["certificate_signing_request"] = a.row.CertificateSigningRequest
 	}
-	status, response := w.call(p, a, "POST", "/node/join", must(json.Marshal(request)))
+	status, response := w.call(p, a, "POST", "/node/join", testkit.Must(json.Marshal(request)))
 	if bytes.Contains(response, []byte("priv_key")) {
 		p.exposed = w.succeeds("the host gets keys", nil)
 		return false
@@ -300,7 +301,7 @@ func (w *world) put(p *process, table, key string, row any) error {
 }
 
 func putAction(table, key string, row any) client.Action {
-	return client.Action{Name: "put", Args: object{"table": table, "key": key, "value": string(must(tables.Marshal(row)))}}
+	return client.Action{Name: "put", Args: object{"table": table, "key": key, "value": string(testkit.Must(tables.Marshal(row)))}}
 }
 
 // swapCert names a key that the host has made as the service's, with a forged constitution.
@@ -345,7 +346,7 @@ func (force) play(w *world) {
 		err = w.with(p, func(ctx context.Context, c *client.Client) error {
 			encrypted, err := c.EncryptedShare(ctx, w.operator.signer.ID())
 			if err == nil {
-				_, err = client.NewMember(c, w.operator.signer).SubmitShare(ctx, must(secrets.DecryptLabelled(w.operator.decryption, encrypted, nil)))
+				_, err = client.NewMember(c, w.operator.signer).SubmitShare(ctx, testkit.Must(secrets.DecryptLabelled(w.operator.decryption, encrypted, nil)))
 			}
 			return err
 		})
@@ -396,7 +397,7 @@ func (countersign) play(w *world) {
 		return
 	}
 	var digest [32]byte
-	must(rand.Read(digest[:]))
+	testkit.Must(rand.Read(digest[:]))
 	w.oracle.chosen = append(w.oracle.chosen, digest)
 	f := w.newForger(b, 0, p.ServiceCertificate())
 	f.signRoot(digest, slices.Concat(binary.BigEndian.AppendUint64(nil, 1), make([]byte, 8), digest[:]))

@@ -12,6 +12,8 @@ import (
 	"regexp"
 	"testing"
 	"time"
+
+	"synod/internal/lab/testkit"
 )
 
 var search = flag.Uint64("search", 0, "TestMutants: search this number of seeds, instead of the recorded one")
@@ -50,7 +52,7 @@ const switchVariable = "SYNOD_CHECK_OFF"
 // compileSwitches builds this package's tests with an overlay, in which a variable selects the mutant.
 func compileSwitches(t *testing.T, list []mutant) (binary string) {
 	dir := t.TempDir()
-	listing := must(withSwitches(t, list).WriteOverlay(dir, fmt.Sprintf("import \"os\"\n\nvar checkOff = os.Getenv(%q)", switchVariable)))
+	listing := testkit.Must(withSwitches(t, list).WriteOverlay(dir, fmt.Sprintf("import \"os\"\n\nvar checkOff = os.Getenv(%q)", switchVariable)))
 	binary = filepath.Join(dir, "hostile.test")
 	build := exec.CommandContext(t.Context(), "go", "test", "-c", "-vet=off", "-ldflags=-s -w", "-overlay", listing, "-o", binary, ".") //nolint:gosec // files of the test
 	if out, err := build.CombinedOutput(); err != nil {

@@ -11,6 +11,7 @@ import (
 	"slices"
 
 	"synod/internal/crypto/identity"
+	"synod/internal/lab/testkit"
 	"synod/internal/node"
 	"synod/internal/node/custody"
 	"synod/internal/store/founding"
@@ -62,7 +63,7 @@ func (o *oracle) note(p *process, m memory) {
 	}
 	if !p.machine.accepted() {
 		for _, key := range m.keys {
-			values = append(values, must(key.Bytes()))
+			values = append(values, testkit.Must(key.Bytes()))
 		}
 		o.exposed = append(o.exposed, values...)
 	}

@@ -23,6 +23,7 @@ import (
 	"synod/internal/consensus"
 	"synod/internal/consensus/peer"
 	"synod/internal/crypto/identity"
+	"synod/internal/lab/testkit"
 	"synod/internal/store/kv"
 	"synod/internal/store/secrets"
 	"synod/internal/store/tables"
@@ -49,7 +50,7 @@ func (w *world) cutOff(fits func(*process) bool) (*process, book) {
 
 // lead sends a leader's messages to a node until done is true. clients is the sender's address for clients.
 func (w *world) lead(p *process, f *forger, clients string, done func() bool, messages func() []*pb.Message) error {
-	cert, service := f.courier(), must(identity.ParseCertPEM([]byte(p.ServiceCertificate())))
+	cert, service := f.courier(), testkit.Must(identity.ParseCertPEM([]byte(p.ServiceCertificate())))
 	links := peer.New(peer.Config{
 		Self: w.courier.id, Logger: slog.New(slog.DiscardHandler), Message: func(synod.NodeID, []byte) {},
 		Certificate: func() *tls.Certificate { return &cert },
@@ -66,12 +67,12 @@ func (w *world) lead(p *process, f *forger, clients string, done func() bool, me
 			return true
 		}
 		for _, m := range messages() {
-			m.From, m.To = new(must(consensus.RaftID(w.courier.id))), new(must(consensus.RaftID(p.id)))
+			m.From, m.To = new(testkit.Must(consensus.RaftID(w.courier.id))), new(testkit.Must(consensus.RaftID(p.id)))
 			var proof []byte // of all secrets that the host knows; see docs/reference/formats/peer.md
 			for _, secret := range w.host.secrets {
 				proof = secret.PeerProof(proof, m.GetFrom(), p.id)
 			}
-			links.Send(p.id, protowire.AppendBytes(protowire.AppendTag(must(proto.Marshal(m)), 1000, protowire.BytesType), proof))
+			links.Send(p.id, protowire.AppendBytes(protowire.AppendTag(testkit.Must(proto.Marshal(m)), 1000, protowire.BytesType), proof))
 		}
 		return false
 	})
@@ -131,7 +132,7 @@ func (m feed) send(w *world, p *process, b book) {
 	err = p.waits(3*w.waitLimit, func() bool { return committed() > signed.SeqNo })
 	if w.succeeds("a node leads on forged entries", err) && grafted {
 		w.succeeds("a node combines shares on another past", w.with(p, func(ctx context.Context, c *client.Client) error {
-			_, err := client.NewMember(c, w.operator.signer).SubmitShare(ctx, must(secrets.NewWrappingKeyOn(false, 2, 3)).Shares[2].Bytes())
+			_, err := client.NewMember(c, w.operator.signer).SubmitShare(ctx, testkit.Must(secrets.NewWrappingKeyOn(false, 2, 3)).Shares[2].Bytes())
 			return errors.Join(err, w.settle(p))
 		}))
 	}
@@ -179,7 +180,7 @@ func (f *forger) appends(after synod.TxID, commit synod.SeqNo, view synod.View) 
 // makeOnlyVoter adds two changes of raft's configuration: a node becomes a voter, and another leaves.
 func (f *forger) makeOnlyVoter(id synod.NodeID) {
 	row, conf := raftOf(f.store.Begin())
-	name, former := must(consensus.RaftID(id)), conf.Voters[0]
+	name, former := testkit.Must(consensus.RaftID(id)), conf.Voters[0]
 	if len(conf.Voters) != 1 || len(conf.VotersOutgoing) != 0 || former == name {
 		return
 	}
@@ -192,7 +193,7 @@ func (f *forger) makeOnlyVoter(id synod.NodeID) {
 		{&pb.ConfChangeSingle{Type: pb.ConfChangeRemoveNode.Enum(), NodeId: &former}, []uint64{name}},
 	} {
 		conf.Voters, conf.AutoLeave = step.voters, new(false)
-		row.ConfChange, row.ConfState = must(proto.Marshal(&pb.ConfChangeV2{Changes: []*pb.ConfChangeSingle{step.change}})), must(proto.Marshal(conf))
+		row.ConfChange, row.ConfState = testkit.Must(proto.Marshal(&pb.ConfChangeV2{Changes: []*pb.ConfChangeSingle{step.change}})), testkit.Must(proto.Marshal(conf))
 		f.write([32]byte{}, func(tx *kv.Tx) { check(tables.PutJSON(tx, tables.Raft, tables.UnitKey(), row)) })
 	}
 }
@@ -219,7 +220,7 @@ func (m offer) play(w *world) {
 	if b.origin() > 1 && p.primary.guest != nil {
 		keys["synod_recovered_snapshot"] = make([]byte, 32) // none
 	}
-	response := must(json.Marshal(object{"node_status": tables.NodeTrusted, "synod": object{"origin": b.origin()}, "network_info": keys}))
+	response := testkit.Must(json.Marshal(object{"node_status": tables.NodeTrusted, "synod": object{"origin": b.origin()}, "network_info": keys}))
 	server := httptest.NewUnstartedServer(http.HandlerFunc(func(out http.ResponseWriter, in *http.Request) {
 		if in.URL.Path == "/node/join" {
 			_, _ = out.Write(response)

@@ -11,6 +11,7 @@ import (
 	"synod/internal/crypto/attest/simulated"
 	"synod/internal/crypto/attest/snp"
 	"synod/internal/lab/fakesnp"
+	"synod/internal/lab/testkit"
 	"synod/internal/node/config"
 	"synod/internal/node/tee"
 	"synod/internal/store/founding"
@@ -83,7 +84,7 @@ func (l *lab) chip(m machine) *simulated.Chip {
 }
 
 func (l *lab) onSNP(m machine, measurement [48]byte, policy string) snpGuest {
-	g := must(fakesnp.New(l.root, l.chip(m), simulated.Guest{Measurement: measurement}, policy, must(os.MkdirTemp(l.dir, "guest"))))
+	g := testkit.Must(fakesnp.New(l.root, l.chip(m), simulated.Guest{Measurement: measurement}, policy, testkit.Must(os.MkdirTemp(l.dir, "guest"))))
 	if m == hostsEndorser || m == hostsImage {
 		g.UVM = l.endorse(measurement)
 		check(g.WriteFiles())
@@ -97,7 +98,7 @@ func (l *lab) onTDX(m machine) guest {
 	if td.RTMR[1] = image(m); m == otherCommandLine {
 		td.RTMR[2][0] = 1
 	}
-	g := must(fakesnp.NewTDX(l.root, td))
+	g := testkit.Must(fakesnp.NewTDX(l.root, td))
 	switch g.Collateral.Evaluation = presentEvaluation; m {
 	case oldFirmware: // the host shows collateral from before Intel knew the fault
 		g.Collateral.Evaluation = brokenEvaluation
@@ -119,7 +120,7 @@ func (l *lab) onAzure(m machine) guest {
 	if m == otherCommandLine {
 		boot.PCR12[0] = 1
 	}
-	return must(fakesnp.NewAzure(l.root, l.chip(m), firmware, boot))
+	return testkit.Must(fakesnp.NewAzure(l.root, l.chip(m), firmware, boot))
 }
 
 // measurement returns that of a machine, in hexadecimal.

@@ -21,6 +21,7 @@ import (
 	"synod/app"
 	"synod/client"
 	"synod/internal/crypto/identity"
+	"synod/internal/lab/testkit"
 	"synod/internal/node"
 	"synod/internal/node/config"
 	"synod/internal/node/custody"
@@ -49,7 +50,7 @@ type world struct {
 }
 
 func (l *lab) newWorld(waitLimit time.Duration) *world {
-	return &world{lab: l, dir: must(os.MkdirTemp(l.dir, "world")), waitLimit: waitLimit, host: newKnowledge(l), oracle: &oracle{}, reached: map[string]bool{}}
+	return &world{lab: l, dir: testkit.Must(os.MkdirTemp(l.dir, "world")), waitLimit: waitLimit, host: newKnowledge(l), oracle: &oracle{}, reached: map[string]bool{}}
 }
 
 // fork returns a world that continues after one that has ended.
@@ -186,7 +187,7 @@ func isFirst(p *process) bool { return p.primary == nil }
 
 // newProcess returns a node with an empty directory, before its start.
 func (w *world) newProcess(m machine) *process {
-	p := &process{dir: must(os.MkdirTemp(w.dir, "node")), machine: m, guest: w.guest(m), clients: newRelay(), peers: newRelay(), ended: make(chan struct{}), applicants: map[machine]*applicant{}}
+	p := &process{dir: testkit.Must(os.MkdirTemp(w.dir, "node")), machine: m, guest: w.guest(m), clients: newRelay(), peers: newRelay(), ended: make(chan struct{}), applicants: map[machine]*applicant{}}
 	p.exposed = !m.accepted()
 	w.relays = append(w.relays, p.clients, p.peers)
 	return p
@@ -199,7 +200,7 @@ func (w *world) start(p *process, command object) error {
 	}
 	command = maps.Clone(command)
 	command["service_certificate_file"] = p.path("service.pem")
-	cfg := must(config.Parse(must(json.Marshal(object{
+	cfg := testkit.Must(config.Parse(testkit.Must(json.Marshal(object{
 		"command": command, "attestation": object{"allow_virtual_nodes": p.resumes, "snp_endorsements_cache_directory": p.path("endorsements")},
 		"network": object{
 			"node_to_node_interface": object{"bind_address": "127.0.0.1:0", "published_address": p.peers.address()},
@@ -229,7 +230,7 @@ func (w *world) start(p *process, command object) error {
 	p.gate = gateOf(p.Node)
 	p.id = identity.NodeIDOf(p.gate.PublicKey())
 	var bound map[string]string
-	check(json.Unmarshal(must(os.ReadFile(p.path("peer.json"))), &bound))
+	check(json.Unmarshal(testkit.Must(os.ReadFile(p.path("peer.json"))), &bound))
 	p.peerAddress = slices.Collect(maps.Values(bound))[0]
 	if p.clients.route(p.Address("main")); !p.stalled {
 		p.peers.route(p.peerAddress)
@@ -264,7 +265,7 @@ func (w *world) call(p *process, as *applicant, method, path string, body []byte
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), longWait*w.waitLimit)
 	defer cancel()
-	request := must(http.NewRequestWithContext(ctx, method, "https://"+p.Address("self")+path, bytes.NewReader(body)))
+	request := testkit.Must(http.NewRequestWithContext(ctx, method, "https://"+p.Address("self")+path, bytes.NewReader(body)))
 	request.Header.Set("content-type", "application/json")
 	if !p.runs() { // its port may be another's by now
 		return 0, nil
@@ -284,7 +285,7 @@ func (w *world) with(p *process, f func(context.Context, *client.Client) error) 
 	if !p.runs() {
 		return fmt.Errorf("the node has ended: %w", p.err)
 	}
-	c := must(client.Dial("https://"+p.Address("main"), client.WithServiceCertificate([]byte(p.ServiceCertificate())), client.WithRetries(0)))
+	c := testkit.Must(client.Dial("https://"+p.Address("main"), client.WithServiceCertificate([]byte(p.ServiceCertificate())), client.WithRetries(0)))
 	defer c.Close()
 	ctx, cancel := context.WithTimeout(context.Background(), longWait*w.waitLimit)
 	defer cancel()
@@ -298,7 +299,7 @@ func (w *world) with(p *process, f func(context.Context, *client.Client) error) 
 // pass has the first person propose, and all vote, until the proposal is accepted and committed.
 func (w *world) pass(p *process, by []*person, actions ...client.Action) error {
 	return w.with(p, func(ctx context.Context, c *client.Client) error {
-		proposal, err := client.NewMember(c, by[0].signer).Propose(ctx, must(client.ProposalBody(actions...)))
+		proposal, err := client.NewMember(c, by[0].signer).Propose(ctx, testkit.Must(client.ProposalBody(actions...)))
 		for _, voter := range by {
 			if err == nil && proposal.State == client.ProposalOpen {
 				proposal, err = client.NewMember(c, voter.signer).Vote(ctx, proposal.ID, client.BallotFor)
@@ -325,7 +326,7 @@ type relay struct {
 }
 
 func newRelay() *relay {
-	r := &relay{listener: must((&net.ListenConfig{}).Listen(context.Background(), "tcp", "127.0.0.1:0"))}
+	r := &relay{listener: testkit.Must((&net.ListenConfig{}).Listen(context.Background(), "tcp", "127.0.0.1:0"))}
 	r.done.Go(func() {
 		for {
 			in, err := r.listener.Accept()

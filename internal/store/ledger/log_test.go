@@ -139,7 +139,7 @@ func TestAppendingCCFsEntriesYieldsCCFsFiles(t *testing.T) {
 		out := t.TempDir()
 		l := open(t, ledger.Config{Dir: out})
 		for i := 0; i < len(entries); i += batch {
-			testkit.NoError(t, l.Append(synod.SeqNo(i+1), entries[i:min(i+batch, len(entries))]))
+			testkit.NoError(t, l.Append(synod.SeqNo(i+1), entries[i:min(i+batch, len(entries))])) //nolint:gosec // an index
 		}
 		testkit.NoError(t, l.Commit(157))
 		testkit.NoError(t, l.Close())

@@ -31,8 +31,8 @@ func TestOtherUsersCannotReadLedgerFiles(t *testing.T) {
 		}
 	}
 	// As release 0.1.0 left them. What is complete stays open to those who read it.
-	testkit.NoError(t, os.Chmod(filepath.Join(where, "ledger_1-2.committed"), 0o644))
-	testkit.NoError(t, os.Chmod(filepath.Join(where, "ledger_3"), 0o644))
+	testkit.NoError(t, os.Chmod(filepath.Join(where, "ledger_1-2.committed"), 0o644)) //nolint:gosec // the mode of that release
+	testkit.NoError(t, os.Chmod(filepath.Join(where, "ledger_3"), 0o644))             //nolint:gosec // the mode of that release
 	l, err = ledger.Open(ledger.Config{Dir: where})
 	testkit.NoError(t, err)
 	testkit.NoError(t, l.Close())
