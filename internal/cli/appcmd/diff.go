@@ -8,6 +8,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"synod/internal/base/printable"
 	"synod/internal/cli/command"
 	"synod/internal/script/bundle"
 	"synod/internal/verify/appdiff"
@@ -113,6 +114,6 @@ func printDiff(p *command.Printer, d *appdiff.Diff, local *evidence.Application)
 		}
 		fmt.Fprintf(&out, "%s module %s\n%s", appdiff.Sign[m.Change], m.Module, m.Diff)
 	}
-	_, err := io.WriteString(p.Out, command.Visible(out.String()))
+	_, err := io.WriteString(p.Out, printable.Escape(out.String()))
 	return err
 }

@@ -9,6 +9,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"synod/internal/base/hint"
+	"synod/internal/base/printable"
 	"synod/internal/cli/command"
 	"synod/internal/script/appsource"
 	"synod/internal/script/bundle"
@@ -170,7 +171,7 @@ func (v verdict) print(p *command.Printer, what string) error {
 	if v.Code != "" {
 		lines = append(lines, "verification code: "+v.Code)
 	}
-	_, err := fmt.Fprintln(p.Out, command.Visible(strings.Join(lines, "\n")))
+	_, err := fmt.Fprintln(p.Out, printable.Escape(strings.Join(lines, "\n")))
 	return err
 }
 

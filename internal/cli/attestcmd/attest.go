@@ -10,6 +10,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"synod/internal/base/hint"
+	"synod/internal/base/printable"
 	"synod/internal/base/textfile"
 	"synod/internal/cli/command"
 	"synod/internal/crypto/attest"
@@ -177,7 +178,7 @@ func printRecorded(p *command.Printer, out *evidence.Results) error {
 			fmt.Fprintln(p.Out)
 		}
 		if len(out.Evidence) > 1 {
-			fmt.Fprintf(p.Out, "node %s\n", command.Visible(r.NodeID))
+			fmt.Fprintf(p.Out, "node %s\n", printable.Escape(r.NodeID))
 		}
 		printSteps(p, r)
 	}
@@ -206,7 +207,7 @@ func printSteps(p *command.Printer, r *evidence.Result) {
 			text = " (" + s.Text + ")"
 		}
 		line := strings.NewReplacer("\r", `\r`, "\n", `\n`).Replace(s.Name + command.Prefixed(": ", s.Value) + text)
-		fmt.Fprintf(p.Out, "%-12s  %s\n", s.Result, command.Visible(line))
+		fmt.Fprintf(p.Out, "%-12s  %s\n", s.Result, printable.Escape(line))
 	}
 	if r.Warning != "" {
 		fmt.Fprintf(p.Out, "warning: %s\n", r.Warning)

@@ -8,6 +8,8 @@ import (
 	"text/tabwriter"
 
 	"github.com/spf13/cobra"
+
+	"synod/internal/base/printable"
 )
 
 // format is the value of -o.
@@ -110,5 +112,5 @@ func (p *Printer) JSONLine(v any) error {
 
 // Warn prints a warning on standard error.
 func Warn(env *Env, format string, a ...any) {
-	_, _ = fmt.Fprintf(env.Stderr, "warning: %s\n", Visible(fmt.Sprintf(format, a...)))
+	_, _ = fmt.Fprintf(env.Stderr, "warning: %s\n", printable.Escape(fmt.Sprintf(format, a...)))
 }

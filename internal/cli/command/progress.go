@@ -8,6 +8,7 @@ import (
 	"sync"
 	"time"
 
+	"synod/internal/base/printable"
 	"synod/internal/base/progress"
 )
 
@@ -65,10 +66,10 @@ func (d *display) show(s progress.Status) {
 	case time.Since(d.began) < quietFor:
 	case d.terminal:
 		// Without wrapping, a narrow terminal still has one line to erase.
-		fmt.Fprint(d.out, eraseLine+"\x1b[?7l"+Visible(s.String())+"\x1b[?7h")
+		fmt.Fprint(d.out, eraseLine+"\x1b[?7l"+printable.Escape(s.String())+"\x1b[?7h")
 		d.visible = true
 	case s.Step != d.step || time.Since(d.shown) >= linesEvery:
-		fmt.Fprintln(d.out, Visible(s.String()))
+		fmt.Fprintln(d.out, printable.Escape(s.String()))
 		d.step, d.shown = s.Step, time.Now()
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"os"
 	"path/filepath"
 
+	"synod/internal/base/printable"
 	"synod/internal/base/textfile"
 	"synod/internal/store/wholefile"
 	"synod/internal/verify/evidence"
@@ -40,7 +41,7 @@ func KeepTrusted(stderr io.Writer, name string, next []byte) error {
 	}
 	kept, err := wholefile.Keep(target, next, isTrusted)
 	if kept != "" {
-		_, _ = fmt.Fprintf(stderr, "warning: replacing %s. The earlier file is kept as %s\n", Visible(name), Visible(kept))
+		_, _ = fmt.Fprintf(stderr, "warning: replacing %s. The earlier file is kept as %s\n", printable.Escape(name), printable.Escape(kept))
 	}
 	return err
 }

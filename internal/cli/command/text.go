@@ -1,7 +1,6 @@
 package command
 
 import (
-	"synod/internal/base/printable"
 	"synod/internal/verify/report"
 )
 
@@ -26,7 +25,3 @@ func Prefixed(prefix, s string) string {
 	}
 	return prefix + s
 }
-
-// Visible spells out what could hide a change on a terminal: control
-// characters and those that turn the direction of text.
-func Visible(text string) string { return printable.Escape(text) }

@@ -13,6 +13,7 @@ import (
 
 	"synod"
 	"synod/client"
+	"synod/internal/base/printable"
 	"synod/internal/base/reason"
 	"synod/internal/cli/command"
 	"synod/internal/cli/propose"
@@ -140,7 +141,7 @@ func quotedComments(comments, known map[synod.MemberID]string) string {
 	var out strings.Builder
 	for _, member := range slices.Sorted(maps.Keys(comments)) {
 		if known[member] == "" {
-			fmt.Fprintf(&out, "comment  %s\n%s", command.Visible(string(member)), reason.Quote("  ", comments[member]))
+			fmt.Fprintf(&out, "comment  %s\n%s", printable.Escape(string(member)), reason.Quote("  ", comments[member]))
 		}
 	}
 	return out.String()

@@ -17,6 +17,7 @@ import (
 
 	"synod/client"
 	"synod/internal/base/hint"
+	"synod/internal/base/printable"
 	"synod/internal/cli/command"
 	"synod/internal/script/thrown"
 	"synod/internal/store/tables"
@@ -75,7 +76,7 @@ The result is only valid for the current state of the tables.`,
 			fmt.Fprintf(env.Stderr, "note: calculated from the ledger up to %s; the service may have changed since\n", state.Last())
 		}
 		fmt.Fprintln(p.Out, state.Title(body))
-		_, err = io.WriteString(p.Out, command.Visible(previewText(preview, *modules)))
+		_, err = io.WriteString(p.Out, printable.Escape(previewText(preview, *modules)))
 		return err
 	}
 	return c

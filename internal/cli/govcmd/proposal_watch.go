@@ -14,6 +14,7 @@ import (
 	"synod"
 	"synod/client"
 	"synod/internal/base/ctxtime"
+	"synod/internal/base/printable"
 	"synod/internal/base/reason"
 	"synod/internal/cli/command"
 	"synod/internal/cli/propose"
@@ -220,7 +221,7 @@ func (w *proposalWatch) print(e *proposalEvent, text string) error {
 	if w.printer.WantsJSON() {
 		return w.printer.JSONLine(e)
 	}
-	_, err := fmt.Fprintln(w.printer.Out, command.Visible(text))
+	_, err := fmt.Fprintln(w.printer.Out, printable.Escape(text))
 	return err
 }
 

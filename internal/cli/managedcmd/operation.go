@@ -9,6 +9,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"synod/internal/base/printable"
 	"synod/internal/cli/command"
 	"synod/internal/managed/armclient"
 	"synod/internal/managed/model"
@@ -80,7 +81,7 @@ func showOperation(ctx context.Context, cl *armclient.Client, p *command.Printer
 	for _, s := range op.Steps {
 		fmt.Fprintf(p.Out, "  %-10s %8s  %s%s\n", s.Status, took(s.StartedAt, s.EndedAt), s.Name, command.Prefixed(": ", s.Message))
 		if s.Progress != nil {
-			fmt.Fprintf(p.Out, "  %-19s  %s\n", "", command.Visible(s.Progress.Text))
+			fmt.Fprintf(p.Out, "  %-19s  %s\n", "", printable.Escape(s.Progress.Text))
 		}
 	}
 	if op.Error != nil {

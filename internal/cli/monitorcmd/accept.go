@@ -11,6 +11,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"synod/internal/base/hint"
+	"synod/internal/base/printable"
 	"synod/internal/cli/command"
 	"synod/internal/verify/monitor"
 )
@@ -87,12 +88,12 @@ func (p *lossPrompt) confirm(ctx context.Context, alerts []monitor.Alert, loss *
 	for _, x := range alerts {
 		_, _ = fmt.Fprintln(p.env.Stderr, x)
 	}
-	refusal := hint.Add(command.Unverified(errors.New(command.Visible(loss.String()))),
+	refusal := hint.Add(command.Unverified(errors.New(printable.Escape(loss.String()))),
 		fmt.Sprintf("ask the operator for a longer ledger. A shorter one can bring back removed members and code. To accept the loss, pass --accept-loss %d", loss.Count))
 	if p.allowed > 0 || !command.IsTerminal(p.env.Stdin) {
 		return refusal
 	}
-	_, _ = fmt.Fprintf(p.env.Stderr, "%s.\nTo accept that, type %d: ", command.Visible(loss.String()), loss.Count)
+	_, _ = fmt.Fprintf(p.env.Stderr, "%s.\nTo accept that, type %d: ", printable.Escape(loss.String()), loss.Count)
 	typed := make(chan string, 1)
 	// Goroutine: ends with the line, or with the process, which Ctrl-C must be able to end.
 	go func() {

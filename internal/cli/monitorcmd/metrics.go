@@ -9,6 +9,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"synod/internal/net/forward"
 	"synod/internal/node/series"
 	"synod/internal/verify/monitor"
 )
@@ -41,9 +42,8 @@ func (m *runner) serveMetrics(ctx context.Context, helpers *sync.WaitGroup) erro
 		_, _ = w.Write(series.Text(samples(o, m.hook.waiting())))
 	})
 	server := &http.Server{Handler: routes, ReadTimeout: scrapeTimeout, WriteTimeout: scrapeTimeout}
-	context.AfterFunc(ctx, func() { _ = server.Close() })
 	// Goroutine: serves until ctx ends. The caller waits.
-	helpers.Go(func() { _ = server.Serve(listener) })
+	helpers.Go(func() { _ = forward.Serve(ctx, listener, server) })
 	_, _ = fmt.Fprintf(m.env.Stderr, "metrics at http://%s/metrics\n", listener.Addr())
 	return nil
 }

@@ -9,6 +9,7 @@ import (
 
 	"synod"
 	"synod/client"
+	"synod/internal/base/printable"
 	"synod/internal/cli/command"
 	"synod/internal/crypto/identity"
 )
@@ -80,7 +81,7 @@ func waitsForVotes(ctx context.Context, c *client.Client, p *client.Proposal) *U
 func nameOf(m client.MemberInfo) string {
 	id := command.ShortID(string(m.ID))
 	if c, err := identity.ParseCertPEM([]byte(m.Certificate)); err == nil && c.Subject.CommonName != "" {
-		return fmt.Sprintf("%s (%s)", command.Visible(c.Subject.CommonName), id)
+		return fmt.Sprintf("%s (%s)", printable.Escape(c.Subject.CommonName), id)
 	}
 	return id
 }

@@ -12,6 +12,7 @@ import (
 	"synod"
 	"synod/client"
 	"synod/internal/base/hint"
+	"synod/internal/base/printable"
 	"synod/internal/cli/command"
 	"synod/internal/crypto/trusted"
 	"synod/internal/store/founding"
@@ -118,7 +119,7 @@ func (r *recoveryCheck) verify(ctx context.Context, cmd *cobra.Command, cl *clie
 
 // show prints what members can compare with each other. Standard output stays as scripts know it.
 func (r *recoveryCheck) show(c *founding.Checked) {
-	line := func(name, text string) { _, _ = fmt.Fprintf(r.env.Stderr, "%-18s  %s\n", name, command.Visible(text)) }
+	line := func(name, text string) { _, _ = fmt.Fprintf(r.env.Stderr, "%-18s  %s\n", name, printable.Escape(text)) }
 	line("founding statement", c.Digest)
 	line("ledger", fmt.Sprintf("up to %s, root %s", c.Previous.Last, c.Previous.Root))
 	line("snapshot", cmp.Or(c.Previous.Snapshot, "none"))

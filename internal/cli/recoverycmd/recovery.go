@@ -15,6 +15,7 @@ import (
 
 	"synod"
 	"synod/client"
+	"synod/internal/base/printable"
 	"synod/internal/base/textfile"
 	"synod/internal/cli/command"
 	"synod/internal/cli/pemfile"
@@ -57,7 +58,7 @@ func newRecoveryStatus(env *command.Env) *cobra.Command {
 				return err
 			}
 			if state.Progress != "" {
-				lines = append(lines, command.Visible(state.Progress))
+				lines = append(lines, printable.Escape(state.Progress))
 			}
 		}
 		return p.Line(struct {

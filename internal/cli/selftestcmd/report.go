@@ -12,6 +12,7 @@ import (
 	"strings"
 
 	"synod/internal/base/hint"
+	"synod/internal/base/printable"
 	"synod/internal/cli/command"
 	"synod/internal/crypto/attest"
 	"synod/internal/verify/evidence"
@@ -126,7 +127,7 @@ func (r *report) text() string {
 	var lines []string
 	add := func(name, text string) {
 		if text != "" {
-			lines = append(lines, fmt.Sprintf("%-12s  %s\n", name, command.Visible(strings.NewReplacer("\r", `\r`, "\n", `\n`).Replace(text))))
+			lines = append(lines, fmt.Sprintf("%-12s  %s\n", name, printable.Escape(strings.NewReplacer("\r", `\r`, "\n", `\n`).Replace(text))))
 		}
 	}
 	add("synod", r.Version+command.Prefixed(", commit ", r.Commit)+", "+r.Go)

@@ -12,6 +12,7 @@ import (
 
 	"github.com/minio/minio-go/v7"
 
+	"synod/internal/base/backoff"
 	"synod/internal/base/ctxtime"
 	"synod/internal/net/download"
 )
@@ -20,7 +21,8 @@ const (
 	// triesMax bounds the attempts without progress.
 	triesMax = 4
 	// triesPause is the time before the second attempt; it doubles for each further attempt.
-	triesPause = 200 * time.Millisecond
+	triesPause    = 200 * time.Millisecond
+	triesPauseMax = time.Second
 	// stallMax is how long a download may receive no data before it is resumed on a new connection.
 	stallMax = time.Minute
 )
@@ -49,7 +51,7 @@ func passes(err error) bool {
 
 // rest waits before the next attempt. It returns false if ctx has ended.
 func rest(ctx context.Context, try int) bool {
-	return ctxtime.Sleep(ctx, triesPause<<(try-1)) == nil
+	return ctxtime.Sleep(ctx, backoff.Pause(try-1, triesPause, triesPauseMax)) == nil
 }
 
 // s3Object is an object that is being read. If the connection breaks off or stalls, the download

@@ -48,7 +48,7 @@ func (r *Report) code(rec *Record, h *History, o Options) {
 	nodes, _ := evidence.Read(rec.Answers.Nodes) // a step of the evidence has the error
 	for i, n := range nodes {
 		result := evidence.Check(&nodes[i], evidence.Options{Roots: o.Evidence.Roots, AllowVirtual: true})
-		add(Code{Kind: "node", Value: printable(n.NodeID), Detail: describe(result)}, h.Rows[tables.Nodes][n.NodeID])
+		add(Code{Kind: "node", Value: shortName(n.NodeID), Detail: describe(result)}, h.Rows[tables.Nodes][n.NodeID])
 	}
 	for _, table := range joinTables {
 		name := strings.NewReplacer(tables.GovPrefix+"nodes.", "", tables.GovPrefix+"synod.", "", ".", " ", "_", " ").Replace(table)
@@ -57,7 +57,7 @@ func (r *Report) code(rec *Record, h *History, o Options) {
 			if key == string(tables.UnitKey()) {
 				value = "set"
 			}
-			add(Code{Kind: "join policy", Value: printable(value), Detail: name}, h.Rows[table][key])
+			add(Code{Kind: "join policy", Value: shortName(value), Detail: name}, h.Rows[table][key])
 		}
 	}
 	if text := rec.Answers.Constitution; text != nil {
@@ -97,11 +97,11 @@ func describe(e *evidence.Result) string {
 	case e.Claims.Platform == attest.PlatformVirtual:
 		return fmt.Sprintf("virtual, which proves nothing: host data %x", e.Claims.HostData)
 	}
-	return fmt.Sprintf("%s proves host data %x, measurement %x", printable(e.Format), e.Claims.HostData, e.Claims.Measurement)
+	return fmt.Sprintf("%s proves host data %x, measurement %x", shortName(e.Format), e.Claims.HostData, e.Claims.Measurement)
 }
 
 func (r *Report) withOrigin(c Code, by change, h *History) Code {
-	c.TransactionID, c.ProposalID = by.TxID, printable(by.Proposal)
+	c.TransactionID, c.ProposalID = by.TxID, shortName(by.Proposal)
 	switch {
 	case by.TxID.IsZero():
 		c.Origin = "origin unknown"
@@ -120,12 +120,12 @@ func (r *Report) withOrigin(c Code, by change, h *History) Code {
 
 func (r *Report) proposal(id string, h *History) {
 	p := h.Proposals[id]
-	shown := Proposal{ID: printable(id), Proposer: h.member(p.Proposer), Actions: []string{}, Votes: []Vote{}}
+	shown := Proposal{ID: shortName(id), Proposer: h.member(p.Proposer), Actions: []string{}, Votes: []Vote{}}
 	if p.Reason.Check() == nil { // a record can be from anybody
 		shown.Reason = p.Reason
 	}
 	for _, action := range p.Actions[:min(len(p.Actions), actionsMax)] {
-		shown.Actions = append(shown.Actions, printable(action))
+		shown.Actions = append(shown.Actions, shortName(action))
 	}
 	for _, voter := range slices.Sorted(maps.Keys(p.Votes)) {
 		shown.Votes = append(shown.Votes, r.vote(id, voter, h))
@@ -134,5 +134,5 @@ func (r *Report) proposal(id string, h *History) {
 }
 
 func (h *History) member(id synod.MemberID) Member {
-	return Member{printable(string(id)), printable(h.Members[id].Name)}
+	return Member{shortName(string(id)), shortName(h.Members[id].Name)}
 }

@@ -303,7 +303,7 @@ func (r *replay) keepBody(id string, body []byte) {
 	p := r.Proposals[id]
 	p.Reason = reason.Of(body)
 	for _, action := range actions {
-		if name := printable(action.Name); len(p.Actions) < actionsMax && !slices.Contains(p.Actions, name) {
+		if name := shortName(action.Name); len(p.Actions) < actionsMax && !slices.Contains(p.Actions, name) {
 			p.Actions = append(p.Actions, name)
 		}
 	}
@@ -335,7 +335,7 @@ func nameIn(row []byte) string {
 	if name == "" && tables.IsOperator(info.MemberData) {
 		return "operator"
 	}
-	return printable(name)
+	return shortName(name)
 }
 
 // prune drops the proposals of which nothing is in force.

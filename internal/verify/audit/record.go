@@ -98,7 +98,7 @@ func Collect(ctx context.Context, node Node, address string) (*Record, error) {
 			}
 			b, err := textfile.ReadAll(body, left)
 			if err = errors.Join(err, body.Close()); err != nil {
-				return nil, fmt.Errorf("%s (an audit reads %d MiB of responses in all): %w", printable(path), responsesMax>>20, err)
+				return nil, fmt.Errorf("%s (an audit reads %d MiB of responses in all): %w", shortName(path), responsesMax>>20, err)
 			}
 			responses[path], left = evidence.Response{Status: status, Body: b}, left-int64(len(b))
 		}

@@ -8,6 +8,7 @@ import (
 	"time"
 	"unicode"
 
+	"synod/internal/base/printable"
 	"synod/internal/crypto/attest"
 	"synod/internal/crypto/identity"
 	"synod/internal/crypto/trusted"
@@ -74,7 +75,7 @@ func Check(rec *Record, o Options) (*Report, error) {
 		return nil, fmt.Errorf("the history has %d identities, votes or rows; an audit shows at most %d of each", n, listMax)
 	}
 	r := &Report{
-		Address: printable(rec.Address), Time: rec.Time, Fingerprint: service.Fingerprint(), Status: printable(rec.Status),
+		Address: shortName(rec.Address), Time: rec.Time, Fingerprint: service.Fingerprint(), Status: shortName(rec.Status),
 		Problems: []string{}, Code: []Code{}, Proposals: []Proposal{},
 		Unsigned: []string{"address", "time", "service_status", "code", "proposals"},
 	}
@@ -178,7 +179,7 @@ func (r *Report) evidence(rec *Record, o Options) {
 		s := &e.Steps[i]
 		s.Value, s.Text = cut(s.Value, textMax), cut(s.Text, textMax)
 	}
-	e.Verdict, e.Warning, e.Format = cut(e.Verdict, textMax), cut(e.Warning, textMax), printable(e.Format)
+	e.Verdict, e.Warning, e.Format = cut(e.Verdict, textMax), cut(e.Warning, textMax), shortName(e.Format)
 	if r.Evidence = e; !e.Accepted {
 		r.fail("%s", e.Verdict)
 	}
@@ -190,7 +191,7 @@ const (
 	textMax = 600
 )
 
-func printable(name string) string { return cut(name, nameMax) }
+func shortName(name string) string { return cut(name, nameMax) }
 
 // cut returns one line of at most limit characters. It replaces those that could hide or move others.
 func cut(text string, limit int) string {
@@ -200,7 +201,7 @@ func cut(text string, limit int) string {
 			out[limit-1] = '…'
 			break
 		}
-		if !unicode.IsPrint(c) {
+		if !printable.Is(c) {
 			c = unicode.ReplacementChar
 		}
 		out = append(out, c)
