@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"fmt"
 	"io"
-	"maps"
 	"os"
 	"regexp"
 	"slices"
@@ -18,39 +17,40 @@ import (
 	"synod/internal/lab/refpage"
 )
 
-// outputGroup is not linked from each command, because nearly all have it.
-const outputGroup = "Output"
-
-// sharedFlags are described once. A command has them if it has the same flags as
-// the command of.
-var sharedFlags = []struct{ title, of, intro string }{
-	{outputGroup, "synod ledger ls", "All commands, except `" + strings.Join(slices.Sorted(maps.Keys(withoutFormat)), "`, `") + "`."},
-	{"Service", "synod user list", "Commands that send requests to a service."},
-	{"Managed service", "synod operation show", "Commands that send requests to a managed service."},
-	{"Network", "synod network show", "Commands that act on one network of a managed service."},
-	{"Key kept elsewhere", "synod user remove", "Commands that sign, when the key is in a hardware module or on another machine: see [synod proposal submit](#synod-proposal-submit)."},
+// sharedFlags are groups of options that the page describes once, with the texts that they have in the
+// command of. Only a command that has all options of a group links to it.
+var sharedFlags = []struct{ title, of, names, intro string }{
+	{"Service", "synod user list", "allow-expired service-cert timeout url", "These options say how to reach a service, and which certificate it must have."},
+	{"Managed service", "synod operation show", "data server server-ca subscription timeout token-file", "These options say how to reach a managed service, and how to sign in."},
+	{"Network", "synod network show", "ids name resource-group", "These options select one network of a managed service."},
+	{"Reason", "synod user remove", "description description-file link title", "These options tell the other members why you make a proposal."},
+	{"Key kept elsewhere", "synod user remove", "cert digest-out", "Use these options if your key is in a hardware module or on another machine: see [synod proposal submit](#synod-proposal-submit)."},
 }
 
-// explained are the commands whose whole help is on the page, because other pages link to it.
-var explained = map[string]bool{"synod attest verify": true, "synod node": true, "synod proposal submit": true}
-
-var ownExitCodes = regexp.MustCompile(`Exit codes? \d.*?\.( |$)`)
-
-// usualExitCode matches the sentences that only repeat the table of exit codes.
-var usualExitCode = regexp.MustCompile(`^Exit code (\d): (it failed|verification failed|the proposal is submitted and needs votes of other members)\.$`)
+const checkOptions = "\n## Options that name a check\n\n" +
+	"Some options say what to trust or to expect: `--service-cert`, `--fingerprint`, `--policy`, `--measurement` and the like, and most\n" +
+	"options of the `verify` and `audit` commands. They refuse two mistakes with exit code 2, because the command would otherwise\n" +
+	"report success without a check that you asked for:\n\n" +
+	"| Mistake | Example | Remedy |\n|---|---|---|\n" +
+	"| an empty value | `--claim \"$CLAIM\"`, where the variable is not set | set the variable, or leave the option out |\n" +
+	"| two different values, if the option takes only one | `--contains a --contains b` | run the command once for each value |\n\n" +
+	"There is one exception, so that a script can override the certificate that a wrapper passes: a command that connects to a service\n" +
+	"to act, and not to verify, uses the last `--service-cert`.\n"
 
 // TestReferenceMatchesTheCommandTree keeps docs/reference/cli.md equal to the command tree.
 func TestReferenceMatchesTheCommandTree(t *testing.T) {
 	variables := newRoot(&command.Env{Stdin: strings.NewReader(""), Stdout: io.Discard, Stderr: io.Discard, Getenv: func(name string) string { return "$" + name }})
-	p := commandPage{root: testRoot(), variables: variables, shared: map[string]string{}, first: map[string]string{}}
+	p := commandPage{root: testRoot(), variables: variables, shared: map[string][]*pflag.Flag{}}
 	p.b.WriteString(`# Commands
 
 Every command of ` + "`synod`, with its options. Made from the code by `make tidy`: change `internal/cli`," + `
-not this page. ` + "`synod COMMAND --help`" + ` also explains how the command works.
+not this page. ` + "`synod COMMAND --help`" + ` prints the same explanation.
 
 Commands with the mark *Linux only* run nodes or a managed service on this machine. The binaries
 for macOS and Windows do not have them: see [macOS and Windows](../start/install.md#macos-and-windows).
-Options are listed with (default; environment variable). An option that repeats links to its description.
+
+A command has the options in its table, and all options of the [shared groups](#shared-options) that it names. The column
+*Variable* names the environment variable that an option takes its value from if you do not pass it.
 
 `)
 	for _, paragraph := range strings.Split(p.root.Long, "\n\n") {
@@ -58,11 +58,12 @@ Options are listed with (default; environment variable). An option that repeats 
 			p.b.WriteString(prose(paragraph) + "\n\n")
 		}
 	}
-	p.index()
+	p.index(p.root)
 	p.exitCodes()
+	p.b.WriteString(checkOptions)
 	p.b.WriteString("\n## Shared options\n")
 	for _, group := range sharedFlags {
-		p.sharedGroup(t, group.title, group.of, group.intro)
+		p.sharedGroup(t, group.title, group.of, group.names, group.intro)
 	}
 	for _, c := range p.root.Commands() {
 		p.command(c)
@@ -71,22 +72,60 @@ Options are listed with (default; environment variable). An option that repeats 
 	refpage.Keep(t, "cli.md", p.b.String())
 }
 
+// TestReferenceListsExactlyTheOptionsOfEachCommand reads the page as a user does, and follows its links
+// to shared groups. A comparison with the generator's output cannot find the generator's own mistakes.
+func TestReferenceListsExactlyTheOptionsOfEachCommand(t *testing.T) {
+	page, err := os.ReadFile("../../docs/reference/cli.md")
+	if err != nil {
+		t.Fatal(err)
+	}
+	row, link := regexp.MustCompile("^\\| `(?:-\\w, )?--([\\w-]+)"), regexp.MustCompile(`\[(.*?)\]`)
+	listed := map[string][]string{} // by heading
+	var heading string
+	for line := range strings.Lines(string(page)) {
+		switch {
+		case strings.HasPrefix(line, "##"):
+			heading = strings.Trim(line, "# \n")
+		case row.MatchString(line):
+			listed[heading] = append(listed[heading], row.FindStringSubmatch(line)[1])
+		case strings.HasPrefix(line, "Shared options:"):
+			for _, group := range link.FindAllStringSubmatch(line, -1) {
+				listed[heading] = append(listed[heading], listed[group[1]]...)
+			}
+		}
+	}
+	var compare func(parent *cobra.Command)
+	compare = func(parent *cobra.Command) {
+		for _, c := range parent.Commands() {
+			var want []string
+			add := func(f *pflag.Flag) { want = append(want, f.Name) }
+			c.LocalFlags().VisitAll(add)
+			c.InheritedFlags().VisitAll(add)
+			slices.Sort(want)
+			if got := slices.Sorted(slices.Values(listed[c.CommandPath()])); !slices.Equal(got, want) {
+				t.Errorf("the page gives %s the options %v, want %v", c.CommandPath(), got, want)
+			}
+			compare(c)
+		}
+	}
+	compare(testRoot())
+}
+
 type commandPage struct {
 	b         strings.Builder
 	root      *cobra.Command
-	variables *cobra.Command    // the same tree, where the default of an option names its variable
-	shared    map[string]string // title of the group that describes an option
-	first     map[string]string // the first command that has an option
+	variables *cobra.Command           // the same tree, where the default of an option names its variable
+	shared    map[string][]*pflag.Flag // the options of each group, by its title
 }
 
 func anchor(title string) string { return strings.ReplaceAll(strings.ToLower(title), " ", "-") }
 
-func (p *commandPage) index() {
-	var links []string
-	for _, c := range p.root.Commands() {
-		links = append(links, "["+c.Name()+"](#"+anchor(c.CommandPath())+")")
+// index lists the subcommands of a command.
+func (p *commandPage) index(parent *cobra.Command) {
+	refpage.Head(&p.b, "Command", "Purpose")
+	for _, c := range parent.Commands() {
+		refpage.Row(&p.b, "["+c.CommandPath()+"](#"+anchor(c.CommandPath())+")", prose(c.Short)+linuxMark(c))
 	}
-	p.b.WriteString("Commands: " + strings.Join(links, ", ") + ".\n")
 }
 
 // linuxMark marks the commands that only binaries for Linux have.
@@ -119,23 +158,20 @@ func flagKey(f *pflag.Flag) string {
 	return strings.Join([]string{f.Name, f.Shorthand, f.Value.Type(), f.DefValue, f.Usage}, "\x00")
 }
 
-func (p *commandPage) sharedGroup(t *testing.T, title, of, intro string) {
+func (p *commandPage) sharedGroup(t *testing.T, title, of, names, intro string) {
 	c, _, err := p.root.Find(strings.Fields(of)[1:])
 	if err != nil || c.CommandPath() != of {
 		t.Fatalf("there is no command %s", of)
 	}
-	var flags []*pflag.Flag
-	c.LocalFlags().VisitAll(func(f *pflag.Flag) {
-		if p.shared[flagKey(f)] == "" && f.Name != "as" {
-			p.shared[flagKey(f)] = title
-			flags = append(flags, f)
+	for name := range strings.FieldsSeq(names) {
+		f := c.Flags().Lookup(name)
+		if f == nil {
+			t.Fatalf("%s has no option --%s", of, name)
 		}
-	})
-	fmt.Fprintf(&p.b, "\n### %s\n\n", title)
-	if intro != "" {
-		p.b.WriteString(intro + "\n\n")
+		p.shared[title] = append(p.shared[title], f)
 	}
-	p.flags(c, flags)
+	fmt.Fprintf(&p.b, "\n### %s\n\n%s\n\n", title, intro)
+	p.flags(c, p.shared[title])
 }
 
 func (p *commandPage) command(c *cobra.Command) {
@@ -151,11 +187,6 @@ func (p *commandPage) command(c *cobra.Command) {
 	for i, paragraph := range strings.Split(c.Long, "\n\n") {
 		switch {
 		case i == 0: // the short description
-		case !explained[name]:
-			for _, sentence := range ownExitCodes.FindAllString(prose(paragraph), -1) {
-				sentence = usualExitCode.ReplaceAllString(strings.TrimSpace(sentence), "Can exit with [$1](#exit-codes).")
-				p.b.WriteString("\n" + sentence + "\n")
-			}
 		case strings.HasPrefix(paragraph, "  "):
 			p.b.WriteString("\n```\n" + paragraph + "\n```\n")
 		default:
@@ -164,7 +195,11 @@ func (p *commandPage) command(c *cobra.Command) {
 	}
 	p.options(c)
 	if c.Example != "" {
-		p.b.WriteString("\n```sh\n" + strings.ReplaceAll(strings.TrimPrefix(c.Example, "  "), "\n  ", "\n") + "\n```\n")
+		p.b.WriteString("\nExample:\n\n```sh\n" + strings.ReplaceAll(strings.TrimPrefix(c.Example, "  "), "\n  ", "\n") + "\n```\n")
+	}
+	if c.HasSubCommands() {
+		p.b.WriteString("\n")
+		p.index(c)
 	}
 	for _, child := range c.Commands() {
 		p.command(child)
@@ -174,34 +209,23 @@ func (p *commandPage) command(c *cobra.Command) {
 // options writes the options of a command, and links to those that it shares.
 func (p *commandPage) options(c *cobra.Command) {
 	var own []*pflag.Flag
-	var repeated, ofCCF []string
-	groups := map[string]bool{}
-	c.LocalFlags().VisitAll(func(f *pflag.Flag) {
-		if f.Usage == "sandbox.sh: " { // it has no text of its own
-			ofCCF = append(ofCCF, refpage.Code(strings.ReplaceAll(flagName(f), ", ", "/")))
-		} else if group := p.shared[flagKey(f)]; group != "" {
-			groups[group] = true
-		} else if first := p.first[flagKey(f)]; first != "" {
-			repeated = append(repeated, "[`--"+f.Name+"`](#"+anchor(first)+")")
-		} else {
-			p.first[flagKey(f)] = c.CommandPath()
-			own = append(own, f)
-		}
-	})
-	if own != nil {
-		p.b.WriteString("\n")
-		p.flags(c, own)
-	}
-	if ofCCF != nil {
-		p.b.WriteString("\nFurther [options of CCF's sandbox.sh](javascript.md#scripts-for-ccfs-sandbox): " + strings.Join(ofCCF, ", ") + ".\n")
-	}
+	c.LocalFlags().VisitAll(func(f *pflag.Flag) { own = append(own, f) })
 	var links []string
 	for _, group := range sharedFlags {
-		if groups[group.title] && group.title != outputGroup {
+		shared := p.shared[group.title]
+		rest := slices.DeleteFunc(slices.Clone(own), func(f *pflag.Flag) bool {
+			return slices.ContainsFunc(shared, func(s *pflag.Flag) bool { return flagKey(s) == flagKey(f) })
+		})
+		if len(own)-len(rest) == len(shared) {
+			own = rest
 			links = append(links, "["+group.title+"](#"+anchor(group.title)+")")
 		}
 	}
-	if links = append(repeated, links...); links != nil {
+	if len(own) > 0 {
+		p.b.WriteString("\n")
+		p.flags(c, own)
+	}
+	if links != nil {
 		p.b.WriteString("\nShared options: " + strings.Join(links, ", ") + ".\n")
 	}
 }
@@ -211,6 +235,7 @@ func (p *commandPage) flags(c *cobra.Command, flags []*pflag.Flag) {
 	if err != nil {
 		panic(err) // both trees have the same commands
 	}
+	refpage.Head(&p.b, "Option", "Default", "Variable", "Meaning")
 	for _, f := range flags {
 		name := flagName(f)
 		argument, usage := pflag.UnquoteUsage(f)
@@ -222,8 +247,12 @@ func (p *commandPage) flags(c *cobra.Command, flags []*pflag.Flag) {
 			name += " " + argumentOf(kind)
 		}
 		_, variable, _ := strings.Cut(same.Flags().Lookup(f.Name).DefValue, "$")
-		meaning := strings.TrimSuffix(usage, " ("+variable+")")
-		refpage.Item(&p.b, refpage.Code(name), prose(meaning), refpage.Code(defaultOf(f)), refpage.Code(variable))
+		variable = strings.TrimSuffix(variable, "]") // the default of a list is in brackets
+		meaning := prose(strings.TrimSuffix(usage, " ("+variable+")"))
+		if f.Usage == "sandbox.sh: " { // it has no text of its own
+			meaning = "accepted for [scripts written for CCF's sandbox.sh](javascript.md#scripts-for-ccfs-sandbox)"
+		}
+		refpage.Row(&p.b, refpage.Code(name), refpage.Code(defaultOf(f)), refpage.Code(variable), meaning)
 	}
 }
 
@@ -257,6 +286,8 @@ func defaultOf(f *pflag.Flag) string {
 		return ""
 	case f.DefValue == "0" && !strings.Contains(f.Usage, "0"): // not given
 		return ""
+	case strings.HasSuffix(f.Value.Type(), "Slice"), strings.HasSuffix(f.Value.Type(), "Array"):
+		return strings.Trim(f.DefValue, "[]")
 	}
 	return f.DefValue
 }

@@ -20,7 +20,6 @@ The routes that every node serves. Made from the code by ` + "`make tidy`" + `, 
 that a node serves at ` + "`/node/api`, `/gov/api?api-version=2024-07-01` and `/app/api`" + `: change the code, not this page.
 
 - Routes under ` + "`/app`" + ` belong to the application, except for those in the first section.
-- Parentheses name the caller and the response, unless anyone may call and the status is 200.
 - Bodies are JSON. [Error codes](errors.md) lists the codes of errors.
 - [Routing](../operate/routing.md) describes forwarding and redirects, and how to wait for the commit.
 - *Member, signed*: the body is a COSE_Sign1 message (RFC 9052), signed with a member's key, with content type
@@ -74,7 +73,7 @@ func TestReferenceMatchesTheServedEndpoints(t *testing.T) {
 	b.WriteString("\n## Classic governance\n\nThe API of CCF 4 to 6 and of Azure Managed CCF, for existing scripts. It works on the same proposals and members,\nand ignores `api-version`. Its bodies are in the OpenAPI document at `/gov/api`.\n\n")
 	document("/gov/api").routes(&b, func(path string) bool { return own(path) && !strings.HasPrefix(path, "/gov/kv/") })
 	b.WriteString("\n`GET /gov/kv/members/info` returns the whole [table](tables.md) `public:ccf.gov.members.info`. The other governance tables\nof CCF 4 to 6 have such a route too.\n")
-	b.WriteString("\n## Bodies of governance\n\nMembers without *optional* are always present.\n")
+	b.WriteString("\n## Bodies of governance\n")
 	gov.schemas(&b)
 	refpage.Keep(t, "http.md", b.String())
 }
@@ -103,6 +102,7 @@ func (p *httpPage) resolve(v any) (o object, name string) {
 func text(o object, key string) string { s, _ := o[key].(string); return s }
 
 func (p *httpPage) routes(b *strings.Builder, wanted func(path string) bool) {
+	refpage.Head(b, "Request", "Caller", "Purpose", "Query parameters", "Response")
 	paths, _ := p.root["paths"].(object)
 	for _, path := range slices.Sorted(maps.Keys(paths)) {
 		if !wanted(path) {
@@ -114,7 +114,7 @@ func (p *httpPage) routes(b *strings.Builder, wanted func(path string) bool) {
 				continue
 			}
 			operation, _ := item[method].(object)
-			caller, about := "", refpage.Text(refpage.Sentence(text(operation, "summary")))
+			caller, about := "anyone", refpage.Text(refpage.Sentence(text(operation, "summary")))
 			if more := text(operation, "description"); more != "" {
 				about += " " + refpage.Text(refpage.Sentence(more))
 				if strings.Contains(more, "a member's certificate") {
@@ -124,14 +124,8 @@ func (p *httpPage) routes(b *strings.Builder, wanted func(path string) bool) {
 			if security, _ := operation["security"].([]any); security != nil && len(security[0].(object)) > 0 {
 				caller = "member, signed"
 			}
-			status := p.response(operation)
-			if status == "200" {
-				status = ""
-			}
-			if query := p.parameters(item["parameters"], operation["parameters"]); query != "" {
-				about += " Query: " + query + "."
-			}
-			refpage.Item(b, refpage.Code(strings.ToUpper(method)+" "+path), about, caller, status)
+			query := p.parameters(item["parameters"], operation["parameters"])
+			refpage.Row(b, refpage.Code(strings.ToUpper(method)+" "+path), caller, about, query, p.response(operation))
 		}
 	}
 }
@@ -197,6 +191,7 @@ func (p *httpPage) schemas(b *strings.Builder) {
 			b.WriteString(refpage.Sentence(p.kind(schema)) + "\n")
 			continue
 		}
+		refpage.Head(b, "Property", "Type", "Present", "Meaning")
 		p.properties(b, "", schema)
 	}
 }
@@ -207,11 +202,11 @@ func (p *httpPage) properties(b *strings.Builder, prefix string, schema object) 
 	properties, _ := schema["properties"].(object)
 	for _, key := range slices.Sorted(maps.Keys(properties)) {
 		property, _ := properties[key].(object)
-		optional := ""
+		present := "always"
 		if !slices.Contains(required, any(key)) {
-			optional = "optional"
+			present = "optional"
 		}
-		refpage.Item(b, refpage.Code(prefix+key), refpage.Text(strings.TrimSuffix(text(property, "description"), ".")), p.kind(property), optional)
+		refpage.Row(b, refpage.Code(prefix+key), p.kind(property), present, refpage.Text(text(property, "description")))
 		inner, path := property, prefix+key
 		for {
 			if items, ok := inner["items"].(object); ok {

@@ -107,7 +107,7 @@ func loadModules(ctx context.Context, warn io.Writer, bundleJSON []byte) error {
 // newEncoder adds --source and --no-source to a command, and returns the function that encodes a bundle accordingly.
 func newEncoder(env *command.Env, c *cobra.Command) func(context.Context, *bundle.Result) ([]byte, error) {
 	add := c.Flags().Bool("source", false, "put the source files, the repository and the commit into the bundle, and so into the public ledger (default: synod.source of package.json)")
-	skip := c.Flags().Bool("no-source", false, "keep them out, also with --source or a bundle that has them")
+	skip := c.Flags().Bool("no-source", false, "keep the source files out of the bundle, even with --source or if the bundle already has them")
 	return func(ctx context.Context, built *bundle.Result) ([]byte, error) {
 		switch {
 		case *skip || c.Flags().Changed("source") && !*add:

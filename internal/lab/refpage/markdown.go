@@ -1,9 +1,6 @@
 package refpage
 
-import (
-	"slices"
-	"strings"
-)
+import "strings"
 
 // Text escapes characters that Markdown would read as markup or HTML. Code between
 // backticks stays code. Line breaks become spaces.
@@ -36,19 +33,6 @@ func Code(s string) string {
 		return "`` " + s + " ``"
 	}
 	return "`" + s + "`"
-}
-
-// Item writes "- name (fact; fact): about", without the parts that are empty. All parts must
-// already be Markdown.
-func Item(b *strings.Builder, name, about string, facts ...string) {
-	b.WriteString("- " + name)
-	if facts = slices.DeleteFunc(slices.Clone(facts), func(s string) bool { return s == "" }); len(facts) > 0 {
-		b.WriteString(" (" + strings.Join(facts, "; ") + ")")
-	}
-	if about != "" {
-		b.WriteString(": " + about)
-	}
-	b.WriteString("\n")
 }
 
 // Row writes a row of a table. The cells must already be Markdown.

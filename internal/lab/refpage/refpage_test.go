@@ -19,12 +19,3 @@ func TestCellsSurviveMarkup(t *testing.T) {
 		}
 	}
 }
-
-func TestItemLeavesOutEmptyParts(t *testing.T) {
-	var b strings.Builder
-	Item(&b, "a", "")
-	Item(&b, "b", "about", "", "x", "y")
-	if got, want := b.String(), "- a\n- b (x; y): about\n"; got != want {
-		t.Errorf("got %q, want %q", got, want)
-	}
-}

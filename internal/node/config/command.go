@@ -121,7 +121,8 @@ type Recover struct {
 	// allowed this. Not in CCF.
 	SealedResume bool
 	// With sealed_resume: how long the service waits for its former number of nodes.
-	// Nodes that join before it opens are trusted at once. Not in CCF.
+	// A node that joins meanwhile needs no vote if it proves that it has sealed the service's
+	// current keys. Not in CCF.
 	SealedResumeWait time.Duration
 }
 

@@ -54,7 +54,7 @@ func TestReferenceMatchesTheConfigurationKeys(t *testing.T) {
 		}
 		fmt.Fprintf(&g.b, "%s:\n\n```json\n%s```\n\n", example.title, text)
 	}
-	g.b.WriteString("## Keys\n\nParentheses give type and default. You choose `NAME`; `[]` marks list elements.\n")
+	g.b.WriteString("## Keys\n\nIn the headings, `NAME` stands for a name of your choice, and `[]` for each element of a list.\n")
 	g.follow(g.funcs["readConfig"], map[types.Object]string{g.param("readConfig", 0): ""}, nil)
 	slices.SortStableFunc(g.sections, func(a, b *section) int { return min(len(a.path), 1) - min(len(b.path), 1) })
 	for i, s := range g.sections {
@@ -66,20 +66,19 @@ func TestReferenceMatchesTheConfigurationKeys(t *testing.T) {
 
 func writeForeignKeys(b *strings.Builder) {
 	b.WriteString("\n## Keys of other releases of CCF\n\nThe node logs one warning for each of these keys, also with `--check`. " +
-		"It refuses a key if it would do less than\nthe key demands. The others have no effect, unless their line says so.\n\n")
-	refpage.Item(b, "`enclave.file`, `enclave.type`", NoLibrary)
-	refpage.Item(b, "`enclave.platform`", "`Virtual` has no effect, `SNP` sets `attestation.require_hardware`, `SGX` is refused: "+
-		"a file that asks for hardware must not start a virtual node. Without this key: `SNP`, unless the type or the file's name says virtual")
-	refpage.Item(b, "`attestation.environment`", "`security_context_directory` sets `attestation.snp_*_file`. Its other keys are refused on hardware: the node reads files, not variables")
+		"It refuses a key if it would do less than\nthe key demands.\n\n")
+	refpage.Head(b, "Key", "Result", "Reason")
+	refpage.Row(b, "`enclave.file`, `enclave.type`", "no effect", NoLibrary)
+	refpage.Row(b, "`enclave.platform`", "`Virtual` has no effect, `SNP` sets `attestation.require_hardware`, and `SGX` is refused",
+		"a file that asks for hardware must not start a virtual node. Without this key, the platform is `SNP`, unless the type or the file's name says virtual")
+	refpage.Row(b, "`attestation.environment`", "`security_context_directory` sets `attestation.snp_*_file`. Its other keys are refused on hardware", "the node reads files, not variables")
 	type effect struct{ result, why string }
 	var effects []effect
 	keys := map[effect][]string{}
 	for _, k := range slices.Concat(foreignKeys, idleKeys) {
-		e := effect{why: k.why}
+		e := effect{result: "no effect", why: k.why}
 		if k.kind == Refused {
 			e.result = "refused"
-		} else if k.usual != "" {
-			e.result = "no effect"
 		}
 		if k.usual != "" {
 			e.result += ", unless it is " + refpage.Code(k.usual)
@@ -90,7 +89,7 @@ func writeForeignKeys(b *strings.Builder) {
 		keys[e] = append(keys[e], refpage.Code(strings.TrimPrefix(strings.Replace(k.in, "*", "NAME", 1)+"."+k.name, ".")))
 	}
 	for _, e := range effects {
-		refpage.Item(b, strings.Join(keys[e], ", "), refpage.Text(e.why), e.result)
+		refpage.Row(b, strings.Join(keys[e], ", "), e.result, refpage.Text(e.why))
 	}
 }
 
@@ -113,11 +112,12 @@ func (s *section) write(b *strings.Builder, earlier []*section) {
 		b.WriteString(s.about + "\n\n")
 	}
 	if i := slices.IndexFunc(earlier, func(e *section) bool { return reflect.DeepEqual(e.rows, s.rows) }); i >= 0 {
-		b.WriteString("Like " + refpage.Code(earlier[i].path) + ".\n")
+		b.WriteString("It has the same keys as " + refpage.Code(earlier[i].path) + ".\n")
 		return
 	}
+	refpage.Head(b, "Key", "Type", "Default", "Meaning")
 	for _, row := range s.rows {
-		refpage.Item(b, row[0], row[3], row[1], row[2])
+		refpage.Row(b, row...)
 	}
 }
 
@@ -339,7 +339,7 @@ func (g *generator) key(method, path, name string, args []ast.Expr) {
 			return // writeForeignKeys lists it
 		}
 	}
-	about := strings.ReplaceAll(refpage.Text(g.docs[field.Obj().Pos()]), "Without this key:", "Default:")
+	about := refpage.Text(g.docs[field.Obj().Pos()])
 	for _, mark := range []string{"Danger:", "Hint:"} {
 		about = strings.Replace(about, mark, "**"+mark+"**", 1)
 	}

@@ -18,7 +18,7 @@ import (
 
 const tablesIntro = `# Built-in tables
 
-Every table of a node's key-value store that Synod itself uses. Made from the code by ` + "`make tidy`" + `:
+The tables that a node keeps in its key-value store, and those that the managed constitution and a ledger add. Made from the code by ` + "`make tidy`" + `:
 change ` + "`internal/store/tables`" + `, not this page.
 
 The prefix of a name decides who can read and write the table:
@@ -34,12 +34,29 @@ The prefix of a name decides who can read and write the table:
 
 [The ` + "`ccf`" + ` object](ccf-object.md#tables) lists what scripts may do with each kind of table.
 
-Each table is listed with (key → value). Both have one of three encodings:
+Keys and values have one of three encodings:
 
 - *raw*: the bytes themselves. Identifiers are 64 hexadecimal digits, as text.
 - *json*: compact JSON text.
 - *unit*: 8 zero bytes. This is the key of a table that holds one value, and the value of a table that is a set.
 `
+
+// addedTables are declared outside this package: in the managed constitution and in package ledgerapp.
+const addedTables = "\n## Tables of the managed constitution and of ledgers\n\n" +
+	"The first table belongs to the [managed constitution](../govern/constitutions.md#the-managed-constitution). The others exist only in a [ledger](../ledger/api.md).\n\n" +
+	"| Table | Holds |\n" +
+	"|---|---|\n" +
+	"| `public:ccf.gov.synod.added_members` | the members that a proposal has added. All others are the first members |\n" +
+	"| `public:ccf.gov.synod.ledger_type` | whether the ledger is public or private |\n" +
+	"| `public:ccf.gov.synod.ledger_issuers` | the accepted audiences of tokens, by issuer |\n" +
+	"| `public:ccf.gov.synod.ledger_users` | the users that members have set |\n" +
+	"| `public:confidentialledger.users` | the users that administrators have set. If both tables have a user, the later row holds |\n" +
+	"| `public:confidentialledger.roles` | the actions of each custom role |\n" +
+	"| `public:confidentialledger.logs`, `public:confidentialledger.large` | the entries of a public ledger |\n" +
+	"| `private:confidentialledger.logs`, `private:confidentialledger.large` | the entries of a private ledger |\n" +
+	"| `private:synod.record` | the record of the newest entry. Earlier records are only in the ledger's files |\n" +
+	"| `private:synod.tags` | the tags that each collection uses |\n" +
+	"| `private:synod.sources` | the state of each source of entries |\n"
 
 // TestReferenceMatchesTheTables keeps docs/reference/tables.md equal to the names and types
 // of this package.
@@ -56,6 +73,7 @@ func TestReferenceMatchesTheTables(t *testing.T) {
 			p.group(t, d)
 		}
 	}
+	p.b.WriteString(addedTables)
 	p.b.WriteString("\n## Values\n\nThe members of values that are JSON objects. *Optional* members are left out when they have no value.\n")
 	before := p.b.String()
 	values := map[string]string{}
@@ -137,6 +155,7 @@ func (p *page) group(t *testing.T, d *ast.GenDecl) {
 		return
 	}
 	p.b.WriteString("\n## " + strings.TrimSuffix(title, ".") + "\n\n")
+	refpage.Head(&p.b, "Table", "Key", "Value", "Holds")
 	for _, spec := range d.Specs {
 		spec := spec.(*ast.ValueSpec)
 		types, about, ok := strings.Cut(strings.TrimSpace(spec.Comment.Text()), "; ")
@@ -144,7 +163,7 @@ func (p *page) group(t *testing.T, d *ast.GenDecl) {
 		if !ok || !ok2 {
 			t.Fatalf("%s: the comment is not \"key → value; description\"", spec.Names[0].Name)
 		}
-		refpage.Item(&p.b, refpage.Code(unquote(spec.Values[0].(*ast.BasicLit))), refpage.Text(about), p.encoded(key)+" → "+p.encoded(value))
+		refpage.Row(&p.b, refpage.Code(unquote(spec.Values[0].(*ast.BasicLit))), p.encoded(key), p.encoded(value), refpage.Text(about))
 	}
 }
 
@@ -196,14 +215,15 @@ func (p *page) value(name string) {
 		p.b.WriteString("\n")
 		return
 	}
+	refpage.Head(&p.b, "Property", "Type", "Present", "Meaning")
 	for _, f := range fields.Fields.List {
 		tag := reflect.StructTag(strings.Trim(f.Tag.Value, "`")).Get("json")
 		key, options, _ := strings.Cut(tag, ",")
-		optional := ""
+		present := "always"
 		if options != "" {
-			optional = "optional"
+			present = "optional"
 		}
-		refpage.Item(&p.b, refpage.Code(key), refpage.Text(comments[f.Names[0].Name]), p.jsonType(f.Type), optional)
+		refpage.Row(&p.b, refpage.Code(key), p.jsonType(f.Type), present, refpage.Text(comments[f.Names[0].Name]))
 	}
 }
 
