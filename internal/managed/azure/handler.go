@@ -74,6 +74,16 @@ func (h handler) reads(body any) handler {
 	return h
 }
 
+// handlerRights has, by action, the right that a handler checks itself because the path does not name the
+// scope. Its route admits any role, so a description made from the route alone would promise too much.
+var handlerRights = map[string]model.Right{
+	model.NetworkType + "/backups/verify/action":   model.Operate,
+	model.NetworkType + "/backups/delete":          model.Delete,
+	model.NetworkType + "/cancel/action":           model.Operate,
+	model.ProviderName + "/roleAssignments/write":  model.Grant,
+	model.ProviderName + "/roleAssignments/delete": model.Grant,
+}
+
 // Endpoints describes all routes.
 func Endpoints() []api.Endpoint {
 	var all []api.Endpoint
@@ -84,7 +94,7 @@ func Endpoints() []api.Endpoint {
 			Request: h.request, Response: h.response, MediaType: h.mediaType, Statuses: h.statuses,
 		}
 		if !e.Open {
-			e.Description = "Action " + r.action + ". " + needs(r.right)
+			e.Description = "Action " + r.action + ". " + needs(cmp.Or(handlerRights[r.action], r.right))
 		}
 		switch r.version {
 		case versionNetwork:
