@@ -15,7 +15,7 @@ import (
 // metricsTimeout bounds the time for one response. The cache responds at once, unless it has not started.
 const metricsTimeout = 9 * time.Second
 
-var metricOperations = prometheus.NewDesc("synod_operations", "Operations that run, and those of the last time that have ended, by kind and state.", []string{"kind", "state"}, nil)
+var metricOperations = prometheus.NewDesc("synod_operations", "Operations that are running or have recently ended, by kind and state.", []string{"kind", "state"}, nil)
 
 // MetricLabels are the labels of a network's metrics. Networks of two namespaces can have the same name.
 func MetricLabels(id model.NetworkID) prometheus.Labels {
