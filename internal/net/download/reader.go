@@ -39,6 +39,7 @@ type Reader struct {
 	at       int64 // position of the next byte to return
 	failures int
 	pace     progress.Pace // of all responses together: a few bytes in each are no progress
+	farthest int64         // position that any response has reached
 	err      error         // has ended the download
 
 	body   io.ReadCloser // nil between two responses
@@ -147,11 +148,14 @@ func (r *Reader) readBody(p []byte) (n int, err error) {
 	if int64(n) > r.end-r.next {
 		return 0, mismatch("the response is longer than its content-range or the file")
 	}
-	if err := r.pace.Add(int64(n)); err != nil {
-		return 0, err
-	}
 	known := min(r.at-r.next, int64(n))
 	r.next += int64(n)
+	// Each byte counts once, or a server that ignores ranges could keep up the rate with repetitions.
+	fresh := min(max(r.next-r.farthest, 0), int64(n))
+	r.farthest = max(r.farthest, r.next)
+	if err := r.pace.Add(fresh); err != nil {
+		return 0, err
+	}
 	n = copy(p, p[known:n])
 	if n > 0 {
 		r.at += int64(n)

@@ -11,6 +11,8 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"synod/internal/base/progress"
 )
 
 const file = "0123456789"
@@ -127,4 +129,21 @@ func TestReader(t *testing.T) {
 			})
 		})
 	}
+}
+
+// A server that ignores the range can send the start of the file again and again, with one new byte each time.
+func TestRepeatedBytesAreNoProgress(t *testing.T) {
+	const start, size = 1 << 20, 1<<20 + 100
+	synctest.Test(t, func(t *testing.T) {
+		r := NewReader(t.Context(), File{Size: size, Get: func(_ context.Context, at int64) (*http.Response, error) {
+			time.Sleep(30 * time.Second)
+			body := strings.NewReader(strings.Repeat("x", int(at)+1))
+			return &http.Response{StatusCode: http.StatusOK, ContentLength: -1, Body: io.NopCloser(body)}, nil
+		}}, start)
+		began := time.Now()
+		n, err := io.Copy(io.Discard, r)
+		if !errors.Is(err, progress.ErrSlow) {
+			t.Errorf("got %d bytes in %v and %v, want %v", n, time.Since(began), err, progress.ErrSlow)
+		}
+	})
 }
