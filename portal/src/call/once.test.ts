@@ -66,6 +66,36 @@ test('a request that is sent again while it runs writes once', async () => {
   expect(node.ledger.keys.size).toBe(1)
 })
 
+// overlap sends a request twice. The second call waits at a path until the first, whose form is gone, has ended.
+async function overlap(path: string, respond: (truth: () => unknown) => unknown) {
+  let second: Promise<unknown> | undefined
+  node.lies['/app/write'] = inTurn(async (_: unknown, truth: () => unknown) => {
+    await new Promise<void>(arrived => {
+      node.lies[path] = inTurn(async (_: unknown, secondTruth: () => unknown) => {
+        arrived()
+        await first
+        return respond(secondTruth)
+      })
+      second = write()
+    })
+    return truth()
+  })
+  const first = write()
+  await first
+  return second
+}
+
+test('a retry keeps its key if the first call ends while it connects', async () => {
+  await overlap('/node/root', truth => truth())
+  expect(node.ledger.keys.size).toBe(1)
+})
+
+test('the end of an earlier call does not settle a retry whose outcome is unknown', async () => {
+  await expect(overlap('/app/write', () => failure(401, 'InvalidAuthenticationInfo'))).rejects.toThrow('at most once')
+  await write()
+  expect(node.ledger.keys.size).toBe(1)
+})
+
 test('the refusal of a first attempt is a response', async () => {
   node.lies['/app/write'] = () => failure(401, 'InvalidAuthenticationInfo')
   expect([(await write()).status, (await write()).status]).toEqual([401, 401])

@@ -70,8 +70,15 @@ async function openSession(n: Address, transport: Transport): Promise<Session> {
   return session
 }
 
+// Write is shared by all calls that send the same request.
+interface Write {
+  idempotencyKey: string
+  retrySince?: string // set once the request may have been sent
+  calls: number
+}
+
 // The writes whose outcome is not known. They outlive a form and a change of page, but are never stored.
-const unsettled = new Map<string, { idempotencyKey: string; retrySince: string }>()
+const unsettled = new Map<string, Write>()
 
 // callOnce returns the final response to a request, which can have an error's status. If it throws, the next call with
 // the same caller, target and payload is a retry. A signed body differs each time, so its caller passes the payload.
@@ -80,26 +87,29 @@ export async function callOnce(n: Address, c: Call, key?: Held, payload = c.body
   const headers = Object.fromEntries(c.headers.map(([name, value]) => [name.toLowerCase(), value]))
   const chosenKey = headers['idempotency-key']
   const name = JSON.stringify([n.name.toLowerCase(), key?.memberId, c.method, c.target, chosenKey, base64(payload)])
+  // Noted before any wait: a user can leave the form, and send the request again while this call runs.
+  const write = unsettled.get(name) ?? { idempotencyKey: chosenKey ?? crypto.randomUUID(), calls: 0 }
+  const writes = c.method !== 'GET'
+  if (writes) unsettled.set(name, write)
+  write.calls++
+  const turn = write.calls
   const tunnels = new Tunnels(n, key)
   let session: Session
   try {
     session = await openSession(n, tunnels)
   } catch (error) {
-    if (unsettled.has(name)) throw unknownOutcome(error)
-    if (error instanceof ConnectionError && error.kind === 'unsupported') return callOldService(n, c, key)
-    throw error
+    if (write.retrySince !== undefined) throw unknownOutcome(error)
+    if (!(error instanceof ConnectionError && error.kind === 'unsupported')) throw error
+    unsettled.delete(name)
+    return callOldService(n, c, key)
   }
-  let options: { idempotencyKey?: string } | undefined = unsettled.get(name)
-  if (!options && c.method !== 'GET') {
-    // Noted before the first attempt: a user can leave the form, and send the request again while this call runs.
-    const idempotencyKey = chosenKey ?? crypto.randomUUID()
-    unsettled.set(name, { idempotencyKey, retrySince: `${sizeOf(session.state.root)}` })
-    options = { idempotencyKey }
-  }
+  const options = writes ? { idempotencyKey: write.idempotencyKey, retrySince: write.retrySince } : undefined
+  write.retrySince ??= `${sizeOf(session.state.root)}`
   try {
     const request = { method: c.method, path: c.target, headers, body: c.body.length ? c.body : undefined, ...options }
     const result = await callByProtocol({ session }, request).catch(finalRefusal)
-    unsettled.delete(name)
+    // The user sees only the newest call. If that fails, the next one still needs the key.
+    if (turn === write.calls) unsettled.delete(name)
     return { ...tunnels.responses.get(result.headers)!, receipt: result.receipt }
   } catch (error) {
     throw options ? unknownOutcome(error) : error
