@@ -26,7 +26,7 @@ const (
 
 // ImportOptions say how the lines of a file become entries.
 type ImportOptions struct {
-	Raw      bool       // eachBatch line of JSON is the contents of an entry
+	Raw      bool       // each line of JSON is the contents of an entry
 	Defaults wire.Entry // the collection of lines that name none, and tags for all
 	Source   string     // the name by which the ledger knows the file; if empty, its first entry names it
 }
