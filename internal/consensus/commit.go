@@ -24,7 +24,7 @@ func (r *Replica) commit(sig *tree.Signature, all []pendingSignature) {
 		for _, seqno := range r.cfg.Machine.SnapshotsDue(sig.TxID.SeqNo) {
 			// A snapshot's IV has only the seqno, so it must have one writer. An earlier leader may have
 			// used that IV with another leaf: a former node can change the flags of a true signature.
-			if seqno >= r.opened || r.cfg.CheckProof == nil {
+			if seqno >= r.opened || !r.distrustsPeers() {
 				r.cfg.Snapshot(seqno)
 			}
 		}
@@ -43,14 +43,14 @@ func (r *Replica) commit(sig *tree.Signature, all []pendingSignature) {
 	}
 }
 
-// movement notifies callers that the commit has advanced. Unlike waiters, they do not cause
+// commitNotifier tells callers that the commit has advanced. Unlike waiters, they do not cause
 // an earlier signature.
-type movement struct {
+type commitNotifier struct {
 	mu sync.Mutex
 	ch chan struct{} // guarded by mu; nil if nobody waits
 }
 
-func (m *movement) tell() {
+func (m *commitNotifier) notify() {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if m.ch != nil {

@@ -139,7 +139,7 @@ func (r *Replica) restore(m *pb.Message) {
 // commitTo publishes a new commit.
 func (r *Replica) commitTo(at synod.TxID) {
 	r.committed.Store(&at)
-	r.moved.tell()
+	r.moved.notify()
 	waited := r.waiters.count.Load()
 	if woken := int64(r.waiters.committed(at.SeqNo)); woken > 0 {
 		r.cadence.commits.woke(waited, waited-woken)

@@ -19,7 +19,17 @@ import (
 // messageProof is the number of the field that we add to raft's messages. Earlier releases ignore it.
 const messageProof protowire.Number = 1000
 
-// addProof adds the proof for the commit or the acknowledgement in a message.
+// distrustsPeers reports whether this node defends itself against former nodes, as it does on
+// confidential hardware. A virtual node does not: its host can read all secrets anyway.
+func (r *Replica) distrustsPeers() bool { return r.cfg.CheckProof != nil }
+
+// commitNeedsProof reports whether m carries a leader's commit that this node believes only with a proof.
+func (r *Replica) commitNeedsProof(m *pb.Message) bool {
+	return r.distrustsPeers() && (m.GetType() == pb.MsgApp || m.GetType() == pb.MsgHeartbeat)
+}
+
+// addProof adds the proof for the commit or the acknowledgement in a message. Virtual nodes add it
+// too, although they check none: the receiver may run on hardware, while a service moves there.
 func (r *Replica) addProof(m *pb.Message) {
 	if r.cfg.Prove == nil {
 		return
@@ -53,7 +63,7 @@ func proofIn(m *pb.Message) []byte {
 // No proof is valid beyond this log: raft would count it for later entries, whose secret may be a new one.
 func (r *Replica) falseAcknowledgement(m *pb.Message) bool {
 	at := synod.SeqNo(m.GetIndex())
-	return r.cfg.CheckProof != nil && m.GetType() == pb.MsgAppResp && !m.GetReject() && at > r.applied.SeqNo &&
+	return r.distrustsPeers() && m.GetType() == pb.MsgAppResp && !m.GetReject() && at > r.applied.SeqNo &&
 		(at > r.last || !r.cfg.CheckProof(m.GetFrom(), at, proofIn(m)))
 }
 
@@ -62,11 +72,13 @@ var errFalseOverwrite = errors.New("it replaces entries, but its sender does not
 // admitLeader reports whether raft may get a message. It removes a commit that cannot be believed yet,
 // which a true leader repeats.
 func (r *Replica) admitLeader(m *pb.Message) bool {
-	if r.cfg.CheckProof == nil || m.GetType() != pb.MsgApp && m.GetType() != pb.MsgHeartbeat {
+	if !r.commitNeedsProof(m) {
 		return true
 	}
 	if r.raft.BasicStatus().Lead != m.GetFrom() || r.firstReplaced(m) != 0 {
-		if r.ready(); r.failed != nil || r.receiving() == nil { // the checks need the entries that raft has just taken
+		// The checks below read the log, so it must first get the entries that raft has just taken.
+		r.ready()
+		if r.failed != nil || r.receiving() == nil {
 			return false
 		}
 		switch at := r.firstReplaced(m); {
@@ -92,7 +104,8 @@ func (r *Replica) admitLeader(m *pb.Message) bool {
 		if m.GetType() == pb.MsgApp { // raft must commit the very entry that is checked here
 			commit = min(commit, synod.SeqNo(m.GetIndex()))
 		}
-		if commit = min(commit, r.last); !r.cfg.CheckProof(m.GetFrom(), commit, nil) {
+		commit = min(commit, r.last)
+		if !r.cfg.CheckProof(m.GetFrom(), commit, nil) {
 			commit = 0
 		}
 	}
@@ -123,7 +136,7 @@ type reportedCommit struct {
 // stepProven is stepIn for a message that may report a commit. Its proof can be checked only after
 // its entries are in the log, because one of them may bring the secret.
 func (r *Replica) stepProven(m *pb.Message, proof []byte) {
-	if r.cfg.CheckProof == nil || m.GetType() != pb.MsgApp && m.GetType() != pb.MsgHeartbeat {
+	if !r.commitNeedsProof(m) {
 		r.stepIn(m)
 		return
 	}
@@ -152,7 +165,7 @@ var errFalseElection = errors.New("a former node may have misled this one: repla
 // is encrypted. Raft has its view and its voters from messages and from a join response, which former nodes
 // can send. The log and the tables are those that have brought this node its newest secret.
 func (r *Replica) checkElection(view synod.View) error {
-	if r.cfg.CheckProof == nil || r.cfg.Create != nil && !r.created {
+	if !r.distrustsPeers() || (r.cfg.Create != nil && !r.created) {
 		return nil
 	}
 	if last := r.lastID(); view <= last.View {

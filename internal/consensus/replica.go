@@ -128,7 +128,7 @@ type Config struct {
 	// entries from first to last. If it is nil, messages have no proofs.
 	Prove func(to uint64, first, last synod.SeqNo) []byte
 	// CheckProof reports whether a node's proof covers the secret in use after an entry. If it is
-	// nil, no proofs are needed.
+	// nil, as on a virtual node, the replica believes its peers; see distrustsPeers.
 	CheckProof func(from uint64, seqno synod.SeqNo, proof []byte) bool
 
 	// Snapshot is called on a leader for each signature after which a snapshot is due,
@@ -243,7 +243,7 @@ type Replica struct {
 	full       atomic.Bool            // the disk is full; set by the storage goroutine
 	damage     atomic.Pointer[damage] // nil if none; its fields belong to the replica's goroutine
 	signed     signedIndex
-	moved      movement
+	moved      commitNotifier
 	waiters    waiters
 	peers      atomic.Pointer[Status]
 	joined     atomic.Bool

@@ -25,7 +25,7 @@ func viewLimit(now time.Time) uint64 {
 
 // farView reports whether a message must be dropped for its view.
 func (r *Replica) farView(m *pb.Message) bool {
-	if r.cfg.CheckProof == nil || m.GetTerm() <= viewsFree {
+	if !r.distrustsPeers() || m.GetTerm() <= viewsFree {
 		return false
 	}
 	limit := viewLimit(r.cfg.Now())

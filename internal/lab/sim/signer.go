@@ -62,8 +62,9 @@ func (s *signer) Sign(id synod.TxID, root [32]byte, leaves []byte) (*tree.Signat
 		root[0] ^= 1
 	}
 	for {
-		// A signature in ASN.1 is of two lengths or three. Of one, entries have
-		// the same sizes each time, and a seed repeats.
+		// The length of an ECDSA signature in ASN.1 varies at random by a few bytes. Entries
+		// would then differ in size between two runs of one seed, and a failure might not
+		// repeat. So sign again until the signature has the most common length.
 		const usual = 103
 		sig, err := s.made.Sign(id, root, leaves)
 		if s.w.keys == nil || err != nil || len(sig.Record.Sig) == usual {
