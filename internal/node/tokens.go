@@ -108,7 +108,10 @@ func (t *tokenKeys) run(ctx context.Context) error {
 		if role.Leader != 0 && role.View != view && t.state.AppOpen() {
 			all, view = true, role.View
 		}
-		if all = t.settingsChanged.Swap(false) || all; t.keysChanged.Swap(false) || all {
+		settingsChanged := t.settingsChanged.Swap(false)
+		keysChanged := t.keysChanged.Swap(false)
+		all = all || settingsChanged
+		if all || keysChanged {
 			t.readIssuers(ctx, all)
 		}
 		if !role.Leading {
@@ -188,7 +191,8 @@ func (t *tokenKeys) attempt(ctx context.Context, issuer oidc.Issuer, inherited b
 	}
 	// CCF's tests require that these two cases leave the count at 0 (CCF: tests/jwt_test.py). The
 	// list of failing issuers has them.
-	if excused := errors.Is(err, oidc.ErrHeader) || inherited && errors.Is(err, oidc.ErrNoResponse); !excused {
+	excused := errors.Is(err, oidc.ErrHeader) || (inherited && errors.Is(err, oidc.ErrNoResponse))
+	if !excused {
 		t.failures.Add(1)
 	}
 	t.log.LogAttrs(ctx, slog.LevelWarn, "JWT key auto-refresh: failed to refresh keys", slog.String("issuer", issuer.Name), slog.String("err", err.Error()))

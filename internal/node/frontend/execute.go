@@ -132,7 +132,7 @@ func (x *execution) handle(ctx context.Context, match *app.Match, tx *kv.Tx) (*a
 	}
 	x.freeSlot() // the rest of the request waits, but does not compute
 	if c.IsProvisional() && tx != nil && e.Mode != app.ReadWrite {
-		if resp, err := x.improve(ctx, match, tx); resp != nil || err != nil {
+		if resp, err := x.retryProvisional(ctx, match, tx); resp != nil || err != nil {
 			return resp, err
 		}
 	}
@@ -300,7 +300,7 @@ func (x *execution) finish(ctx context.Context, c *app.Context, tx *kv.Tx) (*app
 		return nil, synod.Errorf(413, synod.CodeTransactionTooLarge,
 			"Nothing was written: the transaction writes %d bytes; the maximum is %d (ledger.max_transaction_size).", prepared.Size(), most)
 	}
-	if x.wait != waitNone && !x.session.Hold(int64(len(c.Response().Body)), httpd.Vital(x.req.Path)) {
+	if x.wait != waitNone && !x.session.Hold(int64(len(c.Response().Body)), httpd.HasPriority(x.req.Path)) {
 		return httpd.NoMemoryResponse(), nil
 	}
 	// The rest of a record should be committed with its write, so it must not wait for that.

@@ -119,10 +119,10 @@ func (s *Server) HandleForwarded(ctx context.Context, from synod.NodeID, request
 	}
 	defer s.routing.serving.Add(-1)
 	unmarkOnce(r.req)
-	vital := httpd.Vital(r.req.Path)
-	work, ok := s.cfg.Budget.Begin(ctx, int64(len(request)), vital)
+	priority := httpd.HasPriority(r.req.Path)
+	work, ok := s.cfg.Budget.Begin(ctx, int64(len(request)), priority)
 	if !ok {
-		return s.holdResponse(&forwardedResponse{resp: httpd.NoMemoryResponse()}, r.req.Method, vital)
+		return s.holdResponse(&forwardedResponse{resp: httpd.NoMemoryResponse()}, r.req.Method, priority)
 	}
 	x := execution{
 		server: s, req: r.req, forwarded: true, from: from,
@@ -137,7 +137,7 @@ func (s *Server) HandleForwarded(ctx context.Context, from synod.NodeID, request
 	if resp.Stream != nil {
 		resp = failure(synod.Errorf(501, synod.CodeNotImplemented, "A streamed response cannot be forwarded. Send the request to the primary."))
 	}
-	return s.holdResponse(&forwardedResponse{ran: x.sess.ran, seen: x.sess.seen, resp: resp}, r.req.Method, vital)
+	return s.holdResponse(&forwardedResponse{ran: x.sess.ran, seen: x.sess.seen, resp: resp}, r.req.Method, priority)
 }
 
 // admitForwarded reads a request of another node and counts it as being served. If it
@@ -190,9 +190,9 @@ func (x *execution) refuseRetired(tx *kv.Tx) *app.Response {
 }
 
 // holdResponse reserves memory for a response to another node, until ResponseSent.
-func (s *Server) holdResponse(a *forwardedResponse, method string, vital bool) []byte {
+func (s *Server) holdResponse(a *forwardedResponse, method string, priority bool) []byte {
 	response := encodeResponse(a)
-	if s.responses.Reserve(int64(len(response)), 0, vital) {
+	if s.responses.Reserve(int64(len(response)), 0, priority) {
 		return response
 	}
 	a.resp = httpd.DroppedResponse(method, a.resp)

@@ -16,9 +16,10 @@ const (
 	provisionalPause = 100 * time.Millisecond
 )
 
-// improve looks for a better response than a provisional one; see app.Context.Provisional. It
-// returns nil, nil if there is none.
-func (x *execution) improve(ctx context.Context, match *app.Match, tx *kv.Tx) (*app.Response, error) {
+// retryProvisional runs a request again whose response was provisional (see app.Context.Provisional):
+// first after waiting for the commit of the state that it read, and then on the primary, whose state is
+// fresher. It returns nil, nil if the provisional response stands.
+func (x *execution) retryProvisional(ctx context.Context, match *app.Match, tx *kv.Tx) (*app.Response, error) {
 	cfg, e := &x.server.cfg, match.Endpoint
 	if !x.awaited {
 		x.awaited = true

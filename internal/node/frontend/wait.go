@@ -89,7 +89,7 @@ func (x *execution) await(ctx context.Context, resp *app.Response, id synod.TxID
 		return outcome{status: synod.TxCommitted}, nil
 	}
 	x.freeSlot()
-	if !x.session.Hold(int64(len(resp.Body)), httpd.Vital(x.req.Path)) {
+	if !x.session.Hold(int64(len(resp.Body)), httpd.HasPriority(x.req.Path)) {
 		return outcome{}, httpd.NoMemoryResponse()
 	}
 	ctx, cancel := x.withWaitLimit(ctx)

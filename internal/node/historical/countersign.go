@@ -63,15 +63,15 @@ func (h *History) countersign(below merkle.Children, envelope []byte) (receipt.S
 }
 
 // byPresentService reports whether the service's signature names the present key.
-func (h *History) byPresentService(s *seal) bool {
+func (h *History) byPresentService(s *verifiedSignature) bool {
 	key := h.serviceKey()
 	sig, _, err := cose.ParseLedgerSignature(s.cose)
 	return key != nil && err == nil && sig.KID == identity.ServiceKID(key)
 }
 
-// nodeSignature returns a node's signature of a seal's root: the one in the ledger, or else this
+// nodeSignature returns a node's signature of the root in s: the one in the ledger, or else this
 // node's.
-func (h *History) nodeSignature(s *seal) (receipt.Signature, error) {
+func (h *History) nodeSignature(s *verifiedSignature) (receipt.Signature, error) {
 	if s.coseOnly() {
 		return h.Countersign(s.below, s.cose)
 	}

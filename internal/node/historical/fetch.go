@@ -174,7 +174,7 @@ func (h *History) findSignatures(states []*state) error {
 			if sig, err = h.confirmed(h.signed(s)); err != nil {
 				return err
 			}
-			s.signed = sig.seal
+			s.signed = sig.verifiedSignature
 			continue
 		}
 		if sig == nil || !sig.covers(s.id.SeqNo) {
@@ -187,7 +187,7 @@ func (h *History) findSignatures(states []*state) error {
 		if err != nil {
 			return h.notBelieved(s.id.SeqNo, err)
 		}
-		s.signed, s.path = sig.seal, path
+		s.signed, s.path = sig.verifiedSignature, path
 	}
 	return nil
 }

@@ -34,7 +34,7 @@ func (h *History) laterReceipt(s *state) (*receipt.Receipt, error) {
 	if path.Root(s.leaf) != sig.root {
 		return nil, h.notBelieved(s.id.SeqNo, errors.New("it does not match the signatures of the present service"))
 	}
-	byNode, err := h.nodeSignature(sig.seal)
+	byNode, err := h.nodeSignature(sig.verifiedSignature)
 	if err != nil {
 		return nil, err
 	}

@@ -249,7 +249,7 @@ func TestSignatureCacheIsBounded(t *testing.T) {
 		for range signaturesMax + 10 {
 			last += leaves
 			for range 2 {
-				c.put(&outlined{seal: &seal{id: synod.TxID{SeqNo: last}}, min: last - leaves})
+				c.put(&outlined{verifiedSignature: &verifiedSignature{id: synod.TxID{SeqNo: last}}, min: last - leaves})
 			}
 		}
 		if want := min(signaturesMax, int(leavesMax/leaves)); len(c.all) != want || len(c.added) != want || c.leaves != uint64(want)*uint64(leaves) { //nolint:gosec // a small constant

@@ -23,7 +23,7 @@ func TestIndexedNodeKnowsLargeSignatures(t *testing.T) {
 		h := l.history(reader{})
 		c.prepare(h)
 		for i := range synod.SeqNo(largeMax) { // small signatures take no room from them
-			h.signatures.put(&outlined{seal: &seal{id: synod.TxID{SeqNo: l.last.SeqNo + i + 1}}, min: l.last.SeqNo + i})
+			h.signatures.put(&outlined{verifiedSignature: &verifiedSignature{id: synod.TxID{SeqNo: l.last.SeqNo + i + 1}}, min: l.last.SeqNo + i})
 		}
 		reads := countReads(h)
 		for seqno := synod.SeqNo(5); seqno < l.last.SeqNo; seqno += batch {

@@ -85,7 +85,7 @@ func (h *History) readHead(tx *kv.Tx) (*head, error) {
 	if err != nil {
 		return nil, fmt.Errorf("table %s: %w", tables.COSESignatures, err)
 	}
-	if !ok || !h.byPresentService(&seal{cose: envelope}) {
+	if !ok || !h.byPresentService(&verifiedSignature{cose: envelope}) {
 		return nil, laterError("this node has no committed signature of the present service yet")
 	}
 	sig, _, err := cose.ParseLedgerSignature(envelope)

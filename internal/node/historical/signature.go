@@ -15,8 +15,8 @@ import (
 	"synod/internal/store/tables"
 )
 
-// seal has the signed data of a verified signature transaction. It never changes.
-type seal struct {
+// verifiedSignature has the signed data of a verified signature transaction. It never changes.
+type verifiedSignature struct {
 	id     synod.TxID
 	own    [32]byte               // leaf of this transaction
 	record tables.SignatureRecord // zero if only the service signed
@@ -25,9 +25,10 @@ type seal struct {
 	cose   []byte // nil in ledgers from before COSE signatures
 }
 
-// outlined is a seal with the outline of its Merkle tree. States keep only the seal. It never changes.
+// outlined is a verifiedSignature with the outline of its Merkle tree. States do not keep the outline.
+// It never changes.
 type outlined struct {
-	*seal
+	*verifiedSignature
 	outline *merkle.Outline
 	min     synod.SeqNo // first leaf of the tree
 	treeAt  int64       // offset of the serialised tree in the entry
@@ -39,7 +40,7 @@ func (s *outlined) covers(seqno synod.SeqNo) bool { return seqno >= s.min && seq
 // leaves returns the number of leaves in the tree.
 func (s *outlined) leaves() uint64 { return uint64(s.id.SeqNo - s.min) }
 
-// signed is a seal with its whole Merkle tree. It belongs to one goroutine.
+// signed is a verifiedSignature with its whole Merkle tree. It belongs to one goroutine.
 type signed struct {
 	*outlined
 	tree *merkle.Filled
@@ -87,7 +88,7 @@ func readSigned(s *state, serialised []byte) (*outlined, error) {
 	}
 	const treeStart = 48 // bytes of the header and the first leaf, which every tree has
 	treeAt := int64(bytes.Index(s.raw, serialised[:treeStart]))
-	sig := &outlined{&seal{id: s.id, own: s.leaf, root: tree.Root()}, tree.Outline(), synod.SeqNo(tree.MinIndex()), treeAt}
+	sig := &outlined{&verifiedSignature{id: s.id, own: s.leaf, root: tree.Root()}, tree.Outline(), synod.SeqNo(tree.MinIndex()), treeAt}
 	for table, row := range map[string]any{tables.Signatures: &sig.record, tables.COSESignatures: &sig.cose} {
 		if value, ok := s.Get(table, tables.UnitKey()); ok {
 			if err := json.Unmarshal(value, row); err != nil {
@@ -112,11 +113,11 @@ func readSigned(s *state, serialised []byte) (*outlined, error) {
 }
 
 // coseOnly reports whether no node has signed, as in the COSE-only mode of CCF 7.
-func (s *seal) coseOnly() bool { return s.record.Node == "" }
+func (s *verifiedSignature) coseOnly() bool { return s.record.Node == "" }
 
 // checkCOSE checks that the service's signature belongs to this transaction. The tag of the
 // entry has already proved that the service wrote it.
-func (s *seal) checkCOSE() error {
+func (s *verifiedSignature) checkCOSE() error {
 	sig, _, err := cose.ParseLedgerSignature(s.cose)
 	if err != nil {
 		return fmt.Errorf("its service signature: %w", err)

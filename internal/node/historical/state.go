@@ -21,7 +21,7 @@ type state struct {
 	components receipt.LeafComponents // CommitEvidence is "" if the entry has none
 	signature  bool                   // a signature transaction
 	raw        []byte                 // the entry, if it is a signature transaction
-	signed     *seal                  // the signature that covers it; for a signature transaction, its own
+	signed     *verifiedSignature     // the signature that covers it; for a signature transaction, its own
 	path       merkle.Path            // path to the signed root; nil for a signature transaction
 	size       int64
 

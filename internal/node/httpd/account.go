@@ -12,29 +12,29 @@ type Account struct {
 	free   int64
 	end    func() // closes the party's connection, if it has one
 
-	mu    sync.Mutex
-	bytes int64 // guarded by mu
-	vital bool  // guarded by mu: it holds memory for vital requests
+	mu       sync.Mutex
+	bytes    int64 // guarded by mu
+	priority bool  // guarded by mu: it holds memory for priority requests
 }
 
 // Account returns a new Account with free bytes that do not count. b may be nil.
 func (b *Budget) Account(free int64) *Account { return &Account{budget: b, free: free} }
 
 // Reserve reserves n bytes for a request that already has own bytes. It reports whether the
-// budget had room for them. See Vital for vital.
-func (a *Account) Reserve(n, own int64, vital bool) bool {
+// budget had room for them. priority is the result of HasPriority for the request.
+func (a *Account) Reserve(n, own int64, priority bool) bool {
 	if a == nil || a.budget == nil || n == 0 {
 		return true
 	}
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	if more := a.notFree(n); more > 0 {
-		if !a.budget.reserve(more, own, vital) && !(vital && a.budget.pushOut(a, more, own)) {
+		if !a.budget.reserve(more, own, priority) && !(priority && a.budget.pushOut(a, more, own)) {
 			a.budget.refused.Add(1)
 			return false
 		}
-		if vital && !a.vital && a.end != nil {
-			a.vital = true
+		if priority && !a.priority && a.end != nil {
+			a.priority = true
 			a.budget.note(a)
 		}
 	}
@@ -42,21 +42,21 @@ func (a *Account) Reserve(n, own int64, vital bool) bool {
 	return true
 }
 
-// note records since when a party holds memory for vital requests.
+// note records since when a party holds memory for priority requests.
 func (b *Budget) note(a *Account) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	b.vital[a] = time.Now()
+	b.priority[a] = time.Now()
 }
 
 func (b *Budget) forget(a *Account) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	delete(b.vital, a)
+	delete(b.priority, a)
 }
 
-// pushOut makes room for a vital request by closing other connections. Any client can send
-// vital requests. So a party that holds this memory for a long time must give it up, the
+// pushOut makes room for a priority request by closing other connections. Any client can send
+// priority requests. So a party that holds this memory for a long time must give it up, the
 // oldest one first.
 func (b *Budget) pushOut(a *Account, n, own int64) bool {
 	for end := time.Now().Add(pushMax); time.Now().Before(end); time.Sleep(roomInterval) {
@@ -70,21 +70,21 @@ func (b *Budget) pushOut(a *Account, n, own int64) bool {
 	return false
 }
 
-// endOldest closes the connection that has held memory for vital requests for the longest
+// endOldest closes the connection that has held memory for priority requests for the longest
 // time, but not that of one party. It returns false if no connection is old enough.
 func (b *Budget) endOldest(but *Account) bool {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	var oldest *Account
-	for a, since := range b.vital {
-		if a != but && time.Since(since) >= b.quick && (oldest == nil || since.Before(b.vital[oldest])) {
+	for a, since := range b.priority {
+		if a != but && time.Since(since) >= b.quick && (oldest == nil || since.Before(b.priority[oldest])) {
 			oldest = a
 		}
 	}
 	if oldest == nil {
 		return false
 	}
-	delete(b.vital, oldest)
+	delete(b.priority, oldest)
 	oldest.end()
 	return true
 }
@@ -98,8 +98,9 @@ func (a *Account) Add(n int64) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	a.budget.held.Add(a.notFree(n))
-	if a.bytes += n; a.vital && a.bytes <= a.free {
-		a.vital = false
+	a.bytes += n
+	if a.priority && a.bytes <= a.free {
+		a.priority = false
 		a.budget.forget(a)
 	}
 }

@@ -24,14 +24,14 @@ const (
 	turnMax = 3 * time.Second
 	// roomInterval is the time between two checks for free memory.
 	roomInterval = 20 * time.Millisecond
-	// quickMax is how long a party may hold memory for a vital request before its
+	// quickMax is how long a party may hold memory for a priority request before its
 	// connection can be closed for others. pushMax is how long a request tries to get
 	// memory in this way.
 	quickMax = 5 * time.Second
 	pushMax  = time.Second
-	// vitalPart is the divisor for the part of the budget that is reserved for governance
+	// priorityPart is the divisor for the part of the budget that is reserved for governance
 	// and the node's own endpoints.
-	vitalPart = 4
+	priorityPart = 4
 )
 
 // Budget limits the memory that a node uses for its clients, over all interfaces: arriving
@@ -42,20 +42,20 @@ type Budget struct {
 	held    atomic.Int64
 	working atomic.Int64 // the part of held that belongs to requests in progress
 	refused atomic.Int64
-	// turns has two channels with a buffer of one, for ordinary and for vital requests. A
+	// turns has two channels with a buffer of one, for ordinary and for priority requests. A
 	// request with a turn may exceed the limit. So even the largest allowed request can
 	// run.
 	turns   [2]chan struct{}
 	turnMax time.Duration
 	quick   time.Duration // quickMax, except in tests
 
-	mu    sync.Mutex
-	vital map[*Account]time.Time // guarded by mu: parties that hold memory for vital requests, and since when
+	mu       sync.Mutex
+	priority map[*Account]time.Time // guarded by mu: parties that hold memory for priority requests, and since when
 }
 
 // NewBudget returns a Budget of limit bytes.
 func NewBudget(limit int64) *Budget {
-	return &Budget{limit: limit, turns: [2]chan struct{}{make(chan struct{}, 1), make(chan struct{}, 1)}, turnMax: turnMax, quick: quickMax, vital: map[*Account]time.Time{}}
+	return &Budget{limit: limit, turns: [2]chan struct{}{make(chan struct{}, 1), make(chan struct{}, 1)}, turnMax: turnMax, quick: quickMax, priority: map[*Account]time.Time{}}
 }
 
 // Read returns the reserved bytes, the limit, and the number of requests that were refused
@@ -72,8 +72,8 @@ func (b *Budget) isShort() bool { return b != nil && b.held.Load() > b.limit/2 }
 
 // reserve reserves n bytes if there is room. own is the size that the request already has.
 // If no other party holds memory, the request may exceed the limit.
-func (b *Budget) reserve(n, own int64, vital bool) bool {
-	limit := b.limitFor(vital)
+func (b *Budget) reserve(n, own int64, priority bool) bool {
+	limit := b.limitFor(priority)
 	for {
 		held := b.held.Load()
 		if held+n > limit && held > own {
@@ -86,29 +86,29 @@ func (b *Budget) reserve(n, own int64, vital bool) bool {
 }
 
 // limitFor returns the limit for a request.
-func (b *Budget) limitFor(vital bool) int64 {
-	if vital {
+func (b *Budget) limitFor(priority bool) int64 {
+	if priority {
 		return b.limit
 	}
-	return b.limit - b.limit/vitalPart
+	return b.limit - b.limit/priorityPart
 }
 
 // reserveSome reserves as many of n bytes as possible, and returns their number. It does
-// not use the part for vital requests.
-func (b *Budget) reserveSome(n int64, vital bool) int64 {
+// not use the part for priority requests.
+func (b *Budget) reserveSome(n int64, priority bool) int64 {
 	for {
 		held := b.held.Load()
-		room := min(n, max(b.limitFor(vital)-held, 0))
+		room := min(n, max(b.limitFor(priority)-held, 0))
 		if b.held.CompareAndSwap(held, held+room) {
 			return room
 		}
 	}
 }
 
-// Vital reports whether a path belongs to governance or to the node itself. A part of the
+// HasPriority reports whether a path belongs to governance or to the node itself. A part of the
 // budget is kept for such requests: members must be able to replace an application that
 // fills the budget, nodes must be able to join, and probes need responses.
-func Vital(path string) bool {
+func HasPriority(path string) bool {
 	return strings.HasPrefix(path, "/gov/") || strings.HasPrefix(path, "/node/")
 }
 

@@ -164,8 +164,8 @@ func (c *conn) serve(ctx context.Context, h Handler, s *Session, r *app.Request,
 	c.busy.Add(1)
 	defer c.busy.Add(-1)
 	defer c.touch()
-	vital := Vital(r.Path)
-	work, ok := c.l.cfg.Budget.Begin(ctx, int64(len(r.Body)), vital)
+	priority := HasPriority(r.Path)
+	work, ok := c.l.cfg.Budget.Begin(ctx, int64(len(r.Body)), priority)
 	if !ok {
 		c.account.Release(taken)
 		return NoMemoryResponse(), 0
@@ -180,7 +180,7 @@ func (c *conn) serve(ctx context.Context, h Handler, s *Session, r *app.Request,
 		return &app.Response{Status: 500}, 0
 	}
 	held = int64(len(resp.Body))
-	if !c.account.Reserve(held, 0, vital) {
+	if !c.account.Reserve(held, 0, priority) {
 		return DroppedResponse(r.Method, resp), 0
 	}
 	return resp, held

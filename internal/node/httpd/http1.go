@@ -247,7 +247,7 @@ func (s *http1) fill(begun bool) error {
 			s.r = 0
 		} else {
 			if len(s.buf) >= bufferMax {
-				if !s.account.Reserve(int64(len(s.buf)), s.grown, s.in.vital) {
+				if !s.account.Reserve(int64(len(s.buf)), s.grown, s.in.priority) {
 					return errNoRoom
 				}
 				s.grown += int64(len(s.buf))

@@ -126,9 +126,9 @@ type Session struct {
 
 // Hold reserves memory for a response of n bytes that has to wait before it is sent. It
 // replaces an earlier reservation, and reports whether the budget had room.
-func (s *Session) Hold(n int64, vital bool) bool {
+func (s *Session) Hold(n int64, priority bool) bool {
 	s.Release()
-	if !s.Account.Reserve(n, 0, vital) {
+	if !s.Account.Reserve(n, 0, priority) {
 		if s.Work.turn == nil {
 			return false
 		}

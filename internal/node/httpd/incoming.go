@@ -22,20 +22,20 @@ var errNoRoom = errors.New("no memory left for the rest of the request")
 
 // incoming counts the memory of a request while it arrives.
 type incoming struct {
-	account *Account
-	taken   int64 // bytes reserved in the account; the caller of serve releases them
-	vital   bool
-	begun   time.Time     // start of the body
-	refused *app.Response // response of the Handler that refused the head alone
+	account  *Account
+	taken    int64 // bytes reserved in the account; the caller of serve releases them
+	priority bool
+	begun    time.Time     // start of the body
+	refused  *app.Response // response of the Handler that refused the head alone
 }
 
 // begin records that the head has arrived.
-func (in *incoming) begin(path string) { in.vital, in.begun = Vital(path), time.Now() }
+func (in *incoming) begin(path string) { in.priority, in.begun = HasPriority(path), time.Now() }
 
 // reserve reserves more bytes for a body of which arrived bytes have arrived. While memory
 // is short, it returns an error for a client that sends too slowly.
 func (in *incoming) reserve(more, arrived int) error {
-	if !in.account.Reserve(int64(more), in.taken, in.vital) {
+	if !in.account.Reserve(int64(more), in.taken, in.priority) {
 		return errNoRoom
 	}
 	in.taken += int64(more)

@@ -15,16 +15,16 @@ type Work struct {
 // Begin reserves the memory that a request of size bytes needs while it runs, and waits if
 // the budget is full. One request at a time may exceed the limit. The result is false if the
 // waiting time has passed or ctx has ended. Call End on the Work.
-func (b *Budget) Begin(ctx context.Context, size int64, vital bool) (Work, bool) {
+func (b *Budget) Begin(ctx context.Context, size int64, priority bool) (Work, bool) {
 	if b == nil || size <= workFree {
 		return Work{}, true
 	}
 	w := Work{budget: b, bytes: workCopies * size}
-	if w.fits(vital) {
+	if w.fits(priority) {
 		return w, true
 	}
 	turn := b.turns[0]
-	if vital {
+	if priority {
 		turn = b.turns[1]
 	}
 	t, look := time.NewTimer(b.turnMax), time.NewTicker(roomInterval)
@@ -33,11 +33,11 @@ func (b *Budget) Begin(ctx context.Context, size int64, vital bool) (Work, bool)
 	for {
 		select {
 		case turn <- struct{}{}:
-			w.bytes, w.turn = b.reserveSome(w.bytes, vital), turn
+			w.bytes, w.turn = b.reserveSome(w.bytes, priority), turn
 			b.working.Add(w.bytes)
 			return w, true
 		case <-look.C:
-			if w.fits(vital) {
+			if w.fits(priority) {
 				return w, true
 			}
 			continue
@@ -51,9 +51,9 @@ func (b *Budget) Begin(ctx context.Context, size int64, vital bool) (Work, bool)
 
 // fits reserves the memory if there is room. Requests in progress can use only half of the
 // budget. The rest is for arriving requests and for responses, which cannot wait.
-func (w Work) fits(vital bool) bool {
+func (w Work) fits(priority bool) bool {
 	b := w.budget
-	if b.working.Add(w.bytes) <= b.limitFor(vital)/2 && b.reserve(w.bytes, 0, vital) {
+	if b.working.Add(w.bytes) <= b.limitFor(priority)/2 && b.reserve(w.bytes, 0, priority) {
 		return true
 	}
 	b.working.Add(-w.bytes)
