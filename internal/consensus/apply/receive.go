@@ -220,10 +220,16 @@ func (m *Machine) Installed() synod.TxID { return m.store.Tip() }
 
 // Configuration returns raft's configuration as the store records it, or nil if it has none.
 func (m *Machine) Configuration() ([]byte, error) {
-	tx := m.store.Begin()
+	conf, _, err := ConfigurationIn(m.store)
+	return conf, err
+}
+
+// ConfigurationIn returns raft's configuration as store records it. ok is false if it has none.
+func ConfigurationIn(store *kv.Store) (conf []byte, ok bool, err error) {
+	tx := store.Begin()
 	defer tx.Release()
-	row, _, err := tables.GetJSON[tables.RaftConfig](tx, tables.Raft, tables.UnitKey())
-	return row.ConfState, err
+	row, ok, err := tables.GetJSON[tables.RaftConfig](tx, tables.Raft, tables.UnitKey())
+	return row.ConfState, ok, err
 }
 
 // takeSecrets passes new ledger secrets to OnSecrets. They encrypt the entries after this

@@ -49,9 +49,9 @@ func (g *Gate) Amend(id synod.TxID, ws *kv.WriteSet, flags kv.Flag) (*kv.WriteSe
 	defer before.Release()
 	defer after.Release()
 	after.Apply(ws)
-	newRules := isOpen(before) && slices.ContainsFunc(ws.Maps, func(m kv.MapWrites) bool { return tables.IsRule(m.Name) && changes(before, m) })
+	newRules := isOpen(before) && slices.ContainsFunc(ws.Maps, func(m kv.MapWrites) bool { return changesRule(before, m) })
 	newRules = newRules || g.knownBeforeOpening(before, after, ws)
-	if asked || newRules && canRekey(after) {
+	if asked || (newRules && canRekey(after)) {
 		return g.rekey(id, after)
 	}
 	if !newRules && !anyLeaves(before, after, ws) {
@@ -74,8 +74,13 @@ func (g *Gate) knownBeforeOpening(before, after *kv.Tx, ws *kv.WriteSet) bool {
 		return isOpen(after)
 	}
 	return slices.ContainsFunc(ws.Maps, func(m kv.MapWrites) bool {
-		return m.Name != tables.Service && tables.IsRule(m.Name) && changes(before, m)
+		return m.Name != tables.Service && changesRule(before, m)
 	})
+}
+
+// changesRule reports whether m changes a table with the service's rules.
+func changesRule(before *kv.Tx, m kv.MapWrites) bool {
+	return tables.IsRule(m.Name) && changes(before, m)
 }
 
 // AwaitsRekey reports whether a recovered service is about to replace its secret. Its opening cannot do

@@ -99,8 +99,9 @@ type offered struct {
 	at     synod.TxID
 }
 
-// requestSnapshot orders a transaction that triggers a snapshot. Its only write repeats the
-// recorded beginning of this node's log.
+// requestSnapshot orders a transaction that triggers a snapshot. Its only write records where this
+// node's log begins now. That can be later than the row that putLogStart repeats, because a catch-up
+// is recorded only if the node that served it was still primary.
 func (c *CatchUp) requestSnapshot() error {
 	return c.Transact(func(tx *kv.Tx) error {
 		tx.SetFlag(kv.FlagSnapshot)

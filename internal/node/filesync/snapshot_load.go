@@ -71,6 +71,7 @@ func (s *SnapshotLoader) TellGate(loaded *snapshot.Loaded) error {
 	f, trust := s.File, s.Trust(s.File)
 	trust.Digest = loaded.Digest
 	err := s.gate.BeginsFrom(&custody.Snapshot{Proof: loaded.Proof, Open: func(chain *secrets.Chain) error {
+		// Loading checks the snapshot's tag, which is all that the gate needs. The tables are dropped.
 		_, err := snapshot.Load(f, f.Size, trust, chain, kv.NewForBase())
 		return err
 	}})
@@ -134,11 +135,9 @@ func (s *SnapshotLoader) Load(ctx context.Context, start *join.Start) (*consensu
 
 // loadedConfiguration returns raft's configuration from the state of a snapshot.
 func loadedConfiguration(store *kv.Store, id synod.TxID) ([]byte, error) {
-	tx := store.Begin()
-	defer tx.Release()
-	row, ok, err := tables.GetJSON[tables.RaftConfig](tx, tables.Raft, tables.UnitKey())
+	conf, ok, err := apply.ConfigurationIn(store)
 	if err == nil && !ok {
 		err = fmt.Errorf("the snapshot at %s was not written by Synod: it has no table %s", id, tables.Raft)
 	}
-	return row.ConfState, err
+	return conf, err
 }
