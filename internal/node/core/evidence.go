@@ -47,7 +47,8 @@ func (j *JoinPolicy) CheckEvidence(ctx context.Context, tx tables.Reader, key an
 		if accepted, err = j.judgeStatement(ctx, tx, shown); err != nil {
 			return claims, nil, refuse(fmt.Errorf("%w, and the transparent statement is refused: %w", unlisted, err))
 		}
-		if claims, err = j.platform.checkBound(tx, data, q, accepted); errors.Is(err, attest.ErrHostData) {
+		claims, err = j.platform.checkBound(tx, data, q, accepted)
+		if errors.Is(err, attest.ErrHostData) {
 			err = fmt.Errorf("%w; the transparent statement is about %s", err, accepted.HostData)
 		}
 	}

@@ -161,7 +161,7 @@ func (p *Platform) checkSealing(platform sealing.Platform) error {
 	if !p.CanSeal() && p.cfg.Command.Recover.SealedResume {
 		return &Error{ExitValidation, fmt.Errorf("command.recover.sealed_resume is true: %w", err)}
 	}
-	if !p.CanSeal() || p.cfg.OutputFiles.SealedLedgerSecretLocation == "" && p.cfg.Command.Recover.PreviousSealedSecretLocation == "" {
+	if !p.CanSeal() || (p.cfg.OutputFiles.SealedLedgerSecretLocation == "" && p.cfg.Command.Recover.PreviousSealedSecretLocation == "") {
 		return nil
 	}
 	if errors.Is(err, attest.ErrDebugGuest) {

@@ -267,7 +267,7 @@ func (r *Roster) AddUnknownNode(id synod.NodeID, node, client string) bool {
 	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if _, there := r.unknownNodes[id]; r.hasLeft(id) || !there && len(r.unknownNodes) >= unknownNodesMax {
+	if _, there := r.unknownNodes[id]; r.hasLeft(id) || (!there && len(r.unknownNodes) >= unknownNodesMax) {
 		return false
 	}
 	if other, taken := r.names[name]; taken && other != id {

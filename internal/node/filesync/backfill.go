@@ -308,7 +308,8 @@ func (b *Backfill) receive(ctx context.Context, p peerAddress, name ledger.Name,
 		if err := b.spare(left); err != nil {
 			return err
 		}
-		if unsynced += got; unsynced >= backfillUnsyncedMax {
+		unsynced += got
+		if unsynced >= backfillUnsyncedMax {
 			unsynced = 0
 			if err := in.Sync(); err != nil {
 				return err

@@ -106,7 +106,7 @@ func (s *FileServer) ServeFindChunk(c *app.Context) error {
 	chunks := s.Ledger.CommittedChunks()
 	// Count the nodes that lack the chunk, so that a client is not redirected forever.
 	path := fmt.Sprintf("%s?since=%d&asked=%d", base, since, asked+1)
-	before := len(chunks) > 0 && synod.SeqNo(since) < chunks[len(chunks)-1].Start || synod.SeqNo(since) <= s.catchUp.LogStart()
+	before := (len(chunks) > 0 && synod.SeqNo(since) < chunks[len(chunks)-1].Start) || synod.SeqNo(since) <= s.catchUp.LogStart()
 	if !prefix {
 		return s.redirectElsewhere(c, path, since, asked, before)
 	}
@@ -234,7 +234,8 @@ func sendChunk(c *app.Context, f *sentFile) error {
 // matchesETag reports whether a list of entity tags contains one.
 func matchesETag(list, etag string) bool {
 	for tag := range strings.SplitSeq(list, ",") {
-		if tag = strings.TrimSpace(tag); tag == "*" || strings.TrimPrefix(tag, "W/") == etag {
+		tag = strings.TrimSpace(tag)
+		if tag == "*" || strings.TrimPrefix(tag, "W/") == etag {
 			return true
 		}
 	}

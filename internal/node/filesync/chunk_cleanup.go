@@ -47,7 +47,7 @@ func (s *FileServer) removeCopiedChunks(ctx context.Context) error {
 	var first error
 	for _, name := range chunks[:max(0, int64(len(chunks))-s.Config.FilesCleanup.ChunksMax)] {
 		// A recovery from the newest snapshot must need no other directory.
-		if ctx.Err() != nil || len(snapshots) > 0 && name.End >= snapshots[0].Name.SeqNo {
+		if ctx.Err() != nil || (len(snapshots) > 0 && name.End >= snapshots[0].Name.SeqNo) {
 			break
 		}
 		path := filepath.Join(s.Config.Ledger.Directory, name.String())

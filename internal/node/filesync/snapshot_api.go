@@ -51,7 +51,7 @@ func (s *FileServer) ServeNewestSnapshot(c *app.Context) error {
 	if err != nil {
 		return err
 	}
-	if len(list) == 0 || uint64(list[0].Name.SeqNo) < since || uint64(list[0].Name.SeqNo) == since && !s.inclusive(c) {
+	if len(list) == 0 || uint64(list[0].Name.SeqNo) < since || (uint64(list[0].Name.SeqNo) == since && !s.inclusive(c)) {
 		return synod.Errorf(404, synod.CodeResourceNotFound, "This node has no committed snapshots since %d", since)
 	}
 	return s.redirectToSelf(c, "/node/snapshot/"+list[0].Name.String())

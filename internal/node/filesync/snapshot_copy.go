@@ -79,7 +79,7 @@ func (s *SnapshotCopier) Run(ctx context.Context) error {
 // fetch gets the snapshot at seqno or a newer one, unless this node has it or writes it.
 func (s *SnapshotCopier) fetch(ctx context.Context, seqno synod.SeqNo) error {
 	have, err := s.Snapshots.List()
-	if err != nil || len(have) > 0 && have[0].Name.SeqNo >= seqno || s.Replica.Role().Leading {
+	if err != nil || (len(have) > 0 && have[0].Name.SeqNo >= seqno) || s.Replica.Role().Leading {
 		return err
 	}
 	primary, _ := s.Locator.Primary()

@@ -70,7 +70,8 @@ func (s *SnapshotWriter) Pin(seqno synod.SeqNo) {
 	job := snapshotJob{seqno: seqno, secrets: secrets.NewChain()}
 	job.secrets.Add(s.Secrets.All()...)
 	var err error
-	if job.leaf, err = s.Tree.Leaf(seqno); err == nil {
+	job.leaf, err = s.Tree.Leaf(seqno)
+	if err == nil {
 		job.tx, err = s.Store.BeginAt(seqno)
 	}
 	if err != nil {

@@ -329,7 +329,8 @@ func checkAddress(tx app.Tx, address string) error {
 			return true // spares reading the records of all pending nodes
 		}
 		var info tables.NodeInfo
-		if err = json.Unmarshal(row, &info); err == nil && info.Status == tables.NodeTrusted && info.NodeToNodeInterface.PublishedAddress == address {
+		err = json.Unmarshal(row, &info)
+		if err == nil && info.Status == tables.NodeTrusted && info.NodeToNodeInterface.PublishedAddress == address {
 			err = synod.Errorf(400, synod.CodeNodeAlreadyExists,
 				"A node with the same published node address %s already exists (node id: %s).", address, string(id))
 		}
@@ -365,7 +366,7 @@ func (a *Admission) makeRoom(tx app.Tx, id synod.NodeID, size int) error {
 		for _, i := range rand.Perm(len(keys)) { //nolint:gosec // hides nothing
 			row, _ := tx.Get(tables.Nodes, keys[i])
 			var info tables.NodeInfo
-			if held-len(row) > pendingBytesMax && len(row) < size || json.Unmarshal(row, &info) != nil || info.Status != tables.NodePending {
+			if (held-len(row) > pendingBytesMax && len(row) < size) || json.Unmarshal(row, &info) != nil || info.Status != tables.NodePending {
 				continue
 			}
 			tx.Delete(tables.Nodes, keys[i])

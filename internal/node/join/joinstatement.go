@@ -35,7 +35,7 @@ func ReadStatement(cfg *config.Config) ([]byte, error) {
 func (a *Admission) checkPending(c *app.Context, id synod.NodeID, key any, q tables.QuoteInfo) error {
 	row, stated := core.Readable[tables.NodeStatement](c.Tx(), tables.NodeStatements, string(id))
 	outdated := stated && row.Policy != core.NodeJoinPolicyDigest(c.Tx())
-	if a.pending.asks(id) || outdated && !a.Replica.Role().Leading {
+	if a.pending.asks(id) || (outdated && !a.Replica.Role().Leading) {
 		return a.Locator.RedirectToPrimary(c, "/node/join")
 	}
 	if !outdated {

@@ -91,7 +91,8 @@ func (p *PendingNodes) Run(ctx context.Context) error {
 	p.State.Watch(ctx, p.Config.PendingNodeTimeout, func() {
 		var removed []synod.NodeID
 		err := p.Transact(func(tx *kv.Tx) error {
-			if removed = p.silent(tx); len(removed) == 0 {
+			removed = p.silent(tx)
+			if len(removed) == 0 {
 				return nil
 			}
 			for _, id := range removed {

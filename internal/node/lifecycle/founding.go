@@ -83,7 +83,8 @@ func (f *Founder) statement(tx *kv.Tx) (*founding.Statement, error) {
 	if previous == nil {
 		return s, nil
 	}
-	if s.Kind = founding.Recovery; previous.resumed {
+	s.Kind = founding.Recovery
+	if previous.resumed {
 		s.Kind = founding.Resume
 	}
 	if s.ShareKey, err = f.gate.ShareKey(); err != nil {

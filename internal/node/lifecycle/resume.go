@@ -139,7 +139,7 @@ func (r *PublicRecovery) ResumeProgress() (missing, of int, until time.Time, ok 
 // trustsAtOnce.
 func (r *PublicRecovery) TryResume(ctx context.Context) {
 	missing, _, until, ok := r.ResumeProgress()
-	if !ok || missing > 0 && time.Now().Before(until) {
+	if !ok || (missing > 0 && time.Now().Before(until)) {
 		return
 	}
 	err := r.Transact(func(tx *kv.Tx) error {

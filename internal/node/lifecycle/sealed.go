@@ -171,7 +171,8 @@ func (s *Sealer) seal(ctx context.Context) error {
 		last.secret == next.secret && last.cert == next.cert && last.settled() == next.settled() {
 		return nil
 	}
-	if err = s.Platform.MaySeal(newest); err == nil {
+	err = s.Platform.MaySeal(newest)
+	if err == nil {
 		next.source, err = s.gate.Seal(s.dir, tx, newest)
 	}
 	if errors.Is(err, custody.ErrRekeyPending) || errors.Is(err, sealing.ErrNotAllowed) {
@@ -240,7 +241,7 @@ func (s *Sealer) Status(c *app.Context) (*nodewire.Sealing, error) {
 	source, keyErr := s.Platform.SealingSource()
 	directory := s.Config.OutputFiles.SealedLedgerSecretLocation
 	member := c.Caller.Policy == app.MemberCert.Name()
-	if member && keyErr != nil || !s.Platform.CanSeal() { // the platform is public
+	if (member && keyErr != nil) || !s.Platform.CanSeal() { // the platform is public
 		source += ": " + keyErr.Error()
 	}
 	if !member && directory != "" {
