@@ -4,6 +4,7 @@ import (
 	"crypto/tls"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"sync/atomic"
 	"time"
@@ -106,7 +107,7 @@ func subjectAltNames(cfg *config.Config) []string {
 func publishedNames(cfg *config.Config) []string {
 	var sans []string
 	seen := map[string]bool{}
-	for _, name := range SortedKeys(cfg.Network.RPCInterfaces) {
+	for _, name := range slices.Sorted(maps.Keys(cfg.Network.RPCInterfaces)) {
 		itf := cfg.Network.RPCInterfaces[name]
 		address := itf.PublishedAddress
 		if address == "" {
