@@ -97,9 +97,9 @@ func (b *budgeted) empty() {
 
 const mb = 1 << 20
 
-// TestSlowReadersLeaveMemoryForVitalRequests: what clients do not take leaves room for members, nodes and small
+// TestSlowReadersLeaveMemoryForPriorityRequests: what clients do not take leaves room for members, nodes and small
 // requests, and none for more of its kind.
-func TestSlowReadersLeaveMemoryForVitalRequests(t *testing.T) {
+func TestSlowReadersLeaveMemoryForPriorityRequests(t *testing.T) {
 	eachProtocol(t, 40*mb, sized, func(b *budgeted) {
 		slow := b.open("GET", "/app/x?"+strconv.Itoa(32*mb), http.NoBody, 0)
 		b.want(503, "GET", "/app/x?"+strconv.Itoa(mb), 0)
@@ -145,8 +145,8 @@ func TestOccupiedPartOfMembers(t *testing.T) {
 	})
 }
 
-// TestSlowSendersLeaveMemoryForVitalRequests: the same for bodies that have not arrived yet.
-func TestSlowSendersLeaveMemoryForVitalRequests(t *testing.T) {
+// TestSlowSendersLeaveMemoryForPriorityRequests: the same for bodies that have not arrived yet.
+func TestSlowSendersLeaveMemoryForPriorityRequests(t *testing.T) {
 	eachProtocol(t, 40*mb, sized, func(b *budgeted) {
 		r, w := io.Pipe()
 		req, err := http.NewRequestWithContext(b.Context(), "POST", "https://"+b.l.Addr().String()+"/app/x?1", r)
