@@ -26,6 +26,7 @@ SAMPLE_DEPS    = examples/logging-ts/node_modules/.package-lock.json
 EXAMPLE_DEPS   = examples/node_modules/.package-lock.json
 STORIES       ?= .
 SHORT_TESTS    = TestNetwork$$
+QUICK_NODE     = EachPart|NodeThatMustNot|NativeApplication|ScriptApplication|NodeEndpoints|JoinOpenService|JoinFromSnapshotBefore|ReadReplicaJoins|RetiringPrimary|InterfacesForward|RecoveryKeepsData|RecoverOnSNP|SealedNodeResumes|NewRulesGet|OnlyTwins|PlantedSecrets|Reference|PromisedDocuments|EveryTable
 PACKAGES_DEPS  = e2e/packages/testdata/node_modules/.package-lock.json
 CLIENT_DEPS    = clients/typescript/node_modules/.package-lock.json
 AZURE_DEPS     = e2e/azure/js/node_modules/.package-lock.json
@@ -99,7 +100,7 @@ ledger-sdks: setup $(LEDGER_JS) $(LEDGER_JAVA) ## the SDKs of Azure Confidential
 	@$(MAKE) -s $(LEDGER_PYTHON) # after setup, which may have to fetch Python
 
 ##@ Parts of make test
-.PHONY: vet types unit unit-portal lifecycle
+.PHONY: vet types unit unit-node-quick unit-portal lifecycle
 
 vet: build ## go vet, also of the end-to-end tests
 	$(GO) vet -tags e2e ./...
@@ -109,6 +110,9 @@ types: generate portal $(SAMPLE_DEPS) $(EXAMPLE_DEPS) $(CLIENT_DEPS) ## type che
 
 unit: build $(SAMPLE_DEPS) ## unit tests of Go with -short, except those of unit-node
 	all=$$($(GO) list ./...) && $(GO) test -short -vet=off -timeout 20m $$(echo "$$all" | grep -vx synod/internal/node)
+
+unit-node-quick: generate ## a quick part of unit-node: start, join, forward, retire, recover, and key custody
+	$(GO) test -short -vet=off -timeout 20m -parallel 3 -run '^Test($(QUICK_NODE))' ./internal/node
 
 unit-portal: portal ## unit tests of the portal
 	npm --prefix portal test
