@@ -14,6 +14,7 @@ import (
 
 	"synod"
 	"synod/app"
+	"synod/internal/lab/testkit"
 	"synod/internal/store/kv"
 	"synod/internal/store/secrets"
 )
@@ -202,7 +203,7 @@ func TestFeedReadsTheLedgerOnce(t *testing.T) {
 	for _, signatures := range []int{40, 400} {
 		l := newLongLedger(t, signatures, 100, true)
 		size := 0
-		for _, e := range must(l.log.Read(1, l.last.SeqNo, 0)) {
+		for _, e := range testkit.Must(l.log.Read(1, l.last.SeqNo, 0)) {
 			size += len(e)
 		}
 		for _, hardware := range []bool{false, true} {

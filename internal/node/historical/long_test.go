@@ -18,6 +18,7 @@ import (
 	"synod"
 	"synod/internal/crypto/identity"
 	"synod/internal/crypto/merkle"
+	"synod/internal/lab/testkit"
 	"synod/internal/store/kv"
 	"synod/internal/store/ledger"
 	"synod/internal/store/secrets"
@@ -28,22 +29,15 @@ import (
 
 var signaturesOfBenchmark = flag.Int("signatures", 200, "signatures of 5000 transactions in BenchmarkReceipt; 100 times as many of one")
 
-func must[T any](v T, err error) T {
-	if err != nil {
-		panic(err)
-	}
-	return v
-}
-
 type service struct {
 	key  *ecdsa.PrivateKey
 	cert *x509.Certificate
 }
 
 func newService() service {
-	key := must(identity.NewKey(identity.Secp384r1))
-	der := must(identity.SelfSigned(key, identity.SelfSignedRequest{Subject: "CN=Service", NotBefore: time.Now(), Days: 1}))
-	return service{key, must(x509.ParseCertificate(der))}
+	key := testkit.Must(identity.NewKey(identity.Secp384r1))
+	der := testkit.Must(identity.SelfSigned(key, identity.SelfSignedRequest{Subject: "CN=Service", NotBefore: time.Now(), Days: 1}))
+	return service{key, testkit.Must(x509.ParseCertificate(der))}
 }
 
 // longLedger is a ledger on disk in which every batch-th entry is a signature.
@@ -60,16 +54,16 @@ type longLedger struct {
 
 func newLongLedger(t testing.TB, signatures int, batch synod.SeqNo, coseOnly bool) *longLedger {
 	t.Helper()
-	l := &longLedger{service: newService(), secret: must(secrets.NewSecret()), tree: tree.NewTree(), batch: batch, last: synod.TxID{View: 2}}
-	l.log = must(ledger.Open(ledger.Config{Dir: t.TempDir()}))
+	l := &longLedger{service: newService(), secret: testkit.Must(secrets.NewSecret()), tree: tree.NewTree(), batch: batch, last: synod.TxID{View: 2}}
+	l.log = testkit.Must(ledger.Open(ledger.Config{Dir: t.TempDir()}))
 	t.Cleanup(func() { _ = l.log.Close() })
-	key := must(identity.NewKey(identity.Secp384r1))
-	cert := must(identity.Endorse(must(identity.NewCSR(key, "CN=Node", nil)), l.key, l.cert, time.Now(), 1))
+	key := testkit.Must(identity.NewKey(identity.Secp384r1))
+	cert := testkit.Must(identity.Endorse(testkit.Must(identity.NewCSR(key, "CN=Node", nil)), l.key, l.cert, time.Now(), 1))
 	l.signer = tree.Signer{
 		NodeID: identity.NodeIDOf(&key.PublicKey), NodeKey: key, NodeCert: func() string { return cert }, ServiceKey: l.key,
 		ServiceKID: identity.ServiceKID(&l.key.PublicKey), Now: time.Now, COSEOnly: func() bool { return coseOnly },
 	}
-	l.add(0, writeOf(tables.Service, tables.UnitKey(), must(json.Marshal(tables.ServiceInfo{Cert: identity.CertPEM(l.cert.Raw), Status: tables.ServiceOpen}))))
+	l.add(0, writeOf(tables.Service, tables.UnitKey(), testkit.Must(json.Marshal(tables.ServiceInfo{Cert: identity.CertPEM(l.cert.Raw), Status: tables.ServiceOpen}))))
 	const chunkBytes = 5 << 20
 	size := 0
 	for left := signatures; left > 0; left-- {
@@ -77,7 +71,7 @@ func newLongLedger(t testing.TB, signatures int, batch synod.SeqNo, coseOnly boo
 			size += l.add(0, writeOf("records", binary.AppendUvarint(nil, uint64(l.last.SeqNo)), make([]byte, 200)))
 		}
 		id := synod.TxID{View: 2, SeqNo: l.last.SeqNo + 1}
-		sig := must(l.signer.Sign(id, l.tree.Root(), must(l.tree.Serialise(l.last.SeqNo))))
+		sig := testkit.Must(l.signer.Sign(id, l.tree.Root(), testkit.Must(l.tree.Serialise(l.last.SeqNo))))
 		if size < chunkBytes && left > 1 {
 			size += l.add(0, sig.WriteSet)
 		} else {
@@ -102,7 +96,7 @@ func (l *longLedger) add(flags byte, ws *kv.WriteSet) int {
 	public := ledger.AppendPublicHeader(nil, l.last.SeqNo, [32]byte{}, sha256.Sum256(l.secret.CommitEvidence(nil, l.last)))
 	public, private, iv := kv.AppendDomain(public, ws, true), kv.AppendDomain(nil, ws, false), secrets.IV(l.last, false)
 	raw := ledger.Build(flags, l.secret.SealInPlace(iv, private, public), iv, public, private)
-	l.tree.Append(must(ledger.ParseEntry(raw)).Leaf())
+	l.tree.Append(testkit.Must(ledger.ParseEntry(raw)).Leaf())
 	l.pending = append(l.pending, raw)
 	return len(raw)
 }
@@ -122,11 +116,11 @@ func (l *longLedger) history(r reader) *History {
 	}
 	info.Cert = identity.CertPEM(present.cert.Raw)
 	store, chain := kv.New(), secrets.NewChain()
-	must(0, store.Commit(writeOf(tables.Service, tables.UnitKey(), must(json.Marshal(info))), synod.TxID{View: 2, SeqNo: 1}))
+	testkit.Must(0, store.Commit(writeOf(tables.Service, tables.UnitKey(), testkit.Must(json.Marshal(info))), synod.TxID{View: 2, SeqNo: 1}))
 	chain.Set(1, l.secret)
 	own := l.tree
 	if r.joined {
-		own = must(tree.From(must(l.tree.Release().Serialise(uint64(l.last.SeqNo-1), uint64(l.last.SeqNo-1))), l.last.SeqNo, must(l.tree.Leaf(l.last.SeqNo))))
+		own = testkit.Must(tree.From(testkit.Must(l.tree.Release().Serialise(uint64(l.last.SeqNo-1), uint64(l.last.SeqNo-1))), l.last.SeqNo, testkit.Must(l.tree.Leaf(l.last.SeqNo))))
 	}
 	return New(Config{
 		Entries:        l.log.Read,
@@ -190,7 +184,7 @@ func BenchmarkReceipt(b *testing.B) {
 				b.Run(r.name, func(b *testing.B) {
 					h, random := l.history(r.reader), rand.New(rand.NewPCG(1, 2)) //nolint:gosec // a seeded benchmark
 					for b.Loop() {
-						must(receiptAt(h, 1+synod.SeqNo(random.Uint64N(uint64(l.last.SeqNo)))))
+						testkit.Must(receiptAt(h, 1+synod.SeqNo(random.Uint64N(uint64(l.last.SeqNo)))))
 					}
 				})
 			}
@@ -217,7 +211,7 @@ func TestReceiptsReadLittle(t *testing.T) {
 		for _, most := range []int{first, 8} {
 			for seqno := synod.SeqNo(2); seqno < l.last.SeqNo; seqno += 151 {
 				read = 0
-				got := must(receipt.Parse(must(receiptAt(h, seqno))))
+				got := testkit.Must(receipt.Parse(testkit.Must(receiptAt(h, seqno))))
 				_, err := got.Verify(receipt.Options{ServiceCert: []byte(identity.CertPEM(h.cfg.Service().Raw)), TxID: synod.TxID{View: 2, SeqNo: seqno}})
 				if err != nil || read > most {
 					t.Errorf("%s, entry %d: got %v after %d entries, want a valid receipt after at most %d", r.name, seqno, err, read, most)
@@ -230,7 +224,7 @@ func TestReceiptsReadLittle(t *testing.T) {
 // The leaves of a remembered signature are read again, and the host may have changed them meanwhile.
 func TestChangedLeavesOfRememberedSignatureAreRefused(t *testing.T) {
 	p := ccfPast(t)
-	was, genuine := must(p.readOne(23)), maps.Clone(p.entries)
+	was, genuine := testkit.Must(p.readOne(23)), maps.Clone(p.entries)
 	leaf := p.rewrite(t, 23, []byte("private record 0"), []byte("forged, record 0"))
 	p.rewrite(t, 25, was.leaf[:], leaf[:])
 	_, err := p.fetchChanges(23, 23, false)
@@ -276,7 +270,7 @@ func TestReceiptsReadEachSignatureOnce(t *testing.T) {
 		h := l.history(reader{joined: true, hardware: hardware})
 		read, want := countReads(h), signatures
 		for seqno := synod.SeqNo(1); seqno < l.last.SeqNo; seqno += 14 {
-			must(receiptAt(h, seqno))
+			testkit.Must(receiptAt(h, seqno))
 			want++
 		}
 		if *read != want {
@@ -296,7 +290,7 @@ func TestProvenSubtreesConfirmOnlyGenuineLeaves(t *testing.T) {
 			t.Fatalf("another leaf for entry %d: got %v, want ErrNotBelieved", seqno, err)
 		}
 		*read = 0
-		must(0, h.confirm(seqno, must(l.tree.Leaf(seqno))))
+		testkit.Must(0, h.confirm(seqno, testkit.Must(l.tree.Leaf(seqno))))
 		genuine += *read
 	}
 	if genuine > entries {
@@ -314,15 +308,15 @@ func TestProvenSubtreesConfirmOnlyGenuineLeaves(t *testing.T) {
 }
 
 func TestFilesFindEachSignatureOfCCF(t *testing.T) {
-	p, files := ccfPast(t), must(ledger.Open(ledger.Config{Dir: t.TempDir()}))
+	p, files := ccfPast(t), testkit.Must(ledger.Open(ledger.Config{Dir: t.TempDir()}))
 	t.Cleanup(func() { _ = files.Close() })
 	var all [][]byte
 	for seqno := range p.last.SeqNo {
 		all = append(all, p.entries[seqno+1])
 	}
-	must(0, files.Append(1, all))
+	testkit.Must(0, files.Append(1, all))
 	for seqno := range p.last.SeqNo {
-		want := must(p.findSignature(seqno + 1))
+		want := testkit.Must(p.findSignature(seqno + 1))
 		if got, err := files.SignatureAfter(seqno, p.last.SeqNo); got != want || err != nil {
 			t.Errorf("after entry %d: got %d and %v, want %d", seqno, got, err, want)
 		}
@@ -334,7 +328,7 @@ func TestTreeBeforeACatchUpProvesNothingAfterIt(t *testing.T) {
 	forged, genuine := newLongLedger(t, 4, 2, true), newLongLedger(t, 8, 2, true)
 	synctest.Test(t, func(t *testing.T) {
 		h, after := forged.history(reader{joined: true, hardware: true}), genuine.history(reader{joined: true})
-		leaf, moved, during := must(forged.tree.Leaf(2)), make(chan struct{}), make(chan error, 1)
+		leaf, moved, during := testkit.Must(forged.tree.Leaf(2)), make(chan struct{}), make(chan error, 1)
 		h.cfg.Moved = func() <-chan struct{} { return moved }
 		h.Skip(forged.last.SeqNo, genuine.last.SeqNo)
 		go func() { during <- h.confirm(2, leaf) }()
@@ -345,7 +339,7 @@ func TestTreeBeforeACatchUpProvesNothingAfterIt(t *testing.T) {
 		if first, second := <-during, h.confirm(2, leaf); !errors.Is(first, ErrNotBelieved) || !errors.Is(second, ErrNotBelieved) {
 			t.Errorf("a forged signature: got %v during the catch-up and %v after it, want ErrNotBelieved", first, second)
 		}
-		if err := h.confirm(2, must(genuine.tree.Leaf(2))); err != nil {
+		if err := h.confirm(2, testkit.Must(genuine.tree.Leaf(2))); err != nil {
 			t.Errorf("the genuine signature: %v", err)
 		}
 	})

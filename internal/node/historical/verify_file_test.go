@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"synod"
+	"synod/internal/lab/testkit"
 	"synod/internal/store/ledger"
 )
 
@@ -18,7 +19,7 @@ func pastOnDisk(t *testing.T) (*past, string) {
 	if err := os.CopyFS(dir, os.DirFS("../../store/ledger/testdata/ledger")); err != nil {
 		t.Fatal(err)
 	}
-	files := must(ledger.Open(ledger.Config{Dir: dir}))
+	files := testkit.Must(ledger.Open(ledger.Config{Dir: dir}))
 	t.Cleanup(func() { _ = files.Close() })
 	p.cfg.Files, p.cfg.Entries = files, files.Read
 	return p, dir
@@ -36,10 +37,10 @@ func TestVerifyFileFindsEachChangedByte(t *testing.T) {
 	p, dir := pastOnDisk(t)
 	path := filepath.Join(dir, "ledger_60-61.committed")
 	content := readFile(t, path)
-	f := must(ledger.Disk().Open(path, true))
+	f := testkit.Must(ledger.Disk().Open(path, true))
 	defer func() { _ = f.Close() }()
 	for at, b := range content {
-		must(f.WriteAt([]byte{b ^ 2}, int64(at)))
+		testkit.Must(f.WriteAt([]byte{b ^ 2}, int64(at)))
 		if file, err := p.VerifyFile(t.Context(), 61); err == nil || file.Path != path {
 			t.Errorf("byte %d: got %+v, %v; want an error for %s", at, file, err, path)
 		}
@@ -50,7 +51,7 @@ func TestVerifyFileFindsEachChangedByte(t *testing.T) {
 				}
 			}
 		}
-		must(f.WriteAt([]byte{b}, int64(at)))
+		testkit.Must(f.WriteAt([]byte{b}, int64(at)))
 	}
 	if _, err := p.VerifyFile(t.Context(), 60); err != nil {
 		t.Errorf("got %v for the restored file", err)
@@ -81,7 +82,7 @@ func TestEachReaderSuspectsTheDamagedFile(t *testing.T) {
 	path := filepath.Join(dir, "ledger_21-30.committed")
 	sound := readFile(t, path)
 	changed := bytes.Clone(sound)
-	changed[must(p.cfg.Files.EndOf(23))-1] ^= 1
+	changed[testkit.Must(p.cfg.Files.EndOf(23))-1] ^= 1
 	for kind, content := range map[string][]byte{"sound": sound, "changed": changed, "cut": sound[:len(sound)/2]} {
 		writeFile(t, path, content)
 		var want []synod.SeqNo
