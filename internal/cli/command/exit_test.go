@@ -37,6 +37,7 @@ func TestErrorsHaveHintAndExitCode(t *testing.T) {
 		{refusal(synod.CodeProposalNotFound), "a later proposal is decided", ExitRefused},
 		{refusal(synod.CodeTransactionPendingOrUnknown), "wait until", ExitRefused},
 		{refusal(synod.CodeProposalFailedToValidate), "the constitution rejected", ExitRefused},
+		{synod.Errorf(500, synod.CodeInternalError, "Unable to open service: Previous service identity does not match."), "--previous-identity", ExitRefused},
 		{refusal(synod.CodeVoteAlreadyExists), "", ExitRefused},
 		{&armclient.Error{Status: 404, Code: azure.CodeGroupNotFound}, "SYNOD_GROUP", ExitRefused},
 		{&armclient.Error{Status: 404, Code: azure.CodeNotFound}, "", ExitRefused},

@@ -66,6 +66,10 @@ func refusedHint(e *synod.Error) string {
 	if e.Status == http.StatusGatewayTimeout {
 		return "the request was forwarded to a node that did not respond in time. It may have been executed: check the result before you send it again"
 	}
+	// The constitution throws this error, so it has no code of its own.
+	if strings.Contains(e.Message, "Previous service identity does not match") {
+		return "the previous identity (--previous-identity) must be the certificate that the service had when it was lost or backed up, not the new one or an older one"
+	}
 	switch e.Code {
 	case synod.CodeFrontendNotOpen:
 		return "the service is not open yet: members open it with a transition_service_to_open proposal"
