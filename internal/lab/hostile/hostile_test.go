@@ -82,7 +82,7 @@ func mutants(t *testing.T) (list []mutant) {
 
 // withSwitches returns the nodes' sources with the mutants in them. The variable checkOff selects one.
 func withSwitches(t *testing.T, list []mutant) *mutate.Sources {
-	sources := testkit.Must(mutate.Read(testkit.Repo(), "node", "store/founding"))
+	sources := testkit.Must(mutate.Read(testkit.Repo("internal"), "node", "store/founding"))
 	for _, m := range list {
 		off := func(string) string { return fmt.Sprintf("(checkOff == %q)", m.what) }
 		if err := sources.Plant(m.changes, off); err != nil {
