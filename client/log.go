@@ -54,7 +54,7 @@ func (s *Service) warn(ctx context.Context, node *url.URL, cause string) {
 	}
 	first := s.warned.CompareAndSwap(last, &now)
 	if first {
-		logger := cmp.Or(s.o.logger, slog.Default())
+		logger := cmp.Or(s.o.logger, slog.Default()) //nolint:forbidigo // a library uses the logger of its program
 		logger.LogAttrs(ctx, slog.LevelWarn, "node is not available, still trying", slog.String("node", node.Host), slog.String("err", cause))
 	}
 }

@@ -341,7 +341,7 @@ func (n *node) longest() (int64, error) {
 
 // limit lets no file of the node grow beyond so many bytes, as a full disk does.
 func (n *node) limit(size int64) error {
-	return unix.Prlimit(n.launched.Process.Pid, unix.RLIMIT_FSIZE, &unix.Rlimit{Cur: uint64(size), Max: unix.RLIM_INFINITY}, nil)
+	return unix.Prlimit(n.launched.Process.Pid, unix.RLIMIT_FSIZE, &unix.Rlimit{Cur: uint64(size), Max: unix.RLIM_INFINITY}, nil) //nolint:gosec // callers pass no negative size
 }
 
 // govern has the members pass a proposal, at one node after the other.

@@ -71,7 +71,7 @@ func TestOperatorKeepsItsKeysAndRefusesReadableOnes(t *testing.T) {
 			t.Errorf("%v: got %+v, %v, want is_operator, and an encryption key only with a share", share, m, err)
 		}
 	}
-	if err := os.Chmod(filepath.Join(dir, "key.pem"), 0o640); err != nil {
+	if err := os.Chmod(filepath.Join(dir, "key.pem"), 0o640); err != nil { //nolint:gosec // the test needs a key that others can read
 		t.Fatal(err)
 	}
 	if _, err := Load(Options{Dir: dir}, time.Now); err == nil || !strings.Contains(err.Error(), "0600") {
