@@ -74,7 +74,7 @@ func refusedHint(e *synod.Error) string {
 	case synod.CodeFrontendNotOpen:
 		return "the service is not open yet: members open it with a transition_service_to_open proposal"
 	case synod.CodeInvalidAuthenticationInfo:
-		return "check that the certificate belongs to a user or an active member of this service"
+		return "check that the certificate belongs to a user or an active member of this service; only members can propose and vote"
 	case synod.CodeNotImplemented: // package client has looked for the primary
 		return "only the primary can respond, and the node does not know one. Try again in a few seconds. If the error persists, the service has lost its quorum"
 	case synod.CodeProposalNotFound:

@@ -37,8 +37,9 @@ On AMD SEV-SNP, nodes prove more than the binary. Pass a policy file with the
 code and the firmware of the release: members are asked to allow all of it.
 
 If the server has the driver qemu, pass an image directory as BINARY. The release
-keeps the launch document and the CPUs of the server's last start, and its code
-for AMD SEV-SNP is computed.`,
+records the launch document and the CPU settings with which the server was last
+started, and its measurements for AMD SEV-SNP are computed from them. Later
+changes of these settings do not affect it, because members vote on the result.`,
 		Example: `  synod server releases add next ./synod-node --data managed
   synod server releases add next ./synod-node --policy policy.json --data managed`,
 		Args: command.Args(cobra.ExactArgs(2)),

@@ -43,7 +43,7 @@ func (s *Server) backupOfPath(c *call, right model.Right) (model.BackupRecord, e
 		return b, err
 	}
 	if !isOfNetwork(b, network) {
-		return b, errorf(http.StatusNotFound, model.CodeBackupNotFound, "network", "The backup %s belongs to another network than %.80q.", b.Share, network)
+		return b, errorf(http.StatusNotFound, model.CodeBackupNotFound, "network", "The backup %s belongs to another network than %.80q. If that is a directory, pass it as file:///DIRECTORY.", b.Share, network)
 	}
 	c.describe(b.Network, "backup "+b.Share)
 	err = http.NewResponseController(c.w).SetWriteDeadline(time.Time{})

@@ -181,7 +181,7 @@ func (s *Server) restoreFrom(c *call, g model.Group, in api.RestoreRequest, from
 func (s *Server) allowInPlace(c *call, n model.Network, in api.RestoreRequest) error {
 	if !c.isOwnVersion() || !in.InPlace {
 		return errorf(http.StatusConflict, model.CodeAlreadyExists, "",
-			"The network %q already exists. Delete it first, restore under another name, or restore in place (api-version %s, inPlace).", n.ID.Name, OwnVersion)
+			"The network %q already exists. Delete it first, restore under another name, or restore in place (--in-place, or inPlace with api-version %s).", n.ID.Name, OwnVersion)
 	}
 	if err := s.Allow(c.r.Context(), c.principal, model.Delete, c.route.action, scope(c.params)); err != nil {
 		return err
