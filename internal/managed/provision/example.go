@@ -7,6 +7,7 @@ import (
 	"io/fs"
 
 	"synod/internal/managed/model"
+	"synod/internal/verify/genesis"
 )
 
 // built has the example applications that make examples has built. Without npm it has none.
@@ -14,22 +15,25 @@ import (
 //go:embed all:built
 var built embed.FS
 
-// exampleConstitution returns the constitution for a network that starts with an example: the
-// managed one, with the example's actions and the action that installs it.
-func exampleConstitution(files fs.FS, name string) (string, error) {
+// FirstApplication returns one of model.FirstApps.
+func FirstApplication(name string) (*genesis.Application, error) {
+	if name == model.AppSample {
+		return genesis.Sample()
+	}
+	return readExample(built, name)
+}
+
+func readExample(files fs.FS, name string) (*genesis.Application, error) {
 	text, err := fs.ReadFile(files, "built/"+name+".json")
 	if err != nil {
-		return "", &model.Error{
+		return nil, &model.Error{
 			Code: model.CodeInvalidContent, Target: model.TargetApplication,
 			Message: "This server was built without the application " + name + ". Choose another application, or install Node.js and build the server with make build.",
 		}
 	}
-	var example struct {
-		Bundle  json.RawMessage `json:"bundle"`
-		Actions []string        `json:"actions"`
-	}
+	var example genesis.Application
 	if err := json.Unmarshal(text, &example); err != nil {
-		return "", fmt.Errorf("read the application %s: %w", name, err)
+		return nil, fmt.Errorf("read the application %s: %w", name, err)
 	}
-	return installing(example.Bundle, example.Actions...), nil
+	return &example, nil
 }

@@ -22,7 +22,7 @@ func TestEachTemplateIsAFirstApp(t *testing.T) {
 }
 
 func TestExampleThatWasNotBuiltIsRefused(t *testing.T) {
-	_, err := exampleConstitution(fstest.MapFS{}, "registry")
+	_, err := readExample(fstest.MapFS{}, "registry")
 	if refusal, ok := errors.AsType[*model.Error](err); !ok || !strings.Contains(refusal.Message, "built without the application registry") {
 		t.Errorf("got %v, want a refusal that names the cause", err)
 	}

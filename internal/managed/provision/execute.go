@@ -15,6 +15,7 @@ import (
 	"synod/internal/managed/provision/member"
 	"synod/internal/managed/provision/plan"
 	"synod/internal/store/tables"
+	"synod/internal/verify/genesis"
 )
 
 const (
@@ -91,7 +92,7 @@ func (w *worker) takeStep(ctx context.Context, s plan.Step) error {
 			}
 		}
 		if w.net.Desired.HasFirstApp() || w.net.Desired.Kind == model.KindLedger {
-			actions = append([]client.Action{{Name: sampleAction}}, actions...)
+			actions = append([]client.Action{{Name: genesis.SetupAction}}, actions...)
 		}
 		return op.Act(ctx, c, actions...)
 	case plan.StepReopen:
@@ -126,15 +127,15 @@ func (w *worker) startNode(ctx context.Context, s plan.Step) error {
 	}
 	switch s.NodeKind {
 	case driver.KindStart:
-		genesis, err := genesisOf(w.net.Desired, w.m.o.Operator, w.m.o.Entra)
+		first, err := genesisOf(w.net.Desired, w.m.o.Operator, w.m.o.Entra)
 		if err == nil && w.net.Desired.Constitution != "" {
-			err = w.checkConstitution(ctx, genesis.Constitution)
+			err = w.checkConstitution(ctx, first.Constitution)
 		}
 		if err != nil {
 			return err
 		}
-		genesis.Issuer = w.net.Instance()
-		spec.Genesis = genesis
+		first.Issuer = w.net.Instance()
+		spec.Genesis = first
 	case driver.KindJoin:
 		spec.Join = driver.Join{Target: w.seen.JoinAddress(), ServiceCertificate: w.seen.Service.Certificate, History: s.History, Reader: s.Reader}
 	case driver.KindRecover:

@@ -23,7 +23,7 @@ func TestLedgerIsSetUpOnlyOnce(t *testing.T) {
 	const user = `a"];${b}`
 	for name, own := range map[string]string{"shipped": "", "own": constitutions.Managed(constitutions.LedgerActions()) + "// no last newline"} {
 		users := []model.EntraUser{{PrincipalID: user, TenantID: "T", Role: model.LedgerReader}}
-		text, err := ledgerConstitution(model.Desired{Kind: model.KindLedger, Constitution: own, Ledger: model.Ledger{EntraUsers: users}}, Entra{})
+		text, err := constitutionOf(model.Desired{Kind: model.KindLedger, Constitution: own, Ledger: model.Ledger{EntraUsers: users}})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -51,7 +51,7 @@ func TestOwnConstitutionOfALedgerNeedsItsActions(t *testing.T) {
 	t.Parallel()
 	for own, fits := range map[string]bool{constitutions.Managed(): false, constitutions.Managed(constitutions.LedgerActions()): true} {
 		w := &worker{net: model.Network{Desired: model.Desired{Kind: model.KindLedger, Constitution: own}}}
-		text, err := ledgerConstitution(w.net.Desired, Entra{})
+		text, err := constitutionOf(w.net.Desired)
 		if err == nil {
 			err = w.checkConstitution(t.Context(), text)
 		}

@@ -44,10 +44,7 @@ func TestShareIsRecordedAndSentOnlyToItsOwner(t *testing.T) {
 	w := newIdle(t, nil).alone(wanted(), nil)
 	owners := &notedOwners{refusal: errors.New("another owner")}
 	w.m.o.Owners = owners
-	own, err := w.m.o.Operator.GenesisMember(true)
-	if err != nil {
-		t.Fatal(err)
-	}
+	own := w.m.o.Operator.GenesisMember(true)
 	block, _ := pem.Decode([]byte(own.EncryptionKey))
 	key, err := x509.ParsePKIXPublicKey(block.Bytes)
 	public, ok := key.(*rsa.PublicKey)

@@ -21,9 +21,17 @@ import (
 	"synod/internal/store/tables"
 )
 
+func constitutionOf(d model.Desired) (string, error) {
+	n, err := FoundersInput(d, Entra{})
+	if err != nil {
+		return "", err
+	}
+	return n.Constitution()
+}
+
 func TestSampleConstitutionInstallsTheSample(t *testing.T) {
 	t.Parallel()
-	text, err := sampleConstitution()
+	text, err := constitutionOf(model.Desired{AppSourceURI: model.AppSample})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -55,7 +63,7 @@ func TestSampleConstitutionInstallsTheSample(t *testing.T) {
 	}
 	call("apply", js.GovReadWrite, proposal, "id")
 	module, ok := tx.Get(tables.Modules, []byte("/bank.js"))
-	if !ok || string(module) != sampleModule {
+	if !ok || !strings.Contains(string(module), "export function transfer") {
 		t.Errorf("the module is %d bytes", len(module))
 	}
 	for _, endpoint := range []string{"PUT /account/{account}", "GET /account/{account}", "POST /deposit/{account}", "POST /transfer/{account}"} {

@@ -22,6 +22,7 @@ import (
 	"synod/internal/crypto/identity"
 	"synod/internal/managed/provision/driver"
 	"synod/internal/store/wholefile"
+	"synod/internal/verify/genesis"
 )
 
 // Operator is the operator member, as which this server acts in every network. It may do only what is
@@ -209,14 +210,10 @@ func (op *Operator) ID() synod.MemberID { return op.signer.ID() }
 
 // GenesisMember returns the operator as an initial member. It gets a recovery share only if no
 // other member can have one.
-func (op *Operator) GenesisMember(withShare bool) (driver.GenesisMember, error) {
-	data, err := json.Marshal(map[string]any{"is_operator": true, "owner": "Synod managed service"})
-	if err != nil {
-		return driver.GenesisMember{}, fmt.Errorf("encode the operator's data: %w", err)
-	}
-	m := driver.GenesisMember{Certificate: op.cert, Data: data}
+func (op *Operator) GenesisMember(withShare bool) driver.GenesisMember {
+	m := driver.GenesisMember{Certificate: op.cert, Data: json.RawMessage(genesis.OperatorData)}
 	if withShare {
 		m.EncryptionKey = op.encryptionPub
 	}
-	return m, nil
+	return m
 }

@@ -66,9 +66,9 @@ func TestOperatorKeepsItsKeysAndRefusesReadableOnes(t *testing.T) {
 		}
 	}
 	for _, share := range []bool{false, true} {
-		m, err := first.GenesisMember(share)
-		if err != nil || (m.EncryptionKey != "") != share || !strings.Contains(string(m.Data), `"is_operator":true`) {
-			t.Errorf("%v: got %+v, %v, want is_operator, and an encryption key only with a share", share, m, err)
+		m := first.GenesisMember(share)
+		if (m.EncryptionKey != "") != share || !strings.Contains(string(m.Data), `"is_operator":true`) {
+			t.Errorf("%v: got %+v, want is_operator, and an encryption key only with a share", share, m)
 		}
 	}
 	if err := os.Chmod(filepath.Join(dir, "key.pem"), 0o640); err != nil { //nolint:gosec // the test needs a key that others can read

@@ -1,4 +1,4 @@
-package provision
+package genesis
 
 import (
 	"cmp"
@@ -7,7 +7,6 @@ import (
 	"strings"
 
 	"synod/internal/ledgerapp/wire"
-	"synod/internal/managed/model"
 )
 
 // entraRoots has DigiCert Global Root G2, under which Entra's servers are since January 2026, and the roots
@@ -27,7 +26,7 @@ type Entra struct {
 }
 
 // trust returns the issuers of the users' tenants, and the actions that make nodes fetch their keys.
-func (e Entra) trust(users []model.EntraUser) (issuers []wire.Issuer, keys []wire.Action) {
+func (e Entra) trust(users []EntraUser) (issuers []wire.Issuer, keys []wire.Action) {
 	const bundle = "entra"
 	var tenants []string
 	for _, u := range users {

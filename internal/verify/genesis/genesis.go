@@ -1,0 +1,59 @@
+package genesis
+
+import (
+	"encoding/json"
+	"errors"
+
+	"synod/constitutions"
+)
+
+// OperatorData is the member data of the operator member, which the server adds after the founders.
+const OperatorData = `{"is_operator":true,"owner":"Synod managed service"}`
+
+// ErrOwnConstitution is the error for a first application together with the members' own constitution.
+var ErrOwnConstitution = errors.New("a first application needs the shipped constitution: leave out your own, or deploy the application by proposal")
+
+// Member is a first member of a service.
+type Member struct {
+	Certificate, EncryptionKey string // PEM; a member without an encryption key gets no recovery share
+	Data                       json.RawMessage
+}
+
+// Network is what the founders of a managed network have chosen.
+type Network struct {
+	Founders        []Member     // without the operator member
+	OwnConstitution string       // "" for the shipped one
+	Application     *Application // nil if members deploy one later
+	Ledger          *Ledger      // nil unless the network is a ledger
+}
+
+// Constitution returns the text with which the service starts.
+func (n Network) Constitution() (string, error) {
+	switch {
+	case n.OwnConstitution != "" && n.Application != nil:
+		return "", ErrOwnConstitution
+	case n.Ledger != nil:
+		return n.ledgerConstitution()
+	case n.OwnConstitution != "":
+		return n.OwnConstitution, nil
+	case n.Application != nil:
+		return n.Application.constitution(), nil
+	}
+	return constitutions.Managed(), nil
+}
+
+// Threshold returns the number of shares that a recovery needs: those of a majority of their holders.
+func (n Network) Threshold() int { return n.holders()/2 + 1 }
+
+// OperatorHoldsShare reports whether the operator member gets a recovery share. A service needs one
+// holder, so it does if no founder has an encryption key.
+func (n Network) OperatorHoldsShare() bool { return n.holders() == 0 }
+
+func (n Network) holders() (count int) {
+	for _, m := range n.Founders {
+		if m.EncryptionKey != "" {
+			count++
+		}
+	}
+	return count
+}
