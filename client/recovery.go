@@ -113,6 +113,16 @@ func (m *Member) submitShare(ctx context.Context, form string, share []byte) (*S
 	return out, decode(resp, out)
 }
 
+// SubmitSuccession signs and publishes a statement for trust files, as docs/reference/formats/successions.md
+// describes it. Verifiers rely on the checks that this page demands of a signer, and this method makes none.
+func (m *Member) SubmitSuccession(ctx context.Context, statement []byte) (synod.TxID, error) {
+	resp, err := m.send(ctx, "members/successions:submit", Message{Kind: KindSuccession, Payload: statement})
+	if err != nil {
+		return synod.TxID{}, fmt.Errorf("publish the signed statement: %w", err)
+	}
+	return resp.TxID, nil
+}
+
 // Recovery is the progress of a recovery.
 type Recovery struct {
 	NodeState string `json:"node_state"`     // of the node that responded

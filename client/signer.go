@@ -104,6 +104,8 @@ const (
 	KindStateDigest Kind = "state_digest"
 	// KindRecoveryShare sends a recovery share.
 	KindRecoveryShare Kind = "recovery_share"
+	// KindSuccession publishes a statement for trust files.
+	KindSuccession Kind = cose.MsgSuccession
 )
 
 // Message is a governance message before it is signed.

@@ -32,6 +32,9 @@ const (
 	MsgRecoveryShare = "recovery_share"
 )
 
+// MsgSuccession is the type of a member's statement for trust files. Only Synod has it.
+const MsgSuccession = "succession"
+
 // GovHeader is the protected header of a member's signed request.
 type GovHeader struct {
 	Alg        int64

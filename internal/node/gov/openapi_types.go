@@ -32,6 +32,7 @@ var schemaTypes = map[string]func(*app.Schemas) string{
 	"UserList":             generate[listJSON[userJSON]],
 	"Node":                 generate[nodeJSON],
 	"NodeList":             generate[listJSON[nodeJSON]],
+	"SuccessionList":       generate[listJSON[[]byte]],
 	"TransactionStatus":    generate[statusJSON],
 }
 

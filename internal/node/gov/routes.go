@@ -92,6 +92,12 @@ func (g *gov) memberRoutes() []route {
 			id: "getBallot", summary: "A member's ballot", returns: contentTypeJavaScript,
 		},
 		{
+			path: "/members/successions:submit", handler: g.submitSuccession,
+			id: "submitSuccession", summary: "Publish a succession or a set of members that the member has signed", noContent: "Success.",
+			message: "succession", beforeActive: true,
+			payload: `The payload is the statement. The node stores the message, and verifiers check it.`,
+		},
+		{
 			path: "/recovery/encrypted-shares/{memberId}", handler: g.encryptedShare,
 			id: "getEncryptedShare", summary: "A member's recovery share", returns: "EncryptedShare",
 		},
@@ -113,6 +119,10 @@ func (g *gov) serviceRoutes() []route {
 		{
 			path: "/service/info", handler: g.serviceInfo,
 			id: "getServiceInfo", summary: "Certificate, status and configuration of the service", returns: "ServiceInfo",
+		},
+		{
+			path: "/service/successions", handler: g.listSuccessions,
+			id: "listSuccessions", summary: "The successions and sets of members that members have signed", returns: "SuccessionList",
 		},
 		{
 			path: "/service/javascript-app", handler: g.javascriptApp, since: v1,

@@ -32,6 +32,8 @@ func (t *transaction) judge() {
 		t.found(Legacy, tables.GovHistory, "", "the request is signed over HTTP; this tool cannot verify it")
 	case t.writes(tables.MemberAcks) != nil:
 		t.acks()
+	case t.writes(tables.Successions) != nil:
+		t.succession()
 	default:
 		t.framework()
 	}

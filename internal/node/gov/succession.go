@@ -1,0 +1,50 @@
+package gov
+
+import (
+	"bytes"
+	"slices"
+
+	"synod"
+	"synod/app"
+	"synod/internal/crypto/cose"
+	"synod/internal/store/tables"
+)
+
+// submitSuccession stores a member's signed statement about the service's key or its members. The node
+// only carries it to verifiers, who do not take the service's word. So it does not read the payload.
+func (g *gov) submitSuccession(c *app.Context) error {
+	signed := c.Caller.COSE
+	member := []byte(c.Caller.ID)
+	if len(signed.Envelope) > tables.SuccessionSizeMax {
+		return synod.Errorf(413, synod.CodeRequestBodyTooLarge, "The message has %d bytes, and may have at most %d.", len(signed.Envelope), tables.SuccessionSizeMax)
+	}
+	row, _, err := tables.GetJSON[tables.SignedStatements](c.Tx(), tables.Successions, member)
+	if err != nil {
+		return errTable(err)
+	}
+	c.Status(204)
+	// Anybody can send a message again, also with another unprotected header. Copies must not push others out.
+	stored := slices.ContainsFunc(row, func(message tables.Bytes) bool {
+		m, err := cose.Parse(message)
+		return err == nil && bytes.Equal(m.Payload, signed.Content)
+	})
+	if stored {
+		return nil
+	}
+	return tables.PutJSON(c.Tx(), tables.Successions, member, row.With(signed.Envelope))
+}
+
+// listSuccessions also returns the messages of former members, which old trust files need.
+func (g *gov) listSuccessions(c *app.Context) error {
+	list := listJSON[[]byte]{Value: [][]byte{}}
+	err := tables.EachJSON(c.Tx(), tables.Successions, func(_ string, row tables.SignedStatements) bool {
+		for _, message := range row {
+			list.Value = append(list.Value, message)
+		}
+		return true
+	})
+	if err != nil {
+		return errTable(err)
+	}
+	return c.JSON(list)
+}
