@@ -14,6 +14,7 @@ import (
 	"synod/internal/base/textfile"
 	"synod/internal/crypto/attest"
 	"synod/internal/crypto/attest/snp"
+	"synod/internal/verify/succession"
 )
 
 // policyFormat is the value of Policy.Format.
@@ -27,7 +28,9 @@ type Policy struct {
 	Comment string `json:"comment,omitempty"`
 	// Service has the SHA-256 of the service's public keys (SubjectPublicKeyInfo).
 	Service []Value `json:"service_keys,omitempty"`
-	SNP     *SNP    `json:"snp,omitempty"`
+	// Consortium makes the policy a trust file: it says whose signatures lead to the service's later keys.
+	Consortium *succession.Consortium `json:"consortium,omitempty"`
+	SNP        *SNP                   `json:"snp,omitempty"`
 	// SNPEarlier is what may have had the service's key besides SNP, but may no longer run or join.
 	// Its platform flags replace those of SNP.
 	SNPEarlier *SNP `json:"snp_earlier,omitempty"`
@@ -184,6 +187,27 @@ func (p *Policy) check() error {
 				return fmt.Errorf("%s[%d]: the value is %.100q, want %d hex digits", l.name, i, *v, l.digits)
 			}
 		}
+	}
+	return p.checkConsortium()
+}
+
+// checkConsortium makes sure that a trust file names one key. A verifier that follows no succession
+// compares service_keys, and so trusts less, but nothing else.
+func (p *Policy) checkConsortium() error {
+	if p.Consortium == nil {
+		return nil
+	}
+	const write = "get the trust file again from a member, who writes it with synod trust write"
+	err := p.Consortium.Validate()
+	if err != nil {
+		return hint.Add(fmt.Errorf("consortium.%w", err), write)
+	}
+	service, err := p.Consortium.Service()
+	if err != nil {
+		return err
+	}
+	if len(p.Service) != 1 || p.Service[0].Value != service.Fingerprint() {
+		return hint.Add(fmt.Errorf("service_keys must have only %s, the key of consortium.service_certificate", service.Fingerprint()), write)
 	}
 	return nil
 }

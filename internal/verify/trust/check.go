@@ -53,7 +53,6 @@ func (c *check) run() (*Trusted, *Error) {
 	if err := c.readNetwork(); err != nil || c.waits() {
 		return nil, err
 	}
-	whole := c.policy
 	t, err := c.identify()
 	if t == nil {
 		return nil, err
@@ -63,12 +62,6 @@ func (c *check) run() (*Trusted, *Error) {
 		return nil, refuse(StageIdentity, ReasonNotOpen, "this node of the service %s is still starting: try again later", c.key)
 	}
 	if err != nil && err.Stage == StageEvidence && c.followed {
-		if !t.Recovered { // the key is not new, so a new pin is the remedy only if the whole policy passes
-			c.policy = whole
-			if _, refusal := c.evidence(); refusal != nil {
-				return nil, refusal
-			}
-		}
 		err = c.changed(err.Message)
 	}
 	if result == nil {
@@ -81,40 +74,42 @@ func (c *check) run() (*Trusted, *Error) {
 // certificate returns the service's certificate alone. Callers make roots of all that they get.
 func (c *check) certificate() string { return string(trusted.FromCertificate(c.service).PEM()) }
 
-// identify checks that the node's key follows from the state's key, and from the user's. Each has its
-// own proof: whoever can write the state must not be able to choose the service.
+// identify checks that the node has a key that the user has named, and that it follows from the state's key.
+// These are separate: whoever can write the state must not be able to choose the service.
 func (c *check) identify() (*Trusted, *Error) {
+	if c.consortium != nil {
+		return c.identifyByMembers()
+	}
 	t := &Trusted{ServiceCertificate: c.certificate(), Fingerprint: c.key}
-	var sinceState, sinceTrusted []string
-	var err *Error
+	switch {
+	case len(c.trusted) == 0:
+		t.Warnings = append(t.Warnings, warningCodeOnly)
+	case !c.trusted.HasKey(c.key):
+		// The host can recover an old copy of the ledger on accepted code, with a share that it once held.
+		return nil, c.changed("only a trust file follows a recovery, which members write with synod trust write")
+	case len(c.listed) > 0 && !c.listed.HasKey(c.key):
+		return nil, refuse(StageIdentity, ReasonOtherService,
+			"the service is %s, but the policy names other keys in service_keys. If members confirm this fingerprint, put it there", c.key)
+	default:
+		t.Matched = c.key
+	}
+	var left []string
 	if c.remembered != nil {
-		sinceState, err = c.follow(trusted.List{*c.remembered})
+		var err *Error
+		left, err = c.follow(trusted.List{*c.remembered})
 		if err != nil || c.waits() {
 			return nil, err
 		}
+	} else if len(c.trusted) == 0 && c.status != tables.ServiceOpen && c.status != tables.ServiceOpening {
+		return nil, c.notOpen() // members can give it up, and the caller would remember its key
 	}
-	if len(c.trusted) > 0 {
-		sinceTrusted, err = c.follow(c.trusted)
-		if err != nil || c.waits() {
-			return nil, err
-		}
-		proven := append(slices.Clone(sinceTrusted), c.key)
-		if len(c.listed) > 0 && !slices.ContainsFunc(proven, c.listed.HasKey) {
-			return nil, refuse(StageIdentity, ReasonOtherService,
-				"the service is %s, but the policy names other keys in service_keys. If members confirm this fingerprint, put it there", c.key)
-		}
-		t.Matched = proven[0]
-	}
-	if c.remembered == nil {
-		if len(c.trusted) == 0 && c.status != tables.ServiceOpen && c.status != tables.ServiceOpening {
-			return nil, c.notOpen() // members can give it up, and the caller would remember its key
-		}
-		sinceState = sinceTrusted
-	}
-	t.Recovered = len(sinceState) > 0
-	t.Previous = append(append([]string{}, c.previous...), sinceState...)
+	t.Recovered = len(left) > 0
+	t.Previous = append(append([]string{}, c.previous...), left...)
 	return t, nil
 }
+
+const warningCodeOnly = "the policy names only code, so it accepts any service with this code, also a host's recovery of an old copy: " +
+	"ask a member for a trust file (synod trust write)"
 
 // starting reports whether the node has refused a request that it will serve later.
 func (c *check) starting() bool {
@@ -166,7 +161,9 @@ func (c *check) readNetwork() *Error {
 }
 
 func (c *check) options() evidence.Options {
-	return evidence.Options{Policy: c.policy, AllowVirtual: c.policy == nil, Roots: c.in.Roots, Time: c.in.Time, Stored: true}
+	// A trust file without code claims as little about it as a pin does.
+	allowVirtual := c.policy == nil || (c.consortium != nil && !c.policy.NamesCode())
+	return evidence.Options{Policy: c.policy, AllowVirtual: allowVirtual, Roots: c.in.Roots, Time: c.in.Time, Stored: true}
 }
 
 // evidence checks the node, and through it the service.

@@ -14,5 +14,5 @@
 //
 // The package starts no goroutine and is safe for concurrent use.
 //
-// Reading order: wire.go, known.go, check.go, follow.go.
+// Reading order: wire.go, known.go, check.go, succeed.go, follow.go.
 package trust

@@ -25,7 +25,7 @@ func (c *check) follow(from trusted.List) ([]string, *Error) {
 	case from.HasKey(c.key):
 		return nil, nil
 	case slices.Contains(c.previous, c.key):
-		return nil, c.changed("a recovery has replaced this key: the address leads to a node of the lost service")
+		return nil, c.replaced()
 	case !c.policy.NamesCode():
 		return nil, c.changed("only a policy that names the code can verify a recovery")
 	}
@@ -127,4 +127,8 @@ func (c *check) changed(why string) *Error {
 
 func (c *check) notOpen() *Error {
 	return refuse(StageIdentity, ReasonNotOpen, "the service %s is being recovered, and members have not opened it yet: try again later", c.key)
+}
+
+func (c *check) replaced() *Error {
+	return c.changed("a recovery has replaced this key: the address leads to a node of the lost service")
 }

@@ -7,16 +7,18 @@ import (
 	"synod/internal/base/textfile"
 	"synod/internal/crypto/trusted"
 	"synod/internal/verify/evidence"
+	"synod/internal/verify/succession"
 )
 
 // known is what a caller knows before it asks a node.
 type known struct {
-	// policy is nil, or has no service keys: a recovery leads away from them, as it does from a pin.
+	// policy is nil, or has no service keys: a succession leads away from them.
 	policy *evidence.Policy
 	listed trusted.List // the policy's service keys
-	// trusted has the pin, or else the policy's service keys. The service must have one of them, or prove
-	// a recovery from one. It is empty if the policy names only code.
-	trusted trusted.List
+	// trusted has the pin, or else the policy's service keys. The service must have one of them, unless
+	// members have signed a succession. It is empty if the policy names only code.
+	trusted    trusted.List
+	consortium *succession.Consortium // nil unless the policy is a trust file
 
 	// The rest is from the state. Nobody has signed that, so it is only ever a reason to refuse.
 	remembered *trusted.Identity // nil without a state
@@ -38,7 +40,8 @@ func readKnown(in *Input) (*known, *Error) {
 			}
 			k.listed = append(k.listed, id)
 		}
-		p.Service = nil
+		k.consortium = p.Consortium
+		p.Service, p.Consortium = nil, nil
 		k.policy, k.trusted = p, k.listed
 	}
 	var pin *trusted.Identity

@@ -7,10 +7,11 @@ import (
 
 	"synod/internal/crypto/attest/snp"
 	"synod/internal/verify/evidence"
+	"synod/receipt"
 )
 
 // RoundsMax is how often a caller has to call Check, at most.
-const RoundsMax = 8
+const RoundsMax = 10
 
 // Input is what a caller knows, and what it has got from a node.
 type Input struct {
@@ -71,6 +72,11 @@ type Trusted struct {
 	// still demand that the ledger extends its root.
 	Recovered bool            `json:"recovered"`
 	Steps     []evidence.Step `json:"steps"`
+	// Root is set with a trust file, and extends its floor. The caller must demand that every root which it
+	// accepts afterwards is of the same history: the next connection can lead to another copy of the service.
+	Root *receipt.SignedRoot `json:"root,omitempty"`
+	// Warnings are for the user. Each says what to do.
+	Warnings []string `json:"warnings,omitempty"`
 }
 
 // Stage says what is refused.
@@ -94,6 +100,10 @@ const (
 	ReasonExpired      = "expired"       // identity: a certificate is not valid at this time
 	ReasonChanged      = "changed"       // identity: another key, and no proof of a recovery
 	ReasonNotOpen      = "not_open"      // identity: the node is starting, or members have not finished the recovery; ask again later
+
+	ReasonNoSuccession = "no_succession" // identity: another key than the trust file's, and too few members have signed so far
+	ReasonFloor        = "floor"         // identity: the history does not extend the trust file's floor, or the root that members have signed
+	ReasonBehind       = "behind"        // identity: the node has not reached these roots; ask another one, or later
 
 	ReasonVirtual   = "virtual"    // evidence: the policy accepts no virtual nodes
 	ReasonKeyOrigin = "key_origin" // evidence: others may have the service's key

@@ -1,0 +1,235 @@
+package succession
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+
+	"synod"
+	"synod/internal/crypto/trusted"
+	"synod/receipt"
+)
+
+// Chain is all that members have signed since a trust file was written. It is not safe for concurrent use.
+type Chain struct {
+	file *Consortium
+	// sets has the file's members, and each later set. None replaces another: whoever carries the statements
+	// can leave out the newest, and a proposal that a majority has signed can still fail.
+	sets    [][]string
+	keys    map[string]*Key     // by fingerprint
+	oldKeys map[string][]string // those that each key replaces directly
+	pending []agreement         // not accepted
+}
+
+// Key is a key of the service that follows from a trust file.
+type Key struct {
+	Identity trusted.Identity
+	// Replaces has the fingerprints of the keys before it, from the file's key on, oldest first.
+	Replaces []string
+	// LastKept is the last transaction from before the recovery that made the key; zero for the file's key.
+	LastKept synod.TxID
+	// Root is the newest root that a signer has seen of it. For the file's key, it is the floor.
+	Root *receipt.SignedRoot
+}
+
+// agreement has the statements with one subject. It is not empty.
+type agreement []*Signed
+
+// Follow finds the keys and sets of members that the messages prove. The consortium must have passed Validate.
+func (c *Consortium) Follow(messages [][]byte) (*Chain, error) {
+	service, err := c.Service()
+	if err != nil {
+		return nil, err
+	}
+	chain := &Chain{
+		file:    c,
+		sets:    [][]string{Keys(c.Members)},
+		keys:    map[string]*Key{service.Fingerprint(): {Identity: service, Root: c.Floor}},
+		oldKeys: map[string][]string{},
+		pending: c.agreements(messages),
+	}
+	// In the order of the history, one pass usually accepts all. Another one finds what members have signed late.
+	for {
+		before := len(chain.pending)
+		chain.pending = slices.DeleteFunc(chain.pending, chain.accept)
+		if len(chain.pending) == before {
+			return chain, nil
+		}
+	}
+}
+
+// agreements groups the messages by their subject, in the order of their roots.
+func (c *Consortium) agreements(messages [][]byte) []agreement {
+	var all []agreement
+	index := map[string]int{}
+	for _, message := range messages {
+		s, err := Parse(message)
+		if err != nil || c.supersedes(s) {
+			continue
+		}
+		subject := s.subject()
+		i, known := index[subject]
+		if !known {
+			i = len(all)
+			index[subject] = i
+			all = append(all, nil)
+		}
+		all[i] = append(all[i], s)
+	}
+	slices.SortStableFunc(all, func(a, b agreement) int { return cmp.Compare(a[0].Root.TxID.SeqNo, b[0].Root.TxID.SeqNo) })
+	return all
+}
+
+// supersedes reports whether the file is newer than a set of members. Otherwise the signatures that once
+// added a member would bring it back after its removal.
+func (c *Consortium) supersedes(s *Signed) bool {
+	wasOpen := s.Proposal != "" && slices.Contains(c.OpenProposals, s.Proposal)
+	return s.Kind == KindMembers && s.Root.TxID.SeqNo < c.Floor.TxID.SeqNo && !wasOpen
+}
+
+// accept adds what an agreement says to the chain, if it begins there and enough members have signed it.
+func (c *Chain) accept(a agreement) bool {
+	if !c.continues(a[0]) || c.cutsFloor(a[0]) {
+		return false
+	}
+	signers, needed := c.count(a)
+	if len(signers) < needed {
+		return false
+	}
+	newest := slices.MaxFunc(signers, func(a, b *Signed) int { return cmp.Compare(a.Root.TxID.SeqNo, b.Root.TxID.SeqNo) })
+	if newest.Kind == KindMembers {
+		if !c.HasMembers(newest.Members) {
+			c.sets = append(c.sets, newest.Members)
+		}
+		return true
+	}
+	key := newest.Identity.Fingerprint()
+	c.oldKeys[key] = append(c.oldKeys[key], newest.OldKey)
+	if c.keys[key] == nil {
+		c.keys[key] = &Key{Identity: newest.Identity, LastKept: newest.LastKept, Root: newest.Root}
+	}
+	return true
+}
+
+// continues reports whether a statement is about this service. Members may use their keys in others too.
+func (c *Chain) continues(s *Signed) bool {
+	if s.Kind == KindSuccession {
+		return c.keys[s.OldKey] != nil
+	}
+	return c.keys[s.Identity.Fingerprint()] != nil
+}
+
+func (c *Chain) cutsFloor(s *Signed) bool {
+	return s.Kind == KindSuccession && s.LastKept.SeqNo < c.file.Floor.TxID.SeqNo
+}
+
+// count returns the valid statements from the set of members that is nearest to agreeing, one for each signer,
+// and how many this set needs. Signers of different sets do not add up.
+func (c *Chain) count(a agreement) (signers []*Signed, needed int) {
+	for _, set := range slices.Backward(c.sets) {
+		have, want := a.signedBy(set), c.file.needed(len(set))
+		if needed == 0 || want-len(have) < needed-len(signers) {
+			signers, needed = have, want
+		}
+		if len(signers) >= needed {
+			break
+		}
+	}
+	return signers, needed
+}
+
+func (a agreement) signedBy(set []string) []*Signed {
+	var signers []*Signed
+	counted := map[string]bool{}
+	for _, s := range a {
+		_, isMember := slices.BinarySearch(set, s.SignerKey)
+		if !isMember || counted[s.SignerKey] {
+			continue
+		}
+		err := s.Verify()
+		if err == nil {
+			counted[s.SignerKey] = true
+			signers = append(signers, s)
+		}
+	}
+	return signers
+}
+
+// HasMembers reports whether these keys, as Keys returns them, are the file's members or a later set.
+func (c *Chain) HasMembers(keys []string) bool {
+	return slices.ContainsFunc(c.sets, func(set []string) bool { return slices.Equal(set, keys) })
+}
+
+// Fingerprints returns the file's key and all that follow from it, oldest first.
+func (c *Chain) Fingerprints() []string {
+	var all []string
+	for key := range c.keys {
+		all = append(all, key)
+	}
+	slices.SortFunc(all, func(a, b string) int {
+		return cmp.Or(cmp.Compare(c.keys[a].LastKept.SeqNo, c.keys[b].LastKept.SeqNo), cmp.Compare(a, b))
+	})
+	return all
+}
+
+// Key returns the key with a fingerprint. The error is an *UnsignedError or a *FloorError.
+//
+// A caller that talks to the service must still demand a history that extends the floor and Key.Root.
+func (c *Chain) Key(fingerprint string) (*Key, error) {
+	if c.keys[fingerprint] == nil {
+		return nil, c.explain(fingerprint)
+	}
+	replaced := map[string]bool{}
+	for queue := []string{fingerprint}; len(queue) > 0; queue = queue[1:] {
+		for _, old := range c.oldKeys[queue[0]] {
+			if !replaced[old] && old != fingerprint {
+				replaced[old] = true
+				queue = append(queue, old)
+			}
+		}
+	}
+	key := *c.keys[fingerprint]
+	key.Replaces = slices.DeleteFunc(c.Fingerprints(), func(old string) bool { return !replaced[old] })
+	return &key, nil
+}
+
+// explain says why the chain lacks a key.
+func (c *Chain) explain(fingerprint string) error {
+	nearest := &UnsignedError{Key: fingerprint, Needed: c.file.needed(len(c.sets[len(c.sets)-1]))}
+	for _, a := range c.pending {
+		if a[0].Kind != KindSuccession || a[0].Identity.Fingerprint() != fingerprint || !c.continues(a[0]) {
+			continue
+		}
+		signers, needed := c.count(a)
+		if len(signers) >= needed {
+			return &FloorError{LastKept: a[0].LastKept, Floor: c.file.Floor.TxID}
+		}
+		if len(signers) > len(nearest.Signers) {
+			nearest.Signers, nearest.Needed = nil, needed
+			for _, s := range signers {
+				nearest.Signers = append(nearest.Signers, s.SignerKey)
+			}
+		}
+	}
+	return nearest
+}
+
+// UnsignedError says that too few members have signed a succession to a key. More may still sign.
+type UnsignedError struct {
+	Key     string
+	Signers []string // the keys of the members who have signed
+	Needed  int
+}
+
+// Error says how many signatures there are.
+func (e *UnsignedError) Error() string {
+	return fmt.Sprintf("the succession to the key %s has %d of the %d members' signatures that it needs", e.Key, len(e.Signers), e.Needed)
+}
+
+// FloorError says that members have signed a recovery which has lost the trust file's floor.
+type FloorError struct{ LastKept, Floor synod.TxID }
+
+// Error names both transactions.
+func (e *FloorError) Error() string {
+	return fmt.Sprintf("the recovery has kept the ledger only up to %s, but the trust file's floor is %s", e.LastKept, e.Floor)
+}

@@ -1,0 +1,202 @@
+package succession
+
+import (
+	"crypto/ecdsa"
+	"crypto/x509"
+	"encoding/json"
+	"errors"
+	"fmt"
+
+	"synod"
+	"synod/internal/base/textfile"
+	"synod/internal/crypto/cose"
+	"synod/internal/crypto/identity"
+	"synod/internal/crypto/trusted"
+	"synod/internal/store/tables"
+	"synod/receipt"
+)
+
+// Version is the version of a Statement's format.
+const Version = 1
+
+// Path is the route at which a node serves the signed statements.
+const Path = "/gov/service/successions?api-version=2024-07-01"
+
+// Kind says what a Statement is about.
+type Kind string
+
+// The kinds of statements.
+const (
+	KindSuccession Kind = "succession" // the service's key replaces an earlier one
+	KindMembers    Kind = "members"    // these are the service's members
+)
+
+// Statement is what one member signs, as the payload of a governance message of the type cose.MsgSuccession.
+// Each member names the root that it has checked itself, so members need not agree on the bytes.
+type Statement struct {
+	Version int  `json:"version"`
+	Kind    Kind `json:"kind"`
+	// Signer is the member's public key (SubjectPublicKeyInfo).
+	Signer []byte `json:"signer"`
+	// Service is a certificate with the service's present key, DER.
+	Service []byte `json:"service"`
+	// Root is signed by that key. In a succession, it is from after the opening.
+	Root *receipt.SignedRoot `json:"root"`
+
+	// OldKey is the fingerprint of the key that a succession replaces.
+	OldKey string `json:"old_key,omitempty"`
+	// LastKept is the last transaction that the recovery which made the present key has kept.
+	LastKept synod.TxID `json:"last_kept,omitzero"`
+
+	// Members is the new set, as Keys returns it.
+	Members []string `json:"members,omitempty"`
+	// Proposal is the ID of the proposal that makes this set, if the member signs as part of its vote.
+	Proposal string `json:"proposal,omitempty"`
+}
+
+// Encode returns the payload to sign.
+func (s Statement) Encode() ([]byte, error) {
+	s.Version = Version
+	err := s.validate()
+	if err != nil {
+		return nil, err
+	}
+	return json.Marshal(s)
+}
+
+func (s *Statement) validate() error {
+	switch {
+	case s.Version != Version:
+		return fmt.Errorf("the statement has version %d, and this release reads version %d", s.Version, Version)
+	case s.Root == nil:
+		return errors.New("the statement has no root")
+	case s.Kind == KindSuccession:
+		if !isFingerprint(s.OldKey) || s.LastKept.IsZero() || s.Root.TxID.SeqNo <= s.LastKept.SeqNo {
+			return errors.New("a succession needs old_key, last_kept, and a root from after last_kept")
+		}
+		return nil
+	case s.Kind != KindMembers:
+		return fmt.Errorf("the statement has the unknown kind %.20q", s.Kind)
+	case len(s.Members) == 0 || len(s.Members) > MembersMax:
+		return fmt.Errorf("the statement has %d members, want 1 to %d", len(s.Members), MembersMax)
+	}
+	for i, key := range s.Members {
+		if !isFingerprint(key) || (i > 0 && key <= s.Members[i-1]) {
+			return errors.New("the statement's members must be fingerprints in lower case, sorted, and each once")
+		}
+	}
+	return nil
+}
+
+func isFingerprint(text string) bool {
+	id, err := trusted.ParseFingerprint(text)
+	return err == nil && id.Fingerprint() == text
+}
+
+// Signed is a statement in its message. Nothing of it is true until Verify has accepted it.
+type Signed struct {
+	Statement
+	SignerKey string           // the fingerprint of Signer
+	Identity  trusted.Identity // of Service
+
+	message *cose.Message
+	signer  *ecdsa.PublicKey
+	checked bool
+	verdict error
+}
+
+// Parse reads a signed statement. It verifies no signature.
+func Parse(message []byte) (*Signed, error) {
+	if len(message) > tables.SuccessionSizeMax {
+		return nil, fmt.Errorf("the message has %d bytes, more than %d", len(message), tables.SuccessionSizeMax)
+	}
+	m, err := cose.Parse(message)
+	if err != nil {
+		return nil, err
+	}
+	header, err := m.Gov()
+	if err != nil {
+		return nil, err
+	}
+	// A member also signs proposals, whose text somebody else may have written.
+	if header.MsgType != cose.MsgSuccession {
+		return nil, fmt.Errorf("the message has the type %.20q, want %s", header.MsgType, cose.MsgSuccession)
+	}
+	s := &Signed{message: m}
+	err = textfile.UnmarshalStrict(m.Payload, &s.Statement)
+	if err != nil {
+		return nil, fmt.Errorf("the statement: %w", err)
+	}
+	err = s.validate()
+	if err != nil {
+		return nil, err
+	}
+	service, err := x509.ParseCertificate(s.Service)
+	if err != nil {
+		return nil, fmt.Errorf("the statement's service: %w", err)
+	}
+	key, err := x509.ParsePKIXPublicKey(s.Signer)
+	if err != nil {
+		return nil, fmt.Errorf("the statement's signer: %w", err)
+	}
+	signer, ok := key.(*ecdsa.PublicKey)
+	if !ok {
+		return nil, errors.New("the statement's signer has no ECDSA key")
+	}
+	s.signer = signer
+	s.SignerKey = identity.ServiceKID(signer)
+	s.Identity = trusted.FromCertificate(service)
+	return s, nil
+}
+
+// Verify checks the signatures of the signer and of the service. It does not know whether the signer is a member.
+// It remembers its result, and so is not safe for concurrent use.
+func (s *Signed) Verify() error {
+	if !s.checked {
+		s.verdict = s.verify()
+		s.checked = true
+	}
+	return s.verdict
+}
+
+func (s *Signed) verify() error {
+	err := s.message.Verify(s.signer, nil)
+	if err != nil {
+		return fmt.Errorf("the member's signature: %w", err)
+	}
+	// Verifiers demand a history that extends this root. One member must not be able to make that impossible.
+	return s.Root.Verify(receipt.Options{ServiceCert: s.Identity.PEM()})
+}
+
+// subject is equal for statements that say the same, and so count together.
+func (s *Signed) subject() string {
+	if s.Kind == KindSuccession {
+		return fmt.Sprintf("%s %s %s %s", s.Kind, s.Identity.Fingerprint(), s.OldKey, s.LastKept)
+	}
+	// With the proposal, the votes of two attempts that have each failed do not add up.
+	return fmt.Sprintf("%s %s %q %s", s.Kind, s.Identity.Fingerprint(), s.Proposal, s.Members)
+}
+
+// messagesMax bounds the work for a list. It is enough for 100 members and 500 recoveries.
+const messagesMax = 50_000
+
+// ParseList reads the response at Path, or a file with it, and returns the messages.
+func ParseList(response []byte) ([][]byte, error) {
+	text, err := textfile.Decode(response)
+	if err != nil {
+		return nil, fmt.Errorf("the list of successions: %w", err)
+	}
+	var list struct {
+		Value *[][]byte `json:"value"`
+	}
+	err = textfile.Unmarshal(text, &list)
+	switch {
+	case err != nil:
+		return nil, fmt.Errorf("the list of successions: %w", err)
+	case list.Value == nil:
+		return nil, errors.New("not a list of successions: it has no field value")
+	case len(*list.Value) > messagesMax:
+		return nil, fmt.Errorf("the list of successions has %d messages, more than %d", len(*list.Value), messagesMax)
+	}
+	return *list.Value, nil
+}
