@@ -24,7 +24,7 @@ const proofWaitMax = time.Second
 // head is the newest committed signature. It comes from the store, which the host cannot change.
 // It never changes.
 type head struct {
-	at   synod.TxID // the commit
+	at   kv.CacheKey // of the committed state
 	root *receipt.SignedRoot
 	tree *merkle.Tree // only for Subtree, which does not write
 }
@@ -63,18 +63,16 @@ func (h *History) head() (*head, error) {
 	h.roots.mu.Lock()
 	defer h.roots.mu.Unlock()
 	for {
-		at := h.cfg.Store.Compacted()
-		if known := h.roots.head; known != nil && known.at == at {
-			return known, nil
-		}
-		tx, err := h.cfg.Store.BeginAt(at.SeqNo)
+		tx, err := h.cfg.Store.BeginAt(h.cfg.Store.Compacted().SeqNo)
 		if errors.Is(err, kv.ErrCompacted) {
 			continue // the commit has advanced between the two calls
 		}
 		if err != nil {
 			return nil, err
 		}
-		h.roots.head, err = h.readHead(tx)
+		if known := h.roots.head; known == nil || !kv.CacheKeyOf(tx).Matches(known.at) {
+			h.roots.head, err = h.readHead(tx)
+		}
 		tx.Release()
 		return h.roots.head, err
 	}
@@ -97,7 +95,7 @@ func (h *History) readHead(tx *kv.Tx) (*head, error) {
 	if err != nil {
 		return nil, fmt.Errorf("table %s: %w", tables.Tree, err)
 	}
-	return &head{at: tx.ReadVersion(), tree: tree, root: &receipt.SignedRoot{TxID: sig.TxID, Root: tree.Root(), Signature: envelope}}, nil
+	return &head{at: kv.CacheKeyOf(tx), tree: tree, root: &receipt.SignedRoot{TxID: sig.TxID, Root: tree.Root(), Signature: envelope}}, nil
 }
 
 // Consistency returns the proof between the committed sizes from and to, where 0 < from <= to. For

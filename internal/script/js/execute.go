@@ -80,7 +80,7 @@ func (s *scriptApp) runOn(c *app.Context, e *scriptEndpoint, host AppHost, past 
 	}
 	var metrics bool
 	if e.props.InterpreterReuse != nil {
-		marker := flushMarker{view: tx.ReadVersion().View, seqno: seqno, epoch: epochOf(tx)}
+		marker := cacheKeyOf(tx).WrittenAt(seqno)
 		metrics, err = s.callReused(run, p, e, marker, opts)
 	} else {
 		metrics, err = s.callFresh(run, p, e)
@@ -258,7 +258,7 @@ func (v *vm) settleRequest(run *call, request value) error {
 
 // callReused runs the function in an interpreter that earlier requests of
 // the same key left.
-func (s *scriptApp) callReused(run *call, p *program, e *scriptEndpoint, marker flushMarker, opts tables.JSRuntimeOptions) (bool, error) {
+func (s *scriptApp) callReused(run *call, p *program, e *scriptEndpoint, marker kv.CacheKey, opts tables.JSRuntimeOptions) (bool, error) {
 	key := reuseName{e.props.InterpreterReuse.Key, run.access}
 	run.reused = true
 	i := s.reuse.take(key, marker)

@@ -8,6 +8,7 @@ import (
 
 	"synod"
 	"synod/app"
+	"synod/internal/store/kv"
 )
 
 // historicalOps are ccf.historical and what the states that it returns are made
@@ -100,17 +101,22 @@ func (c *call) history() app.History {
 
 // storeTx has the methods of a node's own transaction that app.Tx lacks.
 type storeTx interface {
-	Epoch() uint64
+	kv.Versioned
 	Undone() bool
 }
 
-// epochOf returns the epoch of a node's own transaction, and 0 for others.
-func epochOf(tx app.Tx) uint64 {
+// cacheKeyOf returns the key of the state that tx reads.
+func cacheKeyOf(tx app.Tx) kv.CacheKey {
 	if own, ok := tx.(storeTx); ok {
-		return own.Epoch()
+		return kv.CacheKeyOf(own)
 	}
-	return 0
+	return kv.CacheKeyOf(withoutEpoch{tx})
 }
+
+// withoutEpoch is a transaction that is not of a node's store, so no rollback replaces its state.
+type withoutEpoch struct{ app.Tx }
+
+func (withoutEpoch) Epoch() uint64 { return 0 }
 
 // undone reports whether the state of tx was replaced. Its scripts may have been forged, and can write
 // to the log. So they must not see the entries that have come since. Ask after fetching these.

@@ -4,8 +4,8 @@ import (
 	"context"
 	"sync"
 
-	"synod"
 	"synod/app"
+	"synod/internal/store/kv"
 )
 
 const (
@@ -32,13 +32,7 @@ type programEntry struct {
 	versions []*program
 	// checkedAt is the state in which the first version was found
 	// unchanged: the same snapshot need not be compared again.
-	checkedAt stateID
-}
-
-// stateID identifies a state of the store. A transaction's ID does not: forged entries can have the true IDs.
-type stateID struct {
-	id    synod.TxID
-	epoch uint64
+	checkedAt kv.CacheKey
 }
 
 func (c *programCache) entry(module string) *programEntry {
@@ -84,8 +78,8 @@ func (s *scriptApp) program(ctx context.Context, tx app.Tx, module string) (*pro
 	e := s.programs.entry(module)
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	at := stateID{tx.ReadVersion(), epochOf(tx)}
-	if len(e.versions) > 0 && at == e.checkedAt && !at.id.IsZero() {
+	at := cacheKeyOf(tx)
+	if len(e.versions) > 0 && at.Matches(e.checkedAt) {
 		return e.versions[0], nil
 	}
 	for i, p := range e.versions {

@@ -3,7 +3,7 @@ package js
 import (
 	"sync"
 
-	"synod"
+	"synod/internal/store/kv"
 )
 
 // reuseCache keeps interpreters between calls for endpoints that ask for it
@@ -13,17 +13,9 @@ import (
 // one before left.
 type reuseCache struct {
 	mu     sync.Mutex
-	marker flushMarker // guarded by mu, like all below
+	marker kv.CacheKey // of the flush row; guarded by mu, like all below
 	clock  uint64
 	keys   map[reuseName]*reuseKey
-}
-
-// flushMarker tells one state of the flush row from another. The view comes
-// along because a rolled back sequence number may be used again.
-type flushMarker struct {
-	view  synod.View
-	seqno synod.SeqNo
-	epoch uint64 // forged entries can have the same view and seqno as the true ones
 }
 
 // reuseName is an endpoint's key. Endpoints that may write share no interpreter with the others.
@@ -42,7 +34,7 @@ type reuseKey struct {
 type reused struct {
 	vm     *vm
 	key    reuseName
-	marker flushMarker
+	marker kv.CacheKey
 	loaded map[string]loadedModule // by js_module
 	atoms  map[string]int32        // by js_function
 	past   bool                    // it has a ccf.historicalState
@@ -55,7 +47,7 @@ type loadedModule struct {
 
 // take returns an idle interpreter of a key, or nil. A marker that moved
 // empties the cache first.
-func (r *reuseCache) take(key reuseName, marker flushMarker) *reused {
+func (r *reuseCache) take(key reuseName, marker kv.CacheKey) *reused {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if r.keys == nil || r.marker != marker {

@@ -5,41 +5,47 @@ import (
 	"sync"
 
 	"synod"
+	"synod/internal/store/kv"
 	"synod/internal/store/tables"
 )
 
 // Snapshot is a State without writes of its own.
 type Snapshot interface {
 	State
-	ReadVersion() synod.TxID
+	kv.Versioned
 }
 
 // DigestCache keeps the last result of DigestsOf, which reads all modules and users: anybody can ask
 // a node for it. The zero value is ready, and safe for concurrent use.
 type DigestCache struct {
 	mu      sync.Mutex
-	at      synod.TxID // guarded by mu, like digests
+	at      kv.CacheKey // guarded by mu, like digests
 	digests Digests
 }
 
 // Of is DigestsOf. joinPolicy must be the same in all calls.
 func (c *DigestCache) Of(tx Snapshot, joinPolicy []string) (Digests, error) {
-	// The states of one view are of one history, so this names the tables' content, also after a rollback.
-	at := synod.TxID{View: tx.ReadVersion().View}
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.keyOf(tx).Matches(c.at) {
+		return c.digests, nil
+	}
+	digests, err := DigestsOf(tx, joinPolicy)
+	if err != nil {
+		return digests, err
+	}
+	c.at, c.digests = c.keyOf(tx), digests
+	return digests, nil
+}
+
+// keyOf returns a key that changes with each write to a table that the digests cover. The caller holds mu.
+func (c *DigestCache) keyOf(tx Snapshot) kv.CacheKey {
+	var last synod.SeqNo
 	tx.EachMap(func(name string, version synod.SeqNo, _ int) bool {
 		if strings.HasPrefix(name, tables.GovPrefix) || tables.IsRule(name) || name == tables.Shares {
-			at.SeqNo = max(at.SeqNo, version)
+			last = max(last, version)
 		}
 		return true
 	})
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	if at != c.at || at.SeqNo == 0 {
-		digests, err := DigestsOf(tx, joinPolicy)
-		if err != nil {
-			return digests, err
-		}
-		c.at, c.digests = at, digests
-	}
-	return c.digests, nil
+	return kv.CacheKeyOf(tx).WrittenAt(last)
 }

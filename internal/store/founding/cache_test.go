@@ -45,3 +45,36 @@ func TestDigestsAreComputedOnlyAfterAChange(t *testing.T) {
 		check(s, 3, "records", false)
 	}
 }
+
+// digestsAfter commits a row, and returns the digests. The cache must give the same.
+func digestsAfter(t *testing.T, s *kv.Store, cache *DigestCache, table, value string) Digests {
+	t.Helper()
+	write := s.Begin()
+	defer write.Release()
+	write.Put(table, tables.UnitKey(), []byte(value))
+	if err := s.Commit(write.WriteSet(), synod.TxID{View: 2, SeqNo: s.Tip().SeqNo + 1}); err != nil {
+		t.Fatal(err)
+	}
+	tx := s.Begin()
+	defer tx.Release()
+	want, err := DigestsOf(tx, nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if got, err := cache.Of(tx, nil); err != nil || got != want {
+		t.Errorf("cached digests after %s in %s: got %+v, %v, want %+v", value, table, got, err, want)
+	}
+	return want
+}
+
+// A forged entry can have the ID of the true one, and anybody can fill the cache while it is applied.
+func TestCachedDigestsEndWithTheirEpoch(t *testing.T) {
+	var cache DigestCache
+	s := kv.New()
+	digestsAfter(t, s, &cache, tables.Shares, "first")
+	forged := digestsAfter(t, s, &cache, tables.Shares, "forged")
+	s.Rollback(synod.TxID{View: 2, SeqNo: 1})
+	if digestsAfter(t, s, &cache, tables.Shares, "true") == forged {
+		t.Error("got the digests of the forged shares, want others")
+	}
+}
