@@ -20,8 +20,9 @@ type App struct {
 	indexes   []Index
 	origins   []string
 
-	interceptor Interceptor
-	bodyMax     int64
+	interceptor  Interceptor
+	bodyMax      int64
+	accessTables []string
 }
 
 // Resolver finds endpoints that are not declared in Go, such as those of a JavaScript

@@ -23,6 +23,7 @@ type ledger struct {
 func New() *app.App {
 	a := app.New("ledger").Describe("Ledger", "An append-only store with the API of Azure Confidential Ledger.", wire.APIVersion)
 	a.AllowBodies(bodyMax).Intercept(intercept)
+	a.NameAccessTables(granted.Name(), assigned.Name(), roles.Name())
 	l := &ledger{a.IndexBy("entries", recordsMap, listKeysOf)}
 
 	route(a, "POST", "/transactions", mayWrite, appendEntry, "Appends an entry.")

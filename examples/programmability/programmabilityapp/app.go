@@ -27,6 +27,8 @@ func New() *app.App {
 	}
 	a := app.New("programmability").Describe("CCF Programmability App",
 		"Lightweight application demonstrating app-space JS programmability", "0.0.1").Resolve(installed.Resolver()).OnStart(installed.LogTo)
+	// Installed scripts decide who may do what, as the roles do.
+	a.NameAccessTables("public:programmability.roles.*", "public:custom_endpoints.*")
 	app.Document[app.None, app.None](a.Put("/records/{key}", put, app.UserCert))
 	a.Get("/records/{key}", get, app.UserCert).ReadOnly()
 	app.Document[map[string]string, app.None](a.Post("/records", putAll, app.UserCert))

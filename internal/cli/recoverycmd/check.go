@@ -135,14 +135,18 @@ func (r *recoveryCheck) show(c *founding.Checked) {
 		{"application", c.Tables.Application, seen.Application},
 		{"users", c.Tables.Users, seen.Users},
 		{"shares", c.Tables.Shares, seen.Shares},
+		{"access tables", c.Tables.Access, seen.Access},
 	} {
+		if d[1] == "" && d[2] == "" { // the application names no access tables
+			continue
+		}
 		switch d[2] {
 		case "":
 			line(d[0], d[1])
 		case d[1]:
 			line(d[0], d[1]+" (as you saw it last)")
 		default:
-			line(d[0], d[1]+" (CHANGED since you saw it last)")
+			line(d[0], cmp.Or(d[1], "none")+" (CHANGED since you saw it last)")
 		}
 	}
 	if c.Seen == nil {

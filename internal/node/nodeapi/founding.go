@@ -60,6 +60,6 @@ func (n *API) anchor(tx app.Tx, key string, current *tables.Founding) (*founding
 	}
 	state := n.Store.Begin() // app.Tx cannot list the tables
 	defer state.Release()
-	a.Tables, err = n.digests.Of(state, core.PolicyTables)
+	a.Tables, err = n.digests.Of(state, core.PolicyTables, n.App.AccessTables()...)
 	return a, err
 }

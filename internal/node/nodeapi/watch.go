@@ -57,7 +57,7 @@ func (n *API) watchOf(state *kv.Tx, root *receipt.SignedRoot) (*founding.Watch, 
 	if current != nil {
 		a.Statement, a.Since = founding.Digest(current.Statement), info.CurrentServiceCreateTxID.SeqNo
 	}
-	if a.Tables, err = n.digests.Of(state, core.PolicyTables); err != nil {
+	if a.Tables, err = n.digests.Of(state, core.PolicyTables, n.App.AccessTables()...); err != nil {
 		return nil, err
 	}
 	return &founding.Watch{Root: root, Anchor: a, Written: founding.WrittenOf(state, core.PolicyTables)}, nil

@@ -91,7 +91,7 @@ func Build(dir string) (*Result, error) {
 	if metadata, err = b.renameModules(metadata, name); err != nil {
 		return nil, err
 	}
-	if metadata, err = spreadCORS(metadata); err != nil {
+	if metadata, err = spreadSettings(metadata); err != nil {
 		return nil, err
 	}
 	var modules []Module

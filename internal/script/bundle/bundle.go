@@ -74,7 +74,7 @@ func Parse(b []byte) (*Bundle, error) {
 	if err := fs.err(); err != nil {
 		return nil, err
 	}
-	if out.Metadata, err = spreadCORS(out.Metadata); err != nil { // another tool has copied app.json
+	if out.Metadata, err = spreadSettings(out.Metadata); err != nil { // another tool has copied app.json
 		return nil, err
 	}
 	return &out, nil

@@ -37,8 +37,9 @@ type properties struct {
 
 // manifestKeys has the keys that app.json may have.
 type manifestKeys struct {
-	Endpoints map[string]map[string]properties `json:"endpoints"`
-	CORS      *origins.Setting                 `json:"cors"`
+	Endpoints    map[string]map[string]properties `json:"endpoints"`
+	CORS         *origins.Setting                 `json:"cors"`
+	AccessTables []string                         `json:"access_tables"`
 }
 
 var (
@@ -56,8 +57,9 @@ func parseManifest(b []byte, file string, fs *faults) []endpoint {
 		fs.add(Fault{File: file, Where: where, Text: text, Hint: hint})
 	}
 	var top struct {
-		Endpoints map[string]map[string]json.RawMessage `json:"endpoints"`
-		CORS      json.RawMessage                       `json:"cors"`
+		Endpoints    map[string]map[string]json.RawMessage `json:"endpoints"`
+		CORS         json.RawMessage                       `json:"cors"`
+		AccessTables json.RawMessage                       `json:"access_tables"`
 	}
 	_, err := textfile.CheckKeys(b, new(manifestKeys))
 	if twice, ok := errors.AsType[*textfile.KeyError](err); ok {
@@ -77,6 +79,7 @@ func parseManifest(b []byte, file string, fs *faults) []endpoint {
 		return nil
 	}
 	checkCORS(top.CORS, fault)
+	checkAccessTables(top.AccessTables, fault)
 	var out []endpoint
 	for _, path := range sortedKeys(top.Endpoints) {
 		if !strings.HasPrefix(path, "/") {

@@ -19,21 +19,23 @@ type Snapshot interface {
 // a node for it. The zero value is ready, and safe for concurrent use.
 type DigestCache struct {
 	mu      sync.Mutex
-	at      kv.CacheKey // guarded by mu, like digests
+	at      kv.CacheKey // guarded by mu, like all below
+	access  []string    // names of the access tables; they change only with a table of governance
 	digests Digests
 }
 
-// Of is DigestsOf. joinPolicy must be the same in all calls.
-func (c *DigestCache) Of(tx Snapshot, joinPolicy []string) (Digests, error) {
+// Of is DigestsOf. joinPolicy and nativeAccess must be the same in all calls.
+func (c *DigestCache) Of(tx Snapshot, joinPolicy []string, nativeAccess ...string) (Digests, error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.keyOf(tx).Matches(c.at) {
 		return c.digests, nil
 	}
-	digests, err := DigestsOf(tx, joinPolicy)
+	digests, err := DigestsOf(tx, joinPolicy, nativeAccess...)
 	if err != nil {
 		return digests, err
 	}
+	c.access = accessNames(tx, nativeAccess)
 	c.at, c.digests = c.keyOf(tx), digests
 	return digests, nil
 }
@@ -42,7 +44,7 @@ func (c *DigestCache) Of(tx Snapshot, joinPolicy []string) (Digests, error) {
 func (c *DigestCache) keyOf(tx Snapshot) kv.CacheKey {
 	var last synod.SeqNo
 	tx.EachMap(func(name string, version synod.SeqNo, _ int) bool {
-		if strings.HasPrefix(name, tables.GovPrefix) || tables.IsRule(name) || name == tables.Shares {
+		if strings.HasPrefix(name, tables.GovPrefix) || tables.IsRule(name) || name == tables.Shares || grantsAccess(c.access, name) {
 			last = max(last, version)
 		}
 		return true

@@ -75,6 +75,9 @@ type Digests struct {
 	// Shares names the secret that has to authenticate all other tables. A holder of the service key can
 	// copy those into a ledger under a secret of its own.
 	Shares string `json:"shares"`
+	// Access is of the tables that the application names as granting access. It is empty if the application
+	// names none, and from nodes up to 0.3.0. So an anchor without it says nothing about these tables.
+	Access string `json:"access,omitempty"`
 }
 
 // ReportData returns the first half of the report data of a statement's evidence. The second

@@ -7,6 +7,7 @@ import (
 	"encoding/hex"
 	"encoding/json"
 	"fmt"
+	"hash"
 	"slices"
 
 	"synod"
@@ -82,6 +83,7 @@ func Recoveries(tx tables.Reader, current *tables.Founding) ([]*tables.Founding,
 type State interface {
 	tables.Reader
 	EachMap(visit func(name string, version synod.SeqNo, keys int) bool)
+	EachKey(name string, visit func(key, value []byte, version synod.SeqNo) bool)
 }
 
 // ConstitutionDigest returns the name of a constitution in statements, records and policy files.
@@ -94,8 +96,9 @@ var (
 	applicationTables = []string{tables.Modules, tables.Endpoints, tables.JSRuntime}
 )
 
-// DigestsOf returns the digests of a state. joinPolicy names the tables of the join policy.
-func DigestsOf(tx State, joinPolicy []string) (Digests, error) {
+// DigestsOf returns the digests of a state. joinPolicy names the tables of the join policy,
+// and nativeAccess the access tables of a native application.
+func DigestsOf(tx State, joinPolicy []string, nativeAccess ...string) (Digests, error) {
 	text, _, err := tables.GetJSON[string](tx, tables.Constitution, tables.UnitKey())
 	// A recovery replaces the service's identity. EachMap lacks the configuration that a first transaction writes.
 	others := slices.Concat(memberTables, joinPolicy, []string{
@@ -117,6 +120,7 @@ func DigestsOf(tx State, joinPolicy []string) (Digests, error) {
 		Users: digestOf(tx, tables.UserCerts, tables.Users, tables.JWTIssuers, tables.CACertBundles,
 			tables.JWTSigningKeys, tables.JWTSigningCerts, tables.JWTSigningKeyV1, tables.JWTSigningKeyIssuer),
 		Shares: digestOf(tx, tables.Shares),
+		Access: accessDigest(tx, accessNames(tx, nativeAccess)),
 	}, err
 }
 
@@ -161,12 +165,17 @@ func digestOf(tx tables.Reader, names ...string) string {
 					return true
 				}
 			}
-			for _, part := range [][]byte{[]byte(name), key, value} {
-				h.Write(binary.BigEndian.AppendUint64(nil, uint64(len(part))))
-				h.Write(part)
-			}
+			hashParts(h, []byte(name), key, value)
 			return true
 		})
 	}
 	return hex.EncodeToString(h.Sum(nil))
+}
+
+// hashParts writes each part after its length.
+func hashParts(h hash.Hash, parts ...[]byte) {
+	for _, part := range parts {
+		h.Write(binary.BigEndian.AppendUint64(nil, uint64(len(part))))
+		h.Write(part)
+	}
 }

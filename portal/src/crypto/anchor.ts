@@ -7,6 +7,8 @@ export interface Digests {
   application: string
   users: string
   shares: string
+  // Missing if the application names no access tables, and from nodes up to 0.3.0.
+  access?: string
 }
 
 // Anchor is as in docs/reference/formats/founding.md.

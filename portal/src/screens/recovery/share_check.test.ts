@@ -53,6 +53,19 @@ test.each([true, false])('only an anchor that the verifier returns vouches for t
   })
 })
 
+test.each([
+  [undefined, 'a', false],
+  ['a', 'a', false],
+  ['a', 'b', true],
+  ['a', undefined, true],
+])('access tables that were %s and are %s have changed: %s', (was, is, changed) => {
+  const seen = { ...at('2.9', 'aa'), tables: { access: was } as Digests }
+  const tables = { access: is } as Digests
+  const checked = { digest: 'd', previous: { service_key: 'aa', last: '2.9' }, tables, ceiling: true, seen }
+  const shown = renderToStaticMarkup(createElement(Statement, { checked }))
+  expect([shown.includes('Access tables'), shown.includes('changed since')]).toEqual([true, changed])
+})
+
 test('after a service on hardware, no share is sent without the check, whichever the node offers', async () => {
   state.pin = { key: 'bb', anchor: at('2.10', 'aa') } as Pin
   expect((await encrypt('bank', {} as Held, false)).share).toEqual({ needsPolicy: true })

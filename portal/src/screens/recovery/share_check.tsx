@@ -113,11 +113,13 @@ const groups: [keyof Digests, string][] = [
   ['application', 'Application'],
   ['users', 'Users'],
   ['shares', 'Encrypted shares'],
+  ['access', 'Access tables'],
 ]
 
 // Statement shows what members can compare with each other.
 export function Statement({ checked }: { checked: Checked }) {
   const anchor = checked.seen
+  const shown = groups.filter(([group]) => checked.tables[group] || anchor?.tables[group])
   return (
     <>
       <Facts
@@ -125,11 +127,11 @@ export function Statement({ checked }: { checked: Checked }) {
           ['Founding statement', <Hash value={checked.digest} />],
           ['Ledger up to', checked.previous.last],
           ['Snapshot', checked.previous.snapshot ? <Hash value={checked.previous.snapshot} /> : 'none'],
-          ...groups.map(([group, name]): [string, React.ReactNode] => [
+          ...shown.map(([group, name]): [string, React.ReactNode] => [
             name,
             <>
-              <Hash value={checked.tables[group]} />{' '}
-              {anchor &&
+              {checked.tables[group] ? <Hash value={checked.tables[group]} /> : 'none'}{' '}
+              {anchor?.tables[group] &&
                 (anchor.tables[group] === checked.tables[group] ? (
                   'as you saw it last'
                 ) : (

@@ -33,3 +33,22 @@ func TestOriginsGoIntoEachEndpoint(t *testing.T) {
 		check(parsed, parseErr)
 	}
 }
+
+func TestAccessTablesGoIntoEachEndpoint(t *testing.T) {
+	for names, want := range map[string]string{
+		`["public:roles.*"]`: `"openapi":{"x-synod-access-tables":["public:roles.*"]}`,
+		`["roles"]`:          `access_tables[0]: the access table "roles" is private`,
+		`["public:*.roles"]`: "has a * before its end",
+		`"public:roles"`:     "access_tables: is not a list of names",
+	} {
+		text := `{"access_tables":` + names + `,"endpoints":{"/x":{"get":{"js_module":"main.js","js_function":"f","mode":"readonly","authn_policies":[]}}}}`
+		res, err := Build(unpack(t, "-- app.json --\n"+text+"\n-- src/main.js --\nexport function f() {}\n"))
+		got := fmt.Sprint(err)
+		if err == nil {
+			got = string(res.Bundle.Metadata)
+		}
+		if !strings.Contains(got, want) {
+			t.Errorf("%s: got %s, want %s", names, got, want)
+		}
+	}
+}
