@@ -57,6 +57,7 @@ func (c *check) run() (*Trusted, *Error) {
 	if t == nil {
 		return nil, err
 	}
+	t.Warnings = c.warnings() // its requests go into the same round as those for the evidence
 	result, err := c.evidence()
 	if err != nil && c.starting() {
 		return nil, refuse(StageIdentity, ReasonNotOpen, "this node of the service %s is still starting: try again later", c.key)
@@ -83,7 +84,7 @@ func (c *check) identify() (*Trusted, *Error) {
 	t := &Trusted{ServiceCertificate: c.certificate(), Fingerprint: c.key}
 	switch {
 	case len(c.trusted) == 0:
-		t.Warnings = append(t.Warnings, warningCodeOnly)
+		// The policy names only code, so any key will do.
 	case !c.trusted.HasKey(c.key):
 		// The host can recover an old copy of the ledger on accepted code, with a share that it once held.
 		return nil, c.changed("only a trust file follows a recovery, which members write with synod trust write")
@@ -107,9 +108,6 @@ func (c *check) identify() (*Trusted, *Error) {
 	t.Previous = append(append([]string{}, c.previous...), left...)
 	return t, nil
 }
-
-const warningCodeOnly = "the policy names only code, so it accepts any service with this code, also a host's recovery of an old copy: " +
-	"ask a member for a trust file (synod trust write)"
 
 // starting reports whether the node has refused a request that it will serve later.
 func (c *check) starting() bool {

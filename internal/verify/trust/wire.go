@@ -120,6 +120,11 @@ type Error struct {
 // Error returns the message.
 func (e *Error) Error() string { return e.Message }
 
+// Temporary reports whether the same check may pass later, or at another node, without a step by the user.
+func (e *Error) Temporary() bool {
+	return e.Reason == ReasonNotOpen || e.Reason == ReasonNoSuccession || e.Reason == ReasonBehind
+}
+
 // messageMax bounds a message in characters, because it can quote a node.
 const messageMax = 2000
 
