@@ -72,6 +72,9 @@ const (
 	ReasonNotOpen      = "not_open"      // a node has not started, or members have not finished a recovery, in time
 	ReasonState        = "state"         // the State is damaged
 	ReasonOtherService = "other_service" // state, pin and policy name different services
+	ReasonNoSuccession = "no_succession" // the key is not the trust file's, and too few members have signed its succession in time
+	ReasonFloor        = "floor"         // the history does not extend the trust file's floor, or the root that members have signed
+	ReasonBehind       = "behind"        // no node has proven these roots in time
 )
 
 // IdentityError means that the server is not the trusted service.

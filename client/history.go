@@ -30,23 +30,32 @@ func (s *Service) Sync(ctx context.Context) (*receipt.SignedRoot, error) {
 }
 
 // size returns the number of leaves below the known root.
-func (k *knowledge) size() synod.SeqNo {
-	if k.root == nil {
+func (k *knowledge) size() synod.SeqNo { return sizeOf(k.root) }
+
+func sizeOf(root *receipt.SignedRoot) synod.SeqNo {
+	if root == nil {
 		return 0
 	}
-	return k.root.TxID.SeqNo
+	return root.TxID.SeqNo
 }
 
 func (s *Service) sync(ctx context.Context, l link) error {
 	// Only a root that was known before the request says what the node must have.
-	before := s.known.Load()
-	seen, err := l.newestRoot(ctx, before.size(), nil)
-	if err == nil && seen.root.TxID.SeqNo < before.size() {
+	least := s.known.Load().root
+	if sizeOf(l.floor) > sizeOf(least) {
+		least = l.floor
+	}
+	size := sizeOf(least)
+	seen, err := l.newestRoot(ctx, size, nil)
+	if err == nil && seen.root.TxID.SeqNo < size {
 		// A follower may be behind. A linearizable read is not.
-		seen, err = l.newestRoot(ctx, before.size(), http.Header{"X-Synod-Consistency": {"linearizable"}})
-		if err == nil && seen.root.TxID.SeqNo < before.size() {
-			return s.refuse(l, Rollback, before.root, seen.root, nil)
+		seen, err = l.newestRoot(ctx, size, http.Header{"X-Synod-Consistency": {"linearizable"}})
+		if err == nil && seen.root.TxID.SeqNo < size {
+			return s.refuse(l, Rollback, least, seen.root, nil)
 		}
+	}
+	if err == nil && l.floor != nil {
+		err = s.compare(ctx, l, l.floor, seen, false)
 	}
 	if err != nil {
 		return err

@@ -8,6 +8,7 @@ import (
 	"log/slog"
 	"net/http"
 	"net/url"
+	"slices"
 	"time"
 
 	"synod"
@@ -22,8 +23,8 @@ const (
 	warningInterval = 5 * time.Second
 )
 
-// WithLogger sets where a Service says why it repeats calls. The default is slog.Default. The warnings
-// have no path, header, key or body.
+// WithLogger sets where a Service says why it repeats calls, and logs its Warnings. The default is
+// slog.Default. The messages have no path, header, key or body.
 func WithLogger(logger *slog.Logger) Option {
 	return forConnect("WithLogger", func(o *options) error {
 		o.logger = logger
@@ -54,9 +55,22 @@ func (s *Service) warn(ctx context.Context, node *url.URL, cause string) {
 	}
 	first := s.warned.CompareAndSwap(last, &now)
 	if first {
-		logger := cmp.Or(s.o.logger, slog.Default()) //nolint:forbidigo // a library uses the logger of its program
-		logger.LogAttrs(ctx, slog.LevelWarn, "node is not available, still trying", slog.String("node", node.Host), slog.String("err", cause))
+		s.logger().LogAttrs(ctx, slog.LevelWarn, "node is not available, still trying", slog.String("node", node.Host), slog.String("err", cause))
 	}
+}
+
+// logWarnings logs the warnings of a trust check that are new. The caller holds s.checking.
+func (s *Service) logWarnings(ctx context.Context, warnings []string) {
+	for _, warning := range warnings {
+		if !slices.Contains(s.logged, warning) {
+			s.logged = append(s.logged, warning)
+			s.logger().LogAttrs(ctx, slog.LevelWarn, "policy needs attention", slog.String("reason", warning))
+		}
+	}
+}
+
+func (s *Service) logger() *slog.Logger {
+	return cmp.Or(s.o.logger, slog.Default()) //nolint:forbidigo // a library uses the logger of its program
 }
 
 // publicCause describes a failure without the request's URL and the application's message, which can be private.

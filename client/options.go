@@ -29,9 +29,9 @@ func WithClientCertificateFiles(certFile, keyFile string) Option {
 	})
 }
 
-// WithPolicy sets what the service may run: the content of a file for
-// synod identity verify --policy. With a policy, a Service follows the recoveries that satisfy it.
-// It follows one on a virtual node only if no certificate is pinned, and the policy names no hardware.
+// WithPolicy sets which service to trust, and what it may run: the content of a trust file (synod trust
+// write) or of another policy file. With a trust file, a Service follows each recovery that the members
+// have signed. A pinned certificate follows none, whatever the policy says.
 func WithPolicy(policy []byte) Option {
 	return forConnect("WithPolicy", func(o *options) error {
 		if len(policy) == 0 {

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"net/http"
 	"net/url"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -42,7 +43,8 @@ type Service struct {
 	checked            atomic.Pointer[checks]
 	checking           chan struct{} // a lock that a context can end the wait for
 
-	warned atomic.Pointer[time.Time] // of the last warning
+	warned atomic.Pointer[time.Time] // of the last warning about a node
+	logged []string                  // the warnings of all trust checks so far; guarded by checking
 
 	saving sync.Mutex
 	saved  *knowledge // what the state file has
@@ -60,6 +62,7 @@ type checks struct {
 	trusted, synced    time.Time
 	suspicions, doubts uint64     // the counts when each began
 	view               synod.View // of the first root after the trust check
+	warnings           []string   // of the trust check
 }
 
 // link is one node, reached as a node of one identity.
@@ -69,6 +72,9 @@ type link struct {
 	// fresh means that a trust check has just accepted id. It replaces the known identity if its
 	// ledger extends the known root.
 	fresh bool
+	// floor is the root that this check has linked to a trust file's floor, or nil. The check had a
+	// connection of its own, so the host can lead this link to another copy of the service.
+	floor *receipt.SignedRoot
 }
 
 // Connect verifies the identity and the evidence of the service at an https URL, and fetches its
@@ -115,6 +121,10 @@ func (s *Service) Fingerprint() string { return s.known.Load().id.fingerprint }
 // Trusted returns the fingerprint of the caller's key that the service has, or has proven a recovery
 // from: the pin, or one of the policy's service keys. It is "" if the policy names only code.
 func (s *Service) Trusted() string { return s.known.Load().id.matched }
+
+// Warnings returns what the last trust check has found weak in the policy, such as a trust file that is
+// older than the last change of members. Each warning is also logged once: see WithLogger.
+func (s *Service) Warnings() []string { return slices.Clone(s.checked.Load().warnings) }
 
 // Client returns a client for the node in use. It trusts the present identity and has the same
 // certificate and token, but checks no history. Get it again after a recovery.
@@ -241,11 +251,15 @@ func (s *Service) check(ctx context.Context, node int64) error {
 	}
 	next := checks{trusted: time.Now(), synced: time.Now(), suspicions: s.suspicions.Load(), doubts: s.doubts.Load()}
 	old := s.known.Load().id
-	id, err := s.checkTrust(ctx, s.nodes[node])
+	verdict, err := s.checkTrust(ctx, s.nodes[node])
 	if err != nil {
 		return err
 	}
-	err = s.sync(ctx, link{Client: id.clients[node], id: id, fresh: true})
+	id, err := s.identityFor(verdict)
+	if err != nil {
+		return err
+	}
+	err = s.sync(ctx, link{Client: id.clients[node], id: id, fresh: true, floor: verdict.Root})
 	now := s.known.Load()
 	for _, unused := range []*serviceIdentity{old, id} {
 		if unused != nil && unused != now.id {
@@ -254,7 +268,9 @@ func (s *Service) check(ctx context.Context, node int64) error {
 	}
 	if err == nil {
 		next.view = now.root.TxID.View
+		next.warnings = verdict.Warnings
 		s.checked.Store(&next)
+		s.logWarnings(ctx, verdict.Warnings)
 	}
 	return err
 }

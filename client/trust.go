@@ -121,8 +121,8 @@ func (id *serviceIdentity) verify(root *receipt.SignedRoot) error {
 	return nil
 }
 
-// checkTrust asks a node for its evidence, and returns the identity that this proves. It changes no state.
-func (s *Service) checkTrust(ctx context.Context, node *url.URL) (*serviceIdentity, error) {
+// checkTrust asks a node for its evidence, and returns what this proves. It changes no state.
+func (s *Service) checkTrust(ctx context.Context, node *url.URL) (*trust.Trusted, error) {
 	nonce := make([]byte, 32)
 	_, _ = rand.Read(nonce) // never fails
 	in := trust.Input{
@@ -143,17 +143,8 @@ func (s *Service) checkTrust(ctx context.Context, node *url.URL) (*serviceIdenti
 		if out.Error != nil {
 			return nil, refusal(out.Error, in.Responses[evidence.PathNetwork].Body)
 		}
-		if t := out.Trusted; t != nil {
-			if known != nil && t.ServiceCertificate == string(known.pem) && t.Matched == known.matched &&
-				t.Hardware == known.hardware && slices.Equal(t.Previous, known.previous) {
-				return known, nil
-			}
-			id, err := s.newIdentity([]byte(t.ServiceCertificate), t.Previous, t.Hardware)
-			if err != nil {
-				return nil, &IdentityError{Reason: trust.ReasonCertificate, Message: err.Error()}
-			}
-			id.matched = t.Matched
-			return id, nil
+		if out.Trusted != nil {
+			return out.Trusted, nil
 		}
 		for _, path := range out.Need {
 			resp, err := unverified.get(ctx, path)
@@ -169,6 +160,21 @@ func (s *Service) checkTrust(ctx context.Context, node *url.URL) (*serviceIdenti
 	return nil, &EvidenceError{Reason: trust.ReasonMalformed, Message: fmt.Sprintf("it is incomplete after %d rounds of requests", trust.RoundsMax)}
 }
 
+// identityFor returns the identity of a verdict. If nothing has changed, that is the known one, with its connections.
+func (s *Service) identityFor(t *trust.Trusted) (*serviceIdentity, error) {
+	known := s.known.Load().id
+	if known != nil && t.ServiceCertificate == string(known.pem) && t.Matched == known.matched &&
+		t.Hardware == known.hardware && slices.Equal(t.Previous, known.previous) {
+		return known, nil
+	}
+	id, err := s.newIdentity([]byte(t.ServiceCertificate), t.Previous, t.Hardware)
+	if err != nil {
+		return nil, &IdentityError{Reason: trust.ReasonCertificate, Message: err.Error()}
+	}
+	id.matched = t.Matched
+	return id, nil
+}
+
 // refusal returns the error for a verdict. network is the node's response to GET /node/network.
 func refusal(e *trust.Error, network []byte) error {
 	var shown Network
@@ -180,8 +186,8 @@ func refusal(e *trust.Error, network []byte) error {
 		return &EvidenceError{Reason: e.Reason, Message: e.Message, Unusable: e.Stage == trust.StagePolicy, Certificate: o.serviceCert}
 	}
 	err := &IdentityError{Reason: e.Reason, Message: e.Message, Certificate: o.serviceCert}
-	if e.Reason == trust.ReasonNotOpen {
-		return &ConnectionError{err} // members may finish the recovery in time
+	if e.Temporary() {
+		return &ConnectionError{err} // members may finish and sign the recovery in time, and a node may catch up
 	}
 	return err
 }
