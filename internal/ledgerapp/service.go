@@ -50,6 +50,7 @@ type consortium struct {
 }
 
 func members(c *app.Context, _ versioned) (out consortium, err error) {
+	out.Members = []member{} // the only member may be the operator, whom applications do not see
 	err = memberCerts.ForEach(c.Tx(), func(id, cert string) bool {
 		out.Members = append(out.Members, member{cert, id})
 		return true

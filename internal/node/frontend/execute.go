@@ -169,7 +169,7 @@ func (x *execution) newContext(ctx context.Context, match *app.Match, tx *kv.Tx)
 	if tx != nil {
 		tx.Hide(tables.Idempotency) // a native application may let a user name the map to read
 	}
-	c := app.NewContext(ctx, x.req, appTx(tx), match.Endpoint, match.Params)
+	c := app.NewContext(ctx, x.req, x.mount.view(tx), match.Endpoint, match.Params)
 	c.Prefix = x.mount.Prefix
 	c.Attach(x.server.cfg.Node)
 	return c
@@ -247,14 +247,6 @@ func (x *execution) find() (*app.Match, *kv.Tx, error) {
 		return match, nil, nil
 	}
 	return match, tx, nil
-}
-
-// appTx returns nil for a nil *kv.Tx, not an interface that contains it.
-func appTx(tx *kv.Tx) app.Tx {
-	if tx == nil {
-		return nil
-	}
-	return tx
 }
 
 // handlerFailed responds after an error of a handler. It drops the writes, unless the

@@ -62,7 +62,7 @@ func TestForwardedWriteConflictsWithRetirementOfItsSender(t *testing.T) {
 	var got error
 	a.Post("/put", func(c *app.Context) error {
 		c.Tx().Put("records", []byte("k"), []byte("v"))
-		write, _ := c.Tx().(*kv.Tx)
+		write, _ := c.Tx().(applicationTx)
 		n.set(func(n *fakeNode) {
 			n.onSubmit = func() {
 				tx := n.store.Begin()
@@ -71,7 +71,7 @@ func TestForwardedWriteConflictsWithRetirementOfItsSender(t *testing.T) {
 				if _, err := n.Submit(apply.Prepare(tx, [32]byte{})); err != nil {
 					t.Error(err)
 				}
-				got = n.store.Check(write)
+				got = n.store.Check(write.Tx)
 			}
 		})
 		return nil

@@ -65,6 +65,7 @@ func (g *gov) resolve(c *app.Context, p *proposal, constitution script, fresh sy
 	if err != nil {
 		return internal("Failed to apply(): %s", err)
 	}
+	checkHidden := guardHidden(c.Tx(), p.info.ProposerID, votes)
 	_, failure, err := g.call(c, run{
 		script: constitution, function: "apply", args: []any{string(p.body), p.id},
 		access: js.GovReadWrite, effects: g.effects(c.Tx()),
@@ -77,6 +78,9 @@ func (g *gov) resolve(c *app.Context, p *proposal, constitution script, fresh sy
 			return err
 		}
 		return errConstitution("Failed to apply(): "+failure.Reason, failure.Trace)
+	}
+	if err := checkHidden(); err != nil {
+		return err
 	}
 	return g.keepsRules(c, constitution, was)
 }

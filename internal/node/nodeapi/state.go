@@ -52,7 +52,7 @@ func (n *API) privateProgress() (last, target *synod.SeqNo) {
 }
 
 func (n *API) version(*app.Context) (nodewire.Version, error) {
-	out := nodewire.Version{CCFVersion: n.Version, QuickJSVersion: n.Engine.Version(), Application: "javascript"}
+	out := nodewire.Version{CCFVersion: n.Version, QuickJSVersion: n.Engine.Version(), Application: "javascript", HidesMembers: true}
 	out.SealingKey, _ = n.Platform.SealingSource() // members are told the reason at /node/sealing
 	if n.App != nil {
 		out.Application = "native"

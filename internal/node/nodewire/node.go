@@ -24,6 +24,7 @@ type NodeState struct {
 type Version struct {
 	Application    string `json:"application"` // javascript or native
 	CCFVersion     string `json:"ccf_version"`
+	HidesMembers   bool   `json:"hides_members"` // the node honours tables.HiddenMark; missing up to 0.3.0
 	QuickJSVersion string `json:"quickjs_version"`
 	SealingKey     string `json:"sealing_key"` // description of the platform's key
 	Unsafe         bool   `json:"unsafe"`

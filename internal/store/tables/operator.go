@@ -1,6 +1,7 @@
 package tables
 
 import (
+	"bytes"
 	"encoding/json"
 	"strconv"
 )
@@ -29,4 +30,30 @@ func IsOperator(memberData json.RawMessage) bool {
 // have their own rules: the default one also counts those of operators.
 func IsVoter(status MemberStatus, memberData json.RawMessage) bool {
 	return status == MemberActive && !IsOperator(memberData)
+}
+
+// HiddenMark is the key in a member's data that hides the member from applications, if its value is true.
+// It is not is_operator itself, because CCF's applications see operators as members.
+const HiddenMark = "hidden_from_applications"
+
+// HiddenFromApplications reports whether a member's data has HiddenMark.
+func HiddenFromApplications(memberData json.RawMessage) bool {
+	var fields map[string]json.RawMessage
+	return json.Unmarshal(memberData, &fields) == nil && string(fields[HiddenMark]) == "true"
+}
+
+// IsVisibleOperator reports whether a member's data is that of an operator whom applications see.
+func IsVisibleOperator(memberData json.RawMessage) bool {
+	return IsOperator(memberData) && !HiddenFromApplications(memberData)
+}
+
+// IsHiddenMember reports whether the member with this ID is hidden from applications.
+func IsHiddenMember(tx Reader, id []byte) bool {
+	row, _ := tx.Get(Members, id)
+	// Each request of a member gets here, so most rows are not decoded. Only an escape can disguise the key.
+	if !bytes.Contains(row, []byte(HiddenMark)) && !bytes.Contains(row, []byte(`\u`)) {
+		return false
+	}
+	var info MemberInfo
+	return json.Unmarshal(row, &info) != nil || HiddenFromApplications(info.MemberData)
 }

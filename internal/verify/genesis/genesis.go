@@ -8,7 +8,7 @@ import (
 )
 
 // OperatorData is the member data of the operator member, which the server adds after the founders.
-const OperatorData = `{"is_operator":true,"owner":"Synod managed service"}`
+const OperatorData = `{"hidden_from_applications":true,"is_operator":true,"owner":"Synod managed service"}`
 
 // ErrOwnConstitution is the error for a first application together with the members' own constitution.
 var ErrOwnConstitution = errors.New("a first application needs the shipped constitution: leave out your own, or deploy the application by proposal")
