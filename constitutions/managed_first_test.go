@@ -26,7 +26,8 @@ func TestFirstMembersCountBeforeTheyAreActive(t *testing.T) {
 		return map[string]any{"name": name, "args": args}
 	}
 	other := action("set_service_configuration", map[string]any{"recent_cose_proposals_window_size": 5})
-	guarded := []map[string]any{
+	all := []map[string]any{
+		other, action("set_js_app", nil), action("set_user", nil), action("set_ledger_user", nil), action("transition_service_to_open", nil),
 		action("set_member", nil), action("remove_member", nil), action("set_member_data", nil), action("set_constitution", nil),
 		action("set_recovery_threshold", nil), action("set_service_configuration", map[string]any{"recovery_threshold": 1}),
 	}
@@ -41,14 +42,13 @@ func TestFirstMembersCountBeforeTheyAreActive(t *testing.T) {
 		}
 	}
 	set(tables.MemberAccepted, "voter1", "voter2", "unmarked")
-	want("Accepted", 1, other, action("set_js_app", nil), action("set_user", nil))
-	for _, a := range guarded {
-		want("Open", 1, other, a)
+	for _, a := range all {
+		want("Open", 1, a)
 	}
 	set(tables.MemberActive, "voter1")
-	want("Open", 2, guarded...)
+	want("Open", 2, all...)
 	set(tables.MemberActive, "voter2")
-	want("Accepted", 3, guarded...)
+	want("Accepted", 3, all...)
 
 	// Members that were added later have no say before they are active.
 	for _, name := range []string{"fifth", "sixth"} {
@@ -60,8 +60,8 @@ func TestFirstMembersCountBeforeTheyAreActive(t *testing.T) {
 			c.call(tx, js.GovReadWrite, nil, "apply", proposalOf(t, action("set_member", map[string]any{"cert": m.CertPEM})), "id")
 		})
 	}
-	want("Accepted", 3, guarded...)
-	want("Open", 2, guarded...)
+	want("Accepted", 3, all...)
+	want("Open", 2, all...)
 }
 
 func TestOwnActionFilesMayReplaceOrDeleteSetMember(t *testing.T) {

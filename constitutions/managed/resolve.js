@@ -3,8 +3,8 @@
 // not. Without votes, it can pass only the actions below, which are needed to run nodes. It
 // cannot change the application, users, members or these rules, or allow new code to join.
 // All other proposals need the votes of more than half of the active members who are not
-// operators. For a change of who decides, the first members count before they are active too:
-// otherwise the first one to activate could remove the others.
+// operators. The first members count before they are active too: otherwise the first one to
+// activate would be a majority.
 
 const OPERATOR_ACTIONS = [
   "transition_node_to_trusted", // only a node whose evidence passed the join policy is Pending
@@ -46,26 +46,32 @@ const isOperatorBusiness = (id) => ({ name, args }) => {
   );
 };
 
-// set_member_data is among them, because the mark is_operator takes a member's vote away.
-const changesWhoDecides = ({ name, args }) =>
-  ["set_member", "remove_member", "set_member_data", "set_constitution", "set_recovery_threshold"].includes(name) ||
-  (name === "set_service_configuration" && args?.recovery_threshold !== undefined);
-
 // The set of members that a proposal has added. All others are the service's first members.
 const addedMembers = () => ccf.kv["public:ccf.gov.synod.added_members"];
 
 const isAwaited = (id, info) =>
   info?.status === "Accepted" && !info.member_data?.is_operator && !addedMembers().has(ccf.strToBuf(id));
 
-// A service's own action files may have deleted this action, or replaced it by one in CCF's form.
-if (actions.has("set_member")) {
-  const setMember = actions.get("set_member");
-  const run = (setMember.run ?? setMember.apply).bind(setMember);
-  setMember.run = (args, proposalId) => {
+{
+  // extendAction passes an action's arguments through prepare before it runs.
+  // A service's own action files may have deleted it, or replaced it by one in CCF's form.
+  const extendAction = (name, prepare) => {
+    const action = actions.get(name);
+    if (action === undefined) return;
+    const run = (action.run ?? action.apply).bind(action);
+    action.run = (args, proposalId) => run(prepare(args), proposalId);
+  };
+
+  // A proposal that replaces the operator, or its data, must not let it into the application by an oversight.
+  const withOperatorHidden = (args) =>
+    args.member_data?.is_operator ? { ...args, member_data: { hidden_from_applications: true, ...args.member_data } } : args;
+
+  extendAction("set_member_data", withOperatorHidden);
+  extendAction("set_member", (args) => {
     const id = ccf.pemToId(args.cert);
     if (!isAwaited(id, infoOf(id))) addedMembers().set(ccf.strToBuf(id), new ArrayBuffer(8));
-    run(args, proposalId);
-  };
+    return withOperatorHidden(args);
+  });
 }
 
 export function resolve(proposal, proposerId, votes) {
@@ -78,7 +84,7 @@ export function resolve(proposal, proposerId, votes) {
     if (isAwaited(ccf.bufToStr(key), info)) awaited++;
   });
   const inFavour = votes.filter(({ member_id, vote }) => vote && voters.has(member_id)).length;
-  if (inFavour * 2 > voters.size + (proposed.some(changesWhoDecides) ? awaited : 0)) return "Accepted";
+  if (inFavour * 2 > voters.size + awaited) return "Accepted";
 
   if (isOperator(infoOf(proposerId)) && proposed.length > 0 && proposed.every(isOperatorBusiness(proposerId))) return "Accepted";
   return "Open";

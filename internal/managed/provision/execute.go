@@ -15,7 +15,6 @@ import (
 	"synod/internal/managed/provision/member"
 	"synod/internal/managed/provision/plan"
 	"synod/internal/store/tables"
-	"synod/internal/verify/genesis"
 )
 
 const (
@@ -85,16 +84,7 @@ func (w *worker) takeStep(ctx context.Context, s plan.Step) error {
 		return op.Act(ctx, c, client.Action{Name: "set_service_certificate_validity", Args: validity},
 			client.Action{Name: "set_all_nodes_certificate_validity", Args: validity})
 	case plan.StepOpen:
-		actions := []client.Action{{Name: "transition_service_to_open", Args: map[string]any{"next_service_identity": w.seen.Service.Certificate}}}
-		if w.net.Desired.HasFirstApp() {
-			if err := servesSample(ctx, c); err != nil {
-				return err
-			}
-		}
-		if w.net.Desired.HasFirstApp() || w.net.Desired.Kind == model.KindLedger {
-			actions = append([]client.Action{{Name: genesis.SetupAction}}, actions...)
-		}
-		return op.Act(ctx, c, actions...)
+		return w.open(ctx, c)
 	case plan.StepReopen:
 		return w.reopen(ctx, c)
 	case plan.StepShare:

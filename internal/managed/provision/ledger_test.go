@@ -28,6 +28,7 @@ func TestLedgerIsSetUpOnlyOnce(t *testing.T) {
 			t.Fatal(err)
 		}
 		tx := kv.New().Begin()
+		tx.Put(tables.Service, tables.UnitKey(), []byte(`{"status":"Opening"}`))
 		for _, step := range []struct{ action, roles string }{
 			{`{"name":"install_sample_application"}`, `["Reader"]`},
 			{`{"name":"set_ledger_user","args":{"user_id":"a\"];${b}","roles":[]}}`, `[]`},

@@ -42,6 +42,7 @@ func TestSampleConstitutionInstallsTheSample(t *testing.T) {
 	defer engine.Close()
 	tx := kv.New().Begin()
 	defer tx.Release()
+	tx.Put(tables.Service, tables.UnitKey(), []byte(`{"status":"Opening"}`))
 	proposal := `{"actions":[{"name":"install_sample_application"}]}`
 	var checked struct {
 		Valid       bool

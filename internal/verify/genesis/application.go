@@ -12,10 +12,6 @@ import (
 //go:embed sample/bank.js
 var sampleModule string
 
-// SetupAction is the action that installs the first application: the sample, or an example. It also sets a
-// ledger up.
-const SetupAction = "install_sample_application"
-
 // sampleBundle returns the bundle of the sample application, in the form of set_js_app.
 func sampleBundle() map[string]any {
 	endpoint := func(function, mode, summary, body string) map[string]any {
@@ -54,14 +50,8 @@ func Sample() (*Application, error) {
 	return &Application{Bundle: bundle}, nil
 }
 
-// constitution returns the managed constitution with more actions, and with one that installs a
-// bundle. The text contains the application, because JSON is also JavaScript. So members can see
-// what the operator may install, and that it may install nothing else.
+// constitution returns the managed constitution with the application's actions, and a setup that installs it.
 func (a *Application) constitution() string {
-	return constitutions.Managed(append(slices.Clone(a.Actions), fmt.Sprintf(`// The application that this service was created with.
-actions.set(%q, {
-  check: wantsNothing,
-  run: () => actions.get("set_js_app").run({ bundle: %s }),
-});
-`, SetupAction, a.Bundle))...)
+	install := fmt.Appendf(nil, `[{"name":"set_js_app","args":{"bundle":%s}}]`, a.Bundle)
+	return constitutions.Managed(append(slices.Clone(a.Actions), setup(install))...)
 }

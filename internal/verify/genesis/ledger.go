@@ -33,39 +33,21 @@ type EntraUser struct {
 	Role        string `json:"ledgerRoleName"`
 }
 
-// setUpLedger is the opening action of a ledger. It takes no arguments, so members can see in the constitution
-// whom the operator may admit. It works only once, even if members' own rules let the operator pass it again.
-const setUpLedger = `// The settings and the first users that this ledger was created with.
-actions.set(%q, {
-  check: wantsNothing,
-  run(_, proposalId) {
-    if (row.get("synod.ledger_type") !== undefined) return;
-    const setup = %s;
-    for (const { name, args } of setup) {
-      actions.get(name).check(args);
-      actions.get(name).run(args, proposalId);
-    }
-  },
-});
-`
-
-// ledgerConstitution returns the constitution of a new ledger: the managed one or the members' own, with the
-// action that sets it up.
+// ledgerConstitution returns the constitution of a new ledger: the managed one or the members' own, with its setup.
 func (n Network) ledgerConstitution() (string, error) {
 	users, err := n.firstUsers()
 	if err != nil {
 		return "", err
 	}
 	issuers, keys := n.Ledger.Entra.trust(n.Ledger.EntraUsers)
-	setup, err := json.MarshalIndent(append(wire.Setup{Type: cmp.Or(n.Ledger.Type, wire.Private), Users: users, Issuers: issuers}.Actions(), keys...), "    ", "  ")
+	actions, err := json.MarshalIndent(append(wire.Setup{Type: cmp.Or(n.Ledger.Type, wire.Private), Users: users, Issuers: issuers}.Actions(), keys...), "", "  ")
 	if err != nil {
 		return "", fmt.Errorf("encode the ledger's settings: %w", err)
 	}
-	action := fmt.Sprintf(setUpLedger, SetupAction, setup)
 	if n.OwnConstitution != "" {
-		return n.OwnConstitution + "\n" + action, nil
+		return n.OwnConstitution + "\n" + setup(actions), nil
 	}
-	return constitutions.Managed(constitutions.LedgerActions(), action), nil
+	return constitutions.Managed(constitutions.LedgerActions(), setup(actions)), nil
 }
 
 func (n Network) firstUsers() (users []wire.Grant, err error) {

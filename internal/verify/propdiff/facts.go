@@ -75,6 +75,7 @@ var subjects = map[string]string{
 	tables.GovPrefix + "synod.ledger_issuers": "Audiences of tokens from {key}",
 
 	tables.GovPrefix + "synod.added_members": "",
+	tables.GovPrefix + "synod.setup":         "",
 
 	tables.ModulesBytecode: "", tables.ModulesVersion: "", tables.InterpreterFlush: "",
 	tables.Proposals: "", tables.ProposalsInfo: "", tables.COSEHistory: "", tables.COSERecentProposals: "",

@@ -53,7 +53,7 @@ export function Votes({ n, id, p, members, held }: Pick<Props, 'n' | 'id' | 'p' 
         </p>
       )}
       {members.some(m => m.status !== 'Active') && (
-        <p>In new networks, changes of members, constitution or threshold also count inactive first members.</p>
+        <p>In new networks, first members who are not active yet count too, so more votes may be needed.</p>
       )}
       <ul className="steps">
         {voters.map(m => {

@@ -1,0 +1,47 @@
+package provision
+
+import (
+	"bytes"
+	"context"
+	"fmt"
+
+	"synod/client"
+	"synod/internal/managed/model"
+	"synod/internal/verify/genesis"
+)
+
+// open opens a new service, with its first application or its ledger's settings.
+func (w *worker) open(ctx context.Context, c *client.Client) error {
+	d := w.net.Desired
+	if d.HasFirstApp() {
+		if err := servesSample(ctx, c); err != nil {
+			return err
+		}
+	}
+	var actions []client.Action
+	if d.HasFirstApp() || d.Kind == model.KindLedger {
+		// Members may have replaced the constitution already. An action that it lacks would keep the service closed.
+		constitution, err := c.Get(ctx, "/gov/service/constitution?api-version=2024-07-01", nil)
+		if err != nil {
+			return fmt.Errorf("read the constitution: %w", err)
+		}
+		if bytes.Contains(constitution.Body, fmt.Appendf(nil, "actions.set(%q", genesis.SetupAction)) {
+			actions = append(actions, client.Action{Name: genesis.SetupAction})
+		}
+	}
+	actions = append(actions, client.Action{Name: "transition_service_to_open", Args: map[string]any{"next_service_identity": w.seen.Service.Certificate}})
+	return w.m.o.Operator.Act(ctx, c, actions...)
+}
+
+// servesSample returns an error if the nodes cannot serve the sample because they run a native
+// application.
+func servesSample(ctx context.Context, c *client.Client) error {
+	application, err := c.Application(ctx)
+	if err == nil && application == client.ApplicationNative {
+		err = &model.Error{
+			Code: model.CodeNativeApplication, Target: model.TargetApplication,
+			Message: "This server's nodes run a native application, which cannot serve JavaScript. Create the network with the application " + model.AppCustom + ".",
+		}
+	}
+	return err
+}
