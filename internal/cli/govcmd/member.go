@@ -14,7 +14,7 @@ import (
 // NewMember makes the command synod member.
 func NewMember(env *command.Env) *cobra.Command {
 	return command.NewGroup("member", "Members of a service, and their keys",
-		newKeygen(env, "member"), newMemberActivate(env), newMemberAdd(env), newMemberList(env),
+		newKeygen(env, "member"), newMemberActivate(env), newMemberAdd(env), newMemberList(env), newHideOperator(env),
 		newShow(env, "show ID", "Show a member", "  synod member show 5f3c…", entityPath("member")),
 		newRemove(env, "member", `Proposes remove_member. A member with a recovery share can only be removed if
 enough other shareholders remain. The service then creates a new ledger secret.`), newSetData(env, "member"))

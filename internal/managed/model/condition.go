@@ -38,6 +38,8 @@ const (
 	// ConditionMembersInControl exists for ledgers, which Azure's clients create without members or recovery
 	// keys. It is False while nobody can vote, or the operator can recover the service alone.
 	ConditionMembersInControl = "MembersInControl"
+	// ConditionOperatorInApplications exists, and is True, while applications see an operator as a member.
+	ConditionOperatorInApplications = "OperatorInApplications"
 )
 
 // Reasons of ConditionDisksKept.
@@ -117,7 +119,7 @@ type Condition struct {
 // Values of Condition.Severity, from the lowest.
 const (
 	SeverityOk      = "Ok"      // nothing to report
-	SeverityInfo    = "Info"    // worth knowing; nobody has to act
+	SeverityInfo    = "Info"    // worth knowing; the network is healthy
 	SeverityWarning = "Warning" // a person has to act, now or soon
 	SeverityError   = "Error"   // the network does not serve, or may lose data or secrets
 )
@@ -143,6 +145,9 @@ var notable = map[string]struct{ status, severity string }{
 	ConditionConfidential:      {"False", SeverityInfo},
 	ConditionProgressing:       {"True", SeverityInfo},
 	ConditionUpgradeAvailable:  {"True", SeverityInfo},
+
+	// These are up to the members. The network serves as before, so they must not fail the operator's health checks.
+	ConditionOperatorInApplications: {"True", SeverityInfo},
 }
 
 // Rate sets the severity of c. A network that is being created or is paused does not serve

@@ -68,6 +68,10 @@ func (w *worker) observe(ctx context.Context) error {
 		if err := w.watcher.ReadPolicy(ctx, c, o); err != nil {
 			return err
 		}
+		// No repair depends on this, so an error must not stop one. The next observation tries again.
+		if err := w.watcher.ReadTrust(ctx, c, o); err != nil {
+			w.m.o.Log.InfoContext(ctx, "failed to read the tasks of members", "network", w.name, "err", err.Error())
+		}
 	}
 	return ctx.Err() // to an interrupted observation, healthy nodes look as if they did not respond
 }

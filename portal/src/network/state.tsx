@@ -86,11 +86,15 @@ const words: Record<string, (c: Condition) => [text: string, to: string, action:
   DisksKept: () => ['Earlier disks may have data that the network lacks', 'nodes', 'Nodes'],
   NodesAllowed: () => ['A node is out of date', 'nodes', 'Nodes'],
   MembersInControl: () => ['Members are not in control', 'members', 'Members'],
+  OperatorInApplications: c =>
+    c.reason === 'OldNodes'
+      ? ['Applications see the operator', 'upgrades', 'Upgrades']
+      : ['Applications see the operator', 'members', 'Members'],
   LogsExported: () => ['Logs are not exported', 'logs', 'Logs'],
 }
 
 // A message can end with the command that helps. Here, a link does.
-const COMMAND = / \(synod [a-z ]+\)$/
+const COMMAND = / \(synod [a-z -]+\)$/
 
 // attention lists problems and tasks, the most severe first.
 export function attention(n: Network): Attention[] {

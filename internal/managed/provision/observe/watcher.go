@@ -57,6 +57,8 @@ type Watcher struct {
 	membersAt      time.Time       // when the members were last read
 	operatorActive bool            // the operator member was seen active in an open service
 
+	trust trustState
+
 	machines     []driver.Machine
 	machinesSeen time.Time
 	spaceSeen    time.Time // when all nodes were last found to have free space

@@ -90,6 +90,10 @@ func Conditions(old []model.Condition, d model.Desired, o Observed, steps []Step
 	if o.WatchMembers && s.Members > 0 {
 		all = append(all, membersInControl(s))
 	}
+	if o.Trust != nil {
+		all = append(all, o.Trust.conditions()...)
+		old = o.Trust.withoutSolved(old)
+	}
 	if o.KeptReason != "" {
 		all = append(all, model.Condition{Type: model.ConditionDisksKept, Status: "True", Reason: o.KeptReason, Message: o.KeptMessage})
 	} else {

@@ -234,6 +234,8 @@ type Observed struct {
 	NotJoined int
 	// WatchMembers: the members are also read while the service is open, now and then.
 	WatchMembers bool
+	// Trust is nil if it could not be read. Its conditions then stay as they are.
+	Trust *Trust
 }
 
 // Work returns the work of the node that needs longest; nil if no node is known to advance.

@@ -42,7 +42,7 @@ func (p *planner) planWithoutOperator(missing MissingOperator) {
 		return
 	}
 	message := fmt.Sprintf("this server cannot repair or back up the network until members add its operator member %s "+
-		`(synod member add CERTIFICATE --data '{"is_operator":true}')`, missing.ID)
+		`(synod member add CERTIFICATE --data '{"is_operator":true,"hidden_from_applications":true}')`, missing.ID)
 	for _, id := range missing.Others {
 		message += fmt.Sprintf("; first remove the previous one (synod member remove %s)", id)
 	}

@@ -11,6 +11,7 @@ import { isOperator, isVoter } from '../../operator'
 import { stateDigestOf } from '../../signing/activate'
 import { SignDialog } from '../../signing/dialog'
 import { curveOf, prepare, signHere, toSign } from '../../signing/message'
+import { HideOperator } from './hide_operator'
 import { outcomeOf } from './proposed'
 import { LowThreshold } from './threshold'
 import { ImportKey } from '../../signing/make_key'
@@ -78,6 +79,7 @@ export function Members({ n }: PageProps) {
           </p>
         </Notice>
       )}
+      <HideOperator n={n} members={members} onDone={setDone} />
       <LowThreshold n={n} holders={recovery.length} />
       {loaded && <Invitations n={n} members={members} pageFailed={!!error} />}
       {loaded && (

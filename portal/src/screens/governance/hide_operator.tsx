@@ -1,0 +1,52 @@
+import { useState } from 'react'
+import type * as api from '../../api/portal'
+import { propose } from '../../intents'
+import { hidingActions } from '../../operator'
+import { SignDialog } from '../../signing/dialog'
+import { toSign } from '../../signing/message'
+import { Button, Notice } from '../../ui/ui'
+import { outcomeOf } from './proposed'
+
+interface Props {
+  n: api.Network
+  members: api.Member[]
+  onDone: (text: string) => void
+}
+
+// HideOperator offers the proposal with which an older network keeps its operator out of the application.
+export function HideOperator({ n, members, onDone }: Props) {
+  const [signing, setSigning] = useState(false)
+  const actions = hidingActions(members)
+  return (
+    <>
+      {actions.length > 0 && (
+        <Notice tone="attention">
+          <p>
+            <b>The operator can call the application as a member.</b> It does not need that to run the nodes.
+          </p>
+          <Button why={n.refused?.govern} onPress={() => setSigning(true)}>
+            Propose to hide the operator
+          </Button>
+        </Notice>
+      )}
+      {signing && (
+        <SignDialog
+          network={n.name}
+          title="Propose to hide the operator from applications"
+          open
+          onClose={() => setSigning(false)}
+          make={() => toSign('proposal', propose(n.status.appUri, actions))}
+          onDone={r => {
+            setSigning(false)
+            onDone(outcomeOf(r))
+          }}
+        >
+          <p className="prose">
+            The proposal adds a mark to the operator’s member data. Check that it names none of your own members, who
+            would lose their vote. Nodes of 0.3.0 and earlier ignore the mark, so upgrade them too.
+          </p>
+        </SignDialog>
+      )}
+    </>
+  )
+}
