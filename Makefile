@@ -159,8 +159,8 @@ mutants: generate ## the simulation finds mistakes that are planted in the nodes
 hostile-mutants: generate ## that host finds a leak for each check that is switched off
 	$(GO) test -tags e2e -vet=off -count=1 -timeout 40m -run '^TestMutants$$' ./internal/lab/hostile
 
-model: ## Spin: the rules of key custody hold together, and fail without each
-	internal/node/custody/model/check
+model: ## Spin: the rules of key custody and of successions hold together, and fail without each
+	tools/models
 
 engine-check: generate ## the JavaScript engine is translated to the same bytes again
 	$(GO) run ./tools/js-engine -check
