@@ -27,8 +27,9 @@ func newIdentityAudit(env *command.Env) *cobra.Command {
 		Short: "Show a service's identities, its code, and who voted for it",
 		Long: `Needs only the address of a node, and no account. Shows the identities that the
 service has had, the evidence of its nodes, its join policy, constitution and
-application, and the proposals and votes that introduced them. It uses what the
-node serves to everyone, and says what is missing or only the service's word.
+application, the proposals and votes that introduced them, and who can read its
+private data. It uses what the node serves to everyone, and says what is missing
+or only the service's word.
 
 The node reads its whole ledger for this: a long one needs a higher --timeout.
 The service must match each of --fingerprint, --service-cert and the policy's
@@ -184,7 +185,7 @@ func printAudit(p *command.Printer, r *audit.Report) {
 		}
 		fmt.Fprintf(w, "\nReceipt\n%s: %s, by identity %s\n", verdict, what, r.ReceiptBy)
 	}
-	fmt.Fprintln(w)
+	fmt.Fprintf(w, "\n%s\n", r.WhoCanRead.Text())
 	for _, note := range r.Notes {
 		fmt.Fprintf(w, "note: %s\n", note)
 	}

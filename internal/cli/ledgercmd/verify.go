@@ -44,8 +44,8 @@ not counted. In a committed file they are an error.
 
 --governance also replays governance: verifies every signed request of a member,
 runs it with the constitution in force at that time, and checks that every write
-to a governance table results from such a request or from a node's own work. See
-docs/govern/audit.md.
+to a governance table results from such a request or from a node's own work. It
+also says who can read the private data. See docs/govern/audit.md.
 
 --checkpoint saves the result in a file. The next run reads only the newer ledger
 files, and fails unless they extend that result. Keep the file where the ledger's
@@ -138,6 +138,7 @@ func printReport(ctx context.Context, p *command.Printer, dirs []string, r *ledg
 		if r.Unsigned > 0 {
 			fmt.Fprintf(w, "           only up to %s: later entries are unsigned, and were not judged\n", r.Good)
 		}
+		fmt.Fprintf(w, "\n%s\n", history.WhoCanRead.Text())
 	}
 	printSigned(w, r, hasKey, err)
 	switch {

@@ -11,20 +11,29 @@ import (
 	"synod/internal/cli/command"
 	"synod/internal/managed/armclient"
 	"synod/internal/managed/model"
+	"synod/internal/verify/readers"
+	"synod/internal/verify/readers/ask"
 )
 
 func newNetworkShow(env *command.Env) *cobra.Command {
-	return newNetworkView(env, &cobra.Command{
-		Use:     "show [NAME]",
-		Short:   "Show a network",
-		Long:    "Shows a network: state, addresses, nodes, and actions that someone must take.\n\n" + azureCLIHelp,
+	c := &cobra.Command{
+		Use:   "show [NAME]",
+		Short: "Show a network",
+		Long: "Shows a network: state, addresses, nodes, and actions that someone must take.\n" +
+			"It also asks the network who can read its private data, for at most 3 seconds.\n\n" + azureCLIHelp,
 		Example: "  synod network show bank\n  synod network show bank -o json",
 		Args:    command.Args(cobra.MaximumNArgs(1)),
-	}, func(p *command.Printer, net *networkResource) error {
+	}
+	return newNetworkView(env, c, func(p *command.Printer, net *networkResource) error {
+		answer := ask.Quick(c.Context(), net.Properties.AppURI, string(net.Properties.ServiceCertificate))
 		if p.WantsJSON() {
-			return p.JSON(net)
+			return p.JSON(struct {
+				*networkResource
+				WhoCanRead *readers.Answer `json:"whoCanRead"`
+			}{net, answer})
 		}
 		printNetwork(p, net)
+		fmt.Fprintf(p.Out, "\n%s", answer.Text())
 		return nil
 	})
 }

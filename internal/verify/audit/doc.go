@@ -11,5 +11,5 @@
 //
 // The package starts no goroutine and is safe for concurrent use.
 //
-// Reading order: record.go, history.go, report.go, identities.go, code.go, vote.go.
+// Reading order: record.go, history.go, report.go, identities.go, code.go, vote.go, who_can_read.go.
 package audit

@@ -22,6 +22,7 @@ import (
 	"synod/internal/store/tables"
 	"synod/internal/verify/evidence"
 	"synod/internal/verify/proposals"
+	"synod/internal/verify/readers"
 )
 
 const (
@@ -61,6 +62,8 @@ type History struct {
 	Constitution change                       `json:"constitution"`
 	Application  change                       `json:"application"`
 	Proposals    map[string]proposal          `json:"proposals"` // those of the changes
+	// Readers is nil in a record of 0.3.0.
+	Readers *readers.Record `json:"readers,omitempty"`
 }
 
 // change is the transaction that has set a value.
@@ -90,18 +93,16 @@ type proposal struct {
 }
 
 // write is app.ChangedValue.
-type write struct {
-	Map        string
-	Key, Value []byte
-	Deleted    bool
-}
+type write = readers.Write
 
 // fetchHistory reads the node's change feed from the first transaction up to a committed one.
 func fetchHistory(ctx context.Context, node Node, upTo synod.TxID) (*History, error) {
 	if upTo.IsZero() {
 		return nil, errors.New("this interface does not serve /node/commit")
 	}
-	wanted := slices.Concat(joinTables, otherTables)
+	wanted := slices.Concat(joinTables, otherTables, readers.Tables())
+	slices.Sort(wanted)
+	wanted = slices.Compact(wanted) // a node takes at most 32 names
 	if upTo.SeqNo <= shortLedger {
 		wanted = append(wanted, tables.COSESignatures)
 	}
@@ -137,6 +138,7 @@ func readHistory(feed io.Reader, upTo synod.TxID) (*History, error) {
 		History: History{Members: map[synod.MemberID]member{}, Rows: map[string]map[string]change{}, Proposals: map[string]proposal{}},
 		app:     map[string]map[string]string{tables.Modules: {}, tables.Endpoints: {}},
 	}
+	r.Readers = &readers.Record{}
 	limited := &io.LimitedReader{R: feed, N: historyMax}
 	lines := bufio.NewScanner(limited)
 	lines.Buffer(nil, eventMax)
@@ -152,6 +154,7 @@ func readHistory(feed io.Reader, upTo synod.TxID) (*History, error) {
 			}
 		case len(lines.Bytes()) == 0 && r.UpTo.SeqNo >= upTo.SeqNo:
 			r.prune()
+			r.Readers.Reach(r.UpTo)
 			return &r.History, nil
 		}
 		if err != nil {
@@ -166,6 +169,7 @@ func readHistory(feed io.Reader, upTo synod.TxID) (*History, error) {
 
 // apply applies one transaction: first what says who decided, then what was decided.
 func (r *replay) apply(writes []write) error {
+	r.Readers.Apply(r.UpTo, writes)
 	accepted, err := r.applyProposals(writes)
 	if err != nil {
 		return err

@@ -15,6 +15,7 @@ import (
 	"synod/internal/base/textfile"
 	"synod/internal/crypto/identity"
 	"synod/internal/verify/evidence"
+	"synod/internal/verify/readers"
 )
 
 const (
@@ -54,6 +55,8 @@ type Record struct {
 	History  *History `json:"history,omitempty"`
 	// NoHistory says why there is no History.
 	NoHistory string `json:"no_history,omitempty"`
+	// State stands in for a missing History, if the node serves it.
+	State *readers.State `json:"state,omitempty"`
 }
 
 // ParseRecord reads the JSON of a Record.
@@ -86,8 +89,10 @@ func Collect(ctx context.Context, node Node, address string) (*Record, error) {
 		}
 		if len(g.Need) == 0 {
 			r.Answers.NodeCertificate = identity.CertPEM(node.Certificate())
+			state := fetchState(ctx, node) // first, because a long history uses up the time
 			if r.History, err = fetchHistory(ctx, node, committed); err != nil {
 				r.NoHistory = err.Error()
+				r.State = state
 			}
 			return r, nil
 		}

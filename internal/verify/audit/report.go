@@ -14,6 +14,7 @@ import (
 	"synod/internal/crypto/trusted"
 	"synod/internal/store/tables"
 	"synod/internal/verify/evidence"
+	"synod/internal/verify/readers"
 	"synod/internal/verify/report"
 )
 
@@ -56,7 +57,8 @@ type Report struct {
 	Proposals  []Proposal       `json:"proposals"` // those that Code names
 	Receipt    *report.Receipt  `json:"receipt,omitempty"`
 	// ReceiptBy is the fingerprint of the identity that has signed a verified Receipt.
-	ReceiptBy string `json:"receipt_by,omitempty"`
+	ReceiptBy  string          `json:"receipt_by,omitempty"`
+	WhoCanRead *readers.Answer `json:"who_can_read"`
 	// Notes say what is missing, and what is only the service's word.
 	Notes []string `json:"notes"`
 }
@@ -77,7 +79,7 @@ func Check(rec *Record, o Options) (*Report, error) {
 	r := &Report{
 		Address: shortName(rec.Address), Time: rec.Time, Fingerprint: service.Fingerprint(), Status: shortName(rec.Status),
 		Problems: []string{}, Code: []Code{}, Proposals: []Proposal{},
-		Unsigned: []string{"address", "time", "service_status", "code", "proposals"},
+		Unsigned: []string{"address", "time", "service_status", "code", "proposals", "who_can_read"},
 	}
 	if rec.History == nil {
 		r.note("proposals, votes and endorsements are unknown: %s. Another node or interface may serve them; if none does, they are not public", rec.NoHistory)
@@ -107,6 +109,7 @@ func Check(rec *Record, o Options) (*Report, error) {
 		r.note("this is a record. Whoever made it or passed it on could have changed what is not signed, and its evidence may be old")
 	}
 	r.Accepted = len(r.Problems) == 0
+	r.WhoCanRead = whoCanRead(rec, h, r.Accepted)
 	return r, nil
 }
 

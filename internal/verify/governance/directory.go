@@ -21,5 +21,6 @@ func Directory(ctx context.Context, checker ledgercheck.Checker, dirs ...string)
 	if integrity == nil {
 		return nil, nil, err
 	}
+	r.report.WhoCanRead = r.whoCanRead(err)
 	return integrity, r.report, err
 }

@@ -17,6 +17,7 @@ import (
 	"synod/internal/store/kv"
 	"synod/internal/store/ledger"
 	"synod/internal/store/tables"
+	"synod/internal/verify/readers"
 )
 
 // roots returns the Merkle root over the entries up to a recent one.
@@ -31,6 +32,7 @@ type replay struct {
 	node      *node
 	endpoints map[string]*app.Endpoint // by path
 	report    *Report
+	readers   readers.Record
 
 	signed     map[string]bool // roots of signatures, in hex
 	lastRoot   string          // the newest of them
@@ -91,6 +93,7 @@ func (r *replay) add(e *ledger.Entry, roots roots) error {
 		r.signature(e.TxID, roots)
 	}
 	r.newSecret(e.TxID, maps)
+	r.readers.Apply(e.TxID, flatten(ws.Maps))
 	return nil
 }
 

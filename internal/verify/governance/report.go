@@ -6,6 +6,7 @@ import (
 	"synod"
 	"synod/internal/base/reason"
 	"synod/internal/store/tables"
+	"synod/internal/verify/readers"
 )
 
 // Kind is the type of a finding.
@@ -58,6 +59,8 @@ type Report struct {
 	Acks         uint64    `json:"acks"`
 	Accepted     uint64    `json:"accepted"` // proposals that were carried out
 	Recoveries   uint64    `json:"recoveries"`
+
+	WhoCanRead *readers.Answer `json:"who_can_read"`
 }
 
 // Count returns the number of findings of a kind.

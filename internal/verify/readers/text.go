@@ -1,0 +1,231 @@
+package readers
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"synod/internal/base/printable"
+)
+
+const (
+	// nameMax and sentenceMax bound text from a service, in characters.
+	nameMax     = 64
+	sentenceMax = 500
+	// listedMax is how many names a sentence lists, and how many sets of shares a section does.
+	listedMax = 10
+)
+
+// Section is a part of an answer for people.
+type Section struct {
+	Topic Topic    `json:"topic"`
+	Title string   `json:"title"`
+	Lines []string `json:"lines"`
+}
+
+// Topic names a Section.
+type Topic string
+
+// The topics.
+const (
+	TopicShares   Topic = "shares"
+	TopicOperator Topic = "operator"
+	TopicKeys     Topic = "keys"
+	TopicBasis    Topic = "basis"
+)
+
+// Text returns the question and the sections with these topics, or all sections, for a terminal.
+func (a *Answer) Text(topics ...Topic) string {
+	var text strings.Builder
+	text.WriteString(Question + "\n")
+	for _, s := range a.Sections {
+		if len(topics) > 0 && !slices.Contains(topics, s.Topic) {
+			continue
+		}
+		text.WriteString("  " + s.Title + "\n")
+		for _, line := range s.Lines {
+			text.WriteString("    " + line + "\n")
+		}
+	}
+	return text.String()
+}
+
+func (a *Answer) sections(doubts []string) []Section {
+	operator := Section{TopicOperator, a.Operator.summary(), []string{}}
+	for _, reason := range a.Operator.Reasons {
+		operator.Lines = append(operator.Lines, reason.Text)
+	}
+	for _, why := range doubts[:min(len(doubts), doubtsMax)] {
+		operator.Lines = append(operator.Lines, "The answer is incomplete, because "+strings.TrimSuffix(cut(why, sentenceMax), ".")+".")
+	}
+	all := []Section{{TopicShares, a.sharesSummary(), a.sharesLines()}, operator}
+	if len(a.Keys) == 0 && a.UpTo.IsZero() {
+		return all // nothing was read
+	}
+	return append(all,
+		Section{TopicKeys, "Encryption keys (SHA-256)", a.keyLines()},
+		Section{TopicBasis, "What this rests on", a.basis()})
+}
+
+func (a *Answer) sharesSummary() string {
+	fewest := 0
+	for _, s := range a.Shares {
+		if s.When != Earlier && (fewest == 0 || len(s.Groups[0]) < fewest) {
+			fewest = len(s.Groups[0])
+		}
+	}
+	switch {
+	case fewest == 0 && a.Complete:
+		return "No group has enough recovery shares to open all private data."
+	case fewest == 0:
+		return "It is unknown who can open the private data."
+	case fewest == 1:
+		return "One party alone can open the private data, with a copy of the ledger."
+	}
+	text := fmt.Sprintf("%d parties together can open the private data, with a copy of the ledger.", fewest)
+	if a.OneParty == Yes {
+		text += " One party alone can open earlier data."
+	}
+	if a.OneParty == Unknown {
+		text += " It is unknown whether fewer can, with earlier shares."
+	}
+	return text
+}
+
+// sharesLines puts the smallest groups first, so that a long history cannot push them out of sight.
+func (a *Answer) sharesLines() []string {
+	sets := slices.Clone(a.Shares)
+	order := []When{Now, OnceActive, Earlier}
+	slices.SortStableFunc(sets, func(x, y Shares) int {
+		return cmp.Or(cmp.Compare(slices.Index(order, x.When), slices.Index(order, y.When)), cmp.Compare(len(x.Groups[0]), len(y.Groups[0])))
+	})
+	several := len(sets) > 1 && sets[1].When == Now
+	lines := []string{}
+	count := map[When]int{}
+	for _, s := range sets {
+		count[s.When]++
+		switch {
+		case count[s.When] > listedMax:
+		case s.When == Earlier:
+			lines = append(lines, fmt.Sprintf("Data up to transaction %d: %s.", s.OpensUpTo, s.who()))
+		case s.When == OnceActive:
+			lines = append(lines, fmt.Sprintf("All data, once the service is open and all members are active: %s.", s.who()))
+		case several:
+			lines = append(lines, fmt.Sprintf("All data, with the shares of transaction %d: %s.", s.IssuedAt, s.who()))
+		default:
+			lines = append(lines, fmt.Sprintf("All data: %s.", s.who()))
+		}
+	}
+	if len(lines) < len(sets) {
+		lines = append(lines, fmt.Sprintf("The JSON output has further sets of shares (%d). None of them needs fewer parties.", len(sets)-len(lines)))
+	}
+	if several {
+		lines = append(lines, "Earlier shares open new data too, until members pass the action trigger_ledger_rekey.")
+	}
+	return lines
+}
+
+// who describes all groups that can combine the shares, without listing them.
+func (s Shares) who() string {
+	var alone, others, weighted []string
+	total := 0
+	for _, p := range slices.SortedStableFunc(slices.Values(s.Parties), func(x, y Party) int { return cmp.Compare(y.Shares, x.Shares) }) {
+		if p.weight(s.Threshold) == s.Threshold {
+			alone = append(alone, p.Name)
+			continue
+		}
+		others = append(others, p.Name)
+		weighted = append(weighted, fmt.Sprintf("%s has %d", p.Name, p.Shares))
+		total += p.Shares
+	}
+	var choices []string
+	if len(alone) == 1 {
+		choices = append(choices, alone[0]+" alone")
+	} else if len(alone) > 1 {
+		choices = append(choices, "any one of "+list(alone))
+	}
+	switch {
+	case total < s.Threshold:
+	case total == s.Threshold:
+		choices = append(choices, list(others)+" together")
+	case total == len(others):
+		choices = append(choices, fmt.Sprintf("any %d of %s", s.Threshold, list(others)))
+	default:
+		choices = append(choices, fmt.Sprintf("any parties with %d shares together, where %s", s.Threshold, list(weighted)))
+	}
+	return strings.Join(choices, "; or ")
+}
+
+func (o Operator) summary() string {
+	if o.Now == o.Ever {
+		return map[Verdict]string{
+			Yes:         "The operator can read the private data.",
+			Unknown:     "It is unknown whether the operator can read the private data, or ever could.",
+			WithMembers: "By the ledger's record, the operator can read the private data only together with members.",
+			No:          "By the ledger's record, the operator cannot read the private data, and never could.",
+		}[o.Now]
+	}
+	past := map[Verdict]string{
+		Yes:         fmt.Sprintf("The operator can read the private data up to transaction %d.", o.UpTo),
+		Unknown:     "It is unknown whether the operator could read earlier private data.",
+		WithMembers: "The operator can read earlier private data together with members.",
+	}
+	present := map[Verdict]string{
+		Unknown:     "It is unknown whether it can read later data.",
+		WithMembers: "By the ledger's record, it can read new data only together with members.",
+		No:          "By the ledger's record, it cannot read new data.",
+	}
+	return past[o.Ever] + " " + present[o.Now]
+}
+
+func (a *Answer) keyLines() []string {
+	lines := []string{}
+	for _, key := range a.Keys {
+		line := key.Fingerprint + "  " + key.Name
+		if key.Until > 0 {
+			line += fmt.Sprintf(", earlier key, from transaction %d to %d", key.From, key.Until)
+		} else if key.From > 1 {
+			line += fmt.Sprintf(", since transaction %d", key.From)
+		}
+		lines = append(lines, line)
+	}
+	return lines
+}
+
+func (a *Answer) basis() []string {
+	upTo := ""
+	if !a.UpTo.IsZero() {
+		upTo = ", up to transaction " + a.UpTo.String()
+	}
+	source := map[Source]string{
+		FromLedger: "This is read from the ledger's files" + upTo + ". Later transactions can open the same data to others.",
+		FromNode:   "This is the word of a node" + upTo + ". synod ledger verify --governance checks it in a copy of the ledger.",
+		FromServer: "This is the word of the operator's servers" + upTo + ". synod identity audit checks it with a fingerprint that you trust.",
+	}
+	return []string{
+		source[a.Source],
+		"A ledger cannot show who has the private half of a key. For each key above, a member must confirm that it is its own:",
+		"openssl pkey -pubin -in NAME_enc_pubk.pem -outform DER | openssl sha256",
+		"It assumes valid evidence, and code and constitutions that keep secrets. synod identity verify compares them with your policy.",
+		"The application decides what its callers read. Whoever can pass a proposal can change all of this.",
+		"Public tables, and the entries of a public ledger, are not encrypted.",
+	}
+}
+
+// list joins names as a sentence does.
+func list(names []string) string {
+	last := len(names) - 1
+	switch {
+	case last <= 0:
+		return strings.Join(names, "")
+	case last > listedMax:
+		return fmt.Sprintf("%s and %d others", strings.Join(names[:listedMax], ", "), len(names)-listedMax)
+	}
+	return strings.Join(names[:last], ", ") + " and " + names[last]
+}
+
+// cut returns one printable line of at most limit characters.
+func cut(text string, limit int) string {
+	return printable.OneLine(fmt.Sprintf("%.*s", limit, text))
+}
