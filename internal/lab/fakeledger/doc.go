@@ -4,5 +4,5 @@
 //
 // It is in no release, and panics if it cannot make a key or a signature. It starts no goroutine.
 //
-// Reading order: identity.go, ledger.go, http.go.
+// Reading order: identity.go, ledger.go, members.go, http.go.
 package fakeledger

@@ -21,6 +21,12 @@ func (l *Ledger) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	switch path := r.URL.Path; {
 	case l.ID.Evidence[path] != nil:
 		reply(w, 200, l.ID.Evidence[path])
+	case path == "/gov/service/successions":
+		reply(w, 200, string(l.Successions()))
+	case path == "/gov/service/members":
+		reply(w, 200, string(l.memberList()))
+	case path == "/gov/service/info":
+		reply(w, 200, serviceInfo)
 	case path == "/node/root":
 		root := l.Newest()
 		reply(w, 200, object{"root": root, "proof": l.Proof(min(seqno(query.Get("since")), root.TxID.SeqNo), root.TxID.SeqNo)})

@@ -21,6 +21,11 @@ type Ledger struct {
 	tree    *merkle.Tree
 	Entries []Entry // by seqno
 	keys    map[string]synod.SeqNo
+
+	Members    []*Member  // must not change while the ledger is served
+	statements [][]byte   // that members have signed
+	oldKey     string     // before the last recovery
+	lastKept   synod.TxID // by the last recovery
 }
 
 // Entry is one transaction.
@@ -31,8 +36,12 @@ type Entry struct {
 }
 
 // New returns the ledger of a new service. Its writes are 2.1 and 2.3, and its newest root is at 2.4.
-func New() *Ledger {
-	l := &Ledger{ID: NewIdentity(nil), View: 2, tree: merkle.New(), Entries: []Entry{{}}, keys: map[string]synod.SeqNo{}}
+// It has three members.
+func New() *Ledger { return NewAs(NewIdentity(nil)) }
+
+// NewAs is New with the caller's identity.
+func NewAs(id *Identity) *Ledger {
+	l := &Ledger{ID: id, Members: NewMembers(3), View: 2, tree: merkle.New(), Entries: []Entry{{}}, keys: map[string]synod.SeqNo{}}
 	l.Grow(2)
 	return l
 }
@@ -41,7 +50,10 @@ func New() *Ledger {
 func (l *Ledger) Copy() *Ledger {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	c := &Ledger{ID: l.ID, View: l.View, tree: merkle.New(), Entries: slices.Clone(l.Entries), keys: maps.Clone(l.keys)}
+	c := &Ledger{
+		ID: l.ID, View: l.View, tree: merkle.New(), Entries: slices.Clone(l.Entries), keys: maps.Clone(l.keys),
+		Members: l.Members, statements: slices.Clone(l.statements), oldKey: l.oldKey, lastKept: l.lastKept,
+	}
 	for _, e := range c.Entries[1:] {
 		c.tree.Append(e.Leaf.Leaf())
 	}
@@ -49,9 +61,13 @@ func (l *Ledger) Copy() *Ledger {
 }
 
 // Recovered returns a copy with a new identity.
-func (l *Ledger) Recovered() *Ledger {
+func (l *Ledger) Recovered() *Ledger { return l.RecoveredAs(NewIdentity(l.ID)) }
+
+// RecoveredAs is Recovered with the caller's identity.
+func (l *Ledger) RecoveredAs(id *Identity) *Ledger {
 	c := l.Copy()
-	c.ID, c.View = NewIdentity(l.ID), l.View+2
+	c.oldKey, c.lastKept = l.ID.Fingerprint(), c.Newest().TxID
+	c.ID, c.View = id, l.View+2
 	return c.Grow(1)
 }
 
