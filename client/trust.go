@@ -131,6 +131,7 @@ func (s *Service) checkTrust(ctx context.Context, node *url.URL) (*trust.Trusted
 	}
 	known := s.known.Load().id
 	if known != nil {
+		in.Linked = known.matched != "" // an identity from a saved state has no match
 		in.State = &trust.State{
 			Version: trust.StateVersion, ServiceCertificate: string(known.pem), Previous: known.previous, Hardware: known.hardware,
 		}
@@ -230,7 +231,7 @@ func (c *unverifiedClient) get(ctx context.Context, path string) (*Response, err
 		}
 		wire, _ := errors.AsType[*synod.Error](err)
 		switch {
-		case wire == nil:
+		case wire == nil, trust.IsProof(path):
 			return resp, nil
 		case path == evidence.PathNetwork && (wire.Status >= http.StatusInternalServerError || wire.Code == synod.CodeFrontendNotOpen):
 			return nil, &ConnectionError{err} // the node has not joined yet

@@ -16,6 +16,7 @@ import (
 	"synod/internal/crypto/trusted"
 	"synod/internal/store/tables"
 	"synod/internal/verify/evidence"
+	"synod/internal/verify/succession"
 )
 
 // Check returns a verdict about a service, or the requests that it needs for one.
@@ -42,6 +43,8 @@ type check struct {
 	status  tables.ServiceStatus
 	// followed reports whether the trust in key rests on a recovery.
 	followed bool
+	// signed is what a trust file and its successions say about key. It is nil if no history needs a proof.
+	signed *succession.Key
 }
 
 func (c *check) waits() bool { return len(c.node.Need) > 0 }
@@ -57,7 +60,9 @@ func (c *check) run() (*Trusted, *Error) {
 	if t == nil {
 		return nil, err
 	}
-	t.Warnings = c.warnings() // its requests go into the same round as those for the evidence
+	// These three ask in the same round, because each round verifies the successions again.
+	t.Warnings = c.warnings()
+	root, unproven := c.history()
 	result, err := c.evidence()
 	if err != nil && c.starting() {
 		return nil, refuse(StageIdentity, ReasonNotOpen, "this node of the service %s is still starting: try again later", c.key)
@@ -68,7 +73,11 @@ func (c *check) run() (*Trusted, *Error) {
 	if result == nil {
 		return nil, err
 	}
-	t.Hardware, t.Steps = result.Hardware, result.Steps
+	// Only now is the node known to be the service's. An impostor must not make users believe in a loss.
+	if unproven != nil {
+		return nil, unproven
+	}
+	t.Hardware, t.Steps, t.Root = result.Hardware, result.Steps, root
 	return t, nil
 }
 
@@ -87,7 +96,7 @@ func (c *check) identify() (*Trusted, *Error) {
 		// The policy names only code, so any key will do.
 	case !c.trusted.HasKey(c.key):
 		// The host can recover an old copy of the ledger on accepted code, with a share that it once held.
-		return nil, c.changed("only a trust file follows a recovery, which members write with synod trust write")
+		return nil, c.changed(onlyTrustFile)
 	case len(c.listed) > 0 && !c.listed.HasKey(c.key):
 		return nil, refuse(StageIdentity, ReasonOtherService,
 			"the service is %s, but the policy names other keys in service_keys. If members confirm this fingerprint, put it there", c.key)

@@ -74,6 +74,7 @@ func TestHardware(t *testing.T) {
 	s := start(time.Now(), simulatedSNP(goodCode)).with(holders(goodCode))
 	p := policy(object{"snp": code(goodCode), "snp_earlier": code(otherCode), "virtual": nil})
 	both := policy(object{"snp": code(goodCode), "virtual": virtualCode(goodCode)})
+	file := trustFile(s, object{"snp": code(goodCode)})
 	snapshot := func(recorded bool) func(*founding.Statement) {
 		return func(st *founding.Statement) { st.Previous.Snapshot, st.Previous.SnapshotRecorded = otherCode, recorded }
 	}
@@ -96,14 +97,19 @@ func TestHardware(t *testing.T) {
 		{"retired code has had the new key", "identity/changed", s.recovered().with(holders(otherCode)), []caller{p, knows(s, true)}},
 		{"retired code has made a key between", "identity/changed", s.recoveredOn(simulatedSNP(otherCode)).recovered(), []caller{p, knows(s, true)}},
 		{"virtual node has made a key between", "identity/changed", s.recoveredOn(virtual(goodCode)).recovered(), []caller{both, knows(s, true)}},
-		{"recovery after the pin", "ok", s.recovered(), []caller{both, pin(s)}},
+		{"recovery after the pin", "identity/changed", s.recovered(), []caller{both, pin(s)}},
 		{"virtual node has made a key after the pin", "identity/changed", s.recoveredOn(virtual(goodCode)).recovered(), []caller{both, pin(s)}},
 		{"virtual node has made a key before hardware was seen", "identity/changed", s.recoveredOn(virtual(goodCode)).recovered(), []caller{both, knows(s, false)}},
-		{"restart after a recovery", "ok", next, []caller{p, pin(s), knows(next, true, s)}},
-		{"second recovery after the pin", "ok", next.recovered(), []caller{p, pin(s), knows(next, true, s)}},
+		{"succession", "ok", next.signedBy(0, 1), []caller{file, knows(s, true)}},
+		{"succession, and a trust file without code", "ok", next.signedBy(0, 1), []caller{trustFile(s, nil)}},
+		{"recovery without a succession", "identity/no_succession", next, []caller{file}},
+		{"succession to a virtual node", "evidence/host_data", next.signedBy(0, 1).with(func(s *service) { s.on = virtual(goodCode) }), []caller{file}},
+		{"restart after a recovery", "ok", next, []caller{p, knows(next, true, s)}},
+		{"restart with the pin after a recovery", "identity/other_service", next, []caller{p, pin(s), knows(next, true, s)}},
+		{"second recovery after the pin", "identity/changed", next.recovered(), []caller{p, pin(s), knows(next, true, s)}},
 		{"state that claims the pin", "identity/other_service", other, []caller{p, pin(s), knows(other, true, s)}},
 		{"state with a key that retired code has made", "identity/other_service", byRetired, []caller{p, pin(s), knows(byRetired, true, s)}},
-		{"other code after a followed recovery", "evidence/key_origin", next.with(holders(strings.Repeat("c", 64))), []caller{p, pin(s), knows(next, true, s)}},
+		{"other code after a followed recovery", "evidence/key_origin", next.with(holders(strings.Repeat("c", 64))), []caller{p, knows(next, true, s)}},
 		{"retired code after a followed recovery", "identity/other_service", next.with(holders(otherCode)), []caller{p, pin(s), knows(next, true, s)}},
 		{"recorded snapshot", "ok", s.recovered(snapshot(true)), []caller{p, knows(s, true)}},
 		{"unrecorded snapshot", "identity/changed", s.recovered(snapshot(false)), []caller{p, knows(s, true)}},

@@ -3,7 +3,9 @@
 //
 // Check is a pure function. It names the responses that it needs, and the caller gets them from one
 // node, without credentials. All responses are untrusted. Packages evidence and founding check them.
-// This package adds which key the service must have, and when that may change.
+// This package adds which key the service must have, and when that may change: with a trust file, after
+// members have signed a succession; with a pin or other service keys, never; and with a policy that names
+// only code, after any recovery on that code.
 //
 // It asks for no fresh evidence, which a node makes only once a second. A node's key lives in one
 // process, so evidence for that key is true for as long as anybody can sign with it. The TLS handshake
@@ -14,5 +16,5 @@
 //
 // The package starts no goroutine and is safe for concurrent use.
 //
-// Reading order: wire.go, known.go, check.go, succeed.go, follow.go.
+// Reading order: wire.go, known.go, check.go, succeed.go, follow.go, warn.go.
 package trust

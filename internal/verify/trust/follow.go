@@ -12,10 +12,15 @@ import (
 	"synod/internal/verify/evidence"
 )
 
-const pathFounding = "/node/founding?earlier=true"
+const (
+	pathFounding  = "/node/founding?earlier=true"
+	onlyTrustFile = "only a trust file follows a recovery, and members write one with synod trust write"
+)
 
 // follow checks that recoveries lead from one of these keys to the node's. It returns the keys that they have
 // replaced, oldest first.
+//
+// It only leads on from a state's key, and never from one that the user has named.
 //
 // An endorsement of the old key proves nothing: anybody can make one. A founding statement proves that
 // accepted code has made the new key, and has read a ledger that the old key signed. The host can have
@@ -27,7 +32,7 @@ func (c *check) follow(from trusted.List) ([]string, *Error) {
 	case slices.Contains(c.previous, c.key):
 		return nil, c.replaced()
 	case !c.policy.NamesCode():
-		return nil, c.changed("only a policy that names the code can verify a recovery")
+		return nil, c.changed(onlyTrustFile)
 	}
 	// The host can start retired code today, take the key that it makes, and hand it to accepted code.
 	c.policy = c.policy.WithoutEarlier()
@@ -96,9 +101,9 @@ func (c *check) recovered(row *tables.Founding, key, from string) error {
 		return err
 	case c.hardware && !checked.Hardware:
 		return errors.New("its node was virtual, but hardware has proven this service before")
-	case !checked.Hardware && (c.in.Pinned != "" || c.policy.SNP != nil || c.policy.TDX != nil || c.policy.AzureCVM != nil):
-		// Anybody on the network can make such a statement. A policy must not undo a pin, or hardware that it names.
-		return errors.New("its node was virtual, which proves nothing: only a policy for virtual nodes alone follows that, without a pinned certificate")
+	case !checked.Hardware && (c.policy.SNP != nil || c.policy.TDX != nil || c.policy.AzureCVM != nil):
+		// Anybody on the network can make such a statement. It must not undo hardware that the policy names.
+		return errors.New("its node was virtual, which proves nothing: only a policy for virtual nodes alone follows that, or a trust file")
 	case checked.Hardware && checked.Previous.Snapshot != "" && !checked.Previous.SnapshotRecorded:
 		// A user who may choose claims can get a receipt for a snapshot with other members.
 		return errors.New("it began from a snapshot that the ledger does not record, so only members can tell whether its tables are true")
@@ -109,7 +114,10 @@ func (c *check) recovered(row *tables.Founding, key, from string) error {
 // changed refuses a key to which no proof leads, and names the step that would make it trusted.
 func (c *check) changed(why string) *Error {
 	step := "pin the new certificate"
-	if c.in.Pinned == "" && len(c.listed) > 0 {
+	switch {
+	case c.in.Pinned == "" && c.consortium != nil:
+		step = "get a new trust file from them"
+	case c.in.Pinned == "" && len(c.listed) > 0:
 		step = "put it into the policy's service_keys"
 	}
 	if c.remembered != nil && c.remembered.Fingerprint() == c.key {

@@ -18,7 +18,7 @@ func FuzzCheck(f *testing.F) {
 		f.Fatal(err)
 	}
 	stored.Cases = slices.DeleteFunc(stored.Cases, func(c vector) bool {
-		return !slices.Contains([]string{"recovery", "named application", "pinned, in a browser"}, c.Name)
+		return !slices.Contains([]string{"recovery", "succession", "named application", "pinned, in a browser"}, c.Name)
 	})
 	for i, c := range stored.Cases {
 		for j := range len(c.Input.Responses) {

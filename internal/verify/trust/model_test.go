@@ -10,6 +10,9 @@ import (
 	"encoding/json"
 	"maps"
 	"math/big"
+	"net/http"
+	"net/http/httptest"
+	"net/url"
 	"slices"
 	"strings"
 	"testing"
@@ -18,6 +21,7 @@ import (
 	"synod"
 	"synod/internal/crypto/attest"
 	"synod/internal/crypto/identity"
+	"synod/internal/lab/fakeledger"
 	"synod/internal/lab/testkit"
 	"synod/internal/store/founding"
 	"synod/internal/store/tables"
@@ -57,6 +61,7 @@ type service struct {
 	statements []*tables.Founding
 	join       attest.Policy
 	record     *founding.Record
+	ledger     *fakeledger.Ledger
 	instead    map[string]trust.Response
 }
 
@@ -76,6 +81,7 @@ func (s *service) fingerprint() string { return identity.ServiceKID(s.key.Public
 func start(now time.Time, on machine) *service {
 	s := &service{now: now, key: newKey(), node: newKey(), on: on, status: tables.ServiceOpen}
 	s.cert = s.certify(s.key, s.key, true, 30)
+	s.ledger = fakeledger.NewAs(&fakeledger.Identity{Key: s.key, Cert: s.cert})
 	return s.with(func(s *service) { s.found(founding.Start, nil) })
 }
 
@@ -83,6 +89,7 @@ func (s *service) with(change func(*service)) *service {
 	c := *s
 	c.statements, c.instead = slices.Clone(s.statements), map[string]trust.Response{}
 	maps.Copy(c.instead, s.instead)
+	c.ledger = s.ledger.Copy()
 	change(&c)
 	return &c
 }
@@ -107,6 +114,7 @@ func (s *service) recoveredOn(founder machine, changes ...func(*founding.Stateme
 	return s.with(func(next *service) {
 		next.key, next.node, next.on = newKey(), newKey(), founder
 		next.cert = next.certify(next.key, next.key, true, 30)
+		next.ledger = s.ledger.RecoveredAs(&fakeledger.Identity{Key: next.key, Cert: next.cert})
 		next.found(founding.Recovery, &founding.Previous{ServiceKey: s.fingerprint(), Last: lastTx}, changes...)
 		next.on = s.on
 	})
@@ -156,10 +164,12 @@ func (s *service) get(path string) trust.Response {
 		gov("javascript-app?case=original&modules=true"): object{"endpoints": object{}}, gov("javascript-modules/%2Fa%20b.js"): "export {}",
 		gov("javascript-modules"): object{"value": []any{object{"moduleName": "/a b.js"}}},
 	}[path]
-	if !ok {
-		body = 404
+	if ok {
+		return respond(body)
 	}
-	return respond(body)
+	out := httptest.NewRecorder()
+	s.ledger.ServeHTTP(out, &http.Request{URL: testkit.Must(url.Parse(path))})
+	return trust.Response{Status: out.Code, Body: out.Body.Bytes()}
 }
 
 // caller changes the input of a check.

@@ -12,7 +12,7 @@ import (
 )
 
 // identifyByMembers is identify for a trust file. The node's key is the file's, or members have signed
-// its succession. In both cases, the history extends the file's floor.
+// its succession.
 func (c *check) identifyByMembers() (*Trusted, *Error) {
 	if slices.Contains(c.previous, c.key) {
 		return nil, c.replaced()
@@ -20,15 +20,21 @@ func (c *check) identifyByMembers() (*Trusted, *Error) {
 	if c.in.Pinned != "" && !c.trusted.HasKey(c.key) {
 		return nil, c.changed("a pinned certificate follows no recovery, but the trust file alone would")
 	}
+	t := &Trusted{
+		ServiceCertificate: c.certificate(), Fingerprint: c.key,
+		Matched: c.trusted[0].Fingerprint(), Previous: append([]string{}, c.previous...),
+	}
+	if c.in.Linked && c.remembered != nil && c.remembered.Fingerprint() == c.key {
+		return t, nil
+	}
+	if c.status == tables.ServiceRecovering || c.status == tables.ServiceWaitingForRecoveryShares {
+		return nil, c.notOpen() // such a node shows no root, even if it resumes with the file's key
+	}
 	key, refusal := c.successor()
 	if key == nil {
 		return nil, refusal
 	}
-	root, refusal := c.extends(key)
-	if root == nil {
-		return nil, refusal
-	}
-	t := &Trusted{ServiceCertificate: c.certificate(), Fingerprint: c.key, Matched: c.trusted[0].Fingerprint(), Root: root}
+	c.signed = key
 	left := key.Replaces
 	t.Recovered = len(left) > 0
 	if c.remembered != nil {
@@ -38,7 +44,6 @@ func (c *check) identifyByMembers() (*Trusted, *Error) {
 			left = append([]string{c.remembered.Fingerprint()}, left...)
 		}
 	}
-	t.Previous = append([]string{}, c.previous...)
 	for _, old := range left {
 		if !slices.Contains(t.Previous, old) {
 			t.Previous = append(t.Previous, old)
@@ -51,9 +56,6 @@ func (c *check) identifyByMembers() (*Trusted, *Error) {
 func (c *check) successor() (*succession.Key, *Error) {
 	var messages [][]byte
 	if !c.listed.HasKey(c.key) {
-		if c.status == tables.ServiceRecovering || c.status == tables.ServiceWaitingForRecoveryShares {
-			return nil, c.notOpen()
-		}
 		body, err := c.node.Get(succession.Path)
 		if c.waits() {
 			return nil, nil
@@ -80,9 +82,12 @@ func (c *check) successor() (*succession.Key, *Error) {
 	return key, nil
 }
 
-// extends returns the node's newest root, if that extends the floor and the root that members have signed.
-func (c *check) extends(key *succession.Key) (*receipt.SignedRoot, *Error) {
-	floor := c.consortium.Floor
+// history returns the node's newest root, if that extends the floor and the root that members have signed.
+func (c *check) history() (*receipt.SignedRoot, *Error) {
+	if c.signed == nil {
+		return nil, nil
+	}
+	key, floor := c.signed, c.consortium.Floor
 	var newest, toFloor struct {
 		Root  *receipt.SignedRoot      `json:"root"`
 		Proof receipt.ConsistencyProof `json:"proof"`
@@ -135,6 +140,7 @@ func (c *check) lost(why error) *Error {
 
 func (c *check) behind(why error) *Error {
 	return refuse(StageIdentity, ReasonBehind,
-		"this node of the service %s does not prove the history that the trust file demands: %v. Try another node, or again later. If no node does, the service was rolled back",
-		c.key, why)
+		"this node of the service %s does not prove the history that the trust file demands: %v. Try another node, or again later. "+
+			"If no node does, the service was rolled back, or its nodes lack the ledger files since the floor %s: ask members, who can write a newer trust file",
+		c.key, why, c.consortium.Floor.TxID)
 }

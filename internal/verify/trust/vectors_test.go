@@ -104,9 +104,9 @@ func (v *vectors) recoveries(s *service) {
 	v.add("recovery", "ok", next, code, knows(s, false))
 	v.add("virtual recovery after the pin", "identity/changed", next, code, pin(s))
 	v.add("virtual recovery after the pin and a state", "identity/changed", next, code, pin(s), knows(s, false))
-	v.add("recovery after the policy's key", "ok", next, policy(object{"virtual": virtualCode(goodCode), "service_keys": list(s.fingerprint())}))
+	v.add("recovery after the policy's key", "identity/changed", next, policy(object{"virtual": virtualCode(goodCode), "service_keys": list(s.fingerprint())}))
 	listed, other := policy(object{"virtual": virtualCode(goodCode), "service_keys": list(s.fingerprint())}), start(then, s.on)
-	v.add("recovery that the state has followed", "ok", next, listed, knows(next, false, s))
+	v.add("recovery that the state has followed", "identity/other_service", next, listed, knows(next, false, s))
 	v.add("recovery that only the state vouches for", "identity/other_service", next, pin(s), knows(next, false, s))
 	v.add("recovery after a change of the pin", "ok", next, pin(next), knows(next, false, s))
 	v.add("state that claims the policy's key", "identity/other_service", other, listed, knows(other, false, s))
@@ -163,6 +163,7 @@ func TestVectors(t *testing.T) {
 	made.identities(s)
 	made.code(s)
 	made.recoveries(s)
+	made.successions(s)
 	made.hardware(s)
 	if *update {
 		if err := os.WriteFile(vectorsFile, append(testkit.Must(json.MarshalIndent(made, "", " ")), '\n'), 0o600); err != nil {

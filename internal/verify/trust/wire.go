@@ -3,6 +3,7 @@ package trust
 import (
 	"encoding/json"
 	"fmt"
+	"strings"
 	"time"
 
 	"synod/internal/crypto/attest/snp"
@@ -23,12 +24,22 @@ type Input struct {
 	// Pinned is a certificate with the service's key, PEM. Of several, only the first counts.
 	Pinned string `json:"pinned,omitempty"`
 	State  *State `json:"state,omitempty"`
+	// Linked says that State is not from a file: this process has accepted its key with the same policy, and
+	// has linked its root to Trusted.Root. While the key stays, the successions and the floor then need no
+	// new proof, for which a node would have to read old ledger files.
+	Linked bool `json:"linked,omitempty"`
 	// NodeCertificate is that of the TLS peer, PEM. The first round does without it, and so do browsers.
 	NodeCertificate string `json:"node_certificate,omitempty"`
 	// Responses are by path with query.
 	Responses map[string]Response `json:"responses,omitempty"`
 	// Roots are for simulated chips in tests. No JSON sets them.
 	Roots snp.Roots `json:"-"`
+}
+
+// IsProof reports whether a needed path asks for a proof of the history. Check takes any response to it, also
+// status 503: a node that lacks an old ledger file would repeat that for ever, while the next node may have it.
+func IsProof(path string) bool {
+	return strings.HasPrefix(path, "/node/root?") || strings.HasPrefix(path, "/node/consistency?")
 }
 
 // Response is a node's response to a GET request.
@@ -72,8 +83,8 @@ type Trusted struct {
 	// still demand that the ledger extends its root.
 	Recovered bool            `json:"recovered"`
 	Steps     []evidence.Step `json:"steps"`
-	// Root is set with a trust file, and extends its floor. The caller must demand that every root which it
-	// accepts afterwards is of the same history: the next connection can lead to another copy of the service.
+	// Root is set with a trust file, unless Input.Linked applies, and extends the floor. The caller must demand that
+	// every root which it accepts afterwards is of the same history: the next connection can lead to another copy of the service.
 	Root *receipt.SignedRoot `json:"root,omitempty"`
 	// Warnings are for the user. Each says what to do.
 	Warnings []string `json:"warnings,omitempty"`
@@ -103,7 +114,7 @@ const (
 
 	ReasonNoSuccession = "no_succession" // identity: another key than the trust file's, and too few members have signed so far
 	ReasonFloor        = "floor"         // identity: the history does not extend the trust file's floor, or the root that members have signed
-	ReasonBehind       = "behind"        // identity: the node has not reached these roots; ask another one, or later
+	ReasonBehind       = "behind"        // identity: the node has not reached these roots, or cannot prove them; ask another one, or later
 
 	ReasonVirtual   = "virtual"    // evidence: the policy accepts no virtual nodes
 	ReasonKeyOrigin = "key_origin" // evidence: others may have the service's key
