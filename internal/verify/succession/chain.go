@@ -67,7 +67,7 @@ func (c *Consortium) agreements(messages [][]byte) []agreement {
 		if err != nil || c.supersedes(s) {
 			continue
 		}
-		subject := s.subject()
+		subject := s.Subject()
 		i, known := index[subject]
 		if !known {
 			i = len(all)
@@ -127,7 +127,7 @@ func (c *Chain) cutsFloor(s *Signed) bool {
 // and how many this set needs. Signers of different sets do not add up.
 func (c *Chain) count(a agreement) (signers []*Signed, needed int) {
 	for _, set := range slices.Backward(c.sets) {
-		have, want := a.signedBy(set), c.file.needed(len(set))
+		have, want := a.signedBy(set), c.file.Needed(len(set))
 		if needed == 0 || want-len(have) < needed-len(signers) {
 			signers, needed = have, want
 		}
@@ -195,7 +195,7 @@ func (c *Chain) Key(fingerprint string) (*Key, error) {
 
 // explain says why the chain lacks a key.
 func (c *Chain) explain(fingerprint string) error {
-	nearest := &UnsignedError{Key: fingerprint, Needed: c.file.needed(len(c.sets[len(c.sets)-1]))}
+	nearest := &UnsignedError{Key: fingerprint, Needed: c.file.Needed(len(c.sets[len(c.sets)-1]))}
 	for _, a := range c.pending {
 		if a[0].Kind != KindSuccession || a[0].Identity.Fingerprint() != fingerprint || !c.continues(a[0]) {
 			continue

@@ -83,9 +83,9 @@ func (c *Consortium) Validate() error {
 	return nil
 }
 
-// needed returns how many of a set of n members must sign. A threshold above the majority also holds
+// Needed returns how many of a set of n members must sign. A threshold above the majority also holds
 // for later sets, as far as they have that many members.
-func (c *Consortium) needed(n int) int {
+func (c *Consortium) Needed(n int) int {
 	if c.Threshold > Majority(len(c.Members)) {
 		return max(Majority(n), min(c.Threshold, n))
 	}

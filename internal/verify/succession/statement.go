@@ -168,8 +168,8 @@ func (s *Signed) verify() error {
 	return s.Root.Verify(receipt.Options{ServiceCert: s.Identity.PEM()})
 }
 
-// subject is equal for statements that say the same, and so count together.
-func (s *Signed) subject() string {
+// Subject is equal for statements that say the same, and so count together.
+func (s *Signed) Subject() string {
 	if s.Kind == KindSuccession {
 		return fmt.Sprintf("%s %s %s %s", s.Kind, s.Identity.Fingerprint(), s.OldKey, s.LastKept)
 	}

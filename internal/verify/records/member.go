@@ -1,0 +1,182 @@
+package records
+
+import (
+	"context"
+	"fmt"
+
+	"synod"
+	"synod/client"
+	"synod/internal/crypto/identity"
+	"synod/internal/crypto/trusted"
+	"synod/internal/store/founding"
+	"synod/internal/verify/anchors"
+	"synod/internal/verify/evidence"
+	"synod/internal/verify/signing"
+	"synod/internal/verify/succession"
+)
+
+// Member is a member with its records, connected to one node.
+type Member struct {
+	Getenv func(string) string // finds the directory; see anchors.StateDir
+	Client *client.Client
+	ID     synod.MemberID
+	// Signer signs and sends the statements. If it is nil, they are only recorded and returned.
+	Signer *client.Member
+	// Policy is the member's own policy or trust file, or nil.
+	Policy *evidence.Policy
+}
+
+// For returns the Member for a key that is on this machine.
+func For(getenv func(string) string, cl *client.Client, signer *client.Member) *Member {
+	return &Member{Getenv: getenv, Client: cl, ID: signer.ID(), Signer: signer}
+}
+
+// Begin carries out signing.Begin.
+func (m *Member) Begin(ctx context.Context, checked []succession.Member) (*signing.Output, error) {
+	return m.carryOut(ctx, func(node *evidence.Gatherer, in signing.Input) (*signing.Output, error) {
+		return signing.Begin(node, in, checked)
+	})
+}
+
+// Succeed carries out signing.Succeed. Without want.Anchor, it uses the saved anchors.
+func (m *Member) Succeed(ctx context.Context, want signing.Recovery) (*signing.Output, error) {
+	if want.Anchor == nil {
+		want.Anchor = m.savedAnchor
+	}
+	return m.carryOut(ctx, func(node *evidence.Gatherer, in signing.Input) (*signing.Output, error) {
+		return signing.Succeed(node, in, want)
+	})
+}
+
+func (m *Member) savedAnchor(key string) (*founding.Anchor, error) {
+	id, err := trusted.ParseFingerprint(key) // the node may have chosen it, and it becomes a file's name
+	if err != nil {
+		return nil, fmt.Errorf("the key in a founding statement: %w", err)
+	}
+	return anchors.Load(m.Getenv, id.Fingerprint())
+}
+
+// Vote carries out signing.Vote. The caller sends the ballot afterwards.
+func (m *Member) Vote(ctx context.Context, proposalID string, body []byte) (*signing.Output, error) {
+	return m.carryOut(ctx, func(node *evidence.Gatherer, in signing.Input) (*signing.Output, error) {
+		return signing.Vote(node, in, proposalID, body)
+	})
+}
+
+// Confirm carries out signing.Confirm.
+func (m *Member) Confirm(ctx context.Context, digest string) (*signing.Output, error) {
+	return m.carryOut(ctx, func(node *evidence.Gatherer, in signing.Input) (*signing.Output, error) {
+		return signing.Confirm(node, in, digest)
+	})
+}
+
+// Note saves what the member says about a recovery.
+func (m *Member) Note(ctx context.Context, candidate signing.Candidate) error {
+	_, file, err := m.input(ctx)
+	if err != nil {
+		return err
+	}
+	return update(ctx, file, func(old []byte) ([]byte, error) {
+		all, err := signing.ParseRecords(old)
+		if err != nil {
+			return nil, err
+		}
+		all.Note(candidate)
+		return all.Encode()
+	})
+}
+
+// Records returns the member's saved records.
+func (m *Member) Records(ctx context.Context) (*signing.Records, error) {
+	_, file, err := m.input(ctx)
+	if err != nil {
+		return nil, err
+	}
+	text, err := read(file)
+	if err != nil {
+		return nil, err
+	}
+	return signing.ParseRecords(text)
+}
+
+// CheckPrevious is signing.CheckPrevious with the member's records.
+func (m *Member) CheckPrevious(ctx context.Context, key string) error {
+	in, file, err := m.input(ctx)
+	if err != nil {
+		return err
+	}
+	in.Records, err = read(file)
+	if err != nil {
+		return err
+	}
+	_, err = Ask(ctx, m.Client, func(node *evidence.Gatherer) (struct{}, error) {
+		return struct{}{}, signing.CheckPrevious(node, in, key)
+	})
+	return err
+}
+
+// input returns the member's input without its records, and the name of their file.
+func (m *Member) input(ctx context.Context) (in signing.Input, file string, err error) {
+	roster, err := Ask(ctx, m.Client, signing.ReadRoster)
+	if err != nil {
+		return in, "", err
+	}
+	cert := roster.Certificate(m.ID)
+	if cert == nil {
+		return in, "", &signing.Error{Reason: signing.ReasonNotMember, Message: fmt.Sprintf("the service has no member %s", m.ID)}
+	}
+	in = signing.Input{Service: string(m.Client.ServiceCertificate()), Address: m.Client.URL(), Member: identity.CertPEM(cert.Raw), Policy: m.Policy}
+	return in, File(m.Getenv, trusted.Fingerprint(cert)), nil
+}
+
+// carryOut decides, saves the records, and only then signs.
+func (m *Member) carryOut(ctx context.Context, decide func(*evidence.Gatherer, signing.Input) (*signing.Output, error)) (*signing.Output, error) {
+	in, file, err := m.input(ctx)
+	if err != nil {
+		return nil, err
+	}
+	var out *signing.Output
+	err = update(ctx, file, func(old []byte) ([]byte, error) {
+		in.Records = old
+		out, err = Ask(ctx, m.Client, func(node *evidence.Gatherer) (*signing.Output, error) { return decide(node, in) })
+		if err != nil {
+			return nil, err
+		}
+		return out.Records, refuseCopy(ctx, out.Replaces)
+	})
+	if err != nil {
+		return nil, err
+	}
+	return out, m.publish(ctx, out.Statements)
+}
+
+func refuseCopy(ctx context.Context, originals []signing.Original) error {
+	for _, original := range originals {
+		if isRunning(ctx, original) {
+			return &signing.Error{Reason: signing.ReasonCopy, Message: "the original service still runs at " + original.Address + ", so this one is a copy"}
+		}
+	}
+	return ctx.Err() // a request that was interrupted shows nothing
+}
+
+// publish signs and sends statements, and waits for their commit.
+func (m *Member) publish(ctx context.Context, statements [][]byte) error {
+	if m.Signer == nil {
+		return nil
+	}
+	var sent []synod.TxID
+	for _, statement := range statements {
+		tx, err := m.Signer.SubmitSuccession(ctx, statement)
+		if err != nil {
+			return err
+		}
+		sent = append(sent, tx)
+	}
+	for _, tx := range sent {
+		err := m.Client.WaitCommitted(ctx, tx)
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}

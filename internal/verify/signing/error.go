@@ -1,0 +1,51 @@
+package signing
+
+import (
+	"errors"
+	"fmt"
+)
+
+// ErrNeed says that responses are missing. The Gatherer's Need has their paths.
+var ErrNeed = errors.New("responses of the node are missing")
+
+// Reason says why nothing is signed, so that a command or a page can name its own remedy.
+type Reason string
+
+// The reasons.
+const (
+	ReasonAgain       Reason = "again"        // the state is not committed yet: begin again, with no responses
+	ReasonNotOpen     Reason = "not_open"     // the recovery is not finished
+	ReasonUnsupported Reason = "unsupported"  // the node is of CCF or of an earlier release
+	ReasonNotMember   Reason = "not_member"   // the signer is an operator, or no member
+	ReasonNoRecord    Reason = "no_record"    // nothing of the member's own says who the members are
+	ReasonNoPrevious  Reason = "no_previous"  // nothing of the member's own says which service was lost
+	ReasonNeedsPolicy Reason = "needs_policy" // a service on hardware needs a policy that names its code
+	ReasonRecovery    Reason = "recovery"     // the recovery fails its check
+	ReasonLoss        Reason = "loss"         // the history lacks what the member has seen or signed
+	ReasonCopy        Reason = "copy"         // the service is a copy beside the original
+	ReasonUnproven    Reason = "unproven"     // too few members have signed the service's key or members
+)
+
+// Error is a refusal to sign.
+type Error struct {
+	Reason  Reason `json:"reason"`
+	Message string `json:"message"`
+	// Lost is the value of Recovery.AcceptLoss that accepts a ReasonLoss.
+	Lost uint64 `json:"lost,omitempty"`
+}
+
+// Error returns the message.
+func (e *Error) Error() string { return e.Message }
+
+// ReasonOf returns the reason of a refusal, and "" for any other error.
+func ReasonOf(err error) Reason {
+	refusal, ok := errors.AsType[*Error](err)
+	if !ok {
+		return ""
+	}
+	return refusal.Reason
+}
+
+func refuse(reason Reason, format string, a ...any) error {
+	return &Error{Reason: reason, Message: fmt.Sprintf(format, a...)}
+}

@@ -1,0 +1,178 @@
+package signing
+
+import (
+	"cmp"
+	"slices"
+
+	"synod/internal/crypto/attest/snp"
+	"synod/internal/store/founding"
+	"synod/internal/verify/evidence"
+	"synod/internal/verify/succession"
+)
+
+// Recovery is what a member says about a recovery. Nothing in it may come from the service or its host.
+type Recovery struct {
+	// Previous is the fingerprint of the lost service's key. It may be empty if the member has a trust file,
+	// has noted a Candidate, or has a record of only one service.
+	Previous string
+	// Anchor returns the member's anchor for a key, or nil. It may be nil itself.
+	Anchor func(key string) (*founding.Anchor, error)
+	// AcceptLoss is the number of transactions that the history may lack; see Error.Lost.
+	AcceptLoss uint64
+	// ReplaceOriginal makes a copy the successor.
+	ReplaceOriginal bool
+	// Roots are trusted for simulated hardware, in tests.
+	Roots snp.Roots
+}
+
+// Succeed returns all that a member can sign without being asked: the successions to the present key, and
+// its earlier statements that the service lacks. It can be repeated, also on a service without a recovery.
+func Succeed(node *evidence.Gatherer, in Input, want Recovery) (*Output, error) {
+	d, err := newSigning(node, in)
+	if err != nil {
+		return nil, err
+	}
+	made, err := d.readRecoveries()
+	if err != nil {
+		return nil, err
+	}
+	named, err := d.named(want, made[d.key] != nil)
+	if err != nil {
+		return nil, err
+	}
+	if len(named) == 0 {
+		err = d.resume(want.AcceptLoss)
+	} else {
+		err = d.succeed(named, made, want)
+	}
+	if err != nil {
+		return nil, err
+	}
+	for _, s := range d.record.Successions {
+		d.due = append(d.due, s)
+		d.out.OldKeys = append(d.out.OldKeys, s.OldKey)
+	}
+	d.repeatMembers()
+	return d.finish()
+}
+
+// named returns the keys by which the member names the lost service, or none if no succession is due.
+func (d *decision) named(want Recovery, recovered bool) ([]string, error) {
+	noted := d.all.candidate(d.key)
+	isCopy := noted.Copy && !want.ReplaceOriginal
+	keys := []string{want.Previous}
+	if !isCopy {
+		keys[0] = cmp.Or(want.Previous, noted.Previous)
+	}
+	if d.file != nil {
+		keys = append(keys, d.in.Policy.Service[0].Value)
+	}
+	keys = slices.DeleteFunc(keys, func(key string) bool { return key == "" || key == d.key })
+	switch {
+	case isCopy && len(keys) > 0:
+		return nil, refuse(ReasonCopy, "you have said that this service is a copy, so it does not succeed the original")
+	case len(keys) > 0:
+		return keys, nil
+	case isCopy || !recovered || d.file != nil || d.all.Of(d.key) != nil:
+		return nil, nil
+	}
+	records := d.recordsOf(d.all, d.key)
+	if len(records) == 0 {
+		records = d.all.Services
+	}
+	if len(records) != 1 {
+		// The host could pass off a fork of one service as the recovery of another.
+		return nil, refuse(ReasonNoPrevious, "you have records of %d services, so you must say which one this recovery continues", len(records))
+	}
+	return []string{records[0].lastKey()}, nil
+}
+
+// lineage returns the named keys, and all that the member knows to be of the same service.
+func (d *decision) lineage(named []string) []string {
+	keys := slices.Concat(named, d.follow(d.file).Fingerprints())
+	for _, c := range slices.Backward(d.all.Candidates) {
+		// This recovery ended before the member could sign it.
+		if slices.Contains(keys, c.Key) && !c.Copy && d.all.Of(c.Key) == nil {
+			keys = append(keys, c.Previous)
+		}
+	}
+	for _, r := range d.recordsOf(d.all, keys...) {
+		for _, k := range r.Keys {
+			keys = append(keys, k.Fingerprint)
+		}
+		keys = append(keys, d.follow(r.Consortium).Fingerprints()...)
+	}
+	slices.Sort(keys)
+	return slices.DeleteFunc(slices.Compact(keys), func(key string) bool { return key == "" || key == d.key })
+}
+
+// succeed checks the recovery, and adds its successions to the record.
+func (d *decision) succeed(named []string, made recoveries, want Recovery) error {
+	if d.anchor == nil {
+		return refuse(ReasonNotOpen, "the service is not open yet")
+	}
+	known := d.lineage(named)
+	path := made.path(d.key)
+	steps := 1 + slices.IndexFunc(path, func(key string) bool { return slices.Contains(known, key) })
+	if steps == 0 {
+		return refuse(ReasonRecovery, "no recovery leads from the key %s to the service %s", named[0], d.key)
+	}
+	previous := path[steps-1]
+	lastKept := made[d.key].statement.Previous.Last
+
+	// A member that has missed a recovery can have two records of one service. Both bind it.
+	records := d.recordsOf(d.all, slices.Concat(known, path[:steps], []string{d.key})...)
+	lost, err := d.compare(records, lastKept.SeqNo)
+	if err != nil {
+		return err
+	}
+	d.merge(records, previous)
+	if !d.hasSigned(previous) {
+		err = d.checkRecoveries(made, path[:steps], want, lost)
+		if err != nil {
+			return err
+		}
+	}
+	err = lost.refuse(want.AcceptLoss)
+	if err != nil {
+		return err
+	}
+	for _, r := range records {
+		if !want.ReplaceOriginal && r.lastKey() != d.key && r.Address != "" && r.Address != d.in.Address {
+			d.out.Replaces = append(d.out.Replaces, Original{Address: r.Address, Certificate: r.Certificate})
+		}
+	}
+	d.addKeys(path, known)
+	for _, k := range d.record.Keys {
+		reachesPrevious := k.Fingerprint != previous && d.provesKey(k.First, previous)
+		if k.Abandoned || reachesPrevious || !slices.Contains(known, k.Fingerprint) || d.hasSigned(k.Fingerprint) {
+			continue
+		}
+		s := d.statement(succession.KindSuccession)
+		s.OldKey = k.Fingerprint
+		s.LastKept = lastKept
+		d.record.Successions = append(d.record.Successions, s)
+	}
+	d.all.forget(d.key)
+	d.advance()
+	return nil
+}
+
+// addKeys adds the known keys of a path to the record, in the order of the history. A named key that the
+// history lacks is left out: the member may have mixed up the files of two services.
+func (d *decision) addKeys(path, known []string) {
+	r := d.record
+	at := len(r.Keys)
+	for _, key := range path {
+		switch {
+		case r.index(key) >= 0:
+			at = r.index(key)
+		case slices.Contains(known, key):
+			r.Keys = slices.Insert(r.Keys, at, Key{Fingerprint: key})
+		}
+	}
+}
+
+func (d *decision) hasSigned(oldKey string) bool {
+	return slices.ContainsFunc(d.record.Successions, func(s succession.Statement) bool { return s.OldKey == oldKey })
+}

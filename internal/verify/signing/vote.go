@@ -1,0 +1,125 @@
+package signing
+
+import (
+	"encoding/json"
+	"fmt"
+	"slices"
+
+	"synod"
+	"synod/internal/crypto/identity"
+	"synod/internal/crypto/trusted"
+	"synod/internal/verify/evidence"
+)
+
+// Vote signs the members that a proposal makes. Call it before a plain ballot in favour, and for no other
+// ballot. body must be the text that the member has written or reviewed.
+//
+// Output.Change is nil if the members stay the same. If proposalID is empty, or the service would refuse
+// the ballot, Vote only returns the change.
+func Vote(node *evidence.Gatherer, in Input, proposalID string, body []byte) (*Output, error) {
+	d, err := newSigning(node, in)
+	if err != nil {
+		return nil, err
+	}
+	roster, err := d.roster.after(memberActions(body))
+	if err != nil {
+		return nil, err
+	}
+	next, err := roster.Members()
+	if err != nil {
+		return nil, err
+	}
+	if Digest(next) == Digest(d.members) {
+		return &Output{Records: in.Records}, nil
+	}
+	err = d.resume(0)
+	switch {
+	case err != nil:
+		return nil, err
+	case d.record.Consortium == nil:
+		return nil, refuse(ReasonNoRecord, "you have no record of this service's members")
+	case d.out.Unproven != nil:
+		return nil, refuse(ReasonUnproven, "too few members have signed an earlier change of members")
+	}
+	d.out.Change = changeOf(d.members, next)
+	votes, err := d.canVote(proposalID)
+	if err != nil {
+		return nil, err
+	}
+	if votes {
+		d.signMembers(next, proposalID, false)
+	}
+	return d.finish()
+}
+
+// canVote reports whether the service would take the member's ballot. A signature cannot be withdrawn,
+// so none is given after a vote against, or for a proposal that has ended.
+func (d *decision) canVote(proposalID string) (bool, error) {
+	if proposalID == "" || !slices.Contains(d.openProposals, proposalID) || !d.roster.isActive(trusted.Fingerprint(d.signer)) {
+		return false, nil
+	}
+	_, err := get(d.node, pathProposals+"/"+proposalID+"/ballots/"+string(identity.MemberIDOf(d.signer.Raw))+apiVersion)
+	if hasStatus(err, statusNotFound) {
+		return true, nil
+	}
+	return false, err
+}
+
+// TouchesMembers reports whether a proposal has an action that can change the members. Others need no call of Vote.
+func TouchesMembers(body []byte) bool { return len(memberActions(body)) > 0 }
+
+// The actions of the default constitution that change members.
+const (
+	setMember     = "set_member"
+	removeMember  = "remove_member"
+	setMemberData = "set_member_data"
+)
+
+// object is read as a constitution reads it. A struct would also match names in another case.
+type object map[string]json.RawMessage
+
+// field returns the zero value for a field that is missing or has another type.
+func field[T any](o object, name string) T {
+	var value, zero T
+	err := json.Unmarshal(o[name], &value)
+	if err != nil {
+		return zero
+	}
+	return value
+}
+
+func memberActions(body []byte) []object {
+	var proposal object
+	err := json.Unmarshal(body, &proposal)
+	if err != nil {
+		return nil
+	}
+	return slices.DeleteFunc(field[[]object](proposal, "actions"), func(action object) bool {
+		return !slices.Contains([]string{setMember, removeMember, setMemberData}, field[string](action, "name"))
+	})
+}
+
+// after returns the roster that actions make.
+func (r Roster) after(actions []object) (Roster, error) {
+	next := slices.Clone(r)
+	for _, action := range actions {
+		name, args := field[string](action, "name"), field[object](action, "args")
+		id := field[synod.MemberID](args, "member_id")
+		cert := next.Certificate(id)
+		if name == setMember {
+			var err error
+			cert, err = identity.ParseCertPEM([]byte(field[string](args, "cert")))
+			if err != nil {
+				return nil, fmt.Errorf("the certificate in set_member: %w", err)
+			}
+		}
+		if cert == nil {
+			continue
+		}
+		next = slices.DeleteFunc(next, func(e rosterEntry) bool { return e.cert.Equal(cert) })
+		if name != removeMember {
+			next = append(next, rosterEntry{Certificate: identity.CertPEM(cert.Raw), Data: args["member_data"], cert: cert})
+		}
+	}
+	return next, nil
+}
