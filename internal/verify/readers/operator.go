@@ -179,7 +179,14 @@ func (r *Record) sealingReasons(hadShares bool) []Reason {
 }
 
 func (r *Record) applicationReasons() []Reason {
-	return r.OperatorCalls.reasons(ByApplication, Unknown,
+	var visible period
+	for _, m := range r.Members {
+		if m.Operator {
+			visible.Now = visible.Now || m.Visible.Now
+			visible.Last = max(visible.Last, m.Visible.Last)
+		}
+	}
+	return visible.reasons(ByApplication, Unknown,
 		"Applications see it as a member, so it can read what they show to members. The ledger records no reads.",
 		"applications saw it as a member, so it could read what they showed to members. The ledger records no reads.")
 }

@@ -147,6 +147,9 @@ func TestAnOperatorThatApplicationsSeeMayHaveRead(t *testing.T) {
 	l.want(t, Unknown, Unknown, "Applications see it as a member")
 	l.write(active("op", "", hiddenOperator))
 	l.want(t, No, Unknown, "Up to transaction 3, applications saw it")
+	l.write(active("late", "", ""))
+	l.write(active("late", "", hiddenOperator))
+	l.want(t, No, Unknown, "Up to transaction 5, applications saw it")
 }
 
 func TestAGapRulesNothingOut(t *testing.T) {

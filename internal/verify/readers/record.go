@@ -54,7 +54,6 @@ type Record struct {
 	Sealing      period `json:"sealing,omitzero"`
 
 	VirtualAllowed period `json:"virtual_allowed,omitzero"` // by the join policy
-	OperatorCalls  period `json:"operator_calls,omitzero"`  // applications see an operator as a member
 
 	certificate         string      // of the service
 	secretFrom          synod.SeqNo // first transaction under the present ledger secret
@@ -84,7 +83,8 @@ type member struct {
 	Key    string              `json:"key,omitempty"` // fingerprint
 	// Operator stays set when a proposal removes the mark, because the same party still has the keys.
 	Operator bool `json:"operator,omitempty"`
-	Hidden   bool `json:"hidden,omitempty"` // from applications
+	// Visible is when applications saw it as a member. The policy member_cert also accepts one that is not active.
+	Visible period `json:"visible,omitzero"`
 }
 
 // Fingerprint returns the SHA-256 of an encryption key's DER, in hex. Like a node, it uses the
@@ -145,7 +145,6 @@ func (r *Record) Apply(id synod.TxID, writes []Write) {
 	each(tables.MemberEncryptionKeys, r.applyKey)
 	each(tables.HistoricalLedgerSecret, r.applySecret) // before the shares, which belong to the new secret
 	each(tables.Shares, func(w Write) error { return r.applyShares(w, before) })
-	r.noteOperatorCalls()
 }
 
 // Reach records that no further transaction up to id has written to Tables.
@@ -184,7 +183,6 @@ func (r *Record) applyNode(w Write) error {
 		return nil // it has no secret yet, or was noted when it was trusted
 	}
 	r.noteNode(attest.Format(node.QuoteInfo.Format), len(node.QuoteInfo.Quote) > 0)
-	r.Sealing.Now = r.Sealing.Now || node.WillLocallySealLedgerSecrets
 	return nil
 }
 
@@ -237,6 +235,7 @@ func (r *Record) applyMember(w Write) error {
 	if w.Deleted {
 		m := r.Members[id]
 		m.Status = ""
+		m.Visible.set(false, r.UpTo.SeqNo)
 		r.putMember(id, m)
 		return nil
 	}
@@ -257,7 +256,7 @@ func (r *Record) setMember(id synod.MemberID, info tables.MemberInfo) {
 	m.Status = cmp.Or(info.Status, tables.MemberAccepted)
 	m.Role = info.RecoveryRole
 	m.Operator = m.Operator || tables.IsOperator(info.MemberData)
-	m.Hidden = tables.HiddenFromApplications(info.MemberData)
+	m.Visible.set(!tables.HiddenFromApplications(info.MemberData), r.UpTo.SeqNo)
 	r.putMember(id, m)
 }
 
@@ -295,13 +294,4 @@ func (r *Record) setKey(id synod.MemberID, fingerprint string) {
 	}
 	m.Key = fingerprint
 	r.putMember(id, m)
-}
-
-// noteOperatorCalls also counts an operator that is not active, as the policy member_cert does.
-func (r *Record) noteOperatorCalls() {
-	calls := false
-	for _, m := range r.Members {
-		calls = calls || (m.Operator && m.Status != "" && !m.Hidden)
-	}
-	r.OperatorCalls.set(calls, r.UpTo.SeqNo)
 }

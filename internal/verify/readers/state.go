@@ -75,6 +75,5 @@ func (s *State) Record(why string) *Record {
 	for _, format := range s.Nodes {
 		r.noteNode(format, true)
 	}
-	r.noteOperatorCalls()
 	return r
 }
