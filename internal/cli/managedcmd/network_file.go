@@ -35,7 +35,7 @@ func readRequest(env *command.Env, file string, out *networkResource) error {
 // reportedKeys are in a network that was saved from the API or by Azure's tools. They set nothing.
 var reportedKeys = []string{
 	"systemData", "etag", "resourceGroup", "createdTime", "changedTime", "provisioningState",
-	"runningRelease", "previousIdentities", "revision", "observedRevision",
+	"runningRelease", "previousIdentities", "revision", "observedRevision", "whoCanRead",
 }
 
 func parseRequest(text []byte, out *networkResource) (err error) {

@@ -27,7 +27,7 @@ func TestNetworkFileIsReadAsTyped(t *testing.T) {
 		member + "tags: {a: 007, b: 12, c: true, d: 1e3, e: 2027-01-31, f: 12345678901234567891}": `{"a":"007","b":12,"c":true,"d":"1e3","e":"2027-01-31","f":"12345678901234567891"}`,
 		member + "tags: &t {a: x, b: y}\ntags: {a: z, <<: *t}\n---\n":                             `{"tags":{"a":"z","b":"y"}`,
 		"properties: {nodeCount: 5, deleteProtection: True, release: 1.10}":                       `{"nodeCount":5,"release":"1.10","deleteProtection":true}`,
-		`{"tags": {"x": "a\/b \ud83d\ude00"}, "systemData": {}}`:                                  `{"x":"a/b 😀"}`,
+		`{"tags": {"x": "a\/b \ud83d\ude00"}, "systemData": {}, "whoCanRead": {"keys": []}}`:      `{"x":"a/b 😀"}`,
 		`{"resourceGroup": "g", "etag": "1", "properties": {` + readOnly + `}}`:                   `"properties":{}`,
 		"properties: {nodeCount: 011}":                                                            "properties.nodeCount: found string, want a whole number",
 		"properties: {deletionProtection: true}":                                                  `unknown field "deletionProtection" in "properties"; did you mean deleteProtection?`,
