@@ -87,6 +87,7 @@ async function offline() {
   await go('Overview')
   await sees(/^Open$/, panel('Service'))
   await sees(/^100 %$/)
+  await sees('The operator can read the private data.', panel('Who can read this?'))
   s.expected.push(/ERR_INTERNET_DISCONNECTED/)
   await s.context.setOffline(true)
   await page.keyboard.press('r')
@@ -124,6 +125,7 @@ async function whileDown(pages) {
   await sees(/^Down$/)
   await sees('Not available', panel('Service'))
   await sees(OLD, panel('Trust'))
+  await sees('This is unknown while', panel('Who can read this?'))
   assert.doesNotMatch(await main.innerText(), /Healthy|^Open$|Nothing to do|100 %/m)
   await look(s, 'outage-overview')
 }

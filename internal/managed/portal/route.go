@@ -100,6 +100,7 @@ func (p *Portal) sessionRoutes() map[string]handler {
 		"GET " + network + "/logs":            ofNetwork(p, p.logs).withQuery("node", "after"),
 		"GET " + network + "/metrics":         ofNetwork(p, p.measurements).withQuery("from", "to", "points", "nodes"),
 		"GET " + network + "/releases":        ofNetwork(p, p.releases),
+		"GET " + network + "/who-can-read":    ofNetwork(p, p.whoCanRead),
 
 		"GET " + network + "/governance":              returns(p.governance).withQuery("before", "state", "text"),
 		"GET " + network + "/governance/export":       streams("*/*", p.exportGovernance).withQuery("format", "proposal"),

@@ -1,4 +1,5 @@
 // The Go verifier in a worker, as functions.
+import type { ReadersAnswer } from '../../generated/schema'
 import type { Anchor, Digests } from '../crypto/anchor'
 
 export type WorkerRequest =
@@ -106,6 +107,7 @@ export interface AuditReport {
   }[]
   receipt?: ReceiptVerdict
   receipt_by?: string
+  who_can_read: ReadersAnswer
   notes: string[]
 }
 

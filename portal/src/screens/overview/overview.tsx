@@ -46,6 +46,7 @@ import { TrustPanel } from './trust_panel'
 
 const Checklist = lazyPage(() => import('../../start/checklist'), 'Checklist')
 const Connect = lazyPage(() => import('../../connect/panel'), 'Connect')
+const WhoCanRead = lazyPage(() => import('./who_can_read'), 'WhoCanRead')
 
 // old is set while the state of the network cannot be read.
 export function Overview({ n, trust, old }: PageProps & { old: boolean }) {
@@ -68,6 +69,9 @@ export function Overview({ n, trust, old }: PageProps & { old: boolean }) {
       <div className="cols">
         <div className="stack wide">
           <Service n={n} up={up} old={old} />
+          <Suspense>
+            <WhoCanRead n={n} up={up && !old} />
+          </Suspense>
           <Recent n={n} />
         </div>
         <TrustPanel n={n} trust={trust} up={up} />

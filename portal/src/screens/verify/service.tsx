@@ -5,6 +5,7 @@ import { readBase64 } from '../../verify/chosen_file'
 import { Steps, Verdict, sentence } from '../../verify/steps'
 import { VerdictBox, optional, useVerification } from '../../verify/verdict'
 import { Verifier, type AuditReport } from '../../verify/verifier'
+import { ReadersAnswer } from '../../verify/who_can_read'
 
 // VerifyService audits a service. recordOf gets the record for an address, in base64: a browser cannot reach a node.
 export function VerifyService({
@@ -164,6 +165,9 @@ function Report({ r }: { r: AuditReport }) {
                 : "not endorsed: only the service's word",
           ])}
         />
+      </Panel>
+      <Panel title="Who can read this? (unsigned)" tone="amber">
+        <ReadersAnswer answer={r.who_can_read} />
       </Panel>
       <Panel title="Code (unsigned)" tone="amber">
         <p>The service has not signed this list or the proposals below. They could be those of another service.</p>

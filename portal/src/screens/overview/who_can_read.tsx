@@ -1,0 +1,35 @@
+import { useQuery } from '@tanstack/react-query'
+import { Link } from 'wouter'
+import type * as schema from '../../../generated/schema'
+import { get } from '../../api/http'
+import type { Network } from '../../api/portal'
+import { EmptyState, Loading, Mark, Panel, ReadState } from '../../ui/ui'
+import { ReadersAnswer } from '../../verify/who_can_read'
+
+// A node reads its ledger for each answer, so the panel does not follow each event of the network.
+const REFRESH = 60_000 // milliseconds
+
+export function WhoCanRead({ n, up }: { n: Network; up: boolean }) {
+  const q = useQuery({
+    queryKey: ['who can read', n.name.toLowerCase()],
+    queryFn: () => get<schema.ReadersAnswer>(`/portal/v1/networks/${encodeURIComponent(n.name)}/who-can-read`),
+    enabled: up,
+    refetchInterval: query => (query.state.error ? 5000 : REFRESH),
+  })
+  return (
+    <Panel title="Who can read this?">
+      {!up && <EmptyState slim>This is unknown while the network cannot be asked.</EmptyState>}
+      {up && q.isLoading && <Loading what="the recovery shares" />}
+      {up && <ReadState q={q} />}
+      {up && q.data && (
+        <>
+          <ReadersAnswer answer={q.data} />
+          <p className="small muted">
+            <Mark kind="reported" /> This browser has not checked the answer.{' '}
+            <Link href="/docs/security/who-can-read">Check it yourself</Link>.
+          </p>
+        </>
+      )}
+    </Panel>
+  )
+}
