@@ -23,7 +23,7 @@ const (
 // Earlier is a key that a trusted service had before a recovery. It counts only where Covers says so.
 type Earlier struct {
 	certificate *x509.Certificate
-	endorsement []byte
+	endorsement []byte // nil for a key from WithReplaced
 	epoch       cose.Epoch
 }
 
@@ -55,13 +55,24 @@ func (id Identity) WithEarlier(endorsements [][]byte, certificates []*x509.Certi
 	return id, nil
 }
 
-// Earlier returns the endorsed keys, newest first. Match accepts none of them.
+// WithReplaced returns the identity with an older key that counts up to the transaction last, and with the keys
+// that this one endorses. The caller must have verified the members' succession. Add the newest key first.
+func (id Identity) WithReplaced(old Identity, last synod.TxID) Identity {
+	replaced := Earlier{certificate: old.certificate, epoch: cose.Epoch{Last: last}}
+	id.earlier = slices.Concat(id.earlier, []Earlier{replaced}, old.earlier)
+	return id
+}
+
+// Earlier returns the endorsed and the replaced keys, newest first. Match accepts none of them.
 func (id Identity) Earlier() []Earlier { return slices.Clone(id.earlier) }
 
 // HistoryPEM returns the certificate with its earlier keys and their endorsements, as ParseList reads them.
 func (id Identity) HistoryPEM() []byte {
 	text := id.PEM()
 	for _, e := range id.earlier {
+		if !e.Endorsed() {
+			break // only a trust file can verify this key, and those behind it
+		}
 		text = append(text, pem.EncodeToMemory(&pem.Block{Type: blockEndorsement, Bytes: e.endorsement})...)
 		text = append(text, pem.EncodeToMemory(&pem.Block{Type: blockEarlier, Bytes: e.certificate.Raw})...)
 	}
@@ -70,6 +81,12 @@ func (id Identity) HistoryPEM() []byte {
 
 // Fingerprint returns the fingerprint of the earlier key.
 func (e Earlier) Fingerprint() string { return Fingerprint(e.certificate) }
+
+// Endorsed reports whether a later key vouches for this one. Otherwise members have signed its succession.
+func (e Earlier) Endorsed() bool { return e.endorsement != nil }
+
+// Certificate returns a certificate of the earlier key.
+func (e Earlier) Certificate() *x509.Certificate { return e.certificate }
 
 // PEM returns a certificate of the earlier key.
 func (e Earlier) PEM() []byte { return []byte(identity.CertPEM(e.certificate.Raw)) }
@@ -82,6 +99,9 @@ func (e Earlier) Covers(tx synod.TxID) error {
 	switch {
 	case tx.IsZero():
 		return errors.New("an earlier identity signed it, and it names no transaction")
+	case !e.epoch.Contains(tx) && !e.Endorsed():
+		return fmt.Errorf("the replaced key %s signed transaction %s, but the recovery has kept its transactions only up to %s: "+
+			"this one was lost, or somebody else has that key", e.Fingerprint(), tx, e.epoch.Last)
 	case !e.epoch.Contains(tx):
 		return fmt.Errorf("the earlier identity %s signed transaction %s, but the service has kept only its transactions %s to %s: "+
 			"a recovery has lost this one, or somebody else has that key", e.Fingerprint(), tx, e.epoch.First, e.epoch.Last)

@@ -27,6 +27,8 @@ var (
 type Options struct {
 	// Trusted are the keys of which one must have signed the end of the ledger. They never come from the store.
 	Trusted trusted.List
+	// TrustFile verifies the ledger in the place of Trusted, if it is set.
+	TrustFile *ledgercheck.TrustFile
 	// WithoutKey allows an empty Trusted. The result then only shows that the files are consistent.
 	WithoutKey bool
 	// Contains and Sparse are those of ledgercheck.Options.
@@ -73,6 +75,9 @@ func (m *Manifest) verifyIn(ctx context.Context, st Store, dir string, files []F
 	if err := m.compareService(found, o); err != nil {
 		return nil, err
 	}
+	if report.Floor != nil && report.Floor.Result != ledgercheck.FloorContained {
+		found.Warnings = append(found.Warnings, report.Floor.Describe())
+	}
 	if found.noRecoveryShares() {
 		found.Warnings = append(found.Warnings, "the backup has no recovery shares, so nobody could open a restored service: back up again after the service has opened")
 	}
@@ -97,7 +102,9 @@ func (m *Manifest) verifyIn(ctx context.Context, st Store, dir string, files []F
 // verifyLedger copies files to dir, and verifies the ledger files among them.
 func (m *Manifest) verifyLedger(ctx context.Context, st Store, dir string, files []File, from *ledgercheck.Checkpoint, o Options) (*ledgercheck.Report, error) {
 	verify := ledgercheck.Trusting(o.Trusted)
-	if len(o.Trusted) == 0 {
+	if o.TrustFile != nil {
+		verify = o.TrustFile.Verify
+	} else if len(o.Trusted) == 0 {
 		if !o.WithoutKey {
 			return nil, trusted.ErrEmpty
 		}

@@ -16,6 +16,7 @@ import (
 	"synod/internal/crypto/identity"
 	"synod/internal/verify/evidence"
 	"synod/internal/verify/readers"
+	"synod/internal/verify/succession"
 )
 
 const (
@@ -53,6 +54,8 @@ type Record struct {
 	// Previous is the certificate before the last recovery, PEM.
 	Previous string   `json:"previous,omitempty"`
 	History  *History `json:"history,omitempty"`
+	// Successions are the members' signed statements, if the service was recovered.
+	Successions [][]byte `json:"successions,omitempty"`
 	// NoHistory says why there is no History.
 	NoHistory string `json:"no_history,omitempty"`
 	// State stands in for a missing History, if the node serves it.
@@ -140,6 +143,11 @@ func (r *Record) gather(g *evidence.Gatherer, nonce []byte) (committed synod.TxI
 		_ = json.Unmarshal(body, &said)
 	}
 	r.Previous = said.Previous
+	if said.Recoveries > 0 {
+		// CCF and releases up to 0.3.0 have none. An audit with a trust file then says that signatures are missing.
+		list, _ := g.Get(succession.Path)
+		r.Successions, _ = succession.ParseList(list)
+	}
 	return said.Committed, nil
 }
 

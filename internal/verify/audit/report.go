@@ -23,6 +23,8 @@ type Options struct {
 	// Services has the keys of which the service must have one. If neither they nor the policy name
 	// a key, the report says only whether the record is consistent.
 	Services trusted.List
+	// Identified is the service whose history the caller has compared with a trust file's floor. A Record cannot show that.
+	Identified trusted.Identity
 	// Receipt is a JSON or COSE receipt to verify, of any of the service's identities.
 	Receipt []byte
 	// Live says that the caller has just collected the Record itself.
@@ -86,6 +88,7 @@ func Check(rec *Record, o Options) (*Report, error) {
 	}
 	h = r.ownHistory(rec, h)
 	service = r.identities(rec, h, service.Certificate())
+	o = r.followTrustFile(rec, o)
 	named := len(o.Services) > 0 || o.Evidence.Policy.NamesService()
 	listed := r.compare(o.Services, service.Certificate())
 	r.evidence(rec, o)

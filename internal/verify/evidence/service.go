@@ -153,6 +153,13 @@ func (r *Result) certificate(node, service *x509.Certificate, known Trusted, o *
 // NamesService reports whether the policy, which may be nil, lists service keys.
 func (p *Policy) NamesService() bool { return p != nil && len(p.Service) > 0 }
 
+// ForKey returns a copy of a trust file that accepts only this key. The caller has verified its succession.
+func (p *Policy) ForKey(fingerprint string) *Policy {
+	next := *p
+	next.Service, next.Consortium = []Value{{Value: fingerprint}}, nil
+	return &next
+}
+
 // ExcludesService reports whether the policy lists service keys, but not the one with this fingerprint.
 func (p *Policy) ExcludesService(fingerprint string) bool {
 	return p.NamesService() && !slices.Contains(values(p.Service), fingerprint)

@@ -15,6 +15,7 @@ import (
 	"synod/internal/crypto/trusted"
 	"synod/internal/store/check"
 	"synod/internal/store/ledger"
+	"synod/receipt"
 )
 
 // reader is one run over the files of a ledger.
@@ -34,6 +35,8 @@ type reader struct {
 	cose       coseHistory // of the signatures so far
 	signer     signer      // of the previous signature
 	next       *Checkpoint // of the last committed file so far
+
+	lacks *receipt.SignedRoot // the first root that a trust file demands, and the entries do not have
 
 	batches   []batch
 	unbatched int64 // bytes since the last batch
@@ -169,6 +172,7 @@ func (d *reader) entry(c *ledger.Chunk, at, end int64, e *ledger.Entry) error {
 	if err := d.ctx.Err(); err != nil {
 		return err
 	}
+	d.compareRoots(e.TxID)
 	previous := d.verifier.Last()
 	signature, err := d.verifier.Add(e)
 	if err != nil {

@@ -14,6 +14,8 @@ type Report struct {
 	// Trusted is the fingerprint of the trusted key that has signed. It is nil if none has, and after Inspect.
 	Trusted *string `json:"trusted"`
 	Signed
+	// Floor is set by TrustFile.Verify.
+	Floor *Floor `json:"floor,omitempty"`
 
 	// Unsigned is the number of entries after Good. Anybody could have written them.
 	Unsigned uint64     `json:"unsigned_entries,omitempty"`

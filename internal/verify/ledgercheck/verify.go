@@ -31,6 +31,8 @@ type Options struct {
 	Visit func(Entry) error
 	// VisitUnsigned makes Visit get the unsigned entries too.
 	VisitUnsigned bool
+
+	demands *demands // set by TrustFile.Verify
 }
 
 // Verify verifies that one of the trusted identities has signed the ledger in the directories.
@@ -50,7 +52,7 @@ func Inspect(ctx context.Context, o Options, dirs ...string) (*Report, error) {
 	return run(ctx, nil, o, dirs)
 }
 
-// Checker is Inspect, or the result of Trusting. Code that works with either takes one, so that its caller must choose.
+// Checker is Inspect, TrustFile.Verify, or the result of Trusting. Code that works with all takes one, so that its caller must choose.
 type Checker func(ctx context.Context, o Options, dirs ...string) (*Report, error)
 
 // Trusting returns Verify for these identities.
@@ -70,10 +72,12 @@ func run(ctx context.Context, keys trusted.List, o Options, dirs []string) (*Rep
 		o.Sparse = false
 		return run(ctx, keys, o, dirs)
 	}
+	// A damaged ledger is visited up to its fault, so that part must meet a trust file's demands too.
+	unmet := d.meetsDemands()
 	if err == nil {
-		err = cmp.Or(d.reachesCheckpoint(), d.sameService(), d.committedIsSigned(), d.report.contains(o.Contains))
+		err = cmp.Or(d.reachesCheckpoint(), unmet, d.sameService(), d.committedIsSigned(), d.report.contains(o.Contains))
 	}
-	if o.Visit != nil && ctx.Err() == nil && !errors.As(err, new(*Mismatch)) {
+	if o.Visit != nil && ctx.Err() == nil && unmet == nil && !errors.As(err, new(*Mismatch)) {
 		visitErr := d.visit()
 		err = cmp.Or(err, visitErr)
 	}

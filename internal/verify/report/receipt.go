@@ -62,6 +62,7 @@ const (
 	stepNode     = "node ID is the hash of the signing key"
 	stepService  = "the signer is endorsed by the service"
 	stepEarlier  = "the present identity endorses the earlier one"
+	stepKept     = "the earlier identity still counts"
 	stepExpected = "the receipt matches the expected content"
 )
 
@@ -116,8 +117,12 @@ func verifyBare(body []byte, services trusted.List, opts receipt.Options) (*Rece
 		return v, err
 	}
 	if signer.Earlier != "" {
-		c.plan(stepEarlier, "for transaction "+res.TxID.String())
-		c.made(stepEarlier, nil)
+		step := stepEarlier
+		if signer.succeeded {
+			step = stepKept
+		}
+		c.plan(step, "for transaction "+res.TxID.String())
+		c.made(step, nil)
 	}
 	v.Steps, v.Signer = c.steps(), signer
 	v.Verified, v.IsSignature, v.TransactionID = true, res.IsSignature, res.TxID

@@ -16,6 +16,8 @@ type Signer struct {
 	Trusted *string `json:"trusted"`
 	// Earlier is the fingerprint of the key that signed, if that is one of trusted.Identity.Earlier.
 	Earlier string `json:"earlier_key,omitempty"`
+
+	succeeded bool // members have signed the step from Earlier
 }
 
 // Describe names the keys in one line.
@@ -23,6 +25,8 @@ func (s Signer) Describe() string {
 	switch {
 	case s.Trusted == nil:
 		return "no trusted key"
+	case s.succeeded:
+		return fmt.Sprintf("trusted key %s, which members have signed as a successor of the earlier key %s", *s.Trusted, s.Earlier)
 	case s.Earlier != "":
 		return fmt.Sprintf("trusted key %s, which endorses the earlier key %s", *s.Trusted, s.Earlier)
 	}
@@ -58,7 +62,7 @@ func findSigner(services trusted.List, verify attempt) (Signer, error) {
 			}
 			refusal = checkRange(earlier, transactions)
 			if refusal == nil {
-				return Signer{Trusted: new(id.Fingerprint()), Earlier: earlier.Fingerprint()}, nil
+				return Signer{Trusted: new(id.Fingerprint()), Earlier: earlier.Fingerprint(), succeeded: !earlier.Endorsed()}, nil
 			}
 		}
 	}

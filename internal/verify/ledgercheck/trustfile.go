@@ -1,0 +1,161 @@
+package ledgercheck
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	"synod"
+	"synod/internal/crypto/trusted"
+	"synod/internal/verify/succession"
+	"synod/receipt"
+)
+
+// TrustFile verifies a ledger by what members have signed.
+type TrustFile struct {
+	Consortium *succession.Consortium
+	// Successions are added to those in the ledger itself. A copy can end before members have signed.
+	Successions [][]byte
+	// Pins must have the newest key too, if there are any.
+	Pins trusted.List
+}
+
+// Verify is a Checker. The ledger's last key must follow from the trust file, a replaced key must not have signed
+// past the last transaction kept, and the ledger must have the floor if it reaches that far.
+func (t TrustFile) Verify(ctx context.Context, o Options, dirs ...string) (*Report, error) {
+	stored, err := storedSuccessions(ctx, dirs)
+	if err != nil {
+		return nil, err
+	}
+	t.Successions = slices.Concat(t.Successions, stored)
+	service, want, err := t.follow()
+	if err != nil {
+		return nil, &Mismatch{Text: err.Error()}
+	}
+	o.demands = want
+	if len(t.Pins) == 0 {
+		o.demands.earlier = service.Earlier()
+	}
+	keys := trusted.List{service}
+	for _, earlier := range o.demands.earlier {
+		keys = append(keys, trusted.FromCertificate(earlier.Certificate()))
+	}
+	return run(ctx, keys, o, dirs)
+}
+
+// Service returns the newest identity that the Successions prove, with its earlier keys.
+func (t TrustFile) Service() (trusted.Identity, error) {
+	service, _, err := t.follow()
+	return service, err
+}
+
+func (t TrustFile) follow() (trusted.Identity, *demands, error) {
+	chain, err := t.Consortium.Follow(t.Successions)
+	if err != nil {
+		return trusted.Identity{}, nil, err
+	}
+	present, err := chain.Present()
+	if err != nil {
+		return trusted.Identity{}, nil, err
+	}
+	service, err := present.Pinned(t.Pins)
+	return service, &demands{chain: chain, floor: t.Consortium.Floor, opened: present.Root}, err
+}
+
+// demands are what a trust file asks of a ledger besides a signature by one of the keys.
+type demands struct {
+	chain   *succession.Chain
+	earlier []trusted.Earlier
+	floor   *receipt.SignedRoot
+	opened  *receipt.SignedRoot // the root in the newest succession, or else the floor
+}
+
+// compareRoots is called before an entry is added, because a signature's root covers the entries before it.
+func (d *reader) compareRoots(next synod.TxID) {
+	want := d.options.demands
+	if want == nil {
+		return
+	}
+	for _, root := range []*receipt.SignedRoot{want.floor, want.opened} {
+		if d.lacks == nil && next.SeqNo == root.TxID.SeqNo && d.verifier.Root() != root.Root {
+			d.lacks = root
+		}
+	}
+}
+
+// meetsDemands checks the signed part of the ledger against a trust file, and sets the report's Floor.
+func (d *reader) meetsDemands() error {
+	want, r := d.options.demands, d.report
+	if want == nil {
+		return nil
+	}
+	err := d.lastKeyFollows()
+	if err != nil || r.Trusted == nil { // sameService refuses a ledger that no trusted key has signed
+		return err
+	}
+	for _, earlier := range want.earlier {
+		if earlier.Fingerprint() != *r.Trusted {
+			continue
+		}
+		err := earlier.Covers(r.Good)
+		if err != nil {
+			return &Mismatch{err.Error(), "these files are of the service before the recovery: get the ledger of the recovered one"}
+		}
+	}
+	if d.lacks != nil && d.lacks.TxID.SeqNo <= r.Good.SeqNo {
+		return &Mismatch{
+			fmt.Sprintf("the ledger has another history than the trust file demands: it lacks the signed root of %s", d.lacks.TxID),
+			"keep these files: the service was forked or rolled back. If members confirm that transactions were lost, get a new trust file from them",
+		}
+	}
+	r.Floor = &Floor{TxID: want.floor.TxID, Result: FloorContained}
+	switch at := want.floor.TxID.SeqNo; {
+	case at > r.Good.SeqNo:
+		r.Floor.Result = FloorNotReached
+	case at <= d.start.After.SeqNo:
+		r.Floor.Result = FloorNotRead
+	}
+	return nil
+}
+
+// lastKeyFollows says what members have signed for the ledger's last key, if that is not trusted.
+func (d *reader) lastKeyFollows() error {
+	services := d.verifier.Services()
+	if len(services) == 0 || d.trusts(services[len(services)-1]) {
+		return nil
+	}
+	last := services[len(services)-1]
+	_, err := d.options.demands.chain.Key(last.KeyID)
+	if err == nil {
+		return nil // a pin excludes the key, which sameService reports
+	}
+	return &Mismatch{
+		fmt.Sprintf("the ledger's key since %s does not follow from the trust file: %v", last.Since, err),
+		"check that the trust file is of this service. If members have signed a recovery after these files end, add their successions (--successions). " +
+			"If they have not, ask them to run synod trust sign",
+	}
+}
+
+// Floor says what a run has found of a trust file's floor.
+type Floor struct {
+	TxID   synod.TxID `json:"transaction_id"`
+	Result string     `json:"result"`
+}
+
+// The results of a Floor. A ledger that has another root in its place is refused.
+const (
+	FloorContained  = "contained"
+	FloorNotReached = "not reached" // the signed entries that were read end before it
+	FloorNotRead    = "not read"    // a part or a checkpoint begins after it
+)
+
+// Describe says it in one line.
+func (f *Floor) Describe() string {
+	switch f.Result {
+	case FloorContained:
+		return fmt.Sprintf("the ledger contains the trust file's floor, %s", f.TxID)
+	case FloorNotReached:
+		return fmt.Sprintf("the files that were read end before the trust file's floor, %s: they are not the whole ledger, and were not compared with it", f.TxID)
+	}
+	return fmt.Sprintf("the files that were read begin after the trust file's floor, %s, and were not compared with it", f.TxID)
+}
