@@ -9,8 +9,6 @@ import (
 	"synod/client"
 	"synod/internal/base/hint"
 	"synod/internal/cli/command"
-	"synod/internal/cli/pemfile"
-	"synod/internal/crypto/trusted"
 	"synod/internal/store/kv"
 	"synod/internal/store/tables"
 	"synod/internal/verify/appdiff"
@@ -30,14 +28,14 @@ type deployment struct {
 // deployments reads the deployments from a service's ledger files, oldest first, up to the last
 // signature of the trusted service. It fails unless the last one is the current application.
 func deployments(ctx context.Context, env *command.Env, n *command.Conn, dirs []string) ([]*deployment, error) {
-	if n.ServiceCert == "" {
+	if !n.Given() {
 		return nil, client.ErrNoServiceCertificate
 	}
-	keys, err := pemfile.ReadTrusted(n.ServiceCert)
+	checker, err := n.LedgerChecker(ctx)
 	if err != nil {
 		return nil, err
 	}
-	past, result, err := replayDeployments(ctx, keys, dirs)
+	past, result, err := replayDeployments(ctx, checker, dirs)
 	if err != nil {
 		return nil, command.LedgerError(err)
 	}
@@ -63,7 +61,7 @@ func deployments(ctx context.Context, env *command.Env, n *command.Conn, dirs []
 }
 
 // replayDeployments replays the tables of the application.
-func replayDeployments(ctx context.Context, keys trusted.List, dirs []string) ([]*deployment, *ledgercheck.Report, error) {
+func replayDeployments(ctx context.Context, checker ledgercheck.Checker, dirs []string) ([]*deployment, *ledgercheck.Report, error) {
 	var past []*deployment
 	endpoints, modules := map[string]string{}, map[string]string{}
 	visit := func(e ledgercheck.Entry) error {
@@ -94,7 +92,7 @@ func replayDeployments(ctx context.Context, keys trusted.List, dirs []string) ([
 		past = append(past, d)
 		return nil
 	}
-	report, err := ledgercheck.Verify(ctx, keys, ledgercheck.Options{Visit: visit}, dirs...)
+	report, err := checker(ctx, ledgercheck.Options{Visit: visit}, dirs...)
 	return past, report, err
 }
 

@@ -35,6 +35,7 @@ proposal submit.`,
 		Args: command.Args(cobra.NoArgs),
 	}
 	p, n := command.NewPrinter(env, c), command.NewConn(env, c)
+	n.AddSuccessions()
 	dirs := c.Flags().StringArray("ledger", nil, "directory with ledger files of the service; may be repeated")
 	to := c.Flags().String("to", "", "transaction that deployed the application, <view>.<seqno>")
 	list := c.Flags().Bool("list", false, "list the applications and propose nothing")

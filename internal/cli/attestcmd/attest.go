@@ -26,15 +26,14 @@ func NewAttest(env *command.Env) *cobra.Command {
 
 // evidenceFlags are the flags of the commands that verify evidence.
 type evidenceFlags struct {
-	env           *command.Env
-	policy, nonce string
-	virtual       bool
+	env     *command.Env
+	nonce   string
+	virtual bool
 }
 
 func newEvidenceFlags(env *command.Env, c *cobra.Command) *evidenceFlags {
 	e := &evidenceFlags{env: env}
 	f := c.Flags()
-	f.StringVar(&e.policy, "policy", "", "file with the values that you accept; see synod attest policy")
 	f.StringVar(&e.nonce, "nonce", "", "nonce that fresh evidence must contain, 8 to 64 bytes in hex")
 	f.BoolVar(&e.virtual, "allow-virtual", false, "accept virtual evidence, which proves nothing")
 	return e
@@ -48,8 +47,7 @@ func (e *evidenceFlags) options(cmd *cobra.Command) (o evidence.Options, err err
 			return o, command.Usagef(cmd, "--nonce: want %d to %d bytes in hex", attest.NonceMin, attest.NonceMax)
 		}
 	}
-	o.Policy, err = command.ReadPolicy(e.env, e.policy)
-	return o, err
+	return o, nil
 }
 
 func newAttestVerify(env *command.Env) *cobra.Command {
@@ -80,12 +78,17 @@ Each step is "ok", "failed", "not compared" (nothing to compare with) or
 	}
 	p, e := command.NewPrinter(env, c), newEvidenceFlags(env, c)
 	f := c.Flags()
+	policy := f.String("policy", "", "file with the values that you accept; see synod attest policy")
 	endorsements := f.StringArray("endorsements", nil, "file with what the maker says about the machine; may be repeated")
 	uvm := f.String("uvm", "", "endorsements of the utility VM: a COSE message, or its base64")
 	node := f.String("node-cert", "", "certificate of the node to which the evidence must belong, PEM")
 	at := f.String("time", "", "when certificates must be valid, such as 2026-01-31 or 2026-01-31T12:00:00Z (default now)")
 	c.RunE = func(cmd *cobra.Command, a []string) error {
 		o, err := e.options(cmd)
+		if err != nil {
+			return err
+		}
+		o.Policy, err = command.ReadPolicy(env, *policy)
 		if err != nil {
 			return err
 		}

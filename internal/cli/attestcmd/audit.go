@@ -34,7 +34,8 @@ or only the service's word.
 The node reads its whole ledger for this: a long one needs a higher --timeout.
 The service must match each of --fingerprint, --service-cert and the policy's
 service_keys that you pass. Without any, the audit shows only that the responses
-are consistent, and not whose they are.
+are consistent, and not whose they are. A trust file also accepts a later key
+that members have signed.
 Without --policy, virtual nodes are accepted. Exit code 3: a check failed.`,
 		Example: `  synod identity audit https://127.0.0.1:8000
   synod identity audit https://127.0.0.1:8000 --receipt receipt.json --record audit.json`,
@@ -42,16 +43,15 @@ Without --policy, virtual nodes are accepted. Exit code 3: a check failed.`,
 	}
 	p, n, f := command.NewPrinter(env, c), command.NewConn(env, c), c.Flags()
 	fingerprint := f.String("fingerprint", "", fingerprintUsage)
-	policy := f.String("policy", "", "file with the values that you accept; see synod attest policy")
 	receipt := f.String("receipt", "", "receipt to verify, JSON or COSE, also from before a recovery")
 	record := f.String("record", "", "write the node's responses to this file, for the verifier page")
 	c.RunE = func(cmd *cobra.Command, a []string) (err error) {
 		o := audit.Options{Live: true, AllowExpired: n.AllowExpired}
 		o.Evidence.Roots = env.Roots
-		if o.Evidence.Policy, err = command.ReadPolicy(env, *policy); err != nil {
+		if o.Evidence.Policy, err = n.ReadPolicy(); err != nil {
 			return err
 		}
-		o.Services, err = listedServices(n)
+		o.Services, err = n.Pins()
 		replaced := *fingerprint != "" && !f.Changed("service-cert")
 		if err != nil && !replaced {
 			return err
@@ -64,6 +64,12 @@ Without --policy, virtual nodes are accepted. Exit code 3: a check failed.`,
 		}
 		if len(a) > 0 {
 			n.URL = a[0]
+		}
+		if command.IsTrustFile(o.Evidence.Policy) {
+			o.Identified, err = n.Identify(cmd.Context())
+			if err != nil {
+				return err
+			}
 		}
 		rec, err := Collect(cmd.Context(), env, n, *record)
 		if err != nil {

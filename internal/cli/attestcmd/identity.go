@@ -2,6 +2,7 @@ package attestcmd
 
 import (
 	"cmp"
+	"context"
 	"fmt"
 	"time"
 
@@ -10,7 +11,6 @@ import (
 	"synod/client"
 	"synod/internal/base/sha256hex"
 	"synod/internal/cli/command"
-	"synod/internal/cli/pemfile"
 	"synod/internal/crypto/identity"
 	"synod/internal/crypto/trusted"
 	"synod/internal/verify/evidence"
@@ -30,13 +30,17 @@ const fingerprintUsage = "fingerprint that the service must have, in hex; its ce
 
 func newIdentityGet(env *command.Env) *cobra.Command {
 	c := &cobra.Command{
-		Use:   "get [--out FILE]",
+		Use:   "get [--policy FILE] [--out FILE]",
 		Short: "Fetch a service's certificate from one of its nodes",
 		Long: `Fetches the service's certificate from a node and checks that it signed the
 node's own certificate. This does not prove which service it is: an impostor can
 respond at the address. Compare the fingerprint with one from another source,
 such as a member, or pass it with --fingerprint. It is the SHA-256 of the
 service's public key, and stays the same when the certificate is renewed.
+
+With a trust file (--policy), no fingerprint is needed: the command writes the
+certificate only if it verifies, also after a recovery that members have signed.
+Use it for curl, and for SDKs that take no trust file.
 
 ` + jsonFingerprint,
 		Example: "  synod identity get --url https://127.0.0.1:8000 --out service_cert.pem",
@@ -48,6 +52,7 @@ service's public key, and stays the same when the certificate is renewed.
 	timeout := f.Duration("timeout", 30*time.Second, "time limit")
 	out := f.String("out", "", "where to write the certificate (default standard output)")
 	want := f.String("fingerprint", "", fingerprintUsage)
+	trust := command.NewTrust(env, c, "")
 	c.RunE = func(cmd *cobra.Command, _ []string) error {
 		id, err := client.FetchIdentity(cmd.Context(), cmp.Or(*address, command.DefaultURL), *timeout)
 		if err != nil {
@@ -57,6 +62,13 @@ service's public key, and stays the same when the certificate is renewed.
 		if err != nil {
 			return err
 		}
+		named := false
+		if trust.Policy != "" {
+			shown, named, err = verifiedIdentity(cmd.Context(), &command.Conn{Trust: *trust, URL: *address, Timeout: *timeout})
+			if err != nil {
+				return err
+			}
+		}
 		cert, fingerprint := shown.Certificate(), shown.Fingerprint()
 		var matched *string
 		advice := "\nThe node's certificates are consistent, but it is not known whose they are: get the fingerprint from a member, and pass --fingerprint."
@@ -65,6 +77,9 @@ service's public key, and stays the same when the certificate is renewed.
 			if _, ok := wanted.Match(cert); !ok {
 				return command.Unverified(fmt.Errorf("wrong service at %s: its fingerprint is %s, want %s", *address, fingerprint, *want))
 			}
+			named = true
+		}
+		if named {
 			matched, advice = &fingerprint, ""
 		}
 		if *out == "" && !p.WantsJSON() {
@@ -85,6 +100,17 @@ service's public key, and stays the same when the certificate is renewed.
 	return c
 }
 
+// verifiedIdentity returns the service that the policy accepts, and whether the policy has named its key.
+func verifiedIdentity(ctx context.Context, n *command.Conn) (id trusted.Identity, named bool, err error) {
+	service, err := n.Connect(ctx)
+	if err != nil {
+		return id, false, err
+	}
+	defer service.Close()
+	id, err = trusted.Parse(service.Client().ServiceCertificate())
+	return id, service.Trusted() != "", err
+}
+
 // identityReport is the result of identity verify.
 type identityReport struct {
 	Fingerprint       string `json:"key_fingerprint"`
@@ -103,13 +129,15 @@ the hardware's report about the code that has this key. Then comes all
 code that has had the service's key, and the decisions of the members:
 join policy, constitution and application.
 --policy compares the values with a file that "synod attest policy" writes.
+With a trust file, the key must be the file's or one that members have signed,
+and the history must extend the file's floor.
 
 The node returns fresh evidence: it contains a random nonce, or that of --nonce.
 
 Virtual nodes prove nothing about their machine or code. They are refused,
 unless --allow-virtual is set or the policy names virtual code. Without URL and
 --policy, the command only checks whether the node belongs to the service of
---service-cert, and accepts virtual nodes.
+--service-cert, and accepts virtual nodes. So does a trust file without code.
 
 With --policy, a service is also refused if the origin of its keys is unproven:
 a virtual node, an earlier release, or code that the policy lacks has had them.
@@ -130,16 +158,24 @@ Each step is "ok", "failed", "not compared" (nothing to compare with) or
 		if err != nil {
 			return err
 		}
-		if len(a) > 0 {
+		policy, err := n.ReadPolicy()
+		if err != nil {
+			return err
+		}
+		switch {
+		case len(a) > 0:
 			n.URL = a[0]
-		} else if o.Policy == nil {
-			if n.ServiceCert == "" {
-				return client.ErrNoServiceCertificate
-			}
+		case !n.Given():
+			return client.ErrNoServiceCertificate
+		case policy == nil, command.IsTrustFile(policy) && !policy.NamesCode():
 			o.AllowVirtual = true
 		}
+		o.Policy, err = followTrustFile(cmd.Context(), n)
+		if err != nil {
+			return err
+		}
 		known := evidence.Trusted{AllowExpired: n.AllowExpired}
-		if known.Services, err = listedServices(n); err != nil {
+		if known.Services, err = n.Pins(); err != nil {
 			return err
 		}
 		responses, network, err := Fetch(cmd.Context(), n, o.Nonce)
@@ -175,10 +211,16 @@ func (rep *identityReport) print(p *command.Printer) error {
 	return refusal(rep.Result)
 }
 
-// listedServices returns the services of --service-cert, or none without that flag.
-func listedServices(n *command.Conn) (trusted.List, error) {
-	if n.ServiceCert == "" {
-		return nil, nil
+// followTrustFile returns the policy with the key that members have signed in the place of a trust file's own.
+// It returns any other policy as it is.
+func followTrustFile(ctx context.Context, n *command.Conn) (*evidence.Policy, error) {
+	policy, err := n.ReadPolicy()
+	if !command.IsTrustFile(policy) {
+		return policy, err
 	}
-	return pemfile.ReadTrusted(n.ServiceCert)
+	service, err := n.Identify(ctx)
+	if err != nil {
+		return nil, err
+	}
+	return policy.ForKey(service.Fingerprint()), nil
 }

@@ -109,7 +109,7 @@ func recordPolicy(ctx context.Context, n *command.Conn, env *command.Env) (*evid
 	if err != nil {
 		return nil, err
 	}
-	services, err := listedServices(n)
+	services, err := n.Pins()
 	if err != nil {
 		return nil, err
 	}

@@ -13,7 +13,7 @@ import (
 // checkFlags say what to trust or what to expect, in whichever command they appear.
 var checkFlags = []string{
 	"anchor", "ballot", "check-release", "fingerprint", "host-data", "ledger-policy", "measurement", "next-identity",
-	"nonce", "policy", "previous-identity", "service-cert", "state-digest",
+	"nonce", "policy", "previous-identity", "service-cert", "state-digest", "successions",
 }
 
 // commandCheckFlags do so in one command only, because their names mean something else in others.

@@ -3,6 +3,7 @@ package command
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"math"
 	"time"
@@ -11,17 +12,15 @@ import (
 
 	"synod/client"
 	"synod/internal/base/ctxtime"
-	"synod/internal/base/textfile"
 	"synod/internal/verify/anchors"
 )
 
 // Conn is how a command reaches a service.
 type Conn struct {
-	URL, ServiceCert string
-	AllowExpired     bool
-	Timeout          time.Duration
-	command          *cobra.Command
-	env              *Env
+	Trust
+	URL          string
+	AllowExpired bool
+	Timeout      time.Duration
 }
 
 // DefaultTimeout is the time limit of commands that ask a service.
@@ -32,12 +31,16 @@ const DefaultURL = "https://127.0.0.1:8000"
 
 // NewConn adds the flags that name a service.
 func NewConn(env *Env, c *cobra.Command) *Conn {
-	n := &Conn{command: c, env: env}
+	n := &Conn{}
 	f := c.Flags()
 	f.StringVar(&n.URL, "url", cmp.Or(env.Getenv("SYNOD_URL"), DefaultURL), "address of a node (SYNOD_URL)")
-	f.StringVar(&n.ServiceCert, "service-cert", env.Getenv("SYNOD_SERVICE_CERT"), "the service's certificate, PEM (SYNOD_SERVICE_CERT)")
+	n.addFlags(env, c, CertUsage)
 	f.BoolVar(&n.AllowExpired, "allow-expired", false, "accept expired certificates, to renew them")
 	f.DurationVar(&n.Timeout, "timeout", DefaultTimeout, "time limit; signed governance requests have "+fmt.Sprint(client.GovernanceTimeout))
+	c.PreRunE = func(cmd *cobra.Command, _ []string) error {
+		cmd.SetContext(context.WithValue(cmd.Context(), connKey{}, n))
+		return n.Resolve()
+	}
 	return n
 }
 
@@ -65,24 +68,56 @@ func (n *Conn) NoTimeout(c *cobra.Command) {
 // Dial returns a client, a context with the time limit, and a function to call at the end. After a
 // member's command, that function saves the anchor.
 func (n *Conn) Dial(ctx context.Context, opts ...client.Option) (context.Context, *client.Client, func(), error) {
-	opts, err := n.trust(opts)
-	if err != nil {
-		return nil, nil, nil, err
-	}
-	c, err := client.Dial(n.URL, opts...)
+	c, err := n.dial(ctx, opts)
 	if err != nil {
 		return nil, nil, nil, err
 	}
 	ctx, cancel := ctxtime.WithTimeout(ctx, n.timeLimit())
 	return ctx, c, func() {
 		if n.signs() {
-			if err := anchors.Refresh(ctx, n.env.Getenv, c, n.ServiceCert); err != nil {
+			if err := anchors.Refresh(ctx, n.env.Getenv, c); err != nil {
 				Warn(n.env, "%s", anchors.NotSaved(err))
 			}
 		}
 		cancel()
 		c.Close()
 	}, nil
+}
+
+// dial returns a client for the pinned key, or for the one that the policy accepts now.
+func (n *Conn) dial(ctx context.Context, opts []client.Option) (*client.Client, error) {
+	switch {
+	case n.Policy == "":
+		opts, err := n.trust(opts)
+		if err != nil {
+			return nil, err
+		}
+		return client.Dial(n.URL, opts...)
+	case n.AllowExpired:
+		return n.dialExpired(ctx, opts)
+	}
+	service, err := n.Connect(ctx, opts...)
+	if err != nil {
+		return nil, err
+	}
+	return service.Client(), nil
+}
+
+// dialExpired lets members renew certificates with a trust file. A client.Service refuses expired ones.
+func (n *Conn) dialExpired(ctx context.Context, opts []client.Option) (*client.Client, error) {
+	policy, err := n.ReadPolicy()
+	if err != nil {
+		return nil, err
+	}
+	if !policy.NamesService() && n.ServiceCert == "" {
+		return nil, Usagef(n.command, "--allow-expired checks no evidence, and %s names no key: pass a trust file or --service-cert", n.Policy)
+	}
+	service, err := n.Identify(ctx)
+	if err != nil {
+		return nil, err
+	}
+	Warn(n.env, "with --allow-expired, the service's key is checked, but not what the policy says about its code")
+	return client.Dial(cmp.Or(n.URL, DefaultURL), append(opts, client.WithServiceCertificate(service.PEM()), client.WithExpiredCertificates())...)
 }
 
 // Connect returns a connection that repeats calls through failures, and verifies them. The time
@@ -92,21 +127,25 @@ func (n *Conn) Connect(ctx context.Context, opts ...client.Option) (*client.Serv
 	if err != nil {
 		return nil, err
 	}
+	// A client would wait for the members' signatures until its time limit, and then report no response.
+	if IsTrustFile(n.policy) {
+		_, err := n.identify(ctx)
+		if errors.As(err, new(*UnverifiedError)) {
+			return nil, err
+		}
+	}
 	opts = append(opts, client.WithLogger(Warnings(n.env)))
 	return client.Connect(ctx, n.URL, append(opts, client.WithCallTimeout(cmp.Or(n.Timeout, math.MaxInt64)))...)
 }
 
 // trust adds the options that say which service to trust.
 func (n *Conn) trust(opts []client.Option) ([]client.Option, error) {
-	if n.ServiceCert == "" {
-		return nil, client.ErrNoServiceCertificate
-	}
-	cert, err := textfile.ReadPEM(n.ServiceCert)
+	files, err := n.ClientOptions()
 	if err != nil {
-		return nil, fmt.Errorf("read service certificate: %w", err)
+		return nil, err
 	}
 	n.URL = cmp.Or(n.URL, DefaultURL)
-	opts = append(opts, client.WithServiceCertificate(cert))
+	opts = append(opts, files...)
 	if n.AllowExpired {
 		opts = append(opts, client.WithExpiredCertificates())
 	}

@@ -28,7 +28,8 @@ func hintOf(err error) string {
 	var unanswered *client.UnansweredError
 	switch {
 	case errors.Is(err, client.ErrNoServiceCertificate):
-		return "pass the service certificate with --service-cert or SYNOD_SERVICE_CERT. If synod printed an export line, paste it into this terminal. " +
+		return "pass the service certificate with --service-cert or SYNOD_SERVICE_CERT, or a trust file with --policy or SYNOD_POLICY. " +
+			"If synod printed an export line, paste it into this terminal. " +
 			"For a managed network, synod identity get fetches the certificate"
 	case errors.As(err, &refused):
 		return refusedHint(refused)

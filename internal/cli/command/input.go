@@ -1,6 +1,7 @@
 package command
 
 import (
+	"bytes"
 	"errors"
 	"fmt"
 	"io"
@@ -67,16 +68,31 @@ func WarnOfUnknownKeys(warn io.Writer, name string, text []byte, v any) {
 
 // ReadPolicy reads the file of --policy. It returns nil if name is empty.
 func ReadPolicy(env *Env, name string) (*evidence.Policy, error) {
+	policy, _, err := readPolicy(env, name)
+	return policy, err
+}
+
+func readPolicy(env *Env, name string) (*evidence.Policy, []byte, error) {
 	if name == "" {
-		return nil, nil
+		return nil, nil, nil
 	}
-	b, err := ReadInput(env, name)
+	content, err := ReadInput(env, name)
 	if err != nil {
-		return nil, fmt.Errorf("read policy: %w", err)
+		return nil, nil, fmt.Errorf("read policy: %w", err)
 	}
-	policy, err := evidence.ParsePolicy(b)
-	if err != nil {
-		return nil, fmt.Errorf("%s: %w", InputName(name), err)
+	policy, err := evidence.ParsePolicy(content)
+	switch {
+	case err == nil:
+		return policy, content, nil
+	case isKeyFile(content):
+		return nil, nil, hint.Add(fmt.Errorf("%s is not a policy file: it has a certificate or a key", InputName(name)),
+			"pass the service's certificate with --service-cert. Members write a trust file with synod trust write")
 	}
-	return policy, nil
+	return nil, nil, fmt.Errorf("%s: %w", InputName(name), err)
+}
+
+// isKeyFile is false for a damaged trust file, although that has a certificate inside.
+func isKeyFile(content []byte) bool {
+	text, _ := textfile.Decode(content) // DER is no text
+	return textfile.HasKey(content) && !bytes.Contains(text, []byte("{"))
 }

@@ -5,19 +5,8 @@ import (
 	"path/filepath"
 	"strings"
 
-	"synod/internal/cli/pemfile"
 	"synod/internal/verify/ledgercheck"
 )
-
-// LedgerChecker returns the check of ledger files for the value of --service-cert. Without a file, that is
-// ledgercheck.Inspect.
-func LedgerChecker(serviceCert string) (ledgercheck.Checker, error) {
-	if serviceCert == "" {
-		return ledgercheck.Inspect, nil
-	}
-	keys, err := pemfile.ReadTrusted(serviceCert)
-	return ledgercheck.Trusting(keys), err
-}
 
 // WhoseLedger says which key has signed a ledger that passed its check, or that nobody knows.
 func WhoseLedger(r *ledgercheck.Report) string {
@@ -43,9 +32,17 @@ func WarnOfUnreadFiles(env *Env, r *ledgercheck.Report) {
 	}
 }
 
+// NoteFloor tells the user if a result was not compared with the trust file's floor.
+func NoteFloor(env *Env, r *ledgercheck.Report) {
+	if r.Floor != nil && r.Floor.Result != ledgercheck.FloorContained {
+		_, _ = fmt.Fprintf(env.Stderr, "note: %s\n", r.Floor.Describe())
+	}
+}
+
 // NoteLedger tells the user on which part of a ledger a result rests.
 func NoteLedger(env *Env, r *ledgercheck.Report) {
 	_, _ = fmt.Fprintf(env.Stderr, "note: %s\n", WhoseLedger(r))
+	NoteFloor(env, r)
 	if r.Unsigned > 0 {
 		Warn(env, "%s. They are left out", UnsignedEntries(r))
 	}

@@ -72,10 +72,11 @@ func (n *access) connect(cmd *cobra.Command) (*entries.Ledger, error) {
 		return nil, err
 	}
 	s, err := n.Connect(cmd.Context(), opts...)
-	// The client's own advice is about policies and state files, which these commands do not have.
-	if other, ok := errors.AsType[*client.IdentityError](err); ok && other.Reason == client.ReasonChanged {
+	// The client's own advice is about state files, which these commands do not have.
+	if other, ok := errors.AsType[*client.IdentityError](err); ok && other.Reason == client.ReasonChanged && n.Policy == "" {
 		err = hint.Add(command.Unverified(fmt.Errorf("%s is not the certificate of the service at %s", n.ServiceCert, n.URL)),
-			"check --service-cert and --url. After a recovery, `synod identity get` fetches the new certificate: let members confirm its fingerprint")
+			"check --service-cert and --url. After a recovery, `synod identity get` fetches the new certificate: let members confirm its fingerprint. "+
+				"A trust file (--policy) follows recoveries by itself")
 	}
 	if err != nil {
 		return nil, err

@@ -10,11 +10,9 @@ import (
 	"github.com/spf13/cobra"
 
 	"synod"
-	"synod/client"
 	"synod/internal/base/hint"
 	"synod/internal/base/progress"
 	"synod/internal/cli/command"
-	"synod/internal/cli/pemfile"
 	"synod/internal/ledgerapp/entries"
 	"synod/internal/ledgerapp/wire"
 	"synod/receipt"
@@ -38,18 +36,20 @@ func newVerify(env *command.Env) *cobra.Command {
 		Use:   "verify TRANSACTION|FILE",
 		Short: "Verify an entry, a saved receipt or an export",
 		Long: `For a transaction ID, fetches the receipt. A file ("-" for standard input) is verified
-offline, and needs only --service-cert. That file may have several certificates, as
-"synod identity history" writes them. A receipt proves an entry's contents, collection
+offline, and needs only a trust file (--policy) or --service-cert, whose file may have
+several certificates, as "synod identity history" writes them.
+A receipt proves an entry's contents, collection
 and transaction. It does not prove tags, or that an export is complete.
 Exit code 3: verification failed.`,
 		Example: "  synod entry verify 2.41\n  synod entry verify audit.jsonl --service-cert service_cert.pem",
 		Args:    command.Args(cobra.ExactArgs(1)),
 	}
 	p, n := newPrinter(env, c), newAccess(env, c)
+	n.AddSuccessions()
 	c.RunE = func(cmd *cobra.Command, a []string) (err error) {
 		v := entries.Verified{Unproven: []string{"tags", "completeness"}}
 		if _, notID := synod.ParseTxID(a[0]); notID != nil {
-			err = verifyFile(cmd.Context(), &v, env, a[0], n.ServiceCert)
+			err = verifyFile(cmd.Context(), &v, env, a[0], &n.Trust)
 		} else {
 			err = verifyTransaction(cmd, &v, n, a[0])
 		}
@@ -76,11 +76,8 @@ func verifyTransaction(cmd *cobra.Command, v *entries.Verified, n *access, id st
 	return v.Add(e)
 }
 
-func verifyFile(ctx context.Context, v *entries.Verified, env *command.Env, name, certFile string) error {
-	if certFile == "" {
-		return client.ErrNoServiceCertificate
-	}
-	services, err := pemfile.ReadTrusted(certFile)
+func verifyFile(ctx context.Context, v *entries.Verified, env *command.Env, name string, trust *command.Trust) error {
+	services, err := trust.Keys(ctx)
 	if err != nil {
 		return err
 	}
@@ -98,7 +95,7 @@ func verifyFile(ctx context.Context, v *entries.Verified, env *command.Env, name
 	}
 	err = v.AddFile(ctx, progress.Begin(ctx, "verifying", size).Reader(in), services)
 	if errors.As(err, new(entries.LineError)) && !errors.Is(err, receipt.ErrTrust) {
-		return command.Unverified(fmt.Errorf("%s: %w", command.InputName(name), err))
+		return hint.Add(command.Unverified(fmt.Errorf("%s: %w", command.InputName(name), err)), trust.KeysHint(err, hint.Of(err)))
 	}
 	return err
 }

@@ -44,6 +44,7 @@ The result is only valid for the current state of the tables.`,
 		Args:    command.Args(cobra.ExactArgs(1)),
 	}
 	p, n := command.NewPrinter(env, c), command.NewConn(env, c)
+	n.AddSuccessions()
 	dirs := c.Flags().StringArray("ledger", nil, "take the tables from this ledger directory; may be repeated")
 	modules := c.Flags().Bool("bundle", false, "compare an application's modules, not its stated source")
 	c.RunE = func(cmd *cobra.Command, a []string) error {
@@ -144,9 +145,9 @@ func proposalAndState(env *command.Env, n *command.Conn, cmd *cobra.Command, arg
 	return body, state, err
 }
 
-// ledgerState reads the tables from ledger files, which must be those of --service-cert if it is set.
+// ledgerState reads the tables from ledger files, which must be those of the trusted service if one is named.
 func ledgerState(ctx context.Context, n *command.Conn, dirs []string) (*propdiff.State, error) {
-	checker, err := command.LedgerChecker(n.ServiceCert)
+	checker, err := n.LedgerChecker(ctx)
 	if err != nil {
 		return nil, err
 	}

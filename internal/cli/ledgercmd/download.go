@@ -22,7 +22,6 @@ import (
 	"synod/internal/base/hint"
 	"synod/internal/cli/command"
 	"synod/internal/cli/pemfile"
-	"synod/internal/crypto/trusted"
 	"synod/internal/net/download"
 	"synod/internal/store/ledger"
 	"synod/internal/verify/ledgercheck"
@@ -65,10 +64,15 @@ enabled_operator_features.`,
 		if err := d.run(ctx); err != nil {
 			return err
 		}
-		r, err := d.verify(ctx, cl.ServiceCertificate())
+		checker, err := n.LedgerCheckerAt(ctx, cl)
+		if err != nil {
+			return err
+		}
+		r, err := checker(ctx, ledgercheck.Options{Part: &ledgercheck.Part{}}, d.dir) // from whichever entry it begins with
 		if err != nil {
 			return command.LedgerError(err)
 		}
+		command.NoteFloor(env, r)
 		command.WarnOfUnreadFiles(env, r)
 		if r.Unsigned > 0 {
 			command.Warn(env, "%s", command.UnsignedEntries(r))
@@ -265,13 +269,4 @@ func checkChunk(f *os.File, name ledger.Name, size int64, digest string) error {
 		return command.Unverified(fmt.Errorf("%s ends at entry %d", name, last))
 	}
 	return nil
-}
-
-// verify verifies the directory, from whichever entry it begins with.
-func (d *ledgerCopy) verify(ctx context.Context, cert []byte) (*ledgercheck.Report, error) {
-	keys, err := trusted.ParseList(cert)
-	if err != nil {
-		return nil, err
-	}
-	return ledgercheck.Verify(ctx, keys, ledgercheck.Options{Part: &ledgercheck.Part{}}, d.dir)
 }

@@ -11,22 +11,22 @@ import (
 	"synod/internal/verify/report"
 )
 
-func ledgerCertFlag(env *command.Env, c *cobra.Command) *string {
-	return c.Flags().String("service-cert", env.Getenv("SYNOD_SERVICE_CERT"), "current certificate of the ledger's service, PEM (SYNOD_SERVICE_CERT)")
+func ledgerTrustFlags(env *command.Env, c *cobra.Command) *command.Trust {
+	return command.NewOfflineTrust(env, c, "current certificate of the ledger's service, PEM")
 }
 
-// entryChecker is command.LedgerChecker for show and export.
+// entryChecker is Trust.LedgerChecker for show and export.
 //
 // Released scripts read any ledger with these commands, while SYNOD_SERVICE_CERT names the service that they call.
-// So only --service-cert refuses another service's ledger. If the variable does not fit, a warning says so, and no
+// So that variable does not refuse another service's ledger. If it does not fit, a warning says so, and no
 // entry names a trusted key.
-func entryChecker(env *command.Env, cmd *cobra.Command, cert string) (ledgercheck.Checker, error) {
-	checker, err := command.LedgerChecker(cert)
-	if cert == "" || cmd.Flags().Changed("service-cert") {
+func entryChecker(env *command.Env, cmd *cobra.Command, trust *command.Trust) (ledgercheck.Checker, error) {
+	checker, err := trust.LedgerChecker(cmd.Context())
+	if trust.ServiceCert == "" || trust.Policy != "" || cmd.Flags().Changed("service-cert") || cmd.Flags().Changed("successions") {
 		return checker, err
 	}
 	warn := func(cause error) {
-		command.Warn(env, "%s, from SYNOD_SERVICE_CERT: %v. Anybody could have written these entries: pass --service-cert to refuse them", cert, cause)
+		command.Warn(env, "%s, from SYNOD_SERVICE_CERT: %v. Anybody could have written these entries: pass --service-cert to refuse them", trust.ServiceCert, cause)
 	}
 	if err != nil {
 		warn(err)

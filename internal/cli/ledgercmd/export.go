@@ -39,9 +39,9 @@ If only SYNOD_SERVICE_CERT names another service, a warning says so instead.`,
 	to := c.Flags().Uint64("to", 0, "end with this entry; 0 for the last")
 	named := c.Flags().StringArray("table", nil, "only writes to this table; may be repeated")
 	out := c.Flags().String("out", "", "write to this file instead of standard output")
-	cert := ledgerCertFlag(env, c)
+	trust := ledgerTrustFlags(env, c)
 	c.RunE = func(cmd *cobra.Command, dirs []string) error {
-		checker, err := entryChecker(env, cmd, *cert)
+		checker, err := entryChecker(env, cmd, trust)
 		if err != nil {
 			return err
 		}
@@ -89,6 +89,7 @@ func (x *exporter) run(ctx context.Context, dirs []string, out io.Writer) error 
 		return err
 	}
 	fmt.Fprintf(x.env.Stderr, "note: %s\n", command.WhoseLedger(r))
+	command.NoteFloor(x.env, r)
 	if wanted, first := max(x.part.First, 1), r.Chunks[0].First; first > wanted {
 		command.Warn(x.env, "entries %d to %d are missing: the files begin after them", wanted, first-1)
 	}

@@ -79,14 +79,14 @@ another service.`,
 		Args:    command.Args(cobra.ExactArgs(2)),
 	}
 	p := command.NewPrinter(env, c)
-	cert := ledgerCertFlag(env, c)
+	trust := ledgerTrustFlags(env, c)
 	raw := c.Flags().String("raw", "", "also write the entry's bytes to this file, for synod receipt verify --entry")
 	c.RunE = func(cmd *cobra.Command, a []string) error {
 		seqno, want, err := seqnoOf(a[1])
 		if err != nil {
 			return command.Usagef(cmd, "%w", err)
 		}
-		checker, err := entryChecker(env, cmd, *cert)
+		checker, err := entryChecker(env, cmd, trust)
 		if err != nil {
 			return err
 		}
@@ -106,6 +106,7 @@ another service.`,
 				return err
 			}
 		}
+		command.NoteFloor(env, r)
 		// Whoever examines a damaged file still sees the entry.
 		return errors.Join(refusal, printEntry(p, found, originOf(found, r, refusal)))
 	}

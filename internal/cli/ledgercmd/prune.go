@@ -10,7 +10,6 @@ import (
 
 	"synod"
 	"synod/internal/cli/command"
-	"synod/internal/cli/pemfile"
 	"synod/internal/crypto/trusted"
 	"synod/internal/store/ledger"
 	"synod/internal/store/snapshot"
@@ -32,15 +31,15 @@ Stop the node first, unless it already has the copy as a read-only directory.`,
 		Args:    command.Args(cobra.ExactArgs(1)),
 	}
 	p := command.NewPrinter(env, c)
-	cert := c.Flags().String("service-cert", env.Getenv("SYNOD_SERVICE_CERT"), "certificate of the service that made the snapshot, PEM (SYNOD_SERVICE_CERT)")
+	trust := command.NewOfflineTrust(env, c, "certificate of the service that made the snapshot, PEM")
 	snapshots := c.Flags().String("snapshots", "", "directory of the snapshots")
 	copied := c.Flags().String("copy", "", "directory that holds copies of the files")
 	dry := c.Flags().Bool("dry-run", false, "print what would be removed, and remove nothing")
 	c.RunE = func(cmd *cobra.Command, a []string) error {
-		if *snapshots == "" || *copied == "" || *cert == "" {
-			return command.Usagef(cmd, "pass --snapshots, --copy and --service-cert")
+		if *snapshots == "" || *copied == "" || !trust.Given() {
+			return command.Usagef(cmd, "pass --snapshots, --copy and --service-cert or --policy")
 		}
-		keys, err := pemfile.ReadTrusted(*cert)
+		keys, err := trust.Keys(cmd.Context())
 		if err != nil {
 			return err
 		}

@@ -2,6 +2,7 @@ package ledgercmd
 
 import (
 	"bytes"
+	"cmp"
 	"crypto/sha256"
 	"encoding/hex"
 	"errors"
@@ -13,7 +14,6 @@ import (
 	"github.com/spf13/cobra"
 
 	"synod"
-	"synod/client"
 	"synod/internal/base/hint"
 	"synod/internal/base/textfile"
 	"synod/internal/cli/command"
@@ -100,13 +100,15 @@ also check the application's claim; --tx checks the transaction. Prints each
 step; "not reached": not checked, because an earlier step failed. The
 certificate file may contain several certificates, as written by "synod identity
 history"; the receipt must verify with one of them, which the output names.
+A trust file (--policy) replaces the certificate. For a receipt from after a
+later recovery, add --successions.
 Exit code 3: verification failed.`,
 		Example: "  synod receipt verify receipt.json --service-cert service_cert.pem --claim 'Hello'",
 		Args:    command.Args(cobra.ExactArgs(1)),
 	}
 	p := command.NewPrinter(env, c)
 	f := c.Flags()
-	cert := serviceCertFlag(env, c)
+	trust := receiptTrustFlags(env, c)
 	claim := f.String("claim", "", "text whose SHA-256 the application claimed")
 	claimFile := f.String("claim-file", "", "file whose SHA-256 the application claimed")
 	claimDigest := f.String("claim-digest", "", "claims digest, 64 hex digits")
@@ -114,7 +116,7 @@ Exit code 3: verification failed.`,
 	entry := f.String("entry", "", "file with the ledger entry that the receipt must prove")
 	endorsements := f.String("endorsements", "", "for COSE receipts from before a recovery: JSON with the service's endorsements")
 	c.RunE = func(cmd *cobra.Command, a []string) error {
-		services, err := requiredServices(*cert)
+		services, err := trust.Keys(cmd.Context())
 		if err != nil {
 			return err
 		}
@@ -146,8 +148,9 @@ Exit code 3: verification failed.`,
 		}
 		v, err := report.VerifyReceipt(body, services, opts)
 		if errors.Is(err, receipt.ErrTrust) {
-			return fmt.Errorf("%s: %w", *cert, err)
+			return fmt.Errorf("%s: %w", cmp.Or(trust.ServiceCert, trust.Policy), err)
 		}
+		v.Hint = trust.KeysHint(err, v.Hint)
 		if perr := printVerdict(p, v); perr != nil {
 			return perr
 		}
@@ -159,16 +162,8 @@ Exit code 3: verification failed.`,
 	return c
 }
 
-func serviceCertFlag(env *command.Env, c *cobra.Command) *string {
-	return c.Flags().String("service-cert", env.Getenv("SYNOD_SERVICE_CERT"), "the service's certificate, or all its certificates before and after recoveries, PEM (SYNOD_SERVICE_CERT)")
-}
-
-// requiredServices reads the file of --service-cert, for a command that cannot work without it.
-func requiredServices(file string) (trusted.List, error) {
-	if file == "" {
-		return nil, client.ErrNoServiceCertificate
-	}
-	return pemfile.ReadTrusted(file)
+func receiptTrustFlags(env *command.Env, c *cobra.Command) *command.Trust {
+	return command.NewOfflineTrust(env, c, "the service's certificate, or all its certificates before and after recoveries, PEM")
 }
 
 // claims is the digest that the flags ask for, or nil.

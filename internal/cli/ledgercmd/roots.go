@@ -43,17 +43,18 @@ func newVerifyRoot(env *command.Env) *cobra.Command {
 the newer one extends the older one. A file may be a signed root, a response of
 /node/root, or a client's state file. The proof comes from --proof, or else from
 the response of /node/root?since=. For roots from both sides of a recovery, the
-certificate file needs both certificates. Exit code 3: verification failed.`,
+certificate file needs both certificates, or a trust file (--policy) needs
+--successions. Exit code 3: verification failed.`,
 		Example: "  synod receipt verify-root old.json new.json --proof proof.json --service-cert service_cert.pem",
 		Args:    command.Args(cobra.RangeArgs(1, 2)),
 	}
-	p, cert := command.NewPrinter(env, c), serviceCertFlag(env, c)
+	p, trust := command.NewPrinter(env, c), receiptTrustFlags(env, c)
 	proofFile := c.Flags().String("proof", "", "file with the response of /node/consistency")
 	c.RunE = func(cmd *cobra.Command, a []string) error {
 		if *proofFile != "" && len(a) == 1 {
 			return command.Usagef(cmd, "--proof needs two roots")
 		}
-		services, err := requiredServices(*cert)
+		services, err := trust.Keys(cmd.Context())
 		if err != nil {
 			return err
 		}
@@ -64,7 +65,7 @@ certificate file needs both certificates. Exit code 3: verification failed.`,
 				return err
 			}
 			if r.signer, err = report.VerifyRoot(r.Root, services); err != nil {
-				return refusedRoot(*cert, name, err)
+				return refusedRoot(trust, name, err)
 			}
 			roots = append(roots, r)
 		}
@@ -107,8 +108,8 @@ does not.`,
 		Example: "  synod receipt verify-fork fork.json --service-cert service_cert.pem",
 		Args:    command.Args(cobra.ExactArgs(1)),
 	}
-	p, cert := command.NewPrinter(env, c), serviceCertFlag(env, c)
-	c.RunE = func(_ *cobra.Command, a []string) error {
+	p, trust := command.NewPrinter(env, c), receiptTrustFlags(env, c)
+	c.RunE = func(cmd *cobra.Command, a []string) error {
 		body, err := command.ReadInput(env, a[0])
 		if err != nil {
 			return fmt.Errorf("read fork: %w", err)
@@ -117,13 +118,13 @@ does not.`,
 		if err != nil {
 			return unverifiedFile(a[0], err)
 		}
-		services, err := requiredServices(*cert)
+		services, err := trust.Keys(cmd.Context())
 		if err != nil {
 			return err
 		}
 		signer, err := report.VerifyFork(fork, services)
 		if err != nil {
-			return refusedRoot(*cert, a[0], err)
+			return refusedRoot(trust, a[0], err)
 		}
 		return p.Line(rootVerdict{Verified: true, Root: shownRoot(fork.Newer, signer), Older: new(shownRoot(fork.Older, signer)), Signer: signer},
 			"verified: the service has signed two histories\n%s has root %x\n%s has root %x, which does not extend it\n%s",
@@ -137,12 +138,12 @@ func unverifiedFile(name string, err error) error {
 }
 
 // refusedRoot explains why the root or the fork in the file name does not verify.
-func refusedRoot(certFile, name string, err error) error {
+func refusedRoot(trust *command.Trust, name string, err error) error {
 	switch {
 	case errors.Is(err, receipt.ErrTrust):
-		return fmt.Errorf("%s: %w", certFile, err)
+		return fmt.Errorf("%s: %w", cmp.Or(trust.ServiceCert, trust.Policy), err)
 	case errors.Is(err, receipt.ErrWrongService):
-		return hint.Add(unverifiedFile(name, err), `a recovery changes the certificate: "synod identity history" writes all of them`)
+		return hint.Add(unverifiedFile(name, err), trust.KeysHint(err, `a recovery changes the certificate: "synod identity history" writes all of them`))
 	}
 	return unverifiedFile(name, err)
 }

@@ -42,6 +42,10 @@ service's certificate with --service-cert. Without it, the result is only
 "consistent". Entries after the last signature are reported as unsigned, and are
 not counted. In a committed file they are an error.
 
+A trust file (--policy) replaces the certificate, also after a recovery: members
+must have signed the succession to the ledger's last key, and the ledger must
+contain the file's floor if it reaches that far.
+
 --governance also replays governance: verifies every signed request of a member,
 runs it with the constitution in force at that time, and checks that every write
 to a governance table results from such a request or from a node's own work. It
@@ -55,7 +59,7 @@ host cannot change it.`,
 		Args: command.Args(cobra.MinimumNArgs(1)),
 	}
 	p := command.NewPrinter(env, c)
-	cert := ledgerCertFlag(env, c)
+	trust := ledgerTrustFlags(env, c)
 	contains := c.Flags().String("contains", "", "transaction that the ledger must reach, <view>.<seqno>, for instance that of a receipt")
 	governance := c.Flags().Bool("governance", false, "also replay the history of governance")
 	checkpoint := c.Flags().String("checkpoint", "", "file with the result of an earlier run, to continue from; it is created or updated")
@@ -70,11 +74,14 @@ host cannot change it.`,
 				return command.Usagef(cmd, "--contains: %w", err)
 			}
 		}
-		checker, err := command.LedgerChecker(*cert)
+		checker, err := trust.LedgerChecker(cmd.Context())
 		if err != nil {
 			return err
 		}
 		result, history, err := verifyLedger(cmd.Context(), containing(checker, least), *governance, *checkpoint, dirs)
+		if result == nil && errors.As(err, new(*ledgercheck.Mismatch)) {
+			return command.LedgerError(err)
+		}
 		if result == nil {
 			return err
 		}
@@ -90,7 +97,7 @@ host cannot change it.`,
 			}
 		}
 		command.WarnOfUnreadFiles(env, result)
-		if perr := printReport(cmd.Context(), p, dirs, result, history, *cert != "", err); perr != nil {
+		if perr := printReport(cmd.Context(), p, dirs, result, history, trust.Given(), err); perr != nil {
 			return perr
 		}
 		if err == nil && *contains != "" && !p.WantsJSON() {
@@ -170,6 +177,9 @@ func printSigned(w io.Writer, r *ledgercheck.Report, hasKey bool, err error) {
 		fmt.Fprintf(w, "%s: %s in %s, %d bytes, %s (%d by the service)\n",
 			verdict, command.Counted(r.Entries, "entry"), files, r.SizeBytes, command.Counted(r.Signatures, "signature"), r.COSESignatures)
 		fmt.Fprintf(w, "origin    %s\n", command.WhoseLedger(r))
+		if r.Floor != nil {
+			fmt.Fprintf(w, "floor     %s\n", r.Floor.Describe())
+		}
 	} else {
 		fmt.Fprintf(w, "NOT %s: read %s in %s\n", verdict, command.Counted(uint64(r.Last.SeqNo), "entry"), files)
 	}

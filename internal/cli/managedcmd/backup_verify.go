@@ -10,12 +10,14 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"synod"
 	"synod/internal/base/hint"
 	"synod/internal/cli/command"
 	"synod/internal/cli/pemfile"
 	"synod/internal/crypto/trusted"
 	"synod/internal/managed/backup"
 	"synod/internal/managed/model"
+	"synod/internal/verify/ledgercheck"
 )
 
 func newBackupVerify(env *command.Env) *cobra.Command {
@@ -27,7 +29,8 @@ entry, root and signature of its ledger, and the receipt of its snapshot.
 
 The key in --service-cert must have signed the ledger. The server also uses its
 record of the network's keys. Without either, the command only shows that the
-files are consistent, and not whose they are.
+files are consistent, and not whose they are. A trust file (--policy) replaces
+the certificate, and also accepts the keys whose succession members have signed.
 
 Exit code 3: the backup is damaged, or is another service's. --to keeps the
 files: a node can recover from them, and CCF's tools can read them. After an
@@ -37,11 +40,11 @@ interruption, it continues.` + whereHelp,
 	}
 	p := command.NewPrinter(env, c)
 	to := c.Flags().String("to", "", "new directory for the files; needs a file: or s3: address")
-	cert := c.Flags().String("service-cert", env.Getenv("SYNOD_SERVICE_CERT"), backupCertHelp+" (SYNOD_SERVICE_CERT)")
+	trust := command.NewOfflineTrust(env, c, backupCertHelp)
 	n := newControl(env, c)
 	asOf := addAsOf(c)
 	c.RunE = func(cmd *cobra.Command, argv []string) error {
-		keys, err := readBackupKeys(cmd, *cert)
+		keys, err := readBackupTrust(cmd, trust)
 		if err != nil {
 			return err
 		}
@@ -49,6 +52,10 @@ interruption, it continues.` + whereHelp,
 			var found model.BackupCheck
 			if err := n.askAboutBackup(cmd.Context(), http.MethodPost, url.PathEscape(argv[1])+"/verify", argv[0], asOf.String(), &found); err != nil {
 				return err
+			}
+			if keys.file != nil {
+				keys.addEarlier(found.SignedUpTo)
+				found.Warnings = append(found.Warnings, "the server has not compared the backup with the trust file's floor")
 			}
 			if err := keys.compare(&found.BackupSigner); err != nil {
 				return err
@@ -81,7 +88,7 @@ interruption, it continues.` + whereHelp,
 // verifyStored verifies a backup on this machine. It keeps the files in the directory to, unless that is "".
 func verifyStored(cmd *cobra.Command, st backup.Store, name, to string, keys backupKeys) (found *backup.Check, err error) {
 	ctx := cmd.Context()
-	o := backup.Options{Trusted: keys.list, WithoutKey: keys.source == ""}
+	o := backup.Options{Trusted: keys.list, TrustFile: keys.file, WithoutKey: keys.source == ""}
 	if to != "" {
 		found, err = backup.Fetch(ctx, st, name, to, o)
 	} else {
@@ -111,9 +118,39 @@ const backupCertHelp = "the service's certificate at the time of the backup, or 
 // backupKeys are the keys that the user has given for a backup. The zero value stands for none.
 type backupKeys struct {
 	list trusted.List
+	file *ledgercheck.TrustFile // if set, list has the newest key that it proves without the ledger
 	// source names the file, and what has named it. Releases up to 0.3.0 ignored SYNOD_SERVICE_CERT for backups, so
 	// a script may have set it for another network.
 	source string
+}
+
+func readBackupTrust(cmd *cobra.Command, trust *command.Trust) (backupKeys, error) {
+	file, err := trust.TrustFile(cmd.Context())
+	if err != nil {
+		return backupKeys{}, err
+	}
+	if file == nil {
+		return readBackupKeys(cmd, trust.ServiceCert)
+	}
+	keys := backupKeys{file: file, source: "the trust file " + trust.Policy}
+	service, err := file.Service()
+	if err == nil { // otherwise the successions in the ledger may still lead to a key, and an empty list matches none
+		keys.list = trusted.List{service}
+	}
+	return keys, nil
+}
+
+// addEarlier adds the replaced keys that count for the transaction with which the server says that a backup ends.
+func (k *backupKeys) addEarlier(signedUpTo string) {
+	last, err := synod.ParseTxID(signedUpTo)
+	if err != nil || len(k.list) == 0 || len(k.file.Pins) > 0 {
+		return
+	}
+	for _, earlier := range k.list[0].Earlier() {
+		if earlier.Covers(last) == nil {
+			k.list = append(k.list, trusted.FromCertificate(earlier.Certificate()))
+		}
+	}
 }
 
 func readBackupKeys(cmd *cobra.Command, file string) (backupKeys, error) {
@@ -128,7 +165,7 @@ func readBackupKeys(cmd *cobra.Command, file string) (backupKeys, error) {
 	if err != nil {
 		return backupKeys{}, fmt.Errorf("%s: %w", from, err)
 	}
-	return backupKeys{list, fmt.Sprintf("%s (%s)", file, from)}, nil
+	return backupKeys{list: list, source: fmt.Sprintf("%s (%s)", file, from)}, nil
 }
 
 // compare checks that the signer which the server has found is one of the user's keys, if there are any.
@@ -147,6 +184,10 @@ func (k backupKeys) compare(signer *model.BackupSigner) error {
 
 // refusal explains an error that wraps backup.ErrUnexpected.
 func (k backupKeys) refusal(err error) error {
+	if k.file != nil {
+		return hint.Add(command.Unverified(err), "check that "+k.source+" is of this network, and use it without --service-cert. "+
+			"After a recovery, members must have signed (synod trust sign): pass the address of a node with --successions")
+	}
 	if k.source != "" {
 		err = fmt.Errorf("%w. The trusted certificate is that in %s, with the key %.300s", err, k.source, k.list)
 	}

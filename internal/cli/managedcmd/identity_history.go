@@ -55,9 +55,10 @@ age. --previous writes the previous certificate, which members need to open a
 recovered service (synod recovery open --previous-identity).
 
 The identity service could return the certificates of another network. Name the
-present identity with --service-cert or --fingerprint: the command then gets the
-endorsements from a node, and writes only endorsed keys, each limited to its own
-transactions. Without these flags it needs no node, but the file trusts every
+present identity with a trust file (--policy), --service-cert or --fingerprint:
+the command then gets the endorsements from a node, and writes only endorsed
+keys, each limited to its own transactions.
+Without these flags it needs no node, but the file trusts every
 listed key without limit: compare each fingerprint with a trusted source.
 Exit code 3: another service, or a certificate with a second key behind it.
 
@@ -73,6 +74,7 @@ the SHA-256 of the certificate.`,
 	// SYNOD_SERVICE_CERT is not read: after a recovery, people run this command to replace that file.
 	certFile := c.Flags().String("service-cert", "", "certificate that the network must have now, PEM")
 	fingerprint := c.Flags().String("fingerprint", "", "fingerprint that the network must have now, in hex")
+	trust := command.NewTrust(env, c, "")
 	address := c.Flags().String("url", "", "address of the node to ask for endorsements (default: the network's)")
 	c.RunE = n.calling(func(ctx context.Context, cl *armclient.Client, argv []string) error {
 		var response api.LedgerIdentity
@@ -83,10 +85,16 @@ the SHA-256 of the certificate.`,
 		if err != nil {
 			return err
 		}
-		if *certFile != "" || *fingerprint != "" {
-			if err := h.compare(*certFile, *fingerprint); err != nil {
+		if trust.Policy != "" {
+			err := h.identify(ctx, &command.Conn{Trust: *trust, URL: cmp.Or(*address, response.AppURI)})
+			if err != nil {
 				return err
 			}
+		}
+		if err := h.compare(*certFile, *fingerprint); err != nil {
+			return err
+		}
+		if h.trusted != nil {
 			if err := h.endorse(ctx, env, cmp.Or(*address, response.AppURI)); err != nil {
 				return err
 			}
@@ -143,6 +151,24 @@ func lineOf(id model.Identity) (pastIdentity, error) {
 		Fingerprint: trusted.Fingerprint(cert), CertificateDigest: sha256hex.Sum(cert.Raw), From: id.From, Until: id.Until,
 		Certificate: identity.CertPEM(cert.Raw), certificate: cert,
 	}, nil
+}
+
+// identify checks that the present identity is the one that a node proves to the user's trust file.
+func (h *identityHistory) identify(ctx context.Context, n *command.Conn) error {
+	policy, err := n.ReadPolicy()
+	switch {
+	case err != nil:
+		return err
+	case !policy.NamesService():
+		return fmt.Errorf("%s names no service: pass a trust file, --service-cert or --fingerprint", n.Policy)
+	case n.URL == "":
+		return errors.New("the server names no node that has the successions: pass one with --url")
+	}
+	service, err := n.Identify(ctx)
+	if err != nil {
+		return err
+	}
+	return h.compare("", service.Fingerprint())
 }
 
 // compare checks the present identity against each of the two flags that is set.

@@ -12,7 +12,6 @@ import (
 
 	"synod"
 	"synod/client"
-	"synod/internal/base/textfile"
 	"synod/internal/cli/command"
 	"synod/internal/cli/pemfile"
 )
@@ -119,20 +118,12 @@ func (o *Offline) Write(cmd *cobra.Command, p *command.Printer, path string, m c
 	return p.Line(r, "%s", r.Digest)
 }
 
-// meantFor returns the ID of the service in --service-cert. Without this option it returns
+// meantFor returns the ID of the service of --service-cert or --policy. Without these options it returns
 // "", and every service accepts the message.
 func meantFor(cmd *cobra.Command) (string, error) {
-	file := cmd.Flag("service-cert").Value.String()
-	if file == "" {
-		return "", nil
+	cert, err := command.ServiceCertificate(cmd)
+	if cert == nil {
+		return "", err
 	}
-	cert, err := textfile.ReadPEM(file)
-	if err != nil {
-		return "", fmt.Errorf("read service certificate: %w", err)
-	}
-	id, err := client.ServiceIDOf(cert)
-	if err != nil {
-		return "", fmt.Errorf("%s: %w", file, err)
-	}
-	return id, nil
+	return client.ServiceIDOf(cert)
 }

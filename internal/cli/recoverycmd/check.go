@@ -41,7 +41,7 @@ func (r *recoveryCheck) addFlags(env *command.Env, c *cobra.Command) {
 	r.env = env
 	f := c.Flags()
 	f.StringVar(&r.previous, "previous-identity", "", "PEM file with the certificate of the lost service")
-	f.StringVar(&r.policy, "policy", "", "file with the code that may recover the service; see synod attest policy")
+	command.OwnPolicy(c, &r.policy, "file with the code that may recover the service; see synod attest policy")
 	f.StringVar(&r.anchor, "anchor", "", "file with the anchor (default: the one that member commands have saved)")
 	f.Uint64Var(&r.acceptLoss, "accept-loss", 0, "accept a ledger that lacks this number of transactions up to the anchor")
 }

@@ -110,10 +110,14 @@ func Replace(getenv func(string) string, a *founding.Anchor) error {
 }
 
 // Refresh saves what the service has committed by now. A service that has no anchor is no error.
-func Refresh(ctx context.Context, getenv func(string) string, cl *client.Client, serviceCert string) error {
-	key, err := trusted.FirstFingerprint(serviceCert)
-	if err != nil || File(getenv, key) == "" {
-		return nil //nolint:nilerr // there is nowhere to save it
+func Refresh(ctx context.Context, getenv func(string) string, cl *client.Client) error {
+	keys, err := trusted.ParseList(cl.ServiceCertificate())
+	if err != nil {
+		return err
+	}
+	key := keys[0].Fingerprint()
+	if File(getenv, key) == "" {
+		return nil // there is nowhere to save it
 	}
 	ctx, cancel := context.WithTimeout(ctx, anchorTimeout)
 	defer cancel()
