@@ -24,6 +24,9 @@ recovery or the resume has lost, and asks you; without a terminal, pass their
 number with --accept-loss. An identity that no policy verifies needs --fingerprint.
 After that, change --service-cert to the new certificate.
 
+With a trust file, a recovery that members have signed needs this command only if
+it has lost transactions. If it has lost the file's floor, get a new file first.
+
 With --state, it does the same for the state file of a client or of synod proxy.
 End that program first.`
 
@@ -32,7 +35,7 @@ func newAccept(env *command.Env) *cobra.Command {
 		Use: "accept --dir DIR | --state FILE", Short: "Accept a monitor's alerts, or a recovery that has lost transactions", Long: acceptHelp,
 		Example: "  synod monitor accept --dir monitor", Args: command.Args(cobra.NoArgs),
 	}
-	cfg := configFlags(env, c)
+	cfg, _ := configFlags(env, c)
 	p := command.NewPrinter(env, c)
 	prompt := &lossPrompt{env: env}
 	consent := monitor.Consent{ConfirmLoss: prompt.confirm}

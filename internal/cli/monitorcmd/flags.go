@@ -11,14 +11,18 @@ import (
 )
 
 // configFlags adds the flags that say where a service is, and whom to trust.
-func configFlags(env *command.Env, c *cobra.Command) *monitor.Config {
+func configFlags(env *command.Env, c *cobra.Command) (*monitor.Config, *command.Trust) {
 	cfg := &monitor.Config{Roots: env.Roots, Getenv: env.Getenv}
 	f := c.Flags()
 	f.StringSliceVar(&cfg.URLs, "url", []string{cmp.Or(env.Getenv("SYNOD_URL"), command.DefaultURL)}, "address of a node; may be repeated (SYNOD_URL)")
-	f.StringVar(&cfg.ServiceCertFile, "service-cert", env.Getenv("SYNOD_SERVICE_CERT"), "the service's certificate, PEM (SYNOD_SERVICE_CERT)")
-	f.StringVar(&cfg.PolicyFile, "policy", "", "file with the code that the service may run; see synod attest policy")
+	files := command.NewTrust(env, c, command.CertUsage)
+	c.PreRunE = func(*cobra.Command, []string) error {
+		err := files.Resolve()
+		cfg.ServiceCertFile, cfg.PolicyFile = files.ServiceCert, files.Policy
+		return err
+	}
 	f.DurationVar(&cfg.Timeout, "timeout", command.DefaultTimeout, "time limit for each question to a node")
-	return cfg
+	return cfg, files
 }
 
 // withUsage turns the error of an incomplete configuration into one about the command's flags.

@@ -32,6 +32,10 @@ of code, constitution or members, and if no node proves the history for
 --unproven-after. An alert stays in --dir until synod monitor accept. Until then,
 the anchor does not move.
 
+With a trust file (--policy), it goes on by itself after a recovery that members
+have signed, unless that has lost transactions. A key that they have not signed
+raises an alert, which ends when they have.
+
 With --once or --exit-on-alert, exit code 3 means that there is an alert, or that
 the service is refused.`
 
@@ -39,6 +43,7 @@ the service is refused.`
 type runner struct {
 	env               *command.Env
 	cfg               *monitor.Config
+	files             *command.Trust
 	dir               monitor.Directory
 	unprovenAfter     time.Duration
 	printer           *command.Printer
@@ -90,9 +95,10 @@ func New(env *command.Env) *cobra.Command {
 func newMonitor(env *command.Env) *cobra.Command {
 	c := &cobra.Command{
 		Use: "monitor --dir DIR", Short: "Follow a service, and raise an alert if its history or its rules change", Long: monitorHelp,
-		Example: "  synod monitor --dir monitor --policy policy.json --once", Args: command.Args(cobra.NoArgs),
+		Example: "  synod monitor --dir monitor --policy trust.json --once", Args: command.Args(cobra.NoArgs),
 	}
-	m := &runner{env: env, cfg: configFlags(env, c), printer: command.NewPrinter(env, c)}
+	m := &runner{env: env, printer: command.NewPrinter(env, c)}
+	m.cfg, m.files = configFlags(env, c)
 	f := c.Flags()
 	f.StringVar((*string)(&m.dir), "dir", "", "directory for what the monitor remembers; one for each service")
 	f.DurationVar(&m.interval, "interval", intervalDefault, "pause between two polls")
@@ -105,7 +111,7 @@ func newMonitor(env *command.Env) *cobra.Command {
 		if err := m.checkFlags(cmd); err != nil {
 			return err
 		}
-		return m.run(cmd.Context())
+		return m.files.WithPinHint(m.run(cmd.Context()))
 	}
 	return c
 }
@@ -118,6 +124,10 @@ func (m *runner) checkFlags(c *cobra.Command) error {
 		return command.Usagef(c, "--interval is %s, want at least %s", m.interval, intervalMin)
 	case m.once && m.address != "":
 		return command.Usagef(c, "--metrics needs a monitor that keeps running: remove --once")
+	}
+	_, _, err := m.files.Read() // names a file that was passed to the wrong flag
+	if err != nil {
+		return err
 	}
 	return withUsage(c, m.cfg.Check())
 }
@@ -146,6 +156,7 @@ func (m *runner) runOnce(ctx context.Context) error {
 	if err != nil {
 		return withExitCode(err)
 	}
+	m.reportNotes(monitor.Outcome{}, o)
 	s := status{Fingerprint: monitor.Fingerprint(o.Verified), TransactionID: o.Verified.Root.TxID, Proven: o.Failure == nil, Alerts: o.Alerts}
 	s.Trusted = m.monitor.Trusted()
 	if err := errors.Join(m.hook.send(o.State), m.printer.Line(s, "%s", s.text())); err != nil {
@@ -206,8 +217,21 @@ func (m *runner) runUntilStopped(ctx context.Context) error {
 	}
 }
 
+// reportNotes prints a recovery that the monitor has followed, and new warnings about the policy.
+func (m *runner) reportNotes(last, o monitor.Outcome) {
+	if o.Succession != "" {
+		_, _ = fmt.Fprintf(m.env.Stderr, "note: %s\n", o.Succession)
+	}
+	for _, warning := range o.Warnings {
+		if !slices.Contains(last.Warnings, warning) {
+			command.Warn(m.env, "%s", warning)
+		}
+	}
+}
+
 // report prints what is new since the last poll. Standard output has only alerts.
 func (m *runner) report(last, o monitor.Outcome) error {
+	m.reportNotes(last, o)
 	switch first := last.State == nil; {
 	case o.Failure != nil && (first || last.Failure == nil):
 		command.Warn(m.env, "%s", o.Failure)

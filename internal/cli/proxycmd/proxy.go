@@ -25,6 +25,9 @@ loopback address until Ctrl-C. It gives each request an idempotency key, repeats
 it through failures, and waits for commit. It verifies the receipt, and that the
 service continues the history in the state file.
 
+With a trust file (--policy), it goes on after each recovery that members have
+signed. Until they have, requests wait, and then fail with the reason.
+
 The response to a write has the transaction ID in x-ms-ccf-transaction-id, the
 receipt in x-synod-cose-receipt (base64), and x-synod-claims-digest. If a check
 fails, the response is an error in JSON, and x-synod-stage names the check. If
@@ -39,10 +42,11 @@ Every program on this machine can use your credentials through the proxy. Web
 pages cannot.`
 
 type flags struct {
-	urls                                              []string
-	listen, policy, serviceCert, as, tokenFile, state string
-	cose                                              bool
-	timeout                                           time.Duration
+	urls                         []string
+	files                        *command.Trust
+	listen, as, tokenFile, state string
+	cose                         bool
+	timeout                      time.Duration
 }
 
 // New makes the command synod proxy.
@@ -51,14 +55,13 @@ func New(env *command.Env) *cobra.Command {
 		Use:   "proxy [--policy FILE] [--service-cert FILE]",
 		Short: "Verify a service for any HTTP client on this machine",
 		Long:  long,
-		Example: `  synod proxy --url https://127.0.0.1:8000 --policy policy.json --as keys/user0
+		Example: `  synod proxy --url https://127.0.0.1:8000 --policy trust.json --as keys/user0
   synod proxy --service-cert service_cert.pem --listen 127.0.0.1:8100`,
 		Args: command.Args(cobra.NoArgs),
 	}
 	p, f, set := command.NewPrinter(env, c), &flags{}, c.Flags()
 	set.StringArrayVar(&f.urls, "url", []string{cmp.Or(env.Getenv("SYNOD_URL"), command.DefaultURL)}, "address of a node; may be repeated (SYNOD_URL)")
-	set.StringVar(&f.serviceCert, "service-cert", env.Getenv("SYNOD_SERVICE_CERT"), "the service's certificate, PEM (SYNOD_SERVICE_CERT)")
-	set.StringVar(&f.policy, "policy", "", "file that says what the service may run; with it, the proxy follows recoveries")
+	f.files = command.NewTrust(env, c, command.CertUsage)
 	set.StringVar(&f.listen, "listen", "127.0.0.1:8100", "loopback address to listen on")
 	set.StringVar(&f.as, "as", "", "use the client certificate NAME_cert.pem with NAME_privk.pem")
 	set.BoolVar(&f.cose, "cose", false, "also sign request bodies with the key of --as")
@@ -67,7 +70,7 @@ func New(env *command.Env) *cobra.Command {
 	set.DurationVar(&f.timeout, "timeout", client.DefaultCallTimeout, "time limit of a request, with all its retries")
 	c.RunE = func(cmd *cobra.Command, _ []string) error {
 		switch {
-		case f.policy == "" && f.serviceCert == "":
+		case !f.files.Given():
 			return command.Usagef(cmd, "nothing says which service to trust: pass --policy, --service-cert or both")
 		case f.cose && f.as == "":
 			return command.Usagef(cmd, "--cose needs a key: pass --as")
@@ -100,14 +103,14 @@ func (f *flags) run(ctx context.Context, env *command.Env, p *command.Printer) e
 	h := &handler{env: env, at: listener.Addr(), state: f.state}
 	opts = append(opts, client.WithNodes(f.urls[1:]...), client.WithCallTimeout(f.timeout), client.WithLogger(command.Warnings(env)))
 	if h.service, err = client.Connect(ctx, f.urls[0], append(opts, credentials...)...); err != nil {
-		return h.notStarted(err)
+		return f.files.WithPinHint(h.notStarted(err))
 	}
 	defer h.service.Close()
 	address, fingerprint, hardware := "http://"+h.at.String(), h.service.Fingerprint(), h.service.State().Hardware
 	if !hardware {
 		warning := "no hardware proves which code this service runs"
-		if f.policy != "" {
-			warning += ". If the policy accepts virtual nodes, an impostor can claim a recovery: --service-cert alone follows none"
+		if h.service.Trusted() == "" {
+			warning += ". If the policy accepts virtual nodes, an impostor can claim a recovery: a trust file follows only those that members have signed"
 		}
 		command.Warn(env, "%s", warning)
 	}

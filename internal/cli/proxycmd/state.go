@@ -3,7 +3,6 @@ package proxycmd
 import (
 	"encoding/json"
 	"errors"
-	"fmt"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -17,7 +16,6 @@ import (
 	"synod/internal/cli/command"
 	"synod/internal/crypto/trusted"
 	"synod/internal/verify/anchors"
-	"synod/internal/verify/evidence"
 )
 
 // trust returns the options that say whom to trust, and sets f.state.
@@ -25,37 +23,60 @@ import (
 // The default state file is named after the key that the user has named, so it outlasts recoveries and
 // new addresses. No node has a say in the name, or it could ask for a fresh start.
 func (f *flags) trust(env *command.Env) ([]client.Option, error) {
-	var opts []client.Option
-	name := "url-" + sha256hex.Sum([]byte(strings.ToLower(strings.TrimRight(f.urls[0], "/"))))
-	if f.policy != "" {
-		text, err := command.ReadInput(env, f.policy)
-		if err != nil {
-			return nil, fmt.Errorf("read policy: %w", err)
-		}
-		policy, err := evidence.ParsePolicy(text)
-		if err != nil {
-			return nil, fmt.Errorf("%s: %w", command.InputName(f.policy), err)
-		}
-		if len(policy.Service) > 0 {
-			name = policy.Service[0].Value
-		}
-		opts = append(opts, client.WithPolicy(text))
+	opts, err := f.files.ClientOptions()
+	if err != nil {
+		return nil, err
 	}
-	if f.serviceCert != "" {
-		var err error
-		if name, err = trusted.FirstFingerprint(f.serviceCert); err != nil {
-			return nil, fmt.Errorf("read service certificate: %w", err)
-		}
-		opts = append(opts, client.WithServiceCertificateFile(f.serviceCert))
+	names, err := f.stateNames()
+	if err != nil {
+		return nil, err
 	}
 	if f.state == "" {
 		dir := anchors.StateDir(env.Getenv)
 		if dir == "" {
 			return nil, hint.Add(errors.New("there is no home directory for the state"), "pass --state, or set XDG_STATE_HOME")
 		}
-		f.state = stateFile(filepath.Join(dir, "proxy"), name)
+		f.state = firstStateFile(filepath.Join(dir, "proxy"), names)
 	}
 	return append(opts, client.WithStateFile(f.state)), os.MkdirAll(filepath.Dir(f.state), 0o700)
+}
+
+// stateNames returns the name of the default state file, and then those of a trust file's earlier keys.
+func (f *flags) stateNames() ([]string, error) {
+	pins, err := f.files.Pins()
+	if err != nil {
+		return nil, err
+	}
+	policy, err := f.files.ReadPolicy()
+	switch {
+	case err != nil:
+		return nil, err
+	case len(pins) > 0:
+		return []string{pins[0].Fingerprint()}, nil
+	case !policy.NamesService():
+		return []string{"url-" + sha256hex.Sum([]byte(strings.ToLower(strings.TrimRight(f.urls[0], "/"))))}, nil
+	case !command.IsTrustFile(policy):
+		return []string{policy.Service[0].Value}, nil
+	}
+	service, err := policy.Consortium.Service()
+	names := []string{service.Fingerprint()}
+	for _, earlier := range service.Earlier() {
+		names = append(names, earlier.Fingerprint())
+	}
+	return names, err
+}
+
+// firstStateFile returns the first state file that exists, or else a new one. A user who gets a newer trust file
+// after a recovery must still learn if that has lost what the proxy has seen.
+func firstStateFile(dir string, names []string) string {
+	for _, name := range names {
+		file := stateFile(dir, name)
+		_, err := os.Stat(file)
+		if !errors.Is(err, fs.ErrNotExist) {
+			return file
+		}
+	}
+	return stateFile(dir, names[0])
 }
 
 // stateFile returns the default state file for a key. After a recovery, the user pins the new key, but

@@ -240,12 +240,13 @@ func (a *acceptance) trustConfirmed(cert []byte) error {
 			steps = append(steps, fmt.Sprintf("change the pin: replace %s with the new certificate (synod identity get --url %s --fingerprint %s)", a.ServiceCertFile, a.URLs[0], key))
 		}
 	}
-	policy, err := a.readPolicy()
+	policy, _, err := a.readPolicy()
 	if err != nil {
 		return err
 	}
 	isKey := func(v evidence.Value) bool { return v.Value == key }
-	if policy != nil && len(policy.Service) > 0 && !slices.ContainsFunc(policy.Service, isKey) {
+	// A trust file stays as it is: no fingerprint stands in for the members' signatures.
+	if policy.NamesService() && policy.Consortium == nil && !slices.ContainsFunc(policy.Service, isKey) {
 		policy.Service = []evidence.Value{{Value: key}}
 		text, err := policy.Encode()
 		if err != nil {

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"slices"
 	"time"
 
 	"synod/client"
@@ -27,8 +28,9 @@ type Monitor struct {
 	unprovenAfter time.Duration
 	running       *os.File // holds runLock
 
-	node  *client.Service // the last node that has proven the history, or nil
-	polls int
+	node       *client.Service // the last node that has proven the history, or nil
+	polls      int
+	succession string // see Outcome
 }
 
 // Open takes a directory, which it creates if needed, until Close. If polls fail for the time
@@ -66,6 +68,9 @@ func (m *Monitor) Trusted() *string { return trustedBy(m.node) }
 type Outcome struct {
 	*State
 	Failure error // why no node has proven the history
+	// Succession describes a recovery that this poll has followed by the members' signatures, or is "".
+	Succession string
+	Warnings   []string // about the policy
 }
 
 // Poll asks the service once, and stores what it finds. An error ends the monitor.
@@ -79,6 +84,7 @@ func (m *Monitor) Poll(ctx context.Context) (Outcome, error) {
 	if err != nil {
 		return Outcome{}, err
 	}
+	m.succession = ""
 	failure := m.verifyHistory(ctx, state)
 	if state.Verified == nil { // a first contact that fails is a wrong address or file, not an alert
 		return Outcome{}, failure
@@ -94,7 +100,11 @@ func (m *Monitor) Poll(ctx context.Context) (Outcome, error) {
 			state.raise(kindUnproven, "", "no node has proven the history since %s: %s", state.Failing.Format(time.RFC3339), failure)
 		}
 	}
-	return Outcome{state, failure}, m.dir.save(state)
+	outcome := Outcome{State: state, Failure: failure, Succession: m.succession}
+	if m.node != nil {
+		outcome.Warnings = m.node.Warnings()
+	}
+	return outcome, m.dir.save(state)
 }
 
 // verifyHistory returns nil if a node has proven the history.
@@ -126,7 +136,7 @@ func (m *Monitor) verifyAllNodes(ctx context.Context, state *State) error {
 		node, err := m.connect(ctx, url, known)
 		switch {
 		case err != nil && known != nil:
-			err = m.raiseFor(state, url, err)
+			err = m.raiseFor(state, url, m.explainFloor(ctx, url, known, err))
 		case err != nil:
 		case known == nil:
 			state.Verified = new(node.State())
@@ -170,9 +180,7 @@ func (m *Monitor) follow(ctx context.Context, node *client.Service, state *State
 		}
 	}
 	verified := new(node.State())
-	if was, is := Fingerprint(state.Verified), Fingerprint(verified); was != is {
-		state.raise(kindIdentity, is, "the service was recovered, as your policy allows and without a loss up to %s: its fingerprint was %s, and is %s", state.Verified.Root.TxID, was, is)
-	}
+	m.noteRecovery(state, verified)
 	state.Verified = verified
 	if observeErr != nil {
 		return observeErr
@@ -211,6 +219,8 @@ func (m *Monitor) raiseFor(state *State, url string, err error) error {
 		state.raise(kindRollback, "", "%s has lost committed transactions: its root at %s does not extend the known one at %s", url, history.Seen.TxID, history.Known.TxID)
 	case broken:
 		state.raise(kindRollback, string(history.Kind), "%s gives a wrong proof that its root at %s extends the known one at %s", url, history.Seen.TxID, history.Known.TxID)
+	case wrongIdentity && m.byMembers && slices.Contains(trustFileReasons, identity.Reason):
+		state.raiseForTrustFile(url, identity)
 	case wrongIdentity && identity.Reason != client.ReasonOtherService:
 		state.raise(kindIdentity, "", "%s does not prove the identity %s: %s", url, Fingerprint(state.Verified), identity.Message)
 	case refused && !evidence.Unusable:

@@ -47,20 +47,20 @@ func (c *Config) Check() error {
 	return nil
 }
 
-// readPolicy returns nil if there is no policy.
-func (c *Config) readPolicy() (*evidence.Policy, error) {
+// readPolicy returns the policy and its text, or nil if there is none.
+func (c *Config) readPolicy() (*evidence.Policy, []byte, error) {
 	if c.PolicyFile == "" {
-		return nil, nil
+		return nil, nil, nil
 	}
 	text, err := textfile.Read(c.PolicyFile)
 	if err != nil {
-		return nil, fmt.Errorf("read policy: %w", err)
+		return nil, nil, fmt.Errorf("read policy: %w", err)
 	}
 	policy, err := evidence.ParsePolicy(text)
 	if err != nil {
-		return nil, fmt.Errorf("%s: %w", c.PolicyFile, err)
+		return nil, nil, fmt.Errorf("%s: %w", c.PolicyFile, err)
 	}
-	return policy, nil
+	return policy, text, nil
 }
 
 // service sends the requests to a service's nodes.
@@ -68,23 +68,36 @@ type service struct {
 	Config
 	// confirmed replaces the pin and the policy's keys, once a member has named a new fingerprint.
 	confirmed []client.Option
+	// byMembers reports whether the policy of the last connection was a trust file.
+	byMembers bool
 }
 
 // connect checks one node, and that it extends a state, which may be nil. It reads the policy each
 // time, so that a member can change it while the monitor runs.
 func (s *service) connect(ctx context.Context, url string, state *client.State) (*client.Service, error) {
-	opts := []client.Option{client.WithTimeout(s.Timeout), client.WithCallTimeout(s.Timeout)}
-	opts = append(opts, client.WithLogger(slog.New(slog.DiscardHandler))) // the monitor reports an outage once, not at each poll
+	policy, text, err := s.readPolicy()
+	if err != nil {
+		return nil, err
+	}
+	s.byMembers = policy != nil && policy.Consortium != nil
+	opts := s.clientOptions()
 	if s.ServiceCertFile != "" {
 		opts = append(opts, client.WithServiceCertificateFile(s.ServiceCertFile))
 	}
-	if s.PolicyFile != "" {
-		opts = append(opts, client.WithPolicyFile(s.PolicyFile))
+	if policy != nil {
+		opts = append(opts, client.WithPolicy(text))
 	}
 	if state != nil {
 		opts = append(opts, client.WithState(*state))
 	}
 	return client.Connect(ctx, url, append(opts, s.confirmed...)...)
+}
+
+func (s *service) clientOptions() []client.Option {
+	return []client.Option{
+		client.WithTimeout(s.Timeout), client.WithCallTimeout(s.Timeout),
+		client.WithLogger(slog.New(slog.DiscardHandler)), // the monitor reports an outage once, not at each poll
+	}
 }
 
 // trustedBy returns the member's key that a node has matched, or nil.
