@@ -31,6 +31,7 @@ func TestGuidesPrintWhatTheyShow(t *testing.T) {
 		{page: "docs/start/tutorial.md", needs: []string{"curl"}, network: "notes"},
 		{page: "docs/govern/vote.md"},
 		{page: "docs/govern/audit.md"},
+		{page: "docs/govern/charter.md", network: "joint"},
 		{page: "docs/ledger/start.md", needs: []string{"curl", "openssl"}, network: "audit"},
 	} {
 		t.Run(filepath.Base(guide.page), func(t *testing.T) {

@@ -9,6 +9,7 @@ import (
 
 	"synod/internal/cli/appcmd"
 	"synod/internal/cli/attestcmd"
+	"synod/internal/cli/chartercmd"
 	"synod/internal/cli/command"
 	"synod/internal/cli/constitutioncmd"
 	"synod/internal/cli/entrycmd"
@@ -80,7 +81,7 @@ func newRoot(env *command.Env) *cobra.Command {
 	identity.AddCommand(managedcmd.NewIdentityHistory(env))
 	root.AddCommand(
 		govcmd.NewMember(env), govcmd.NewUser(env), govcmd.NewProposal(env), govcmd.NewJWT(env),
-		constitutioncmd.New(env), recoverycmd.New(env), appcmd.New(env), entrycmd.New(env),
+		chartercmd.New(env), constitutioncmd.New(env), recoverycmd.New(env), appcmd.New(env), entrycmd.New(env),
 		attestcmd.NewAttest(env), identity, ledgercmd.NewLedger(env), ledgercmd.NewReceipt(env),
 		managedcmd.NewNetwork(env), managedcmd.NewOperation(env), managedcmd.NewBackup(env),
 		managedcmd.NewUpgrade(env), managedcmd.NewLogs(env), managedcmd.NewPortal(env),

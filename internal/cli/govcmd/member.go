@@ -63,62 +63,6 @@ with synod member activate.`,
 	return c
 }
 
-func newMemberActivate(env *command.Env) *cobra.Command {
-	c := &cobra.Command{
-		Use:   "activate --as MEMBER",
-		Short: "Activate a member by acknowledging the service's state",
-		Long: `Fetches the digest of the service's latest state, signs it and submits it. An
-accepted member becomes active: it can propose and vote, and has a recovery
-share if it has an encryption key.
-
-If the key is kept elsewhere, sign two requests there and send each with synod
-proposal submit. --cert and --digest-out write the first; its response contains a
-state digest. With --state-digest they write the second, which acknowledges this
-digest.`,
-		Example: "  synod member activate --as keys/member0 --service-cert service_cert.pem",
-		Args:    command.Args(cobra.NoArgs),
-	}
-	p, n := command.NewPrinter(env, c), command.NewConn(env, c)
-	as := c.Flags().StringArray("as", nil, propose.AsHelp+"; may be repeated")
-	digest := c.Flags().String("state-digest", "", "with --digest-out: the digest to acknowledge, 64 hex digits")
-	off := propose.NewOffline(c)
-	c.RunE = func(cmd *cobra.Command, _ []string) error {
-		switch {
-		case off.Wanted() && *digest == "":
-			return off.Write(cmd, p, "members/state-digests/{member}:update", client.Message{Kind: client.KindStateDigest})
-		case off.Wanted():
-			return off.WriteAck(cmd, p, *digest)
-		case *digest != "":
-			return command.Usagef(cmd, "--state-digest requires --digest-out")
-		}
-		ctx, cl, done, err := n.Dial(cmd.Context())
-		if err != nil {
-			return err
-		}
-		defer done()
-		members, err := propose.LoadMembers(cmd, cl, *as)
-		if err != nil {
-			return err
-		}
-		for _, m := range members {
-			id, err := m.Activate(ctx)
-			if err != nil {
-				return err
-			}
-			if err := cl.WaitCommitted(ctx, id); err != nil {
-				return err
-			}
-			err = p.Line(map[string]string{"member_id": string(m.ID()), "status": "Active", "transaction_id": id.String()},
-				"member %s is active (transaction %s)", string(m.ID()), id)
-			if err != nil {
-				return err
-			}
-		}
-		return nil
-	}
-	return c
-}
-
 func newMemberList(env *command.Env) *cobra.Command {
 	return command.NewQuery(env, &cobra.Command{
 		Use:     "list",

@@ -8,6 +8,7 @@ import (
 
 	"synod/client"
 	"synod/internal/base/textfile"
+	"synod/internal/cli/activate"
 	"synod/internal/cli/command"
 	"synod/internal/cli/propose"
 )
@@ -54,6 +55,10 @@ ASN.1 DER, as openssl and HSMs make it, or r followed by s.`,
 			return err
 		}
 		defer done()
+		checked, err := checkPrepared(ctx, env, n, cl, &r)
+		if err != nil {
+			return err
+		}
 		resp, err := cl.Submit(ctx, r.Path, message)
 		if err != nil {
 			return err
@@ -62,6 +67,9 @@ ASN.1 DER, as openssl and HSMs make it, or r followed by s.`,
 			if err := cl.WaitCommitted(ctx, resp.TxID); err != nil {
 				return err
 			}
+		}
+		if r.Kind == client.KindAck {
+			activate.Finish(ctx, env, cl, checked)
 		}
 		return printSubmitted(p, resp)
 	}

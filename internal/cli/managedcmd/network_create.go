@@ -30,6 +30,9 @@ API: location, tags, properties. Options override the file.
 With --kind ledger, the members are the first administrators, unless the file has
 certBasedSecurityPrincipals or aadBasedSecurityPrincipals.
 
+The command saves a charter, which it makes from your input. synod member
+activate finds it, and refuses a service that the server has founded otherwise.
+
 ` + azureCLIHelp,
 		Example: "  synod network create bank --members '{certificate:member0_cert.pem,identifier:member0,encryption-key:member0_enc_pubk.pem}' --node-count 3\n  synod network create bank --file network.yaml --no-wait",
 	}
@@ -42,6 +45,8 @@ certBasedSecurityPrincipals or aadBasedSecurityPrincipals.
 	kind := newKindFlags(c)
 	members := f.StringArray("members", nil, "a member, or a list of members")
 	constitution := f.String("constitution", "", "file with the members' own constitution, instead of the shipped one")
+	founder := newFounder(n, c)
+	f.StringVar(&founder.out, "charter-out", "", "also write the charter to this `file`, for the other founders")
 	c.RunE = func(cmd *cobra.Command, argv []string) error {
 		rest := w.takeWords(argv, members)
 		if len(rest) > 1 {
@@ -82,11 +87,14 @@ certBasedSecurityPrincipals or aadBasedSecurityPrincipals.
 			return err
 		}
 		var made networkResource
-		if err := n.write(ctx, cl, armclient.Call{Method: http.MethodPut, Path: path, In: body}, *noWait, &made); err != nil {
+		if err := founder.create(ctx, cl, path, body, *noWait, &made); err != nil {
 			return err
 		}
 		if err := checkKind(body, made); err != nil {
 			return err
+		}
+		if founder.saved != nil {
+			cmd.PrintErrf("charter: %s (synod member activate finds it; founders on other machines pass a copy with --charter)\n", founder.saved.File())
 		}
 		return p.Line(made, "%s: %s%s", made.Name, made.Properties.state(), command.Prefixed(" at ", made.Properties.AppURI))
 	}

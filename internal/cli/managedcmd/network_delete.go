@@ -44,6 +44,7 @@ network's name must be typed on standard input.
 		if _, err := n.operate(ctx, cl, armclient.Call{Method: http.MethodDelete, Path: path}, *noWait, nil); err != nil {
 			return err
 		}
+		n.forgetCharter(path)
 		verb := "deleted"
 		if *noWait {
 			verb = "is being deleted"

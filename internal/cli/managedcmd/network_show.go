@@ -62,6 +62,7 @@ func getNetwork(cmd *cobra.Command, name *networkName, argv []string) (*networkR
 	defer done()
 	net := &networkResource{}
 	_, err = cl.Do(ctx, armclient.Call{Method: http.MethodGet, Path: path}, net)
+	name.noteNetwork(path, net)
 	return net, err
 }
 

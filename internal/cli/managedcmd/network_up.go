@@ -14,12 +14,16 @@ import (
 	"synod/client"
 	"synod/internal/base/ctxtime"
 	"synod/internal/base/hint"
+	"synod/internal/cli/activate"
 	"synod/internal/cli/command"
 	"synod/internal/cli/pemfile"
 	"synod/internal/crypto/identity"
 	"synod/internal/managed/armclient"
 	"synod/internal/managed/model"
 	"synod/internal/store/keyfile"
+	"synod/internal/verify/activation"
+	"synod/internal/verify/charter"
+	"synod/internal/verify/records"
 )
 
 func newNetworkUp(env *command.Env) *cobra.Command {
@@ -27,8 +31,9 @@ func newNetworkUp(env *command.Env) *cobra.Command {
 		Use:   "up [NAME]",
 		Short: "Create a network for development, with a member of your own, and open it",
 		Long: `Makes a member's keys in the directory NAME, creates a network with that member,
-activates it, and waits until the network is open. The service's certificate is
-written to the same directory. Run the command again to resume after a failure.
+compares it with its charter, activates the member, and waits until the network
+is open. The service's certificate, the charter and a trust file are written to
+the same directory. Run the command again to resume after a failure.
 
 With --kind ledger, the member is also the ledger's administrator.`,
 		Example: "  synod network up dev",
@@ -39,6 +44,7 @@ With --kind ledger, the member is also the ledger's administrator.`,
 	nodes := c.Flags().Int("node-count", 1, "number of nodes: 1, 3, 5, 7 or 9")
 	app := c.Flags().String("app-type", model.AppSample, appTypeHelp)
 	kind := newKindFlags(c)
+	founder := newFounder(n, c)
 	c.RunE = func(cmd *cobra.Command, argv []string) error {
 		if len(argv) == 0 && name.name == "" {
 			argv = []string{"dev"}
@@ -60,7 +66,7 @@ With --kind ledger, the member is also the ledger's administrator.`,
 		} else if cmd.Flags().Changed("app-type") {
 			return command.Usagef(cmd, "--kind and --app-type exclude each other")
 		}
-		up := &networkUp{control: n, path: path, dir: filepath.Base(path)}
+		up := &networkUp{founder: founder, path: path, dir: filepath.Base(path)}
 		return up.run(cmd.Context(), p, props)
 	}
 	return c
@@ -68,8 +74,9 @@ With --kind ledger, the member is also the ledger's administrator.`,
 
 // networkUp is one run of the command.
 type networkUp struct {
-	*control
+	*founder
 	path, dir string
+	trustFile string // "" until it is written
 }
 
 // upWait bounds the wait for a network to open after its member is active.
@@ -96,17 +103,14 @@ func (u *networkUp) run(ctx context.Context, p *command.Printer, props networkPr
 	props.Members = []memberResource{m}
 	body := networkResource{Location: defaultLocation, Properties: props}
 	var net networkResource
-	if err := u.write(ctx, cl, armclient.Call{Method: http.MethodPut, Path: u.path, In: body}, false, &net); err != nil {
+	if err := u.create(ctx, cl, u.path, body, false, &net); err != nil {
 		return err
 	}
 	if err := checkKind(body, net); err != nil {
 		return err
 	}
 	serviceCert := filepath.Join(u.dir, "service_cert.pem")
-	if err := command.Save(u.env.Stderr, serviceCert, []byte(net.Properties.ServiceCertificate)); err != nil {
-		return err
-	}
-	if err := u.open(ctx, cl, &net, member); err != nil {
+	if err := u.open(ctx, cl, &net, member, serviceCert); err != nil {
 		return err
 	}
 	result := struct {
@@ -114,7 +118,8 @@ func (u *networkUp) run(ctx context.Context, p *command.Printer, props networkPr
 		URL         string `json:"url"`
 		ServiceCert string `json:"service_cert"`
 		Member      string `json:"member"`
-	}{net.Name, net.Properties.AppURI, serviceCert, member}
+		TrustFile   string `json:"trust_file,omitempty"`
+	}{net.Name, net.Properties.AppURI, serviceCert, member, u.trustFile}
 	next := fmt.Sprintf("  curl --cacert %s %s/node/network", serviceCert, result.URL)
 	if props.Kind == model.KindLedger {
 		here, err := os.Getwd()
@@ -140,8 +145,32 @@ func (u *networkUp) keys(member string) error {
 	return err
 }
 
-// open activates the member and waits until the service is open.
-func (u *networkUp) open(ctx context.Context, cl *armclient.Client, net *networkResource, member string) error {
+// check writes the charter beside the member's keys, and compares the service with it.
+func (u *networkUp) check(ctx context.Context, c *client.Client, address string, own charter.Own, serviceCert string) (*activation.Checked, error) {
+	want := activate.Expected{Members: []charter.Own{own}, Policy: u.policy}
+	text := u.charter
+	if u.saved == nil {
+		want.Charter = text
+		want.Found = true
+	} else {
+		text = u.saved.Charter
+		if _, err := os.Stat(serviceCert); err == nil { // an earlier run has got this far, perhaps that of a release without charters
+			u.saved.Repeated = true
+			if err := u.saved.Write(); err != nil {
+				return nil, err
+			}
+		}
+	}
+	if text != nil {
+		if err := command.WriteFile(filepath.Join(u.dir, "charter.json"), text); err != nil {
+			return nil, err
+		}
+	}
+	return activate.Check(ctx, u.env, c, address, want)
+}
+
+// open checks the service, saves its certificate, activates the member, and waits until the service is open.
+func (u *networkUp) open(ctx context.Context, cl *armclient.Client, net *networkResource, member, serviceCert string) error {
 	signer, err := pemfile.ReadSigner(member)
 	if err != nil {
 		return err
@@ -151,13 +180,22 @@ func (u *networkUp) open(ctx context.Context, cl *armclient.Client, net *network
 		return err
 	}
 	defer c.Close()
-	tx, err := client.NewMember(c, signer).Activate(ctx)
+	m := client.NewMember(c, signer)
+	checked, err := u.check(ctx, c, net.Properties.AppURI, activate.Own(u.env, member, m.ID()), serviceCert)
+	if err != nil {
+		return err
+	}
+	if err := command.Save(u.env.Stderr, serviceCert, []byte(net.Properties.ServiceCertificate)); err != nil {
+		return err
+	}
+	tx, err := m.Activate(ctx)
 	if err != nil {
 		return fmt.Errorf("activate the member: %w", err)
 	}
 	if err := c.WaitCommitted(ctx, tx); err != nil {
 		return err
 	}
+	activate.Finish(ctx, u.env, c, checked)
 	ctx, cancel := context.WithTimeout(ctx, upWait)
 	defer cancel()
 	for net.Properties.condition(model.ConditionAvailable).Status != "True" {
@@ -169,5 +207,37 @@ func (u *networkUp) open(ctx context.Context, cl *armclient.Client, net *network
 			return err
 		}
 	}
+	if err := u.writeTrustFile(ctx, c, checked.Saved != nil); err != nil { // the network works without one, and nodes of earlier releases cannot give one
+		command.Warn(u.env, "no trust file was written: %s", err)
+	}
 	return nil
+}
+
+// writeTrustFile writes the file with which clients follow the network through recoveries. founded
+// says that this run has compared the service with its saved charter.
+func (u *networkUp) writeTrustFile(ctx context.Context, c *client.Client, founded bool) error {
+	name := filepath.Join(u.dir, "trust.json")
+	base := u.policy
+	if _, err := os.Stat(name); err == nil && !founded {
+		// Only the server vouches for the key in this run, so it has to follow from the file of the first run.
+		base, err = command.ReadPolicy(u.env, name)
+		if err != nil {
+			return err
+		}
+	}
+	file, err := records.TrustFile(ctx, c, base)
+	if err != nil {
+		return err
+	}
+	text, err := file.Policy.Encode()
+	if err != nil {
+		return err
+	}
+	if base == u.policy { // otherwise the file is still good
+		err = command.Save(u.env.Stderr, name, text)
+	}
+	if err == nil {
+		u.trustFile = name
+	}
+	return err
 }

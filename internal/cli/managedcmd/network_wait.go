@@ -60,6 +60,7 @@ func newNetworkWait(env *command.Env) *cobra.Command {
 			_, err := cl.Do(ctx, armclient.Call{Method: http.MethodGet, Path: path}, &net)
 			gone := missing(err)
 			props := &net.Properties
+			n.noteNetwork(path, &net)
 			switch {
 			case gone && *deleted:
 				return p.Line(map[string]string{"state": "gone"}, "gone")

@@ -12,6 +12,7 @@ import (
 
 	"synod"
 	"synod/client"
+	"synod/internal/cli/activate"
 	"synod/internal/cli/command"
 	"synod/internal/cli/pemfile"
 )
@@ -28,6 +29,8 @@ type Prepared struct {
 	Service    string         `json:"service,omitempty"` // ID of the service that accepts it; "": every service
 	Payload    []byte         `json:"payload"`
 	Digest     string         `json:"digest"` // hex; what to sign
+	// Activation is what the service is compared with before a request of an activation is sent.
+	Activation *activate.Expected `json:"activation,omitempty"`
 }
 
 // Unsigned returns the message that lacks only its signature.
@@ -42,7 +45,11 @@ func (r *Prepared) Unsigned() (*client.Unsigned, error) {
 }
 
 // Offline holds the flags that ask for a prepared request.
-type Offline struct{ cert, out *string }
+type Offline struct {
+	cert, out *string
+	// Activation goes into the request.
+	Activation *activate.Expected
+}
 
 // NewOffline adds --cert and --digest-out to a command.
 func NewOffline(c *cobra.Command) *Offline {
@@ -101,7 +108,7 @@ func (o *Offline) Write(cmd *cobra.Command, p *command.Printer, path string, m c
 	}
 	r := Prepared{
 		MemberID: id, Curve: pub.Curve.Params().Name, Path: strings.ReplaceAll(path, "{member}", string(id)), Kind: m.Kind,
-		ProposalID: m.ProposalID, CreatedAt: time.Now().Unix(), Payload: m.Payload, Service: service,
+		ProposalID: m.ProposalID, CreatedAt: time.Now().Unix(), Payload: m.Payload, Service: service, Activation: o.Activation,
 	}
 	u, err := r.Unsigned()
 	if err != nil {

@@ -14,12 +14,16 @@ import (
 	"synod/client"
 	"synod/internal/base/textfile"
 	"synod/internal/store/keyfile"
+	"synod/internal/verify/activation"
+	"synod/internal/verify/charter"
 )
 
 // Consortium is the members of a service, connected to one node.
 type Consortium struct {
 	Client  *client.Client
 	Members []*client.Member
+	// Charter is the file with which Activate compares the service. Without it, Activate compares only the members' keys.
+	Charter []byte
 	names   []string
 }
 
@@ -41,15 +45,22 @@ func NewConsortium(c *client.Client, names ...string) (*Consortium, error) {
 	return all, nil
 }
 
-// Activate has all members acknowledge the state of the new service that n has started. It waits until
+// Activate checks the new service that n has started, and has all members acknowledge its state. It waits until
 // there is a first signature to acknowledge.
 func (c *Consortium) Activate(ctx context.Context, n *Node) error {
+	if err := onceStarted(ctx, n, func() error { return c.check(ctx) }); err != nil {
+		return err
+	}
 	var tasks sync.WaitGroup
 	errs := make([]error, len(c.Members))
 	for i, m := range c.Members {
 		// Goroutines: one for each member. The caller waits.
 		tasks.Go(func() {
-			if err := activate(ctx, m, n); err != nil {
+			err := onceStarted(ctx, n, func() error {
+				_, err := m.Activate(ctx)
+				return err
+			})
+			if err != nil {
 				errs[i] = fmt.Errorf("activate %s: %w", filepath.Base(c.names[i]), err)
 			}
 		})
@@ -58,10 +69,28 @@ func (c *Consortium) Activate(ctx context.Context, n *Node) error {
 	return errors.Join(errs...)
 }
 
-func activate(ctx context.Context, m *client.Member, n *Node) error {
+// check makes the comparison of synod member activate.
+func (c *Consortium) check(ctx context.Context) error {
+	in := charter.Input{Charter: c.Charter, Found: true} // the node's binary can be that of an earlier release
+	for i, name := range c.names {
+		keys, err := activation.KeysBeside(name)
+		if err != nil {
+			return err
+		}
+		in.Members = append(in.Members, charter.Own{Name: filepath.Base(name), ID: c.Members[i].ID(), EncryptionKeys: keys})
+	}
+	result, err := activation.Check(ctx, c.Client, in)
+	if err != nil {
+		return err
+	}
+	return result.Err()
+}
+
+// onceStarted repeats a request until the node is ready for it.
+func onceStarted(ctx context.Context, n *Node, request func() error) error {
 	var refusal error
 	err := n.Await(ctx, func() error {
-		_, err := m.Activate(ctx)
+		err := request()
 		if isStarting(err) {
 			return err
 		}

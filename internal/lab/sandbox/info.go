@@ -20,6 +20,7 @@ type Info struct {
 	Dir         string   `json:"dir"`
 	Ledger      string   `json:"ledger"` // directory of the first node's ledger
 	ServiceCert string   `json:"service_cert"`
+	TrustFile   string   `json:"trust_file,omitempty"`
 	Members     []string `json:"members"` // names for --as
 	User        string   `json:"user"`    // prefix of the files user0_cert.pem and user0_privk.pem
 	Users       []string `json:"users"`   // all users, including User
@@ -34,7 +35,7 @@ type Info struct {
 func (s *sandbox) info(r *service, bundleJSON []byte, took time.Duration) (*Info, error) {
 	info := &Info{
 		URL: r.url, Dir: s.dir, Ledger: s.storage(0, "ledger"), ServiceCert: s.path("service_cert.pem"), User: s.path("user0"),
-		Others: r.described, App: s.App, OpenSeconds: took.Round(time.Millisecond).Seconds(),
+		TrustFile: r.trustFile, Others: r.described, App: s.App, OpenSeconds: took.Round(time.Millisecond).Seconds(),
 	}
 	for i := range s.Members {
 		info.Members = append(info.Members, s.path(memberName(i)))

@@ -122,6 +122,7 @@ type service struct {
 	first       *launcher.Node
 	url         string // of the first node
 	certificate []byte // of the service, PEM
+	trustFile   string // "" if there is none
 	members     *launcher.Consortium
 	others      []*launcher.Node
 	described   []*Node // others, as Info shows them
@@ -199,6 +200,9 @@ func (r *service) open(ctx context.Context, bundleJSON []byte) error {
 			return fmt.Errorf("wait for the service to open: %w", err)
 		}
 	}
+	if err := r.writeTrustFile(ctx); err != nil { // the service works without one
+		fmt.Fprintf(r.s.Messages, "warning: no trust file was written: %s\n", err)
+	}
 	return nil
 }
 
@@ -225,6 +229,11 @@ func (r *service) connect(ctx context.Context) (err error) {
 // create opens a new service: the members acknowledge its state, then one proposal adds the
 // users, deploys the application and opens the service.
 func (r *service) create(ctx context.Context, bundleJSON []byte) error {
+	charter, err := r.s.writeCharter()
+	if err != nil {
+		return err
+	}
+	r.members.Charter = charter
 	if err := r.members.Activate(ctx, r.first); err != nil {
 		return err
 	}

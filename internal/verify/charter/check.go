@@ -63,6 +63,9 @@ func round(in *Input) (result *Result, need []string, err error) {
 	c.result = Result{Differences: []Difference{}, NotCompared: []string{}, Warnings: []string{}}
 	if in.Charter != nil {
 		c.charter, err = Parse(in.Charter)
+		if err == nil && c.charter.Code == nil && in.Policy.NamesCode() {
+			err = c.charter.SetCode(in.Policy)
+		}
 		if err != nil {
 			return nil, nil, fmt.Errorf("the charter: %w", err)
 		}

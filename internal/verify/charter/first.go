@@ -14,7 +14,8 @@ import (
 func (c *check) compareFirst() error {
 	row := cmp.Or(c.state.founding.Origin, c.state.founding.Current)
 	if row == nil {
-		if c.lenient() {
+		// A newer node that has just joined, and has no ledger yet, also shows no statement.
+		if c.lenient() && c.in.Responses[pathFounding].Status == statusNotFound {
 			c.warn("the service has no founding statement, like those of 0.1.0 and 0.2.0, so only its present state is compared with the charter")
 		} else {
 			c.differs(StagePresent, FieldStatement, "the service has none, like those of 0.1.0, 0.2.0 and CCF, so nothing shows how it was founded")
@@ -86,7 +87,13 @@ func (c *check) compareDigests(has founding.Digests) error {
 	if has.Users != want.Users {
 		c.differs(StageFounding, FieldUsers, "the first transaction has added users or token issuers")
 	}
-	for _, members := range c.allowedFirstMembers() {
+	allowed := c.allowedFirstMembers()
+	if len(allowed) == 0 && c.activeFounders() > 0 { // a vote can have removed the operator member, or its key
+		c.first = nil
+		c.differs(StagePresent, FieldStatement, "the operator member's first keys are gone, so the digest of the first members cannot be compared")
+		return nil
+	}
+	for _, members := range allowed {
 		want, err := c.charter.firstRows(members).digests()
 		if err != nil || has.Members == want.Members {
 			return err
@@ -109,6 +116,9 @@ func (c *check) allowedFirstMembers() (lists [][]Member) {
 	for _, m := range c.others() {
 		// A row with a founder's certificate would replace that founder in the list.
 		if len(lists) == operatorsMax || !tables.IsOperator(m.Data) || idOf(m.Certificate) != m.ID {
+			continue
+		}
+		if operator.Share && m.EncryptionKey == "" {
 			continue
 		}
 		added := Member{Certificate: m.Certificate, Data: operator.Data}

@@ -48,6 +48,19 @@ func idOf(certificate string) synod.MemberID {
 // ID returns the member's ID, or "" if its certificate is invalid.
 func (m Member) ID() synod.MemberID { return idOf(m.Certificate) }
 
+// MemberID returns the member's ID, or "" if it has none.
+func (o Own) MemberID() synod.MemberID { return cmp.Or(o.ID, idOf(o.Certificate)) }
+
+// Has reports whether one of the member's encryption keys has a fingerprint.
+func (o Own) Has(fingerprint string) bool {
+	for _, key := range o.EncryptionKeys {
+		if KeyFingerprint(key) == fingerprint {
+			return true
+		}
+	}
+	return false
+}
+
 // Role returns the member's recovery role, or its default.
 func (m Member) Role() tables.RecoveryRole { return roleOf(m.RecoveryRole, m.EncryptionKey != "") }
 
@@ -91,12 +104,16 @@ func (c *check) others() []presentMember {
 // does not replace this, because it can have the same wrong key as the service.
 func (c *check) compareOwnKeys() error {
 	for _, own := range c.in.Members {
-		id := idOf(own.Certificate)
+		id := own.MemberID()
 		if id == "" {
 			return fmt.Errorf("the certificate of the member %q is not an X.509 certificate in PEM", own.Name)
 		}
 		who := label(own.Name, id)
 		present := c.state.member(id)
+		if present == nil && c.charter != nil && c.charter.Names(id) {
+			c.differs(StageOwn, FieldMembers, "the service does not know you, %s", who)
+			continue
+		}
 		if present == nil {
 			// The host could add the member between this check and the acknowledgement.
 			return fmt.Errorf("%s %w", who, ErrNoMember)

@@ -11,6 +11,11 @@ import (
 	"synod/internal/verify/evidence"
 )
 
+const (
+	pathFounding   = "/node/founding"
+	statusNotFound = 404
+)
+
 // state is what a node says about its service.
 type state struct {
 	members      list[presentMember]
@@ -71,7 +76,7 @@ func readState(responses map[string]evidence.Response, whole bool) (*state, []st
 		r.decode(evidence.GovernancePath("users"), &s.users)
 		r.decode(evidence.GovernancePath("jwk"), &s.tokens)
 		r.decode("/node/version", &s.version)
-		r.decodeIfKnown("/node/founding", &s.founding)
+		r.decodeIfKnown(pathFounding, &s.founding)
 		r.decodeIfKnown("/node/sealing", &s.sealing)
 		s.constitution = string(r.get(evidence.GovernancePath("constitution")))
 		s.application = r.application()
@@ -112,7 +117,6 @@ func (r *reader) decode(path string, into any) {
 
 // decodeIfKnown is for a route that CCF and earlier releases lack. An interface that withholds a route responds with 503.
 func (r *reader) decodeIfKnown(path string, into any) {
-	const statusNotFound = 404
 	if r.node.Responses[path].Status != statusNotFound {
 		r.decode(path, into)
 	}

@@ -41,7 +41,7 @@ func (c *check) conclude() {
 			r.Hint += ". The constitution also depends on the server's release and its settings for Entra: see docs/govern/charter.md"
 		}
 	case r.Differs(StageOwn):
-		r.Verdict = "the service does not have your encryption key"
+		r.Verdict = "the service does not have your keys"
 		r.Hint = "do not activate with any tool: whoever holds the service's key for you would get your recovery share. Have the service founded again, or ask members to propose you again"
 	case c.charter == nil:
 		r.Accepted = true

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"time"
 
+	"synod"
 	"synod/internal/crypto/attest/snp"
 	"synod/internal/verify/evidence"
 )
@@ -26,6 +27,8 @@ type Input struct {
 	// Found says that a command has found the charter by itself, perhaps in a script that is older than
 	// charters. Unless it names code, founders' votes and the rules of an earlier release are then warnings.
 	Found bool `json:"found,omitempty"`
+	// Policy has the allowed code for a charter that names none. It may be nil.
+	Policy *evidence.Policy `json:"-"`
 	// Members are those who are about to activate.
 	Members []Own `json:"members,omitempty"`
 	// AcceptChanges is the Result.Changes of an earlier check, which the member has reviewed.
@@ -44,8 +47,10 @@ type Input struct {
 
 // Own is a member as its own files describe it.
 type Own struct {
-	Name        string `json:"name,omitempty"`
-	Certificate string `json:"certificate"` // PEM
+	Name string `json:"name,omitempty"`
+	// ID or Certificate, in PEM, identifies the member.
+	ID          synod.MemberID `json:"id,omitempty"`
+	Certificate string         `json:"certificate,omitempty"`
 	// EncryptionKeys has the member's public key in PEM, or NoKey, by where it was found. The service's
 	// key must equal each. Without any, the key may be kept elsewhere, and is not compared.
 	EncryptionKeys map[string]string `json:"encryption_keys,omitempty"`

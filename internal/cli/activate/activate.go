@@ -1,0 +1,138 @@
+package activate
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/http"
+	"path/filepath"
+	"time"
+
+	"synod"
+	"synod/client"
+	"synod/internal/base/hint"
+	"synod/internal/cli/command"
+	"synod/internal/verify/activation"
+	"synod/internal/verify/charter"
+	"synod/internal/verify/evidence"
+	"synod/internal/verify/readers"
+	"synod/internal/verify/readers/ask"
+)
+
+// historyTime bounds the reading of who could ever open the data. After it, the answer says what is unknown.
+const historyTime = 10 * time.Second
+
+// Expected is what members compare a service with. A request that is signed elsewhere carries it to synod proposal submit.
+type Expected struct {
+	Members       []charter.Own `json:"members"`
+	Charter       []byte        `json:"charter,omitempty"`
+	AcceptChanges string        `json:"accept_changes,omitempty"`
+	// NoCharter ignores the saved charters.
+	NoCharter bool `json:"no_charter,omitempty"`
+	// Found and Policy are as in charter.Input.
+	Found  bool             `json:"-"`
+	Policy *evidence.Policy `json:"-"`
+}
+
+// Own describes a member by the files with its name.
+func Own(env *command.Env, name string, id synod.MemberID) charter.Own {
+	keys, skipped := activation.KeysBeside(name)
+	if skipped != nil {
+		command.Warn(env, "an encryption key of yours is not compared: %s", skipped)
+	}
+	return charter.Own{Name: filepath.Base(name), ID: id, EncryptionKeys: keys}
+}
+
+// Check returns an error unless the members may activate. It writes only to standard error, so that
+// standard output stays as scripts know it.
+func Check(ctx context.Context, env *command.Env, cl *client.Client, address string, want Expected) (*activation.Checked, error) {
+	var store activation.Store
+	if !want.NoCharter {
+		store = activation.NewStore(env.Getenv)
+	}
+	checked, err := store.Check(ctx, cl, address, charter.Input{
+		Members: want.Members, Charter: want.Charter, Found: want.Found, Policy: want.Policy, AcceptChanges: want.AcceptChanges, Roots: env.Roots,
+	})
+	if errors.Is(err, charter.ErrNoMember) { // scripts know the service's own refusal
+		err = synod.Errorf(http.StatusUnauthorized, synod.CodeInvalidAuthenticationInfo, "%s", err)
+		return nil, hint.Add(err, "compare with synod member list. Members add a new one with synod member add")
+	}
+	if err != nil {
+		return nil, err
+	}
+	if checked.Saved != nil && want.Charter == nil {
+		fmt.Fprintf(env.Stderr, "charter: %s, of %s\n", checked.Saved.File(), checked.Saved.Network)
+	}
+	if err := Report(env, checked.Result); err != nil {
+		return nil, err
+	}
+	fmt.Fprintln(env.Stderr, checked.Verdict)
+	showReaders(ctx, env, cl, want.Members)
+	return checked, nil
+}
+
+// Report returns the error for a result that is not accepted. Of another, it prints all but the verdict.
+func Report(env *command.Env, result *charter.Result) error {
+	for _, text := range result.Warnings {
+		command.Warn(env, "%s", text)
+	}
+	if !result.Accepted {
+		advice := result.Hint
+		if result.Changes != "" {
+			advice += ". If so, run synod member activate with --accept-changes " + result.Changes
+		}
+		return hint.Add(command.Unverified(result.Err()), advice)
+	}
+	for _, d := range result.Differences {
+		command.Warn(env, "not as in the charter: %s", d)
+	}
+	for _, what := range result.NotCompared {
+		fmt.Fprintf(env.Stderr, "not compared: %s\n", what)
+	}
+	return nil
+}
+
+// showReaders says who holds shares, how many open the data, and who ever could.
+func showReaders(ctx context.Context, env *command.Env, cl *client.Client, members []charter.Own) {
+	limit := historyTime
+	if deadline, ok := ctx.Deadline(); ok {
+		limit = min(limit, time.Until(deadline)/3) // the activation needs the rest
+	}
+	record, err := ask.Record(ctx, cl, ask.Limits{Time: limit})
+	if err != nil {
+		command.Warn(env, "the node does not show who can open the data: %s", err)
+		return
+	}
+	answer := record.Answer(readers.FromNode)
+	fmt.Fprint(env.Stderr, answer.Text(readers.TopicShares, readers.TopicOperator))
+	for _, key := range answer.Keys {
+		for _, m := range members {
+			if key.Member == m.MemberID() && key.Until != 0 && !m.Has(key.Fingerprint) {
+				command.Warn(env, "until transaction %d, the service had the encryption key %s for you. If that was not yours, somebody else may hold a share in your name", key.Until, key.Fingerprint)
+			}
+		}
+	}
+}
+
+// Finish keeps what members need later. The activation is committed by now, so a failure is only a warning.
+func Finish(ctx context.Context, env *command.Env, cl *client.Client, checked *activation.Checked) {
+	if err := checked.BeginRecords(ctx, env.Getenv, cl); err != nil {
+		command.Warn(env, "your record of the members was not saved, and signing a recovery needs it: %s", err)
+	}
+	if err := checked.Activated(); err != nil {
+		command.Warn(env, "the activation was not noted beside the charter, so the next one compares it again: %s", err)
+	}
+}
+
+// ReadCharter reads a charter's file, and returns its text too.
+func ReadCharter(env *command.Env, file string) (*charter.Charter, []byte, error) {
+	text, err := command.ReadInput(env, file)
+	if err != nil {
+		return nil, nil, fmt.Errorf("read the charter: %w", err)
+	}
+	parsed, err := charter.Parse(text)
+	if err != nil {
+		return nil, nil, fmt.Errorf("%s: %w", command.InputName(file), err)
+	}
+	return parsed, text, nil
+}

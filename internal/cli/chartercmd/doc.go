@@ -1,0 +1,2 @@
+// Package chartercmd has the commands synod charter write, show and check.
+package chartercmd
