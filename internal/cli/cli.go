@@ -21,6 +21,7 @@ import (
 	"synod/internal/cli/monitorcmd"
 	"synod/internal/cli/proxycmd"
 	"synod/internal/cli/recoverycmd"
+	"synod/internal/cli/trustcmd"
 	"synod/internal/cli/versioncmd"
 )
 
@@ -81,7 +82,7 @@ func newRoot(env *command.Env) *cobra.Command {
 	identity.AddCommand(managedcmd.NewIdentityHistory(env))
 	root.AddCommand(
 		govcmd.NewMember(env), govcmd.NewUser(env), govcmd.NewProposal(env), govcmd.NewJWT(env),
-		chartercmd.New(env), constitutioncmd.New(env), recoverycmd.New(env), appcmd.New(env), entrycmd.New(env),
+		chartercmd.New(env), constitutioncmd.New(env), recoverycmd.New(env), trustcmd.New(env), appcmd.New(env), entrycmd.New(env),
 		attestcmd.NewAttest(env), identity, ledgercmd.NewLedger(env), ledgercmd.NewReceipt(env),
 		managedcmd.NewNetwork(env), managedcmd.NewOperation(env), managedcmd.NewBackup(env),
 		managedcmd.NewUpgrade(env), managedcmd.NewLogs(env), managedcmd.NewPortal(env),

@@ -171,4 +171,7 @@ func TestShareFromHardwareNeedsACheckedRecovery(t *testing.T) {
 	}
 	c.run(0, "recovery share submit --as m --share share", "End of recovery procedure initiated")
 	c.await("recovery status", "the service is open")
+	c.run(command.ExitUnverified, "trust sign --as m", "must prove its code")
+	c.run(0, "trust sign"+checked, hasSigned)
+	c.run(0, "trust write --out trust.json", "the file names no code")
 }

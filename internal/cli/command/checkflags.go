@@ -24,6 +24,7 @@ var commandCheckFlags = map[string][]string{
 	"synod entry get":     {"receipt"},
 	"synod image measure": {"launch"},
 	"synod selftest":      {"image", "launch"},
+	"synod trust sign":    {"members"},
 	"synod version":       {"key", "signature", "sums"},
 }
 

@@ -41,7 +41,7 @@ func (n *Conn) identify(ctx context.Context) (*trust.Trusted, error) {
 	}
 	ctx, cancel := ctxtime.WithTimeout(ctx, n.Timeout)
 	defer cancel()
-	node, err := dialUnknown(ctx, cmp.Or(n.URL, DefaultURL))
+	node, err := DialUnknown(ctx, cmp.Or(n.URL, DefaultURL))
 	if err != nil {
 		return nil, err
 	}
@@ -82,8 +82,8 @@ func (n *Conn) refusal(e *trust.Error) error {
 	return Unverified(e)
 }
 
-// dialUnknown returns a client for whichever service responds at an address. It has no credentials.
-func dialUnknown(ctx context.Context, address string) (*client.Client, error) {
+// DialUnknown returns a client for whichever service responds at an address. It has no credentials.
+func DialUnknown(ctx context.Context, address string) (*client.Client, error) {
 	shown, err := client.FetchIdentity(ctx, address, DefaultTimeout)
 	if errors.Is(err, client.ErrNotOfService) {
 		return nil, Unverified(err)

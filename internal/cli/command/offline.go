@@ -65,7 +65,7 @@ func (t *Trust) readSuccessions(ctx context.Context) ([][]byte, error) {
 		return succession.ParseList(list)
 	}
 	// Members have signed each message, so it does not matter whose node this is.
-	node, err := dialUnknown(ctx, t.successions)
+	node, err := DialUnknown(ctx, t.successions)
 	if err != nil {
 		return nil, err
 	}

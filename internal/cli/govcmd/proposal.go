@@ -180,6 +180,7 @@ func newProposalShow(env *command.Env) *cobra.Command {
 		if err != nil {
 			return err
 		}
+		propose.Saw(env, a[0], actions)
 		comments, err := cl.Comments(ctx, prop)
 		if err != nil {
 			return err
@@ -274,7 +275,9 @@ func newProposalVote(env *command.Env) *cobra.Command {
 		Short: "Vote for or against a proposal",
 		Long: `Submits a ballot: for the proposal, or with --against against it, or with
 --ballot the JavaScript module in a file, which exports
-vote(proposal, proposerId) and is run when the proposal is decided.`,
+vote(proposal, proposerId) and is run when the proposal is decided.
+
+A plain vote for a change of members also signs the new members, for trust files.`,
 		Example: "  synod proposal vote 5f3c… --as keys/member1\n  synod proposal vote 5f3c… --as keys/member2 --against --comment 'Not before the audit'",
 		Args:    command.Args(cobra.ExactArgs(1)),
 	}
@@ -298,6 +301,7 @@ vote(proposal, proposerId) and is run when the proposal is decided.`,
 			}
 			ballot = string(text)
 		}
+		plain := ballot
 		ballot, err := propose.Commented(cmd, ballot)
 		if err != nil {
 			return err
@@ -315,15 +319,16 @@ vote(proposal, proposerId) and is run when the proposal is decided.`,
 			return err
 		}
 		var prop *client.Proposal
+		votes := propose.VotesOn(ctx, cmd, cl, members, a[0], plain)
 		for _, m := range members {
-			if prop, err = m.Vote(ctx, a[0], ballot); err != nil {
+			if prop, err = votes.Cast(ctx, m, a[0], ballot); err != nil {
 				return err
 			}
 			if prop.State != client.ProposalOpen {
 				break
 			}
 		}
-		if err := cl.WaitCommitted(ctx, prop.TxID); err != nil {
+		if err := votes.Await(ctx, prop); err != nil {
 			return err
 		}
 		return printProposal(p, prop)

@@ -19,6 +19,7 @@ import (
 	"synod/internal/base/hint"
 	"synod/internal/base/printable"
 	"synod/internal/cli/command"
+	"synod/internal/cli/propose"
 	"synod/internal/script/thrown"
 	"synod/internal/store/tables"
 	"synod/internal/verify/appdiff"
@@ -132,6 +133,7 @@ func proposalAndState(env *command.Env, n *command.Conn, cmd *cobra.Command, arg
 		if body, err = cl.ProposalActions(ctx, arg); err != nil {
 			return nil, nil, err
 		}
+		propose.Saw(env, arg, body)
 	}
 	if len(dirs) > 0 {
 		state, err := ledgerState(ctx, n, dirs)

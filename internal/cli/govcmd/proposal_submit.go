@@ -71,6 +71,9 @@ ASN.1 DER, as openssl and HSMs make it, or r followed by s.`,
 		if r.Kind == client.KindAck {
 			activate.Finish(ctx, env, cl, checked)
 		}
+		if r.Kind == client.KindBallot {
+			propose.WarnOfUnsigned(ctx, env, cl, r.ProposalID)
+		}
 		return printSubmitted(p, resp)
 	}
 	return c

@@ -73,11 +73,12 @@ func Submit(ctx context.Context, cmd *cobra.Command, c *client.Client, m *client
 	if err != nil {
 		return nil, err
 	}
-	p, err := m.Propose(ctx, body)
+	votes := newVotes(cmd, c, []*client.Member{m}, body)
+	p, err := votes.propose(ctx, body)
 	if err != nil {
 		return nil, err
 	}
-	return p, c.WaitCommitted(ctx, p.TxID)
+	return p, votes.Await(ctx, p)
 }
 
 // Decide proposes as the first member and has every member vote for the
@@ -91,7 +92,8 @@ func Decide(ctx context.Context, cmd *cobra.Command, c *client.Client, members [
 	if err != nil {
 		return nil, err
 	}
-	p, err := members[0].Propose(ctx, body)
+	votes := newVotes(cmd, c, members, body)
+	p, err := votes.propose(ctx, body)
 	if err != nil {
 		return nil, err
 	}
@@ -102,17 +104,17 @@ func Decide(ctx context.Context, cmd *cobra.Command, c *client.Client, members [
 		if p.State != client.ProposalOpen {
 			break
 		}
-		if p, err = m.Vote(ctx, p.ID, ballot); err != nil {
+		if p, err = votes.Cast(ctx, m, p.ID, ballot); err != nil {
 			return nil, err
 		}
 	}
-	return awaitOutcome(ctx, c, p)
+	return awaitOutcome(ctx, votes, p)
 }
 
 // awaitOutcome waits until the proposal's state is committed. A proposal that is neither
 // accepted nor open is an error.
-func awaitOutcome(ctx context.Context, c *client.Client, p *client.Proposal) (*client.Proposal, error) {
-	if err := c.WaitCommitted(ctx, p.TxID); err != nil {
+func awaitOutcome(ctx context.Context, votes *Votes, p *client.Proposal) (*client.Proposal, error) {
+	if err := votes.Await(ctx, p); err != nil {
 		return nil, err
 	}
 	switch p.State {
@@ -146,7 +148,7 @@ func decideReusingOpen(ctx context.Context, cmd *cobra.Command, cl *client.Clien
 	if slices.ContainsFunc([]string{"title", "description", "description-file", "link"}, cmd.Flags().Changed) {
 		cmd.PrintErrln("warning: an equal proposal is open, so your reason is not recorded")
 	}
-	return voteFor(ctx, cl, members, prop, ballot)
+	return voteFor(ctx, newVotes(cmd, cl, members, body), prop, ballot)
 }
 
 // openProposal finds an open proposal of the same actions; nil if there is none.
@@ -172,9 +174,9 @@ func openProposal(ctx context.Context, cl *client.Client, body []byte) (*client.
 
 // voteFor has members vote for a proposal until it is decided. It skips members who have
 // already voted.
-func voteFor(ctx context.Context, cl *client.Client, members []*client.Member, prop *client.Proposal, ballot string) (*client.Proposal, error) {
-	for _, m := range members {
-		next, err := m.Vote(ctx, prop.ID, ballot)
+func voteFor(ctx context.Context, votes *Votes, prop *client.Proposal, ballot string) (*client.Proposal, error) {
+	for _, m := range votes.members {
+		next, err := votes.Cast(ctx, m, prop.ID, ballot)
 		if refused, ok := errors.AsType[*synod.Error](err); ok && refused.Code == synod.CodeVoteAlreadyExists {
 			continue
 		}
@@ -185,7 +187,7 @@ func voteFor(ctx context.Context, cl *client.Client, members []*client.Member, p
 			break
 		}
 	}
-	return awaitOutcome(ctx, cl, prop)
+	return awaitOutcome(ctx, votes, prop)
 }
 
 // sameActions compares proposals as JSON, without their reasons. Line endings do not count: members

@@ -1,10 +1,12 @@
 package propose
 
 import (
+	"crypto/ecdsa"
 	"crypto/sha256"
 	"encoding/hex"
 	"encoding/json"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -46,21 +48,54 @@ func (r *Prepared) Unsigned() (*client.Unsigned, error) {
 
 // Offline holds the flags that ask for a prepared request.
 type Offline struct {
-	cert, out *string
+	out *string
 	// Activation goes into the request.
 	Activation *activate.Expected
 }
 
 // NewOffline adds --cert and --digest-out to a command.
 func NewOffline(c *cobra.Command) *Offline {
+	c.Flags().String("cert", "", "with --digest-out: certificate of the signing member")
 	return &Offline{
-		cert: c.Flags().String("cert", "", "with --digest-out: certificate of the signing member"),
-		out:  c.Flags().String("digest-out", "", "write the request to be signed to this file instead of sending it"),
+		out: c.Flags().String("digest-out", "", "write the request to be signed to this file instead of sending it"),
 	}
 }
 
 // Wanted reports whether the request is to be written to a file instead of being sent.
 func (o *Offline) Wanted() bool { return *o.out != "" }
+
+// MemberIDs returns the members for whom a running command acts, by --as or by --cert.
+func MemberIDs(cmd *cobra.Command) ([]synod.MemberID, error) {
+	if cmd.Flag("digest-out").Value.String() != "" {
+		id, _, err := readMember(cmd)
+		return []synod.MemberID{id}, err
+	}
+	members, err := LoadMembers(cmd, nil, MemberNames(cmd))
+	ids := make([]synod.MemberID, len(members))
+	for i, m := range members {
+		ids[i] = m.ID()
+	}
+	return ids, err
+}
+
+// MemberNames returns the values of a running command's --as.
+func MemberNames(cmd *cobra.Command) []string {
+	names, _ := cmd.Flags().GetStringArray("as") // without that flag, there are none
+	return slices.DeleteFunc(names, func(name string) bool { return name == "" })
+}
+
+// readMember reads the file of --cert.
+func readMember(cmd *cobra.Command) (synod.MemberID, *ecdsa.PublicKey, error) {
+	file := cmd.Flag("cert").Value.String()
+	if file == "" {
+		return "", nil, command.Usagef(cmd, "--digest-out requires --cert")
+	}
+	cert, err := pemfile.Read(file, pemfile.MemberLeaf)
+	if err != nil {
+		return "", nil, fmt.Errorf("read member certificate: %w", err)
+	}
+	return client.MemberOf([]byte(cert))
+}
 
 // WriteBallot prepares a ballot.
 func (o *Offline) WriteBallot(cmd *cobra.Command, p *command.Printer, proposalID, ballot string) error {
@@ -86,14 +121,7 @@ func (o *Offline) WriteAck(cmd *cobra.Command, p *command.Printer, stateDigest s
 
 // Write prepares a message; {member} in the path stands for the signer.
 func (o *Offline) Write(cmd *cobra.Command, p *command.Printer, path string, m client.Message) error {
-	if *o.cert == "" {
-		return command.Usagef(cmd, "--digest-out requires --cert")
-	}
-	cert, err := pemfile.Read(*o.cert, pemfile.MemberLeaf)
-	if err != nil {
-		return fmt.Errorf("read member certificate: %w", err)
-	}
-	id, pub, err := client.MemberOf([]byte(cert))
+	id, pub, err := readMember(cmd)
 	if err != nil {
 		return err
 	}

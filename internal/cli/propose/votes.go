@@ -60,7 +60,8 @@ func waitsForVotes(ctx context.Context, c *client.Client, p *client.Proposal) *U
 	}
 	names := []string{}
 	for _, m := range all {
-		if m.Status != "Active" {
+		if m.Status != "Active" { // the managed constitution counts such founders
+			names = append(names, nameOf(m)+" [not active yet]")
 			continue
 		}
 		var refused *synod.Error

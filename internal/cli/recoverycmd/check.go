@@ -14,6 +14,7 @@ import (
 	"synod/internal/base/hint"
 	"synod/internal/base/printable"
 	"synod/internal/cli/command"
+	"synod/internal/cli/propose"
 	"synod/internal/crypto/trusted"
 	"synod/internal/store/founding"
 	"synod/internal/store/secrets"
@@ -28,20 +29,24 @@ With --policy, the command first checks the founding statement of the recovery:
 the node's evidence satisfies the policy, the ledger is signed with the key of
 --previous-identity, and it contains your anchor. The anchor is the newest
 transaction that your member commands have seen. A service on hardware needs
-this check. Exit code 3: it failed.`
+this check. Exit code 3: it failed. With a trust file as --policy, you need no
+--previous-identity.`
 
 // recoveryCheck has the flags with which a member checks a recovery.
 type recoveryCheck struct {
-	env                      *command.Env
-	policy, previous, anchor string
-	acceptLoss               uint64
+	env                          *command.Env
+	policyFile, previous, anchor string
+	acceptLoss                   uint64
+
+	policy *evidence.Policy  // see readPolicy
+	found  *trusted.Identity // see findPrevious
 }
 
 func (r *recoveryCheck) addFlags(env *command.Env, c *cobra.Command) {
 	r.env = env
 	f := c.Flags()
 	f.StringVar(&r.previous, "previous-identity", "", "PEM file with the certificate of the lost service")
-	command.OwnPolicy(c, &r.policy, "file with the code that may recover the service; see synod attest policy")
+	command.OwnPolicy(c, &r.policyFile, "your trust file, or a file with the code that may recover the service; see synod attest policy")
 	f.StringVar(&r.anchor, "anchor", "", "file with the anchor (default: the one that member commands have saved)")
 	f.Uint64Var(&r.acceptLoss, "accept-loss", 0, "accept a ledger that lacks this number of transactions up to the anchor")
 }
@@ -49,7 +54,7 @@ func (r *recoveryCheck) addFlags(env *command.Env, c *cobra.Command) {
 // needsPolicy refuses to go on without a check.
 func needsPolicy(why string) error {
 	return hint.Add(command.Unverified(errors.New(why+", so the recovering node must prove its code")),
-		"pass your own policy file with --policy, and your own copy of the lost service's certificate with --previous-identity")
+		"pass your own policy file, which must name the code, with --policy, and your own copy of the lost service's certificate with --previous-identity")
 }
 
 // fetchFounding fetches the founding statement. CCF and earlier releases have none.
@@ -72,16 +77,12 @@ func (r *recoveryCheck) anchorOf(previous string) (*founding.Anchor, error) {
 // verify checks the founding statement, and shows it. service is the file with the certificate
 // of the recovered service.
 func (r *recoveryCheck) verify(ctx context.Context, cmd *cobra.Command, cl *client.Client, service string) (*founding.Checked, error) {
-	if r.previous == "" {
+	previous, err := r.previousKey()
+	if err != nil {
+		return nil, err
+	}
+	if previous == "" {
 		return nil, command.Usagef(cmd, "with --policy, pass your own copy of the lost service's certificate with --previous-identity")
-	}
-	policy, err := command.ReadPolicy(r.env, r.policy)
-	if err != nil {
-		return nil, err
-	}
-	previous, err := trusted.FirstFingerprint(r.previous)
-	if err != nil {
-		return nil, err
 	}
 	want := founding.Expected{Previous: []string{previous}, AcceptLoss: r.acceptLoss}
 	if want.Service, err = trusted.FirstFingerprint(service); err != nil {
@@ -94,9 +95,9 @@ func (r *recoveryCheck) verify(ctx context.Context, cmd *cobra.Command, cl *clie
 	if err != nil {
 		return nil, err
 	}
-	checked, err := evidence.Founding(response.Current, want, evidence.Options{Roots: r.env.Roots, Policy: policy})
+	checked, err := evidence.Founding(response.Current, want, evidence.Options{Roots: r.env.Roots, Policy: r.policy})
 	if loss, ok := errors.AsType[*founding.LossError](err); ok {
-		advice := fmt.Sprintf("ask the operator for a longer ledger. A shorter one can bring back removed members and code. To accept the loss, pass --accept-loss %d", loss.Lost)
+		advice := lossAdvice(loss)
 		if want.Anchor.ServiceKey != previous {
 			advice = "the anchor is for another key than --previous-identity: check that it is of this service. If so, " + advice
 		}
@@ -107,6 +108,9 @@ func (r *recoveryCheck) verify(ctx context.Context, cmd *cobra.Command, cl *clie
 	}
 	if err != nil {
 		return nil, hint.Add(command.Unverified(err), "send this node no share, with any tool. Compare your policy file and certificates with those of other members")
+	}
+	if err := r.checkFloor(&checked.Statement); err != nil {
+		return nil, err
 	}
 	r.show(checked)
 	if want.Service != previous { // a resume that is given up must not replace the anchor
@@ -162,6 +166,9 @@ func (r *recoveryCheck) show(c *founding.Checked) {
 // unchecked is for a recovery without --policy, which goes on as in earlier releases. A lost
 // anchor is only a warning, because the statement is not verified.
 func (r *recoveryCheck) unchecked(ctx context.Context, cmd *cobra.Command, cl *client.Client) error {
+	if r.policy != nil {
+		return r.checkByTrustFile(ctx, cl)
+	}
 	if r.anchor != "" || r.acceptLoss > 0 {
 		return command.Usagef(cmd, "--anchor and --accept-loss need --policy")
 	}
@@ -188,7 +195,7 @@ func (r *recoveryCheck) unchecked(ctx context.Context, cmd *cobra.Command, cl *c
 // refuseLostHardware is for a command without --policy. The share's mark is not enough: the node
 // chooses the share, and one from a truncated ledger or of its own has none.
 func (r *recoveryCheck) refuseLostHardware() error {
-	if key, err := trusted.FirstFingerprint(r.previous); err == nil {
+	if key, err := r.previousKey(); err == nil && key != "" {
 		if anchor, err := anchors.Load(r.env.Getenv, key); err == nil && anchor != nil && anchor.Hardware {
 			return needsPolicy("the lost service ran on hardware")
 		}
@@ -199,7 +206,7 @@ func (r *recoveryCheck) refuseLostHardware() error {
 // beforeOpening checks a recovery before a member votes for it. next is the file with the
 // certificate in the proposal.
 func (r *recoveryCheck) beforeOpening(cmd *cobra.Command, n *command.Conn, next string, offline bool) error {
-	if r.policy == "" {
+	if r.policy == nil {
 		if err := r.refuseLostHardware(); err != nil || offline {
 			return err
 		}
@@ -209,7 +216,17 @@ func (r *recoveryCheck) beforeOpening(cmd *cobra.Command, n *command.Conn, next 
 		return err
 	}
 	defer done()
-	if r.policy == "" {
+	members, err := propose.MemberIDs(cmd)
+	if err == nil {
+		err = r.findPrevious(ctx, cl, members)
+	}
+	if err != nil {
+		return err
+	}
+	if !r.checksCode() {
+		if err := r.refuseLostHardware(); err != nil {
+			return err
+		}
 		return r.unchecked(ctx, cmd, cl)
 	}
 	_, err = r.verify(ctx, cmd, cl, next)
@@ -224,7 +241,14 @@ func (r *recoveryCheck) seal(ctx context.Context, cmd *cobra.Command, n *command
 	if err != nil {
 		return nil, hint.Add(errors.New("not a valid recovery share"), fmt.Sprintf("a decrypted share has %d bytes, and is not in base64", secrets.ShareSize))
 	}
-	if r.policy == "" {
+	err = r.readPolicy()
+	if err == nil {
+		err = r.findPrevious(ctx, cl, []synod.MemberID{member})
+	}
+	if err != nil {
+		return nil, err
+	}
+	if !r.checksCode() {
 		if share.OnHardware() {
 			return nil, needsPolicy("the share is of a service on hardware")
 		}

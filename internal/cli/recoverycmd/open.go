@@ -3,6 +3,7 @@ package recoverycmd
 import (
 	"cmp"
 	"context"
+	"errors"
 
 	"github.com/spf13/cobra"
 
@@ -11,6 +12,7 @@ import (
 	"synod/internal/cli/pemfile"
 	"synod/internal/cli/propose"
 	"synod/internal/crypto/identity"
+	"synod/internal/crypto/trusted"
 	"synod/internal/node/nodewire"
 )
 
@@ -23,23 +25,29 @@ type opening struct {
 func newRecoveryOpen(env *command.Env) *cobra.Command {
 	var nextFile string
 	args := &opening{}
-	check := &recoveryCheck{}
+	check := &successionSigner{}
 	c := propose.NewCommand(env, propose.Spec{
 		Use: "open --previous-identity FILE", Short: "Propose to open a recovered service, and vote for it",
 		Long: `Proposes transition_service_to_open with two certificates: of the lost service
 and of the recovered one. Use your own copy of the first, from before the loss,
 not a copy from the operator who recovers the service. This prevents the opening
 of a forked ledger. Only its key counts, so it may be expired or from before a
-renewal. The service then waits for recovery shares.` + checkHelp,
+renewal. The service then waits for recovery shares.` + checkHelp + signHelp,
 		Example:   "  synod recovery open --previous-identity previous_cert.pem --as keys/member0 --as keys/member1 --service-cert service_cert.pem",
 		Args:      cobra.NoArgs,
 		ReuseOpen: true,
 		Action: func(c *cobra.Command, _ []string) (action client.Action, done string, err error) {
 			nextFile = cmp.Or(nextFile, c.Flags().Lookup("service-cert").Value.String())
-			if check.previous == "" || nextFile == "" {
-				return action, "", command.Usagef(c, "pass the certificate of the lost service with --previous-identity, and the certificate of the recovered service with --service-cert")
+			err = check.readPolicy()
+			if err != nil {
+				return action, "", err
 			}
-			args.Previous, err = pemfile.Read(check.previous, pemfile.Certificates)
+			if (check.previous == "" && !command.IsTrustFile(check.policy)) || nextFile == "" {
+				return action, "", command.Usagef(c, "pass the certificate of the lost service with --previous-identity or its trust file with --policy, and the certificate of the recovered service with --service-cert")
+			}
+			if check.previous != "" {
+				args.Previous, err = pemfile.Read(check.previous, pemfile.Certificates)
+			}
 			if err != nil {
 				return action, "", err
 			}
@@ -48,15 +56,35 @@ renewal. The service then waits for recovery shares.` + checkHelp,
 		},
 		Before: func(c *cobra.Command, n *command.Conn, offline bool) error {
 			err := check.beforeOpening(c, n, nextFile, offline)
+			if check.found != nil {
+				args.Previous = string(check.found.PEM())
+			}
 			if err != nil || offline {
 				return err
 			}
 			return args.useRecorded(c.Context(), n)
 		},
 	})
+	vote := c.RunE
+	c.RunE = func(cmd *cobra.Command, a []string) error {
+		err := vote(cmd, a)
+		voted := err == nil || errors.Is(err, command.ErrUndecided)
+		n := command.ConnOf(cmd)
+		if voted && !cmd.Flags().Changed("digest-out") && sameKey(nextFile, n.ServiceCert) {
+			check.afterwards(cmd, n, propose.MemberNames(cmd), false)
+		}
+		return err
+	}
 	check.addFlags(env, c)
 	c.Flags().StringVar(&nextFile, "next-identity", "", "PEM file with the certificate of the recovered service (default --service-cert)")
 	return c
+}
+
+// sameKey reports whether two files have certificates of one key.
+func sameKey(a, b string) bool {
+	one, errOne := trusted.FirstFingerprint(a)
+	other, errOther := trusted.FirstFingerprint(b)
+	return errOne == nil && errOther == nil && one == other
 }
 
 // useRecorded replaces each certificate by the one that the service has recorded for the same key.

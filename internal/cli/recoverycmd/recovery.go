@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"net/http"
 	"slices"
 	"strings"
 	"time"
@@ -23,6 +24,7 @@ import (
 	"synod/internal/node/nodewire"
 	"synod/internal/store/keyfile"
 	"synod/internal/store/wholefile"
+	"synod/internal/verify/signing"
 )
 
 // New makes the command synod recovery.
@@ -33,7 +35,7 @@ func New(env *command.Env) *cobra.Command {
 }
 
 func newRecoveryStatus(env *command.Env) *cobra.Command {
-	return command.NewQuery(env, &cobra.Command{
+	c := command.NewQuery(env, &cobra.Command{
 		Use:     "status",
 		Short:   "Show the progress of a recovery and the next step",
 		Example: "  synod recovery status --url https://127.0.0.1:8000 --service-cert service_cert.pem",
@@ -61,12 +63,26 @@ func newRecoveryStatus(env *command.Env) *cobra.Command {
 				lines = append(lines, printable.Escape(state.Progress))
 			}
 		}
+		signatures := successionOf(ctx, cl)
+		if signatures != nil {
+			lines = append(lines, SuccessionLine(signatures))
+		}
 		return p.Line(struct {
 			*client.Recovery
-			Sealing *client.Sealing `json:"sealing"`
-			Next    string          `json:"next"`
-		}{r, sealing, next}, "%s\n%s\n%s\nnext: %s", strings.Join(lines, "\n"), dropped(r), sealingText(sealing), next)
+			Sealing    *client.Sealing   `json:"sealing"`
+			Next       string            `json:"next"`
+			Succession *signing.Progress `json:"succession,omitempty"`
+		}{r, sealing, next, signatures}, "%s\n%s\n%s\nnext: %s", strings.Join(lines, "\n"), dropped(r), sealingText(sealing), next)
 	})
+	query := c.RunE
+	c.RunE = func(cmd *cobra.Command, a []string) error {
+		n := command.ConnOf(cmd)
+		if n.ServiceCert != "" && !cmd.Flags().Changed("policy") {
+			n.Policy = "" // the trust file of SYNOD_POLICY refuses a service until its recovery is over
+		}
+		return query(cmd, a)
+	}
+	return c
 }
 
 // sealingText says whether the service can come back without shares.
@@ -220,7 +236,8 @@ func newShareSubmit(env *command.Env) *cobra.Command {
 		Long: `Fetches the member's share, decrypts it in memory and sends it, signed. The
 recovery of private data begins when enough shares are submitted. A share can be
 submitted again.` + checkHelp + `
-After the check, the share is sent encrypted for the key in the statement.`,
+After the check, the share is sent encrypted for the key in the statement.` + signHelp + `
+Typed in a terminal, it waits for the shares of other members.`,
 		Example: "  synod recovery share submit --as keys/member0 --service-cert service_cert.pem",
 		Args:    command.Args(cobra.NoArgs),
 	}
@@ -228,7 +245,7 @@ After the check, the share is sent encrypted for the key in the statement.`,
 	as := c.Flags().String("as", "", propose.AsHelp)
 	key := c.Flags().String("encryption-key", "", "the member's private encryption key (default NAME_enc_privk.pem)")
 	file := c.Flags().String("share", "", "file with the decrypted share, or from synod recovery share get (default: fetch and decrypt it)")
-	check := &recoveryCheck{}
+	check := &successionSigner{}
 	check.addFlags(env, c)
 	c.RunE = func(cmd *cobra.Command, _ []string) error {
 		if *as == "" {
@@ -264,10 +281,19 @@ After the check, the share is sent encrypted for the key in the statement.`,
 			submit, share = member.SubmitEncryptedShare, sealed.Encrypted
 		}
 		response, err := submit(ctx, share)
+		if hasStatus(err, http.StatusForbidden) {
+			// The share may have come after the threshold, but the signature still counts.
+			check.afterwards(cmd, n, []string{*as}, false)
+		}
 		if err != nil {
 			return err
 		}
-		return p.Line(response, "%s", response.Message)
+		err = p.Line(response, "%s", response.Message)
+		if !cmd.Flags().Changed("wait") {
+			check.wait = command.IsTerminal(env.Stdin) && command.IsTerminal(env.Stdout) && isTyped()
+		}
+		check.afterwards(cmd, n, []string{*as}, response.Enough())
+		return err
 	}
 	return c
 }

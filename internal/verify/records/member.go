@@ -86,17 +86,30 @@ func (m *Member) Note(ctx context.Context, candidate signing.Candidate) error {
 	})
 }
 
-// Records returns the member's saved records.
-func (m *Member) Records(ctx context.Context) (*signing.Records, error) {
-	_, file, err := m.input(ctx)
+// Follow brings an existing record up to date if the service lists other members. It returns that
+// change if too few members have signed it. Usually it takes one request, so it can follow each vote.
+func (m *Member) Follow(ctx context.Context) (*signing.Change, error) {
+	roster, err := Ask(ctx, m.Client, signing.ReadRoster)
 	if err != nil {
 		return nil, err
 	}
-	text, err := read(file)
+	in, file, err := m.inputFrom(roster)
 	if err != nil {
 		return nil, err
 	}
-	return signing.ParseRecords(text)
+	in.Records, err = read(file)
+	if err != nil {
+		return nil, err
+	}
+	changed, err := signing.MembersChanged(in, roster)
+	if err != nil || !changed {
+		return nil, err
+	}
+	out, err := m.carryOut(ctx, signing.Follow)
+	if err != nil {
+		return nil, err
+	}
+	return out.Unproven, nil
 }
 
 // CheckPrevious is signing.CheckPrevious with the member's records.
@@ -121,6 +134,10 @@ func (m *Member) input(ctx context.Context) (in signing.Input, file string, err 
 	if err != nil {
 		return in, "", err
 	}
+	return m.inputFrom(roster)
+}
+
+func (m *Member) inputFrom(roster signing.Roster) (in signing.Input, file string, err error) {
 	cert := roster.Certificate(m.ID)
 	if cert == nil {
 		return in, "", &signing.Error{Reason: signing.ReasonNotMember, Message: fmt.Sprintf("the service has no member %s", m.ID)}

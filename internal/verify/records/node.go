@@ -59,6 +59,13 @@ func TrustFile(ctx context.Context, cl *client.Client, base *evidence.Policy) (*
 	})
 }
 
+// Status is signing.ReadStatus for the service that a client trusts.
+func Status(ctx context.Context, cl *client.Client, policy *evidence.Policy) (*signing.Status, error) {
+	return Ask(ctx, cl, func(node *evidence.Gatherer) (*signing.Status, error) {
+		return signing.ReadStatus(node, string(cl.ServiceCertificate()), policy)
+	})
+}
+
 // isRunning reports whether a service still has a majority of its nodes. A node that has outlived its
 // service responds too, but not to a linearizable read. This prevents a mistake: a host can hide a service.
 func isRunning(ctx context.Context, service signing.Original) bool {

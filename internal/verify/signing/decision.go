@@ -117,6 +117,12 @@ func (d *decision) resume(acceptLoss uint64) error {
 	if d.file != nil && !hasFileKey && !d.provesKey(d.file, d.key) {
 		return refuse(ReasonUnproven, "no signed succession leads from the trust file to the service %s", d.key)
 	}
+	if len(records) == 0 {
+		err := d.refuseSecondRecord()
+		if err != nil {
+			return err
+		}
+	}
 	lost, err := d.compare(records, d.root.TxID.SeqNo)
 	if err != nil {
 		return err
@@ -127,6 +133,24 @@ func (d *decision) resume(acceptLoss uint64) error {
 	}
 	d.merge(records, d.key)
 	d.advance()
+	return nil
+}
+
+// refuseSecondRecord keeps a member from beginning afresh on the recovery of a service that it knows, for
+// example by an activation. It would forget the members and the history that it has to demand.
+func (d *decision) refuseSecondRecord() error {
+	if len(d.all.Services) == 0 || d.all.candidate(d.key).Copy {
+		return nil
+	}
+	made, err := d.readRecoveries()
+	if err != nil {
+		return err
+	}
+	for _, key := range made.path(d.key) {
+		if d.all.Of(key) != nil {
+			return refuse(ReasonNoPrevious, "this is a recovery of the service %s in your record, and you have not signed its succession", key)
+		}
+	}
 	return nil
 }
 

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"synod/internal/crypto/trusted"
 	"synod/internal/verify/evidence"
 	"synod/internal/verify/succession"
 )
@@ -16,6 +17,8 @@ type Change struct {
 	Added   []succession.Member `json:"added,omitempty"`
 	Removed []succession.Member `json:"removed,omitempty"`
 	Digest  string              `json:"digest"` // of Members
+	// First says that the member knows no earlier set.
+	First bool `json:"first,omitempty"`
 }
 
 // Digest names a set of members, so that a member confirms exactly what it has seen.
@@ -25,7 +28,7 @@ func Digest(members []succession.Member) string {
 }
 
 func changeOf(from, to []succession.Member) *Change {
-	return &Change{Members: to, Added: without(to, succession.Keys(from)), Removed: without(from, succession.Keys(to)), Digest: Digest(to)}
+	return &Change{Members: to, Added: without(to, succession.Keys(from)), Removed: without(from, succession.Keys(to)), Digest: Digest(to), First: from == nil}
 }
 
 func without(members []succession.Member, keys []string) []succession.Member {
@@ -47,6 +50,37 @@ func Begin(node *evidence.Gatherer, in Input, checked []succession.Member) (*Out
 	if d.record.Consortium == nil && checked != nil {
 		d.believe(checked)
 		d.advance()
+	}
+	return d.finish()
+}
+
+// MembersChanged reports whether a roster has other members than the member's record of this service.
+func MembersChanged(in Input, roster Roster) (bool, error) {
+	all, err := ParseRecords(in.Records)
+	if err != nil {
+		return false, err
+	}
+	service, err := trusted.Parse([]byte(in.Service))
+	if err != nil {
+		return false, err
+	}
+	record := all.Of(service.Fingerprint())
+	if record == nil || record.Consortium == nil {
+		return false, nil
+	}
+	members, err := roster.Members()
+	return Digest(members) != Digest(record.Consortium.Members), err
+}
+
+// Follow moves a record on by what members have signed. It signs nothing.
+func Follow(node *evidence.Gatherer, in Input) (*Output, error) {
+	d, err := newSigning(node, in)
+	if err != nil {
+		return nil, err
+	}
+	err = d.resume(0)
+	if err != nil {
+		return nil, err
 	}
 	return d.finish()
 }

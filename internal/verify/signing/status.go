@@ -13,6 +13,8 @@ import (
 type Status struct {
 	Key     string              `json:"service_key"`
 	Members []succession.Member `json:"members"`
+	// MembersDigest is what Confirm takes.
+	MembersDigest string `json:"members_digest"`
 	// Carries is false for a node that is too old to store signatures.
 	Carries bool `json:"carries_successions"`
 	// Recovery is about the recovery that has made the present key, or nil.
@@ -56,7 +58,7 @@ func ReadStatus(node *evidence.Gatherer, certificate string, policy *evidence.Po
 	if err != nil {
 		return nil, err
 	}
-	s := &Status{Key: m.key, Members: m.members, Carries: m.carries}
+	s := &Status{Key: m.key, Members: m.members, MembersDigest: Digest(m.members), Carries: m.carries}
 	file := consortiumOf(policy)
 	if file != nil {
 		err = s.compare(m, file)

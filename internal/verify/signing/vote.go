@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"synod"
+	"synod/internal/base/sha256hex"
 	"synod/internal/crypto/identity"
 	"synod/internal/crypto/trusted"
 	"synod/internal/verify/evidence"
@@ -67,6 +68,12 @@ func (d *decision) canVote(proposalID string) (bool, error) {
 
 // TouchesMembers reports whether a proposal has an action that can change the members. Others need no call of Vote.
 func TouchesMembers(body []byte) bool { return len(memberActions(body)) > 0 }
+
+// ActionsDigest is equal for two texts of a proposal that do the same to the members.
+func ActionsDigest(body []byte) (string, error) {
+	text, err := json.Marshal(append([]object{}, memberActions(body)...))
+	return sha256hex.Sum(text), err
+}
 
 // The actions of the default constitution that change members.
 const (

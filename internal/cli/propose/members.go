@@ -1,0 +1,229 @@
+package propose
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"synod/client"
+	"synod/internal/base/printable"
+	"synod/internal/base/textfile"
+	"synod/internal/cli/command"
+	"synod/internal/verify/records"
+	"synod/internal/verify/signing"
+	"synod/internal/verify/succession"
+)
+
+const signAfterwards = "trust files follow a change of members only if more than half of the earlier members have signed it. " +
+	"Once it is in force, run synod trust sign"
+
+// signTimeout leaves time for the ballot if another process holds the member's records.
+const signTimeout = 20 * time.Second
+
+// Votes casts the ballots of one command for one proposal. With a plain vote in favour, each member also
+// signs the members that the proposal makes. A vote never fails because of that signature.
+type Votes struct {
+	conn    *command.Conn
+	client  *client.Client
+	members []*client.Member
+	body    []byte // nil if the members do not plainly agree to it
+
+	expected map[*client.Member]string // the digest of the members that each voter has agreed to
+	said     map[string]bool
+}
+
+func newVotes(cmd *cobra.Command, cl *client.Client, members []*client.Member, body []byte) *Votes {
+	text, _ := textfile.Decode(body) // Propose reports a text that cannot be read
+	return &Votes{conn: command.ConnOf(cmd), client: cl, members: members, body: text, expected: map[*client.Member]string{}, said: map[string]bool{}}
+}
+
+// VotesOn is for a proposal that the service has. ballot is without its comment.
+func VotesOn(ctx context.Context, cmd *cobra.Command, cl *client.Client, members []*client.Member, id, ballot string) *Votes {
+	v := newVotes(cmd, cl, members, nil)
+	if ballot == client.BallotAgainst {
+		return v
+	}
+	body, err := cl.ProposalActions(ctx, id)
+	if err != nil || !signing.TouchesMembers(body) {
+		return v // the ballot's own request reports an unknown proposal
+	}
+	err = records.SawProposal(v.conn.Env().Getenv, id, body)
+	switch {
+	case err != nil:
+		v.warn("%v. Your vote signs no members", err)
+	case ballot != client.BallotFor:
+		v.warn("a ballot of your own signs no members, and %s", signAfterwards)
+	default:
+		v.body = body
+	}
+	return v
+}
+
+// Saw is for a command that shows a proposal's text to a member; see records.SawProposal.
+func Saw(env *command.Env, id string, body []byte) {
+	err := records.SawProposal(env.Getenv, id, body)
+	if err != nil {
+		command.Warn(env, "%v", err)
+	}
+}
+
+// propose submits the proposal. A constitution may accept it at once, so the members first work out its result.
+func (v *Votes) propose(ctx context.Context, body []byte) (*client.Proposal, error) {
+	var refusals []error
+	for _, m := range v.members {
+		_, err := v.sign(ctx, m, "")
+		refusals = append(refusals, err)
+	}
+	p, err := v.members[0].Propose(ctx, body)
+	if err != nil {
+		return nil, err
+	}
+	Saw(v.conn.Env(), p.ID, v.body)
+	if p.State == client.ProposalAccepted {
+		v.report(refusals...)
+	}
+	return p, nil
+}
+
+// Cast sends one member's ballot. The signature comes first, because the ballot may remove this member.
+func (v *Votes) Cast(ctx context.Context, m *client.Member, id, ballot string) (*client.Proposal, error) {
+	out, err := v.sign(ctx, m, id)
+	v.report(err)
+	if err == nil && len(out.Statements) > 0 {
+		v.show(m, out.Change)
+	}
+	return m.Vote(ctx, id, ballot)
+}
+
+func (v *Votes) sign(ctx context.Context, m *client.Member, id string) (*signing.Output, error) {
+	if !signing.TouchesMembers(v.body) {
+		return &signing.Output{}, nil
+	}
+	ctx, cancel := context.WithTimeout(ctx, signTimeout)
+	defer cancel()
+	out, err := v.recordsOf(m).Vote(ctx, id, v.body)
+	if err == nil && out.Change != nil {
+		v.expected[m] = out.Change.Digest
+	}
+	return out, err
+}
+
+func (v *Votes) report(refusals ...error) {
+	for _, err := range refusals {
+		if err != nil && !NothingToSign(err) {
+			v.warn("your vote does not sign the new members: %v", err)
+			v.warn(signAfterwards)
+		}
+	}
+}
+
+// Await waits until the proposal's state is committed.
+func (v *Votes) Await(ctx context.Context, p *client.Proposal) error {
+	err := v.client.WaitCommitted(ctx, p.TxID)
+	if err == nil && p.State == client.ProposalAccepted {
+		v.checkResult(ctx)
+	}
+	return err
+}
+
+// checkResult looks for members that the votes have not signed. A constitution may need fewer votes than
+// a majority, or have actions of its own, and another proposal may have passed in between.
+func (v *Votes) checkResult(ctx context.Context) {
+	var unproven *signing.Change
+	confirmed := 0
+	for _, m := range v.members {
+		change, err := v.recordsOf(m).Follow(ctx)
+		if err != nil || change == nil {
+			continue // a record that cannot be used was reported, if the proposal needed it
+		}
+		unproven = change
+		if change.Digest != v.expected[m] {
+			continue
+		}
+		_, err = v.recordsOf(m).Confirm(ctx, change.Digest)
+		if err != nil {
+			v.warn("the new members are not signed: %v", err)
+			continue
+		}
+		v.show(m, change)
+		confirmed++
+	}
+	if unproven == nil {
+		return
+	}
+	earlier := len(unproven.Members) - len(unproven.Added) + len(unproven.Removed)
+	if confirmed < succession.Majority(earlier) {
+		v.warn("too few members have signed the present members, so trust files do not follow: members sign them with synod trust sign")
+	}
+}
+
+func (v *Votes) recordsOf(m *client.Member) *records.Member {
+	member := records.For(v.conn.Env().Getenv, v.client, m)
+	member.Policy, _ = v.conn.ReadPolicy() // Dial has read it
+	return member
+}
+
+func (v *Votes) show(m *client.Member, change *signing.Change) {
+	stderr := v.conn.Env().Stderr
+	_, _ = fmt.Fprintf(stderr, "member %s has signed this change of members:\n", command.ShortID(string(m.ID())))
+	ShowChange(stderr, change)
+}
+
+// warn prints each warning once, however many members vote.
+func (v *Votes) warn(format string, a ...any) {
+	text := fmt.Sprintf(format, a...)
+	if !v.said[text] {
+		command.Warn(v.conn.Env(), "%s", text)
+	}
+	v.said[text] = true
+}
+
+// NothingToSign reports whether err says that this member or this service has no part in trust files.
+func NothingToSign(err error) bool {
+	reason := signing.ReasonOf(err)
+	return reason == signing.ReasonUnsupported || reason == signing.ReasonNotMember
+}
+
+// ShowChange prints the keys that a change adds and removes.
+func ShowChange(w io.Writer, change *signing.Change) {
+	for _, m := range change.Added {
+		_, _ = fmt.Fprintf(w, "  + %s\n", MemberLine(m))
+	}
+	for _, m := range change.Removed {
+		_, _ = fmt.Fprintf(w, "  - %s\n", MemberLine(m))
+	}
+}
+
+// MemberLine describes a member of a trust file.
+func MemberLine(m succession.Member) string {
+	return fmt.Sprintf("%s (key %s)", printable.Escape(m.Comment), command.ShortID(m.Key))
+}
+
+// Names lists members on one line.
+func Names(members []succession.Member) string {
+	names := make([]string, len(members))
+	for i, m := range members {
+		name, _, _ := strings.Cut(m.Comment, ", member ")
+		names[i] = cmp.Or(printable.Escape(name), "key "+command.ShortID(m.Key))
+	}
+	slices.Sort(names)
+	return strings.Join(names, ", ")
+}
+
+// WarnOfUnsigned is for a ballot that was signed elsewhere, and so came without a statement.
+func WarnOfUnsigned(ctx context.Context, env *command.Env, cl *client.Client, id string) {
+	body, err := cl.ProposalActions(ctx, id)
+	if err != nil || !signing.TouchesMembers(body) {
+		return
+	}
+	_, err = cl.Get(ctx, succession.Path, nil)
+	if err == nil {
+		command.Warn(env, "this ballot signs no members, and %s", signAfterwards)
+	}
+}

@@ -1,0 +1,308 @@
+package cli
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"synod/constitutions"
+	"synod/internal/cli/command"
+	"synod/internal/cli/pemfile"
+	"synod/internal/crypto/trusted"
+	"synod/internal/lab/testkit"
+	"synod/internal/node/tee"
+	"synod/internal/verify/records"
+)
+
+// lineage is a service of the members m0, m1 and m2 through its recoveries. Each key has a directory
+// with its ledger and certificate. The first is A, and A.json is its trust file.
+type lineage struct {
+	*consortium
+	stop func() // ends the newest node
+}
+
+func newLineage(t *testing.T) *lineage {
+	t.Helper()
+	t.Chdir(t.TempDir())
+	l := &lineage{consortium: &consortium{t: t, env: map[string]string{"XDG_STATE_HOME": "state"}}}
+	l.run(0, "member keygen --name m0 --enc-key", "")
+	for _, name := range []string{"m1", "m2", "n0", "n1", "n2"} {
+		l.run(0, "member keygen --name "+name, "")
+	}
+	l.must(os.WriteFile("constitution.js", []byte(constitutions.Default()), 0o600))
+	l.found("A")
+	return l
+}
+
+// found starts a service in which only m0 has a share.
+func (l *lineage) found(dir string) {
+	l.t.Helper()
+	l.stop = l.node(dir, `"type": "Start", "start": {"constitution_files": ["constitution.js"], "members": [
+  {"certificate_file": "m0_cert.pem", "encryption_public_key_file": "m0_enc_pubk.pem"},
+  {"certificate_file": "m1_cert.pem"}, {"certificate_file": "m2_cert.pem"}]}`, tee.Virtual())
+	l.run(0, "member activate --as m0", "")
+	l.run(0, "trust write --out early.json", "the number of active members is 1")
+	l.run(0, "member activate --as m1 --as m2", "")
+	l.run(0, "proposal create --action transition_service_to_open --arg next_service_identity=@"+dir+"/cert.pem --vote --as m0 --as m1", "Accepted")
+	l.run(0, "trust write --out "+dir+".json", "a succession needs 2 of these members")
+}
+
+// backUp copies the files of a service.
+func (l *lineage) backUp(dir, to string) {
+	l.t.Helper()
+	l.must(os.CopyFS(filepath.Join(to, "ledger"), os.DirFS(filepath.Join(dir, "ledger"))))
+	l.must(os.Link(filepath.Join(dir, "cert.pem"), filepath.Join(to, "cert.pem")))
+}
+
+// beside starts a recovery, and leaves the present node running.
+func (l *lineage) beside(from, dir string) {
+	l.t.Helper()
+	l.must(os.CopyFS(filepath.Join(dir, "ledger"), os.DirFS(filepath.Join(from, "ledger"))))
+	l.stop = l.node(dir, fmt.Sprintf(`"type": "Recover", "recover": {"previous_service_identity_file": "%s/cert.pem"}`, from), tee.Virtual())
+}
+
+func (l *lineage) lose(from, dir string) {
+	l.t.Helper()
+	l.stop()
+	l.beside(from, dir)
+}
+
+// open has m0 and m1 open a recovery, and wants a pattern in the output of m0's share.
+func (l *lineage) open(flags, pattern string) {
+	l.t.Helper()
+	l.run(0, "recovery open --as m0 --as m1 "+flags, "waits for recovery shares")
+	l.run(0, "recovery share submit --as m0", pattern)
+}
+
+// follows wants a real client with a trust file to accept the present service.
+func (l *lineage) follows(file string) {
+	l.t.Helper()
+	l.run(0, "user list --policy "+file, "")
+}
+
+func (l *lineage) refuses(file, pattern string) {
+	l.t.Helper()
+	l.run(command.ExitUnverified, "user list --policy "+file, pattern)
+}
+
+func (l *lineage) idOf(name string) string {
+	return string(testkit.Must(pemfile.ReadSigner(name)).ID())
+}
+
+func (l *lineage) recordsOf(name string) string {
+	return records.File(func(name string) string { return l.env[name] }, testkit.Must(trusted.FirstFingerprint(name+"_cert.pem")))
+}
+
+// proposeMember returns the ID of a proposal without votes.
+func (l *lineage) proposeMember(name string) string {
+	l.t.Helper()
+	return l.run(0, "proposal create --action set_member --arg cert=@"+name+"_cert.pem --as m0", `[0-9a-f]{64}`)[0]
+}
+
+func (l *lineage) wantStatements(n int) {
+	l.t.Helper()
+	l.run(0, "trust successions --out saved.json", fmt.Sprintf(": %d statement", n))
+}
+
+const hasSigned = "has signed that this service succeeds"
+
+func TestSigningCarriesATrustFileThroughTwoRecoveries(t *testing.T) {
+	l := newLineage(t)
+	l.run(0, "receipt get 2.3 --out receipt.json", "")
+	l.lose("A", "B")
+	l.run(command.ExitUndecided, "recovery open --policy A.json --as m0", "once the service is open, sign its succession: synod trust sign --as m0")
+	l.run(command.ExitFailed, "trust sign --as m0", "not open yet")
+	l.run(0, "recovery open --policy A.json --as m1", "")
+	l.run(0, "recovery share submit --as m0", hasSigned)
+	l.run(0, "recovery status", "succession: 1 signature of 2 needed; not signed by m1, m2")
+	l.refuses("A.json", "1 of the 2")
+	l.run(command.ExitUnverified, "trust status --policy A.json", "trust file: refuses")
+	l.run(0, "member activate --as m2", "you have not signed its succession")
+	l.run(0, "trust sign --as m2", hasSigned) // without a share or a vote, by its record
+	l.follows("A.json")
+	l.run(0, "trust sign --as m2 --as m0", hasSigned)
+	l.wantStatements(2)
+
+	// m1 has not signed for B. It waits for the share of another member.
+	l.lose("B", "C")
+	l.run(0, "recovery open --policy A.json --as m0 --as m1", "")
+	waited := make(chan string, 1)
+	go func() {
+		out, _ := l.try("trust sign --as m1 --wait")
+		waited <- out
+	}()
+	l.run(0, "recovery share submit --as m0 --policy A.json", hasSigned)
+	if out := <-waited; !strings.Contains(out, hasSigned) {
+		t.Fatalf("trust sign --wait: got %s", out)
+	}
+	l.follows("A.json")
+	l.wantStatements(4)
+	l.run(0, "trust write --policy A.json --out C.json", "")
+	l.run(0, "receipt verify receipt.json --policy C.json", "verified")
+}
+
+func TestSigningBridgesAServiceThatDiedEarly(t *testing.T) {
+	l := newLineage(t)
+	l.lose("A", "B")
+	l.open("--previous-identity A/cert.pem", hasSigned)
+	l.run(0, "trust write --out B.json", "")
+	l.lose("B", "C")
+	l.open("--policy A.json", hasSigned+` \w+ and \w+`)
+	l.run(0, "trust sign --as m2", hasSigned+` \w+\n`) // it has never heard of B
+	l.follows("A.json")
+	l.refuses("B.json", "1 of the 2")
+	l.run(0, "trust sign --as m1", hasSigned+` \w+ and \w+`)
+	l.follows("B.json")
+}
+
+func TestSigningRefusesAForkUnlessTheLossIsAccepted(t *testing.T) {
+	l := newLineage(t)
+	l.lose("A", "B")
+	l.open("--policy A.json", hasSigned)
+	l.run(0, "trust sign --as m1", hasSigned)
+	l.run(0, "trust write --out B.json", "")
+
+	l.lose("A", "fork")
+	l.must(os.RemoveAll("state/synod/anchors")) // the record alone must refuse
+	l.run(command.ExitUnverified, "recovery open --policy A.json --as m0", "your record has the later key")
+	l.run(0, "recovery open --previous-identity A/cert.pem --as m0 --as m1", "")
+	l.run(0, "recovery share submit --as m0 --policy A.json --previous-identity A/cert.pem --accept-loss 1000", "you have not signed the succession")
+	l.run(0, "trust sign --as m2", hasSigned)
+	lost := l.run(command.ExitUnverified, "trust sign --as m1", `(?s)whose succession you have signed.*--accept-loss (\d+)`)[1]
+	l.run(command.ExitUnverified, "trust sign --as m1 --accept-loss 1", "does not extend")
+	l.refuses("A.json", "1 of the 2")
+
+	l.run(0, "trust sign --as m1 --accept-loss "+lost, hasSigned+` \w+\n`)
+	l.follows("A.json")
+	l.refuses("B.json", "0 of the 2")
+}
+
+func TestSigningLeavesACopyAlone(t *testing.T) {
+	l := newLineage(t)
+	stopOriginal := l.stop
+	l.beside("A", "copy")
+	l.open("--previous-identity A/cert.pem", "the original service still runs")
+	l.run(command.ExitUnverified, "trust sign --as m1", "--replace-original")
+	l.wantStatements(0)
+
+	stopOriginal()
+	l.lose("A", "declared")
+	l.open("--previous-identity A/cert.pem --copy", "")
+	l.run(command.ExitUnverified, "trust sign --as m1 --policy A.json", "you have said that this service is a copy")
+	l.wantStatements(0)
+	l.run(0, "trust sign --as m0 --as m1 --replace-original", hasSigned)
+	l.follows("A.json")
+}
+
+func TestSigningNeverLetsTheServiceChooseTheOldKey(t *testing.T) {
+	l := newLineage(t)
+	l.stop()
+	l.found("other")
+	l.lose("other", "B")
+	l.run(command.ExitUnverified, "recovery open --policy A.json --as m0", "does not follow from the trust file")
+	l.open("--policy other.json", hasSigned)
+	l.run(command.ExitUnverified, "trust sign --as m2", "you have records of 2 services")
+	l.run(command.ExitUnverified, "trust sign --as m2 --policy A.json", "no recovery leads from")
+	l.run(0, "trust sign --as m2 --policy other.json", hasSigned)
+	l.follows("other.json")
+	l.refuses("A.json", "0 of the 2")
+}
+
+func TestSigningNeedsItsRecordOnDiskFirst(t *testing.T) {
+	l := newLineage(t)
+	l.lose("A", "B")
+	l.open("--policy A.json", hasSigned)
+	file := l.recordsOf("m1")
+	l.must(os.Rename(file, "whole"))
+	for _, damaged := range []string{"", "null", `{"version":1,"services":[{}]}`} {
+		l.must(os.WriteFile(file, []byte(damaged), 0o600))
+		l.run(command.ExitFailed, "trust sign --as m1 --policy A.json", "read the member's records")
+	}
+	l.must(os.Rename("whole", file))
+	l.must(os.Remove(file + ".lock"))
+	l.must(os.Mkdir(file+".lock", 0o700))
+	l.run(command.ExitFailed, "trust sign --as m1", "save the member's records")
+	l.must(os.Remove(file + ".lock"))
+
+	// A request that is never sent leaves what a crash before the submission leaves.
+	for _, name := range []string{"m1", "m2"} {
+		l.run(0, "trust sign --digest-out request.json --cert "+name+"_cert.pem", "1 statement to sign")
+	}
+	l.wantStatements(1)
+	l.run(0, "trust sign --as m1", hasSigned)
+	l.follows("A.json")
+	l.lose("A", "fork")
+	l.open("--previous-identity A/cert.pem", "you have not signed")
+	l.run(command.ExitUnverified, "trust sign --as m2", "whose succession you have signed")
+}
+
+func TestSigningFollowsTheReplacementOfAllMembers(t *testing.T) {
+	l := newLineage(t)
+	for i, voters := range []string{" --as m1 --as m2", " --as n0 --as m2", " --as n0 --as n1"} {
+		old, next := fmt.Sprintf("m%d", i), fmt.Sprintf("n%d", i)
+		share := ""
+		if i == 0 {
+			share = " --arg encryption_pub_key=@m0_enc_pubk.pem"
+		}
+		l.run(0, "proposal create --vote --action set_member --arg cert=@"+next+"_cert.pem"+share+voters, `\+ `+next)
+		l.run(0, "member activate --as "+next, "")
+		// The last ballot is that of the member who leaves.
+		l.run(0, "proposal create --vote --action remove_member --arg member_id="+l.idOf(old)+voters+" --as "+old, `- `+old)
+	}
+	l.wantStatements(15)
+	l.run(0, "trust status --policy A.json", "older than the last change of members")
+	l.lose("A", "B")
+	l.run(0, "recovery open --policy A.json --as n0 --as n1", "")
+	l.run(0, "recovery share submit --as n0 --encryption-key m0_enc_privk.pem", hasSigned)
+	l.run(0, "trust sign --as n2", hasSigned)
+	l.follows("A.json")
+	l.run(0, "trust write --policy A.json --out B.json", `members:\n(  n\d.*\n){3}$`)
+}
+
+func TestSigningNeedsAPlainVoteInFavour(t *testing.T) {
+	l := newLineage(t)
+	id := l.proposeMember("n0")
+	l.run(0, "proposal vote --against --as m0 "+id, "")
+	l.run(command.ExitRefused, "proposal vote --as m0 "+id, "")
+	l.must(os.WriteFile("ballot.js", []byte("export function vote() { return 1 < 2; }"), 0o600))
+	l.run(0, "proposal vote --ballot ballot.js --as m1 "+id, "a ballot of your own signs no members")
+	l.wantStatements(0)
+	l.run(0, "proposal vote --comment welcome --as m2 "+id, `(?s)\+ n0.*too few members have signed`)
+	l.run(command.ExitUnverified, "trust write --policy A.json --out next.json", "too few of the file's members")
+
+	// The service's list is no base for the next change.
+	l.run(0, "proposal vote --as m1 "+l.proposeMember("n1"), "too few members have signed an earlier change")
+	digest := l.run(command.ExitUnverified, "trust sign --as m1", `(?s)\+ n0.*--members (\w+)`)[1]
+	l.run(command.ExitUnverified, "trust sign --as m1 --members 00", "other members")
+	l.backUp("A", "cut")
+	l.run(0, "trust sign --as m1 --members "+digest, "has signed the present members")
+	l.run(0, "trust write --policy A.json --out next.json", "n0")
+
+	// A recovery cuts that signature off.
+	l.lose("cut", "B")
+	l.open("--previous-identity A/cert.pem", "you have not signed")
+	l.run(0, "trust sign --as m1 --as m2 --accept-loss 100", hasSigned)
+	l.run(0, "trust write --policy A.json --out B.json", "n0")
+}
+
+func TestSigningReportsWhatVotesCannotSign(t *testing.T) {
+	l := newLineage(t)
+	first, second := l.proposeMember("n0"), l.proposeMember("n1")
+	l.run(0, "proposal vote --as m0 "+first, `\+ n0`)
+	l.run(0, "proposal vote --as m0 "+second, `\+ n1`)
+	l.run(0, "trust write --out between.json", "")
+	l.run(0, "proposal vote --as m1 "+first, "Accepted")
+	l.run(0, "trust write --policy between.json --out next.json", "n0")
+	l.run(0, "proposal vote --as m1 "+second, "too few members have signed the present members")
+	l.run(0, "trust status --policy next.json", `missing: .*\n  \+ n1`)
+
+	operator := "proposal create --vote --action set_member_data --arg member_id=" + l.idOf("n0") + ` --arg member_data={"is_operator":true}`
+	id := l.run(0, operator+" --as m1", `(?s)- n0.*proposal ([0-9a-f]{64})`)[1]
+
+	l.env["XDG_STATE_HOME"] = "another machine"
+	l.run(0, "proposal vote --as m0 "+l.proposeMember("n2"), "you have no record")
+	l.must(records.SawProposal(func(name string) string { return l.env[name] }, id, []byte(`{"actions":[]}`)))
+	l.run(0, "proposal vote --as m2 "+id, "two different texts")
+}

@@ -1,0 +1,157 @@
+package trustcmd
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"synod/client"
+	"synod/internal/base/ctxtime"
+	"synod/internal/base/printable"
+	"synod/internal/cli/command"
+	"synod/internal/cli/propose"
+	"synod/internal/cli/recoverycmd"
+	"synod/internal/verify/evidence"
+	"synod/internal/verify/records"
+	"synod/internal/verify/signing"
+	"synod/internal/verify/succession"
+)
+
+func newStatus(env *command.Env) *cobra.Command {
+	c := &cobra.Command{
+		Use:   "status",
+		Short: "Show what members have signed, and what is missing",
+		Long: `Lists the successions and sets of members that the service carries, with their
+signers. With a trust file as --policy, it also says whether the service's key
+and history follow from that file, and whether the file is outdated. It checks
+no evidence. Exit code 3: they do not follow.`,
+		Example: "  synod trust status --policy trust.json",
+		Args:    command.Args(cobra.NoArgs),
+	}
+	p, n := command.NewPrinter(env, c), command.NewConn(env, c)
+	c.RunE = func(cmd *cobra.Command, _ []string) error {
+		policy, err := n.ReadPolicy()
+		if err != nil {
+			return err
+		}
+		ctx, cancel := ctxtime.WithTimeout(cmd.Context(), n.Timeout)
+		defer cancel()
+		cl, done, err := dialForStatus(ctx, n, policy)
+		if err != nil {
+			return err
+		}
+		defer done()
+		status, err := records.Status(ctx, cl, policy)
+		if err != nil {
+			return err
+		}
+		err = p.Line(status, "%s", describe(status, command.IsTrustFile(policy)))
+		if err == nil && status.Refusal != "" {
+			return command.Unverified(errors.New(status.Refusal))
+		}
+		return err
+	}
+	return c
+}
+
+// dialForStatus also reaches a key that the trust file refuses, because the status has to explain that.
+func dialForStatus(ctx context.Context, n *command.Conn, policy *evidence.Policy) (*client.Client, func(), error) {
+	if command.IsTrustFile(policy) {
+		n.Policy = ""
+		if n.ServiceCert == "" {
+			cl, err := command.DialUnknown(ctx, cmp.Or(n.URL, command.DefaultURL))
+			return cl, func() { cl.Close() }, err
+		}
+	}
+	_, cl, done, err := n.Dial(ctx)
+	return cl, done, err
+}
+
+func describe(s *signing.Status, hasFile bool) string {
+	var text strings.Builder
+	line := func(format string, a ...any) { _, _ = fmt.Fprintf(&text, format+"\n", a...) }
+	line("service: %s", s.Key)
+	line("members, as the service lists them: %s", s.MembersDigest)
+	for _, m := range s.Members {
+		line("  %s", propose.MemberLine(m))
+	}
+	for _, subject := range s.Signed {
+		what := "succession from " + command.ShortID(subject.OldKey) + " to " + command.ShortID(subject.Key)
+		if subject.Kind == succession.KindMembers {
+			what = "members " + namesOf(s, subject.Members)
+		}
+		if subject.Proposal != "" {
+			what += " of proposal " + printable.Escape(command.ShortID(subject.Proposal))
+		}
+		line("signed: %s; by %s", what, namesOf(s, subject.Signers))
+	}
+	switch {
+	case !s.Carries:
+		line("succession: the node is too old to carry members' signatures; upgrade the service")
+	case s.Recovery != nil:
+		line("%s", recoverycmd.SuccessionLine(s.Recovery))
+	}
+	switch {
+	case !hasFile:
+	case s.Refusal != "":
+		line("trust file: refuses this service")
+	case s.Outdated != "":
+		line("trust file: accepts the service's key, but %s", s.Outdated)
+	default:
+		line("trust file: accepts the service's key, and has its present members")
+	}
+	if s.Unproven != nil {
+		line("missing: more than half of the earlier members must sign this change with synod trust sign")
+		propose.ShowChange(&text, s.Unproven)
+	}
+	return strings.TrimSuffix(text.String(), "\n")
+}
+
+// namesOf names present members as their certificates do, and others by their keys.
+func namesOf(s *signing.Status, keys []string) string {
+	members := make([]succession.Member, len(keys))
+	for i, key := range keys {
+		members[i].Key = key
+		at := slices.IndexFunc(s.Members, func(m succession.Member) bool { return m.Key == key })
+		if at >= 0 {
+			members[i] = s.Members[at]
+		}
+	}
+	return propose.Names(members)
+}
+
+func newSuccessions(env *command.Env) *cobra.Command {
+	c := &cobra.Command{
+		Use:   "successions --out FILE",
+		Short: "Save what members have signed, to verify offline",
+		Long: `Writes the signed statements that the service carries. Commands that verify
+offline take the file as --successions, beside a trust file. They check each
+signature, so anybody may pass the file on.`,
+		Example: "  synod trust successions --policy trust.json --out successions.json",
+		Args:    command.Args(cobra.NoArgs),
+	}
+	out := c.Flags().String("out", "", "file to write")
+	return command.NewQuery(env, c, func(ctx context.Context, cl *client.Client, p *command.Printer, _ []string) error {
+		if *out == "" {
+			return command.Usagef(c, "pass the file to write with --out")
+		}
+		response, err := cl.Get(ctx, succession.Path, nil)
+		if err != nil {
+			return fmt.Errorf("get the successions, which nodes of CCF and of releases up to 0.3.0 do not carry: %w", err)
+		}
+		messages, err := succession.ParseList(response.Body)
+		if err != nil {
+			return err
+		}
+		err = command.Save(env.Stderr, *out, response.Body)
+		if err != nil {
+			return err
+		}
+		return p.Line(map[string]any{"file": *out, "statements": len(messages)}, "wrote %s: %s", *out, command.Counted(len(messages), "statement"))
+	})
+}
