@@ -325,10 +325,15 @@ export async function verifiedReceipt(
   given?: Bytes,
   hint: Hint = { since: 0n },
 ): Promise<Receipt> {
-  const { channel } = session
-  const options = { serviceCertificate: channel.certificate, transactionId, claims, claimsDigest }
   const bytes = given ?? (await session.fetch(`/node/receipt/cose?transaction_id=${transactionId}`, attempt)).body
   const { kid, id } = parseCoseReceipt(bytes).signature
+  if (kid !== session.channel.certificate.key.fingerprint) {
+    // A browser can reach a recovered service without any failure before. The trust check decides about its key.
+    session.sawView(id.view)
+    await session.ready(attempt.signal)
+  }
+  const { channel } = session
+  const options = { serviceCertificate: channel.certificate, transactionId, claims, claimsDigest }
   if (verifyEarlier && kid !== channel.certificate.key.fingerprint && id.seqno < sizeOf(session.state.root)) {
     const { body } = await session.fetch(`/node/receipt?transaction_id=${transactionId}`, attempt)
     const receipt = await verifyEarlier(body, options)

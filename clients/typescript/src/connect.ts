@@ -14,7 +14,7 @@ import { checkTrust } from './trust.js'
 import { type Certificate, certificateOption, fingerprint } from './x509.js'
 
 export interface ConnectOptions extends Limits {
-  /** The content of a policy file. This or `serviceCertificate` is required. */
+  /** The content of a trust file, or of another policy file. This or `serviceCertificate` is required. */
   policy?: Content
   /** PEM: pins the service's key. Of several certificates, only the first counts. */
   serviceCertificate?: Content
@@ -27,7 +27,7 @@ export interface ConnectOptions extends Limits {
   state?: string | StateStore
   /** Where verifier.wasm is, if not in this package; or its bytes. */
   verifier?: string | URL | Uint8Array
-  /** Is told why calls are being repeated. The default is `console`. */
+  /** Is told why calls are being repeated, and once if the policy is weak or outdated. The default is `console`. */
   logger?: Logger
 }
 
@@ -74,9 +74,9 @@ export async function connectOn(
     save: store && saver(store, name, state),
     log: new OutageLog(o.logger ?? console),
     dial: platform.dial,
-    checkTrust(node, current, signal) {
+    checkTrust(node, current, signal, linked) {
       const probe = platform.probe()
-      return checkTrust(anchor, probe, node, current, signal).finally(() => probe.close())
+      return checkTrust(anchor, probe, node, current, signal, linked).finally(() => probe.close())
     },
   })
   await session.open(o)

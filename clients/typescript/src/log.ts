@@ -14,6 +14,7 @@ const warningInterval = 5000
 
 export class OutageLog {
   #warnedAt = -Infinity
+  readonly #told = new Set<string>()
 
   constructor(private readonly logger: Logger) {}
 
@@ -33,11 +34,21 @@ export class OutageLog {
     work.then(stop, stop)
   }
 
+  /** Passes on a warning of the trust check, which repeats it every ten minutes. */
+  once(warning: string): void {
+    if (!this.#told.has(warning)) this.#write(warning)
+    this.#told.add(warning)
+  }
+
   #warn(node: URL, cause: string): void {
     if (performance.now() - this.#warnedAt < warningInterval) return
     this.#warnedAt = performance.now()
+    this.#write(`${node.host} is not available, still trying: ${cause}`)
+  }
+
+  #write(message: string): void {
     try {
-      this.logger.warn(`synod-client: ${node.host} is not available, still trying: ${cause}`)
+      this.logger.warn(`synod-client: ${message}`)
     } catch {
       // A broken logger must not end a write whose outcome is still unknown.
     }

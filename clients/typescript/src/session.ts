@@ -30,7 +30,8 @@ export interface Setup {
   state?: State
   log?: OutageLog
   save?(state: State): Promise<void>
-  checkTrust(node: URL, state: State | undefined, signal: AbortSignal): Promise<Accepted>
+  /** `linked` says that this session has checked the state, and has not just loaded it. */
+  checkTrust(node: URL, state: State | undefined, signal: AbortSignal, linked: boolean): Promise<Accepted>
   /** Returns a transport that accepts only nodes of this service. */
   dial(service: Certificate): Transport
 }
@@ -185,7 +186,7 @@ export class Session {
     const attempt = { node: this.node, signal: this.#closing.signal }
     const failures = this.#failures
     try {
-      if (this.#isTrusted()) await this.#sync(this.channel, this.state, attempt)
+      if (this.#isTrusted()) await this.#syncTrusted(attempt)
       if (!this.#isTrusted()) await this.#identify(attempt) // also if that sync has shown a new view
     } catch (error) {
       if (error instanceof Again) this.failed(attempt.node, error)
@@ -195,9 +196,19 @@ export class Session {
     if (failures === this.#failures) this.#syncedAt = Date.now()
   }
 
+  async #syncTrusted(attempt: Attempt): Promise<void> {
+    try {
+      await this.#sync(this.channel, this.state, attempt)
+    } catch (error) {
+      // A browser's TLS does not depend on the service's key, so a root is its first sign of a recovery.
+      if (!(error instanceof ReceiptError && error.kind === 'wrong_service')) throw error
+      this.#trusted = undefined
+    }
+  }
+
   /** Takes over a node's identity only together with a root that extends the known one. */
   async #identify(attempt: Attempt): Promise<void> {
-    const identity = await this.setup.checkTrust(attempt.node, this.state, attempt.signal)
+    const identity = await this.setup.checkTrust(attempt.node, this.state, attempt.signal, this.matched !== undefined)
     const old: Channel | undefined = this.channel
     const certificate = Certificate.fromPEM(identity.service_certificate)
     const channel =
@@ -205,14 +216,17 @@ export class Session {
     try {
       const root = await this.#sync(channel, identity, attempt)
       this.matched = identity.matched
+      for (const warning of identity.warnings ?? []) this.setup.log?.once(warning)
       this.#trusted = { at: Date.now(), view: parseTxID(root.transaction_id).view }
     } finally {
       for (const unused of [old, channel]) if (unused !== this.channel || this.#ended) unused?.transport.close()
     }
   }
 
-  async #sync(channel: Channel, identity: Identity, attempt: Attempt): Promise<SignedRoot> {
-    const known: SignedRoot | undefined = this.state?.root
+  async #sync(channel: Channel, identity: Accepted, attempt: Attempt): Promise<SignedRoot> {
+    const { floor } = identity
+    let known: SignedRoot | undefined = this.state?.root
+    if (floor && (!known || sizeOf(floor) > sizeOf(known))) known = floor
     const since = known ? sizeOf(known) : 0n
     let shown = await this.#newest(channel, since, attempt)
     if (known && sizeOf(shown.root) < since) {
@@ -220,7 +234,10 @@ export class Session {
       shown = await this.#newest(channel, since, attempt, { 'x-synod-consistency': 'linearizable' })
       if (sizeOf(shown.root) < since) throw new HistoryError('rollback', known, shown.root)
     }
-    await this.#extend(channel, shown.root, { since, proof: shown.proof }, attempt, identity)
+    const hint = { since, proof: shown.proof }
+    // The trust check had a connection of its own, so the host can lead this one to another copy of the service.
+    if (floor) verifyConsistency(floor, shown.root, await this.#proof(channel, floor, shown.root, hint, attempt))
+    await this.#extend(channel, shown.root, hint, attempt, identity)
     return shown.root
   }
 

@@ -19,6 +19,9 @@ export interface Identity {
 export interface Accepted extends Identity {
   /** The fingerprint of the user's key that the service has, or has proven a recovery from. It is never saved. */
   matched?: string
+  /** With a trust file: a root that extends its floor. Each root that the client accepts must be of the same history. */
+  floor?: SignedRoot
+  warnings?: string[]
 }
 
 export interface State extends Identity {

@@ -3,11 +3,14 @@ import { type Bytes, base64, randomHex } from './bytes.js'
 import { EvidenceError, IdentityError } from './errors.js'
 import { exchange, isTransient, later, type Probe, type Reply } from './http.js'
 import { Again, backOff } from './retry.js'
+import { parseRoot } from './root.js'
 import type { Identity, State, Accepted } from './state.js'
 import { Certificate, fingerprint } from './x509.js'
 
-const roundsMax = 8
+const roundsMax = 10
 const attemptsMax = 12
+// Members may still finish and sign a recovery, and a node may catch up.
+const temporary = ['not_open', 'no_succession', 'behind']
 
 export interface Anchor {
   policy?: Bytes
@@ -23,6 +26,7 @@ export async function checkTrust(
   node: URL,
   state: State | undefined,
   signal: AbortSignal,
+  linked = false,
 ): Promise<Accepted> {
   const get = (path: string) => fetchPublic(probe, node, path, signal)
   const network = await get('/node/network')
@@ -42,12 +46,12 @@ export async function checkTrust(
     pinned: anchor.pinned?.pem,
     node_certificate: probe.peer,
     state,
+    linked,
     responses,
   }
   for (let round = 0; round < roundsMax; round++) {
     const { need, error, trusted } = await runVerifier(module, { ...question, time: new Date().toISOString() })
-    if (error?.reason === 'not_open') {
-      // Members are still recovering the service.
+    if (error && temporary.includes(error.reason)) {
       throw new Again(error.message, { cause: new IdentityError(error.reason, error.message), answered: true })
     }
     if (error) throw new (error.stage === 'identity' ? IdentityError : EvidenceError)(error.reason, error.message)
@@ -57,6 +61,8 @@ export async function checkTrust(
         previous: trusted.previous ?? [],
         hardware: trusted.hardware === true,
         matched: trusted.matched,
+        floor: trusted.root === undefined ? undefined : parseRoot(trusted.root),
+        warnings: trusted.warnings,
       }
     }
     for (const path of need ?? []) keep(path, await get(path))
@@ -68,6 +74,8 @@ async function fetchPublic(probe: Probe, node: URL, path: string, signal: AbortS
   for (let attempt = 1; ; attempt++) {
     const reply = await exchange(probe, new URL(node.origin + path), {}, signal)
     if (reply.status !== 202 && !isTransient(reply)) return reply
+    // A node that lacks an old ledger file would refuse for ever. The verifier says what that means.
+    if (/^\/node\/(root|consistency)\?/.test(path)) return reply
     if (attempt === attemptsMax) throw later(reply)
     await backOff(attempt + 1, later(reply), signal)
   }
@@ -79,7 +87,7 @@ function refuseOtherKey({ policy, pinned }: Anchor, state: State | undefined, ne
   const [pin, shown] = [pinned.key.fingerprint, keyOf(network)]
   if (!shown || shown === pin) return
   const advice =
-    'only a policy that names the code can verify a recovery. If members confirm the new fingerprint, pin the new certificate'
+    'only a trust file follows a recovery, and members write one with synod trust write. If members confirm the new fingerprint, pin the new certificate'
   if (state && fingerprint(state.service_certificate) === shown) {
     throw new IdentityError(
       'other_service',

@@ -6,7 +6,14 @@ import { EvidenceError, messageOf } from './errors.js'
 export interface Verdict {
   need?: string[]
   error?: { stage: 'identity' | 'evidence' | 'policy'; reason: string; message: string }
-  trusted?: { service_certificate: string; previous?: string[] | null; hardware?: boolean; matched?: string }
+  trusted?: {
+    service_certificate: string
+    previous?: string[] | null
+    hardware?: boolean
+    matched?: string
+    root?: unknown
+    warnings?: string[]
+  }
 }
 
 export async function runVerifier(module: WebAssembly.Module, input: object): Promise<Verdict> {

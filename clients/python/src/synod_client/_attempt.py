@@ -33,6 +33,16 @@ class Unverified(Unavailable):
     """The node's certificate was refused, before anything was sent."""
 
 
+class Unproven(Unavailable):
+    """The node does not satisfy the trust file yet. Members may still sign, and a node may catch up."""
+
+    KINDS = ("no_succession", "behind")
+
+    def __init__(self, cause: str, kind: str) -> None:
+        super().__init__(cause)
+        self.kind = kind
+
+
 class TooLarge(Unavailable):
     """A response is above the limit. Another attempt would get the same."""
 

@@ -5,10 +5,10 @@ from collections.abc import Awaitable, Callable
 from dataclasses import dataclass, field, replace
 
 from . import _proof
-from ._attempt import Deadline, Refused, Unavailable, code_of, is_behind
+from ._attempt import Deadline, Refused, Unavailable, Unproven, code_of, is_behind
 from ._http import TRANSACTION_ID, Request
 from ._session import Node, Session
-from .errors import CommitError, ConnectError, Error, ReceiptError, ReceiptUnavailableError, RequestError
+from .errors import CommitError, ConnectError, Error, IdentityError, ReceiptError, ReceiptUnavailableError, RequestError
 from .receipts import Receipt
 from .result import Result
 
@@ -44,7 +44,7 @@ class Call:
         except Error as error:
             if not self.is_write:
                 raise
-            if self.may_have_run and isinstance(error, ConnectError):
+            if self.may_have_run and _may_pass(error):
                 error = CommitError(f"the outcome is unknown: {error}. Repeat the call with resume= this error", error.kind)
             error.idempotency_key = self._key
             error.first_size = self.first_size if self.may_have_run else None
@@ -122,7 +122,9 @@ class Call:
         tx = result.transaction_id
         try:
             receipt = await self.session.run(self.deadline, prove)
-        except ConnectError as error:
+        except Error as error:
+            if not _may_pass(error):
+                raise
             raise ReceiptUnavailableError(f"the service reports the commit of {tx}, but has not proven it: {error}", "unavailable") from None
         assert tx is not None  # it has a receipt
         # Any old transaction has a true receipt. Only a replay can be older than its attempt, and only with a user's key than the call.
@@ -147,3 +149,8 @@ def _is_before_handler(result: Result) -> bool:
         or result.status in (401, 429)
         or code_of(result) in ("IdempotencyKeyReused", "IdempotencyKeyTooShort")
     )
+
+
+def _may_pass(error: Error) -> bool:
+    """Whether the same call can succeed later, without a step by the user."""
+    return isinstance(error, ConnectError) or (isinstance(error, IdentityError) and error.kind in Unproven.KINDS)

@@ -45,10 +45,15 @@ class History:
         if failure := self._failure:
             raise HistoryError(str(failure), failure.kind, failure.known, failure.seen, failure.fork)
 
-    async def sync(self, get: Get, identity: State, adopt: bool = False) -> SignedRoot:
+    async def sync(self, get: Get, identity: State, adopt: bool = False, floor: SignedRoot | None = None) -> SignedRoot:
         """Asks a node for its newest root. If that extends ours, it enters the state, and with `adopt` the identity too."""
         known = self.root
+        if floor and floor.size > (known.size if known else 0):
+            known = floor
         seen, proof = await self._at_least(get, known, identity)
+        if floor:
+            # The trust check had a connection of its own, so the host can lead this one to another copy of the service.
+            await self._compare(get, floor, seen, proof if known is floor else None, of_receipt=False)
         await self._accept(get, seen, known.size if known else 0, proof, identity if adopt else None)
         await self._save(get)
         return seen

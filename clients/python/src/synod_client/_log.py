@@ -17,6 +17,13 @@ class OutageLog:
     def __init__(self) -> None:
         self._quiet_until = 0.0
         self._warned = False
+        self._told: set[str] = set()
+
+    def once(self, warning: str) -> None:
+        """Passes on a warning of the trust check, which repeats it every ten minutes."""
+        if warning not in self._told:
+            self._told.add(warning)
+            _logger.warning("%s", warning)
 
     def failed(self, node: httpx.URL, cause: str, routine: bool = False) -> None:
         level = logging.DEBUG

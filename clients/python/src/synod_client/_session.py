@@ -9,12 +9,12 @@ from typing import Any, TypeVar
 import httpx
 
 from . import _tls
-from ._attempt import Deadline, TooLarge, Unavailable, Unverified
+from ._attempt import Deadline, TooLarge, Unavailable, Unproven, Unverified
 from ._history import History
 from ._http import Connections, Request
 from ._log import OutageLog
 from ._runtime import Runtime
-from ._trust import Trust
+from ._trust import Trust, Verdict
 from .auth import ClientCertificate
 from .errors import ConnectError, EvidenceError, IdentityError, StateError
 from .result import Result
@@ -54,6 +54,7 @@ class Session:
         self._next = 0  # index of the URL to use
         self._trust_until = self._sync_until = 0.0  # by the wall clock, which also runs while the machine sleeps
         self._view = 0  # at the last check of trust
+        self._unproven: tuple[str, str] | None = None  # message and kind, until a node passes that check
 
     def __getstate__(self) -> dict[str, Any]:
         return vars(self) | {"_pools": {}, "_sync_until": 0.0}
@@ -137,7 +138,13 @@ class Session:
                 await self.runtime.pause(min(deadline.left(), pause * random.uniform(0.5, 1)))
                 pause = min(2 * pause, _PAUSE_MAX)
             if not deadline.left():
-                raise refusal or ConnectError(f"no node has served the request within {deadline.seconds:g} s: {reason}", "timeout")
+                raise refusal or self._timeout(deadline, reason)
+
+    def _timeout(self, deadline: Deadline, reason: str) -> IdentityError | ConnectError:
+        """Prefers what the trust file lacks. The last failure may be that of a lost node, or a wait for another call's check."""
+        if unproven := self._unproven:
+            return IdentityError(*unproven)
+        return ConnectError(f"no node has served the request within {deadline.seconds:g} s: {reason}", "timeout")
 
     async def _prepare(self, url: httpx.URL, deadline: Deadline) -> Node:
         acquired = await self._checking.acquire(deadline.left())
@@ -155,19 +162,26 @@ class Session:
 
     async def _check(self, url: httpx.URL, deadline: Deadline) -> None:
         began, view = time.time(), self._view
-        verdict = await self._trust.check(self.runtime, self.log, url, self.history.state, deadline)
+        try:
+            verdict = await self._trust.check(self.runtime, self.log, url, self.history.state, self.trusted is not None, deadline)
+        except Unproven as error:
+            self._unproven = str(error), error.kind
+            raise
+        self._unproven = None
         node = await self._node(url, verdict.identity, deadline)
         try:
-            seen = await self._sync(node, adopt=True)
+            seen = await self._sync(node, verdict)
         except Unverified as error:
             raise IdentityError(f"the service is trusted, but a node's certificate is not valid for {url}: {error}", "tls") from None
         self.trusted = verdict.matched
+        for warning in verdict.warnings:
+            self.log.once(warning)
         if self._view <= max(view, seen.view):
             self._trust_until = began + TRUST_SECONDS
 
-    async def _sync(self, node: Node, adopt: bool = False) -> TxID:
+    async def _sync(self, node: Node, verdict: Verdict | None = None) -> TxID:
         began = time.time()
-        root = await self.history.sync(node.get, node.identity, adopt)
+        root = await self.history.sync(node.get, node.identity, adopt=verdict is not None, floor=verdict.floor if verdict else None)
         self._sync_until = began + SYNC_SECONDS
         self.saw(root.transaction_id)
         return root.transaction_id

@@ -11,19 +11,25 @@ import httpx
 from cryptography import x509
 
 from . import _parse, _tls, _x509
-from ._attempt import Deadline, Refused, Unavailable, code_of, is_behind
+from ._attempt import Deadline, Refused, Unavailable, Unproven, code_of, is_behind
 from ._http import Connections, Request
 from ._log import OutageLog
 from ._process import in_wasmtime
 from ._runtime import Runtime
 from .errors import EvidenceError, IdentityError
 from .result import Result
+from .roots import SignedRoot
 from .state import State
 
-_ROUNDS_MAX = 8
+_ROUNDS_MAX = 10
 _BUSY_SECONDS = 5.0  # a node makes new evidence once a second
 _GOVERNANCE = "/gov/service/constitution?api-version=2024-07-01"  # a node refuses it while it starts
-_NO_RECOVERY = "only a policy that names the code can verify a recovery. If members confirm the new fingerprint, pin the new certificate"
+_NO_RECOVERY = (
+    "only a trust file follows a recovery, and members write one with synod trust write. "
+    "If members confirm the new fingerprint, pin the new certificate"
+)
+# A node that lacks an old ledger file would refuse these for ever. The verifier says what that means.
+_PROOFS = ("/node/root", "/node/consistency")
 
 _Get = Callable[[str], Awaitable[Result]]
 
@@ -32,6 +38,8 @@ _Get = Callable[[str], Awaitable[Result]]
 class Verdict:
     identity: State  # without a root
     matched: str | None  # the fingerprint of the user's key; None if the user has named only code
+    floor: SignedRoot | None = None  # extends a trust file's floor; each accepted root must be of the same history
+    warnings: tuple[str, ...] = ()
 
 
 @dataclass(frozen=True)
@@ -49,8 +57,11 @@ class Trust:
 
             _verifier.load()
 
-    async def check(self, runtime: Runtime, log: OutageLog, node: httpx.URL, state: State | None, deadline: Deadline) -> Verdict:
-        """Returns the identity to trust. Its connection is not yet verified, and carries no credential."""
+    async def check(self, runtime: Runtime, log: OutageLog, node: httpx.URL, state: State | None, linked: bool, deadline: Deadline) -> Verdict:
+        """Returns the identity to trust. Its connection is not yet verified, and carries no credential.
+
+        `linked` says that this client has checked the state, and has not just loaded it.
+        """
         seen: list[bytes] = []
         fetched: dict[str, Result] = {}
         connections = Connections(runtime, log, _tls.to_stranger(seen), redirects=False)
@@ -66,11 +77,11 @@ class Trust:
             verdict = None
             if self.pinned is not None and self.policy is None:
                 verdict = await check_pin(self.pinned, peer, state, get)
-            return verdict or await self._ask_verifier(runtime, peer, state, get)
+            return verdict or await self._ask_verifier(runtime, peer, state, linked, get)
         finally:
             await connections.close()
 
-    async def _ask_verifier(self, runtime: Runtime, peer: x509.Certificate, state: State | None, get: _Get) -> Verdict:
+    async def _ask_verifier(self, runtime: Runtime, peer: x509.Certificate, state: State | None, linked: bool, get: _Get) -> Verdict:
         now = datetime.now(timezone.utc).strftime("%Y-%m-%dT%H:%M:%SZ")
         question: dict[str, Any] = {"time": now, "nonce": secrets.token_hex(32), "node_certificate": _x509.pem(peer), "responses": {}}
         if self.policy is not None:
@@ -79,19 +90,31 @@ class Trust:
             question["pinned"] = self.pinned
         if state:
             question["state"] = state.to_dict()
+            question["linked"] = linked
         for _ in range(_ROUNDS_MAX + 1):
             answer = await runtime.offload(_run_verifier, question)
             if error := answer.get("error"):
-                if error["reason"] == "not_open":  # a recovery waits for its members
-                    raise Unavailable(error["message"])
-                raise (IdentityError if error["stage"] == "identity" else EvidenceError)(error["message"], error["reason"])
+                raise _refusal(error["stage"], error["reason"], error["message"])
             if trusted := answer.get("trusted"):
-                identity = State(trusted["service_certificate"], tuple(trusted.get("previous") or ()), trusted.get("hardware", False))
-                return Verdict(identity, trusted.get("matched") or None)
+                return _verdict(trusted)
             for path in answer["need"]:
                 result = await get(path)
                 question["responses"][path] = {"status": result.status, "body": _parse.to_base64(result.body)}
         raise EvidenceError(f"the verifier has no verdict after {_ROUNDS_MAX} rounds", "verifier")
+
+
+def _refusal(stage: str, reason: str, message: str) -> Exception:
+    if reason == "not_open":  # a recovery waits for its members
+        return Unavailable(message)
+    if reason in Unproven.KINDS:
+        return Unproven(message, reason)
+    return (IdentityError if stage == "identity" else EvidenceError)(message, reason)
+
+
+def _verdict(trusted: dict[str, Any]) -> Verdict:
+    identity = State(trusted["service_certificate"], tuple(trusted.get("previous") or ()), trusted.get("hardware", False))
+    floor = SignedRoot.from_dict(trusted["root"]) if "root" in trusted else None
+    return Verdict(identity, trusted.get("matched") or None, floor, tuple(trusted.get("warnings", ())))
 
 
 def _run_verifier(question: dict[str, Any]) -> dict[str, Any]:
@@ -158,7 +181,7 @@ async def _get(runtime: Runtime, log: OutageLog, connections: Connections, reque
     patience = Deadline(_BUSY_SECONDS)
     while True:
         result = await connections.send(request)
-        if not is_behind(result):
+        if not is_behind(result) or request.url.path in _PROOFS:
             return result
         refusal = Refused(result)
         log.failed(request.url, refusal.cause, routine=patience.left() > _BUSY_SECONDS / 2)

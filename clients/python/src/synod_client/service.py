@@ -36,7 +36,7 @@ def connect(
     Args:
         urls: The https URL of one node, or of several.
         service_certificate: The certificate to pin: the name of a file, or bytes. Of several certificates, the first counts.
-        policy: The policy that the evidence must satisfy, likewise. One of the two is required.
+        policy: A trust file, or another policy that the evidence must satisfy, likewise. One of the two is required.
         auth: How to authenticate; None for no authentication.
         state: The file in which the client keeps its state, or a state to begin with.
         timeout: The seconds that a call may take, with all its retries.
