@@ -166,7 +166,7 @@ class Async(Case, unittest.IsolatedAsyncioTestCase):
             (_files, "replace", _files.replace),
             (_parse, "read", _parse.read),
             (_trust.Trust, "prepare", lambda _: None),
-            (_trust, "_run_verifier", lambda _: answer),
+            (_trust, "run_verifier", lambda _: answer),
         ]
         with ExitStack() as stack:
             for owner, name, function in slow:

@@ -22,6 +22,7 @@ export { type Receipt, type ReceiptOptions, verifyCoseReceipt } from './receipt.
 export { type JsonReceiptOptions, verifyJsonReceipt } from './receipt-json.js'
 export { type Fork, type SignedRoot, verifyConsistency, verifyFork, verifyRoot } from './root.js'
 export type { Service } from './service.js'
-export type { Trust } from './signature.js'
+export type { Trust, TrustFile } from './signature.js'
 export type { State, StateStore } from './state.js'
+export type { TrustFileOptions } from './trust-file.js'
 export { fingerprint } from './x509.js'

@@ -114,7 +114,10 @@ function nodeOf(given: string | URL): URL {
 
 const modules = new Map<unknown, Promise<WebAssembly.Module>>()
 
-function compiled(platform: Platform, given: ConnectOptions['verifier']): Promise<WebAssembly.Module> {
+export function compiled(
+  platform: Pick<Platform, 'load'>,
+  given: ConnectOptions['verifier'],
+): Promise<WebAssembly.Module> {
   const compile = async () => {
     try {
       const source = given ?? new URL('../verifier.wasm', import.meta.url)

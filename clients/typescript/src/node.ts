@@ -6,7 +6,9 @@ import { type ConnectOptions, connectOn } from './connect.js'
 import { messageOf } from './errors.js'
 import { pinnedTransport, probeTransport } from './https.js'
 import type { Service } from './service.js'
+import type { TrustFile } from './signature.js'
 import type { StateStore } from './state.js'
+import { parseTrustFileOn, type TrustFileOptions } from './trust-file.js'
 
 export * from './api.js'
 
@@ -18,6 +20,11 @@ export async function connect(urls: string | URL | (string | URL)[], options: Co
     urls,
     options,
   )
+}
+
+/** Verifies saved successions, for the option `trustFile` of the offline functions. Keep the result. */
+export function parseTrustFile(content: Content, options?: TrustFileOptions): Promise<TrustFile> {
+  return parseTrustFileOn({ load: readFile }, content, options)
 }
 
 function credentialsOf(given: { certificate: Content; key: Content }): { cert: string; key: string } {

@@ -5,7 +5,7 @@ const limits = ['timeout', 'signal']
 const claims = ['claims', 'claimsDigest']
 const request = ['params', 'headers', 'signer', 'coseHeaders']
 const retry = ['idempotencyKey', 'retrySince']
-const trust = ['serviceCertificate', 'endorsements']
+const trust = ['serviceCertificate', 'trustFile', 'endorsements']
 const receipt = [...trust, ...claims, 'transactionId']
 const call = [...request, ...claims, ...retry, ...limits]
 const connect = [
@@ -29,6 +29,7 @@ interface Names {
 const functions = {
   connect: { used: connect },
   connectToOrigin: { used: limits },
+  parseTrustFile: { used: ['successions', 'verifier'] },
   call: { used: ['method', 'path', 'body', ...call] },
   write: { used: call },
   read: { used: call },

@@ -17,8 +17,8 @@ import {
   serializable,
   stepsMax,
 } from './receipt.js'
-import { wrongService } from './signature.js'
-import { Certificate, certificateOption, type PublicKey } from './x509.js'
+import { inEpoch, keysOf, type TrustFile, wrongService } from './signature.js'
+import { Certificate, type PublicKey } from './x509.js'
 
 const endorsementsMax = 1000
 
@@ -31,7 +31,7 @@ export interface JsonReceiptOptions extends ReceiptOptions {
 export async function verifyJsonReceipt(content: Content, options: JsonReceiptOptions): Promise<Receipt> {
   checkOptions('verifyJsonReceipt', options)
   const r = parsing('the receipt', () => parse(content))
-  const trusted = certificateOption('serviceCertificate', options.serviceCertificate)
+  const trusted = keysOf(options)
   const pem = r.certificate ?? options.nodeCertificate
   if (!pem) throw new ReceiptError('no_certificate', "the receipt lacks the node's certificate: pass nodeCertificate")
   const node = parsing("the node's certificate", () => Certificate.fromPEM(pem))
@@ -41,7 +41,7 @@ export async function verifyJsonReceipt(content: Content, options: JsonReceiptOp
   if (node.key.fingerprint !== r.node) {
     throw new ReceiptError('wrong_node', 'the certificate does not belong to the node that signed')
   }
-  const chain = [node, ...parsing('an endorsement', () => r.endorsements.map(Certificate.fromPEM)), trusted]
+  const chain = await chainOf(node, r.endorsements, r.leaf, trusted)
   for (const [i, issuer] of chain.slice(1).entries()) {
     if (!issuer.maySign || !(await chain[i].isSignedBy(issuer.key))) {
       throw wrongService(`certificate ${i} is not signed by the next one`)
@@ -56,6 +56,19 @@ export async function verifyJsonReceipt(content: Content, options: JsonReceiptOp
     transactionId: r.leaf?.id.text,
     claimsDigest: claimsOf(r.leaf),
   })
+}
+
+/** Returns the certificates from the node to a trusted key. An earlier key counts only if it has issued the node's. */
+async function chainOf(
+  node: Certificate,
+  endorsements: string[],
+  leaf: Leaf | undefined,
+  trusted: TrustFile,
+): Promise<Certificate[]> {
+  for (const { certificate, epoch } of trusted.earlier) {
+    if (leaf && inEpoch(leaf.id, epoch) && (await node.isSignedBy(certificate.key))) return [node, certificate]
+  }
+  return [node, ...parsing('an endorsement', () => endorsements.map(Certificate.fromPEM)), trusted.present]
 }
 
 // The root is signed as a digest. WebCrypto cannot verify that: it always hashes first.

@@ -11,9 +11,26 @@ const claim = { issuer: 1, subject: 2, issuedAt: 6 }
 
 export interface Trust {
   /** PEM. Use the current certificate. Its dates are not checked. */
-  serviceCertificate: Content | Certificate
+  serviceCertificate?: Content | Certificate
+  /** From `parseTrustFile`, in the place of `serviceCertificate`. */
+  trustFile?: TrustFile
   /** For what an earlier identity of the service has signed: COSE_Sign1 messages, newest first. */
   endorsements?: Uint8Array[]
+}
+
+/** The keys to which a trust file leads. One from before a recovery counts only for what the recovery has kept. */
+export class TrustFile {
+  constructor(
+    readonly present: Certificate,
+    readonly earlier: { certificate: Certificate; epoch: Epoch }[],
+  ) {}
+}
+
+export function keysOf({ serviceCertificate, trustFile }: Trust): TrustFile {
+  if (trustFile === undefined) return new TrustFile(certificateOption('serviceCertificate', serviceCertificate!), [])
+  if (serviceCertificate !== undefined) throw new TypeError('pass only one of serviceCertificate and trustFile')
+  if (!(trustFile instanceof TrustFile)) throw new TypeError('trustFile: pass the result of parseTrustFile')
+  return trustFile
 }
 
 export interface LedgerSignature {
@@ -49,7 +66,7 @@ export async function checkSignature(
   transactions: TxID[],
   trust: Trust | PublicKey,
 ) {
-  const { key, epoch } = trust instanceof PublicKey ? { key: trust } : await signerOf(trust)
+  const { key, epoch } = trust instanceof PublicKey ? { key: trust } : await signerOf(trust, s.kid)
   if (key.fingerprint !== s.kid) {
     const keys = `${JSON.stringify(s.kid.slice(0, 16))}…, not ${key.fingerprint.slice(0, 16)}…`
     throw wrongService(`signed with the key ${keys}`)
@@ -72,12 +89,15 @@ interface Epoch {
   end: TxID
 }
 
-const inEpoch = (id: TxID, { start, end }: Epoch) =>
+export const inEpoch = (id: TxID, { start, end }: Epoch) =>
   start.seqno <= id.seqno && id.seqno <= end.seqno && start.view <= id.view && id.view <= end.view
 
-/** Follows the endorsements from the trusted key into the past. */
-async function signerOf(trust: Trust): Promise<{ key: PublicKey; epoch?: Epoch }> {
-  let { key } = certificateOption('serviceCertificate', trust.serviceCertificate)
+/** Follows the endorsements from the trusted key into the past, unless a trust file has the key already. */
+async function signerOf(trust: Trust, kid: string): Promise<{ key: PublicKey; epoch?: Epoch }> {
+  const { present, earlier } = keysOf(trust)
+  const known = earlier.find(({ certificate }) => certificate.key.fingerprint === kid)
+  if (known) return { key: known.certificate.key, epoch: known.epoch }
+  let { key } = present
   let epoch: Epoch | undefined
   for (const [i, bytes] of (trust.endorsements ?? []).entries()) {
     const { message, payload, start, end } = parsing(`endorsement ${i}`, () => parseEndorsement(bytes))

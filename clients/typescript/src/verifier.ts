@@ -16,7 +16,7 @@ export interface Verdict {
   }
 }
 
-export async function runVerifier(module: WebAssembly.Module, input: object): Promise<Verdict> {
+export async function runVerifier<T = Verdict>(module: WebAssembly.Module, input: object): Promise<T> {
   const files = [new File(utf8(JSON.stringify(input))), new File([]), new File([])]
   const text = (fd: number) => new TextDecoder().decode(files[fd].data)
   const wasi = new WASI(

@@ -125,7 +125,9 @@ class Call:
         except Error as error:
             if not _may_pass(error):
                 raise
-            raise ReceiptUnavailableError(f"the service reports the commit of {tx}, but has not proven it: {error}", "unavailable") from None
+            raise ReceiptUnavailableError(
+                f"the service reports the commit of {tx}, but has not proven it: {error}", "unavailable"
+            ) from None
         assert tx is not None  # it has a receipt
         # Any old transaction has a true receipt. Only a replay can be older than its attempt, and only with a user's key than the call.
         if (not result.replayed and tx.seqno <= self._since) or (self.users_key is None and tx.seqno <= self.first_size):

@@ -7,6 +7,7 @@ from hashlib import sha256
 from . import _cose, _x509
 from ._base_errors import ReceiptError
 from ._parse import field, malformed
+from .trust_file import TrustedService, keys_of
 from .txid import TxID
 
 _CCF = "ccf.v1"
@@ -31,18 +32,33 @@ class Signature:
             field(field(header, _cose.CWT, dict), claim, kind)
         return cls(message, TxID.parse(field(field(header, _CCF, dict), "txid", str)), field(header, _cose.KID, bytes))
 
-    def verify(self, roots: Sequence[bytes], covered: Sequence[TxID], certificate: bytes | str, endorsements: Sequence[bytes]) -> None:
+    def verify(self, roots: Sequence[bytes], covered: Sequence[TxID], service: TrustedService, endorsements: Sequence[bytes]) -> None:
         """Checks that the service has signed each root, with a key from the time of the covered transactions."""
-        spki, epoch = _follow(_x509.spki(_x509.service(certificate)), endorsements)
+        spki, epoch = _signer(service, self.kid, endorsements)
         if sha256(spki).hexdigest().encode() != self.kid:
             raise ReceiptError(f"signed with the key {self.kid[:64]!r}, not {sha256(spki).hexdigest()}", "wrong_service")
         if epoch:
             first, last = epoch
             for tx in self.transaction_id, *covered:
-                if not (first.view <= tx.view <= last.view and first.seqno <= tx.seqno <= last.seqno):
+                if not in_epoch(tx, epoch):
                     raise ReceiptError(f"transaction {tx} is outside the time of the endorsed key, {first} to {last}", "wrong_service")
         if not all(self.message.verifies(spki, root) for root in roots):
             raise ReceiptError("the signature does not match the root", "bad_signature")
+
+
+def in_epoch(tx: TxID, epoch: tuple[TxID, TxID]) -> bool:
+    first, last = epoch
+    return first.view <= tx.view <= last.view and first.seqno <= tx.seqno <= last.seqno
+
+
+def _signer(service: TrustedService, kid: bytes, endorsements: Sequence[bytes]) -> tuple[bytes, tuple[TxID, TxID] | None]:
+    """Returns an earlier key of a trust file, or else the key to which the endorsements lead."""
+    present, earlier = keys_of(service)
+    for key in earlier:
+        certificate = _x509.load(key.certificate)
+        if _x509.fingerprint(certificate).encode() == kid:
+            return _x509.spki(certificate), key.epoch
+    return _follow(_x509.spki(present), endorsements)
 
 
 def _follow(spki: bytes, endorsements: Sequence[bytes]) -> tuple[bytes, tuple[TxID, TxID] | None]:

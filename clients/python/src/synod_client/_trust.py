@@ -57,7 +57,9 @@ class Trust:
 
             _verifier.load()
 
-    async def check(self, runtime: Runtime, log: OutageLog, node: httpx.URL, state: State | None, linked: bool, deadline: Deadline) -> Verdict:
+    async def check(
+        self, runtime: Runtime, log: OutageLog, node: httpx.URL, state: State | None, linked: bool, deadline: Deadline
+    ) -> Verdict:
         """Returns the identity to trust. Its connection is not yet verified, and carries no credential.
 
         `linked` says that this client has checked the state, and has not just loaded it.
@@ -92,7 +94,7 @@ class Trust:
             question["state"] = state.to_dict()
             question["linked"] = linked
         for _ in range(_ROUNDS_MAX + 1):
-            answer = await runtime.offload(_run_verifier, question)
+            answer = await runtime.offload(run_verifier, question)
             if error := answer.get("error"):
                 raise _refusal(error["stage"], error["reason"], error["message"])
             if trusted := answer.get("trusted"):
@@ -117,7 +119,7 @@ def _verdict(trusted: dict[str, Any]) -> Verdict:
     return Verdict(identity, trusted.get("matched") or None, floor, tuple(trusted.get("warnings", ())))
 
 
-def _run_verifier(question: dict[str, Any]) -> dict[str, Any]:
+def run_verifier(question: dict[str, Any]) -> dict[str, Any]:
     with in_wasmtime.get():  # a child would wait for ever for the end of this import
         from . import _verifier  # loads wasmtime
 

@@ -6,6 +6,7 @@ from . import _parse
 from ._base_errors import Error, ReceiptError
 from .result import Result
 from .roots import Fork, SignedRoot
+from .trust_file import TrustedService
 
 __all__ = [
     "CommitError",
@@ -91,7 +92,7 @@ _PLAIN = {
 }
 
 
-def parse_error(saved: bytes | str | dict[str, Any], service_certificate: bytes | str) -> Error:
+def parse_error(saved: bytes | str | dict[str, Any], service_certificate: TrustedService) -> Error:
     """Reads an error from its `to_json` or `to_dict`, for example for `resume=`. It verifies the receipt of a RequestError again."""
     with _parse.malformed("the saved error"):
         value = saved if isinstance(saved, dict) else _parse.document(saved, _parse.SAVED_MAX)

@@ -18,8 +18,9 @@ from cryptography.hazmat.primitives.asymmetric import ec, utils
 from . import _cose, _parse, _x509
 from ._base_errors import ReceiptError
 from ._process import in_openssl
-from ._signature import Signature
+from ._signature import Signature, in_epoch
 from .roots import SignedRoot
+from .trust_file import EarlierKey, TrustedService, keys_of
 from .txid import TxID
 
 _STEPS_MAX = 64
@@ -45,14 +46,14 @@ class Receipt:
     root: SignedRoot | None
 
     @classmethod
-    def parse(cls, text: bytes | str, service_certificate: bytes | str, *, endorsements: Sequence[bytes] = ()) -> Receipt:
+    def parse(cls, text: bytes | str, service_certificate: TrustedService, *, endorsements: Sequence[bytes] = ()) -> Receipt:
         """Reads what `to_json` has written, and verifies it again with the service's certificate in PEM. Raises ReceiptError."""
         with _parse.malformed("the saved receipt"):
             value = _parse.document(text, _parse.SAVED_MAX)
         return cls.from_dict(value, service_certificate, endorsements=endorsements)
 
     @classmethod
-    def from_dict(cls, value: object, service_certificate: bytes | str, *, endorsements: Sequence[bytes] = ()) -> Receipt:
+    def from_dict(cls, value: object, service_certificate: TrustedService, *, endorsements: Sequence[bytes] = ()) -> Receipt:
         """Is `parse` for decoded JSON."""
         with _parse.malformed("the saved receipt"):
             found = _parse.fields(value, ("version", "format", "data", "transaction_id", "claims_digest"))
@@ -152,16 +153,16 @@ def unverified_root(cose_receipt: bytes, verified: Receipt) -> SignedRoot:
 
 def verify_cose_receipt(
     receipt: bytes,
-    service_certificate: bytes | str,
+    service_certificate: TrustedService,
     *,
     endorsements: Sequence[bytes] = (),
     transaction_id: TxID | str | None = None,
     claims: bytes | None = None,
     claims_digest: bytes | None = None,
 ) -> Receipt:
-    """Verifies a COSE receipt with the service's certificate in PEM, or raises ReceiptError.
+    """Verifies a COSE receipt with the service's certificate in PEM or a TrustFile, or raises ReceiptError.
 
-    A receipt from before a recovery needs `endorsements`, newest first. The other arguments are expected values.
+    With a certificate, a receipt from before a recovery needs `endorsements`, newest first. The other arguments are expected values.
     """
     digest = expected_digest(claims, claims_digest)
     signature, proofs = _parse_cose(receipt)
@@ -210,20 +211,30 @@ def _check_epoch(cert: x509.Certificate, tx: TxID | None) -> None:
                 raise ReceiptError(f"transaction {tx} is outside the epoch of the signing key, {epoch[1]} to {epoch[2]}", "wrong_service")
 
 
+def _earlier_chain(node: x509.Certificate, tx: TxID | None, earlier: Sequence[EarlierKey]) -> list[x509.Certificate] | None:
+    """An earlier key of a trust file counts only if it has issued the node's certificate itself."""
+    for key in earlier:
+        issuer = _x509.load(key.certificate)
+        if tx and in_epoch(tx, key.epoch) and _x509.signed_by(node, issuer):
+            return [node, issuer]
+    return None
+
+
 def verify_json_receipt(
     receipt: bytes | str,
-    service_certificate: bytes | str,
+    service_certificate: TrustedService,
     *,
     node_certificate: bytes | str | None = None,
     transaction_id: TxID | str | None = None,
     claims: bytes | None = None,
     claims_digest: bytes | None = None,
 ) -> Receipt:
-    """Verifies a JSON receipt with the service's certificate in PEM, or raises ReceiptError.
+    """Verifies a JSON receipt with the service's certificate in PEM or a TrustFile, or raises ReceiptError.
 
     `node_certificate` is for receipts that include none. The other arguments are expected values.
     """
-    digest, trusted = expected_digest(claims, claims_digest), _x509.service(service_certificate)
+    digest = expected_digest(claims, claims_digest)
+    trusted, earlier = keys_of(service_certificate)
     with _parse.malformed("the receipt"):
         optional = ("cert", "leaf", "leaf_components", "service_endorsements", "is_signature_transaction")
         found = _parse.fields(_parse.document(receipt), ("signature", "node_id", "proof"), optional)
@@ -243,7 +254,7 @@ def verify_json_receipt(
         raise ReceiptError("the signature does not match the root", "bad_signature") from None
     if _x509.fingerprint(node) != node_id.hex():
         raise ReceiptError("the certificate does not belong to the node that signed", "wrong_node")
-    chain = [node, *endorsements, trusted]
+    chain = _earlier_chain(node, proof.transaction_id, earlier) or [node, *endorsements, trusted]
     for cert, issuer in pairwise(chain):
         if not _x509.may_endorse(issuer) or not _x509.signed_by(cert, issuer):
             raise ReceiptError("the receipt is not signed on behalf of the trusted service", "wrong_service")

@@ -12,6 +12,7 @@ import httpx
 from . import _parse
 from ._base_errors import ReceiptError
 from .receipts import Receipt
+from .trust_file import TrustedService
 from .txid import TxID
 
 
@@ -49,14 +50,14 @@ class Result:
             return f"HTTP {self.status}", self.body[:200].decode(errors="replace")
 
     @classmethod
-    def parse(cls, text: bytes | str, service_certificate: bytes | str, *, endorsements: Sequence[bytes] = ()) -> Result:
+    def parse(cls, text: bytes | str, service_certificate: TrustedService, *, endorsements: Sequence[bytes] = ()) -> Result:
         """Reads what `to_json` has written, and verifies its receipt again. The service has not signed the status, headers and body."""
         with _parse.malformed("the saved result"):
             value = _parse.document(text, _parse.SAVED_MAX)
         return cls.from_dict(value, service_certificate, endorsements=endorsements)
 
     @classmethod
-    def from_dict(cls, value: object, service_certificate: bytes | str, *, endorsements: Sequence[bytes] = ()) -> Result:
+    def from_dict(cls, value: object, service_certificate: TrustedService, *, endorsements: Sequence[bytes] = ()) -> Result:
         """Is `parse` for decoded JSON."""
         with _parse.malformed("the saved result"):
             found = _parse.fields(value, ("version", "status", "headers", "body", "transaction_id", "receipt"))

@@ -11,6 +11,7 @@ from typing import Any
 from . import _parse
 from ._base_errors import ReceiptError
 from ._signature import Signature
+from .trust_file import TrustedService
 from .txid import TxID
 
 _PROOF_MAX = 65
@@ -57,7 +58,7 @@ class SignedRoot:
     def to_json(self) -> str:
         return json.dumps(self.to_dict())
 
-    def verify(self, service_certificate: bytes | str, endorsements: Sequence[bytes] = ()) -> None:
+    def verify(self, service_certificate: TrustedService, endorsements: Sequence[bytes] = ()) -> None:
         """Checks that the service has signed the root, or with endorsements an earlier identity. Raises ReceiptError."""
         self._parsed().verify([self.root], [], service_certificate, endorsements)
 
@@ -138,7 +139,7 @@ class Fork:
         """Returns the fork file."""
         return json.dumps(self.to_dict())
 
-    def verify(self, service_certificate: bytes | str, endorsements: Sequence[bytes] = ()) -> None:
+    def verify(self, service_certificate: TrustedService, endorsements: Sequence[bytes] = ()) -> None:
         """Returns if this proves a fork. Otherwise it raises ReceiptError."""
         self.older.verify(service_certificate, endorsements)
         self.newer.verify(service_certificate, endorsements)
