@@ -2,7 +2,10 @@ package node_test
 
 import (
 	"crypto/tls"
+	"os"
+	"path/filepath"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -13,6 +16,8 @@ import (
 	"synod/internal/lab/testkit"
 	"synod/internal/store/founding"
 	"synod/internal/verify/evidence"
+	"synod/internal/verify/records"
+	"synod/internal/verify/signing"
 	"synod/internal/verify/trust"
 )
 
@@ -20,8 +25,13 @@ import (
 // know the node's certificate.
 func (s *service) clientVerdict(policy []byte, state *trust.State, browser bool) trust.Output {
 	s.t.Helper()
+	return s.clientVerdictOf(trust.Input{Policy: policy, State: state}, browser)
+}
+
+func (s *service) clientVerdictOf(in trust.Input, browser bool) trust.Output {
+	s.t.Helper()
 	s.governed()
-	in := trust.Input{Time: time.Now(), Nonce: "3132333435363738", Policy: policy, State: state, Roots: snpRoot(), Responses: map[string]trust.Response{}}
+	in.Time, in.Nonce, in.Roots, in.Responses = time.Now(), "3132333435363738", snpRoot(), map[string]trust.Response{}
 	if !browser {
 		conn, err := (&tls.Dialer{Config: s.tls()}).DialContext(s.t.Context(), "tcp", s.nodes[0].Address("main"))
 		if err != nil {
@@ -59,6 +69,28 @@ func (s *service) firstClient() ([]byte, *trust.State) {
 	return policy, &trust.State{Version: trust.StateVersion, ServiceCertificate: s.ServiceCertificate(), Hardware: true}
 }
 
+// withoutServiceKeys returns a policy that names only code.
+func withoutServiceKeys(policy []byte) []byte {
+	p := testkit.Must(evidence.ParsePolicy(policy))
+	p.Service = nil
+	return testkit.Must(p.Encode())
+}
+
+// clientTrustFile returns what synod trust write makes of a policy.
+func (s *service) clientTrustFile(policy []byte) []byte {
+	s.t.Helper()
+	s.allCommitted()
+	file, err := records.TrustFile(s.t.Context(), s.pinnedClient(), testkit.Must(evidence.ParsePolicy(policy)))
+	testkit.NoError(s.t, err)
+	return testkit.Must(file.Policy.Encode())
+}
+
+func (s *service) pinnedClient() *client.Client {
+	cl := testkit.Must(client.Dial("https://"+s.Address("main"), client.WithServiceCertificate([]byte(s.ServiceCertificate()))))
+	s.t.Cleanup(cl.Close)
+	return cl
+}
+
 func (s *service) wantTrusted(policy []byte, state *trust.State, previous ...*service) {
 	s.t.Helper()
 	var want []string
@@ -82,6 +114,7 @@ func TestClientFollowsRecoveriesOnceMembersOpenThem(t *testing.T) {
 	first.launch(first.startCommand(), first.directories())
 	first.open()
 	policy, state := first.firstClient()
+	policy = withoutServiceKeys(policy)
 	first.snapshotAfter(first.nodes[0], func() { first.pass(client.Action{Name: "trigger_snapshot"}) })
 
 	second := first.recover(true) // the host needs nobody for this
@@ -113,6 +146,7 @@ func TestClientFollowsRecoveryOnOtherPlatforms(t *testing.T) {
 			first.launch(first.startCommand(), first.directories())
 			first.open()
 			policy, state := first.firstClient()
+			policy = withoutServiceKeys(policy)
 			second := first.recover(false)
 			second.reopen()
 			second.wantTrusted(policy, state, first)
@@ -126,4 +160,49 @@ func TestClientFollowsRecoveryOnOtherPlatforms(t *testing.T) {
 			testkit.NoError(t, err)
 		})
 	}
+}
+
+func TestFloorIsProvenAfterASnapshotOnlyWithTheLedgerFiles(t *testing.T) {
+	t.Parallel()
+	first := newService(t)
+	first.app = logapp.New()
+	first.on(allowedGuest(t))
+	first.launch(first.startCommand(), first.directories())
+	first.governed()
+	policy, _ := first.firstClient()
+	file := first.clientTrustFile(policy)
+	first.wantTrusted(file, nil) // members use it before the opening
+	first.open()
+	first.pass(client.Action{Name: "trigger_ledger_rekey"})
+	first.snapshotAfter(first.nodes[0], func() { first.pass(client.Action{Name: "trigger_snapshot"}) })
+	home := t.TempDir()
+	recoverAndSign := func(lost *service) *service {
+		next := lost.recover(true)
+		next.reopen()
+		for i := range next.members {
+			member := records.For(func(string) string { return home }, next.pinnedClient(), next.member(i))
+			member.Policy = testkit.Must(evidence.ParsePolicy(withoutServiceKeys(policy)))
+			_, err := member.Succeed(t.Context(), signing.Recovery{Previous: next.foundedKey(lost.ServiceCertificate()), Roots: snpRoot()})
+			testkit.NoError(t, err)
+		}
+		return next
+	}
+	second := recoverAndSign(first)
+	second.wantTrusted(file, nil, first)
+	warnings := second.clientVerdict(file, nil, false).Trusted.Warnings
+	if len(warnings) > 0 {
+		t.Errorf("after activations, a rekey and a recovery: got %q, want no warning", warnings)
+	}
+
+	// As synod ledger prune does, if its copy is no read-only directory of the node.
+	newer := second.clientTrustFile(withoutServiceKeys(policy))
+	for _, name := range testkit.Must(filepath.Glob(filepath.Join(second.path("ledger"), "ledger_1-*"))) {
+		testkit.NoError(t, os.Remove(name))
+	}
+	third := recoverAndSign(second)
+	refusal := third.clientVerdict(file, nil, false).Error
+	if refusal == nil || refusal.Reason != trust.ReasonBehind || !strings.Contains(refusal.Message, "lacks the ledger file") {
+		t.Errorf("without the first ledger file: got %v, want an error that names it", refusal)
+	}
+	third.wantTrusted(newer, nil, second)
 }

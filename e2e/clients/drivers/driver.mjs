@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs'
 import { Agent, request } from 'node:https'
 import { createInterface } from 'node:readline'
 import { buffer } from 'node:stream/consumers'
-import { connect, SynodError } from 'synod-client'
+import { connect, parseTrustFile, SynodError, verifyCoseReceipt, verifyJsonReceipt } from 'synod-client'
 
 let service
 let settings
@@ -54,7 +54,14 @@ const operations = {
     const options = { headers: { 'content-type': 'application/json' }, claims: claims ?? undefined, ...(resume && lastError.retry) }
     return replyOf(await service.write(path, body === undefined ? undefined : JSON.stringify(body), options))
   },
-  read: async ({ path }) => replyOf(await service.read(path)),
+  read: async ({ path, timeout_ms }) => replyOf(await service.read(path, { timeout: timeout_ms })),
+  receipt: async c => ({ receipt: Buffer.from((await service.receipt(c.transaction_id)).bytes).toString('base64') }),
+  async verify(c) {
+    const trustFile = await parseTrustFile(file(c.policy), { successions: file(c.successions) })
+    const verify = c.json ? verifyJsonReceipt : verifyCoseReceipt
+    const { transactionId } = await verify(Buffer.from(c.receipt, 'base64'), { trustFile })
+    return { transaction_id: transactionId }
+  },
   sync: async () => ({ root: await service.sync() }),
   async follow({ path, since, count }) {
     const ids = []

@@ -8,6 +8,7 @@ import sys
 import time
 from contextlib import closing
 from itertools import islice
+from pathlib import Path
 from statistics import median
 from typing import Any
 
@@ -42,7 +43,18 @@ def reply_of(result: synod_client.Result) -> Object:
     }
 
 
-class AsyncDriver:
+def timeout_of(command: Object) -> float | None:
+    return command["timeout_ms"] / 1000 if "timeout_ms" in command else None
+
+
+class OfflineDriver:
+    def verify(self, command: Object) -> Object:
+        trusted = synod_client.parse_trust_file(Path(command["policy"]).read_bytes(), Path(command["successions"]).read_bytes())
+        verify = synod_client.verify_json_receipt if command.get("json") else synod_client.verify_cose_receipt
+        return {"transaction_id": str(verify(base64.b64decode(command["receipt"]), trusted).transaction_id)}
+
+
+class AsyncDriver(OfflineDriver):
     """Runs the commands of the protocol's script with the client for asyncio."""
 
     service: synod_client.AsyncService
@@ -60,10 +72,10 @@ class AsyncDriver:
         return reply_of(self.loop.run_until_complete(self.service.write(command["path"], **write_options(command))))
 
     def read(self, command: Object) -> Object:
-        return reply_of(self.loop.run_until_complete(self.service.read(command["path"])))
+        return reply_of(self.loop.run_until_complete(self.service.read(command["path"], timeout=timeout_of(command))))
 
 
-class Driver:
+class Driver(OfflineDriver):
     service: synod_client.Service
 
     def connect(self, command: Object) -> Object:
@@ -78,7 +90,10 @@ class Driver:
         return reply_of(self.service.write(command["path"], **write_options(command)))
 
     def read(self, command: Object) -> Object:
-        return reply_of(self.service.read(command["path"]))
+        return reply_of(self.service.read(command["path"], timeout=timeout_of(command)))
+
+    def receipt(self, command: Object) -> Object:
+        return {"receipt": base64.b64encode(self.service.receipt(command["transaction_id"]).data).decode()}
 
     def sync(self, command: Object) -> Object:
         return {"root": self.service.sync().to_dict()}

@@ -16,6 +16,7 @@ import (
 
 	"synod"
 	"synod/client"
+	"synod/receipt"
 )
 
 type command struct {
@@ -35,6 +36,10 @@ type command struct {
 	Count              int             `json:"count"`
 	Claims             *string         `json:"claims"`
 	Resume             bool            `json:"resume"`
+	TransactionID      synod.TxID      `json:"transaction_id"`
+	Successions        string          `json:"successions"`
+	Receipt            []byte          `json:"receipt"`
+	JSON               bool            `json:"json"`
 }
 
 type object = map[string]any
@@ -84,6 +89,9 @@ func kindOf(err error) string {
 	if e, ok := errors.AsType[*synod.Error](err); ok {
 		return e.Code
 	}
+	if errors.Is(err, receipt.ErrWrongService) {
+		return "wrong_service"
+	}
 	return ""
 }
 
@@ -91,10 +99,24 @@ func (d *driver) run(ctx context.Context, c *command) (object, error) {
 	if c.Op == "connect" {
 		return d.connect(ctx, c)
 	}
+	if c.Op == "verify" {
+		return verifyOffline(c)
+	}
 	if d.service == nil {
 		return nil, errors.New("not connected")
 	}
+	if c.TimeoutMS != 0 {
+		var cancel context.CancelFunc
+		ctx, cancel = context.WithTimeout(ctx, time.Duration(c.TimeoutMS)*time.Millisecond)
+		defer cancel()
+	}
 	switch c.Op {
+	case "receipt":
+		proven, err := d.service.Receipt(ctx, c.TransactionID)
+		if err != nil {
+			return nil, err
+		}
+		return object{"receipt": proven.Bytes}, nil
 	case "write":
 		return d.write(ctx, c)
 	case "read":
@@ -152,6 +174,27 @@ func (d *driver) write(ctx context.Context, c *command) (object, error) {
 		opts = append(opts, client.Resume(unknown))
 	}
 	return replyOf(d.service.Call(ctx, post(c), opts...))
+}
+
+func verifyOffline(c *command) (object, error) {
+	policy, err := os.ReadFile(c.Policy)
+	if err != nil {
+		return nil, err
+	}
+	successions, err := os.ReadFile(c.Successions)
+	if err != nil {
+		return nil, err
+	}
+	file, err := client.ParseTrustFile(policy, successions)
+	if err != nil {
+		return nil, err
+	}
+	verify := file.VerifyCOSEReceipt
+	if c.JSON {
+		verify = file.VerifyJSONReceipt
+	}
+	res, err := verify(c.Receipt, receipt.Options{})
+	return object{"transaction_id": res.TxID}, err
 }
 
 func readSigner(c *command) (client.Signer, error) {
