@@ -16,6 +16,7 @@ import (
 	"synod/internal/cli/command"
 	"synod/internal/cli/constitutioncmd"
 	"synod/internal/crypto/attest"
+	"synod/internal/crypto/trusted"
 	"synod/internal/script/bundle"
 	"synod/internal/store/founding"
 	"synod/internal/verify/appdiff"
@@ -59,7 +60,7 @@ With URL and files, values from files replace those of the service.`,
 	f := c.Flags()
 	var s policySources
 	n := &command.Conn{}
-	f.StringVar(&n.ServiceCert, "service-cert", env.Getenv("SYNOD_SERVICE_CERT"), "the service's certificate, PEM; without it, the file records the key that the node reports (SYNOD_SERVICE_CERT)")
+	trust := command.NewTrust(env, c, "the service's certificate, PEM; without it or --policy, the file records the key that the node reports")
 	f.DurationVar(&n.Timeout, "timeout", command.DefaultTimeout, "time limit")
 	f.StringArrayVar(&s.release, "release", nil, "archive of a release, or a binary; may be repeated")
 	f.StringArrayVar(&s.container, "security-policy", nil, "security policy of a container; may be repeated")
@@ -70,13 +71,15 @@ With URL and files, values from files replace those of the service.`,
 		p := &evidence.Policy{}
 		switch {
 		case len(a) > 0:
-			n.URL = a[0]
+			n.URL, n.Trust = a[0], *trust
 			var err error
 			if p, err = recordPolicy(cmd.Context(), n, env); err != nil {
 				return err
 			}
 			p.Comment = "Recorded from " + n.URL + ". Nothing proves that these values are right: compare each one with its publisher's."
 			fmt.Fprintln(env.Stderr, "warning: the file records what runs now, and does not prove that it is right: compare each value with its publisher")
+		case f.Changed("policy"):
+			return command.Usagef(cmd, "--policy names the service to record: pass the address of a node too")
 		case len(s.release)+len(s.container)+len(s.constitution) == 0 && s.app == "":
 			return command.Usagef(cmd, "pass the address of a node, or files with --release, --security-policy, --constitution or --app")
 		}
@@ -112,6 +115,13 @@ func recordPolicy(ctx context.Context, n *command.Conn, env *command.Env) (*evid
 	services, err := n.Pins()
 	if err != nil {
 		return nil, err
+	}
+	if n.Policy != "" { // it only names the service here, because the new file is to replace its code
+		service, err := n.Identify(ctx)
+		if err != nil {
+			return nil, err
+		}
+		services = trusted.List{service}
 	}
 	options := evidence.Options{Roots: env.Roots, AllowVirtual: true}
 	if err := refusal(evidence.Service(responses, evidence.Trusted{Services: services}, options)); err != nil {
