@@ -60,6 +60,8 @@ func (c *cell) file(name string, data []byte) string { return write(c.dir, name,
 // withKey adds the user's key to a command line.
 func (c *cell) withKey(args ...string) []string {
 	switch {
+	case c.key.policy != nil:
+		return c.withTrustFile(args)
 	case c.key.absent || c.row.keyless != "":
 		return args
 	case c.key.blank:
@@ -70,7 +72,7 @@ func (c *cell) withKey(args ...string) []string {
 
 // withKeyVariable is withKey by the environment, where an empty value means that there is no key.
 func (c *cell) withKeyVariable(args ...string) []string {
-	if c.key.absent || c.key.blank {
+	if c.key.absent || c.key.blank || c.key.policy != nil {
 		return c.withKey(args...)
 	}
 	return append([]string{"SYNOD_SERVICE_CERT=" + c.file("trusted.pem", []byte(c.key.text))}, args...)
@@ -78,6 +80,12 @@ func (c *cell) withKeyVariable(args ...string) []string {
 
 // withFingerprint is withKey for a command that takes one fingerprint.
 func (c *cell) withFingerprint(option string, args ...string) []string {
+	if c.key.policy != nil {
+		args = append(args, "--policy", c.file("trust.json", c.key.policy))
+		if c.key.text == "" {
+			return args
+		}
+	}
 	if len(c.key.listed) > 1 {
 		c.want = refused
 	}
@@ -105,7 +113,7 @@ func (c *cell) ended(r result) {
 	default:
 		c.verdict = verified
 	}
-	mayBeUsage := len(c.key.listed) != 1 || c.option != nil
+	mayBeUsage := (len(c.key.listed) != 1 && c.key.policy == nil) || c.option != nil
 	if r.code < 0 || r.code > exitUnreachable || (r.code == exitUsage && !mayBeUsage) || strings.Contains(r.stderr, "\ngoroutine ") {
 		c.fault("exit code %d is no refusal", r.code)
 	}

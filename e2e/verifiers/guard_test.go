@@ -64,15 +64,16 @@ func verifyingCommands(c *cobra.Command) (found []string) {
 // searches find verifiers in the files whose paths match. A group in the pattern names one of several in a file.
 var searches = []struct{ paths, pattern string }{
 	// Callers of the verifying packages.
-	{`\.go$`, `ledgercheck\.(?:Verify|Inspect|Trusting|Options)\b`},
+	{`\.go$`, `ledgercheck\.(?:Verify|Inspect|Trusting|TrustFile|Options)\b`},
 	{`\.go$`, `check\.NewVerifier\w*\b`},
 	{`\.go$`, `report\.Verify\w+\b`},
 	{`\.go$`, `audit\.Check\b`},
-	{`\.go$`, `trust\.Check\b`},
+	{`\.go$`, `trust\.(?:Check|Identify)\b`},
 	{`\.go$`, `backup\.(?:Verify|Fetch)\b`},
 	{`\.go$`, `receipt\.(?:Options|Consistent)\b`},
 	{`\.go$`, `trusted\.(?:Parse\w*|FromCertificate)\b`},
 	{`\.go$`, `pemfile\.ReadTrusted\b`},
+	{`\.go$`, `command\.New(?:Offline)?Trust\b|\.AddSuccessions\b`},
 	{`\.go$`, `evidence\.(?:Service|Check\w*|Founding)\b`},
 	// What WebAssembly offers to a page.
 	{`\.go$`, `"(\w+)"[:,]\s+js\.FuncOf`},

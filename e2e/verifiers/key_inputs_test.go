@@ -14,6 +14,9 @@ type key struct {
 	text   string     // the content of the file
 	absent bool       // the option is left out
 	blank  bool       // the option has an empty value, as from an unset variable
+
+	policy      []byte // a trust file; text is then a pin beside it, or empty
+	successions []byte // the saved list, for a verifier that has no other source
 }
 
 func trusting(listed ...identity) *key {

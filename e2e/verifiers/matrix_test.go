@@ -36,11 +36,12 @@ const (
 	secondCertificate column = "second certificate"
 	emptyOption       column = "empty option"
 	noKey             column = "no key"
+	trustFile         column = "trust file"
 	honest            column = "honest"
 )
 
 // The honest input comes last. It shows that no refusal before it came from a broken server or browser.
-var columns = []column{anotherService, unsignedEnd, changed, omitted, repeated, reordered, renamed, secondCertificate, emptyOption, noKey, honest}
+var columns = []column{anotherService, unsignedEnd, changed, omitted, repeated, reordered, renamed, secondCertificate, emptyOption, noKey, trustFile, honest}
 
 // kind is a kind of input, with its alterations. All verifiers of that kind get the same ones.
 type kind struct {
@@ -118,6 +119,9 @@ func (w *world) inputsOf(t *testing.T, r row) (list []input) {
 	if r.keyless == "" {
 		all = append(all, w.keyAlterations(base)...)
 	}
+	if r.withoutTrustFile() == "" {
+		all = append(all, w.trustFileAlterations(r, base)...)
+	}
 	all = append(all, optionAlterations(base, r.options)...)
 	for _, col := range columns {
 		before := len(list)
@@ -131,6 +135,9 @@ func (w *world) inputsOf(t *testing.T, r row) (list []input) {
 		reason := r.kind.without[col]
 		if col == noKey || col == emptyOption || col == secondCertificate {
 			reason = cmp.Or(reason, r.keyless)
+		}
+		if col == trustFile {
+			reason = r.withoutTrustFile()
 		}
 		if len(list) == before && reason == "" {
 			t.Errorf("%s has no input in the column %q: add one, or the reason why it cannot apply", r.name, col)

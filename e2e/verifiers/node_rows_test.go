@@ -18,6 +18,7 @@ func nodeRows() []row {
 		{name: "identity get", kind: nodeKind, run: identityGet},
 		{name: "identity verify", kind: nodeKind, run: identityVerify, options: map[string]string{"--policy": "", "--nonce": ""}},
 		{name: "identity audit", kind: nodeKind, run: identityAudit, audit: true, options: map[string]string{"--policy": "", "--receipt": testkit.Repo("go.mod"), "--fingerprint": digest(nil)}},
+		{name: "trust write", kind: nodeKind, run: trustWrite},
 		{name: "receipt get", kind: nodeKind, run: receiptGet},
 		{name: "entry verify, from a node", kind: nodeKind, run: entryFetch},
 		{name: "entry get", kind: nodeKind, run: entryGet},
@@ -74,6 +75,15 @@ func identityAudit(c *cell) {
 		for _, vote := range listAt(proposal, "votes") {
 			c.claim("vote", textAt(proposal, "id")[:12], textAt(vote, "id")[:12], at(vote, "for"))
 		}
+	}
+}
+
+func trustWrite(c *cell) {
+	c.once(c.withKey("trust", "write", "--url", c.url, "--out", "written.json")...)
+	if c.verdict == verified {
+		file := decode(read(c.dir, "written.json"))
+		c.claimTrusted(textAt(file, "service_keys", 0, "value"))
+		c.claimRoot(at(file, "consortium", "floor"))
 	}
 }
 

@@ -10,12 +10,15 @@ import (
 	"synod/internal/lab/testkit"
 )
 
+// backupByServer needs no key of the user's, but compares the server's result with a trust file.
+const backupByServer = "backup verify, by the server"
+
 func serverRows() []row {
 	const serversKeys = "the server trusts its own record of the network's keys"
 	return []row{
 		{name: "backup verify", kind: backupKind, run: backupVerify},
 		{name: "backup verify --to", kind: backupKind, run: backupFetch},
-		{name: "backup verify, by the server", kind: backupKind, run: backupVerifyByServer, keyless: serversKeys},
+		{name: backupByServer, kind: backupKind, run: backupVerifyByServer, keyless: serversKeys},
 		{name: "backup test", kind: backupKind, run: backupTest, keyless: serversKeys},
 		{name: "backup restore", kind: backupKind, run: backupRestore, keyless: serversKeys},
 		{name: "identity history", kind: historyKind, run: identityHistory, options: map[string]string{"--fingerprint": digest(nil)}},
@@ -69,7 +72,7 @@ func backupFetch(c *cell) {
 }
 
 func backupVerifyByServer(c *cell) {
-	c.claimBackup(decode(c.once("backup", "verify", "bank", c.putBackup(c.store()), "-o", "json").stdout))
+	c.claimBackup(decode(c.once(c.withKey("backup", "verify", "bank", c.putBackup(c.store()), "-o", "json")...).stdout))
 }
 
 func backupTest(c *cell) {

@@ -68,6 +68,8 @@ type service struct {
 	earlier        *identity // before the recovery
 	recoveredAfter int       // the last entry of that identity
 	dropped        payment   // signed by that identity, and lost in the recovery
+	olderTrust     []byte    // a trust file of that identity
+	lostTrust      []byte    // one whose floor the recovery has lost
 
 	payments []payment
 	ledger   ledger
@@ -75,6 +77,7 @@ type service struct {
 	snapshot files  // of the last backup
 	export   []byte // of synod entry export
 	record   []byte // of synod identity audit
+	trust    []byte // of synod trust write
 }
 
 // payment is an entry with its receipts.
@@ -106,6 +109,7 @@ func newWorld(t *testing.T, b build) *world {
 	w.shop = w.create(t, "shop", "--app-type", "customImage")
 	w.synod(t, w.shop.asMember("app", "deploy", checkout().writeTo(w.home, "checkout"))...)
 	w.shop.facts.add(0, "checkout", digest(encode(checkout())))
+	w.shop.trust = w.writeTrust(t, w.shop)
 	w.keepNewestBackupWhole()
 	w.auditLog = w.copyAuditLog(t)
 	return w
@@ -161,8 +165,10 @@ func (w *world) pay(t *testing.T, s *service, contents string) payment {
 
 // recover restores a service from a backup that lacks its last payment.
 func (w *world) recover(t *testing.T, s *service) {
+	s.olderTrust = w.writeTrust(t, s)
 	backup := at(w.synod(t, "backup", "create", s.name), "backup")
 	s.dropped = w.pay(t, s, "pay 800 EUR")
+	s.lostTrust = w.writeTrust(t, s)
 	w.synod(t, "backup", "restore", s.name, textAt(backup, "share"), "--in-place")
 	s.earlier = new(s.identity)
 	s.recoveredAfter = int(at(backup, "seqno").(float64))
@@ -182,10 +188,12 @@ func (w *world) recover(t *testing.T, s *service) {
 	w.synod(t, s.asMember("recovery", "open", "--previous-identity", previous)...)
 	w.synod(t, s.asMember("recovery", "share", "submit")...)
 	testkit.Retry(t, 2*time.Minute, func() error { return succeeds("network", "health", s.name) })
+	w.synod(t, s.asMember("trust", "sign", "--previous-identity", previous, "--accept-loss", "100")...)
 }
 
 // collect makes a last backup, and keeps the honest inputs.
 func (w *world) collect(t *testing.T, s *service) {
+	s.trust = w.writeTrust(t, s)
 	name := textAt(w.synod(t, "backup", "create", s.name), "backup", "share")
 	s.manifest = read(w.store(), name, "manifest.json")
 	manifest := decode(s.manifest)
