@@ -29,8 +29,9 @@ const increments = 1000
 
 // dropper is a TCP proxy in front of all nodes, for one client. It can lose a response.
 type dropper struct {
-	urls []string
-	drop atomic.Bool // cut the connection that next has something for the client
+	urls  []string
+	drop  atomic.Bool            // cut the connection that next has something for the client
+	moved atomic.Pointer[string] // if set, the address of a node that replaces all others
 }
 
 func newDropper(t *testing.T, s *service) *dropper {
@@ -57,6 +58,10 @@ func newDropper(t *testing.T, s *service) *dropper {
 
 func (d *dropper) relay(client net.Conn, address string) {
 	defer func() { _ = client.Close() }()
+	moved := d.moved.Load()
+	if moved != nil {
+		address = *moved
+	}
 	node, err := net.Dial("tcp", address)
 	if err != nil {
 		return

@@ -43,11 +43,13 @@ func TestHistory(t *testing.T) {
 type lostService struct {
 	drivers          []*driver
 	member           string
-	cert, policy     string // files
+	cert, policy     string // files; the policy names only code
+	trustFile        string
 	oldDisk, newDisk string
 	oldRoot, known   synod.TxID // the ends of the two disks
 	memory           string     // the directory of witnesses who know the end of newDisk
 	written          reply      // a write that only newDisk has
+	writtenJSON      []byte     // its receipt
 }
 
 func loseService(t *testing.T) *lostService {
@@ -59,6 +61,12 @@ func loseService(t *testing.T) *lostService {
 	l.member, l.cert, l.policy = s.Members[0], s.ServiceCert, filepath.Join(t.TempDir(), "policy.json")
 	s.Synod(t, "proposal", "create", "--action", "set_sealed_resume", "--arg", "allowed=true", "--as", l.member, "--vote")
 	s.Synod(t, "attest", "policy", s.URL, "--out", l.policy)
+	var policy object
+	testkit.NoError(t, json.Unmarshal(readFile(t, l.policy), &policy))
+	delete(policy, "service_keys")
+	harness.WriteJSON(t, l.policy, policy)
+	l.trustFile = filepath.Join(t.TempDir(), "trust.json")
+	s.Synod(t, "trust", "write", "--out", l.trustFile)
 	testkit.Retry(t, waitLimit, func() error {
 		var sealing object
 		if err := s.get(t, s.Nodes[0], "/node/sealing", &sealing); err != nil || sealing["sealed_at"] == nil {
@@ -77,6 +85,7 @@ func loseService(t *testing.T) *lostService {
 	s.commitWrites(t, 20) // more than a recovery writes
 	w := &witnesses{drivers: l.drivers, dir: t.TempDir(), trust: object{"service_certificate": l.cert}}
 	l.written = w.use(t, s.URL)[0]
+	l.writtenJSON = s.jsonReceipt(t, l.written.TransactionID)
 	l.newDisk, l.known = disk()
 	w.eachDoes(t, func(*driver) object { return object{"op": "sync"} })
 	w.wantAlerts(t, s.URL)
@@ -117,6 +126,10 @@ func (l *lostService) recoverFromCutLedger(t *testing.T) {
 	w.wantRefusal(t, s.URL, "history", "rollback")
 	w.wantAlerts(t, s.URL, "rollback")
 	l.acceptLoss(t, w, s)
+
+	// The member's signature does not make a client forget what it has seen.
+	l.wantLostReceiptRefused(t, s)
+	l.witnesses(t, object{"policy": l.trustFile}).wantRefusal(t, s.URL, "history", "rollback")
 
 	// Without a policy, the new identity is refused first.
 	w = l.witnesses(t, object{"service_certificate": l.cert})
@@ -213,17 +226,12 @@ func (l *lostService) recoverWhole(t *testing.T) {
 	w.trust["service_certificate"] = s.ServiceCert
 	w.wantText(t, s.URL, 0, "verified up to")
 
-	// With the old key in its policy, each new client proves the recovery again.
+	// With the old key in its policy, a client follows no recovery.
 	var policy object
 	testkit.NoError(t, json.Unmarshal(readFile(t, l.policy), &policy))
 	policy["service_keys"] = []object{{"value": fingerprintIn(t, l.cert)}}
 	w = l.witnesses(t, object{"policy": harness.WriteJSON(t, filepath.Join(t.TempDir(), "policy.json"), policy)})
-	w.use(t, s.URL)
-	for i, r := range w.eachDoes(t, func(d *driver) object { return w.connect(d, s.URL) }) {
-		if r.Trusted != fingerprintIn(t, l.cert) {
-			t.Errorf("%s: trusted %q, want the policy's key", w.drivers[i].language, r.Trusted)
-		}
-	}
+	w.wantRefusal(t, s.URL, "identity", "changed")
 }
 
 func failOver(t *testing.T, drivers []*driver) {
@@ -275,6 +283,7 @@ func failOver(t *testing.T, drivers []*driver) {
 // restart runs one node on a copy of a disk, and waits until the service is open again.
 func (l *lostService) restart(t *testing.T, disk string, resume bool) *service {
 	t.Helper()
+	t.Setenv("XDG_STATE_HOME", t.TempDir()) // a member who remembers one recovery signs no other of the same service
 	s := &service{Sandbox: harness.Sandbox{Dir: t.TempDir()}}
 	s.ServiceCert = filepath.Join(s.Dir, "service_cert.pem")
 	testkit.NoError(t, os.CopyFS(s.Dir, os.DirFS(disk)))
