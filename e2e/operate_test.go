@@ -35,7 +35,7 @@ func TestRehearsalCommandsRun(t *testing.T) {
 	user := in(dir).Run(t, "sh", "-c", "openssl x509 -in user1_cert.pem -outform DER | sha256sum | cut -c1-64")
 	for _, want := range []string{
 		"next: start the other nodes", "the service waits for recovery shares by proposal", "1/1 recovery shares successfully submitted",
-		"next: nothing: the service is open", strings.TrimSpace(user),
+		"next: nothing: the service is open", "succession: 2 signatures of 2 needed", strings.TrimSpace(user),
 	} {
 		if !strings.Contains(out, want) {
 			t.Errorf("the page's commands do not say %q:\n%s", want, out)
