@@ -27,9 +27,9 @@ func newLineage(t *testing.T) *lineage {
 	t.Helper()
 	t.Chdir(t.TempDir())
 	l := &lineage{consortium: &consortium{t: t, env: map[string]string{"XDG_STATE_HOME": "state"}}}
-	l.run(0, "member keygen --name m0 --enc-key", "")
+	l.run(0, "member keygen --curve secp256r1 --name m0 --enc-key", "")
 	for _, name := range []string{"m1", "m2", "n0", "n1", "n2"} {
-		l.run(0, "member keygen --name "+name, "")
+		l.run(0, "member keygen --curve secp256r1 --name "+name, "")
 	}
 	l.must(os.WriteFile("constitution.js", []byte(constitutions.Default()), 0o600))
 	l.found("A")
@@ -305,4 +305,12 @@ func TestSigningReportsWhatVotesCannotSign(t *testing.T) {
 	l.run(0, "proposal vote --as m0 "+l.proposeMember("n2"), "you have no record")
 	l.must(records.SawProposal(func(name string) string { return l.env[name] }, id, []byte(`{"actions":[]}`)))
 	l.run(0, "proposal vote --as m2 "+id, "two different texts")
+}
+
+func TestSigningFollowsAProposalThatNeededNoVote(t *testing.T) {
+	l := newLineage(t)
+	l.must(os.WriteFile("lax.js", []byte(constitutions.Default()+"\nresolve = () => \"Accepted\";\n"), 0o600))
+	l.run(0, "proposal create --action set_constitution --arg constitution=@lax.js --vote --as m0 --as m1", "Accepted")
+	l.run(0, "member add n0_cert.pem --as m0 --as m1", `\+ n0`)
+	l.run(0, "trust write --policy A.json --out next.json", "n0")
 }

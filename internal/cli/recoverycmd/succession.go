@@ -207,7 +207,7 @@ func withRemedy(err error) error {
 	case signing.ReasonNeedsPolicy:
 		return hint.Add(command.Unverified(err), "pass your own policy or trust file, which must name the code, with --policy")
 	case signing.ReasonLoss:
-		return hint.Add(command.Unverified(err), fmt.Sprintf("this may be a fork, or a ledger that was cut. "+
+		return hint.Add(command.Unverified(err), fmt.Sprintf("this may be a fork, a ledger that was cut, or a node that is behind. "+
 			"Only if the members have agreed to give that history up, as for a restored backup, pass --accept-loss %d", refusal.Lost))
 	case signing.ReasonCopy:
 		return hint.Add(command.Unverified(err), "if clients are to follow this service instead, have the original stopped, and pass --replace-original")

@@ -133,6 +133,7 @@ func (s *sandbox) remove() error {
 	if s.Dir != "" || s.Workspace != "" {
 		return nil
 	}
+	s.removeRecords()
 	// The node's working directory was in there.
 	if err := os.Chdir(os.TempDir()); err != nil {
 		return fmt.Errorf("leave directory: %w", err)

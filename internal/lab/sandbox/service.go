@@ -200,6 +200,9 @@ func (r *service) open(ctx context.Context, bundleJSON []byte) error {
 			return fmt.Errorf("wait for the service to open: %w", err)
 		}
 	}
+	if err := r.keepRecords(ctx); err != nil {
+		fmt.Fprintf(r.s.Messages, "warning: trust files follow this service only after its members have run synod trust sign: %s\n", err)
+	}
 	if err := r.writeTrustFile(ctx); err != nil { // the service works without one
 		fmt.Fprintf(r.s.Messages, "warning: no trust file was written: %s\n", err)
 	}

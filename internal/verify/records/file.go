@@ -29,6 +29,15 @@ func File(getenv func(string) string, memberKey string) string {
 	return filepath.Join(dir, "records", memberKey+".json")
 }
 
+// Remove deletes the records of a key that is being destroyed. A file that stays behind does no harm.
+func Remove(getenv func(string) string, memberKey string) {
+	file := File(getenv, memberKey)
+	if file != "" {
+		_ = os.Remove(file)
+		_ = os.Remove(file + ".lock")
+	}
+}
+
 // read returns the text of a file with records, or nil if there is no such file.
 func read(file string) ([]byte, error) {
 	_, err := os.Lstat(file) // a link to a disk that is not mounted is no fresh start
