@@ -2,18 +2,23 @@ package cli
 
 import (
 	"fmt"
+	"net/http"
 	"os"
 	"path/filepath"
 	"strings"
 	"testing"
 
+	"synod/client"
 	"synod/constitutions"
 	"synod/internal/cli/command"
 	"synod/internal/cli/pemfile"
 	"synod/internal/crypto/trusted"
 	"synod/internal/lab/testkit"
 	"synod/internal/node/tee"
+	"synod/internal/verify/evidence"
 	"synod/internal/verify/records"
+	"synod/internal/verify/signing"
+	"synod/internal/verify/succession"
 )
 
 // lineage is a service of the members m0, m1 and m2 through its recoveries. Each key has a directory
@@ -309,8 +314,47 @@ func TestSigningReportsWhatVotesCannotSign(t *testing.T) {
 
 func TestSigningFollowsAProposalThatNeededNoVote(t *testing.T) {
 	l := newLineage(t)
-	l.must(os.WriteFile("lax.js", []byte(constitutions.Default()+"\nresolve = () => \"Accepted\";\n"), 0o600))
+	l.must(os.WriteFile("lax.js", []byte(constitutions.Sandbox()), 0o600))
 	l.run(0, "proposal create --action set_constitution --arg constitution=@lax.js --vote --as m0 --as m1", "Accepted")
-	l.run(0, "member add n0_cert.pem --as m0 --as m1", `\+ n0`)
+	l.run(0, "member add n0_cert.pem --comment welcome --as m0 --as m1", `(?s)needed no vote.*\+ n0`)
 	l.run(0, "trust write --policy A.json --out next.json", "n0")
+}
+
+// The decisions get a real node's responses, of which one is replaced.
+func TestSigningDoubtsTheNodesResponses(t *testing.T) {
+	l := newLineage(t)
+	text := func(file string) []byte { return testkit.Must(os.ReadFile(file)) }
+	cl := testkit.Must(client.Dial(l.env["SYNOD_URL"], client.WithServiceCertificateFile("A/cert.pem")))
+	defer cl.Close()
+	earlier := func(path string) evidence.Response {
+		return evidence.Response{Status: http.StatusOK, Body: testkit.Must(cl.Get(t.Context(), path, nil)).Body}
+	}
+	cases := []struct {
+		name, path string
+		response   evidence.Response
+		want       signing.Reason
+	}{
+		{"no change", "", evidence.Response{}, ""},
+		{"a removed member is back", succession.PathMembers, earlier(succession.PathMembers), signing.ReasonUnproven},
+		{"the root is older than the members", "/node/watch", earlier("/node/watch"), signing.ReasonAgain},
+		{"a node of 0.3.0", succession.Path, evidence.Response{Status: http.StatusNotFound}, signing.ReasonUnsupported},
+		{"a node of CCF", "/node/watch", evidence.Response{Status: http.StatusNotFound}, signing.ReasonUnsupported},
+	}
+	l.run(0, "member remove --as m0 --as m1 "+l.idOf("m2"), "- m2")
+	id := l.proposeMember("n0")
+	body := testkit.Must(cl.ProposalActions(t.Context(), id))
+	in := signing.Input{Service: string(text("A/cert.pem")), Member: string(text("m1_cert.pem")), Records: text(l.recordsOf("m1"))}
+	for _, c := range cases {
+		got, err := records.Ask(t.Context(), cl, func(node *evidence.Gatherer) (signing.Reason, error) {
+			node.Responses[c.path] = c.response
+			_, err := signing.Vote(node, in, id, body)
+			if reason := signing.ReasonOf(err); reason != "" {
+				return reason, nil
+			}
+			return "", err
+		})
+		if got != c.want || err != nil {
+			t.Errorf("%s: got %q, %v, want %q", c.name, got, err, c.want)
+		}
+	}
 }
