@@ -153,6 +153,10 @@ func (l *linter) world(people []person) (*kv.Store, error) {
 			tx.Put(tables.MemberEncryptionKeys, []byte(p.id), []byte(s.encryptionKey))
 		}
 		put(tables.MemberAcks, p.id, tables.MemberAck{})
+		if p.info.Status == tables.MemberAccepted {
+			// The managed constitution would count it as a founder, and so need more votes than in a settled service.
+			tx.Put(tables.GovPrefix+"synod.added_members", []byte(p.id), tables.UnitKey())
+		}
 	}
 	csr := func(status string) any {
 		return map[string]any{"status": status, "certificate_signing_request": "csr", "rpc_interfaces": map[string]any{}}
