@@ -101,8 +101,11 @@ func takeOver(t *testing.T, release string) {
 	if known := now.Status.PreviousIdentities; now.Status.AppURI != bank.Status.AppURI || len(known) != earlier+1 || strings.TrimSpace(known[earlier].Certificate) != read("service_cert.pem") {
 		t.Errorf("got %s with %d previous identities, want %s with %d, and the release's as the last", now.Status.AppURI, len(known), bank.Status.AppURI, earlier+1)
 	}
+	w.hideOperator(now, m)
 	w.succeed(w.restore("restored", read("backup.txt"), desired(1, m)), time.Minute)
 	balance(id("restored"), "7")
+	w.awaitNotice(id("restored"), model.ConditionOperatorInApplications, "synod member hide-operator") // as in the backup
+	w.awaitNotice(id("restored"), model.ConditionSuccessionMissing, "Do not sign for a copy")
 	if !maps.Equal(before, filesBelow(t, backups)) {
 		t.Error("the backup was changed")
 	}

@@ -111,7 +111,8 @@ Without --yes, the network's name must be typed on standard input.`,
 		if !already && sameService(string(before), string(net.Properties.ServiceCertificate)) {
 			return p.Line(r, "%s: recovered at %s, with its previous identity", net.Name, r.Address)
 		}
-		return p.Line(r, "%s: recovered at %s\nClients need its new identity: synod identity get --url %s --out new_cert.pem", net.Name, r.Address, r.Address)
+		return p.Line(r, "%s: recovered at %s\nClients need its new identity: synod identity get --url %s --out new_cert.pem\n"+
+			"Those with a trust file go on by themselves, once more than half of the members have signed: synod trust sign", net.Name, r.Address, r.Address)
 	})
 	return c
 }
@@ -164,11 +165,13 @@ func recoveryPrinter(ctx context.Context, env *command.Env, net *networkResource
   synod identity get --url %s --out new_cert.pem
   synod recovery open --previous-identity service_cert.pem --as member0 %s
   synod recovery share submit --as member0 %s
-On hardware, the last two also need --policy policy.json, and both --previous-identity.
-service_cert.pem is the member's own copy from before the recovery. When the service is open, replace it with new_cert.pem.
+When the service is open, each member signs the succession, so that clients with a trust file go on:
+  synod trust sign --previous-identity service_cert.pem --as member0 %s
+On hardware, the last three also need --policy policy.json, and each --previous-identity.
+service_cert.pem is the member's own copy from before the recovery. After signing, replace it with new_cert.pem.
 A member without a copy first runs: synod identity history %s --previous service_cert.pem%s
 This command waits for them. If you stop it, the recovery continues.
-`, net.Properties.AppURI, at, at, net.Name, server)
+`, net.Properties.AppURI, at, at, at, net.Name, server)
 	}
 }
 

@@ -40,6 +40,8 @@ const (
 	ConditionMembersInControl = "MembersInControl"
 	// ConditionOperatorInApplications exists, and is True, while applications see an operator as a member.
 	ConditionOperatorInApplications = "OperatorInApplications"
+	// ConditionSuccessionMissing exists, and is True, until a majority of the members has signed a recovered service's key.
+	ConditionSuccessionMissing = "SuccessionMissing"
 )
 
 // Reasons of ConditionDisksKept.
@@ -148,6 +150,7 @@ var notable = map[string]struct{ status, severity string }{
 
 	// These are up to the members. The network serves as before, so they must not fail the operator's health checks.
 	ConditionOperatorInApplications: {"True", SeverityInfo},
+	ConditionSuccessionMissing:      {"True", SeverityInfo},
 }
 
 // Rate sets the severity of c. A network that is being created or is paused does not serve

@@ -201,6 +201,9 @@ type Status struct {
 
 	ServiceCertificate string     `json:"serviceCertificate,omitempty"` // PEM
 	PreviousIdentities []Identity `json:"previousIdentities,omitempty"` // oldest first
+	// SuccessionTo is the last key of the service whose succession a majority had signed. Without this
+	// record, signatures would seem to be missing again after a change of members.
+	SuccessionTo string `json:"successionTo,omitempty"`
 	// Inherited are the keys of other networks' services whose backups this network was restored from.
 	Inherited []string `json:"inherited,omitempty"`
 	// Leaks are the services of the network whose keys a foreign node knows.

@@ -30,6 +30,7 @@ func (w *worker) observe(ctx context.Context) error {
 		o.ExportsLogs, o.LogsError = true, w.m.o.LogExport(w.id.Name)
 	}
 	o.WasRecovering = w.wasRecovering()
+	o.MayBeCopy = w.mayBeCopy()
 	o.Restored = w.op != nil && w.op.Kind == model.KindRestore && !w.restoring()
 	if w.op != nil && w.op.Kind == model.KindRecover {
 		o.Recovering = w.op.StartedAt
@@ -68,10 +69,7 @@ func (w *worker) observe(ctx context.Context) error {
 		if err := w.watcher.ReadPolicy(ctx, c, o); err != nil {
 			return err
 		}
-		// No repair depends on this, so an error must not stop one. The next observation tries again.
-		if err := w.watcher.ReadTrust(ctx, c, o); err != nil {
-			w.m.o.Log.InfoContext(ctx, "failed to read the tasks of members", "network", w.name, "err", err.Error())
-		}
+		w.observeTrust(ctx, c)
 	}
 	return ctx.Err() // to an interrupted observation, healthy nodes look as if they did not respond
 }

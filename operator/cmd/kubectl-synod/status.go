@@ -170,7 +170,7 @@ func advice(n *v1alpha1.Network, c model.Condition) []string {
 	// A member's own copy of the earlier certificate is what a recovery is checked with.
 	recovery := func(command string) []string {
 		return append(withCertificate("new_cert.pem", command),
-			"service_cert.pem is the member's own copy from before the recovery.", "When the service is open, replace it with new_cert.pem.")
+			"service_cert.pem is the member's own copy from before the recovery.", "After synod trust sign, replace it with new_cert.pem.")
 	}
 	switch c.Type + " " + c.Reason {
 	case "Available " + model.ReasonPaused:
@@ -196,6 +196,10 @@ func advice(n *v1alpha1.Network, c model.Condition) []string {
 		return recovery("recovery open --previous-identity service_cert.pem")
 	case "WaitingForMembers RecoveryShares":
 		return recovery("recovery share submit")
+	case "SuccessionMissing MembersToSign":
+		return recovery("trust sign --previous-identity service_cert.pem")
+	case "OperatorInApplications NotHidden":
+		return member("member hide-operator")
 	}
 	switch c.Type {
 	case model.ConditionCertsValid:

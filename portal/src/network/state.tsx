@@ -90,6 +90,7 @@ const words: Record<string, (c: Condition) => [text: string, to: string, action:
     c.reason === 'OldNodes'
       ? ['Applications see the operator', 'upgrades', 'Upgrades']
       : ['Applications see the operator', 'members', 'Members'],
+  SuccessionMissing: () => ['Members have not signed the recovery', 'recovery', 'Recovery'],
   LogsExported: () => ['Logs are not exported', 'logs', 'Logs'],
 }
 

@@ -14,36 +14,52 @@ import (
 type trustState struct {
 	hides map[string]bool // nodewire.Version.HidesMembers, by node ID
 
-	certificate string // of the service from which last was read
-	commit      uint64 // its commit at that time
-	last        plan.Trust
+	last   plan.Trust
+	readAt trustSource
 }
 
-// ReadTrust reads what members still have to do to keep the operator out. After an error, o.Trust stays nil.
-func (w *Watcher) ReadTrust(ctx context.Context, c *client.Client, o *plan.Observed) error {
-	var commit uint64
+// trustSource is all that the tables' part of plan.Trust depends on. So an idle network gets no request.
+type trustSource struct {
+	certificate, unsignedKey string
+	commit                   uint64
+}
+
+// ReadTrust reads o.Trust, which stays nil after an error. unsignedKey is the service's key if it may
+// still lack a succession, and otherwise "".
+func (w *Watcher) ReadTrust(ctx context.Context, c *client.Client, o *plan.Observed, unsignedKey string) error {
+	source := trustSource{certificate: o.Service.Certificate, unsignedKey: unsignedKey}
 	for _, n := range o.Nodes {
 		if n.NodeID == o.Service.Primary {
-			commit = n.Seqno
+			source.commit = n.Seqno
 		}
 	}
-	t := &w.trust
-	if t.certificate != o.Service.Certificate || t.commit != commit {
-		members, err := c.Members(ctx)
+	if source != w.trust.readAt {
+		trust, err := readTrustTables(ctx, c, unsignedKey)
 		if err != nil {
 			return err
 		}
-		t.last.OperatorVisible = slices.ContainsFunc(members, func(m client.MemberInfo) bool { return tables.IsVisibleOperator(m.Data) })
-		t.last.NoMembers = len(operatorsOf(members)) == len(members)
-		t.certificate, t.commit = o.Service.Certificate, commit
+		w.trust.last, w.trust.readAt = trust, source
 	}
-	trust := t.last
-	var err error
-	if trust.OldNodes, err = w.hasOldNodes(ctx, o); err != nil {
+	oldNodes, err := w.hasOldNodes(ctx, o)
+	if err != nil {
 		return err
 	}
-	o.Trust = &trust
+	o.Trust = new(w.trust.last)
+	o.Trust.OldNodes = oldNodes
 	return nil
+}
+
+func readTrustTables(ctx context.Context, c *client.Client, unsignedKey string) (t plan.Trust, err error) {
+	members, err := c.Members(ctx)
+	if err != nil {
+		return t, err
+	}
+	t.OperatorVisible = slices.ContainsFunc(members, func(m client.MemberInfo) bool { return tables.IsVisibleOperator(m.Data) })
+	t.NoMembers = len(operatorsOf(members)) == len(members)
+	if unsignedKey != "" && !t.NoMembers {
+		t.Succession, err = readSuccession(ctx, c, unsignedKey)
+	}
+	return t, err
 }
 
 // hasOldNodes reports whether a node runs that shows hidden members to applications. It asks each node

@@ -91,8 +91,8 @@ func Conditions(old []model.Condition, d model.Desired, o Observed, steps []Step
 		all = append(all, membersInControl(s))
 	}
 	if o.Trust != nil {
-		all = append(all, o.Trust.conditions()...)
-		old = o.Trust.withoutSolved(old)
+		all = append(all, o.Trust.conditions(o.MayBeCopy)...)
+		old = withoutSolved(old, all)
 	}
 	if o.KeptReason != "" {
 		all = append(all, model.Condition{Type: model.ConditionDisksKept, Status: "True", Reason: o.KeptReason, Message: o.KeptMessage})

@@ -234,6 +234,8 @@ type Observed struct {
 	NotJoined int
 	// WatchMembers: the members are also read while the service is open, now and then.
 	WatchMembers bool
+	// MayBeCopy: the service was restored from another network, which may still run.
+	MayBeCopy bool
 	// Trust is nil if it could not be read. Its conditions then stay as they are.
 	Trust *Trust
 }

@@ -354,7 +354,7 @@ func (p *planner) planOpening() {
 		}
 		p.add(Step{
 			Kind: StepWaitMembers, Ordinal: -1, Reason: "RecoveryVote", Background: p.o.Restored,
-			Message: "members vote to open the recovered service (synod recovery open)",
+			Message: "members vote to open the recovered service" + p.copyAdvice() + " (synod recovery open)",
 		})
 	case tables.ServiceWaitingForRecoveryShares:
 		if s.OperatorHolds && !s.ShareSent {
@@ -367,7 +367,7 @@ func (p *planner) planOpening() {
 		}
 		p.add(Step{
 			Kind: StepWaitMembers, Ordinal: -1, Reason: "RecoveryShares", Background: p.o.Restored,
-			Message: "members send their recovery shares (synod recovery share submit)",
+			Message: "members send their recovery shares" + p.copyAdvice() + " (synod recovery share submit)",
 		})
 	}
 }

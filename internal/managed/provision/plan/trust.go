@@ -1,7 +1,9 @@
 package plan
 
 import (
+	"fmt"
 	"slices"
+	"strings"
 
 	"synod/internal/managed/model"
 )
@@ -14,20 +16,43 @@ type Trust struct {
 	OperatorVisible bool
 	// OldNodes: a node runs that ignores this mark.
 	OldNodes bool
+	// Succession is nil unless the service is open with a key from a recovery, and was not yet seen to have one.
+	Succession *Succession
 }
 
-// withoutSolved returns old without the conditions that have ended. Those of Trust exist only while they are true.
-func (t *Trust) withoutSolved(old []model.Condition) []model.Condition {
-	solved := map[string]bool{model.ConditionOperatorInApplications: true}
-	for _, c := range t.conditions() {
+// Succession says how far members have come with signing a recovered service's key.
+type Succession struct {
+	Signed      bool     // by a majority
+	Unsupported bool     // the nodes cannot store signatures
+	Needed      int      // further signatures
+	Unsigned    []string // names of the members who have not signed
+}
+
+// withoutSolved returns old without the conditions of Trust that are not among the present ones. They exist
+// only while they are true.
+func withoutSolved(old, present []model.Condition) []model.Condition {
+	solved := map[string]bool{model.ConditionOperatorInApplications: true, model.ConditionSuccessionMissing: true}
+	for _, c := range present {
 		solved[c.Type] = false
 	}
 	return slices.DeleteFunc(slices.Clone(old), func(c model.Condition) bool { return solved[c.Type] })
 }
 
-func (t *Trust) conditions() (all []model.Condition) {
+// copyAdvice returns what members must know before they open a restored service, or "". Without the flag, their
+// commands would sign it as the successor of the original.
+func (p *planner) copyAdvice() string {
+	if !p.o.MayBeCopy {
+		return ""
+	}
+	return ", with --copy if the original network stays in use"
+}
+
+func (t *Trust) conditions(mayBeCopy bool) (all []model.Condition) {
 	if t.OperatorVisible || t.OldNodes {
 		all = append(all, t.operatorInApplications())
+	}
+	if t.Succession != nil && !t.Succession.Signed {
+		all = append(all, t.Succession.missing(mayBeCopy))
 	}
 	return all
 }
@@ -45,5 +70,28 @@ func (t *Trust) operatorInApplications() model.Condition {
 	default:
 		c.Reason, c.Message = "NotHidden", fault+"members end that with a proposal (synod member hide-operator)"
 	}
+	return c
+}
+
+// namesMax keeps the message of a large consortium readable.
+const namesMax = 10
+
+func (s *Succession) missing(mayBeCopy bool) model.Condition {
+	c := model.Condition{Type: model.ConditionSuccessionMissing, Status: "True"}
+	const fault = "clients with a trust file from before the recovery refuse the new key until members sign the succession"
+	if s.Unsupported {
+		c.Reason, c.Message = "OldNodes", fault+". Nodes of 0.3.0 and earlier cannot store it: upgrade the network first"
+		return c
+	}
+	names := strings.Join(s.Unsigned[:min(len(s.Unsigned), namesMax)], "; ")
+	if len(s.Unsigned) > namesMax {
+		names += fmt.Sprintf("; and %d more", len(s.Unsigned)-namesMax)
+	}
+	caution := ""
+	if mayBeCopy {
+		caution = " Do not sign for a copy of a network that still runs."
+	}
+	c.Reason = "MembersToSign"
+	c.Message = fmt.Sprintf("%s.%s Signatures missing: %d. Not signed by: %s (synod trust sign)", fault, caution, s.Needed, names)
 	return c
 }

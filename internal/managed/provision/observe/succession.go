@@ -1,0 +1,48 @@
+package observe
+
+import (
+	"context"
+	"errors"
+	"net/http"
+
+	"synod"
+	"synod/client"
+	"synod/internal/base/printable"
+	"synod/internal/managed/provision/plan"
+	"synod/internal/verify/succession"
+)
+
+// readSuccession reads how far members have come with the succession to a key.
+func readSuccession(ctx context.Context, c *client.Client, key string) (*plan.Succession, error) {
+	list, err := c.Get(ctx, succession.Path, nil)
+	if refused, ok := errors.AsType[*synod.Error](err); ok && refused.Status == http.StatusNotFound {
+		return &plan.Succession{Unsupported: true}, nil
+	}
+	if err != nil {
+		return nil, err
+	}
+	messages, err := succession.ParseList(list.Body)
+	if err != nil {
+		return nil, err
+	}
+	present, err := c.Get(ctx, succession.PathMembers, nil)
+	if err != nil {
+		return nil, err
+	}
+	members, err := succession.ParseMembers(present.Body)
+	if err != nil {
+		return nil, err
+	}
+	needed, unsigned := succession.Missing(messages, key, members)
+	if needed == 0 {
+		// The server never asks again for this key, so an election must not be able to undo a signature.
+		ctx, cancel := context.WithTimeout(ctx, requestTimeout)
+		defer cancel()
+		return &plan.Succession{Signed: true}, c.WaitCommitted(ctx, list.TxID)
+	}
+	s := &plan.Succession{Needed: needed}
+	for _, m := range unsigned {
+		s.Unsigned = append(s.Unsigned, printable.Escape(m.Comment))
+	}
+	return s, nil
+}
