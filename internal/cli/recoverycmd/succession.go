@@ -177,6 +177,9 @@ func (s *successionSigner) report(n *command.Conn, names []string, err error) {
 			step += " --" + flag[0] + " " + flag[1]
 		}
 	}
+	if signing.ReasonOf(err) == signing.ReasonNoPrevious && s.previous == "" {
+		step += " --previous-identity FILE"
+	}
 	switch {
 	case propose.NothingToSign(err):
 	case signing.ReasonOf(err) == signing.ReasonNotOpen:

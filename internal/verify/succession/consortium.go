@@ -129,7 +129,7 @@ func ParseMembers(response []byte) ([]Member, error) {
 		}
 		key := trusted.Fingerprint(cert)
 		if !seen[key] {
-			members = append(members, Member{Key: key, Comment: fmt.Sprintf("%.64s, member %s", cert.Subject.CommonName, identity.MemberIDOf(cert.Raw))})
+			members = append(members, Member{Key: key, Comment: fmt.Sprintf("%.64s, member %s", cert.Subject.CommonName, string(identity.MemberIDOf(cert.Raw)))})
 		}
 		seen[key] = true
 	}
