@@ -88,7 +88,7 @@ func TestActivationComparesTheMembersOwnKeyWithoutACharter(t *testing.T) {
 	f.put("signature", strings.Repeat("\x01", 96))
 	f.run(command.ExitUnverified, "proposal submit ack.json --signature-in signature", "encryption key: for alice")
 	f.run(command.ExitRefused, "member activate --as host", "InvalidAuthenticationInfo")
-	f.run(command.ExitUsage, "member activate --as alice --charter=", "--charter is empty")
+	f.run(command.ExitUsage, "member activate --as alice --charter=", "the value is empty")
 
 	f.must(os.Rename("alice_enc_privk.pem", "safe.pem"))
 	f.refuses("--as alice", "but alice_enc_pubk.pem has")
@@ -204,4 +204,11 @@ func TestLateFounderReviewsWhatHasChanged(t *testing.T) {
 	f.recover("recovered", "lost/ledger", f.machine('a'))
 	accept = f.refuses(bob+" "+accept, "founding statement: the service has been recovered"+digest)[1]
 	f.run(0, "charter check charter.json "+accept, "does not show that it was founded as the charter says; you have accepted")
+
+	// synod network up again, after a recovery. Only the founder's own record makes this a warning.
+	f.save(f.env["SYNOD_URL"])
+	f.run(0, "member activate --as bob", "warning: you have created the network bank, .* They differ in: founding statement")
+	f.env["XDG_STATE_HOME"] = "another"
+	f.save(f.env["SYNOD_URL"])
+	f.refuses("--as bob", "the service has been recovered")
 }

@@ -18,14 +18,15 @@ var checkFlags = []string{
 
 // commandCheckFlags do so in one command only, because their names mean something else in others.
 var commandCheckFlags = map[string][]string{
-	"synod app rollback":  {"to"},
-	"synod attest policy": {"app"},
-	"synod entry append":  {"receipt"},
-	"synod entry get":     {"receipt"},
-	"synod image measure": {"launch"},
-	"synod selftest":      {"image", "launch"},
-	"synod trust sign":    {"members"},
-	"synod version":       {"key", "signature", "sums"},
+	"synod app rollback":    {"to"},
+	"synod attest policy":   {"app"},
+	"synod entry append":    {"receipt"},
+	"synod entry get":       {"receipt"},
+	"synod image measure":   {"launch"},
+	"synod member activate": {"charter", "encryption-key"},
+	"synod selftest":        {"image", "launch"},
+	"synod trust sign":      {"members"},
+	"synod version":         {"key", "signature", "sums"},
 }
 
 // neutralFlags are the flags of a verifying command that have no effect on what it checks. All its

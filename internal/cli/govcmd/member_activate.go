@@ -54,11 +54,6 @@ digest. Then synod proposal submit makes the comparison, before it sends either.
 	f.StringVar(&a.encryptionKey, "encryption-key", "", "`file` with the encryption key that the service must have for you, or none")
 	f.StringVar(&a.acceptChanges, "accept-changes", "", "accept the changes since the founding that a refusal has listed under this `digest`")
 	c.RunE = func(cmd *cobra.Command, _ []string) error {
-		for _, name := range []string{"charter", "encryption-key"} {
-			if flag := f.Lookup(name); flag.Changed && flag.Value.String() == "" { // a script's unset variable must not switch a check off
-				return command.Usagef(cmd, "--%s is empty: pass a file, or none", name)
-			}
-		}
 		a.as = slices.DeleteFunc(a.as, func(name string) bool { return name == "" })
 		switch {
 		case a.offline.Wanted():

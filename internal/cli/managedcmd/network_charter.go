@@ -95,20 +95,25 @@ func (f *founder) create(ctx context.Context, cl *armclient.Client, at string, b
 		return err
 	}
 	// A network can come up although the command fails. But a refused request must not replace the charter of an existing one.
-	if err != nil && made.Name == "" {
+	refused := err != nil && made.Name == ""
+	if refused {
 		if old, _ := f.charters().Load(f.networkAt(at)); old != nil {
 			return err
 		}
 	}
-	f.save(at, made)
+	f.save(at, made, refused)
 	if f.out != "" {
 		return errors.Join(err, command.Save(f.env.Stderr, f.out, f.charter))
 	}
 	return err
 }
 
-func (f *founder) save(at string, made *networkResource) {
+func (f *founder) save(at string, made *networkResource, refused bool) {
 	saved, err := f.charters().Save(f.networkAt(at), f.charter, made.Properties.AppURI, string(made.Properties.ServiceCertificate))
+	if err == nil && refused {
+		saved.Refused = true
+		err = saved.Write()
+	}
 	if err != nil {
 		command.Warn(f.env, "the charter was not saved, so synod member activate needs it in --charter: %s", err)
 		return

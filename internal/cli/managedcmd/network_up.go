@@ -132,10 +132,15 @@ func (u *networkUp) run(ctx context.Context, p *command.Printer, props networkPr
 	return p.Line(result, "%s is open at %s\n  service certificate %s, member %s\n%s", result.Name, result.URL, serviceCert, member, next)
 }
 
+func fileExists(name string) bool {
+	_, err := os.Stat(name)
+	return err == nil
+}
+
 // keys makes the member's keys unless they are there.
 func (u *networkUp) keys(member string) error {
 	certFile, _ := keyfile.Names(member)
-	if _, err := os.Stat(certFile); err == nil {
+	if fileExists(certFile) {
 		return nil
 	}
 	if err := os.MkdirAll(u.dir, 0o755); err != nil {
@@ -148,13 +153,14 @@ func (u *networkUp) keys(member string) error {
 // check writes the charter beside the member's keys, and compares the service with it.
 func (u *networkUp) check(ctx context.Context, c *client.Client, address string, own charter.Own, serviceCert string) (*activation.Checked, error) {
 	want := activate.Expected{Members: []charter.Own{own}, Policy: u.policy}
+	file := filepath.Join(u.dir, "charter.json")
 	text := u.charter
 	if u.saved == nil {
 		want.Charter = text
 		want.Found = true
 	} else {
 		text = u.saved.Charter
-		if _, err := os.Stat(serviceCert); err == nil { // an earlier run has got this far, perhaps that of a release without charters
+		if fileExists(serviceCert) && !fileExists(file) { // a release without charters has made this directory
 			u.saved.Repeated = true
 			if err := u.saved.Write(); err != nil {
 				return nil, err
@@ -162,7 +168,7 @@ func (u *networkUp) check(ctx context.Context, c *client.Client, address string,
 		}
 	}
 	if text != nil {
-		if err := command.WriteFile(filepath.Join(u.dir, "charter.json"), text); err != nil {
+		if err := command.WriteFile(file, text); err != nil {
 			return nil, err
 		}
 	}

@@ -55,7 +55,7 @@ func (s Store) Check(ctx context.Context, c *client.Client, address string, in c
 	}
 	if out.Saved != nil {
 		out.Result, err = Check(ctx, c, found(in, own))
-		if err != nil || !own.Repeated || !out.Differs(charter.StagePresent, charter.FieldStatement) {
+		if err != nil || !own.isOfRecovered(out.Result) {
 			return out, err
 		}
 		out.Saved = nil
@@ -66,6 +66,7 @@ func (s Store) Check(ctx context.Context, c *client.Client, address string, in c
 		if err == nil && result.Accepted && len(other.ServiceKeys) == 0 {
 			out.Result = result // after --no-wait, nothing may have told the network's key
 			out.Verdict += " (" + other.File() + ")"
+			out.Warnings = append(out.Warnings, warnings...) // an old charter must not hide a newer one
 			return out, nil
 		}
 		warnings = append(warnings, other.unused(result))
@@ -155,6 +156,16 @@ func (s *Saved) awaits(members []charter.Own) bool {
 	return err != nil || slices.ContainsFunc(members, func(m charter.Own) bool {
 		return parsed.Names(m.MemberID()) && !slices.Contains(s.Activated, m.MemberID())
 	})
+}
+
+// isOfRecovered reports whether a repeated request has met a recovered service, which it cannot have founded.
+// Scripts from before charters do that, and none of them names code.
+func (s *Saved) isOfRecovered(result *charter.Result) bool {
+	parsed, err := charter.Parse(s.Charter)
+	if err != nil || parsed.Code != nil || !s.Repeated {
+		return false
+	}
+	return result.Changes != "" && result.Differs(charter.StagePresent, charter.FieldStatement)
 }
 
 // unused returns the warning for a charter that does not bind the service. result may be nil.

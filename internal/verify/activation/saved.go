@@ -56,6 +56,8 @@ type Saved struct {
 	// Repeated says that the founder has used a network of this name before. If the service turns
 	// out to be a recovered one, the request has not founded it.
 	Repeated bool `json:"repeated,omitempty"`
+	// Refused says that the request has failed. A network of this name may be somebody else's, so Note ignores it.
+	Refused bool `json:"refused,omitempty"`
 
 	Charter []byte `json:"-"`
 	dir     string
@@ -126,7 +128,7 @@ func (s Store) Save(network string, charter []byte, address, certificate string)
 // the charter binds whichever service the founder is led to.
 func (s Store) Note(network, address, certificate string) error {
 	saved, err := s.Load(network)
-	if saved == nil || len(saved.Activated) > 0 {
+	if saved == nil || saved.Refused || len(saved.Activated) > 0 {
 		return err
 	}
 	changed := saved.add(address, certificate)

@@ -49,6 +49,9 @@ func (c *check) conclude() {
 	case len(r.Differences) == 0:
 		r.Accepted = true
 		r.Verdict = "the service matches the charter" + c.proof()
+		if c.earlierRelease || c.first == nil {
+			r.Verdict = "apart from the warning, " + r.Verdict
+		}
 	case c.first == nil && c.charter.Code != nil && r.Differs(StagePresent, FieldCode):
 		r.Verdict = "the service runs code that the charter does not allow"
 		r.Hint = "do not activate. If the other members confirm an upgrade, write the charter again with a policy that has the new code"
@@ -93,13 +96,17 @@ func (c *check) lenient() bool { return c.in.Found && c.charter.Code == nil }
 // the founding is right, the charter's constitution has admitted each of them. But some constitutions let
 // the first active member decide alone, so what bears on the keys needs more than half of the founders.
 func (c *check) foundersCouldDecide() bool {
-	bearsOnKeys := slices.ContainsFunc(c.result.Differences, func(d Difference) bool {
+	voted := c.result.Differences
+	if c.charter.Operator != nil && c.charter.Operator.Share { // the charter lets the operator recover without a vote
+		voted = slices.DeleteFunc(slices.Clone(voted), func(d Difference) bool { return d.Field == FieldStatement })
+	}
+	bearsOnKeys := slices.ContainsFunc(voted, func(d Difference) bool {
 		return !slices.Contains([]string{FieldApplication, FieldUsers, FieldIssuers, FieldSettings}, d.Field)
 	})
 	if bearsOnKeys {
 		return c.first != nil && 2*c.activeFounders() > len(c.charter.Members)
 	}
-	return c.activeFounders() > 0
+	return len(voted) == 0 || c.activeFounders() > 0
 }
 
 func (c *check) activeFounders() (count int) {
