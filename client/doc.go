@@ -5,6 +5,9 @@
 // primary, waits for commit, and verifies the receipt. It keeps the newest signed root, and stops
 // with a [HistoryError] if the service does not extend it. [StageOf] lists its errors.
 //
+// With a trust file as its policy, a Service follows the recoveries that members sign.
+// [ParseTrustFile] verifies saved receipts with the same file.
+//
 // Members and operators use [Dial]. Its [Client] only pins the service's certificate, so it also
 // works with CCF and with a service that is not open. A [Member] signs governance requests with a
 // key file or an external key.
