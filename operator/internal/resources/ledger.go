@@ -11,20 +11,7 @@ import (
 	"synod/operator/api/v1alpha1"
 )
 
-// ledgerOf returns the settings of a ledger, and nothing for another network.
-func ledgerOf(spec *v1alpha1.NetworkSpec) model.Ledger {
-	l := model.Ledger{Type: spec.LedgerType()}
-	for _, u := range ptr.Deref(spec.Ledger, v1alpha1.LedgerSpec{}).Users {
-		if u.Certificate != "" {
-			l.CertUsers = append(l.CertUsers, model.CertUser{Cert: u.Certificate, Role: u.Role})
-		} else {
-			l.EntraUsers = append(l.EntraUsers, model.EntraUser{PrincipalID: u.PrincipalID, TenantID: u.TenantID, Role: u.Role})
-		}
-	}
-	return l
-}
-
-// ledgerSpec is the reverse of ledgerOf.
+// ledgerSpec returns the settings of a ledger as a resource has them.
 func ledgerSpec(l model.Ledger) *v1alpha1.LedgerSpec {
 	spec := &v1alpha1.LedgerSpec{Type: l.Type}
 	for _, u := range l.CertUsers {

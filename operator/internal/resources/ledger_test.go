@@ -10,6 +10,7 @@ import (
 	"synod/internal/managed/backup"
 	"synod/internal/managed/model"
 	"synod/operator/api/v1alpha1"
+	"synod/operator/internal/founded"
 )
 
 const someUUID = "a0000000-0000-0000-0000-000000000000"
@@ -36,7 +37,7 @@ func TestLedgerSurvivesWritesOfTheAPI(t *testing.T) {
 		if err := setDesired(into, d); err != nil {
 			t.Fatal(err)
 		}
-		if got := ledgerOf(&into.Spec); !reflect.DeepEqual(got, want) {
+		if got := founded.Desired(&into.Spec).Ledger; !reflect.DeepEqual(got, want) {
 			t.Errorf("got %+v, want %+v", got, want)
 		}
 	}

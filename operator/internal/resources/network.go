@@ -7,7 +7,6 @@ import (
 	"encoding/json"
 	"fmt"
 	"reflect"
-	"slices"
 	"time"
 
 	"k8s.io/apimachinery/pkg/runtime"
@@ -16,6 +15,7 @@ import (
 
 	"synod/internal/managed/model"
 	"synod/operator/api/v1alpha1"
+	"synod/operator/internal/founded"
 )
 
 // defaultLocation is the location of networks that were made with kubectl.
@@ -99,23 +99,14 @@ func numberField(spec *int32, desired *int) field {
 // desiredOf returns the desired state of a network.
 func desiredOf(o *v1alpha1.Network) (model.Desired, error) {
 	spec := &o.Spec
-	d := model.Desired{LanguageRuntime: "JS", AppSourceURI: model.AppCustom, RunningState: model.RunningActive, Deleted: isDeleted(o)}
+	d := founded.Desired(spec)
+	d.RunningState = model.RunningActive
+	d.Deleted = isDeleted(o)
 	for _, f := range plainFields(spec, &d) {
 		f.toDesired()
 	}
-	d.Ledger = ledgerOf(spec)
-	if slices.Contains(model.FirstApps(), spec.Application) {
-		d.AppSourceURI = spec.Application
-	}
 	if !ptr.Deref(spec.Running, true) {
 		d.RunningState = model.RunningPaused
-	}
-	for _, m := range spec.Members {
-		one := model.Member{Certificate: m.Certificate, EncryptionKey: m.EncryptionKey}
-		if m.Data != nil {
-			one.Tags = m.Data.Raw
-		}
-		d.Members = append(d.Members, one)
 	}
 	if b := spec.Backup; b != nil {
 		d.Backup = model.BackupPolicy{Target: targetAddress(o.Namespace, &b.BackupTarget), Keep: int(b.Keep), Continuous: b.Continuous}
