@@ -7,7 +7,9 @@ client_port=8000
 node_port=8001
 tries=90
 pause=10 # seconds
+launch="" # the launch document, if the nodes are virtual machines
 PATH=$PATH:/usr/sbin:/sbin # where synod finds mke2fs too
+unset SYNOD_POLICY # it would be the trust file of another service
 
 fail() {
   echo "up.sh: $*" >&2
@@ -54,10 +56,10 @@ write_policy() {
     | if $ours[0].snp then .snp.host_data = $ours[0].snp.host_data else . end' "$POLICY" >"$work/policy.json"
 }
 
-# write_values NODE PREFIX writes a node's values and the files that they name to the directory nodeNODE.
+# write_values NODE PREFIX [DIRECTORY] writes a node's values and the files that they name, by default to nodeNODE.
 # PREFIX is the place of these files for the node. All of them are public.
 write_values() {
-  local dir=$work/node$1 command script key i=0
+  local dir=${3:-$work/node$1} command script key i=0
   rm -rf "$dir"
   mkdir "$dir"
   if [ "$1" = 0 ]; then
@@ -101,7 +103,7 @@ write_disk() {
 write_disks() {
   [ "$1" != 0 ] || write_disk "boot$3" boot "$IMAGE" --format "$2"
   write_values "$1" ""
-  write_disk "data$1$3" data --launch "$IMAGE/launch.json" --values "$work/node$1/values.json" --size "${DISK_GIB:-16}" --format "$2"
+  write_disk "data$1$3" data --launch "$launch" --values "$work/node$1/values.json" --size "${DISK_GIB:-16}" --format "$2"
 }
 
 # get NODE PATH FLAG... waits until a node responds.
@@ -114,21 +116,13 @@ verify() {
   synod identity verify "https://${outside[$1]}:$client_port" --service-cert "$2" --policy "$work/policy.json"
 }
 
-# check_members CERTIFICATE compares the service's members with ours. No evidence covers a node's values, so
-# the host could have added a member of its own, who could then recover the ledger, or vote to hide that.
-check_members() {
-  local path key
-  for path in service/members service/info members/proposals; do
-    get 0 "/gov/$path?api-version=2024-07-01" --cacert "$1"
-  done >"$work/governance.json"
-  for key in "${members[@]}"; do
-    jq -n --rawfile cert "${key%_enc_pubk.pem}_cert.pem" --rawfile key "$key" '{certificate: $cert, publicEncryptionKey: $key, recoveryRole: "Participant"}'
-  done | jq -se --slurpfile got "$work/governance.json" '
-    def pem: (. // "") | gsub("[^A-Za-z0-9+/]"; "") | sub("^.*?BEGIN"; "");
-    def listed: map([(.certificate | pem), (.publicEncryptionKey | pem), .recoveryRole]) | sort;
-    listed == ($got[0].value | listed) and $got[0].nextLink == null and $got[2].value == []
-      and $got[1].recoveryCount == 0 and $got[1].configuration.recoveryThreshold == (length / 2 | floor + 1)' >/dev/null ||
-    fail "the first node has other members, another recovery threshold, or proposals: see $work/governance.json. Delete this node, and start again with another NAME"
+# write_charter says what the first node has to found. No evidence covers a node's values, so the host could add a
+# member or a key of its own. The charter is made from the user's files alone, and in each run, because POLICY can change.
+write_charter() {
+  local flags=(--name "$NAME" --values "$work/founding/values.json" --policy "$work/policy.json")
+  [ -z "$launch" ] || flags+=(--launch "$launch")
+  write_values 0 "" "$work/founding"
+  synod charter write "${flags[@]}" --out "$work/charter.json" >/dev/null
 }
 
 # await_joins writes the IDs of the nodes that members must still trust to the file pending.
@@ -151,6 +145,7 @@ await_joins() {
 start_service() {
   local node
   echo "$place" >"$work/place"
+  write_charter
   if [ ! -e "$work/first-created" ]; then
     create 0
     touch "$work/first-created"
@@ -162,7 +157,8 @@ start_service() {
     get 0 /node/network --insecure | jq -je .service_certificate >"$work/unverified.pem"
     verify 0 "$work/unverified.pem" ||
       fail "the first node is not verified, so no other has started. If you trust the values above, add them to $POLICY and run this again"
-    check_members "$work/unverified.pem"
+    synod charter check "$work/charter.json" --url "https://${outside[0]}:$client_port" --service-cert "$work/unverified.pem" ||
+      fail "the first node has not passed the comparison with the charter, so no other has started. If it differs, delete it, and start again with another NAME"
     mv "$work/unverified.pem" "$work/service_cert.pem"
   fi
   if [ ! -e "$work/others-created" ]; then
@@ -173,6 +169,7 @@ start_service() {
   if [ -s "$work/pending" ]; then
     echo "The service is at https://${outside[0]}:$client_port, with $work/service_cert.pem. These nodes are Pending:"
     cat "$work/pending"
+    echo "Give each member $work/charter.json, for: synod member activate --as MEMBER --charter charter.json"
     echo "Members compare each ID with the node's log, and vote for transition_node_to_trusted (see deploy/README.md). Then run this again."
     exit 6 # as synod does when votes are missing
   fi
@@ -181,4 +178,7 @@ start_service() {
     verify "$node" "$work/service_cert.pem"
   done
   echo "Three nodes run. Members can now open the service at https://${outside[0]}:$client_port, with $work/service_cert.pem"
+  echo "When it is open, write the file with which clients trust it:"
+  printf '  synod trust write --url %q --service-cert %q --policy %q --out trust.json\n' \
+    "https://${outside[0]}:$client_port" "$work/service_cert.pem" "$work/policy.json"
 }

@@ -77,6 +77,10 @@ func TestNodesJoinOnlyAVerifiedService(t *testing.T) {
 
 			put(t, filepath.Join(dir, "trusted"), "")
 			put(t, filepath.Join(work, "node0", "unchanged"), "")
+			if out, err := run(); err == nil || !strings.Contains(out, "comparison with the charter") || len(testkit.Must(filepath.Glob(work+"/node[12]"))) > 0 {
+				t.Fatalf("got %v, want a refusal before other nodes start:\n%s", err, out)
+			}
+			put(t, filepath.Join(dir, "chartered"), "")
 			var exit *exec.ExitError
 			if out, err := run(); !errors.As(err, &exit) || exit.ExitCode() != 6 || !strings.Contains(out, "Pending:\nID\nID\n") {
 				t.Fatalf("got %v, want the code 6 and the nodes that need votes:\n%s", err, out)
@@ -86,10 +90,10 @@ func TestNodesJoinOnlyAVerifiedService(t *testing.T) {
 				t.Fatalf("%v:\n%s", err, out)
 			}
 			read(work, "node0", "unchanged") // the second run must not make the first node again
-			if n := strings.Count(read(dir, "calls"), "synod identity verify"); n != 5 {
+			if n := strings.Count(read(dir, "calls"), "synod identity verify"); n != 6 {
 				t.Errorf("got %d verifications, want one of the first node in each run, and one of each other", n)
 			}
-			if n := strings.Count(read(dir, "calls"), "--insecure"); n != 2 {
+			if n := strings.Count(read(dir, "calls"), "--insecure"); n != 3 {
 				t.Errorf("the service's certificate was fetched %d times, want no more once it is verified", n)
 			}
 			if out, err := run("GROUP=other", "ZONE=other"); err == nil || !strings.Contains(out, "choose another NAME") {

@@ -14,12 +14,13 @@ import (
 
 // The stand-ins of the other tests say yes to everything. Here, nodes and synod are those of bin/.
 func TestScriptsStartARealService(t *testing.T) {
-	const foreign = "has other members, another recovery threshold, or proposals"
+	const foreign = "the service was not founded as the charter says"
 	for name, c := range map[string]struct{ edit, want string }{
-		"honest host":            {".", "Three nodes run"},
+		"honest host":            {".", "the trust file works"},
 		"lower threshold":        {".command.start.service_configuration.recovery_threshold = 1", foreign},
 		"fewer members":          {".command.start.members |= .[:2]", foreign},
 		"another encryption key": {`.command.start.members[0].encryption_public_key_file = "member1_enc_pubk.pem"`, foreign},
+		"a recovery owner":       {`.command.start.members[0].recovery_role = "Owner"`, foreign},
 	} {
 		t.Run(name, func(t *testing.T) {
 			// The nodes end with the first process of their namespace.

@@ -3,6 +3,7 @@
 here=$(CDPATH='' cd "$(dirname "$0")" && pwd)
 . "$here/../common.sh"
 need GROUP IMAGE CLIENTS -- az mke2fs
+launch=$IMAGE/launch.json
 stay_in "VMs in the group $GROUP"
 
 # deploy NODE... creates what all nodes share, and these nodes. It prints the template's outputs.

@@ -3,6 +3,7 @@
 here=$(CDPATH='' cd "$(dirname "$0")" && pwd)
 . "$here/../common.sh"
 need PROJECT ZONE IMAGE CLIENTS -- terraform mke2fs
+launch=$IMAGE/launch.json
 stay_in "the project $PROJECT in $ZONE"
 
 # apply COUNT has Terraform create what all nodes share, and the first COUNT nodes.

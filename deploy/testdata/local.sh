@@ -37,9 +37,15 @@ echo "the first run ended with $code"
 
 export SYNOD_URL=https://10.80.0.10:8000 SYNOD_SERVICE_CERT=$NAME/service_cert.pem
 members=(--as member0 --as member1)
-synod member activate "${members[@]}"
+synod member activate "${members[@]}" --charter "$NAME/charter.json"
 for id in $(cat "$NAME/pending"); do
   synod proposal create --action transition_node_to_trusted --arg "node_id=$id" \
     --arg "valid_from=$(date -u +%y%m%d%H%M%SZ)" --arg validity_period_days=90 "${members[@]}" --vote
 done
-bash "$0" up
+bash "$0" up >said
+synod proposal create --action transition_service_to_open --arg "next_service_identity=$(cat "$SYNOD_SERVICE_CERT")"$'\n' "${members[@]}" --vote
+synod member activate --as member2 --charter "$NAME/charter.json" # a late founder
+unset SYNOD_SERVICE_CERT
+tail -n 1 said | bash # the command that the script has named
+synod member list --policy trust.json
+echo "the trust file works"
