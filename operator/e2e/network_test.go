@@ -17,7 +17,7 @@ import (
 func TestNetwork(t *testing.T) {
 	s := newFixture(t)
 	s.operator()
-	v := s.open("bank", s.newMember(), s.newMember())
+	v := s.found("bank", s.newMember(), s.newMember())
 	n := s.network("bank")
 	s.serves(n.Status.Endpoint)
 	zones := map[string]bool{}

@@ -73,10 +73,16 @@ func (s fixture) openAs(name string, spec v1alpha1.NetworkSpec, members ...membe
 			s.t.Fatal(err)
 		}
 	}
-	s.condition(name, "Available")
+	return v.withUser()
+}
+
+// withUser waits until the service is open, and has its members accept a user.
+func (v service) withUser() service {
+	v.t.Helper()
+	v.condition(v.name, "Available")
 	user, err := identity.NewUser("user", "", time.Now())
 	if err != nil {
-		s.t.Fatal(err)
+		v.t.Fatal(err)
 	}
 	v.user = user
 	v.accept(client.Action{Name: "set_user", Args: map[string]string{"cert": user.CertPEM}})

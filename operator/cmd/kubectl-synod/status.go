@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"io"
+	"os"
 	"slices"
 	"strings"
 	"text/tabwriter"
@@ -19,11 +20,14 @@ import (
 )
 
 func newStatus(p *session) *cobra.Command {
-	return &cobra.Command{
+	var url string
+	c := &cobra.Command{
 		Use: "status [NETWORK]", Short: "Show a network, its nodes, and what you have to do",
 		Long: `Shows a network: its state, address, certificates and last backup, its nodes, and
 each condition that needs attention, with what you can do. It warns if no operator
-keeps this status current.`,
+keeps this status current.
+
+It also asks the network who can read its private data, for at most 3 seconds.`,
 		Args: args(0, 1),
 		RunE: func(c *cobra.Command, given []string) error {
 			cl, n, err := p.network(c.Context(), given)
@@ -31,9 +35,15 @@ keeps this status current.`,
 				return err
 			}
 			now := time.Now()
-			return printStatus(p.out, n, cl.ageOf(c.Context(), n, now), now)
+			if err := printStatus(p.out, n, cl.ageOf(c.Context(), n, now), now); err != nil {
+				return err
+			}
+			_, err = io.WriteString(p.out, whoCanRead(c.Context(), n, cmp.Or(url, os.Getenv("SYNOD_URL"))))
+			return err
 		},
 	}
+	c.Flags().StringVar(&url, "url", "", "`address` at which you reach the network (default: $SYNOD_URL)")
+	return c
 }
 
 func printStatus(out io.Writer, n *v1alpha1.Network, a age, now time.Time) error {
@@ -184,7 +194,8 @@ func advice(n *v1alpha1.Network, c model.Condition) []string {
 	case "Available NoAnswer":
 		return []string{"The logs of its nodes may have the reason:", "kubectl synod logs " + of}
 	case "WaitingForMembers MembersToActivate":
-		return member("member activate")
+		return append(member("member activate --charter "+charterFile(n.Name)),
+			"The founder has the charter from kubectl synod create or charter.")
 	case "WaitingForMembers MembersToOpen", "WaitingForMembers ReleaseApproval":
 		return member("proposal list")
 	case "WaitingForMembers OperatorApproval":

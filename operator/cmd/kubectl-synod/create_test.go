@@ -1,0 +1,100 @@
+package main
+
+import (
+	"context"
+	"fmt"
+	"os"
+	"strings"
+	"testing"
+	"time"
+
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"synod/internal/crypto/identity"
+	"synod/internal/lab/testkit"
+	"synod/internal/verify/charter"
+	"synod/operator/api/v1alpha1"
+)
+
+func foundersManifest(t *testing.T) (text, encryptionKey string) {
+	t.Helper()
+	_, key, err := identity.NewEncryptionKey()
+	if err != nil {
+		t.Fatal(err)
+	}
+	return fmt.Sprintf(`# a comment
+---
+apiVersion: managed.synod/v1alpha1
+kind: Network
+metadata: {name: bank}
+spec:
+  application: sample
+  members:
+    - {certificate: %q, encryptionKey: %q, data: {identifier: ann}}
+`, testkit.Must(identity.NewMember("ann", "", time.Now())).CertPEM, key), key
+}
+
+// dropsMembers is a cluster that stores and returns another network than it was sent.
+type dropsMembers struct{ client.Client }
+
+func (c dropsMembers) Create(ctx context.Context, o client.Object, options ...client.CreateOption) error {
+	if u, ok := o.(*unstructured.Unstructured); ok {
+		unstructured.RemoveNestedField(u.Object, "spec", "members")
+	}
+	return c.Client.Create(ctx, o, options...)
+}
+
+func TestTheCharterComesFromTheManifestAlone(t *testing.T) {
+	t.Chdir(t.TempDir())
+	p := newPlugin(t)
+	p.client = dropsMembers{p.client}
+	text, key := foundersManifest(t)
+	p.input = text + "---\n{apiVersion: managed.synod/v1alpha1, kind: Backup, metadata: {name: first}}\n"
+	code, out, errs := p.run("create", "-f", "-")
+	if code != 0 || !strings.HasPrefix(out, "backup.managed.synod/first created\nnetwork.managed.synod/bank created\n") {
+		t.Fatalf("got exit code %d:\n%s%swant both resources", code, out, errs)
+	}
+	saved := testkit.Must(os.ReadFile("bank-charter.json"))
+	c := testkit.Must(charter.Parse(saved))
+	if len(c.Members) != 1 || c.Members[0].EncryptionKey != key || c.Members[0].Name != "ann" || c.Operator.Share || c.Application.Name != "sample" {
+		t.Errorf("got %s, want the manifest's member and application", saved)
+	}
+	if code, _, errs := p.run("charter", "-f", "-", "--charter-out", "again.json"); code != 0 {
+		t.Fatal(errs)
+	}
+	p.input = strings.Replace(p.input, "sample", "none", 1)
+	if code, out, errs := p.run("create", "-f", "-"); code != exitRefused || !strings.Contains(out, "first exists") {
+		t.Errorf("for an existing network, got exit code %d:\n%s%s", code, out, errs)
+	}
+	if string(testkit.Must(os.ReadFile("bank-charter.json"))) != string(testkit.Must(os.ReadFile("again.json"))) {
+		t.Error("the refused request has replaced the charter, or the two commands write different ones")
+	}
+}
+
+func TestAManifestWithoutACharterCreatesNothing(t *testing.T) {
+	t.Chdir(t.TempDir())
+	text, _ := foundersManifest(t)
+	for want, manifest := range map[string]string{
+		"spec.members[0].encryptionkey": strings.Replace(text, "encryptionKey", "encryptionkey", 1),
+		"comes from a cluster":          strings.Replace(text, "name: bank", "name: bank, uid: a", 1),
+		"metadata.name":                 strings.Replace(text, "name: bank", "name: a/b", 1),
+		"members[0].certificate":        strings.Replace(text, "BEGIN CERTIFICATE", "", 1),
+		"is_operator":                   strings.Replace(text, "identifier", "is_operator", 1),
+		"restoreFrom keeps":             text + "  restoreFrom: {}\n",
+		"already set":                   text + "  members: []\n",
+		"several networks":              text + text,
+		"has no resource":               "",
+	} {
+		p := newPlugin(t)
+		p.input = manifest
+		code, _, errs := p.run("create", "-f", "-")
+		var made v1alpha1.NetworkList
+		if err := p.client.List(t.Context(), &made); err != nil {
+			t.Fatal(err)
+		}
+		if code != exitFailed || !strings.Contains(errs, want) || len(made.Items)+len(testkit.Must(os.ReadDir("."))) > 0 {
+			t.Errorf("got exit code %d, %d networks and %q, want only an error with %q", code, len(made.Items), errs, want)
+		}
+	}
+}
