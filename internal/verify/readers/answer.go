@@ -118,7 +118,8 @@ func (r *Record) shares(people *directory) []Shares {
 		}
 	}
 	next := r.expectedIssue(func(member) bool { return true })
-	if !slices.ContainsFunc(r.Issues, func(set issue) bool { return set.OpensUpTo == 0 && set.covers(next) }) {
+	isIssued := func(set issue) bool { return set.OpensUpTo == 0 && people.withGroups(set).covers(next) }
+	if !slices.ContainsFunc(r.Issues, isIssued) {
 		add(OnceActive, next)
 	}
 	for _, set := range slices.Backward(r.Issues) {

@@ -76,24 +76,29 @@ func quoted(name string) string {
 	return name
 }
 
-// group returns a holder's group. Members may have named it only after the share was issued.
-func (d *directory) group(id synod.MemberID, h holder) string {
-	return cmp.Or(h.Group, d.members[id].Group)
+// withGroups adds the groups that members have named only after the shares were issued.
+func (d *directory) withGroups(set issue) issue {
+	set.Holders = maps.Clone(set.Holders)
+	for id, h := range set.Holders {
+		h.Group = cmp.Or(h.Group, d.members[id].Group)
+		set.Holders[id] = h
+	}
+	return set
 }
 
 // parties returns the parties that hold a set of shares, sorted by name.
 func (d *directory) parties(set issue) []Party {
+	set = d.withGroups(set)
 	same := unionFind{}
 	for id, h := range set.Holders {
 		self := "member " + string(id)
 		if h.Key != "" {
 			same.join(self, "key "+h.Key)
 		}
-		group := d.group(id, h)
-		if group != "" {
-			same.join(self, "group "+group)
+		if h.Group != "" {
+			same.join(self, "group "+h.Group)
 		}
-		if d.members[id].Operator || d.operatorKeys[h.Key] || d.operatorGroups[group] {
+		if d.members[id].Operator || d.operatorKeys[h.Key] || d.operatorGroups[h.Group] {
 			same.join(self, operatorName)
 		}
 	}
@@ -124,7 +129,7 @@ func (d *directory) party(set issue, ids []synod.MemberID, operator bool) Party 
 		p.Members = append(p.Members, synod.MemberID(cut(string(id), nameMax)))
 		names = append(names, d.name(id))
 		keys[h.Key] = true
-		groups[d.group(id, h)] = true
+		groups[h.Group] = true
 	}
 	slices.Sort(names)
 	switch {
@@ -135,7 +140,7 @@ func (d *directory) party(set issue, ids []synod.MemberID, operator bool) Party 
 	case len(keys) == 1:
 		p.Name = fmt.Sprintf("the holder of one key (%s)", list(names))
 	case len(groups) == 1:
-		p.Name = fmt.Sprintf("group %s (%s)", quoted(d.group(ids[0], set.Holders[ids[0]])), list(names))
+		p.Name = fmt.Sprintf("group %s (%s)", quoted(set.Holders[ids[0]].Group), list(names))
 	default:
 		p.Name = fmt.Sprintf("members with common keys or groups (%s)", list(names))
 	}

@@ -96,7 +96,7 @@ func TestMembersOfOneGroupAreOneParty(t *testing.T) {
 	l := consortium()
 	l.want(t, No, No, "All data: any 2 of ann, bo and cy.", "never could")
 	l.write(active("ann", "A", `,"group":"bank"`), active("bo", "B", `,"group":"bank"`))
-	l.want(t, No, No, "All data: group bank (ann and bo) alone.")
+	l.want(t, No, No, "All data: group bank (ann and bo) alone.\n  By the ledger")
 	l.write(row(tables.ServiceConfiguration, "", tables.ServiceConfig{RecoveryThreshold: 3}), active("di", "D", ""), rekey("ann", "bo", "cy", "di"))
 	l.want(t, No, No, "any parties with 3 shares together, where group bank (ann and bo) has 2, cy has 1 and di has 1", "Data up to transaction 4: group bank")
 }
