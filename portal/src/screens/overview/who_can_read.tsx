@@ -8,13 +8,14 @@ import { ReadersAnswer } from '../../verify/who_can_read'
 
 // A node reads its ledger for each answer, so the panel does not follow each event of the network.
 const REFRESH = 60_000 // milliseconds
+const RETRY = 5000 // after a node did not respond, as during an election
 
 export function WhoCanRead({ n, up }: { n: Network; up: boolean }) {
   const q = useQuery({
     queryKey: ['who can read', n.name.toLowerCase()],
     queryFn: () => get<schema.ReadersAnswer>(`/portal/v1/networks/${encodeURIComponent(n.name)}/who-can-read`),
     enabled: up,
-    refetchInterval: query => (query.state.error ? 5000 : REFRESH),
+    refetchInterval: ({ state }) => (state.error || !state.data?.keys.length ? RETRY : REFRESH),
   })
   return (
     <Panel title="Who can read this?">
