@@ -31,8 +31,6 @@ spec:
   members:
     - {certificate: %q, encryptionKey: %q, data: {weight: 1.0, identifier: ann, group: "R&D <é>", deputy: null}}
     - {certificate: %q, encryptionKey: %q, data: {identifier: bo}}
----
-{apiVersion: rbac.authorization.k8s.io/v1, kind: ClusterRole, metadata: {name: without-a-namespace}}
 `, name, ann.CertPEM, ann.public, strings.TrimSpace(bo.CertPEM), keyOfBo))
 	}
 	s.pluginPrints(name+" created", "create", "-f", manifest("own.yaml", bo.public), "--charter-out", filepath.Join(dir, "own.json"))

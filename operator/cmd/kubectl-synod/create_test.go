@@ -13,9 +13,14 @@ import (
 
 	"synod/internal/crypto/identity"
 	"synod/internal/lab/testkit"
+	"synod/internal/managed/provision"
 	"synod/internal/verify/charter"
 	"synod/operator/api/v1alpha1"
+	"synod/operator/internal/apiserver"
+	"synod/operator/internal/founded"
 )
+
+func TestMain(m *testing.M) { apiserver.Main(m) }
 
 func foundersManifest(t *testing.T) (text, encryptionKey string) {
 	t.Helper()
@@ -95,6 +100,31 @@ func TestAManifestWithoutACharterCreatesNothing(t *testing.T) {
 		}
 		if code != exitFailed || !strings.Contains(errs, want) || len(made.Items)+len(testkit.Must(os.ReadDir("."))) > 0 {
 			t.Errorf("got exit code %d, %d networks and %q, want only an error with %q", code, len(made.Items), errs, want)
+		}
+	}
+}
+
+// A founding statement has a digest of the members' bytes, and an API server adds defaults and spells JSON anew.
+func TestTheOperatorReadsWhatTheCharterSays(t *testing.T) {
+	p := newPlugin(t)
+	p.client = testkit.Must(client.New(apiserver.Start(t), client.Options{Scheme: p.client.Scheme()}))
+	t.Chdir(t.TempDir())
+	text, _ := foundersManifest(t)
+	text = strings.Replace(text, "identifier: ann", `weight: 1.0, identifier: ann, group: "R&D <é>", deputy: null, id: 9007199254740993`, 1)
+	text += "---\n{apiVersion: rbac.authorization.k8s.io/v1, kind: ClusterRole, metadata: {name: without-a-namespace}}\n"
+	for name, application := range map[string]string{"bank": "application: sample", "book": "kind: ledger"} {
+		p.input = strings.NewReplacer("name: bank", "name: "+name, "application: sample", application).Replace(text)
+		if code, _, errs := p.run("create", "-f", "-"); code != 0 {
+			t.Fatal(errs)
+		}
+		var stored v1alpha1.Network
+		if err := p.client.Get(t.Context(), client.ObjectKey{Namespace: "default", Name: name}, &stored); err != nil {
+			t.Fatal(err)
+		}
+		input := testkit.Must(provision.FoundersInput(founded.Desired(&stored.Spec), provision.Entra{}))
+		got := testkit.Must(testkit.Must(charter.FromNetwork(input, stored.Spec.Application, charter.Options{Name: name})).Encode())
+		if want := testkit.Must(os.ReadFile(charterFile(name))); string(got) != string(want) {
+			t.Errorf("the operator would found\n%sbut the charter is\n%s", got, want)
 		}
 	}
 }
