@@ -16,7 +16,7 @@ import (
 	"synod/internal/cli/command"
 	"synod/internal/managed/armclient"
 	"synod/internal/managed/model"
-	"synod/internal/managed/provision"
+	"synod/internal/managed/provision/built"
 	"synod/internal/verify/activation"
 	"synod/internal/verify/charter"
 	"synod/internal/verify/evidence"
@@ -41,7 +41,7 @@ func charterOf(body networkResource, o charter.Options) (*charter.Charter, error
 		if !slices.Contains(model.FirstApps(), name) {
 			return nil, nil
 		}
-		application, err := provision.FirstApplication(name)
+		application, err := built.Application(name)
 		if err != nil {
 			return nil, fmt.Errorf("this synod was built without the application %s: use that of a release", name)
 		}

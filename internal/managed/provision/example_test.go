@@ -5,7 +5,6 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"testing/fstest"
 
 	"synod/internal/managed/model"
 	"synod/internal/script/scaffold"
@@ -22,8 +21,8 @@ func TestEachTemplateIsAFirstApp(t *testing.T) {
 }
 
 func TestExampleThatWasNotBuiltIsRefused(t *testing.T) {
-	_, err := readExample(fstest.MapFS{}, "registry")
-	if refusal, ok := errors.AsType[*model.Error](err); !ok || !strings.Contains(refusal.Message, "built without the application registry") {
+	_, err := FirstApplication("auction")
+	if refusal, ok := errors.AsType[*model.Error](err); !ok || !strings.Contains(refusal.Message, "built without the application auction") {
 		t.Errorf("got %v, want a refusal that names the cause", err)
 	}
 }
