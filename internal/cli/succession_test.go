@@ -125,7 +125,7 @@ func TestSigningCarriesATrustFileThroughTwoRecoveries(t *testing.T) {
 	l.refuses("A.json", "1 of the 2")
 	l.run(command.ExitUnverified, "trust status --policy A.json", "trust file: refuses")
 	l.run(0, "member activate --as m2", "you have not signed its succession")
-	l.run(0, "trust sign --as m2", hasSigned) // without a share or a vote, by its record
+	l.run(0, "trust sign --as m2 --policy A.json", hasSigned) // without a share or a vote
 	l.follows("A.json")
 	l.run(0, "trust sign --as m2 --as m0", hasSigned)
 	l.wantStatements(2)
@@ -155,7 +155,7 @@ func TestSigningBridgesAServiceThatDiedEarly(t *testing.T) {
 	l.run(0, "trust write --out B.json", "")
 	l.lose("B", "C")
 	l.open("--policy A.json", hasSigned+` \w+ and \w+`)
-	l.run(0, "trust sign --as m2", hasSigned+` \w+\n`) // it has never heard of B
+	l.run(0, "trust sign --as m2 --policy A.json", hasSigned+` \w+\n`) // it has never heard of B
 	l.follows("A.json")
 	l.refuses("B.json", "1 of the 2")
 	l.run(0, "trust sign --as m1", hasSigned+` \w+ and \w+`)
@@ -174,7 +174,7 @@ func TestSigningRefusesAForkUnlessTheLossIsAccepted(t *testing.T) {
 	l.run(command.ExitUnverified, "recovery open --policy A.json --as m0", "your record has the later key")
 	l.run(0, "recovery open --previous-identity A/cert.pem --as m0 --as m1", "")
 	l.run(0, "recovery share submit --as m0 --policy A.json --previous-identity A/cert.pem --accept-loss 1000", "you have not signed the succession")
-	l.run(0, "trust sign --as m2", hasSigned)
+	l.run(0, "trust sign --as m2 --policy A.json", hasSigned)
 	lost := l.run(command.ExitUnverified, "trust sign --as m1", `(?s)whose succession you have signed.*--accept-loss (\d+)`)[1]
 	l.run(command.ExitUnverified, "trust sign --as m1 --accept-loss 1", "does not extend")
 	l.refuses("A.json", "1 of the 2")
@@ -208,7 +208,7 @@ func TestSigningNeverLetsTheServiceChooseTheOldKey(t *testing.T) {
 	l.lose("other", "B")
 	l.run(command.ExitUnverified, "recovery open --policy A.json --as m0", "does not follow from the trust file")
 	l.open("--policy other.json", hasSigned)
-	l.run(command.ExitUnverified, "trust sign --as m2", "you have records of 2 services")
+	l.run(command.ExitUnverified, "trust sign --as m2", "you must say which service")
 	l.run(command.ExitUnverified, "trust sign --as m2 --policy A.json", "no recovery leads from")
 	l.run(0, "trust sign --as m2 --policy other.json", hasSigned)
 	l.follows("other.json")
@@ -233,14 +233,14 @@ func TestSigningNeedsItsRecordOnDiskFirst(t *testing.T) {
 
 	// A request that is never sent leaves what a crash before the submission leaves.
 	for _, name := range []string{"m1", "m2"} {
-		l.run(0, "trust sign --digest-out request.json --cert "+name+"_cert.pem", "1 statement to sign")
+		l.run(0, "trust sign --policy A.json --digest-out request.json --cert "+name+"_cert.pem", "1 statement to sign")
 	}
 	l.wantStatements(1)
 	l.run(0, "trust sign --as m1", hasSigned)
 	l.follows("A.json")
 	l.lose("A", "fork")
 	l.open("--previous-identity A/cert.pem", "you have not signed")
-	l.run(command.ExitUnverified, "trust sign --as m2", "whose succession you have signed")
+	l.run(command.ExitUnverified, "trust sign --as m2 --policy A.json", "whose succession you have signed")
 }
 
 func TestSigningFollowsTheReplacementOfAllMembers(t *testing.T) {
@@ -261,7 +261,7 @@ func TestSigningFollowsTheReplacementOfAllMembers(t *testing.T) {
 	l.lose("A", "B")
 	l.run(0, "recovery open --policy A.json --as n0 --as n1", "")
 	l.run(0, "recovery share submit --as n0 --encryption-key m0_enc_privk.pem", hasSigned)
-	l.run(0, "trust sign --as n2", hasSigned)
+	l.run(0, "trust sign --as n2 --policy A.json", hasSigned)
 	l.follows("A.json")
 	l.run(0, "trust write --policy A.json --out B.json", `members:\n(  n\d.*\n){3}$`)
 }
@@ -288,7 +288,7 @@ func TestSigningNeedsAPlainVoteInFavour(t *testing.T) {
 	// A recovery cuts that signature off.
 	l.lose("cut", "B")
 	l.open("--previous-identity A/cert.pem", "you have not signed")
-	l.run(0, "trust sign --as m1 --as m2 --accept-loss 100", hasSigned)
+	l.run(0, "trust sign --as m1 --as m2 --previous-identity A/cert.pem --accept-loss 100", hasSigned)
 	l.run(0, "trust write --policy A.json --out B.json", "n0")
 }
 

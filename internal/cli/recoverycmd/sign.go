@@ -42,7 +42,7 @@ func NewSign(env *command.Env) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "sign --as MEMBER",
 		Short: "Sign a recovered service's succession, or its present members",
-		Long: `Signs that the service of --service-cert succeeds the lost one, which your record,
+		Long: `Signs that the service of --service-cert succeeds the lost one, which your vote,
 your trust file or --previous-identity names. The service must be open, pass the
 check of synod recovery open, and extend all that you have signed before. You
 need no recovery share, and can repeat the command.

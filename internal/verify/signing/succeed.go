@@ -13,7 +13,7 @@ import (
 // Recovery is what a member says about a recovery. Nothing in it may come from the service or its host.
 type Recovery struct {
 	// Previous is the fingerprint of the lost service's key. It may be empty if the member has a trust file,
-	// has noted a Candidate, or has a record of only one service.
+	// has noted a Candidate, or has a record from which other members have signed the way to the present key.
 	Previous string
 	// Anchor returns the member's anchor for a key, or nil. It may be nil itself.
 	Anchor func(key string) (*founding.Anchor, error)
@@ -77,12 +77,10 @@ func (d *decision) named(want Recovery, recovered bool) ([]string, error) {
 		return nil, nil
 	}
 	records := d.recordsOf(d.all, d.key)
-	if len(records) == 0 {
-		records = d.all.Services
-	}
 	if len(records) != 1 {
-		// The host could pass off a fork of one service as the recovery of another.
-		return nil, refuse(ReasonNoPrevious, "you have records of %d services, so you must say which one this recovery continues", len(records))
+		// The host could pass off a fork of one service as the recovery of another. That also holds for a member
+		// with only one record: it has none of a service in which an earlier release has activated it.
+		return nil, refuse(ReasonNoPrevious, "you must say which service this recovery continues")
 	}
 	return []string{records[0].lastKey()}, nil
 }
