@@ -15,3 +15,21 @@ func TestSigningDoesNotGuessTheLostServiceFromTheOnlyRecord(t *testing.T) {
 	l.run(command.ExitUnverified, "trust sign --as m2", "you must say which service")
 	l.refuses("A.json", "1 of the 2")
 }
+
+func TestSigningLeavesTheRecoveryOfACopyAlone(t *testing.T) {
+	l := newLineage(t)
+	l.lose("A", "copy")
+	l.open("--previous-identity A/cert.pem --copy", "")
+	l.await("recovery status", "the service is open")
+	l.run(0, "trust write --out copy.json", "")
+	l.lose("copy", "B")
+	l.open("--policy copy.json", hasSigned)
+	l.run(command.ExitUnverified, "trust sign --as m0 --as m1 --policy A.json", "is a copy")
+	l.run(0, "trust sign --as m1", hasSigned)
+	l.follows("copy.json")
+	l.refuses("A.json", "0 of the 2")
+
+	l.run(0, "trust sign --as m0 --as m1 --policy A.json --replace-original", hasSigned)
+	l.follows("A.json")
+	l.run(0, "trust sign --as m0 --policy A.json", hasSigned)
+}

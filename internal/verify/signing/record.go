@@ -90,7 +90,11 @@ func (all *Records) Encode() ([]byte, error) { return json.MarshalIndent(all, ""
 // Note remembers what a member has said about a recovery, so that its later commands need not repeat it.
 // A copy stays a copy.
 func (all *Records) Note(c Candidate) {
-	c.Copy = c.Copy || all.candidate(c.Key).Copy
+	earlier := all.candidate(c.Key)
+	c.Copy = c.Copy || earlier.Copy
+	if c.Previous == "" || c.Previous == c.Key { // a resume names the service itself
+		c.Previous = earlier.Previous
+	}
 	all.forget(c.Key)
 	all.Candidates = newest(append(all.Candidates, c), candidatesMax)
 }

@@ -115,6 +115,10 @@ func (d *decision) succeed(named []string, made recoveries, want Recovery) error
 	if steps == 0 {
 		return refuse(ReasonRecovery, "no recovery leads from the key %s to the service %s", named[0], d.key)
 	}
+	err := d.checkCopies(path, known, want.ReplaceOriginal)
+	if err != nil {
+		return err
+	}
 	previous := path[steps-1]
 	lastKept := made[d.key].statement.Previous.Last
 
@@ -153,6 +157,28 @@ func (d *decision) succeed(named []string, made recoveries, want Recovery) error
 	}
 	d.all.forget(d.key)
 	d.advance()
+	return nil
+}
+
+// checkCopies keeps a copy from succeeding its original by way of another recovery. Members try things
+// out in a copy that they would not accept in the original.
+func (d *decision) checkCopies(path, known []string, replaceOriginal bool) error {
+	for i, key := range path {
+		noted := d.all.candidate(key)
+		if !noted.Copy {
+			continue
+		}
+		originals := append([]string{noted.Previous}, path[i+1:]...)
+		at := slices.IndexFunc(originals, func(original string) bool { return slices.Contains(known, original) })
+		if at < 0 {
+			continue // the member signs only for the copy's own clients
+		}
+		replacedByMajority := slices.Contains(d.recordsOf(d.all, key), d.all.Of(originals[at]))
+		if !replaceOriginal && !replacedByMajority {
+			return refuse(ReasonCopy, "this service was recovered from %s, which by your record is a copy, so it does not succeed the original", key)
+		}
+		d.all.forget(key)
+	}
 	return nil
 }
 
