@@ -33,3 +33,14 @@ func TestSigningLeavesTheRecoveryOfACopyAlone(t *testing.T) {
 	l.follows("A.json")
 	l.run(0, "trust sign --as m0 --policy A.json", hasSigned)
 }
+
+func TestSigningRemembersACopyWhenTheOriginalIsOutOfReach(t *testing.T) {
+	l := newLineage(t)
+	stopOriginal := l.stop
+	l.beside("A", "copy")
+	l.open("--previous-identity A/cert.pem", "the original service still runs")
+	stopOriginal()
+	l.run(command.ExitRefused, "recovery share submit --as m0", "")
+	l.wantStatements(0)
+	l.run(0, "trust sign --as m0 --replace-original", hasSigned)
+}

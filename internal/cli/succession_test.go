@@ -195,7 +195,7 @@ func TestSigningLeavesACopyAlone(t *testing.T) {
 	stopOriginal()
 	l.lose("A", "declared")
 	l.open("--previous-identity A/cert.pem --copy", "")
-	l.run(command.ExitUnverified, "trust sign --as m1 --policy A.json", "you have said that this service is a copy")
+	l.run(command.ExitUnverified, "trust sign --as m1 --policy A.json", "by your record, this service is a copy")
 	l.wantStatements(0)
 	l.run(0, "trust sign --as m0 --as m1 --replace-original", hasSigned)
 	l.follows("A.json")

@@ -76,14 +76,7 @@ func (m *Member) Note(ctx context.Context, candidate signing.Candidate) error {
 	if err != nil {
 		return err
 	}
-	return update(ctx, file, func(old []byte) ([]byte, error) {
-		all, err := signing.ParseRecords(old)
-		if err != nil {
-			return nil, err
-		}
-		all.Note(candidate)
-		return all.Encode()
-	})
+	return update(ctx, file, func(old []byte) ([]byte, error) { return withNote(old, candidate) })
 }
 
 // Follow brings an existing record up to date if the service lists other members. It returns that
@@ -153,27 +146,54 @@ func (m *Member) carryOut(ctx context.Context, decide func(*evidence.Gatherer, s
 		return nil, err
 	}
 	var out *signing.Output
+	var original *signing.Original // that still runs
 	err = update(ctx, file, func(old []byte) ([]byte, error) {
 		in.Records = old
 		out, err = Ask(ctx, m.Client, func(node *evidence.Gatherer) (*signing.Output, error) { return decide(node, in) })
 		if err != nil {
 			return nil, err
 		}
-		return out.Records, refuseCopy(ctx, out.Replaces)
+		original = firstRunning(ctx, out.Replaces)
+		if original != nil {
+			// Otherwise a repeated command would sign as soon as the original is out of reach for a moment.
+			return withCopy(old, in.Service)
+		}
+		return out.Records, ctx.Err() // a request that was interrupted shows nothing
 	})
 	if err != nil {
 		return nil, err
 	}
+	if original != nil {
+		return nil, &signing.Error{Reason: signing.ReasonCopy, Message: "the original service still runs at " + original.Address + ", so this one is a copy"}
+	}
 	return out, m.publish(ctx, out.Statements)
 }
 
-func refuseCopy(ctx context.Context, originals []signing.Original) error {
+func firstRunning(ctx context.Context, originals []signing.Original) *signing.Original {
 	for _, original := range originals {
 		if isRunning(ctx, original) {
-			return &signing.Error{Reason: signing.ReasonCopy, Message: "the original service still runs at " + original.Address + ", so this one is a copy"}
+			return &original
 		}
 	}
-	return ctx.Err() // a request that was interrupted shows nothing
+	return nil
+}
+
+// withCopy returns records in which the service with a certificate is a copy.
+func withCopy(records []byte, certificate string) ([]byte, error) {
+	service, err := trusted.Parse([]byte(certificate))
+	if err != nil {
+		return nil, err
+	}
+	return withNote(records, signing.Candidate{Key: service.Fingerprint(), Copy: true})
+}
+
+func withNote(records []byte, candidate signing.Candidate) ([]byte, error) {
+	all, err := signing.ParseRecords(records)
+	if err != nil {
+		return nil, err
+	}
+	all.Note(candidate)
+	return all.Encode()
 }
 
 // publish signs and sends statements, and waits for their commit.

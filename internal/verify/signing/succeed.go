@@ -70,7 +70,7 @@ func (d *decision) named(want Recovery, recovered bool) ([]string, error) {
 	keys = slices.DeleteFunc(keys, func(key string) bool { return key == "" || key == d.key })
 	switch {
 	case isCopy && len(keys) > 0:
-		return nil, refuse(ReasonCopy, "you have said that this service is a copy, so it does not succeed the original")
+		return nil, refuse(ReasonCopy, "by your record, this service is a copy, so it does not succeed the original")
 	case len(keys) > 0:
 		return keys, nil
 	case isCopy || !recovered || d.file != nil || d.all.Of(d.key) != nil:
