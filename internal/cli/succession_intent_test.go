@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"os"
 	"testing"
 
 	"synod/internal/cli/command"
@@ -43,4 +44,25 @@ func TestSigningRemembersACopyWhenTheOriginalIsOutOfReach(t *testing.T) {
 	l.run(command.ExitRefused, "recovery share submit --as m0", "")
 	l.wantStatements(0)
 	l.run(0, "trust sign --as m0 --replace-original", hasSigned)
+}
+
+// Whoever has the service's key chooses the text that belongs to a proposal's ID.
+func TestSigningTakesNoProposalOnTheServicesWord(t *testing.T) {
+	l := newLineage(t)
+	forgetTexts := func() { l.must(os.RemoveAll("state/synod/proposals")) }
+	id := l.proposeMember("n0")
+	forgetTexts()
+	l.run(0, "proposal vote --as m1 "+id, "you have not read")
+	l.run(0, "proposal vote --as m2 "+id, "you have not read")
+	l.wantStatements(0)
+	digest := l.run(command.ExitUnverified, "trust sign --as m1", `--members (\w+)`)[1]
+	l.run(0, "trust sign --as m1 --as m2 --members "+digest, "")
+
+	// One member reads the text, and its signature vouches for it.
+	id = l.proposeMember("n1")
+	forgetTexts()
+	l.run(0, "proposal show "+id, "")
+	l.run(0, "proposal vote --as m1 "+id, `\+ n1`)
+	forgetTexts()
+	l.run(0, "proposal vote --as m2 "+id, `\+ n1`)
 }

@@ -33,6 +33,7 @@ type Votes struct {
 	client  *client.Client
 	members []*client.Member
 	body    []byte // nil if the members do not plainly agree to it
+	unread  bool   // body is only the service's word
 
 	expected map[*client.Member]string // the digest of the members that each voter has agreed to
 	said     map[string]bool
@@ -53,7 +54,7 @@ func VotesOn(ctx context.Context, cmd *cobra.Command, cl *client.Client, members
 	if err != nil || !signing.TouchesMembers(body) {
 		return v // the ballot's own request reports an unknown proposal
 	}
-	err = records.SawProposal(v.conn.Env().Getenv, id, body)
+	seen, err := records.HasSeenProposal(v.conn.Env().Getenv, id, body)
 	switch {
 	case err != nil:
 		v.warn("%v. Your vote signs no members", err)
@@ -61,6 +62,7 @@ func VotesOn(ctx context.Context, cmd *cobra.Command, cl *client.Client, members
 		v.warn("a ballot of your own signs no members, and %s", signAfterwards)
 	default:
 		v.body = body
+		v.unread = !seen
 	}
 	return v
 }
@@ -107,7 +109,12 @@ func (v *Votes) sign(ctx context.Context, m *client.Member, id string) (*signing
 	}
 	ctx, cancel := context.WithTimeout(ctx, signTimeout)
 	defer cancel()
-	out, err := v.recordsOf(m).Vote(ctx, id, v.body)
+	member := v.recordsOf(m)
+	vote := member.Vote
+	if v.unread {
+		vote = member.VoteUnread
+	}
+	out, err := vote(ctx, id, v.body)
 	if err == nil && out.Change != nil {
 		v.expected[m] = out.Change.Digest
 	}

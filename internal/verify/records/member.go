@@ -63,6 +63,13 @@ func (m *Member) Vote(ctx context.Context, proposalID string, body []byte) (*sig
 	})
 }
 
+// VoteUnread carries out signing.VoteUnread.
+func (m *Member) VoteUnread(ctx context.Context, proposalID string, body []byte) (*signing.Output, error) {
+	return m.carryOut(ctx, func(node *evidence.Gatherer, in signing.Input) (*signing.Output, error) {
+		return signing.VoteUnread(node, in, proposalID, body)
+	})
+}
+
 // Confirm carries out signing.Confirm.
 func (m *Member) Confirm(ctx context.Context, digest string) (*signing.Output, error) {
 	return m.carryOut(ctx, func(node *evidence.Gatherer, in signing.Input) (*signing.Output, error) {

@@ -23,6 +23,7 @@ const (
 	ReasonRecovery    Reason = "recovery"     // the recovery fails its check
 	ReasonLoss        Reason = "loss"         // the history lacks what the member has seen or signed
 	ReasonCopy        Reason = "copy"         // the service is a copy beside the original
+	ReasonUnread      Reason = "unread"       // only the service says what a proposal does
 	ReasonUnproven    Reason = "unproven"     // too few members have signed the service's key or members
 )
 

@@ -10,6 +10,7 @@ import (
 	"synod/internal/crypto/identity"
 	"synod/internal/crypto/trusted"
 	"synod/internal/verify/evidence"
+	"synod/internal/verify/succession"
 )
 
 // Vote signs the members that a proposal makes. Call it before a plain ballot in favour, and for no other
@@ -18,6 +19,16 @@ import (
 // Output.Change is nil if the members stay the same. If proposalID is empty, or the service would refuse
 // the ballot, Vote only returns the change.
 func Vote(node *evidence.Gatherer, in Input, proposalID string, body []byte) (*Output, error) {
+	return vote(node, in, proposalID, body, true)
+}
+
+// VoteUnread is Vote for a member who knows only the proposal's ID, and has body from the service. It signs
+// only what another member has signed for this ID. Otherwise the service's key could name the members.
+func VoteUnread(node *evidence.Gatherer, in Input, proposalID string, body []byte) (*Output, error) {
+	return vote(node, in, proposalID, body, false)
+}
+
+func vote(node *evidence.Gatherer, in Input, proposalID string, body []byte, read bool) (*Output, error) {
 	d, err := newSigning(node, in)
 	if err != nil {
 		return nil, err
@@ -41,6 +52,8 @@ func Vote(node *evidence.Gatherer, in Input, proposalID string, body []byte) (*O
 		return nil, refuse(ReasonNoRecord, "you have no record of this service's members")
 	case d.out.Unproven != nil:
 		return nil, refuse(ReasonUnproven, "too few members have signed an earlier change of members")
+	case !read && !d.vouchedFor(proposalID, next):
+		return nil, refuse(ReasonUnread, "you have not read this proposal on this machine, and no other member has signed its change of members")
 	}
 	d.out.Change = changeOf(d.members, next)
 	votes, err := d.canVote(proposalID)
@@ -51,6 +64,19 @@ func Vote(node *evidence.Gatherer, in Input, proposalID string, body []byte) (*O
 		d.signMembers(next, proposalID, false)
 	}
 	return d.finish()
+}
+
+// vouchedFor reports whether a present member has signed that a proposal makes these members.
+func (d *decision) vouchedFor(proposalID string, next []succession.Member) bool {
+	want := succession.Signed{
+		Statement: succession.Statement{Kind: succession.KindMembers, Proposal: proposalID, Members: succession.Keys(next)},
+		Identity:  d.service,
+	}
+	subject, signers := want.Subject(), succession.Keys(d.members)
+	return slices.ContainsFunc(d.messages, func(message []byte) bool {
+		s, err := succession.Parse(message)
+		return err == nil && s.Subject() == subject && slices.Contains(signers, s.SignerKey) && s.Verify() == nil
+	})
 }
 
 // canVote reports whether the service would take the member's ballot. A signature cannot be withdrawn,
