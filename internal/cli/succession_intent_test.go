@@ -66,3 +66,20 @@ func TestSigningTakesNoProposalOnTheServicesWord(t *testing.T) {
 	forgetTexts()
 	l.run(0, "proposal vote --as m2 "+id, `\+ n1`)
 }
+
+// m2 takes no part in the recovery, so no other command shows it the digests.
+func TestSigningStopsAtTablesThatDifferFromTheAnchor(t *testing.T) {
+	l := newLineage(t)
+	l.must(os.CopyFS("absent", os.DirFS("state")))
+	l.run(0, "user add n0_cert.pem --as m0 --as m1", "")
+	l.lose("A", "B")
+	l.open("--policy A.json", hasSigned)
+	l.env["XDG_STATE_HOME"] = "absent"
+	const sign = "trust sign --as m2 --policy A.json"
+	digest := l.run(command.ExitUnverified, sign, `(?s)last: users "\w+".*--accept-changes (\w+)`)[1]
+	l.run(command.ExitUnverified, sign+" --accept-changes 00", "users")
+	l.wantStatements(1)
+	l.run(0, sign+" --accept-changes "+digest, hasSigned)
+	l.run(0, sign, hasSigned)
+	l.follows("A.json")
+}

@@ -20,6 +20,7 @@ import (
 	"synod/internal/store/secrets"
 	"synod/internal/verify/anchors"
 	"synod/internal/verify/evidence"
+	"synod/internal/verify/signing"
 )
 
 // checkHelp is the part of the help that all commands with a recoveryCheck have.
@@ -127,30 +128,14 @@ func (r *recoveryCheck) show(c *founding.Checked) {
 	line("founding statement", c.Digest)
 	line("ledger", fmt.Sprintf("up to %s, root %s", c.Previous.Last, c.Previous.Root))
 	line("snapshot", cmp.Or(c.Previous.Snapshot, "none"))
-	var seen founding.Digests
-	if c.Seen != nil {
-		seen = c.Seen.Tables
-	}
-	for _, d := range [][3]string{
-		{"constitution", c.Tables.Constitution, seen.Constitution},
-		{"members", c.Tables.Members, seen.Members},
-		{"join policy", c.Tables.JoinPolicy, seen.JoinPolicy},
-		{"other rules", c.Tables.Rules, seen.Rules},
-		{"application", c.Tables.Application, seen.Application},
-		{"users", c.Tables.Users, seen.Users},
-		{"shares", c.Tables.Shares, seen.Shares},
-		{"access tables", c.Tables.Access, seen.Access},
-	} {
-		if d[1] == "" && d[2] == "" { // the application names no access tables
-			continue
-		}
-		switch d[2] {
+	for _, g := range signing.TableGroups(c.Tables, c.Seen) {
+		switch g.Seen {
 		case "":
-			line(d[0], d[1])
-		case d[1]:
-			line(d[0], d[1]+" (as you saw it last)")
+			line(g.Name, g.Digest)
+		case g.Digest:
+			line(g.Name, g.Digest+" (as you saw it last)")
 		default:
-			line(d[0], cmp.Or(d[1], "none")+" (CHANGED since you saw it last)")
+			line(g.Name, cmp.Or(g.Digest, "none")+" (CHANGED since you saw it last)")
 		}
 	}
 	if c.Seen == nil {

@@ -26,6 +26,7 @@ type signCommand struct {
 	offline         *propose.Offline
 	as              []string
 	members         string
+	acceptChanges   string
 	replaceOriginal bool
 }
 
@@ -61,6 +62,7 @@ signed; see synod proposal submit. Repeat both until nothing is left to sign.`,
 	f := c.Flags()
 	f.StringArrayVar(&s.as, "as", nil, propose.AsHelp+"; may be repeated")
 	f.StringVar(&s.members, "members", "", "sign only the present members, which must have this digest")
+	f.StringVar(&s.acceptChanges, "accept-changes", "", "accept the changed tables that a refusal has listed under this `digest`")
 	f.BoolVar(&s.replaceOriginal, "replace-original", false, "make a copy the successor of the original service")
 	f.Lookup("accept-loss").Usage = "sign although the history lacks this number of transactions that you have seen or signed"
 	c.RunE = func(cmd *cobra.Command, _ []string) error { return withRemedy(s.run(cmd)) }
@@ -149,6 +151,8 @@ func (s *signCommand) decide(ctx context.Context, m *records.Member) (*signing.O
 		return m.Confirm(ctx, s.members)
 	}
 	want.AcceptLoss = s.acceptLoss
+	want.CompareTables = true
+	want.AcceptChanges = s.acceptChanges
 	want.ReplaceOriginal = s.replaceOriginal
 	return m.Succeed(ctx, want)
 }

@@ -212,6 +212,9 @@ func withRemedy(err error) error {
 	case signing.ReasonLoss:
 		return hint.Add(command.Unverified(err), fmt.Sprintf("this may be a fork, a ledger that was cut, or a node that is behind. "+
 			"Only if the members have agreed to give that history up, as for a restored backup, pass --accept-loss %d", refusal.Lost))
+	case signing.ReasonChanged:
+		return hint.Add(command.Unverified(err), "compare these digests with the anchor of a member who saw the lost service later, or look at the tables. "+
+			"If they are right, pass --accept-changes "+refusal.Changes)
 	case signing.ReasonCopy:
 		return hint.Add(command.Unverified(err), "if clients are to follow this service instead, have the original stopped, and pass --replace-original")
 	case signing.ReasonRecovery, signing.ReasonUnproven:

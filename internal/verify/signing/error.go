@@ -22,6 +22,7 @@ const (
 	ReasonNeedsPolicy Reason = "needs_policy" // a service on hardware needs a policy that names its code
 	ReasonRecovery    Reason = "recovery"     // the recovery fails its check
 	ReasonLoss        Reason = "loss"         // the history lacks what the member has seen or signed
+	ReasonChanged     Reason = "changed"      // the recovered tables differ from those that the member has seen
 	ReasonCopy        Reason = "copy"         // the service is a copy beside the original
 	ReasonUnread      Reason = "unread"       // only the service says what a proposal does
 	ReasonUnproven    Reason = "unproven"     // too few members have signed the service's key or members
@@ -33,6 +34,8 @@ type Error struct {
 	Message string `json:"message"`
 	// Lost is the value of Recovery.AcceptLoss that accepts a ReasonLoss.
 	Lost uint64 `json:"lost,omitempty"`
+	// Changes is the value of Recovery.AcceptChanges that accepts a ReasonChanged.
+	Changes string `json:"changes,omitempty"`
 }
 
 // Error returns the message.

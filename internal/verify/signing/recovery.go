@@ -55,6 +55,8 @@ func (made recoveries) path(key string) []string {
 func (d *decision) checkRecoveries(made recoveries, path []string, want Recovery, lost *losses) error {
 	hardware := d.record.Hardware || d.anchor.Hardware
 	keys := append([]string{d.key}, path...)
+	var seen *founding.Anchor // the newest so far
+	var changes []string
 	for i, previous := range slices.Backward(path) {
 		r := made[keys[i]]
 		anchor, err := want.anchorOf(previous)
@@ -62,6 +64,7 @@ func (d *decision) checkRecoveries(made recoveries, path []string, want Recovery
 			return err
 		}
 		if anchor != nil {
+			seen = anchor
 			hardware = hardware || anchor.Hardware
 			loss := r.statement.Previous.Lacks(anchor)
 			if loss != nil {
@@ -73,8 +76,9 @@ func (d *decision) checkRecoveries(made recoveries, path []string, want Recovery
 		if err != nil {
 			return err
 		}
+		changes = append(changes, changedTables(r.statement, seen)...)
 	}
-	return nil
+	return d.refuseChanges(changes, want, lost)
 }
 
 func (want Recovery) anchorOf(key string) (*founding.Anchor, error) {

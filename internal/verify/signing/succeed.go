@@ -19,6 +19,10 @@ type Recovery struct {
 	Anchor func(key string) (*founding.Anchor, error)
 	// AcceptLoss is the number of transactions that the history may lack; see Error.Lost.
 	AcceptLoss uint64
+	// CompareTables is for a caller that has not shown the recovery's digests. Those that differ from the
+	// member's anchor then need AcceptChanges; see Error.Changes.
+	CompareTables bool
+	AcceptChanges string
 	// ReplaceOriginal makes a copy the successor.
 	ReplaceOriginal bool
 	// Roots are trusted for simulated hardware, in tests.

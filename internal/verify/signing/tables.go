@@ -1,0 +1,66 @@
+package signing
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"synod/internal/base/sha256hex"
+	"synod/internal/store/founding"
+)
+
+// TableGroup has the digest of a group of tables after a recovery, and the one that a member saw last.
+type TableGroup struct{ Name, Digest, Seen string }
+
+const groupJoinPolicy = "join policy"
+
+// TableGroups sets a recovery's digests beside those of an anchor, which may be nil.
+func TableGroups(now founding.Digests, anchor *founding.Anchor) []TableGroup {
+	var seen founding.Digests
+	if anchor != nil {
+		seen = anchor.Tables
+	}
+	groups := []TableGroup{
+		{"constitution", now.Constitution, seen.Constitution},
+		{"members", now.Members, seen.Members},
+		{groupJoinPolicy, now.JoinPolicy, seen.JoinPolicy},
+		{"other rules", now.Rules, seen.Rules},
+		{"application", now.Application, seen.Application},
+		{"users", now.Users, seen.Users},
+		{"shares", now.Shares, seen.Shares},
+		{"access tables", now.Access, seen.Access},
+	}
+	// An application may name no access tables.
+	return slices.DeleteFunc(groups, func(g TableGroup) bool { return g.Digest == "" && g.Seen == "" })
+}
+
+// changedTables leaves out the join policy, to which a recovery adds its own node's code.
+func changedTables(s *founding.Statement, anchor *founding.Anchor) []string {
+	var changes []string
+	for _, g := range TableGroups(s.Tables, anchor) {
+		if g.Seen != "" && g.Seen != g.Digest && g.Name != groupJoinPolicy {
+			changes = append(changes, fmt.Sprintf("%s %.64q", g.Name, cmp.Or(g.Digest, "none")))
+		}
+	}
+	return changes
+}
+
+// refuseChanges protects a member who has taken no part in the recovery. Whoever has the lost service's
+// key can append to its ledger, and only the digests show that.
+func (d *decision) refuseChanges(changes []string, want Recovery, lost *losses) error {
+	tookPart := d.all.candidate(d.key).Previous != ""
+	if !want.CompareTables || tookPart || len(changes) == 0 {
+		return nil
+	}
+	text := "these tables have changed since you saw them last: " + strings.Join(changes, ", ")
+	if lost.count > 0 {
+		lost.add(0, text) // an older ledger has other tables, and the member accepts both at once
+		return nil
+	}
+	digest := sha256hex.Sum([]byte(d.key + " " + text))
+	if digest == want.AcceptChanges {
+		return nil
+	}
+	return &Error{Reason: ReasonChanged, Message: text, Changes: digest}
+}
