@@ -14,7 +14,6 @@ import (
 	"synod"
 	"synod/internal/base/reason"
 	"synod/internal/crypto/cose"
-	"synod/internal/managed/model"
 	"synod/internal/store/kv"
 	"synod/internal/store/tables"
 	"synod/internal/verify/propdiff"
@@ -97,10 +96,11 @@ func (w *writer) proposal(id string, info tables.ProposalInfo, cause string) err
 			return err
 		}
 	}
-	voters, err := w.voters()
+	active, awaited, err := electorate(w.ctx, w.tx, w.network)
 	if err != nil {
 		return err
 	}
+	voters := active + len(awaited)
 	if info.State == tables.ProposalOpen || state != string(tables.ProposalOpen) {
 		return w.run("UPDATE proposals SET ballots = ?2, voters = CASE WHEN ended_seqno = 0 THEN ?3 ELSE voters END WHERE network = ?1 AND id = ?4", len(info.Ballots), voters, id)
 	}
@@ -300,24 +300,6 @@ func (w *writer) nameOf(id string) (name string, err error) {
 
 func (w *writer) names() (map[string]string, error) {
 	return names(w.ctx, w.tx, "SELECT id, name FROM people WHERE network = ?", w.network)
-}
-
-// voters counts the active members who are not operator members.
-func (w *writer) voters() (n int, err error) {
-	members, err := model.RowsOf(w.ctx, w.tx, column[[]byte], "SELECT value FROM state WHERE network = ? AND name = ?", w.network, tables.Members)
-	if err != nil {
-		return 0, err
-	}
-	for _, value := range members {
-		if value, err = unpack(value); err != nil {
-			return 0, err
-		}
-		var info tables.MemberInfo
-		if json.Unmarshal(value, &info) == nil && tables.IsVoter(info.Status, info.MemberData) {
-			n++
-		}
-	}
-	return n, nil
 }
 
 // pack compresses a value; nil stays nil.

@@ -27,7 +27,7 @@ func (s *Store) Live(ctx context.Context, key string, c *client.Client) ([]Propo
 		p, err := s.proposal(ctx, key, now.ID)
 		if errors.Is(err, model.ErrNotFound) {
 			if members == nil {
-				if members, err = membersOf(ctx, c); err != nil {
+				if members, err = s.votersOf(ctx, key, c); err != nil {
 					return nil, err
 				}
 			}
@@ -66,7 +66,20 @@ type people struct {
 	voters int
 }
 
-func membersOf(ctx context.Context, c *client.Client) (*people, error) {
+// votersOf is membersOf with the founders that the index knows. A node does not say who is a founder.
+func (s *Store) votersOf(ctx context.Context, key string, c *client.Client) (*people, error) {
+	at, err := s.cursor(ctx, key)
+	if err != nil {
+		return nil, err
+	}
+	_, awaited, err := electorate(ctx, s.read, at.network)
+	if err != nil {
+		return nil, err
+	}
+	return membersOf(ctx, c, awaited)
+}
+
+func membersOf(ctx context.Context, c *client.Client, awaited map[string]bool) (*people, error) {
 	members, err := c.Members(ctx)
 	if err != nil {
 		return nil, err
@@ -76,7 +89,7 @@ func membersOf(ctx context.Context, c *client.Client) (*people, error) {
 		var data any
 		_ = json.Unmarshal(m.Data, &data) // without data, the certificate has the name
 		p.names[string(m.ID)] = propdiff.NameOf(data, m.Certificate)
-		if tables.IsVoter(tables.MemberStatus(m.Status), m.Data) {
+		if tables.IsVoter(tables.MemberStatus(m.Status), m.Data) || awaited[string(m.ID)] {
 			p.voters++
 		}
 	}
@@ -85,7 +98,7 @@ func membersOf(ctx context.Context, c *client.Client) (*people, error) {
 
 // MemberNames returns the names of a service's present members, by ID.
 func MemberNames(ctx context.Context, c *client.Client) (map[string]string, error) {
-	p, err := membersOf(ctx, c)
+	p, err := membersOf(ctx, c, nil)
 	if err != nil {
 		return nil, err
 	}

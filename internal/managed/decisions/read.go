@@ -28,7 +28,7 @@ type Proposal struct {
 	// For and Against are -1 until the votes are counted.
 	For     int `json:"for"`
 	Against int `json:"against"`
-	// Voters is how many members could vote.
+	// Voters is how many members counted in the vote.
 	Voters  int    `json:"voters"`
 	EndedAt int64  `json:"endedAt"`
 	Reason  string `json:"reason,omitempty"` // of a failure
