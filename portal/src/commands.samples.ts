@@ -56,6 +56,7 @@ export const samples: { [K in keyof Shown]: Parameters<Shown[K]>[] } = {
   lintConstitution: [[]],
   openRecovered: [[url]],
   submitShare: [[url]],
+  signSuccession: [[url]],
   recoveryStatus: [[url]],
   sign: [['P-256'], ['P-384']],
   convertKey: [[]],

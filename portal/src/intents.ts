@@ -29,6 +29,7 @@ export interface NewNetwork extends NetworkRef {
   constitution: string // '' is the default
   ownConstitution?: boolean // the user wants another one, and may still have to give it
   members: { name: string; certificate: string; encryptionKey?: string; madeHere?: boolean }[]
+  policy?: { name: string; content: string } // a file in base64, whose code goes into the charter
   backupTarget: string
   backupEvery: string // '' is none
   deleteProtection: boolean
@@ -257,3 +258,6 @@ export function acceptBallot(digest: string): string {
 }
 
 export const rejectBallot = 'export function vote(proposal, proposerId) {\n  return false;\n}'
+
+export const opensRecovered = (a: Action) =>
+  a.name === 'transition_service_to_open' && !!(a.args as Record<string, unknown> | null)?.previous_service_identity

@@ -4,13 +4,12 @@ import { createRoot } from 'react-dom/client'
 import { Redirect, Route, Router, Switch, useLocation } from 'wouter'
 import './styles.css'
 import './verify/served'
-import { Problem, get } from './api/http'
+import { Problem } from './api/http'
 import * as api from './api/portal'
 import { applyAppearance } from './app/appearance'
 import { stopListening, listen, queries } from './api/live'
 import { lazyPage } from './app/lazy'
 import { Shell } from './app/shell'
-import { base64, utf8 } from './crypto/bytes'
 import { SignIn } from './screens/access/sign_in'
 import { Loading, ProblemView, Title } from './ui/ui'
 
@@ -143,7 +142,7 @@ function App() {
             <VerifyEvidence links={<VerifyLinks />} />
           </Route>
           <Route path="/verify/service">
-            <VerifyService links={<VerifyLinks />} recordOf={recordOf} />
+            <VerifyService links={<VerifyLinks />} recordOf={api.auditRecord} />
           </Route>
           <Route path="/docs/*?">{p => <DocsPage page={decodeURIComponent(p['*'] ?? '')} />}</Route>
           <Route path="/keys">
@@ -163,9 +162,6 @@ function App() {
     </Shell>
   )
 }
-
-const recordOf = async (address: string) =>
-  base64(utf8(JSON.stringify(await get(`/portal/v1/audit-record?address=${encodeURIComponent(address)}`))))
 
 function VerifyLinks() {
   const [path] = useLocation()

@@ -8,4 +8,5 @@ export const kinds: Record<string, string> = {
   state_digest: 'request for the state digest',
   ack: 'acceptance of the state',
   recovery_share: 'recovery share',
+  succession: 'succession or list of members',
 }

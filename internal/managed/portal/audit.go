@@ -14,6 +14,7 @@ import (
 var signedActions = []struct{ ending, name string }{
 	{"/proposals:create", "proposals/create"},
 	{":withdraw", "proposals/withdraw"},
+	{"/successions:submit", "successions/submit"},
 	{":submit", "ballots/submit"},
 	{":update", "stateDigests/update"},
 	{":ack", "stateDigests/ack"},

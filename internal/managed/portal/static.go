@@ -36,6 +36,10 @@ func (p *Portal) static(w http.ResponseWriter, r *http.Request) {
 	case strings.HasPrefix(name, "assets/"):
 		w.Header().Set("Cache-Control", "public, max-age=31536000, immutable")
 		p.file(w, r, name)
+	case strings.HasPrefix(name, "examples/"):
+		if err := serveExample(w, strings.TrimPrefix(name, "examples/")); err != nil {
+			fail(w, err)
+		}
 	case name == "verify.html":
 		w.Header().Set("Content-Disposition", `attachment; filename="verify.html"`)
 		w.Header().Set("Cache-Control", "no-store")

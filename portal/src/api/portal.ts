@@ -1,6 +1,6 @@
 // The portal's own views, the ARM API and the nodes, as the pages see them.
 import type * as schema from '../../generated/schema'
-import { hex } from '../crypto/bytes'
+import { base64, hex, utf8 } from '../crypto/bytes'
 import { Problem, get, keepSessionKey, request, sessionHeader, type Reply } from './http'
 
 export type Step = schema.OperationStep
@@ -67,6 +67,10 @@ export async function chunk(n: string, file: string): Promise<Blob> {
   return r.blob()
 }
 export const ledgerEntryURL = (n: string, seqno: number) => `${v1}/networks/${name(n)}/ledger/${seqno}`
+
+// auditRecord returns the record of the network at an address, in base64.
+export const auditRecord = async (address: string) =>
+  base64(utf8(JSON.stringify(await get(`${v1}/audit-record?address=${name(address)}`))))
 
 export type NodeLog = schema.LogLines
 export const logs = async (n: string, node: string, after: number) =>

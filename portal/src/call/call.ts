@@ -22,6 +22,7 @@ export interface CallResponse {
 export interface Address {
   name: string
   status: Pick<Network['status'], 'appUri'>
+  key?: string // refuse the call if another key has been pinned meanwhile
 }
 
 export const BODY_MAX = 7 << 20 // bytes. As JSON, a ledger's largest entry can take 6 MiB
@@ -68,7 +69,7 @@ export async function call(n: Address, c: Call, key?: Held, signal?: AbortSignal
       key: key?.signer,
       request: JSON.stringify({
         service,
-        pin: pin?.key,
+        pin: n.key ?? pin?.key,
         certificate,
         url,
         method: c.method,

@@ -8,9 +8,12 @@ import { originOf, useEndpoints } from '../network/endpoints'
 import { isLedger } from '../network/kind'
 import type { PageProps } from '../network/page'
 import { ready } from '../network/state'
-import { Button, Check, Copyable, Loading, Mark, Panel, Segments, download, plain } from '../ui/ui'
+import { Button, Check, Copyable, Drop, Loading, Mark, Panel, Segments, download, plain } from '../ui/ui'
+import { unbase64 } from '../crypto/bytes'
+import { run } from '../trust/tasks'
+import { readBase64 } from '../verify/chosen_file'
 import { firstOf, ledgerRequests, requestsOf } from './requests'
-import { snippets, type Language } from './snippets'
+import { snippets, trustFileName, type Language } from './snippets'
 
 const files = { Go: 'main.go', TypeScript: 'main.mts (or main.mjs)', Python: 'main.py' }
 
@@ -27,12 +30,18 @@ export function Connect({ n, trust: { pin } }: PageProps) {
   const save = () => download('service_cert.pem', pin.certificate)
   return (
     <Panel title="Connect" actions={<Button onPress={save}>Download service_cert.pem</Button>}>
-      <Code n={n} origin={origin} />
+      <Code n={n} origin={origin} trustFile={pin.trustFile?.relayed ? undefined : pin.trustFile?.file} />
     </Panel>
   )
 }
 
-function Code({ n, origin }: { n: api.Network; origin: string }) {
+async function saveWithCode(trustFile: string | undefined, policy: File) {
+  if (!trustFile) throw new Error('This browser has no trust file for this network yet: see the panel Trust file.')
+  const file = await run('addCode', { trustFile, policy: await readBase64(policy) })
+  download(trustFileName(true), unbase64(file), 'application/json')
+}
+
+function Code({ n, origin, trustFile }: { n: api.Network; origin: string; trustFile?: string }) {
   const id = useId()
   const [language, setLanguage] = useState<Language>('curl')
   const [chosen, choose] = useState('')
@@ -76,11 +85,11 @@ function Code({ n, origin }: { n: api.Network; origin: string }) {
         {!endpoints.data && !ledger && <li>Cannot read the application’s endpoints now, so this is a built-in one.</li>}
         <li>
           {language === 'curl' ? (
-            'Run this beside service_cert.pem. Unlike the clients, curl verifies no receipt.'
+            'Run this beside service_cert.pem. Unlike the clients, curl verifies no receipt, and follows no recovery.'
           ) : (
             <>
               <Link href="/docs/develop/calling#the-first-write">Install the client</Link>, and run this as{' '}
-              {files[language]} beside service_cert.pem.
+              {files[language]} beside {trustFileName(policy)}.
             </>
           )}
         </li>
@@ -117,6 +126,12 @@ function Code({ n, origin }: { n: api.Network; origin: string }) {
           </li>
         )}
       </ul>
+      {policy && language !== 'curl' && (
+        <Drop
+          label={`Choose policy.json to download ${trustFileName(true)}`}
+          onFiles={([f]) => f && saveWithCode(trustFile, f)}
+        />
+      )}
     </>
   )
 }

@@ -5,8 +5,11 @@ import type { Request } from './requests'
 
 export interface Connection {
   origin: string
-  policy: boolean // also check the nodes' evidence against policy.json
+  policy: boolean // also check the nodes' evidence against the user's policy file
 }
+
+// trustFileName differs with the check of code, so that a program fails if it has only the file without that check.
+export const trustFileName = (policy: boolean) => (policy ? 'trust-with-code.json' : 'trust.json')
 
 type Line = string | false | undefined
 const lines = (...all: Line[]) => all.filter(line => typeof line === 'string').join('\n')
@@ -46,8 +49,7 @@ const go = ({ origin, policy }: Connection, r: Request) =>
     '\n\t"synod/client"\n)\n\nfunc main() {',
     '\tctx := context.Background()',
     `\tservice, err := client.Connect(ctx, ${str(origin)},`,
-    '\t\tclient.WithServiceCertificateFile("service_cert.pem"),',
-    policy && '\t\tclient.WithPolicyFile("policy.json"),',
+    `\t\tclient.WithPolicyFile("${trustFileName(policy)}"),`,
     r.files && `\t\tclient.WithClientCertificateFiles("${r.files}_cert.pem", "${r.files}_privk.pem"),`,
     r.token && '\t\tclient.WithToken(os.Getenv("TOKEN")),',
     '\t\tclient.WithStateFile("state.json"))',
@@ -70,8 +72,7 @@ const typescript = ({ origin, policy }: Connection, r: Request) =>
     'import { readFileSync as read } from "node:fs"',
     'import { connect } from "synod-client"\n',
     `const service = await connect(${jsStr(origin)}, {`,
-    '  serviceCertificate: read("service_cert.pem"),',
-    policy && '  policy: read("policy.json"),',
+    `  policy: read("${trustFileName(policy)}"),`,
     r.files && `  clientCertificate: { certificate: read("${r.files}_cert.pem"), key: read("${r.files}_privk.pem") },`,
     r.token && '  token: process.env.TOKEN,',
     '  state: "state.json",',
@@ -93,8 +94,7 @@ function python({ origin, policy }: Connection, r: Request): string {
     'import synod_client\n',
     'with synod_client.connect(',
     `    ${str(origin)},`,
-    '    service_certificate="service_cert.pem",',
-    policy && '    policy="policy.json",',
+    `    policy="${trustFileName(policy)}",`,
     r.files && `    auth=synod_client.ClientCertificate("${r.files}_cert.pem", "${r.files}_privk.pem"),`,
     r.token && '    auth=synod_client.Token(os.environ["TOKEN"]),',
     '    state="state.json",',

@@ -7,7 +7,7 @@ import { text, utf8, type Bytes } from './bytes'
 import { rawSignature } from '../../../clients/typescript/src/der'
 import { publicKeyOf, type Certificate } from './x509'
 
-export type Kind = 'proposal' | 'ballot' | 'withdrawal' | 'ack' | 'state_digest' | 'recovery_share'
+export type Kind = 'proposal' | 'ballot' | 'withdrawal' | 'ack' | 'state_digest' | 'recovery_share' | 'succession'
 
 export interface Message {
   kind: Kind

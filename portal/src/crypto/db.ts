@@ -13,6 +13,38 @@ export interface Pin extends Anchors {
   tip?: string // the newest transaction that this browser has seen
   before?: { key: string; certificate?: string; certificateDigest?: string; until: number }[]
   code?: { measurement: string; hostData: string } // that a member has said to be the service's
+  succeeded?: boolean // members have signed this key. how is then that of the pin at which their signatures begin
+  trustFile?: TrustFile
+}
+
+// Root, Signatory and Consortium are parts of a trust file, as far as pages show them.
+export interface Root {
+  transaction_id: string
+}
+
+export interface Signatory {
+  key: string
+  comment?: string
+}
+
+export interface Consortium {
+  members: Signatory[]
+  threshold: number
+  floor: Root
+  shareholders?: string // a digest
+}
+
+export interface TrustFile {
+  file: string // in base64
+  consortium: Consortium
+  at: number
+  renewed?: boolean
+  relayed?: boolean // the members are the word of the managed service at first contact
+  key: string // the newest that follows from the file
+  successions?: string // the list that proves this key, in base64
+  seen: Root // the newest that this browser has verified
+  warnings?: string[] // why the file is outdated
+  checked?: { at: number; members: string } // the last comparison, and a digest of the members reported then
 }
 
 // origins describes how a pin was made.
@@ -56,16 +88,23 @@ function open(): Promise<IDBDatabase> {
 
 type Store = 'keys' | 'pins' | 'signatures' | 'drafts'
 
-async function run<T>(store: Store, mode: IDBTransactionMode, use: (s: IDBObjectStore) => IDBRequest): Promise<T> {
+async function run<T>(
+  store: Store,
+  mode: IDBTransactionMode,
+  use: (s: IDBObjectStore) => IDBRequest,
+  options?: IDBTransactionOptions,
+): Promise<T> {
   const db = await open()
   return new Promise((ok, no) => {
-    const t = db.transaction(store, mode)
+    const t = db.transaction(store, mode, options)
     const r = use(t.objectStore(store))
     t.oncomplete = () => {
       if (mode === 'readwrite') listeners.forEach(l => l())
       ok(r.result as T)
     }
-    t.onerror = () => no(new Error(`Cannot store data in this browser: ${t.error?.message ?? 'unknown cause'}`))
+    const failed = () => no(new Error(`Cannot store data in this browser: ${t.error?.message ?? 'unknown cause'}`))
+    t.onerror = failed
+    t.onabort = failed // a full disk causes only this event
   })
 }
 
@@ -90,6 +129,8 @@ function withOneKey(stored: Pin): Pin {
   for (const identity of [p, ...(p.before ?? [])]) {
     if (identity.certificate) identity.certificate = firstCertificate(identity.certificate)
   }
+  // Once the user has compared the key, members that the server has named must not be able to replace it.
+  if (p.trustFile?.relayed && p.how !== 'first seen') p.trustFile = undefined
   return p
 }
 
@@ -100,9 +141,24 @@ export async function pin(network: string): Promise<Pin | undefined> {
 }
 export const putPin = (p: Pin) =>
   run('pins', 'readwrite', s => s.put({ ...withOneKey(p), network: p.network.toLowerCase() }))
+
+// changePin stores the result of a check that began with a pin. It does nothing if the user has replaced,
+// confirmed or forgotten that pin meanwhile: the managed service decides how long a check takes.
+export const changePin = (began: Pin, change: (now: Pin) => Pin) =>
+  run('pins', 'readwrite', s => {
+    const read = s.get(began.network)
+    read.onsuccess = () => {
+      const now: Pin | undefined = read.result
+      if (now?.key === began.key && now.at === began.at && now.how === began.how) s.put(withOneKey(change(now)))
+    }
+    return read
+  })
 export const dropPin = (network: string) => run('pins', 'readwrite', s => s.delete(network.toLowerCase()))
 export const signatures = () => run<Signature[]>('signatures', 'readonly', s => s.getAll())
 export const addSignature = (s: Signature) => run('signatures', 'readwrite', st => st.add(s))
 export const draft = <T>(name: string) => run<T | undefined>('drafts', 'readonly', s => s.get(name))
 export const putDraft = (name: string, v: unknown) => run('drafts', 'readwrite', s => s.put(v, name))
+// putRecord is putDraft for what has to be on the disk when it returns.
+export const putRecord = (name: string, v: string) =>
+  run('drafts', 'readwrite', s => s.put(v, name), { durability: 'strict' })
 export const dropDraft = (name: string) => run('drafts', 'readwrite', s => s.delete(name))

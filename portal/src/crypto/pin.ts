@@ -1,4 +1,5 @@
 import * as db from './db'
+import { certificateDigest, parsePEMCertificate } from './x509'
 
 // ownPin returns the pin of a network for a message or a call. The managed service chooses what is pinned at
 // first contact: it could show an important service under a harmless name.
@@ -10,4 +11,18 @@ export async function ownPin(network: string): Promise<db.Pin | undefined> {
       `Nothing was sent: the managed service has shown the same identity for ${network} and ${twin.network}, so this would count in both. Tell the other members, and forget the wrong pin under Keys.`,
     )
   return pin
+}
+
+// replaced returns a pin for the service's next key. It keeps what the checks of a recovery need.
+export async function replaced(old: db.Pin, key: string, certificate: string): Promise<db.Pin> {
+  const digestOf = async (pem: string) => certificateDigest(parsePEMCertificate(pem))
+  const left = {
+    key: old.key,
+    certificate: old.certificate, // receipts from before the recovery need it
+    certificateDigest: await digestOf(old.certificate).catch(() => ''),
+    until: Date.now(),
+  }
+  const { network, how, code, anchor, earlierAnchors, trustFile } = old
+  const before = [...(old.before ?? []), left]
+  return { network, key, certificate, how, at: Date.now(), code, anchor, earlierAnchors, trustFile, before }
 }

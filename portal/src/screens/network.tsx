@@ -11,7 +11,9 @@ import { outage } from '../network/state'
 import { Activation } from '../signing/activation'
 import { Loading, Notice, ProblemView, Title } from '../ui/ui'
 import { Overview } from './overview/overview'
-import { IdentityChanged, useTrust } from '../network/trust'
+import { useTrust } from '../network/trust'
+import { IdentityChanged } from '../trust/identity_changed'
+import { Upkeep } from '../trust/upkeep'
 
 const Nodes = lazyPage(() => import('./operate/nodes'), 'Nodes')
 const Members = lazyPage(() => import('./governance/members'), 'Members')
@@ -76,6 +78,7 @@ export function NetworkPages({ name }: { name: string }) {
     <Suspense fallback={<Loading what="the page" />}>
       {q.error ? <ProblemView error={q.error} retry={() => void q.refetch()} /> : null}
       <Activation key={n.name} {...p} />
+      <Upkeep {...p} />
       <Switch>
         <Route path={at}>
           <Overview {...p} old={!!q.error} />

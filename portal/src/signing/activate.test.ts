@@ -4,7 +4,12 @@ import * as cose from '../crypto/cose'
 import { hold, makeMember } from '../crypto/keys'
 import { activateKey, allowActivation, consentFor } from './activate'
 
-const { drafts, pins, submit } = vi.hoisted(() => ({ drafts: new Map(), pins: new Map(), submit: vi.fn() }))
+const { drafts, pins, submit, compare } = vi.hoisted(() => ({
+  drafts: new Map(),
+  pins: new Map(),
+  submit: vi.fn(),
+  compare: vi.fn(),
+}))
 vi.mock('../crypto/db', () => ({
   pins: async () => [...pins.values()],
   pin: async (network: string) => pins.get(network),
@@ -15,6 +20,7 @@ vi.mock('../crypto/db', () => ({
   putKey: async () => undefined,
 }))
 vi.mock('../api/portal', async original => ({ ...(await original<object>()), submit }))
+vi.mock('../trust/charter', async original => ({ ...(await original<object>()), compare }))
 
 const member = async (name: string) => hold(await makeMember(name, false, new Date()), 'bank', name, false)
 const [alice, imported] = await Promise.all([member('alice'), member('imported')])
@@ -26,6 +32,7 @@ beforeEach(async () => {
   drafts.clear()
   pins.clear()
   submit.mockReset().mockResolvedValue({ body: { stateDigest, actions: [] } })
+  compare.mockReset().mockResolvedValue({ accepted: true })
   await allowActivation('bank', [alice.memberId])
   pin('bank', service)
 })
@@ -49,6 +56,15 @@ test('nothing is signed by another key, or for another network or identity', asy
   await activateKey('bank', alice)
   expect(signed()).toEqual([])
   expect((await consentFor('bank')).memberIds).toEqual([])
+})
+
+test('nothing is signed for a service that differs, or that cannot be compared', async () => {
+  compare.mockResolvedValueOnce({ accepted: false, verdict: 'it differs' }).mockRejectedValueOnce(new Error('withheld'))
+  await expect(activateKey('bank', alice)).rejects.toThrow('it differs')
+  await expect(activateKey('bank', alice)).rejects.toThrow('withheld')
+  expect(signed()).toEqual([])
+  // This key was created without an encryption key, so any that the service has for it is somebody else's.
+  expect(compare.mock.calls[0]![1][0].encryption_keys).toEqual({ 'this browser': 'none' })
 })
 
 test('nothing is signed while two networks have the same identity', async () => {

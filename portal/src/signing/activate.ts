@@ -5,6 +5,7 @@ import * as api from '../api/portal'
 import * as db from '../crypto/db'
 import type { Held } from '../crypto/keys'
 import { activate, askState } from '../intents'
+import { Differs, compare, noteComparison, ownKeys, type Comparison } from '../trust/charter'
 import { curveOf, prepare, signHere, toSign, type ToSign } from './message'
 
 export interface Consent {
@@ -41,10 +42,15 @@ export function stateDigestOf(r: Reply<unknown>): string {
   return digest
 }
 
-// activateKey signs the request for the state digest and its acknowledgement, if there is consent.
-export async function activateKey(network: string, key: Held): Promise<void> {
+// activateKey signs the request for the state digest and its acknowledgement, if there is consent, and
+// the service is as the charter and the key say.
+export async function activateKey(network: string, key: Held): Promise<Comparison | undefined> {
   const { memberIds, service } = await consentFor(network)
-  if (!memberIds.includes(key.memberId)) return
+  if (!memberIds.includes(key.memberId)) return undefined
+  const own = await ownKeys(network, key, true)
+  const comparison = await compare(network, [own])
+  if (!comparison.accepted) throw new Differs(comparison)
+  await noteComparison(network, own, comparison)
   const send = async (what: ToSign) => {
     const p = await prepare(network, key.memberId, curveOf(key), what)
     if (p.message.service !== service)
@@ -56,4 +62,5 @@ export async function activateKey(network: string, key: Held): Promise<void> {
   if (txid && (await api.waitCommitted(network, txid)) !== 'Committed')
     throw new Error(`Transaction ${txid} was lost when the primary changed. Try again.`)
   await endConsent(network, key.memberId)
+  return comparison
 }

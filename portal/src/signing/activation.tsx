@@ -5,6 +5,7 @@ import { queries } from '../api/live'
 import type { Held } from '../crypto/keys'
 import { useMembers } from '../network/members'
 import type { PageProps } from '../network/page'
+import { ComparisonView, Refusal } from '../trust/comparison'
 import { useDerived } from '../ui/derived'
 import { Button, Notice, plain } from '../ui/ui'
 import { activateKey, consentFor, endConsent } from './activate'
@@ -14,16 +15,17 @@ import { keepAnchor } from './message'
 export function Activation({ n, trust }: PageProps) {
   const ids = useDerived(() => consentFor(n.name), [n.name, trust.pin?.key]).value?.memberIds
   if (!ids?.length || trust.state !== 'pinned' || n.refused?.govern) return null
-  return ids.map(id => <OfMember key={id} network={n.name} id={id} />)
+  return ids.map(id => <OfMember key={id} network={n.name} id={id} last={id === ids.at(-1)} />)
 }
 
-function OfMember({ network, id }: { network: string; id: string }) {
+// Keys that were created together have the same comparison, so only the last one shows it.
+function OfMember({ network, id, last }: { network: string; id: string; last: boolean }) {
   const { held, members } = useMembers(network)
   const key = held.find(k => k.memberId === id)
   const status = members.find(m => m.memberId === id)?.status
   const [path] = useLocation()
   const [doneAt, setDoneAt] = useState('') // the page that shows the success
-  const { mutate, isIdle, isPending, error } = useMutation({
+  const { mutate, isIdle, isPending, error, data } = useMutation({
     // The lock is for other tabs: a second request would replace the digest that the first one signs.
     mutationFn: (k: Held) => navigator.locks.request('activation', () => activateKey(network, k)),
     onSuccess: () => {
@@ -42,9 +44,15 @@ function OfMember({ network, id }: { network: string; id: string }) {
   if (error && status !== 'Active')
     return (
       <Notice tone="failed" actions={<Button onPress={() => mutate(key)}>Try again</Button>}>
-        Cannot activate {name}. {plain(error.message)}
+        <p>Cannot activate {name}.</p>
+        <Refusal error={error} />
       </Notice>
     )
   if (isPending) return <Notice tone="info">Activating {name} with the key in this browser…</Notice>
-  return doneAt ? <Notice tone="healthy">{name} is active.</Notice> : null
+  return doneAt ? (
+    <Notice tone="healthy">
+      <p>{name} is active.</p>
+      {last && data && <ComparisonView c={data} />}
+    </Notice>
+  ) : null
 }

@@ -9,6 +9,7 @@ import type { Bytes } from '../crypto/bytes'
 import type { Reason } from '../reason'
 import { useDerived } from '../ui/derived'
 import { Button, Dialog, Notice, ProblemView, dateTime } from '../ui/ui'
+import { useAccepting } from './accepting'
 import { timeNeeded } from './clock'
 import { useRefused } from '../network/rights'
 import { SignContent } from './content'
@@ -75,6 +76,7 @@ function Signing({
   const [busy, setBusy] = useState('')
   const [shown, setShown] = useState<string>()
   const [unvoted, setUnvoted] = useState<Reply<unknown>>() // the proposal, if only its ballot has failed
+  const [unlisted, setUnlisted] = useState<Reply<unknown>>() // the vote, if its list of members is not signed
   const lost = useLostAt()
   const refused = useRefused().govern
   const { what, complete, fields } = useReason(open && memberId ? make(memberId) : undefined, reason)
@@ -87,6 +89,7 @@ function Signing({
   const ready = complete && !disabled ? prepared.value : undefined
   const signature = made && made.of === ready ? made.signature : undefined
   const about = useSubject(network, prepared.last?.message, subject)
+  const accepting = useAccepting(network, prepared.last?.message, subject, key)
   const confirmed = about.value?.confirmed
   useEffect(() => {
     if (confirmed !== undefined) onConfirmed?.(confirmed)
@@ -105,14 +108,18 @@ function Signing({
     setError(undefined)
     setBusy('Sending…')
     try {
-      const r = key ? await signHere(network, key, p) : await sendSigned(network, p, signature!, certificate)
+      let listed = p.message.kind !== 'ballot' || (await accepting.beforeBallot(p.message.proposalId!))
+      let r = key ? await signHere(network, key, p) : await sendSigned(network, p, signature!, certificate)
       setBusy('Waiting for commit…')
       const state = (await committed(network, r)).body as api.Proposal
       if (accept && state.proposalState === 'Open') {
         proposed = r
         setBusy('Voting…')
-        finish(await committed(network, await acceptOwn(network, key!, p.message, state.proposalId)))
-      } else finish(r)
+        listed = await accepting.beforeBallot(state.proposalId)
+        r = await committed(network, await acceptOwn(network, key!, p.message, state.proposalId))
+      }
+      if (listed) finish(r)
+      else setUnlisted(r)
     } catch (e) {
       setUnvoted(proposed)
       const at = timeNeeded(e, p.message.createdAt!)
@@ -127,6 +134,18 @@ function Signing({
     }
     setBusy('')
   }
+
+  if (unlisted)
+    return (
+      <>
+        {accepting.unsigned}
+        <div className="row end">
+          <Button kind="primary" onPress={() => finish(unlisted)}>
+            Continue
+          </Button>
+        </div>
+      </>
+    )
 
   // Signing again would make a second proposal.
   if (unvoted)
@@ -168,6 +187,7 @@ function Signing({
           onShown={setShown}
         />
       )}
+      {accepting.note}
       {lasting.warning}
       {problem !== undefined && <ProblemView error={problem} />}
       <div className="row end">

@@ -7,7 +7,7 @@ export type WorkerRequest =
   | { id: number; kind: 'receipt'; body: Uint8Array; options: string }
   | { id: number; kind: 'ledger'; files: { name: string; blob: Blob }[]; options: string }
   | { id: number; kind: 'entry'; seqno: number }
-  | { id: number; kind: 'evidence' | 'service' | 'audit'; input: string }
+  | { id: number; kind: 'evidence' | 'service' | 'audit' | 'round'; input: string }
   | { id: number; kind: 'share' | 'ownShare'; share: Uint8Array; options: string }
 
 export interface WorkerResponse {
@@ -141,6 +141,8 @@ export interface LedgerVerdict {
   services: { since: string; status: string; key_id: string }[] | null
   last: string
   good: string
+  floor?: { result: string } // with a trust file
+  floor_text?: string
   torn?: { file: string; offset: number; size_bytes: number; reason: string }
   error?: string
   hint?: string
@@ -206,6 +208,13 @@ export interface Withheld {
   loss?: string
 }
 
+// OfflineTrust says whose receipt or ledger is expected. Files are in base64.
+export interface OfflineTrust {
+  serviceCert?: string
+  trustFile?: string
+  successions?: string
+}
+
 export interface Source {
   worker: () => Worker
   wasm: () => Promise<string | ArrayBuffer>
@@ -221,7 +230,7 @@ export class Verifier {
   private worker = source.worker()
   private next = 1
   private waiting = new Map<number, { done(s: string): void; failed(e: Error): void; progress?(s: string): void }>()
-  private ready: Promise<unknown>
+  readonly ready: Promise<unknown>
 
   constructor() {
     this.worker.onmessage = (e: MessageEvent<WorkerResponse>) => {
@@ -246,7 +255,7 @@ export class Verifier {
 
   async receipt(
     body: Uint8Array,
-    options: { serviceCert: string; claimsDigest?: string; tx?: string; entry?: string },
+    options: OfflineTrust & { claimsDigest?: string; tx?: string; entry?: string },
   ): Promise<ReceiptVerdict> {
     await this.ready
     return JSON.parse(await this.ask({ id: 0, kind: 'receipt', body, options: JSON.stringify(options) }))
@@ -254,7 +263,7 @@ export class Verifier {
 
   async ledger(
     files: { name: string; blob: Blob }[],
-    options: { serviceCert?: string; contains?: string; rows?: boolean },
+    options: OfflineTrust & { contains?: string; rows?: boolean },
     progress: (p: Progress) => void,
   ): Promise<LedgerResponse> {
     // The verifier sees one directory, in which a file would hide another of the same name.
@@ -289,6 +298,7 @@ export class Verifier {
   service(input: {
     answers: NodeResponses
     serviceCert: string
+    successions?: string
     policy?: string
     allowVirtual: boolean
   }): Promise<EvidenceVerdict> {
@@ -300,7 +310,14 @@ export class Verifier {
     return this.judge('audit', input)
   }
 
-  private async judge<T>(kind: 'evidence' | 'service' | 'audit', input: unknown): Promise<T> {
+  // round returns the result of a task of trust/tasks.ts, or the paths whose responses it needs first.
+  round<T>(
+    round: unknown,
+  ): Promise<{ need?: string[]; refusal?: { reason: string; message: string; lost?: number }; result: T }> {
+    return this.judge('round', round)
+  }
+
+  private async judge<T>(kind: 'evidence' | 'service' | 'audit' | 'round', input: unknown): Promise<T> {
     await this.ready
     const out = JSON.parse(await this.ask({ id: 0, kind, input: JSON.stringify(input) })) as T & {
       error?: string

@@ -10,6 +10,7 @@ interface Verifier {
   evidence(input: string): string
   service(input: string): string
   audit(input: string): string
+  round(input: string): string
   share(share: Uint8Array, options: string): string
   ownShare(encrypted: Uint8Array, options: string): string
 }
@@ -38,7 +39,7 @@ addEventListener('message', async (e: MessageEvent<WorkerRequest>) => {
     }
     const v = await ready!
     if (q.kind === 'receipt') post({ id: q.id, done: v.receipt(q.body, q.options) })
-    if (q.kind === 'evidence' || q.kind === 'service' || q.kind === 'audit')
+    if (q.kind === 'evidence' || q.kind === 'service' || q.kind === 'audit' || q.kind === 'round')
       post({ id: q.id, done: v[q.kind](q.input) })
     if (q.kind === 'share' || q.kind === 'ownShare') {
       const done = v[q.kind](q.share, q.options)

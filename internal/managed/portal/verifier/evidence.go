@@ -73,6 +73,7 @@ type serviceInput struct {
 	judgement
 	Answers     evidence.Answers `json:"answers"`
 	ServiceCert string           `json:"serviceCert"`
+	Successions []byte           `json:"successions"` // for a policy that is a trust file
 }
 
 func verifyService(_ js.Value, args []js.Value) any {
@@ -87,6 +88,14 @@ func verifyService(_ js.Value, args []js.Value) any {
 	services, err := trusted.ParseList([]byte(in.ServiceCert))
 	if err != nil {
 		return failure(fmt.Errorf("the service's certificate: %w", err))
+	}
+	if o.Policy != nil && o.Policy.Consortium != nil {
+		file := offlineTrust{TrustFile: in.Policy, Successions: in.Successions}
+		signed, err := file.keys()
+		if err != nil {
+			return advised(err)
+		}
+		o.Policy = o.Policy.ForKey(signed[0].Fingerprint())
 	}
 	return encode(evidence.Service(&in.Answers, evidence.Trusted{Services: services}, o))
 }

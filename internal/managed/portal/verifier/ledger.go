@@ -12,7 +12,6 @@ import (
 
 	"synod"
 	"synod/internal/base/progress"
-	"synod/internal/crypto/trusted"
 	"synod/internal/store/kv"
 	"synod/internal/store/ledger"
 	"synod/internal/verify/ledgercheck"
@@ -37,10 +36,10 @@ type update struct {
 }
 
 type ledgerOptions struct {
-	Dir         string  `json:"dir"`
-	ServiceCert *string `json:"serviceCert"` // nil for no trusted key; an empty text is an error
-	Contains    *string `json:"contains"`
-	Rows        bool    `json:"rows"` // the page lists the entries
+	offlineTrust
+	Dir      string  `json:"dir"`
+	Contains *string `json:"contains"`
+	Rows     bool    `json:"rows"` // the page lists the entries
 }
 
 // ledgerVerdict is what `synod ledger verify -o json` prints, and why not.
@@ -48,8 +47,9 @@ type ledgerVerdict struct {
 	Verified   bool `json:"verified"`   // a trusted key has signed
 	Consistent bool `json:"consistent"` // no check has failed
 	*ledgercheck.Report
-	Error string `json:"error,omitempty"`
-	Hint  string `json:"hint,omitempty"`
+	FloorText string `json:"floor_text,omitempty"`
+	Error     string `json:"error,omitempty"`
+	Hint      string `json:"hint,omitempty"`
 }
 
 // ledgerFiles remembers the entries of the last verification, so that the page can open exactly those.
@@ -79,7 +79,11 @@ func (l *ledgerFiles) verify(_ js.Value, args []js.Value) any {
 			hint, _ := report.LedgerHint(err)
 			return encode(ledgerVerdict{Report: result, Error: err.Error(), Hint: hint})
 		}
-		return encode(ledgerVerdict{Verified: result.Trusted != nil, Consistent: true, Report: result})
+		verdict := ledgerVerdict{Verified: result.Trusted != nil, Consistent: true, Report: result}
+		if result.Floor != nil {
+			verdict.FloorText = result.Floor.Describe()
+		}
+		return encode(verdict)
 	})
 }
 
@@ -120,14 +124,8 @@ func (o *ledgerOptions) parse() (checker ledgercheck.Checker, options ledgerchec
 			return nil, options, err
 		}
 	}
-	if o.ServiceCert == nil {
-		return ledgercheck.Inspect, options, nil
-	}
-	keys, err := trusted.ParseList([]byte(*o.ServiceCert))
-	if err != nil {
-		return nil, options, fmt.Errorf("the service certificate: %w", err)
-	}
-	return ledgercheck.Trusting(keys), options, nil
+	checker, err = o.checker()
+	return checker, options, err
 }
 
 // parseExpected reads the ID of an expected transaction. It refuses seqno 0, which verifiers take for no expectation.

@@ -5,10 +5,10 @@ package main
 import (
 	"encoding/hex"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"syscall/js"
 
-	"synod/internal/crypto/trusted"
 	"synod/internal/ledgerapp/wire"
 	"synod/internal/managed/portal/caller"
 	"synod/internal/store/ledger"
@@ -25,6 +25,7 @@ func main() {
 		"evidence": js.FuncOf(verifyEvidence),
 		"service":  js.FuncOf(verifyService),
 		"audit":    js.FuncOf(auditService),
+		"round":    js.FuncOf(runRound),
 		"share":    js.FuncOf(encryptShare),
 		"ownShare": js.FuncOf(checkShare),
 	})
@@ -45,7 +46,7 @@ func encode(v any) string {
 
 // receiptOptions are those of `synod receipt verify`.
 type receiptOptions struct {
-	ServiceCert  string   `json:"serviceCert"`
+	offlineTrust
 	Endorsements [][]byte `json:"endorsements"`
 	TxID         string   `json:"tx"`
 	ClaimsDigest string   `json:"claimsDigest"`
@@ -82,11 +83,14 @@ func verifyReceipt(_ js.Value, args []js.Value) any {
 	if err != nil {
 		return failure(err)
 	}
-	services, err := trusted.ParseList([]byte(o.ServiceCert))
+	services, err := o.keys()
 	if err != nil {
-		return failure(fmt.Errorf("the service's certificate: %w", err))
+		return advised(err)
 	}
-	v, _ := report.VerifyReceipt(body, services, opts) // the verdict says it
+	v, err := report.VerifyReceipt(body, services, opts) // the verdict has the error too
+	if o.TrustFile != nil && errors.Is(err, receipt.ErrWrongService) {
+		v.Hint = "check that the trust file is of this service. If that was recovered after the file was written, add the saved successions"
+	}
 	var decoded *decodedEntry
 	if v.Verified && o.Entry != nil {
 		if decoded, err = decodeEntry(o.Entry, ledger.Place{}); err != nil {

@@ -7,6 +7,7 @@ import * as db from '../../crypto/db'
 import { Button, Cli, Dialog, EmptyState, Panel, Table, Title, download } from '../../ui/ui'
 import { kinds } from '../../words'
 import { ImportKey, MakeKey } from '../../signing/make_key'
+import { dropCharter } from '../../trust/charter'
 import { useBrowserKeys } from '../../network/members'
 
 export function Keys() {
@@ -127,13 +128,18 @@ export function Keys() {
               cell: p => (
                 <span className="row">
                   {p.how !== 'by you' && (
-                    <Button kind="quiet" onPress={() => void db.putPin({ ...p, how: 'by you' })}>
+                    <Button kind="quiet" onPress={() => void db.changePin(p, now => ({ ...now, how: 'by you' }))}>
                       Confirm fingerprint
                     </Button>
                   )}
                   <Button
                     kind="quiet"
-                    onPress={() => setForget({ what: `the pin of ${p.network}`, act: () => db.dropPin(p.network) })}
+                    onPress={() =>
+                      setForget({
+                        what: `the pin of ${p.network}, with its trust file and charter`,
+                        act: () => db.dropPin(p.network).then(() => dropCharter(p.network)),
+                      })
+                    }
                   >
                     Forget pin
                   </Button>

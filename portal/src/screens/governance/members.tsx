@@ -11,6 +11,10 @@ import { isOperator, isVoter } from '../../operator'
 import { stateDigestOf } from '../../signing/activate'
 import { SignDialog } from '../../signing/dialog'
 import { curveOf, prepare, signHere, toSign } from '../../signing/message'
+import { useElectorate } from '../../network/electorate'
+import { charterOf, saveCharter } from '../../trust/charter'
+import { useDerived } from '../../ui/derived'
+import { useActivationCheck } from './activation_check'
 import { HideOperator } from './hide_operator'
 import { outcomeOf } from './proposed'
 import { LowThreshold } from './threshold'
@@ -34,6 +38,8 @@ export function Members({ n }: PageProps) {
   const [done, setDone] = useState('')
   const [, go] = useLocation()
   const voters = members.filter(isVoter)
+  const { majority, exact } = useElectorate(n.name, members)
+  const charter = useDerived(() => charterOf(n.name), [n.name, acting]).value
   const recovery = members.filter(m => m.publicEncryptionKey && m.status === 'Active')
   const keyless = members.filter(m => !isOperator(m) && !m.publicEncryptionKey)
   return (
@@ -42,6 +48,7 @@ export function Members({ n }: PageProps) {
         crumb={<Crumb n={n} />}
         actions={
           <>
+            {charter && <Button onPress={() => saveCharter(n.name, charter)}>Download the charter</Button>}
             <Button onPress={() => setImporting(true)}>Import a key</Button>
             <Button why={n.refused?.govern} onPress={() => setAdding(true)}>
               Add member
@@ -55,7 +62,7 @@ export function Members({ n }: PageProps) {
           members.length > 0 && (
             <>
               {voters.length} of {members.filter(m => !isOperator(m)).length} members are active.
-              {voters.length > 0 && ` A majority is ${Math.floor(voters.length / 2) + 1}.`} Recovery shares:{' '}
+              {voters.length > 0 && ` A majority is ${exact ? '' : 'at least '}${majority}.`} Recovery shares:{' '}
               {recovery.length}. <Mark kind="reported" />
             </>
           )
@@ -230,7 +237,8 @@ export function Members({ n }: PageProps) {
   )
 }
 
-// ActivateDialog requests the digest of the service's state, which the member then signs.
+// ActivateDialog compares the service with what the member expects. Then it requests the digest of the service's
+// state, which the member signs.
 function ActivateDialog({
   n,
   member,
@@ -244,6 +252,7 @@ function ActivateDialog({
 }) {
   const { held } = useMembers(n.name)
   const key = held.find(k => k.memberId === member.memberId)
+  const check = useActivationCheck(n.name, member, key)
   const [digest, setDigest] = useState('')
   const [first, setFirst] = useState(false)
   const [error, setError] = useState<unknown>()
@@ -279,12 +288,14 @@ function ActivateDialog({
         onClose={onClose}
         only={member.memberId}
         anyStatus
+        disabled={!check.passed}
         onDone={onDone}
         make={id => toSign('ack', activate(n.status.appUri, id, digest))}
       >
         <p className="prose">
           With this signature the member accepts the current constitution and nodes. After that the member can vote.
         </p>
+        {!check.passed && check.view}
       </SignDialog>
     )
   }
@@ -297,12 +308,14 @@ function ActivateDialog({
         onClose={onClose}
         only={member.memberId}
         anyStatus
+        disabled={!check.passed}
         make={id => toSign('state_digest', askState(n.status.appUri, id))}
         onDone={r => setDigest(stateDigestOf(r))}
       >
         <p className="prose">
           Two signatures are needed: one to request the digest of the current state, and one to accept it.
         </p>
+        {check.view}
       </SignDialog>
     )
   }
@@ -312,10 +325,11 @@ function ActivateDialog({
         The member requests the digest of the current state, then signs it to accept the constitution and the nodes.
         Both messages are signed with the key in this browser.
       </p>
+      {check.view}
       {error !== undefined && <ProblemView error={error} />}
       <div className="row end">
         <Button onPress={() => setFirst(true)}>Sign elsewhere</Button>
-        <Button kind="primary" disabled={busy} onPress={() => void ask()}>
+        <Button kind="primary" disabled={busy || !check.passed} onPress={() => void ask()}>
           {busy ? 'Requesting…' : 'Get the state digest'}
         </Button>
       </div>

@@ -6,7 +6,7 @@ import { Problem, sessionHeader } from '../../api/http'
 import * as api from '../../api/portal'
 import * as commands from '../../commands'
 import { text as decode } from '../../crypto/bytes'
-import type { Action } from '../../intents'
+import { opensRecovered } from '../../intents'
 import { readProposal } from '../../review'
 import { Quoted } from '../../signing/reason'
 import { useDerived } from '../../ui/derived'
@@ -82,9 +82,6 @@ function useProposal({ n, trust }: PageProps, id: string) {
   const read = useDerived(async () => (raw ? readProposal(raw) : undefined), [raw]).value
   return { live, history, steps, check, raw, read }
 }
-
-const opensRecovered = (a: Action) =>
-  a.name === 'transition_service_to_open' && !!(a.args as Record<string, unknown> | null)?.previous_service_identity
 
 export const ProposalPage = (props: PageProps & { id: string }) => (
   <Proposal key={`${props.n.name} ${props.id}`} {...props} />

@@ -6,7 +6,7 @@ import type { Held } from '../../crypto/keys'
 import { acceptBallot, rejectBallot, vote, withdraw } from '../../intents'
 import { Button, Field, Icon, Mark, Panel, count, plain } from '../../ui/ui'
 import { memberName } from '../../network/members'
-import { isVoter } from '../../operator'
+import { useElectorate } from '../../network/electorate'
 import { SignDialog } from '../../signing/dialog'
 import { toSign } from '../../signing/message'
 import type { Checked } from './timeline'
@@ -35,26 +35,22 @@ interface Props {
 }
 
 export function Votes({ n, id, p, members, held }: Pick<Props, 'n' | 'id' | 'p' | 'members' | 'held'>) {
-  const voters = members
-    .filter(isVoter)
-    .sort((a, b) => memberName(a, a.memberId).localeCompare(memberName(b, b.memberId)))
+  const { counted, majority, exact } = useElectorate(n.name, members)
+  const voters = counted.sort((a, b) => memberName(a, a.memberId).localeCompare(memberName(b, b.memberId)))
   const votes = useQuery({
     queryKey: ['network', n.name.toLowerCase(), 'proposal', id, 'votes', p.ballotCount, members.length],
     queryFn: () => ballotsOf(n.name, id, voters),
   })
-  const need = Math.floor(voters.length / 2) + 1
   const mine = held.filter(k => votes.data?.[k.memberId])
   return (
     <Panel title="Votes" actions={<Mark kind="reported" />}>
       {voters.length > 0 && (
         <p>
           {p.ballotCount} of {count(voters.length, 'member')} voted, for or against. By the default constitution, the
-          proposal needs {count(need, 'vote')} in favour.
+          proposal needs {count(majority, 'vote')} in favour.
         </p>
       )}
-      {members.some(m => m.status !== 'Active') && (
-        <p>In new networks, first members who are not active yet count too, so more votes may be needed.</p>
-      )}
+      {!exact && <p>First members who are not active yet can count too, so more votes may be needed.</p>}
       <ul className="steps">
         {voters.map(m => {
           const b = votes.data?.[m.memberId]
@@ -65,7 +61,9 @@ export function Votes({ n, id, p, members, held }: Pick<Props, 'n' | 'id' | 'p' 
                 <b>{plain(memberName(m, m.memberId))}</b>{' '}
                 {held.some(k => k.memberId === m.memberId) && <span className="tag">key here</span>}
               </div>
-              <span className="muted">{b ? 'voted' : 'has not voted'}</span>
+              <span className="muted">
+                {b ? 'voted' : m.status === 'Active' ? 'has not voted' : 'counts, but is not active yet'}
+              </span>
             </li>
           )
         })}

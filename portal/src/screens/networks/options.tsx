@@ -1,7 +1,8 @@
 import type { ReactNode } from 'react'
 import { lintConstitution } from '../../commands'
 import { readText } from '../../crypto/textfile'
-import { Check, Choices, Cli, Drop, Field } from '../../ui/ui'
+import { Button, Check, Choices, Cli, Drop, Field } from '../../ui/ui'
+import { readBase64 } from '../../verify/chosen_file'
 import { constitutionMissing, wantsOwnConstitution } from './constitution'
 import type { Part } from './draft'
 
@@ -32,6 +33,7 @@ export function Options({ n, set }: Part) {
   return (
     <div className="stack wide">
       <ConstitutionStep n={n} set={set} />
+      <AllowedCode n={n} set={set} />
       <Choices
         label="Backups"
         value={n.backupEvery}
@@ -74,6 +76,18 @@ export function Options({ n, set }: Part) {
         </Check>
       </Group>
     </div>
+  )
+}
+
+function AllowedCode({ n, set }: Part) {
+  return (
+    <Drop
+      label="Policy file with the code that nodes may run (optional)"
+      onFiles={async ([f]) => set({ policy: f && { name: f.name, content: await readBase64(f) } })}
+    >
+      <p className="hint">It goes into the charter. Without it, hardware cannot prove how the service was founded.</p>
+      {n.policy && <Button onPress={() => set({ policy: undefined })}>Remove {n.policy.name}</Button>}
+    </Drop>
   )
 }
 

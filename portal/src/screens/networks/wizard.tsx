@@ -24,6 +24,7 @@ import {
 import { Request, run } from '../../network/act'
 import { applications } from '../../network/applications'
 import { allowActivation } from '../../signing/activate'
+import { expectConfirmation, keepCharter, makeCharter } from '../../trust/charter'
 import { fresh, type Member } from './draft'
 import { LedgerType, Options } from './options'
 import { Others } from './others'
@@ -137,6 +138,8 @@ export function Wizard() {
           if (m.certificate === k.certificate && k.network !== n.name.toLowerCase())
             await db.putKey({ ...k, network: n.name.toLowerCase() })
       }
+      await keepCharter(n.name, await makeCharter({ ...n, members }))
+      await expectConfirmation(n.name)
       await db.dropPin(n.name) // of a network that had the name before
       await db.putDraft(createdAt(n.name), Date.now())
       const made = keys.filter(k => members.some(m => m.madeHere && m.certificate === k.certificate))
@@ -285,7 +288,7 @@ export function Wizard() {
           </form>
           <Others n={n} set={set} />
           <details className="panel more">
-            <summary>More options: constitution, backups, placement</summary>
+            <summary>More options: constitution, code, backups, placement</summary>
             <Options n={n} set={set} />
           </details>
         </div>
@@ -300,6 +303,7 @@ export function Wizard() {
                   'Application',
                   n.app === 'ledger' ? `${n.ledgerType} ledger` : applications.find(a => a.value === n.app)?.name,
                 ],
+                ['Code of the nodes', n.policy ? `as in ${n.policy.name}` : 'not compared'],
                 ['Constitution', wantsOwnConstitution(n) ? 'your own' : 'default'],
                 [
                   'Backups',
@@ -307,6 +311,10 @@ export function Wizard() {
                 ],
               ]}
             />
+            <p className="small muted">
+              This browser keeps your choices as the network’s <b>charter</b>, and activates no member in a service that
+              differs. Other founders get the file from you: it is under Members.
+            </p>
             <p className="small muted">
               <b>Virtual nodes</b> are for development only: the operator of the machine can read their data. Nodes are
               virtual unless this server runs them on confidential hardware.

@@ -62,7 +62,9 @@ export function NodeEvidence({ n, pin, up }: { n: api.Network; pin: Pin; up: boo
   const verifier = useRef<Verifier>(undefined)
   const judge = async () => {
     verifier.current ??= new Verifier()
+    const signed = policy && (await api.nodeOrNone(n.name, 'gov/service/successions'))
     return verifier.current.service({
+      successions: signed ? btoa(JSON.stringify(signed)) : undefined,
       answers: await fetchResponses(n, pin.certificate),
       serviceCert: pin.certificate,
       policy: policy && (await readBase64(policy)),

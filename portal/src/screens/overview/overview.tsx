@@ -45,6 +45,7 @@ import { Numbers } from './numbers'
 import { TrustPanel } from './trust_panel'
 
 const Checklist = lazyPage(() => import('../../start/checklist'), 'Checklist')
+const TrustFilePanel = lazyPage(() => import('./trust_file'), 'TrustFilePanel')
 const Connect = lazyPage(() => import('../../connect/panel'), 'Connect')
 const WhoCanRead = lazyPage(() => import('./who_can_read'), 'WhoCanRead')
 
@@ -77,6 +78,7 @@ export function Overview({ n, trust, old }: PageProps & { old: boolean }) {
         <TrustPanel n={n} trust={trust} up={up} />
       </div>
       <Suspense>
+        <TrustFilePanel n={n} trust={trust} />
         <Connect key={n.name} n={n} trust={trust} />
       </Suspense>
     </>

@@ -3,6 +3,7 @@ import { Link } from 'wouter'
 import * as api from '../../api/portal'
 import * as commands from '../../commands'
 import { hex, sha256, utf8 } from '../../crypto/bytes'
+import { origins } from '../../crypto/db'
 import { Certificate } from '../../../../clients/typescript/src/x509'
 import { Cli, EmptyState, Identifier, Mark, Notice, Panel, ReadState, count, dateTime, plain } from '../../ui/ui'
 import type { PageProps } from '../../network/page'
@@ -81,11 +82,13 @@ export function TrustPanel({ n, trust, up }: PageProps & { up: boolean }) {
             <div className="body">
               <b>Identity</b> <Identifier value={pin.key} label="the fingerprint" />
               <div className="small muted">
-                {weak
-                  ? `Pinned at first contact on ${dateTime(pin.at, 'date')}, not compared`
-                  : pin.how === 'made here'
-                    ? 'Pinned when this browser created the network'
-                    : 'Compared by you'}
+                {pin.succeeded
+                  ? `Members have signed its succession. The earlier pin: ${origins[pin.how]}`
+                  : weak
+                    ? `Pinned at first contact on ${dateTime(pin.at, 'date')}, not compared`
+                    : pin.how === 'made here'
+                      ? 'Pinned when this browser created the network'
+                      : 'Compared by you'}
               </div>
             </div>
             <span />

@@ -27,11 +27,12 @@ import { Crumb, type PageProps } from '../../network/page'
 import { nextStep, type Recovering } from './next_step'
 import { LostNodes } from './lost_nodes'
 import { Steps } from './steps'
+import { NothingToDo, Succession } from './succession'
 import { SubmitShare } from './share'
 import { SignDialog } from '../../signing/dialog'
 import { toSign } from '../../signing/message'
 import { outage, quorumLost } from '../../network/state'
-import { IdentityChanged } from '../../network/trust'
+import { IdentityChanged } from '../../trust/identity_changed'
 import { ballotsOf, findDuplicate } from '../../network/votes'
 
 export function Recovery({ n, trust }: PageProps) {
@@ -155,7 +156,9 @@ export function Recovery({ n, trust }: PageProps) {
         q.data &&
         !q.error &&
         !changed &&
-        !outage(n) && <Notice tone="healthy">The service is open. Nothing to do.</Notice>
+        !outage(n) &&
+        trust.pin &&
+        (q.data.recovery_count > 0 ? <Succession n={n} trust={trust} pin={trust.pin} held={held} /> : <NothingToDo />)
       )}
       {!running && (error || q.error) && (
         <ProblemView error={error ?? q.error} retry={error ? retry : () => void q.refetch()} />

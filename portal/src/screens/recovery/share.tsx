@@ -8,6 +8,7 @@ import * as commands from '../../commands'
 import * as db from '../../crypto/db'
 import { decryptShare, type Held } from '../../crypto/keys'
 import { submitShare } from '../../intents'
+import { allowSuccession } from '../../trust/sign'
 import { Verifier, type EncryptedShare, type Expected, type Withheld } from '../../verify/verifier'
 import { Button, Check, Cli, Dialog, Facts, Hash, Loading, ProblemView, plain } from '../../ui/ui'
 import { CheckRecovery, ShareExposure, Statement, UncomparedPin } from './share_check'
@@ -17,6 +18,7 @@ import { toSign } from '../../signing/message'
 interface Ready {
   share: EncryptedShare | Withheld
   pin: db.Pin
+  expected?: Expected
   others: string[] // other networks in which this browser has used the encryption key
 }
 
@@ -74,7 +76,7 @@ export async function encrypt(network: string, by: Held, unproven: boolean, expe
       throw new Error(
         'The share was not sent: this node has no hardware attestation, but earlier nodes of this service had one. Ask the operator why.',
       )
-    return { share, pin, others: await otherNetworks(network, by) }
+    return { share, pin, expected, others: await otherNetworks(network, by) }
   } finally {
     secret?.fill(0)
     verifier.end()
@@ -137,7 +139,7 @@ export function SubmitShare({
       </Dialog>
     )
   }
-  const { share, pin, others } = ready
+  const { share, pin, expected, others } = ready
   if ('needsPolicy' in share) {
     const check = async (expected: Expected) => setReady(await encrypt(n.name, by, unproven, expected))
     return <CheckRecovery pin={pin} withheld={share} check={check} onClose={onClose} />
@@ -150,7 +152,7 @@ export function SubmitShare({
     (pin.code?.measurement !== code.measurement || pin.code.hostData !== code.hostData)
   ) {
     const go = async () => {
-      await db.putPin({ ...pin, code })
+      await db.changePin(pin, now => ({ ...now, code }))
       setKnown(true)
     }
     return (
@@ -184,7 +186,7 @@ export function SubmitShare({
       open
       only={by.memberId}
       onClose={onClose}
-      onDone={onDone}
+      onDone={r => void allowSuccession(n.name, pin.key, by.memberId, expected).finally(() => onDone(r))}
       make={id => toSign('recovery_share', submitShare(n.status.appUri, id, share.sealed))}
     >
       <ShareExposure share={share} threshold={threshold} />
@@ -195,6 +197,7 @@ export function SubmitShare({
           nodes can make them ask for your share of that network. Go on only if you trust them with it.
         </p>
       )}
+      {pin.before && <p className="small muted">Once the service is open, this browser also signs its succession.</p>}
       <UncomparedPin pin={pin} />
     </SignDialog>
   )

@@ -90,6 +90,11 @@ export function Steps({
       title: 'The service opens',
       text: 'It decrypts the private data, starts the missing nodes, and accepts writes again.',
     },
+    {
+      who: 'Members',
+      title: 'Sign the succession',
+      text: 'Clients with a trust file then go on by themselves. If you have voted or submitted a share here, keep this page open: it signs for you. A copy under a new name needs no succession.',
+    },
   ]
   const at = byMembers ? now : Math.min(now, 2)
   return (
@@ -154,8 +159,8 @@ const RecoverButton = ({ n }: { n: api.Network }) => (
           cannot be read now. Such disks are kept until you delete them.
         </p>
         <p>
-          <b>The service gets a new identity.</b> Its clients need the new service certificate, and this browser asks
-          you to compare the fingerprint.
+          <b>The service gets a new identity.</b> Clients and browsers with a trust file follow once members have signed
+          its succession. Others need the new service certificate.
         </p>
         <p>
           Members then vote to open the service and submit their recovery shares. This page leads them. If no member

@@ -70,7 +70,7 @@ export function VerifyEvidence({ links }: { links?: React.ReactNode }) {
             onChange={setText}
             hint="JSON, base64 or hex, in place of a file"
           />
-          <Drop key={`policy${round}`} label="Policy file (optional)" onFiles={([f]) => setPolicy(f)} />
+          <Drop key={`policy${round}`} label="Policy file or trust file (optional)" onFiles={([f]) => setPolicy(f)} />
           <details key={round}>
             <summary>Endorsements that the evidence does not contain</summary>
             <div className="stack">

@@ -3,6 +3,7 @@ import { verifyGovernance, verifyLedger as cliLine } from '../../commands'
 import { useDerived } from '../../ui/derived'
 import { Button, Cli, Drop, Field, Notice, Panel, ProblemView, Title, bytes, count } from '../../ui/ui'
 import { Entries, EntryDetails, TransactionDialog } from '../../ui/ledger'
+import { useTrustFiles } from '../../verify/trust_files'
 import { VerdictBox, optional, useVerification } from '../../verify/verdict'
 import { Verifier, type LedgerResponse, type Progress, type Row } from '../../verify/verifier'
 import { LedgerResult } from './ledger_result'
@@ -12,6 +13,7 @@ export function VerifyLedger({ links }: { links?: React.ReactNode }) {
   const [cert, setCert] = useState('')
   const [contains, setContains] = useState('')
   const [progress, setProgress] = useState<Progress>()
+  const chosen = useTrustFiles()
   const run = useRef<Verifier>(undefined)
   const total = files.reduce((n, f) => n + f.blob.size, 0)
 
@@ -20,6 +22,7 @@ export function VerifyLedger({ links }: { links?: React.ReactNode }) {
       serviceCert: optional('The service certificate', cert),
       contains: optional('The expected transaction', contains),
       rows: true,
+      ...(await chosen.read()),
     }
     run.current?.end()
     const verifier = new Verifier()
@@ -27,8 +30,8 @@ export function VerifyLedger({ links }: { links?: React.ReactNode }) {
     setProgress(undefined)
     return { verifier, ...(await verifier.ledger(files, options, setProgress)) }
   }
-  const inputs = [files, cert, contains]
-  const { start, busy, problem, value: checked } = useVerification(verify, inputs)
+  const inputs = [files, cert, contains, chosen.files]
+  const { start, busy, problem, value: checked } = useVerification(verify, inputs, chosen.clear)
   useEffect(() => () => run.current?.end(), inputs)
 
   return (
@@ -53,12 +56,13 @@ export function VerifyLedger({ links }: { links?: React.ReactNode }) {
             />
           </div>
         </div>
+        {chosen.inputs}
         <Field
           label="Service certificate (optional)"
           rows={3}
           value={cert}
           onChange={setCert}
-          hint="PEM, one or several. Without it, the result does not show which service wrote the ledger"
+          hint="PEM, one or several. Without it or a trust file, the result does not show which service wrote the ledger"
         />
         {files.length > 0 && (
           <p>

@@ -1,5 +1,6 @@
 // The verdict on a ledger's files.
 import { Button, Panel, download, number, plain } from '../../ui/ui'
+import { sentence } from '../../verify/steps'
 import { VerdictBox, type VerdictKind } from '../../verify/verdict'
 import type { LedgerVerdict } from '../../verify/verifier'
 
@@ -51,7 +52,7 @@ function SignedPart({ v }: { v: LedgerVerdict }) {
       ) : (
         <p className="prose">
           The files are consistent, but this page does not know whose they are: anybody can write such a ledger. To
-          check that, enter the service’s certificate.
+          check that, choose a trust file, or enter the service’s certificate.
         </p>
       )}
       <p className="prose">
@@ -63,6 +64,9 @@ function SignedPart({ v }: { v: LedgerVerdict }) {
         )}
         . These files prove nothing about later transactions.
       </p>
+      {v.floor_text && (
+        <p className={v.floor?.result === 'contained' ? 'prose' : 's-attention'}>{sentence(v.floor_text)}</p>
+      )}
       {!!v.unsigned_entries && (
         <p className="s-attention">
           Not counted: {number(v.unsigned_entries)} unsigned {v.unsigned_entries === 1 ? 'entry' : 'entries'} at the

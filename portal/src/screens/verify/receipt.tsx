@@ -10,6 +10,7 @@ import { Button, Choices, Cli, Drop, Facts, Field, Hash, Panel, Title, download,
 import { Contents } from '../../verify/contents'
 import { Steps } from '../../verify/steps'
 import { pasted } from '../../verify/pasted'
+import { useTrustFiles } from '../../verify/trust_files'
 import { VerdictBox, optional, useVerification } from '../../verify/verdict'
 import { Verifier, type ReceiptVerdict } from '../../verify/verifier'
 
@@ -43,6 +44,12 @@ export function identitiesOf(pin: db.Pin): Identity[] {
   return all
 }
 
+// keptFileOf returns a pin's trust file if that leads to the pinned key. It also verifies the receipts of earlier keys.
+function keptFileOf(pin?: db.Pin) {
+  const kept = pin?.trustFile
+  return kept && kept.key === pin.key ? { trustFile: kept.file, successions: kept.successions } : undefined
+}
+
 async function fingerprintsOf(pem: string): Promise<string[]> {
   const certificates = decodePEM(pem).filter(block => block.type === 'CERTIFICATE')
   return Promise.all(certificates.map(block => keyFingerprint(parseCertificate(block.bytes))))
@@ -56,6 +63,10 @@ export function VerifyReceipt({ links }: { links?: React.ReactNode }) {
   const [pins, setPins] = useState<db.Pin[]>([])
   const [anchor, setAnchor] = useState('')
   const trusted = pins.flatMap(identitiesOf)
+  const chosen = useTrustFiles(() => {
+    if (anchor) setCert('') // the user has not entered it
+    setAnchor('')
+  })
   const result = useRef<HTMLDivElement>(null)
   useEffect(() => {
     pasted.text = ''
@@ -68,22 +79,27 @@ export function VerifyReceipt({ links }: { links?: React.ReactNode }) {
     busy,
     problem,
     value: verdict,
-  } = useVerification(async () => {
-    let body: Uint8Array
-    try {
-      body = readReceipt(receipt)
-    } catch {
-      throw new Error('Not a receipt. Enter the JSON that /app/receipt returns, or a COSE message in base64.')
-    }
-    if (!cert.includes('BEGIN CERTIFICATE'))
-      throw new Error('No service certificate. Enter it, or choose a pinned network.')
-    verifier ??= new Verifier()
-    return verifier.receipt(body, {
-      serviceCert: cert,
-      tx: optional('The transaction', tx),
-      claimsDigest: claim ? hex(await sha256(utf8(claim))) : undefined,
-    })
-  }, [receipt, cert, claim, tx])
+  } = useVerification(
+    async () => {
+      let body: Uint8Array
+      try {
+        body = readReceipt(receipt)
+      } catch {
+        throw new Error('Not a receipt. Enter the JSON that /app/receipt returns, or a COSE message in base64.')
+      }
+      if (!cert.includes('BEGIN CERTIFICATE') && !chosen.files.trustFile)
+        throw new Error('No service certificate. Enter it, or choose a trust file or a pinned network.')
+      const kept = keptFileOf(pins.find(p => p.network === anchor))
+      verifier ??= new Verifier()
+      return verifier.receipt(body, {
+        ...(kept ?? { serviceCert: optional('The service certificate', cert), ...(await chosen.read()) }),
+        tx: optional('The transaction', tx),
+        claimsDigest: claim ? hex(await sha256(utf8(claim))) : undefined,
+      })
+    },
+    [receipt, cert, claim, tx, anchor, chosen.files],
+    chosen.clear,
+  )
   const verify = async () => {
     await start()
     setTimeout(() => result.current?.focus(), 0)
@@ -118,11 +134,13 @@ export function VerifyReceipt({ links }: { links?: React.ReactNode }) {
               value={anchor}
               onChange={v => {
                 setAnchor(v)
+                chosen.clear()
                 setCert(trusted.find(t => t.value === v)?.certificate ?? '')
               }}
               options={[...trusted, { value: '', name: 'Another service', text: 'enter its certificate below' }]}
             />
           )}
+          {chosen.inputs}
           <Field
             label="Service certificate"
             rows={4}

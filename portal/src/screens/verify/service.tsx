@@ -79,7 +79,7 @@ export function VerifyService({
             hint="from a source that you trust"
           />
           {drop('receipt', 'Receipt, also from before a recovery (optional)')}
-          {drop('policy', 'Policy file (optional)')}
+          {drop('policy', 'Policy file or trust file (optional)')}
           <div className="row">
             <Button kind="primary" onPress={audit} disabled={busy}>
               {busy ? 'Auditing…' : 'Audit'}

@@ -1,0 +1,145 @@
+// The last step of a recovery: members sign that the open service continues the lost one.
+import { useMutation, useQuery } from '@tanstack/react-query'
+import { useState } from 'react'
+import { queries } from '../../api/live'
+import * as commands from '../../commands'
+import type { Pin } from '../../crypto/db'
+import type { Held } from '../../crypto/keys'
+import type { PageProps } from '../../network/page'
+import { relayed } from '../../trust/node'
+import { MissingSignatures } from '../../trust/parts'
+import { signSuccession } from '../../trust/sign'
+import { Refused, run } from '../../trust/tasks'
+import { useFileState } from '../../trust/upkeep'
+import {
+  Button,
+  Check,
+  Cli,
+  Dialog,
+  Drop,
+  Facts,
+  Field,
+  Hash,
+  Loading,
+  Mark,
+  Notice,
+  Panel,
+  ProblemView,
+  plain,
+} from '../../ui/ui'
+import { readBase64 } from '../../verify/chosen_file'
+import { UncomparedPin } from './share_check'
+
+export const NothingToDo = () => <Notice tone="healthy">The service is open. Nothing to do.</Notice>
+
+// Succession is for a service that is open after a recovery.
+export function Succession({ n, trust, pin, held }: PageProps & { pin: Pin; held: Held[] }) {
+  const [signing, setSigning] = useState<{ key: Held; pin: Pin }>()
+  const file = useFileState({ n, trust }).data
+  const { data, error, refetch } = useQuery({
+    queryKey: ['network', pin.network, 'succession', pin.key],
+    refetchInterval: q => (q.state.data && q.state.data.signed < q.state.data.needed ? 3000 : 30_000),
+    queryFn: async () => {
+      const status = await run('status', { service: pin.certificate }, relayed(n.name)).catch(e => {
+        if (e instanceof Refused && e.reason === 'unsupported') return undefined
+        throw e
+      })
+      return (status?.carries_successions && status.recovery) || null
+    },
+  })
+  if (data === null) return <NothingToDo /> // nodes of earlier releases carry no signatures
+  if (!data)
+    return error ? <ProblemView error={error} retry={() => void refetch()} /> : <Loading what="the succession" />
+  // The present members can have signed, while those of this browser's trust file have not.
+  const unsigned = data.signed < data.needed ? data : file?.unsigned
+  const inPlace =
+    !!pin.before?.length || n.status.conditions?.some(c => c.type === 'SuccessionMissing' && c.status === 'True')
+  const due = unsigned && inPlace
+  return (
+    <>
+      {!due && <NothingToDo />}
+      <Panel title="Succession" tone={due ? 'amber' : undefined}>
+        {unsigned ? (
+          <MissingSignatures {...unsigned} />
+        ) : (
+          <p className="prose">
+            {data.signed} of {data.signed + data.missing.length} members <Mark kind="reported" /> have signed the
+            succession. Clients with a trust file go on by themselves, unless the recovery has lost what they have seen.
+          </p>
+        )}
+        {unsigned && !inPlace && (
+          <p className="prose">If this network is a copy that was restored under a new name, it needs no succession.</p>
+        )}
+        <div className="row">
+          {held.map(key => (
+            <Button key={key.memberId} why={n.refused?.govern} onPress={() => setSigning({ key, pin })}>
+              Sign the succession as {plain(key.label)}
+            </Button>
+          ))}
+        </div>
+        <details className="how">
+          <summary>On the command line, also for a key that is elsewhere</summary>
+          <Cli line={commands.signSuccession(n.status.appUri)} />
+        </details>
+      </Panel>
+      {signing && <SignSuccession pin={signing.pin} by={signing.key} onClose={() => setSigning(undefined)} />}
+    </>
+  )
+}
+
+// SignSuccession asks for more only when the Go code refuses without it.
+function SignSuccession({ pin, by, onClose }: { pin: Pin; by: Held; onClose: () => void }) {
+  const [previous, setPrevious] = useState('')
+  const [policy, setPolicy] = useState<File>()
+  const [acceptLoss, setAcceptLoss] = useState(0)
+  const [refusals, setRefusals] = useState<Record<string, Refused>>({})
+  const { mutate, isPending, error } = useMutation({
+    mutationFn: async () =>
+      signSuccession(pin.network, pin.key, by, {
+        previous: previous.replace(/[\s:]/g, '').toLowerCase(),
+        policy: policy && (await readBase64(policy)),
+        acceptLoss,
+      }),
+    onError: e => e instanceof Refused && setRefusals({ ...refusals, [e.reason]: e }),
+    onSuccess: () => {
+      void queries.invalidateQueries({ queryKey: ['network', pin.network] })
+      onClose()
+    },
+  })
+  const lost = refusals.loss?.lost
+  return (
+    <Dialog title={`Sign the succession as ${plain(by.label)}`} open onClose={onClose}>
+      <p className="prose">
+        You sign that this service continues the lost one. Once more than half of the members have signed, clients with
+        a trust file send their data here. You cannot withdraw the signature.
+      </p>
+      <Facts rows={[['New identity', <Hash value={pin.key} whole />]]} />
+      <p className="prose muted">
+        This browser first compares the history with all that it has seen and signed. It does not know what you have
+        signed in another browser, or on the command line.
+      </p>
+      <UncomparedPin pin={pin} />
+      {error && <ProblemView error={error} />}
+      {refusals.no_previous && (
+        <Field
+          label="Fingerprint of the lost service, 64 hex digits"
+          value={previous}
+          onChange={setPrevious}
+          hint="From your own records, not from the operator"
+        />
+      )}
+      {(refusals.needs_policy || refusals.recovery) && <Drop label="Policy file" onFiles={([f]) => setPolicy(f)} />}
+      {lost && (
+        <Check value={acceptLoss === lost} onChange={yes => setAcceptLoss(yes ? lost : 0)}>
+          Accept this loss, which can bring back removed members, users and code
+        </Check>
+      )}
+      <div className="row end">
+        <Button onPress={onClose}>Cancel</Button>
+        <Button kind="primary" disabled={isPending} onPress={() => mutate()}>
+          {isPending ? 'Signing…' : 'Sign and send'}
+        </Button>
+      </div>
+    </Dialog>
+  )
+}

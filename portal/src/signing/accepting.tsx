@@ -1,0 +1,61 @@
+// What a vote in favour signs besides the ballot.
+import { useState } from 'react'
+import type { Held } from '../crypto/keys'
+import { opensRecovered } from '../intents'
+import { readBallot, readProposal, type Message } from '../review'
+import { allowSuccession, signChange } from '../trust/sign'
+import { Refused } from '../trust/tasks'
+import { useDerived } from '../ui/derived'
+import { Notice, plain } from '../ui/ui'
+
+async function effectsOf(proposal: string) {
+  const actions = (await readProposal(proposal)).actions.map(a => a.action)
+  // The Go code decides whether the members change. This only spares other votes the requests for that.
+  return { members: actions.some(a => /member/.test(a.name)), opens: actions.some(opensRecovered) }
+}
+
+// useAccepting is for a proposal, which its author can accept, and for a ballot on the text subject.
+export function useAccepting(network: string, m: Message | undefined, subject: string | undefined, key?: Held) {
+  const accepts = m?.kind === 'ballot' && readBallot(m.text)?.vote === 'for'
+  const proposal = m?.kind === 'proposal' ? m.text : accepts ? subject : undefined
+  const shown = useDerived(async () => (proposal ? effectsOf(proposal) : undefined), [proposal]).last
+  const [failure, setFailure] = useState('')
+
+  // beforeBallot returns false if the new members could not be signed. The ballot is sent all the same: members
+  // must be able to vote before the service is open, and while the managed service withholds its tunnels.
+  const beforeBallot = async (proposalId: string): Promise<boolean> => {
+    if (!key || !proposal) return true
+    const effects = await effectsOf(proposal)
+    if (effects.opens) await allowSuccession(network, m!.service!, key.memberId)
+    try {
+      if (effects.members) await signChange(network, key, proposalId, proposal)
+      return true
+    } catch (e) {
+      setFailure((e as Error).message)
+      return e instanceof Refused && e.reason === 'unsupported'
+    }
+  }
+  const note = (
+    <>
+      {shown?.members && (
+        <p className="small muted">
+          {key
+            ? 'If this changes who the members are, a vote in favour also signs the new list, so that trust files follow it.'
+            : 'Trust files follow a change of members only if members sign the new list. With a key that is elsewhere, sign it on the command line afterwards.'}
+        </p>
+      )}
+      {shown?.opens && key && (
+        <p className="small muted">
+          After a vote in favour, this browser also signs the succession once the service is open, unless it is a copy.
+        </p>
+      )}
+    </>
+  )
+  const unsigned = (
+    <Notice tone="attention">
+      Your vote is in the ledger, but you have not signed the new list of members. {plain(failure)} If the list lacks
+      signatures later, the panel Trust file on the overview offers to sign it.
+    </Notice>
+  )
+  return { beforeBallot, note, unsigned }
+}

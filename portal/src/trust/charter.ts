@@ -1,0 +1,116 @@
+// The charter of a network, and the check that precedes each activation.
+import * as api from '../api/portal'
+import { unbase64, utf8 } from '../crypto/bytes'
+import * as db from '../crypto/db'
+import { decryptShare, type Held } from '../crypto/keys'
+import { decodeOne } from '../crypto/pem'
+import { ownPin } from '../crypto/pin'
+import { createNetwork, type NewNetwork } from '../intents'
+import { download } from '../ui/ui'
+import { direct, isOpen, relayed } from './node'
+import { run, type CharterResult, type OwnKeys } from './tasks'
+
+const at = (network: string) => `charter ${network.toLowerCase()}`
+
+// A charter is kept as the file's bytes, in base64: JSON.parse would respell members' data.
+export const charterOf = (network: string) => db.draft<string>(at(network))
+export const keepCharter = (network: string, file: string) => db.putDraft(at(network), file)
+export const dropCharter = (network: string) => db.dropDraft(at(network)).then(() => endConfirmation(network))
+export const saveCharter = (network: string, file: string) =>
+  download(`${network}.charter.json`, unbase64(file), 'application/json')
+
+// fetchExample reads one of the portal's own files. Like the scripts, these come from whoever serves the page.
+async function fetchExample(app: NewNetwork['app']): Promise<string | undefined> {
+  if (['ledger', 'sample', 'customImage'].includes(app)) return undefined
+  const r = await fetch(`/portal/examples/${app}`)
+  if (!r.ok) throw new Error(`This portal was built without the application ${app}. Choose another application.`)
+  return r.text()
+}
+
+// makeCharter uses only the founder's input.
+export const makeCharter = async (n: NewNetwork) =>
+  run('makeCharter', {
+    name: n.name,
+    request: JSON.stringify(createNetwork(n).body),
+    example: await fetchExample(n.app),
+    policy: n.policy?.content,
+  })
+
+// publicPartOf is for a key file with only the private encryption key, which a page cannot read again.
+async function publicPartOf(network: string, key: Held): Promise<string | undefined> {
+  const reported = (await api.members(network)).find(m => m.memberId === key.memberId)?.publicEncryptionKey
+  if (!reported) return 'none'
+  try {
+    const oaep = { name: 'RSA-OAEP', hash: 'SHA-256' }
+    const candidate = await crypto.subtle.importKey('spki', decodeOne(reported, 'PUBLIC KEY'), oaep, false, ['encrypt'])
+    await decryptShare(key.decrypter!, new Uint8Array(await crypto.subtle.encrypt(oaep, candidate, utf8('trial'))))
+    return reported
+  } catch {
+    throw new Error(
+      `The service has another encryption key for ${key.label} than this browser. Do not activate: somebody else would get your recovery share.`,
+    )
+  }
+}
+
+// ownKeys describes a key of this browser. An imported one can have its encryption key elsewhere.
+export async function ownKeys(network: string, key: Held, madeHere: boolean): Promise<OwnKeys> {
+  const missing = madeHere ? 'none' : undefined
+  const own = key.encryptionKey ?? (key.decrypter ? await publicPartOf(network, key) : missing)
+  return { name: key.label, certificate: key.certificate, encryption_keys: own ? { 'this browser': own } : {} }
+}
+
+export interface Comparison extends CharterResult {
+  withCharter: boolean
+  relayed: boolean // the managed service could have changed the node's responses
+}
+
+interface Options {
+  charter?: string // in place of the one that is kept
+  acceptChanges?: string
+}
+
+// compare compares the pinned service with the charter, if there is one, and with members' own keys.
+export async function compare(network: string, members: OwnKeys[], o: Options = {}): Promise<Comparison> {
+  const pin = await ownPin(network)
+  if (!pin) throw new Error('This browser has not pinned the identity of the service. Open the network when it runs.')
+  const charter = o.charter ?? (await charterOf(network))
+  const input = { service_certificate: pin.certificate, charter, members, accept_changes: o.acceptChanges }
+  const check = async (open: boolean) => ({
+    ...(await run('checkCharter', input, open ? direct(network, pin.key) : relayed(network))),
+    withCharter: !!charter,
+    relayed: !open,
+  })
+  const first = await check(await isOpen(network))
+  // The opening installs the first application. If it came between two requests, their responses do not fit together.
+  return !first.accepted && first.relayed && (await isOpen(network)) ? check(true) : first
+}
+
+// Differs says that a member must not activate.
+export class Differs extends Error {
+  constructor(readonly comparison: Comparison) {
+    super(comparison.verdict)
+  }
+}
+
+// The draft with this name says that a node has yet to confirm the charter, and the keys that the draft lists.
+const unconfirmedAt = (network: string) => `unconfirmed ${network.toLowerCase()}`
+
+// A founder needs the comparison even without an activation: the managed service could report the member as active.
+export const expectConfirmation = (network: string) => db.putDraft(unconfirmedAt(network), [])
+export const endConfirmation = (network: string) => db.dropDraft(unconfirmedAt(network))
+
+export async function noteComparison(network: string, member: OwnKeys, c: Comparison) {
+  if (!c.relayed) return
+  const kept = (await db.draft<OwnKeys[]>(unconfirmedAt(network))) ?? []
+  await db.putDraft(unconfirmedAt(network), [...kept.filter(m => m.certificate !== member.certificate), member])
+}
+
+// confirm throws unless a node itself shows the founding and the keys that the managed service has relayed.
+export async function confirm(network: string) {
+  const members = await db.draft<OwnKeys[]>(unconfirmedAt(network))
+  if (!members) return
+  const c = await compare(network, members)
+  if (c.relayed) throw new Error('The managed service reports that the service is not open.')
+  if (!c.accepted) throw new Differs(c)
+  await endConfirmation(network)
+}

@@ -1,0 +1,44 @@
+import { Mark, plain } from '../ui/ui'
+import { sentence } from '../verify/steps'
+import { ReadersAnswer } from '../verify/who_can_read'
+import { Differs, type Comparison } from './charter'
+
+// ComparisonView shows the check before an activation. Its sentences come from the Go code.
+export function ComparisonView({ c }: { c: Comparison }) {
+  const shares = c.readers.sections.filter(s => s.topic === 'shares')
+  return (
+    <div className="tight comparison">
+      <p>{c.accepted ? sentence(c.verdict) : <b>{sentence(c.verdict)}</b>}</p>
+      {c.differences.map(d => (
+        <p key={d.stage + d.field + d.text}>
+          <b>Difference in {d.field}:</b> {d.text}
+        </p>
+      ))}
+      {c.hint && <p>{sentence(c.hint)}</p>}
+      {c.warnings.map(text => (
+        <p key={text} className="s-attention">
+          {sentence(text)}
+        </p>
+      ))}
+      {c.accepted && !c.withCharter && <ReadersAnswer answer={{ ...c.readers, sections: shares }} />}
+      {c.accepted && (
+        <details>
+          <summary>What this rests on</summary>
+          <div className="tight">
+            {c.not_compared.length > 0 && <p>Not compared: {c.not_compared.join('; ')}.</p>}
+            <ReadersAnswer answer={c.readers} />
+          </div>
+        </details>
+      )}
+      {c.accepted && c.relayed && (
+        <p className="small">
+          <Mark kind="reported" /> The managed service has relayed the node’s responses, and could have changed them.
+          Once the service is open, this browser asks a node itself.
+        </p>
+      )}
+    </div>
+  )
+}
+
+export const Refusal = ({ error }: { error: Error }) =>
+  error instanceof Differs ? <ComparisonView c={error.comparison} /> : <p>{plain(error.message)}</p>

@@ -1,0 +1,109 @@
+// What a member signs for trust files: successions, and sets of members.
+import * as api from '../api/portal'
+import { signSuccession as cli } from '../commands'
+import { text, unbase64 } from '../crypto/bytes'
+import * as db from '../crypto/db'
+import type { Held } from '../crypto/keys'
+import { keyFingerprint, parsePEMCertificate } from '../crypto/x509'
+import { curveOf, prepare, signHere } from '../signing/message'
+import { checkSoon, pinWithFile } from './file'
+import { direct, type Reader } from './node'
+import { Refused, run, type Decision, type RecoveryInput, type Signer } from './tasks'
+
+async function publish(pin: db.Pin, key: Held, statement: string) {
+  const path = 'members/successions:submit'
+  const what = { kind: 'succession', path, text: text(unbase64(statement)), cli: cli() } as const
+  const p = await prepare(pin.network, key.memberId, curveOf(key), what)
+  if (p.message.service !== pin.key) throw new Error('The identity of the service has changed. Nothing was signed.')
+  const { txid } = await signHere(pin.network, key, p)
+  if (txid && (await api.waitCommitted(pin.network, txid)) !== 'Committed')
+    throw new Error(`Transaction ${txid} was lost when the primary changed. Sign again.`)
+}
+
+// carryOut decides, stores the member's record, and only then signs. A signature that the record lacks would let
+// the member sign a second history. The record belongs to the key, and outlasts pins and the key's removal.
+async function carryOut(
+  network: string,
+  key: Held,
+  decide: (s: Signer, read: Reader, pin: db.Pin) => Promise<Decision>,
+) {
+  const pin = await pinWithFile(network)
+  const at = `record ${await keyFingerprint(parsePEMCertificate(key.certificate))}`
+  const decision = await navigator.locks.request(at, async () => {
+    const signer = {
+      service: pin.certificate,
+      network: pin.network,
+      trustFile: pin.trustFile.file,
+      member: key.certificate,
+      records: await db.draft<string>(at),
+    }
+    const decided = await decide(signer, direct(network, pin.key), pin)
+    if (decided.records) await db.putRecord(at, decided.records)
+    return decided
+  })
+  for (const statement of decision.statements ?? []) await publish(pin, key, statement)
+  await checkSoon(network)
+  return decision
+}
+
+// lostKey returns the key that this browser has trusted before the present one. Of several that the user has only
+// typed, one can be of the operator's own service, so the member has to choose.
+function lostKey({ key, trustFile, before = [], succeeded }: db.Pin): string | undefined {
+  if (trustFile && trustFile.key !== key) return trustFile.key
+  return succeeded || before.length === 1 ? before.at(-1)?.key : undefined
+}
+
+// signSuccession signs that the service with this key continues the lost one. It can be repeated.
+export async function signSuccession(network: string, service: string, key: Held, said: RecoveryInput) {
+  const { old_keys } = await carryOut(network, key, async (signer, read, pin) => {
+    if (pin.key !== service) throw new Error('The identity of the service has changed. Nothing was signed.')
+    const previous = said.previous || lostKey(pin)
+    const original = (await db.pins()).find(p => p.key === previous && p.network !== pin.network)
+    if (original)
+      throw new Refused(
+        'copy',
+        `this is a copy of the network ${original.network}, whose clients a signature would lead here`,
+      )
+    const anchors = [...(pin.earlierAnchors ?? []), ...(pin.anchor ? [pin.anchor] : [])]
+    return run('succeed', { ...signer, ...said, previous, anchors, seen: pin.trustFile?.seen }, read)
+  })
+  if (!old_keys?.length) throw new Refused('no_previous', 'this browser does not know which service was lost')
+}
+
+// signChange signs the members that a proposal makes. Call it before a ballot that accepts exactly this text.
+export const signChange = (network: string, key: Held, proposalId: string, proposal: string) =>
+  carryOut(network, key, (signer, read) => run('vote', { ...signer, proposalId, proposal }, read))
+
+// signMembers signs the present members, if they are those that the member has reviewed.
+export const signMembers = (network: string, key: Held, digest: string) =>
+  carryOut(network, key, (signer, read) => run('confirmMembers', { ...signer, digest }, read))
+
+// Consent lets the browser sign a succession without a dialog, for members who have helped to open this service here.
+interface Consent {
+  service: string
+  members: Record<string, RecoveryInput> // by ID
+}
+
+const consentAt = (network: string) => `succeed ${network.toLowerCase()}`
+
+export async function allowSuccession(network: string, service: string, memberId: string, said: RecoveryInput = {}) {
+  // A restore under a new name is a copy. The clients of the original must not follow it.
+  if (!(await db.pin(network))?.before?.length) return
+  const given = await db.draft<Consent>(consentAt(network))
+  const others = given?.service === service ? given.members : {}
+  await db.putDraft(consentAt(network), { service, members: { ...others, [memberId]: said } } satisfies Consent)
+}
+
+// signAllowed signs for each member with consent. A refusal needs the member, so it ends the consent.
+export async function signAllowed(network: string, service: string) {
+  const given = await db.draft<Consent>(consentAt(network))
+  if (given?.service !== service) return
+  for (const key of await db.keys()) {
+    const said = given.members[key.memberId]
+    if (!said) continue
+    await signSuccession(network, service, key, said).catch(e => {
+      if (!(e instanceof Refused) || e.reason === 'not_open' || e.reason === 'again') throw e
+    })
+  }
+  await db.dropDraft(consentAt(network))
+}

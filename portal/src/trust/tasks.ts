@@ -1,0 +1,150 @@
+// Charters, trust files and successions. All rules are in Go: this file only carries a node's responses there.
+// Files are in base64.
+import type * as schema from '../../generated/schema'
+import type { Anchor } from '../crypto/anchor'
+import { base64, hex } from '../crypto/bytes'
+import type { Consortium, Root, Signatory } from '../crypto/db'
+import { sentence } from '../verify/steps'
+import { Verifier } from '../verify/verifier'
+import type { Reader } from './node'
+
+// OwnKeys is charter.Own of the Go code.
+export interface OwnKeys {
+  name: string
+  certificate: string
+  encryption_keys?: Record<string, string> // PEM or 'none', by where it was found
+}
+
+// CharterResult is charter.Result of the Go code, with the holders of shares.
+export interface CharterResult {
+  accepted: boolean
+  verdict: string
+  hint?: string
+  differences: { stage: 'own' | 'founding' | 'present'; field: string; text: string }[]
+  changes?: string // a digest of the differences, if a member may accept them
+  not_compared: string[]
+  warnings: string[]
+  readers: schema.ReadersAnswer
+}
+
+export interface NewFile {
+  file: string
+  consortium: Consortium
+}
+
+export interface Unsigned {
+  signed: number
+  needed: number
+  missing: Signatory[]
+}
+
+// Followed has either trusted or refusal.
+export interface Followed {
+  trusted?: { service_certificate: string; fingerprint: string; root: Root; warnings?: string[] }
+  refusal?: { reason: string; message: string }
+  consortium: Consortium
+  successions?: string
+  unsigned?: Unsigned
+}
+
+// Status is signing.Status of the Go code.
+interface Status {
+  members: Signatory[]
+  carries_successions: boolean
+  recovery?: Unsigned
+  refusal?: string
+  unproven?: { added?: Signatory[]; removed?: Signatory[]; digest: string }
+}
+
+export interface Signer {
+  service: string // the pinned certificate
+  network: string
+  trustFile: string
+  member: string // its certificate
+  records?: string
+}
+
+// RecoveryInput is what only the member can say about a recovery.
+export interface RecoveryInput {
+  previous?: string // the fingerprint of the lost service
+  policy?: string
+  acceptLoss?: number
+}
+
+// Decision is signing.Output of the Go code.
+export interface Decision {
+  records: string | null
+  statements?: string[]
+  old_keys?: string[]
+}
+
+// Refused is signing.Error of the Go code.
+export class Refused extends Error {
+  constructor(
+    readonly reason: string,
+    message: string,
+    readonly lost?: number,
+  ) {
+    super(sentence(message))
+  }
+}
+
+interface Tasks {
+  makeTrustFile(input: { service: string; base?: string; afresh?: boolean }): NewFile
+  addCode(input: { trustFile: string; policy: string }): string
+  addEarlierKeys(input: { trustFile: string; record: string }): string
+  follow(input: { trustFile: string; state: object; seen?: Root; key: string }): Followed
+  status(input: { service: string; trustFile?: string }): Status
+  succeed(input: Signer & RecoveryInput & { anchors: Anchor[]; seen?: Root }): Decision
+  vote(input: Signer & { proposalId: string; proposal: string }): Decision
+  confirmMembers(input: Signer & { digest: string }): Decision
+  makeCharter(input: { name: string; request: string; example?: string; policy?: string }): string
+  checkCharter(input: {
+    service_certificate: string
+    charter?: string
+    members: OwnKeys[]
+    accept_changes?: string
+  }): CharterResult
+}
+
+const ROUNDS_MAX = 200
+const COMMIT_WAIT = 200 // milliseconds
+
+let verifier: Verifier | undefined
+
+async function started(): Promise<Verifier> {
+  verifier ??= new Verifier()
+  const own = verifier
+  await own.ready.catch(e => {
+    own.end()
+    verifier = undefined // so that the next task loads it again
+    throw e
+  })
+  return own
+}
+
+export async function run<T extends keyof Tasks>(
+  task: T,
+  input: Parameters<Tasks[T]>[0],
+  read?: Reader,
+): Promise<ReturnType<Tasks[T]>> {
+  const go = await started()
+  let responses: Record<string, { status: number; body: string }> = {}
+  const round = { task, input, time: new Date(), nonce: hex(crypto.getRandomValues(new Uint8Array(32))) }
+  for (let i = 0; i < ROUNDS_MAX; i++) {
+    const { need, refusal, result } = await go.round<ReturnType<Tasks[T]>>({ ...round, responses })
+    if (refusal?.reason === 'again' && i < ROUNDS_MAX / 2) {
+      await new Promise(ok => setTimeout(ok, COMMIT_WAIT))
+      responses = {}
+      continue
+    }
+    if (refusal) throw new Refused(refusal.reason, refusal.message, refusal.lost)
+    if (!need) return result
+    // One at a time: a user has few tunnels, and the console needs them too.
+    for (const path of new Set(need)) {
+      const { status, body } = await read!(path)
+      responses[path] = { status, body: base64(body) }
+    }
+  }
+  throw new Error('The node’s responses lead to ever more requests. Use the command line.')
+}

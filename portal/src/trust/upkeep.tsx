@@ -1,0 +1,87 @@
+// The work that every page of a network does in the background, and its notices.
+import { useQuery } from '@tanstack/react-query'
+import { Link, useLocation } from 'wouter'
+import type { PageProps } from '../network/page'
+import { outage, ready } from '../network/state'
+import { Button, Notice } from '../ui/ui'
+import { Differs, confirm, endConfirmation } from './charter'
+import { Refusal } from './comparison'
+import { CHECK_EVERY, refresh } from './file'
+import { WhyNotFollowed } from './parts'
+import { signAllowed } from './sign'
+
+const SOON = 3000 // milliseconds
+
+const serves = ({ n, trust }: PageProps) => trust.state === 'pinned' && ready(n) > 0 && !outage(n)
+
+// useFileState keeps the trust file up to date. The file itself is in the pin.
+export function useFileState(p: PageProps) {
+  const { n, trust } = p
+  return useQuery({
+    queryKey: ['network', n.name.toLowerCase(), 'trust file', trust.pin?.key, !n.refused?.govern],
+    enabled: serves(p),
+    meta: { aside: true },
+    refetchInterval: ({ state: { data } }) => (data && (!data.open || data.unsigned) ? SOON : CHECK_EVERY),
+    queryFn: () => refresh(n.name, !n.refused?.govern),
+  })
+}
+
+// useOnceOpen runs a member's task that needs a tunnel, and again until it succeeds.
+function useOnceOpen(p: PageProps, name: string, task: (network: string, service: string) => Promise<void>) {
+  const { n, trust } = p
+  const state = useFileState(p)
+  return useQuery({
+    queryKey: ['network', n.name.toLowerCase(), name, trust.pin?.key],
+    enabled: serves(p) && !n.refused?.govern && (state.data?.open ?? state.isError),
+    meta: { aside: true },
+    retry: (tries, e) => tries < 2 && !(e instanceof Differs),
+    refetchInterval: q => !!q.state.error && !(q.state.error instanceof Differs) && 5 * SOON,
+    queryFn: () => task(n.name, trust.pin!.key).then(() => true),
+  })
+}
+
+export function Upkeep(p: PageProps) {
+  const [path] = useLocation()
+  const state = useFileState(p).data
+  const { error: unconfirmed, refetch } = useOnceOpen(p, 'confirm activation', confirm)
+  const unsigned = useOnceOpen(p, 'sign succession', signAllowed).error
+  const recovery = `/networks/${p.n.name}/recovery`
+  const differs = unconfirmed instanceof Differs ? unconfirmed.comparison : undefined
+  const acceptChanges = () => endConfirmation(p.n.name).then(() => refetch())
+  return (
+    <>
+      {unconfirmed && (
+        <Notice tone={differs && !differs.changes ? 'failed' : 'attention'}>
+          <p>
+            <b>No node confirms that the service is as you have founded or joined it.</b> Until that is settled, send it
+            no private data.
+          </p>
+          <Refusal error={unconfirmed} />
+          {differs?.changes && (
+            <div className="row">
+              <Button onPress={() => void acceptChanges()}>The other founders confirm these changes</Button>
+            </div>
+          )}
+        </Notice>
+      )}
+      {unsigned && (
+        <Notice tone="attention">
+          <p>This browser has not signed the succession yet, and tries again.</p>
+          <Refusal error={unsigned} />
+        </Notice>
+      )}
+      {state?.unsigned && path !== recovery && (
+        <Notice
+          tone="attention"
+          actions={
+            <Link className="button" href={recovery}>
+              Go to the succession
+            </Link>
+          }
+        >
+          <WhyNotFollowed result={state} />
+        </Notice>
+      )}
+    </>
+  )
+}
