@@ -1,6 +1,6 @@
 // Copies snippets from the portal's panel Connect, and prints them by kind of node and language.
 //
-// usage: node snippets.mjs SIGN-IN-ADDRESS NETWORK DIR; DIR gets service_cert.pem
+// usage: node snippets.mjs SIGN-IN-ADDRESS NETWORK DIR; DIR has policy.json and other.json, and gets the downloads
 import assert from 'node:assert/strict'
 import { join } from 'node:path'
 import { check, kept, launch, open } from '../portal/browser.mjs'
@@ -19,17 +19,21 @@ try {
     }
     return all
   }
+  async function save(name, act) {
+    const [file] = await Promise.all([page.waitForEvent('download'), act()])
+    await file.saveAs(join(dir, name))
+  }
   await page.goto(address)
   await page.getByRole('main').getByRole('link', { name: network, exact: true }).first().click()
   await page.getByText('This network has virtual nodes').waitFor()
-  const [file] = await Promise.all([page.waitForEvent('download'), page.getByRole('button', { name: 'Download service_cert.pem' }).click()])
-  await file.saveAs(join(dir, 'service_cert.pem'))
+  for (const name of ['service_cert.pem', 'trust.json']) await save(name, () => page.getByRole('button', { name: `Download ${name}` }).click())
   const virtual = await copy('PUT /notes/{id}')
   await check(s, 'connect')
 
   await page.route('**/gov/service/nodes?*', route => route.fulfill({ json: { value: [{ status: 'Trusted', quoteInfo: { format: 'AMD_SEV_SNP_v1' } }] } }))
   await page.reload()
   const confidential = await copy('GET /who')
+  for (const name of ['policy.json', 'other.json']) await save(`trust-${name}`, () => page.getByLabel('Choose policy.json').setInputFiles(join(dir, name)))
   await page.getByLabel('The snippet', { exact: true }).evaluate(code => {
     const panel = code.closest('section') // a picture would end above it
     for (const other of panel.parentElement.children) if (other !== panel) other.style.display = 'none'

@@ -12,6 +12,7 @@ import (
 
 	"synod/e2e/harness"
 	"synod/internal/lab/testkit"
+	"synod/internal/verify/evidence"
 )
 
 // These end a string or run code in one of the languages, unless they are quoted.
@@ -40,23 +41,25 @@ func TestPortalSnippets(t *testing.T) {
 	} {
 		harness.In(dir).Run(t, synod, append(args, "--as", network.Member, "--url", network.URL, "--service-cert", network.Cert)...)
 	}
-	var shown struct{ Virtual, Confidential map[string]string }
-	testkit.NoError(t, json.Unmarshal([]byte(harness.In(".").Run(t, "node", "snippets.mjs", server.Portal, "echo", dir)), &shown))
 	record := []string{"attest", "policy", network.URL, "--service-cert", network.Cert, "--out"}
 	harness.In(dir).Run(t, synod, append(record, "policy.json")...)
 	harness.In(dir).Run(t, synod, append(record, "other.json", "--constitution", "default")...)
+	var shown struct{ Virtual, Confidential map[string]string }
+	testkit.NoError(t, json.Unmarshal([]byte(harness.In(".").Run(t, "node", "snippets.mjs", server.Portal, "echo", dir)), &shown))
 
 	for _, language := range append([]string{"curl"}, languages...) {
 		t.Run(language, func(t *testing.T) {
 			s := newSnippet(t, language, shown.Virtual[language], dir)
 			s.prints(t, echo{Policy: "user_cert", Path: "/app/notes/it's", Note: awkwardHeader, Body: awkwardBody})
-			s.put(t, "service_cert.pem", filepath.Join(dir, "user0_cert.pem"))
+			s.swapCertificate(t, filepath.Join(dir, "user0_cert.pem"))
 			s.refuses(t, "certificate")
 
 			s = newSnippet(t, language, shown.Confidential[language], dir)
 			s.put(t, "policy.json", filepath.Join(dir, "policy.json"))
+			s.put(t, "trust-with-code.json", filepath.Join(dir, "trust-policy.json"))
 			s.prints(t, echo{Policy: "jwt", Path: "/app/who"})
 			s.put(t, "policy.json", filepath.Join(dir, "other.json"))
+			s.put(t, "trust-with-code.json", filepath.Join(dir, "trust-other.json"))
 			s.refuses(t, "constitution")
 		})
 	}
@@ -99,7 +102,7 @@ type snippet struct {
 func newSnippet(t *testing.T, language, text, files string) snippet {
 	t.Helper()
 	s := snippet{command: []string{"sh", "-c", text}, dir: t.TempDir()}
-	for _, name := range []string{"service_cert.pem", "user0_cert.pem", "user0_privk.pem"} {
+	for _, name := range []string{"service_cert.pem", "trust.json", "user0_cert.pem", "user0_privk.pem"} {
 		s.put(t, name, filepath.Join(files, name))
 	}
 	save := func(name string) string {
@@ -124,6 +127,17 @@ func newSnippet(t *testing.T, language, text, files string) snippet {
 func (s snippet) put(t *testing.T, name, from string) {
 	t.Helper()
 	testkit.NoError(t, os.WriteFile(filepath.Join(s.dir, name), readFile(t, from), 0o600))
+}
+
+// swapCertificate puts another certificate in the place of the service's: curl reads the PEM file, clients the trust file.
+func (s snippet) swapCertificate(t *testing.T, from string) {
+	t.Helper()
+	s.put(t, "service_cert.pem", from)
+	name := filepath.Join(s.dir, "trust.json")
+	file, err := evidence.ParsePolicy(readFile(t, name))
+	testkit.NoError(t, err)
+	file.Consortium.ServiceCertificate = string(readFile(t, from))
+	harness.WriteJSON(t, name, file)
 }
 
 // cmd returns the program's command, without the state of an earlier run.

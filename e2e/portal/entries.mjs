@@ -29,6 +29,12 @@ async function save(control, name) {
   return readFileSync(join(dir, name), 'utf8')
 }
 
+const isUnconfirmed = () => new Promise(done => {
+  indexedDB.open('synod').onsuccess = e => {
+    e.target.result.transaction('drafts').objectStore('drafts').count('unconfirmed audit').onsuccess = got => done(got.target.result)
+  }
+})
+
 // found returns the service's certificate, and a function that runs the snippet of Connect with the founder's key.
 async function found() {
   await page.goto(address)
@@ -44,6 +50,9 @@ async function found() {
   writeFileSync(join(dir, 'user0_privk.pem'), createPrivateKey({ key, passphrase }).export({ type: 'pkcs8', format: 'pem' }))
   await link('Append an entry').waitFor({ timeout: 180000 })
   assert.equal(await link('Application').count(), 0)
+  await page.getByText('Every accepted history contains').waitFor()
+  // appendTwice counts the exchanges in tunnels, so the check of the activation has to be over.
+  for (const end = Date.now() + 120e3; await page.evaluate(isUnconfirmed); ) assert.ok(Date.now() < end, 'no node has confirmed the activation')
   const snippet = await field('The snippet').innerText()
   await kept(me, 'ledger-overview')
   return {

@@ -76,8 +76,20 @@ export async function restore([owner, second, third], linkInMail) {
   await owner.front().getByText('The service is open. Nothing to do.').waitFor({ timeout: 180000 })
 }
 
-// restoreInPlace has the steps of restore, and five more: the owner chooses and confirms the loss of
-// data, and each member enters the new fingerprint.
+// signDespiteLoss signs the succession. It takes two more steps if the browser has seen more than the backup has.
+async function signDespiteLoss(who) {
+  await who.button(`Sign the succession as ${who.name}`).click({ timeout: 180000 })
+  await who.button('Sign and send', who.dialog).click()
+  const consent = who.dialog.getByRole('checkbox')
+  await who.dialog.filter({ hasNot: who.page.getByRole('checkbox') }).waitFor({ state: 'detached' })
+  if (!(await consent.count())) return
+  await consent.check()
+  await who.button('Sign and send', who.dialog).click()
+  await who.dialog.waitFor({ state: 'detached' })
+}
+
+// restoreInPlace has the steps of restore, and more: the owner chooses and confirms the loss of data, each member
+// enters the new fingerprint, and two sign the succession.
 export async function restoreInPlace([owner, second, third], received) {
   const before = await status(owner)
   await owner.go('Backups')
@@ -101,7 +113,8 @@ export async function restoreInPlace([owner, second, third], received) {
   await third.link('Submit your share').click()
   await pin(third, fingerprint256)
   await submit(third)
-  await second.front().getByText('The service is open. Nothing to do.').waitFor({ timeout: 180000 })
+  for (const who of [owner, second]) await signDespiteLoss(who)
+  await second.sees('have signed the succession')
   await second.kept('restored')
 }
 
@@ -127,14 +140,13 @@ export async function loseTwo(operator, [first, second]) {
   await operator.kept('new-identity')
   const fingerprint = await operator.page.locator('dd.hash').last().textContent()
   await first.go('Recovery')
-  for (const who of [operator, first]) await pin(who, fingerprint)
+  await pin(first, fingerprint)
   // What 0.2.0 printed is the digest of the certificate.
   await pin(second, new X509Certificate((await status(operator)).serviceCertificate).fingerprint256)
-  await refused(operator, 'Propose to open the service', 'member')
   await first.button('Propose to open the service').click()
   await first.sign('Propose and accept')
-  await operator.sees('Waiting for: Contoso, Fabrikam')
-  await operator.seen('the-vote')
+  await first.sees('Waiting for: Contoso, Fabrikam')
+  await first.seen('the-vote')
   await second.link('Review and vote').click()
   await second.sees('asks for recovery shares after a recovery')
   // The share of an invited member counts: its encryption key came with the invitation.
@@ -143,7 +155,9 @@ export async function loseTwo(operator, [first, second]) {
   await first.kept('the-shares')
   await first.button(`Submit the share of ${first.name}`).click()
   await submit(first)
-  await operator.front().getByText('The service is open. Nothing to do.').waitFor({ timeout: 180000 })
+  // Both pages sign the succession by themselves. So the operator, who has typed nothing, goes on.
+  await first.front().getByText(/The succession has 1 of|2 of 3 members/).waitFor({ timeout: 180000 })
+  for (const who of [second, operator]) await who.sees('The service is open. Nothing to do.')
   await operator.page.goto(new URL(operation, operator.origin).href)
   await operator.page.getByText('Succeeded', { exact: true }).waitFor()
   await operator.kept('recovered')

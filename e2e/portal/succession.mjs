@@ -1,0 +1,187 @@
+// The operator alone restores a backup. Browsers follow once members have signed, unless they have seen what was
+// lost. owners.mjs has the arguments.
+import assert from 'node:assert/strict'
+import { X509Certificate } from 'node:crypto'
+import { readdirSync, writeFileSync } from 'node:fs'
+import { check, open } from './browser.mjs'
+import { browser, file, manage, origin, owner, path, reach, story, synod } from './owners.mjs'
+
+const CHANGED = 'The identity of the service has changed'
+const leave = who => who.page.goto('about:blank')
+const hasFile = who => who.sees('Every accepted history contains')
+
+function propose(at, action, ...args) {
+  writeFileSync(path('proposal.json'), JSON.stringify({ actions: [action] }))
+  return /[0-9a-f]{64}/.exec(synod('proposal', 'create', 'proposal.json', '--as', 'bob', ...args, ...at))[0]
+}
+
+// found: nobody has an encryption key, so the operator holds the only share. Alice gets the command line's charter.
+async function found(alice) {
+  for (const name of ['alice', 'bob', 'carol']) synod('member', 'keygen', '--name', name)
+  const founders = ['alice', 'bob'].flatMap(n => ['--members', `{certificate:${n}_cert.pem,identifier:${n}}`])
+  manage('network', 'create', 'bank', '--node-count', '1', '--app-type', 'sample', '--charter-out', 'charter.json', ...founders)
+  const at = reach('old_cert.pem')
+  synod('member', 'activate', '--as', 'bob', ...at)
+  await alice.visit('/members')
+  await alice.sees('1 of 2 members are active. A majority is 2.')
+  await alice.importKey(['alice_cert.pem', 'alice_privk.pem'])
+  await alice.button('Activate alice').click()
+  await alice.dialog.getByLabel(/^Charter/).setInputFiles(path('charter.json'))
+  await alice.sees('The service matches the charter')
+  await alice.button('Get the state digest').click()
+  await alice.sign()
+  return at
+}
+
+// storePin runs in the page. It stores a pin as releases up to 0.3.0 did.
+const storePin = pin => new Promise(done => {
+  indexedDB.open('synod', 1).onsuccess = e => {
+    const change = e.target.result.transaction('pins', 'readwrite')
+    change.objectStore('pins').put(pin)
+    change.oncomplete = () => done()
+  }
+})
+
+// keepFile: an old pin gets its trust file from a node, whichever members the server reports.
+async function keepFile(client) {
+  const certificate = file('old_cert.pem')
+  const spki = new X509Certificate(certificate).publicKey.export({ type: 'spki', format: 'der' })
+  const key = Buffer.from(await crypto.subtle.digest('SHA-256', spki)).toString('hex')
+  await client.go('Keys')
+  await client.sees('No pinned services')
+  await client.page.evaluate(storePin, { network: 'bank', key, certificate, how: 'by you', at: 1 })
+  const value = [{ memberId: key, status: 'Active', certificate: file('carol_cert.pem') }]
+  await client.page.route('**/gov/service/members?*', route => route.fulfill({ json: { value } }))
+  await client.visit()
+  await client.sees('2 of alice, bob')
+  await client.save('Download trust.json', 'trust.json')
+  await leave(client)
+  await client.page.unrouteAll()
+}
+
+// addCarol: Alice's vote signs the new members. Bob's own ballot does not, so the change stays unproven until he signs.
+async function addCarol(alice, at) {
+  const id = propose(at, { name: 'set_member', args: { cert: file('carol_cert.pem') } })
+  writeFileSync(path('ballot.js'), 'export function vote(proposal) { return proposal.length > 0 }')
+  synod('proposal', 'vote', id, '--ballot', 'ballot.js', '--as', 'bob', ...at)
+  await alice.visit(`/proposals/${id}`)
+  await alice.vote()
+  assert.match(alice.signed().slice(-2).join(' '), /successions:submit.*ballots/)
+  await alice.go('Members')
+  await alice.sees('2 of 3 members are active. A majority is 2.')
+  await alice.importKey(['bob_cert.pem', 'bob_privk.pem'])
+  await alice.go('Overview')
+  await alice.sees('The trust file is older than the last change of members')
+  await alice.kept('outdated')
+  for (const name of ['alice', 'bob']) {
+    await alice.button('Review the members').click()
+    await alice.sees('Added: carol. Removed: nobody.')
+    await alice.kept('review-members')
+    await alice.confirm(`Sign as ${name}_cert`)
+  }
+  await alice.sees('2 of alice, bob, carol')
+  await alice.sees('Earlier copies are outdated')
+  synod('member', 'activate', '--as', 'carol', ...at)
+}
+
+async function verdict(page, want) {
+  await page.getByRole('button', { name: 'Verify', exact: true }).click()
+  assert.equal(await page.locator('[data-verdict]').getAttribute('data-verdict'), want, await page.locator('[data-verdict]').innerText())
+}
+
+async function verifyOffline(client, at) {
+  manage('backup', 'create', 'bank') // completes the ledger's last file
+  synod('ledger', 'download', 'ledger', '--as', 'bob', ...at)
+  writeFileSync(path('verify.html'), await (await client.page.request.get(`${origin}/portal/verify.html`)).body())
+  const alone = await open(browser, 'file:///')
+  const { page } = alone
+  const choose = (label, ...names) => page.getByLabel(label).setInputFiles(names.map(path))
+  const receipt = name => page.getByLabel('Receipt', { exact: true }).fill(file(name))
+  await page.goto(`file://${path('verify.html')}`)
+  await choose('Trust file', 'trust.json')
+  await receipt('new.json')
+  await verdict(page, 'refused')
+  await choose('Saved successions', 'successions.json')
+  for (const [name, want] of [['new.json', 'verified'], ['old.json', 'verified'], ['lost.json', 'refused']]) {
+    await receipt(name)
+    await verdict(page, want)
+  }
+  await choose('Trust file', 'newer.json')
+  await receipt('old.json')
+  await verdict(page, 'verified')
+  await check(alone, 'verify.html')
+  await page.getByRole('button', { name: 'A ledger' }).click()
+  await choose('Files or a directory', ...readdirSync(path('ledger')).map(name => `ledger/${name}`))
+  await choose('Trust file', 'trust.json')
+  await verdict(page, 'verified')
+  await page.getByText("The ledger contains the trust file's floor").waitFor()
+}
+
+// saveReceipt saves the receipt of the newest committed transaction.
+async function saveReceipt(who, at, name) {
+  const { transaction_id } = await (await who.page.request.get(`${at[1]}/node/commit`)).json()
+  const [view, seqno] = transaction_id.split('.')
+  synod('receipt', 'get', `${view}.${seqno - 1}`, '--out', name, ...at)
+}
+
+await story(async () => {
+  const [alice, client, witness] = [await owner('alice'), await owner('client'), await owner('witness')]
+  const old = await found(alice)
+  await keepFile(client)
+  await addCarol(alice, old)
+  await leave(alice)
+  await saveReceipt(client, old, 'old.json')
+  manage('backup', 'create', 'bank')
+  const [{ share }] = JSON.parse(manage('backup', 'list', 'bank', '-o', 'json'))
+  propose(old, { name: 'trigger_snapshot' })
+  await saveReceipt(client, old, 'lost.json')
+  await witness.visit()
+  await hasFile(witness)
+  await leave(witness)
+  manage('backup', 'restore', 'bank', share, '--in-place')
+  const at = reach('new_cert.pem')
+
+  await client.visit('/members')
+  await client.sees('The succession has 0 of the 2 signatures that it needs.')
+  await client.sees('Not signed yet: alice, bob, carol.')
+  await client.seen('unsigned')
+  await alice.visit('/recovery')
+  await alice.page.getByLabel('Fingerprint of the new identity').fill(new X509Certificate(file('new_cert.pem')).fingerprint256)
+  await alice.sees('Sign the succession as alice')
+  await alice.seen('succession')
+  for (const _ of ['first', 'again']) {
+    await alice.button('Sign the succession as alice_cert').click()
+    await alice.confirm('Sign and send')
+  }
+  await client.sees('Not signed yet: bob, carol.')
+  assert.equal(await client.button('Add member').count(), 0, 'one signature is not enough')
+
+  // Carol is not in the client's file. Her signature counts because its members have signed her in.
+  synod('trust', 'sign', '--as', 'carol', '--previous-identity', 'old_cert.pem', '--accept-loss', '100', ...at)
+  await client.button('Add member').waitFor()
+  await client.go('Overview')
+  await client.sees('Members have signed its succession.')
+  await client.sees('2 of alice, bob, carol')
+  await client.save('Download trust.json', 'newer.json')
+  await client.kept('followed')
+  synod('identity', 'verify', at[1], '--policy', 'trust.json', '--allow-virtual')
+  await alice.sees('The service is open. Nothing to do.')
+  await alice.go('Overview')
+  await alice.save('Download successions.json', 'successions.json')
+  await alice.go('Verify')
+  await alice.page.getByLabel('Receipt', { exact: true }).fill(file('old.json'))
+  await alice.page.getByRole('radio', { name: /^bank/ }).check()
+  await verdict(alice.page, 'verified')
+  await alice.kept('old-receipt')
+
+  await witness.visit()
+  await witness.sees('The service has lost transactions.')
+  await witness.sees(CHANGED)
+  await witness.kept('lost-history')
+  synod('trust', 'write', '--out', 'from-cli.json', ...at)
+  await witness.page.getByLabel('Or a trust file from a member').setInputFiles(path('from-cli.json'))
+  await hasFile(witness)
+
+  await saveReceipt(client, at, 'new.json')
+  await verifyOffline(client, at)
+})
