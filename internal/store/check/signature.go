@@ -100,8 +100,11 @@ func (v *Verifier) setNode(c *Check, record []byte) (err error) {
 
 // changed returns the error for a signature over other entries.
 func (c *Check) changed() error {
-	return fmt.Errorf("the signed root does not match the entries before it: an entry from %d to %d was changed",
-		c.Previous.SeqNo+1, c.TxID.SeqNo-1)
+	first, last := c.Previous.SeqNo+1, c.TxID.SeqNo-1
+	if first == last {
+		return fmt.Errorf("the signed root does not match the entries before it: entry %d was changed", first)
+	}
+	return fmt.Errorf("the signed root does not match the entries before it: an entry from %d to %d was changed", first, last)
 }
 
 // signingKey returns the key of the node in a signature record.

@@ -121,7 +121,14 @@ func ParsePolicy(b []byte) (*Policy, error) {
 		return nil, hint.Add(fmt.Errorf("not a policy file: its member format has to be %q", policyFormat), write)
 	}
 	p := &Policy{}
-	if err := textfile.UnmarshalStrict(text, p); err != nil { // a misspelled name would leave something unchecked
+	err = textfile.UnmarshalStrict(text, p) // a misspelled name would leave something unchecked
+	wrong, isWrongType := errors.AsType[*json.UnmarshalTypeError](err)
+	if isWrongType {
+		line, column := textfile.Position(text, int(wrong.Offset))
+		field := wrong.Field[strings.LastIndexByte(wrong.Field, '.')+1:]
+		err = fmt.Errorf("line %d, column %d: %s cannot have a JSON %s here", line, column, field, wrong.Value)
+	}
+	if err != nil {
 		return nil, hint.Add(err, `compare the file with one that synod attest policy writes. Lists of digests and chips have the form [{"value": "…"}]`)
 	}
 	return p, p.check()

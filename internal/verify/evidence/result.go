@@ -156,7 +156,7 @@ func advice(check snp.Check, err error, q *attest.Quote) string {
 	case attest.CheckHostData, attest.CheckMeasurement, attest.CheckUVM:
 		return publisher
 	case attest.CheckTCB:
-		return "the operator of the host has to update its firmware. If the policy has no minimum for this CPU, add one"
+		return "if the policy's minimum_tcb lacks this CPU, or a part of its version, add that. If the version is too old, the operator of the host has to update its firmware"
 	case attest.CheckChips, attest.CheckPlatformFlags:
 		return "the node runs on a machine that the policy does not allow: ask its operator to move it"
 	case attest.CheckReportData:

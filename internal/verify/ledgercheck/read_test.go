@@ -244,7 +244,7 @@ func TestCOSEOnlyLedgerVerifiesOnlyUnchanged(t *testing.T) {
 		t.Fatal(err)
 	}
 	for want, at := range map[string]int{
-		"an entry from 8 to 8 was changed":        bytes.LastIndex(file, []byte(tables.COSESignatures)) - 160,
+		"entry 8 was changed":                     bytes.LastIndex(file, []byte(tables.COSESignatures)) - 160,
 		"the service's signature does not verify": bytes.LastIndex(file, []byte(tables.Tree)) - 40,
 	} {
 		changed, dir := bytes.Clone(file), t.TempDir()
