@@ -32,7 +32,7 @@ type Key struct {
 	Root *receipt.SignedRoot
 }
 
-// agreement has the statements with one subject. It is not empty.
+// agreement has the statements with one subject, newest root first. It is not empty.
 type agreement []*Signed
 
 // Follow finds the keys and sets of members that the messages prove. The consortium must have passed Validate.
@@ -76,6 +76,9 @@ func (c *Consortium) agreements(messages [][]byte) []agreement {
 		}
 		all[i] = append(all[i], s)
 	}
+	for _, a := range all {
+		slices.SortStableFunc(a, func(x, y *Signed) int { return cmp.Compare(y.Root.TxID.SeqNo, x.Root.TxID.SeqNo) })
+	}
 	slices.SortStableFunc(all, func(a, b agreement) int { return cmp.Compare(a[0].Root.TxID.SeqNo, b[0].Root.TxID.SeqNo) })
 	return all
 }
@@ -96,7 +99,7 @@ func (c *Chain) accept(a agreement) bool {
 	if len(signers) < needed {
 		return false
 	}
-	newest := slices.MaxFunc(signers, func(a, b *Signed) int { return cmp.Compare(a.Root.TxID.SeqNo, b.Root.TxID.SeqNo) })
+	newest := signers[0]
 	if newest.Kind == KindMembers {
 		if !c.HasMembers(newest.Members) {
 			c.sets = append(c.sets, newest.Members)
@@ -127,7 +130,8 @@ func (c *Chain) cutsFloor(s *Signed) bool {
 // and how many this set needs. Signers of different sets do not add up.
 func (c *Chain) count(a agreement) (signers []*Signed, needed int) {
 	for _, set := range slices.Backward(c.sets) {
-		have, want := a.signedBy(set), c.file.Needed(len(set))
+		want := c.file.Needed(len(set))
+		have := a.signedBy(set, want)
 		if needed == 0 || want-len(have) < needed-len(signers) {
 			signers, needed = have, want
 		}
@@ -138,15 +142,24 @@ func (c *Chain) count(a agreement) (signers []*Signed, needed int) {
 	return signers, needed
 }
 
-func (a agreement) signedBy(set []string) []*Signed {
+// signedBy returns valid statements of different members of a set, newest root first. A signature takes
+// milliseconds in WebAssembly, so it stops when it has enough, and verifies only the root that a Key keeps.
+func (a agreement) signedBy(set []string, enough int) []*Signed {
 	var signers []*Signed
 	counted := map[string]bool{}
 	for _, s := range a {
+		if len(signers) == enough {
+			break
+		}
 		_, isMember := slices.BinarySearch(set, s.SignerKey)
 		if !isMember || counted[s.SignerKey] {
 			continue
 		}
-		err := s.Verify()
+		err := s.verifySigner()
+		if err == nil && len(signers) == 0 {
+			// Verifiers demand a history that extends this root. One member must not be able to make that impossible.
+			err = s.verifyRoot()
+		}
 		if err == nil {
 			counted[s.SignerKey] = true
 			signers = append(signers, s)

@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"sync"
 
 	"synod"
 	"synod/internal/base/textfile"
@@ -99,10 +100,7 @@ type Signed struct {
 	SignerKey string           // the fingerprint of Signer
 	Identity  trusted.Identity // of Service
 
-	message *cose.Message
-	signer  *ecdsa.PublicKey
-	checked bool
-	verdict error
+	verifySigner, verifyRoot func() error // each remembers its result
 }
 
 // Parse reads a signed statement. It verifies no signature.
@@ -122,7 +120,7 @@ func Parse(message []byte) (*Signed, error) {
 	if header.MsgType != cose.MsgSuccession {
 		return nil, fmt.Errorf("the message has the type %.20q, want %s", header.MsgType, cose.MsgSuccession)
 	}
-	s := &Signed{message: m}
+	s := &Signed{}
 	err = textfile.UnmarshalStrict(m.Payload, &s.Statement)
 	if err != nil {
 		return nil, fmt.Errorf("the statement: %w", err)
@@ -143,29 +141,20 @@ func Parse(message []byte) (*Signed, error) {
 	if !ok {
 		return nil, errors.New("the statement's signer has no ECDSA key")
 	}
-	s.signer = signer
 	s.SignerKey = identity.ServiceKID(signer)
 	s.Identity = trusted.FromCertificate(service)
+	s.verifySigner = sync.OnceValue(func() error { return m.Verify(signer, nil) })
+	s.verifyRoot = sync.OnceValue(func() error { return s.Root.Verify(receipt.Options{ServiceCert: s.Identity.PEM()}) })
 	return s, nil
 }
 
 // Verify checks the signatures of the signer and of the service. It does not know whether the signer is a member.
-// It remembers its result, and so is not safe for concurrent use.
 func (s *Signed) Verify() error {
-	if !s.checked {
-		s.verdict = s.verify()
-		s.checked = true
-	}
-	return s.verdict
-}
-
-func (s *Signed) verify() error {
-	err := s.message.Verify(s.signer, nil)
+	err := s.verifySigner()
 	if err != nil {
 		return fmt.Errorf("the member's signature: %w", err)
 	}
-	// Verifiers demand a history that extends this root. One member must not be able to make that impossible.
-	return s.Root.Verify(receipt.Options{ServiceCert: s.Identity.PEM()})
+	return s.verifyRoot()
 }
 
 // Subject is equal for statements that say the same, and so count together.
