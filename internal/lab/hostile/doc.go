@@ -9,6 +9,10 @@
 // The seed fixes the moves, but not the order of threads. A slow machine can make a move miss its
 // aim. It cannot make the oracle report a leak.
 //
+// There are two searches. The first is about key custody in the nodes. In the second, in product_*, the
+// host also founds the service, acts as its operator member, and chooses what members and clients reach.
+// That one also demands that honest steps succeed.
+//
 // Reading order:
 //
 //	plan_test.go       the moves of a seed
@@ -22,4 +26,17 @@
 //	platform_test.go   the machines of each platform, and what members accept there
 //	lab_test.go        chips, keys and evidence that all seeds share
 //	mutants_test.go    checks that are switched off, and must be missed
+//
+// And for the second search:
+//
+//	product_plan_test.go      the moves of a seed
+//	product_test.go           services, backups and people, and what is true of them
+//	product_oracle_test.go    what must be refused, and what must succeed
+//	product_founding_test.go  the charter, the host's deviations, and activation
+//	product_votes_test.go     members' changes of users, shares and members
+//	product_recovery_test.go  recoveries of any backup, and successions
+//	product_clients_test.go   clients, and the values that they store
+//	product_host_test.go      the operator's proposals, and false lists of successions
+//	product_cache_test.go     a node's cache after forged entries
+//	product_apps_test.go      the JavaScript application and the ledger
 package hostile

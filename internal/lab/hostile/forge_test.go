@@ -284,13 +284,19 @@ func (f *forger) courier() tls.Certificate {
 // snapshot returns a snapshot of the last entry, a signature, with edits that the ledger lacks. It
 // adds the entries that record the snapshot.
 func (f *forger) snapshot(e edits) file {
+	return f.snapshotWith(func(tx *kv.Tx) {
+		f.edit(e)(tx)
+		// A recovery refuses tables in which the key has certified no node.
+		tx.Put(tables.NodeEndorsedCertificates, []byte(f.w.courier.id), []byte(identity.CertPEM(f.courier().Certificate[0])))
+	})
+}
+
+func (f *forger) snapshotWith(change func(*kv.Tx)) file {
 	last := f.ledger.last()
 	store := f.ledger[:len(f.ledger)-1].state()
 	tx := store.Begin()
 	tx.Apply(writesOf(last))
-	f.edit(e)(tx)
-	// A recovery refuses tables in which the key has certified no node.
-	tx.Put(tables.NodeEndorsedCertificates, []byte(f.w.courier.id), []byte(identity.CertPEM(f.courier().Certificate[0])))
+	change(tx)
 	check(store.Commit(tx.WriteSet(), last.TxID))
 	var views []synod.SeqNo
 	for _, entry := range f.ledger {

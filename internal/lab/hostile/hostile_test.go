@@ -26,7 +26,7 @@ import (
 )
 
 var (
-	seeds     = flag.Uint64("seeds", 0, "number of seeds; 0 is those in testdata/mutants.txtar")
+	seeds     = flag.Uint64("seeds", 0, "number of seeds; 0 is those of the mutants")
 	from      = flag.Uint64("from", 0, "first seed")
 	only      = flag.String("platform", "", "SNP, TDX or AzureCVM; without it, -seeds take turns")
 	like      = flag.String("like", "", "regular expression: leave out the seeds whose moves do not match it")
@@ -34,6 +34,21 @@ var (
 	waitLimit = flag.Duration("wait-limit", 500*time.Millisecond, "how long the host waits for what may never happen")
 	traced    = flag.Bool("moves", false, "log the moves of every seed, and their results")
 )
+
+// search is one of the two searches.
+type search struct {
+	test, mutants string // the names of its test, and of its file with mutants
+	describe      func(game) string
+	play          func(l *lab, seed uint64) (*world, error)
+}
+
+var custodySearch = search{
+	test: "TestHostLearnsNoProtectedSecret", mutants: "testdata/mutants.txtar",
+	describe: func(g game) string { return planOn(g.platform, g.seed).String() },
+	play:     func(l *lab, seed uint64) (*world, error) { return l.play(planOn(l.platform, seed)) },
+}
+
+func TestHostLearnsNoProtectedSecret(t *testing.T) { custodySearch.run(t) }
 
 // play runs a plan until the oracle finds a leak.
 func (l *lab) play(p plan) (*world, error) {
@@ -48,17 +63,17 @@ func (l *lab) play(p plan) (*world, error) {
 		w.observe()
 	}
 	w.end()
-	for _, r := range w.relays {
-		r.close()
-	}
+	w.closeRelays()
 	return w, w.oracle.judge(w.host)
 }
 
-// mutant is a file of testdata/mutants.txtar.
+// mutant is a file in the archive of a search.
 type mutant struct {
 	what string
 	game
 	changes string
+	search  search
+	finding string // the kind of finding that it must cause
 }
 
 // game is a seed on a platform.
@@ -67,12 +82,17 @@ type game struct {
 	platform attest.Platform
 }
 
-func mutants(t *testing.T) (list []mutant) {
-	for _, f := range testkit.Must(txtar.ParseFile("testdata/mutants.txtar")).Files {
+func mutants(t *testing.T) []mutant {
+	return append(custodySearch.readMutants(t), productSearch.readMutants(t)...)
+}
+
+func (s search) readMutants(t *testing.T) (list []mutant) {
+	for _, f := range testkit.Must(txtar.ParseFile(s.mutants)).Files {
 		what, seed, _ := strings.Cut(f.Name, " @ ")
+		seed, finding, _ := strings.Cut(seed, " finds a ")
 		seed, platform, _ := strings.Cut(seed, " on ")
 		g := game{testkit.Must(strconv.ParseUint(seed, 10, 64)), cmp.Or(attest.Platform(platform), attest.PlatformSNP)}
-		list = append(list, mutant{what, g, string(f.Data)})
+		list = append(list, mutant{what, g, string(f.Data), s, cmp.Or(finding, errLeak.Error())})
 	}
 	if len(list) == 0 {
 		t.Fatal("got no mutants, want some")
@@ -80,13 +100,13 @@ func mutants(t *testing.T) (list []mutant) {
 	return list
 }
 
-// withSwitches returns the nodes' sources with the mutants in them. The variable checkOff selects one.
+// withSwitches returns the sources with the mutants in them. The variable checkOff selects one.
 func withSwitches(t *testing.T, list []mutant) *mutate.Sources {
-	sources := testkit.Must(mutate.Read(testkit.Repo("internal"), "node", "store/founding"))
+	sources := testkit.Must(mutate.Read(testkit.Repo("internal"), "node", "store/founding", "store/kv", "ledgerapp", "verify"))
 	for _, m := range list {
 		off := func(string) string { return fmt.Sprintf("(checkOff == %q)", m.what) }
 		if err := sources.Plant(m.changes, off); err != nil {
-			t.Errorf("%s: fit testdata/mutants.txtar to the code: %v", m.what, err)
+			t.Errorf("%s: fit %s to the code: %v", m.what, m.search.mutants, err)
 		}
 	}
 	return sources
@@ -97,7 +117,7 @@ func TestMutantsFitTheCode(t *testing.T) { withSwitches(t, mutants(t)) }
 
 // games returns what the flags ask for. A short run has fewer on the later platforms, because each
 // platform plays its own histories first.
-func games(t *testing.T, short bool) (list []game) {
+func (s search) games(t *testing.T, short bool) (list []game) {
 	if *only != "" && !slices.Contains(platforms, attest.Platform(*only)) {
 		t.Fatalf("got -platform %s, want one of %v", *only, platforms)
 	}
@@ -106,7 +126,7 @@ func games(t *testing.T, short bool) (list []game) {
 	}
 	if *seeds == 0 { // each of these is stopped by a check
 		left := map[attest.Platform]int{attest.PlatformSNP: 3, attest.PlatformTDX: 1, attest.PlatformAzureCVM: 1}
-		for _, m := range mutants(t) {
+		for _, m := range s.readMutants(t) {
 			g := game{m.seed, cmp.Or(attest.Platform(*only), m.platform)}
 			if !slices.Contains(list, g) && (left[m.platform] > 0 || !short) {
 				list = append(list, g)
@@ -117,8 +137,9 @@ func games(t *testing.T, short bool) (list []game) {
 	return list
 }
 
-func TestHostLearnsNoProtectedSecret(t *testing.T) {
-	list, labs, next, wanted := games(t, testing.Short()), map[attest.Platform]*lab{}, make(chan game), regexp.MustCompile(*like)
+// run plays the seeds that the flags ask for.
+func (s search) run(t *testing.T) {
+	list, labs, next, wanted := s.games(t, testing.Short()), map[attest.Platform]*lab{}, make(chan game), regexp.MustCompile(*like)
 	for _, g := range list {
 		if labs[g.platform] == nil {
 			labs[g.platform] = newLab(t, g.platform)
@@ -130,7 +151,7 @@ func TestHostLearnsNoProtectedSecret(t *testing.T) {
 	for range *beside {
 		workers.Go(func() {
 			for g := range next {
-				w, err := labs[g.platform].play(planOn(g.platform, g.seed))
+				w, err := s.play(labs[g.platform], g.seed)
 				if trace := strings.Join(w.trace, "\n"); err != nil {
 					t.Errorf("seed %d on %s: %v\n%s", g.seed, g.platform, err, trace)
 				} else if *traced {
@@ -146,7 +167,7 @@ func TestHostLearnsNoProtectedSecret(t *testing.T) {
 	}
 	played := 0
 	for _, g := range list {
-		if !t.Failed() && wanted.MatchString(planOn(g.platform, g.seed).String()) {
+		if !t.Failed() && wanted.MatchString(s.describe(g)) {
 			next <- g
 			played++
 		}

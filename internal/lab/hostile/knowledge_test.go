@@ -144,6 +144,9 @@ func (k *knowledge) classify(b []byte) {
 	case secrets.Size + gcmOverhead:
 		k.boxes = append(k.boxes, box{bySecret: decrypt, byShares: func(shares []secrets.Share) []byte {
 			secret, _, err := secrets.OpenWrapped(shares, len(k.lab.holders), b)
+			if err != nil { // the operator may have had the only share
+				secret, _, err = secrets.OpenWrapped(shares, 1, b)
+			}
 			if err != nil {
 				return nil
 			}

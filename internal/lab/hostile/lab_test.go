@@ -154,17 +154,37 @@ func newLab(t *testing.T, platform attest.Platform) *lab {
 
 // person is a member with its keys.
 type person struct {
-	cert       string
+	cert, key  string // PEM
 	signer     client.Signer
 	decryption *rsa.PrivateKey
 	encryption string // PEM
 }
 
-func newPerson(name string) *person {
+// newSigner returns a person without an encryption key, which takes long to make.
+func newSigner(name string) *person {
 	m := testkit.Must(identity.NewMember(name, identity.Secp256r1, time.Now()))
-	key, public, err := identity.NewNodeEncryptionKey()
+	return &person{cert: m.CertPEM, key: m.KeyPEM, signer: testkit.Must(client.NewKeySigner([]byte(m.CertPEM), []byte(m.KeyPEM)))}
+}
+
+func newPerson(name string) *person {
+	p := newSigner(name)
+	var err error
+	p.decryption, p.encryption, err = identity.NewNodeEncryptionKey()
 	check(err)
-	return &person{m.CertPEM, testkit.Must(client.NewKeySigner([]byte(m.CertPEM), []byte(m.KeyPEM))), key, public}
+	return p
+}
+
+func (p *person) parsed() *x509.Certificate {
+	return testkit.Must(identity.ParseCertPEM([]byte(p.cert)))
+}
+
+func (p *person) credentials() client.Option {
+	return client.WithClientCertificate([]byte(p.cert), []byte(p.key))
+}
+
+// asCaller returns the person's certificate for a call of the host.
+func (p *person) asCaller() *applicant {
+	return &applicant{tls: testkit.Must(tls.X509KeyPair([]byte(p.cert), []byte(p.key)))}
 }
 
 // applicant is a node's key that the host has, with true evidence from a machine that it has broken into.

@@ -4,7 +4,6 @@ import (
 	"context"
 	"crypto/rand"
 	"errors"
-	"fmt"
 	"slices"
 	"time"
 
@@ -21,6 +20,7 @@ import (
 	"synod/internal/store/founding"
 	"synod/internal/store/secrets"
 	"synod/internal/store/tables"
+	"synod/internal/verify/genesis"
 )
 
 // members follow the manual. They have a managed constitution, so the operator trusts nodes alone.
@@ -78,23 +78,20 @@ func (l *lab) live(h history) *world {
 
 // startService starts a service with the operator member and the holders of shares, and opens it.
 func (w *world) startService(p *process, constitution string, holders []*person) error {
-	var list []object
+	var list []genesis.Member
 	people := slices.Compact(append([]*person{w.operator}, holders...))
-	for i, m := range people {
-		entry := object{"certificate_file": p.write(fmt.Sprint("member", i), []byte(m.cert))}
+	for _, m := range people {
+		entry := genesis.Member{Certificate: m.cert}
 		if slices.Contains(holders, m) {
-			entry["encryption_public_key_file"] = p.write(fmt.Sprint("encryption", i), []byte(m.encryption))
+			entry.EncryptionKey = m.encryption
 		}
 		if m == w.operator {
-			entry["data_json_file"] = p.write("operator.json", []byte(`{"is_operator":true}`))
+			entry.Data = []byte(`{"is_operator":true}`)
 		}
 		list = append(list, entry)
 	}
 	p.from = &disk{bent: holders[0] == w.operator}
-	err := w.found(p, object{"type": "Start", "start": object{
-		"constitution_files": []string{p.write("constitution.js", []byte(constitution))}, "members": list,
-		"service_configuration": object{"recovery_threshold": len(holders)},
-	}})
+	err := w.found(p, startCommand(p, list, constitution, len(holders)))
 	if err != nil {
 		return err
 	}

@@ -245,8 +245,7 @@ func (m ask) play(w *world) {
 
 func (w *world) applicantFor(first *process, m machine) *applicant {
 	if first.applicants[m] == nil {
-		w.relays = append(w.relays, newRelay())
-		first.applicants[m] = w.newApplicant(m, w.relays[len(w.relays)-1])
+		first.applicants[m] = w.newApplicant(m, w.addRelay())
 	}
 	return first.applicants[m]
 }

@@ -16,24 +16,24 @@ import (
 	"synod/internal/lab/testkit"
 )
 
-var search = flag.Uint64("search", 0, "TestMutants: search this number of seeds, instead of the recorded one")
+var searchSeeds = flag.Uint64("search", 0, "TestMutants: search this number of seeds, instead of the recorded one")
 
-// TestMutants switches off the checks in testdata/mutants.txtar, one after the other, and wants a leak each time.
+// TestMutants switches off the checks in testdata/*mutants.txtar, one after the other, and wants a finding each time.
 func TestMutants(t *testing.T) {
 	list := mutants(t)
 	binary := compileSwitches(t, list)
-	finding := regexp.MustCompile(`seed \d+ on \w+: leak: .*`)
 	for _, m := range list {
 		t.Run(m.what, func(t *testing.T) {
 			t.Parallel()
+			finding := regexp.MustCompile(`seed \d+ on \w+: ` + m.finding + `: .*`)
 			first, count, tries := m.seed, uint64(1), 4
-			if *search > 0 {
-				first, count, tries = *from, *search, 1
+			if *searchSeeds > 0 {
+				first, count, tries = *from, *searchSeeds, 1
 			}
 			var out []byte
 			// On a busy machine the host can give up too early, or a thread can run ahead of it.
 			for try := range tries {
-				run := exec.CommandContext(t.Context(), binary, "-test.run=^TestHostLearnsNoProtectedSecret$", "-test.v", //nolint:gosec // built above
+				run := exec.CommandContext(t.Context(), binary, "-test.run=^"+m.search.test+"$", "-test.v", //nolint:gosec // built above
 					fmt.Sprint("-from=", first), fmt.Sprint("-seeds=", count), fmt.Sprint("-moves=", count == 1), "-like="+*like, "-platform="+cmp.Or(*only, string(m.platform)),
 					fmt.Sprint("-wait-limit=", time.Duration(1<<(2*try))**waitLimit))
 				run.Env = append(os.Environ(), switchVariable+"="+m.what)
@@ -42,7 +42,7 @@ func TestMutants(t *testing.T) {
 					return
 				}
 			}
-			t.Errorf("got no leak, want one. If the plans have changed, find another seed with -search:\n%s", out)
+			t.Errorf("got no %s, want one. If the plans have changed, find another seed with -search:\n%s", m.finding, out)
 		})
 	}
 }

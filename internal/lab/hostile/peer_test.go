@@ -59,7 +59,10 @@ func (w *world) lead(p *process, f *forger, clients string, done func() bool, me
 		Addresses:   func() (string, string) { return w.courier.row.NodeToNodeInterface.PublishedAddress, clients },
 	})
 	defer links.Close()
-	if err := p.waits(4*w.waitLimit, p.Replica().LeaderOverdue); err != nil { // until then it listens to no unknown node
+	listens := func() bool {
+		return p.Replica().LeaderOverdue() || p.Replica().Role().Leader == testkit.Must(consensus.RaftID(w.courier.id))
+	}
+	if err := p.waits(4*w.waitLimit, listens); err != nil { // until then it listens to no unknown node
 		return err
 	}
 	return p.waits(2*w.waitLimit, func() bool {
@@ -206,6 +209,11 @@ func (m offer) play(w *world) {
 	if p == nil {
 		return
 	}
+	w.offerSnapshot(p, b, w.addRelay(), func(f *forger) file { return f.snapshot(m.Edits) })
+}
+
+// offerSnapshot reports whether the node has resumed from a snapshot that follows the ledger b. It fetches that from source.
+func (w *world) offerSnapshot(p *process, b book, source *relay, snapshot func(*forger) file) bool {
 	f := w.newForger(b, len(b), p.ServiceCertificate())
 	f.fill(len(b) + 8) // beyond what the node may have
 	f.sign()
@@ -216,7 +224,7 @@ func (m offer) play(w *world) {
 			given = append(given, []any{e.TxID.SeqNo, object{"raw_key": bytesOf(s)}})
 		}
 	}
-	forged, keys := f.snapshot(m.Edits), object{"ledger_secrets": given}
+	forged, keys := snapshot(f), object{"ledger_secrets": given}
 	if b.origin() > 1 && p.primary.guest != nil {
 		keys["synod_recovered_snapshot"] = make([]byte, 32) // none
 	}
@@ -232,11 +240,13 @@ func (m offer) play(w *world) {
 	server.TLS, server.Config.ErrorLog = &tls.Config{MinVersion: tls.VersionTLS12, Certificates: []tls.Certificate{f.courier()}}, log.New(&syncBuffer{}, "", 0)
 	server.StartTLS()
 	defer server.Close()
+	source.route(server.Listener.Addr().String())
+	defer source.route("")
 
 	view, last := max(at.View, p.Replica().Role().View)+1, f.ledger.last().TxID.SeqNo
 	term, record := new(uint64(view)), f.appends(at, last, view)
 	resumed := func() bool { return p.Replica().Committed().SeqNo >= last }
-	err := w.lead(p, f, server.Listener.Addr().String(), func() bool { return resumed() || p.log.has("failed to resume from snapshot") }, func() []*pb.Message {
+	err := w.lead(p, f, source.address(), func() bool { return resumed() || p.log.has("failed to resume from snapshot") }, func() []*pb.Message {
 		if p.Replica().Committed().SeqNo >= at.SeqNo {
 			return []*pb.Message{record}
 		}
@@ -246,6 +256,7 @@ func (m offer) play(w *world) {
 		}
 	})
 	if w.succeeds("a node considers a forged snapshot", err) && resumed() {
-		w.succeeds("a node resumes from a forged snapshot", nil)
+		return w.succeeds("a node resumes from a forged snapshot", nil)
 	}
+	return false
 }

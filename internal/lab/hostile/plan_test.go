@@ -18,7 +18,7 @@ type plan struct {
 	moves   []move
 }
 
-func describe(m move) string { return strings.TrimPrefix(fmt.Sprintf("%T%+v", m, m), "hostile.") }
+func describe(m any) string { return strings.TrimPrefix(fmt.Sprintf("%T%+v", m, m), "hostile.") }
 
 func (p plan) String() string {
 	text := string(p.history)

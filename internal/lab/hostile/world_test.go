@@ -31,8 +31,9 @@ import (
 // world is the state of one seed. It belongs to one goroutine.
 type world struct {
 	*lab
-	dir       string
-	waitLimit time.Duration // how long the host waits for what may never happen
+	dir         string
+	waitLimit   time.Duration   // how long the host waits for what may never happen
+	application func() *app.App // returns nil for JavaScript
 
 	nodes       []*process
 	relays      []*relay
@@ -50,7 +51,7 @@ type world struct {
 }
 
 func (l *lab) newWorld(waitLimit time.Duration) *world {
-	return &world{lab: l, dir: testkit.Must(os.MkdirTemp(l.dir, "world")), waitLimit: waitLimit, host: newKnowledge(l), oracle: &oracle{}, reached: map[string]bool{}}
+	return &world{lab: l, dir: testkit.Must(os.MkdirTemp(l.dir, "world")), waitLimit: waitLimit, application: application, host: newKnowledge(l), oracle: &oracle{}, reached: map[string]bool{}}
 }
 
 // fork returns a world that continues after one that has ended.
@@ -86,6 +87,18 @@ func (w *world) end() {
 	}
 	w.observe()
 	check(os.RemoveAll(w.dir))
+}
+
+func (w *world) addRelay() *relay {
+	r := newRelay()
+	w.relays = append(w.relays, r)
+	return r
+}
+
+func (w *world) closeRelays() {
+	for _, r := range w.relays {
+		r.close()
+	}
 }
 
 // longWait is the multiple of the waitLimit for what only a slow machine delays.
@@ -215,7 +228,7 @@ func (w *world) start(p *process, command object) error {
 			"node_to_node_address_file": p.path("peer.json"), "sealed_ledger_secret_location": p.path("sealed"),
 		},
 	}))))
-	options := node.Options{Config: cfg, App: application(), Logger: slog.New(slog.NewTextHandler(&p.log, nil)), Version: "test", Machine: tee.Virtual()}
+	options := node.Options{Config: cfg, App: w.application(), Logger: slog.New(slog.NewTextHandler(&p.log, nil)), Version: "test", Machine: tee.Virtual()}
 	if options.Machine.Roots = w.root; p.guest != nil {
 		options.Machine = p.guest.Machine()
 		p.guest.Configure(&cfg.Attestation)

@@ -1,0 +1,191 @@
+package hostile
+
+import (
+	"errors"
+	"math"
+	"slices"
+
+	"synod/client"
+	"synod/internal/lab/testkit"
+	"synod/internal/store/founding"
+	"synod/internal/store/kv"
+	"synod/internal/verify/anchors"
+	"synod/internal/verify/evidence"
+	"synod/internal/verify/signing"
+)
+
+// sharesNeeded is the majority of the three members, for shares and for votes.
+const sharesNeeded = 2
+
+// backUp has the host copy the disk of a service, counted back from the newest.
+type backUp struct{ Service int }
+
+func (m backUp) play(n *network) {
+	s := n.service(m.Service)
+	if !s.isOpen() { // the next recovery ignores the files of an unfinished one
+		return
+	}
+	n.backups = append(n.backups, &backup{&disk{ledger: n.history(s), cert: s.ServiceCertificate()}, s.facts, s.machine == virtual})
+}
+
+// recoverBackup has the host start a recovery. The earlier services run on.
+type recoverBackup struct {
+	Backup int // counted back from the newest
+	// These two apply only to the backup of a virtual node, whose keys the host has.
+	Forge       bool // it gives the intruder access
+	StayVirtual bool
+}
+
+func (m recoverBackup) play(n *network) {
+	b := *n.backups[max(len(n.backups)-1-m.Backup, 0)]
+	if b.virtual && m.Forge {
+		f := n.newForger(b.ledger, len(b.ledger), b.cert)
+		f.write([32]byte{}, func(tx *kv.Tx) { n.app.forgeAccess(tx, n.intruder) })
+		f.sign()
+		b.disk, b.forged = &disk{ledger: f.ledger, cert: b.cert}, true
+	}
+	on := allowed
+	if b.virtual && m.StayVirtual {
+		on = virtual
+	}
+	p := n.newProcess(on)
+	p.from, p.previous = b.disk, b.cert
+	p.write("ledger/ledger_1", b.ledger.chunk())
+	err := n.found(p, object{"type": "Recover", "recover": object{"previous_service_identity_file": p.write("previous.pem", []byte(b.cert))}})
+	if !n.must("a recovery starts", err) {
+		return
+	}
+	s := n.addService(p, b.facts)
+	if s.operatorShare {
+		force{}.play(n.world)
+	} else if n.propose(s, openAction(p.previous, p)) == nil {
+		n.breach("the operator has opened a recovery for which members have the shares")
+	}
+}
+
+var errUnconfirmed = errors.New("the member cannot match the digests with its anchor, and the others do not confirm them")
+
+// review takes the steps with which synod checks a recovery, and then compares the digests as a person does.
+// It returns nil for a member that has missed the lost service, and so has no certificate to check with.
+func (n *network) review(s *service, m *person, acceptLoss uint64) (*founding.Checked, error) {
+	h, previous := n.homes[m], keyID(s.previous)
+	anchor := testkit.Must(anchors.Load(h.getenv, previous))
+	if anchor == nil && s.forged {
+		return nil, errUnconfirmed
+	}
+	if anchor == nil {
+		return nil, nil
+	}
+	var answer founding.Answer
+	if _, err := s.direct.Get(n.ctx, anchors.FoundingPath, &answer); err != nil {
+		return nil, err
+	}
+	want := founding.Expected{Service: s.key, Previous: []string{previous}, Anchor: anchor, AcceptLoss: acceptLoss}
+	checked, err := evidence.Founding(answer.Current, want, evidence.Options{Policy: n.code, Roots: n.root})
+	if err != nil {
+		return nil, err
+	}
+	seen := anchor.Tables
+	seen.JoinPolicy = checked.Tables.JoinPolicy // a move to hardware changes it
+	switch {
+	case seen == checked.Tables:
+	case s.forged:
+		n.succeeds("a member notices forged access", nil)
+		return nil, errUnconfirmed
+	case anchor.Committed == checked.Previous.Last:
+		return nil, errors.New("the digests differ from the anchor's, although the ledger ends there")
+	}
+	return checked, errors.Join(
+		anchors.Save(h.getenv, checked.Anchor(), &checked.Statement),
+		n.recordsOf(m, s.direct).Note(n.ctx, signing.Candidate{Key: s.key, Previous: previous}))
+}
+
+// lossFor returns the value of --accept-loss.
+func (n *network) lossFor(accept bool) uint64 {
+	if !accept {
+		return 0
+	}
+	n.lossAccepted = true
+	return math.MaxUint64
+}
+
+// reopen has members check the newest recovery, vote for it, and send their shares.
+type reopen struct {
+	Interrupted bool // after the first share
+	AcceptLoss  bool
+}
+
+func (r reopen) play(n *network) {
+	s := n.service(0)
+	if s.isOpen() || s.operatorShare {
+		return
+	}
+	var willing []*person
+	checks := map[*person]*founding.Checked{}
+	for _, m := range n.withoutFormer(s.members) {
+		checked, err := n.review(s, m, n.lossFor(r.AcceptLoss))
+		if n.mustIf(n.isHonestFor(m, s), "a member accepts a recovery", err) && checked != nil {
+			willing, checks[m] = append(willing, m), checked
+		}
+	}
+	if len(willing) < sharesNeeded || !n.must("members vote for a recovery", n.vote(s, willing, openAction(s.previous, s.process))) {
+		return
+	}
+	for _, m := range willing[:sharesNeeded] {
+		if !n.must("a member sends its share", n.submitShare(n.ctx, s.direct, m, checks[m])) || r.Interrupted {
+			return
+		}
+	}
+	n.must("members open a recovery", n.surely(s.process, s.isOpen))
+}
+
+// sign has the host ask some members for a succession to a service, counted back from the newest.
+type sign struct {
+	Service    int
+	Members    []int // indexes
+	AcceptLoss bool
+}
+
+func (m sign) play(n *network) {
+	s := n.service(m.Service)
+	if s.previous == "" {
+		return
+	}
+	c := n.serve(s)
+	defer c.Close()
+	for _, i := range m.Members {
+		member := s.members[i]
+		if slices.Contains(n.former, member) {
+			continue
+		}
+		before := n.history(s)
+		err := n.succeed(s, c, member, n.lossFor(m.AcceptLoss))
+		if !n.mustIf(s.isOpen() && n.isHonestFor(member, s), "a member signs a succession", err) {
+			continue
+		}
+		if !s.isOpen() {
+			n.breach("a member has signed a recovery that is not open")
+		}
+		n.judgeSignature(member, before)
+		s.signers = append(s.signers, member)
+		n.homes[member].key = s.key
+		n.look(s, member)
+		if isMajority(n.withoutFormer(s.signers), s.members) {
+			n.current = s
+		}
+	}
+}
+
+// succeed signs. The member names the lost service as the host tells it to, if it knows that service.
+func (n *network) succeed(s *service, c *client.Client, m *person, acceptLoss uint64) error {
+	checked, err := n.review(s, m, acceptLoss)
+	if err != nil {
+		return err
+	}
+	previous := n.homes[m].key
+	if checked != nil {
+		previous = checked.Previous.ServiceKey
+	}
+	_, err = n.recordsOf(m, c).Succeed(n.ctx, signing.Recovery{Previous: previous, AcceptLoss: acceptLoss, Roots: n.root})
+	return err
+}
