@@ -101,6 +101,11 @@ func (c *Chain) accept(a agreement) bool {
 	}
 	newest := signers[0]
 	if newest.Kind == KindMembers {
+		// OpenProposals is the service's word, and it could list the proposal that once added a former member.
+		// One that was really open gets a vote after the floor.
+		if newest.Root.TxID.SeqNo < c.file.Floor.TxID.SeqNo {
+			return false
+		}
 		if !c.HasMembers(newest.Members) {
 			c.sets = append(c.sets, newest.Members)
 		}

@@ -143,6 +143,7 @@ func TestOnlyAMajorityOfOneSignedSetNamesTheNextKey(t *testing.T) {
 		"a set of another service":   {false, lists{byNewcomers, signed(change(foreign, 150, "p", m[4:]...), m[:4]...)}},
 		"a set before the floor":     {false, lists{byNewcomers, signed(change(a, 99, "p", m[4:]...), m[:3]...), signed(change(a, 150, "p", m[4:]...), m[3])}},
 		"a vote across the floor":    {true, lists{byNewcomers, signed(change(a, 99, "open", m[4:]...), m[:2]...), signed(change(a, 150, "open", m[4:]...), m[3])}},
+		"an old vote called open":    {false, lists{byNewcomers, signed(change(a, 99, "open", m[4:]...), m[:4]...), signed(change(a, 150, "open", m[4:]...), m[4])}},
 		"two failed proposals":       {false, lists{byNewcomers, signed(change(a, 150, "p", m[4:]...), m[:2]...), signed(change(a, 160, "q", m[4:]...), m[2:4]...)}},
 		"a minority of each set":     {false, lists{half, signed(toC, m[4]), signed(change(a, 150, "p", m[4:]...), m[:3]...)}},
 	} {
