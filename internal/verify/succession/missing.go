@@ -21,7 +21,7 @@ func Missing(messages [][]byte, key string, members []Member) (needed int, unsig
 	keys := Keys(members)
 	var most []*Signed
 	for _, subject := range subjects {
-		signers := agreements[subject].signedBy(keys)
+		signers := agreements[subject].signedBy(keys, len(keys))
 		if len(signers) > len(most) {
 			most = signers
 		}
