@@ -57,7 +57,7 @@ type Reason struct {
 func (r *Record) operator(sets []Shares, people *directory) Operator {
 	reasons := shareReasons(sets, people)
 	hadShares := len(reasons) > 0
-	reasons = slices.Concat(reasons, r.nodeReasons(), r.sealingReasons(hadShares), r.applicationReasons())
+	reasons = slices.Concat(reasons, r.nodeReasons(), r.sealingReasons(hadShares), r.applicationReasons(people))
 	o := Operator{Now: Unknown, Ever: Unknown, Reasons: []Reason{}}
 	if len(r.Doubts) == 0 {
 		o.Now, o.Ever = No, No
@@ -178,10 +178,10 @@ func (r *Record) sealingReasons(hadShares bool) []Reason {
 		"nodes were allowed to seal the secrets. Sealed files are as safe as the nodes that wrote them.")
 }
 
-func (r *Record) applicationReasons() []Reason {
+func (r *Record) applicationReasons(people *directory) []Reason {
 	var visible period
-	for _, m := range r.Members {
-		if m.Operator {
+	for id, m := range r.Members {
+		if people.isOperator(id, m.holder()) {
 			visible.Now = visible.Now || m.Visible.Now
 			visible.Last = max(visible.Last, m.Visible.Last)
 		}

@@ -38,9 +38,9 @@ func newDirectory(r *Record) *directory {
 	for _, m := range r.Members {
 		d.named[m.Name]++
 		d.hasOperator = d.hasOperator || m.Operator
-		if m.Operator && m.Group != "" {
-			d.operatorGroups[m.Group] = true
-		}
+	}
+	for _, group := range r.OperatorGroups {
+		d.operatorGroups[group] = true
 	}
 	for _, key := range r.Keys {
 		if r.Members[key.Member].Operator {
@@ -48,6 +48,11 @@ func newDirectory(r *Record) *directory {
 		}
 	}
 	return d
+}
+
+// isOperator reports whether a member counts as the operator, by its mark, its key or its group.
+func (d *directory) isOperator(id synod.MemberID, h holder) bool {
+	return d.members[id].Operator || d.operatorKeys[h.Key] || d.operatorGroups[h.Group]
 }
 
 // name returns a name that no other member has, apart from operators.
@@ -98,7 +103,7 @@ func (d *directory) parties(set issue) []Party {
 		if h.Group != "" {
 			same.join(self, "group "+h.Group)
 		}
-		if d.members[id].Operator || d.operatorKeys[h.Key] || d.operatorGroups[h.Group] {
+		if d.isOperator(id, h) {
 			same.join(self, operatorName)
 		}
 	}

@@ -190,3 +190,18 @@ func TestAKeyHasOneFingerprintInAnyLayout(t *testing.T) {
 		t.Errorf("got %s, want %s", got, abc)
 	}
 }
+
+func TestTheOperatorsGroupOutlivesAChangeOfItsData(t *testing.T) {
+	const hosting = `,"group":"hosting"`
+	l := newLedger(1, active("ann", "A", hosting), active("op", "", hiddenOperator+hosting))
+	l.write(shares("ann"))
+	l.write(active("op", "", hiddenOperator))
+	l.want(t, Yes, Yes, "the operator alone")
+}
+
+func TestApplicationsSeeTheOperatorThroughAMemberOfItsGroup(t *testing.T) {
+	const hosting = `,"group":"hosting"`
+	l := consortium()
+	l.write(active("op", "", hiddenOperator+hosting), active("support", "", hosting))
+	l.want(t, Unknown, Unknown, "Applications see it as a member")
+}

@@ -46,6 +46,8 @@ type Record struct {
 	Members   map[synod.MemberID]member `json:"members"` // also former ones
 	Keys      []Key                     `json:"keys"`
 	Issues    []issue                   `json:"issues"` // oldest first
+	// OperatorGroups has each group that an operator member has ever been in.
+	OperatorGroups []string `json:"operator_groups,omitempty"`
 
 	// The next three last until a recovery, because a node keeps the service's key when it leaves,
 	// and a host keeps sealed files.
@@ -105,7 +107,7 @@ func (r *Record) Doubt(why string) {
 }
 
 func (r *Record) size() int {
-	size := len(r.Members) + len(r.Keys) + len(r.Issues) + len(r.virtualMeasurements)
+	size := len(r.Members) + len(r.Keys) + len(r.Issues) + len(r.OperatorGroups) + len(r.virtualMeasurements)
 	for _, set := range r.Issues {
 		size += len(set.Holders)
 	}
@@ -256,6 +258,9 @@ func (r *Record) setMember(id synod.MemberID, info tables.MemberInfo) {
 	m.Status = cmp.Or(info.Status, tables.MemberAccepted)
 	m.Role = info.RecoveryRole
 	m.Operator = m.Operator || tables.IsOperator(info.MemberData)
+	if m.Operator && m.Group != "" && !slices.Contains(r.OperatorGroups, m.Group) {
+		r.OperatorGroups = append(r.OperatorGroups, m.Group)
+	}
 	m.Visible.set(!tables.HiddenFromApplications(info.MemberData), r.UpTo.SeqNo)
 	r.putMember(id, m)
 }
