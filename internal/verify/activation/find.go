@@ -33,50 +33,110 @@ type Checked struct {
 // Check is the function Check for a member who may have a saved charter. It uses the one that names the
 // member, and whose network has this service's key or address.
 //
-// The server has reported both, so it can lead a founder to a service that no charter binds. That cannot be
-// refused: the same keys may have been used for another network. But each charter that names the member and
-// is not used gets a warning, and the server has no say in that.
+// The server has reported both, so it can lead a founder to a service that no charter binds, or only a weaker
+// one. So the member's other charters are compared too. Some of them can only warn, because scripts use the
+// same keys for several networks.
 func (s Store) Check(ctx context.Context, c *client.Client, address string, in charter.Input) (*Checked, error) {
 	out := &Checked{key: keyOf(string(c.ServiceCertificate())), members: in.Members}
 	in.Responses = map[string]evidence.Response{} // all charters are compared with the same state
 	out.responses = in.Responses
 	candidates, warnings := s.naming(in.Members)
-	own := ownOf(candidates, out.key, plainAddress(address))
-	if own != nil {
-		candidates = nil
-	}
-	var err error
+	address = plainAddress(address)
+	own := ownOf(candidates, out.key, address)
 	if own != nil && (in.Charter != nil || own.awaits(in.Members)) {
 		out.Saved = own
 	}
-	if in.Charter != nil {
-		out.Result, err = Check(ctx, c, in)
+	compare := func(saved *Saved) (*charter.Result, error) {
+		if saved == nil {
+			return Check(ctx, c, in)
+		}
+		return Check(ctx, c, found(in, saved))
+	}
+	var err error
+	switch {
+	case in.Charter != nil:
+		out.Result, err = compare(nil)
 		return out, err
+	case own != nil:
+		rivals := slices.DeleteFunc(candidates, func(other *Saved) bool {
+			return other == own || !other.awaits(in.Members) || !other.isAt(out.key, address)
+		})
+		err = out.checkKnown(compare, rivals)
+	default:
+		err = out.checkUnknown(compare, candidates)
 	}
-	if out.Saved != nil {
-		out.Result, err = Check(ctx, c, found(in, own))
-		if err != nil || !own.isOfRecovered(out.Result) {
-			return out, err
-		}
-		out.Saved = nil
-		candidates = []*Saved{own}
-	}
-	for _, other := range candidates {
-		result, err := Check(ctx, c, found(in, other))
-		if err == nil && result.Accepted && len(other.ServiceKeys) == 0 {
-			out.Result = result // after --no-wait, nothing may have told the network's key
-			out.Verdict += " (" + other.File() + ")"
-			out.Warnings = append(out.Warnings, warnings...) // an old charter must not hide a newer one
-			return out, nil
-		}
-		warnings = append(warnings, other.unused(result))
-	}
-	out.Result, err = Check(ctx, c, in)
 	if err != nil {
 		return nil, err
 	}
 	out.Warnings = append(out.Warnings, warnings...)
 	return out, nil
+}
+
+// comparison compares the service with a saved charter, or with none.
+type comparison func(*Saved) (*charter.Result, error)
+
+// checkKnown is for a service that the server has reported for one of the founder's networks. rivals are
+// the charters of older networks, for which it has reported the same key or address.
+func (c *Checked) checkKnown(compare comparison, rivals []*Saved) (err error) {
+	var warnings []string
+	c.Result, err = compare(c.Saved)
+	if err == nil && c.Saved != nil && c.Saved.isOfRecovered(c.Result) {
+		warnings = append(warnings, c.Saved.unused(c.Result))
+		c.Saved = nil
+		c.Result, err = compare(nil)
+	}
+	if err != nil || !c.Accepted {
+		return err
+	}
+	for _, rival := range rivals {
+		result, err := compare(rival)
+		if err == nil && result.Accepted {
+			continue
+		}
+		// An honest server uses an address again, but never a key.
+		if rival.namesCode() || slices.Contains(rival.ServiceKeys, c.key) {
+			return c.enforce(compare, rival)
+		}
+		warnings = append(warnings, rival.unused(result))
+	}
+	c.Warnings = append(c.Warnings, warnings...)
+	return nil
+}
+
+// checkUnknown is for a service that the server has reported for none of the founder's networks.
+func (c *Checked) checkUnknown(compare comparison, candidates []*Saved) (err error) {
+	for _, other := range candidates {
+		if other.namesCode() && other.awaits(c.members) {
+			return c.enforce(compare, other)
+		}
+	}
+	var warnings []string
+	for _, other := range candidates {
+		result, err := compare(other)
+		if err == nil && result.Accepted && len(other.ServiceKeys) == 0 {
+			c.Result = result // after --no-wait, nothing may have told the network's key
+			c.Verdict += " (" + other.File() + ")"
+			c.Warnings = append(c.Warnings, warnings...) // an old charter must not hide a newer one
+			return nil
+		}
+		warnings = append(warnings, other.unused(result))
+	}
+	c.Result, err = compare(nil)
+	if err == nil {
+		c.Warnings = append(c.Warnings, warnings...)
+	}
+	return err
+}
+
+// enforce lets a charter decide although the founder may mean another network.
+func (c *Checked) enforce(compare comparison, saved *Saved) (err error) {
+	c.Saved = saved
+	c.Result, err = compare(saved)
+	if err == nil && !c.Accepted {
+		c.Hint = "if you mean another network than " + printable.OneLine(saved.Network) +
+			", run synod member activate with its charter in --charter, or with --charter none. Otherwise: " + c.Hint
+	}
+	return err
 }
 
 // Activated records that the members have activated. They vote on all later changes, so the
@@ -143,11 +203,22 @@ func (s Store) naming(members []charter.Own) (all []*Saved, warnings []string) {
 // and a hostile one can pass off a founder's older network as the new one.
 func ownOf(all []*Saved, key, address string) *Saved {
 	for _, saved := range all {
-		if slices.Contains(saved.ServiceKeys, key) || slices.Contains(saved.Addresses, address) {
+		if saved.isAt(key, address) {
 			return saved
 		}
 	}
 	return nil
+}
+
+// isAt reports whether the server has reported a key or an address for the network.
+func (s *Saved) isAt(key, address string) bool {
+	return slices.Contains(s.ServiceKeys, key) || slices.Contains(s.Addresses, address)
+}
+
+// namesCode reports whether the charter names code. No script from before charters makes such a one.
+func (s *Saved) namesCode() bool {
+	parsed, err := charter.Parse(s.Charter)
+	return err != nil || parsed.Code != nil
 }
 
 // awaits reports whether one of the members is a founder who has not yet activated.
@@ -161,8 +232,7 @@ func (s *Saved) awaits(members []charter.Own) bool {
 // isOfRecovered reports whether a repeated request has met a recovered service, which it cannot have founded.
 // Scripts from before charters do that, and none of them names code.
 func (s *Saved) isOfRecovered(result *charter.Result) bool {
-	parsed, err := charter.Parse(s.Charter)
-	if err != nil || parsed.Code != nil || !s.Repeated {
+	if s.namesCode() || !s.Repeated {
 		return false
 	}
 	return result.Changes != "" && result.Differs(charter.StagePresent, charter.FieldStatement)
