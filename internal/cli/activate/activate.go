@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"net/http"
 	"path/filepath"
-	"time"
 
 	"synod"
 	"synod/client"
@@ -16,11 +15,7 @@ import (
 	"synod/internal/verify/charter"
 	"synod/internal/verify/evidence"
 	"synod/internal/verify/readers"
-	"synod/internal/verify/readers/ask"
 )
-
-// historyTime bounds the reading of who could ever open the data. After it, the answer says what is unknown.
-const historyTime = 10 * time.Second
 
 // Expected is what members compare a service with. A request that is signed elsewhere carries it to synod proposal submit.
 type Expected struct {
@@ -94,16 +89,7 @@ func Report(env *command.Env, result *charter.Result) error {
 
 // showReaders says who holds shares, how many open the data, and who ever could.
 func showReaders(ctx context.Context, env *command.Env, cl *client.Client, members []charter.Own) {
-	limit := historyTime
-	if deadline, ok := ctx.Deadline(); ok {
-		limit = min(limit, time.Until(deadline)/3) // the activation needs the rest
-	}
-	record, err := ask.Record(ctx, cl, ask.Limits{Time: limit})
-	if err != nil {
-		command.Warn(env, "the node does not show who can open the data: %s", err)
-		return
-	}
-	answer := record.Answer(readers.FromNode)
+	answer := activation.Readers(ctx, cl)
 	fmt.Fprint(env.Stderr, answer.Text(readers.TopicShares, readers.TopicOperator))
 	for _, key := range answer.Keys {
 		for _, m := range members {

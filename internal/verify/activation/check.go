@@ -10,7 +10,12 @@ import (
 	"synod/client"
 	"synod/internal/verify/charter"
 	"synod/internal/verify/evidence"
+	"synod/internal/verify/readers"
+	"synod/internal/verify/readers/ask"
 )
+
+// historyTime bounds the reading of who could ever open the data. After it, the answer says what is unknown.
+const historyTime = 10 * time.Second
 
 // Check runs charter.Check on the service of a client. It fills in the service's certificate and the nonce,
 // and the time unless in has one. A member may activate if the result's Err is nil.
@@ -20,6 +25,7 @@ func Check(ctx context.Context, c *client.Client, in charter.Input) (*charter.Re
 	if in.Time.IsZero() {
 		in.Time = time.Now()
 	}
+	in.History = func() *readers.Answer { return Readers(ctx, c) }
 	return charter.Run(in, func(path string) (evidence.Response, error) {
 		response, err := c.Do(ctx, client.Request{Method: http.MethodGet, Path: path})
 		if response == nil {
@@ -27,4 +33,17 @@ func Check(ctx context.Context, c *client.Client, in charter.Input) (*charter.Re
 		}
 		return evidence.Response{Status: response.Status, Body: response.Body}, nil // the check judges a refusal
 	})
+}
+
+// Readers asks a node who can open the data, and who ever could.
+func Readers(ctx context.Context, c *client.Client) *readers.Answer {
+	limit := historyTime
+	if deadline, ok := ctx.Deadline(); ok {
+		limit = min(limit, time.Until(deadline)/3) // the activation needs the rest
+	}
+	record, err := ask.Record(ctx, c, ask.Limits{Time: limit})
+	if err != nil {
+		return readers.Unread(readers.FromNode, "the node does not show who can open the data: "+err.Error())
+	}
+	return record.Answer(readers.FromNode)
 }

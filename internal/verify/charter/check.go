@@ -86,6 +86,7 @@ func round(in *Input) (result *Result, need []string, err error) {
 			return nil, need, nil
 		}
 		c.compareMembers()
+		c.compareHistory()
 		if err := c.comparePresent(); err != nil {
 			return nil, nil, err
 		}

@@ -100,13 +100,17 @@ func (c *check) foundersCouldDecide() bool {
 	if c.charter.Operator != nil && c.charter.Operator.Share { // the charter lets the operator recover without a vote
 		voted = slices.DeleteFunc(slices.Clone(voted), func(d Difference) bool { return d.Field == FieldStatement })
 	}
+	// Before a recovery, the host's own rules may have been in force, and have marked founders as active.
+	if c.result.Differs(StagePresent, FieldStatement) {
+		return len(voted) == 0
+	}
 	bearsOnKeys := slices.ContainsFunc(voted, func(d Difference) bool {
 		return !slices.Contains([]string{FieldApplication, FieldUsers, FieldIssuers, FieldSettings}, d.Field)
 	})
 	if bearsOnKeys {
 		return c.first != nil && 2*c.activeFounders() > len(c.charter.Members)
 	}
-	return len(voted) == 0 || c.activeFounders() > 0
+	return c.activeFounders() > 0
 }
 
 func (c *check) activeFounders() (count int) {

@@ -7,6 +7,7 @@ import (
 	"synod"
 	"synod/internal/crypto/attest/snp"
 	"synod/internal/verify/evidence"
+	"synod/internal/verify/readers"
 )
 
 // RoundsMax is how often a caller has to call Check, at most.
@@ -41,6 +42,8 @@ type Input struct {
 
 	// Responses are by path with query.
 	Responses map[string]evidence.Response `json:"responses,omitempty"`
+	// History returns who could ever read the service's data. Only some charters need it. It may be nil.
+	History func() *readers.Answer `json:"-"`
 	// Roots are for simulated chips in tests. No JSON sets them.
 	Roots snp.Roots `json:"-"`
 }
