@@ -206,7 +206,7 @@ linters:
             - synod/internal/base
         internal-verify:
           list-mode: strict
-          files: ["**/internal/verify/**", "!**/internal/verify/anchors/**", "!**/internal/verify/monitor/**", "!**/internal/verify/migrate/**", "!$test", "!**/e2e/**"]
+          files: ["**/internal/verify/**", "!**/internal/verify/activation/**", "!**/internal/verify/anchors/**", "!**/internal/verify/records/**", "!**/internal/verify/genesis/**", "!**/internal/verify/readers/ask/**", "!**/internal/verify/monitor/**", "!**/internal/verify/migrate/**", "!$test", "!**/e2e/**"]
           allow:
             - $gostd
             - synod$
@@ -220,6 +220,18 @@ linters:
             - synod/internal/store
             - synod/internal/verify
             - synod/receipt
+        internal-verify-activation:
+          list-mode: strict
+          files: ["**/internal/verify/activation/**", "!$test", "!**/e2e/**"]
+          allow:
+            - $gostd
+            - synod$
+            - synod/client
+            - synod/internal/base
+            - synod/internal/crypto
+            - synod/internal/node/config
+            - synod/internal/store
+            - synod/internal/verify
         internal-verify-anchors:
           list-mode: strict
           files: ["**/internal/verify/anchors/**", "!$test", "!**/e2e/**"]
@@ -231,6 +243,38 @@ linters:
             - synod/internal/crypto
             - synod/internal/store
             - synod/internal/verify/anchors
+        internal-verify-records:
+          list-mode: strict
+          files: ["**/internal/verify/records/**", "!$test", "!**/e2e/**"]
+          allow:
+            - $gostd
+            - synod$
+            - synod/client
+            - synod/internal/base
+            - synod/internal/crypto
+            - synod/internal/store
+            - synod/internal/verify
+        internal-verify-genesis:
+          list-mode: strict
+          files: ["**/internal/verify/genesis/**", "!$test", "!**/e2e/**"]
+          allow:
+            - $gostd
+            - synod$
+            - synod/constitutions
+            - synod/internal/base
+            - synod/internal/crypto
+            - synod/internal/ledgerapp/wire
+            - synod/internal/verify/genesis
+        internal-verify-readers-ask:
+          list-mode: strict
+          files: ["**/internal/verify/readers/ask/**", "!$test", "!**/e2e/**"]
+          allow:
+            - $gostd
+            - synod$
+            - synod/client
+            - synod/internal/base
+            - synod/internal/store/tables
+            - synod/internal/verify/readers
         internal-verify-monitor:
           list-mode: strict
           files: ["**/internal/verify/monitor/**", "!$test", "!**/e2e/**"]
@@ -313,6 +357,7 @@ linters:
             - synod/internal/node
             - synod/internal/script
             - synod/internal/store
+            - synod/internal/verify
             - synod/receipt
         internal-image:
           list-mode: strict
@@ -370,7 +415,9 @@ linters:
             - synod/internal/node/nodewire
             - synod/internal/script
             - synod/internal/store
+            - synod/internal/verify/genesis
             - synod/internal/verify/ledgercheck
+            - synod/internal/verify/succession
             - synod/receipt
         internal-managed:
           list-mode: strict
