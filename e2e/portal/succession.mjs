@@ -149,10 +149,13 @@ await story(async () => {
   await alice.page.getByLabel('Fingerprint of the new identity').fill(new X509Certificate(file('new_cert.pem')).fingerprint256)
   await alice.sees('Sign the succession as alice')
   await alice.seen('succession')
-  for (const _ of ['first', 'again']) {
-    await alice.button('Sign the succession as alice_cert').click()
-    await alice.confirm('Sign and send')
-  }
+  await alice.button('Sign the succession as alice_cert').click()
+  await alice.button('Sign and send').click()
+  await alice.sees('have changed since you saw them last: members') // Carol has activated since Alice's vote
+  await alice.dialog.getByLabel('Other members confirm these digests').check()
+  await alice.confirm('Sign and send')
+  await alice.button('Sign the succession as alice_cert').click() // a repetition counts once
+  await alice.confirm('Sign and send')
   await client.sees('Not signed yet: bob, carol.')
   assert.equal(await client.button('Add member').count(), 0, 'one signature is not enough')
 

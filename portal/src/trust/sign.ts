@@ -101,7 +101,7 @@ export async function signAllowed(network: string, service: string) {
   for (const key of await db.keys()) {
     const said = given.members[key.memberId]
     if (!said) continue
-    await signSuccession(network, service, key, said).catch(e => {
+    await signSuccession(network, service, key, { ...said, tookPart: true }).catch(e => {
       if (!(e instanceof Refused) || e.reason === 'not_open' || e.reason === 'again') throw e
     })
   }

@@ -69,6 +69,8 @@ export interface RecoveryInput {
   previous?: string // the fingerprint of the lost service
   policy?: string
   acceptLoss?: number
+  acceptChanges?: string
+  tookPart?: boolean
 }
 
 // Decision is signing.Output of the Go code.
@@ -84,6 +86,7 @@ export class Refused extends Error {
     readonly reason: string,
     message: string,
     readonly lost?: number,
+    readonly changes?: string,
   ) {
     super(sentence(message))
   }
@@ -138,7 +141,7 @@ export async function run<T extends keyof Tasks>(
       responses = {}
       continue
     }
-    if (refusal) throw new Refused(refusal.reason, refusal.message, refusal.lost)
+    if (refusal) throw new Refused(refusal.reason, refusal.message, refusal.lost, refusal.changes)
     if (!need) return result
     // One at a time: a user has few tunnels, and the console needs them too.
     for (const path of new Set(need)) {

@@ -313,7 +313,11 @@ export class Verifier {
   // round returns the result of a task of trust/tasks.ts, or the paths whose responses it needs first.
   round<T>(
     round: unknown,
-  ): Promise<{ need?: string[]; refusal?: { reason: string; message: string; lost?: number }; result: T }> {
+  ): Promise<{
+    need?: string[]
+    refusal?: { reason: string; message: string; lost?: number; changes?: string }
+    result: T
+  }> {
     return this.judge('round', round)
   }
 

@@ -33,6 +33,9 @@ type successionInput struct {
 	Anchors    []*founding.Anchor  `json:"anchors"`
 	Seen       *receipt.SignedRoot `json:"seen"`
 	AcceptLoss uint64              `json:"acceptLoss"`
+	// TookPart says that the member has voted for this recovery, or has sent its share.
+	TookPart      bool   `json:"tookPart"`
+	AcceptChanges string `json:"acceptChanges"`
 }
 
 func (in *successionInput) anchor(key string) (found *founding.Anchor, _ error) {
@@ -49,7 +52,10 @@ func succeed(r *round, in successionInput) (*signing.Output, error) {
 	if err != nil {
 		return nil, err
 	}
-	out, err := signing.Succeed(&r.Gatherer, input, signing.Recovery{Previous: in.Previous, Anchor: in.anchor, AcceptLoss: in.AcceptLoss})
+	out, err := signing.Succeed(&r.Gatherer, input, signing.Recovery{
+		Previous: in.Previous, Anchor: in.anchor, AcceptLoss: in.AcceptLoss,
+		CompareTables: !in.TookPart, AcceptChanges: in.AcceptChanges,
+	})
 	switch {
 	case err != nil:
 		return nil, err

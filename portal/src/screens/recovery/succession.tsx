@@ -52,8 +52,9 @@ export function Succession({ n, trust, pin, held }: PageProps & { pin: Pin; held
     return error ? <ProblemView error={error} retry={() => void refetch()} /> : <Loading what="the succession" />
   // The present members can have signed, while those of this browser's trust file have not.
   const unsigned = data.signed < data.needed ? data : file?.unsigned
-  const inPlace =
-    !!pin.before?.length || n.status.conditions?.some(c => c.type === 'SuccessionMissing' && c.status === 'True')
+  // The managed service also reports the condition for a copy, and then cautions against signing.
+  const reported = n.status.conditions?.find(c => c.type === 'SuccessionMissing')
+  const inPlace = !!pin.before?.length || (reported && !reported.message?.includes('for a copy'))
   const due = unsigned && inPlace
   return (
     <>
@@ -92,6 +93,7 @@ function SignSuccession({ pin, by, onClose }: { pin: Pin; by: Held; onClose: () 
   const [previous, setPrevious] = useState('')
   const [policy, setPolicy] = useState<File>()
   const [acceptLoss, setAcceptLoss] = useState(0)
+  const [acceptChanges, setAcceptChanges] = useState('')
   const [refusals, setRefusals] = useState<Record<string, Refused>>({})
   const { mutate, isPending, error } = useMutation({
     mutationFn: async () =>
@@ -99,6 +101,7 @@ function SignSuccession({ pin, by, onClose }: { pin: Pin; by: Held; onClose: () 
         previous: previous.replace(/[\s:]/g, '').toLowerCase(),
         policy: policy && (await readBase64(policy)),
         acceptLoss,
+        acceptChanges,
       }),
     onError: e => e instanceof Refused && setRefusals({ ...refusals, [e.reason]: e }),
     onSuccess: () => {
@@ -106,6 +109,7 @@ function SignSuccession({ pin, by, onClose }: { pin: Pin; by: Held; onClose: () 
       onClose()
     },
   })
+  const changes = refusals.changed?.changes
   const lost = refusals.loss?.lost
   return (
     <Dialog title={`Sign the succession as ${plain(by.label)}`} open onClose={onClose}>
@@ -129,6 +133,11 @@ function SignSuccession({ pin, by, onClose }: { pin: Pin; by: Held; onClose: () 
         />
       )}
       {(refusals.needs_policy || refusals.recovery) && <Drop label="Policy file" onFiles={([f]) => setPolicy(f)} />}
+      {changes && (
+        <Check value={acceptChanges === changes} onChange={yes => setAcceptChanges(yes ? changes : '')}>
+          Other members confirm these digests
+        </Check>
+      )}
       {lost && (
         <Check value={acceptLoss === lost} onChange={yes => setAcceptLoss(yes ? lost : 0)}>
           Accept this loss, which can bring back removed members, users and code
