@@ -67,7 +67,7 @@ await story(async () => {
   })
   await elsewhere.button('Activate alice').click()
   await elsewhere.sees('The managed service has relayed the node’s responses')
-  assert.match(await elsewhere.dialog.locator('.comparison').innerText(), /share.*alice|alice.*share/s)
+  assert.match(await elsewhere.dialog.locator('.comparison').innerText(), /can open the private data.*alice alone/s)
   await elsewhere.kept('without-charter')
   await elsewhere.button('Get the state digest').click()
   await elsewhere.sign()
