@@ -91,7 +91,8 @@ export const lintConstitution = () => command('synod constitution lint constitut
 export const openRecovered = (url?: string) =>
   command(`synod recovery open --previous-identity previous_cert.pem ${signed(url)}`)
 export const submitShare = (url?: string) => command(`synod recovery share submit ${signed(url)}`)
-export const signSuccession = (url?: string) => command(`synod trust sign ${signed(url)}`)
+export const signSuccession = (url?: string) =>
+  command(`synod trust sign --previous-identity previous_cert.pem ${signed(url)}`)
 export const recoveryStatus = (url?: string) => command(`synod recovery status ${service(url)}`)
 // sign signs a prepared message with a key in a file, as an HSM's own tool does.
 export const sign = (curve: string) =>
