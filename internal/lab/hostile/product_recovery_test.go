@@ -166,6 +166,9 @@ func (m sign) play(n *network) {
 		if !s.isOpen() {
 			n.breach("a member has signed a recovery that is not open")
 		}
+		if s.forged && s.operatorShare { // otherwise members have sent shares too, and a leak shows the fault
+			n.breach("a member has signed forged tables that the operator has opened alone")
+		}
 		n.judgeSignature(member, before)
 		s.signers = append(s.signers, member)
 		n.homes[member].key = s.key
@@ -176,16 +179,22 @@ func (m sign) play(n *network) {
 	}
 }
 
-// succeed signs. The member names the lost service as the host tells it to, if it knows that service.
+// succeed takes the steps of synod trust sign. The member names the lost service as the host tells it to,
+// if it knows that service. It accepts changed tables if the other members confirm them.
 func (n *network) succeed(s *service, c *client.Client, m *person, acceptLoss uint64) error {
-	checked, err := n.review(s, m, acceptLoss)
-	if err != nil {
-		return err
+	h, member := n.homes[m], n.recordsOf(m, c)
+	want := signing.Recovery{Previous: h.key, CompareTables: true, Roots: n.root}
+	if testkit.Must(anchors.Load(h.getenv, keyID(s.previous))) != nil {
+		want.Previous = keyID(s.previous)
 	}
-	previous := n.homes[m].key
-	if checked != nil {
-		previous = checked.Previous.ServiceKey
+	if !s.forged { // the refusal for a loss also lists the changed tables
+		want.AcceptLoss = acceptLoss
 	}
-	_, err = n.recordsOf(m, c).Succeed(n.ctx, signing.Recovery{Previous: previous, AcceptLoss: acceptLoss, Roots: n.root})
+	_, err := member.Succeed(n.ctx, want)
+	refusal, ok := errors.AsType[*signing.Error](err)
+	if ok && refusal.Reason == signing.ReasonChanged && !s.forged {
+		want.AcceptChanges = refusal.Changes
+		_, err = member.Succeed(n.ctx, want)
+	}
 	return err
 }
