@@ -85,6 +85,7 @@ the SHA-256 of the certificate.`,
 		if err != nil {
 			return err
 		}
+		n.noteIdentity(argv[0], response.AppURI, response.Certificate)
 		if trust.Policy != "" {
 			err := h.identify(ctx, &command.Conn{Trust: *trust, URL: cmp.Or(*address, response.AppURI)})
 			if err != nil {

@@ -91,6 +91,7 @@ func (f *founder) create(ctx context.Context, cl *armclient.Client, at string, b
 		if err == nil { // otherwise the server's error says better what is wrong with the request
 			command.Warn(f.env, "the network has no charter, so activation compares only each member's own key: %s", noCharter)
 			f.forgetCharter(at)
+			f.noteNetwork(at, made)
 		}
 		return err
 	}
@@ -134,6 +135,14 @@ func (n *control) noteNetwork(at string, net *networkResource) {
 	err := n.charters().Note(n.networkAt(at), net.Properties.AppURI, string(net.Properties.ServiceCertificate))
 	if err != nil {
 		command.Warn(n.env, "the network's address was not saved with its charter: %s", err)
+	}
+}
+
+// noteIdentity is noteNetwork for a response of the identity service.
+func (n *control) noteIdentity(name, address, certificate string) {
+	err := n.charters().NoteByName(n.networkAt(""), name, address, certificate)
+	if err != nil {
+		command.Warn(n.env, "the network's key was not saved with its charter: %s", err)
 	}
 }
 

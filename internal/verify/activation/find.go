@@ -85,8 +85,14 @@ func (c *Checked) checkKnown(compare comparison, rivals []*Saved) (err error) {
 		c.Saved = nil
 		c.Result, err = compare(nil)
 	}
-	if err != nil || !c.Accepted {
+	if err != nil {
 		return err
+	}
+	if !c.Accepted {
+		if c.Saved != nil && c.Differs(charter.StageFounding) && slices.Index(c.Saved.ServiceKeys, c.key) != 0 {
+			c.Hint += ". If you know that the charter's network is gone, and that this is a new one at its address, pass the new one's charter in --charter, or --charter none"
+		}
+		return nil
 	}
 	for _, rival := range rivals {
 		result, err := compare(rival)
@@ -178,6 +184,15 @@ func found(in charter.Input, saved *Saved) charter.Input {
 
 // naming returns the charters that have one of the members, the newest first, and warnings for those that cannot be read.
 func (s Store) naming(members []charter.Own) (all []*Saved, warnings []string) {
+	all, warnings = s.all()
+	return slices.DeleteFunc(all, func(saved *Saved) bool {
+		parsed, err := charter.Parse(saved.Charter)
+		return err == nil && !slices.ContainsFunc(members, func(m charter.Own) bool { return parsed.Names(m.MemberID()) })
+	}), warnings
+}
+
+// all is naming for any member.
+func (s Store) all() (all []*Saved, warnings []string) {
 	entries, err := os.ReadDir(s.dir)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return nil, []string{"your saved charters cannot be read, so none is compared: " + err.Error()}
@@ -185,13 +200,12 @@ func (s Store) naming(members []charter.Own) (all []*Saved, warnings []string) {
 	for _, entry := range entries {
 		dir := filepath.Join(s.dir, entry.Name())
 		saved, err := load(dir)
-		var parsed *charter.Charter
 		if saved != nil {
-			parsed, err = charter.Parse(saved.Charter)
+			_, err = charter.Parse(saved.Charter)
 		}
 		if err != nil {
 			warnings = append(warnings, fmt.Sprintf("the charter in %s cannot be read, so it is not compared: %s", dir, err))
-		} else if saved != nil && slices.ContainsFunc(members, func(m charter.Own) bool { return parsed.Names(m.MemberID()) }) {
+		} else if saved != nil {
 			all = append(all, saved)
 		}
 	}
@@ -208,11 +222,6 @@ func ownOf(all []*Saved, key, address string) *Saved {
 		}
 	}
 	return nil
-}
-
-// isAt reports whether the server has reported a key or an address for the network.
-func (s *Saved) isAt(key, address string) bool {
-	return slices.Contains(s.ServiceKeys, key) || slices.Contains(s.Addresses, address)
 }
 
 // namesCode reports whether the charter names code. No script from before charters makes such a one.

@@ -51,6 +51,8 @@ type Saved struct {
 	// From then on, there is only the key of that service.
 	Addresses   []string `json:"addresses,omitempty"`
 	ServiceKeys []string `json:"service_keys,omitempty"`
+	// OtherKeys are those that the server has reported for other networks at one of these addresses.
+	OtherKeys []string `json:"other_keys,omitempty"`
 	// Activated has the members who have passed the check.
 	Activated []synod.MemberID `json:"activated,omitempty"`
 	// Repeated says that the founder has used a network of this name before. If the service turns
@@ -122,20 +124,6 @@ func (s Store) Save(network string, charter []byte, address, certificate string)
 		return nil, err
 	}
 	return saved, wholefile.Write(saved.File(), charter, 0o644)
-}
-
-// Note records where a server says that a network is. Each command that tells a founder calls it, so
-// the charter binds whichever service the founder is led to.
-func (s Store) Note(network, address, certificate string) error {
-	saved, err := s.Load(network)
-	if saved == nil || saved.Refused || len(saved.Activated) > 0 {
-		return err
-	}
-	changed := saved.add(address, certificate)
-	if !changed {
-		return nil
-	}
-	return saved.Write()
 }
 
 // Remove forgets the charter of a network that its founder has deleted.
