@@ -2,6 +2,7 @@ package cli
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"fmt"
 	"log/slog"
@@ -13,6 +14,7 @@ import (
 	"testing"
 	"time"
 
+	"synod/app"
 	"synod/constitutions"
 	"synod/internal/cli/command"
 	"synod/internal/crypto/attest/simulated"
@@ -31,6 +33,10 @@ type consortium struct {
 	env  map[string]string
 	// configure changes the settings of the next nodes; may be nil.
 	configure func(*config.Attestation)
+	// release is the version of the next nodes; may be empty.
+	release string
+	// native makes their application; may be nil.
+	native func() *app.App
 }
 
 func (c *consortium) must(err error) {
@@ -95,7 +101,11 @@ func (c *consortium) node(dir, command string, machine tee.Machine) (stop func()
 	if c.configure != nil {
 		c.configure(&cfg.Attestation)
 	}
-	n, err := node.Start(node.Options{Config: cfg, Logger: slog.New(slog.DiscardHandler), Version: "test", Machine: machine})
+	options := node.Options{Config: cfg, Logger: slog.New(slog.DiscardHandler), Version: cmp.Or(c.release, "test"), Machine: machine}
+	if c.native != nil {
+		options.App = c.native()
+	}
+	n, err := node.Start(options)
 	c.must(err)
 	ctx, cancel := context.WithCancel(c.t.Context())
 	ended := make(chan error, 1)

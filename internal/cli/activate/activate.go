@@ -15,6 +15,7 @@ import (
 	"synod/internal/verify/charter"
 	"synod/internal/verify/evidence"
 	"synod/internal/verify/readers"
+	"synod/serve"
 )
 
 // Expected is what members compare a service with. A request that is signed elsewhere carries it to synod proposal submit.
@@ -47,6 +48,7 @@ func Check(ctx context.Context, env *command.Env, cl *client.Client, address str
 	}
 	checked, err := store.Check(ctx, cl, address, charter.Input{
 		Members: want.Members, Charter: want.Charter, Found: want.Found, Policy: want.Policy, AcceptChanges: want.AcceptChanges, Roots: env.Roots,
+		Release: serve.Version,
 	})
 	if errors.Is(err, charter.ErrNoMember) { // scripts know the service's own refusal
 		err = synod.Errorf(http.StatusUnauthorized, synod.CodeInvalidAuthenticationInfo, "%s", err)

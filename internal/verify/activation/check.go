@@ -4,10 +4,13 @@ import (
 	"context"
 	"crypto/rand"
 	"encoding/hex"
+	"encoding/json"
+	"errors"
 	"net/http"
 	"time"
 
 	"synod/client"
+	"synod/internal/store/tables"
 	"synod/internal/verify/charter"
 	"synod/internal/verify/evidence"
 	"synod/internal/verify/readers"
@@ -26,6 +29,7 @@ func Check(ctx context.Context, c *client.Client, in charter.Input) (*charter.Re
 		in.Time = time.Now()
 	}
 	in.History = func() *readers.Answer { return Readers(ctx, c) }
+	in.FirstFounding = func() (*tables.Founding, error) { return firstFounding(ctx, c) }
 	return charter.Run(in, func(path string) (evidence.Response, error) {
 		response, err := c.Do(ctx, client.Request{Method: http.MethodGet, Path: path})
 		if response == nil {
@@ -37,13 +41,36 @@ func Check(ctx context.Context, c *client.Client, in charter.Input) (*charter.Re
 
 // Readers asks a node who can open the data, and who ever could.
 func Readers(ctx context.Context, c *client.Client) *readers.Answer {
-	limit := historyTime
-	if deadline, ok := ctx.Deadline(); ok {
-		limit = min(limit, time.Until(deadline)/3) // the activation needs the rest
-	}
-	record, err := ask.Record(ctx, c, ask.Limits{Time: limit})
+	record, err := ask.Record(ctx, c, ask.Limits{Time: historyLimit(ctx)})
 	if err != nil {
 		return readers.Unread(readers.FromNode, "the node does not show who can open the data: "+err.Error())
 	}
 	return record.Answer(readers.FromNode)
+}
+
+// firstFounding reads the oldest founding statement from the change feed. No other route has it after a recovery.
+func firstFounding(ctx context.Context, c *client.Client) (*tables.Founding, error) {
+	ctx, cancel := context.WithTimeout(ctx, historyLimit(ctx))
+	defer cancel()
+	var change struct{ Writes []readers.Write }
+	enough := errors.New("the first statement has come")
+	err := c.Follow(ctx, client.Feed{Path: "/node/changes?maps=" + tables.Foundings, FromStart: true}, func(e client.Event) error {
+		err := json.Unmarshal(e.Data, &change)
+		if err == nil && len(change.Writes) > 0 {
+			return enough
+		}
+		return err
+	})
+	if !errors.Is(err, enough) {
+		return nil, err
+	}
+	row := &tables.Founding{}
+	return row, json.Unmarshal(change.Writes[0].Value, row)
+}
+
+func historyLimit(ctx context.Context) time.Duration {
+	if deadline, ok := ctx.Deadline(); ok {
+		return min(historyTime, time.Until(deadline)/3) // the activation needs the rest
+	}
+	return historyTime
 }

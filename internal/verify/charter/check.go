@@ -48,10 +48,16 @@ type check struct {
 	key     string   // the fingerprint of the service's key
 	state   *state
 	result  Result
-	// first is the statement of the service's start. It is nil if the service cannot show one.
+	// start is the statement of the service's start. It is nil if the service cannot show one.
+	start *founding.Statement
+	// first is start, if all its digests could be compared.
 	first *founding.Statement
 	// earlierRelease is set if the founding is that of a server from before charters.
 	earlierRelease bool
+	// laterRelease is set if the constitution is taken for that of a later release.
+	laterRelease bool
+	// excused is set if a part of the charter has been replaced by what the service has.
+	excused bool
 }
 
 func round(in *Input) (result *Result, need []string, err error) {
@@ -78,7 +84,10 @@ func round(in *Input) (result *Result, need []string, err error) {
 		return nil, nil, err
 	}
 	if c.charter != nil {
+		c.start = c.findStart()
+		c.allowServersEntra()
 		c.allowEarlierRelease()
+		c.allowLaterRelease()
 		if err := c.compareFirst(); err != nil {
 			return nil, nil, err
 		}
@@ -118,6 +127,12 @@ func (c *check) differs(stage Stage, field, format string, a ...any) {
 
 func (c *check) warn(format string, a ...any) {
 	c.result.Warnings = append(c.result.Warnings, printable.OneLine(fmt.Sprintf(format, a...)))
+}
+
+// excuse warns of a part of the charter that is not enforced.
+func (c *check) excuse(format string, a ...any) {
+	c.excused = true
+	c.warn(format, a...)
 }
 
 func (c *check) notCompared(what string) {

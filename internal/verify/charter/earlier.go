@@ -1,7 +1,6 @@
 package charter
 
 import (
-	"cmp"
 	"encoding/json"
 	"slices"
 	"strings"
@@ -13,7 +12,7 @@ import (
 const earlierOperatorData = `{"is_operator":true,"owner":"Synod managed service"}`
 
 // earlierConstitutions has the digests of the constitutions with which servers of 0.1.0 to 0.3.0 found
-// a network, by its first application.
+// a network, by its first application. make upgrade checks them against those servers.
 var earlierConstitutions = map[string][]string{
 	"": {
 		"ea07be02bf58548f15059d3981b7ff5e4a7d11f41ea3abdd65b7a16e2a837c7f", // 0.1.0
@@ -26,12 +25,15 @@ var earlierConstitutions = map[string][]string{
 		"34af87479b916db510fe7d9acc50f6a248dbe9acaa13a1423bd2534b350fc056", // 0.3.0
 	},
 	"four-eyes": {
+		"1a41c27a23a78469eadf9a399ddf8887c9d532d7e8255f532e6edb524dbde1ff", // 0.2.0
 		"63443fa145dad98158b8094b206f41480c5d93b0edb2c85080612c8f996abd41", // 0.3.0
 	},
 	"registry": {
+		"19f576f9790e24b9a1026cbe8755082a66072e094c3574988953711844b6e3cc", // 0.2.0
 		"dfc9656c80f19d562ae8212d4f0efbf72732bb3af8bebce09db50d1a2706c932", // 0.3.0
 	},
 	"shared-risk": {
+		"6326f652bc958a8087ed72ec73c61283975960b7095a7eb81743758fedf94b05", // 0.2.0
 		"5bb8b47146c799ea4ffdf6cd976b6a343659b342cf9e6848b41a4f1577870fcd", // 0.3.0
 	},
 }
@@ -51,11 +53,9 @@ func (c *check) allowEarlierRelease() {
 	if !c.lenient() || c.charter.Operator == nil {
 		return
 	}
-	digest := founding.ConstitutionDigest(c.state.constitution)
-	if row := cmp.Or(c.state.founding.Origin, c.state.founding.Current); row != nil && len(c.charter.LedgerSetup) == 0 {
-		if statement, err := founding.Parse(row.Statement); err == nil { // compareFirst reports the error
-			digest = statement.Tables.Constitution
-		}
+	digest := c.firstConstitution()
+	if len(c.charter.LedgerSetup) > 0 { // only the present text can be taken apart
+		digest = founding.ConstitutionDigest(c.state.constitution)
 	}
 	earlierOperator := slices.ContainsFunc(c.others(), func(m presentMember) bool { return canonical(m.Data) == earlierOperatorData })
 	if !earlierOperator || !c.isEarlierConstitution(digest) {
@@ -64,7 +64,7 @@ func (c *check) allowEarlierRelease() {
 	c.earlierRelease = true
 	c.charter.Constitution = digest
 	c.charter.Operator.Data = json.RawMessage(earlierOperatorData)
-	c.warn("the network was founded with the rules of 0.3.0 or earlier, and is compared with those: applications see its operator as a member, " +
+	c.excuse("the network was founded with the rules of 0.3.0 or earlier, and is compared with those: applications see its operator as a member, " +
 		"and the first active founder can decide alone. To get the present rules, have the server upgraded and create the network again")
 }
 

@@ -33,15 +33,19 @@ func (c *check) compareFirst() error {
 	if err := c.compareEvidence(row, statement); err != nil {
 		return err
 	}
-	if statement.Kind != founding.Start {
+	if c.start == nil {
 		c.differs(StagePresent, FieldStatement, "the service has been recovered, so its statement does not show how it was founded")
 		return nil
 	}
-	c.first = statement
+	if statement.Kind != founding.Start {
+		c.differs(StagePresent, FieldStatement, "the service has been recovered. Its founding is compared as its own history shows it, but the recovery is NOT checked: "+
+			"ask the other members whether they have recovered it with the key %s", c.key)
+	}
+	c.first = c.start
 	if c.state.founding.Origin != nil && c.charter.AfterReboot != Resume {
 		c.differs(StagePresent, FieldSealing, "the service has resumed from sealed files, but the charter wants members to recover it")
 	}
-	return c.compareDigests(statement.Tables)
+	return c.compareDigests(c.first.Tables)
 }
 
 // compareEvidence checks the code that made the service's key. That code also decides the first join policy,

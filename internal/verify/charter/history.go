@@ -4,11 +4,13 @@ package charter
 // constitution may count the operator's vote, and the operator is active before them. It can then give
 // itself a key, take a share, and restore all that the charter names. The shipped constitution prevents that.
 func (c *check) compareHistory() {
-	if c.charter.Operator == nil || c.charter.OwnConstitution == "" {
+	isOwn := c.charter.Operator != nil && c.charter.OwnConstitution != ""
+	if isOwn {
+		c.warn("the network has your own constitution. If that counts the operator's vote, the operator decides alone until a founder is active, " +
+			"and this check cannot find all that it may do. Use the voting rules of the managed constitution")
+	} else if !c.laterRelease { // whose constitution is unknown
 		return
 	}
-	c.warn("the network has your own constitution. If that counts the operator's vote, the operator decides alone until a founder is active, " +
-		"and this check cannot find all that it may do. Use the voting rules of the managed constitution")
 	if c.charter.Operator.Share || c.first == nil || c.result.Differs(StageFounding) {
 		return
 	}

@@ -61,8 +61,8 @@ func (c *check) compareApplication() {
 	case !native && len(c.charter.LedgerSetup) > 0:
 		c.differs(StageFounding, FieldApplication, "the node runs JavaScript applications, but the charter is that of a ledger")
 	case has == none && c.state.info.Status == tables.ServiceOpening: // the constitution has yet to install it
-	case c.earlierRelease && want != none:
-		c.notCompared("the present application, because an earlier release has its own version of it")
+	case (c.earlierRelease || c.laterRelease) && want != none:
+		c.notCompared("the present application, because another release has its own version of it")
 	default:
 		c.compare(FieldApplication, "its digest", has, want)
 	}

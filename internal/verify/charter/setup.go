@@ -22,25 +22,34 @@ var setupStart = regexp.MustCompile(`\[\s*\{\s*"name":\s*"` + wire.SetTypeAction
 // cutSetup returns the list that package genesis has put into a ledger's constitution, and the text with [] in its place.
 // The list alone proves nothing about what the rest does with it: only a digest of the rest does.
 func cutSetup(constitution string) (setup []Action, rest string) {
+	before, setup, after := splitSetup(constitution)
+	if setup == nil {
+		return nil, constitution
+	}
+	return setup, before + "[]" + after
+}
+
+// splitSetup returns that list, or nil, and the text around it.
+func splitSetup(constitution string) (before string, setup []Action, after string) {
 	starts := setupStart.FindAllStringIndex(constitution, -1)
 	if starts == nil {
-		return nil, constitution
+		return constitution, nil, ""
 	}
 	start := starts[len(starts)-1][0]
 	dec := json.NewDecoder(strings.NewReader(constitution[start:]))
 	// A struct would also take "Args" for "args", and JavaScript would not.
 	var list []map[string]json.RawMessage
 	if dec.Decode(&list) != nil {
-		return nil, constitution
+		return constitution, nil, ""
 	}
 	for _, fields := range list {
 		action := Action{Args: fields["args"]}
 		if json.Unmarshal(fields["name"], &action.Name) != nil {
-			return nil, constitution
+			return constitution, nil, ""
 		}
 		setup = append(setup, action)
 	}
-	return setup, constitution[:start] + "[]" + constitution[start+int(dec.InputOffset()):]
+	return constitution[:start], setup, constitution[start+int(dec.InputOffset()):]
 }
 
 // argsOf returns the arguments of the actions with a name.

@@ -45,6 +45,7 @@ type state struct {
 	}
 	version struct {
 		Application string `json:"application"`
+		Release     string `json:"ccf_version"`
 	}
 }
 

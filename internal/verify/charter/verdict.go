@@ -49,7 +49,7 @@ func (c *check) conclude() {
 	case len(r.Differences) == 0:
 		r.Accepted = true
 		r.Verdict = "the service matches the charter" + c.proof()
-		if c.earlierRelease || c.first == nil {
+		if c.excused || c.first == nil {
 			r.Verdict = "apart from the warning, " + r.Verdict
 		}
 	case c.first == nil && c.charter.Code != nil && r.Differs(StagePresent, FieldCode):
@@ -69,6 +69,8 @@ func (c *check) concludeChanges() {
 	r.Verdict = "the service was founded as the charter says, but has changed since"
 	if c.first == nil {
 		r.Verdict = "the service does not show that it was founded as the charter says"
+	} else if c.excused {
+		r.Verdict = "apart from the warning, " + r.Verdict
 	}
 	switch {
 	case c.in.AcceptChanges == r.Changes:
@@ -96,17 +98,18 @@ func (c *check) lenient() bool { return c.in.Found && c.charter.Code == nil }
 // the founding is right, the charter's constitution has admitted each of them. But some constitutions let
 // the first active member decide alone, so what bears on the keys needs more than half of the founders.
 func (c *check) foundersCouldDecide() bool {
-	voted := c.result.Differences
-	if c.charter.Operator != nil && c.charter.Operator.Share { // the charter lets the operator recover without a vote
-		voted = slices.DeleteFunc(slices.Clone(voted), func(d Difference) bool { return d.Field == FieldStatement })
-	}
-	// Before a recovery, the host's own rules may have been in force, and have marked founders as active.
-	if c.result.Differs(StagePresent, FieldStatement) {
-		return len(voted) == 0
+	voted := slices.DeleteFunc(slices.Clone(c.result.Differences), func(d Difference) bool { return d.Field == FieldStatement })
+	if len(voted) == 0 && c.charter.Operator != nil && c.charter.Operator.Share {
+		return true // the charter lets the operator recover without a vote
 	}
 	bearsOnKeys := slices.ContainsFunc(voted, func(d Difference) bool {
 		return !slices.Contains([]string{FieldApplication, FieldUsers, FieldIssuers, FieldSettings}, d.Field)
 	})
+	// Before a recovery, the host's own rules may have been in force, and have marked founders as active. Only the
+	// first statement speaks against that, and it comes from a ledger that the host has chosen. Unknown rules can do the same.
+	if c.result.Differs(StagePresent, FieldStatement) || c.laterRelease {
+		return c.first != nil && !bearsOnKeys && c.activeFounders() > 0
+	}
 	if bearsOnKeys {
 		return c.first != nil && 2*c.activeFounders() > len(c.charter.Members)
 	}

@@ -1,0 +1,199 @@
+package cli
+
+import (
+	"fmt"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"synod/constitutions"
+	"synod/internal/ledgerapp"
+	"synod/internal/verify/activation"
+	"synod/internal/verify/genesis"
+	"synod/serve"
+)
+
+// The tests in this file are about scripts from before charters, which pass no flag to member activate.
+
+// shippedStart is the start of a managed network of alice and bob, with the constitution in shipped.js.
+const shippedStart = `"type": "Start", "start": {"constitution_files": ["shipped.js"], "members": [` + startAlice + `,
+  {"certificate_file": "bob_cert.pem", "encryption_public_key_file": "bob_enc_pubk.pem"},
+  {"certificate_file": "host_cert.pem", "data_json_file": "operator.json"}], "service_configuration": {"recovery_threshold": 2}}`
+
+// requestShipped writes the charter for shippedStart. more has further properties, each with its comma.
+func (f *founders) requestShipped(more string) {
+	f.put("request.json", fmt.Sprintf(`{"properties": {%s "memberIdentityCertificates": [{"certificate": %q, "encryptionkey": %q}, {"certificate": %q, "encryptionkey": %q}]}}`,
+		more, f.text("alice_cert.pem"), f.text("alice_enc_pubk.pem"), f.text("bob_cert.pem"), f.text("bob_enc_pubk.pem")))
+	f.run(0, "charter write --request request.json", "")
+}
+
+// createShipped founds such a network, and saves its charter.
+func (f *founders) createShipped(constitution string, replace ...string) (stop func()) {
+	f.put("shipped.js", constitution)
+	stop = f.found(shippedStart, replace...)
+	f.save(f.env["SYNOD_URL"])
+	return stop
+}
+
+// excusesOnly checks that a constitution gets a warning, and that this excuses nothing else.
+func (f *founders) excusesOnly(constitution, warning string) {
+	f.t.Helper()
+	for _, c := range [][3]string{
+		{"bob_enc", "host_enc", "encryption key: "},
+		{"operator.json", "bob.json", `members: member \w+ is not in the charter`},
+		{`": 2`, `": 1`, "recovery threshold: "},
+	} {
+		stop := f.createShipped(constitution, c[0], c[1])
+		f.refuses("--as alice", c[2])
+		stop()
+	}
+	defer f.createShipped(constitution)()
+	f.refuses("--as alice --charter charter.json", "constitution: the service was founded with")
+	f.run(0, "member activate --as alice", "(?s)warning: "+warning+".*apart from the warning, the service matches")
+	f.run(0, "attest policy "+f.env["SYNOD_URL"]+" --out policy.json", "")
+	f.run(0, "charter write --request request.json --policy policy.json", "")
+	f.save(f.env["SYNOD_URL"])
+	f.refuses("--as bob", "constitution: the service was founded with")
+}
+
+// No service here is opened, so none asks an issuer for its keys.
+func TestFoundCharterExcusesOnlyTheServersEntra(t *testing.T) {
+	f := newFounders(t)
+	f.native = ledgerapp.New
+	f.requestShipped(`"kind": "ledger", "aadBasedSecurityPrincipals": [{"principalId": "carol", "tenantId": "OUR-TENANT", "ledgerRoleName": "reader"}],`)
+	constitution := func(entra genesis.Entra) string {
+		users := []genesis.EntraUser{{PrincipalID: "carol", TenantID: "our-tenant", Role: "Reader"}}
+		text, err := genesis.Network{Ledger: &genesis.Ledger{EntraUsers: users, Entra: entra}}.Constitution()
+		f.must(err)
+		return text
+	}
+	f.createShipped(constitution(genesis.Entra{}))
+	f.run(0, "member activate --as alice --charter charter.json", "\nthe service matches the charter")
+
+	own := constitution(genesis.Entra{Authority: "https://login.example", IssuerV1: "https://sts.example", Roots: f.text("host_cert.pem")})
+	for _, c := range [][2]string{
+		{`"carol"`, `"mallory"`},
+		{"/our-tenant/", "/their-tenant/"},
+		{"confidential-ledger.azure.com", "another.example"},
+		{"inFavour * 2", "inFavour * 9"},
+		{"const foundingActions", "let foundingActions"},
+	} {
+		stop := f.createShipped(strings.ReplaceAll(own, c[0], c[1]))
+		f.refuses("--as alice", "constitution: the service was founded with")
+		stop()
+	}
+	f.release = "synod-99.0.0"
+	f.createShipped(strings.ReplaceAll(own, `"carol"`, `"mallory"`))
+	f.refuses("--as alice", "ledger: .*mallory")
+	f.createShipped(own + "// later")
+	f.run(0, "member activate --as alice", "settings for Entra.*\nwarning: the constitution .* NOT compared")
+	f.release = serve.Version
+	f.excusesOnly(own, `the ledger's token issuers .* NOT compared.* SHA-256 \w{64}, https://login.example/our-tenant/v2.0, https://sts.example/our-tenant/\.`)
+}
+
+func TestFoundCharterExcusesOnlyALaterReleasesConstitution(t *testing.T) {
+	f := newFounders(t)
+	later := constitutions.Managed("// a later release has more")
+	f.requestShipped("")
+	for _, release := range []string{serve.Version, serve.Version + "+patched", "synod-0.3.0", "ccf-99.0.0"} {
+		f.release = release
+		stop := f.createShipped(later)
+		f.refuses("--as alice", "constitution: the service was founded with")
+		stop()
+	}
+	f.release = "synod-99.0.0"
+	f.excusesOnly(later, `the constitution \(SHA-256 \w{64}\) .* NOT compared, because the node is of synod-99.0.0`)
+
+	f.requestShipped(fmt.Sprintf(`"constitution": %q,`, constitutions.Managed()))
+	f.createShipped(later)
+	f.refuses("--as alice", "constitution: the service was founded with") // no release changes the founders' own text
+}
+
+func TestStaleCharterYieldsOnlyToAnotherNetwork(t *testing.T) {
+	f := newFounders(t)
+	f.found(meantStart, `": 2`, `": 1`)
+	address, certificate := f.env["SYNOD_URL"], f.text("service1/cert.pem")
+	store := activation.NewStore(func(name string) string { return f.env[name] })
+	f.saveAs("server/bank", address, f.text("host_cert.pem"))
+	f.refuses("--as alice", "(?s)recovery threshold: .*--charter none") // the server may have reported a false key
+	f.must(store.Note("alias/Bank", address, certificate))
+	f.must(store.Note("server/trial", address, f.text("bob_cert.pem")))
+	f.refuses("--as alice", "recovery threshold: ")
+
+	f.must(store.NoteByName("server", "trial", address, certificate))
+	f.run(0, "member activate --as alice", "warning: you have created the network server/bank, .* recovery threshold")
+	f.must(store.NoteByName("server", "bank", address, certificate))
+	f.refuses("--as bob", "recovery threshold: ")
+}
+
+func TestFirstActivationAfterTheOthersHaveRecovered(t *testing.T) {
+	for name, c := range map[string]struct{ constitution, action, refusal string }{
+		"honest":                {"default.js", "set_user", ""},
+		"founded otherwise":     {"other.js", "set_user", "says:(?s:.*)constitution: the service was founded with"},
+		"with a further member": {"default.js", "set_member", `members: member \w+ is not in the charter`},
+	} {
+		t.Run(name, func(t *testing.T) {
+			f := newFounders(t)
+			f.put("charter.json", strings.Replace(f.text("charter.json"), `"recovery_threshold": 2`, `"recovery_threshold": 1`, 1))
+			stop := f.node("lost", strings.NewReplacer(`": 2`, `": 1`, "default.js", c.constitution).Replace(meantStart), f.machine('a'))
+			f.run(0, "member activate --as alice", "")
+			f.decide("set_constitution", fmt.Sprintf(`{"constitution": %q}`, constitutions.Default()))
+			f.decide("transition_service_to_open", fmt.Sprintf(`{"next_service_identity": %q}`, f.text("lost/cert.pem")))
+			f.decide(c.action, fmt.Sprintf(`{"cert": %q}`, f.text("host_cert.pem")))
+			f.run(0, "attest policy "+f.env["SYNOD_URL"]+" --out policy.json", "")
+			stop()
+
+			f.recover("recovered", "lost/ledger", f.machine('a'))
+			f.saveAs("bank", f.env["SYNOD_URL"], f.text("lost/cert.pem"))
+			f.refuses("--as bob", "the service has been recovered") // the host gets this far alone
+			const alice = " --as alice --previous-identity lost/cert.pem --policy policy.json"
+			f.run(0, "recovery open"+alice, "")
+			f.run(0, "recovery share submit"+alice, "")
+			f.await("recovery status", "the service is open")
+			f.refuses("--as bob --charter charter.json", "does not show how it was founded")
+			if c.refusal != "" {
+				f.refuses("--as bob", c.refusal)
+				return
+			}
+			f.run(0, "member activate --as bob", "warning: .* the recovery is NOT checked.*\nwarning: .* users: .*\nnot compared")
+		})
+	}
+}
+
+func TestActivationBeginsTheMembersRecord(t *testing.T) {
+	f := newFounders(t)
+	records := func() []string {
+		files, err := filepath.Glob("state/synod/records/*.json")
+		f.must(err)
+		return files
+	}
+	f.found(meantStart, `": 2`, `": 1`)
+	f.refuses("--as alice --charter charter.json", "recovery threshold: ")
+	if files := records(); len(files) != 0 {
+		t.Fatalf("after a refusal: got the records %v, want none", files)
+	}
+	f.found(meantStart)
+	f.run(0, "member activate --as alice --charter charter.json", "is active")
+	files := records()
+	if len(files) != 1 {
+		t.Fatalf("got the records %v, want that of alice", files)
+	}
+	for _, want := range []string{f.env["SYNOD_URL"], "alice, member ", "bob, member "} {
+		if record := f.text(files[0]); !strings.Contains(record, want) {
+			t.Errorf("got the record %s, want %q in it", record, want)
+		}
+	}
+}
+
+func TestRenewalIsNoDifferenceFromTheCharter(t *testing.T) {
+	f := newFounders(t)
+	f.put("charter.json", strings.Replace(f.text("charter.json"), `"recovery_threshold": 2`, `"recovery_threshold": 1`, 1))
+	f.found(meantStart, `": 2`, `": 1`)
+	f.run(0, "member activate --as alice", "")
+	f.decide("transition_service_to_open", fmt.Sprintf(`{"next_service_identity": %q}`, f.text("service1/cert.pem")))
+	validity := fmt.Sprintf(`{"valid_from": %q, "validity_period_days": 30}`, time.Now().Add(-time.Hour).UTC().Format("060102150405Z"))
+	f.decide("set_service_certificate_validity", validity)
+	f.decide("set_all_nodes_certificate_validity", validity)
+	f.run(0, "member activate --as bob --charter charter.json", "\nthe service matches the charter")
+}
