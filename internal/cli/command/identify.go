@@ -77,7 +77,8 @@ func (n *Conn) refusal(e *trust.Error) error {
 	case e.Reason == trust.ReasonChanged && IsTrustFile(n.policy):
 		return hint.Add(Unverified(fmt.Errorf("%s is not the certificate of the service at %s, and a pinned certificate follows no recovery", n.ServiceCert, n.URL)), dropPinHint)
 	case e.Reason == trust.ReasonNotOpen:
-		return hint.Add(Unverified(e), "members who take part in the recovery pass the recovering service's certificate with --service-cert")
+		return hint.Add(Unverified(e), "members who take part in the recovery pass the recovering service's certificate with --service-cert. "+
+			"They fetch it with synod identity get, without --policy and with SYNOD_POLICY unset")
 	}
 	return Unverified(e)
 }

@@ -122,8 +122,8 @@ func (r *recoveryCheck) verify(ctx context.Context, cmd *cobra.Command, cl *clie
 	return checked, nil
 }
 
-// show prints what members can compare with each other. Standard output stays as scripts know it.
-func (r *recoveryCheck) show(c *founding.Checked) {
+// showDigests prints what members can compare with each other. Standard output stays as scripts know it.
+func (r *recoveryCheck) showDigests(c *founding.Checked) {
 	line := func(name, text string) { _, _ = fmt.Fprintf(r.env.Stderr, "%-18s  %s\n", name, printable.Escape(text)) }
 	line("founding statement", c.Digest)
 	line("ledger", fmt.Sprintf("up to %s, root %s", c.Previous.Last, c.Previous.Root))
@@ -138,6 +138,11 @@ func (r *recoveryCheck) show(c *founding.Checked) {
 			line(g.Name, cmp.Or(g.Digest, "none")+" (CHANGED since you saw it last)")
 		}
 	}
+}
+
+// show prints a verified statement, and warns of what it does not prove.
+func (r *recoveryCheck) show(c *founding.Checked) {
+	r.showDigests(c)
 	if c.Seen == nil {
 		command.Warn(r.env, "you have no anchor of the lost service, so nothing shows whether the ledger was cut: compare %s with other members' records", c.Previous.Last)
 	}

@@ -110,5 +110,16 @@ func (r *recoveryCheck) checkByTrustFile(ctx context.Context, cl *client.Client)
 			return hint.Add(command.Unverified(loss), lossAdvice(loss))
 		}
 	}
-	return r.checkFloor(s)
+	err = r.checkFloor(s)
+	if err != nil {
+		return err
+	}
+	// A member who takes part signs the succession without another look at the tables.
+	reported := &founding.Checked{Statement: *s, Digest: founding.Digest(response.Current.Statement)}
+	if anchor != nil && anchor.ServiceKey == s.Previous.ServiceKey {
+		reported.Seen = anchor
+	}
+	command.Warn(r.env, "these digests are only the node's word:")
+	r.showDigests(reported)
+	return nil
 }
