@@ -181,7 +181,7 @@ vulncheck: generate ## known vulnerabilities in the Go code that ships; needs th
 	for module in . operator; do $(GO) -C $$module run $(GOVULNCHECK) ./... || exit; done
 
 hostile: generate ## a hostile host plays SEEDS seeds against nodes on the three simulated platforms in turn, and must learn no secret
-	$(GO) test -vet=off -count=1 -timeout 0 -v -run '^TestHostLearns' ./internal/lab/hostile -args -seeds $(SEEDS)
+	$(GO) test -vet=off -count=1 -timeout 0 -v -run '^TestHost' ./internal/lab/hostile -args -seeds $(SEEDS)
 
 verifier-mutants: needs build clients ## that test fails for each check that is switched off
 	$(GO) test -tags e2e -vet=off -count=1 -timeout 30m -run '^TestMutants$$' ./e2e/verifiers -args -mutants $(VERIFIER_FLAGS)
