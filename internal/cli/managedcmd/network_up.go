@@ -143,7 +143,7 @@ func (u *networkUp) keys(member string) error {
 	if fileExists(certFile) {
 		return nil
 	}
-	if err := os.MkdirAll(u.dir, 0o755); err != nil {
+	if err := os.MkdirAll(u.dir, 0o755); err != nil { //nolint:gosec // others may read the public files; each key has its own mode
 		return err
 	}
 	_, err := keyfile.Write(u.dir, filepath.Base(member), identity.Secp384r1, true)

@@ -32,7 +32,7 @@ func (s *sandbox) writeCharter() ([]byte, error) {
 	if err != nil {
 		return nil, fmt.Errorf("make the charter: %w", err)
 	}
-	return text, os.WriteFile(s.path(charterFile), text, 0o644)
+	return text, os.WriteFile(s.path(charterFile), text, 0o644) //nolint:gosec // a charter is public
 }
 
 // writeTrustFile writes the trust file of the open service. After a recovery, it replaces that of the lost one.
@@ -48,7 +48,7 @@ func (r *service) writeTrustFile(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if err := os.WriteFile(r.s.path(trustFile), text, 0o644); err != nil {
+	if err := os.WriteFile(r.s.path(trustFile), text, 0o644); err != nil { //nolint:gosec // a trust file is public
 		return err
 	}
 	r.trustFile = r.s.path(trustFile)

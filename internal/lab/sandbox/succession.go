@@ -1,8 +1,8 @@
 package sandbox
 
 import (
-	"context"
 	"cmp"
+	"context"
 	"os"
 
 	"synod/client"

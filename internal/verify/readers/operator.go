@@ -166,8 +166,10 @@ func (r *Record) nodeReasons() []Reason {
 func (r *Record) sealingReasons(hadShares bool) []Reason {
 	switch {
 	case r.Sealing.Now && r.VirtualNodes.Now:
-		return []Reason{{Way: BySealing, Now: Yes, Ever: Yes,
-			Text: "Nodes have been allowed to seal the secrets. Whoever has a virtual node's sealed files needs no share."}}
+		return []Reason{{
+			Way: BySealing, Now: Yes, Ever: Yes,
+			Text: "Nodes have been allowed to seal the secrets. Whoever has a virtual node's sealed files needs no share.",
+		}}
 	case hadShares:
 		return r.Sealing.reasons(BySealing, Unknown,
 			"Nodes have been allowed to seal the secrets. So the host may be able to resume an earlier state, in which its shares count.",
