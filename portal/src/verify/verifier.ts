@@ -311,9 +311,7 @@ export class Verifier {
   }
 
   // round returns the result of a task of trust/tasks.ts, or the paths whose responses it needs first.
-  round<T>(
-    round: unknown,
-  ): Promise<{
+  round<T>(round: unknown): Promise<{
     need?: string[]
     refusal?: { reason: string; message: string; lost?: number; changes?: string }
     result: T
