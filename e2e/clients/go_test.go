@@ -99,6 +99,7 @@ func TestGoReceiptFromBeforeRecovery(t *testing.T) {
 	s := startService(t, app, 1)
 	policy := filepath.Join(t.TempDir(), "policy.json")
 	s.Synod(t, "attest", "policy", s.URL, "--out", policy)
+	s.Synod(t, "trust", "write", "--policy", policy, "--out", policy)
 	opts := []client.Option{client.WithPolicyFile(policy), client.WithStateFile(filepath.Join(t.TempDir(), "state.json"))}
 	key, claims := client.IdempotencyKey("the-same-key-before-and-after"), client.ExpectClaims([]byte("n=1"))
 	before := connectGo(t, s, opts...)
