@@ -12,6 +12,8 @@ import (
 
 	"synod"
 	"synod/internal/base/textfile"
+	"synod/internal/crypto/anykey"
+	"synod/internal/crypto/identity"
 	"synod/internal/store/tables"
 	"synod/internal/verify/evidence"
 )
@@ -149,7 +151,9 @@ func (c *Charter) Names(id synod.MemberID) bool {
 
 func (c *Charter) validate() error {
 	seen := map[synod.MemberID]bool{}
-	for i, m := range c.Members {
+	for i := range c.Members {
+		m := &c.Members[i]
+		m.spellAsStored()
 		id := m.ID()
 		switch {
 		case id == "":
@@ -195,4 +199,17 @@ func canonical(text json.RawMessage) string {
 		return string(text)
 	}
 	return string(ordered)
+}
+
+// spellAsStored writes the certificate and the key as a node stores them. The founding statement has a digest of
+// these bytes, so a missing line end in a manifest would look like another member. Unreadable text stays as it is.
+func (m *Member) spellAsStored() {
+	leaf, err := anykey.Leaf([]byte(m.Certificate))
+	if err == nil {
+		m.Certificate = identity.CertPEM(leaf.Raw)
+	}
+	key, err := anykey.Public([]byte(m.EncryptionKey))
+	if err == nil {
+		m.EncryptionKey = string(key)
+	}
 }

@@ -10,6 +10,7 @@ import (
 	"synod/internal/crypto/identity"
 	"synod/internal/lab/testkit"
 	"synod/internal/verify/evidence"
+	"synod/internal/verify/genesis"
 )
 
 // ledgerCharter returns the charter for a request in the spelling of Azure's clients, and its only member's certificate.
@@ -76,5 +77,24 @@ func TestSetupIsReadAsJavaScriptReadsIt(t *testing.T) {
 	setup, rest := cutSetup(`a = [{"name": "set_ledger_type", "args": {"type": "Public"}, "Args": {"type": "Private"}}];`)
 	if len(setup) != 1 || !strings.Contains(setup[0].String(), "Public") || rest != "a = [];" {
 		t.Errorf("got %v in %q, want a public ledger", setup, rest)
+	}
+}
+
+func TestKeysAreSpelledAsANodeStoresThem(t *testing.T) {
+	_, certificate := ledgerCharter(t)
+	_, key, err := identity.NewEncryptionKey()
+	testkit.NoError(t, err)
+	for name, saved := range map[string]func(string) string{
+		"no last line end": strings.TrimSpace,
+		"CRLF":             strings.NewReplacer("\n", "\r\n").Replace,
+		"indented":         strings.NewReplacer("\n", "\n  ").Replace,
+		"with a comment":   func(text string) string { return "from alice\n" + text },
+	} {
+		founder := genesis.Member{Certificate: saved(certificate), EncryptionKey: saved(key)}
+		c, err := FromNetwork(genesis.Network{Founders: []genesis.Member{founder}}, "", Options{})
+		testkit.NoError(t, err)
+		if c.Members[0].Certificate != certificate || c.Members[0].EncryptionKey != key {
+			t.Errorf("%s: got %+v, want the clean certificate and key", name, c.Members[0])
+		}
 	}
 }
