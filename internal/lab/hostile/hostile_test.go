@@ -48,7 +48,7 @@ var custodySearch = search{
 	play:     func(l *lab, seed uint64) (*world, error) { return l.play(planOn(l.platform, seed)) },
 }
 
-func TestHostLearnsNoProtectedSecret(t *testing.T) { custodySearch.run(t) }
+func TestHostLearnsNoProtectedSecret(t *testing.T) { custodySearch.run(t, testing.Short()) }
 
 // play runs a plan until the oracle finds a leak.
 func (l *lab) play(p plan) (*world, error) {
@@ -138,8 +138,8 @@ func (s search) games(t *testing.T, short bool) (list []game) {
 }
 
 // run plays the seeds that the flags ask for.
-func (s search) run(t *testing.T) {
-	list, labs, next, wanted := s.games(t, testing.Short()), map[attest.Platform]*lab{}, make(chan game), regexp.MustCompile(*like)
+func (s search) run(t *testing.T, short bool) {
+	list, labs, next, wanted := s.games(t, short), map[attest.Platform]*lab{}, make(chan game), regexp.MustCompile(*like)
 	for _, g := range list {
 		if labs[g.platform] == nil {
 			labs[g.platform] = newLab(t, g.platform)
