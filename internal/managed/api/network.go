@@ -175,6 +175,8 @@ type OwnProperties struct {
 	PreviousIdentities []model.Identity    `json:"previousIdentities,omitempty"`
 	Nodes              []model.NodeStatus  `json:"nodes,omitzero"`
 	Conditions         []model.Condition   `json:"conditions,omitzero"`
+	Reboot             *model.Reboot       `json:"reboot,omitempty"`
+	Waiting            *model.Waiting      `json:"waiting,omitempty"`
 	LastBackup         *model.BackupRecord `json:"lastBackup,omitempty"`
 	Revision           *int64              `json:"revision,omitempty"`
 	ObservedRevision   *int64              `json:"observedRevision,omitempty"`

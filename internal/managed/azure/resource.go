@@ -73,6 +73,7 @@ func ownProperties(n model.Network) api.OwnProperties {
 		Release: &d.Release, RunningRelease: status.Release, Settings: api.SettingsOf(d),
 		ServiceCertificate: status.ServiceCertificate, PreviousIdentities: status.PreviousIdentities,
 		Nodes: append([]model.NodeStatus{}, status.Nodes...), Conditions: append([]model.Condition{}, status.Conditions...),
+		Reboot: status.Reboot, Waiting: status.Waiting,
 		LastBackup: status.LastBackup, Revision: &n.Revision, ObservedRevision: &status.ObservedRevision,
 	}
 	if o.LastBackup != nil {

@@ -42,7 +42,21 @@ const (
 	ConditionOperatorInApplications = "OperatorInApplications"
 	// ConditionSuccessionMissing exists, and is True, until a majority of the members has signed a recovered service's key.
 	ConditionSuccessionMissing = "SuccessionMissing"
+	// ConditionSurvivesReboot exists if the founder has chosen keepers or sealed resume. It is False while that
+	// choice would not hold.
+	ConditionSurvivesReboot = "SurvivesReboot"
 )
+
+// Reasons of ConditionSurvivesReboot while it is False.
+const (
+	ReasonKeepersPending    = "KeepersPending" // the network is new, and its members have not set up enough keepers yet
+	ReasonKeepersNotReady   = "KeepersNotReady"
+	ReasonSealingNotAllowed = "SealingNotAllowed"
+	ReasonNotSealed         = "NotSealed"
+)
+
+// ReasonKeepers is the reason of ConditionProgressing while a recovery waits for keepers, and no person is needed.
+const ReasonKeepers = "Keepers"
 
 // Reasons of ConditionDisksKept.
 const (
@@ -143,6 +157,7 @@ var notable = map[string]struct{ status, severity string }{
 	ConditionLogsExported:      {"False", SeverityWarning},
 	ConditionMembersInControl:  {"False", SeverityWarning},
 	ConditionNodesAllowed:      {"False", SeverityWarning},
+	ConditionSurvivesReboot:    {"False", SeverityWarning},
 	ConditionWaitingForMembers: {"True", SeverityWarning},
 	ConditionConfidential:      {"False", SeverityInfo},
 	ConditionProgressing:       {"True", SeverityInfo},
@@ -169,6 +184,8 @@ func (c *Condition) Rate(provisioningState string) {
 	case c.Type == ConditionAvailable && (c.Reason == ReasonPaused || c.Reason == ReasonOpening || provisioningState == StateCreating):
 		c.Severity = SeverityInfo
 	case c.Type == ConditionLedgerWhole && c.Reason == ReasonFetching, c.Type == ConditionQuorumAtRisk && c.Reason == ReasonTwoZones:
+		c.Severity = SeverityInfo
+	case c.Type == ConditionSurvivesReboot && c.Reason == ReasonKeepersPending:
 		c.Severity = SeverityInfo
 	case c.Type == ConditionLedgerWhole && c.Reason == ReasonLedgerDamaged:
 		c.Severity = SeverityError

@@ -48,6 +48,7 @@ func (s Status) unknownSince(since time.Time) Status {
 		why = "not observed since " + s.ObservedAt.UTC().Format(time.RFC3339)
 	}
 	s.RunningState = RunningUnknown
+	s.Reboot, s.Waiting = nil, nil
 	s.Nodes = slices.Clone(s.Nodes)
 	for i := range s.Nodes {
 		s.Nodes[i].Health, s.Nodes[i].Reason = HealthUnknown, why

@@ -220,6 +220,10 @@ type Status struct {
 	Nodes      []NodeStatus `json:"nodes,omitempty"`
 	Conditions []Condition  `json:"conditions,omitempty"`
 	Release    string       `json:"release,omitempty"`
+	// Reboot is nil unless the service is open and its nodes have told.
+	Reboot *Reboot `json:"reboot,omitempty"`
+	// Waiting is nil unless a recovery waits for members or their keepers.
+	Waiting *Waiting `json:"waiting,omitempty"`
 	// NextOrdinal is the first node ordinal that was never used.
 	NextOrdinal int `json:"nextOrdinal,omitempty"`
 

@@ -58,7 +58,10 @@ func (s *Store) putStatus(ctx context.Context, id NetworkID, status Status, revi
 	}
 	next := observation{storedAt: storedAt, at: status.ObservedAt}
 	if err != nil {
-		next.unsaved = &Status{RunningState: status.RunningState, Nodes: slices.Clone(status.Nodes), Conditions: slices.Clone(status.Conditions)}
+		next.unsaved = &Status{
+			RunningState: status.RunningState, Nodes: slices.Clone(status.Nodes), Conditions: slices.Clone(status.Conditions),
+			Reboot: status.Reboot, Waiting: status.Waiting,
+		}
 	}
 	last := s.observations.swap(id, next)
 	wasStale := next.at.Sub(last.at) > StatusMaxAge
@@ -143,6 +146,7 @@ func (o *observations) update(id NetworkID, s *Status) {
 		return
 	}
 	s.RunningState = last.unsaved.RunningState
+	s.Reboot, s.Waiting = last.unsaved.Reboot, last.unsaved.Waiting
 	s.Nodes = slices.Clone(last.unsaved.Nodes)
 	s.Conditions = slices.Clone(last.unsaved.Conditions)
 	for i := range s.Conditions {
