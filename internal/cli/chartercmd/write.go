@@ -7,6 +7,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"synod/internal/base/reboot"
 	"synod/internal/base/textfile"
 	"synod/internal/cli/command"
 	"synod/internal/cli/managedcmd"
@@ -22,8 +23,9 @@ import (
 type source struct {
 	config, values, launch, files, request string
 
-	entra      genesis.Entra
-	entraRoots string
+	entra       genesis.Entra
+	entraRoots  string
+	afterReboot reboot.Choice
 }
 
 func newWrite(env *command.Env) *cobra.Command {
@@ -51,7 +53,7 @@ synod network create and synod sandbox write a charter by themselves.`,
 	f.StringVar(&s.entraRoots, "entra-roots", "", "`file` with the CA certificates of these issuers")
 	policyFile := f.String("policy", "", "`file` with the allowed code; see synod attest policy")
 	name := f.String("name", "", "name of the service, for people")
-	afterReboot := f.String("after-reboot", charter.Recover, "recover: members do, with their shares; resume: they may also allow sealing")
+	f.Var(&s.afterReboot, "after-reboot", reboot.FlagHelp)
 	out := f.String("out", "charter.json", "`file` for the charter")
 	c.RunE = func(cmd *cobra.Command, _ []string) error {
 		made, err := s.charter(env, cmd)
@@ -59,7 +61,7 @@ synod network create and synod sandbox write a charter by themselves.`,
 			return err
 		}
 		made.Name = *name
-		made.AfterReboot = *afterReboot
+		made.AfterReboot = cmp.Or(s.afterReboot, made.Reboot()).Words().Name
 		policy, err := command.ReadPolicy(env, *policyFile)
 		if err != nil {
 			return err
@@ -131,5 +133,5 @@ func (s *source) fromRequest(env *command.Env) (*charter.Charter, error) {
 		}
 		s.entra.Roots = identity.OnlyCerts(roots)
 	}
-	return managedcmd.CharterOfRequest(env, s.request, charter.Options{Entra: s.entra})
+	return managedcmd.CharterOfRequest(env, s.request, s.afterReboot, charter.Options{Entra: s.entra})
 }

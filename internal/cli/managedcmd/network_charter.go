@@ -2,6 +2,7 @@ package managedcmd
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -13,6 +14,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"synod/internal/base/reboot"
 	"synod/internal/cli/command"
 	"synod/internal/managed/armclient"
 	"synod/internal/managed/model"
@@ -23,12 +25,14 @@ import (
 	"synod/internal/verify/genesis"
 )
 
-// CharterOfRequest returns the charter of the network that synod network create --file makes.
-func CharterOfRequest(env *command.Env, file string, o charter.Options) (*charter.Charter, error) {
+// CharterOfRequest returns the charter of the network that synod network create --file makes, with or
+// without --after-reboot.
+func CharterOfRequest(env *command.Env, file string, afterReboot reboot.Choice, o charter.Options) (*charter.Charter, error) {
 	var body networkResource
 	if err := readRequest(env, file, &body); err != nil {
 		return nil, err
 	}
+	body.Properties.AfterReboot = cmp.Or(afterReboot, body.Properties.AfterReboot)
 	return charterOf(body, o)
 }
 

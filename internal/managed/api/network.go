@@ -1,8 +1,10 @@
 package api
 
 import (
+	"cmp"
 	"encoding/json"
 
+	"synod/internal/base/reboot"
 	"synod/internal/managed/model"
 )
 
@@ -19,6 +21,7 @@ type Settings struct {
 	DeleteProtection *bool         `json:"deleteProtection,omitempty"`
 	CertificateDays  *int          `json:"certificateDays,omitempty"`
 	Kind             string        `json:"kind,omitempty"` // ledger, or missing
+	AfterReboot      reboot.Choice `json:"afterReboot,omitempty" enum:"Keepers,SealedResume,People"`
 	LedgerSettings
 }
 
@@ -34,6 +37,7 @@ func SettingsOf(d model.Desired) Settings {
 		DeleteProtection: &d.DeleteProtection,
 		CertificateDays:  &d.CertificateDays,
 		Kind:             d.Kind,
+		AfterReboot:      d.AfterReboot,
 		LedgerSettings:   LedgerSettings{d.Ledger.Type, d.Ledger.CertUsers, d.Ledger.EntraUsers},
 	}
 }
@@ -43,6 +47,11 @@ func SettingsOf(d model.Desired) Settings {
 func (s Settings) Apply(d *model.Desired, f *Faults) {
 	f.SetEnum(&d.UpgradeStrategy, s.UpgradeStrategy, "properties.upgradeStrategy", model.Supervised, model.Unsupervised)
 	f.SetEnum(&d.Kind, s.Kind, "properties.kind", model.KindLedger)
+	choice, err := reboot.Parse(string(s.AfterReboot))
+	if err != nil {
+		f.Add(model.TargetAfterReboot, "Invalid value: %.60q. Use Keepers, SealedResume or People.", s.AfterReboot)
+	}
+	d.AfterReboot = cmp.Or(choice, d.AfterReboot)
 	s.apply(d, f)
 	set(&d.DeleteProtection, s.DeleteProtection)
 	if set(&d.CertificateDays, s.CertificateDays) && (d.CertificateDays < 1 || d.CertificateDays > certificateDaysMax) {

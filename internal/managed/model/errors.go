@@ -46,6 +46,7 @@ const (
 const (
 	TargetAddress      = "address" // of a backup store
 	TargetApplication  = "application"
+	TargetAfterReboot  = "properties.afterReboot"
 	TargetConstitution = "constitution"
 	TargetLocation     = "location"
 	TargetMatch        = "match" // Precondition.Match

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"synod/internal/base/reboot"
 	"synod/internal/crypto/identity"
 )
 
@@ -109,6 +110,9 @@ type Desired struct {
 
 	// Constitution is the JavaScript text of a constitution. "" stands for constitutions/managed.
 	Constitution string `json:"constitution,omitempty"`
+	// AfterReboot is the founders' choice, or "". It gives the server no power: only the founding and
+	// members' votes allow sealed resume, and only members set up keepers.
+	AfterReboot reboot.Choice `json:"afterReboot,omitempty"`
 	// Release is the name of the nodes' release. "" stands for the server's own.
 	Release         string `json:"release,omitempty"`
 	UpgradeStrategy string `json:"upgradeStrategy"` // Supervised or Unsupervised
@@ -128,6 +132,7 @@ type Desired struct {
 // changes no node: package provision reads it in its next round. A change of any other field needs one.
 func (d Desired) WithPoliciesOf(other Desired) Desired {
 	d.Backup, d.DeleteProtection, d.UpgradeStrategy = other.Backup, other.DeleteProtection, other.UpgradeStrategy
+	d.AfterReboot = other.AfterReboot
 	return d
 }
 

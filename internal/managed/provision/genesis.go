@@ -17,6 +17,7 @@ type Entra = genesis.Entra
 // FoundersInput returns the part of a network's desired state that decides what is founded.
 func FoundersInput(d model.Desired, entra Entra) (n genesis.Network, err error) {
 	n.OwnConstitution = d.Constitution
+	n.AfterReboot = d.AfterReboot
 	for i, m := range d.Members {
 		if tables.IsOperator(m.Tags) {
 			return n, &model.Error{

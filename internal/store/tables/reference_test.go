@@ -47,7 +47,7 @@ const addedTables = "\n## Tables of the managed constitution and of ledgers\n\n"
 	"| Table | Holds |\n" +
 	"|---|---|\n" +
 	"| `public:ccf.gov.synod.added_members` | the members that a proposal has added. All others are the first members |\n" +
-	"| `public:ccf.gov.synod.setup` | `true` once the first application, or the first settings of a ledger, are installed |\n" +
+	"| `public:ccf.gov.synod.setup` | `true` once the first application, or the first settings of a ledger, are installed. Under the key `sealed_resume`: `true` once the founders' choice of sealed resume is in force |\n" +
 	"| `public:ccf.gov.synod.ledger_type` | whether the ledger is public or private |\n" +
 	"| `public:ccf.gov.synod.ledger_issuers` | the accepted audiences of tokens, by issuer |\n" +
 	"| `public:ccf.gov.synod.ledger_users` | the users that members have set |\n" +

@@ -11,6 +11,7 @@ import (
 	"slices"
 
 	"synod"
+	"synod/internal/base/reboot"
 	"synod/internal/base/textfile"
 	"synod/internal/crypto/anykey"
 	"synod/internal/crypto/identity"
@@ -20,12 +21,6 @@ import (
 
 // Format is the value of Charter.Format.
 const Format = "synod charter 1"
-
-// The values of Charter.AfterReboot.
-const (
-	Recover = "recover" // members recover the service with their shares
-	Resume  = "resume"  // members may also let nodes seal the keys, and resume without them
-)
 
 // Charter says what is founded. All that it does not name must be empty or the default.
 type Charter struct {
@@ -46,7 +41,7 @@ type Charter struct {
 	Code json.RawMessage `json:"code,omitempty"`
 	// AllowVirtualNodes accepts a service on hardware whose members can give its key to a virtual node.
 	AllowVirtualNodes bool            `json:"allow_virtual_nodes,omitempty"`
-	AfterReboot       string          `json:"after_reboot"`
+	AfterReboot       string          `json:"after_reboot"` // keepers, sealed-resume or people
 	Limits            Limits          `json:"limits,omitzero"`
 	ServiceData       json.RawMessage `json:"service_data,omitempty"`
 }
@@ -113,7 +108,7 @@ func Parse(file []byte) (*Charter, error) {
 // Encode returns the charter's file. It fills in Format and AfterReboot.
 func (c *Charter) Encode() ([]byte, error) {
 	c.Format = Format
-	c.AfterReboot = cmp.Or(c.AfterReboot, Recover)
+	c.AfterReboot = cmp.Or(c.AfterReboot, reboot.People.Words().Name)
 	if err := c.validate(); err != nil {
 		return nil, err
 	}
@@ -144,6 +139,12 @@ func (c *Charter) SetCode(p *evidence.Policy) (err error) {
 
 var errNoCode = errors.New("the policy names no code: write one with synod attest policy or synod image measure")
 
+// Reboot returns the choice in AfterReboot, or "" if it is invalid.
+func (c *Charter) Reboot() reboot.Choice {
+	choice, _ := reboot.Parse(c.AfterReboot)
+	return choice
+}
+
 // Names reports whether a member is one of the founders.
 func (c *Charter) Names(id synod.MemberID) bool {
 	return slices.ContainsFunc(c.Members, func(m Member) bool { return m.ID() == id })
@@ -170,8 +171,8 @@ func (c *Charter) validate() error {
 	if digest, err := hex.DecodeString(c.Constitution); err != nil || len(digest) != sha256.Size {
 		return fmt.Errorf("constitution is %.80q, want the SHA-256 of its text in hex", c.Constitution)
 	}
-	if c.AfterReboot != Recover && c.AfterReboot != Resume {
-		return fmt.Errorf("after_reboot is %.40q, want %s or %s", c.AfterReboot, Recover, Resume)
+	if c.Reboot() == "" {
+		return fmt.Errorf("after_reboot is %.40q, want keepers, sealed-resume or people", c.AfterReboot)
 	}
 	if c.Code == nil {
 		return nil

@@ -41,7 +41,7 @@ func TestParseRefusesWhatItWouldNotCompare(t *testing.T) {
 		{Format, "synod charter 2", "use the release that wrote it"},
 		{`"recovery_threshold"`, `"recovery_treshold"`, "recovery_treshold"},
 		{`"after_reboot"`, `"recovery_threshold": 2, "after_reboot"`, "recovery_threshold"},
-		{`"recover"`, `"later"`, "after_reboot"},
+		{`"people"`, `"later"`, "after_reboot"},
 		{`"constitution": "`, `"constitution": "00`, "SHA-256"},
 		{`"certificate"`, `"encryption_key": "key", "certificate"`, "encryption_key"},
 		{`"after_reboot"`, `"code": {"format": "synod attestation policy 1"}, "after_reboot"`, "names no code"},

@@ -6,9 +6,11 @@ import (
 	"maps"
 	"slices"
 
+	"synod/internal/base/reboot"
 	"synod/internal/base/sha256hex"
 	"synod/internal/store/founding"
 	"synod/internal/store/tables"
+	"synod/internal/verify/genesis"
 )
 
 // compare notes a difference between a present value and the charter's.
@@ -36,9 +38,7 @@ func (c *check) comparePresent() error {
 	c.compare(FieldSettings, "maximum_service_certificate_validity_days", has.ServiceCertificateDays, limits.ServiceCertificateDays)
 	c.compare(FieldSettings, "recent_cose_proposals_window_size", has.RecentProposals, limits.RecentProposals)
 	c.compare(FieldSettings, "the service's data", canonical(c.state.info.Data), canonical(c.charter.ServiceData))
-	if c.state.sealing.Allowed && c.charter.AfterReboot != Resume {
-		c.differs(StagePresent, FieldSealing, "nodes may seal the service's keys and resume without members, but the charter wants members to recover it")
-	}
+	c.compareSealing()
 	for _, user := range c.state.users.Value {
 		c.differs(StagePresent, FieldUsers, "user %.64s is not in the charter (data %s)", user.ID, short(canonical(user.Data)))
 	}
@@ -46,6 +46,22 @@ func (c *check) comparePresent() error {
 	c.compareLedger()
 	c.compareIssuers()
 	return c.compareAnchor()
+}
+
+// compareSealing compares the permission to seal. A managed network gets it from its constitution, at the
+// latest when it opens. Other services get it by a proposal.
+func (c *check) compareSealing() {
+	has := c.state.sealing.Allowed
+	want := c.charter.Reboot() == reboot.SealedResume
+	switch {
+	case has == want:
+	case has:
+		c.differs(StagePresent, FieldSealing, "nodes may seal the service's keys and resume without members, but the charter wants members to recover it")
+	case c.charter.Operator == nil:
+		c.warn("the charter wants sealed resume, but a reboot needs members until they pass set_sealed_resume with allowed=true")
+	case c.state.info.Status != tables.ServiceOpening || c.earlierRelease:
+		c.differs(StagePresent, FieldSealing, "nodes may not seal the service's keys, so a reboot needs members, but the charter wants sealed resume")
+	}
 }
 
 func (c *check) compareApplication() {
@@ -137,7 +153,10 @@ func (c *check) compareAnchor() error {
 	if c.charter.Application != nil || len(c.charter.LedgerSetup) > 0 {
 		expected.addSetup(c.charter.LedgerSetup)
 	}
-	if c.state.sealing.Allowed { // comparePresent has judged it
+	if c.charter.Operator != nil && c.charter.Reboot() == reboot.SealedResume {
+		expected.putJSON(tables.GovPrefix+"synod.setup", genesis.SealedSetupKey, true)
+	}
+	if c.state.sealing.Allowed { // compareSealing has judged it
 		expected.putJSON(tables.SealedResume, string(tables.UnitKey()), tables.SealedResumePolicy{Allowed: true})
 	}
 	want, err := expected.digests()

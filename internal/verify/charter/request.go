@@ -12,6 +12,7 @@ import (
 	"regexp"
 	"strings"
 
+	"synod/internal/base/reboot"
 	"synod/internal/crypto/anykey"
 	"synod/internal/crypto/identity"
 	"synod/internal/ledgerapp/wire"
@@ -41,6 +42,7 @@ type request struct {
 		Application string `json:"appSourceUri"`
 	} `json:"deploymentType"`
 	Constitution string              `json:"constitution"`
+	AfterReboot  string              `json:"afterReboot"`
 	Kind         string              `json:"kind"`
 	LedgerType   string              `json:"ledgerType"`
 	CertUsers    []genesis.CertUser  `json:"certBasedSecurityPrincipals"`
@@ -59,6 +61,10 @@ func FromRequest(body []byte, o Options) (*Charter, error) {
 	}
 	r := resource.Properties
 	n := genesis.Network{OwnConstitution: r.Constitution}
+	n.AfterReboot, err = reboot.Parse(r.AfterReboot)
+	if err != nil {
+		return nil, fmt.Errorf("afterReboot: %w", err)
+	}
 	for _, m := range r.Members {
 		founder := genesis.Member{Certificate: standardPEM(m.Certificate), EncryptionKey: standardPEM(m.EncryptionKey)}
 		if data := canonical(m.Tags); data != "null" && data != `""` {
@@ -89,7 +95,7 @@ func FromNetwork(n genesis.Network, application string, o Options) (*Charter, er
 		return nil, err
 	}
 	c := &Charter{
-		Format: Format, Name: o.Name, AfterReboot: Recover, Members: []Member{},
+		Format: Format, Name: o.Name, AfterReboot: n.AfterReboot.Words().Name, Members: []Member{},
 		Operator:     &Operator{Data: json.RawMessage(genesis.OperatorData), Share: n.OperatorHoldsShare()},
 		Threshold:    uint64(n.Threshold()), //nolint:gosec // it is at least 1
 		Constitution: founding.ConstitutionDigest(text),

@@ -4,5 +4,5 @@
 // own input, and so can tell whether the server has founded something else. The results depend only on
 // the arguments and on the release of Synod. The package does no I/O, and also runs as WebAssembly.
 //
-// Reading order: genesis.go, setup.js, application.go, ledger.go, entra.go.
+// Reading order: genesis.go, setup.js, sealed.js, application.go, ledger.go, entra.go.
 package genesis

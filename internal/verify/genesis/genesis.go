@@ -5,6 +5,7 @@ import (
 	"errors"
 
 	"synod/constitutions"
+	"synod/internal/base/reboot"
 )
 
 // OperatorData is the member data of the operator member, which the server adds after the founders.
@@ -25,10 +26,20 @@ type Network struct {
 	OwnConstitution string       // "" for the shipped one
 	Application     *Application // nil if members deploy one later
 	Ledger          *Ledger      // nil unless the network is a ledger
+	AfterReboot     reboot.Choice
 }
 
 // Constitution returns the text with which the service starts.
 func (n Network) Constitution() (string, error) {
+	text, err := n.withSetup()
+	if err != nil {
+		return "", err
+	}
+	return n.withSealing(text)
+}
+
+// withSetup returns the constitution with the first application, or with a ledger's settings.
+func (n Network) withSetup() (string, error) {
 	switch {
 	case n.OwnConstitution != "" && n.Application != nil:
 		return "", ErrOwnConstitution

@@ -13,7 +13,6 @@ const setUp = (proposalId) => {
 // A proposal with this action runs the setup and nothing else.
 actions.set("install_sample_application", { check: wantsNothing, run() {} });
 
-const runsNodes = /^(transition_node_to_trusted|remove_node|set_node_data|set_\w+_certificate_validity|trigger_(snapshot|ledger_chunk))$/;
 for (const [name, action] of actions) {
   if (runsNodes.test(name)) continue;
   for (const method of ["run", "apply"]) {
