@@ -14,6 +14,7 @@ import (
 	"synod/internal/base/hint"
 	"synod/internal/crypto/identity"
 	"synod/internal/crypto/trusted"
+	"synod/internal/verify/candidate"
 	"synod/internal/verify/trust"
 )
 
@@ -85,14 +86,11 @@ func (n *Conn) refusal(e *trust.Error) error {
 
 // DialUnknown returns a client for whichever service responds at an address. It has no credentials.
 func DialUnknown(ctx context.Context, address string) (*client.Client, error) {
-	shown, err := client.FetchIdentity(ctx, address, DefaultTimeout)
+	cl, err := candidate.Reach(ctx, address)
 	if errors.Is(err, client.ErrNotOfService) {
 		return nil, Unverified(err)
 	}
-	if err != nil {
-		return nil, err
-	}
-	return client.Dial(address, client.WithServiceCertificate(shown.ServiceCertificate), client.WithExpiredCertificates())
+	return cl, err
 }
 
 // connKey is the key of a command's Conn in its context.

@@ -1,13 +1,10 @@
 package propose
 
 import (
-	"bytes"
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -15,6 +12,7 @@ import (
 	"synod/client"
 	"synod/internal/cli/command"
 	"synod/internal/cli/pemfile"
+	"synod/internal/verify/candidate"
 )
 
 // AsHelp explains --as.
@@ -153,23 +151,11 @@ func decideReusingOpen(ctx context.Context, cmd *cobra.Command, cl *client.Clien
 
 // openProposal finds an open proposal of the same actions; nil if there is none.
 func openProposal(ctx context.Context, cl *client.Client, body []byte) (*client.Proposal, error) {
-	all, err := cl.Proposals(ctx)
-	if err != nil {
+	open, err := candidate.EqualProposals(ctx, cl, body)
+	if err != nil || len(open) == 0 {
 		return nil, err
 	}
-	for i := range all {
-		if all[i].State != client.ProposalOpen {
-			continue
-		}
-		actions, err := cl.ProposalActions(ctx, all[i].ID)
-		if err != nil {
-			return nil, err
-		}
-		if sameActions(actions, body) {
-			return cl.Proposal(ctx, all[i].ID)
-		}
-	}
-	return nil, nil
+	return cl.Proposal(ctx, open[0].ID)
 }
 
 // voteFor has members vote for a proposal until it is decided. It skips members who have
@@ -188,27 +174,6 @@ func voteFor(ctx context.Context, votes *Votes, prop *client.Proposal, ballot st
 		}
 	}
 	return awaitOutcome(ctx, votes, prop)
-}
-
-// sameActions compares proposals as JSON, without their reasons. Line endings do not count: members
-// have the same certificate in files that different tools saved.
-func sameActions(a, b []byte) bool {
-	one, errOne := compactJSON(a)
-	other, errOther := compactJSON(b)
-	return errOne == nil && errOther == nil && one == other
-}
-
-func compactJSON(b []byte) (string, error) {
-	var v map[string]any
-	if err := json.Unmarshal(b, &v); err != nil {
-		return "", err
-	}
-	if _, err := client.ReasonOf(b); err == nil { // a constitution may give the field another meaning
-		delete(v, "reason")
-	}
-	var out bytes.Buffer
-	err := json.NewEncoder(&out).Encode(v)
-	return strings.NewReplacer(`\r`, "", `\n`, "").Replace(out.String()), err
 }
 
 // Result is the JSON of a proposal, with the transaction that changed it.

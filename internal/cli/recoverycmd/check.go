@@ -18,7 +18,9 @@ import (
 	"synod/internal/crypto/trusted"
 	"synod/internal/store/founding"
 	"synod/internal/store/secrets"
+	"synod/internal/store/tables"
 	"synod/internal/verify/anchors"
+	"synod/internal/verify/candidate"
 	"synod/internal/verify/evidence"
 	"synod/internal/verify/signing"
 )
@@ -58,15 +60,6 @@ func needsPolicy(why string) error {
 		"pass your own policy file, which must name the code, with --policy, and your own copy of the lost service's certificate with --previous-identity")
 }
 
-// fetchFounding fetches the founding statement. CCF and earlier releases have none.
-func fetchFounding(ctx context.Context, cl *client.Client) (response founding.Answer, err error) {
-	_, err = cl.Get(ctx, anchors.FoundingPath, &response)
-	if refused, ok := errors.AsType[*synod.Error](err); ok && refused.Status == 404 {
-		err = nil
-	}
-	return response, err
-}
-
 // anchorOf returns the member's anchor for the lost service, or nil.
 func (r *recoveryCheck) anchorOf(previous string) (*founding.Anchor, error) {
 	if r.anchor != "" {
@@ -85,41 +78,57 @@ func (r *recoveryCheck) verify(ctx context.Context, cmd *cobra.Command, cl *clie
 	if previous == "" {
 		return nil, command.Usagef(cmd, "with --policy, pass your own copy of the lost service's certificate with --previous-identity")
 	}
-	want := founding.Expected{Previous: []string{previous}, AcceptLoss: r.acceptLoss}
-	if want.Service, err = trusted.FirstFingerprint(service); err != nil {
-		return nil, err
-	}
-	if want.Anchor, err = r.anchorOf(previous); err != nil {
-		return nil, err
-	}
-	response, err := fetchFounding(ctx, cl)
+	key, err := trusted.FirstFingerprint(service)
 	if err != nil {
 		return nil, err
 	}
-	checked, err := evidence.Founding(response.Current, want, evidence.Options{Roots: r.env.Roots, Policy: r.policy})
-	if loss, ok := errors.AsType[*founding.LossError](err); ok {
-		advice := lossAdvice(loss)
-		if want.Anchor.ServiceKey != previous {
-			advice = "the anchor is for another key than --previous-identity: check that it is of this service. If so, " + advice
-		}
-		return nil, hint.Add(command.Unverified(err), advice)
-	}
-	if err != nil && want.Service == previous {
-		return nil, hint.Add(command.Unverified(err), "both certificates have the same key: --previous-identity needs that of the lost service. Send this node no share until the check passes")
-	}
+	row, err := candidate.Founding(ctx, cl)
 	if err != nil {
-		return nil, hint.Add(command.Unverified(err), "send this node no share, with any tool. Compare your policy file and certificates with those of other members")
+		return nil, err
 	}
-	if err := r.checkFloor(&checked.Statement); err != nil {
+	checked, err := r.check(row, previous, key)
+	if err != nil {
 		return nil, err
 	}
 	r.show(checked)
-	if want.Service != previous { // a resume that is given up must not replace the anchor
-		if err := anchors.Save(r.env.Getenv, checked.Anchor(), &checked.Statement); err != nil {
-			command.Warn(r.env, "%s", anchors.NotSaved(err))
-		}
-	}
+	r.saveAnchor(checked)
 	return checked, nil
+}
+
+// check is candidate.Check with the member's flags, and with the exit code and the hint of each refusal.
+func (r *recoveryCheck) check(row *tables.Founding, previous, service string) (*founding.Checked, error) {
+	anchor, err := r.anchorOf(previous)
+	if err != nil {
+		return nil, err
+	}
+	want := candidate.Expected{Service: service, Previous: previous, Policy: r.policy, Anchor: anchor, AcceptLoss: r.acceptLoss, Roots: r.env.Roots}
+	checked, err := candidate.Check(row, want)
+	loss, isLoss := errors.AsType[*founding.LossError](err)
+	advice := "send this node no share, with any tool. Compare your policy file and certificates with those of other members"
+	switch {
+	case err == nil:
+		return checked, nil
+	case errors.Is(err, candidate.ErrNeedsCode):
+		return nil, needsPolicy(err.Error())
+	case isLoss && anchor != nil && anchor.ServiceKey != previous:
+		advice = "the anchor is for another key than --previous-identity: check that it is of this service. If so, " + lossAdvice(loss)
+	case isLoss:
+		advice = lossAdvice(loss)
+	case service == previous:
+		advice = "both certificates have the same key: --previous-identity needs that of the lost service. Send this node no share until the check passes"
+	}
+	return nil, hint.Add(command.Unverified(err), advice)
+}
+
+// saveAnchor lets the member check the next recovery, if this one is interrupted.
+func (r *recoveryCheck) saveAnchor(checked *founding.Checked) {
+	if checked.ServiceKey == checked.Previous.ServiceKey {
+		return // a resume that is given up must not replace the anchor
+	}
+	err := anchors.Save(r.env.Getenv, checked.Anchor(), &checked.Statement)
+	if err != nil {
+		command.Warn(r.env, "%s", anchors.NotSaved(err))
+	}
 }
 
 // showDigests prints what members can compare with each other. Standard output stays as scripts know it.
@@ -163,11 +172,11 @@ func (r *recoveryCheck) unchecked(ctx context.Context, cmd *cobra.Command, cl *c
 		return command.Usagef(cmd, "--anchor and --accept-loss need --policy")
 	}
 	command.Warn(r.env, "without --policy, nothing proves which code recovers the service: its operator can read the shares that it gets")
-	response, err := fetchFounding(ctx, cl)
-	if err != nil || response.Current == nil {
+	row, err := candidate.Founding(ctx, cl)
+	if err != nil || row == nil {
 		return nil //nolint:nilerr // the command's own request reports it
 	}
-	s, err := founding.Parse(response.Current.Statement)
+	s, err := founding.Parse(row.Statement)
 	if err != nil || s.Previous == nil {
 		return nil //nolint:nilerr // nothing to warn of
 	}
@@ -213,7 +222,7 @@ func (r *recoveryCheck) beforeOpening(cmd *cobra.Command, n *command.Conn, next 
 	if err != nil {
 		return err
 	}
-	if !r.checksCode() {
+	if !candidate.ChecksCode(r.policy) {
 		if err := r.refuseLostHardware(); err != nil {
 			return err
 		}
@@ -238,7 +247,7 @@ func (r *recoveryCheck) seal(ctx context.Context, cmd *cobra.Command, n *command
 	if err != nil {
 		return nil, err
 	}
-	if !r.checksCode() {
+	if !candidate.ChecksCode(r.policy) {
 		if share.OnHardware() {
 			return nil, needsPolicy("the share is of a service on hardware")
 		}

@@ -2,7 +2,6 @@ package recoverycmd
 
 import (
 	"cmp"
-	"context"
 	"errors"
 
 	"github.com/spf13/cobra"
@@ -11,20 +10,13 @@ import (
 	"synod/internal/cli/command"
 	"synod/internal/cli/pemfile"
 	"synod/internal/cli/propose"
-	"synod/internal/crypto/identity"
 	"synod/internal/crypto/trusted"
-	"synod/internal/node/nodewire"
+	"synod/internal/verify/candidate"
 )
-
-// opening has the arguments of transition_service_to_open: two certificates in PEM.
-type opening struct {
-	Next     string `json:"next_service_identity"`
-	Previous string `json:"previous_service_identity"`
-}
 
 func newRecoveryOpen(env *command.Env) *cobra.Command {
 	var nextFile string
-	args := &opening{}
+	args := &candidate.Opening{}
 	check := &successionSigner{}
 	c := propose.NewCommand(env, propose.Spec{
 		Use: "open --previous-identity FILE", Short: "Propose to open a recovered service, and vote for it",
@@ -52,7 +44,7 @@ renewal. The service then waits for recovery shares.` + checkHelp + signHelp,
 				return action, "", err
 			}
 			args.Next, err = pemfile.Read(nextFile, pemfile.Certificates)
-			return client.Action{Name: "transition_service_to_open", Args: args}, "the service waits for recovery shares", err
+			return args.Action(), "the service waits for recovery shares", err
 		},
 		Before: func(c *cobra.Command, n *command.Conn, offline bool) error {
 			err := check.beforeOpening(c, n, nextFile, offline)
@@ -62,7 +54,13 @@ renewal. The service then waits for recovery shares.` + checkHelp + signHelp,
 			if err != nil || offline {
 				return err
 			}
-			return args.useRecorded(c.Context(), n)
+			ctx, cl, done, err := n.Dial(c.Context())
+			if err != nil {
+				return err
+			}
+			defer done()
+			args.UseRecorded(ctx, cl)
+			return nil
 		},
 	})
 	vote := c.RunE
@@ -85,37 +83,4 @@ func sameKey(a, b string) bool {
 	one, errOne := trusted.FirstFingerprint(a)
 	other, errOther := trusted.FirstFingerprint(b)
 	return errOne == nil && errOther == nil && one == other
-}
-
-// useRecorded replaces each certificate by the one that the service has recorded for the same key.
-//
-// Members save their copies at different times, so after a renewal they have different certificates of
-// one key. Each would then submit a proposal of its own, and none would get a majority. Nodes of CCF and
-// of releases up to 0.3.0 would also refuse all but the newest certificate.
-func (o *opening) useRecorded(ctx context.Context, n *command.Conn) error {
-	ctx, cl, done, err := n.Dial(ctx)
-	if err != nil {
-		return err
-	}
-	defer done()
-	// An interface may serve /gov alone. Then the member's own copies stay, and the node judges them.
-	var lost nodewire.PreviousIdentity
-	if _, err := cl.Get(ctx, "/node/service/previous_identity", &lost); err == nil {
-		o.Previous = renewalOf(o.Previous, lost.PreviousServiceIdentity)
-	}
-	var network nodewire.Network
-	if _, err := cl.Get(ctx, "/node/network", &network); err == nil {
-		o.Next = renewalOf(o.Next, network.ServiceCertificate)
-	}
-	return nil
-}
-
-// renewalOf returns the offered certificate if it has the key of the member's own, and else the member's
-// own. The node chose the offered text, so the member signs nothing of it but that one certificate.
-func renewalOf(own, offered string) string {
-	cert, err := identity.ParseCertPEM([]byte(offered))
-	if err != nil || !identity.SameKey(own, offered) {
-		return own
-	}
-	return identity.CertPEM(cert.Raw)
 }
