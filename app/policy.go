@@ -12,6 +12,7 @@ import (
 type Policy struct {
 	name    string
 	msgType string
+	keeper  bool
 	headers COSEHeaders
 	allOf   []Policy
 	custom  func(*Context) (any, error)
@@ -49,6 +50,16 @@ func MemberCOSE(msgType string) Policy {
 func ActiveMemberCOSE(msgType string) Policy {
 	return Policy{name: "active_member_cose_sign1", msgType: msgType}
 }
+
+// OrKeeper makes a MemberCOSE or ActiveMemberCOSE policy also accept the member's keeper, as that member.
+// It is for governance: members expect that a keeper's key is good for nothing but a recovery.
+func (p Policy) OrKeeper() Policy {
+	p.keeper = true
+	return p
+}
+
+// AcceptsKeeper reports whether the policy is from OrKeeper.
+func (p Policy) AcceptsKeeper() bool { return p.keeper }
 
 // AllOf accepts a caller that all policies accept.
 func AllOf(policies ...Policy) Policy {

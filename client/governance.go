@@ -212,6 +212,14 @@ func decodeProposal(resp *Response) (*Proposal, error) {
 // send signs a message and posts it. Except in the case that Propose describes, it does not
 // sign a refused message again, because the caller must decide this.
 func (m *Member) send(ctx context.Context, path string, msg Message) (*Response, error) {
+	body, err := m.sign(msg)
+	if err != nil {
+		return nil, err
+	}
+	return m.client.Submit(ctx, path, body)
+}
+
+func (m *Member) sign(msg Message) ([]byte, error) {
 	if msg.CreatedAt == 0 {
 		msg.CreatedAt = m.now().Unix()
 	}
@@ -220,11 +228,7 @@ func (m *Member) send(ctx context.Context, path string, msg Message) (*Response,
 		return nil, err
 	}
 	msg.ServiceOnly = m.serviceOnly
-	body, err := Sign(m.signer, msg)
-	if err != nil {
-		return nil, err
-	}
-	return m.client.Submit(ctx, path, body)
+	return Sign(m.signer, msg)
 }
 
 // Submit posts a signed governance message (see Unsigned.Finish) to a path

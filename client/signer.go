@@ -106,6 +106,10 @@ const (
 	KindRecoveryShare Kind = "recovery_share"
 	// KindSuccession publishes a statement for trust files.
 	KindSuccession Kind = cose.MsgSuccession
+	// KindKeeper names or revokes the member's keeper.
+	KindKeeper Kind = cose.MsgKeeper
+	// KindKeeperReport says that a keeper is alive.
+	KindKeeperReport Kind = cose.MsgKeeperReport
 )
 
 // Message is a governance message before it is signed.
@@ -144,6 +148,10 @@ type Unsigned struct {
 // Prepare encodes a message for the member id, whose key is on the curve. It refuses a payload
 // with a private key in any usual encoding, because the ledger shows the message to everybody.
 func Prepare(id synod.MemberID, curve elliptic.Curve, m Message) (*Unsigned, error) {
+	return prepare(id, curve, m, "")
+}
+
+func prepare(id synod.MemberID, curve elliptic.Curve, m Message, delegation string) (*Unsigned, error) {
 	alg, err := cose.AlgorithmOf(&ecdsa.PublicKey{Curve: curve})
 	if err != nil {
 		return nil, fmt.Errorf("member key: %w", err)
@@ -158,7 +166,7 @@ func Prepare(id synod.MemberID, curve elliptic.Curve, m Message) (*Unsigned, err
 		MsgType: string(m.Kind), HasMsgType: true,
 		CreatedAt: uint64(m.CreatedAt), HasCreatedAt: true,
 		ProposalID: m.ProposalID, HasProposalID: m.ProposalID != "",
-		Service: m.Service, ServiceOnly: m.ServiceOnly,
+		Service: m.Service, ServiceOnly: m.ServiceOnly, Delegation: delegation,
 	}
 	tbs, assemble, err := cose.PrepareGov(alg, string(id), h, m.Payload)
 	if err != nil {
@@ -187,7 +195,7 @@ func (u *Unsigned) Finish(signature []byte) ([]byte, error) {
 
 // Sign prepares, signs and finishes a message.
 func Sign(s Signer, m Message) ([]byte, error) {
-	u, err := Prepare(s.ID(), s.Curve(), m)
+	u, err := prepare(s.ID(), s.Curve(), m, delegationOf(s))
 	if err != nil {
 		return nil, err
 	}

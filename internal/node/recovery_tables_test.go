@@ -84,6 +84,7 @@ var afterRecovery = map[string]string{
 
 	tables.MemberAcks:               "only a member's own signature activates it",
 	tables.NodeEndorsedCertificates: "the new service key has signed none of them",
+	tables.Keepers:                  "a node verifies the member's signature of a delegation at each use, and a keeper checks a recovery itself",
 	tables.Successions:              "no node acts on it, and verifiers check members' signatures",
 	tables.NodeReaders:              "a row only takes a node's vote away",
 	tables.Proposals:                "only an open proposal is carried out",

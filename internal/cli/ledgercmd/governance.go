@@ -67,6 +67,9 @@ func eventLine(e governance.Event) string {
 			who += " " + oneLine(report.Printable(e.MemberData))
 		}
 	}
+	if e.ByKeeper {
+		who = "the keeper of " + who
+	}
 	s := fmt.Sprintf("%-8s %-20s %s %s", e.TxID, at, who, e.What)
 	if e.Vote != "" {
 		s += " " + e.Vote

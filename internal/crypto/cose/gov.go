@@ -45,6 +45,8 @@ type GovHeader struct {
 	Service    string // value of HeaderService
 	// ServiceOnly is the value of HeaderServiceOnly.
 	ServiceOnly bool
+	// Delegation has the bytes of HeaderDelegation. It is empty unless a keeper has signed.
+	Delegation string
 
 	// These report whether a header is present. Its value can be empty.
 	HasMsgType, HasProposalID, HasCreatedAt, HasService bool
@@ -78,6 +80,11 @@ func (m *Message) Gov() (GovHeader, error) {
 	if h.ServiceOnly, _, err = field[bool](m.Header, HeaderServiceOnly); err != nil {
 		return GovHeader{}, err
 	}
+	delegation, _, err := field[[]byte](m.Header, HeaderDelegation)
+	if err != nil {
+		return GovHeader{}, err
+	}
+	h.Delegation = string(delegation)
 	return h, nil
 }
 
@@ -118,7 +125,7 @@ func (h GovHeader) encode(alg int64, kid string) []byte {
 	hasProposal := h.HasProposalID || h.ProposalID != ""
 	hasService := h.HasService || h.Service != ""
 	n := 2
-	for _, has := range []bool{hasTime, hasType, hasProposal, hasService, h.ServiceOnly} {
+	for _, has := range []bool{hasTime, hasType, hasProposal, hasService, h.ServiceOnly, h.Delegation != ""} {
 		if has {
 			n++
 		}
@@ -147,6 +154,10 @@ func (h GovHeader) encode(alg int64, kid string) []byte {
 	if h.ServiceOnly {
 		b = appendText(b, HeaderServiceOnly)
 		b = appendBool(b, true)
+	}
+	if h.Delegation != "" {
+		b = appendText(b, HeaderDelegation)
+		b = appendBytes(b, []byte(h.Delegation))
 	}
 	return b
 }

@@ -133,9 +133,9 @@ func (a *attempt) try(p app.Policy) (*app.Caller, *refusal, error) {
 	case "typed_user_cose_sign1":
 		return a.typedUserCOSE(p)
 	case "member_cose_sign1":
-		return a.memberCOSE(p.Name(), p.MessageType())
+		return a.memberCOSE(p)
 	case "active_member_cose_sign1":
-		return a.activeMemberCOSE(p.Name(), p.MessageType())
+		return a.activeMemberCOSE(p)
 	case "no_auth":
 		return &app.Caller{Policy: p.Name()}, nil, nil
 	default:

@@ -54,7 +54,7 @@ func (a *attempt) userCOSE(policy string, headers app.COSEHeaders) (*app.Caller,
 	if id.CreatedAt, id.HasCreated, err = m.Uint(cmp.Or(headers.CreatedAt, userCreatedAt)); err != nil {
 		return nil, nil, err
 	}
-	der, no, err := a.verifySigner(m, tables.UserCerts, "Signer is not a known user")
+	der, no, err := a.verifySigner(m, tables.UserCerts, "Signer is not a known user", verifyOwnKey)
 	if no != nil || err != nil {
 		return nil, no, err
 	}
@@ -62,8 +62,8 @@ func (a *attempt) userCOSE(policy string, headers app.COSEHeaders) (*app.Caller,
 }
 
 // memberCOSE accepts a body that a member has signed, with the governance headers. If
-// msgType is not "", the message must have this type.
-func (a *attempt) memberCOSE(policy, msgType string) (*app.Caller, *refusal, error) {
+// the policy names a type, the message must have it.
+func (a *attempt) memberCOSE(p app.Policy) (*app.Caller, *refusal, error) {
 	m, no, err := a.message()
 	if err != nil {
 		return nil, nil, malformed(err.Error())
@@ -78,13 +78,21 @@ func (a *attempt) memberCOSE(policy, msgType string) (*app.Caller, *refusal, err
 	if !h.HasCreatedAt {
 		return nil, nil, malformed("Missing created_at in protected header")
 	}
-	der, no, err := a.verifySigner(m, tables.MemberCerts, "Signer is not a known member")
+	verify := verifyOwnKey
+	if h.Delegation != "" {
+		if !p.AcceptsKeeper() {
+			return nil, refuseCOSE("A keeper may not send this request: use the member's own key"), nil
+		}
+		verify = a.verifyKeeper
+	}
+	der, no, err := a.verifySigner(m, tables.MemberCerts, "Signer is not a known member", verify)
 	if no != nil || err != nil {
 		return nil, no, err
 	}
 	if no, err := a.checkAudience(m, h); no != nil || err != nil {
 		return nil, no, err
 	}
+	msgType := p.MessageType()
 	if msgType != "" {
 		if !h.HasMsgType {
 			return nil, refuseCOSE("Missing ccf.gov.msg.type, expected ccf.gov.msg.type to be %s", msgType), nil
@@ -93,7 +101,7 @@ func (a *attempt) memberCOSE(policy, msgType string) (*app.Caller, *refusal, err
 			return nil, refuseCOSE("Found ccf.gov.msg.type set to %s, expected ccf.gov.msg.type to be %s", h.MsgType, msgType), nil
 		}
 	}
-	return a.signer(policy, m, &app.COSEIdentity{
+	return a.signer(p.Name(), m, &app.COSEIdentity{
 		MsgType: h.MsgType, ProposalID: h.ProposalID, CreatedAt: h.CreatedAt, HasCreated: true,
 	}, der, memberData)
 }
@@ -140,17 +148,27 @@ func (a *attempt) namesServices(kid []byte) (bool, error) {
 		if err != nil {
 			continue // no message, or an old format without this information
 		}
-		if h, err := m.Gov(); err == nil && h.ServiceOnly {
+		h, err := m.Gov()
+		if err == nil && announcesServiceOnly(h) {
 			return true, nil
 		}
 	}
 	return false, nil
 }
 
+// announcesServiceOnly takes the member's word from the delegation if a keeper has signed the message.
+func announcesServiceOnly(h cose.GovHeader) bool {
+	if h.Delegation == "" {
+		return h.ServiceOnly
+	}
+	d, err := cose.ParseDelegation([]byte(h.Delegation))
+	return err == nil && d.Header.ServiceOnly
+}
+
 // activeMemberCOSE does the same as memberCOSE, but accepts only members with the status
 // Active.
-func (a *attempt) activeMemberCOSE(policy, msgType string) (*app.Caller, *refusal, error) {
-	caller, no, err := a.memberCOSE(policy, msgType)
+func (a *attempt) activeMemberCOSE(p app.Policy) (*app.Caller, *refusal, error) {
+	caller, no, err := a.memberCOSE(p)
 	if no != nil || err != nil {
 		return nil, no, err
 	}
@@ -187,7 +205,7 @@ func (a *attempt) message() (*cose.Message, *refusal, error) {
 
 // verifySigner finds the certificate for kid and verifies the signature with its key. It
 // returns the certificate in DER.
-func (a *attempt) verifySigner(m *cose.Message, table, unknown string) ([]byte, *refusal, error) {
+func (a *attempt) verifySigner(m *cose.Message, table, unknown string, verify func(*cose.Message, *ecdsa.PublicKey) *refusal) ([]byte, *refusal, error) {
 	if !cose.Supports(m.Alg) {
 		return nil, refuseCOSE("Unsupported algorithm: %d", m.Alg), nil
 	}
@@ -207,10 +225,27 @@ func (a *attempt) verifySigner(m *cose.Message, table, unknown string) ([]byte, 
 	if !ok {
 		return nil, nil, fmt.Errorf("table %s key %q: unsupported public key type", table, m.KID)
 	}
+	return cert.Raw, verify(m, key), nil
+}
+
+func verifyOwnKey(m *cose.Message, key *ecdsa.PublicKey) *refusal {
 	if !m.Detached && m.Verify(key, nil) == nil {
-		return cert.Raw, nil, nil
+		return nil
 	}
-	return nil, refuseCOSE("Failed to validate COSE Sign1"), nil
+	return refuseCOSE("Failed to validate COSE Sign1")
+}
+
+// verifyKeeper accepts a message with a delegation, if the member's present keeper has signed it.
+func (a *attempt) verifyKeeper(m *cose.Message, member *ecdsa.PublicKey) *refusal {
+	delegation, err := m.VerifyMemberOrKeeper(member)
+	if err != nil || m.Detached {
+		return refuseCOSE("Failed to validate COSE Sign1")
+	}
+	err = tables.CheckKeeper(a.tx, delegation)
+	if err != nil {
+		return refuseCOSE("Signer is not the member's keeper: %s", err)
+	}
+	return nil
 }
 
 func (a *attempt) signer(policy string, m *cose.Message, id *app.COSEIdentity, der []byte, src dataSource) (*app.Caller, *refusal, error) {

@@ -37,6 +37,10 @@ func (g *gov) addBallot(c *app.Context, p *proposal, member synod.MemberID) erro
 	if err != nil {
 		return err
 	}
+	err = checkKeeperBallot(c, p.body, ballot)
+	if err != nil {
+		return err
+	}
 	constitution, err := currentConstitution(c, "ballots")
 	if err != nil {
 		return err

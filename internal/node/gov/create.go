@@ -22,6 +22,10 @@ func (g *gov) create(c *app.Context, response func(*proposal) any) error {
 	if err := tables.CheckProposalSize(len(caller.COSE.Content)); err != nil {
 		return synod.Errorf(413, synod.CodeInvalidInput, "The proposal %s. Send less at a time.", err)
 	}
+	err := checkKeeperProposal(c, caller.COSE.Content)
+	if err != nil {
+		return err
+	}
 	digest := sha256.Sum256(caller.COSE.Signature)
 	id, err := g.proposalID(tx, digest)
 	if err != nil {

@@ -11,6 +11,7 @@ import (
 // memberJSON is a member in the API's format.
 type memberJSON struct {
 	Certificate         string              `json:"certificate,omitempty"` // PEM
+	Keeper              *keeperJSON         `json:"keeper,omitempty"`      // not in CCF
 	MemberData          any                 `json:"memberData"`
 	MemberID            synod.MemberID      `json:"memberId"`
 	PublicEncryptionKey string              `json:"publicEncryptionKey,omitempty"` // PEM
@@ -19,12 +20,16 @@ type memberJSON struct {
 }
 
 func describeMember(tx tables.Reader, id synod.MemberID, info tables.MemberInfo) (memberJSON, error) {
+	keeper, err := describeKeeper(tx, id)
+	if err != nil {
+		return memberJSON{}, err
+	}
 	data, err := canonical(info.MemberData)
 	cert, _ := tx.Get(tables.MemberCerts, []byte(id))
 	key, _ := tx.Get(tables.MemberEncryptionKeys, []byte(id))
 	return memberJSON{
 		Certificate: string(cert), MemberData: data, MemberID: id, PublicEncryptionKey: string(key),
-		RecoveryRole: recoveryRole(tx, id, info), Status: info.Status,
+		RecoveryRole: recoveryRole(tx, id, info), Status: info.Status, Keeper: keeper,
 	}, err
 }
 

@@ -57,7 +57,7 @@ type Config struct {
 	OnHardware bool
 }
 
-// gov has the configuration of the handlers. It has no other state.
+// gov has the configuration of the handlers. Its only other state is the keepers' reports.
 type gov struct {
 	engine *js.Engine
 	node   Node
@@ -66,6 +66,7 @@ type gov struct {
 	app    *app.App
 
 	onHardware bool
+	reports    reports
 }
 
 // auditing reports whether an audit replays a ledger. Earlier releases and CCF wrote it under fewer limits.

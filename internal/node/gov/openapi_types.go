@@ -32,6 +32,7 @@ var schemaTypes = map[string]func(*app.Schemas) string{
 	"UserList":             generate[listJSON[userJSON]],
 	"Node":                 generate[nodeJSON],
 	"NodeList":             generate[listJSON[nodeJSON]],
+	"KeeperList":           generate[listJSON[keeperMessagesJSON]],
 	"SuccessionList":       generate[listJSON[[]byte]],
 	"TransactionStatus":    generate[statusJSON],
 }

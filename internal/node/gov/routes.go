@@ -1,6 +1,8 @@
 package gov
 
 import (
+	"slices"
+
 	"synod/app"
 )
 
@@ -11,9 +13,11 @@ type route struct {
 	handler handler
 	since   version
 	noTx    bool // it reads no table
+	primary bool // only the primary knows the response to this GET
 
 	message      string // for a POST, the type of the member's signed message; "" for a GET
 	beforeActive bool   // a member may send it before it is active
+	keeper       bool   // a member's keeper may send it too
 
 	// The rest is only for the documents.
 	id, summary string
@@ -26,10 +30,10 @@ type route struct {
 func (g *gov) add(r route) {
 	h := g.handle(r.since, r.handler)
 	switch {
-	case r.message != "" && r.beforeActive:
-		g.app.Post(r.path, h, app.MemberCOSE(r.message)).Hide()
 	case r.message != "":
-		g.app.Post(r.path, h, app.ActiveMemberCOSE(r.message)).Hide()
+		g.app.Post(r.path, h, r.policy()).Hide()
+	case r.primary:
+		g.app.Get(r.path, h).ReadOnly().Forward(app.ForwardAlways).Redirect(app.RedirectToPrimary).Hide()
 	case r.noTx:
 		g.app.Get(r.path, h).NoTx().Hide()
 	default:
@@ -37,7 +41,20 @@ func (g *gov) add(r route) {
 	}
 }
 
-func (g *gov) routes() []route { return append(g.memberRoutes(), g.serviceRoutes()...) }
+func (r route) policy() app.Policy {
+	policy := app.ActiveMemberCOSE(r.message)
+	if r.beforeActive {
+		policy = app.MemberCOSE(r.message)
+	}
+	if r.keeper {
+		return policy.OrKeeper()
+	}
+	return policy
+}
+
+func (g *gov) routes() []route {
+	return slices.Concat(g.memberRoutes(), g.keeperRoutes(), g.serviceRoutes())
+}
 
 func (g *gov) memberRoutes() []route {
 	return []route{
@@ -60,7 +77,7 @@ func (g *gov) memberRoutes() []route {
 		{
 			path: "/members/proposals:create", handler: g.createProposal,
 			id: "createProposal", summary: "Submit a proposal", returns: "Proposal",
-			message: "proposal",
+			message: "proposal", keeper: true,
 			payload: `The payload is a ProposalBody. The constitution validates it and may accept it at once.`,
 		},
 		{
@@ -84,7 +101,7 @@ func (g *gov) memberRoutes() []route {
 		{
 			path: "/members/proposals/{proposalId}/ballots/{memberId}:submit", handler: g.submitBallot,
 			id: "submitBallot", summary: "Submit a ballot", returns: "Proposal",
-			message: "ballot",
+			message: "ballot", keeper: true,
 			payload: `The payload is {"ballot": text}, a JavaScript module that exports vote(proposal, proposerId). The same ballot can be sent again; it cannot be changed.`,
 		},
 		{
@@ -94,7 +111,7 @@ func (g *gov) memberRoutes() []route {
 		{
 			path: "/members/successions:submit", handler: g.submitSuccession,
 			id: "submitSuccession", summary: "Publish a succession or a set of members that the member has signed", noContent: "Success.",
-			message: "succession", beforeActive: true,
+			message: "succession", keeper: true, beforeActive: true,
 			payload: `The payload is the statement. The node stores the message, and verifiers check it.`,
 		},
 		{
@@ -104,8 +121,29 @@ func (g *gov) memberRoutes() []route {
 		{
 			path: "/recovery/members/{memberId}:recover", handler: g.recover,
 			id: "recover", summary: "Submit the member's recovery share", returns: "Recovery",
-			message: "recovery_share",
+			message: "recovery_share", keeper: true,
 			payload: `The payload is {"share": base64}, or {"encryptedShare": base64} with the share encrypted with the key of /node/recovery/share_key. Only while the service waits for shares.`,
+		},
+	}
+}
+
+func (g *gov) keeperRoutes() []route {
+	return []route{
+		{
+			path: "/members/keepers:set", handler: g.setKeeper,
+			id: "setKeeper", summary: "Name or revoke the key that acts for the member in a recovery", noContent: "Success.",
+			message: "keeper", beforeActive: true,
+			payload: `The payload is {"version": 1, "key": base64, "since": number}. Without key, it revokes the member's keeper.`,
+		},
+		{
+			path: "/members/keepers:report", handler: g.takeReport,
+			id: "submitKeeperReport", summary: "Report, as a member's keeper, that it is alive", noContent: "Success.",
+			message: "keeper_report", keeper: true, beforeActive: true,
+			payload: `The payload is the report. The primary keeps the newest one in memory, and writes nothing to the ledger.`,
+		},
+		{
+			path: "/service/keepers", handler: g.listKeepers, primary: true,
+			id: "listKeepers", summary: "The members' delegations, and the newest reports of their keepers", returns: "KeeperList",
 		},
 	}
 }

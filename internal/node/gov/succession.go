@@ -14,11 +14,11 @@ import (
 // only carries it to verifiers, who do not take the service's word. So it does not read the payload.
 func (g *gov) submitSuccession(c *app.Context) error {
 	signed := c.Caller.COSE
-	member := []byte(c.Caller.ID)
+	key := tables.SuccessionsKey(c.Caller.ID, byKeeper(c))
 	if len(signed.Envelope) > tables.SuccessionSizeMax {
 		return synod.Errorf(413, synod.CodeRequestBodyTooLarge, "The message has %d bytes, and may have at most %d.", len(signed.Envelope), tables.SuccessionSizeMax)
 	}
-	row, _, err := tables.GetJSON[tables.SignedStatements](c.Tx(), tables.Successions, member)
+	row, _, err := tables.GetJSON[tables.SignedStatements](c.Tx(), tables.Successions, key)
 	if err != nil {
 		return errTable(err)
 	}
@@ -31,7 +31,7 @@ func (g *gov) submitSuccession(c *app.Context) error {
 	if stored {
 		return nil
 	}
-	return tables.PutJSON(c.Tx(), tables.Successions, member, row.With(signed.Envelope))
+	return tables.PutJSON(c.Tx(), tables.Successions, key, row.With(signed.Envelope))
 }
 
 // listSuccessions also returns the messages of former members, which old trust files need.

@@ -102,7 +102,8 @@ const (
 	LedgerSignatures = "public:ccf.gov.synod.ledger_signatures"  // unit → SignatureChoice json; which signatures the ledger gets; without a row, the node's and the service's
 	BoundShares      = "public:ccf.gov.synod.bound_shares"       // unit → ShareChoice json; whether recovery shares are encrypted with a label; without a row they are not
 	Foundings        = "public:synod.internal.foundings"         // seqno, 20 digits raw → Founding json; the founding statement of each start, recovery and resume
-	Successions      = "public:synod.internal.successions"       // member ID raw → SignedStatements json; the successions and sets of members that each member has signed
+	Keepers          = "public:synod.internal.keepers"           // member ID raw → Keeper json; the key that may act for each member in a recovery
+	Successions      = "public:synod.internal.successions"       // member ID raw → SignedStatements json; the successions and sets of members that each member has signed, and under its ID and /keeper, those of its keepers
 	Recovery         = "public:synod.internal.recovery"          // unit → RecoveryReport json; where a recovered service resumed, and which entries were dropped
 	SNPChips         = "public:ccf.gov.synod.snp_chips"          // chip ID, 128 or 16 hex digits raw → "AllowedToJoin" json; the only SEV-SNP chips that may join; without rows, all may
 	SNPPlatformFlags = "public:ccf.gov.synod.snp_platform_flags" // name of a flag raw → true or false json; the value that a flag of an SEV-SNP machine must have to join

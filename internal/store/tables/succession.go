@@ -21,3 +21,15 @@ func (row SignedStatements) With(message []byte) SignedStatements {
 	}
 	return append(row[first:len(row):len(row)], message)
 }
+
+// KeeperSuffix follows the member's ID in the key of its keepers' row of Successions. In the member's own
+// row, a stolen keeper could push out what the member has signed.
+const KeeperSuffix = "/keeper"
+
+// SuccessionsKey returns the key of the row for a member's statement, or for its keeper's.
+func SuccessionsKey(member string, byKeeper bool) []byte {
+	if byKeeper {
+		return []byte(member + KeeperSuffix)
+	}
+	return []byte(member)
+}

@@ -39,6 +39,7 @@ type Event struct {
 	What       string               `json:"what"`                 // proposed, voted, withdrew, acked, or an action of nodes
 	Member     synod.MemberID       `json:"member_id,omitempty"`
 	MemberData json.RawMessage      `json:"member_data,omitempty"` // at that time
+	ByKeeper   bool                 `json:"by_keeper,omitempty"`   // the member's keeper has signed
 	Proposal   string               `json:"proposal_id,omitempty"`
 	Actions    []string             `json:"actions,omitempty"` // names of the proposal's actions
 	Reason     reason.Reason        `json:"reason,omitzero"`   // as the proposer signed it

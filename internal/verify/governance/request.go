@@ -34,6 +34,8 @@ func (t *transaction) judge() {
 		t.acks()
 	case t.writes(tables.Successions) != nil:
 		t.succession()
+	case t.writes(tables.Keepers) != nil:
+		t.delegation()
 	default:
 		t.framework()
 	}
@@ -128,8 +130,15 @@ func (t *transaction) verify(key synod.MemberID, raw []byte, active bool) (*sign
 	if msg.Detached {
 		return nil, errors.New("the signed request has no payload")
 	}
-	if err := msg.Verify(pub, nil); err != nil {
+	delegation, err := msg.VerifyMemberOrKeeper(pub)
+	if err != nil {
 		return nil, fmt.Errorf("the member's signature does not verify: %w", err)
+	}
+	if delegation != nil {
+		err = t.checkKeeper(delegation, header.MsgType)
+	}
+	if err != nil {
+		return nil, err
 	}
 	if active && t.member(key).Status != tables.MemberActive {
 		return nil, errors.New("the request is signed by a member who was not active")
@@ -150,7 +159,7 @@ func (t *transaction) member(id synod.MemberID) tables.MemberInfo {
 // eventOf returns the event for a signed request.
 func (t *transaction) eventOf(what string, s *signed) Event {
 	return Event{
-		CreatedAt: s.header.CreatedAt, What: what, Member: s.member,
+		CreatedAt: s.header.CreatedAt, What: what, Member: s.member, ByKeeper: s.header.Delegation != "",
 		MemberData: t.member(s.member).MemberData, Tables: t.tableNames(),
 	}
 }

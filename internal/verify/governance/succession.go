@@ -2,6 +2,7 @@ package governance
 
 import (
 	"encoding/json"
+	"strings"
 
 	"synod"
 	"synod/internal/crypto/cose"
@@ -17,9 +18,9 @@ func (t *transaction) succession() {
 		t.found(Violation, tables.Successions, "", "%d rows were written at once, want that of one member", len(m.Writes))
 		return
 	}
-	key := m.Writes[0].Key
-	member := synod.MemberID(key)
-	t.event(Event{What: "signed a statement for trust files", Member: member, Tables: t.tableNames()})
+	id, byKeeper := strings.CutSuffix(string(m.Writes[0].Key), tables.KeeperSuffix)
+	member := synod.MemberID(id)
+	t.event(Event{What: "signed a statement for trust files", Member: member, ByKeeper: byKeeper, Tables: t.tableNames()})
 	var row tables.SignedStatements
 	err := json.Unmarshal(m.Writes[0].Value, &row)
 	if err != nil || len(row) == 0 {
@@ -35,6 +36,7 @@ func (t *transaction) succession() {
 		t.found(Violation, tables.Successions, string(member), "the request is a %s, not a succession", s.header.MsgType)
 		return
 	}
+	key := tables.SuccessionsKey(id, s.header.Delegation != "")
 	t.expect(func(tx *kv.Tx) error {
 		before, _, err := tables.GetJSON[tables.SignedStatements](tx, tables.Successions, key)
 		if err != nil {

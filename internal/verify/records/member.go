@@ -143,6 +143,7 @@ func (m *Member) inputFrom(roster signing.Roster) (in signing.Input, file string
 		return in, "", &signing.Error{Reason: signing.ReasonNotMember, Message: fmt.Sprintf("the service has no member %s", m.ID)}
 	}
 	in = signing.Input{Service: string(m.Client.ServiceCertificate()), Address: m.Client.URL(), Member: identity.CertPEM(cert.Raw), Policy: m.Policy}
+	in.Keeper = m.Signer != nil && m.Signer.IsKeeper()
 	return in, File(m.Getenv, trusted.Fingerprint(cert)), nil
 }
 

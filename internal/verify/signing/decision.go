@@ -22,6 +22,8 @@ type Input struct {
 	Records []byte // the last Output.Records of this member's key; nil if there has been none
 	// Policy is the member's own policy or trust file, or nil.
 	Policy *evidence.Policy
+	// Keeper says that the member's keeper will sign, which it may do only for successions.
+	Keeper bool
 }
 
 // Output is the result of a decision.
@@ -232,6 +234,9 @@ func (d *decision) isPresent(root *receipt.SignedRoot) bool {
 func (d *decision) finish() (*Output, error) {
 	published := d.published()
 	for _, s := range d.due {
+		if d.in.Keeper && s.Kind != succession.KindSuccession {
+			continue
+		}
 		payload, err := s.Encode()
 		if err != nil {
 			return nil, err
@@ -258,6 +263,9 @@ func (d *decision) published() map[string]bool {
 		s, err := succession.Parse(message)
 		if err != nil || !bytes.Equal(s.Signer, d.signer.RawSubjectPublicKeyInfo) || s.Verify() != nil {
 			continue
+		}
+		if s.Delegation != nil && !d.in.Keeper {
+			continue // the member signs too, for trust files that do not count this keeper
 		}
 		payload, err := s.Encode()
 		if err == nil {

@@ -20,6 +20,7 @@ type rosterEntry struct {
 	Certificate string          `json:"certificate"`
 	Data        json.RawMessage `json:"memberData,omitempty"`
 	Status      string          `json:"status"`
+	Keeper      json.RawMessage `json:"keeper,omitempty"`
 	cert        *x509.Certificate
 }
 

@@ -134,6 +134,7 @@ func (c *Chain) cutsFloor(s *Signed) bool {
 // count returns the valid statements from the set of members that is nearest to agreeing, one for each signer,
 // and how many this set needs. Signers of different sets do not add up.
 func (c *Chain) count(a agreement) (signers []*Signed, needed int) {
+	a = slices.DeleteFunc(slices.Clone(a), func(s *Signed) bool { return s.Delegation != nil && !c.keeperCounts(s) })
 	for _, set := range slices.Backward(c.sets) {
 		want := c.file.Needed(len(set))
 		have := a.signedBy(set, want)

@@ -34,7 +34,9 @@ type Consortium struct {
 // Member is a member that is no operator.
 type Member struct {
 	// Key is the SHA-256 of the member's public signing key (SubjectPublicKeyInfo), in hex.
-	Key     string `json:"key"`
+	Key string `json:"key"`
+	// Keeper is the same for the key of the member's keeper at the floor, if it had one.
+	Keeper  string `json:"keeper,omitempty"`
 	Comment string `json:"comment,omitempty"`
 }
 
@@ -65,6 +67,14 @@ func (c *Consortium) Validate() error {
 			return fmt.Errorf("members[%d].key: %w", i, err)
 		}
 		c.Members[i].Key = key.Fingerprint()
+		if c.Members[i].Keeper == "" {
+			continue
+		}
+		key, err = trusted.ParseFingerprint(c.Members[i].Keeper)
+		if err != nil {
+			return fmt.Errorf("members[%d].keeper: %w", i, err)
+		}
+		c.Members[i].Keeper = key.Fingerprint()
 	}
 	if len(Keys(c.Members)) != len(c.Members) {
 		return errors.New("members has a key twice: list each key once")
@@ -109,6 +119,7 @@ func Keys(members []Member) []string {
 func ParseMembers(response []byte) ([]Member, error) {
 	var list struct {
 		Value []struct {
+			Keeper      listedKeeper    `json:"keeper"`
 			Certificate string          `json:"certificate"`
 			Data        json.RawMessage `json:"memberData"`
 		} `json:"value"`
@@ -129,7 +140,7 @@ func ParseMembers(response []byte) ([]Member, error) {
 		}
 		key := trusted.Fingerprint(cert)
 		if !seen[key] {
-			members = append(members, Member{Key: key, Comment: fmt.Sprintf("%.64s, member %s", cert.Subject.CommonName, string(identity.MemberIDOf(cert.Raw)))})
+			members = append(members, Member{Key: key, Keeper: m.Keeper.Key, Comment: fmt.Sprintf("%.64s, member %s", cert.Subject.CommonName, string(identity.MemberIDOf(cert.Raw)))})
 		}
 		seen[key] = true
 	}

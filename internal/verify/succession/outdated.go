@@ -77,7 +77,7 @@ func holderLines(members []byte) ([]string, error) {
 	return lines, nil
 }
 
-// Outdated returns a warning for the user if the service's members or shareholders are no longer the file's,
+// Outdated returns a warning for the user if the service's members, keepers or shareholders are no longer the file's,
 // and otherwise "". It takes the responses at PathMembers and PathInfo. They are only the service's word, so
 // the result must never decide whether the service is trusted.
 func (c *Consortium) Outdated(members, info []byte) (string, error) {
@@ -88,6 +88,13 @@ func (c *Consortium) Outdated(members, info []byte) (string, error) {
 	}
 	if !slices.Equal(Keys(present), Keys(c.Members)) {
 		return "the trust file is older than the last change of members, and a majority of the members in it can still sign a succession: " + remedy, nil
+	}
+	keepers, err := c.outdatedKeepers(members, present)
+	if err != nil {
+		return "", err
+	}
+	if keepers != "" {
+		return keepers + ": " + remedy, nil
 	}
 	if c.Shareholders == "" {
 		return "", nil

@@ -99,6 +99,8 @@ type Signed struct {
 	Statement
 	SignerKey string           // the fingerprint of Signer
 	Identity  trusted.Identity // of Service
+	// Delegation names the keeper that has signed for Signer, or is nil.
+	Delegation *cose.Delegation
 
 	verifySigner, verifyRoot func() error // each remembers its result
 }
@@ -141,9 +143,21 @@ func Parse(message []byte) (*Signed, error) {
 	if !ok {
 		return nil, errors.New("the statement's signer has no ECDSA key")
 	}
+	if header.Delegation != "" {
+		s.Delegation, err = cose.ParseDelegation([]byte(header.Delegation))
+		if err != nil {
+			return nil, err
+		}
+		if s.Kind != KindSuccession || s.Delegation.Keeper() == nil {
+			return nil, errors.New("a keeper may sign only successions, and needs a delegation that names it")
+		}
+	}
 	s.SignerKey = identity.ServiceKID(signer)
 	s.Identity = trusted.FromCertificate(service)
-	s.verifySigner = sync.OnceValue(func() error { return m.Verify(signer, nil) })
+	s.verifySigner = sync.OnceValue(func() error {
+		_, err := m.VerifyMemberOrKeeper(signer)
+		return err
+	})
 	s.verifyRoot = sync.OnceValue(func() error { return s.Root.Verify(receipt.Options{ServiceCert: s.Identity.PEM()}) })
 	return s, nil
 }

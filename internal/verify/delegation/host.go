@@ -1,0 +1,57 @@
+package delegation
+
+import (
+	"crypto/ecdsa"
+	"crypto/x509"
+	"encoding/json"
+	"slices"
+
+	"synod/internal/base/textfile"
+	"synod/internal/crypto/cose"
+	"synod/internal/crypto/identity"
+)
+
+const kindHost = "host"
+
+// hostStatement says that its signer has started a recovery itself, to replace the lost service. Virtual nodes
+// prove nothing, so without it, whoever can answer at the service's address would get the keepers' shares.
+type hostStatement struct {
+	Version int    `json:"version"`
+	Kind    string `json:"kind"`
+	Signer  []byte `json:"signer"`      // SubjectPublicKeyInfo
+	Service string `json:"service_key"` // the fingerprint of the recovering service's key
+}
+
+// Vouch returns a host's statement, as the payload for client.Member.SubmitSuccession. The host must have the
+// candidate's fingerprint from its own node's files, not from the network.
+func Vouch(host *x509.Certificate, candidate string) ([]byte, error) {
+	return json.Marshal(hostStatement{Version: version, Kind: kindHost, Signer: host.RawSubjectPublicKeyInfo, Service: candidate})
+}
+
+// Vouched reports whether one of the hosts has vouched for a candidate. Both are named by the fingerprints of
+// their keys, and messages is from succession.ParseList.
+func Vouched(messages [][]byte, hosts []string, candidate string) bool {
+	return slices.ContainsFunc(messages, func(message []byte) bool { return vouches(message, hosts, candidate) })
+}
+
+func vouches(message []byte, hosts []string, candidate string) bool {
+	m, err := cose.Parse(message)
+	if err != nil {
+		return false
+	}
+	header, err := m.Gov()
+	if err != nil || header.MsgType != cose.MsgSuccession {
+		return false
+	}
+	var s hostStatement
+	err = textfile.UnmarshalStrict(m.Payload, &s)
+	if err != nil || s.Version != version || s.Kind != kindHost || s.Service != candidate {
+		return false
+	}
+	key, err := x509.ParsePKIXPublicKey(s.Signer)
+	signer, ok := key.(*ecdsa.PublicKey)
+	if err != nil || !ok || !slices.Contains(hosts, identity.ServiceKID(signer)) {
+		return false
+	}
+	return m.Verify(signer, nil) == nil
+}

@@ -1,0 +1,66 @@
+package succession
+
+import (
+	"encoding/json"
+	"slices"
+
+	"synod"
+	"synod/internal/crypto/identity"
+)
+
+// keeperCounts reports whether a keeper's statement counts as its member's. That is so for the keeper that
+// the file names, and for each one that the member has named for this service since the floor.
+//
+// A revocation since the floor changes nothing here, because whoever carries the statements can withhold it.
+// Only a newer file excludes the keeper.
+func (c *Chain) keeperCounts(s *Signed) bool {
+	d := s.Delegation
+	if d.Since >= c.file.Floor.TxID.SeqNo && c.keys[d.Header.Service] != nil {
+		return true
+	}
+	keeper := identity.ServiceKID(d.Keeper())
+	return slices.ContainsFunc(c.file.Members, func(m Member) bool { return m.Key == s.SignerKey && m.Keeper == keeper })
+}
+
+// listedKeeper is a member's delegation in the response at PathMembers.
+type listedKeeper struct {
+	Key     string      `json:"key"`
+	Since   synod.SeqNo `json:"since"`
+	Revoked synod.SeqNo `json:"revoked"`
+}
+
+// outdatedKeepers says why the file counts other keepers than the response at PathMembers has, or returns "".
+func (c *Consortium) outdatedKeepers(members []byte, present []Member) (string, error) {
+	var list struct {
+		Value []struct {
+			Keeper *listedKeeper `json:"keeper"`
+		} `json:"value"`
+	}
+	err := json.Unmarshal(members, &list)
+	if err != nil {
+		return "", err
+	}
+	for _, m := range list.Value {
+		if m.Keeper == nil {
+			continue
+		}
+		floor := c.Floor.TxID.SeqNo
+		if m.Keeper.Revoked >= floor {
+			return revokedKeeper, nil
+		}
+		// The member has signed before the floor, and submitted after the file was written.
+		if hasKeeper(present, m.Keeper.Key) && m.Keeper.Since < floor && !hasKeeper(c.Members, m.Keeper.Key) {
+			return "the trust file lacks a member's keeper, and would not count its signature after a recovery", nil
+		}
+	}
+	if slices.ContainsFunc(c.Members, func(m Member) bool { return m.Keeper != "" && !hasKeeper(present, m.Keeper) }) {
+		return revokedKeeper, nil
+	}
+	return "", nil
+}
+
+const revokedKeeper = "the trust file is older than the revocation of a keeper, and still counts that keeper's signature"
+
+func hasKeeper(members []Member, key string) bool {
+	return key != "" && slices.ContainsFunc(members, func(m Member) bool { return m.Keeper == key })
+}
