@@ -127,7 +127,7 @@ func (s *Service) checkTrust(ctx context.Context, node *url.URL) (*trust.Trusted
 	_, _ = rand.Read(nonce) // never fails
 	in := trust.Input{
 		Nonce: hex.EncodeToString(nonce), Policy: s.o.policy, Pinned: string(s.o.serviceCert),
-		Responses: map[string]trust.Response{},
+		Responses: map[string]trust.Response{}, Roots: trust.RootsIn(ctx),
 	}
 	known := s.known.Load().id
 	if known != nil {

@@ -15,6 +15,7 @@ const (
 	GroupJoinPolicy   = "join_policy"
 	GroupApplication  = "application"
 	GroupNodes        = "nodes"
+	GroupRequests     = "requests" // members' proposals and ballots; not from nodes up to 0.3.0
 )
 
 // Watch is the response to GET /node/watch. All of it describes one committed state, and Root ties
@@ -32,7 +33,7 @@ func WrittenOf(tx State, joinPolicy []string) map[string]map[string]synod.SeqNo 
 	written := map[string]map[string]synod.SeqNo{}
 	for group, names := range map[string][]string{
 		GroupConstitution: {tables.Constitution}, GroupMembers: memberTables, GroupJoinPolicy: joinPolicy,
-		GroupApplication: applicationTables, GroupNodes: {tables.Nodes},
+		GroupApplication: applicationTables, GroupNodes: {tables.Nodes}, GroupRequests: {tables.COSEHistory},
 	} {
 		written[group] = map[string]synod.SeqNo{}
 		tx.EachMap(func(name string, version synod.SeqNo, _ int) bool {

@@ -174,6 +174,15 @@ func (p *Policy) minimum(r *snp.Report) error {
 	return nil
 }
 
+// Admitted returns a policy that allows what a join policy admits. Of p, it keeps only what no join policy can say.
+func (p *Policy) Admitted(join *attest.Policy) *Policy {
+	next := fromJoinPolicy(join, "allowed to join")
+	if p.SNP != nil && next.SNP != nil {
+		next.SNP.AllowVLEK = p.SNP.AllowVLEK
+	}
+	return next
+}
+
 // fromJoinPolicy returns what a join policy admits.
 func fromJoinPolicy(join *attest.Policy, comment string) *Policy {
 	p := &Policy{}
