@@ -18,6 +18,7 @@ import (
 	"synod/internal/cli/command"
 	"synod/internal/cli/propose"
 	"synod/internal/store/tables"
+	"synod/internal/verify/displayname"
 	"synod/internal/verify/propdiff"
 )
 
@@ -157,7 +158,7 @@ func memberNames(ctx context.Context, cl *client.Client) map[string]string {
 	for _, m := range members {
 		var data any
 		_ = json.Unmarshal(m.Data, &data) // a member without data has the name of its certificate
-		names[string(m.ID)] = propdiff.NameOf(data, m.Certificate)
+		names[string(m.ID)] = displayname.Of(data, m.Certificate)
 	}
 	return names
 }

@@ -16,6 +16,7 @@ import (
 	"synod/internal/crypto/cose"
 	"synod/internal/store/kv"
 	"synod/internal/store/tables"
+	"synod/internal/verify/displayname"
 	"synod/internal/verify/propdiff"
 	"synod/internal/verify/proposals"
 )
@@ -270,7 +271,7 @@ func (w *writer) people() error {
 				data.Member = data.User
 			}
 			cert = bytes.TrimRight(cert, "\x00")
-			if err := w.run("INSERT OR REPLACE INTO people (network, id, name, certificate) VALUES (?, ?, ?, ?)", id, propdiff.NameOf(data.Member, string(cert)), string(cert)); err != nil {
+			if err := w.run("INSERT OR REPLACE INTO people (network, id, name, certificate) VALUES (?, ?, ?, ?)", id, displayname.Of(data.Member, string(cert)), string(cert)); err != nil {
 				return err
 			}
 		}

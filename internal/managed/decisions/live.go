@@ -10,6 +10,7 @@ import (
 	"synod/internal/base/reason"
 	"synod/internal/managed/model"
 	"synod/internal/store/tables"
+	"synod/internal/verify/displayname"
 	"synod/internal/verify/propdiff"
 )
 
@@ -88,7 +89,7 @@ func membersOf(ctx context.Context, c *client.Client, awaited map[string]bool) (
 	for _, m := range members {
 		var data any
 		_ = json.Unmarshal(m.Data, &data) // without data, the certificate has the name
-		p.names[string(m.ID)] = propdiff.NameOf(data, m.Certificate)
+		p.names[string(m.ID)] = displayname.Of(data, m.Certificate)
 		if tables.IsVoter(tables.MemberStatus(m.Status), m.Data) || awaited[string(m.ID)] {
 			p.voters++
 		}

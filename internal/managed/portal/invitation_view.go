@@ -13,7 +13,7 @@ import (
 	"synod/internal/crypto/attest"
 	"synod/internal/managed/model"
 	"synod/internal/node/nodewire"
-	"synod/internal/verify/propdiff"
+	"synod/internal/verify/displayname"
 )
 
 // describeTimeout bounds the wait for a node. An invitation can be accepted without one.
@@ -89,7 +89,7 @@ func memberNames(ctx context.Context, c *client.Client) []string {
 	for i, m := range members {
 		var data any
 		_ = json.Unmarshal(m.Data, &data) // a member need not have data
-		names[i] = cmp.Or(propdiff.NameOf(data, m.Certificate), string(m.ID))
+		names[i] = cmp.Or(displayname.Of(data, m.Certificate), string(m.ID))
 	}
 	slices.Sort(names)
 	return names

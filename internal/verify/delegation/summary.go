@@ -1,6 +1,7 @@
 package delegation
 
 import (
+	"cmp"
 	"crypto/ecdsa"
 	"encoding/json"
 	"errors"
@@ -14,6 +15,7 @@ import (
 	"synod/internal/crypto/trusted"
 	"synod/internal/store/founding"
 	"synod/internal/store/tables"
+	"synod/internal/verify/displayname"
 	"synod/internal/verify/succession"
 )
 
@@ -132,7 +134,10 @@ func (in Input) describe(m listedMember, message []byte) (Keeper, string, error)
 		return Keeper{}, "", fmt.Errorf("the certificate of member %.64q: %w", string(m.ID), err)
 	}
 	k := Keeper{Member: identity.MemberIDOf(cert.Raw), Key: m.Keeper.Key, State: None}
-	k.Name = printable.OneLine(fmt.Sprintf("%.64s", cert.Subject.CommonName))
+	var data any
+	_ = json.Unmarshal(m.Data, &data) // without data, the certificate names the member
+	name := cmp.Or(displayname.Of(data, m.Certificate), string(k.Member))
+	k.Name = printable.OneLine(fmt.Sprintf("%.64s", name))
 	key, canSign := cert.PublicKey.(*ecdsa.PublicKey)
 	if k.Key == "" || !canSign {
 		return k, trusted.Fingerprint(cert), nil

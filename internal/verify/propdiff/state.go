@@ -12,6 +12,7 @@ import (
 	"synod/app"
 	"synod/internal/store/kv"
 	"synod/internal/store/tables"
+	"synod/internal/verify/displayname"
 	"synod/internal/verify/evidence"
 	"synod/internal/verify/ledgercheck"
 )
@@ -69,7 +70,7 @@ func (s *State) Names() map[string]string {
 			if info.Member == nil {
 				info.Member = info.User
 			}
-			names[string(id)] = NameOf(info.Member, string(cert))
+			names[string(id)] = displayname.Of(info.Member, string(cert))
 			return true
 		})
 	}

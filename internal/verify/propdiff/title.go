@@ -12,9 +12,9 @@ import (
 	"sync"
 	"unicode"
 
-	"synod/internal/crypto/identity"
 	"synod/internal/script/actiondesc"
 	"synod/internal/store/tables"
+	"synod/internal/verify/displayname"
 )
 
 // titlesFile has a sentence for each action. {name} stands for that argument. The portal has the
@@ -125,7 +125,7 @@ func (d Described) sentence(a tables.ProposedAction, names map[string]string) st
 				data = args["user_data"]
 			}
 			cert, _ := args[name].(string)
-			if known := NameOf(data, cert); known != "" {
+			if known := displayname.Of(data, cert); known != "" {
 				return shown(known, nil)
 			}
 			return "without a name"
@@ -151,25 +151,6 @@ func (d Described) ownSentence(action string, args map[string]any) string {
 		}
 	}
 	return title + " (" + action + ")"
-}
-
-// NameOf returns the name of a member or user: the one in its data, or else in its certificate, PEM.
-// It returns "" if there is none.
-func NameOf(data any, cert string) string {
-	if fields, ok := data.(map[string]any); ok {
-		for _, key := range []string{"identifier", "name", "owner"} {
-			if name, ok := fields[key].(string); ok && name != "" {
-				return name
-			}
-		}
-		if text, err := json.Marshal(fields); err == nil && tables.IsOperator(text) {
-			return "operator"
-		}
-	}
-	if c, err := identity.ParseCertPEM([]byte(cert)); err == nil {
-		return c.Subject.CommonName
-	}
-	return ""
 }
 
 func endpointCount(bundle any) string {
