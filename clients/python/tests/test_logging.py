@@ -11,7 +11,7 @@ from unittest import mock
 from liar import Response
 from test_service import Case, first, lost, says
 
-from synod_client import ConnectError, Token, _http, _log, _session, connect_async
+from synod_client import ConnectError, Token, _http, _log, _pool, _session, connect_async
 
 
 class Logging(Case):
@@ -45,6 +45,17 @@ class Logging(Case):
                     logged.wait(60)
                 connecting.result()
             self.assertEqual(log.call_args_list[0].args[-1], "no response for 0.05 s")
+
+    def test_making_a_channel_does_not_count_as_the_nodes_silence(self) -> None:
+        order = mock.Mock()
+        with (
+            mock.patch.object(_pool.Pool, "take", autospec=True, side_effect=_pool.Pool.take) as take,
+            mock.patch.object(_http.Connections, "warn_if_silent") as alarm,
+        ):
+            order.attach_mock(take, "take")
+            order.attach_mock(alarm, "alarm")
+            self.connect()
+        self.assertEqual([call[0] for call in order.mock_calls[:2]], ["take", "alarm"])
 
     def test_a_quick_retry_gets_no_warning(self) -> None:
         service = self.connect()

@@ -84,8 +84,9 @@ class Connections:
         return self._runtime.alarm(seconds, lambda: self._log.failed(url, f"no response for {seconds:g} s"))
 
     async def send(self, request: Request) -> Result:
+        channel = self._pool.take()  # the first one loads libraries, and that time is not the node's silence
         with self.warn_if_silent(request.url):
-            stream = await self.open(request)
+            stream = await self._open_on(channel, request)
             try:
                 return await stream.read(request.deadline)
             finally:
@@ -93,7 +94,9 @@ class Connections:
 
     async def open(self, request: Request) -> Stream:
         """Sends a request and follows redirects."""
-        channel = self._pool.take()
+        return await self._open_on(self._pool.take(), request)
+
+    async def _open_on(self, channel: Channel, request: Request) -> Stream:
         try:
             url = request.url
             for _ in range(_REDIRECTS_MAX + 1):
