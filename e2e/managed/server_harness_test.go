@@ -41,7 +41,7 @@ type realServer struct {
 
 // newRealServer starts a server on a data directory, and creates the ledger. Its alert about availability
 // begins without the usual delay. settings are added to its configuration.
-func newRealServer(t *testing.T, data string, nodes int, settings map[string]any) *realServer {
+func newRealServer(t *testing.T, data string, nodes int, settings map[string]any, upFlags ...string) *realServer {
 	t.Helper()
 	s := &realServer{t: t, dir: t.TempDir(), data: data}
 	s.env = append(os.Environ(), "SYNOD_SERVER_DATA="+data, "XDG_STATE_HOME="+s.dir, "XDG_CONFIG_HOME="+s.dir)
@@ -63,7 +63,7 @@ func newRealServer(t *testing.T, data string, nodes int, settings map[string]any
 		testkit.NoError(t, s.driver.StopAll(context.Background())) // of other networks
 	})
 	s.start()
-	out, code := s.run("network", "up", "book", "--kind", "ledger", "--node-count", fmt.Sprint(nodes))
+	out, code := s.run(append([]string{"network", "up", "book", "--kind", "ledger", "--node-count", fmt.Sprint(nodes)}, upFlags...)...)
 	if code != 0 {
 		t.Fatal(out)
 	}

@@ -8,6 +8,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"synod/internal/base/reboot"
 	"synod/internal/base/textfile"
 	"synod/internal/cli/command"
 	"synod/internal/managed/armclient"
@@ -30,11 +31,14 @@ API: location, tags, properties. Options override the file.
 With --kind ledger, the members are the first administrators, unless the file has
 certBasedSecurityPrincipals or aadBasedSecurityPrincipals.
 
+--after-reboot chooses what happens when all nodes have stopped. Without it, the
+network stays down until its members have approved a recovery.
+
 The command saves a charter, which it makes from your input. synod member
 activate finds it, and refuses a service that the server has founded otherwise.
 
 ` + azureCLIHelp,
-		Example: "  synod network create bank --members '{certificate:member0_cert.pem,identifier:member0,encryption-key:member0_enc_pubk.pem}' --node-count 3\n  synod network create bank --file network.yaml --no-wait",
+		Example: "  synod network create bank --members '{certificate:member0_cert.pem,identifier:member0,encryption-key:member0_enc_pubk.pem}' --node-count 3 --after-reboot keepers\n  synod network create bank --file network.yaml --no-wait",
 	}
 	p := command.NewPrinter(env, c)
 	n, name := newNetworkControl(env, c)
@@ -90,11 +94,15 @@ activate finds it, and refuses a service that the server has founded otherwise.
 		if err := founder.create(ctx, cl, path, body, *noWait, &made); err != nil {
 			return err
 		}
-		if err := checkKind(body, made); err != nil {
+		if err := cmp.Or(checkKind(body, made), checkChoice(body, made)); err != nil {
 			return err
 		}
 		if founder.saved != nil {
 			cmd.PrintErrf("charter: %s (synod member activate finds it; founders on other machines pass a copy with --charter)\n", founder.saved.File())
+		}
+		cmd.PrintErr(explainChoice(made.Properties))
+		if made.Properties.AfterReboot == reboot.Keepers {
+			cmd.PrintErrln("When the network is open, each member runs synod keeper setup. Until then, a reboot needs people.")
 		}
 		return p.Line(made, "%s: %s%s", made.Name, made.Properties.state(), command.Prefixed(" at ", made.Properties.AppURI))
 	}

@@ -8,6 +8,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"synod/internal/base/reboot"
 	"synod/internal/cli/command"
 	"synod/internal/managed/model"
 )
@@ -19,6 +20,7 @@ type networkFlags struct {
 	tags, deployment, zones                       []string
 	deleteProtection                              bool
 	readers                                       int
+	afterReboot                                   reboot.Choice
 }
 
 func newNetworkFlags(c *cobra.Command) *networkFlags {
@@ -36,6 +38,7 @@ func newNetworkFlags(c *cobra.Command) *networkFlags {
 	f.StringVar(&w.strategy, "upgrade-strategy", "", "Supervised: members vote on each release; Unsupervised")
 	f.IntVar(&w.certificateDays, "certificate-days", 0, "validity of certificates in days; they are renewed after two thirds of it")
 	f.BoolVar(&w.deleteProtection, "delete-protection", false, "refuse to delete the network until this is set to false")
+	f.Var(&w.afterReboot, "after-reboot", reboot.FlagHelp)
 	return w
 }
 
@@ -102,6 +105,7 @@ func (w *networkFlags) apply(c *cobra.Command, body *networkResource) error {
 	if len(w.zones) > 0 {
 		p.Zones = w.zones
 	}
+	p.AfterReboot = cmp.Or(w.afterReboot, p.AfterReboot)
 	p.Release = cmp.Or(w.release, p.Release)
 	p.UpgradeStrategy = cmp.Or(w.strategy, p.UpgradeStrategy)
 	if c.Flags().Changed("delete-protection") {

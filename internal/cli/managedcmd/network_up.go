@@ -1,6 +1,7 @@
 package managedcmd
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -14,6 +15,7 @@ import (
 	"synod/client"
 	"synod/internal/base/ctxtime"
 	"synod/internal/base/hint"
+	"synod/internal/base/reboot"
 	"synod/internal/cli/activate"
 	"synod/internal/cli/command"
 	"synod/internal/cli/pemfile"
@@ -35,8 +37,13 @@ compares it with its charter, activates the member, and waits until the network
 is open. The service's certificate, the charter and a trust file are written to
 the same directory. Run the command again to resume after a failure.
 
-With --kind ledger, the member is also the ledger's administrator.`,
-		Example: "  synod network up dev",
+With --kind ledger, the member is also the ledger's administrator.
+
+Without --after-reboot, the network stays down after a reboot of this machine
+until you approve its recovery. With sealed-resume, it comes back by itself, but
+anyone who has the server's directory can read its data, or bring back an older
+copy. With keepers, the command prints how to set up your keeper.`,
+		Example: "  synod network up dev --after-reboot sealed-resume",
 		Args:    command.Args(cobra.MaximumNArgs(1)),
 	}
 	p := command.NewPrinter(env, c)
@@ -44,6 +51,8 @@ With --kind ledger, the member is also the ledger's administrator.`,
 	nodes := c.Flags().Int("node-count", 1, "number of nodes: 1, 3, 5, 7 or 9")
 	app := c.Flags().String("app-type", model.AppSample, appTypeHelp)
 	kind := newKindFlags(c)
+	var afterReboot reboot.Choice
+	c.Flags().Var(&afterReboot, "after-reboot", reboot.FlagHelp)
 	founder := newFounder(n, c)
 	c.RunE = func(cmd *cobra.Command, argv []string) error {
 		if len(argv) == 0 && name.name == "" {
@@ -57,6 +66,7 @@ With --kind ledger, the member is also the ledger's administrator.`,
 			return command.Usagef(cmd, "%q: this system does not allow a directory of that name, which the keys need", dir)
 		}
 		props := networkProperties{NodeCount: *nodes}
+		props.AfterReboot = afterReboot
 		if err := kind.apply(cmd, &props); err != nil {
 			return err
 		}
@@ -75,8 +85,9 @@ With --kind ledger, the member is also the ledger's administrator.`,
 // networkUp is one run of the command.
 type networkUp struct {
 	*founder
-	path, dir string
-	trustFile string // "" until it is written
+	path, dir  string
+	trustFile  string // "" until it is written
+	onHardware bool   // the check of the charter has proven it
 }
 
 // upWait bounds the wait for a network to open after its member is active.
@@ -106,7 +117,7 @@ func (u *networkUp) run(ctx context.Context, p *command.Printer, props networkPr
 	if err := u.create(ctx, cl, u.path, body, false, &net); err != nil {
 		return err
 	}
-	if err := checkKind(body, net); err != nil {
+	if err := cmp.Or(checkKind(body, net), checkChoice(body, net)); err != nil {
 		return err
 	}
 	serviceCert := filepath.Join(u.dir, "service_cert.pem")
@@ -119,8 +130,19 @@ func (u *networkUp) run(ctx context.Context, p *command.Printer, props networkPr
 		ServiceCert string `json:"service_cert"`
 		Member      string `json:"member"`
 		TrustFile   string `json:"trust_file,omitempty"`
-	}{net.Name, net.Properties.AppURI, serviceCert, member, u.trustFile}
-	next := fmt.Sprintf("  curl --cacert %s %s/node/network", serviceCert, result.URL)
+		AfterReboot string `json:"after_reboot"`
+		KeeperSetup string `json:"keeper_setup,omitempty"`
+		KeeperRun   string `json:"keeper_run,omitempty"`
+	}{
+		Name: net.Name, URL: net.Properties.AppURI, ServiceCert: serviceCert, Member: member, TrustFile: u.trustFile,
+		AfterReboot: net.Properties.AfterReboot.Words().Name,
+	}
+	choice := explainChoice(net.Properties)
+	if net.Properties.AfterReboot == reboot.Keepers {
+		result.KeeperSetup, result.KeeperRun = u.keeperCommands(result.URL, member, serviceCert)
+		choice += fmt.Sprintf("A reboot needs you until your keeper runs. Set it up, and keep it running:\n  %s\n  %s\n", result.KeeperSetup, result.KeeperRun)
+	}
+	next := fmt.Sprintf("To call it:\n  curl --cacert %s %s/node/network", serviceCert, result.URL)
 	if props.Kind == model.KindLedger {
 		here, err := os.Getwd()
 		if err != nil {
@@ -129,7 +151,7 @@ func (u *networkUp) run(ctx context.Context, p *command.Printer, props networkPr
 		next = fmt.Sprintf("To append an entry:\n  export SYNOD_URL=%s SYNOD_SERVICE_CERT=%s SYNOD_USER=%s\n  synod entry append hello",
 			hint.Quote(result.URL), hint.Quote(filepath.Join(here, serviceCert)), hint.Quote(filepath.Join(here, member)))
 	}
-	return p.Line(result, "%s is open at %s\n  service certificate %s, member %s\n%s", result.Name, result.URL, serviceCert, member, next)
+	return p.Line(result, "%s is open at %s\n  service certificate %s, member %s\n%s%s", result.Name, result.URL, serviceCert, member, choice, next)
 }
 
 func fileExists(name string) bool {
@@ -216,7 +238,8 @@ func (u *networkUp) open(ctx context.Context, cl *armclient.Client, net *network
 	if err := u.writeTrustFile(ctx, c, checked.Saved != nil); err != nil { // the network works without one, and nodes of earlier releases cannot give one
 		command.Warn(u.env, "no trust file was written: %s", err)
 	}
-	return nil
+	u.onHardware = checked.Hardware
+	return u.settleChoice(ctx, c, &net.Properties)
 }
 
 // writeTrustFile writes the file with which clients follow the network through recoveries. founded

@@ -17,6 +17,10 @@ func newNetworkUpdate(env *command.Env) *cobra.Command {
 		Long: `Changes only the properties that are given as options. Members and constitution
 are changed by members' votes: see synod proposal.
 
+--after-reboot changes only what the server expects, and warns about. Members set
+up keepers themselves, and turn sealed resume on or off by a vote, which has to
+come first.
+
 ` + azureCLIHelp,
 		Example: "  synod network update bank --node-count 5\n  synod network update bank --running-state Paused",
 	}
@@ -47,6 +51,9 @@ are changed by members' votes: see synod proposal.
 		defer done()
 		var net networkResource
 		if err := n.write(ctx, cl, armclient.Call{Method: http.MethodPatch, Path: path, In: patchOf(body)}, *noWait, &net); err != nil {
+			return err
+		}
+		if err := checkChoice(body, net); err != nil {
 			return err
 		}
 		return p.Line(net, "%s: %s", net.Name, net.Properties.state())

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"synod"
+	"synod/internal/base/reboot"
 	"synod/internal/store/ledger"
 )
 
@@ -42,6 +43,8 @@ type Manifest struct {
 
 	// LedgerType is Private or Public if the nodes run synod-ledger.
 	LedgerType string `json:"ledger_type,omitempty"`
+	// AfterReboot is the choice of the network. Releases up to 0.3.0 do not record it.
+	AfterReboot reboot.Choice `json:"after_reboot,omitempty"`
 	// NoRecoveryShares: the ledger ends before the service has opened. Releases up to 0.3.0 do not record it.
 	NoRecoveryShares bool `json:"no_recovery_shares,omitempty"`
 

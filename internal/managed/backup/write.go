@@ -14,19 +14,21 @@ import (
 
 	"synod"
 	"synod/internal/base/progress"
+	"synod/internal/base/reboot"
 	"synod/internal/store/ledger"
 )
 
 // About has the properties that Append writes into a manifest.
 type About struct {
-	Network    string
-	Service    string // PEM
-	Region     string
-	Release    string
-	LedgerType string
-	Continuous bool
-	Scheduled  bool
-	Now        time.Time
+	Network     string
+	Service     string // PEM
+	Region      string
+	Release     string
+	LedgerType  string
+	AfterReboot reboot.Choice
+	Continuous  bool
+	Scheduled   bool
+	Now         time.Time
 	// Through is an entry that must be in the backup, or Create fails. A source may fall back on a node that lags.
 	// For Append, it is an entry that the open service has committed, or 0 if none is known.
 	Through synod.SeqNo
@@ -72,6 +74,7 @@ func Append(ctx context.Context, st Store, name string, src Source, about About)
 // write stores the manifest.
 func (m *Manifest) write(ctx context.Context, st Store, about About) error {
 	m.Format, m.UpdatedAt, m.Scheduled, m.LedgerType = formatVersion, about.Now.UTC(), about.Scheduled, about.LedgerType
+	m.AfterReboot = about.AfterReboot
 	m.Network, m.Service, m.Region, m.Release, m.Continuous = about.Network, about.Service, about.Region, about.Release, about.Continuous
 	b, err := json.MarshalIndent(m, "", "  ")
 	if err != nil {

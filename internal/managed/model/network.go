@@ -360,6 +360,8 @@ type BackupRecord struct {
 	AsOf time.Time `json:"asOf,omitzero"`
 	// LedgerType is that of Desired, as the manifest says.
 	LedgerType string `json:"ledgerType,omitempty"`
+	// AfterReboot is that of Desired, as the manifest says. It is not stored.
+	AfterReboot reboot.Choice `json:"-"`
 	// Service is the key of the service that the backup's manifest names. It is not stored.
 	Service string `json:"-"`
 	// Damage is what a check has found wrong with the backup, or "".

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"synod/internal/base/reboot"
 	"synod/internal/ledgerapp/wire"
 	"synod/internal/managed/model"
 	"synod/internal/script/conlint"
@@ -30,7 +31,13 @@ func (w *worker) checkConstitution(ctx context.Context, text string) error {
 	if wrong := checkActions(report); wrong != nil {
 		return wrong
 	}
-	if w.net.Desired.Kind == model.KindLedger && !slices.ContainsFunc(report.Actions, func(a conlint.Action) bool { return a.Name == wire.SetTypeAction }) {
+	if w.net.Desired.AfterReboot == reboot.SealedResume && !hasAction(report, "set_sealed_resume") {
+		return &model.Error{
+			Code: model.CodeConstitutionInvalid, Target: model.TargetConstitution,
+			Message: "The constitution lacks the action set_sealed_resume, so members could not turn sealed resume off. Copy it from constitutions/default/actions.js, or choose Keepers or People.",
+		}
+	}
+	if w.net.Desired.Kind == model.KindLedger && !hasAction(report, wire.SetTypeAction) {
 		return &model.Error{
 			Code: model.CodeConstitutionInvalid, Target: model.TargetConstitution,
 			Message: "The constitution lacks the actions of a ledger. Add constitutions/ledger/ledger.js after the default actions.",
@@ -38,6 +45,10 @@ func (w *worker) checkConstitution(ctx context.Context, text string) error {
 	}
 	w.checked = text
 	return nil
+}
+
+func hasAction(report *conlint.Report, name string) bool {
+	return slices.ContainsFunc(report.Actions, func(a conlint.Action) bool { return a.Name == name })
 }
 
 // checkActions returns an error that lists the needed actions which the operator cannot pass alone,

@@ -2,12 +2,15 @@ package provision
 
 import (
 	"errors"
+	"fmt"
 	"strings"
 	"testing"
 
 	"synod/constitutions"
+	"synod/internal/base/reboot"
 	"synod/internal/managed/model"
 	"synod/internal/script/conlint"
+	"synod/internal/verify/genesis"
 )
 
 // The error names the missing actions.
@@ -54,6 +57,33 @@ export function apply(proposal, proposalId) {}
 	for _, name := range needs {
 		if !strings.Contains(constitutions.Managed(), `"`+name+`"`) {
 			t.Errorf("the managed constitution lacks %s", name)
+		}
+	}
+}
+
+func TestOwnConstitutionMustFitSealedResume(t *testing.T) {
+	t.Parallel()
+	const rules = `const may = ["%s"];
+export const validate = (input) => ({ valid: JSON.parse(input).actions.every(({ name }) => may.includes(name)), description: "" });
+export function resolve(proposal, proposerId, votes) {
+  const info = ccf.bufToJsonCompatible(ccf.kv["public:ccf.gov.members.info"].get(ccf.strToBuf(proposerId)));
+  return info.member_data?.is_operator ? "Accepted" : "Open";
+}
+export %s {}
+`
+	for _, tc := range []struct{ action, apply, says string }{
+		{"set_sealed_resume", "function apply(proposal, id)", "<nil>"},
+		{"set_user", "function apply(proposal, id)", "lacks the action set_sealed_resume"},
+		{"set_sealed_resume", "const apply = (proposal, id) =>", "export function apply"},
+	} {
+		own := fmt.Sprintf(rules, strings.Join(append([]string{tc.action}, needs...), `", "`), tc.apply)
+		text, err := genesis.Network{OwnConstitution: own, AfterReboot: reboot.SealedResume}.Constitution()
+		if err == nil {
+			w := &worker{net: model.Network{Desired: model.Desired{AfterReboot: reboot.SealedResume}}}
+			err = w.checkConstitution(t.Context(), text)
+		}
+		if !strings.Contains(fmt.Sprint(err), tc.says) {
+			t.Errorf("with %s and %s: got %v, want %s", tc.action, tc.apply, err, tc.says)
 		}
 	}
 }

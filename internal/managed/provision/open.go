@@ -4,9 +4,13 @@ import (
 	"bytes"
 	"context"
 	"fmt"
+	"strings"
 
 	"synod/client"
+	"synod/internal/base/reboot"
+	"synod/internal/crypto/attest"
 	"synod/internal/managed/model"
+	"synod/internal/node/nodewire"
 	"synod/internal/verify/genesis"
 )
 
@@ -15,6 +19,11 @@ func (w *worker) open(ctx context.Context, c *client.Client) error {
 	d := w.net.Desired
 	if d.HasFirstApp() {
 		if err := servesSample(ctx, c); err != nil {
+			return err
+		}
+	}
+	if d.AfterReboot == reboot.SealedResume {
+		if err := canSeal(ctx, c); err != nil {
 			return err
 		}
 	}
@@ -41,6 +50,20 @@ func servesSample(ctx context.Context, c *client.Client) error {
 		err = &model.Error{
 			Code: model.CodeNativeApplication, Target: model.TargetApplication,
 			Message: "This server's nodes run a native application, which cannot serve JavaScript. Create the network with the application " + model.AppCustom + ".",
+		}
+	}
+	return err
+}
+
+// canSeal returns an error if the nodes' platform has no sealing keys. Founders would otherwise learn at the
+// first reboot that their choice has no effect.
+func canSeal(ctx context.Context, c *client.Client) error {
+	var sealing nodewire.Sealing
+	_, err := c.Get(ctx, "/node/sealing", &sealing)
+	if err == nil && strings.Contains(sealing.SealingKey, attest.ErrNoSealingKey.Error()) {
+		err = &model.Error{
+			Code: model.CodeInvalidContent, Target: model.TargetAfterReboot,
+			Message: "This server's nodes cannot seal, because they run on Intel TDX or on Azure's confidential virtual machines. Delete the network, and create it with Keepers or People.",
 		}
 	}
 	return err

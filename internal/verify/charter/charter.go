@@ -184,6 +184,9 @@ func (c *Charter) validate() error {
 	if !policy.NamesCode() {
 		return fmt.Errorf("code: %w", errNoCode)
 	}
+	if c.wantsSealing() && !allowsCodeThatSeals(*policy) {
+		return errCannotSeal
+	}
 	return nil
 }
 

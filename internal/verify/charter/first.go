@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"slices"
 
-	"synod/internal/base/reboot"
 	"synod/internal/store/founding"
 	"synod/internal/store/tables"
 	"synod/internal/verify/evidence"
@@ -43,7 +42,7 @@ func (c *check) compareFirst() error {
 			"ask the other members whether they have recovered it with the key %s", c.key)
 	}
 	c.first = c.start
-	if c.state.founding.Origin != nil && c.charter.Reboot() != reboot.SealedResume {
+	if c.state.founding.Origin != nil && !c.charter.wantsSealing() {
 		c.differs(StagePresent, FieldSealing, "the service has resumed from sealed files, but the charter wants members to recover it")
 	}
 	return c.compareDigests(c.first.Tables)

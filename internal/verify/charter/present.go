@@ -6,7 +6,6 @@ import (
 	"maps"
 	"slices"
 
-	"synod/internal/base/reboot"
 	"synod/internal/base/sha256hex"
 	"synod/internal/store/founding"
 	"synod/internal/store/tables"
@@ -46,22 +45,6 @@ func (c *check) comparePresent() error {
 	c.compareLedger()
 	c.compareIssuers()
 	return c.compareAnchor()
-}
-
-// compareSealing compares the permission to seal. A managed network gets it from its constitution, at the
-// latest when it opens. Other services get it by a proposal.
-func (c *check) compareSealing() {
-	has := c.state.sealing.Allowed
-	want := c.charter.Reboot() == reboot.SealedResume
-	switch {
-	case has == want:
-	case has:
-		c.differs(StagePresent, FieldSealing, "nodes may seal the service's keys and resume without members, but the charter wants members to recover it")
-	case c.charter.Operator == nil:
-		c.warn("the charter wants sealed resume, but a reboot needs members until they pass set_sealed_resume with allowed=true")
-	case c.state.info.Status != tables.ServiceOpening || c.earlierRelease:
-		c.differs(StagePresent, FieldSealing, "nodes may not seal the service's keys, so a reboot needs members, but the charter wants sealed resume")
-	}
 }
 
 func (c *check) compareApplication() {
@@ -153,7 +136,7 @@ func (c *check) compareAnchor() error {
 	if c.charter.Application != nil || len(c.charter.LedgerSetup) > 0 {
 		expected.addSetup(c.charter.LedgerSetup)
 	}
-	if c.charter.Operator != nil && c.charter.Reboot() == reboot.SealedResume {
+	if c.charter.Operator != nil && c.charter.wantsSealing() {
 		expected.putJSON(tables.GovPrefix+"synod.setup", genesis.SealedSetupKey, true)
 	}
 	if c.state.sealing.Allowed { // compareSealing has judged it

@@ -41,7 +41,8 @@ type state struct {
 		} `json:"issuers"`
 	}
 	sealing struct {
-		Allowed bool `json:"allowed"`
+		Allowed bool   `json:"allowed"`
+		Key     string `json:"sealing_key"`
 	}
 	version struct {
 		Application string `json:"application"`

@@ -2,8 +2,8 @@
 // the founding. It is set once, before the first proposal that does more than run nodes, and so at the
 // latest when the service opens. After that, only members can change it, with set_sealed_resume.
 // It uses nothing of the text above but apply, so that it also works in the members' own constitution.
-const applyActions = apply;
-apply = (proposal, proposalId) => {
+let applyActions;
+const applyWithSealing = (proposal, proposalId) => {
   const service = ccf.bufToJsonCompatible(ccf.kv["public:ccf.gov.service.info"].get(new ArrayBuffer(8)));
   const done = ccf.kv["public:ccf.gov.synod.setup"];
   const key = ccf.strToBuf("sealed_resume");
@@ -14,3 +14,9 @@ apply = (proposal, proposalId) => {
   }
   return applyActions(proposal, proposalId);
 };
+try {
+  applyActions = apply;
+  apply = applyWithSealing;
+} catch {
+  throw new Error("for sealed resume, declare apply as: export function apply");
+}

@@ -34,7 +34,7 @@ func found(t *testing.T, n genesis.Network) (tx *kv.Tx, apply func(actions strin
 	return tx, func(actions string) error {
 		_, err := engine.CallGov(t.Context(), js.GovCall{
 			Module: "constitution", Source: text, Function: "apply", Args: []any{`{"actions":[` + actions + `]}`, "id"}, Access: js.GovReadWrite, Tx: tx,
-			Effects: &js.Effects{RemoveJWTPublicSigningKeys: func(string) error { return nil }},
+			Effects: &js.Effects{RemoveJWTPublicSigningKeys: func(string) error { return nil }, SetSealedResume: sealingInto(tx)},
 		})
 		return err
 	}

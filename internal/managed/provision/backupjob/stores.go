@@ -45,7 +45,7 @@ func (r *Runner) partitions(ctx context.Context, address string) ([]backup.Store
 func recordOf(m *backup.Manifest, address string) model.BackupRecord {
 	return model.BackupRecord{
 		Share: m.Name, Target: address, Network: m.Network, At: m.UpdatedAt, Seqno: uint64(m.Last), SizeBytes: m.SizeBytes(),
-		Continuous: m.Continuous, Region: m.Region, LedgerType: m.LedgerType, Service: model.ServiceKey(m.Service),
+		Continuous: m.Continuous, Region: m.Region, LedgerType: m.LedgerType, AfterReboot: m.AfterReboot, Service: model.ServiceKey(m.Service),
 		NoRecoveryShares: m.NoRecoveryShares,
 	}
 }

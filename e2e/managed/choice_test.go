@@ -1,0 +1,24 @@
+//go:build e2e
+
+package managed
+
+import (
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"synod/e2e/harness"
+)
+
+// TestSealedResumeWorksAsSoonAsTheNetworkIsUp cuts the power at once. Nobody acts, and the saved certificate still serves.
+func TestSealedResumeWorksAsSoonAsTheNetworkIsUp(t *testing.T) {
+	s := newRealServer(t, t.TempDir(), 1, endpointPorts(22900), "--after-reboot", "sealed-resume")
+	s.cutPower()
+	s.start()
+	s.prints(0, "", "entry", "append", "after the power cut")
+	s.prints(0, "", "backup", "create", "book")
+	manifests, err := filepath.Glob(filepath.Join(s.data, "backups", "book-*", "manifest.json"))
+	if err != nil || len(manifests) == 0 || !strings.Contains(harness.ReadText(t, manifests[0]), "SealedResume") {
+		t.Errorf("got the manifests %q, %v, want one with the choice", manifests, err)
+	}
+}
