@@ -12,6 +12,7 @@ import (
 	"synod/internal/base/printable"
 	"synod/internal/cli/command"
 	"synod/internal/crypto/identity"
+	"synod/internal/store/tables"
 )
 
 // Undecided is the error of a proposal that is submitted and waits for votes.
@@ -24,7 +25,7 @@ type Undecided struct {
 
 // Error says what is missing.
 func (e *Undecided) Error() string {
-	if e.names == nil {
+	if len(e.names) == 0 {
 		return fmt.Sprintf("proposal %s needs more votes; it has %d", e.id, e.voted)
 	}
 	return fmt.Sprintf("proposal %s needs more votes. These members have not voted: %s", e.id, strings.Join(e.names, ", "))
@@ -60,6 +61,9 @@ func waitsForVotes(ctx context.Context, c *client.Client, p *client.Proposal) *U
 	}
 	names := []string{}
 	for _, m := range all {
+		if tables.IsOperator(m.Data) { // nobody should wait for its vote
+			continue
+		}
 		if m.Status != "Active" { // the managed constitution counts such founders
 			names = append(names, nameOf(m)+" [not active yet]")
 			continue
