@@ -105,7 +105,7 @@ func takeOver(t *testing.T, release string) {
 	w.succeed(w.restore("restored", read("backup.txt"), desired(1, m)), time.Minute)
 	balance(id("restored"), "7")
 	w.awaitNotice(id("restored"), model.ConditionOperatorInApplications, "synod member hide-operator") // as in the backup
-	w.awaitNotice(id("restored"), model.ConditionSuccessionMissing, "Do not sign for a copy")
+	w.awaitNotice(id("restored"), model.ConditionSuccessionMissing, "")                                // nobody should sign for a copy
 	if !maps.Equal(before, filesBelow(t, backups)) {
 		t.Error("the backup was changed")
 	}

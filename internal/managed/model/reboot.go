@@ -1,6 +1,13 @@
 package model
 
-import "time"
+import (
+	"fmt"
+	"strings"
+	"time"
+)
+
+// KeepersTime is how long keepers may work on a recovery before people are called all the same.
+const KeepersTime = 10 * time.Minute
 
 // Values of Reboot.Outcome.
 const (
@@ -52,4 +59,23 @@ type Waiting struct {
 	// Message says all this in a sentence, and Command is what each of the members runs.
 	Message string `json:"message"`
 	Command string `json:"command"`
+}
+
+// ForKeepers reports whether the service is down until keepers have opened it. w may be nil.
+func (w *Waiting) ForKeepers() bool { return w != nil && !w.People && w.For != WaitingForSuccessions }
+
+// ForPeople reports whether people have to act. w may be nil.
+func (w *Waiting) ForPeople() bool { return w != nil && w.People }
+
+// Names lists the members, or the first ten of a large consortium.
+func (w *Waiting) Names() string {
+	const namesMax = 10
+	var names []string
+	for _, m := range w.Members[:min(len(w.Members), namesMax)] {
+		names = append(names, m.Name)
+	}
+	if len(w.Members) > namesMax {
+		names = append(names, fmt.Sprintf("and %d more", len(w.Members)-namesMax))
+	}
+	return strings.Join(names, ", ")
 }

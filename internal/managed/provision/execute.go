@@ -41,6 +41,8 @@ func (w *worker) takeStep(ctx context.Context, s plan.Step) error {
 			return w.routing.OpenReaders(ctx)
 		}
 		return w.routing.Open(ctx, w.seen)
+	case plan.StepCheckDisks:
+		return w.checkDisks(ctx)
 	case plan.StepPause:
 		return w.stopNodes(ctx)
 	case plan.StepTakeDown:
@@ -87,6 +89,8 @@ func (w *worker) takeStep(ctx context.Context, s plan.Step) error {
 		return w.open(ctx, c)
 	case plan.StepReopen:
 		return w.reopen(ctx, c)
+	case plan.StepVouch:
+		return w.vouch(ctx, c)
 	case plan.StepShare:
 		return w.submitShare(ctx, c)
 	case plan.StepApprove:

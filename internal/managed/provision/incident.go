@@ -149,11 +149,15 @@ func (w *worker) recordInIncident(ctx context.Context, s plan.Step, began time.T
 	}
 	i, name, now := w.incident, s.RecordedName(), w.m.o.Now().UTC()
 	if n := len(i.Steps); n > 0 && i.Steps[n-1].Name == name && i.Steps[n-1].EndedAt.IsZero() {
+		if i.Steps[n-1].Message != s.Message { // it names the members who are still missing
+			i.Steps[n-1].Message = s.Message
+			w.putIncident(ctx)
+		}
 		return
 	}
 	endStep(i, now)
 	step := model.OperationStep{Name: name, Status: model.OperationSucceeded, Message: s.Message, StartedAt: began.UTC(), EndedAt: now}
-	if s.Kind == plan.StepWaitMembers {
+	if s.WaitsForOthers() {
 		step.Status, step.EndedAt = model.OperationRunning, time.Time{}
 	}
 	i.Steps = append(i.Steps, step)

@@ -69,6 +69,8 @@ func (d *fakeDriver) Start(_ context.Context, spec driver.NodeSpec) (driver.Node
 func (d *fakeDriver) RequestReplacement(context.Context, string, int, bool) error { return nil }
 func (d *fakeDriver) Files(string, []int) backup.Dirs                             { return backup.Dirs{} }
 
+func (d *fakeDriver) CheckDisks(context.Context, string, []int) error { return nil }
+
 func (d *fakeDriver) Furthest(context.Context, string) (driver.Disk, error) {
 	return driver.Disk{}, driver.ErrNoLedger
 }

@@ -30,7 +30,6 @@ func (w *worker) observe(ctx context.Context) error {
 		o.ExportsLogs, o.LogsError = true, w.m.o.LogExport(w.id.Name)
 	}
 	o.WasRecovering = w.wasRecovering()
-	o.MayBeCopy = w.mayBeCopy()
 	o.Restored = w.op != nil && w.op.Kind == model.KindRestore && !w.restoring()
 	if w.op != nil && w.op.Kind == model.KindRecover {
 		o.Recovering = w.op.StartedAt
@@ -48,6 +47,7 @@ func (w *worker) observe(ctx context.Context) error {
 	if err := w.watcher.ReadMachines(ctx, w.m.o.Driver, w.name, o); err != nil {
 		w.logError(ctx, "failed to list machines", err)
 	}
+	w.recallStatus(o)
 	w.seen = o
 	w.watcher.Recall(w.net.Status.Nodes)
 	known := w.net.Status.ServiceCertificate
@@ -56,6 +56,7 @@ func (w *worker) observe(ctx context.Context) error {
 	}
 	c := w.watcher.Observe(ctx, nodes, known, o)
 	w.routing.Update(ctx, o) // first, because clients may be waiting
+	o.MayBeCopy = w.mayBeCopy()
 	w.watcher.ReadDamage(ctx, o)
 	w.watcher.ReadProgress(ctx, w.m.o.Driver, w.name, o)
 	w.watcher.ReadFreeSpace(ctx, o)
@@ -70,6 +71,7 @@ func (w *worker) observe(ctx context.Context) error {
 			return err
 		}
 		w.observeTrust(ctx, c)
+		w.observeReboot(ctx, c)
 	}
 	return ctx.Err() // to an interrupted observation, healthy nodes look as if they did not respond
 }

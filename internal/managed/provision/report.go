@@ -53,6 +53,7 @@ func (w *worker) reportStatus(ctx context.Context, steps []plan.Step) {
 		newest = release.Release{}
 	}
 	s.Conditions = plan.Conditions(s.Conditions, w.net.Desired, *o, steps, newest.Name)
+	w.reportReboot(steps)
 	w.m.backups.Report(&w.net)
 	if o.Service.Known && !o.Restoring {
 		w.m.backups.DropStage(ctx, w.id)

@@ -1,10 +1,12 @@
 package provision
 
 import (
+	"cmp"
 	"context"
 	"slices"
 
 	"synod/client"
+	"synod/internal/managed/model"
 	"synod/internal/store/tables"
 )
 
@@ -29,6 +31,10 @@ func (w *worker) observeTrust(ctx context.Context, c *client.Client) {
 // mayBeCopy reports whether the service was recovered from the backup of another network.
 func (w *worker) mayBeCopy() bool {
 	status := &w.net.Status
+	if w.seen.Service.Key != "" && w.seen.Service.Key != model.ServiceKey(status.ServiceCertificate) {
+		// The status does not have this service yet.
+		return slices.Contains(status.Inherited, keyOf(cmp.Or(w.seen.Service.Recovers, w.identityToRecover())))
+	}
 	if len(status.Inherited) == 0 || len(status.PreviousIdentities) == 0 {
 		return false
 	}

@@ -49,6 +49,7 @@ type worker struct {
 	routing endpoint.Routing
 	mover   plan.Mover
 	resume  resumeTries
+	vouched vouching
 	nudge   chan struct{}
 	storing sync.Mutex // held while the status is stored, because confirmStatus runs beside a step
 
@@ -59,6 +60,7 @@ type worker struct {
 	// openRefused: by the constitution, only members can open the service.
 	openRefused  bool
 	checked      string // the last constitution that passed checkConstitution
+	diskFault    string // see plan.Observed.DiskFault
 	keepPolicy   bool   // only members can remove the replaced release from the join policy
 	ended        bool   // the network was deleted
 	failures     int    // steps in a row that failed
@@ -240,8 +242,9 @@ func (w *worker) advance(ctx context.Context, read bool) time.Duration {
 				work = w.watcher.HistoryWork(w.seen)
 			}
 			w.showProgress(ctx, work)
-			if s.Kind == plan.StepWait {
-				if pause = waitPause; s.Reason == plan.ReasonHistory { // it ends when nothing is fetched any more
+			if !s.WaitsForOthers() {
+				pause = waitPause
+				if s.Reason == plan.ReasonHistory || s.Reason == plan.ReasonPrivateLedger { // these end with the nodes' work
 					w.progress = time.Now()
 				}
 			} else {
@@ -300,7 +303,7 @@ func (w *worker) advance(ctx context.Context, read bool) time.Duration {
 		}
 		w.startPause, w.failures, w.notJoined = 0, 0, 0
 	}
-	if w.watcher.AnyUnresponsive() {
+	if w.watcher.AnyUnresponsive() || w.seen.Sealing.Settling() {
 		pause = min(pause, recheckPause)
 	}
 	return pause

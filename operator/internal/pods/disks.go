@@ -314,19 +314,8 @@ func (d *Driver) Retained(ctx context.Context, network, deleted string) (driver.
 // furthest reads disks, and returns the one from which a service has to be recovered, and those that may
 // have commits which this one lacks.
 func (d *Driver) furthest(ctx context.Context, k key, resource *v1alpha1.Network, all []disk, flags ...string) (_ *reader, unread []*corev1.PersistentVolumeClaim, _ error) {
-	readers := make([]reader, len(all))
-	for i := range all {
-		args := append([]string{CommandReach, dataDir, corev1.TerminationMessagePathDefault}, flags...)
-		readers[i] = reader{disk: &all[i], pod: d.task(k, resource, &all[i], taskReach, args...)}
-	}
-	defer func() {
-		for _, r := range readers {
-			if err := d.remove(context.WithoutCancel(ctx), r.pod); err != nil {
-				d.o.Log.WarnContext(ctx, "failed to remove pod", "pod", r.pod.Name, "err", err.Error())
-			}
-		}
-	}()
-	if err := d.readAll(ctx, readers); err != nil {
+	readers, err := d.readDisks(ctx, k, resource, all, flags...)
+	if err != nil {
 		return nil, nil, err
 	}
 	tips, damaged := make([]synod.TxID, len(readers)), make([]bool, len(readers))
@@ -349,6 +338,23 @@ func (d *Driver) furthest(ctx context.Context, k key, resource *v1alpha1.Network
 		}
 	}
 	return &readers[best], unread, checkLatest(&readers[best], readers)
+}
+
+// readDisks runs a reader on each disk, and removes the readers' pods.
+func (d *Driver) readDisks(ctx context.Context, k key, resource *v1alpha1.Network, all []disk, flags ...string) ([]reader, error) {
+	readers := make([]reader, len(all))
+	for i := range all {
+		args := append([]string{CommandReach, dataDir, corev1.TerminationMessagePathDefault}, flags...)
+		readers[i] = reader{disk: &all[i], pod: d.task(k, resource, &all[i], taskReach, args...)}
+	}
+	defer func() {
+		for _, r := range readers {
+			if err := d.remove(context.WithoutCancel(ctx), r.pod); err != nil {
+				d.o.Log.WarnContext(ctx, "failed to remove pod", "pod", r.pod.Name, "err", err.Error())
+			}
+		}
+	}()
+	return readers, d.readAll(ctx, readers)
 }
 
 // checkLatest returns an error if a deleted network has the longest ledger, and a later one of its name

@@ -3,6 +3,7 @@ package driver
 import (
 	"context"
 	"errors"
+	"fmt"
 
 	"synod/internal/base/progress"
 	"synod/internal/managed/backup"
@@ -33,6 +34,9 @@ type Driver interface {
 	// that backup.Furthest chooses. It returns ErrNoLedger if no node has a ledger. Disks that it cannot
 	// read may have later commits: from then on, Stop keeps their files.
 	Furthest(ctx context.Context, network string) (Disk, error)
+	// CheckDisks returns an error unless the ledgers of these nodes, which have ended, can all be read to their
+	// end. Other nodes of the network may run.
+	CheckDisks(ctx context.Context, network string, ordinals []int) error
 	// KeptDisks returns reason and message of model.ConditionDisksKept, or "" if no kept disk may have data
 	// that the network lacks. The disks of a deleted network with its name count if it has started empty.
 	KeptDisks(ctx context.Context, network string, startedEmpty bool) (reason, message string, err error)
@@ -57,6 +61,11 @@ type Driver interface {
 
 // ErrNoLedger means that no node of a network has a ledger to recover from.
 var ErrNoLedger = errors.New("no ledger found on any node: restore the network from a backup")
+
+// Unreadable returns the error of CheckDisks for a node.
+func Unreadable(ordinal int) error {
+	return fmt.Errorf("the ledger of node %d is missing, damaged or out of reach", ordinal)
+}
 
 // Disk identifies the files of a stopped node.
 type Disk struct {

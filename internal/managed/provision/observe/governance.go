@@ -62,6 +62,12 @@ func (w *Watcher) ReadMembers(ctx context.Context, c *client.Client, o *plan.Obs
 	// Sealed secrets can stand in for the shares. And a service that has opened meanwhile has forgotten them.
 	enough := recovery.NodeState == "ReadingPrivateLedger" || recovery.NodeState == "PartOfNetwork" || recovery.Status == string(tables.ServiceOpen)
 	o.Service.ShareSent, o.Service.Resumes = enough || recovery.Members[w.op.ID()], recovery.Resumed
+	o.Service.SharesEnough = enough
+	for id, sent := range recovery.Members {
+		if !sent {
+			o.Service.SharesMissing = append(o.Service.SharesMissing, string(id))
+		}
+	}
 	if o.MissingOperator != nil && !enough && !recovery.Resumed {
 		o.MissingOperator.Unrecoverable = !membersCanRecover(all, recovery)
 	}

@@ -11,6 +11,7 @@ import (
 
 	"synod/client"
 	"synod/internal/crypto/identity"
+	"synod/internal/managed/model"
 	"synod/internal/managed/provision/driver"
 	"synod/internal/managed/provision/plan"
 	"synod/internal/node/nodewire"
@@ -92,6 +93,7 @@ func (w *Watcher) readNetwork(ctx context.Context, c *client.Client, o *plan.Obs
 		return err
 	}
 	o.Service.Known, o.Service.Status, o.Service.Certificate, o.Service.NotAfter = true, tables.ServiceStatus(network.ServiceStatus), network.ServiceCertificate, notAfter
+	o.Service.Key = model.ServiceKey(network.ServiceCertificate)
 	o.Service.Recovers = previous.PreviousServiceIdentity
 	matchNodes(o, w.network, all, removable)
 	for i, f := range o.Foreign {

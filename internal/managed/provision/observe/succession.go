@@ -4,16 +4,18 @@ import (
 	"context"
 	"errors"
 	"net/http"
+	"slices"
 
 	"synod"
 	"synod/client"
 	"synod/internal/base/printable"
+	"synod/internal/managed/model"
 	"synod/internal/managed/provision/plan"
 	"synod/internal/verify/succession"
 )
 
 // readSuccession reads how far members have come with the succession to a key.
-func readSuccession(ctx context.Context, c *client.Client, key string) (*plan.Succession, error) {
+func readSuccession(ctx context.Context, c *client.Client, key string, listed []client.MemberInfo) (*plan.Succession, error) {
 	list, err := c.Get(ctx, succession.Path, nil)
 	if refused, ok := errors.AsType[*synod.Error](err); ok && refused.Status == http.StatusNotFound {
 		return &plan.Succession{Unsupported: true}, nil
@@ -40,9 +42,15 @@ func readSuccession(ctx context.Context, c *client.Client, key string) (*plan.Su
 		defer cancel()
 		return &plan.Succession{Signed: true}, c.WaitCommitted(ctx, list.TxID)
 	}
-	s := &plan.Succession{Needed: needed}
+	s := &plan.Succession{Needed: needed, Begun: len(unsigned) < len(members)}
 	for _, m := range unsigned {
 		s.Unsigned = append(s.Unsigned, printable.Escape(m.Comment))
+	}
+	keys := succession.Keys(unsigned)
+	for _, m := range listed {
+		if slices.Contains(keys, model.ServiceKey(m.Certificate)) {
+			s.UnsignedIDs = append(s.UnsignedIDs, string(m.ID))
+		}
 	}
 	return s, nil
 }

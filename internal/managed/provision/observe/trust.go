@@ -21,18 +21,25 @@ type trustState struct {
 // trustSource is all that the tables' part of plan.Trust depends on. So an idle network gets no request.
 type trustSource struct {
 	certificate, unsignedKey string
+	status                   tables.ServiceStatus
 	commit                   uint64
 }
 
-// ReadTrust reads o.Trust, which stays nil after an error. unsignedKey is the service's key if it may
-// still lack a succession, and otherwise "".
-func (w *Watcher) ReadTrust(ctx context.Context, c *client.Client, o *plan.Observed, unsignedKey string) error {
-	source := trustSource{certificate: o.Service.Certificate, unsignedKey: unsignedKey}
+func sourceOf(o *plan.Observed) trustSource {
+	source := trustSource{certificate: o.Service.Certificate, status: o.Service.Status}
 	for _, n := range o.Nodes {
 		if n.NodeID == o.Service.Primary {
 			source.commit = n.Seqno
 		}
 	}
+	return source
+}
+
+// ReadTrust reads o.Trust, which stays nil after an error. unsignedKey is the service's key if it may
+// still lack a succession, and otherwise "".
+func (w *Watcher) ReadTrust(ctx context.Context, c *client.Client, o *plan.Observed, unsignedKey string) error {
+	source := sourceOf(o)
+	source.unsignedKey = unsignedKey
 	if source != w.trust.readAt {
 		trust, err := readTrustTables(ctx, c, unsignedKey)
 		if err != nil {
@@ -57,7 +64,7 @@ func readTrustTables(ctx context.Context, c *client.Client, unsignedKey string) 
 	t.OperatorVisible = slices.ContainsFunc(members, func(m client.MemberInfo) bool { return tables.IsVisibleOperator(m.Data) })
 	t.NoMembers = len(operatorsOf(members)) == len(members)
 	if unsignedKey != "" && !t.NoMembers {
-		t.Succession, err = readSuccession(ctx, c, unsignedKey)
+		t.Succession, err = readSuccession(ctx, c, unsignedKey, members)
 	}
 	return t, err
 }

@@ -57,7 +57,9 @@ type Watcher struct {
 	membersAt      time.Time       // when the members were last read
 	operatorActive bool            // the operator member was seen active in an open service
 
-	trust trustState
+	trust   trustState
+	keepers keepersState
+	sealing sealingState
 
 	machines     []driver.Machine
 	machinesSeen time.Time

@@ -41,7 +41,7 @@ func Conditions(old []model.Condition, d model.Desired, o Observed, steps []Step
 		{Type: model.ConditionWaitingForMembers, Status: "False", Reason: "Nothing"},
 	}
 	if all[0].Reason == model.ReasonQuorumLost {
-		all[0].Message = p.describeVoters()
+		all[0].Message = p.describeLostQuorum()
 	}
 	if len(full) > 0 {
 		all[1].Reason, all[1].Message = model.ReasonDiskFull, "the disk is full: "+strings.Join(full, ", ")
@@ -93,6 +93,11 @@ func Conditions(old []model.Condition, d model.Desired, o Observed, steps []Step
 	if o.Trust != nil {
 		all = append(all, o.Trust.conditions(o.MayBeCopy)...)
 		old = withoutSolved(old, all)
+	}
+	if p.unattended() {
+		all = append(all, survivesReboot(old, d.AfterReboot, o)...)
+	} else {
+		old = slices.DeleteFunc(slices.Clone(old), func(c model.Condition) bool { return c.Type == model.ConditionSurvivesReboot })
 	}
 	if o.KeptReason != "" {
 		all = append(all, model.Condition{Type: model.ConditionDisksKept, Status: "True", Reason: o.KeptReason, Message: o.KeptMessage})

@@ -99,6 +99,7 @@ type Service struct {
 	Known       bool // a node has responded
 	Status      tables.ServiceStatus
 	Certificate string // PEM
+	Key         string // of the certificate, as model.ServiceKey returns it
 	NotAfter    time.Time
 	Primary     string   // node ID, "" while there is none
 	Voters      []string // node IDs
@@ -118,6 +119,9 @@ type Service struct {
 	// OperatorHolds: the operator has a recovery share. ShareSent: it has submitted
 	// the share for the current recovery.
 	OperatorHolds, ShareSent bool
+	// SharesEnough: the recovery needs no further share. SharesMissing has the holders who have sent none.
+	SharesEnough  bool
+	SharesMissing []string
 	// Resumes: the service resumes from sealed secrets, and opens automatically.
 	Resumes bool
 }
@@ -238,6 +242,18 @@ type Observed struct {
 	MayBeCopy bool
 	// Trust is nil if it could not be read. Its conditions then stay as they are.
 	Trust *Trust
+	// Members and Sealing are nil if they could not be read. HadKeepers: the last read did not rule keepers out.
+	Members    *Members
+	Sealing    *Sealing
+	HadKeepers bool
+	// Unvouched is the key of a recovery for which the operator has to vouch, or "".
+	Unvouched string
+	// Address, LastVoters (node IDs) and Waited are from the last status.
+	Address    string
+	LastVoters []string
+	Waited     *model.Waiting
+	// DiskFault is the error of the last StepCheckDisks, or "".
+	DiskFault string
 }
 
 // Work returns the work of the node that needs longest; nil if no node is known to advance.

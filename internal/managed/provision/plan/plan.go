@@ -27,6 +27,10 @@ const (
 	ReasonNotJoined  = "NotJoined"
 )
 
+// ReasonPrivateLedger is the reason of the wait after the members' last share. It has no time limit, so
+// that their work is not thrown away.
+const ReasonPrivateLedger = "PrivateLedger"
+
 // Next returns the next steps that bring a network to its desired state, in order. They
 // can be taken now, or say what the network waits for. It returns nothing if the network is
 // in its desired state. The result depends on the arguments alone.
@@ -42,6 +46,8 @@ func Next(d model.Desired, o Observed) []Step {
 		p.planRestore()
 	case p.recoveryBroken():
 		p.stopForRecovery()
+	case p.recoversUnasked():
+		p.planUnaskedRecovery()
 	case !o.Service.Known:
 		p.planFirstNode()
 	case p.onlyReadersRun():
@@ -222,6 +228,9 @@ func (p *planner) planRunning() {
 	if p.planEndpoint() {
 		return
 	}
+	if p.o.Unvouched != "" { // only now, so that keepers do not open a service that still lacks nodes
+		p.add(Step{Kind: StepVouch, Ordinal: -1, NodeID: s.Primary, Reason: "Recovery", Message: "the new key is " + p.o.Unvouched})
+	}
 	p.planOpening()
 	p.planMove()
 	p.planReaders()
@@ -348,27 +357,25 @@ func (p *planner) planOpening() {
 			p.wait("Resuming", "the service resumes from sealed secrets when enough nodes are back")
 			return
 		}
-		if s.OperatorHolds && s.Holders == 1 && !p.o.OpenRefused {
+		if p.o.operatorReopens() {
 			p.add(Step{Kind: StepReopen, Ordinal: -1, NodeID: s.Primary, Reason: "Recovery"})
 			return
 		}
-		p.add(Step{
-			Kind: StepWaitMembers, Ordinal: -1, Reason: "RecoveryVote", Background: p.o.Restored,
-			Message: "members vote to open the recovered service" + p.copyAdvice() + " (synod recovery open)",
-		})
+		p.waitForMembers("RecoveryVote")
 	case tables.ServiceWaitingForRecoveryShares:
 		if s.OperatorHolds && !s.ShareSent {
 			p.add(Step{Kind: StepShare, Ordinal: -1, NodeID: s.Primary, Reason: "Recovery"})
 			return
 		}
-		if (s.Resumes && s.ShareSent) || (s.OperatorHolds && s.Threshold <= 1) {
+		if s.needsNoShares() {
 			p.wait("Recovery", "the nodes are reading the private part of the ledger")
 			return
 		}
-		p.add(Step{
-			Kind: StepWaitMembers, Ordinal: -1, Reason: "RecoveryShares", Background: p.o.Restored,
-			Message: "members send their recovery shares" + p.copyAdvice() + " (synod recovery share submit)",
-		})
+		if s.SharesEnough {
+			p.wait(ReasonPrivateLedger, "the nodes have enough shares, and are reading the private part of the ledger")
+			return
+		}
+		p.waitForMembers("RecoveryShares")
 	}
 }
 

@@ -24,6 +24,8 @@ const (
 	StepOpen        StepKind = "OpenService"              // open a new service
 	StepReopen      StepKind = "ReopenService"            // open a recovered service whose only recovery share is the operator's
 	StepShare       StepKind = "SubmitShare"              // submit the operator's recovery share
+	StepVouch       StepKind = "VouchForRecovery"         // tell members and keepers that this server has started the recovery
+	StepCheckDisks  StepKind = "CheckDisks"               // fails if a recovery might lose committed transactions
 	StepRenew       StepKind = "RenewCertificates"        // renew those of the service and of all nodes
 	StepApprove     StepKind = "ProposeRelease"           // ask members to let a release join
 	StepMark        StepKind = "MarkNode"                 // record that a node has to be replaced
@@ -79,6 +81,11 @@ func (s Step) RecordedName() string {
 		return strings.TrimSpace(fmt.Sprintf("%s (%s) %s", s.Name(), s.NodeKind, s.Zone))
 	}
 	return s.Name()
+}
+
+// WaitsForOthers reports whether the step is a wait for members or their keepers.
+func (s Step) WaitsForOthers() bool {
+	return s.Kind == StepWaitMembers || (s.Kind == StepWait && s.Reason == model.ReasonKeepers)
 }
 
 // NothingToDo reports whether all steps are background waits, which do not keep the network from

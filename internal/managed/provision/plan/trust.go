@@ -23,9 +23,11 @@ type Trust struct {
 // Succession says how far members have come with signing a recovered service's key.
 type Succession struct {
 	Signed      bool     // by a majority
+	Begun       bool     // a member has signed
 	Unsupported bool     // the nodes cannot store signatures
 	Needed      int      // further signatures
 	Unsigned    []string // names of the members who have not signed
+	UnsignedIDs []string
 }
 
 // withoutSolved returns old without the conditions of Trust that are not among the present ones. They exist
@@ -38,20 +40,17 @@ func withoutSolved(old, present []model.Condition) []model.Condition {
 	return slices.DeleteFunc(slices.Clone(old), func(c model.Condition) bool { return solved[c.Type] })
 }
 
-// copyAdvice returns what members must know before they open a restored service, or "". Without the flag, their
-// commands would sign it as the successor of the original.
-func (p *planner) copyAdvice() string {
-	if !p.o.MayBeCopy {
-		return ""
-	}
-	return ", with --copy if the original network stays in use"
+// owed reports whether members should sign. They must not for a copy, and only their first signature tells
+// that a restored service is none. s may be nil.
+func (s *Succession) owed(mayBeCopy bool) bool {
+	return s != nil && !s.Signed && (!mayBeCopy || s.Begun)
 }
 
 func (t *Trust) conditions(mayBeCopy bool) (all []model.Condition) {
 	if t.OperatorVisible || t.OldNodes {
 		all = append(all, t.operatorInApplications())
 	}
-	if t.Succession != nil && !t.Succession.Signed {
+	if t.Succession.owed(mayBeCopy) {
 		all = append(all, t.Succession.missing(mayBeCopy))
 	}
 	return all
@@ -87,11 +86,12 @@ func (s *Succession) missing(mayBeCopy bool) model.Condition {
 	if len(s.Unsigned) > namesMax {
 		names += fmt.Sprintf("; and %d more", len(s.Unsigned)-namesMax)
 	}
-	caution := ""
+	caution, command := "", "synod recovery approve"
 	if mayBeCopy {
 		caution = " Do not sign for a copy of a network that still runs."
+		command = "synod trust sign"
 	}
 	c.Reason = "MembersToSign"
-	c.Message = fmt.Sprintf("%s.%s Signatures missing: %d. Not signed by: %s (synod trust sign)", fault, caution, s.Needed, names)
+	c.Message = fmt.Sprintf("%s.%s Signatures missing: %d. Not signed by: %s (%s)", fault, caution, s.Needed, names, command)
 	return c
 }

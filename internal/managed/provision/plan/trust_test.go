@@ -21,10 +21,10 @@ func TestConditionsOfTrustLastUntilTheyAreSeenSolved(t *testing.T) {
 		{Trust{Succession: &Succession{Unsupported: true}}, succession, "OldNodes", "upgrade the network"},
 		{Trust{Succession: &Succession{Needed: 1, Unsigned: []string{"ann", "bob"}}}, succession, "MembersToSign", "ann; bob"},
 		{Trust{Succession: &Succession{Needed: 51, Unsigned: make([]string, 100)}}, succession, "MembersToSign", "and 90 more"},
-		{Trust{Succession: &Succession{Needed: 1}}, succession, "MembersToSign", "Do not sign for a copy"},
+		{Trust{Succession: &Succession{Needed: 1, Begun: true}}, succession, "MembersToSign", "Do not sign for a copy"},
 	} {
 		isIt := func(one model.Condition) bool { return one.Type == c.kind }
-		all := Conditions(nil, model.Desired{}, Observed{Trust: &c.trust, MayBeCopy: true}, nil, "")
+		all := Conditions(nil, model.Desired{}, Observed{Trust: &c.trust, MayBeCopy: strings.Contains(c.text, "copy")}, nil, "")
 		all = Conditions(all, model.Desired{}, Observed{}, nil, "") // no node responds
 		i := slices.IndexFunc(all, isIt)
 		if i < 0 {
