@@ -48,6 +48,8 @@ type Alerts struct {
 	pending map[string]time.Time // guarded by mu: since when a rule holds, by key
 	holds   map[string]time.Time // guarded by mu: when the rule of an alert held last, by key
 	missing map[string]time.Time // guarded by mu: since when networks with settings are gone, by instance
+
+	withKeepers map[string]bool // guarded by mu: the pending outages on which keepers work, by key
 }
 
 // State is what Alerts stores.
@@ -78,7 +80,7 @@ func (a *Alert) key() string { return keyOf(a.Rule, a.Instance) }
 
 // New loads the stored settings and alerts.
 func New(ctx context.Context, o Options) (*Alerts, error) {
-	a := &Alerts{o: o, pending: map[string]time.Time{}, holds: map[string]time.Time{}}
+	a := &Alerts{o: o, pending: map[string]time.Time{}, holds: map[string]time.Time{}, withKeepers: map[string]bool{}}
 	if err := o.Document.Load(ctx, &a.state); err != nil {
 		return nil, err
 	}
@@ -125,6 +127,7 @@ func (a *Alerts) Check(ctx context.Context, networks []model.Network, now time.T
 	for _, times := range []map[string]time.Time{a.pending, a.holds} {
 		maps.DeleteFunc(times, func(key string, _ time.Time) bool { return !seen[key] })
 	}
+	maps.DeleteFunc(a.withKeepers, func(key string, _ bool) bool { return a.pending[key].IsZero() })
 	changed = a.tell(ctx, now) || changed
 	if changed || a.unsaved {
 		err := a.o.Document.Save(a.state)
@@ -209,7 +212,8 @@ func (a *Alerts) follow(r telemetry.Rule, setting Setting, n model.Network, f fi
 		}
 		a.pending[key] = since
 	}
-	if now.Sub(since) < time.Duration(setting.ForSeconds)*time.Second {
+	delay := a.delayOf(r, setting, n)
+	if now.Sub(since) < delay {
 		return false
 	}
 	a.state.Active = append(a.state.Active, Alert{

@@ -66,7 +66,7 @@ const (
 // Values of Notification.Kind.
 const (
 	KindAlert = "alert"
-	KindVote  = "vote" // a proposal that members can vote for
+	KindVote  = "vote" // a proposal that members can vote for, or a recovery that waits for them
 	KindTest  = "test"
 )
 

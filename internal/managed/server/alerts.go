@@ -68,7 +68,8 @@ func (s *Server) openAlerts(ctx context.Context, r *running) error {
 		options.Portal = r.url + "/portal/"
 	}
 	r.votes, err = votes.New(ctx, votes.Options{
-		Document: r.store.Document("votes"), Decisions: r.decisions, Notify: r.notifier.Send, Portal: options.Portal, Log: s.log,
+		Document: r.store.Document("votes"), Calls: r.store.Document("recoveries"),
+		Decisions: r.decisions, Notify: r.notifier.Send, Portal: options.Portal, Log: s.log,
 		Polling: func(ctx context.Context) []client.Option { return r.networks.Polling(ctx) },
 		Networks: func(ctx context.Context, f model.Filter) ([]model.Network, error) {
 			return r.networks.Store.Networks(ctx, f)

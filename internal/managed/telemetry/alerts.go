@@ -44,6 +44,10 @@ var Rules = []Rule{
 		Name: "SynodNetworkUnavailable", Condition: model.ConditionAvailable, For: time.Minute,
 		Title:  "{network} is not available to clients",
 		Advice: "For the cause, run: synod network health {network}. If a majority of the nodes is lost for good, run: synod network recover {network}",
+		// While keepers work on an outage, the alert does not begin before model.KeepersTime.
+		Expr: `synod_network_condition_severity{type="Available"} > 1 unless on (namespace, network) (synod_network_waiting_for_keepers == 1 ` +
+			`unless on (namespace, network) (ALERTS{alertname="SynodNetworkUnavailable", alertstate="firing"} ` +
+			`or min_over_time(synod_network_condition_severity{type="Available"}[9m]) > 1))`,
 	},
 	{
 		Name: "SynodQuorumAtRisk", Condition: model.ConditionQuorumAtRisk, For: 2 * time.Minute,
@@ -89,6 +93,11 @@ var Rules = []Rule{
 		Name: "SynodWaitingForMembers", Condition: model.ConditionWaitingForMembers, For: time.Hour,
 		Title:  "{network} waits for its members",
 		Advice: "To see what the members have to do, run: synod network show {network}",
+	},
+	{
+		Name: "SynodRebootNeedsPeople", Condition: model.ConditionSurvivesReboot, For: 10 * time.Minute,
+		Title:  "{network} would not come back from a reboot as its founders chose",
+		Advice: "Too few keepers are ready, or nodes have not sealed. To see which, run: synod network show {network}",
 	},
 	{
 		Name: "SynodCertificateEndsSoon", Condition: model.ConditionCertsValid, For: time.Hour,

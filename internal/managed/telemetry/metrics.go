@@ -71,6 +71,11 @@ func CollectNetwork(to chan<- prometheus.Metric, labels Labels, n model.Network,
 		gauge("synod_network_condition_severity", "How severe a condition is: 0 ok, 1 information, 2 warning, 3 error.",
 			float64(slices.Index(model.Severities, c.Severity)), "type", c.Type)
 	}
+	var forKeepers float64
+	if n.Status.Waiting.ForKeepers() {
+		forKeepers = 1
+	}
+	gauge("synod_network_waiting_for_keepers", "1 while the network is down, and members' keepers are bringing it back.", forKeepers)
 	if !expiry.IsZero() {
 		gauge("synod_network_certificate_seconds", "Time until the first node certificate expires.", expiry.Sub(now).Seconds())
 	}

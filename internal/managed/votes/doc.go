@@ -1,5 +1,6 @@
 // Package votes tells people of proposals that wait for the votes of members. It asks the networks
-// themselves, so it also finds proposals that did not pass through the portal.
+// themselves, so it also finds proposals that did not pass through the portal. It also tells them of
+// recoveries that wait for members, which it takes from the networks' status.
 //
 // Invariants:
 //
@@ -8,5 +9,5 @@
 //
 // Goroutines: [Watcher.Run] asks several networks at once, and waits for them in each round.
 //
-// Reading order: votes.go, service.go.
+// Reading order: votes.go, service.go, recovery.go.
 package votes

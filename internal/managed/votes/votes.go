@@ -15,6 +15,7 @@ import (
 	"synod/internal/managed/decisions"
 	"synod/internal/managed/model"
 	"synod/internal/managed/notify"
+	"synod/internal/store/tables"
 )
 
 const (
@@ -31,6 +32,7 @@ const (
 // Options configure a Watcher.
 type Options struct {
 	Document  model.Document // stores the State
+	Calls     model.Document // stores the Calls
 	Networks  func(context.Context, model.Filter) ([]model.Network, error)
 	Decisions *decisions.Store // has the titles
 	// Notify must ignore a notification that it has had before.
@@ -51,6 +53,7 @@ type State map[string]titles
 type Watcher struct {
 	o        Options
 	services map[string]*service // by network; only Run uses it
+	calls    Calls               // only Run uses it
 
 	mu    sync.Mutex
 	open  State // guarded by mu
@@ -65,7 +68,7 @@ func New(ctx context.Context, o Options) (*Watcher, error) {
 	}
 	w := &Watcher{o: o, services: map[string]*service{}, open: State{}}
 	maps.Copy(w.open, stored)
-	return w, nil
+	return w, o.Calls.Load(ctx, &w.calls)
 }
 
 // Open returns how many proposals of a network were open in the last round, up to 100. Any goroutine
@@ -94,6 +97,7 @@ func (w *Watcher) round(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	callErr := w.callMembers(networks)
 	var asking sync.WaitGroup
 	slots, exists := make(chan struct{}, askingMax), map[string]bool{}
 	for _, n := range networks {
@@ -113,7 +117,7 @@ func (w *Watcher) round(ctx context.Context) error {
 	}
 	asking.Wait()
 	w.closeExcept(exists)
-	return w.store(exists)
+	return errors.Join(callErr, w.store(exists))
 }
 
 // store forgets the networks that no longer exist, and saves the document if anything has changed.
@@ -159,7 +163,9 @@ func (w *Watcher) follow(ctx context.Context, n model.Network, c *client.Client)
 			err = errors.Join(err, w.tell(n.ID, id, title, notify.Ended, "The proposal needs no more votes."+outcomes[id]))
 		}
 	}
-	if unknown && len(open) < openMax {
+	// A keeper's proposal to open a recovered service must wake nobody.
+	withoutPeople := n.Status.ServiceStatus == string(tables.ServiceRecovering) && !n.Status.Waiting.ForPeople()
+	if unknown && len(open) < openMax && !withoutPeople {
 		err = errors.Join(err, w.announce(ctx, n, c, open))
 	}
 	if err == nil && !maps.Equal(before, open) {

@@ -79,7 +79,7 @@ func TestProposalIsAnnouncedWhenItOpensAndEnds(t *testing.T) {
 		state.Store(step.state)
 		told := ""
 		w, err := New(t.Context(), Options{
-			Document: store.Document("votes"), Decisions: index, Log: log,
+			Document: store.Document("votes"), Calls: store.Document("recoveries"), Decisions: index, Log: log,
 			Networks: func(context.Context, model.Filter) ([]model.Network, error) { return []model.Network{n}, nil },
 			Notify: func(note notify.Notification) error {
 				told += note.State + ": " + note.Title + ". " + note.Text
