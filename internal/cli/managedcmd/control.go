@@ -219,6 +219,8 @@ type networkProperties struct {
 	api.Settings
 	Conditions         []model.Condition   `json:"conditions,omitempty"`
 	Nodes              []model.NodeStatus  `json:"nodes,omitempty"`
+	Reboot             *model.Reboot       `json:"reboot,omitempty"`
+	Waiting            *model.Waiting      `json:"waiting,omitempty"`
 	LastBackup         *model.BackupRecord `json:"lastBackup,omitempty"`
 	ConstitutionDigest string              `json:"constitutionDigest,omitempty"`
 	ServiceCertificate serviceCertificate  `json:"serviceCertificate,omitempty"`
@@ -254,6 +256,17 @@ func (p *networkProperties) state() string {
 		return p.RunningState
 	}
 	return p.condition(model.ConditionAvailable).Status
+}
+
+// waitsFor says for whom a recovery waits, or returns "".
+func (p *networkProperties) waitsFor() string {
+	switch {
+	case p.Waiting.ForPeople():
+		return "waiting for members" + command.Prefixed(": ", p.Waiting.Names())
+	case p.Waiting.ForKeepers():
+		return "waiting for keepers"
+	}
+	return ""
 }
 
 // healthyReaders counts the healthy read replicas, and those that the network should have.

@@ -97,7 +97,15 @@ func incidentText(i model.Incident) string {
 	case i.WritesStoppedAt.IsZero():
 		return text + "; writes continued"
 	case i.WritesResumedAt.IsZero():
-		return text + "; no writes since " + i.WritesStoppedAt.Local().Format(time.DateTime) + estimated
+		return text + "; no writes since " + i.WritesStoppedAt.Local().Format(time.DateTime) + estimated + runningStep(i)
 	}
 	return text + "; no writes for " + i.WritesResumedAt.Sub(i.WritesStoppedAt).Round(100*time.Millisecond).String() + estimated
+}
+
+// runningStep says for whom an incident waits, as the end of a line, or returns "".
+func runningStep(i model.Incident) string {
+	if len(i.Steps) == 0 || !i.Steps[len(i.Steps)-1].EndedAt.IsZero() {
+		return ""
+	}
+	return command.Prefixed("; ", i.Steps[len(i.Steps)-1].Message)
 }

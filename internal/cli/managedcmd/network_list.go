@@ -40,9 +40,16 @@ func newNetworkList(env *command.Env) *cobra.Command {
 		if slices.ContainsFunc(nets, func(net networkResource) bool { return net.Properties.Kind != "" }) {
 			columns = append(columns, "kind")
 		}
+		fixed := len(columns)
+		// This column has spaces, so it is the last: scripts split the others.
+		anyWaits := slices.ContainsFunc(nets, func(net networkResource) bool { return net.Properties.waitsFor() != "" })
+		if anyWaits {
+			columns = append(columns, "recovery")
+		}
 		return command.PrintList(p, nets, columns, func(net networkResource) []string {
 			props := &net.Properties
-			return []string{net.Name, groupOf(net.ID), props.state(), fmt.Sprintf("%d/%d", props.healthyNodes(), props.NodeCount), props.AppURI, props.kind()}[:len(columns)]
+			row := []string{net.Name, groupOf(net.ID), props.state(), fmt.Sprintf("%d/%d", props.healthyNodes(), props.NodeCount), props.AppURI, props.kind()}
+			return append(row[:fixed], props.waitsFor())[:len(columns)]
 		})
 	})
 	return c

@@ -19,7 +19,7 @@ func newNetworkShow(env *command.Env) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "show [NAME]",
 		Short: "Show a network",
-		Long: "Shows a network: state, addresses, nodes, and actions that someone must take.\n" +
+		Long: "Shows a network: state, addresses, nodes, what a reboot would mean now, and\nactions that someone must take.\n" +
 			"It also asks the network who can read its private data, for at most 3 seconds.\n\n" + azureCLIHelp,
 		Example: "  synod network show bank\n  synod network show bank -o json",
 		Args:    command.Args(cobra.MaximumNArgs(1)),
@@ -68,7 +68,7 @@ func getNetwork(cmd *cobra.Command, name *networkName, argv []string) (*networkR
 
 func printNetwork(p *command.Printer, net *networkResource) {
 	props := &net.Properties
-	fmt.Fprintf(p.Out, "%s: %s\n", net.Name, props.state())
+	fmt.Fprintf(p.Out, "%s: %s%s\n", net.Name, props.state(), command.Prefixed(", ", props.waitsFor()))
 	for _, row := range [][2]string{
 		{"kind", props.kind()},
 		{"address", props.AppURI},
@@ -84,7 +84,17 @@ func printNetwork(p *command.Printer, net *networkResource) {
 	if healthy, wanted := props.healthyReaders(); healthy+wanted > 0 {
 		fmt.Fprintf(p.Out, "  %-9s %d of %d healthy%s\n", "readers", healthy, wanted, command.Prefixed(", at ", props.ReadersURI))
 	}
+	if props.Reboot != nil {
+		fmt.Fprintf(p.Out, "  After a reboot, %s.\n", props.Reboot.Message)
+	}
 	printConditions(p, props.Conditions)
+	if props.Waiting.ForPeople() && props.Waiting.For == model.WaitingForSuccessions { // no condition has the keepers' reasons
+		for _, m := range props.Waiting.Members {
+			if m.HasKeeper && m.Reason != "" {
+				fmt.Fprintf(p.Out, "    %s\n", m.Reason)
+			}
+		}
+	}
 }
 
 // kind is "private ledger" or "public ledger", or "" for other networks.

@@ -89,7 +89,7 @@ func newNetworkWait(env *command.Env) *cobra.Command {
 				}
 			}
 			if err := ctxtime.Sleep(ctx, time.Duration(*interval)*time.Second); err != nil {
-				return fmt.Errorf("still %s: %w", cmp.Or(props.state(), "missing"), context.Cause(ctx))
+				return fmt.Errorf("still %s%s: %w", cmp.Or(props.state(), "missing"), command.Prefixed(", ", props.waitsFor()), context.Cause(ctx))
 			}
 		}
 	}
