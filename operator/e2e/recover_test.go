@@ -213,7 +213,7 @@ func (d *desk) kubectl(args ...string) string {
 	return d.typed("", "kubectl", append(args, "--namespace", d.namespace)...)
 }
 
-// reopen has the members open a recovered service. They type what the documentation says.
+// reopen has the members open a recovered service, step by step.
 func (d *desk) reopen() {
 	d.t.Helper()
 	began := time.Now()

@@ -6,6 +6,7 @@ metadata:
   name: bank
 spec:
   nodes: 3
+  afterReboot: Keepers # each member runs one: see docs/operate/kubernetes-keeper.md
   members:
     - certificate: |
         -----BEGIN CERTIFICATE-----

@@ -20,12 +20,14 @@ import (
 // +kubebuilder:printcolumn:name=Endpoint,type=string,JSONPath=.status.endpoint
 // +kubebuilder:printcolumn:name=Age,type=date,JSONPath=.metadata.creationTimestamp
 // +kubebuilder:printcolumn:name=Kind,type=string,JSONPath=.spec.kind,priority=1
+// +kubebuilder:printcolumn:name=Reboot,type=string,JSONPath=.status.reboot.outcome,priority=1
 // +kubebuilder:validation:XValidation:rule="size(self.metadata.name) <= 40",message="the name of a network has at most 40 characters, because the names of its nodes begin with it"
 // +kubebuilder:validation:XValidation:rule="self.metadata.name.matches('^[a-z]([a-z0-9-]*[a-z0-9])?$')",message="the name of a network has lower-case letters, digits and hyphens, begins with a letter, and does not end with a hyphen: its Service has the same name"
 // +kubebuilder:validation:XValidation:rule="!self.metadata.name.endsWith('-primary')",message="the name of a network cannot end with -primary: the Service for the primary of another network could have this name"
 // +kubebuilder:validation:XValidation:rule="!has(oldSelf.status) || !has(oldSelf.status.serviceFingerprint) || (has(self.spec.constitution) && has(oldSelf.spec.constitution) ? self.spec.constitution == oldSelf.spec.constitution : (!has(self.spec.constitution) || size(self.spec.constitution) == 0) && (!has(oldSelf.spec.constitution) || size(oldSelf.spec.constitution) == 0))",message="the constitution cannot be changed here: its members change it with the proposal set_constitution"
 // +kubebuilder:validation:XValidation:rule="!has(oldSelf.status) || !has(oldSelf.status.serviceFingerprint) || (has(self.spec.members) && has(oldSelf.spec.members) ? self.spec.members == oldSelf.spec.members : (!has(self.spec.members) || size(self.spec.members) == 0) && (!has(oldSelf.spec.members) || size(oldSelf.spec.members) == 0))",message="the members cannot be changed here: members add and remove members with proposals (set_member, remove_member)"
 // +kubebuilder:validation:XValidation:rule="!has(oldSelf.status) || !has(oldSelf.status.serviceFingerprint) || ((has(self.spec.ledger) && has(self.spec.ledger.users) && size(self.spec.ledger.users) > 0) ? (has(oldSelf.spec.ledger) && has(oldSelf.spec.ledger.users) && size(oldSelf.spec.ledger.users) > 0) && self.spec.ledger.users == oldSelf.spec.ledger.users : !(has(oldSelf.spec.ledger) && has(oldSelf.spec.ledger.users) && size(oldSelf.spec.ledger.users) > 0))",message="the users of a ledger cannot be changed here: its administrators change them, or its members with the proposal set_ledger_user"
+// +kubebuilder:validation:XValidation:rule="!has(oldSelf.status) || !has(oldSelf.status.serviceFingerprint) || (has(self.spec.afterReboot) && self.spec.afterReboot == 'SealedResume') == (has(oldSelf.spec.afterReboot) && oldSelf.spec.afterReboot == 'SealedResume') || (has(oldSelf.status.reboot) && (has(self.spec.afterReboot) && self.spec.afterReboot == 'SealedResume') == (oldSelf.status.reboot.outcome == 'SealedResume'))",message="only members turn sealed resume on or off, with the proposal set_sealed_resume: change afterReboot once status.reboot.outcome shows their decision"
 type Network struct {
 	metav1.TypeMeta   `json:",inline"`
 	metav1.ObjectMeta `json:"metadata,omitempty"`
@@ -94,6 +96,13 @@ type NetworkSpec struct {
 	// +kubebuilder:default=none
 	// +optional
 	Application string `json:"application,omitempty"`
+	// AfterReboot is what brings the service back when all nodes have stopped. Keepers are programs that
+	// members run. With SealedResume the nodes do it alone, but the host can bring back older disks, and
+	// read those of virtual nodes. With People, or without a value, members approve each recovery.
+	// A later change tells the operator only what to expect: members set up keepers, and vote on sealed resume.
+	// +kubebuilder:validation:Enum=Keepers;SealedResume;People
+	// +optional
+	AfterReboot string `json:"afterReboot,omitempty"`
 
 	// +optional
 	Storage StorageSpec `json:"storage,omitempty"`
@@ -324,6 +333,13 @@ type NetworkStatus struct {
 	LastBackup string `json:"lastBackup,omitempty"`
 	// +optional
 	LastBackupTime *metav1.Time `json:"lastBackupTime,omitempty"`
+	// Reboot says what would happen if all nodes stopped now, whatever spec.afterReboot says. It is
+	// missing unless the service is open.
+	// +optional
+	Reboot *RebootStatus `json:"reboot,omitempty"`
+	// Waiting says for whom a recovery waits. It is missing at other times.
+	// +optional
+	Waiting *WaitingStatus `json:"waiting,omitempty"`
 	// Incidents are the last periods in which nodes were lost, newest first.
 	// +optional
 	Incidents []Incident `json:"incidents,omitempty"`

@@ -72,6 +72,7 @@ func TestInvalidResourcesAreRefused(t *testing.T) {
 			{"bank-primary", "", "cannot end with -primary"},
 			{"strategy", "upgradeStrategy: Maybe", `supported values: "Supervised", "Unsupervised"`},
 			{"policy", "deletionPolicy: Recycle", `supported values: "Retain", "Delete"`},
+			{"reboot", "afterReboot: Never", `supported values: "Keepers", "SealedResume", "People"`},
 			{"days", "certificateDays: 366", "should be less than or equal to 365"},
 			{"store", "backup: {uri: 'store:offsite', every: 24h, keep: 7}", ""},
 			{"bucket", "backup: {uri: 's3://bucket/prefix?endpoint=minio:9000', credentials: {name: keys}, continuous: true}", ""},
@@ -128,6 +129,7 @@ func TestForbiddenChangesAreRefused(t *testing.T) {
 	const constitution = "constitution: 'export function resolve() {}', members: [{certificate: PEM}], storage: {size: 1Gi}, nodes: 3"
 	const users = "kind: ledger, ledger: {users: [{role: Reader, certificate: PEM}]}"
 	served := map[string]any{"serviceFingerprint": "00"}
+	sealed := map[string]any{"serviceFingerprint": "00", "reboot": map[string]any{"outcome": "SealedResume"}}
 	for _, test := range []struct {
 		kind    string
 		before  string
@@ -153,6 +155,10 @@ func TestForbiddenChangesAreRefused(t *testing.T) {
 			{"a constitution", "constitution: x", "set_constitution"},
 			{"a member", "members: [{certificate: PEM}]", "set_member"},
 		}},
+		{"Network", "nodes: 3", nil, []change{{"sealing in time", "afterReboot: SealedResume", ""}}},
+		{"Network", "nodes: 3", served, []change{{"keepers", "afterReboot: Keepers", ""}, {"sealing without a vote", "afterReboot: SealedResume", "set_sealed_resume"}}},
+		{"Network", "nodes: 3", sealed, []change{{"sealing after a vote", "afterReboot: SealedResume", ""}, {"no choice", "nodes: 5", ""}}},
+		{"Network", "afterReboot: SealedResume", sealed, []change{{"people without a vote", "afterReboot: People", "set_sealed_resume"}}},
 		{"Network", "storage: {size: 1073741824}", nil, []change{{"the same size", "storage: {size: 1Gi}", ""}, {"fewer bytes", "storage: {size: 1000}", "disks cannot shrink"}}},
 		{"Network", "nodes: 3", nil, []change{{"a kind", "kind: ledger", "the kind of a network never changes"}}},
 		{"Network", "kind: ledger", nil, []change{

@@ -41,6 +41,10 @@ spec:
       name: Kind
       priority: 1
       type: string
+    - jsonPath: .status.reboot.outcome
+      name: Reboot
+      priority: 1
+      type: string
     name: v1alpha1
     schema:
       openAPIV3Schema:
@@ -66,6 +70,17 @@ spec:
           spec:
             description: NetworkSpec is the desired state of a network.
             properties:
+              afterReboot:
+                description: |-
+                  AfterReboot is what brings the service back when all nodes have stopped. Keepers are programs that
+                  members run. With SealedResume the nodes do it alone, but the host can bring back older disks, and
+                  read those of virtual nodes. With People, or without a value, members approve each recovery.
+                  A later change tells the operator only what to expect: members set up keepers, and vote on sealed resume.
+                enum:
+                - Keepers
+                - SealedResume
+                - People
+                type: string
               application:
                 default: none
                 description: 'Application is the first application: none, the sample,
@@ -1664,6 +1679,47 @@ spec:
                   clients.
                 format: int32
                 type: integer
+              reboot:
+                description: |-
+                  Reboot says what would happen if all nodes stopped now, whatever spec.afterReboot says. It is
+                  missing unless the service is open.
+                properties:
+                  members:
+                    description: Members are all members but operators. The list is
+                      empty while none of them has a keeper.
+                    items:
+                      description: MemberStatus names a member, and says how its keeper
+                        is.
+                      properties:
+                        hasKeeper:
+                          description: HasKeeper is true if the member has set up
+                            a keeper.
+                          type: boolean
+                        id:
+                          type: string
+                        keeperReady:
+                          description: KeeperReady is true if this keeper is alive,
+                            and would act or is acting.
+                          type: boolean
+                        name:
+                          type: string
+                        reason:
+                          description: Reason says why no keeper acts for the member,
+                            or what it is doing.
+                          type: string
+                      required:
+                      - id
+                      type: object
+                    type: array
+                  message:
+                    type: string
+                  outcome:
+                    description: 'Outcome says what would open the service again:
+                      SealedResume, Operator, Keepers or People.'
+                    type: string
+                required:
+                - outcome
+                type: object
               record:
                 description: Record is the whole state of the reconciler, for itself.
                 type: object
@@ -1680,6 +1736,51 @@ spec:
                 description: 'State summarizes the network: Creating, Updating, Active,
                   Paused, Deleting or Failed.'
                 type: string
+              waiting:
+                description: Waiting says for whom a recovery waits. It is missing
+                  at other times.
+                properties:
+                  for:
+                    description: For is Votes, Shares or Successions.
+                    type: string
+                  members:
+                    description: Members have not done their part yet.
+                    items:
+                      description: MemberStatus names a member, and says how its keeper
+                        is.
+                      properties:
+                        hasKeeper:
+                          description: HasKeeper is true if the member has set up
+                            a keeper.
+                          type: boolean
+                        id:
+                          type: string
+                        keeperReady:
+                          description: KeeperReady is true if this keeper is alive,
+                            and would act or is acting.
+                          type: boolean
+                        name:
+                          type: string
+                        reason:
+                          description: Reason says why no keeper acts for the member,
+                            or what it is doing.
+                          type: string
+                      required:
+                      - id
+                      type: object
+                    type: array
+                  message:
+                    type: string
+                  people:
+                    description: People is true if people have to act, and false while
+                      keepers are expected to.
+                    type: boolean
+                  since:
+                    format: date-time
+                    type: string
+                required:
+                - for
+                type: object
             type: object
         required:
         - spec
@@ -1717,6 +1818,13 @@ spec:
             size(oldSelf.spec.ledger.users) > 0) && self.spec.ledger.users == oldSelf.spec.ledger.users
             : !(has(oldSelf.spec.ledger) && has(oldSelf.spec.ledger.users) && size(oldSelf.spec.ledger.users)
             > 0))'
+        - message: 'only members turn sealed resume on or off, with the proposal set_sealed_resume:
+            change afterReboot once status.reboot.outcome shows their decision'
+          rule: '!has(oldSelf.status) || !has(oldSelf.status.serviceFingerprint) ||
+            (has(self.spec.afterReboot) && self.spec.afterReboot == ''SealedResume'')
+            == (has(oldSelf.spec.afterReboot) && oldSelf.spec.afterReboot == ''SealedResume'')
+            || (has(oldSelf.status.reboot) && (has(self.spec.afterReboot) && self.spec.afterReboot
+            == ''SealedResume'') == (oldSelf.status.reboot.outcome == ''SealedResume''))'
     served: true
     storage: true
     subresources:

@@ -59,6 +59,7 @@ func (a age) apply(n *v1alpha1.Network) *v1alpha1.Network {
 	}
 	n = n.DeepCopy()
 	n.Status.State = model.RunningUnknown
+	n.Status.Reboot, n.Status.Waiting = nil, nil
 	for i := range n.Status.Nodes {
 		n.Status.Nodes[i].Health = model.HealthUnknown
 	}

@@ -10,6 +10,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/validation"
 
 	"synod/internal/base/hint"
+	"synod/internal/base/reboot"
 	"synod/internal/base/textfile"
 	"synod/internal/crypto/identity"
 	"synod/internal/managed/provision"
@@ -112,6 +113,10 @@ func checkFounds(n *v1alpha1.Network) error {
 	if n.UID != "" || n.ResourceVersion != "" {
 		return hint.Add(errors.New("this resource comes from a cluster, which may have changed it"), "use the manifest that you wrote")
 	}
+	choice, err := reboot.Parse(n.Spec.AfterReboot)
+	if err != nil || string(choice) != n.Spec.AfterReboot { // the cluster takes only this spelling
+		return fmt.Errorf("spec.afterReboot is %.40q: use Keepers, SealedResume or People", n.Spec.AfterReboot)
+	}
 	if n.Spec.RestoreFrom != nil {
 		return hint.Add(errors.New("a network with restoreFrom keeps the members of its backup, and gets no new charter"), "create it with kubectl apply")
 	}
@@ -155,6 +160,16 @@ func (f *founder) save() error {
   synod member activate --as MEMBER --charter %[1]s
 When the service is open, write the file with which clients trust it:
   synod trust write --out trust.json
-`, file)
+%[2]s`, file, f.explainChoice())
 	return err
+}
+
+// explainChoice says what a reboot means for the network of the manifest.
+func (f *founder) explainChoice() string {
+	choice := reboot.Choice(f.manifest.network.Spec.AfterReboot)
+	text := choice.Explain("spec.afterReboot set to Keepers or SealedResume", !f.charter.Operator.Share)
+	if choice == reboot.Keepers {
+		text += "A reboot needs people until members have run synod keeper setup.\n"
+	}
+	return text
 }

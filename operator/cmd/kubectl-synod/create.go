@@ -25,6 +25,9 @@ func newCreate(p *session) *cobra.Command {
 		Long: `Creates the network in a manifest, and the manifest's other resources unless they
 exist. It does not wait for the nodes. Make later changes with kubectl apply.
 
+spec.afterReboot chooses what happens when all nodes have stopped: Keepers,
+SealedResume or People. The command says what the choice means.
+
 It also writes the network's charter, from the manifest alone. Members pass it to
 synod member activate, which refuses a service that differs. The plugin must be
 of the same release as the operator.`,

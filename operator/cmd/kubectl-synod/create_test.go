@@ -60,6 +60,9 @@ func TestTheCharterComesFromTheManifestAlone(t *testing.T) {
 	if code != 0 || !strings.HasPrefix(out, "backup.managed.synod/first created\nnetwork.managed.synod/bank created\n") {
 		t.Fatalf("got exit code %d:\n%s%swant both resources", code, out, errs)
 	}
+	if !strings.Contains(out, "After a reboot: people (the default)") {
+		t.Errorf("got %s, want what the default means", out)
+	}
 	saved := testkit.Must(os.ReadFile("bank-charter.json"))
 	c := testkit.Must(charter.Parse(saved))
 	if len(c.Members) != 1 || c.Members[0].EncryptionKey != key || c.Members[0].Name != "ann" || c.Operator.Share || c.Application.Name != "sample" {
@@ -87,6 +90,7 @@ func TestAManifestWithoutACharterCreatesNothing(t *testing.T) {
 		"members[0].certificate":        strings.Replace(text, "BEGIN CERTIFICATE", "", 1),
 		"is_operator":                   strings.Replace(text, "identifier", "is_operator", 1),
 		"restoreFrom keeps":             text + "  restoreFrom: {}\n",
+		"spec.afterReboot":              text + "  afterReboot: sealed-resume\n",
 		"already set":                   text + "  members: []\n",
 		"several networks":              text + text,
 		"has no resource":               "",
@@ -112,7 +116,7 @@ func TestTheOperatorReadsWhatTheCharterSays(t *testing.T) {
 	text, _ := foundersManifest(t)
 	text = strings.Replace(text, "identifier: ann", `weight: 1.0, identifier: ann, group: "R&D <é>", deputy: null, id: 9007199254740993`, 1)
 	text += "---\n{apiVersion: rbac.authorization.k8s.io/v1, kind: ClusterRole, metadata: {name: without-a-namespace}}\n"
-	for name, application := range map[string]string{"bank": "application: sample", "book": "kind: ledger"} {
+	for name, application := range map[string]string{"bank": "application: sample", "book": "kind: ledger\n  afterReboot: SealedResume"} {
 		p.input = strings.NewReplacer("name: bank", "name: "+name, "application: sample", application).Replace(text)
 		if code, _, errs := p.run("create", "-f", "-"); code != 0 {
 			t.Fatal(errs)

@@ -18,8 +18,8 @@ func newRecover(p *session) *cobra.Command {
 	c := &cobra.Command{
 		Use: "recover [NETWORK]", Short: "Recover a network that lost the majority of its nodes",
 		Long: `Stops the remaining nodes, and starts the service from the longest ledger on the
-disks, with the same address and a new identity. Members then vote to open it, and
-send their recovery shares.
+disks, with the same address and a new identity. Members or their keepers then
+open it.
 
 ` + model.RecoveryWarning + `
 

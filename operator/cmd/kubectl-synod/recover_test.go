@@ -51,7 +51,8 @@ func TestRecoveryCommandsKeepTheEarlierCertificate(t *testing.T) {
 			shell := exec.CommandContext(t.Context(), "sh", "-e")
 			shell.Dir, shell.Stdin = dir, strings.NewReader(standIns+strings.Join(commands, ""))
 			got, err := shell.CombinedOutput()
-			if want := "--previous-identity earlier\n--service-cert new\n--service-cert new\n"; err != nil || string(got) != want {
+			want := strings.Repeat("--service-cert earlier\n", max(1, strings.Count(text, "synod recovery approve --as")))
+			if err != nil || string(got) != want {
 				t.Errorf("%s, run %d of\n%s: got %q and %v, want %q", name, run+1, commands, got, err, want)
 			}
 		}

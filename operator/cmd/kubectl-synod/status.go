@@ -59,7 +59,7 @@ func printStatus(out io.Writer, n *v1alpha1.Network, a age, now time.Time) error
 	}
 	line("Network", n.Namespace+"/"+n.Name)
 	line("Kind", n.Spec.Kind)
-	line("State", cmp.Or(s.State, "the operator has not seen it yet"))
+	line("State", stateOf(s))
 	if s.ObservedTime != nil && a != (age{}) {
 		line("Observed", s.ObservedTime.UTC().Format(time.RFC3339)+ago(s.ObservedTime, now))
 	}
@@ -96,6 +96,7 @@ func printStatus(out io.Writer, n *v1alpha1.Network, a age, now time.Time) error
 			gap = ""
 		}
 	}
+	fmt.Fprint(out, rebootText(s))
 	verb := " is "
 	if a.old != "" {
 		verb = " was "
@@ -169,18 +170,18 @@ func advice(n *v1alpha1.Network, c model.Condition) []string {
 	change := func(spec string) string {
 		return "kubectl patch snet " + of + " --type merge -p '{\"spec\":{" + spec + "}}'"
 	}
-	withCertificate := func(file, command string) []string {
-		return []string{
-			"Each member runs, with their own keys and name:",
-			"kubectl get configmap " + n.Name + "-service -n " + n.Namespace + ` -o jsonpath='{.data.service_cert\.pem}' > ` + file,
-			"synod " + command + " --as member0 --url https://" + n.Status.Endpoint + " --service-cert " + file,
-		}
+	const eachMember = "Each member runs, with their own keys and name:"
+	as := " --as member0 --url https://" + n.Status.Endpoint
+	fetchCertificate := func(file string) string {
+		return "kubectl get configmap " + n.Name + "-service -n " + n.Namespace + ` -o jsonpath='{.data.service_cert\.pem}' > ` + file
 	}
-	member := func(command string) []string { return withCertificate("service_cert.pem", command) }
-	// A member's own copy of the earlier certificate is what a recovery is checked with.
-	recovery := func(command string) []string {
-		return append(withCertificate("new_cert.pem", command),
-			"service_cert.pem is the member's own copy from before the recovery.", "After synod trust sign, replace it with new_cert.pem.")
+	member := func(command string) []string {
+		return []string{eachMember, fetchCertificate("service_cert.pem"), "synod " + command + as + " --service-cert service_cert.pem"}
+	}
+	// Virtual nodes cannot prove which of them is the recovered service, so somebody has to say it.
+	candidate, host := " --fingerprint "+n.Status.Fingerprint, " --host operator"
+	if n.Spec.Pod.Attestation != nil {
+		candidate, host = " --policy trust.json", ""
 	}
 	switch c.Type + " " + c.Reason {
 	case "Available " + model.ReasonPaused:
@@ -191,8 +192,6 @@ func advice(n *v1alpha1.Network, c model.Condition) []string {
 		return []string{"To give its nodes larger disks:", change(`"storage":{"size":"SIZE"}`)}
 	case "QuorumAtRisk " + model.ReasonOneMachine, "QuorumAtRisk " + model.ReasonOneZone:
 		return []string{"The operator moves a node when there is room. To see their machines:", "kubectl get pods -n " + n.Namespace + " -l " + v1alpha1.LabelNetwork + "=" + n.Name + " -o wide"}
-	case "Available NoAnswer":
-		return []string{"The logs of its nodes may have the reason:", "kubectl synod logs " + of}
 	case "WaitingForMembers MembersToActivate":
 		return append(member("member activate --charter "+charterFile(n.Name)),
 			"The founder has the charter from kubectl synod create or charter.")
@@ -203,12 +202,19 @@ func advice(n *v1alpha1.Network, c model.Condition) []string {
 			"An administrator gives the members the certificate to add:",
 			`kubectl get secret synod-operator-member -n synod -o jsonpath='{.data.cert\.pem}' | base64 -d > operator_cert.pem`,
 		}
-	case "WaitingForMembers RecoveryVote":
-		return recovery("recovery open --previous-identity service_cert.pem")
-	case "WaitingForMembers RecoveryShares":
-		return recovery("recovery share submit")
-	case "SuccessionMissing MembersToSign":
-		return recovery("trust sign --previous-identity service_cert.pem")
+	case "WaitingForMembers RecoveryVote", "WaitingForMembers RecoveryShares", "SuccessionMissing MembersToSign":
+		return []string{
+			eachMember, "synod recovery approve" + as + " --service-cert service_cert.pem" + candidate,
+			"service_cert.pem is the member's own copy from before the recovery.",
+		}
+	case "SurvivesReboot KeepersPending", "SurvivesReboot KeepersNotReady":
+		return []string{
+			"A member without a keeper runs, with their own keys and name:",
+			"synod keeper setup" + as + " --dir keeper --policy trust.json" + host,
+			"Each member keeps this running, outside this cluster:", "synod keeper run --dir keeper",
+		}
+	case "Available NoAnswer", "SurvivesReboot NotSealed":
+		return []string{"The logs of its nodes may have the reason:", "kubectl synod logs " + of}
 	case "OperatorInApplications NotHidden":
 		return member("member hide-operator")
 	}

@@ -5,6 +5,7 @@ import (
 
 	"k8s.io/utils/ptr"
 
+	"synod/internal/base/reboot"
 	"synod/internal/managed/model"
 	"synod/operator/api/v1alpha1"
 )
@@ -12,6 +13,7 @@ import (
 // Desired returns the part of a network's desired state that its service is founded with.
 func Desired(spec *v1alpha1.NetworkSpec) model.Desired {
 	d := model.Desired{LanguageRuntime: "JS", AppSourceURI: model.AppCustom, Kind: spec.Kind, Constitution: spec.Constitution}
+	d.AfterReboot = reboot.Choice(spec.AfterReboot)
 	d.Ledger = ledgerOf(spec)
 	if slices.Contains(model.FirstApps(), spec.Application) {
 		d.AppSourceURI = spec.Application

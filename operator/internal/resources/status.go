@@ -203,7 +203,7 @@ func withoutTexts(s model.Status) model.Status {
 	for i := range s.Conditions {
 		s.Conditions[i].Message = ""
 	}
-	return s
+	return withoutKeepersTexts(s)
 }
 
 // status returns the status of a network. In the process of the reconciler, it is the last reported
@@ -275,6 +275,7 @@ func describe(o *v1alpha1.Network, s model.Status, now time.Time) {
 	if b := s.LastBackup; b != nil {
 		to.LastBackup, to.LastBackupTime = b.Share, ptr.To(metav1.NewTime(b.At))
 	}
+	describeReboot(to, s)
 	isReady := ready(s)
 	isReady.Since = now
 	if old := meta.FindStatusCondition(to.Conditions, isReady.Type); old != nil && string(old.Status) == isReady.Status {
