@@ -37,13 +37,11 @@ func newAccept(env *command.Env) *cobra.Command {
 	}
 	cfg, _ := configFlags(env, c)
 	p := command.NewPrinter(env, c)
-	prompt := &lossPrompt{env: env}
-	consent := monitor.Consent{ConfirmLoss: prompt.confirm}
+	consent := NewConsent(env, c)
 	f := c.Flags()
 	dir := f.String("dir", "", "directory of the monitor")
 	stateFile := f.String("state", "", "state file of a client or of the proxy")
 	f.StringVar(&consent.Fingerprint, "fingerprint", "", "fingerprint of the new identity, from other members")
-	f.Uint64Var(&prompt.allowed, "accept-loss", 0, "accept the loss of this number of transactions")
 	c.RunE = func(cmd *cobra.Command, _ []string) error {
 		if (*dir == "") == (*stateFile == "") {
 			return command.Usagef(cmd, "pass either --dir or --state")
@@ -51,19 +49,27 @@ func newAccept(env *command.Env) *cobra.Command {
 		var out *monitor.Accepted
 		var err error
 		if *dir != "" {
-			out, err = monitor.AcceptAlerts(cmd.Context(), *cfg, monitor.Directory(*dir), consent)
+			out, err = monitor.AcceptAlerts(cmd.Context(), *cfg, monitor.Directory(*dir), *consent)
 		} else {
-			out, err = monitor.AcceptStateFile(cmd.Context(), *cfg, *stateFile, consent)
+			out, err = monitor.AcceptStateFile(cmd.Context(), *cfg, *stateFile, *consent)
 		}
 		if err != nil {
 			return withUsage(cmd, err)
 		}
-		return p.Line(out, "%s", acceptedText(out))
+		return p.Line(out, "%s", AcceptedText(out))
 	}
 	return c
 }
 
-func acceptedText(out *monitor.Accepted) string {
+// NewConsent adds --accept-loss. Without that flag, the result asks at the terminal.
+func NewConsent(env *command.Env, c *cobra.Command) *monitor.Consent {
+	prompt := &lossPrompt{env: env}
+	c.Flags().Uint64Var(&prompt.allowed, "accept-loss", 0, "accept the loss of this number of transactions")
+	return &monitor.Consent{ConfirmLoss: prompt.confirm}
+}
+
+// AcceptedText lists what a member has accepted.
+func AcceptedText(out *monitor.Accepted) string {
 	var b strings.Builder
 	for _, a := range out.Alerts {
 		fmt.Fprintf(&b, "accepted: %s\n", a)

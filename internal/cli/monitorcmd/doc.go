@@ -1,9 +1,9 @@
 // Package monitorcmd has the command synod monitor. Package monitor finds and stores the alerts. This
-// package passes them on: to the terminal, to Prometheus and to a webhook.
+// package passes them on: to the terminal, to Prometheus and to a webhook. Package keepercmd shares that loop.
 //
 // Invariant: the URL of the webhook is in no output, and in no file of the directory.
 //
 // Goroutines: a monitor that keeps running has one for its metrics, and one for its webhook.
 //
-// Reading order: monitor.go, flags.go, accept.go, compare.go, metrics.go, webhook.go.
+// Reading order: monitor.go, loop.go, flags.go, accept.go, compare.go, metrics.go, webhook.go.
 package monitorcmd

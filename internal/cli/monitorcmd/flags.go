@@ -25,6 +25,12 @@ func configFlags(env *command.Env, c *cobra.Command) (*monitor.Config, *command.
 	return cfg, files
 }
 
+// AddAlertFlags adds the flags that say how alerts reach the member.
+func AddAlertFlags(c *cobra.Command, metrics, webhook *string) {
+	c.Flags().StringVar(metrics, "metrics", "", "serve /metrics for Prometheus at this host:port, without TLS")
+	c.Flags().StringVar(webhook, "webhook", "", `JSON file with "url" and "secret" of a webhook that gets the alerts`)
+}
+
 // withUsage turns the error of an incomplete configuration into one about the command's flags.
 func withUsage(c *cobra.Command, err error) error {
 	if errors.As(err, new(monitor.ConfigError)) {

@@ -6,7 +6,6 @@ import (
 	"net"
 	"net/http"
 	"sync"
-	"sync/atomic"
 	"time"
 
 	"synod/internal/net/forward"
@@ -17,34 +16,29 @@ import (
 // scrapeTimeout bounds a request of Prometheus.
 const scrapeTimeout = 10 * time.Second
 
-// metrics has the last poll, which nobody changes any more.
-type metrics struct {
-	last atomic.Pointer[monitor.Outcome]
-}
-
 // serveMetrics serves until ctx ends, if the monitor has an address.
-func (m *runner) serveMetrics(ctx context.Context, helpers *sync.WaitGroup) error {
-	if m.address == "" {
+func (l *Loop) serveMetrics(ctx context.Context, helpers *sync.WaitGroup) error {
+	if l.Metrics == "" {
 		return nil
 	}
-	listener, err := new(net.ListenConfig).Listen(ctx, "tcp", m.address)
+	listener, err := new(net.ListenConfig).Listen(ctx, "tcp", l.Metrics)
 	if err != nil {
 		return fmt.Errorf("--metrics: %w", err)
 	}
 	routes := http.NewServeMux()
 	routes.HandleFunc("GET /metrics", func(w http.ResponseWriter, _ *http.Request) {
-		o := m.metrics.last.Load()
+		o := l.newest.Load()
 		if o == nil { // zeros would say that there is no alert
 			http.Error(w, "the first poll has not ended", http.StatusServiceUnavailable)
 			return
 		}
 		w.Header().Set("Content-Type", series.ContentType)
-		_, _ = w.Write(series.Text(samples(o, m.hook.waiting())))
+		_, _ = w.Write(series.Text(append(samples(&o.Outcome, l.hook.waiting()), o.Samples...)))
 	})
 	server := &http.Server{Handler: routes, ReadTimeout: scrapeTimeout, WriteTimeout: scrapeTimeout}
 	// Goroutine: serves until ctx ends. The caller waits.
 	helpers.Go(func() { _ = forward.Serve(ctx, listener, server) })
-	_, _ = fmt.Fprintf(m.env.Stderr, "metrics at http://%s/metrics\n", listener.Addr())
+	_, _ = fmt.Fprintf(l.Env.Stderr, "metrics at http://%s/metrics\n", listener.Addr())
 	return nil
 }
 

@@ -4,15 +4,12 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
-	"sync"
 	"time"
 
 	"github.com/spf13/cobra"
 
 	"synod"
 	"synod/client"
-	"synod/internal/base/ctxtime"
 	"synod/internal/base/hint"
 	"synod/internal/cli/command"
 	"synod/internal/verify/monitor"
@@ -41,19 +38,15 @@ the service is refused.`
 
 // runner is the command that follows a service.
 type runner struct {
-	env               *command.Env
-	cfg               *monitor.Config
-	files             *command.Trust
-	dir               monitor.Directory
-	unprovenAfter     time.Duration
-	printer           *command.Printer
-	interval          time.Duration
-	once, exitOnAlert bool
-	address, hookFile string
+	Loop
+	cfg           *monitor.Config
+	files         *command.Trust
+	unprovenAfter time.Duration
+	interval      time.Duration
+	exitOnAlert   bool
 
 	monitor *monitor.Monitor
-	metrics metrics
-	hook    *webhook // nil without one
+	outcome monitor.Outcome // of the last poll
 }
 
 // status is the result of --once.
@@ -97,16 +90,15 @@ func newMonitor(env *command.Env) *cobra.Command {
 		Use: "monitor --dir DIR", Short: "Follow a service, and raise an alert if its history or its rules change", Long: monitorHelp,
 		Example: "  synod monitor --dir monitor --policy trust.json --once", Args: command.Args(cobra.NoArgs),
 	}
-	m := &runner{env: env, printer: command.NewPrinter(env, c)}
+	m := &runner{Loop: Loop{Env: env, Printer: command.NewPrinter(env, c)}}
 	m.cfg, m.files = configFlags(env, c)
 	f := c.Flags()
-	f.StringVar((*string)(&m.dir), "dir", "", "directory for what the monitor remembers; one for each service")
+	f.StringVar((*string)(&m.Dir), "dir", "", "directory for what the monitor remembers; one for each service")
 	f.DurationVar(&m.interval, "interval", intervalDefault, "pause between two polls")
 	f.DurationVar(&m.unprovenAfter, "unproven-after", unprovenAfterDefault, "raise an alert if polls fail for this time")
-	f.BoolVar(&m.once, "once", false, "poll once, and end")
+	f.BoolVar(&m.Once, "once", false, "poll once, and end")
 	f.BoolVar(&m.exitOnAlert, "exit-on-alert", false, "end as soon as there is an alert")
-	f.StringVar(&m.address, "metrics", "", "serve /metrics for Prometheus at this host:port, without TLS")
-	f.StringVar(&m.hookFile, "webhook", "", `JSON file with "url" and "secret" of a webhook that gets the alerts`)
+	AddAlertFlags(c, &m.Metrics, &m.Webhook)
 	c.RunE = func(cmd *cobra.Command, _ []string) error {
 		if err := m.checkFlags(cmd); err != nil {
 			return err
@@ -118,11 +110,11 @@ func newMonitor(env *command.Env) *cobra.Command {
 
 func (m *runner) checkFlags(c *cobra.Command) error {
 	switch {
-	case m.dir == "":
+	case m.Dir == "":
 		return command.Usagef(c, "pass --dir, a directory in which the monitor remembers the service")
 	case m.interval < intervalMin:
 		return command.Usagef(c, "--interval is %s, want at least %s", m.interval, intervalMin)
-	case m.once && m.address != "":
+	case m.Once && m.Metrics != "":
 		return command.Usagef(c, "--metrics needs a monitor that keeps running: remove --once")
 	}
 	_, _, err := m.files.Read() // names a file that was passed to the wrong flag
@@ -133,39 +125,39 @@ func (m *runner) checkFlags(c *cobra.Command) error {
 }
 
 func (m *runner) run(ctx context.Context) (err error) {
-	m.monitor, err = monitor.Open(*m.cfg, m.dir, m.unprovenAfter)
+	m.monitor, err = monitor.Open(*m.cfg, m.Dir, m.unprovenAfter)
 	if err != nil {
 		return err
 	}
 	defer m.monitor.Close()
-	m.hook, err = openWebhook(ctx, m.env, m.hookFile, m.dir)
-	if err != nil {
+	m.Timeout = m.cfg.Timeout
+	err = m.Run(ctx, m.poll)
+	if err != nil || !m.Once {
 		return err
 	}
-	if m.once {
-		err = m.runOnce(ctx)
-	} else {
-		err = m.runUntilStopped(ctx)
-	}
-	m.hook.drain(ctx, m.cfg.Timeout)
-	return err
-}
-
-func (m *runner) runOnce(ctx context.Context) error {
-	o, err := m.monitor.Poll(ctx)
-	if err != nil {
-		return withExitCode(err)
-	}
-	m.reportNotes(monitor.Outcome{}, o)
+	o := m.outcome
 	s := status{Fingerprint: monitor.Fingerprint(o.Verified), TransactionID: o.Verified.Root.TxID, Proven: o.Failure == nil, Alerts: o.Alerts}
 	s.Trusted = m.monitor.Trusted()
-	if err := errors.Join(m.hook.send(o.State), m.printer.Line(s, "%s", s.text())); err != nil {
+	err = m.Printer.Line(s, "%s", s.text())
+	if err != nil {
 		return err
 	}
 	if len(o.Alerts) > 0 {
 		return m.alertError(o)
 	}
 	return withExitCode(o.Failure)
+}
+
+func (m *runner) poll(ctx context.Context) (round Round, err error) {
+	m.outcome, err = m.monitor.Poll(ctx)
+	if err != nil {
+		return round, withExitCode(err)
+	}
+	round = Round{Outcome: m.outcome, Pause: m.interval}
+	if m.exitOnAlert && len(round.Alerts) > 0 {
+		round.End = m.alertError(m.outcome)
+	}
+	return round, nil
 }
 
 // withExitCode marks the refusal of a service. An outage or an unusable file is none.
@@ -179,77 +171,6 @@ func withExitCode(err error) error {
 }
 
 func (m *runner) alertError(o monitor.Outcome) error {
-	return hint.Add(command.Unverified(fmt.Errorf("%s in %s", command.Counted(len(o.Alerts), "alert"), m.dir)),
+	return hint.Add(command.Unverified(fmt.Errorf("%s in %s", command.Counted(len(o.Alerts), "alert"), m.Dir)),
 		"find the cause, with the other members. If it is harmless, run synod monitor accept")
-}
-
-// runUntilStopped polls until ctx ends, which is no error.
-func (m *runner) runUntilStopped(ctx context.Context) error {
-	var helpers sync.WaitGroup
-	defer helpers.Wait()
-	ctx, cancel := context.WithCancel(ctx)
-	defer cancel()
-	if err := m.serveMetrics(ctx, &helpers); err != nil {
-		return err
-	}
-	// Goroutine: delivers until ctx ends. runUntilStopped waits.
-	helpers.Go(func() { m.hook.run(ctx) })
-	var last monitor.Outcome
-	for {
-		o, err := m.monitor.Poll(ctx)
-		if ctx.Err() != nil {
-			return nil //nolint:nilerr // the user has ended it
-		}
-		if err != nil {
-			return withExitCode(err)
-		}
-		m.metrics.last.Store(&o)
-		if err := errors.Join(m.hook.send(o.State), m.report(last, o)); err != nil {
-			return err
-		}
-		last = o
-		if m.exitOnAlert && len(o.Alerts) > 0 {
-			return m.alertError(o)
-		}
-		if ctxtime.Sleep(ctx, m.interval) != nil {
-			return nil //nolint:nilerr // the user has ended it
-		}
-	}
-}
-
-// reportNotes prints a recovery that the monitor has followed, and new warnings about the policy.
-func (m *runner) reportNotes(last, o monitor.Outcome) {
-	if o.Succession != "" {
-		_, _ = fmt.Fprintf(m.env.Stderr, "note: %s\n", o.Succession)
-	}
-	for _, warning := range o.Warnings {
-		if !slices.Contains(last.Warnings, warning) {
-			command.Warn(m.env, "%s", warning)
-		}
-	}
-}
-
-// report prints what is new since the last poll. Standard output has only alerts.
-func (m *runner) report(last, o monitor.Outcome) error {
-	m.reportNotes(last, o)
-	switch first := last.State == nil; {
-	case o.Failure != nil && (first || last.Failure == nil):
-		command.Warn(m.env, "%s", o.Failure)
-	case o.Failure == nil && (first || last.Failure != nil):
-		_, _ = fmt.Fprintf(m.env.Stderr, "following service %s from %s\n", monitor.Fingerprint(o.Verified), o.Verified.Root.TxID)
-	}
-	for _, a := range o.Alerts {
-		var err error
-		switch {
-		case last.State != nil && slices.ContainsFunc(last.Alerts, func(old monitor.Alert) bool { return old.ID == a.ID }):
-		case m.printer.WantsJSON():
-			err = m.printer.JSONLine(a)
-		default:
-			_, err = fmt.Fprintln(m.printer.Out, a)
-		}
-		if err != nil {
-			return err
-		}
-	}
-	return nil
 }

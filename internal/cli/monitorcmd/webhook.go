@@ -17,8 +17,11 @@ import (
 
 // webhook delivers alerts, also across restarts. A nil webhook does nothing.
 type webhook struct {
+	redact.Struct
+
 	env      *command.Env
 	notifier *notify.Notifier
+	settings []byte // the text of its file
 }
 
 // openWebhook reads the URL from a file, because other users can see a command line.
@@ -26,6 +29,19 @@ func openWebhook(ctx context.Context, env *command.Env, file string, dir monitor
 	if file == "" {
 		return nil, nil
 	}
+	return readWebhook(ctx, env, file, dir.WebhookQueue())
+}
+
+// CheckWebhook returns the text of a valid file for --webhook. It sends nothing.
+func CheckWebhook(ctx context.Context, env *command.Env, file string) ([]byte, error) {
+	w, err := readWebhook(ctx, env, file, "")
+	if err != nil {
+		return nil, err
+	}
+	return w.settings, nil
+}
+
+func readWebhook(ctx context.Context, env *command.Env, file string, queue monitor.Document) (*webhook, error) {
 	var settings struct {
 		redact.Struct
 
@@ -44,13 +60,13 @@ func openWebhook(ctx context.Context, env *command.Env, file string, dir monitor
 		return nil, fmt.Errorf(`%s: want JSON such as {"url": "https://hooks.example.com/synod", "secret": "whsec_…"}`, file)
 	}
 	notifier, err := notify.New(ctx, notify.Options{
-		Document: dir.WebhookQueue(), Channels: []notify.Channel{{Name: "webhook", URL: settings.URL, Secret: settings.Secret}},
+		Document: queue, Channels: []notify.Channel{{Name: "webhook", URL: settings.URL, Secret: settings.Secret}},
 		Log: slog.New(slog.NewTextHandler(env.Stderr, nil)),
 	})
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", file, err)
 	}
-	return &webhook{env, notifier}, nil
+	return &webhook{env: env, notifier: notifier, settings: text}, nil
 }
 
 // send queues the alerts. The notifier takes each only once.
