@@ -15,6 +15,7 @@ import (
 	"synod/internal/cli/entrycmd"
 	"synod/internal/cli/govcmd"
 	"synod/internal/cli/imagecmd"
+	"synod/internal/cli/keepercmd"
 	"synod/internal/cli/ledgercmd"
 	"synod/internal/cli/managedcmd"
 	"synod/internal/cli/migratecmd"
@@ -86,7 +87,7 @@ func newRoot(env *command.Env) *cobra.Command {
 		attestcmd.NewAttest(env), identity, ledgercmd.NewLedger(env), ledgercmd.NewReceipt(env),
 		managedcmd.NewNetwork(env), managedcmd.NewOperation(env), managedcmd.NewBackup(env),
 		managedcmd.NewUpgrade(env), managedcmd.NewLogs(env), managedcmd.NewPortal(env),
-		imagecmd.New(env), migratecmd.New(env), monitorcmd.New(env), proxycmd.New(env), versioncmd.New(env),
+		imagecmd.New(env), migratecmd.New(env), monitorcmd.New(env), keepercmd.New(env), proxycmd.New(env), versioncmd.New(env),
 	)
 	root.AddCommand(newLinuxCommands(env)...)
 	summarize(root.Commands())

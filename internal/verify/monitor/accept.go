@@ -18,6 +18,7 @@ import (
 	"synod/internal/verify/anchors"
 	"synod/internal/verify/evidence"
 	"synod/internal/verify/report"
+	"synod/internal/verify/trust"
 )
 
 // Consent is what the member agrees to. The host can present any history, so without it neither a
@@ -87,6 +88,7 @@ func AcceptStateFile(ctx context.Context, cfg Config, file string, consent Conse
 // afterwards, and alerts that were raised in between stay.
 func AcceptAlerts(ctx context.Context, cfg Config, dir Directory, consent Consent) (*Accepted, error) {
 	a := &acceptance{service: service{Config: cfg}, Consent: consent, dir: dir}
+	ctx = trust.WithRoots(ctx, cfg.Roots)
 	state, err := a.dir.load()
 	if err != nil {
 		return nil, err
@@ -189,7 +191,7 @@ func (a *acceptance) connectToSuccessor(ctx context.Context, s client.State) (*c
 	limited, cancel := context.WithTimeout(ctx, a.Timeout)
 	defer cancel()
 	if root := node.State().Root; root.TxID.SeqNo >= old.TxID.SeqNo {
-		fork, err := checkConsistency(limited, node.Client(), old, root)
+		fork, err := CheckConsistency(limited, node.Client(), old, root)
 		if err != nil {
 			node.Close()
 			return nil, err
@@ -278,7 +280,7 @@ func (a *acceptance) acceptLoss(ctx context.Context, node *client.Service, state
 	if err != nil {
 		return nil, err
 	}
-	if fork, err := checkConsistency(limited, node.Client(), now.watch.Root, root); fork != nil || err != nil {
+	if fork, err := CheckConsistency(limited, node.Client(), now.watch.Root, root); fork != nil || err != nil {
 		return nil, cmp.Or(err, report.Unverified(fmt.Errorf("%s serves more than one history", a.URLs[0])))
 	}
 	loss := lossOf(state, now.Anchor.Statement, statement)

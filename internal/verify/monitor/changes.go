@@ -40,6 +40,7 @@ type observation struct {
 	writes  map[string][]synod.SeqNo // by group: the first two that wrote to it
 	joined  []string                 // code of the nodes that they made trusted
 	feedErr error                    // why they could not be read
+	votes   *votes                   // only for a keeper
 	// proposals describes the proposal of each transaction that last changed a rule.
 	proposals map[synod.SeqNo]string
 }
@@ -59,8 +60,16 @@ func (s *service) observe(ctx context.Context, cl *client.Client, before *baseli
 	} else if now.Code, err = s.runningCode(limited, cl); err != nil {
 		return nil, err
 	}
+	read := s.readWrites
+	if s.Keeper != nil {
+		read = s.readVotes
+		now.JoinPolicy, err = joinPolicy(limited, cl, before, now)
+		if err != nil {
+			return nil, err
+		}
+	}
 	if before != nil {
-		now.feedErr = s.readWrites(ctx, cl, before, now)
+		now.feedErr = read(ctx, cl, before, now)
 		s.findProposals(ctx, cl, before, now)
 	}
 	return now, nil
@@ -103,7 +112,10 @@ func (s *service) codeOf(q tables.QuoteInfo) string {
 // what happened. Members could change a rule, use it and change it back between two polls. Likewise, a
 // node could join, get the secrets and leave.
 func (now *observation) ambiguousGroups(before *baseline) []string {
-	groups := []string{founding.GroupNodes}
+	var groups []string
+	if now.votes == nil { // a keeper judges the join policy instead
+		groups = append(groups, founding.GroupNodes)
+	}
 	for _, r := range rules {
 		if r.digest(before.Anchor.Tables) == r.digest(now.Anchor.Tables) {
 			groups = append(groups, r.group)
@@ -163,10 +175,14 @@ func readChanges(ctx context.Context, cl *client.Client, names []string, since s
 	return err
 }
 
-func (s *service) noteWrite(now *observation, group string, seqno synod.SeqNo, w client.ChangedValue) error {
+func (now *observation) countWrite(group string, seqno synod.SeqNo) {
 	if writes := now.writes[group]; len(writes) < 2 && !slices.Contains(writes, seqno) {
 		now.writes[group] = append(writes, seqno)
 	}
+}
+
+func (s *service) noteWrite(now *observation, group string, seqno synod.SeqNo, w client.ChangedValue) error {
+	now.countWrite(group, seqno)
 	if group != founding.GroupNodes || w.Deleted {
 		return nil
 	}
@@ -184,6 +200,9 @@ func (s *service) noteWrite(now *observation, group string, seqno synod.SeqNo, w
 func (r *record) compare(before *baseline, now *observation) {
 	for _, rule := range rules {
 		last := now.lastWrite(rule.group)
+		if now.votes.cover(rule.group, last) {
+			continue
+		}
 		cause := fmt.Sprintf("%s %d", rule.group, last)
 		was := rule.digest(before.Anchor.Tables)
 		is := rule.digest(now.Anchor.Tables)
@@ -194,8 +213,10 @@ func (r *record) compare(before *baseline, now *observation) {
 			r.raise(rule.kind, cause, "%s is as before, but transactions %d and %d wrote to it: a change may have been undone", rule.name, writes[0], last)
 		}
 	}
+	// A keeper has judged all code that the join policy lists. Only a script can admit more.
+	judged := now.JoinPolicy != nil && now.JoinPolicy.NodeJoinPolicy == ""
 	for _, code := range sorted(slices.Concat(now.Code, now.joined)) {
-		if !slices.Contains(before.Code, code) {
+		if !judged && !slices.Contains(before.Code, code) {
 			r.raise(kindCode, code, "a node with other code became trusted: %s", code)
 		}
 	}

@@ -13,6 +13,7 @@ import (
 	"synod/internal/base/ctxtime"
 	"synod/internal/base/hint"
 	"synod/internal/base/textfile"
+	"synod/internal/crypto/attest"
 	"synod/internal/crypto/identity"
 	"synod/internal/crypto/trusted"
 	"synod/internal/store/filelock"
@@ -25,7 +26,7 @@ const (
 	stateFile   = "state.json"   // identity and newest root, in the format of the clients
 	recordFile  = "monitor.json" // a record
 	webhookFile = "webhook.json" // what the webhook has not taken yet
-	runLock     = "run.lock"     // held by the monitor
+	RunLock     = "run.lock"     // held by the monitor
 	pollLock    = "poll.lock"    // held while somebody changes the files
 )
 
@@ -42,12 +43,16 @@ type record struct {
 	// Proven is the time of the last complete poll, and Failing that of the first failed one since.
 	Proven  time.Time `json:"proven,omitzero"`
 	Failing time.Time `json:"failing,omitzero"`
+	Unread  int       `json:"unread,omitempty"` // see unreadMax
 }
 
 // baseline is what the last complete poll has found. The next poll is compared with it.
 type baseline struct {
 	Anchor founding.Anchor `json:"anchor"`
 	Code   []string        `json:"code"` // of the trusted nodes
+	// Only a keeper has the rest. Supported has the open proposals that its member has submitted or voted on.
+	JoinPolicy *attest.Policy `json:"join_policy,omitempty"`
+	Supported  []string       `json:"supported,omitempty"`
 }
 
 // State is the content of a directory.

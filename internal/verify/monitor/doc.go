@@ -7,11 +7,13 @@
 // Invariants:
 //
 //   - An alert is on disk before the state that would hide its cause. Only AcceptAlerts removes it, or, for an
-//     unsigned key and the outage before it, the members' succession.
+//     unsigned key and the outage before it, the members' succession. For a keeper, an outage's alert
+//     also ends with the outage.
 //   - While there is an alert, the monitor does not touch the member's anchor.
 //   - A poll costs the same at any rate of transactions: one root, and proofs of logarithmic size.
 //
 // The package prints nothing, and starts no goroutine. Package monitorcmd has its commands.
 //
-// Reading order: poll.go, directory.go, alert.go, service.go, succession.go, changes.go, accept.go, compare.go.
+// Reading order: poll.go, directory.go, alert.go, service.go, succession.go, changes.go, accept.go, compare.go,
+// and for a keeper, keeper.go and votes.go.
 package monitor

@@ -1,6 +1,7 @@
 package monitor
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -14,6 +15,7 @@ import (
 	"synod/internal/store/founding"
 	"synod/internal/store/wholefile"
 	"synod/internal/verify/anchors"
+	"synod/internal/verify/trust"
 	"synod/receipt"
 )
 
@@ -26,11 +28,12 @@ type Monitor struct {
 	service
 	dir           Directory
 	unprovenAfter time.Duration
-	running       *os.File // holds runLock
+	running       *os.File // holds RunLock
 
 	node       *client.Service // the last node that has proven the history, or nil
 	polls      int
 	succession string // see Outcome
+	unsaved    *State // of the last poll, if the directory lacks it
 }
 
 // Open takes a directory, which it creates if needed, until Close. If polls fail for the time
@@ -45,9 +48,13 @@ func Open(cfg Config, dir Directory, unprovenAfter time.Duration) (*Monitor, err
 	if err := os.MkdirAll(string(dir), 0o700); err != nil {
 		return nil, err
 	}
-	lock, err := filelock.TryLock(dir.path(runLock))
+	lock, err := filelock.TryLock(dir.path(RunLock))
 	if errors.Is(err, filelock.ErrLocked) {
-		return nil, hint.Add(fmt.Errorf("another monitor uses %s", dir), "end it, or pass another --dir")
+		user := "another monitor"
+		if cfg.Keeper != nil {
+			user = "a running keeper"
+		}
+		return nil, hint.Add(fmt.Errorf("%s uses %s", user, dir), "end it, or pass another --dir")
 	}
 	if err != nil {
 		return nil, err
@@ -64,6 +71,9 @@ func (m *Monitor) Close() {
 // Trusted returns the member's key that a node has matched in the last poll, or nil.
 func (m *Monitor) Trusted() *string { return trustedBy(m.node) }
 
+// Client returns one for the node that has proven the history. Call it only after a poll without a failure.
+func (m *Monitor) Client() *client.Client { return m.node.Client() }
+
 // Outcome is the result of a poll.
 type Outcome struct {
 	*State
@@ -73,14 +83,16 @@ type Outcome struct {
 	Warnings   []string // about the policy
 }
 
-// Poll asks the service once, and stores what it finds. An error ends the monitor.
+// Poll asks the service once, and stores what it finds. If only that fails, it returns both the outcome and
+// the error, and the next poll goes on from what this one has seen.
 func (m *Monitor) Poll(ctx context.Context) (Outcome, error) {
+	ctx = trust.WithRoots(ctx, m.Roots)
 	lock, err := m.dir.lock(ctx)
 	if err != nil {
 		return Outcome{}, err
 	}
 	defer lock.Close()
-	state, err := m.dir.load() // AcceptAlerts may have changed it
+	state, err := m.load()
 	if err != nil {
 		return Outcome{}, err
 	}
@@ -89,22 +101,55 @@ func (m *Monitor) Poll(ctx context.Context) (Outcome, error) {
 	if state.Verified == nil { // a first contact that fails is a wrong address or file, not an alert
 		return Outcome{}, failure
 	}
-	if now := time.Now().UTC(); failure == nil {
-		state.Proven = now
-		state.Failing = time.Time{}
-	} else if ctx.Err() == nil {
-		if state.Failing.IsZero() {
-			state.Failing = now
-		}
-		if now.Sub(state.Failing) >= m.unprovenAfter {
-			state.raise(kindUnproven, "", "no node has proven the history since %s: %s", state.Failing.Format(time.RFC3339), failure)
-		}
+	if failure == nil && m.Keeper != nil {
+		state.Alerts = state.Blocking()
+	}
+	var anchorErr error
+	// A recovery is checked against the anchor, so it must not take in a change that is in doubt.
+	if failure == nil && len(state.Alerts) == 0 {
+		anchorErr = m.saveAnchor(ctx, &state.Baseline.Anchor)
+	}
+	if anchorErr != nil && m.Keeper == nil { // a keeper must not take its own disk for a lost service
+		failure, anchorErr = anchorErr, nil
+	}
+	if failure == nil || ctx.Err() == nil {
+		m.noteResult(state, failure)
 	}
 	outcome := Outcome{State: state, Failure: failure, Succession: m.succession}
 	if m.node != nil {
 		outcome.Warnings = m.node.Warnings()
 	}
-	return outcome, m.dir.save(state)
+	m.unsaved = nil
+	err = m.dir.save(state)
+	if err != nil {
+		m.unsaved = state
+	}
+	return outcome, cmp.Or(err, anchorErr)
+}
+
+// load reads the directory, which AcceptAlerts may have changed, unless that lacks the last poll.
+func (m *Monitor) load() (*State, error) {
+	if m.unsaved == nil {
+		return m.dir.load()
+	}
+	state := *m.unsaved // the caller still has the last outcome
+	state.Alerts = slices.Clone(state.Alerts)
+	return &state, nil
+}
+
+func (m *Monitor) noteResult(state *State, failure error) {
+	now := m.now().UTC()
+	if failure == nil {
+		state.Proven = now
+		state.Failing = time.Time{}
+		return
+	}
+	if state.Failing.IsZero() {
+		state.Failing = now
+	}
+	if now.Sub(state.Failing) >= m.unprovenAfter {
+		state.raise(kindUnproven, "", "no node has proven the history since %s: %s", state.Failing.Format(time.RFC3339), failure)
+	}
 }
 
 // verifyHistory returns nil if a node has proven the history.
@@ -112,26 +157,31 @@ func (m *Monitor) verifyHistory(ctx context.Context, state *State) error {
 	m.polls++
 	// The connection is of no use once AcceptAlerts has moved the state to another history.
 	reusable := m.node != nil && sameState(new(m.node.State()), state.Verified)
-	proven := false
 	if reusable && m.polls%verifyAllEvery != 0 {
-		proven = m.follow(ctx, m.node, state) == nil
-	}
-	if !proven {
-		if err := m.verifyAllNodes(ctx, state); err != nil {
-			return err
+		err := m.follow(ctx, m.node, state)
+		if err == nil {
+			return nil
 		}
 	}
-	if len(state.Alerts) > 0 {
-		return nil // a recovery is checked against the anchor, so it must not take in a change that is in doubt
+	return m.verifyAllNodes(ctx, state)
+}
+
+func (m *Monitor) nodes(ctx context.Context, known *client.State) ([]string, error) {
+	if m.Keeper == nil {
+		return m.URLs, nil
 	}
-	return m.saveAnchor(ctx, &state.Baseline.Anchor)
+	return m.Keeper.Nodes(ctx, known)
 }
 
 // verifyAllNodes checks each node against the same history, so that it finds a fork behind one address.
 func (m *Monitor) verifyAllNodes(ctx context.Context, state *State) error {
 	m.disconnect()
+	urls, err := m.nodes(ctx, state.Verified)
+	if err != nil {
+		return err
+	}
 	var failures []error
-	for _, url := range m.URLs {
+	for _, url := range urls {
 		known := state.Verified
 		node, err := m.connect(ctx, url, known)
 		switch {
@@ -190,7 +240,7 @@ func (m *Monitor) follow(ctx context.Context, node *client.Service, state *State
 	if verified.Root.TxID.SeqNo < now.watch.Root.TxID.SeqNo {
 		return fmt.Errorf("the node is behind transaction %s", now.watch.Root.TxID)
 	}
-	fork, err := checkConsistency(ctx, cl, now.watch.Root, verified.Root)
+	fork, err := CheckConsistency(ctx, cl, now.watch.Root, verified.Root)
 	if err != nil {
 		return err
 	}
@@ -200,6 +250,10 @@ func (m *Monitor) follow(ctx context.Context, node *client.Service, state *State
 	if state.Baseline != nil {
 		if last := state.Baseline.Anchor.Committed; now.Anchor.Committed.SeqNo < last.SeqNo {
 			return fmt.Errorf("the node is behind transaction %s", last)
+		}
+		err = state.retryFeed(now)
+		if err != nil {
+			return err
 		}
 		state.compare(state.Baseline, now)
 	}
@@ -219,6 +273,7 @@ func (m *Monitor) raiseFor(state *State, url string, err error) error {
 		state.raise(kindRollback, "", "%s has lost committed transactions: its root at %s does not extend the known one at %s", url, history.Seen.TxID, history.Known.TxID)
 	case broken:
 		state.raise(kindRollback, string(history.Kind), "%s gives a wrong proof that its root at %s extends the known one at %s", url, history.Seen.TxID, history.Known.TxID)
+	case m.Keeper != nil && anybodyCauses(err):
 	case wrongIdentity && m.byMembers && slices.Contains(trustFileReasons, identity.Reason):
 		state.raiseForTrustFile(url, identity)
 	case wrongIdentity && identity.Reason != client.ReasonOtherService:

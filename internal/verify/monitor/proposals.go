@@ -23,7 +23,8 @@ func (s *service) findProposals(ctx context.Context, cl *client.Client, before *
 	names := []string{tables.Proposals, tables.ProposalsInfo}
 	var last synod.SeqNo
 	for _, r := range rules {
-		if seqno := now.lastWrite(r.group); seqno > before.Anchor.Committed.SeqNo && r.digest(before.Anchor.Tables) != r.digest(now.Anchor.Tables) {
+		seqno := now.lastWrite(r.group)
+		if !now.votes.cover(r.group, seqno) && seqno > before.Anchor.Committed.SeqNo && r.digest(before.Anchor.Tables) != r.digest(now.Anchor.Tables) {
 			now.proposals[seqno] = ""
 			last = max(last, seqno)
 			names = slices.AppendSeq(names, maps.Keys(now.watch.Written[r.group])) // not every write has a proposal

@@ -27,6 +27,14 @@ type Config struct {
 	Timeout                     time.Duration       // for each request to a node
 	Getenv                      func(string) string // locates the member's anchors
 	Roots                       snp.Roots           // of simulated hardware, in tests
+	Keeper                      *Keeper             // nil for a monitor that only watches
+}
+
+func (c *Config) now() time.Time {
+	if c.Keeper != nil {
+		return c.Keeper.Now()
+	}
+	return time.Now()
 }
 
 // ConfigError says what a Config lacks.
@@ -120,9 +128,9 @@ func sameState(a, b *client.State) bool {
 	return a != nil && b != nil && a.ServiceCertificate == b.ServiceCertificate && a.Root.Root == b.Root.Root
 }
 
-// newestRoot returns a root that has all that the service had committed before the call. A node that
+// NewestRoot returns a root that has all that the service had committed before the call. A node that
 // the host has cut off from the others cannot give it. The caller verifies the signature.
-func newestRoot(ctx context.Context, cl *client.Client) (*receipt.SignedRoot, error) {
+func NewestRoot(ctx context.Context, cl *client.Client) (*receipt.SignedRoot, error) {
 	resp, err := cl.Do(ctx, client.Request{Path: "/node/root", Header: http.Header{"X-Synod-Consistency": {"linearizable"}}})
 	if err != nil {
 		return nil, err
@@ -138,7 +146,7 @@ func newestRoot(ctx context.Context, cl *client.Client) (*receipt.SignedRoot, er
 
 // watch returns the committed state of a node, which is up to date.
 func watch(ctx context.Context, cl *client.Client) (*founding.Watch, error) {
-	newest, err := newestRoot(ctx, cl)
+	newest, err := NewestRoot(ctx, cl)
 	if err != nil {
 		return nil, err
 	}
@@ -162,9 +170,9 @@ func watch(ctx context.Context, cl *client.Client) (*founding.Watch, error) {
 // catchUpPause is the pause for a node that is behind.
 const catchUpPause = 100 * time.Millisecond
 
-// checkConsistency asks a node whether two verified roots belong to one history. If they do not, it returns
+// CheckConsistency asks a node whether two verified roots belong to one history. If they do not, it returns
 // the fork.
-func checkConsistency(ctx context.Context, cl *client.Client, a, b *receipt.SignedRoot) (*receipt.Fork, error) {
+func CheckConsistency(ctx context.Context, cl *client.Client, a, b *receipt.SignedRoot) (*receipt.Fork, error) {
 	if a.TxID.SeqNo > b.TxID.SeqNo {
 		a, b = b, a
 	}

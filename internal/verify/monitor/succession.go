@@ -28,13 +28,18 @@ func (r *record) raiseForTrustFile(url string, refusal *client.IdentityError) {
 	}
 }
 
+// LacksFloor reports whether a node was refused because it does not prove the floor of the trust file.
+func LacksFloor(err error) bool {
+	refusal, ok := errors.AsType[*client.IdentityError](err)
+	return ok && (refusal.Reason == client.ReasonFloor || refusal.Reason == client.ReasonBehind)
+}
+
 // explainFloor returns the *client.HistoryError behind a refusal about the floor, if there is one, and otherwise err.
 //
 // A client stops at the floor, before it compares the monitor's own root. But only that comparison tells a rollback
 // from a slow node, and gives the evidence of a fork. So this asks again with the known key alone.
 func (m *Monitor) explainFloor(ctx context.Context, url string, known *client.State, err error) error {
-	refusal, ok := errors.AsType[*client.IdentityError](err)
-	if !ok || (refusal.Reason != client.ReasonFloor && refusal.Reason != client.ReasonBehind) {
+	if !LacksFloor(err) {
 		return err
 	}
 	node, broken := client.Connect(ctx, url, append(m.clientOptions(), client.WithState(*known))...)

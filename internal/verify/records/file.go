@@ -38,6 +38,15 @@ func Remove(getenv func(string) string, memberKey string) {
 	}
 }
 
+// Load returns the records of a member's key, which are empty if it has no file.
+func Load(getenv func(string) string, memberKey string) (*signing.Records, error) {
+	text, err := read(File(getenv, memberKey))
+	if err != nil {
+		return nil, err
+	}
+	return signing.ParseRecords(text)
+}
+
 // read returns the text of a file with records, or nil if there is no such file.
 func read(file string) ([]byte, error) {
 	_, err := os.Lstat(file) // a link to a disk that is not mounted is no fresh start

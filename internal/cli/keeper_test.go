@@ -1,0 +1,268 @@
+package cli
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"net/http"
+	"net/http/httptest"
+	"os"
+	"strings"
+	"testing"
+	"time"
+
+	"synod/internal/cli/command"
+	"synod/internal/lab/testkit"
+	"synod/internal/verify/delegation"
+	"synod/internal/verify/keeper"
+)
+
+func TestKeepersRecoverOnHardware(t *testing.T) {
+	for _, platform := range []string{"snp", "tdx", "azure"} {
+		t.Run(platform, func(t *testing.T) {
+			s := newKeptService(t, platform, "")
+			s.reboot("A", "other", 'b')
+			s.holdsBack("^blocked.*evidence of the founding statement is refused", "k0")
+			s.reboot("A", "B", 'a')
+			s.until("^ready", "k0", "k1", "k2")
+			s.run(0, "recovery status", "succession: 3 signatures")
+		})
+	}
+}
+
+func TestKeepersGoOnThroughRecoveries(t *testing.T) {
+	s := newKeptService(t, "virtual", "")
+	s.reboot("A", "B", 'a')
+	s.until("has voted", "k0")
+	s.reboot("B", "C", 'a') // interrupted before the opening
+	s.openUnsigned()
+	s.pass("trigger_ledger_chunk") // commits the new shares
+	s.reboot("C", "D", 'a')        // interrupted before any keeper saw it open
+	s.until("^ready", "k0", "k1")
+	s.follows("A.json")
+
+	// k2 has missed all of that. A person gives the other vote, share and signature.
+	s.until("^ready", "k2")
+	s.reboot("D", "E", 'a')
+	s.until("has voted", "k2")
+	s.run(0, "recovery open --as m1 --policy A.json", "waits for recovery shares")
+	s.until("no share left", "k2")
+	s.run(0, "recovery share submit --as m1 --policy A.json", hasSigned)
+	s.until("^ready", "k2")
+
+	// People recover, and no host vouches.
+	s.stop()
+	s.startRecovery("E", "F", 'a')
+	s.run(0, "recovery open --as m0 --as m1 --policy A.json", "")
+	s.run(0, "recovery share submit --as m0 --policy A.json", "")
+	s.run(0, "recovery share submit --as m1 --policy A.json", hasSigned)
+	s.run(0, "trust sign --as m0", hasSigned)
+	s.sameUser = true
+	s.until("^ready", "k0", "k1", "k2")
+	s.reboot("F", "G", 'a')
+	s.until("^ready", "k0", "k1", "k2")
+	s.follows("A.json")
+	s.run(0, "keeper status", "alive and current: 3 of 3")
+}
+
+func TestKeeperDemandsEachCondition(t *testing.T) {
+	s := newKeptService(t, "virtual", "--wait 1h")
+	s.until("^ready", "k2")
+	s.backUp("A", "cut")
+	s.pass("trigger_recovery_shares_refresh")
+	s.run(command.ExitUnverified, "keeper status", "does not hold the last change")
+	s.until("^ready", "k0", "k1")
+	s.run(0, "keeper status", "2 of 3")
+
+	original, stopOriginal := s.urls[0], s.stop
+	s.startRecovery("A", "B", 'a')
+	s.run(0, "keeper vouch --as m1", "") // nobody has named this host
+	s.holdsBack("^recovering.*to vouch for it", "k0")
+	s.run(0, "keeper vouch --as m0", "")
+	s.holdsBack("^recovering.*lost for 1h", "k0")
+	s.holdsBack("^blocked.*tables differ.*: shares$", "k2")
+
+	// A sign of life ends the wait, which then begins again.
+	s.ahead = 2 * time.Hour
+	s.urls = append(s.urls, original)
+	s.holdsBack("^ready", "k0")
+	stopOriginal()
+	s.holdsBack("^recovering.*lost for 1h", "k0", "k1")
+
+	s.ahead = 27 * time.Hour
+	s.holdsBack("^blocked.*older than 24h", "k0")
+	s.ahead = -time.Hour
+	s.holdsBack("^blocked.*its clock is before", "k0")
+
+	// From here on, the keepers have the alert about the outage.
+	s.ahead = 4 * time.Hour
+	s.reboot("cut", "short", 'a')
+	s.holdsBack("^blocked.*lacks transaction", "k0")
+	s.run(0, "recovery open --as m1 --as m2 --previous-identity A/cert.pem", "")
+	s.until("^blocked.*lacks transaction", "k0")
+	s.run(0, "recovery status", "shares: 0 of 2")
+
+	s.reboot("A", "C", 'a')
+	s.until("^ready", "k0", "k1")
+}
+
+func TestKeeperSignsOnlyOneHistory(t *testing.T) {
+	s := newKeptService(t, "virtual", "")
+	s.reboot("A", "B", 'a')
+	s.openUnsigned()
+
+	// No signature without its record.
+	s.must(os.MkdirAll("k0/synod/records", 0o700))
+	lock := strings.Replace(s.recordsOf("m0"), "state", "k0", 1) + ".lock"
+	s.must(os.RemoveAll(lock))
+	s.must(os.Mkdir(lock, 0o700))
+	s.until("^blocked.*cannot save", "k0")
+	s.run(0, "recovery status", "succession: 0 signatures")
+	s.must(os.Remove(lock))
+	s.sameUser = true
+	s.until("has signed", "k0")
+	s.sameUser = false
+
+	s.reboot("A", "fork", 'a')
+	s.run(0, "keeper accept --dir k0 --url "+s.urls[0], "") // this must not free the keeper
+	s.holdsBack("^blocked.*does not continue the service", "k0")
+	s.until("^ready", "k1", "k2")
+	s.run(command.ExitUnverified, "trust sign --as m0 --policy A.json", "whose succession you have signed")
+	s.until("^blocked.*chosen another history", "k0")
+	s.run(0, "recovery status", "not signed by m0")
+	s.run(0, "keeper accept --dir k0 --url "+s.urls[0], "")
+	s.until("^ready", "k0")
+	s.sameUser = true
+	s.until("^blocked.*its member has signed the succession of another", "k0")
+	s.sameUser = false
+
+	// A signed recovery that was lost before its majority is continued.
+	s.reboot("fork", "C", 'a')
+	s.openUnsigned()
+	s.until("has signed", "k0")
+	s.reboot("C", "D", 'a')
+	s.until("^ready", "k0", "k1")
+	s.follows("A.json")
+}
+
+func TestKeeperFollowsItsMembersVotes(t *testing.T) {
+	s := newKeptService(t, "snp", "")
+	measurement := func(code byte) string { return fmt.Sprintf("%x", [48]byte{code}) }
+	propose := func(action, code string) string {
+		body := fmt.Appendf(nil, `{"actions": [{"name": %q, "args": {"measurement": %q}}]}`, action, code)
+		s.must(os.WriteFile("proposal.json", body, 0o600))
+		return s.run(0, "proposal create proposal.json --as m1", `[0-9a-f]{64}`)[0]
+	}
+	id := propose("add_snp_measurement", measurement('b'))
+	s.run(0, "proposal vote "+id+" --as m0", "")
+	s.until("^ready", "k0") // the ballot and its effect are in different polls
+	s.run(0, "proposal vote "+id+" --as m1", "Accepted")
+	s.until("^ready", "k0", "k1")
+	s.until("^blocked.*kind code", "k2")
+	s.run(0, "keeper accept --dir k2", "the join policy has changed")
+
+	// Nothing of this needs the vote of m2.
+	s.run(0, "proposal vote "+propose("remove_snp_measurement", measurement('a'))+" --as m0 --as m1", "Accepted")
+	s.pass("trigger_ledger_rekey")
+	s.pass("set_service_certificate_validity --arg valid_from=" + time.Now().UTC().Add(-time.Hour).Format(time.RFC3339))
+	s.until("^ready", "k2")
+
+	s.run(0, "member keygen --curve secp256r1 --name n", "")
+	s.run(0, "member add n_cert.pem --as m0 --as m1", "")
+	s.run(0, "member activate --as n", "")
+	s.until("^ready", "k0", "k1")
+	s.until("^blocked.*kind members", "k2")
+	s.pass("trigger_ledger_chunk --as n") // follows the rekey that the activation brings
+	s.until("^(ready|blocked)", "k0", "k1", "k2")
+
+	s.reboot("A", "replaced", 'a')
+	s.holdsBack("^blocked.*evidence of the founding statement is refused", "k0")
+	s.reboot("A", "B", 'b')
+	s.holdsBack("^blocked.*kind members", "k2")
+	s.run(0, "keeper accept --dir k2 --url "+s.urls[0], "the list of members has changed")
+	s.until("^ready", "k0", "k1", "k2")
+}
+
+func TestKeeperRemembersWhatItsDiskRefuses(t *testing.T) {
+	s := newKeptService(t, "virtual", "")
+	s.backUp("A", "cut")
+	s.pass("trigger_ledger_chunk")
+
+	// The monitor reads the clock between its last request and its files. A directory then takes the state's place.
+	readings := 0
+	k := testkit.Must(keeper.Open(keeper.Options{Dir: "k0", Now: func() time.Time {
+		readings++
+		if readings == 2 {
+			s.must(os.Rename("k0/monitor.json", "monitor.json"))
+			s.must(os.MkdirAll("k0/monitor.json/full", 0o700))
+		}
+		return time.Now()
+	}}))
+	defer k.Close()
+	want := func(reason string) {
+		t.Helper()
+		k.SetURLs(s.urls)
+		out := testkit.Must(k.Round(t.Context()))
+		if out.State != delegation.Blocked || !strings.Contains(out.Reason, reason) {
+			t.Fatalf("got %s: %s, want a call for the member with %q", out.State, out.Reason, reason)
+		}
+	}
+	want("cannot save")
+	s.run(0, "keeper status", "the keeper of m0 needs its member: it cannot save")
+	s.reboot("cut", "short", 'a')
+	want("cannot save")
+	s.must(os.RemoveAll("k0/monitor.json"))
+	s.must(os.RemoveAll("k0/synod/anchors"))
+	s.must(os.Rename("monitor.json", "k0/monitor.json"))
+	want("lacks transaction")
+
+	// The other two have not seen the lost transactions, so the member of k0 must accept their choice.
+	s.until("^ready", "k1", "k2")
+	want("kind rollback")
+	lost := s.run(command.ExitUnverified, "keeper accept --dir k0 --url "+s.urls[0], `--accept-loss \d+`)[0]
+	s.run(0, "keeper accept --dir k0 --url "+s.urls[0]+" "+lost, "has lost transactions")
+	k.Close()
+	s.until("^ready", "k0")
+}
+
+func TestRevokedKeeperCallsItsMember(t *testing.T) {
+	calls := make(chan string, 10)
+	hook := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
+		calls <- string(testkit.Must(io.ReadAll(r.Body)))
+	}))
+	defer hook.Close()
+	file := t.TempDir() + "/hook.json"
+	testkit.NoError(t, os.WriteFile(file, fmt.Appendf(nil, `{"url": %q, "secret": "whsec_%s"}`, hook.URL, strings.Repeat("QUJD", 10)), 0o600))
+	s := newKeptService(t, "virtual", "--metrics 127.0.0.1:0 --webhook "+file)
+	s.must(os.Remove(file))
+	s.run(0, "keeper revoke --as m0", "(?s)encryption key.*trust files")
+
+	// The directory is all that it needs.
+	s.must(os.Rename("k0", "moved"))
+	log := testkit.Must(os.Create("log"))
+	defer log.Close()
+	ctx, stop := context.WithTimeout(t.Context(), time.Minute)
+	defer stop()
+	ended := make(chan int, 1)
+	go func() {
+		ended <- Run(ctx, command.Env{Stdout: io.Discard, Stderr: log, Getenv: func(string) string { return "" }}, strings.Fields("keeper run --dir moved"))
+	}()
+	select {
+	case call := <-calls:
+		if !strings.Contains(call, "revoked") || !strings.Contains(call, "synod keeper setup") {
+			t.Errorf("got %s, want the cause and the command", call)
+		}
+	case code := <-ended:
+		t.Fatalf("got exit code %d and %s, want a call", code, testkit.Must(os.ReadFile("log")))
+	}
+	_, address, _ := strings.Cut(string(testkit.Must(os.ReadFile("log"))), "metrics at ")
+	resp, err := hook.Client().Do(testkit.Must(http.NewRequestWithContext(ctx, http.MethodGet, strings.Fields(address)[0], http.NoBody)))
+	s.must(err)
+	defer resp.Body.Close()
+	metrics := string(testkit.Must(io.ReadAll(resp.Body)))
+	stop()
+	code := <-ended
+	if code != 0 || !strings.Contains(metrics, `synod_keeper_state{state="blocked"} 1`) {
+		t.Errorf("got exit code %d and %s, want 0 and the state", code, metrics)
+	}
+}

@@ -1,0 +1,190 @@
+package keepercmd
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"net"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"synod"
+	"synod/client"
+	"synod/internal/base/hint"
+	"synod/internal/cli/command"
+	"synod/internal/cli/monitorcmd"
+	"synod/internal/cli/pemfile"
+	"synod/internal/cli/propose"
+	"synod/internal/store/keyfile"
+	"synod/internal/store/tables"
+	"synod/internal/verify/delegation"
+	"synod/internal/verify/keeper"
+	"synod/internal/verify/trust"
+)
+
+const setupHelp = `Makes a key for your keeper, and tells the service that it may act for you in
+a recovery. That needs no vote, and replaces your earlier keeper. --dir gets all
+that synod keeper run needs, with a copy of your encryption key but without your
+signing key. Keep it secret, on a machine that the operator does not control.
+
+On hardware, --policy must name the code. On virtual nodes, --host must name who
+starts the nodes: in a managed network, pass --host operator.
+
+To change settings, stop the keeper, and repeat the command with all its flags.
+If your key is kept elsewhere, pass --cert and --digest-out, send the request
+with synod proposal submit, and repeat the command.`
+
+// setupCommand is synod keeper setup.
+type setupCommand struct {
+	*memberCommand
+	options                *keeper.Options
+	settings               keeper.Settings
+	hosts                  []string
+	encryptionKey, webhook string
+}
+
+// installed is the result of the set-up.
+type installed struct {
+	status
+	Member  synod.MemberID      `json:"member_id"`
+	Dir     string              `json:"dir"`
+	Keepers *delegation.Summary `json:"summary"`
+}
+
+func newSetup(env *command.Env) *cobra.Command {
+	c := &cobra.Command{
+		Use: "setup --as MEMBER --dir DIR", Short: "Set up your keeper", Long: setupHelp,
+		Example: "  synod keeper setup --as keys/member0 --dir keeper --policy trust.json --host operator", Args: command.Args(cobra.NoArgs),
+	}
+	s := &setupCommand{memberCommand: newMemberCommand(env, c), options: dirFlag(env, c)}
+	f := c.Flags()
+	several := new(cobra.Command).Flags() // unlike the connection of this command, a keeper takes several addresses
+	several.StringSliceVar(&s.settings.URLs, "url", []string{s.conn.URL}, "address of a node, also after a recovery; may be repeated (SYNOD_URL)")
+	*f.Lookup("url") = *several.Lookup("url")
+	f.Lookup("timeout").Usage = fmt.Sprintf("time limit; if you pass it, also for each step of the keeper, instead of %s", keeper.DefaultTimeout)
+	f.StringArrayVar(&s.hosts, "host", nil, `certificate of a member who may vouch for a recovery on virtual nodes, or "operator"; may be repeated`)
+	f.DurationVar(&s.settings.Wait, "wait", keeper.DefaultWait, "act only after the service has had no quorum for this time")
+	f.DurationVar(&s.settings.MaxProofAge, "max-proof-age", keeper.DefaultMaxProofAge, "act only if the last successful poll is at most this old")
+	f.DurationVar(&s.settings.Interval, "interval", keeper.DefaultInterval, "pause between two polls")
+	f.StringVar(&s.encryptionKey, "encryption-key", "", "the member's private encryption key (default NAME_enc_privk.pem)")
+	monitorcmd.AddAlertFlags(c, &s.settings.Metrics, &s.webhook)
+	c.RunE = func(cmd *cobra.Command, _ []string) error { return s.run(cmd) }
+	return c
+}
+
+func (s *setupCommand) run(cmd *cobra.Command) error {
+	err := s.checkFlags(cmd)
+	if err != nil {
+		return err
+	}
+	s.conn.URL = s.settings.URLs[0]
+	ctx, cl, done, err := s.conn.Dial(trust.WithRoots(cmd.Context(), s.env.Roots))
+	if err != nil {
+		return err
+	}
+	defer done()
+	plan, err := s.plan(ctx, cmd, cl)
+	if err != nil {
+		return err
+	}
+	out, err := keeper.Setup(ctx, *s.options, plan)
+	if err != nil {
+		return err
+	}
+	if out.Unsigned != nil {
+		s.say("sign this digest, send the request with synod proposal submit, and then repeat this command")
+		return s.writeRequest(ctx, cmd, cl, out.Unsigned)
+	}
+	return s.show(plan, out)
+}
+
+func (s *setupCommand) checkFlags(cmd *cobra.Command) error {
+	if s.options.Dir == "" {
+		return needsDir(cmd)
+	}
+	s.settings.Timeout = keeper.DefaultTimeout
+	if cmd.Flags().Changed("timeout") {
+		s.settings.Timeout = s.conn.Timeout
+	}
+	err := s.settings.Check()
+	if err != nil {
+		return command.Usagef(cmd, "%w", err)
+	}
+	_, _, err = net.SplitHostPort(s.settings.Metrics)
+	if err != nil && s.settings.Metrics != "" {
+		return command.Usagef(cmd, "--metrics is %q, want host:port", s.settings.Metrics)
+	}
+	return s.checkMember(cmd)
+}
+
+func (s *setupCommand) plan(ctx context.Context, cmd *cobra.Command, cl *client.Client) (plan keeper.Plan, err error) {
+	plan = keeper.Plan{Client: cl, Settings: s.settings}
+	plan.ID, plan.Member, err = s.member(cmd, cl)
+	if err != nil {
+		return plan, err
+	}
+	plan.Policy, err = s.conn.ReadPolicy()
+	if err != nil {
+		return plan, err
+	}
+	name := cmp.Or(s.as, strings.TrimSuffix(cmd.Flag("cert").Value.String(), "_cert.pem"))
+	plan.EncryptionKey, err = keyfile.ReadKey(cmp.Or(s.encryptionKey, name+"_enc_privk.pem"))
+	if err != nil && (s.encryptionKey != "" || !errors.Is(err, fs.ErrNotExist)) {
+		return plan, fmt.Errorf("the member's encryption key: %w", err)
+	}
+	for _, host := range s.hosts {
+		certs, err := s.certificatesOf(ctx, cl, host)
+		if err != nil {
+			return plan, fmt.Errorf("--host: %w", err)
+		}
+		plan.Settings.Hosts = append(plan.Settings.Hosts, certs...)
+	}
+	if s.webhook != "" {
+		plan.Webhook, err = monitorcmd.CheckWebhook(ctx, s.env, s.webhook)
+	}
+	return plan, err
+}
+
+func (s *setupCommand) certificatesOf(ctx context.Context, cl *client.Client, host string) ([]string, error) {
+	if host != "operator" {
+		cert, err := pemfile.Read(host, pemfile.MemberLeaf)
+		return []string{cert}, err
+	}
+	members, err := cl.Members(ctx)
+	if err != nil {
+		return nil, err
+	}
+	var certs []string
+	for _, m := range members {
+		if tables.IsOperator(m.Data) {
+			certs = append(certs, m.Certificate)
+		}
+	}
+	if len(certs) == 0 {
+		return nil, hint.Add(errors.New("the service has no operator"), "pass the certificate of the member who starts the nodes, as in --host member0_cert.pem")
+	}
+	return certs, nil
+}
+
+func (s *setupCommand) show(plan keeper.Plan, out *keeper.Installed) error {
+	if !command.IsTrustFile(plan.Policy) {
+		s.say("the keeper follows a majority of these members; compare their IDs with what they tell you:")
+		for _, m := range out.Trust.Consortium.Members {
+			s.say("  %s", propose.MemberLine(m))
+		}
+	}
+	for _, warning := range append(out.Warnings, out.First.Poll.Warnings...) {
+		command.Warn(s.env, "%s", warning)
+	}
+	dir := s.options.Dir
+	result := installed{status: statusOf(out.First), Member: plan.ID, Dir: dir, Keepers: out.Summary}
+	err := s.printer.Line(result, `set up the keeper of member %s in %s; keep that directory secret
+%s
+%s
+next: keep it running, for example with the systemd unit synod-keeper@.service, or with
+  synod keeper run --dir %s`, command.ShortID(string(plan.ID)), dir, result.text(), out.Summary, hint.Quote(dir))
+	return cmp.Or(err, failureOf(out.First, dir, s.conn.URL))
+}

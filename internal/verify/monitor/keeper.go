@@ -1,0 +1,83 @@
+package monitor
+
+import (
+	"context"
+	"crypto/x509"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"synod/client"
+	"synod/internal/crypto/attest"
+	"synod/internal/store/founding"
+	"synod/internal/verify/evidence"
+	"synod/internal/verify/trust"
+)
+
+// Keeper makes a monitor a part of a keeper. Alerts stop a keeper, so its monitor raises none for what the
+// member has voted for, for routine, or for what an outage brings with it.
+type Keeper struct {
+	Member *x509.Certificate
+	// Nodes replaces Config.URLs for one poll. A client waits for a recovery to end, but a keeper must act in it.
+	Nodes func(ctx context.Context, known *client.State) ([]string, error)
+	Now   func() time.Time
+}
+
+// Blocking returns the alerts that keep a keeper from acting: all but that about an outage.
+func (s *State) Blocking() []Alert {
+	return slices.DeleteFunc(slices.Clone(s.Alerts), isOutage)
+}
+
+func isOutage(a Alert) bool { return a.Kind == kindUnproven }
+
+// anybodyCauses reports whether a refusal says only that no node of the service responds properly.
+func anybodyCauses(err error) bool {
+	identity, wrongIdentity := errors.AsType[*client.IdentityError](err)
+	refusal, refused := errors.AsType[*client.EvidenceError](err)
+	return (wrongIdentity && identity.Reason != client.ReasonFloor) || (refused && refusal.Reason == trust.ReasonMalformed)
+}
+
+// unreadMax is the number of times that nodes may fail to show the writes since a keeper's last poll.
+// A new node lacks older ledger files at first, and that alone must not call a person.
+const unreadMax = 20
+
+// retryFeed returns an error if the observation is to be repeated, instead of raising alerts.
+func (r *record) retryFeed(now *observation) error {
+	if now.votes == nil || now.feedErr == nil || r.Unread >= unreadMax {
+		r.Unread = 0
+		return nil
+	}
+	r.Unread++
+	return fmt.Errorf("the node does not show the votes since the last poll: %w", now.feedErr)
+}
+
+// joinPolicy returns the join policy of an observation. Nodes serve only their newest one, which may be
+// older, newer or uncommitted. It is the right one if no write to it lies between the two states.
+func joinPolicy(ctx context.Context, cl *client.Client, before *baseline, now *observation) (*attest.Policy, error) {
+	if before != nil && before.JoinPolicy != nil && before.Anchor.Tables.JoinPolicy == now.Anchor.Tables.JoinPolicy {
+		return before.JoinPolicy, nil
+	}
+	policy := &attest.Policy{}
+	resp, err := cl.Get(ctx, evidence.GovernancePath("join-policy"), policy)
+	if err != nil {
+		return nil, err
+	}
+	written := now.lastWrite(founding.GroupJoinPolicy)
+	if resp.TxID.SeqNo < written {
+		return nil, fmt.Errorf("the node is behind transaction %d", written)
+	}
+	err = cl.WaitCommitted(ctx, resp.TxID)
+	if err != nil {
+		return nil, err
+	}
+	later := &observation{}
+	later.watch, err = watch(ctx, cl)
+	if err != nil {
+		return nil, err
+	}
+	if later.lastWrite(founding.GroupJoinPolicy) != written {
+		return nil, errors.New("the join policy has changed during the poll")
+	}
+	return policy, nil
+}
