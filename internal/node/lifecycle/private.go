@@ -92,6 +92,10 @@ func (r *PrivateRecovery) Run(ctx context.Context) error {
 			if len(r.due) > 0 {
 				continue // the service has opened before this node has read its private part
 			}
+			stored := r.awaitDisk(ctx, r.Store.Compacted())
+			if !stored {
+				return nil
+			}
 			r.sealBeforeEnd(ctx)
 			if err := r.Ledger.EndRecovery(); err != nil {
 				return fmt.Errorf("end the recovery: %w", err)
@@ -107,6 +111,23 @@ func (r *PrivateRecovery) Run(ctx context.Context) error {
 			}
 		}
 	}
+}
+
+// awaitDisk waits until this node's ledger has a committed entry, and returns false if ctx ends first. The other
+// nodes can commit the opening before it is on this disk. If the files got their final names then, a power cut
+// could leave the longest ledger with the new service's signatures, but without its recovery shares.
+func (r *PrivateRecovery) awaitDisk(ctx context.Context, committed synod.TxID) bool {
+	for ctx.Err() == nil {
+		if r.Ledger.Last() >= committed.SeqNo {
+			// An entry of another view is about to be replaced. There is none if a snapshot took its place.
+			view, err := r.Ledger.View(committed.SeqNo)
+			if err != nil || view == committed.View {
+				return true
+			}
+		}
+		_ = ctxtime.Sleep(ctx, readEvery)
+	}
+	return false
 }
 
 // sealTries bounds the attempts of sealBeforeEnd. A commit or a rekey at the same moment can make one fail.

@@ -146,7 +146,27 @@ func (r *PublicRecovery) check(out *recovery.Outcome) error {
 	if err := r.checkKeyInUse(tx, out); err != nil {
 		return err
 	}
+	if err := r.checkOpened(tx); err != nil {
+		return err
+	}
 	return r.checkResume(tx, out)
+}
+
+// checkOpened refuses a ledger that ends inside an earlier recovery, for example because somebody has removed
+// .recovery from the names of its files. The members' shares are those of the service before, whose secret cannot
+// authenticate the last signature. They would learn that only after they have voted and sent their shares.
+func (r *PublicRecovery) checkOpened(tx *kv.Tx) error {
+	info, _, err := tables.GetJSON[tables.ServiceInfo](tx, tables.Service, tables.UnitKey())
+	if err != nil {
+		return err
+	}
+	unfinished := info.Status == tables.ServiceRecovering || info.Status == tables.ServiceWaitingForRecoveryShares
+	if !unfinished || info.CurrentServiceCreateTxID == nil || r.Config.Command.Recover.PreviousSealedSecretLocation != "" {
+		return nil
+	}
+	return fmt.Errorf("the ledger ends in a recovery that has not opened its service, so no shares fit it: use the longer ledger of another node; "+
+		"or move the files from ledger_%d on out of the directory, and give the certificate from before that recovery in command.recover.previous_service_identity_file",
+		info.CurrentServiceCreateTxID.SeqNo)
 }
 
 // checkSnapshotKey makes sure that the key in the founding statement vouches for the snapshot too: by its
