@@ -177,7 +177,8 @@ func (n *Node) newHistory() *historical.History {
 		Entries: n.replica.Entries, SignatureAfter: n.replica.SignatureAfter, ViewOf: n.replica.ViewOf,
 		Status: n.replica.Status, Committed: n.replica.Committed, Moved: n.replica.CommitMoved,
 		Files: n.ledger, Fetched: fetched, Stuck: n.backfill.Stuck,
-		Store: n.store, Hidden: n.life.PrivateHidden, OnHardware: n.gate.OnHardware, Tree: n.tree, Secrets: n.gate.LedgerSecrets(),
+		Loading: func() bool { return n.life.Startup() == core.StateReadingPrivateLedger },
+		Store:   n.store, Hidden: n.life.PrivateHidden, OnHardware: n.gate.OnHardware, Tree: n.tree, Secrets: n.gate.LedgerSecrets(),
 		Service: n.service.Certificate, Endorse: n.gate.EndorseFormer, SignRoot: n.id.SignRoot, SoftLimit: n.cfg.HistoricalCacheSoftLimit, Logger: n.log.Logger,
 	})
 }

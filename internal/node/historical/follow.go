@@ -195,6 +195,9 @@ func (h *History) catchUp(ctx context.Context, behind []*Follower) {
 	s := h.newScanner(0)
 	said := ""
 	for len(behind) > 0 {
+		for h.cfg.Loading != nil && h.cfg.Loading() && ctx.Err() == nil {
+			_ = ctxtime.Sleep(ctx, scanPause)
+		}
 		hidden := h.cfg.Hidden() // read it before the committed state
 		more, err := s.advance(ctx, want, func(t scanned) {
 			for _, f := range behind {

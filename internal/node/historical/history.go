@@ -62,6 +62,9 @@ type Config struct {
 	// Hidden reports whether Store lacks the private maps, because the service is being
 	// recovered. nil means never.
 	Hidden func() bool
+	// Loading reports whether a recovery is reading the private maps. Indexes do not read the ledger meanwhile: the
+	// service is down until that ends, and they would take half of the CPU time from it. nil means never.
+	Loading func() bool
 	// OnHardware reports whether the node runs in a TEE, and so distrusts the tags on its disk. nil means no.
 	OnHardware func() bool
 	// Tree is the node's own Merkle tree. It is needed only on hardware, and for Consistency.

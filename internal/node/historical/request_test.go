@@ -242,6 +242,23 @@ func TestFollowReadsTheLedgerWhilePrivateMapsAreHidden(t *testing.T) {
 	until("the private map is not told by commit", func() bool { return live(private) })
 }
 
+func TestFollowWaitsWhileARecoveryLoadsThePrivateMaps(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		p := ccfPast(t)
+		var loading atomic.Bool
+		loading.Store(true)
+		p.cfg.Loading = loading.Load
+		f := p.Follow("public:records", func(synod.TxID, kv.MapWrites) {})
+		for _, want := range []synod.SeqNo{0, p.last.SeqNo} {
+			<-time.After(time.Second) // of the simulated clock
+			if got, err := f.UpTo(); got != want || err != nil {
+				t.Errorf("loading %t: got an index up to %d and %v, want %d", loading.Load(), got, err, want)
+			}
+			loading.Store(false)
+		}
+	})
+}
+
 // TestFollowChangedLedger does not index what it cannot believe, says why, and
 // goes on when the ledger is whole again.
 func TestFollowChangedLedger(t *testing.T) {
