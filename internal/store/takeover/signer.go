@@ -23,15 +23,15 @@ func LastSigner(dir string) string {
 		if c.Recovery {
 			continue
 		}
-		if signature := lastSignature(c); signature != nil {
+		if signature := lastEntry(c, (*ledger.Entry).IsSignature); signature != nil {
 			return signerOf(signature)
 		}
 	}
 	return ""
 }
 
-// lastSignature returns the last signature in a file, as far as the file can be read; nil if there is none.
-func lastSignature(c ledger.Chunk) (last *ledger.Entry) {
+// lastEntry returns the last wanted entry in a file, as far as the file can be read; nil if there is none.
+func lastEntry(c ledger.Chunk, wanted func(*ledger.Entry) bool) (last *ledger.Entry) {
 	f, err := os.Open(c.File)
 	if err != nil {
 		return nil
@@ -41,7 +41,7 @@ func lastSignature(c ledger.Chunk) (last *ledger.Entry) {
 	for err == nil {
 		var e *ledger.Entry
 		e, err = scanner.Next()
-		if err == nil && e.IsSignature() {
+		if err == nil && wanted(e) {
 			last = e
 		}
 	}

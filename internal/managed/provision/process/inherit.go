@@ -1,15 +1,11 @@
 package process
 
 import (
-	"bytes"
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
-	"io"
 	"os"
 	"path/filepath"
-	"slices"
 
 	"synod/internal/base/progress"
 	"synod/internal/managed/backup"
@@ -42,6 +38,9 @@ func (d *Driver) takeOver(ctx context.Context, home, network string, from driver
 	if err == nil {
 		err = takeover.Snapshots(ctx, filepath.Join(home, "snapshots"), snapshotDir, uint64(oldest.SeqNo))
 	}
+	if err == nil && from.Backup == nil {
+		err = d.takeNewerSnapshot(ctx, home, network, from)
+	}
 	if err != nil {
 		return fmt.Errorf("take over the snapshots: %w", err)
 	}
@@ -49,6 +48,23 @@ func (d *Driver) takeOver(ctx context.Context, home, network string, from driver
 		return nil
 	}
 	return wholefile.CopyDir(ctx, filepath.Join(home, "previously_sealed"), filepath.Join(d.home(network, from.SealedBy), "sealed"))
+}
+
+// takeNewerSnapshot adds the newest snapshot of the other stopped nodes. Only a primary writes snapshots, and the
+// longest ledger is often a follower's, which would otherwise be read from the day on which that node joined.
+func (d *Driver) takeNewerSnapshot(ctx context.Context, home, network string, from driver.Recover) error {
+	nodes, err := d.Nodes(ctx, network)
+	if err != nil {
+		return err
+	}
+	var others []string
+	for _, n := range nodes {
+		if n.Kind == driver.KindRecover && n.Ordinal <= from.Node {
+			others = nil // on hardware, a node refuses other snapshots from before the last resume
+		}
+		others = append(others, filepath.Join(d.home(network, n.Ordinal), "snapshots"))
+	}
+	return takeover.NewerSnapshot(ctx, filepath.Join(home, "snapshots"), filepath.Join(home, "ledger"), from.PreviousCertificate, others)
 }
 
 // prepareJoin gives a joining node the files that it need not fetch.
@@ -63,15 +79,20 @@ func (d *Driver) prepareJoin(ctx context.Context, home string, config object, sp
 	if err != nil || homes.target == "" || len(homes.stopped) == 0 {
 		return err
 	}
-	names, size := committedFiles(homes.target)
+	files := committedFiles(homes.target)
 	// Comparing the files delays the join. A node that replaces a single one rather fetches them afterwards.
-	if free, _, ok := ledger.Space(home); !homes.restart && ok && free > 2*size {
+	if free, _, ok := ledger.Space(home); !homes.restart && ok && free > 2*sizeOf(files) {
 		return nil
 	}
-	if err := wholefile.Gather(ctx, filepath.Join(home, "ledger"), homes.unusedCopies(ctx, names, size)); err != nil {
+	path, ok := joinSnapshot(ctx, homes.target, spec.Join.ServiceCertificate)
+	old := 0
+	if ok && homes.restart {
+		start, _ := ledger.ParseSnapshotName(filepath.Base(path))
+		old = oldFiles(files, start.SeqNo)
+	}
+	if err := wholefile.Gather(ctx, filepath.Join(home, "ledger"), homes.unusedCopies(ctx, files, old)); err != nil {
 		return fmt.Errorf("take over the ledger of a stopped node: %w", err)
 	}
-	path, ok := joinSnapshot(ctx, homes.target, spec.Join.ServiceCertificate)
 	if !ok {
 		return ctx.Err() // a node that has not got all its files must not start
 	}
@@ -107,89 +128,6 @@ func (d *Driver) homesAround(ctx context.Context, own string, spec driver.NodeSp
 		}
 	}
 	return homes, err
-}
-
-// committedFiles lists a node's committed ledger files from the oldest on, up to the first gap. It returns
-// their paths in the node's directory, and their size. A joining node fetches what cannot be listed.
-func committedFiles(home string) (paths []string, size int64) {
-	entries, err := os.ReadDir(filepath.Join(home, "ledger"))
-	if err != nil {
-		return nil, 0
-	}
-	var names []ledger.Name
-	for _, e := range entries {
-		if n, ok := ledger.ParseName(e.Name()); ok && n.Committed && !n.Recovery && !n.Ignored {
-			names = append(names, n)
-		}
-	}
-	slices.SortFunc(names, func(a, b ledger.Name) int { return cmp.Compare(a.Start, b.Start) })
-	for i, n := range names {
-		path := filepath.Join("ledger", n.String())
-		info, err := os.Stat(filepath.Join(home, path))
-		if err != nil || (i > 0 && n.Start != names[i-1].End+1) {
-			break
-		}
-		paths = append(paths, path)
-		size += info.Size()
-	}
-	return paths, size
-}
-
-// unusedCopies finds for each of the target's files a stopped node's copy that no running node has, so that
-// every replica keeps a copy of its own. The content must be the target's: the stopped node's may be damaged, or
-// from before a recovery. The result ends at the first file without such a copy, because a node cannot join
-// with a gap after its snapshot.
-func (h otherHomes) unusedCopies(ctx context.Context, names []string, size int64) (files []wholefile.Source) {
-	meter := progress.Begin(ctx, "comparing ledger files", size)
-	for _, name := range names {
-		i := slices.IndexFunc(h.stopped, func(home string) bool {
-			return h.unused(home, name) && sameContent(filepath.Join(home, name), filepath.Join(h.target, name), meter)
-		})
-		if i < 0 || ctx.Err() != nil {
-			break
-		}
-		files = append(files, wholefile.Source{Path: filepath.Join(h.stopped[i], name), Immutable: true})
-	}
-	return files
-}
-
-// unused reports whether a stopped node has a file that it shares with no running node.
-func (h otherHomes) unused(stopped, name string) bool {
-	info, err := os.Lstat(filepath.Join(stopped, name))
-	if err != nil || !info.Mode().IsRegular() {
-		return false
-	}
-	return !slices.ContainsFunc(h.running, func(home string) bool {
-		other, err := os.Stat(filepath.Join(home, name))
-		return err == nil && os.SameFile(info, other)
-	})
-}
-
-// sameContent reports whether two files can be read, and are equal.
-func sameContent(a, b string, meter *progress.Meter) bool {
-	first, err := os.Open(filepath.Clean(a))
-	if err != nil {
-		return false
-	}
-	defer first.Close() //nolint:errcheck // only read
-	second, err := os.Open(filepath.Clean(b))
-	if err != nil {
-		return false
-	}
-	defer second.Close() //nolint:errcheck // only read
-	const step = 256 << 10
-	x, y := make([]byte, step), make([]byte, step)
-	for at := int64(0); ; at += step {
-		n, errX := first.ReadAt(x, at)
-		m, errY := second.ReadAt(y, at)
-		meter.Add(int64(n))
-		if !bytes.Equal(x[:n], y[:m]) {
-			return false
-		}
-		if errX != nil || errY != nil {
-			return errors.Is(errX, io.EOF) && errors.Is(errY, io.EOF)
-		}
-	}
 }
 
 // joinSnapshot returns the file that a joining node would fetch from the node in the directory target. Nodes can

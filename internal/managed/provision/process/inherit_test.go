@@ -7,7 +7,10 @@ import (
 	"slices"
 	"testing"
 
+	"synod/internal/lab/testkit"
 	"synod/internal/managed/provision/driver"
+	"synod/internal/store/ledger"
+	"synod/internal/store/takeover"
 )
 
 func putFiles(t *testing.T, home string, files map[string]string) {
@@ -84,5 +87,36 @@ func TestARecoveryIgnoresAHalfPreparedNode(t *testing.T) {
 	}
 	if wasUnread(d.home("net-1", 0)) {
 		t.Error("half a copy is kept as a damaged ledger")
+	}
+}
+
+func TestARecoveryGetsTheSnapshotOfAnotherNode(t *testing.T) {
+	const recorded = "../../../store/ledger/testdata/"
+	const newest = "snapshot_155_156.committed"
+	certificate, err := os.ReadFile("../../../store/snapshot/testdata/service-3_cert.pem")
+	testkit.NoError(t, err)
+	for name, c := range map[string]struct {
+		primary, follower map[string]string // files that differ
+		want              string
+	}{
+		"the newest":                  {want: newest},
+		"one that the ledger records": {follower: map[string]string{"ledger/ledger_156": ""}, want: "snapshot_145_146.committed"},
+		"not a damaged one":           {primary: map[string]string{"snapshots/" + newest: "damaged"}, want: "snapshot_145_146.committed"},
+		"none from before a resume":   {follower: map[string]string{"spec.json": `{"kind":"Recover"}`}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			d := newTestDriver(t, t.TempDir())
+			primary, follower, next := d.home("net-1", 0), d.home("net-1", 1), t.TempDir()
+			testkit.NoError(t, os.CopyFS(filepath.Join(primary, "snapshots"), os.DirFS(recorded+"snapshots")))
+			testkit.NoError(t, os.CopyFS(filepath.Join(follower, "ledger"), os.DirFS(recorded+"ledger")))
+			putFiles(t, primary, c.primary)
+			putFiles(t, follower, c.follower)
+			testkit.NoError(t, d.takeOver(t.Context(), next, "net-1", driver.Recover{Node: 1, PreviousCertificate: string(certificate)}))
+			got, err := takeover.NewestSnapshot(filepath.Join(next, "snapshots"))
+			want, _ := ledger.ParseSnapshotName(c.want)
+			if err != nil || got != want {
+				t.Errorf("got %v and %v, want %q", got, err, c.want)
+			}
+		})
 	}
 }
