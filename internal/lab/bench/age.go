@@ -96,8 +96,13 @@ func (s *Suite) agedRecord(id int) string {
 	return fmt.Sprintf(`{"id":%d,"msg":"%s"}`, id, strings.Repeat("v", s.ValueBytes))
 }
 
-// fillAged writes at least n public records, with keys from 0. Lone writes each wait for their own signature.
+// fillAged writes at least n public records.
 func (s *Suite) fillAged(ctx context.Context, to Target, n int, lone bool) (written int, err error) {
+	return fillRecords(ctx, to, n, lone, agedPath, s.agedRecord)
+}
+
+// fillRecords writes at least n records, with keys from 0. Lone writes each wait for their own signature.
+func fillRecords(ctx context.Context, to Target, n int, lone bool, path string, record func(id int) string) (written int, err error) {
 	const piece = 256_000 // a load makes all its requests first
 	connections, depth, request := 50, 20, Post
 	if lone {
@@ -108,7 +113,7 @@ func (s *Suite) fillAged(ctx context.Context, to Target, n int, lone bool) (writ
 		fill := Load{Targets: []Target{to}, Connections: connections, Each: each, Distinct: each, Pipeline: depth, Again: []int{503}}
 		fill.Request = func(c, i int) (all []byte) {
 			for j := range depth {
-				all = append(all, request(agedPath, s.agedRecord(written+(c*each+i)*depth+j))...)
+				all = append(all, request(path, record(written+(c*each+i)*depth+j))...)
 			}
 			return all
 		}

@@ -23,7 +23,7 @@ const (
 
 // agedNetwork measures a managed network with n keys.
 func (s *Suite) agedNetwork(ctx context.Context, n int) error {
-	return s.withNetwork(ctx, 5*patienceFor(n), func(m *network) error {
+	return s.withNetwork(ctx, 1, 5*patienceFor(n), func(m *network) error {
 		// One node, without the server's proxy, is filled in a third of the time.
 		nodes, err := m.nodes(ctx)
 		if err != nil {
@@ -52,7 +52,7 @@ func (m *network) row(what string, work func() error) error {
 		return store, ledger
 	}
 	store, ledger := sizes()
-	d, err := timed(m.server, work)
+	d, err := timed(m.server.Process.Pid, work)
 	if err != nil {
 		return fmt.Errorf("%s: %w", what, err)
 	}

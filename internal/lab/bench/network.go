@@ -26,39 +26,32 @@ type network struct {
 	*Suite
 	dir, bin string
 	patience time.Duration
-	server   int // process ID
-	info     struct{ URL, Data, CA, TokenFile string }
+	server   *exec.Cmd // nil while the power is off
+	info     struct{ URL, CA, TokenFile string }
 	url      string
 	user     *identity.Participant
 	endpoint Target // url, for the user
-	written  int    // the public records from 0 that are committed
+	written  int    // the records from 0 that are committed
 }
 
-// withNetwork starts a server with an open network of one node, has it measured, and stops it.
-func (s *Suite) withNetwork(ctx context.Context, patience time.Duration, measure func(*network) error) (err error) {
+// withNetwork starts a server with an open network, has it measured, and stops it.
+func (s *Suite) withNetwork(ctx context.Context, nodes int, patience time.Duration, measure func(*network) error) (err error) {
 	m := &network{Suite: s, patience: patience}
 	if m.bin, err = filepath.Abs(s.Bin); err != nil {
 		return err
 	}
-	if m.dir, err = os.MkdirTemp(s.Scratch, "managed"); err != nil {
-		return err
-	}
-	// With --temp, the server stops its nodes when it ends.
-	server := m.command(ctx, "server", "--temp", "--listen", "127.0.0.1:0", "--node-binary", filepath.Join(m.bin, "logging"), "-o", "json")
-	server.Cancel = func() error { return server.Process.Signal(os.Interrupt) }
-	out, err := server.StdoutPipe()
+	scratch, err := filepath.Abs(s.Scratch)
 	if err != nil {
 		return err
 	}
-	if err := server.Start(); err != nil {
+	if m.dir, err = os.MkdirTemp(scratch, "managed"); err != nil {
 		return err
 	}
-	defer func() { err = errors.Join(err, server.Cancel(), server.Wait(), os.RemoveAll(m.dir)) }()
-	if err := json.NewDecoder(out).Decode(&m.info); err != nil {
-		return fmt.Errorf("synod server: %w", err)
+	defer func() { err = errors.Join(err, m.powerOff(ctx), os.RemoveAll(m.dir)) }()
+	if err := m.powerOn(ctx); err != nil {
+		return err
 	}
-	m.server = server.Process.Pid
-	if err := errors.Join(os.Symlink(m.info.Data, filepath.Join(m.dir, "synod-server")), m.open(ctx)); err != nil {
+	if err := m.open(ctx, nodes); err != nil {
 		return err
 	}
 	return measure(m)
@@ -94,9 +87,9 @@ func (m *network) member(ctx context.Context, line string) error {
 	return m.synod(ctx, nil, "%s --as age/member0 --url %s --service-cert age/service_cert.pem", line, m.url)
 }
 
-func (m *network) open(ctx context.Context) error {
+func (m *network) open(ctx context.Context, nodes int) error {
 	var up struct{ URL string }
-	if err := m.synod(ctx, &up, "network up age --node-count 1 --app-type customImage"); err != nil {
+	if err := m.synod(ctx, &up, "network up age --node-count %d --app-type customImage", nodes); err != nil {
 		return err
 	}
 	m.url = up.URL

@@ -30,3 +30,10 @@ func cpuTimes(pids []int) []time.Duration {
 	}
 	return times
 }
+
+// readBytes is what a process has read from files and sockets; 0 if it is not known.
+func readBytes(pid int) (n int64) {
+	text, _ := os.ReadFile(fmt.Sprintf("/proc/%d/io", pid))
+	_, _ = fmt.Sscanf(string(text), "rchar: %d", &n)
+	return n
+}

@@ -28,7 +28,7 @@ type Suite struct {
 	Age          []AgeCase // the services of the section about age; if empty, they follow from Transactions
 	ValueBytes   int       // of its records
 	LinkRate     int       // in Mbit/s, for a second pass over its managed networks; 0 for none. See CheckThrottle
-	Keys         int       // in the section about keys; 0 means DefaultKeys
+	Keys         int       // in the sections about keys and a reboot; 0 means DefaultKeys
 	Rates        []int     // requests a second of the open loop; if empty, shares of what the node can do
 	CCFBin       string    // build directory of CCF, to compare with; "" for none
 
@@ -67,6 +67,7 @@ var sections = []section{
 	{"readers", "three voters and 0, 2 and 4 readers: stale and linearizable reads", (*Suite).measureReaders},
 	{"signatures", "one node: ledger bytes of a lone write, with both signatures and COSE only", (*Suite).measureSignatures},
 	{"ledger", "three nodes of synod-ledger: committed entries and receipts, beside immudb", (*Suite).measureLedger},
+	{"reboot", "a managed network: from power on to a committed write; an idle keeper", (*Suite).measureReboot},
 	{"age", "one node, a managed network, a ledger: routine work, from 10⁵ to --transactions", (*Suite).measureAge},
 }
 
