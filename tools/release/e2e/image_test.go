@@ -9,6 +9,8 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -84,14 +86,14 @@ func (e engine) wait(what string, is func() bool) {
 }
 
 // start runs an image with a read-only root, and one directory to write to. It returns the
-// number of its first process.
-func (e engine) start(ref, name, data string, options ...string) string {
+// number of its first process. An empty command is that of the image.
+func (e engine) start(ref, name, data, command string, options ...string) string {
 	e.t.Helper()
 	if err := os.Chown(data, user, user); err != nil {
 		e.t.Fatal(err)
 	}
 	args := append([]string{"run", "--detach", "--read-only", "--mount", "type=bind,src=" + data + ",dst=/var/lib/synod,options=rbind:rw"}, options...)
-	e.ctr(append(args, ref, name)...)
+	e.ctr(slices.Concat(args, []string{ref, name}, strings.Fields(command))...)
 	e.t.Cleanup(func() { // the context of the test has ended
 		for _, args := range [][]string{{"task", "kill", "--signal", "SIGKILL", "--all", name}, {"task", "delete", "--force", name}, {"container", "delete", name}} {
 			ctx, cancel := context.WithTimeout(context.Background(), 10*time.Second)
@@ -120,6 +122,28 @@ func (e engine) get(pid, authority, url string) string {
 	return string(out)
 }
 
+// synod runs a command in the server's container.
+func (e engine) synod(line string) string {
+	e.t.Helper()
+	args := strings.Fields(line)
+	return e.ctr(append([]string{"task", "exec", "--exec-id", args[0] + "-" + args[1], "server", "/usr/bin/synod"}, args...)...)
+}
+
+// testKeeper runs a keeper in a container that has only the keeper's directory and the server's network. The keeper
+// must open the service after the loss of its node.
+func (e engine) testKeeper(server, data, url string) {
+	e.t.Helper()
+	e.synod("keeper setup --as dev/member0 --dir keeper --policy dev/trust.json --host operator --wait 0s --interval 1s --url " + url)
+	e.start("localhost/synod:0.2.0", "keeper", filepath.Join(data, "keeper"), "/usr/bin/synod keeper run --dir /var/lib/synod",
+		"--with-ns", "network:/proc/"+server+"/ns/net")
+	node, err := os.ReadFile(filepath.Join(data, "networks", "dev", "nodes", "0", "node.pid"))
+	if err != nil {
+		e.t.Fatal(err)
+	}
+	run(e.t, "nsenter", "--target", server, "--pid", "sh", "-c", `kill -KILL "$1"`, "sh", string(node))
+	e.get(server, filepath.Join(data, "networks", "dev", "nodes", "1", "service_cert.pem"), url+"/node/ready/app")
+}
+
 func TestImages(t *testing.T) {
 	own, other := staged(t, "0.2.0"), staged(t, "0.2.0")
 	if other.Arch = "arm64"; own.Arch == other.Arch {
@@ -135,10 +159,15 @@ func TestImages(t *testing.T) {
 	}
 	t.Run("synod", func(t *testing.T) {
 		e, data := engine{t, e.socket}, t.TempDir()
-		pid := e.start("localhost/synod:0.2.0", "server", data)
+		pid := e.start("localhost/synod:0.2.0", "server", data, "")
 		contains(t, "portal", e.get(pid, filepath.Join(data, "ca.pem"), "https://127.0.0.1:8400/portal/"), "<title>")
 		// Its own binaries are enough to run a network.
-		contains(t, "synod network up", e.ctr("task", "exec", "--exec-id", "up", "server", "/usr/bin/synod", "network", "up", "dev"), "dev is open at https://127.0.0.1:")
+		out := e.synod("network up dev")
+		url := regexp.MustCompile(`dev is open at (https://127\.0\.0\.1:\d+)`).FindStringSubmatch(out)
+		if url == nil {
+			t.Fatalf("got %s, want the address of an open network", out)
+		}
+		e.testKeeper(pid, data, url[1])
 	})
 	for _, name := range []string{"synod-node", "synod-ledger"} {
 		t.Run(name, func(t *testing.T) {
@@ -152,7 +181,7 @@ func TestImages(t *testing.T) {
 				t.Fatal(err)
 			}
 			run(t, "sh", "-c", `cd "$1" && "$2" member keygen --name member0 --enc-key && chown -R "$3" .`, "sh", config, repo(t, "bin", "synod"), fmt.Sprint(user))
-			pid := e.start("localhost/"+name+":0.2.0", name, data, "--mount", "type=bind,src="+config+",dst=/etc/synod,options=rbind:ro")
+			pid := e.start("localhost/"+name+":0.2.0", name, data, "", "--mount", "type=bind,src="+config+",dst=/etc/synod,options=rbind:ro")
 			var network struct {
 				Status string `json:"service_status"`
 			}

@@ -42,7 +42,7 @@ func contains(t *testing.T, what, text string, parts ...string) {
 func testDeb(t *testing.T, first, next string) {
 	root := debian(t)
 	for to, from := range map[string]string{
-		"first.deb": first, "next.deb": next, "scenario.sh": "testdata/scenario.sh", "node.json": "testdata/node.json",
+		"first.deb": first, "next.deb": next, "node.json": "testdata/node.json",
 		"../etc/systemd/system/scenario.service": "testdata/scenario.service",
 	} {
 		run(t, "cp", from, filepath.Join(root, "root", to))
@@ -50,16 +50,20 @@ func testDeb(t *testing.T, first, next string) {
 	// In a root where nothing runs, as when an image is made.
 	out := run(t, "chroot", root, "dpkg", "-i", "/root/first.deb")
 	contains(t, "installation", out, "systemctl enable --now synod-server")
-	out = run(t, "chroot", root, "systemd-analyze", "verify", "--man=no", "synod-server.service", "synod-node@bank0.service")
+	out = run(t, "chroot", root, "systemd-analyze", "verify", "--man=no", "synod-server.service", "synod-node@bank0.service", "synod-keeper@bank.service")
 	if out != "" {
 		t.Errorf("systemd-analyze verify: %s", out)
 	}
 	run(t, "chroot", root, "systemctl", "enable", "scenario")
 	run(t, "chroot", root, "systemctl", "mask", "console-getty")
-	boot(t, root)
-	said, err := os.ReadFile(filepath.Join(root, "root", "output"))
-	if err != nil || !strings.HasSuffix(string(said), "\npassed\n") {
-		t.Errorf("got %v\n%s\nwant the last line to be passed", err, said)
+	for _, script := range []string{"scenario.sh", "after-boot.sh"} {
+		run(t, "cp", filepath.Join("testdata", script), filepath.Join(root, "root", "scenario.sh"))
+		run(t, "rm", "-f", filepath.Join(root, "root", "output"))
+		boot(t, root)
+		said, err := os.ReadFile(filepath.Join(root, "root", "output"))
+		if err != nil || !strings.HasSuffix(string(said), "\npassed\n") {
+			t.Fatalf("%s: got %v\n%s\nwant the last line to be passed", script, err, said)
+		}
 	}
 }
 
@@ -88,7 +92,8 @@ func testRPM(t *testing.T, first, next string) {
 	in := func(args ...string) string { return run(t, "rpm", append([]string{"--root", root}, args...)...) }
 	// rpm has no record of the root's own files, such as /usr/sbin/useradd.
 	contains(t, "installation", in("-i", "--nodeps", first), "systemctl enable --now synod-server")
-	contains(t, "contents", in("-qlv", "synod"), "/usr/bin/synod-node", "/usr/bin/synod-ledger", "/etc/synod/server.json", "/usr/share/licenses/synod/LICENSE")
+	contains(t, "contents", in("-qlv", "synod"), "/usr/bin/synod-node", "/usr/bin/synod-ledger", "/etc/synod/server.json", "/usr/share/licenses/synod/LICENSE",
+		"/usr/lib/systemd/system/synod-keeper@.service", "/var/lib/synod-keeper")
 	if changed := in("-V", "--nodeps", "synod"); changed != "" {
 		t.Errorf("the files differ from those of the package:\n%s", changed)
 	}

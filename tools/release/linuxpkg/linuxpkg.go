@@ -22,12 +22,18 @@ import (
 	"synod/tools/release/stage"
 )
 
-// own has the files that are only in packages: units, configuration and scripts.
+// own has the files that packages add to a stage: units, configuration and scripts.
 //
 //go:embed files
 var own embed.FS
 
-// user runs all services. It is also the name of its group.
+// KeeperUnit is the name of the systemd unit that archives for Linux have too.
+const KeeperUnit = "synod-keeper@.service"
+
+// Unit returns the text of a systemd unit.
+func Unit(name string) ([]byte, error) { return own.ReadFile("files/" + name) }
+
+// user runs the server and the nodes. It is also the name of its group.
 const user = "synod"
 
 // Build writes the packages of a stage into the directory out, and returns their paths.
@@ -112,7 +118,7 @@ func list(s stage.Stage, format, own string) (files.Contents, error) {
 			add(files.TypeFile, f.Path, to, "root", f.Mode)
 		}
 	}
-	for _, unit := range []string{"synod-server.service", "synod-node@.service"} {
+	for _, unit := range []string{"synod-server.service", "synod-node@.service", KeeperUnit} {
 		add(files.TypeFile, filepath.Join(own, unit), "/usr/lib/systemd/system/"+unit, "root", 0o644)
 	}
 	add(files.TypeFile, filepath.Join(own, "synod.rules"), "/usr/lib/udev/rules.d/70-synod.rules", "root", 0o644)
@@ -122,6 +128,7 @@ func list(s stage.Stage, format, own string) (files.Contents, error) {
 	add(files.TypeConfigNoReplace, filepath.Join(own, "server.json"), "/etc/synod/server.json", user, 0o640)
 	// The units make directories in it that belong to the user. The scripts write to it as root.
 	add(files.TypeDir, "", "/var/lib/synod", user, 0o750)
+	add(files.TypeDir, "", "/var/lib/synod-keeper", "root", 0o755)
 	return all, nil
 }
 
@@ -152,5 +159,5 @@ func installed(name, format string) string {
 	case dir == "", strings.HasPrefix(name, "docs/"), strings.HasPrefix(name, "deploy/"), strings.HasPrefix(name, "examples/"):
 		return "/usr/share/doc/synod/" + name
 	}
-	return "" // completions of PowerShell
+	return "" // completions of PowerShell, and the archive's copy of a unit
 }

@@ -80,6 +80,7 @@ func TestDebAndRPMInstallTheSameFiles(t *testing.T) {
 		{"share/man/man1/synod.1.gz", "/usr/share/man/man1/synod.1.gz", "/usr/share/man/man1/synod.1.gz"},
 		{"share/completions/zsh/_synod", "/usr/share/zsh/vendor-completions/_synod", "/usr/share/zsh/site-functions/_synod"},
 		{"share/completions/powershell/synod.ps1", "", ""},
+		{"share/systemd/" + KeeperUnit, "", ""},
 		{"README.md", "/usr/share/doc/synod/README.md", "/usr/share/doc/synod/README.md"},
 		{"examples/kit/README.md", "/usr/share/doc/synod/examples/kit/README.md", "/usr/share/doc/synod/examples/kit/README.md"},
 		{"docs/start/install.md", "/usr/share/doc/synod/docs/start/install.md", "/usr/share/doc/synod/docs/start/install.md"},

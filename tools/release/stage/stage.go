@@ -18,6 +18,7 @@ import (
 //	share/constitutions/…
 //	share/man/man1/*.1.gz
 //	share/completions/{bash,zsh,fish,powershell}/…
+//	share/systemd/… (Linux)
 //	share/doc/… (licences)
 //	README.md, docs/…, examples/… (documentation, in the same directories as in the source)
 type Stage struct {

@@ -14,6 +14,7 @@ import (
 	"slices"
 	"strings"
 
+	"synod/tools/release/linuxpkg"
 	"synod/tools/release/stage"
 )
 
@@ -180,7 +181,22 @@ func (b *builder) share(ctx context.Context, s stage.Stage) error {
 	if err := write(filepath.Join(share, "doc", "THIRD-PARTY-LICENSES.txt"), notices(others)); err != nil {
 		return err
 	}
+	if err := addKeeperUnit(s); err != nil {
+		return err
+	}
 	return document(s)
+}
+
+// addKeeperUnit adds the systemd unit of a keeper, for members whose Linux has neither .deb nor .rpm.
+func addKeeperUnit(s stage.Stage) error {
+	if s.OS != "linux" {
+		return nil
+	}
+	text, err := linuxpkg.Unit(linuxpkg.KeeperUnit)
+	if err != nil {
+		return err
+	}
+	return write(filepath.Join(s.Dir, "share", "systemd", linuxpkg.KeeperUnit), text)
 }
 
 // document adds the documentation, which errors and manual pages refer to. It has the same directories

@@ -67,3 +67,16 @@ func TestGoEnvChangesOnlyDownloads(t *testing.T) {
 		}
 	}
 }
+
+func TestOnlyArchivesForLinuxHaveTheKeepersUnit(t *testing.T) {
+	for goos, want := range map[string]bool{"linux": true, "darwin": false} {
+		s := stage.Stage{Dir: t.TempDir(), OS: goos}
+		if err := addKeeperUnit(s); err != nil {
+			t.Fatal(err)
+		}
+		_, err := os.Stat(filepath.Join(s.Dir, "share", "systemd", "synod-keeper@.service"))
+		if got := err == nil; got != want {
+			t.Errorf("%s has the unit: got %t, want %t", goos, got, want)
+		}
+	}
+}

@@ -4,6 +4,7 @@ export SYNOD_SERVER_DATA=/var/lib/synod/server HOME=/root
 portal() { curl -sSf --cacert $SYNOD_SERVER_DATA/ca.pem https://127.0.0.1:8400/portal/ | grep -i '<title>'; }
 wait_for() { timeout 30 sh -c "until $1; do sleep 0.1; done"; }
 healthy() { synod network nodes dev | grep -w Ok; }
+up() { synod network up "$1" -o json | sed -n 's/.*"url": *"\([^"]*\)".*/\1/p' >"$1.url" && test -s "$1.url"; }
 says() { grep -F -- "$1" said; }
 
 : the server starts as its own user, and serves the portal
@@ -13,11 +14,20 @@ test "$(stat -c %U:%a $SYNOD_SERVER_DATA/token)" = synod:600
 test "$(ps -o user= -p "$(systemctl show -P MainPID synod-server)")" = synod
 
 : nodes survive a restart of the server, and the server manages them again
-synod network up dev
+up dev
 node=$(cat $SYNOD_SERVER_DATA/networks/dev/nodes/0/node.pid)
 systemctl restart synod-server
 kill -0 "$node"
 healthy
+
+: a keeper starts only with its directory, which the user of the server cannot read
+if systemctl start synod-keeper@dev; then exit 1; fi
+synod keeper setup --as dev/member0 --dir keeper --url "$(cat dev.url)" --policy dev/trust.json --host operator --wait 0s --interval 1s
+mv -T keeper /var/lib/synod-keeper/dev
+systemctl enable --now synod-keeper@dev
+keeper=$(systemctl show -P MainPID synod-keeper@dev)
+test "$(ps -o user:20= -p "$keeper")" = synod-keeper
+test "$(stat -c %U:%a /var/lib/synod-keeper/dev)" = synod-keeper:700
 
 : an upgrade keeps the edited configuration, and the nodes
 server=$(systemctl show -P MainPID synod-server)
@@ -37,6 +47,8 @@ rm $SYNOD_SERVER_DATA/server.db.link
 test "$(stat -c %U:%a /var/lib/synod)" = root:750
 grep debug /etc/synod/server.json
 test "$(systemctl show -P MainPID synod-server)" != "$server"
+systemctl is-active synod-keeper@dev
+test "$(systemctl show -P MainPID synod-keeper@dev)" != "$keeper"
 kill -0 "$node"
 healthy
 
@@ -50,7 +62,7 @@ printf '[Service]\nDelegate=yes\n' >/etc/systemd/system/synod-server.service.d/l
 echo '{"nodes": {"cgroup": "/sys/fs/cgroup/system.slice/synod-server.service"}}' >/etc/synod/server.json
 systemctl daemon-reload
 systemctl restart synod-server
-synod network up limited
+up limited
 grep /synod-server.service/synod-limited-0 "/proc/$(cat $SYNOD_SERVER_DATA/networks/limited/nodes/0/node.pid)/cgroup"
 
 : a node of its own, with a port that needs a privilege
@@ -72,6 +84,9 @@ systemctl stop synod-node@bank0
 dpkg -r synod >said 2>&1
 says "stay in /var/lib/synod"
 says "Nodes are still running"
+says "keys stay in /var/lib/synod-keeper"
+test "$(systemctl is-active synod-keeper@dev)" = inactive
+test ! -L /etc/systemd/system/multi-user.target.wants/synod-keeper@dev.service
 test "$(systemctl is-active synod-server)" = inactive
 kill -0 "$node"
 dpkg -P synod >said 2>&1
@@ -86,5 +101,12 @@ says "store before this upgrade"
 systemctl start synod-server
 kill -0 "$node"
 healthy
+
+: for after-boot.sh, one network has a keeper, and the other one sealed resume
+systemctl enable --now synod-server synod-keeper@dev
+wait_for "curl -sf --cacert limited/service_cert.pem $(cat limited.url)/node/ready/app"
+synod proposal create --action set_sealed_resume --arg allowed=true --vote --as limited/member0 --url "$(cat limited.url)" --service-cert limited/service_cert.pem
+wait_for "test -s $SYNOD_SERVER_DATA/networks/limited/nodes/0/sealed/service.sealed.json"
+wait_for "synod keeper status --url $(cat dev.url) --policy dev/trust.json"
 
 echo passed

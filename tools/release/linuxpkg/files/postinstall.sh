@@ -14,6 +14,7 @@ esac
 
 if [ -d /run/systemd/system ]; then
   systemctl daemon-reload
+  systemctl try-restart 'synod-keeper@*' || echo "A keeper did not start. Read its log: journalctl -u 'synod-keeper@*'" >&2
   if [ -e /dev/sev-guest ]; then # apply the new rule. Containers have no udev
     udevadm control --reload && udevadm trigger --settle --sysname-match=sev-guest || true
   fi

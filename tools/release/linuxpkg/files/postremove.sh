@@ -9,6 +9,9 @@ remove | purge | 0)
 Synod's ledgers and keys stay in /var/lib/synod. To delete them for good: rm -r /var/lib/synod
 TEXT
   fi
+  if [ -n "$(ls -A /var/lib/synod-keeper 2>/dev/null)" ]; then
+    echo "The keepers are stopped, and their keys stay in /var/lib/synod-keeper. To end a delegation: synod keeper revoke"
+  fi
   nodes=$(find /proc -maxdepth 1 -name '[1-9]*' -user synod 2>/dev/null | wc -l)
   if [ "$nodes" -gt 0 ]; then
     cat <<TEXT

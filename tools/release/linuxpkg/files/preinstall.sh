@@ -1,11 +1,16 @@
 #!/bin/sh
-# Makes the user that owns the files. It also works in a root without a running systemd.
+# Makes the users that own the files. It also works in a root without a running systemd.
 set -e
-id -u synod >/dev/null 2>&1 && exit
-group=--user-group
-if getent group synod >/dev/null; then
-  group="--gid synod"
-fi
-# shellcheck disable=SC2086 # two words
-useradd --system $group --no-create-home --home-dir /var/lib/synod --shell /usr/sbin/nologin \
-  --comment "Synod services" synod
+
+add_user() { # name, comment
+  id -u "$1" >/dev/null 2>&1 && return
+  group=--user-group
+  if getent group "$1" >/dev/null; then
+    group="--gid $1"
+  fi
+  # shellcheck disable=SC2086 # two words
+  useradd --system $group --no-create-home --home-dir "/var/lib/$1" --shell /usr/sbin/nologin --comment "$2" "$1"
+}
+
+add_user synod "Synod services"
+add_user synod-keeper "Synod keepers"

@@ -4,8 +4,8 @@ set -e
 case "$1" in
 remove | 0)
   if command -v systemctl >/dev/null; then
-    [ ! -d /run/systemd/system ] || systemctl stop synod-server
-    systemctl --quiet disable synod-server
+    [ ! -d /run/systemd/system ] || systemctl stop synod-server 'synod-keeper@*'
+    systemctl --quiet disable synod-server synod-keeper@.service
   fi
   ;;
 esac
