@@ -94,7 +94,8 @@ type options struct {
 
 // WithServiceCertificate sets the PEM certificate of the service. Nodes must present a
 // certificate that it signed directly, for the host in the URL: intermediate CAs are
-// refused. Of several certificates, only the first counts. Dial requires this option.
+// refused. Of several certificates, only the first counts. Its key counts, so a copy that
+// has expired will do. Dial requires this option.
 func WithServiceCertificate(certPEM []byte) Option {
 	return func(o *options) error {
 		cert, err := textfile.Certificate(certPEM)

@@ -64,7 +64,7 @@ func (s *Service) logWarnings(ctx context.Context, warnings []string) {
 	for _, warning := range warnings {
 		if !slices.Contains(s.logged, warning) {
 			s.logged = append(s.logged, warning)
-			s.logger().LogAttrs(ctx, slog.LevelWarn, "policy needs attention", slog.String("reason", warning))
+			s.logger().LogAttrs(ctx, slog.LevelWarn, "attention is needed", slog.String("reason", warning))
 		}
 	}
 }

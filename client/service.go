@@ -122,7 +122,7 @@ func (s *Service) Fingerprint() string { return s.known.Load().id.fingerprint }
 // from: the pin, or one of the policy's service keys. It is "" if the policy names only code.
 func (s *Service) Trusted() string { return s.known.Load().id.matched }
 
-// Warnings returns what the last trust check has found weak in the policy, such as a trust file that is
+// Warnings returns what the last trust check has to report, such as a certificate that ends soon, or a trust file that is
 // older than the last change of members. Each warning is also logged once: see WithLogger.
 func (s *Service) Warnings() []string { return slices.Clone(s.checked.Load().warnings) }
 

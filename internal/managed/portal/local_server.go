@@ -3,7 +3,6 @@ package portal
 import (
 	"context"
 	"crypto/tls"
-	"crypto/x509"
 	"errors"
 	"io"
 	"log/slog"
@@ -13,6 +12,7 @@ import (
 	"time"
 
 	"synod/internal/net/forward"
+	"synod/internal/net/transport"
 )
 
 // ErrNotLoopback means that other machines could reach the address for the portal.
@@ -34,10 +34,11 @@ type LocalServer struct {
 
 // Run calls started with the address of the pages and serves them until ctx ends.
 func (l *LocalServer) Run(ctx context.Context, started func(address string) error) error {
-	trust := &tls.Config{RootCAs: x509.NewCertPool(), MinVersion: tls.VersionTLS12}
-	if !trust.RootCAs.AppendCertsFromPEM(l.Authority) {
+	roots, found := transport.ServerRoots(l.Authority)
+	if !found {
 		return errors.New("CA certificate of the server is not PEM")
 	}
+	trust := &tls.Config{RootCAs: roots, MinVersion: tls.VersionTLS12}
 	listener, err := forward.Listen(ctx, l.Listen)
 	if errors.Is(err, forward.ErrNotLoopback) {
 		return ErrNotLoopback

@@ -7,17 +7,46 @@ import (
 	"errors"
 	"net"
 	"net/http"
+	"strings"
+	"time"
 
 	"synod/internal/crypto/identity"
 )
 
-// Pinned returns the TLS configuration of a client that accepts only nodes of a service. It checks
-// names and dates as usual, and then calls CheckPinned.
-func Pinned(service *x509.Certificate) *tls.Config {
+// ServerAuthorityName begins the common name of the CA that a managed service makes for itself.
+const ServerAuthorityName = "Synod server"
+
+// withoutEnd returns a root that stands for a certificate's key. A renewal keeps the key, so the end of a
+// saved copy says nothing about its owner. The dates of what the key has signed still count.
+func withoutEnd(saved *x509.Certificate) *x509.Certificate {
+	root := *saved
+	root.NotAfter = time.Date(9999, time.December, 31, 0, 0, 0, 0, time.UTC)
+	return &root
+}
+
+// ServiceRoots returns the roots for the nodes of a service. The service's certificate may be an expired copy.
+func ServiceRoots(service *x509.Certificate) *x509.CertPool {
 	roots := x509.NewCertPool()
-	roots.AddCert(service)
+	roots.AddCert(withoutEnd(service))
+	return roots
+}
+
+// ServerRoots returns the roots for a managed service, and whether the PEM text has any. An expired copy of the
+// server's own CA certificate will do. Other CAs keep their end, because nobody may guard their keys after it.
+func ServerRoots(text []byte) (*x509.CertPool, bool) {
+	roots := x509.NewCertPool()
+	first, err := identity.ParseCertPEM(text)
+	if err == nil && strings.HasPrefix(first.Subject.CommonName, ServerAuthorityName) {
+		roots.AddCert(withoutEnd(first)) // the pool then skips the same certificate in the text
+	}
+	return roots, roots.AppendCertsFromPEM(text)
+}
+
+// Pinned returns the TLS configuration of a client that accepts only nodes of a service. It checks the node's
+// names and dates as usual, and then calls CheckPinned. The service's certificate may be an expired copy.
+func Pinned(service *x509.Certificate) *tls.Config {
 	return &tls.Config{
-		MinVersion: tls.VersionTLS12, RootCAs: roots,
+		MinVersion: tls.VersionTLS12, RootCAs: ServiceRoots(service),
 		VerifyConnection: func(state tls.ConnectionState) error { return CheckPinned(state.PeerCertificates[0], service) },
 	}
 }

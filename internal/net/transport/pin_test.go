@@ -99,3 +99,38 @@ func TestEndorsementCertifiesNoServer(t *testing.T) {
 		t.Errorf("got %v, want an incompatible key usage", err)
 	}
 }
+
+// expired returns the holder with a certificate that has ended.
+func (h *holder) expired(issuer *holder) *holder {
+	template := *h.cert
+	template.NotAfter = time.Now().Add(-time.Minute)
+	der := testkit.Must(x509.CreateCertificate(rand.Reader, &template, issuer.cert, &h.key.PublicKey, issuer.key))
+	return &holder{h.key, testkit.Must(x509.ParseCertificate(der))}
+}
+
+func TestExpiredCopyStandsForItsKey(t *testing.T) {
+	service := certify("service", nil, true, nil)
+	node, saved := certify("node", nil, false, service), service.expired(service)
+	asServer := func(ca *holder) *tls.Config {
+		roots, _ := ServerRoots([]byte(identity.CertPEM(ca.expired(ca).cert.Raw)))
+		return &tls.Config{RootCAs: roots, MinVersion: tls.VersionTLS12}
+	}
+	own := certify(ServerAuthorityName+" on host", nil, true, nil)
+	for name, c := range map[string]struct {
+		config *tls.Config
+		shown  *holder
+		want   bool
+	}{
+		"a node":                      {Pinned(saved.cert), node, true},
+		"an expired node":             {Pinned(saved.cert), node.expired(service), false},
+		"an expired self-signed node": {Pinned(saved.cert), saved, false},
+		"another service's node":      {Pinned(saved.cert), certify("node", nil, false, certify("service", nil, true, nil)), false},
+		"a server with its own CA":    {asServer(own), certify("server", nil, false, own), true},
+		"a server with another CA":    {asServer(service), node, false},
+	} {
+		err := get(t, Direct(c.config), c.shown)
+		if (err == nil) != c.want {
+			t.Errorf("%s: got %v, want accepted %t", name, err, c.want)
+		}
+	}
+}

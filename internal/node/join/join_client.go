@@ -62,9 +62,8 @@ func (j *Client) TLSConfig() *tls.Config {
 		GetClientCertificate: func(*tls.CertificateRequestInfo) (*tls.Certificate, error) { return j.ID.Self.Load().TLS, nil },
 		InsecureSkipVerify:   true, //nolint:gosec // names are not checked; VerifyConnection checks what counts
 		VerifyConnection: func(state tls.ConnectionState) error {
-			roots := x509.NewCertPool()
 			service := j.Service.Certificate()
-			roots.AddCert(service)
+			roots := transport.ServiceRoots(service)
 			_, err := state.PeerCertificates[0].Verify(x509.VerifyOptions{Roots: roots, KeyUsages: []x509.ExtKeyUsage{x509.ExtKeyUsageAny}})
 			if err == nil {
 				err = transport.CheckPinned(state.PeerCertificates[0], service)

@@ -137,7 +137,7 @@ func (r *Result) certificate(node, service *x509.Certificate, known Trusted, o *
 	case err != nil:
 		s.Result, s.Text, s.Hint = Failed, "this key did not sign the node's certificate", other
 	case !known.AllowExpired && (outside(node, at) || outside(service, at)):
-		s.Result, s.Hint = Failed, "members renew certificates with set_node_certificate_validity and set_service_certificate_validity; --allow-expired accepts them"
+		s.Result, s.Hint = Failed, "members renew certificates with synod identity renew; --allow-expired accepts them"
 		s.Text = fmt.Sprintf("the node's certificate ended or ends on %s, the service's on %s", node.NotAfter.UTC().Format(time.DateOnly), service.NotAfter.UTC().Format(time.DateOnly))
 	case o.Policy.ExcludesService(key):
 		s.Result, s.Text = Failed, "the policy names other keys in service_keys"

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"synod"
+	"synod/internal/base/expiry"
 	"synod/internal/base/textfile"
 	"synod/internal/crypto/attest"
 	"synod/internal/crypto/trusted"
@@ -41,6 +42,8 @@ type check struct {
 	service *x509.Certificate // as the node shows it
 	key     string            // its fingerprint
 	status  tables.ServiceStatus
+	// expiring has the warnings about certificates that end soon.
+	expiring []string
 	// followed reports whether the trust in key rests on a recovery.
 	followed bool
 	// signed is what a trust file and its successions say about key. It is nil if no history needs a proof.
@@ -77,6 +80,7 @@ func (c *check) run() (*Trusted, *Error) {
 	if unproven != nil {
 		return nil, unproven
 	}
+	t.Warnings = append(t.Warnings, c.expiring...)
 	t.Hardware, t.Steps, t.Root = result.Hardware, result.Steps, root
 	return t, nil
 }
@@ -223,7 +227,7 @@ func (c *check) endorsedCertificate(attestation []byte) (string, error) {
 	return node.Certificate, err
 }
 
-// validNow gives wrong dates a reason of their own, because they rarely mean an attack.
+// validNow gives wrong dates a reason of their own, because they rarely mean an attack. It also notes near ends.
 func (c *check) validNow(nodeCertificate string) *Error {
 	node, err := textfile.Certificate([]byte(nodeCertificate))
 	if err != nil {
@@ -231,10 +235,11 @@ func (c *check) validNow(nodeCertificate string) *Error {
 	}
 	for i, cert := range []*x509.Certificate{c.service, node} {
 		if now := c.in.Time; now.Before(cert.NotBefore) || now.After(cert.NotAfter) {
-			return refuse(StageIdentity, ReasonExpired, "the %s's certificate is valid from %s to %s, and it is %s: check the clock, or ask members to renew it",
+			return refuse(StageIdentity, ReasonExpired, "the %s's certificate is valid from %s to %s, and it is %s: check the clock, or ask members to renew it with synod identity renew",
 				[]string{"service", "node"}[i], cert.NotBefore.Format(time.RFC3339), cert.NotAfter.Format(time.RFC3339), now.UTC().Format(time.RFC3339))
 		}
 	}
+	c.expiring = expiry.OfService(c.service, node, c.in.Time)
 	return nil
 }
 

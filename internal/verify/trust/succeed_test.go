@@ -123,7 +123,13 @@ func TestWarnings(t *testing.T) {
 		if out.Trusted == nil {
 			t.Fatalf("%s: %v", name, out.Error)
 		}
-		got := strings.Join(out.Trusted.Warnings, "\n")
+		// The certificates of these services last a few days, which the last two warnings announce.
+		aboutPolicy := len(out.Trusted.Warnings) - 2
+		ends := strings.Join(out.Trusted.Warnings[aboutPolicy:], "\n")
+		if strings.Count(ends, "synod identity renew") != 2 {
+			t.Errorf("%s: got %q, want the ends of the service's and the node's certificates", name, ends)
+		}
+		got := strings.Join(out.Trusted.Warnings[:aboutPolicy], "\n")
 		if !strings.Contains(got, c.want) || (got == "") != (c.want == "") {
 			t.Errorf("%s: got %q, want %q", name, got, c.want)
 		}

@@ -72,8 +72,7 @@ func connect(ctx context.Context, r *request, exchange, sign pageFunc) (*tls.Con
 	if err != nil || trusted.Fingerprint(service) != r.Pin {
 		return nil, errors.New("this browser has not pinned the service's identity")
 	}
-	roots := x509.NewCertPool()
-	roots.AddCert(service)
+	roots := transport.ServiceRoots(service)
 	config := &tls.Config{
 		MinVersion:         tls.VersionTLS13, // earlier versions send the user's certificate unencrypted
 		InsecureSkipVerify: true,             //nolint:gosec // verified below, except for the name: any node of the service will do

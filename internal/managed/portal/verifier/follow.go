@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"slices"
 
+	"synod/internal/base/expiry"
 	"synod/internal/verify/succession"
 	"synod/internal/verify/trust"
 	"synod/receipt"
@@ -59,6 +60,8 @@ func follow(r *round, in followInput) (*followed, error) {
 	case out.Trusted.Fingerprint != in.Key:
 		return nil, fmt.Errorf("the node has the key %s, and not %s", out.Trusted.Fingerprint, in.Key)
 	}
+	// The page takes each warning for a sign that its trust file is outdated.
+	out.Trusted.Warnings = slices.DeleteFunc(out.Trusted.Warnings, expiry.IsOfService)
 	err = r.extends(in.Seen, out.Trusted.Root, out.Trusted.ServiceCertificate)
 	if errors.Is(err, errLost) {
 		result.Refusal = &trust.Error{Stage: trust.StageIdentity, Reason: trust.ReasonFloor, Message: err.Error()}

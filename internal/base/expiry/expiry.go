@@ -1,0 +1,57 @@
+package expiry
+
+import (
+	"crypto/x509"
+	"strings"
+	"time"
+)
+
+const (
+	// Day is the unit in which governance and the management API count validity.
+	Day = 24 * time.Hour
+	// Notice is how long before its end a credential causes warnings.
+	Notice = 30 * Day
+)
+
+// Soon reports whether an end is at most Notice away, or has passed.
+func Soon(end, now time.Time) bool { return end.Sub(now) <= Notice }
+
+// Phrase returns "expires on …" or "expired on …". It counts no days, because programs that run for long
+// print each text once.
+func Phrase(end, now time.Time) string {
+	date := end.UTC().Format("2006-01-02 15:04 UTC")
+	if now.After(end) {
+		return "expired on " + date
+	}
+	return "expires on " + date
+}
+
+// ServiceSoon is Soon for the certificate of a service or a node, which may be nil. By a node's default, the
+// first ones last a single day. These are announced in their last third, or every trial would begin with warnings.
+func ServiceSoon(cert *x509.Certificate, now time.Time) bool {
+	if cert == nil {
+		return false
+	}
+	life := cert.NotAfter.Sub(cert.NotBefore)
+	if life <= Day {
+		return cert.NotAfter.Sub(now) <= life/3
+	}
+	return Soon(cert.NotAfter, now)
+}
+
+const remedy = ". Unless a managed service renews it, members run: synod identity renew --as MEMBER"
+
+// IsOfService reports whether a warning is one of OfService.
+func IsOfService(warning string) bool { return strings.HasSuffix(warning, remedy) }
+
+// OfService returns the warnings about the present certificates of a service and of one of its nodes.
+// Either may be nil.
+func OfService(service, node *x509.Certificate, now time.Time) (warnings []string) {
+	if ServiceSoon(service, now) {
+		warnings = append(warnings, "the service's certificate "+Phrase(service.NotAfter, now)+remedy)
+	}
+	if ServiceSoon(node, now) {
+		warnings = append(warnings, "a node's certificate "+Phrase(node.NotAfter, now)+remedy)
+	}
+	return warnings
+}
