@@ -3,10 +3,18 @@
 package managed
 
 import (
+	"crypto/x509"
+	"path/filepath"
 	"testing"
 	"time"
 
+	"synod/client"
+	"synod/internal/base/expiry"
+	"synod/internal/crypto/identity"
+	"synod/internal/lab/testkit"
 	"synod/internal/managed/model"
+	"synod/internal/managed/provision"
+	"synod/internal/managed/provision/plan"
 )
 
 // TestCertificatesRenewBeforeTheyExpire lets thirty days pass, by the clocks of the control plane and of
@@ -21,7 +29,7 @@ func TestCertificatesRenewBeforeTheyExpire(t *testing.T) {
 	u := w.user("net1", m)
 	u.must("PUT", "/app/account/alice", "")
 	first := w.network("net1").Status
-	renewed, last := 0, ""
+	renewed, last := 0, time.Time{}
 	for range 30 * 3 {
 		w.move(8 * time.Hour)
 		u.dial() // again, with the certificate that is told now
@@ -39,8 +47,8 @@ func TestCertificatesRenewBeforeTheyExpire(t *testing.T) {
 			}
 			return condition(n, model.ConditionCertsValid) == "True"
 		}, func() any { return n.Status })
-		if n.Status.ServiceCertificate != last {
-			last = n.Status.ServiceCertificate
+		if !n.Status.Nodes[0].CertificateNotAfter.Equal(last) {
+			last = n.Status.Nodes[0].CertificateNotAfter
 			renewed++
 		}
 	}
@@ -48,8 +56,8 @@ func TestCertificatesRenewBeforeTheyExpire(t *testing.T) {
 		t.Errorf("renewed %d times", renewed)
 	}
 	n := w.network("net1").Status
-	if len(n.PreviousIdentities) != 0 || n.ServiceCertificate == first.ServiceCertificate {
-		t.Errorf("%d identities before", len(n.PreviousIdentities))
+	if len(n.PreviousIdentities) != 0 || n.ServiceCertificate != first.ServiceCertificate {
+		t.Errorf("%d identities before, or the service certificate has changed with those of the nodes", len(n.PreviousIdentities))
 	}
 	for i, node := range n.Nodes {
 		if node.PID != first.Nodes[i].PID {
@@ -59,4 +67,90 @@ func TestCertificatesRenewBeforeTheyExpire(t *testing.T) {
 	if got := u.must("GET", "/app/account/alice", ""); got != `{"account":"alice","balance":90}` {
 		t.Errorf("got %+v, want alice's balance of 90", got)
 	}
+}
+
+// serviceCertificate returns the present certificate of net1, and its validity in days.
+func (w *world) serviceCertificate() (*x509.Certificate, int) {
+	cert := testkit.Must(identity.ParseCertPEM([]byte(w.network("net1").Status.ServiceCertificate)))
+	return cert, int(cert.NotAfter.Sub(cert.NotBefore).Round(expiry.Day) / expiry.Day)
+}
+
+func (w *world) lastsTenYears(when string) {
+	w.t.Helper()
+	w.eventually(time.Minute, "ten years "+when, func() bool {
+		cert, days := w.serviceCertificate()
+		return days == 3653 && cert.NotAfter.After(w.now().AddDate(9, 0, 0))
+	}, func() any { return w.network("net1").Status })
+}
+
+// TestServiceCertificateLastsTenYears also keeps a recovery waiting until its nodes' certificates have expired.
+func TestServiceCertificateLastsTenYears(t *testing.T) {
+	w := newWorld(t)
+	m := newMember(t, true)
+	w.succeed(put(t, w.store, "net1", model.KindCreate, desired(1, m)), time.Minute)
+	state := func() any { return w.network("net1").Status }
+	w.user("net1", m).activate()
+	w.eventually(time.Minute, "open", func() bool { return w.network("net1").Status.ServiceStatus == "Open" }, state)
+	w.lastsTenYears("at first")
+	w.succeed(w.change("net1", model.KindRenew, func(*model.Desired) {}), time.Minute)
+	w.lastsTenYears("after a renewal")
+
+	w.succeed(w.change("net1", model.KindUpdate, func(d *model.Desired) { d.RunningState = model.RunningPaused }), time.Minute)
+	resume := w.change("net1", model.KindUpdate, func(d *model.Desired) { d.RunningState = model.RunningActive })
+	w.waitsFor("net1", "RecoveryVote")
+	w.lastsTenYears("after a recovery")
+	release := w.hold(plan.StepRenew)
+	status := w.network("net1").Status
+	c := testkit.Must(client.Dial(status.AppURI, client.WithServiceCertificate([]byte(status.ServiceCertificate)), client.WithExpiredCertificates()))
+	defer c.Close()
+	w.vote(c, client.Action{Name: "set_all_nodes_certificate_validity", Args: map[string]any{"valid_from": "2020-01-01T00:00:00Z"}}, m)
+	w.eventually(time.Minute, "clients refuse the node", func() bool {
+		_, err := w.client("net1").Network(t.Context())
+		return err != nil
+	}, state)
+	w.move(time.Minute) // the nodes are asked once a minute
+	w.turns(model.ConditionCertsValid, "False", "Expired")
+	release()
+	w.turns(model.ConditionCertsValid, "True", "Valid")
+	w.reopen("net1", m)
+	w.succeed(resume, time.Minute)
+
+	w.move(7 * 365 * expiry.Day)
+	w.lastsTenYears("after seven years")
+}
+
+// TestNetworkResumesAfterTheEndOfItsCertificates keeps a network off until its certificates have really expired.
+func TestNetworkResumesAfterTheEndOfItsCertificates(t *testing.T) {
+	w := newWorld(t)
+	m := newMember(t, true)
+	w.succeed(put(t, w.store, "net1", model.KindCreate, desired(3, m)), time.Minute)
+	state := func() any { return w.network("net1").Status }
+	w.user("net1", m).activate()
+	w.eventually(time.Minute, "open", func() bool { return w.network("net1").Status.ServiceStatus == "Open" }, state)
+	w.vote(w.client("net1"), client.Action{Name: "set_sealed_resume", Args: map[string]any{"allowed": true}}, m)
+	w.eventually(time.Minute, "sealed on all nodes", func() bool {
+		return len(testkit.Must(filepath.Glob(filepath.Join(w.dir, "networks", "net1", "nodes", "*", "sealed", "service.sealed.json")))) == 3
+	}, state)
+
+	const life = 4 * time.Second
+	w.stop()
+	w.changes = append(w.changes, func(o *provision.Options) { o.Lifetimes = plan.Lifetimes{Node: life, Service: life} })
+	w.start()
+	var saved *x509.Certificate
+	w.eventually(time.Minute, "a short certificate", func() bool {
+		saved, _ = w.serviceCertificate()
+		return time.Until(saved.NotAfter) <= life
+	}, state)
+	w.stop()
+	w.killAll()
+	<-time.After(life + time.Second) // nodes go by the machine's clock
+
+	w.changes = nil
+	w.start()
+	w.lastsTenYears("after the resume")
+	w.whole("net1", 3, time.Minute)
+	c := testkit.Must(client.Dial(w.network("net1").Status.AppURI, client.WithServiceCertificate([]byte(identity.CertPEM(saved.Raw)))))
+	defer c.Close()
+	_, err := c.Network(t.Context())
+	testkit.NoError(t, err)
 }

@@ -156,7 +156,7 @@ func startCommand(p *process, members []genesis.Member, constitution string, thr
 	}
 	return object{"type": "Start", "start": object{
 		"constitution_files": []string{p.write("constitution.js", []byte(constitution))}, "members": list,
-		"service_configuration": object{"recovery_threshold": threshold},
+		"service_configuration": object{"recovery_threshold": threshold, "maximum_service_certificate_validity_days": genesis.ServiceCertificateDays},
 	}}
 }
 

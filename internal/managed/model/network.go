@@ -121,7 +121,7 @@ type Desired struct {
 	DeleteProtection bool         `json:"deleteProtection,omitempty"`
 	// Deleted: the network has to be removed. Its record is removed last.
 	Deleted bool `json:"deleted,omitempty"`
-	// CertificateDays is the validity of node and service certificates, in days. They are renewed
+	// CertificateDays is the validity of the nodes' certificates, in days. They are renewed
 	// after two thirds of this time.
 	CertificateDays int `json:"certificateDays"`
 	// RestoreFrom is the backup from which to create or replace the network, or nil.

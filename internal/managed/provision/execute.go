@@ -17,12 +17,8 @@ import (
 	"synod/internal/store/tables"
 )
 
-const (
-	// actTimeout bounds the operator's requests in one step.
-	actTimeout = 30 * time.Second
-	// backdated is how long before now new certificates become valid, because clocks differ.
-	backdated = 5 * time.Minute
-)
+// actTimeout bounds the operator's requests in one step.
+const actTimeout = 30 * time.Second
 
 // takeStep takes one step. Each step is safe to repeat, because an earlier attempt may have been
 // interrupted.
@@ -67,7 +63,6 @@ func (w *worker) takeStep(ctx context.Context, s plan.Step) error {
 	defer cancel()
 	op := w.m.o.Operator
 	node := map[string]any{"node_id": s.NodeID}
-	validity := map[string]any{"valid_from": w.m.o.Now().Add(-backdated).UTC().Format("20060102150405Z"), "validity_period_days": w.net.Desired.CertificateDays}
 	switch s.Kind {
 	case plan.StepActivate:
 		tx, err := op.Member(c).Activate(ctx)
@@ -76,15 +71,14 @@ func (w *worker) takeStep(ctx context.Context, s plan.Step) error {
 		}
 		return c.WaitCommitted(ctx, tx)
 	case plan.StepTrust:
+		validity := w.nodeValidity()
 		validity["node_id"] = s.NodeID
 		return op.Act(ctx, c, client.Action{Name: "transition_node_to_trusted", Args: validity})
 	case plan.StepRetire:
 		w.routing.MoveClientsAway(ctx, w.seen, s.NodeID)
 		return op.Act(ctx, c, client.Action{Name: "remove_node", Args: node})
 	case plan.StepRenew:
-		w.watcher.ForgetCertificates()
-		return op.Act(ctx, c, client.Action{Name: "set_service_certificate_validity", Args: validity},
-			client.Action{Name: "set_all_nodes_certificate_validity", Args: validity})
+		return w.renew(ctx, c, s)
 	case plan.StepOpen:
 		return w.open(ctx, c)
 	case plan.StepReopen:

@@ -32,6 +32,8 @@ type Options struct {
 	Log      *slog.Logger
 	// Now is the clock for certificates and records; nil is time.Now.
 	Now func() time.Time
+	// Lifetimes shorten the certificates of networks.
+	Lifetimes plan.Lifetimes
 
 	// Key returns the name of a network for the driver and for files. It must be unique. Nil means
 	// the network's name in lower case.

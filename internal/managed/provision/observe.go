@@ -20,6 +20,7 @@ func (w *worker) observe(ctx context.Context) error {
 	if rel, ok := w.release(o.Target); ok {
 		o.TargetKnown, o.TargetCode = true, rel.Code()
 	}
+	o.Lifetimes = w.m.o.Lifetimes
 	o.WatchMembers = w.net.Desired.Kind == model.KindLedger
 	startedEmpty := w.net.Status.RestoredBy == "" && w.net.Desired.RestoreFrom == nil && !w.net.Desired.Deleted
 	if o.KeptReason, o.KeptMessage, err = w.m.o.Driver.KeptDisks(ctx, w.name, startedEmpty); err != nil {

@@ -63,6 +63,7 @@ func (c *check) allowEarlierRelease() {
 	}
 	c.earlierRelease = true
 	c.charter.Constitution = digest
+	c.charter.Limits.ServiceCertificateDays = 0 // the default of a node
 	c.charter.Operator.Data = json.RawMessage(earlierOperatorData)
 	c.excuse("the network was founded with the rules of 0.3.0 or earlier, and is compared with those: applications see its operator as a member, " +
 		"and the first active founder can decide alone. To get the present rules, have the server upgraded and create the network again")

@@ -99,6 +99,7 @@ func FromNetwork(n genesis.Network, application string, o Options) (*Charter, er
 		Operator:     &Operator{Data: json.RawMessage(genesis.OperatorData), Share: n.OperatorHoldsShare()},
 		Threshold:    uint64(n.Threshold()), //nolint:gosec // it is at least 1
 		Constitution: founding.ConstitutionDigest(text),
+		Limits:       Limits{ServiceCertificateDays: genesis.ServiceCertificateDays},
 	}
 	if n.OwnConstitution != "" {
 		c.OwnConstitution = founding.ConstitutionDigest(n.OwnConstitution)

@@ -8,6 +8,10 @@ import (
 	"synod/internal/base/reboot"
 )
 
+// ServiceCertificateDays is the validity of a managed network's service certificate, and its limit: ten years with
+// their leap days. curl and stock SDKs refuse a saved copy after its end, although a renewal keeps the key.
+const ServiceCertificateDays = 3653
+
 // OperatorData is the member data of the operator member, which the server adds after the founders.
 const OperatorData = `{"hidden_from_applications":true,"is_operator":true,"owner":"Synod managed service"}`
 

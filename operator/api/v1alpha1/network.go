@@ -115,7 +115,7 @@ type NetworkSpec struct {
 	// +optional
 	RestoreFrom *RestoreSource `json:"restoreFrom,omitempty"`
 
-	// CertificateDays is the validity of the service's and the nodes' certificates. They are
+	// CertificateDays is the validity of the nodes' certificates. They are
 	// renewed after two thirds of it.
 	// +kubebuilder:validation:Minimum=1
 	// +kubebuilder:validation:Maximum=365

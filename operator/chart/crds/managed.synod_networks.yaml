@@ -153,7 +153,7 @@ spec:
               certificateDays:
                 default: 90
                 description: |-
-                  CertificateDays is the validity of the service's and the nodes' certificates. They are
+                  CertificateDays is the validity of the nodes' certificates. They are
                   renewed after two thirds of it.
                 format: int32
                 maximum: 365

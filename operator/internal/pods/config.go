@@ -96,7 +96,7 @@ func config(k key, resource *v1alpha1.Network, ordinal int, spec driver.NodeSpec
 	switch spec.Kind {
 	case driver.KindStart:
 		store := func(name string, content []byte) (string, error) { return put(name, string(content)), nil }
-		if command["start"], err = spec.Genesis.Config(spec.CertificateDays, store); err != nil {
+		if command["start"], err = spec.Genesis.Config(store); err != nil {
 			return nil, err
 		}
 	case driver.KindJoin:
@@ -105,7 +105,7 @@ func config(k key, resource *v1alpha1.Network, ordinal int, spec driver.NodeSpec
 	case driver.KindRecover:
 		recover := object{
 			"previous_service_identity_file":            put("previous_cert.pem", spec.Recover.PreviousCertificate),
-			"initial_service_certificate_validity_days": spec.CertificateDays,
+			"initial_service_certificate_validity_days": spec.RecoveredCertificateDays(),
 		}
 		if spec.Recover.Sealed {
 			recover["previous_sealed_ledger_secret_location"], recover["sealed_resume"] = PreviouslySealedDir, true

@@ -3,6 +3,8 @@ package driver
 import (
 	"encoding/json"
 	"fmt"
+
+	"synod/internal/verify/genesis"
 )
 
 // Genesis has the initial constitution and members of a new service.
@@ -25,7 +27,7 @@ const receiptSubject = "ledger.signature"
 
 // Config returns the part "start" in the configuration of a new service's first node. put stores a
 // file that this part names, and returns its path for the node.
-func (g Genesis) Config(certificateDays int, put func(name string, content []byte) (path string, err error)) (map[string]any, error) {
+func (g Genesis) Config(put func(name string, content []byte) (path string, err error)) (map[string]any, error) {
 	constitution, err := put("constitution.js", []byte(g.Constitution))
 	if err != nil {
 		return nil, err
@@ -51,10 +53,13 @@ func (g Genesis) Config(certificateDays int, put func(name string, content []byt
 		members = append(members, member)
 	}
 	return map[string]any{
-		"constitution_files":    []string{constitution},
-		"members":               members,
-		"cose_signatures":       map[string]any{"issuer": g.Issuer, "subject": receiptSubject},
-		"service_configuration": map[string]any{"recovery_threshold": g.Threshold},
-		"initial_service_certificate_validity_days": certificateDays,
+		"constitution_files": []string{constitution},
+		"members":            members,
+		"cose_signatures":    map[string]any{"issuer": g.Issuer, "subject": receiptSubject},
+		"service_configuration": map[string]any{
+			"recovery_threshold":                        g.Threshold,
+			"maximum_service_certificate_validity_days": genesis.ServiceCertificateDays,
+		},
+		"initial_service_certificate_validity_days": genesis.ServiceCertificateDays,
 	}, nil
 }

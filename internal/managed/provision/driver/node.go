@@ -26,7 +26,7 @@ type NodeSpec struct {
 	Zone    string // a preference: the node may start in another zone
 	Release release.Release
 	Kind    Kind
-	// CertificateDays is the validity of the first certificates, in days.
+	// CertificateDays is the validity of the node's first certificate, in days.
 	CertificateDays int
 	// Hosts are additional names and addresses for the node's certificate: those of the network's
 	// endpoint.

@@ -7,7 +7,6 @@ import (
 	"maps"
 	"slices"
 	"strings"
-	"time"
 
 	"synod/client"
 	"synod/internal/crypto/identity"
@@ -88,12 +87,13 @@ func (w *Watcher) readNetwork(ctx context.Context, c *client.Client, o *plan.Obs
 	if err != nil {
 		return err
 	}
-	notAfter, err := expiryOf(network.ServiceCertificate)
+	cert, err := identity.ParseCertPEM([]byte(network.ServiceCertificate))
 	if err != nil {
-		return err
+		return fmt.Errorf("service %w", err)
 	}
-	o.Service.Known, o.Service.Status, o.Service.Certificate, o.Service.NotAfter = true, tables.ServiceStatus(network.ServiceStatus), network.ServiceCertificate, notAfter
 	o.Service.Key = model.ServiceKey(network.ServiceCertificate)
+	o.Service.Known, o.Service.Status, o.Service.Certificate = true, tables.ServiceStatus(network.ServiceStatus), network.ServiceCertificate
+	o.Service.NotBefore, o.Service.NotAfter = cert.NotBefore, cert.NotAfter
 	o.Service.Recovers = previous.PreviousServiceIdentity
 	matchNodes(o, w.network, all, removable)
 	for i, f := range o.Foreign {
@@ -125,14 +125,6 @@ func matchNodes(o *plan.Observed, network string, all, removable []nodeRow) {
 			o.Foreign = append(o.Foreign, plan.ForeignNode{ID: row.NodeID, Status: row.Status, Address: row.address()})
 		}
 	}
-}
-
-func expiryOf(certPEM string) (time.Time, error) {
-	cert, err := identity.ParseCertPEM([]byte(certPEM))
-	if err != nil {
-		return time.Time{}, fmt.Errorf("service %w", err)
-	}
-	return cert.NotAfter, nil
 }
 
 // KeepForeign records that only members can remove a foreign node.

@@ -314,7 +314,8 @@ func (w *Watcher) ReadCertificates(ctx context.Context, o *plan.Observed) {
 	missing := slices.ContainsFunc(o.Nodes, func(n plan.NodeView) bool {
 		return n.Alive && n.Status == tables.NodeTrusted && w.missed[n.Ordinal] == 0 && (n.Serves || slices.Contains(o.Service.Voters, n.NodeID)) && n.CertificateNotAfter.IsZero()
 	})
-	if since := now.Sub(w.certsSeen); !missing && since >= 0 && since < certificatesEvery {
+	shortLived := o.Lifetimes.Node != 0
+	if since := now.Sub(w.certsSeen); !missing && !shortLived && since >= 0 && since < certificatesEvery {
 		return
 	}
 	w.certsSeen = now

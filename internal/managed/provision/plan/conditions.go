@@ -230,28 +230,6 @@ func durableDisks(old []model.Condition, o Observed) (model.Condition, bool) {
 	return c, true
 }
 
-// certificates returns the condition CertsValid, for the certificates that clients see.
-func certificates(d model.Desired, o Observed) model.Condition {
-	c := model.Condition{Type: model.ConditionCertsValid, Status: "Unknown", Reason: model.ReasonNotSeen}
-	end := o.Service.NotAfter
-	for _, n := range o.Nodes {
-		if t := n.CertificateNotAfter; n.Status == tables.NodeTrusted && n.Alive && !t.IsZero() && t.Before(end) {
-			end = t
-		}
-	}
-	if !o.Service.Known || end.IsZero() {
-		return c
-	}
-	c.Status, c.Reason, c.Message = "True", "Valid", "until "+end.UTC().Format(time.RFC3339)
-	switch left := end.Sub(o.Now); {
-	case left <= 0:
-		c.Status, c.Reason = "False", "Expired"
-	case left < time.Duration(d.CertificateDays)*24*time.Hour/6: // half of the time for the renewal is over
-		c.Status, c.Reason = "False", "RenewalOverdue"
-	}
-	return c
-}
-
 // keepSince sets Since of each condition. It keeps the old time if status and reason have not
 // changed. It also keeps old conditions of other types, which other functions write.
 func keepSince(old, all []model.Condition, now time.Time) []model.Condition {

@@ -100,6 +100,7 @@ type Service struct {
 	Status      tables.ServiceStatus
 	Certificate string // PEM
 	Key         string // of the certificate, as model.ServiceKey returns it
+	NotBefore   time.Time
 	NotAfter    time.Time
 	Primary     string   // node ID, "" while there is none
 	Voters      []string // node IDs
@@ -175,6 +176,8 @@ func (n NodeView) Quiet(now time.Time) time.Duration {
 
 // Observed is the observed state of a network.
 type Observed struct {
+	Lifetimes Lifetimes // from the configuration of the server
+
 	Now time.Time
 	// Fresh: the create has not succeeded yet, so the network has no data to keep.
 	Fresh bool

@@ -216,9 +216,7 @@ func (p *planner) planRunning() {
 		p.add(Step{Kind: StepActivate, Ordinal: -1, NodeID: s.Primary, Reason: "Operator"})
 		return
 	}
-	if s.Status == tables.ServiceOpen {
-		p.planRenewal()
-	}
+	p.planRenewal()
 	if p.planMembership() {
 		return
 	}
@@ -309,20 +307,6 @@ func (p *planner) failUnknownRelease() {
 		message += " with synod-ledger"
 	}
 	p.add(Step{Kind: StepFail, Ordinal: -1, Reason: model.CodeReleaseUnknown, Message: message})
-}
-
-// planRenewal renews all certificates when one of them has only a third of its validity left.
-func (p *planner) planRenewal() {
-	life := time.Duration(p.d.CertificateDays) * 24 * time.Hour
-	due := func(end time.Time) bool { return !end.IsZero() && end.Sub(p.o.Now) <= life/3 }
-	is := due(p.o.Service.NotAfter)
-	for _, n := range p.o.Nodes {
-		// A read replica that is cut off gets no new certificate, so it would cause one renewal after another.
-		is = is || n.Status == tables.NodeTrusted && n.Alive && (!n.Reader || n.Serves) && due(n.CertificateNotAfter)
-	}
-	if is {
-		p.add(Step{Kind: StepRenew, Ordinal: -1, NodeID: p.o.Service.Primary, Reason: "TwoThirds"})
-	}
 }
 
 // planOpening opens a new service once enough members with recovery keys are active. A

@@ -216,7 +216,7 @@ func TestNextStepsLeadToTheDesiredState(t *testing.T) {
 		"upgraded": {nodes: []string{"3 vtzn", "4 vtn", "5 Pvtn"}, change: func(o *plan.Observed) { upgrade("n")(o); o.Upgrading = true }},
 
 		// Certificates.
-		"two thirds of the service's": {nodes: three, change: func(o *plan.Observed) { o.Service.NotAfter = provisiontest.Noon.Add(30 * 24 * time.Hour) }, want: []string{"RenewCertificates TwoThirds"}},
+		"two thirds of the service's": {nodes: three, change: func(o *plan.Observed) { o.Now = provisiontest.Noon.Add(60 * 24 * time.Hour) }, want: []string{"RenewCertificates TwoThirds"}},
 		"two thirds of a node's":      {nodes: three, change: func(o *plan.Observed) { o.Nodes[1].CertificateNotAfter = provisiontest.Noon.Add(-time.Hour) }, want: []string{"RenewCertificates TwoThirds"}},
 		"those of the dead do not matter": {
 			nodes: []string{"0 Pvt", "1 vtz", "2 vt", "3 rRd"}, change: func(o *plan.Observed) { o.Nodes[3].CertificateNotAfter = provisiontest.Noon },

@@ -26,7 +26,7 @@ const (
 	StepShare       StepKind = "SubmitShare"              // submit the operator's recovery share
 	StepVouch       StepKind = "VouchForRecovery"         // tell members and keepers that this server has started the recovery
 	StepCheckDisks  StepKind = "CheckDisks"               // fails if a recovery might lose committed transactions
-	StepRenew       StepKind = "RenewCertificates"        // renew those of the service and of all nodes
+	StepRenew       StepKind = "RenewCertificates"        // renew those of all nodes, and the service's unless NodesOnly
 	StepApprove     StepKind = "ProposeRelease"           // ask members to let a release join
 	StepMark        StepKind = "MarkNode"                 // record that a node has to be replaced
 	StepDisallow    StepKind = "DisallowOldRelease"       // remove the replaced release from the join policy
@@ -53,6 +53,8 @@ type Step struct {
 	Reader   bool // the node, or the endpoint, is for read replicas
 	// Reason is a word and Message a sentence; users see both.
 	Reason, Message string
+	// NodesOnly is set for a renewal that leaves the service's certificate as it is.
+	NodesOnly bool
 	// Background marks a step that does not keep the network from its desired state.
 	Background bool
 	// Save: before a step removes a node's disk, it saves the ledger files for the other nodes.

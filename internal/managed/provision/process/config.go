@@ -68,7 +68,7 @@ func (o Options) NodeConfig(spec driver.NodeSpec) map[string]any {
 	case driver.KindRecover:
 		recover := object{
 			"previous_service_identity_file":            "previous_cert.pem",
-			"initial_service_certificate_validity_days": spec.CertificateDays,
+			"initial_service_certificate_validity_days": spec.RecoveredCertificateDays(),
 		}
 		if spec.Recover.Sealed {
 			recover["previous_sealed_ledger_secret_location"], recover["sealed_resume"] = "previously_sealed", true
@@ -87,7 +87,7 @@ func (o Options) NodeConfig(spec driver.NodeSpec) map[string]any {
 // prepareStart writes the constitution and the members of a new service, and adds them to the
 // configuration.
 func (d *Driver) prepareStart(config object, put func(string, []byte) error, spec driver.NodeSpec) error {
-	start, err := spec.Genesis.Config(spec.CertificateDays, func(name string, content []byte) (string, error) { return name, put(name, content) })
+	start, err := spec.Genesis.Config(func(name string, content []byte) (string, error) { return name, put(name, content) })
 	config["command"].(object)["start"] = start
 	return err
 }

@@ -23,7 +23,7 @@ var Noon = time.Date(2026, 5, 1, 12, 0, 0, 0, time.UTC)
 func Scene(nodes ...string) plan.Observed {
 	o := plan.Observed{
 		Now: Noon, Operator: tables.MemberActive, EndpointOpen: true, EndpointServes: true, Target: "first", TargetCode: release.Code{release.VirtualHostData: {"f"}}, TargetKnown: true,
-		Service: plan.Service{Known: true, Status: tables.ServiceOpen, NotAfter: Noon.Add(90 * 24 * time.Hour), Holders: 1, ActiveHolders: 1, Threshold: 1},
+		Service: plan.Service{Known: true, Status: tables.ServiceOpen, NotBefore: Noon, NotAfter: Noon.Add(90 * 24 * time.Hour), Holders: 1, ActiveHolders: 1, Threshold: 1},
 	}
 	for _, text := range nodes {
 		ordinal, flags, _ := strings.Cut(text, " ")

@@ -1,0 +1,51 @@
+package provision
+
+import (
+	"context"
+	"time"
+
+	"synod/client"
+	"synod/internal/base/expiry"
+	"synod/internal/managed/provision/plan"
+	"synod/internal/verify/genesis"
+)
+
+// backdated is how long before now new certificates become valid, because clocks differ.
+const backdated = 5 * time.Minute
+
+// validity returns the arguments of an action that issues a certificate. Governance counts in whole days, so a
+// certificate with a short life is one of a day that has begun yesterday.
+func (w *worker) validity(days int, short time.Duration) map[string]any {
+	from := w.m.o.Now().Add(-backdated)
+	if short != 0 {
+		from = w.m.o.Now().Add(short - expiry.Day)
+		days = 1
+	}
+	return map[string]any{"valid_from": from.UTC().Format("20060102150405Z"), "validity_period_days": days}
+}
+
+func (w *worker) nodeValidity() map[string]any {
+	return w.validity(w.net.Desired.CertificateDays, w.seen.ShortLifetimes().Node)
+}
+
+// renew issues new certificates for the same keys.
+func (w *worker) renew(ctx context.Context, c *client.Client, s plan.Step) error {
+	w.watcher.ForgetCertificates()
+	nodes := client.Action{Name: "set_all_nodes_certificate_validity", Args: w.nodeValidity()}
+	if s.NodesOnly {
+		return w.m.o.Operator.Act(ctx, c, nodes)
+	}
+	// Networks of 0.3.0 and earlier allow only a year, and the constitution refuses more.
+	var info struct {
+		Configuration struct {
+			DaysMax int `json:"maximumServiceCertificateValidityDays"`
+		} `json:"configuration"`
+	}
+	err := c.Governance(ctx, "service/info", &info)
+	if err != nil {
+		return err
+	}
+	days := min(info.Configuration.DaysMax, genesis.ServiceCertificateDays)
+	service := client.Action{Name: "set_service_certificate_validity", Args: w.validity(days, w.seen.ShortLifetimes().Service)}
+	return w.m.o.Operator.Act(ctx, c, service, nodes)
+}
