@@ -82,6 +82,7 @@ func (n *control) dial(ctx context.Context) (context.Context, *armclient.Client,
 		}
 		cfg.Token = strings.TrimSpace(string(token))
 	}
+	cfg.Warn = func(text string) { command.Warn(n.env, "the server says: %.300s", text) }
 	c, err := armclient.Dial(cfg)
 	if err != nil {
 		return nil, nil, nil, err

@@ -10,13 +10,14 @@ import (
 
 	"synod/internal/base/redact"
 	"synod/internal/cli/command"
+	"synod/internal/managed/api"
 	"synod/internal/managed/armclient"
 	"synod/internal/managed/model"
 )
 
 // NewTokens makes the command synod server tokens.
 func NewTokens(env *command.Env) *cobra.Command {
-	return command.NewGroup("tokens", "Personal access tokens, with which scripts and tools act for a user", newTokensCreate(env), newTokensList(env), newTokensRevoke(env))
+	return command.NewGroup("tokens", "Personal access tokens, with which scripts and tools act for a user", newTokensCreate(env), newTokensList(env), newTokensRenew(env), newTokensRevoke(env))
 }
 
 // callTokens sends one request about access tokens. The path of call is relative to their list.
@@ -76,6 +77,28 @@ func newTokensList(env *command.Env) *cobra.Command {
 		return command.PrintList(p, page.Value, []string{"id", "name", "owner", "role", "scope", "expires"}, func(t model.AccessToken) []string {
 			return []string{t.ID, t.Name, t.Owner, t.Role, t.Scope, t.ExpiresAt.Local().Format(time.DateOnly)}
 		})
+	}
+	return c
+}
+
+func newTokensRenew(env *command.Env) *cobra.Command {
+	c := &cobra.Command{
+		Use:   "renew ID",
+		Short: "Give an access token a new end",
+		Long: `The token stays the same, so scripts need no change. This also works for 30 days
+after its end. Only its owner can renew it, and not with an access token.`,
+		Example: "  synod server tokens renew k3vq7m2xw5ab --days 90",
+		Args:    command.Args(cobra.ExactArgs(1)),
+	}
+	p, n := command.NewPrinter(env, c), newControl(env, c)
+	days := c.Flags().Int("days", 0, fmt.Sprintf("number of days from now, up to %d; by default as many as before", model.TokenDaysMax))
+	c.RunE = func(cmd *cobra.Command, argv []string) error {
+		var renewed model.AccessToken
+		call := armclient.Call{Method: http.MethodPost, Path: "/" + url.PathEscape(argv[0]) + "/renew", In: api.TokenRenewal{Days: *days}}
+		if err := n.callTokens(cmd, call, &renewed); err != nil {
+			return err
+		}
+		return p.Line(renewed, "token %s is valid until %s", argv[0], renewed.ExpiresAt.Local().Format(time.DateOnly))
 	}
 	return c
 }

@@ -36,6 +36,14 @@ type TokenRequest struct {
 	Days  int    `json:"days,omitempty"`
 }
 
+// TokenRenewal gives an access token a new end. Without Days, it is valid for as long as before.
+type TokenRenewal struct {
+	Days int `json:"days,omitempty"`
+}
+
+// HeaderWarning is the header with which the server announces the end of the caller's access token.
+const HeaderWarning = "x-synod-warning"
+
 // Token is a personal access token. Only the response to its creation has the secret.
 type Token struct {
 	redact.Struct

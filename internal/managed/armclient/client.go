@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"context"
 	"crypto/tls"
-	"crypto/x509"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -13,6 +12,7 @@ import (
 	"net/http/httptrace"
 	"net/url"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -34,13 +34,17 @@ type Config struct {
 	Authority  []byte // CA certificates of the server, PEM; nil for the system's
 	Token      string // sent as a bearer token; "" for none
 	APIVersion string // for calls without their own
+
+	// Warn, if set, gets the server's first warning, such as that the token ends soon.
+	Warn func(text string)
 }
 
 // Client calls one management API. Several goroutines may use it.
 type Client struct {
-	base *url.URL
-	cfg  Config
-	http *http.Client
+	base   *url.URL
+	cfg    Config
+	http   *http.Client
+	warned sync.Once
 }
 
 // Dial returns a client. It sends no request.
@@ -54,8 +58,9 @@ func Dial(cfg Config) (*Client, error) {
 	}
 	trust := &tls.Config{MinVersion: tls.VersionTLS12}
 	if cfg.Authority != nil {
-		trust.RootCAs = x509.NewCertPool()
-		if !trust.RootCAs.AppendCertsFromPEM(cfg.Authority) {
+		var found bool
+		trust.RootCAs, found = transport.ServerRoots(cfg.Authority)
+		if !found {
 			return nil, errors.New("the server's CA certificate is not PEM")
 		}
 	}
@@ -183,6 +188,10 @@ func (c *Client) Do(ctx context.Context, call Call, out any) (*Response, error) 
 		return nil, err
 	}
 	defer resp.Body.Close()
+	warning := resp.Header.Get(api.HeaderWarning)
+	if warning != "" && c.cfg.Warn != nil {
+		c.warned.Do(func() { c.cfg.Warn(warning) })
+	}
 	text, err := io.ReadAll(io.LimitReader(resp.Body, responseMax+1))
 	if err != nil {
 		return nil, fmt.Errorf("read response: %w", err)

@@ -26,6 +26,7 @@ import (
 	"testing"
 	"time"
 
+	"synod/internal/crypto/identity"
 	"synod/internal/managed/model"
 	"synod/internal/managed/server/credentials"
 )
@@ -304,7 +305,7 @@ func TestServesTLSWithRenewalAndClientCertificates(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	config, err := credentials.ServerTLS{Authority: authority, Hosts: credentials.LocalHosts(), ClientCA: authority.PEM, Now: s.clock.now}.Config()
+	config, err := credentials.ServerTLS{Authority: authority, Hosts: credentials.LocalHosts(), ClientCA: []byte(identity.CertPEM(authority.Certificate().Raw)), Now: s.clock.now}.Config()
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -316,7 +317,7 @@ func TestServesTLSWithRenewalAndClientCertificates(t *testing.T) {
 	go server.Serve(listener) //nolint:errcheck // ends with Close
 	defer server.Close()
 	pool := x509.NewCertPool()
-	pool.AppendCertsFromPEM(authority.PEM)
+	pool.AddCert(authority.Certificate())
 	get := func(certs ...tls.Certificate) (*http.Response, string) {
 		t.Helper()
 		transport := &http.Transport{ForceAttemptHTTP2: true, TLSClientConfig: &tls.Config{RootCAs: pool, Certificates: certs, Time: s.clock.now}}
@@ -362,7 +363,7 @@ func TestServesTLSWithRenewalAndClientCertificates(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	der, err := x509.CreateCertificate(rand.Reader, leaf, authority.Certificate, leaf.PublicKey, key)
+	der, err := x509.CreateCertificate(rand.Reader, leaf, authority.Certificate(), leaf.PublicKey, key)
 	if err != nil {
 		t.Fatal(err)
 	}

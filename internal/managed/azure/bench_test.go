@@ -43,7 +43,7 @@ func BenchmarkHundredNetworks(b *testing.B) {
 	go web.Serve(listener) //nolint:errcheck // ends with Close
 	defer web.Close()
 	pool := x509.NewCertPool()
-	pool.AddCert(authority.Certificate)
+	pool.AddCert(authority.Certificate())
 	client := &http.Client{Transport: &http.Transport{TLSClientConfig: &tls.Config{RootCAs: pool}, ForceAttemptHTTP2: true}}
 	var took []time.Duration
 	i := 0

@@ -107,6 +107,7 @@ var routes = parseRoutes([]route{
 	{"DELETE", "providers/microsoft.confidentialledger/roleassignments/{assignment}", versionOwn, model.Anywhere, model.ProviderName + "/roleAssignments/delete", noBody((*Server).removeRole, 204), nil},
 	{"GET", "providers/microsoft.confidentialledger/accesstokens", versionOwn, model.Anywhere, model.ProviderName + "/accessTokens/read", returns((*Server).listTokens, 200), nil},
 	{"POST", "providers/microsoft.confidentialledger/accesstokens", versionOwn, model.Anywhere, model.ProviderName + "/accessTokens/write", returns((*Server).createToken, 201).reads(api.TokenRequest{}), nil},
+	{"POST", "providers/microsoft.confidentialledger/accesstokens/{token}/renew", versionOwn, model.Anywhere, model.ProviderName + "/accessTokens/renew/action", returns((*Server).renewToken, 200).reads(api.TokenRenewal{}), nil},
 	{"DELETE", "providers/microsoft.confidentialledger/accesstokens/{token}", versionOwn, model.Anywhere, model.ProviderName + "/accessTokens/delete", noBody((*Server).revokeToken, 204), nil},
 
 	{"GET", "subscriptions/{subscription}/providers/microsoft.features/features", versionAny, model.Anywhere, "Microsoft.Features/features/read", returns((*Server).listFeatures, 200), nil},

@@ -172,6 +172,7 @@ func (s *Server) serve(c *call) error {
 		if err != nil {
 			return err
 		}
+		s.warnOfTokenEnd(c)
 	}
 	if found == nil {
 		return noRoute(c, allowed)

@@ -56,6 +56,7 @@ type AccountStore interface {
 	Tokens(ctx context.Context, owner string) ([]model.AccessToken, error)
 	TokenWith(ctx context.Context, digest [sha256.Size]byte) (model.AccessToken, error)
 	MarkTokenUsed(ctx context.Context, id string) error
+	RenewToken(ctx context.Context, t model.AccessToken) error
 	RevokeToken(ctx context.Context, id string) error
 
 	AddInvitation(ctx context.Context, i model.Invitation, digest [sha256.Size]byte) error

@@ -12,6 +12,7 @@ import (
 	"strings"
 	"time"
 
+	"synod/internal/base/expiry"
 	"synod/internal/managed/api"
 	"synod/internal/managed/model"
 )
@@ -41,7 +42,8 @@ func (s *Server) Token(ctx context.Context, token string) (Principal, error) {
 	case err != nil:
 		return Principal{}, err
 	case !s.Now().Before(t.ExpiresAt):
-		return refuse("expired at " + t.ExpiresAt.Format(time.RFC3339))
+		return Principal{}, errorf(http.StatusUnauthorized, CodeInvalidToken, "Authorization",
+			"The access token expired at %s. %s", t.ExpiresAt.Format(time.RFC3339), renewalAdvice(t))
 	case t.Parent != nil && !bytes.Equal(t.Parent, s.parentOf(t)):
 		return refuse("was created with a static token that the server no longer accepts")
 	}
@@ -51,6 +53,18 @@ func (s *Server) Token(ctx context.Context, token string) (Principal, error) {
 		}
 	}
 	return holderOf(t), nil
+}
+
+func renewalAdvice(t model.AccessToken) string {
+	return "Its owner renews it in the portal, or with: synod server tokens renew " + t.ID
+}
+
+// warnOfTokenEnd adds a warning to the response if the caller's access token ends soon.
+func (s *Server) warnOfTokenEnd(c *call) {
+	t := c.principal.token
+	if t != nil && expiry.Soon(t.ExpiresAt, s.Now()) {
+		c.w.Header().Set(api.HeaderWarning, "the access token "+expiry.Phrase(t.ExpiresAt, s.Now())+". "+renewalAdvice(*t))
+	}
 }
 
 // holderOf returns the principal that shows a token. Its name has spaces, so it cannot get roles.
@@ -75,7 +89,7 @@ func tokenOf(t model.AccessToken, secret string) api.Token {
 const tokenMark = " (access token "
 
 // errTokenOfToken keeps a stolen token from renewing itself, and from revoking others.
-var errTokenOfToken = errorf(http.StatusForbidden, CodeAuthorizationFailed, "", "An access token cannot create, list or revoke access tokens. Sign in as its owner.")
+var errTokenOfToken = errorf(http.StatusForbidden, CodeAuthorizationFailed, "", "An access token cannot create, list, renew or revoke access tokens. Sign in as its owner.")
 
 func (s *Server) createToken(c *call) (*api.Token, error) {
 	if c.principal.token != nil {
@@ -85,8 +99,8 @@ func (s *Server) createToken(c *call) (*api.Token, error) {
 	if err := c.decode(&in); err != nil {
 		return nil, err
 	}
-	if in.Days < 1 || in.Days > model.TokenDaysMax {
-		return nil, errorf(http.StatusBadRequest, model.CodeInvalidContent, "days", "Invalid validity of the token: %d days. Use 1 to %d.", in.Days, model.TokenDaysMax)
+	if err := checkTokenDays(in.Days); err != nil {
+		return nil, err
 	}
 	now := s.Now().UTC()
 	t := model.AccessToken{
@@ -145,18 +159,65 @@ func (s *Server) listTokens(c *call) (*api.List[api.Token], error) {
 	return out, nil
 }
 
-func (s *Server) revokeToken(c *call) error {
+// namedToken returns the token in the request's path, if the caller may see it.
+func (s *Server) namedToken(c *call) (model.AccessToken, error) {
 	all, err := s.tokensOf(c)
 	if err != nil {
-		return err
+		return model.AccessToken{}, err
 	}
 	i := slices.IndexFunc(all, func(t model.AccessToken) bool { return t.ID == c.params["token"] })
 	if i < 0 {
-		return errorf(http.StatusNotFound, CodeNotFound, "", "Access token not found. It may have been revoked already.")
+		return model.AccessToken{}, errorf(http.StatusNotFound, CodeNotFound, "", "Access token not found. It may have been revoked already, or have expired long ago.")
 	}
 	c.describe(all[i].Scope, "token "+all[i].ID+" of "+all[i].Owner)
-	if err := s.Store.RevokeToken(c.r.Context(), all[i].ID); err != nil && !errors.Is(err, model.ErrNotFound) {
+	return all[i], nil
+}
+
+func (s *Server) revokeToken(c *call) error {
+	t, err := s.namedToken(c)
+	if err != nil {
+		return err
+	}
+	if err := s.Store.RevokeToken(c.r.Context(), t.ID); err != nil && !errors.Is(err, model.ErrNotFound) {
 		return err
 	}
 	return c.empty(http.StatusNoContent)
+}
+
+// renewToken keeps the secret, so that scripts need no change. Only the owner may do it: the end of a token is
+// what limits it after its owner's account was closed.
+func (s *Server) renewToken(c *call) (*api.Token, error) {
+	t, err := s.namedToken(c)
+	if err != nil {
+		return nil, err
+	}
+	if t.Owner != c.principal.Name {
+		return nil, errorf(http.StatusForbidden, CodeAuthorizationFailed, "", "Only %s can renew this token, because it acts in that name. Create one of your own.", t.Owner)
+	}
+	if t.Parent != nil && !bytes.Equal(t.Parent, s.parentOf(t)) {
+		return nil, errorf(http.StatusForbidden, CodeAuthorizationFailed, "", "This token was created with a static token that the server no longer accepts. Create a new one.")
+	}
+	in := api.TokenRenewal{Days: int(t.ExpiresAt.Sub(t.ValidSince()) / expiry.Day)}
+	if err := c.decode(&in); err != nil {
+		return nil, err
+	}
+	if err := checkTokenDays(in.Days); err != nil {
+		return nil, err
+	}
+	t.RenewedAt = s.Now().UTC()
+	t.ExpiresAt = t.RenewedAt.AddDate(0, 0, in.Days)
+	// The owner may have lost a name since then, such as an e-mail address.
+	t.Others = slices.DeleteFunc(t.Others, func(name string) bool { return !slices.Contains(c.principal.Others, name) })
+	c.describe(t.Scope, fmt.Sprintf("token %s, %s until %s", t.ID, t.Role, t.ExpiresAt.Format(time.DateOnly)))
+	if err := s.Store.RenewToken(c.r.Context(), t); err != nil {
+		return nil, err
+	}
+	return new(tokenOf(t, "")), nil
+}
+
+func checkTokenDays(days int) error {
+	if days < 1 || days > model.TokenDaysMax {
+		return errorf(http.StatusBadRequest, model.CodeInvalidContent, "days", "Invalid validity of the token: %d days. Use 1 to %d.", days, model.TokenDaysMax)
+	}
+	return nil
 }

@@ -141,3 +141,37 @@ func TestOwnersChangeRoles(t *testing.T) {
 	}
 	s.wantAs(t, userBob, 200, "GET", rolesPath, "")
 }
+
+func TestAccessTokenWarnsAndIsRenewedAfterItsEnd(t *testing.T) {
+	const day = 24 * time.Hour
+	s := newService(t)
+	s.makeGroup(t)
+	s.assign(t, userBob.Name, "reader", "/")
+	made := s.wantAs(t, userBob, 201, "POST", tokensPath, `{"name":"CI","days":90}`)
+	token, id := made.bearer(t), fmt.Sprint(made.field(t, "id"))
+	renew, advice := tokensPath+"/"+id+"/renew", "synod server tokens renew "+id
+	warns := func(want bool) {
+		t.Helper()
+		got := s.want(t, 200, "GET", base+azure, "", token...).header.Get("x-synod-warning")
+		if strings.Contains(got, advice) != want {
+			t.Errorf("got the warning %q, want one: %t", got, want)
+		}
+	}
+	s.clock.move(59 * day)
+	warns(false)
+	s.clock.move(day)
+	warns(true)
+	s.want(t, 403, "POST", renew+ownQuery, "{}", token...)
+
+	s.clock.move(31 * day)
+	s.want(t, 403, "POST", renew+ownQuery, "{}") // an owner of everything
+	s.wantAs(t, userBob, 400, "POST", renew, `{"days":367}`)
+	refusal := s.want(t, 401, "GET", base+azure, "", token...).body
+	if !strings.Contains(refusal, advice) {
+		t.Errorf("the refusal lacks the command: %s", refusal)
+	}
+	s.wantAs(t, userBob, 200, "POST", renew, "{}")
+	warns(false)
+	s.clock.move(90 * day)
+	s.want(t, 401, "GET", base+azure, "", token...)
+}

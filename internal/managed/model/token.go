@@ -19,7 +19,7 @@ const (
 	TokenDaysMax = 366
 	// tokensMax is the number of access tokens that one user can have.
 	tokensMax = 50
-	// tokenKept is how long an expired token is still listed.
+	// tokenKept is how long an expired token is still listed, and can be renewed.
 	tokenKept = 30 * 24 * time.Hour
 )
 
@@ -33,11 +33,20 @@ type AccessToken struct {
 	CreatedAt time.Time `json:"createdAt"`
 	ExpiresAt time.Time `json:"expiresAt"`
 	UsedAt    time.Time `json:"usedAt,omitzero"`
+	RenewedAt time.Time `json:"renewedAt,omitzero"`
 
 	// Others are further names of the owner whose roles count.
 	Others []string `json:"others,omitempty"`
 	// Parent is a digest of the server's static token, if that is the owner.
 	Parent []byte `json:"parent,omitempty"`
+}
+
+// ValidSince returns when the token has got its present end.
+func (t AccessToken) ValidSince() time.Time {
+	if t.RenewedAt.IsZero() {
+		return t.CreatedAt
+	}
+	return t.RenewedAt
 }
 
 // Check returns an *Error if the name, the role or the scope is invalid.
@@ -111,6 +120,17 @@ func (s *Store) MarkTokenUsed(ctx context.Context, id string) error {
 	return s.changeUnsynced(ctx, func(tx *sql.Tx) error {
 		_, err := tx.ExecContext(ctx, `UPDATE access_tokens SET used_at = ? WHERE id = ?`, formatTime(s.now()), id)
 		return err
+	})
+}
+
+// RenewToken stores a token's new end, or returns ErrNotFound.
+func (s *Store) RenewToken(ctx context.Context, t AccessToken) error {
+	content, err := json.Marshal(t)
+	if err != nil {
+		return err
+	}
+	return s.change(ctx, func(tx *sql.Tx) error {
+		return requireRow(tx.ExecContext(ctx, `UPDATE access_tokens SET expires_at = ?, content = ? WHERE id = ?`, formatTime(t.ExpiresAt), string(content), t.ID))
 	})
 }
 

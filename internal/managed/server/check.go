@@ -253,7 +253,7 @@ func (s *Server) checkCertificates(context.Context) Finding {
 	if err != nil {
 		return failed("restore ca.pem and ca.key; or remove both, and give the new ca.pem to clients", "%v", err)
 	}
-	return certificateLife(ca.Certificate, "the CA certificate", "restart the server, which renews it, and give the new ca.pem to clients")
+	return certificateLife(ca.Certificate(), "the CA certificate", "a running server renews it; give the new ca.pem to clients")
 }
 
 func certificateLife(cert *x509.Certificate, what, hint string) Finding {

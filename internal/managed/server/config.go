@@ -7,6 +7,7 @@ import (
 	"net/url"
 	"slices"
 	"strings"
+	"time"
 
 	"synod/internal/base/textfile"
 	"synod/internal/managed/provision/qemu"
@@ -33,6 +34,13 @@ type Config struct {
 		Key         string `json:"key"`
 		ClientCA    string `json:"clientCA"`
 	} `json:"tls"`
+	// Certificates shortens the validity of what the server issues, so that a test sees renewals.
+	Certificates struct {
+		NodeSeconds    int `json:"nodeSeconds"`
+		ServiceSeconds int `json:"serviceSeconds"`
+		ServerSeconds  int `json:"serverSeconds"`
+		CASeconds      int `json:"caSeconds"`
+	} `json:"certificates"`
 	OIDC struct {
 		Issuer      string `json:"issuer"`
 		Audience    string `json:"audience"`
@@ -161,7 +169,18 @@ func (c *Config) check() error {
 	if !slices.Contains(levels, strings.ToLower(c.Nodes.LogLevel)) {
 		return fmt.Errorf("nodes.logLevel is %q: the levels of nodes are trace, debug, info, fail and fatal", c.Nodes.LogLevel)
 	}
+	const least, most = 10, 12 * 60 * 60
+	short := c.Certificates
+	for key, value := range map[string]int{
+		"nodeSeconds": short.NodeSeconds, "serviceSeconds": short.ServiceSeconds, "serverSeconds": short.ServerSeconds, "caSeconds": short.CASeconds,
+	} {
+		if value != 0 && (value < least || value > most) {
+			return fmt.Errorf("certificates.%s is %d: use %d to %d, or leave it out for the usual validity", key, value, least, most)
+		}
+	}
 	return nil
 }
+
+func seconds(n int) time.Duration { return time.Duration(n) * time.Second }
 
 func on(setting *bool) bool { return setting == nil || *setting }

@@ -34,8 +34,10 @@ import (
 	"synod/internal/managed/provision"
 	"synod/internal/managed/provision/backupjob"
 	"synod/internal/managed/provision/member"
+	"synod/internal/managed/provision/plan"
 	"synod/internal/managed/provision/process"
 	"synod/internal/managed/provision/release"
+	"synod/internal/managed/reminders"
 	"synod/internal/managed/server/credentials"
 	"synod/internal/managed/telemetry"
 	"synod/internal/managed/votes"
@@ -69,6 +71,8 @@ type running struct {
 	decisions *decisions.Store
 	tables    *browse.Store
 	authority *credentials.Authority
+	tls       *tls.Config
+	users     reminders.Users
 	token     string // "" without a static token
 	url       string
 	networks  *Networks
@@ -140,7 +144,9 @@ func (s *Server) open(ctx context.Context, r *running) (*tls.Config, error) {
 	}
 	certs := credentials.ServerTLS{Hosts: s.hosts(), CertFile: s.Config.TLS.Certificate, KeyFile: s.Config.TLS.Key, Now: time.Now}
 	if certs.CertFile == "" {
-		if r.authority, err = credentials.OpenAuthority(s.Data, time.Now); err != nil {
+		life := credentials.Lifetimes{Authority: seconds(s.Config.Certificates.CASeconds), Server: seconds(s.Config.Certificates.ServerSeconds)}
+		r.authority, err = life.OpenAuthority(s.Data, time.Now)
+		if err != nil {
 			return nil, err
 		}
 		certs.Authority = r.authority
@@ -154,6 +160,7 @@ func (s *Server) open(ctx context.Context, r *running) (*tls.Config, error) {
 	if err != nil {
 		return nil, err
 	}
+	r.tls = config
 	if on(s.Config.StaticToken) {
 		if r.token, err = credentials.OpenToken(s.path("token")); err != nil {
 			return nil, err
@@ -236,6 +243,7 @@ func (s *Server) openProvision(ctx context.Context, r *running) (*Networks, erro
 		Store: r.store, Driver: nodes, Operator: operator, Releases: releases, Log: s.log,
 		EndpointBind: at.Bind, EndpointHost: at.Host, PortsFrom: portsFrom, PortsTo: portsTo,
 		Stores: stores, Scratch: s.path("scratch"), MinimumTCB: s.Config.Nodes.Machine.MinimumTCB,
+		Lifetimes:   plan.Lifetimes{Node: seconds(s.Config.Certificates.NodeSeconds), Service: seconds(s.Config.Certificates.ServiceSeconds)},
 		IdentityURI: func(id model.NetworkID) string { return r.url + "/ledgerIdentity/" + id.Name },
 	}
 	if options.Entra, err = s.Config.EntraCloud(); err != nil {
@@ -349,6 +357,8 @@ func (s *Server) serve(ctx context.Context, r *running, listener net.Listener) e
 		func() error { return r.record(ctx) },
 		func() error { return r.notifier.Run(ctx) },
 		func() error { return r.votes.Run(ctx) },
+		func() error { return s.renewAuthority(ctx, r) },
+		func() error { return s.remind(ctx, r) },
 	}
 	ends := make(chan error, len(all))
 	var parts sync.WaitGroup

@@ -1,6 +1,7 @@
 package credentials
 
 import (
+	"cmp"
 	"crypto"
 	"crypto/ecdsa"
 	"crypto/elliptic"
@@ -25,6 +26,7 @@ import (
 	"synod/internal/base/sha256hex"
 	"synod/internal/base/textfile"
 	"synod/internal/crypto/identity"
+	"synod/internal/net/transport"
 	"synod/internal/store/keyfile"
 	"synod/internal/store/wholefile"
 )
@@ -47,16 +49,27 @@ const (
 type Authority struct {
 	redact.Struct
 
-	Certificate *x509.Certificate
-	PEM         []byte
-	key         crypto.Signer
-	now         func() time.Time
+	file string // ca.pem
+	key  crypto.Signer
+	life Lifetimes
+	now  func() time.Time
+
+	mu   sync.Mutex
+	cert *x509.Certificate // guarded by mu
 }
 
-// OpenAuthority reads the authority in a directory, or creates one. After two thirds of its
-// validity, the authority gets a new certificate for the same key. Clients need this certificate
-// before the old one expires.
+// Lifetimes replace the usual validity of the CA's and the server's certificates, unless they are zero.
+type Lifetimes struct {
+	Authority, Server time.Duration
+}
+
+// OpenAuthority reads the authority in a directory, or creates one, with the usual lifetimes.
 func OpenAuthority(dir string, now func() time.Time) (*Authority, error) {
+	return Lifetimes{}.OpenAuthority(dir, now)
+}
+
+// OpenAuthority reads the authority in a directory, or creates one, and calls Renew.
+func (l Lifetimes) OpenAuthority(dir string, now func() time.Time) (*Authority, error) {
 	keyPath := filepath.Join(dir, "ca.key")
 	if _, err := os.Stat(keyPath); errors.Is(err, fs.ErrNotExist) {
 		if err := newKeyFile(keyPath); err != nil {
@@ -64,20 +77,25 @@ func OpenAuthority(dir string, now func() time.Time) (*Authority, error) {
 		}
 	}
 	a, err := ReadAuthority(dir, now)
-	if err != nil || a.Certificate != nil && !isRenewalDue(a.Certificate, now()) {
-		return a, err
+	if err != nil {
+		return nil, err
 	}
-	if err := a.renew(); err != nil {
-		return nil, fmt.Errorf("CA of the server: %w", err)
-	}
-	return a, wholefile.Write(filepath.Join(dir, "ca.pem"), a.PEM, 0o644)
+	a.life = l
+	return a, a.Renew()
+}
+
+// Certificate returns the present certificate of the authority.
+func (a *Authority) Certificate() *x509.Certificate {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	return a.cert
 }
 
 // ReadAuthority reads the authority in a directory, and changes nothing. If ca.pem does not exist,
 // Certificate is nil.
 func ReadAuthority(dir string, now func() time.Time) (*Authority, error) {
 	certPath, keyPath := filepath.Join(dir, "ca.pem"), filepath.Join(dir, "ca.key")
-	a := &Authority{now: now}
+	a := &Authority{file: certPath, now: now}
 	text, err := wholefile.Read(keyPath)
 	if err != nil {
 		return nil, fmt.Errorf("CA of the server: %w", err)
@@ -85,12 +103,12 @@ func ReadAuthority(dir string, now func() time.Time) (*Authority, error) {
 	if a.key, err = parseKey(text); err != nil {
 		return nil, fmt.Errorf("CA of the server: %s: %w", keyPath, err)
 	}
-	a.PEM, err = os.ReadFile(certPath)
+	text, err = os.ReadFile(certPath)
 	if errors.Is(err, fs.ErrNotExist) {
 		return a, nil
 	}
 	if err == nil {
-		a.Certificate, err = parseAuthority(a.PEM, a.key)
+		a.cert, err = parseAuthority(text, a.key)
 	}
 	if err != nil {
 		return nil, fmt.Errorf("CA of the server: %s: %w", certPath, err)
@@ -139,24 +157,37 @@ func parseAuthority(text []byte, key crypto.Signer) (*x509.Certificate, error) {
 
 // isRenewalDue reports whether two thirds of a certificate's validity are over.
 func isRenewalDue(cert *x509.Certificate, now time.Time) bool {
-	life := cert.NotAfter.Sub(cert.NotBefore)
-	return now.After(cert.NotBefore.Add(life / 3 * 2))
+	life := max(cert.NotAfter.Sub(cert.NotBefore)-clockSkew, 0)
+	return cert.NotAfter.Sub(now) < life/3
 }
 
-func (a *Authority) renew() error {
-	name := "Synod server"
+// Renew writes a new ca.pem for the same key, if two thirds of the present one's validity are over. Clients other
+// than Synod's own need it before their copy expires.
+func (a *Authority) Renew() error {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	if a.cert != nil && !isRenewalDue(a.cert, a.now()) {
+		return nil
+	}
+	name := transport.ServerAuthorityName
 	if host, err := os.Hostname(); err == nil {
 		name += " on " + host
 	}
-	template := a.template(pkix.Name{CommonName: name}, authorityLife)
+	template := a.template(pkix.Name{CommonName: name}, cmp.Or(a.life.Authority, authorityLife))
+	if a.cert != nil { // clients find their copy by these, and a pod has another host name after each start
+		template.RawSubject = a.cert.RawSubject
+		template.SubjectKeyId = a.cert.SubjectKeyId
+	}
 	template.IsCA, template.BasicConstraintsValid, template.MaxPathLenZero = true, true, true
 	template.KeyUsage = x509.KeyUsageCertSign | x509.KeyUsageCRLSign
 	der, err := x509.CreateCertificate(rand.Reader, template, template, a.key.Public(), a.key)
-	if err != nil {
-		return err
+	if err == nil {
+		err = wholefile.Write(a.file, []byte(identity.CertPEM(der)), 0o644)
 	}
-	a.PEM = pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: der})
-	a.Certificate, err = x509.ParseCertificate(der)
+	if err != nil {
+		return fmt.Errorf("CA of the server: %w", err)
+	}
+	a.cert, err = x509.ParseCertificate(der)
 	return err
 }
 
@@ -172,7 +203,7 @@ func (a *Authority) template(subject pkix.Name, life time.Duration) *x509.Certif
 // Digest returns the SHA-256 of the CA certificate, in hex. Users compare it before they trust
 // the certificate.
 func (a *Authority) Digest() string {
-	return sha256hex.Sum(a.Certificate.Raw)
+	return sha256hex.Sum(a.Certificate().Raw)
 }
 
 // Issue returns a new server certificate for hosts, which are names or IP addresses.
@@ -181,10 +212,7 @@ func (a *Authority) Issue(hosts []string) (*tls.Certificate, error) {
 	if err != nil {
 		return nil, err
 	}
-	template := a.template(pkix.Name{CommonName: hosts[0]}, CertificateLife)
-	if template.NotAfter.After(a.Certificate.NotAfter) {
-		template.NotAfter = a.Certificate.NotAfter
-	}
+	template := a.template(pkix.Name{CommonName: hosts[0]}, cmp.Or(a.life.Server, CertificateLife))
 	template.KeyUsage = x509.KeyUsageDigitalSignature
 	template.ExtKeyUsage = []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth}
 	for _, h := range hosts {
@@ -194,7 +222,7 @@ func (a *Authority) Issue(hosts []string) (*tls.Certificate, error) {
 			template.DNSNames = append(template.DNSNames, h)
 		}
 	}
-	der, err := x509.CreateCertificate(rand.Reader, template, a.Certificate, &key.PublicKey, a.key)
+	der, err := x509.CreateCertificate(rand.Reader, template, a.Certificate(), &key.PublicKey, a.key)
 	if err != nil {
 		return nil, err
 	}

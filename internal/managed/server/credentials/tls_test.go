@@ -2,12 +2,17 @@ package credentials
 
 import (
 	"bytes"
+	"crypto/rand"
 	"crypto/x509"
 	"encoding/pem"
 	"os"
 	"path/filepath"
 	"testing"
 	"time"
+
+	"synod/internal/crypto/identity"
+	"synod/internal/lab/testkit"
+	"synod/internal/net/transport"
 )
 
 func TestAGivenCertificateIsReloaded(t *testing.T) {
@@ -63,6 +68,33 @@ func TestAGivenCertificateIsReloaded(t *testing.T) {
 	}
 	if _, err := (ServerTLS{CertFile: certFile, KeyFile: keyFile, Now: c.now}).Config(); err == nil {
 		t.Error("a broken certificate is taken at start")
+	}
+}
+
+// The first ca.pem is from a host with another name, as in a pod.
+func TestServerRunsForTwentyYears(t *testing.T) {
+	c, dir := &clock{time.Now()}, t.TempDir()
+	first := testkit.Must(OpenAuthority(dir, c.now))
+	elsewhere := *first.Certificate()
+	elsewhere.RawSubject = nil
+	elsewhere.Subject.CommonName = transport.ServerAuthorityName + " on another-host"
+	saved := []byte(identity.CertPEM(testkit.Must(x509.CreateCertificate(rand.Reader, &elsewhere, &elsewhere, first.key.Public(), first.key))))
+	testkit.NoError(t, os.WriteFile(first.file, saved, 0o600))
+
+	authority := testkit.Must(OpenAuthority(dir, c.now))
+	config := testkit.Must(ServerTLS{Authority: authority, Hosts: []string{"server"}, Now: c.now}.Config())
+	byKey, _ := transport.ServerRoots(saved)
+	for year := range 20 {
+		c.move(365 * 24 * time.Hour)
+		testkit.NoError(t, authority.Renew())
+		present := x509.NewCertPool()
+		present.AppendCertsFromPEM(testkit.Must(os.ReadFile(first.file)))
+		for name, roots := range map[string]*x509.CertPool{"the first ca.pem": byKey, "the present ca.pem": present} {
+			_, err := Served(config).Verify(x509.VerifyOptions{Roots: roots, CurrentTime: c.now()})
+			if err != nil {
+				t.Fatalf("year %d, with %s: %v", year, name, err)
+			}
+		}
 	}
 }
 

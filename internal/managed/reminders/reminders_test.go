@@ -1,0 +1,60 @@
+package reminders
+
+import (
+	"crypto/x509"
+	"log/slog"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	_ "modernc.org/sqlite" // the store's driver
+
+	"synod/internal/base/expiry"
+	"synod/internal/crypto/identity"
+	"synod/internal/lab/testkit"
+	"synod/internal/managed/model"
+	"synod/internal/managed/notify"
+)
+
+// TestEachEndIsAnnouncedOnce lets a year pass, with a restart on each day.
+func TestEachEndIsAnnouncedOnce(t *testing.T) {
+	start := time.Date(2030, 1, 1, 0, 0, 0, 0, time.UTC)
+	on := func(day int) time.Time { return start.Add(time.Duration(day) * expiry.Day) }
+	store := testkit.Must(model.OpenStore(t.Context(), filepath.Join(t.TempDir(), "server.db"), time.Now))
+	defer func() { testkit.NoError(t, store.Close()) }()
+	key := testkit.Must(identity.NewKey(identity.Secp256r1))
+	service := func(from, days int) string {
+		return identity.CertPEM(testkit.Must(identity.SelfSigned(key, identity.SelfSignedRequest{Subject: "CN=service", NotBefore: on(from), Days: days})))
+	}
+	var ledger model.Network
+	ledger.Desired.Kind = model.KindLedger
+	ledger.Desired.Members = []model.Member{{Certificate: testkit.Must(identity.NewMember("ann", identity.Secp256r1, start)).CertPEM}}
+	ledger.Status.ServiceCertificate = service(0, 90)
+	ca := &x509.Certificate{NotBefore: start, NotAfter: on(300)}
+
+	want := map[int]string{
+		20: "tokens renew short", 61: "synod identity get", 70: "tokens renew long", 170: "tls.certificate", 270: "ca.pem", 335: `"ann"`,
+	}
+	for day := range 400 {
+		if day == 61 {
+			ledger.Status.ServiceCertificate = service(day, 3653)
+			ca = &x509.Certificate{NotBefore: on(day), NotAfter: on(3653)}
+		}
+		present := append(new(Users).OfNetwork(t.Context(), ledger, nil),
+			OfAuthority(ca),
+			OfServer(&x509.Certificate{NotBefore: start, NotAfter: on(200)}),
+			OfToken(model.AccessToken{ID: "short", CreatedAt: start, ExpiresAt: on(30)}),
+			OfToken(model.AccessToken{ID: "long", CreatedAt: start, ExpiresAt: on(100)}))
+		got := ""
+		send := func(note notify.Notification) error {
+			got += note.Text
+			return nil
+		}
+		r := testkit.Must(New(t.Context(), Options{Document: store.Document("reminders"), Notify: send, Log: slog.New(slog.DiscardHandler)}))
+		r.Check(t.Context(), present, on(day))
+		if !strings.Contains(got, want[day]) || (got == "") != (want[day] == "") {
+			t.Errorf("day %d: got %q, want %q", day, got, want[day])
+		}
+	}
+}
