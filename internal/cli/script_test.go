@@ -81,6 +81,7 @@ func scriptParams(dir string) testscript.Params {
 		},
 		Cmds: map[string]func(*testscript.TestScript, bool, []string){
 			"status":   cmdStatus,
+			"outlive":  cmdOutlive,
 			"flip":     cmdFlip,
 			"truncate": cmdTruncate,
 			"mode":     cmdMode,
@@ -116,6 +117,17 @@ func cmdStatus(ts *testscript.TestScript, _ bool, args []string) {
 // parts DIR writes stand-ins for the parts of an image into a directory.
 func cmdParts(ts *testscript.TestScript, _ bool, args []string) {
 	ts.Check(packtest.Write(ts.MkAbs(args[0])))
+}
+
+// outlive FILE waits until a certificate has expired, also for nodes, which count whole seconds.
+func cmdOutlive(ts *testscript.TestScript, _ bool, args []string) {
+	cert, err := identity.ParseCertPEM([]byte(ts.ReadFile(args[0])))
+	ts.Check(err)
+	left := time.Until(cert.NotAfter.Add(time.Second))
+	if left > time.Minute {
+		ts.Fatalf("%s lasts until %v", args[0], cert.NotAfter)
+	}
+	<-time.After(left)
 }
 
 // flip FILE OFFSET flips a bit of the byte there.

@@ -22,8 +22,8 @@ const (
 // Members and administrators each have a map of users. Of a user's two rows, the later one holds. So
 // administrators can remove a first user, and members can always take the ledger back.
 var (
-	granted  = app.MapOf[string, user]("public:ccf.gov.synod.ledger_users")
-	assigned = app.MapOf[string, []string]("public:confidentialledger.users")
+	granted  = app.MapOf[string, user](wire.GrantedMap)
+	assigned = app.MapOf[string, []string](wire.AssignedMap)
 )
 
 // user has no roles if it does not exist.

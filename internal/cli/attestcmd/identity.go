@@ -19,7 +19,7 @@ import (
 // NewIdentity makes the command synod identity.
 func NewIdentity(env *command.Env) *cobra.Command {
 	return command.NewGroup("identity", "The identity of a service: its certificate",
-		newIdentityGet(env), newIdentityVerify(env), newIdentityAudit(env))
+		newIdentityGet(env), newIdentityVerify(env), newIdentityAudit(env), newIdentityRenew(env))
 }
 
 // jsonFingerprint explains a field that has kept its meaning of 0.1.0.

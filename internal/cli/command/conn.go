@@ -73,7 +73,9 @@ func (n *Conn) Dial(ctx context.Context, opts ...client.Option) (context.Context
 		return nil, nil, nil, err
 	}
 	ctx, cancel := ctxtime.WithTimeout(ctx, n.timeLimit())
+	ctx, warnOfEnds := n.watchEnds(ctx, c)
 	return ctx, c, func() {
+		warnOfEnds()
 		if n.signs() {
 			if err := anchors.Refresh(ctx, n.env.Getenv, c); err != nil {
 				Warn(n.env, "%s", anchors.NotSaved(err))

@@ -5,6 +5,7 @@ import (
 	"crypto/tls"
 	"errors"
 	"net/http"
+	"slices"
 	"strings"
 	"time"
 
@@ -15,11 +16,22 @@ import (
 	"synod/internal/managed/azure"
 )
 
+// callerHasExpired reports whether a node has refused the caller's certificate for its end. As in CCF, only the text says so.
+func callerHasExpired(err error) bool {
+	refused, ok := errors.AsType[*synod.Error](err)
+	return ok && slices.ContainsFunc(refused.Details, func(d synod.ErrorDetail) bool {
+		return strings.Contains(d.Message, "after certificate's Not After")
+	})
+}
+
 func hintOf(err error) string {
+	if callerHasExpired(err) { // more exact than a command's own advice about refused callers
+		return "your certificate has expired. To renew it, run: synod user renew NAME"
+	}
 	if advice := hint.Of(err); advice != "" {
 		return advice
 	}
-	const renew = "propose set_all_nodes_certificate_validity, or set_service_certificate_validity for the service's own, with --allow-expired"
+	const renew = "let members run: synod identity renew --as MEMBER"
 	if advice := hint.Certificate(err, time.Now(), renew); advice != "" {
 		return advice
 	}

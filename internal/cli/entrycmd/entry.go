@@ -12,7 +12,6 @@ import (
 	"synod/internal/base/hint"
 	"synod/internal/base/textfile"
 	"synod/internal/cli/command"
-	"synod/internal/cli/pemfile"
 	"synod/internal/ledgerapp/entries"
 )
 
@@ -47,7 +46,8 @@ func newAccess(env *command.Env, c *cobra.Command) *access {
 
 func (n *access) credentials(cmd *cobra.Command) ([]client.Option, error) {
 	if n.tokenFile == "" {
-		return pemfile.ReadClientCertificate(n.as)
+		user, err := command.ReadUser(n.Env(), n.as)
+		return user.Options, err
 	}
 	if cmd.Flags().Changed("as") {
 		return nil, command.Usagef(cmd, "both --as and --token-file name a user: pass one")

@@ -5,6 +5,7 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"time"
 
 	"github.com/spf13/cobra"
 
@@ -37,6 +38,7 @@ existing files are never overwritten.`,
 	dir := f.String("dir", ".", "directory for the files")
 	curve := f.String("curve", "secp384r1", "secp384r1 or secp256r1")
 	enc := f.Bool("enc-key", false, "also make an encryption key")
+	life := addValidFor(c)
 	c.RunE = func(cmd *cobra.Command, _ []string) error {
 		if *name == "" || filepath.Base(*name) != *name {
 			return command.Usagef(cmd, "--name: want a name without a path")
@@ -48,7 +50,7 @@ existing files are never overwritten.`,
 		if !ok {
 			return command.Usagef(cmd, "--curve %q: want secp384r1 or secp256r1", *curve)
 		}
-		made, err := keyfile.Write(*dir, *name, cv, *enc)
+		made, err := keyfile.WriteValidFor(*dir, *name, cv, *enc, time.Duration(*life))
 		if errors.Is(err, os.ErrExist) {
 			return hint.Add(err, "choose another --name or --dir, or move the old files away")
 		}

@@ -18,7 +18,7 @@ import (
 // NewUser makes the command synod user.
 func NewUser(env *command.Env) *cobra.Command {
 	return command.NewGroup("user", "Users of a service, and their keys",
-		newKeygen(env, "user"), newUserAdd(env), newUserList(env),
+		newKeygen(env, "user"), newUserAdd(env), newUserRenew(env), newUserReplace(env), newUserList(env),
 		newShow(env, "show ID", "Show a user", "  synod user show 5f3c…", entityPath("user")),
 		newRemove(env, "user", "Proposes remove_user: requests of that user are refused from then on."), newSetData(env, "user"))
 }
@@ -60,8 +60,14 @@ func newUserAdd(env *command.Env) *cobra.Command {
 
 // isLedger reports whether the constitution has the actions of a ledger. It is only for advice, so a failure means no.
 func isLedger(ctx context.Context, cl *client.Client) bool {
+	is, _ := hasLedgerActions(ctx, cl)
+	return is
+}
+
+func hasLedgerActions(ctx context.Context, cl *client.Client) (bool, error) {
 	var text []byte
-	return cl.Governance(ctx, "service/constitution", &text) == nil && bytes.Contains(text, []byte(wire.SetUserAction))
+	err := cl.Governance(ctx, "service/constitution", &text)
+	return bytes.Contains(text, []byte(wire.SetUserAction)), err
 }
 
 // userInfo is a user as /gov/service/users shows it.

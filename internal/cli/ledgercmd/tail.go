@@ -50,7 +50,7 @@ itself.`,
 				return command.Usagef(cmd, "--since: %w", err)
 			}
 		}
-		opts, err := pemfile.ReadClientCertificate(*as)
+		opts, err := feedCaller(env, *as, *path)
 		if err != nil {
 			return err
 		}
@@ -99,4 +99,13 @@ func printEvent(p *command.Printer, e client.Event) error {
 		}
 	}
 	return nil
+}
+
+// feedCaller returns a user's certificate for an application's feed, and a member's for the node's.
+func feedCaller(env *command.Env, name, path string) ([]client.Option, error) {
+	if path == "" || strings.HasPrefix(path, "/node/") {
+		return pemfile.ReadClientCertificate(name)
+	}
+	user, err := command.ReadUser(env, name)
+	return user.Options, err
 }

@@ -77,17 +77,23 @@ func Certificates(text []byte) (string, error) {
 }
 
 // readPair reads the files that --as names.
-func readPair(name string) (cert, key []byte, err error) {
-	cert, key, err = keyfile.Read(name)
+func readPair(certFile, keyFile string) (cert, key []byte, err error) {
+	cert, key, err = keyfile.ReadPair(certFile, keyFile)
 	if errors.Is(err, os.ErrNotExist) {
 		err = hint.Add(err, "--as is the part of the file names before _cert.pem and _privk.pem, for instance keys/member0")
 	}
 	return cert, key, err
 }
 
+// ReadUser reads the certificate that a person shows as a user, and the key.
+func ReadUser(name string) (cert, key []byte, err error) {
+	_, keyFile := keyfile.Names(name)
+	return readPair(keyfile.UserCertificate(name), keyFile)
+}
+
 // ReadSigner reads a member's certificate and key.
 func ReadSigner(name string) (*client.KeySigner, error) {
-	cert, key, err := readPair(name)
+	cert, key, err := readPair(keyfile.Names(name))
 	if err != nil {
 		return nil, err
 	}
@@ -103,7 +109,7 @@ func ReadClientCertificate(name string) ([]client.Option, error) {
 	if name == "" {
 		return nil, nil
 	}
-	cert, key, err := readPair(name)
+	cert, key, err := readPair(keyfile.Names(name))
 	if err != nil {
 		return nil, err
 	}

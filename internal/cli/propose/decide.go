@@ -46,6 +46,12 @@ func DecideAs(cmd *cobra.Command, n *command.Conn, as []string, body []byte) (*c
 	return decideAs(ctx, cmd, cl, as, body, false)
 }
 
+// DecideTogether is DecideAs on a connection, for a command that each member runs: if an equal proposal is open,
+// they vote for it.
+func DecideTogether(ctx context.Context, cmd *cobra.Command, cl *client.Client, as []string, body []byte) (*client.Proposal, *Undecided, error) {
+	return decideAs(ctx, cmd, cl, as, body, true)
+}
+
 // decideAs is DecideAs on a connection. With reuseOpen, members vote for an equal open proposal if there is one.
 func decideAs(ctx context.Context, cmd *cobra.Command, cl *client.Client, as []string, body []byte, reuseOpen bool) (*client.Proposal, *Undecided, error) {
 	members, err := LoadMembers(cmd, cl, as)

@@ -96,7 +96,14 @@ func (f *flags) run(ctx context.Context, env *command.Env, p *command.Printer) e
 	if err != nil {
 		return err
 	}
-	credentials, err := f.credentials()
+	user, err := command.ReadUser(env, f.as)
+	if err != nil {
+		return err
+	}
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	go user.WarnDaily(ctx, env) // Goroutine: it only waits and prints, and ends when this function returns.
+	credentials, err := f.credentials(user.Options)
 	if err != nil {
 		return err
 	}
@@ -125,22 +132,22 @@ func (f *flags) run(ctx context.Context, env *command.Env, p *command.Printer) e
 	return forward.Serve(ctx, listener, &http.Server{Handler: h, ReadHeaderTimeout: forward.HeaderTimeout, ErrorLog: log.New(io.Discard, "", 0)})
 }
 
-func (f *flags) credentials() ([]client.Option, error) {
-	opts, err := pemfile.ReadClientCertificate(f.as)
-	if err != nil {
-		return nil, err
-	}
+func (f *flags) credentials(opts []client.Option) ([]client.Option, error) {
 	if f.cose {
-		signer, err := pemfile.ReadSigner(f.as)
+		cert, key, err := pemfile.ReadUser(f.as)
 		if err != nil {
 			return nil, err
+		}
+		signer, err := client.NewKeySigner(cert, key)
+		if err != nil {
+			return nil, fmt.Errorf("keys of %s: %w", f.as, err)
 		}
 		opts = append(opts, client.WithSigner(signer))
 	}
 	if f.tokenFile == "" {
 		return opts, nil
 	}
-	_, err = f.token()
+	_, err := f.token()
 	return append(opts, client.WithTokenFunc(func(context.Context) (string, error) { return f.token() })), err
 }
 

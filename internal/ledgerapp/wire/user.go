@@ -12,6 +12,12 @@ const (
 	Administrator = "Administrator"
 )
 
+// The public maps with the users' roles. Of a user's two rows, the later one holds.
+const (
+	GrantedMap  = "public:ccf.gov.synod.ledger_users" // by members: {"roles": […]}
+	AssignedMap = "public:confidentialledger.users"   // by administrators: […]
+)
+
 // BuiltInRole returns the usual spelling of a built-in role, whose case does not matter.
 func BuiltInRole(name string) (string, bool) {
 	for _, role := range []string{Reader, Contributor, Administrator} {

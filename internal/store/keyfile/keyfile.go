@@ -27,9 +27,21 @@ type Made struct {
 // private keys. If a file already exists, the error wraps fs.ErrExist and nothing is
 // written.
 func Write(dir, name string, curve identity.Curve, encryption bool) (*Made, error) {
+	return WriteValidFor(dir, name, curve, encryption, Life)
+}
+
+// WriteValidFor is Write for a certificate with any validity.
+func WriteValidFor(dir, name string, curve identity.Curve, encryption bool, life time.Duration) (*Made, error) {
 	who, err := identity.NewMember(name, curve, time.Now()) // a user's key has the same form
 	if err != nil {
 		return nil, fmt.Errorf("make key: %w", err)
+	}
+	if life != Life {
+		who.CertDER, err = withNewDates(who.CertDER, who.Key, life)
+		if err != nil {
+			return nil, err
+		}
+		who.CertPEM = identity.CertPEM(who.CertDER)
 	}
 	cert, key := Names(name)
 	files := []newFile{{key, who.KeyPEM, 0o600}, {cert, who.CertPEM, 0o644}}

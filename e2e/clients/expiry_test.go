@@ -1,0 +1,30 @@
+//go:build e2e && unix
+
+package clients
+
+import (
+	"path/filepath"
+	"testing"
+	"time"
+
+	"synod/internal/crypto/identity"
+	"synod/internal/lab/testkit"
+)
+
+// TestClientsGoByTheKey gives each client a saved certificate that has expired, of a service whose present one ends soon.
+func TestClientsGoByTheKey(t *testing.T) {
+	s := startService(t, counterApp(t, nil), 1)
+	saved := filepath.Join(t.TempDir(), "saved.pem")
+	s.Synod(t, "proposal", "create", "--action", "set_service_certificate_validity", "--arg", "valid_from=2020-01-01T00:00:00Z", "--as", s.Members[0], "--vote")
+	s.Synod(t, "identity", "get", "--out", saved)
+	if testkit.Must(identity.ParseCertPEM(readFile(t, saved))).NotAfter.After(time.Now()) {
+		t.Fatal("the saved certificate has not expired")
+	}
+	s.Synod(t, "identity", "renew", "--days", "29", "--as", s.Members[0])
+	for _, language := range languages {
+		d := startDriver(t, language)
+		d.do(t, s.connect(object{"service_certificate": saved}))
+		d.do(t, oneWrite)
+		d.log.await(t, "synod identity renew")
+	}
+}

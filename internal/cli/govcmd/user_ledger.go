@@ -1,0 +1,180 @@
+package govcmd
+
+import (
+	"context"
+	"crypto/x509"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"net/http"
+	"slices"
+	"strings"
+
+	"synod/client"
+	"synod/internal/base/hint"
+	"synod/internal/cli/pemfile"
+	"synod/internal/crypto/identity"
+	"synod/internal/ledgerapp/wire"
+	"synod/internal/store/keyfile"
+	"synod/internal/store/tables"
+)
+
+func ledgerUserPath(cert *x509.Certificate) string {
+	return "/app/ledgerUsers/" + wire.Fingerprint(cert.Raw) + "?api-version=" + wire.APIVersion
+}
+
+// dialAs returns a further client for the service, which shows a certificate for the key of name.
+func (h *handover) dialAs(name string, cert *x509.Certificate) (*client.Client, error) {
+	_, key, err := pemfile.ReadUser(name)
+	if err != nil {
+		return nil, err
+	}
+	opts := []client.Option{
+		client.WithServiceCertificate(h.service.ServiceCertificate()),
+		client.WithClientCertificate([]byte(identity.CertPEM(cert.Raw)), key),
+	}
+	if h.conn.AllowExpired {
+		opts = append(opts, client.WithExpiredCertificates())
+	}
+	return client.Dial(h.service.URL(), opts...)
+}
+
+// ledgerRoles returns the roles of a certificate. There are none if it, or the caller's, is expired or unknown.
+func ledgerRoles(ctx context.Context, caller *client.Client, cert *x509.Certificate) ([]string, error) {
+	var user wire.User
+	_, err := caller.Get(ctx, ledgerUserPath(cert), &user)
+	if hasStatus(err, http.StatusUnauthorized) || hasStatus(err, http.StatusNotFound) {
+		return nil, nil
+	}
+	return user.AssignedRoles, err
+}
+
+// tryAdministrator sets h.administrator if the ledger takes name as one.
+func (h *handover) tryAdministrator(ctx context.Context, name string) error {
+	cert, err := readLeaf(keyfile.UserCertificate(name))
+	if err != nil {
+		return err
+	}
+	caller, err := h.dialAs(name, cert)
+	if err != nil {
+		return err
+	}
+	roles, err := ledgerRoles(ctx, caller, cert)
+	if !slices.Contains(roles, wire.Administrator) {
+		caller.Close()
+		return err
+	}
+	h.administrator = caller
+	return nil
+}
+
+func (h *handover) findInLedger(ctx context.Context, certs []*x509.Certificate) (_ *x509.Certificate, _ userRights, err error) {
+	if !h.canDecide() {
+		return nil, userRights{}, nil
+	}
+	if len(h.roles) > 0 {
+		return certs[0], userRights{roles: h.roles}, nil
+	}
+	var history map[string][]string
+	if h.administrator == nil {
+		history, err = h.rolesFromHistory(ctx)
+		if err != nil {
+			return nil, userRights{}, hint.Add(fmt.Errorf("read the user's roles from the ledger's history: %w", err),
+				"wait longer with --timeout, or name the roles, for instance with --role Administrator")
+		}
+	}
+	for _, cert := range certs {
+		roles := history[wire.Fingerprint(cert.Raw)]
+		if h.administrator != nil {
+			roles, err = ledgerRoles(ctx, h.administrator, cert)
+		}
+		if err != nil || len(roles) > 0 {
+			return cert, userRights{roles: roles}, err
+		}
+	}
+	return nil, userRights{}, nil
+}
+
+// rolesFromHistory returns the present roles of all users, by ID. The application shows them to nobody once the
+// last administrator's certificate has expired. But a member can follow its public maps, whatever the dates.
+func (h *handover) rolesFromHistory(ctx context.Context) (map[string][]string, error) {
+	file, _ := keyfile.Names(h.voters[0])
+	cert, err := readLeaf(file)
+	if err != nil {
+		return nil, err
+	}
+	member, err := h.dialAs(h.voters[0], cert)
+	if err != nil {
+		return nil, err
+	}
+	defer member.Close()
+	newest, err := member.Get(ctx, "/node/network", nil)
+	if err != nil {
+		return nil, err
+	}
+	// A signature follows each transaction, and shows that the feed has passed it.
+	maps := strings.Join([]string{wire.GrantedMap, wire.AssignedMap, tables.COSESignatures}, ",")
+	roles := map[string][]string{}
+	complete := errors.New("the history is complete")
+	err = member.Follow(ctx, client.Feed{Path: "/node/changes?maps=" + maps, FromStart: true}, func(e client.Event) error {
+		err := applyRoles(roles, e.Data)
+		if err == nil && e.ID.SeqNo >= newest.TxID.SeqNo {
+			return complete
+		}
+		return err
+	})
+	if !errors.Is(err, complete) {
+		return nil, err
+	}
+	return roles, nil
+}
+
+// applyRoles adds the writes of one transaction.
+func applyRoles(roles map[string][]string, event []byte) error {
+	var change client.Change
+	err := json.Unmarshal(event, &change)
+	if err != nil {
+		return err
+	}
+	for _, w := range change.Writes {
+		var row wire.Grant
+		switch {
+		case w.Map == tables.COSESignatures:
+			continue
+		case w.Deleted:
+		case w.Map == wire.GrantedMap:
+			err = json.Unmarshal(w.Value, &row)
+		default:
+			err = json.Unmarshal(w.Value, &row.Roles)
+		}
+		if err != nil {
+			return fmt.Errorf("transaction %s: %w", change.TransactionID, err)
+		}
+		roles[string(w.Key)] = row.Roles
+	}
+	return nil
+}
+
+// moveAsAdministrator removes the old certificate only after the new one's roles are committed, so that no
+// failure leaves the user without either.
+func (h *handover) moveAsAdministrator(ctx context.Context, old, next *x509.Certificate, roles []string) error {
+	body, err := json.Marshal(wire.User{AssignedRoles: roles})
+	if err != nil {
+		return err
+	}
+	requests := []client.Request{{Method: http.MethodPatch, Path: ledgerUserPath(next), Header: http.Header{"Content-Type": {"application/json"}}, Body: body}}
+	if !h.keepOld {
+		requests = append(requests, client.Request{Method: http.MethodDelete, Path: ledgerUserPath(old)})
+	}
+	for _, request := range requests {
+		resp, err := h.administrator.Do(ctx, request)
+		if err != nil {
+			return err
+		}
+		err = h.service.WaitCommitted(ctx, resp.TxID)
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}

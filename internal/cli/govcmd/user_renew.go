@@ -1,0 +1,182 @@
+package govcmd
+
+import (
+	"bytes"
+	"context"
+	"crypto/x509"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"synod/internal/base/expiry"
+	"synod/internal/base/hint"
+	"synod/internal/cli/command"
+	"synod/internal/cli/pemfile"
+	"synod/internal/crypto/identity"
+	"synod/internal/store/keyfile"
+)
+
+const handoverHelp = `
+
+The new certificate gets the old one's roles in a ledger, or its data in another
+application, and the old one loses them. A user's ID is the digest of its
+certificate, so the ID changes: what an application has stored under the old ID
+stays there.
+
+In a ledger, an administrator with a valid certificate decides this alone.
+Otherwise members vote. Exit code 6: votes of other members are missing.`
+
+func newUserRenew(env *command.Env) *cobra.Command {
+	c := &cobra.Command{
+		Use:   "renew NAME [--as MEMBER]",
+		Short: "Renew a user's certificate, before or after its end",
+		Long: `Makes a new certificate for the key in NAME_privk.pem. Once the service accepts
+it, it replaces NAME_cert.pem. Without --as, NAME itself acts as administrator
+or member. If others have to act, the command says how: run it again afterwards.
+
+A member's certificate never expires for votes and shares, and stays as it is. A
+member who is a user too gets NAME_user_cert.pem, which synod entry and synod
+proxy then use for --as NAME.` + handoverHelp,
+		Example: "  synod user renew audit/member0\n  synod user renew keys/user0 --as keys/member0",
+		Args:    command.Args(cobra.ExactArgs(1)),
+	}
+	p, h := command.NewPrinter(env, c), newHandover(env, c)
+	life := addValidFor(c)
+	c.RunE = func(cmd *cobra.Command, a []string) error {
+		files, err := keyfile.OpenRenewal(a[0])
+		if err != nil {
+			return hint.Add(err, "NAME is the part of the file names before _cert.pem and _privk.pem, for instance keys/user0")
+		}
+		ctx, done, err := h.connect(cmd.Context(), a[0])
+		if err != nil {
+			return err
+		}
+		defer done()
+		err = h.renew(ctx, a[0], files, time.Duration(*life))
+		if errors.Is(err, keyfile.ErrIssued) {
+			return hint.Add(err, "get a new certificate for the same key from the issuer, and run: synod user replace OLD NEW --as MEMBER")
+		}
+		if err != nil {
+			return h.printFailure(p, err, ". Then run this command again")
+		}
+		return h.print(p, files.Present, keyfile.UserCertificate(a[0]))
+	}
+	return c
+}
+
+// renew takes the steps of a renewal that are still missing.
+func (h *handover) renew(ctx context.Context, name string, files *keyfile.Renewal, life time.Duration) error {
+	old, rights, err := h.find(ctx, append([]*x509.Certificate{files.Present}, files.Earlier...)...)
+	if err != nil {
+		return err
+	}
+	accepted := false
+	if files.Next != nil {
+		accepted, err = h.accepts(ctx, name, files.Next)
+		if err != nil {
+			return err
+		}
+	}
+	switch {
+	case accepted && (old == nil || h.keepOld || !h.canDecide()):
+		// Others have done the rest since the last run.
+	case old == nil && (h.canDecide() || !h.isLedger): // a ledger shows its users only to those who decide
+		return notAUser(keyfile.UserCertificate(name))
+	case old != nil && old != files.Present && h.canDecide() && !expiry.Soon(files.Present.NotAfter, time.Now()):
+		return h.move(ctx, old, files.Present, rights) // it was renewed for another service, which must keep working
+	default:
+		err = files.Prepare(life)
+		if err != nil {
+			return err
+		}
+		if !h.canDecide() {
+			return hint.Add(fmt.Errorf("wrote %s, but %s cannot give it access", files.NextFile(), name), fmt.Sprintf(
+				"pass %s with --as. Or send both certificates to one, who runs: synod user replace %s %s --as NAME. Then run this command again",
+				h.deciders(), hint.Quote(keyfile.UserCertificate(name)), hint.Quote(files.NextFile())))
+		}
+		err = h.move(ctx, old, files.Next, rights)
+		if err != nil {
+			return err
+		}
+	}
+	return files.Finish(h.isMember(files.Present))
+}
+
+func newUserReplace(env *command.Env) *cobra.Command {
+	c := &cobra.Command{
+		Use:   "replace OLD NEW --as MEMBER",
+		Short: "Accept the renewed certificate of another user",
+		Long: `OLD and NEW are files with certificates of the same key. The command needs none of
+the user's secrets, and changes no file.` + handoverHelp,
+		Example: "  synod user replace ann_cert.pem ann_next_cert.pem --as keys/member0",
+		Args:    command.Args(cobra.ExactArgs(2)),
+	}
+	p, h := command.NewPrinter(env, c), newHandover(env, c)
+	c.RunE = func(cmd *cobra.Command, a []string) error {
+		if len(h.as) == 0 {
+			return command.Usagef(cmd, "pass a member, or a ledger's administrator, with --as")
+		}
+		old, next, err := readRenewed(a[0], a[1])
+		if err != nil {
+			return err
+		}
+		ctx, done, err := h.connect(cmd.Context(), "")
+		if err != nil {
+			return err
+		}
+		defer done()
+		found, rights, err := h.find(ctx, old, next)
+		if err != nil {
+			return err
+		}
+		switch found {
+		case nil:
+			return notAUser(a[0])
+		case old:
+			err = h.move(ctx, old, next, rights)
+		}
+		if err != nil {
+			return h.printFailure(p, err, "")
+		}
+		return h.print(p, next, a[1])
+	}
+	return c
+}
+
+// readRenewed reads a certificate and its renewal. Anybody can send an administrator two files, so
+// another key is refused: it would take over the user's rights.
+func readRenewed(oldFile, nextFile string) (old, next *x509.Certificate, err error) {
+	old, err = readLeaf(oldFile)
+	if err != nil {
+		return nil, nil, err
+	}
+	next, err = readLeaf(nextFile)
+	if err != nil {
+		return nil, nil, err
+	}
+	now := time.Now()
+	switch {
+	case old.Equal(next):
+		err = fmt.Errorf("%s and %s are the same certificate", oldFile, nextFile)
+	case !bytes.Equal(old.RawSubjectPublicKeyInfo, next.RawSubjectPublicKeyInfo):
+		err = fmt.Errorf("%s has another key than %s, so it is no renewal: add it as a new user", nextFile, oldFile)
+	case now.Before(next.NotBefore) || now.After(next.NotAfter):
+		err = fmt.Errorf("%s is not valid now, but from %s to %s", nextFile, next.NotBefore.Format(time.RFC3339), next.NotAfter.Format(time.RFC3339))
+	}
+	return old, next, err
+}
+
+func readLeaf(file string) (*x509.Certificate, error) {
+	text, err := pemfile.Read(file, pemfile.Leaf)
+	if err != nil {
+		return nil, err
+	}
+	return identity.ParseCertPEM([]byte(text))
+}
+
+func notAUser(file string) error {
+	return hint.Add(fmt.Errorf("%s is the certificate of no user of this service", file),
+		"check --url. A user who was removed has to be added again. A member needs no renewal to vote or to send a share")
+}
