@@ -106,6 +106,7 @@ func takeOver(t *testing.T, release string) {
 	balance(id("restored"), "7")
 	w.awaitNotice(id("restored"), model.ConditionOperatorInApplications, "synod member hide-operator") // as in the backup
 	w.awaitNotice(id("restored"), model.ConditionSuccessionMissing, "")                                // nobody should sign for a copy
+	w.staysWithinAYear("restored")
 	if !maps.Equal(before, filesBelow(t, backups)) {
 		t.Error("the backup was changed")
 	}

@@ -69,16 +69,16 @@ func TestCertificatesRenewBeforeTheyExpire(t *testing.T) {
 	}
 }
 
-// serviceCertificate returns the present certificate of net1, and its validity in days.
-func (w *world) serviceCertificate() (*x509.Certificate, int) {
-	cert := testkit.Must(identity.ParseCertPEM([]byte(w.network("net1").Status.ServiceCertificate)))
+// serviceCertificate returns the present certificate of a network, and its validity in days.
+func serviceCertificate(n model.Network) (*x509.Certificate, int) {
+	cert := testkit.Must(identity.ParseCertPEM([]byte(n.Status.ServiceCertificate)))
 	return cert, int(cert.NotAfter.Sub(cert.NotBefore).Round(expiry.Day) / expiry.Day)
 }
 
 func (w *world) lastsTenYears(when string) {
 	w.t.Helper()
 	w.eventually(time.Minute, "ten years "+when, func() bool {
-		cert, days := w.serviceCertificate()
+		cert, days := serviceCertificate(w.network("net1"))
 		return days == 3653 && cert.NotAfter.After(w.now().AddDate(9, 0, 0))
 	}, func() any { return w.network("net1").Status })
 }
@@ -138,7 +138,7 @@ func TestNetworkResumesAfterTheEndOfItsCertificates(t *testing.T) {
 	w.start()
 	var saved *x509.Certificate
 	w.eventually(time.Minute, "a short certificate", func() bool {
-		saved, _ = w.serviceCertificate()
+		saved, _ = serviceCertificate(w.network("net1"))
 		return time.Until(saved.NotAfter) <= life
 	}, state)
 	w.stop()
@@ -153,4 +153,15 @@ func TestNetworkResumesAfterTheEndOfItsCertificates(t *testing.T) {
 	defer c.Close()
 	_, err := c.Network(t.Context())
 	testkit.NoError(t, err)
+}
+
+// staysWithinAYear checks a restored network of an earlier release, whose constitution refuses ten years.
+func (w *world) staysWithinAYear(name string) {
+	w.t.Helper()
+	_, restored := serviceCertificate(w.network(name))
+	w.succeed(w.change(name, model.KindRenew, func(*model.Desired) {}), time.Minute)
+	_, renewed := serviceCertificate(w.network(name))
+	if restored != 90 || renewed != 365 {
+		w.t.Errorf("got %d days after the restore and %d after a renewal, want 90 and 365", restored, renewed)
+	}
 }
