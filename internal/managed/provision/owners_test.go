@@ -18,6 +18,7 @@ import (
 	"time"
 
 	"synod/client"
+	"synod/internal/crypto/identity"
 	"synod/internal/managed/model"
 	"synod/internal/managed/provision/plan"
 	"synod/internal/store/secrets"
@@ -38,6 +39,39 @@ func (o *notedOwners) Record(_ context.Context, _ model.NetworkID, service, shar
 func (o *notedOwners) Allow(_ context.Context, _ model.NetworkID, service, share string) error {
 	o.calls = append(o.calls, "allow "+service+" "+share)
 	return o.refusal
+}
+
+func (o *notedOwners) AllowVouching(_ context.Context, _ model.NetworkID, service string) error {
+	o.calls = append(o.calls, "vouch "+service)
+	return o.refusal
+}
+
+func TestServiceWithoutAnOperatorsShareIsVouchedForOnlyToItsOwner(t *testing.T) {
+	w := newIdle(t, nil).alone(wanted(), nil)
+	owners := &notedOwners{refusal: errors.New("another owner")}
+	w.m.o.Owners = owners
+	node := httptest.NewTLSServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if r.Method != http.MethodGet {
+			t.Errorf("got %s %s, want no statement", r.Method, r.URL)
+		}
+		http.NotFound(w, r)
+	}))
+	defer node.Close()
+	service := identity.CertPEM(node.Certificate().Raw)
+	c, err := client.Dial(node.URL, client.WithServiceCertificate([]byte(service)))
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer c.Close()
+
+	w.seen = &plan.Observed{Now: time.Now(), Service: plan.Service{Certificate: service, Status: tables.ServiceOpen}}
+	w.recordShare(t.Context(), c)
+	w.seen.Service = plan.Service{Recovers: service}
+	err = w.vouch(t.Context(), c)
+	want := []string{"record " + keyOf(service) + " ", "vouch " + keyOf(service)}
+	if !errors.Is(err, owners.refusal) || !slices.Equal(owners.calls, want) {
+		t.Errorf("got %v and the calls %q, want the refusal and %q", err, owners.calls, want)
+	}
 }
 
 func TestShareIsRecordedAndSentOnlyToItsOwner(t *testing.T) {

@@ -1,6 +1,7 @@
 package provision
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"time"
@@ -58,7 +59,11 @@ func (w *worker) mustVouch() bool {
 
 func (w *worker) vouch(ctx context.Context, c *client.Client) error {
 	key := w.seen.Unvouched
-	err := w.m.o.Operator.Vouch(ctx, c, key)
+	lost := keyOf(cmp.Or(w.seen.Service.Recovers, w.previousIdentity()))
+	err := w.ownsLostService(ctx, lost)
+	if err == nil {
+		err = w.m.o.Operator.Vouch(ctx, c, key)
+	}
 	if err != nil {
 		w.vouched.failedAt = time.Now()
 		return err

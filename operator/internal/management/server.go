@@ -72,7 +72,7 @@ func readConfig(name string) (server.Config, error) {
 	if err := errors.Join(json.Unmarshal(text, &have), json.Unmarshal(none, &zero)); err != nil {
 		return c, err
 	}
-	for _, key := range []string{"listen", "nodeBinary", "endpoint", "operator", "nodes", "logs"} {
+	for _, key := range []string{"listen", "nodeBinary", "endpoint", "operator", "nodes", "logs", "certificates"} {
 		if fmt.Sprint(have[key]) != fmt.Sprint(zero[key]) {
 			return c, fmt.Errorf(errUnused, name, key)
 		}

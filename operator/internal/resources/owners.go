@@ -48,7 +48,8 @@ func grantName(service, namespace string) string { return "restore-" + service +
 // Record implements provision.Owners.
 func (o Owners) Record(ctx context.Context, id model.NetworkID, service, share string) error {
 	from := source{keyOf(id), service}
-	if err := o.write(ctx, "service-"+service, from); err != nil {
+	err := o.write(ctx, "service-"+service, from)
+	if err != nil || share == "" {
 		return err
 	}
 	return o.write(ctx, "share-"+share, from)
@@ -76,11 +77,9 @@ func (o Owners) Allow(ctx context.Context, id model.NetworkID, service, share st
 		return err
 	}
 	grant := grantName(from.service, to.Namespace)
-	allowed := from.network.Namespace == to.Namespace
-	if !allowed {
-		if _, allowed, err = o.read(ctx, grant); err != nil {
-			return err
-		}
+	allowed, err := o.mayHave(ctx, to.Namespace, from)
+	if err != nil {
+		return err
 	}
 	o.store.log.InfoContext(ctx, "a network needs the operator's share of another one", "network", to.String(), "source", from.network.String(), "service", from.service, "allowed", allowed)
 	if allowed {
@@ -93,10 +92,39 @@ func (o Owners) Allow(ctx context.Context, id model.NetworkID, service, share st
 	return err
 }
 
+// AllowVouching implements provision.Owners, by the same rule as Allow.
+func (o Owners) AllowVouching(ctx context.Context, id model.NetworkID, service string) error {
+	to := keyOf(id)
+	from, err := o.sourceOf(ctx, to, service, "")
+	if err != nil {
+		return err
+	}
+	allowed, err := o.mayHave(ctx, to.Namespace, from)
+	if err != nil || allowed {
+		return err
+	}
+	err = fmt.Errorf("the operator does not vouch for this recovery: it has no record that this ledger belongs to the namespace %s. Members can still open it, with synod recovery approve --fingerprint", to.Namespace)
+	o.tell(ctx, to, corev1.EventTypeWarning, "VouchRefused", err.Error())
+	return err
+}
+
+// mayHave reports whether a service belongs to a namespace, or was granted to it.
+func (o Owners) mayHave(ctx context.Context, namespace string, from source) (bool, error) {
+	if from.network.Namespace == namespace {
+		return true, nil
+	}
+	_, granted, err := o.read(ctx, grantName(from.service, namespace))
+	return granted, err
+}
+
 // sourceOf returns where a share comes from. The record of the share comes first, because a tenant can make
 // its nodes name any service.
 func (o Owners) sourceOf(ctx context.Context, to types.NamespacedName, service, share string) (source, error) {
-	for _, name := range []string{"share-" + share, "service-" + service} {
+	names := []string{"share-" + share, "service-" + service}
+	if share == "" {
+		names = names[1:]
+	}
+	for _, name := range names {
 		if from, found, err := o.read(ctx, name); found || err != nil {
 			return from, err
 		}

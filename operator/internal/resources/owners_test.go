@@ -59,6 +59,16 @@ func TestShareOpensOnlyInTheNamespaceOfItsSource(t *testing.T) {
 	testkit.NoError(t, errors.Join(owners.Record(ctx, bank, "a", "a1"), owners.Record(ctx, shop, "b", "b1"), owners.Record(ctx, shop, "a", "a1")))
 	refused := []string{"bank CopyRefused", "shop ShareRefused"}
 
+	// The same holds for the operator's statement to keepers, also if it has no share.
+	testkit.NoError(t, errors.Join(owners.Record(ctx, bank, "kept", ""), owners.Record(ctx, shop, "kept", ""), owners.AllowVouching(ctx, bank, "kept")))
+	for _, service := range []string{"kept", "unknown"} {
+		*events = nil
+		err := owners.AllowVouching(ctx, shop, service)
+		if err == nil || !slices.Equal(*events, []string{"shop VouchRefused"}) {
+			t.Errorf("the service %s: got %v and the events %q, want a refusal to vouch", service, err, *events)
+		}
+	}
+
 	_ = check("its own recovery", bank, "a", "a1", true)
 	_ = check("a copy in its namespace, with a later share", twin, "a", "a2", true, "bank CopyOpened")
 	_ = check("another namespace, with a later share", shop, "a", "a2", false, refused...)
