@@ -15,6 +15,7 @@ import (
 	"synod/internal/cli/pemfile"
 	"synod/internal/cli/propose"
 	"synod/internal/crypto/cose"
+	"synod/internal/verify/candidate"
 	"synod/internal/verify/delegation"
 	"synod/internal/verify/keeper"
 	"synod/internal/verify/monitor"
@@ -169,7 +170,11 @@ func (m *memberCommand) vouch(ctx context.Context, cmd *cobra.Command, cl *clien
 	if err != nil {
 		return err
 	}
-	statement, err := delegation.Vouch(cert, key)
+	lost, err := candidate.Previous(ctx, cl)
+	if err != nil {
+		return err
+	}
+	statement, err := delegation.Vouch(cert, lost.Fingerprint(), key)
 	if err != nil {
 		return err
 	}

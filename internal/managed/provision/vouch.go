@@ -62,7 +62,7 @@ func (w *worker) vouch(ctx context.Context, c *client.Client) error {
 	lost := keyOf(cmp.Or(w.seen.Service.Recovers, w.previousIdentity()))
 	err := w.ownsLostService(ctx, lost)
 	if err == nil {
-		err = w.m.o.Operator.Vouch(ctx, c, key)
+		err = w.m.o.Operator.Vouch(ctx, c, lost, key)
 	}
 	if err != nil {
 		w.vouched.failedAt = time.Now()

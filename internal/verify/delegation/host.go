@@ -20,21 +20,25 @@ type hostStatement struct {
 	Kind    string `json:"kind"`
 	Signer  []byte `json:"signer"`      // SubjectPublicKeyInfo
 	Service string `json:"service_key"` // the fingerprint of the recovering service's key
+	// Lost is that of the service which it replaces. A host signs for all its tenants with one key, and a
+	// tenant who controls its own nodes must not be able to use the statement against another.
+	Lost string `json:"old_key"`
 }
 
 // Vouch returns a host's statement, as the payload for client.Member.SubmitSuccession. The host must have the
 // candidate's fingerprint from its own node's files, not from the network.
-func Vouch(host *x509.Certificate, candidate string) ([]byte, error) {
-	return json.Marshal(hostStatement{Version: version, Kind: kindHost, Signer: host.RawSubjectPublicKeyInfo, Service: candidate})
+func Vouch(host *x509.Certificate, lost, candidate string) ([]byte, error) {
+	return json.Marshal(hostStatement{Version: version, Kind: kindHost, Signer: host.RawSubjectPublicKeyInfo, Service: candidate, Lost: lost})
 }
 
-// Vouched reports whether one of the hosts has vouched for a candidate. Both are named by the fingerprints of
-// their keys, and messages is from succession.ParseList.
-func Vouched(messages [][]byte, hosts []string, candidate string) bool {
-	return slices.ContainsFunc(messages, func(message []byte) bool { return vouches(message, hosts, candidate) })
+// Vouched reports whether one of the hosts has vouched for a candidate as the successor of a lost service. All are
+// named by the fingerprints of their keys, and messages is from succession.ParseList. The caller must know the
+// lost key itself, or from another recovery for which a host has vouched.
+func Vouched(messages [][]byte, hosts []string, lost, candidate string) bool {
+	return slices.ContainsFunc(messages, func(message []byte) bool { return vouches(message, hosts, lost, candidate) })
 }
 
-func vouches(message []byte, hosts []string, candidate string) bool {
+func vouches(message []byte, hosts []string, lost, candidate string) bool {
 	m, err := cose.Parse(message)
 	if err != nil {
 		return false
@@ -45,7 +49,7 @@ func vouches(message []byte, hosts []string, candidate string) bool {
 	}
 	var s hostStatement
 	err = textfile.UnmarshalStrict(m.Payload, &s)
-	if err != nil || s.Version != version || s.Kind != kindHost || s.Service != candidate {
+	if err != nil || s.Version != version || s.Kind != kindHost || s.Service != candidate || s.Lost != lost {
 		return false
 	}
 	key, err := x509.ParsePKIXPublicKey(s.Signer)

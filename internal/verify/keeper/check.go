@@ -52,9 +52,11 @@ func (k *Keeper) check(ctx context.Context, n *node, state *monitor.State) (*fou
 	if err != nil {
 		return nil, refuse(RemedyApprove, "it refuses the recovery %s: %v", report.ShortID(n.key), err)
 	}
-	virtual := slices.ContainsFunc(path, func(c *founding.Checked) bool { return !c.Hardware })
-	if virtual && !delegation.Vouched(n.messages, k.hosts, n.key) {
-		return nil, errNotVouched
+	// A virtual node can invent the recoveries before it, so each one needs its own statement.
+	for _, c := range path {
+		if !c.Hardware && !delegation.Vouched(n.messages, k.hosts, c.Previous.ServiceKey, c.ServiceKey) {
+			return nil, errNotVouched
+		}
 	}
 	return path[len(path)-1], nil
 }

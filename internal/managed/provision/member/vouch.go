@@ -8,13 +8,13 @@ import (
 	"synod/internal/verify/delegation"
 )
 
-// Vouch publishes the statement that this server has started the recovery with a key.
-func (op *Operator) Vouch(ctx context.Context, c *client.Client, candidate string) error {
+// Vouch publishes the statement that this server has started a recovery of the lost service.
+func (op *Operator) Vouch(ctx context.Context, c *client.Client, lost, candidate string) error {
 	cert, err := identity.ParseCertPEM([]byte(op.cert))
 	if err != nil {
 		return err
 	}
-	statement, err := delegation.Vouch(cert, candidate)
+	statement, err := delegation.Vouch(cert, lost, candidate)
 	if err != nil {
 		return err
 	}
