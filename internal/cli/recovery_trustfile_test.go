@@ -25,3 +25,10 @@ func TestIdentityGetSaysHowToFetchARecoveringCertificate(t *testing.T) {
 	delete(l.env, "SYNOD_POLICY")
 	l.run(0, "identity get --out new.pem", "Recovering")
 }
+
+func TestActivationDoesNotWaitForTheHistoryOfARecoveringService(t *testing.T) {
+	l := newLineage(t)
+	l.run(0, "proposal create --action set_member --arg cert=@n0_cert.pem --vote --as m0 --as m1", "Accepted")
+	l.lose("A", "B")
+	l.run(0, "member activate --as n0", "serves no history until it is open")
+}

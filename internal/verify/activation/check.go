@@ -52,9 +52,13 @@ func Readers(ctx context.Context, c *client.Client) *readers.Answer {
 func firstFounding(ctx context.Context, c *client.Client) (*tables.Founding, error) {
 	ctx, cancel := context.WithTimeout(ctx, historyLimit(ctx))
 	defer cancel()
+	err := ask.ServesHistory(ctx, c)
+	if err != nil {
+		return nil, err
+	}
 	var change struct{ Writes []readers.Write }
 	enough := errors.New("the first statement has come")
-	err := c.Follow(ctx, client.Feed{Path: "/node/changes?maps=" + tables.Foundings, FromStart: true}, func(e client.Event) error {
+	err = c.Follow(ctx, client.Feed{Path: "/node/changes?maps=" + tables.Foundings, FromStart: true}, func(e client.Event) error {
 		err := json.Unmarshal(e.Data, &change)
 		if err == nil && len(change.Writes) > 0 {
 			return enough

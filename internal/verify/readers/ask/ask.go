@@ -76,6 +76,19 @@ func Record(ctx context.Context, c *client.Client, limits Limits) (*readers.Reco
 	return record, nil
 }
 
+// ServesHistory returns an error for a service that is being recovered. A reader of its feed would wait in vain.
+func ServesHistory(ctx context.Context, c *client.Client) error {
+	network, err := c.Network(ctx)
+	if err != nil {
+		return nil //nolint:nilerr // the request for the feed reports it
+	}
+	status := tables.ServiceStatus(network.ServiceStatus)
+	if status == tables.ServiceRecovering || status == tables.ServiceWaitingForRecoveryShares {
+		return errors.New("the service is being recovered, and serves no history until it is open")
+	}
+	return nil
+}
+
 // history reads the change feed from the first transaction to at least upTo.
 func history(ctx context.Context, c *client.Client, upTo synod.SeqNo, limits Limits) (*readers.Record, error) {
 	if upTo == 0 {
@@ -86,11 +99,15 @@ func history(ctx context.Context, c *client.Client, upTo synod.SeqNo, limits Lim
 	}
 	ctx, cancel := context.WithTimeout(ctx, limits.Time)
 	defer cancel()
+	err := ServesHistory(ctx, c)
+	if err != nil {
+		return nil, err
+	}
 	// A signature follows each transaction, and shows that the feed has passed it.
 	maps := append(readers.Tables(), tables.COSESignatures)
 	record := &readers.Record{}
 	reached := errors.New("the history is complete")
-	err := c.Follow(ctx, client.Feed{Path: "/node/changes?maps=" + strings.Join(maps, ","), FromStart: true}, func(e client.Event) error {
+	err = c.Follow(ctx, client.Feed{Path: "/node/changes?maps=" + strings.Join(maps, ","), FromStart: true}, func(e client.Event) error {
 		var change struct{ Writes []readers.Write }
 		if err := json.Unmarshal(e.Data, &change); err != nil {
 			return fmt.Errorf("transaction %s: %w", e.ID, err)
