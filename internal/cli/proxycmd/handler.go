@@ -11,6 +11,7 @@ import (
 	"net/http"
 	"strings"
 	"sync"
+	"sync/atomic"
 
 	"synod"
 	"synod/client"
@@ -37,6 +38,8 @@ type handler struct {
 	service *client.Service
 	at      net.Addr
 	state   string // name of the file
+	// starting is why service is not set yet, or nil.
+	starting atomic.Pointer[error]
 
 	mu     sync.Mutex
 	warned string // the last warning; guarded by mu
@@ -50,6 +53,11 @@ func (h *handler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	if !forward.Addressed(r, h.at) || fromPage(r.Header) {
 		forward.Refuse(w, http.StatusForbidden, synod.CodeAuthorizationFailed,
 			fmt.Sprintf("The proxy has your credentials, so it serves no web page. Programs use http://%s, without Origin and Referer.", h.at))
+		return
+	}
+	reason := h.starting.Load()
+	if reason != nil {
+		h.fail(w, *reason)
 		return
 	}
 	// The whole body comes first: a retry needs it again, and half of one must not be sent.

@@ -9,6 +9,7 @@ import (
 	"log"
 	"net/http"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -26,7 +27,8 @@ it through failures, and waits for commit. It verifies the receipt, and that the
 service continues the history in the state file.
 
 With a trust file (--policy), it goes on after each recovery that members have
-signed. Until they have, requests wait, and then fail with the reason.
+signed. Until they have, requests wait, and then fail with the reason. A proxy
+that starts during a recovery waits for its end, unless you pass --timeout.
 
 The response to a write has the transaction ID in x-ms-ccf-transaction-id, the
 receipt in x-synod-cose-receipt (base64), and x-synod-claims-digest. If a check
@@ -45,7 +47,7 @@ type flags struct {
 	urls                         []string
 	files                        *command.Trust
 	listen, as, tokenFile, state string
-	cose                         bool
+	cose, waits                  bool
 	timeout                      time.Duration
 }
 
@@ -77,6 +79,7 @@ func New(env *command.Env) *cobra.Command {
 		case f.timeout <= 0:
 			return command.Usagef(cmd, "--timeout is %s, want more than 0", f.timeout)
 		}
+		f.waits = f.files.Policy != "" && !set.Changed("timeout")
 		err := f.run(cmd.Context(), env, p)
 		if errors.Is(err, forward.ErrNotLoopback) {
 			return command.Usagef(cmd, "--listen: %w", err)
@@ -109,10 +112,36 @@ func (f *flags) run(ctx context.Context, env *command.Env, p *command.Printer) e
 	}
 	h := &handler{env: env, at: listener.Addr(), state: f.state}
 	opts = append(opts, client.WithNodes(f.urls[1:]...), client.WithCallTimeout(f.timeout), client.WithLogger(command.Warnings(env)))
-	if h.service, err = client.Connect(ctx, f.urls[0], append(opts, credentials...)...); err != nil {
+	connect := func(ctx context.Context) (*client.Service, error) {
+		return client.Connect(ctx, f.urls[0], append(opts, credentials...)...)
+	}
+	ctx, stop := context.WithCancel(ctx)
+	defer stop()
+	ended := make(chan error, 1)
+	serve := sync.OnceFunc(func() {
+		server := &http.Server{Handler: h, ReadHeaderTimeout: forward.HeaderTimeout, ErrorLog: log.New(io.Discard, "", 0)}
+		go func() { ended <- forward.Serve(ctx, listener, server) }()
+	})
+	if f.waits {
+		h.service, err = h.connectAfterRecovery(ctx, connect, serve)
+	} else {
+		h.service, err = connect(ctx)
+	}
+	if err != nil {
 		return f.files.WithPinHint(h.notStarted(err))
 	}
 	defer h.service.Close()
+	h.starting.Store(nil)
+	err = f.announce(env, p, h)
+	if err != nil {
+		return err
+	}
+	serve()
+	return <-ended
+}
+
+// announce prints where the proxy listens, and what it has verified.
+func (f *flags) announce(env *command.Env, p *command.Printer, h *handler) error {
 	address, fingerprint, hardware := "http://"+h.at.String(), h.service.Fingerprint(), h.service.State().Hardware
 	if !hardware {
 		warning := "no hardware proves which code this service runs"
@@ -126,10 +155,7 @@ func (f *flags) run(ctx context.Context, env *command.Env, p *command.Printer) e
 	if key := h.service.Trusted(); key != "" {
 		started["trusted"], trusted = key, key
 	}
-	if err := p.Line(started, "%s\nfingerprint %s\nstate %s\ntrusted %s", address, fingerprint, f.state, trusted); err != nil {
-		return err
-	}
-	return forward.Serve(ctx, listener, &http.Server{Handler: h, ReadHeaderTimeout: forward.HeaderTimeout, ErrorLog: log.New(io.Discard, "", 0)})
+	return p.Line(started, "%s\nfingerprint %s\nstate %s\ntrusted %s", address, fingerprint, f.state, trusted)
 }
 
 func (f *flags) credentials(opts []client.Option) ([]client.Option, error) {
