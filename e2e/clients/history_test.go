@@ -131,6 +131,9 @@ func (l *lostService) recoverFromCutLedger(t *testing.T) {
 	l.wantLostReceiptRefused(t, s)
 	l.witnesses(t, object{"policy": l.trustFile}).wantRefusal(t, s.URL, "history", "rollback")
 
+	// Nor does the new certificate.
+	l.witnesses(t, object{"service_certificate": s.ServiceCert}).wantRefusal(t, s.URL, "history", "rollback")
+
 	// Without a policy, the new identity is refused first.
 	w = l.witnesses(t, object{"service_certificate": l.cert})
 	w.wantRefusal(t, s.URL, "identity", "")
@@ -225,6 +228,9 @@ func (l *lostService) recoverWhole(t *testing.T) {
 	w.wantText(t, s.URL, 3, "pin the new certificate")
 	w.trust["service_certificate"] = s.ServiceCert
 	w.wantText(t, s.URL, 0, "verified up to")
+
+	// Clients need only the new certificate, and keep their states.
+	l.witnesses(t, object{"service_certificate": s.ServiceCert}).use(t, s.URL)
 
 	// With the old key in its policy, a client follows no recovery.
 	var policy object

@@ -96,7 +96,7 @@ function refuseOtherKey({ policy, pinned }: Anchor, state: State | undefined, ne
   }
   throw new IdentityError(
     'changed',
-    `the service at this address is ${shown}, not ${pin}: ${advice}, and move a state file on with synod monitor accept --state`,
+    `the service at this address is ${shown}, not ${pin}: ${advice}`,
   )
 }
 

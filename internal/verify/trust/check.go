@@ -91,6 +91,9 @@ func (c *check) certificate() string { return string(trusted.FromCertificate(c.s
 // identify checks that the node has a key that the user has named, and that it follows from the state's key.
 // These are separate: whoever can write the state must not be able to choose the service.
 func (c *check) identify() (*Trusted, *Error) {
+	if c.repinned && !c.trusted.HasKey(c.key) {
+		return nil, c.foreignState("the service at this address does not have the pinned key")
+	}
 	if c.consortium != nil {
 		return c.identifyByMembers()
 	}

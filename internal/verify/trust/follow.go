@@ -25,18 +25,23 @@ const (
 // An endorsement of the old key proves nothing: anybody can make one. A founding statement proves that
 // accepted code has made the new key, and has read a ledger that the old key signed. The host can have
 // that done at any time. But the code opens the service only if the members in that ledger agree.
+//
+// A user who has pinned the new key needs no such proof. The statements then only tell a recovery from the state of
+// another service. As after each recovery, the caller demands that the history extends the state's root.
 func (c *check) follow(from trusted.List) ([]string, *Error) {
 	switch {
 	case from.HasKey(c.key):
 		return nil, nil
 	case slices.Contains(c.previous, c.key):
 		return nil, c.replaced()
+	case c.repinned:
 	case !c.policy.NamesCode():
 		return nil, c.changed(onlyTrustFile)
+	default:
+		// The host can start retired code today, take the key that it makes, and hand it to accepted code.
+		c.policy = c.policy.WithoutEarlier()
+		c.followed = true
 	}
-	// The host can start retired code today, take the key that it makes, and hand it to accepted code.
-	c.policy = c.policy.WithoutEarlier()
-	c.followed = true
 	body, err := c.node.Get(pathFounding)
 	if c.waits() {
 		return nil, nil
@@ -95,6 +100,9 @@ func (c *check) leadBack(answer *founding.Answer, known trusted.List) ([]string,
 
 // recovered checks one recovery.
 func (c *check) recovered(row *tables.Founding, key, from string) error {
+	if c.repinned {
+		return nil
+	}
 	checked, err := evidence.Founding(row, founding.Expected{Service: key, Previous: []string{from}}, c.options())
 	switch {
 	case err != nil:
@@ -113,6 +121,9 @@ func (c *check) recovered(row *tables.Founding, key, from string) error {
 
 // changed refuses a key to which no proof leads, and names the step that would make it trusted.
 func (c *check) changed(why string) *Error {
+	if c.repinned {
+		return c.foreignState(why)
+	}
 	step := "pin the new certificate"
 	switch {
 	case c.in.Pinned == "" && c.consortium != nil:
@@ -129,8 +140,18 @@ func (c *check) changed(why string) *Error {
 	if expected == nil {
 		expected = &c.trusted[0]
 	}
-	return refuse(StageIdentity, ReasonChanged, "the service at this address is %s, not %s: %s. If members confirm the new fingerprint, %s, and move a state file on with synod monitor accept --state",
+	if c.in.Pinned == "" && len(c.listed) > 0 {
+		step += ", and move a state file on with synod monitor accept --state"
+	}
+	return refuse(StageIdentity, ReasonChanged, "the service at this address is %s, not %s: %s. If members confirm the new fingerprint, %s",
 		c.key, expected.Fingerprint(), why, step)
+}
+
+func (c *check) foreignState(why string) *Error {
+	return refuse(StageIdentity, ReasonOtherService,
+		"the state is of the service %s, but the pinned certificate is of %s, and %s: keep one state for each service. "+
+			"If members have restored an older ledger, move the state on with synod monitor accept --state",
+		c.remembered.Fingerprint(), c.trusted[0].Fingerprint(), why)
 }
 
 func (c *check) notOpen() *Error {

@@ -24,6 +24,7 @@ type known struct {
 	remembered *trusted.Identity // nil without a state
 	previous   []string          // fingerprints of the keys that the client has left
 	hardware   bool
+	repinned   bool // the pin is none of these keys
 }
 
 func readKnown(in *Input) (*known, *Error) {
@@ -71,10 +72,7 @@ func (k *known) remember(s *State, pin *trusted.Identity) *Error {
 	if err != nil {
 		return refuse(StageIdentity, ReasonState, "the state is damaged: %v", err)
 	}
-	key := trusted.Fingerprint(cert)
-	if pin != nil && pin.Fingerprint() != key && !slices.Contains(s.Previous, pin.Fingerprint()) {
-		return refuse(StageIdentity, ReasonOtherService, "the state is of the service %s, but the pinned certificate is of %s: keep one state for each service. After a recovery, move the state on with synod monitor accept --state", key, pin.Fingerprint())
-	}
+	k.repinned = pin != nil && pin.Fingerprint() != trusted.Fingerprint(cert) && !slices.Contains(s.Previous, pin.Fingerprint())
 	k.remembered = new(trusted.FromCertificate(cert))
 	k.previous, k.hardware = s.Previous, s.Hardware
 	return nil

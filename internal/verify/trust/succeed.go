@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 
+	"synod/internal/crypto/trusted"
 	"synod/internal/store/tables"
 	"synod/internal/verify/succession"
 	"synod/receipt"
@@ -29,6 +30,12 @@ func (c *check) identifyByMembers() (*Trusted, *Error) {
 	}
 	if c.status == tables.ServiceRecovering || c.status == tables.ServiceWaitingForRecoveryShares {
 		return nil, c.notOpen() // such a node shows no root, even if it resumes with the file's key
+	}
+	if c.repinned { // a trust file must not make the pin accept more
+		_, refusal := c.follow(trusted.List{*c.remembered})
+		if refusal != nil || c.waits() {
+			return nil, refusal
+		}
 	}
 	key, refusal := c.successor()
 	if key == nil {

@@ -21,7 +21,7 @@ from ._session import Node, Session
 from ._state_file import StateFile
 from ._trust import Trust
 from .auth import Auth, ClientCertificate, Signer, Token
-from .errors import Error, StateError
+from .errors import Error, IdentityError, StateError
 from .receipts import Receipt, expected_digest
 from .result import Result
 from .roots import SignedRoot
@@ -56,15 +56,17 @@ class Client:
                 raise ValueError(f"{name} is empty: pass the name of a file")
         trust = await runtime.offload(_read_trust, service_certificate, policy)
         known, file = await runtime.offload(_read_state, state)
-        if known:
-            _check_state(known, trust)
+        if known and known.root:
+            State.parse(known.to_json())  # verifies the root of a state that the caller has built
         await runtime.offload(trust.prepare)
         own = auth if isinstance(auth, ClientCertificate) else None
         client = cls(Session(runtime, nodes, trust, own, History(runtime, known, file)), auth, timeout)
         try:
             await client.sync(None)
-        except BaseException:
+        except BaseException as error:
             await client.session.close()
+            if known and isinstance(error, IdentityError) and error.kind in ("other_service", "changed"):
+                _refuse_foreign_state(known, trust)
             raise
         return client
 
@@ -186,10 +188,8 @@ def _read_state(state: str | os.PathLike[str] | State | None) -> tuple[State | N
     return file.read(), file
 
 
-def _check_state(state: State, trust: Trust) -> None:
-    """Finds a wrong state early. Passing grants nothing: only Trust.check says which key to use."""
-    if state.root:
-        State.parse(state.to_json())  # verifies the root of a state that the caller has built
+def _refuse_foreign_state(state: State, trust: Trust) -> None:
+    """Names the cause of a refusal. It cannot come earlier, because a recovery may lead from the state to the pin."""
     if trust.pinned is None:
         return
     pin = _x509.fingerprint(_x509.load(trust.pinned))

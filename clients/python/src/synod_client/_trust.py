@@ -127,9 +127,11 @@ def run_verifier(question: dict[str, Any]) -> dict[str, Any]:
 
 
 async def check_pin(pinned: str, peer: x509.Certificate, state: State | None, get: _Get) -> Verdict | None:
-    """Decides for a pin without a policy. Returns None only if the pinned service has hardware evidence, which needs the verifier."""
+    """Decides for a pin without a policy. Returns None if that needs the verifier: for hardware, and for a pin newer than the state."""
     pin = _x509.fingerprint(_x509.load(pinned))
     service = _shown_certificate(await get("/node/network"))
+    if state and _x509.fingerprint(service) == pin and pin not in (state.fingerprint, *state.previous):
+        return None
     _require_key(_x509.fingerprint(service), pin, state)
     is_node = _x509.is_node_of(peer, service)
     evidence = await _evidence_format(get) if is_node else None
@@ -168,7 +170,7 @@ def _require_key(shown: str, pin: str, state: State | None) -> None:
     if shown == pin:
         raise IdentityError(f"by the state, a recovery has replaced the key {pin} with {remembered}: check the address", "changed")
     problem = f"the service at this address is {shown}, not {pin}"
-    raise IdentityError(f"{problem}: {_NO_RECOVERY}, and move a state file on with synod monitor accept --state", "changed")
+    raise IdentityError(f"{problem}: {_NO_RECOVERY}", "changed")
 
 
 async def _evidence_format(get: _Get) -> str | None:
