@@ -42,8 +42,9 @@ func Run(ctx context.Context, env command.Env, args []string) int {
 	root.SetIn(env.Stdin)
 	root.SetOut(env.Stdout)
 	root.SetErr(env.Stderr)
-	if err := root.ExecuteContext(ctx); err != nil {
-		return command.Fail(ctx, &env, err)
+	cmd, err := root.ExecuteContextC(ctx)
+	if err != nil {
+		return command.Fail(ctx, &env, command.ExplainRecovery(cmd, err))
 	}
 	return command.ExitOK
 }

@@ -33,6 +33,8 @@ type consortium struct {
 	env  map[string]string
 	// configure changes the settings of the next nodes; may be nil.
 	configure func(*config.Attestation)
+	// address is where the next nodes serve clients; may be empty.
+	address string
 	// release is the version of the next nodes; may be empty.
 	release string
 	// native makes their application; may be nil.
@@ -94,9 +96,9 @@ func (c *consortium) node(dir, command string, machine tee.Machine) (stop func()
 	c.t.Helper()
 	c.must(os.MkdirAll(dir, 0o700))
 	cfg, err := config.Parse(fmt.Appendf(nil, `{
-  "network": {"node_to_node_interface": {"bind_address": "127.0.0.1:0"}, "rpc_interfaces": {"main": {"bind_address": "127.0.0.1:0"}}},
+  "network": {"node_to_node_interface": {"bind_address": "127.0.0.1:0"}, "rpc_interfaces": {"main": {"bind_address": %[3]q}}},
   "command": {"service_certificate_file": "%[1]s/cert.pem", %[2]s},
-  "ledger": {"directory": "%[1]s/ledger"}, "snapshots": {"directory": "%[1]s/snapshots"}, "output_files": {"pid_file": "%[1]s/pid"}}`, dir, command))
+  "ledger": {"directory": "%[1]s/ledger"}, "snapshots": {"directory": "%[1]s/snapshots"}, "output_files": {"pid_file": "%[1]s/pid"}}`, dir, command, cmp.Or(c.address, "127.0.0.1:0")))
 	c.must(err)
 	if c.configure != nil {
 		c.configure(&cfg.Attestation)
@@ -156,10 +158,13 @@ func TestShareFromHardwareNeedsACheckedRecovery(t *testing.T) {
 	c.must(os.WriteFile("unmarked", make([]byte, secrets.ShareSize), 0o600))
 	c.run(command.ExitUnverified, "recovery share submit --share unmarked"+unchecked, "the lost service ran on hardware")
 	refused(checked, "evidence of the founding statement is refused")
+	c.run(command.ExitUnverified, approve+unchecked, "must prove its code")
+	c.run(command.ExitUnverified, approve+checked, "evidence of the founding statement is refused")
 	stop()
 
 	stop = c.recover("other", "lost/ledger", c.machine('b'))
 	refused(checked, "measurement is not in the policy")
+	c.run(command.ExitUnverified, approve+checked, "measurement is not in the policy")
 	stop()
 
 	stop = c.recover("short", "cut", c.machine('a'))
@@ -167,7 +172,7 @@ func TestShareFromHardwareNeedsACheckedRecovery(t *testing.T) {
 	c.run(0, "recovery open --accept-loss "+lost+checked, `users +\w+ \(CHANGED since`)
 	stop()
 
-	c.recover("whole", "lost/ledger", c.machine('a'))
+	stop = c.recover("whole", "lost/ledger", c.machine('a'))
 	c.run(command.ExitUnverified, "recovery share submit --as m --policy policy.json --previous-identity other/cert.pem", "not that of your copy")
 	c.run(command.ExitUnverified, "recovery open --as m --policy policy.json --previous-identity whole/cert.pem", "both certificates have the same key")
 	c.run(command.ExitFailed, "recovery open --anchor policy.json"+checked, "policy.json is not an anchor")
@@ -184,4 +189,10 @@ func TestShareFromHardwareNeedsACheckedRecovery(t *testing.T) {
 	c.run(command.ExitUnverified, "trust sign --as m", "must prove its code")
 	c.run(0, "trust sign"+checked, hasSigned)
 	c.run(0, "trust write --out trust.json", "the file names no code")
+	stop()
+
+	// With evidence, the member needs nothing but its own files.
+	c.must(os.CopyFS("again/ledger", os.DirFS("whole/ledger")))
+	c.node("again", `"type": "Recover", "recover": {"previous_service_identity_file": "whole/cert.pem"}`, c.machine('a'))
+	c.run(0, approve+"--as m --service-cert whole/cert.pem --policy policy.json", "(?s)its evidence satisfies your policy.*"+approved)
 }

@@ -21,6 +21,10 @@ type Conn struct {
 	URL          string
 	AllowExpired bool
 	Timeout      time.Duration
+	// WritesTrustFile leaves out the warnings whose remedy is the running command.
+	WritesTrustFile bool
+
+	refusedIdentity bool // the service's key has failed its check; see ExplainRecovery
 }
 
 // DefaultTimeout is the time limit of commands that ask a service.
@@ -136,8 +140,10 @@ func (n *Conn) Connect(ctx context.Context, opts ...client.Option) (*client.Serv
 			return nil, err
 		}
 	}
-	opts = append(opts, client.WithLogger(Warnings(n.env)))
-	return client.Connect(ctx, n.URL, append(opts, client.WithCallTimeout(cmp.Or(n.Timeout, math.MaxInt64)))...)
+	opts = append(opts, client.WithLogger(n.warnings()))
+	service, err := client.Connect(ctx, n.URL, append(opts, client.WithCallTimeout(cmp.Or(n.Timeout, math.MaxInt64)))...)
+	n.refusedIdentity = client.StageOf(err) == client.StageIdentity
+	return service, err
 }
 
 // trust adds the options that say which service to trust.

@@ -26,7 +26,7 @@ func (n *Conn) Identify(ctx context.Context) (trusted.Identity, error) {
 		return trusted.Identity{}, err
 	}
 	for _, warning := range service.Warnings {
-		Warn(n.env, "%s", warning)
+		n.warnings().WarnContext(ctx, warning) //nolint:sloglint // the text is for the terminal
 	}
 	return trusted.Parse([]byte(service.ServiceCertificate))
 }
@@ -52,6 +52,7 @@ func (n *Conn) identify(ctx context.Context) (*trust.Trusted, error) {
 		out := trust.Identify(in)
 		switch {
 		case out.Error != nil:
+			n.refusedIdentity = true
 			return nil, n.refusal(out.Error)
 		case out.Trusted == nil:
 		case identity.SameKey(out.Trusted.ServiceCertificate, string(node.ServiceCertificate())):
@@ -78,7 +79,7 @@ func (n *Conn) refusal(e *trust.Error) error {
 	case e.Reason == trust.ReasonChanged && IsTrustFile(n.policy):
 		return hint.Add(Unverified(fmt.Errorf("%s is not the certificate of the service at %s, and a pinned certificate follows no recovery", n.ServiceCert, n.URL)), dropPinHint)
 	case e.Reason == trust.ReasonNotOpen:
-		return hint.Add(Unverified(e), "members who take part in the recovery pass the recovering service's certificate with --service-cert. "+
+		return hint.Add(Unverified(e), "each member runs synod recovery approve. For single steps, members pass the recovering service's certificate with --service-cert. "+
 			"They fetch it with synod identity get, without --policy and with SYNOD_POLICY unset")
 	}
 	return Unverified(e)

@@ -10,9 +10,18 @@ import (
 // Warnings returns a logger that prints a library's warnings as the command's own.
 func Warnings(env *Env) *slog.Logger { return slog.New(warnings{env: env}) }
 
+// warnings is Warnings for a connection.
+func (n *Conn) warnings() *slog.Logger {
+	if n.WritesTrustFile {
+		return slog.New(warnings{env: n.env, except: "(synod trust write)"})
+	}
+	return Warnings(n.env)
+}
+
 type warnings struct {
-	env   *Env
-	attrs []slog.Attr
+	except string // if set, warnings with this text are left out
+	env    *Env
+	attrs  []slog.Attr
 }
 
 // Enabled implements slog.Handler.
@@ -20,7 +29,8 @@ func (warnings) Enabled(_ context.Context, level slog.Level) bool { return level
 
 // WithAttrs implements slog.Handler.
 func (w warnings) WithAttrs(attrs []slog.Attr) slog.Handler {
-	return warnings{w.env, slices.Concat(w.attrs, attrs)}
+	w.attrs = slices.Concat(w.attrs, attrs)
+	return w
 }
 
 // WithGroup implements slog.Handler. Groups name keys, and a warning shows only values.
@@ -32,6 +42,9 @@ func (w warnings) Handle(_ context.Context, r slog.Record) error {
 	for _, attr := range slices.Concat(w.attrs, slices.Collect(r.Attrs)) {
 		parts = append(parts, attr.Value.String())
 	}
-	Warn(w.env, "%s", strings.Join(parts, ": "))
+	text := strings.Join(parts, ": ")
+	if w.except == "" || !strings.Contains(text, w.except) {
+		Warn(w.env, "%s", text)
+	}
 	return nil
 }

@@ -6,6 +6,7 @@ import (
 	"encoding/hex"
 	"errors"
 	"fmt"
+	"math"
 
 	"github.com/spf13/cobra"
 
@@ -40,6 +41,7 @@ type recoveryCheck struct {
 	env                          *command.Env
 	policyFile, previous, anchor string
 	acceptLoss                   uint64
+	isCopy                       bool
 
 	policy *evidence.Policy  // see readPolicy
 	found  *trusted.Identity // see findPrevious
@@ -102,6 +104,9 @@ func (r *recoveryCheck) check(row *tables.Founding, previous, service string) (*
 		return nil, err
 	}
 	want := candidate.Expected{Service: service, Previous: previous, Policy: r.policy, Anchor: anchor, AcceptLoss: r.acceptLoss, Roots: r.env.Roots}
+	if r.isCopy && hasSameTables(row, want) {
+		want.AcceptLoss = math.MaxUint64
+	}
 	checked, err := candidate.Check(row, want)
 	loss, isLoss := errors.AsType[*founding.LossError](err)
 	advice := "send this node no share, with any tool. Compare your policy file and certificates with those of other members"
@@ -118,6 +123,14 @@ func (r *recoveryCheck) check(row *tables.Founding, previous, service string) (*
 		advice = "both certificates have the same key: --previous-identity needs that of the lost service. Send this node no share until the check passes"
 	}
 	return nil, hint.Add(command.Unverified(err), advice)
+}
+
+// hasSameTables reports whether a recovery, however short its ledger, has the digests of the member's anchor. The
+// original keeps the transactions that such a copy lacks, and the copy brings back no removed member, user or code.
+func hasSameTables(row *tables.Founding, want candidate.Expected) bool {
+	want.AcceptLoss = math.MaxUint64
+	checked, err := candidate.Check(row, want)
+	return err == nil && checked.Seen != nil && checked.Seen.Tables == checked.Tables
 }
 
 // saveAnchor lets the member check the next recovery, if this one is interrupted.

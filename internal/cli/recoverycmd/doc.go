@@ -1,5 +1,5 @@
-// Package recoverycmd has synod recovery, the members' part of a disaster recovery. check.go
-// verifies the recovering service before a member votes for it or sends it a share.
+// Package recoverycmd has synod recovery, the members' part of a disaster recovery. approve.go has the
+// command that does all of it. The other commands take one step each, after the check in check.go.
 //
 // The package starts no goroutine.
 package recoverycmd

@@ -6,152 +6,24 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"maps"
 	"net/http"
-	"slices"
-	"strings"
-	"time"
 
 	"github.com/spf13/cobra"
 
-	"synod"
 	"synod/client"
-	"synod/internal/base/printable"
 	"synod/internal/base/textfile"
 	"synod/internal/cli/command"
 	"synod/internal/cli/pemfile"
 	"synod/internal/cli/propose"
-	"synod/internal/node/nodewire"
 	"synod/internal/store/keyfile"
 	"synod/internal/store/wholefile"
-	"synod/internal/verify/signing"
 )
 
 // New makes the command synod recovery.
 func New(env *command.Env) *cobra.Command {
 	return command.NewGroup("recovery", "Recover a service from its ledger, with members' recovery shares",
-		newRecoveryStatus(env), newRecoveryOpen(env),
+		newRecoveryApprove(env), newRecoveryStatus(env), newRecoveryOpen(env),
 		command.NewGroup("share", "A member's recovery share", newShareGet(env), newShareSubmit(env)))
-}
-
-func newRecoveryStatus(env *command.Env) *cobra.Command {
-	c := command.NewQuery(env, &cobra.Command{
-		Use:     "status",
-		Short:   "Show the progress of a recovery and the next step",
-		Example: "  synod recovery status --url https://127.0.0.1:8000 --service-cert service_cert.pem",
-		Args:    command.Args(cobra.NoArgs),
-	}, func(ctx context.Context, cl *client.Client, p *command.Printer, _ []string) error {
-		sealing, err := cl.Sealing(ctx)
-		if err != nil {
-			return err
-		}
-		r, err := cl.Recovery(ctx)
-		var response *synod.Error
-		if errors.As(err, &response) && response.Status == 404 {
-			return p.Line(map[string]any{"recovered": false, "sealing": sealing}, "This service has never been recovered. Nothing to do.\n%s", sealingText(sealing))
-		}
-		if err != nil {
-			return err
-		}
-		next, lines := nextStep(r), progress(r)
-		if r.NodeState == "ReadingPrivateLedger" {
-			var state nodewire.NodeState
-			if _, err := cl.Get(ctx, "/node/state", &state); err != nil {
-				return err
-			}
-			if state.Progress != "" {
-				lines = append(lines, printable.Escape(state.Progress))
-			}
-		}
-		signatures := successionOf(ctx, cl)
-		if signatures != nil {
-			lines = append(lines, SuccessionLine(signatures))
-		}
-		return p.Line(struct {
-			*client.Recovery
-			Sealing    *client.Sealing   `json:"sealing"`
-			Next       string            `json:"next"`
-			Succession *signing.Progress `json:"succession,omitempty"`
-		}{r, sealing, next, signatures}, "%s\n%s\n%s\nnext: %s", strings.Join(lines, "\n"), dropped(r), sealingText(sealing), next)
-	})
-	query := c.RunE
-	c.RunE = func(cmd *cobra.Command, a []string) error {
-		n := command.ConnOf(cmd)
-		if n.ServiceCert != "" && !cmd.Flags().Changed("policy") {
-			n.Policy = "" // the trust file of SYNOD_POLICY refuses a service until its recovery is over
-		}
-		return query(cmd, a)
-	}
-	return c
-}
-
-// sealingText says whether the service can come back without shares.
-func sealingText(s *client.Sealing) string {
-	switch {
-	case !s.Allowed:
-		return "sealed resume: not allowed by members; a recovery requires recovery shares"
-	case s.Directory == "":
-		return "sealed resume: allowed, but this node has no directory for sealed secrets (output_files.sealed_ledger_secret_location)"
-	case s.Error != "":
-		return "sealed resume: allowed, but this node cannot seal secrets: " + s.Error
-	case s.At.IsZero():
-		return "sealed resume: allowed; this node has no sealed secrets yet"
-	}
-	return fmt.Sprintf("sealed resume: allowed; this node has sealed secrets in %s (key: %s)", s.Directory, s.Key)
-}
-
-// progress is what has been reached.
-func progress(r *client.Recovery) []string {
-	lines := []string{fmt.Sprintf("service: %s, %s so far; this node: %s", r.Status, command.Counted(r.Count, "recovery"), r.NodeState)}
-	if r.Resumed {
-		lines = append(lines, "resumed from the sealed secrets of a node, with the same identity and without recovery shares")
-	}
-	if r.Status == "WaitingForRecoveryShares" {
-		sent := 0
-		for _, has := range r.Members {
-			if has {
-				sent++
-			}
-		}
-		lines = append(lines, fmt.Sprintf("shares: %d of %d needed", sent, r.Threshold))
-	}
-	if r.Target > 0 {
-		lines = append(lines, fmt.Sprintf("private ledger: read up to %d of %d", r.Read, r.Target))
-	}
-	return lines
-}
-
-// dropped is what the recovery could not keep.
-func dropped(r *client.Recovery) string {
-	if r.DroppedTo <= r.After.SeqNo {
-		return fmt.Sprintf("recovered after: %s; no entries were dropped", r.After)
-	}
-	return fmt.Sprintf("recovered after: %s; dropped entries: %d to %d, not covered by a signature (readable up to %d)",
-		r.After, r.After.SeqNo+1, r.DroppedTo, max(r.ReadableTo, r.After.SeqNo))
-}
-
-// nextStep is what somebody has to do now.
-func nextStep(r *client.Recovery) string {
-	switch {
-	case r.Status == "Recovering" && r.Until != nil:
-		return fmt.Sprintf("start the other nodes (command.type Join); %d of %d are missing. The service opens automatically when they have joined, or without them at %s",
-			r.WaitsFor, r.Nodes, r.Until.Format(time.RFC3339))
-	case r.Status == "Recovering":
-		return "start the other nodes (command.type Join); then members vote with synod recovery open"
-	case r.Status == "WaitingForRecoveryShares" && r.NodeState == "PartOfPublicNetwork":
-		var waiting []string
-		for _, id := range slices.Sorted(maps.Keys(r.Members)) {
-			if !r.Members[id] {
-				waiting = append(waiting, string(id))
-			}
-		}
-		return "members submit their shares with synod recovery share submit; missing: " + strings.Join(waiting, " ")
-	case r.Status == "WaitingForRecoveryShares":
-		return "wait: the nodes read the private ledger, then the service opens automatically"
-	case r.NodeState != "PartOfNetwork":
-		return "wait: the service is open; this node still reads the private ledger"
-	}
-	return "nothing: the service is open"
 }
 
 // shareOf decrypts the share of the member whose keys are NAME_cert.pem and

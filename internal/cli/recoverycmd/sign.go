@@ -100,7 +100,7 @@ func (s *signCommand) run(cmd *cobra.Command) error {
 			unconfirmed = out
 		}
 	}
-	progress := successionOf(ctx, cl)
+	progress := successionOf(ctx, s.env, cl)
 	if progress != nil && len(results[0].OldKeys) > 0 {
 		lines = append(lines, SuccessionLine(progress))
 	}
@@ -154,6 +154,7 @@ func (s *signCommand) decide(ctx context.Context, m *records.Member) (*signing.O
 	want.CompareTables = true
 	want.AcceptChanges = s.acceptChanges
 	want.ReplaceOriginal = s.replaceOriginal
+	s.warnOfKeeper(ctx, m)
 	return m.Succeed(ctx, want)
 }
 

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"slices"
 	"strings"
 	"time"
 
@@ -16,6 +17,7 @@ import (
 	"synod/internal/base/hint"
 	"synod/internal/cli/command"
 	"synod/internal/cli/propose"
+	"synod/internal/crypto/trusted"
 	"synod/internal/verify/records"
 	"synod/internal/verify/signing"
 	"synod/internal/verify/succession"
@@ -28,18 +30,20 @@ Once the service is open, the command also signs its succession, so that clients
 with a trust file follow. If it cannot, it prints the step for later, and keeps
 its exit code; see synod trust sign.`
 
+const copyHelp = "the original service goes on: sign no succession for this copy, now or later"
+
 const openingPoll = 100 * time.Millisecond
 
 // successionSigner signs the succession of a recovery that a member has checked.
 type successionSigner struct {
 	recoveryCheck
-	wait, isCopy bool
+	wait bool
 }
 
 func (s *successionSigner) addFlags(env *command.Env, c *cobra.Command) {
 	s.recoveryCheck.addFlags(env, c)
 	c.Flags().BoolVar(&s.wait, "wait", false, "wait until the service is open, also for other members, to sign its succession")
-	c.Flags().BoolVar(&s.isCopy, "copy", false, "the original service goes on: sign no succession for this copy, now or later")
+	c.Flags().BoolVar(&s.isCopy, "copy", false, copyHelp)
 }
 
 // recovery returns what the member's flags say about the recovery.
@@ -109,6 +113,7 @@ func (s *successionSigner) signAll(ctx context.Context, n *command.Conn, members
 	ctx, cancel := ctxtime.WithTimeout(ctx, n.Timeout)
 	defer cancel()
 	for i, m := range members {
+		s.warnOfKeeper(ctx, m)
 		out, err := m.Succeed(ctx, want)
 		if err != nil {
 			s.report(n, names[i:i+1], err)
@@ -118,10 +123,26 @@ func (s *successionSigner) signAll(ctx context.Context, n *command.Conn, members
 			s.say("%s", signedLine(m.ID, out))
 		}
 	}
-	progress := successionOf(ctx, members[0].Client)
+	progress := successionOf(ctx, s.env, members[0].Client)
 	if progress != nil {
 		s.say("%s", SuccessionLine(progress))
 	}
+}
+
+// warnOfKeeper comes before a member signs by hand. Its keeper signs in its name from a record of its own, so
+// only the person can keep the two from signing different histories.
+func (s *successionSigner) warnOfKeeper(ctx context.Context, m *records.Member) {
+	roster, err := records.Ask(ctx, m.Client, signing.ReadRoster)
+	if err != nil || !roster.HasKeeper(m.ID) || s.isCopy {
+		return
+	}
+	key := trusted.Fingerprint(roster.Certificate(m.ID))
+	status, err := records.Status(ctx, m.Client, nil)
+	if err == nil && (status.Recovery == nil || !slices.Contains(succession.Keys(status.Recovery.Missing), key)) {
+		return // there is nothing to sign, or the keeper has signed the same
+	}
+	command.Warn(s.env, "member %s has a keeper, whose record this command does not see. If the keeper has signed another recovery, "+
+		"or holds a longer history, your signature supports a fork: read the keeper's log", command.ShortID(string(m.ID)))
 }
 
 func (s *successionSigner) load(cmd *cobra.Command, cl *client.Client, names []string) ([]*records.Member, error) {
@@ -233,22 +254,26 @@ func signedLine(member synod.MemberID, out *signing.Output) string {
 }
 
 // successionOf returns who has signed for the last recovery, or nil if the node does not say.
-func successionOf(ctx context.Context, cl *client.Client) *signing.Progress {
+func successionOf(ctx context.Context, env *command.Env, cl *client.Client) *signing.Progress {
 	status, err := records.Status(ctx, cl, nil)
 	if err != nil || !status.Carries || len(status.Members) == 0 {
 		return nil
 	}
+	records.MarkCopy(env.Getenv, status)
 	return status.Recovery
 }
 
 // SuccessionLine says who has not signed a succession.
 func SuccessionLine(p *signing.Progress) string {
+	if p.Copy && p.Signed < p.Needed {
+		return "succession: none is needed, because this service is a copy by your record"
+	}
 	line := fmt.Sprintf("succession: %s of %d needed", command.Counted(p.Signed, "signature"), p.Needed)
 	if len(p.Missing) > 0 {
 		line += "; not signed by " + propose.Names(p.Missing)
 	}
 	if p.Signed < p.Needed {
-		line += ". Clients with a trust file wait until members run synod trust sign"
+		line += ". Clients with a trust file wait until members run synod recovery approve or synod trust sign. A copy beside the original needs no succession"
 	}
 	return line
 }

@@ -50,6 +50,7 @@ no evidence. Exit code 3: they do not follow.`,
 		if err != nil {
 			return err
 		}
+		records.MarkCopy(env.Getenv, status)
 		err = p.Line(status, "%s", describe(status, command.IsTrustFile(policy)))
 		if err == nil && status.Refusal != "" {
 			return command.Unverified(errors.New(status.Refusal))

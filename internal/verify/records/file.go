@@ -47,6 +47,19 @@ func Load(getenv func(string) string, memberKey string) (*signing.Records, error
 	return signing.ParseRecords(text)
 }
 
+// MarkCopy sets status.Recovery.Copy if the records of a member on this machine call the service a copy.
+func MarkCopy(getenv func(string) string, status *signing.Status) {
+	if status.Recovery == nil {
+		return
+	}
+	for _, m := range status.Members {
+		all, err := Load(getenv, m.Key) // the commands that sign report a damaged file
+		if err == nil && all.IsCopy(status.Key) {
+			status.Recovery.Copy = true
+		}
+	}
+}
+
 // read returns the text of a file with records, or nil if there is no such file.
 func read(file string) ([]byte, error) {
 	_, err := os.Lstat(file) // a link to a disk that is not mounted is no fresh start

@@ -128,6 +128,22 @@ func (m *Member) CheckPrevious(ctx context.Context, key string) error {
 	return err
 }
 
+// Review is signing.Review with the member's records. Without want.Anchor, it uses the saved anchors.
+func (m *Member) Review(ctx context.Context, want signing.Recovery) (*signing.Reviewed, error) {
+	if want.Anchor == nil {
+		want.Anchor = m.savedAnchor
+	}
+	in, file, err := m.input(ctx)
+	if err != nil {
+		return nil, err
+	}
+	in.Records, err = read(file)
+	if err != nil {
+		return nil, err
+	}
+	return Ask(ctx, m.Client, func(node *evidence.Gatherer) (*signing.Reviewed, error) { return signing.Review(node, in, want) })
+}
+
 // input returns the member's input without its records, and the name of their file.
 func (m *Member) input(ctx context.Context) (in signing.Input, file string, err error) {
 	roster, err := Ask(ctx, m.Client, signing.ReadRoster)

@@ -191,6 +191,7 @@ func (d *decision) advance() {
 	r.Keys = append(r.Keys, present)
 	r.Certificate = string(d.service.PEM())
 	r.Root = d.root
+	r.Operators = d.roster.operators()
 	r.Address = cmp.Or(d.in.Address, r.Address)
 	r.Hardware = r.Hardware || (d.anchor != nil && d.anchor.Hardware)
 

@@ -69,7 +69,7 @@ func MembersChanged(in Input, roster Roster) (bool, error) {
 		return false, nil
 	}
 	members, err := roster.Members()
-	return Digest(members) != Digest(record.Consortium.Members), err
+	return Digest(members) != Digest(record.Consortium.Members) || !slices.Equal(roster.operators(), record.Operators), err
 }
 
 // Follow moves a record on by what members have signed. It signs nothing.

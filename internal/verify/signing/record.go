@@ -36,6 +36,8 @@ type Record struct {
 	// Address is where the member has last reached the service.
 	Address  string `json:"address,omitempty"`
 	Hardware bool   `json:"hardware,omitempty"`
+	// Operators has the keys of the operator members at Root. They may vouch for a recovery on virtual nodes.
+	Operators []string `json:"operators,omitempty"`
 	// Root extends each root that the member has signed. Whatever it signs next must extend Root.
 	Root *receipt.SignedRoot `json:"root"`
 	// Consortium has the newest members that were proven to this member, or that it has confirmed.
@@ -98,6 +100,9 @@ func (all *Records) Note(c Candidate) {
 	all.forget(c.Key)
 	all.Candidates = newest(append(all.Candidates, c), candidatesMax)
 }
+
+// IsCopy reports whether the member has said that the service with a key is a copy.
+func (all *Records) IsCopy(key string) bool { return all.candidate(key).Copy }
 
 func (all *Records) forget(candidate string) {
 	all.Candidates = slices.DeleteFunc(all.Candidates, func(c Candidate) bool { return c.Key == candidate })

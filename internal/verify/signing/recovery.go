@@ -2,7 +2,6 @@ package signing
 
 import (
 	"errors"
-	"fmt"
 	"slices"
 
 	"synod/internal/store/founding"
@@ -51,9 +50,9 @@ func (made recoveries) path(key string) []string {
 	return keys[1:]
 }
 
-// checkRecoveries checks each recovery on a path, as a member does before it sends its share.
-func (d *decision) checkRecoveries(made recoveries, path []string, want Recovery, lost *losses) error {
-	hardware := d.record.Hardware || d.anchor.Hardware
+// checkRecoveries checks each recovery on a path, as a member does before it sends its share. It returns the
+// tables that differ from the member's anchors, and the newest of these anchors.
+func (d *decision) checkRecoveries(made recoveries, path []string, want Recovery, hardware bool, lost *losses) ([]string, *founding.Anchor, error) {
 	keys := append([]string{d.key}, path...)
 	var seen *founding.Anchor // the newest so far
 	var changes []string
@@ -61,7 +60,7 @@ func (d *decision) checkRecoveries(made recoveries, path []string, want Recovery
 		r := made[keys[i]]
 		anchor, err := want.anchorOf(previous)
 		if err != nil {
-			return err
+			return nil, nil, err
 		}
 		if anchor != nil {
 			seen = anchor
@@ -74,11 +73,14 @@ func (d *decision) checkRecoveries(made recoveries, path []string, want Recovery
 		hardware = hardware || r.row.Evidence.OnHardware()
 		err = r.check(evidence.Options{Policy: d.in.Policy, Roots: want.Roots}, hardware)
 		if err != nil {
-			return err
+			return nil, nil, err
 		}
 		changes = append(changes, changedTables(r.statement, seen)...)
+		if want.beforeShare {
+			changes = append(changes, changedJoinPolicy(r.statement, seen)...)
+		}
 	}
-	return d.refuseChanges(changes, want, lost)
+	return changes, seen, nil
 }
 
 func (want Recovery) anchorOf(key string) (*founding.Anchor, error) {
@@ -110,20 +112,10 @@ func (r *recovery) check(o evidence.Options, hardware bool) error {
 // only a trust file. The key must follow from that file, and nothing that the member knows may have
 // replaced it: otherwise the host could choose the ledger, and the anchor, of any earlier key.
 func CheckPrevious(node *evidence.Gatherer, in Input, key string) error {
-	d := &decision{in: in, file: consortiumOf(in.Policy)}
-	if d.file == nil {
+	if consortiumOf(in.Policy) == nil {
 		return refuse(ReasonNoPrevious, "the policy is no trust file, so it does not say which service was lost")
 	}
-	var err error
-	d.all, err = ParseRecords(in.Records)
-	if err != nil {
-		return fmt.Errorf("the member's records: %w", err)
-	}
-	d.moment, err = newMoment(node, in.Service)
-	if err != nil {
-		return err
-	}
-	err = d.readMessages()
+	d, err := beforeOpening(node, in)
 	if err != nil {
 		return err
 	}

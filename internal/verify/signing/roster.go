@@ -9,6 +9,7 @@ import (
 	"synod"
 	"synod/internal/crypto/identity"
 	"synod/internal/crypto/trusted"
+	"synod/internal/store/tables"
 	"synod/internal/verify/evidence"
 	"synod/internal/verify/succession"
 )
@@ -20,7 +21,7 @@ type rosterEntry struct {
 	Certificate string          `json:"certificate"`
 	Data        json.RawMessage `json:"memberData,omitempty"`
 	Status      string          `json:"status"`
-	Keeper      json.RawMessage `json:"keeper,omitempty"`
+	Keeper      object          `json:"keeper,omitempty"`
 	cert        *x509.Certificate
 }
 
@@ -66,4 +67,22 @@ func (r Roster) Members() ([]succession.Member, error) {
 
 func (r Roster) isActive(key string) bool {
 	return slices.ContainsFunc(r, func(e rosterEntry) bool { return e.Status == "Active" && trusted.Fingerprint(e.cert) == key })
+}
+
+// operators returns the keys of the operator members, sorted.
+func (r Roster) operators() []string {
+	var keys []string
+	for _, e := range r {
+		if tables.IsOperator(e.Data) {
+			keys = append(keys, trusted.Fingerprint(e.cert))
+		}
+	}
+	slices.Sort(keys)
+	return keys
+}
+
+// HasKeeper reports whether a member has named a keeper, and has not revoked it.
+func (r Roster) HasKeeper(id synod.MemberID) bool {
+	i := r.index(id)
+	return i >= 0 && field[string](r[i].Keeper, "key") != ""
 }

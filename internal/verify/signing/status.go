@@ -35,6 +35,8 @@ type Progress struct {
 	Signed  int                 `json:"signed"`
 	Needed  int                 `json:"needed"`
 	Missing []succession.Member `json:"missing"`
+	// Copy is set by a caller whose records say that the service is a copy, which needs no succession.
+	Copy bool `json:"copy,omitempty"`
 }
 
 // Subject is one succession or set of members, with the keys of its signers.
@@ -68,8 +70,11 @@ func ReadStatus(node *evidence.Gatherer, certificate string, policy *evidence.Po
 	}
 	s.Signed = subjects(m.messages)
 	if made[m.key] != nil {
-		previous := made[m.key].statement.Previous
-		s.Recovery = s.progress(previous.ServiceKey, previous.Last)
+		_, missing := succession.Missing(m.messages, m.key, m.members)
+		s.Recovery = &Progress{
+			OldKey: made[m.key].statement.Previous.ServiceKey, Signed: len(m.members) - len(missing), Needed: succession.Majority(len(m.members)),
+			Missing: append([]succession.Member{}, missing...),
+		}
 	}
 	return s, nil
 }
@@ -86,16 +91,6 @@ func (s *Status) compare(m *moment, file *succession.Consortium) error {
 	}
 	s.Outdated, err = file.Outdated(m.memberList, m.info)
 	return err
-}
-
-func (s *Status) progress(oldKey string, lastKept synod.TxID) *Progress {
-	missing := without(s.Members, nil)
-	for _, subject := range s.Signed {
-		if subject.Kind == succession.KindSuccession && subject.Key == s.Key && subject.OldKey == oldKey && subject.LastKept == lastKept {
-			missing = without(missing, subject.Signers)
-		}
-	}
-	return &Progress{OldKey: oldKey, Signed: len(s.Members) - len(missing), Needed: succession.Majority(len(s.Members)), Missing: missing}
 }
 
 func subjects(messages [][]byte) []Subject {

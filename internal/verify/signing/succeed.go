@@ -27,6 +27,10 @@ type Recovery struct {
 	ReplaceOriginal bool
 	// Roots are trusted for simulated hardware, in tests.
 	Roots snp.Roots
+	// Copy tells Review that the original service goes on.
+	Copy bool
+
+	beforeShare bool // set by Review
 }
 
 // Succeed returns all that a member can sign without being asked: the successions to the present key, and
@@ -134,7 +138,10 @@ func (d *decision) succeed(named []string, made recoveries, want Recovery) error
 	}
 	d.merge(records, previous)
 	if !d.hasSigned(previous) {
-		err = d.checkRecoveries(made, path[:steps], want, lost)
+		changes, _, err := d.checkRecoveries(made, path[:steps], want, d.record.Hardware || d.anchor.Hardware, lost)
+		if err == nil {
+			err = d.refuseChanges(changes, want, lost)
+		}
 		if err != nil {
 			return err
 		}

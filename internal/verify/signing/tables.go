@@ -46,6 +46,14 @@ func changedTables(s *founding.Statement, anchor *founding.Anchor) []string {
 	return changes
 }
 
+// changedJoinPolicy is for a member who is about to send its share, because that policy decides which nodes get the secrets.
+func changedJoinPolicy(s *founding.Statement, anchor *founding.Anchor) []string {
+	if anchor == nil || anchor.Tables.JoinPolicy == s.Tables.JoinPolicy {
+		return nil
+	}
+	return []string{fmt.Sprintf("%s %.64q", groupJoinPolicy, s.Tables.JoinPolicy)}
+}
+
 // refuseChanges protects a member who has taken no part in the recovery. Whoever has the lost service's
 // key can append to its ledger, and only the digests show that.
 func (d *decision) refuseChanges(changes []string, want Recovery, lost *losses) error {

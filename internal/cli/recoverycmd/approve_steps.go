@@ -1,0 +1,225 @@
+package recoverycmd
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"net/http"
+	"os"
+	"slices"
+
+	"synod"
+	"synod/client"
+	"synod/internal/cli/command"
+	"synod/internal/cli/propose"
+	"synod/internal/store/keyfile"
+	"synod/internal/verify/anchors"
+	"synod/internal/verify/candidate"
+	"synod/internal/verify/records"
+	"synod/internal/verify/succession"
+)
+
+// round takes the step that the service's state allows. It returns nil when no step is left.
+func (a *approveCommand) round(ctx context.Context) error {
+	ctx, cancel := context.WithTimeout(ctx, client.GovernanceTimeout)
+	defer cancel()
+	err := a.connect(ctx)
+	if err != nil {
+		return err
+	}
+	err = a.checkAll(ctx)
+	if err != nil {
+		return err
+	}
+	r, err := a.client.Recovery(ctx)
+	switch {
+	case hasStatus(err, http.StatusNotFound):
+		a.say("this service has never been recovered. If it is down, its operator must start the recovery first")
+		a.attempt.result.Open = true
+		return nil
+	case err != nil:
+		return err
+	case r.Status == "Open" && r.NodeState == "PartOfNetwork":
+		return a.afterOpening(ctx)
+	}
+	return a.towardsOpening(ctx, r)
+}
+
+// towardsOpening sends votes and shares, and returns what the recovery then waits for.
+func (a *approveCommand) towardsOpening(ctx context.Context, r *client.Recovery) error {
+	for _, step := range []func(context.Context, *approver, *client.Recovery) error{a.vote, a.sendShare} {
+		for _, m := range a.attempt.approvers {
+			if m.checked == nil {
+				continue
+			}
+			err := step(ctx, m, r)
+			if err != nil {
+				return fmt.Errorf("%s: %w", m, err)
+			}
+			r, err = a.client.Recovery(ctx)
+			if err != nil {
+				return err
+			}
+		}
+	}
+	waiting, err := candidate.WaitsFor(ctx, a.client, r)
+	switch {
+	case err != nil:
+		return err
+	case waiting == nil || a.attempt.enoughShares:
+		return errNodesWork
+	}
+	return waitsForMembers{waiting}
+}
+
+func (a *approveCommand) vote(ctx context.Context, m *approver, r *client.Recovery) error {
+	if !candidate.NeedsVotes(r) {
+		return nil
+	}
+	err := candidate.VoteToOpen(ctx, a.client, client.NewMember(a.client, m.signer), m.checked)
+	if err == nil && !m.voted {
+		m.voted = true
+		a.say("%s has voted to open the service", m)
+	}
+	return err
+}
+
+// sendShare also replaces a share from an earlier command, which may have been wrong.
+func (a *approveCommand) sendShare(ctx context.Context, m *approver, r *client.Recovery) error {
+	arrived, holds := r.Members[m.id()]
+	if !candidate.NeedsShares(r) || !holds || (arrived && m.sentShare) {
+		return nil
+	}
+	key, err := keyfile.ReadKey(cmp.Or(a.keyFile, m.name+"_enc_privk.pem"))
+	if err != nil {
+		return fmt.Errorf("the member's encryption key: %w", err)
+	}
+	defer clear(key)
+	shares, err := candidate.ReleaseShare(ctx, a.client, client.NewMember(a.client, m.signer), key, m.checked)
+	refused, ok := errors.AsType[*synod.Error](err)
+	if ok && (refused.Code == "ServiceNotWaitingForRecoveryShares" || refused.Code == "NodeAlreadyRecovering") {
+		a.attempt.enoughShares = true // others were faster
+		return nil
+	}
+	if err != nil {
+		return err
+	}
+	m.sentShare = true
+	a.attempt.enoughShares = shares.Enough()
+	a.say("%s has sent its recovery share: the service has %d, and the threshold is %d", m, shares.Submitted, shares.Threshold)
+	return nil
+}
+
+// afterOpening signs the succession, and returns who else must do so.
+func (a *approveCommand) afterOpening(ctx context.Context) error {
+	result := &a.attempt.result
+	if !result.Open {
+		err := a.signSuccessions(ctx)
+		if err != nil {
+			return err
+		}
+		a.withdrawLeftovers(ctx)
+		err = a.saveIdentity(ctx)
+		if err != nil {
+			return err
+		}
+		result.Open = true
+	}
+	if !result.Signed {
+		return nil
+	}
+	status, err := records.Status(ctx, a.client, a.policy)
+	switch {
+	case err != nil:
+		return err
+	case status.Recovery != nil && status.Recovery.Signed < status.Recovery.Needed:
+		return waitsForMembers{unsigned(status.Recovery.Missing)}
+	case status.Refusal != "":
+		command.Warn(a.env, "%s does not follow this recovery: %s. Save the new certificate with --out, and make a new trust file from it with synod trust write",
+			a.policyFile, status.Refusal)
+	}
+	return nil
+}
+
+func unsigned(missing []succession.Member) *candidate.Waiting {
+	waiting := &candidate.Waiting{For: candidate.ForSignatures}
+	for _, m := range missing {
+		waiting.Members = append(waiting.Members, propose.Names([]succession.Member{m}))
+	}
+	slices.Sort(waiting.Members)
+	return waiting
+}
+
+func (a *approveCommand) signSuccessions(ctx context.Context) error {
+	if a.attempt.isCopy {
+		return nil
+	}
+	for _, m := range a.attempt.approvers {
+		out, err := a.recordsOf(m.signer).Succeed(ctx, a.wanted(m.previous))
+		if propose.NothingToSign(err) {
+			a.say("no succession is signed: %v", err)
+			continue
+		}
+		if err != nil {
+			return fmt.Errorf("%s: %w", m, err)
+		}
+		if len(out.OldKeys) > 0 {
+			a.attempt.result.Signed = true
+			a.say("%s", signedLine(m.id(), out))
+		}
+		if out.Unproven != nil {
+			command.Warn(a.env, "the record of %s does not prove the present members: check and confirm them with synod trust sign", m)
+		}
+	}
+	return nil
+}
+
+// withdrawLeftovers removes the members' own proposals that another one has overtaken. They could do nothing,
+// but would ask for votes for ever. So a failure is no error.
+func (a *approveCommand) withdrawLeftovers(ctx context.Context) {
+	open, _ := candidate.Openings(ctx, a.client)
+	for _, p := range open {
+		for _, signer := range a.signers {
+			if signer.ID() == p.Proposer {
+				_, _ = client.NewMember(a.client, signer).Withdraw(ctx, p.ID)
+			}
+		}
+	}
+}
+
+// saveIdentity lets the member's next commands work with the new key.
+func (a *approveCommand) saveIdentity(ctx context.Context) error {
+	err := anchors.Refresh(ctx, a.env.Getenv, a.client)
+	if err != nil {
+		command.Warn(a.env, "%s", anchors.NotSaved(err))
+	}
+	file := a.out
+	if file == "" && a.replacesPin() {
+		file = a.conn.ServiceCert
+	}
+	if file == "" {
+		byFile := command.IsTrustFile(a.policy) && !a.attempt.isCopy
+		if !byFile && !a.pins.HasKey(a.attempt.result.ServiceKey) && a.nextFile == "" {
+			a.say("to save the new certificate, repeat the command with --out FILE")
+		}
+		return nil
+	}
+	err = command.Save(a.env.Stderr, file, a.attempt.service.PEM())
+	if err != nil {
+		return fmt.Errorf("the service is open, but its certificate is not saved, so repeat the command with --out FILE: %w", err)
+	}
+	a.attempt.result.CertificateFile = file
+	a.say("wrote the new certificate to %s", file)
+	return nil
+}
+
+// replacesPin reports whether the file of --service-cert has nothing but the lost service, and the member has left that.
+func (a *approveCommand) replacesPin() bool {
+	approved := a.attempt.result.Signed || a.attempt.approvers[0].checked != nil
+	if !approved || a.attempt.isCopy || len(a.pins) != 1 || a.pins[0].Fingerprint() != a.lost || a.lost == a.attempt.result.ServiceKey {
+		return false
+	}
+	info, err := os.Stat(a.conn.ServiceCert)
+	return err == nil && info.Mode().IsRegular()
+}
