@@ -31,10 +31,10 @@ func TestNodesPageCommandsRun(t *testing.T) {
 // TestRehearsalCommandsRun types the rehearsal of docs/operate/disaster-recovery.md: a sandbox that is killed
 // comes back with its user.
 func TestRehearsalCommandsRun(t *testing.T) {
-	dir, out := harness.RunBlocks(t, append([]string{onlyPrograms("curl")}, harness.PageCommands(t, "docs/operate/disaster-recovery.md", 9)...))
+	dir, out := harness.RunBlocks(t, append([]string{onlyPrograms("curl")}, harness.PageCommands(t, "docs/operate/disaster-recovery.md", 8)...))
 	user := in(dir).Run(t, "sh", "-c", "openssl x509 -in user1_cert.pem -outform DER | sha256sum | cut -c1-64")
 	for _, want := range []string{
-		"next: start the other nodes", "the service waits for recovery shares by proposal", "1/1 recovery shares successfully submitted",
+		"next: start the other nodes", "votes are missing from member0, member1, member2", "has sent its recovery share",
 		"next: nothing: the service is open", "succession: 2 signatures of 2 needed", strings.TrimSpace(user),
 	} {
 		if !strings.Contains(out, want) {
@@ -66,9 +66,9 @@ func TestManagedGuidesRun(t *testing.T) {
 		{page: "backup", want: []string{"verified: ", "served by a recovered node", "keeping the last 7"}},
 		{
 			page: "restore", programs: "jq", lost: "after the backup",
-			want: []string{"(Recovering)", "subledger:0        before the backup", "verified: entry"},
+			want: []string{"needs nothing more from you", "subledger:0        before the backup", "verified: entry"},
 		},
-		{page: "recover-network", programs: "jq", want: []string{"(QuorumLost)", "(Recovering)", "before the outage"}},
+		{page: "recover-network", programs: "jq", want: []string{"(QuorumLost)", "the operator member in your record vouches", "before the outage"}},
 	} {
 		t.Run(guide.page, func(t *testing.T) {
 			commands := harness.PageCommands(t, "docs/operate/"+guide.page+".md", 4)
