@@ -38,10 +38,11 @@ func (l *lineage) memberAt(dir, name string) *client.Member {
 	return client.NewMember(cl, testkit.Must(pemfile.ReadSigner(name)))
 }
 
-func (l *lineage) vouch(dir, host string) {
+func (l *lineage) vouch(from, dir, host string) {
 	l.t.Helper()
 	cert := testkit.Must(identity.ParseCertPEM(testkit.Must(os.ReadFile(host + "_cert.pem"))))
-	statement := testkit.Must(delegation.Vouch(cert, testkit.Must(trusted.FirstFingerprint(dir+"/cert.pem"))))
+	lost := testkit.Must(trusted.FirstFingerprint(from + "/cert.pem"))
+	statement := testkit.Must(delegation.Vouch(cert, lost, testkit.Must(trusted.FirstFingerprint(dir+"/cert.pem"))))
 	_, err := l.memberAt(dir, host).SubmitSuccession(l.t.Context(), statement)
 	l.must(err)
 }
@@ -118,10 +119,11 @@ func TestApproveAtTheSameTimeWithTheOperatorsStatement(t *testing.T) {
 	l.run(0, "member activate --as n0", "")
 	l.run(0, "user add n1_cert.pem --as m0 --as m1 --as m2", "")
 	l.reboot("A", "B")
-	l.vouch("B", "m2") // nobody has named this host
-	l.try("recovery approve --as m0 --timeout 1s")
+	l.vouch("A", "B", "m2") // nobody has named this host
+	// A copy gets no statement, so this flag saves the wait for one.
+	l.run(command.ExitUnverified, approve+"--as m0 --copy", "no host that you know")
 	l.wantNoVotes("B")
-	l.vouch("B", "n0")
+	l.vouch("A", "B", "n0")
 	// These two have proposed at the same moment.
 	for _, name := range []string{"m0", "m1"} {
 		l.run(0, "proposal create --service-cert B/cert.pem --action transition_service_to_open --as "+name+
@@ -140,13 +142,13 @@ func TestApproveAtTheSameTimeWithTheOperatorsStatement(t *testing.T) {
 func TestApproveOutlastsAnInterruptedRecovery(t *testing.T) {
 	l := newLineage(t)
 	l.reboot("A", "B")
-	l.vouch("B", "m2")
+	l.vouch("A", "B", "m2")
 	const flags = approve + "--policy A.json --host m2_cert.pem"
 	wait := l.start(flags + " --as m0")
 	l.await("recovery status --service-cert B/cert.pem", "missing from m1, m2")
 	l.reboot("A", "C")
 	l.wantNoVotes("C") // the statement was for B
-	l.vouch("C", "m2")
+	l.vouch("A", "C", "m2")
 	l.run(0, flags+" --as m1", approved)
 	wait("has begun again with another key")
 
@@ -155,6 +157,8 @@ func TestApproveOutlastsAnInterruptedRecovery(t *testing.T) {
 	l.run(command.ExitUndecided, flags+" --no-wait --next-identity D/cert.pem --as m1", "votes")
 	l.run(command.ExitUndecided, flags+" --no-wait --next-identity D/cert.pem --as m0", "signatures")
 	l.reboot("D", "E")
+	l.vouch("D", "E", "m2") // but nobody has vouched for D
+	l.run(command.ExitUnverified, flags+" --as m2 --copy", "no host that you know")
 	l.run(0, flags+" --next-identity E/cert.pem --as m0 --as m2", approved)
 	l.follows("A.json")
 }

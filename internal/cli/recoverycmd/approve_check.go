@@ -160,14 +160,14 @@ func (a *approveCommand) proofOf(ctx context.Context, checked *founding.Checked,
 	case reviewed.Known:
 		return "you, or more than half of the members, have approved it before", nil
 	case len(a.hosts) > 0:
-		return "the member of --host vouches for it", a.checkHost(ctx, a.hosts)
+		return "the member of --host vouches for it", a.checkHost(ctx, a.hosts, reviewed.Path)
 	case a.pins.HasKey(checked.ServiceKey):
 		return "it is in " + a.conn.ServiceCert, nil
 	}
-	return "the operator member in your record vouches for it", a.checkHost(ctx, reviewed.Operators)
+	return "the operator member in your record vouches for it", a.checkHost(ctx, reviewed.Operators, reviewed.Path)
 }
 
-func (a *approveCommand) checkHost(ctx context.Context, hosts []string) error {
+func (a *approveCommand) checkHost(ctx context.Context, hosts, path []string) error {
 	unproven := hint.Add(command.Unverified(errors.New("the recovering node is virtual, and no host that you know vouches for its key")),
 		"ask the operator for the new certificate or its fingerprint, and pass --next-identity FILE or --fingerprint HEX. "+
 			"If the host has vouched as a member, pass that member's certificate with --host")
@@ -182,12 +182,24 @@ func (a *approveCommand) checkHost(ctx context.Context, hosts []string) error {
 	switch {
 	case err != nil:
 		return err
-	case delegation.Vouched(messages, hosts, a.attempt.result.ServiceKey):
+	case allVouched(messages, hosts, a.attempt.result.ServiceKey, path):
 		return nil
 	case time.Since(a.attempt.reached) < hostTime && !a.attempt.isCopy: // keepers would take a copy with a statement for the successor
 		return errNoHostYet
 	}
 	return unproven
+}
+
+// allVouched demands a statement for each recovery since the key that the member knows. A host also vouches for
+// the services of others, and one of these could claim to come from the member's.
+func allVouched(messages [][]byte, hosts []string, key string, path []string) bool {
+	for _, lost := range path {
+		if !delegation.Vouched(messages, hosts, lost, key) {
+			return false
+		}
+		key = lost
+	}
+	return true
 }
 
 // remember shows the checked recovery, and saves it for the members' later commands.

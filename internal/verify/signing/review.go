@@ -18,6 +18,8 @@ type Reviewed struct {
 	Statement *founding.Statement
 	// Previous is the newest key before this one that the member knows.
 	Previous string
+	// Path has the keys before this one, newest first, back to Previous.
+	Path []string
 	// Seen is the anchor that the recovery was compared with, or nil.
 	Seen *founding.Anchor
 	// Known reports whether the member has approved this key before, or a majority has signed its succession.
@@ -54,7 +56,7 @@ func Review(node *evidence.Gatherer, in Input, want Recovery) (*Reviewed, error)
 	known := d.lineage(named)
 	steps := 1 + slices.IndexFunc(path, func(key string) bool { return slices.Contains(known, key) })
 	r := &Reviewed{
-		Row: made[d.key].row, Statement: made[d.key].statement, Previous: path[steps-1], Copy: want.Copy,
+		Row: made[d.key].row, Statement: made[d.key].statement, Previous: path[steps-1], Path: path[:steps], Copy: want.Copy,
 		Known: noted.Previous != "" || d.provesKey(d.file, d.key),
 	}
 	records := d.recordsOf(d.all, known...)
