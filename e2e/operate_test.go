@@ -68,7 +68,7 @@ func TestManagedGuidesRun(t *testing.T) {
 			page: "restore", programs: "jq", lost: "after the backup",
 			want: []string{"needs nothing more from you", "subledger:0        before the backup", "verified: entry"},
 		},
-		{page: "recover-network", programs: "jq", want: []string{"(QuorumLost)", "the operator member in your record vouches", "before the outage"}},
+		{page: "recover-network", programs: "jq", want: []string{"(QuorumLost)", "needs nothing more from you", "before the outage"}},
 	} {
 		t.Run(guide.page, func(t *testing.T) {
 			commands := harness.PageCommands(t, "docs/operate/"+guide.page+".md", 4)

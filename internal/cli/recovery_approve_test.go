@@ -139,6 +139,18 @@ func TestApproveAtTheSameTimeWithTheOperatorsStatement(t *testing.T) {
 	}
 }
 
+func TestApproveBesideAKeeper(t *testing.T) {
+	l := newLineage(t)
+	l.run(0, "keeper setup --as m0 --dir keeper --policy A.json --host m2_cert.pem --wait 0s --url "+l.env["SYNOD_URL"], "")
+	l.proposeMember("n0") // so that the anchor has the keeper
+	l.reboot("A", "B")
+	l.vouch("A", "B", "m2")
+	wait := l.start(approve + "--as m1 --host m2_cert.pem")
+	l.await("keeper run --dir keeper --once", "")
+	wait(approved)
+	l.follows("A.json")
+}
+
 func TestApproveOutlastsAnInterruptedRecovery(t *testing.T) {
 	l := newLineage(t)
 	l.reboot("A", "B")

@@ -15,6 +15,7 @@ import (
 	"synod/client"
 	"synod/internal/base/ctxtime"
 	"synod/internal/base/hint"
+	"synod/internal/base/textfile"
 	"synod/internal/cli/command"
 	"synod/internal/cli/pemfile"
 	"synod/internal/cli/propose"
@@ -63,10 +64,10 @@ type approveCommand struct {
 	noWait, replaceOriginal     bool
 
 	signers []*client.KeySigner
-	pins    trusted.List // of --service-cert
-	lost    string       // the key of --previous-identity, or else of the pin; may be empty
-	next    trusted.List // what the member has named as the new key; each must match
-	hosts   []string     // the keys of --host
+	pins    trusted.List   // of --service-cert
+	lost    string         // the key of --previous-identity, or else of the pin; may be empty
+	next    []trusted.List // what the member has named as the new key; each must match
+	hosts   []string       // the keys of --host
 
 	client  *client.Client // nil while no node is reached
 	attempt *attempt       // nil until one was reached
@@ -194,25 +195,24 @@ func (a *approveCommand) readNext(cmd *cobra.Command) error {
 		}
 		a.hosts = append(a.hosts, key)
 	}
-	var keys []string
-	if cmd.Flags().Changed("fingerprint") {
-		keys = append(keys, a.fingerprint)
-	}
-	if a.nextFile != "" {
-		key, err := trusted.FirstFingerprint(a.nextFile)
-		if err != nil {
-			return fmt.Errorf("--next-identity: %w", err)
-		}
-		keys = append(keys, key)
-	}
-	for _, key := range keys {
-		id, err := trusted.ParseFingerprint(key)
+	if a.fingerprint != "" {
+		id, err := trusted.ParseFingerprint(a.fingerprint)
 		if err != nil {
 			return command.Usagef(cmd, "--fingerprint: %w", err)
 		}
-		a.next = append(a.next, id)
+		a.next = append(a.next, trusted.List{id})
 	}
-	return nil
+	if a.nextFile == "" {
+		return nil
+	}
+	text, err := pemfile.Read(a.nextFile, pemfile.Certificates)
+	if err != nil {
+		return err
+	}
+	// A file from synod identity history also has the earlier certificates.
+	listed, err := trusted.ParseList([]byte(text))
+	a.next = append(a.next, listed)
+	return textfile.Named(a.nextFile, err)
 }
 
 // repeatRounds ends when the member is done, at a refusal, or at the time limit.

@@ -83,7 +83,7 @@ func (a *approveCommand) recordsOf(signer *client.KeySigner) *records.Member {
 	return m
 }
 
-// wanted returns what the member's flags say about the recovery of the service with a key.
+// wanted returns what the member's flags say about the recovery of the service with the key previous.
 func (a *approveCommand) wanted(previous string) signing.Recovery {
 	want := signing.Recovery{
 		Previous: previous, Roots: a.env.Roots, Copy: a.isCopy, ReplaceOriginal: a.replaceOriginal,
@@ -103,7 +103,7 @@ func (a *approveCommand) checkAll(ctx context.Context) error {
 	for _, named := range a.next {
 		_, ok := named.Match(a.attempt.service.Certificate())
 		if !ok {
-			err := fmt.Errorf("the service at %s does not have the new key %s that you have named", a.conn.URL, named.Fingerprint())
+			err := fmt.Errorf("the service at %s does not have the new key that you have named: %.300s", a.conn.URL, named)
 			return hint.Add(command.Unverified(err), "a recovery that begins again gets another key: ask the operator for the present one")
 		}
 	}

@@ -7,5 +7,5 @@
 //
 // The package prints nothing, saves nothing and starts no goroutine.
 //
-// Reading order: reach.go, check.go, opening.go, proposals.go, share.go.
+// Reading order: reach.go, check.go, opening.go, proposals.go, share.go, waiting.go.
 package candidate

@@ -76,7 +76,7 @@ func (d *decision) checkRecoveries(made recoveries, path []string, want Recovery
 			return nil, nil, err
 		}
 		changes = append(changes, changedTables(r.statement, seen)...)
-		if want.beforeShare {
+		if want.beforeShare && hardware {
 			changes = append(changes, changedJoinPolicy(r.statement, seen)...)
 		}
 	}

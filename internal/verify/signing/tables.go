@@ -47,6 +47,7 @@ func changedTables(s *founding.Statement, anchor *founding.Anchor) []string {
 }
 
 // changedJoinPolicy is for a member who is about to send its share, because that policy decides which nodes get the secrets.
+// Among virtual nodes it protects nothing.
 func changedJoinPolicy(s *founding.Statement, anchor *founding.Anchor) []string {
 	if anchor == nil || anchor.Tables.JoinPolicy == s.Tables.JoinPolicy {
 		return nil
