@@ -14,6 +14,7 @@ import (
 	"synod/internal/crypto/identity"
 	"synod/internal/lab/fakesnp"
 	"synod/internal/lab/testkit"
+	"synod/internal/node/config"
 	"synod/internal/node/tee"
 	"synod/internal/verify/delegation"
 	"synod/internal/verify/keeper"
@@ -42,6 +43,11 @@ func newKeptService(t *testing.T, platform, flags string) *keptService {
 	t.Helper()
 	t.Chdir(t.TempDir())
 	c := &consortium{t: t, root: testkit.Must(simulated.NewRoot()), env: map[string]string{"XDG_STATE_HOME": "state"}}
+	c.adjust = func(dir string, cfg *config.Config) {
+		if platform == "virtual" {
+			cfg.OutputFiles.SealedLedgerSecretLocation = dir + "/sealed"
+		}
+	}
 	s := &keptService{lineage: lineage{consortium: c}, platform: platform}
 	for i, pair := range keptEncryptionKeys() {
 		s.run(0, fmt.Sprintf("member keygen --curve secp256r1 --name m%d", i), "")
@@ -172,7 +178,7 @@ func (s *keptService) openUnsigned() {
 	s.t.Helper()
 	s.until("has voted", "k0")
 	s.until("has voted", "k1")
-	s.until("no share left", "k0")
-	s.until("no share left", "k1")
+	s.until("has sent any share", "k0")
+	s.until("has sent any share", "k1")
 	s.await("recovery status", "nothing: the service is open")
 }

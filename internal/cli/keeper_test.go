@@ -11,8 +11,10 @@ import (
 	"testing"
 	"time"
 
+	"synod/client"
 	"synod/internal/cli/command"
 	"synod/internal/lab/testkit"
+	"synod/internal/node/nodewire"
 	"synod/internal/verify/delegation"
 	"synod/internal/verify/keeper"
 )
@@ -46,7 +48,7 @@ func TestKeepersGoOnThroughRecoveries(t *testing.T) {
 	s.reboot("D", "E", 'a')
 	s.until("has voted", "k2")
 	s.run(0, "recovery open --as m1 --policy A.json", "waits for recovery shares")
-	s.until("no share left", "k2")
+	s.until("has sent any share", "k2")
 	s.run(0, "recovery share submit --as m1 --policy A.json", hasSigned)
 	s.until("^ready", "k2")
 
@@ -104,6 +106,50 @@ func TestKeeperDemandsEachCondition(t *testing.T) {
 
 	s.reboot("A", "C", 'a')
 	s.until("^ready", "k0", "k1")
+}
+
+func TestKeeperFollowsAResumeButNoIsolatedNode(t *testing.T) {
+	s := newKeptService(t, "virtual", "")
+	s.pass("set_sealed_resume --arg allowed=true")
+	s.await("recovery status", "has sealed secrets in")
+	s.until("^ready", "k2")
+	s.stop()
+	s.must(os.CopyFS("B/ledger", os.DirFS("A/ledger")))
+	s.node("B", `"type": "Recover", "recover": {"previous_service_identity_file": "A/cert.pem",
+  "sealed_resume": true, "previous_sealed_ledger_secret_location": "A/sealed"}`, s.withCode('a'))
+	s.urls = []string{s.env["SYNOD_URL"]}
+	s.until("^ready", "k2")
+
+	s.must(os.Mkdir("joiner", 0o700))
+	s.must(os.Link("B/cert.pem", "joiner/cert.pem"))
+	stopJoiner, _ := s.startNode("joiner", fmt.Sprintf(`"type": "Join", "join": {"target_rpc_address": %q, "retry_timeout": "100ms"}`,
+		strings.TrimPrefix(s.urls[0], "https://")), s.withCode('a'))
+	cl := testkit.Must(client.Dial(s.urls[0], client.WithServiceCertificateFile("B/cert.pem")))
+	defer cl.Close()
+	var pending struct {
+		Nodes []struct {
+			ID string `json:"node_id"`
+		} `json:"nodes"`
+	}
+	testkit.Eventually(t, time.Minute, "a pending node", func() bool {
+		testkit.Must(cl.Get(t.Context(), "/node/network/nodes?status=Pending", &pending))
+		return len(pending.Nodes) == 1
+	})
+	s.pass("transition_node_to_trusted --arg node_id=" + pending.Nodes[0].ID + " --arg valid_from=" + time.Now().UTC().Add(-time.Hour).Format(time.RFC3339))
+	testkit.Eventually(t, time.Minute, "two voters", func() bool {
+		var consensus struct {
+			Details struct {
+				Configs []nodewire.Configuration `json:"configs"`
+			} `json:"details"`
+		}
+		testkit.Must(cl.Get(t.Context(), "/node/consensus", &consensus))
+		return len(consensus.Details.Configs) == 1 && len(consensus.Details.Configs[0].Nodes) == 2
+	})
+	s.until("^ready", "k2")
+
+	stopJoiner()
+	s.until("^recovering: the service is lost", "k2")
+	testkit.Must(cl.Get(t.Context(), "/node/watch", nil)) // the node still serves all but the proof of a quorum
 }
 
 func TestKeeperSignsOnlyOneHistory(t *testing.T) {

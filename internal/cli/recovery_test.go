@@ -35,6 +35,8 @@ type consortium struct {
 	configure func(*config.Attestation)
 	// address is where the next nodes serve clients; may be empty.
 	address string
+	// adjust changes any other setting of theirs; may be nil.
+	adjust func(dir string, cfg *config.Config)
 	// release is the version of the next nodes; may be empty.
 	release string
 	// native makes their application; may be nil.
@@ -94,6 +96,14 @@ func (c *consortium) machine(code byte) tee.Machine {
 // node runs a node with its files in dir. Later commands talk to it.
 func (c *consortium) node(dir, command string, machine tee.Machine) (stop func()) {
 	c.t.Helper()
+	stop, address := c.startNode(dir, command, machine)
+	c.env["SYNOD_URL"], c.env["SYNOD_SERVICE_CERT"] = "https://"+address, dir+"/cert.pem"
+	c.await("member list", "")
+	return stop
+}
+
+func (c *consortium) startNode(dir, command string, machine tee.Machine) (stop func(), address string) {
+	c.t.Helper()
 	c.must(os.MkdirAll(dir, 0o700))
 	cfg, err := config.Parse(fmt.Appendf(nil, `{
   "network": {"node_to_node_interface": {"bind_address": "127.0.0.1:0"}, "rpc_interfaces": {"main": {"bind_address": %[3]q}}},
@@ -102,6 +112,9 @@ func (c *consortium) node(dir, command string, machine tee.Machine) (stop func()
 	c.must(err)
 	if c.configure != nil {
 		c.configure(&cfg.Attestation)
+	}
+	if c.adjust != nil {
+		c.adjust(dir, cfg)
 	}
 	options := node.Options{Config: cfg, Logger: slog.New(slog.DiscardHandler), Version: cmp.Or(c.release, "test"), Machine: machine}
 	if c.native != nil {
@@ -114,9 +127,7 @@ func (c *consortium) node(dir, command string, machine tee.Machine) (stop func()
 	go func() { ended <- n.Run(ctx) }()
 	stop = sync.OnceFunc(func() { cancel(); c.must(<-ended) })
 	c.t.Cleanup(stop)
-	c.env["SYNOD_URL"], c.env["SYNOD_SERVICE_CERT"] = "https://"+n.Address("main"), dir+"/cert.pem"
-	c.await("member list", "")
-	return stop
+	return stop, n.Address("main")
 }
 
 func (c *consortium) recover(dir, ledger string, machine tee.Machine) (stop func()) {

@@ -11,7 +11,11 @@ import (
 //
 // If a majority has chosen a history that contradicts the keeper's record, Accept also gives that record up.
 func Accept(ctx context.Context, o Options, urls []string, consent monitor.Consent) (*monitor.Accepted, error) {
-	k, err := load(o)
+	settings, err := o.load()
+	if err != nil {
+		return nil, err
+	}
+	k, err := load(o, settings)
 	if err != nil {
 		return nil, err
 	}

@@ -118,7 +118,7 @@ func (k *Keeper) step(ctx context.Context, c approved, state *monitor.State) (wa
 		waitsFor = "it has voted to open the service, and waits for other votes"
 		err = candidate.VoteToOpen(ctx, c.client, member, c.checked)
 	case tables.ServiceWaitingForRecoveryShares:
-		waitsFor = "it has no share left to send, and waits for the service to open"
+		waitsFor = "it has sent any share that it holds, and waits for the service to open"
 		err = k.releaseShare(ctx, c, member)
 	case tables.ServiceOpen:
 		waitsFor = "it has signed the succession, and waits for other signatures"
@@ -129,7 +129,10 @@ func (k *Keeper) step(ctx context.Context, c approved, state *monitor.State) (wa
 	default:
 		err = fmt.Errorf("the candidate has the status %.40q", c.status)
 	}
-	if hasStatus(err, http.StatusUnauthorized) {
+	switch {
+	case hasStatus(err, http.StatusForbidden) && c.status != tables.ServiceOpen:
+		return "the service takes no vote or share from it now", nil // usually, those of the others were enough
+	case hasStatus(err, http.StatusUnauthorized):
 		err = refuse(RemedyApprove, "the recovering service refuses its key, which its member has revoked or replaced")
 	}
 	return waitsFor, err
@@ -149,10 +152,7 @@ func (k *Keeper) releaseShare(ctx context.Context, c approved, member *client.Me
 		return err
 	}
 	_, err = candidate.ReleaseShare(ctx, c.client, member, k.encryptionKey, c.checked)
-	switch {
-	case hasStatus(err, http.StatusForbidden):
-		return nil // the others' shares were enough
-	case errors.As(err, new(*report.UnverifiedError)):
+	if errors.As(err, new(*report.UnverifiedError)) {
 		return refuse(RemedyApprove, "%v", err)
 	}
 	return err

@@ -11,6 +11,7 @@ import (
 
 	"synod"
 	"synod/client"
+	"synod/internal/base/hint"
 	"synod/internal/base/printable"
 	"synod/internal/base/redact"
 	"synod/internal/crypto/trusted"
@@ -102,7 +103,20 @@ var errDisk = &refusal{"it cannot save what it has seen", RemedyDisk}
 
 // Open takes the directory of Setup, until Close.
 func Open(o Options) (*Keeper, error) {
-	k, err := load(o)
+	settings, err := o.load()
+	if err != nil {
+		return nil, err
+	}
+	// A first poll believes any rules and code. Only the set-up compares these with the member's policy.
+	err = monitor.Directory(o.Dir).CheckPolled()
+	if err != nil {
+		return nil, hint.Add(err, "run synod keeper setup with a new --dir")
+	}
+	return open(o, settings)
+}
+
+func open(o Options, settings *stored) (*Keeper, error) {
+	k, err := load(o, settings)
 	if err != nil {
 		return nil, err
 	}
@@ -116,11 +130,7 @@ func Open(o Options) (*Keeper, error) {
 }
 
 // load reads all files at once, so that a damaged one shows before a recovery needs it.
-func load(o Options) (*Keeper, error) {
-	settings, err := o.load()
-	if err != nil {
-		return nil, err
-	}
+func load(o Options, settings *stored) (*Keeper, error) {
 	k := &Keeper{options: o, settings: settings}
 	key, err := keyfile.ReadKey(o.path(keyFile))
 	if err != nil {

@@ -224,16 +224,12 @@ func (s *setup) install(ctx context.Context) error {
 	// The anchor's digests stand for the constitution and the application, and follow the member's votes.
 	code := s.out.Trust.WithoutEarlier()
 	code.Service, code.Consortium, code.Constitution, code.Application = nil, nil, nil, nil
-	err = errors.Join(
+	return errors.Join(
 		s.writePolicy(trustFile, &evidence.Policy{Service: s.out.Trust.Service, Consortium: s.out.Trust.Consortium}),
 		s.writePolicy(policyFile, code),
 		s.writeIfAny(encryptionFile, s.plan.EncryptionKey),
 		s.writeIfAny(WebhookFile, s.plan.Webhook),
 	)
-	if err != nil {
-		return err
-	}
-	return s.save(&s.settings)
 }
 
 func (s *setup) writeIfAny(name string, content []byte) error {
@@ -302,7 +298,7 @@ func (s *setup) presentDelegation(ctx context.Context) ([]byte, error) {
 }
 
 func (s *setup) firstRound(ctx context.Context) error {
-	k, err := Open(s.Options)
+	k, err := open(s.Options, &s.settings)
 	if err != nil {
 		return err
 	}
@@ -310,6 +306,16 @@ func (s *setup) firstRound(ctx context.Context) error {
 	s.out.First, err = k.Round(ctx)
 	if err != nil {
 		return hint.Add(fmt.Errorf("the keeper's first poll: %w", err), "repeat the set-up")
+	}
+	checked, polled := s.anchor.Tables, s.out.First.Poll.Baseline.Anchor.Tables
+	changed := polled.JoinPolicy != checked.JoinPolicy || polled.Constitution != checked.Constitution || polled.Application != checked.Application
+	if changed {
+		return hint.Add(errors.New("the keeper holds other code or another constitution than was compared with your policy"),
+			"repeat the set-up. If that fails again, pass a new --dir")
+	}
+	err = s.save(&s.settings)
+	if err != nil {
+		return err
 	}
 	s.out.Summary, err = Status(ctx, s.plan.Client)
 	if err != nil {

@@ -24,6 +24,18 @@ type Keeper struct {
 	Now   func() time.Time
 }
 
+// CheckPolled returns an error unless the directory has the result of a complete poll.
+func (d Directory) CheckPolled() error {
+	state, err := d.load()
+	if err != nil {
+		return errors.New(err.Error()) // without the hint: a keeper must not go back to a backup
+	}
+	if state.Baseline == nil {
+		return fmt.Errorf("%s lacks the rules that were last seen", d.path(recordFile))
+	}
+	return nil
+}
+
 // Blocking returns the alerts that keep a keeper from acting: all but that about an outage.
 func (s *State) Blocking() []Alert {
 	return slices.DeleteFunc(slices.Clone(s.Alerts), isOutage)
