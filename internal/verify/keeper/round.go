@@ -7,6 +7,7 @@ import (
 	"io/fs"
 	"math"
 	"net/http"
+	"slices"
 	"time"
 
 	"synod"
@@ -181,7 +182,7 @@ func (k *Keeper) Round(ctx context.Context) (Outcome, error) {
 	}
 	k.clock.note(began, poll, k.hasQuorum())
 	out := Outcome{State: delegation.Ready, Alerts: poll.Alerts, Poll: poll, Pause: k.settings.Interval}
-	out.Poll.Warnings = nil // they are about the trust file, which keepUp renews
+	out.Poll.Warnings = slices.DeleteFunc(slices.Clone(poll.Warnings), isOfTrustFile) // keepUp renews that file
 	if unsaved != nil {
 		out.take(unsaved)
 		out.take(errDisk)

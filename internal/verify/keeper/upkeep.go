@@ -11,6 +11,7 @@ import (
 
 	"synod"
 	"synod/client"
+	"synod/internal/base/expiry"
 	"synod/internal/crypto/anykey"
 	"synod/internal/crypto/identity"
 	"synod/internal/store/founding"
@@ -54,6 +55,9 @@ func (k *Keeper) keepUp(ctx context.Context, cl *client.Client, poll monitor.Out
 	return result
 }
 
+// isOfTrustFile tells a client's warnings about an outdated trust file from those about certificates that end.
+func isOfTrustFile(warning string) bool { return !expiry.IsOfService(warning) }
+
 // moveOn renews the records and the trust file. Former members and revoked keepers keep their authority over an old one.
 func (k *Keeper) moveOn(ctx context.Context, cl *client.Client, poll monitor.Outcome) error {
 	written, err := os.Stat(k.options.path(trustFile))
@@ -61,7 +65,7 @@ func (k *Keeper) moveOn(ctx context.Context, cl *client.Client, poll monitor.Out
 		return err
 	}
 	recovered := k.trust.Service[0].Value != poll.Baseline.Anchor.ServiceKey
-	if !recovered && len(poll.Warnings) == 0 && time.Since(written.ModTime()) < floorAgeMax {
+	if !recovered && !slices.ContainsFunc(poll.Warnings, isOfTrustFile) && time.Since(written.ModTime()) < floorAgeMax {
 		return nil
 	}
 	if recovered {
