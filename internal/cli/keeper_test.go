@@ -20,6 +20,9 @@ import (
 )
 
 func TestKeepersRecoverOnHardware(t *testing.T) {
+	if testing.Short() {
+		t.Skip("recovers a service several times")
+	}
 	for _, platform := range []string{"snp", "tdx", "azure"} {
 		t.Run(platform, func(t *testing.T) {
 			s := newKeptService(t, platform, "")
@@ -33,8 +36,14 @@ func TestKeepersRecoverOnHardware(t *testing.T) {
 }
 
 func TestKeepersGoOnThroughRecoveries(t *testing.T) {
+	if testing.Short() {
+		t.Skip("recovers a service several times")
+	}
 	s := newKeptService(t, "virtual", "")
-	s.reboot("A", "B", 'a')
+	s.stop()
+	s.startRecovery("A", "early", 'a')
+	s.pass("trigger_ledger_chunk")
+	s.reboot("early", "B", 'a') // interrupted before the host could vouch
 	s.until("has voted", "k0")
 	s.reboot("B", "C", 'a') // interrupted before the opening
 	s.openUnsigned()
@@ -105,6 +114,14 @@ func TestKeeperDemandsEachCondition(t *testing.T) {
 	s.run(0, "recovery status", "shares: 0 of 2")
 
 	s.reboot("A", "C", 'a')
+	s.until("has voted", "k0")
+
+	// The member of the third keeper runs the command that it prints.
+	s.must(os.RemoveAll("state/synod/anchors"))
+	step := s.run(command.ExitUnverified, "keeper run --once --dir k2 --url "+s.urls[0], `synod (recovery approve .*)`)[1]
+	step = strings.Replace(step, "MEMBER", "m2", 1) + " --policy A.json --host m0_cert.pem --no-wait"
+	changes := s.run(command.ExitUnverified, step, `--accept-changes \w+`)[0]
+	s.run(command.ExitUndecided, step+" "+changes, "")
 	s.until("^ready", "k0", "k1")
 }
 
@@ -153,6 +170,9 @@ func TestKeeperFollowsAResumeButNoIsolatedNode(t *testing.T) {
 }
 
 func TestKeeperSignsOnlyOneHistory(t *testing.T) {
+	if testing.Short() {
+		t.Skip("recovers a service several times")
+	}
 	s := newKeptService(t, "virtual", "")
 	s.reboot("A", "B", 'a')
 	s.openUnsigned()

@@ -15,8 +15,6 @@ import (
 	"synod/internal/cli/pemfile"
 	"synod/internal/cli/propose"
 	"synod/internal/crypto/cose"
-	"synod/internal/verify/candidate"
-	"synod/internal/verify/delegation"
 	"synod/internal/verify/keeper"
 	"synod/internal/verify/monitor"
 	"synod/internal/verify/records"
@@ -170,24 +168,23 @@ func (m *memberCommand) vouch(ctx context.Context, cmd *cobra.Command, cl *clien
 	if err != nil {
 		return err
 	}
-	lost, err := candidate.Previous(ctx, cl)
+	statements, err := keeper.HostStatements(ctx, cl, cert)
 	if err != nil {
 		return err
 	}
-	statement, err := delegation.Vouch(cert, lost.Fingerprint(), key)
-	if err != nil {
-		return err
+	if member == nil && len(statements) > 0 {
+		m.say("%s to sign, of which this request has the first", command.Counted(len(statements), "statement"))
+		return m.offline.Write(cmd, m.printer, "members/successions:submit", client.Message{Kind: client.KindSuccession, Payload: statements[0]})
 	}
-	if member == nil {
-		return m.offline.Write(cmd, m.printer, "members/successions:submit", client.Message{Kind: client.KindSuccession, Payload: statement})
-	}
-	tx, err := member.SubmitSuccession(ctx, statement)
-	if err != nil {
-		return err
-	}
-	err = cl.WaitCommitted(ctx, tx)
-	if err != nil {
-		return err
+	for _, statement := range statements {
+		tx, err := member.SubmitSuccession(ctx, statement)
+		if err != nil {
+			return err
+		}
+		err = cl.WaitCommitted(ctx, tx)
+		if err != nil {
+			return err
+		}
 	}
 	return m.printer.Line(map[string]any{"member_id": id, "fingerprint": key}, "member %s vouches for the recovery %s", command.ShortID(string(id)), key)
 }

@@ -14,5 +14,5 @@
 // Package keepercmd has the commands.
 //
 // Reading order: round.go, survey.go, recover.go, check.go, clock.go, records.go, upkeep.go, directory.go,
-// setup.go, accept.go, status.go.
+// setup.go, accept.go, status.go, vouch.go.
 package keeper
