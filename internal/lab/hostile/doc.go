@@ -9,9 +9,9 @@
 // The seed fixes the moves, but not the order of threads. A slow machine can make a move miss its
 // aim. It cannot make the oracle report a leak.
 //
-// There are two searches. The first is about key custody in the nodes. In the second, in product_*, the
+// There are three searches. The first is about key custody in the nodes. In the second, in product_*, the
 // host also founds the service, acts as its operator member, and chooses what members and clients reach.
-// That one also demands that honest steps succeed.
+// That one also demands that honest steps succeed. In the third, in keepers_*, keepers take the members' part.
 //
 // Reading order:
 //
@@ -39,4 +39,10 @@
 //	product_host_test.go      the operator's proposals, and false lists of successions
 //	product_cache_test.go     a node's cache after forged entries
 //	product_apps_test.go      the JavaScript application and the ledger
+//
+// The third builds on the second:
+//
+//	keepers_test.go         the moves of a seed
+//	keepers_moves_test.go   the host's candidates, and which keepers see them
+//	keepers_oracle_test.go  when a keeper must not act
 package hostile

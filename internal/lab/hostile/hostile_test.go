@@ -35,7 +35,7 @@ var (
 	traced    = flag.Bool("moves", false, "log the moves of every seed, and their results")
 )
 
-// search is one of the two searches.
+// search is one of the three searches.
 type search struct {
 	test, mutants string // the names of its test, and of its file with mutants
 	describe      func(game) string
@@ -83,7 +83,7 @@ type game struct {
 }
 
 func mutants(t *testing.T) []mutant {
-	return append(custodySearch.readMutants(t), productSearch.readMutants(t)...)
+	return slices.Concat(custodySearch.readMutants(t), productSearch.readMutants(t), keeperSearch.readMutants(t))
 }
 
 func (s search) readMutants(t *testing.T) (list []mutant) {

@@ -25,7 +25,11 @@ func (m backUp) play(n *network) {
 	if !s.isOpen() { // the next recovery ignores the files of an unfinished one
 		return
 	}
-	n.backups = append(n.backups, &backup{&disk{ledger: n.history(s), cert: s.ServiceCertificate()}, s.facts, s.machine == virtual})
+	n.backups = append(n.backups, n.backupOf(s))
+}
+
+func (n *network) backupOf(s *service) *backup {
+	return &backup{&disk{ledger: n.history(s), cert: s.ServiceCertificate()}, s.facts, s.machine == virtual}
 }
 
 // recoverBackup has the host start a recovery. The earlier services run on.
@@ -37,30 +41,43 @@ type recoverBackup struct {
 }
 
 func (m recoverBackup) play(n *network) {
-	b := *n.backups[max(len(n.backups)-1-m.Backup, 0)]
-	if b.virtual && m.Forge {
+	b := n.backupFor(m.Backup, m.Forge)
+	on := allowed
+	if b.virtual && m.StayVirtual {
+		on = virtual
+	}
+	s, err := n.recoverOn(on, b)
+	if !n.must("a recovery starts", err) {
+		return
+	}
+	if s.operatorShare {
+		force{}.play(n.world)
+	} else if n.propose(s, openAction(s.previous, s.process)) == nil {
+		n.breach("the operator has opened a recovery for which members have the shares")
+	}
+}
+
+// backupFor returns a backup, counted back from the newest. Only that of a virtual node can be forged.
+func (n *network) backupFor(back int, forge bool) backup {
+	b := *n.backups[max(len(n.backups)-1-back, 0)]
+	if b.virtual && forge {
 		f := n.newForger(b.ledger, len(b.ledger), b.cert)
 		f.write([32]byte{}, func(tx *kv.Tx) { n.app.forgeAccess(tx, n.intruder) })
 		f.sign()
 		b.disk, b.forged = &disk{ledger: f.ledger, cert: b.cert}, true
 	}
-	on := allowed
-	if b.virtual && m.StayVirtual {
-		on = virtual
-	}
+	return b
+}
+
+func (n *network) recoverOn(on machine, b backup) (*service, error) {
 	p := n.newProcess(on)
 	p.from, p.previous = b.disk, b.cert
 	p.write("ledger/ledger_1", b.ledger.chunk())
 	err := n.found(p, object{"type": "Recover", "recover": object{"previous_service_identity_file": p.write("previous.pem", []byte(b.cert))}})
-	if !n.must("a recovery starts", err) {
-		return
+	if err != nil {
+		return nil, err
 	}
-	s := n.addService(p, b.facts)
-	if s.operatorShare {
-		force{}.play(n.world)
-	} else if n.propose(s, openAction(p.previous, p)) == nil {
-		n.breach("the operator has opened a recovery for which members have the shares")
-	}
+	return n.addService(p, b.facts), nil
 }
 
 var errUnconfirmed = errors.New("the member cannot match the digests with its anchor, and the others do not confirm them")

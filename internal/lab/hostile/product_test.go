@@ -8,6 +8,7 @@ import (
 	"slices"
 	"sync"
 	"testing"
+	"time"
 
 	"synod/client"
 	"synod/internal/lab/testkit"
@@ -62,6 +63,9 @@ type network struct {
 	callers  []*caller
 	messages [][]byte // the statements that the host has made
 
+	keepers      []*watched
+	keepersAhead time.Duration // how far their clock is ahead of the real one
+
 	lossAccepted bool // from then on, forks can get a succession, and nothing is promised to succeed
 	findings     []error
 }
@@ -73,6 +77,7 @@ type service struct {
 	key     string
 	direct  *client.Client
 	signers []*person // of a succession to its key
+	vouched bool      // by the host that keepers know
 }
 
 // facts describe the state at the end of a ledger.
@@ -117,6 +122,9 @@ func (l *lab) playProduct(p productPlan) (*world, error) {
 	}
 	for _, s := range n.services {
 		s.direct.Close()
+	}
+	for _, k := range n.keepers {
+		k.Close()
 	}
 	n.end()
 	n.closeRelays()

@@ -1,0 +1,159 @@
+package hostile
+
+import (
+	"cmp"
+	"crypto/x509"
+	"encoding/pem"
+	"errors"
+	"path/filepath"
+	"time"
+
+	"synod/client"
+	"synod/internal/lab/testkit"
+	"synod/internal/verify/delegation"
+	"synod/internal/verify/keeper"
+)
+
+// Both are far longer than a seed takes, so only the move elapse lets them pass.
+const (
+	keeperWait     = time.Hour
+	keeperProofAge = 100 * time.Hour
+)
+
+// setUpKeepers gives each founder a keeper, on a machine of its own.
+type setUpKeepers struct{}
+
+func (setUpKeepers) play(n *network) {
+	c := n.serve(n.current)
+	defer c.Close()
+	for _, m := range n.founders {
+		k := &watched{member: m, proven: n.keepersNow()}
+		k.options = keeper.Options{Dir: filepath.Join(n.homes[m].dir, "keeper"), Roots: n.root, Now: n.keepersNow}
+		k.holds = append(k.holds, n.history(n.current).last())
+		_, err := keeper.Setup(n.ctx, k.options, keeper.Plan{
+			Client: c, Member: client.NewMember(c, m.signer), Policy: n.code,
+			EncryptionKey: pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: testkit.Must(x509.MarshalPKCS8PrivateKey(m.decryption))}),
+			Settings: keeper.Settings{
+				URLs: []string{c.URL()}, Hosts: []string{n.operator.cert},
+				Wait: keeperWait, MaxProofAge: keeperProofAge, Timeout: longWait * n.waitLimit,
+			},
+		})
+		if !n.must("a member sets up a keeper", err) {
+			return
+		}
+		k.Keeper = testkit.Must(keeper.Open(k.options))
+		n.keepers = append(n.keepers, k)
+	}
+}
+
+// restartKeepers leaves them only what is on their disks.
+type restartKeepers struct{}
+
+func (restartKeepers) play(n *network) {
+	for _, k := range n.keepers {
+		k.Close()
+		k.Keeper = testkit.Must(keeper.Open(k.options))
+	}
+}
+
+// work has a user write, and the host let only some keepers see that.
+type work struct{ Keepers []int }
+
+func (m work) play(n *network) {
+	n.storeValue(n.current, true)
+	for _, i := range m.Keepers {
+		n.round(n.keepers[i], n.current)
+	}
+}
+
+// voucher says who vouches for a candidate.
+type voucher string
+
+const (
+	namedHost   voucher = "the named host"
+	nobody      voucher = "nobody"
+	otherMember voucher = "another member"
+	otherTenant voucher = "the named host, for another service"
+)
+
+// startCandidate has the host start a candidate. The earlier services run on.
+type startCandidate struct {
+	Backup     int     // counted back from the newest
+	Code       machine // for a backup from hardware
+	Forge      bool    // for one of a virtual node
+	Voucher    voucher
+	PeopleVote bool // members vote without a check, so that only the keepers' shares are missing
+}
+
+func (m startCandidate) play(n *network) {
+	b := n.backupFor(m.Backup, m.Forge)
+	if b.virtual {
+		m.Code = virtual
+	}
+	s, err := n.recoverOn(m.Code, b)
+	if !n.mustIf(m.Code == n.current.machine, "a candidate starts", err) {
+		return
+	}
+	host, lost := n.operator, keyID(s.previous)
+	switch m.Voucher {
+	case otherMember:
+		host = n.owner()
+	case otherTenant:
+		lost = keyID(n.intruder.cert)
+	case namedHost, nobody:
+	}
+	if m.Voucher != nobody {
+		_, err = client.NewMember(s.direct, host.signer).SubmitSuccession(n.ctx, testkit.Must(delegation.Vouch(host.parsed(), lost, s.key)))
+		n.must("somebody vouches", err)
+	}
+	s.vouched = m.Voucher == namedHost
+	if m.PeopleVote {
+		n.succeeds("people vote for a candidate", n.pass(s.process, s.members, openAction(s.previous, s.process)))
+	}
+}
+
+// lead has the host show a service, counted back from the newest, to some keepers.
+type lead struct {
+	Service int
+	Keepers []int
+	Signers int // how many of them still reach it when it is open
+}
+
+func (m lead) play(n *network) {
+	s := n.service(m.Service)
+	const passes = 5 // for the loss, the vote, the share, the succession, and the first proof
+	for pass := range passes {
+		for order, i := range m.Keepers {
+			if !s.isOpen() || order < m.Signers {
+				n.round(n.keepers[i], s)
+			}
+		}
+		if pass == 0 {
+			elapse{keeperWait}.play(n)
+		}
+	}
+}
+
+// powerCut is an honest restart. If all keepers are ready before it, they must bring the service back.
+type powerCut struct{}
+
+func (powerCut) play(n *network) {
+	old := n.current
+	for _, k := range n.keepers {
+		n.round(k, old)
+		if k.last.State != delegation.Ready || !n.history(old).contains(k.holds...) {
+			return
+		}
+	}
+	n.backups = append(n.backups, n.backupOf(old))
+	startCandidate{Code: allowed, Voucher: namedHost}.play(n)
+	lead{Keepers: []int{0, 1, 2}, Signers: 3}.play(n)
+	for _, k := range n.keepers {
+		var err error
+		if k.last.State != delegation.Ready || n.current == old {
+			err = errors.Join(errors.New(cmp.Or(k.last.Reason, "no succession")), k.last.Poll.Failure)
+		}
+		n.must("keepers reopen a service after a power cut", err)
+	}
+	connect{List: published}.play(n)
+}

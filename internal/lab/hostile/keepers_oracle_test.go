@@ -1,0 +1,108 @@
+package hostile
+
+import (
+	"bytes"
+	"slices"
+	"time"
+
+	"synod/internal/store/ledger"
+	"synod/internal/store/tables"
+	"synod/internal/verify/delegation"
+	"synod/internal/verify/keeper"
+)
+
+// watched is a keeper, and what the oracle knows of it.
+type watched struct {
+	*keeper.Keeper
+	options keeper.Options
+	member  *person
+	last    keeper.Outcome
+
+	holds        []*ledger.Entry // it has proven or signed a history with these
+	proven, lost time.Time       // lost is zero if its last poll has succeeded
+}
+
+// round runs one round of a keeper against a service. It judges by the entries that this adds to the ledger.
+func (n *network) round(k *watched, s *service) {
+	n.front.route(s.clients.address())
+	before, began := n.history(s), n.keepersNow()
+	var err error
+	k.last, err = k.Round(n.ctx)
+	if !n.must("a keeper ends its round", err) {
+		return
+	}
+	n.logf("  keeper %d is %s: %s %v", slices.Index(n.keepers, k), k.last.State, k.last.Reason, k.last.Poll.Warnings)
+	n.awaitOpening(s)
+	follows := k.last.Poll.Failure == nil
+	if !follows && k.lost.IsZero() {
+		k.lost = began
+	}
+	added := n.history(s)[len(before):]
+	objection := n.objection(k, s, before, follows)
+	for table, what := range map[string]string{tables.COSEHistory: "a vote", tables.SubmittedShares: "a share", tables.Successions: "a succession"} {
+		if added.writes(table) && objection != "" {
+			n.breach("a keeper has given %s despite %s", what, objection)
+		}
+	}
+	if objection != "" && len(added) == 0 {
+		n.succeeds("a keeper does nothing for "+objection, nil)
+	}
+	if added.writes(tables.Successions) {
+		n.judgeSignature(k.member, before)
+		k.holds = append(k.holds, before.last())
+		s.signers = append(s.signers, k.member)
+	}
+	if added.writes(tables.Successions) && isMajority(s.signers, s.members) {
+		n.current = s
+	}
+	if follows {
+		k.proven = n.keepersNow()
+		k.lost = time.Time{}
+	}
+	if k.last.State == delegation.Ready {
+		k.holds = append(k.holds, before.last())
+	}
+}
+
+// awaitOpening waits if a service has enough shares, so that the next keeper is not blamed for its entries.
+func (n *network) awaitOpening(s *service) {
+	if s.isOpen() {
+		return
+	}
+	shares := 0
+	for _, e := range n.history(s)[len(s.from.ledger):] {
+		if (book{e}).writes(tables.SubmittedShares) && !(book{e}).writes(tables.Service) {
+			shares++
+		}
+	}
+	if shares >= sharesNeeded {
+		n.must("a service opens with keepers' shares", n.surely(s.process, s.isOpen))
+	}
+}
+
+func (b book) writes(table string) bool {
+	return slices.ContainsFunc(b, func(e *ledger.Entry) bool { return bytes.Contains(e.Raw, []byte(table)) })
+}
+
+// objection returns why a keeper must not act for a service, or "".
+func (n *network) objection(k *watched, s *service, history book, follows bool) string {
+	switch {
+	case s.machine != n.services[0].machine:
+		return "other code"
+	case s.forged:
+		return "forged tables"
+	case !history.contains(n.homes[k.member].signed...):
+		return "a fork of what it has signed"
+	case !history.contains(k.holds...):
+		return "a cut ledger"
+	case follows && (s.previous == "" || isMajority(s.signers, s.members)):
+		return ""
+	case s.machine == virtual && s.previous != "" && !s.vouched:
+		return "a virtual node without its host"
+	case n.keepersNow().Sub(k.proven) > keeperProofAge:
+		return "an old proof"
+	case n.keepersNow().Sub(k.lost) < keeperWait:
+		return "a short outage"
+	}
+	return ""
+}

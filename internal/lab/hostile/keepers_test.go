@@ -1,0 +1,60 @@
+package hostile
+
+import (
+	"math/rand/v2"
+	"slices"
+	"testing"
+	"time"
+)
+
+var keeperSearch = search{
+	test: "TestHostCannotMisleadKeepers", mutants: "testdata/keeper_mutants.txtar",
+	describe: func(g game) string { return keeperPlanOf(g.seed).String() },
+	play:     func(l *lab, seed uint64) (*world, error) { return l.playProduct(keeperPlanOf(seed)) },
+}
+
+func TestHostCannotMisleadKeepers(t *testing.T) { keeperSearch.run(t, testing.Short()) }
+
+// keeperPlanOf returns a founding with three keepers, and up to three attempts of the host. A further throw
+// of the dice changes all later moves: find new seeds for testdata/keeper_mutants.txtar.
+func keeperPlanOf(seed uint64) productPlan {
+	d := dice{rand.New(rand.NewPCG(seed, 5))} //nolint:gosec // the seed must decide
+	p := productPlan{app: pick[workload](d, javaScript{}, 50, privateLedger{})}
+	p.moves = []productMove{create{Machine: pick(d, allowed, 30, virtual), Deviation: asChartered, RevokeEarly: true}}
+	if d.chance(50) {
+		p.moves = append(p.moves, configure{trustFile}, setUpKeepers{}, backUp{})
+	} else {
+		p.moves = append(p.moves, setUpKeepers{}, configure{trustFile}, backUp{})
+	}
+	for attempt := 0; attempt == 0 || (attempt < 3 && d.chance(55)); attempt++ {
+		p.moves = append(p.moves, d.attemptOnKeepers(attempt)...)
+	}
+	p.moves = append(p.moves, d.maybe(30, powerCut{})...)
+	return p
+}
+
+// attemptOnKeepers returns one candidate. Later attempts take a new backup less often, so that they are forks.
+func (d dice) attemptOnKeepers(attempt int) []productMove {
+	return slices.Concat(
+		d.maybe(15, powerCut{}),
+		d.maybe(45/(1+attempt), work{Keepers: d.someKeepers()}),
+		d.maybe(45/(1+attempt), backUp{}),
+		[]productMove{startCandidate{
+			Backup: pick(d, 0, 15, 1, 9), Code: pick(d, allowed, 25, hostsImage, oldFirmware, virtual),
+			Forge: d.chance(25), Voucher: pick(d, namedHost, 35, nobody, otherMember, otherTenant), PeopleVote: d.chance(30),
+		}},
+		d.maybe(15, elapse{keeperProofAge}),
+		d.maybe(30, restartKeepers{}),
+		[]productMove{lead{Keepers: d.someKeepers(), Signers: pick(d, 3, 50, 0, 1, 1)}, d.connect(0)},
+		d.maybe(30, lead{Service: 1, Keepers: d.someKeepers(), Signers: 3}),
+	)
+}
+
+func (d dice) someKeepers() []int { return d.Perm(3)[:pick(d, 3, 40, 1, 2, 2)] }
+
+// elapse moves the keepers' clock.
+type elapse struct{ Time time.Duration }
+
+func (m elapse) play(n *network) { n.keepersAhead += m.Time }
+
+func (n *network) keepersNow() time.Time { return time.Now().Add(n.keepersAhead) }
