@@ -37,8 +37,9 @@ disaster recovery stops the remaining nodes and restarts the service from the
 longest ledger, with the same address and a new identity. It cancels other
 operations on the network.
 
-Members then vote to open the service and submit their recovery shares; the
-command prints how. If no member has a share, the service opens without them.
+Members or their keepers then vote to open the service and submit their recovery
+shares; the command prints how, and who is missing. With sealed resume, or if no
+member has a share, the service opens without them.
 
 ` + model.RecoveryWarning + `
 
@@ -71,7 +72,7 @@ Without --yes, the network's name must be typed on standard input.`,
 		already := slices.Contains([]string{"ServiceRecovering", "ServiceWaitingForRecoveryShares"}, reason)
 		switch {
 		case already:
-			fmt.Fprintf(env.Stderr, "%s is being recovered already.\n", net.Name)
+			fmt.Fprintf(env.Stderr, "%s is being recovered already%s.\n", net.Name, command.Prefixed(", and is ", net.Properties.waitsFor()))
 			*yes = true
 		case reason == "Paused":
 			*yes = true // the server says what to do instead
@@ -112,7 +113,7 @@ Without --yes, the network's name must be typed on standard input.`,
 			return p.Line(r, "%s: recovered at %s, with its previous identity", net.Name, r.Address)
 		}
 		return p.Line(r, "%s: recovered at %s\nClients need its new identity: synod identity get --url %s --out new_cert.pem\n"+
-			"Those with a trust file go on by themselves, once more than half of the members have signed: synod trust sign", net.Name, r.Address, r.Address)
+			"Those with a trust file go on by themselves, once more than half of the members have signed: synod recovery approve", net.Name, r.Address, r.Address)
 	})
 	return c
 }
@@ -160,18 +161,13 @@ func recoveryPrinter(ctx context.Context, env *command.Env, net *networkResource
 			return
 		}
 		told = true
-		at := "--url " + net.Properties.AppURI + " --service-cert new_cert.pem"
 		fmt.Fprintf(env.Stderr, `Members must act. Each member runs, with their own keys:
-  synod identity get --url %s --out new_cert.pem
-  synod recovery open --previous-identity service_cert.pem --as member0 %s
-  synod recovery share submit --as member0 %s
-When the service is open, each member signs the succession, so that clients with a trust file go on:
-  synod trust sign --previous-identity service_cert.pem --as member0 %s
-On hardware, the last three also need --policy policy.json, and each --previous-identity.
-service_cert.pem is the member's own copy from before the recovery. After signing, replace it with new_cert.pem.
+  synod recovery approve --as MEMBER --url %s
+On hardware, it also needs --policy with the member's trust file.
+A member who has no record of the service on their machine adds --service-cert service_cert.pem, their copy from before the recovery.
 A member without a copy first runs: synod identity history %s --previous service_cert.pem%s
 This command waits for them. If you stop it, the recovery continues.
-`, net.Properties.AppURI, at, at, at, net.Name, server)
+`, net.Properties.AppURI, net.Name, server)
 	}
 }
 

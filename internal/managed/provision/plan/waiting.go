@@ -68,7 +68,7 @@ func (o *Observed) Waiting() *model.Waiting {
 	called := last != nil && last.People && (sameNeed || !keepersReady)
 	w.People = called || !o.keepersAct(o.Now.Sub(w.Since))
 	w.Members = o.awaited(w.For)
-	w.Command = o.commandFor(w.For)
+	w.Command = o.approveCommand()
 	w.Message = o.describeWait(w)
 	return w
 }
@@ -104,24 +104,26 @@ func (o *Observed) awaited(need string) []model.MemberStatus {
 	})
 }
 
-// tasks has the words for each need. `recovery approve` signs the succession, so a copy needs the single commands.
-var tasks = map[string]struct{ text, singleCommand string }{
-	model.WaitingForVotes:       {"vote to open the recovered service", "synod recovery open"},
-	model.WaitingForShares:      {"send their recovery shares", "synod recovery share submit"},
-	model.WaitingForSuccessions: {"sign the succession, without which clients with a trust file refuse the recovered service", "synod trust sign"},
+// tasks has the words for each need.
+var tasks = map[string]string{
+	model.WaitingForVotes:       "vote to open the recovered service",
+	model.WaitingForShares:      "send their recovery shares",
+	model.WaitingForSuccessions: "sign the succession, without which clients with a trust file refuse the recovered service",
 }
 
-func (o *Observed) commandFor(need string) string {
-	if o.MayBeCopy {
-		return tasks[need].singleCommand
+// approveCommand names the new key where the operator does not vouch for it.
+func (o *Observed) approveCommand() string {
+	command := "synod recovery approve --as MEMBER --url " + cmp.Or(o.Address, "URL")
+	if o.MayBeCopy || o.MissingOperator != nil || (o.Trust != nil && o.Trust.OldNodes) {
+		command += " --fingerprint " + o.Service.Key
 	}
-	return "synod recovery approve --as MEMBER --url " + cmp.Or(o.Address, "URL")
+	return command
 }
 
 func (o *Observed) describeWait(w *model.Waiting) string {
-	text := "members " + tasks[w.For].text
+	text := "members " + tasks[w.For]
 	if !w.People {
-		text = "the members' keepers " + tasks[w.For].text
+		text = "the members' keepers " + tasks[w.For]
 	}
 	if o.MayBeCopy && w.For != model.WaitingForSuccessions {
 		// Without the flag, members' commands would sign the copy as the successor of the original.
