@@ -43,6 +43,7 @@ var realFaults = []struct {
 	{"disk", fillDisk, []string{"SynodDiskNearlyFull"}},
 	{"upkeep", obstructUpkeep, []string{"SynodLogExportFailing", "SynodLogLinesDropped", "SynodNodeNotAllowed", "SynodCertificateEndsSoon", "SynodBackupOverdue"}},
 	{"opening", joinWhileOpening, []string{"SynodWaitingForMembers", "SynodForeignNode"}},
+	{"reboot", forbidSealing, []string{"SynodRebootNeedsPeople"}},
 	{"hardware", lackRevocationList, []string{"SynodRevocationListMissing"}},
 }
 

@@ -41,6 +41,26 @@ func TestRecoveryNeedsTheDisksOfAMajorityOfVoters(t *testing.T) {
 	}
 }
 
+func TestCheckOfDisksNeedsEachEndedNodesLedger(t *testing.T) {
+	const tip = `{"tip":"2.50"}`
+	for name, second := range map[string]string{"whole": tip, "damaged": `{"tip":"2.50","damaged":true}`, "empty": `{}`} {
+		t.Run(name, func(t *testing.T) {
+			b := newBench(t)
+			for range 3 {
+				b.start(spec(driver.KindJoin))
+			}
+			synctest.Test(t, func(t *testing.T) {
+				b.t = t
+				b.respond(map[string]string{"bank-0-reach": tip, "bank-1-reach": second})
+				err := b.CheckDisks(t.Context(), "money/bank", []int{0, 1})
+				if (err == nil) != (second == tip) {
+					t.Errorf("got %v, want only whole ledgers to pass", err)
+				}
+			})
+		})
+	}
+}
+
 func TestDiskIsReadAsLongAsItsPodAdvances(t *testing.T) {
 	const works = 2 * reachMax
 	b := newBench(t)

@@ -22,6 +22,12 @@ func TestFilesThatARecoveryCouldNotReadStay(t *testing.T) {
 	if err := errors.Join(os.Mkdir(ledger(3), 0o700), os.WriteFile(filepath.Join(ledger(3), "ledger_1"), []byte("opens, but is damaged"), 0o600)); err != nil {
 		t.Fatal(err)
 	}
+	for ordinal := range 5 {
+		err := d.CheckDisks(ctx, "net-1", []int{0, ordinal})
+		if (err == nil) != (ordinal == 0) {
+			t.Errorf("node %d: got %v, want only the disk of node 0 to pass the check", ordinal, err)
+		}
+	}
 	if disk, err := d.Furthest(ctx, "net-1"); err != nil || disk.Ordinal != 0 {
 		t.Fatalf("got %+v and %v, want the disk of node 0", disk, err)
 	}

@@ -1,0 +1,38 @@
+package alerts
+
+import (
+	"testing"
+	"time"
+
+	"synod/internal/managed/model"
+)
+
+func TestOutageWakesNobodyWhileKeepersWorkOnIt(t *testing.T) {
+	s := start(t)
+	keepersBegin := func() {
+		s.set("False", model.SeverityError)
+		s.network.Status.Waiting = &model.Waiting{For: model.WaitingForVotes}
+		s.pass(3 * time.Minute)
+	}
+	opens := func(want ...string) {
+		s.set("True", model.SeverityOk)
+		s.network.Status.Waiting = nil
+		s.pass(time.Hour, want...)
+	}
+	keepersBegin()
+	s.network.Status.Waiting = nil // the nodes read the private ledger
+	s.pass(time.Minute)
+	opens()
+
+	s.set("False", model.SeverityError) // the next outage has the usual time
+	s.pass(70*time.Second, "began"+unavailable)
+	opens("ended" + unavailable)
+
+	keepersBegin()
+	s.network.Status.Waiting.People = true
+	s.pass(10*time.Second, "began"+unavailable)
+	opens("ended" + unavailable)
+
+	keepersBegin()
+	s.pass(8*time.Minute, "began"+unavailable)
+}
