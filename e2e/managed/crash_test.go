@@ -106,7 +106,7 @@ func TestControlPlaneResumesAfterEachCrash(t *testing.T) {
 	})
 	act("renew", model.KindRenew, func(*model.Desired) {}, 2, "RenewCertificates")
 	act("pause", model.KindUpdate, func(d *model.Desired) { d.RunningState = model.RunningPaused }, 2, "StopNodes")
-	act("resume", model.KindUpdate, func(d *model.Desired) { d.RunningState = model.RunningActive }, 2, "StartNode", "ReopenService", "SubmitShare")
+	act("resume", model.KindUpdate, func(d *model.Desired) { d.RunningState = model.RunningActive }, 2, "StartNode", "VouchForRecovery", "ReopenService", "SubmitShare")
 	use(func(u *user) {
 		nodes(3)
 		u.dial()

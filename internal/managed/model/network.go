@@ -209,6 +209,8 @@ type Status struct {
 	// SuccessionTo is the last key of the service whose succession a majority had signed. Without this
 	// record, signatures would seem to be missing again after a change of members.
 	SuccessionTo string `json:"successionTo,omitempty"`
+	// VouchedFor is the key of the last recovery for which the operator's statement is committed.
+	VouchedFor string `json:"vouchedFor,omitempty"`
 	// Inherited are the keys of other networks' services whose backups this network was restored from.
 	Inherited []string `json:"inherited,omitempty"`
 	// Leaks are the services of the network whose keys a foreign node knows.

@@ -16,12 +16,6 @@ import (
 // members can open the service without the statement.
 const vouchAgainAfter = 5 * time.Second
 
-// vouching is not stored: a restarted server vouches again, and nodes ignore the repetition.
-type vouching struct {
-	key      string // of the last candidate whose statement is committed
-	failedAt time.Time
-}
-
 // ownCandidate returns the key of the recovered service that responds, if the operator may vouch for it,
 // and else "". Keepers send their shares to this key. So it is the one that the driver has from its own
 // node, and never that of a restored copy, which would take the place of a network that still runs.
@@ -54,7 +48,7 @@ func (w *worker) mustVouch() bool {
 		return false
 	}
 	key := w.ownCandidate()
-	return key != "" && key != w.vouched.key && time.Since(w.vouched.failedAt) >= vouchAgainAfter
+	return key != "" && key != w.net.Status.VouchedFor && time.Since(w.vouchFailed) >= vouchAgainAfter
 }
 
 func (w *worker) vouch(ctx context.Context, c *client.Client) error {
@@ -65,9 +59,9 @@ func (w *worker) vouch(ctx context.Context, c *client.Client) error {
 		err = w.m.o.Operator.Vouch(ctx, c, lost, key)
 	}
 	if err != nil {
-		w.vouched.failedAt = time.Now()
+		w.vouchFailed = time.Now()
 		return err
 	}
-	w.vouched.key = key
-	return nil
+	w.net.Status.VouchedFor = key
+	return w.putStatusUnlessStale(ctx)
 }

@@ -19,8 +19,8 @@ func TestOperatorVouchesOnlyForItsOwnRecovery(t *testing.T) {
 		want   bool
 	}{
 		"its own":                   {func(*worker) {}, true},
-		"after an interrupted one":  {func(w *worker) { w.vouched.key = keyOf(other) }, true},
-		"it has vouched":            {func(w *worker) { w.vouched.key = keyOf(candidate) }, false},
+		"after an interrupted one":  {func(w *worker) { w.net.Status.VouchedFor = keyOf(other) }, true},
+		"it has vouched":            {func(w *worker) { w.net.Status.VouchedFor = keyOf(candidate) }, false},
 		"a node names another key":  {func(w *worker) { w.seen.Service.Certificate = other }, false},
 		"its node has only joined":  {func(w *worker) { w.seen.Nodes[0].Kind = driver.KindJoin }, false},
 		"another service's ledger":  {func(w *worker) { w.seen.Service.Recovers = other }, false},

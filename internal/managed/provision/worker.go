@@ -49,7 +49,6 @@ type worker struct {
 	routing endpoint.Routing
 	mover   plan.Mover
 	resume  resumeTries
-	vouched vouching
 	nudge   chan struct{}
 	storing sync.Mutex // held while the status is stored, because confirmStatus runs beside a step
 
@@ -72,6 +71,7 @@ type worker struct {
 	restarts     int       // calls of delayRestarts that have delayed, since a step made progress
 	notJoined    int       // see plan.Observed.NotJoined
 	recorded     time.Time // when recordShare read the share last
+	vouchFailed  time.Time // when vouch failed last
 
 	explained map[string]string // messages of the last plan's steps that explain has written, by step
 
