@@ -50,6 +50,8 @@ type Event struct {
 	// Message is the request that the member signed, a COSE_Sign1 message, and Certificate the member's.
 	Message     []byte `json:"message,omitempty"`
 	Certificate string `json:"certificate,omitempty"`
+	// Keeper says that the member's keeper has signed the message. Its header then has the member's delegation.
+	Keeper bool `json:"keeper,omitempty"`
 	// Reason and Comment are the member's words in the message of a proposal and of a ballot.
 	Reason  reason.Reason `json:"reason,omitzero"`
 	Comment string        `json:"comment,omitempty"`
@@ -134,6 +136,8 @@ func scanEvent(row model.Scanner) (e Event, err error) {
 		e.Message, err = unpack(e.Message)
 	}
 	if m, err := cose.ParseRecorded(e.Message); err == nil { // not every event has a message
+		header, err := m.Gov()
+		e.Keeper = err == nil && header.Delegation != ""
 		switch e.What {
 		case Proposed:
 			e.Reason = reason.Of(m.Payload)

@@ -108,6 +108,9 @@ func (e *csvExport) add(p decisions.Proposal, events []decisions.Event) error {
 		if one.What == decisions.Ended && p.For >= 0 {
 			votesFor, votesAgainst = strconv.Itoa(p.For), strconv.Itoa(p.Against)
 		}
+		if one.Keeper {
+			one.Name += " (keeper)"
+		}
 		row := []string{
 			at, one.What, p.Title, one.Name, one.Vote, one.State, votesFor, votesAgainst, one.TxID.String(), p.ID, one.Member,
 			one.Reason.Title, oneLine(one.Reason.Description), strings.Join(one.Reason.Links, " "), oneLine(one.Comment),

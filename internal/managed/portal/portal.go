@@ -64,6 +64,8 @@ type Config struct {
 	// OpenProposals counts the proposals of a network that wait for votes; nil: the list of networks
 	// does not show them.
 	OpenProposals func(model.NetworkID) int
+	// VirtualNodes says that new networks run without confidential hardware.
+	VirtualNodes bool
 	// URL is the portal's address, which ends with a slash.
 	URL string
 	// BackupStore opens the store of a network's backups; nil: pages offer no downloads.

@@ -106,6 +106,8 @@ type summary struct {
 	Networks []networkView          `json:"networks"`
 	Now      time.Time              `json:"now"`
 	Refused  map[model.Right]string `json:"refused" enum:"govern,operate,write,delete,grant"`
+	// VirtualNodes says that new networks run without confidential hardware.
+	VirtualNodes bool `json:"virtualNodes,omitempty"`
 }
 
 func (p *Portal) summary(_ http.ResponseWriter, r *http.Request) (*summary, error) {
@@ -141,7 +143,7 @@ func (p *Portal) summary(_ http.ResponseWriter, r *http.Request) (*summary, erro
 	if err != nil {
 		return nil, err
 	}
-	return &summary{Networks: views, Now: p.c.Now().UTC(), Refused: refused}, nil
+	return &summary{Networks: views, Now: p.c.Now().UTC(), Refused: refused, VirtualNodes: p.c.VirtualNodes}, nil
 }
 
 // named finds the network of a request's path, for those who may read it.

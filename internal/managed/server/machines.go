@@ -109,6 +109,7 @@ func (s *Server) openDriver(ctx context.Context, r *running, releases *release.S
 		s.log.WarnContext(ctx, f.What, "hint", f.Hint)
 	}
 	r.driver, err = process.New(s.nodeOptions())
+	r.virtual = s.Config.Nodes.Attestation == nil
 	return r.driver, err
 }
 
@@ -135,6 +136,7 @@ func (s *Server) openMachines(ctx context.Context, r *running, releases *release
 	}
 	d, err := qemu.New(s.nodeOptions(), settings)
 	r.driver = d.Driver
+	r.virtual = settings.NotConfidential() != nil
 	return d, err
 }
 

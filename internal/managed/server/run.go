@@ -77,6 +77,7 @@ type running struct {
 	url       string
 	networks  *Networks
 	driver    *process.Driver // nil if another process runs the nodes
+	virtual   bool            // nodes are known to run without confidential hardware
 	api       *azure.Server
 	portal    *portal.Portal      // nil if it is disabled
 	exporter  *telemetry.Exporter // nil if logs are not exported
@@ -295,8 +296,9 @@ func (s *Server) openPortal(r *running, config *tls.Config) error {
 	}
 	r.portal, err = portal.New(portal.Config{
 		Store: r.networks.portalStore(r.store), ARM: r.api, Token: r.token, Key: key, Version: s.Version, Logger: s.log, PublicAudits: s.Config.PublicAudits,
-		Certificate: func() *x509.Certificate { return credentials.Served(config) },
-		Ledger:      r.networks.Ledger, Logs: r.networks.LogFiles, Measurements: r.measurements, AskNode: r.networks.AskNode, Polling: r.networks.Polling, Tables: r.tables,
+		VirtualNodes: r.virtual,
+		Certificate:  func() *x509.Certificate { return credentials.Served(config) },
+		Ledger:       r.networks.Ledger, Logs: r.networks.LogFiles, Measurements: r.measurements, AskNode: r.networks.AskNode, Polling: r.networks.Polling, Tables: r.tables,
 		BackupStore: func(n model.Network) (backup.Store, error) {
 			st, err := r.networks.Stores.Open(n.Desired.Backup.Target)
 			if err != nil {
