@@ -17,7 +17,7 @@ const verifierPackage = './internal/managed/portal/verifier'
 const wasmEnv = { ...process.env, GOOS: 'js', GOARCH: 'wasm', CGO_ENABLED: '0' }
 
 // In bytes, compressed. embedded is all that the portal adds to the binary.
-const budgets = { first: 200e3, style: 12e3, all: 460e3, verifier: 3.4e6, embedded: 4.4e6 }
+const budgets = { first: 200e3, style: 12e3, all: 465e3, verifier: 3.42e6, embedded: 4.45e6 }
 
 function* files(dir) {
   for (const e of readdirSync(dir, { withFileTypes: true })) {
@@ -41,7 +41,7 @@ function stamp() {
   const ours = '{{if and .Module .Module.Main}}{{range .GoFiles}}{{$.Dir}}/{{.}}{{println}}{{end}}{{end}}'
   const listed = execFileSync('go', ['list', '-buildvcs=false', '-deps', '-f', ours, verifierPackage], { cwd: root, env: wasmEnv })
   const goFiles = listed.toString().split('\n').filter(Boolean)
-  const all = [...files(here), ...files(join(root, 'clients/typescript/src')), join(root, 'clients/typescript/package-lock.json'), ...documents(), ...pictures(), join(root, 'docs/reference/management-api.json'), join(root, 'internal/verify/propdiff/titles.json'), ...goFiles]
+  const all = [...files(here), ...files(join(root, 'clients/typescript/src')), join(root, 'clients/typescript/package-lock.json'), ...documents(), ...pictures(), join(root, 'docs/reference/management-api.json'), join(root, 'internal/verify/propdiff/titles.json'), join(root, 'internal/base/reboot/choices.json'), ...goFiles]
   for (const f of all.sort()) h.update(relative(root, f)).update(readFileSync(f))
   return h.digest('hex')
 }

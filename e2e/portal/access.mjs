@@ -72,6 +72,11 @@ export async function tokenFollowsRole(reader, owner) {
   await reader.seen('token')
   const status = async () =>
     (await reader.page.request.get(`${reader.origin}/subscriptions?api-version=2021-04-01`, { headers: { Authorization: `Bearer ${token}` } })).status()
+  await reader.button('Done').click()
+  await reader.button('Renew', reader.row('expires soon')).click()
+  await reader.button('Renew token').click()
+  await reader.dialog.waitFor({ state: 'detached' })
+  await reader.row('expires soon').waitFor({ state: 'detached' })
   assert.equal(await status(), 200)
 
   await owner.page.goto(`${owner.origin}/portal/people`)

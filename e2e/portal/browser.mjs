@@ -44,6 +44,21 @@ export async function open(browser, url, options = {}) {
   }
 }
 
+const readPin = network => new Promise(done => {
+  indexedDB.open('synod').onsuccess = e => {
+    e.target.result.transaction('pins').objectStore('pins').get(network).onsuccess = got => done(got.target.result)
+  }
+})
+
+// pinned waits for work that a page does in the background, and that shows only in its pin.
+export async function pinned(page, network, isDone) {
+  const end = Date.now() + 180e3
+  while (!isDone((await page.evaluate(readPin, network)) ?? {})) {
+    assert.ok(Date.now() < end, `the pin of ${network} does not satisfy ${isDone}`)
+    await page.waitForTimeout(100)
+  }
+}
+
 // check looks at what the page is now: axe without serious findings, nothing
 // wider than the window, focus somewhere.
 export async function check(s, name) {

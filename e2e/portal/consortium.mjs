@@ -124,7 +124,7 @@ try {
   await job('three members: restore a backup to an open network', three, () => restore(three, linkInMail), 12)
   if (process.env.PORTAL_WHOLE) {
     await founder.openNetwork()
-    await job('three members: restore a backup in place', three, () => restoreInPlace(three, received), 24)
+    await job('two members: restore a backup in place', three, () => restoreInPlace(three), 10)
   }
 
   // The founder's key signs in, with the rights of a member.

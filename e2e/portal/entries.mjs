@@ -9,7 +9,7 @@ import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { hands, look } from './apps.mjs'
-import { kept, launch, open, picture, shots } from './browser.mjs'
+import { kept, launch, open, picture, pinned, shots } from './browser.mjs'
 import { chosenFiles, ledgerPage } from './verdicts.mjs'
 
 const [address, dir] = process.argv.slice(2)
@@ -53,6 +53,7 @@ async function found() {
   await page.getByText('Every accepted history contains').waitFor()
   // appendTwice counts the exchanges in tunnels, so the check of the activation has to be over.
   for (const end = Date.now() + 120e3; await page.evaluate(isUnconfirmed); ) assert.ok(Date.now() < end, 'no node has confirmed the activation')
+  await pinned(page, 'audit', pin => pin.lastState)
   const snippet = await field('The snippet').innerText()
   await kept(me, 'ledger-overview')
   return {
@@ -127,6 +128,30 @@ async function stranger() {
   await page.getByText('Roles in this ledger: Contributor').waitFor()
 }
 
+// renew: a user's certificate ends within 30 days. The new one has the same key, and gets its role by a vote.
+async function renew() {
+  const request = 'req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -days 29 -subj /CN=old -keyout old.key -out old.pem'
+  execFileSync('openssl', request.split(' '), { cwd: dir, stdio: 'pipe' })
+  assert.equal(await button('Renew').count(), 0)
+  await button('Add a user’s key').click()
+  await dialog.getByText('From files').click()
+  await dialog.getByLabel('Certificate and private key').setInputFiles([join(dir, 'old.pem'), join(dir, 'old.key')])
+  await button('Import key').click()
+  await page.getByText('calls this ledger expires on').waitFor()
+  await go('Overview')
+  await link('See the entries').waitFor()
+  await button('Renew').click()
+  await kept(me, 'renew')
+  await button('Renew certificate').click()
+  await page.getByRole('radiogroup', { name: 'Role' }).getByText('Administrator').click()
+  await button('Propose this role').click()
+  await button('Propose and accept').click()
+  await page.getByText('Accepted', { exact: true }).first().waitFor()
+  await go('Entries')
+  await page.getByText('Roles in this ledger: Administrator').waitFor()
+  assert.equal(await button('Renew').count(), 0)
+}
+
 async function offline(receipt, certificate) {
   const file = pathToFileURL(join(import.meta.dirname, '../../portal/dist/verify.html')).href
   const auditor = await open(browser, file, { offline: true })
@@ -158,6 +183,7 @@ try {
   const receipt = await appendTwice()
   await list(appendByCurl)
   await stranger()
+  await renew()
   await ledgerPage(me, new URL(address).origin, 'audit')
   assert.deepEqual(me.faults(), [])
   await offline(receipt, certificate)

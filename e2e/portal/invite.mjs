@@ -5,6 +5,7 @@ export async function found(founder) {
   const { page, button } = founder
   await founder.link('Create network').click()
   await page.getByLabel('Name', { exact: true }).fill('bank')
+  await page.getByRole('radio', { name: /^People/ }).check() // with sealed resume, lost.mjs would need nobody
   await page.getByLabel('Your name').fill(founder.name)
   await page.getByLabel('Passphrase of your key file').fill('correct horse')
   await page.getByLabel('Repeat the passphrase').fill('correct horse')

@@ -33,6 +33,7 @@ export async function loseOne(operator) {
 
 // pin confirms the new identity of the service, after a mistake in the last digit.
 async function pin(who, fingerprint) {
+  await who.front().getByText('Confirm the new identity yourself').click()
   const field = who.front().getByLabel('Fingerprint of the new identity')
   await field.fill(fingerprint.slice(0, -1) + (fingerprint.endsWith('0') ? '1' : '0'))
   await who.sees('This fingerprint differs')
@@ -76,21 +77,23 @@ export async function restore([owner, second, third], linkInMail) {
   await owner.front().getByText('The service is open. Nothing to do.').waitFor({ timeout: 180000 })
 }
 
-// signDespiteLoss signs the succession. It takes two more steps if the browser has seen more than the backup has.
-async function signDespiteLoss(who) {
-  await who.button(`Sign the succession as ${who.name}`).click({ timeout: 180000 })
-  await who.button('Sign and send', who.dialog).click()
-  const consent = who.dialog.getByRole('checkbox')
-  await who.dialog.filter({ hasNot: who.page.getByRole('checkbox') }).waitFor({ state: 'detached' })
-  if (!(await consent.count())) return
-  await consent.check()
-  await who.button('Sign and send', who.dialog).click()
-  await who.dialog.waitFor({ state: 'detached' })
+// approve takes one more step if the browser has seen another state than the recovered ledger has.
+async function approve(who) {
+  const button = who.button(`Approve as ${who.name}`)
+  await button.waitFor({ timeout: 180000 })
+  await who.sees('These nodes are virtual: the operator of their machines can read the share.')
+  const consent = who.page.getByRole('checkbox')
+  if (await consent.count()) {
+    assert.ok(await button.isDisabled())
+    await who.kept('doubts')
+    await consent.check()
+  }
+  await button.click()
+  await who.sees(`${who.name} has approved this recovery.`)
 }
 
-// restoreInPlace has the steps of restore, and more: the owner chooses and confirms the loss of data, each member
-// enters the new fingerprint, and two sign the succession.
-export async function restoreInPlace([owner, second, third], received) {
+// restoreInPlace: the owner chooses and confirms the loss of data, and two members approve.
+export async function restoreInPlace([owner, second]) {
   const before = await status(owner)
   await owner.go('Backups')
   await owner.button('Restore').first().click()
@@ -98,22 +101,10 @@ export async function restoreInPlace([owner, second, third], received) {
   await owner.dialog.getByLabel('Type bank to confirm').fill('bank')
   await owner.kept('restore-in-place')
   await owner.button('Restore bank', owner.dialog).click()
-  await owner.page.getByText('The identity of the service has changed').waitFor({ timeout: 180000 })
-  assert.equal(await owner.dialog.count(), 0, 'nothing to sign before the identity is confirmed')
-  const { serviceCertificate, appUri } = await status(owner)
-  assert.equal(appUri, before.appUri)
-  const { fingerprint256 } = new X509Certificate(serviceCertificate)
-  await pin(owner, fingerprint256)
-  await owner.sign('Propose and accept')
-  const proposal = await owner.link('Review and vote').getAttribute('href')
-  await second.open(JSON.parse(await received(`"link":"[^"]*${proposal}`)).link)
-  await pin(second, fingerprint256)
-  await voteAndSubmit(second)
-  await third.open(`${third.origin}/portal/networks`)
-  await third.link('Submit your share').click()
-  await pin(third, fingerprint256)
-  await submit(third)
-  for (const who of [owner, second]) await signDespiteLoss(who)
+  await approve(owner)
+  assert.equal((await status(owner)).appUri, before.appUri)
+  await second.open(`${second.origin}/portal/networks/bank/recovery`)
+  await approve(second)
   await second.sees('have signed the succession')
   await second.kept('restored')
 }
@@ -136,28 +127,22 @@ export async function loseTwo(operator, [first, second]) {
   await operator.button('Recover network', operator.dialog).click()
   const operation = await operator.link('Follow the operation').getAttribute('href')
 
-  await operator.sees('The identity of the service has changed')
+  await operator.sees('Waiting for members: ')
   await operator.kept('new-identity')
-  const fingerprint = await operator.page.locator('dd.hash').last().textContent()
+  // One member approves, and her page does the rest in the background. The other takes each step by hand.
   await first.go('Recovery')
-  await pin(first, fingerprint)
+  await approve(first)
   // What 0.2.0 printed is the digest of the certificate.
   await pin(second, new X509Certificate((await status(operator)).serviceCertificate).fingerprint256)
-  await first.button('Propose to open the service').click()
-  await first.sign('Propose and accept')
   await first.sees('Waiting for: Contoso, Fabrikam')
   await first.seen('the-vote')
   await second.link('Review and vote').click()
   await second.sees('asks for recovery shares after a recovery')
   // The share of an invited member counts: its encryption key came with the invitation.
   await voteAndSubmit(second)
-  await first.sees('One more recovery share is needed')
-  await first.kept('the-shares')
-  await first.button(`Submit the share of ${first.name}`).click()
-  await submit(first)
   // Both pages sign the succession by themselves. So the operator, who has typed nothing, goes on.
-  await first.front().getByText(/The succession has 1 of|2 of 3 members/).waitFor({ timeout: 180000 })
-  for (const who of [second, operator]) await who.sees('The service is open. Nothing to do.')
+  await second.front().getByText(/The succession has 1 of|2 of 3 members/).waitFor({ timeout: 180000 })
+  for (const who of [second, first, operator]) await who.sees('The service is open. Nothing to do.')
   await operator.page.goto(new URL(operation, operator.origin).href)
   await operator.page.getByText('Succeeded', { exact: true }).waitFor()
   await operator.kept('recovered')

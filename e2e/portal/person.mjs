@@ -1,6 +1,6 @@
 // Somebody with a browser of their own, and what every member does there. Steps are counted in the
 // page: each click on a control, and each field that gets a value.
-import { check, kept, look, open, shots } from './browser.mjs'
+import { check, kept, look, open, pinned, shots } from './browser.mjs'
 
 function countSteps() {
   let field
@@ -54,6 +54,7 @@ export async function person(browser, origin, name) {
     sees: text => front().getByText(text).first().waitFor(),
     seen: screen => (shots ? look : check)(s, screen),
     kept: screen => kept(s, screen),
+    pinned: (network, isDone) => pinned(front(), network, isDone),
     // go follows an entry of the side bar, unless that page is shown.
     async go(text) {
       if (/^(Networks|Alerts|People and access|Activity|Verify|Keys)$/.test(text) && /\/networks\/(?!new)./.test(page.url())) return me.menu(text)

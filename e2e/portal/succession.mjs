@@ -146,6 +146,7 @@ await story(async () => {
   await client.sees('Not signed yet: alice, bob, carol.')
   await client.seen('unsigned')
   await alice.visit('/recovery')
+  await alice.page.getByText('Confirm the new identity yourself').click()
   await alice.page.getByLabel('Fingerprint of the new identity').fill(new X509Certificate(file('new_cert.pem')).fingerprint256)
   await alice.sees('Sign the succession as alice')
   await alice.seen('succession')

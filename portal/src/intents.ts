@@ -20,6 +20,8 @@ export interface NetworkRef {
 const at = (n: NetworkRef) =>
   `/subscriptions/${encodeURIComponent(n.subscription)}/resourceGroups/${encodeURIComponent(n.group)}/providers/Microsoft.ConfidentialLedger/managedCCFs/${encodeURIComponent(n.name)}`
 
+export type AfterReboot = 'Keepers' | 'SealedResume' | 'People'
+
 export interface NewNetwork extends NetworkRef {
   location: string
   nodeCount: number
@@ -30,6 +32,7 @@ export interface NewNetwork extends NetworkRef {
   ownConstitution?: boolean // the user wants another one, and may still have to give it
   members: { name: string; certificate: string; encryptionKey?: string; madeHere?: boolean }[]
   policy?: { name: string; content: string } // a file in base64, whose code goes into the charter
+  afterReboot?: AfterReboot
   backupTarget: string
   backupEvery: string // '' is none
   deleteProtection: boolean
@@ -47,6 +50,7 @@ export function createNetwork(n: NewNetwork): Intent {
       tags: { identifier: m.name },
     })),
   }
+  if (n.afterReboot) properties.afterReboot = n.afterReboot
   if (n.zones.length) properties.zones = n.zones
   if (n.constitution) properties.constitution = n.constitution
   if (n.deleteProtection) properties.deleteProtection = true

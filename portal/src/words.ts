@@ -8,5 +8,6 @@ export const kinds: Record<string, string> = {
   state_digest: 'request for the state digest',
   ack: 'acceptance of the state',
   recovery_share: 'recovery share',
+  keeper: 'revocation of a keeper',
   succession: 'succession or list of members',
 }

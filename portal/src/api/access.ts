@@ -20,4 +20,5 @@ export const removeRole = (id: string) => arm('DELETE', `${ROLES}/${id}`)
 
 export const tokens = async () => (await arm<schema.TokenList>('GET', TOKENS)).body.value
 export const createToken = async (t: schema.TokenRequest) => (await arm<Token>('POST', TOKENS, t)).body
+export const renewToken = (id: string, days: number) => arm('POST', `${TOKENS}/${id}/renew`, { days })
 export const revokeToken = (id: string) => arm('DELETE', `${TOKENS}/${id}`)

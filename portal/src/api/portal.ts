@@ -137,6 +137,7 @@ export interface Member {
   certificate: string
   publicEncryptionKey?: string
   recoveryRole?: string
+  keeper?: { key?: string } // without a key, it is revoked
 }
 export const members = async (n: string) => (await node<{ value: Member[] }>(n, 'gov/service/members')).body.value
 

@@ -23,6 +23,7 @@ export interface Address {
   name: string
   status: Pick<Network['status'], 'appUri'>
   key?: string // refuse the call if another key has been pinned meanwhile
+  certificate?: string // of that key, in the place of the pinned one
 }
 
 export const BODY_MAX = 7 << 20 // bytes. As JSON, a ledger's largest entry can take 6 MiB
@@ -56,7 +57,7 @@ export async function call(n: Address, c: Call, key?: Held, signal?: AbortSignal
   // The address comes from the managed service, which must not add to the path.
   const url = `https://${new URL(n.status.appUri || 'https://localhost').host}${c.target}`
   const pin = await ownPin(n.name)
-  const service = pin && base64(decodeOne(pin.certificate, 'CERTIFICATE'))
+  const service = pin && base64(decodeOne(n.certificate ?? pin.certificate, 'CERTIFICATE'))
   const certificate = key && base64(decodeOne(key.certificate, 'CERTIFICATE'))
   await run({ wasm: wasmURL }) // first, because a node does not wait long for a handshake
   const tunnels = `/portal/v1/networks/${encodeURIComponent(n.name)}/tunnels`

@@ -7,6 +7,7 @@ import * as db from '../crypto/db'
 import { hold, keyFile, makeMember, openKeyFile, type Held } from '../crypto/keys'
 import { readPEM } from '../crypto/textfile'
 import { propose } from '../intents'
+import { useDerived } from '../ui/derived'
 import { Button, Dialog, Drop, Field, Notice, ProblemView, Segments, download, plain } from '../ui/ui'
 import { isLedger } from '../network/kind'
 import { useMembers } from '../network/members'
@@ -39,7 +40,12 @@ export function CallerChoice({ n, caller, required }: { n: api.Network; caller: 
   const id = useId()
   const { key, users, members } = caller
   const options = (keys: Held[], kind: string) =>
-    keys.map(k => <option key={k.memberId} value={k.memberId}>{`${plain(k.label)} (${kind})`}</option>)
+    keys.map(k => (
+      <option
+        key={k.memberId}
+        value={k.memberId}
+      >{`${plain(k.label)} (${kind}${users.some(u => u.renews === k.memberId) ? ', old certificate' : ''})`}</option>
+    ))
   return (
     <div className="field">
       <label htmlFor={id}>Call as</label>
@@ -66,6 +72,11 @@ function UserState({ n, user, forget }: { n: api.Network; user: Held; forget: ()
     enabled: !isLedger(n), // which has users of its own
     refetchInterval: q => !q.state.data && 3000,
   })
+  const earlier = useDerived(async () => {
+    const old =
+      user.renews && !isLedger(n) && (await api.nodeOrNone<api.User>(n.name, `gov/service/users/${user.renews}`))
+    return old ? { user_data: api.dataOfUser(old) } : {}
+  }, [n.name, user.renews])
   return (
     <>
       <div className="row small">
@@ -80,8 +91,11 @@ function UserState({ n, user, forget }: { n: api.Network; user: Held; forget: ()
         <Notice tone="attention">
           <p>Members have not added {name} as a user yet.</p>
           <div className="row">
-            <Button onPress={() => setDialog('propose')}>Propose this user</Button>
+            <Button disabled={!earlier.value} onPress={() => setDialog('propose')}>
+              Propose this user
+            </Button>
           </div>
+          {earlier.error !== undefined && <ProblemView error={earlier.error} />}
         </Notice>
       )}
       <SignDialog
@@ -90,7 +104,10 @@ function UserState({ n, user, forget }: { n: api.Network; user: Held; forget: ()
         open={dialog === 'propose'}
         onClose={close}
         make={() =>
-          toSign('proposal', propose(n.status.appUri, [{ name: 'set_user', args: { cert: user.certificate } }]))
+          toSign(
+            'proposal',
+            propose(n.status.appUri, [{ name: 'set_user', args: { cert: user.certificate, ...earlier.value } }]),
+          )
         }
         onDone={r => go(`/networks/${n.name}/proposals/${(r.body as api.Proposal).proposalId}`)}
       />

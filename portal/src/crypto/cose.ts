@@ -3,11 +3,12 @@
 // internal/crypto/cose, so that both make the same bytes to be signed.
 import { decode, encodeHeader, type Header } from '../../../clients/typescript/src/cbor'
 import { encodeMessage, label, parseMessage, toBeSigned } from '../../../clients/typescript/src/cose'
-import { text, utf8, type Bytes } from './bytes'
+import { text, unbase64, utf8, type Bytes } from './bytes'
 import { rawSignature } from '../../../clients/typescript/src/der'
-import { publicKeyOf, type Certificate } from './x509'
+import { parsePublicKey, publicKeyOf, type PublicKey } from './x509'
 
-export type Kind = 'proposal' | 'ballot' | 'withdrawal' | 'ack' | 'state_digest' | 'recovery_share' | 'succession'
+export type Kind =
+  'proposal' | 'ballot' | 'withdrawal' | 'ack' | 'state_digest' | 'recovery_share' | 'succession' | 'keeper'
 
 export interface Message {
   kind: Kind
@@ -70,6 +71,7 @@ export interface Parsed {
   createdAt?: number
   service?: string
   payload: Bytes
+  delegation?: Bytes // if a keeper has signed: the member's message that names it
   header: Bytes
   signature: Bytes
 }
@@ -94,6 +96,7 @@ function parseParts(header: unknown, payload: unknown): Omit<Parsed, 'signature'
   const proposalId = h.get('ccf.gov.msg.proposal_id')
   const createdAt = h.get('ccf.gov.msg.created_at')
   const service = h.get('synod.gov.service')
+  const delegation = h.get('synod.gov.delegation')
   if (!(kid instanceof Uint8Array) || (kind !== undefined && typeof kind !== 'string'))
     throw new Error('not a governance message')
   return {
@@ -101,6 +104,7 @@ function parseParts(header: unknown, payload: unknown): Omit<Parsed, 'signature'
     kind: kind ?? '',
     payload: payload as Bytes,
     header: header as Bytes,
+    delegation: delegation instanceof Uint8Array ? (delegation as Bytes) : undefined,
     service: typeof service === 'string' ? service : undefined,
     proposalId: typeof proposalId === 'string' ? proposalId : undefined,
     createdAt: typeof createdAt === 'number' ? createdAt : undefined,
@@ -109,7 +113,7 @@ function parseParts(header: unknown, payload: unknown): Omit<Parsed, 'signature'
 
 // verify checks a message by the certificate of the member who is to have
 // signed it; it does not compare the member's ID.
-export async function verify(b: Bytes, signer: Certificate): Promise<Parsed> {
+export async function verify(b: Bytes, signer: PublicKey): Promise<Parsed> {
   const m = parse(b)
   const alg = algorithms[signer.algorithm]
   if (!alg) throw new Error(`unsupported key: ${signer.algorithm}`)
@@ -122,6 +126,17 @@ export async function verify(b: Bytes, signer: Certificate): Promise<Parsed> {
   )
   if (!good) throw new Error('the signature is not by this certificate')
   return m
+}
+
+// verifyMemberOrKeeper also accepts a key that the member has named as its keeper. It cannot know of a revocation.
+export async function verifyMemberOrKeeper(b: Bytes, member: PublicKey): Promise<Parsed> {
+  const { delegation, memberId } = parse(b)
+  if (!delegation) return verify(b, member)
+  const named = await verify(delegation, member)
+  const { version, key } = JSON.parse(text(named.payload)) as { version?: number; key?: string }
+  if (named.kind !== 'keeper' || named.memberId !== memberId || version !== 1 || !key)
+    throw new Error('the member has not named this keeper')
+  return verify(b, parsePublicKey(unbase64(key)))
 }
 
 // coseSignature returns r‖s of 2 × size bytes. Key stores give either that, or a pair in DER.

@@ -1,6 +1,6 @@
 // What this browser keeps: members' keys, pins of services, what was signed,
 // and drafts. All in IndexedDB, which belongs to this origin alone.
-import type { Anchors } from './anchor'
+import type { Anchor, Anchors } from './anchor'
 import type { Held } from './keys'
 import { firstCertificate } from './pem'
 
@@ -14,7 +14,10 @@ export interface Pin extends Anchors {
   before?: { key: string; certificate?: string; certificateDigest?: string; until: number }[]
   code?: { measurement: string; hostData: string } // that a member has said to be the service's
   succeeded?: boolean // members have signed this key. how is then that of the pin at which their signatures begin
+  approved?: boolean // a member has approved its recovery here. how is then that of the pin before
   trustFile?: TrustFile
+  // What a node itself has said when root was the newest. hosts are the fingerprints of the operator members' keys.
+  lastState?: { root: string; anchor: Anchor; hosts: string[] }
 }
 
 // Root, Signatory and Consortium are parts of a trust file, as far as pages show them.

@@ -102,6 +102,7 @@ export interface Held {
   exported: boolean
   madeAt: number
   usedAt?: number
+  renews?: string // of a user: the ID of its earlier certificate
 }
 
 // refuseLossOfKey throws if an import would replace a member's encryption key. The browser may have its only

@@ -5,12 +5,16 @@ import { certificateDigest, parsePEMCertificate } from './x509'
 // first contact: it could show an important service under a harmless name.
 export async function ownPin(network: string): Promise<db.Pin | undefined> {
   const pin = await db.pin(network)
-  const twin = pin && (await db.pins()).find(p => p.key === pin.key && p.network !== pin.network)
+  if (pin) await refuseTwin(pin)
+  return pin
+}
+
+export async function refuseTwin(pin: db.Pin) {
+  const twin = (await db.pins()).find(p => p.key === pin.key && p.network !== pin.network)
   if (twin)
     throw new Error(
-      `Nothing was sent: the managed service has shown the same identity for ${network} and ${twin.network}, so this would count in both. Tell the other members, and forget the wrong pin under Keys.`,
+      `Nothing was sent: the managed service has shown the same identity for ${pin.network} and ${twin.network}, so this would count in both. Tell the other members, and forget the wrong pin under Keys.`,
     )
-  return pin
 }
 
 // replaced returns a pin for the service's next key. It keeps what the checks of a recovery need.
@@ -22,7 +26,7 @@ export async function replaced(old: db.Pin, key: string, certificate: string): P
     certificateDigest: await digestOf(old.certificate).catch(() => ''),
     until: Date.now(),
   }
-  const { network, how, code, anchor, earlierAnchors, trustFile } = old
+  const { network, how, code, anchor, earlierAnchors, trustFile, lastState } = old
   const before = [...(old.before ?? []), left]
-  return { network, key, certificate, how, at: Date.now(), code, anchor, earlierAnchors, trustFile, before }
+  return { network, key, certificate, how, at: Date.now(), code, anchor, earlierAnchors, trustFile, lastState, before }
 }

@@ -108,11 +108,16 @@ export const memberID = async (der: Uint8Array) => hex(await sha256(der))
 
 // keyFingerprint is what pins compare: it survives a renewed certificate.
 export const keyFingerprint = async (c: Certificate) => hex(await sha256(c.spki))
+export const fingerprintOf = (pem: string) => keyFingerprint(parsePEMCertificate(pem))
 
 // certificateDigest is what 0.1.0 and 0.2.0 printed as the fingerprint. It identifies a service just as well.
 export const certificateDigest = async (c: Certificate) => hex(await sha256(c.der))
 
-export async function publicKeyOf(c: Certificate): Promise<CryptoKey> {
+export type PublicKey = Pick<Certificate, 'spki' | 'algorithm'>
+
+export const parsePublicKey = (spki: Bytes): PublicKey => ({ spki, algorithm: readAlgorithm(items(parse(spki))[0]) })
+
+export async function publicKeyOf(c: PublicKey): Promise<CryptoKey> {
   return crypto.subtle.importKey('spki', c.spki, { name: 'ECDSA', namedCurve: c.algorithm }, true, ['verify'])
 }
 

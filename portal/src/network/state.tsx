@@ -91,11 +91,12 @@ const words: Record<string, (c: Condition) => [text: string, to: string, action:
       ? ['Applications see the operator', 'upgrades', 'Upgrades']
       : ['Applications see the operator', 'members', 'Members'],
   SuccessionMissing: () => ['Members have not signed the recovery', 'recovery', 'Recovery'],
+  SurvivesReboot: () => ['A reboot would need people', 'recovery', 'Recovery'],
   LogsExported: () => ['Logs are not exported', 'logs', 'Logs'],
 }
 
-// A message can end with the command that helps. Here, a link does.
-const COMMAND = / \(synod [a-z -]+\)$/
+// A message can have the command that helps. Here, a link does.
+const COMMAND = / \(synod [^()]+\)/
 
 // attention lists problems and tasks, the most severe first.
 export function attention(n: Network): Attention[] {
@@ -111,12 +112,14 @@ export function attention(n: Network): Attention[] {
     return [...out, { kind: 'Available', tone: 'unknown', text, to: `${at}/nodes`, action: 'Nodes' }]
   }
   const lost = quorumLost(n)
+  const recovering = !!s.waiting && s.waiting.for !== 'Successions' // the lost nodes are no task of their own
   const waits = s.conditions?.some(c => c.type === 'WaitingForMembers' && c.status === 'True')
   for (const c of s.conditions ?? []) {
     const tone = tones[c.severity ?? 'Ok']
     if (!tone || !(c.type in words)) continue
     if (lost && (c.type === 'QuorumAtRisk' || c.type === 'Degraded')) continue // implied by the lost quorum
     if (c.type === 'Available' && ['ServiceOpening', 'ServiceRecovering'].includes(c.reason ?? '') && waits) continue // WaitingForMembers says the same
+    if (recovering && c.type === 'SurvivesReboot') continue
     const [text, to, action] = words[c.type]!(c)
     out.push({
       kind: c.type,
@@ -126,7 +129,7 @@ export function attention(n: Network): Attention[] {
       action,
     })
   }
-  for (const node of lost ? [] : (s.nodes ?? [])) {
+  for (const node of lost || recovering ? [] : (s.nodes ?? [])) {
     if (node.health === 'NeedsReplacement')
       out.push({
         tone: 'attention',
@@ -174,6 +177,7 @@ export const operationState = (o: Operation): [Tone, string] =>
 
 export function stateOf(n: Network): [Tone, string] {
   if (stale(n)) return ['unknown', 'Unknown']
+  if (n.status.waiting?.people === false) return ['working', 'Keepers are recovering']
   if (n.operation && attention(n).some(a => a.kind === 'WaitingForMembers')) return ['attention', 'Waiting for members']
   if (n.operation) {
     const steps = n.operation.steps ?? []
@@ -184,6 +188,7 @@ export function stateOf(n: Network): [Tone, string] {
   if (paused(n)) return ['stopped', 'Paused']
   const worst = attention(n).find(x => x.tone !== 'stopped') // information needs no action
   if (n.status.provisioningState === 'Failed') return ['failed', 'Failed']
+  if (n.status.waiting && worst?.kind === 'SuccessionMissing') return [worst.tone, 'Waiting for members']
   if (outage(n) && worst?.kind === 'WaitingForMembers') return ['failed', 'Waiting for members']
   if (!worst)
     return n.status.provisioningState === 'Succeeded'

@@ -9,7 +9,7 @@ import { isLedger } from '../network/kind'
 import type { PageProps } from '../network/page'
 import { outage } from '../network/state'
 import { Activation } from '../signing/activation'
-import { Loading, Notice, ProblemView, Title } from '../ui/ui'
+import { Loading, ProblemView, Title } from '../ui/ui'
 import { Overview } from './overview/overview'
 import { useTrust } from '../network/trust'
 import { IdentityChanged } from '../trust/identity_changed'
@@ -35,6 +35,20 @@ const Backups = lazyPage(() => import('./operate/backups'), 'Backups')
 const Upgrades = lazyPage(() => import('./operate/upgrades'), 'Upgrades')
 const Recovery = lazyPage(() => import('./recovery/recovery'), 'Recovery')
 const NetworkSettings = lazyPage(() => import('./operate/network_settings'), 'NetworkSettings')
+
+// These pages are the word of the managed service anyway, so they stay readable while a new key is not proven.
+const REPORTED = [
+  '',
+  'nodes',
+  'logs',
+  'requests',
+  'incidents',
+  'metrics',
+  'backups',
+  'upgrades',
+  'recovery',
+  'settings',
+]
 
 export function NetworkPages({ name }: { name: string }) {
   const q = useQuery({
@@ -62,24 +76,27 @@ export function NetworkPages({ name }: { name: string }) {
     )
   }
   const n = q.data
-  // The page Recovery shows the change above its steps.
-  if (trust.state === 'changed' && !path.toLowerCase().endsWith('/recovery')) {
-    return (
-      <>
-        <Title crumb={<Link href="/networks">Networks</Link>}>{n.name}</Title>
-        {outage(n) && <Notice tone="failed">The managed service reports that this network is down.</Notice>}
-        <IdentityChanged n={n} trust={trust} />
-      </>
-    )
-  }
   const p: PageProps = { n, trust }
+  const changed = trust.state === 'changed'
+  const blocked = changed && !REPORTED.includes(path.split('/')[3]?.toLowerCase() ?? '')
   const at = '/networks/:name'
   return (
     <Suspense fallback={<Loading what="the page" />}>
       {q.error ? <ProblemView error={q.error} retry={() => void q.refetch()} /> : null}
       <Activation key={n.name} {...p} />
+      {changed && <IdentityChanged key={trust.current} {...p} />}
       <Upkeep {...p} />
       <Switch>
+        {blocked && (
+          <Route>
+            <Title crumb={<Link href="/networks">Networks</Link>}>{n.name}</Title>
+            {outage(n) && <p>The managed service reports that this network is down.</p>}
+            <p className="prose">
+              This page verifies or signs for the service, so it waits until the new identity is proven. You can read
+              the <Link href={`/networks/${n.name}/logs`}>logs</Link>, nodes, incidents, metrics and backups meanwhile.
+            </p>
+          </Route>
+        )}
         <Route path={at}>
           <Overview {...p} old={!!q.error} />
         </Route>
@@ -135,7 +152,7 @@ export function NetworkPages({ name }: { name: string }) {
           <Upgrades {...p} />
         </Route>
         <Route path={`${at}/recovery`}>
-          <Recovery {...p} />
+          <Recovery {...p} old={!!q.error} />
         </Route>
         <Route path={`${at}/settings`}>
           <NetworkSettings {...p} />

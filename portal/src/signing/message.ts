@@ -7,7 +7,7 @@ import * as cose from '../crypto/cose'
 import * as db from '../crypto/db'
 import { utf8, type Bytes } from '../crypto/bytes'
 import { signedBy, type Held } from '../crypto/keys'
-import { ownPin } from '../crypto/pin'
+import { ownPin, refuseTwin } from '../crypto/pin'
 import { refusePrivateKeys } from '../crypto/private'
 import { acceptBallot, vote, type Intent } from '../intents'
 import { digestOf, readKeys, readMessage, type Message } from '../review'
@@ -113,6 +113,15 @@ export async function signHere(network: string, key: Held, first: Prepared): Pro
     ? sendWithTimeRetry(first.message.createdAt!, sign)
     : sign(first.message.createdAt!))
   void db.putKey({ ...key, usedAt: Date.now() })
+  return r
+}
+
+// signFor signs a message that needs no dialog for the service of this pin, sends it, and waits for its commit.
+export async function signFor(pin: db.Pin, key: Held, what: ToSign): Promise<Reply<unknown>> {
+  await refuseTwin(pin)
+  const r = await signHere(pin.network, key, await layOut(pin.key, key.memberId, curveOf(key), what, now()))
+  if (r.txid && (await api.waitCommitted(pin.network, r.txid)) !== 'Committed')
+    throw new Error(`Transaction ${r.txid} was lost when the primary changed. Sign again.`)
   return r
 }
 

@@ -1,7 +1,7 @@
 // Two ways to read a node's exact responses.
 import { Problem, sessionHeader } from '../api/http'
 import * as api from '../api/portal'
-import { utf8, type Bytes } from '../crypto/bytes'
+import { text, utf8, type Bytes } from '../crypto/bytes'
 
 export type Reader = (path: string) => Promise<{ status: number; body: Bytes }>
 
@@ -26,12 +26,22 @@ export const relayed =
   }
 
 // direct reads from a node of the service with this key, through TLS that ends in this browser. The managed
-// service opens such tunnels only to an open service, and only for those who may govern it.
+// service opens such tunnels only to an open service, and only for those who may govern it. A key that is not
+// pinned needs its certificate.
 export const direct =
-  (network: string, key: string): Reader =>
+  (network: string, key: string, certificate?: string): Reader =>
   async target => {
     const { call } = await import('../call/call')
-    const r = await call({ name: network, status: {}, key }, { method: 'GET', target, headers: [], body: utf8('') })
+    const r = await call(
+      { name: network, status: {}, key, certificate },
+      { method: 'GET', target, headers: [], body: utf8('') },
+    )
     if (r.cut) throw new Error(`The node’s response to ${target} is incomplete. Try again, or use the command line.`)
     return r
   }
+
+export async function readJSON<T>(read: Reader, path: string): Promise<T> {
+  const { status, body } = await read(path)
+  if (status !== 200) throw new Error(`The node has responded to ${path} with status ${status}. Try again.`)
+  return JSON.parse(text(body))
+}

@@ -1,23 +1,17 @@
 // What a member signs for trust files: successions, and sets of members.
-import * as api from '../api/portal'
 import { signSuccession as cli } from '../commands'
 import { text, unbase64 } from '../crypto/bytes'
 import * as db from '../crypto/db'
 import type { Held } from '../crypto/keys'
 import { keyFingerprint, parsePEMCertificate } from '../crypto/x509'
-import { curveOf, prepare, signHere } from '../signing/message'
+import { signFor } from '../signing/message'
 import { checkSoon, pinWithFile } from './file'
 import { direct, type Reader } from './node'
 import { Refused, run, type Decision, type RecoveryInput, type Signer } from './tasks'
 
-async function publish(pin: db.Pin, key: Held, statement: string) {
+function publish(pin: db.Pin, key: Held, statement: string) {
   const path = 'members/successions:submit'
-  const what = { kind: 'succession', path, text: text(unbase64(statement)), cli: cli() } as const
-  const p = await prepare(pin.network, key.memberId, curveOf(key), what)
-  if (p.message.service !== pin.key) throw new Error('The identity of the service has changed. Nothing was signed.')
-  const { txid } = await signHere(pin.network, key, p)
-  if (txid && (await api.waitCommitted(pin.network, txid)) !== 'Committed')
-    throw new Error(`Transaction ${txid} was lost when the primary changed. Sign again.`)
+  return signFor(pin, key, { kind: 'succession', path, text: text(unbase64(statement)), cli: cli() })
 }
 
 // carryOut decides, stores the member's record, and only then signs. A signature that the record lacks would let
@@ -26,21 +20,24 @@ async function carryOut(
   network: string,
   key: Held,
   decide: (s: Signer, read: Reader, pin: db.Pin) => Promise<Decision>,
+  approved?: db.Pin,
 ) {
-  const pin = await pinWithFile(network)
+  const pin = approved ?? (await pinWithFile(network))
   const at = `record ${await keyFingerprint(parsePEMCertificate(key.certificate))}`
   const decision = await navigator.locks.request(at, async () => {
     const signer = {
       service: pin.certificate,
       network: pin.network,
-      trustFile: pin.trustFile.file,
+      trustFile: pin.trustFile!.file,
       member: key.certificate,
       records: await db.draft<string>(at),
     }
-    const decided = await decide(signer, direct(network, pin.key), pin)
+    const decided = await decide(signer, direct(network, pin.key, pin.certificate), pin)
     if (decided.records) await db.putRecord(at, decided.records)
     return decided
   })
+  const pinned = approved ?? (await db.pin(network))
+  if (pinned?.key !== pin.key) throw new Error('The identity of the service has changed. Nothing was signed.')
   for (const statement of decision.statements ?? []) await publish(pin, key, statement)
   await checkSoon(network)
   return decision
@@ -48,25 +45,37 @@ async function carryOut(
 
 // lostKey returns the key that this browser has trusted before the present one. Of several that the user has only
 // typed, one can be of the operator's own service, so the member has to choose.
-function lostKey({ key, trustFile, before = [], succeeded }: db.Pin): string | undefined {
+function lostKey({ key, trustFile, before = [], succeeded, approved }: db.Pin): string | undefined {
   if (trustFile && trustFile.key !== key) return trustFile.key
-  return succeeded || before.length === 1 ? before.at(-1)?.key : undefined
+  return succeeded || approved || before.length === 1 ? before.at(-1)?.key : undefined
 }
 
 // signSuccession signs that the service with this key continues the lost one. It can be repeated.
-export async function signSuccession(network: string, service: string, key: Held, said: RecoveryInput) {
-  const { old_keys } = await carryOut(network, key, async (signer, read, pin) => {
-    if (pin.key !== service) throw new Error('The identity of the service has changed. Nothing was signed.')
-    const previous = said.previous || lostKey(pin)
-    const original = (await db.pins()).find(p => p.key === previous && p.network !== pin.network)
-    if (original)
-      throw new Refused(
-        'copy',
-        `this is a copy of the network ${original.network}, whose clients a signature would lead here`,
-      )
-    const anchors = [...(pin.earlierAnchors ?? []), ...(pin.anchor ? [pin.anchor] : [])]
-    return run('succeed', { ...signer, ...said, previous, anchors, seen: pin.trustFile?.seen }, read)
-  })
+// approved takes the place of the stored pin.
+export async function signSuccession(
+  network: string,
+  service: string,
+  key: Held,
+  said: RecoveryInput,
+  approved?: db.Pin,
+) {
+  const { old_keys } = await carryOut(
+    network,
+    key,
+    async (signer, read, pin) => {
+      if (pin.key !== service) throw new Error('The identity of the service has changed. Nothing was signed.')
+      const previous = said.previous || lostKey(pin)
+      const original = (await db.pins()).find(p => p.key === previous && p.network !== pin.network)
+      if (original)
+        throw new Refused(
+          'copy',
+          `this is a copy of the network ${original.network}, whose clients a signature would lead here`,
+        )
+      const anchors = [...(pin.earlierAnchors ?? []), ...(pin.anchor ? [pin.anchor] : [])]
+      return run('succeed', { ...signer, ...said, previous, anchors, seen: pin.trustFile?.seen }, read)
+    },
+    approved,
+  )
   if (!old_keys?.length) throw new Refused('no_previous', 'this browser does not know which service was lost')
 }
 

@@ -5,7 +5,7 @@ import type { Anchor } from '../crypto/anchor'
 import { base64, hex } from '../crypto/bytes'
 import type { Consortium, Root, Signatory } from '../crypto/db'
 import { sentence } from '../verify/steps'
-import { Verifier } from '../verify/verifier'
+import { Verifier, type Checked } from '../verify/verifier'
 import type { Reader } from './node'
 
 // OwnKeys is charter.Own of the Go code.
@@ -73,6 +73,26 @@ export interface RecoveryInput {
   tookPart?: boolean
 }
 
+// Known is signing.Remembered of the Go code.
+export interface Known {
+  key: string
+  anchor?: Anchor
+  seen?: string
+  hardware: boolean
+  hosts: string[]
+  own: string[]
+}
+
+// Review is signing.Findings of the Go code.
+export interface Review {
+  recovery: Checked & { service_key: string; hardware: boolean }
+  proof?: 'evidence' | 'host' | 'own'
+  refusal?: { reason: string; message: string }
+  loss?: string
+  lost?: number
+  changes?: string[]
+}
+
 // Decision is signing.Output of the Go code.
 export interface Decision {
   records: string | null
@@ -98,6 +118,7 @@ interface Tasks {
   addEarlierKeys(input: { trustFile: string; record: string }): string
   follow(input: { trustFile: string; state: object; seen?: Root; key: string }): Followed
   status(input: { service: string; trustFile?: string }): Status
+  review(input: { service: string; known: Known; policy?: string }): Review
   succeed(input: Signer & RecoveryInput & { anchors: Anchor[]; seen?: Root }): Decision
   vote(input: Signer & { proposalId: string; proposal: string }): Decision
   confirmMembers(input: Signer & { digest: string }): Decision

@@ -2,11 +2,14 @@
 import { useQuery } from '@tanstack/react-query'
 import { Link, useLocation } from 'wouter'
 import type { PageProps } from '../network/page'
+import { useBrowserKeys } from '../network/members'
 import { outage, ready } from '../network/state'
 import { Button, Notice } from '../ui/ui'
+import { Approved } from './approved'
 import { Differs, confirm, endConfirmation } from './charter'
 import { Refusal } from './comparison'
 import { CHECK_EVERY, refresh } from './file'
+import { noteLastState } from './known'
 import { WhyNotFollowed } from './parts'
 import { signAllowed } from './sign'
 
@@ -42,14 +45,19 @@ function useOnceOpen(p: PageProps, name: string, task: (network: string, service
 
 export function Upkeep(p: PageProps) {
   const [path] = useLocation()
-  const state = useFileState(p).data
+  const { data } = useFileState(p)
+  const state = p.trust.state === 'pinned' ? data : undefined
   const { error: unconfirmed, refetch } = useOnceOpen(p, 'confirm activation', confirm)
   const unsigned = useOnceOpen(p, 'sign succession', signAllowed).error
+  const keys = useBrowserKeys()
+  // A failure needs no notice: at worst, the member has to type a fingerprint after a recovery.
+  useOnceOpen(p, `last state ${p.trust.pin?.trustFile?.seen.transaction_id} ${keys.length}`, noteLastState)
   const recovery = `/networks/${p.n.name}/recovery`
   const differs = unconfirmed instanceof Differs ? unconfirmed.comparison : undefined
   const acceptChanges = () => endConfirmation(p.n.name).then(() => refetch())
   return (
     <>
+      <Approved {...p} />
       {unconfirmed && (
         <Notice tone={differs && !differs.changes ? 'failed' : 'attention'}>
           <p>

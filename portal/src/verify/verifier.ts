@@ -195,7 +195,7 @@ export interface Expected {
 // Checked is a founding statement that is as expected.
 export interface Checked {
   digest: string
-  previous: { service_key: string; last: string; snapshot?: string }
+  previous: { service_key: string; last: string; snapshot?: string; snapshot_recorded?: boolean }
   tables: Digests
   ceiling: boolean // the keys go to no virtual node
   seen?: Anchor // the member's anchor, if that is of the lost service

@@ -61,6 +61,8 @@ func (r *round) run() (any, error) {
 		return withInput(r, follow)
 	case "status":
 		return withInput(r, readStatus)
+	case "review":
+		return withInput(r, review)
 	case "succeed":
 		return withInput(r, succeed)
 	case "vote":

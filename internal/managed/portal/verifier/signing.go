@@ -27,6 +27,20 @@ func (s *signer) input() (signing.Input, error) {
 	return signing.Input{Service: s.Service, Address: s.Network, Member: s.Member, Records: s.Records, Policy: policy}, err
 }
 
+type reviewInput struct {
+	judgement
+	Service string             `json:"service"` // the reported certificate
+	Known   signing.Remembered `json:"known"`
+}
+
+func review(r *round, in reviewInput) (*signing.Findings, error) {
+	o, err := in.options()
+	if err != nil {
+		return nil, err
+	}
+	return signing.CheckRelayed(&r.Gatherer, in.Service, in.Known, o)
+}
+
 type successionInput struct {
 	signer
 	Previous   string              `json:"previous"`

@@ -3,6 +3,7 @@ import { useQuery } from '@tanstack/react-query'
 import { useState } from 'react'
 import * as access from '../../api/access'
 import { queries } from '../../api/live'
+import { expiryOf } from '../../expiry'
 import { FormDialog } from '../../ui/form'
 import {
   Button,
@@ -19,12 +20,14 @@ import {
 } from '../../ui/ui'
 import { GrantFields, roles, scopeWords } from './grant'
 
+const expiry = (t: access.Token) => expiryOf(Date.parse(t.expiresAt))
 const refresh = () => queries.invalidateQueries({ queryKey: ['tokens'] })
 
 export function Tokens({ own, named }: { own: access.Grant[]; named: (principal: string) => string }) {
   const q = useQuery({ queryKey: ['tokens'], queryFn: access.tokens })
   const [creating, setCreating] = useState(false)
   const [made, setMade] = useState<access.Token>()
+  const [renewing, setRenewing] = useState<access.Token>()
   const [revoking, setRevoking] = useState<access.Token>()
   return (
     <Panel
@@ -56,7 +59,7 @@ export function Tokens({ own, named }: { own: access.Grant[]; named: (principal:
               width: 150,
               cell: t => (
                 <>
-                  {Date.parse(t.expiresAt) < Date.now() && <span className="tag">expired</span>}
+                  {expiry(t) && <span className="tag">{expiry(t)}</span>}
                   <div className="small muted">{t.id}</div>
                 </>
               ),
@@ -69,10 +72,16 @@ export function Tokens({ own, named }: { own: access.Grant[]; named: (principal:
             {
               kind: 'actions',
               name: 'Actions',
+              width: 170,
               cell: t => (
-                <Button kind="quiet" onPress={() => setRevoking(t)}>
-                  Revoke
-                </Button>
+                <span className="row">
+                  <Button kind="quiet" onPress={() => setRenewing(t)}>
+                    Renew
+                  </Button>
+                  <Button kind="quiet" onPress={() => setRevoking(t)}>
+                    Revoke
+                  </Button>
+                </span>
               ),
             },
           ]}
@@ -95,6 +104,7 @@ export function Tokens({ own, named }: { own: access.Grant[]; named: (principal:
           </div>
         </Dialog>
       )}
+      {renewing && <RenewToken token={renewing} onClose={() => setRenewing(undefined)} />}
       {revoking && (
         <FormDialog
           title={`Revoke the token ${plain(revoking.name)}?`}
@@ -107,6 +117,21 @@ export function Tokens({ own, named }: { own: access.Grant[]; named: (principal:
         </FormDialog>
       )}
     </Panel>
+  )
+}
+
+function RenewToken({ token, onClose }: { token: access.Token; onClose: () => void }) {
+  const [days, setDays] = useState('90')
+  return (
+    <FormDialog
+      title={`Renew the token ${plain(token.name)}`}
+      action="Renew token"
+      send={() => access.renewToken(token.id, Number(days)).then(refresh)}
+      onClose={onClose}
+    >
+      <p className="prose">Its secret stays the same, so clients need no change. Only its owner can renew it.</p>
+      <Field label="Days until it expires" kind="number" hint="Up to 366" value={days} onChange={setDays} />
+    </FormDialog>
   )
 }
 

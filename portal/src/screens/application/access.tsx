@@ -5,6 +5,7 @@ import * as api from '../../api/portal'
 import { text, unbase64 } from '../../crypto/bytes'
 import { certificateEnd, parsePEMCertificate } from '../../crypto/x509'
 import * as commands from '../../commands'
+import { expiryOf } from '../../expiry'
 import { propose, type Action } from '../../intents'
 import { ActionDialog } from '../../propose/dialog'
 import {
@@ -15,6 +16,7 @@ import {
   Icon,
   Loading,
   Mark,
+  Notice,
   Panel,
   ProblemView,
   Table,
@@ -54,6 +56,8 @@ const dataWords = (u: api.User) =>
     )
     .join(', ')
 
+const expiry = (u: api.User) => expiryOf(certificateEnd(u.certificate))
+
 export function Access({ n }: PageProps) {
   const key = ['network', n.name.toLowerCase()]
   const [, go] = useLocation()
@@ -86,6 +90,15 @@ export function Access({ n }: PageProps) {
       >
         Users and tokens
       </Title>
+      {!ledger && users.data?.some(expiry) && (
+        <Notice tone="attention">
+          <p>
+            The marked users need a <Link href="/docs/operate/expiry">renewed certificate</Link>. With a user’s files,
+            run:
+          </p>
+          <Cli line={commands.renewUser(n.status.appUri)} />
+        </Notice>
+      )}
       {ledger ? (
         <LedgerUsers n={n} />
       ) : (
@@ -110,7 +123,12 @@ export function Access({ n }: PageProps) {
                 </EmptyState>
               }
               columns={[
-                { kind: 'name', name: 'User', value: userName },
+                {
+                  kind: 'name',
+                  name: 'User',
+                  value: userName,
+                  cell: u => expiry(u) && <span className="tag">{expiry(u)}</span>,
+                },
                 { kind: 'text', name: 'Data', cell: u => dataWords(u) || <span className="muted">none</span> },
                 { kind: 'identifier', name: 'User ID', value: u => u.userId },
                 {

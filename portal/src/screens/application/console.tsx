@@ -15,6 +15,7 @@ import { Button, Check, Cli, EmptyState, Field, Loading, Panel, ProblemView, Tit
 import { endpointsOf, listOf, type Endpoint } from '../../changes/bundle'
 import { ResponseView } from './console_response'
 import { CallerChoice, NewUser, useCaller, type Caller } from '../../call/caller'
+import { Renewals } from '../../call/renewal'
 import { clockWarning, now } from '../../signing/clock'
 import { LEDGER_VERSION, isLedger } from '../../network/kind'
 import { Crumb, type PageProps } from '../../network/page'
@@ -62,6 +63,7 @@ export function Console({ n, trust }: PageProps) {
       >
         Console
       </Title>
+      <Renewals n={n} />
       {refused ? (
         <ProblemView error={new Problem(403, 'AuthorizationFailed', refused)} />
       ) : (

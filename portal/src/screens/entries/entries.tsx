@@ -6,6 +6,7 @@ import { Problem } from '../../api/http'
 import { queries } from '../../api/live'
 import { call } from '../../call/call'
 import { CallerChoice, NewUser, useCaller } from '../../call/caller'
+import { Renewals } from '../../call/renewal'
 import { callOnce } from '../../call/once'
 import { appendAndList } from '../../commands'
 import type { Held } from '../../crypto/keys'
@@ -76,6 +77,7 @@ export function Entries(page: PageProps) {
       >
         Entries
       </Title>
+      <Renewals n={n} />
       {refused ? (
         <ProblemView error={new Problem(403, 'AuthorizationFailed', refused)} />
       ) : caller.loading ? (

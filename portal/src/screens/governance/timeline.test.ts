@@ -1,9 +1,12 @@
 import { expect, test } from 'vitest'
+import { decode, encodeHeader, type Header } from '../../../../clients/typescript/src/cbor'
+import { encodeMessage, toBeSigned } from '../../../../clients/typescript/src/cose'
 import type { Step } from '../../api/governance'
 import { base64, utf8 } from '../../crypto/bytes'
 import * as cose from '../../crypto/cose'
 import { encodePEM } from '../../crypto/pem'
-import { memberID, selfSigned } from '../../crypto/x509'
+import { memberID, parsePEMCertificate, selfSigned } from '../../crypto/x509'
+import { reopen } from '../../intents'
 import { readBallot } from '../../review'
 import { checkStep } from './timeline'
 
@@ -44,4 +47,44 @@ test('each step is verified by the certificate of its member, for its proposal',
     expect(c.ok, JSON.stringify(lie)).toBe(false)
     expect(c.why).toContain(why)
   }
+})
+
+test('a keeper’s proposal is verified only with its member’s delegation, and only if it opens the service', async () => {
+  const [alice, keeper, stranger] = [await member('alice'), await member('keeper'), await member('stranger')]
+  const key = base64(parsePEMCertificate(keeper.certificate).spki)
+  const check = async ({
+    by = alice,
+    kind = 'keeper' as cose.Kind,
+    signer = keeper,
+    body = reopen('', 'a', 'b').body,
+  }) => {
+    const delegation = await cose.sign(by.key, alice.id, {
+      kind,
+      createdAt: 1,
+      payload: utf8(JSON.stringify({ version: 1, key })),
+    })
+    const payload = utf8(JSON.stringify(body))
+    const { header } = cose.parseUnsigned(
+      cose.prepare(alice.id, 'P-384', { kind: 'proposal', createdAt: 1, payload }).tbs,
+    )
+    const headerBytes = encodeHeader((decode(header) as Header).set('synod.gov.delegation', delegation))
+    const signature = await crypto.subtle.sign(
+      { name: 'ECDSA', hash: 'SHA-384' },
+      signer.key,
+      toBeSigned(headerBytes, payload),
+    )
+    const message = base64(encodeMessage({ headerBytes, payload, signature: new Uint8Array(signature) }))
+    return checkStep(
+      { transactionId: '2.7', what: 'proposed', at: 1, memberId: alice.id, certificate: alice.certificate, message },
+      '',
+    )
+  }
+  expect(await check({})).toMatchObject({ ok: true, keeper: true })
+  for (const lie of [
+    { by: stranger },
+    { signer: stranger },
+    { kind: 'proposal' as const },
+    { body: { actions: [{ name: 'set_member' }] } },
+  ])
+    expect((await check(lie)).ok, Object.keys(lie)[0]).toBe(false)
 })

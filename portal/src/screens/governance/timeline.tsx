@@ -4,6 +4,7 @@ import type { Step } from '../../api/governance'
 import { hex, sha256, text, unbase64 } from '../../crypto/bytes'
 import * as cose from '../../crypto/cose'
 import { memberID, parsePEMCertificate } from '../../crypto/x509'
+import { opensRecovered, type Action } from '../../intents'
 import { readBallot } from '../../review'
 import { Quoted } from '../../signing/reason'
 import { useDerived } from '../../ui/derived'
@@ -15,9 +16,15 @@ export interface Checked {
   payload?: string
   createdAt?: number
   service?: string
+  keeper?: boolean
 }
 
 const kinds = { proposed: 'proposal', voted: 'ballot', ended: 'withdrawal' }
+
+function onlyOpens(proposal: string): boolean {
+  const { actions } = JSON.parse(proposal) as { actions: Action[] }
+  return actions.length === 1 && actions.every(opensRecovered)
+}
 
 // checkStep verifies that the member signed this step of this proposal. It cannot know whether the
 // member was one at that time. digest is that of the text on the page.
@@ -25,16 +32,20 @@ export async function checkStep(s: Step, proposal: string, digest?: string): Pro
   if (!s.message || !s.certificate) return { ok: false, why: 'the signed message is not in the ledger' }
   try {
     const certificate = parsePEMCertificate(s.certificate)
-    const m = await cose.verify(unbase64(s.message), certificate)
+    const m = await cose.verifyMemberOrKeeper(unbase64(s.message), certificate)
     if (m.memberId !== s.memberId || (await memberID(certificate.der)) !== s.memberId)
       return { ok: false, why: 'somebody else signed the message' }
     if (m.kind !== kinds[s.what] || (s.what !== 'proposed' && m.proposalId !== proposal))
       return { ok: false, why: 'the signed message is about something else' }
     if (s.what === 'proposed' && digest && hex(await sha256(m.payload)) !== digest)
       return { ok: false, why: 'the signed message has another text' }
+    const keeper = !!m.delegation
+    // A stolen keeper must not make any other text look like its member's.
+    if (keeper && (s.what === 'ended' || (s.what === 'proposed' && !onlyOpens(text(m.payload)))))
+      return { ok: false, why: 'a keeper signed it, which may only open a recovered service' }
     const name = s.member ? `${plain(s.member)}, as the managed service calls ` : ''
-    const why = `signed by the key of ${name}member ${shorten(s.memberId)}`
-    return { ok: true, why, payload: text(m.payload), createdAt: m.createdAt, service: m.service }
+    const why = `signed by the ${keeper ? 'keeper' : 'key'} of ${name}member ${shorten(s.memberId)}`
+    return { ok: true, why, payload: text(m.payload), createdAt: m.createdAt, service: m.service, keeper }
   } catch (e) {
     return { ok: false, why: e instanceof Error ? e.message : String(e) }
   }
@@ -53,7 +64,8 @@ export async function checkText(
   if (proposer && first.memberId !== proposer) return { ok: false, why: 'another member signed it' }
   if (service && c.service && c.service !== service) return { ok: false, why: 'it was signed for another service' }
   if (text !== null && c.payload !== text) return { ok: false, why: 'the proposer signed a different text' }
-  const why = `the proposer signed this text, with the key ${shorten(first.memberId!)}. Whose key that is, and the ID of the proposal, are only reported`
+  const by = c.keeper ? 'a keeper signed this text, for' : 'the proposer signed this text, with'
+  const why = `${by} the key ${shorten(first.memberId!)}. Whose key that is, and the ID of the proposal, are only reported`
   return { ...c, why }
 }
 
@@ -72,8 +84,9 @@ const outcomes: Record<string, [Tone, string]> = {
   Failed: ['failed', 'Failed, nothing was changed'],
 }
 
-function words(s: Step, vote: Step['vote']): [Tone, string] {
-  const who = s.member || shorten(s.memberId ?? '')
+function words(s: Step, vote: Step['vote'], keeper?: boolean): [Tone, string] {
+  const member = s.member || shorten(s.memberId ?? '')
+  const who = keeper ? `The keeper of ${member}` : member
   if (s.what === 'proposed') return ['working', `${who} proposed it`]
   if (s.what === 'ended') {
     const [tone, what] = outcomes[s.state ?? ''] ?? ['unknown', s.state ?? '']
@@ -105,7 +118,7 @@ export function Timeline({
         const c = checks?.[i]
         const ballot = s.what === 'voted' ? readBallot(c?.payload ?? '') : undefined
         const vote = s.what === 'voted' ? voteOf(c, digest) : undefined
-        const [tone, what] = words(s, vote ?? s.vote)
+        const [tone, what] = words(s, vote ?? s.vote, c?.keeper ?? s.keeper)
         const signed = s.what !== 'ended' || s.state === 'Withdrawn'
         return (
           <li key={`${s.transactionId} ${s.what} ${s.memberId}`}>

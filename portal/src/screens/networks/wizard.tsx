@@ -25,6 +25,7 @@ import { Request, run } from '../../network/act'
 import { applications } from '../../network/applications'
 import { allowActivation } from '../../signing/activate'
 import { expectConfirmation, keepCharter, makeCharter } from '../../trust/charter'
+import { RebootChoice, rebootChoice } from './after_reboot'
 import { fresh, type Member } from './draft'
 import { LedgerType, Options } from './options'
 import { Others } from './others'
@@ -68,7 +69,7 @@ async function makeFounder(f: Founder, network: string): Promise<Member> {
 // Wizard creates a network on one page: a name, a founder, and defaults for all else.
 export function Wizard() {
   const [, go] = useLocation()
-  const [n, setN] = useState<NewNetwork>(fresh)
+  const [draft, setDraft] = useState<NewNetwork>(fresh)
   const [founder, setFounder] = useState<Founder>({ name: '', passphrase: '', again: '', noCopy: false })
   const [loaded, setLoaded] = useState(false)
   const [error, setError] = useState<unknown>()
@@ -76,20 +77,26 @@ export function Wizard() {
   const [started, setStarted] = useState('') // the page of the operation
   const [taken, setTaken] = useState('')
   const names = useQuery({ queryKey: ['summary'], queryFn: api.summary })
-  const set = (part: Partial<NewNetwork>) => setN(old => ({ ...old, ...part }))
+  // Only the first response counts: with a later one, the server could change the choice just before the click.
+  const [virtual, setVirtual] = useState<boolean>()
+  if (virtual === undefined && names.data) setVirtual(!!names.data.virtualNodes)
+  // Sealed resume lets the host roll back, so it is not preselected for a founder who names code in the charter.
+  const preselected = virtual && !draft.policy ? 'SealedResume' : 'People'
+  const n: NewNetwork = useMemo(() => ({ afterReboot: preselected, ...draft }), [draft, preselected])
+  const set = (part: Partial<NewNetwork>) => setDraft(old => ({ ...old, ...part }))
 
   useEffect(() => {
     void db
       .draft<NewNetwork>('network')
       .then(
-        d => d && setN({ ...fresh, ...d }),
+        d => d && setDraft({ ...fresh, ...d }),
         () => undefined,
       )
       .finally(() => setLoaded(true))
   }, [])
   useEffect(() => {
-    if (loaded) void db.putDraft('network', n).catch(() => undefined)
-  }, [n, loaded])
+    if (loaded) void db.putDraft('network', draft).catch(() => undefined)
+  }, [draft, loaded])
 
   const nameError =
     n.name && !NAME.test(n.name)
@@ -99,6 +106,7 @@ export function Wizard() {
         : ''
   const missing =
     names.data?.refused.write ||
+    (virtual === undefined ? 'Waiting for the managed service' : '') ||
     nameError ||
     (n.name ? '' : 'Enter a name for the network') ||
     founderMissing(founder, n.members.length) ||
@@ -244,6 +252,7 @@ export function Wizard() {
                 </div>
               </div>
             </Panel>
+            <RebootChoice n={n} set={set} />
             <Panel title={n.members.length ? 'You' : 'You, the first member'}>
               <p className="prose muted">
                 Members govern the network: they vote on its code, members and rules. Your key is created in this
@@ -303,6 +312,7 @@ export function Wizard() {
                   'Application',
                   n.app === 'ledger' ? `${n.ledgerType} ledger` : applications.find(a => a.value === n.app)?.name,
                 ],
+                ['After a reboot', rebootChoice(n.afterReboot)?.title],
                 ['Code of the nodes', n.policy ? `as in ${n.policy.name}` : 'not compared'],
                 ['Constitution', wantsOwnConstitution(n) ? 'your own' : 'default'],
                 [

@@ -44,7 +44,10 @@ export function NetworkSettings({ n }: PageProps) {
               ['Resource group', n.group],
               ['Nodes', <Link href={`/networks/${n.name}/nodes`}>{count(n.nodeCount, 'node')}</Link>],
               ...(n.zones?.length ? [['Zones', n.zones.join(', ')] as [string, string]] : []),
-              ['Certificates', `valid for ${count(n.certificateDays!, 'day')}, renewed after two thirds of that time`],
+              [
+                'Nodes’ certificates',
+                `valid for ${count(n.certificateDays!, 'day')}, renewed after two thirds of that time`,
+              ],
               ...Object.entries(n.tags ?? {}).map((t): [string, string] => t),
               [
                 'Created',

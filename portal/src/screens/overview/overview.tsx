@@ -25,6 +25,7 @@ import { originOf, useEndpoints } from '../../network/endpoints'
 import { isLedger } from '../../network/kind'
 import { useMembers } from '../../network/members'
 import { QuorumLostNotice } from '../../network/quorum_lost'
+import { RebootOutcome } from '../../network/reboot'
 import type { PageProps } from '../../network/page'
 import { OperationSteps } from '../../network/operation_steps'
 import {
@@ -47,40 +48,56 @@ import { TrustPanel } from './trust_panel'
 const Checklist = lazyPage(() => import('../../start/checklist'), 'Checklist')
 const TrustFilePanel = lazyPage(() => import('./trust_file'), 'TrustFilePanel')
 const Connect = lazyPage(() => import('../../connect/panel'), 'Connect')
+const Renewals = lazyPage(() => import('../../call/renewal'), 'Renewals')
 const WhoCanRead = lazyPage(() => import('./who_can_read'), 'WhoCanRead')
 
 // old is set while the state of the network cannot be read.
 export function Overview({ n, trust, old }: PageProps & { old: boolean }) {
   const up = ready(n) > 0
-  const [tone, word] = old ? (['unknown', 'Unknown'] as const) : stateOf(n)
+  const proven = trust.state !== 'changed'
+  const [tone, word] = old
+    ? (['unknown', 'Unknown'] as const)
+    : proven || stateOf(n)[0] !== 'healthy'
+      ? stateOf(n)
+      : (['attention', 'New identity'] as const)
   return (
     <>
       <Title crumb={<Link href="/networks">Networks</Link>} state={<Badge tone={tone}>{word}</Badge>}>
         {n.name}
       </Title>
       <QuorumLostNotice n={n} />
-      <Suspense>{!old && <Checklist key={n.name} n={n} trust={trust} />}</Suspense>
+      <Suspense>{!old && proven && <Checklist key={n.name} n={n} trust={trust} />}</Suspense>
+      <Suspense>{up && proven && <Renewals n={n} />}</Suspense>
       <Numbers n={n} old={old} />
       {n.operation && (
         <Panel title={<Link href={`/operations/${n.operation.id}`}>{kindWords(n.operation.kind)} is running</Link>}>
           <OperationSteps op={n.operation} />
         </Panel>
       )}
-      <Tasks n={n} up={up} old={old} />
-      <div className="cols">
-        <div className="stack wide">
-          <Service n={n} up={up} old={old} />
+      <Tasks n={n} up={up && proven} old={old} />
+      {proven ? (
+        <>
+          <div className="cols">
+            <div className="stack wide">
+              <Service n={n} up={up} old={old} />
+              <Panel title="After a reboot" actions={<Link href={`/networks/${n.name}/recovery`}>Keepers</Link>}>
+                <RebootOutcome n={n} old={old} />
+              </Panel>
+              <Suspense>
+                <WhoCanRead n={n} up={up && !old} />
+              </Suspense>
+              <Recent n={n} />
+            </div>
+            <TrustPanel n={n} trust={trust} up={up} />
+          </div>
           <Suspense>
-            <WhoCanRead n={n} up={up && !old} />
+            <TrustFilePanel n={n} trust={trust} />
+            <Connect key={n.name} n={n} trust={trust} />
           </Suspense>
-          <Recent n={n} />
-        </div>
-        <TrustPanel n={n} trust={trust} up={up} />
-      </div>
-      <Suspense>
-        <TrustFilePanel n={n} trust={trust} />
-        <Connect key={n.name} n={n} trust={trust} />
-      </Suspense>
+        </>
+      ) : (
+        <Recent n={n} />
+      )}
     </>
   )
 }

@@ -56,6 +56,7 @@ export function TrustPanel({ n, trust, up }: PageProps & { up: boolean }) {
   const missing = q.isLoading ? '…' : 'not known'
   const pin = trust.pin
   const weak = pin?.how === 'first seen'
+  const unsigned = pin?.approved && pin.trustFile?.key !== pin.key
   return (
     <Panel title="Trust">
       {d && <ReadState q={q} off={silence(n)} />}
@@ -77,18 +78,20 @@ export function TrustPanel({ n, trust, up }: PageProps & { up: boolean }) {
         <ol className="steps">
           <li>
             <span>
-              <Mark kind={pin.how === 'by you' ? 'verified' : 'reported'} />
+              <Mark kind={pin.how === 'by you' && !unsigned ? 'verified' : 'reported'} />
             </span>
             <div className="body">
               <b>Identity</b> <Identifier value={pin.key} label="the fingerprint" />
               <div className="small muted">
-                {pin.succeeded
-                  ? `Members have signed its succession. The earlier pin: ${origins[pin.how]}`
-                  : weak
-                    ? `Pinned at first contact on ${dateTime(pin.at, 'date')}, not compared`
-                    : pin.how === 'made here'
-                      ? 'Pinned when this browser created the network'
-                      : 'Compared by you'}
+                {unsigned
+                  ? 'You have approved its recovery. The trust file does not lead to it'
+                  : pin.succeeded || pin.approved
+                    ? `Members have signed its succession. The earlier pin: ${origins[pin.how]}`
+                    : weak
+                      ? `Pinned at first contact on ${dateTime(pin.at, 'date')}, not compared`
+                      : pin.how === 'made here'
+                        ? 'Pinned when this browser created the network'
+                        : 'Compared by you'}
               </div>
             </div>
             <span />

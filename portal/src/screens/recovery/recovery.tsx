@@ -32,10 +32,11 @@ import { SubmitShare } from './share'
 import { SignDialog } from '../../signing/dialog'
 import { toSign } from '../../signing/message'
 import { outage, quorumLost } from '../../network/state'
-import { IdentityChanged } from '../../trust/identity_changed'
+import { Approve } from './approve'
+import { Keepers } from './keepers'
 import { ballotsOf, findDuplicate } from '../../network/votes'
 
-export function Recovery({ n, trust }: PageProps) {
+export function Recovery({ n, trust, old }: PageProps & { old: boolean }) {
   const { held, members, loaded, error, retry } = useMembers(n.name)
   const key = ['network', n.name.toLowerCase()]
   const q = useQuery({
@@ -54,8 +55,8 @@ export function Recovery({ n, trust }: PageProps) {
   })
   const recovering = q.data?.service_status === 'Recovering'
   const changed = trust.state === 'changed'
-  // With the old pin, the proposal for the new identity would not be found.
-  const certificate = changed ? '' : (trust.pin?.certificate ?? '')
+  // An unproven certificate only finds the proposal, to show who has voted.
+  const certificate = (changed ? n.status.serviceCertificate : trust.pin?.certificate) ?? ''
   const opening = useQuery({
     queryKey: [...key, 'opening', certificate, members.length],
     meta: { signed: true },
@@ -111,13 +112,13 @@ export function Recovery({ n, trust }: PageProps) {
             <Badge tone={lost ? 'failed' : 'working'}>{lost ? 'Majority lost' : 'Recovering'}</Badge>
           ) : undefined
         }
-        lead={running ? undefined : 'What is ready for the day on which too many nodes are lost.'}
+        lead={running || changed ? undefined : 'What is ready for the day on which too many nodes are lost.'}
       >
         Recovery
       </Title>
       {done && running && <Notice tone="healthy">Recovery share submitted.</Notice>}
       {recovering && opening.error && <ProblemView error={opening.error} retry={() => void opening.refetch()} />}
-      {changed && <IdentityChanged n={n} trust={trust} />}
+      {changed && !lost && <Approve n={n} trust={trust} held={held} threshold={threshold} />}
       {lost && <LostNodes n={n} why={lost} />}
       {running ? (
         <Steps
@@ -129,7 +130,6 @@ export function Recovery({ n, trust }: PageProps) {
           ballots={opening.data?.ballots}
           threshold={threshold}
           holders={holders}
-          changed={changed}
           action={
             changed ? undefined : next?.act === 'propose' ? (
               <Button why={n.refused?.govern} kind="primary" onPress={() => setProposing(opening.data!.intent)}>
@@ -163,6 +163,7 @@ export function Recovery({ n, trust }: PageProps) {
       {!running && (error || q.error) && (
         <ProblemView error={error ?? q.error} retry={error ? retry : () => void q.refetch()} />
       )}
+      {!running && !changed && loaded && <Keepers n={n} trust={trust} old={old} />}
       {!running && !changed && loaded && (
         <Panel flush title="Recovery shares">
           <div className="pad">

@@ -1,87 +1,18 @@
-// Submitting a recovery share. This browser decrypts it and encrypts it again to the key of
-// the service's nodes, so that the managed service in between cannot read it.
+// The dialogs in which a member submits a recovery share as a step of its own.
 import { useEffect, useState } from 'react'
-import * as api from '../../api/portal'
-import { Problem, type Reply } from '../../api/http'
-import { unbase64 } from '../../crypto/bytes'
+import type * as api from '../../api/portal'
+import type { Reply } from '../../api/http'
 import * as commands from '../../commands'
 import * as db from '../../crypto/db'
-import { decryptShare, type Held } from '../../crypto/keys'
+import type { Held } from '../../crypto/keys'
 import { submitShare } from '../../intents'
 import { allowSuccession } from '../../trust/sign'
-import { Verifier, type EncryptedShare, type Expected, type Withheld } from '../../verify/verifier'
-import { Button, Check, Cli, Dialog, Facts, Hash, Loading, ProblemView, plain } from '../../ui/ui'
-import { CheckRecovery, ShareExposure, Statement, UncomparedPin } from './share_check'
+import { Unproven, encrypt, type Ready } from '../../trust/share'
+import type { Expected } from '../../verify/verifier'
+import { Button, Check, Cli, Dialog, Facts, Hash, Loading, ProblemView } from '../../ui/ui'
+import { CheckRecovery, ShareExposure, SharedKey, Statement, UncomparedPin } from './share_check'
 import { SignDialog } from '../../signing/dialog'
 import { toSign } from '../../signing/message'
-
-interface Ready {
-  share: EncryptedShare | Withheld
-  pin: db.Pin
-  expected?: Expected
-  others: string[] // other networks in which this browser has used the encryption key
-}
-
-// Unproven says that the nodes have not signed which shares are theirs.
-class Unproven extends Error {}
-
-async function otherNetworks(network: string, by: Held): Promise<string[]> {
-  const keys = (await db.keys()).filter(
-    k => k.memberId === by.memberId || (k.encryptionKey && k.encryptionKey === by.encryptionKey),
-  )
-  const used = (await db.signatures()).filter(s => keys.some(k => k.memberId === s.memberId))
-  return [...new Set([...keys, ...used].map(x => x.network.toLowerCase()))].filter(
-    x => x && x !== network.toLowerCase(),
-  )
-}
-
-async function offered(network: string) {
-  try {
-    return (await api.node<{ shares_signature?: string }>(network, 'node/recovery/share_key', 'primary')).body
-  } catch (e) {
-    if (!(e instanceof Problem) || e.status !== 404) throw e
-    throw new Error(
-      'The nodes run a release that does not accept encrypted shares. The managed service could read an unencrypted share, so this page sends none. Submit the share from your own machine: ' +
-        commands.submitShare(),
-    )
-  }
-}
-
-// With unproven, the member accepts that nothing shows which service the share is of.
-export async function encrypt(network: string, by: Held, unproven: boolean, expected?: Expected): Promise<Ready> {
-  const pin = await db.pin(network)
-  if (!pin)
-    throw new Error(
-      'This browser has not pinned the identity of the service, so it cannot verify the key of the nodes. Open the network, compare the fingerprint, then try again.',
-    )
-  // The share's mark is not enough: the node chooses the share, and one from a truncated ledger or of its own has none.
-  if (pin.anchor?.hardware && !expected) return { share: { needsPolicy: true }, pin, others: [] }
-  const offer = await offered(network)
-  const founding = expected && (await api.nodeOrNone(network, 'node/founding'))
-  const { body } = await api.node<{ encryptedShare: string }>(network, `gov/recovery/encrypted-shares/${by.memberId}`)
-  const encrypted = unbase64(body.encryptedShare)
-  if (!offer.shares_signature && !unproven) throw new Unproven()
-  const verifier = new Verifier()
-  const options = { offer, serviceCert: pin.certificate, member: by.memberId }
-  let secret: Uint8Array | undefined
-  try {
-    if (offer.shares_signature) await verifier.ownShare(encrypted, options)
-    secret = await decryptShare(by.decrypter!, encrypted).catch(() => {
-      throw new Error(
-        'Cannot decrypt the share with the key in this browser. Submit it from the machine that has the member’s encryption key.',
-      )
-    })
-    const share = await verifier.share(secret, { ...options, founding, ...expected })
-    if (!('needsPolicy' in share) && (pin.code || pin.anchor?.hardware) && !share.hardware)
-      throw new Error(
-        'The share was not sent: this node has no hardware attestation, but earlier nodes of this service had one. Ask the operator why.',
-      )
-    return { share, pin, expected, others: await otherNetworks(network, by) }
-  } finally {
-    secret?.fill(0)
-    verifier.end()
-  }
-}
 
 export function SubmitShare({
   n,
@@ -191,12 +122,7 @@ export function SubmitShare({
     >
       <ShareExposure share={share} threshold={threshold} />
       {share.checked && <Statement checked={share.checked} />}
-      {!share.hardware && others.length > 0 && (
-        <p className="s-attention">
-          You use this encryption key in another network too: {plain(others.join(', '))}. Whoever controls these virtual
-          nodes can make them ask for your share of that network. Go on only if you trust them with it.
-        </p>
-      )}
+      {!share.hardware && <SharedKey others={others} />}
       {pin.before && <p className="small muted">Once the service is open, this browser also signs its succession.</p>}
       <UncomparedPin pin={pin} />
     </SignDialog>

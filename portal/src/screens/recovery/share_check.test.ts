@@ -5,7 +5,7 @@ import { expect, test, vi } from 'vitest'
 import type { Anchor, Digests } from '../../crypto/anchor'
 import type { Pin } from '../../crypto/db'
 import type { Held } from '../../crypto/keys'
-import { encrypt } from './share'
+import { encrypt } from '../../trust/share'
 import { CheckRecovery, Statement } from './share_check'
 import { keepAnchor } from '../../signing/message'
 

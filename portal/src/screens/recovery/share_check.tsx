@@ -2,7 +2,21 @@
 import { useState } from 'react'
 import { anchorFor, type Digests } from '../../crypto/anchor'
 import type { Pin } from '../../crypto/db'
-import { Button, Check, Dialog, Drop, Facts, Field, Hash, Mark, Notice, ProblemView, dateTime } from '../../ui/ui'
+import {
+  Button,
+  Check,
+  Dialog,
+  Drop,
+  Facts,
+  Field,
+  Hash,
+  Mark,
+  Notice,
+  ProblemView,
+  count,
+  dateTime,
+  plain,
+} from '../../ui/ui'
 import type { Checked, EncryptedShare, Expected, Withheld } from '../../verify/verifier'
 import { readBase64 } from '../../verify/chosen_file'
 
@@ -80,15 +94,21 @@ export function CheckRecovery({
 }
 
 // ShareExposure says who can read a share, and the secrets that it protects. A policy file can allow virtual code.
-export const ShareExposure = ({ share, threshold }: { share: EncryptedShare; threshold?: number }) => (
+export const ShareExposure = ({
+  share,
+  threshold,
+}: {
+  share: Pick<EncryptedShare, 'hardware' | 'checked'>
+  threshold?: number
+}) => (
   <>
     <p className="prose">
       This browser decrypts the share, and encrypts it again for the nodes of the service.{' '}
       {!share.hardware ? (
         <>
           <b>These nodes are virtual: the operator of their machines can read the share.</b> With{' '}
-          {threshold ?? 'enough'} shares <Mark kind="reported" />, the operator can decrypt all private data. Submit the
-          share only if you accept that.
+          {threshold ? count(threshold, 'share') : 'enough shares'} <Mark kind="reported" />, the operator can decrypt
+          all private data. Submit the share only if you accept that.
         </>
       ) : share.checked ? (
         'The hardware attests that only code that your policy file allows can read it.'
@@ -104,6 +124,14 @@ export const ShareExposure = ({ share, threshold }: { share: EncryptedShare; thr
     )}
   </>
 )
+
+export const SharedKey = ({ others }: { others: string[] }) =>
+  others.length > 0 && (
+    <p className="s-attention">
+      You use this encryption key in another network too: {plain(others.join(', '))}. Whoever controls these virtual
+      nodes can make them ask for your share of that network. Go on only if you trust them with it.
+    </p>
+  )
 
 const groups: [keyof Digests, string][] = [
   ['constitution', 'Constitution'],

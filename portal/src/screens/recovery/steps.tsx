@@ -34,7 +34,6 @@ export function Steps({
   ballots,
   threshold,
   holders,
-  changed,
   action,
 }: {
   n: api.Network
@@ -45,7 +44,6 @@ export function Steps({
   ballots?: Record<string, string>
   threshold?: number
   holders: api.Member[]
-  changed: boolean
   action?: ReactNode
 }) {
   const names = (all: api.Member[], isDone: (m: api.Member) => boolean): Person[] =>
@@ -93,7 +91,7 @@ export function Steps({
     {
       who: 'Members',
       title: 'Sign the succession',
-      text: 'Clients with a trust file then go on by themselves. If you have voted or submitted a share here, keep this page open: it signs for you. A copy under a new name needs no succession.',
+      text: 'Clients with a trust file then go on by themselves. If you have approved, voted or submitted a share here, keep this page open: it signs for you. A copy under a new name needs no succession.',
     },
   ]
   const at = byMembers ? now : Math.min(now, 2)
@@ -102,7 +100,7 @@ export function Steps({
       <ol className="way">
         {steps.map((s, i) => {
           const tone: Tone =
-            i < at ? 'healthy' : i > at ? 'stopped' : lost || changed || next?.who.length ? 'attention' : 'working'
+            i < at ? 'healthy' : i > at ? 'stopped' : lost || next?.who.length ? 'attention' : 'working'
           return (
             <li key={s.title} aria-current={i === at ? 'step' : undefined}>
               <Glyph tone={tone} />
@@ -112,7 +110,7 @@ export function Steps({
                   {i < at && <span className="small muted">done</span>}
                 </p>
                 {i >= at && <p className="muted">{s.text}</p>}
-                {!changed && s.people && s.people.length > 0 && i >= at && <People all={s.people} />}
+                {s.people && s.people.length > 0 && i >= at && <People all={s.people} />}
                 {i === at && next?.text && <p>{next.text}</p>}
                 {i === at && next && next.who.length > 0 && (
                   <p>
@@ -163,8 +161,8 @@ const RecoverButton = ({ n }: { n: api.Network }) => (
           its succession. Others need the new service certificate.
         </p>
         <p>
-          Members then vote to open the service and submit their recovery shares. This page leads them. If no member
-          holds a share, the service opens by itself.
+          Members or their keepers then approve the recovery. This page leads them. If members have allowed sealed
+          resume, the service keeps its identity and opens by itself. It also opens if no member holds a share.
         </p>
         {n.operation && <p>This cancels the running operation ({n.operation.kind}).</p>}
       </>

@@ -1,0 +1,27 @@
+// The founder's choice of what happens when all nodes stop at once.
+import choices from '../../../../internal/base/reboot/choices.json'
+import type { AfterReboot } from '../../intents'
+import { Choices, Panel } from '../../ui/ui'
+import type { Part } from './draft'
+
+export const rebootChoice = (value?: AfterReboot) => choices.find(c => c.value === value)
+
+export function RebootChoice({ n, set }: Part) {
+  return (
+    <Panel>
+      <Choices
+        label="After a reboot or a power cut, when all nodes have stopped"
+        value={n.afterReboot!}
+        onChange={afterReboot => set({ afterReboot })}
+        options={choices.map(c => ({ value: c.value as AfterReboot, name: c.title, text: c.means }))}
+      />
+      <p className="prose" aria-live="polite">
+        <b>The price:</b> {rebootChoice(n.afterReboot)?.price}{' '}
+        <a href="/portal/docs/operate/after-reboot" target="_blank" rel="noreferrer">
+          Compare the choices
+        </a>
+        .
+      </p>
+    </Panel>
+  )
+}

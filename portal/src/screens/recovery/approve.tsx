@@ -1,0 +1,141 @@
+// The check of a recovery, and the one decision that it needs of a member.
+import { useMutation } from '@tanstack/react-query'
+import { useState } from 'react'
+import * as commands from '../../commands'
+import type { Held } from '../../crypto/keys'
+import type { PageProps } from '../../network/page'
+import { setApproval } from '../../trust/approval'
+import { useApprovals } from '../../trust/approved'
+import { useReview, type Reviewed } from '../../trust/change'
+import { otherNetworks } from '../../trust/share'
+import { useDerived } from '../../ui/derived'
+import { Button, Check, Cli, Drop, Facts, Hash, Mark, Panel, ProblemView, plain } from '../../ui/ui'
+import { readBase64 } from '../../verify/chosen_file'
+import { sentence } from '../../verify/steps'
+import { ShareExposure, SharedKey, Statement, UncomparedPin } from './share_check'
+
+const proofs = {
+  evidence: 'The hardware attests that code which your policy allows has made this key.',
+  host: 'The operator has vouched for it, with a key that this browser knew before.',
+  own: 'You have signed its succession elsewhere.',
+}
+
+interface Props extends PageProps {
+  held: Held[]
+  threshold?: number
+}
+
+export function Approve(p: Props) {
+  const [policy, setPolicy] = useState<string>()
+  const { data: review, error } = useReview(p, policy)
+  const approvals = useApprovals(p)
+  const keys = p.held.filter(k => !approvals[k.memberId])
+  // Without a trust file from a node, this browser could not sign the succession.
+  const file = p.trust.pin?.trustFile
+  if (!keys.length || (!review && policy === undefined)) return null
+  const proven = review?.proof && file && !file.relayed
+  return (
+    <Panel title="Your part">
+      {review?.refusal && <p className="prose comparison">{sentence(plain(review.refusal.message))}</p>}
+      {(review?.refusal || policy !== undefined) && (
+        <Drop label="Your policy file" onFiles={async ([f]) => setPolicy(f && (await readBase64(f)))} />
+      )}
+      {error && <ProblemView error={error} />}
+      {proven && <Decision key={`${review.recovery.digest} ${review.lost}`} {...p} held={keys} review={review} />}
+      {review && !proven && !review.refusal && (
+        <p className="prose">
+          Nothing that this browser knew before proves the new identity yet. If that lasts, confirm the identity
+          yourself above. This page then leads you through each step.
+        </p>
+      )}
+      <details className="how">
+        <summary>On the command line</summary>
+        <Cli line={commands.approveRecovery(p.n.status.appUri)} />
+      </details>
+    </Panel>
+  )
+}
+
+// doubtsOf lists what a member has to settle with the others first.
+function doubtsOf({ recovery, loss, changes }: Reviewed): string[] {
+  const { snapshot, snapshot_recorded } = recovery.previous
+  return [
+    loss && `${sentence(loss)} A shorter ledger can bring back removed members, users and code.`,
+    changes && `These tables have changed since you saw them last: ${changes.join(', ')}.`,
+    !recovery.seen && 'This browser has no anchor of the lost service, so it cannot compare the tables.',
+    snapshot && !snapshot_recorded && 'The node has loaded a snapshot that the ledger does not record.',
+  ].filter((doubt): doubt is string => !!doubt)
+}
+
+function Decision({ n, trust, held, threshold, review }: Props & { review: Reviewed }) {
+  const [accepted, setAccepted] = useState(false)
+  const { recovery } = review
+  const doubts = doubtsOf(review)
+  const holders = held.filter(k => k.decrypter)
+  const others = useDerived(
+    () => Promise.all(holders.map(k => otherNetworks(n.name, k))),
+    [n.name, holders.map(k => k.memberId).join()],
+  ).value
+  const { mutate, error } = useMutation({ mutationFn: (key: Held) => setApproval(n.name, key.memberId, review) })
+  return (
+    <>
+      <Facts
+        rows={[
+          [
+            'New identity',
+            <>
+              <Hash value={recovery.service_key} /> {proofs[review.proof!]}
+            </>,
+          ],
+          [
+            'Ledger',
+            <>
+              It ends at transaction {recovery.previous.last}.{' '}
+              {!doubts.length &&
+                `It contains ${recovery.seen?.committed}, which you saw last, and has the same members and rules. `}
+              <Mark kind={recovery.hardware ? 'verified' : 'reported'} />
+            </>,
+          ],
+        ]}
+      />
+      <details className="how">
+        <summary>Digests to compare with other members</summary>
+        <Statement checked={recovery} />
+      </details>
+      {doubts.map(doubt => (
+        <p key={doubt} className="prose comparison s-attention">
+          {plain(doubt)}
+        </p>
+      ))}
+      {trust.pin?.how === 'first seen' && <UncomparedPin pin={trust.pin} />}
+      <p className="prose">
+        If you approve, this browser votes to open the service{holders.length > 0 && ', sends your recovery share,'} and
+        signs the succession, as far as these are still needed. Clients then follow the new identity. Approve only if
+        the old service has stopped: you cannot withdraw a signature.
+      </p>
+      {holders.length > 0 && (
+        <ShareExposure share={{ hardware: recovery.hardware, checked: recovery }} threshold={threshold} />
+      )}
+      {!recovery.hardware && <SharedKey others={[...new Set(others?.flat())]} />}
+      {doubts.length > 0 && (
+        <Check value={accepted} onChange={setAccepted}>
+          {review.lost ? 'Accept this loss' : 'Other members confirm these digests'}
+        </Check>
+      )}
+      {error && <ProblemView error={error} />}
+      <div className="row">
+        {held.map(key => (
+          <Button
+            key={key.memberId}
+            kind="primary"
+            why={n.refused?.govern}
+            disabled={!others || (doubts.length > 0 && !accepted)}
+            onPress={() => mutate(key)}
+          >
+            Approve as {plain(key.label)}
+          </Button>
+        ))}
+      </div>
+    </>
+  )
+}

@@ -1,0 +1,131 @@
+// A member's approval of one recovery. With it, this browser votes, sends the share and signs the succession, each
+// when its time has come. Until then, the pin keeps the lost service's key, so nothing else goes to the new one.
+import * as api from '../api/portal'
+import { text } from '../crypto/bytes'
+import * as db from '../crypto/db'
+import type { Held } from '../crypto/keys'
+import { firstCertificate } from '../crypto/pem'
+import { refuseTwin, replaced } from '../crypto/pin'
+import { fingerprintOf } from '../crypto/x509'
+import { acceptBallot, reopen, submitShare, vote } from '../intents'
+import { canonical } from '../network/votes'
+import { splitReason } from '../reason'
+import { digestOf } from '../review'
+import { signFor, toSign } from '../signing/message'
+import type { Reviewed } from './change'
+import { relayed } from './node'
+import { encrypt } from './share'
+import { signSuccession } from './sign'
+import { Refused } from './tasks'
+
+export type Approvals = Record<string, Reviewed> // by member ID
+
+const at = (network: string) => `approvals ${network.toLowerCase()}`
+const stored = async (network: string) => (await db.draft<Approvals>(at(network))) ?? {}
+
+// approvalsOf returns those for the service with this key.
+export const approvalsOf = async (network: string, service: string): Promise<Approvals> =>
+  Object.fromEntries(Object.entries(await stored(network)).filter(([, a]) => a.recovery.service_key === service))
+
+// setApproval keeps what a member has reviewed, with its loss and its changes. Without a review, it ends the approval.
+export const setApproval = (network: string, memberId: string, reviewed?: Reviewed) =>
+  navigator.locks.request(at(network), async () => {
+    if (reviewed && !reviewed.proof) throw new Error('Nothing proves the new identity, so it cannot be approved.')
+    const all = await stored(network)
+    if (reviewed) all[memberId] = reviewed
+    else delete all[memberId]
+    await db.putDraft(at(network), all)
+  })
+
+// openings returns the open proposals that have exactly the wanted actions, each with the digest of its text.
+async function openings(network: string, wanted: unknown) {
+  const found: { id: string; digest: string }[] = []
+  for (const { proposalId: id, proposalState } of await api.proposals(network)) {
+    if (proposalState !== 'Open' || !/^[0-9a-f]{64}$/.test(id)) continue
+    const { body } = await relayed(network)(`/gov/members/proposals/${id}/actions?api-version=${api.GOV}`)
+    const proposal = text(body)
+    if (canonical(JSON.parse(splitReason(proposal).rest)) === canonical(wanted))
+      found.push({ id, digest: await digestOf(proposal) })
+  }
+  return found
+}
+
+// voteToOpen votes for each equal proposal. Members who propose at the same moment would otherwise split their votes.
+async function voteToOpen(next: db.Pin, key: Held, approved: Reviewed) {
+  const { network } = next
+  const { body } = await api.node<{ previous_service_identity: string }>(network, 'node/service/previous_identity')
+  const previous = firstCertificate(body.previous_service_identity)
+  if ((await fingerprintOf(previous)) !== approved.recovery.previous.service_key)
+    throw new Error('The node now names another lost service than the one that you have approved.')
+  const intent = reopen(undefined, previous, next.certificate)
+  let open = await openings(network, intent.body)
+  if (!open.length) {
+    await signFor(next, key, toSign('proposal', intent))
+    open = await openings(network, intent.body)
+  }
+  for (const { id, digest } of open) {
+    const ballot = await api.nodeOrNone(network, `gov/members/proposals/${id}/ballots/${key.memberId}`, 'primary')
+    if (ballot !== undefined) continue
+    const r = await signFor(next, key, toSign('ballot', vote(undefined, id, key.memberId, acceptBallot(digest)), id))
+    if ((r.body as api.Proposal).proposalState === 'Accepted') return
+  }
+}
+
+// sendShare needs no anchor: the member has seen the comparison with it, for the statement with this digest.
+async function sendShare(next: db.Pin, key: Held, { recovery, policy }: Reviewed) {
+  const expected = recovery.hardware
+    ? { policy: policy!, previous: recovery.previous.service_key, acceptLoss: 0 }
+    : undefined
+  const { share } = await encrypt(next.network, key, false, expected, next)
+  if ('needsPolicy' in share)
+    throw new Error('The share was not sent: it is of a service on hardware, but the recovering node is virtual.')
+  if (recovery.hardware && share.checked?.digest !== recovery.digest)
+    throw new Error('The share was not sent: the node now shows another recovery than the one that you have approved.')
+  await signFor(next, key, toSign('recovery_share', submitShare(undefined, key.memberId, share.sealed)))
+}
+
+async function succeed(next: db.Pin, key: Held, { pinned, recovery, policy, lost }: Reviewed) {
+  const said = { previous: pinned, policy: recovery.hardware ? policy : undefined, acceptLoss: lost, tookPart: true }
+  await signSuccession(next.network, next.key, key, said, next).catch(e => {
+    if (!(e instanceof Refused) || e.reason !== 'unsupported') throw e // nodes of 0.3.0 carry no signatures
+  })
+}
+
+// takeStep does what is due now. The status is only reported, but each step is safe at any time.
+async function takeStep(network: string, key: Held, approved: Reviewed) {
+  const service = approved.recovery.service_key
+  const pin = await db.pin(network)
+  if (!pin || ![approved.pinned, service].includes(pin.key)) return setApproval(network, key.memberId)
+  const next = pin.key === service ? pin : await replaced(pin, service, approved.certificate)
+  await refuseTwin(next)
+  const { body } = await api.node<{ service_status: string; members?: Record<string, boolean> }>(
+    network,
+    'node/recovery',
+    'primary',
+  )
+  switch (body.service_status) {
+    case 'Recovering':
+      return voteToOpen(next, key, approved)
+    case 'WaitingForRecoveryShares':
+      if (key.decrypter && body.members?.[key.memberId] === false) await sendShare(next, key, approved)
+      return
+    case 'Open':
+      await succeed(next, key, approved)
+      if (next !== pin) await db.changePin(pin, () => ({ ...next, approved: true }))
+      return setApproval(network, key.memberId)
+  }
+}
+
+// carryOn takes the next step for each approval of the service with this key. It returns the failures by member ID.
+export const carryOn = (network: string, service: string) =>
+  navigator.locks.request(`carry on ${at(network)}`, async () => {
+    const failures: Record<string, unknown> = {}
+    for (const key of await db.keys()) {
+      const approved = (await approvalsOf(network, service))[key.memberId]
+      if (!approved) continue
+      await takeStep(network, key, approved).catch(e => {
+        failures[key.memberId] = e
+      })
+    }
+    return failures
+  })

@@ -1,0 +1,61 @@
+// Carries out members' approvals of a recovery on every page of the network, and says so.
+import { useQuery } from '@tanstack/react-query'
+import { useEffect } from 'react'
+import * as db from '../crypto/db'
+import { useBrowserKeys } from '../network/members'
+import type { PageProps } from '../network/page'
+import { Button, Notice, plain } from '../ui/ui'
+import { approvalsOf, carryOn, setApproval, type Approvals } from './approval'
+import { Refused } from './tasks'
+
+const EVERY = 1500 // milliseconds
+
+export function useApprovals({ n, trust }: PageProps): Approvals {
+  const { data, refetch } = useQuery({
+    queryKey: ['approvals', n.name.toLowerCase(), trust.current],
+    queryFn: () => approvalsOf(n.name, trust.current ?? ''),
+  })
+  useEffect(() => db.onChange(() => void refetch()), [refetch])
+  return data ?? {}
+}
+
+export function Approved(p: PageProps) {
+  const { n, trust } = p
+  const approvals = useApprovals(p)
+  const keys = useBrowserKeys().filter(k => approvals[k.memberId])
+  const { data: failures } = useQuery({
+    queryKey: ['carry on', n.name.toLowerCase(), trust.current],
+    enabled: keys.length > 0 && !n.refused?.govern,
+    refetchInterval: EVERY,
+    refetchIntervalInBackground: true, // other members can take hours
+    queryFn: () => carryOn(n.name, trust.current!),
+  })
+  return keys.map(({ memberId, label }) => {
+    const failure = failures?.[memberId]
+    const lost = failure instanceof Refused ? failure.lost : undefined
+    return (
+      <Notice
+        key={memberId}
+        tone={failure ? 'attention' : 'working'}
+        actions={
+          <>
+            {!!lost && (
+              <Button danger onPress={() => void setApproval(n.name, memberId, { ...approvals[memberId]!, lost })}>
+                Accept this loss
+              </Button>
+            )}
+            <Button onPress={() => void setApproval(n.name, memberId)}>Sign nothing more</Button>
+          </>
+        }
+      >
+        <p>
+          <b>{plain(label)} has approved this recovery.</b> Keep a page of this network open: it goes on by itself as
+          other members act.
+        </p>
+        {failure instanceof Error && (
+          <p className="comparison">The last step has failed, and is tried again. {plain(failure.message)}</p>
+        )}
+      </Notice>
+    )
+  })
+}

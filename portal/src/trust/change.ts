@@ -1,0 +1,67 @@
+// Whether a key that is not the pinned one comes from a recovery, and whether this browser can follow it.
+import { useQuery } from '@tanstack/react-query'
+import type * as db from '../crypto/db'
+import { firstCertificate } from '../crypto/pem'
+import type { PageProps } from '../network/page'
+import { outage } from '../network/state'
+import { followTo } from './file'
+import { knownOf } from './known'
+import { relayed } from './node'
+import { Refused, run, type Review } from './tasks'
+
+const EVERY = 3000 // milliseconds
+
+// Reviewed keeps a review together with its input, since the managed service can report another key at any time.
+export interface Reviewed extends Review {
+  pinned: string // the key that was pinned
+  certificate: string // of the recovered service
+  policy?: string // the member's file, or else the trust file
+}
+
+// review returns null if the service is no recovery of the pinned one.
+async function review(pin: db.Pin, reported: string, chosen?: string): Promise<Reviewed | null> {
+  const certificate = firstCertificate(reported)
+  const policy = chosen ?? pin.trustFile?.file
+  try {
+    const result = await run(
+      'review',
+      { service: certificate, known: await knownOf(pin), policy },
+      relayed(pin.network),
+    )
+    return { ...result, pinned: pin.key, certificate, policy }
+  } catch (e) {
+    if (e instanceof Refused) return null
+    throw e
+  }
+}
+
+const polled = { meta: { signed: true }, retry: false, gcTime: 0, refetchInterval: EVERY }
+
+export const useReview = ({ n, trust }: PageProps, policy?: string) =>
+  useQuery({
+    ...polled,
+    queryKey: ['review', trust.pin?.network, trust.pin?.key, trust.current, policy],
+    queryFn: () => review(trust.pin!, n.status.serviceCertificate!, policy),
+  })
+
+// useChange pins the new key as soon as members have signed it. isRecovery only chooses the words: the managed
+// service could feign a recovery, so the key is trusted no more for it.
+export function useChange(p: PageProps) {
+  const { n, trust } = p
+  const follow = useQuery({
+    ...polled,
+    queryKey: ['follow', trust.pin?.network, trust.pin?.key, trust.current],
+    queryFn: () => followTo(n.name, trust.current!),
+  })
+  const { data, isFetched } = useReview(p)
+  const announced = !!n.status.waiting || !!outage(n) || ['recover', 'restore'].includes(n.operation?.kind ?? '')
+  return {
+    loading: !follow.isFetched || !isFetched || !!follow.data?.trusted,
+    followed: follow.data,
+    error: follow.error,
+    review: data,
+    // While its nodes start, a recovery cannot be reviewed.
+    isRecovery: data === undefined ? announced : data !== null && data.refusal?.reason !== 'recovery',
+    lost: follow.data?.refusal?.reason === 'floor' || !!data?.lost,
+  }
+}

@@ -1,0 +1,42 @@
+// What a member's browser learns from a running service, so that it can check a recovery of it later.
+import { GOV, type Member } from '../api/portal'
+import { withAnchor, type Anchor } from '../crypto/anchor'
+import * as db from '../crypto/db'
+import { fingerprintOf } from '../crypto/x509'
+import { isOperator } from '../operator'
+import { direct, readJSON } from './node'
+import type { Known } from './tasks'
+
+// noteLastState asks a node itself. The managed service could name any host, or call nodes on hardware virtual.
+export async function noteLastState(network: string) {
+  const pin = await db.pin(network)
+  if (!pin || pin.trustFile?.key !== pin.key) return
+  const root = pin.trustFile.seen.transaction_id
+  const keys = await db.keys()
+  if (!keys.length || (pin.lastState?.root === root && pin.lastState.anchor.service_key === pin.key)) return
+  const read = direct(network, pin.key)
+  const { anchor } = await readJSON<{ anchor: Anchor }>(read, '/node/watch')
+  const members = await readJSON<{ value: Member[] }>(read, `/gov/service/members?api-version=${GOV}`)
+  const hosts = await Promise.all(members.value.filter(isOperator).map(m => fingerprintOf(m.certificate)))
+  await db.changePin(pin, now => {
+    const before = now.lastState
+    const isNewer = withAnchor({ anchor: before?.anchor }, anchor, pin.key)
+    return { ...now, lastState: isNewer ? { root, anchor, hosts } : before && { ...before, root } }
+  })
+}
+
+export async function knownOf(pin: db.Pin): Promise<Known> {
+  const anchors = [...(pin.earlierAnchors ?? []), pin.anchor, pin.lastState?.anchor].filter(a => !!a)
+  const keys = await db.keys()
+  return {
+    key: pin.key,
+    anchor: anchors.reduce<Anchor | undefined>(
+      (anchor, a) => withAnchor({ anchor }, a, pin.key)?.anchor ?? anchor,
+      undefined,
+    ),
+    seen: pin.trustFile?.key === pin.key ? pin.trustFile.seen.transaction_id : undefined,
+    hardware: !!pin.code || anchors.some(a => a.hardware),
+    hosts: pin.lastState?.hosts ?? [],
+    own: await Promise.all(keys.map(k => fingerprintOf(k.certificate))),
+  }
+}
