@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"synod/client"
+	"synod/e2e/harness"
 	"synod/internal/base/reboot"
 	"synod/internal/crypto/identity"
 	"synod/internal/lab/testkit"
@@ -138,4 +139,23 @@ func TestNetworkThatWaitsForMembersCallsThemAndStaysReadable(t *testing.T) {
 
 	s.prints(0, "", "recovery", "approve", "--as", "book/member0", "--timeout", "80s")
 	s.prints(0, "book: Active\n", "network", "show", "book")
+}
+
+func TestKeeperBringsBackALostQuorumAndNobodyIsCalled(t *testing.T) {
+	t.Parallel()
+	s := newRealServer(t, t.TempDir(), 3, endpointPorts(23490), "--after-reboot", "keepers")
+	s.prints(0, "KeepersPending", "network", "health", "book")
+	s.prints(0, "", "keeper", "setup", "--as", "book/member0", "--dir", "keeper", "--host", "operator", "--wait", "0s", "--interval", "1s")
+	harness.In(s.dir).Start(t, os.Kill, harness.Bin("synod"), "keeper", "run", "--dir", "keeper")
+	const ready = "book: Active\n(?s:.*)After a reboot, the members' keepers"
+	s.prints(0, ready, "network", "show", "book")
+	for ordinal := range 2 {
+		testkit.NoError(t, s.driver.Signal("book", ordinal, syscall.SIGKILL))
+	}
+	s.prints(0, "CheckDisks(?s:.*)VouchForRecovery", "network", "events", "book", "-o", "json")
+	s.prints(0, ready, "network", "show", "book")
+	steps, _ := s.run("network", "events", "book", "-o", "json")
+	if strings.Contains(steps, "recovery approve") || strings.Contains(s.notifications(), `"kind":"vote"`) {
+		t.Errorf("got a call for members:\n%s\n%s", steps, s.notifications())
+	}
 }
