@@ -3,10 +3,15 @@
 package clients
 
 import (
+	"io"
+	"net/http"
+	"net/http/httptest"
 	"path/filepath"
+	"strings"
 	"testing"
 	"time"
 
+	"synod/e2e/harness"
 	"synod/internal/crypto/identity"
 	"synod/internal/lab/testkit"
 )
@@ -25,6 +30,19 @@ func TestClientsGoByTheKey(t *testing.T) {
 		d := startDriver(t, language)
 		d.do(t, s.connect(object{"service_certificate": saved}))
 		d.do(t, oneWrite)
+		d.do(t, s.connect(object{"service_certificate": saved, "policy": filepath.Join(s.Dir, "trust.json")}))
 		d.log.await(t, "synod identity renew")
+	}
+
+	var received output
+	receiver := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) { _, _ = io.Copy(&received, r.Body) }))
+	defer receiver.Close()
+	dir := t.TempDir()
+	hook := harness.WriteJSON(t, filepath.Join(dir, "hook.json"), object{"url": receiver.URL, "secret": "whsec_" + strings.Repeat("A", 32)})
+	for range 2 {
+		s.Synod(t, "monitor", "--once", "--dir", filepath.Join(dir, "monitor"), "--service-cert", saved, "--webhook", hook)
+		if strings.Count(received.String(), `"title":"expiry"`) != 2 {
+			t.Errorf("the monitor's webhook got %s, want one warning for the service and one for its node", &received)
+		}
 	}
 }

@@ -50,7 +50,7 @@ func (l *Loop) Run(ctx context.Context, poll func(context.Context) (Round, error
 		return err
 	}
 	l.reportNotes(monitor.Outcome{}, round.Outcome)
-	return l.hook.send(round.State)
+	return l.hook.send(round.Outcome)
 }
 
 func (l *Loop) runUntilStopped(ctx context.Context, poll func(context.Context) (Round, error)) error {
@@ -73,7 +73,7 @@ func (l *Loop) runUntilStopped(ctx context.Context, poll func(context.Context) (
 			return err
 		}
 		l.newest.Store(&round)
-		_ = l.hook.send(round.State) //nolint:errcheck // on a full disk, the notifier warns, delivers, and saves its queue later
+		_ = l.hook.send(round.Outcome) //nolint:errcheck // on a full disk, the notifier warns, delivers, and saves its queue later
 		err = l.report(last, round.Outcome)
 		if err != nil {
 			return err

@@ -65,7 +65,7 @@ func TestWebhookIsRetriedByTheNextRunAndStaysSecret(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		for run, limit := range []time.Duration{time.Second, time.Minute, time.Minute} {
 			hook, err := openWebhook(t.Context(), &command.Env{Stderr: &printed}, file, dir)
-			if err := errors.Join(err, hook.send(m)); err != nil {
+			if err := errors.Join(err, hook.send(monitor.Outcome{State: m})); err != nil {
 				t.Fatal(err)
 			}
 			if hook.drain(t.Context(), limit); len(bodies) != min(run+1, 2) {

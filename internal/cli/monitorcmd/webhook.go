@@ -8,7 +8,9 @@ import (
 	"log/slog"
 	"time"
 
+	"synod/internal/base/expiry"
 	"synod/internal/base/redact"
+	"synod/internal/base/sha256hex"
 	"synod/internal/base/textfile"
 	"synod/internal/cli/command"
 	"synod/internal/managed/notify"
@@ -69,16 +71,25 @@ func readWebhook(ctx context.Context, env *command.Env, file string, queue monit
 	return &webhook{env: env, notifier: notifier, settings: text}, nil
 }
 
-// send queues the alerts. The notifier takes each only once.
-func (w *webhook) send(m *monitor.State) error {
+// send queues the alerts, and the warnings about certificates that end soon. The notifier takes each only once.
+func (w *webhook) send(o monitor.Outcome) error {
 	if w == nil {
 		return nil
 	}
-	for _, a := range m.Alerts {
-		err := w.notifier.Send(notify.Notification{
-			ID: a.ID, State: notify.Began, Kind: notify.KindAlert, At: a.At, Severity: "Error",
-			Network: command.ShortID(monitor.Fingerprint(m.Verified)), Title: a.Kind, Text: a.Text,
-		})
+	var notes []notify.Notification
+	for _, a := range o.Alerts {
+		notes = append(notes, notify.Notification{ID: a.ID, At: a.At, Severity: "Error", Title: a.Kind, Text: a.Text})
+	}
+	for _, warning := range o.Warnings {
+		if expiry.IsOfService(warning) {
+			id := sha256hex.Sum([]byte(monitor.Fingerprint(o.Verified) + warning))[:16]
+			notes = append(notes, notify.Notification{ID: id, At: time.Now().UTC(), Severity: "Warning", Title: "expiry", Text: warning})
+		}
+	}
+	for _, note := range notes {
+		note.State, note.Kind = notify.Began, notify.KindAlert
+		note.Network = command.ShortID(monitor.Fingerprint(o.Verified))
+		err := w.notifier.Send(note)
 		if err != nil {
 			return err
 		}
