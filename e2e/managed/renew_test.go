@@ -5,6 +5,7 @@ package managed
 import (
 	"crypto/x509"
 	"path/filepath"
+	"strings"
 	"testing"
 	"time"
 
@@ -15,6 +16,7 @@ import (
 	"synod/internal/managed/model"
 	"synod/internal/managed/provision"
 	"synod/internal/managed/provision/plan"
+	"synod/internal/managed/reminders"
 )
 
 // TestCertificatesRenewBeforeTheyExpire lets thirty days pass, by the clocks of the control plane and of
@@ -92,6 +94,7 @@ func TestServiceCertificateLastsTenYears(t *testing.T) {
 	w.user("net1", m).activate()
 	w.eventually(time.Minute, "open", func() bool { return w.network("net1").Status.ServiceStatus == "Open" }, state)
 	w.lastsTenYears("at first")
+	w.findsExpiredUser(m)
 	w.succeed(w.change("net1", model.KindRenew, func(*model.Desired) {}), time.Minute)
 	w.lastsTenYears("after a renewal")
 
@@ -143,7 +146,7 @@ func TestNetworkResumesAfterTheEndOfItsCertificates(t *testing.T) {
 	}, state)
 	w.stop()
 	w.killAll()
-	<-time.After(life + time.Second) // nodes go by the machine's clock
+	testkit.Elapse(life+time.Second, "the certificates must expire by the nodes' own clock")
 
 	w.changes = nil
 	w.start()
@@ -164,4 +167,16 @@ func (w *world) staysWithinAYear(name string) {
 	if restored != 90 || renewed != 365 {
 		w.t.Errorf("got %d days after the restore and %d after a renewal, want 90 and 365", restored, renewed)
 	}
+}
+
+// findsExpiredUser checks that the server's reminders see a user that members have added to net1.
+func (w *world) findsExpiredUser(m member) {
+	w.t.Helper()
+	ann := testkit.Must(identity.NewUser("ann", identity.Secp256r1, time.Now().AddDate(0, 0, -366)))
+	w.vote(w.client("net1"), client.Action{Name: "set_user", Args: map[string]any{"cert": ann.CertPEM}}, m)
+	var found []reminders.Credential
+	w.eventually(time.Minute, "the expired user", func() bool {
+		found = new(reminders.Users).OfNetwork(w.t.Context(), w.network("net1"), nil)
+		return strings.Contains(found[0].Advice, `"ann"`) && found[0].End.Before(time.Now())
+	}, func() any { return found })
 }

@@ -20,6 +20,7 @@ import (
 	"synod/internal/crypto/identity"
 	"synod/internal/image/pack/packtest"
 	"synod/internal/lab/sandbox"
+	"synod/internal/lab/testkit"
 	"synod/internal/ledgerapp"
 	"synod/serve"
 )
@@ -127,7 +128,7 @@ func cmdOutlive(ts *testscript.TestScript, _ bool, args []string) {
 	if left > time.Minute {
 		ts.Fatalf("%s lasts until %v", args[0], cert.NotAfter)
 	}
-	<-time.After(left)
+	testkit.Elapse(left, "the certificate must expire by the nodes' own clock")
 }
 
 // flip FILE OFFSET flips a bit of the byte there.
