@@ -56,17 +56,6 @@ export async function connectOn(
   const [store, name] =
     typeof o.state === 'string' ? [platform.store(o.state), `the state in ${o.state}`] : [o.state, 'the state']
   const state = store && (await loadState(store, name))
-  // This only finds a mix-up early. The trust check proves the way from the pin, whatever the state says.
-  if (
-    state &&
-    pinned &&
-    ![fingerprint(state.service_certificate), ...state.previous].includes(pinned.key.fingerprint)
-  ) {
-    throw new IdentityError(
-      'state',
-      `${name} belongs to another service than serviceCertificate. Use one state for each service`,
-    )
-  }
   const session = new Session({
     nodes,
     state,
@@ -79,7 +68,16 @@ export async function connectOn(
       return checkTrust(anchor, probe, node, current, signal, linked).finally(() => probe.close())
     },
   })
-  await session.open(o)
+  try {
+    await session.open(o)
+  } catch (cause) {
+    // A mix-up cannot be refused earlier, because a recovery may lead from the state to the pin.
+    const otherKey = cause instanceof IdentityError && ['other_service', 'changed'].includes(cause.kind)
+    if (!otherKey || !state || !pinned) throw cause
+    if ([fingerprint(state.service_certificate), ...state.previous].includes(pinned.key.fingerprint)) throw cause
+    const problem = `${name} belongs to another service than serviceCertificate. Use one state for each service`
+    throw new IdentityError('state', problem, { cause })
+  }
   return new Service({ session, token: o.token, sign, verifyEarlier: verifyJsonReceipt })
 }
 
