@@ -34,7 +34,7 @@ func TestRehearsalCommandsRun(t *testing.T) {
 	dir, out := harness.RunBlocks(t, append([]string{onlyPrograms("curl")}, harness.PageCommands(t, "docs/operate/disaster-recovery.md", 8)...))
 	user := in(dir).Run(t, "sh", "-c", "openssl x509 -in user1_cert.pem -outform DER | sha256sum | cut -c1-64")
 	for _, want := range []string{
-		"next: start the other nodes", "votes are missing from member0, member1, member2", "has sent its recovery share",
+		"next: start the other nodes", "votes are missing from member0, member1, member2", "needs nothing more from you",
 		"next: nothing: the service is open", "succession: 2 signatures of 2 needed", strings.TrimSpace(user),
 	} {
 		if !strings.Contains(out, want) {

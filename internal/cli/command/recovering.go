@@ -5,6 +5,7 @@ import (
 	"context"
 	"crypto/tls"
 	"errors"
+	"net/http"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -30,7 +31,7 @@ func ExplainRecovery(cmd *cobra.Command, err error) error {
 	}
 	wrongKey := errors.As(err, new(*tls.CertificateVerificationError))
 	refused, isRefusal := errors.AsType[*synod.Error](err)
-	closed := isRefusal && refused.Code == synod.CodeFrontendNotOpen
+	closed := isRefusal && (refused.Code == synod.CodeFrontendNotOpen || refused.Status == http.StatusServiceUnavailable)
 	if !wrongKey && !closed && !n.refusedIdentity {
 		return err
 	}
