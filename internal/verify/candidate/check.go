@@ -59,7 +59,7 @@ func Check(row *tables.Founding, want Expected) (*founding.Checked, error) {
 		return checked, nil
 	}
 	loss := checked.Previous.Lacks(&founding.Anchor{Committed: want.Policy.Consortium.Floor.TxID})
-	if loss != nil && loss.Lost > want.AcceptLoss {
+	if !want.accepts(loss) {
 		return nil, floorError{loss}
 	}
 	return checked, nil
@@ -94,13 +94,18 @@ func (want Expected) checkReported(row *tables.Founding) (*founding.Checked, err
 		return reported, nil
 	}
 	loss := s.Previous.Lacks(want.Anchor)
-	if loss != nil && loss.Lost > want.AcceptLoss {
+	if !want.accepts(loss) {
 		return nil, loss
 	}
 	if want.Anchor.ServiceKey == want.Previous {
 		reported.Seen = want.Anchor
 	}
 	return reported, nil
+}
+
+// accepts reports whether the member has accepted a loss, which may be nil.
+func (want Expected) accepts(loss *founding.LossError) bool {
+	return loss == nil || loss.Lost <= want.AcceptLoss
 }
 
 // floorError is a loss that the trust file shows.
