@@ -44,15 +44,18 @@ func TestCommandsShownInThePortalAreAccepted(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if err := os.Mkdir("synod-server", 0o700); err != nil {
-		t.Fatal(err)
+	for _, dir := range []string{"synod-server", "keeper"} {
+		err = os.Mkdir(dir, 0o700)
+		if err != nil {
+			t.Fatal(err)
+		}
 	}
 	for name, content := range map[string]string{
 		"synod-server/ca.pem": string(certificate), "synod-server/token": "token",
 		"service_cert.pem": string(certificate), "previous_cert.pem": string(certificate), "ca.pem": string(certificate),
 		"proposal.json": `{"actions":[{"name":"trigger_snapshot"}]}`, "ballot.js": "export function vote() { return true }",
 		"keys.json": `{"keys":[]}`, "bank.json": `{"location":"local","properties":{}}`, "receipt.json": "{}", "report.json": "{}", "policy.json": "{}",
-		"trust.json": "{}", "constitution.js": "export function resolve() {}",
+		"trust.json": "{}", "keeper/keeper.json": "{}", "constitution.js": "export function resolve() {}",
 	} {
 		if err := os.WriteFile(name, []byte(content), 0o600); err != nil {
 			t.Fatal(err)
