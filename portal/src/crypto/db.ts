@@ -16,8 +16,9 @@ export interface Pin extends Anchors {
   succeeded?: boolean // members have signed this key. how is then that of the pin at which their signatures begin
   approved?: boolean // a member has approved its recovery here. how is then that of the pin before
   trustFile?: TrustFile
-  // What a node itself has said when root was the newest. hosts are the fingerprints of the operator members' keys.
-  lastState?: { root: string; anchor: Anchor; hosts: string[] }
+  // What a node itself has said last. members is as in TrustFile.checked.
+  // hosts are the fingerprints of the operator members' keys.
+  lastState?: { at: number; members?: string; anchor: Anchor; hosts: string[] }
 }
 
 // Root, Signatory and Consortium are parts of a trust file, as far as pages show them.

@@ -7,13 +7,17 @@ import { isOperator } from '../operator'
 import { direct, readJSON } from './node'
 import type { Known } from './tasks'
 
+const ASK_EVERY = 600_000 // milliseconds. A user has few tunnels, and the console needs them too
+
 // noteLastState asks a node itself. The managed service could name any host, or call nodes on hardware virtual.
 export async function noteLastState(network: string) {
   const pin = await db.pin(network)
   if (!pin || pin.trustFile?.key !== pin.key) return
-  const root = pin.trustFile.seen.transaction_id
+  const asked = { at: Date.now(), members: pin.trustFile.checked?.members }
+  const last = pin.lastState
+  const same = last?.anchor.service_key === pin.key && last.members === asked.members
   const keys = await db.keys()
-  if (!keys.length || (pin.lastState?.root === root && pin.lastState.anchor.service_key === pin.key)) return
+  if (!keys.length || (same && Math.abs(asked.at - last.at) < ASK_EVERY)) return
   const read = direct(network, pin.key)
   const { anchor } = await readJSON<{ anchor: Anchor }>(read, '/node/watch')
   const members = await readJSON<{ value: Member[] }>(read, `/gov/service/members?api-version=${GOV}`)
@@ -21,7 +25,7 @@ export async function noteLastState(network: string) {
   await db.changePin(pin, now => {
     const before = now.lastState
     const isNewer = withAnchor({ anchor: before?.anchor }, anchor, pin.key)
-    return { ...now, lastState: isNewer ? { root, anchor, hosts } : before && { ...before, root } }
+    return { ...now, lastState: isNewer ? { ...asked, anchor, hosts } : before && { ...before, ...asked } }
   })
 }
 

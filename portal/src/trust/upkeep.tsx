@@ -51,7 +51,7 @@ export function Upkeep(p: PageProps) {
   const unsigned = useOnceOpen(p, 'sign succession', signAllowed).error
   const keys = useBrowserKeys()
   // A failure needs no notice: at worst, the member has to type a fingerprint after a recovery.
-  useOnceOpen(p, `last state ${p.trust.pin?.trustFile?.seen.transaction_id} ${keys.length}`, noteLastState)
+  useOnceOpen(p, `last state ${p.trust.pin?.trustFile?.checked?.at} ${keys.length}`, noteLastState)
   const recovery = `/networks/${p.n.name}/recovery`
   const differs = unconfirmed instanceof Differs ? unconfirmed.comparison : undefined
   const acceptChanges = () => endConfirmation(p.n.name).then(() => refetch())
