@@ -83,6 +83,21 @@ func VoteToOpen(ctx context.Context, cl *client.Client, member *client.Member, c
 	if err != nil {
 		return err
 	}
+	err = voteOnAll(ctx, cl, member, open)
+	isOwn := func(p client.Proposal) bool { return p.Proposer == member.ID() }
+	if err == nil || !member.IsKeeper() || slices.ContainsFunc(open, isOwn) {
+		return err
+	}
+	// Proposals count as equal despite their line breaks, so one member can make one that never passes.
+	// No person sees the error of a keeper, so it makes its own.
+	open, err = propose(ctx, cl, member, body)
+	if err != nil {
+		return err
+	}
+	return voteOnAll(ctx, cl, member, open)
+}
+
+func voteOnAll(ctx context.Context, cl *client.Client, member *client.Member, open []client.Proposal) error {
 	var failures error // one proposal that takes no ballot must not keep the vote from the others
 	for _, p := range open {
 		accepted, err := voteOnce(ctx, cl, member, p.ID)
