@@ -27,7 +27,7 @@ func Accept(ctx context.Context, o Options, urls []string, consent monitor.Conse
 	if err == nil { // most alerts can be accepted without a node
 		k.SetURLs(serving)
 	}
-	accepted, err := monitor.AcceptAlerts(ctx, o.monitorConfig(k.settings), monitor.Directory(o.Dir), consent)
+	accepted, err := monitor.AcceptAlerts(ctx, k.monitorConfig(), monitor.Directory(o.Dir), consent)
 	if err != nil {
 		return nil, err
 	}

@@ -30,6 +30,14 @@ type expectation struct {
 	seen []*founding.Anchor
 }
 
+func (k *Keeper) expectation(state *monitor.State) *expectation {
+	anchor := &state.Baseline.Anchor
+	return &expectation{
+		anchor: anchor, hardware: k.settings.Hardware || anchor.Hardware,
+		evidence: evidence.Options{Policy: k.policy(state), Roots: k.options.Roots},
+	}
+}
+
 // check decides whether a candidate continues the service as the keeper has last seen it.
 func (k *Keeper) check(ctx context.Context, n *node, state *monitor.State) (*founding.Checked, error) {
 	ctx, cancel := context.WithTimeout(ctx, k.settings.Timeout)
@@ -39,14 +47,10 @@ func (k *Keeper) check(ctx context.Context, n *node, state *monitor.State) (*fou
 	if err != nil {
 		return nil, err
 	}
-	seen, err := k.seen(state, n.key)
+	want := k.expectation(state)
+	want.seen, err = k.seen(state, n.key)
 	if err != nil {
 		return nil, err
-	}
-	anchor := &state.Baseline.Anchor
-	want := expectation{
-		anchor: anchor, seen: seen, hardware: k.settings.Hardware || anchor.Hardware,
-		evidence: evidence.Options{Policy: k.policy(state), Roots: k.options.Roots},
 	}
 	path, err := want.check(&answer, n.key)
 	if err != nil {
@@ -54,7 +58,7 @@ func (k *Keeper) check(ctx context.Context, n *node, state *monitor.State) (*fou
 	}
 	// A virtual node can invent the recoveries before it, so each one needs its own statement.
 	for _, c := range path {
-		if !c.Hardware && !delegation.Vouched(n.messages, k.hosts, c.Previous.ServiceKey, c.ServiceKey) {
+		if !c.Hardware && !delegation.Vouched(n.messages, k.presentHosts(), c.Previous.ServiceKey, c.ServiceKey) {
 			return nil, errNotVouched
 		}
 	}
@@ -78,7 +82,7 @@ func (k *Keeper) policy(state *monitor.State) *evidence.Policy {
 func (want *expectation) check(answer *founding.Answer, key string) ([]*founding.Checked, error) {
 	rows, keys := pathTo(answer, want.anchor.ServiceKey, key)
 	if len(rows) == 0 {
-		return nil, fmt.Errorf("no founding statement says that it continues the service %s", report.ShortID(want.anchor.ServiceKey))
+		return nil, errNoPath(want.anchor.ServiceKey)
 	}
 	var path []*founding.Checked
 	last := want.anchor
@@ -117,8 +121,8 @@ func pathTo(answer *founding.Answer, from, to string) (rows []*tables.Founding, 
 	return rows, keys
 }
 
-// checkStatement demands what a person would only be warned of.
-func (want *expectation) checkStatement(c *founding.Checked) error {
+// checkNode refuses a node whose secrets or first state the host could control, although its code is allowed.
+func (want *expectation) checkNode(c *founding.Checked) error {
 	switch {
 	case want.hardware && !c.Hardware:
 		return errors.New("its node is virtual, but the service has run on hardware")
@@ -126,6 +130,15 @@ func (want *expectation) checkStatement(c *founding.Checked) error {
 		return errors.New("its node has attestation.allow_virtual_nodes, but the policy allows no virtual nodes")
 	case c.Previous.Snapshot != "" && !c.Previous.SnapshotRecorded:
 		return errors.New("it began from a snapshot that the ledger does not record")
+	}
+	return nil
+}
+
+// checkStatement demands what a person would only be warned of.
+func (want *expectation) checkStatement(c *founding.Checked) error {
+	err := want.checkNode(c)
+	if err != nil {
+		return err
 	}
 	expected := *want.anchor
 	if c.Previous.ServiceKey != expected.ServiceKey {

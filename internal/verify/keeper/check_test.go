@@ -135,3 +135,15 @@ func TestSetupNamesAnOldNode(t *testing.T) {
 		t.Errorf("got %v, want the release that lacks keepers", err)
 	}
 }
+
+// A keeper that was off for a week may need several polls to read the votes. There is no recovery to approve then.
+func TestOldProofCallsNobodyWhileTheServiceHasAQuorum(t *testing.T) {
+	k := &Keeper{settings: &stored{Settings: Settings{MaxProofAge: DefaultMaxProofAge}}, nodes: []*node{{quorum: true}}}
+	k.clock.proven = time.Now().AddDate(0, 0, -7)
+	testkit.NoError(t, k.help(t.Context(), &Outcome{}))
+	k.nodes = nil
+	err := k.help(t.Context(), &Outcome{})
+	if !errors.As(err, new(*refusal)) {
+		t.Errorf("without a quorum: got %v, want a refusal", err)
+	}
+}

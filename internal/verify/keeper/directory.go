@@ -25,8 +25,9 @@ const (
 	settingsFile   = "keeper.json" // a stored; written last, so that it marks a complete directory
 	keyFile        = "keeper_privk.pem"
 	encryptionFile = "member_enc_privk.pem"
-	trustFile      = "trust.json"  // without code: the monitor must see a vote for other code before it can agree
-	policyFile     = "policy.json" // the code that the member has named
+	trustFile      = "trust.json"   // without code: the monitor must see a vote for other code before it can agree
+	policyFile     = "policy.json"  // the code that the member has named
+	mandateFile    = "mandate.json" // a mandate; missing while all of the set-up holds
 	// WebhookFile has the URL and the secret of the member's webhook, if it has one.
 	WebhookFile = "hook.json"
 )

@@ -25,6 +25,10 @@ type approved struct {
 
 // whileLost is the rest of a round in which no node has proven the history.
 func (k *Keeper) whileLost(ctx context.Context, out *Outcome) {
+	if k.mandate.Revoked {
+		out.take(errRevoked)
+	}
+	out.take(k.checkHosts(&out.Poll.Baseline.Anchor))
 	if out.State != delegation.Blocked {
 		out.State = delegation.Recovering
 		out.take(k.help(ctx, out))
@@ -42,13 +46,13 @@ func (k *Keeper) whileLost(ctx context.Context, out *Outcome) {
 
 // help takes the next step for the best candidate, and notes what the keeper waits for.
 func (k *Keeper) help(ctx context.Context, out *Outcome) error {
-	err := k.clock.checkAge(k.options.now(), k.settings.MaxProofAge)
-	if err != nil {
-		return err
-	}
 	if k.hasQuorum() {
 		out.Reason = "the service has a quorum, but has not proven its history"
 		return nil
+	}
+	err := k.clock.checkAge(k.options.now(), k.settings.MaxProofAge)
+	if err != nil {
+		return err
 	}
 	out.Reason = "the service is lost, and it waits for a recovery to start"
 	candidates, err := k.candidates(ctx, out)

@@ -41,6 +41,9 @@ type Keeper struct {
 	trust, code   *evidence.Policy
 	monitor       *monitor.Monitor
 
+	mandate     mandate
+	hostsSeenAt string // the digest of the members when noteHosts last asked
+
 	clock  clock
 	upkeep upkeep
 	nodes  []*node // that have responded to this round's survey
@@ -121,13 +124,18 @@ func open(o Options, settings *stored) (*Keeper, error) {
 	if err != nil {
 		return nil, err
 	}
-	cfg := o.monitorConfig(k.settings)
-	cfg.Keeper.Nodes = k.survey
-	k.monitor, err = monitor.Open(cfg, monitor.Directory(o.Dir), k.settings.Wait+overdueAfter)
+	k.monitor, err = monitor.Open(k.monitorConfig(), monitor.Directory(o.Dir), k.settings.Wait+overdueAfter)
 	if err != nil {
 		return nil, err
 	}
 	return k, nil
+}
+
+func (k *Keeper) monitorConfig() monitor.Config {
+	cfg := k.options.monitorConfig(k.settings)
+	cfg.Keeper.Nodes = k.survey
+	cfg.Keeper.CheckRecovery = k.checkFollowed
+	return cfg
 }
 
 // load reads all files at once, so that a damaged one shows before a recovery needs it.
@@ -151,6 +159,10 @@ func load(o Options, settings *stored) (*Keeper, error) {
 			return nil, fmt.Errorf("%s: hosts: %w", o.path(settingsFile), err)
 		}
 		k.hosts = append(k.hosts, host.Fingerprint())
+	}
+	k.mandate, err = o.readMandate()
+	if err != nil {
+		return nil, err
 	}
 	k.trust, err = o.readPolicy(trustFile)
 	if err != nil {
@@ -195,16 +207,33 @@ func (k *Keeper) Round(ctx context.Context) (Outcome, error) {
 		k.whileLost(ctx, &out)
 		return out, ctx.Err()
 	}
+	k.whileRunning(ctx, &out, poll)
+	return out, ctx.Err()
+}
+
+// whileRunning is the rest of a round in which a node has proven the history.
+func (k *Keeper) whileRunning(ctx context.Context, out *Outcome, poll monitor.Outcome) {
 	cl := k.monitor.Client()
+	err := k.noteHosts(ctx, cl, &poll.Baseline.Anchor)
+	if err != nil {
+		out.take(err)
+		return // a report would tell the members that the keeper holds the removal of a host
+	}
+	out.take(k.saveMandate())
+	out.take(k.checkHosts(&poll.Baseline.Anchor))
 	if out.State == delegation.Ready {
 		out.take(k.keepUp(ctx, cl, poll))
 	}
-	err := k.report(ctx, cl, &out)
-	if hasStatus(err, http.StatusUnauthorized) {
-		err = refuse(RemedySetup, "the service refuses its key, which its member has revoked or replaced")
+	err = k.report(ctx, cl, out)
+	if err != nil && !hasStatus(err, http.StatusUnauthorized) {
+		out.take(err)
+		return
 	}
-	out.take(err)
-	return out, ctx.Err()
+	k.mandate.Revoked = err != nil
+	if k.mandate.Revoked {
+		out.take(errRevoked)
+	}
+	out.take(k.saveMandate())
 }
 
 // report tells the members, by way of a node, what the keeper would do.

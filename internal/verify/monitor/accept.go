@@ -289,6 +289,10 @@ func (a *acceptance) acceptLoss(ctx context.Context, node *client.Service, state
 			"do not use this service. Keep your files, and show them to the other members")
 	}
 	if state.Baseline != nil {
+		err = a.judgeRecovery(limited, node.Client(), state, now.Anchor.ServiceKey)
+		if err != nil {
+			return nil, err
+		}
 		state.compare(state.Baseline, now)
 	}
 	state.Baseline = &now.baseline

@@ -11,6 +11,7 @@ import (
 	"synod/client"
 	"synod/internal/crypto/attest"
 	"synod/internal/store/founding"
+	"synod/internal/verify/anchors"
 	"synod/internal/verify/evidence"
 	"synod/internal/verify/trust"
 )
@@ -21,7 +22,26 @@ type Keeper struct {
 	Member *x509.Certificate
 	// Nodes replaces Config.URLs for one poll. A client waits for a recovery to end, but a keeper must act in it.
 	Nodes func(ctx context.Context, known *client.State) ([]string, error)
-	Now   func() time.Time
+	// CheckRecovery says why the code that has made a new key is not allowed by the state's last complete poll.
+	CheckRecovery func(state *State, answer *founding.Answer, key string) error
+	Now           func() time.Time
+}
+
+// judgeRecovery raises an alert if members have signed a recovery with code that the keeper does not allow.
+func (s *service) judgeRecovery(ctx context.Context, cl *client.Client, state *State, key string) error {
+	if s.Keeper == nil || key == state.Baseline.Anchor.ServiceKey {
+		return nil
+	}
+	var answer founding.Answer
+	_, err := cl.Get(ctx, anchors.FoundingPath+"?earlier=true", &answer)
+	if err != nil {
+		return err
+	}
+	err = s.Keeper.CheckRecovery(state, &answer, key)
+	if err != nil {
+		state.raise(kindCode, key, "members have signed the recovery %s, which your keeper would have refused: %s", key, err)
+	}
+	return nil
 }
 
 // CheckPolled returns an error unless the directory has the result of a complete poll.

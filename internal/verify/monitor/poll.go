@@ -255,6 +255,10 @@ func (m *Monitor) follow(ctx context.Context, node *client.Service, state *State
 		if err != nil {
 			return err
 		}
+		err = m.judgeRecovery(ctx, cl, state, now.Anchor.ServiceKey)
+		if err != nil {
+			return err
+		}
 		state.compare(state.Baseline, now)
 	}
 	state.Baseline = &now.baseline

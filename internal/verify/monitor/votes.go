@@ -151,7 +151,7 @@ func isRoutine(group string, w client.ChangedValue, all []client.ChangedValue, t
 	case tx.Accepted != "":
 		return false
 	case group == founding.GroupJoinPolicy:
-		// A recovery adds the code of its first node, and a majority has signed its succession. A resume has the same code.
+		// A recovery adds the code of its first node, which judgeRecovery checks. A resume has the same code.
 		return slices.ContainsFunc(all, func(other client.ChangedValue) bool { return other.Map == tables.Foundings })
 	}
 	isActivation := func(other client.ChangedValue) bool {

@@ -1,0 +1,74 @@
+package cli
+
+import (
+	"bytes"
+	"os"
+	"testing"
+
+	"synod/client"
+	"synod/internal/cli/pemfile"
+	"synod/internal/lab/testkit"
+	"synod/internal/verify/candidate"
+)
+
+// A majority's succession says which service goes on, but not which code may get another member's share.
+func TestKeeperTakesNoCodeFromOthersRecovery(t *testing.T) {
+	s := newKeptService(t, "snp", "")
+	s.reboot("A", "B", 'b')
+	s.run(0, "attest policy "+s.urls[0]+" --out theirs.json", "")
+	const theirs = " --policy theirs.json --previous-identity A/cert.pem"
+	s.run(0, "recovery open --as m0 --as m1"+theirs, "")
+	s.run(0, "recovery share submit --as m0"+theirs, "")
+	s.run(0, "recovery share submit --as m1"+theirs, hasSigned)
+	s.run(0, "trust sign --as m0 --policy theirs.json", hasSigned)
+
+	s.until("^blocked.*kind code", "k2")
+	s.run(0, "recovery status", "not signed by m2")
+	s.reboot("B", "C", 'b')
+	s.holdsBack("^blocked.*kind code", "k2")
+	s.run(0, "keeper accept --dir k2 --url "+s.urls[0], "your keeper would have refused")
+	s.until("has voted", "k2")
+}
+
+func TestKeeperDropsAHostThatWasRemoved(t *testing.T) {
+	s := newKeptService(t, "virtual", "")
+	s.run(0, "keeper setup --as m2 --dir k2 --timeout 1m --wait 0s --policy A.json --host m0_cert.pem --host m1_cert.pem", "")
+	host := testkit.Must(pemfile.ReadSigner("m0")).ID()
+	s.run(0, "proposal create --vote --as m1 --as m2 --action remove_member --arg member_id="+string(host), "Accepted")
+	s.run(0, "proposal create --vote --as m1 --as m2 --action trigger_ledger_chunk", "Accepted") // follows the rekey
+	s.until("^blocked.*no host", "k1")
+	s.until("^ready", "k2")
+
+	// A virtual node can serve any statement. An honest one takes it only from a member.
+	s.stop()
+	s.startRecovery("A", "B", 'a')
+	s.run(0, "member add m0_cert.pem --as m1 --as m2", "")
+	s.run(0, "keeper vouch --as m0", "")
+	s.holdsBack("^blocked.*no host", "k1")
+	s.holdsBack("^recovering.*to vouch for it", "k2")
+	s.run(0, "keeper vouch --as m1", "")
+	s.until("has voted", "k2")
+}
+
+// The node would refuse the share, but only after it has got it.
+func TestRevokedKeeperSendsNothingToARecovery(t *testing.T) {
+	s := newKeptService(t, "virtual", "")
+	s.run(0, "keeper revoke --as m0", "")
+	s.until("^blocked: the service refuses its key", "k0")
+	s.reboot("A", "B", 'a')
+	s.holdsBack("^blocked: the service refuses its key", "k0")
+	s.until("^ready", "k1", "k2")
+	s.run(0, "keeper setup --as m0 --dir k0 --timeout 1m --policy A.json --host m0_cert.pem", "the keeper is ready")
+}
+
+func TestOneMemberCannotStallKeepersWithASimilarProposal(t *testing.T) {
+	s := newKeptService(t, "virtual", "")
+	s.reboot("A", "B", 'a')
+	cl := testkit.Must(candidate.Reach(t.Context(), s.urls[0]))
+	defer cl.Close()
+	lost := testkit.Must(client.ServiceIDOf(testkit.Must(os.ReadFile("A/cert.pem"))))
+	body := testkit.Must(candidate.OpeningBody(t.Context(), cl, lost))
+	similar := bytes.Replace(body, []byte("previous_"), []byte(`previous_\n`), 1)
+	testkit.Must(client.NewMember(cl, testkit.Must(pemfile.ReadSigner("m2"))).Propose(t.Context(), similar))
+	s.until("^ready", "k0", "k1")
+}
