@@ -206,7 +206,7 @@ linters:
             - synod/internal/base
         internal-verify:
           list-mode: strict
-          files: ["**/internal/verify/**", "!**/internal/verify/activation/**", "!**/internal/verify/anchors/**", "!**/internal/verify/records/**", "!**/internal/verify/genesis/**", "!**/internal/verify/readers/ask/**", "!**/internal/verify/monitor/**", "!**/internal/verify/migrate/**", "!$test", "!**/e2e/**"]
+          files: ["**/internal/verify/**", "!**/internal/verify/activation/**", "!**/internal/verify/anchors/**", "!**/internal/verify/candidate/**", "!**/internal/verify/records/**", "!**/internal/verify/genesis/**", "!**/internal/verify/readers/ask/**", "!**/internal/verify/keeper/**", "!**/internal/verify/monitor/**", "!**/internal/verify/migrate/**", "!$test", "!**/e2e/**"]
           allow:
             - $gostd
             - synod$
@@ -243,6 +243,18 @@ linters:
             - synod/internal/crypto
             - synod/internal/store
             - synod/internal/verify/anchors
+        internal-verify-candidate:
+          list-mode: strict
+          files: ["**/internal/verify/candidate/**", "!$test", "!**/e2e/**"]
+          allow:
+            - $gostd
+            - synod$
+            - synod/client
+            - synod/internal/base
+            - synod/internal/crypto
+            - synod/internal/node/nodewire
+            - synod/internal/store
+            - synod/internal/verify
         internal-verify-records:
           list-mode: strict
           files: ["**/internal/verify/records/**", "!$test", "!**/e2e/**"]
@@ -275,6 +287,18 @@ linters:
             - synod/internal/base
             - synod/internal/store/tables
             - synod/internal/verify/readers
+        internal-verify-keeper:
+          list-mode: strict
+          files: ["**/internal/verify/keeper/**", "!$test", "!**/e2e/**"]
+          allow:
+            - $gostd
+            - synod$
+            - synod/client
+            - synod/internal/base
+            - synod/internal/crypto
+            - synod/internal/store
+            - synod/internal/verify
+            - synod/receipt
         internal-verify-monitor:
           list-mode: strict
           files: ["**/internal/verify/monitor/**", "!$test", "!**/e2e/**"]
@@ -415,6 +439,7 @@ linters:
             - synod/internal/node/nodewire
             - synod/internal/script
             - synod/internal/store
+            - synod/internal/verify/delegation
             - synod/internal/verify/genesis
             - synod/internal/verify/ledgercheck
             - synod/internal/verify/succession
