@@ -17,7 +17,8 @@ import (
 func alertsAfter(t *testing.T, trustFile []byte, ledgers ...*fakeledger.Ledger) (kinds []string) {
 	t.Helper()
 	dir := t.TempDir()
-	cfg := Config{PolicyFile: filepath.Join(dir, "trust.json"), Timeout: 2 * time.Second, Getenv: func(string) string { return dir }}
+	// A poll of an unsigned key takes the whole timeout. All others must fit into it on a busy machine.
+	cfg := Config{PolicyFile: filepath.Join(dir, "trust.json"), Timeout: 6 * time.Second, Getenv: func(string) string { return dir }}
 	testkit.NoError(t, os.WriteFile(cfg.PolicyFile, trustFile, 0o600))
 	var last Outcome
 	for _, l := range ledgers {
