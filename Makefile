@@ -17,6 +17,13 @@ SOAK_FLAGS    ?=
 VERIFIER_FLAGS ?=
 SEEDS         ?= 2000
 RELEASE       ?=
+YEAR_SEEDS    ?= 1-20
+YEAR_EVENTS   ?= 15
+YEAR_PARALLEL ?= 10
+YEAR_PLAN     ?=
+# The directory with the binaries of 0.3.0. Without it, make year builds them once.
+YEAR_OLD      ?=
+YEAR           = $(GO) test -tags e2e -vet=off -count=1 -timeout 0 -v -parallel $(YEAR_PARALLEL) ./e2e/year
 # Another version of Go makes a release with other bytes.
 RELEASE_GO    ?= go1.26.8
 OUT           ?= dist
@@ -121,7 +128,7 @@ lifecycle: build $(SAMPLE_DEPS) ## one service on the real binaries: create, vot
 	$(GO) test -tags e2e -vet=off -count=1 -run '^TestLifecycle$$' ./e2e
 
 ##@ Parts of make check
-.PHONY: lint unit-clients unit-node race long e2e verifiers example-shared-risk example-four-eyes example-registry mutants hostile-mutants model engine-check portability
+.PHONY: lint unit-clients unit-node race long e2e verifiers example-shared-risk example-four-eyes example-registry year-short mutants hostile-mutants model engine-check portability
 
 lint: generate $(LEDGER_PYTHON) ## the rules of .golangci.yml and portal/biome.json; errcheck, gosec, ShellCheck, Ruff and mypy on new code
 	GOLANGCI_LINT='$(GOLANGCI_LINT)' tools/lint
@@ -153,6 +160,10 @@ example-registry: EXAMPLE_TEST = TestRegistry
 example-shared-risk example-four-eyes example-registry: needs build setup $(EXAMPLE_DEPS) ## the end-to-end test of one example; SHOTS=DIR keeps screenshots
 	$(GO) test -tags e2e -count=1 -timeout 15m -v -run '^$(EXAMPLE_TEST)' ./e2e/examples
 
+year-short: build ## three minutes of make year, with fixed seeds and without the upgrade
+	tools/needs year
+	$(YEAR) -run '^TestYear$$' -args -seeds 7,14,15 -events 5
+
 mutants: generate ## the simulation finds mistakes that are planted in the nodes' code
 	$(GO) test -tags e2e -vet=off -timeout 40m -run '^TestMutants$$' ./internal/lab/sim
 
@@ -169,10 +180,19 @@ portability: build ## synod passes the type check for macOS and Windows; Go appl
 	$(GO) test -tags e2e -vet=off -count=1 -timeout 40m -run '^TestCompile' ./e2e
 
 ##@ Longer checks, which make check does not run
-.PHONY: upgrade fuzz vulncheck hostile verifier-mutants portal-story chaos soak ccf-suites schemathesis
+.PHONY: upgrade year year-mutants fuzz vulncheck hostile verifier-mutants portal-story chaos soak ccf-suites schemathesis
 
 upgrade: build ## exchange the nodes of each release with those of bin/ and back; RELEASE=VERSION or COMMIT selects one
 	e2e/upgrade/run $(RELEASE)
+
+year: build ## a managed network with keepers lives through YEAR_EVENTS faults and changes for each of YEAR_SEEDS
+	tools/needs year
+	old=$(if $(YEAR_OLD),'$(abspath $(YEAR_OLD))',$$(e2e/upgrade/build 0.3.0)) && \
+	  $(YEAR) -run '^TestYear$$' -args -seeds $(YEAR_SEEDS) -events $(YEAR_EVENTS) -plan '$(YEAR_PLAN)' -old "$$old"
+
+year-mutants: build ## its observer finds each fault of backups, health and repair that is put back into the server
+	tools/needs year
+	$(YEAR) -run '^TestMutants$$' -args -mutants
 
 fuzz: generate ## every fuzz target for FUZZTIME
 	tools/fuzz $(FUZZTIME)

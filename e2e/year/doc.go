@@ -1,0 +1,7 @@
+// Package year lets the events of a year happen to a managed network within minutes, on the real binaries.
+// docs/internals/testing.md says how to run it.
+//
+// Reading order: plan_test.go (a seed becomes a list of events), year_test.go (the run, and the checks after each
+// event), events_test.go, and people_test.go (what people may have to do). world_test.go founds the network,
+// and machine_test.go and store_test.go are what the events break. The judge is package observer.
+package year

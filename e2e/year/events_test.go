@@ -1,0 +1,317 @@
+//go:build e2e && linux
+
+package year
+
+import (
+	"errors"
+	"fmt"
+	"maps"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"syscall"
+	"time"
+
+	"github.com/minio/minio-go/v7"
+
+	"synod/e2e/harness"
+	"synod/e2e/year/observer"
+	"synod/internal/lab/testkit"
+)
+
+// event is something that happens in a year.
+type event struct {
+	name   string
+	weight int // how often plans have it
+	// happen returns as soon as the repair can begin. If health must show the fault, it waits for that first.
+	happen      func(*world)
+	onOldNodes  bool // it may come before the upgrade
+	needsHealth bool // it never begins during a repair
+}
+
+const upgradeEvent = "upgrade"
+
+func events() []event {
+	return []event{
+		{name: "kill-primary", weight: 3, happen: func(w *world) { w.hitNode("Primary", syscall.SIGKILL) }, onOldNodes: true},
+		{name: "kill-follower", weight: 3, happen: func(w *world) { w.hitNode("Backup", syscall.SIGKILL) }, onOldNodes: true},
+		{name: "pause-primary", weight: 2, happen: func(w *world) { w.pauseNode("Primary") }, onOldNodes: true},
+		{name: "pause-follower", weight: 2, happen: func(w *world) { w.pauseNode("Backup") }, onOldNodes: true},
+		{name: "power-cut", weight: 9, happen: func(w *world) { w.powerCut(0) }},
+		{name: "long-power-cut", weight: 1, happen: func(w *world) { w.powerCut(50 * time.Second) }},
+		{name: "power-cut-with-little-space", weight: 1, happen: (*world).powerCutWithLittleSpace, needsHealth: true},
+		{name: "full-disk", weight: 3, happen: (*world).fillDisk},
+		{name: "damaged-ledger", weight: 1, happen: (*world).damageLedger, needsHealth: true},
+		{name: "hung-store", weight: 2, happen: (*world).hangStore, onOldNodes: true},
+		{name: "damaged-store", weight: 2, happen: (*world).damageStore, onOldNodes: true},
+		{name: "locked-backup-deleted", weight: 1, happen: (*world).deleteLockedBackup, needsHealth: true},
+		{name: "quiet", weight: 2, happen: (*world).beQuiet, onOldNodes: true},
+		{name: "renewal", weight: 2, happen: (*world).renew, onOldNodes: true},
+		{name: "rekey", weight: 3, happen: (*world).rekey, onOldNodes: true},
+		{name: "sealing-switched", weight: 1, happen: (*world).switchSealing, needsHealth: true},
+		{name: "member-replaced", weight: 2, happen: (*world).replaceMember},
+		{name: "keeper-down", weight: 3, happen: func(w *world) { w.stopKeepers(1) }},
+		{name: "two-keepers-down", weight: 1, happen: func(w *world) { w.stopKeepers(2) }},
+		{name: "directory-lost", weight: 2, happen: (*world).loseDirectory},
+		{name: upgradeEvent, happen: (*world).upgrade, needsHealth: true},
+	}
+}
+
+// hitNode sends a signal to a node with a role, or to the newest one if none has that role yet.
+func (w *world) hitNode(role string, signal syscall.Signal) (pid int) {
+	var running map[int]bool
+	w.repair(func() error {
+		running = w.runningNodes()
+		if len(running) == 0 {
+			return errors.New("no node runs")
+		}
+		return nil
+	})
+	pid = slices.Max(slices.Collect(maps.Keys(running)))
+	for _, n := range w.observer.Status().Nodes {
+		if n.Role == role && running[n.PID] {
+			pid = n.PID
+		}
+	}
+	w.log.Printf("process %d is %s", pid, signal)
+	w.signal(pid, signal)
+	return pid
+}
+
+// pauseNode stops a node for up to 20 seconds. The server gives it up after ten.
+func (w *world) pauseNode(role string) {
+	process := testkit.Must(os.FindProcess(w.hitNode(role, syscall.SIGSTOP)))
+	pause := time.Duration(1+w.random.IntN(20)) * time.Second
+	time.AfterFunc(pause, func() { w.log.Printf("process %d continues: %v", process.Pid, process.Signal(syscall.SIGCONT)) })
+	if end := time.Now().Add(pause); end.After(w.episode.pausedUntil) {
+		w.episode.pausedUntil = end
+	}
+}
+
+func (w *world) powerCut(length time.Duration) {
+	w.cutPower()
+	testkit.Elapse(length, "the power is off")
+	w.startServer(*binFlag)
+}
+
+// powerCutWithLittleSpace restarts the network on a disk that has no room for a copy of the ledger.
+func (w *world) powerCutWithLittleSpace() {
+	const entry, ledger, free = 512 << 10, 16 << 20, 12 << 20
+	if !w.ballast {
+		for range ledger / entry {
+			w.insist(func() error { return w.observer.WriteBallast(w.t.Context(), entry) })
+		}
+		w.insist(func() error { return w.observer.WriteBallast(w.t.Context(), 1) }) // snapshots have the newest entry
+		w.vote("proposal", "create", "--action", "trigger_snapshot")
+		w.awaitClients()
+		w.ballast = true
+	}
+	w.cutPower()
+	w.leaveFree(free)
+	w.powerCut(0)
+	w.awaitClients()
+	w.leaveFree(diskSize)
+}
+
+func (w *world) fillDisk() {
+	// The server needs some room to start (docs/operate/monitoring.md).
+	w.must("network", "list")
+	w.await(falseClaim, "the disk is full", func() error {
+		w.leaveFree(0) // again and again, because a repair may delete files
+		return w.observer.Reports("Available", w.alertsSince)
+	})
+	w.leaveFree(diskSize)
+}
+
+// damageLedger changes a byte of a node's first ledger file, and puts the file back once that is reported.
+func (w *world) damageLedger() {
+	nodes := w.observer.Status().Nodes
+	node := nodes[w.random.IntN(len(nodes))]
+	pattern := filepath.Join(w.data, "networks", network, "nodes", fmt.Sprint(node.Ordinal), "ledger", "ledger_1-*.committed")
+	files := testkit.Must(filepath.Glob(pattern))
+	if len(files) != 1 {
+		w.require(falseClaim, fmt.Errorf("LedgerWhole is True, but %s matches %v", pattern, files))
+	}
+	content := []byte(harness.ReadText(w.t, files[0]))
+	flip := func() {
+		f := testkit.Must(os.OpenFile(files[0], os.O_WRONLY, 0))
+		content[len(content)/2] ^= 1
+		_, err := f.Write(content)
+		testkit.NoError(w.t, errors.Join(err, f.Close()))
+	}
+	flip()
+	w.awaitReport("a ledger file is damaged", "LedgerWhole")
+	flip()
+}
+
+// hangStore lets the store hang until the next check.
+func (w *world) hangStore() {
+	w.awaitSchedule()
+	w.store.hang()
+	w.awaitReport("the store hangs", "BackupRecent")
+}
+
+// awaitSchedule waits until a restored network has a schedule again. Before that, it claims nothing about backups.
+func (w *world) awaitSchedule() {
+	w.repair(func() error {
+		if w.episode.unscheduled {
+			return errors.New("the restored network has no backups")
+		}
+		return nil
+	})
+}
+
+func (w *world) newestBackup() observer.Backup {
+	b, err := w.observer.NewestBackup(w.t.Context())
+	w.require(lostWrite, err)
+	return b
+}
+
+// damageStore deletes or overwrites a file of the continuous backup.
+func (w *world) damageStore() {
+	b := w.newestBackup()
+	if w.episode.soundBackup == "" {
+		testkit.Elapse(time.Second, "the versions of a bucket have whole seconds")
+		w.episode.soundBackup, w.episode.soundAt = b.Name, time.Now()
+		testkit.Elapse(time.Second, "as above")
+	}
+	key := b.Name + "/" + b.Files[0].Path
+	w.log.Printf("damaging %s", key)
+	if w.random.IntN(2) == 0 {
+		testkit.NoError(w.t, w.store.RemoveObject(w.t.Context(), w.store.bucket, key, minio.RemoveObjectOptions{}))
+		return
+	}
+	text := strings.NewReader("overwritten")
+	_, err := w.store.PutObject(w.t.Context(), w.store.bucket, key, text, text.Size(), minio.PutObjectOptions{SendContentMd5: true})
+	testkit.NoError(w.t, err)
+}
+
+// deleteLockedBackup makes a whole backup, and has the operator delete it while Object Lock protects it.
+func (w *world) deleteLockedBackup() {
+	name := regexp.MustCompile(network + `-\d{8}-\d{6}`).FindString(w.must("backup", "create", network))
+	_, refusal := w.try("backup", "delete", network, name, "--yes")
+	_, err := w.observer.ReadObject(w.t.Context(), name+"/manifest.json")
+	if err != nil || refusal == nil {
+		w.require(lostWrite, errors.Join(fmt.Errorf("the locked backup %s was deleted", name), err))
+	}
+}
+
+// beQuiet stops the clients until the backup has everything. Then one more write must reach it too.
+func (w *world) beQuiet() {
+	w.store.resume()
+	w.awaitSchedule()
+	w.awaitClients()
+	resume := w.observer.Quiet()
+	defer resume()
+	w.awaitBackup(time.Now())
+	w.insist(func() error { return w.observer.WriteOnce(w.t.Context()) })
+	seqno := w.observer.NewestWrite(time.Now())
+	w.await(lostWrite, "the last write of a quiet network is not copied", func() error {
+		w.require(falseClaim, w.observer.CheckBackupClaim(w.t.Context()))
+		return w.observer.CheckBackup(w.t.Context(), seqno)
+	})
+}
+
+// renew has members renew all certificates. The server does so too, every two minutes.
+func (w *world) renew() { w.vote("identity", "renew") }
+
+func (w *world) rekey() {
+	w.vote("proposal", "create", "--action", "trigger_ledger_rekey")
+	w.episode.rulesChanged = true
+}
+
+func (w *world) switchSealing() {
+	w.sealed = !w.sealed
+	w.vote("proposal", "create", "--action", "set_sealed_resume", "--arg", fmt.Sprint("allowed=", w.sealed))
+	w.episode.rulesChanged = true
+}
+
+// replaceMember adds a member with a keeper, and removes the oldest one.
+func (w *world) replaceMember() {
+	w.awaitUpgrade()
+	leaving, joining := w.members[0], w.newMember(fmt.Sprint("member", 2+w.begun))
+	w.vote("member", "add", joining.name+"_cert.pem", "--encryption-key", joining.name+"_enc_pubk.pem")
+	w.episode.rulesChanged = true
+	w.must("member", "activate", "--as", joining.name, "--policy", trustFile)
+	w.members = append(w.members[1:], joining)
+	w.vote("member", "remove", leaving.id)
+	w.kill(&leaving.keeper)
+	w.insist(func() error { return w.setUpKeeper(joining) })
+	w.newMembers = true
+}
+
+// stopKeepers ends keepers until the next check.
+func (w *world) stopKeepers(count int) {
+	for _, i := range w.random.Perm(len(w.members))[:count] {
+		w.kill(&w.members[i].keeper)
+	}
+	if w.runningKeepers() >= 2 {
+		return
+	}
+	w.episode.fewKeepers = true
+	// The server tells what a reboot would mean only for an open service, and with sealing it needs no keepers.
+	if w.plan[w.begun-1].when == afterRepair && !w.sealed {
+		w.awaitReport("too few keepers run", "SurvivesReboot")
+	}
+}
+
+// loseDirectory destroys the server's machine with all disks. The operator then begins a restore on a new one, as
+// docs/operate/restore-new-machine.md says.
+func (w *world) loseDirectory() {
+	w.store.resume()
+	w.awaitUpgrade()
+	// A restore undoes the last minute's votes too. This test does not follow members who return in that way.
+	if w.newMembers {
+		w.awaitSchedule()
+		w.awaitClients()
+		w.awaitBackup(time.Now())
+		w.newMembers, w.episode.soundBackup = false, ""
+	}
+	w.cutPower()
+	w.unmountDisk()
+	w.mountDisk()
+	restore := []string{"backup", "restore", network, "--from", "store:offsite", "--node-count", fmt.Sprint(nodeCount)}
+	if w.episode.soundBackup != "" && w.observer.CheckBackup(w.t.Context(), 0) != nil {
+		restore = append(restore, w.episode.soundBackup, "--as-of", w.episode.soundAt.UTC().Format(time.RFC3339))
+		w.observer.DisksLost(w.episode.soundAt)
+	} else {
+		restore = append(restore, w.newestBackup().Name)
+		w.observer.DisksLost(time.Now())
+	}
+	w.episode.restored, w.episode.unscheduled, w.episode.rulesChanged = true, true, true
+	for _, m := range w.members {
+		m.keeperIsSetUp = false // each has named the lost server as its host
+	}
+	w.alertsSince = time.Now()
+	w.startServer(*binFlag)
+	w.hastenAlerts()
+	w.must(restore...)
+	w.managedSince, w.episode.began = time.Now(), time.Now()
+}
+
+// upgrade begins to replace the nodes of 0.3.0, and returns when the first new one runs.
+func (w *world) upgrade() {
+	for _, r := range w.releases() {
+		if r.Name != w.oldRelease {
+			w.must("upgrade", "start", network, r.Name, "--no-wait")
+		}
+	}
+	w.episode.upgrading, w.episode.fewKeepers = true, true
+	w.repair(func() error {
+		if !slices.ContainsFunc(w.observer.Status().Nodes, func(n observer.Node) bool { return n.Release != w.oldRelease }) {
+			return errors.New("no node has the new release")
+		}
+		return nil
+	})
+}
+
+func (w *world) awaitUpgrade() {
+	w.repair(func() error {
+		if w.oldRelease != "" {
+			return errors.New("the upgrade has not ended")
+		}
+		return nil
+	})
+}

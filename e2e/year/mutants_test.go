@@ -1,0 +1,75 @@
+//go:build e2e && linux
+
+package year
+
+import (
+	"flag"
+	"fmt"
+	"os"
+	"regexp"
+	"strings"
+	"testing"
+
+	"golang.org/x/tools/txtar"
+
+	"synod/e2e/harness"
+	"synod/internal/lab/mutate"
+	"synod/internal/lab/testkit"
+)
+
+var mutantsFlag = flag.Bool("mutants", false, "run TestMutants")
+
+// mutantVariable tells the server which of its planted faults it has.
+const mutantVariable = "SYNOD_CHECK_OFF"
+
+type mutant struct {
+	name    string
+	plan    plan
+	finding *regexp.Regexp
+}
+
+func plantMutants(t *testing.T) (all []mutant, sources *mutate.Sources) {
+	sources = testkit.Must(mutate.Read(testkit.Repo(), "internal/managed"))
+	for _, file := range testkit.Must(txtar.ParseFile(testkit.Repo("e2e", "year", "testdata", "mutants.txtar"))).Files {
+		parts := strings.SplitN(string(file.Data), "\n", 3)
+		all = append(all, mutant{name: file.Name, plan: testkit.Must(parsePlan(parts[0])), finding: regexp.MustCompile(parts[1] + ".*")})
+		err := sources.Plant(parts[2], func(string) string { return fmt.Sprintf("(checkOff == %q)", file.Name) })
+		if err != nil {
+			t.Fatalf("%s: %v", file.Name, err)
+		}
+	}
+	return all, sources
+}
+
+func TestMutantsFitTheCode(t *testing.T) { plantMutants(t) }
+
+// TestMutants wants the observer to find each fault. It waits less than a search does, so the same plan must also
+// pass within that time while the fault is switched off.
+func TestMutants(t *testing.T) {
+	if !*mutantsFlag {
+		t.Skip("make year-mutants runs this test")
+	}
+	all, sources := plantMutants(t)
+	bin := t.TempDir()
+	overlay := testkit.Must(sources.WriteOverlay(t.TempDir(), fmt.Sprintf("import \"os\"\n\nvar checkOff = os.Getenv(%q)", mutantVariable)))
+	harness.In(testkit.Repo()).Run(t, "go", "build", "-overlay", overlay, "-o", bin, "./cmd/synod")
+	harness.In(*binFlag).Run(t, "cp", "synod-node", "synod-ledger", bin)
+	for _, m := range all {
+		t.Run(m.name, func(t *testing.T) {
+			t.Parallel()
+			run := func(env ...string) (string, int) {
+				runner := harness.Runner{Env: append(os.Environ(), env...)}
+				return runner.TryCombined(t, os.Args[0], "-test.run=^TestYear$", "-seeds=1", "-plan="+m.plan.String(), "-bin="+bin, "-patience=2m")
+			}
+			out, code := run()
+			if code != 0 {
+				t.Fatalf("the plan fails without the fault:\n%s", out)
+			}
+			out, _ = run(mutantVariable+"="+m.name, "TMPDIR="+t.TempDir())
+			if !m.finding.MatchString(out) {
+				t.Fatalf("want the finding %s, got:\n%s", m.finding, out)
+			}
+			t.Log(m.finding.FindString(out))
+		})
+	}
+}
