@@ -49,7 +49,7 @@ func (h *handler) fail(w http.ResponseWriter, err error) {
 		w.Header().Set(headerTxID, unproven.TxID.String())
 	}
 	if f.check {
-		err = h.keepFork(err)
+		err = h.explainRollback(h.keepFork(err))
 		h.warn(err.Error())
 	}
 	forward.Refuse(w, f.status, f.code, err.Error())
@@ -65,6 +65,16 @@ func (h *handler) notStarted(err error) error {
 		return err
 	}
 	return hint.Add(err, "the proxy remembers the service in "+h.state+". Remove that file only if members have explained the change")
+}
+
+// explainRollback adds the way out to the report of a rollback. Each restore of a backup causes one, and the proxy
+// refuses all requests until its owner acts.
+func (h *handler) explainRollback(err error) error {
+	history, ok := errors.AsType[*client.HistoryError](err)
+	if !ok || history.Kind != client.Rollback {
+		return err
+	}
+	return fmt.Errorf("%w. If they have restored a backup and you accept the loss, stop the proxy, and run: synod monitor accept --state %s", err, h.state)
 }
 
 // keepFork saves the proof of a fork, and adds its place to the error.

@@ -123,3 +123,15 @@ func TestForkIsSavedAndReportedOnce(t *testing.T) {
 		t.Errorf("got %s, %v and %q, want the proof and one warning", proof, err, &warnings)
 	}
 }
+
+func TestOnlyARollbackNamesTheCommandThatAcceptsIt(t *testing.T) {
+	t.Parallel()
+	h := detached(t, io.Discard)
+	for kind, want := range map[client.HistoryKind]bool{client.Rollback: true, client.Fork: false, client.BadProof: false} {
+		w := httptest.NewRecorder()
+		h.fail(w, &client.HistoryError{Kind: kind, Known: &receipt.SignedRoot{}, Seen: &receipt.SignedRoot{}})
+		if strings.Contains(w.Body.String(), "synod monitor accept --state "+h.state) != want {
+			t.Errorf("%s: got %s", kind, w.Body)
+		}
+	}
+}
