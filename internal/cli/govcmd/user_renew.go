@@ -146,7 +146,8 @@ the user's secrets, and changes no file.` + handoverHelp,
 }
 
 // readRenewed reads a certificate and its renewal. Anybody can send an administrator two files, so
-// another key is refused: it would take over the user's rights.
+// another key is refused: it would take over the user's rights. A stranger's certificate for the user's key would
+// lock the user out, and an application may give rights by the subject.
 func readRenewed(oldFile, nextFile string) (old, next *x509.Certificate, err error) {
 	old, err = readLeaf(oldFile)
 	if err != nil {
@@ -162,10 +163,20 @@ func readRenewed(oldFile, nextFile string) (old, next *x509.Certificate, err err
 		err = fmt.Errorf("%s and %s are the same certificate", oldFile, nextFile)
 	case !bytes.Equal(old.RawSubjectPublicKeyInfo, next.RawSubjectPublicKeyInfo):
 		err = fmt.Errorf("%s has another key than %s, so it is no renewal: add it as a new user", nextFile, oldFile)
+	case !bytes.Equal(old.RawSubject, next.RawSubject):
+		err = fmt.Errorf("%s has the subject %.100q instead of %.100q, so it is no renewal: add it as a new user", nextFile, next.Subject, old.Subject)
+	case isSelfSigned(old) && !isSelfSigned(next):
+		err = fmt.Errorf("%s is not signed with the user's key, so anybody can have made it: ask the user to run synod user renew", nextFile)
+	case !isSelfSigned(old) && isSelfSigned(next):
+		err = fmt.Errorf("%s is self-signed, but %s is from %.100q: ask that issuer for the renewal", nextFile, oldFile, old.Issuer)
 	case now.Before(next.NotBefore) || now.After(next.NotAfter):
 		err = fmt.Errorf("%s is not valid now, but from %s to %s", nextFile, next.NotBefore.Format(time.RFC3339), next.NotAfter.Format(time.RFC3339))
 	}
 	return old, next, err
+}
+
+func isSelfSigned(cert *x509.Certificate) bool {
+	return cert.CheckSignature(cert.SignatureAlgorithm, cert.RawTBSCertificate, cert.Signature) == nil
 }
 
 func readLeaf(file string) (*x509.Certificate, error) {
