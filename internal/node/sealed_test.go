@@ -506,3 +506,33 @@ func TestSealedSecretReplacesRecoveryShares(t *testing.T) {
 		})
 	}
 }
+
+// A node that reports sealed_at must be able to resume, whatever has happened to its files since it sealed.
+func TestLostSealedFilesAreWrittenAgain(t *testing.T) {
+	t.Parallel()
+	s := startSealing(t)
+	s.open()
+	s.record(1, "kept")
+	s.allowSealing(true)
+
+	// A file in the directory's place keeps the node from sealing again.
+	s.poll("the directory to be replaced", func() error {
+		return errors.Join(os.RemoveAll(s.path("sealed")), os.WriteFile(s.path("sealed"), nil, 0o600))
+	})
+	s.poll("the node to notice the loss", func() error {
+		if s.sealing().At != nil {
+			return errors.New("it still reports sealed_at")
+		}
+		return nil
+	})
+	err := os.Remove(s.path("sealed"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	s.wantSealed(0)
+
+	s = killed(s, s)[0]
+	s.launch(s.resumeCommand(), s.directories())
+	<-s.Opened()
+	s.wantRecord(1, "kept")
+}

@@ -79,6 +79,9 @@ const installEvery = 5 * time.Millisecond
 // settleEvery is the time between two checks whether a sealed ledger secret is committed.
 const settleEvery = 100 * time.Millisecond
 
+// checkEvery is the time between two checks whether the sealed files are still on the disk.
+const checkEvery = 5 * time.Second
+
 // Run seals the service's key and newest ledger secrets, or removes the sealed files, as
 // members have decided. It changes nothing before the service is open, because a failed resume
 // may need the old files again.
@@ -91,6 +94,8 @@ func (s *Sealer) Run(ctx context.Context) error {
 		return nil
 	}
 	s.dir = sealing.NewDir(path, nil, s.Platform.SealingKey)
+	check := time.NewTicker(checkEvery)
+	defer check.Stop()
 	var again <-chan time.Time
 	var logged string // a refusal by the join policy can last for days
 	for {
@@ -99,6 +104,11 @@ func (s *Sealer) Run(ctx context.Context) error {
 			return nil
 		case <-s.changed:
 		case <-again:
+		case <-check.C:
+			lost := s.noteLoss(ctx)
+			if !lost {
+				continue
+			}
 		}
 		again = nil
 		err := s.seal(ctx)
@@ -124,6 +134,23 @@ func (s *Sealer) Run(ctx context.Context) error {
 			again = time.After(settleEvery)
 		}
 	}
+}
+
+// noteLoss forgets the last sealing if its file is gone or damaged, and reports whether it has. Otherwise the
+// node would promise a resume until the reboot at which that fails.
+func (s *Sealer) noteLoss(ctx context.Context) bool {
+	last := s.last.Load()
+	if last == nil || last.err != nil {
+		return false
+	}
+	err := s.dir.Check()
+	if err == nil {
+		return false
+	}
+	s.Log.LogAttrs(ctx, slog.LevelWarn, "the sealed secrets are missing or damaged; sealing them again",
+		slog.String("directory", s.dir.Path()), slog.String("err", err.Error()))
+	s.last.Store(nil)
+	return true
 }
 
 // warnOfPermission tells the operator each time that members allow what this platform cannot do.

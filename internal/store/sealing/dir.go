@@ -1,6 +1,7 @@
 package sealing
 
 import (
+	"bytes"
 	"crypto/aes"
 	"crypto/cipher"
 	"crypto/rand"
@@ -47,6 +48,7 @@ type Dir struct {
 	fs       ledger.FS
 	platform Platform
 	written  map[synod.SeqNo]*secrets.Secret // CCF's files that this process has written
+	service  *envelope                       // the service's file, as this process has last written it
 }
 
 // NewDir returns the directory at path. Write creates it. If fs is nil, the machine's file
@@ -180,8 +182,38 @@ func (d *Dir) read(name string) (*envelope, error) {
 	return e, nil
 }
 
+// Check returns an error if the file that a resume needs is no longer as Write has left it. The next Write
+// then writes all files again.
+func (d *Dir) Check() error {
+	if d.service == nil {
+		return nil
+	}
+	stored, err := d.read(serviceFile)
+	if err == nil && (stored.AADText != d.service.AADText || !bytes.Equal(stored.Ciphertext, d.service.Ciphertext)) {
+		err = fmt.Errorf("%s was changed", serviceFile)
+	}
+	if err != nil {
+		clear(d.written)
+	}
+	return err
+}
+
+// create makes the directory. If its parent has vanished since the last Write, somebody has deleted or
+// unmounted the node's files, and the service's keys must not appear in their place.
+func (d *Dir) create() error {
+	parent := filepath.Dir(filepath.Clean(d.path))
+	if d.service != nil && parent != "." { // MkdirAll cannot bring back a working directory
+		_, err := d.fs.ReadDir(parent)
+		if errors.Is(err, fs.ErrNotExist) {
+			return err
+		}
+	}
+	return d.fs.MkdirAll(d.path)
+}
+
 // Remove removes all sealed files, and partial files that a crash has left.
 func (d *Dir) Remove() error {
+	d.service = nil
 	names, err := d.fs.ReadDir(d.path)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil

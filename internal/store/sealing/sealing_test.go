@@ -16,6 +16,7 @@ import (
 	"synod"
 	"synod/internal/crypto/attest"
 	"synod/internal/crypto/identity"
+	"synod/internal/lab/testkit"
 	"synod/internal/store/ledger/faultfs"
 	"synod/internal/store/sealing"
 	"synod/internal/store/secrets"
@@ -137,6 +138,28 @@ func TestLayoutOfSecrets(t *testing.T) {
 	const plain = `{"raw_key":"` + "12345678901234567890123456789012345678901234" + `","previous_secret_stored_version":39}`
 	if file.AADText != `{"version":40}` || len(file.Ciphertext) != 28+len(plain) {
 		t.Errorf("%s, %d bytes, want %d", file.AADText, len(file.Ciphertext), 28+len(plain))
+	}
+}
+
+func TestCheckFindsAReplacedOrDeletedFile(t *testing.T) {
+	home := t.TempDir()
+	mine := platform(t, "program")
+	service := newServiceOf(t)
+	d := sealing.NewDir(filepath.Join(home, dir), nil, mine)
+	testkit.Must(d.Write(service))
+	testkit.NoError(t, d.Check())
+
+	testkit.Must(sealing.NewDir(d.Path(), nil, mine).Write(newServiceOf(t)))
+	if d.Check() == nil {
+		t.Error("the file of another service passes the check")
+	}
+	testkit.Must(d.Write(service))
+	testkit.NoError(t, d.Check())
+
+	testkit.NoError(t, os.RemoveAll(home))
+	_, err := d.Write(service)
+	if !errors.Is(err, fs.ErrNotExist) || d.Check() == nil {
+		t.Errorf("the keys are back in the directory of a deleted node: %v", err)
 	}
 }
 

@@ -129,7 +129,7 @@ func (d *Dir) Write(s *Service) (source string, err error) {
 	if err != nil {
 		return "", err
 	}
-	if err := d.fs.MkdirAll(d.path); err != nil {
+	if err := d.create(); err != nil {
 		return "", err
 	}
 	for _, e := range s.Secrets {
@@ -144,6 +144,7 @@ func (d *Dir) Write(s *Service) (source string, err error) {
 	if err := d.replace(serviceFile, sealed); err != nil {
 		return "", fmt.Errorf("seal the service: %w", err)
 	}
+	d.service = &sealed
 	return key.Source, nil
 }
 
