@@ -37,6 +37,7 @@ func (w *worker) observeReboot(ctx context.Context, c *client.Client) {
 	if err != nil {
 		w.m.o.Log.InfoContext(ctx, "failed to read keepers and sealing; retrying", "network", w.name, "err", err.Error())
 	}
+	w.seen.SignsByHand = w.m.o.Operator.TLS() == nil
 	if w.mustVouch() {
 		w.seen.Unvouched = w.ownCandidate()
 	}

@@ -249,6 +249,8 @@ type Observed struct {
 	Members    *Members
 	Sealing    *Sealing
 	HadKeepers bool
+	// SignsByHand: a person signs each request of the operator.
+	SignsByHand bool
 	// Unvouched is the key of a recovery for which the operator has to vouch, or "".
 	Unvouched string
 	// Address, LastVoters (node IDs) and Waited are from the last status.

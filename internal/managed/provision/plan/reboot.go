@@ -68,6 +68,8 @@ func (o *Observed) Reboot() *model.Reboot {
 		r.Message = "the nodes resume from their sealed keys, with the same identity and without people"
 	case o.MissingOperator != nil:
 		r.Message += ", because this server's operator is no member"
+	case o.SignsByHand && (o.Members.Ready || !o.Members.HoldShares):
+		r.Message = "the recovery waits for a person, because the requests of this server's operator are signed by hand"
 	case o.Members.Ready:
 		r.Outcome = model.OutcomeKeepers
 		r.Message = "the members' keepers bring the service back, with a new identity and without people"

@@ -91,6 +91,19 @@ func TestRebootGoesByTheStateOfTheService(t *testing.T) {
 	}
 }
 
+func TestOperatorWhoSignsByHandIsNeededAfterAReboot(t *testing.T) {
+	t.Parallel()
+	for _, members := range []plan.Members{{}, {HoldShares: true, SetUp: true, Ready: true}} {
+		o := provisiontest.Scene("0 Pvt", "1 vt", "2 vt")
+		o.Members, o.Sealing = &members, &plan.Sealing{}
+		o.SignsByHand = true
+		c := conditionOf(plan.Conditions(nil, chosen(reboot.Keepers, 3), o, nil, ""), model.ConditionSurvivesReboot)
+		if o.Reboot().Outcome != model.OutcomePeople || c.Status != "False" || !strings.Contains(c.Message, "by hand") {
+			t.Errorf("%+v: got %+v and %+v", members, o.Reboot(), c)
+		}
+	}
+}
+
 func TestSurvivesRebootChangesOnlyWithWhatIsKnown(t *testing.T) {
 	t.Parallel()
 	var all []model.Condition
