@@ -79,7 +79,7 @@ func New(env *command.Env) *cobra.Command {
 		case f.timeout <= 0:
 			return command.Usagef(cmd, "--timeout is %s, want more than 0", f.timeout)
 		}
-		f.waits = f.files.Policy != "" && !set.Changed("timeout")
+		f.waits = !set.Changed("timeout")
 		err := f.run(cmd.Context(), env, p)
 		if errors.Is(err, forward.ErrNotLoopback) {
 			return command.Usagef(cmd, "--listen: %w", err)
@@ -122,7 +122,11 @@ func (f *flags) run(ctx context.Context, env *command.Env, p *command.Printer) e
 		server := &http.Server{Handler: h, ReadHeaderTimeout: forward.HeaderTimeout, ErrorLog: log.New(io.Discard, "", 0)}
 		go func() { ended <- forward.Serve(ctx, listener, server) }()
 	})
-	if f.waits {
+	policy, err := f.files.ReadPolicy()
+	if err != nil {
+		return err
+	}
+	if f.waits && command.IsTrustFile(policy) {
 		h.service, err = h.connectAfterRecovery(ctx, connect, serve)
 	} else {
 		h.service, err = connect(ctx)
