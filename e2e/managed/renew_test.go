@@ -31,7 +31,7 @@ func TestCertificatesRenewBeforeTheyExpire(t *testing.T) {
 	u := w.user("net1", m)
 	u.must("PUT", "/app/account/alice", "")
 	first := w.network("net1").Status
-	renewed, last := 0, time.Time{}
+	renewed, last := 0, ""
 	for range 30 * 3 {
 		w.move(8 * time.Hour)
 		u.dial() // again, with the certificate that is told now
@@ -49,8 +49,8 @@ func TestCertificatesRenewBeforeTheyExpire(t *testing.T) {
 			}
 			return condition(n, model.ConditionCertsValid) == "True"
 		}, func() any { return n.Status })
-		if !n.Status.Nodes[0].CertificateNotAfter.Equal(last) {
-			last = n.Status.Nodes[0].CertificateNotAfter
+		if n.Status.ServiceCertificate != last {
+			last = n.Status.ServiceCertificate
 			renewed++
 		}
 	}
@@ -58,8 +58,8 @@ func TestCertificatesRenewBeforeTheyExpire(t *testing.T) {
 		t.Errorf("renewed %d times", renewed)
 	}
 	n := w.network("net1").Status
-	if len(n.PreviousIdentities) != 0 || n.ServiceCertificate != first.ServiceCertificate {
-		t.Errorf("%d identities before, or the service certificate has changed with those of the nodes", len(n.PreviousIdentities))
+	if len(n.PreviousIdentities) != 0 || n.ServiceCertificate == first.ServiceCertificate {
+		t.Errorf("%d identities before", len(n.PreviousIdentities))
 	}
 	for i, node := range n.Nodes {
 		if node.PID != first.Nodes[i].PID {

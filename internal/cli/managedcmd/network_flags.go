@@ -36,7 +36,7 @@ func newNetworkFlags(c *cobra.Command) *networkFlags {
 	f.StringSliceVar(&w.tags, "tags", nil, "tags, NAME=VALUE; an empty value removes the tag")
 	f.StringVar(&w.release, "release", "", "release of the nodes' binary")
 	f.StringVar(&w.strategy, "upgrade-strategy", "", "Supervised: members vote on each release; Unsupervised")
-	f.IntVar(&w.certificateDays, "certificate-days", 0, "validity of the nodes' certificates in days; they are renewed after two thirds of it")
+	f.IntVar(&w.certificateDays, "certificate-days", 0, "validity of the certificates in days; they are renewed after two thirds of it. With the default of 90, the service's lasts ten years")
 	f.BoolVar(&w.deleteProtection, "delete-protection", false, "refuse to delete the network until this is set to false")
 	f.Var(&w.afterReboot, "after-reboot", reboot.FlagHelp)
 	return w

@@ -44,8 +44,6 @@ const (
 	tagValueMax = 256
 	// DefaultNodeCount is the default number of nodes of a network.
 	DefaultNodeCount = 3
-	// DefaultCertificateDays is the default validity of a network's certificates, in days.
-	DefaultCertificateDays = 90
 	// backupEveryMin is the shortest time between scheduled backups.
 	backupEveryMin = time.Minute
 	// addressMax bounds the address of a backup store, in bytes.
@@ -66,7 +64,7 @@ var (
 func newDesired() model.Desired {
 	return model.Desired{
 		NodeCount: DefaultNodeCount, LanguageRuntime: "JS", AppSourceURI: model.AppCustom, RunningState: model.RunningActive,
-		UpgradeStrategy: model.Supervised, CertificateDays: DefaultCertificateDays,
+		UpgradeStrategy: model.Supervised, CertificateDays: model.DefaultCertificateDays,
 	}
 }
 

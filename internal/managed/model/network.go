@@ -93,6 +93,9 @@ func FirstApps() []string { return []string{AppSample, "shared-risk", "four-eyes
 // HasFirstApp reports whether the network starts with an application.
 func (d Desired) HasFirstApp() bool { return slices.Contains(FirstApps(), d.AppSourceURI) }
 
+// DefaultCertificateDays is the default of Desired.CertificateDays.
+const DefaultCertificateDays = 90
+
 // Desired is the state of a network that its user wants.
 type Desired struct {
 	// Kind is KindLedger, or "" for a network that runs its members' application. It never changes.
@@ -123,6 +126,7 @@ type Desired struct {
 	Deleted bool `json:"deleted,omitempty"`
 	// CertificateDays is the validity of the nodes' certificates, in days. They are renewed
 	// after two thirds of this time.
+	// Any other value than the default also holds for the service certificate.
 	CertificateDays int `json:"certificateDays"`
 	// RestoreFrom is the backup from which to create or replace the network, or nil.
 	RestoreFrom *RestoreSource `json:"restoreFrom,omitempty"`

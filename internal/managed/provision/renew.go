@@ -6,8 +6,8 @@ import (
 
 	"synod/client"
 	"synod/internal/base/expiry"
+	"synod/internal/managed/provision/driver"
 	"synod/internal/managed/provision/plan"
-	"synod/internal/verify/genesis"
 )
 
 // backdated is how long before now new certificates become valid, because clocks differ.
@@ -45,7 +45,7 @@ func (w *worker) renew(ctx context.Context, c *client.Client, s plan.Step) error
 	if err != nil {
 		return err
 	}
-	days := min(info.Configuration.DaysMax, genesis.ServiceCertificateDays)
+	days := min(info.Configuration.DaysMax, driver.ServiceCertificateDays(w.net.Desired.CertificateDays))
 	service := client.Action{Name: "set_service_certificate_validity", Args: w.validity(days, w.seen.ShortLifetimes().Service)}
 	return w.m.o.Operator.Act(ctx, c, service, nodes)
 }

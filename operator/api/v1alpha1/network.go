@@ -115,8 +115,8 @@ type NetworkSpec struct {
 	// +optional
 	RestoreFrom *RestoreSource `json:"restoreFrom,omitempty"`
 
-	// CertificateDays is the validity of the nodes' certificates. They are
-	// renewed after two thirds of it.
+	// CertificateDays is the validity of the certificates. They are
+	// renewed after two thirds of it. With the default, the service's lasts ten years.
 	// +kubebuilder:validation:Minimum=1
 	// +kubebuilder:validation:Maximum=365
 	// +kubebuilder:default=90

@@ -153,8 +153,8 @@ spec:
               certificateDays:
                 default: 90
                 description: |-
-                  CertificateDays is the validity of the nodes' certificates. They are
-                  renewed after two thirds of it.
+                  CertificateDays is the validity of the certificates. They are
+                  renewed after two thirds of it. With the default, the service's lasts ten years.
                 format: int32
                 maximum: 365
                 minimum: 1

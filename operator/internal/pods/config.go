@@ -96,7 +96,7 @@ func config(k key, resource *v1alpha1.Network, ordinal int, spec driver.NodeSpec
 	switch spec.Kind {
 	case driver.KindStart:
 		store := func(name string, content []byte) (string, error) { return put(name, string(content)), nil }
-		if command["start"], err = spec.Genesis.Config(store); err != nil {
+		if command["start"], err = spec.Genesis.Config(spec.CertificateDays, store); err != nil {
 			return nil, err
 		}
 	case driver.KindJoin:

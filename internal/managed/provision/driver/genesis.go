@@ -27,7 +27,7 @@ const receiptSubject = "ledger.signature"
 
 // Config returns the part "start" in the configuration of a new service's first node. put stores a
 // file that this part names, and returns its path for the node.
-func (g Genesis) Config(put func(name string, content []byte) (path string, err error)) (map[string]any, error) {
+func (g Genesis) Config(certificateDays int, put func(name string, content []byte) (path string, err error)) (map[string]any, error) {
 	constitution, err := put("constitution.js", []byte(g.Constitution))
 	if err != nil {
 		return nil, err
@@ -60,6 +60,6 @@ func (g Genesis) Config(put func(name string, content []byte) (path string, err 
 			"recovery_threshold":                        g.Threshold,
 			"maximum_service_certificate_validity_days": genesis.ServiceCertificateDays,
 		},
-		"initial_service_certificate_validity_days": genesis.ServiceCertificateDays,
+		"initial_service_certificate_validity_days": ServiceCertificateDays(certificateDays),
 	}, nil
 }

@@ -87,7 +87,7 @@ func (o Options) NodeConfig(spec driver.NodeSpec) map[string]any {
 // prepareStart writes the constitution and the members of a new service, and adds them to the
 // configuration.
 func (d *Driver) prepareStart(config object, put func(string, []byte) error, spec driver.NodeSpec) error {
-	start, err := spec.Genesis.Config(func(name string, content []byte) (string, error) { return name, put(name, content) })
+	start, err := spec.Genesis.Config(spec.CertificateDays, func(name string, content []byte) (string, error) { return name, put(name, content) })
 	config["command"].(object)["start"] = start
 	return err
 }
