@@ -77,7 +77,7 @@ func TestApproveOneMemberAfterTheOther(t *testing.T) {
 	testkit.Must(l.memberAt("A", "m1").SetKeeper(t.Context(), &keeper.PublicKey))
 	l.run(0, "user add n0_cert.pem --as m0 --as m1", "")
 	l.reboot("A", "B")
-	const advice = "being recovered .* votes are missing from m0, m1, m2. Each member runs: synod recovery approve"
+	const advice = "being recovered .* votes are missing from m0, m1, m2. Unless its keeper acts for it, each member runs: synod recovery approve"
 	l.run(command.ExitUnreachable, "user list --service-cert saved.pem", advice)
 	l.run(command.ExitUnverified, "entry list --service-cert saved.pem", advice)
 	l.refuses("A.json", advice)
@@ -93,7 +93,7 @@ func TestApproveOneMemberAfterTheOther(t *testing.T) {
 	l.run(command.ExitUndecided, m1+" --next-identity B/cert.pem", "(?s)has a keeper.*shares are missing from m0\n")
 	l.run(command.ExitUndecided, m0, "(?s)wrote the new certificate to saved.pem.*signatures are missing from m1, m2")
 	l.run(0, "user list --service-cert saved.pem", "")
-	l.run(command.ExitUnreachable, "user list --service-cert A/cert.pem", "a recovery has replaced the key")
+	l.run(command.ExitUnreachable, "user list --service-cert A/cert.pem", "a recovery has replaced the key.*synod recovery approve .* --service-cert A/cert.pem")
 	l.refuses("A.json", "1 of the 2")
 	l.run(0, m1, approved)
 	l.follows("A.json")

@@ -57,10 +57,15 @@ func (n *Conn) recoveryAdvice(ctx context.Context, wrongKey bool) string {
 		return ""
 	}
 	step := "synod recovery approve --as MEMBER --url " + hint.Quote(address)
+	if n.ServiceCert != "" {
+		// Without the flag, the approval leaves the old certificate in the file, and the user's command fails again.
+		step += " --service-cert " + hint.Quote(n.ServiceCert)
+	}
 	waiting, _ := candidate.WaitsFor(ctx, cl, r)
 	switch {
 	case waiting != nil:
-		return "the node says that the service is being recovered with a new key, and is " + waiting.String() + ". Each member runs: " + step
+		return "the node says that the service is being recovered with a new key, and is " + waiting.String() +
+			". Unless its keeper acts for it, each member runs: " + step
 	case wrongKey && n.pinsPrevious(ctx, cl):
 		return "the node says that a recovery has replaced the key in " + n.ServiceCert + ". Ask a member for a trust file or the new certificate. " +
 			"Members check the recovery and get that certificate with: " + step
