@@ -148,8 +148,14 @@ func (u *networkUp) run(ctx context.Context, p *command.Printer, props networkPr
 		if err != nil {
 			return err
 		}
-		next = fmt.Sprintf("To append an entry:\n  export SYNOD_URL=%s SYNOD_SERVICE_CERT=%s SYNOD_USER=%s\n  synod entry append hello",
-			hint.Quote(result.URL), hint.Quote(filepath.Join(here, serviceCert)), hint.Quote(filepath.Join(here, member)))
+		trust := "SYNOD_SERVICE_CERT=" + hint.Quote(filepath.Join(here, serviceCert))
+		if net.Properties.AfterReboot == reboot.Keepers && u.trustFile != "" {
+			// After a recovery by keepers, nobody replaces the saved certificate. Only the trust file
+			// follows the new key, and a pin that is left in the shell would prevent that.
+			trust = "SYNOD_SERVICE_CERT= SYNOD_POLICY=" + hint.Quote(filepath.Join(here, u.trustFile))
+		}
+		next = fmt.Sprintf("To append an entry:\n  export SYNOD_URL=%s %s SYNOD_USER=%s\n  synod entry append hello",
+			hint.Quote(result.URL), trust, hint.Quote(filepath.Join(here, member)))
 	}
 	return p.Line(result, "%s is open at %s\n  service certificate %s, member %s\n%s%s", result.Name, result.URL, serviceCert, member, choice, next)
 }
