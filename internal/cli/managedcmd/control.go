@@ -372,7 +372,7 @@ func stepPrinter(ctx context.Context, env *command.Env) func(*armclient.Operatio
 			if !s.EndedAt.IsZero() && !ended[i] {
 				ended[i] = true
 				advanced(ctx)
-				fmt.Fprintf(env.Stderr, "%s: %s after %s\n", s.Name, strings.ToLower(s.Status), s.EndedAt.Sub(s.StartedAt).Round(time.Millisecond))
+				fmt.Fprintf(env.Stderr, "%s: %s after %s\n", s.Name, stepOutcome(s, op.Steps[i+1:]), s.EndedAt.Sub(s.StartedAt).Round(time.Millisecond))
 			}
 			if s.Progress != nil && *s.Progress != shown {
 				shown = *s.Progress
@@ -381,6 +381,17 @@ func stepPrinter(ctx context.Context, env *command.Env) func(*armclient.Operatio
 			}
 		}
 	}
+}
+
+// stepOutcome says how a step has ended. The server records a wait for keepers as succeeded even if it calls people instead.
+func stepOutcome(s armclient.Step, later []armclient.Step) string {
+	switch {
+	case s.Name != "Wait: "+model.ReasonKeepers || s.Status != model.OperationSucceeded:
+		return strings.ToLower(s.Status)
+	case len(later) > 0 && strings.HasPrefix(later[0].Name, "WaitForMembers"):
+		return "gave up"
+	}
+	return "ended"
 }
 
 // queryOf makes the query of a path.

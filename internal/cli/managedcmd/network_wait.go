@@ -73,10 +73,10 @@ func newNetworkWait(env *command.Env) *cobra.Command {
 				*healthy && props.condition(model.ConditionAvailable).Status == "True" && props.healthyNodes() >= props.NodeCount && !props.lacksOperator()):
 				return p.Line(net, "%s: %s", net.Name, props.state())
 			}
-			// No wait ends this state, and the user may be the member who has to act.
-			if members := props.condition(model.ConditionWaitingForMembers); !*deleted && members.Status == "True" && members.Message != told {
-				told = members.Message
-				cmd.PrintErrln("waiting for members:", told)
+			line := props.waitLine()
+			if !*deleted && line != "" && line != told {
+				told = line
+				cmd.PrintErrln(line)
 			}
 			if !gone && time.Since(asked) >= workEvery {
 				asked = time.Now()
@@ -94,6 +94,18 @@ func newNetworkWait(env *command.Env) *cobra.Command {
 		}
 	}
 	return c
+}
+
+// waitLine says for whom the network waits, or returns "". The user may be the member who has to act, or to start a keeper.
+func (p *networkProperties) waitLine() string {
+	members := p.condition(model.ConditionWaitingForMembers)
+	switch {
+	case members.Status == "True":
+		return "waiting for members: " + members.Message
+	case p.Waiting.ForKeepers():
+		return "waiting for keepers: " + p.Waiting.Message
+	}
+	return ""
 }
 
 // lacksOperator reports whether the server cannot repair the network yet, as after a restore on a new machine.

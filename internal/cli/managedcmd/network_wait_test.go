@@ -1,0 +1,36 @@
+package managedcmd
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"synod/internal/cli/command"
+	"synod/internal/managed/armclient"
+	"synod/internal/managed/model"
+)
+
+func TestWaitNamesKeepers(t *testing.T) {
+	for need, want := range map[string]string{model.WaitingForVotes: "waiting for keepers: votes are missing", model.WaitingForSuccessions: ""} {
+		props := networkProperties{Waiting: &model.Waiting{For: need, Message: "votes are missing"}}
+		got := props.waitLine()
+		if got != want {
+			t.Errorf("%s: got %q, want %q", need, got, want)
+		}
+	}
+}
+
+func TestWaitForKeepersClaimsNoSuccess(t *testing.T) {
+	began := time.Now()
+	wait := armclient.Step{Name: "Wait: Keepers", Status: model.OperationSucceeded, StartedAt: began, EndedAt: began.Add(time.Minute)}
+	for want, steps := range map[string][]armclient.Step{
+		"Wait: Keepers: gave up after 1m0s\n": {wait, {Name: "WaitForMembers"}},
+		"Wait: Keepers: ended after 1m0s\n":   {wait},
+	} {
+		var out strings.Builder
+		stepPrinter(t.Context(), &command.Env{Stderr: &out})(&armclient.Operation{Steps: steps})
+		if !strings.HasPrefix(out.String(), want) {
+			t.Errorf("got %q, want %q first", out.String(), want)
+		}
+	}
+}
