@@ -24,6 +24,7 @@ import (
 	"synod/internal/managed/model"
 	"synod/internal/store/keyfile"
 	"synod/internal/verify/activation"
+	"synod/internal/verify/anchors"
 	"synod/internal/verify/charter"
 	"synod/internal/verify/records"
 )
@@ -35,7 +36,9 @@ func newNetworkUp(env *command.Env) *cobra.Command {
 		Long: `Makes a member's keys in the directory NAME, creates a network with that member,
 compares it with its charter, activates the member, and waits until the network
 is open. The service's certificate, the charter and a trust file are written to
-the same directory. Run the command again to resume after a failure.
+the same directory. Run the command again to resume after a failure. While a
+recovery waits for votes or shares, it replaces no file, and names the command
+that approves the recovery.
 
 With --kind ledger, the member is also the ledger's administrator.
 
@@ -111,6 +114,10 @@ func (u *networkUp) run(ctx context.Context, p *command.Printer, props networkPr
 	if err := u.ensureGroup(ctx, cl, defaultLocation); err != nil {
 		return err
 	}
+	serviceCert := filepath.Join(u.dir, "service_cert.pem")
+	if err := u.refuseWaitingRecovery(ctx, cl, member, serviceCert); err != nil {
+		return err
+	}
 	props.Members = []memberResource{m}
 	body := networkResource{Location: defaultLocation, Properties: props}
 	var net networkResource
@@ -120,7 +127,6 @@ func (u *networkUp) run(ctx context.Context, p *command.Printer, props networkPr
 	if err := cmp.Or(checkKind(body, net), checkChoice(body, net)); err != nil {
 		return err
 	}
-	serviceCert := filepath.Join(u.dir, "service_cert.pem")
 	if err := u.open(ctx, cl, &net, member, serviceCert); err != nil {
 		return err
 	}
@@ -214,6 +220,9 @@ func (u *networkUp) open(ctx context.Context, cl *armclient.Client, net *network
 		return err
 	}
 	defer c.Close()
+	if err := u.refuseRecoveringNode(ctx, c, net, member, serviceCert); err != nil {
+		return err
+	}
 	m := client.NewMember(c, signer)
 	checked, err := u.check(ctx, c, net.Properties.AppURI, activate.Own(u.env, member, m.ID()), serviceCert)
 	if err != nil {
@@ -245,7 +254,13 @@ func (u *networkUp) open(ctx context.Context, cl *armclient.Client, net *network
 		command.Warn(u.env, "no trust file was written: %s", err)
 	}
 	u.onHardware = checked.Hardware
-	return u.settleChoice(ctx, c, &net.Properties)
+	if err := u.settleChoice(ctx, c, &net.Properties); err != nil {
+		return err
+	}
+	if err := anchors.Refresh(ctx, u.env.Getenv, c); err != nil {
+		command.Warn(u.env, "%s", anchors.NotSaved(err))
+	}
+	return nil
 }
 
 // writeTrustFile writes the file with which clients follow the network through recoveries. founded
