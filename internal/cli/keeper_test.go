@@ -76,6 +76,30 @@ func TestKeepersGoOnThroughRecoveries(t *testing.T) {
 	s.run(0, "keeper status", "alive and current: 3 of 3")
 }
 
+func TestMemberTakesOverFromItsKeeper(t *testing.T) {
+	s := newKeptService(t, "virtual", "")
+	s.reboot("A", "B", 'a')
+	s.until("has voted", "k0")
+	status := "keeper status --policy A.json --url " + s.urls[0]
+	s.run(command.ExitUnverified, status, `KEEPER \(UNVERIFIED\)(?s:.*)m0 .* recovering .*has voted`)
+	s.run(command.ExitUnverified, status+" -o json", `"unverified_keepers"`)
+	s.until("^ready", "k0", "k1", "k2")
+
+	// The member's own anchor is older than the keeper's, and then it is missing.
+	s.pass("trigger_ledger_chunk")
+	s.backUp("B", "cut")
+	s.env["XDG_STATE_HOME"] = "elsewhere"
+	s.pass("trigger_ledger_chunk")
+	s.env["XDG_STATE_HOME"] = "state"
+	s.until("^ready", "k2")
+	const step = "recovery approve --as m2 --policy A.json --host m0_cert.pem --no-wait"
+	s.reboot("cut", "short", 'a')
+	s.run(command.ExitUnverified, step, "--accept-loss")
+	s.reboot("B", "C", 'a')
+	s.must(os.RemoveAll("state/synod/anchors"))
+	s.run(command.ExitUndecided, step, "as you saw it last")
+}
+
 func TestKeeperDemandsEachCondition(t *testing.T) {
 	s := newKeptService(t, "virtual", "--wait 1h")
 	s.until("^ready", "k2")

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io/fs"
 	"net"
+	"path/filepath"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -97,6 +98,10 @@ func (s *setupCommand) run(cmd *cobra.Command) error {
 	if out.Unsigned != nil {
 		s.say("sign this digest, send the request with synod proposal submit, and then repeat this command")
 		return s.writeRequest(ctx, cmd, cl, out.Unsigned)
+	}
+	err = command.NoteKeeperAnchors(s.env, plan.ID, filepath.Dir(keeper.AnchorFile(s.options.Dir, out.First)))
+	if err != nil {
+		command.Warn(s.env, "the keeper's directory was not noted, so synod recovery approve needs its anchor in --anchor: %s", err)
 	}
 	return s.show(plan, out)
 }

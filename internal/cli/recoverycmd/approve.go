@@ -72,6 +72,8 @@ type approveCommand struct {
 	client  *client.Client // nil while no node is reached
 	attempt *attempt       // nil until one was reached
 	said    string         // the last line about a wait
+
+	warnedOfAnchor bool // see keeperAnchor
 }
 
 // approval is the result.
@@ -122,6 +124,7 @@ func newRecoveryApprove(env *command.Env) *cobra.Command {
 	f.StringVar(&a.out, "out", "", "file to write the new certificate to, instead of the file of --service-cert")
 	f.Lookup("service-cert").Usage = "your saved certificate of the lost service, PEM (SYNOD_SERVICE_CERT)"
 	f.Lookup("policy").Usage = "your trust file, or a file with the code that may recover the service (SYNOD_POLICY)"
+	f.Lookup("anchor").Usage = "file with the anchor (default: the newest of your member commands and of your keeper on this machine)"
 	f.Lookup("timeout").Usage = "end after this time; 0: never"
 	f.Lookup("timeout").DefValue = approveTimeout.String()
 	a.conn.Timeout = approveTimeout

@@ -85,14 +85,10 @@ func (a *approveCommand) recordsOf(signer *client.KeySigner) *records.Member {
 
 // wanted returns what the member's flags say about the recovery of the service with the key previous.
 func (a *approveCommand) wanted(previous string) signing.Recovery {
-	want := signing.Recovery{
+	return signing.Recovery{
 		Previous: previous, Roots: a.env.Roots, Copy: a.isCopy, ReplaceOriginal: a.replaceOriginal,
-		AcceptLoss: a.acceptLoss, CompareTables: true, AcceptChanges: a.acceptChanges,
+		AcceptLoss: a.acceptLoss, CompareTables: true, AcceptChanges: a.acceptChanges, Anchor: a.newestAnchor,
 	}
-	if a.anchor != "" {
-		want.Anchor = a.anchorOf
-	}
-	return want
 }
 
 // checkAll checks the key for each member, once. Nothing is saved or sent unless it passes for all.
