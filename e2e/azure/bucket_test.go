@@ -12,6 +12,7 @@ import (
 
 	"github.com/minio/minio-go/v7"
 
+	"synod/e2e/harness"
 	"synod/internal/lab/testkit"
 	"synod/internal/managed/backup"
 	"synod/internal/managed/model"

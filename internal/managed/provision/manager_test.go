@@ -317,7 +317,7 @@ func TestNewServiceNamesItsNetworkInReceipts(t *testing.T) {
 	m.driver.mu.Lock()
 	genesis := m.driver.genesis
 	m.driver.mu.Unlock()
-	start, err := genesis.Config(func(name string, _ []byte) (string, error) { return name, nil })
+	start, err := genesis.Config(90, func(name string, _ []byte) (string, error) { return name, nil })
 	if err != nil {
 		t.Fatal(err)
 	}
