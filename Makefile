@@ -19,7 +19,8 @@ SEEDS         ?= 2000
 RELEASE       ?=
 YEAR_SEEDS    ?= 1-20
 YEAR_EVENTS   ?= 15
-YEAR_PARALLEL ?= 10
+# Three seeds keep a CPU busy. With many more, nodes miss their timeouts.
+YEAR_PARALLEL ?= 6
 YEAR_PLAN     ?=
 # The directory with the binaries of 0.3.0. Without it, make year builds them once.
 YEAR_OLD      ?=

@@ -232,11 +232,11 @@ func (w *world) switchSealing() {
 func (w *world) replaceMember() {
 	w.awaitUpgrade()
 	leaving, joining := w.members[0], w.newMember(fmt.Sprint("member", 2+w.begun))
-	w.vote("member", "add", joining.name+"_cert.pem", "--encryption-key", joining.name+"_enc_pubk.pem")
+	w.changeMembers("add", joining.name+"_cert.pem", "--encryption-key", joining.name+"_enc_pubk.pem")
 	w.episode.rulesChanged = true
 	w.must("member", "activate", "--as", joining.name, "--policy", trustFile)
 	w.members = append(w.members[1:], joining)
-	w.vote("member", "remove", leaving.id)
+	w.changeMembers("remove", leaving.id)
 	w.kill(&leaving.keeper)
 	w.insist(func() error { return w.setUpKeeper(joining) })
 	w.newMembers = true

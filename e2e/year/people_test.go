@@ -62,7 +62,7 @@ func (w *world) setUpKeeper(m *member) error {
 	w.kill(&m.keeper)
 	testkit.NoError(w.t, os.RemoveAll(filepath.Join(w.dir, m.keeperDir())))
 	_, err := w.try("keeper", "setup", "--as", m.name, "--dir", m.keeperDir(), "--policy", trustFile, "--host", w.hostCertificate(),
-		"--wait", "2s", "--interval", "3s")
+		"--wait", "2s")
 	if err == nil {
 		m.keeperIsSetUp = true
 		w.startKeeper(m)
@@ -143,6 +143,23 @@ func (w *world) vote(args ...string) {
 		_, err := w.try(w.asMembers(args...)...)
 		return err
 	})
+}
+
+// changeMembers votes for a change of members. A vote signs that change too, unless a fault interrupts the command.
+// The status then shows it as missing, and members sign it afterwards.
+func (w *world) changeMembers(args ...string) {
+	w.vote(append([]string{"member"}, args...)...)
+	status, err := w.try("trust", "status", "--policy", trustFile)
+	if err != nil || strings.Contains(status, "missing") {
+		w.insist(w.signMembers)
+	}
+}
+
+func (w *world) signMembers() (err error) {
+	for _, m := range w.members {
+		err = errors.Join(err, w.confirm("trust", "sign", "--as", m.name, "--policy", trustFile))
+	}
+	return err
 }
 
 // peopleAct takes the next step that the product asks for, if the episode justifies it. A step that fails is in
@@ -234,10 +251,8 @@ func (w *world) finishUpgrade(s observer.Status) error {
 	if _, err := w.try("network", "update", network, "--after-reboot", "keepers"); err != nil {
 		return err
 	}
-	for _, m := range w.members {
-		if err := w.confirm("trust", "sign", "--as", m.name, "--policy", trustFile); err != nil {
-			return err
-		}
+	if err := w.signMembers(); err != nil {
+		return err
 	}
 	w.oldRelease = ""
 	return nil

@@ -132,6 +132,10 @@ func (w *world) check() {
 	since := time.Now()
 	w.repair(func() error { return cmp.Or(w.observer.Returned(since, w.runningNodes()), w.readyForReboot()) })
 
+	if w.episode.rulesChanged && w.oldRelease == "" {
+		w.must("keeper", "status", "--policy", trustFile) // the server's status may be from before the change
+	}
+
 	var entries []observer.Entry
 	listedAt := time.Now()
 	w.await(noReturn, "the entries cannot be read", func() (err error) {
