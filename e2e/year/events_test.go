@@ -238,7 +238,9 @@ func (w *world) replaceMember() {
 	w.members = append(w.members[1:], joining)
 	w.changeMembers("remove", leaving.id)
 	w.kill(&leaving.keeper)
-	w.insist(func() error { return w.setUpKeeper(joining) })
+	if !joining.keeperIsSetUp {
+		w.insist(func() error { return w.setUpKeeper(joining) })
+	}
 	w.newMembers = true
 }
 

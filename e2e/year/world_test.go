@@ -53,8 +53,9 @@ type world struct {
 	clients      []*verifyingClient
 	observer     *observer.Observer
 
-	managedSince time.Time // when the present server's directory got the network
-	alertsSince  time.Time // from when on the server remembers its alerts
+	managedSince time.Time     // when the present server's directory got the network
+	alertsSince  time.Time     // from when on the server remembers its alerts
+	peopleTime   time.Duration // that people have spent on steps of repairs
 	episode      episode
 	oldRelease   string // the name of 0.3.0, until its last node has gone
 	sealed       bool   // members allow a sealed resume

@@ -173,11 +173,13 @@ func (w *world) awaitReport(fault, condition string) {
 // repair waits until done returns nil. Meanwhile, people take the steps that the product may ask of them.
 func (w *world) repair(done func() error) {
 	w.await(noReturn, "the repair does not end", func() error {
-		err := done()
-		if err != nil {
-			w.peopleAct()
+		if done() == nil {
+			return nil
 		}
-		return err
+		began := time.Now()
+		w.peopleAct()
+		w.peopleTime += time.Since(began)
+		return done()
 	})
 }
 
@@ -185,10 +187,12 @@ func (w *world) repair(done func() error) {
 // claims must be true.
 func (w *world) await(finding, what string, done func() error) {
 	var err error
-	testkit.Poll(*patience, 500*time.Millisecond, func() bool {
+	began, peopleTime := time.Now(), w.peopleTime
+	// People run their commands in turn, some twenty after a restore. Up to a limit, that is not the product's time.
+	testkit.Poll(3**patience, 500*time.Millisecond, func() bool {
 		w.require(falseClaim, w.observer.CheckClaims(w.alertsSince))
 		err = done()
-		return err == nil
+		return err == nil || time.Since(began)-(w.peopleTime-peopleTime) > *patience
 	})
 	if err != nil {
 		w.require(finding, fmt.Errorf("%s: after %v, %w", what, *patience, err))

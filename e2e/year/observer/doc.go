@@ -3,6 +3,6 @@
 // It imports only Go's standard library, so a mistake in the server cannot also be in its judge. It knows the
 // product by its documentation: the routes of a ledger and of the management API, webhooks, and a backup's manifest.
 //
-// observer.go collects the evidence. The three checks are in writes.go and bucket.go (no committed write is lost),
+// Reading order: observer.go collects the evidence. The three checks are in writes.go and bucket.go (no committed write is lost),
 // claims.go (health, alerts and availability), and status.go (the service has returned).
 package observer
