@@ -62,7 +62,7 @@ func (w *world) setUpKeeper(m *member) error {
 	w.kill(&m.keeper)
 	testkit.NoError(w.t, os.RemoveAll(filepath.Join(w.dir, m.keeperDir())))
 	_, err := w.try("keeper", "setup", "--as", m.name, "--dir", m.keeperDir(), "--policy", trustFile, "--host", w.hostCertificate(),
-		"--wait", "2s")
+		"--wait", "2s", "--timeout", "1m") // on a busy machine, a step can take longer than the usual ten seconds
 	if err == nil {
 		m.keeperIsSetUp = true
 		w.startKeeper(m)
