@@ -13,7 +13,7 @@ func (f *founders) managedStart(encryptionKey string) string {
 	f.put("request.json", fmt.Sprintf(`{"properties": {"constitution": %q, "memberIdentityCertificates": [{"certificate": %q, "encryptionkey": %q}]}}`,
 		constitutions.Default(), f.text("alice_cert.pem"), encryptionKey))
 	f.run(0, "charter write --request request.json", "")
-	return strings.NewReplacer(startBob, `{"certificate_file": "host_cert.pem", "data_json_file": "operator.json"}`, `": 2`, `": 1`).Replace(meantStart)
+	return strings.NewReplacer(startBob, `{"certificate_file": "host_cert.pem", "data_json_file": "operator.json"}`, `": 2`, `": 1`+managedLimit).Replace(meantStart)
 }
 
 // The host founds the service under its own rules, which can also mark a founder as active. A recovery then hides these rules.

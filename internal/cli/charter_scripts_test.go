@@ -19,7 +19,7 @@ import (
 // shippedStart is the start of a managed network of alice and bob, with the constitution in shipped.js.
 const shippedStart = `"type": "Start", "start": {"constitution_files": ["shipped.js"], "members": [` + startAlice + `,
   {"certificate_file": "bob_cert.pem", "encryption_public_key_file": "bob_enc_pubk.pem"},
-  {"certificate_file": "host_cert.pem", "data_json_file": "operator.json"}], "service_configuration": {"recovery_threshold": 2}}`
+  {"certificate_file": "host_cert.pem", "data_json_file": "operator.json"}], "service_configuration": {"recovery_threshold": 2` + managedLimit + `}}`
 
 // requestShipped writes the charter for shippedStart. more has further properties, each with its comma.
 func (f *founders) requestShipped(more string) {

@@ -21,6 +21,8 @@ const (
 	startBob   = `{"certificate_file": "bob_cert.pem", "encryption_public_key_file": "bob_enc_pubk.pem", "data_json_file": "bob.json"}`
 	meantStart = `"type": "Start", "start": {"constitution_files": ["default.js"], "members": [` + startAlice + `, ` + startBob + `],
 	  "service_configuration": {"recovery_threshold": 2}}`
+	// managedLimit is what a managed service adds to service_configuration. That of 0.3.0 does not.
+	managedLimit = `, "maximum_service_certificate_validity_days": 3653`
 )
 
 // founders have their keys and their charter in the working directory.
@@ -153,7 +155,7 @@ func TestServerAddsOnlyOneOperatorWithoutAShare(t *testing.T) {
 	f.run(0, "charter write --request request.json", "")
 	f.put("earlier.json", `{"is_operator":true,"owner":"Synod managed service"}`)
 	const operator = `{"certificate_file": "host_cert.pem", "data_json_file": "operator.json"}`
-	start := strings.NewReplacer(startBob, operator, `": 2`, `": 1`).Replace(meantStart)
+	start := strings.NewReplacer(startBob, operator, `": 2`, `": 1`+managedLimit).Replace(meantStart)
 	for _, c := range [][3]string{
 		{`"host_cert.pem"`, `"host_cert.pem", "encryption_public_key_file": "host_enc_pubk.pem"`, "operator: .* grants it no recovery share"},
 		{operator, operator + `, {"certificate_file": "bob_cert.pem", "data_json_file": "operator.json"}`, `member \w+ is not in the charter`},
@@ -163,10 +165,11 @@ func TestServerAddsOnlyOneOperatorWithoutAShare(t *testing.T) {
 		f.found(start, c[0], c[1])
 		f.refuses("--as alice --charter charter.json", "(?s)was not founded as the charter says.*"+c[2])
 	}
+	f.found(start, "operator.json", "earlier.json", managedLimit, "")
 	f.save(f.env["SYNOD_URL"])
 	f.run(0, "member activate --as alice", "warning: the network was founded with the rules of 0.3.0 or earlier")
 
-	f.found(start, "operator.json", "earlier.json", "default.js", "other.js")
+	f.found(start, "operator.json", "earlier.json", managedLimit, "", "default.js", "other.js")
 	f.save(f.env["SYNOD_URL"])
 	f.refuses("--as alice", "constitution: the service was founded with")
 	f.save("https://another.example")

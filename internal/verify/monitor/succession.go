@@ -58,7 +58,7 @@ func (m *Monitor) noteRecovery(state *State, verified *client.State) {
 	switch {
 	case was == is:
 	case !m.byMembers:
-		state.raise(kindIdentity, is, "the service was recovered, as your policy allows and without a loss up to %s: its fingerprint was %s, and is %s", upTo, was, is)
+		state.raise(kindIdentity, is, "the service was recovered, as your pin or policy allows and without a loss up to %s: its fingerprint was %s, and is %s", upTo, was, is)
 	default:
 		m.succession = fmt.Sprintf("the service was recovered, as your trust file allows and without a loss up to %s: its fingerprint was %s, and is %s", upTo, was, is)
 		state.withdraw(append([]string{is}, verified.Previous...))
