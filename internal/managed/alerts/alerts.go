@@ -175,6 +175,15 @@ func look(r telemetry.Rule, above float64, n model.Network, latest model.Measure
 	return finding{holds: value > above, known: !math.IsNaN(value), severity: r.Severity, text: text}
 }
 
+// lastHeld returns when the rule of an active alert has ceased to hold, or now if that is unknown. A condition
+// remembers it. Otherwise each restart would put the alert's end off.
+func (f finding) lastHeld(active Alert, now time.Time) time.Time {
+	if f.since.After(active.BeganAt) && f.since.Before(now) {
+		return f.since
+	}
+	return now
+}
+
 // follow begins or ends the alert of a rule. It reports whether the state has changed.
 func (a *Alerts) follow(r telemetry.Rule, setting Setting, n model.Network, f finding, now time.Time) bool {
 	key := keyOf(r.Name, n.Instance())
@@ -187,14 +196,13 @@ func (a *Alerts) follow(r telemetry.Rule, setting Setting, n model.Network, f fi
 	}
 	if !f.holds {
 		delete(a.pending, key)
-		held, known := a.holds[key]
-		if !known { // after a restart
-			held = now
-		}
 		if i < 0 {
 			return false
 		}
-		if a.holds[key] = held; !setting.Off && now.Sub(held) < clearAfter {
+		if a.holds[key].IsZero() { // after a restart
+			a.holds[key] = f.lastHeld(a.state.Active[i], now)
+		}
+		if !setting.Off && now.Sub(a.holds[key]) < clearAfter {
 			return false
 		}
 		a.end(i, now)

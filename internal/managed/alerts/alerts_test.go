@@ -118,6 +118,17 @@ func TestAlertIsAnnouncedOnceAcrossRestarts(t *testing.T) {
 	}
 }
 
+func TestRestartDoesNotPutOffTheEndOfAnAlert(t *testing.T) {
+	s := start(t)
+	s.set("False", model.SeverityError)
+	s.pass(time.Hour, "began"+unavailable)
+	s.set("True", model.SeverityOk)
+	s.pass(40 * time.Second)
+	s.restart()
+	s.pass(10 * time.Second)
+	s.pass(20*time.Second, "ended"+unavailable)
+}
+
 func TestOpeningNetworkRaisesNoAlert(t *testing.T) {
 	s := start(t)
 	s.set("False", model.SeverityError)
