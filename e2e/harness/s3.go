@@ -28,7 +28,7 @@ func StartS3(t testing.TB) *minio.Client {
 	const identities = `{"identities":[{"name":"test","credentials":[{"accessKey":"test","secretKey":"test"}],"actions":["Admin"]},
 		{"name":"anonymous","actions":["Read:public-*","List:public-*"]}]}`
 	testkit.NoError(t, os.WriteFile(filepath.Join(dir, "s3.json"), []byte(identities), 0o600))
-	args := strings.Fields(`server -dir=. -ip=127.0.0.1 -ip.bind=127.0.0.1 -master.peers=none -master.telemetry=false -master.volumeSizeLimitMB=50
+	args := strings.Fields(`-logdir=. -alsologtostderr=false server -dir=. -ip=127.0.0.1 -ip.bind=127.0.0.1 -master.peers=none -master.telemetry=false -master.volumeSizeLimitMB=50
 		-volume.max=1000 -volume.minFreeSpace=0 -s3 -s3.config=s3.json -s3.port.iceberg=0 -s3.localSocket=s3.sock -filer.localSocket=filer.sock`)
 	var addresses []string
 	for _, part := range []string{"s3", "master", "volume", "filer"} {
