@@ -206,6 +206,7 @@ func (w *world) startServer(bin string) {
 	if bin == *binFlag { // 0.3.0 refuses the key
 		config["certificates"] = object{"nodeSeconds": 180, "serviceSeconds": 240, "serverSeconds": 120}
 	}
+	w.observer.ServerStarts()
 	w.server = w.start("server", bin, "server", "--config", harness.WriteJSON(w.t, filepath.Join(w.dir, "server.json"), config))
 	testkit.Retry(w.t, *patience, func() error {
 		conn, err := new(net.Dialer).DialContext(w.t.Context(), "tcp", local(w.port))

@@ -75,6 +75,14 @@ func (o *Observer) Status() Status {
 	return last(o.evidence.statuses)
 }
 
+// ServerStarts notes that the server was off. It can be back between two samples of the status, and then begins
+// the last minute of each alert again, because it does not know what has happened meanwhile.
+func (o *Observer) ServerStarts() {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	o.evidence.statuses = append(o.evidence.statuses, Status{At: time.Now(), Err: errors.New("the server starts")})
+}
+
 // Serves returns nil if a plain client has written since a time, and still can.
 func (o *Observer) Serves(since time.Time) error {
 	o.mu.Lock()
