@@ -245,3 +245,15 @@ func TestLargestSetFitsIntoAMessage(t *testing.T) {
 		t.Error(err)
 	}
 }
+
+func TestStatementIsVerifiedOnceAndOnlyForItsOwnBytes(t *testing.T) {
+	p := newParties(t, 3)
+	message := signed(step(p[0], p[1], 200), p[2])[0]
+	first, _ := succession.Parse(message)
+	again, _ := succession.Parse(slices.Clone(message))
+	message[len(message)-1] ^= 1
+	altered, _ := succession.Parse(message)
+	if first != again || first.Verify() != nil || altered.Verify() == nil {
+		t.Errorf("shared: %t; the original: %v; the altered one: %v", first == again, first.Verify(), altered.Verify())
+	}
+}

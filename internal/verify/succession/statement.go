@@ -105,8 +105,7 @@ type Signed struct {
 	verifySigner, verifyRoot func() error // each remembers its result
 }
 
-// Parse reads a signed statement. It verifies no signature.
-func Parse(message []byte) (*Signed, error) {
+func parse(message []byte) (*Signed, error) {
 	if len(message) > tables.SuccessionSizeMax {
 		return nil, fmt.Errorf("the message has %d bytes, more than %d", len(message), tables.SuccessionSizeMax)
 	}
