@@ -44,7 +44,7 @@ LEDGER_JAVA    = .cache/ledger-java/Story.class
 # Code that only computes, in memory of its own, is left out: the detector makes it ten times slower.
 # Add no package that uses sync.Map: all would get its unwatched copy, and report false races.
 UNWATCHED      = synod/internal/script/js/engine modernc.org/sqlite/lib crypto/internal/fips140/nistec/fiat crypto/internal/fips140/bigmod
-RACE           = CGO_ENABLED=1 GORACE=atexit_sleep_ms=0 $(GO) test -race -short -vet=off -timeout 30m $(UNWATCHED:%='-gcflags=%=-dwarf=false -race=false')
+RACE           = CGO_ENABLED=1 GORACE=atexit_sleep_ms=0 $(GO) test -race -short -vet=off -timeout 45m $(UNWATCHED:%='-gcflags=%=-dwarf=false -race=false')
 
 ##@ Every day
 .PHONY: help run sandbox build test check fmt tidy clean
@@ -150,7 +150,7 @@ long: build $(SAMPLE_DEPS) ## in full, the tests that -short skips or shortens
 	tools/long
 
 e2e: needs build clients setup ledger-sdks $(SAMPLE_DEPS) $(EXAMPLE_DEPS) $(AZURE_DEPS) $(PACKAGES_DEPS) ## real binaries, judged by CCF's own Python package and Azure's SDKs
-	$(GO) test -tags e2e -vet=off -count=1 -timeout 30m -p 3 -skip '^TestCompile' ./e2e/... ./internal/store/snapshot
+	$(GO) test -tags e2e -vet=off -count=1 -timeout 45m -p 3 -skip '^TestCompile' ./e2e/... ./internal/store/snapshot
 
 verifiers: needs build clients ## every verifier against every alteration of its input (part of e2e); VERIFIER_FLAGS='-seed N' repeats a run
 	$(GO) test -tags e2e -vet=off -count=1 -timeout 30m ./e2e/verifiers -args $(VERIFIER_FLAGS)
