@@ -180,6 +180,10 @@ func (w *world) peopleAct() {
 		err = w.approveRecovery(s)
 	case waiting.Reason == "OperatorApproval" && e.restored:
 		err = w.replaceOperator(waiting.Message)
+		// If each approval has ended before the opening, nobody has signed yet, and the refusal says so.
+		if printed(fmt.Sprint(err), "trust sign") != nil {
+			err = w.signMembers()
+		}
 	case s.Condition("Available").Status == "True":
 		err = errors.Join(w.finishUpgrade(s), w.finishRestore(), w.tendKeepers(s))
 	}
