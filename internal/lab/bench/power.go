@@ -63,7 +63,7 @@ func (m *network) powerOff(ctx context.Context) error {
 func (m *network) nodeProcesses() (pids []int) {
 	lines, _ := filepath.Glob("/proc/[0-9]*/cmdline") // the pattern is valid
 	for _, name := range lines {
-		text, _ := os.ReadFile(name) // the process may have ended
+		text, _ := os.ReadFile(name) //nolint:gosec // in /proc, and the process may have ended
 		line := string(text)
 		ours := strings.HasPrefix(line, filepath.Join(m.bin, "synod")) || strings.HasPrefix(line, filepath.Join(m.bin, "logging")) || strings.HasPrefix(line, m.dir)
 		pid, err := strconv.Atoi(filepath.Base(filepath.Dir(name)))

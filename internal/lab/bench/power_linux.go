@@ -9,7 +9,7 @@ import (
 
 // evict removes a file from the page cache, so that the next reader waits for the disk.
 func evict(path string) error {
-	f, err := os.Open(path)
+	f, err := os.Open(path) //nolint:gosec // a file of the benchmark
 	if err != nil {
 		return err
 	}

@@ -103,7 +103,7 @@ func ReadAuthority(dir string, now func() time.Time) (*Authority, error) {
 	if a.key, err = parseKey(text); err != nil {
 		return nil, fmt.Errorf("CA of the server: %s: %w", keyPath, err)
 	}
-	text, err = os.ReadFile(certPath)
+	text, err = os.ReadFile(certPath) //nolint:gosec // in the server's data directory
 	if errors.Is(err, fs.ErrNotExist) {
 		return a, nil
 	}
