@@ -94,10 +94,7 @@ function refuseOtherKey({ policy, pinned }: Anchor, state: State | undefined, ne
       `the state is of the service ${shown}, but nothing proves that it follows from the trusted key ${pin}: ${advice}, and keep the state`,
     )
   }
-  throw new IdentityError(
-    'changed',
-    `the service at this address is ${shown}, not ${pin}: ${advice}`,
-  )
+  throw new IdentityError('changed', `the service at this address is ${shown}, not ${pin}: ${advice}`)
 }
 
 function keyOf(network: Reply): string | undefined {

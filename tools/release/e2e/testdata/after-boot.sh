@@ -1,3 +1,4 @@
+# shellcheck shell=sh
 # The machine of scenario.sh has lost all its processes, and has booted again. PID files and locks are
 # stale, and their process IDs are used again. Nobody acts. The last line is "passed".
 export SYNOD_SERVER_DATA=/var/lib/synod/server HOME=/root
