@@ -35,7 +35,7 @@ func TestAllPodsAreKilledAndNobodyActs(t *testing.T) {
 		outcome  string
 		keepsKey bool
 		key      string
-		verifier *client.Client
+		verifier *client.Service
 	}{{desk: sealed, outcome: model.OutcomeSealedResume, keepsKey: true}, {desk: kept, outcome: model.OutcomeKeepers}}
 	for _, n := range networks {
 		n.awaitOutcome(n.outcome)
@@ -119,9 +119,9 @@ func (d *desk) runKeeper(member int) (namespace string) {
 }
 
 // verifyingClient returns a client of the user that has only the trust file.
-func (d *desk) verifyingClient() *client.Client {
+func (d *desk) verifyingClient() *client.Service {
 	d.t.Helper()
-	c, err := client.Dial(d.client().URL(), client.WithPolicyFile(filepath.Join(d.dir, "trust.json")),
+	c, err := client.Connect(d.t.Context(), d.client().URL(), client.WithPolicyFile(filepath.Join(d.dir, "trust.json")),
 		client.WithStateFile(filepath.Join(d.dir, "state.json")), client.WithClientCertificate([]byte(d.user.CertPEM), []byte(d.user.KeyPEM)))
 	testkit.NoError(d.t, err)
 	d.t.Cleanup(c.Close)
@@ -129,17 +129,16 @@ func (d *desk) verifyingClient() *client.Client {
 }
 
 // payThrough waits until a client accepts the service, checks alice's balance, and adds one.
-func (d *desk) payThrough(c *client.Client, balance int) {
+func (d *desk) payThrough(c *client.Service, balance int) {
 	d.t.Helper()
 	var account struct{ Balance int }
 	d.wait("the client of "+d.name+" reads", func() error {
-		_, err := c.Get(d.t.Context(), "/app/account/alice", &account)
+		_, err := c.Read(d.t.Context(), "/app/account/alice", &account)
 		if err == nil && account.Balance != balance { // a follower can lag
 			return fmt.Errorf("got a balance of %d, want %d", account.Balance, balance)
 		}
 		return err
 	})
-	response, err := c.Post(d.t.Context(), "/app/deposit/alice", map[string]int{"value": 1}, nil)
+	_, err := c.Write(d.t.Context(), "/app/deposit/alice", map[string]int{"value": 1}, nil)
 	testkit.NoError(d.t, err)
-	testkit.NoError(d.t, c.WaitCommitted(d.t.Context(), response.TxID))
 }
