@@ -48,7 +48,7 @@ func TestInterruptedRecoveriesOnHardwareBeginFromARecordedSnapshot(t *testing.T)
 	}
 }
 
-func TestLedgerThatEndsInARecoveryIsRefusedWithAdviceThatWorks(t *testing.T) {
+func TestLedgerThatEndsInARecoveryGetsAdviceThatWorks(t *testing.T) {
 	t.Parallel()
 	s := openOn(t, allowedGuest(t))
 	s.record(1, "committed")
@@ -61,12 +61,13 @@ func TestLedgerThatEndsInARecoveryIsRefusedWithAdviceThatWorks(t *testing.T) {
 	}
 	renamed := strings.TrimSuffix(files[0], ".recovery")
 	testkit.NoError(t, os.Rename(files[0], renamed))
-	err = s.tryRecover()
-	if want := "move the files from " + filepath.Base(renamed) + " on"; err == nil || !strings.Contains(err.Error(), want) {
-		t.Fatalf("got %v, want an error with %q", err, want)
+	s.recoverHere()
+	s.governed()
+	s.logs(s.nodes[0], "move the files from "+filepath.Base(renamed)+" on")
+	s = s.interrupted()
+	for _, file := range testkit.Must(filepath.Glob(s.path("ledger/" + filepath.Base(renamed) + "*"))) {
+		testkit.NoError(t, os.Remove(file))
 	}
-	testkit.NoError(t, os.Remove(renamed))
-	testkit.NoError(t, os.RemoveAll(s.path("node.pid")))
 	s.recoverHere()
 	s.reopen()
 	s.wantRecord(1, "committed")

@@ -119,7 +119,7 @@ func (r *PublicRecovery) run(ctx context.Context) error {
 	if err != nil {
 		return fmt.Errorf("recover the public ledger: %w", err)
 	}
-	if err := r.check(out); err != nil {
+	if err := r.check(ctx, out); err != nil {
 		return &core.Error{Exit: core.ExitValidation, Err: err}
 	}
 	if err := r.Ledger.Truncate(out.Last.SeqNo); err != nil {
@@ -134,7 +134,7 @@ func (r *PublicRecovery) run(ctx context.Context) error {
 }
 
 // check returns an error if the service cannot go on from these tables, before any file is changed.
-func (r *PublicRecovery) check(out *recovery.Outcome) error {
+func (r *PublicRecovery) check(ctx context.Context, out *recovery.Outcome) error {
 	tx := r.Store.Begin()
 	defer tx.Release()
 	if err := r.gate.CheckSnapshot(tx); err != nil {
@@ -146,27 +146,22 @@ func (r *PublicRecovery) check(out *recovery.Outcome) error {
 	if err := r.checkKeyInUse(tx, out); err != nil {
 		return err
 	}
-	if err := r.checkOpened(tx); err != nil {
-		return err
-	}
+	r.warnIfUnopened(ctx, tx)
 	return r.checkResume(tx, out)
 }
 
-// checkOpened refuses a ledger that ends inside an earlier recovery, for example because somebody has removed
+// warnIfUnopened is for a ledger that ends inside an earlier recovery, for example because somebody has removed
 // .recovery from the names of its files. The members' shares are those of the service before, whose secret cannot
 // authenticate the last signature. They would learn that only after they have voted and sent their shares.
-func (r *PublicRecovery) checkOpened(tx *kv.Tx) error {
+func (r *PublicRecovery) warnIfUnopened(ctx context.Context, tx *kv.Tx) {
 	info, _, err := tables.GetJSON[tables.ServiceInfo](tx, tables.Service, tables.UnitKey())
-	if err != nil {
-		return err
-	}
 	unfinished := info.Status == tables.ServiceRecovering || info.Status == tables.ServiceWaitingForRecoveryShares
-	if !unfinished || info.CurrentServiceCreateTxID == nil || r.Config.Command.Recover.PreviousSealedSecretLocation != "" {
-		return nil
+	if err != nil || !unfinished || info.CurrentServiceCreateTxID == nil || r.Config.Command.Recover.PreviousSealedSecretLocation != "" {
+		return
 	}
-	return fmt.Errorf("the ledger ends in a recovery that has not opened its service, so no shares fit it: use the longer ledger of another node; "+
+	r.Log.LogAttrs(ctx, slog.LevelWarn, fmt.Sprintf("The ledger ends in a recovery that has not opened its service, so no shares fit it: use the longer ledger of another node; "+
 		"or move the files from ledger_%d on out of the directory, and give the certificate from before that recovery in command.recover.previous_service_identity_file",
-		info.CurrentServiceCreateTxID.SeqNo)
+		info.CurrentServiceCreateTxID.SeqNo))
 }
 
 // checkSnapshotKey makes sure that the key in the founding statement vouches for the snapshot too: by its
