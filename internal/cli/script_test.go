@@ -32,6 +32,7 @@ func TestMain(m *testing.M) {
 	testscript.Main(m, map[string]func(){"native": native, "synod-ledger": ledger, "synod": func() {
 		args := os.Args[1:]
 		env := command.Env{Stdin: os.Stdin, Stdout: os.Stdout, Stderr: os.Stderr, Getenv: os.Getenv}
+		env.AssumeTerminal = os.Getenv("TEST_TERMINAL") != ""
 		ctx, stop := context.Background(), func() {}
 		if !IsNode(args) {
 			ctx, stop = signal.NotifyContext(ctx, os.Interrupt)

@@ -18,9 +18,13 @@ type Env struct {
 	Getenv         func(string) string
 	// Roots are trusted for simulated hardware, in tests; see snp.Roots. No release sets them.
 	Roots snp.Roots
+	// AssumeTerminal lets a test play a person, whose answers are the lines of Stdin. No release sets it.
+	AssumeTerminal bool
 
 	// OnPrinter is called by NewPrinter. A test uses it to find the code that prints for each command.
 	OnPrinter func(*cobra.Command)
+
+	contextName string // see UsesContext
 }
 
 // RunGroup is the run function of a command that only has subcommands.
@@ -62,3 +66,6 @@ func Args(check cobra.PositionalArgs) cobra.PositionalArgs {
 
 // ServerData returns the default data directory of a managed service.
 func ServerData(env *Env) string { return cmp.Or(env.Getenv("SYNOD_SERVER_DATA"), "synod-server") }
+
+// UsesContext reports whether the running command has taken its service from a context.
+func (e *Env) UsesContext() bool { return e.contextName != "" }

@@ -11,7 +11,6 @@ import (
 	"github.com/spf13/cobra"
 
 	"synod/client"
-	"synod/internal/base/ctxtime"
 	"synod/internal/verify/anchors"
 )
 
@@ -76,7 +75,7 @@ func (n *Conn) Dial(ctx context.Context, opts ...client.Option) (context.Context
 	if err != nil {
 		return nil, nil, nil, err
 	}
-	ctx, cancel := ctxtime.WithTimeout(ctx, n.timeLimit())
+	ctx, cancel := WithTimeout(ctx, n.timeLimit())
 	ctx, warnOfEnds := n.watchEnds(ctx, c)
 	return ctx, c, func() {
 		warnOfEnds()

@@ -2,5 +2,5 @@
 // warnings (output.go, text.go), progress (progress.go), files and standard input (input.go), the connection to a node
 // (conn.go), and errors with exit codes and hints (exit.go, hints.go).
 //
-// The package starts no goroutine.
+// Its only goroutine reads the answer to a question (prompt.go).
 package command

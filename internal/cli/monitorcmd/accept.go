@@ -1,7 +1,6 @@
 package monitorcmd
 
 import (
-	"bufio"
 	"context"
 	"errors"
 	"fmt"
@@ -102,20 +101,13 @@ func (p *lossPrompt) confirm(ctx context.Context, alerts []monitor.Alert, loss *
 	if p.allowed > 0 || !command.IsTerminal(p.env.Stdin) {
 		return refusal
 	}
-	_, _ = fmt.Fprintf(p.env.Stderr, "%s.\nTo accept that, type %d: ", printable.Escape(loss.String()), loss.Count)
-	typed := make(chan string, 1)
-	// Goroutine: ends with the line, or with the process, which Ctrl-C must be able to end.
-	go func() {
-		line, _ := bufio.NewReader(p.env.Stdin).ReadString('\n') //nolint:errcheck // no line is no consent
-		typed <- strings.TrimSpace(line)
-	}()
-	select {
-	case <-ctx.Done():
-		return ctx.Err()
-	case line := <-typed:
-		if line != strconv.FormatUint(loss.Count, 10) {
-			return refusal
-		}
-		return nil
+	_, _ = fmt.Fprintf(p.env.Stderr, "%s.\n", printable.Escape(loss.String()))
+	line, err := command.ReadLine(ctx, p.env, fmt.Sprintf("To accept that, type %d: ", loss.Count))
+	if err != nil {
+		return err
 	}
+	if strings.TrimSpace(line) != strconv.FormatUint(loss.Count, 10) {
+		return refusal
+	}
+	return nil
 }

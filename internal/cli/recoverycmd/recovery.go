@@ -162,7 +162,7 @@ Typed in a terminal, it waits for the shares of other members.`,
 		}
 		err = p.Line(response, "%s", response.Message)
 		if !cmd.Flags().Changed("wait") {
-			check.wait = command.IsTerminal(env.Stdin) && command.IsTerminal(command.Unwrapped(env.Stdout)) && isTyped()
+			check.wait = env.Interactive()
 		}
 		check.afterwards(cmd, n, []string{*as}, response.Enough())
 		return err

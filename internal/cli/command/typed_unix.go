@@ -1,6 +1,6 @@
 //go:build unix
 
-package recoverycmd
+package command
 
 import (
 	"os"

@@ -1,6 +1,6 @@
 //go:build !unix
 
-package recoverycmd
+package command
 
 // isTyped is false where nothing tells a command that a person has typed from one in a script.
 func isTyped() bool { return false }

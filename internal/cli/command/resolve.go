@@ -1,0 +1,114 @@
+package command
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"fmt"
+
+	"github.com/spf13/cobra"
+
+	"synod/client"
+	"synod/internal/base/hint"
+	"synod/internal/verify/displayname"
+)
+
+// Resolver returns the full ID that an argument stands for. For a full ID, it does not use the client.
+type Resolver func(ctx context.Context, c *cobra.Command, cl *client.Client, text string) (string, error)
+
+// Lookup runs a Resolver for a command that has no client yet. It connects only if text is no full ID.
+func Lookup(c *cobra.Command, resolve Resolver, text string) (string, error) {
+	id, full := FullID(text)
+	if full {
+		return id, nil
+	}
+	n := ConnOf(c)
+	if !n.Given() {
+		return "", hint.Add(Usagef(c, "%q is no ID of 64 hex digits, and there is no service in which to look it up", text),
+			"pass the whole ID, or name the service with --context, or with --url and --service-cert")
+	}
+	cl, err := n.dial(c.Context(), nil)
+	if err != nil {
+		return "", err
+	}
+	defer cl.Close()
+	ctx, cancel := WithTimeout(c.Context(), n.Timeout)
+	defer cancel()
+	return resolve(ctx, c, cl, text)
+}
+
+// ResolveProposal is the Resolver for proposals. It passes on a text that matches none, so that
+// the service reports it as it does an unknown full ID.
+func ResolveProposal(ctx context.Context, c *cobra.Command, cl *client.Client, text string) (string, error) {
+	bare, full := FullID(text)
+	if full {
+		return bare, nil
+	}
+	proposals, err := cl.Proposals(ctx)
+	if err != nil {
+		return "", err
+	}
+	candidates := make([]Candidate, len(proposals))
+	for i, p := range proposals {
+		candidates[i] = Candidate{ID: p.ID}
+	}
+	id, err := Match(c, "proposal", text, candidates)
+	return cmp.Or(id, bare), err
+}
+
+// ResolveMember is the Resolver for members, which also takes their names.
+func ResolveMember(ctx context.Context, c *cobra.Command, cl *client.Client, text string) (string, error) {
+	id, full := FullID(text)
+	if full {
+		return id, nil
+	}
+	members, err := cl.Members(ctx)
+	if err != nil {
+		return "", err
+	}
+	candidates := make([]Candidate, len(members))
+	for i, m := range members {
+		candidates[i] = Candidate{ID: string(m.ID), Name: NameOf(m.Data, m.Certificate)}
+	}
+	return matchListed(c, "member", text, candidates)
+}
+
+// ResolveUser is the Resolver for users, which also takes their names.
+func ResolveUser(ctx context.Context, c *cobra.Command, cl *client.Client, text string) (string, error) {
+	id, full := FullID(text)
+	if full {
+		return id, nil
+	}
+	var users struct {
+		Value []struct {
+			ID          string          `json:"userId"`
+			Data        json.RawMessage `json:"userData"`
+			Certificate string          `json:"certificate"`
+		} `json:"value"`
+	}
+	err := cl.Governance(ctx, "service/users", &users)
+	if err != nil {
+		return "", err
+	}
+	candidates := make([]Candidate, len(users.Value))
+	for i, u := range users.Value {
+		candidates[i] = Candidate{ID: u.ID, Name: NameOf(u.Data, u.Certificate)}
+	}
+	return matchListed(c, "user", text, candidates)
+}
+
+func matchListed(c *cobra.Command, what, text string, candidates []Candidate) (string, error) {
+	id, err := Match(c, what, text, candidates)
+	if err != nil || id != "" {
+		return id, err
+	}
+	return "", hint.Add(Usagef(c, "no %s has the ID or name %q", what, text),
+		fmt.Sprintf("pass a name or at least %d digits of an ID, as in synod %s list", prefixMin, what))
+}
+
+// NameOf returns the name of a member or user with this data and certificate. Escape it before you print it.
+func NameOf(data json.RawMessage, certificate string) string {
+	var fields any
+	_ = json.Unmarshal(data, &fields) // without data, the certificate has the name
+	return displayname.Of(fields, certificate)
+}
