@@ -100,6 +100,8 @@ var afterRecovery = map[string]string{
 	tables.RekeyDue:                 "a row only causes a rekey",
 	tables.Foundings:                "the recovery writes the only row that can name the new key",
 	tables.Idempotency:              "it is private, and a row only replays a response to its own caller",
+	tables.Notes:                    "no node acts on it, and readers check members' signatures",
+	tables.CIKeys:                   "such a key signs only notes, and the member's signature is checked at each use",
 	tables.CCFSnapshotStatus:        "only CCF's nodes use it",
 	tables.CCFSnapshotCreate:        "only CCF's nodes use it",
 	tables.CCFSealedShares:          "only CCF's nodes use it",

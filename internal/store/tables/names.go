@@ -111,9 +111,11 @@ const (
 
 // Synod's own: private
 //
-// Only the node reads and writes it. Its prefix hides it from the scripts of earlier releases too.
+// Only the node reads and writes them. Their prefix hides them from the scripts of earlier releases too.
 const (
 	Idempotency = "ccf.internal.synod.idempotency" // digest of caller and key, 32 bytes raw → record raw; responses to recent writes with an `Idempotency-Key`; a key of 2 bytes has the newest forgotten seqno
+	Notes       = "ccf.internal.synod.notes"       // proposal ID/member ID/kind raw → list of base64 json; members' signed comments and source statements, which /gov serves to everybody
+	CIKeys      = "ccf.internal.synod.ci_keys"     // member ID raw → base64 json; the signed message in which each member names or revokes its CI key
 )
 
 // Synod's own: what may join on platforms that CCF does not have
