@@ -4,6 +4,7 @@ import { execFileSync } from 'node:child_process'
 import { cpSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { check, look as pictures } from './browser.mjs'
+import { goTo } from './navigation.mjs'
 
 export const look = process.env.SHOTS ? pictures : check
 
@@ -22,7 +23,7 @@ export function hands({ page }) {
   const [button, link, table, navigation] = ['button', 'link', 'table', 'navigation'].map(named)
   const dialog = page.getByRole('dialog')
   const result = page.getByRole('region', { name: 'Result' })
-  const go = section => link(section, navigation('Sections')).click()
+  const go = name => goTo(page, name)
   const sign = async () => {
     await dialog.getByText('Digest', { exact: true }).first().waitFor() // until then, the button that also votes has another name
     await button(/^(Sign and send|Propose only)$/, dialog).click()

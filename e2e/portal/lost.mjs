@@ -119,7 +119,7 @@ export async function loseTwo(operator, [first, second]) {
   await operator.link('Recover the network').click()
   await operator.sees('ended: killed by SIGKILL')
   await operator.seen('the-loss')
-  await second.go('Recovery')
+  await second.entry('Recovery').click() // one click away, now that it is urgent
   await refused(second, way, 'operator')
   await operator.button(way).click()
   await operator.sees('The service gets a new identity')

@@ -6,6 +6,7 @@ import { execFileSync } from 'node:child_process'
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { check, kept, launch, open, shots } from './browser.mjs'
+import { goTo } from './navigation.mjs'
 
 const [address, data, dir] = process.argv.slice(2)
 const synod = (...args) => execFileSync(join(import.meta.dirname, '../../bin/synod'), args, { cwd: dir, encoding: 'utf8', stdio: 'pipe' })
@@ -14,7 +15,7 @@ const s = await open(browser, address, { reducedMotion: 'reduce' })
 const { page } = s
 const main = page.getByRole('main')
 const look = shots ? kept : check
-const go = name => page.getByRole('navigation', { name: 'Sections' }).getByRole('link', { name, exact: true }).click()
+const go = name => goTo(page, name)
 const panel = name => main.locator('.panel').filter({ has: page.getByRole('heading', { name, exact: true }) })
 const sees = (text, at = main) => at.getByText(text).first().waitFor()
 const account = page.getByRole('button', { name: /^Signed in as/ })

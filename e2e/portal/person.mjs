@@ -1,6 +1,7 @@
 // Somebody with a browser of their own, and what every member does there. Steps are counted in the
 // page: each click on a control, and each field that gets a value.
 import { check, kept, look, open, pinned, shots } from './browser.mjs'
+import { entryOf, linkTo } from './navigation.mjs'
 
 function countSteps() {
   let field
@@ -39,7 +40,7 @@ export async function person(browser, origin, name) {
   }
   const button = (text, at) => front(at).getByRole('button', { name: text, exact: true })
   const link = (text, at = main) => front(at).getByRole('link', { name: text, exact: true })
-  const entry = text => link(text, page.getByRole('navigation', { name: 'Sections' })).first()
+  const entry = text => entryOf(front(), text)
   let voted = '' // the last proposal, which a list may still show as open
   async function keepDialog() {
     await dialog.getByText('Digest', { exact: true }).waitFor()
@@ -55,10 +56,11 @@ export async function person(browser, origin, name) {
     seen: screen => (shots ? look : check)(s, screen),
     kept: screen => kept(s, screen),
     pinned: (network, isDone) => pinned(front(), network, isDone),
-    // go follows an entry of the side bar, unless that page is shown.
+    // go opens a page by the side bar and its tabs, unless that page is shown.
     async go(text) {
       if (/^(Networks|Alerts|People and access|Activity|Verify|Keys)$/.test(text) && /\/networks\/(?!new)./.test(page.url())) return me.menu(text)
-      if ((await entry(text).getAttribute('href')) !== new URL(page.url()).pathname) await entry(text).click()
+      const way = await linkTo(front(), text)
+      if ((await way.getAttribute('href')) !== new URL(page.url()).pathname) await way.click()
     },
     async menu(text) {
       await button(/^Signed in as/).click()

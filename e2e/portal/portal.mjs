@@ -11,6 +11,7 @@ import { request as httpsRequest } from 'node:https'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { check, launch, look, open, picture, shots } from './browser.mjs'
+import { goTo } from './navigation.mjs'
 import { checkDiagrams } from './diagrams.mjs'
 import { keyboard } from './keyboard.mjs'
 
@@ -257,7 +258,7 @@ try {
     await see('heading', { name: 'The identity of the service has changed' }).waitFor()
     assert.equal(await button('Add member').count(), 0, 'nothing can be done')
     await seen('lying-identity')
-    await k.enter(link('Recovery'))
+    await goTo(page, 'Recovery', k.enter)
     await see('heading', { name: 'Recovery', level: 1 }).waitFor()
     await see('heading', { name: 'The identity of the service has changed' }).waitFor()
     await page.unrouteAll({ behavior: 'ignoreErrors' })

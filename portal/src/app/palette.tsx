@@ -5,7 +5,7 @@ import { useLocation } from 'wouter'
 import * as api from '../api/portal'
 import { isLedger } from '../network/kind'
 import { Dialog } from '../ui/ui'
-import { addressOf, groupsOf } from './places'
+import { addressOf, sectionsOf } from './places'
 import { pasted } from '../verify/pasted'
 
 interface Item {
@@ -58,11 +58,17 @@ export function Palette({
     items.push(
       to('Networks', 'all', '/networks'),
       to('Create a network', 'action', '/networks/new'),
+      to('Alerts', 'notifications', '/alerts'),
+      to('People and access', 'roles, access tokens', '/people'),
       to('Activity', 'audit log', '/activity'),
     )
     for (const n of data?.networks ?? []) items.push(to(n.name, 'network', addressOf(n.name, '')))
-    if (network)
-      for (const p of groupsOf(here).flatMap(g => g.places)) items.push(to(p.name, network, addressOf(network, p.at)))
+    if (network) {
+      for (const { name, pages } of sectionsOf(here))
+        items.push(
+          ...pages.map(p => to(p.name, p.name === name ? network : `${network} · ${name}`, addressOf(network, p.at))),
+        )
+    }
   }
   items.push(
     to('Verify a receipt', 'no sign-in', '/verify'),
@@ -80,6 +86,9 @@ export function Palette({
         /^\d+\.\d+$|^[0-9a-f]{64}$/i.test(typed) ||
         `${i.name} ${i.hint}`.toLowerCase().includes(typed.toLowerCase()),
     )
+  // "Tables" also finds a network that is called timetables, but Enter must open the page of that name.
+  const isNamed = (i: Item) => Number(i.name.toLowerCase() === typed.toLowerCase())
+  match.sort((a, b) => isNamed(b) - isNamed(a))
   const chosen = Math.min(at, match.length - 1)
   const act = (i: Item | undefined) => {
     onClose()

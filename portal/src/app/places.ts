@@ -1,5 +1,4 @@
-// Where everything is: the entries of the side bar. An entry is added with the commit that makes
-// its page work.
+// Where everything is: the sections of the side bar, and their pages.
 import type { Network } from '../api/portal'
 import { isLedger } from '../network/kind'
 import type { IconName } from '../ui/icons'
@@ -10,57 +9,83 @@ export interface Place {
   name: string
   icon: IconName
   doc?: string
-  ledger?: boolean // only for ledgers, or only for other networks
 }
 
-// groups are a network's pages; at is relative to the network.
-const groups: { name: string; places: Place[] }[] = [
-  {
-    name: '',
-    places: [{ at: '', name: 'Overview', icon: 'overview', doc: 'reference/managed-networks' }],
-  },
-  {
-    name: 'Run',
-    places: [
-      { at: 'app', name: 'Application', icon: 'app', doc: 'develop/javascript', ledger: false },
-      { at: 'entries', name: 'Entries', icon: 'entries', doc: 'operate/portal#use-a-ledger', ledger: true },
-      { at: 'console', name: 'Console', icon: 'console', doc: 'develop/console' },
-      { at: 'requests', name: 'Requests', icon: 'requests', doc: 'develop/console#find-an-error' },
-      { at: 'metrics', name: 'Metrics', icon: 'metrics', doc: 'operate/monitoring' },
-      { at: 'logs', name: 'Logs', icon: 'logs', doc: 'operate/monitoring' },
-    ],
-  },
-  {
-    name: 'Govern',
-    places: [
-      { at: 'proposals', name: 'Proposals', icon: 'proposals', doc: 'govern/members#propose-and-vote' },
-      { at: 'members', name: 'Members', icon: 'members', doc: 'govern/members' },
-      { at: 'access', name: 'Users and tokens', icon: 'access', doc: 'govern/members' },
-    ],
-  },
-  {
-    name: 'Data',
-    places: [
-      { at: 'tables', name: 'Tables', icon: 'tables', doc: 'develop/console#browse-public-tables' },
-      { at: 'ledger', name: 'Ledger', icon: 'ledger', doc: 'govern/audit' },
-      { at: 'backups', name: 'Backups', icon: 'backups', doc: 'operate/backup' },
-    ],
-  },
-  {
-    name: 'Operate',
-    places: [
-      { at: 'nodes', name: 'Nodes', icon: 'nodes', doc: 'reference/managed-networks' },
-      { at: 'incidents', name: 'Incidents', icon: 'incidents', doc: 'reference/managed-networks' },
-      { at: 'upgrades', name: 'Upgrades', icon: 'upgrades', doc: 'operate/upgrade#a-managed-network' },
-      { at: 'recovery', name: 'Recovery', icon: 'recovery', doc: 'operate/disaster-recovery' },
-      { at: 'settings', name: 'Settings', icon: 'settings', doc: 'reference/managed-networks' },
-    ],
-  },
-]
+// Section is an entry of a network's side bar. It opens its first page, and the others are tabs there.
+// Their addresses are relative to the network.
+export interface Section {
+  name: string
+  pages: [Place, ...Place[]]
+}
 
-// groupsOf returns the pages that a network of this kind has.
-export const groupsOf = (n?: Network) =>
-  groups.map(g => ({ ...g, places: g.places.filter(p => p.ledger !== !isLedger(n)) }))
+const overview: Place = { at: '', name: 'Overview', icon: 'overview', doc: 'reference/managed-networks' }
+const application: Place = { at: 'app', name: 'Application', icon: 'app', doc: 'develop/javascript' }
+const entries: Place = { at: 'entries', name: 'Entries', icon: 'entries', doc: 'operate/portal#use-a-ledger' }
+
+// sectionsOf returns the sections that a network of this kind has.
+export function sectionsOf(n?: Network): Section[] {
+  const use = isLedger(n) ? entries : application
+  return [
+    { name: overview.name, pages: [overview] },
+    {
+      name: use.name,
+      pages: [
+        use,
+        { at: 'console', name: 'Console', icon: 'console', doc: 'develop/console' },
+        { at: 'requests', name: 'Requests', icon: 'requests', doc: 'develop/console#find-an-error' },
+      ],
+    },
+    {
+      name: 'Proposals',
+      pages: [{ at: 'proposals', name: 'Proposals', icon: 'proposals', doc: 'govern/members#propose-and-vote' }],
+    },
+    {
+      name: 'Members',
+      pages: [
+        { at: 'members', name: 'Members', icon: 'members', doc: 'govern/members' },
+        { at: 'access', name: 'Users and tokens', icon: 'access', doc: 'govern/members' },
+      ],
+    },
+    {
+      name: 'Ledger',
+      pages: [
+        { at: 'ledger', name: 'Ledger', icon: 'ledger', doc: 'govern/audit' },
+        { at: 'tables', name: 'Tables', icon: 'tables', doc: 'develop/console#browse-public-tables' },
+      ],
+    },
+    {
+      name: 'Monitoring',
+      pages: [
+        { at: 'metrics', name: 'Metrics', icon: 'metrics', doc: 'operate/monitoring' },
+        { at: 'logs', name: 'Logs', icon: 'logs', doc: 'operate/monitoring' },
+        { at: 'incidents', name: 'Incidents', icon: 'incidents', doc: 'reference/managed-networks' },
+        { at: 'nodes', name: 'Nodes', icon: 'nodes', doc: 'reference/managed-networks' },
+      ],
+    },
+    {
+      name: 'Backups',
+      pages: [
+        { at: 'backups', name: 'Backups', icon: 'backups', doc: 'operate/backup' },
+        { at: 'recovery', name: 'Recovery', icon: 'recovery', doc: 'operate/disaster-recovery' },
+      ],
+    },
+    {
+      name: 'Settings',
+      pages: [
+        { at: 'settings', name: 'Settings', icon: 'settings', doc: 'reference/managed-networks' },
+        { at: 'upgrades', name: 'Upgrades', icon: 'upgrades', doc: 'operate/upgrade#a-managed-network' },
+      ],
+    },
+  ]
+}
+
+// locate returns the page that a path below /networks/NAME belongs to.
+export function locate(n: Network | undefined, path: string): { section: Section; page: Place } | undefined {
+  const at = path.split('/')[3]?.toLowerCase() ?? ''
+  return sectionsOf(n)
+    .flatMap(section => section.pages.map(page => ({ section, page })))
+    .find(({ page }) => page.at === at)
+}
 
 // places are outside of networks. Those that are open need no session.
 export const places: (Place & { open?: boolean })[] = [

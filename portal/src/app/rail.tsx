@@ -1,24 +1,27 @@
-// The side bar: a network's pages in groups, or the places outside of networks.
+// The side bar: a network's sections, or the places outside of networks.
 import { useQuery } from '@tanstack/react-query'
 import { useEffect, useState } from 'react'
 import { Link, useLocation } from 'wouter'
 import { nameOf } from '../api/people'
 import * as api from '../api/portal'
-import { attention } from '../network/state'
 import { plain } from '../ui/format'
 import { Icon, Logo } from '../ui/icons'
 import { Menu } from '../ui/menu'
 import { useOpenVotes } from './open_votes'
-import { addressOf, groupsOf, places, type Place } from './places'
+import { addressOf, locate, places, sectionsOf, type Place, type Section } from './places'
 import { signOut } from './sign_out'
+import { TaskCount } from './tabs'
+import { isUrgent, tasksAt } from './tasks'
 
 export function Rail({
   network,
+  data,
   signedIn,
   search,
   pick,
 }: {
   network?: string
+  data?: api.Network
   signedIn: boolean
   search: () => void
   pick: () => void
@@ -26,27 +29,8 @@ export function Rail({
   const [path] = useLocation()
   const [open, setOpen] = useState(false)
   useEffect(() => setOpen(false), [path])
-  const { data } = useQuery({
-    queryKey: ['network', network?.toLowerCase()],
-    queryFn: () => api.network(network!),
-    enabled: !!network && signedIn,
-  })
-  const groups = groupsOf(data)
   const elsewhere = places.filter(p => signedIn || p.open)
-  const at = path.toLowerCase()
-  const entry = (p: Place, href: string, exact?: boolean) => (
-    <Entry
-      key={href}
-      place={p}
-      href={href}
-      data={data}
-      here={at === href.toLowerCase() || (!exact && at.startsWith(`${href.toLowerCase()}/`))}
-    />
-  )
-  const inside = groups
-    .flatMap(g => g.places)
-    .find(p => network && p.at && at.startsWith(addressOf(network, p.at).toLowerCase()))
-  const doc = (inside ?? (network ? groups[0]!.places[0] : places.find(p => at.startsWith(p.at))))?.doc
+  const here = network ? locate(data, path)?.page : places.find(p => `${path.toLowerCase()}/`.startsWith(`${p.at}/`))
   return (
     <div className={`rail ${open ? 'open' : ''}`}>
       <div className="top">
@@ -68,22 +52,19 @@ export function Rail({
         </button>
       </div>
       <nav aria-label="Sections">
-        {network && signedIn ? (
-          groups.map((g, i) => (
-            <div key={i} role={g.name ? 'group' : undefined} aria-labelledby={g.name ? `group-${i}` : undefined}>
-              {g.name && (
-                <p className="heading" id={`group-${i}`}>
-                  {g.name}
-                </p>
-              )}
-              <ul>{g.places.map(p => entry(p, addressOf(network, p.at), p.at === ''))}</ul>
-            </div>
-          ))
-        ) : (
-          <ul>{elsewhere.map(p => entry(p, p.at))}</ul>
-        )}
+        <ul>
+          {network && signedIn
+            ? sectionsOf(data).map(s => (
+                <SectionEntry key={s.name} section={s} network={network} data={data} at={here?.at} />
+              ))
+            : elsewhere.map(p => (
+                <li key={p.at}>
+                  <Entry place={p} href={p.at} current={p === here ? 'page' : undefined} />
+                </li>
+              ))}
+        </ul>
       </nav>
-      <Account signedIn={signedIn} elsewhere={network && signedIn ? elsewhere : []} doc={doc} />
+      <Account signedIn={signedIn} elsewhere={network && signedIn ? elsewhere : []} doc={here?.doc} />
     </div>
   )
 }
@@ -154,23 +135,59 @@ function Switch({ network, pick }: { network: string; pick: () => void }) {
   )
 }
 
-// Entry is a link of the side bar. Of a network's page, it counts what needs action there.
-function Entry({ place, href, here, data }: { place: Place; href: string; here: boolean; data?: api.Network }) {
-  const at = `/networks/${data?.name}/${place.at}`
-  const tasks =
-    data && place.at ? attention(data).filter(a => a.tone !== 'stopped' && a.to?.split('?')[0] === at).length : 0
-  const n = Math.max(tasks, useOpenVotes(place.at === 'proposals' ? data : undefined))
+// SectionEntry leads to a section's first page, and lists its urgent tabs below. at is the page that is shown.
+function SectionEntry({
+  section,
+  network,
+  data,
+  at,
+}: {
+  section: Section
+  network: string
+  data?: api.Network
+  at?: string
+}) {
+  const [first, ...tabs] = section.pages
+  const votes = useOpenVotes(first.at === 'proposals' ? data : undefined)
+  const urgent = tabs.filter(p => isUrgent(data, p.at))
+  const inTab = tabs.some(p => p.at === at) ? 'true' : undefined
   return (
     <li>
-      <Link href={href} aria-current={here ? 'page' : undefined} aria-description={n > 0 ? `${n} to do` : undefined}>
-        <Icon name={place.icon} />
-        {place.name}
-        {n > 0 && (
-          <span className="count" aria-hidden="true">
-            {n}
-          </span>
-        )}
-      </Link>
+      <Entry
+        place={{ ...first, name: section.name }}
+        href={addressOf(network, first.at)}
+        current={first.at === at ? 'page' : inTab}
+        tasks={Math.max(tasksAt(data, first.at), votes)}
+        contents={tabs.length > 0 ? section.pages.map(p => p.name).join(', ') : undefined}
+      />
+      {urgent.length > 0 && (
+        <ul>
+          {urgent.map(p => (
+            <li key={p.at}>
+              <Entry place={p} href={addressOf(network, p.at)} tasks={tasksAt(data, p.at)} />
+            </li>
+          ))}
+        </ul>
+      )}
     </li>
+  )
+}
+
+interface EntryProps {
+  place: Place
+  href: string
+  current?: 'page' | 'true'
+  tasks?: number
+  contents?: string // the names of a section's pages
+}
+
+function Entry({ place, href, current, tasks = 0, contents }: EntryProps) {
+  const description = [tasks > 0 && `${tasks} to do`, contents].filter(Boolean).join('. ')
+  return (
+    <Link href={href} title={contents} aria-current={current} aria-description={description || undefined}>
+      <Icon name={place.icon} />
+      {place.name}
+      <TaskCount tasks={tasks} />
+    </Link>
   )
 }

@@ -1,10 +1,13 @@
+import { useQuery } from '@tanstack/react-query'
 import { useEffect, useRef, useState, type ReactNode } from 'react'
 import { useLocation } from 'wouter'
 import { Button, Dialog, dateTime } from '../ui/ui'
 import { moveRow, shortcuts, useKeys } from './keys'
 import { queries, useLostAt, useOldestData } from '../api/live'
+import * as api from '../api/portal'
 import { Palette } from './palette'
 import { Rail } from './rail'
+import { Tabs } from './tabs'
 
 export function Shell({ children, signedIn, shown }: { children: ReactNode; signedIn: boolean; shown?: boolean }) {
   const [path, go] = useLocation()
@@ -13,6 +16,12 @@ export function Shell({ children, signedIn, shown }: { children: ReactNode; sign
   const main = useRef<HTMLElement>(null)
   const name = /^\/networks\/([^/]+)/.exec(path)?.[1]
   const network = name && name !== 'new' ? decodeURIComponent(name) : undefined
+  const inside = shown ?? signedIn
+  const { data } = useQuery({
+    queryKey: ['network', network?.toLowerCase()],
+    queryFn: () => api.network(network!),
+    enabled: !!network && inside,
+  })
 
   // A new page begins at its heading, so that focus is never on nothing.
   const before = useRef(path)
@@ -70,11 +79,13 @@ export function Shell({ children, signedIn, shown }: { children: ReactNode; sign
       </a>
       <Rail
         network={network}
-        signedIn={shown ?? signedIn}
+        data={data}
+        signedIn={inside}
         search={() => setPalette('all')}
         pick={() => setPalette('networks')}
       />
       <div>
+        {inside && data && <Tabs n={data} />}
         {signedIn && <OldDataBar />}
         <main id="main" className="page" ref={main} tabIndex={-1}>
           {children}

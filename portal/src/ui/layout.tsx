@@ -1,6 +1,6 @@
 // The parts that a page is arranged of.
 import { useEffect, type ReactNode } from 'react'
-import { Link, useLocation } from 'wouter'
+import { Link } from 'wouter'
 import { number } from './format'
 
 // Title is the header of a page: where it is, its name, a state beside it, one sentence, actions.
@@ -81,25 +81,6 @@ const FactRow = ({ k, v }: { k: ReactNode; v: ReactNode }) => (
     <dd>{v}</dd>
   </>
 )
-
-// Tabs are addresses, so that a tab can be sent to a colleague.
-export function Tabs({ label, items }: { label: string; items: { href: string; name: string; count?: number }[] }) {
-  const [path] = useLocation()
-  return (
-    <nav className="tabs" aria-label={label}>
-      {items.map(i => (
-        <Link
-          key={i.href}
-          href={i.href}
-          aria-current={path.toLowerCase() === i.href.split('?')[0]!.toLowerCase() ? 'page' : undefined}
-        >
-          {i.name}
-          {i.count !== undefined && <span className="tag">{number(i.count)}</span>}
-        </Link>
-      ))}
-    </nav>
-  )
-}
 
 export type Points = (number | null)[]
 
