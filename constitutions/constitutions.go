@@ -40,7 +40,7 @@ func Roles() string { return joined("default/resolve.js", "roles/set_role_defini
 // Managed returns the constitution for the networks of a managed service. The operator is a
 // member with a mark in its member data. It has no vote, but can pass the actions for
 // running nodes alone. A majority of the other active members decides everything else. The
-// first members count in every vote, even before they are active.
+// first members count in every vote, even before they are active. A proposal that can no longer pass is rejected.
 // The constitution has two more actions, approve_release and withdraw_release. more
 // lists further action files to add, for example with the service's own actions.
 func Managed(more ...string) string {

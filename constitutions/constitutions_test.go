@@ -22,8 +22,8 @@ func TestJoinedConstitutionHasEachExportOnce(t *testing.T) {
 		"managed":              constitutions.Managed(),
 	} {
 		t.Run(name, func(t *testing.T) {
-			for _, export := range []string{"validate(input)", "resolve(proposal, proposerId, votes)", "apply(proposal, proposalId)"} {
-				if n := strings.Count(text, "export function "+export+" {"); n != 1 {
+			for _, export := range []string{"validate(input)", "resolve(proposal, proposerId, votes", "apply(proposal, proposalId)"} {
+				if n := strings.Count(text, "export function "+export); n != 1 {
 					t.Errorf("exports %s %d times", export, n)
 				}
 			}

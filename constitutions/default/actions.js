@@ -172,12 +172,45 @@ const actions = new Map();
 
   // Some actions can change the effect of other open proposals. Members have voted without
   // knowing this, so these proposals end.
-  function dropOtherProposals(mine) {
+  const dropOtherProposals = (mine) => dropProposals((_, id) => id !== mine);
+
+  // dropProposals ends the open proposals for which ends(info, id) is true.
+  function dropProposals(ends) {
     const found = [];
     gov("proposals_info").forEach((value, key) => found.push([ccf.bufToStr(key), ccf.bufToJsonCompatible(value)]));
     for (const [id, info] of found) {
-      if (id !== mine && info.state === "Open") row.put("proposals_info", { ...info, state: "Dropped" }, id);
+      if (info.state === "Open" && ends(info, id)) row.put("proposals_info", { ...info, state: "Dropped" }, id);
     }
+  }
+
+  // A party must not vote again with a new key, and what a stolen key has signed must not count.
+  // So the proposals that a key has made or voted on end with it.
+  const dropProposalsOf = (member) =>
+    dropProposals((info) => info.proposer_id === member || Object.hasOwn(info.ballots ?? {}, member));
+
+  function sameJSON(a, b) {
+    if (typeof a !== "object" || typeof b !== "object" || a === null || b === null) return a === b;
+    const keys = Object.keys(a);
+    if (Array.isArray(a) !== Array.isArray(b) || keys.length !== Object.keys(b).length) return false;
+    return keys.every((key) => Object.hasOwn(b, key) && sameJSON(a[key], b[key]));
+  }
+
+  // replacedMember returns the row of the member whose key a set_member replaces. Voters take a
+  // replacement to change only the keys, so it throws if anything else would change. The exception is
+  // a name for a member whose data has none: tools have taken that from the old certificate.
+  function replacedMember({ replaces, cert, member_data, recovery_role }) {
+    const old = row.need("members.info", replaces, `replaces names ${replaces}, which is not a member`);
+    const id = ccf.pemToId(cert);
+    if (gov("members.info").has(row.key(id))) throw new Error(`cert is that of member ${id}: a replacement needs a new certificate`);
+    const data = ifGiven(member_data) ?? {};
+    const naming = Object.entries(data).filter(([key, value]) => key === "name" && typeof value === "string");
+    if (!sameJSON(data, { ...Object.fromEntries(naming), ...old.member_data })) {
+      throw new Error(`member_data must be that of the replaced member: ${JSON.stringify(old.member_data ?? {})}`);
+    }
+    if ((ifGiven(recovery_role) ?? "Participant") !== (old.recovery_role ?? "Participant")) {
+      throw new Error(`recovery_role must be that of the replaced member: ${old.recovery_role ?? "Participant"}`);
+    }
+    return old;
   }
 
   const holdsShare = (info) => info.status === "Active" && info.recovery_role !== "NonParticipant";
@@ -501,14 +534,17 @@ const actions = new Map();
           encryption_pub_key: kind.optional(encryptionKey),
           member_data: kind.optional(kind.object),
           recovery_role: kind.optional(kind.oneOf("NonParticipant", "Participant", "Owner")),
+          replaces: kind.optional(kind.id), // Synod's own; the next action must remove that member
         },
         (args) => {
           if (given(args.recovery_role) && !given(args.encryption_pub_key)) {
             throw new Error("Cannot specify a recovery_role value when encryption_pub_key is not specified");
           }
+          if (given(args.replaces)) replacedMember(args);
         },
       ),
       run(args) {
+        const old = given(args.replaces) ? replacedMember(args) : undefined;
         const id = ccf.pemToId(args.cert);
         text.put("members.certs", id, args.cert);
         if (args.encryption_pub_key) text.put("members.encryption_public_keys", id, args.encryption_pub_key);
@@ -518,7 +554,9 @@ const actions = new Map();
           {
             member_data: ifGiven(args.member_data),
             recovery_role: ifGiven(args.recovery_role),
-            status: "Accepted",
+            // If a new key had to activate first, fewer members would be a majority until then,
+            // and a service that needs all shares could replace no key.
+            status: old?.status ?? "Accepted",
           },
           id,
         );
@@ -526,6 +564,11 @@ const actions = new Map();
         const signature = ccf.kv["public:ccf.internal.signatures"].get(ONLY);
         const root = signature === undefined ? "" : ccf.bufToJsonCompatible(signature).root;
         row.put("members.acks", { state_digest: root }, id);
+        if (old === undefined) return;
+        dropProposalsOf(args.replaces);
+        // If the old key has a share, its removal issues new ones.
+        const isFirstShare = given(args.encryption_pub_key) && !gov("members.encryption_public_keys").has(row.key(args.replaces));
+        if (isFirstShare && holdsShare(old)) ccf.node.triggerRecoverySharesRefresh();
       },
     },
 
@@ -917,7 +960,7 @@ const actions = new Map();
     wantsAnything, dropOtherProposals, holdsShare, recoveryMembers, allowedDays, validity,
     endorseNode, configure, setData, putUser, allowList, measured, snpMeasurement,
     virtualMeasurement, virtualHostData, webKey, webKeySet, policyName, policy, operation, bundle,
-    appTables,
+    appTables, dropProposals, dropProposalsOf,
   });
 
   // Those of CCF's sample constitution, for files that were written for it:

@@ -4,7 +4,7 @@
 // cannot change the application, users, members or these rules, or allow new code to join.
 // All other proposals need the votes of more than half of the active members who are not
 // operators. The first members count before they are active too: otherwise the first one to
-// activate would be a majority.
+// activate would be a majority. A proposal that can no longer get these votes is rejected.
 
 const OPERATOR_ACTIONS = [
   "transition_node_to_trusted", // only a node whose evidence passed the join policy is Pending
@@ -52,30 +52,8 @@ const addedMembers = () => ccf.kv["public:ccf.gov.synod.added_members"];
 const isAwaited = (id, info) =>
   info?.status === "Accepted" && !info.member_data?.is_operator && !addedMembers().has(ccf.strToBuf(id));
 
-{
-  // extendAction passes an action's arguments through prepare before it runs.
-  // A service's own action files may have deleted it, or replaced it by one in CCF's form.
-  const extendAction = (name, prepare) => {
-    const action = actions.get(name);
-    if (action === undefined) return;
-    const run = (action.run ?? action.apply).bind(action);
-    action.run = (args, proposalId) => run(prepare(args), proposalId);
-  };
-
-  // A proposal that replaces the operator, or its data, must not let it into the application by an oversight.
-  const withOperatorHidden = (args) =>
-    args.member_data?.is_operator ? { ...args, member_data: { hidden_from_applications: true, ...args.member_data } } : args;
-
-  extendAction("set_member_data", withOperatorHidden);
-  extendAction("set_member", (args) => {
-    const id = ccf.pemToId(args.cert);
-    if (!isAwaited(id, infoOf(id))) addedMembers().set(ccf.strToBuf(id), new ArrayBuffer(8));
-    return withOperatorHidden(args);
-  });
-}
-
-export function resolve(proposal, proposerId, votes) {
-  const { actions: proposed } = JSON.parse(proposal);
+// membersWhoCount returns the IDs of the active voters, and the number of first members who are not active yet.
+function membersWhoCount() {
   const voters = new Set();
   let awaited = 0;
   ccf.kv["public:ccf.gov.members.info"].forEach((value, key) => {
@@ -83,9 +61,68 @@ export function resolve(proposal, proposerId, votes) {
     if (info.status === "Active" && !isOperator(info)) voters.add(ccf.bufToStr(key));
     if (isAwaited(ccf.bufToStr(key), info)) awaited++;
   });
+  return { voters, awaited };
+}
+
+{
+  // A ballot that only says yes, perhaps after lines of comments.
+  const PLAIN_YES = /^(\/\/.*\n)*\s*export function vote\s*\([\w\s,]*\)\s*\{\s*return true;?\s*\}\s*$/;
+
+  // Only a new ballot makes the service count again. After a member has left, a proposal may thus have
+  // lost without being rejected, and a later member could revive it. Or nobody is left to vote on it.
+  // Actions cannot run ballots, so any but a plain yes is taken to be against.
+  const isOver = ({ voters, awaited }) => (info) => {
+    const ballots = Object.entries(info.ballots ?? {}).filter(([id]) => voters.has(id));
+    const against = ballots.filter(([, ballot]) => !PLAIN_YES.test(ballot)).length;
+    const all = voters.size + awaited;
+    return against * 2 >= all || ballots.length === all;
+  };
+
+  // extendAction passes an action's arguments through prepare before it runs, and afterwards ends
+  // the proposals that a voter leaves behind. A service's own action files may have deleted
+  // the action, or replaced it by one in CCF's form.
+  const extendAction = (name, prepare) => {
+    const action = actions.get(name);
+    if (action === undefined) return;
+    const run = (action.run ?? action.apply).bind(action);
+    action.run = (args, proposalId) => {
+      const before = membersWhoCount();
+      run(prepare(args), proposalId);
+      const after = membersWhoCount();
+      for (const id of before.voters) {
+        if (!after.voters.has(id)) dropProposalsOf(id);
+      }
+      if (after.voters.size + after.awaited < before.voters.size + before.awaited) dropProposals(isOver(after));
+    };
+  };
+
+  // A proposal that sets the operator, or its data, must not let it into the application by an oversight.
+  const withOperatorHidden = (args) =>
+    args.member_data?.is_operator ? { ...args, member_data: { hidden_from_applications: true, ...args.member_data } } : args;
+
+  extendAction("remove_member", (args) => args);
+  extendAction("set_member_data", withOperatorHidden);
+  extendAction("set_member", (args) => {
+    const id = ccf.pemToId(args.cert);
+    const party = args.replaces || id;
+    if (isAwaited(party, infoOf(party))) addedMembers().delete(ccf.strToBuf(id));
+    else addedMembers().set(ccf.strToBuf(id), new ArrayBuffer(8));
+    return args.replaces ? args : withOperatorHidden(args); // a new key keeps the data as it is
+  });
+}
+
+export function resolve(proposal, proposerId, votes, proposalId) {
+  const { actions: proposed } = JSON.parse(proposal);
+  const { voters, awaited } = membersWhoCount();
   const inFavour = votes.filter(({ member_id, vote }) => vote && voters.has(member_id)).length;
   if (inFavour * 2 > voters.size + awaited) return "Accepted";
 
   if (isOperator(infoOf(proposerId)) && proposed.length > 0 && proposed.every(isOperatorBusiness(proposerId))) return "Accepted";
+
+  // A ballot that throws is not among the votes, but its member cannot vote again.
+  const ballots = row.get("proposals_info", proposalId)?.ballots ?? {};
+  const voted = new Set([...Object.keys(ballots), ...votes.map(({ member_id }) => member_id)]);
+  const against = [...voted].filter((id) => voters.has(id)).length - inFavour;
+  if (against > 0 && against * 2 >= voters.size + awaited) return "Rejected";
   return "Open";
 }

@@ -1,0 +1,19 @@
+package rules
+
+import "strings"
+
+// Rules are the rules that a constitution's text contains.
+type Rules struct {
+	CountsFounders bool // the first members count before they are active
+	Rejects        bool // a proposal that can no longer get a majority is rejected
+	ReplacesKeys   bool // set_member has the argument "replaces"
+}
+
+// Of looks for the line of each rule.
+func Of(text string) Rules {
+	return Rules{
+		CountsFounders: strings.Contains(text, `if (inFavour * 2 > voters.size + awaited) return "Accepted";`),
+		Rejects:        strings.Contains(text, `if (against > 0 && against * 2 >= voters.size + awaited) return "Rejected";`),
+		ReplacesKeys:   strings.Contains(text, `const old = given(args.replaces) ? replacedMember(args) : undefined;`),
+	}
+}
