@@ -4,13 +4,12 @@ import (
 	"crypto/ecdsa"
 	"errors"
 	"fmt"
-	"regexp"
-	"strings"
 
 	"synod"
 	"synod/internal/base/reason"
 	"synod/internal/crypto/cose"
 	"synod/internal/crypto/identity"
+	"synod/internal/verify/tally"
 )
 
 // Side is what a member's signed ballot says.
@@ -76,37 +75,10 @@ func (r *Report) vote(proposalID string, voter synod.MemberID, h *History) Vote 
 	return v
 }
 
-// fixedBallot matches the ballots of the commands and of CCF's tools. It allows no line break after
-// return, which would end the statement.
-var fixedBallot = regexp.MustCompile(`^\s*export function vote *\([\w, ]*\)\s*\{\s*return +(true|false);?\s*\}\s*$`)
-
-// The portal's ballot has the digest of the proposal's text between these two parts.
-const (
-	digestBallotStart = `export function vote(proposal, proposerId) {
-  // accepts the proposal whose SHA-256 this is, and no other
-  const digest = new Uint8Array(ccf.crypto.digest("SHA-256", ccf.strToBuf(proposal)));
-  return Array.from(digest, b => b.toString(16).padStart(2, "0")).join("") ===
-    "`
-	digestBallotEnd = "\";\n}"
-)
-
-var digestBallot = regexp.MustCompile("^" + regexp.QuoteMeta(digestBallotStart) + "([0-9a-f]{64})" + regexp.QuoteMeta(digestBallotEnd) + "$")
-
-// sideOf reads a ballot's script without running it. If the ballot accepts just one text, only is its SHA-256.
+// sideOf is tally.SideOf in the report's terms.
 func sideOf(script string) (side Side, only string) {
-	if reason.CommentOf(script) != "" {
-		_, script, _ = strings.Cut(script, "\n")
-	}
-	if match := digestBallot.FindStringSubmatch(script); match != nil {
-		return For, match[1]
-	}
-	switch match := fixedBallot.FindStringSubmatch(script); {
-	case match == nil:
-		return Unknown, ""
-	case match[1] == "true":
-		return For, ""
-	}
-	return Against, ""
+	read, only := tally.SideOf(script)
+	return Side(read), only
 }
 
 // verifyBallot checks that a member has signed a ballot for a proposal, and returns its script. The

@@ -2,7 +2,6 @@ package audit
 
 import (
 	"encoding/json"
-	"os"
 	"strings"
 	"testing"
 
@@ -13,12 +12,13 @@ import (
 	"synod/internal/crypto/cose/cosetest"
 	"synod/internal/crypto/identity"
 	"synod/internal/lab/testkit"
+	"synod/internal/verify/tally"
 )
 
 func TestSideComesFromTheSignedBallot(t *testing.T) {
 	voter := newParty()
 	id := identity.MemberIDOf(voter.cert.Raw)
-	ofPortal := digestBallotStart + strings.Repeat("a", 64) + digestBallotEnd
+	ofPortal := tally.BallotForText(strings.Repeat("a", 64))
 	for name, test := range map[string]struct {
 		script   string
 		reported bool
@@ -50,12 +50,5 @@ func TestSideComesFromTheSignedBallot(t *testing.T) {
 				t.Errorf("%s, from the service %v: got %q", name, r.FromService, v.Basis)
 			}
 		}
-	}
-}
-
-func TestPortalWritesTheBallotThatAnAuditReads(t *testing.T) {
-	source := string(testkit.Must(os.ReadFile("../../../portal/src/intents.ts")))
-	if !strings.Contains(source, "`"+digestBallotStart+"${digest}"+digestBallotEnd+"`") {
-		t.Error("acceptBallot has changed: teach sideOf the new script, and keep the old one")
 	}
 }

@@ -4,6 +4,11 @@ import "strings"
 
 // Rules are the rules that a constitution's text contains.
 type Rules struct {
+	// Voting is known only for an unedited resolve.js of this or an earlier release.
+	Voting Voting
+	// CountsFoundersForMembers is the rule of 0.3.0: inactive first members count only in changes of who decides.
+	CountsFoundersForMembers bool
+
 	CountsFounders bool // the first members count before they are active
 	Rejects        bool // a proposal that can no longer get a majority is rejected
 	ReplacesKeys   bool // set_member has the argument "replaces"
@@ -12,6 +17,9 @@ type Rules struct {
 // Of looks for the line of each rule.
 func Of(text string) Rules {
 	return Rules{
+		Voting:                   votingOf(split(text)),
+		CountsFoundersForMembers: strings.Contains(text, `voters.size + (proposed.some(changesWhoDecides) ? awaited : 0)`),
+
 		CountsFounders: strings.Contains(text, `if (inFavour * 2 > voters.size + awaited) return "Accepted";`),
 		Rejects:        strings.Contains(text, `if (against > 0 && against * 2 >= voters.size + awaited) return "Rejected";`),
 		ReplacesKeys:   strings.Contains(text, `const old = given(args.replaces) ? replacedMember(args) : undefined;`),

@@ -1,0 +1,38 @@
+package rules
+
+import (
+	"regexp"
+	"strings"
+)
+
+// Voting names the shipped constitution whose resolve.js counts the votes.
+type Voting string
+
+// The ways to count votes.
+const (
+	Unknown             Voting = ""
+	Default             Voting = "default"
+	Managed             Voting = "managed"
+	Veto                Voting = "veto"
+	Operator            Voting = "operator"
+	OperatorProvisioner Voting = "operator_provisioner"
+	Sandbox             Voting = "sandbox"
+)
+
+// ownResolve matches the usual ways in which a network's own text replaces the shipped function.
+var ownResolve = regexp.MustCompile(`(?m)^\s*(resolve\s*=|export\b.*\bresolve\b)`)
+
+// votingOf returns Unknown unless a constitution has exactly one shipped resolve.js, and none of its own.
+func votingOf(parts []part) Voting {
+	voting := Unknown
+	for _, p := range parts {
+		name, resolves := strings.CutSuffix(p.path, "/resolve.js")
+		switch {
+		case resolves && voting == Unknown:
+			voting = Voting(name)
+		case resolves, p.path == "" && strings.Contains(p.text, "resolve") && ownResolve.MatchString(p.text):
+			return Unknown
+		}
+	}
+	return voting
+}
