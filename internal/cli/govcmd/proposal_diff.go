@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"os"
 	"slices"
 	"strconv"
 	"strings"
@@ -63,12 +64,7 @@ The result is only valid for the current state of the tables.`,
 		if err != nil {
 			return err
 		}
-		if preview.Freezes {
-			fmt.Fprintln(env.Stderr, freezeWarning)
-		}
-		for _, text := range preview.Lasting[min(len(preview.Lasting), map[bool]int{true: 1}[preview.Freezes]):] { // the first one says the same
-			fmt.Fprintln(env.Stderr, "warning: "+text)
-		}
+		warnOfLasting(env, preview)
 		if p.WantsJSON() {
 			return p.JSON(previewOf(state.Title(body), preview, state.Partial, state.Trusted))
 		}
@@ -98,18 +94,42 @@ func warnOfFreezing(ctx context.Context, env *command.Env, cl *client.Client, bo
 		!slices.ContainsFunc(actions, func(a tables.ProposedAction) bool { return slices.Contains(mayFreeze, a.Name) }) {
 		return
 	}
+	preview, err := previewOnService(ctx, cl, body)
+	if err == nil && preview.Freezes {
+		_, _ = fmt.Fprintln(env.Stderr, freezeWarning)
+	}
+}
+
+// warnOfLasting names the effects that no later proposal can undo.
+func warnOfLasting(env *command.Env, preview *propdiff.Preview) {
+	lasting := preview.Lasting
+	if preview.Freezes {
+		_, _ = fmt.Fprintln(env.Stderr, freezeWarning)
+		lasting = lasting[min(len(lasting), 1):] // the first one says the same
+	}
+	for _, text := range lasting {
+		command.Warn(env, "%s", text)
+	}
+}
+
+func previewOnService(ctx context.Context, cl *client.Client, body []byte) (*propdiff.Preview, error) {
 	state, err := propdiff.FromService(ctx, cl.Governance)
 	if err != nil {
-		return
+		return nil, err
 	}
-	if preview, err := state.Preview(ctx, body); err == nil && preview.Freezes {
-		fmt.Fprintln(env.Stderr, freezeWarning)
-	}
+	return state.Preview(ctx, body)
+}
+
+// isProposalID tells an ID, or its start, from the name of a file. Only a whole ID comes before an existing file.
+func isProposalID(arg string) bool {
+	bare, full := command.FullID(arg)
+	_, err := os.Stat(arg)
+	return full || (err != nil && bare != "" && strings.Trim(bare, "0123456789abcdef") == "")
 }
 
 // proposalAndState gets the proposal and a copy of the tables.
 func proposalAndState(env *command.Env, n *command.Conn, cmd *cobra.Command, arg string, dirs []string) ([]byte, *propdiff.State, error) {
-	isID := len(arg) == 64 && strings.Trim(arg, "0123456789abcdef") == ""
+	isID := isProposalID(arg)
 	var body []byte
 	if !isID {
 		var err error
@@ -130,6 +150,10 @@ func proposalAndState(env *command.Env, n *command.Conn, cmd *cobra.Command, arg
 	}
 	defer done()
 	if isID {
+		arg, err = command.ResolveProposal(ctx, cmd, cl, arg)
+		if err != nil {
+			return nil, nil, err
+		}
 		if body, err = cl.ProposalActions(ctx, arg); err != nil {
 			return nil, nil, err
 		}

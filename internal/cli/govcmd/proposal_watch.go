@@ -17,8 +17,8 @@ import (
 	"synod/internal/base/printable"
 	"synod/internal/base/reason"
 	"synod/internal/cli/command"
-	"synod/internal/cli/propose"
 	"synod/internal/store/tables"
+	"synod/internal/verify/tally"
 )
 
 // watchEveryMin is the shortest time between two requests to a service.
@@ -32,7 +32,7 @@ func newProposalWatch(env *command.Env) *cobra.Command {
 change of state; with -o json one object per line. Without arguments it runs
 until Ctrl-C or --timeout. With proposal IDs it ends when all of them are
 decided: exit code 0 if all were accepted, otherwise 1. Retries if the service
-does not respond. Reasons and comments are quoted below their line.`,
+does not respond. Votes by name, reasons and comments follow below their line.`,
 		Example: "  synod proposal watch\n  synod proposal watch 5f3c… --timeout 1h && synod app diff examples/logging-ts",
 	}
 	p, n := command.NewPrinter(env, c), command.NewConn(env, c)
@@ -47,6 +47,12 @@ does not respond. Reasons and comments are quoted below their line.`,
 			return err
 		}
 		defer done()
+		for i := range ids {
+			ids[i], err = command.ResolveProposal(ctx, cmd, cl, ids[i])
+			if err != nil {
+				return err
+			}
+		}
 		w := &proposalWatch{
 			printer: p, client: cl, only: unique(ids), seen: map[string]*proposalEvent{},
 			warn: func(text string) { fmt.Fprintf(env.Stderr, "warning: %s\n", text) },
@@ -87,6 +93,7 @@ type proposalEvent struct {
 	Actions  []string                  `json:"actions"`
 	Reason   reason.Reason             `json:"reason,omitzero"`
 	Comments map[synod.MemberID]string `json:"comments,omitempty"`
+	Tally    *tally.Tally              `json:"tally,omitempty"`
 	Gone     bool                      `json:"gone,omitzero"`
 }
 
@@ -173,14 +180,14 @@ func notFound(err error) bool {
 // the names of its actions. It skips proposals that were decided before the watch began.
 func (w *proposalWatch) note(ctx context.Context, prop *client.Proposal) error {
 	e := w.seen[prop.ID]
-	text := fmt.Sprintf("proposal %s is %s (%s)%s", prop.ID, prop.State, command.Counted(prop.BallotCount, "ballot"), propose.FailureText(prop))
+	text := stateLine(prop)
 	if e != nil {
 		same := e.State == prop.State && e.BallotCount == prop.BallotCount
 		e.Proposal = prop
 		if same {
 			return nil
 		}
-		return w.print(e, text+w.newComments(ctx, e))
+		return w.print(e, text+w.details(ctx, e))
 	}
 	e = &proposalEvent{Proposal: prop}
 	w.seen[prop.ID] = e
@@ -197,19 +204,27 @@ func (w *proposalWatch) note(ctx context.Context, prop *client.Proposal) error {
 		e.Actions[i] = a.Name
 	}
 	e.Reason = reason.Of(body)
-	return w.print(e, text+": "+strings.Join(e.Actions, ", ")+below(reason.Quote("  ", e.Reason.String()))+w.newComments(ctx, e))
+	return w.print(e, text+": "+strings.Join(e.Actions, ", ")+below(reason.Quote("  ", e.Reason.String()))+w.details(ctx, e))
 }
 
-// newComments updates the comments of a proposal, and returns the lines for the new ones.
-func (w *proposalWatch) newComments(ctx context.Context, e *proposalEvent) string {
-	comments, err := w.client.Comments(ctx, e.Proposal)
+// details updates the votes and comments of a proposal, and returns the lines for the votes and the new comments.
+func (w *proposalWatch) details(ctx context.Context, e *proposalEvent) string {
+	e.Tally = nil
+	electorate, err := tally.ReadElectorate(ctx, w.client.Governance)
+	if err == nil {
+		e.Tally, err = electorate.Read(ctx, w.client.Governance, e.ID)
+	}
+	var comments map[synod.MemberID]string
+	if err == nil {
+		comments, err = w.client.Comments(ctx, e.Proposal)
+	}
 	if err != nil { // the state is printed all the same
 		if !notFound(err) && !command.Unreachable(err) && ctx.Err() == nil {
-			w.warn("cannot read the comments: " + err.Error())
+			w.warn("cannot read the ballots: " + err.Error())
 		}
 		return ""
 	}
-	lines := quotedComments(comments, e.Comments)
+	lines := votesText(e.Proposal, e.Tally) + quotedComments(comments, e.Comments, namesIn(electorate))
 	e.Comments = comments
 	return below(lines)
 }

@@ -10,9 +10,11 @@ import (
 
 	"synod"
 	"synod/client"
+	"synod/internal/base/hint"
 	"synod/internal/cli/command"
 	"synod/internal/cli/pemfile"
 	"synod/internal/verify/candidate"
+	"synod/internal/verify/tally"
 )
 
 // AsHelp explains --as.
@@ -125,7 +127,12 @@ func awaitOutcome(ctx context.Context, votes *Votes, p *client.Proposal) (*clien
 	case client.ProposalAccepted, client.ProposalOpen:
 		return p, nil
 	}
-	return p, fmt.Errorf("proposal %s is %s%s", p.ID, p.State, FailureText(p))
+	err := fmt.Errorf("proposal %s is %s%s", p.ID, p.State, FailureText(p))
+	t := TallyOf(ctx, votes.client, p)
+	if t != nil && p.BallotCount > 0 {
+		err = fmt.Errorf("%w\nvotes %s", err, t)
+	}
+	return p, hint.Add(err, Advice(p, t))
 }
 
 // FailureText returns ": " and the reason why a proposal failed, or "".
@@ -185,8 +192,9 @@ func voteFor(ctx context.Context, votes *Votes, prop *client.Proposal, ballot st
 // Result is the JSON of a proposal, with the transaction that changed it.
 type Result struct {
 	*client.Proposal
-	TransactionID string `json:"transactionId"`
+	TransactionID string       `json:"transactionId"`
+	Tally         *tally.Tally `json:"tally,omitempty"`
 }
 
 // ResultOf returns the JSON of a proposal.
-func ResultOf(p *client.Proposal) Result { return Result{p, p.TxID.String()} }
+func ResultOf(p *client.Proposal) Result { return Result{Proposal: p, TransactionID: p.TxID.String()} }

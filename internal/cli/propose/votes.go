@@ -2,33 +2,37 @@ package propose
 
 import (
 	"context"
-	"errors"
 	"fmt"
-	"slices"
-	"strings"
 
-	"synod"
 	"synod/client"
-	"synod/internal/base/printable"
 	"synod/internal/cli/command"
-	"synod/internal/crypto/identity"
 	"synod/internal/store/tables"
+	"synod/internal/verify/tally"
 )
 
 // Undecided is the error of a proposal that is submitted and waits for votes.
 type Undecided struct {
 	id        string
 	voted     int
-	names     []string // of members who have not voted; nil if that is not known
-	reuseOpen bool     // others vote by the same command
+	tally     *tally.Tally // nil if the service has not reported the votes
+	reuseOpen bool         // others vote by the same command
+}
+
+// NewUndecided returns the error for an open proposal. t may be nil.
+func NewUndecided(p *client.Proposal, t *tally.Tally) *Undecided {
+	return &Undecided{id: p.ID, voted: p.BallotCount, tally: t}
 }
 
 // Error says what is missing.
 func (e *Undecided) Error() string {
-	if len(e.names) == 0 {
+	switch t := e.tally; {
+	case t == nil:
 		return fmt.Sprintf("proposal %s needs more votes; it has %d", e.id, e.voted)
+	case t.CannotPass, len(t.Missing) == 0:
+		return fmt.Sprintf("proposal %s is still open\nvotes %s", e.id, t)
+	default:
+		return fmt.Sprintf("proposal %s needs more votes. These members have not voted: %s\nvotes %s", e.id, tally.ListWithIDs(t.Missing), t)
 	}
-	return fmt.Sprintf("proposal %s needs more votes. These members have not voted: %s", e.id, strings.Join(e.names, ", "))
 }
 
 // Unwrap gives the error its exit code.
@@ -36,57 +40,50 @@ func (e *Undecided) Unwrap() error { return command.ErrUndecided }
 
 // Hint says how the others vote.
 func (e *Undecided) Hint() string {
-	if e.reuseOpen {
+	switch {
+	case e.tally != nil && e.tally.CannotPass:
+		return withdrawAdvice(e.id)
+	case e.reuseOpen:
 		return "other members run the same command, each with their own --as"
 	}
 	return "other members vote with: synod proposal vote " + e.id + " --as MEMBER"
 }
 
-// Print prints "proposed, not " and what, such as "deployed", and returns e.
+// Print prints "proposed, not " and what, such as "deployed", and returns e. A Result or a map gets the tally.
 func (e *Undecided) Print(p *command.Printer, result any, what string) error {
+	switch r := result.(type) {
+	case map[string]any:
+		r["tally"] = e.tally
+	case Result:
+		r.Tally = e.tally
+		result = r
+	}
 	if err := p.Line(result, "proposed, not %s: proposal %s is open (%s)", what, e.id, command.Counted(e.voted, "ballot")); err != nil {
 		return err
 	}
 	return e
 }
 
-// waitsForVotes is the error for an open proposal, with the members who have not voted. If the
-// service does not report them, the error has only the number of votes.
+// waitsForVotes is the error for an open proposal.
 func waitsForVotes(ctx context.Context, c *client.Client, p *client.Proposal) *Undecided {
-	e := &Undecided{id: p.ID, voted: p.BallotCount}
-	all, err := c.Members(ctx)
-	const membersAsked = 100 // members at most, one request each
-	if err != nil || len(all) > membersAsked {
-		return e
-	}
-	names := []string{}
-	for _, m := range all {
-		if tables.IsOperator(m.Data) { // nobody should wait for its vote
-			continue
-		}
-		if m.Status != "Active" { // the managed constitution counts such founders
-			names = append(names, nameOf(m)+" [not active yet]")
-			continue
-		}
-		var refused *synod.Error
-		err := c.Governance(ctx, "members/proposals/"+p.ID+"/ballots/"+string(m.ID), nil)
-		switch {
-		case errors.As(err, &refused) && refused.Code == synod.CodeVoteNotFound:
-			names = append(names, nameOf(m))
-		case err != nil:
-			return e
-		}
-	}
-	slices.Sort(names)
-	e.names = names
-	return e
+	return NewUndecided(p, TallyOf(ctx, c, p))
 }
 
-// nameOf is what a member's certificate calls it, with the start of its ID.
-func nameOf(m client.MemberInfo) string {
-	id := command.ShortID(string(m.ID))
-	if c, err := identity.ParseCertPEM([]byte(m.Certificate)); err == nil && c.Subject.CommonName != "" {
-		return fmt.Sprintf("%s (%s)", printable.Escape(c.Subject.CommonName), id)
+// TallyOf returns the votes on a proposal, or nil if the service does not report them. It is for commands
+// that have done their work, and must not fail because a later decision has removed the proposal.
+func TallyOf(ctx context.Context, c *client.Client, p *client.Proposal) *tally.Tally {
+	t, _ := tally.Read(ctx, c.Governance, p.ID)
+	return t
+}
+
+// Advice explains a proposal that was rejected or dropped, or that cannot pass. It returns "" for all others. t may be nil.
+func Advice(p *client.Proposal, t *tally.Tally) string {
+	if t != nil && t.CannotPass {
+		return withdrawAdvice(p.ID)
 	}
-	return id
+	return tally.Ending(tables.ProposalState(p.State))
+}
+
+func withdrawAdvice(id string) string {
+	return fmt.Sprintf("It %s. %s. Run: synod proposal withdraw %s --as PROPOSER", tally.CannotPassText, tally.CannotPassAdvice, command.ShortID(id))
 }

@@ -70,5 +70,8 @@ func compactJSON(b []byte) (string, error) {
 	}
 	var out bytes.Buffer
 	err := json.NewEncoder(&out).Encode(v)
+	if strings.Contains(out.String(), `"set_constitution"`) {
+		return out.String(), err // in code, a line break decides what is a comment
+	}
 	return strings.NewReplacer(`\r`, "", `\n`, "").Replace(out.String()), err
 }
