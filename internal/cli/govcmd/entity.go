@@ -20,14 +20,18 @@ func checkEntity(c *cobra.Command, what, id string) error {
 
 // newRemove makes the command that removes a member or user.
 func newRemove(env *command.Env, what, long string) *cobra.Command {
-	return propose.NewCommand(env, propose.Spec{
+	return propose.NewCommand(env, removalOf(what, long))
+}
+
+func removalOf(what, long string) propose.Spec {
+	return propose.Spec{
 		Use: "remove ID", Short: "Propose to remove a " + what + ", and vote for it", Long: long,
 		Example: fmt.Sprintf("  synod %s remove 5f3c… --as keys/member0 --as keys/member1", what), Args: cobra.ExactArgs(1),
 		Action: func(c *cobra.Command, a []string) (client.Action, string, error) {
 			return client.Action{Name: "remove_" + what, Args: map[string]any{what + "_id": a[0]}},
 				fmt.Sprintf("%s %s removed", what, a[0]), checkEntity(c, what, a[0])
 		},
-	})
+	}
 }
 
 // newSetData makes the command that sets a member's or user's data.

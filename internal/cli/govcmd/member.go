@@ -16,18 +16,30 @@ func NewMember(env *command.Env) *cobra.Command {
 	return command.NewGroup("member", "Members of a service, and their keys",
 		newKeygen(env, "member"), newMemberActivate(env), newMemberAdd(env), newMemberList(env), newHideOperator(env),
 		newShow(env, "show ID", "Show a member", "  synod member show 5f3c…", entityPath("member")),
-		newRemove(env, "member", `Proposes remove_member. A member with a recovery share can only be removed if
-enough other shareholders remain. The service then creates a new ledger secret.`), newSetData(env, "member"))
+		newMemberRemove(env), newSetData(env, "member"))
+}
+
+func newMemberRemove(env *command.Env) *cobra.Command {
+	return newMemberChange(env, "keep", removalOf("member", `Proposes remove_member. A member with a recovery share can only be removed if
+enough other shareholders remain. The service then creates a new ledger secret.
+
+The command first shows how many lost keys the network survives, before and
+after the change. With --recovery-threshold auto, the same proposal lowers the
+threshold to a majority of the remaining members with a share.`))
 }
 
 func newMemberAdd(env *command.Env) *cobra.Command {
 	var key, data, role string
-	c := propose.NewCommand(env, propose.Spec{
+	c := newMemberChange(env, "auto on a terminal or with a context, otherwise keep", propose.Spec{
 		Use: "add CERTIFICATE", Short: "Propose a member, and vote for it",
 		Long: `Proposes set_member for the PEM certificate. With --encryption-key the member
 takes part in recovery: as a participant, who holds a share, unless
 --recovery-role says otherwise. The member is accepted then, and becomes active
-with synod member activate.`,
+with synod member activate.
+
+The command first shows how many lost keys the network survives, before and
+after the change. With --recovery-threshold auto, the same proposal raises the
+threshold to a majority of the members with a share. It never lowers it.`,
 		Example: "  synod member add member3_cert.pem --encryption-key member3_enc_pubk.pem --as keys/member0 --as keys/member1",
 		Args:    cobra.ExactArgs(1),
 		Action: func(c *cobra.Command, a []string) (client.Action, string, error) {

@@ -8,10 +8,13 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"synod/constitutions"
 	"synod/internal/base/reboot"
 	"synod/internal/base/textfile"
 	"synod/internal/cli/command"
+	"synod/internal/cli/propose"
 	"synod/internal/managed/armclient"
+	"synod/internal/verify/margins"
 )
 
 func newNetworkCreate(env *command.Env) *cobra.Command {
@@ -90,6 +93,7 @@ activate finds it, and refuses a service that the server has founded otherwise.
 		if err := n.ensureGroup(ctx, cl, body.Location); err != nil {
 			return err
 		}
+		showFoundingMargins(env, body.Properties)
 		var made networkResource
 		if err := founder.create(ctx, cl, path, body, *noWait, &made); err != nil {
 			return err
@@ -107,6 +111,20 @@ activate finds it, and refuses a service that the server has founded otherwise.
 		return p.Line(made, "%s: %s%s", made.Name, made.Properties.state(), command.Prefixed(" at ", made.Properties.AppURI))
 	}
 	return c
+}
+
+// showFoundingMargins prints how many lost keys a network will survive.
+func showFoundingMargins(env *command.Env, p networkProperties) {
+	if len(p.Members) == 0 {
+		return // the server says what is missing
+	}
+	holders := 0
+	for _, m := range p.Members {
+		if m.EncryptionKey != "" {
+			holders++
+		}
+	}
+	propose.PrintMargins(env.Stderr, margins.Founding(len(p.Members), holders, cmp.Or(p.Constitution, constitutions.Managed())))
 }
 
 // ensureGroup makes the resource group if there is none: the API, like Azure,

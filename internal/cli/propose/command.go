@@ -21,6 +21,8 @@ type Spec struct {
 	ReuseOpen bool
 	// Before may ask the service, and then refuse the action or change its arguments; it can be nil.
 	Before func(c *cobra.Command, n *command.Conn, offline bool) error
+	// Plan returns all actions to propose; it can be nil. cl is nil if the proposal is written for a key that is elsewhere.
+	Plan func(ctx context.Context, c *cobra.Command, cl *client.Client, action client.Action) ([]client.Action, error)
 	// After may warn, once the action is proposed; it can be nil.
 	After func(ctx context.Context, cl *client.Client, a []string)
 }
@@ -57,11 +59,11 @@ signed; see synod proposal submit.`,
 				return err
 			}
 		}
-		body, err := client.ProposalBody(action)
-		if err != nil {
-			return err
-		}
 		if off.Wanted() {
+			body, err := spec.body(cmd.Context(), cmd, nil, action)
+			if err != nil {
+				return err
+			}
 			return off.Write(cmd, p, "members/proposals:create", client.Message{Kind: client.KindProposal, Payload: body})
 		}
 		ctx, cl, disconnect, err := n.Dial(cmd.Context())
@@ -69,6 +71,10 @@ signed; see synod proposal submit.`,
 			return err
 		}
 		defer disconnect()
+		body, err := spec.body(ctx, cmd, cl, action)
+		if err != nil {
+			return err
+		}
 		prop, waits, err := decideAs(ctx, cmd, cl, *as, body, spec.ReuseOpen)
 		if err != nil {
 			return err
@@ -83,4 +89,15 @@ signed; see synod proposal submit.`,
 		return p.Line(result, "%s by proposal %s (transaction %s)", done, prop.ID, prop.TxID)
 	}
 	return c
+}
+
+func (spec Spec) body(ctx context.Context, c *cobra.Command, cl *client.Client, action client.Action) ([]byte, error) {
+	if spec.Plan == nil {
+		return client.ProposalBody(action)
+	}
+	actions, err := spec.Plan(ctx, c, cl, action)
+	if err != nil {
+		return nil, err
+	}
+	return client.ProposalBody(actions...)
 }

@@ -1,0 +1,136 @@
+package govcmd
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strconv"
+
+	"github.com/spf13/cobra"
+
+	"synod/client"
+	"synod/internal/base/hint"
+	"synod/internal/cli/command"
+	"synod/internal/cli/propose"
+	"synod/internal/store/tables"
+	"synod/internal/verify/margins"
+)
+
+// thresholdFlag is --recovery-threshold of the commands that add or remove a member.
+type thresholdFlag struct {
+	env    *command.Env
+	text   string // "" if the flag is not given
+	number int    // 0 unless text is a number
+}
+
+// newMemberChange makes a command that shows the margins of its action, and may propose a threshold with it.
+func newMemberChange(env *command.Env, byDefault string, spec propose.Spec) *cobra.Command {
+	flag := &thresholdFlag{env: env}
+	spec.Plan = flag.plan
+	c := propose.NewCommand(env, spec)
+	c.Flags().Var(flag, "recovery-threshold", "number of shares that a recovery needs afterwards; auto is a majority of their holders (default: "+byDefault+")")
+	command.AddYes(c)
+	return c
+}
+
+// String implements pflag.Value.
+func (f *thresholdFlag) String() string { return f.text }
+
+// Type implements pflag.Value.
+func (f *thresholdFlag) Type() string { return "auto|keep|N" }
+
+// Set implements pflag.Value.
+func (f *thresholdFlag) Set(text string) error {
+	f.text = text
+	f.number = 0
+	if text == "auto" || text == "keep" {
+		return nil
+	}
+	number, err := strconv.Atoi(text)
+	if err != nil || number < 1 || number > margins.ThresholdMax {
+		return fmt.Errorf("want auto, keep, or a number from 1 to %d", margins.ThresholdMax)
+	}
+	f.number = number
+	return nil
+}
+
+// isOldScript reports whether the command must propose just what it did before this flag existed.
+func (f *thresholdFlag) isOldScript() bool {
+	return f.text == "" && !f.env.Interactive() && !f.env.UsesContext()
+}
+
+// plan implements propose.Spec.Plan.
+func (f *thresholdFlag) plan(ctx context.Context, c *cobra.Command, cl *client.Client, action client.Action) ([]client.Action, error) {
+	actions := withThreshold(action, f.number)
+	if cl == nil {
+		if f.text == "auto" {
+			return nil, command.Usagef(c, "--recovery-threshold auto asks the service, which --digest-out does not: pass a number")
+		}
+		return actions, nil
+	}
+	// A removal lowers the threshold only on request, because fewer members can then open the data.
+	auto := f.text == "auto" || (f.text == "" && !f.isOldScript() && action.Name == "set_member")
+	state, err := margins.Read(ctx, cl.Governance)
+	if err != nil {
+		if auto {
+			return nil, err
+		}
+		command.Warn(f.env, "%v", err)
+		return actions, nil
+	}
+	report, err := reportOn(state, actions)
+	if err == nil && auto && report.Fit > 0 {
+		c.PrintErrf("The proposal also changes the recovery threshold from %d to %d. To leave it, pass --recovery-threshold keep.\n", state.Threshold, report.Fit)
+		actions = withThreshold(action, report.Fit)
+		report, err = reportOn(state, actions)
+	}
+	if err != nil {
+		return nil, err
+	}
+	return actions, f.review(c, report)
+}
+
+// review shows the margins, and returns an error if nothing should be proposed.
+func (f *thresholdFlag) review(c *cobra.Command, report margins.Report) error {
+	advice := ""
+	if report.Fit > 0 {
+		advice = fmt.Sprintf("--recovery-threshold auto changes the recovery threshold from %d to %d in the same proposal", report.Now.Threshold, report.Fit)
+	}
+	if report.Refusal != "" && !f.isOldScript() {
+		err := errors.New("nothing is proposed, because the proposal would fail. " + report.Refusal)
+		if advice == "" {
+			return err
+		}
+		return hint.Add(err, advice)
+	}
+	propose.PrintMargins(f.env.Stderr, report)
+	if advice != "" && f.text == "" {
+		c.PrintErrln("note: " + advice)
+	}
+	if len(report.Warnings) == 0 {
+		return nil
+	}
+	return command.Confirm(f.env, c, "Propose it anyway?")
+}
+
+// withThreshold adds the action that sets a threshold, unless that is 0. It comes before a removal,
+// which the constitution checks against the threshold.
+func withThreshold(action client.Action, threshold int) []client.Action {
+	set := client.Action{Name: "set_recovery_threshold", Args: map[string]any{"recovery_threshold": threshold}}
+	switch {
+	case threshold == 0:
+		return []client.Action{action}
+	case action.Name == "remove_member":
+		return []client.Action{set, action}
+	}
+	return []client.Action{action, set}
+}
+
+func reportOn(state margins.State, actions []client.Action) (margins.Report, error) {
+	body, err := client.ProposalBody(actions...)
+	if err != nil {
+		return margins.Report{}, err
+	}
+	proposed, err := tables.ProposedActions(body)
+	return state.Report(proposed), err
+}

@@ -1,0 +1,40 @@
+package propose
+
+import (
+	"context"
+	"fmt"
+	"io"
+
+	"synod/client"
+	"synod/internal/base/printable"
+	"synod/internal/store/tables"
+	"synod/internal/verify/margins"
+)
+
+// ShowMargins prints how many lost keys the service survives before and after a proposal. It prints
+// nothing for a proposal that changes neither the members nor the recovery threshold.
+func ShowMargins(ctx context.Context, w io.Writer, cl *client.Client, body []byte) {
+	actions, err := tables.ProposedActions(body)
+	if err != nil || !margins.Concerns(actions) {
+		return
+	}
+	state, err := margins.Read(ctx, cl.Governance)
+	if err != nil {
+		_, _ = fmt.Fprintln(w, "warning:", printable.Escape(err.Error()))
+		return
+	}
+	PrintMargins(w, state.Report(actions))
+}
+
+// PrintMargins prints the lines and the warnings of a report.
+func PrintMargins(w io.Writer, r margins.Report) {
+	for _, line := range r.Lines {
+		_, _ = fmt.Fprintln(w, line)
+	}
+	for _, warning := range r.Warnings {
+		_, _ = fmt.Fprintln(w, "warning:", warning)
+	}
+	if r.Refusal != "" {
+		_, _ = fmt.Fprintln(w, "warning: This proposal would fail.", r.Refusal)
+	}
+}
