@@ -88,7 +88,9 @@ try {
     await developer.activated()
     await founder.sees('3 of 3 members are active')
   }, 20)
-  await developer.button('Propose to require 2 shares').click()
+  await developer.sees('1 for recovery shares (2 of 3 needed)') // the admission has raised the threshold
+  await developer.front().goto(`${origin}/portal/networks/bank/proposals/new?action=trigger_ledger_rekey`)
+  await developer.button('Propose').click()
   await developer.sign()
   await badge(developer).waitFor()
   await developer.vote('Reject')

@@ -102,6 +102,10 @@ func (p *Portal) sessionRoutes() map[string]handler {
 		"GET " + network + "/releases":        ofNetwork(p, p.releases),
 		"GET " + network + "/who-can-read":    ofNetwork(p, p.whoCanRead),
 
+		"GET /portal/v1/margins":       returns(foundingMargins).withQuery("founders", "holders"),
+		"GET " + network + "/margins":  ofNetwork(p, p.presentMargins).withQuery("invited", "recovery"),
+		"POST " + network + "/margins": ofNetwork(p, p.proposedMargins).reads(json.RawMessage{}),
+
 		"GET " + network + "/governance":              returns(p.governance).withQuery("before", "state", "text"),
 		"GET " + network + "/governance/export":       streams("*/*", p.exportGovernance).withQuery("format", "proposal"),
 		"GET " + network + "/governance/{id}":         returns(p.proposalHistory),

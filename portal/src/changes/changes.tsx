@@ -6,6 +6,7 @@ import { previewDraft, previewOf, type Fact, type Preview } from '../api/governa
 import * as api from '../api/portal'
 import * as db from '../crypto/db'
 import type { Action } from '../intents'
+import { Margins } from '../network/margins'
 import { ActionHeading, ArgumentName } from '../network/described'
 import { readProposal, type Item, type Known } from '../review'
 import { isKnown } from '../titles'
@@ -211,7 +212,12 @@ export function Consequences({ n, id, actions }: { n: api.Network; id: string; a
     refetchInterval: 60e3,
     retry: false,
   })
-  return <Outcome actions={actions} preview={q.data} error={q.error} />
+  return (
+    <>
+      <Margins network={n.name} actions={actions} />
+      <Outcome actions={actions} preview={q.data} error={q.error} />
+    </>
+  )
 }
 
 // draftQuery is that calculation for actions, as JSON, that nobody has proposed yet.

@@ -1,13 +1,11 @@
 // A proposal of one action, from the page that the action is about.
 import { useState, type ReactNode } from 'react'
 import type * as api from '../api/portal'
-import { propose } from '../intents'
-import { SignDialog } from '../signing/dialog'
-import { toSign } from '../signing/message'
 import { titleOf } from '../titles'
 import { Button, Dialog, Notice } from '../ui/ui'
 import { Fields } from './fields'
 import { fill, forms } from './forms'
+import { MemberChangeDialog } from './member_change'
 import type { Values } from './values'
 
 export function ActionDialog({
@@ -31,16 +29,15 @@ export function ActionDialog({
   const filled = fill(name, typed)
   if (signing) {
     return (
-      <SignDialog
-        network={n.name}
+      <MemberChangeDialog
+        n={n}
         title={`Propose: ${titleOf(filled.actions)}`}
-        open
         onClose={onClose}
         onDone={r => onDone((r.body as api.Proposal).proposalId)}
-        make={() => toSign('proposal', propose(n.status.appUri, filled.actions))}
+        actions={filled.actions}
       >
         <p className="prose">{forms[name].about}</p>
-      </SignDialog>
+      </MemberChangeDialog>
     )
   }
   return (

@@ -5,6 +5,7 @@ import type * as api from '../api/portal'
 import type { Action } from '../intents'
 import { ActionList, Outcome, draftQuery } from '../changes/changes'
 import { ActionsTitle } from '../network/described'
+import { Margins } from '../network/margins'
 import { EmptyState, Notice, Panel } from '../ui/ui'
 
 const WRAPPING = /^.*?refuses the proposal: (\w+ throws )?(Error: )?/ // of the constitution's own words
@@ -47,6 +48,7 @@ export function Preview({
           <EmptyState slim>Complete a form to see what would change.</EmptyState>
         )}
       </Panel>
+      {asked && <Margins network={n.name} actions={shown} />}
       {asked &&
         (q.data && 'refused' in q.data ? (
           <Notice tone="failed">

@@ -11,6 +11,7 @@ import { useDerived } from '../ui/derived'
 import { Button, Dialog, Notice, ProblemView, dateTime } from '../ui/ui'
 import { useAccepting } from './accepting'
 import { timeNeeded } from './clock'
+import { ProposalMargins } from '../network/margins'
 import { useRefused } from '../network/rights'
 import { SignContent } from './content'
 import { Elsewhere } from './elsewhere'
@@ -188,6 +189,7 @@ function Signing({
         />
       )}
       {accepting.note}
+      <ProposalMargins network={network} text={what?.kind === 'proposal' ? what.text : undefined} />
       {lasting.warning}
       {problem !== undefined && <ProblemView error={problem} />}
       <div className="row end">

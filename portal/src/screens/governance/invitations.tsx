@@ -7,14 +7,12 @@ import * as people from '../../api/people'
 import * as api from '../../api/portal'
 import { queries } from '../../api/live'
 import * as db from '../../crypto/db'
-import { propose } from '../../intents'
 import { addMember, readKeys, type MemberKeys } from '../../review'
 import { useDerived } from '../../ui/derived'
 import { Button, Check, Dialog, Notice, Panel, ProblemView, Table, plain, type Tone } from '../../ui/ui'
 import { useBrowserKeys } from '../../network/members'
 import { acceptedAt, type Accepted } from '../../api/people'
-import { SignDialog } from '../../signing/dialog'
-import { toSign } from '../../signing/message'
+import { MemberChangeDialog } from '../../propose/member_change'
 import { outcomeOf } from './proposed'
 
 const key = (n: api.Network) => ['network', n.name.toLowerCase(), 'invitations']
@@ -262,14 +260,13 @@ function AddInvited({
     )
   if (!keys) return null
   return (
-    <SignDialog
-      network={n.name}
+    <MemberChangeDialog
+      n={n}
       title={title}
-      open
       disabled={!compared}
       onClose={onClose}
       onDone={onDone}
-      make={() => toSign('proposal', propose(n.status.appUri, [addMember(keys, i.name)]))}
+      actions={[addMember(keys, i.name)]}
     >
       <p className="prose">
         Call {name}, and let them read the check code that their page shows. If it differs, or if you chose otherwise
@@ -282,6 +279,6 @@ function AddInvited({
       <Check value={compared} onChange={setCompared}>
         The check code is the same, and I want {name} to hold <b>{keys.encryptionKey ? 'a' : 'no'} recovery share</b>
       </Check>
-    </SignDialog>
+    </MemberChangeDialog>
   )
 }

@@ -5,6 +5,7 @@ import { roleWords } from '../../api/people'
 import type * as api from '../../api/portal'
 import * as commands from '../../commands'
 import { Button, Check, Choices, Cli, Copyable, Dialog, Field, Notice, ProblemView, dateTime, plain } from '../../ui/ui'
+import { InvitedMargins } from './threshold'
 
 export function InviteDialog({ n, onClose }: { n: api.Network; onClose: () => void }) {
   const [text, setText] = useState('')
@@ -106,6 +107,7 @@ export function InviteDialog({ n, onClose }: { n: api.Network; onClose: () => vo
           </Check>
         )}
         <Field label="Days until the link expires" kind="number" value={days} onChange={setDays} hint="Up to 30" />
+        {role === 'member' && <InvitedMargins n={n} names={names} recovery={recovery} />}
         {error !== undefined && <ProblemView error={error} />}
         <details className="how">
           <summary>On the command line</summary>

@@ -2,9 +2,10 @@ import { useState } from 'react'
 import { Link, useLocation, useSearch } from 'wouter'
 import type * as api from '../../api/portal'
 import { certificateEnd } from '../../crypto/x509'
-import { activate, askState, propose } from '../../intents'
+import { activate, askState } from '../../intents'
 import { Button, Dialog, EmptyState, Loading, Mark, Notice, Panel, ProblemView, Table, Title, plain } from '../../ui/ui'
 import { ActionDialog } from '../../propose/dialog'
+import { MemberChangeDialog } from '../../propose/member_change'
 import { Crumb, type PageProps } from '../../network/page'
 import { memberName, useMembers } from '../../network/members'
 import { isOperator, isVoter } from '../../operator'
@@ -17,7 +18,7 @@ import { useDerived } from '../../ui/derived'
 import { useActivationCheck } from './activation_check'
 import { HideOperator } from './hide_operator'
 import { outcomeOf } from './proposed'
-import { LowThreshold } from './threshold'
+import { PresentMargins } from './threshold'
 import { ImportKey } from '../../signing/make_key'
 import { Invitations } from './invitations'
 import { InviteDialog } from './invite_dialog'
@@ -87,7 +88,7 @@ export function Members({ n }: PageProps) {
         </Notice>
       )}
       <HideOperator n={n} members={members} onDone={setDone} />
-      <LowThreshold n={n} holders={recovery.length} />
+      {loaded && <PresentMargins n={n} />}
       {loaded && <Invitations n={n} members={members} pageFailed={!!error} />}
       {loaded && (
         <Panel flush title="Members">
@@ -204,29 +205,18 @@ export function Members({ n }: PageProps) {
       )}
       {inviting && <InviteDialog n={n} onClose={() => setInviting(false)} />}
       {removing && (
-        <SignDialog
-          network={n.name}
+        <MemberChangeDialog
+          n={n}
           title={`Propose to remove ${memberName(removing, removing.memberId)}`}
-          open
           onClose={() => setRemoving(undefined)}
-          make={() =>
-            toSign(
-              'proposal',
-              propose(n.status.appUri, [{ name: 'remove_member', args: { member_id: removing.memberId } }]),
-            )
-          }
+          actions={[{ name: 'remove_member', args: { member_id: removing.memberId } }]}
           onDone={r => {
             setRemoving(undefined)
             setDone(outcomeOf(r))
           }}
         >
-          <p className="prose">
-            Members have to vote for the removal.{' '}
-            {removing.publicEncryptionKey && recovery.length - 1 < 1 && (
-              <b>After the removal, nobody can recover the private data.</b>
-            )}
-          </p>
-        </SignDialog>
+          <p className="prose">Members have to vote for the removal.</p>
+        </MemberChangeDialog>
       )}
       {voters.length > 0 && (
         <p>

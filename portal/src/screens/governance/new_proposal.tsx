@@ -3,12 +3,13 @@ import { useEffect, useRef, useState } from 'react'
 import { Link, useLocation, useSearch } from 'wouter'
 import type * as api from '../../api/portal'
 import type { Descriptions } from '../../descriptions'
-import { propose, type Intent } from '../../intents'
+import { propose, type Action } from '../../intents'
 import { DescribedMark, useDescriptions } from '../../network/described'
 import { isLedger } from '../../network/kind'
 import { fillDescribed } from '../../propose/described'
 import { Fields } from '../../propose/fields'
 import { fill, forms, isForm, type Form } from '../../propose/forms'
+import { MemberChangeDialog } from '../../propose/member_change'
 import { usePresent } from '../../propose/present'
 import { Preview } from '../../propose/preview'
 import type { Values } from '../../propose/values'
@@ -57,7 +58,7 @@ export function NewProposal({ n }: PageProps) {
   const [drafts, setDrafts] = useState(() => asked.map(name => draftOf(name)))
   const [choosing, setChoosing] = useState(false)
   const [sent, setSent] = useState(0) // tries
-  const [signing, setSigning] = useState<Intent>() // kept: forms follow the server’s present values
+  const [signing, setSigning] = useState<Action[]>() // kept: forms follow the server’s present values
   const list = useRef<HTMLDivElement>(null)
   const { present, reads } = usePresent(n, ['members', ...drafts.flatMap(d => formOf(d.name).needs ?? [])])
   const readsOf = (d: Draft) => (formOf(d.name).needs ?? []).map(part => reads[part])
@@ -95,6 +96,13 @@ export function NewProposal({ n }: PageProps) {
   }
   const change = (d: Draft, changed: Values) =>
     setDrafts(all => all.map(x => (x.id === d.id ? { ...x, typed: { ...x.typed, ...changed } } : x)))
+  const dialog = {
+    title: 'Sign the proposal',
+    reason,
+    names,
+    onClose: () => setSigning(undefined),
+    onDone: (r: { body: unknown }) => go(`/networks/${n.name}/proposals/${(r.body as api.Proposal).proposalId}`),
+  }
   return (
     <>
       <Title
@@ -170,7 +178,7 @@ export function NewProposal({ n }: PageProps) {
               <Button
                 why={n.refused?.govern}
                 kind="primary"
-                onPress={() => (complete ? setSigning(intent) : setSent(sent + 1))}
+                onPress={() => (complete ? setSigning(actions) : setSent(sent + 1))}
               >
                 Propose
               </Button>
@@ -192,18 +200,17 @@ export function NewProposal({ n }: PageProps) {
       <Dialog title="Add an action" open={choosing} onClose={() => setChoosing(false)}>
         <Catalogue n={n} onChoose={add} brief />
       </Dialog>
-      {signing && (
-        <SignDialog
-          network={n.name}
-          title="Sign the proposal"
-          open
-          onClose={() => setSigning(undefined)}
-          make={() => toSign('proposal', signing)}
-          reason={reason}
-          onDone={r => go(`/networks/${n.name}/proposals/${(r.body as api.Proposal).proposalId}`)}
-          names={names}
-        />
-      )}
+      {signing &&
+        (drafts.some(d => d.name === 'set_member' || d.name === 'remove_member') ? (
+          <MemberChangeDialog {...dialog} n={n} actions={signing} />
+        ) : (
+          <SignDialog
+            {...dialog}
+            network={n.name}
+            open
+            make={() => toSign('proposal', propose(n.status.appUri, signing))}
+          />
+        ))}
     </>
   )
 }

@@ -1,45 +1,64 @@
-// A network that one founder has created needs one recovery share, also after others have joined.
-import { useQuery } from '@tanstack/react-query'
-import { useState } from 'react'
+// How many lost keys the network survives, on the page of the members.
+import { keepPreviousData, useQuery } from '@tanstack/react-query'
+import { useEffect, useState } from 'react'
 import { useLocation } from 'wouter'
-import * as api from '../../api/portal'
+import { invitedMargins, marginsQuery } from '../../api/margins'
+import type * as api from '../../api/portal'
 import { propose } from '../../intents'
-import { Button, Notice } from '../../ui/ui'
+import { MarginsView } from '../../network/margins'
+import { setThreshold } from '../../propose/member_change'
+import { Button } from '../../ui/ui'
 import { SignDialog } from '../../signing/dialog'
 import { toSign } from '../../signing/message'
 
-// LowThreshold warns of that, once a majority of the holders would still allow for a lost key.
-export function LowThreshold({ n, holders }: { n: api.Network; holders: number }) {
+// PresentMargins also offers a higher threshold. That is needed after admissions that were open at the same time.
+export function PresentMargins({ n }: { n: api.Network }) {
   const [signing, setSigning] = useState(0) // the threshold, kept: the server reports the holders
   const [, go] = useLocation()
-  const info = useQuery({
-    queryKey: ['network', n.name.toLowerCase(), 'info'],
-    queryFn: () => api.node<{ configuration?: { recoveryThreshold: number } }>(n.name, 'gov/service/info'),
-  })
-  if (holders < 3 || info.data?.body.configuration?.recoveryThreshold !== 1) return null
-  const majority = Math.floor(holders / 2) + 1
-  const title = `Propose to require ${signing || majority} shares`
-  const action = { name: 'set_recovery_threshold', args: { recovery_threshold: signing } }
+  const q = useQuery({ ...marginsQuery(n.name), refetchInterval: 5000 })
+  // With two holders, a higher threshold would only exchange one danger for another.
+  const fit = q.data?.fit && q.data.fit < q.data.now.participants ? q.data.fit : 0
+  const title = `Propose to require ${signing || fit} shares`
   return (
     <>
-      <Notice
-        tone="attention"
+      <MarginsView
+        q={q}
         actions={
-          <Button why={n.refused?.govern} onPress={() => setSigning(majority)}>
-            {title}
-          </Button>
+          fit > 0 && (
+            <Button why={n.refused?.govern} onPress={() => setSigning(fit)}>
+              {title}
+            </Button>
+          )
         }
-      >
-        One recovery share is enough: each of the {holders} holders can decrypt the private data alone.
-      </Notice>
+      />
       <SignDialog
         network={n.name}
         title={title}
         open={signing > 0}
         onClose={() => setSigning(0)}
-        make={() => toSign('proposal', propose(n.status.appUri, [action]))}
+        make={() => toSign('proposal', propose(n.status.appUri, [setThreshold(signing)]))}
         onDone={r => go(`/networks/${n.name}/proposals/${(r.body as api.Proposal).proposalId}`)}
       />
     </>
   )
+}
+
+const PAUSE = 400 // milliseconds without typing before the margins follow
+
+// InvitedMargins shows the margins with the organisations that are about to be invited, or with one more member.
+export function InvitedMargins({ n, names, recovery }: { n: api.Network; names: string[]; recovery: boolean }) {
+  const latest = names.join('\n') || 'the new member'
+  const [text, setText] = useState(latest)
+  useEffect(() => {
+    const timer = setTimeout(() => setText(latest), PAUSE)
+    return () => clearTimeout(timer)
+  }, [latest])
+  const q = useQuery({
+    queryKey: ['margins', n.name.toLowerCase(), 'invited', text, recovery],
+    queryFn: () => invitedMargins(n.name, text.split('\n'), recovery),
+    placeholderData: keepPreviousData,
+    gcTime: 0,
+    retry: false,
+  })
+  return <MarginsView q={q} />
 }

@@ -9,7 +9,6 @@ import type { Member, Part } from './draft'
 export function Others({ n, set }: Part) {
   const [adding, setAdding] = useState<'' | 'make' | 'paste'>('')
   const [error, setError] = useState('')
-  const recovery = n.members.filter(m => m.encryptionKey).length
   const add = (m: Member) => {
     if (n.members.some(x => x.certificate === m.certificate)) return setError('This member is already in the list.')
     set({ members: [...n.members, m] })
@@ -40,12 +39,6 @@ export function Others({ n, set }: Part) {
             />
           ))}
         </ul>
-      )}
-      {n.members.length > 0 && recovery === 0 && (
-        <p className="small muted">
-          Without a recovery member, the operator member holds the only recovery share. With this share and the disk of
-          a node, the operator can decrypt the private data.
-        </p>
       )}
       <Dialog title="Create a key for a member" open={adding === 'make'} onClose={() => setAdding('')}>
         <MakeKey

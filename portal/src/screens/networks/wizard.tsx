@@ -27,6 +27,7 @@ import { allowActivation } from '../../signing/activate'
 import { expectConfirmation, keepCharter, makeCharter } from '../../trust/charter'
 import { RebootChoice, rebootChoice } from './after_reboot'
 import { fresh, type Member } from './draft'
+import { FoundingMargins } from './margins'
 import { LedgerType, Options } from './options'
 import { Others } from './others'
 import { wantsOwnConstitution, constitutionMissing } from './constitution'
@@ -231,7 +232,7 @@ export function Wizard() {
                 value={n.name}
                 onChange={name => set({ name })}
                 error={nameError}
-                hint="Part of the network's address, and unique in this managed service"
+                hint="Unique in this managed service. It cannot be changed later"
               />
               <div className="field">
                 <span className="label" aria-hidden="true">
@@ -296,6 +297,7 @@ export function Wizard() {
             </Panel>
           </form>
           <Others n={n} set={set} />
+          <FoundingMargins founders={all} ownConstitution={wantsOwnConstitution(n)} />
           <details className="panel more">
             <summary>More options: constitution, code, backups, placement</summary>
             <Options n={n} set={set} />
@@ -317,7 +319,11 @@ export function Wizard() {
                 ['Constitution', wantsOwnConstitution(n) ? 'your own' : 'default'],
                 [
                   'Backups',
-                  n.backupEvery === '24h' ? 'every day' : n.backupEvery === '1h' ? 'every hour' : 'on request',
+                  n.backupEvery === '24h'
+                    ? 'at creation, then every day'
+                    : n.backupEvery === '1h'
+                      ? 'at creation, then every hour'
+                      : 'on request',
                 ],
               ]}
             />

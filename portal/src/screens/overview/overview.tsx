@@ -17,19 +17,14 @@ import {
   Time,
   Title,
   count,
-  type Tone,
 } from '../../ui/ui'
-import type { Action } from '../../intents'
-import { ActionsTitle } from '../../network/described'
 import { originOf, useEndpoints } from '../../network/endpoints'
 import { isLedger } from '../../network/kind'
-import { useMembers } from '../../network/members'
 import { QuorumLostNotice } from '../../network/quorum_lost'
 import { RebootOutcome } from '../../network/reboot'
 import type { PageProps } from '../../network/page'
 import { OperationSteps } from '../../network/operation_steps'
 import {
-  attention,
   certificateDays,
   kindWords,
   operationState,
@@ -38,11 +33,10 @@ import {
   ready,
   readyWords,
   stale,
-  silence,
   stateOf,
-  type Attention,
 } from '../../network/state'
 import { Numbers } from './numbers'
+import { Tasks } from './tasks'
 import { TrustPanel } from './trust_panel'
 
 const Checklist = lazyPage(() => import('../../start/checklist'), 'Checklist')
@@ -99,83 +93,6 @@ export function Overview({ n, trust, old }: PageProps & { old: boolean }) {
         <Recent n={n} />
       )}
     </>
-  )
-}
-
-// openProposals returns the open proposals with their actions.
-async function openProposals(network: string) {
-  const open = (await api.proposals(network)).filter(p => p.proposalState === 'Open').slice(0, 10)
-  return Promise.all(
-    open.map(async p => {
-      const path = `gov/members/proposals/${p.proposalId}/actions`
-      const actions = await api.node<{ actions?: Action[] }>(network, path).then(
-        r => r.body.actions ?? [],
-        () => [],
-      )
-      return { id: p.proposalId, votes: p.ballotCount, actions: actions.filter(Boolean) }
-    }),
-  )
-}
-
-// Tasks lists what needs action, or says that nothing does.
-function Tasks({ n, up, old }: { n: api.Network; up: boolean; old: boolean }) {
-  const at = `/networks/${n.name}`
-  const proposals = useQuery({
-    queryKey: ['network', n.name.toLowerCase(), 'open proposals'],
-    queryFn: () => openProposals(n.name),
-    enabled: up,
-  })
-  const { held, members } = useMembers(n.name)
-  const all: (Attention & { actions?: Action[] })[] = [
-    ...held
-      .filter(k => members.find(m => m.memberId === k.memberId)?.status === 'Accepted')
-      .map(k => ({
-        tone: 'attention' as Tone,
-        text: `Member ${k.label} is not active`,
-        to: `${at}/members`,
-        action: 'Activate',
-      })),
-    ...(proposals.data ?? []).map(p => ({
-      tone: 'attention' as Tone,
-      actions: p.actions,
-      text: ` (${p.votes ? count(p.votes, 'vote') : 'no votes'} yet)`,
-      to: `${at}/proposals/${p.id}`,
-      action: 'Review and vote',
-    })),
-    ...attention(n),
-  ]
-  all.sort((a, b) => Number(b.tone === 'failed') - Number(a.tone === 'failed'))
-  if (old) all.unshift({ tone: 'unknown', text: 'The present state of the network is not known.' })
-  else if (up && proposals.error && !proposals.data?.length)
-    all.push({ tone: 'unknown', text: `Open votes are not known. ${proposals.error.message}` })
-  return (
-    <Panel title="To do">
-      <ul className="steps">
-        {all.map((a, i) => (
-          <li key={i}>
-            <Glyph tone={a.tone} />
-            <span className="body">
-              {a.actions && <ActionsTitle network={n.name} actions={a.actions} />}
-              {a.text}
-            </span>
-            {a.to && <Link href={a.to}>{a.action}</Link>}
-          </li>
-        ))}
-        {!all.length && !proposals.isLoading && (
-          <li>
-            <Glyph tone="healthy" />
-            <span className="body">
-              Nothing to do. {ready(n)} of {n.nodeCount} nodes are ready.
-            </span>
-            <span />
-          </li>
-        )}
-      </ul>
-      {!!proposals.data?.length && (
-        <ReadState q={proposals} off={!up && `Open votes may have changed. ${silence(n)}`} />
-      )}
-      {!all.length && proposals.isLoading && <Loading what="the open votes" />}
-    </Panel>
   )
 }
 

@@ -1,0 +1,63 @@
+// How many lost keys a network survives. The managed service calculates it, by the same code as the CLI.
+import { useQuery, type UseQueryResult } from '@tanstack/react-query'
+import { useMemo, type ReactNode } from 'react'
+import { concernsMargins, proposedMargins, type MarginsReport } from '../api/margins'
+import type { Action } from '../intents'
+import { Mark, Notice, plain } from '../ui/ui'
+
+// MarginsView shows a report. actions are the buttons of a remedy.
+export function MarginsView({ q, actions }: { q: UseQueryResult<MarginsReport>; actions?: ReactNode }) {
+  if (q.error)
+    return <p className="muted">It is not known how many lost keys the network survives. {plain(q.error.message)}</p>
+  if (!q.data?.lines.length) return null
+  const { lines, warnings, refusal } = q.data
+  return (
+    <div className="stack" role="group" aria-label="Lost keys">
+      <div className="tight">
+        {lines.map((line, i) => (
+          <p key={line} className="prose muted">
+            {plain(line)} {i === 0 && <Mark kind="reported" />}
+          </p>
+        ))}
+      </div>
+      {refusal && (
+        <Notice tone="failed">
+          <b>This proposal would fail</b>
+          <p>{plain(refusal)}</p>
+        </Notice>
+      )}
+      {warnings.length > 0 && (
+        <Notice tone="attention" actions={actions}>
+          {warnings.map(text => (
+            <p key={text}>{plain(text)}</p>
+          ))}
+        </Notice>
+      )}
+      {!warnings.length && actions && <div className="row">{actions}</div>}
+    </div>
+  )
+}
+
+// useMargins asks for the margins before and after actions, unless these change neither members nor threshold.
+function useMargins(network: string, actions: Action[]) {
+  const asked = concernsMargins(actions) ? actions : []
+  return useQuery({
+    queryKey: ['margins', network.toLowerCase(), JSON.stringify(asked)],
+    queryFn: () => proposedMargins(network, asked),
+    enabled: asked.length > 0,
+    refetchInterval: 15e3,
+    gcTime: 0,
+    meta: { signed: true },
+    retry: false,
+  })
+}
+
+export const Margins = ({ network, actions }: { network: string; actions: Action[] }) => (
+  <MarginsView q={useMargins(network, actions)} />
+)
+
+// ProposalMargins is Margins for the text of a proposal that this page has made.
+export function ProposalMargins({ network, text }: { network: string; text?: string }) {
+  const actions = useMemo((): Action[] => (text ? JSON.parse(text).actions : []), [text])
+  return <Margins network={network} actions={actions} />
+}
