@@ -2,8 +2,10 @@ package client
 
 import (
 	"context"
+	"crypto"
 	"crypto/tls"
 	"crypto/x509"
+	"encoding/pem"
 	"errors"
 	"fmt"
 	"log/slog"
@@ -120,6 +122,23 @@ func WithClientCertificate(certPEM, keyPEM []byte) Option {
 			return fmt.Errorf("client certificate: %w", err)
 		}
 		o.own = []tls.Certificate{pair}
+		return nil
+	}
+}
+
+// WithClientKey is WithClientCertificate for a private key that need not be in memory, such as one in a
+// hardware security module. The key signs once for each connection.
+func WithClientKey(certPEM []byte, key crypto.Signer) Option {
+	return func(o *options) error {
+		leaf, chain, err := anykey.Chain(certPEM, key)
+		if err != nil {
+			return fmt.Errorf("client certificate: %w", err)
+		}
+		own := tls.Certificate{PrivateKey: key, Leaf: leaf}
+		for block, rest := pem.Decode(chain); block != nil; block, rest = pem.Decode(rest) {
+			own.Certificate = append(own.Certificate, block.Bytes)
+		}
+		o.own = []tls.Certificate{own}
 		return nil
 	}
 }

@@ -2,8 +2,9 @@ package client
 
 import (
 	"context"
+	"crypto"
+	"crypto/rand"
 	"crypto/rsa"
-	"crypto/sha256"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -47,15 +48,34 @@ func DecryptBoundShare(keyPEM, encrypted []byte) ([]byte, error) {
 	return share, err
 }
 
+// DecryptBoundShareWith is DecryptBoundShare for a private key that need not be in memory, such as one in a
+// hardware security module. The key gets *rsa.OAEPOptions, first without a label, and after an error with one.
+func DecryptBoundShareWith(key crypto.Decrypter, encrypted []byte) ([]byte, error) {
+	share, _, err := decryptShareWith(key, encrypted)
+	return share, err
+}
+
 func decryptShare(keyPEM, encrypted []byte) (share []byte, bound bool, err error) {
 	private, err := encryptionKey(keyPEM)
 	if err != nil {
 		return nil, false, err
 	}
+	return decryptShareWith(private, encrypted)
+}
+
+func decryptShareWith(key crypto.Decrypter, encrypted []byte) ([]byte, bool, error) {
+	var failure error // of the device that has the key
 	for _, label := range []string{"", identity.BoundShareLabel} {
-		if share, err := rsa.DecryptOAEP(sha256.New(), nil, private, encrypted, []byte(label)); err == nil {
+		share, err := key.Decrypt(rand.Reader, encrypted, &rsa.OAEPOptions{Hash: crypto.SHA256, Label: []byte(label)})
+		if err == nil {
 			return share, label != "", nil
 		}
+		if failure == nil && !errors.Is(err, rsa.ErrDecryption) {
+			failure = err
+		}
+	}
+	if failure != nil {
+		return nil, false, fmt.Errorf("cannot decrypt the share: %w", failure)
 	}
 	return nil, false, errors.New("cannot decrypt the share: the key belongs to another member, or was replaced")
 }

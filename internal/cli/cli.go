@@ -37,6 +37,7 @@ func Run(ctx context.Context, env command.Env, args []string) int {
 	}
 	ctx, end := command.ShowProgress(ctx, &env)
 	defer end()
+	env.OpenKeys(ctx)
 	root := newRoot(&env)
 	root.SetArgs(args)
 	root.SetIn(env.Stdin)

@@ -33,7 +33,7 @@ func TestKeeperTakesNoCodeFromOthersRecovery(t *testing.T) {
 func TestKeeperDropsAHostThatWasRemoved(t *testing.T) {
 	s := newKeptService(t, "virtual", "")
 	s.run(0, "keeper setup --as m2 --dir k2 --timeout 1m --wait 0s --policy A.json --host m0_cert.pem --host m1_cert.pem", "")
-	host := testkit.Must(pemfile.ReadSigner("m0")).ID()
+	host := testkit.Must(new(pemfile.Keyring).Signer("m0")).ID()
 	s.run(0, "proposal create --vote --as m1 --as m2 --action remove_member --arg member_id="+string(host), "Accepted")
 	s.run(0, "proposal create --vote --as m1 --as m2 --action trigger_ledger_chunk", "Accepted") // follows the rekey
 	s.until("^blocked.*no host", "k1")
@@ -69,6 +69,6 @@ func TestOneMemberCannotStallKeepersWithASimilarProposal(t *testing.T) {
 	lost := testkit.Must(client.ServiceIDOf(testkit.Must(os.ReadFile("A/cert.pem"))))
 	body := testkit.Must(candidate.OpeningBody(t.Context(), cl, lost))
 	similar := bytes.Replace(body, []byte("previous_"), []byte(`previous_\n`), 1)
-	testkit.Must(client.NewMember(cl, testkit.Must(pemfile.ReadSigner("m2"))).Propose(t.Context(), similar))
+	testkit.Must(client.NewMember(cl, testkit.Must(new(pemfile.Keyring).Signer("m2"))).Propose(t.Context(), similar))
 	s.until("^ready", "k0", "k1")
 }

@@ -35,7 +35,7 @@ func (l *lineage) reboot(from, dir string) {
 func (l *lineage) memberAt(dir, name string) *client.Member {
 	cl := testkit.Must(client.Dial(l.env["SYNOD_URL"], client.WithServiceCertificateFile(dir+"/cert.pem")))
 	l.t.Cleanup(cl.Close)
-	return client.NewMember(cl, testkit.Must(pemfile.ReadSigner(name)))
+	return client.NewMember(cl, testkit.Must(new(pemfile.Keyring).Signer(name)))
 }
 
 func (l *lineage) vouch(from, dir, host string) {

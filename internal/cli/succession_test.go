@@ -93,7 +93,7 @@ func (l *lineage) refuses(file, pattern string) {
 }
 
 func (l *lineage) idOf(name string) string {
-	return string(testkit.Must(pemfile.ReadSigner(name)).ID())
+	return string(testkit.Must(new(pemfile.Keyring).Signer(name)).ID())
 }
 
 func (l *lineage) recordsOf(name string) string {

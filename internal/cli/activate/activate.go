@@ -32,11 +32,23 @@ type Expected struct {
 
 // Own describes a member by the files with its name.
 func Own(env *command.Env, name string, id synod.MemberID) charter.Own {
-	keys, skipped := activation.KeysBeside(name)
+	keys, skipped := ownKeys(env, name, id)
 	if skipped != nil {
 		command.Warn(env, "an encryption key of yours is not compared: %s", skipped)
 	}
 	return charter.Own{Name: filepath.Base(name), ID: id, EncryptionKeys: keys}
+}
+
+// ownKeys neither asks nor runs anything for a member who signs elsewhere, which has no ID here.
+func ownKeys(env *command.Env, name string, id synod.MemberID) (map[string]string, error) {
+	if id == "" {
+		return activation.KeysBeside(name)
+	}
+	key, err := env.Keys().Open(name)
+	if err != nil {
+		return nil, err
+	}
+	return key.EncryptionKeys()
 }
 
 // Check returns an error unless the members may activate. It writes only to standard error, so that

@@ -8,6 +8,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"synod/internal/cli/pemfile"
 	"synod/internal/crypto/attest/snp"
 )
 
@@ -24,7 +25,8 @@ type Env struct {
 	// OnPrinter is called by NewPrinter. A test uses it to find the code that prints for each command.
 	OnPrinter func(*cobra.Command)
 
-	contextName string // see UsesContext
+	contextName string           // see UsesContext
+	keys        *pemfile.Keyring // see Keys
 }
 
 // RunGroup is the run function of a command that only has subcommands.

@@ -79,6 +79,7 @@ func (n *Conn) Dial(ctx context.Context, opts ...client.Option) (context.Context
 	ctx, warnOfEnds := n.watchEnds(ctx, c)
 	return ctx, c, func() {
 		warnOfEnds()
+		warnOfBoundShares(ctx, n.env, c)
 		if n.signs() {
 			if err := anchors.Refresh(ctx, n.env.Getenv, c); err != nil {
 				Warn(n.env, "%s", anchors.NotSaved(err))

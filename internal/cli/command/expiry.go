@@ -12,7 +12,6 @@ import (
 	"synod/internal/base/ctxtime"
 	"synod/internal/base/expiry"
 	"synod/internal/base/hint"
-	"synod/internal/cli/pemfile"
 	"synod/internal/crypto/identity"
 )
 
@@ -28,15 +27,15 @@ func ReadUser(env *Env, name string) (User, error) {
 	if name == "" {
 		return User{}, nil
 	}
-	cert, key, err := pemfile.ReadUser(name)
+	key, err := env.Keys().OpenUser(name)
 	if err != nil {
 		return User{}, err
 	}
-	leaf, err := identity.ParseCertPEM(cert)
+	option, err := key.ClientCertificate()
 	if err != nil {
 		return User{}, err
 	}
-	user := User{Options: []client.Option{client.WithClientCertificate(cert, key)}, name: name, end: leaf.NotAfter}
+	user := User{Options: []client.Option{option}, name: name, end: key.Certificate.NotAfter}
 	user.warn(env)
 	return user, nil
 }

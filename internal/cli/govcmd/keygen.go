@@ -50,7 +50,7 @@ existing files are never overwritten.`,
 		if !ok {
 			return command.Usagef(cmd, "--curve %q: want secp384r1 or secp256r1", *curve)
 		}
-		made, err := keyfile.WriteValidFor(*dir, *name, cv, *enc, time.Duration(*life))
+		made, err := keyfile.WriteWith(*dir, *name, keyfile.Options{Curve: cv, Encryption: *enc, Life: time.Duration(*life)})
 		if errors.Is(err, os.ErrExist) {
 			return hint.Add(err, "choose another --name or --dir, or move the old files away")
 		}

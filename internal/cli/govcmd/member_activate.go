@@ -86,7 +86,7 @@ func (a *memberActivate) expected(names []string, ids []synod.MemberID) (want ac
 	}
 	key := charter.NoKey
 	if a.encryptionKey != charter.NoKey {
-		key, err = activation.PublicKey(a.encryptionKey)
+		key, err = a.env.Keys().PublicEncryptionKey(a.encryptionKey)
 	}
 	want.Members[0].EncryptionKeys = map[string]string{"--encryption-key": key}
 	want.Members[0].WantsShare = true

@@ -20,7 +20,6 @@ import (
 	"synod/internal/cli/propose"
 	"synod/internal/crypto/identity"
 	"synod/internal/ledgerapp/wire"
-	"synod/internal/store/keyfile"
 )
 
 // handover moves the rights of a user from one certificate to another.
@@ -97,12 +96,11 @@ func (h *handover) readActors(ctx context.Context, names []string) error {
 		return command.Usagef(h.cmd, "--role is for ledgers, and this service is none")
 	}
 	for _, name := range names {
-		file, _ := keyfile.Names(name)
-		cert, err := readLeaf(file)
+		key, err := h.conn.Env().Keys().Open(name)
 		if err != nil {
 			return err
 		}
-		if h.isMember(cert) {
+		if h.isMember(key.Certificate) {
 			h.voters = append(h.voters, name)
 		}
 		if h.isLedger && h.administrator == nil {

@@ -12,7 +12,6 @@ import (
 
 	"synod/client"
 	"synod/internal/base/hint"
-	"synod/internal/cli/pemfile"
 	"synod/internal/crypto/identity"
 	"synod/internal/ledgerapp/wire"
 	"synod/internal/store/keyfile"
@@ -25,13 +24,17 @@ func ledgerUserPath(cert *x509.Certificate) string {
 
 // dialAs returns a further client for the service, which shows a certificate for the key of name.
 func (h *handover) dialAs(name string, cert *x509.Certificate) (*client.Client, error) {
-	_, key, err := pemfile.ReadUser(name)
+	user, err := h.conn.Env().Keys().OpenUser(name)
+	if err != nil {
+		return nil, err
+	}
+	key, err := user.Private()
 	if err != nil {
 		return nil, err
 	}
 	opts := []client.Option{
 		client.WithServiceCertificate(h.service.ServiceCertificate()),
-		client.WithClientCertificate([]byte(identity.CertPEM(cert.Raw)), key),
+		client.WithClientKey([]byte(identity.CertPEM(cert.Raw)), key),
 	}
 	if h.conn.AllowExpired {
 		opts = append(opts, client.WithExpiredCertificates())
@@ -98,12 +101,11 @@ func (h *handover) findInLedger(ctx context.Context, certs []*x509.Certificate) 
 // rolesFromHistory returns the present roles of all users, by ID. The application shows them to nobody once the
 // last administrator's certificate has expired. But a member can follow its public maps, whatever the dates.
 func (h *handover) rolesFromHistory(ctx context.Context) (map[string][]string, error) {
-	file, _ := keyfile.Names(h.voters[0])
-	cert, err := readLeaf(file)
+	key, err := h.conn.Env().Keys().Open(h.voters[0])
 	if err != nil {
 		return nil, err
 	}
-	member, err := h.dialAs(h.voters[0], cert)
+	member, err := h.dialAs(h.voters[0], key.Certificate)
 	if err != nil {
 		return nil, err
 	}

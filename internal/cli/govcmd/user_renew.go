@@ -45,9 +45,9 @@ proxy then use for --as NAME.` + handoverHelp,
 	p, h := command.NewPrinter(env, c), newHandover(env, c)
 	life := addValidFor(c)
 	c.RunE = func(cmd *cobra.Command, a []string) error {
-		files, err := keyfile.OpenRenewal(a[0])
+		files, err := openRenewal(env, a[0])
 		if err != nil {
-			return hint.Add(err, "NAME is the part of the file names before _cert.pem and _privk.pem, for instance keys/user0")
+			return err
 		}
 		ctx, done, err := h.connect(cmd.Context(), a[0])
 		if err != nil {
@@ -64,6 +64,18 @@ proxy then use for --as NAME.` + handoverHelp,
 		return h.print(p, files.Present, keyfile.UserCertificate(a[0]))
 	}
 	return c
+}
+
+func openRenewal(env *command.Env, name string) (*keyfile.Renewal, error) {
+	user, err := env.Keys().OpenUser(name)
+	if err != nil {
+		return nil, hint.Add(err, "NAME is the part of the file names before _cert.pem and _privk.pem, for instance keys/user0, or a key file")
+	}
+	key, err := user.Private()
+	if err != nil {
+		return nil, err
+	}
+	return keyfile.OpenRenewal(name, user.Certificate, key)
 }
 
 // renew takes the steps of a renewal that are still missing.

@@ -12,7 +12,6 @@ import (
 	"synod/client"
 	"synod/internal/base/hint"
 	"synod/internal/cli/command"
-	"synod/internal/cli/pemfile"
 	"synod/internal/cli/propose"
 	"synod/internal/crypto/cose"
 	"synod/internal/verify/keeper"
@@ -52,7 +51,7 @@ func (m *memberCommand) member(cmd *cobra.Command, cl *client.Client) (synod.Mem
 		}
 		return ids[0], nil, nil
 	}
-	signer, err := pemfile.ReadSigner(m.as)
+	signer, err := m.env.Keys().Signer(m.as)
 	if err != nil {
 		return "", nil, err
 	}

@@ -140,6 +140,8 @@ func remedyOf(out keeper.Outcome, dir, url string) string {
 			hint.Quote(cmp.Or(out.Address, url)), hint.Quote(keeper.AnchorFile(dir, out)))
 	case keeper.RemedySign:
 		return "agree with the other members which one counts. If it is the one that runs, run synod trust sign, and then synod keeper setup with a new --dir"
+	case keeper.RemedyHelper:
+		return "find the cause with synod member check-key, as the user that runs the keeper. After a wrong PIN, restart the keeper"
 	case keeper.RemedySetup:
 		return "stop the keeper. If you still want one, run synod keeper setup again"
 	default:

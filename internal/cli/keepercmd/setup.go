@@ -3,12 +3,12 @@ package keepercmd
 import (
 	"cmp"
 	"context"
+	"crypto"
+	"crypto/rsa"
 	"errors"
 	"fmt"
-	"io/fs"
 	"net"
 	"path/filepath"
-	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -19,7 +19,6 @@ import (
 	"synod/internal/cli/monitorcmd"
 	"synod/internal/cli/pemfile"
 	"synod/internal/cli/propose"
-	"synod/internal/store/keyfile"
 	"synod/internal/store/tables"
 	"synod/internal/verify/delegation"
 	"synod/internal/verify/keeper"
@@ -30,6 +29,8 @@ const setupHelp = `Makes a key for your keeper, and tells the service that it ma
 a recovery. That needs no vote, and replaces your earlier keeper. --dir gets all
 that synod keeper run needs, with a copy of your encryption key but without your
 signing key. Keep it secret, on a machine that the operator does not control.
+The copy has no passphrase. A key behind a key helper is not copied: the keeper
+runs the helper.
 
 On hardware, --policy must name the code. On virtual nodes, --host must name who
 starts the nodes: in a managed network, pass --host operator.
@@ -135,10 +136,9 @@ func (s *setupCommand) plan(ctx context.Context, cmd *cobra.Command, cl *client.
 	if err != nil {
 		return plan, err
 	}
-	name := cmp.Or(s.as, strings.TrimSuffix(cmd.Flag("cert").Value.String(), "_cert.pem"))
-	plan.EncryptionKey, err = keyfile.ReadKey(cmp.Or(s.encryptionKey, name+"_enc_privk.pem"))
-	if err != nil && (s.encryptionKey != "" || !errors.Is(err, fs.ErrNotExist)) {
-		return plan, fmt.Errorf("the member's encryption key: %w", err)
+	plan.EncryptionKey, err = s.decrypter(cmd)
+	if err != nil && !errors.Is(err, pemfile.ErrNoEncryptionKey) {
+		return plan, err
 	}
 	for _, host := range s.hosts {
 		certs, err := s.certificatesOf(ctx, cl, host)
@@ -147,10 +147,19 @@ func (s *setupCommand) plan(ctx context.Context, cmd *cobra.Command, cl *client.
 		}
 		plan.Settings.Hosts = append(plan.Settings.Hosts, certs...)
 	}
-	if s.webhook != "" {
-		plan.Webhook, err = monitorcmd.CheckWebhook(ctx, s.env, s.webhook)
+	if s.webhook == "" {
+		return plan, nil
 	}
+	plan.Webhook, err = monitorcmd.CheckWebhook(ctx, s.env, s.webhook)
 	return plan, err
+}
+
+func (s *setupCommand) decrypter(cmd *cobra.Command) (crypto.Decrypter, error) {
+	key, err := s.env.Keys().Open(cmp.Or(s.as, cmd.Flag("cert").Value.String()))
+	if err != nil {
+		return nil, err
+	}
+	return key.Decrypter(s.encryptionKey)
 }
 
 func (s *setupCommand) certificatesOf(ctx context.Context, cl *client.Client, host string) ([]string, error) {
@@ -185,6 +194,10 @@ func (s *setupCommand) show(plan keeper.Plan, out *keeper.Installed) error {
 		command.Warn(s.env, "%s", warning)
 	}
 	dir := s.options.Dir
+	_, copied := plan.EncryptionKey.(*rsa.PrivateKey)
+	if copied && s.env.Keys().UsedPassphrase() {
+		command.Warn(s.env, "the keeper acts without you, so its copy of your encryption key in %s has no passphrase", dir)
+	}
 	result := installed{status: statusOf(out.First), Member: plan.ID, Dir: dir, Keepers: out.Summary}
 	err := s.printer.Line(result, `set up the keeper of member %s in %s; keep that directory secret
 %s

@@ -21,7 +21,6 @@ import (
 	"synod/client"
 	"synod/internal/base/hint"
 	"synod/internal/cli/command"
-	"synod/internal/cli/pemfile"
 	"synod/internal/net/download"
 	"synod/internal/store/ledger"
 	"synod/internal/verify/ledgercheck"
@@ -51,7 +50,7 @@ enabled_operator_features.`,
 	as := c.Flags().String("as", "", "use the client certificate NAME_cert.pem with NAME_privk.pem")
 	from := c.Flags().Uint64("from", 1, "first entry, if the directory is empty")
 	c.RunE = func(cmd *cobra.Command, a []string) error {
-		opts, err := pemfile.ReadClientCertificate(*as)
+		opts, err := env.Keys().ClientCertificate(*as)
 		if err != nil {
 			return err
 		}

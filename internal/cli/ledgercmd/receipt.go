@@ -17,7 +17,6 @@ import (
 	"synod/internal/base/hint"
 	"synod/internal/base/textfile"
 	"synod/internal/cli/command"
-	"synod/internal/cli/pemfile"
 	"synod/internal/crypto/trusted"
 	"synod/internal/verify/report"
 	"synod/receipt"
@@ -46,7 +45,7 @@ against the service's certificate and prints it as JSON, or writes it to --out.`
 		if err != nil {
 			return command.Usagef(cmd, "%w", err)
 		}
-		opts, err := pemfile.ReadClientCertificate(*as)
+		opts, err := env.Keys().ClientCertificate(*as)
 		if err != nil {
 			return err
 		}

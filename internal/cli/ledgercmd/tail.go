@@ -12,7 +12,6 @@ import (
 	"synod"
 	"synod/client"
 	"synod/internal/cli/command"
-	"synod/internal/cli/pemfile"
 	"synod/internal/verify/report"
 )
 
@@ -104,7 +103,7 @@ func printEvent(p *command.Printer, e client.Event) error {
 // feedCaller returns a user's certificate for an application's feed, and a member's for the node's.
 func feedCaller(env *command.Env, name, path string) ([]client.Option, error) {
 	if path == "" || strings.HasPrefix(path, "/node/") {
-		return pemfile.ReadClientCertificate(name)
+		return env.Keys().ClientCertificate(name)
 	}
 	user, err := command.ReadUser(env, name)
 	return user.Options, err

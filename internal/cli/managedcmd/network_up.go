@@ -18,7 +18,6 @@ import (
 	"synod/internal/base/reboot"
 	"synod/internal/cli/activate"
 	"synod/internal/cli/command"
-	"synod/internal/cli/pemfile"
 	"synod/internal/crypto/identity"
 	"synod/internal/managed/armclient"
 	"synod/internal/managed/model"
@@ -103,6 +102,10 @@ func (u *networkUp) run(ctx context.Context, p *command.Printer, props networkPr
 	}
 	certFile, _ := keyfile.Names(member)
 	m, err := readMember(map[string]any{"certificate": certFile, "encryption-key": member + "_enc_pubk.pem", "identifier": "member0"})
+	if err != nil {
+		return err
+	}
+	_, err = u.env.Keys().Signer(member) // without its passphrase, the network could not be opened
 	if err != nil {
 		return err
 	}
@@ -211,7 +214,7 @@ func (u *networkUp) check(ctx context.Context, c *client.Client, address string,
 
 // open checks the service, saves its certificate, activates the member, and waits until the service is open.
 func (u *networkUp) open(ctx context.Context, cl *armclient.Client, net *networkResource, member, serviceCert string) error {
-	signer, err := pemfile.ReadSigner(member)
+	signer, err := u.env.Keys().Signer(member)
 	if err != nil {
 		return err
 	}

@@ -5,21 +5,18 @@ import (
 	"crypto/rsa"
 	"errors"
 	"fmt"
-	"os"
 
 	"synod/client"
-	"synod/internal/base/hint"
 	"synod/internal/base/sha256hex"
 	"synod/internal/base/textfile"
 	"synod/internal/crypto/anykey"
 	"synod/internal/crypto/identity"
-	"synod/internal/store/keyfile"
 )
 
 // Read reads a file with keys or certificates, and returns the part that is to be sent.
 // Whatever else is in the file, such as a private key beside its certificate, stays here.
 func Read(file string, part func([]byte) (string, error)) (string, error) {
-	text, err := textfile.ReadPEM(file)
+	text, err := readPEM(file)
 	if err != nil {
 		return "", err
 	}
@@ -74,46 +71,6 @@ func Certificates(text []byte) (string, error) {
 		return "", errors.New("no PEM block of type CERTIFICATE")
 	}
 	return certs, nil
-}
-
-// readPair reads the files that --as names.
-func readPair(certFile, keyFile string) (cert, key []byte, err error) {
-	cert, key, err = keyfile.ReadPair(certFile, keyFile)
-	if errors.Is(err, os.ErrNotExist) {
-		err = hint.Add(err, "--as is the part of the file names before _cert.pem and _privk.pem, for instance keys/member0")
-	}
-	return cert, key, err
-}
-
-// ReadUser reads the certificate that a person shows as a user, and the key.
-func ReadUser(name string) (cert, key []byte, err error) {
-	_, keyFile := keyfile.Names(name)
-	return readPair(keyfile.UserCertificate(name), keyFile)
-}
-
-// ReadSigner reads a member's certificate and key.
-func ReadSigner(name string) (*client.KeySigner, error) {
-	cert, key, err := readPair(keyfile.Names(name))
-	if err != nil {
-		return nil, err
-	}
-	s, err := client.NewKeySigner(cert, key)
-	if err != nil {
-		return nil, fmt.Errorf("keys of %s: %w", name, err)
-	}
-	return s, nil
-}
-
-// ReadClientCertificate reads the client certificate of a name, if there is one.
-func ReadClientCertificate(name string) ([]client.Option, error) {
-	if name == "" {
-		return nil, nil
-	}
-	cert, key, err := readPair(keyfile.Names(name))
-	if err != nil {
-		return nil, err
-	}
-	return []client.Option{client.WithClientCertificate(cert, key)}, nil
 }
 
 // CertificateDigest returns the SHA-256 of a certificate in hex: the ID of a member or a user.

@@ -12,13 +12,12 @@ import (
 	"synod/client"
 	"synod/internal/base/hint"
 	"synod/internal/cli/command"
-	"synod/internal/cli/pemfile"
 	"synod/internal/verify/candidate"
 	"synod/internal/verify/tally"
 )
 
 // AsHelp explains --as.
-const AsHelp = "sign as the member whose files are NAME_cert.pem and NAME_privk.pem"
+const AsHelp = "sign as the member whose files are NAME_cert.pem and NAME_privk.pem, or whose key file is NAME"
 
 // LoadMembers makes a Member for each name, at least one.
 func LoadMembers(cmd *cobra.Command, c *client.Client, names []string) ([]*client.Member, error) {
@@ -28,7 +27,7 @@ func LoadMembers(cmd *cobra.Command, c *client.Client, names []string) ([]*clien
 	}
 	members := make([]*client.Member, len(names))
 	for i, name := range names {
-		s, err := pemfile.ReadSigner(name)
+		s, err := command.ConnOf(cmd).Env().Keys().Signer(name)
 		if err != nil {
 			return nil, err
 		}

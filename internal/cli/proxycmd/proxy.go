@@ -17,7 +17,6 @@ import (
 	"synod/client"
 	"synod/internal/base/textfile"
 	"synod/internal/cli/command"
-	"synod/internal/cli/pemfile"
 	"synod/internal/net/forward"
 )
 
@@ -106,7 +105,7 @@ func (f *flags) run(ctx context.Context, env *command.Env, p *command.Printer) e
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	go user.WarnDaily(ctx, env) // Goroutine: it only waits and prints, and ends when this function returns.
-	credentials, err := f.credentials(user.Options)
+	credentials, err := f.credentials(env, user.Options)
 	if err != nil {
 		return err
 	}
@@ -162,15 +161,15 @@ func (f *flags) announce(env *command.Env, p *command.Printer, h *handler) error
 	return p.Line(started, "%s\nfingerprint %s\nstate %s\ntrusted %s", address, fingerprint, f.state, trusted)
 }
 
-func (f *flags) credentials(opts []client.Option) ([]client.Option, error) {
+func (f *flags) credentials(env *command.Env, opts []client.Option) ([]client.Option, error) {
 	if f.cose {
-		cert, key, err := pemfile.ReadUser(f.as)
+		key, err := env.Keys().OpenUser(f.as)
 		if err != nil {
 			return nil, err
 		}
-		signer, err := client.NewKeySigner(cert, key)
+		signer, err := key.Signer()
 		if err != nil {
-			return nil, fmt.Errorf("keys of %s: %w", f.as, err)
+			return nil, err
 		}
 		opts = append(opts, client.WithSigner(signer))
 	}

@@ -63,7 +63,7 @@ type approveCommand struct {
 	acceptChanges, keyFile, out string
 	noWait, replaceOriginal     bool
 
-	signers []*client.KeySigner
+	signers []client.Signer
 	pins    trusted.List   // of --service-cert
 	lost    string         // the key of --previous-identity, or else of the pin; may be empty
 	next    []trusted.List // what the member has named as the new key; each must match
@@ -148,7 +148,7 @@ func (a *approveCommand) readFlags(cmd *cobra.Command) error {
 		return command.Usagef(cmd, "--copy and --replace-original exclude each other")
 	}
 	for _, name := range a.as {
-		signer, err := pemfile.ReadSigner(name)
+		signer, err := a.env.Keys().Signer(name)
 		if err != nil {
 			return err
 		}
@@ -220,7 +220,7 @@ func (a *approveCommand) readNext(cmd *cobra.Command) error {
 
 // repeatRounds ends when the member is done, at a refusal, or at the time limit.
 func (a *approveCommand) repeatRounds(parent context.Context) error {
-	ctx, cancel := ctxtime.WithTimeout(parent, a.conn.Timeout)
+	ctx, cancel := command.WithTimeout(parent, a.conn.Timeout)
 	defer cancel()
 	defer a.disconnect()
 	var last error

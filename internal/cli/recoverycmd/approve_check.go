@@ -38,7 +38,7 @@ type attempt struct {
 // approver is a member for whom the check has passed.
 type approver struct {
 	name      string
-	signer    *client.KeySigner
+	signer    client.Signer
 	previous  string            // see signing.Reviewed
 	checked   *founding.Checked // nil if the member has nothing to approve, and so sends no vote and no share
 	proof     string            // why the member believes the new key
@@ -77,7 +77,7 @@ func (a *approveCommand) connect(ctx context.Context) error {
 	return nil
 }
 
-func (a *approveCommand) recordsOf(signer *client.KeySigner) *records.Member {
+func (a *approveCommand) recordsOf(signer client.Signer) *records.Member {
 	m := records.For(a.env.Getenv, a.client, client.NewMember(a.client, signer))
 	m.Policy = a.policy
 	return m

@@ -1,7 +1,6 @@
 package recoverycmd
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -13,7 +12,6 @@ import (
 	"synod/client"
 	"synod/internal/cli/command"
 	"synod/internal/cli/propose"
-	"synod/internal/store/keyfile"
 	"synod/internal/verify/anchors"
 	"synod/internal/verify/candidate"
 	"synod/internal/verify/records"
@@ -22,7 +20,7 @@ import (
 
 // round takes the step that the service's state allows. It returns nil when no step is left.
 func (a *approveCommand) round(ctx context.Context) error {
-	ctx, cancel := context.WithTimeout(ctx, client.GovernanceTimeout)
+	ctx, cancel := command.WithTimeout(ctx, client.GovernanceTimeout)
 	defer cancel()
 	err := a.connect(ctx)
 	if err != nil {
@@ -91,11 +89,10 @@ func (a *approveCommand) sendShare(ctx context.Context, m *approver, r *client.R
 	if !candidate.NeedsShares(r) || !holds || (arrived && m.sentShare) {
 		return nil
 	}
-	key, err := keyfile.ReadKey(cmp.Or(a.keyFile, m.name+"_enc_privk.pem"))
+	key, err := decrypterOf(a.env, m.name, a.keyFile)
 	if err != nil {
-		return fmt.Errorf("the member's encryption key: %w", err)
+		return err
 	}
-	defer clear(key)
 	shares, err := candidate.ReleaseShare(ctx, a.client, client.NewMember(a.client, m.signer), key, m.checked)
 	refused, ok := errors.AsType[*synod.Error](err)
 	if ok && (refused.Code == "ServiceNotWaitingForRecoveryShares" || refused.Code == "NodeAlreadyRecovering") {

@@ -1,11 +1,10 @@
 package recoverycmd
 
 import (
-	"cmp"
 	"context"
+	"crypto"
 	"encoding/json"
 	"errors"
-	"fmt"
 	"net/http"
 
 	"github.com/spf13/cobra"
@@ -13,9 +12,7 @@ import (
 	"synod/client"
 	"synod/internal/base/textfile"
 	"synod/internal/cli/command"
-	"synod/internal/cli/pemfile"
 	"synod/internal/cli/propose"
-	"synod/internal/store/keyfile"
 	"synod/internal/store/wholefile"
 )
 
@@ -26,22 +23,30 @@ func New(env *command.Env) *cobra.Command {
 		command.NewGroup("share", "A member's recovery share", newShareGet(env), newShareSubmit(env)))
 }
 
-// shareOf decrypts the share of the member whose keys are NAME_cert.pem and
-// NAME_enc_privk.pem.
-func shareOf(ctx context.Context, cl *client.Client, name, key string) ([]byte, *client.KeySigner, error) {
-	signer, err := pemfile.ReadSigner(name)
+// decrypterOf returns the encryption key that --as and --encryption-key name.
+func decrypterOf(env *command.Env, name, file string) (crypto.Decrypter, error) {
+	key, err := env.Keys().Open(name)
+	if err != nil {
+		return nil, err
+	}
+	return key.Decrypter(file)
+}
+
+// shareOf fetches and decrypts a member's share.
+func shareOf(ctx context.Context, env *command.Env, cl *client.Client, name, key string) ([]byte, client.Signer, error) {
+	signer, err := env.Keys().Signer(name)
 	if err != nil {
 		return nil, nil, err
 	}
-	private, err := keyfile.ReadKey(cmp.Or(key, name+"_enc_privk.pem"))
+	private, err := decrypterOf(env, name, key)
 	if err != nil {
-		return nil, nil, fmt.Errorf("the member's encryption key: %w", err)
+		return nil, nil, err
 	}
 	sealed, err := cl.EncryptedShare(ctx, signer.ID())
 	if err != nil {
 		return nil, nil, err
 	}
-	share, err := client.DecryptBoundShare(private, sealed)
+	share, err := client.DecryptBoundShareWith(private, sealed)
 	return share, signer, err
 }
 
@@ -76,7 +81,7 @@ After the check, the file has the share encrypted for this recovery, in JSON.`,
 			return err
 		}
 		defer done()
-		share, signer, err := shareOf(ctx, cl, *as, *key)
+		share, signer, err := shareOf(ctx, env, cl, *as, *key)
 		if err != nil {
 			return err
 		}
@@ -129,13 +134,13 @@ Typed in a terminal, it waits for the shares of other members.`,
 		}
 		defer done()
 		var share []byte
-		var signer *client.KeySigner
+		var signer client.Signer
 		if *file != "" {
 			if share, err = textfile.ReadBytes(*file, textfile.SizeMax); err == nil {
-				signer, err = pemfile.ReadSigner(*as)
+				signer, err = env.Keys().Signer(*as)
 			}
 		} else {
-			share, signer, err = shareOf(ctx, cl, *as, *key)
+			share, signer, err = shareOf(ctx, env, cl, *as, *key)
 		}
 		if err != nil {
 			return err

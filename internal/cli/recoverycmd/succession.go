@@ -110,7 +110,7 @@ func (s *successionSigner) afterwards(cmd *cobra.Command, n *command.Conn, names
 
 // signAll has a time limit of its own, because the wait may have been long.
 func (s *successionSigner) signAll(ctx context.Context, n *command.Conn, members []*records.Member, names []string, want signing.Recovery) {
-	ctx, cancel := ctxtime.WithTimeout(ctx, n.Timeout)
+	ctx, cancel := command.WithTimeout(ctx, n.Timeout)
 	defer cancel()
 	for i, m := range members {
 		s.warnOfKeeper(ctx, m)

@@ -1,6 +1,9 @@
 package keyfile
 
 import (
+	"crypto"
+	"crypto/x509"
+	"crypto/x509/pkix"
 	"errors"
 	"fmt"
 	"os"
@@ -27,37 +30,84 @@ type Made struct {
 // private keys. If a file already exists, the error wraps fs.ErrExist and nothing is
 // written.
 func Write(dir, name string, curve identity.Curve, encryption bool) (*Made, error) {
-	return WriteValidFor(dir, name, curve, encryption, Life)
+	return WriteWith(dir, name, Options{Curve: curve, Encryption: encryption, Life: Life})
 }
 
-// WriteValidFor is Write for a certificate with any validity.
-func WriteValidFor(dir, name string, curve identity.Curve, encryption bool, life time.Duration) (*Made, error) {
-	who, err := identity.NewMember(name, curve, time.Now()) // a user's key has the same form
+// Options describe new keys.
+type Options struct {
+	Curve      identity.Curve
+	Encryption bool          // also make an RSA key pair
+	Life       time.Duration // of the certificate
+	// Protect encrypts a private key before it is written. It may be nil.
+	Protect func(keyPEM string) (string, error)
+}
+
+// WriteWith is Write with more choices.
+func WriteWith(dir, name string, o Options) (*Made, error) {
+	who, err := identity.NewMember(name, o.Curve, time.Now()) // a user's key has the same form
 	if err != nil {
 		return nil, fmt.Errorf("make key: %w", err)
 	}
-	if life != Life {
-		who.CertDER, err = withNewDates(who.CertDER, who.Key, life)
+	if o.Life != Life {
+		who.CertDER, err = withNewDates(who.CertDER, who.Key, o.Life)
 		if err != nil {
 			return nil, err
 		}
 		who.CertPEM = identity.CertPEM(who.CertDER)
 	}
-	cert, key := Names(name)
-	files := []newFile{{key, who.KeyPEM, 0o600}, {cert, who.CertPEM, 0o644}}
-	if encryption {
+	names := withPrefix(name)
+	files := []newFile{{names.Key, who.KeyPEM, privateMode}, {names.Certificate, who.CertPEM, 0o644}}
+	if o.Encryption {
 		private, public, err := identity.NewEncryptionKey()
 		if err != nil {
 			return nil, fmt.Errorf("make encryption key: %w", err)
 		}
-		files = append(files, newFile{name + "_enc_privk.pem", private, 0o600}, newFile{name + "_enc_pubk.pem", public, 0o644})
+		files = append(files, newFile{names.EncryptionKey, private, privateMode}, newFile{names.PublicEncryptionKey, public, 0o644})
 	}
-	made := &Made{ID: string(identity.MemberIDOf(who.CertDER))}
+	for i, f := range files {
+		if o.Protect != nil && f.mode == privateMode {
+			files[i].content, err = o.Protect(f.content)
+		}
+		if err != nil {
+			return nil, err
+		}
+	}
+	return writeAll(dir, who.CertDER, files)
+}
+
+// WritePublic is Write for keys that are kept elsewhere. It writes a self-signed certificate, and the
+// public encryption key (PEM) unless that is empty.
+func WritePublic(dir, name string, key crypto.Signer, encryptionKey string, life time.Duration) (*Made, error) {
+	// Commands prefer files, so they would use an old key in place of the new one.
+	old := withPrefix(filepath.Join(dir, name))
+	if exists(old.Key) {
+		return nil, fmt.Errorf("%s: %w", old.Key, os.ErrExist)
+	}
+	if encryptionKey != "" && exists(old.EncryptionKey) {
+		return nil, fmt.Errorf("%s: %w", old.EncryptionKey, os.ErrExist)
+	}
+	der, err := selfSign(&x509.Certificate{Subject: pkix.Name{CommonName: name}, BasicConstraintsValid: true, IsCA: true}, key, life)
+	if err != nil {
+		return nil, fmt.Errorf("make certificate: %w", err)
+	}
+	names := withPrefix(name)
+	files := []newFile{{names.Certificate, identity.CertPEM(der), 0o644}}
+	if encryptionKey != "" {
+		files = append(files, newFile{names.PublicEncryptionKey, encryptionKey, 0o644})
+	}
+	return writeAll(dir, der, files)
+}
+
+func writeAll(dir string, certDER []byte, files []newFile) (*Made, error) {
+	made := &Made{ID: string(identity.MemberIDOf(certDER))}
 	if err := writeNew(dir, files, &made.Files); err != nil {
 		return nil, err
 	}
 	return made, nil
 }
+
+// privateMode marks the files with private keys.
+const privateMode = 0o600
 
 type newFile struct {
 	name, content string

@@ -44,11 +44,11 @@ var ErrIssued = errors.New("the certificate is not self-signed, so only its issu
 
 // UserCertificate returns the name of the file with the certificate that a person shows as a user.
 func UserCertificate(name string) string {
-	if exists(name + userSuffix) {
-		return name + userSuffix
+	files := Locate(name)
+	if exists(files.prefix + userSuffix) {
+		return files.prefix + userSuffix
 	}
-	cert, _ := Names(name)
-	return cert
+	return files.Certificate
 }
 
 func exists(file string) bool {
@@ -65,11 +65,13 @@ func withNewDates(der []byte, key crypto.Signer, life time.Duration) ([]byte, er
 	if !bytes.Equal(old.RawIssuer, old.RawSubject) {
 		return nil, ErrIssued
 	}
+	return selfSign(&x509.Certificate{RawSubject: old.RawSubject, ExtraExtensions: old.Extensions}, key, life)
+}
+
+func selfSign(template *x509.Certificate, key crypto.Signer, life time.Duration) ([]byte, error) {
 	now := time.Now()
-	template := &x509.Certificate{
-		RawSubject: old.RawSubject, ExtraExtensions: old.Extensions,
-		NotBefore: now.Add(-backdated), NotAfter: now.Add(life),
-	}
+	template.NotBefore = now.Add(-backdated)
+	template.NotAfter = now.Add(life)
 	return x509.CreateCertificate(rand.Reader, template, template, key.Public(), key)
 }
 
@@ -86,22 +88,9 @@ type Renewal struct {
 	key  crypto.Signer
 }
 
-// OpenRenewal reads a user's files.
-func OpenRenewal(name string) (*Renewal, error) {
-	_, keyFile := Names(name)
-	cert, key, err := ReadPair(UserCertificate(name), keyFile)
-	if err != nil {
-		return nil, err
-	}
-	r := &Renewal{name: name}
-	r.key, err = anykey.Private(key)
-	if err != nil {
-		return nil, err
-	}
-	r.Present, err = identity.ParseCertPEM(cert)
-	if err != nil {
-		return nil, err
-	}
+// OpenRenewal reads the other certificates of a user's key. A renewal writes only certificates.
+func OpenRenewal(name string, present *x509.Certificate, key crypto.Signer) (*Renewal, error) {
+	r := &Renewal{Present: present, name: Locate(name).prefix, key: key}
 	next, err := r.read(r.NextFile())
 	if err != nil {
 		return nil, err
@@ -109,7 +98,7 @@ func OpenRenewal(name string) (*Renewal, error) {
 	if len(next) > 0 {
 		r.Next = next[0]
 	}
-	r.Earlier, err = r.read(name + earlierSuffix)
+	r.Earlier, err = r.read(r.name + earlierSuffix)
 	return r, err
 }
 
@@ -168,7 +157,10 @@ func (r *Renewal) Finish(isMember bool) error {
 		return err
 	}
 	file := UserCertificate(r.name)
-	if isMember || exists(r.name+"_enc_pubk.pem") { // who has an encryption key may be a member of another service
+	// Who has an encryption key may be a member of another service. And a key file must never be replaced,
+	// because it has the private keys too.
+	files := Locate(r.name)
+	if isMember || exists(files.PublicEncryptionKey) || file == files.Key {
 		file = r.name + userSuffix
 	}
 	r.Present = r.Next

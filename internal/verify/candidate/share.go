@@ -2,23 +2,54 @@ package candidate
 
 import (
 	"context"
+	"crypto"
 	"errors"
+	"fmt"
+	"net/http"
 
+	"synod"
 	"synod/client"
 	"synod/internal/store/founding"
 	"synod/internal/store/secrets"
 	"synod/internal/verify/report"
 )
 
-// ReleaseShare fetches a member's share, decrypts it with encryptionKey (PEM), and submits it encrypted for
+// ErrUnusableShare is the error of TryShare for a share that the key does not decrypt.
+var ErrUnusableShare = errors.New("the member could not use its share in a recovery")
+
+// TryShare decrypts a member's share, and forgets it. It reports whether the member has one.
+func TryShare(ctx context.Context, cl *client.Client, member synod.MemberID, encryptionKey crypto.Decrypter) (bool, error) {
+	encrypted, err := cl.EncryptedShare(ctx, member)
+	refused, ok := errors.AsType[*synod.Error](err)
+	if ok && refused.Status == http.StatusNotFound {
+		return false, nil
+	}
+	if err != nil {
+		return false, err
+	}
+	if encryptionKey == nil {
+		return true, fmt.Errorf("%w: its encryption key is missing", ErrUnusableShare)
+	}
+	plain, err := client.DecryptBoundShareWith(encryptionKey, encrypted)
+	defer clear(plain)
+	if err == nil {
+		_, err = secrets.ParseShare(plain)
+	}
+	if err != nil {
+		return true, fmt.Errorf("%w: %w", ErrUnusableShare, err)
+	}
+	return true, nil
+}
+
+// ReleaseShare fetches a member's share, decrypts it with encryptionKey, and submits it encrypted for
 // the checked candidate. It can be repeated. If this candidate must not get the share, the error is a
 // *report.UnverifiedError. A service that needs no more shares responds with status 403.
-func ReleaseShare(ctx context.Context, cl *client.Client, member *client.Member, encryptionKey []byte, checked *founding.Checked) (*client.SubmittedShares, error) {
+func ReleaseShare(ctx context.Context, cl *client.Client, member *client.Member, encryptionKey crypto.Decrypter, checked *founding.Checked) (*client.SubmittedShares, error) {
 	encrypted, err := cl.EncryptedShare(ctx, member.ID())
 	if err != nil {
 		return nil, err
 	}
-	plain, err := client.DecryptBoundShare(encryptionKey, encrypted)
+	plain, err := client.DecryptBoundShareWith(encryptionKey, encrypted)
 	if err != nil {
 		return nil, err
 	}

@@ -1,6 +1,8 @@
 package keeper
 
 import (
+	"crypto"
+	"crypto/rsa"
 	"crypto/x509"
 	"encoding/json"
 	"errors"
@@ -25,9 +27,10 @@ const (
 	settingsFile   = "keeper.json" // a stored; written last, so that it marks a complete directory
 	keyFile        = "keeper_privk.pem"
 	encryptionFile = "member_enc_privk.pem"
-	trustFile      = "trust.json"   // without code: the monitor must see a vote for other code before it can agree
-	policyFile     = "policy.json"  // the code that the member has named
-	mandateFile    = "mandate.json" // a mandate; missing while all of the set-up holds
+	helperKeyFile  = "member_enc_pubk.pem" // instead of encryptionFile, if a key helper decrypts
+	trustFile      = "trust.json"          // without code: the monitor must see a vote for other code before it can agree
+	policyFile     = "policy.json"         // the code that the member has named
+	mandateFile    = "mandate.json"        // a mandate; missing while all of the set-up holds
 	// WebhookFile has the URL and the secret of the member's webhook, if it has one.
 	WebhookFile = "hook.json"
 )
@@ -50,6 +53,8 @@ type Options struct {
 	Getenv func(string) string
 	Roots  snp.Roots        // of simulated hardware, in tests
 	Now    func() time.Time // may be nil
+	// KeyHelper finds the private half of an encryption key that is in an HSM or a KMS. It may be nil.
+	KeyHelper func(*rsa.PublicKey) (crypto.Decrypter, error)
 }
 
 // Settings are the member's choices.

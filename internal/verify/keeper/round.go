@@ -2,6 +2,7 @@ package keeper
 
 import (
 	"context"
+	"crypto"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -36,13 +37,14 @@ type Keeper struct {
 	options       Options
 	settings      *stored
 	signer        client.Signer
-	encryptionKey []byte   // nil for a member without a share
-	hosts         []string // the fingerprints of Settings.Hosts
+	encryptionKey crypto.Decrypter // nil for a member without a share
+	hosts         []string         // the fingerprints of Settings.Hosts
 	trust, code   *evidence.Policy
 	monitor       *monitor.Monitor
 
-	mandate     mandate
-	hostsSeenAt string // the digest of the members when noteHosts last asked
+	mandate      mandate
+	helperTested time.Time // see testHelper
+	hostsSeenAt  string    // the digest of the members when noteHosts last asked
 
 	clock  clock
 	upkeep upkeep
@@ -59,6 +61,7 @@ const (
 	RemedySign    Remedy = "sign"    // decide between two services
 	RemedySetup   Remedy = "setup"   // set the keeper up again
 	RemedyDisk    Remedy = "disk"    // repair the keeper's directory
+	RemedyHelper  Remedy = "helper"  // repair the key helper
 )
 
 // Outcome is the result of a round.
@@ -124,6 +127,10 @@ func open(o Options, settings *stored) (*Keeper, error) {
 	if err != nil {
 		return nil, err
 	}
+	k.encryptionKey, err = o.readEncryptionKey()
+	if err != nil {
+		return nil, err
+	}
 	k.monitor, err = monitor.Open(k.monitorConfig(), monitor.Directory(o.Dir), k.settings.Wait+overdueAfter)
 	if err != nil {
 		return nil, err
@@ -148,10 +155,6 @@ func load(o Options, settings *stored) (*Keeper, error) {
 	k.signer, err = client.NewKeeperSigner(settings.Delegation, key)
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w: run synod keeper setup again", o.Dir, err)
-	}
-	k.encryptionKey, err = keyfile.ReadKey(o.path(encryptionFile))
-	if err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return nil, err
 	}
 	for _, cert := range settings.Hosts {
 		host, err := trusted.Parse([]byte(cert))

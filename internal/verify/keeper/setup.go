@@ -3,6 +3,7 @@ package keeper
 import (
 	"cmp"
 	"context"
+	"crypto"
 	"crypto/ecdsa"
 	"encoding/json"
 	"errors"
@@ -36,8 +37,8 @@ type Plan struct {
 	// Member signs the delegation. It is nil if the key is kept elsewhere: ID then names the member.
 	Member *client.Member
 	ID     synod.MemberID
-	// EncryptionKey is the member's private one, in PEM. A member without a share needs none.
-	EncryptionKey []byte
+	// EncryptionKey is the member's private one. A member without a share needs none.
+	EncryptionKey crypto.Decrypter
 	// Policy is the member's trust file or policy, or nil. On hardware, it must name code.
 	Policy   *evidence.Policy
 	Settings Settings
@@ -227,7 +228,7 @@ func (s *setup) install(ctx context.Context) error {
 	return errors.Join(
 		s.writePolicy(trustFile, &evidence.Policy{Service: s.out.Trust.Service, Consortium: s.out.Trust.Consortium}),
 		s.writePolicy(policyFile, code),
-		s.writeIfAny(encryptionFile, s.plan.EncryptionKey),
+		s.writeEncryptionKey(),
 		s.writeIfAny(WebhookFile, s.plan.Webhook),
 	)
 }
@@ -321,7 +322,7 @@ func (s *setup) firstRound(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if s.plan.EncryptionKey != nil && (s.ownsKey || s.out.Summary.SharesNeeded == 1) {
+	if s.plan.EncryptionKey != nil && !isInHelper(s.plan.EncryptionKey) && (s.ownsKey || s.out.Summary.SharesNeeded == 1) {
 		s.out.Warnings = append(s.out.Warnings, "your share alone opens the private data, as with a recovery threshold of 1. "+
 			"Whoever steals the keeper's directory and a copy of the ledger can read it all")
 	}

@@ -12,7 +12,6 @@ import (
 	"synod"
 	"synod/client"
 	"synod/internal/base/expiry"
-	"synod/internal/crypto/anykey"
 	"synod/internal/crypto/identity"
 	"synod/internal/store/founding"
 	"synod/internal/verify/monitor"
@@ -44,7 +43,7 @@ func (k *Keeper) keepUp(ctx context.Context, cl *client.Client, poll monitor.Out
 	}
 	ctx, cancel := context.WithTimeout(ctx, k.settings.Timeout)
 	defer cancel()
-	result := errors.Join(checkEncryptionKey(ctx, cl, k.signer.ID(), k.encryptionKey), k.moveOn(ctx, cl, poll))
+	result := errors.Join(checkEncryptionKey(ctx, cl, k.signer.ID(), k.encryptionKey), k.moveOn(ctx, cl, poll), k.testHelper(ctx, cl))
 	seen, err := k.seen(poll.State, "")
 	result = errors.Join(result, err)
 	isOfAnotherKey := func(a *founding.Anchor) bool { return a.ServiceKey != anchor.ServiceKey }
@@ -97,7 +96,7 @@ func (k *Keeper) moveOn(ctx context.Context, cl *client.Client, poll monitor.Out
 }
 
 // checkEncryptionKey refuses a key with which the member's share cannot be read. A member without a share needs none.
-func checkEncryptionKey(ctx context.Context, cl *client.Client, id synod.MemberID, keyPEM []byte) error {
+func checkEncryptionKey(ctx context.Context, cl *client.Client, id synod.MemberID, private crypto.Decrypter) error {
 	members, err := cl.Members(ctx)
 	if err != nil {
 		return err
@@ -106,16 +105,15 @@ func checkEncryptionKey(ctx context.Context, cl *client.Client, id synod.MemberI
 	switch {
 	case i < 0:
 		return refuse(RemedySetup, "its member has left the service")
-	case members[i].PublicEncryptionKey != "" && !isKeyOf(keyPEM, members[i].PublicEncryptionKey):
+	case members[i].PublicEncryptionKey != "" && !isKeyOf(private, members[i].PublicEncryptionKey):
 		return refuse(RemedySetup, "it lacks the present encryption key of its member")
 	}
 	return nil
 }
 
-func isKeyOf(keyPEM []byte, publicPEM string) bool {
-	private, errPrivate := anykey.Private(keyPEM)
-	public, errPublic := identity.ParsePublicKeyPEM([]byte(publicPEM))
-	if errPrivate != nil || errPublic != nil {
+func isKeyOf(private crypto.Decrypter, publicPEM string) bool {
+	public, err := identity.ParsePublicKeyPEM([]byte(publicPEM))
+	if private == nil || err != nil {
 		return false
 	}
 	own, ok := private.Public().(interface{ Equal(crypto.PublicKey) bool })

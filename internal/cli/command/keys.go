@@ -1,0 +1,41 @@
+package command
+
+import (
+	"context"
+	"errors"
+
+	"synod/client"
+	"synod/internal/cli/pemfile"
+	"synod/internal/verify/candidate"
+)
+
+// OpenKeys gives a command its keyring. Its questions and its key helpers end with ctx.
+func (e *Env) OpenKeys(ctx context.Context) {
+	e.keys = &pemfile.Keyring{
+		Context: ctx, Getenv: e.Getenv, ConfigDir: ConfigDir(e.Getenv), Stderr: e.Stderr, Pause: PauseTimeouts,
+		Ask: func(prompt string) ([]byte, error) { return ReadSecret(ctx, e, prompt) },
+	}
+}
+
+// Keys returns the keyring, which opens the names of --as.
+func (e *Env) Keys() *pemfile.Keyring {
+	if e.keys == nil { // a test runs one command by itself
+		e.OpenKeys(context.Background())
+	}
+	return e.keys
+}
+
+// warnOfBoundShares tries the share of each member whose key helper takes no OAEP label. The others can bind the
+// shares without that member, who would otherwise learn of it in a recovery.
+func warnOfBoundShares(ctx context.Context, env *Env, cl *client.Client) {
+	for _, key := range env.Keys().WithoutLabels() {
+		decrypter, err := key.Decrypter("")
+		if err == nil {
+			_, err = candidate.TryShare(ctx, cl, key.ID(), decrypter)
+		}
+		if errors.Is(err, candidate.ErrUnusableShare) {
+			Warn(env, "%s could not help in a recovery: its key helper fails at its share. If the members have passed set_bound_shares, "+
+				"they must undo that, or give it another encryption key. See docs/govern/hardware-keys.md", key.Name)
+		}
+	}
+}
