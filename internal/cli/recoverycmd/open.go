@@ -3,13 +3,16 @@ package recoverycmd
 import (
 	"cmp"
 	"errors"
+	"fmt"
 
 	"github.com/spf13/cobra"
 
 	"synod/client"
+	"synod/internal/base/hint"
 	"synod/internal/cli/command"
 	"synod/internal/cli/pemfile"
 	"synod/internal/cli/propose"
+	"synod/internal/crypto/identity"
 	"synod/internal/crypto/trusted"
 	"synod/internal/verify/candidate"
 )
@@ -51,6 +54,9 @@ renewal. The service then waits for recovery shares.` + checkHelp + signHelp,
 			if check.found != nil {
 				args.Previous = string(check.found.PEM())
 			}
+			if err == nil {
+				err = refuseSameIdentity(args.Previous, args.Next)
+			}
 			if err != nil || offline {
 				return err
 			}
@@ -76,6 +82,18 @@ renewal. The service then waits for recovery shares.` + checkHelp + signHelp,
 	check.addFlags(env, c)
 	c.Flags().StringVar(&nextFile, "next-identity", "", "PEM file with the certificate of the recovered service (default --service-cert)")
 	return c
+}
+
+// refuseSameIdentity stops a proposal that could never be applied, and would stay open.
+func refuseSameIdentity(previousPEM, nextPEM string) error {
+	previous, errPrevious := identity.ParseCertPEM([]byte(previousPEM))
+	next, errNext := identity.ParseCertPEM([]byte(nextPEM))
+	same := errPrevious == nil && errNext == nil && trusted.Fingerprint(previous) == trusted.Fingerprint(next)
+	if !same {
+		return nil
+	}
+	return hint.Add(fmt.Errorf("the previous and the next identity have the same key, %s, but a recovered service has a new one", trusted.Fingerprint(next)),
+		"pass your copy of the certificate from before the loss with --previous-identity, or use synod recovery approve")
 }
 
 // sameKey reports whether two files have certificates of one key.
