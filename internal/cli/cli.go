@@ -3,6 +3,7 @@ package cli
 import (
 	"context"
 	"io"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -32,6 +33,9 @@ import (
 // Arguments that start with a flag are the command line of a CCF node, so that synod can
 // replace CCF's binary.
 func Run(ctx context.Context, env command.Env, args []string) int {
+	if len(args) == 1 && args[0] == "--version" && env.OnTerminal() {
+		args = []string{"version"} // programs expect the output of a CCF node
+	}
 	if code, ok := runNode(&env, args); ok {
 		return code
 	}
@@ -59,7 +63,8 @@ func IsNode(args []string) bool {
 	if args[0] == "node" {
 		return len(args) == 1 || args[1] != "-h" && args[1] != "--help"
 	}
-	return strings.HasPrefix(args[0], "-") && args[0] != "-h" && args[0] != "--help"
+	flag, _, _ := strings.Cut(args[0], "=")
+	return strings.HasPrefix(flag, "-") && !slices.Contains([]string{"-h", "--help", "--context"}, flag)
 }
 
 // Command returns the whole command tree, for manuals and completions.
@@ -78,9 +83,7 @@ func newRoot(env *command.Env) *cobra.Command {
 		Args:          cobra.ArbitraryArgs,
 	}
 	root.CompletionOptions.DisableDefaultCmd = true
-	root.SetFlagErrorFunc(func(c *cobra.Command, err error) error {
-		return command.Usagef(c, "%w", err)
-	})
+	root.SetFlagErrorFunc(command.FlagError)
 	identity := attestcmd.NewIdentity(env)
 	identity.AddCommand(managedcmd.NewIdentityHistory(env))
 	root.AddCommand(
@@ -92,17 +95,10 @@ func newRoot(env *command.Env) *cobra.Command {
 		imagecmd.New(env), migratecmd.New(env), monitorcmd.New(env), keepercmd.New(env), proxycmd.New(env), versioncmd.New(env),
 	)
 	root.AddCommand(newLinuxCommands(env)...)
+	root.AddCommand(newCompletion(env))
+	groupByRole(root)
+	addVerbs(root.Commands())
 	summarize(root.Commands())
 	command.GuardChecks(root)
 	return root
-}
-
-// summarize starts the help of each command with its short description.
-func summarize(commands []*cobra.Command) {
-	for _, c := range commands {
-		if c.Long != "" {
-			c.Long = c.Short + ".\n\n" + c.Long
-		}
-		summarize(c.Commands())
-	}
 }

@@ -64,5 +64,6 @@ Exit codes: 0 stopped or checked; 1 failed; 103 the configuration file cannot be
 read, or the PID file exists; 105 the configuration, a file that it names or an
 option is invalid; 106 --config is missing; 109 unknown option or argument.`,
 		Example: "  synod node --config node.json --log-level info",
+		RunE:    command.RunGroup, // without one, the help would not list it among the commands
 	}
 }

@@ -25,6 +25,7 @@ var ranElsewhere = map[string]string{
 // withoutFormat are commands that print no result of their own to format.
 var withoutFormat = map[string]string{
 	"synod node":          "CCF's command line",
+	"synod completion":    "a shell script",
 	"synod app trace":     "a filter of text",
 	"synod ledger export": "JSON, always",
 	"synod attest policy": "a policy file, always",

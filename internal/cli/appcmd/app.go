@@ -28,6 +28,7 @@ import (
 // New makes the command synod app.
 func New(env *command.Env) *cobra.Command {
 	return command.NewGroup("app", "Build and deploy a JavaScript or TypeScript application",
+		newAppShow(env), newAppRemove(env),
 		newAppInit(env), newAppBuild(env), newAppDeploy(env), newAppDiff(env), newAppPage(env), newAppRollback(env), newAppTest(env), newAppTrace(env), newAppVerify(env))
 }
 

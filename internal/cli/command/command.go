@@ -34,7 +34,7 @@ func RunGroup(c *cobra.Command, args []string) error {
 	if len(args) == 0 {
 		return c.Help()
 	}
-	return Usagef(c, "unknown command %q", strings.TrimSpace(c.CommandPath()+" "+args[0]))
+	return UnknownCommand(c, args[0])
 }
 
 // NewGroup makes a command that only has subcommands.

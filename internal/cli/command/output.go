@@ -40,12 +40,19 @@ func (f *format) Set(s string) error {
 type Printer struct {
 	Out    io.Writer
 	format format
+	only   *selection // set by the commands of NewShow
+}
+
+// outputFlag is -o. NewShow finds a command's printer through it.
+type outputFlag struct {
+	*format
+	printer *Printer
 }
 
 // NewPrinter adds -o to a command.
 func NewPrinter(env *Env, c *cobra.Command) *Printer {
 	p := &Printer{Out: env.Stdout, format: formatTable}
-	c.Flags().VarP(&p.format, "output", "o", "output format")
+	c.Flags().VarP(outputFlag{&p.format, p}, "output", "o", "output format")
 	if env.OnPrinter != nil {
 		env.OnPrinter(c)
 	}
@@ -85,6 +92,9 @@ func PrintList[T any](p *Printer, list []T, header []string, row func(T) []strin
 	rows := make([][]string, len(list))
 	for i, v := range list {
 		rows[i] = row(v)
+	}
+	if p.only != nil {
+		return printSelected(p, list, header, rows)
 	}
 	return p.Table(list, header, rows)
 }

@@ -13,7 +13,7 @@ import (
 
 // New makes the command synod constitution.
 func New(env *command.Env) *cobra.Command {
-	return command.NewGroup("constitution", "Analyse and upgrade constitutions: the rules by which members decide", newConstitutionJoin(env), newConstitutionLint(env), newConstitutionUpgrade(env))
+	return command.NewGroup("constitution", "Analyse and upgrade constitutions: the rules by which members decide", newConstitutionJoin(env), newConstitutionLint(env), newConstitutionShow(env), newConstitutionUpgrade(env))
 }
 
 func newConstitutionLint(env *command.Env) *cobra.Command {

@@ -3,13 +3,17 @@ package govcmd
 import (
 	"context"
 	"encoding/json"
+	"fmt"
 	"maps"
 	"slices"
 	"strconv"
+	"strings"
 
 	"github.com/spf13/cobra"
 
 	"synod/client"
+	"synod/internal/base/hint"
+	"synod/internal/base/printable"
 	"synod/internal/cli/command"
 	"synod/internal/cli/propose"
 )
@@ -17,7 +21,7 @@ import (
 // NewJWT makes the command synod jwt.
 func NewJWT(env *command.Env) *cobra.Command {
 	return command.NewGroup("jwt", "Issuers of bearer tokens that a service trusts",
-		newJWTAdd(env), newJWTKeys(env), newJWTList(env), newJWTRemove(env))
+		newJWTAdd(env), newJWTKeys(env), newJWTList(env), newJWTShow(env), newJWTRemove(env))
 }
 
 func newJWTAdd(env *command.Env) *cobra.Command {
@@ -123,5 +127,35 @@ func newJWTList(env *command.Env) *cobra.Command {
 			rows = append(rows, []string{issuer, strconv.Itoa(keys[issuer])})
 		}
 		return p.Table(trust, []string{"issuer", "keys"}, rows)
+	})
+}
+
+func newJWTShow(env *command.Env) *cobra.Command {
+	return command.NewQuery(env, &cobra.Command{
+		Use:     "show ISSUER",
+		Short:   "Show a token issuer's settings, and the IDs of its keys",
+		Example: "  synod jwt show https://login.example.com",
+		Args:    command.Args(cobra.ExactArgs(1)),
+	}, func(ctx context.Context, cl *client.Client, p *command.Printer, a []string) error {
+		var trust jwtTrust
+		err := cl.Governance(ctx, "service/jwk", &trust)
+		if err != nil {
+			return err
+		}
+		issuer := a[0]
+		settings, known := trust.Issuers[issuer]
+		if !known {
+			return hint.Add(fmt.Errorf("there is no issuer %q", issuer), "see synod jwt list")
+		}
+		ids := []string{}
+		for _, id := range slices.Sorted(maps.Keys(trust.Keys)) {
+			for _, k := range trust.Keys[id] {
+				if k.Issuer == issuer {
+					ids = append(ids, id)
+				}
+			}
+		}
+		return p.Line(map[string]any{"issuer": issuer, "settings": settings, "keys": ids}, "issuer:    %s\nsettings:  %s\nkeys:      %s",
+			printable.Escape(issuer), printable.Escape(string(settings)), printable.Escape(strings.Join(ids, ", ")))
 	})
 }

@@ -63,6 +63,13 @@ func newBackupList(env *command.Env) *cobra.Command {
 	return c
 }
 
+func newBackupShow(env *command.Env) *cobra.Command {
+	return command.NewShow(newBackupList(env), command.Show{
+		Use: "show [NAME] BACKUP", Short: "Show one backup", Example: "  synod backup show bank monday",
+		What: "backup", IDColumn: "backup",
+	})
+}
+
 func listBackups(ctx context.Context, cl *armclient.Client, address string) (backups []model.BackupRecord, err error) {
 	err = armclient.List(ctx, cl, address, func(b model.BackupRecord) error {
 		backups = append(backups, b)

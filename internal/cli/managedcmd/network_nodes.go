@@ -19,6 +19,17 @@ import (
 
 func newNetworkNodes(env *command.Env) *cobra.Command {
 	c := newNodesList(env)
+	// "nodes list NAME" is no subcommand, because "nodes list" must keep meaning the network named list.
+	withoutVerb := func(next func(*cobra.Command, []string) error) func(*cobra.Command, []string) error {
+		return func(cmd *cobra.Command, args []string) error {
+			hasOtherName := len(args) == 2 || (len(args) == 1 && env.UsesContext())
+			if hasOtherName && args[0] == "list" {
+				args = args[1:]
+			}
+			return next(cmd, args)
+		}
+	}
+	c.Args, c.RunE = withoutVerb(c.Args), withoutVerb(c.RunE)
 	c.AddCommand(newNodesReplace(env))
 	return c
 }
@@ -90,12 +101,16 @@ code 1: someone must act.`,
 		props := &net.Properties
 		var wrong []string
 		if props.condition(model.ConditionAvailable).Status != "True" { // also if that is wanted, or not known yet
-			wrong = append(wrong, model.ConditionAvailable)
+			wrong = append(wrong, "not "+model.ConditionAvailable)
 		}
 		for _, cond := range props.Conditions {
 			serious := severityOf(cond) == model.SeverityWarning || severityOf(cond) == model.SeverityError
-			if serious && cond.Type != model.ConditionAvailable {
+			switch {
+			case !serious || cond.Type == model.ConditionAvailable:
+			case cond.Status == "True":
 				wrong = append(wrong, cond.Type)
+			default:
+				wrong = append(wrong, "not "+cond.Type)
 			}
 		}
 		var err error

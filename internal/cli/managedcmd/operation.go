@@ -43,8 +43,8 @@ func took(from, to time.Time) string {
 
 // NewOperation makes the command synod operation.
 func NewOperation(env *command.Env) *cobra.Command {
-	return command.NewGroup("operation", "Long-running operations of a managed service: show, wait, cancel",
-		newOperationShow(env), newOperationWait(env), newOperationCancel(env))
+	return command.NewGroup("operation", "Long-running operations of a managed service: list, show, wait, cancel",
+		newOperationList(env), newOperationShow(env), newOperationWait(env), newOperationCancel(env))
 }
 
 func operationPath(name string) string {

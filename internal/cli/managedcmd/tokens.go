@@ -17,7 +17,8 @@ import (
 
 // NewTokens makes the command synod server tokens.
 func NewTokens(env *command.Env) *cobra.Command {
-	return command.NewGroup("tokens", "Personal access tokens, with which scripts and tools act for a user", newTokensCreate(env), newTokensList(env), newTokensRenew(env), newTokensRevoke(env))
+	return command.NewGroup("tokens", "Personal access tokens, with which scripts and tools act for a user",
+		newTokensCreate(env), newTokensList(env), newTokensShow(env), newTokensRenew(env), newTokensRevoke(env))
 }
 
 // callTokens sends one request about access tokens. The path of call is relative to their list.
@@ -79,6 +80,13 @@ func newTokensList(env *command.Env) *cobra.Command {
 		})
 	}
 	return c
+}
+
+func newTokensShow(env *command.Env) *cobra.Command {
+	return command.NewShow(newTokensList(env), command.Show{
+		Use: "show ID", Short: "Show an access token, without its secret", Example: "  synod server tokens show k3vq7m2xw5ab",
+		What: "token", IDColumn: "id", NameColumn: "name",
+	})
 }
 
 func newTokensRenew(env *command.Env) *cobra.Command {

@@ -21,7 +21,7 @@ import (
 )
 
 func newServerReleases(env *command.Env) *cobra.Command {
-	return command.NewGroup("releases", "Releases: the binaries that nodes of a managed service can run", newReleasesAdd(env), newReleasesList(env))
+	return command.NewGroup("releases", "Releases: the binaries that nodes of a managed service can run", newReleasesAdd(env), newReleasesList(env), newReleasesShow(env))
 }
 
 func newReleasesAdd(env *command.Env) *cobra.Command {
@@ -189,4 +189,11 @@ func newReleasesList(env *command.Env) *cobra.Command {
 		})
 	}
 	return c
+}
+
+func newReleasesShow(env *command.Env) *cobra.Command {
+	return command.NewShow(newReleasesList(env), command.Show{
+		Use: "show RELEASE", Short: "Show one release", Example: "  synod server releases show next --data managed",
+		What: "release", IDColumn: "release",
+	})
 }

@@ -7,6 +7,8 @@ import (
 	"errors"
 	"fmt"
 	"os/user"
+	"slices"
+	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -17,7 +19,7 @@ import (
 )
 
 func newServerRoles(env *command.Env) *cobra.Command {
-	return command.NewGroup("roles", "Roles: the rights of users on a managed service", newRolesList(env), newRolesAdd(env), newRolesRemove(env))
+	return command.NewGroup("roles", "Roles: the rights of users on a managed service", newRolesList(env), newRolesShow(env), newRolesAdd(env), newRolesRemove(env))
 }
 
 // addServerData adds the flag that names a server's data directory.
@@ -36,16 +38,30 @@ func withStore(ctx context.Context, data string, fn func(*model.Store) error) er
 }
 
 func newRolesList(env *command.Env) *cobra.Command {
-	c := &cobra.Command{
+	return listingRoles(env, &cobra.Command{
 		Use: "list", Short: "List the assigned roles", Example: "  synod server roles list --data managed", Args: command.Args(cobra.NoArgs),
-	}
+	})
+}
+
+func newRolesShow(env *command.Env) *cobra.Command {
+	return listingRoles(env, &cobra.Command{
+		Use: "show PRINCIPAL", Short: "Show the roles that are assigned to one principal",
+		Example: "  synod server roles show group:ops --data managed", Args: command.Args(cobra.ExactArgs(1)),
+	})
+}
+
+// listingRoles makes c print the assigned roles: all, or those of the principal in its argument.
+func listingRoles(env *command.Env, c *cobra.Command) *cobra.Command {
 	p := command.NewPrinter(env, c)
 	data := addServerData(env, c)
-	c.RunE = func(cmd *cobra.Command, _ []string) error {
+	c.RunE = func(cmd *cobra.Command, args []string) error {
 		return withStore(cmd.Context(), *data, func(s *model.Store) error {
 			all, err := s.RoleAssignments(cmd.Context())
 			if err != nil {
 				return err
+			}
+			if len(args) > 0 {
+				all = slices.DeleteFunc(all, func(a model.RoleAssignment) bool { return !strings.EqualFold(a.Principal, args[0]) })
 			}
 			return command.PrintList(p, all, []string{"role", "principal", "scope", "since", "by"}, func(a model.RoleAssignment) []string {
 				return []string{a.Role, a.Principal, a.Scope, a.AddedAt.Format("2006-01-02 15:04"), a.AddedBy}

@@ -79,7 +79,7 @@ files.`,
 	noPortal := c.Flags().Bool("no-portal", false, "do not serve the portal")
 	c.RunE = func(cmd *cobra.Command, args []string) error {
 		if len(args) > 0 {
-			return command.Usagef(cmd, "unknown command %q", "synod server "+args[0])
+			return command.UnknownCommand(cmd, args[0])
 		}
 		o, err := flags.options(env, cmd)
 		if err != nil {

@@ -1,0 +1,39 @@
+package constitutioncmd
+
+import (
+	"context"
+	"io"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"synod/client"
+	"synod/internal/base/printable"
+	"synod/internal/cli/command"
+)
+
+func newConstitutionShow(env *command.Env) *cobra.Command {
+	return command.NewQuery(env, &cobra.Command{
+		Use:     "show",
+		Short:   "Print the constitution of a service",
+		Example: "  synod constitution show",
+		Args:    command.Args(cobra.NoArgs),
+	}, func(ctx context.Context, cl *client.Client, p *command.Printer, _ []string) error {
+		var text []byte
+		err := cl.Governance(ctx, "service/constitution", &text)
+		if err != nil {
+			return err
+		}
+		if p.WantsJSON() {
+			return p.JSON(map[string]string{"constitution": string(text)})
+		}
+		lines := strings.Split(string(text), "\n")
+		if env.OnTerminal() { // control characters could hide code there; a file gets the exact bytes
+			for i, line := range lines {
+				lines[i] = printable.Escape(strings.ReplaceAll(line, "\t", "    "))
+			}
+		}
+		_, err = io.WriteString(p.Out, strings.Join(lines, "\n"))
+		return err
+	})
+}
