@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"synod"
+	"synod/internal/store/founding"
 	"synod/receipt"
 )
 
@@ -17,6 +18,17 @@ type losses struct {
 func (l *losses) add(count uint64, text string) {
 	l.texts = append(l.texts, text)
 	l.count = max(l.count, count, 1)
+}
+
+// addIfLacking adds a loss if a recovered ledger lacks the anchor, which may be nil.
+func (l *losses) addIfLacking(ledger *founding.Previous, anchor *founding.Anchor) {
+	if anchor == nil {
+		return
+	}
+	loss := ledger.Lacks(anchor)
+	if loss != nil {
+		l.add(loss.Lost, loss.Error())
+	}
 }
 
 func (l *losses) refuse(accepted uint64) error {

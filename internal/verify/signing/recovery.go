@@ -65,11 +65,8 @@ func (d *decision) checkRecoveries(made recoveries, path []string, want Recovery
 		if anchor != nil {
 			seen = anchor
 			hardware = hardware || anchor.Hardware
-			loss := r.statement.Previous.Lacks(anchor)
-			if loss != nil {
-				lost.add(loss.Lost, loss.Error())
-			}
 		}
+		lost.addIfLacking(r.statement.Previous, anchor)
 		hardware = hardware || r.row.Evidence.OnHardware()
 		err = r.check(evidence.Options{Policy: d.in.Policy, Roots: want.Roots}, hardware)
 		if err != nil {

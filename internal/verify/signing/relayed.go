@@ -57,7 +57,7 @@ func CheckRelayed(node *evidence.Gatherer, certificate string, known Remembered,
 	if steps < 1 {
 		return nil, refuse(ReasonRecovery, "no recovery leads from the key %s to the service %s", known.Key, m.key)
 	}
-	found := known.compare(made[m.key])
+	found := known.compare(made, keys[:steps])
 	hardware := known.Hardware
 	for _, key := range slices.Backward(keys[:steps]) {
 		hardware = hardware || made[key].row.Evidence.OnHardware()
@@ -83,25 +83,25 @@ func CheckRelayed(node *evidence.Gatherer, certificate string, known Remembered,
 	return found, nil
 }
 
-// compare finds what a recovered ledger lacks, and what has changed in it.
-func (k Remembered) compare(r *recovery) *Findings {
-	previous := r.statement.Previous
+// compare finds what the recoveries that made the keys, newest first, have lost or changed. The newest alone is
+// not enough: after an earlier one, new transactions take the numbers of lost ones, and tables can be changed back.
+func (k Remembered) compare(made recoveries, keys []string) *Findings {
 	var lost losses
-	if k.Anchor != nil {
-		loss := previous.Lacks(k.Anchor)
-		if loss != nil {
-			lost.add(loss.Lost, loss.Error())
+	var changes []string
+	for _, key := range slices.Backward(keys) {
+		s := made[key].statement
+		lost.addIfLacking(s.Previous, k.Anchor)
+		missing := uint64(k.Seen.SeqNo - min(k.Seen.SeqNo, s.Previous.Last.SeqNo))
+		if missing > lost.count {
+			lost.add(missing, fmt.Sprintf("the ledger ends at %s, but you have seen %s", s.Previous.Last, k.Seen))
+		}
+		for _, change := range slices.Concat(changedTables(s, k.Anchor), changedJoinPolicy(s, k.Anchor)) {
+			if !slices.Contains(changes, change) {
+				changes = append(changes, change)
+			}
 		}
 	}
-	missing := uint64(k.Seen.SeqNo - min(k.Seen.SeqNo, previous.Last.SeqNo))
-	if missing > lost.count {
-		lost.add(missing, fmt.Sprintf("the ledger ends at %s, but you have seen %s", previous.Last, k.Seen))
-	}
-	changes := changedTables(r.statement, k.Anchor)
-	// Before a share, this one counts too: it decides which code gets the secrets once the service is open.
-	if k.Anchor != nil && k.Anchor.Tables.JoinPolicy != r.statement.Tables.JoinPolicy {
-		changes = append(changes, fmt.Sprintf("%s %.64q", groupJoinPolicy, r.statement.Tables.JoinPolicy))
-	}
+	r := made[keys[0]]
 	return &Findings{
 		Recovery: &founding.Checked{Statement: *r.statement, Digest: founding.Digest(r.row.Statement), Seen: k.Anchor},
 		Loss:     strings.Join(lost.texts, "; "),

@@ -105,3 +105,18 @@ func TestRelayedRecoveryNeedsEvidenceOrAKnownHost(t *testing.T) {
 		}
 	}
 }
+
+func TestSecondRecoveryDoesNotHideTheLossOrChangeOfTheFirst(t *testing.T) {
+	recovered := func(last synod.SeqNo, joinPolicy string) *recovery {
+		previous := &founding.Previous{Last: synod.TxID{View: 2, SeqNo: last}, ViewStarts: []synod.SeqNo{1, 1}}
+		return &recovery{row: &tables.Founding{}, statement: &founding.Statement{Previous: previous, Tables: founding.Digests{JoinPolicy: joinPolicy}}}
+	}
+	known := Remembered{
+		Anchor: &founding.Anchor{Committed: synod.TxID{View: 2, SeqNo: 10}, Tables: founding.Digests{JoinPolicy: "ours"}},
+		Seen:   synod.TxID{View: 2, SeqNo: 20},
+	}
+	found := known.compare(recoveries{"first": recovered(12, "other"), "second": recovered(30, "ours")}, []string{"second", "first"})
+	if found.Lost != 8 || len(found.Changes) != 1 {
+		t.Errorf("got a loss of %d and the changes %q, want 8 and the join policy", found.Lost, found.Changes)
+	}
+}
