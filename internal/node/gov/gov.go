@@ -76,6 +76,7 @@ func (g *gov) auditing() bool { return g.now == nil }
 var Lists = append([]string{
 	"/members/proposals", "/service/javascript-app", "/service/javascript-modules",
 	"/service/members", "/service/users", "/service/nodes", "/members", "/proposals", "/jwt_keys/all",
+	"/service/ci-keys",
 }, classicTablePaths()...)
 
 // handler responds to a request whose api-version has been accepted.

@@ -4,6 +4,7 @@ import (
 	"synod"
 	"synod/app"
 	"synod/internal/crypto/attest"
+	"synod/internal/crypto/note"
 	"synod/internal/store/tables"
 )
 
@@ -33,6 +34,8 @@ var schemaTypes = map[string]func(*app.Schemas) string{
 	"Node":                 generate[nodeJSON],
 	"NodeList":             generate[listJSON[nodeJSON]],
 	"KeeperList":           generate[listJSON[keeperMessagesJSON]],
+	"NoteList":             generate[note.List],
+	"CiKeyList":            generate[listJSON[note.Member]],
 	"SuccessionList":       generate[listJSON[[]byte]],
 	"TransactionStatus":    generate[statusJSON],
 }

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"synod/app"
+	"synod/internal/crypto/note"
 )
 
 // route is an endpoint of the dated API. Both the application and its OpenAPI documents are made from
@@ -18,6 +19,7 @@ type route struct {
 	message      string // for a POST, the type of the member's signed message; "" for a GET
 	beforeActive bool   // a member may send it before it is active
 	keeper       bool   // a member's keeper may send it too
+	ciKey        bool   // a member's CI key may send it too, so the handler verifies the signature instead of a policy
 
 	// The rest is only for the documents.
 	id, summary string
@@ -30,6 +32,8 @@ type route struct {
 func (g *gov) add(r route) {
 	h := g.handle(r.since, r.handler)
 	switch {
+	case r.ciKey:
+		g.app.Post(r.path, h).Hide()
 	case r.message != "":
 		g.app.Post(r.path, h, r.policy()).Hide()
 	case r.primary:
@@ -53,7 +57,7 @@ func (r route) policy() app.Policy {
 }
 
 func (g *gov) routes() []route {
-	return slices.Concat(g.memberRoutes(), g.keeperRoutes(), g.serviceRoutes())
+	return slices.Concat(g.memberRoutes(), g.keeperRoutes(), g.noteRoutes(), g.serviceRoutes())
 }
 
 func (g *gov) memberRoutes() []route {
@@ -144,6 +148,31 @@ func (g *gov) keeperRoutes() []route {
 		{
 			path: "/service/keepers", handler: g.listKeepers, primary: true,
 			id: "listKeepers", summary: "The members' delegations, and the newest reports of their keepers", returns: "KeeperList",
+		},
+	}
+}
+
+func (g *gov) noteRoutes() []route {
+	return []route{
+		{
+			path: "/members/proposals/{proposalId}/notes:submit", handler: g.submitNote,
+			id: "submitNote", summary: "Publish a comment or a source statement on an open proposal", noContent: "Success.",
+			message: note.TypeComment + " or " + note.TypeStatement, ciKey: true,
+			payload: `The member's CI key may sign a source statement too. The node stores the message, and readers check its payload. It is no vote.`,
+		},
+		{
+			path: "/members/proposals/{proposalId}/notes", handler: g.listNotes,
+			id: "listNotes", summary: "The comments and source statements of active members on a proposal", returns: "NoteList",
+		},
+		{
+			path: "/members/ci-keys:set", handler: g.setCIKey,
+			id: "setCiKey", summary: "Name or revoke the key that signs source statements for the member", noContent: "Success.",
+			message: note.TypeCIKey,
+			payload: `The payload is {"version": 1, "certificate": base64}. Without certificate, it revokes the member's CI key.`,
+		},
+		{
+			path: "/service/ci-keys", handler: g.listCIKeys,
+			id: "listCiKeys", summary: "The messages in which active members have named or revoked their CI keys", returns: "CiKeyList",
 		},
 	}
 }
