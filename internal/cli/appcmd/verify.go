@@ -1,9 +1,12 @@
 package appcmd
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"os"
+	"regexp"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -30,6 +33,8 @@ type verdict struct {
 	OtherActions int `json:"other_actions"`
 	// Trusted is the key of the service from which the application was read; nil for a proposal in a file.
 	Trusted *string `json:"trusted"`
+	// Published says that the service has committed a signed statement of this result.
+	Published bool `json:"published,omitempty"`
 }
 
 func newAppVerify(env *command.Env) *cobra.Command {
@@ -39,22 +44,36 @@ func newAppVerify(env *command.Env) *cobra.Command {
 		Long: `Builds the application in a directory, and compares it with a proposal or with
 the deployed application: modules, endpoints, and the source that members are
 shown. Runs no code of the checkout, and contacts only the service. Install the
-packages first, with npm ci --ignore-scripts. Exit code 3: they differ.`,
-		Example: "  synod app verify . --proposal 5f3c…\n  synod app verify .",
+packages first, with npm ci --ignore-scripts. Exit code 3: they differ.
+
+With --as, it signs the result, "matches" or "differs", and publishes it with
+your checkout's repository and commit. The other members see this statement on
+the proposal. It is no vote, and replaces that key's earlier statement. A
+context's key is never used for it. For a CI job, see synod app ci-key add.`,
+		Example: "  synod app verify . --proposal 5f3c…\n  synod app verify . --proposal 5f3c… --as keys/member1\n  synod app verify .",
 		Args:    command.Args(cobra.ExactArgs(1)),
 	}
 	p, n := command.NewPrinter(env, c), command.NewConn(env, c)
 	proposal := c.Flags().String("proposal", "", "ID or file of a proposal (default: the deployed application)")
 	challenge := c.Flags().String("challenge", "", "value from the portal's page; prints the verification code for that page")
+	c.Flags().String("as", "", "sign the result with this key of a member or of its CI, and publish it on the proposal")
 	c.RunE = func(cmd *cobra.Command, a []string) error {
 		if *proposal == "" && c.Flags().Changed("proposal") {
 			return command.Usagef(cmd, "--proposal is empty: name an ID or a file")
+		}
+		idOrFile, err := completeID(cmd, *proposal)
+		if err != nil {
+			return err
+		}
+		signer, err := statementSigner(cmd, idOrFile)
+		if err != nil {
+			return err
 		}
 		built, source, err := rebuild(cmd.Context(), a[0])
 		if err != nil {
 			return err
 		}
-		found, err := readSubject(cmd.Context(), env, n, *proposal)
+		found, err := readSubject(cmd.Context(), env, n, idOrFile)
 		if err != nil {
 			return err
 		}
@@ -77,12 +96,36 @@ packages first, with npm ci --ignore-scripts. Exit code 3: they differ.`,
 		default:
 			v.Code = appdiff.ModulesCode(*challenge, theirs.Modules)
 		}
-		if err := v.print(p, what); err != nil || v.Verified {
-			return err
+		var unpublished error
+		if signer != nil {
+			unpublished = v.publish(cmd.Context(), n, signer, idOrFile, body)
+			v.Published = unpublished == nil
+		}
+		err = v.print(p, what)
+		if err != nil || v.Verified {
+			return cmp.Or(err, unpublished)
+		}
+		if unpublished != nil {
+			command.Warn(env, "the other members do not see this result: %v", unpublished) // the exit code stays 3
 		}
 		return hint.Add(command.Unverified(fmt.Errorf("%s does not build to the %s application", a[0], what)), advice(stated, source))
 	}
 	return c
+}
+
+var shortID = regexp.MustCompile(`^[0-9a-f]{4,63}$`)
+
+func isProposalID(text string) bool {
+	return len(text) == 64 && strings.Trim(text, "0123456789abcdef") == ""
+}
+
+// completeID looks up a shortened ID, unless a file has that name. It returns any other text as it is.
+func completeID(cmd *cobra.Command, idOrFile string) (string, error) {
+	_, err := os.Stat(idOrFile)
+	if err == nil || !shortID.MatchString(command.BareID(idOrFile)) {
+		return idOrFile, nil
+	}
+	return command.Lookup(cmd, command.ResolveProposal, idOrFile)
 }
 
 func rebuild(ctx context.Context, dir string) (*evidence.Application, *appsource.Source, error) {
@@ -109,8 +152,7 @@ type subject struct {
 
 // readSubject reads a proposal, or the deployed application if idOrFile is empty.
 func readSubject(ctx context.Context, env *command.Env, n *command.Conn, idOrFile string) (s subject, err error) {
-	isID := len(idOrFile) == 64 && strings.Trim(idOrFile, "0123456789abcdef") == ""
-	if isID || idOrFile == "" {
+	if isProposalID(idOrFile) || idOrFile == "" {
 		s, err = fetchSubject(ctx, n, idOrFile)
 	} else {
 		s.proposal, err = command.ReadText(env, idOrFile)
@@ -167,6 +209,9 @@ func (v verdict) print(p *command.Printer, what string) error {
 	}
 	if v.Trusted != nil {
 		lines = append(lines, "read from the service with the trusted key "+*v.Trusted)
+	}
+	if v.Published {
+		lines = append(lines, fmt.Sprintf("published the signed statement %q on the proposal; this is no vote", v.result()))
 	}
 	if v.Code != "" {
 		lines = append(lines, "verification code: "+v.Code)

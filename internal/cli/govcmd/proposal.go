@@ -7,6 +7,7 @@ import (
 
 	"synod/client"
 	"synod/internal/cli/command"
+	"synod/internal/cli/notecmd"
 	"synod/internal/cli/propose"
 	"synod/internal/verify/tally"
 )
@@ -15,7 +16,8 @@ import (
 func NewProposal(env *command.Env) *cobra.Command {
 	return command.NewGroup("proposal", "Proposals: create, show, vote, withdraw",
 		newProposalCreate(env), newProposalList(env), newProposalShow(env),
-		newProposalDiff(env), newProposalVote(env), newProposalWithdraw(env), newProposalWatch(env), newProposalSubmit(env))
+		newProposalDiff(env), newProposalVote(env), newProposalWithdraw(env), newProposalWatch(env), newProposalSubmit(env),
+		notecmd.NewComment(env))
 }
 
 func newProposalCreate(env *command.Env) *cobra.Command {

@@ -16,8 +16,10 @@ import (
 	"synod/internal/base/printable"
 	"synod/internal/base/reason"
 	"synod/internal/cli/command"
+	"synod/internal/cli/notecmd"
 	"synod/internal/cli/propose"
 	"synod/internal/store/tables"
+	"synod/internal/verify/notes"
 	"synod/internal/verify/propdiff"
 	"synod/internal/verify/tally"
 )
@@ -57,6 +59,7 @@ type review struct {
 	Comments     map[synod.MemberID]string `json:"comments,omitempty"`
 	ProposerName string                    `json:"proposerName,omitempty"`
 	Tally        *tally.Tally              `json:"tally"`
+	Notes        *notes.Summary            `json:"notes"`
 	// Upgrade is set if the proposal is exactly that of synod constitution upgrade.
 	Upgrade *tally.Upgrade `json:"upgrade,omitempty"`
 
@@ -89,6 +92,10 @@ func readReview(ctx context.Context, env *command.Env, cl *client.Client, id str
 	if err != nil {
 		return nil, err
 	}
+	r.Notes, err = notecmd.Read(ctx, cl, id, body)
+	if err != nil {
+		return nil, err
+	}
 	r.Tally, err = electorate.Read(ctx, cl.Governance, id)
 	return r, err
 }
@@ -102,12 +109,13 @@ func (r *review) print(ctx context.Context, w io.Writer, full bool) error {
 	if !r.Reason.IsZero() {
 		_, _ = fmt.Fprintf(w, "reason   in the proposer's words\n%s", reason.Quote("  ", r.Reason.String()))
 	}
-	_, _ = fmt.Fprint(w, quotedComments(r.Comments, nil, r.names))
+	_, _ = fmt.Fprint(w, quotedComments(r.Comments, nil, r.names), notecmd.CommentLines(r.Notes))
 	// The actions and what follows from them come last, so that no member's long text scrolls them out of sight.
 	err := r.printActions(w, full)
 	if err != nil {
 		return err
 	}
+	_, _ = fmt.Fprint(w, notecmd.SourceLines(r.Notes, r.body))
 	if r.State == client.ProposalOpen {
 		r.printUpgrade(w)
 	}

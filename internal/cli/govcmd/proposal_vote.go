@@ -14,6 +14,7 @@ import (
 	"synod/client"
 	"synod/internal/base/printable"
 	"synod/internal/cli/command"
+	"synod/internal/cli/notecmd"
 	"synod/internal/cli/propose"
 	"synod/internal/verify/tally"
 )
@@ -131,8 +132,8 @@ func confirmVote(ctx context.Context, env *command.Env, cmd *cobra.Command, cl *
 		voters[i] = cmp.Or(r.names[string(m.ID())], command.ShortID(string(m.ID())))
 	}
 	side := map[string]string{client.BallotFor: "for", client.BallotAgainst: "against"}[ballot]
-	// A long difference may have scrolled the title and the votes out of sight.
-	cmd.PrintErrf("\nvotes %s\nA vote is final: it cannot be changed or taken back.\n", r.Tally)
+	// A long difference may have scrolled the title, the statements and the votes out of sight.
+	cmd.PrintErrf("\n%svotes %s\nA vote is final: it cannot be changed or taken back.\n", notecmd.SourceLines(r.Notes, r.body), r.Tally)
 	return command.Confirm(env, cmd, fmt.Sprintf("Vote %s %q as %s?", cmp.Or(side, "with your ballot on"), r.Title, strings.Join(voters, ", ")))
 }
 
