@@ -42,7 +42,11 @@ export const isKnown = (name: unknown) => typeof name === 'string' && Object.has
 
 export function sentenceOf(a: Action, names: Record<string, string> = {}, described?: Descriptions): string {
   if (!isKnown(a.name)) return ownSentence(a, described?.get(a.name))
-  return (sentences as Record<string, string>)[a.name]!.replace(/\{([a-z_]+)\}/g, (_, name: string) => {
+  const pattern = (sentences as Record<string, string>)[a.name]!.replace(
+    /\{([a-z_]+)\?(\w+):(\w+)\}/g,
+    (_, name: string, yes: string, no: string) => (own(a.args, name) === false ? no : yes),
+  )
+  return pattern.replace(/\{([a-z_]+)\}/g, (_, name: string) => {
     const value = own(a.args, name)
     if (name === 'cert') {
       const known = nameOf(own(a.args, 'member_data') ?? own(a.args, 'user_data'), String(value))

@@ -108,7 +108,8 @@ func (p *Preview) effects() *js.Effects {
 			if !allowed {
 				return note("nodes delete their sealed secrets: the service can be recovered with recovery shares only")()
 			}
-			return note("nodes keep the service's key and ledger secrets on their disks, sealed to their platform: the service can resume without recovery shares")()
+			return note("nodes keep the service's key and ledger secrets on their disks, sealed to their platform: the service can resume without recovery shares. " +
+				"Members give up rollback protection: the host can bring back an older copy of the disks")()
 		},
 		LatestLedgerSecretSeqno: func() (synod.SeqNo, error) { return 1, nil },
 		GenerateEndorsedCertificate: func(_, from string, days int) (string, error) {

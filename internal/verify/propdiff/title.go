@@ -17,7 +17,8 @@ import (
 	"synod/internal/verify/displayname"
 )
 
-// titlesFile has a sentence for each action. {name} stands for that argument. The portal has the
+// titlesFile has a sentence for each action. {name} stands for that argument, and {name?Yes:No} for the
+// second word if the argument is false, else for the first. The portal has the
 // same file, and its own code for the arguments; portal/src/testdata/titles.json tests both.
 //
 //go:embed titles.json
@@ -108,7 +109,10 @@ func (d Described) weight(action string) int {
 	return len(weights) // as much as the weightiest
 }
 
-var placeholder = regexp.MustCompile(`\{[a-z_]+\}`)
+var (
+	placeholder = regexp.MustCompile(`\{[a-z_]+\}`)
+	choice      = regexp.MustCompile(`\{([a-z_]+)\?(\w+):(\w+)\}`)
+)
 
 func (d Described) sentence(a tables.ProposedAction, names map[string]string) string {
 	var args map[string]any
@@ -117,6 +121,13 @@ func (d Described) sentence(a tables.ProposedAction, names map[string]string) st
 	if !ok {
 		return d.ownSentence(a.Name, args)
 	}
+	pattern = choice.ReplaceAllStringFunc(pattern, func(c string) string {
+		parts := choice.FindStringSubmatch(c)
+		if args[parts[1]] == false {
+			return parts[3]
+		}
+		return parts[2]
+	})
 	return placeholder.ReplaceAllStringFunc(pattern, func(p string) string {
 		switch name := p[1 : len(p)-1]; name {
 		case "cert":
