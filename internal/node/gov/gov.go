@@ -114,7 +114,11 @@ func (g *gov) logged(h handler) app.Handler {
 		err := h(c)
 		var shown *synod.Error
 		if errors.As(err, &shown) {
-			g.log.InfoContext(c.Context(),
+			level := slog.LevelInfo
+			if c.Request.Method == "GET" && shown.Status == 404 {
+				level = slog.LevelDebug // clients ask for each ballot that may exist, which would fill the log
+			}
+			g.log.Log(c.Context(), level,
 				fmt.Sprintf("%s %s returning error %d: %s", c.Request.Method, c.Request.Path, shown.Status, shown.Message),
 				slog.String("tag", "gov"))
 		}
