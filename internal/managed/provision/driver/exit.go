@@ -3,6 +3,7 @@ package driver
 import (
 	"bytes"
 	"fmt"
+	"regexp"
 	"slices"
 	"strings"
 	"syscall"
@@ -13,11 +14,17 @@ import (
 // LogTailMax is the size of the part at the end of a log that ParseLogTail needs, in bytes.
 const LogTailMax = 16 << 10
 
+// refusedRequest matches the line about a client's mistake. Quoted beside the end of a node, it would look like the cause.
+var refusedRequest = regexp.MustCompile(`\| [A-Z]+ /\S* returning error 4\d\d: `)
+
 // ParseLogTail returns two lines of the end of a node's log: the last one with a fatal error or a
-// panic, if there is one, and the last one.
+// panic, if there is one, and the last one that is not about a refused request.
 func ParseLogTail(tail []byte) (fatal, last string) {
 	lines := strings.Split(string(bytes.ToValidUTF8(bytes.TrimSpace(tail), nil)), "\n")
-	last = ShortLine(lines[len(lines)-1])
+	lines = slices.DeleteFunc(lines, refusedRequest.MatchString)
+	if len(lines) > 0 {
+		last = ShortLine(lines[len(lines)-1])
+	}
 	for _, line := range slices.Backward(lines) {
 		if _, after, ok := strings.Cut(line, "[fatal]"); ok {
 			return ShortLine(after), last

@@ -17,6 +17,8 @@ func TestExitIsDescribedFromCodeAndLog(t *testing.T) {
 		{137, "panic: earlier\nbye", "killed by SIGKILL", "bye"},
 		{SignalBase + 40, "", "killed by signal 40", ""},
 		{1, "\xff\x1b[2Jred", "exit code 1", "[2Jred"},
+		{137, "bye\n2026 [info ][gov] gov.go:1 | GET /gov/service/users/a returning error 404: none", "killed by SIGKILL", "bye"},
+		{137, "2026 [info ][gov] gov.go:1 | GET /gov/service/users/a returning error 404: none", "killed by SIGKILL", ""},
 		{1, "", "exit code 1", ""},
 	} {
 		fatal, last := ParseLogTail([]byte(c.log))

@@ -50,7 +50,7 @@ func Conditions(old []model.Condition, d model.Desired, o Observed, steps []Step
 		}
 	}
 	if len(bad) > 0 {
-		lost := strings.Join(bad, ", ") + " of " + fmt.Sprint(voters) + " voting nodes"
+		lost := "no response from " + strings.Join(bad, ", ")
 		if len(full) > 0 {
 			lost += "; " + all[1].Message
 		}

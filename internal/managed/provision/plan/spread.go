@@ -189,6 +189,7 @@ func (p *planner) quorumAtRisk() model.Condition {
 	}
 	if (living-1)*2 <= len(ids) {
 		c.Status, c.Reason = "True", "OneMoreLoss"
+		c.Message = fmt.Sprintf("writes need %d of the %d voting nodes, and the network has %d left", len(ids)/2+1, len(ids), living)
 		return c
 	}
 	voters := slices.DeleteFunc(slices.Clone(p.o.Nodes), func(n NodeView) bool {

@@ -69,7 +69,7 @@ func TestQuorumAtRiskNamesTheMachineOrZone(t *testing.T) {
 		"one node":         {voters: "a1", machines: "a1 b1", want: "False AllWell Ok "},
 		"five":             {voters: "a1 a1 b1 b1 c1", machines: "a1 b1 c1", want: "False AllWell Ok "},
 		"four of five":     {"a1 a1 b1 b1 c1", "a1 b1 c1", "True OneMachine Warning writes stop if machine a1 is lost: it has 2 of 5 voting nodes (node 0, node 1)", func(_ *model.Desired, o *plan.Observed) { o.Nodes[4].Silent = true }},
-		"two of three":     {"a1 b1 c1", "a1 b1 c1", "True OneMoreLoss Error ", func(_ *model.Desired, o *plan.Observed) { o.Nodes[2].Alive = false }},
+		"two of three":     {"a1 b1 c1", "a1 b1 c1", "True OneMoreLoss Error writes need 2 of the 3 voting nodes, and the network has 2 left", func(_ *model.Desired, o *plan.Observed) { o.Nodes[2].Alive = false }},
 		"a read replica": {"a1 b1 c1", "a1 b1 c1", "False AllWell Ok ", func(_ *model.Desired, o *plan.Observed) {
 			o.Nodes = append(o.Nodes, plan.NodeView{Status: "Trusted", Node: driver.Node{Ordinal: 3, NodeID: "id3", Alive: true, Reader: true, Machine: "a1", Zone: "a"}})
 		}},

@@ -43,7 +43,7 @@ func (d *Driver) causeOfEnd(l *look, network string, ordinal int, p found) (why,
 	case !ok && p.Boot != "" && p.Boot != l.boot():
 		return "the machine was switched off or restarted while it ran", last, at
 	case !ok: // nodes started by release 0.1.0 have no keeper
-		return "its end was not recorded", cmp.Or(fatal, last), at
+		return "the cause is unknown", cmp.Or(fatal, last), at
 	case code == driver.SignalBase+int(syscall.SIGKILL) && d.o.Limits.outOfMemory(network, ordinal):
 		return "the kernel killed it: it needed more memory than its limit", last, at
 	}

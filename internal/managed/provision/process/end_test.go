@@ -114,7 +114,7 @@ func TestExitIsRecordedWhileNoServerRuns(t *testing.T) {
 		change    func(*found)
 		why, said string
 	}{
-		1: {func(p *found) { p.Boot, p.Parent = "", nil }, "its end was not recorded", "panic: with a reason"},
+		1: {func(p *found) { p.Boot, p.Parent = "", nil }, "the cause is unknown", "panic: with a reason"},
 		2: {func(p *found) { p.Boot = "another" }, "the machine was switched off or restarted while it ran", "Started"},
 	} {
 		file, p := note(ordinal)

@@ -7,7 +7,7 @@ status:
   endpoint: bank.ledgers.svc:443
   certificatesNotAfter: "2026-12-20T00:00:00Z"
   conditions:
-    - {type: Degraded, status: "True", reason: NodesLost, message: "node 1, node 2 of 3 voting nodes", lastTransitionTime: null}
+    - {type: Degraded, status: "True", reason: NodesLost, message: "no response from node 1, node 2", lastTransitionTime: null}
     - {type: Available, status: "False", reason: QuorumLost, message: "1 of 3 voting nodes responds", lastTransitionTime: null}
     - {type: CertsValid, status: "False", reason: Expired, message: until 2026-12-20, lastTransitionTime: null}
     - {type: UpgradeAvailable, status: "True", reason: NewerRelease, message: "new release available: 0.3.0", lastTransitionTime: null}
