@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest'
 import sharedRisk from '../../../examples/shared-risk/app.json?raw'
+import template from '../../../internal/script/scaffold/templates/ts/app.json.tmpl?raw'
 import { requestsOf } from './requests'
 
 const needs = (name: string, place: string, example: string) => ({
@@ -18,4 +19,9 @@ test.each(['X-Synod-Wait', 'x-synod-consistency', 'Host', 'Content-Length'])(
 test('an example’s endpoint gets the header that it needs', () => {
   const request = requestsOf(JSON.parse(sharedRisk).endpoints).find(r => r.id === 'POST /openings')
   expect(request?.headers).toContainEqual(['x-synod-consistency', 'linearizable'])
+})
+
+test('the template of app init gets the body that it needs, and reads the same note', () => {
+  const [put, get] = requestsOf(JSON.parse(template).endpoints)
+  expect(put).toMatchObject({ method: 'PUT', target: get!.target, body: '{"text":"Hello"}' })
 })
