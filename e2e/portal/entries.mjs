@@ -115,6 +115,27 @@ async function list(appendByCurl) {
   }
 }
 
+async function users() {
+  const row = text => table('Users').getByRole('row').filter({ hasText: text })
+  await link('Check who else has a role').click()
+  await button('Remove', row(/alice.*Administrator/)).click()
+  await button('Remove user').click()
+  await dialog.getByText('is the last administrator').waitFor()
+  await button('Cancel').click()
+  await button('Give a role').click()
+  await field('User ID').fill('<b>a?b#c')
+  await kept(me, 'ledger-role')
+  await button('Give role').click()
+  const added = row(/Reader.*<b>a\?b#c/)
+  await added.waitFor()
+  await look(me, 'ledger-users')
+  await button('Remove', added).click()
+  await button('Remove user').click()
+  await dialog.waitFor({ state: 'detached' })
+  await added.waitFor({ state: 'detached' })
+  await go('Entries')
+}
+
 async function stranger() {
   await button('Add a user’s key').click()
   await button('Create key').click()
@@ -126,6 +147,9 @@ async function stranger() {
   await page.getByText('Accepted', { exact: true }).first().waitFor()
   await go('Entries')
   await page.getByText('Roles in this ledger: Contributor').waitFor()
+  await go('Users and tokens')
+  await page.getByText('only for the key of an Administrator').waitFor()
+  await go('Entries')
 }
 
 // renew: a user's certificate ends within 30 days. The new one has the same key, and gets its role by a vote.
@@ -182,6 +206,7 @@ try {
   const { certificate, appendByCurl } = await found()
   const receipt = await appendTwice()
   await list(appendByCurl)
+  await users()
   await stranger()
   await renew()
   await ledgerPage(me, new URL(address).origin, 'audit')

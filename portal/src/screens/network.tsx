@@ -22,6 +22,7 @@ const NewProposal = lazyPage(() => import('./governance/new_proposal'), 'NewProp
 const ProposalPage = lazyPage(() => import('./governance/proposal'), 'ProposalPage')
 const AppPage = lazyPage(() => import('./application/app'), 'AppPage')
 const Entries = lazyPage(() => import('./entries/entries'), 'Entries')
+const LedgerUsers = lazyPage(() => import('./entries/users'), 'LedgerUsers')
 const Console = lazyPage(() => import('./application/console'), 'Console')
 const Requests = lazyPage(() => import('./application/requests'), 'Requests')
 const Tables = lazyPage(() => import('./application/tables'), 'Tables')
@@ -132,7 +133,7 @@ export function NetworkPages({ name }: { name: string }) {
           <Tables key={n.name} {...p} />
         </Route>
         <Route path={`${at}/access`}>
-          <Access {...p} />
+          <Access {...p} ledgerUsers={<LedgerUsers key={n.name} {...p} />} />
         </Route>
         <Route path={`${at}/ledger/:txid?`}>{r => <LedgerPage {...p} txid={r.txid} />}</Route>
         <Route path={`${at}/metrics`}>

@@ -9,7 +9,7 @@ import { Badge, DateTime, Identifier, type Tone } from './values'
 export type Column<R> = { name: string; width?: number; extra?: boolean; hidden?: boolean } & (
   | { kind: 'name'; value: (r: R) => string; cell?: (r: R) => ReactNode }
   | { kind: 'text'; value?: (r: R) => string | undefined; cell?: (r: R) => ReactNode }
-  | { kind: 'identifier'; value: (r: R) => string | undefined }
+  | { kind: 'identifier'; value: (r: R) => string | undefined; folded?: boolean }
   | { kind: 'time'; value: (r: R) => string | number | undefined; only?: 'date'; bare?: boolean; none?: string }
   | { kind: 'number'; value: (r: R) => number | undefined; unit?: string; cell?: (r: R) => ReactNode }
   | { kind: 'status'; value: (r: R) => [Tone, string] }
@@ -79,9 +79,22 @@ interface TableProps<R> {
   empty?: ReactNode
 }
 
-// Table is a list of things, or empty if there are none.
+// Table is a list of things, or empty if there are none. Folded identifiers appear on request.
 export function Table<R>(p: TableProps<R>) {
-  return !p.rows.length && p.empty ? p.empty : <Grid {...p} />
+  const [unfolded, setUnfolded] = useState(false)
+  const folded = p.columns.filter(c => c.kind === 'identifier' && c.folded)
+  if (!p.rows.length && p.empty) return p.empty
+  if (!folded.length) return <Grid {...p} />
+  return (
+    <>
+      <Grid {...p} columns={p.columns.filter(c => unfolded || !folded.includes(c))} />
+      <div className="unfold">
+        <button type="button" className="quiet" onClick={() => setUnfolded(!unfolded)}>
+          {unfolded ? 'Hide' : 'Show'} IDs<span className="sr"> of {p.label}</span>
+        </button>
+      </div>
+    </>
+  )
 }
 
 // arrange chooses the columns for a width, and shares the rest of the width among them.

@@ -1,5 +1,5 @@
 import { useQuery } from '@tanstack/react-query'
-import { useState } from 'react'
+import { useState, type ReactNode } from 'react'
 import { Link, useLocation } from 'wouter'
 import * as api from '../../api/portal'
 import { text, unbase64 } from '../../crypto/bytes'
@@ -58,7 +58,8 @@ const dataWords = (u: api.User) =>
 
 const expiry = (u: api.User) => expiryOf(certificateEnd(u.certificate))
 
-export function Access({ n }: PageProps) {
+// A ledger has users of its own: ledgerUsers is their panel.
+export function Access({ n, ledgerUsers }: PageProps & { ledgerUsers: ReactNode }) {
   const key = ['network', n.name.toLowerCase()]
   const [, go] = useLocation()
   const users = useQuery({
@@ -100,7 +101,7 @@ export function Access({ n }: PageProps) {
         </Notice>
       )}
       {ledger ? (
-        <LedgerUsers n={n} />
+        ledgerUsers
       ) : (
         <Panel
           flush
@@ -130,7 +131,7 @@ export function Access({ n }: PageProps) {
                   cell: u => expiry(u) && <span className="tag">{expiry(u)}</span>,
                 },
                 { kind: 'text', name: 'Data', cell: u => dataWords(u) || <span className="muted">none</span> },
-                { kind: 'identifier', name: 'User ID', value: u => u.userId },
+                { kind: 'identifier', name: 'User ID', value: u => u.userId, folded: true },
                 {
                   kind: 'time',
                   name: 'Certificate until',
@@ -245,16 +246,6 @@ export function Access({ n }: PageProps) {
     </>
   )
 }
-
-const LedgerUsers = ({ n }: { n: api.Network }) => (
-  <Panel title="Users">
-    <p className="prose">
-      A Reader reads entries, a Contributor also appends them, and an Administrator also manages users. Members set or
-      remove a user’s roles by vote. Administrators need no vote: they{' '}
-      <Link href={`/networks/${n.name}/console?endpoint=GET+/ledgerUsers`}>list and change users in the console</Link>.
-    </p>
-  </Panel>
-)
 
 function TokenVerdict({ token, jwk }: { token: string; jwk?: JWK }) {
   let head: Record<string, unknown>, claims: Record<string, unknown>

@@ -1,45 +1,20 @@
 // The page of a ledger: it lists, appends and verifies entries, over this browser's own TLS connection to a node.
-import { useQuery } from '@tanstack/react-query'
-import { useMemo, useState } from 'react'
+import { useState } from 'react'
 import { Link } from 'wouter'
 import { Problem } from '../../api/http'
 import { queries } from '../../api/live'
-import { call } from '../../call/call'
 import { CallerChoice, NewUser, useCaller } from '../../call/caller'
 import { Renewals } from '../../call/renewal'
-import { callOnce } from '../../call/once'
 import { appendAndList } from '../../commands'
-import type { Held } from '../../crypto/keys'
 import { Crumb, type PageProps } from '../../network/page'
 import { useParameters } from '../../ui/picker'
 import { Button, Cli, EmptyState, Icon, Loading, Panel, ProblemView, Title, plain } from '../../ui/ui'
 import type { LedgerEntry } from '../../verify/verifier'
 import { Append } from './append'
-import { Ledger, lacksRole } from './ledger'
+import { lacksRole } from './ledger'
 import { List } from './list'
 import { NoRole } from './no_role'
-
-function useLedger({ n, trust }: PageProps, key?: Held) {
-  const id = `${n.name} ${trust.pin?.key} ${key?.memberId}`
-  const ledger = useMemo(
-    () =>
-      new Ledger(
-        id,
-        c => call(n, c, key),
-        c => callOnce(n, c, key),
-      ),
-    [id, n.status.appUri],
-  )
-  const about = useQuery({
-    queryKey: ['ledger', id],
-    queryFn: ledger.about,
-    enabled: !!key && trust.state !== 'unknown' && !n.refused?.govern,
-    refetchInterval: q => !!q.state.error && 5000, // until the ledger opens, or the key gets a role
-    retry: false,
-    gcTime: 0,
-  })
-  return { ledger, about }
-}
+import { useLedger } from './use_ledger'
 
 export function Entries(page: PageProps) {
   const { n } = page
@@ -102,7 +77,7 @@ export function Entries(page: PageProps) {
               <p className="muted">
                 Roles in this ledger: {plain(roles.join(', '))}.{' '}
                 {roles.includes('Administrator') && (
-                  <Link href={`/networks/${n.name}/console?endpoint=GET+/ledgerUsers`}>Check who else has a role</Link>
+                  <Link href={`/networks/${n.name}/access`}>Check who else has a role</Link>
                 )}
               </p>
             )}

@@ -17,6 +17,16 @@ export interface About {
   caller: { assignedRoles?: string[] }
 }
 
+export const ROLES = ['Reader', 'Contributor', 'Administrator']
+
+export interface User {
+  userId: string
+  assignedRoles: string[]
+}
+
+// userIdOf spells the SHA-256 of a certificate as the ledger does.
+export const userIdOf = (digest: string) => digest.toUpperCase().replace(/..(?!$)/g, '$&:')
+
 export interface Filter {
   collection: string // '' is all
   tag: string
@@ -76,6 +86,25 @@ export class Ledger {
   private get = (target: string) => this.send({ method: 'GET', target, headers: [], body: utf8('') })
 
   about = async () => bodyOf<About>(await this.get(targetOf('ledger')))
+
+  // users returns a part of the list. link is '' for the first one.
+  users = async (link: string) =>
+    bodyOf<{ ledgerUsers: User[]; nextLink?: string }>(await this.get(link || targetOf('ledgerUsers')))
+
+  setRole = (id: string, role: string) => this.changeUser('PATCH', id, JSON.stringify({ assignedRoles: [role] }))
+
+  removeUser = (id: string) => this.changeUser('DELETE', id, '')
+
+  // changeUser returns after the commit. As in append, a receipt counts more than the status.
+  private async changeUser(method: string, id: string, body: string): Promise<void> {
+    const r = await this.sendOnce({
+      method,
+      target: targetOf(`ledgerUsers/${encodeURIComponent(id)}`),
+      headers: [['content-type', 'application/json']],
+      body: utf8(body),
+    })
+    if (!r.receipt && r.status !== 204) bodyOf(r)
+  }
 
   // page follows links to the first page that has entries, or to the end.
   async page(first: string, signal: AbortSignal, onLoading: () => void): Promise<Page> {

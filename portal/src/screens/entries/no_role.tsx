@@ -7,28 +7,24 @@ import { propose } from '../../intents'
 import { SignDialog } from '../../signing/dialog'
 import { toSign } from '../../signing/message'
 import { Button, Facts, Identifier, Panel, Segments, plain } from '../../ui/ui'
+import { ROLES, userIdOf } from './ledger'
 
 export function NoRole({ n, user }: { n: api.Network; user: Held }) {
   const [, go] = useLocation()
   const [role, setRole] = useState('Contributor')
   const [signing, setSigning] = useState(false)
-  const id = user.memberId.toUpperCase().replace(/..(?!$)/g, '$&:')
+  const id = userIdOf(user.memberId)
   const action = { name: 'set_ledger_user', args: { user_id: id, roles: [role] } }
   return (
     <Panel title={`${plain(user.label)} needs a role to read this ledger`}>
       <Facts rows={[['User ID', <Identifier value={id} label="the user ID" whole />]]} />
       <p className="prose">
         Send this ID to an Administrator of the ledger, who can{' '}
-        <Link href="/docs/ledger/api#users-and-roles">give it a role</Link> at once. Or a member proposes the role, and
+        <Link href={`/networks/${n.name}/access`}>give it a role</Link> at once. Or a member proposes the role, and
         members vote.
       </p>
       <div className="row">
-        <Segments
-          label="Role"
-          value={role}
-          onChange={setRole}
-          options={['Reader', 'Contributor', 'Administrator'].map(name => ({ value: name, name }))}
-        />
+        <Segments label="Role" value={role} onChange={setRole} options={ROLES.map(name => ({ value: name, name }))} />
         <Button onPress={() => setSigning(true)}>Propose this role</Button>
       </div>
       {signing && (

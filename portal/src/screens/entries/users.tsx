@@ -1,0 +1,174 @@
+// A ledger's users and their roles. They come from a node, because the managed service could leave out a user of its own.
+import { useInfiniteQuery, useMutation } from '@tanstack/react-query'
+import { useState } from 'react'
+import { Link } from 'wouter'
+import { CallerChoice, useCaller } from '../../call/caller'
+import { memberName, useMembers } from '../../network/members'
+import type { PageProps } from '../../network/page'
+import {
+  Button,
+  Dialog,
+  EmptyState,
+  Field,
+  Identifier,
+  Loading,
+  Mark,
+  Notice,
+  Panel,
+  ProblemView,
+  Segments,
+  Table,
+  plain,
+} from '../../ui/ui'
+import { ROLES, lacksRole, userIdOf, type Ledger, type User } from './ledger'
+import { useLedger } from './use_ledger'
+
+export function LedgerUsers(page: PageProps) {
+  const { n } = page
+  const caller = useCaller(n.name)
+  const { members } = useMembers(n.name)
+  const { ledger, about } = useLedger(page, caller.loading ? undefined : caller.key)
+  const [change, setChange] = useState<{ removed?: User }>()
+  const administers = !lacksRole(about.error) && !!about.data?.caller.assignedRoles?.includes('Administrator')
+  const list = useInfiniteQuery({
+    queryKey: ['ledger users', ledger.id],
+    initialPageParam: '',
+    queryFn: ({ pageParam }) => ledger.users(pageParam),
+    getNextPageParam: last => last.nextLink,
+    enabled: administers,
+    retry: false,
+    gcTime: 0,
+  })
+  const refresh = () => {
+    void about.refetch() // an Administrator can give up its own role
+    if (administers) void list.refetch()
+  }
+  const error = [caller.error, about.error, list.error].find(e => e && !lacksRole(e))
+  const loading = caller.loading || (about.isLoading && !about.isFetched) || list.isLoading
+  const keys = [...caller.users, ...caller.members]
+  const owner = ({ userId }: User) => {
+    const key = keys.find(k => userIdOf(k.memberId) === userId)
+    if (key) return `${plain(key.label)} (in this browser)`
+    const member = members.find(m => userIdOf(m.memberId) === userId)
+    if (!member) return <span className="muted">not known</span>
+    return (
+      <>
+        Member {plain(memberName(member, member.memberId))} <Mark kind="reported" />
+      </>
+    )
+  }
+  return (
+    <Panel title="Users" actions={administers && <Button onPress={() => setChange({})}>Give a role</Button>}>
+      <p className="prose muted">
+        A Reader reads entries, a Contributor also appends them, and an Administrator also manages users. Administrators
+        change roles at once. Members do so by vote, with “Add user”.
+      </p>
+      {loading && <Loading what="the users" />}
+      {error && <ProblemView error={error} retry={refresh} />}
+      {!administers && !loading && !error && (
+        <EmptyState slim>
+          {n.refused?.govern ?? 'The ledger lists its users only for the key of an Administrator.'} The managed service
+          reports their roles under <Link href={`/networks/${n.name}/tables`}>Tables</Link>.
+        </EmptyState>
+      )}
+      {administers && list.data && (
+        <Table
+          label="Users"
+          rows={list.data.pages.flatMap(p => p.ledgerUsers)}
+          id={u => u.userId}
+          columns={[
+            { kind: 'text', name: 'Key of', cell: owner },
+            { kind: 'text', name: 'Roles', value: u => plain(u.assignedRoles.join(', ')) },
+            { kind: 'identifier', name: 'User ID', value: u => plain(u.userId) },
+            {
+              kind: 'actions',
+              name: 'Actions',
+              cell: u => (
+                <Button kind="quiet" onPress={() => setChange({ removed: u })}>
+                  Remove
+                </Button>
+              ),
+            },
+          ]}
+        />
+      )}
+      {administers && list.hasNextPage && (
+        <Notice
+          tone="info"
+          actions={
+            <Button disabled={list.isFetching} onPress={() => void list.fetchNextPage()}>
+              Show more users
+            </Button>
+          }
+        >
+          This is not the whole list.
+        </Notice>
+      )}
+      {keys.length > 1 && <CallerChoice n={n} caller={caller} required />}
+      {change && (
+        <RoleDialog
+          ledger={ledger}
+          removed={change.removed}
+          onClose={() => {
+            setChange(undefined)
+            refresh()
+          }}
+        />
+      )}
+    </Panel>
+  )
+}
+
+// RoleDialog gives a user a role, or takes all roles from the user that is to be removed.
+function RoleDialog({ ledger, removed, onClose }: { ledger: Ledger; removed?: User; onClose: () => void }) {
+  const [id, setId] = useState('')
+  const [role, setRole] = useState('Reader')
+  const save = useMutation({
+    mutationFn: () => (removed ? ledger.removeUser(removed.userId) : ledger.setRole(id.trim(), role)),
+    onSuccess: onClose,
+  })
+  return (
+    <Dialog title={removed ? 'Remove a user' : 'Give a role'} open onClose={onClose}>
+      {removed ? (
+        <>
+          <Identifier value={plain(removed.userId)} label="the user ID" whole />
+          <p className="prose">This user loses all access at once, without a vote. Its entries stay.</p>
+        </>
+      ) : (
+        <>
+          <Field
+            label="User ID"
+            value={id}
+            onChange={setId}
+            autoFocus
+            hint="The SHA-256 fingerprint of the user’s certificate, or the object ID in its tokens"
+          />
+          <div className="row">
+            <Segments
+              label="Role"
+              value={role}
+              onChange={setRole}
+              options={ROLES.map(name => ({ value: name, name }))}
+            />
+          </div>
+          <p className="prose">
+            The role replaces the user’s present ones at once, without a vote. Each of these roles reads all entries.
+            IDs and roles are public.
+          </p>
+        </>
+      )}
+      {save.error && <ProblemView error={save.error} />}
+      <div className="row end">
+        <Button onPress={onClose}>Cancel</Button>
+        <Button
+          kind="primary"
+          danger={!!removed}
+          disabled={save.isPending || (!removed && !id.trim())}
+          onPress={() => save.mutate()}
+        >
+          {removed ? 'Remove user' : 'Give role'}
+        </Button>
+      </div>
+    </Dialog>
+  )
+}
