@@ -57,6 +57,31 @@ async function openApplication(text, within = checklist) {
 const read = async url => (await alice.context.request.get(url)).json()
 const users = async at => (await read(`${at}/gov/service/users?api-version=2024-07-01`)).value
 
+// takePart makes the founder a real bank, which submits a file.
+async function takePart() {
+  const done = checklist.getByRole('listitem').filter({ hasText: 'Take part yourself: done' })
+  const before = alice.steps
+  const [tab] = await Promise.all([alice.context.waitForEvent('page'), link('Open the application', checklist).click()])
+  await tab.getByLabel('Name for a new key').fill('alice')
+  await button('Create key', tab).click()
+  const [file] = await Promise.all([tab.waitForEvent('download'), button('Download certificate', tab).click()])
+  assert.equal(await done.count(), 0)
+  await button('admit it as a bank').click()
+  await page.getByRole('group', { name: 'Add a user' }).locator('input[type=file]').setInputFiles(await file.path())
+  await alice.sees('Add user alice')
+  await alice.kept('take-part')
+  await pass('Propose')
+  assert.ok(alice.steps - before <= 8, `${alice.steps - before} steps to take part, want at most 8`)
+  await alice.go('Overview')
+  await done.waitFor()
+  await tab.reload()
+  await tab.getByText('0 of 4 spent').waitFor()
+  await tab.getByLabel('File', { exact: true }).setInputFiles(join(import.meta.dirname, '../../examples/shared-risk/samples/exposures.csv'))
+  await button('Submit file', tab).click()
+  await tab.getByText('Stored 6 rows').waitFor()
+  await tab.close()
+}
+
 async function sharedRisk() {
   await fillWizard('risk', /^Shared risk/)
   await alice.kept('wizard-examples')
@@ -77,16 +102,17 @@ async function sharedRisk() {
   assert.equal((await users(at)).length, 10)
   const sent = alice.requests.map(r => r.postData() + (r.url().includes('/tunnels/') && atob(r.postDataJSON()?.data ?? '')))
   assert.doesNotMatch(sent.join(), /PRIVATE KEY|Sample company/)
+  await takePart()
 
   await button('Dismiss').click()
   await heading('Get started').waitFor({ state: 'detached' })
   await page.reload()
   assert.equal(await table('Sum by sector').innerText(), sums)
   assert.equal(await heading('Get started').count(), 0)
-  assert.equal(await openApplication('Name for a new key', page), at)
+  assert.equal(await openApplication('You act for', page), at)
   await pass('Remove sample data')
   await heading('Sample data').waitFor({ state: 'detached' })
-  assert.deepEqual(await users(at), [])
+  assert.equal((await users(at)).length, 1) // the real bank stays
   await reviewExample(alice, { dir })
 }
 

@@ -9,17 +9,16 @@ export function roundPart({ overview, round }: Session, choose: (name: string) =
   const options = overview.rounds.map(one => el('option', { selected: one.round === round.round }, one.round))
   const select: HTMLSelectElement = el('select', { id: 'round', onchange: () => choose(select.value) }, ...options)
   const { spent, total } = overview.budget
+  const meter = el('meter', { max: total || 1, value: total ? spent : 1, 'aria-label': 'Spent part of the budget' })
+  const none = round.sample ? 'not needed in a sample round' : 'none yet: the members set it with set_privacy_budget'
+  const budget = total || spent ? [meter, `${spent} of ${total} spent, in all rounds`] : [none]
   const open = round.state === 'open'
   return [
     el('h2', {}, `Round ${round.round} `, el('span', { class: `badge ${open ? 'ok' : ''}` }, round.state)),
     el('label', { hidden: options.length === 1 }, 'Round', select),
     facts([
       ['Files', `from ${count(round.banks.length, round.sample ? 'invented sample bank' : 'bank')}`],
-      [
-        'Privacy budget',
-        el('meter', { max: total || 1, value: total ? spent : 1, 'aria-label': 'Spent part of the budget' }),
-        `${spent} of ${total} spent, in all rounds`,
-      ],
+      ['Privacy budget', ...budget],
       ['A new question', `costs ${round.sample ? 'nothing' : round.epsilon_per_question} of the budget`],
       ['Questions left', `${round.questions_left} for your party`],
     ]),

@@ -36,6 +36,16 @@ const ask = <T>(n: string, what: string, query: Record<string, string> = {}) =>
 export const requests = async (n: string) => (await ask<{ nodes: NodeRequests[] }>(n, 'requests')).nodes
 export const table = (n: string, q: { table: string; at: string; contains: string; after: string }) =>
   ask<TablePage>(n, 'tables', q)
+
+// presentRows returns the first page of a table's rows, once the managed service has read the whole ledger.
+export async function presentRows(n: string, name: string): Promise<Row[]> {
+  const read = () => table(n, { table: name, at: '', contains: '', after: '' })
+  let page = await read()
+  while (page.reading) page = await read() // each request reads more of the ledger
+  if (page.stopped) throw new Error(`Cannot read the table ${name}: ${page.stopped}.`)
+  return page.rows
+}
+
 export const history = async (n: string, row: number) =>
   (await ask<schema.RowWrites>(n, 'tables/history', { row: String(row) })).rows
 export const versions = (n: string) => ask<schema.VersionList>(n, 'versions')

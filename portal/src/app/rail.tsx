@@ -4,6 +4,7 @@ import { useEffect, useState } from 'react'
 import { Link, useLocation } from 'wouter'
 import { nameOf } from '../api/people'
 import * as api from '../api/portal'
+import { useVirtual } from '../network/virtual'
 import { plain } from '../ui/format'
 import { Icon, Logo } from '../ui/icons'
 import { Menu } from '../ui/menu'
@@ -108,14 +109,7 @@ function Account({ signedIn, elsewhere, doc }: { signedIn: boolean; elsewhere: P
 
 // Switch names the network and its kind, and leads to another one.
 function Switch({ network, pick }: { network: string; pick: () => void }) {
-  const { data } = useQuery({
-    queryKey: ['network', network.toLowerCase(), 'evidence format'],
-    queryFn: () => api.node<{ format?: string }>(network, 'node/quotes/self'),
-    staleTime: 60e3,
-    meta: { aside: true },
-    retry: false,
-  })
-  const virtual = data && data.body.format === 'Insecure_Virtual'
+  const virtual = useVirtual(network).data
   return (
     <button type="button" className="switch" onClick={pick} aria-haspopup="dialog">
       <span className="name">

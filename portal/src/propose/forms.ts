@@ -355,7 +355,7 @@ export const forms = {
   transition_service_to_open: {
     group: 'Service',
     title: 'Open the service',
-    about: 'Users can call the application once the service is open. After a recovery, use the page Recovery instead.',
+    about: 'Users can call the application once the service is open. After a recovery, use Backups > Recovery instead.',
     args: (_, now) => ({ next_service_identity: now.identity }),
   },
   set_ledger_signatures: {

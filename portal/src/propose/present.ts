@@ -1,6 +1,6 @@
 // What a network has now. Forms offer it as choices, and begin with it.
 import { useQuery } from '@tanstack/react-query'
-import { table } from '../api/application'
+import { presentRows } from '../api/application'
 import * as api from '../api/portal'
 import { useTrust } from '../network/trust'
 import { text, unbase64 } from '../crypto/bytes'
@@ -50,11 +50,7 @@ const readers: { [P in Part]: (n: string) => Promise<Present[P]> } = {
   constitution: async n => String((await api.node<string>(n, 'gov/service/constitution')).body),
   machines: async n => (await api.node<{ snp?: Present['machines'] }>(n, 'gov/service/join-policy')).body.snp ?? {},
   async runtime(n) {
-    const read = () => table(n, { table: 'public:ccf.gov.js_runtime_options', at: '', contains: '', after: '' })
-    let page = await read()
-    while (page.reading) page = await read() // each request reads more of the ledger
-    if (page.stopped) throw new Error(`Cannot read the present options: ${page.stopped}.`)
-    const value = page.rows[0]?.value
+    const value = (await presentRows(n, 'public:ccf.gov.js_runtime_options'))[0]?.value
     return value ? JSON.parse(text(unbase64(value))) : {}
   },
 }

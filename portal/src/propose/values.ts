@@ -11,6 +11,9 @@ export interface Entry {
 export type Value = string | boolean | Entry[]
 export type Values = Record<string, Value | undefined>
 
+// Prefilled has the first values of forms, by the names of their actions.
+export type Prefilled = Record<string, Values>
+
 // Reader converts the values of a form. It collects what is wrong, so that all fields can show it at once.
 export class Reader {
   errors: Record<string, string> = {}

@@ -1,7 +1,7 @@
 // The checklist that leads from a new network to a first result.
 import { useMutation, useQuery } from '@tanstack/react-query'
 import { useEffect, useState, type ReactNode } from 'react'
-import { Link } from 'wouter'
+import { Link, useLocation } from 'wouter'
 import * as api from '../api/portal'
 import { propose } from '../intents'
 import { useDescriptions } from '../network/described'
@@ -54,6 +54,7 @@ function useFacts(n: api.Network, marks?: Marks) {
   return {
     open: service.status === 'Open',
     offered,
+    hasUsers: service.hasUsers,
     hasApp: Object.keys(endpoints).length > 0,
     shared,
     example: allowedBy?.(described!) === false ? undefined : example,
@@ -75,7 +76,9 @@ function FirstSteps({ n }: { n: api.Network }) {
     ...(example
       ? [
           sampleStep(example, progress, () => add.isPending || add.mutate(example)),
-          pageStep(n, example, !!marks?.visited, () => mark({ visited: true })),
+          pageStep(n, example, !!(example.participation ? facts?.hasUsers : marks?.visited), () =>
+            mark({ visited: true }),
+          ),
         ]
       : [isLedger(n) ? entryStep(n, !!marks?.verified) : appStep(n, hasApp)]),
     membersStep(n, shared),
@@ -157,13 +160,34 @@ function sampleStep(example: Example, progress: ReturnType<typeof useProgress>, 
   }
 }
 
-const pageStep = (n: api.Network, { access }: Example, done: boolean, visit: () => void): Step => ({
+// Admit leads to the proposal that lets the person's own key into the application.
+function Admit({ n, example }: { n: api.Network; example: Example }) {
+  const [, go] = useLocation()
+  const { held } = useMembers(n.name)
+  const open = useMutation({
+    mutationFn: async () =>
+      (await example.participation?.(n.name, held[0]?.label ?? '')) ?? { [example.access.action]: {} },
+    onSuccess(prefilled) {
+      const query = new URLSearchParams(Object.keys(prefilled).map(name => ['action', name]))
+      go(`/networks/${n.name}/proposals/new?${query}`, { state: { prefilled } })
+    },
+  })
+  return (
+    <>
+      <Button kind="link" disabled={open.isPending} onPress={() => open.mutate()}>
+        {example.access.label}
+      </Button>
+      {open.error && <ProblemView error={open.error} />}
+    </>
+  )
+}
+
+const pageStep = (n: api.Network, example: Example, done: boolean, visit: () => void): Step => ({
   name: 'Take part yourself',
   text: (
     <>
-      Create a key in the application, and{' '}
-      <Link href={`/networks/${n.name}/proposals/new?action=${access.action}`}>{access.label}</Link>, with {access.hint}
-      . Your browser will warn of the network’s certificate: for real data,{' '}
+      Create a key in the application, and <Admit n={n} example={example} />, with {example.access.hint}. Your browser
+      will warn of the network’s certificate: for real data,{' '}
       <Link href="/docs/develop/javascript#serve-a-web-page">serve the page yourself</Link>.
     </>
   ),

@@ -5,6 +5,7 @@ import { text, utf8, type Bytes } from '../crypto/bytes'
 import type { Held } from '../crypto/keys'
 import type { Descriptions } from '../descriptions'
 import type { Action } from '../intents'
+import type { Prefilled } from '../propose/values'
 import { plain } from '../ui/format'
 
 // A Vote is a proposal that the sample needs.
@@ -29,6 +30,8 @@ export interface Example {
   effect: string // on real data
   remains: string // after the removal
   access: { action: string; label: string; hint: string } // for the key that a person creates in the application
+  // participation fills the forms of all that a first real user needs, where the action of access is not enough.
+  participation?(network: string, name: string): Promise<Prefilled>
   parties: string[] // each gets a key
   admission(keys: Held[]): Promise<Action[]>
   // find returns the actions that remove all samples, and whether one of them has these keys.

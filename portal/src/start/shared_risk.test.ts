@@ -3,11 +3,13 @@ import { createElement } from 'react'
 import { renderToStaticMarkup } from 'react-dom/server'
 import { expect, test, vi } from 'vitest'
 import rounds from '../../../examples/shared-risk/constitution/rounds.js?raw'
+import { presentRows, type Row } from '../api/application'
 import type { PageProps } from '../network/page'
 import { Checklist } from './checklist'
 import { sharedRisk } from './shared_risk'
 
-vi.mock('wouter', () => ({ Link: 'a' }))
+vi.mock('wouter', () => ({ Link: 'a', useLocation: () => [] }))
+vi.mock('../api/application')
 vi.mock('../network/state', () => ({ ready: () => 1, outage: () => undefined }))
 
 function checklist(constitution: string) {
@@ -27,4 +29,15 @@ test('sample banks are not offered to the example of 0.2.0, which refuses their 
   const old = checklist("actions.set('open_round', {})")
   expect(old).toContain('Get started')
   expect(old).not.toContain('Add sample data')
+})
+
+test.each([
+  [[{ state: 'open', sample: true }], [], ['set_user', 'set_privacy_budget', 'open_round']],
+  [[{ state: 'closed' }], [0], ['set_user', 'open_round']],
+  [[{ state: 'open' }], [4], ['set_user']],
+])('a first bank proposes only what is missing: rounds %j, budget %j', async (present, budget, want) => {
+  vi.mocked(presentRows).mockImplementation(async (_, table) =>
+    (table.endsWith('budget') ? budget : present).map(value => ({ value: btoa(JSON.stringify(value)) }) as Row),
+  )
+  expect(Object.keys(await sharedRisk.participation!('risk', 'North'))).toEqual(want)
 })

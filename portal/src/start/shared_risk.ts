@@ -1,4 +1,6 @@
 // Sample data for examples/shared-risk: invented banks submit to a round of their own, and one asks for sums.
+import { presentRows } from '../api/application'
+import { text, unbase64 } from '../crypto/bytes'
 import { own } from '../descriptions'
 import { addUser, ask, findUsers, sampleName, send, type Example } from './example'
 
@@ -32,8 +34,31 @@ export const sharedRisk: Example = {
   promise: 'Ten invented banks submit their loans, and you see the sums by sector.',
   effect: 'Sample banks get a round of their own. They cannot read or join a real round, or spend the privacy budget.',
   remains: 'The sample round stays, with its invented rows.',
-  access: { action: 'set_user', label: 'add it as a user', hint: 'a name and the role “bank”' },
+  access: {
+    action: 'set_user',
+    label: 'admit it as a bank',
+    hint: 'the certificate that you download there. The same proposal opens a round for your file, if none is open',
+  },
   parties: Array.from({ length: 10 }, (_, i) => `Sample bank ${i + 1}`),
+
+  async participation(network, name) {
+    const rows = await presentRows(network, 'public:ccf.gov.shared_risk.rounds')
+    const budget = await presentRows(network, 'public:ccf.gov.shared_risk.budget')
+    const real = rows
+      .map(row => JSON.parse(text(unbase64(row.value ?? ''))) as { sample?: boolean; state: string })
+      .filter(r => !r.sample)
+    return {
+      set_user: {
+        data: [
+          { name: 'name', kind: 'text', value: name },
+          { name: 'role', kind: 'text', value: 'bank' },
+        ],
+      },
+      // A budget that members have set stays, also if it is spent.
+      ...(!budget.length && { set_privacy_budget: { 'args/"epsilon"': '4' } }),
+      ...(!real.some(r => r.state === 'open') && { open_round: { 'args/"round"': `round-${real.length + 1}` } }),
+    }
+  },
 
   admission: async keys => [
     {

@@ -6,13 +6,15 @@ import type { Descriptions } from '../../descriptions'
 import { propose, type Action } from '../../intents'
 import { DescribedMark, useDescriptions } from '../../network/described'
 import { isLedger } from '../../network/kind'
+import { useVirtual } from '../../network/virtual'
 import { fillDescribed } from '../../propose/described'
 import { Fields } from '../../propose/fields'
 import { fill, forms, isForm, type Form } from '../../propose/forms'
 import { MemberChangeDialog } from '../../propose/member_change'
+import { offeredForms } from '../../propose/offered'
 import { usePresent } from '../../propose/present'
 import { Preview } from '../../propose/preview'
-import type { Values } from '../../propose/values'
+import type { Prefilled, Values } from '../../propose/values'
 import { lineOf } from '../../titles'
 import { Button, Cli, Dialog, Icon, Loading, Panel, ProblemView, Title, download } from '../../ui/ui'
 import { Crumb, type PageProps } from '../../network/page'
@@ -31,16 +33,6 @@ const aboutOf = ({ about }: Form, now = {}) => (typeof about === 'string' ? abou
 
 const OWN = 'Actions of this constitution'
 
-// A ledger runs no JavaScript application, and has users of its own.
-const NOT_FOR_LEDGERS = [
-  'set_js_app',
-  'remove_js_app',
-  'set_js_runtime_options',
-  'set_user',
-  'set_user_data',
-  'remove_user',
-]
-
 function formOf(name: string, described?: Descriptions): Form {
   if (isForm(name)) return forms[name]
   const d = described?.get(name)
@@ -55,7 +47,9 @@ function formOf(name: string, described?: Descriptions): Form {
 export function NewProposal({ n }: PageProps) {
   const [, go] = useLocation()
   const asked = new URLSearchParams(useSearch()).getAll('action')
-  const [drafts, setDrafts] = useState(() => asked.map(name => draftOf(name)))
+  // Values come in the history's state, which only the portal's own pages can set. A link in a mail cannot fill a form.
+  const prefilled: Prefilled | undefined = history.state?.prefilled
+  const [drafts, setDrafts] = useState(() => asked.map(name => draftOf(name, prefilled?.[name])))
   const [choosing, setChoosing] = useState(false)
   const [sent, setSent] = useState(0) // tries
   const [signing, setSigning] = useState<Action[]>() // kept: forms follow the server’s present values
@@ -218,11 +212,13 @@ export function NewProposal({ n }: PageProps) {
 // Catalogue offers all forms. In a dialog it is brief: without what they do.
 function Catalogue({ n, onChoose, brief }: { n: api.Network; onChoose: (name: string) => void; brief?: boolean }) {
   const described = useDescriptions(n.name)
+  const virtual = useVirtual(n.name)
   // They come first, so they would move the others under the pointer.
   if (described.isPending && !described.failureCount) return <Loading what="the constitution" />
+  if (!virtual.isFetched) return <Loading what="the platform of the nodes" />
   const all = [...(described.data?.keys() ?? [])]
     .filter(name => !isForm(name))
-    .concat(Object.keys(forms).filter(name => !isLedger(n) || !NOT_FOR_LEDGERS.includes(name)))
+    .concat(offeredForms({ ledger: isLedger(n), virtual: virtual.data }))
     .map(name => ({ name, ...formOf(name, described.data) }))
   const Heading = brief ? 'h3' : 'h2'
   return (
