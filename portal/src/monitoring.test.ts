@@ -153,3 +153,10 @@ test('time without measurements does not count as available', () => {
   const [tile] = tilesOf(n, { times: [1], network, availability } as MetricRange)
   expect(tile).toMatchObject({ value: 75, tone: undefined, note: expect.stringContaining('unknown') })
 })
+
+test('rare errors are counted, and rare writes are given by the minute', () => {
+  const network = { writes: [0, 1 / 30], failed: [0.1, null, 0], refused: [0, null, 1 / 30], ledgerBytes: [9] }
+  const [, written, errors] = tilesOf({ status: {} } as Network, { step: 30, times: [1], network } as MetricRange)
+  expect([written!.value, written!.unit]).toEqual([2, '/min'])
+  expect([errors!.value, errors!.unit]).toEqual([4, undefined])
+})

@@ -34,7 +34,15 @@ test('a lost quorum is reported once, and recovery is offered unless it runs', (
   expect(attention(bank('QuorumLost')).map(a => a.text)).toEqual([
     'Not available: 1 of 3 voting nodes are left: nothing can be committed',
   ])
-  expect(attention(bank('NoPrimary'))).toHaveLength(4)
+  expect(
+    attention(bank('NoPrimary'))
+      .map(a => a.text)
+      .slice(1),
+  ).toEqual([
+    'Writes stop if one more node is lost',
+    'Degraded: nodes lost',
+    'Node 0 is being replaced (ended: killed by SIGKILL)',
+  ])
 })
 
 test('a foreign node is reported until it is gone and the keys that it knows are replaced', () => {

@@ -1,6 +1,6 @@
 // The steps of an operation, in words.
 import type * as api from '../api/portal'
-import { Glyph, duration, plain, useNow } from '../ui/ui'
+import { Glyph, duration, plain, spaced, useNow } from '../ui/ui'
 
 const stepNames = new Map([
   ['StartNode (Start)', 'Start the first node'],
@@ -19,9 +19,8 @@ const stepNames = new Map([
 // stepWords reads the reconciler's names. Most need only spaces: TrustNode 3 is Trust node 3.
 export const stepWords = (s: string) =>
   stepNames.get(s) ??
-  s
+  spaced(s)
     .replace(/^Wait: /, 'Wait for: ')
-    .replace(/([a-z])([A-Z])/g, (_, a: string, b: string) => `${a} ${b.toLowerCase()}`)
     .replace(/\(([A-Z])/g, (_, c: string) => `(${c.toLowerCase()}`)
 
 const set = (t?: string) => !!t && !t.startsWith('0001')

@@ -1,7 +1,7 @@
 // The state of a network in words, and the actions that it needs.
 import { Link } from 'wouter'
 import type { Condition, Network, Operation } from '../api/portal'
-import { Notice, dateTime, timeOf, type Tone } from '../ui/ui'
+import { Notice, dateTime, spaced, timeOf, type Tone } from '../ui/ui'
 
 export interface Attention {
   kind?: string
@@ -95,6 +95,20 @@ const words: Record<string, (c: Condition) => [text: string, to: string, action:
   LogsExported: () => ['Logs are not exported', 'logs', 'Logs'],
 }
 
+// reasons explain the conditions that have no message. '' adds nothing to the condition's own text.
+const reasons = new Map([
+  ['OneMoreLoss', ''],
+  ['NodesMissing', 'fewer nodes run than the network should have'],
+  ['NoAnswer', 'no node responds'],
+  ['NoPrimary', 'the nodes have not elected a primary'],
+  ['Endpoint', 'the network’s address does not respond'],
+  ['ServiceOpening', 'the service is not open yet'],
+  ['ServiceRecovering', 'the service is being recovered'],
+  ['ServiceWaitingForRecoveryShares', 'the service waits for recovery shares'],
+])
+
+const reasonWords = (reason = '') => reasons.get(reason) ?? spaced(reason).toLowerCase()
+
 // A message can have the command that helps. Here, a link does.
 const COMMAND = / \(synod [^()]+\)/
 
@@ -124,7 +138,7 @@ export function attention(n: Network): Attention[] {
     out.push({
       kind: c.type,
       tone,
-      text: [text, c.message?.replace(COMMAND, '') || c.reason].filter(Boolean).join(': '),
+      text: [text, c.message?.replace(COMMAND, '') || reasonWords(c.reason)].filter(Boolean).join(': '),
       to: `${at}/${to}`,
       action,
     })
@@ -133,7 +147,7 @@ export function attention(n: Network): Attention[] {
     if (node.health === 'NeedsReplacement')
       out.push({
         tone: 'attention',
-        text: `Node ${node.ordinal} is being replaced${node.reason ? `: ${node.reason}` : ''}`,
+        text: `Node ${node.ordinal} is being replaced${node.reason ? ` (${node.reason})` : ''}`,
         to: `${at}/nodes`,
         action: 'Nodes',
       })

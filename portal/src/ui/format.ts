@@ -94,6 +94,10 @@ export function ago(ms: number): string {
   return ms < 0 ? `${n} ${unit} ago` : `in ${n} ${unit}`
 }
 
+// spaced writes a name of the API as words: NoPrimary is "No primary".
+export const spaced = (name: string) =>
+  name.replace(/([a-z])([A-Z])/g, (_, a: string, b: string) => `${a} ${b.toLowerCase()}`)
+
 // shorten keeps the ends of an identifier.
 export const shorten = (v: string) => (v.length <= 16 ? v : `${v.slice(0, 8)}…${v.slice(-4)}`)
 

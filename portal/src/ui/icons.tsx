@@ -4,7 +4,6 @@ import {
   Archive,
   ArrowDown,
   ArrowUp,
-  ArrowUpRight,
   Bell,
   BookOpen,
   BookText,
@@ -30,6 +29,7 @@ import {
   Lock,
   LogOut,
   Menu,
+  MessageSquareText,
   Minus,
   Plus,
   ScrollText,
@@ -62,7 +62,7 @@ const all = {
   info: Info,
   // sources of facts
   verified: Check,
-  reported: ArrowUpRight,
+  reported: MessageSquareText,
   unverifiable: Minus,
   // places
   networks: Waypoints,

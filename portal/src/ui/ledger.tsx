@@ -2,7 +2,7 @@
 import { useVirtualizer } from '@tanstack/react-virtual'
 import { useRef, useState } from 'react'
 import { indented } from './data'
-import { Button, Dialog, Facts, Hash, bytes, plain, download } from './ui'
+import { Button, Dialog, Facts, Hash, bytes, count, plain, download } from './ui'
 import type { Entry, Row } from '../verify/verifier'
 
 const short = (t: string) => t.replace(/^public:ccf\.(gov|internal)\./, '$1.').replace(/^public:/, '')
@@ -29,7 +29,7 @@ export function Entries({ rows, open }: { rows: Row[]; open: (r: Row) => void })
           onChange={e => setFilter(e.target.value)}
         />
         <p className="small muted" aria-live="polite">
-          {shown.length} of {rows.length} entries
+          {shown.length} of {count(rows.length, 'entry', 'entries')}
         </p>
       </div>
       <div
@@ -102,11 +102,18 @@ export function EntryDetails({ entry }: { entry: Entry }) {
           ...(entry.file
             ? [['File', plain(`${entry.file.split('/').pop()} at ${entry.offset}`)] as [string, string]]
             : []),
-          ['Write set', <Hash value={entry.write_set_digest} />],
-          ['Claims', /^0*$/.test(entry.claims_digest) ? 'none' : <Hash value={entry.claims_digest} />],
-          ['Leaf', <Hash value={entry.leaf} />],
         ]}
       />
+      <details>
+        <summary>Digests</summary>
+        <Facts
+          rows={[
+            ['Write set', <Hash value={entry.write_set_digest} />],
+            ['Claims', /^0*$/.test(entry.claims_digest) ? 'none' : <Hash value={entry.claims_digest} />],
+            ['Leaf', <Hash value={entry.leaf} />],
+          ]}
+        />
+      </details>
       {entry.tables.map((t, table) => (
         <details key={t.name} className="writes" open={!t.name.startsWith('public:ccf.internal.')}>
           <summary className="mono">{plain(t.name)}</summary>

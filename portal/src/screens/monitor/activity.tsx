@@ -1,8 +1,22 @@
 import { useInfiniteQuery } from '@tanstack/react-query'
+import { useState } from 'react'
 import { useLocation, useSearch } from 'wouter'
 import { nameOf } from '../../api/people'
 import * as api from '../../api/portal'
-import { Button, EmptyState, Loading, ProblemView, Search, Table, Title, download, plain, type Tone } from '../../ui/ui'
+import { ShowHousekeeping, isRoutineRequest, shortAction } from '../../network/housekeeping'
+import {
+  Button,
+  EmptyState,
+  Loading,
+  ProblemView,
+  Search,
+  Table,
+  Title,
+  download,
+  plain,
+  spaced,
+  type Tone,
+} from '../../ui/ui'
 
 const words: Record<string, string> = {
   write: 'Create or change network',
@@ -44,10 +58,7 @@ const words: Record<string, string> = {
 
 // actionWords names an action of the API, such as Microsoft.ConfidentialLedger/managedCCFs/write.
 function actionWords(action: string): string {
-  const short = action
-    .replace(/^Microsoft\.[A-Za-z]+\//, '')
-    .replace(/^(managedCCFs|ledgers)\//, '')
-    .replace(/\/action$/, '')
+  const short = shortAction(action)
   return Object.hasOwn(words, short) ? words[short]! : plain(short)
 }
 
@@ -61,12 +72,7 @@ const detailsOf = (e: api.Audit) => plain(/^accepted: (.*)/.exec(e.result)?.[1]?
 
 // resultOf reads a status such as "403 AuthorizationFailed".
 function resultOf(e: api.Audit): [Tone, string] {
-  const text = plain(
-    e.result
-      .replace(/^accepted: .*/, 'accepted')
-      .replace(/^[45]\d\d /, '')
-      .replace(/([a-z])([A-Z])/g, (_, a: string, b: string) => `${a} ${b.toLowerCase()}`),
-  )
+  const text = plain(spaced(e.result.replace(/^accepted: .*/, 'accepted').replace(/^[45]\d\d /, '')))
   if (e.result === '403 AuthorizationFailed') return ['failed', 'Not allowed']
   if (/^2\d\d$/.test(text)) return ['healthy', 'Done']
   return [/^[45]/.test(e.result) ? 'failed' : 'healthy', text.charAt(0).toUpperCase() + text.slice(1)]
@@ -82,18 +88,20 @@ export function Activity() {
     getNextPageParam: last => (last.length && last.at(-1)!.seq > 1 ? last.at(-1)!.seq : undefined),
   })
   const all = q.data?.pages.flat() ?? []
-  const shown = all.filter(e =>
+  const [housekeeping, setHousekeeping] = useState(false)
+  const found = all.filter(e =>
     `${e.principal} ${e.action} ${actionWords(e.action)} ${e.target} ${e.result} ${e.requestId}`
       .toLowerCase()
       .includes(filter.toLowerCase()),
   )
+  const shown = filter || housekeeping ? found : found.filter(e => !isRoutineRequest(e))
   return (
     <>
       <Title
         actions={
           <Button
             disabled={!all.length}
-            onPress={() => download('activity.json', JSON.stringify(shown, null, 2), 'application/json')}
+            onPress={() => download('activity.json', JSON.stringify(found, null, 2), 'application/json')}
           >
             Export
           </Button>
@@ -111,6 +119,13 @@ export function Activity() {
             value={filter}
             onChange={v => go(`/activity${v ? `?q=${encodeURIComponent(v)}` : ''}`, { replace: true })}
           />
+          {!filter && (
+            <ShowHousekeeping
+              rows={all.filter(isRoutineRequest).length}
+              value={housekeeping}
+              onChange={setHousekeeping}
+            />
+          )}
           <section className="panel flush" aria-label="Audit log">
             <Table
               label="Audit log"
@@ -118,8 +133,8 @@ export function Activity() {
               id={e => String(e.seq)}
               empty={
                 all.length ? (
-                  <EmptyState slim action={<Button onPress={() => go('/activity')}>Clear filter</Button>}>
-                    No matching entries.
+                  <EmptyState slim action={filter && <Button onPress={() => go('/activity')}>Clear filter</Button>}>
+                    {filter ? 'No matching entries.' : 'These entries are all housekeeping.'}
                   </EmptyState>
                 ) : (
                   <EmptyState title="No entries">
@@ -158,7 +173,7 @@ export function Activity() {
                   cell: e => <span title={e.principal}>{plain(nameOf(e.principal))}</span>,
                 },
                 { kind: 'status', name: 'Result', value: resultOf, width: 190 },
-                { kind: 'identifier', name: 'Request', value: e => e.requestId, extra: true },
+                { kind: 'identifier', name: 'Request', value: e => e.requestId, folded: true },
               ]}
             />
           </section>

@@ -18,6 +18,7 @@ import {
   Title,
   dateTime,
   download,
+  count,
   number,
   plain,
   type Tone,
@@ -269,8 +270,8 @@ export function Logs({ n }: PageProps) {
       </Lines>
       <p className="small muted" role="status">
         {filtered
-          ? `${number(found.length)} of ${number(lines.current.length)} lines`
-          : `${number(lines.current.length)} lines`}
+          ? `${number(found.length)} of ${count(lines.current.length, 'line')}`
+          : count(lines.current.length, 'line')}
         {reading && all ? ', reading more…' : ''}
       </p>
       {open && (

@@ -1,4 +1,5 @@
 import { useQuery } from '@tanstack/react-query'
+import { useState } from 'react'
 import { Link } from 'wouter'
 import type { ReactNode } from 'react'
 import { nameOf } from '../../api/people'
@@ -20,10 +21,12 @@ import {
 } from '../../ui/ui'
 import { Act } from '../../network/act'
 import { kindOf } from '../../network/kind'
+import { ShowHousekeeping, isRoutineOperation } from '../../network/housekeeping'
 import { Crumb, type PageProps } from '../../network/page'
 import { kindWords, operationState } from '../../network/state'
 
 export function NetworkSettings({ n }: PageProps) {
+  const [housekeeping, setHousekeeping] = useState(false)
   const ops = useQuery({
     queryKey: ['network', n.name.toLowerCase(), 'operations'],
     queryFn: () => api.operations(n.name),
@@ -121,16 +124,26 @@ export function NetworkSettings({ n }: PageProps) {
           </ul>
         </Panel>
       </div>
-      <Panel flush title="Operations">
+      <Panel
+        flush
+        title="Operations"
+        actions={
+          <ShowHousekeeping
+            rows={ops.data?.filter(isRoutineOperation).length ?? 0}
+            value={housekeeping}
+            onChange={setHousekeeping}
+          />
+        }
+      >
         {ops.isLoading && <Loading what="the operations" />}
         {ops.error && <ProblemView error={ops.error} retry={() => void ops.refetch()} />}
         {ops.data && (
           <Table
             label="Operations"
-            rows={ops.data}
+            rows={ops.data.filter(o => housekeeping || !isRoutineOperation(o))}
             id={o => o.id}
             href={o => `/operations/${o.id}`}
-            empty={<EmptyState slim>No operations.</EmptyState>}
+            empty={<EmptyState slim>{ops.data.length ? 'Only housekeeping.' : 'No operations.'}</EmptyState>}
             columns={[
               {
                 kind: 'name',

@@ -107,7 +107,7 @@ export function Nodes({ n }: PageProps) {
                 ),
             },
             { kind: 'text', name: 'Zone', value: s => s.zone, hidden: shown.every(s => !s.zone) },
-            { kind: 'identifier', name: 'Node ID', value: s => s.nodeId, extra: true },
+            { kind: 'identifier', name: 'Node ID', value: s => s.nodeId, folded: true },
             {
               kind: 'text',
               name: 'Address',

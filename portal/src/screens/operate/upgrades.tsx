@@ -8,7 +8,6 @@ import {
   Badge,
   EmptyState,
   Facts,
-  Identifier,
   Loading,
   Notice,
   Panel,
@@ -120,7 +119,7 @@ export function Upgrades({ n }: PageProps) {
               },
               { kind: 'status', name: 'State', value: state },
               { kind: 'time', name: 'Added', value: r => r.addedAt, extra: true },
-              { kind: 'identifier', name: 'Binary', value: r => r.digest },
+              { kind: 'identifier', name: 'Binary', value: r => r.digest, folded: true },
               { kind: 'actions', name: 'Actions', cell: r => !own(r) && start(r) },
             ]}
           />
@@ -136,7 +135,6 @@ export function Upgrades({ n }: PageProps) {
                 ? 'members, by a vote for each release'
                 : 'the operator member, if the constitution lets it',
             ],
-            ['Binary', <Identifier value={list.data?.find(own)?.digest} label="the digest" />],
           ]}
         />
       </Panel>

@@ -3,15 +3,22 @@ import { useQuery } from '@tanstack/react-query'
 import type { ComponentProps } from 'react'
 import * as api from '../../api/portal'
 import { outage, paused, stale } from '../../network/state'
-import { Notice, ReadState, Stat, Stats, dateTime, duration, number, timeOf, type Points } from '../../ui/ui'
+import { Notice, ReadState, Stat, Stats, count, dateTime, duration, number, timeOf, type Points } from '../../ui/ui'
 
 type Tile = ComponentProps<typeof Stat>
 
 const known = (p: Points = []) => p.filter(v => v !== null)
-const mean = (p?: Points) => {
-  const k = known(p)
-  return k.length ? k.reduce((a, b) => a + b, 0) / k.length : undefined
+
+// total turns rates into a number of requests. It is an estimate, because a step may be measured only in part.
+function total(rates: Points | undefined, seconds: number): number | undefined {
+  if (!known(rates).length) return undefined
+  const sum = known(rates).reduce((a, b) => a + b, 0)
+  return sum > 0 ? Math.max(1, Math.round(sum * seconds)) : 0
 }
+
+// readable gives a low rate by the minute: 0.033 /s is 2 /min.
+const readable = (rate?: number): [number | undefined, string] =>
+  rate && rate < 1 ? [rate * 60, '/min'] : [rate, '/s']
 
 // current returns the present value of a series. Its last step may not be measured yet.
 const current = (p: Points = []) => known(p.slice(-2)).at(-1)
@@ -52,8 +59,9 @@ export function tilesOf(n: api.Network, r?: api.MetricRange, old = false): Tile[
   const stopped = paused(n) || !!outage(n)
   const writes = known(m?.writes)
   const failed = m?.failed.map((v, i) => (v === null ? null : v + (m.refused[i] ?? 0))) ?? []
-  const errors = mean(failed)
-  const rejected = mean(m?.rejected)
+  const errors = total(failed, r?.step ?? 0)
+  const rejected = total(m?.rejected, r?.step ?? 0)
+  const [rate, unit] = readable(current(m?.writes))
   const sizes = known(m?.ledgerBytes)
   const grown = sizes.length > 1 ? sizes.at(-1)! - sizes[0]! : 0
   const sizedAt = r?.times.filter((_, i) => r.network.ledgerBytes[i] !== null).at(-1)
@@ -61,10 +69,10 @@ export function tilesOf(n: api.Network, r?: api.MetricRange, old = false): Tile[
     availability(n, r, old),
     {
       label: 'Writes',
-      value: stopped ? null : current(m?.writes),
-      unit: '/s',
+      value: stopped ? null : rate,
+      unit,
       note: writes.some(Boolean)
-        ? `up to ${number(Math.max(...writes), '/s')} in the last hour`
+        ? `up to ${number(...readable(Math.max(...writes)))} in the last hour`
         : writes.length
           ? 'none in the last hour'
           : 'in the last hour',
@@ -73,12 +81,9 @@ export function tilesOf(n: api.Network, r?: api.MetricRange, old = false): Tile[
     {
       label: 'Errors',
       value: stopped ? null : errors,
-      unit: '/s',
       note: stopped
         ? 'requests that reach no node are not counted'
-        : rejected
-          ? `and ${number(rejected, '/s')} requests rejected`
-          : 'in the last hour',
+        : `${errors || rejected ? 'estimated for' : 'in'} the last hour${rejected ? `, and ${count(rejected, 'request')} rejected` : ''}`,
       points: failed,
       tone: errors ? 'failed' : undefined,
     },

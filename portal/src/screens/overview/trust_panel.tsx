@@ -124,7 +124,11 @@ export function TrustPanel({ n, trust, up }: PageProps & { up: boolean }) {
               <Mark kind="reported" text="this browser computed the digest from the reported text" />
             </span>
             <div className="body">
-              <b>Constitution</b> <Identifier value={d?.digest} label="the digest" />
+              <b>Constitution</b>
+              <details>
+                <summary>SHA-256 of its text</summary>
+                <Identifier value={d?.digest} label="the digest" />
+              </details>
             </div>
             <span />
           </li>

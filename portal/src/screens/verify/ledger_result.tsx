@@ -1,5 +1,5 @@
 // The verdict on a ledger's files.
-import { Button, Panel, download, number, plain } from '../../ui/ui'
+import { Button, Panel, download, count, number, plain } from '../../ui/ui'
 import { sentence } from '../../verify/steps'
 import { VerdictBox, type VerdictKind } from '../../verify/verdict'
 import type { LedgerVerdict } from '../../verify/verifier'
@@ -56,7 +56,7 @@ function SignedPart({ v }: { v: LedgerVerdict }) {
         </p>
       )}
       <p className="prose">
-        {number(v.entries)} entries, {number(v.signatures)} signatures
+        {number(v.entries)} entries, {count(v.signatures, 'signature')}
         {v.entries > 0 && (
           <>
             : {v.verified ? 'valid' : 'consistent'} up to <b>{v.good}</b>
