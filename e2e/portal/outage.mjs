@@ -7,6 +7,7 @@ import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { check, kept, launch, open, shots } from './browser.mjs'
 import { goTo } from './navigation.mjs'
+import { findEveryPage, hardware, housekeeping, unfoldIDs } from './sections.mjs'
 
 const [address, data, dir] = process.argv.slice(2)
 const synod = (...args) => execFileSync(join(import.meta.dirname, '../../bin/synod'), args, { cwd: dir, encoding: 'utf8', stdio: 'pipe' })
@@ -26,6 +27,13 @@ const status = () => page.evaluate(async () => {
   return (await r.json()).status
 })
 
+let alice // the flags with which she signs
+
+function propose(name, args) {
+  writeFileSync(join(dir, 'proposal.json'), JSON.stringify({ actions: [{ name, args }] }))
+  synod('proposal', 'create', 'proposal.json', '--vote', ...alice)
+}
+
 // found makes a network whose application has thrown twice: without details in the log, and with them.
 async function found() {
   synod('member', 'keygen', '--name', 'alice', '--enc-key')
@@ -34,7 +42,7 @@ async function found() {
   await main.getByRole('link', { name: 'bank', exact: true }).click()
   const { appUri, serviceCertificate } = await status()
   writeFileSync(join(dir, 'service_cert.pem'), serviceCertificate)
-  const alice = ['--as', 'alice', '--url', appUri, '--service-cert', 'service_cert.pem']
+  alice = ['--as', 'alice', '--url', appUri, '--service-cert', 'service_cert.pem']
   synod('member', 'activate', ...alice)
   await sees(/^Open$/, panel('Service'))
   const get = { js_module: 'a.js', js_function: 'pay', mode: 'readonly', authn_policies: ['no_auth'], forwarding_required: 'never', openapi: {} }
@@ -43,8 +51,7 @@ async function found() {
     set_js_app: { bundle: { metadata: { endpoints: { '/pay': { get } } }, modules: [{ name: 'a.js', module }] } },
     set_js_runtime_options: { max_heap_bytes: 1e8, max_stack_bytes: 1e6, max_execution_time_ms: 5000, log_exception_details: true },
   })) {
-    writeFileSync(join(dir, 'proposal.json'), JSON.stringify({ actions: [{ name, args }] }))
-    synod('proposal', 'create', 'proposal.json', '--vote', ...alice)
+    propose(name, args)
     assert.equal((await s.context.request.get(`${appUri}/app/pay`)).status(), 500)
   }
 }
@@ -71,6 +78,15 @@ async function logs() {
   await sees(/^4 lines$/)
   assert.deepEqual(await main.locator('.line .level').allInnerTexts(), ['', 'exception', '', 'exception'])
   await look(s, 'application-logs')
+}
+
+async function sections() {
+  const network = new URL('/portal/networks/bank', address).href
+  await findEveryPage(s, network)
+  await unfoldIDs(s, (await status()).nodes[0].nodeId)
+  await hardware(s, propose)
+  synod('backup', 'create', 'bank', '--data', data)
+  await housekeeping(s, network)
 }
 
 async function metrics() {
@@ -141,7 +157,7 @@ async function leave() {
 }
 
 try {
-  for (const part of [found, menu, logs, metrics, offline, outage, leave]) await part()
+  for (const part of [found, menu, logs, sections, metrics, offline, outage, leave]) await part()
   assert.deepEqual(s.faults(), [])
 } catch (e) {
   console.error(await main.innerText(), s.faults())

@@ -8,7 +8,7 @@ import (
 	"synod/e2e/harness"
 )
 
-// TestPagesTellOfOutage reads metrics and logs, and then loses the connection, the node and the network.
+// TestPagesTellOfOutage visits each page of a network, and then loses the connection, the node and the network.
 func TestPagesTellOfOutage(t *testing.T) {
 	server := harness.StartTempServer(t, harness.Bin("synod"))
 	scripts.Browse(t, "outage.mjs", server.Portal, server.Data, t.TempDir())

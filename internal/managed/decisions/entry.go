@@ -165,6 +165,9 @@ func (w *writer) newProposal(id string, info tables.ProposalInfo) error {
 	if err != nil || body == nil {
 		return err
 	}
+	if err := w.markIfRoutine(id, string(info.ProposerID), body); err != nil {
+		return err
+	}
 	return w.event(id, Event{What: Proposed, Member: string(info.ProposerID), Message: cose.AttachProposal(w.request.Message, body)})
 }
 

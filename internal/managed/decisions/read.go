@@ -63,6 +63,8 @@ type Query struct {
 	State  string      // a state of proposals, or WithVotes; "": all
 	Text   string      // a part of either title or of the proposer's name
 	Limit  int
+	// FoldHousekeeping leaves the operator's routine work out of the pages. It still counts in their total.
+	FoldHousekeeping bool
 }
 
 // WithVotes selects the proposals that needed votes. The others are work of the managed service, such
@@ -73,6 +75,8 @@ const WithVotes = "Voted"
 type Page struct {
 	Proposals []Proposal `json:"proposals"`
 	Total     int        `json:"total"` // that the query selects, on all pages
+	// Housekeeping is how many of them are the operator's routine work.
+	Housekeeping int `json:"housekeeping,omitempty"`
 	// From is the first entry that was read. If it is not 1, earlier proposals are missing.
 	From synod.SeqNo `json:"from"`
 	// Upto is the last signature that was read.
@@ -106,8 +110,12 @@ func (s *Store) List(ctx context.Context, key string, q Query) (Page, error) {
 		text := "%" + strings.NewReplacer(`\`, `\\`, "%", `\%`, "_", `\_`).Replace(q.Text) + "%"
 		where, args = where+` AND (title LIKE ? ESCAPE '\' OR reason_title LIKE ? ESCAPE '\' OR name LIKE ? ESCAPE '\' OR id LIKE ? ESCAPE '\')`, append(args, text, text, text, text)
 	}
-	if err := s.read.QueryRowContext(ctx, "SELECT count(*) FROM proposals WHERE "+where, args...).Scan(&page.Total); err != nil { //nolint:gosec // where has no input
+	const counts = "SELECT count(*), count(*) FILTER (WHERE " + isHousekeeping + ") FROM proposals WHERE "
+	if err := s.read.QueryRowContext(ctx, counts+where, args...).Scan(&page.Total, &page.Housekeeping); err != nil { //nolint:gosec // where has no input
 		return page, err
+	}
+	if q.FoldHousekeeping {
+		where += " AND NOT " + isHousekeeping
 	}
 	if q.Before > 0 {
 		where, args = where+" AND seqno < ?", append(args, q.Before)

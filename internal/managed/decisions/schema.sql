@@ -28,6 +28,7 @@ CREATE TABLE proposals (
   ended_at INTEGER NOT NULL,
   ended_seqno   INTEGER NOT NULL, -- 0: open
   reason   TEXT NOT NULL,         -- of a failure
+  routine  INTEGER NOT NULL DEFAULT 0, -- 1: by an operator, and with routine actions only
   PRIMARY KEY (network, id)
 ) WITHOUT ROWID;
 CREATE INDEX proposals_by_time ON proposals (network, seqno);

@@ -20,7 +20,7 @@ import (
 var schema string
 
 // version is the version of the tables. With an unknown one, the file is made again from the ledgers.
-const version = 2
+const version = 3
 
 // busyTimeout is how long a statement waits for another one, in milliseconds.
 const busyTimeout = 10_000
@@ -90,7 +90,12 @@ func prepare(ctx context.Context, db *sql.DB) error {
 	}
 	if found == 1 { // kept, because the ledger of a paused network may be out of reach
 		_, err := db.ExecContext(ctx, "BEGIN; ALTER TABLE proposals ADD COLUMN reason_title TEXT NOT NULL DEFAULT ''; PRAGMA user_version = 2; COMMIT;")
-		return err
+		if err != nil {
+			return err
+		}
+	}
+	if found == 1 || found == 2 {
+		return addRoutineColumn(ctx, db)
 	}
 	if found != 0 {
 		return fmt.Errorf("its tables have version %d, this release uses %d", found, version)

@@ -37,6 +37,7 @@ func (p *Portal) governance(_ http.ResponseWriter, r *http.Request) (*proposalPa
 	q := r.URL.Query()
 	query := decisions.Query{State: q.Get("state"), Text: q.Get("text"), Limit: proposalsMax}
 	before, _ := strconv.ParseUint(q.Get("before"), 10, 63) // 0 is the end
+	query.FoldHousekeeping = q.Get("fold") == "housekeeping"
 	query.Before = synod.SeqNo(before)
 	page, err := p.c.Decisions.List(r.Context(), n.Instance(), query)
 	if err != nil {

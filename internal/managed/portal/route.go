@@ -106,7 +106,7 @@ func (p *Portal) sessionRoutes() map[string]handler {
 		"GET " + network + "/margins":  ofNetwork(p, p.presentMargins).withQuery("invited", "recovery"),
 		"POST " + network + "/margins": ofNetwork(p, p.proposedMargins).reads(json.RawMessage{}),
 
-		"GET " + network + "/governance":              returns(p.governance).withQuery("before", "state", "text"),
+		"GET " + network + "/governance":              returns(p.governance).withQuery("before", "fold", "state", "text"),
 		"GET " + network + "/governance/export":       streams("*/*", p.exportGovernance).withQuery("format", "proposal"),
 		"GET " + network + "/governance/{id}":         returns(p.proposalHistory),
 		"GET " + network + "/governance/{id}/preview": ofNetwork(p, p.previewOf),

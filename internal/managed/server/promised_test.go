@@ -93,6 +93,9 @@ func TestPromisedDataOfEachReleaseIsRead(t *testing.T) {
 		if err := errors.Join(err, index.Close()); err != nil {
 			t.Fatal(err)
 		}
+		if page.Housekeeping == 0 {
+			t.Errorf("%s: got %+v, want the snapshot of the backup as housekeeping", version, page)
+		}
 		if got := page.Proposals; len(got) < 2 || got[0].State != "Open" || got[0].Proposer != "member0" || got[len(got)-1].State != "Accepted" {
 			t.Errorf("%s: got %+v, want an open proposal of member0 after accepted ones", version, got)
 		}

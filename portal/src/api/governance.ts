@@ -11,7 +11,10 @@ export type DecisionPage = schema.ProposalPage
 
 const at = (n: string) => `/portal/v1/networks/${encodeURIComponent(n)}/governance`
 
-export const decisions = async (n: string, q: { before?: number; state?: string; text?: string } = {}) =>
+export const decisions = async (
+  n: string,
+  q: { before?: number; state?: string; text?: string; fold?: 'housekeeping' } = {},
+) =>
   (
     await request<DecisionPage>(
       'GET',

@@ -23,6 +23,7 @@ import {
   shorten,
   type Tone,
 } from '../../ui/ui'
+import { ShowHousekeeping } from '../../network/housekeeping'
 import { Crumb, type PageProps } from '../../network/page'
 import { CreateLink } from '../../network/rights'
 
@@ -55,10 +56,12 @@ export function Proposals({ n }: PageProps) {
     const found = new URLSearchParams([...(q ? [['q', q]] : []), ...(s ? [['state', s]] : [])]).toString()
     go(`/networks/${n.name}/proposals${found && `?${found}`}`, { replace: true })
   }
+  const [housekeeping, setHousekeeping] = useState(false)
+  const fold = housekeeping || text ? undefined : 'housekeeping'
   const q = useInfiniteQuery({
-    queryKey: ['network', n.name.toLowerCase(), 'proposals', 'all', state, text],
+    queryKey: ['network', n.name.toLowerCase(), 'proposals', 'all', state, text, fold],
     initialPageParam: 0,
-    queryFn: ({ pageParam }) => decisions(n.name, { before: pageParam, state, text }),
+    queryFn: ({ pageParam }) => decisions(n.name, { before: pageParam, state, text, fold }),
     getNextPageParam: last => last.next || undefined,
     refetchInterval: r => ((r.state.data?.pages.length ?? 0) > REFRESHED ? false : 3000),
     placeholderData: keepPreviousData,
@@ -105,6 +108,9 @@ export function Proposals({ n }: PageProps) {
           }
           actions={
             <>
+              {!text && (
+                <ShowHousekeeping rows={first.housekeeping ?? 0} value={housekeeping} onChange={setHousekeeping} />
+              )}
               <Search label="Search titles and members" value={text} onChange={v => to(v, state)} />
               <Segments
                 label="State"
