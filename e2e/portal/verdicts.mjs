@@ -94,6 +94,7 @@ export async function chosenFiles(s, certificate) {
   await look(s, 'files-unsigned')
   await page.locator('[data-signed=false] button').click()
   await dialog.getByText('This entry is unsigned').waitFor()
+  await dialog.getByText('Digests', { exact: true }).click()
   await dialog.getByText('Leaf', { exact: true }).waitFor()
   await button('Close').click()
   await choose(foreign.filter(f => f.name !== 'ledger_21-30.committed'))
