@@ -24,11 +24,12 @@ var ranElsewhere = map[string]string{
 
 // withoutFormat are commands that print no result of their own to format.
 var withoutFormat = map[string]string{
-	"synod node":          "CCF's command line",
-	"synod completion":    "a shell script",
-	"synod app trace":     "a filter of text",
-	"synod ledger export": "JSON, always",
-	"synod attest policy": "a policy file, always",
+	"synod node":                 "CCF's command line",
+	"synod completion":           "a shell script",
+	"synod member pkcs11-helper": "the bytes of the key helper protocol",
+	"synod app trace":            "a filter of text",
+	"synod ledger export":        "JSON, always",
+	"synod attest policy":        "a policy file, always",
 }
 
 // leaves are the commands that do something, by their whole names.
@@ -302,7 +303,7 @@ func pages(t *testing.T) []string {
 }
 
 // typedPages are the pages whose blocks of commands the package e2e types as they are.
-var typedPages = map[string]bool{"docs/security/policy.md": true, "docs/security/update-code.md": true, "docs/security/move-to-hardware.md": true, "docs/develop/example-four-eyes.md": true, "docs/develop/example-registry.md": true, "docs/develop/example-shared-risk.md": true, "docs/ccf/migrate.md": true, "docs/operate/nodes.md": true, "docs/operate/managed-service.md": true, "docs/operate/backup.md": true, "docs/operate/restore.md": true, "docs/operate/recover-network.md": true, "docs/operate/disaster-recovery.md": true, "docs/start/tutorial.md": true, "docs/start/first-application.md": true, "docs/govern/vote.md": true, "docs/ledger/start.md": true, "docs/govern/audit.md": true}
+var typedPages = map[string]bool{"docs/govern/hardware-keys.md": true, "docs/security/policy.md": true, "docs/security/update-code.md": true, "docs/security/move-to-hardware.md": true, "docs/develop/example-four-eyes.md": true, "docs/develop/example-registry.md": true, "docs/develop/example-shared-risk.md": true, "docs/ccf/migrate.md": true, "docs/operate/nodes.md": true, "docs/operate/managed-service.md": true, "docs/operate/backup.md": true, "docs/operate/restore.md": true, "docs/operate/recover-network.md": true, "docs/operate/disaster-recovery.md": true, "docs/start/tutorial.md": true, "docs/start/first-application.md": true, "docs/govern/vote.md": true, "docs/ledger/start.md": true, "docs/govern/audit.md": true}
 
 var (
 	codeLine = regexp.MustCompile(`^ *(bin/)?synod [a-z]|\| synod [a-z]`)

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"synod/constitutions"
+	"synod/internal/cli/command"
 	"synod/internal/crypto/attest/simulated"
 	"synod/internal/crypto/attest/snp"
 	"synod/internal/crypto/identity"
@@ -122,8 +123,10 @@ func (s *keptService) reboot(from, dir string, code byte) {
 
 func (s *keptService) startKeeper(dir string) *keeper.Keeper {
 	o := keeper.Options{Dir: dir, Roots: s.root, Now: func() time.Time { return time.Now().Round(0).Add(s.ahead) }}
+	env := command.Env{Stderr: s.t.Output(), Getenv: func(name string) string { return s.env[name] }}
+	o.KeyHelper = env.Keys().HelperDecrypter
 	if s.sameUser {
-		o.Getenv = func(name string) string { return s.env[name] }
+		o.Getenv = env.Getenv
 	}
 	k := testkit.Must(keeper.Open(o))
 	k.SetURLs(s.urls)

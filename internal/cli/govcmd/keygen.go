@@ -2,6 +2,7 @@ package govcmd
 
 import (
 	"errors"
+	"fmt"
 	"os"
 	"path/filepath"
 	"strings"
@@ -11,6 +12,7 @@ import (
 
 	"synod/internal/base/hint"
 	"synod/internal/cli/command"
+	"synod/internal/cli/pemfile"
 	"synod/internal/crypto/identity"
 	"synod/internal/store/keyfile"
 )
@@ -28,7 +30,14 @@ func newKeygen(env *command.Env, who string) *cobra.Command {
 		Long: `Writes NAME_privk.pem and NAME_cert.pem, with --enc-key also the RSA key
 NAME_enc_privk.pem and its public half NAME_enc_pubk.pem, which makes a member
 a holder of a recovery share. Private keys are readable by their owner only;
-existing files are never overwritten.`,
+existing files are never overwritten.
+
+--encrypt protects the private keys with a passphrase. Commands ask for it.
+Scripts set SYNOD_KEY_PASSPHRASE_FILE or SYNOD_KEY_PASSPHRASE.
+
+With --key-helper, the keys are already in an HSM or a KMS. The command tests
+them, and writes only the certificate and the public encryption key. It saves
+the helper in your configuration, so that --as NAME uses it from then on.`,
 		Example: "  synod " + who + " keygen --name " + who + "0",
 		Args:    command.Args(cobra.NoArgs),
 	}
@@ -38,6 +47,8 @@ existing files are never overwritten.`,
 	dir := f.String("dir", ".", "directory for the files")
 	curve := f.String("curve", "secp384r1", "secp384r1 or secp256r1")
 	enc := f.Bool("enc-key", false, "also make an encryption key")
+	encrypt := f.Bool("encrypt", false, "protect the private keys with a passphrase")
+	addKeyHelper(c)
 	life := addValidFor(c)
 	c.RunE = func(cmd *cobra.Command, _ []string) error {
 		if *name == "" || filepath.Base(*name) != *name {
@@ -50,7 +61,22 @@ existing files are never overwritten.`,
 		if !ok {
 			return command.Usagef(cmd, "--curve %q: want secp384r1 or secp256r1", *curve)
 		}
-		made, err := keyfile.WriteWith(*dir, *name, keyfile.Options{Curve: cv, Encryption: *enc, Life: time.Duration(*life)})
+		helper, err := keyHelperOf(cmd)
+		if err != nil {
+			return err
+		}
+		options := keyfile.Options{Curve: cv, Encryption: *enc, Life: time.Duration(*life)}
+		var made *keyfile.Made
+		switch {
+		case helper != nil && (*encrypt || f.Changed("curve")):
+			return command.Usagef(cmd, "--key-helper uses keys that exist already: leave out --encrypt and --curve")
+		case helper != nil:
+			made, err = writeForHelper(env, *dir, *name, helper, options)
+		case *encrypt:
+			made, err = writeEncrypted(env, *dir, *name, options)
+		default:
+			made, err = keyfile.WriteWith(*dir, *name, options)
+		}
 		if errors.Is(err, os.ErrExist) {
 			return hint.Add(err, "choose another --name or --dir, or move the old files away")
 		}
@@ -60,4 +86,42 @@ existing files are never overwritten.`,
 		return p.Line(made, "%s %s: wrote %s", who, made.ID, strings.Join(made.Files, ", "))
 	}
 	return c
+}
+
+func writeEncrypted(env *command.Env, dir, name string, options keyfile.Options) (*keyfile.Made, error) {
+	passphrase, err := env.Keys().NewPassphrase()
+	if err != nil {
+		return nil, err
+	}
+	options.Protect = func(key string) (string, error) { return pemfile.Encrypt(key, passphrase) }
+	return keyfile.WriteWith(dir, name, options)
+}
+
+// writeForHelper writes the public files last, so that nobody can propose a member whose keys do not work.
+func writeForHelper(env *command.Env, dir, name string, words []string, options keyfile.Options) (*keyfile.Made, error) {
+	helper, err := env.Keys().Helper(words, name)
+	if err != nil {
+		return nil, err
+	}
+	keys := keyTrial{helper: words}
+	keys.signer, err = helper.Signer()
+	if err != nil {
+		return nil, err
+	}
+	var encryptionKey string
+	if options.Encryption {
+		keys.decrypter, err = helper.Decrypter()
+		if err != nil {
+			return nil, fmt.Errorf("--enc-key: %w", err)
+		}
+		encryptionKey, err = pemfile.PublicPEM(keys.decrypter.Public())
+		if err != nil {
+			return nil, err
+		}
+	}
+	err = keys.run(env)
+	if err != nil {
+		return nil, err
+	}
+	return keyfile.WritePublic(dir, name, keys.signer, encryptionKey, options.Life)
 }

@@ -14,7 +14,8 @@ import (
 // NewMember makes the command synod member.
 func NewMember(env *command.Env) *cobra.Command {
 	return command.NewGroup("member", "Members of a service, and their keys",
-		newKeygen(env, "member"), newMemberActivate(env), newMemberAdd(env), newMemberList(env), newHideOperator(env),
+		newKeygen(env, "member"), newCheckKey(env), newPKCS11Helper(env),
+		newMemberActivate(env), newMemberAdd(env), newMemberList(env), newHideOperator(env),
 		newShow(env, "show ID", "Show a member", "  synod member show 5f3c…", entityPath("member")),
 		newMemberRemove(env), newSetData(env, "member"))
 }
