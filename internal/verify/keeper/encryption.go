@@ -9,6 +9,7 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"os"
 	"time"
 
 	"synod/client"
@@ -30,20 +31,31 @@ func isInHelper(key crypto.Decrypter) bool {
 // writeEncryptionKey saves only the public half of a helper's key. The directory never names the
 // helper: whoever can write to it could otherwise make the member run a command.
 func (s *setup) writeEncryptionKey() error {
-	var private, public []byte
-	var err error
-	switch key := s.plan.EncryptionKey.(type) {
-	case nil:
-	case *rsa.PrivateKey:
-		private, err = anykey.PrivatePEM(key)
-	default:
-		public, err = x509.MarshalPKIXPublicKey(key.Public())
-		public = pem.EncodeToMemory(&pem.Block{Type: "PUBLIC KEY", Bytes: public})
+	key := s.plan.EncryptionKey
+	if key == nil {
+		return nil
 	}
+	private, inMemory := key.(*rsa.PrivateKey)
+	if inMemory {
+		text, err := anykey.PrivatePEM(private)
+		if err != nil {
+			return err
+		}
+		return s.writeIfAny(encryptionFile, text)
+	}
+	der, err := x509.MarshalPKIXPublicKey(key.Public())
 	if err != nil {
 		return err
 	}
-	return errors.Join(s.writeIfAny(encryptionFile, private), s.writeIfAny(helperKeyFile, public))
+	err = s.writeIfAny(helperKeyFile, pem.EncodeToMemory(&pem.Block{Type: "PUBLIC KEY", Bytes: der}))
+	if err != nil {
+		return err
+	}
+	err = os.Remove(s.path(encryptionFile)) // the copy of an earlier set-up would be used instead
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil
+	}
+	return err
 }
 
 // readEncryptionKey returns nil for a member without a share.
