@@ -107,7 +107,7 @@ func (v *Votes) sign(ctx context.Context, m *client.Member, id string) (*signing
 	if !signing.TouchesMembers(v.body) {
 		return &signing.Output{}, nil
 	}
-	ctx, cancel := context.WithTimeout(ctx, signTimeout)
+	ctx, cancel := command.WithTimeout(ctx, signTimeout)
 	defer cancel()
 	member := v.recordsOf(m)
 	vote := member.Vote
