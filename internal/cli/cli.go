@@ -13,6 +13,7 @@ import (
 	"synod/internal/cli/chartercmd"
 	"synod/internal/cli/command"
 	"synod/internal/cli/constitutioncmd"
+	"synod/internal/cli/contextcmd"
 	"synod/internal/cli/entrycmd"
 	"synod/internal/cli/govcmd"
 	"synod/internal/cli/imagecmd"
@@ -23,6 +24,7 @@ import (
 	"synod/internal/cli/monitorcmd"
 	"synod/internal/cli/proxycmd"
 	"synod/internal/cli/recoverycmd"
+	"synod/internal/cli/statuscmd"
 	"synod/internal/cli/trustcmd"
 	"synod/internal/cli/versioncmd"
 )
@@ -87,6 +89,7 @@ func newRoot(env *command.Env) *cobra.Command {
 	identity := attestcmd.NewIdentity(env)
 	identity.AddCommand(managedcmd.NewIdentityHistory(env))
 	root.AddCommand(
+		contextcmd.New(env), statuscmd.New(env),
 		govcmd.NewMember(env), govcmd.NewUser(env), govcmd.NewProposal(env), govcmd.NewJWT(env),
 		chartercmd.New(env), constitutioncmd.New(env), recoverycmd.New(env), trustcmd.New(env), appcmd.New(env), entrycmd.New(env),
 		attestcmd.NewAttest(env), identity, ledgercmd.NewLedger(env), ledgercmd.NewReceipt(env),
@@ -99,6 +102,7 @@ func newRoot(env *command.Env) *cobra.Command {
 	groupByRole(root)
 	addVerbs(root.Commands())
 	summarize(root.Commands())
+	command.AddContexts(env, root)
 	command.GuardChecks(root)
 	return root
 }

@@ -97,6 +97,8 @@ func scriptParams(dir string) testscript.Params {
 			"served":   cmdServed,
 			"entity":   cmdEntity,
 			"await":    cmdAwait,
+			"capture":  cmdCapture,
+			"until":    cmdUntil,
 			"parts":    cmdParts,
 		},
 	}

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"regexp"
 	"strconv"
 	"strings"
 
@@ -37,7 +38,7 @@ proposal submit.`,
 	p, n := command.NewPrinter(env, c), command.NewConn(env, c)
 	n.AddSuccessions()
 	dirs := c.Flags().StringArray("ledger", nil, "directory with ledger files of the service; may be repeated")
-	to := c.Flags().String("to", "", "transaction that deployed the application, <view>.<seqno>")
+	to := c.Flags().String("to", "", "transaction that deployed the application, <view>.<seqno>, or the application's ID from --list")
 	list := c.Flags().Bool("list", false, "list the applications and propose nothing")
 	out := c.Flags().String("out", "", "write the bundle to this file and propose nothing")
 	as := c.Flags().StringArray("as", nil, propose.AsHelp+"; may be repeated to cast several votes")
@@ -45,7 +46,8 @@ proposal submit.`,
 	propose.AddReasonFlags(c)
 	c.RunE = func(cmd *cobra.Command, _ []string) error {
 		var want synod.TxID
-		if *to != "" {
+		byDigest := digestPrefix.MatchString(command.BareID(*to))
+		if *to != "" && !byDigest {
 			var err error
 			if want, err = synod.ParseTxID(*to); err != nil {
 				return command.Usagef(cmd, "--to: %w", err)
@@ -60,6 +62,12 @@ proposal submit.`,
 		}
 		if *list {
 			return printDeployments(p, past)
+		}
+		if byDigest {
+			want, err = deployedAt(cmd, past, *to)
+			if err != nil {
+				return err
+			}
 		}
 		chosen, err := choose(past, want)
 		if err != nil {
@@ -82,6 +90,23 @@ proposal submit.`,
 		return deploy(cmd, n, p, off, *as, text, "rolled back to the application of "+chosen.TxID.String())
 	}
 	return c
+}
+
+var digestPrefix = regexp.MustCompile(`^[0-9a-fA-F]{4,64}$`)
+
+// deployedAt returns the last transaction that has deployed the application whose digest begins with text.
+func deployedAt(cmd *cobra.Command, past []*deployment, text string) (synod.TxID, error) {
+	candidates := make([]command.Candidate, len(past))
+	last := map[string]synod.TxID{}
+	for i, d := range past {
+		candidates[i].ID = d.Digest
+		last[d.Digest] = d.TxID
+	}
+	digest, err := command.Match(cmd, "application", text, candidates)
+	if err == nil && digest == "" {
+		err = command.Usagef(cmd, "--to: the ledger has no application %s; --list shows them", text)
+	}
+	return last[digest], err
 }
 
 // choose picks the deployment of transaction want, or the newest that differs

@@ -12,7 +12,7 @@ import (
 
 // checkFlags say what to trust or what to expect, in whichever command they appear.
 var checkFlags = []string{
-	"anchor", "ballot", "check-release", "fingerprint", "host-data", "ledger-policy", "measurement", "next-identity",
+	"anchor", "ballot", "check-release", "context", "fingerprint", "host-data", "ledger-policy", "measurement", "next-identity",
 	"nonce", "policy", "previous-identity", "service-cert", "state-digest", "successions",
 }
 

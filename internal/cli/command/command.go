@@ -25,8 +25,8 @@ type Env struct {
 	// OnPrinter is called by NewPrinter. A test uses it to find the code that prints for each command.
 	OnPrinter func(*cobra.Command)
 
-	contextName string           // see UsesContext
-	keys        *pemfile.Keyring // see Keys
+	used contextUse       // see AddContexts
+	keys *pemfile.Keyring // see Keys
 }
 
 // RunGroup is the run function of a command that only has subcommands.
@@ -68,6 +68,3 @@ func Args(check cobra.PositionalArgs) cobra.PositionalArgs {
 
 // ServerData returns the default data directory of a managed service.
 func ServerData(env *Env) string { return cmp.Or(env.Getenv("SYNOD_SERVER_DATA"), "synod-server") }
-
-// UsesContext reports whether the running command has taken its service from a context.
-func (e *Env) UsesContext() bool { return e.contextName != "" }

@@ -22,6 +22,8 @@ type Conn struct {
 	Timeout      time.Duration
 	// WritesTrustFile leaves out the warnings whose remedy is the running command.
 	WritesTrustFile bool
+	// SignsNothing is for a command whose --as only says who the user is.
+	SignsNothing bool
 
 	refusedIdentity bool // the service's key has failed its check; see ExplainRecovery
 }
@@ -163,7 +165,7 @@ func (n *Conn) trust(opts []client.Option) ([]client.Option, error) {
 // signs reports whether the command sends what a member signed.
 func (n *Conn) signs() bool {
 	f := n.command.Flags()
-	return f.Lookup("as") != nil || f.Lookup("signature-in") != nil
+	return !n.SignsNothing && (f.Lookup("as") != nil || f.Lookup("signature-in") != nil)
 }
 
 // timeLimit is how long everything may take. Members' scripts run before a service

@@ -49,6 +49,9 @@ func Fail(ctx context.Context, env *Env, err error) int {
 	if advice != "" {
 		fmt.Fprintf(env.Stderr, "hint: %s\n", advice)
 	}
+	if env.used.note != "" && !interrupted && !errors.Is(err, ErrUndecided) && !errors.Is(err, ErrDeclined) {
+		Note(env, "%s", env.used.note)
+	}
 	return exitCodeOf(err)
 }
 

@@ -41,7 +41,7 @@ func hintOf(err error) string {
 	switch {
 	case errors.Is(err, client.ErrNoServiceCertificate):
 		return "pass the service certificate with --service-cert or SYNOD_SERVICE_CERT, or a trust file with --policy or SYNOD_POLICY. " +
-			"If synod printed an export line, paste it into this terminal. " +
+			"synod context create saves them for all commands. If synod printed an export line, paste it into this terminal. " +
 			"For a managed network, synod identity get fetches the certificate"
 	case errors.As(err, &refused):
 		return refusedHint(refused)

@@ -15,6 +15,7 @@ import (
 	"synod/internal/crypto/identity"
 	"synod/internal/crypto/trusted"
 	"synod/internal/verify/candidate"
+	"synod/internal/verify/succession"
 	"synod/internal/verify/trust"
 )
 
@@ -56,6 +57,7 @@ func (n *Conn) identify(ctx context.Context) (*trust.Trusted, error) {
 			return nil, n.refusal(out.Error)
 		case out.Trusted == nil:
 		case identity.SameKey(out.Trusted.ServiceCertificate, string(node.ServiceCertificate())):
+			n.env.keepSuccessions(in.Responses[succession.Path].Body)
 			return out.Trusted, nil
 		default: // the node has passed on another service's responses
 			return nil, Unverified(client.ErrNotOfService)

@@ -124,3 +124,8 @@ func (p *Printer) JSONLine(v any) error {
 func Warn(env *Env, format string, a ...any) {
 	_, _ = fmt.Fprintf(env.Stderr, "warning: %s\n", printable.Escape(fmt.Sprintf(format, a...)))
 }
+
+// Note prints a remark on standard error.
+func Note(env *Env, format string, a ...any) {
+	_, _ = fmt.Fprintf(env.Stderr, "note: %s\n", printable.Escape(fmt.Sprintf(format, a...)))
+}

@@ -61,6 +61,9 @@ func (n *Conn) recoveryAdvice(ctx context.Context, wrongKey bool) string {
 		// Without the flag, the approval leaves the old certificate in the file, and the user's command fails again.
 		step += " --service-cert " + hint.Quote(n.ServiceCert)
 	}
+	if n.env.used.trust {
+		step = "synod recovery approve --as MEMBER --context " + n.env.Context().Name
+	}
 	waiting, _ := candidate.WaitsFor(ctx, cl, r)
 	switch {
 	case waiting != nil:

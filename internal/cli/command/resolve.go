@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 
 	"github.com/spf13/cobra"
@@ -37,8 +38,8 @@ func Lookup(c *cobra.Command, resolve Resolver, text string) (string, error) {
 	return resolve(ctx, c, cl, text)
 }
 
-// ResolveProposal is the Resolver for proposals. It passes on a text that matches none, so that
-// the service reports it as it does an unknown full ID.
+// ResolveProposal is the Resolver for proposals. It passes on a text that cannot be the start of an ID,
+// which the client then refuses.
 func ResolveProposal(ctx context.Context, c *cobra.Command, cl *client.Client, text string) (string, error) {
 	bare, full := FullID(text)
 	if full {
@@ -53,6 +54,9 @@ func ResolveProposal(ctx context.Context, c *cobra.Command, cl *client.Client, t
 		candidates[i] = Candidate{ID: p.ID}
 	}
 	id, err := Match(c, "proposal", text, candidates)
+	if err == nil && id == "" && likeID.MatchString(bare) {
+		return "", hint.Add(fmt.Errorf("no proposal has an ID that begins with %s", bare), "see synod proposal list. The service removes old closed proposals")
+	}
 	return cmp.Or(id, bare), err
 }
 
@@ -97,13 +101,37 @@ func ResolveUser(ctx context.Context, c *cobra.Command, cl *client.Client, text 
 	return matchListed(c, "user", text, candidates)
 }
 
+// ResolveNode is the Resolver for the nodes that a service lists.
+func ResolveNode(ctx context.Context, c *cobra.Command, cl *client.Client, text string) (string, error) {
+	id, full := FullID(text)
+	if full {
+		return id, nil
+	}
+	var listed struct {
+		Nodes []struct {
+			ID string `json:"node_id"`
+		} `json:"nodes"`
+	}
+	_, err := cl.Get(ctx, "/node/network/nodes", &listed)
+	if err != nil {
+		return "", err
+	}
+	candidates := make([]Candidate, len(listed.Nodes))
+	for i, node := range listed.Nodes {
+		candidates[i].ID = node.ID
+	}
+	return matchListed(c, "node", text, candidates)
+}
+
+// ErrUnknownID is wrapped by the error for a text that stands for no member, user or node.
+var ErrUnknownID = errors.New("unknown ID or name")
+
 func matchListed(c *cobra.Command, what, text string, candidates []Candidate) (string, error) {
 	id, err := Match(c, what, text, candidates)
 	if err != nil || id != "" {
 		return id, err
 	}
-	return "", hint.Add(Usagef(c, "no %s has the ID or name %q", what, text),
-		fmt.Sprintf("pass a name or at least %d digits of an ID, as in synod %s list", prefixMin, what))
+	return "", Usagef(c, "%w: no %s matches %q; want 64 hex digits, the first %d or more of them, or a name", ErrUnknownID, what, text, prefixMin)
 }
 
 // NameOf returns the name of a member or user with this data and certificate. Escape it before you print it.

@@ -1,7 +1,9 @@
 package govcmd
 
 import (
+	"errors"
 	"fmt"
+	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -10,12 +12,14 @@ import (
 	"synod/internal/cli/propose"
 )
 
-// checkEntity catches an argument that is no identifier of a member or user.
-func checkEntity(c *cobra.Command, what, id string) error {
-	if len(id) != 64 {
-		return command.Usagef(c, "invalid %s ID: %q; want 64 hex digits, as in synod %s list", what, id, what)
+// resolveEntity replaces the first argument by the full ID of the member or user that it stands for.
+func resolveEntity(c *cobra.Command, what string, a []string) (err error) {
+	resolve := command.ResolveUser
+	if what == "member" {
+		resolve = command.ResolveMember
 	}
-	return nil
+	a[0], err = command.Lookup(c, resolve, a[0])
+	return err
 }
 
 // newRemove makes the command that removes a member or user.
@@ -28,8 +32,9 @@ func removalOf(what, long string) propose.Spec {
 		Use: "remove ID", Short: "Propose to remove a " + what + ", and vote for it", Long: long,
 		Example: fmt.Sprintf("  synod %s remove 5f3c… --as keys/member0 --as keys/member1", what), Args: cobra.ExactArgs(1),
 		Action: func(c *cobra.Command, a []string) (client.Action, string, error) {
+			err := resolveEntity(c, what, a)
 			return client.Action{Name: "remove_" + what, Args: map[string]any{what + "_id": a[0]}},
-				fmt.Sprintf("%s %s removed", what, a[0]), checkEntity(c, what, a[0])
+				fmt.Sprintf("%s %s removed", what, a[0]), err
 		},
 	}
 }
@@ -41,7 +46,7 @@ func newSetData(env *command.Env, what string) *cobra.Command {
 		Long:    fmt.Sprintf("Proposes set_%s_data, which replaces all of the %s's data.", what, what),
 		Example: fmt.Sprintf("  synod %s set-data 5f3c… '{\"group\":\"ops\"}' --as keys/member0 --as keys/member1", what), Args: cobra.ExactArgs(2),
 		Action: func(c *cobra.Command, a []string) (client.Action, string, error) {
-			if err := checkEntity(c, what, a[0]); err != nil {
+			if err := resolveEntity(c, what, a); err != nil {
 				return client.Action{}, "", err
 			}
 			data, err := jsonArgument(c, "data", a[1])
@@ -78,8 +83,36 @@ func newShow(env *command.Env, use, short, example string, path func(c *cobra.Co
 func entityPath(what string) func(*cobra.Command, []string) (string, error) {
 	return func(c *cobra.Command, a []string) (string, error) {
 		if len(a) != 1 {
-			return "", command.Usagef(c, "pass the ID of one %s", what)
+			return "", command.Usagef(c, "pass the ID or name of one %s", what)
 		}
-		return "service/" + what + "s/" + a[0], checkEntity(c, what, a[0])
+		err := resolveEntity(c, what, a)
+		return "service/" + what + "s/" + a[0], err
 	}
+}
+
+// idArguments are the arguments of built-in actions that name something which the service lists.
+var idArguments = map[[2]string]command.Resolver{
+	{"remove_member", "member_id"}:               command.ResolveMember,
+	{"set_member_data", "member_id"}:             command.ResolveMember,
+	{"set_member", "replaces"}:                   command.ResolveMember,
+	{"remove_user", "user_id"}:                   command.ResolveUser,
+	{"set_user_data", "user_id"}:                 command.ResolveUser,
+	{"remove_node", "node_id"}:                   command.ResolveNode,
+	{"set_node_data", "node_id"}:                 command.ResolveNode,
+	{"set_node_certificate_validity", "node_id"}: command.ResolveNode,
+	{"transition_node_to_trusted", "node_id"}:    command.ResolveNode,
+}
+
+// resolveArgument completes an ID in --arg. It leaves any other value to the constitution.
+func resolveArgument(c *cobra.Command, action, name, value string) (string, error) {
+	resolve := idArguments[[2]string{action, name}]
+	isFileOrJSON := strings.HasPrefix(value, "@") || strings.HasPrefix(value, `"`)
+	if resolve == nil || isFileOrJSON || !command.ConnOf(c).Given() {
+		return value, nil
+	}
+	id, err := command.Lookup(c, resolve, value)
+	if errors.Is(err, command.ErrUnknownID) {
+		return value, nil
+	}
+	return id, err
 }

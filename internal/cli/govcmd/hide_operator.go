@@ -40,7 +40,17 @@ The ID is only needed if applications see several operator members.`,
 			if err != nil {
 				return err
 			}
-			operator, err := visibleOperator(members, c.Flags().Arg(0))
+			id := c.Flags().Arg(0)
+			if id != "" {
+				id, err = command.ResolveMember(ctx, c, cl, id)
+			}
+			if errors.Is(err, command.ErrUnknownID) {
+				id, err = c.Flags().Arg(0), nil // visibleOperator refuses it
+			}
+			if err != nil {
+				return err
+			}
+			operator, err := visibleOperator(members, id)
 			if err != nil {
 				return err
 			}

@@ -2,10 +2,12 @@ package govcmd
 
 import (
 	"context"
+	"fmt"
 
 	"github.com/spf13/cobra"
 
 	"synod/client"
+	"synod/internal/base/printable"
 	"synod/internal/cli/command"
 	"synod/internal/cli/pemfile"
 	"synod/internal/cli/propose"
@@ -87,8 +89,10 @@ func newMemberList(env *command.Env) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		return command.PrintList(p, members, []string{"member", "status", "recovery role", "data"}, func(m client.MemberInfo) []string {
-			return []string{string(m.ID), m.Status, m.RecoveryRole, string(m.Data)}
+		return command.PrintList(p, members, []string{"member", "status", "recovery role", "data", "name"}, func(m client.MemberInfo) []string {
+			// The name is last, and shorter than an ID, because scripts count columns and search for IDs.
+			name := fmt.Sprintf("%.48s", command.NameOf(m.Data, m.Certificate))
+			return []string{string(m.ID), m.Status, m.RecoveryRole, string(m.Data), printable.Escape(name)}
 		})
 	})
 }

@@ -51,7 +51,10 @@ func proposalFrom(env *command.Env, cmd *cobra.Command, a []string, action strin
 		if _, twice := values[name]; twice {
 			return nil, command.Usagef(cmd, "--arg %s appears twice: remove one", name)
 		}
-		var err error
+		value, err := resolveArgument(cmd, action, name, value)
+		if err != nil {
+			return nil, err
+		}
 		if values[name], err = actionArgument(env, value, registers(action, name)); err != nil {
 			return nil, fmt.Errorf("--arg %s: %w", name, err)
 		}

@@ -45,6 +45,7 @@ proxy then use for --as NAME.` + handoverHelp,
 	p, h := command.NewPrinter(env, c), newHandover(env, c)
 	life := addValidFor(c)
 	c.RunE = func(cmd *cobra.Command, a []string) error {
+		a[0] = env.KeyPath(a[0])
 		files, err := openRenewal(env, a[0])
 		if err != nil {
 			return err

@@ -196,7 +196,11 @@ server, they also vote to replace the operator member.
 		if err := n.ensureGroup(ctx, cl, cmp.Or(*location, defaultLocation)); err != nil {
 			return err
 		}
-		body := map[string]any{"fileShareName": argv[1], "inPlace": *inPlace}
+		share, err := n.resolveBackup(c, argv[1], n.backupsOfServer(ctx, *from, ""))
+		if err != nil {
+			return err
+		}
+		body := map[string]any{"fileShareName": share, "inPlace": *inPlace}
 		if *from != "" {
 			body["uri"] = *from
 		}
@@ -256,7 +260,10 @@ code 3: the backup is damaged, or is another service's.`,
 		}
 		body := map[string]any{}
 		if len(argv) > 1 {
-			body["fileShareName"] = argv[1]
+			body["fileShareName"], err = n.resolveBackup(c, argv[1], n.backupsOfServer(ctx, *from, argv[0]))
+			if err != nil {
+				return err
+			}
 		}
 		if *from != "" {
 			body["uri"] = *from

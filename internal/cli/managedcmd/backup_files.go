@@ -74,7 +74,11 @@ versioning hides the files until its own rules remove them (synod backup list
 	p := command.NewPrinter(env, c)
 	yes := c.Flags().BoolP("yes", "y", false, "do not ask")
 	n := newControl(env, c)
-	c.RunE = func(cmd *cobra.Command, argv []string) error {
+	c.RunE = func(cmd *cobra.Command, argv []string) (err error) {
+		argv[1], err = n.resolveBackup(cmd, argv[1], n.backupsAt(cmd.Context(), argv[0]))
+		if err != nil {
+			return err
+		}
 		remove := func() error {
 			return n.askAboutBackup(cmd.Context(), http.MethodDelete, url.PathEscape(argv[1]), argv[0], "", nil)
 		}

@@ -48,6 +48,10 @@ interruption, it continues.` + whereHelp,
 		if err != nil {
 			return err
 		}
+		argv[1], err = n.resolveBackup(cmd, argv[1], n.backupsAt(cmd.Context(), argv[0]))
+		if err != nil {
+			return err
+		}
 		if knownToServer.MatchString(argv[0]) && *to == "" {
 			var found model.BackupCheck
 			if err := n.askAboutBackup(cmd.Context(), http.MethodPost, url.PathEscape(argv[1])+"/verify", argv[0], asOf.String(), &found); err != nil {

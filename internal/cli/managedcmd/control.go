@@ -61,10 +61,14 @@ func newControl(env *command.Env, c *cobra.Command) *control {
 func newNetworkControl(env *command.Env, c *cobra.Command) (*control, *networkName) {
 	n := newControl(env, c)
 	name := &networkName{control: n}
-	c.Flags().StringVarP(&n.group, "resource-group", "g", cmp.Or(env.Getenv("SYNOD_GROUP"), defaultGroup), "resource group (SYNOD_GROUP)")
+	n.addGroup(c)
 	c.Flags().StringVarP(&name.name, "name", "n", "", "name of the network; can also be an argument")
 	c.Flags().StringVar(&name.id, "ids", "", "resource ID; replaces name, group and subscription")
 	return n, name
+}
+
+func (n *control) addGroup(c *cobra.Command) {
+	c.Flags().StringVarP(&n.group, "resource-group", "g", cmp.Or(n.env.Getenv("SYNOD_GROUP"), defaultGroup), "resource group (SYNOD_GROUP)")
 }
 
 // dial makes a client; cancel bounds everything done with it.
@@ -142,11 +146,17 @@ func (n *networkName) path(c *cobra.Command, args []string) (string, error) {
 	}
 	if len(args) > 0 {
 		n.name = args[0]
+	} else {
+		n.takeFromContext(c)
 	}
 	if n.name == "" {
 		return "", command.Usagef(c, "pass the name of a network")
 	}
-	return n.groupPath() + "/providers/Microsoft.ConfidentialLedger/managedCCFs/" + url.PathEscape(n.name), nil
+	return n.resourceID(), nil
+}
+
+func (n *networkName) resourceID() string {
+	return n.groupPath() + "/providers/Microsoft.ConfidentialLedger/managedCCFs/" + url.PathEscape(n.name)
 }
 
 // dialAt is path and dial in one.
@@ -340,8 +350,7 @@ func operationName(address string) string {
 	if err != nil {
 		return address
 	}
-	name, _, _ := strings.Cut(u.Path[strings.LastIndex(u.Path, "/")+1:], "*")
-	return name
+	return operationID(u.Path[strings.LastIndex(u.Path, "/")+1:])
 }
 
 func operationError(err error, op *armclient.Operation, address string) error {

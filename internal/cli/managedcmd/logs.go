@@ -63,15 +63,16 @@ object.`,
 	timeout := f.Lookup("timeout")
 	timeout.DefValue, timeout.Usage, n.timeout = "0s", "end after this time; 0: never", 0
 	follow := f.BoolP("follow", "f", false, "print new lines as they arrive, until interrupted")
-	node := f.Int("node", -1, "only this node")
+	node := nodeFlag("-1")
+	f.Var(&node, "node", "only this `node`: its number or its ID")
 	level := f.String("level", "", "lowest level: trace, debug, info, fail or fatal")
 	tag := f.String("tag", "", "only lines with this tag: app is the application's output and exceptions")
 	contains := f.String("contains", "", "only lines with this text")
 	limit := f.Int("limit", 200, "number of earlier lines to print first")
 	c.RunE = name.callingAt(func(ctx context.Context, cl *armclient.Client, path string, _ []string) error {
-		which := ""
-		if *node >= 0 {
-			which = strconv.Itoa(*node)
+		which, err := node.resolve(ctx, c, cl, path)
+		if err != nil {
+			return err
 		}
 		cursor, count := "", strconv.Itoa(*limit)
 		for {

@@ -53,7 +53,7 @@ nodes with time and reason, the repair, and when writes worked again.`,
 		}
 		slices.SortStableFunc(events, func(a, b event) int { return a.StartTime.Compare(b.StartTime) })
 		return command.PrintList(p, events, []string{"began", "what", "state", "took", "who", "operation"}, func(e event) []string {
-			last := e.Name
+			last := operationID(e.Name)
 			if e.Incident != nil {
 				last = incidentText(*e.Incident)
 			}

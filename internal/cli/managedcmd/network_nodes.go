@@ -57,7 +57,7 @@ func newNodesReplace(env *command.Env) *cobra.Command {
 		Use:   "replace NAME NODE",
 		Short: "Replace a node with a new one",
 		Long: `Adds a new node, waits until it votes, then retires the old one. NODE is its
-number in the list. Failed nodes are replaced automatically.`,
+number or its ID in the list. Failed nodes are replaced automatically.`,
 		Example: "  synod network nodes replace bank 2",
 		Args:    command.Args(cobra.ExactArgs(2)),
 	}
@@ -69,14 +69,18 @@ number in the list. Failed nodes are replaced automatically.`,
 		if err != nil {
 			return err
 		}
-		if _, err := strconv.ParseUint(argv[1], 10, 31); err != nil {
-			return command.Usagef(cmd, "invalid node %q: want a number from `synod network nodes`", argv[1])
+		if !nodeArgument.MatchString(command.BareID(argv[1])) {
+			return invalidNode(cmd, argv[1])
 		}
 		ctx, cl, done, err := n.dial(cmd.Context())
 		if err != nil {
 			return err
 		}
 		defer done()
+		argv[1], err = resolveNode(ctx, cmd, cl, path, argv[1])
+		if err != nil {
+			return err
+		}
 		if _, err := n.operate(ctx, cl, armclient.Call{Method: http.MethodPost, Path: path + "/nodes/" + argv[1] + "/replace"}, *noWait, nil); err != nil {
 			return err
 		}

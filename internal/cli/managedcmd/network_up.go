@@ -56,6 +56,7 @@ copy. With keepers, the command prints how to set up your keeper.`,
 	var afterReboot reboot.Choice
 	c.Flags().Var(&afterReboot, "after-reboot", reboot.FlagHelp)
 	founder := newFounder(n, c)
+	saver := command.NewContextSaver(env, c)
 	c.RunE = func(cmd *cobra.Command, argv []string) error {
 		if len(argv) == 0 && name.name == "" {
 			argv = []string{"dev"}
@@ -78,7 +79,11 @@ copy. With keepers, the command prints how to set up your keeper.`,
 		} else if cmd.Flags().Changed("app-type") {
 			return command.Usagef(cmd, "--kind and --app-type exclude each other")
 		}
-		up := &networkUp{founder: founder, path: path, dir: filepath.Base(path)}
+		err = saver.Check(cmd.Context())
+		if err != nil {
+			return err
+		}
+		up := &networkUp{founder: founder, saver: saver, path: path, dir: filepath.Base(path)}
 		return up.run(cmd.Context(), p, props)
 	}
 	return c
@@ -87,6 +92,7 @@ copy. With keepers, the command prints how to set up your keeper.`,
 // networkUp is one run of the command.
 type networkUp struct {
 	*founder
+	saver      *command.ContextSaver
 	path, dir  string
 	trustFile  string // "" until it is written
 	onHardware bool   // the check of the charter has proven it
@@ -133,6 +139,10 @@ func (u *networkUp) run(ctx context.Context, p *command.Printer, props networkPr
 	if err := u.open(ctx, cl, &net, member, serviceCert); err != nil {
 		return err
 	}
+	err = u.saveContext(ctx, &net.Properties, member, serviceCert)
+	if err != nil {
+		return err
+	}
 	result := struct {
 		Name        string `json:"name"`
 		URL         string `json:"url"`
@@ -152,7 +162,9 @@ func (u *networkUp) run(ctx context.Context, p *command.Printer, props networkPr
 		choice += fmt.Sprintf("A reboot needs you until your keeper runs. Set it up, and keep it running:\n  %s\n  %s\n", result.KeeperSetup, result.KeeperRun)
 	}
 	next := fmt.Sprintf("To call it:\n  curl --cacert %s %s/node/network", serviceCert, result.URL)
-	if props.Kind == model.KindLedger {
+	if props.Kind == model.KindLedger && u.saver.Wanted() {
+		next = "To append an entry:\n  synod entry append hello"
+	} else if props.Kind == model.KindLedger {
 		here, err := os.Getwd()
 		if err != nil {
 			return err

@@ -57,7 +57,11 @@ func newOperationCommand(env *command.Env, use, short, example string, run func(
 	p := command.NewPrinter(env, c)
 	n := newControl(env, c)
 	c.RunE = n.calling(func(ctx context.Context, cl *armclient.Client, argv []string) error {
-		return run(ctx, cl, p, argv[0])
+		id, err := n.resolveOperation(ctx, c, cl, argv[0])
+		if err != nil {
+			return err
+		}
+		return run(ctx, cl, p, id)
 	})
 	return c
 }

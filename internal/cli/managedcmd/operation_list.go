@@ -29,7 +29,7 @@ func newOperationList(env *command.Env) *cobra.Command {
 			return err
 		}
 		return command.PrintList(p, operations, []string{"operation", "what", "state", "began", "took", "who"}, func(op operationResource) []string {
-			return []string{op.Name, op.Kind, op.Status, op.StartTime.Local().Format(time.DateTime), op.took(), op.RequestedBy}
+			return []string{operationID(op.Name), op.Kind, op.Status, op.StartTime.Local().Format(time.DateTime), op.took(), op.RequestedBy}
 		})
 	})
 	return c

@@ -101,12 +101,16 @@ after its end. Only its owner can renew it, and not with an access token.`,
 	p, n := command.NewPrinter(env, c), newControl(env, c)
 	days := c.Flags().Int("days", 0, fmt.Sprintf("number of days from now, up to %d; by default as many as before", model.TokenDaysMax))
 	c.RunE = func(cmd *cobra.Command, argv []string) error {
+		id, err := n.resolveToken(cmd, argv[0])
+		if err != nil {
+			return err
+		}
 		var renewed model.AccessToken
-		call := armclient.Call{Method: http.MethodPost, Path: "/" + url.PathEscape(argv[0]) + "/renew", In: api.TokenRenewal{Days: *days}}
+		call := armclient.Call{Method: http.MethodPost, Path: "/" + url.PathEscape(id) + "/renew", In: api.TokenRenewal{Days: *days}}
 		if err := n.callTokens(cmd, call, &renewed); err != nil {
 			return err
 		}
-		return p.Line(renewed, "token %s is valid until %s", argv[0], renewed.ExpiresAt.Local().Format(time.DateOnly))
+		return p.Line(renewed, "token %s is valid until %s", id, renewed.ExpiresAt.Local().Format(time.DateOnly))
 	}
 	return c
 }
@@ -118,10 +122,14 @@ func newTokensRevoke(env *command.Env) *cobra.Command {
 	}
 	p, n := command.NewPrinter(env, c), newControl(env, c)
 	c.RunE = func(cmd *cobra.Command, argv []string) error {
-		if err := n.callTokens(cmd, armclient.Call{Method: http.MethodDelete, Path: "/" + url.PathEscape(argv[0])}, nil); err != nil {
+		id, err := n.resolveToken(cmd, argv[0])
+		if err != nil {
 			return err
 		}
-		return p.Line(map[string]string{"id": argv[0]}, "token %s is revoked", argv[0])
+		if err := n.callTokens(cmd, armclient.Call{Method: http.MethodDelete, Path: "/" + url.PathEscape(id)}, nil); err != nil {
+			return err
+		}
+		return p.Line(map[string]string{"id": id}, "token %s is revoked", id)
 	}
 	return c
 }

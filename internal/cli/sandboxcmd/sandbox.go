@@ -8,6 +8,7 @@ import (
 	"net"
 	"os"
 	"os/signal"
+	"slices"
 	"syscall"
 	"time"
 
@@ -17,6 +18,7 @@ import (
 	"synod/internal/base/hint"
 	"synod/internal/cli/command"
 	"synod/internal/cli/constitutioncmd"
+	"synod/internal/cli/contexts"
 	"synod/internal/lab/sandbox"
 	"synod/serve"
 )
@@ -32,7 +34,7 @@ the service and prints curl commands to try it.
 
 All files are in a temporary directory, which Ctrl-C removes, or in the
 directory of --dir, which is kept. Each run starts a new service. The nodes have
-no hardware attestation.
+no hardware attestation. The context of --save-context is removed at the end.
 
 With --members 1 each proposal is accepted at once, as in CCF's sandbox; otherwise a
 majority of the members decides. --constitution sets other rules: a directory, a
@@ -74,6 +76,7 @@ which each run replaces.`,
 	watch := f.Bool("watch", false, "deploy again when the sources of --app change")
 	level := f.String("log-level", "info", "level of the node's log in node.log: trace, debug, info, fail or fatal")
 	ledger, script := newLedgerFlags(c), newScriptFlags(c)
+	saver := command.NewContextSaver(env, c)
 	c.RunE = func(cmd *cobra.Command, _ []string) error {
 		if err := script.rename(env.Stderr); err != nil {
 			return command.Usagef(cmd, "%w", err)
@@ -118,16 +121,29 @@ which each run replaces.`,
 		if o.Issuers, err = readIssuers(env.Stderr, *issuers); err != nil {
 			return err
 		}
-		return runSandbox(cmd.Context(), p, &o, script)
+		return runSandbox(cmd.Context(), p, &o, script, saver)
 	}
 	return c
 }
 
 // runSandbox serves until ctx ends, or until the time of --auto-shutdown.
-func runSandbox(ctx context.Context, p *command.Printer, o *sandbox.Options, script scriptFlags) error {
+func runSandbox(ctx context.Context, p *command.Printer, o *sandbox.Options, script scriptFlags, saver *command.ContextSaver) error {
+	err := saver.Check(ctx)
+	if err != nil {
+		return err
+	}
+	defer saver.Remove(ctx)
 	ctx, stop := context.WithCancel(ctx)
 	defer stop()
 	return sandbox.Run(ctx, *o, func(info *sandbox.Info) error {
+		saved := &contexts.Context{URL: info.URL, ServiceCert: info.ServiceCert, Members: slices.Clone(info.Members)}
+		if len(info.Users) > 0 {
+			saved.User = info.User
+		}
+		err := saver.Save(ctx, saved)
+		if err != nil {
+			return err
+		}
 		if script.on("auto-shutdown") {
 			time.AfterFunc(time.Duration(script.number("auto-shutdown-delay-s"))*time.Second, stop)
 		}

@@ -65,7 +65,8 @@ virtual machine of a measured image, and confidential if this machine has AMD SE
 
 The first start creates a certificate authority (ca.pem), an administrator token
 (token) and the operator member's key in the data directory. Ctrl-C stops the server;
-the nodes keep running, and the next start manages them again. With --temp, all
+the nodes keep running, but the networks' addresses refuse connections, because the
+server forwards them. The next start manages them again. With --temp, all
 files are in a temporary directory, and Ctrl-C stops the nodes and removes the
 files.`,
 		Example: "  synod server --data managed\n  synod server --data managed --driver qemu --node-image image",
@@ -110,7 +111,7 @@ files.`,
 			return printServer(p, info, o.Temporary)
 		})
 		if ran && !p.WantsJSON() && !o.Temporary {
-			fmt.Fprintf(p.Out, "stopped; nodes keep running, and the next start on %s manages them again\n", s.Data)
+			fmt.Fprintf(p.Out, "stopped; nodes keep running, but their networks' addresses refuse connections until the next start on %s\n", s.Data)
 		}
 		return err
 	}
@@ -144,6 +145,6 @@ func printServer(p *command.Printer, info *armclient.Info, temporary bool) error
 		_, err := fmt.Fprintf(w, "Ctrl-C stops the server and all nodes, and removes all files\n")
 		return err
 	}
-	_, err := fmt.Fprintf(w, "Ctrl-C stops the server; the nodes keep running\n")
+	_, err := fmt.Fprintf(w, "Ctrl-C stops the server; the nodes keep running, but their networks' addresses refuse connections until it runs again\n")
 	return err
 }

@@ -1,0 +1,178 @@
+package statuscmd
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"net/http"
+	"slices"
+	"strings"
+	"time"
+
+	"synod"
+	"synod/client"
+	"synod/internal/cli/command"
+	"synod/internal/node/nodewire"
+	"synod/internal/store/tables"
+)
+
+// silentAfter is how long the primary may have heard nothing from a node that still counts as responding.
+const silentAfter = 5 * time.Second
+
+// nodes is the primary's view of the nodes that vote.
+type nodes struct {
+	Voting  int      `json:"voting"`
+	Quorum  int      `json:"quorum"`
+	Primary string   `json:"primary,omitempty"`
+	Silent  []string `json:"silent,omitempty"`
+	// Responding is nil if the primary could not be asked.
+	Responding *int `json:"responding"`
+	DiskFull   bool `json:"primary_disk_full,omitempty"`
+}
+
+func (n *nodes) String() string {
+	if n.Responding == nil {
+		return fmt.Sprintf("%d voting, and writes need %d", n.Voting, n.Quorum)
+	}
+	silent := make([]string, len(n.Silent))
+	for i, id := range n.Silent {
+		silent[i] = command.ShortID(id)
+	}
+	return fmt.Sprintf("%d of %d responding, and writes need %d%s", *n.Responding, n.Voting, n.Quorum, command.Prefixed("; silent: ", strings.Join(silent, ", ")))
+}
+
+var errNoQuorum = errors.New("writes cannot commit: no majority of the nodes confirms the newest state")
+
+// causeOf replaces Go's words for a timeout.
+func causeOf(err error) string {
+	if errors.Is(err, context.DeadlineExceeded) {
+		return "no response within the time limit"
+	}
+	return fmt.Sprintf("%.300s", err)
+}
+
+// checkHealth sets the report's verdict, and returns an error unless the service takes writes.
+func (s *survey) checkHealth(ctx context.Context) error {
+	r := &s.report
+	s.note("nodes", s.readNodes(ctx))
+	r.Health = unavailable
+	switch {
+	case r.State != string(tables.ServiceOpen):
+		return fmt.Errorf("the service is not open to users: its state is %.40q", r.State)
+	case r.Nodes != nil && r.Nodes.DiskFull:
+		return errors.New("writes cannot commit: the primary's disk is full")
+	}
+	err := s.confirmQuorum(ctx)
+	switch {
+	case hasStatus(err, http.StatusNotFound, http.StatusBadRequest):
+		r.Health = unknown
+		return errors.New("it is not known whether writes can commit: this node's release cannot have its quorum confirmed")
+	case err != nil:
+		if r.Nodes != nil {
+			r.Nodes.Responding = nil // the primary may not have noticed the loss yet
+		}
+		// The cause is only text, so that the exit code does not depend on how the node has failed.
+		return fmt.Errorf("%w (%s)", errNoQuorum, causeOf(err))
+	case r.Nodes == nil || r.Nodes.Responding == nil:
+		r.Health, r.Reason = unknown, "the service is open and has a quorum, but its primary could not be asked"
+	case len(r.Nodes.Silent) > 0:
+		r.Health, r.Reason = degraded, "the service is open and has a quorum, but not all nodes respond"
+	default:
+		r.Health, r.Reason = healthy, "the service is open, and has a quorum"
+	}
+	return nil
+}
+
+// confirmQuorum does not rely on the node's own view, because a primary that is cut off still takes itself for one.
+func (s *survey) confirmQuorum(ctx context.Context) error {
+	ctx, cancel := command.WithTimeout(ctx, s.conn.Timeout/3) // the other checks need time too
+	defer cancel()
+	_, err := s.client.Do(ctx, client.Request{Path: "/node/root", Header: http.Header{"X-Synod-Consistency": {"linearizable"}}})
+	if err != nil {
+		return err
+	}
+	// Followers with a full or stuck disk still confirm the primary, but commit nothing.
+	newest, err := s.client.Get(ctx, "/node/network", nil)
+	if err != nil || newest.TxID.IsZero() {
+		return err
+	}
+	return s.client.WaitCommitted(ctx, newest.TxID)
+}
+
+func (s *survey) readNodes(ctx context.Context) error {
+	ctx, cancel := command.WithTimeout(ctx, s.conn.Timeout/4)
+	defer cancel()
+	err := s.readNodesAt(ctx, s.client)
+	if !errors.Is(err, errNotPrimary) {
+		return err
+	}
+	if s.report.Nodes.Primary == "" {
+		return errors.New("the node knows no primary")
+	}
+	var primary struct {
+		Interfaces map[string]struct {
+			Address string `json:"published_address"`
+		} `json:"rpc_interfaces"`
+	}
+	_, err = s.client.Get(ctx, "/node/network/nodes/primary", &primary)
+	if err != nil {
+		return err
+	}
+	err = errNotPrimary
+	for _, name := range slices.Sorted(maps.Keys(primary.Interfaces)) {
+		var cl *client.Client
+		cl, err = client.Dial("https://"+primary.Interfaces[name].Address, client.WithServiceCertificate(s.client.ServiceCertificate()))
+		if err == nil {
+			err = s.readNodesAt(ctx, cl)
+			cl.Close()
+		}
+		if err == nil {
+			break
+		}
+	}
+	return err
+}
+
+var errNotPrimary = errors.New("only the primary knows which nodes respond, and this address leads to another node")
+
+func (s *survey) readNodesAt(ctx context.Context, cl *client.Client) error {
+	var consensus nodewire.Consensus
+	_, err := cl.Get(ctx, "/node/consensus", &consensus)
+	if err != nil {
+		return err
+	}
+	view := consensus.Details
+	if len(view.Configs) == 0 {
+		return errors.New("the node lists no voting nodes")
+	}
+	voters := view.Configs[len(view.Configs)-1].Nodes
+	n := &nodes{Voting: len(voters), Quorum: len(voters)/2 + 1, Primary: string(view.PrimaryID)}
+	s.report.Nodes = n
+	if view.LeadershipState != "Leader" {
+		return errNotPrimary
+	}
+	var metrics nodewire.Metrics
+	_, err = cl.Get(ctx, "/node/metrics", &metrics)
+	if err != nil {
+		return err
+	}
+	// An idle node reports a full disk only after a write has failed.
+	disk := metrics.Synod.Process
+	n.DiskFull = view.DiskFull || (disk.DiskSize > 0 && disk.DiskFree == 0)
+	for _, id := range slices.Sorted(maps.Keys(voters)) {
+		ack, heard := view.Acks[id]
+		peer, known := metrics.Synod.Peers[id]
+		silent := !heard || ack.LastReceivedMS > silentAfter.Milliseconds() || (known && !peer.Connected && !peer.Accepted)
+		if silent && id != n.Primary {
+			n.Silent = append(n.Silent, id)
+		}
+	}
+	n.Responding = new(n.Voting - len(n.Silent))
+	return nil
+}
+
+func hasStatus(err error, statuses ...int) bool {
+	refused, ok := errors.AsType[*synod.Error](err)
+	return ok && slices.Contains(statuses, refused.Status)
+}

@@ -1,0 +1,107 @@
+package statuscmd
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"synod/client"
+	"synod/internal/base/expiry"
+	"synod/internal/cli/command"
+	"synod/internal/cli/contexts"
+	"synod/internal/cli/managedcmd"
+	"synod/internal/crypto/identity"
+	"synod/internal/managed/model"
+	"synod/internal/node/nodewire"
+	"synod/internal/verify/keeper"
+	"synod/internal/verify/margins"
+)
+
+// ends says when the certificates of the service, and of one of its nodes, expire.
+type ends struct {
+	Service time.Time `json:"service"`
+	Node    time.Time `json:"node,omitzero"`
+}
+
+func (e *ends) String() string {
+	text := "the service's certificate " + expiry.Phrase(e.Service, time.Now())
+	if !e.Node.IsZero() {
+		text += "; a node's " + expiry.Phrase(e.Node, time.Now())
+	}
+	return text
+}
+
+func (s *survey) readExpiry(ctx context.Context, network *client.Network) error {
+	service, err := identity.ParseCertPEM([]byte(network.ServiceCertificate))
+	if err != nil {
+		return err
+	}
+	s.report.Expiry = &ends{Service: service.NotAfter}
+	s.report.Warnings = append(s.report.Warnings, expiry.OfService(service, nil, time.Now())...)
+	var metrics nodewire.Metrics
+	_, err = s.client.Get(ctx, "/node/metrics", &metrics)
+	s.report.Expiry.Node = metrics.Synod.Certificates.NodeNotAfter
+	return err
+}
+
+func (s *survey) readKeepers(ctx context.Context) (err error) {
+	s.report.Keepers, err = keeper.Status(ctx, s.client)
+	if err == nil && s.report.hasKeepers() && !s.report.Keepers.Enough {
+		s.warn("too few keepers would act, so a recovery would need people: see synod keeper status")
+	}
+	return err
+}
+
+func (s *survey) readMargins(ctx context.Context) error {
+	state, err := margins.Read(ctx, s.client.Governance)
+	if err != nil {
+		return err
+	}
+	s.report.Margins = new(state.Report(nil))
+	s.report.Warnings = append(s.report.Warnings, s.report.Margins.Warnings...)
+	return nil
+}
+
+// askServer adds what only the managed server knows. Its word can make the verdict worse, but never better.
+func (s *survey) askServer(ctx context.Context, saved *contexts.Context) error {
+	ctx, cancel := command.WithTimeout(ctx, s.conn.Timeout/3)
+	defer cancel()
+	reported, err := managedcmd.AskServer(ctx, s.env, saved)
+	if command.Unreachable(err) && s.report.Health == unreachable {
+		s.warn("the managed server does not respond either. It forwards the network's address, so the nodes may still run: start synod server, or ask its operator")
+	}
+	if err != nil {
+		return fmt.Errorf("ask the managed server: %w", err)
+	}
+	s.report.Backups = &backups{}
+	if reported.LastBackup != nil {
+		s.report.Backups.Last = reported.LastBackup.At
+	}
+	for _, c := range reported.Conditions {
+		text := fmt.Sprintf("the server says: %.300s", cmp.Or(c.Message, c.Reason, c.Type))
+		if c.Severity == model.SeverityWarning || c.Severity == model.SeverityError {
+			s.warn("%s", text)
+		}
+		if c.Type == model.ConditionBackupRecent && c.Status == "Unknown" {
+			s.note("backups", errors.New(text))
+		}
+		if c.Reason == model.ReasonDiskFull && s.report.Health == healthy {
+			s.report.Health, s.report.Reason = degraded, text
+		}
+	}
+	return nil
+}
+
+// backups is the managed server's word.
+type backups struct {
+	Last time.Time `json:"last,omitzero"`
+}
+
+func (b *backups) String() string {
+	if b.Last.IsZero() {
+		return "the server says that there is none; synod backup create makes one"
+	}
+	return "the server says that the last one is from " + b.Last.UTC().Format("2006-01-02 15:04 MST")
+}

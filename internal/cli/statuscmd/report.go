@@ -1,0 +1,149 @@
+package statuscmd
+
+import (
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+
+	"synod/internal/base/printable"
+	"synod/internal/cli/command"
+	"synod/internal/verify/candidate"
+	"synod/internal/verify/delegation"
+	"synod/internal/verify/margins"
+)
+
+// The values of report.Health.
+const (
+	healthy     = "healthy"
+	degraded    = "degraded"
+	unavailable = "unavailable"
+	unverified  = "unverified"
+	unreachable = "unreachable"
+	unknown     = "unknown"
+)
+
+const (
+	kindVote   = "vote"
+	aboutTasks = "what waits for you"
+)
+
+// report is the command's result. A part is nil if it is not known.
+type report struct {
+	Context  string              `json:"context,omitempty"`
+	URL      string              `json:"url"`
+	Health   string              `json:"health"`
+	Reason   string              `json:"reason"`
+	State    string              `json:"service_status,omitempty"`
+	Recovery *candidate.Waiting  `json:"recovery,omitempty"`
+	Nodes    *nodes              `json:"nodes,omitempty"`
+	Expiry   *ends               `json:"expiry,omitempty"`
+	Keepers  *delegation.Summary `json:"keepers,omitempty"`
+	Margins  *margins.Report     `json:"margins,omitempty"`
+	Backups  *backups            `json:"backups,omitempty"`
+	You      []person            `json:"you"`
+	Warnings []string            `json:"warnings"`
+	Waiting  []task              `json:"waiting"`
+	Unknown  []gap               `json:"unknown"`
+}
+
+// gap is something that the command could not find out.
+type gap struct {
+	What string `json:"what"`
+	Why  string `json:"why"`
+}
+
+func (r *report) hasKeepers() bool {
+	return r.Keepers != nil && slices.ContainsFunc(r.Keepers.Keepers, func(k delegation.Keeper) bool { return k.State != delegation.None })
+}
+
+// text escapes each line, because nodes, servers and other members have chosen parts of them.
+func (r *report) text() string {
+	lines := r.facts()
+	if len(r.Warnings) > 0 {
+		lines = append(lines, "", "Warnings:")
+	}
+	for _, warning := range r.Warnings {
+		lines = append(lines, "  "+warning)
+	}
+	switch {
+	case len(r.Waiting) > 0:
+		lines = append(lines, "", "Waiting for you:")
+	case r.tasksError() == nil:
+		lines = append(lines, "", "Nothing waits for you.")
+	}
+	for i, t := range r.Waiting {
+		if i == 0 || t.Text != r.Waiting[i-1].Text || t.Proposal != r.Waiting[i-1].Proposal {
+			lines = append(lines, "  "+t.Text)
+		}
+		lines = append(lines, "    "+t.Command)
+	}
+	if len(r.Unknown) > 0 {
+		lines = append(lines, "", "Could not find out:")
+	}
+	for _, g := range r.Unknown {
+		lines = append(lines, "  "+g.What+": "+g.Why)
+	}
+	for i, line := range lines {
+		lines[i] = printable.Escape(line)
+	}
+	return strings.Join(lines, "\n")
+}
+
+func (r *report) facts() (lines []string) {
+	add := func(label, text string) { lines = append(lines, fmt.Sprintf("%-9s %s", label, text)) }
+	add("service", r.URL+command.Prefixed(", context ", r.Context))
+	add("health", r.Health+": "+r.Reason)
+	if r.State != "" {
+		add("state", r.State)
+	}
+	if r.Recovery != nil {
+		add("recovery", "the node says that it is "+r.Recovery.String())
+	}
+	if r.Nodes != nil {
+		add("nodes", r.Nodes.String())
+	}
+	if r.Expiry != nil {
+		add("expiry", r.Expiry.String())
+	}
+	if r.hasKeepers() {
+		add("keepers", r.Keepers.String())
+	} else if r.Keepers != nil {
+		add("keepers", "none")
+	}
+	if r.Margins != nil {
+		add("keys", strings.Join(r.Margins.Lines, " "))
+	}
+	if r.Backups != nil {
+		add("backups", r.Backups.String())
+	}
+	for _, who := range r.You {
+		add("you", fmt.Sprintf("%s (%s)%s", who.Name, command.ShortID(string(who.ID)), command.Prefixed(", ", who.Status)))
+	}
+	return lines
+}
+
+// tasksError says why Waiting may lack something.
+func (r *report) tasksError() error {
+	for _, g := range r.Unknown {
+		if g.What == aboutTasks {
+			return fmt.Errorf("could not find out %s: %s", g.What, printable.Escape(g.Why))
+		}
+	}
+	return nil
+}
+
+func (r *report) printProposals(w io.Writer) error {
+	last := ""
+	for _, t := range r.Waiting {
+		if t.Kind != kindVote || t.Proposal == last {
+			continue
+		}
+		last = t.Proposal
+		_, err := fmt.Fprintln(w, t.Proposal)
+		if err != nil {
+			return err
+		}
+	}
+	return r.tasksError()
+}

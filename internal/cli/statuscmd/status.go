@@ -1,0 +1,153 @@
+package statuscmd
+
+import (
+	"cmp"
+	"context"
+	"crypto/tls"
+	"errors"
+	"fmt"
+
+	"github.com/spf13/cobra"
+
+	"synod/client"
+	"synod/internal/base/hint"
+	"synod/internal/cli/command"
+	"synod/internal/verify/tally"
+)
+
+const help = `Shows whether the service can commit writes, its nodes, when its certificates
+expire, its keepers, and how many lost keys it survives. If the context names a
+managed network, it adds the server's word on backups. Then it lists what waits
+for you, each with its command, and what it could not find out.
+
+You are the members of the context, or those of --as. The command signs nothing,
+and needs no passphrase.
+
+Exit code 0: the service is open, and a majority of its nodes has just confirmed
+the primary. 1: that is not so, or not known. 3: the service is not the one that
+you trust, as during a recovery. 5: no node responds.`
+
+// survey is one run of the command.
+type survey struct {
+	env  *command.Env
+	cmd  *cobra.Command
+	conn *command.Conn
+	as   []string
+
+	client     *client.Client
+	electorate *tally.Electorate // nil until it is read
+	report     report
+}
+
+// New makes the command synod status.
+func New(env *command.Env) *cobra.Command {
+	c := &cobra.Command{
+		Use: "status", Short: "Show how the service is, and what waits for you", Long: help,
+		Example: "  synod status\n  synod status --context bank --json", Args: command.Args(cobra.NoArgs),
+	}
+	p := command.NewPrinter(env, c)
+	s := &survey{env: env, cmd: c, conn: command.NewConn(env, c)}
+	s.conn.SignsNothing = true
+	f := c.Flags()
+	f.Lookup("timeout").Usage = "time limit"
+	f.StringArrayVar(&s.as, "as", nil, "show what waits for the member with this key; may be repeated")
+	asJSON := f.Bool("json", false, "the same as -o json")
+	quiet := f.BoolP("quiet", "q", false, "print only the IDs of the proposals that wait for your vote")
+	c.RunE = func(cmd *cobra.Command, _ []string) error {
+		if !s.conn.Given() {
+			return hint.Add(client.ErrNoServiceCertificate, "save the service with synod context create, or pass --url with --policy or --service-cert")
+		}
+		_, err := s.conn.Pins() // a file that cannot be read says nothing about the service
+		if err != nil {
+			return err
+		}
+		err = s.run(cmd.Context())
+		switch {
+		case *asJSON || p.WantsJSON():
+			return cmp.Or(p.JSON(s.report), err)
+		case *quiet:
+			return cmp.Or(err, s.report.printProposals(p.Out))
+		}
+		return cmp.Or(p.Line(s.report, "%s", s.report.text()), err)
+	}
+	return c
+}
+
+// run fills the report. Its error says why the service takes no writes.
+func (s *survey) run(ctx context.Context) error {
+	s.report = report{URL: cmp.Or(s.conn.URL, command.DefaultURL), Health: unknown, You: []person{}, Waiting: []task{}, Warnings: []string{}, Unknown: []gap{}}
+	s.readKeys()
+	err := s.askService(ctx)
+	if err != nil {
+		s.report.Reason = err.Error()
+	}
+	saved := s.env.Context()
+	if saved != nil {
+		s.report.Context = saved.Name
+	}
+	if saved != nil && saved.Managed != nil {
+		s.note("backups", s.askServer(ctx, saved))
+	}
+	return err
+}
+
+func (s *survey) askService(parent context.Context) error {
+	ctx, cancel := command.WithTimeout(parent, s.conn.Timeout)
+	defer cancel()
+	// A client with a trust file would try a dead address until its time limit.
+	node, err := command.DialUnknown(ctx, s.report.URL)
+	if err != nil {
+		s.report.Health = unreachable
+		s.note(aboutTasks, errors.New("no node of a service has responded"))
+		return err
+	}
+	defer node.Close()
+	var network *client.Network
+	_, cl, done, err := s.conn.Dial(ctx)
+	if err == nil {
+		defer done()
+		network, err = cl.Network(ctx)
+	}
+	if err != nil {
+		s.note(aboutTasks, errors.New("the service could not be verified"))
+		return s.explainRefusal(ctx, node, err)
+	}
+	s.client = cl
+	s.report.State = network.ServiceStatus
+	err = s.checkHealth(ctx)
+	if errors.Is(err, errNoQuorum) { // a request that needs the primary would be retried until the time limit
+		var stop context.CancelFunc
+		ctx, stop = command.WithTimeout(ctx, s.conn.Timeout/10)
+		defer stop()
+	}
+	s.note("lost keys", s.readMargins(ctx))
+	s.findTasks(ctx)
+	s.note("expiry", s.readExpiry(ctx, network))
+	s.note("keepers", s.readKeepers(ctx))
+	return err
+}
+
+// explainRefusal is for a node that the user's files do not accept. Its word only suggests synod recovery approve,
+// which makes its own checks.
+func (s *survey) explainRefusal(ctx context.Context, node *client.Client, err error) error {
+	switch {
+	case errors.As(err, new(*tls.CertificateVerificationError)):
+		err = command.Unverified(fmt.Errorf("the certificate of the service at %s is refused: %w", s.report.URL, err))
+	case command.Unreachable(err):
+		return err
+	}
+	s.report.Health = unverified
+	s.note(aboutTasks, s.findRecovery(ctx, node))
+	return err
+}
+
+// note records a check that has failed.
+func (s *survey) note(what string, err error) {
+	if err != nil {
+		s.report.Unknown = append(s.report.Unknown, gap{What: what, Why: causeOf(err)})
+	}
+}
+
+func (s *survey) warn(format string, a ...any) {
+	s.report.Warnings = append(s.report.Warnings, fmt.Sprintf(format, a...))
+}

@@ -1,0 +1,231 @@
+package statuscmd
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/http"
+	"slices"
+	"strings"
+
+	"synod"
+	"synod/client"
+	"synod/internal/base/hint"
+	"synod/internal/cli/command"
+	"synod/internal/cli/contexts"
+	"synod/internal/crypto/trusted"
+	"synod/internal/store/tables"
+	"synod/internal/verify/candidate"
+	"synod/internal/verify/propdiff"
+	"synod/internal/verify/records"
+	"synod/internal/verify/succession"
+	"synod/internal/verify/tally"
+)
+
+// The values of person.Status, besides "" for one that is not known.
+const (
+	active   = "active"
+	inactive = "not active yet"
+	stranger = "not a member"
+)
+
+// person is one of the user's keys.
+type person struct {
+	Name   string         `json:"name"` // as --as takes it
+	ID     synod.MemberID `json:"member_id"`
+	Status string         `json:"status,omitempty"`
+
+	key string // its fingerprint
+}
+
+// task is something that waits for one of the user's keys.
+type task struct {
+	Kind     string `json:"kind"`
+	Member   string `json:"member"`
+	Proposal string `json:"proposal_id,omitempty"`
+	Text     string `json:"text"`
+	Command  string `json:"command"`
+}
+
+func (s *survey) readKeys() {
+	if len(s.as) == 0 {
+		s.note(aboutTasks, errors.New("no member is named: pass --as, or add your key to a context"))
+	}
+	for _, name := range s.as {
+		key, err := s.env.Keys().Open(name)
+		if err != nil {
+			s.note(aboutTasks, err)
+			continue
+		}
+		if s.env.KeyPath(contexts.KeyName(name)) == name {
+			name = contexts.KeyName(name)
+		}
+		s.report.You = append(s.report.You, person{Name: name, ID: key.ID(), key: trusted.Fingerprint(key.Certificate)})
+	}
+}
+
+// add completes the task's command, so that it reaches the same service as this one.
+func (s *survey) add(who person, t task) {
+	words := []string{"synod", t.Command, "--as", hint.Quote(who.Name)}
+	for _, flag := range []string{"context", "url", "service-cert", "policy"} {
+		if s.cmd.Flags().Changed(flag) {
+			words = append(words, "--"+flag, hint.Quote(s.cmd.Flag(flag).Value.String()))
+		}
+	}
+	t.Member, t.Command = who.Name, strings.Join(words, " ")
+	s.report.Waiting = append(s.report.Waiting, t)
+}
+
+func (s *survey) findTasks(ctx context.Context) {
+	if len(s.report.You) == 0 {
+		return
+	}
+	var err error
+	s.electorate, err = tally.ReadElectorate(ctx, s.client.Governance)
+	if err != nil {
+		s.note(aboutTasks, err)
+		return
+	}
+	s.findActivations()
+	state := tables.ServiceStatus(s.report.State)
+	if state == tables.ServiceRecovering || state == tables.ServiceWaitingForRecoveryShares {
+		// A plain vote for the opening would skip the checks of the recovery.
+		s.note(aboutTasks, s.findRecovery(ctx, s.client))
+		return
+	}
+	s.note(aboutTasks, s.findVotes(ctx))
+	if state == tables.ServiceOpen {
+		s.note(aboutTasks, s.findSignatures(ctx))
+	}
+}
+
+func (s *survey) findActivations() {
+	members := s.electorate.Members
+	for i := range s.report.You {
+		who := &s.report.You[i]
+		at := slices.IndexFunc(members, func(m tally.Member) bool { return m.ID == who.ID })
+		switch {
+		case at < 0:
+			who.Status = stranger
+		case members[at].Active:
+			who.Status = active
+		default:
+			who.Status = inactive
+			s.add(*who, task{Kind: "activation", Text: "Activate yourself, so that you can vote", Command: "member activate"})
+		}
+	}
+}
+
+// findVotes also offers new rules, unless a proposal for them is open.
+func (s *survey) findVotes(ctx context.Context) error {
+	proposals, err := s.client.Proposals(ctx)
+	if err != nil {
+		return err
+	}
+	described, err := propdiff.DescribedBy(ctx, s.client.Governance)
+	if err != nil {
+		return err
+	}
+	names := map[string]string{}
+	for id, name := range s.electorate.Names() {
+		names[string(id)] = name
+	}
+	rulesProposed := false
+	for _, p := range proposals {
+		if p.State != client.ProposalOpen {
+			continue
+		}
+		var votes *tally.Tally
+		body, err := s.client.ProposalActions(ctx, p.ID)
+		if err == nil {
+			votes, err = s.electorate.Read(ctx, s.client.Governance, p.ID)
+		}
+		if hasStatus(err, http.StatusNotFound) { // it has just been decided
+			continue
+		}
+		if err != nil {
+			return err
+		}
+		rulesProposed = rulesProposed || s.electorate.UpgradeIn(body) != nil
+		s.addVotes(p, described.Title(body, names), votes)
+	}
+	if !rulesProposed {
+		s.offerRules()
+	}
+	return nil
+}
+
+func (s *survey) addVotes(p client.Proposal, title string, votes *tally.Tally) {
+	id := command.ShortID(p.ID)
+	for _, who := range s.report.You {
+		switch {
+		case votes.WaitsFor(who.ID):
+			s.add(who, task{Kind: kindVote, Proposal: p.ID, Text: fmt.Sprintf("Vote on: %s (%s)", title, votes), Command: "proposal vote " + id})
+		case votes.CannotPass && p.Proposer == who.ID:
+			s.add(who, task{Kind: "withdrawal", Proposal: p.ID, Text: "Your proposal " + tally.CannotPassText + ": " + title, Command: "proposal withdraw " + id})
+		}
+	}
+}
+
+func (s *survey) offerRules() {
+	upgrade, err := s.electorate.Upgrade() // it fails for rules that are up to date, or are the members' own
+	at := slices.IndexFunc(s.report.You, func(who person) bool { return who.Status == active })
+	if err == nil && upgrade.Refusal == "" && at >= 0 {
+		s.add(s.report.You[at], task{Kind: "rules", Text: "Propose the new rules: the constitution has those of release " + upgrade.From, Command: "constitution upgrade"})
+	}
+}
+
+func (s *survey) findRecovery(ctx context.Context, node *client.Client) error {
+	r, err := node.Recovery(ctx)
+	if hasStatus(err, http.StatusNotFound) {
+		return nil
+	}
+	if err != nil {
+		return err
+	}
+	s.report.Recovery, err = candidate.WaitsFor(ctx, node, r)
+	for _, who := range s.report.You {
+		t := task{Kind: "recovery", Command: "recovery approve"}
+		sent, holds := r.Members[who.ID]
+		switch {
+		case candidate.NeedsVotes(r):
+			t.Text = "The node says that a recovery waits for votes. Check and approve it"
+		case candidate.NeedsShares(r) && holds && !sent:
+			t.Kind, t.Text = "share", "The node says that a recovery waits for your share"
+		case r.Status == string(tables.ServiceOpen) && !r.Resumed && s.report.Health == unverified:
+			t.Text = "The node says that the service was recovered. Check its new key, and sign it"
+		default:
+			continue
+		}
+		s.add(who, t)
+	}
+	return err
+}
+
+// findSignatures looks for what trust files need from the user.
+func (s *survey) findSignatures(ctx context.Context) error {
+	policy, err := s.conn.ReadPolicy()
+	if err != nil {
+		return err
+	}
+	status, err := records.Status(ctx, s.client, policy)
+	if err != nil || !status.Carries {
+		return err
+	}
+	records.MarkCopy(s.env.Getenv, status)
+	if status.Outdated != "" {
+		s.warn("your trust file accepts the service, but %s", status.Outdated)
+	}
+	for _, who := range s.report.You {
+		isWho := func(m succession.Member) bool { return m.Key == who.key }
+		switch {
+		case status.Recovery != nil && !status.Recovery.Copy && slices.ContainsFunc(status.Recovery.Missing, isWho):
+			text := fmt.Sprintf("Sign the succession of the last recovery: it has %s, and trust files need %d",
+				command.Counted(status.Recovery.Signed, "signature"), status.Recovery.Needed)
+			s.add(who, task{Kind: "succession", Text: text, Command: "trust sign"})
+		case status.Unproven != nil && who.Status == active && !slices.ContainsFunc(status.Unproven.Added, isWho):
+			s.add(who, task{Kind: "members", Text: "Too few have signed the present members, so trust files do not follow", Command: "trust sign"})
+		}
+	}
+	return nil
+}
