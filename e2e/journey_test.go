@@ -122,7 +122,7 @@ func TestTourCommandsRun(t *testing.T) {
 		t.Fatal("docs/start/tour.md has no marked blocks of commands")
 	}
 	s := startSandbox(t)
-	script := "set -eu\nexport PATH=" + testkit.Repo("bin") + ":$PATH SYNOD_URL=" + s.URL + "\n"
+	script := "set -eu\nexport PATH=" + testkit.Repo("bin") + ":$PATH SYNOD_CONTEXT= XDG_STATE_HOME=" + t.TempDir() + " url=" + s.URL + "\n"
 	for _, b := range blocks {
 		script += b[1]
 	}

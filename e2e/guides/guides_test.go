@@ -52,6 +52,24 @@ func TestGuidesPrintWhatTheyShow(t *testing.T) {
 	}
 }
 
+func TestTutorialReliesOnItsContext(t *testing.T) {
+	page := harness.ReadText(t, testkit.Repo("docs/start/tutorial.md"))
+	_, later, found := strings.Cut(page, "\n## 2. ")
+	if !found {
+		t.Fatal("the tutorial has no second step")
+	}
+	for text, unwanted := range map[string]string{
+		page:  `\b(sed|awk|cut|jq)\b|identity history|SYNOD_`,
+		later: `--(url|server|service-cert|policy|cacert|cert|key)\b|--as \S*[/.]|_privk`,
+	} {
+		commands := strings.Join(harness.CodeBlocks(text, "sh"), "")
+		used := regexp.MustCompile(unwanted).FindAllString(commands, -1)
+		if commands == "" || len(used) > 0 {
+			t.Errorf("got %q in these commands, want none:\n%s", used, commands)
+		}
+	}
+}
+
 // TestReadmePrintsWhatItShows follows the transcript under "Try it", and the instructions around it.
 func TestReadmePrintsWhatItShows(t *testing.T) {
 	transcript := strings.Join(harness.CodeBlocks(harness.ReadText(t, testkit.Repo("README.md")), "console"), "")
@@ -83,7 +101,7 @@ func follow(t *testing.T, steps []step, needs []string, network string) {
 		testkit.NoError(t, err)
 		testkit.NoError(t, os.Symlink(path, filepath.Join(tools, name)))
 	}
-	blocks := []string{"exec 2>&1\nset -o pipefail\nexport PATH=" + testkit.Repo("bin") + ":" + tools + " XDG_STATE_HOME=" + t.TempDir() + "\n"}
+	blocks := []string{"exec 2>&1\nset -o pipefail\nexport PATH=" + testkit.Repo("bin") + ":" + tools + " SYNOD_CONTEXT= XDG_STATE_HOME=" + t.TempDir() + "\n"}
 	if network != "" {
 		// Nodes outlive their server, so a failure must delete the network too.
 		blocks = append(blocks, "trap '[ $? = 0 ] || synod network delete "+network+" --yes || true; kill $(jobs -p) 2>/dev/null || true; wait' EXIT\n")
