@@ -91,7 +91,7 @@ async function preview() {
   await page.getByText('0 files changed').waitFor()
   await page.getByRole('img', { name: /^Reported.*the present application/ }).waitFor()
   const actions = await page.locator('ol.steps').first().textContent()
-  for (const part of ['LAST_LINE', 'ADMITS_ALL', 'Anybody could call']) assert.ok(actions.includes(part), `the preview lacks ${part}`)
+  for (const part of ['LAST_LINE', 'ADMITS_ALL', 'Open to anybody, as before: GET /a']) assert.ok(actions.includes(part), `the preview lacks ${part}`)
   await check(alice, 'preview')
   await honest()
   return id

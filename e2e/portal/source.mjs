@@ -21,7 +21,7 @@ export async function reviewExample(member, { dir }) {
   const shown = text => page.getByText(text, { exact: true })
   const command = async summary => {
     if (!(await page.getByLabel('Verification code').isVisible())) await shown(summary).click()
-    return (await page.getByText(/^synod app verify/).innerText()).trim()
+    return (await page.getByText(/^synod app verify.*--challenge/s).innerText()).trim()
   }
   const enter = output => page.getByLabel('Verification code').fill(output.trim().split('\n').at(-1))
 

@@ -49,6 +49,7 @@ export const samples: { [K in keyof Shown]: Parameters<Shown[K]>[] } = {
   watchProposals: [[url]],
   diffProposal: [[url, id]],
   vote: [[url, id]],
+  comment: [[url, id]],
   withdraw: [[url, id]],
   activate: [[url]],
   addTokenIssuer: [[url]],
@@ -68,6 +69,7 @@ export const samples: { [K in keyof Shown]: Parameters<Shown[K]>[] } = {
   keeperStatus: [[url]],
   revokeKeeper: [[url]],
   buildApp: [[]],
+  publishStatement: [[url, id]],
   verifyApp: [
     [url, '0123456789abcdef', id],
     [url, '0123456789abcdef'],

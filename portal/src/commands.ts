@@ -129,6 +129,10 @@ export const revokeKeeper = (url?: string) => command(`synod keeper revoke ${sig
 export const buildApp = () => command('synod app build app --out bundle.json')
 export const verifyApp = (url: string | undefined, challenge: string, id?: string) =>
   command(`synod app verify .${id ? ` --proposal ${quote(id)}` : ''} --challenge ${quote(challenge)} ${service(url)}`)
+export const publishStatement = (url: string | undefined, id: string) =>
+  command(`synod app verify . --proposal ${quote(id)} ${signed(url)}`)
+export const comment = (url: string | undefined, id: string) =>
+  command(`synod proposal comment ${quote(id)} 'Your comment' ${signed(url)}`)
 export const deployApp = (url?: string) => command(`synod app deploy app ${signed(url)}`)
 
 // callEndpoint calls an endpoint, written as endpointsOf does.

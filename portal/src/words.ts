@@ -5,6 +5,7 @@ export const kinds: Record<string, string> = {
   proposal: 'proposal',
   ballot: 'ballot',
   withdrawal: 'withdrawal',
+  comment: 'comment',
   state_digest: 'request for the state digest',
   ack: 'acceptance of the state',
   recovery_share: 'recovery share',

@@ -15,6 +15,7 @@ var signedActions = []struct{ ending, name string }{
 	{"/proposals:create", "proposals/create"},
 	{":withdraw", "proposals/withdraw"},
 	{"/successions:submit", "successions/submit"},
+	{"/notes:submit", "notes/submit"},
 	{":submit", "ballots/submit"},
 	{":update", "stateDigests/update"},
 	{":ack", "stateDigests/ack"},

@@ -114,3 +114,11 @@ export function endpointChanges(before: App, after: App): EndpointChange[] {
     }
   })
 }
+
+// openEndpoints returns those that anybody may call. One counts as opened if it is new, or if its callers, its mode or
+// its handler change.
+export function openEndpoints(before: App | undefined, after: App) {
+  const open = Object.keys(after.endpoints).filter(name => after.endpoints[name]!.open)
+  const same = (name: string) => words(before?.endpoints[name]) === words(after.endpoints[name])
+  return { opened: open.filter(name => !same(name)), still: open.filter(same) }
+}

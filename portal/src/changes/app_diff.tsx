@@ -3,10 +3,10 @@ import { useQuery } from '@tanstack/react-query'
 import { useMemo } from 'react'
 import { TextChange } from '../ui/diffview'
 import { Facts, Identifier, Notice, Table, count, plain, type Tone } from '../ui/ui'
-import { currentApp, endpointChanges, proposedApp, type App } from './app_changes'
+import { currentApp, endpointChanges, openEndpoints, proposedApp, type App } from './app_changes'
 import { Compared } from './compared'
 import { changedTexts, splitSource, withoutLines, type Source, type TextPair } from './source'
-import { SourceCheck, Unverified, type Submitted } from './source_check'
+import { SourceCheck, type Submitted } from './source_check'
 
 const OPEN_MAX = 20 // of more changed files, all begin folded
 
@@ -35,29 +35,29 @@ export function AppDiff({ network, bundle, proposal }: { network: string; bundle
     }
   }, [bundle])
   if (!next) return <Notice tone="attention">The bundle is malformed, so there is nothing to compare.</Notice>
-  const anybody = Object.keys(next.endpoints).filter(name => next.endpoints[name]!.open)
+  const { opened, still } = openEndpoints(present, next)
   return (
     <div className="stack app-diff">
-      {anybody.length > 0 && (
+      {!now.isLoading && opened.length > 0 && (
         <Notice tone="attention">
-          <b>Anybody could call {anybody.length === 1 ? 'this endpoint' : 'these endpoints'}, without signing in:</b>
-          <p>{plain(anybody.join(', '))}</p>
+          <b>Anybody could call {opened.length === 1 ? 'this endpoint' : 'these endpoints'}, without signing in:</b>
+          <p>{plain(opened.join(', '))}</p>
         </Notice>
       )}
-      {next.source && (
-        <>
-          {proposal && !now.isLoading ? (
-            <SourceCheck
-              proposal={proposal}
-              now={withFiles(next) && withFiles(present) && present?.files}
-              next={next.files}
-            />
-          ) : (
-            <Unverified />
-          )}
-          <Origin source={next.source} />
-        </>
+      {/* The managed service reports the present application, and must not be able to hide these. */}
+      {now.isLoading && opened.length > 0 && <p className="muted">Open to anybody: {plain(opened.join(', '))}</p>}
+      {still.length > 0 && <p className="muted">Open to anybody, as before: {plain(still.join(', '))}</p>}
+      {proposal && !now.isLoading && (
+        <SourceCheck
+          proposal={proposal}
+          now={withFiles(next) && withFiles(present) && present?.files}
+          next={next.files}
+        />
       )}
+      {!proposal && next.source && (
+        <p className="muted">The bundle states this source. Members can verify it on the proposal.</p>
+      )}
+      {next.source && <Origin source={next.source} />}
       {now.isLoading && <p className="muted">Reading the present application…</p>}
       {now.error && (
         <Notice tone="attention">Cannot read the present application, so there is nothing to compare with.</Notice>
@@ -88,9 +88,12 @@ export function Origin({ source: s }: { source: Source }) {
         rows={[
           ['Stated repository', plain((s.repository || 'none') + (s.directory ? `, directory ${s.directory}` : ''))],
           ['Stated commit', commit],
-          ['Source digest', <Identifier value={plain(s.digest)} label="the source digest" />],
         ]}
       />
+      <details>
+        <summary>Source digest</summary>
+        <Identifier value={plain(s.digest)} label="the source digest" />
+      </details>
     </div>
   )
 }

@@ -1,7 +1,8 @@
 // What a proposal changes: the difference to the present state, what members could no longer undo,
 // and what an accepted one has changed.
 import { useQuery } from '@tanstack/react-query'
-import { memo, useEffect, type ReactNode } from 'react'
+import { memo, useEffect, useState, type ReactNode } from 'react'
+import choices from '../../../internal/base/reboot/choices.json'
 import { previewDraft, previewOf, type Fact, type Preview } from '../api/governance'
 import * as api from '../api/portal'
 import * as db from '../crypto/db'
@@ -12,9 +13,10 @@ import { readProposal, type Item, type Known } from '../review'
 import { isKnown } from '../titles'
 import { useDerived } from '../ui/derived'
 import { TextChange } from '../ui/diffview'
-import { EmptyState, Facts, Mark, Notice, Panel, ProblemView, plain } from '../ui/ui'
+import { Button, EmptyState, Facts, Mark, Notice, Panel, ProblemView, plain } from '../ui/ui'
 import { AppDiff } from './app_diff'
 import { Compared } from './compared'
+import type { Submitted } from './source_check'
 
 // Changed lists old and new values. Texts of several lines are shown as differences.
 export function Changed({ facts, title, effects }: { facts: Fact[]; title: string; effects?: string[] }) {
@@ -105,7 +107,7 @@ export function ActionList({
   text: string
   names: Record<string, string>
   open: boolean
-  proposal?: { id: string; url?: string } // if it is submitted: its ID, and the address of the network
+  proposal?: Omit<Submitted, 'text'> // on the page of a submitted proposal
   onShown?: (text: string) => void
 }) {
   const { value: read, error } = useDerived(async () => readProposal(text, await knownHere(network)), [network, text])
@@ -118,7 +120,7 @@ export function ActionList({
     <>
       <ol className="steps">
         {read.actions.map(({ action, items }, i) => {
-          const { bundle, constitution } = (action.args ?? {}) as Record<string, unknown>
+          const { bundle, constitution, allowed } = (action.args ?? {}) as Record<string, unknown>
           const app = action.name === 'set_js_app'
           const rules = action.name === 'set_constitution' && typeof constitution === 'string'
           return (
@@ -130,8 +132,10 @@ export function ActionList({
                   <AppDiff network={network} bundle={bundle} proposal={proposal && { ...proposal, text }} />
                 )}
                 {open && rules && <ConstitutionDiff network={network} text={constitution} />}
+                {action.name === 'set_sealed_resume' && !!allowed && <SealedResumePrice />}
                 <Items
-                  items={items}
+                  items={app ? items.map(foldDefault) : items}
+                  brief={!!proposal}
                   folded={app || rules}
                   label={name => <ArgumentName network={network} action={action.name} name={name} />}
                 />
@@ -151,15 +155,35 @@ export function ActionList({
   )
 }
 
+const SealedResumePrice = () => (
+  <p className="s-attention">
+    Members give up rollback protection. {choices.find(c => c.value === 'SealedResume')!.price}
+  </p>
+)
+
+// Each deployment has this argument with its default value, so it goes with the folded texts.
+const foldDefault = (item: Item): Item =>
+  item.name === 'disable_bytecode_cache' && item.value === 'false' ? { ...item, long: true } : item
+
+// withoutHashes shortens what review.ts says about a certificate or a key. A service's identity stays whole,
+// because members compare it.
+function withoutHashes({ name, value }: Item): string {
+  if (name.endsWith('_service_identity') || !/^(certificate of|public key) /.test(value)) return value
+  return value.replace(/\b(ID|key) ([0-9a-f]{8})[0-9a-f]{56}\b/g, '$1 $2…')
+}
+
 function Items({
   items,
+  brief,
   folded,
   label = plain,
 }: {
   items: Item[]
+  brief?: boolean // never in a dialog that signs
   folded?: boolean
   label?: (name: string) => ReactNode
 }) {
+  const [whole, setWhole] = useState(!brief)
   const short = items.filter(item => !item.long)
   const long = items
     .filter(item => item.long)
@@ -172,7 +196,16 @@ function Items({
   if (!items.length) return null
   return (
     <div className="items stack">
-      {short.length > 0 && <Facts rows={short.map(item => [label(item.name), plain(item.value)])} />}
+      {short.length > 0 && (
+        <Facts rows={short.map(item => [label(item.name), plain(whole ? item.value : withoutHashes(item))])} />
+      )}
+      {brief && short.some(item => withoutHashes(item) !== item.value) && (
+        <div className="row">
+          <Button kind="quiet" onPress={() => setWhole(!whole)}>
+            {whole ? 'Shorten the hashes' : 'Show the whole hashes'}
+          </Button>
+        </div>
+      )}
       {folded && long.length > 1 ? (
         <details>
           <summary>The whole texts</summary>

@@ -1,15 +1,18 @@
-// Whether the member has rebuilt a proposal's source. No response of the managed service can say so.
+// How a member verifies a proposal's source, and tells this browser. No response of the managed service can say so.
 import { useState } from 'react'
 import * as commands from '../commands'
 import { hex } from '../crypto/bytes'
 import { useDerived } from '../ui/derived'
-import { Cli, Field, Notice } from '../ui/ui'
+import { Cli, Field } from '../ui/ui'
+import type { Notes } from './notes'
+import { SourceStatus } from './source_status'
 import { modulesCode, proposalCode, type Texts } from './source'
 
 export interface Submitted {
   id: string
   url?: string // of the network
   text: string
+  notes?: Notes
 }
 
 const CODES_MAX = 200 // that this browser remembers
@@ -25,6 +28,7 @@ const keptCodes = () => localStorage.getItem('source-codes')?.split(' ') ?? []
 
 // now has the present modules, if the difference rests on the source that they state.
 export function SourceCheck({ proposal, now, next }: { proposal: Submitted; now?: Texts; next: Texts }) {
+  const { notes } = proposal // the page shows a difference at its top
   const [challenge] = useState(ownChallenge)
   const [kept, setKept] = useState(keptCodes)
   const [typed, setTyped] = useState('')
@@ -48,16 +52,9 @@ export function SourceCheck({ proposal, now, next }: { proposal: Submitted; now?
   }
   return (
     <>
-      {verified ? (
-        <Notice tone="healthy">
-          <b>Source verified</b>
-          <p>Your checkout builds to this proposal’s modules and endpoints, and has the files shown here.</p>
-        </Notice>
-      ) : (
-        <Unverified />
-      )}
-      {verified && doubtful && (
-        <p className="s-attention">
+      {notes?.source !== 'differs' && <SourceStatus notes={notes} own={verified} />}
+      {(verified || notes?.source === 'verified') && doubtful && (
+        <p className="muted">
           You have not verified the source of the present application. If that is false, the difference hides changes.
         </p>
       )}
@@ -79,6 +76,12 @@ export function SourceCheck({ proposal, now, next }: { proposal: Submitted; now?
               hint="The last line of the command’s output."
               error={typed.length >= 32 ? 'This code is for other content, or for another browser.' : undefined}
             />
+            {!verified && !notes?.unsupported && (
+              <>
+                <p>To sign the result and show it to all members, run this with your key instead:</p>
+                <Cli line={commands.publishStatement(proposal.url, proposal.id)} />
+              </>
+            )}
           </div>
         </details>
       )}
@@ -86,9 +89,8 @@ export function SourceCheck({ proposal, now, next }: { proposal: Submitted; now?
   )
 }
 
-export const Unverified = () => (
-  <Notice tone="attention">
-    <b>Source not verified</b>
-    <p>The proposer states this source. The bundle is what runs, and it could have other code.</p>
-  </Notice>
-)
+// SourceReminder repeats the status in the dialog of a vote.
+export function SourceReminder({ text, notes, accepting }: { text: string; notes?: Notes; accepting: boolean }) {
+  const code = useDerived(() => proposalCode(ownChallenge(), text), [text]).value
+  return <SourceStatus notes={notes} own={!!code && keptCodes().includes(code)} accepting={accepting} />
+}

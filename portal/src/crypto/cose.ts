@@ -8,7 +8,7 @@ import { rawSignature } from '../../../clients/typescript/src/der'
 import { parsePublicKey, publicKeyOf, type PublicKey } from './x509'
 
 export type Kind =
-  'proposal' | 'ballot' | 'withdrawal' | 'ack' | 'state_digest' | 'recovery_share' | 'succession' | 'keeper'
+  'proposal' | 'ballot' | 'withdrawal' | 'ack' | 'state_digest' | 'recovery_share' | 'succession' | 'keeper' | 'comment'
 
 export interface Message {
   kind: Kind

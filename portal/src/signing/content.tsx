@@ -46,9 +46,13 @@ export function SignContent({
     queryFn: async () => (await findDuplicate(network, JSON.parse(m.text))) ?? null,
   })
   const ballot = m.kind === 'ballot' ? readBallot(m.text) : undefined
+  const listed = m.kind === 'ballot' && subject?.actions.length === 1 // VotedOn has the same sentence
   const rows: [string, ReactNode][] = [
     ['Message', kinds[m.kind]],
-    ['Proposal', m.proposalId && (subject ? <ActionsTitle network={network} actions={subject.actions} /> : '…')],
+    [
+      'Proposal',
+      m.proposalId && !listed && (subject ? <ActionsTitle network={network} actions={subject.actions} /> : '…'),
+    ],
     ['Proposal ID', m.proposalId && <Hash value={m.proposalId} label="the proposal ID" />],
     ['Vote', ballot && voteOf(ballot)],
     ['Comment', ballot?.comment && <Quoted description={ballot.comment} />],

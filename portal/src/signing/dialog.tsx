@@ -20,6 +20,7 @@ import { SignerChoice, useSigner } from './signer'
 import { acceptOwn, keepAnchor, prepare, sendSigned, signHere, type Prepared, type ToSign } from './message'
 import { useReason } from './reason'
 import { useSubject } from './subject'
+import { VotedOn } from './voted_on'
 
 interface Props {
   network: string
@@ -95,7 +96,8 @@ function Signing({
   useEffect(() => {
     if (confirmed !== undefined) onConfirmed?.(confirmed)
   }, [confirmed, onConfirmed])
-  const unseen = ready?.message.kind === 'proposal' && shown !== ready.message.text
+  const kind = ready?.message.kind
+  const unseen = (kind === 'proposal' && shown !== ready?.message.text) || (kind === 'ballot' && shown !== subject)
   const problem = prepared.error ?? about.error ?? error
 
   const finish = (r: Reply<unknown>) => {
@@ -167,6 +169,10 @@ function Signing({
   return (
     <>
       {children}
+      {what?.kind === 'ballot' && subject && about.last && (
+        <VotedOn network={network} text={subject} actions={about.last.actions} names={by.names} onShown={setShown} />
+      )}
+      {(canAccept || what?.kind === 'ballot') && <p className="muted">A vote cannot be changed or taken back.</p>}
       {fields}
       <SignerChoice by={by} only={!!only} />
       {!key && (

@@ -48,7 +48,7 @@ export async function checkSubject(text: string, only: string | undefined, ask: 
 export function useSubject(network: string, m: Message | undefined, text = '') {
   const id = m?.proposalId
   const ballot = m?.kind === 'ballot' ? readBallot(m.text) : undefined
-  const only = ballot?.only
+  const only: string | undefined = m?.kind === 'comment' ? JSON.parse(m.text).proposal_sha256 : ballot?.only
   const ask = () => fromNode(network, `/gov/members/proposals/${encodeURIComponent(id!)}/actions?api-version=${GOV}`)
   const subject = useDerived(async () => (id ? checkSubject(text, only, ask) : undefined), [network, id, only, text])
   // Without a node, as before the service is open, members can still stop a proposal: at worst, they stop

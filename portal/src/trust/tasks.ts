@@ -112,7 +112,35 @@ export class Refused extends Error {
   }
 }
 
+// NoteList is note.List of the Go code.
+export interface NoteList {
+  proposerId?: string
+  value: { certificate: string }[]
+}
+
+// Note is notes.Note of the Go code.
+export interface Note {
+  member_id: string
+  name: string
+  created_at: number
+  ci: boolean
+  proposer: boolean
+  operator: boolean
+  comment?: string
+  result?: 'matches' | 'differs'
+  checkout?: { repository?: string; commit?: string; directory?: string; modified?: boolean }
+}
+
+// NoteSummary is notes.Summary of the Go code.
+export interface NoteSummary {
+  source: 'verified' | 'unverified' | 'differs'
+  statements: Note[]
+  comments: Note[]
+  ignored: string[]
+}
+
 interface Tasks {
+  notes(input: { about: { service: string; id: string; digest: string }; list: NoteList }): NoteSummary
   makeTrustFile(input: { service: string; base?: string; afresh?: boolean }): NewFile
   addCode(input: { trustFile: string; policy: string }): string
   addEarlierKeys(input: { trustFile: string; record: string }): string

@@ -101,11 +101,13 @@ export function fold(lines: Line[], around = 3): (Line | { kind: '…'; text: st
   let skipped = 0
   lines.forEach((l, i) => {
     if (keep[i]) {
-      if (skipped) out.push({ kind: '…', text: `${skipped} unchanged lines` })
+      if (skipped) out.push({ kind: '…', text: unchanged(skipped) })
       skipped = 0
       out.push(l)
     } else skipped++
   })
-  if (skipped && out.length) out.push({ kind: '…', text: `${skipped} unchanged lines` })
+  if (skipped && out.length) out.push({ kind: '…', text: unchanged(skipped) })
   return out
 }
+
+const unchanged = (lines: number) => `${lines} unchanged ${lines === 1 ? 'line' : 'lines'}`

@@ -67,6 +67,8 @@ func (r *round) run() (any, error) {
 		return withInput(r, succeed)
 	case "vote":
 		return withInput(r, vote)
+	case "notes":
+		return withInput(r, checkNotes)
 	case "confirmMembers":
 		return withInput(r, confirmMembers)
 	}

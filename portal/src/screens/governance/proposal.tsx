@@ -26,6 +26,9 @@ import {
   shorten,
 } from '../../ui/ui'
 import { ActionList, Changed, Consequences, FullText } from '../../changes/changes'
+import { useNotes } from '../../changes/notes'
+import { Differs } from '../../changes/source_status'
+import { Comments } from './comments'
 import { useActionsTitle } from '../../network/described'
 import { memberName, useMembers } from '../../network/members'
 import { Crumb, type PageProps } from '../../network/page'
@@ -100,6 +103,8 @@ function Proposal({ id, ...page }: PageProps & { id: string }) {
   const actions = read?.actions.map(a => a.action) ?? []
   const names = Object.fromEntries(members.map(m => [m.memberId, memberName(m, m.memberId)]))
   const title = useActionsTitle({ network: n.name, actions, names })
+  const deploys = live.data?.proposalState === 'Open' && actions.some(a => a.name === 'set_js_app')
+  const { notes, ...source } = useNotes(n, id, page.trust.pin?.key, digest, deploys)
   const crumb = (
     <>
       <Crumb n={n} /> / <Link href={`/networks/${n.name}/proposals`}>Proposals</Link>
@@ -141,6 +146,7 @@ function Proposal({ id, ...page }: PageProps & { id: string }) {
               held={held}
               digest={digest}
               check={signed}
+              source={deploys ? source : undefined}
               onConfirmed={setConfirmed}
               onDone={(text, now) => {
                 if (actions.some(opensRecovered))
@@ -175,6 +181,14 @@ function Proposal({ id, ...page }: PageProps & { id: string }) {
           <p>This browser cannot verify the proposal: {check.why}.</p>
         </Notice>
       )}
+      {notes?.source === 'differs' && <Differs notes={notes} />}
+      {state === 'Open' && !!notes?.ignored.length && (
+        <Notice tone="attention">
+          {[...new Set(notes.ignored)].map(why => (
+            <p key={why}>A statement or comment is ignored, because {plain(why)}.</p>
+          ))}
+        </Notice>
+      )}
       {failure && (
         <Notice tone="failed">
           <b>The proposal failed, and nothing was changed</b>
@@ -199,7 +213,7 @@ function Proposal({ id, ...page }: PageProps & { id: string }) {
             text={raw}
             names={names}
             open={state === 'Open'}
-            proposal={{ id, url: n.status.appUri }}
+            proposal={{ id, url: n.status.appUri, notes }}
           />
         )}
         <details>
@@ -230,6 +244,7 @@ function Proposal({ id, ...page }: PageProps & { id: string }) {
           )}
         </Panel>
       </div>
+      {notes && digest && <Comments n={n} id={id} text={raw} digest={digest} open={state === 'Open'} notes={notes} />}
       <details className="how">
         <summary>On the command line</summary>
         <div className="stack">

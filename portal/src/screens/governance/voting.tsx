@@ -2,6 +2,8 @@
 import { useQuery } from '@tanstack/react-query'
 import { useState } from 'react'
 import type * as api from '../../api/portal'
+import type { Notes } from '../../changes/notes'
+import { SourceReminder } from '../../changes/source_check'
 import type { Held } from '../../crypto/keys'
 import { acceptBallot, rejectBallot, vote, withdraw } from '../../intents'
 import { Button, Field, Icon, Mark, Panel, count, plain } from '../../ui/ui'
@@ -30,6 +32,7 @@ interface Props {
   text: string
   digest?: string // of the text
   check?: Checked
+  source?: { fresh?: Notes; refresh: () => void } // if the proposal has an application
   onConfirmed: (yes: boolean) => void
   onDone: (text: string, state?: string) => void
 }
@@ -74,11 +77,16 @@ export function Votes({ n, id, p, members, held }: Pick<Props, 'n' | 'id' | 'p' 
 }
 
 // VoteButtons stands in the title, where no difference that arrives late moves it from under the pointer.
-export function VoteButtons({ n, id, p, members, held, text, digest, check, onConfirmed, onDone }: Props) {
+export function VoteButtons({ n, id, p, members, held, text, digest, check, source, onConfirmed, onDone }: Props) {
   const [voting, setVoting] = useState<Kind | ''>('')
   const [own, setOwn] = useState(rejectBallot)
   const ballot = voting === 'accept' ? acceptBallot(digest ?? '') : voting === 'own' ? own : rejectBallot
   const url = n.status.appUri
+  const accepting = voting === 'accept' || voting === 'own'
+  const begin = (kind: Kind) => {
+    source?.refresh() // the server may have kept quiet about a statement since the page was loaded
+    setVoting(kind)
+  }
   const nameOf = (member: string) =>
     memberName(
       members.find(m => m.memberId === member),
@@ -86,13 +94,13 @@ export function VoteButtons({ n, id, p, members, held, text, digest, check, onCo
     )
   return (
     <>
-      <Button why={n.refused?.govern} kind="primary" onPress={() => setVoting('accept')} disabled={!digest}>
+      <Button why={n.refused?.govern} kind="primary" onPress={() => begin('accept')} disabled={!digest}>
         Accept
       </Button>
-      <Button disabled={!!n.refused?.govern || !digest} onPress={() => setVoting('reject')}>
+      <Button disabled={!!n.refused?.govern || !digest} onPress={() => begin('reject')}>
         Reject
       </Button>
-      <Button disabled={!!n.refused?.govern || !digest} onPress={() => setVoting('own')}>
+      <Button disabled={!!n.refused?.govern || !digest} onPress={() => begin('own')}>
         Write a ballot
       </Button>
       {held.some(k => k.memberId === p.proposerId) && (
@@ -106,6 +114,7 @@ export function VoteButtons({ n, id, p, members, held, text, digest, check, onCo
         onClose={() => setVoting('')}
         only={voting === 'withdraw' ? p.proposerId : undefined}
         subject={text}
+        disabled={accepting && source && !source.fresh}
         onConfirmed={onConfirmed}
         title={titles[voting || 'accept']}
         make={member =>
@@ -127,6 +136,7 @@ export function VoteButtons({ n, id, p, members, held, text, digest, check, onCo
         {check && !check.ok && (
           <p className="s-attention">This browser cannot verify the text of the proposal: {check.why}.</p>
         )}
+        {source && voting !== 'withdraw' && <SourceReminder text={text} notes={source.fresh} accepting={accepting} />}
         {voting === 'own' && <Field label="Ballot" rows={8} value={own} onChange={setOwn} />}
       </SignDialog>
     </>

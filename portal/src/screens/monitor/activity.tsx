@@ -32,6 +32,7 @@ const words: Record<string, string> = {
   'govern/proposals/create': 'Submit a proposal',
   'govern/proposals/withdraw': 'Withdraw a proposal',
   'govern/ballots/submit': 'Vote',
+  'govern/notes/submit': 'Comment on a proposal, or on its source',
   'govern/successions/submit': 'Sign a succession or a set of members',
   'govern/stateDigests/update': 'Ask for the state digest',
   'govern/stateDigests/ack': 'Activate a member',
