@@ -6,6 +6,7 @@ import { execFileSync } from 'node:child_process'
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { launch } from '../portal/browser.mjs'
+import { choosePassphrase } from '../portal/passphrase.mjs'
 import { person } from '../portal/person.mjs'
 import { reviewExample } from '../portal/source.mjs'
 
@@ -25,7 +26,7 @@ async function fillWizard(name, example) {
   await page.getByLabel('Name', { exact: true }).fill(name)
   await page.getByRole('radiogroup', { name: 'Nodes' }).getByText('1', { exact: true }).click()
   await page.getByLabel('Your name').fill('alice')
-  await page.getByText('No file: I accept').click()
+  await choosePassphrase(page)
 }
 
 async function create() {

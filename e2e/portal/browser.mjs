@@ -6,6 +6,7 @@ import { execFileSync } from 'node:child_process'
 import { createRequire } from 'node:module'
 import { mkdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { PASSPHRASE, typeWhenAsked } from './passphrase.mjs'
 
 const require = createRequire(join(import.meta.dirname, '../../portal/package.json'))
 const { chromium } = require('playwright-core')
@@ -22,8 +23,9 @@ export async function launch() {
 }
 
 // open makes a context of its own, which is a browser of its own to the page.
-export async function open(browser, url, options = {}) {
+export async function open(browser, url, { typesPassphrase = true, ...options } = {}) {
   const context = await browser.newContext({ ignoreHTTPSErrors: true, viewport: { width: 1280, height: 800 }, acceptDownloads: true, ...options })
+  if (typesPassphrase) await context.addInitScript(typeWhenAsked, PASSPHRASE)
   const page = await context.newPage()
   const faults = []
   const requests = []

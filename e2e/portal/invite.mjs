@@ -1,5 +1,6 @@
 // Steps of consortium.mjs: a founder creates a network and invites organisations, which have no account.
 import assert from 'node:assert/strict'
+import { choosePassphrase } from './passphrase.mjs'
 
 export async function found(founder) {
   const { page, button } = founder
@@ -7,8 +8,7 @@ export async function found(founder) {
   await page.getByLabel('Name', { exact: true }).fill('bank')
   await page.getByRole('radio', { name: /^People/ }).check() // with sealed resume, lost.mjs would need nobody
   await page.getByLabel('Your name').fill(founder.name)
-  await page.getByLabel('Passphrase of your key file').fill('correct horse')
-  await page.getByLabel('Repeat the passphrase').fill('correct horse')
+  await choosePassphrase(page)
   await button('Create network').click()
   await founder.activated()
   await founder.kept('activated')
@@ -44,8 +44,7 @@ export async function follow(who, link, says) {
   for (const text of [...says, 'Not confidential', 'Reported by the managed service']) await who.sees(text)
   assert.equal(new URL(who.page.url()).hash, '', 'the secret is gone from the address')
   if (who.name === 'Contoso') await who.seen('invite')
-  await who.button('Create key').click()
-  await who.page.getByLabel('I accept that the key is lost').check()
+  await choosePassphrase(who.page)
   if (who.name === 'Contoso') await who.kept('invite-key')
   await who.button('Accept the invitation').click()
   await who.entry('Proposals').waitFor()

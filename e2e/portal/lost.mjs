@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict'
 import { X509Certificate } from 'node:crypto'
 import { refused } from './access.mjs'
+import { pressToSign } from './passphrase.mjs'
 
 const status = who => who.page.evaluate(async () => {
   const r = await fetch('/portal/v1/networks/bank', { headers: { 'X-Synod-Session': localStorage.getItem('session') } })
@@ -50,7 +51,7 @@ async function submit(who) {
 // voteAndSubmit casts the deciding vote, which leads on to the share.
 async function voteAndSubmit(who) {
   await who.choose('Accept')
-  await who.button('Sign and send', who.dialog).click()
+  await pressToSign(who.button('Sign and send', who.dialog))
   await submit(who)
 }
 
@@ -88,7 +89,7 @@ async function approve(who) {
     await who.kept('doubts')
     await consent.check()
   }
-  await button.click()
+  await pressToSign(button)
   await who.sees(`${who.name} has approved this recovery.`)
 }
 

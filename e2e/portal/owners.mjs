@@ -6,6 +6,7 @@ import { execFileSync } from 'node:child_process'
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { launch } from './browser.mjs'
+import { PASSPHRASE } from './passphrase.mjs'
 import { person } from './person.mjs'
 
 const [address, data, dir] = process.argv.slice(2)
@@ -26,8 +27,8 @@ export function reach(certificate) {
 export const browser = await launch()
 const everybody = []
 
-export async function owner(name) {
-  const who = await person(browser, origin, name)
+export async function owner(name, browserOptions) {
+  const who = await person(browser, origin, name, browserOptions)
   everybody.push(who)
   await who.page.goto(/https:\S+/.exec(manage('portal'))[0])
   await who.link('Create network').first().waitFor()
@@ -36,16 +37,16 @@ export async function owner(name) {
     signed: () => who.requests.filter(r => r.headers()['content-type'] === 'application/cose').map(r => r.url()),
     async confirm(button) {
       await who.button(button, who.dialog).click()
-      await who.dialog.waitFor({ state: 'detached' })
+      await who.dialog.first().waitFor({ state: 'detached' }) // a second one can ask for the passphrase
     },
     async save(button, name) {
       const [download] = await Promise.all([who.page.waitForEvent('download'), who.button(button).click()])
       await download.saveAs(path(name))
     },
-    async importKey(files, passphrase) {
+    async importKey(files, passphrase = PASSPHRASE) {
       await who.button('Import a key').click()
       await who.dialog.getByLabel('Key file').first().setInputFiles(files.map(path))
-      if (passphrase) await who.dialog.getByLabel('Passphrase').fill(passphrase)
+      await who.dialog.getByLabel('Passphrase').fill(passphrase)
       await who.confirm('Import')
     },
   })

@@ -2,6 +2,7 @@
 // page: each click on a control, and each field that gets a value.
 import { check, kept, look, open, pinned, shots } from './browser.mjs'
 import { entryOf, linkTo } from './navigation.mjs'
+import { pressToSign } from './passphrase.mjs'
 
 function countSteps() {
   let field
@@ -29,8 +30,8 @@ function toFront(page) {
 
 const signed = new Set() // kinds of messages whose dialog has its pictures
 
-export async function person(browser, origin, name) {
-  const s = await open(browser, origin, { reducedMotion: 'reduce' })
+export async function person(browser, origin, name, options = {}) {
+  const s = await open(browser, origin, { reducedMotion: 'reduce', ...options })
   const { page } = s
   const dialog = page.getByRole('dialog')
   const main = page.getByRole('main')
@@ -72,7 +73,7 @@ export async function person(browser, origin, name) {
     },
     async sign(how = /^(Sign and send|Propose only)$/) {
       if (shots) await keepDialog()
-      await button(how, dialog).click()
+      await pressToSign(button(how, dialog))
       await dialog.waitFor({ state: 'detached' })
     },
     // open follows a link from outside the portal, which is a step that the page cannot see.

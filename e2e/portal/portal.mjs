@@ -75,24 +75,14 @@ try {
   for (const who of ['bob', 'carol']) {
     await k.enter(button('Create another key'))
     await k.type(dialog().getByLabel('Member name'), who)
-    await k.press('Enter')
-    await dialog().getByText('was created in this browser').waitFor()
+    for (const label of ['Passphrase of your key file', 'Repeat the passphrase']) await k.type(dialog().getByLabel(label), 'correct horse')
     if (who === 'bob') {
-      await Promise.all([
-        page.waitForEvent('download'),
-        k.type(dialog().getByLabel('Passphrase of the key file'), 'battery staple').then(() => k.press('Enter')),
-      ])
-      await k.type(dialog().getByLabel('Repeat the passphrase'), 'wrong')
-      await k.press('Enter')
-      await dialog().getByText('Wrong passphrase.').waitFor()
-      await k.type(dialog().getByLabel('Repeat the passphrase'), 'battery staple')
-      await k.press('Enter')
-      await dialog().getByText('The file opens with the passphrase.').waitFor()
       await seen('wizard-key')
+      await Promise.all([page.waitForEvent('download'), k.press('Enter')])
     } else {
       await k.space(dialog().getByLabel('I accept that the key is lost'))
+      await k.enter(button('Create key'))
     }
-    await k.enter(dialog().getByRole('button', { name: 'Save the key in this browser' }))
     await button(`Remove ${who}`).waitFor()
   }
   await k.choose(see('group', { name: 'Application' }), /None yet/)

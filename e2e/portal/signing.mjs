@@ -8,6 +8,7 @@ import { once } from 'node:events'
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { check, launch, open } from './browser.mjs'
+import { PASSPHRASE } from './passphrase.mjs'
 
 const [address, data, dir] = process.argv.slice(2)
 const binary = join(import.meta.dirname, '../../bin/synod')
@@ -57,6 +58,7 @@ async function honest() {
 async function importKey(on, name) {
   const form = on.getByRole('dialog')
   await form.getByLabel('Key file').setInputFiles(['cert', 'privk', 'enc_privk', 'enc_pubk'].map(f => join(dir, `${name}_${f}.pem`)))
+  await form.getByLabel('Passphrase').fill(PASSPHRASE)
   await button('Import', form).click()
   await form.waitFor({ state: 'detached' })
 }

@@ -6,6 +6,7 @@ import { execFileSync } from 'node:child_process'
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { check, kept, launch, open, pinned } from './browser.mjs'
+import { PASSPHRASE } from './passphrase.mjs'
 
 const [address, data, dir] = process.argv.slice(2)
 const run = (program, ...args) => execFileSync(program, args, { cwd: dir, encoding: 'utf8', stdio: 'pipe' })
@@ -146,6 +147,7 @@ try {
   await page.goto(`${base}/keys`)
   await button('Import a key').click()
   await dialog.getByLabel('Key file').setInputFiles(['cert', 'privk'].map(f => join(dir, `alice_${f}.pem`)))
+  await dialog.getByLabel('Passphrase').fill(PASSPHRASE)
   await button('Import', dialog).click()
   await dialog.waitFor({ state: 'detached' })
   while ((await read('node/network')).service_status !== 'Open') await page.reload() // tunnels need that

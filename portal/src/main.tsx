@@ -10,6 +10,7 @@ import { applyAppearance } from './app/appearance'
 import { stopListening, listen, queries } from './api/live'
 import { lazyPage } from './app/lazy'
 import { Shell } from './app/shell'
+import { watchTabs } from './crypto/unlocked'
 import { SignIn } from './screens/access/sign_in'
 import { Loading, ProblemView, Title } from './ui/ui'
 
@@ -32,6 +33,7 @@ const VerifyService = lazyPage(() => import('./screens/verify/service'), 'Verify
 const open = ['/verify', '/verify/ledger', '/verify/evidence', '/verify/service', '/keys', '/settings'] // without a session
 
 applyAppearance()
+watchTabs()
 
 function App() {
   const [path] = useLocation()

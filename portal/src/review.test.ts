@@ -19,7 +19,7 @@ vi.mock('./crypto/db', () => ({
   pin: async (network: string) => (network === 'bank' ? { key: 'ab'.repeat(32) } : undefined),
   pins: async () => [],
   addSignature: async () => {},
-  putKey: async () => {},
+  changeKey: async () => {},
 }))
 afterEach(() => vi.unstubAllGlobals())
 

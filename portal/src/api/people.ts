@@ -2,6 +2,7 @@
 import type * as schema from '../../generated/schema'
 import { base64, hex, sha256, utf8 } from '../crypto/bytes'
 import type { Held } from '../crypto/keys'
+import { askToUnlock, privateKeys } from '../crypto/unlocked'
 import { get, keepSessionKey, request } from './http'
 import { arm, armPath, type Network, type Session } from './portal'
 
@@ -22,12 +23,14 @@ export const withdraw = (n: Network, id: string) => arm('DELETE', `${armPath(n)}
 const hashes: Record<string, string> = { 'P-256': 'SHA-256', 'P-384': 'SHA-384', 'P-521': 'SHA-512' }
 
 async function prove(key: Held): Promise<schema.KeyProof> {
+  await askToUnlock(key) // first, because a challenge expires
   const { challenge } = await get<schema.NewChallenge>(`${v1}/challenge`)
   const encryptionKey = key.encryptionKey ?? ''
   const digest = hex(await sha256(utf8(encryptionKey)))
   const text = ['Sign in to the managed service', location.origin, challenge, digest].join('\n')
-  const hash = hashes[(key.signer.algorithm as EcKeyAlgorithm).namedCurve]!
-  const signature = new Uint8Array(await crypto.subtle.sign({ name: 'ECDSA', hash }, key.signer, utf8(text)))
+  const { signer } = privateKeys(key)
+  const hash = hashes[(signer.algorithm as EcKeyAlgorithm).namedCurve]!
+  const signature = new Uint8Array(await crypto.subtle.sign({ name: 'ECDSA', hash }, signer, utf8(text)))
   return {
     certificate: key.certificate,
     encryptionKey,

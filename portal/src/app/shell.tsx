@@ -5,6 +5,7 @@ import { Button, Dialog, dateTime } from '../ui/ui'
 import { moveRow, shortcuts, useKeys } from './keys'
 import { queries, useLostAt, useOldestData } from '../api/live'
 import * as api from '../api/portal'
+import { KeyBar } from '../lock/bar'
 import { Palette } from './palette'
 import { Rail } from './rail'
 import { Tabs } from './tabs'
@@ -86,6 +87,7 @@ export function Shell({ children, signedIn, shown }: { children: ReactNode; sign
       />
       <div>
         {inside && data && <Tabs n={data} />}
+        <KeyBar />
         {signedIn && <OldDataBar />}
         <main id="main" className="page" ref={main} tabIndex={-1}>
           {children}

@@ -7,6 +7,7 @@ import type { Held } from '../crypto/keys'
 import { decodeOne } from '../crypto/pem'
 import { ownPin } from '../crypto/pin'
 import { refusePrivateKeys } from '../crypto/private'
+import { privateKeys } from '../crypto/unlocked'
 import { ownWorker } from '../verify/served'
 import type { Call } from './openapi'
 import type { Job } from './worker'
@@ -67,7 +68,7 @@ export async function call(n: Address, c: Call, key?: Held, signal?: AbortSignal
       wasm: wasmURL,
       tunnel,
       session: sessionHeader(),
-      key: key?.signer,
+      key: key && privateKeys(key).signer,
       request: JSON.stringify({
         service,
         pin: n.key ?? pin?.key,

@@ -19,7 +19,7 @@ export type Caller = ReturnType<typeof useCaller>
 
 export function useCaller(network: string) {
   // Stored apart from members' keys, which sign in and vote. Here, memberId is the ID of the user.
-  const place = `users of ${network.toLowerCase()}`
+  const place = db.usersAt(network)
   const stored = async () => (await db.draft<Held[]>(place)) ?? []
   const q = useQuery({ queryKey: [place], queryFn: stored })
   const users = q.data ?? []
@@ -29,7 +29,8 @@ export function useCaller(network: string) {
   const key = [...users, ...members].find(k => chosen === undefined || k.memberId === chosen)
   // keep stores the key of a user, or forgets it.
   const keep = async (id: string, held?: Held) => {
-    await db.putDraft(place, [...(held ? [held] : []), ...(await stored()).filter(k => k.memberId !== id)])
+    const added = held ? [db.behindLock(held, await db.keys())] : []
+    await db.putDraft(place, [...added, ...(await stored()).filter(k => k.memberId !== id)])
     await q.refetch()
     choose(held?.memberId)
   }
@@ -145,7 +146,10 @@ export function NewUser({ network, caller, onClose }: { network: string; caller:
   })
   return (
     <Dialog title="Add a user’s key" open onClose={onClose}>
-      <p className="prose">The key stays in this browser. It can sign, but nobody can read it from there.</p>
+      <p className="prose">
+        The key stays in this browser. It has no lock, so whoever has this computer can use it. Import a member’s key
+        under Keys instead.
+      </p>
       <div>
         <Segments
           label="Origin of the key"

@@ -4,6 +4,7 @@ import { useLocation } from 'wouter'
 import type { Network } from '../api/portal'
 import type { Held } from '../crypto/keys'
 import { encodePEM } from '../crypto/pem'
+import { askToUnlock, privateKeys } from '../crypto/unlocked'
 import { certificateEnd, memberID, parsePEMCertificate, publicKeyOf, selfSigned } from '../crypto/x509'
 import { expiryOf } from '../expiry'
 import { isLedger } from '../network/kind'
@@ -15,7 +16,7 @@ import { useCaller } from './caller'
 // renewed keeps the key, so its file stays useful. The ID is the certificate's digest, and so changes.
 async function renewed(old: Held): Promise<Held> {
   const certificate = parsePEMCertificate(old.certificate)
-  const pair = { privateKey: old.signer, publicKey: await publicKeyOf(certificate) }
+  const pair = { privateKey: privateKeys(old).signer, publicKey: await publicKeyOf(certificate) }
   const der = await selfSigned(pair, certificate.subject.replace(/^CN=/, ''), 365, certificateTime())
   return {
     ...old,
@@ -34,6 +35,7 @@ export function Renewals({ n }: { n: Network }) {
   const ledger = isLedger(n)
   const keys = [...users, ...(ledger ? members : [])].filter(k => !users.some(u => u.renews === k.memberId))
   const renew = async (old: Held) => {
+    await askToUnlock(old)
     const next = await renewed(old)
     await keep(next.memberId, next)
     go(`/networks/${n.name}/${ledger ? 'entries' : 'console'}`)

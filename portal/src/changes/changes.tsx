@@ -89,6 +89,11 @@ export const FullText = memo(({ text }: { text: string }) => (
 async function knownHere(network: string): Promise<Known> {
   const pin = await db.pin(network)
   const known: Known = new Map((await db.keys()).map(k => [k.memberId, `the key “${k.label}” in this browser`]))
+  // A restore under a new name has the identity of its source as the previous one.
+  for (const other of await db.pins()) {
+    for (const { key } of other.before ?? []) known.set(key, `pinned earlier for another network: ${other.network}`)
+    known.set(other.key, `pinned for another network: ${other.network}`)
+  }
   for (const { key } of pin?.before ?? []) known.set(key, 'pinned for this network earlier')
   return pin ? known.set(pin.key, 'pinned for this network') : known
 }

@@ -1,8 +1,10 @@
 // What this browser keeps: members' keys, pins of services, what was signed,
 // and drafts. All in IndexedDB, which belongs to this origin alone.
 import type { Anchor, Anchors } from './anchor'
+import { equal } from './bytes'
 import type { Held } from './keys'
 import { firstCertificate } from './pem'
+import { parsePEMCertificate } from './x509'
 
 export interface Pin extends Anchors {
   network: string
@@ -93,7 +95,7 @@ function open(): Promise<IDBDatabase> {
 type Store = 'keys' | 'pins' | 'signatures' | 'drafts'
 
 async function run<T>(
-  store: Store,
+  store: Store | [Store, Store], // use gets the first one
   mode: IDBTransactionMode,
   use: (s: IDBObjectStore) => IDBRequest,
   options?: IDBTransactionOptions,
@@ -101,7 +103,7 @@ async function run<T>(
   const db = await open()
   return new Promise((ok, no) => {
     const t = db.transaction(store, mode, options)
-    const r = use(t.objectStore(store))
+    const r = use(t.objectStore(typeof store === 'string' ? store : store[0]))
     t.oncomplete = () => {
       if (mode === 'readwrite') listeners.forEach(l => l())
       ok(r.result as T)
@@ -121,10 +123,49 @@ export function onChange(l: () => void): () => void {
 }
 
 export const keys = () => run<Held[]>('keys', 'readonly', s => s.getAll())
-export async function putKey(k: Held) {
-  await run('keys', 'readwrite', s => s.put(k))
+
+const USERS = 'users of '
+
+// usersAt names the draft with the keys of a network's users.
+export const usersAt = (network: string): string => USERS + network.toLowerCase()
+
+// behindLock returns a user's key as it may be stored. If it is a locked member's key too, as after the renewal of a
+// certificate, a usable copy would defeat the lock. So it only refers to that member.
+export function behindLock(user: Held, members: Held[]): Held {
+  const spkiOf = (key: Held) => parsePEMCertificate(key.certificate).spki
+  const member = members.find(m => m.lock && equal(spkiOf(m), spkiOf(user)))
+  return member ? { ...user, keyOf: member.memberId, lock: undefined, signer: undefined, decrypter: undefined } : user
+}
+
+// putLockedKey stores a member's key, and removes its usable copies in the same transaction.
+export async function putLockedKey(key: Held): Promise<void> {
+  const write = (s: IDBObjectStore) => {
+    const lists = s.transaction.objectStore('drafts').openCursor(IDBKeyRange.bound(USERS, `${USERS}\uffff`))
+    lists.onsuccess = () => {
+      const list = lists.result
+      if (!list) return
+      list.update((list.value as Held[]).map(user => behindLock(user, [key])))
+      list.continue()
+    }
+    return s.put(key)
+  }
+  await run(['keys', 'drafts'], 'readwrite', write, { durability: 'strict' })
   void navigator.storage?.persist?.()
 }
+
+// changeKey changes the key as it is stored now. Writing back a page's own copy could undo what another tab has done
+// meanwhile: it would bring back a forgotten key, an old passphrase, or a key without its lock.
+export function changeKey(id: string, change: (now: Held) => Partial<Held>): Promise<unknown> {
+  const write = (s: IDBObjectStore) => {
+    const read = s.get(id)
+    read.onsuccess = () => {
+      if (read.result) s.put({ ...read.result, ...change(read.result) })
+    }
+    return read
+  }
+  return run('keys', 'readwrite', write, { durability: 'strict' })
+}
+
 export const forgetKey = (id: string) => run('keys', 'readwrite', s => s.delete(id))
 
 // A pin is one key. Earlier releases could store the server's whole text, so pins are cut when they are read, too.

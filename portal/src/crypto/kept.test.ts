@@ -4,11 +4,15 @@ import { hold, makeMember, refuseLossOfKey } from './keys'
 
 test('an import does not replace the encryption key in the browser', async () => {
   const member = await makeMember('alice', true, new Date())
-  const held = [await hold(member, 'bank', 'alice', false)]
-  expect(() => refuseLossOfKey(held, member)).not.toThrow()
-  expect(() => refuseLossOfKey([], { ...member, encPkcs8: undefined })).not.toThrow()
-  expect(() => refuseLossOfKey(held, { ...member, encPkcs8: undefined })).toThrow('forget that key first')
-  expect(() => refuseLossOfKey(held, { ...member, encryptionKey: 'another' })).toThrow('forget that key first')
+  const other = await makeMember('bob', true, new Date())
+  const held = await hold(structuredClone(member), 'bank', 'alice', false)
+  const withKey = (encPkcs8?: typeof member.pkcs8) => ({ ...member, encPkcs8, encryptionKey: undefined })
+  await refuseLossOfKey(held, member)
+  await refuseLossOfKey({ ...held, encryptionKey: undefined }, withKey(member.encPkcs8))
+  await refuseLossOfKey({ ...held, decrypter: undefined }, withKey())
+  await expect(refuseLossOfKey(held, { ...member, encPkcs8: undefined })).rejects.toThrow('forget that key first')
+  await expect(refuseLossOfKey(held, withKey(other.encPkcs8))).rejects.toThrow('forget that key first')
+  await expect(refuseLossOfKey(held, { ...member, encPkcs8: other.encPkcs8 })).rejects.toThrow('do not match')
 })
 
 test('receipts can be verified with the certificates that were pinned earlier', () => {

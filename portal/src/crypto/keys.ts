@@ -1,8 +1,8 @@
-// Members' keys: created in this browser, exported once and encrypted, then stored in a form
-// that cannot be exported.
+// The keys of members and users: their creation, their file, and the form in which this browser stores them.
 import { convertKey } from '../commands'
+import { wipe, type Lock, type Secrets } from './lock'
 import { decryptKey, encryptKey } from './pbes2'
-import { decodePEM, encodePEM } from './pem'
+import { decodeOne, decodePEM, encodePEM } from './pem'
 import { utf8, text, type Bytes } from './bytes'
 import { memberID, parsePEMCertificate, selfSigned } from './x509'
 import type { Unsigned } from './cose'
@@ -10,14 +10,10 @@ import type { Unsigned } from './cose'
 const EC = { name: 'ECDSA', namedCurve: 'P-384' }
 const OAEP = { name: 'RSA-OAEP', hash: 'SHA-256' }
 
-// Fresh holds keys that can still be exported: it lives only until the user has chosen
-// whether to export them.
-export interface Fresh {
-  memberId: string
+// Fresh holds keys in the clear. It lives only until they are stored, or written to a key file.
+export interface Fresh extends Secrets {
   certificate: string
   encryptionKey?: string
-  pkcs8: Bytes
-  encPkcs8?: Bytes
 }
 
 export async function makeMember(name: string, recovery: boolean, now: Date): Promise<Fresh> {
@@ -90,49 +86,84 @@ async function importEC(pkcs8: Bytes): Promise<CryptoKey | undefined> {
   return undefined
 }
 
-// Held is a member's key as this browser keeps it: it signs, and cannot be read.
-export interface Held {
+// PrivateKeys sign and decrypt, and cannot be exported.
+export interface PrivateKeys {
+  signer: CryptoKey
+  decrypter?: CryptoKey
+}
+
+// Held is a key as this browser stores it. It has one of lock, keyOf and signer. The last is for users, and for members
+// whose key a release up to 0.3.0 has stored. To use any of them, call privateKeys.
+export interface Held extends Partial<PrivateKeys> {
   memberId: string
   network: string
   label: string
   certificate: string
   encryptionKey?: string
-  signer: CryptoKey
-  decrypter?: CryptoKey
+  lock?: Lock
+  keyOf?: string // of a user who has a locked member's key: the member's ID
   exported: boolean
   madeAt: number
   usedAt?: number
   renews?: string // of a user: the ID of its earlier certificate
 }
 
+export const canDecrypt = (key: Held): boolean => !!(key.decrypter ?? key.lock?.passphrase.decryption)
+
+// decrypts reports whether a public encryption key belongs to this private one.
+export async function decrypts(decrypter: CryptoKey, publicKey: string): Promise<boolean> {
+  try {
+    const candidate = await crypto.subtle.importKey('spki', decodeOne(publicKey, 'PUBLIC KEY'), OAEP, false, [
+      'encrypt',
+    ])
+    await crypto.subtle.decrypt(OAEP, decrypter, await crypto.subtle.encrypt(OAEP, candidate, utf8('trial')))
+    return true
+  } catch {
+    return false
+  }
+}
+
+// publicPart returns the public encryption key. It computes it if it can, since a file can lack it or have a wrong one.
+export async function publicPart(f: Fresh): Promise<string | undefined> {
+  if (!f.encPkcs8) return f.encryptionKey
+  const whole = await crypto.subtle.importKey('pkcs8', f.encPkcs8, OAEP, true, ['decrypt'])
+  if (f.encryptionKey) {
+    if (await decrypts(whole, f.encryptionKey)) return f.encryptionKey
+    throw new Error(
+      'The public and the private encryption key do not match. Check that both belong to the same member.',
+    )
+  }
+  const { kty, n, e } = await crypto.subtle.exportKey('jwk', whole)
+  const part = await crypto.subtle.importKey('jwk', { kty, n, e }, OAEP, true, ['encrypt'])
+  return encodePEM('PUBLIC KEY', new Uint8Array(await crypto.subtle.exportKey('spki', part)))
+}
+
 // refuseLossOfKey throws if an import would replace a member's encryption key. The browser may have its only
 // copy, and the member's recovery share would be lost with it.
-export function refuseLossOfKey(held: Held[], imported: Fresh): void {
-  const present = held.find(k => k.memberId === imported.memberId)
-  if (!present?.decrypter) return
-  if (imported.encPkcs8 && imported.encryptionKey === present.encryptionKey) return
+export async function refuseLossOfKey(present: Held, imported: Fresh): Promise<void> {
+  if (!canDecrypt(present)) return
+  const offered = imported.encPkcs8 && (await publicPart(imported))
+  // A key without a lock can lack its public part, so only a trial shows which key it is.
+  const same =
+    offered && (present.decrypter ? await decrypts(present.decrypter, offered) : offered === present.encryptionKey)
+  if (same) return
   throw new Error(
     `This browser already has this member’s key, as “${present.label}”, with an encryption key that the file lacks. To replace it, forget that key first.`,
   )
 }
 
-export async function hold(f: Fresh, network: string, label: string, exported: boolean): Promise<Held> {
-  const signer = await importEC(f.pkcs8)
+export async function importKeys({ pkcs8, encPkcs8 }: Secrets): Promise<PrivateKeys> {
+  const signer = await importEC(pkcs8)
   if (!signer) throw new Error('Unsupported key. Use a key on P-256, P-384 or P-521.')
-  const held: Held = {
-    memberId: f.memberId,
-    network,
-    label,
-    certificate: f.certificate,
-    encryptionKey: f.encryptionKey,
-    signer,
-    exported,
-    madeAt: Date.now(),
-  }
-  if (f.encPkcs8) held.decrypter = await crypto.subtle.importKey('pkcs8', f.encPkcs8, OAEP, false, ['decrypt'])
-  f.pkcs8.fill(0)
-  f.encPkcs8?.fill(0)
-  return held
+  return { signer, decrypter: encPkcs8 && (await crypto.subtle.importKey('pkcs8', encPkcs8, OAEP, false, ['decrypt'])) }
+}
+
+// hold returns a key without a lock, for a user of an application. Members' keys go through keepLocked.
+export async function hold(f: Fresh, network: string, label: string, exported: boolean): Promise<Held & PrivateKeys> {
+  const keys = await importKeys(f)
+  wipe(f)
+  const { memberId, certificate, encryptionKey } = f
+  return { memberId, network, label, certificate, encryptionKey, ...keys, exported, madeAt: Date.now() }
 }
 
 export async function decryptShare(key: CryptoKey, sealed: Bytes): Promise<Bytes> {

@@ -17,7 +17,7 @@ vi.mock('../crypto/db', () => ({
   putDraft: async (name: string, v: unknown) => drafts.set(name, v),
   dropDraft: async (name: string) => drafts.delete(name),
   addSignature: async () => undefined,
-  putKey: async () => undefined,
+  changeKey: async () => undefined,
 }))
 vi.mock('../api/portal', async original => ({ ...(await original<object>()), submit }))
 vi.mock('../trust/charter', async original => ({ ...(await original<object>()), compare }))

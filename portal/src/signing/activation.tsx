@@ -3,6 +3,7 @@ import { useEffect, useState } from 'react'
 import { useLocation } from 'wouter'
 import { queries } from '../api/live'
 import type { Held } from '../crypto/keys'
+import { WaitsForKey, useLocked } from '../lock/unlock'
 import { useMembers } from '../network/members'
 import type { PageProps } from '../network/page'
 import { ComparisonView, Refusal } from '../trust/comparison'
@@ -23,6 +24,7 @@ function OfMember({ network, id, last }: { network: string; id: string; last: bo
   const { held, members } = useMembers(network)
   const key = held.find(k => k.memberId === id)
   const status = members.find(m => m.memberId === id)?.status
+  const locked = useLocked(key)
   const [path] = useLocation()
   const [doneAt, setDoneAt] = useState('') // the page that shows the success
   const { mutate, isIdle, isPending, error, data } = useMutation({
@@ -35,12 +37,14 @@ function OfMember({ network, id, last }: { network: string; id: string; last: bo
     },
   })
   useEffect(() => {
-    if (key && isIdle && status === 'Accepted') mutate(key)
+    if (key && !locked && isIdle && status === 'Accepted') mutate(key)
     if (status === 'Active') void navigator.locks.request('activation', () => endConsent(network, id))
-  }, [key, isIdle, status, mutate, network, id])
+  }, [key, locked, isIdle, status, mutate, network, id])
   if (doneAt && doneAt !== path) setDoneAt('')
   if (!key) return null
   const name = plain(key.label)
+  if (locked && status === 'Accepted')
+    return <WaitsForKey held={key}>Unlock it to activate your membership.</WaitsForKey>
   if (error && status !== 'Active')
     return (
       <Notice tone="failed" actions={<Button onPress={() => mutate(key)}>Try again</Button>}>

@@ -6,6 +6,7 @@ import * as api from '../api/portal'
 import type { Reply } from '../api/http'
 import { queries, useLostAt } from '../api/live'
 import type { Bytes } from '../crypto/bytes'
+import { useUnlock } from '../lock/unlock'
 import type { Reason } from '../reason'
 import { useDerived } from '../ui/derived'
 import { Button, Dialog, Notice, ProblemView, dateTime } from '../ui/ui'
@@ -72,6 +73,7 @@ function Signing({
 }: Props) {
   const by = useSigner(network, only, anyStatus)
   const { memberId, certificate, curve, key } = by.signer
+  const unlocking = useUnlock(key)
   const [made, setMade] = useState<{ signature: Bytes; of: Prepared }>() // elsewhere
   const [tries, setTries] = useState(0) // each has a new time
   const [error, setError] = useState<unknown>()
@@ -111,6 +113,7 @@ function Signing({
     setError(undefined)
     setBusy('Sending…')
     try {
+      await unlocking.open()
       let listed = p.message.kind !== 'ballot' || (await accepting.beforeBallot(p.message.proposalId!))
       let r = key ? await signHere(network, key, p) : await sendSigned(network, p, signature!, certificate)
       setBusy('Waiting for commit…')
@@ -165,6 +168,7 @@ function Signing({
     )
 
   const blocked = !ready || unseen || !about.settled || !!busy || (!key && !signature)
+  const action = canAccept ? 'Propose and accept' : 'Sign and send'
   const why = refused ?? (lost ? 'Not now: the data shown may be outdated.' : undefined)
   return (
     <>
@@ -198,6 +202,7 @@ function Signing({
       <ProposalMargins network={network} text={what?.kind === 'proposal' ? what.text : undefined} />
       {lasting.warning}
       {problem !== undefined && <ProblemView error={problem} />}
+      {unlocking.field(action, blocked || lasting.pending || why ? undefined : () => void send(ready!, canAccept))}
       <div className="row end">
         <Button onPress={onClose}>Cancel</Button>
         {canAccept && (
@@ -211,7 +216,7 @@ function Signing({
           why={why}
           onPress={() => void send(ready!, canAccept)}
         >
-          {busy || (canAccept ? 'Propose and accept' : 'Sign and send')}
+          {busy || action}
         </Button>
       </div>
     </>

@@ -2,11 +2,13 @@ import { GOV, type Member } from '../api/portal'
 import { revokeKeeper as cli } from '../commands'
 import type { Held } from '../crypto/keys'
 import { ownPin } from '../crypto/pin'
+import { askToUnlock } from '../crypto/unlocked'
 import { direct, readJSON } from '../trust/node'
 import { signFor } from './message'
 
 // revokeKeeper asks a node itself before and after. The managed service could drop the message and report a success.
 export async function revokeKeeper(network: string, key: Held) {
+  await askToUnlock(key)
   const pin = await ownPin(network)
   if (!pin) throw new Error('This browser has not pinned the identity of the service.')
   const read = direct(network, pin.key)

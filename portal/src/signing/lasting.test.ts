@@ -13,7 +13,10 @@ vi.mock('../network/rights', () => ({ useRefused: () => ({}) }))
 vi.mock('../ui/derived', () => ({ useDerived: () => ({ value: { message: {} } }) }))
 vi.mock('../ui/ui', async real => ({ ...(await real()), Dialog: (p: { children: ReactNode }) => p.children }))
 vi.mock('./subject', () => ({ useSubject: () => ({ settled: true }) }))
-vi.mock('./signer', () => ({ useSigner: () => ({ signer: { memberId: 'ab', key: {} } }), SignerChoice: () => null }))
+vi.mock('./signer', () => ({
+  useSigner: () => ({ signer: { memberId: 'ab', key: { label: 'alice' } } }),
+  SignerChoice: () => null,
+}))
 
 // dialogs returns the dialog for an action, before and after the server has responded.
 async function dialogs(name: string) {

@@ -1,9 +1,11 @@
-// Making or importing a member's key, with the export question.
+// Making or importing a member's key. Both store it locked.
 import { useState } from 'react'
-import * as db from '../crypto/db'
-import { hold, keyFile, makeMember, openKeyFile, refuseLossOfKey, type Fresh } from '../crypto/keys'
+import { openKeyFile, type Held } from '../crypto/keys'
+import { PASSPHRASE_MIN } from '../crypto/lock'
 import { readText } from '../crypto/textfile'
-import { Button, Check, Drop, Field, Hash, download } from '../ui/ui'
+import { createKey, keepLocked } from '../lock/keyring'
+import { NewKeyFields, notChosen, passphraseMissing } from '../lock/new_passphrase'
+import { Button, Check, Drop, Field } from '../ui/ui'
 
 export interface Made {
   memberId: string
@@ -11,10 +13,28 @@ export interface Made {
   encryptionKey?: string
 }
 
-const PASSPHRASE_MIN = 8
+const madeOf = ({ memberId, certificate, encryptionKey }: Held): Made => ({ memberId, certificate, encryptionKey })
 
-// MakeKey creates a key. It stops until its owner has exported the key, or accepted that there
-// is no copy.
+function useSubmit(act: () => Promise<void>) {
+  const [busy, setBusy] = useState(false)
+  const [error, setError] = useState('')
+  const submit = (e: React.SyntheticEvent) => {
+    e.preventDefault()
+    setBusy(true)
+    setError('')
+    void act()
+      .catch((failure: Error) => setError(failure.message || String(failure)))
+      .finally(() => setBusy(false))
+  }
+  const problem = error && (
+    <p className="error" role="alert">
+      {error}
+    </p>
+  )
+  return { busy, problem, submit }
+}
+
+// MakeKey creates a key, and downloads its file unless the owner accepts that there is no copy.
 export function MakeKey({
   network,
   onDone,
@@ -26,200 +46,109 @@ export function MakeKey({
   onDone: (m: Made, name: string) => void
   name?: string
   recovery?: boolean // whether to create an encryption key; the user chooses if it is undefined
-  done?: string // the button that saves the key
+  done?: string // the button that creates the key
 }) {
   const [name, setName] = useState(given ?? '')
   const [recovery, setRecovery] = useState(asked ?? true)
-  const [fresh, setFresh] = useState<Fresh>()
-  const [passphrase, setPassphrase] = useState('')
-  const [again, setAgain] = useState('')
-  const [saved, setSaved] = useState('')
-  const [checked, setChecked] = useState(false)
-  const [accept, setAccept] = useState(false)
-  const [busy, setBusy] = useState('')
-  const [error, setError] = useState('')
-
-  const make = async () => {
-    setBusy(recovery ? 'Creating keys…' : 'Creating a key…')
-    try {
-      setFresh(await makeMember(name, recovery, new Date()))
-    } catch (e) {
-      setError(String(e))
-    }
-    setBusy('')
-  }
-  const exportFile = async () => {
-    setBusy('Encrypting…')
-    setError('')
-    const file = await keyFile(fresh!, passphrase)
-    setSaved(file)
-    setAgain('')
-    setChecked(false)
-    download(`${name}-key.pem`, file, 'application/x-pem-file')
-    setBusy('')
-  }
-  const check = async () => {
-    setBusy('Checking…')
-    setError('')
-    try {
-      await openKeyFile(saved, again)
-      setChecked(true)
-    } catch (e) {
-      setError(e instanceof Error ? e.message : String(e))
-    }
-    setBusy('')
-  }
-  const finish = async () => {
-    setBusy('Saving…')
-    try {
-      const { memberId, certificate, encryptionKey } = fresh!
-      await db.putKey(await hold(fresh!, network, name, checked))
-      onDone({ memberId, certificate, encryptionKey }, name)
-    } catch (e) {
-      setError(e instanceof Error ? e.message : String(e))
-    }
-    setBusy('')
-  }
-
-  if (!fresh) {
-    return (
-      <form
-        className="stack"
-        onSubmit={e => {
-          e.preventDefault()
-          if (name.trim()) void make()
-        }}
-      >
-        <Field label="Member name" value={name} onChange={setName} hint="The name that other members see" />
-        {asked === undefined && (
-          <Check value={recovery} onChange={setRecovery}>
-            Recovery member: also create an encryption key, and hold a recovery share
-          </Check>
-        )}
-        {error && <p className="error">{error}</p>}
-        <div className="row">
-          <Button kind="primary" type="submit" disabled={!name.trim() || !!busy}>
-            {busy || 'Create key'}
-          </Button>
-        </div>
-      </form>
-    )
-  }
+  const [chosen, setChosen] = useState(notChosen)
+  const [made, setMade] = useState<Held>() // if onDone fails, a second attempt does not make another key
+  const { busy, problem, submit } = useSubmit(async () => {
+    const key = made ?? (await createKey(network, name.trim(), recovery, chosen))
+    setMade(key)
+    setChosen(notChosen)
+    onDone(madeOf(key), key.label)
+  })
+  const complete = made || (name.trim() && !passphraseMissing(chosen))
   return (
-    <div className="stack">
-      <p className="prose">
-        The key of <b>{name}</b> was created in this browser and exists nowhere else. If it is lost, this member can no
-        longer sign, and the other members have to vote for a new one.
-      </p>
-      <p className="small muted">
-        Member <Hash value={fresh.memberId} label="the member ID" />
-      </p>
-      <form
-        className="stack"
-        onSubmit={e => {
-          e.preventDefault()
-          if (passphrase.length >= PASSPHRASE_MIN) void exportFile()
-        }}
-      >
-        <Field
-          label="Passphrase of the key file"
-          autoFocus
-          kind="password"
-          value={passphrase}
-          onChange={setPassphrase}
-          hint={`At least ${PASSPHRASE_MIN} characters. openssl pkey can also open the file`}
-        />
-        <div className="row">
-          <Button type="submit" disabled={passphrase.length < PASSPHRASE_MIN || !!busy}>
-            Download encrypted key file
-          </Button>
-        </div>
-      </form>
-      {saved && !checked && (
-        <form
-          className="stack"
-          onSubmit={e => {
-            e.preventDefault()
-            void check()
-          }}
-        >
-          <Field
-            label="Repeat the passphrase"
-            kind="password"
-            value={again}
-            onChange={setAgain}
-            hint="Checks that the passphrase opens the file"
-            error={error}
-          />
-          <div className="row">
-            <Button type="submit" disabled={!again || !!busy}>
-              Check the file
-            </Button>
-          </div>
-        </form>
-      )}
-      {checked && (
-        <p className="s-healthy status">
-          <i aria-hidden="true">●</i>The file opens with the passphrase.
+    <form className="stack" onSubmit={submit}>
+      {made ? (
+        <p className="prose">
+          The key of <b>{made.label}</b> is stored in this browser.
         </p>
+      ) : (
+        <>
+          <Field label="Member name" value={name} onChange={setName} hint="The name that other members see" />
+          {asked === undefined && (
+            <Check value={recovery} onChange={setRecovery}>
+              Recovery member: also create an encryption key, and hold a recovery share
+            </Check>
+          )}
+          <NewKeyFields value={chosen} onChange={setChosen} />
+        </>
       )}
-      {!checked && (
-        <Check value={accept} onChange={setAccept}>
-          I accept that the key is lost if this site's data is cleared
-        </Check>
-      )}
-      {error && !saved && <p className="error">{error}</p>}
+      {problem}
       <div className="row">
-        <Button kind="primary" disabled={!(checked || accept) || !!busy} onPress={() => void finish()}>
-          {busy || (done ?? 'Save the key in this browser')}
+        <Button kind="primary" type="submit" disabled={!complete || busy}>
+          {busy ? 'Creating the key…' : (done ?? 'Create key')}
         </Button>
       </div>
-    </div>
+    </form>
   )
 }
 
 // ImportKey reads a key file of this page or of openssl.
-export function ImportKey({ network, onDone }: { network: string; onDone: (m: Made, name: string) => void }) {
+export function ImportKey({
+  network,
+  toLock,
+  onDone,
+}: {
+  network: string
+  toLock?: Held // a key without a lock, whose file this has to be
+  onDone: (m: Made, name: string) => void
+}) {
   const [file, setFile] = useState('')
-  const [name, setName] = useState('')
+  const [name, setName] = useState(toLock?.label ?? '')
   const [passphrase, setPassphrase] = useState('')
-  const [error, setError] = useState('')
-  const open = async () => {
-    setError('')
-    try {
-      const fresh = await openKeyFile(file, passphrase)
-      const { memberId, certificate, encryptionKey } = fresh
-      refuseLossOfKey(await db.keys(), fresh)
-      await db.putKey(await hold(fresh, network, name || memberId.slice(0, 8), true))
-      onDone({ memberId, certificate, encryptionKey }, name)
-    } catch (e) {
-      setError(e instanceof Error ? e.message : String(e))
-    }
-  }
+  const [longer, setLonger] = useState<string>() // asked for if the file's passphrase is too short for a lock
+  const encrypted = file.includes('ENCRYPTED PRIVATE KEY')
+  const { busy, problem, submit } = useSubmit(async () => {
+    const fresh = await openKeyFile(file, passphrase)
+    if (toLock && fresh.memberId !== toLock.memberId)
+      throw new Error(`This is the file of another member. Choose that of ${toLock.label}.`)
+    if (encrypted && passphrase.length < PASSPHRASE_MIN && longer === undefined) return setLonger('')
+    const label = name || fresh.memberId.slice(0, 8)
+    onDone(madeOf(await keepLocked(fresh, longer ?? passphrase, { network, label, exported: true })), name)
+  })
   return (
-    <form
-      className="stack"
-      onSubmit={e => {
-        e.preventDefault()
-        void open()
-      }}
-    >
+    <form className="stack" onSubmit={submit}>
       <Drop
         label="Key file"
         multiple
         onFiles={async fs => {
           setFile('')
+          setLonger(undefined)
           setFile((await Promise.all(fs.map(readText))).join('\n'))
-          setName(n => n || fs[0]!.name.replace(/-key\.pem$|\.pem$/, ''))
+          setName(n => n || (fs[0]?.name.replace(/-key\.pem$|\.pem$/, '') ?? ''))
         }}
       >
         <p className="hint">PEM file with the member's certificate and its private key (PKCS #8, encrypted or not)</p>
       </Drop>
-      <Field label="Label" value={name} onChange={setName} />
-      <Field label="Passphrase" kind="password" value={passphrase} onChange={setPassphrase} error={error} />
+      {!toLock && <Field label="Label" value={name} onChange={setName} />}
+      <Field
+        label="Passphrase"
+        kind="password"
+        value={passphrase}
+        onChange={setPassphrase}
+        hint={
+          file && !encrypted
+            ? `The file is not encrypted. Choose at least ${PASSPHRASE_MIN} characters, which lock the key in this browser`
+            : 'It opens the file, and then locks the key in this browser'
+        }
+      />
+      {longer !== undefined && (
+        <Field
+          label="New passphrase"
+          kind="password"
+          autoFocus
+          value={longer}
+          onChange={setLonger}
+          hint={`That of the file is too short to lock the key in this browser. Choose at least ${PASSPHRASE_MIN} characters`}
+        />
+      )}
+      {problem}
       <div className="row">
-        <Button type="submit" kind="primary" disabled={!file}>
-          Import
+        <Button type="submit" kind="primary" disabled={!file || busy}>
+          {toLock ? 'Lock key' : 'Import'}
         </Button>
       </div>
     </form>

@@ -9,6 +9,8 @@ import { utf8, type Bytes } from '../crypto/bytes'
 import { signedBy, type Held } from '../crypto/keys'
 import { ownPin, refuseTwin } from '../crypto/pin'
 import { refusePrivateKeys } from '../crypto/private'
+import { privateKeys } from '../crypto/unlocked'
+import { parsePEMCertificate } from '../crypto/x509'
 import { acceptBallot, vote, type Intent } from '../intents'
 import { digestOf, readKeys, readMessage, type Message } from '../review'
 import { sendWithTimeRetry, now } from './clock'
@@ -104,7 +106,7 @@ export async function signHere(network: string, key: Held, first: Prepared): Pro
       createdAt === first.message.createdAt ? first : await layOut(service!, key.memberId, curve, first.what, createdAt)
     const signature = await crypto.subtle.sign(
       { name: 'ECDSA', hash: cose.algorithms[curve]!.hash },
-      key.signer,
+      privateKeys(key).signer,
       p.unsigned.tbs,
     )
     return send(network, p, p.unsigned.assemble(new Uint8Array(signature)))
@@ -112,7 +114,7 @@ export async function signHere(network: string, key: Held, first: Prepared): Pro
   const r = await (first.message.kind === 'proposal'
     ? sendWithTimeRetry(first.message.createdAt!, sign)
     : sign(first.message.createdAt!))
-  void db.putKey({ ...key, usedAt: Date.now() })
+  void db.changeKey(key.memberId, () => ({ usedAt: Date.now() }))
   return r
 }
 
@@ -150,4 +152,4 @@ export async function sendSigned(
   return send(network, p, message)
 }
 
-export const curveOf = (key: Held) => (key.signer.algorithm as EcKeyAlgorithm).namedCurve
+export const curveOf = (key: Held) => parsePEMCertificate(key.certificate).algorithm

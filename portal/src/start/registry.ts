@@ -2,6 +2,7 @@
 import { sign1 } from '../call/signed'
 import { base64, utf8 } from '../crypto/bytes'
 import type { Held } from '../crypto/keys'
+import { privateKeys } from '../crypto/unlocked'
 import { parsePEMCertificate, publicKeyOf } from '../crypto/x509'
 import { ask, isSampleName, sampleName, send, type Example } from './example'
 
@@ -26,7 +27,7 @@ async function statement(key: Held, subject: string, text: string) {
     [claim.issuer, await issuerOf(key)],
     [claim.subject, subject],
   ])
-  return sign1(key.signer, utf8(text), [label.contentType, 'text/plain'], [label.claims, claims])
+  return sign1(privateKeys(key).signer, utf8(text), [label.contentType, 'text/plain'], [label.claims, claims])
 }
 
 interface Rules {

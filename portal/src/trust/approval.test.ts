@@ -26,7 +26,7 @@ vi.mock('../crypto/db', () => ({
   draft: async (name: string) => drafts.get(name),
   putDraft: async (name: string, v: unknown) => drafts.set(name, v),
   addSignature: async () => undefined,
-  putKey: async () => undefined,
+  changeKey: async () => undefined,
   changePin,
 }))
 vi.mock('../api/portal', () => ({

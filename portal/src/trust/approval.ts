@@ -3,7 +3,7 @@
 import * as api from '../api/portal'
 import { text } from '../crypto/bytes'
 import * as db from '../crypto/db'
-import type { Held } from '../crypto/keys'
+import { canDecrypt, type Held } from '../crypto/keys'
 import { firstCertificate } from '../crypto/pem'
 import { refuseTwin, replaced } from '../crypto/pin'
 import { fingerprintOf } from '../crypto/x509'
@@ -107,7 +107,7 @@ async function takeStep(network: string, key: Held, approved: Reviewed) {
     case 'Recovering':
       return voteToOpen(next, key, approved)
     case 'WaitingForRecoveryShares':
-      if (key.decrypter && body.members?.[key.memberId] === false) await sendShare(next, key, approved)
+      if (canDecrypt(key) && body.members?.[key.memberId] === false) await sendShare(next, key, approved)
       return
     case 'Open':
       await succeed(next, key, approved)

@@ -1,7 +1,9 @@
 // Carries out members' approvals of a recovery on every page of the network, and says so.
 import { useQuery } from '@tanstack/react-query'
-import { useEffect } from 'react'
+import { Fragment, useEffect } from 'react'
 import * as db from '../crypto/db'
+import { KeyLocked } from '../crypto/unlocked'
+import { WaitsForKey } from '../lock/unlock'
 import { useBrowserKeys } from '../network/members'
 import type { PageProps } from '../network/page'
 import { Button, Notice, plain } from '../ui/ui'
@@ -30,32 +32,35 @@ export function Approved(p: PageProps) {
     refetchIntervalInBackground: true, // other members can take hours
     queryFn: () => carryOn(n.name, trust.current!),
   })
-  return keys.map(({ memberId, label }) => {
-    const failure = failures?.[memberId]
+  return keys.map(key => {
+    const { memberId, label } = key
+    const failure = failures?.[memberId] instanceof KeyLocked ? undefined : failures?.[memberId]
     const lost = failure instanceof Refused ? failure.lost : undefined
     return (
-      <Notice
-        key={memberId}
-        tone={failure ? 'attention' : 'working'}
-        actions={
-          <>
-            {!!lost && (
-              <Button danger onPress={() => void setApproval(n.name, memberId, { ...approvals[memberId]!, lost })}>
-                Accept this loss
-              </Button>
-            )}
-            <Button onPress={() => void setApproval(n.name, memberId)}>Sign nothing more</Button>
-          </>
-        }
-      >
-        <p>
-          <b>{plain(label)} has approved this recovery.</b> Keep a page of this network open: it goes on by itself as
-          other members act.
-        </p>
-        {failure instanceof Error && (
-          <p className="comparison">The last step has failed, and is tried again. {plain(failure.message)}</p>
-        )}
-      </Notice>
+      <Fragment key={memberId}>
+        <Notice
+          tone={failure ? 'attention' : 'working'}
+          actions={
+            <>
+              {!!lost && (
+                <Button danger onPress={() => void setApproval(n.name, memberId, { ...approvals[memberId]!, lost })}>
+                  Accept this loss
+                </Button>
+              )}
+              <Button onPress={() => void setApproval(n.name, memberId)}>Sign nothing more</Button>
+            </>
+          }
+        >
+          <p>
+            <b>{plain(label)} has approved this recovery.</b> Keep a page of this network open: it goes on by itself as
+            other members act, while your key is unlocked. If they take longer, come back and unlock it again.
+          </p>
+          {failure instanceof Error && (
+            <p className="comparison">The last step has failed, and is tried again. {plain(failure.message)}</p>
+          )}
+        </Notice>
+        <WaitsForKey held={key}>Your part of the recovery goes on only when you unlock it.</WaitsForKey>
+      </Fragment>
     )
   })
 }

@@ -1,10 +1,10 @@
 // The charter of a network, and the check that precedes each activation.
 import * as api from '../api/portal'
-import { unbase64, utf8 } from '../crypto/bytes'
+import { unbase64 } from '../crypto/bytes'
 import * as db from '../crypto/db'
-import { decryptShare, type Held } from '../crypto/keys'
-import { decodeOne } from '../crypto/pem'
+import { canDecrypt, decrypts, type Held } from '../crypto/keys'
 import { ownPin } from '../crypto/pin'
+import { privateKeys } from '../crypto/unlocked'
 import { createNetwork, type NewNetwork } from '../intents'
 import { download } from '../ui/ui'
 import { direct, isOpen, relayed } from './node'
@@ -36,26 +36,20 @@ export const makeCharter = async (n: NewNetwork) =>
     policy: n.policy?.content,
   })
 
-// publicPartOf is for a key file with only the private encryption key, which a page cannot read again.
+// publicPartOf is for a key without a lock whose file had only the private encryption key.
 async function publicPartOf(network: string, key: Held): Promise<string | undefined> {
   const reported = (await api.members(network)).find(m => m.memberId === key.memberId)?.publicEncryptionKey
   if (!reported) return 'none'
-  try {
-    const oaep = { name: 'RSA-OAEP', hash: 'SHA-256' }
-    const candidate = await crypto.subtle.importKey('spki', decodeOne(reported, 'PUBLIC KEY'), oaep, false, ['encrypt'])
-    await decryptShare(key.decrypter!, new Uint8Array(await crypto.subtle.encrypt(oaep, candidate, utf8('trial'))))
-    return reported
-  } catch {
-    throw new Error(
-      `The service has another encryption key for ${key.label} than this browser. Do not activate: somebody else would get your recovery share.`,
-    )
-  }
+  if (await decrypts(privateKeys(key).decrypter!, reported)) return reported
+  throw new Error(
+    `The service has another encryption key for ${key.label} than this browser. Do not activate: somebody else would get your recovery share.`,
+  )
 }
 
 // ownKeys describes a key of this browser. An imported one can have its encryption key elsewhere.
 export async function ownKeys(network: string, key: Held, madeHere: boolean): Promise<OwnKeys> {
   const missing = madeHere ? 'none' : undefined
-  const own = key.encryptionKey ?? (key.decrypter ? await publicPartOf(network, key) : missing)
+  const own = key.encryptionKey ?? (canDecrypt(key) ? await publicPartOf(network, key) : missing)
   return { name: key.label, certificate: key.certificate, encryption_keys: own ? { 'this browser': own } : {} }
 }
 

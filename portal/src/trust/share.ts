@@ -6,6 +6,7 @@ import * as commands from '../commands'
 import { unbase64 } from '../crypto/bytes'
 import * as db from '../crypto/db'
 import { decryptShare, type Held } from '../crypto/keys'
+import { KeyLocked, isLocked, privateKeys } from '../crypto/unlocked'
 import { Verifier, type EncryptedShare, type Expected, type Withheld } from '../verify/verifier'
 
 export interface Ready {
@@ -56,6 +57,7 @@ export async function encrypt(
     )
   // The share's mark is not enough: the node chooses the share, and one from a truncated ledger or of its own has none.
   if (pin.anchor?.hardware && !expected) return { share: { needsPolicy: true }, pin, others: [] }
+  if (isLocked(by)) throw new KeyLocked(by) // an approval tries again and again, and a verifier is costly
   const offer = await offered(network)
   const founding = expected && (await api.nodeOrNone(network, 'node/founding'))
   const { body } = await api.node<{ encryptedShare: string }>(network, `gov/recovery/encrypted-shares/${by.memberId}`)
@@ -66,7 +68,7 @@ export async function encrypt(
   let secret: Uint8Array | undefined
   try {
     if (offer.shares_signature) await verifier.ownShare(encrypted, options)
-    secret = await decryptShare(by.decrypter!, encrypted).catch(() => {
+    secret = await decryptShare(privateKeys(by).decrypter!, encrypted).catch(() => {
       throw new Error(
         'Cannot decrypt the share with the key in this browser. Submit it from the machine that has the member’s encryption key.',
       )

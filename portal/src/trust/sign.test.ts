@@ -19,7 +19,7 @@ vi.mock('../crypto/db', () => ({
   putDraft: async (name: string, v: unknown) => drafts.set(name, v),
   dropDraft: async (name: string) => drafts.delete(name),
   addSignature: async () => undefined,
-  putKey: async () => undefined,
+  changeKey: async () => undefined,
   changePin: async () => undefined,
   putRecord,
 }))

@@ -3,6 +3,7 @@ import { signSuccession as cli } from '../commands'
 import { text, unbase64 } from '../crypto/bytes'
 import * as db from '../crypto/db'
 import type { Held } from '../crypto/keys'
+import { KeyLocked, isLocked } from '../crypto/unlocked'
 import { keyFingerprint, parsePEMCertificate } from '../crypto/x509'
 import { signFor } from '../signing/message'
 import { checkSoon, pinWithFile } from './file'
@@ -22,6 +23,7 @@ async function carryOut(
   decide: (s: Signer, read: Reader, pin: db.Pin) => Promise<Decision>,
   approved?: db.Pin,
 ) {
+  if (isLocked(key)) throw new KeyLocked(key) // before the record binds the member to something unsigned
   const pin = approved ?? (await pinWithFile(network))
   const at = `record ${await keyFingerprint(parsePEMCertificate(key.certificate))}`
   const decision = await navigator.locks.request(at, async () => {

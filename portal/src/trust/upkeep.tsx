@@ -1,6 +1,10 @@
 // The work that every page of a network does in the background, and its notices.
 import { useQuery } from '@tanstack/react-query'
+import { useSyncExternalStore } from 'react'
 import { Link, useLocation } from 'wouter'
+import { KeyLocked, onLockChange, unlockedUntil } from '../crypto/unlocked'
+import { NetworkLockOffers } from '../lock/offer'
+import { WaitsForKey } from '../lock/unlock'
 import type { PageProps } from '../network/page'
 import { useBrowserKeys } from '../network/members'
 import { outage, ready } from '../network/state'
@@ -37,7 +41,7 @@ function useOnceOpen(p: PageProps, name: string, task: (network: string, service
     queryKey: ['network', n.name.toLowerCase(), name, trust.pin?.key],
     enabled: serves(p) && !n.refused?.govern && (state.data?.open ?? state.isError),
     meta: { aside: true },
-    retry: (tries, e) => tries < 2 && !(e instanceof Differs),
+    retry: (tries, e) => tries < 2 && !(e instanceof Differs || e instanceof KeyLocked),
     refetchInterval: q => !!q.state.error && !(q.state.error instanceof Differs) && 5 * SOON,
     queryFn: () => task(n.name, trust.pin!.key).then(() => true),
   })
@@ -48,7 +52,8 @@ export function Upkeep(p: PageProps) {
   const { data } = useFileState(p)
   const state = p.trust.state === 'pinned' ? data : undefined
   const { error: unconfirmed, refetch } = useOnceOpen(p, 'confirm activation', confirm)
-  const unsigned = useOnceOpen(p, 'sign succession', signAllowed).error
+  const until = useSyncExternalStore(onLockChange, unlockedUntil) // so that an unlocked key signs at once
+  const unsigned = useOnceOpen(p, `sign succession ${until}`, signAllowed).error
   const keys = useBrowserKeys()
   // A failure needs no notice: at worst, the member has to type a fingerprint after a recovery.
   useOnceOpen(p, `last state ${p.trust.pin?.trustFile?.checked?.at} ${keys.length}`, noteLastState)
@@ -72,7 +77,13 @@ export function Upkeep(p: PageProps) {
           )}
         </Notice>
       )}
-      {unsigned && (
+      {path === `/networks/${p.n.name}` && keys.some(k => !k.lock) && <NetworkLockOffers network={p.n.name} />}
+      {unsigned instanceof KeyLocked && (
+        <WaitsForKey held={unsigned.key}>
+          Unlock it to sign the succession, so that clients follow the recovery.
+        </WaitsForKey>
+      )}
+      {unsigned && !(unsigned instanceof KeyLocked) && (
         <Notice tone="attention">
           <p>This browser has not signed the succession yet, and tries again.</p>
           <Refusal error={unsigned} />

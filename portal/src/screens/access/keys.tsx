@@ -4,11 +4,21 @@ import { Link } from 'wouter'
 import { queries } from '../../api/live'
 import * as commands from '../../commands'
 import * as db from '../../crypto/db'
-import { Button, Cli, Dialog, EmptyState, Panel, Table, Title, download } from '../../ui/ui'
+import { canDecrypt, type Held } from '../../crypto/keys'
+import { UNLOCKED_MINUTES, lockNow } from '../../crypto/unlocked'
+import { ManageKey, SaveKeyFile } from '../../lock/manage'
+import { LockOffers } from '../../lock/offer'
+import { Button, Cli, Dialog, EmptyState, Panel, Table, Title, type Tone } from '../../ui/ui'
 import { kinds } from '../../words'
 import { ImportKey, MakeKey } from '../../signing/make_key'
 import { dropCharter } from '../../trust/charter'
 import { useBrowserKeys } from '../../network/members'
+import { useParameters } from '../../ui/picker'
+
+function lockOf({ lock }: Held): [Tone, string] {
+  if (!lock) return ['attention', 'No lock']
+  return ['healthy', lock.passkeys.length ? 'Passkey' : 'Passphrase']
+}
 
 export function Keys() {
   const keys = useBrowserKeys()
@@ -23,6 +33,9 @@ export function Keys() {
     [],
   )
   const [dialog, setDialog] = useState<'make' | 'import' | ''>('')
+  const { now, set } = useParameters()
+  const saving = keys.find(k => k.memberId === now.save)
+  const managing = keys.find(k => k.memberId === now.manage)
   const [forget, setForget] = useState<{ what: string; act: () => Promise<unknown> }>()
   return (
     <>
@@ -36,12 +49,13 @@ export function Keys() {
         lead={
           <>
             This browser keeps these keys for <span className="mono">{location.origin}</span> only. Another address of
-            the same server has its own keys. The keys sign and decrypt, but cannot be exported again.
+            the same server has its own keys. A passphrase or a passkey unlocks a key for {UNLOCKED_MINUTES} minutes.
           </>
         }
       >
         Keys
       </Title>
+      <LockOffers keys={keys} />
       <Panel flush title="Members’ keys">
         <Table
           label="Members’ keys"
@@ -54,40 +68,39 @@ export function Keys() {
           }
           columns={[
             { kind: 'name', name: 'Member', value: k => k.label },
-            { kind: 'text', name: 'Network', value: k => k.network },
+            { kind: 'text', name: 'Network', value: k => k.network, width: 130 },
+            { kind: 'status', name: 'Lock', value: lockOf, width: 150 },
             {
               kind: 'status',
               name: 'Copy',
               value: k => (k.exported ? ['healthy', 'Exported'] : ['attention', 'The only copy']),
               width: 150,
             },
+            { kind: 'identifier', name: 'Member ID', value: k => k.memberId, extra: true },
             {
               kind: 'text',
               name: 'Recovery share',
-              value: k => (k.decrypter ? 'Can hold one' : 'No encryption key'),
+              value: k => (canDecrypt(k) ? 'Can hold one' : 'No encryption key'),
               width: 150,
               extra: true,
             },
-            { kind: 'identifier', name: 'Member ID', value: k => k.memberId, extra: true },
-            { kind: 'time', name: 'Created', value: k => k.madeAt, only: 'date', bare: true, extra: true },
             { kind: 'time', name: 'Last used', value: k => k.usedAt, bare: true, extra: true },
             {
               kind: 'actions',
               name: 'Actions',
-              width: 210,
+              width: 180,
               cell: k => (
                 <span className="row">
-                  <Button
-                    kind="quiet"
-                    onPress={() => download(`${k.label}_public.pem`, k.certificate + (k.encryptionKey ?? ''))}
-                  >
-                    Public files
+                  <Button kind="quiet" onPress={() => set({ manage: k.memberId })}>
+                    Manage<span className="sr"> {k.label}</span>
                   </Button>
                   <Button
                     kind="quiet"
-                    onPress={() => setForget({ what: `the key of ${k.label}`, act: () => db.forgetKey(k.memberId) })}
+                    onPress={() =>
+                      setForget({ what: `the key of ${k.label}`, act: () => db.forgetKey(k.memberId).then(lockNow) })
+                    }
                   >
-                    Forget {k.label}
+                    Forget<span className="sr"> {k.label}</span>
                   </Button>
                 </span>
               ),
@@ -191,7 +204,10 @@ export function Keys() {
             2. Serve these pages from your own machine with the first command below. The managed service then supplies
             only data.
           </li>
-          <li>3. Keep keys in this browser: a malicious page can sign while it is open, but it cannot copy the key.</li>
+          <li>
+            3. Unlock a key only when you mean to sign. A malicious page cannot use a locked key, but it can copy one
+            that you unlock.
+          </li>
           <li>4. Compare the signatures above with those in the ledger, with the second command below.</li>
         </ol>
         <Cli line={commands.localPortal(location.origin)} />
@@ -204,6 +220,8 @@ export function Keys() {
           from a release, not from the party under audit. <Link href="/verify">Verify a receipt</Link>
         </p>
       </Panel>
+      {saving && <SaveKeyFile held={saving} onClose={() => set({ save: '' })} />}
+      {managing && <ManageKey held={managing} onClose={() => set({ manage: '' })} />}
       <Dialog title="Create a key" open={dialog === 'make'} onClose={() => setDialog('')}>
         <MakeKey network="" onDone={() => setDialog('')} />
       </Dialog>

@@ -1,5 +1,5 @@
 import { useQuery } from '@tanstack/react-query'
-import { useEffect, useRef, useState } from 'react'
+import { Suspense, lazy, useEffect, useRef, useState } from 'react'
 import { Link } from 'wouter'
 import * as people from '../../api/people'
 import * as api from '../../api/portal'
@@ -8,7 +8,8 @@ import * as db from '../../crypto/db'
 import type { Held } from '../../crypto/keys'
 import { Button, Cli, Dialog, Field, Icon, Notice, Panel, ProblemView, Title, plain, shorten } from '../../ui/ui'
 import { useBrowserKeys } from '../../network/members'
-import { ImportKey } from '../../signing/make_key'
+
+const ImportKey = lazy(async () => ({ default: (await import('../../signing/make_key')).ImportKey }))
 
 // KeyList offers the keys of this browser for one purpose.
 export function KeyList({ keys, act, onChoose }: { keys: Held[]; act: string; onChoose: (k: Held) => void }) {
@@ -165,13 +166,15 @@ export function SignIn({ hash, onDone }: { hash: string; onDone: () => void }) {
         <Link href="/keys">keys in this browser</Link>.
       </p>
       <Dialog title="Import a key" open={importing} onClose={() => setImporting(false)}>
-        <ImportKey
-          network=""
-          onDone={m => {
-            setImporting(false)
-            void enter(async () => people.signInWithKey((await db.keys()).find(k => k.memberId === m.memberId)!))
-          }}
-        />
+        <Suspense>
+          <ImportKey
+            network=""
+            onDone={m => {
+              setImporting(false)
+              void enter(async () => people.signInWithKey((await db.keys()).find(k => k.memberId === m.memberId)!))
+            }}
+          />
+        </Suspense>
       </Dialog>
     </div>
   )

@@ -16,6 +16,7 @@ import { endpointsOf, listOf, type Endpoint } from '../../changes/bundle'
 import { ResponseView } from './console_response'
 import { CallerChoice, NewUser, useCaller, type Caller } from '../../call/caller'
 import { Renewals } from '../../call/renewal'
+import { askToUnlock, privateKeys } from '../../crypto/unlocked'
 import { clockWarning, now } from '../../signing/clock'
 import { LEDGER_VERSION, isLedger } from '../../network/kind'
 import { Crumb, type PageProps } from '../../network/page'
@@ -144,11 +145,12 @@ function Exchange({ page, o, endpoint, caller, form, onChange }: ExchangeProps) 
     networkMode: 'always', // never sent later by itself
     mutationFn: async () => {
       const c = callOf(o, form)
+      if (key) await askToUnlock(key)
       const payload = c.body
       const token = caller.token.trim().replace(/^Bearer\s+/i, '')
       if (takesToken && token) c.headers.push(['authorization', `Bearer ${token}`])
       if (message.signed && key) {
-        c.body = await signMessage(key.signer, key.memberId, { ...message, createdAt: now(), payload })
+        c.body = await signMessage(privateKeys(key).signer, key.memberId, { ...message, createdAt: now(), payload })
         c.headers.push(['content-type', 'application/cose'])
       }
       // A developer wants to see a read's 202 or 503, which a client would wait out.

@@ -6,6 +6,7 @@ import { queries } from '../../api/live'
 import { CallerChoice, NewUser, useCaller } from '../../call/caller'
 import { Renewals } from '../../call/renewal'
 import { appendAndList } from '../../commands'
+import { WaitsForKey } from '../../lock/unlock'
 import { Crumb, type PageProps } from '../../network/page'
 import { useParameters } from '../../ui/picker'
 import { Button, Cli, EmptyState, Icon, Loading, Panel, ProblemView, Title, plain } from '../../ui/ui'
@@ -21,7 +22,7 @@ export function Entries(page: PageProps) {
   const { now, set } = useParameters()
   const caller = useCaller(n.name)
   const { key } = caller
-  const { ledger, about } = useLedger(page, caller.loading ? undefined : key)
+  const { ledger, about, locked } = useLedger(page, caller.loading ? undefined : key)
   const [adding, setAdding] = useState(false)
   const [appended, setAppended] = useState<LedgerEntry>()
   const refused = n.refused?.govern
@@ -67,10 +68,11 @@ export function Entries(page: PageProps) {
         </Panel>
       ) : (
         <>
-          {about.isPending && <Loading what="the ledger" />}
+          <WaitsForKey held={key}>Unlock it to read and append entries.</WaitsForKey>
+          {about.isPending && !locked && <Loading what="the ledger" />}
           {stranger && <NoRole n={n} user={key} />}
           {about.error && !stranger && <ProblemView error={about.error} retry={() => void about.refetch()} />}
-          {known && <List key={ledger.id} {...page} ledger={ledger} user={key} appended={appended} />}
+          {known && !locked && <List key={ledger.id} {...page} ledger={ledger} user={key} appended={appended} />}
           <Panel title="Your key" actions={addKey}>
             <CallerChoice n={n} caller={caller} required />
             {known && (

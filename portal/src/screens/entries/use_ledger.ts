@@ -4,6 +4,8 @@ import { useMemo } from 'react'
 import { call } from '../../call/call'
 import { callOnce } from '../../call/once'
 import type { Held } from '../../crypto/keys'
+import { askToUnlock } from '../../crypto/unlocked'
+import { useLocked } from '../../lock/unlock'
 import type { PageProps } from '../../network/page'
 import { Ledger } from './ledger'
 
@@ -14,17 +16,18 @@ export function useLedger({ n, trust }: PageProps, key?: Held) {
       new Ledger(
         id,
         c => call(n, c, key),
-        c => callOnce(n, c, key),
+        c => askToUnlock(key!).then(() => callOnce(n, c, key)),
       ),
     [id, n.status.appUri],
   )
+  const locked = useLocked(key)
   const about = useQuery({
     queryKey: ['ledger', id],
     queryFn: ledger.about,
-    enabled: !!key && trust.state !== 'unknown' && !n.refused?.govern,
+    enabled: !!key && !locked && trust.state !== 'unknown' && !n.refused?.govern,
     refetchInterval: q => !!q.state.error && 5000, // until the ledger opens, or the key gets a role
     retry: false,
     gcTime: 0,
   })
-  return { ledger, about }
+  return { ledger, about, locked }
 }

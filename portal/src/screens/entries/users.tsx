@@ -3,6 +3,7 @@ import { useInfiniteQuery, useMutation } from '@tanstack/react-query'
 import { useState } from 'react'
 import { Link } from 'wouter'
 import { CallerChoice, useCaller } from '../../call/caller'
+import { WaitsForKey } from '../../lock/unlock'
 import { memberName, useMembers } from '../../network/members'
 import type { PageProps } from '../../network/page'
 import {
@@ -27,9 +28,10 @@ export function LedgerUsers(page: PageProps) {
   const { n } = page
   const caller = useCaller(n.name)
   const { members } = useMembers(n.name)
-  const { ledger, about } = useLedger(page, caller.loading ? undefined : caller.key)
+  const { ledger, about, locked } = useLedger(page, caller.loading ? undefined : caller.key)
   const [change, setChange] = useState<{ removed?: User }>()
-  const administers = !lacksRole(about.error) && !!about.data?.caller.assignedRoles?.includes('Administrator')
+  const administers =
+    !locked && !lacksRole(about.error) && !!about.data?.caller.assignedRoles?.includes('Administrator')
   const list = useInfiniteQuery({
     queryKey: ['ledger users', ledger.id],
     initialPageParam: '',
@@ -63,9 +65,10 @@ export function LedgerUsers(page: PageProps) {
         A Reader reads entries, a Contributor also appends them, and an Administrator also manages users. Administrators
         change roles at once. Members do so by vote, with “Add user”.
       </p>
+      {caller.key && <WaitsForKey held={caller.key}>Unlock it to list the users.</WaitsForKey>}
       {loading && <Loading what="the users" />}
       {error && <ProblemView error={error} retry={refresh} />}
-      {!administers && !loading && !error && (
+      {!administers && !locked && !loading && !error && (
         <EmptyState slim>
           {n.refused?.govern ?? 'The ledger lists its users only for the key of an Administrator.'} The managed service
           reports their roles under <Link href={`/networks/${n.name}/tables`}>Tables</Link>.

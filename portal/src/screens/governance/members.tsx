@@ -1,6 +1,7 @@
 import { useState } from 'react'
 import { Link, useLocation, useSearch } from 'wouter'
 import type * as api from '../../api/portal'
+import { askToUnlock } from '../../crypto/unlocked'
 import { certificateEnd } from '../../crypto/x509'
 import { activate, askState } from '../../intents'
 import { Button, Dialog, EmptyState, Loading, Mark, Notice, Panel, ProblemView, Table, Title, plain } from '../../ui/ui'
@@ -251,6 +252,7 @@ function ActivateDialog({
     setBusy(true)
     setError(undefined)
     try {
+      await askToUnlock(key!)
       const r = await signHere(
         n.name,
         key!,

@@ -4,11 +4,11 @@ import { Link, useLocation } from 'wouter'
 import { inviteOwnKey } from '../../api/people'
 import * as api from '../../api/portal'
 import * as db from '../../crypto/db'
-import { hold, keyFile, makeMember, openKeyFile } from '../../crypto/keys'
 import { createNetwork, type NewNetwork } from '../../intents'
+import { createKey } from '../../lock/keyring'
+import { NewKeyFields, notChosen, passphraseMissing, type Chosen } from '../../lock/new_passphrase'
 import {
   Button,
-  Check,
   Choices,
   Cli,
   Facts,
@@ -34,36 +34,22 @@ import { wantsOwnConstitution, constitutionMissing } from './constitution'
 import { createdAt } from '../../network/trust'
 
 const NAME = /^[A-Za-z][A-Za-z0-9-]{1,30}[A-Za-z0-9]$/
-const PASSPHRASE_MIN = 8
 
 // Founder is the member who creates the network, before there is a key.
-interface Founder {
+interface Founder extends Chosen {
   name: string
-  passphrase: string
-  again: string
-  noCopy: boolean
 }
 
 function founderMissing(f: Founder, others: number): string {
   if (!f.name.trim()) return others ? '' : 'Enter your name, or add a member'
-  if (f.noCopy) return ''
-  if (f.passphrase.length < PASSPHRASE_MIN)
-    return `Enter a passphrase of at least ${PASSPHRASE_MIN} characters for your key file`
-  return f.passphrase === f.again ? '' : 'Repeat the passphrase'
+  return passphraseMissing(f)
 }
 
 // makeFounder creates the founder's keys in this browser. The key file is downloaded and has been
 // opened with the passphrase when this returns.
 async function makeFounder(f: Founder, network: string): Promise<Member> {
   const name = f.name.trim()
-  const keys = await makeMember(name, true, new Date())
-  if (!f.noCopy) {
-    const file = await keyFile(keys, f.passphrase)
-    await openKeyFile(file, f.passphrase)
-    download(`${name}-key.pem`, file, 'application/x-pem-file')
-  }
-  const { certificate, encryptionKey } = keys
-  await db.putKey(await hold(keys, network.toLowerCase(), name, !f.noCopy))
+  const { certificate, encryptionKey } = await createKey(network.toLowerCase(), name, true, f)
   return { name, certificate, encryptionKey, madeHere: true }
 }
 
@@ -71,7 +57,7 @@ async function makeFounder(f: Founder, network: string): Promise<Member> {
 export function Wizard() {
   const [, go] = useLocation()
   const [draft, setDraft] = useState<NewNetwork>(fresh)
-  const [founder, setFounder] = useState<Founder>({ name: '', passphrase: '', again: '', noCopy: false })
+  const [founder, setFounder] = useState<Founder>({ name: '', ...notChosen })
   const [loaded, setLoaded] = useState(false)
   const [error, setError] = useState<unknown>()
   const [busy, setBusy] = useState(false)
@@ -139,13 +125,13 @@ export function Wizard() {
       if (founder.name.trim()) {
         members = [await makeFounder(founder, n.name), ...members]
         set({ members }) // a second attempt does not make another key
-        setFounder({ name: '', passphrase: '', again: '', noCopy: false })
+        setFounder({ name: '', ...notChosen })
       }
       const keys = await db.keys()
       for (const k of keys) {
         for (const m of members)
           if (m.certificate === k.certificate && k.network !== n.name.toLowerCase())
-            await db.putKey({ ...k, network: n.name.toLowerCase() })
+            await db.changeKey(k.memberId, () => ({ network: n.name.toLowerCase() }))
       }
       await keepCharter(n.name, await makeCharter({ ...n, members }))
       await expectConfirmation(n.name)
@@ -269,31 +255,7 @@ export function Wizard() {
                 onChange={name => setFounder({ ...founder, name })}
                 hint="The name that other members see"
               />
-              {!founder.noCopy && (
-                <div className="pair">
-                  <Field
-                    label="Passphrase of your key file"
-                    kind="password"
-                    value={founder.passphrase}
-                    onChange={passphrase => setFounder({ ...founder, passphrase })}
-                    hint={`At least ${PASSPHRASE_MIN} characters. The encrypted file is downloaded, for other browsers and if this one loses the key`}
-                  />
-                  <Field
-                    label="Repeat the passphrase"
-                    kind="password"
-                    value={founder.again}
-                    onChange={again => setFounder({ ...founder, again })}
-                    error={
-                      founder.again && !founder.passphrase.startsWith(founder.again)
-                        ? 'The passphrases differ'
-                        : undefined
-                    }
-                  />
-                </div>
-              )}
-              <Check value={founder.noCopy} onChange={noCopy => setFounder({ ...founder, noCopy })}>
-                No file: I accept that the key is lost if this site's data is cleared
-              </Check>
+              <NewKeyFields value={founder} onChange={chosen => setFounder({ ...founder, ...chosen })} />
             </Panel>
           </form>
           <Others n={n} set={set} />

@@ -4,6 +4,7 @@ import { useState } from 'react'
 import * as api from '../../api/portal'
 import { unbase64 } from '../../crypto/bytes'
 import type { Pin } from '../../crypto/db'
+import { askToUnlock } from '../../crypto/unlocked'
 import { useMembers } from '../../network/members'
 import type { PageProps } from '../../network/page'
 import { importFile, replaceFile, write } from '../../trust/file'
@@ -168,7 +169,7 @@ function Review({ pin, onClose }: { pin: Pin; onClose: () => void }) {
             key={key.memberId}
             kind="primary"
             disabled={act.isPending}
-            onPress={() => act.mutate(() => signMembers(pin.network, key, change!.digest))}
+            onPress={() => act.mutate(() => askToUnlock(key).then(() => signMembers(pin.network, key, change!.digest)))}
           >
             Sign as {plain(key.label)}
           </Button>

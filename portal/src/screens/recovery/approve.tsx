@@ -2,7 +2,8 @@
 import { useMutation } from '@tanstack/react-query'
 import { useState } from 'react'
 import * as commands from '../../commands'
-import type { Held } from '../../crypto/keys'
+import { canDecrypt, type Held } from '../../crypto/keys'
+import { useUnlock } from '../../lock/unlock'
 import type { PageProps } from '../../network/page'
 import { setApproval } from '../../trust/approval'
 import { useApprovals } from '../../trust/approved'
@@ -71,12 +72,11 @@ function Decision({ n, trust, held, threshold, review }: Props & { review: Revie
   const [accepted, setAccepted] = useState(false)
   const { recovery } = review
   const doubts = doubtsOf(review)
-  const holders = held.filter(k => k.decrypter)
+  const holders = held.filter(canDecrypt)
   const others = useDerived(
     () => Promise.all(holders.map(k => otherNetworks(n.name, k))),
     [n.name, holders.map(k => k.memberId).join()],
   ).value
-  const { mutate, error } = useMutation({ mutationFn: (key: Held) => setApproval(n.name, key.memberId, review) })
   return (
     <>
       <Facts
@@ -122,19 +122,37 @@ function Decision({ n, trust, held, threshold, review }: Props & { review: Revie
           {review.lost ? 'Accept this loss' : 'Other members confirm these digests'}
         </Check>
       )}
+      {held.map(key => (
+        <ApproveAs
+          key={key.memberId}
+          n={n}
+          by={key}
+          review={review}
+          disabled={!others || (doubts.length > 0 && !accepted)}
+        />
+      ))}
+    </>
+  )
+}
+
+function ApproveAs({ n, by, review, disabled }: { n: Props['n']; by: Held; review: Reviewed; disabled: boolean }) {
+  const unlocking = useUnlock(by)
+  const { mutate, error } = useMutation({
+    mutationFn: async (reviewed: Reviewed) => {
+      await unlocking.open()
+      await setApproval(n.name, by.memberId, reviewed)
+    },
+  })
+  const approve = () => mutate(review)
+  const why = n.refused?.govern
+  return (
+    <>
       {error && <ProblemView error={error} />}
+      {unlocking.field('Approve', disabled || why ? undefined : approve)}
       <div className="row">
-        {held.map(key => (
-          <Button
-            key={key.memberId}
-            kind="primary"
-            why={n.refused?.govern}
-            disabled={!others || (doubts.length > 0 && !accepted)}
-            onPress={() => mutate(key)}
-          >
-            Approve as {plain(key.label)}
-          </Button>
-        ))}
+        <Button kind="primary" why={why} disabled={disabled} onPress={approve}>
+          Approve as {plain(by.label)}
+        </Button>
       </div>
     </>
   )

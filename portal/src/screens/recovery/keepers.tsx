@@ -6,7 +6,7 @@ import type * as api from '../../api/portal'
 import * as commands from '../../commands'
 import { unbase64 } from '../../crypto/bytes'
 import type { Pin } from '../../crypto/db'
-import type { Held } from '../../crypto/keys'
+import { canDecrypt, type Held } from '../../crypto/keys'
 import { memberName, useMembers } from '../../network/members'
 import type { PageProps } from '../../network/page'
 import { RebootOutcome, rebootOf } from '../../network/reboot'
@@ -103,12 +103,12 @@ function SetUp({ n, pin, own, onClose }: { n: api.Network; pin?: Pin; own?: Held
       <h3>1. Get your files</h3>
       {own && !own.exported && (
         <p className="prose s-attention">
-          The keys of {plain(own.label)} have no file, and cannot leave this browser. Create a key with a file under{' '}
-          <Link href="/keys">Keys</Link>, and propose it as a member in the place of this one.
+          The key of {plain(own.label)} has no file yet.{' '}
+          <Link href={`/keys?save=${own.memberId}`}>Get one under Keys</Link>.
         </p>
       )}
       <p className="prose">If your keys were made in a browser, unpack the key file that it gave you:</p>
-      <Cli line={commands.unpackKeyFile(`${own?.label ?? 'member'}-key.pem`, !own || !!own.decrypter)} />
+      <Cli line={commands.unpackKeyFile(`${own?.label ?? 'member'}-key.pem`, !own || canDecrypt(own))} />
       {hardware ? (
         <p className="prose">
           You also need a trust file that names the nodes’ code.{' '}

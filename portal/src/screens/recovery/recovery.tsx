@@ -3,7 +3,7 @@ import { useQuery } from '@tanstack/react-query'
 import { useEffect, useState } from 'react'
 import { Link, useLocation, useSearch } from 'wouter'
 import * as api from '../../api/portal'
-import type { Held } from '../../crypto/keys'
+import { canDecrypt, type Held } from '../../crypto/keys'
 import * as commands from '../../commands'
 import { reopen, type Intent } from '../../intents'
 import {
@@ -90,7 +90,7 @@ export function Recovery({ n, trust, old }: PageProps & { old: boolean }) {
   const running = !!lost || n.operation?.kind === 'recover' || (!!q.data && q.data.service_status !== 'Open')
   const mine = holders
     .filter(m => q.data?.members?.[m.memberId] === false)
-    .map(m => held.find(k => k.memberId === m.memberId && k.decrypter))
+    .map(m => held.find(k => k.memberId === m.memberId && canDecrypt(k)))
     .find(k => k)
   // A link can open the dialog of the next step, with all its checks. Only the member's signature sends anything.
   const search = new URLSearchParams(useSearch())
@@ -199,7 +199,7 @@ export function Recovery({ n, trust, old }: PageProps & { old: boolean }) {
                   const k = held.find(x => x.memberId === m.memberId)
                   return !k
                     ? 'elsewhere'
-                    : k.decrypter
+                    : canDecrypt(k)
                       ? 'in this browser'
                       : 'signing key here, encryption key elsewhere'
                 },

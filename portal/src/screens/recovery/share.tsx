@@ -6,6 +6,7 @@ import * as commands from '../../commands'
 import * as db from '../../crypto/db'
 import type { Held } from '../../crypto/keys'
 import { submitShare } from '../../intents'
+import { UnlockForm, useLocked } from '../../lock/unlock'
 import { allowSuccession } from '../../trust/sign'
 import { Unproven, encrypt, type Ready } from '../../trust/share'
 import type { Expected } from '../../verify/verifier'
@@ -32,7 +33,9 @@ export function SubmitShare({
   const [compared, setCompared] = useState(false)
   const [known, setKnown] = useState(false)
   const [unproven, setUnproven] = useState(false)
+  const locked = useLocked(by)
   useEffect(() => {
+    if (locked) return setReady(undefined)
     let live = true
     setError(undefined)
     encrypt(n.name, by, unproven).then(
@@ -42,12 +45,17 @@ export function SubmitShare({
     return () => {
       live = false
     }
-  }, [n.name, by, unproven])
+  }, [n.name, by.memberId, unproven, locked])
   const title = `Submit the share of ${by.label}`
   if (!ready) {
     return (
       <Dialog title={title} open onClose={onClose}>
-        {error === undefined ? (
+        {locked ? (
+          <>
+            <p className="prose">Unlock your key to decrypt the share. Nothing is sent yet.</p>
+            <UnlockForm held={by} autoFocus />
+          </>
+        ) : error === undefined ? (
           <Loading what="the key of the nodes" />
         ) : error instanceof Unproven ? (
           <>

@@ -5,6 +5,7 @@ import { queries } from '../../api/live'
 import * as commands from '../../commands'
 import type { Pin } from '../../crypto/db'
 import type { Held } from '../../crypto/keys'
+import { askToUnlock } from '../../crypto/unlocked'
 import type { PageProps } from '../../network/page'
 import { relayed } from '../../trust/node'
 import { MissingSignatures } from '../../trust/parts'
@@ -96,13 +97,15 @@ function SignSuccession({ pin, by, onClose }: { pin: Pin; by: Held; onClose: () 
   const [acceptChanges, setAcceptChanges] = useState('')
   const [refusals, setRefusals] = useState<Record<string, Refused>>({})
   const { mutate, isPending, error } = useMutation({
-    mutationFn: async () =>
-      signSuccession(pin.network, pin.key, by, {
+    mutationFn: async () => {
+      await askToUnlock(by)
+      await signSuccession(pin.network, pin.key, by, {
         previous: previous.replace(/[\s:]/g, '').toLowerCase(),
         policy: policy && (await readBase64(policy)),
         acceptLoss,
         acceptChanges,
-      }),
+      })
+    },
     onError: e => e instanceof Refused && setRefusals({ ...refusals, [e.reason]: e }),
     onSuccess: () => {
       void queries.invalidateQueries({ queryKey: ['network', pin.network] })

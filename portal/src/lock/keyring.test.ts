@@ -1,0 +1,88 @@
+import { afterEach, expect, test, vi } from 'vitest'
+import { behindLock } from '../crypto/db'
+import { canDecrypt, decrypts, hold, makeMember, type Held } from '../crypto/keys'
+import { openWithPassphrase } from '../crypto/lock'
+import { KeyLocked, askToUnlock, isLocked, lockNow, openPrompt, privateKeys } from '../crypto/unlocked'
+import { changePassphrase, keepLocked, unlock } from './keyring'
+
+const stored = vi.hoisted(() => new Map<string, Held>())
+vi.mock('../crypto/db', async real => ({
+  ...(await real()),
+  keys: async () => [...stored.values()],
+  putLockedKey: async (key: Held) => stored.set(key.memberId, key),
+  changeKey: async (id: string, change: (now: Held) => Partial<Held>) =>
+    stored.set(id, { ...stored.get(id)!, ...change(stored.get(id)!) }),
+}))
+vi.mock('../crypto/pbes2', async real => ({ ...(await real()), ROUNDS: 10 })) // e2e/portal/lock.mjs checks the real number
+
+const passphrase = 'correct horse'
+const about = { network: 'bank', label: 'alice', exported: true }
+const member = await makeMember('alice', true, new Date())
+const store = (secret = passphrase) => keepLocked(structuredClone(member), secret, about)
+
+afterEach(() => {
+  lockNow()
+  stored.clear()
+  vi.restoreAllMocks()
+})
+
+test('an unlocked key cannot be exported, and a locked one is refused without a dialog', async () => {
+  const key = await store()
+  expect(Object.values(privateKeys(key)).map(k => k.extractable)).toEqual([false, false])
+  lockNow()
+  expect(() => privateKeys(key)).toThrow(KeyLocked)
+  expect([canDecrypt(key), openPrompt()]).toEqual([true, undefined])
+  const asked = askToUnlock(key)
+  openPrompt()!.close()
+  await expect(asked).rejects.toThrow(KeyLocked)
+})
+
+test.each<[string, { now: () => number }]>([
+  ['wall', Date],
+  ['monotonic', performance],
+])('the %s clock alone locks a key, before any timer runs', async (_, clock) => {
+  const now = vi.spyOn(clock, 'now').mockReturnValue(0)
+  const key = await store()
+  now.mockReturnValue(14 * 60_000)
+  expect(privateKeys(key).signer).toBeDefined()
+  now.mockReturnValue(15 * 60_000)
+  expect(isLocked(key)).toBe(true)
+})
+
+test('a tab with an old record cannot unlock with the old passphrase', async () => {
+  const key = await store()
+  await expect(changePassphrase(key, { passphrase }, 'short')).rejects.toThrow('too short')
+  await changePassphrase(key, { passphrase }, 'battery staple')
+  lockNow()
+  await expect(unlock(key, { passphrase })).rejects.toThrow('Wrong passphrase')
+  await unlock(key, { passphrase: 'battery staple' })
+  expect(await decrypts(privateKeys(key).decrypter!, member.encryptionKey!)).toBe(true)
+})
+
+test('an import replaces a forgotten passphrase, but never loses the encryption key', async () => {
+  const key = await store('forgotten soon')
+  const half = { ...structuredClone(member), encPkcs8: undefined }
+  await expect(keepLocked(half, passphrase, about)).rejects.toThrow('forget that key first')
+  expect(stored.get(key.memberId)).toBe(key)
+  const again = await keepLocked({ ...structuredClone(member), encryptionKey: undefined }, passphrase, about)
+  expect(again.encryptionKey).toBe(member.encryptionKey)
+  await unlock(key, { passphrase })
+})
+
+test('a ciphertext opens only for its own member and purpose', async () => {
+  const copy = (await store()).lock!.passphrase
+  await expect(openWithPassphrase('another', copy, passphrase)).rejects.toThrow()
+  await expect(
+    openWithPassphrase(member.memberId, { ...copy, signing: copy.decryption! }, passphrase),
+  ).rejects.toThrow()
+})
+
+test('a user with a member’s key shares its lock, and other users have none', async () => {
+  const key = await store()
+  const user = behindLock({ ...(await hold(structuredClone(member), 'bank', 'u', true)), memberId: 'renewed' }, [key])
+  const other = behindLock(await hold(await makeMember('bob', false, new Date()), 'bank', 'bob', true), [key])
+  lockNow()
+  expect([isLocked(user), user.decrypter, isLocked(other)]).toEqual([true, undefined, false])
+  await unlock(user, { passphrase })
+  expect(privateKeys(user)).toBe(privateKeys(key))
+})
