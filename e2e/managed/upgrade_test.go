@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"synod/client"
+	"synod/internal/lab/testkit"
 	"synod/internal/managed/model"
 )
 
@@ -20,16 +21,7 @@ func (w *world) passOpen(name string, members ...member) string {
 		w.t.Fatal(err)
 	}
 	defer c.Close()
-	all, err := c.Proposals(w.t.Context())
-	if err != nil {
-		w.t.Fatal(err)
-	}
-	id := ""
-	for _, p := range all {
-		if p.State == client.ProposalOpen {
-			id = p.ID
-		}
-	}
+	id := openProposal(w.t, c)
 	text, err := c.ProposalActions(w.t.Context(), id)
 	if err != nil {
 		w.t.Fatal(err)
@@ -44,6 +36,17 @@ func (w *world) passOpen(name string, members ...member) string {
 		w.t.Fatalf("the proposal is %s", p.State)
 	}
 	return string(text)
+}
+
+// openProposal returns the ID of an open proposal, or "".
+func openProposal(t *testing.T, c *client.Client) string {
+	t.Helper()
+	for _, p := range testkit.Must(c.Proposals(t.Context())) {
+		if p.State == client.ProposalOpen {
+			return p.ID
+		}
+	}
+	return ""
 }
 
 // TestRollingUpgradeWaitsForTheVote upgrades a network of three nodes to another binary under load: it waits
@@ -116,6 +119,23 @@ func TestRollingUpgradeWaitsForTheVote(t *testing.T) {
 	}
 	if d := w.network("net1").Desired; d.Release != "next" {
 		t.Errorf("wanted: %s", d.Release)
+	}
+
+	// If members say no, the server does not ask again.
+	op = to("first")
+	var open string
+	w.eventually(30*time.Second, "it has proposed", func() bool {
+		open = openProposal(t, c)
+		return open != ""
+	}, func() any { return w.network("net1").Status })
+	for _, m := range members[:2] {
+		testkit.Must(client.NewMember(c, m.signer(t)).Vote(t.Context(), open, client.BallotAgainst))
+	}
+	if last := w.wait(op, time.Minute); last.Error == nil || last.Error.Code != model.CodeReleaseNotApproved {
+		t.Errorf("got %+v, want Failed with ReleaseNotApproved", last)
+	}
+	if d := w.network("net1").Desired; d.Release != "next" || openProposal(t, c) != "" {
+		t.Errorf("after the rejection, %s is wanted, or a proposal is open", d.Release)
 	}
 	op = to("none")
 	if last := w.wait(op, 30*time.Second); last.Status != model.OperationFailed || last.Error == nil || last.Error.Code != "ReleaseUnknown" {

@@ -259,15 +259,6 @@ func (w *worker) reopen(ctx context.Context, c *client.Client) error {
 	}})
 }
 
-// proposeRelease proposes to the members that a release may join, and the present ones no longer.
-func (w *worker) proposeRelease(ctx context.Context, c *client.Client) error {
-	action := client.Action{Name: member.ApproveAction, Args: map[string]any{
-		"release": w.seen.Target, "allow": w.seen.TargetCode, "disallow": w.seen.Service.Allowed.Without(w.seen.TargetCode),
-	}}
-	_, err := w.m.o.Operator.Propose(ctx, c, action)
-	return err
-}
-
 // disallowReplaced removes the replaced releases from the join policy, if the constitution lets the
 // operator do this alone.
 func (w *worker) disallowReplaced(ctx context.Context, c *client.Client) error {

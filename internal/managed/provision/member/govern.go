@@ -68,12 +68,17 @@ func (op *Operator) ActAndReport(ctx context.Context, c *client.Client, actions 
 // OpenApproval returns the ID of the operator member's open proposal to allow a release, or "" if there
 // is none.
 func (op *Operator) OpenApproval(ctx context.Context, c *client.Client, release string) (id string, err error) {
+	return op.FindApproval(ctx, c, release, client.ProposalOpen)
+}
+
+// FindApproval is OpenApproval for a proposal in any one state.
+func (op *Operator) FindApproval(ctx context.Context, c *client.Client, release string, state client.ProposalState) (id string, err error) {
 	all, err := c.Proposals(ctx)
 	if err != nil {
 		return "", err
 	}
 	for _, p := range all {
-		if p.State != client.ProposalOpen || p.Proposer != op.ID() {
+		if p.State != state || p.Proposer != op.ID() {
 			continue
 		}
 		text, err := c.ProposalActions(ctx, p.ID)
