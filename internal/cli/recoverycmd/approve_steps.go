@@ -10,6 +10,7 @@ import (
 
 	"synod"
 	"synod/client"
+	"synod/internal/base/hint"
 	"synod/internal/cli/command"
 	"synod/internal/cli/propose"
 	"synod/internal/verify/anchors"
@@ -75,7 +76,10 @@ func (a *approveCommand) vote(ctx context.Context, m *approver, r *client.Recove
 	if !candidate.NeedsVotes(r) {
 		return nil
 	}
-	err := candidate.VoteToOpen(ctx, a.client, client.NewMember(a.client, m.signer), m.checked)
+	err := candidate.VoteToOpen(ctx, a.client, client.NewMember(a.client, m.signer), m.checked, !m.voted)
+	if errors.Is(err, candidate.ErrRejected) {
+		return hint.Add(err, "ask them why. If you repeat this command, it proposes the opening again")
+	}
 	if err == nil && !m.voted {
 		m.voted = true
 		a.say("%s has voted to open the service", m)

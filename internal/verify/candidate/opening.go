@@ -66,19 +66,24 @@ func OpeningBody(ctx context.Context, cl *client.Client, previous string) ([]byt
 	return client.ProposalBody(opening.Action())
 }
 
+// ErrRejected means that the members have voted against the opening of a candidate.
+var ErrRejected = errors.New("the members have rejected the proposal to open the service")
+
 // VoteToOpen votes for the opening of a checked candidate, and first proposes it if nobody has. It does
 // not wait for a commit. Repeat it while the service's status is Recovering: it signs nothing twice.
 //
 // Members who propose at the same moment make several proposals. Each of them looks again afterwards, and
 // votes for all, so the first proposal gets every vote.
-func VoteToOpen(ctx context.Context, cl *client.Client, member *client.Member, checked *founding.Checked) error {
+//
+// After a rejection it returns ErrRejected, unless anew says that a person has just asked for another vote.
+func VoteToOpen(ctx context.Context, cl *client.Client, member *client.Member, checked *founding.Checked, anew bool) error {
 	body, err := OpeningBody(ctx, cl, checked.Previous.ServiceKey)
 	if err != nil {
 		return err
 	}
 	open, err := EqualProposals(ctx, cl, body)
 	if err == nil && len(open) == 0 {
-		open, err = propose(ctx, cl, member, body)
+		open, err = propose(ctx, cl, member, body, anew)
 	}
 	if err != nil {
 		return err
@@ -90,7 +95,7 @@ func VoteToOpen(ctx context.Context, cl *client.Client, member *client.Member, c
 	}
 	// Proposals count as equal despite their line breaks, so one member can make one that never passes.
 	// No person sees the error of a keeper, so it makes its own.
-	open, err = propose(ctx, cl, member, body)
+	open, err = propose(ctx, cl, member, body, anew)
 	if err != nil {
 		return err
 	}
@@ -110,11 +115,18 @@ func voteOnAll(ctx context.Context, cl *client.Client, member *client.Member, op
 }
 
 // propose returns the equal proposals that are open afterwards.
-func propose(ctx context.Context, cl *client.Client, member *client.Member, body []byte) ([]client.Proposal, error) {
+func propose(ctx context.Context, cl *client.Client, member *client.Member, body []byte, anew bool) ([]client.Proposal, error) {
 	// Perhaps none is open because one has just been accepted.
 	network, err := cl.Network(ctx)
 	if err != nil || network.ServiceStatus != "Recovering" {
 		return nil, err
+	}
+	rejected, err := equalInState(ctx, cl, body, client.ProposalRejected)
+	if err != nil {
+		return nil, err
+	}
+	if len(rejected) > 0 && !anew {
+		return nil, ErrRejected
 	}
 	own, err := member.Propose(ctx, body)
 	if err != nil {

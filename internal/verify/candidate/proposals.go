@@ -15,13 +15,17 @@ import (
 
 // EqualProposals returns the open proposals that have the actions of body.
 func EqualProposals(ctx context.Context, cl *client.Client, body []byte) ([]client.Proposal, error) {
+	return equalInState(ctx, cl, body, client.ProposalOpen)
+}
+
+func equalInState(ctx context.Context, cl *client.Client, body []byte, state client.ProposalState) ([]client.Proposal, error) {
 	all, err := cl.Proposals(ctx)
 	if err != nil {
 		return nil, err
 	}
 	var equal []client.Proposal
 	for _, p := range all {
-		if p.State != client.ProposalOpen {
+		if p.State != state {
 			continue
 		}
 		actions, err := cl.ProposalActions(ctx, p.ID)
@@ -40,7 +44,17 @@ func EqualProposals(ctx context.Context, cl *client.Client, body []byte) ([]clie
 
 // HasVoted reports whether a proposal has a member's ballot.
 func HasVoted(ctx context.Context, cl *client.Client, proposalID string, member synod.MemberID) (bool, error) {
-	err := cl.Governance(ctx, "members/proposals/"+url.PathEscape(proposalID)+"/ballots/"+url.PathEscape(string(member)), nil)
+	path := "members/proposals/" + url.PathEscape(proposalID)
+	var listed struct {
+		Voters []synod.MemberID `json:"ballotSubmitters"`
+		Count  int              `json:"ballotCount"`
+	}
+	err := cl.Governance(ctx, path, &listed)
+	if err != nil || len(listed.Voters) == listed.Count {
+		return slices.Contains(listed.Voters, member), err
+	}
+	// Nodes of 0.1.0 do not list the voters.
+	err = cl.Governance(ctx, path+"/ballots/"+url.PathEscape(string(member)), nil)
 	if hasCode(err, synod.CodeVoteNotFound) {
 		return false, nil
 	}

@@ -120,7 +120,7 @@ func (k *Keeper) step(ctx context.Context, c approved, state *monitor.State) (wa
 	switch c.status {
 	case tables.ServiceRecovering:
 		waitsFor = "it has voted to open the service, and waits for other votes"
-		err = candidate.VoteToOpen(ctx, c.client, member, c.checked)
+		err = candidate.VoteToOpen(ctx, c.client, member, c.checked, false)
 	case tables.ServiceWaitingForRecoveryShares:
 		waitsFor = "it has sent any share that it holds, and waits for the service to open"
 		err = k.releaseShare(ctx, c, member)
@@ -136,6 +136,8 @@ func (k *Keeper) step(ctx context.Context, c approved, state *monitor.State) (wa
 	switch {
 	case hasStatus(err, http.StatusForbidden) && c.status != tables.ServiceOpen:
 		return "the service takes no vote or share from it now", nil // usually, those of the others were enough
+	case errors.Is(err, candidate.ErrRejected):
+		err = refuse(RemedyApprove, "%v", err)
 	case hasStatus(err, http.StatusUnauthorized):
 		err = refuse(RemedyApprove, "the recovering service refuses its key, which its member has revoked or replaced")
 	}
