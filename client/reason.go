@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"net/url"
+	"slices"
 
 	"synod"
 	"synod/internal/base/reason"
@@ -30,7 +31,7 @@ func ReasonOf(body []byte) (Reason, error) {
 // AddComment returns a ballot with a comment, for Member.Vote. The comment is public for ever.
 func AddComment(ballot, comment string) (string, error) { return reason.WithComment(ballot, comment) }
 
-// Comments fetches the comments of the present members' ballots, with one request for each member.
+// Comments fetches the comments of the present members' ballots, with one request for each ballot.
 func (c *Client) Comments(ctx context.Context, p *Proposal) (map[synod.MemberID]string, error) {
 	comments := map[synod.MemberID]string{}
 	if p.BallotCount == 0 {
@@ -40,7 +41,17 @@ func (c *Client) Comments(ctx context.Context, p *Proposal) (map[synod.MemberID]
 	if err != nil {
 		return nil, err
 	}
+	var listed struct {
+		Voters []synod.MemberID `json:"ballotSubmitters"` // nodes of 0.1.0 do not list them
+	}
+	err = c.Governance(ctx, "members/proposals/"+url.PathEscape(p.ID), &listed)
+	if err != nil {
+		return nil, err
+	}
 	for _, m := range members {
+		if listed.Voters != nil && !slices.Contains(listed.Voters, m.ID) {
+			continue
+		}
 		var script []byte
 		err := c.Governance(ctx, "members/proposals/"+url.PathEscape(p.ID)+"/ballots/"+url.PathEscape(string(m.ID)), &script)
 		if refused, ok := errors.AsType[*synod.Error](err); ok && refused.Code == synod.CodeVoteNotFound {

@@ -35,7 +35,8 @@ type moment struct {
 	roster           Roster
 	members          []succession.Member
 	openProposals    []string
-	memberList, info []byte // the responses that say who holds shares
+	voters           map[string][]string // by proposal, if the node lists them
+	memberList, info []byte              // the responses that say who holds shares
 
 	carries  bool // the node stores signed statements
 	messages [][]byte
@@ -103,12 +104,18 @@ func (m *moment) readRoot() error {
 func (m *moment) readProposals() error {
 	var list struct {
 		Value []struct {
-			ID    string `json:"proposalId"`
-			State string `json:"proposalState"`
+			ID     string   `json:"proposalId"`
+			State  string   `json:"proposalState"`
+			Voters []string `json:"ballotSubmitters"`
+			Count  *int     `json:"ballotCount"`
 		} `json:"value"`
 	}
 	err := getJSON(m.node, pathProposals+apiVersion, &list)
+	m.voters = map[string][]string{}
 	for _, p := range list.Value {
+		if p.Count != nil && *p.Count == len(p.Voters) {
+			m.voters[p.ID] = p.Voters
+		}
 		if p.State == "Open" {
 			m.openProposals = append(m.openProposals, p.ID)
 		}

@@ -85,7 +85,12 @@ func (d *decision) canVote(proposalID string) (bool, error) {
 	if proposalID == "" || !slices.Contains(d.openProposals, proposalID) || !d.roster.isActive(trusted.Fingerprint(d.signer)) {
 		return false, nil
 	}
-	_, err := get(d.node, pathProposals+"/"+proposalID+"/ballots/"+string(identity.MemberIDOf(d.signer.Raw))+apiVersion)
+	member := string(identity.MemberIDOf(d.signer.Raw))
+	voters, listed := d.voters[proposalID]
+	if listed {
+		return !slices.Contains(voters, member), nil
+	}
+	_, err := get(d.node, pathProposals+"/"+proposalID+"/ballots/"+member+apiVersion)
 	if hasStatus(err, statusNotFound) {
 		return true, nil
 	}
