@@ -2,6 +2,7 @@ package cli
 
 import (
 	"os"
+	"strings"
 	"testing"
 
 	"synod/internal/cli/command"
@@ -82,4 +83,16 @@ func TestSigningStopsAtTablesThatDifferFromTheAnchor(t *testing.T) {
 	l.run(0, sign+" --accept-changes "+digest, hasSigned)
 	l.run(0, sign, hasSigned)
 	l.follows("A.json")
+}
+
+func TestPreviewOfAVoteCountsAsRead(t *testing.T) {
+	l := newLineage(t)
+	id := l.proposeMember("n0")
+	l.must(os.RemoveAll("state/synod/proposals"))
+	var out strings.Builder
+	env := command.Env{Stdin: strings.NewReader("y\n"), Stdout: &out, Stderr: &out, Getenv: func(name string) string { return l.env[name] }, AssumeTerminal: true}
+	code := Run(t.Context(), env, []string{"proposal", "vote", id[:12], "--as", "m1"})
+	if code != 0 || !strings.Contains(out.String(), "has signed this change of members") {
+		t.Errorf("got exit code %d and\n%s", code, &out)
+	}
 }

@@ -92,6 +92,18 @@ signed; see synod proposal submit.`,
 	return c
 }
 
+// lookUpProposal returns the whole ID for the start of one. A request that is signed elsewhere needs
+// no service, and then has the ID as it was given.
+func lookUpProposal(cmd *cobra.Command, text string) (string, error) {
+	conn := command.ConnOf(cmd)
+	_, full := command.FullID(text)
+	if full || conn.Given() {
+		return command.Lookup(cmd, command.ResolveProposal, text)
+	}
+	command.Warn(conn.Env(), "%q is not a proposal's whole ID, and no service is named in which to look it up", text)
+	return text, nil
+}
+
 func stateLine(prop *client.Proposal) string {
 	return fmt.Sprintf("proposal %s is %s (%s)%s", prop.ID, prop.State, command.Counted(prop.BallotCount, "ballot"), propose.FailureText(prop))
 }
@@ -131,7 +143,7 @@ func newProposalWithdraw(env *command.Env) *cobra.Command {
 	as := c.Flags().String("as", "", propose.AsHelp)
 	off := propose.NewOffline(c)
 	c.RunE = func(cmd *cobra.Command, a []string) error {
-		id, err := command.Lookup(cmd, command.ResolveProposal, a[0])
+		id, err := lookUpProposal(cmd, a[0])
 		if err != nil {
 			return err
 		}

@@ -52,13 +52,12 @@ func newProposalShow(env *command.Env) *cobra.Command {
 
 // review is what a member reads before a vote. Its JSON is that of synod proposal show.
 type review struct {
-	*client.Proposal
+	propose.Result
 	Title        string                    `json:"title"`
 	Actions      json.RawMessage           `json:"actions"`
 	Reason       reason.Reason             `json:"reason,omitzero"`
 	Comments     map[synod.MemberID]string `json:"comments,omitempty"`
 	ProposerName string                    `json:"proposerName,omitempty"`
-	Tally        *tally.Tally              `json:"tally"`
 	Notes        *notes.Summary            `json:"notes"`
 	// Upgrade is set if the proposal is exactly that of synod constitution upgrade.
 	Upgrade *tally.Upgrade `json:"upgrade,omitempty"`
@@ -81,7 +80,7 @@ func readReview(ctx context.Context, env *command.Env, cl *client.Client, id str
 	if err != nil {
 		return nil, err
 	}
-	r := &review{Proposal: prop, Actions: actionsOf(body), Upgrade: electorate.UpgradeIn(body), client: cl, body: body, names: namesIn(electorate)}
+	r := &review{Result: propose.ResultOf(prop), Actions: actionsOf(body), Upgrade: electorate.UpgradeIn(body), client: cl, body: body, names: namesIn(electorate)}
 	r.Title = propdiff.DescribedIn(electorate.Constitution).Title(body, r.names)
 	r.ProposerName = r.names[string(prop.Proposer)]
 	r.Reason, err = reason.Read(body)

@@ -60,7 +60,7 @@ A plain vote for a change of members also signs the new members, for trust files
 		if err != nil {
 			return err
 		}
-		id, err := command.Lookup(cmd, command.ResolveProposal, a[0])
+		id, err := lookUpProposal(cmd, a[0])
 		if err != nil {
 			return err
 		}
