@@ -38,7 +38,7 @@ function stamp() {
   const goVersion = execFileSync('go', ['env', 'GOVERSION']).toString()
   h.update(goVersion)
   // Go names the verifier's packages: with a list kept by hand, a change of a forgotten one left the old verifier in place.
-  const ours = '{{if and .Module .Module.Main}}{{range .GoFiles}}{{$.Dir}}/{{.}}{{println}}{{end}}{{end}}'
+  const ours = '{{if and .Module .Module.Main}}{{range .GoFiles}}{{$.Dir}}/{{.}}{{println}}{{end}}{{range .EmbedFiles}}{{$.Dir}}/{{.}}{{println}}{{end}}{{end}}'
   const listed = execFileSync('go', ['list', '-buildvcs=false', '-deps', '-f', ours, verifierPackage], { cwd: root, env: wasmEnv })
   const goFiles = listed.toString().split('\n').filter(Boolean)
   const all = [...files(here), ...files(join(root, 'clients/typescript/src')), join(root, 'clients/typescript/package-lock.json'), ...documents(), ...pictures(), join(root, 'docs/reference/management-api.json'), join(root, 'internal/verify/propdiff/titles.json'), join(root, 'internal/base/reboot/choices.json'), ...goFiles]

@@ -144,7 +144,7 @@ async function versions() {
   await propose(build(dir, 'unwanted', text => text.replace('100 - percent', '0')))
   await decide('Withdraw', 'Withdrawn')
   await propose(join(dir, 'unwanted.json'))
-  await decide('Reject', 'Open') // this constitution never closes it
+  await decide('Reject', 'Rejected')
   await go('Application')
   await table('Versions').getByRole('row', { name: /Version 3.*In force/ }).waitFor()
   assert.deepEqual(await button(/^Roll back/).allInnerTexts(), ['Roll back to version 2', 'Roll back to version 1'])

@@ -19,7 +19,7 @@ func TestInactiveFoundersCountOnlyUnderTheManagedConstitution(t *testing.T) {
 		r := &indexer{store: s, ctx: t.Context(), key: "bank", cursor: cursor{first: 1}, found: true}
 		testkit.NoError(t, r.begin())
 		for _, row := range []struct{ table, key, value string }{
-			{tables.Constitution, "only", string(constitution)},
+			{tables.Constitution, string(tables.UnitKey()), string(constitution)},
 			{tables.Members, "operator", `{"status":"Accepted","member_data":{"is_operator":true}}`},
 			{tables.Members, "active", `{"status":"Active"}`},
 			{tables.Members, "founder", `{"status":"Accepted"}`},

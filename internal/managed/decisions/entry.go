@@ -97,15 +97,19 @@ func (w *writer) proposal(id string, info tables.ProposalInfo, cause string) err
 			return err
 		}
 	}
-	active, awaited, err := electorate(w.ctx, w.tx, w.network)
+	electorate, err := w.electorate(info.State == tables.ProposalOpen || len(info.Ballots) > 0)
 	if err != nil {
 		return err
 	}
-	voters := active + len(awaited)
+	voters, _ := electorate.Size(nil)
 	if info.State == tables.ProposalOpen || state != string(tables.ProposalOpen) {
 		return w.run("UPDATE proposals SET ballots = ?2, voters = CASE WHEN ended_seqno = 0 THEN ?3 ELSE voters END WHERE network = ?1 AND id = ?4", len(info.Ballots), voters, id)
 	}
-	votedFor, votedAgainst := tally(info.FinalVotes)
+	err = w.storeTally(id, info, electorate)
+	if err != nil {
+		return err
+	}
+	votedFor, votedAgainst := countFinal(info.FinalVotes)
 	failure := ""
 	if info.Failure != nil {
 		failure = info.Failure.Reason
@@ -122,8 +126,8 @@ func (w *writer) proposal(id string, info tables.ProposalInfo, cause string) err
 	return w.event(id, Event{What: Ended, Member: member, State: string(info.State), Cause: cause, Message: message})
 }
 
-// tally counts final votes. Some services before CCF 6.0 do not store them: both numbers are then -1.
-func tally[ID comparable](votes map[ID]bool) (votedFor, votedAgainst int) {
+// countFinal counts final votes. Some services before CCF 6.0 do not store them: both numbers are then -1.
+func countFinal[ID comparable](votes map[ID]bool) (votedFor, votedAgainst int) {
 	if votes == nil {
 		return -1, -1
 	}

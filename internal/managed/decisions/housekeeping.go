@@ -42,14 +42,15 @@ func (w *writer) markIfRoutine(id, proposer string, body []byte) error {
 	return w.run("UPDATE proposals SET routine = 1 WHERE network = ? AND id = ?", id)
 }
 
-// addRoutineColumn migrates the tables from version 2 to 3. It judges proposers by their present data.
-func addRoutineColumn(ctx context.Context, db *sql.DB) error {
+// migrateToVersion3 adds the columns routine and tally. It judges proposers by their present data.
+func migrateToVersion3(ctx context.Context, db *sql.DB) error {
 	tx, err := db.BeginTx(ctx, nil)
 	if err != nil {
 		return err
 	}
 	defer func() { _ = tx.Rollback() }() // it does nothing after the commit
-	if _, err := tx.ExecContext(ctx, "ALTER TABLE proposals ADD COLUMN routine INTEGER NOT NULL DEFAULT 0; PRAGMA user_version = 3"); err != nil {
+	if _, err := tx.ExecContext(ctx, "ALTER TABLE proposals ADD COLUMN routine INTEGER NOT NULL DEFAULT 0; "+
+		"ALTER TABLE proposals ADD COLUMN tally BLOB; PRAGMA user_version = 3"); err != nil {
 		return err
 	}
 	type proposal struct {

@@ -2,7 +2,6 @@ package decisions
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"slices"
 
@@ -10,7 +9,6 @@ import (
 	"synod/internal/base/reason"
 	"synod/internal/managed/model"
 	"synod/internal/store/tables"
-	"synod/internal/verify/displayname"
 	"synod/internal/verify/propdiff"
 )
 
@@ -55,7 +53,7 @@ func (s *Store) Live(ctx context.Context, key string, c *client.Client) ([]Propo
 		}
 		p.State, p.Ballots = string(now.State), max(p.Ballots, now.BallotCount)
 		if now.State != client.ProposalOpen && now.FinalVotes != nil && p.For < 0 {
-			p.For, p.Against = tally(now.FinalVotes)
+			p.For, p.Against = countFinal(now.FinalVotes)
 		}
 		out = append(out, p)
 	}
@@ -67,43 +65,17 @@ type people struct {
 	voters int
 }
 
-// votersOf is membersOf with the founders that the index knows. A node does not say who is a founder.
 func (s *Store) votersOf(ctx context.Context, key string, c *client.Client) (*people, error) {
-	at, err := s.cursor(ctx, key)
-	if err != nil {
-		return nil, err
-	}
-	_, awaited, err := electorate(ctx, s.read, at.network)
-	if err != nil {
-		return nil, err
-	}
-	return membersOf(ctx, c, awaited)
-}
-
-func membersOf(ctx context.Context, c *client.Client, awaited map[string]bool) (*people, error) {
-	members, err := c.Members(ctx)
+	e, err := s.Electorate(ctx, key, c)
 	if err != nil {
 		return nil, err
 	}
 	p := &people{names: map[string]string{}}
-	for _, m := range members {
-		var data any
-		_ = json.Unmarshal(m.Data, &data) // without data, the certificate has the name
-		p.names[string(m.ID)] = displayname.Of(data, m.Certificate)
-		if tables.IsVoter(tables.MemberStatus(m.Status), m.Data) || awaited[string(m.ID)] {
-			p.voters++
-		}
+	p.voters, _ = e.Size(nil)
+	for _, m := range e.Members {
+		p.names[string(m.ID)] = m.Name
 	}
 	return p, nil
-}
-
-// MemberNames returns the names of a service's present members, by ID.
-func MemberNames(ctx context.Context, c *client.Client) (map[string]string, error) {
-	p, err := membersOf(ctx, c, nil)
-	if err != nil {
-		return nil, err
-	}
-	return p.names, nil
 }
 
 // Merge adds to the first page what the service knows. state is that of the query.

@@ -3,6 +3,7 @@ package decisions
 import (
 	"context"
 	"database/sql"
+	"encoding/json"
 	"errors"
 	"strings"
 
@@ -12,6 +13,7 @@ import (
 	"synod/internal/managed/model"
 	"synod/internal/store/tables"
 	"synod/internal/verify/propdiff"
+	"synod/internal/verify/tally"
 )
 
 // Proposal is one proposal, with the names of its time. Times are in seconds since 1970, as members
@@ -34,6 +36,8 @@ type Proposal struct {
 	Reason  string `json:"reason,omitempty"` // of a failure
 	// ReasonTitle is the proposer's own title. Only Title follows from the actions.
 	ReasonTitle string `json:"reasonTitle,omitempty"`
+	// Tally has the votes by name, once a proposal with ballots has ended. Indexes of earlier releases lack it.
+	Tally *tally.Tally `json:"tally,omitempty"`
 }
 
 // Event is one step of a proposal.
@@ -83,10 +87,14 @@ type Page struct {
 	Upto synod.TxID `json:"upto"`
 }
 
-const columns = "id, view, seqno, at, proposer, name, title, state, ballots, voted_for, voted_against, voters, ended_at, reason, reason_title"
+const columns = "id, view, seqno, at, proposer, name, title, state, ballots, voted_for, voted_against, voters, ended_at, reason, reason_title, tally"
 
 func scan(row model.Scanner) (p Proposal, err error) {
-	err = row.Scan(&p.ID, &p.TxID.View, &p.TxID.SeqNo, &p.At, &p.ProposerID, &p.Proposer, &p.Title, &p.State, &p.Ballots, &p.For, &p.Against, &p.Voters, &p.EndedAt, &p.Reason, &p.ReasonTitle)
+	var votes []byte
+	err = row.Scan(&p.ID, &p.TxID.View, &p.TxID.SeqNo, &p.At, &p.ProposerID, &p.Proposer, &p.Title, &p.State, &p.Ballots, &p.For, &p.Against, &p.Voters, &p.EndedAt, &p.Reason, &p.ReasonTitle, &votes)
+	if err == nil && votes != nil {
+		err = json.Unmarshal(votes, &p.Tally)
+	}
 	return p, err
 }
 

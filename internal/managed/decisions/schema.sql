@@ -25,6 +25,7 @@ CREATE TABLE proposals (
   voted_for     INTEGER NOT NULL, -- -1: not counted yet
   voted_against INTEGER NOT NULL,
   voters   INTEGER NOT NULL,      -- active members who may vote
+  tally    BLOB,                  -- JSON: the votes by name at the end; NULL: none
   ended_at INTEGER NOT NULL,
   ended_seqno   INTEGER NOT NULL, -- 0: open
   reason   TEXT NOT NULL,         -- of a failure

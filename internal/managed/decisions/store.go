@@ -95,7 +95,7 @@ func prepare(ctx context.Context, db *sql.DB) error {
 		}
 	}
 	if found == 1 || found == 2 {
-		return addRoutineColumn(ctx, db)
+		return migrateToVersion3(ctx, db)
 	}
 	if found != 0 {
 		return fmt.Errorf("its tables have version %d, this release uses %d", found, version)

@@ -9,7 +9,8 @@ import (
 
 	"synod/client"
 	"synod/internal/base/reason"
-	"synod/internal/managed/decisions"
+	"synod/internal/store/tables"
+	"synod/internal/verify/tally"
 )
 
 // How much of a reason or a comment a notification has. Chats refuse long messages.
@@ -43,19 +44,34 @@ func reasonOf(ctx context.Context, c *client.Client, id string) string {
 	return quoted("The proposer", reason.Of(body).String())
 }
 
+// votesOf names who has voted how. A failure must not hold back the notification.
+func votesOf(ctx context.Context, c *client.Client, id string) string {
+	t, err := tally.Read(ctx, c.Governance, id)
+	if err != nil {
+		return " The votes could not be read."
+	}
+	return " Votes " + excerpt(t.String()) + "."
+}
+
 // outcomeOf says how a proposal has ended, and quotes the comments of its ballots.
 func outcomeOf(ctx context.Context, c *client.Client, p *client.Proposal) string {
 	text := " Outcome: " + strings.ToLower(string(p.State)) + "."
+	ending := tally.Ending(tables.ProposalState(p.State))
+	if ending != "" {
+		text += " " + ending + "."
+	}
+	text += votesOf(ctx, c, p.ID)
 	comments, err := c.Comments(ctx, p)
-	var names map[string]string
+	electorate := &tally.Electorate{}
 	if len(comments) > 0 {
-		names, err = decisions.MemberNames(ctx, c)
+		electorate, err = tally.ReadElectorate(ctx, c.Governance)
 	}
 	if err != nil {
 		return text + " The comments could not be read."
 	}
+	names := electorate.Names()
 	for _, member := range slices.Sorted(maps.Keys(comments)) {
-		text += quoted(names[string(member)], comments[member])
+		text += quoted(names[member], comments[member])
 	}
 	return text
 }

@@ -1,9 +1,9 @@
 package votes
 
 import (
+	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"log/slog"
 	"maps"
 	"strings"
@@ -160,7 +160,7 @@ func (w *Watcher) follow(ctx context.Context, n model.Network, c *client.Client)
 	}
 	for id, title := range before {
 		if _, still := open[id]; !still {
-			err = errors.Join(err, w.tell(n.ID, id, title, notify.Ended, "The proposal needs no more votes."+outcomes[id]))
+			err = errors.Join(err, w.tell(n.ID, id, title, notify.Ended, "The proposal needs no more votes."+cmp.Or(outcomes[id], " The ledger has its outcome.")))
 		}
 	}
 	// A keeper's proposal to open a recovered service must wake nobody.
@@ -186,7 +186,7 @@ func (w *Watcher) announce(ctx context.Context, n model.Network, c *client.Clien
 		if _, known := open[p.ID]; known || p.State != string(client.ProposalOpen) || len(open) >= openMax {
 			continue
 		}
-		text := fmt.Sprintf("Proposed by %s. Members who have voted: %d of %d.", p.Proposer, p.Ballots, p.Voters)
+		text := "Proposed by " + p.Proposer + "." + votesOf(ctx, c, p.ID)
 		if err := w.tell(n.ID, p.ID, p.Title, notify.Began, text+reasonOf(ctx, c, p.ID)); err != nil {
 			return err
 		}

@@ -17,6 +17,7 @@ import (
 
 	_ "modernc.org/sqlite" // the driver of the index and the store
 
+	"synod/client"
 	"synod/internal/managed/decisions"
 	"synod/internal/managed/model"
 	"synod/internal/managed/notify"
@@ -33,10 +34,12 @@ func newNetwork(t *testing.T, state *atomic.Value) model.Network {
 			w.WriteHeader(http.StatusInternalServerError)
 		case last == "proposals":
 			fmt.Fprintf(w, `{"value":[{"proposalId":%q,"proposerId":%q,"proposalState":%q,"ballotCount":1}]}`, proposalID, memberID, state.Load())
+		case last == proposalID:
+			_, _ = fmt.Fprintf(w, `{"proposalState":%q,"ballotCount":1,"ballotSubmitters":[%q]}`, state.Load(), memberID)
 		case last == "members":
 			fmt.Fprintf(w, `{"value":[{"memberId":%q,"status":"Active","memberData":{"identifier":"alice"}}]}`, memberID)
 		case last == memberID:
-			fmt.Fprint(w, "// comment: \"Ready\\u001b\"\n")
+			fmt.Fprint(w, "// comment: \"Ready\\u001b\"\n"+client.BallotAgainst)
 		default:
 			fmt.Fprint(w, `{"actions":[{"name":"transition_service_to_open","args":{}}],"reason":{"title":"Go live","description":"a\nOutcome: b","links":["https://example.com"]}}`)
 		}
@@ -62,7 +65,8 @@ func TestProposalIsAnnouncedWhenItOpensAndEnds(t *testing.T) {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = store.Close() })
-	const began = "began: Vote: Open the service. Proposed by alice. Members who have voted: 1 of 1." +
+	const votes = " Votes for: none; against: alice; missing: none."
+	const began = "began: Vote: Open the service. Proposed by alice." + votes +
 		"\n\nThe proposer wrote:\n> Go live\n> a\n> Outcome: b\n> https://example.com"
 	for i, step := range []struct {
 		state, told string
@@ -73,8 +77,9 @@ func TestProposalIsAnnouncedWhenItOpensAndEnds(t *testing.T) {
 		{"Open", began, nil, 1},
 		{"Open", "", nil, 1},
 		{"", "", nil, 1},
-		{"Accepted", "ended: Vote: Open the service. The proposal needs no more votes. Outcome: accepted.\n\nalice wrote:\n> Ready<U+001B>", nil, 0},
-		{"Accepted", "", nil, 0},
+		{"Rejected", "ended: Vote: Open the service. The proposal needs no more votes. Outcome: rejected. " +
+			"It was refused, and nothing was changed. It takes no more votes." + votes + "\n\nalice wrote:\n> Ready<U+001B>", nil, 0},
+		{"Rejected", "", nil, 0},
 	} {
 		state.Store(step.state)
 		told := ""

@@ -25,8 +25,8 @@ type Electorate struct {
 	Members      []Member
 	// Founders says of members whether they are among the first ones. A node does not report that, so it may lack any.
 	Founders map[synod.MemberID]bool
-	// FormerNames has the names of members who have left, as far as they are known.
-	FormerNames map[synod.MemberID]string
+	// KnownNames has names by ID, for the members who have left. It may lack any.
+	KnownNames map[string]string
 }
 
 // HasVote reports whether a member's ballot counts once it is active. Under unknown rules, it assumes that operators have none.

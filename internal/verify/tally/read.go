@@ -66,7 +66,9 @@ func (e *Electorate) Read(ctx context.Context, read Reader, proposalID string) (
 		return nil, err
 	}
 	var body []byte
-	err = read(ctx, path+"/actions", &body)
+	if e.needsBody(info) {
+		err = read(ctx, path+"/actions", &body)
+	}
 	if err != nil {
 		return nil, err
 	}
@@ -74,6 +76,17 @@ func (e *Electorate) Read(ctx context.Context, read Reader, proposalID string) (
 		return e.before(info, body).Count(info, body), nil
 	}
 	return e.Count(info, body), nil
+}
+
+// needsBody reports whether a tally depends on the proposal's text, which can be a whole application.
+func (e *Electorate) needsBody(info tables.ProposalInfo) bool {
+	for _, script := range info.Ballots {
+		_, only := SideOf(script)
+		if only != "" || info.State == tables.ProposalAccepted {
+			return true
+		}
+	}
+	return e.Rules.CountsFoundersForMembers && slices.ContainsFunc(e.Members, func(m Member) bool { return !m.Active })
 }
 
 func (e *Electorate) readBallots(ctx context.Context, read Reader, path string) (tables.ProposalInfo, error) {
@@ -117,7 +130,7 @@ func (e *Electorate) before(info tables.ProposalInfo, body []byte) *Electorate {
 	actions, _ := tables.ProposedActions(body) // an unreadable proposal has none
 	for _, a := range actions {
 		id := memberOf(a)
-		m := Member{ID: id, Name: e.FormerNames[id]}
+		m := Member{ID: id, Name: e.KnownNames[string(id)]}
 		i := slices.IndexFunc(earlier.Members, func(m Member) bool { return m.ID == id })
 		if i >= 0 {
 			m = earlier.Members[i]

@@ -73,7 +73,7 @@ func (e *Electorate) Count(info tables.ProposalInfo, body []byte) *Tally {
 	}
 	for id := range info.Ballots {
 		if names[id] == "" {
-			t.NotCounted = append(t.NotCounted, Voter{id, withID(safeName(e.FormerNames[id]), id), NoteFormer})
+			t.NotCounted = append(t.NotCounted, Voter{id, withID(safeName(e.KnownNames[string(id)]), id), NoteFormer})
 		}
 	}
 	for _, group := range t.Groups() {

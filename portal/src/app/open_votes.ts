@@ -15,7 +15,7 @@ async function waiting(network: string): Promise<number> {
   const mine = (await api.members(network)).filter(
     m => m.status === 'Active' && keys.some(k => k.memberId === m.memberId),
   )
-  const ballots = await Promise.all(voted.map(p => ballotsOf(network, p.proposalId, mine)))
+  const ballots = await Promise.all(voted.map(p => ballotsOf(network, p, mine)))
   return open.length - ballots.filter(b => mine.length > 0 && Object.keys(b).length === mine.length).length
 }
 

@@ -4,10 +4,10 @@ import * as api from '../api/portal'
 import { hex, sha256, utf8 } from '../crypto/bytes'
 
 // canonical writes a proposal so that those of the same actions are the same text, as the
-// command line compares them: order and ends of lines do not count.
+// command line compares them: order and ends of lines do not count, except in a constitution's code.
 export const canonical = (v: unknown) =>
-  JSON.stringify(v, (_, x: unknown) =>
-    typeof x === 'string'
+  JSON.stringify(v, (key, x: unknown) =>
+    typeof x === 'string' && key !== 'constitution'
       ? x.replace(/[\r\n]/g, '')
       : x && typeof x === 'object' && !Array.isArray(x)
         ? Object.fromEntries(Object.entries(x).sort(([a], [b]) => (a < b ? -1 : 1)))
@@ -37,12 +37,13 @@ export async function findDuplicate(network: string, wanted: unknown): Promise<a
 // ballotsOf are the ballots on a proposal, by member.
 export async function ballotsOf(
   network: string,
-  proposal: string,
+  { proposalId: proposal, ballotCount, ballotSubmitters }: api.Proposal,
   members: api.Member[],
 ): Promise<Record<string, string>> {
   const out: Record<string, string> = {}
   await Promise.all(
     members.map(async m => {
+      if (!ballotCount || ballotSubmitters?.includes(m.memberId) === false) return
       const ballot = await api
         .nodeOrNone<string>(network, `gov/members/proposals/${proposal}/ballots/${m.memberId}`)
         .catch(() => undefined)

@@ -34,7 +34,8 @@ vi.mock('../api/portal', () => ({
   submit,
   node,
   nodeOrNone: async () => undefined,
-  proposals: async () => [...open.keys()].map(proposalId => ({ proposalId, proposalState: 'Open' })),
+  proposals: async () =>
+    [...open.keys()].map(proposalId => ({ proposalId, proposalState: open.get(proposalId) ? 'Open' : 'Rejected' })),
 }))
 vi.mock('./node', () => ({
   relayed: () => async (path: string) => ({ body: utf8(JSON.stringify(open.get(path.split('/')[4]))) }),
@@ -91,6 +92,16 @@ test('the vote goes to each plain opening of the approved service, and to nothin
     ['0', '1'].map(id => ({ proposalId: id.repeat(64), service: next.key })),
   )
   expect(changePin).not.toHaveBeenCalled()
+})
+
+test('a rejected opening is not proposed again', async () => {
+  const id = '7'.repeat(64)
+  open.set(id, reopen(undefined, lost.certificate, next.certificate).body)
+  await step()
+  open.set(id, null)
+  expect(await step()).toContain('have rejected')
+  await step()
+  expect(submit).toHaveBeenCalledTimes(1)
 })
 
 test('nothing is signed for another key, another lost service, the key of another network, or after the end', async () => {

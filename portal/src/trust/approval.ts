@@ -39,15 +39,25 @@ export const setApproval = (network: string, memberId: string, reviewed?: Review
 
 // openings returns the open proposals that have exactly the wanted actions, each with the digest of its text.
 async function openings(network: string, wanted: unknown) {
-  const found: { id: string; digest: string }[] = []
-  for (const { proposalId: id, proposalState } of await api.proposals(network)) {
+  const found: { id: string; digest: string; voters?: string[] }[] = []
+  for (const { proposalId: id, proposalState, ballotCount, ballotSubmitters } of await api.proposals(network)) {
     if (proposalState !== 'Open' || !/^[0-9a-f]{64}$/.test(id)) continue
     const { body } = await relayed(network)(`/gov/members/proposals/${id}/actions?api-version=${api.GOV}`)
     const proposal = text(body)
     if (canonical(JSON.parse(splitReason(proposal).rest)) === canonical(wanted))
-      found.push({ id, digest: await digestOf(proposal) })
+      found.push({ id, digest: await digestOf(proposal), voters: ballotCount ? ballotSubmitters : [] })
   }
   return found
+}
+
+const supported = new Set<string>() // "MEMBER PROPOSAL", for the openings that this page has voted for
+
+// stopIfRejected ends an approval whose proposal the members have rejected. It would otherwise be proposed again at once.
+async function stopIfRejected(network: string, memberId: string) {
+  const rejected = (await api.proposals(network)).find(p => p.proposalState === 'Rejected')
+  if (!rejected || !supported.delete(`${memberId} ${rejected.proposalId}`)) return
+  await setApproval(network, memberId)
+  throw new Error('The members have rejected the opening of the service. Ask them why, before you approve it again.')
 }
 
 // voteToOpen votes for each equal proposal. Members who propose at the same moment would otherwise split their votes.
@@ -60,12 +70,15 @@ async function voteToOpen(next: db.Pin, key: Held, approved: Reviewed) {
   const intent = reopen(undefined, previous, next.certificate)
   let open = await openings(network, intent.body)
   if (!open.length) {
+    await stopIfRejected(network, key.memberId)
     await signFor(next, key, toSign('proposal', intent))
     open = await openings(network, intent.body)
   }
-  for (const { id, digest } of open) {
-    const ballot = await api.nodeOrNone(network, `gov/members/proposals/${id}/ballots/${key.memberId}`, 'primary')
-    if (ballot !== undefined) continue
+  for (const { id, digest, voters } of open) {
+    supported.add(`${key.memberId} ${id}`)
+    const path = `gov/members/proposals/${id}/ballots/${key.memberId}`
+    const voted = voters?.includes(key.memberId) ?? (await api.nodeOrNone(network, path, 'primary')) !== undefined
+    if (voted) continue
     const r = await signFor(next, key, toSign('ballot', vote(undefined, id, key.memberId, acceptBallot(digest)), id))
     if ((r.body as api.Proposal).proposalState === 'Accepted') return
   }

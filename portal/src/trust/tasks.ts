@@ -139,7 +139,16 @@ export interface NoteSummary {
   ignored: string[]
 }
 
+// RulesUpgrade is tally.Upgrade of the Go code.
+export interface RulesUpgrade {
+  from: string
+  text: string
+  changes: string[]
+  refusal?: string
+}
+
 interface Tasks {
+  upgradeRules(input: { proposal: string }): RulesUpgrade | null
   notes(input: { about: { service: string; id: string; digest: string }; list: NoteList }): NoteSummary
   makeTrustFile(input: { service: string; base?: string; afresh?: boolean }): NewFile
   addCode(input: { trustFile: string; policy: string }): string

@@ -51,6 +51,8 @@ func (r *round) run() (any, error) {
 		return withInput(r, makeCharter)
 	case "checkCharter":
 		return withInput(r, checkCharter)
+	case "upgradeRules":
+		return withInput(r, upgradeRules)
 	case "makeTrustFile":
 		return withInput(r, makeTrustFile)
 	case "addCode":

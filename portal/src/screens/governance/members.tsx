@@ -13,7 +13,7 @@ import { isOperator, isVoter } from '../../operator'
 import { stateDigestOf } from '../../signing/activate'
 import { SignDialog } from '../../signing/dialog'
 import { curveOf, prepare, signHere, toSign } from '../../signing/message'
-import { useElectorate } from '../../network/electorate'
+import { useVotes } from '../../network/tally'
 import { charterOf, saveCharter } from '../../trust/charter'
 import { useDerived } from '../../ui/derived'
 import { useActivationCheck } from './activation_check'
@@ -40,7 +40,7 @@ export function Members({ n }: PageProps) {
   const [done, setDone] = useState('')
   const [, go] = useLocation()
   const voters = members.filter(isVoter)
-  const { majority, exact } = useElectorate(n.name, members)
+  const majority = useVotes(n.name, members.map(m => m.status).join(), members.length > 0)?.needed
   const charter = useDerived(() => charterOf(n.name), [n.name, acting]).value
   const recovery = members.filter(m => m.publicEncryptionKey && m.status === 'Active')
   const keyless = members.filter(m => !isOperator(m) && !m.publicEncryptionKey)
@@ -64,8 +64,7 @@ export function Members({ n }: PageProps) {
           members.length > 0 && (
             <>
               {voters.length} of {members.filter(m => !isOperator(m)).length} members are active.
-              {voters.length > 0 && ` A majority is ${exact ? '' : 'at least '}${majority}.`} Recovery shares:{' '}
-              {recovery.length}. <Mark kind="reported" />
+              {!!majority && ` A majority is ${majority}.`} Recovery shares: {recovery.length}. <Mark kind="reported" />
             </>
           )
         }

@@ -34,8 +34,11 @@ import { memberName, useMembers } from '../../network/members'
 import { Crumb, type PageProps } from '../../network/page'
 import { Export, tones } from './proposals'
 import { WaitingNotice } from '../../network/state'
-import { Timeline, checkText } from './timeline'
-import { VoteButtons, Votes } from './voting'
+import { useVotes } from '../../network/tally'
+import { UpgradeCheck } from './rules_upgrade'
+import { Outcome, Votes } from './tally'
+import { Timeline, checkText, isRecorded } from './timeline'
+import { VoteButtons } from './voting'
 
 // actionsOf returns the text of a proposal as it was submitted; undefined if the service has removed it.
 async function actionsOf(n: string, id: string): Promise<string | undefined> {
@@ -76,9 +79,10 @@ function useProposal({ n, trust }: PageProps, id: string) {
   const failed = !!history.error
   const proposer = live.data?.proposerId
   const service = live.data?.proposalState === 'Open' ? trust.pin?.key : undefined
+  const recorded = (member: string, signed?: string) => isRecorded(n.name, id, member, signed)
   const check = useDerived(
     async () =>
-      text !== undefined && (first || failed) ? checkText(first, id, { proposer, service, text }) : undefined,
+      text !== undefined && (first || failed) ? checkText(first, id, { proposer, service, text, recorded }) : undefined,
     [first, failed, id, proposer, service, text],
   ).value
   if (!raw && (text ?? check?.payload)) setRaw(text ?? check!.payload!)
@@ -98,6 +102,7 @@ function Proposal({ id, ...page }: PageProps & { id: string }) {
   const check = doubt ?? signed
   const digest = read?.digest
   const { held, members } = useMembers(n.name)
+  const votes = useVotes(n.name, [id, live.data?.ballotCount], live.data?.proposalState === 'Open')
   const [done, setDone] = useState('')
   const [, go] = useLocation()
   const actions = read?.actions.map(a => a.action) ?? []
@@ -128,6 +133,7 @@ function Proposal({ id, ...page }: PageProps & { id: string }) {
     )
   const state = p?.proposalState ?? known!.state
   const proposer = p?.proposerId ?? known!.proposerId
+  const tally = state === 'Open' ? votes?.open[id] : known?.tally
   const failure = p?.failure?.reason ?? known?.reason
   return (
     <>
@@ -174,6 +180,7 @@ function Proposal({ id, ...page }: PageProps & { id: string }) {
       </Title>
       {live.error && <ProblemView error={live.error} retry={() => void live.refetch()} />}
       {done && <Notice tone="healthy">{done}</Notice>}
+      <Outcome state={state} tally={tally} />
       {state === 'Accepted' && <WaitingNotice n={n} />}
       {check && !check.ok && (
         <Notice tone="attention">
@@ -195,6 +202,7 @@ function Proposal({ id, ...page }: PageProps & { id: string }) {
           <p>{plain(failure)}</p>
         </Notice>
       )}
+      {state === 'Open' && actions.some(a => a.name === 'set_constitution') && <UpgradeCheck {...page} text={raw} />}
       {read?.reason && (
         <Panel title="Reason" actions={!check?.ok && <Mark kind="reported" text={check?.why} />}>
           <Quoted {...read.reason} />
@@ -232,7 +240,7 @@ function Proposal({ id, ...page }: PageProps & { id: string }) {
       {p && state === 'Open' && <Consequences n={n} id={id} actions={actions} />}
       {!!history.data?.changes.length && <Changed title="What changed" facts={history.data.changes} />}
       <div className="cols">
-        {p && state === 'Open' && <Votes n={n} id={id} p={p} members={members} held={held} />}
+        {(tally || state === 'Open') && <Votes tally={tally} ballots={p?.ballotCount ?? known!.ballots} held={held} />}
         <Panel title="Timeline" actions={<Export network={n.name} id={id} disabled={!known} />}>
           {steps.length > 0 && <Timeline network={n.name} id={id} steps={steps} digest={digest} doubt={doubt} />}
           {!steps.length && (

@@ -1,7 +1,8 @@
 import { keepPreviousData, useInfiniteQuery } from '@tanstack/react-query'
-import { useState } from 'react'
+import { Suspense, useState } from 'react'
 import { useLocation, useSearch } from 'wouter'
 import { decisions, exported, type Decision } from '../../api/governance'
+import { lazyPage } from '../../app/lazy'
 import * as commands from '../../commands'
 import {
   Button,
@@ -26,6 +27,8 @@ import {
 import { ShowHousekeeping } from '../../network/housekeeping'
 import { Crumb, type PageProps } from '../../network/page'
 import { CreateLink } from '../../network/rights'
+import { ready } from '../../network/state'
+import { tallyLines, useVotes, type Tally } from '../../network/tally'
 
 export const tones: Record<string, Tone> = {
   Open: 'attention',
@@ -36,18 +39,22 @@ export const tones: Record<string, Tone> = {
   Dropped: 'stopped',
 }
 
-// tally counts the votes: "2 of 3 votes", or both sides if some were against.
-export function tally(p: Decision): string {
-  if (p.against > 0) return `${p.for} for, ${p.against} against`
-  if (p.state !== 'Open' && !p.ballots) return 'none needed'
-  return `${Math.max(p.for, 0) || p.ballots} of ${count(p.voters, 'vote')}`
+const UpgradeOffer = lazyPage(() => import('./rules_upgrade'), 'UpgradeOffer')
+
+// votesOf names the voters. Without a tally, it gives the numbers that are known.
+function votesOf(p: Decision, open?: Tally): string[] {
+  const tally = p.state === 'Open' ? open : p.tally
+  if (tally) return tallyLines(tally)
+  if (!p.ballots) return [p.state === 'Accepted' ? 'none needed' : 'none']
+  return [p.for < 0 ? count(p.ballots, 'ballot') : `${p.for} for, ${p.against} against`]
 }
 
 const filters = ['', 'Voted', 'Open', 'Accepted', 'Rejected'] as const
 const filterNames: Record<string, string> = { '': 'All', Voted: 'With votes' }
 const REFRESHED = 3 // pages that are read again every few seconds
 
-export function Proposals({ n }: PageProps) {
+export function Proposals(page: PageProps) {
+  const { n } = page
   const [, go] = useLocation()
   const query = new URLSearchParams(useSearch())
   const text = query.get('q') ?? ''
@@ -68,6 +75,8 @@ export function Proposals({ n }: PageProps) {
   })
   const first = q.data?.pages[0]
   const all = q.data?.pages.flatMap(p => p.proposals) ?? []
+  const open = all.filter(p => p.state === 'Open').map(p => [p.id, p.ballots])
+  const votes = useVotes(n.name, open, open.length > 0 && ready(n) > 0)
   return (
     <>
       <Title
@@ -83,6 +92,7 @@ export function Proposals({ n }: PageProps) {
       >
         Proposals
       </Title>
+      <Suspense>{query.has('rules') && <UpgradeOffer {...page} />}</Suspense>
       {q.isLoading && <Loading what="the proposals" />}
       {q.error && <ProblemView error={q.error} retry={() => void q.refetch()} />}
       {first && first.from > 1 && (
@@ -145,8 +155,19 @@ export function Proposals({ n }: PageProps) {
                 cell: p => p.reasonTitle && <q className="reason-title">{plain(p.reasonTitle)}</q>,
               },
               { kind: 'status', name: 'State', value: p => [tones[p.state] ?? 'unknown', p.state], width: 136 },
-              { kind: 'text', name: 'Votes', value: tally, width: 140 },
-              { kind: 'text', name: 'Proposed by', value: p => p.proposer || shorten(p.proposerId), width: 196 },
+              {
+                kind: 'text',
+                name: 'Votes',
+                cell: p => (
+                  <div>
+                    {votesOf(p, votes?.open[p.id]).map(line => (
+                      <div key={line}>{plain(line)}</div>
+                    ))}
+                  </div>
+                ),
+                width: 190,
+              },
+              { kind: 'text', name: 'Proposed by', value: p => p.proposer || shorten(p.proposerId), width: 146 },
               {
                 kind: 'time',
                 name: 'Proposed',

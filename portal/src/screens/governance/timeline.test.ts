@@ -8,7 +8,7 @@ import { encodePEM } from '../../crypto/pem'
 import { memberID, parsePEMCertificate, selfSigned } from '../../crypto/x509'
 import { reopen } from '../../intents'
 import { readBallot } from '../../review'
-import { checkStep } from './timeline'
+import { checkStep, checkText } from './timeline'
 
 const member = async (name: string) => {
   const pair = await crypto.subtle.generateKey({ name: 'ECDSA', namedCurve: 'P-384' }, false, ['sign', 'verify'])
@@ -87,4 +87,27 @@ test('a keeper’s proposal is verified only with its member’s delegation, and
     { body: { actions: [{ name: 'set_member' }] } },
   ])
     expect((await check(lie)).ok, Object.keys(lie)[0]).toBe(false)
+})
+
+test('a proposal for an earlier key of the service is verified only if a node confirms it', async () => {
+  const { id, key, certificate } = await member('alice')
+  const signed = await cose.sign(key, id, {
+    kind: 'proposal',
+    createdAt: 1,
+    payload: utf8('{}'),
+    service: 'a'.repeat(64),
+  })
+  const step: Step = {
+    transactionId: '2.7',
+    what: 'proposed',
+    at: 1,
+    memberId: id,
+    certificate,
+    message: base64(signed),
+  }
+  const check = (recorded: () => Promise<boolean>) =>
+    checkText(step, '', { service: 'b'.repeat(64), text: '{}', recorded })
+  expect((await check(async () => true)).ok).toBe(true)
+  expect(await check(async () => false)).toMatchObject({ ok: false, why: 'it was signed for another service' })
+  expect((await check(() => Promise.reject(new Error('no node')))).ok).toBe(false)
 })

@@ -1,12 +1,14 @@
 // The course of one proposal: who proposed it, each vote, the outcome. Signatures are verified here.
 import { Link } from 'wouter'
 import type { Step } from '../../api/governance'
+import { GOV, type Proposal } from '../../api/portal'
 import { hex, sha256, text, unbase64 } from '../../crypto/bytes'
 import * as cose from '../../crypto/cose'
 import { memberID, parsePEMCertificate } from '../../crypto/x509'
 import { opensRecovered, type Action } from '../../intents'
 import { readBallot } from '../../review'
 import { Quoted } from '../../signing/reason'
+import { fromNode } from '../../signing/subject'
 import { useDerived } from '../../ui/derived'
 import { DateTime, Glyph, Icon, Identifier, Mark, plain, shorten, type Tone } from '../../ui/ui'
 
@@ -51,18 +53,39 @@ export async function checkStep(s: Step, proposal: string, digest?: string): Pro
   }
 }
 
+// isRecorded asks a node of the pinned service whether it has this proposal from this member.
+export async function isRecorded(network: string, id: string, member: string, signed?: string): Promise<boolean> {
+  const read = (part: string) =>
+    fromNode(network, `/gov/members/proposals/${encodeURIComponent(id)}${part}?api-version=${GOV}`)
+  const { proposerId } = JSON.parse(await read('')) as Proposal
+  return proposerId === member && (await read('/actions')) === signed
+}
+
+interface Expected {
+  proposer?: string
+  service?: string
+  text: string | null
+  recorded?: (member: string, signed?: string) => Promise<boolean>
+}
+
 // checkText compares the text that is shown with the one that the proposer signed. With service, the
-// message must not be for another one.
+// message must not be for another one. A proposal from before a recovery names an earlier key, which a new
+// member's browser has never seen. So recorded can confirm it.
 export async function checkText(
   first: Step | undefined,
   id: string,
-  { proposer, service, text }: { proposer?: string; service?: string; text: string | null },
+  { proposer, service, text, recorded }: Expected,
 ): Promise<Checked> {
   if (!first) return { ok: false, why: 'the ledger files that are here do not contain the signed message yet' }
   const c = await checkStep(first, id)
   if (!c.ok) return c
   if (proposer && first.memberId !== proposer) return { ok: false, why: 'another member signed it' }
-  if (service && c.service && c.service !== service) return { ok: false, why: 'it was signed for another service' }
+  if (service && c.service && c.service !== service) {
+    const confirmed = await recorded?.(first.memberId!, c.payload).catch(() => undefined)
+    if (confirmed === false) return { ok: false, why: 'it was signed for another service' }
+    if (!confirmed)
+      return { ok: false, why: 'it was signed before a recovery or for another service, and no node says which' }
+  }
   if (text !== null && c.payload !== text) return { ok: false, why: 'the proposer signed a different text' }
   const by = c.keeper ? 'a keeper signed this text, for' : 'the proposer signed this text, with'
   const why = `${by} the key ${shorten(first.memberId!)}. Whose key that is, and the ID of the proposal, are only reported`

@@ -1,18 +1,15 @@
-// The votes on an open proposal, and the dialog that signs one.
-import { useQuery } from '@tanstack/react-query'
+// The buttons of an open proposal, and the dialog that signs a vote.
 import { useState } from 'react'
 import type * as api from '../../api/portal'
 import type { Notes } from '../../changes/notes'
 import { SourceReminder } from '../../changes/source_check'
 import type { Held } from '../../crypto/keys'
 import { acceptBallot, rejectBallot, vote, withdraw } from '../../intents'
-import { Button, Field, Icon, Mark, Panel, count, plain } from '../../ui/ui'
+import { Button, Field } from '../../ui/ui'
 import { memberName } from '../../network/members'
-import { useElectorate } from '../../network/electorate'
 import { SignDialog } from '../../signing/dialog'
 import { toSign } from '../../signing/message'
 import type { Checked } from './timeline'
-import { ballotsOf } from '../../network/votes'
 
 type Kind = 'accept' | 'reject' | 'own' | 'withdraw'
 
@@ -35,45 +32,6 @@ interface Props {
   source?: { fresh?: Notes; refresh: () => void } // if the proposal has an application
   onConfirmed: (yes: boolean) => void
   onDone: (text: string, state?: string) => void
-}
-
-export function Votes({ n, id, p, members, held }: Pick<Props, 'n' | 'id' | 'p' | 'members' | 'held'>) {
-  const { counted, majority, exact } = useElectorate(n.name, members)
-  const voters = counted.sort((a, b) => memberName(a, a.memberId).localeCompare(memberName(b, b.memberId)))
-  const votes = useQuery({
-    queryKey: ['network', n.name.toLowerCase(), 'proposal', id, 'votes', p.ballotCount, members.length],
-    queryFn: () => ballotsOf(n.name, id, voters),
-  })
-  const mine = held.filter(k => votes.data?.[k.memberId])
-  return (
-    <Panel title="Votes" actions={<Mark kind="reported" />}>
-      {voters.length > 0 && (
-        <p>
-          {p.ballotCount} of {count(voters.length, 'member')} voted, for or against. By the default constitution, the
-          proposal needs {count(majority, 'vote')} in favour.
-        </p>
-      )}
-      {!exact && <p>First members who are not active yet can count too, so more votes may be needed.</p>}
-      <ul className="steps">
-        {voters.map(m => {
-          const b = votes.data?.[m.memberId]
-          return (
-            <li key={m.memberId}>
-              <Icon name={b ? 'proposals' : 'stopped'} className={b ? '' : 's-stopped'} />
-              <div className="body">
-                <b>{plain(memberName(m, m.memberId))}</b>{' '}
-                {held.some(k => k.memberId === m.memberId) && <span className="tag">key here</span>}
-              </div>
-              <span className="muted">
-                {b ? 'voted' : m.status === 'Active' ? 'has not voted' : 'counts, but is not active yet'}
-              </span>
-            </li>
-          )
-        })}
-      </ul>
-      {mine.length > 0 && <p className="muted">Voted with keys in this browser: {mine.map(k => k.label).join(', ')}</p>}
-    </Panel>
-  )
 }
 
 // VoteButtons stands in the title, where no difference that arrives late moves it from under the pointer.

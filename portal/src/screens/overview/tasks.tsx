@@ -3,10 +3,12 @@ import { useQuery } from '@tanstack/react-query'
 import { Link } from 'wouter'
 import { marginsQuery } from '../../api/margins'
 import * as api from '../../api/portal'
+import type { Held } from '../../crypto/keys'
 import type { Action } from '../../intents'
 import { ActionsTitle } from '../../network/described'
 import { useMembers } from '../../network/members'
 import { attention, ready, silence, type Attention } from '../../network/state'
+import { tallyLines, useVotes, type Tally } from '../../network/tally'
 import { Glyph, Loading, Panel, ReadState, count, plain, type Tone } from '../../ui/ui'
 
 // backupTasks is for a network without a schedule: no condition says that it has no backup.
@@ -32,6 +34,14 @@ async function openProposals(network: string) {
   )
 }
 
+// voteTask asks for a vote unless the proposal is lost, or the members in this browser have voted.
+function voteTask(tally: Tally | undefined, ballots: number, held: Held[]): Attention {
+  if (!tally) return { tone: 'attention', text: ` (${count(ballots, 'ballot')})`, action: 'Review and vote' }
+  const mine = !held.length || held.some(k => tally.missing.some(v => v.memberId === k.memberId))
+  const action = mine && !tally.cannotPass ? 'Review and vote' : 'See the votes'
+  return { tone: 'attention', text: plain(`. ${tallyLines(tally).join('. ')}.`), action }
+}
+
 // Tasks lists what needs action, or says that nothing does.
 export function Tasks({ n, up, old }: { n: api.Network; up: boolean; old: boolean }) {
   const at = `/networks/${n.name}`
@@ -41,6 +51,8 @@ export function Tasks({ n, up, old }: { n: api.Network; up: boolean; old: boolea
     enabled: up,
   })
   const { held, members } = useMembers(n.name)
+  const ballots = proposals.data?.map(p => [p.id, p.votes])
+  const votes = useVotes(n.name, ballots, up && !!ballots)
   const margins = useQuery({ ...marginsQuery(n.name), enabled: up, refetchInterval: 30e3 })
   const loading = proposals.isLoading || margins.isLoading
   const all: (Attention & { actions?: Action[] })[] = [
@@ -53,11 +65,9 @@ export function Tasks({ n, up, old }: { n: api.Network; up: boolean; old: boolea
         action: 'Activate',
       })),
     ...(proposals.data ?? []).map(p => ({
-      tone: 'attention' as Tone,
+      ...voteTask(votes?.open[p.id], p.votes, held),
       actions: p.actions,
-      text: ` (${p.votes ? count(p.votes, 'vote') : 'no votes'} so far)`,
       to: `${at}/proposals/${p.id}`,
-      action: 'Review and vote',
     })),
     ...attention(n),
     ...held
@@ -76,6 +86,13 @@ export function Tasks({ n, up, old }: { n: api.Network; up: boolean; old: boolea
     })),
     ...backupTasks(n),
   ]
+  if (votes?.upgradeFrom)
+    all.push({
+      tone: 'attention',
+      text: `The constitution is that of Synod ${plain(votes.upgradeFrom)}. Members can upgrade it by a vote.`,
+      to: `${at}/proposals?rules`,
+      action: 'See the new rules',
+    })
   all.sort((a, b) => Number(b.tone === 'failed') - Number(a.tone === 'failed'))
   if (old) all.unshift({ tone: 'unknown', text: 'The present state of the network is not known.' })
   else if (up && proposals.error && !proposals.data?.length)

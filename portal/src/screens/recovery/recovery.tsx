@@ -73,7 +73,7 @@ export function Recovery({ n, trust, old }: PageProps & { old: boolean }) {
           proposal &&
           (await ballotsOf(
             n.name,
-            proposal.proposalId,
+            proposal,
             members.filter(m => !isOperator(m)),
           )),
       }

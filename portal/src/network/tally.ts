@@ -1,0 +1,46 @@
+// Who has voted how. The managed service counts, with internal/verify/tally, so this is only for display.
+import { useQuery } from '@tanstack/react-query'
+import type * as schema from '../../generated/schema'
+import { request } from '../api/http'
+
+export type Tally = schema.TallyTally
+
+// useVotes returns the tallies of the open proposals. They are read again at once when stamp changes.
+// A server of an earlier release has none.
+export function useVotes(network: string, stamp: unknown, enabled = true): schema.VotesView | undefined {
+  const name = network.toLowerCase()
+  const path = `/portal/v1/networks/${encodeURIComponent(network)}/governance/votes`
+  const q = useQuery<schema.VotesView | null>({
+    queryKey: ['network', name, 'tallies', stamp],
+    queryFn: async () =>
+      (await request<schema.VotesView>('GET', path, undefined, { 'X-Synod-Absent': 'ok' })).body || null,
+    enabled,
+    placeholderData: (last, query) => (query?.queryKey[1] === name ? last : undefined),
+    refetchInterval: 15e3,
+    retry: false,
+    meta: { aside: true },
+  })
+  return (!q.error && q.data) || undefined
+}
+
+// groupsOf returns the lists of a tally that have members.
+export const groupsOf = (t: Tally) =>
+  [
+    { label: 'For', voters: t.for },
+    { label: 'Against', voters: t.against },
+    { label: 'Unclear', voters: t.unclear ?? [] },
+    { label: 'Missing', voters: t.missing },
+    { label: 'Not counted', voters: t.notCounted ?? [] },
+  ].filter(g => g.voters.length > 0)
+
+const NAMED = 5 // members in one line; the proposal's page has all
+
+// tallyLines returns lines such as "Against: East, West".
+export function tallyLines(t: Tally): string[] {
+  const lines = groupsOf(t).map(({ label, voters }) => {
+    const names = voters.slice(0, NAMED).map(v => v.name)
+    const more = voters.length > NAMED ? ` and ${voters.length - NAMED} more` : ''
+    return `${label}: ${names.join(', ')}${more}`
+  })
+  return t.cannotPass ? [...lines, 'Cannot pass with the present members'] : lines
+}
