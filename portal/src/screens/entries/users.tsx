@@ -52,7 +52,7 @@ export function LedgerUsers(page: PageProps) {
     const key = keys.find(k => userIdOf(k.memberId) === userId)
     if (key) return `${plain(key.label)} (in this browser)`
     const member = members.find(m => userIdOf(m.memberId) === userId)
-    if (!member) return <span className="muted">not known</span>
+    if (!member) return <span className="muted">No name</span>
     return (
       <>
         Member {plain(memberName(member, member.memberId))} <Mark kind="reported" />
@@ -80,9 +80,15 @@ export function LedgerUsers(page: PageProps) {
           rows={list.data.pages.flatMap(p => p.ledgerUsers)}
           id={u => u.userId}
           columns={[
-            { kind: 'text', name: 'Key of', cell: owner },
+            { kind: 'text', name: 'User', cell: owner },
             { kind: 'text', name: 'Roles', value: u => plain(u.assignedRoles.join(', ')) },
-            { kind: 'identifier', name: 'User ID', value: u => plain(u.userId) },
+            // Whole, because an intruder can make a certificate whose ID has the same ends as a known one.
+            {
+              kind: 'text',
+              name: 'User ID',
+              width: 360,
+              cell: u => <Identifier value={plain(u.userId)} label="the user ID" whole />,
+            },
             {
               kind: 'actions',
               name: 'Actions',

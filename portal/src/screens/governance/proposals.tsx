@@ -137,7 +137,9 @@ export function Proposals(page: PageProps) {
             id={p => p.id}
             href={p => `/networks/${n.name}/proposals/${p.id}`}
             empty={
-              text || state ? (
+              first.housekeeping ? (
+                <EmptyState slim>Only housekeeping.</EmptyState>
+              ) : text || state ? (
                 <EmptyState slim action={<Button onPress={() => to('', '')}>Clear filter</Button>}>
                   No proposal matches.
                 </EmptyState>

@@ -17,6 +17,7 @@ import {
   Time,
   Title,
   count,
+  spaced,
 } from '../../ui/ui'
 import { originOf, useEndpoints } from '../../network/endpoints'
 import { isLedger } from '../../network/kind'
@@ -35,6 +36,7 @@ import {
   stale,
   stateOf,
 } from '../../network/state'
+import { isRoutineOperation } from '../../network/housekeeping'
 import { Numbers } from './numbers'
 import { Tasks } from './tasks'
 import { TrustPanel } from './trust_panel'
@@ -131,7 +133,7 @@ function Service({ n, up, old }: { n: api.Network; up: boolean; old: boolean }) 
             ) : outage(n) ? (
               <Status tone="failed">Not available</Status>
             ) : status && up && !info.error ? (
-              status.replace(/([a-z])([A-Z])/g, (_, a: string, b: string) => `${a} ${b.toLowerCase()}`)
+              spaced(status)
             ) : (
               <span className="muted">{!up ? 'no node responds' : info.error ? 'not known' : '…'}</span>
             ),
@@ -165,13 +167,16 @@ function Recent({ n }: { n: api.Network }) {
     queryKey: ['network', n.name.toLowerCase(), 'operations'],
     queryFn: () => api.operations(n.name),
   })
+  const notable = q.data?.filter(o => !isRoutineOperation(o))
   return (
     <Panel title="Latest operations" actions={<Link href={`/networks/${n.name}/settings`}>All operations</Link>}>
       {q.isLoading && <Loading what="the operations" />}
       <ReadState q={q} />
-      {q.data && !q.data.length && <EmptyState slim>No operations.</EmptyState>}
+      {notable?.length === 0 && (
+        <EmptyState slim>{q.data?.length ? 'Only housekeeping.' : 'No operations.'}</EmptyState>
+      )}
       <ul className="steps">
-        {q.data?.slice(0, 5).map(o => (
+        {notable?.slice(0, 5).map(o => (
           <li key={o.id}>
             <Glyph tone={operationState(o)[0]} />
             <span className="body">
