@@ -28,6 +28,16 @@ func (e *Env) Context() *contexts.Context { return e.used.service }
 // ContextNetwork returns the network that a command means if the user names none, or nil.
 func (e *Env) ContextNetwork() *contexts.Managed { return e.used.network }
 
+// explainContext follows an error that a context, or its absence, may have caused.
+func (e *Env) explainContext(code int) {
+	switch {
+	case e.used.trust && (code == ExitUnverified || code == ExitUnreachable):
+		Note(e, "this command has used the context %s (%s). To use none, pass --context none", e.used.service.Name, e.used.service.URL)
+	case e.used.note != "" && code != ExitUndecided && code != ExitRefused:
+		Note(e, "%s", e.used.note)
+	}
+}
+
 // AddContexts adds --context to all commands below c that name a service or a managed server. Before such
 // a command runs, the context fills in what flags and variables have left open.
 func AddContexts(env *Env, c *cobra.Command) {

@@ -18,7 +18,8 @@ import (
 func (v *invocation) needsMember() bool {
 	changed := v.cmd.Flags().Changed
 	onlyReads := v.isBelow("app rollback") && (changed("list") || changed("out"))
-	return strings.Contains(v.cmd.Use, " --as MEMBER") && !changed("digest-out") && !onlyReads
+	required := strings.Contains(v.cmd.Use, " --as MEMBER") || strings.Contains(v.cmd.Use, " --as VOTER")
+	return required && !changed("digest-out") && !onlyReads
 }
 
 // defaultKeys returns the keys of a command without --as.
@@ -85,7 +86,7 @@ func (v *invocation) applyKeys(c *contexts.Context) error {
 // announceSigners says as whom and where a command signs, which its command line need not show.
 func (v *invocation) announceSigners() {
 	as, c := v.cmd.Flags().Lookup("as"), v.env.used.service
-	signs := v.needsMember() || v.isBelow("app verify", "user renew", "keeper vouch")
+	signs := (v.needsMember() && !v.isBelow("member check-key", "recovery share get")) || v.isBelow("app verify", "user renew", "keeper vouch")
 	if as == nil || !signs || (c == nil && !v.env.OnTerminal()) {
 		return
 	}

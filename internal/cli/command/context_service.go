@@ -164,7 +164,6 @@ func (v *invocation) adoptTrust(c *contexts.Context) error {
 				fmt.Sprintf("if it has moved, run: synod context update %s %s FILE", c.Name, flag))
 		}
 	}
-	v.env.used.note = fmt.Sprintf("this command has used the context %s (%s). To use none, pass --context none", c.Name, c.URL)
 	successions := v.cmd.Flags().Lookup("successions")
 	if successions == nil {
 		return nil

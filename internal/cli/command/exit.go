@@ -49,10 +49,11 @@ func Fail(ctx context.Context, env *Env, err error) int {
 	if advice != "" {
 		fmt.Fprintf(env.Stderr, "hint: %s\n", advice)
 	}
-	if env.used.note != "" && !interrupted && !errors.Is(err, ErrUndecided) && !errors.Is(err, ErrDeclined) {
-		Note(env, "%s", env.used.note)
+	code := exitCodeOf(err)
+	if !interrupted {
+		env.explainContext(code)
 	}
-	return exitCodeOf(err)
+	return code
 }
 
 // unverifiedStages are those at which a client.Service refuses what a service shows.

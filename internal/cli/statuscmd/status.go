@@ -119,6 +119,7 @@ func (s *survey) askService(parent context.Context) error {
 		var stop context.CancelFunc
 		ctx, stop = command.WithTimeout(ctx, s.conn.Timeout/10)
 		defer stop()
+		cl.Close() // a node that has lost its primary fails the next request of each open session
 	}
 	s.note("lost keys", s.readMargins(ctx))
 	s.findTasks(ctx)
