@@ -113,9 +113,11 @@ try {
   await outsider.page.getByLabel('Fingerprint (optional)').fill('00'.repeat(32))
   await audit(outsider, 'A check failed')
   await outsider.page.getByLabel('Fingerprint (optional)').fill(new X509Certificate(network.status.serviceCertificate).fingerprint256)
-  await audit(outsider, 'No check failed')
+  await outsider.page.getByLabel('Fingerprint (optional)').press('Enter')
+  await outsider.page.getByRole('heading', { name: 'Not confidential' }).waitFor()
   await outsider.page.getByText('as expected').waitFor()
   await outsider.page.getByText(/install_sample_application/).waitFor()
+  assert.ok(await outsider.page.getByText('The service has not signed this list').isHidden(), 'the digests of the code are folded away')
   await look(outsider, 'audit')
 
   const [record, receipt] = [join(dir, 'audit.json'), join(dir, 'receipt.json')]
@@ -128,8 +130,17 @@ try {
   await audit(alone, 'Receipt consistent')
   await alone.page.getByLabel('Fingerprint (optional)').fill(new X509Certificate(network.status.serviceCertificate).fingerprint256)
   await audit(alone, 'Receipt verified')
-  await alone.page.getByRole('heading', { name: 'Code (unsigned)' }).waitFor()
+  await alone.page.getByText('Code (unsigned)').click()
+  await alone.page.getByText('The service has not signed this list').waitFor()
   await check(alone, 'verify.html')
+
+  await alone.page.getByRole('button', { name: 'A receipt' }).click()
+  await alone.page.getByLabel('Receipt file').setInputFiles(receipt)
+  await alone.page.getByLabel('Certificate file').setInputFiles(join(dir, 'service.pem'))
+  await alone.page.getByText('Fingerprint:').waitFor()
+  await alone.page.getByRole('button', { name: 'Verify', exact: true }).click()
+  await alone.page.locator('[data-verdict=verified]').waitFor()
+  await look(alone, 'receipt-files')
   assert.deepEqual(s.faults(), [])
 } catch (e) {
   console.error(`at ${page.url()}`)

@@ -28,6 +28,7 @@ const bytesOf = text => Buffer.from(text, 'base64')
 // shown waits for the verdict in a part of a page, and returns it with all that stands beside it.
 async function shown(part) {
   await part.locator('[data-verdict]').first().waitFor()
+  await part.locator('[data-verdict] details.more').evaluateAll(all => all.forEach(folded => folded.setAttribute('open', ''))) // what is folded away must be true too
   return part.evaluate(element => ({
     verdict: element.querySelector('[data-verdict]').dataset.verdict,
     text: element.querySelector('[data-verdict]').innerText,

@@ -103,7 +103,8 @@ export interface AuditReport {
     id: string
     actions: string[]
     proposer: { id: string; name?: string }
-    votes: { id: string; name?: string; side: 'for' | 'against' | 'unknown'; basis: string }[]
+    reason?: { title?: string; description?: string; links?: string[] }
+    votes: { id: string; name?: string; side: 'for' | 'against' | 'unknown'; basis: string; comment?: string }[]
   }[]
   receipt?: ReceiptVerdict
   receipt_by?: string

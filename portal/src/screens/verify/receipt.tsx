@@ -1,7 +1,7 @@
 import { useEffect, useRef, useState } from 'react'
 import * as db from '../../crypto/db'
 import { base64, hex, sha256, unbase64, utf8 } from '../../crypto/bytes'
-import { decodeText } from '../../crypto/textfile'
+import { decodeText, readPEM } from '../../crypto/textfile'
 import { decodePEM } from '../../crypto/pem'
 import { useDerived } from '../../ui/derived'
 import { parseCertificate, keyFingerprint } from '../../crypto/x509'
@@ -67,6 +67,10 @@ export function VerifyReceipt({ links }: { links?: React.ReactNode }) {
     if (anchor) setCert('') // the user has not entered it
     setAnchor('')
   })
+  const enterCertificate = (text: string) => {
+    setAnchor('') // the text is no longer that network's pin
+    setCert(text)
+  }
   const result = useRef<HTMLDivElement>(null)
   useEffect(() => {
     pasted.text = ''
@@ -141,14 +145,18 @@ export function VerifyReceipt({ links }: { links?: React.ReactNode }) {
             />
           )}
           {chosen.inputs}
+          <Drop
+            label="Certificate file, such as service_cert.pem"
+            onFiles={async ([f]) => {
+              enterCertificate('') // if this file is refused, the earlier one must not count
+              if (f) enterCertificate(await readPEM(f))
+            }}
+          />
           <Field
             label="Service certificate"
             rows={4}
             value={cert}
-            onChange={text => {
-              setAnchor('') // the text is no longer that network's pin
-              setCert(text)
-            }}
+            onChange={enterCertificate}
             hint={
               fingerprints?.length ? (
                 <>

@@ -1,5 +1,6 @@
 import { useRef, useState } from 'react'
 import { auditService as cliLine } from '../../commands'
+import { Quoted } from '../../signing/reason'
 import { Button, Cli, Drop, Facts, Field, Hash, Panel, Title, download } from '../../ui/ui'
 import { readBase64 } from '../../verify/chosen_file'
 import { Steps, Verdict, sentence } from '../../verify/steps'
@@ -38,7 +39,8 @@ export function VerifyService({
     setRound(round + 1)
   }
   const { start, busy, problem, value: report } = useVerification(judge, [address, fingerprint, files], clearFiles)
-  const audit = async () => {
+  const audit = async (e: React.SyntheticEvent) => {
+    e.preventDefault()
     await start()
     setTimeout(() => result.current?.focus(), 0)
   }
@@ -62,29 +64,31 @@ export function VerifyService({
       </p>
       <div className="cols">
         <Panel title="Input">
-          {recordOf && (
+          <form className="stack" onSubmit={audit}>
+            {recordOf && (
+              <Field
+                label="Address"
+                value={address}
+                onChange={setAddress}
+                hint="https://HOST:PORT of a network of this managed service"
+              />
+            )}
+            {drop('record', 'Record of any service, from the command below')}
+            <Cli line={cliLine()} />
             <Field
-              label="Address"
-              value={address}
-              onChange={setAddress}
-              hint="https://HOST:PORT of a network of this managed service"
+              label="Fingerprint (optional)"
+              value={fingerprint}
+              onChange={setFingerprint}
+              hint="from a source that you trust"
             />
-          )}
-          {drop('record', 'Record of any service, from the command below')}
-          <Cli line={cliLine()} />
-          <Field
-            label="Fingerprint (optional)"
-            value={fingerprint}
-            onChange={setFingerprint}
-            hint="from a source that you trust"
-          />
-          {drop('receipt', 'Receipt, also from before a recovery (optional)')}
-          {drop('policy', 'Policy file or trust file (optional)')}
-          <div className="row">
-            <Button kind="primary" onPress={audit} disabled={busy}>
-              {busy ? 'Auditing…' : 'Audit'}
-            </Button>
-          </div>
+            {drop('receipt', 'Receipt, also from before a recovery (optional)')}
+            {drop('policy', 'Policy file or trust file (optional)')}
+            <div className="row">
+              <Button kind="primary" type="submit" disabled={busy}>
+                {busy ? 'Auditing…' : 'Audit'}
+              </Button>
+            </div>
+          </form>
         </Panel>
         <div ref={result} tabIndex={-1} aria-live="polite" className="stack">
           {report ? (
@@ -109,11 +113,35 @@ const who = (m: Member) => m.id.slice(0, 12) + (m.name ? ` ${JSON.stringify(m.na
 
 const sides = { for: 'For', against: 'Against', unknown: 'Side unknown' }
 
-function Report({ r }: { r: AuditReport }) {
+// headlineOf says what matters most. That no check has failed means little if the checks prove nothing.
+function headlineOf(r: AuditReport): [title: string, text: string] {
+  if (!r.accepted) return ['A check failed', 'Do not rely on this service until the cause is known.']
+  if (!r.evidence.hardware)
+    return [
+      'Not confidential: the node is virtual',
+      'No check failed, but no hardware protects this node. Its operator can read the data, and nothing proves which code runs.',
+    ]
+  if (!r.compared)
+    return [
+      'The identity is not compared',
+      'No check failed, but this could be any service. Enter its fingerprint, from a source that you trust.',
+    ]
+  return ['No check failed', 'The service has the expected identity, and its node runs on confidential hardware.']
+}
+
+const Folded = ({ title, open, children }: { title: string; open?: boolean; children: React.ReactNode }) => (
+  <details className="panel more" open={open}>
+    <summary>{title}</summary>
+    <div className="stack">{children}</div>
+  </details>
+)
+
+export function Report({ r }: { r: AuditReport }) {
+  const [title, meaning] = headlineOf(r)
   return (
     <>
       <Panel
-        title={r.accepted ? 'No check failed' : 'A check failed'}
+        title={title}
         tone={!r.accepted ? 'red' : r.compared && r.evidence.hardware ? undefined : 'amber'}
         actions={
           <Button onPress={() => download('report.json', JSON.stringify(r, null, 2), 'application/json')}>
@@ -121,6 +149,12 @@ function Report({ r }: { r: AuditReport }) {
           </Button>
         }
       >
+        <p className="prose">{meaning}</p>
+        {r.accepted && r.evidence.hardware && (
+          <p className="prose">
+            Evidence: {r.evidence.verdict}. {r.evidence.warning && sentence(r.evidence.warning)}
+          </p>
+        )}
         {r.problems.map(text => (
           <p key={text} className="error">
             {sentence(text)}
@@ -154,7 +188,28 @@ function Report({ r }: { r: AuditReport }) {
           <Steps steps={r.receipt.steps} />
         </Panel>
       )}
-      <Panel title="Identities, oldest first">
+      <Panel title="Who can read this? (unsigned)" tone="amber">
+        <ReadersAnswer answer={r.who_can_read} />
+      </Panel>
+      {r.proposals.map(p => (
+        <Panel key={p.id} title={`Proposal ${p.id.slice(0, 12)} (unsigned)`}>
+          {p.reason && <Quoted {...p.reason} />}
+          <Facts
+            rows={[
+              ['Actions', p.actions.join(', ')],
+              ['Proposed by', who(p.proposer)],
+              ...p.votes.map((v): [string, React.ReactNode] => [
+                sides[v.side],
+                <>
+                  {who(v)} ({v.basis}){v.comment && <Quoted description={v.comment} />}
+                </>,
+              ]),
+            ]}
+          />
+          {!p.votes.length && <p>The record has no votes.</p>}
+        </Panel>
+      ))}
+      <Folded title="Identities, oldest first">
         <Facts
           rows={r.identities.map(id => [
             <Hash value={id.fingerprint} />,
@@ -165,12 +220,9 @@ function Report({ r }: { r: AuditReport }) {
                 : "not endorsed: only the service's word",
           ])}
         />
-      </Panel>
-      <Panel title="Who can read this? (unsigned)" tone="amber">
-        <ReadersAnswer answer={r.who_can_read} />
-      </Panel>
-      <Panel title="Code (unsigned)" tone="amber">
-        <p>The service has not signed this list or the proposals below. They could be those of another service.</p>
+      </Folded>
+      <Folded title="Code (unsigned)">
+        <p>The service has not signed this list or the proposals. They could be those of another service.</p>
         <Facts
           rows={r.code.map(c => [
             c.kind,
@@ -181,22 +233,10 @@ function Report({ r }: { r: AuditReport }) {
             </>,
           ])}
         />
-      </Panel>
-      {r.proposals.map(p => (
-        <Panel key={p.id} title={`Proposal ${p.id.slice(0, 12)} (unsigned)`} tone="amber">
-          <Facts
-            rows={[
-              ['Actions', p.actions.join(', ')],
-              ['Proposed by', who(p.proposer)],
-              ...p.votes.map((v): [string, string] => [sides[v.side], `${who(v)} (${v.basis})`]),
-            ]}
-          />
-          {!p.votes.length && <p>The record has no votes.</p>}
-        </Panel>
-      ))}
-      <Panel title="Evidence">
+      </Folded>
+      <Folded title="Evidence" open={!r.evidence.accepted}>
         <Verdict v={r.evidence} />
-      </Panel>
+      </Folded>
     </>
   )
 }
