@@ -1,4 +1,5 @@
 // The operator announces each new identity, and no check precedes the pin. So a pinned one may be the operator's own service.
+import { QueryClient, QueryClientProvider } from '@tanstack/react-query'
 import { createElement, type ReactNode } from 'react'
 import { renderToStaticMarkup } from 'react-dom/server'
 import { expect, test, vi } from 'vitest'
@@ -6,7 +7,7 @@ import type { Anchor, Digests } from '../../crypto/anchor'
 import type { Pin } from '../../crypto/db'
 import type { Held } from '../../crypto/keys'
 import { encrypt } from '../../trust/share'
-import { CheckRecovery, Statement } from './share_check'
+import { CheckRecovery, SharedKey, Statement } from './share_check'
 import { keepAnchor } from '../../signing/message'
 
 const state = vi.hoisted(() => ({ pin: {} as Pin, reported: {} as Anchor, meanwhile: [] as Pin[] }))
@@ -77,4 +78,16 @@ test('an answer that was delayed until the next pin gives that identity no ancho
   state.reported = at('2.11', 'aa')
   await keepAnchor('bank')
   expect(state.pin.anchor).toEqual(at('2.10', 'aa'))
+})
+
+test('a deleted network gets a note instead of the warning of a shared key', () => {
+  const client = new QueryClient()
+  const draw = () =>
+    renderToStaticMarkup(createElement(QueryClientProvider, { client }, createElement(SharedKey, { others: ['copy'] })))
+  expect(draw()).toContain('another network too: copy')
+  client.setQueryData(['summary'], { networks: [{ name: 'Copy' }] })
+  expect(draw()).toContain('another network too: copy')
+  client.setQueryData(['summary'], { networks: [{ name: 'bank' }] })
+  expect(draw()).not.toContain('s-attention')
+  expect(draw()).toContain('copy, which the managed service no longer lists')
 })

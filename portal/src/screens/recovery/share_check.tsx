@@ -1,5 +1,7 @@
 // The check of a recovery's founding statement, which a share of a service on hardware needs.
+import { useQuery } from '@tanstack/react-query'
 import { useState } from 'react'
+import * as api from '../../api/portal'
 import { anchorFor, type Digests } from '../../crypto/anchor'
 import type { Pin } from '../../crypto/db'
 import {
@@ -125,13 +127,29 @@ export const ShareExposure = ({
   </>
 )
 
-export const SharedKey = ({ others }: { others: string[] }) =>
-  others.length > 0 && (
-    <p className="s-attention">
-      You use this encryption key in another network too: {plain(others.join(', '))}. Whoever controls these virtual
-      nodes can make them ask for your share of that network. Go on only if you trust them with it.
-    </p>
+// SharedKey warns of other networks with the same encryption key. One that is gone still gets a note: its backups
+// can outlast it, and a hostile server could call any network deleted.
+export function SharedKey({ others }: { others: string[] }) {
+  const { data } = useQuery({ queryKey: ['summary'], queryFn: () => api.summary(), enabled: others.length > 0 })
+  const gone = others.filter(name => data?.networks.every(n => n.name.toLowerCase() !== name))
+  const present = others.filter(name => !gone.includes(name))
+  return (
+    <>
+      {present.length > 0 && (
+        <p className="s-attention">
+          You use this encryption key in another network too: {plain(present.join(', '))}. Whoever controls these
+          virtual nodes can make them ask for your share of that network. Go on only if you trust them with it.
+        </p>
+      )}
+      {gone.length > 0 && (
+        <p className="small muted">
+          You once used this key in {plain(gone.join(', '))}, which the managed service no longer lists. If a copy of
+          that ledger remains, these nodes could ask for your share of it.
+        </p>
+      )}
+    </>
   )
+}
 
 const groups: [keyof Digests, string][] = [
   ['constitution', 'Constitution'],
