@@ -2,17 +2,16 @@
 // her keeper with none. owners.mjs has the arguments; the last one is the server's process ID.
 import assert from 'node:assert/strict'
 import { execFileSync, spawn } from 'node:child_process'
-import { createPrivateKey } from 'node:crypto'
 import { readFileSync } from 'node:fs'
 import { delimiter, join } from 'node:path'
 import { setTimeout as pause } from 'node:timers/promises'
 import { file, origin, owner, path, story } from './owners.mjs'
+import { PASSPHRASE } from './passphrase.mjs'
 
 const [, data, dir, firstServer] = process.argv.slice(2)
 const bin = join(import.meta.dirname, '../../bin')
 const options = { cwd: dir, encoding: 'utf8', env: { ...process.env, XDG_STATE_HOME: path('state'), PATH: bin + delimiter + process.env.PATH } }
 const start = (...args) => spawn(join(bin, 'synod'), args, { ...options, stdio: 'ignore' })
-const PASSPHRASE = 'correct horse'
 const WARNING = 'The identity of the service has changed'
 let server = Number(firstServer)
 let keeper
@@ -100,10 +99,8 @@ async function setUpKeeper(alice) {
   await alice.button('Set up a keeper').click()
   await alice.save('Download trust.json', 'trust.json')
   await alice.seen('set-up-keeper')
-  const lines = (await alice.dialog.innerText()).match(/^(openssl|sed|synod keeper setup) .*/gm)
-  const script = lines.join('\n').replaceAll('openssl pkey', `$& -passin 'pass:${PASSPHRASE}'`)
-  execFileSync('sh', ['-ec', `${script} --wait 0s --interval 1s`], options)
-  assert.equal(createPrivateKey(file('unpacked_enc_privk.pem')).asymmetricKeyType, 'rsa')
+  const [setUp] = (await alice.dialog.innerText()).match(/^synod keeper setup .*/m)
+  execFileSync('sh', ['-ec', `${setUp} --wait 0s --interval 1s`], { ...options, env: { ...options.env, SYNOD_KEY_PASSPHRASE: PASSPHRASE } })
   keeper = start('keeper', 'run', '--dir', 'keeper')
   await alice.confirm('Done')
   await alice.sees('Keepers would open the network again')

@@ -35,7 +35,7 @@ func TestCommandsShownInThePortalAreAccepted(t *testing.T) {
 		code := Run(ctx, command.Env{Stdin: strings.NewReader(""), Stdout: io.Discard, Stderr: &problem, Getenv: func(string) string { return "" }}, words)
 		return code, problem.String()
 	}
-	for _, line := range []string{"member keygen --name member0 --enc-key", "member keygen --name unpacked --enc-key", "user keygen --name user0", "app init app"} {
+	for _, line := range []string{"member keygen --name member0 --enc-key", "user keygen --name user0", "app init app"} {
 		if code, problem := run(t.Context(), strings.Fields(line)...); code != command.ExitOK {
 			t.Fatalf("%s: got exit code %d and %s, want 0", line, code, problem)
 		}

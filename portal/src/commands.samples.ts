@@ -62,7 +62,6 @@ export const samples: { [K in keyof Shown]: Parameters<Shown[K]>[] } = {
   recoveryStatus: [[url]],
   sign: [['P-256'], ['P-384']],
   convertKey: [[]],
-  unpackKeyFile: [['alice-key.pem', true]],
   approveRecovery: [[url]],
   setUpKeeper: [[url, true]],
   runKeeper: [[]],

@@ -104,21 +104,12 @@ export const sign = (curve: string) =>
 // convertKey writes a private key in the format that openKeyFile reads.
 export const convertKey = () => command('openssl pkcs8 -topk8 -in key.pem -out member.pem')
 
-// unpackKeyFile writes the keys of a browser's key file as the command line reads them. openssl
-// overwrites files, so these have a name that no member's only keys have.
-export const unpackKeyFile = (file: string, encryptionKey: boolean) =>
-  command(
-    `openssl x509 -in ${quote(file)} -out unpacked_cert.pem`,
-    `openssl pkey -in ${quote(file)} -out unpacked_privk.pem`,
-    ...(encryptionKey ? [`sed '1,/END PUBLIC KEY/d' ${quote(file)} | openssl pkey -out unpacked_enc_privk.pem`] : []),
-  )
-
 // Recoveries and keepers.
 
 export const approveRecovery = (url?: string) => command(`synod recovery approve ${signed(url)}`)
-export const setUpKeeper = (url: string | undefined, virtual: boolean) =>
+export const setUpKeeper = (url: string | undefined, virtual: boolean, key = 'member0') =>
   command(
-    `synod keeper setup --as unpacked --dir keeper --url ${address(url)} --policy trust.json${virtual ? ' --host operator' : ''}`,
+    `synod keeper setup --as ${quote(key)} --dir keeper --url ${address(url)} --policy trust.json${virtual ? ' --host operator' : ''}`,
   )
 export const runKeeper = () => command('synod keeper run --dir keeper')
 export const keeperStatus = (url?: string) => command(`synod keeper status ${service(url)}`)

@@ -6,7 +6,7 @@ import type * as api from '../../api/portal'
 import * as commands from '../../commands'
 import { unbase64 } from '../../crypto/bytes'
 import type { Pin } from '../../crypto/db'
-import { canDecrypt, type Held } from '../../crypto/keys'
+import type { Held } from '../../crypto/keys'
 import { memberName, useMembers } from '../../network/members'
 import type { PageProps } from '../../network/page'
 import { RebootOutcome, rebootOf } from '../../network/reboot'
@@ -107,8 +107,7 @@ function SetUp({ n, pin, own, onClose }: { n: api.Network; pin?: Pin; own?: Held
           <Link href={`/keys?save=${own.memberId}`}>Get one under Keys</Link>.
         </p>
       )}
-      <p className="prose">If your keys were made in a browser, unpack the key file that it gave you:</p>
-      <Cli line={commands.unpackKeyFile(`${own?.label ?? 'member'}-key.pem`, !own || canDecrypt(own))} />
+      <p className="prose">Copy your key file to the keeper’s machine.</p>
       {hardware ? (
         <p className="prose">
           You also need a trust file that names the nodes’ code.{' '}
@@ -125,10 +124,10 @@ function SetUp({ n, pin, own, onClose }: { n: api.Network; pin?: Pin; own?: Held
         </div>
       )}
       <h3>2. Set it up</h3>
-      <Cli line={commands.setUpKeeper(n.status.appUri, !hardware)} />
+      <Cli line={commands.setUpKeeper(n.status.appUri, !hardware, own && `${own.label}-key.pem`)} />
       <p className="prose">
-        Then delete the unpacked files: the keeper needs only its directory. If your keys are from the command line,
-        give their name to <code>--as</code> instead.
+        It asks for your passphrase. Then delete the key file there: the keeper needs only its directory. If your keys
+        are from the command line, give their name to <code>--as</code> instead.
       </p>
       <h3>3. Keep it running</h3>
       <Cli line={commands.runKeeper()} />
