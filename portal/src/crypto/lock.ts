@@ -56,7 +56,7 @@ export async function deriveKey(secret: BufferSource, how: Pbkdf2Params | HkdfPa
 const gcm = (iv: Bytes, memberId: string, purpose: keyof Encrypted): AesGcmParams => ({
   name: 'AES-GCM',
   iv,
-  additionalData: utf8(`synod lock 1 ${memberId} ${purpose}`),
+  additionalData: utf8(`synod:key-lock:1 ${memberId} ${purpose}`),
 })
 
 export async function encrypt(key: CryptoKey, { memberId, pkcs8, encPkcs8 }: Secrets): Promise<Encrypted> {

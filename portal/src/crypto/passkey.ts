@@ -45,7 +45,7 @@ async function evaluate<T extends { id: Bytes; salt: Bytes }>(passkeys: T[]): Pr
   const used = passkeys.find(p => equal(p.id, new Uint8Array(credential.rawId)))
   const secret = credential.getClientExtensionResults().prf?.results?.first
   if (!used || secret?.byteLength !== 32) throw new Error(NO_PRF)
-  const info = utf8('synod lock 1 passkey')
+  const info = utf8('synod:key-lock:1 passkey')
   return { used, key: await deriveKey(secret, { name: 'HKDF', hash: 'SHA-256', salt: used.salt, info }) }
 }
 

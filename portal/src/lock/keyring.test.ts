@@ -1,3 +1,4 @@
+import { createDecipheriv, pbkdf2Sync } from 'node:crypto'
 import { afterEach, expect, test, vi } from 'vitest'
 import { behindLock } from '../crypto/db'
 import { canDecrypt, decrypts, hold, makeMember, type Held } from '../crypto/keys'
@@ -85,4 +86,13 @@ test('a user with a member’s key shares its lock, and other users have none', 
   expect([isLocked(user), user.decrypter, isLocked(other)]).toEqual([true, undefined, false])
   await unlock(user, { passphrase })
   expect(privateKeys(user)).toBe(privateKeys(key))
+})
+
+// Any change here would lock members out of the keys that they have stored.
+test('version 1 of the lock keeps its format', async () => {
+  const { salt, rounds, signing } = (await store()).lock!.passphrase
+  const cipher = createDecipheriv('aes-256-gcm', pbkdf2Sync(passphrase, salt, rounds, 32, 'sha256'), signing.iv)
+  cipher.setAAD(Buffer.from(`synod:key-lock:1 ${member.memberId} signing`))
+  cipher.setAuthTag(signing.data.slice(-16))
+  expect(Buffer.concat([cipher.update(signing.data.slice(0, -16)), cipher.final()])).toEqual(Buffer.from(member.pkcs8))
 })
