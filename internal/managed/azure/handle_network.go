@@ -226,7 +226,7 @@ func (s *Server) tryWriteNetwork(c *call, n model.Network, in api.NetworkRequest
 		if err != nil {
 			return nil, err
 		}
-		if running != nil && reflect.DeepEqual(before, n.Desired) { // the same request again
+		if running != nil && !running.IsEarlyBackup() && reflect.DeepEqual(before, n.Desired) { // the same request again
 			stored, err := s.Store.PutDesired(c.r.Context(), n, cond, nil)
 			if err != nil {
 				return nil, err

@@ -124,6 +124,9 @@ type BackupInput struct {
 	URI           string `json:"uri,omitempty"` // address of the store; "" stands for that of the network's policy
 	RestoreRegion string `json:"restoreRegion,omitempty"`
 	Scheduled     bool   `json:"scheduled,omitempty"` // made by the network's backup policy, which also deletes old ones
+	// Early is set for a scheduled backup ahead of its time, such as the first. Nobody expects it, so
+	// it gives way to any other operation.
+	Early bool `json:"early,omitempty"`
 }
 
 // RestoreInput is the Input of KindRestore and KindRehearse.

@@ -46,7 +46,8 @@ func (op *Operation) Begin(now time.Time) {
 // only recorded.
 //
 // If another operation is running on the network, StartOperation returns an *Error with
-// OperationNotAllowed, with two exceptions. A delete ends any other operation. A recovery ends any
+// OperationNotAllowed, with three exceptions. Anything ends an early backup (see BackupInput).
+// A delete ends any other operation. A recovery ends any
 // other operation, except a delete and a restore that has begun to remove nodes. If a recovery is
 // already running, a second one gets the record of the first.
 func (s *Store) StartOperation(ctx context.Context, op *Operation) error {
@@ -83,6 +84,7 @@ func (op *Operation) Preempt(other *Operation, now time.Time) error {
 	case op.Kind == KindRecover && other.Kind == KindRecover && !other.CancelRequested:
 		*op = *other
 		return nil
+	case other.IsEarlyBackup() && op.RequestedBy != other.RequestedBy:
 	case other.Kind == KindDelete || op.Kind != KindDelete && op.Kind != KindRecover || op.Kind == KindRecover && other.hasRemovedNodes():
 		return &Error{Code: CodeOperationNotAllowed, Message: fmt.Sprintf(
 			"Another operation (%s, %s) has been running on the network %q since %s. Wait until it ends, or cancel it (synod operation cancel %s).",
@@ -90,13 +92,21 @@ func (op *Operation) Preempt(other *Operation, now time.Time) error {
 	}
 	other.Status, other.EndedAt = OperationCanceled, now.UTC()
 	other.Error = &Error{Code: CodeOperationPreempted, Message: fmt.Sprintf("Operation %s deleted the network.", op.ID)}
-	if op.Kind == KindRecover {
+	if other.IsEarlyBackup() && op.Kind != KindDelete {
+		other.Error.Message = fmt.Sprintf("The backup gave way to operation %s. The schedule makes one afterwards, if there is still none.", op.ID)
+	} else if op.Kind == KindRecover {
 		other.Error.Message = fmt.Sprintf("A recovery of the network replaced this operation (operation %s). %s", op.ID, effectOfRecovery(other.Kind))
 	}
 	if n := len(other.Steps); n > 0 && other.Steps[n-1].EndedAt.IsZero() {
 		other.Steps[n-1].End(OperationCanceled, other.EndedAt)
 	}
 	return nil
+}
+
+// IsEarlyBackup reports whether op is a backup with BackupInput.Early.
+func (op Operation) IsEarlyBackup() bool {
+	var in BackupInput
+	return op.Kind == KindBackup && json.Unmarshal(op.Input, &in) == nil && in.Early
 }
 
 // hasRemovedNodes reports whether op is a restore that has begun to remove the old nodes. Then the

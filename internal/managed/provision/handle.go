@@ -65,7 +65,7 @@ func (w *worker) runHandler(ctx context.Context, h Handler) time.Duration {
 		}
 		w.op = nil
 	}
-	if w.op == nil {
+	if w.op == nil || (op.IsEarlyBackup() && w.wasReplaced(ctx)) {
 		w.wake()
 		return busyPause
 	}
@@ -96,6 +96,13 @@ func (w *worker) runHandler(ctx context.Context, h Handler) time.Duration {
 		w.logError(ctx, "failed to end operation", err)
 	}
 	return busyPause
+}
+
+// wasReplaced reports whether another operation has begun just as the worker's own ended. The status must
+// then not say that the network has reached its desired state.
+func (w *worker) wasReplaced(ctx context.Context) bool {
+	now, err := w.m.o.Store.RunningOperation(ctx, w.id)
+	return err == nil && now != nil && now.ID != w.op.ID
 }
 
 // runAlongside runs do, which may take long, in another goroutine, and meanwhile keeps calling next
@@ -153,6 +160,9 @@ func (w *worker) keepHealthy(ctx context.Context) time.Duration {
 	if err := w.readDesired(ctx); err != nil {
 		w.logError(ctx, "failed to read network", err)
 		return idlePause
+	}
+	if op != nil && w.op != nil && w.op.ID != op.ID {
+		return busyPause // another operation has replaced this one, and its steps must be recorded there
 	}
 	w.op = nil // the steps are not part of the operation
 	return min(w.advance(ctx, true), model.StatusMaxAge/2)

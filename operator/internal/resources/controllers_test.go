@@ -416,6 +416,34 @@ func TestNetworkWaitsForReleaseAndBackup(t *testing.T) {
 	o.patch(old, `{"metadata":{"finalizers":null}}`)
 }
 
+func TestScheduleBeginsWhenTheServiceIsOpen(t *testing.T) {
+	dir, err := backup.OpenDir(t.TempDir())
+	if err != nil {
+		t.Fatal(err)
+	}
+	o := newOperator(t, true, backup.Policy{Named: map[string]backup.Store{"default": dir}})
+	close(o.hold)
+	plan := &v1alpha1.ScheduledBackup{ObjectMeta: metav1.ObjectMeta{Name: "rare"}, Spec: v1alpha1.ScheduledBackupSpec{
+		BackupSpec: v1alpha1.BackupSpec{Network: "bank"}, Schedule: "0 3 29 2 *",
+	}}
+	o.create(bank(), plan)
+	o.await("planned", func() bool {
+		return o.kinds("bank") == "create Succeeded" && o.get(plan, "rare") && plan.Status.NextTime != nil
+	})
+	if plan.Status.LastTime != nil {
+		t.Fatal("got a backup before the service was open")
+	}
+	n, _, err := o.NetworkAndOperation(t.Context(), o.id("bank"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	n.Status.ServiceStatus = "Open"
+	if err := o.PutStatus(t.Context(), n.ID, n.Status); err != nil {
+		t.Fatal(err)
+	}
+	o.await("the first backup", func() bool { return o.kinds("bank") == "create Succeeded, backup Succeeded" })
+}
+
 // TestBackupsRunOnceAndOnSchedule makes one backup, and those of a schedule.
 func TestBackupsRunOnceAndOnSchedule(t *testing.T) {
 	dir, err := backup.OpenDir(t.TempDir())

@@ -17,6 +17,8 @@ import (
 
 	meters "synod/internal/base/progress"
 	"synod/internal/managed/backup"
+	"synod/internal/managed/model"
+	"synod/internal/store/tables"
 	"synod/operator/api/v1alpha1"
 )
 
@@ -62,6 +64,14 @@ func (s *schedules) reconcile(ctx context.Context, key types.NamespacedName) (ag
 	if next.NextTime == nil { // it was suspended or invalid
 		next.Message = ""
 	}
+	wake := at
+	if due.IsZero() && o.Status.LastTime == nil { // the first backup waits only until it could be restored
+		if s.isOpen(ctx, o) {
+			due = since
+		} else {
+			wake = now.Add(openEvery)
+		}
+	}
 	if !due.IsZero() {
 		next.Message = ""
 		if i := slices.IndexFunc(made, func(b v1alpha1.Backup) bool { return b.Status.State != stateSucceeded && b.Status.State != stateFailed }); i >= 0 {
@@ -78,7 +88,16 @@ func (s *schedules) reconcile(ctx context.Context, key types.NamespacedName) (ag
 	if err := s.prune(ctx, o, made); err != nil {
 		s.log.WarnContext(ctx, "failed to remove old backups", "schedule", key.String(), "err", err.Error())
 	}
-	return max(at.Sub(s.now()), time.Millisecond), nil
+	return max(wake.Sub(s.now()), time.Millisecond), nil
+}
+
+// openEvery is the time between two checks whether a network can have its first backup.
+const openEvery = 5 * time.Second
+
+// isOpen reports whether the network of a schedule runs, and its members have their recovery shares.
+func (s *schedules) isOpen(ctx context.Context, o *v1alpha1.ScheduledBackup) bool {
+	n, _, err := s.NetworkAndOperation(ctx, identify(&o.ObjectMeta, o.Spec.Network))
+	return err == nil && n.Status.RunningState == model.RunningActive && n.Status.ServiceStatus == string(tables.ServiceOpen)
 }
 
 // parseSchedule reads a cron expression.

@@ -145,7 +145,11 @@ func (r *Runner) protect(ctx context.Context, id model.NetworkID, st backup.Stor
 
 // Name returns the name of the backup that an operation makes.
 func Name(n model.Network, op model.Operation) string {
-	return strings.ToLower(n.ID.Name) + "-" + op.StartedAt.UTC().Format(nameTime)
+	at := op.StartedAt
+	if op.IsEarlyBackup() { // a user's backup may follow it within the same second, and needs another name
+		at = at.Add(-time.Second)
+	}
+	return strings.ToLower(n.ID.Name) + "-" + at.UTC().Format(nameTime)
 }
 
 func (r *Runner) describeBackup(n model.Network) backup.About {

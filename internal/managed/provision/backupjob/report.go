@@ -94,8 +94,8 @@ func (r *Runner) scheduleFault(n model.Network, state backupState) model.Conditi
 	switch {
 	case state.failure != "":
 		return notRecent("BackupFailed", state.failure)
-	case n.Status.LastWholeBackup.IsZero() && s.whole.Share == "" && s.failure == "" && r.within(n.Status.MadeAt, 2*firstAfter):
-		return notRecent(model.ReasonFirstBackup, "the first whole backup begins a minute after the network was created")
+	case n.Status.LastWholeBackup.IsZero() && s.whole.Share == "" && s.failure == "" && r.within(n.Status.MadeAt, firstWithin):
+		return notRecent(model.ReasonFirstBackup, "the first whole backup is not finished yet")
 	case !s.covers(n): // see surveyFault
 	case s.unusable.Damage != "":
 		return damaged(s.unusable)

@@ -151,7 +151,7 @@ func TestBackupRecentFollowsTheSchedule(t *testing.T) {
 	t.Parallel()
 	g := newRig(t, model.BackupPolicy{Every: time.Hour})
 	g.after(0).shows("False FirstBackupPending")
-	g.after(2 * firstAfter).shows("False NoBackup")
+	g.after(firstWithin).shows("False NoBackup")
 	if !g.r.due(g.n) {
 		t.Error("the first backup is not due")
 	}

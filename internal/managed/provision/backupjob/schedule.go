@@ -17,11 +17,10 @@ import (
 const (
 	// scheduleEvery is the time between two checks for due work.
 	scheduleEvery = 2 * time.Second
-	// firstAfter is the age at which a network gets its first scheduled backup. Before that, the operation would be in
-	// the way of those that set the network up.
-	firstAfter = time.Minute
-	// scriptGap is how long a backup ahead of the schedule waits after another operation. That may be one of a script,
-	// whose next one would be refused.
+	// firstWithin is the age up to which a network without a backup raises no warning.
+	firstWithin = 2 * time.Minute
+	// scriptGap is how long a backup ahead of the schedule waits after an operation other than the creation. That may
+	// be one of a script, whose next one would end the backup.
 	scriptGap = 15 * time.Second
 	// scheduler is the caller in the records of the backups that the server starts itself.
 	scheduler = "schedule"
@@ -95,7 +94,7 @@ func (r *Runner) due(n model.Network) bool {
 		return false
 	}
 	if last.IsZero() && isOpen(n) {
-		return r.o.Now().Sub(n.Status.MadeAt) >= min(every, firstAfter)
+		return true
 	}
 	return r.o.Now().Sub(cmp.Or(last, n.Status.MadeAt)) >= every
 }
@@ -108,7 +107,8 @@ func (r *Runner) rested(ctx context.Context, n model.Network) bool {
 		r.o.Log.ErrorContext(ctx, "failed to read operations", "network", n.ID.Name, "err", err.Error())
 		return false
 	}
-	if r.aheadOfSchedule(n) && slices.ContainsFunc(operations, func(op model.Operation) bool { return r.within(op.EndedAt, scriptGap) }) {
+	justEnded := func(op model.Operation) bool { return op.Kind != model.KindCreate && r.within(op.EndedAt, scriptGap) }
+	if r.aheadOfSchedule(n) && slices.ContainsFunc(operations, justEnded) {
 		return false
 	}
 	recent := slices.DeleteFunc(operations, func(op model.Operation) bool {
@@ -129,7 +129,7 @@ func (r *Runner) aheadOfSchedule(n model.Network) bool {
 
 func (r *Runner) startScheduled(ctx context.Context, n model.Network) {
 	// Without a schedule, this replaces a backup that a user has made, and no retention may delete it.
-	input, err := json.Marshal(model.BackupInput{Scheduled: n.Desired.Backup.Every > 0})
+	input, err := json.Marshal(model.BackupInput{Scheduled: n.Desired.Backup.Every > 0, Early: r.aheadOfSchedule(n)})
 	if err != nil {
 		return
 	}

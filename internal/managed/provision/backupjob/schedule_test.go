@@ -66,3 +66,40 @@ func TestReplacedSnapshotsStayForARestore(t *testing.T) {
 		}
 	}
 }
+
+func TestFirstBackupBeginsAtCreationAndGivesWay(t *testing.T) {
+	t.Parallel()
+	g := newRig(t, model.BackupPolicy{Every: 24 * time.Hour})
+	store, err := model.OpenStore(t.Context(), filepath.Join(t.TempDir(), "server.db"), func() time.Time { return g.now })
+	g.must(err)
+	t.Cleanup(func() { _ = store.Close() })
+	g.Store = store
+	g.ops = []model.Operation{{Kind: model.KindCreate, EndedAt: g.now}}
+	g.n.Status.ServiceStatus = "Opening"
+	if g.r.due(g.n) {
+		t.Error("a backup is due before there are recovery shares")
+	}
+	g.n.Status.ServiceStatus = "Open"
+	if !g.r.due(g.n) || !g.r.rested(t.Context(), g.n) {
+		t.Fatal("the first backup does not begin when the service opens")
+	}
+	g.r.startScheduled(t.Context(), g.n)
+	g.r.startScheduled(t.Context(), g.n) // it does not give way to itself
+	first, err := store.Operations(t.Context(), g.n.ID, operationsSeen)
+	if err != nil || len(first) != 1 {
+		t.Fatalf("got %v, %v, want one operation", first, err)
+	}
+	own := model.Operation{Network: g.n.ID, Kind: model.KindBackup, RequestedBy: "token", Input: []byte("{}")}
+	g.must(store.StartOperation(t.Context(), &own))
+	if Name(g.n, own) == Name(g.n, first[0]) {
+		t.Error("two backups have the same name")
+	}
+	g.r = New(g.r.o)
+	if !g.after(time.Minute).r.due(g.n) {
+		t.Error("the first backup is forgotten after a restart")
+	}
+	g.backUp()
+	if g.after(0).r.due(g.n) {
+		t.Error("a second backup is due at once")
+	}
+}
