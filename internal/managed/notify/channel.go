@@ -34,6 +34,8 @@ type Channel struct {
 	// Kinds and Networks select notifications; empty: all.
 	Kinds    []string `json:"kinds,omitempty"`
 	Networks []string `json:"networks,omitempty"`
+
+	ofMember bool // it is a subscription
 }
 
 // Limits of channels.
@@ -82,6 +84,10 @@ func (c *Channel) check(g Guard) error {
 	if _, err := c.key(); err != nil && !unsigned {
 		return err
 	}
+	// A proxy resolves a name again, perhaps to an internal host. With HTTPS, that host gets no request.
+	if g.ofMember && u.Scheme != "https" && !g.lists(u.Hostname(), portOf(u)) {
+		return errInternal
+	}
 	return g.checkHost(u.Hostname(), portOf(u))
 }
 
@@ -100,6 +106,12 @@ func (c *Channel) key() ([]byte, error) {
 		return nil, errors.New("invalid secret of the webhook: use whsec_ and 24 to 64 random bytes in base64")
 	}
 	return key, nil
+}
+
+func newID() string {
+	id := make([]byte, 8)
+	_, _ = rand.Read(id) // never fails
+	return hex.EncodeToString(id)
 }
 
 func newSecret() string {
@@ -125,6 +137,9 @@ func (n *Notifier) mail() Mail {
 
 // guard returns the addresses that a channel may reach.
 func (n *Notifier) guard(c Channel) Guard {
+	if c.ofMember && c.URL != "" {
+		return n.memberGuard()
+	}
 	if c.Fixed || c.URL == "" && n.o.Mail.Server != "" {
 		return Guard{Anything: true} // the configuration names the address
 	}
@@ -150,13 +165,18 @@ func (n *Notifier) Channels() []ChannelView {
 	defer n.mu.Unlock()
 	out := []ChannelView{}
 	for _, c := range n.channels() {
-		v := ChannelView{ID: c.ID, Name: c.Name, Fixed: c.Fixed, Email: c.Email, Kinds: c.Kinds, Networks: c.Networks, Waiting: len(n.state.Waiting[c.ID]), Result: n.state.Results[c.ID]}
-		if u, err := url.Parse(c.URL); err == nil {
-			v.Host = u.Host
-		}
-		out = append(out, v)
+		out = append(out, n.view(c))
 	}
 	return out
+}
+
+// view needs mu.
+func (n *Notifier) view(c Channel) ChannelView {
+	v := ChannelView{ID: c.ID, Name: c.Name, Fixed: c.Fixed, Email: c.Email, Kinds: c.Kinds, Networks: c.Networks, Waiting: len(n.state.Waiting[c.ID]), Result: n.state.Results[c.ID]}
+	if u, err := url.Parse(c.URL); err == nil {
+		v.Host = u.Host
+	}
+	return v
 }
 
 // ErrInvalid is the kind of errors about a user's input.
@@ -190,9 +210,7 @@ func (n *Notifier) PutChannel(c Channel) (Channel, error) {
 	before := n.state.Channels
 	n.state.Channels = slices.Clone(before)
 	if i < 0 {
-		id := make([]byte, 8)
-		_, _ = rand.Read(id) // never fails
-		c.ID = hex.EncodeToString(id)
+		c.ID = newID()
 		n.state.Channels = append(n.state.Channels, c)
 	} else {
 		n.state.Channels[i] = c
@@ -226,18 +244,27 @@ func (n *Notifier) RemoveChannel(id string) error {
 func (n *Notifier) Test(ctx context.Context, id, link string) error {
 	n.mu.Lock()
 	all := n.channels()
+	n.mu.Unlock()
 	i := slices.IndexFunc(all, func(c Channel) bool { return c.ID == id })
 	if i < 0 {
-		n.mu.Unlock()
 		return fmt.Errorf("%w %.40q", model.ErrNotFound, id)
 	}
-	c := all[i]
+	return n.sendNow(ctx, all[i], Notification{
+		Title: "Test of the notification channel " + all[i].Name,
+		Text:  "If you can read this, notifications of the managed service reach you.", Link: link,
+	})
+}
+
+// sendNow makes one attempt to send a message that somebody waits for.
+func (n *Notifier) sendNow(ctx context.Context, c Channel, note Notification) error {
+	note.ID = "test-" + rand.Text()
+	note.State = Began
+	note.Kind = KindTest
+	note.At = time.Now().UTC()
+	n.mu.Lock()
 	m := n.mail()
 	n.mu.Unlock()
-	err := c.send(ctx, m, n.guard(c), Notification{
-		ID: "test-" + rand.Text(), State: Began, Kind: KindTest, At: time.Now().UTC(), Title: "Test of the notification channel " + c.Name,
-		Text: "If you can read this, notifications of the managed service reach you.", Link: link,
-	})
+	err := n.shownError(ctx, c, c.send(ctx, m, n.guard(c), note))
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	n.note(ctx, c, err)

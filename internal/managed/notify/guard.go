@@ -34,6 +34,8 @@ type Guard struct {
 	// Anything allows every address.
 	Anything bool
 
+	ofMember bool // private networks are not allowed either
+
 	dialer transport.Dialer                                                      // knows the proxy
 	lookup func(ctx context.Context, network, host string) ([]netip.Addr, error) // nil: the system's
 	roots  *x509.CertPool                                                        // nil: the system's
@@ -46,12 +48,38 @@ var cloudServices = []netip.Prefix{netip.MustParsePrefix("fd00:ec2::/32"), netip
 // nat64 has the addresses that a gateway translates to IPv4 (RFC 6052).
 var nat64 = netip.MustParsePrefix("64:ff9b::/96")
 
-// public reports whether an address is one of another machine.
-func public(ip netip.Addr) bool {
+// plain returns the IPv4 address that an IPv6 address stands for, or else the address without its zone.
+func plain(ip netip.Addr) netip.Addr {
 	ip = ip.Unmap().WithZone("")
 	if nat64.Contains(ip) {
 		ip = netip.AddrFrom4([4]byte(ip.AsSlice()[12:]))
 	}
+	return ip
+}
+
+// reserved are the ranges, besides the private ones, that can lead into the server's own network.
+var reserved = []netip.Prefix{
+	netip.MustParsePrefix("0.0.0.0/8"),
+	netip.MustParsePrefix("100.64.0.0/10"),    // carriers, clusters and VPNs
+	netip.MustParsePrefix("168.63.129.16/32"), // Azure's host
+	netip.MustParsePrefix("192.0.0.0/24"),
+	netip.MustParsePrefix("198.18.0.0/15"),
+	netip.MustParsePrefix("240.0.0.0/4"),
+	netip.MustParsePrefix("2001::/32"), // Teredo and 6to4 contain IPv4 addresses
+	netip.MustParsePrefix("2002::/16"),
+}
+
+var globalIPv6 = netip.MustParsePrefix("2000::/3")
+
+// internal reports whether an address belongs to a private network.
+func internal(ip netip.Addr) bool {
+	ip = plain(ip)
+	return ip.IsPrivate() || (ip.Is6() && !globalIPv6.Contains(ip)) || slices.ContainsFunc(reserved, func(p netip.Prefix) bool { return p.Contains(ip) })
+}
+
+// public reports whether an address is one of another machine.
+func public(ip netip.Addr) bool {
+	ip = plain(ip)
 	if slices.ContainsFunc(cloudServices, func(p netip.Prefix) bool { return p.Contains(ip) }) {
 		return false
 	}
@@ -78,16 +106,33 @@ func own(ip netip.Addr) bool {
 // they are resolved.
 func (g Guard) checkHost(host, port string) error {
 	if ip, err := netip.ParseAddr(host); err == nil && !g.allows(host, port, ip) {
-		return errGuarded(net.JoinHostPort(host, port))
+		return g.refusal(net.JoinHostPort(host, port))
 	}
 	return nil
 }
 
 func (g Guard) allows(host, port string, ip netip.Addr) bool {
-	return g.Anything || slices.Contains(g.Allowed, net.JoinHostPort(host, port)) || public(ip)
+	if g.Anything || g.lists(host, port) {
+		return true
+	}
+	if g.ofMember && internal(ip) {
+		return false
+	}
+	return public(ip)
 }
 
-func errGuarded(address string) error {
+func (g Guard) lists(host, port string) bool {
+	return slices.Contains(g.Allowed, net.JoinHostPort(host, port))
+}
+
+// errInternal is the refusal for a member.
+var errInternal = errors.New("a member's webhook needs HTTPS and a public address. " +
+	"For another one, ask the administrator to add its host:port to notifications.allowForMembers in the server's configuration")
+
+func (g Guard) refusal(address string) error {
+	if g.ofMember {
+		return errInternal
+	}
 	return fmt.Errorf("notifications may not go to %s: it is this machine, or a link-local address. To allow it, add it to notifications.allow in the server's configuration", address)
 }
 
@@ -117,8 +162,11 @@ func (g Guard) proxyFor(ctx context.Context, scheme, address string) (*url.URL, 
 		g.lookup = net.DefaultResolver.LookupNetIP
 	}
 	ips, _ := g.lookup(ctx, "ip", host)
+	if g.ofMember && len(ips) == 0 && !g.lists(host, port) { // the proxy may know it as an internal name
+		return nil, errInternal
+	}
 	if slices.ContainsFunc(ips, func(ip netip.Addr) bool { return !g.allows(host, port, ip) }) {
-		return nil, errGuarded(address)
+		return nil, g.refusal(address)
 	}
 	return proxy, nil
 }
@@ -177,7 +225,7 @@ func (g Guard) dialDirectly(ctx context.Context, network, address string) (net.C
 			return err
 		}
 		if !g.allows(host, port, to.Addr()) {
-			return errGuarded(address)
+			return g.refusal(address)
 		}
 		return nil
 	}}

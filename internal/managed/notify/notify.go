@@ -99,7 +99,9 @@ type Options struct {
 	Channels []Channel
 	// Guard decides which addresses the channels of pages may reach.
 	Guard Guard
-	Log   *slog.Logger
+	// AllowedForMembers has the internal addresses, host:port, that the webhooks of members may reach.
+	AllowedForMembers []string
+	Log               *slog.Logger
 }
 
 // Notifier stores and delivers notifications. Several goroutines may use it.
@@ -122,6 +124,10 @@ type State struct {
 	Waiting  map[string][]delivery `json:"waiting,omitempty"` // by channel, oldest first
 	Sent     []string              `json:"sent,omitempty"`    // ID and state of accepted notifications, oldest first
 	Results  map[string]Result     `json:"results,omitempty"` // by channel
+
+	// Subscriptions are not among Channels, where an earlier release would give them an administrator's reach.
+	Subscriptions []subscription `json:"subscriptions,omitempty"`
+	Requested     []requested    `json:"requested,omitempty"`
 }
 
 // delivery is a notification that waits for a channel.
@@ -180,10 +186,10 @@ func (n *Notifier) Send(note Notification) error {
 	n.state.Sent = append(n.state.Sent, key)
 	n.state.Sent = n.state.Sent[max(len(n.state.Sent)-sentMax, 0):]
 	now := time.Now()
-	for _, c := range n.channels() {
+	for _, c := range n.receivers() {
 		if c.wants(note) {
 			queue := append(slices.Clone(n.state.Waiting[c.ID]), delivery{Notification: note, Accepted: now, Due: now})
-			n.state.Waiting[c.ID] = queue[max(len(queue)-queueMax, 0):]
+			n.state.Waiting[c.ID] = queue[max(len(queue)-c.queueMax(), 0):]
 		}
 	}
 	n.save()
@@ -204,8 +210,26 @@ func shorten(s string) string {
 	return s[:textMax] + "…"
 }
 
-// channels returns all channels. The caller holds mu.
+// channels returns the channels of administrators. The caller holds mu.
 func (n *Notifier) channels() []Channel { return slices.Concat(n.o.Channels, n.state.Channels) }
+
+// receivers returns the channels and the confirmed subscriptions. The caller holds mu.
+func (n *Notifier) receivers() []Channel {
+	all := n.channels()
+	for _, s := range n.state.Subscriptions {
+		if s.Code == "" {
+			all = append(all, s.channel())
+		}
+	}
+	return all
+}
+
+func (c *Channel) queueMax() int {
+	if c.ofMember {
+		return subscriptionQueueMax
+	}
+	return queueMax
+}
 
 // write stores the state. The caller holds mu.
 func (n *Notifier) write() error { return n.o.Document.Save(n.state) }
@@ -280,15 +304,16 @@ func (n *Notifier) due() []Channel {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	var out []Channel
-	all := n.channels()
-	for _, c := range all {
+	exists := map[string]bool{}
+	for _, c := range n.receivers() {
+		exists[c.ID] = true
 		if queue := n.state.Waiting[c.ID]; len(queue) > 0 && !n.sending[c.ID] && !time.Now().Before(queue[0].Due) {
 			n.sending[c.ID] = true
 			out = append(out, c)
 		}
 	}
 	maps.DeleteFunc(n.state.Waiting, func(id string, _ []delivery) bool {
-		return !slices.ContainsFunc(all, func(c Channel) bool { return c.ID == id })
+		return !exists[id]
 	})
 	return out
 }
@@ -314,7 +339,7 @@ func (n *Notifier) deliver(ctx context.Context, c Channel) {
 	if ctx.Err() != nil && err != nil || len(queue) == 0 || queue[0].ID != d.ID || queue[0].State != d.State {
 		return
 	}
-	n.note(ctx, c, err)
+	n.note(ctx, c, n.shownError(ctx, c, err))
 	switch {
 	case err == nil || errors.Is(err, errSomeRefused):
 		n.state.Waiting[c.ID] = queue[1:]

@@ -2,6 +2,7 @@ package portal
 
 import (
 	"bytes"
+	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -96,23 +97,36 @@ func changeAlerts[Out any](p *Portal, what string, do func(r *http.Request, allo
 			scope = n.ID.ResourceID()
 			return n.Instance(), p.allow(r.Context(), model.Operate, actionAlerts, scope)
 		})
-		switch {
-		case errors.Is(err, alerts.ErrInvalid), errors.Is(err, notify.ErrInvalid):
-			err = &problem{http.StatusBadRequest, "InvalidInput", strings.ToUpper(err.Error()[:1]) + err.Error()[1:] + "."}
-		case errors.Is(err, model.ErrNotFound):
-			err = &problem{http.StatusNotFound, "NotFound", "It no longer exists."}
-		}
-		status, result := http.StatusOK, "200"
-		if err != nil {
-			own := problemOf(err)
-			status, result = own.status, strconv.Itoa(own.status)+" "+own.code
-		}
-		p.c.ARM.RecordResult(r.Context(), status, model.AuditEntry{
-			Principal: who.who.Name, Action: model.ProviderName + "/alerts/" + what, Target: scope, Result: result, RequestID: who.request,
+		return out, p.recordAlertChange(r.Context(), err, model.AuditEntry{
+			Principal: who.who.Name, Action: model.ProviderName + "/alerts/" + what, Target: scope, RequestID: who.request,
 		})
-		return out, err
 	})
 }
+
+// recordAlertChange adds the result of a change to the audit log, and returns its error as users see it.
+func (p *Portal) recordAlertChange(ctx context.Context, err error, entry model.AuditEntry) error {
+	switch {
+	case errors.Is(err, alerts.ErrInvalid), errors.Is(err, notify.ErrInvalid):
+		err = &problem{http.StatusBadRequest, "InvalidInput", sentenceOf(err)}
+	case errors.Is(err, notify.ErrTooMany):
+		err = &problem{http.StatusTooManyRequests, "TooManyRequests", sentenceOf(err)}
+	case errors.Is(err, notify.ErrNotDelivered):
+		err = &problem{http.StatusBadGateway, "NotDelivered", sentenceOf(err)}
+	case errors.Is(err, model.ErrNotFound):
+		err = &problem{http.StatusNotFound, "NotFound", "It no longer exists."}
+	}
+	status := http.StatusOK
+	entry.Result = "200"
+	if err != nil {
+		own := problemOf(err)
+		status = own.status
+		entry.Result = strconv.Itoa(own.status) + " " + own.code
+	}
+	p.c.ARM.RecordResult(ctx, status, entry)
+	return err
+}
+
+func sentenceOf(err error) string { return strings.ToUpper(err.Error()[:1]) + err.Error()[1:] + "." }
 
 func read[T any](r *http.Request) (v T, err error) {
 	body, err := io.ReadAll(r.Body)

@@ -60,3 +60,19 @@ func (p *Portal) ownChallenge(r *http.Request, proof *azure.KeyProof) (string, e
 	}
 	return challenge, nil
 }
+
+// provenKey returns the key that has signed a new challenge of this server.
+func (p *Portal) provenKey(r *http.Request, proof *azure.KeyProof) (azure.Key, error) {
+	challenge, err := p.ownChallenge(r, proof)
+	if err != nil {
+		return azure.Key{}, err
+	}
+	key, err := proof.Check()
+	if err != nil {
+		return azure.Key{}, err
+	}
+	if !p.spend(challenge) {
+		return azure.Key{}, &problem{http.StatusUnauthorized, "ChallengeExpired", "The signature is older than five minutes, or was used before. Try again."}
+	}
+	return key, nil
+}

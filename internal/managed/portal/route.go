@@ -62,7 +62,7 @@ func (h handler) withQuery(names ...string) handler {
 
 // openRoutes need no session.
 func (p *Portal) openRoutes() map[string]handler {
-	return map[string]handler{
+	all := map[string]handler{
 		"GET /portal/v1/session":      returns(p.session),
 		"POST /portal/v1/session":     returns(p.signIn).reads(credentials{}),
 		"DELETE /portal/v1/session":   noContent(p.signOut),
@@ -73,6 +73,8 @@ func (p *Portal) openRoutes() map[string]handler {
 		"POST /portal/v1/attempts":    returns(p.attempt),
 		"GET /portal/v1/audit-record": streams("application/json", p.auditRecord).withQuery("address"),
 	}
+	maps.Copy(all, p.subscriptionRoutes())
+	return all
 }
 
 // sessionRoutes need a session.

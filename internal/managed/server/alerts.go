@@ -48,7 +48,7 @@ func (s *Server) openAlerts(ctx context.Context, r *running) error {
 		return err
 	}
 	c := s.Config.Notifications
-	o := notify.Options{Document: r.store.Document("notifications"), Guard: notify.Guard{Allowed: c.Allow}, Log: s.log}
+	o := notify.Options{Document: r.store.Document("notifications"), Guard: notify.Guard{Allowed: c.Allow}, AllowedForMembers: c.AllowForMembers, Log: s.log}
 	if c.Email.Server != "" {
 		if o.Mail, err = s.mail(); err != nil {
 			return err
@@ -69,7 +69,7 @@ func (s *Server) openAlerts(ctx context.Context, r *running) error {
 	}
 	r.votes, err = votes.New(ctx, votes.Options{
 		Document: r.store.Document("votes"), Calls: r.store.Document("recoveries"),
-		Decisions: r.decisions, Notify: r.notifier.Send, Portal: options.Portal, Log: s.log,
+		Decisions: r.decisions, Subscriptions: r.notifier, Notify: r.notifier.Send, Portal: options.Portal, Log: s.log,
 		Polling: func(ctx context.Context) []client.Option { return r.networks.Polling(ctx) },
 		Networks: func(ctx context.Context, f model.Filter) ([]model.Network, error) {
 			return r.networks.Store.Networks(ctx, f)

@@ -121,6 +121,8 @@ type Config struct {
 			Secret string `json:"secret"` // whsec_ and random bytes in base64
 		} `json:"webhooks"`
 		Allow []string `json:"allow"` // host:port on this machine, or link-local, that channels of the portal may use
+		// AllowForMembers has each host:port that webhooks of members may use although it is internal, or lacks HTTPS.
+		AllowForMembers []string `json:"allowForMembers"`
 	} `json:"notifications"`
 	// Backup lists the allowed backup stores.
 	Backup struct {

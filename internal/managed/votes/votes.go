@@ -39,6 +39,8 @@ type Options struct {
 	Notify func(notify.Notification) error
 	Portal string // address for links, which ends with a slash; "" without a portal
 	Log    *slog.Logger
+	// Subscriptions has those of members, which the Watcher ends when they leave; nil: there are none.
+	Subscriptions *notify.Notifier
 	// Polling returns the options that mark a client's reads as the server's own; nil: there are none.
 	Polling func(context.Context) []client.Option
 }
@@ -93,10 +95,12 @@ func (w *Watcher) Run(ctx context.Context) error {
 }
 
 func (w *Watcher) round(ctx context.Context) error {
+	subscribers := w.subscribers()
 	networks, err := w.o.Networks(ctx, model.Filter{})
 	if err != nil {
 		return err
 	}
+	w.unsubscribeDeleted(subscribers, networks)
 	callErr := w.callMembers(networks)
 	var asking sync.WaitGroup
 	slots, exists := make(chan struct{}, askingMax), map[string]bool{}
@@ -110,7 +114,7 @@ func (w *Watcher) round(ctx context.Context) error {
 		// Goroutines: one for each network, with a timeout. round waits.
 		asking.Go(func() {
 			defer func() { <-slots }()
-			if err := w.follow(ctx, n, c); err != nil { // alerts tell of networks that do not respond
+			if err := w.follow(ctx, n, c, subscribers[n.Instance()]); err != nil { // alerts tell of networks that do not respond
 				w.o.Log.DebugContext(ctx, "failed to follow the proposals of a network", "network", n.ID.Name, "err", err.Error())
 			}
 		})
@@ -135,10 +139,15 @@ func (w *Watcher) store(exists map[string]bool) error {
 }
 
 // follow tells of the proposals of a network that have begun or ended since the last round.
-func (w *Watcher) follow(ctx context.Context, n model.Network, c *client.Client) error {
+func (w *Watcher) follow(ctx context.Context, n model.Network, c *client.Client, subscribers []notify.Subscriber) error {
 	ctx, cancel := context.WithTimeout(ctx, askTimeout)
 	defer cancel()
 	listed, err := c.Proposals(ctx)
+	if err != nil {
+		return err
+	}
+	// After reading the proposals, so that a key hears of none that was made after its removal.
+	err = w.unsubscribeFormer(ctx, n, c, subscribers)
 	if err != nil {
 		return err
 	}

@@ -22,7 +22,7 @@ export const withdraw = (n: Network, id: string) => arm('DELETE', `${armPath(n)}
 
 const hashes: Record<string, string> = { 'P-256': 'SHA-256', 'P-384': 'SHA-384', 'P-521': 'SHA-512' }
 
-async function prove(key: Held): Promise<schema.KeyProof> {
+export async function prove(key: Held): Promise<schema.KeyProof> {
   await askToUnlock(key) // first, because a challenge expires
   const { challenge } = await get<schema.NewChallenge>(`${v1}/challenge`)
   const encryptionKey = key.encryptionKey ?? ''

@@ -29,6 +29,7 @@ import { Crumb, type PageProps } from '../../network/page'
 import { CreateLink } from '../../network/rights'
 import { ready } from '../../network/state'
 import { tallyLines, useVotes, type Tally } from '../../network/tally'
+import { NotifyMe } from '../monitor/subscriptions'
 
 export const tones: Record<string, Tone> = {
   Open: 'attention',
@@ -83,6 +84,7 @@ export function Proposals(page: PageProps) {
         crumb={<Crumb n={n} />}
         actions={
           <>
+            <NotifyMe n={n} />
             <Export network={n.name} disabled={!first?.total} />
             <CreateLink why={n.refused?.govern} href={`/networks/${n.name}/proposals/new`}>
               New proposal

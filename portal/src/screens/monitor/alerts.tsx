@@ -308,7 +308,9 @@ function Receivers({ d, add, mail }: { d: All; add: () => void; mail: () => void
         id={c => c.id}
         empty={
           <EmptyState slim>
-            {d.refusal ? 'Only users who may read the whole service see the receivers.' : 'Nobody is told of alerts.'}
+            {d.refusal
+              ? 'Only users who may read the whole service see the receivers. Members choose “Notify me” under their network’s Proposals.'
+              : 'Nobody is told of alerts.'}
           </EmptyState>
         }
         columns={[
