@@ -66,6 +66,7 @@ signed; see synod proposal submit.`,
 			return err
 		}
 		warnOfFreezing(ctx, env, cl, body)
+		propose.ShowMargins(ctx, env.Stderr, cl, body)
 		var prop *client.Proposal
 		if *vote {
 			prop, err = propose.Decide(ctx, cmd, cl, members, body)

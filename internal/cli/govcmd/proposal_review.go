@@ -117,6 +117,7 @@ func (r *review) print(ctx context.Context, w io.Writer, full bool) error {
 	_, _ = fmt.Fprint(w, notecmd.SourceLines(r.Notes, r.body))
 	if r.State == client.ProposalOpen {
 		r.printUpgrade(w)
+		propose.ShowMargins(ctx, w, r.client, r.body)
 	}
 	return nil
 }

@@ -48,7 +48,7 @@ export function Preview({
           <EmptyState slim>Complete a form to see what would change.</EmptyState>
         )}
       </Panel>
-      {asked && <Margins network={n.name} actions={shown} />}
+      {asked && !(q.data && 'refused' in q.data) && <Margins network={n.name} actions={shown} />}
       {asked &&
         (q.data && 'refused' in q.data ? (
           <Notice tone="failed">
