@@ -36,7 +36,7 @@ async function toDos() {
   await me.sees(trap)
   assert.equal(await page.getByText('The key of alice has no copy').count(), 0)
   await page.getByText(/No recent backup|There is no backup/).waitFor({ state: 'detached', timeout: 180000 })
-  await me.sees('by schedule')
+  await page.getByRole('link', { name: 'never', exact: true }).waitFor({ state: 'detached' }) // the last backup
   // The status of a network without a schedule has neither a backup nor a condition about it.
   await page.route(/\/v1\/networks\/bank$/, async route => {
     const json = await (await route.fetch()).json()

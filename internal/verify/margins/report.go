@@ -119,14 +119,13 @@ func (s State) assumptions() (lines []string) {
 // warnings returns the dangers of a state. The one about lost keys comes first.
 func (s State) warnings() (all []string) {
 	m := s.Margin()
-	const forGood = "if its nodes then stop, as in a reboot, members can never recover the service or its private data. "
 	switch {
 	case m.Recovery() < 0:
 		all = append(all, "Too few members are active to recover the service. "+s.remedy())
 	case m.Votes == 0:
-		all = append(all, "One lost key can end this network: no proposal passes without it, and "+forGood+s.remedy())
+		all = append(all, "One lost key can end this network: without it, no proposal passes, and members cannot recover the service after an outage. "+s.remedy())
 	case m.Shares == 0:
-		all = append(all, "One lost key can end this network: "+forGood+s.remedy())
+		all = append(all, "One lost key can end this network: without its share, members cannot recover the private data after an outage. "+s.remedy())
 	}
 	operatorOpens := func(x Member) bool {
 		return tables.IsOperator(x.Data) && x.holdsShare() && (s.Threshold == 1 || x.isOwner())

@@ -15,9 +15,10 @@ type Subscription = schema.NotifySubscriptionView
 // NotifyMe is shown to who has signed in with a member's key, or has one in this browser.
 export function NotifyMe({ n }: { n: api.Network }) {
   const [open, setOpen] = useState(false)
-  const { held, members } = useMembers(n.name)
+  const { held, members, error } = useMembers(n.name)
   const who = useQuery({ queryKey: ['session'], queryFn: api.session, enabled: false }).data?.who
-  const signedInAsMember = members.some(m => who === `key:${m.memberId}`)
+  // A network that is down lists no members, but they must be able to stop its alerts.
+  const signedInAsMember = error ? !!who?.startsWith('key:') : members.some(m => who === `key:${m.memberId}`)
   if (!signedInAsMember && !held.length) return null
   return (
     <>
