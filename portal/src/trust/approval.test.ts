@@ -2,7 +2,7 @@
 import { beforeEach, expect, test, vi } from 'vitest'
 import { utf8 } from '../crypto/bytes'
 import { parse } from '../crypto/cose'
-import { hold, makeMember } from '../crypto/keys'
+import { hold, makeMember, type Held } from '../crypto/keys'
 import { fingerprintOf } from '../crypto/x509'
 import { reopen } from '../intents'
 import { carryOn, setApproval } from './approval'
@@ -136,4 +136,13 @@ test('the pin moves only with the member’s own succession', async () => {
   expect(changePin).not.toHaveBeenCalled()
   await step()
   expect(changePin.mock.calls[0]![1]()).toMatchObject({ key: next.key, approved: true })
+})
+
+test('with a locked key, an approval waits, and goes on after unlocking', async () => {
+  const locked = vi.spyOn(alice as Held, 'signer', 'get').mockReturnValue(undefined)
+  expect(await step()).toContain('is locked')
+  expect(submit).not.toHaveBeenCalled()
+  locked.mockRestore()
+  expect(await step()).toBe('')
+  expect(submit).toHaveBeenCalledTimes(1)
 })

@@ -1,6 +1,6 @@
 // The order of storing and signing, and who gets a signature without a dialog. e2e/portal has the real decisions.
 import { beforeEach, expect, test, vi } from 'vitest'
-import { hold, makeMember } from '../crypto/keys'
+import { hold, makeMember, type Held } from '../crypto/keys'
 import { allowSuccession, signAllowed, signSuccession } from './sign'
 import { Refused } from './tasks'
 
@@ -75,4 +75,14 @@ test('a loss is left to the member', async () => {
   await signAllowed('bank', present)
   await signAllowed('bank', present)
   expect(submit).not.toHaveBeenCalled()
+})
+
+test('with a locked key, the succession waits, and is signed after unlocking', async () => {
+  await allowSuccession('bank', present, alice.memberId)
+  const locked = vi.spyOn(alice as Held, 'signer', 'get').mockReturnValue(undefined)
+  await expect(signAllowed('bank', present)).rejects.toThrow('is locked')
+  expect(putRecord).not.toHaveBeenCalled()
+  locked.mockRestore()
+  await signAllowed('bank', present)
+  expect(submit).toHaveBeenCalledTimes(1)
 })
