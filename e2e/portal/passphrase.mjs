@@ -24,9 +24,8 @@ export function typeWhenAsked(passphrase) {
 
 // pressToSign presses a button that signs. A member who has just typed the passphrase presses Enter for the main one.
 export async function pressToSign(button) {
-  await button.waitFor()
+  await button.and(button.page().getByRole('button', { disabled: false })).waitFor() // a trial click would count as a step
   const field = button.page().locator('form[data-unlock="with action"] input')
   const byEnter = (await field.count()) === 1 && (await button.getAttribute('class')).includes('primary')
-  await button.click({ trial: byEnter })
-  if (byEnter) await field.press('Enter')
+  await (byEnter ? field.press('Enter') : button.click())
 }
