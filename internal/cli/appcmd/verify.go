@@ -69,6 +69,7 @@ context's key is never used for it. For a CI job, see synod app ci-key add.`,
 		if err != nil {
 			return err
 		}
+		n.SignsNothing = signer == nil // a mere check keeps its time limit, and saves no anchor
 		built, source, err := rebuild(cmd.Context(), a[0])
 		if err != nil {
 			return err
