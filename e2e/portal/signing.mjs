@@ -141,6 +141,7 @@ async function blockedTunnel() {
   await page.getByRole('img', { name: /^Verified.*signed by the key/ }).waitFor()
   await button('Write a ballot').click()
   await dialog.getByText(/could count for another proposal.*It can stop that one.*Reported cause: “BLOCKED”/).waitFor()
+  await button('Sign and send', dialog).click({ trial: true }) // it waits for the list of actions
   assert.ok(await button('Sign and send', dialog).isEnabled(), 'a vote against needs no node')
   for (const script of ['return true', 'return 1 > 0']) {
     await dialog.getByLabel('Ballot').fill(`export function vote() { ${script} }`)
