@@ -104,6 +104,7 @@ async function sharedRisk() {
   const sent = alice.requests.map(r => r.postData() + (r.url().includes('/tunnels/') && atob(r.postDataJSON()?.data ?? '')))
   assert.doesNotMatch(sent.join(), /PRIVATE KEY|Sample company/)
   await takePart()
+  assert.equal(await page.getByText('is not in the charter').count(), 0)
 
   await button('Dismiss').click()
   await heading('Get started').waitFor({ state: 'detached' })

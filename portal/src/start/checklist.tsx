@@ -13,6 +13,7 @@ import type { PageProps } from '../network/page'
 import { outage, ready } from '../network/state'
 import { SignDialog } from '../signing/dialog'
 import { toSign } from '../signing/message'
+import { useConfirmation } from '../trust/upkeep'
 import { Button, Glyph, Panel, ProblemView, Status } from '../ui/ui'
 import { isSampleUser, type Example, type Vote } from './example'
 import { fourEyes } from './four_eyes'
@@ -62,9 +63,13 @@ function useFacts(n: api.Network, marks?: Marks) {
 }
 
 export const Checklist = ({ n, trust }: PageProps) =>
-  trust.state === 'pinned' && ready(n) > 0 && !outage(n) && !n.refused?.govern ? <FirstSteps n={n} /> : null
+  trust.state === 'pinned' && ready(n) > 0 && !outage(n) && !n.refused?.govern ? (
+    <FirstSteps n={n} trust={trust} />
+  ) : null
 
-function FirstSteps({ n }: { n: api.Network }) {
+function FirstSteps({ n, trust }: PageProps) {
+  // Sample data that came before this comparison would be reported as a difference from the charter.
+  const compared = useConfirmation({ n, trust }).isFetched
   const [marks, mark] = useMarks(n)
   const facts = useFacts(n, marks)
   const [vote, setVote] = useState<Vote>()
@@ -75,7 +80,7 @@ function FirstSteps({ n }: { n: api.Network }) {
     openStep(open),
     ...(example
       ? [
-          sampleStep(example, progress, () => add.isPending || add.mutate(example)),
+          sampleStep(example, progress, compared, () => add.isPending || add.mutate(example)),
           pageStep(n, example, !!(example.participation ? facts?.hasUsers : marks?.visited), () =>
             mark({ visited: true }),
           ),
@@ -141,14 +146,19 @@ const openStep = (done: boolean): Step => ({
   done,
 })
 
-function sampleStep(example: Example, progress: ReturnType<typeof useProgress>, add: () => void): Step {
+function sampleStep(
+  example: Example,
+  progress: ReturnType<typeof useProgress>,
+  compared: boolean,
+  add: () => void,
+): Step {
   const { removal, waiting, vote, failure } = progress.data ?? {}
   const action = progress.isFetching ? (
     <span role="status">
       <Status tone="working">Calling the application…</Status>
     </span>
   ) : (
-    <Button kind="primary" disabled={!progress.isSuccess} onPress={add}>
+    <Button kind="primary" disabled={!progress.isSuccess || !compared} onPress={add}>
       Add sample data
     </Button>
   )

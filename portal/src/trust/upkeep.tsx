@@ -47,11 +47,14 @@ function useOnceOpen(p: PageProps, name: string, task: (network: string, service
   })
 }
 
+// useConfirmation has a node confirm what the managed service relayed when the member was activated.
+export const useConfirmation = (p: PageProps) => useOnceOpen(p, 'confirm activation', confirm)
+
 export function Upkeep(p: PageProps) {
   const [path] = useLocation()
   const { data } = useFileState(p)
   const state = p.trust.state === 'pinned' ? data : undefined
-  const { error: unconfirmed, refetch } = useOnceOpen(p, 'confirm activation', confirm)
+  const { error: unconfirmed, refetch } = useConfirmation(p)
   const until = useSyncExternalStore(onLockChange, unlockedUntil) // so that an unlocked key signs at once
   const unsigned = useOnceOpen(p, `sign succession ${until}`, signAllowed).error
   const keys = useBrowserKeys()
