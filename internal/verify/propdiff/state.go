@@ -232,6 +232,8 @@ func (c *copier) members() error {
 		c.raw(tables.MemberCerts, m.ID, []byte(m.Certificate))
 		if m.EncryptionKey != "" {
 			c.raw(tables.MemberEncryptionKeys, m.ID, []byte(m.EncryptionKey))
+		} else {
+			m.RecoveryRole = "" // the API reports NonParticipant, but the row has no role
 		}
 		if err := c.json(tables.Members, m.ID, tables.MemberInfo{MemberData: m.Data, RecoveryRole: m.RecoveryRole, Status: m.Status}); err != nil {
 			return err

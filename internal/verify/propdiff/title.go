@@ -1,6 +1,7 @@
 package propdiff
 
 import (
+	"cmp"
 	"context"
 	_ "embed" // titles.json
 	"encoding/json"
@@ -62,7 +63,7 @@ func (s *State) Title(body []byte) string {
 	tx := s.store.Begin()
 	defer tx.Release()
 	row, _ := tx.Get(tables.Constitution, tables.UnitKey())
-	return DescribedInRow(row).Title(body, s.Names())
+	return cmp.Or(ReplacementTitle(s.Replacement(body)), DescribedInRow(row).Title(body, s.Names()))
 }
 
 // DescribedInRow is DescribedIn for the value in the constitution's table.
