@@ -143,7 +143,7 @@ func remedyOf(out keeper.Outcome, dir, url string) string {
 	case keeper.RemedyHelper:
 		return "find the cause with synod member check-key, as the user that runs the keeper. After a wrong PIN, restart the keeper"
 	case keeper.RemedySetup:
-		return "stop the keeper. If you still want one, run synod keeper setup again"
+		return "stop the keeper. If you still want one, run synod keeper setup again; with a new member key, use a new --dir"
 	default:
 		return "make room on the disk of " + dir + ", or repair the file that the keeper's warning names. It then goes on by itself"
 	}

@@ -234,7 +234,8 @@ func (k *Keeper) whileRunning(ctx context.Context, out *Outcome, poll monitor.Ou
 	}
 	k.mandate.Revoked = err != nil
 	if k.mandate.Revoked {
-		out.take(errRevoked)
+		// The replacement of its member's key also raises an alert, but accepting that would not help.
+		out.State, out.Reason, out.Remedy = delegation.Blocked, errRevoked.text, errRevoked.remedy
 	}
 	out.take(k.saveMandate())
 }
