@@ -59,6 +59,7 @@ type InvitationRequest struct {
 	Recovery *bool  `json:"recovery,omitempty"` // whether the member shall hold a recovery share; nil is yes
 	Days     int    `json:"days,omitempty"`     // until the invitation expires; 0 is the default
 	Purpose  string `json:"purpose,omitempty"`  // what the network does, for the invited
+	Replaces string `json:"replaces,omitempty"` // ID of the member whose key the new one shall replace
 }
 
 // Invitation is an invitation. Only the response to its creation has the link.

@@ -34,6 +34,7 @@ type Config struct {
 	Authority  []byte // CA certificates of the server, PEM; nil for the system's
 	Token      string // sent as a bearer token; "" for none
 	APIVersion string // for calls without their own
+	Origin     string // sent as the header Origin, which the portal needs of a call without a token
 
 	// Warn, if set, gets the server's first warning, such as that the token ends soon.
 	Warn func(text string)
@@ -106,6 +107,7 @@ type Response struct {
 	Status    int
 	ETag      string
 	Operation string // address of the operation that the request started, or ""
+	TLS       *tls.ConnectionState
 	RequestID string
 }
 
@@ -176,6 +178,9 @@ func (c *Client) Do(ctx context.Context, call Call, out any) (*Response, error) 
 	if c.cfg.Token != "" {
 		req.Header.Set("Authorization", "Bearer "+c.cfg.Token)
 	}
+	if c.cfg.Origin != "" {
+		req.Header.Set("Origin", c.cfg.Origin)
+	}
 	var sent atomic.Bool // read while the transport may still write
 	resp, err := c.http.Do(req.WithContext(httptrace.WithClientTrace(ctx, &httptrace.ClientTrace{WroteHeaders: func() { sent.Store(true) }})))
 	if errors.As(err, new(*tls.CertificateVerificationError)) {
@@ -201,7 +206,7 @@ func (c *Client) Do(ctx context.Context, call Call, out any) (*Response, error) 
 	}
 	a := &Response{
 		Status: resp.StatusCode, ETag: resp.Header.Get("ETag"), RequestID: resp.Header.Get("x-ms-request-id"),
-		Operation: resp.Header.Get("Azure-AsyncOperation"),
+		Operation: resp.Header.Get("Azure-AsyncOperation"), TLS: resp.TLS,
 	}
 	if resp.StatusCode/100 != 2 {
 		return nil, readError(a, text)

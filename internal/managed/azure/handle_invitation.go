@@ -36,6 +36,9 @@ func (s *Server) invite(c *call) (*api.Invitation, error) {
 	if err != nil {
 		return nil, err
 	}
+	if err := s.checkInviter(c, n); err != nil {
+		return nil, err
+	}
 	if shown, err := s.Store.NetworkNamed(c.r.Context(), n.ID.Name); err != nil {
 		return nil, err
 	} else if shown.ID.Key() != n.ID.Key() {
@@ -52,6 +55,7 @@ func (s *Server) invite(c *call) (*api.Invitation, error) {
 	i := model.Invitation{
 		ID: model.NewGUID(), Network: n.ID.ResourceID(), Name: strings.TrimSpace(in.Name), Role: in.Role, Purpose: strings.TrimSpace(in.Purpose),
 		Recovery: in.Role == "member" && (in.Recovery == nil || *in.Recovery), CreatedAt: now, CreatedBy: c.principal.Name, ExpiresAt: now.Add(life),
+		Replaces: in.Replaces,
 	}
 	if !c.principal.all {
 		i.Inviter.Names = c.principal.names()
@@ -89,7 +93,13 @@ func (s *Server) withdrawInvitation(c *call) error {
 		return err
 	}
 	for _, i := range all {
-		if i.ID == c.params["invitation"] && slices.Contains(c.principal.names(), model.KeyPrincipal(i.MemberID)) {
+		if i.ID != c.params["invitation"] {
+			continue
+		}
+		if err := s.checkWithdrawal(c, n, i); err != nil {
+			return err
+		}
+		if slices.Contains(c.principal.names(), model.KeyPrincipal(i.MemberID)) {
 			return model.ErrOwnRole // the key would lose all its roles on the network
 		}
 	}

@@ -80,3 +80,39 @@ func TestInvitationsEndWithTheirInviter(t *testing.T) {
 		t.Errorf("got %+v, want 2 withdrawn invitations and no inviter", list)
 	}
 }
+
+func TestMembersInviteAndWithdrawOnlyTheirGuests(t *testing.T) {
+	const bank, invitations = base + "/bank", base + "/bank/invitations"
+	s := newService(t, func(c *Config) {
+		c.PortalURL = "https://synod.example/portal/"
+		c.IsMember = func(_ model.Network, id string) bool { return id == "voted-in" }
+	})
+	s.makeGroup(t)
+	s.want(t, 201, "PUT", bank+azure, createBody())
+	for principal, role := range map[string]string{"cert:ann": "member", "cert:bob": "member", "cert:eve": "operator", "key:promoted": "owner"} {
+		if err := s.Store.AddRole(t.Context(), model.RoleAssignment{Principal: principal, Role: role, Scope: bank}); err != nil {
+			t.Fatal(err)
+		}
+	}
+	want := func(status int, who, method, path, in string) response {
+		t.Helper()
+		got := s.as(t, who, method, path+ownQuery, in)
+		if got.status != status {
+			t.Fatalf("%s, %s %s: got %d, %s, want %d", who, method, in, got.status, got.body, status)
+		}
+		return got
+	}
+	want(403, "eve", "POST", invitations, `{"name":"x"}`)
+	want(400, "ann", "POST", invitations, `{"name":"x","role":"owner"}`)
+	want(400, "ann", "POST", invitations, `{"name":"x","replaces":"x"}`)
+	for key, status := range map[string]int{"guest": 204, "voted-in": 403, "promoted": 403} {
+		made := want(201, "ann", "POST", invitations, `{"name":"x","recovery":false}`)
+		_, secret, _ := strings.Cut(made.field(t, "link").(string), "#")
+		if _, err := s.Accept(t.Context(), secret, Key{MemberID: key}); err != nil {
+			t.Fatal(err)
+		}
+		path := invitations + "/" + made.field(t, "id").(string)
+		want(403, "bob", "DELETE", path, "")
+		want(status, "ann", "DELETE", path, "")
+	}
+}

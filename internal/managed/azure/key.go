@@ -2,23 +2,20 @@ package azure
 
 import (
 	"context"
-	"crypto/ecdsa"
 	"crypto/sha256"
-	"crypto/sha512"
 	"encoding/hex"
 	"errors"
-	"math/big"
 	"net/http"
 	"net/netip"
 	"strings"
 
-	"synod/internal/crypto/identity"
 	"synod/internal/managed/api"
 	"synod/internal/managed/model"
+	"synod/internal/verify/replacement"
 )
 
-// KeyProof shows that a browser has a member's key. The signature is by the key of the certificate,
-// over Text, as r and s. Governance messages are CBOR, so no signature counts for both.
+// KeyProof shows that somebody has a member's key. The signature is by the key of the certificate,
+// over Text, as replacement.SignText makes it.
 type KeyProof struct {
 	Certificate   string `json:"certificate"`   // PEM
 	EncryptionKey string `json:"encryptionKey"` // PEM, or "": the key for recovery shares
@@ -37,7 +34,7 @@ func digest(text string) []byte {
 	return sum[:]
 }
 
-// Key is a member's key that a KeyProof has shown.
+// Key has a member's public keys.
 type Key struct {
 	MemberID      string
 	Certificate   string // PEM
@@ -49,34 +46,27 @@ func (k Key) Principal() Principal {
 	return Principal{Name: model.KeyPrincipal(k.MemberID), Kind: "User", Via: "a member's key"}
 }
 
-// Check verifies the proof, except its origin and challenge.
-func (p KeyProof) Check() (Key, error) {
+// ReadKey checks the form of a member's public keys. It does not show that anybody holds them.
+func ReadKey(certificate, encryptionKey string) (Key, error) {
 	var f api.Faults
-	m := checkMember(api.Member{Certificate: p.Certificate, EncryptionKey: p.EncryptionKey}, "member", &f)
+	m := checkMember(api.Member{Certificate: certificate, EncryptionKey: encryptionKey}, "member", &f)
 	if err := f.Err(); err != nil {
 		return Key{}, err
 	}
-	cert, err := identity.ParseCertPEM([]byte(m.Certificate))
+	keys := replacement.Keys{Certificate: m.Certificate}
+	return Key{MemberID: string(keys.ID()), Certificate: m.Certificate, EncryptionKey: m.EncryptionKey}, nil
+}
+
+// Check verifies the proof, except its origin and challenge.
+func (p KeyProof) Check() (Key, error) {
+	key, err := ReadKey(p.Certificate, p.EncryptionKey)
 	if err != nil {
 		return Key{}, err
 	}
-	pub := cert.PublicKey.(*ecdsa.PublicKey) //nolint:errcheck // checkMember allows no other
-	size := (pub.Curve.Params().BitSize + 7) / 8
-	var sum []byte
-	switch size {
-	case 32:
-		sum = digest(p.Text())
-	case 48:
-		d := sha512.Sum384([]byte(p.Text()))
-		sum = d[:]
-	default:
-		d := sha512.Sum512([]byte(p.Text()))
-		sum = d[:]
-	}
-	if len(p.Signature) != 2*size || !ecdsa.Verify(pub, sum, new(big.Int).SetBytes(p.Signature[:size]), new(big.Int).SetBytes(p.Signature[size:])) {
+	if !(replacement.Keys{Certificate: key.Certificate}).Signed(p.Text(), p.Signature) {
 		return Key{}, errorf(http.StatusUnauthorized, CodeInvalidToken, "signature", "The signature does not match the certificate. Sign in again.")
 	}
-	return Key{MemberID: string(identity.MemberIDOf(cert.Raw)), Certificate: m.Certificate, EncryptionKey: m.EncryptionKey}, nil
+	return key, nil
 }
 
 // HasRole reports whether a principal has any role. Without one, signing in would be of no use.
@@ -147,7 +137,7 @@ func spent(i model.Invitation) error {
 		return errorf(http.StatusGone, CodeInvitationExpired, "", "This invitation has expired.")
 	case model.InvitationWithdrawn:
 		if i.Orphaned {
-			return errorf(http.StatusGone, CodeInvitationEnded, "", "The person who invited you can no longer invite to this network. Ask another owner of the network for a new link.")
+			return errorf(http.StatusGone, CodeInvitationEnded, "", "The person who invited you can no longer invite to this network. Ask a member or an owner of the network for a new link.")
 		}
 		return errorf(http.StatusGone, CodeInvitationWithdrawn, "", "This invitation was withdrawn.")
 	}
@@ -156,9 +146,12 @@ func spent(i model.Invitation) error {
 
 // Accept accepts the invitation with a secret for a key. It returns the errors of InvitedBy.
 func (s *Server) Accept(ctx context.Context, secret string, k Key) (model.Invitation, error) {
-	i, _, err := s.InvitedBy(ctx, secret)
+	i, n, err := s.InvitedBy(ctx, secret)
 	if err != nil {
 		return i, err
+	}
+	if i.Replaces != "" && (k.MemberID == i.Replaces || s.isMember(n, k.MemberID)) {
+		return i, errorf(http.StatusBadRequest, model.CodeInvalidContent, "member.certificate", "This key is a member already. A replacement needs a new key.")
 	}
 	if i.Recovery && k.EncryptionKey == "" {
 		return i, errorf(http.StatusBadRequest, model.CodeInvalidContent, "member.encryptionKey", "The invitation is for a member with a recovery share. Send an encryption key too.")

@@ -69,6 +69,8 @@ type Config struct {
 	PublicURL string
 	// PortalURL is the portal's address, which ends with a slash, or "" without a portal.
 	PortalURL string
+	// IsMember reports whether a key is a member of a network. If it is nil, no key is.
+	IsMember func(n model.Network, memberID string) bool
 	// Locations are the allowed locations of networks. If it is empty, any is allowed.
 	Locations []string
 	// NetworksMax is the limit of networks in a subscription. 0 stands for DefaultNetworksMax.
@@ -212,7 +214,11 @@ func (s *Server) allow(c *call) error {
 			return err
 		}
 	}
-	return s.Allow(c.r.Context(), c.principal, c.route.right, c.route.action, scope(c.params))
+	right := c.route.right
+	if slices.Contains(membersMay, c.route.action) {
+		right = model.Govern
+	}
+	return s.Allow(c.r.Context(), c.principal, right, c.route.action, scope(c.params))
 }
 
 // CountWrite counts a write of a caller, and returns an *Error with status 429 if there were too

@@ -153,7 +153,13 @@ func (w *writer) newProposal(id string, info tables.ProposalInfo) error {
 				return err
 			}
 		}
-		title = propdiff.DescribedInRow(constitution).Title(body, names)
+		title, err = w.replacementTitle(body)
+		if err != nil {
+			return err
+		}
+		if title == "" {
+			title = propdiff.DescribedInRow(constitution).Title(body, names)
+		}
 	}
 	name, err := w.nameOf(string(info.ProposerID))
 	if err != nil {

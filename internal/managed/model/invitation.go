@@ -7,6 +7,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"regexp"
 	"strings"
 	"time"
 	"unicode/utf8"
@@ -50,6 +51,8 @@ type Invitation struct {
 	Inviter   Inviter   `json:"inviter,omitzero"`                             // not for clients
 	// Orphaned: the invitation was withdrawn because its inviter lost the role or the token.
 	Orphaned bool `json:"orphaned,omitempty"`
+	// Replaces is the ID of the member whose key the new one shall replace, or "".
+	Replaces string `json:"replaces,omitempty"`
 
 	// The following are of accepted invitations.
 	AcceptedAt    time.Time `json:"acceptedAt,omitzero"`
@@ -57,6 +60,8 @@ type Invitation struct {
 	Certificate   string    `json:"certificate,omitempty"`   // PEM
 	EncryptionKey string    `json:"encryptionKey,omitempty"` // PEM, of a recovery member
 }
+
+var memberIDForm = regexp.MustCompile(`^[0-9a-f]{64}$`)
 
 // Check returns an error if the invitation cannot be made.
 func (i Invitation) Check() error {
@@ -69,6 +74,8 @@ func (i Invitation) Check() error {
 		return errorf(CodeInvalidContent, "role", "Invalid role of an invitation: %.40q. Use member or reader. Only an owner can assign other roles.", i.Role)
 	case i.Recovery && i.Role != "member":
 		return errorf(CodeInvalidContent, "recovery", "Only members can hold a recovery share.")
+	case i.Replaces != "" && (i.Role != "member" || !memberIDForm.MatchString(i.Replaces)):
+		return errorf(CodeInvalidContent, "replaces", "Cannot replace the key of %.70q. Use a member ID of 64 hex digits, and the role member.", i.Replaces)
 	case !i.ExpiresAt.After(i.CreatedAt) || i.ExpiresAt.Sub(i.CreatedAt) > InvitationLifeMax:
 		return errorf(CodeInvalidContent, "days", "Invalid validity of the invitation. Use 1 to %d days.", InvitationLifeMax/(24*time.Hour))
 	}

@@ -33,7 +33,7 @@ func (s *Store) endOrphans(ctx context.Context, tx *sql.Tx) error {
 		by := i.Inviter
 		own := slices.DeleteFunc(slices.Clone(roles), func(r RoleAssignment) bool { return !slices.Contains(by.Names, r.Principal) })
 		hasToken := by.TokenID == "" || slices.ContainsFunc(tokens, func(t AccessToken) bool { return t.ID == by.TokenID })
-		if hasToken && (len(by.Names) == 0 || Holds(own, Grant, i.Network)) {
+		if hasToken && (len(by.Names) == 0 || Holds(own, Govern, i.Network)) {
 			continue
 		}
 		i.Orphaned = true

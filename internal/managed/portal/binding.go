@@ -1,6 +1,7 @@
 package portal
 
 import (
+	"crypto/tls"
 	"encoding/json"
 	"io"
 	"net/http"
@@ -36,7 +37,12 @@ func boundChallenge(r *http.Request, web http.RoundTripper, server *url.URL) (ch
 	if resp.StatusCode != http.StatusOK || resp.TLS == nil || json.NewDecoder(io.LimitReader(resp.Body, signInMax)).Decode(&in) != nil {
 		return "", false
 	}
-	return in.Challenge + bindingMark + trusted.Fingerprint(resp.TLS.PeerCertificates[0]), true
+	return BindChallenge(in.Challenge, resp.TLS), true
+}
+
+// BindChallenge returns a challenge that is valid only at the server of a connection.
+func BindChallenge(challenge string, from *tls.ConnectionState) string {
+	return challenge + bindingMark + trusted.Fingerprint(from.PeerCertificates[0])
 }
 
 var errOtherServer = &problem{

@@ -1,6 +1,7 @@
 package portal
 
 import (
+	"context"
 	"errors"
 	"maps"
 	"net/http"
@@ -50,43 +51,95 @@ func (p *Portal) spend(challenge string) bool {
 }
 
 // keyHolder identifies a user by a member's key, which first accepts an invitation if there is one.
-func (p *Portal) keyHolder(r *http.Request, in *credentials) (who azure.Principal, name string, err error) {
+// It also returns the key's newest invitation, which may be zero.
+func (p *Portal) keyHolder(r *http.Request, in *credentials) (who azure.Principal, i model.Invitation, err error) {
 	challenge, err := p.ownChallenge(r, in.Member)
 	if err != nil {
-		return who, "", err
+		return who, i, err
 	}
 	key, err := in.Member.Check()
 	if err != nil {
-		return who, "", err
+		return who, i, err
 	}
 	if !p.spend(challenge) {
-		return who, "", &problem{http.StatusUnauthorized, "ChallengeExpired", "The signature is older than five minutes, or was used before. Try again."}
+		return who, i, &problem{http.StatusUnauthorized, "ChallengeExpired", "The signature is older than five minutes, or was used before. Try again."}
 	}
 	who = key.Principal()
 	if in.Invitation != "" {
-		i, err := p.c.ARM.Accept(r.Context(), in.Invitation, key)
-		result := strconv.Itoa(http.StatusOK)
-		refused := azure.ErrorOf(err)
-		if refused != nil {
-			result = strconv.Itoa(refused.Status) + " " + refused.Code
-		}
-		if i.Network != "" && (err == nil || refused != nil) {
-			p.c.ARM.RecordResult(r.Context(), http.StatusOK, model.AuditEntry{
-				Principal: who.Name, Action: model.NetworkType + "/invitations/accept/action", Target: i.Network, Result: result, RequestID: requestID(),
-			})
-		}
-		return who, i.Name, err
+		i, err = p.acceptFor(r.Context(), in.Invitation, key, who.Name)
+		return who, i, err
 	}
-	if known, err := p.c.ARM.HasRole(r.Context(), who); err != nil {
-		return who, "", err
-	} else if !known {
-		return who, "", &problem{http.StatusForbidden, "KeyWithoutRole", "This key has no role on the managed service. Ask the person who runs your network for an invitation."}
+	if err := p.checkHasRole(r.Context(), who); err != nil {
+		return who, i, err
 	}
-	i, err := p.c.Store.InvitationOf(r.Context(), key.MemberID)
+	i, err = p.c.Store.InvitationOf(r.Context(), key.MemberID)
 	if errors.Is(err, model.ErrNotFound) {
 		err = nil
 	}
-	return who, i.Name, err
+	return who, i, err
+}
+
+func (p *Portal) checkHasRole(ctx context.Context, who azure.Principal) error {
+	known, err := p.c.ARM.HasRole(ctx, who)
+	if err != nil || known {
+		return err
+	}
+	return &problem{http.StatusForbidden, "KeyWithoutRole", "This key has no role on the managed service. If it was replaced, sign in with the new key. Otherwise, ask a member of your network for an invitation."}
+}
+
+// acceptFor accepts an invitation for a key, and records in the audit log who has done that.
+func (p *Portal) acceptFor(ctx context.Context, secret string, key azure.Key, by string) (model.Invitation, error) {
+	i, err := p.c.ARM.Accept(ctx, secret, key)
+	result := strconv.Itoa(http.StatusOK)
+	refused := azure.ErrorOf(err)
+	if refused != nil {
+		result = strconv.Itoa(refused.Status) + " " + refused.Code
+	}
+	if i.Network != "" && (err == nil || refused != nil) {
+		p.c.ARM.RecordResult(ctx, http.StatusOK, model.AuditEntry{
+			Principal: by, Action: model.NetworkType + "/invitations/accept/action", Target: i.Network, Result: result, RequestID: requestID(),
+		})
+	}
+	return i, err
+}
+
+type publicAcceptance struct {
+	redact.Struct
+
+	Invitation    string `json:"invitation"`              // the secret
+	Certificate   string `json:"certificate"`             // PEM
+	EncryptionKey string `json:"encryptionKey,omitempty"` // PEM
+}
+
+// acceptPublicKeys accepts an invitation for a key that no browser has, and gives no session. Certificates are
+// public, so it refuses a key that has a role: the invitation would rename its holder, and its withdrawal sign them out.
+func (p *Portal) acceptPublicKeys(w http.ResponseWriter, r *http.Request) error {
+	var in publicAcceptance
+	if err := decode(w, r, signInMax, &in); err != nil {
+		return invalidBody(err, "Invalid request body. Send a JSON object with the secret of an invitation and a certificate.")
+	}
+	err := p.guarded(r, func() error {
+		if _, _, err := p.c.ARM.InvitedBy(r.Context(), in.Invitation); err != nil {
+			return err
+		}
+		key, err := azure.ReadKey(in.Certificate, in.EncryptionKey)
+		if err != nil {
+			return err
+		}
+		known, err := p.c.ARM.HasRole(r.Context(), key.Principal())
+		if err != nil {
+			return err
+		}
+		if known {
+			return &problem{http.StatusConflict, "KeyInUse", "This key has a role on the managed service already, so it must sign to accept. Use the command line."}
+		}
+		_, err = p.acceptFor(r.Context(), in.Invitation, key, "holder of the link")
+		return err
+	})
+	if err == nil {
+		w.WriteHeader(http.StatusNoContent)
+	}
+	return err
 }
 
 type acceptance struct {

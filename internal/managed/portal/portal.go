@@ -86,6 +86,8 @@ type Config struct {
 
 // Portal is an http.Handler for all paths below /portal/. It redirects / there.
 type Portal struct {
+	keyCodes sync.Map // a *waitingCode for each principal that has asked for one
+
 	c     Config
 	seal  cipher.AEAD
 	files fs.FS // nil without a portal

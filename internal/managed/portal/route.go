@@ -72,6 +72,9 @@ func (p *Portal) openRoutes() map[string]handler {
 		"GET /portal/v1/ways":         returns(p.ways),
 		"POST /portal/v1/attempts":    returns(p.attempt),
 		"GET /portal/v1/audit-record": streams("application/json", p.auditRecord).withQuery("address"),
+
+		"POST /portal/v1/key-codes":       returns(p.makeKeyCode).reads(acceptance{}),
+		"POST /portal/v1/invitation/keys": noContent(p.acceptPublicKeys).reads(publicAcceptance{}),
 	}
 	maps.Copy(all, p.subscriptionRoutes())
 	return all

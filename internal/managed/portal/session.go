@@ -169,7 +169,8 @@ func (p *Portal) guarded(r *http.Request, check func() error) error {
 func (p *Portal) identify(r *http.Request, in *credentials, s *session) (who azure.Principal, name string, err error) {
 	switch {
 	case in.Member != nil:
-		return p.keyHolder(r, in)
+		who, i, err := p.keyHolder(r, in)
+		return who, i.Name, err
 	case in.Returned != nil:
 		return p.returned(r, in.Returned)
 	case in.Certificate:
@@ -180,7 +181,7 @@ func (p *Portal) identify(r *http.Request, in *credentials, s *session) (who azu
 		return who, "", err
 	case in.Code != "":
 		if !p.redeem(in.Code) {
-			return who, "", &problem{http.StatusUnauthorized, "CodeSpent", "This sign-in address was already used, or is older than ten minutes. Print a new one: synod portal"}
+			return p.redeemKeyCode(r.Context(), in.Code)
 		}
 		s.Token = p.c.Token
 	default:

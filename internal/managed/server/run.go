@@ -27,6 +27,7 @@ import (
 	"synod/internal/managed/backup"
 	"synod/internal/managed/browse"
 	"synod/internal/managed/decisions"
+	"synod/internal/managed/departures"
 	"synod/internal/managed/history"
 	"synod/internal/managed/model"
 	"synod/internal/managed/notify"
@@ -67,6 +68,7 @@ type running struct {
 	history   *history.Store
 	alerts    *alerts.Alerts
 	votes     *votes.Watcher
+	members   *departures.Watcher
 	notifier  *notify.Notifier
 	decisions *decisions.Store
 	tables    *browse.Store
@@ -188,6 +190,9 @@ func (s *Server) open(ctx context.Context, r *running) (*tls.Config, error) {
 			return nil, err
 		}
 	}
+	if err := r.openDepartures(ctx); err != nil {
+		return nil, err
+	}
 	n := r.networks
 	portalURL := ""
 	if on(s.Config.Portal) {
@@ -198,7 +203,7 @@ func (s *Server) open(ctx context.Context, r *running) (*tls.Config, error) {
 			azure.NetworkStore
 			azure.AccountStore
 		}{n.recent(), n.accounts(r.store)},
-		Auth: auth, Now: time.Now, Log: s.log, PublicURL: r.url, PortalURL: portalURL,
+		Auth: auth, Now: time.Now, Log: s.log, PublicURL: r.url, PortalURL: portalURL, IsMember: r.members.IsMember,
 		Locations: s.Config.Locations, NetworksMax: s.Config.NetworksMax, WritesMax: s.Config.WritesMax, EntraTenant: s.Config.Entra.Tenant,
 		CheckTarget: func(address string) error {
 			_, err := n.Stores.Open(address)
@@ -359,6 +364,7 @@ func (s *Server) serve(ctx context.Context, r *running, listener net.Listener) e
 		func() error { return r.record(ctx) },
 		func() error { return r.notifier.Run(ctx) },
 		func() error { return r.votes.Run(ctx) },
+		func() error { return r.members.Run(ctx) },
 		func() error { return s.renewAuthority(ctx, r) },
 		func() error { return s.remind(ctx, r) },
 	}

@@ -1,0 +1,116 @@
+package departures
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	"synod/client"
+	"synod/internal/managed/model"
+)
+
+// record is what is stored of a network's members, as sorted IDs.
+type record struct {
+	Members []string `json:"members"`
+	// Ended are the former members whose departure has been dealt with.
+	Ended []string `json:"ended,omitempty"`
+}
+
+// follower follows the members of one network.
+type follower struct {
+	*Watcher
+
+	client               *client.Client
+	address, certificate string // for which client was made
+	settled              string // the members and accepted proposals at the last complete check
+}
+
+// check ends the access of those who have left since the last check.
+func (f *follower) check(ctx context.Context, n model.Network) error {
+	var list struct{ Value []client.MemberInfo }
+	read, err := f.client.Get(ctx, "/gov/service/members?api-version=2024-07-01", &list)
+	if err != nil || len(list.Value) == 0 {
+		return err
+	}
+	var members []string
+	for _, m := range list.Value {
+		members = append(members, string(m.ID))
+	}
+	slices.Sort(members)
+	before := f.recordOf(n)
+	outsiders, err := f.keysWithAccess(ctx, n)
+	if err != nil {
+		return err
+	}
+	outsiders = without(without(outsiders, members), before.Ended)
+	// A key may join and leave between two checks. Then only the proposals have changed.
+	var accepted []string
+	if len(outsiders) > 0 {
+		accepted, err = acceptedProposals(ctx, f.client)
+	}
+	state := fmt.Sprint(members, accepted)
+	if err != nil || state == f.settled {
+		return err
+	}
+	if err := f.client.WaitCommitted(ctx, read.TxID); err != nil {
+		return err
+	}
+	// Without the proposals, a known member's access ends all the same. Only its successor is then not known.
+	removed, incomplete := f.removals(ctx, n, accepted, outsiders)
+	left := without(before.Members, members)
+	for _, id := range outsiders {
+		_, wasRemoved := removed[id]
+		if !wasRemoved && !slices.Contains(left, id) {
+			continue // it is invited, or only reads
+		}
+		d := model.Departure{Network: n.ID.ResourceID(), MemberID: id, Successor: removed.successorOf(id, members), Members: members}
+		if err := f.end(context.WithoutCancel(ctx), d); err != nil {
+			return err
+		}
+		left = append(left, id)
+	}
+	ended := append(without(before.Ended, members), left...)
+	slices.Sort(ended)
+	err = errors.Join(incomplete, f.save(n, record{Members: members, Ended: slices.Compact(ended)}))
+	if err == nil {
+		f.settled = state
+	}
+	return err
+}
+
+// keysWithAccess returns the member IDs of the keys that have a role on a network, or above it.
+func (w *Watcher) keysWithAccess(ctx context.Context, n model.Network) ([]string, error) {
+	roles, err := w.o.Store.RoleAssignments(ctx)
+	var ids []string
+	for _, r := range roles {
+		if r.MemberID() != "" && model.Holds([]model.RoleAssignment{r}, model.Read, n.ID.ResourceID()) {
+			ids = append(ids, r.MemberID())
+		}
+	}
+	return slices.Compact(ids), err
+}
+
+func (w *Watcher) end(ctx context.Context, d model.Departure) error {
+	key := model.KeyPrincipal(d.MemberID)
+	if err := w.o.Store.EndAccess(ctx, d); err != nil {
+		w.o.Log.ErrorContext(ctx, "failed to end the access of a former member; retrying", "network", d.Network, "principal", key, "err", err.Error())
+		return err
+	}
+	result := "accepted: " + key + " is no longer a member"
+	if d.Successor != "" {
+		result += ", and " + model.KeyPrincipal(d.Successor) + " has its roles"
+	}
+	roles, err := w.o.Store.RoleAssignments(ctx, key)
+	if model.Holds(roles, model.Read, d.Network) {
+		result += "; it keeps a role above the network"
+		w.o.Log.WarnContext(ctx, "a former member's key has a role above its network: remove it with synod server roles remove", "network", d.Network, "principal", key)
+	}
+	return errors.Join(err, w.o.Store.AppendAudit(ctx, model.AuditEntry{
+		Principal: "the network's members", Action: model.ProviderName + "/roleAssignments/delete", Target: d.Network, Result: result, RequestID: model.NewGUID(),
+	}))
+}
+
+func without(all, others []string) []string {
+	return slices.DeleteFunc(slices.Clone(all), func(id string) bool { return slices.Contains(others, id) })
+}
