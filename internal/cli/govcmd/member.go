@@ -19,7 +19,7 @@ func NewMember(env *command.Env) *cobra.Command {
 		newKeygen(env, "member"), newCheckKey(env), newPKCS11Helper(env),
 		newMemberActivate(env), newMemberAdd(env), newMemberList(env), newHideOperator(env),
 		newShow(env, "show ID", "Show a member", "  synod member show 5f3c…", entityPath("member")),
-		newMemberRemove(env), newSetData(env, "member"))
+		newMemberRemove(env), newMemberReplace(env), newMemberCheckCode(env), newSetData(env, "member"))
 }
 
 func newMemberRemove(env *command.Env) *cobra.Command {

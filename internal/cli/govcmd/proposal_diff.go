@@ -74,6 +74,9 @@ The result is only valid for the current state of the tables.`,
 			fmt.Fprintf(env.Stderr, "note: calculated from the ledger up to %s; the service may have changed since\n", state.Last())
 		}
 		fmt.Fprintln(p.Out, state.Title(body))
+		if r := state.Replacement(body); r != nil {
+			fmt.Fprint(p.Out, r.Comparison())
+		}
 		_, err = io.WriteString(p.Out, printable.Escape(previewText(preview, *modules)))
 		return err
 	}

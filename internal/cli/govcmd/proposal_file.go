@@ -164,7 +164,7 @@ var knownArguments = map[string][]string{
 	"set_node_certificate_validity":      {"node_id", "valid_from", "validity_period_days"},
 	"transition_node_to_trusted":         {"node_id", "valid_from", "validity_period_days"},
 	"approve_release":                    {"release", "allow", "disallow"},
-	"set_member":                         {"cert", "encryption_pub_key", "member_data", "recovery_role"},
+	"set_member":                         {"cert", "encryption_pub_key", "member_data", "recovery_role", "replaces"},
 	"set_user":                           {"cert", "user_data"},
 	"set_ledger_user":                    {"roles", "cert", "user_id", "tenant_id"},
 	"set_user_data":                      {"user_id", "user_data"},

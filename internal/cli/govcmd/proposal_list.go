@@ -84,7 +84,7 @@ func listProposals(ctx context.Context, cl *client.Client, state string) ([]list
 		listed := listedProposal{Proposal: prop, ProposerName: names[string(prop.Proposer)], CreatedAt: created[prop.ID]}
 		body, err := cl.ProposalActions(ctx, prop.ID)
 		if err == nil {
-			listed.Title = described.Title(body, names)
+			listed.Title = described.TitleAt(ctx, cl, body, names)
 			listed.Reason = reason.Of(body)
 			listed.Tally, err = electorate.Read(ctx, cl.Governance, prop.ID)
 		}

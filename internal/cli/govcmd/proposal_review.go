@@ -81,7 +81,7 @@ func readReview(ctx context.Context, env *command.Env, cl *client.Client, id str
 		return nil, err
 	}
 	r := &review{Result: propose.ResultOf(prop), Actions: actionsOf(body), Upgrade: electorate.UpgradeIn(body), client: cl, body: body, names: namesIn(electorate)}
-	r.Title = propdiff.DescribedIn(electorate.Constitution).Title(body, r.names)
+	r.Title = propdiff.DescribedIn(electorate.Constitution).TitleAt(ctx, cl, body, r.names)
 	r.ProposerName = r.names[string(prop.Proposer)]
 	r.Reason, err = reason.Read(body)
 	if err != nil {
@@ -118,6 +118,7 @@ func (r *review) print(ctx context.Context, w io.Writer, full bool) error {
 	if r.State == client.ProposalOpen {
 		r.printUpgrade(w)
 		propose.ShowMargins(ctx, w, r.client, r.body)
+		propose.ShowReplacement(ctx, w, r.client, r.body)
 	}
 	return nil
 }

@@ -1,7 +1,9 @@
 package managedcmd
 
 import (
+	"context"
 	"net/http"
+	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -9,6 +11,7 @@ import (
 	"synod/internal/cli/command"
 	"synod/internal/managed/api"
 	"synod/internal/managed/armclient"
+	"synod/internal/managed/model"
 )
 
 // invitation is the result of `network invite`.
@@ -27,7 +30,8 @@ func newNetworkInvite(env *command.Env) *cobra.Command {
 		Short: "Invite an organisation to a network",
 		Long: `Prints a link for one organisation. The link works once. Its visitor creates a
 key in the browser, with which they sign in to this network only. Members are
-then added by a proposal, which the portal prepares under Members.
+then added by a proposal, which the portal prepares under Members. For a key
+in a file or an HSM, the link goes to synod network join.
 
 Whoever has the link can accept the invitation: send it on a private way.`,
 		Example: "  synod network invite bank Contoso\n  synod network invite bank \"Audit Ltd\" --role reader --days 30",
@@ -51,6 +55,7 @@ Whoever has the link can accept the invitation: send it on a private way.`,
 			return err
 		}
 		defer done()
+		warnOfNamesake(ctx, env, cl, path, argv[1])
 		var i invitation
 		body := api.InvitationRequest{Name: argv[1], Role: *role, Days: *days, Purpose: *purpose, Recovery: new(!*noShare)}
 		if _, err := cl.Do(ctx, armclient.Call{Method: http.MethodPost, Path: path + "/invitations", In: body}, &i); err != nil {
@@ -59,4 +64,17 @@ Whoever has the link can accept the invitation: send it on a private way.`,
 		return p.Line(i, "%s\nvalid until %s, for one use", i.Link, i.ExpiresAt.Local().Format("2006-01-02 15:04"))
 	}
 	return c
+}
+
+// warnOfNamesake looks for the name among the invitations in force.
+func warnOfNamesake(ctx context.Context, env *command.Env, cl *armclient.Client, path, name string) {
+	var earlier api.List[api.Invitation]
+	_, _ = cl.Do(ctx, armclient.Call{Method: http.MethodGet, Path: path + "/invitations"}, &earlier) // the next call reports a failure
+	for _, i := range earlier.Value {
+		inForce := i.State == model.InvitationOpen || i.State == model.InvitationAccepted
+		if inForce && strings.EqualFold(i.Name, strings.TrimSpace(name)) {
+			command.Warn(env, "%q is invited already, and voters could not tell the two apart. To give a member a new key, use synod member replace", i.Name)
+			return
+		}
+	}
 }

@@ -22,6 +22,8 @@ func NewPortal(env *command.Env) *cobra.Command {
 		Use:   "portal",
 		Short: "Sign in to a managed service's portal, or serve it from this machine",
 		Long: `Prints the portal's address with a code that signs in once, within ten minutes.
+With --as, it signs in as that member's key, which may be in an HSM. The key must
+have accepted an invitation. Without --as, it needs the administrator's token.
 
 With --connect, this binary serves the portal's pages on a loopback address and
 forwards only API requests to the managed service. Members who do not trust the
@@ -36,10 +38,19 @@ with a token.`,
 	f.Bool("sign-in", true, "print an address that signs in, valid once")
 	connect := f.String("connect", "", "serve the portal of the managed service at this address")
 	listen := f.String("listen", "127.0.0.1:8480", "loopback address to listen on")
+	as := f.String("as", "", "sign in with the member's key of this `name`")
 	c.RunE = func(cmd *cobra.Command, _ []string) error {
 		if *connect != "" {
 			n.url = *connect
 			return n.servePortal(cmd, p, *listen)
+		}
+		if *as != "" {
+			_, made, err := n.signInWithKey(cmd.Context(), *as, "")
+			if err != nil {
+				return err
+			}
+			address := n.signInAddress(made.Code)
+			return p.Line(map[string]string{"url": address}, "%s", address)
 		}
 		ctx, cl, done, err := n.dial(cmd.Context())
 		if err != nil {
@@ -52,7 +63,7 @@ with a token.`,
 		if _, err := cl.Do(ctx, armclient.Call{Method: http.MethodPost, Path: "/portal/v1/codes", In: struct{}{}}, &made); err != nil {
 			return err
 		}
-		address := n.address() + "/portal/#code=" + made.Code
+		address := n.signInAddress(made.Code)
 		return p.Line(map[string]string{"url": address}, "%s", address)
 	}
 	return c

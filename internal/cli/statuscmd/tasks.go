@@ -147,7 +147,7 @@ func (s *survey) findVotes(ctx context.Context) error {
 			return err
 		}
 		rulesProposed = rulesProposed || s.electorate.UpgradeIn(body) != nil
-		s.addVotes(p, described.Title(body, names), votes)
+		s.addVotes(p, described.TitleAt(ctx, s.client, body, names), votes)
 	}
 	if !rulesProposed {
 		s.offerRules()

@@ -1,0 +1,112 @@
+package managedcmd
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/http"
+	"net/url"
+	"os"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"synod/internal/base/hint"
+	"synod/internal/base/textfile"
+	"synod/internal/cli/command"
+	"synod/internal/managed/armclient"
+	"synod/internal/managed/azure"
+	"synod/internal/managed/portal"
+	"synod/internal/verify/replacement"
+)
+
+func newNetworkJoin(env *command.Env) *cobra.Command {
+	c := &cobra.Command{
+		Use:   "join LINK --as NAME",
+		Short: "Accept an invitation with a key of your own, also one in an HSM",
+		Long: `Accepts the link of an invitation, or of the replacement of your key. It sends
+your certificate and your public encryption key to the server in the link, and
+proves with a signature that you hold the key.
+
+It prints a check code, which you read to the person who invited you, and an
+address that signs you in to the portal once. synod portal --as prints another.`,
+		Example: "  synod network join 'https://synod.example:8400/portal/invite#…' --as contoso --server-ca ca.pem",
+		Args:    command.Args(cobra.ExactArgs(1)),
+	}
+	p := command.NewPrinter(env, c)
+	n := &control{env: env, data: command.ServerData(env), timeout: defaultTimeout}
+	c.Flags().StringVar(&n.ca, "server-ca", env.Getenv("SYNOD_SERVER_CA"), "CA certificate of the server, PEM, unless a public CA has issued its certificate (SYNOD_SERVER_CA)")
+	as := c.Flags().String("as", "", "`name` of the key that accepts")
+	c.RunE = func(cmd *cobra.Command, argv []string) error {
+		link, err := url.Parse(argv[0])
+		if err != nil || link.Scheme != "https" || link.Fragment == "" {
+			return command.Usagef(cmd, "invalid link: pass all of https://HOST/portal/invite#SECRET, in quotes")
+		}
+		if *as == "" {
+			return command.Usagef(cmd, "pass your key with --as; synod member keygen --enc-key makes one")
+		}
+		n.url = "https://" + link.Host
+		keys, made, err := n.signInWithKey(cmd.Context(), *as, link.Fragment)
+		if err != nil {
+			return err
+		}
+		share := "with"
+		if !made.Recovery {
+			keys.EncryptionKey = ""
+			share = "without"
+		}
+		address := n.signInAddress(made.Code)
+		err = p.Line(map[string]any{"memberId": keys.ID(), "checkCode": keys.CheckCode(), "recovery": made.Recovery, "url": address},
+			"accepted as %.100q, %s a recovery share\nnew key     %s\ncheck code  %s\nportal      %s", made.Name, share, string(keys.ID()), keys.CheckCode(), address)
+		fmt.Fprintf(env.Stderr, "next: read the check code to the person who invited you. After the members' vote, run synod member activate --as %s\n", hint.Quote(*as))
+		return err
+	}
+	return c
+}
+
+func (n *control) signInAddress(code string) string {
+	return n.address() + "/portal/#code=" + url.QueryEscape(code)
+}
+
+// signInWithKey gets a sign-in code for a member's key. With the secret of an invitation, the key accepts it first.
+func (n *control) signInWithKey(ctx context.Context, name, invitation string) (keys replacement.Keys, made portal.KeyCode, err error) {
+	keys, signer, err := command.OwnKeys(n.env, name)
+	if err != nil {
+		return keys, made, err
+	}
+	origin := strings.TrimSuffix(n.address(), "/")
+	cl, err := n.dialWithoutToken(origin)
+	if err != nil {
+		return keys, made, err
+	}
+	defer cl.Close()
+	ctx, cancel := command.WithTimeout(ctx, n.timeout)
+	defer cancel()
+	var got struct{ Challenge string }
+	response, err := cl.Do(ctx, armclient.Call{Method: http.MethodGet, Path: "/portal/v1/challenge"}, &got)
+	if err != nil {
+		return keys, made, err
+	}
+	// A hostile server could pass on another server's challenge, and sign in there with the signature.
+	challenge := portal.BindChallenge(got.Challenge, response.TLS)
+	proof := azure.KeyProof{Certificate: keys.Certificate, EncryptionKey: keys.EncryptionKey, Origin: origin, Challenge: challenge}
+	proof.Signature, err = replacement.SignText(signer, proof.Text())
+	if err != nil {
+		return keys, made, err
+	}
+	_, err = cl.Do(ctx, armclient.Call{Method: http.MethodPost, Path: "/portal/v1/key-codes", In: map[string]any{"member": proof, "invitation": invitation}}, &made)
+	refused, ok := errors.AsType[*armclient.Error](err)
+	if ok && refused.Status == http.StatusNotFound && refused.Code != azure.CodeInvitationNotFound {
+		err = hint.Add(err, "a server of release 0.3.0 or earlier takes keys only in the browser")
+	}
+	return keys, made, err
+}
+
+// dialWithoutToken is for an address that somebody else may have chosen, and that must not get this user's token.
+func (n *control) dialWithoutToken(origin string) (*armclient.Client, error) {
+	authority, err := n.read(textfile.ReadPEM, n.ca, "ca.pem")
+	if err != nil && (n.ca != "" || !errors.Is(err, os.ErrNotExist)) {
+		return nil, fmt.Errorf("read the server's CA certificate: %w", err)
+	}
+	return armclient.Dial(armclient.Config{URL: origin, Origin: origin, APIVersion: azure.OwnVersion, Authority: authority})
+}

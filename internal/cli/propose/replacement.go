@@ -1,0 +1,27 @@
+package propose
+
+import (
+	"context"
+	"fmt"
+	"io"
+
+	"synod/client"
+	"synod/internal/verify/replacement"
+)
+
+// ShowReplacement prints what voters compare before they replace a member's key. For other proposals it prints nothing.
+func ShowReplacement(ctx context.Context, w io.Writer, cl *client.Client, body []byte) {
+	if replacement.Claimed(body) == nil {
+		return
+	}
+	service, err := replacement.Read(ctx, cl)
+	r := service.Recognise(body)
+	switch {
+	case err != nil:
+		_, _ = fmt.Fprintf(w, "warning: cannot tell whether this proposal only replaces a key: %s\n", err)
+	case r == nil:
+		_, _ = fmt.Fprintln(w, "warning: this is no plain replacement of a present member's keys: compare its name, data, keys and recovery role with synod member show")
+	default:
+		_, _ = io.WriteString(w, r.Comparison())
+	}
+}
