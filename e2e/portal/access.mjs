@@ -44,7 +44,7 @@ export async function refused(who, name, role) {
 export async function readerIsRefused(reader) {
   for (const [place, buttons] of Object.entries({
     Proposals: { 'New proposal': 'member' },
-    Members: { 'Invite organisation': 'owner', 'Add member': 'member', 'Propose removal': 'member' },
+    Members: { 'Invite organisation': 'member', 'Replace key': 'member', 'Add member': 'member', 'Propose removal': 'member' },
     'Users and tokens': { 'Add user': 'member' },
     Backups: { 'Back up now': 'operator', 'Change the schedule': 'operator' },
     Nodes: { Replace: 'operator' },

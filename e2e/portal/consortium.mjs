@@ -133,8 +133,9 @@ try {
   await comeBack(founder)
   await founder.openNetwork()
   await founder.go('Members')
-  await refused(founder, 'Invite organisation', 'owner')
-  assert.ok(await founder.button('Add member').isEnabled())
+  for (const name of ['Add member', 'Invite organisation']) assert.ok(await founder.button(name).isEnabled(), name)
+  await founder.go('Backups')
+  await refused(founder, 'Back up now', 'operator')
 
   for (const who of everybody) {
     assert.deepEqual(who.faults(), [], who.name)

@@ -49,6 +49,7 @@ export const replaceNode = (n: Ref, ordinal: number) =>
   command(`synod network nodes replace ${quote(n.name)} ${quote(ordinal)} ${group(n)}`)
 export const invite = (n: Ref, organisation: string, role: string) =>
   command(`synod network invite ${quote(n.name)} ${quote(organisation)} --role ${quote(role)} ${group(n)}`)
+export const join = () => command("synod network join 'LINK' --as MEMBER --server-ca ca.pem")
 export const createBackup = (n: Ref) => command(`synod backup create ${network(n)}`)
 export const scheduleBackups = (n: Ref, p: { every: string; keep: number; continuous: boolean }) =>
   command(
@@ -68,6 +69,8 @@ export const networkMetrics = (n: Ref, range: string) =>
   command(`synod network metrics ${network(n)} --range ${quote(range)}`)
 export const signIn = () => command('synod portal')
 // server is the address of the managed service: scheme, host and port.
+export const signInWithKey = (server: string) =>
+  command(`synod portal --as MEMBER --server ${quote(server)} --server-ca ca.pem`)
 export const localPortal = (server: string) => command(`synod portal --connect ${quote(server)} --server-ca ca.pem`)
 export const metrics = (server: string) =>
   command(`curl --cacert ca.pem --header "Authorization: Bearer $(cat token)" ${quote(server)}/metrics`)
@@ -81,6 +84,8 @@ export const diffProposal = (url: string | undefined, id: string) =>
   command(`synod proposal diff ${quote(id)} ${service(url)}`)
 export const vote = (url: string | undefined, id: string) =>
   command(`synod proposal vote ${quote(id)} --ballot ballot.js ${signed(url)}`)
+export const replaceKey = (url: string | undefined, id: string) =>
+  command(`synod member replace ${quote(id)} NEW_cert.pem ${signed(url)}`)
 export const withdraw = (url: string | undefined, id: string) =>
   command(`synod proposal withdraw ${quote(id)} ${signed(url)}`)
 export const activate = (url?: string) => command(`synod member activate ${signed(url)}`)

@@ -84,7 +84,8 @@ export function nameOf(data: unknown, certificate: string): string {
   }
 }
 
-function shown(v: unknown, names: Record<string, string>): string {
+// shown returns an argument as a part of a title.
+export function shown(v: unknown, names: Record<string, string>): string {
   if (typeof v !== 'string' && typeof v !== 'number' && typeof v !== 'boolean') return '?'
   const text = String(v)
   if (Object.hasOwn(names, text) && names[text]) return shown(names[text], {})

@@ -53,6 +53,14 @@ export async function inviteOwnKey(n: Network, key: Held): Promise<void> {
   await request('POST', `${v1}/invitation/accept`, { invitation: link!.split('#')[1], member: await prove(key) })
 }
 
+// acceptPublicKeys accepts an invitation for keys that are elsewhere. It gives no session.
+export const acceptPublicKeys = (invitation: string, keys: { certificate: string; encryptionKey?: string }) =>
+  request('POST', `${v1}/invitation/keys`, {
+    invitation,
+    certificate: keys.certificate,
+    encryptionKey: keys.encryptionKey,
+  })
+
 export type BrowserSession = schema.ListedSession
 export const sessions = async () => (await get<schema.SessionList>(`${v1}/sessions`)).sessions
 export const endSession = (id: string) => request('DELETE', `${v1}/sessions/${encodeURIComponent(id)}`)
@@ -99,6 +107,7 @@ export interface Accepted {
   memberId: string
   name: string
   recovery: boolean
+  replaces?: string // the ID of the member whose key it shall replace
 }
 export const acceptedAt = (network: string) => `invitation ${network.toLowerCase()}`
 

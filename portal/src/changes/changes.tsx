@@ -9,6 +9,7 @@ import * as db from '../crypto/db'
 import type { Action } from '../intents'
 import { Margins } from '../network/margins'
 import { ActionHeading, ArgumentName } from '../network/described'
+import { ReplacementNotice } from '../network/replacement'
 import { readProposal, type Item, type Known } from '../review'
 import { isKnown } from '../titles'
 import { useDerived } from '../ui/derived'
@@ -123,6 +124,7 @@ export function ActionList({
   if (!read) return null
   return (
     <>
+      {open && proposal && <ReplacementNotice network={network} actions={read.actions.map(a => a.action)} />}
       <ol className="steps">
         {read.actions.map(({ action, items }, i) => {
           const { bundle, constitution, allowed } = (action.args ?? {}) as Record<string, unknown>

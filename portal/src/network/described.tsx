@@ -4,8 +4,10 @@ import { useQuery } from '@tanstack/react-query'
 import { isSameName, own, readDescriptions, type Descriptions } from '../descriptions'
 import type { Action } from '../intents'
 import { partQuery } from '../propose/present'
+import { replacementTitle } from '../replacement'
 import { isKnown, lineOf, sentenceOf, titleOf } from '../titles'
 import { Mark, plain } from '../ui/ui'
+import { useReplacement } from './replacement'
 
 let last: { constitution: string; read: Descriptions } | undefined // each row of a proposal asks
 
@@ -31,6 +33,8 @@ export const ActionsTitle = (props: Named & { actions: Action[] }) => useActions
 // useActionsTitle is titleOf, with the constitution's titles.
 export function useActionsTitle({ network, actions, names }: Named & { actions: Action[] }) {
   const { data } = useDescriptions(network, !actions.every(a => isKnown(a.name)))
+  const replacement = useReplacement(network, actions).data?.found
+  if (replacement) return replacementTitle(replacement)
   const title = titleOf(actions, names, data)
   return title === titleOf(actions, names) ? (
     title

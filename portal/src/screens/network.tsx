@@ -9,6 +9,7 @@ import { isLedger } from '../network/kind'
 import type { PageProps } from '../network/page'
 import { outage } from '../network/state'
 import { Activation } from '../signing/activation'
+import { NewKey } from '../trust/new_key'
 import { Loading, ProblemView, Title } from '../ui/ui'
 import { Overview } from './overview/overview'
 import { useTrust } from '../network/trust'
@@ -85,6 +86,7 @@ export function NetworkPages({ name }: { name: string }) {
     <Suspense fallback={<Loading what="the page" />}>
       {q.error ? <ProblemView error={q.error} retry={() => void q.refetch()} /> : null}
       <Activation key={n.name} {...p} />
+      <NewKey {...p} />
       {changed && <IdentityChanged key={trust.current} {...p} />}
       <Upkeep {...p} />
       <Switch>

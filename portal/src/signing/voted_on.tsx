@@ -1,6 +1,7 @@
 // All actions of the proposal that a ballot is for. A title names only one of them.
 import { ActionList } from '../changes/changes'
 import type { Action } from '../intents'
+import { ReplacementNotice } from '../network/replacement'
 
 // Each of these replaces the whole of something, so an earlier one in the same proposal could be a decoy.
 const wholes = { application: ['set_js_app', 'remove_js_app'], constitution: ['set_constitution'] }
@@ -28,6 +29,7 @@ export function VotedOn({ actions, ...list }: Props) {
           The proposal changes the {what} more than once. Only the last change stays in force.
         </p>
       ))}
+      <ReplacementNotice network={list.network} actions={actions} />
       <ActionList {...list} open={false} />
     </>
   )

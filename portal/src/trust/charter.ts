@@ -60,6 +60,7 @@ export interface Comparison extends CharterResult {
 
 interface Options {
   charter?: string // in place of the one that is kept
+  withoutCharter?: boolean
   acceptChanges?: string
 }
 
@@ -67,7 +68,7 @@ interface Options {
 export async function compare(network: string, members: OwnKeys[], o: Options = {}): Promise<Comparison> {
   const pin = await ownPin(network)
   if (!pin) throw new Error('This browser has not pinned the identity of the service. Open the network when it runs.')
-  const charter = o.charter ?? (await charterOf(network))
+  const charter = o.withoutCharter ? undefined : (o.charter ?? (await charterOf(network)))
   const input = { service_certificate: pin.certificate, charter, members, accept_changes: o.acceptChanges }
   const check = async (open: boolean) => ({
     ...(await run('checkCharter', input, open ? direct(network, pin.key) : relayed(network))),

@@ -23,6 +23,8 @@ import {
 import { useBrowserKeys } from '../../network/members'
 import { allowActivation } from '../../signing/activate'
 import { ImportKey, MakeKey } from '../../signing/make_key'
+import type { MemberKeys } from '../../review'
+import { AcceptedElsewhere, KeysElsewhere } from './invite_elsewhere'
 import { InvitedTo } from './invited_to'
 import { KeyList } from './sign_in'
 
@@ -43,6 +45,7 @@ export function Invite({ hash, onDone }: { hash: string; onDone: () => void }) {
   const [, go] = useLocation()
   const [importing, setImporting] = useState(false)
   const [error, setError] = useState<unknown>()
+  const [elsewhere, setElsewhere] = useState<MemberKeys>()
   const keys = useBrowserKeys()
   useEffect(() => {
     if (hash.length > 1) setSecret(secretOf(hash))
@@ -59,8 +62,9 @@ export function Invite({ hash, onDone }: { hash: string; onDone: () => void }) {
     try {
       const key = (await db.keys()).find(k => k.memberId === memberId)!
       await people.signInWithKey(key, secret)
-      const { network, name, role, recovery } = q.data!
-      if (role === 'member') await db.putDraft(acceptedAt(network), { memberId, name, recovery } satisfies Accepted)
+      const { network, name, role, recovery, replaces } = q.data!
+      if (role === 'member')
+        await db.putDraft(acceptedAt(network), { memberId, name, recovery, replaces } satisfies Accepted)
       if (role === 'member' && madeHere) await allowActivation(network, [memberId])
       sessionStorage.removeItem(STORE)
       onDone()
@@ -74,6 +78,7 @@ export function Invite({ hash, onDone }: { hash: string; onDone: () => void }) {
     onDone()
     go('/networks')
   }
+  if (elsewhere) return <AcceptedElsewhere keys={elsewhere} />
   if (q.isLoading) return <Loading what="the invitation" />
   if (!q.data) {
     const code = q.error instanceof Problem ? q.error.code : ''
@@ -87,10 +92,11 @@ export function Invite({ hash, onDone }: { hash: string; onDone: () => void }) {
     return <Spent code={code} message={secret ? (q.error?.message ?? '') : ''} onDone={enter} />
   }
   const i = q.data
+  const invitedTo = i.replaces ? 'replace its key in' : i.role === 'member' ? 'join' : 'follow'
   return (
     <>
-      <Title lead={`${plain(i.name)} is invited to ${i.role === 'member' ? 'join' : 'follow'} this network.`}>
-        Invitation to {i.network}
+      <Title lead={`${plain(i.name)} is invited to ${invitedTo} this network.`}>
+        {i.replaces ? 'New key for' : 'Invitation to'} {i.network}
       </Title>
       {error !== undefined && <ProblemView error={error} />}
       <InvitedTo i={i} />
@@ -105,7 +111,12 @@ export function Invite({ hash, onDone }: { hash: string; onDone: () => void }) {
                     string,
                   ][])
                 : []),
-              ['Invited by', plain(i.invitedBy === 'token' ? 'the administrator of the managed service' : i.invitedBy)],
+              [
+                'Invited by',
+                plain(
+                  i.invitedBy === 'token' ? 'the administrator of the managed service' : people.nameOf(i.invitedBy),
+                ),
+              ],
               ['Valid until', <DateTime at={i.expiresAt} />],
             ]}
           />
@@ -122,8 +133,9 @@ export function Invite({ hash, onDone }: { hash: string; onDone: () => void }) {
               <li>
                 <Icon name="proposals" />
                 <div className="body">
-                  The members vote to add you. A key that you create here then activates your membership by itself: it
-                  signs that you accept the constitution and the nodes.
+                  {i.replaces
+                    ? 'The members vote. The new key then takes the place of the old one, which can no longer vote or sign in.'
+                    : 'The members vote to add you. A key that you create here then activates your membership by itself: it signs that you accept the constitution and the nodes.'}
                 </div>
               </li>
             </ol>
@@ -139,7 +151,7 @@ export function Invite({ hash, onDone }: { hash: string; onDone: () => void }) {
             network={i.network.toLowerCase()}
             name={i.name}
             recovery={i.recovery}
-            done="Accept the invitation"
+            done={i.replaces ? 'Create the new key' : 'Accept the invitation'}
             onDone={m => void join(m.memberId, true)}
           />
           <p className="small muted">
@@ -148,6 +160,7 @@ export function Invite({ hash, onDone }: { hash: string; onDone: () => void }) {
               Import the key file
             </Button>
           </p>
+          <KeysElsewhere secret={secret} recovery={i.recovery} onDone={setElsewhere} />
           {keys.length > 0 && (
             <details>
               <summary>Use a key that this browser has</summary>
@@ -221,7 +234,8 @@ function Spent({ code, message, onDone }: { code: string; message: string; onDon
       )}
       {accepted && (
         <p className="prose muted">
-          Have you lost the key and its file? Ask for a new invitation. The members then replace the old key by a vote.
+          Have you lost the key and its file? Ask another member to choose <i>Replace key</i>, which gives you a new
+          link.
         </p>
       )}
       <p>

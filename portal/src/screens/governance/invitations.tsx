@@ -14,6 +14,8 @@ import { useBrowserKeys } from '../../network/members'
 import { acceptedAt, type Accepted } from '../../api/people'
 import { MemberChangeDialog } from '../../propose/member_change'
 import { outcomeOf } from './proposed'
+import { Namesakes } from './namesakes'
+import { ProposeReplacement } from './propose_replacement'
 
 const key = (n: api.Network) => ['network', n.name.toLowerCase(), 'invitations']
 
@@ -88,7 +90,7 @@ export function Invitations({
     if (i.state !== 'Accepted') return ['stopped', i.state === 'Expired' ? 'Link expired' : 'Withdrawn']
     if (i.role === 'reader') return ['healthy', 'Accepted']
     if (!waiting.includes(i)) return ['healthy', 'Member']
-    return proposalOf(i) ? ['working', 'Members vote'] : ['attention', 'Wants to join']
+    return proposalOf(i) ? ['working', 'Members vote'] : ['attention', i.replaces ? 'Has a new key' : 'Wants to join']
   }
   // Ended invitations lose their row soon. So do those of members, who are in the list above.
   const rows = (q.data ?? []).filter(
@@ -103,8 +105,21 @@ export function Invitations({
     const listed = waiting.find(i => i.memberId === k.memberId)
     const pending = own?.memberId === k.memberId && waiting.length > 0 && !members.some(m => m.memberId === k.memberId)
     const i = pending ? own : listed
-    return i ? [{ k, name: i.name, recovery: i.recovery, certificate: k.certificate }] : []
+    return i ? [{ k, name: i.name, recovery: i.recovery, replaces: i.replaces, certificate: k.certificate }] : []
   })
+  // A member who still has the old key proposes the new one itself.
+  const mayPropose = (i: people.Invitation) =>
+    here.some(k => k.memberId === i.replaces) || !mine.some(m => m.k.memberId === i.memberId)
+  const dialog = adding && {
+    n,
+    invitation: adding,
+    onClose: () => setAdding(undefined),
+    onDone: (r: Reply<unknown>) => {
+      setDone(outcomeOf(r))
+      setAdding(undefined)
+      void queries.invalidateQueries({ queryKey: ['network', n.name.toLowerCase()] })
+    },
+  }
   return (
     <>
       {done && <Notice tone="healthy">{done}</Notice>}
@@ -121,17 +136,26 @@ export function Invitations({
             )
           }
         >
-          <p>
-            <b>
+          {i.replaces ? (
+            <p>
+              <b>
+                {proposalOf(i) ? 'The members vote on' : 'This browser has'} the new key of {plain(i.name)}.
+              </b>{' '}
+              Read this check code to each member who votes, on the phone for example.
+            </p>
+          ) : (
+            <p>
+              <b>
+                {proposalOf(i)
+                  ? `The members vote on adding ${plain(i.name)}.`
+                  : `You have accepted the invitation as ${plain(i.name)}.`}
+              </b>{' '}
               {proposalOf(i)
-                ? `The members vote on adding ${plain(i.name)}.`
-                : `You have accepted the invitation as ${plain(i.name)}.`}
-            </b>{' '}
-            {proposalOf(i)
-              ? 'When they have accepted, a key that you created for the invitation is activated here by itself. For another key, choose Activate.'
-              : 'Read this check code to the person who invited you, on the phone for example. They then propose to add you.'}
-          </p>
-          {!proposalOf(i) && (
+                ? 'When they have accepted, a key that you created for the invitation is activated here by itself. For another key, choose Activate.'
+                : 'Read this check code to the person who invited you, on the phone for example. They then propose to add you.'}
+            </p>
+          )}
+          {(i.replaces || !proposalOf(i)) && (
             <OwnCheckCode certificate={i.certificate} encryptionKey={i.recovery ? i.k.encryptionKey : undefined} />
           )}
         </Notice>
@@ -148,7 +172,7 @@ export function Invitations({
               {
                 kind: 'text',
                 name: 'Role',
-                value: i => (i.role === 'member' ? 'Member' : 'Reader'),
+                value: i => (i.replaces ? 'New key' : i.role === 'member' ? 'Member' : 'Reader'),
                 width: 100,
                 extra: true,
               },
@@ -166,9 +190,9 @@ export function Invitations({
                 width: 292,
                 cell: i => (
                   <span className="row">
-                    {waiting.includes(i) && !mine.some(m => m.k.memberId === i.memberId) && !proposalOf(i) && (
+                    {waiting.includes(i) && mayPropose(i) && !proposalOf(i) && (
                       <Button why={n.refused?.govern} kind="primary" onPress={() => setAdding(i)}>
-                        Propose to add
+                        {i.replaces ? 'Propose to replace' : 'Propose to add'}
                       </Button>
                     )}
                     {proposalOf(i) && (
@@ -176,7 +200,7 @@ export function Invitations({
                         Vote
                       </Link>
                     )}
-                    <Button why={n.refused?.grant} kind="quiet" onPress={() => setWithdrawing(i)}>
+                    <Button why={n.refused?.govern} kind="quiet" onPress={() => setWithdrawing(i)}>
                       Withdraw
                     </Button>
                   </span>
@@ -186,18 +210,8 @@ export function Invitations({
           />
         </Panel>
       )}
-      {adding && (
-        <AddInvited
-          n={n}
-          invitation={adding}
-          onClose={() => setAdding(undefined)}
-          onDone={r => {
-            setDone(outcomeOf(r))
-            setAdding(undefined)
-            void queries.invalidateQueries({ queryKey: ['network', n.name.toLowerCase()] })
-          }}
-        />
-      )}
+      {dialog &&
+        (adding.replaces ? <ProposeReplacement oldId={adding.replaces} {...dialog} /> : <AddInvited {...dialog} />)}
       <Dialog
         title={`Withdraw the invitation of ${plain(withdrawing?.name ?? '')}?`}
         open={!!withdrawing}
@@ -273,6 +287,7 @@ function AddInvited({
         about the recovery share, withdraw the invitation.
       </p>
       <CheckCode of={keys} />
+      <Namesakes network={n.name} names={[i.name]} />
       {i.recovery && !i.encryptionKey && (
         <Notice tone="attention">{name} has sent no encryption key, and would hold no recovery share.</Notice>
       )}

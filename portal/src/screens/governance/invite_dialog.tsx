@@ -4,6 +4,8 @@ import * as people from '../../api/people'
 import { roleWords } from '../../api/people'
 import type * as api from '../../api/portal'
 import * as commands from '../../commands'
+import { useInvitations } from './invitations'
+import { Namesakes } from './namesakes'
 import { Button, Check, Choices, Cli, Copyable, Dialog, Field, Notice, ProblemView, dateTime, plain } from '../../ui/ui'
 import { InvitedMargins } from './threshold'
 
@@ -17,6 +19,7 @@ export function InviteDialog({ n, onClose }: { n: api.Network; onClose: () => vo
   const [error, setError] = useState<unknown>()
   const [made, setMade] = useState<people.Invitation[]>([])
   const names = [...new Set(text.split('\n').map(line => line.trim()))].filter(Boolean)
+  const invited = useInvitations(n).data?.filter(i => i.state === 'Open' || i.state === 'Accepted')
   const missing = names.slice(made.length)
   const create = async () => {
     setBusy(true)
@@ -34,7 +37,6 @@ export function InviteDialog({ n, onClose }: { n: api.Network; onClose: () => vo
   }
   const [first] = made
   if (first && !busy) {
-    const local = /^https?:\/\/(127\.|localhost|\[::1\])/.test(first.link!)
     return (
       <Dialog title={made.length > 1 ? 'Send the links' : 'Send the link'} open onClose={onClose}>
         <p className="prose">
@@ -53,14 +55,7 @@ export function InviteDialog({ n, onClose }: { n: api.Network; onClose: () => vo
             <ProblemView error={error} retry={() => void create()} />
           </>
         )}
-        {local && (
-          <Notice tone="attention">
-            <p>
-              This address works only on the machine of the managed service. For others, set <code>publicUrl</code> in
-              its configuration.
-            </p>
-          </Notice>
-        )}
+        <LocalLink link={first.link!} />
         <div className="row end">
           <Button kind="primary" onPress={onClose}>
             Done
@@ -86,6 +81,7 @@ export function InviteDialog({ n, onClose }: { n: api.Network; onClose: () => vo
           autoFocus
           hint="One name per line, as other members will see it. Each gets its own link"
         />
+        {!busy && <Namesakes network={n.name} names={names} invited={invited?.map(i => i.name)} />}
         <Field
           label="What the network does (optional)"
           value={purpose}
@@ -123,3 +119,13 @@ export function InviteDialog({ n, onClose }: { n: api.Network; onClose: () => vo
     </Dialog>
   )
 }
+
+export const LocalLink = ({ link }: { link: string }) =>
+  /^https?:\/\/(127\.|localhost|\[::1\])/.test(link) && (
+    <Notice tone="attention">
+      <p>
+        This address works only on the machine of the managed service. For others, set <code>publicUrl</code> in its
+        configuration.
+      </p>
+    </Notice>
+  )

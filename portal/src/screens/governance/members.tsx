@@ -23,6 +23,7 @@ import { PresentMargins } from './threshold'
 import { ImportKey } from '../../signing/make_key'
 import { Invitations } from './invitations'
 import { InviteDialog } from './invite_dialog'
+import { useReplaceKey } from './replace_key'
 
 const recoveryRoles: Record<string, string> = {
   Participant: 'Holds a share',
@@ -34,10 +35,11 @@ export function Members({ n }: PageProps) {
   const { held, members, loaded, loading, error, retry } = useMembers(n.name)
   const [acting, setActing] = useState<api.Member>()
   const [adding, setAdding] = useState(false)
-  const [inviting, setInviting] = useState(new URLSearchParams(useSearch()).has('invite') && !n.refused?.grant)
+  const [inviting, setInviting] = useState(new URLSearchParams(useSearch()).has('invite') && !n.refused?.govern)
   const [importing, setImporting] = useState(false)
   const [removing, setRemoving] = useState<api.Member>()
   const [done, setDone] = useState('')
+  const replacing = useReplaceKey(n, r => setDone(outcomeOf(r)))
   const [, go] = useLocation()
   const voters = members.filter(isVoter)
   const majority = useVotes(n.name, members.map(m => m.status).join(), members.length > 0)?.needed
@@ -55,7 +57,7 @@ export function Members({ n }: PageProps) {
             <Button why={n.refused?.govern} onPress={() => setAdding(true)}>
               Add member
             </Button>
-            <Button why={n.refused?.grant} kind="primary" onPress={() => setInviting(true)}>
+            <Button why={n.refused?.govern} kind="primary" onPress={() => setInviting(true)}>
               Invite organisation
             </Button>
           </>
@@ -148,28 +150,37 @@ export function Members({ n }: PageProps) {
               {
                 kind: 'actions',
                 name: 'Actions',
-                width: 180,
-                cell: m =>
-                  m.status !== 'Active' ? (
-                    <Button
-                      why={n.refused?.govern}
-                      kind={held.some(k => k.memberId === m.memberId) ? 'primary' : undefined}
-                      onPress={() => setActing(m)}
-                    >
-                      Activate {memberName(m, m.memberId)}
-                    </Button>
-                  ) : (
-                    !isOperator(m) && (
-                      <Button why={n.refused?.govern} kind="quiet" onPress={() => setRemoving(m)}>
-                        Propose removal
+                width: 292,
+                cell: m => (
+                  <span className="row">
+                    {!isOperator(m) && (
+                      <Button why={n.refused?.govern} kind="quiet" onPress={() => replacing.begin(m)}>
+                        Replace key
                       </Button>
-                    )
-                  ),
+                    )}
+                    {m.status !== 'Active' ? (
+                      <Button
+                        why={n.refused?.govern}
+                        kind={held.some(k => k.memberId === m.memberId) ? 'primary' : undefined}
+                        onPress={() => setActing(m)}
+                      >
+                        Activate {memberName(m, m.memberId)}
+                      </Button>
+                    ) : (
+                      !isOperator(m) && (
+                        <Button why={n.refused?.govern} kind="quiet" onPress={() => setRemoving(m)}>
+                          Propose removal
+                        </Button>
+                      )
+                    )}
+                  </span>
+                ),
               },
             ]}
           />
         </Panel>
       )}
+      {replacing.dialog}
       {acting && (
         <ActivateDialog
           n={n}

@@ -1,0 +1,78 @@
+// What voters read of a proposal that replaces a member's key.
+import { useQuery } from '@tanstack/react-query'
+import { GOV, type Member } from '../api/portal'
+import { text } from '../crypto/bytes'
+import * as db from '../crypto/db'
+import type { Action } from '../intents'
+import { claimed, recognise, replacesKeys, type Replacement, type Service } from '../replacement'
+import { direct, isOpen, readJSON, relayed, type Reader } from '../trust/node'
+import { Facts, Hash, Mark, Notice } from '../ui/ui'
+import { useRefused } from './rights'
+
+async function serviceAt(read: Reader): Promise<Service> {
+  const members = await readJSON<{ value: Member[] }>(read, `/gov/service/members?api-version=${GOV}`)
+  const constitution = await read(`/gov/service/constitution?api-version=${GOV}`)
+  return { members: members.value, enforced: replacesKeys(text(constitution.body)) }
+}
+
+// readService asks a node itself where that is possible. The managed service could give one member the name or
+// the data of another.
+export async function readService(network: string, mayGovern: boolean): Promise<Service & { reported: boolean }> {
+  const pin = await db.pin(network)
+  const reported = !pin || !mayGovern || !(await isOpen(network))
+  return { ...(await serviceAt(reported ? relayed(network) : direct(network, pin.key))), reported }
+}
+
+// useReplacement has no data for a proposal that lacks the form of a replacement.
+export function useReplacement(network: string, actions: Action[]) {
+  const claim = claimed(actions)
+  const mayGovern = !useRefused().govern
+  return useQuery({
+    // Not under 'network': a user has few tunnels, and each new status would open one.
+    queryKey: ['replacement', network.toLowerCase(), claim, mayGovern],
+    enabled: !!claim,
+    meta: { aside: true },
+    staleTime: 60e3,
+    queryFn: async () => {
+      const service = await readService(network, mayGovern)
+      return { found: await recognise(actions, service), reported: service.reported }
+    },
+  })
+}
+
+export const Fingerprints = ({ r, reported }: { r: Replacement; reported: boolean }) => (
+  <>
+    <span className="check-code">{r.keys.checkCode}</span>
+    <Facts
+      rows={[
+        ['Old key', <Hash value={r.oldId} label="the old member ID" />],
+        ['New key', <Hash value={r.keys.memberId} label="the new member ID" />],
+      ]}
+    />
+    <p>
+      {r.name} keeps its name, data and recovery role.{' '}
+      {reported && <Mark kind="reported" text="no node has confirmed the present members" />}
+    </p>
+  </>
+)
+
+export function ReplacementNotice({ network, actions }: { network: string; actions: Action[] }) {
+  const { data, error } = useReplacement(network, actions)
+  if (!data) return error && <Notice tone="attention">Cannot tell whether this only replaces a key.</Notice>
+  if (!data.found)
+    return (
+      <Notice tone="attention">
+        This is no plain replacement of a member’s keys. Compare the name, data, keys and recovery role below with the
+        present ones.
+      </Notice>
+    )
+  return (
+    <section className="stack" aria-label="Keys to compare">
+      <p className="prose">
+        Whoever holds the new key will vote as <b>{data.found.name}</b>. Before you accept, compare this check code with
+        them over another channel, such as the phone.
+      </p>
+      <Fingerprints r={data.found} reported={data.reported} />
+    </section>
+  )
+}

@@ -1,0 +1,100 @@
+import { useState } from 'react'
+import { previewDraft } from '../../api/governance'
+import type { Reply } from '../../api/http'
+import type { Invitation } from '../../api/people'
+import type * as api from '../../api/portal'
+import * as db from '../../crypto/db'
+import { propose } from '../../intents'
+import { Fingerprints, readService } from '../../network/replacement'
+import { isVoter } from '../../operator'
+import { faultOfKeys, recognise, replaceKeys, replacementTitle } from '../../replacement'
+import { readKeys } from '../../review'
+import { SignDialog } from '../../signing/dialog'
+import { toSign } from '../../signing/message'
+import { useDerived } from '../../ui/derived'
+import { Button, Check, Dialog, Loading, Notice, ProblemView } from '../../ui/ui'
+
+const CORRECTING_VOTERS = 3 // so many still have a majority if one key is useless
+
+// prepare takes nothing from the invitation but the keys, which the check code covers.
+async function prepare(network: string, oldId: string, i: Invitation) {
+  const service = await readService(network, true)
+  const old = service.members.find(m => m.memberId === oldId)
+  if (!old) throw new Error('The old key is no longer a member. Withdraw this invitation.')
+  const keysOf = (k: { certificate?: string; encryptionKey?: string }) =>
+    readKeys(k.certificate ?? '', old.publicEncryptionKey ? k.encryptionKey : undefined)
+  const keys = await keysOf(i)
+  const fault = await faultOfKeys(old, keys, service)
+  if (fault) throw new Error(`${fault} Withdraw this invitation, and send a new link.`)
+  const actions = replaceKeys(old, keys)
+  const found = await recognise(actions, service)
+  if (!found) throw new Error('A replacement cannot keep the name and data of this member. Add and remove it instead.')
+  const tried = service.enforced ? undefined : await previewDraft(network, actions)
+  if (tried && 'refused' in tried)
+    throw new Error(`${tried.refused} If too few shares would be left, lower the recovery threshold first.`)
+  const here = (await db.keys()).find(k => k.memberId === keys.memberId)
+  return { service, actions, found, isHere: !!here && (await keysOf(here)).checkCode === keys.checkCode }
+}
+
+interface Props {
+  n: api.Network
+  oldId: string
+  invitation: Invitation
+  onClose: () => void
+  onDone: (r: Reply<unknown>) => void
+}
+
+// ProposeReplacement proposes keys that came through the managed service: somebody has to compare their check
+// code first.
+export function ProposeReplacement({ n, oldId, invitation, onClose, onDone }: Props) {
+  const [compared, setCompared] = useState(false)
+  // The first keys stay. Else the server could exchange them between the comparison and the signature.
+  const [first] = useState(invitation)
+  const [tries, setTries] = useState(0)
+  const { value, error } = useDerived(() => prepare(n.name, oldId, first), [n.name, oldId, first, tries])
+  if (!value)
+    return (
+      <Dialog title="Replace a key" open onClose={onClose}>
+        {error ? <ProblemView error={error} retry={() => setTries(tries + 1)} /> : <Loading what="the new key" />}
+        <div className="row end">
+          <Button onPress={onClose}>Close</Button>
+        </div>
+      </Dialog>
+    )
+  const { service, actions, found, isHere } = value
+  return (
+    <SignDialog
+      network={n.name}
+      title={replacementTitle(found)}
+      open
+      disabled={!compared}
+      onClose={onClose}
+      onDone={onDone}
+      make={() => toSign('proposal', propose(n.status.appUri, actions))}
+    >
+      <p className="prose">
+        {isHere
+          ? 'The new key with this check code is in this browser. Read the code to the other members.'
+          : `Call ${found.name}, and let them read the check code of their new key. If it differs, withdraw the invitation.`}
+      </p>
+      <Fingerprints r={found} reported={service.reported} />
+      {!isHere && service.members.filter(isVoter).length < CORRECTING_VOTERS && (
+        <Notice tone="attention">
+          Every vote needs this member. If nobody holds the new key, no proposal can ever pass again. Have them sign in
+          with it first.
+        </Notice>
+      )}
+      {!service.enforced && (
+        <Notice tone="attention">
+          This constitution does not know replacements. The new key has no vote and no share until it is activated.
+          Proposals on which the old key has voted stay open, and the new key can vote on them again.
+        </Notice>
+      )}
+      <Check value={compared} onChange={setCompared}>
+        {isHere
+          ? `This key shall vote as ${found.name}`
+          : `The check code is the same, and ${found.name} holds this key`}
+      </Check>
+    </SignDialog>
+  )
+}
