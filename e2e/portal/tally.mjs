@@ -63,7 +63,7 @@ try {
   await page.goto(address)
   await alice.link('bank').first().waitFor()
   await page.goto(`${origin}/portal/keys`)
-  await alice.button(/^Import/).first().click()
+  await alice.button('Import a key').click()
   await alice.dialog.getByLabel('Key file').setInputFiles(['cert', 'privk'].map(f => join(dir, `alice_${f}.pem`)))
   await alice.dialog.getByLabel('Passphrase').fill(PASSPHRASE)
   await alice.button('Import', alice.dialog).click()
@@ -86,6 +86,9 @@ try {
   await alice.go('Overview')
   await page.getByRole('heading', { name: 'To do' }).waitFor()
   for (const gone of ['Review and vote', 'See the votes', 'See the new rules']) await alice.link(gone).waitFor({ state: 'detached' })
+} catch (e) {
+  console.error(page.url(), alice.faults(), (await page.locator('main, [role=dialog]').allInnerTexts()).join('\n---\n').slice(-3000))
+  throw e
 } finally {
   await browser.close()
 }
