@@ -326,7 +326,7 @@ try {
   await seen('recovery-votes')
   await k.enter(link('Review and vote'))
   await see('heading', { name: 'Open the service', level: 1 }).waitFor()
-  await page.getByText('Voted with keys in this browser: alice').waitFor()
+  await page.getByRole('list', { name: 'Votes' }).getByRole('listitem').filter({ hasText: 'alice key here' }).getByText('For', { exact: true }).waitFor()
   await k.enter(button('Accept'))
   await sign('bob')
   await dialog().getByText('These nodes are virtual').waitFor() // the deciding vote leads on to the share

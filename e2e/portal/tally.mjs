@@ -16,11 +16,12 @@ const names = ['alice', 'bob', 'carol']
 for (const name of names) synod('member', 'keygen', '--name', name)
 const founders = names.flatMap(n => ['--members', `{certificate:${n}_cert.pem,identifier:${n}}`])
 const old = join(root, 'internal/verify/rules/testdata/managed-0.3.0.txt')
-synod('network', 'create', 'bank', '--node-count', '1', '--app-type', 'customImage', '--constitution', old, '--data', data, ...founders)
+synod('network', 'create', 'bank', '--node-count', '1', '--app-type', 'customImage', '--data', data, ...founders)
 const url = JSON.parse(synod('network', 'show', 'bank', '--data', data, '-o', 'json')).properties.appUri
 synod('identity', 'get', '--url', url, '--out', 'service_cert.pem')
 const member = (...args) => synod(...args, '--url', url, '--service-cert', 'service_cert.pem')
 member('member', 'activate', ...names.flatMap(n => ['--as', n]))
+member('proposal', 'create', '--action', 'set_constitution', '--arg', `constitution=@${old}`, '--vote', '--as', 'bob', '--as', 'carol')
 
 const browser = await launch()
 const { origin } = new URL(address)

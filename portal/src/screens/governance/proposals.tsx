@@ -171,7 +171,7 @@ export function Proposals(page: PageProps) {
                 ),
                 width: 190,
               },
-              { kind: 'text', name: 'Proposed by', value: p => p.proposer || shorten(p.proposerId), width: 146 },
+              { kind: 'text', name: 'Proposed by', value: p => p.proposer || shorten(p.proposerId), width: 196 },
               {
                 kind: 'time',
                 name: 'Proposed',

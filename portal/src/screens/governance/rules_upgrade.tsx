@@ -24,7 +24,7 @@ function useUpgrade({ n, trust }: PageProps, proposal = '') {
 function Changes({ upgrade }: { upgrade: RulesUpgrade }) {
   return (
     <>
-      <ul>
+      <ul className="stack">
         {upgrade.changes.map(change => (
           <li key={change}>{plain(change)}</li>
         ))}
