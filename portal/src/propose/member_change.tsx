@@ -44,7 +44,7 @@ export function MemberChangeDialog({ n, actions, children, disabled, ...dialog }
       {children}
       {!!fit && (
         <Check value={wanted} onChange={setChosen}>
-          Also change the recovery threshold from {report.now.threshold} to {fit} shares
+          Also change the recovery threshold from {report.now.threshold} to {fit}
         </Check>
       )}
       {error !== undefined && (

@@ -177,6 +177,7 @@ function Signing({
         <VotedOn network={network} text={subject} actions={about.last.actions} names={by.names} onShown={setShown} />
       )}
       {(canAccept || what?.kind === 'ballot') && <p className="muted">A vote cannot be changed or taken back.</p>}
+      <ProposalMargins network={network} text={what?.kind === 'proposal' ? what.text : undefined} />
       {fields}
       <SignerChoice by={by} only={!!only} />
       {!key && (
@@ -199,7 +200,6 @@ function Signing({
         />
       )}
       {accepting.note}
-      <ProposalMargins network={network} text={what?.kind === 'proposal' ? what.text : undefined} />
       {lasting.warning}
       {problem !== undefined && <ProblemView error={problem} />}
       {unlocking.field(action, blocked || lasting.pending || why ? undefined : () => void send(ready!, canAccept))}

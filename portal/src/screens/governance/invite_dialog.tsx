@@ -82,6 +82,7 @@ export function InviteDialog({ n, onClose }: { n: api.Network; onClose: () => vo
           hint="One name per line, as other members will see it. Each gets its own link"
         />
         {!busy && <Namesakes network={n.name} names={names} invited={invited?.map(i => i.name)} />}
+        {role === 'member' && <InvitedMargins n={n} names={names} recovery={recovery} />}
         <Field
           label="What the network does (optional)"
           value={purpose}
@@ -103,7 +104,6 @@ export function InviteDialog({ n, onClose }: { n: api.Network; onClose: () => vo
           </Check>
         )}
         <Field label="Days until the link expires" kind="number" value={days} onChange={setDays} hint="Up to 30" />
-        {role === 'member' && <InvitedMargins n={n} names={names} recovery={recovery} />}
         {error !== undefined && <ProblemView error={error} />}
         <details className="how">
           <summary>On the command line</summary>
