@@ -379,10 +379,15 @@ func TestCanceledRecoverySaysWhetherItContinues(t *testing.T) {
 // It is removed after a cancellation, and after a preemption.
 func TestPartialBackupIsRemoved(t *testing.T) {
 	t.Parallel()
-	for _, kind := range []string{"", model.KindRecover} {
+	for _, kind := range []string{"", model.KindRecover, model.KindRenew} {
 		m := newManaged(t, func(s *model.Store) { stuck(t, s, wanted()) })
-		m.backups.add("net1-20260501-120000/ledger/ledger_1-2.committed")
-		op := &model.Operation{Kind: model.KindBackup, Network: testID, Input: []byte("{}")}
+		op := &model.Operation{Kind: model.KindBackup, Network: testID, Input: []byte("{}"), RequestedBy: "schedule"}
+		name := "net1-20260501-120000"
+		if kind == model.KindRenew { // only an early backup gives way to it
+			op.Input = []byte(`{"early":true}`)
+			name = "net1-20260501-115959"
+		}
+		m.backups.add(name + "/ledger/ledger_1-2.committed")
 		if err := m.store.StartOperation(t.Context(), op); err != nil {
 			t.Fatal(err)
 		}
