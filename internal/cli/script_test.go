@@ -99,6 +99,7 @@ func scriptParams(dir string) testscript.Params {
 			"await":    cmdAwait,
 			"capture":  cmdCapture,
 			"until":    cmdUntil,
+			"webhook":  cmdWebhook,
 			"parts":    cmdParts,
 		},
 	}

@@ -10,7 +10,8 @@ import (
 func NewNetwork(env *command.Env) *cobra.Command {
 	return command.NewGroup("network", "Networks of a managed service: create, show, change, delete",
 		newNetworkCreate(env), newNetworkUp(env), newNetworkShow(env), newNetworkList(env), newNetworkUpdate(env), newNetworkDelete(env),
-		newNetworkWait(env), newNetworkHealth(env), newNetworkEvents(env), newNetworkMetrics(env), newNetworkNodes(env), newNetworkRecover(env), newNetworkInvite(env), newNetworkJoin(env), newNetworkCheckName(env))
+		newNetworkWait(env), newNetworkHealth(env), newNetworkEvents(env), newNetworkMetrics(env), newNetworkNodes(env), newNetworkRecover(env), newNetworkInvite(env), newNetworkJoin(env), newNetworkCheckName(env),
+		newNetworkNotifications(env))
 }
 
 const azureCLIHelp = `Also accepts the arguments of the Azure CLI's "az confidentialledger

@@ -70,14 +70,28 @@ func (n *control) signInAddress(code string) string {
 
 // signInWithKey gets a sign-in code for a member's key. With the secret of an invitation, the key accepts it first.
 func (n *control) signInWithKey(ctx context.Context, name, invitation string) (keys replacement.Keys, made portal.KeyCode, err error) {
+	err = n.withProof(ctx, name, func(ctx context.Context, cl *armclient.Client, proof azure.KeyProof) error {
+		keys = replacement.Keys{Certificate: proof.Certificate, EncryptionKey: proof.EncryptionKey}
+		_, err := cl.Do(ctx, armclient.Call{Method: http.MethodPost, Path: "/portal/v1/key-codes", In: map[string]any{"member": proof, "invitation": invitation}}, &made)
+		return err
+	})
+	refused, ok := errors.AsType[*armclient.Error](err)
+	if ok && refused.Status == http.StatusNotFound && refused.Code != azure.CodeInvitationNotFound {
+		err = hint.Add(err, "a server of release 0.3.0 or earlier takes keys only in the browser")
+	}
+	return keys, made, err
+}
+
+// withProof has a member's key sign a challenge of the server. The proof is valid for one request.
+func (n *control) withProof(ctx context.Context, name string, use func(context.Context, *armclient.Client, azure.KeyProof) error) error {
 	keys, signer, err := command.OwnKeys(n.env, name)
 	if err != nil {
-		return keys, made, err
+		return err
 	}
 	origin := strings.TrimSuffix(n.address(), "/")
 	cl, err := n.dialWithoutToken(origin)
 	if err != nil {
-		return keys, made, err
+		return err
 	}
 	defer cl.Close()
 	ctx, cancel := command.WithTimeout(ctx, n.timeout)
@@ -85,21 +99,16 @@ func (n *control) signInWithKey(ctx context.Context, name, invitation string) (k
 	var got struct{ Challenge string }
 	response, err := cl.Do(ctx, armclient.Call{Method: http.MethodGet, Path: "/portal/v1/challenge"}, &got)
 	if err != nil {
-		return keys, made, err
+		return err
 	}
 	// A hostile server could pass on another server's challenge, and sign in there with the signature.
 	challenge := portal.BindChallenge(got.Challenge, response.TLS)
 	proof := azure.KeyProof{Certificate: keys.Certificate, EncryptionKey: keys.EncryptionKey, Origin: origin, Challenge: challenge}
 	proof.Signature, err = replacement.SignText(signer, proof.Text())
 	if err != nil {
-		return keys, made, err
+		return err
 	}
-	_, err = cl.Do(ctx, armclient.Call{Method: http.MethodPost, Path: "/portal/v1/key-codes", In: map[string]any{"member": proof, "invitation": invitation}}, &made)
-	refused, ok := errors.AsType[*armclient.Error](err)
-	if ok && refused.Status == http.StatusNotFound && refused.Code != azure.CodeInvitationNotFound {
-		err = hint.Add(err, "a server of release 0.3.0 or earlier takes keys only in the browser")
-	}
-	return keys, made, err
+	return use(ctx, cl, proof)
 }
 
 // dialWithoutToken is for an address that somebody else may have chosen, and that must not get this user's token.

@@ -2,6 +2,7 @@ package armclient
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"crypto/tls"
 	"encoding/json"
@@ -145,8 +146,11 @@ func (u *noResponse) Hint() string {
 // Call is one request. Path begins with a slash; the client adds an api-version if it has none. In
 // is sent as JSON, unless it is nil.
 type Call struct {
+	redact.Struct
+
 	Method, Path string
 	In           any
+	Token        string // replaces that of the client
 }
 
 // Do sends a request and decodes the body of a successful response into out, unless out is nil or the
@@ -175,8 +179,8 @@ func (c *Client) Do(ctx context.Context, call Call, out any) (*Response, error) 
 	if call.In != nil {
 		req.Header.Set("Content-Type", "application/json")
 	}
-	if c.cfg.Token != "" {
-		req.Header.Set("Authorization", "Bearer "+c.cfg.Token)
+	if token := cmp.Or(call.Token, c.cfg.Token); token != "" {
+		req.Header.Set("Authorization", "Bearer "+token)
 	}
 	if c.cfg.Origin != "" {
 		req.Header.Set("Origin", c.cfg.Origin)

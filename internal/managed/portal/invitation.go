@@ -53,16 +53,9 @@ func (p *Portal) spend(challenge string) bool {
 // keyHolder identifies a user by a member's key, which first accepts an invitation if there is one.
 // It also returns the key's newest invitation, which may be zero.
 func (p *Portal) keyHolder(r *http.Request, in *credentials) (who azure.Principal, i model.Invitation, err error) {
-	challenge, err := p.ownChallenge(r, in.Member)
+	key, err := p.provenKey(r, in.Member)
 	if err != nil {
 		return who, i, err
-	}
-	key, err := in.Member.Check()
-	if err != nil {
-		return who, i, err
-	}
-	if !p.spend(challenge) {
-		return who, i, &problem{http.StatusUnauthorized, "ChallengeExpired", "The signature is older than five minutes, or was used before. Try again."}
 	}
 	who = key.Principal()
 	if in.Invitation != "" {
