@@ -69,7 +69,7 @@ async function takePart() {
   assert.equal(await done.count(), 0)
   await button('admit it as a bank').click()
   await page.getByRole('group', { name: 'Add a user' }).locator('input[type=file]').setInputFiles(await file.path())
-  await alice.sees('Add user alice')
+  await alice.sees('alice, valid until') // the end of the preview, which moves the button
   await alice.kept('take-part')
   await pass('Propose')
   assert.ok(alice.steps - before <= 8, `${alice.steps - before} steps to take part, want at most 8`)
