@@ -31,6 +31,7 @@ func TestGuidesPrintWhatTheyShow(t *testing.T) {
 		{page: "docs/start/tutorial.md", needs: []string{"curl"}, network: "notes"},
 		{page: "docs/govern/vote.md"},
 		{page: "docs/govern/audit.md"},
+		{page: "docs/govern/hardware-keys.md", needs: []string{"mkdir", "jq", "softhsm2-util", "pkcs11-tool"}, network: "bank"},
 		{page: "docs/govern/charter.md", network: "joint"},
 		{page: "docs/ledger/start.md", needs: []string{"curl", "openssl"}, network: "audit"},
 	} {
@@ -101,7 +102,7 @@ func follow(t *testing.T, steps []step, needs []string, network string) {
 		testkit.NoError(t, err)
 		testkit.NoError(t, os.Symlink(path, filepath.Join(tools, name)))
 	}
-	blocks := []string{"exec 2>&1\nset -o pipefail\nexport PATH=" + testkit.Repo("bin") + ":" + tools + " SYNOD_CONTEXT= XDG_STATE_HOME=" + t.TempDir() + "\n"}
+	blocks := []string{"exec 2>&1\nset -o pipefail\nexport PATH=" + testkit.Repo("bin") + ":" + tools + " SYNOD_CONTEXT= XDG_STATE_HOME=" + t.TempDir() + " XDG_CONFIG_HOME=" + t.TempDir() + "\n"}
 	if network != "" {
 		// Nodes outlive their server, so a failure must delete the network too.
 		blocks = append(blocks, "trap '[ $? = 0 ] || synod network delete "+network+" --yes || true; kill $(jobs -p) 2>/dev/null || true; wait' EXIT\n")

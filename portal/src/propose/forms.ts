@@ -401,7 +401,7 @@ export const forms = {
     group: 'Service',
     title: 'Bind the recovery shares',
     about:
-      'Only tools that check a recovery can decrypt bound shares. The tools of CCF and of earlier releases cannot. The ledger secret and all shares are replaced.',
+      'Only tools that check a recovery can decrypt bound shares. The tools of CCF and of earlier releases cannot, and neither can a key in a cloud’s KMS. The ledger secret and all shares are replaced.',
     fields: [{ kind: 'check', name: 'bound', label: 'Recovery shares are bound' }],
     args: r => ({ bound: r.checked('bound') }),
   },
