@@ -22,12 +22,12 @@ See docs/govern/hardware-keys.md.`,
 	var token keyhelper.PKCS11
 	f := c.Flags()
 	f.StringVar(&token.Module, "module", "", "absolute path of the vendor's PKCS #11 library")
-	f.StringVar(&token.Token, "token", "", "label of the token")
+	f.StringVar(&token.TokenLabel, "token", "", "label of the token")
 	f.StringVar(&token.SigningID, "id", "", "ID of the ECDSA key pair that signs, in hex")
 	f.StringVar(&token.EncryptionID, "enc-id", "", "ID of the RSA key pair that decrypts recovery shares, in hex")
 	f.BoolVar(&token.OAEP, "oaep", false, "decrypt with the token's RSA-OAEP instead of raw RSA; bound shares then fail")
 	c.RunE = func(cmd *cobra.Command, a []string) error {
-		if token.Module == "" || token.Token == "" || token.SigningID == "" {
+		if token.Module == "" || token.TokenLabel == "" || token.SigningID == "" {
 			return command.Usagef(cmd, "pass --module, --token and --id")
 		}
 		token.Getenv = env.Getenv

@@ -18,7 +18,7 @@ import (
 
 // PKCS11 is the helper that synod ships. It runs OpenSC's pkcs11-tool, because a program without C cannot load a module.
 type PKCS11 struct {
-	Module, Token           string
+	Module, TokenLabel      string
 	SigningID, EncryptionID string // CKA_ID in hex; the second may be empty
 	OAEP                    bool   // the token removes the padding itself
 	Getenv                  func(string) string
@@ -74,7 +74,7 @@ func (p *PKCS11) decrypt(ctx context.Context, ciphertext io.Reader) ([]byte, err
 
 // tool always logs in, so that a wrong PIN shows at the first operation, before anything is sent.
 func (p *PKCS11) tool(ctx context.Context, input io.Reader, args ...string) ([]byte, error) {
-	args = append([]string{"--module", p.Module, "--token-label", p.Token, "--login", "--pin", "env:" + VarPIN}, args...)
+	args = append([]string{"--module", p.Module, "--token-label", p.TokenLabel, "--login", "--pin", "env:" + VarPIN}, args...)
 	cmd := exec.CommandContext(ctx, "pkcs11-tool", args...) //nolint:gosec // the key's holder has chosen the arguments
 	cmd.Stdin = input
 	output, err := cmd.Output()
@@ -88,7 +88,7 @@ func (p *PKCS11) tool(ctx context.Context, input io.Reader, args ...string) ([]b
 func (p *PKCS11) publicKey(ctx context.Context, id string) ([]byte, error) {
 	der, err := p.tool(ctx, nil, "--read-object", "--type", "pubkey", "--id", id)
 	if says(err, "object not found") {
-		return nil, fmt.Errorf("the token %q has no public key with the ID %s", p.Token, id)
+		return nil, fmt.Errorf("the token %q has no public key with the ID %s", p.TokenLabel, id)
 	}
 	if !says(err, "cannot create EVP_PKEY") {
 		return der, err
