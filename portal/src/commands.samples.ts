@@ -43,7 +43,7 @@ export const samples: { [K in keyof Shown]: Parameters<Shown[K]>[] } = {
   networkMetrics: [[bank, '24h']],
   signIn: [[]],
   signInWithKey: [[url]],
-  join: [[]],
+  join: [[`${url}/portal/invite#SECRET`]],
   replaceKey: [[url, id]],
   localPortal: [[url]],
   metrics: [[url]],

@@ -49,7 +49,7 @@ export const replaceNode = (n: Ref, ordinal: number) =>
   command(`synod network nodes replace ${quote(n.name)} ${quote(ordinal)} ${group(n)}`)
 export const invite = (n: Ref, organisation: string, role: string) =>
   command(`synod network invite ${quote(n.name)} ${quote(organisation)} --role ${quote(role)} ${group(n)}`)
-export const join = () => command("synod network join 'LINK' --as MEMBER --server-ca ca.pem")
+export const join = (link: string) => command(`synod network join ${quote(link)} --as member0 --server-ca ca.pem`)
 export const createBackup = (n: Ref) => command(`synod backup create ${network(n)}`)
 export const scheduleBackups = (n: Ref, p: { every: string; keep: number; continuous: boolean }) =>
   command(
@@ -70,7 +70,7 @@ export const networkMetrics = (n: Ref, range: string) =>
 export const signIn = () => command('synod portal')
 // server is the address of the managed service: scheme, host and port.
 export const signInWithKey = (server: string) =>
-  command(`synod portal --as MEMBER --server ${quote(server)} --server-ca ca.pem`)
+  command(`synod portal --as member0 --server ${quote(server)} --server-ca ca.pem`)
 export const localPortal = (server: string) => command(`synod portal --connect ${quote(server)} --server-ca ca.pem`)
 export const metrics = (server: string) =>
   command(`curl --cacert ca.pem --header "Authorization: Bearer $(cat token)" ${quote(server)}/metrics`)

@@ -40,7 +40,7 @@ export function KeysElsewhere({ secret, recovery, onDone }: Props) {
           </Button>
         </div>
         <p className="small muted">Or accept on the command line, which also shows that the key can sign:</p>
-        <Cli line={commands.join()} />
+        <Cli line={commands.join(`${location.origin}/portal/invite#${secret}`)} />
       </div>
     </details>
   )

@@ -137,7 +137,7 @@ export function Members({ n }: PageProps) {
                     : 'No share',
                 width: 120,
               },
-              { kind: 'identifier', name: 'Member ID', value: m => m.memberId, extra: true },
+              { kind: 'identifier', name: 'Member ID', value: m => m.memberId, width: 148, extra: true },
               {
                 kind: 'time',
                 name: 'Certificate until',
@@ -150,7 +150,7 @@ export function Members({ n }: PageProps) {
               {
                 kind: 'actions',
                 name: 'Actions',
-                width: 292,
+                width: 280,
                 cell: m => (
                   <span className="row">
                     {!isOperator(m) && (
