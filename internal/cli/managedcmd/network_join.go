@@ -30,7 +30,7 @@ proves with a signature that you hold the key.
 
 It prints a check code, which you read to the person who invited you, and an
 address that signs you in to the portal once. synod portal --as prints another.`,
-		Example: "  synod network join 'https://synod.example:8400/portal/invite#SECRET' --as contoso --server-ca ca.pem",
+		Example: "  synod network join 'LINK' --as contoso --server-ca ca.pem",
 		Args:    command.Args(cobra.ExactArgs(1)),
 	}
 	p := command.NewPrinter(env, c)
