@@ -65,15 +65,20 @@ function membersWhoCount() {
 }
 
 {
-  // A ballot that only says yes, perhaps after lines of comments.
-  const PLAIN_YES = /^(\/\/.*\n)*\s*export function vote\s*\([\w\s,]*\)\s*\{\s*return true;?\s*\}\s*$/;
+  const { dropProposals, dropProposalsOf } = globalThis; // a service's own action files may declare these names
+
+  // These are the ballots in favour of the commands and of the portal. A member who makes another ballot
+  // look like one of them weakens only its own vote against.
+  const isPlainYes = (ballot) =>
+    /^export function vote *\([\w, ]*\)\s*\{\s*return +true;?\s*\}/m.test(ballot) ||
+    ballot.includes("\n  // accepts the proposal whose SHA-256 this is, and no other\n");
 
   // Only a new ballot makes the service count again. After a member has left, a proposal may thus have
   // lost without being rejected, and a later member could revive it. Or nobody is left to vote on it.
   // Actions cannot run ballots, so any but a plain yes is taken to be against.
   const isOver = ({ voters, awaited }) => (info) => {
     const ballots = Object.entries(info.ballots ?? {}).filter(([id]) => voters.has(id));
-    const against = ballots.filter(([, ballot]) => !PLAIN_YES.test(ballot)).length;
+    const against = ballots.filter(([, ballot]) => !isPlainYes(ballot)).length;
     const all = voters.size + awaited;
     return against * 2 >= all || ballots.length === all;
   };
@@ -120,7 +125,7 @@ export function resolve(proposal, proposerId, votes, proposalId) {
   if (isOperator(infoOf(proposerId)) && proposed.length > 0 && proposed.every(isOperatorBusiness(proposerId))) return "Accepted";
 
   // A ballot that throws is not among the votes, but its member cannot vote again.
-  const ballots = row.get("proposals_info", proposalId)?.ballots ?? {};
+  const ballots = globalThis.row.get("proposals_info", proposalId)?.ballots ?? {};
   const voted = new Set([...Object.keys(ballots), ...votes.map(({ member_id }) => member_id)]);
   const against = [...voted].filter((id) => voters.has(id)).length - inFavour;
   if (against > 0 && against * 2 >= voters.size + awaited) return "Rejected";

@@ -5,8 +5,10 @@ import (
 	"testing"
 
 	"synod/constitutions"
+	"synod/internal/base/sha256hex"
 	"synod/internal/store/kv"
 	"synod/internal/store/tables"
+	"synod/internal/verify/tally"
 )
 
 // newVoters is an open service whose recovery needs threshold shares.
@@ -22,11 +24,13 @@ func newVoters(t *testing.T, constitution string, voters, threshold int) *people
 }
 
 // voteOnSomething makes a proposal as the first voter, and returns its ID. ballots has one letter for
-// each voter: yes, no, a ballot that throws, a commented yes, or "-" for none.
+// each voter: yes, no, a ballot that throws, a commented yes, the portal's yes, or "-" for none.
 func (p *people) voteOnSomething(ballots string) string {
 	p.t.Helper()
 	scripts := map[rune]string{'y': yes, 'n': no, 't': "export function vote() { throw 1; }", 'c': "// comment: \"fine\"\n" + yes}
-	id, _ := p.propose(p.voters[0], action(p.t, "trigger_snapshot", nil)).value(p.t, "proposalId").(string)
+	body := action(p.t, "trigger_snapshot", nil)
+	scripts['p'] = tally.BallotForText(sha256hex.Sum([]byte(body)))
+	id, _ := p.propose(p.voters[0], body).value(p.t, "proposalId").(string)
 	for i, letter := range ballots {
 		if letter == '-' {
 			continue
@@ -91,10 +95,10 @@ func TestProposalsThatALeavingVoterAffectsEnd(t *testing.T) {
 		"set_member_data": func(m *member) args { return args{"member_id": m.id, "member_data": args{"is_operator": true}} },
 	}
 	// The last voter leaves.
-	cases := map[string]tables.ProposalState{"y-n": "Dropped", "--y": "Dropped", "-n-": "Dropped", "y--": "Open", "c--": "Open", "---": "Open"}
+	cases := map[string]tables.ProposalState{"y-n": "Dropped", "--y": "Dropped", "-n-": "Dropped", "y--": "Open", "c--": "Open", "p--": "Open", "---": "Open"}
 	for name, leave := range ways {
 		t.Run(name, func(t *testing.T) {
-			p := newVoters(t, constitutions.Managed(), 3, 1)
+			p := newVoters(t, constitutions.Managed("let row, dropProposals, dropProposalsOf; // an own file's names"), 3, 1)
 			want := map[string]tables.ProposalState{}
 			for ballots, state := range cases {
 				want[p.voteOnSomething(ballots)] = state

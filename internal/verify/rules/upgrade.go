@@ -4,7 +4,6 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
 
@@ -24,10 +23,6 @@ type Upgrade struct {
 	// Changes says in sentences what members will notice.
 	Changes []string `json:"changes"`
 }
-
-// hidesHelper matches a declaration that would hide a global of actions.js from the new resolve.js.
-// Every vote could then fail, also one to mend the constitution.
-var hidesHelper = regexp.MustCompile(`(?m)^(?:const|let|var|function|class)\s+(row|dropProposals|dropProposalsOf)\b`)
 
 // UpgradeOf replaces the shipped parts of a constitution, and keeps every other byte.
 func UpgradeOf(text string) (*Upgrade, error) {
@@ -51,10 +46,6 @@ func UpgradeOf(text string) (*Upgrade, error) {
 	}
 	if u.From == "" {
 		return nil, ErrUpToDate
-	}
-	hidden := hidesHelper.FindStringSubmatch(own.String())
-	if hidden != nil {
-		return nil, hint.Add(fmt.Errorf("the network's own text declares %q, a name that the new rules need", hidden[1]), byHand)
 	}
 	u.Text = next.String()
 	u.Changes = changesBetween(Of(text), Of(u.Text), u.From)

@@ -63,7 +63,6 @@ func TestEditedConstitutionIsNotUpgraded(t *testing.T) {
 		"default/actions.js":  strings.Replace(old, "new Map()", "new Map( )", 1),
 		"managed/releases.js": strings.Replace(old, "const RELEASES", "let RELEASES", 1),
 		"default/apply.js":    old[:len(old)-2],
-		`declares "row"`:      old + "const row = 1;\n",
 		"known release":       "",
 	} {
 		_, err := UpgradeOf(text)
