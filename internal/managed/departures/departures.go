@@ -15,6 +15,8 @@ type record struct {
 	Members []string `json:"members"`
 	// Ended are the former members whose departure has been dealt with.
 	Ended []string `json:"ended,omitempty"`
+	// RestoredBy is that of the network's status when Members were read.
+	RestoredBy string `json:"restoredBy,omitempty"`
 }
 
 // follower follows the members of one network.
@@ -39,6 +41,9 @@ func (f *follower) check(ctx context.Context, n model.Network) error {
 	}
 	slices.Sort(members)
 	before := f.recordOf(n)
+	if before.RestoredBy != n.Status.RestoredBy {
+		before.Members = nil // a backup lacks those who joined later, but nobody has removed them
+	}
 	outsiders, err := f.keysWithAccess(ctx, n)
 	if err != nil {
 		return err
@@ -49,7 +54,7 @@ func (f *follower) check(ctx context.Context, n model.Network) error {
 	if len(outsiders) > 0 {
 		accepted, err = acceptedProposals(ctx, f.client)
 	}
-	state := fmt.Sprint(members, accepted)
+	state := fmt.Sprint(members, accepted, n.Status.RestoredBy)
 	if err != nil || state == f.settled {
 		return err
 	}
@@ -58,21 +63,26 @@ func (f *follower) check(ctx context.Context, n model.Network) error {
 	}
 	// Without the proposals, a known member's access ends all the same. Only its successor is then not known.
 	removed, incomplete := f.removals(ctx, n, accepted, outsiders)
+	// Keys without a role count too: an owner may have removed a stolen key's role before the vote, but not its guests.
 	left := without(before.Members, members)
-	for _, id := range outsiders {
+	for _, id := range without(outsiders, left) {
 		_, wasRemoved := removed[id]
-		if !wasRemoved && !slices.Contains(left, id) {
-			continue // it is invited, or only reads
+		if wasRemoved { // the others are invited, or only read
+			left = append(left, id)
 		}
-		d := model.Departure{Network: n.ID.ResourceID(), MemberID: id, Successor: removed.successorOf(id, members), Members: members}
+	}
+	for _, id := range left {
+		d := model.Departure{
+			Network: n.ID.ResourceID(), MemberID: id, Successor: removed.successorOf(id, members), Members: members,
+			Unseen: !slices.Contains(before.Members, id),
+		}
 		if err := f.end(context.WithoutCancel(ctx), d); err != nil {
 			return err
 		}
-		left = append(left, id)
 	}
 	ended := append(without(before.Ended, members), left...)
 	slices.Sort(ended)
-	err = errors.Join(incomplete, f.save(n, record{Members: members, Ended: slices.Compact(ended)}))
+	err = errors.Join(incomplete, f.save(n, record{Members: members, Ended: slices.Compact(ended), RestoredBy: n.Status.RestoredBy}))
 	if err == nil {
 		f.settled = state
 	}
@@ -99,12 +109,12 @@ func (w *Watcher) end(ctx context.Context, d model.Departure) error {
 	}
 	result := "accepted: " + key + " is no longer a member"
 	if d.Successor != "" {
-		result += ", and " + model.KeyPrincipal(d.Successor) + " has its roles"
+		result += ", and " + model.KeyPrincipal(d.Successor) + " has replaced it"
 	}
 	roles, err := w.o.Store.RoleAssignments(ctx, key)
 	if model.Holds(roles, model.Read, d.Network) {
-		result += "; it keeps a role above the network"
-		w.o.Log.WarnContext(ctx, "a former member's key has a role above its network: remove it with synod server roles remove", "network", d.Network, "principal", key)
+		result += "; it keeps a role on the network or above it"
+		w.o.Log.WarnContext(ctx, "a former member's key keeps a role on its network or above it: to remove it, use synod server roles remove", "network", d.Network, "principal", key)
 	}
 	return errors.Join(err, w.o.Store.AppendAudit(ctx, model.AuditEntry{
 		Principal: "the network's members", Action: model.ProviderName + "/roleAssignments/delete", Target: d.Network, Result: result, RequestID: model.NewGUID(),

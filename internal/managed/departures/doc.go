@@ -5,6 +5,7 @@
 //
 //   - Only a committed list of members ends anything. A network that does not respond ends nothing.
 //   - A departure ends access once. An owner can give the key a role again afterwards.
+//   - A vote gives no key the role owner or operator.
 //
 // Goroutines: [Watcher.Run] starts one for each network, so that a slow network delays no other.
 //

@@ -13,9 +13,32 @@ type Departure struct {
 	MemberID  string   // of the key
 	Successor string   // the member that has replaced it, or ""
 	Members   []string // the present ones
+	// Unseen is set if the server has not seen the key as a member. The removal may be long ago, and an owner may
+	// have chosen the key's roles since. Or it has never been a member. So only its role member ends.
+	Unseen bool
 }
 
-// EndAccess takes from a former member's key its roles on the network, which its successor gets. It also ends
+// ends reports whether a role on the network ends with the departure.
+func (d Departure) ends(r RoleAssignment) bool {
+	key := KeyPrincipal(d.MemberID)
+	if d.Unseen {
+		return r.Principal == key && r.Role == "member"
+	}
+	// A thief could have invited a key of its own, also with an access token of the stolen key.
+	isGuest := strings.HasPrefix(r.AddedBy, byInvitation+key) && !slices.Contains(d.Members, r.MemberID())
+	return r.Principal == key || isGuest
+}
+
+// inheritedRole is no more than a member's invitation could give. A majority can replace any member's key
+// by one of its own, and must not become an owner or an operator that way.
+func inheritedRole(role string) string {
+	if slices.Contains(Roles[role], Govern) {
+		return "member"
+	}
+	return "reader"
+}
+
+// EndAccess takes from a former member's key its roles on the network, and lets its successor in. It also ends
 // what the key has made with them: sessions, access tokens, and invitations of those who are not members.
 //
 // Roles with a wider scope stay. Anybody can add a stranger's certificate to a network of their own, and remove it.
@@ -29,14 +52,12 @@ func (s *Store) EndAccess(ctx context.Context, d Departure) error {
 		for _, r := range roles {
 			if r.Principal == key && d.Successor != "" {
 				_, err := tx.ExecContext(ctx, `INSERT OR IGNORE INTO role_assignments (principal, role, scope, added_at, added_by) VALUES (?,?,?,?,?)`,
-					KeyPrincipal(d.Successor), r.Role, r.Scope, formatTime(s.now()), r.AddedBy)
+					KeyPrincipal(d.Successor), inheritedRole(r.Role), r.Scope, formatTime(s.now()), r.AddedBy)
 				if err != nil {
 					return err
 				}
 			}
-			// A thief could have invited a key of its own, also with an access token of the stolen key.
-			isGuest := strings.HasPrefix(r.AddedBy, byInvitation+key) && !slices.Contains(d.Members, r.MemberID())
-			if r.Principal != key && !isGuest {
+			if !d.ends(r) {
 				continue
 			}
 			if err := s.endKeyRole(ctx, tx, r); err != nil {

@@ -49,7 +49,7 @@ func TestEndAccessEndsWhatDerivesFromTheKey(t *testing.T) {
 		got = append(got, r.MemberID()+" "+r.Role)
 	}
 	slices.Sort(got)
-	if want := []string{old + " reader", "new member", "new operator", "reader member", "voted-in member"}; !slices.Equal(got, want) {
+	if want := []string{old + " reader", "new member", "new reader", "reader member", "voted-in member"}; !slices.Equal(got, want) {
 		t.Errorf("got roles %v, want %v", got, want)
 	}
 	for name, stays := range map[string]bool{old: false, "thief": false, byKey.Name: false, forKey.Name: false, "reader": true, "voted-in": true} {
@@ -60,5 +60,17 @@ func TestEndAccessEndsWhatDerivesFromTheKey(t *testing.T) {
 		if (session == nil) != stays || (token == nil) != stays || (i.State != InvitationWithdrawn) != stays {
 			t.Errorf("%s: got session %v, token %v, invitation %s; want them to stay: %t", name, session, token, i.State, stays)
 		}
+	}
+}
+
+func TestVoteGivesNoRoleAboveMember(t *testing.T) {
+	s := openTestStore(t, newClock())
+	bank := testNetwork("bank").ID.ResourceID()
+	added := s.AddRole(t.Context(), RoleAssignment{Principal: KeyPrincipal("founder"), Role: "owner", Scope: bank})
+	ended := s.EndAccess(t.Context(), Departure{Network: bank, MemberID: "founder", Successor: "other", Members: []string{"other"}})
+	roles, err := s.RoleAssignments(t.Context())
+	err = errors.Join(added, ended, err)
+	if err != nil || len(roles) != 1 || roles[0].MemberID() != "other" || roles[0].Role != "member" {
+		t.Errorf("got %v and %v, want only the role member for the new key", roles, err)
 	}
 }
