@@ -206,7 +206,7 @@ linters:
             - synod/internal/base
         internal-verify:
           list-mode: strict
-          files: ["**/internal/verify/**", "!**/internal/verify/activation/**", "!**/internal/verify/anchors/**", "!**/internal/verify/candidate/**", "!**/internal/verify/records/**", "!**/internal/verify/genesis/**", "!**/internal/verify/readers/ask/**", "!**/internal/verify/keeper/**", "!**/internal/verify/monitor/**", "!**/internal/verify/migrate/**", "!$test", "!**/e2e/**"]
+          files: ["**/internal/verify/**", "!**/internal/verify/activation/**", "!**/internal/verify/anchors/**", "!**/internal/verify/candidate/**", "!**/internal/verify/replacement/**", "!**/internal/verify/propdiff/**", "!**/internal/verify/records/**", "!**/internal/verify/genesis/**", "!**/internal/verify/rules/**", "!**/internal/verify/readers/ask/**", "!**/internal/verify/keeper/**", "!**/internal/verify/monitor/**", "!**/internal/verify/migrate/**", "!$test", "!**/e2e/**"]
           allow:
             - $gostd
             - synod$
@@ -255,6 +255,31 @@ linters:
             - synod/internal/node/nodewire
             - synod/internal/store
             - synod/internal/verify
+        internal-verify-replacement:
+          list-mode: strict
+          files: ["**/internal/verify/replacement/**", "!$test", "!**/e2e/**"]
+          allow:
+            - $gostd
+            - synod$
+            - synod/client
+            - synod/internal/base
+            - synod/internal/crypto
+            - synod/internal/store
+            - synod/internal/verify
+        internal-verify-propdiff:
+          list-mode: strict
+          files: ["**/internal/verify/propdiff/**", "!$test", "!**/e2e/**"]
+          allow:
+            - $gostd
+            - synod$
+            - synod/app
+            - synod/client
+            - synod/internal/base
+            - synod/internal/crypto
+            - synod/internal/node/gov
+            - synod/internal/script
+            - synod/internal/store
+            - synod/internal/verify
         internal-verify-records:
           list-mode: strict
           files: ["**/internal/verify/records/**", "!$test", "!**/e2e/**"]
@@ -277,6 +302,15 @@ linters:
             - synod/internal/crypto
             - synod/internal/ledgerapp/wire
             - synod/internal/verify/genesis
+        internal-verify-rules:
+          list-mode: strict
+          files: ["**/internal/verify/rules/**", "!$test", "!**/e2e/**"]
+          allow:
+            - $gostd
+            - synod$
+            - synod/constitutions
+            - synod/internal/base
+            - synod/internal/verify/rules
         internal-verify-readers-ask:
           list-mode: strict
           files: ["**/internal/verify/readers/ask/**", "!$test", "!**/e2e/**"]
@@ -480,7 +514,9 @@ linters:
             - github.com/rogpeppe/go-internal
             - github.com/spf13/cobra
             - github.com/spf13/pflag
+            - github.com/youmark/pkcs8
             - go.yaml.in/yaml/v3
+            - golang.org/x/term
             - synod/app
             - synod/client
             - synod/constitutions
