@@ -1,17 +1,47 @@
 // A proposal that adds or removes a member, together with the recovery threshold that then fits.
 import { useState, type ComponentProps } from 'react'
 import { concernsMargins, proposedMargins } from '../api/margins'
-import type * as api from '../api/portal'
+import * as api from '../api/portal'
 import { propose, type Action } from '../intents'
 import { SignDialog } from '../signing/dialog'
 import { toSign } from '../signing/message'
+import { fromNode } from '../signing/subject'
 import { useDerived } from '../ui/derived'
-import { Check, Notice } from '../ui/ui'
+import { Check, Notice, count } from '../ui/ui'
 
 export const setThreshold = (shares: number): Action => ({
   name: 'set_recovery_threshold',
   args: { recovery_threshold: shares },
 })
+
+// presentThreshold asks a node itself. The managed service could report too low a number, and so pass off a lower
+// threshold as a higher one.
+async function presentThreshold(network: string): Promise<number> {
+  const info = await fromNode(network, `/gov/service/info?api-version=${api.GOV}`)
+  return JSON.parse(info).configuration.recoveryThreshold
+}
+
+// confirmRaise returns the present threshold, and throws unless shares is more than that.
+export async function confirmRaise(network: string, shares: number): Promise<number> {
+  const present = await presentThreshold(network)
+  if (shares > present) return present
+  throw new Error(`A node says that a recovery already requires ${count(present, 'share')}. Leave it as it is.`)
+}
+
+const removesMember = (actions: Action[]): boolean => actions.some(a => a.name === 'remove_member')
+
+interface Advice {
+  refusal?: string // why the actions fail with the present threshold
+  change?: { from: number; to: number }
+}
+
+async function adviceFor(network: string, actions: Action[]): Promise<Advice> {
+  if (!concernsMargins(actions)) return {}
+  const { fit, refusal } = await proposedMargins(network, actions)
+  if (!fit || actions.some(a => a.name === 'set_recovery_threshold')) return { refusal }
+  const from = await presentThreshold(network)
+  return fit > from || removesMember(actions) ? { refusal, change: { from, to: fit } } : { refusal }
+}
 
 type Props = Omit<ComponentProps<typeof SignDialog>, 'network' | 'open' | 'make'> & {
   n: api.Network
@@ -20,19 +50,16 @@ type Props = Omit<ComponentProps<typeof SignDialog>, 'network' | 'open' | 'make'
 
 export function MemberChangeDialog({ n, actions, children, disabled, ...dialog }: Props) {
   // It asks once, and nothing can be signed before the response: a later one could change the message before the click.
-  const { value: report, error } = useDerived(
-    async () => (concernsMargins(actions) ? proposedMargins(n.name, actions) : null),
-    [n.name, JSON.stringify(actions)],
-  )
+  const { value: advice, error } = useDerived(() => adviceFor(n.name, actions), [n.name, JSON.stringify(actions)])
   const [chosen, setChosen] = useState<boolean>()
-  const fit = report?.fit
+  const change = advice?.change
   // A removal lowers the threshold only on request, because fewer members can then open the data.
-  const removes = actions.some(a => a.name === 'remove_member')
-  const wanted = chosen ?? (!removes && !!fit && fit > report.now.threshold)
-  const threshold = fit && wanted ? [setThreshold(fit)] : []
+  const removes = removesMember(actions)
+  const wanted = chosen ?? !removes
+  const threshold = change && wanted ? [setThreshold(change.to)] : []
   const all = removes ? [...threshold, ...actions] : [...actions, ...threshold]
-  const pending = report === undefined && error === undefined
-  const fails = !!report?.refusal && !threshold.length
+  const pending = advice === undefined && error === undefined
+  const fails = !!advice?.refusal && !threshold.length
   return (
     <SignDialog
       {...dialog}
@@ -42,9 +69,9 @@ export function MemberChangeDialog({ n, actions, children, disabled, ...dialog }
       make={() => toSign('proposal', propose(n.status.appUri, all))}
     >
       {children}
-      {!!fit && (
+      {change && (
         <Check value={wanted} onChange={setChosen}>
-          Also change the recovery threshold from {report.now.threshold} to {fit}
+          Also change the recovery threshold from {change.from} to {change.to}
         </Check>
       )}
       {error !== undefined && (

@@ -6,8 +6,9 @@ import { invitedMargins, marginsQuery } from '../../api/margins'
 import type * as api from '../../api/portal'
 import { propose } from '../../intents'
 import { MarginsView } from '../../network/margins'
-import { setThreshold } from '../../propose/member_change'
-import { Button } from '../../ui/ui'
+import { confirmRaise, setThreshold } from '../../propose/member_change'
+import { useDerived } from '../../ui/derived'
+import { Button, ProblemView } from '../../ui/ui'
 import { SignDialog } from '../../signing/dialog'
 import { toSign } from '../../signing/message'
 
@@ -18,6 +19,7 @@ export function PresentMargins({ n }: { n: api.Network }) {
   const q = useQuery({ ...marginsQuery(n.name), refetchInterval: 5000 })
   // With two holders, a higher threshold would only exchange one danger for another.
   const fit = q.data?.fit && q.data.fit < q.data.now.participants ? q.data.fit : 0
+  const present = useDerived(async () => (signing ? confirmRaise(n.name, signing) : undefined), [n.name, signing])
   const title = `Propose to require ${signing || fit} shares`
   return (
     <>
@@ -35,10 +37,14 @@ export function PresentMargins({ n }: { n: api.Network }) {
         network={n.name}
         title={title}
         open={signing > 0}
+        disabled={present.value === undefined}
         onClose={() => setSigning(0)}
         make={() => toSign('proposal', propose(n.status.appUri, [setThreshold(signing)]))}
         onDone={r => go(`/networks/${n.name}/proposals/${(r.body as api.Proposal).proposalId}`)}
-      />
+      >
+        <p className="prose">The present recovery threshold is {present.value ?? '…'}.</p>
+        {present.error !== undefined && <ProblemView error={present.error} />}
+      </SignDialog>
     </>
   )
 }
