@@ -1,7 +1,7 @@
 import { useState } from 'react'
 import { previewDraft } from '../../api/governance'
 import type { Reply } from '../../api/http'
-import type { Invitation } from '../../api/people'
+import { acceptedAt, type Accepted, type Invitation } from '../../api/people'
 import type * as api from '../../api/portal'
 import * as db from '../../crypto/db'
 import { propose } from '../../intents'
@@ -32,7 +32,9 @@ async function prepare(network: string, oldId: string, i: Invitation) {
   const tried = service.enforced ? undefined : await previewDraft(network, actions)
   if (tried && 'refused' in tried)
     throw new Error(`${tried.refused} If too few shares would be left, lower the recovery threshold first.`)
-  const here = (await db.keys()).find(k => k.memberId === keys.memberId)
+  // The server could offer another key that this browser still has, such as a stolen one that was replaced earlier.
+  const accepted = await db.draft<Accepted>(acceptedAt(network))
+  const here = accepted?.replaces === oldId && (await db.keys()).find(k => k.memberId === accepted.memberId)
   return { service, actions, found, isHere: !!here && (await keysOf(here)).checkCode === keys.checkCode }
 }
 
