@@ -1,5 +1,7 @@
 // The keys that are unlocked. They are only in this tab's memory, and cannot be exported from there.
+import { equal, type Bytes } from './bytes'
 import type { Held, PrivateKeys } from './keys'
+import { parsePEMCertificate } from './x509'
 
 export const UNLOCKED_MINUTES = 15
 const UNLOCKED_FOR = UNLOCKED_MINUTES * 60_000
@@ -47,11 +49,23 @@ function dropExpired(): void {
   if (!unlocked.size) clearInterval(watch)
 }
 
+interface NewLock {
+  memberId: string
+  spki: Bytes
+}
+
+// These keys have got their lock since the page was loaded. It may still have their records from before, which
+// would sign without a passphrase for as long as the tab is open.
+const newLocks: NewLock[] = []
+
+const spkiOf = (key: Held): Bytes => parsePEMCertificate(key.certificate).spki
+const newLockOf = (key: Held): NewLock | undefined => key.signer && newLocks.find(l => equal(l.spki, spkiOf(key)))
+
 // lockIdOf returns the ID of the member whose lock protects a key.
-export const lockIdOf = (key: Held): string => key.keyOf ?? key.memberId
+export const lockIdOf = (key: Held): string => key.keyOf ?? newLockOf(key)?.memberId ?? key.memberId
 
 function find(key: Held): PrivateKeys | undefined {
-  if (key.signer) return { signer: key.signer, decrypter: key.decrypter } // it has no lock
+  if (key.signer && !newLockOf(key)) return { signer: key.signer, decrypter: key.decrypter } // it has no lock
   const entry = unlocked.get(lockIdOf(key))
   return entry && !hasExpired(entry) ? entry.keys : undefined
 }
@@ -107,9 +121,21 @@ export function lockNow(): void {
   otherTabs?.postMessage('lock')
 }
 
+function noteLock(lock: NewLock): void {
+  newLocks.push(lock)
+  changed()
+}
+
+// announceLock tells all tabs that a key which had no lock now has one.
+export function announceLock(key: Held): void {
+  const lock = { memberId: key.memberId, spki: spkiOf(key) }
+  noteLock(lock)
+  otherTabs?.postMessage(lock)
+}
+
 // watchTabs is called once, when the page starts.
 export function watchTabs(): void {
   otherTabs = new BroadcastChannel('lock')
-  otherTabs.onmessage = lockThisTab
+  otherTabs.onmessage = ({ data }: MessageEvent<'lock' | NewLock>) => (data === 'lock' ? lockThisTab() : noteLock(data))
   addEventListener('pagehide', lockThisTab) // else the Back button could bring the page back with its memory
 }

@@ -3,7 +3,7 @@ import { afterEach, expect, test, vi } from 'vitest'
 import { behindLock } from '../crypto/db'
 import { canDecrypt, decrypts, hold, makeMember, type Held } from '../crypto/keys'
 import { openWithPassphrase } from '../crypto/lock'
-import { KeyLocked, askToUnlock, isLocked, lockNow, openPrompt, privateKeys } from '../crypto/unlocked'
+import { KeyLocked, askToUnlock, isLocked, lockNow, openPrompt, privateKeys, watchTabs } from '../crypto/unlocked'
 import { changePassphrase, keepLocked, unlock } from './keyring'
 
 const stored = vi.hoisted(() => new Map<string, Held>())
@@ -95,4 +95,22 @@ test('version 1 of the lock keeps its format', async () => {
   cipher.setAAD(Buffer.from(`synod:key-lock:1 ${member.memberId} signing`))
   cipher.setAuthTag(signing.data.slice(-16))
   expect(Buffer.concat([cipher.update(signing.data.slice(0, -16)), cipher.final()])).toEqual(Buffer.from(member.pkcs8))
+})
+
+test('a tab that has read a key before it got its lock can no longer sign with it', async () => {
+  vi.stubGlobal('addEventListener', () => undefined)
+  vi.resetModules()
+  const otherTab = await import('../crypto/unlocked')
+  otherTab.watchTabs()
+  watchTabs()
+  const carol = await makeMember('carol', false, new Date())
+  const old = await hold(structuredClone(carol), 'bank', 'carol', true)
+  const renewed = { ...old, memberId: 'renewed' }
+  stored.set(old.memberId, old)
+  await keepLocked(carol, passphrase, about)
+  lockNow()
+  await new Promise<void>(told => otherTab.onLockChange(told))
+  expect([otherTab.isLocked(old), otherTab.isLocked(renewed), isLocked(renewed)]).toEqual([true, true, true])
+  await unlock(renewed, { passphrase })
+  expect(isLocked(old)).toBe(false)
 })

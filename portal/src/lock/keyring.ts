@@ -13,7 +13,7 @@ import {
 } from '../crypto/keys'
 import { lockWithPassphrase, openWithPassphrase, wipe, type Lock, type PasskeyCopy } from '../crypto/lock'
 import { lockWithPasskey, openWithPasskey } from '../crypto/passkey'
-import { keepUnlocked, lockIdOf } from '../crypto/unlocked'
+import { announceLock, keepUnlocked, lockIdOf } from '../crypto/unlocked'
 import { download } from '../ui/ui'
 
 // Proof opens a lock.
@@ -47,6 +47,7 @@ export async function keepLocked(
     }
     await db.putLockedKey(held)
     keepUnlocked(memberId, keys)
+    if (present?.signer) announceLock(held)
     return held
   } finally {
     wipe(fresh)

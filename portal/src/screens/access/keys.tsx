@@ -229,7 +229,10 @@ export function Keys() {
         <ImportKey network="" onDone={() => setDialog('')} />
       </Dialog>
       <Dialog title={`Forget ${forget?.what ?? ''}?`} open={!!forget} onClose={() => setForget(undefined)}>
-        <p className="prose">This browser deletes it. A key without an exported file is lost.</p>
+        <p className="prose">
+          This browser deletes it. A key without an exported file is lost. A renewed certificate with the same key stops
+          working here too.
+        </p>
         <div className="row end">
           <Button onPress={() => setForget(undefined)}>Cancel</Button>
           <Button danger kind="primary" onPress={() => void forget!.act().then(() => setForget(undefined))}>
