@@ -8,6 +8,7 @@ import { queries, useLostAt } from '../api/live'
 import type { Bytes } from '../crypto/bytes'
 import { useUnlock } from '../lock/unlock'
 import type { Reason } from '../reason'
+import { confirmBeforeChange } from '../trust/charter'
 import { useDerived } from '../ui/derived'
 import { Button, Dialog, Notice, ProblemView, dateTime } from '../ui/ui'
 import { useAccepting } from './accepting'
@@ -114,6 +115,7 @@ function Signing({
     setBusy('Sending…')
     try {
       await unlocking.open()
+      if (p.message.kind === 'proposal') await confirmBeforeChange(network)
       let listed = p.message.kind !== 'ballot' || (await accepting.beforeBallot(p.message.proposalId!))
       let r = key ? await signHere(network, key, p) : await sendSigned(network, p, signature!, certificate)
       setBusy('Waiting for commit…')

@@ -100,8 +100,27 @@ export async function noteComparison(network: string, member: OwnKeys, c: Compar
   await db.putDraft(unconfirmedAt(network), [...kept.filter(m => m.certificate !== member.certificate), member])
 }
 
+const confirming = new Map<string, Promise<void>>() // by network
+
 // confirm throws unless a node itself shows the founding and the keys that the managed service has relayed.
-export async function confirm(network: string) {
+export function confirm(network: string): Promise<void> {
+  const running = confirming.get(network) ?? askNode(network).finally(() => confirming.delete(network))
+  confirming.set(network, running)
+  return running
+}
+
+const CONFIRMATION_WAIT = 20_000 // milliseconds
+
+// confirmBeforeChange lets an outstanding comparison end, which would otherwise report the member's own change as a
+// difference from the charter. Members must be able to govern whatever its result is: Upkeep shows that.
+export async function confirmBeforeChange(network: string): Promise<void> {
+  const outstanding = await db.draft(unconfirmedAt(network))
+  if (!outstanding) return
+  const ended = isOpen(network).then(open => (open ? confirm(network) : undefined))
+  await Promise.race([ended.catch(() => undefined), new Promise(done => setTimeout(done, CONFIRMATION_WAIT))])
+}
+
+async function askNode(network: string): Promise<void> {
   const members = await db.draft<OwnKeys[]>(unconfirmedAt(network))
   if (!members) return
   const c = await compare(network, members)
