@@ -151,7 +151,9 @@ async function fourEyes() {
   const [system] = /sample-\w+/.exec(await table('Approval').innerText())
   const verdict = run('four-eyes-verify', '--service-cert', 'service_cert.pem', '--system', system, '--change', 'deploy version 2', 'approval.json')
   assert.match(verdict, /approved by Sample Beta, Sample Gamma/)
-  await heading('Get started').waitFor({ state: 'detached' }) // all is done
+  assert.doesNotMatch(await checklist.textContent(), /Take part yourself: done/) // a visit is not enough
+  await button('Dismiss').click()
+  await heading('Get started').waitFor({ state: 'detached' })
   await alice.kept('sample-approval')
   await pass('Remove sample data')
   await bobAccepts()

@@ -81,9 +81,7 @@ function FirstSteps({ n, trust }: PageProps) {
     ...(example
       ? [
           sampleStep(example, progress, compared, () => add.isPending || add.mutate(example)),
-          pageStep(n, example, !!(example.participation ? facts?.hasUsers : marks?.visited), () =>
-            mark({ visited: true }),
-          ),
+          pageStep(n, example, progress.data?.hasRealParty ?? !!facts?.hasUsers),
         ]
       : [isLedger(n) ? entryStep(n, !!marks?.verified) : appStep(n, hasApp)]),
     membersStep(n, shared),
@@ -192,7 +190,7 @@ function Admit({ n, example }: { n: api.Network; example: Example }) {
   )
 }
 
-const pageStep = (n: api.Network, example: Example, done: boolean, visit: () => void): Step => ({
+const pageStep = (n: api.Network, example: Example, done: boolean): Step => ({
   name: 'Take part yourself',
   text: (
     <>
@@ -203,7 +201,7 @@ const pageStep = (n: api.Network, example: Example, done: boolean, visit: () => 
   ),
   done,
   action: originOf(n) && (
-    <a className="button" href={`${originOf(n)}/app/`} target="_blank" rel="noreferrer" onClick={visit}>
+    <a className="button" href={`${originOf(n)}/app/`} target="_blank" rel="noreferrer">
       Open the application
     </a>
   ),

@@ -35,7 +35,8 @@ export interface Example {
   parties: string[] // each gets a key
   admission(keys: Held[]): Promise<Action[]>
   // find returns the actions that remove all samples, and whether one of them has these keys.
-  find(n: api.Network, keys: Held[]): Promise<{ removal: Action[]; ours: boolean }>
+  // hasRealParty is for an application whose parties are not users of the network.
+  find(n: api.Network, keys: Held[]): Promise<{ removal: Action[]; ours: boolean; hasRealParty?: boolean }>
   // advance reads how far the sample has come, and goes on from there.
   advance(n: api.Network, keys: Held[]): Promise<{ vote?: Vote; result?: Result }>
 }

@@ -5,7 +5,6 @@ import * as db from '../crypto/db'
 
 export interface Marks {
   dismissed?: boolean
-  visited?: boolean // the application's page
   verified?: boolean // an entry of a ledger
 }
 

@@ -11,6 +11,7 @@ import type { Example, Result, Vote } from './example'
 export interface Progress {
   removal?: Vote // if the network has sample data
   vote?: Vote // that it needs next
+  hasRealParty?: boolean // as Example.find returns it
   result?: Result
   failure?: unknown // of the work. The removal stays possible
   waiting?: string // the ID of an open proposal
@@ -34,14 +35,15 @@ async function proceed(n: api.Network, example: Example, offered: boolean): Prom
   const open = async (actions?: Vote['actions']) => actions && (await findDuplicate(n.name, { actions }))?.proposalId
   // Read first: a proposal that is accepted between the two reads must not look like none.
   const admitting = keys.length ? await open(await example.admission(keys)) : undefined
-  const { removal, ours } = await example.find(n, keys)
+  const { removal, ours, hasRealParty } = await example.find(n, keys)
   if (!removal.length) {
     if (!admitting && !offered) await db.dropDraft(placeOf(n))
-    return { waiting: admitting }
+    return { waiting: admitting, hasRealParty }
   }
   const next: Progress = ours ? await example.advance(n, keys).catch(failure => ({ failure })) : {}
   return {
     ...next,
+    hasRealParty,
     removal: {
       label: 'Remove sample data',
       about: `The sample’s keys lose all access. ${example.remains}`,

@@ -58,6 +58,7 @@ export const registry: Example = {
     const samples = issuers.filter(i => i.name === ISSUER && i.subjects.every(isSampleName)).map(i => i.issuer)
     return {
       removal: samples.sort().map(issuer => ({ name: 'remove_registry_issuer', args: { issuer } })),
+      hasRealParty: issuers.length > samples.length,
       ours: !!key && samples.includes(await issuerOf(key)),
     }
   },
