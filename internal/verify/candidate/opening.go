@@ -93,7 +93,7 @@ func VoteToOpen(ctx context.Context, cl *client.Client, member *client.Member, c
 	if err == nil || !member.IsKeeper() || slices.ContainsFunc(open, isOwn) {
 		return err
 	}
-	// Proposals count as equal despite their line breaks, so one member can make one that never passes.
+	// Proposals count as equal despite the line breaks in their certificates, so a member might make one that never passes.
 	// No person sees the error of a keeper, so it makes its own.
 	open, err = propose(ctx, cl, member, body, anew)
 	if err != nil {

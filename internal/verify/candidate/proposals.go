@@ -1,11 +1,11 @@
 package candidate
 
 import (
-	"bytes"
 	"context"
 	"encoding/json"
 	"errors"
 	"net/url"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -66,7 +66,7 @@ func hasCode(err error, codes ...string) bool {
 	return ok && slices.Contains(codes, refused.Code)
 }
 
-// sameActions compares proposals as JSON, without their reasons. Line endings do not count: members
+// sameActions compares proposals as JSON, without their reasons. Line endings in PEM do not count: members
 // have the same certificate in files that different tools saved.
 func sameActions(a, b []byte) bool {
 	one, errOne := compactJSON(a)
@@ -82,10 +82,33 @@ func compactJSON(b []byte) (string, error) {
 	if _, err := client.ReasonOf(b); err == nil { // a constitution may give the field another meaning
 		delete(v, "reason")
 	}
-	var out bytes.Buffer
-	err := json.NewEncoder(&out).Encode(v)
-	if strings.Contains(out.String(), `"set_constitution"`) {
-		return out.String(), err // in code, a line break decides what is a comment
+	out, err := json.Marshal(joinPEMLines(v))
+	return string(out), err
+}
+
+var (
+	onlyPEM    = regexp.MustCompile(`^[\r\n]*(-----BEGIN [A-Z ]+-----\r?\n([A-Za-z0-9+/=]+\r?\n)+-----END [A-Z ]+-----((\r?\n)+|\r?$))+$`)
+	lineBreaks = strings.NewReplacer("\r", "", "\n", "")
+)
+
+// joinPEMLines gives each PEM text in a JSON value one form. Everywhere else a line break has a meaning:
+// a constitution ignores an argument with one in its name, and in code it ends a comment.
+func joinPEMLines(v any) any {
+	switch v := v.(type) {
+	case string:
+		// The labels keep a text that never had line breaks, and so is no PEM, from being equal to one.
+		if onlyPEM.MatchString(v) {
+			return "pem:" + lineBreaks.Replace(v)
+		}
+		return "text:" + v
+	case []any:
+		for i := range v {
+			v[i] = joinPEMLines(v[i])
+		}
+	case map[string]any:
+		for key := range v {
+			v[key] = joinPEMLines(v[key])
+		}
 	}
-	return strings.NewReplacer(`\r`, "", `\n`, "").Replace(out.String()), err
+	return v
 }
