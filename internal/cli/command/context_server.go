@@ -34,7 +34,15 @@ func (v *invocation) applyServer(c *contexts.Context) error {
 	case m == nil && v.named && !v.hasServer():
 		v.env.used.note = fmt.Sprintf("the context %s names no managed network: add one with synod context update %[1]s --network NAME", c.Name)
 		return nil
-	case m == nil, v.hasServer() && !v.isServerOf(m):
+	case m == nil:
+		return nil
+	case v.hasServer() && !v.isServerOf(m):
+		if v.named {
+			Warn(v.env, "the server of the context %s is not used, because flags or variables name another one", c.Name)
+		}
+		return nil
+	case !v.named && !v.hasServer() && m.HasToken() && v.env.Getenv("SYNOD_TOKEN") != "":
+		v.env.used.note = fmt.Sprintf("the current context was not used, because SYNOD_TOKEN may be for another server. Unset it, or pass --context %s", c.Name)
 		return nil
 	case !drastic:
 		v.env.used.network = m

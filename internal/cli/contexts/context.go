@@ -38,6 +38,9 @@ type Managed struct {
 	TokenFile    string `json:"token_file,omitempty"`
 }
 
+// HasToken reports whether the context says where the server's token is.
+func (m *Managed) HasToken() bool { return m.TokenFile != "" || m.Data != "" }
+
 var validName = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9._-]{0,63}$`)
 
 // CheckName refuses a name that could not be that of a directory.

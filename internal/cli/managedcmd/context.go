@@ -79,7 +79,9 @@ func (n *networkName) get(ctx context.Context) (*networkResource, error) {
 func (n *control) managed(id string) *contexts.Managed {
 	subscription, _, _ := strings.Cut(strings.TrimPrefix(id, "/subscriptions/"), "/")
 	m := &contexts.Managed{Network: path.Base(id), Group: groupOf(id), Subscription: subscription, Server: n.url, ServerCA: n.ca, TokenFile: n.tokenFile}
-	if fileExists(n.data) {
+	// A directory that was not needed may be that of another server, whose token later commands would send to this one.
+	needsData := n.url == "" || n.ca == "" || (n.tokenFile == "" && n.env.Getenv("SYNOD_TOKEN") == "")
+	if needsData && fileExists(n.data) {
 		m.Data = n.data
 	}
 	return m
@@ -112,7 +114,7 @@ type Reported struct {
 func AskServer(ctx context.Context, env *command.Env, c *contexts.Context) (*Reported, error) {
 	m := c.Managed
 	own := *env
-	if m.TokenFile != "" || m.Data != "" || cmp.Or(env.Getenv("SYNOD_SERVER"), m.Server) != m.Server {
+	if m.HasToken() || cmp.Or(env.Getenv("SYNOD_SERVER"), m.Server) != m.Server {
 		own.Getenv = func(string) string { return "" } // SYNOD_TOKEN may be that of another server
 	}
 	n := networkName{name: m.Network, control: &control{
