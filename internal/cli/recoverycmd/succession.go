@@ -225,6 +225,8 @@ func withRemedy(err error) error {
 	switch refusal.Reason {
 	case signing.ReasonNotOpen:
 		return hint.Add(err, "synod recovery status names the next step. To wait for the opening, pass --wait")
+	case signing.ReasonNotMember:
+		return hint.Add(err, "check --as and --url. While yours was down, another service may have taken the address")
 	case signing.ReasonNoPrevious:
 		return hint.Add(command.Unverified(err), "pass the lost service's trust file with --policy, or your own copy of its certificate with --previous-identity. "+
 			"If this is a copy beside the original, pass --copy")
