@@ -13,6 +13,7 @@ import (
 	"synod"
 	"synod/client"
 	"synod/internal/base/hint"
+	"synod/internal/base/printable"
 	"synod/internal/managed/armclient"
 	"synod/internal/net/transport"
 	"synod/internal/verify/report"
@@ -45,9 +46,10 @@ func Fail(ctx context.Context, env *Env, err error) int {
 			advice = hint.Of(err)
 		}
 	}
-	fmt.Fprintf(env.Stderr, "synod: %s\n", text)
+	// An error may quote a node, a server or another member.
+	fmt.Fprintf(env.Stderr, "synod: %s\n", printable.Escape(text))
 	if advice != "" {
-		fmt.Fprintf(env.Stderr, "hint: %s\n", advice)
+		fmt.Fprintf(env.Stderr, "hint: %s\n", printable.Escape(advice))
 	}
 	code := exitCodeOf(err)
 	if !interrupted {

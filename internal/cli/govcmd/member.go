@@ -92,7 +92,7 @@ func newMemberList(env *command.Env) *cobra.Command {
 		return command.PrintList(p, members, []string{"member", "status", "recovery role", "data", "name"}, func(m client.MemberInfo) []string {
 			// The name is last, and shorter than an ID, because scripts count columns and search for IDs.
 			name := fmt.Sprintf("%.48s", command.NameOf(m.Data, m.Certificate))
-			return []string{string(m.ID), m.Status, m.RecoveryRole, string(m.Data), printable.Escape(name)}
+			return []string{string(m.ID), m.Status, m.RecoveryRole, string(m.Data), printable.OneLine(printable.Escape(name))}
 		})
 	})
 }

@@ -1,6 +1,7 @@
 package govcmd
 
 import (
+	"bytes"
 	"context"
 	"encoding/json"
 	"fmt"
@@ -145,7 +146,9 @@ func (r *review) printVotes(w io.Writer) {
 
 func (r *review) printActions(w io.Writer, full bool) error {
 	var actions []any
-	err := json.Unmarshal(r.Actions, &actions)
+	in := json.NewDecoder(bytes.NewReader(r.Actions))
+	in.UseNumber() // a float would round a large number, or fail at it
+	err := in.Decode(&actions)
 	if err != nil {
 		return fmt.Errorf("the proposal's actions are no list (%w): read them with synod proposal show -o json", err)
 	}

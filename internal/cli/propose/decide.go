@@ -11,6 +11,7 @@ import (
 	"synod"
 	"synod/client"
 	"synod/internal/base/hint"
+	"synod/internal/base/printable"
 	"synod/internal/cli/command"
 	"synod/internal/verify/candidate"
 	"synod/internal/verify/tally"
@@ -137,7 +138,7 @@ func awaitOutcome(ctx context.Context, votes *Votes, p *client.Proposal) (*clien
 // FailureText returns ": " and the reason why a proposal failed, or "".
 func FailureText(p *client.Proposal) string {
 	if p.Failure != nil {
-		return ": " + p.Failure.Reason
+		return ": " + printable.Escape(p.Failure.Reason) // it may quote the proposer
 	}
 	return ""
 }

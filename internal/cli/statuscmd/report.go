@@ -57,7 +57,7 @@ func (r *report) hasKeepers() bool {
 	return r.Keepers != nil && slices.ContainsFunc(r.Keepers.Keepers, func(k delegation.Keeper) bool { return k.State != delegation.None })
 }
 
-// text escapes each line, because nodes, servers and other members have chosen parts of them.
+// text escapes each line and keeps it one line, because nodes, servers and other members have chosen parts of them.
 func (r *report) text() string {
 	lines := r.facts()
 	if len(r.Warnings) > 0 {
@@ -85,7 +85,7 @@ func (r *report) text() string {
 		lines = append(lines, "  "+g.What+": "+g.Why)
 	}
 	for i, line := range lines {
-		lines[i] = printable.Escape(line)
+		lines[i] = printable.OneLine(printable.Escape(line))
 	}
 	return strings.Join(lines, "\n")
 }
