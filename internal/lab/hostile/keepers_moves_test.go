@@ -2,8 +2,6 @@ package hostile
 
 import (
 	"cmp"
-	"crypto/x509"
-	"encoding/pem"
 	"errors"
 	"path/filepath"
 	"time"
@@ -32,7 +30,7 @@ func (setUpKeepers) play(n *network) {
 		k.holds = append(k.holds, n.history(n.current).last())
 		_, err := keeper.Setup(n.ctx, k.options, keeper.Plan{
 			Client: c, Member: client.NewMember(c, m.signer), Policy: n.code,
-			EncryptionKey: pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: testkit.Must(x509.MarshalPKCS8PrivateKey(m.decryption))}),
+			EncryptionKey: m.decryption,
 			Settings: keeper.Settings{
 				URLs: []string{c.URL()}, Hosts: []string{n.operator.cert},
 				Wait: keeperWait, MaxProofAge: keeperProofAge, Timeout: longWait * n.waitLimit,
