@@ -3,9 +3,12 @@ package cli
 import (
 	"bytes"
 	"os"
+	"slices"
+	"strings"
 	"testing"
 
 	"synod/client"
+	"synod/constitutions"
 	"synod/internal/cli/pemfile"
 	"synod/internal/lab/testkit"
 	"synod/internal/verify/candidate"
@@ -63,12 +66,29 @@ func TestRevokedKeeperSendsNothingToARecovery(t *testing.T) {
 
 func TestOneMemberCannotStallKeepersWithASimilarProposal(t *testing.T) {
 	s := newKeptService(t, "virtual", "")
+	// Under the built-in constitutions, other line breaks do no harm. The members' own may compare the text.
+	const opens = "ccf.node.transitionServiceToOpen("
+	strict := strings.Replace(constitutions.Default(), opens, `if (args.next_service_identity !== serviceInfo().cert) throw new Error("another text");`+opens, 1)
+	s.must(os.WriteFile("strict.js", []byte(strict), 0o600))
+	s.pass("set_constitution --arg constitution=@strict.js")
+	s.until("^ready", "k0", "k1")
 	s.reboot("A", "B", 'a')
 	cl := testkit.Must(candidate.Reach(t.Context(), s.urls[0]))
 	defer cl.Close()
 	lost := testkit.Must(client.ServiceIDOf(testkit.Must(os.ReadFile("A/cert.pem"))))
 	body := testkit.Must(candidate.OpeningBody(t.Context(), cl, lost))
-	similar := bytes.Replace(body, []byte("previous_"), []byte(`previous_\n`), 1)
+	// With this line break the proposal counts as equal, but it fails at the deciding ballot.
+	similar := bytes.Replace(body, []byte("-----BEGIN"), []byte(`\n-----BEGIN`), 1)
 	testkit.Must(client.NewMember(cl, testkit.Must(new(pemfile.Keyring).Signer("m2"))).Propose(t.Context(), similar))
+	equal := testkit.Must(candidate.EqualProposals(t.Context(), cl, body))
+	if len(equal) != 1 {
+		t.Fatalf("got %d equal proposals, want the similar one: keepers would not try it", len(equal))
+	}
+	s.until("has voted", "k0")
+	s.until("its last step in the recovery has failed", "k1")
+	isOwn := func(p client.Proposal) bool { return string(p.Proposer) == idOfKey("m1") }
+	if !slices.ContainsFunc(testkit.Must(candidate.EqualProposals(t.Context(), cl, body)), isOwn) {
+		t.Fatal("the keeper whose ballot has failed has not made its own proposal")
+	}
 	s.until("^ready", "k0", "k1")
 }
