@@ -1,10 +1,12 @@
 package cli
 
 import (
+	"os"
 	"path/filepath"
 	"testing"
 
 	"synod/internal/cli/command"
+	"synod/internal/cli/pemfile"
 	"synod/internal/lab/testkit"
 )
 
@@ -20,7 +22,7 @@ func TestContextsGoOnAfterARecovery(t *testing.T) {
 
 	const step = approve + "--next-identity B/cert.pem --no-wait"
 	l.run(command.ExitUnverified, "status", `(?s)health +unverified.*waits for votes.*synod recovery approve --as m0\n`)
-	l.run(command.ExitUnverified, "status --context pinned", "synod recovery approve --as m1 --context pinned\n")
+	l.run(command.ExitUnverified, "status --context pinned", "(?s)has another key than the one that you trust\n.*synod recovery approve --as m1 --context pinned\n")
 	l.run(command.ExitUndecided, step, "has voted")
 	l.run(command.ExitUndecided, step+" --context pinned", "has voted")
 	l.run(command.ExitUnverified, "status", "waits for your share")
@@ -29,9 +31,13 @@ func TestContextsGoOnAfterARecovery(t *testing.T) {
 	l.run(0, step+" --context pinned", approved)
 
 	l.run(0, "status --context pinned", `(?s)health +healthy.*Nothing waits`)
-	l.run(0, "status --as m2", "synod trust sign --as m2\n")
+	l.run(0, "status --as m2", "A majority has signed.*\n +synod trust sign --as m2\n")
 	l.run(0, "trust sign --as m2", hasSigned)
 	l.run(0, "status --as m2", `(?s)health +healthy.*Nothing waits`)
+	l.run(0, "member replace "+idOfKey("m2")+" n0_cert.pem --as m0 --as m1", "replaced")
+	l.run(0, "status --as n0", "synod member activate --as n0\n")
+	l.run(0, "member activate --as n0", "")
+	l.run(0, "status --as n0", "Nothing waits")
 	tx := l.run(0, "member activate", `transaction ([0-9.]+)\)`)[1]
 	l.run(0, "receipt get "+tx+" --out after.json", "")
 	l.stop()
@@ -48,4 +54,36 @@ func TestStatusOffersNewRulesOnce(t *testing.T) {
 	l.run(command.ExitUndecided, "constitution upgrade --as m0", "")
 	l.run(0, "status --as m0", "Nothing waits")
 	l.run(0, "status --as m1", "synod proposal vote")
+}
+
+func idOfKey(name string) string {
+	return string(testkit.Must(new(pemfile.Keyring).Signer(name)).ID())
+}
+
+func TestStatusPreparesTheRecoveryAfterAReplacement(t *testing.T) {
+	l := newLineage(t)
+	replace := "member replace " + idOfKey("m2") + " n0_cert.pem"
+	l.run(command.ExitUndecided, replace+" --as m0", "")
+	for _, dir := range []string{"decider", "away"} {
+		l.must(os.CopyFS(dir, os.DirFS("state")))
+	}
+	l.env["XDG_STATE_HOME"] = "decider"
+	l.run(0, replace+" --as m1", "replaced")
+	l.env["XDG_STATE_HOME"] = "laptop"
+	l.run(0, "status --as n0", "synod member activate --as n0\n")
+	l.env["XDG_STATE_HOME"] = "state"
+	l.run(0, "status --as m0", "Nothing waits")
+	l.env["XDG_STATE_HOME"] = "laptop"
+	l.run(0, "member activate --as n0", "")
+	l.run(0, "status --as n0", "Nothing waits")
+
+	l.reboot("A", "B")
+	const step = approve + "--no-wait --next-identity B/cert.pem"
+	l.run(command.ExitUndecided, step+" --as n0", "has voted")
+	l.env["XDG_STATE_HOME"] = "away"
+	l.run(1, "status --as m0 --service-cert B/cert.pem", "not open")
+	l.run(command.ExitUnverified, step+" --as m0", "(?s)saw them last: members.*you have signed a change of members.*--accept-changes")
+	l.run(command.ExitUnverified, step+" --as m1", `saw them last: members.*"\n`) // it has signed nothing on this machine
+	l.env["XDG_STATE_HOME"] = "state"
+	l.run(command.ExitUndecided, step+" --as m0", "has voted")
 }

@@ -236,6 +236,10 @@ func withRemedy(err error) error {
 		return hint.Add(command.Unverified(err), fmt.Sprintf("this may be a fork, a ledger that was cut, or a node that is behind. "+
 			"Only if the members have agreed to give that history up, as for a restored backup, pass --accept-loss %d", refusal.Lost))
 	case signing.ReasonChanged:
+		if refusal.OwnProposal != "" {
+			err = fmt.Errorf("%w. Your record shows that you have signed a change of members, in proposal %s, but not its result. "+
+				"That can explain members, other rules and shares, but does not prove that nothing else has changed in them", err, command.ShortID(refusal.OwnProposal))
+		}
 		return hint.Add(command.Unverified(err), "compare these digests with the anchor of a member who saw the lost service later, or look at the tables. "+
 			"If they are right, pass --accept-changes "+refusal.Changes)
 	case signing.ReasonCopy:

@@ -60,6 +60,11 @@ func (s *survey) readMargins(ctx context.Context) error {
 		return err
 	}
 	s.report.Margins = new(state.Report(nil))
+	now := s.report.Margins.Now
+	if now.Voters < now.Majority || now.Shares < 0 { // there is no margin to describe
+		s.report.Margins.Lines[0] = fmt.Sprintf("Too few members are active. Voters: %d active, %d needed. Holders of recovery shares: %d active, %d needed.",
+			now.Voters, now.Majority, now.Participants, now.Threshold)
+	}
 	s.report.Warnings = append(s.report.Warnings, s.report.Margins.Warnings...)
 	return nil
 }

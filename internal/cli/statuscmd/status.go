@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"crypto/tls"
+	"crypto/x509"
 	"errors"
 	"fmt"
 
@@ -132,6 +133,8 @@ func (s *survey) askService(parent context.Context) error {
 // which makes its own checks.
 func (s *survey) explainRefusal(ctx context.Context, node *client.Client, err error) error {
 	switch {
+	case errors.As(err, new(x509.UnknownAuthorityError)):
+		err = command.Unverified(fmt.Errorf("the service at %s has another key than the one that you trust", s.report.URL))
 	case errors.As(err, new(*tls.CertificateVerificationError)):
 		err = command.Unverified(fmt.Errorf("the certificate of the service at %s is refused: %w", s.report.URL, err))
 	case command.Unreachable(err):

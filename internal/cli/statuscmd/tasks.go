@@ -13,12 +13,12 @@ import (
 	"synod/internal/base/hint"
 	"synod/internal/cli/command"
 	"synod/internal/cli/contexts"
+	"synod/internal/cli/notecmd"
 	"synod/internal/crypto/trusted"
 	"synod/internal/store/tables"
 	"synod/internal/verify/candidate"
+	"synod/internal/verify/notes"
 	"synod/internal/verify/propdiff"
-	"synod/internal/verify/records"
-	"synod/internal/verify/succession"
 	"synod/internal/verify/tally"
 )
 
@@ -95,7 +95,8 @@ func (s *survey) findTasks(ctx context.Context) {
 	}
 	s.note(aboutTasks, s.findVotes(ctx))
 	if state == tables.ServiceOpen {
-		s.note(aboutTasks, s.findSignatures(ctx))
+		s.note(aboutTasks, s.checkRecords(ctx))
+		s.saveAnchor(ctx)
 	}
 }
 
@@ -148,11 +149,24 @@ func (s *survey) findVotes(ctx context.Context) error {
 		}
 		rulesProposed = rulesProposed || s.electorate.UpgradeIn(body) != nil
 		s.addVotes(p, described.TitleAt(ctx, s.client, body, names), votes)
+		s.note("the source of proposal "+command.ShortID(p.ID), s.checkSource(ctx, p.ID, body))
 	}
 	if !rulesProposed {
 		s.offerRules()
 	}
 	return nil
+}
+
+// checkSource also warns those who have voted already.
+func (s *survey) checkSource(ctx context.Context, id string, body []byte) error {
+	if !notecmd.Deploys(body) {
+		return nil
+	}
+	summary, err := notecmd.Read(ctx, s.client, id, body)
+	if err == nil && summary.Source == notes.Differs {
+		s.warn("the source of proposal %[1]s DIFFERS: a member's checkout does not build to its application. See synod proposal show %[1]s", command.ShortID(id))
+	}
+	return err
 }
 
 func (s *survey) addVotes(p client.Proposal, title string, votes *tally.Tally) {
@@ -200,32 +214,4 @@ func (s *survey) findRecovery(ctx context.Context, node *client.Client) error {
 		s.add(who, t)
 	}
 	return err
-}
-
-// findSignatures looks for what trust files need from the user.
-func (s *survey) findSignatures(ctx context.Context) error {
-	policy, err := s.conn.ReadPolicy()
-	if err != nil {
-		return err
-	}
-	status, err := records.Status(ctx, s.client, policy)
-	if err != nil || !status.Carries {
-		return err
-	}
-	records.MarkCopy(s.env.Getenv, status)
-	if status.Outdated != "" {
-		s.warn("your trust file accepts the service, but %s", status.Outdated)
-	}
-	for _, who := range s.report.You {
-		isWho := func(m succession.Member) bool { return m.Key == who.key }
-		switch {
-		case status.Recovery != nil && !status.Recovery.Copy && slices.ContainsFunc(status.Recovery.Missing, isWho):
-			text := fmt.Sprintf("Sign the succession of the last recovery: it has %s, and trust files need %d",
-				command.Counted(status.Recovery.Signed, "signature"), status.Recovery.Needed)
-			s.add(who, task{Kind: "succession", Text: text, Command: "trust sign"})
-		case status.Unproven != nil && who.Status == active && !slices.ContainsFunc(status.Unproven.Added, isWho):
-			s.add(who, task{Kind: "members", Text: "Too few have signed the present members, so trust files do not follow", Command: "trust sign"})
-		}
-	}
-	return nil
 }

@@ -36,6 +36,8 @@ type Error struct {
 	Lost uint64 `json:"lost,omitempty"`
 	// Changes is the value of Recovery.AcceptChanges that accepts a ReasonChanged.
 	Changes string `json:"changes,omitempty"`
+	// OwnProposal is, with ReasonChanged, a change of members that the member has signed, and whose result its record lacks.
+	OwnProposal string `json:"own_proposal,omitempty"`
 }
 
 // Error returns the message.

@@ -143,7 +143,7 @@ func (d *decision) reviewHistory(made recoveries, path []string, records []*Reco
 		// The original keeps what a copy lacks. The danger is in rules that come back, and the digests show those.
 		lost = &losses{}
 	}
-	err = d.refuseChanges(changes, want, lost)
+	err = d.refuseChanges(changes, records, want, lost)
 	if err != nil {
 		return nil, err
 	}

@@ -140,7 +140,7 @@ func (d *decision) succeed(named []string, made recoveries, want Recovery) error
 	if !d.hasSigned(previous) {
 		changes, _, err := d.checkRecoveries(made, path[:steps], want, d.record.Hardware || d.anchor.Hardware, lost)
 		if err == nil {
-			err = d.refuseChanges(changes, want, lost)
+			err = d.refuseChanges(changes, records, want, lost)
 		}
 		if err != nil {
 			return err

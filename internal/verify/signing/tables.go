@@ -13,7 +13,10 @@ import (
 // TableGroup has the digest of a group of tables after a recovery, and the one that a member saw last.
 type TableGroup struct{ Name, Digest, Seen string }
 
-const groupJoinPolicy = "join policy"
+const (
+	groupMembers    = "members"
+	groupJoinPolicy = "join policy"
+)
 
 // TableGroups sets a recovery's digests beside those of an anchor, which may be nil.
 func TableGroups(now founding.Digests, anchor *founding.Anchor) []TableGroup {
@@ -23,7 +26,7 @@ func TableGroups(now founding.Digests, anchor *founding.Anchor) []TableGroup {
 	}
 	groups := []TableGroup{
 		{"constitution", now.Constitution, seen.Constitution},
-		{"members", now.Members, seen.Members},
+		{groupMembers, now.Members, seen.Members},
 		{groupJoinPolicy, now.JoinPolicy, seen.JoinPolicy},
 		{"other rules", now.Rules, seen.Rules},
 		{"application", now.Application, seen.Application},
@@ -57,7 +60,7 @@ func changedJoinPolicy(s *founding.Statement, anchor *founding.Anchor) []string 
 
 // refuseChanges protects a member who has taken no part in the recovery. Whoever has the lost service's
 // key can append to its ledger, and only the digests show that.
-func (d *decision) refuseChanges(changes []string, want Recovery, lost *losses) error {
+func (d *decision) refuseChanges(changes []string, records []*Record, want Recovery, lost *losses) error {
 	tookPart := d.all.candidate(d.key).Previous != ""
 	if !want.CompareTables || tookPart || len(changes) == 0 {
 		return nil
@@ -71,5 +74,26 @@ func (d *decision) refuseChanges(changes []string, want Recovery, lost *losses) 
 	if digest == want.AcceptChanges {
 		return nil
 	}
-	return &Error{Reason: ReasonChanged, Message: text, Changes: digest}
+	refusal := &Error{Reason: ReasonChanged, Message: text, Changes: digest}
+	if slices.ContainsFunc(changes, func(change string) bool { return strings.HasPrefix(change, groupMembers+" ") }) {
+		refusal.OwnProposal = pendingProposal(records)
+	}
+	return refusal
+}
+
+// pendingProposal returns the last proposal whose members the member has signed, unless its record has
+// moved on since. The newest record comes last.
+func pendingProposal(records []*Record) string {
+	if len(records) == 0 {
+		return ""
+	}
+	r := records[len(records)-1]
+	if len(r.Sets) == 0 {
+		return ""
+	}
+	last := r.Sets[len(r.Sets)-1]
+	if r.Root.TxID.SeqNo > last.Root.TxID.SeqNo {
+		return ""
+	}
+	return last.Proposal
 }
