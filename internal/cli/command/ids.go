@@ -18,6 +18,10 @@ const prefixMin = 4
 var (
 	bracketedID = regexp.MustCompile(`^[mnu]\[(.+)\]$`)
 	fullID      = regexp.MustCompile(`^[0-9a-fA-F]{64}$`)
+	hexDigits   = regexp.MustCompile(`^[0-9a-fA-F]+$`)
+	// namedID is "bob (f94f404c6372)", and keyID is "(key 0aeb2cd10e9b)" or only its digits.
+	namedID = regexp.MustCompile(`^"?(.+?)"? \(([0-9a-f]{12,64})\)$`)
+	keyID   = regexp.MustCompile(`^\(?(?:key )?([0-9a-f]{12,64})\)?$`)
 	// likeID leaves out short words such as "Cafe", which are honest names.
 	likeID = regexp.MustCompile(`^[0-9a-fA-F]{8,}$`)
 )
@@ -26,6 +30,7 @@ var (
 type Candidate struct {
 	ID   string
 	Name string // can be empty
+	Key  string // the fingerprint of a member's key, as in trust files; can be empty
 }
 
 // String returns the ID with the name.
@@ -59,7 +64,15 @@ func FullID(text string) (string, bool) {
 // another name, and a name that looks like an ID selects nobody.
 func Match(c *cobra.Command, what, text string, candidates []Candidate) (string, error) {
 	bare := BareID(text)
+	named := namedID.FindStringSubmatch(text)
+	key := keyID.FindStringSubmatch(bare)
 	hasPrefix := func(x Candidate) bool {
+		switch {
+		case named != nil:
+			return strings.EqualFold(x.Name, named[1]) && strings.HasPrefix(x.ID, named[2])
+		case key != nil && strings.HasPrefix(x.Key, key[1]):
+			return true
+		}
 		return len(bare) >= prefixMin && strings.HasPrefix(strings.ToLower(x.ID), strings.ToLower(bare))
 	}
 	var found []Candidate
@@ -77,7 +90,7 @@ func Match(c *cobra.Command, what, text string, candidates []Candidate) (string,
 		return "", nil
 	case len(found) > 1:
 		return "", ambiguous(c, what, text, found)
-	case !hasPrefix(found[0]) && (bare != text || likeID.MatchString(text)):
+	case !hasPrefix(found[0]) && (bare != text || named != nil || key != nil || likeID.MatchString(text)):
 		return "", nil
 	}
 	return found[0].ID, nil

@@ -11,6 +11,8 @@ import (
 
 	"synod/client"
 	"synod/internal/base/hint"
+	"synod/internal/crypto/identity"
+	"synod/internal/crypto/trusted"
 	"synod/internal/verify/displayname"
 )
 
@@ -38,6 +40,9 @@ func Lookup(c *cobra.Command, resolve Resolver, text string) (string, error) {
 	return resolve(ctx, c, cl, text)
 }
 
+// ErrNoProposal is wrapped by the error for digits with which no listed proposal begins.
+var ErrNoProposal = errors.New("no such proposal")
+
 // ResolveProposal is the Resolver for proposals. It passes on a text that cannot be the start of an ID,
 // which the client then refuses.
 func ResolveProposal(ctx context.Context, c *cobra.Command, cl *client.Client, text string) (string, error) {
@@ -54,13 +59,13 @@ func ResolveProposal(ctx context.Context, c *cobra.Command, cl *client.Client, t
 		candidates[i] = Candidate{ID: p.ID}
 	}
 	id, err := Match(c, "proposal", text, candidates)
-	if err == nil && id == "" && likeID.MatchString(bare) {
-		return "", hint.Add(fmt.Errorf("no proposal has an ID that begins with %s", bare), "see synod proposal list. The service removes old closed proposals")
+	if err == nil && id == "" && len(bare) >= prefixMin && hexDigits.MatchString(bare) {
+		return "", hint.Add(fmt.Errorf("%w: no ID begins with %s", ErrNoProposal, bare), "see synod proposal list. The service removes old closed proposals")
 	}
 	return cmp.Or(id, bare), err
 }
 
-// ResolveMember is the Resolver for members, which also takes their names.
+// ResolveMember is the Resolver for members, which also takes their names and the short IDs of their keys.
 func ResolveMember(ctx context.Context, c *cobra.Command, cl *client.Client, text string) (string, error) {
 	id, full := FullID(text)
 	if full {
@@ -73,6 +78,10 @@ func ResolveMember(ctx context.Context, c *cobra.Command, cl *client.Client, tex
 	candidates := make([]Candidate, len(members))
 	for i, m := range members {
 		candidates[i] = Candidate{ID: string(m.ID), Name: NameOf(m.Data, m.Certificate)}
+		cert, err := identity.ParseCertPEM([]byte(m.Certificate))
+		if err == nil {
+			candidates[i].Key = trusted.Fingerprint(cert)
+		}
 	}
 	return matchListed(c, "member", text, candidates)
 }

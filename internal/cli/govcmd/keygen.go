@@ -7,6 +7,7 @@ import (
 	"path/filepath"
 	"strings"
 	"time"
+	"unicode/utf8"
 
 	"github.com/spf13/cobra"
 
@@ -88,10 +89,16 @@ the helper in your configuration, so that --as NAME uses it from then on.`,
 	return c
 }
 
+// passphraseMin is in characters, and equals the portal's PASSPHRASE_MIN.
+const passphraseMin = 8
+
 func writeEncrypted(env *command.Env, dir, name string, options keyfile.Options) (*keyfile.Made, error) {
 	passphrase, err := env.Keys().NewPassphrase()
 	if err != nil {
 		return nil, err
+	}
+	if utf8.RuneCount(passphrase) < passphraseMin {
+		return nil, fmt.Errorf("the passphrase is too short, so nothing was written: use at least %d characters. Five random words are better", passphraseMin)
 	}
 	options.Protect = func(key string) (string, error) { return pemfile.Encrypt(key, passphrase) }
 	return keyfile.WriteWith(dir, name, options)

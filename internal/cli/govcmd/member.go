@@ -3,6 +3,8 @@ package govcmd
 import (
 	"context"
 	"fmt"
+	"os"
+	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -11,6 +13,7 @@ import (
 	"synod/internal/cli/command"
 	"synod/internal/cli/pemfile"
 	"synod/internal/cli/propose"
+	"synod/internal/verify/replacement"
 )
 
 // NewMember makes the command synod member.
@@ -68,7 +71,16 @@ threshold to a majority of the members with a share. It never lowers it.`,
 					return client.Action{}, "", err
 				}
 			}
-			return client.Action{Name: "set_member", Args: act}, "member " + string(id) + " added", nil
+			if key == "" && role != "NonParticipant" {
+				noteUnusedKey(c, a[0])
+			}
+			action := client.Action{Name: "set_member", Args: act}
+			body, err := client.ProposalBody(action)
+			if err != nil {
+				return client.Action{}, "", err
+			}
+			c.PrintErr(replacement.CheckCodes(body))
+			return action, "member " + string(id) + " added", nil
 		},
 	})
 	f := c.Flags()
@@ -76,6 +88,16 @@ threshold to a majority of the members with a share. It never lowers it.`,
 	f.StringVar(&role, "recovery-role", "", "NonParticipant, Participant or Owner")
 	f.StringVar(&data, "data", "", "the member's data: a JSON object, or a file with one")
 	return c
+}
+
+// noteUnusedKey points to an encryption key beside a certificate. To use it unasked would hand out a recovery share.
+func noteUnusedKey(c *cobra.Command, certificate string) {
+	name, named := strings.CutSuffix(certificate, "_cert.pem")
+	file := name + "_enc_pubk.pem"
+	_, err := os.Stat(file)
+	if named && err == nil {
+		c.PrintErrf("note: %s is not used, so this proposal gives the member no recovery share. For a share, pass --encryption-key %[1]s\n", file)
+	}
 }
 
 func newMemberList(env *command.Env) *cobra.Command {

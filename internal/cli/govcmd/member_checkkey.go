@@ -5,11 +5,13 @@ import (
 	"crypto"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
 
 	"synod"
+	"synod/client"
 	"synod/internal/base/hint"
 	"synod/internal/cli/command"
 	"synod/internal/cli/pemfile"
@@ -24,6 +26,8 @@ type keyCheck struct {
 	Bound    bool           `json:"decrypts_bound_shares"`
 	// Share says whether the member holds a share, which was then decrypted. It is nil if no service was asked.
 	Share *bool `json:"holds_share"`
+	// Member says whether the service lists this key as a member. It is nil if no service was asked.
+	Member *bool `json:"is_member"`
 }
 
 func newCheckKey(env *command.Env) *cobra.Command {
@@ -62,11 +66,10 @@ on this machine. That works for a user's key too.`,
 		}
 		result := keyCheck{ID: key.ID(), Decrypts: keys.decrypter != nil, Bound: keys.decrypter != nil && !keys.noLabels}
 		if n.ServiceCert != "" || n.Policy != "" {
-			holds, err := tryShare(cmd.Context(), n, key.ID(), keys.decrypter)
+			err = result.tryShare(cmd.Context(), n, keys.decrypter)
 			if err != nil {
 				return fmt.Errorf("the keys work with test data, but the test of the share has failed: %w", err)
 			}
-			result.Share = &holds
 		}
 		return p.Line(result, "%s", result.text())
 	}
@@ -108,20 +111,28 @@ func openTrial(cmd *cobra.Command, key *pemfile.Key, file string) (_ *keyTrial, 
 	return keys, err
 }
 
-func tryShare(ctx context.Context, n *command.Conn, member synod.MemberID, key crypto.Decrypter) (bool, error) {
+// tryShare sets Member and Share.
+func (c *keyCheck) tryShare(ctx context.Context, n *command.Conn, key crypto.Decrypter) error {
 	ctx, cl, done, err := n.Dial(ctx)
 	if err != nil {
-		return false, err
+		return err
 	}
 	defer done()
-	holds, err := candidate.TryShare(ctx, cl, member, key)
+	members, err := cl.Members(ctx)
+	if err != nil {
+		return err
+	}
+	listed := slices.ContainsFunc(members, func(m client.MemberInfo) bool { return m.ID == c.ID })
+	c.Member = &listed
+	holds, err := candidate.TryShare(ctx, cl, c.ID, key)
 	if errors.Is(err, candidate.ErrUnusableShare) {
 		err = hint.Add(err, "while the service runs, have the members replace this key with synod member replace, or undo set_bound_shares if that is the cause")
 	}
-	return holds, err
+	c.Share = &holds
+	return err
 }
 
-func (c keyCheck) text() string {
+func (c *keyCheck) text() string {
 	lines := []string{"member " + string(c.ID), "signing key: works"}
 	switch {
 	case c.Bound:
@@ -136,6 +147,8 @@ func (c keyCheck) text() string {
 		lines = append(lines, "recovery share: not tested, because no service is named")
 	case *c.Share:
 		lines = append(lines, "recovery share: decrypted")
+	case !*c.Member:
+		lines = append(lines, "recovery share: none, because this key is not a member of this service")
 	default:
 		lines = append(lines, "recovery share: none in this service")
 	}

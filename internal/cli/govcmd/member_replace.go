@@ -162,7 +162,7 @@ func (r *memberReplace) preview(ctx context.Context, cl *client.Client, service 
 		return err
 	}
 	fmt.Fprintln(r.env.Stderr, state.Title(body))
-	propose.ShowReplacement(ctx, r.env.Stderr, cl, body)
+	propose.ShowCheckCodes(ctx, r.env.Stderr, cl, body)
 	if !service.Enforced {
 		command.Warn(r.env, withoutReplaces)
 	}

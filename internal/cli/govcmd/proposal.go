@@ -1,11 +1,15 @@
 package govcmd
 
 import (
+	"errors"
 	"fmt"
+	"net/http"
 
 	"github.com/spf13/cobra"
 
+	"synod"
 	"synod/client"
+	"synod/internal/base/hint"
 	"synod/internal/cli/command"
 	"synod/internal/cli/notecmd"
 	"synod/internal/cli/propose"
@@ -99,7 +103,11 @@ func lookUpProposal(cmd *cobra.Command, text string) (string, error) {
 	conn := command.ConnOf(cmd)
 	_, full := command.FullID(text)
 	if full || conn.Given() {
-		return command.Lookup(cmd, command.ResolveProposal, text)
+		id, err := command.Lookup(cmd, command.ResolveProposal, text)
+		if errors.Is(err, command.ErrNoProposal) { // scripts expect the exit code of the service's own refusal
+			err = hint.Add(synod.Errorf(http.StatusNotFound, synod.CodeProposalNotFound, "%v", err), hint.Of(err))
+		}
+		return id, err
 	}
 	command.Warn(conn.Env(), "%q is not a proposal's whole ID, and no service is named in which to look it up", text)
 	return text, nil

@@ -77,7 +77,7 @@ The result is only valid for the current state of the tables.`,
 		if r := state.Replacement(body); r != nil {
 			fmt.Fprint(p.Out, r.Comparison())
 		}
-		_, err = io.WriteString(p.Out, printable.Escape(previewText(preview, *modules)))
+		_, err = io.WriteString(p.Out, printable.Escape(previewText(preview, *modules, appdiff.Unverified)))
 		return err
 	}
 	return c
@@ -199,11 +199,11 @@ func sourceOf(preview *propdiff.Preview) *appdiff.SourceDiff {
 var caches = []string{tables.ModulesBytecode, tables.ModulesVersion, tables.InterpreterFlush}
 
 // previewText has the rows as unified differences. Unless modules is set, source files stand for the modules.
-func previewText(preview *propdiff.Preview, modules bool) string {
+func previewText(preview *propdiff.Preview, modules bool, sourceLabel string) string {
 	w := &strings.Builder{}
 	source := sourceOf(preview)
 	if source != nil && !modules {
-		w.WriteString(source.Text())
+		w.WriteString(source.LabelledText(sourceLabel))
 	}
 	deploys := slices.ContainsFunc(preview.Changes, func(c propdiff.Change) bool { return c.Table == tables.Modules || c.Table == tables.Endpoints })
 	table, rows := "", 0

@@ -60,6 +60,7 @@ type review struct {
 	Comments     map[synod.MemberID]string `json:"comments,omitempty"`
 	ProposerName string                    `json:"proposerName,omitempty"`
 	Notes        *notes.Summary            `json:"notes"`
+	Elsewhere    notecmd.Elsewhere         `json:"otherProposals,omitzero"`
 	// Upgrade is set if the proposal is exactly that of synod constitution upgrade.
 	Upgrade *tally.Upgrade `json:"upgrade,omitempty"`
 
@@ -97,6 +98,9 @@ func readReview(ctx context.Context, env *command.Env, cl *client.Client, id str
 		return nil, err
 	}
 	r.Tally, err = electorate.Read(ctx, cl.Governance, id)
+	if err == nil && r.State == client.ProposalOpen {
+		r.Elsewhere = notecmd.ReadElsewhere(ctx, cl, id, body)
+	}
 	return r, err
 }
 
@@ -115,11 +119,11 @@ func (r *review) print(ctx context.Context, w io.Writer, full bool) error {
 	if err != nil {
 		return err
 	}
-	_, _ = fmt.Fprint(w, notecmd.SourceLines(r.Notes, r.body))
+	_, _ = fmt.Fprint(w, notecmd.SourceLines(r.Notes, r.body), r.Elsewhere.Lines())
 	if r.State == client.ProposalOpen {
 		r.printUpgrade(w)
 		propose.ShowMargins(ctx, w, r.client, r.body)
-		propose.ShowReplacement(ctx, w, r.client, r.body)
+		propose.ShowCheckCodes(ctx, w, r.client, r.body)
 	}
 	return nil
 }

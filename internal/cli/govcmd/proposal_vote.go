@@ -132,8 +132,10 @@ func confirmVote(ctx context.Context, env *command.Env, cmd *cobra.Command, cl *
 		voters[i] = cmp.Or(r.names[string(m.ID())], command.ShortID(string(m.ID())))
 	}
 	side := map[string]string{client.BallotFor: "for", client.BallotAgainst: "against"}[ballot]
-	// A long difference may have scrolled the title, the statements and the votes out of sight.
-	cmd.PrintErrf("\n%svotes %s\nA vote is final: it cannot be changed or taken back.\n", notecmd.SourceLines(r.Notes, r.body), r.Tally)
+	// A long difference may have scrolled the title, the statements, the check code and the votes out of sight.
+	cmd.PrintErr("\n", notecmd.SourceLines(r.Notes, r.body), r.Elsewhere.Lines())
+	propose.ShowCheckCodes(ctx, env.Stderr, cl, r.body)
+	cmd.PrintErrf("votes %s\nA vote is final: it cannot be changed or taken back.\n", r.Tally)
 	return command.Confirm(env, cmd, fmt.Sprintf("Vote %s %q as %s?", cmp.Or(side, "with your ballot on"), r.Title, strings.Join(voters, ", ")))
 }
 
@@ -152,7 +154,7 @@ func previewVote(ctx context.Context, env *command.Env, cl *client.Client, id st
 		return r, r.print(ctx, env.Stderr, true)
 	}
 	err = r.print(ctx, env.Stderr, false)
-	printField(env.Stderr, "changes", "in the tables that the service's API shows\n"+printable.Escape(previewText(preview, false)))
+	printField(env.Stderr, "changes", "in the tables that the service's API shows\n"+printable.Escape(previewText(preview, false, "source, as the proposer states it")))
 	warnOfLasting(env, preview)
 	return r, err
 }

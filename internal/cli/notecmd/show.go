@@ -12,6 +12,7 @@ import (
 	"synod/internal/base/reason"
 	"synod/internal/base/sha256hex"
 	"synod/internal/cli/command"
+	"synod/internal/crypto/note"
 	"synod/internal/store/tables"
 	"synod/internal/verify/notes"
 )
@@ -22,6 +23,10 @@ func Read(ctx context.Context, cl *client.Client, id string, text []byte) (*note
 	if err != nil && !errors.Is(err, errUnsupported) {
 		return nil, fmt.Errorf("read the comments and source statements: %w", err)
 	}
+	return check(cl, id, text, list)
+}
+
+func check(cl *client.Client, id string, text []byte, list note.List) (*notes.Summary, error) {
 	service, err := client.ServiceIDOf(cl.ServiceCertificate())
 	if err != nil {
 		return nil, err

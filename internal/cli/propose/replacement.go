@@ -9,9 +9,10 @@ import (
 	"synod/internal/verify/replacement"
 )
 
-// ShowReplacement prints what voters compare before they replace a member's key. For other proposals it prints nothing.
-func ShowReplacement(ctx context.Context, w io.Writer, cl *client.Client, body []byte) {
+// ShowCheckCodes prints what voters compare before they add a member or replace its key. For other proposals it prints nothing.
+func ShowCheckCodes(ctx context.Context, w io.Writer, cl *client.Client, body []byte) {
 	if replacement.Claimed(body) == nil {
+		_, _ = io.WriteString(w, replacement.CheckCodes(body))
 		return
 	}
 	service, err := replacement.Read(ctx, cl)

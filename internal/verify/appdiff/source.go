@@ -63,9 +63,15 @@ func (d *SourceDiff) HasCode() bool {
 }
 
 // Text returns the files as unified diffs, and a line for each dependency.
-func (d *SourceDiff) Text() string {
+func (d *SourceDiff) Text() string { return d.LabelledText(Unverified) }
+
+// Unverified labels the stated source wherever the members' statements on it are not shown.
+const Unverified = "source, not verified"
+
+// LabelledText is Text with another beginning of the first line.
+func (d *SourceDiff) LabelledText(label string) string {
 	var out strings.Builder
-	fmt.Fprintf(&out, "source, not verified: %s; digest %.16s\n", d.Describe(), oneLine(d.Digest))
+	fmt.Fprintf(&out, "%s: %s; digest %.16s\n", label, d.Describe(), oneLine(d.Digest))
 	for _, f := range d.Files {
 		hunks := f.Diff[strings.Index(f.Diff, "\n@@")+1:]
 		fmt.Fprintf(&out, "%s file %s\n%s", Sign[f.Change], oneLine(f.File), hunks)

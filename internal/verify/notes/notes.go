@@ -89,6 +89,20 @@ func Check(about Subject, list note.List) *Summary {
 	return s
 }
 
+// MayDiffer reports whether any note claims Differs. It verifies nothing, and so does not need the proposal's text.
+func MayDiffer(list note.List) bool {
+	claims := func(message []byte) bool {
+		m, err := note.Parse(message)
+		if err != nil {
+			return false
+		}
+		var p Payload
+		err = json.Unmarshal(m.Payload, &p)
+		return err == nil && p.Result == Differs
+	}
+	return slices.ContainsFunc(list.Value, func(m note.Member) bool { return slices.ContainsFunc(m.Notes, claims) })
+}
+
 func (s *Summary) add(n Note) {
 	if n.Comment != "" {
 		s.Comments = append(s.Comments, n)
