@@ -47,7 +47,7 @@ var ErrNoProposal = errors.New("no such proposal")
 // which the client then refuses.
 func ResolveProposal(ctx context.Context, c *cobra.Command, cl *client.Client, text string) (string, error) {
 	bare, full := FullID(text)
-	if full {
+	if full || len(bare) < prefixMin {
 		return bare, nil
 	}
 	proposals, err := cl.Proposals(ctx)
@@ -59,7 +59,7 @@ func ResolveProposal(ctx context.Context, c *cobra.Command, cl *client.Client, t
 		candidates[i] = Candidate{ID: p.ID}
 	}
 	id, err := Match(c, "proposal", text, candidates)
-	if err == nil && id == "" && len(bare) >= prefixMin && hexDigits.MatchString(bare) {
+	if err == nil && id == "" && hexDigits.MatchString(bare) {
 		return "", hint.Add(fmt.Errorf("%w: no ID begins with %s", ErrNoProposal, bare), "see synod proposal list. The service removes old closed proposals")
 	}
 	return cmp.Or(id, bare), err
