@@ -131,7 +131,8 @@ async function fourEyes() {
   const at = await openApplication('Name for a new key')
   await save('service_cert.pem')
   const bob = (...args) => run('synod', ...args, '--as', 'bob', '--url', at, '--service-cert', 'service_cert.pem')
-  const bobAccepts = async () => bob('proposal', 'vote', (await link('See the votes').getAttribute('href')).split('/').pop())
+  const waiting = link('See the votes').and(page.locator('.button')) // the to-do list has such a link too
+  const bobAccepts = async () => bob('proposal', 'vote', (await waiting.getAttribute('href')).split('/').pop())
   run('synod', 'member', 'keygen', '--name', 'bob')
   await page.goto(`${overview}/proposals/new?action=set_member`)
   await page.getByRole('group', { name: 'Add a member' }).locator('input[type=file]').first().setInputFiles(join(dir, 'bob_cert.pem'))
