@@ -63,7 +63,7 @@ async function audit() {
   await auditor.go('Proposals')
   const [file] = await Promise.all([auditor.page.waitForEvent('download'), auditor.button('Export CSV').click()])
   assert.match(readFileSync(await file.path(), 'utf8'), /Fabrikam.*against/)
-  await auditor.row('2 for, 1 against').getByRole('link').click()
+  await auditor.row('Against: Fabrikam').getByRole('link').click()
   for (const [name, did] of [['Fabrikam', 'proposed it'], ['Fabrikam', 'voted against it'], ['Contoso', 'voted for it'], ['alice', 'voted for it']]) {
     const step = auditor.page.getByRole('listitem').filter({ hasText: `${name} ${did}` })
     await step.getByRole('img', { name: `Verified in this browser: signed by the key of ${name}` }).waitFor()
