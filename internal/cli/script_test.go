@@ -72,6 +72,8 @@ func scriptParams(dir string) testscript.Params {
 				return err
 			}
 			e.Setenv("EXAMPLES", examples)
+			// As root, scripts would otherwise share contexts and records in /no-home, also with later runs.
+			e.Setenv("XDG_STATE_HOME", filepath.Join(e.WorkDir, ".state"))
 			tmp := filepath.Join(e.WorkDir, "tmp")
 			e.Setenv("TMPDIR", tmp)
 			return os.MkdirAll(tmp, 0o755)
