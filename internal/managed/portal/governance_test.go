@@ -4,6 +4,7 @@ import (
 	"encoding/csv"
 	"encoding/json"
 	"net/http"
+	"reflect"
 	"strings"
 	"testing"
 
@@ -43,8 +44,9 @@ func TestProposalsAreReadFromLedger(t *testing.T) {
 	s.want(http.StatusNoContent, "GET", base+"/unknown", "", "Cookie", cookie, "X-Synod-Absent", "ok")
 	changed := ""
 	for _, p := range list.Proposals {
+		one.Proposal = decisions.Proposal{}
 		read(base+"/"+p.ID, &one)
-		if one.Proposal != p || len(one.Events) < 2 {
+		if !reflect.DeepEqual(one.Proposal, p) || len(one.Events) < 2 {
 			t.Errorf("got %+v, want the listed proposal with two events or more", one)
 		}
 		for _, c := range one.Changes {
