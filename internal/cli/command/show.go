@@ -33,7 +33,8 @@ func NewShow(list *cobra.Command, s Show) *cobra.Command {
 	printer := list.Flags().Lookup("output").Value.(outputFlag).printer
 	runList := list.RunE
 	list.Use, list.Short, list.Long, list.Example = s.Use, s.Short, "", s.Example
-	list.Args = Args(cobra.RangeArgs(1, strings.Count(s.Use, " ")))
+	arguments, optional := strings.Count(s.Use, " "), strings.Count(s.Use, "[")
+	list.Args = Args(cobra.RangeArgs(arguments-optional, arguments))
 	list.RunE = func(cmd *cobra.Command, a []string) error {
 		last := len(a) - 1
 		printer.only = &selection{Show: s, cmd: cmd, text: a[last]}

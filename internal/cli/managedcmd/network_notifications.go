@@ -22,7 +22,8 @@ import (
 
 func newNetworkNotifications(env *command.Env) *cobra.Command {
 	return command.NewGroup("notifications", "A member's own subscriptions to votes and alerts",
-		newSubscriptionAdd(env), newSubscriptionConfirm(env), newSubscriptionList(env), newSubscriptionTest(env), newSubscriptionRemove(env))
+		newSubscriptionAdd(env), newSubscriptionConfirm(env), newSubscriptionList(env), newSubscriptionShow(env),
+		newSubscriptionTest(env), newSubscriptionRemove(env))
 }
 
 // subscriber calls the managed service with a member's key instead of a token.
@@ -121,6 +122,14 @@ func newSubscriptionList(env *command.Env) *cobra.Command {
 		})
 	}
 	return c
+}
+
+func newSubscriptionShow(env *command.Env) *cobra.Command {
+	return command.NewShow(newSubscriptionList(env), command.Show{
+		Use: "show NETWORK ID", Short: "Show one of your subscriptions",
+		Example: "  synod network notifications show bank 5f3c9a0e71d2b846 --as north",
+		What:    "subscription", IDColumn: "subscription",
+	})
 }
 
 func newSubscriptionConfirm(env *command.Env) *cobra.Command {

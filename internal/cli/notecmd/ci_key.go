@@ -31,7 +31,7 @@ type ciKey struct {
 // NewCIKey makes the command synod app ci-key.
 func NewCIKey(env *command.Env) *cobra.Command {
 	return command.NewGroup("ci-key", "Keys that sign the result of app verify for a member, and cannot vote",
-		newCIKeyAdd(env), newCIKeyList(env), newCIKeyRemove(env))
+		newCIKeyAdd(env), newCIKeyList(env), newCIKeyShow(env), newCIKeyRemove(env))
 }
 
 func newCIKeyAdd(env *command.Env) *cobra.Command {
@@ -151,5 +151,12 @@ func newCIKeyList(env *command.Env) *cobra.Command {
 		return command.PrintList(p, keys, []string{"member", "name", "key"}, func(k ciKey) []string {
 			return []string{command.ShortID(string(k.Member)), printable.OneLine(k.Name), k.Key}
 		})
+	})
+}
+
+func newCIKeyShow(env *command.Env) *cobra.Command {
+	return command.NewShow(newCIKeyList(env), command.Show{
+		Use: "show KEY", Short: "Show a CI key, by its ID or its member's name", Example: "  synod app ci-key show North",
+		What: "CI key", IDColumn: "key", NameColumn: "name",
 	})
 }
