@@ -85,5 +85,5 @@ func Advice(p *client.Proposal, t *tally.Tally) string {
 }
 
 func withdrawAdvice(id string) string {
-	return fmt.Sprintf("It %s. %s. Run: synod proposal withdraw %s --as PROPOSER", tally.CannotPassText, tally.CannotPassAdvice, command.ShortID(id))
+	return fmt.Sprintf("It %s. %s. Run: synod proposal withdraw %s --as PROPOSER", tally.CannotPassText, tally.WithdrawAdvice, command.ShortID(id))
 }

@@ -12,8 +12,8 @@ import (
 
 // What to tell members if Tally.CannotPass is set.
 const (
-	CannotPassText   = "cannot pass with the present members"
-	CannotPassAdvice = "Its proposer should withdraw it: while it is open, a change of members could still let it pass"
+	CannotPassText = "cannot pass with the present members"
+	WithdrawAdvice = "Its proposer should withdraw it: while it is open, a change of members could still let it pass"
 )
 
 // Group is one list of a tally.
