@@ -1,34 +1,17 @@
 // The body of a Request or a Response. It stays bytes until somebody asks for its stream.
-import '../random'
 import '../url'
-import { getMultipartBoundary, parseMultipart } from '@remix-run/multipart-parser'
-import { Blob, contentOf, File, FormData } from '../blob'
+import { Blob, contentOf, FormData } from '../blob'
 import { type Bytes, concat, copyOf, isBinary } from './bytes'
+import { encodeForm, parseForm } from './form'
 
 type Stream = ReadableStream<Uint8Array>
-
-function multipart(form: FormData): Blob {
-  const boundary = `----form-${crypto.randomUUID()}`
-  const crlf = (text: string): string => text.replace(/\r\n?|\n/g, '\r\n')
-  const quoted = (text: string): string => `"${text.replace(/["\r\n]/g, encodeURIComponent)}"`
-  const parts = [...form].flatMap(([name, value]) => {
-    const head = `--${boundary}\r\nContent-Disposition: form-data; name=${quoted(crlf(name))}`
-    if (typeof value === 'string') return [`${head}\r\n\r\n${crlf(value)}\r\n`]
-    return [
-      `${head}; filename=${quoted(value.name)}\r\nContent-Type: ${value.type || 'application/octet-stream'}\r\n\r\n`,
-      value,
-      '\r\n',
-    ]
-  })
-  return new Blob([...parts, `--${boundary}--\r\n`], { type: `multipart/form-data; boundary=${boundary}` })
-}
 
 // extract returns the content of what a constructor got, and the content type that follows from it.
 function extract(source: unknown): [Bytes | Stream | null, string?] {
   if (source === undefined || source === null) return [null]
   if (source instanceof ReadableStream) return [source]
   if (isBinary(source)) return [copyOf(source)]
-  if (source instanceof FormData) return extract(multipart(source))
+  if (source instanceof FormData) return extract(encodeForm(source))
   if (source instanceof Blob) return [contentOf(source), source.type]
   const type = source instanceof URLSearchParams ? 'application/x-www-form-urlencoded' : 'text/plain'
   return [new TextEncoder().encode(String(source)), `${type};charset=UTF-8`]
@@ -92,19 +75,6 @@ export class Body {
   }
 
   async formData(): Promise<FormData> {
-    const [form, type] = [new FormData(), this.headers.get('content-type') ?? '']
-    if (/^application\/x-www-form-urlencoded\b/i.test(type)) {
-      new URLSearchParams(await this.text()).forEach((value, name) => void form.append(name, value))
-      return form
-    }
-    const boundary = /^multipart\/form-data\b/i.test(type) && getMultipartBoundary(type)
-    if (!boundary) throw new TypeError('the content type is not that of a form')
-    const bytes = await this.bytes()
-    for (const part of parseMultipart(bytes, { boundary, maxFileSize: bytes.length, maxTotalSize: bytes.length })) {
-      const value =
-        part.filename === undefined ? part.text : new File(part.content, part.filename, { type: part.mediaType })
-      form.append(part.name ?? '', value)
-    }
-    return form
+    return parseForm(await this.bytes(), this.headers.get('content-type') ?? '')
   }
 }
