@@ -70,23 +70,9 @@ func exampleFiles(p Project) (map[string]string, error) {
 		files[name] = text
 		return err
 	})
-	if err == nil {
-		err = addClient(files)
-	}
 	if err != nil {
 		return nil, fmt.Errorf("read template: %w", err)
 	}
-	return files, nil
-}
-
-// addClient adds the sources of the TypeScript client, whose package is in no registry.
-func addClient(files map[string]string) error {
-	return fs.WalkDir(typescript.Page, "src", func(file string, d fs.DirEntry, err error) error {
-		if err != nil || d.IsDir() {
-			return err
-		}
-		content, err := typescript.Page.ReadFile(file)
-		files["kit/client/"+d.Name()] = string(content)
-		return err
-	})
+	// The package of the TypeScript client is in no registry.
+	return files, addFiles(files, "kit/client", typescript.Page, "src/*")
 }

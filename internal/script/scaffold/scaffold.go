@@ -13,6 +13,8 @@ import (
 	"slices"
 	"strings"
 	"text/template"
+
+	"synod/examples"
 )
 
 //go:embed templates
@@ -123,7 +125,26 @@ func ownFiles(p Project) (map[string]string, error) {
 		files[name] = text.String()
 		return nil
 	})
-	return files, err
+	if err != nil || p.Lang != TypeScript {
+		return files, err
+	}
+	return files, addFiles(files, "types", examples.Files, "kit/types/synod-*.d.ts")
+}
+
+// addFiles puts the files that match a pattern into the project's directory dir.
+func addFiles(files map[string]string, dir string, from fs.FS, pattern string) error {
+	names, err := fs.Glob(from, pattern)
+	if err != nil {
+		return fmt.Errorf("read template: %w", err)
+	}
+	for _, name := range names {
+		content, err := fs.ReadFile(from, name)
+		if err != nil {
+			return fmt.Errorf("read template: %w", err)
+		}
+		files[path.Join(dir, path.Base(name))] = string(content)
+	}
+	return nil
 }
 
 // writeFile never replaces a file.
