@@ -47,9 +47,9 @@ func (tx *Tx) recordRange(mapName string, from, to []byte) {
 	tx.ranges = append(tx.ranges, rangeRead{table: m.table, name: m.name, from: from, to: to})
 }
 
-// Check returns ErrConflict if a value that the transaction read has changed since its
-// snapshot, and nil otherwise. It also refuses a transaction that has read something and
-// was already released. Only the writer calls Check.
+// Check returns a *ConflictError if a value that the transaction read has changed since its
+// snapshot, and nil otherwise. It returns ErrConflict for a transaction that has read something
+// and was already released. Only the writer calls Check.
 func (s *Store) Check(tx *Tx) error {
 	if tx.blind {
 		return ErrConflict
@@ -66,12 +66,12 @@ func (s *Store) Check(tx *Tx) error {
 	}
 	for _, r := range tx.reads {
 		if s.keyChanged(tx, r) {
-			return ErrConflict
+			return &ConflictError{Map: tx.maps[r.of].name}
 		}
 	}
 	for i := range tx.ranges {
 		if s.rangeChanged(&tx.ranges[i], stamp) {
-			return ErrConflict
+			return &ConflictError{Map: tx.ranges[i].name}
 		}
 	}
 	return nil

@@ -21,6 +21,16 @@ var (
 	ErrMalformed = errors.New("malformed map block")
 )
 
+// ConflictError is an ErrConflict that knows where the changed value is. Its text does not have
+// the map's name, which can be private.
+type ConflictError struct{ Map string }
+
+// Error returns the text of ErrConflict.
+func (*ConflictError) Error() string { return ErrConflict.Error() }
+
+// Unwrap returns ErrConflict.
+func (*ConflictError) Unwrap() error { return ErrConflict }
+
 // Store is the key-value store. See New.
 type Store struct {
 	tables sync.Map // name → *table; tables are added, never removed
