@@ -21,6 +21,8 @@
 //     BeginAt pin a snapshot, Release unpins it.
 //   - The work of a compaction depends on the number of writes since the last
 //     one, never on the size of the store.
+//   - The work of a transaction depends on its operations and the rows that they return.
+//     No operation repeats work for all earlier writes or reads.
 //   - Bytes that the store has returned never change. Commit copies the keys
 //     and values that it stores.
 //   - No lock is held while a caller's function runs.
@@ -28,7 +30,8 @@
 // The package starts no goroutine.
 //
 // Reading order: store.go, tx.go, overlay.go, read.go. Then the data structures: table.go,
-// cell.go, order.go, pin.go, compact.go, rollback.go. writeset.go and codec.go have the
+// cell.go, order.go, pin.go, compact.go, rollback.go. Then ranges: span.go, scan.go,
+// cursor.go, sorted.go, walk.go, rangeread.go. writeset.go and codec.go have the
 // encoding in the ledger, snapshot.go visits all maps and keys, load.go fills an empty
 // store, and advance.go updates a store that lacks many transactions.
 package kv

@@ -201,17 +201,20 @@ func (m *model) visit(x *modelTx, table string) {
 	from, to := "", ""
 	if m.rnd.IntN(2) == 0 {
 		from, to = m.key(), m.key()
-		if to != "" && from > to {
+		if to != "" && from > to && m.rnd.IntN(8) > 0 {
 			from, to = to, from
 		}
 	}
 	keys, values := x.visible(table, from, to)
-	stop := len(keys)
-	if m.rnd.IntN(2) == 0 {
-		stop = m.rnd.IntN(len(keys) + 1)
+	walk, reverse := x.tx.Range, m.rnd.IntN(2) == 0
+	if reverse {
+		walk = x.tx.RangeReverse
+		slices.Reverse(keys)
 	}
+	stop := []int{len(keys), m.rnd.IntN(len(keys) + 1), min(1, len(keys))}[m.rnd.IntN(3)]
+	consume := m.rnd.IntN(8) == 0
 	var got []string
-	x.tx.Range(table, bound(from), bound(to), func(key, value []byte) bool {
+	walk(table, bound(from), bound(to), func(key, value []byte) bool {
 		if string(value) != values[string(key)] {
 			m.t.Fatalf("Range(%s): %q is %q, want %q", table, key, value, values[string(key)])
 		}
@@ -222,6 +225,14 @@ func (m *model) visit(x *modelTx, table string) {
 			x.tx.Put(table, []byte(k.key), []byte(v))
 			x.own[k] = &v
 		}
+		if consume {
+			x.tx.Delete(table, key)
+			x.own[modelKey{table, string(key)}] = nil
+		}
+		if len(got) == 1 && m.rnd.IntN(4) == 0 { // nor are these, which can be visits too
+			m.operate(x)
+			m.visit(x, table)
+		}
 		return len(got) != stop
 	})
 	want := keys[:stop]
@@ -229,9 +240,11 @@ func (m *model) visit(x *modelTx, table string) {
 		want = keys
 	}
 	if !slices.Equal(got, want) {
-		m.t.Fatalf("Range(%s, %q, %q) = %q, want %q", table, from, to, got, want)
+		m.t.Fatalf("Range(%s, %q, %q), reverse %t = %q, want %q", table, from, to, reverse, got, want)
 	}
-	if stop > 0 {
+	if stop > 0 && reverse {
+		from = got[stop-1]
+	} else if stop > 0 {
 		to = got[stop-1] + "\x00"
 	}
 	x.spans = append(x.spans, modelSpan{table, from, to})
@@ -389,12 +402,11 @@ func (m *model) checkStructure() {
 		name := t.name
 		var prev []byte
 		n := 0
-		t.order.scan(&t.cells, nil, func(id uint32) bool {
-			c := t.cells.at(id)
+		scan{direction: ascending}.run(t, func(c *cell) bool {
 			if n > 0 && bytes.Compare(prev, c.key()) >= 0 {
 				m.t.Fatalf("table %s is out of order", name)
 			}
-			if t.find(c.key()) != id {
+			if t.cells.at(t.find(c.key())) != c {
 				m.t.Fatalf("table %s: %q is not found by hash", name, c.key())
 			}
 			prev = c.key()

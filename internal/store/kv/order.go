@@ -19,6 +19,10 @@ type treeNode struct {
 	n    int
 	ids  [treeWidth]uint32     // cells; in an inner node, the first cell of each child
 	kids *[treeWidth]*treeNode // nil in a leaf
+
+	// emptySince is a stamp since which all keys below the node are deleted, or 0. Their cells stay
+	// until no snapshot needs them, and scans of later snapshots pass them in one step.
+	emptySince uint64
 }
 
 // search returns the first position whose key is not below key.
@@ -65,17 +69,25 @@ func (o *order) insert(cells *slab[cell], id uint32) {
 // insert returns the new right neighbour if the node was split. rightmost means that this
 // level has no node to the right.
 func (nd *treeNode) insert(cells *slab[cell], id uint32, key []byte, rightmost bool) *treeNode {
+	var right *treeNode
 	if nd.kids == nil {
 		i, _ := nd.search(cells, key)
-		return nd.put(i, id, nil, rightmost)
+		right = nd.put(i, id, nil, rightmost)
+	} else {
+		i := nd.child(cells, key)
+		split := nd.kids[i].insert(cells, id, key, rightmost && i == nd.n-1)
+		nd.ids[i] = nd.kids[i].ids[0]
+		if split != nil {
+			right = nd.put(i+1, split.ids[0], split, rightmost)
+		}
 	}
-	i := nd.child(cells, key)
-	split := nd.kids[i].insert(cells, id, key, rightmost && i == nd.n-1)
-	nd.ids[i] = nd.kids[i].ids[0]
-	if split == nil {
-		return nil
+	if right != nil {
+		right.summarize(cells)
 	}
-	return nd.put(i+1, split.ids[0], split, rightmost)
+	if right != nil || nd.emptySince != 0 {
+		nd.summarize(cells)
+	}
+	return right
 }
 
 func (nd *treeNode) put(i int, id uint32, kid *treeNode, rightmost bool) *treeNode {
@@ -151,9 +163,11 @@ func (nd *treeNode) remove(cells *slab[cell], key []byte) {
 	case kid.n < treeLow:
 		if i+1 < nd.n && kid.n+nd.kids[i+1].n <= treeMerge {
 			kid.take(nd.kids[i+1], 0)
+			kid.summarize(cells)
 			nd.removeAt(i + 1)
 		} else if i > 0 && nd.kids[i-1].n+kid.n <= treeMerge {
 			nd.kids[i-1].take(kid, 0)
+			nd.kids[i-1].summarize(cells)
 			nd.removeAt(i)
 			return
 		}
@@ -170,35 +184,30 @@ func (nd *treeNode) removeAt(i int) {
 	nd.n--
 }
 
-// scan visits cells in order until visit returns false. It begins with the first key that
-// is not below from, or with the first of all if from is nil.
-func (o *order) scan(cells *slab[cell], from []byte, visit func(id uint32) bool) {
-	if o.root != nil {
-		o.root.scan(cells, from, visit)
+// refresh updates emptySince on the path to a key that was deleted, or is present again.
+func (nd *treeNode) refresh(cells *slab[cell], key []byte) {
+	if nd.kids != nil {
+		nd.kids[nd.child(cells, key)].refresh(cells, key)
 	}
+	nd.summarize(cells)
 }
 
-func (nd *treeNode) scan(cells *slab[cell], from []byte, visit func(id uint32) bool) bool {
-	i := 0
-	if nd.kids == nil {
-		if from != nil {
-			i, _ = nd.search(cells, from)
+// summarize sets emptySince from the node's elements. It begins at the end: a write set deletes
+// in ascending order, so a key that is still present is found there at once.
+func (nd *treeNode) summarize(cells *slab[cell]) {
+	nd.emptySince = 0
+	var newest uint64
+	for i := nd.n - 1; i >= 0; i-- {
+		var since uint64
+		if nd.kids != nil {
+			since = nd.kids[i].emptySince
+		} else if c := cells.at(nd.ids[i]); c.tomb {
+			since = c.stamp
 		}
-		for ; i < nd.n; i++ {
-			if !visit(nd.ids[i]) {
-				return false
-			}
+		if since == 0 {
+			return
 		}
-		return true
+		newest = max(newest, since)
 	}
-	if from != nil {
-		i = nd.child(cells, from)
-	}
-	for ; i < nd.n; i++ {
-		if !nd.kids[i].scan(cells, from, visit) {
-			return false
-		}
-		from = nil
-	}
-	return true
+	nd.emptySince = newest
 }

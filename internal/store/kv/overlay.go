@@ -11,24 +11,22 @@ type overlay struct {
 	items  []own
 	items1 [1]own           // memory for the first write
 	index  map[string]int32 // key → position in items, if there are many
-	order  []int32          // positions by ascending key; valid if it is as long as items
+	sorted *sortedWrites    // nil before the first walk
+
+	removes int32 // number of items that delete their key
+	counted int32 // growth has looked for items[:counted] in the snapshot
+	covered int32 // number of those that it found
 }
 
 // own is one write of a transaction.
 type own struct {
 	key, value []byte
 	remove     bool
+	copied     bool // overlay.sorted has this write
 }
 
 // smallOverlay is the number of writes up to which a search compares them one by one.
 const smallOverlay = 8
-
-func (o *overlay) all() []own {
-	if o == nil {
-		return nil
-	}
-	return o.items
-}
 
 func (o *overlay) position(key []byte) int {
 	if o == nil {
@@ -56,8 +54,11 @@ func (o *overlay) find(key []byte) *own {
 }
 
 func (o *overlay) set(w own) {
+	if w.remove {
+		o.removes++
+	}
 	if i := o.position(w.key); i >= 0 {
-		o.items[i].value, o.items[i].remove = w.value, w.remove
+		o.replace(i, w)
 		return
 	}
 	if o.index != nil {
@@ -75,41 +76,30 @@ func (o *overlay) set(w own) {
 	o.items = append(o.items, w)
 }
 
-func (o *overlay) sorted() []int32 {
-	if len(o.order) != len(o.items) {
-		// A new slice, because a running visit may use the old one.
-		order := make([]int32, len(o.items))
-		for i := range order {
-			order[i] = int32(i)
-		}
-		slices.SortFunc(order, func(a, b int32) int {
-			return bytes.Compare(o.items[a].key, o.items[b].key)
-		})
-		o.order = order
+func (o *overlay) replace(i int, w own) {
+	old := &o.items[i]
+	if old.remove {
+		o.removes--
 	}
-	return o.order
+	if old.copied {
+		o.sorted.stale = append(o.sorted.stale, i)
+	}
+	old.value, old.remove, old.copied = w.value, w.remove, false
 }
 
-// within returns a copy of the writes with from <= key < to, by ascending key.
-func (o *overlay) within(from, to []byte) []own {
+// growth returns by how much the writes change the number of keys in the transaction's snapshot of
+// t, which can be nil. Its cost depends on the writes since the last call.
+func (o *overlay) growth(t *table, stamp uint64) int {
 	if o == nil {
-		return nil
+		return 0
 	}
-	order := o.sorted()
-	at := func(i int32, key []byte) int { return bytes.Compare(o.items[i].key, key) }
-	if from != nil {
-		i, _ := slices.BinarySearchFunc(order, from, at)
-		order = order[i:]
+	for ; t != nil && int(o.counted) < len(o.items); o.counted++ {
+		cell, _, _ := t.get(stamp, o.items[o.counted].key)
+		if cell != 0 {
+			o.covered++
+		}
 	}
-	if to != nil {
-		i, _ := slices.BinarySearchFunc(order, to, at)
-		order = order[:i]
-	}
-	out := make([]own, len(order))
-	for i, j := range order {
-		out[i] = o.items[j]
-	}
-	return out
+	return len(o.items) - int(o.removes) - int(o.covered)
 }
 
 // writes returns the overlay as part of a write set.
@@ -123,94 +113,21 @@ func (o *overlay) writes(name string) MapWrites {
 		}
 		return m
 	}
-	removes := 0
-	for i := range o.items {
-		if o.items[i].remove {
-			removes++
-		}
-	}
+	removes := int(o.removes)
 	if n := len(o.items) - removes; n > 0 {
 		m.Writes = make([]Write, 0, n)
 	}
 	if removes > 0 {
 		m.Removes = make([][]byte, 0, removes)
 	}
-	for _, i := range o.sorted() {
+	for i := range o.items {
 		if w := &o.items[i]; w.remove {
 			m.Removes = append(m.Removes, w.key)
 		} else {
 			m.Writes = append(m.Writes, Write{w.key, w.value})
 		}
 	}
+	slices.SortFunc(m.Writes, func(a, b Write) int { return bytes.Compare(a.Key, b.Key) })
+	slices.SortFunc(m.Removes, bytes.Compare)
 	return m
-}
-
-// A walk merges a table's snapshot with the transaction's own writes, in key order.
-type walk struct {
-	table    *table
-	stamp    uint64
-	from, to []byte
-	own      []own
-
-	rows  []row
-	i     int
-	limit int
-	done  bool // the table has no keys after rows
-}
-
-// Batches grow, so that a short visit reads few cells, and a long one rarely takes the
-// lock.
-const (
-	firstBatch = 16
-	lastBatch  = 128
-)
-
-// fill makes rows[i] the next row of the table. At the end of the table, i == len(rows).
-func (w *walk) fill() {
-	for w.i == len(w.rows) && !w.done {
-		if w.table == nil {
-			w.done = true
-			return
-		}
-		switch w.limit {
-		case 0:
-			w.limit, w.rows = firstBatch, make([]row, 0, firstBatch)
-		case firstBatch:
-			w.limit, w.rows = 2*firstBatch, make([]row, 0, lastBatch)
-		default:
-			w.limit = min(2*w.limit, lastBatch)
-		}
-		w.rows, w.from = w.table.batch(w.rows[:0], w.stamp, w.from, w.to, w.limit)
-		w.i = 0
-		w.done = w.from == nil
-	}
-}
-
-func (w *walk) next() (key, value []byte, ok bool) {
-	for {
-		w.fill()
-		switch {
-		case w.i == len(w.rows) && len(w.own) == 0:
-			return nil, nil, false
-		case len(w.own) == 0:
-			r := &w.rows[w.i]
-			w.i++
-			return r.key(), r.value(), true
-		}
-		o := w.own[0]
-		if w.i < len(w.rows) {
-			switch bytes.Compare(w.rows[w.i].key(), o.key) {
-			case -1:
-				r := &w.rows[w.i]
-				w.i++
-				return r.key(), r.value(), true
-			case 0:
-				w.i++ // overwritten
-			}
-		}
-		w.own = w.own[1:]
-		if !o.remove {
-			return o.key, o.value, true
-		}
-	}
 }

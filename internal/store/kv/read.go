@@ -10,13 +10,6 @@ type keyRead struct {
 	absent uint32 // if cell is 0: position in Tx.absent
 }
 
-// A rangeRead is a part of a map that a transaction read; nil bounds are open.
-type rangeRead struct {
-	table    *table
-	name     string
-	from, to []byte
-}
-
 // manyReads is the number of reads after which repeated reads are no longer detected.
 const manyReads = 8
 
@@ -38,15 +31,6 @@ func (tx *Tx) recordKey(m *txMap, cell uint32, key []byte) {
 	tx.reads = append(tx.reads, r)
 }
 
-func (tx *Tx) recordRange(mapName string, from, to []byte) {
-	m := tx.use(mapName)
-	if m.whole || tx.blind {
-		return
-	}
-	m.whole = from == nil && to == nil
-	tx.ranges = append(tx.ranges, rangeRead{table: m.table, name: m.name, from: from, to: to})
-}
-
 // Check returns a *ConflictError if a value that the transaction read has changed since its
 // snapshot, and nil otherwise. It returns ErrConflict for a transaction that has read something
 // and was already released. Only the writer calls Check.
@@ -60,8 +44,7 @@ func (s *Store) Check(tx *Tx) error {
 	if tx.released.Load() {
 		return ErrConflict
 	}
-	stamp := tx.place.stamp
-	if stamp == s.tip.stamp {
+	if tx.place.stamp == s.tip.stamp {
 		return nil
 	}
 	for _, r := range tx.reads {
@@ -69,23 +52,24 @@ func (s *Store) Check(tx *Tx) error {
 			return &ConflictError{Map: tx.maps[r.of].name}
 		}
 	}
-	for i := range tx.ranges {
-		if s.rangeChanged(&tx.ranges[i], stamp) {
-			return &ConflictError{Map: tx.ranges[i].name}
-		}
+	return s.checkRanges(tx)
+}
+
+// writtenSince returns the table of a map if it was written after stamp, and nil otherwise.
+func (s *Store) writtenSince(m *txMap, stamp uint64) *table {
+	t := m.table
+	if t == nil {
+		t = s.table(m.name)
 	}
-	return nil
+	if t == nil || t.lastStamp() <= stamp {
+		return nil
+	}
+	return t
 }
 
 func (s *Store) keyChanged(tx *Tx, r keyRead) bool {
-	m := &tx.maps[r.of]
-	t := m.table
+	t := s.writtenSince(&tx.maps[r.of], tx.place.stamp)
 	if t == nil {
-		if t = s.table(m.name); t == nil {
-			return false
-		}
-	}
-	if t.lastStamp() <= tx.place.stamp {
 		return false
 	}
 	id := r.cell
@@ -95,57 +79,4 @@ func (s *Store) keyChanged(tx *Tx, r keyRead) bool {
 		}
 	}
 	return t.cells.at(id).stamp > tx.place.stamp
-}
-
-// walkedWrites is the maximum number of recent writes that are compared with a range. If
-// there are more, the keys of the range are checked instead.
-const walkedWrites = 1024
-
-func (s *Store) rangeChanged(r *rangeRead, stamp uint64) bool {
-	t := r.table
-	if t == nil {
-		if t = s.table(r.name); t == nil {
-			return false
-		}
-	}
-	if t.lastStamp() <= stamp {
-		return false
-	}
-	if r.from == nil && r.to == nil {
-		return true
-	}
-	if n, ok := s.writesSince(stamp); ok && n <= walkedWrites {
-		for i := s.writes.len() - n; i < s.writes.len(); i++ {
-			if w := s.writes.at(i); w.table == t && r.has(t.cells.at(w.cell).key()) {
-				return true
-			}
-		}
-		return false
-	}
-	changed := false
-	t.order.scan(&t.cells, r.from, func(id uint32) bool {
-		c := t.cells.at(id)
-		if r.to != nil && bytes.Compare(c.key(), r.to) >= 0 {
-			return false
-		}
-		changed = c.stamp > stamp
-		return !changed
-	})
-	return changed
-}
-
-func (r *rangeRead) has(key []byte) bool {
-	return (r.from == nil || bytes.Compare(key, r.from) >= 0) && (r.to == nil || bytes.Compare(key, r.to) < 0)
-}
-
-// writesSince returns the number of writes after a stamp. ok is false if some of them are
-// no longer in the queue.
-func (s *Store) writesSince(stamp uint64) (n int, ok bool) {
-	if stamp < s.floor.stamp {
-		return 0, false
-	}
-	for i := s.commits.len() - 1; i >= 0 && s.commits.at(i).stamp > stamp && n <= walkedWrites; i-- {
-		n += s.commits.at(i).writes
-	}
-	return n, true
 }

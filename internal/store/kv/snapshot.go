@@ -35,21 +35,9 @@ func (s *Store) sortedTables() []*table {
 // key. The transaction's own writes are not included, and nothing is recorded as read. It
 // is for writing snapshots.
 func (tx *Tx) EachKey(mapName string, visit func(key, value []byte, version synod.SeqNo) bool) {
-	t := tx.store.table(mapName)
-	if t == nil {
-		return
-	}
-	var rows []row
-	var from []byte
-	for {
-		rows, from = t.batch(rows[:0], tx.place.stamp, from, nil, lastBatch)
-		for i := range rows {
-			r := &rows[i]
-			if !visit(r.key(), r.value(), synod.SeqNo(r.seqno)) {
-				return
-			}
-		}
-		if from == nil {
+	c := cursor{table: tx.store.table(mapName), rest: scan{direction: ascending, stamp: tx.place.stamp}}
+	for r := c.take(); r != nil; r = c.take() {
+		if !visit(r.key(), r.value(), synod.SeqNo(r.seqno)) {
 			return
 		}
 	}

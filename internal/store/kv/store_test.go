@@ -330,8 +330,8 @@ func TestKeysStayOrderedAsATableGrowsAndShrinks(t *testing.T) {
 		t.Helper()
 		var prev []byte
 		seen := 0
-		tab.order.scan(&tab.cells, nil, func(id uint32) bool {
-			key := tab.cells.at(id).key()
+		scan{direction: ascending}.run(tab, func(c *cell) bool {
+			key := c.key()
 			if bytes.Compare(prev, key) >= 0 {
 				t.Fatalf("%q after %q", key, prev)
 			}
@@ -352,8 +352,10 @@ func TestKeysStayOrderedAsATableGrowsAndShrinks(t *testing.T) {
 		}
 		check(n)
 		for _, from := range []int{0, 1, 777, n - 1} {
-			rows, resume := tab.batch(nil, 1, benchKey(from), benchKey(from+5), 10)
-			if want := min(5, n-from); len(rows) != want || resume != nil || !bytes.Equal(rows[0].key(), benchKey(from)) {
+			c := cursor{table: tab, rest: scan{span{benchKey(from), benchKey(from + 5)}, ascending, 1}}
+			c.fill()
+			rows := c.batch
+			if want := min(5, n-from); len(rows) != want || c.table != nil || !bytes.Equal(rows[0].key(), benchKey(from)) {
 				t.Errorf("batch from %d: %d rows", from, len(rows))
 			}
 		}

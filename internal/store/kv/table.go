@@ -1,7 +1,6 @@
 package kv
 
 import (
-	"bytes"
 	"hash/maphash"
 	"sort"
 	"sync"
@@ -173,7 +172,11 @@ func (t *table) replace(c *cell, v version, count *int) {
 		v.older = t.past.alloc()
 		*t.past.at(v.older) = c.version
 	}
+	wasTomb := c.tomb
 	c.version = v
+	if wasTomb != v.tomb {
+		t.order.root.refresh(&t.cells, c.key())
+	}
 }
 
 // drop removes a cell. The caller holds mu.
@@ -194,36 +197,4 @@ func (t *table) drop(id uint32) {
 		delete(t.index, h)
 	}
 	t.cells.release(id)
-}
-
-// A row is one key with its value in a snapshot.
-type row struct {
-	pair
-	seqno uint64
-}
-
-// batch appends up to limit keys of a snapshot to rows, with from <= key < to (nil bounds
-// are open). It returns the key to continue with, or nil at the end. It checks a limited
-// number of cells, so it can return without new rows.
-func (t *table) batch(rows []row, stamp uint64, from, to []byte, limit int) ([]row, []byte) {
-	var resume []byte
-	looked := 0
-	t.rlock()
-	t.order.scan(&t.cells, from, func(id uint32) bool {
-		c := t.cells.at(id)
-		if to != nil && bytes.Compare(c.key(), to) >= 0 {
-			return false
-		}
-		if looked == limit {
-			resume = c.key()
-			return false
-		}
-		looked++
-		if v := t.at(c, stamp); v != nil && !v.tomb {
-			rows = append(rows, row{v.pair, v.seqno})
-		}
-		return true
-	})
-	t.mu.RUnlock()
-	return rows, resume
 }

@@ -35,13 +35,15 @@ type Tx struct {
 
 	hidden string // see Hide
 
-	maps  []txMap
-	maps1 [4]txMap // memory for the first maps: those of a caller, and of a small handler
+	maps   []txMap
+	maps1  [4]txMap          // memory for the first maps: those of a caller, and of a small handler
+	places map[string]uint32 // name → position in maps, for those after the first fewMaps
 
 	reads  []keyRead
 	reads1 [manyReads]keyRead // memory for the first reads
 	absent [][]byte           // keys that were read and not found
 	ranges []rangeRead
+	merged int // number of ranges after the last mergeRanges
 }
 
 // A txMap is the transaction's record of one map.
@@ -63,11 +65,19 @@ func (tx *Tx) write(mapName string, w own) {
 	m.own.set(w)
 }
 
+// fewMaps is the number of maps that a search compares one by one.
+const fewMaps = 16
+
 // use returns the transaction's record of a map. The pointer is valid until the next call
 // of use.
 func (tx *Tx) use(name string) *txMap {
-	for i := range tx.maps {
+	for i := range min(len(tx.maps), fewMaps) {
 		if tx.maps[i].name == name {
+			return &tx.maps[i]
+		}
+	}
+	if len(tx.maps) > fewMaps {
+		if i, ok := tx.places[name]; ok {
 			return &tx.maps[i]
 		}
 	}
@@ -77,6 +87,12 @@ func (tx *Tx) use(name string) *txMap {
 	m := txMap{name: name, place: uint32(len(tx.maps))} //nolint:gosec // memory ends long before
 	if name != tx.hidden || name == "" {
 		m.table = tx.store.table(name)
+	}
+	if m.place == fewMaps {
+		tx.places = map[string]uint32{}
+	}
+	if m.place >= fewMaps {
+		tx.places[name] = m.place
 	}
 	tx.maps = append(tx.maps, m)
 	return &tx.maps[len(tx.maps)-1]
@@ -202,20 +218,24 @@ func (tx *Tx) ForEach(mapName string, visit func(key, value []byte) bool) {
 
 // Range is ForEach over from <= key < to; a nil bound is open.
 func (tx *Tx) Range(mapName string, from, to []byte, visit func(key, value []byte) bool) {
+	tx.visit(mapName, span{from, to}, ascending, visit)
+}
+
+// RangeReverse is Range in descending order: it begins with the last key below to.
+func (tx *Tx) RangeReverse(mapName string, from, to []byte, visit func(key, value []byte) bool) {
+	tx.visit(mapName, span{from, to}, descending, visit)
+}
+
+func (tx *Tx) visit(mapName string, s span, d direction, visit func(key, value []byte) bool) {
 	tx.read = true
-	m := tx.use(mapName)
-	w := walk{table: m.table, stamp: tx.place.stamp, from: from, to: to, own: m.own.within(from, to)}
-	for {
-		key, value, ok := w.next()
-		if !ok {
-			tx.recordRange(mapName, from, to)
-			return
-		}
-		if !visit(key, value) {
-			tx.recordRange(mapName, from, append(slices.Clip(key), 0))
-			return
+	w := tx.newWalk(tx.use(mapName), s, d)
+	for r := w.next(); r != nil; r = w.next() {
+		if !visit(r.key(), r.value()) {
+			s, _ = s.cut(r.key(), d)
+			break
 		}
 	}
+	tx.recordRange(mapName, s)
 }
 
 // Len returns the number of keys, the transaction's own writes included. It counts as
@@ -223,24 +243,11 @@ func (tx *Tx) Range(mapName string, from, to []byte, visit func(key, value []byt
 func (tx *Tx) Len(mapName string) int {
 	tx.read = true
 	m := tx.use(mapName)
-	n := 0
+	n := m.own.growth(m.table, tx.place.stamp)
 	if m.table != nil {
-		n = m.table.state(tx.place.stamp).count
+		n += m.table.state(tx.place.stamp).count
 	}
-	for _, o := range m.own.all() {
-		present := false
-		if m.table != nil {
-			cell, _, _ := m.table.get(tx.place.stamp, o.key)
-			present = cell != 0
-		}
-		switch {
-		case present && o.remove:
-			n--
-		case !present && !o.remove:
-			n++
-		}
-	}
-	tx.recordRange(mapName, nil, nil)
+	tx.recordRange(mapName, span{})
 	return n
 }
 
@@ -250,6 +257,7 @@ func (tx *Tx) WriteSet() *WriteSet {
 	if !tx.wrote {
 		return nil
 	}
+	tx.mergeRanges() // or Check would do it, on the writer's goroutine
 	// Most transactions write to one map.
 	small := new(struct {
 		WriteSet
