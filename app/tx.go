@@ -1,6 +1,11 @@
 package app
 
-import "synod"
+import (
+	"errors"
+	"fmt"
+
+	"synod"
+)
 
 // Tx is one transaction's view of the key-value store: a snapshot plus its own writes. Maps
 // whose names start with "public:" are readable in the ledger; all others are encrypted. Keys
@@ -30,4 +35,25 @@ type Tx interface {
 	VersionOfPreviousWrite(mapName string, key []byte) (synod.SeqNo, bool)
 	// ReadVersion returns the last transaction that the snapshot includes.
 	ReadVersion() synod.TxID
+}
+
+// RangeReverse is r.Range in descending order: it begins with the last key below to.
+//
+// It works with all transactions and states of a node. A Reader of your own needs a method
+// RangeReverse with the parameters of Range. Otherwise the error wraps errors.ErrUnsupported.
+func RangeReverse(r Reader, mapName string, from, to []byte, visit func(key, value []byte) bool) error {
+	switch r := r.(type) {
+	case *State:
+		return RangeReverse(r.Reader, mapName, from, to, visit)
+	case reverseReader:
+		r.RangeReverse(mapName, from, to, visit)
+		return nil
+	default:
+		return fmt.Errorf("%w: %T needs a method RangeReverse to read in reverse", errors.ErrUnsupported, r)
+	}
+}
+
+// Reader and Tx cannot get this method: programs have their own implementations of them.
+type reverseReader interface {
+	RangeReverse(mapName string, from, to []byte, visit func(key, value []byte) bool)
 }

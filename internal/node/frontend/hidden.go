@@ -56,13 +56,18 @@ func (tx applicationTx) ForEach(name string, visit func(key, value []byte) bool)
 }
 
 func (tx applicationTx) Range(name string, from, to []byte, visit func(key, value []byte) bool) {
+	tx.Tx.Range(name, from, to, tx.withoutHidden(name, visit))
+}
+
+func (tx applicationTx) RangeReverse(name string, from, to []byte, visit func(key, value []byte) bool) {
+	tx.Tx.RangeReverse(name, from, to, tx.withoutHidden(name, visit))
+}
+
+func (tx applicationTx) withoutHidden(name string, visit func(key, value []byte) bool) func(key, value []byte) bool {
 	if !isMemberTable(name) {
-		tx.Tx.Range(name, from, to, visit)
-		return
+		return visit
 	}
-	tx.Tx.Range(name, from, to, func(key, value []byte) bool {
-		return tx.hides(name, key) || visit(key, value)
-	})
+	return func(key, value []byte) bool { return tx.hides(name, key) || visit(key, value) }
 }
 
 func (tx applicationTx) Len(name string) (count int) {

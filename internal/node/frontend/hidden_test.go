@@ -53,8 +53,13 @@ func TestTablesOfApplicationsLackHiddenMembers(t *testing.T) {
 			listed = string(key) == string(id)
 			return !listed
 		})
-		c.Text(fmt.Sprint(found, tx.Has(table, id), written, listed, tx.Len(table)))
-		return nil
+		reversed := false
+		err := app.RangeReverse(tx, table, nil, nil, func(key, _ []byte) bool {
+			reversed = string(key) == string(id)
+			return !reversed
+		})
+		c.Text(fmt.Sprint(found, tx.Has(table, id), written, listed, reversed, tx.Len(table)))
+		return err
 	}, app.AnyCert)
 	s := withOperators(t, a)
 	s.Write(func(tx app.Tx) {
@@ -66,7 +71,7 @@ func TestTablesOfApplicationsLackHiddenMembers(t *testing.T) {
 	})
 	for _, table := range []string{tables.Members, tables.MemberCerts, tables.MemberEncryptionKeys, tables.MemberAcks} {
 		for name, seen := range map[string]bool{"voter": true, "as in CCF": true, "hidden": false, "escaped": false} {
-			s.As(name).Get("/" + table + "/" + s.ID(name)).ExpectBody(fmt.Sprint(seen, seen, seen, seen, 2))
+			s.As(name).Get("/" + table + "/" + s.ID(name)).ExpectBody(fmt.Sprint(seen, seen, seen, seen, seen, 2))
 		}
 	}
 }

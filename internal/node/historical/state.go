@@ -84,14 +84,31 @@ func (s *state) ForEach(mapName string, visit func(key, value []byte) bool) {
 
 // Range visits the keys that the transaction wrote, with from <= key < to.
 func (s *state) Range(mapName string, from, to []byte, visit func(key, value []byte) bool) {
-	for _, w := range s.find(mapName).Writes {
-		if bytes.Compare(w.Key, from) < 0 {
-			continue
-		}
-		if to != nil && bytes.Compare(w.Key, to) >= 0 || !visit(w.Key, w.Value) {
+	for _, w := range s.within(mapName, from, to) {
+		if !visit(w.Key, w.Value) {
 			return
 		}
 	}
+}
+
+// RangeReverse is Range in descending order.
+func (s *state) RangeReverse(mapName string, from, to []byte, visit func(key, value []byte) bool) {
+	for _, w := range slices.Backward(s.within(mapName, from, to)) {
+		if !visit(w.Key, w.Value) {
+			return
+		}
+	}
+}
+
+// within returns the writes with from <= key < to; a nil bound is open.
+func (s *state) within(mapName string, from, to []byte) []kv.Write {
+	writes := s.find(mapName).Writes
+	if to != nil {
+		end, _ := slices.BinarySearchFunc(writes, to, compareKey)
+		writes = writes[:end]
+	}
+	first, _ := slices.BinarySearchFunc(writes, from, compareKey)
+	return writes[first:]
 }
 
 // Len returns the number of keys that the transaction wrote.
