@@ -68,6 +68,8 @@ type guest interface {
 	FreePropertyEnum(ctx, tab, n int32)
 	AtomToString(ctx, atom int32) value
 	NewArray(ctx int32) value
+	// NewArrayFrom takes ownership of the n values at ptr, also if it fails.
+	NewArrayFrom(ctx, n, ptr int32) value
 	NewObject(ctx int32) value
 	ValueToAtom(ctx int32, v value) int32
 	DefinePropertyValue(ctx int32, obj value, atom int32, v value, flags int32) int32

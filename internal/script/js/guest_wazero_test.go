@@ -228,6 +228,10 @@ func (i *interpreted) NewAtomLen(ctx, ptr, n int32) int32 {
 	return i.int("JS_NewAtomLen", u(ctx), u(ptr), u(n))
 }
 
+func (i *interpreted) NewArrayFrom(ctx, n, ptr int32) value {
+	return i.value("JS_NewArrayFrom", u(ctx), u(n), u(ptr))
+}
+
 func (i *interpreted) NewArrayBufferCopy(ctx, ptr, n int32) value {
 	return i.value("JS_NewArrayBufferCopy", u(ctx), u(ptr), u(n))
 }

@@ -62,6 +62,19 @@ func (t *fakeTx) Range(m string, from, to []byte, visit func(k, v []byte) bool) 
 		}
 	}
 }
+
+func (t *fakeTx) RangeReverse(m string, from, to []byte, visit func(k, v []byte) bool) {
+	var keys [][]byte
+	t.Range(m, from, to, func(k, _ []byte) bool {
+		keys = append(keys, k)
+		return true
+	})
+	for _, k := range slices.Backward(keys) {
+		if !visit(k, t.maps[m][string(k)]) {
+			return
+		}
+	}
+}
 func (t *fakeTx) Len(m string) int { return len(t.maps[m]) }
 func (t *fakeTx) VersionOfPreviousWrite(m string, k []byte) (synod.SeqNo, bool) {
 	v, ok := t.versions[m+"\x00"+string(k)]

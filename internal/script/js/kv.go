@@ -183,6 +183,7 @@ var tableOps = []tableOp{
 		return valUndef, true
 	}},
 	{"forEach", 1, permitRead, kvForEach},
+	{"range", 1, permitRead, kvRange},
 }
 
 // kvOps are the methods of ccf.kv's tables.
@@ -276,32 +277,42 @@ func kvForEach(v *vm, _ *call, a args, r app.Reader, table string) (value, bool)
 		return v.throw(typeError, "Argument must be a function")
 	}
 	done := true
+	walk := func(visit rowVisitor) { r.ForEach(table, visit) }
+	v.visitRows(walk, func(key, val []byte) bool {
+		done = v.visit(f, a.this, key, val)
+		return done
+	})
+	return valUndef, done
+}
+
+// A rowVisitor gets one row of a table, and says whether it wants the next.
+type rowVisitor = func(key, val []byte) bool
+
+// visitRows runs a walk of the store with a visitor that calls the engine.
+func (v *vm) visitRows(walk func(rowVisitor), visit rowVisitor) {
 	var stopped any // what stopped the engine; it must not unwind the store
 	v.outside = true
-	r.ForEach(table, func(key, val []byte) bool {
+	walk(func(key, val []byte) (more bool) {
 		v.outside = false
-		done, stopped = v.visitSafely(f, a.this, key, val)
+		more, stopped = v.visitSafely(visit, key, val)
 		v.outside = true
-		return done
+		return more
 	})
 	v.outside = false
 	if stopped != nil {
 		panic(stopped)
 	}
-	return valUndef, done
 }
 
-// visitSafely is visit, and what stops the engine is a result.
-func (v *vm) visitSafely(f, handle value, key, val []byte) (done bool, stopped any) {
+// visitSafely calls visit, and what stops the engine is a result.
+func (v *vm) visitSafely(visit rowVisitor, key, val []byte) (more bool, stopped any) {
 	defer func() {
 		if v.outside {
 			return // the store's own panic, in a nested call: a broken invariant
 		}
-		if stopped = recover(); stopped != nil {
-			done = false
-		}
+		stopped = recover()
 	}()
-	return v.visit(f, handle, key, val), nil
+	return visit(key, val), nil
 }
 
 // visit calls f(value, key, handle) and says whether it returned.

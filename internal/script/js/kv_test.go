@@ -24,7 +24,7 @@ func TestTablePermissionsMatchCCF(t *testing.T) {
 		need permission
 	}{
 		"has": {"m.has(k)", r}, "get": {"m.get(k)", r}, "getVersionOfPreviousWrite": {"m.getVersionOfPreviousWrite(k)", r},
-		"size": {"m.size", r}, "forEach": {"m.forEach(() => {})", r},
+		"size": {"m.size", r}, "forEach": {"m.forEach(() => {})", r}, "range": {"m.range({ limit: 1 })", r},
 		"set": {"m.set(k, k)", w}, "delete": {"m.delete(k)", w}, "clear": {"m.clear()", w},
 	}
 	e := newTestEngine(t, Wasm2Go)

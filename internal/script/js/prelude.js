@@ -87,7 +87,7 @@
   // transaction up when they are called.
   const handleWith = (prefix) => {
     const handle = { __proto__: null };
-    for (const m of ['has', 'get', 'getVersionOfPreviousWrite', 'set', 'delete', 'clear', 'forEach']) {
+    for (const m of ['has', 'get', 'getVersionOfPreviousWrite', 'set', 'delete', 'clear', 'forEach', 'range']) {
       defineProperty(handle, m, { value: fn(prefix + m, m), enumerable: true, writable: true, configurable: true });
     }
     defineProperty(handle, 'size', { get: fn(prefix + 'size', 'size'), enumerable: true, configurable: true });

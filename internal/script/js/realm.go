@@ -51,10 +51,14 @@ const (
 	atomLength
 	atomSeqNo
 	atomThen
+	atomFrom // from here to atomLimit: the options of range
+	atomTo
+	atomReverse
+	atomLimit
 	atomCount
 )
 
-var atomNames = [atomCount]string{"stack", "body", "headers", "statusCode", "_map_name", "length", "_seqno", "then"}
+var atomNames = [atomCount]string{"stack", "body", "headers", "statusCode", "_map_name", "length", "_seqno", "then", "from", "to", "reverse", "limit"}
 
 // headroom is free memory that a snapshot contains, so that an ordinary
 // request need not grow the memory.

@@ -18,8 +18,22 @@ interface KvMap {
   clear(): void;
   /** Calls the function for each key. */
   forEach(callback: (value: ArrayBuffer, key: ArrayBuffer, table: KvMap) => void): void;
+  /** Keys and values with `from <= key < to`, in the order of the keys' bytes, with the request's own writes. If it reaches the limit, keys beyond the last entry do not count as read. Not in CCF, nor in Synod 0.3.0 and older. */
+  range(options: KvRange): [key: ArrayBuffer, value: ArrayBuffer][];
   /** Number of keys. */
   readonly size: number;
+}
+
+/** The options of `range`. Any other name is an error. */
+interface KvRange {
+  /** Lower bound, included. Without it, there is none. */
+  from?: ArrayBuffer;
+  /** Upper bound, not included. Without it, there is none. If it is empty or not above `from`, there are no entries. */
+  to?: ArrayBuffer;
+  /** Whether to begin with the highest key. The bounds keep their meaning. */
+  reverse?: boolean;
+  /** Maximum number of entries: a whole number, 0 or more. The entries must fit into the script's heap. */
+  limit: number;
 }
 
 /** A transaction ID. */
@@ -28,7 +42,7 @@ interface TxId {
   readonly seqno: number;
 }
 
-/** The state of the store after an earlier transaction. */
+/** One earlier transaction. It has only what this transaction wrote, not the whole store. */
 interface HistoricalState {
   /** ID of the transaction, `view.seqno`. */
   readonly transactionId: string;
@@ -36,7 +50,7 @@ interface HistoricalState {
   readonly receipt: unknown;
   /** COSE receipt of the transaction; undefined for a signature transaction. Not in CCF. */
   readonly coseReceipt: ArrayBuffer | undefined;
-  /** Tables as the transaction left them, read-only. */
+  /** Keys that the transaction set, read-only. All others are absent, also those that had a value then. */
   readonly kv: Record<string, KvMap>;
 }
 
@@ -83,7 +97,7 @@ declare const ccf: {
   enableUntrustedDateTime(enable: boolean): boolean;
   /** Whether the node logs status and duration of this call, as it does by default. Returns the previous setting. */
   enableMetricsLogging(enable: boolean): boolean;
-  /** State that the request asks for; only in endpoints of mode `historical`. */
+  /** Writes and receipt of the transaction that the request names; only in endpoints of mode `historical`. */
   readonly historicalState?: HistoricalState;
   readonly historical: {
     /** States of a range of transactions, or null while the node fetches them: call again later. The handle is a number of your choice. */
@@ -177,8 +191,8 @@ interface EndpointRequest {
   readonly params: Record<string, string>;
   /** Body. */
   readonly body: { text(): string; json<T = unknown>(): T; arrayBuffer(): ArrayBuffer };
-  /** Authentication policy that accepted the caller, and the caller's ID. */
-  readonly caller: { readonly policy: string; readonly id?: string };
+  /** Authentication policy that accepted the caller, the caller's ID, and the data that members have recorded for the caller. */
+  readonly caller: { readonly policy: string; readonly id?: string; readonly data?: unknown };
 }
 
 /** The result of an endpoint's function. */
