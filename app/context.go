@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"net/url"
 	"strings"
+	"time"
 	"unicode/utf8"
 
 	"synod"
@@ -28,6 +29,7 @@ type Context struct {
 	params      []Param
 	resp        Response
 	node        Node
+	clock       func() time.Time // see SetClock
 	claims      [32]byte
 	applyWrites *bool
 	ordered     func(synod.TxID) error

@@ -185,7 +185,15 @@ func (s *Service) Now() time.Time {
 	return s.now
 }
 
-// Advance moves the service's clock.
+// SetClock sets the service's clock, also to an earlier time; see Advance.
+func (s *Service) SetClock(now time.Time) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.now = now
+}
+
+// Advance moves the service's clock. Handlers read it with app.Context.Now, and scripts with Date.
+// Certificates and tokens expire by it, but time limits do not.
 func (s *Service) Advance(d time.Duration) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

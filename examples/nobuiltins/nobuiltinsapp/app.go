@@ -2,7 +2,6 @@ package nobuiltinsapp
 
 import (
 	"strconv"
-	"time"
 
 	"synod"
 	"synod/app"
@@ -114,6 +113,6 @@ func txID(c *app.Context, _ app.None) (transaction, error) {
 }
 
 // currentTime returns the time of the host, which is not protected against changes.
-func currentTime(*app.Context, app.None) (timestamp, error) {
-	return timestamp{time.Now().UTC().Format("2006-01-02T15:04:05.000000-07:00")}, nil
+func currentTime(c *app.Context, _ app.None) (timestamp, error) {
+	return timestamp{c.Now().UTC().Format("2006-01-02T15:04:05.000000-07:00")}, nil
 }

@@ -172,6 +172,7 @@ func (x *execution) newContext(ctx context.Context, match *app.Match, tx *kv.Tx)
 	c := app.NewContext(ctx, x.req, x.mount.view(tx), match.Endpoint, match.Params)
 	c.Prefix = x.mount.Prefix
 	c.Attach(x.server.cfg.Node)
+	c.SetClock(x.server.cfg.Now)
 	return c
 }
 

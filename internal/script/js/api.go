@@ -63,9 +63,9 @@ type Config struct {
 	// Log receives what scripts print, with the attribute "tag" = "app" or
 	// "gov": log and info at Info, warn at Warn, error four above Error.
 	Log *slog.Logger
-	// Now is the clock of Date and of all time limits. If it is nil, scripts see time.Now.
-	// Then the limits of applications are in real time, and those of other scripts in
-	// CPU time.
+	// Now is the clock of all time limits, and of Date in governance. Applications see app.Context.Now.
+	// If it is nil, it is time.Now. Then the limits of applications are in real time, and those of
+	// other scripts in CPU time.
 	Now func() time.Time
 	// Ahead, if set, returns the difference between the scripts' time and time.Now.
 	Ahead func() time.Duration

@@ -41,7 +41,7 @@ var certificateOps = []hostOp{
 		if !ok {
 			return valExc, false
 		}
-		valid, err := validChain([]byte(chain), []byte(trusted), v.eng.now())
+		valid, err := validChain([]byte(chain), []byte(trusted), v.now())
 		if err != nil {
 			return v.throw(internalError, "isValidX509Chain failed: %s", err)
 		}

@@ -36,7 +36,7 @@ var verifySNPOp = hostOp{"snp.verifySnpAttestation", 4, func(v *vm, _ *call, a a
 		}
 		tcb = &s
 	}
-	report, err := snp.Verify(evidence, endorsements, tcb, v.eng.now())
+	report, err := snp.Verify(evidence, endorsements, tcb, v.now())
 	if err != nil {
 		return v.throw(rangeError, "%s", err)
 	}

@@ -406,7 +406,7 @@ func (v *vm) hostClock() int64 {
 		}
 		panic(engine.ErrKilled)
 	}
-	return v.eng.now().UnixNano()
+	return v.now().UnixNano()
 }
 
 func (v *vm) hostRandom(ptr, n int32) {
