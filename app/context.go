@@ -33,9 +33,10 @@ type Context struct {
 	claims      [32]byte
 	applyWrites *bool
 	ordered     func(synod.TxID) error
-	final       Header   // see SetFinalHeader
-	feed        []string // maps of the change feed, if the response is one
-	asksOnly    bool     // see AskOnly
+	final       Header  // see SetFinalHeader
+	feed        Feed    // zero unless the response is a change feed
+	present     Present // see SetPresent
+	asksOnly    bool    // see AskOnly
 	provisional bool
 	cause       error // see SetCause
 }

@@ -20,6 +20,10 @@ type Feed struct {
 	Maps []string
 	// Event returns the event of a transaction, which is encoded as JSON, or nil for no event.
 	// Without this function the event is a Change.
+	//
+	// The handler runs again before each call, and c is the Context of that run. So it has the
+	// caller's present data, and a transaction that reads the present state. An error ends the
+	// feed before this event. The caller gets the text of a *synod.Error as the reason.
 	Event func(c *Context, s *State) (any, error)
 }
 
@@ -94,12 +98,13 @@ func ChangeFeed(f Feed) Handler {
 // While the feed is open, the handler runs again from time to time, to check that it still
 // calls ServeChanges for this caller.
 func ServeChanges(c *Context, f Feed) error {
-	c.feed = f.Maps
+	c.feed = f
 	if c.asksOnly {
 		return nil
 	}
 	h := c.Node().History()
-	after, err := resumeAfter(c, h)
+	committed := c.Node().Committed()
+	after, err := resumeAfter(c, h, committed.SeqNo)
 	if wire, ok := errors.AsType[*synod.Error](err); ok && wire.Code == synod.CodeHistoryNotReady {
 		c.SetHeader("retry-after", retryAfter)
 	}
@@ -116,11 +121,11 @@ func ServeChanges(c *Context, f Feed) error {
 	resp := c.Response()
 	resp.Status = 200
 	resp.Stream = func(ctx context.Context, send func([]byte) error) error {
-		// Send an event at once, so that the client knows that the feed works.
-		if err := send(appendEvent(nil, c.Node().Committed(), nil, after)); err != nil {
+		// Send an event at once, so that the client knows that the feed works, and where to resume.
+		if err := send(appendEvent(nil, committed, nil, after)); err != nil {
 			return err
 		}
-		err := h.Changes(ctx, q, func(s *State) error { return f.send(c, s, send) },
+		err := h.Changes(ctx, q, func(s *State) error { return f.send(ctx, c, s, send) },
 			func(upTo synod.TxID) error { return send(appendEvent(nil, upTo, nil, upTo.SeqNo)) })
 		switch {
 		case ctx.Err() != nil:
@@ -136,7 +141,17 @@ func ServeChanges(c *Context, f Feed) error {
 
 // FeedMaps returns the maps of the change feed, or nil if the response is not a feed. It is for
 // front ends.
-func (c *Context) FeedMaps() []string { return c.feed }
+func (c *Context) FeedMaps() []string { return c.feed.Maps }
+
+// FeedMakesEvents reports whether the response is a feed with a function Event. It is for front ends.
+func (c *Context) FeedMakesEvents() bool { return c.feed.Event != nil }
+
+// Present authorizes the caller of an open feed on the present state, and calls use with a Context
+// that reads this state. It is for front ends.
+type Present func(ctx context.Context, use func(*Context) error) error
+
+// SetPresent sets where Feed.Event gets its Context. Without it, that is c. It is for front ends.
+func (c *Context) SetPresent(p Present) { c.present = p }
 
 // AskOnly makes the handler check the caller's right to a feed without opening one. It is for
 // front ends.
@@ -166,14 +181,26 @@ func (c *Caller) key() string {
 	return ""
 }
 
+// eventOf returns the event of one transaction, or nil.
+func (f Feed) eventOf(ctx context.Context, c *Context, s *State) (event any, err error) {
+	if f.Event == nil {
+		return ChangeOf(s, f.Maps), nil
+	}
+	if c.present == nil {
+		return f.Event(c, s)
+	}
+	err = c.present(ctx, func(now *Context) (err error) {
+		event, err = f.Event(now, s)
+		return err
+	})
+	return event, err
+}
+
 // send sends the event of one transaction.
-func (f Feed) send(c *Context, s *State, send func([]byte) error) error {
-	var told any = ChangeOf(s, f.Maps)
-	if f.Event != nil {
-		var err error
-		if told, err = f.Event(c, s); err != nil || told == nil {
-			return err
-		}
+func (f Feed) send(ctx context.Context, c *Context, s *State, send func([]byte) error) error {
+	told, err := f.eventOf(ctx, c, s)
+	if err != nil || told == nil {
+		return err
 	}
 	data, err := MarshalJSON(told)
 	if err != nil {
@@ -198,12 +225,12 @@ func appendEvent(b []byte, id synod.TxID, data []byte, seqno synod.SeqNo) []byte
 }
 
 // resumeAfter returns the number of the transaction after which a request resumes.
-func resumeAfter(c *Context, h History) (synod.SeqNo, error) {
+func resumeAfter(c *Context, h History, committed synod.SeqNo) (synod.SeqNo, error) {
 	text, where := c.Request.Header.Get("last-event-id"), "header 'last-event-id'"
 	if text == "" {
 		var ok bool
 		if text, ok = c.Query("since"); !ok {
-			return c.Node().Committed().SeqNo, nil
+			return committed, nil
 		}
 		where = "query parameter 'since'"
 	}

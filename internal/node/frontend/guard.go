@@ -1,7 +1,7 @@
 package frontend
 
 import (
-	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"log/slog"
@@ -30,9 +30,9 @@ type guard struct {
 
 	seen   synod.TxID // last committed transaction at the last check
 	looked time.Time
-	asked  time.Time  // time of the handler's last run
-	since  synod.TxID // the state of that run included this transaction
+	since  synod.TxID // the state of the handler's last run included this transaction
 	epoch  uint64     // of the state that last allowed the stream
+	ended  error      // why the stream ends, for the caller
 }
 
 // guardFeed makes a stream check the permission of its caller.
@@ -42,7 +42,7 @@ func (x *execution) guardFeed(c *app.Context, tx *kv.Tx) {
 		return
 	}
 	now := x.server.cfg.Now()
-	g := &guard{x: *x, caller: c, looked: now, asked: now}
+	g := &guard{x: *x, caller: c, looked: now}
 	g.x.snapshot = nil
 	if tx != nil {
 		g.epoch, g.seen, g.since = tx.Epoch(), tx.ReadVersion(), tx.ReadVersion()
@@ -52,19 +52,20 @@ func (x *execution) guardFeed(c *app.Context, tx *kv.Tx) {
 			g.policy = append(g.policy, p)
 		}
 	}
+	c.SetPresent(g.present)
 	stream := resp.Stream
 	resp.Stream = func(ctx context.Context, send func([]byte) error) error {
-		var lost error
 		err := stream(ctx, func(b []byte) error {
-			if lost = g.admit(ctx, b); lost != nil {
-				return lost
+			g.ended = untilDecided(ctx, func() error { return g.checkAccess(ctx) })
+			if g.ended != nil {
+				return g.ended
 			}
 			return send(b)
 		})
-		if lost == nil || c.FeedMaps() == nil {
+		if g.ended == nil || c.FeedMaps() == nil {
 			return err
 		}
-		return send([]byte(": this feed ends: " + strings.ReplaceAll(reasonOf(lost), "\n", " ") + "\n\n"))
+		return send([]byte(": this feed ends: " + strings.ReplaceAll(reasonOf(g.ended), "\n", " ") + "\n\n"))
 	}
 }
 
@@ -80,11 +81,10 @@ func reasonOf(err error) string {
 // errUndecided means that a feed's handler could not respond at the moment.
 var errUndecided = errors.New("the right to follow the feed could not be checked")
 
-// admit returns nil if the caller may get a part of the stream, and otherwise the reason. It waits
-// for a busy application, because the host can keep it busy.
-func (g *guard) admit(ctx context.Context, part []byte) error {
+// untilDecided repeats a check while the application is busy, because the host can keep it busy.
+func untilDecided(ctx context.Context, check func() error) error {
 	for {
-		err := g.checkAccess(ctx, part)
+		err := check()
 		if !errors.Is(err, errUndecided) {
 			return err
 		}
@@ -94,24 +94,35 @@ func (g *guard) admit(ctx context.Context, part []byte) error {
 	}
 }
 
-// covers reports whether the handler's last run has seen the transaction of an event. A later event
-// needs a new run, however little time has passed: the host can stop the clock.
-func (g *guard) covers(event []byte) bool {
-	line, _, _ := bytes.Cut(event, []byte("\n"))
-	text, ok := bytes.CutPrefix(line, []byte("id: "))
-	id, err := synod.ParseTxID(string(text))
-	return ok && err == nil && id.SeqNo <= g.since.SeqNo
+// present is the feed's app.Present. The right, the caller's data and the code of an event all come
+// from one state. That state is taken after the event's transaction was read, so a forged state that
+// has been replaced never sees it.
+func (g *guard) present(ctx context.Context, use func(*app.Context) error) error {
+	var failed error
+	g.ended = untilDecided(ctx, func() error {
+		// An event computes like a request, so it waits like one.
+		if _, err := g.x.waitForSlot(ctx, g.caller.Endpoint); err != nil {
+			return err
+		}
+		defer g.x.freeSlot()
+		return g.ask(ctx, false, func(c *app.Context) { failed = use(c) })
+	})
+	if shown, ok := errors.AsType[*synod.Error](failed); ok {
+		g.ended = shown
+	}
+	return cmp.Or(g.ended, failed)
 }
 
-// checkAccess is one attempt of admit. It checks the certificate, the token and the tables again
-// after each commit.
-func (g *guard) checkAccess(ctx context.Context, part []byte) error {
+// checkAccess returns nil if the caller may get the next part of the stream, and otherwise the reason.
+// It checks the certificate, the token and the tables again after each commit.
+func (g *guard) checkAccess(ctx context.Context) error {
 	s := g.x.server
 	now, committed := s.cfg.Now(), s.cfg.Replica.Committed()
 	epoch := s.cfg.Store.Epoch()
 	replaced := epoch != g.epoch // forged tables may have allowed the stream, so nothing passes unchecked
 	g.epoch = epoch
-	ask := g.caller.FeedMaps() != nil && (replaced || committed != g.since && (now.Sub(g.asked) >= guardEvery || !g.covers(part)))
+	// Each commit needs a new run, however little time has passed: the host can stop the clock.
+	ask := g.caller.FeedMaps() != nil && (replaced || committed != g.since)
 	if !ask && !replaced && committed == g.seen && now.Sub(g.looked) < guardEvery {
 		return nil
 	}
@@ -127,8 +138,15 @@ func (g *guard) checkAccess(ctx context.Context, part []byte) error {
 	if !ask {
 		return nil
 	}
-	g.since, g.asked = committed, now
-	err := g.rerunHandler(ctx, now)
+	return g.ask(ctx, replaced, func(*app.Context) {})
+}
+
+// ask calls allowed if the feed's handler still accepts the caller. For a busy handler it returns
+// errUndecided, unless the state was replaced.
+func (g *guard) ask(ctx context.Context, replaced bool, allowed func(*app.Context)) error {
+	s := g.x.server
+	g.since = s.cfg.Replica.Committed()
+	err := g.rerunHandler(ctx, s.cfg.Now(), allowed)
 	if err == nil {
 		return nil
 	}
@@ -142,8 +160,8 @@ func (g *guard) checkAccess(ctx context.Context, part []byte) error {
 }
 
 // rerunHandler runs the current handler of a feed again. It checks whether the handler
-// still lets the caller follow the same maps.
-func (g *guard) rerunHandler(ctx context.Context, now time.Time) error {
+// still lets the caller follow the same feed, and then calls allowed in the same transaction.
+func (g *guard) rerunHandler(ctx context.Context, now time.Time, allowed func(*app.Context)) error {
 	match, tx, err := g.x.find()
 	if tx == nil {
 		tx = g.x.server.cfg.Store.Begin()
@@ -170,6 +188,9 @@ func (g *guard) rerunHandler(ctx context.Context, now time.Time) error {
 		return synod.Errorf(status, synod.CodeAuthorizationFailed, "The endpoint now returns status %d.", status)
 	case !slices.Equal(c.FeedMaps(), g.caller.FeedMaps()):
 		return synod.Errorf(409, synod.CodeAuthorizationFailed, "The endpoint now reports other tables: open the feed again.")
+	case c.FeedMakesEvents() != g.caller.FeedMakesEvents():
+		return synod.Errorf(409, synod.CodeAuthorizationFailed, "The endpoint now sends other events: open the feed again.")
 	}
+	allowed(c)
 	return nil
 }
