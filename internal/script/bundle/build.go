@@ -83,7 +83,7 @@ func Build(dir string) (*Result, error) {
 		res.Warnings = append(res.Warnings, messageFault(w).String())
 	}
 	res.Warnings = append(res.Warnings, b.unknownCalls(meta)...)
-	res.Warnings = slices.Concat(res.Warnings, unknown, unhonouredSettings(dir))
+	res.Warnings = slices.Concat(res.Warnings, unknown, feedWarnings(metadata, "app.json"), unhonouredSettings(dir))
 	name := moduleName
 	if res.Packed {
 		name = func(file string) string { return file }
@@ -326,6 +326,7 @@ func (b *builder) checkBuild(built api.BuildResult, meta metafile, endpoints []e
 	}
 	for _, e := range endpoints {
 		names := exports[b.entries[e.module]]
+		e.checkEvent(names, found)
 		if slices.Contains(names, e.function) {
 			continue
 		}

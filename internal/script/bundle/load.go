@@ -25,5 +25,6 @@ func Load(name string) (*Result, error) {
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", name, err)
 	}
-	return &Result{Bundle: b, Warnings: unknownKeys(b.Metadata, "metadata")}, nil
+	warnings := append(unknownKeys(b.Metadata, "metadata"), feedWarnings(b.Metadata, "metadata")...)
+	return &Result{Bundle: b, Warnings: warnings}, nil
 }

@@ -19,6 +19,7 @@ type endpoint struct {
 	where    string // endpoints.<path>.<method>
 	module   string // js_module as written, "" if it was missing
 	function string
+	openapi  json.RawMessage
 }
 
 // properties is an endpoint's entry; members that are not named here are kept
@@ -115,7 +116,7 @@ func unknownKeys(b []byte, file string) (warnings []string) {
 }
 
 func checkProperties(p properties, where string, fault func(where, text, hint string)) endpoint {
-	e := endpoint{where: where}
+	e := endpoint{where: where, openapi: p.OpenAPI}
 	needText := func(name string, v *string) string {
 		if v == nil || *v == "" {
 			fault(where+"."+name, "is missing", "")
@@ -146,22 +147,8 @@ func checkProperties(p properties, where string, fault func(where, text, hint st
 	if t := bytes.TrimSpace(p.OpenAPI); len(t) > 0 && t[0] != '{' && string(t) != "null" && string(t) != `""` {
 		fault(where+".openapi", "is not an object", "")
 	}
-	checkFeed(p.OpenAPI, where+".openapi", fault)
+	e.checkFeed(fault)
 	return e
-}
-
-// checkFeed looks at what makes an endpoint a change feed: see docs/develop/feeds.md.
-func checkFeed(openapi json.RawMessage, where string, fault func(where, text, hint string)) {
-	var has struct {
-		Feed json.RawMessage `json:"x-synod-feed"`
-	}
-	if json.Unmarshal(openapi, &has) != nil || has.Feed == nil {
-		return
-	}
-	var feed struct{ Maps []string }
-	if err := json.Unmarshal(has.Feed, &feed); err != nil || len(feed.Maps) == 0 {
-		fault(where+".x-synod-feed", "names no maps", `use {"maps": ["public:records"]}`)
-	}
 }
 
 func checkPolicy(raw json.RawMessage, where string, fault func(where, text, hint string)) {

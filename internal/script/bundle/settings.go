@@ -40,6 +40,7 @@ func checkAccessTables(raw json.RawMessage, fault func(where, text, hint string)
 }
 
 // spreadSettings moves the settings at the top of checked metadata into each endpoint, where nodes find them.
+// It also gives feeds their built form.
 func spreadSettings(metadata []byte) ([]byte, error) {
 	var top struct {
 		CORS         *origins.Setting `json:"cors"`
@@ -52,20 +53,29 @@ func spreadSettings(metadata []byte) ([]byte, error) {
 	if err == nil && top.AccessTables != nil {
 		metadata, err = spread(metadata, "access_tables", accesstables.Extension, top.AccessTables)
 	}
-	return metadata, err
+	if err != nil {
+		return nil, err
+	}
+	return closeFeedsToOldNodes(metadata)
 }
 
 // spread replaces a key at the top of metadata by an extension in the openapi object of each endpoint.
 func spread(metadata []byte, key, extension string, value any) ([]byte, error) {
-	return editEndpoints(metadata, key, func(properties map[string]json.RawMessage) (err error) {
-		var operation map[string]json.RawMessage
-		if json.Unmarshal(properties["openapi"], &operation) != nil || operation == nil { // absent, null or ""
-			operation = map[string]json.RawMessage{}
-		}
-		if operation[extension], err = json.Marshal(value); err != nil {
-			return err
-		}
-		properties["openapi"], err = json.Marshal(operation)
-		return err
+	return editEndpoints(metadata, key, func(properties map[string]json.RawMessage) error {
+		return setExtension(properties, extension, value)
 	})
+}
+
+// setExtension sets a member of an endpoint's openapi object.
+func setExtension(properties map[string]json.RawMessage, extension string, value any) (err error) {
+	var operation map[string]json.RawMessage
+	if json.Unmarshal(properties["openapi"], &operation) != nil || operation == nil { // absent, null or ""
+		operation = map[string]json.RawMessage{}
+	}
+	operation[extension], err = json.Marshal(value)
+	if err != nil {
+		return err
+	}
+	properties["openapi"], err = json.Marshal(operation)
+	return err
 }

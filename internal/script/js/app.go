@@ -10,6 +10,7 @@ import (
 
 	"synod"
 	"synod/app"
+	"synod/internal/script/feedspec"
 	"synod/internal/store/tables"
 )
 
@@ -70,9 +71,10 @@ type scriptEndpoint struct {
 	row      []byte
 	endpoint *app.Endpoint
 	props    tables.EndpointProperties
-	feed     []string // the maps that it is a feed of; nil for none
-	rawQuery bool     // see rawQueryExtension
-	err      error    // the response to every request to it
+	feed     *feedspec.Feed // nil for none
+	event    *eventCall     // only in the copy that makes one event of the feed
+	rawQuery bool           // see rawQueryExtension
+	err      error          // the response to every request to it
 }
 
 // Resolve looks for the exact path, then for templates.

@@ -28,6 +28,7 @@ type call struct {
 	host    AppHost
 	effects *Effects // of apply
 	unit    *UnitCall
+	event   *eventCall                 // of a feed's event function
 	space   *Space                     // of an endpoint's call; nil for governance's
 	state   *app.State                 // ccf.historicalState; nil for none
 	states  map[synod.SeqNo]*app.State // past states that the script has been given

@@ -58,7 +58,7 @@ func (s *scriptApp) runOn(c *app.Context, e *scriptEndpoint, host AppHost, past 
 		return s.failure(c, opts, err, 0)
 	}
 	run := &call{
-		ctx: c.Context(), tx: tx, access: access, app: c, host: host, space: s.space, state: past, rawQuery: e.rawQuery,
+		ctx: c.Context(), tx: tx, access: access, app: c, host: host, space: s.space, state: past, rawQuery: e.rawQuery, event: e.event,
 		hidesMessages: !opts.LogExceptionDetails,
 		limits: Limits{
 			HeapBytes:  clampInt64(opts.MaxHeapBytes),
@@ -67,7 +67,8 @@ func (s *scriptApp) runOn(c *app.Context, e *scriptEndpoint, host AppHost, past 
 		},
 	}
 	var start time.Time
-	logged := s.log.Enabled(c.Context(), slog.LevelInfo)
+	// A line for each event would tell the host how many transactions wrote to the feed's maps.
+	logged := s.log.Enabled(c.Context(), slog.LevelInfo) && !e.feed.MakesEvents()
 	if logged {
 		start = s.eng.now()
 	}
@@ -196,6 +197,9 @@ func (v *vm) handle(run *call, used int64, f value) error {
 		}
 	}
 	err := v.limited(run, used, func() error {
+		if run.event != nil {
+			return v.makeEvent(run.event, f, request)
+		}
 		r, err := v.result(v.asPromise(v.invoke(f, request)))
 		if err != nil {
 			return err

@@ -1,46 +1,38 @@
 package js
 
 import (
-	"encoding/json"
 	"errors"
 	"fmt"
+	"slices"
 
 	"synod"
 	"synod/app"
+	"synod/internal/script/feedspec"
 	"synod/internal/store/tables"
 )
-
-// feedExtension makes an endpoint a change feed: a member of its openapi object,
-// which CCF hands through unread, {"maps": ["public:records"]}.
-const feedExtension = "x-synod-feed"
 
 // feedMapsMax bounds the maps of one feed.
 const feedMapsMax = 32
 
-// feedOf are the maps that an endpoint is a feed of, nil if it is none.
-func feedOf(e *app.Endpoint) ([]string, error) {
-	var openapi map[string]json.RawMessage
-	_ = json.Unmarshal(e.OpenAPI, &openapi) // it may be anything
-	if openapi[feedExtension] == nil {
-		return nil, nil
-	}
-	var feed struct {
-		Maps []string `json:"maps"`
-	}
-	switch err := json.Unmarshal(openapi[feedExtension], &feed); {
+// feedOf returns the feed that an endpoint is, nil if it is none.
+func feedOf(e *app.Endpoint) (*feedspec.Feed, error) {
+	feed, err := feedspec.Of(e.OpenAPI)
+	switch {
 	case err != nil:
-		return nil, fmt.Errorf("%s: %w", feedExtension, err)
+		return nil, fmt.Errorf("%s: %w", feedspec.Extension, err)
+	case feed == nil:
+		return nil, nil
 	case len(feed.Maps) == 0 || len(feed.Maps) > feedMapsMax:
-		return nil, fmt.Errorf("%s: name 1 to %d maps", feedExtension, feedMapsMax)
+		return nil, fmt.Errorf("%s: name 1 to %d maps", feedspec.Extension, feedMapsMax)
 	case e.Method != "GET" || e.Mode == app.ReadWrite:
-		return nil, errors.New(feedExtension + ": only a GET endpoint of mode readonly or historical can be a feed")
+		return nil, errors.New(feedspec.Extension + ": only a GET endpoint of mode readonly or historical can be a feed")
 	}
 	for _, name := range feed.Maps {
 		if kind := tables.Access(name); !kind.Public && kind.Category != tables.Application {
-			return nil, fmt.Errorf("%s: an application cannot publish changes of the map %s", feedExtension, name)
+			return nil, fmt.Errorf("%s: an application cannot publish changes of the map %s", feedspec.Extension, name)
 		}
 	}
-	return feed.Maps, nil
+	return feed, nil
 }
 
 // follow serves a request to a feed. The endpoint's function says first whether the
@@ -57,5 +49,21 @@ func (s *scriptApp) follow(c *app.Context, e *scriptEndpoint, host AppHost) erro
 		return nil
 	}
 	resp.Body = nil
-	return app.ServeChanges(c, app.Feed{Maps: e.feed})
+	if slices.ContainsFunc(e.feed.Maps, s.forbidsReading) {
+		return synod.Errorf(403, synod.CodeAuthorizationFailed, "The feed names a map that scripts must not read.")
+	}
+	feed := app.Feed{Maps: e.feed.Maps}
+	if e.feed.MakesEvents() {
+		feed.Event = s.event
+	}
+	return app.ServeChanges(c, feed)
+}
+
+// forbidsReading reports whether a native application keeps a map from its scripts.
+func (s *scriptApp) forbidsReading(name string) bool {
+	if s.space == nil {
+		return false
+	}
+	permit, _ := s.space.restricted(name, permitRead, "")
+	return permit&permitRead == 0
 }

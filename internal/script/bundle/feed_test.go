@@ -1,0 +1,39 @@
+package bundle
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+)
+
+func withOpenAPI(members string) string {
+	return `{"endpoints":{"/x":{"get":{"js_module":"main.js","js_function":"f","mode":"readonly","authn_policies":[],"openapi":{` + members + `}}}}}`
+}
+
+func TestNoFeedIsUnfilteredByMistake(t *testing.T) {
+	const built = `"x-synod-feed":{"event":"g","event_maps":["a"]}`
+	for feed, want := range map[string]string{
+		`{"maps":["a"],"event":"g"}`:       built,
+		`{"event_maps":["a"],"event":"g"}`: built,
+		`{"maps":["public:a"]}`:            `[] ` + withOpenAPI(`"x-synod-feed":{"maps":["public:a"]}`),
+		`{"maps":["a"]}`:                   "every row of its private maps",
+		`{"maps":["a"]},"event":"g"`:       "every row of its private maps",
+		`{"maps":["public:a"],"evnt":"h"}`: `did you mean event?`,
+		`{"maps":["a"],"filter":"g"}`:      "x-synod-feed.filter: is not known",
+		`{"maps":["a"],"event":"h"}`:       `has no export "h"`,
+		`{"maps":["a"],"event":true}`:      "event must be the name",
+	} {
+		res, err := Build(unpack(t, "-- app.json --\n"+withOpenAPI(`"x-synod-feed":`+feed)+"\n-- src/main.js --\nexport function f() {}\nexport function g() {}\n"))
+		got := fmt.Sprint(err)
+		if err == nil {
+			got = fmt.Sprintf("%s %s", res.Warnings, res.Bundle.Metadata)
+		}
+		if !strings.Contains(got, want) {
+			t.Errorf("%s: got %s, want %s", feed, got, want)
+		}
+	}
+	foreign, err := Parse([]byte(`{"metadata":` + withOpenAPI(`"x-synod-feed":{"maps":["a"],"event":"g"}`) + `,"modules":[{"name":"main.js","module":""}]}`))
+	if err != nil || !strings.Contains(string(foreign.Metadata), built) {
+		t.Errorf("another tool's bundle: got %s, %v; want %s", foreign, err, built)
+	}
+}
