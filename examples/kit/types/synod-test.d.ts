@@ -23,6 +23,19 @@ interface TestAnswer {
   json(): any;
 }
 
+interface TestFeed {
+  readonly status: number;
+  /** The data of the events since the last call. It throws if the feed was refused or has ended. */
+  events(): any[];
+}
+
+/** The time of Date, in the application and in the test. Once moved, it stands still until the test ends. */
+interface TestClock {
+  /** Takes milliseconds, or a text such as "90s", "1h30m" or "2d". */
+  advance(duration: string | number): void;
+  set(date: Date | string | number): void;
+}
+
 /** Vitest's matchers. After resolves and rejects, they return a promise. */
 interface TestMatchers<Result = void> {
   toBe(want: unknown): Result;
@@ -56,6 +69,11 @@ type TestMethod = "get" | "post" | "put" | "patch" | "delete" | "head" | "option
 
 declare const app: Record<TestMethod, (path: string, request?: TestRequest) => TestAnswer> & {
   call(method: string, path: string, request?: TestRequest): TestAnswer;
+  /** Opens a change feed. */
+  follow(path: string, request?: TestRequest): TestFeed;
+  readonly clock: TestClock;
+  /** Stops the clock, and runs the jobs of synod:db until none is due. It throws if one fails. */
+  runJobs(): void;
 };
 
 declare function describe(name: string, body: () => unknown): void;

@@ -50,6 +50,13 @@ async function collect(groups) {
 const call = globalThis.callApplication;
 delete globalThis.callApplication;
 
+// ask sends a message to service.go.
+function ask(message) {
+  const { result, error } = JSON.parse(call(JSON.stringify(message)));
+  if (error) throw new Error(error);
+  return result;
+}
+
 function bytesOf(body) {
   if (body === undefined) return undefined;
   if (body instanceof ArrayBuffer) return [...new Uint8Array(body)];
@@ -57,13 +64,16 @@ function bytesOf(body) {
   return [...new Uint8Array(ccf.strToBuf(typeof body === "string" ? body : JSON.stringify(body)))];
 }
 
-function request(method, path, options = {}) {
+function encodeRequest(method, path, options = {}) {
   const { body, headers = {}, caller } = options;
   const sent = { ...headers };
   if (body !== undefined && !Object.keys(sent).some((k) => k.toLowerCase() === "content-type")) {
     sent["content-type"] = typeof body === "string" ? "text/plain" : "application/json";
   }
-  const response = JSON.parse(call(JSON.stringify({ method, path, headers: sent, body: bytesOf(body), caller })));
+  return { method, path, headers: sent, body: bytesOf(body), caller };
+}
+
+function decodeResponse(response) {
   const bytes = new Uint8Array(response.body).buffer;
   return {
     status: response.status,
@@ -74,7 +84,64 @@ function request(method, path, options = {}) {
   };
 }
 
-export const app = { call: request };
+const send = (method, path, options) => ask({ request: encodeRequest(method, path, options) });
+const request = (method, path, options) => decodeResponse(send(method, path, options));
+
+function follow(path, options) {
+  const { status, follower } = ask({ follow: encodeRequest("GET", path, options) });
+  return { status, events: () => ask({ events: follower }).map((data) => JSON.parse(data)) };
+}
+
+const units = { ms: 1, s: 1000, m: 60_000, h: 3_600_000, d: 86_400_000 };
+const durationPart = /(\d+(?:\.\d+)?)(ms|s|m|h|d)/g;
+
+function millisecondsOf(duration) {
+  if (Number.isFinite(duration) && duration >= 0) return duration;
+  if (typeof duration !== "string" || duration === "" || duration.replace(durationPart, "") !== "") {
+    throw new TypeError(`app.clock.advance: "${duration}" is no duration: use milliseconds, or a text such as "90s", "1h30m" or "2d"`);
+  }
+  let sum = 0;
+  for (const [, count, unit] of duration.matchAll(durationPart)) sum += count * units[unit];
+  return sum;
+}
+
+const clock = {
+  advance(duration) {
+    ask({ clock: { by: Math.round(millisecondsOf(duration)) } });
+  },
+  set(date) {
+    const to = new Date(date ?? NaN).getTime();
+    if (Number.isNaN(to)) throw new TypeError(`app.clock.set: "${date}" is no time: use a Date, or a text such as "2030-01-31T12:00:00Z"`);
+    ask({ clock: { to } });
+  },
+};
+
+const jobsPath = "/synod/jobs";
+const jobStepsMax = 1000;
+
+function dueJobs() {
+  const listed = request("GET", jobsPath);
+  if (listed.status === 404) return []; // the application has no jobs
+  if (listed.status !== 200) throw new Error(`app.runJobs: the list of jobs has status ${listed.status}: ${listed.text()}`);
+  return listed.json().jobs.filter((job) => job.due);
+}
+
+function runJobStep(name) {
+  const response = send("POST", `${jobsPath}/${name}`);
+  if (response.status !== 200) throw new Error(`the job ${name} has failed: ${response.cause || decodeResponse(response).text()}`);
+}
+
+function runJobs() {
+  clock.advance(0); // while time passes, a frequent job would always be due again
+  for (let steps = 0; ; steps++) {
+    const due = dueJobs();
+    if (due.length === 0) return;
+    if (steps === jobStepsMax) throw new Error(`the job ${due[0].name} is still due after ${jobStepsMax} steps: does it always return more?`);
+    for (const job of due) runJobStep(job.name);
+  }
+}
+
+export const app = { call: request, follow, clock, runJobs };
 for (const method of ["get", "post", "put", "patch", "delete", "head", "options"]) {
   app[method] = (path, options) => request(method.toUpperCase(), path, options);
 }

@@ -198,8 +198,10 @@ func (r *runner) call(t *bundle.Test, function string, args ...any) (json.RawMes
 	}
 	r.service = s
 	defer s.close()
+	c := app.NewContext(r.ctx, &app.Request{}, s.tx, nil, nil)
+	c.SetClock(s.clock.now)
 	return r.engine.CallUnit(r.ctx, js.UnitCall{
 		Module: "/" + t.Name, Source: t.Source, Function: function, Args: args,
-		Context: app.NewContext(r.ctx, &app.Request{}, s.tx, nil, nil), Host: host{&r.service}, Request: s.call,
+		Context: c, Host: host{&r.service}, Request: s.call,
 	})
 }

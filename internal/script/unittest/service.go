@@ -1,6 +1,7 @@
 package unittest
 
 import (
+	"cmp"
 	"context"
 	"encoding/hex"
 	"encoding/json"
@@ -12,6 +13,7 @@ import (
 	"synod/app"
 	"synod/internal/script/bundle"
 	"synod/internal/script/js"
+	"synod/internal/script/thrown"
 	"synod/internal/store/kv"
 	"synod/internal/store/tables"
 )
@@ -25,6 +27,10 @@ type service struct {
 	store *kv.Store
 	app   *app.App
 	tx    *kv.Tx // of the test's own ccf.kv
+	clock clock
+
+	ledger    []entry // all transactions, from the first
+	followers []*follower
 }
 
 // newService makes a store with the bundle installed, as set_js_app does
@@ -71,10 +77,20 @@ func newService(ctx context.Context, a *app.App, b *bundle.Bundle) (*service, er
 
 func (s *service) close() { s.tx.Release() }
 
-// commit installs what a transaction wrote. There is nobody to conflict with.
+// commit installs what a transaction wrote, and tells the open feeds. There is nobody to conflict with.
 func (s *service) commit(tx *kv.Tx) error {
-	tip := s.store.Tip()
-	return s.store.Commit(tx.WriteSet(), synod.TxID{View: 2, SeqNo: tip.SeqNo + 1})
+	id := synod.TxID{View: 2, SeqNo: s.store.Tip().SeqNo + 1}
+	writes := cmp.Or(tx.WriteSet(), &kv.WriteSet{})
+	if err := s.store.Commit(writes, id); err != nil {
+		return err
+	}
+	s.ledger = append(s.ledger, entry{id: id, maps: writes.Maps})
+	for _, f := range s.followers {
+		if f.ended == nil && len(writes.Maps) > 0 {
+			s.resume(f)
+		}
+	}
+	return nil
 }
 
 // request is what a test sends, response what it gets; see harness.js.
@@ -84,12 +100,15 @@ type request struct {
 	Headers map[string]string `json:"headers"`
 	Body    []int             `json:"body"`
 	Caller  *caller           `json:"caller"`
+
+	after synod.TxID // where a feed resumes; zero for its first request
 }
 
 type response struct {
 	Status  int               `json:"status"`
 	Headers map[string]string `json:"headers"`
 	Body    []int             `json:"body"`
+	Cause   string            `json:"cause"` // the exception for which the script has made a 5xx response
 }
 
 // caller is who a test says calls: at most one of these, or several for an
@@ -105,31 +124,70 @@ type entity struct {
 	Data json.RawMessage `json:"data"`
 }
 
-// call commits what the test wrote itself, serves a request in a transaction
-// of its own, and begins another for the test.
+// message is what harness.js asks for. It has one of its fields.
+type message struct {
+	Request *request   `json:"request"`
+	Follow  *request   `json:"follow"`
+	Events  *int       `json:"events"` // see opened
+	Clock   *clockMove `json:"clock"`
+}
+
+// reply is the result of a message, or the text that harness.js throws.
+type reply struct {
+	Result any    `json:"result"`
+	Error  string `json:"error,omitempty"`
+}
+
+// call commits what the test wrote itself, handles a message, and begins another transaction for the test.
 func (s *service) call(text string) (string, app.Tx, error) {
-	var req request
-	if err := json.Unmarshal([]byte(text), &req); err != nil {
+	var m message
+	if err := json.Unmarshal([]byte(text), &m); err != nil {
 		return "", nil, fmt.Errorf("app.call: %w", err)
 	}
 	if err := s.commit(s.tx); err != nil {
 		return "", nil, err
 	}
 	s.tx.Release()
+	result, err := s.handle(m)
+	s.tx = s.store.Begin()
+	r := reply{Result: result}
+	if err != nil {
+		r.Error = err.Error()
+	}
+	out, err := json.Marshal(r)
+	return string(out), s.tx, err
+}
+
+func (s *service) handle(m message) (any, error) {
+	switch {
+	case m.Request != nil:
+		return s.respond(m.Request)
+	case m.Follow != nil:
+		return s.follow(m.Follow), nil
+	case m.Events != nil:
+		return s.takeEvents(*m.Events)
+	case m.Clock != nil:
+		return nil, s.clock.move(*m.Clock)
+	}
+	return nil, errors.New("the test's message is empty")
+}
+
+// respond serves a request in a transaction of its own.
+func (s *service) respond(req *request) (*response, error) {
 	tx := s.store.Begin()
-	c, apply := s.serve(tx, &req)
-	var err error
+	defer tx.Release()
+	c, apply := s.serve(tx, req)
 	if apply {
-		err = s.commit(tx)
+		if err := s.commit(tx); err != nil {
+			return nil, err
+		}
 		c.Ordered(s.store.Tip())
 	}
-	tx.Release()
-	s.tx = s.store.Begin()
-	if err != nil {
-		return "", nil, err
+	out := responseOf(c.Response())
+	if x, ok := errors.AsType[*thrown.Exception](c.Cause()); ok {
+		out.Cause = describe(x)
 	}
-	out, err := json.Marshal(responseOf(c.Response()))
-	return string(out), s.tx, err
+	return out, nil
 }
 
 // serve routes a request as a front end does.
@@ -142,6 +200,9 @@ func (s *service) serve(tx *kv.Tx, in *request) (*app.Context, bool) {
 	req := &app.Request{Method: in.Method, URL: target, Path: path, Query: query, Body: bytesOf(in.Body)}
 	for name, value := range in.Headers {
 		req.Header.Set(name, value)
+	}
+	if !in.after.IsZero() {
+		req.Header.Set("last-event-id", in.after.String())
 	}
 	c := app.NewContext(s.ctx, req, tx, nil, nil)
 	if err := s.dispatch(c, req, tx, in.Caller); err != nil {
@@ -169,6 +230,8 @@ func (s *service) dispatch(c *app.Context, req *app.Request, tx *kv.Tx, who *cal
 	}
 	*c = *app.NewContext(s.ctx, req, tx, match.Endpoint, match.Params)
 	c.Prefix = prefix
+	c.SetClock(s.clock.now)
+	c.Attach(feedNode{s: s})
 	if c.Caller, err = who.as(match.Endpoint.Policies); err != nil {
 		return err
 	}
