@@ -1,0 +1,56 @@
+// Checks of what applications pass in. Plain JavaScript has no compiler that would do them.
+import { Invalid } from './errors'
+
+const DEPTH_MAX = 100
+
+/** Describes a value without its content. */
+export function kindOf(value: unknown): string {
+  if (value === null || value === undefined) return String(value)
+  if (typeof value === 'number' && !Number.isFinite(value)) return String(value)
+  if (typeof value !== 'object') return `a ${typeof value}`
+  return `an instance of ${Object.getPrototypeOf(value)?.constructor?.name ?? 'Object'}`
+}
+
+export function checkObject(what: string, value: unknown): asserts value is object {
+  if (typeof value !== 'object' || value === null || Array.isArray(value)) {
+    throw new TypeError(`${what} needs an object, not ${kindOf(value)}.`)
+  }
+}
+
+export function checkOptions(what: string, options: unknown, known: string[]): void {
+  checkObject(what, options)
+  for (const name in options) {
+    if (!known.includes(name)) throw new TypeError(`${what} has no option "${name}". Use ${known.join(', ')}.`)
+  }
+}
+
+export function checkType(what: string, value: unknown, type: 'function' | 'boolean'): void {
+  if (typeof value !== type) throw new TypeError(`${what} must be a ${type}, not ${kindOf(value)}.`)
+}
+
+/** Returns JSON from which the same value is read back, except for properties that are undefined. */
+export function exactJSON(value: unknown): string {
+  checkJSON(value, 0)
+  return JSON.stringify(value)
+}
+
+function checkJSON(value: unknown, depth: number): void {
+  if (typeof value === 'string' || Number.isFinite(value) || typeof value === 'boolean' || value === null) return
+  if (depth === DEPTH_MAX) throw new Invalid(`A value contains itself, or has more than ${DEPTH_MAX} levels.`)
+  if (Array.isArray(value)) {
+    for (const item of value) checkJSON(item, depth + 1)
+    return
+  }
+  if (!isPlain(value)) {
+    throw new Invalid(`Only JSON can be stored, and ${kindOf(value)} is not JSON. Convert it to a text or a number.`)
+  }
+  for (const field of Object.values(value)) {
+    if (field !== undefined) checkJSON(field, depth + 1)
+  }
+}
+
+function isPlain(value: unknown): value is object {
+  if (typeof value !== 'object') return false
+  const prototype = Object.getPrototypeOf(value)
+  return prototype === Object.prototype || prototype === null
+}

@@ -1,0 +1,169 @@
+// A table as the running code declares it. Nothing here reads the store.
+import type { IndexOptions, KeyPart, SumOptions, TableOptions } from 'synod:db'
+import { checkObject, checkOptions, checkType, kindOf } from './checks'
+import { Invalid } from './errors'
+import { checkKeySize, type RowLayout, textKeys, tupleKeys } from './keys'
+import { type Validate, validatorOf } from './schema'
+import { type Hex, hexOf, requireRange } from './store'
+import { encodeTuple } from './tuple'
+
+const KEYS_PER_ROW_MAX = 1000
+export const INDEX = 'by.'
+export const SUM = 'sums.'
+
+/** What one row adds to an index: its tuples, sorted. */
+export type IndexShare = Hex[]
+/** What one row adds to a sum. */
+export type SumShare = [group: Hex, amount: number]
+export type Share = IndexShare | SumShare
+
+/** An index or a sum. */
+export interface View {
+  /** INDEX or SUM, and then its name. */
+  id: string
+  unique: boolean
+  /** Changes with the text of its functions, and with the table's version. */
+  fingerprint: string
+  shareOf(row: unknown): Share | undefined
+}
+
+export interface Definition {
+  name: string
+  rows: KvMap
+  state: KvMap
+  layout: RowLayout
+  version: number
+  upgrade: NonNullable<Options['upgrade']>
+  views: View[]
+  /** Changes with anything for which the job must visit the rows. */
+  fingerprint: string
+  /** Whether it uses nothing but text keys and JSON, so that code without synod:db can share the map. */
+  plain: boolean
+  validate: Validate
+  keyOf(row: unknown): Hex
+  mapOf(viewId: string): KvMap
+}
+
+export interface Options extends TableOptions<unknown, unknown, string, string, KeyPart[] | string> {
+  key?: (row: unknown) => unknown
+  textKey?: (row: unknown) => unknown
+}
+
+export function define(name: string, options: Options): Definition {
+  requireRange()
+  // The names of a table's other maps have a #, so they cannot be another table's.
+  if (typeof name !== 'string' || name === '' || name.includes('#') || !name.isWellFormed()) {
+    throw new TypeError("A table's name must be a text that is not empty, and has no #.")
+  }
+  checkOptions('table', options, ['schema', 'key', 'textKey', 'indexes', 'sums', 'version', 'upgrade'])
+  const { textKey, indexes = {}, sums = {}, version = 1, upgrade = {} } = options
+  const key = options.key ?? textKey
+  if (typeof key !== 'function' || (options.key && textKey)) {
+    throw new TypeError('A table needs one function for its keys: either key or textKey.')
+  }
+  checkVersions(version, upgrade)
+  const layout = textKey ? textKeys : tupleKeys
+  const rowFormat = [version, 0 in upgrade]
+  const views = [
+    ...sortedByName('indexes', indexes).map(([name, index]) => defineIndex(INDEX + name, index, rowFormat)),
+    ...sortedByName('sums', sums).map(([name, sum]) => defineSum(SUM + name, sum, rowFormat)),
+  ]
+  const openView = (id: string) => ccf.kv[`${name}#${id}`]
+  const maps = new Map(views.map(view => [view.id, openView(view.id)]))
+  return {
+    name,
+    rows: ccf.kv[name],
+    state: ccf.kv[`${name}#state`],
+    layout,
+    version,
+    upgrade,
+    views,
+    fingerprint: fingerprintOf(rowFormat, !textKey, key, ...views.map(view => view.fingerprint)),
+    plain: layout === textKeys && version === 1 && !upgrade[0] && views.length === 0,
+    validate: validatorOf(options.schema),
+    keyOf: row => layout.encode(key(row)),
+    mapOf: id => maps.get(id) ?? openView(id),
+  }
+}
+
+function checkVersions(version: number, upgrade: Definition['upgrade']): void {
+  if (!Number.isSafeInteger(version) || version < 1) {
+    throw new TypeError(`A table's version must be an integer from 1, not ${JSON.stringify(version)}.`)
+  }
+  checkObject('upgrade', upgrade)
+  for (const [from, convert] of Object.entries(upgrade)) {
+    if (!/^(0|[1-9]\d*)$/.test(from) || Number(from) >= version) {
+      throw new TypeError(`upgrade has the key "${from}". Its keys are the old versions, below version ${version}.`)
+    }
+    checkType(`upgrade[${from}]`, convert, 'function')
+  }
+}
+
+function sortedByName<T>(what: string, views: Record<string, T>): [string, T][] {
+  checkObject(what, views)
+  // In an object literal, the name __proto__ sets the prototype, and the index would be lost.
+  if (![Object.prototype, null].includes(Object.getPrototypeOf(views))) {
+    throw new TypeError(`${what} must be a plain object, without the name __proto__.`)
+  }
+  const names = Object.keys(views).sort()
+  for (const name of names) {
+    if (!/^[\w$.-]+$/.test(name)) throw new TypeError(`${what} has the name "${name}". Use A-Z, a-z, 0-9 and _$.-`)
+  }
+  return names.map(name => [name, views[name]])
+}
+
+function defineIndex(id: string, given: IndexOptions<unknown>, rowFormat: unknown): View {
+  const options = typeof given === 'function' ? { key: given } : given
+  checkOptions(id, options, ['key', 'keys', 'unique'])
+  const several = 'keys' in options
+  if (several && 'key' in options) throw new TypeError(`${id} has both key and keys. Use one.`)
+  const select = several ? options.keys : options.key
+  const { unique = false } = options
+  checkType(`The key of ${id}`, select, 'function')
+  checkType(`${id}.unique`, unique, 'boolean')
+  return {
+    id,
+    unique,
+    fingerprint: fingerprintOf(rowFormat, id, several, unique, select),
+    shareOf(row) {
+      const selected = select(row)
+      if (selected === undefined) return undefined
+      return several ? distinctTuples(id, selected) : [checkKeySize(encodeTuple(selected))]
+    },
+  }
+}
+
+function distinctTuples(id: string, keys: unknown): IndexShare | undefined {
+  if (!Array.isArray(keys) || keys.length > KEYS_PER_ROW_MAX) {
+    throw new Invalid(`The keys of a row in ${id} must be an array of at most ${KEYS_PER_ROW_MAX}.`)
+  }
+  const tuples = new Set(Array.from(keys, key => checkKeySize(encodeTuple(key))))
+  return tuples.size > 0 ? [...tuples].sort() : undefined
+}
+
+function defineSum(id: string, options: SumOptions<unknown>, rowFormat: unknown): View {
+  checkOptions(id, options, ['by', 'of'])
+  const { by, of } = options
+  checkType(`${id}.by`, by, 'function')
+  checkType(`${id}.of`, of, 'function')
+  return {
+    id,
+    unique: false,
+    fingerprint: fingerprintOf(rowFormat, id, by, of),
+    shareOf(row) {
+      const group = by(row)
+      if (group === undefined) return undefined
+      const amount = of(row)
+      if (!Number.isSafeInteger(amount)) {
+        const given = Number.isFinite(amount) ? 'a fraction or a number of 2^53 or more' : kindOf(amount)
+        throw new Invalid(`${id} cannot add ${given} exactly. Use integers, such as cents.`)
+      }
+      return [checkKeySize(encodeTuple(group)), amount]
+    },
+  }
+}
+
+function fingerprintOf(...parts: unknown[]): string {
+  const digest = ccf.crypto.digest('SHA-256', ccf.jsonCompatibleToBuf(parts.map(String)))
+  return hexOf(digest).slice(0, 16)
+}

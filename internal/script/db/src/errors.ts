@@ -1,0 +1,59 @@
+// Callers may get these messages. So they have no stored value, and no table's name, which can be private.
+import type { Reply } from 'synod:db'
+
+export abstract class DbError extends Error {
+  abstract readonly status: number
+  abstract readonly code: string
+}
+
+export class Invalid extends DbError {
+  name = 'Invalid'
+  status = 400
+  code = 'InvalidInput'
+}
+
+export class Conflict extends DbError {
+  name = 'Conflict'
+  status = 409
+  code = 'Conflict'
+}
+
+export class NewerRow extends DbError {
+  name = 'NewerRow'
+  status = 500
+  code = 'NewerRow'
+}
+
+export class NotReady extends DbError {
+  name = 'NotReady'
+  status = 503
+  code = 'NotReady'
+}
+
+export function refuseNewer(stored: number, known: number): void {
+  if (stored > known) {
+    throw new NewerRow(`The data has version ${stored}, and this code knows version ${known}. Deploy the newer code.`)
+  }
+}
+
+export function errorReply(statusCode: number, code: string, message: string): Reply {
+  return { statusCode, body: { error: { code, message } } }
+}
+
+function replyTo(error: unknown): Reply {
+  if (!(error instanceof DbError)) throw error
+  const reply = errorReply(error.status, error.code, error.message)
+  if (error instanceof NotReady) reply.headers = { 'retry-after': '1' }
+  return reply
+}
+
+export function endpoint(handler: (...values: unknown[]) => unknown) {
+  return (...values: unknown[]) => {
+    try {
+      const result = handler(...values)
+      return result instanceof Promise ? result.catch(replyTo) : result
+    } catch (error) {
+      return replyTo(error)
+    }
+  }
+}

@@ -1,0 +1,68 @@
+// The options of list, and cursors.
+import type { ListOptions, Page } from 'synod:db'
+import { checkOptions, checkType, kindOf } from './checks'
+import { Invalid } from './errors'
+import type { Layout } from './keys'
+import { type Hex, hexOf, LAST, readSpan, type Span } from './store'
+
+const LIMIT_DEFAULT = 1000
+const LIMIT_MAX = 10_000
+const LIST_OPTIONS = ['prefix', 'from', 'to', 'reverse', 'limit', 'after']
+
+/** The first byte of a cursor. With it, the cursor of an empty key is not empty. */
+const CURSOR_FORMAT = '01'
+const BASE64URL = { alphabet: 'base64url', omitPadding: true } as const
+
+export interface Query extends Span {
+  limit: number
+}
+
+export function queryOf(layout: Layout, options: ListOptions = {}): Query {
+  checkOptions('list', options, LIST_OPTIONS)
+  const { prefix, from, to, reverse = false, limit = LIMIT_DEFAULT, after } = options
+  checkType('reverse', reverse, 'boolean')
+  if (!Number.isInteger(limit) || limit < 1 || limit > LIMIT_MAX) {
+    const given = typeof limit === 'number' ? limit : kindOf(limit)
+    throw new Invalid(`The limit must be an integer from 1 to ${LIMIT_MAX}, not ${given}.`)
+  }
+  const start = prefix === undefined ? '' : layout.encode(prefix)
+  const query = { from: start, to: start + LAST, reverse, limit }
+  const lower = from === undefined ? query.from : layout.encode(from)
+  const upper = to === undefined ? query.to : layout.encode(to)
+  if (lower > query.from) query.from = lower
+  if (upper < query.to) query.to = upper
+  if (after === undefined || after === null || after === '') return query
+
+  const position = positionOf(after)
+  if (position === undefined || position < query.from || position >= query.to || !layout.isPosition(position)) {
+    throw new Invalid('The cursor does not belong to this list. Use the cursor of its previous page.')
+  }
+  skipPast(query, layout, position)
+  return query
+}
+
+export function skipPast(span: Span, layout: Layout, position: Hex): void {
+  if (span.reverse) span.to = position
+  else span.from = layout.next(position)
+}
+
+export const cursorOf = (position: Hex): string => Uint8Array.fromHex(CURSOR_FORMAT + position).toBase64(BASE64URL)
+
+function positionOf(cursor: string): Hex | undefined {
+  try {
+    const position = Uint8Array.fromBase64(cursor, BASE64URL).toHex().slice(CURSOR_FORMAT.length)
+    return cursorOf(position) === cursor ? position : undefined
+  } catch {
+    return undefined
+  }
+}
+
+export function readPage<Item>(map: KvMap, query: Query, itemOf: (entry: KvEntry) => Item): Page<Item> {
+  const entries = readSpan(map, query, query.limit + 1)
+  let cursor: string | undefined
+  if (entries.length > query.limit) {
+    entries.pop()
+    cursor = cursorOf(hexOf(entries[query.limit - 1][0]))
+  }
+  return { items: entries.map(itemOf), cursor }
+}

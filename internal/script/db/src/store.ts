@@ -1,0 +1,64 @@
+// Access to ccf.kv.
+
+/** Bytes in hexadecimal. Such texts sort like their bytes, and the engine joins and compares them natively. */
+export type Hex = string
+
+/** The keys with from <= key < to. */
+export interface Span {
+  from: Hex
+  to: Hex
+  reverse?: boolean
+}
+
+/** No part of a tuple begins with this byte, and UTF-8 does not have it. */
+export const LAST = 'ff'
+
+export const hexOf = (bytes: ArrayBuffer): Hex => new Uint8Array(bytes).toHex()
+export const bytesOf = (hex: Hex): ArrayBuffer => Uint8Array.fromHex(hex).buffer
+
+/** The smallest key above a key. */
+export const successor = (key: Hex): Hex => `${key}00`
+
+export function requireRange(): void {
+  if (typeof ccf.kv.any.range !== 'function') {
+    throw new Error('synod:db needs ranges in ccf.kv, which CCF and Synod up to 0.3.0 lack. Upgrade the nodes.')
+  }
+}
+
+export function readSpan(map: KvMap, { from, to, reverse = false }: Span, limit: number): KvEntry[] {
+  if (from >= to) return []
+  return map.range({ from: bytesOf(from), to: bytesOf(to), reverse, limit })
+}
+
+/** Visits a span with few values in memory, because rows can be large. */
+export function* scan(map: KvMap, span: Span): Generator<KvEntry> {
+  const atOnce = 4
+  const rest = { ...span }
+  for (;;) {
+    const entries = readSpan(map, rest, atOnce)
+    yield* entries
+    if (entries.length < atOnce) return
+    const last = hexOf(entries[atOnce - 1][0])
+    if (rest.reverse) rest.to = last
+    else rest.from = successor(last)
+  }
+}
+
+export function readJSON<T>(map: KvMap, key: ArrayBuffer): T | undefined {
+  const value = map.get(key)
+  return value && ccf.bufToJsonCompatible<T>(value)
+}
+
+/** Without a value, it deletes the key. */
+export interface Write {
+  map: KvMap
+  key: ArrayBuffer
+  value: ArrayBuffer | undefined
+}
+
+export function applyWrites(writes: Write[]): void {
+  for (const { map, key, value } of writes) {
+    if (value) map.set(key, value)
+    else map.delete(key)
+  }
+}

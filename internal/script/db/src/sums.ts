@@ -1,0 +1,112 @@
+// Sums. A shard's key is the group, SEPARATOR and one byte. Its value is two doubles: the sum and the count.
+import type { KeyPart, Page, Sum, Total } from 'synod:db'
+import type { Definition, SumShare, View } from './definition'
+import { Invalid } from './errors'
+import { groupKeys, SEPARATOR, spanOfTuple } from './keys'
+import { cursorOf, type Query, queryOf, skipPast } from './page'
+import { isReady, requireReady } from './state'
+import { bytesOf, type Hex, hexOf, readSpan, type Write } from './store'
+import { decodeTuple, encodeTuple } from './tuple'
+
+const SHARDS = 16
+/** With this bound on each shard, their total is exact, and a write need not read the others. */
+const SHARD_MAX = Math.floor(Number.MAX_SAFE_INTEGER / SHARDS)
+const GROUPS_AT_ONCE = 64
+
+type Group = Total & { key: KeyPart[] }
+
+export function openSum(table: Definition, view: View): Sum {
+  const map = table.mapOf(view.id)
+  return {
+    get ready() {
+      return isReady(table, view)
+    },
+    list(options) {
+      const query = queryOf(groupKeys, options)
+      requireReady(table, view)
+      return listGroups(map, query)
+    },
+    get(group) {
+      const span = spanOfTuple(encodeTuple(group))
+      requireReady(table, view)
+      const shards = readSpan(map, span, SHARDS)
+      return addUp(shards, 0, shards.length)
+    },
+  }
+}
+
+function listGroups(map: KvMap, query: Query): Page<Group> {
+  const items: Group[] = []
+  for (;;) {
+    const wanted = Math.min(query.limit - items.length, GROUPS_AT_ONCE) * SHARDS + 1
+    const shards = readSpan(map, query, wanted)
+    const exhausted = shards.length < wanted
+    // A group that begins later may be cut off.
+    const whole = exhausted ? shards.length : shards.length - SHARDS
+    let group = ''
+    let start = 0
+    while (start < whole && items.length < query.limit) {
+      group = groupOf(shards[start])
+      const end = endOfGroup(shards, start, group)
+      const { sum, count } = addUp(shards, start, end)
+      items.push({ key: decodeTuple(group).parts, sum, count })
+      start = end
+    }
+    if (start === shards.length) return { items, cursor: undefined }
+    if (items.length === query.limit) return { items, cursor: cursorOf(group) }
+    skipPast(query, groupKeys, group)
+  }
+}
+
+const groupOf = (shard: KvEntry): Hex => hexOf(shard[0]).slice(0, -4)
+
+/** A binary search, because decoding each key would double the cost. It first tries a group with all shards. */
+function endOfGroup(shards: KvEntry[], start: number, group: Hex): number {
+  let low = start + 1
+  let high = Math.min(start + SHARDS, shards.length)
+  for (let probe = high - 1; low < high; probe = (low + high) >> 1) {
+    if (groupOf(shards[probe]) === group) low = probe + 1
+    else high = probe
+  }
+  return low
+}
+
+function addUp(shards: KvEntry[], start: number, end: number): Total {
+  let sum = 0
+  let count = 0
+  for (let i = start; i < end; i++) {
+    const numbers = new Float64Array(shards[i][1])
+    sum += numbers[0]
+    count += numbers[1]
+  }
+  return { sum, count }
+}
+
+export function planShards(
+  writes: Write[],
+  map: KvMap,
+  rowKey: ArrayBuffer,
+  before?: SumShare,
+  after?: SumShare,
+): void {
+  const shard = new Uint8Array(ccf.crypto.digest('SHA-256', rowKey))[0] % SHARDS
+  const suffix = `${SEPARATOR}0${shard.toString(16)}`
+  if (before && after && before[0] === after[0]) {
+    writes.push(changeShard(map, after[0] + suffix, after[1] - before[1], 0))
+    return
+  }
+  if (before) writes.push(changeShard(map, before[0] + suffix, -before[1], -1))
+  if (after) writes.push(changeShard(map, after[0] + suffix, after[1], 1))
+}
+
+function changeShard(map: KvMap, shard: Hex, amount: number, rows: number): Write {
+  const key = bytesOf(shard)
+  const value = map.get(key) ?? new ArrayBuffer(16)
+  const numbers = new Float64Array(value)
+  numbers[0] += amount
+  numbers[1] += rows
+  if (Math.abs(numbers[0]) > SHARD_MAX) {
+    throw new Invalid(`A part of a sum would pass ±${SHARD_MAX}, and could lose digits. Use a larger unit.`)
+  }
+  return { map, key, value: numbers[1] === 0 ? undefined : value }
+}

@@ -1,0 +1,71 @@
+// Writes of rows. All that can fail comes before the first write to the store, so a handler may catch any error.
+import { exactJSON } from './checks'
+import { type Definition, INDEX, type IndexShare, type Share, type SumShare } from './definition'
+import { Conflict, refuseNewer } from './errors'
+import { checkUnique, planEntries } from './indexes'
+import { checkKeySize } from './keys'
+import { envelopeOf, pack, type Shares, sameShare, sharesOf } from './row'
+import { loadState, type State, saveState, verifyRow } from './state'
+import { applyWrites, bytesOf, type Hex, type Write } from './store'
+import { planShards } from './sums'
+
+export function writeRow(table: Definition, input: unknown, mode: 'insert' | 'put'): unknown {
+  const json = exactJSON(table.validate(input))
+  const row = JSON.parse(json)
+  const key = table.keyOf(row)
+  const shares = sharesOf(table, row)
+
+  const keyBytes = bytesOf(key)
+  const old = table.rows.get(keyBytes)
+  if (old && mode === 'insert') throw new Conflict('A row with this key exists already.')
+  if (!old) checkKeySize(key) // Other code may have stored longer keys.
+  const state = loadState(table)
+  const before = old ? sharesToRemove(table, state, keyBytes, old) : {}
+  checkUnique(table, state, before, shares)
+
+  const value = state.plain ? ccf.strToBuf(json) : pack({ version: table.version, shares }, json)
+  replaceRow(table, { key, keyBytes, value, before, after: shares })
+  saveState(table, state)
+  return row
+}
+
+export function deleteRow(table: Definition, key: Hex): boolean {
+  const keyBytes = bytesOf(key)
+  const old = table.rows.get(keyBytes)
+  if (!old) return false
+  const state = loadState(table)
+  const before = sharesToRemove(table, state, keyBytes, old)
+  replaceRow(table, { key, keyBytes, value: undefined, before, after: {} })
+  saveState(table, state)
+  return true
+}
+
+function sharesToRemove(table: Definition, state: State, key: ArrayBuffer, old: ArrayBuffer): Shares {
+  const { version, shares } = envelopeOf(old)
+  refuseNewer(version, table.version)
+  verifyRow(table, state, key, old)
+  return shares
+}
+
+interface Replacement {
+  key: Hex
+  keyBytes: ArrayBuffer
+  value: ArrayBuffer | undefined
+  before: Shares
+  after: Shares
+}
+
+/** Stores or deletes a row, and exchanges its shares, also in views that the code does not know. */
+export function replaceRow(table: Definition, { key, keyBytes, value, before, after }: Replacement): void {
+  const writes: Write[] = [{ map: table.rows, key: keyBytes, value }]
+  const exchange = (id: string, was: Share | undefined, is: Share | undefined) => {
+    if (sameShare(was, is)) return
+    if (id.startsWith(INDEX)) planEntries(writes, table.mapOf(id), key, keyBytes, was as IndexShare, is as IndexShare)
+    else planShards(writes, table.mapOf(id), keyBytes, was as SumShare, is as SumShare)
+  }
+  for (const id in after) exchange(id, before[id], after[id])
+  for (const id in before) {
+    if (!(id in after)) exchange(id, before[id], undefined)
+  }
+  applyWrites(writes)
+}
