@@ -32,6 +32,7 @@ type Result struct {
 	dir        string            // "" for a bundle from a file
 	loaded     []string          // absolute paths of the files that were read, with those of packages
 	redirected map[string]string // see noteImports
+	builtIns   map[string]string // the dependencies that the build itself adds, with version and digest
 }
 
 // Build reads the application in dir: app.json, src/**, and the packages in node_modules
@@ -83,15 +84,12 @@ func Build(dir string) (*Result, error) {
 		res.Warnings = append(res.Warnings, messageFault(w).String())
 	}
 	res.Warnings = append(res.Warnings, b.unknownCalls(meta)...)
-	res.Warnings = slices.Concat(res.Warnings, unknown, feedWarnings(metadata, "app.json"), unhonouredSettings(dir))
+	res.Warnings = slices.Concat(res.Warnings, unknown, feedWarnings(metadata, "app.json"), unhonouredSettings(dir), b.unreachedJobs(meta))
 	name := moduleName
 	if res.Packed {
 		name = func(file string) string { return file }
 	}
 	if metadata, err = b.renameModules(metadata, name); err != nil {
-		return nil, err
-	}
-	if metadata, err = spreadSettings(metadata); err != nil {
 		return nil, err
 	}
 	var modules []Module
@@ -106,15 +104,26 @@ func Build(dir string) (*Result, error) {
 	res.Bundle = &Bundle{Metadata: metadata, Modules: modules}
 	b.inputs.noteImports(meta)
 	res.dir, res.loaded, res.redirected = dir, sortedKeys(b.inputs.loaded), b.inputs.redirected
+	entries := map[string]bool{}
+	for _, file := range b.entries {
+		entries[name(file)] = true
+	}
+	res.builtIns = map[string]string{}
+	if meta.importsDB() {
+		if err := res.addDB(entries); err != nil {
+			return nil, err
+		}
+	}
+	res.Bundle.Metadata, err = spreadSettings(res.Bundle.Metadata)
+	if err != nil {
+		return nil, err
+	}
 	res.addLines()
 	asRun := b.options()
 	if res.Packed { // no name is replaced, and no call is dropped
 		asRun.Define, asRun.IgnoreAnnotations = map[string]string{}, true
 	}
-	needs, entries := findNeeds(asRun, meta), map[string]bool{}
-	for _, file := range b.entries {
-		entries[name(file)] = true
-	}
+	needs := findNeeds(asRun, meta)
 	res.Warnings = append(res.Warnings, needs.warnings...)
 	if res.Bundle.Modules, err = needs.addTo(res.Bundle.Modules, entries); err != nil {
 		return nil, err
@@ -203,7 +212,7 @@ func (b *builder) options() api.BuildOptions {
 	o := forNodes(b.dir)
 	o.EntryPointsAdvanced, o.Outdir, o.ChunkNames = points, "out", "shared/[name]-[hash]"
 	o.Splitting = len(points) > 1 // else import() needs no module that each request would compile
-	o.Plugins = []api.Plugin{builtIn(fetchAPI, fetchSource), b.inputs.plugin(), browserScripts(b.dir, &b.inputs), {Name: "tables", Setup: b.resolveLikeTables}, asSaved}
+	o.Plugins = []api.Plugin{builtIn(fetchAPI, fetchSource), dbAsModule, b.inputs.plugin(), browserScripts(b.dir, &b.inputs), {Name: "tables", Setup: b.resolveLikeTables}, asSaved}
 	return o
 }
 
@@ -293,7 +302,7 @@ type metafile struct {
 
 // transformed says whether the bundle must hold esbuild's output.
 func (b *builder) transformed(meta metafile) bool {
-	if b.inexact {
+	if b.inexact || meta.importsDB() {
 		return true
 	}
 	for file := range meta.Inputs {

@@ -69,6 +69,7 @@ func (r *Result) Source(ctx context.Context) (s *appsource.Source, outside strin
 	if !r.Packed {
 		settings = settingsOf(own)
 		maps.Copy(dependencies, r.redirected)
+		maps.Copy(dependencies, r.builtIns)
 	}
 	git := findCheckout(ctx, r.dir)
 	files, tracked, published := map[string]string{}, map[string]string{}, map[string]bool{}

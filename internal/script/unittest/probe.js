@@ -5,7 +5,7 @@ export async function probe(request) {
   const found = { exports: {} };
   // Only a read depends on the store. Many modules take their tables' handles while they load.
   const handles = Object.getPrototypeOf(ccf.kv.any);
-  for (const name of ["get", "has", "forEach", "getVersionOfPreviousWrite", "size"]) {
+  for (const name of ["get", "has", "forEach", "range", "getVersionOfPreviousWrite", "size"]) {
     const property = Object.getOwnPropertyDescriptor(handles, name);
     const part = property.get ? "get" : "value";
     const read = property[part];
