@@ -84,7 +84,7 @@ func readSuccess(in *bufio.Reader, r Request) error {
 	if err != nil {
 		return &UnansweredError{Method: method, URL: r.Path, Err: err}
 	}
-	resp, err := readResponse(response, method, r.Path)
+	resp, err := readResponse(response, method, r.Path, r.BodyMax)
 	if err != nil {
 		return err
 	}

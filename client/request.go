@@ -48,6 +48,11 @@ type Request struct {
 	Header http.Header
 	Body   []byte
 	Wait   Wait
+	// BodyMax lowers the maximum size of the response's body, in bytes; 0 for DefaultBodyMax.
+	BodyMax int
+	// IgnoreLocation is for callers who do not trust the application. After a redirect, the request
+	// goes only to the primary that the node itself names. The primary's own redirect is the response.
+	IgnoreLocation bool
 }
 
 // Response is the response of the service.
@@ -73,7 +78,7 @@ type Response struct {
 // ErrTooManyRedirects is the error for a request that was redirected too often.
 var ErrTooManyRedirects = errors.New("too many redirects")
 
-// ErrTooLarge is the error for a response body larger than DefaultBodyMax.
+// ErrTooLarge is the error for a response body larger than Request.BodyMax.
 var ErrTooLarge = errors.New("response body too large")
 
 // errNotSent means that no part of a request was sent.
@@ -170,14 +175,15 @@ func (c *Client) follow(ctx context.Context, r Request) (*Response, error) {
 	}
 	for range redirectsMax + 1 {
 		resp, err := c.once(ctx, r, target.String())
-		if err == nil && notForwarded(resp) {
+		needsPrimary := err == nil && (notForwarded(resp) || r.IgnoreLocation && isRedirect(resp))
+		if needsPrimary {
 			if next := c.primary(ctx, target); next != "" && next != target.Host {
 				c.primaryAt.Store(&next)
 				target = at(next, target)
 				continue
 			}
 		}
-		if err != nil || notForwarded(resp) {
+		if err != nil || needsPrimary {
 			if moved != nil && target.Host == *moved {
 				// The primary may have changed, and the first node knows the new one.
 				c.primaryAt.CompareAndSwap(moved, nil)
@@ -193,13 +199,10 @@ func (c *Client) follow(ctx context.Context, r Request) (*Response, error) {
 			}
 			return resp, err
 		}
-		location := resp.Header.Get("location")
-		if location == "" || resp.Status != http.StatusTemporaryRedirect && resp.Status != http.StatusPermanentRedirect {
+		if !isRedirect(resp) {
 			return resp, nil
 		}
-		if resp.TxStatus != "" && !resp.WroteNothing {
-			return resp, nil // a handler has written, and its response is a redirect
-		}
+		location := resp.Header.Get("location")
 		// The target must be another node of the service: its certificate must be signed by
 		// the same service.
 		if target, err = target.Parse(location); err != nil {
@@ -239,6 +242,14 @@ func at(host string, u *url.URL) *url.URL {
 // describe the node itself.
 func seesWrites(path string) bool {
 	return !strings.HasPrefix(path, "/node/") || path == "/node/commit" || path == "/node/tx"
+}
+
+// isRedirect reports whether a response sends its request to another address. That of a handler which has
+// written does not: the request has had its effect.
+func isRedirect(resp *Response) bool {
+	redirects := resp.Status == http.StatusTemporaryRedirect || resp.Status == http.StatusPermanentRedirect
+	hasWritten := resp.TxStatus != "" && !resp.WroteNothing
+	return redirects && resp.Header.Get("location") != "" && !hasWritten
 }
 
 // notForwarded reports whether a node refused a request because only the primary can respond to
@@ -316,16 +327,17 @@ func (c *Client) once(ctx context.Context, r Request, target string) (*Response,
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", errNotSent, err)
 	}
-	return readResponse(response, method, target)
+	return readResponse(response, method, target, r.BodyMax)
 }
 
-func readResponse(response *http.Response, method, target string) (*Response, error) {
+func readResponse(response *http.Response, method, target string, bodyMax int) (*Response, error) {
 	defer response.Body.Close()
-	body, err := io.ReadAll(io.LimitReader(response.Body, DefaultBodyMax+1))
+	bodyMax = min(cmp.Or(bodyMax, DefaultBodyMax), DefaultBodyMax)
+	body, err := io.ReadAll(io.LimitReader(response.Body, int64(bodyMax)+1))
 	if err != nil {
 		return nil, &UnansweredError{Method: method, URL: target, Err: err}
 	}
-	if len(body) > DefaultBodyMax {
+	if len(body) > bodyMax {
 		return nil, ErrTooLarge
 	}
 	resp := &Response{
