@@ -235,6 +235,23 @@ func BenchmarkRange100(b *testing.B) {
 	})
 }
 
+// BenchmarkTxPutRange writes one key, and then reads ten from there on.
+func BenchmarkTxPutRange(b *testing.B) {
+	sizes(b, func(b *testing.B, s *benchStore, n int) {
+		for i := range b.N {
+			tx := s.Begin()
+			key := setKey(s.key, scramble(i)%n)
+			tx.Put("records", key, key)
+			left := 10
+			tx.Range("records", key, nil, func(_, _ []byte) bool {
+				left--
+				return left > 0
+			})
+			tx.Release()
+		}
+	})
+}
+
 // BenchmarkRollback10 undoes ten transactions of one key each; the time
 // includes committing them.
 func BenchmarkRollback10(b *testing.B) {

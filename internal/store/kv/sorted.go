@@ -1,5 +1,10 @@
 package kv
 
+import (
+	"bytes"
+	"slices"
+)
+
 // sortedWrites is a copy of an overlay in a table of its own, for walks. The table keeps the keys
 // in order, and its versions hide later writes from a running walk. A transaction that does not
 // walk over a map after writing to it makes no such copy.
@@ -10,6 +15,28 @@ type sortedWrites struct {
 	stale     []int // positions of those that were written again since
 	shortcuts map[shortcutStart]shortcut
 }
+
+// cursor returns the rows that the writes so far have set in a span.
+func (o *overlay) cursor(s span, d direction) cursor {
+	if len(o.items) > smallOverlay || slices.ContainsFunc(o.items, own.large) {
+		sorted := o.sort()
+		return cursor{table: sorted.table, rest: scan{s, d, sorted.stamp}}
+	}
+	// To sort a few small writes for each walk costs less than to make a table.
+	var rows []row
+	for _, w := range o.items {
+		if !w.remove && s.has(w.key) {
+			rows = append(rows, row{pair: newPair(w.key, w.value)})
+		}
+	}
+	slices.SortFunc(rows, func(a, b row) int { return int(d) * bytes.Compare(a.key(), b.key()) })
+	return cursor{batch: rows}
+}
+
+// smallWrite is the number of bytes up to which a write may be copied for each walk.
+const smallWrite = 512
+
+func (w own) large() bool { return len(w.key)+len(w.value) > smallWrite }
 
 // sort brings the sorted copy up to date. Its cost depends on the writes since the last call.
 func (o *overlay) sort() *sortedWrites {

@@ -26,8 +26,7 @@ type shortcutStart struct {
 func (tx *Tx) newWalk(m *txMap, s span, d direction) walk {
 	w := walk{stored: cursor{table: m.table, rest: scan{s, d, tx.place.stamp}}}
 	if m.own != nil {
-		sorted := m.own.sort()
-		w.written = cursor{table: sorted.table, rest: scan{s, d, sorted.stamp}}
+		w.written = m.own.cursor(s, d)
 		w.own, w.keys = m.own, len(m.own.items)
 	}
 	return w
@@ -51,7 +50,10 @@ func (w *walk) next() *row {
 
 // skipCovered moves to the next row of the snapshot that is not covered, and returns it or nil.
 func (w *walk) skipCovered() *row {
-	sorted := w.own.sorted
+	var shortcuts map[shortcutStart]shortcut // a few writes need none
+	if w.own.sorted != nil {
+		shortcuts = w.own.sorted.shortcuts
+	}
 	var passed []shortcutStart
 	var last []byte
 	r := w.stored.peek()
@@ -62,14 +64,14 @@ func (w *walk) skipCovered() *row {
 		}
 		passed = append(passed, start)
 		last = r.key()
-		if known, ok := sorted.shortcuts[start]; ok && known.keys <= w.keys {
+		if known, ok := shortcuts[start]; ok && known.keys <= w.keys {
 			last = known.last
 		}
 		w.stored.skipThrough(last)
 	}
-	if len(passed) > 1 {
+	if len(passed) > 1 && shortcuts != nil {
 		for _, start := range passed {
-			sorted.shortcuts[start] = shortcut{last, w.keys}
+			shortcuts[start] = shortcut{last, w.keys}
 		}
 	}
 	return r
