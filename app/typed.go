@@ -17,16 +17,19 @@ type Codec[T any] struct {
 // StringCodec stores the text itself (CCF: include/ccf/kv/serialisers, "blit").
 func StringCodec() Codec[string] {
 	return Codec[string]{
-		Encode: func(s string) ([]byte, error) { return []byte(s), nil },
+		Encode: encodeString,
 		Decode: func(b []byte) (string, error) { return string(b), nil },
 	}
 }
 
+func encodeString(s string) ([]byte, error) { return []byte(s), nil }
+
 // BytesCodec stores the bytes themselves, copying both ways.
 func BytesCodec() Codec[[]byte] {
-	clone := func(b []byte) ([]byte, error) { return append([]byte{}, b...), nil }
-	return Codec[[]byte]{Encode: clone, Decode: clone}
+	return Codec[[]byte]{Encode: cloneBytes, Decode: cloneBytes}
 }
+
+func cloneBytes(b []byte) ([]byte, error) { return append([]byte{}, b...), nil }
 
 // Uint64Codec stores 8 bytes, little-endian, as CCF does for native integers;
 // the order of such keys is not numeric.
@@ -61,11 +64,12 @@ type Map[K, V any] struct {
 	name   string
 	keys   Codec[K]
 	values Codec[V]
+	sorted bool // see Sorted
 }
 
 // MapOf names a map whose keys and values are stored in the usual way for
-// their types: string and []byte unchanged, uint64 as 8 bytes, any other type as JSON. A map
-// whose name starts with "public:" is readable in the ledger.
+// their types: string and []byte unchanged, uint64 as 8 bytes, Tuple with TupleCodec, any other
+// type as JSON. A map whose name starts with "public:" is readable in the ledger.
 func MapOf[K, V any](name string) Map[K, V] {
 	return MapWith(name, codecFor[K](), codecFor[V]())
 }
@@ -76,7 +80,7 @@ func MapWith[K, V any](name string, keys Codec[K], values Codec[V]) Map[K, V] {
 }
 
 func codecFor[T any]() Codec[T] {
-	for _, known := range []any{StringCodec(), BytesCodec(), Uint64Codec()} {
+	for _, known := range []any{StringCodec(), BytesCodec(), Uint64Codec(), TupleCodec()} {
 		if c, ok := known.(Codec[T]); ok {
 			return c
 		}
@@ -140,8 +144,11 @@ func (m Map[K, V]) ForEach(r Reader, visit func(key K, value V) bool) error {
 	return m.each(visit, func(raw func(k, v []byte) bool) { r.ForEach(m.name, raw) })
 }
 
-// Range visits the keys with from <= key < to, in the order of the stored bytes. For strings
-// this is the order of their bytes; for most other types the order has no meaning.
+// Range visits the keys with from <= key < to, in the order of the stored bytes.
+//
+// That is the order of the keys only for strings, bytes and tuples. With other types, Range visits
+// wrong keys without an error: with uint64 keys, the range from 200 to 300 is empty. Prefer List,
+// which refuses such a map.
 func (m Map[K, V]) Range(r Reader, from, to K, visit func(key K, value V) bool) error {
 	lo, err := m.key(from)
 	if err != nil {
@@ -157,12 +164,7 @@ func (m Map[K, V]) Range(r Reader, from, to K, visit func(key K, value V) bool) 
 func (m Map[K, V]) each(visit func(key K, value V) bool, walk func(func(k, v []byte) bool)) error {
 	var failed error
 	walk(func(k, v []byte) bool {
-		key, err := m.keys.Decode(k)
-		if err != nil {
-			failed = fmt.Errorf("decode key of map %s: %w", m.name, err)
-			return false
-		}
-		value, err := m.value(v)
+		key, value, err := m.decode(k, v)
 		if err != nil {
 			failed = err
 			return false
@@ -207,6 +209,10 @@ func (m Map[K, V]) key(key K) ([]byte, error) {
 		return nil, fmt.Errorf("encode key for map %s: %w", m.name, err)
 	}
 	return k, nil
+}
+
+func (m Map[K, V]) decode(k, v []byte) (key K, value V, err error) {
+	return m.Change(Write{Key: k, Value: v})
 }
 
 func (m Map[K, V]) value(b []byte) (V, error) {
