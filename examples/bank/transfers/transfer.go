@@ -110,9 +110,9 @@ type statement struct {
 // list returns the transfers after a number, for everybody.
 func list(c *app.Context, in page) (statement, error) {
 	out := statement{Partners: partners.Len(c.Tx())}
-	err := settled.Range(c.Tx(), key(in.After+1), key(in.After+101), func(_ string, o claim) bool {
-		out.Total += o.Amount
-		return true
-	})
+	next, err := settled.List(c.Tx(), app.ListOptions[string]{From: new(key(in.After + 1)), Limit: 100})
+	for _, item := range next.Items {
+		out.Total += item.Value.Amount
+	}
 	return out, err
 }
