@@ -40,7 +40,7 @@ func unindented(text string) string {
 // is compiled and tested.
 func TestCodeInDocsMatchesTheExamples(t *testing.T) {
 	var code strings.Builder
-	for _, pattern := range []string{outsider + "/go.mod", outsider + "/*.go", outsider + "/*/*.go", "examples/logging/logapp/*.go", "client/example_test.go"} {
+	for _, pattern := range []string{outsider + "/go.mod", outsider + "/*.go", outsider + "/*/*.go", "examples/logging/logapp/*.go", "client/example_test.go", "app/example_list_test.go"} {
 		names, err := fs.Glob(os.DirFS(inRepo(".")), pattern)
 		if err != nil || len(names) == 0 {
 			t.Fatalf("%s: got %v, want at least one file", pattern, err)
