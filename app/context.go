@@ -1,16 +1,12 @@
 package app
 
 import (
-	"bytes"
 	"context"
-	"encoding/json"
 	"net/url"
 	"strings"
 	"time"
-	"unicode/utf8"
 
 	"synod"
-	"synod/internal/base/textfile"
 )
 
 // Context is one attempt to respond to a request. It has the request, the caller, the
@@ -86,33 +82,6 @@ func (c *Context) RawPath(name string) string {
 
 // Query returns the first value of a query parameter, and whether the parameter is present.
 func (c *Context) Query(name string) (string, bool) { return c.Request.QueryValue(name) }
-
-// Decode reads the body as JSON into v. An empty body means {}. Data after
-// the value, and text that is not UTF-8, are refused; unknown fields are ignored, as CCF does. The error is
-// 400 InvalidInput.
-func (c *Context) Decode(v any) error {
-	body := c.Request.Body
-	if len(body) == 0 {
-		body = []byte("{}")
-	}
-	if !utf8.Valid(body) { // encoding/json would replace the characters
-		return synod.Errorf(400, synod.CodeInvalidInput, "The request body is not UTF-8. Save or send it as UTF-8.")
-	}
-	err := json.Unmarshal(body, v)
-	if err == nil && textfile.LoneSurrogate(body) != "" {
-		return synod.Errorf(400, synod.CodeInvalidInput, `The request body has half a surrogate pair (\ud800 to \udfff), which is not UTF-8 text.`)
-	}
-	if err == nil {
-		return nil
-	}
-	if !json.Valid(body) {
-		// A decoder stops after the first value, and so tells the two faults apart.
-		if err = json.NewDecoder(bytes.NewReader(body)).Decode(v); err == nil {
-			return synod.Errorf(400, synod.CodeInvalidInput, "The request body has data after its JSON value.")
-		}
-	}
-	return synod.Errorf(400, synod.CodeInvalidInput, "The request body does not have the JSON form of this endpoint: %s", err)
-}
 
 // Status sets the HTTP status; the default is 200, or 204 without a body.
 func (c *Context) Status(code int) { c.resp.Status = code }

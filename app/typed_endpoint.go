@@ -141,16 +141,17 @@ func (in *input) read(c *Context, v any) error {
 }
 
 func (in *input) readBody(c *Context, v any) error {
-	body, value := c.Request.Body, reflect.ValueOf(v).Elem()
+	body, err := c.jsonBody()
+	if err != nil {
+		return err
+	}
+	value := reflect.ValueOf(v).Elem()
 	if in.flat.read(body, value) {
 		return nil
 	}
 	value.SetZero()
-	if err := c.Decode(v); err != nil {
+	if err := decodeBody(body, v); err != nil {
 		return err
-	}
-	if len(body) == 0 {
-		body = []byte("{}")
 	}
 	return required(in.body, "", body, nestingMax)
 }

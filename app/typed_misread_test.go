@@ -31,6 +31,10 @@ func TestTypedReadsNothingAsSomethingElse(t *testing.T) {
 		{"a", "", `{"amount":1,"AMOUNT":9}`, "'amount' appears twice"},
 		{"a", "", "{\"amount\":1,\"note\":\"J\xf6rg\"}", "not UTF-8"},
 		{"a", "", `{"amount":1,"note":"\ud83d"}`, "half a surrogate pair"},
+		{"a", "", "\uFEFF" + `{"amount":1}`, ""},
+		{"a", "", "\uFEFF" + `{"amount":1,"amount":9}`, "'amount' appears twice"},
+		{"a", "", "\xff\xfe{\x00}\x00", "Missing required field 'amount'"},
+		{"a", "", "{\x00}\x00", "UTF-16 without a byte-order mark"},
 		{"a", "tag=J%F6rg", `{"amount":1}`, "parameter 'tag' is not UTF-8"},
 		{"J%F6rg", "", `{"amount":1}`, "'account' in the path is not UTF-8"},
 	} {

@@ -192,6 +192,8 @@ func TestBadInputNamesItsCauseAndWritesNothing(t *testing.T) {
 	f.admin.Get("/collections" + v).ExpectBody(`{"collections":[]}`)
 	f.admin.Get("/transactions/current"+v).ExpectError(404, synod.CodeResourceNotFound)
 	f.admin.Post("/transactions?api-version=2022-05-13", "\uFEFF"+good+"\r\n").ExpectBody(`{"collectionId":"subledger:0"}`)
+	utf16 := "\xfe\xff\x00" + strings.Join(strings.Split(good, ""), "\x00")
+	f.admin.Post("/transactions"+v+"&waitForCommit=true", utf16).Expect(200)
 	f.ready("/transactions/2.1"+v).ExpectError(404, synod.CodeResourceNotFound)
 	f.admin.Get("/transactions"+v+"&fromTransactionId=2.2&toTransactionId=2.1").ExpectError(400, query)
 	f.admin.Get("/transactions"+v+"&tags=a").ExpectError(400, query)

@@ -1,7 +1,6 @@
 package ledgerapp
 
 import (
-	"bytes"
 	"crypto/rand"
 	"encoding/json"
 	"reflect"
@@ -11,6 +10,7 @@ import (
 
 	"synod"
 	"synod/app"
+	"synod/internal/base/textfile"
 	"synod/internal/ledgerapp/wire"
 )
 
@@ -77,7 +77,9 @@ func checkQuery(c *app.Context, known []string) error {
 func intercept(original *app.Request, next func(*app.Request) *app.Response) *app.Response {
 	req := *original
 	req.Query = decodeLink(req.Query)
-	req.Body = bytes.TrimPrefix(req.Body, []byte("\uFEFF"))
+	if text, err := textfile.JSONBody(req.Body); err == nil { // else the endpoint refuses it
+		req.Body = text
+	}
 	wait, _ := req.QueryValue("waitForCommit")
 	waits := wait == "true" && req.Method == "POST"
 	if waits {

@@ -131,6 +131,9 @@ func sentenceOf(err error) string { return strings.ToUpper(err.Error()[:1]) + er
 func read[T any](r *http.Request) (v T, err error) {
 	body, err := io.ReadAll(r.Body)
 	if err == nil {
+		body, err = textfile.JSONBody(body)
+	}
+	if err == nil {
 		_, err = textfile.CheckKeys(body, &v)
 	}
 	if err == nil {

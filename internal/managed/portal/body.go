@@ -16,6 +16,10 @@ func decode(w http.ResponseWriter, r *http.Request, limit int64, v any) error {
 	if err != nil {
 		return err
 	}
+	body, err = textfile.JSONBody(body)
+	if err != nil {
+		return err
+	}
 	return textfile.UnmarshalUnique(body, v)
 }
 

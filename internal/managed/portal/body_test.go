@@ -20,3 +20,8 @@ func TestBodyWithAKeyTwiceIsRefused(t *testing.T) {
 		s.want(http.StatusBadRequest, "POST", "/portal/v1/"+path, body+" {}", headers...)
 	}
 }
+
+func TestBodyWithAByteOrderMarkIsRead(t *testing.T) {
+	s := newService(t, nil)
+	s.want(http.StatusUnauthorized, "POST", "/portal/v1/session", "\uFEFF"+`{"token":"wrong"}`, "Origin", s.url, "Content-Type", "application/json")
+}

@@ -145,7 +145,8 @@ func TestClassicAPITakesSharesOnlyDuringRecovery(t *testing.T) {
 	s.unsigned(m[0], "GET", "/recovery_share", "").is(t, 200, `{"encrypted_share":"AQID"}`)
 	s.unsigned(m[1], "GET", "/recovery_share", "").is(t, 404, "ResourceNotFound")
 	s.unsigned(m[0], "POST", "/recovery_share", "").is(t, 400, "InvalidInput")
-	s.unsigned(m[0], "POST", "/recovery_share", share).is(t, 200, `{"message":"1/2 recovery shares successfully submitted"}`)
+	s.classic(m[0], "/recovery_share", "recovery_share", "", "\uFEFF"+share).is(t, 400, "InvalidInput")
+	s.unsigned(m[0], "POST", "/recovery_share", "\uFEFF"+share).is(t, 200, `{"message":"1/2 recovery shares successfully submitted"}`)
 	s.classic(m[1], "/recovery_share", "recovery_share", "", share).
 		is(t, 200, `{"message":"2/2 recovery shares successfully submitted\nEnd of recovery procedure initiated"}`)
 	s.node.reading = true

@@ -73,7 +73,14 @@ func signedJSON(c *app.Context, v any) error {
 	if c.Caller.COSE != nil {
 		what, payload = "signed payload", c.Caller.COSE.Content
 	}
-	if err := textfile.Unmarshal(payload, v); err != nil {
+	text, err := textfile.JSONBody(payload)
+	if err == nil && c.Caller.COSE != nil && !bytes.Equal(text, payload) {
+		err = errMarked // auditors read the signed bytes as they are
+	}
+	if err == nil {
+		err = textfile.Unmarshal(text, v)
+	}
+	if err != nil {
 		return synod.Errorf(400, synod.CodeInvalidInput, "The %s does not have the JSON form of this endpoint: %s", what, err)
 	}
 	return nil

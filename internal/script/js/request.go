@@ -10,6 +10,7 @@ import (
 	"unicode/utf8"
 
 	"synod/app"
+	"synod/internal/base/textfile"
 )
 
 // requestOps read the current request
@@ -39,11 +40,7 @@ var requestOps = []hostOp{
 		return owned(v.newBuffer(who.COSE.Content))
 	}},
 	bodyOp("text", func(v *vm, body []byte) value { return v.newString(bytesAsString(body)) }),
-	bodyOp("json", func(v *vm, body []byte) value {
-		parsed := v.parseJSON(bytesAsString(body), v.body)
-		v.call.notJSON = isException(parsed)
-		return parsed
-	}),
+	bodyOp("json", (*vm).parseBody),
 	bodyOp("arrayBuffer", func(v *vm, body []byte) value { return v.newBuffer(body) }),
 }
 
@@ -81,12 +78,33 @@ func (v *vm) newRequest() value {
 	return r
 }
 
-const syntaxErrorPrefix = "SyntaxError: "
+const (
+	syntaxErrorPrefix = "SyntaxError: "
+	wrongEncoding     = "wrong encoding in "
+)
+
+// parseBody is request.body.json(). Only this function drops a byte-order mark: scripts may store or
+// verify what text() and arrayBuffer() return.
+func (v *vm) parseBody(body []byte) value {
+	text, err := textfile.JSONBody(body)
+	if err != nil {
+		v.call.notJSON = true
+		thrown, _ := v.throw(syntaxError, wrongEncoding+"%s", err)
+		return thrown
+	}
+	parsed := v.parseJSON(bytesAsString(text), v.body)
+	v.call.notJSON = isException(parsed)
+	return parsed
+}
 
 // isOfBody reports whether an exception is the one of request.body.json(), and not one that a handler has
 // thrown in its place.
 func isOfBody(x *Exception) bool {
-	return !x.Timeout && strings.HasPrefix(x.Reason, syntaxErrorPrefix) && strings.HasPrefix(x.Trace, "    at <body>")
+	message, isSyntax := strings.CutPrefix(x.Reason, syntaxErrorPrefix)
+	if x.Timeout || !isSyntax {
+		return false
+	}
+	return strings.HasPrefix(x.Trace, "    at <body>") || strings.HasPrefix(message, wrongEncoding)
 }
 
 func bodyOp(name string, read func(*vm, []byte) value) hostOp {
