@@ -27,6 +27,7 @@ type http1 struct {
 	out     []byte
 	in      incoming // the request that is arriving
 	grown   int64    // memory of buf that counts in the session's account
+	probed  int      // bytes of the next response that left has sent
 	closing bool     // the response has announced the end of the session
 	// judge asks the Handler about a request whose client has not sent the body yet. It is
 	// nil if the Handler is not a Judge.
@@ -49,6 +50,7 @@ func (c *conn) serveHTTP1(ctx context.Context, h Handler) {
 		}
 		return
 	}
+	c.session.Left = s.left
 	if judge, ok := h.(Judge); ok {
 		s.judge = func(r *app.Request) *app.Response { return judge.Refuses(ctx, &c.session, r) }
 	}
@@ -336,7 +338,7 @@ func (s *http1) respond(method string, resp *app.Response) error {
 	head, body := appendHead(s.out[:0], method, resp, s.persistence(resp))
 	first := min(len(body), max(0, bufferMax-len(head)))
 	head = append(head, body[:first]...)
-	err := s.write(head, false)
+	err := s.writeHead(head, false)
 	if err == nil && first < len(body) {
 		err = s.write(body[first:], false)
 	}

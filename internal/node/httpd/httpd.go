@@ -115,6 +115,9 @@ type Session struct {
 	// Gone reports whether the client has closed the connection. It is nil if the context of
 	// a request ends in this case, as with HTTP/2.
 	Gone func() bool
+	// Left is like Gone, but false for a client that has only closed its sending side and still waits.
+	// It can take several calls to find that out. Any one goroutine may call it while Serve runs.
+	Left func() bool
 	// State belongs to the Handler.
 	State any
 	// Account counts the session's part of the node's budget; may be nil.

@@ -41,7 +41,7 @@ func appendHead(dst []byte, method string, resp *app.Response, connection string
 }
 
 func appendStatus(dst []byte, status int) []byte {
-	dst = append(dst, "HTTP/1.1 "...)
+	dst = append(dst, statusPrefix...)
 	dst = strconv.AppendInt(dst, int64(status), 10)
 	dst = append(dst, ' ')
 	dst = append(dst, http.StatusText(status)...)

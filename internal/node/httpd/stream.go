@@ -44,7 +44,7 @@ func (s *http1) stream(ctx context.Context, method string, resp *app.Response) e
 	default:
 		head = appendField(head, "connection", "close")
 	}
-	if err := s.write(append(head, "\r\n"...), true); err != nil || method == http.MethodHead {
+	if err := s.writeHead(append(head, "\r\n"...), true); err != nil || method == http.MethodHead {
 		return err
 	}
 	left := resp.Length
