@@ -1,6 +1,10 @@
 package kv
 
-import "bytes"
+import (
+	"bytes"
+	"maps"
+	"slices"
+)
 
 // A keyRead is one key that a transaction read. It has the cell if the key was present, and
 // otherwise the key. A cell stays valid as long as the snapshot is pinned.
@@ -31,6 +35,18 @@ func (tx *Tx) recordKey(m *txMap, cell uint32, key []byte) {
 	tx.reads = append(tx.reads, r)
 }
 
+// MapsRead returns the names of the maps on which the transaction can have a conflict.
+func (tx *Tx) MapsRead() []string {
+	names := map[string]bool{}
+	for _, r := range tx.reads {
+		names[tx.maps[r.of].name] = true
+	}
+	for _, r := range tx.ranges {
+		names[tx.maps[r.of].name] = true
+	}
+	return slices.Collect(maps.Keys(names))
+}
+
 // Check returns a *ConflictError if a value that the transaction read has changed since its
 // snapshot, and nil otherwise. It returns ErrConflict for a transaction that has read something
 // and was already released. Only the writer calls Check.
@@ -48,8 +64,9 @@ func (s *Store) Check(tx *Tx) error {
 		return nil
 	}
 	for _, r := range tx.reads {
-		if s.keyChanged(tx, r) {
-			return &ConflictError{Map: tx.maps[r.of].name}
+		cell := s.changedCell(tx, r)
+		if cell != 0 {
+			return &ConflictError{Map: tx.maps[r.of].name, cell: cell}
 		}
 	}
 	return s.checkRanges(tx)
@@ -67,16 +84,20 @@ func (s *Store) writtenSince(m *txMap, stamp uint64) *table {
 	return t
 }
 
-func (s *Store) keyChanged(tx *Tx, r keyRead) bool {
+// changedCell returns the cell of a key that has changed since it was read, and otherwise 0.
+func (s *Store) changedCell(tx *Tx, r keyRead) uint32 {
 	t := s.writtenSince(&tx.maps[r.of], tx.place.stamp)
 	if t == nil {
-		return false
+		return 0
 	}
 	id := r.cell
 	if id == 0 {
 		if id = t.find(tx.absent[r.absent]); id == 0 {
-			return false
+			return 0
 		}
 	}
-	return t.cells.at(id).stamp > tx.place.stamp
+	if t.cells.at(id).stamp <= tx.place.stamp {
+		return 0
+	}
+	return id
 }

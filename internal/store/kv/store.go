@@ -23,7 +23,10 @@ var (
 
 // ConflictError is an ErrConflict that knows where the changed value is. Its text does not have
 // the map's name, which can be private.
-type ConflictError struct{ Map string }
+type ConflictError struct {
+	Map  string
+	cell uint32 // makes conflicts on one key equal, and on two keys different; 0 for a range
+}
 
 // Error returns the text of ErrConflict.
 func (*ConflictError) Error() string { return ErrConflict.Error() }
