@@ -34,6 +34,7 @@ type Context struct {
 	present     Present // see SetPresent
 	asksOnly    bool    // see AskOnly
 	provisional bool
+	script      scriptTime
 	cause       error // see SetCause
 }
 

@@ -100,7 +100,8 @@ func (s *Service) start(a *app.App, o *setup) error {
 	s.t.Cleanup(s.host.Close)
 	s.front, err = frontend.New(frontend.Config{
 		Replica: s.replica, Store: s.store, Receipt: s.host.Receipt, Node: s.host, Logger: log, Now: s.Now,
-		Mounts: []frontend.Mount{{Prefix: "/app", App: s.interruptible(a), Open: func() bool { return true }}},
+		NamesConflicts: true,
+		Mounts:         []frontend.Mount{{Prefix: "/app", App: s.interruptible(a), Open: func() bool { return true }}},
 	})
 	if err != nil {
 		return err

@@ -9,13 +9,15 @@
 //   - The writes of a handler are submitted only for a 2xx response, unless the handler
 //     decides otherwise.
 //   - The response to a write leaves after consensus has ordered the write.
+//   - Governance and the node never wait for the turn of an application's request.
 //   - One function makes every error body.
 //   - A request is forwarded at most once, and only a primary runs it.
 //   - All responses of a session come from one view.
 //
-// It starts no goroutine: requests run on the goroutine of their connection.
+// It starts no goroutine: requests run on the goroutine of their connection. Timers end a turn,
+// and look for the client of a request that waits.
 //
-// Reading order: server.go, router.go, execute.go, wait.go, early.go,
+// Reading order: server.go, router.go, execute.go, wait.go, attempts.go, turns.go, conflicts.go, early.go,
 // common.go, openapi.go, poller.go; then, for several nodes, cluster.go, route.go, session.go,
 // forward.go, once.go, wire.go, decode.go, linearizable.go, routing.go, stop.go.
 package frontend

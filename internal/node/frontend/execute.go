@@ -40,6 +40,8 @@ type execution struct {
 	snapshot     *kv.Tx       // the transaction to use, if it is not nil
 	place        *gate        // the gate at which the request has a place
 	awaited      bool         // a provisional response has waited for the commit
+	turn         *turn        // after a conflict; else nil
+	used         usage
 	trace        trace
 
 	key     *idempotency.Key // the request's key, if the service has no record of it
@@ -128,7 +130,7 @@ func (x *execution) handle(ctx context.Context, match *app.Match, tx *kv.Tx) (*a
 		return nil, err
 	}
 	if first == nil && err == nil {
-		err = e.Handler(c)
+		err = x.runHandler(c)
 	}
 	x.freeSlot() // the rest of the request waits, but does not compute
 	if c.IsProvisional() && tx != nil && e.Mode != app.ReadWrite {
@@ -182,6 +184,9 @@ func (x *execution) newContext(ctx context.Context, match *app.Match, tx *kv.Tx)
 // gate.
 func (x *execution) waitForSlot(ctx context.Context, e *app.Endpoint) (waited bool, err error) {
 	g := x.server.gate
+	if x.turn != nil {
+		g = x.server.reruns
+	}
 	if x.mount.governs || x.mount.node {
 		if e.Method != "GET" || !slices.Contains(x.mount.Lists, e.Path) {
 			return false, nil
@@ -300,6 +305,7 @@ func (x *execution) finish(ctx context.Context, c *app.Context, tx *kv.Tx) (*app
 	twoSteps := x.key != nil && c.AwaitsID()
 	id, outcome, err := x.submit(ctx, prepared, x.wait != waitNone && !twoSteps)
 	if err != nil {
+		x.used.maps = tx.MapsRead()
 		return nil, submitError(err)
 	}
 	x.server.records.add(recorded)

@@ -20,6 +20,7 @@ import (
 // src/node/rpc/frontend.h, forward; src/node/rpc/forwarder.h).
 func (x *execution) forward(ctx context.Context) *app.Response {
 	s := x.server
+	x.turn.end() // this node is no longer primary
 	itf := s.cfg.Interfaces[x.session.Interface]
 	if itf.AppProtocol == config.AppHTTP2 {
 		return failure(synod.Errorf(501, synod.CodeNotImplemented, "Request cannot be forwarded to primary on HTTP/2 interface."))
@@ -55,7 +56,12 @@ func (x *execution) forward(ctx context.Context) *app.Response {
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	s.routing.forwarded.Add(1)
+	watch := watchClient(x.session, cancel) // the primary learns of it, and ends its attempts
 	response, err := s.cfg.Cluster.Forward(ctx, to, request)
+	left := watch.stop()
+	if left && err != nil {
+		return &app.Response{Status: 504, Close: true}
+	}
 	if errors.Is(err, ErrUnreachable) {
 		s.routing.unreachable.Add(1)
 		return retryLater(synod.Errorf(503, synod.CodeInternalError, "Unable to establish channel to forward to primary."))

@@ -16,7 +16,8 @@ import (
 const recentMax = 500
 
 // Request is a completed request to the application. It has no text that the client or the handler chose,
-// except the message of an exception if members allow it.
+// except the names of public maps. If members allow it, it also has those of private maps, and the message
+// of an exception.
 type Request struct {
 	Number uint64    `json:"number"` // counts the requests since the node's start
 	Time   time.Time `json:"time"`
@@ -27,6 +28,12 @@ type Request struct {
 	Microseconds int64             `json:"microseconds"`
 	Error        string            `json:"error,omitempty"` // the code, if the node itself responded
 	Exception    *thrown.Exception `json:"exception,omitempty"`
+	// Attempts is how often the handler ran, and Conflict describes the map of the last conflict. Both
+	// are empty for a request without a conflict.
+	Attempts int    `json:"attempts,omitempty"`
+	Conflict string `json:"conflict,omitempty"`
+
+	conflictDetails string // replaces Conflict while members allow messages
 }
 
 // trace records how a request was handled, for the list of recent requests.
@@ -35,6 +42,10 @@ type trace struct {
 	handled   bool // the response is the handler's
 	adopted   bool // the response is the primary's, which remembers the request
 	exception *thrown.Exception
+
+	attempts        int // these three are as in Request
+	conflict        string
+	conflictDetails string
 }
 
 // recent has the last requests, in one ring for each kind.
@@ -52,6 +63,7 @@ func (l *recent) add(x *execution, resp *app.Response, start time.Time, took tim
 		return
 	}
 	r := Request{Time: start, Method: "OTHER", Status: resp.Status, Microseconds: took.Microseconds(), Exception: x.trace.exception}
+	r.Attempts, r.Conflict, r.conflictDetails = x.trace.attempts, x.trace.conflict, x.trace.conflictDetails
 	if e := x.trace.endpoint; e != nil {
 		r.Method, r.Path = e.Method, e.Path
 	} else if i := slices.Index(usualMethods, x.req.Method); i >= 0 {
@@ -81,7 +93,7 @@ func (x *execution) polls() bool {
 }
 
 // Recent returns the last requests to the application that this node has handled itself, newest first.
-// Exceptions have their message only if messages is true.
+// Exceptions have their message, and conflicts the name of a private map, only if messages is true.
 func (s *Server) Recent(messages bool) []Request {
 	all := make([]Request, 0, len(s.recent.rings)*recentMax)
 	s.recent.mu.Lock()
@@ -90,6 +102,9 @@ func (s *Server) Recent(messages bool) []Request {
 	}
 	s.recent.mu.Unlock()
 	for i, r := range all {
+		if messages {
+			all[i].Conflict = r.conflictDetails
+		}
 		if all[i].Time = r.Time.UTC(); r.Exception != nil && !messages {
 			all[i].Exception = &thrown.Exception{Type: r.Exception.Type, Stack: r.Exception.Stack}
 		}

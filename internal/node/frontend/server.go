@@ -20,14 +20,11 @@ import (
 	"synod/internal/store/kv"
 )
 
-// attemptsMax is the maximum number of runs of one request after conflicts.
-const attemptsMax = 30
-
 // governancePrefix is the prefix of the governance endpoints.
 const governancePrefix = "/gov"
 
 // Config has the parts and settings of a Server. All fields are required except Cluster,
-// Interfaces, Accepted, Unsecured, Budget, Proofs and UnknownTokenKey.
+// Interfaces, Accepted, Unsecured, Budget, Proofs, NamesConflicts and UnknownTokenKey.
 type Config struct {
 	Replica Replica
 	Store   *kv.Store
@@ -60,6 +57,8 @@ type Config struct {
 	// Budget limits the memory for requests of clients and other nodes together; nil means
 	// no limit.
 	Budget *httpd.Budget
+	// NamesConflicts shows the private map of a conflict without the members' consent. It is for apptest.
+	NamesConflicts bool
 	// UnknownTokenKey is auth.Cache.UnknownKey.
 	UnknownTokenKey func(iss string)
 	Logger          *slog.Logger
@@ -88,11 +87,14 @@ type Server struct {
 	routing routing
 	writes  writes
 	records records
+	turns   turns
 	gate    *gate // for applications
+	reruns  *gate // for requests with a turn, which must not wait behind those that wait for them
 	lists   *gate // for the paths in Mount.Lists
 
 	counters        counters
 	recent          recent
+	conflictLog     conflictLog
 	pollers         pollers
 	forwardedCaches forwardedCaches
 	responses       *httpd.Account // responses to other nodes that are not sent yet
@@ -107,12 +109,15 @@ type mount struct {
 	calls   calls // counted only with Audit
 }
 
+// isApplication is false for governance and the node, which never wait for an application.
+func (m *mount) isApplication() bool { return !m.node && !m.governs }
+
 var _ httpd.Handler = (*Server)(nil)
 
 // New returns a front end for the applications in cfg.
 func New(cfg Config) (*Server, error) {
 	s := &Server{
-		cfg: cfg, mounts: map[string]*mount{}, gate: newGate(), lists: newGate(),
+		cfg: cfg, mounts: map[string]*mount{}, gate: newGate(), reruns: newGate(), lists: newGate(),
 		responses: cfg.Budget.Account(forwardedFree), records: records{wake: make(chan struct{}, 1)},
 	}
 	for _, m := range cfg.Mounts {
@@ -162,7 +167,7 @@ func (s *Server) respond(ctx context.Context, x execution) *app.Response {
 			x.mount.calls.add(match.Endpoint, resp.Status, attempts)
 		}
 	}
-	if !x.mount.node && !x.mount.governs && !own {
+	if x.mount.isApplication() && !own {
 		s.recent.add(&x, resp, start, took)
 		if !x.forwarded {
 			s.counters.add(resp, took)
@@ -208,29 +213,6 @@ func (s *Server) intercept(ctx context.Context, x *execution) (*app.Response, in
 		return failure(err), attempts
 	}
 	return resp, attempts
-}
-
-func (s *Server) serve(ctx context.Context, x *execution) (*app.Response, int) {
-	if resp := x.checkHeaders(); resp != nil {
-		return resp, 0
-	}
-	for attempt := 1; attempt <= attemptsMax; attempt++ {
-		try := *x
-		resp, err := try.runContained(ctx)
-		x.trace.endpoint = try.trace.endpoint
-		if err == nil {
-			x.trace = try.trace
-			return resp, attempt
-		}
-		if refused, ok := errors.AsType[*synod.Error](err); ok && refused.Code == synod.CodeTooManyPendingTransactions {
-			return retryLater(refused), attempt
-		}
-		if !errors.Is(err, kv.ErrConflict) {
-			return failure(s.publicError(ctx, err)), attempt
-		}
-	}
-	return retryLater(synod.Errorf(503, synod.CodeTransactionCommitAttempts,
-		"Transaction continued to conflict after %d attempts. Retry later.", attemptsMax)), attemptsMax
 }
 
 // checkHeaders reads the options in the request's headers. It responds to the request if the

@@ -61,6 +61,12 @@ func (x *execution) submit(ctx context.Context, p *apply.Prepared, waits bool) (
 		return synod.TxID{}, outcome{}, consensus.ErrStopped
 	}
 	defer x.server.writes.end()
+	if x.mount.isApplication() {
+		held := x.server.turns.admit(p.WriteSet(), x.turn)
+		if held != nil {
+			return x.submitHeld(ctx, p, held, waits)
+		}
+	}
 	if !waits {
 		id, err := x.server.cfg.Replica.Submit(p)
 		return id, outcome{}, err
@@ -69,6 +75,20 @@ func (x *execution) submit(ctx context.Context, p *apply.Prepared, waits bool) (
 	defer cancel()
 	id, status, proof, err := x.server.cfg.Replica.SubmitAndWait(ctx, p, x.needsProof())
 	return id, outcome{status, proof}, err
+}
+
+// submitHeld is submit for a write that others wait for. They go on as soon as it is ordered.
+func (x *execution) submitHeld(ctx context.Context, p *apply.Prepared, held *heldWrite, waits bool) (synod.TxID, outcome, error) {
+	id, err := x.server.cfg.Replica.Submit(p)
+	x.server.turns.release(held)
+	if err != nil {
+		return id, outcome{}, err
+	}
+	x.turn.end()
+	if !waits {
+		return id, outcome{}, nil
+	}
+	return id, x.waitCommitted(ctx, id, x.needsProof()), nil
 }
 
 func (x *execution) needsProof() bool { return x.wait == waitReceipt || x.wantsProofs() }
@@ -84,21 +104,27 @@ func (x *execution) withWaitLimit(ctx context.Context) (context.Context, context
 // await waits for the commit of a transaction that is ordered. If the node has no memory to keep
 // resp meanwhile, it returns a refusal.
 func (x *execution) await(ctx context.Context, resp *app.Response, id synod.TxID, wantProof bool) (o outcome, refusal *app.Response) {
-	replica := x.server.cfg.Replica
-	if replica.Status(id) == synod.TxCommitted {
+	x.turn.end()
+	if x.server.cfg.Replica.Status(id) == synod.TxCommitted {
 		return outcome{status: synod.TxCommitted}, nil
 	}
 	x.freeSlot()
 	if !x.session.Hold(int64(len(resp.Body)), httpd.HasPriority(x.req.Path)) {
 		return outcome{}, httpd.NoMemoryResponse()
 	}
+	return x.waitCommitted(ctx, id, wantProof), nil
+}
+
+// waitCommitted waits for the commit of a transaction, or until the time limit.
+func (x *execution) waitCommitted(ctx context.Context, id synod.TxID, wantProof bool) outcome {
+	replica := x.server.cfg.Replica
 	ctx, cancel := x.withWaitLimit(ctx)
 	defer cancel()
 	status, proof, err := replica.WaitCommitted(ctx, id, wantProof)
 	if err != nil {
 		status = replica.Status(id)
 	}
-	return outcome{status, proof}, nil
+	return outcome{status, proof}
 }
 
 // respondWritten completes the response to a write that is ordered. If the request asks for it, it

@@ -129,8 +129,11 @@ func (v *vm) timed(c *call, f func() error) error {
 	c.timer = t
 	defer func() {
 		t.stop()
+		took := t.now().Sub(began)
 		if c.app == nil {
-			c.spent += t.now().Sub(began)
+			c.spent += took
+		} else {
+			c.app.AddScriptTime(took, c.limits.Execution)
 		}
 	}()
 	err := f()
