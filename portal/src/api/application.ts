@@ -17,6 +17,8 @@ export interface Served {
   microseconds: number
   error?: string
   exception?: Thrown
+  attempts?: number // only after a conflict
+  conflict?: string // such as: the map "orders"
 }
 
 // The server passes on each node's response to GET /node/requests.

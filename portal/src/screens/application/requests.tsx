@@ -59,6 +59,9 @@ const placesOf = (r: Row) => (r.exception?.stack ?? []).map(p => plain(`${p.file
 
 // errorOf names the innermost line of the application itself, not that of a library.
 function errorOf(r: Row): string {
+  if (r.conflict && (r.status < 400 || r.error === 'TransactionCommitAttemptsExceedLimit')) {
+    return `Conflict on ${plain(r.conflict)}`
+  }
   if (!r.exception) return (r.error ?? '').replace(/(?<=[a-z])[A-Z]/g, c => ` ${c.toLowerCase()}`)
   const places = placesOf(r)
   const at = places.find(p => !p.includes('node_modules/')) ?? places[0]
@@ -238,6 +241,7 @@ function Details({ network, r, allowed, onClose }: { network: string; r: Row; al
           ['Status', statusOf(r.status)[1]],
           ['Time', `${dateTime(r.time, 'date')}, ${dateTime(r.time, 'time')}`],
           ['Duration', number(r.microseconds / 1000, 'ms')],
+          ['Attempts', String(r.attempts ?? 1)],
           ['Node', r.node],
           [
             'Error',
