@@ -132,10 +132,7 @@ describe('other ends', () => {
   test('expired when its window ends', () => {
     const id = ask()
     approve('bo', id)
-    const key = ccf.strToBuf(id)
-    const requests = ccf.kv['four-eyes.requests']
-    const stored = JSON.parse(ccf.bufToStr(requests.get(key)!))
-    requests.set(key, ccf.strToBuf(JSON.stringify({ ...stored, not_after: inMinutes(0) })))
+    app.clock.advance('60m')
     refused(approve('chloé', id), 409, 'expired')
   })
 })

@@ -5,18 +5,14 @@ import script from '../web/main.ts?browser'
 import css from '../web/style.css'
 import { approvalOf, issue, randomId } from './approval'
 import { fields, line, requiredLine, timeText, timeWindow } from './input'
-import type { ChangeRequest, Person, Policy } from './model'
+import type { ChangeRequest, Person } from './model'
 import { caller } from './people'
 import { stateOf, view, withDecision } from './rules'
 import { addRequest, lists, policies, requests } from './store'
 
 export const home = page({ html, script, css })
 
-export const listPolicies = open(() => {
-  const all: Policy[] = []
-  policies.forEach(policy => all.push(policy))
-  return { body: { policies: all.sort((a, b) => (a.system < b.system ? -1 : 1)) } }
-})
+export const listPolicies = open(() => ({ body: { policies: policies.list({ limit: 10_000 }).items } }))
 
 export const createRequest = write(call => {
   const by = caller(call.user)
@@ -60,7 +56,7 @@ export const decide = write(call => {
   if (you.id === request.by.id) throw forbidden('You cannot decide on your own request. You can withdraw it.')
   mustBeOpen(request)
   const decided = withDecision(request, { by: you, verdict, comment: line(body, 'comment'), at: timeText(Date.now()) })
-  requests.set(request.id, decided)
+  requests.put(decided)
   const shown = view(decided)
   if (shown.state === 'approved') issue(shown)
   return { body: shown }
@@ -70,9 +66,7 @@ export const withdraw = write(call => {
   const { you, request } = find(call)
   if (you.id !== request.by.id) throw forbidden(`Only ${request.by.name} can withdraw this request.`)
   mustBeOpen(request)
-  const withdrawn: ChangeRequest = { ...request, outcome: 'withdrawn' }
-  requests.set(request.id, withdrawn)
-  return { body: view(withdrawn) }
+  return { body: view(requests.put({ ...request, outcome: 'withdrawn' })) }
 })
 
 export const getApproval = read(call => {

@@ -1,15 +1,12 @@
 // The tables. All but the policies are private: the ledger has them only encrypted.
-import * as ccfapp from '@microsoft/ccf-app'
+import { table } from 'synod:db'
+import { string, typedKv } from '@microsoft/ccf-app'
 import { numberedLists } from 'kit/app'
 import type { ChangeRequest, Policy } from './model'
 
-const { json, string, typedKv } = ccfapp
+export const policies = table<Policy>('public:ccf.gov.four-eyes.policies', { textKey: policy => policy.system })
 
-/** By system. */
-export const policies = typedKv('public:ccf.gov.four-eyes.policies', string, json<Policy>())
-
-/** By the request's ID. */
-export const requests = typedKv('four-eyes.requests', string, json<ChangeRequest>())
+export const requests = table<ChangeRequest>('four-eyes.requests', { textKey: request => request.id })
 
 /** By the request's ID. A row is written once, so its version names the transaction that approved. */
 export const statements = typedKv('four-eyes.statements', string, string)
@@ -18,6 +15,6 @@ export const statements = typedKv('four-eyes.statements', string, string)
 export const lists = numberedLists<string>('four-eyes.lists')
 
 export function addRequest(request: ChangeRequest): void {
-  requests.set(request.id, request)
+  requests.insert(request)
   for (const organisation of request.policy.organisations) lists.add(organisation, request.id)
 }

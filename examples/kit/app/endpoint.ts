@@ -1,4 +1,5 @@
-// Wrappers for handlers: they find the caller and the body, and turn an HttpError into a response.
+// Wrappers for handlers: they find the caller and the body, and turn an HttpError or a DbError into a response.
+import { DbError } from 'synod:db'
 import type * as ccfapp from '@microsoft/ccf-app'
 import { ccf } from '@microsoft/ccf-app/global'
 import { badRequest, HttpError, unauthorized } from './errors'
@@ -39,7 +40,7 @@ function responding(handler: ccfapp.EndpointFn): ccfapp.EndpointFn {
     try {
       return handler(request)
     } catch (error) {
-      if (!(error instanceof HttpError)) throw error
+      if (!(error instanceof HttpError || error instanceof DbError)) throw error
       return { statusCode: error.status, body: { error: { code: error.code, message: error.message } } }
     }
   }

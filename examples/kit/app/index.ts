@@ -2,5 +2,5 @@
 export { base64, hex, sha256 } from './bytes'
 export { type Call, open, read, type User, write } from './endpoint'
 export { badRequest, conflict, forbidden, HttpError, notFound } from './errors'
-export { numberedLists } from './lists'
+export { numberedLists, retireCounter } from './lists'
 export { page } from './page'

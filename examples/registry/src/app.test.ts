@@ -135,7 +135,6 @@ test('lists IDs by sequence numbers, in pages', () => {
     ccf.kv['public:registry.entries'].set(ccf.jsonCompatibleToBuf(index), ccf.jsonCompatibleToBuf({}))
     app.get('/log/0') // ends the transaction
   }
-  ccf.kv['public:registry.size'].set(ccf.strToBuf('size'), ccf.jsonCompatibleToBuf(103))
   const ids = (path: string) => app.get(path).json()
   const first = ids('/entries/txIds')
   const rest = ids(first.nextLink)

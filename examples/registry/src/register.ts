@@ -1,8 +1,9 @@
 // The register's tables. Entries are numbered from 0 and never change. Every read is by key, so no request
 // walks through the register.
+import { table } from 'synod:db'
 import * as ccfapp from '@microsoft/ccf-app'
 import { ccf, type HistoricalState } from '@microsoft/ccf-app/global'
-import { conflict, hex } from 'kit/app'
+import { conflict, hex, numberedLists, retireCounter } from 'kit/app'
 import { buffer, sha256 } from './bytes'
 import type { Entry, EntryPage, Summary } from './formats/responses'
 import { toBeSigned, writeSign1 } from './formats/cose'
@@ -13,22 +14,15 @@ import { checkSignature } from './signature'
 import type { Statement } from './formats/statement'
 import { addLeaf } from './tree'
 
-const count = ccfapp.json<number>()
-
-/** Index → summary. */
-const entries = () => ccfapp.typedKv('public:registry.entries', count, ccfapp.json<Summary>())
+const entries = table<Summary & { index: number }>('public:registry.entries', { textKey: row => `${row.index}` })
 /** Digest of the signed content → index. */
-const contents = () => ccfapp.typedKv('public:registry.contents', ccfapp.string, count)
-/** Subject → number of its entries. */
-const subjects = () => ccfapp.typedKv('public:registry.subjects', ccfapp.string, count)
-/** [subject, position among its entries] → index. */
-const bySubject = () => ccfapp.typedKv('public:registry.by_subject', ccfapp.json<[string, number]>(), count)
-/** One row: the number of entries. */
-const sizes = () => ccfapp.typedKv('public:registry.size', ccfapp.string, count)
+const contents = () => ccfapp.typedKv('public:registry.contents', ccfapp.string, ccfapp.json<number>())
+/** The indexes of each subject's entries. Their keys count from 0. */
+const bySubject = numberedLists<number>('public:registry.by_subject', 'public:registry.subjects', n => Number(n) - 1)
 /** One row, which each registration replaces. So statements fill the ledger, but not the memory of nodes. */
 const newest = (kv = ccf.kv) => ccfapp.typedKv(kv['public:registry.statement'], ccfapp.string, ccfapp.arrayBuffer)
 
-export const size = () => sizes().get('size') ?? 0
+export const size = () => entries.size
 
 /** Checks a statement and appends it. If it is in the register already, returns its entry and writes nothing. */
 export function register(statement: Statement): { index: number; txid?: string } {
@@ -51,8 +45,8 @@ export function register(statement: Statement): { index: number; txid?: string }
 
   const { issuer, subject, contentType, payload } = statement
   const index = size()
-  const position = subjects().get(subject) ?? 0
-  entries().set(index, {
+  entries.insert({
+    index,
     digest: hex(digest),
     issuer,
     issuerName: rule.name,
@@ -63,9 +57,8 @@ export function register(statement: Statement): { index: number; txid?: string }
     vote: rule.vote,
   })
   contents().set(content, index)
-  subjects().set(subject, position + 1)
-  bySubject().set([subject, position], index)
-  sizes().set('size', index + 1)
+  bySubject.add(subject, index)
+  retireCounter('public:registry.size', 'size')
   newest().set('statement', buffer(bytes))
   addLeaf(index, bytes)
   ccf.rpc.setClaimsDigest(buffer(digest))
@@ -79,12 +72,12 @@ export function statementIn(state: HistoricalState): Uint8Array | undefined {
 }
 
 /** The sequence number of an entry's transaction. */
-export const seqnoOf = (index: number) => entries().getVersionOfPreviousWrite(index) as number
+export const seqnoOf = (index: number) => entries.writtenAt(`${index}`) as number
 
 /** An entry with an index below size(). */
 export function entry(index: number): Entry {
   const seqno = seqnoOf(index)
-  return { index, txid: txidOf(seqno), committed: seqno <= lastCommitted(), ...(entries().get(index) as Summary) }
+  return { index, txid: txidOf(seqno), committed: seqno <= lastCommitted(), ...(entries.get(`${index}`) as Summary) }
 }
 
 /** The index of the first entry at or after a sequence number; size() if there is none. */
@@ -100,12 +93,10 @@ export function firstFrom(seqno: number): number {
 
 /** The entries before a position, of one subject or of all. New entries do not move the later pages. */
 export function entriesBefore(before: number, limit: number, subject?: string): EntryPage {
-  const total = subject === undefined ? size() : (subjects().get(subject) ?? 0)
+  const total = subject === undefined ? size() : bySubject.length(subject)
   const end = Math.min(before, total)
   const start = Math.max(end - limit, 0)
   const found: Entry[] = []
-  for (let at = end - 1; at >= start; at--) {
-    found.push(entry(subject === undefined ? at : (bySubject().get([subject, at]) as number)))
-  }
+  for (let at = end; at > start; at--) found.push(entry(subject === undefined ? at - 1 : bySubject.get(subject, at)!))
   return start > 0 ? { total, entries: found, next: start } : { total, entries: found }
 }

@@ -39,10 +39,9 @@ export const openRows = write(call => {
 
 export const openedRows = read(call => {
   const regulator = caller(call, 'regulator')
-  const key = openings.key(regulator.key, call.params.opening)
-  const opening = openings.table.get(key)
+  const opening = openings.get(regulator.key, call.params.opening)
   if (!opening) throw notFound('You have no opening with this number.')
-  needCommitted(openings.table, key, 'The record of this opening')
+  needCommitted(openings.writtenAt(regulator.key, call.params.opening), 'The record of this opening')
   const round = roundNamed(opening.round)
   const bankKey = bankKeyIn(round, opening.bank)
   if (submissions(round).get(bankKey)?.version !== opening.version) {

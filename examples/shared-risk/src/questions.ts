@@ -71,7 +71,7 @@ export const answer = read(call => {
   const id = call.params.answer
   const paid = questions(round).get(id)
   if (!paid) throw notFound('There is no such answer in this round. Ask the question again.')
-  needCommitted(answers(round), id, 'The payment for this answer')
+  needCommitted(answers(round).getVersionOfPreviousWrite(id), 'The payment for this answer')
   const body = answerOf(round, id, paid)
   return wantsCsv(call) ? answerCsv(round, body) : { body }
 })
@@ -80,7 +80,7 @@ export const answer = read(call => {
 export const answered = read(call => {
   const round = roundOf(call)
   const body = all(questions(round))
-    .filter(([id]) => isCommitted(answers(round), id))
+    .filter(([id]) => isCommitted(answers(round).getVersionOfPreviousWrite(id)))
     .sort(([, a], [, b]) => b.number - a.number)
     .map(([id, { question, asked_by }]) => ({ answer: id, question, asked_by }))
   return { body }

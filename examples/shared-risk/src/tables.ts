@@ -58,15 +58,14 @@ export function roundNamed(name: string): Round {
 }
 
 /**
- * Whether the write of a key can no longer be rolled back. Until then, nothing that the write pays
+ * Whether the write with this seqno can no longer be rolled back. Until then, nothing that the write pays
  * for may leave the service: after a rollback the caller would have it without a trace.
  */
-export function isCommitted<T>(map: ccfapp.TypedKvMap<string, T>, key: string): boolean {
-  const written = map.getVersionOfPreviousWrite(key)
+export function isCommitted(written: number | undefined): boolean {
   return written !== undefined && written <= ccf.consensus.getLastCommittedTxId().seqno
 }
 
-export function needCommitted<T>(map: ccfapp.TypedKvMap<string, T>, key: string, what: string): void {
-  if (isCommitted(map, key)) return
+export function needCommitted(written: number | undefined, what: string): void {
+  if (isCommitted(written)) return
   throw new HttpError(409, 'NotCommitted', `${what} is not committed yet. Try again in a second.`)
 }

@@ -1,5 +1,7 @@
 import { app, expect, test } from 'synod:test'
-import { base64, hex, sha256 } from 'kit/app'
+import { base64, hex, numberedLists, sha256 } from 'kit/app'
+
+declare const ccf: any
 
 const caller = { user: { id: 'a1' } }
 
@@ -18,4 +20,12 @@ test('a body loses its byte-order mark, and must be UTF-8', () => {
 test('an HttpError is a response in the format of the service', () => {
   const response = app.post('/notes', { caller, body: 'no' })
   expect([response.status, response.json()]).toEqual([400, { error: { code: 'InvalidInput', message: 'Not this note.' } }])
+})
+
+test('a list has the items that the code of 0.3.0 added during a rollback', () => {
+  const lists = numberedLists<string>('lists')
+  lists.add('ann', 'makes the sum ready')
+  ccf.kv.lists.set(ccf.strToBuf('["bo","1"]'), ccf.strToBuf('"old"'))
+  expect([lists.add('bo', 'new'), lists.add('bo', 'newer')]).toEqual([2, 3])
+  expect(lists.page('bo', undefined).items.map(({ item }) => item)).toEqual(['newer', 'new', 'old'])
 })
