@@ -9,4 +9,5 @@ import "embed"
 //go:embed shared-risk/README.md shared-risk/app.json shared-risk/tsconfig.json shared-risk/src shared-risk/web shared-risk/constitution shared-risk/samples
 //go:embed four-eyes/README.md four-eyes/app.json four-eyes/tsconfig.json four-eyes/src four-eyes/web four-eyes/constitution
 //go:embed registry/README.md registry/app.json registry/tsconfig.json registry/src registry/web registry/constitution registry/verify.py
+//go:embed invoices/README.md invoices/app.json invoices/src
 var Files embed.FS

@@ -16,21 +16,18 @@ import (
 )
 
 func newAppInit(env *command.Env) *cobra.Command {
-	var templates strings.Builder
-	for _, t := range scaffold.Templates() {
-		fmt.Fprintf(&templates, "\n  %-12s %s", t.Name, t.Purpose)
-	}
 	c := &cobra.Command{
 		Use:   "init DIR",
 		Short: "Write the first files of an application",
 		Long: `Writes a small application with a test into an empty or new directory. One in
 TypeScript builds and runs at once, without npm, unless --with-ccf-app asks for
-the npm package. One in Go needs the module synod: pass its git address and version
-with --synod-source, or the directory of a clone.
+the npm package instead of synod:db, so that it also runs on CCF. One in Go needs
+the module synod: pass its git address and version with --synod-source, or the
+directory of a clone.
 
-With --template, writes a whole example application with its web page and its
-actions for the constitution. It needs npm. The templates are:
-` + templates.String(),
+With --template, writes a whole example application. All but invoices have a web
+page and actions for the constitution, and need npm. The templates are:
+` + scaffold.TemplateList(),
 		Example: "  synod app init notes && synod sandbox --app notes --watch\n" +
 			"  synod app init risk --template shared-risk\n" +
 			"  synod app init bank --lang go --synod-source git.example.com/group/synod.git@v0.3.0",
@@ -65,7 +62,7 @@ actions for the constitution. It needs npm. The templates are:
 			return err
 		}
 		result := map[string]any{"dir": a[0], "name": project.Name, "files": files}
-		if project.Template != "" {
+		if project.Template != "" && project.Template != scaffold.Invoices {
 			return p.Line(result, "wrote %s: %s\nnext:\n  cd %s\n  npm ci\n  synod app test .\n  synod sandbox --app . --actions constitution\nREADME.md says how to use the application.",
 				a[0], command.Counted(len(files), "file"), hint.Quote(a[0]))
 		}

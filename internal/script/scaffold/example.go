@@ -13,7 +13,10 @@ import (
 // Template is an example application from which a project can start.
 type Template struct{ Name, Purpose string }
 
-// Templates returns all templates.
+// Invoices is the template of the invoice register. Unlike Templates, it needs no npm.
+const Invoices = "invoices"
+
+// Templates returns the templates that have a web page and actions. A managed network can start with each.
 func Templates() []Template {
 	return []Template{
 		{"shared-risk", "banks pool private data, and see only aggregates"},
@@ -22,15 +25,38 @@ func Templates() []Template {
 	}
 }
 
-func checkTemplate(name string) error {
+func allTemplates() []Template {
+	return append(Templates(), Template{Invoices, "banks finance each invoice only once: tables, jobs and a feed"})
+}
+
+// TemplateList describes all templates. Each line begins with a line feed.
+func TemplateList() string {
 	var list strings.Builder
-	for _, t := range Templates() {
+	for _, t := range allTemplates() {
+		fmt.Fprintf(&list, "\n  %-12s %s", t.Name, t.Purpose)
+	}
+	return list.String()
+}
+
+func checkTemplate(name string) error {
+	for _, t := range allTemplates() {
 		if t.Name == name {
 			return nil
 		}
-		fmt.Fprintf(&list, "\n  %-12s %s", t.Name, t.Purpose)
 	}
-	return fmt.Errorf("unknown template %q; use one of these:%s", name, &list)
+	return fmt.Errorf("unknown template %q; use one of these:%s", name, TemplateList())
+}
+
+// invoiceFiles returns the project of the small application, with the invoice register in its place.
+func invoiceFiles(p Project) (map[string]string, error) {
+	files, err := ownFiles(p)
+	if err != nil {
+		return nil, err
+	}
+	if err := addFiles(files, ".", examples.Files, "invoices/*.*"); err != nil {
+		return nil, err
+	}
+	return files, addFiles(files, "src", examples.Files, "invoices/src/*")
 }
 
 const scripts = `"scripts": {

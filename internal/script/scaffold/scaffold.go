@@ -34,7 +34,7 @@ type Project struct {
 	Lang   string // TypeScript or Go
 	Name   string // name of the npm package, or path of the Go module
 	CCFApp bool   // TypeScript: use the npm package @microsoft/ccf-app
-	// Template is the name of one of Templates, or "" for a small application.
+	// Template is the name of one of Templates, Invoices, or "" for a small application.
 	Template string
 	// Source is where Go finds the module synod: an absolute path of a directory, or an address and
 	// a version, as in a replace directive. It can be "".
@@ -82,11 +82,7 @@ func Write(dir string, p Project) ([]string, error) {
 	if len(entries) > 0 {
 		return nil, fmt.Errorf("%s: %w", dir, ErrNotEmpty)
 	}
-	render := ownFiles
-	if p.Template != "" {
-		render = exampleFiles
-	}
-	files, err := render(p)
+	files, err := p.files()
 	if err != nil {
 		return nil, err
 	}
@@ -99,6 +95,29 @@ func Write(dir string, p Project) ([]string, error) {
 	return names, nil
 }
 
+// files returns the project's files by name.
+func (p Project) files() (map[string]string, error) {
+	switch {
+	case p.Template == Invoices:
+		return invoiceFiles(p)
+	case p.Template != "":
+		return exampleFiles(p)
+	case p.CCFApp:
+		return ccfAppFiles(p)
+	}
+	return ownFiles(p)
+}
+
+// ccfAppFiles returns the small application without synod:db, so that it also runs on CCF.
+func ccfAppFiles(p Project) (map[string]string, error) {
+	files, err := ownFiles(p)
+	if err != nil {
+		return nil, err
+	}
+	delete(files, "types/ccf.d.ts")
+	return files, addFiles(files, "src", templates, "templates/ccf-app/*")
+}
+
 // ownFiles fills in the files of the project's language, and returns them by name.
 func ownFiles(p Project) (map[string]string, error) {
 	root, files := "templates/"+p.Lang, map[string]string{}
@@ -107,9 +126,6 @@ func ownFiles(p Project) (map[string]string, error) {
 			return err
 		}
 		name := strings.TrimSuffix(strings.TrimPrefix(file, root+"/"), ".tmpl")
-		if p.CCFApp && name == "types/ccf.d.ts" {
-			return nil
-		}
 		// What starts with a dot is not embedded.
 		if name == "gitignore" {
 			name = ".gitignore"

@@ -1,36 +1,17 @@
 // Notes that users keep in the ledger. The map's name does not start with
 // "public:", so the ledger holds them encrypted.
-{{- if .CCFApp}}
 import * as ccfapp from "@microsoft/ccf-app";
 
 type Request = ccfapp.Request;
 type Response = ccfapp.Response;
-{{- else}}
-
-type Request = EndpointRequest;
-type Response = EndpointResponse;
-{{- end}}
 
 interface Note {
   author: string;
   text: string;
 }
-{{if .CCFApp}}
+
 const notes = ccfapp.typedKv("notes", ccfapp.string, ccfapp.json<Note>());
-{{else}}
-const notes = {
-  get size(): number {
-    return ccf.kv["notes"].size;
-  },
-  get(id: string): Note | undefined {
-    const value = ccf.kv["notes"].get(ccf.strToBuf(id));
-    return value === undefined ? undefined : ccf.bufToJsonCompatible<Note>(value);
-  },
-  set(id: string, note: Note): void {
-    ccf.kv["notes"].set(ccf.strToBuf(id), ccf.jsonCompatibleToBuf(note));
-  },
-};
-{{end}}
+
 export function putNote(request: Request): Response {
   const text = textOf(request);
   if (text === undefined) {
