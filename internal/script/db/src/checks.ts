@@ -44,12 +44,13 @@ function checkJSON(value: unknown, depth: number): void {
   if (!isPlain(value)) {
     throw new Invalid(`Only JSON can be stored, and ${kindOf(value)} is not JSON. Convert it to a text or a number.`)
   }
-  for (const field of Object.values(value)) {
-    if (field !== undefined) checkJSON(field, depth + 1)
+  for (const name in value) {
+    const field = value[name]
+    if (typeof field !== 'string' && field !== undefined) checkJSON(field, depth + 1)
   }
 }
 
-function isPlain(value: unknown): value is object {
+function isPlain(value: unknown): value is Record<string, unknown> {
   if (typeof value !== 'object') return false
   const prototype = Object.getPrototypeOf(value)
   return prototype === Object.prototype || prototype === null

@@ -1,6 +1,7 @@
 // A table as the running code declares it. Nothing here reads the store.
 import type { IndexOptions, KeyPart, SumOptions, TableOptions } from 'synod:db'
 import { checkObject, checkOptions, checkType, kindOf } from './checks'
+import { headOf, type IndexShare, type Share } from './envelope'
 import { Invalid } from './errors'
 import { checkKeySize, type RowLayout, textKeys, tupleKeys } from './keys'
 import { type Validate, validatorOf } from './schema'
@@ -10,12 +11,6 @@ import { encodeTuple } from './tuple'
 const KEYS_PER_ROW_MAX = 1000
 export const INDEX = 'by.'
 export const SUM = 'sums.'
-
-/** What one row adds to an index: its tuples, sorted. */
-export type IndexShare = Hex[]
-/** What one row adds to a sum. */
-export type SumShare = [group: Hex, amount: number]
-export type Share = IndexShare | SumShare
 
 /** An index or a sum. */
 export interface View {
@@ -33,6 +28,8 @@ export interface Definition {
   state: KvMap
   layout: RowLayout
   version: number
+  /** Of the envelopes of this version. */
+  head: string
   upgrade: NonNullable<Options['upgrade']>
   views: View[]
   /** Changes with anything for which the job must visit the rows. */
@@ -76,6 +73,7 @@ export function define(name: string, options: Options): Definition {
     state: ccf.kv[`${name}#state`],
     layout,
     version,
+    head: headOf(version),
     upgrade,
     views,
     fingerprint: fingerprintOf(rowFormat, !textKey, key, ...views.map(view => view.fingerprint)),

@@ -1,19 +1,20 @@
 // Indexes. An entry's key is the tuple, SEPARATOR and the row's key. Its value is the row's key.
 import type { Index } from 'synod:db'
-import type { Definition, IndexShare, View } from './definition'
+import type { Definition, View } from './definition'
+import { envelopeOf, type IndexShare, type Shares, sameShare } from './envelope'
 import { Conflict } from './errors'
 import { indexKeys, SEPARATOR, spanOfTuple } from './keys'
 import { type Query, queryOf, readPage } from './page'
-import { readRow, type Shares } from './row'
+import { readRow } from './row'
 import {
   isReady,
+  isStale,
   loadPlace,
   loadState,
   notReady,
   requireReady,
   type State,
   setStatus,
-  staleViews,
   viewsWith,
 } from './state'
 import { bytesOf, type Hex, hexOf, LAST, readSpan, type Write } from './store'
@@ -31,8 +32,9 @@ export function openIndex(table: Definition, view: View): Index<unknown> {
     return readPage(map, query, entry => {
       const key = entry[1]
       const value = indexedValue(table, key)
-      if (unverified && staleViews(table, [view], key, value).length > 0) throw notReady(view)
-      return readRow(table, key, value)
+      const row = readRow(table, key, value)
+      if (unverified && !sameShare(view.shareOf(row), envelopeOf(value).shares[view.id])) throw notReady(view)
+      return row
     })
   }
   return {
@@ -91,7 +93,7 @@ export function checkUnique(table: Definition, state: State, before: Shares, aft
 
 function checkFree(table: Definition, state: State, view: View, tuple: Hex): void {
   for (const [, holder] of readSpan(table.mapOf(view.id), spanOfTuple(tuple), HOLDERS_MAX)) {
-    const stale = !state.visited && staleViews(table, [view], holder, indexedValue(table, holder)).length > 0
+    const stale = !state.visited && isStale(table, view, holder, indexedValue(table, holder))
     if (!stale) throw new Conflict(`Another row has the same key in the unique index ${view.id}.`)
     setStatus(state, view, 'building')
   }

@@ -1,15 +1,16 @@
 // The job of a table. It visits all rows, and then searches each new unique index for duplicates.
 import type { Definition, View } from './definition'
+import { envelopeOf, pack, sameShare } from './envelope'
 import { Conflict } from './errors'
 import { indexToSearch, searchDuplicates } from './indexes'
-import { checkSameKey, countsAs, envelopeOf, pack, readRow, sameShare, sharesOf } from './row'
+import { checkSameKey, countsAs, readRow, sharesOf } from './row'
 import { loadPlace, loadState, type State, savePlace, saveState, setStatus } from './state'
 import { type Hex, hexOf, LAST, scan } from './store'
 import { replaceRow } from './write'
 
-const STEP_ROWS = 200
+const STEP_ROWS = 100
 /** Of rows that are read and written. Envelopes count, so this also bounds the entries of indexes. */
-const STEP_BYTES = 192 << 10
+const STEP_BYTES = 128 << 10
 
 export function needsMaintenance(table: Definition, state = loadState(table)): boolean {
   return !state.visited || indexToSearch(table, state) !== undefined
@@ -60,7 +61,7 @@ function visitRow(table: Definition, state: State, keyBytes: ArrayBuffer, stored
   if (!upgraded && !dropped && stale.length === 0) return 0
 
   const writtenAt = old.writtenAt ?? table.rows.getVersionOfPreviousWrite(keyBytes)
-  const value = pack({ version: table.version, shares, writtenAt }, json)
+  const value = pack(table.head, shares, json, writtenAt)
   replaceRow(table, { key, keyBytes, value, before: old.shares, after: shares })
   for (const view of stale) setStatus(state, view, 'building')
   return value.byteLength

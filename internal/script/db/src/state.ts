@@ -4,8 +4,9 @@
 // whether those are the shares that the running code would compute. One record says so. It belongs to the
 // definition that wrote last: other code derives its own record from it, and stores that with its first write.
 import type { Definition, View } from './definition'
+import { envelopeOf, sameShare } from './envelope'
 import { NotReady, refuseNewer } from './errors'
-import { envelopeOf, readRow, sameShare } from './row'
+import { readRow } from './row'
 import { type Hex, LAST, readJSON, scan } from './store'
 
 const STATE = ccf.strToBuf('state')
@@ -13,7 +14,7 @@ const STATE = ccf.strToBuf('state')
 const PLACE = ccf.strToBuf('place')
 
 /** How much is checked at each end of a table, before an index with a changed function is used. */
-const SAMPLE_ROWS = 8
+const SAMPLE_ROWS = 4
 const SAMPLE_BYTES = 16 << 10
 
 /**
@@ -104,21 +105,20 @@ export function setStatus(state: State, view: View, status: Status): void {
 /** Closes each unverified view for which a stored row differs. */
 export function verifyRow(table: Definition, state: State, key: ArrayBuffer, value: ArrayBuffer): void {
   if (state.visited) return
-  const unverified = viewsWith(table, state, 'unverified')
-  for (const view of staleViews(table, unverified, key, value)) setStatus(state, view, 'building')
+  for (const view of viewsWith(table, state, 'unverified')) {
+    if (isStale(table, view, key, value)) setStatus(state, view, 'building')
+  }
 }
 
-/** Returns the views for which the code would not compute the stored share. It cannot judge a newer row. */
-export function staleViews(table: Definition, views: View[], key: ArrayBuffer, value: ArrayBuffer): View[] {
-  if (views.length === 0) return []
+/** Whether the code would not compute the share that a row has stored. It cannot judge a newer row. */
+export function isStale(table: Definition, view: View, key: ArrayBuffer, value: ArrayBuffer): boolean {
   const { version, shares } = envelopeOf(value)
-  if (version > table.version) return []
+  if (version > table.version) return false
   try {
-    const row = readRow(table, key, value)
-    return views.filter(view => !sameShare(view.shareOf(row), shares[view.id]))
+    return !sameShare(view.shareOf(readRow(table, key, value)), shares[view.id])
   } catch {
     // The job reports this exception. Here it would prevent the write that mends the row.
-    return views
+    return true
   }
 }
 

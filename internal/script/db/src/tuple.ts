@@ -24,7 +24,7 @@ export function encodeTuple(key: unknown): Hex {
 function encodePart(part: unknown): Hex {
   if (typeof part === 'string') {
     const hex = encodeText(part)
-    return `${TEXT}${part.includes('\0') ? escapeZeros(hex) : hex}00`
+    return TEXT + (part.indexOf('\0') < 0 ? hex : escapeZeros(hex)) + '00'
   }
   if (typeof part === 'number' && !Number.isNaN(part)) {
     double.setFloat64(0, part === 0 ? 0 : part)
@@ -93,7 +93,7 @@ function decodePart(hex: Hex): { part: KeyPart; length: number } | undefined {
   let from = 2
   for (let zero = findZero(hex, from); zero >= 0; zero = findZero(hex, from)) {
     content += hex.slice(from, zero)
-    if (!hex.startsWith('00ff', zero)) {
+    if (hex.slice(zero + 2, zero + 4) !== 'ff') {
       return { part: type === TEXT ? decodeText(content) : Uint8Array.fromHex(content), length: zero + 2 }
     }
     content += '00'

@@ -1,10 +1,11 @@
 // Writes of rows. All that can fail comes before the first write to the store, so a handler may catch any error.
 import { exactJSON } from './checks'
-import { type Definition, INDEX, type IndexShare, type Share, type SumShare } from './definition'
+import { type Definition, INDEX } from './definition'
+import { envelopeOf, type IndexShare, pack, type Share, type Shares, type SumShare, sameShare } from './envelope'
 import { Conflict, refuseNewer } from './errors'
 import { checkUnique, planEntries } from './indexes'
 import { checkKeySize } from './keys'
-import { envelopeOf, pack, type Shares, sameShare, sharesOf } from './row'
+import { sharesOf } from './row'
 import { loadState, type State, saveState, verifyRow } from './state'
 import { applyWrites, bytesOf, type Hex, type Write } from './store'
 import { planShards } from './sums'
@@ -23,7 +24,7 @@ export function writeRow(table: Definition, input: unknown, mode: 'insert' | 'pu
   const before = old ? sharesToRemove(table, state, keyBytes, old) : {}
   checkUnique(table, state, before, shares)
 
-  const value = state.plain ? ccf.strToBuf(json) : pack({ version: table.version, shares }, json)
+  const value = state.plain ? ccf.strToBuf(json) : pack(table.head, shares, json)
   replaceRow(table, { key, keyBytes, value, before, after: shares })
   saveState(table, state)
   return row
