@@ -15,6 +15,10 @@ const (
 	textMax = 500
 	// traceMax bounds the part of a stack trace that is read, in bytes.
 	traceMax = 8 << 10
+	// library is the module synod:db. The line that called it says more than its own lines.
+	library = "synod/db.js"
+	// libraryFramesMax is how many of its frames are passed over.
+	libraryFramesMax = 16
 )
 
 // Types of failures for which the script has thrown nothing.
@@ -68,7 +72,7 @@ func Describe(reason, trace string, withMessage bool, module func(name string) (
 		e.Message = short(reason)
 	}
 	tables := map[string]lineTable{}
-	for _, f := range frame.FindAllStringSubmatch(trace[:min(len(trace), traceMax)], framesMax) {
+	for _, f := range frame.FindAllStringSubmatch(trace[:min(len(trace), traceMax)], libraryFramesMax+framesMax) {
 		function, file := f[1], f[2]
 		line, _ := strconv.Atoi(f[3]) // at most nine digits
 		source, ok := module(file)
@@ -88,6 +92,9 @@ func Describe(reason, trace string, withMessage bool, module func(name string) (
 		at := tables[file].source(Place{strings.TrimPrefix(file, "/"), line})
 		e.Stack = append(e.Stack, Place{short(at.File), at.Line})
 	}
+	caller := slices.IndexFunc(e.Stack, func(p Place) bool { return p.File != library })
+	e.Stack = e.Stack[max(caller, 0):]
+	e.Stack = e.Stack[:min(len(e.Stack), framesMax)]
 	return e
 }
 
