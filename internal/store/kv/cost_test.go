@@ -83,6 +83,25 @@ func TestQueueCostsTheSameForEachHead(t *testing.T) {
 	}
 }
 
+func TestVisitIgnoresShortcutsOverLaterDeletions(t *testing.T) {
+	s := New()
+	commitRun(t, s, 0, 50, true)
+	tx := s.Begin()
+	defer tx.Release()
+	for i := 10; i < 20; i++ {
+		tx.Delete("m", numbered(i))
+	}
+	visited := 0
+	tx.ForEach("m", func(_, _ []byte) bool {
+		tx.Clear("m") // the second one finds a shortcut over all rows
+		visited++
+		return true
+	})
+	if visited != 40 {
+		t.Errorf("%d keys were visited, want the 40 from before the visit", visited)
+	}
+}
+
 func TestOverlappingRangesAreCheckedOnce(t *testing.T) {
 	tx := New().Begin()
 	defer tx.Release()
