@@ -124,10 +124,21 @@ func (h *History) Changes(ctx context.Context, q app.FeedQuery, tell func(*app.S
 		return app.ErrTooManyFeeds
 	}
 	defer func() { h.feeds.leave(q.Caller, behind) }()
-	f := feed{h: h, next: q.After + 1, maps: q.Maps, tell: tell}
+	f := feed{h: h, next: q.After + 1, maps: q.Maps}
 	f.private = !q.MapsOnly || slices.ContainsFunc(q.Maps, func(m string) bool { return !isPublic(m) })
 	due := time.NewTicker(aliveEvery)
 	defer due.Stop()
+	f.tell = func(s *app.State) error {
+		if err := tell(s); err != nil {
+			return err
+		}
+		select {
+		case <-due.C: // a slow function may find no event in a whole read
+			return alive(s.ID())
+		default:
+			return nil
+		}
+	}
 	for {
 		moved := h.cfg.Moved() // read it first, so that no commit is missed
 		if last := h.cfg.Committed().SeqNo; f.next <= last {

@@ -198,6 +198,23 @@ func TestFeedReportsItsPositionOnALongStretchWithoutEvents(t *testing.T) {
 	})
 }
 
+func TestFeedReportsItsPositionBetweenSlowEvents(t *testing.T) {
+	p := ccfPast(t)
+	synctest.Test(t, func(t *testing.T) {
+		told, enough := 0, errors.New("enough")
+		slow := func(*app.State) error {
+			told++
+			time.Sleep(2 * aliveEvery)
+			return nil
+		}
+		q := app.FeedQuery{Maps: []string{"public:ccf.gov.members.info", "public:ccf.internal.tree"}, MapsOnly: true}
+		err := p.Changes(t.Context(), q, slow, func(synod.TxID) error { return enough })
+		if !errors.Is(err, enough) || told != 1 {
+			t.Errorf("got %v after %d events, want the position after the first", err, told)
+		}
+	})
+}
+
 // TestFeedReadsTheLedgerOnce counts the work of a feed from the start, at two sizes.
 func TestFeedReadsTheLedgerOnce(t *testing.T) {
 	for _, signatures := range []int{40, 400} {
