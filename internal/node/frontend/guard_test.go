@@ -203,3 +203,35 @@ func TestOnlyNewerEventsNeedAnotherCheck(t *testing.T) {
 		}
 	})
 }
+
+// The rows are older than the feed, and no time passes.
+func TestFeedThatCatchesUpSendsNoRowAfterADeploy(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := newService(t, 1, nil)
+		deployed := app.Feed{Maps: []string{"m"}}
+		feed, _ := s.nodes["n1"].mounts["/app"].router.match("GET", "/feed")
+		feed.Endpoint.Handler = func(c *app.Context) error {
+			c.AskOnly()
+			c.Response().Stream = func(_ context.Context, send func([]byte) error) error {
+				return send([]byte("id: 2.1\ndata: a row\n\n"))
+			}
+			return app.ServeChanges(c, deployed)
+		}
+		caller := s.dial(t, "n1")
+		caller.hs.ClientCert = clientCert(t)
+		caller.do("POST /app/put?k=row")
+		s.commit()
+		resp := caller.do("GET /app/feed")
+		deployed.Event = func(*app.Context, *app.State) (any, error) { return "an event", nil }
+		caller.do("POST /app/put?k=deploy")
+		s.commit()
+		var got string
+		err := resp.Stream(t.Context(), func(b []byte) error {
+			got += string(b)
+			return nil
+		})
+		if err != nil || !strings.HasPrefix(got, ": this feed ends") {
+			t.Errorf("got %q, %v; want only the end of the feed", got, err)
+		}
+	})
+}
