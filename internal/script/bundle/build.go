@@ -128,6 +128,9 @@ func Build(dir string) (*Result, error) {
 	if res.Bundle.Modules, err = needs.addTo(res.Bundle.Modules, entries); err != nil {
 		return nil, err
 	}
+	if err := res.Bundle.markNeeds(); err != nil {
+		return nil, err
+	}
 	return res, nil
 }
 

@@ -1,0 +1,67 @@
+package bundle
+
+import (
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/evanw/esbuild/pkg/api"
+
+	"synod/internal/script/appsource"
+	"synod/internal/script/db"
+	nodeneeds "synod/internal/script/needs"
+)
+
+// Needs returns what the application needs from a node. It also reads the modules, because another
+// tool may have made the bundle.
+func (b *Bundle) Needs() (nodeneeds.List, error) {
+	list, err := nodeneeds.Of(b.Metadata)
+	if slices.ContainsFunc(b.Modules, Module.usesRange) {
+		list = list.With(nodeneeds.Range)
+	}
+	return list, err
+}
+
+// markNeeds writes the needs into each endpoint, where they can be read after a deploy.
+func (b *Bundle) markNeeds() error {
+	list, err := b.Needs()
+	if err != nil || len(list) == 0 {
+		return err
+	}
+	b.Metadata, err = spread(b.Metadata, "", nodeneeds.Extension, list)
+	return err
+}
+
+// mapHandle matches kv[…] of any object, such as a historical state, and ccf.kv.name.
+const mapHandle = `(?:\bkv\[[^\]]+\]+|\bccf\d*\.kv\.[\w$]+)`
+
+var (
+	rangeOfHandle = regexp.MustCompile(mapHandle + `\??\.range\(`)
+	// namedHandle matches a variable, a property or a short function that gives a handle.
+	namedHandle = regexp.MustCompile(`([\w$]+)(?:[=:]|[=:][\w$(),]+=>|\([\w$,]*\)\{return )[\w$.]*` + mapHandle)
+	// rangeOfName wants an object or one name as the argument: many packages have a range of numbers.
+	rangeOfName = regexp.MustCompile(`([\w$]+)(?:\([^()]*\))?\??\.range\((?:\{|[a-zA-Z_]\w+\))`)
+)
+
+// usesRange does not follow a handle into a function or another module. A wrong yes would keep an
+// application from nodes that can run it.
+func (m Module) usesRange() bool {
+	if strings.TrimPrefix(m.Name, "/") == db.Module {
+		return true
+	}
+	if !strings.Contains(m.Source, ".range") || appsource.Is(m.Name, m.Source) {
+		return false
+	}
+	withoutComments := api.TransformOptions{MinifyWhitespace: true, LegalComments: api.LegalCommentsNone, LogLevel: api.LogLevelSilent}
+	code := string(api.Transform(m.Source, withoutComments).Code)
+	handles := map[string]bool{}
+	for _, found := range namedHandle.FindAllStringSubmatch(code, -1) {
+		handles[found[1]] = true
+	}
+	for _, found := range rangeOfName.FindAllStringSubmatch(code, -1) {
+		if handles[found[1]] {
+			return true
+		}
+	}
+	return rangeOfHandle.MatchString(code)
+}
