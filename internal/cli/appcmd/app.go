@@ -66,6 +66,9 @@ commit, for members to review. A proposal puts them into the public ledger.`,
 		if err != nil {
 			return err
 		}
+		if err := noteNeeds(env.Stderr, text); err != nil {
+			return err
+		}
 		file := cmp.Or(*out, filepath.Join(a[0], "dist", "bundle.json"))
 		if err := command.Save(env.Stderr, file, text); err != nil {
 			return err
@@ -138,7 +141,8 @@ is decided, and waits for its commit. Exit code 6: the proposal is submitted and
 needs votes of other members.
 
 Fails if a module throws while it loads, or if the nodes run a native
-application: they cannot run a deployed one.
+application: they cannot run a deployed one. Also fails while a node is too old
+for the application; warns if it cannot learn a node's version.
 
 If the key is kept elsewhere, --cert and --digest-out write a request to be
 signed; see synod proposal submit.`,
@@ -175,6 +179,9 @@ func deploy(cmd *cobra.Command, n *command.Conn, p *command.Printer, off *propos
 		return err
 	}
 	if off.Wanted() {
+		if err := noteNeeds(n.Env().Stderr, bundleJSON); err != nil {
+			return err
+		}
 		return off.Write(cmd, p, "members/proposals:create", client.Message{Kind: client.KindProposal, Payload: body})
 	}
 	ctx, c, done, err := n.Dial(cmd.Context())
@@ -182,6 +189,9 @@ func deploy(cmd *cobra.Command, n *command.Conn, p *command.Printer, off *propos
 		return err
 	}
 	native, err := runsNative(ctx, c)
+	if err == nil && !native {
+		err = checkNeeds(ctx, n.Env().Stderr, c, bundleJSON)
+	}
 	done()
 	if err != nil {
 		return err
