@@ -84,7 +84,9 @@ func (s *Server) upgrade(c *call, n model.Network) error {
 		return errorf(http.StatusConflict, model.CodeOperationNotAllowed, "", "The network %q is being deleted.", n.ID.Name)
 	}
 	var f api.Faults
+	before := n.Desired
 	s.applyOwn(&n.Desired, api.OwnRequest{Release: in.Release, Settings: api.Settings{UpgradeStrategy: in.UpgradeStrategy}}, true, &f)
+	s.checkApplication(c, n, before, &f)
 	if err := f.Err(); err != nil {
 		return err
 	}

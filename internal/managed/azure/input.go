@@ -178,6 +178,16 @@ func (s *Server) checkRelease(d model.Desired, f *api.Faults) {
 	}
 }
 
+// checkApplication adds an error to f if a change gives a network a release that cannot run its application.
+func (s *Server) checkApplication(c *call, n model.Network, before model.Desired, f *api.Faults) {
+	if s.CheckApplication == nil || n.Desired.Release == before.Release && n.Desired.AppSourceURI == before.AppSourceURI {
+		return
+	}
+	if err := s.CheckApplication(c.r.Context(), n); err != nil {
+		f.Add("properties.release", "%s", asSentence(err))
+	}
+}
+
 func (s *Server) applyBackup(p *model.BackupPolicy, in api.BackupPolicy, f *api.Faults) {
 	if in.Target != nil && *in.Target != model.Redact(p.Target) { // a client may send back the redacted address that it has read
 		p.Target = *in.Target

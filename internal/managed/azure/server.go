@@ -97,6 +97,8 @@ type Config struct {
 	EntraTenant string
 	// CheckRelease returns an error if the server does not have a release for a kind of network. nil allows any.
 	CheckRelease func(name, kind string) error
+	// CheckApplication returns an error if a network's desired release cannot run its application. nil allows any.
+	CheckApplication func(ctx context.Context, n model.Network) error
 	// Logs returns the log lines that a query selects. If it is nil, there are none.
 	Logs func(ctx context.Context, n model.Network, query url.Values) (*LogPage, error)
 	// Measurements returns the recorded metrics that a query selects. If it is nil, there are none.

@@ -4,9 +4,12 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
+	"fmt"
 	"strings"
 
+	"synod/internal/managed/model"
 	"synod/internal/script/bundle"
+	"synod/internal/script/needs"
 	"synod/internal/script/unittest"
 	"synod/internal/verify/propdiff"
 )
@@ -15,7 +18,7 @@ import (
 const faultsMax = 10
 
 // loadFaults loads the application that a proposal would leave deployed, and returns what is wrong with it.
-func loadFaults(ctx context.Context, proposal []byte) []string {
+func loadFaults(ctx context.Context, proposal []byte, nodes []model.NodeStatus) []string {
 	var p struct {
 		Actions []struct {
 			Name string
@@ -37,7 +40,7 @@ func loadFaults(ctx context.Context, proposal []byte) []string {
 		_, err = unittest.Load(ctx, b)
 	}
 	if err == nil {
-		return nil
+		return oldNodes(b, nodes)
 	}
 	if !errors.As(err, new(*bundle.Error)) {
 		return []string{"The application was not checked: " + propdiff.Visible(err.Error())}
@@ -48,4 +51,15 @@ func loadFaults(ctx context.Context, proposal []byte) []string {
 		lines[i] = propdiff.Visible(line)
 	}
 	return lines
+}
+
+// oldNodes names the nodes whose release is too old for an application.
+func oldNodes(b *bundle.Bundle, nodes []model.NodeStatus) (faults []string) {
+	list, _ := b.Needs() // Parse has read the same metadata
+	for _, node := range nodes {
+		if len(list) > 0 && needs.Lacking(node.Release) {
+			faults = append(faults, fmt.Sprintf("Node %d runs %s, but %s. Upgrade the network first.", node.Ordinal, propdiff.Visible(node.Release), list))
+		}
+	}
+	return faults
 }

@@ -102,7 +102,7 @@ func (p *Portal) preview(r *http.Request, n model.Network, proposal func(context
 		}
 	}
 	out := previewView{Changes: propdiff.Facts(preview.Changes, state.Names()), Effects: append([]string{}, preview.Effects...), Lasting: append([]string{}, preview.Lasting...)}
-	out.Faults = loadFaults(ctx, body)
+	out.Faults = loadFaults(ctx, body, n.Status.Nodes)
 	return &out, nil
 }
 

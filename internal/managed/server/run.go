@@ -212,7 +212,8 @@ func (s *Server) open(ctx context.Context, r *running) (*tls.Config, error) {
 		Logs: r.logs, Measurements: r.measurements,
 		MetricLabels: n.MetricLabels, Scraper: telemetry.NewScraper(n.MetricLabels), Exporter: r.exporter,
 		ListBackups: n.ListBackups, FindBackup: n.FindBackup, BackupFiles: n.BackupFiles, AllowCopy: n.AllowCopy,
-		CheckRelease: func(name, kind string) error { return s.checkRelease(n.Releases, name, kind) },
+		CheckRelease:     func(name, kind string) error { return s.checkRelease(n.Releases, name, kind) },
+		CheckApplication: checkApplication,
 	})
 	if err != nil {
 		return nil, err
