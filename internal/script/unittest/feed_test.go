@@ -2,8 +2,11 @@ package unittest
 
 import "testing"
 
-func TestClockJobsAndFeedsOfTests(t *testing.T) {
-	results, err := Run(t.Context(), "testdata/banks", Options{})
+func TestClockAndFeedsOfTests(t *testing.T) { wantAllPassed(t, "testdata/banks") }
+
+func wantAllPassed(t *testing.T, dir string) {
+	t.Helper()
+	results, err := Run(t.Context(), dir, Options{})
 	if err != nil || len(results) == 0 {
 		t.Fatalf("got %d results: %v", len(results), err)
 	}
