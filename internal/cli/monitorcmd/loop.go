@@ -24,7 +24,7 @@ type Loop struct {
 	Metrics, Webhook string        // see AddAlertFlags
 
 	newest atomic.Pointer[Round] // nobody changes it any more
-	hook   *webhook              // nil without one
+	hook   *alertQueue           // nil without one
 }
 
 // Round is the result of a poll.

@@ -2,23 +2,21 @@ package monitorcmd
 
 import (
 	"context"
-	"errors"
 	"fmt"
-	"io/fs"
 	"log/slog"
 	"time"
 
 	"synod/internal/base/expiry"
 	"synod/internal/base/redact"
 	"synod/internal/base/sha256hex"
-	"synod/internal/base/textfile"
 	"synod/internal/cli/command"
 	"synod/internal/managed/notify"
+	"synod/internal/net/webhook"
 	"synod/internal/verify/monitor"
 )
 
-// webhook delivers alerts, also across restarts. A nil webhook does nothing.
-type webhook struct {
+// alertQueue delivers alerts to a webhook, also across restarts. A nil queue does nothing.
+type alertQueue struct {
 	redact.Struct
 
 	env      *command.Env
@@ -27,7 +25,7 @@ type webhook struct {
 }
 
 // openWebhook reads the URL from a file, because other users can see a command line.
-func openWebhook(ctx context.Context, env *command.Env, file string, dir monitor.Directory) (*webhook, error) {
+func openWebhook(ctx context.Context, env *command.Env, file string, dir monitor.Directory) (*alertQueue, error) {
 	if file == "" {
 		return nil, nil
 	}
@@ -43,23 +41,10 @@ func CheckWebhook(ctx context.Context, env *command.Env, file string) ([]byte, e
 	return w.settings, nil
 }
 
-func readWebhook(ctx context.Context, env *command.Env, file string, queue monitor.Document) (*webhook, error) {
-	var settings struct {
-		redact.Struct
-
-		URL    string `json:"url"`
-		Secret string `json:"secret"`
-	}
-	// The errors would quote the file's name or text, and either may be the URL.
-	text, err := textfile.Read(file)
-	if cause, ok := errors.AsType[*fs.PathError](err); ok {
-		return nil, fmt.Errorf(`--webhook needs a file with "url" and "secret": %w`, cause.Err)
-	}
+func readWebhook(ctx context.Context, env *command.Env, file string, queue monitor.Document) (*alertQueue, error) {
+	settings, text, err := webhook.ReadFile(file)
 	if err != nil {
 		return nil, err
-	}
-	if textfile.UnmarshalStrict(text, &settings) != nil || settings.URL == "" {
-		return nil, fmt.Errorf(`%s: want JSON such as {"url": "https://hooks.example.com/synod", "secret": "whsec_…"}`, file)
 	}
 	notifier, err := notify.New(ctx, notify.Options{
 		Document: queue, Channels: []notify.Channel{{Name: "webhook", URL: settings.URL, Secret: settings.Secret}},
@@ -68,11 +53,11 @@ func readWebhook(ctx context.Context, env *command.Env, file string, queue monit
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", file, err)
 	}
-	return &webhook{env: env, notifier: notifier, settings: text}, nil
+	return &alertQueue{env: env, notifier: notifier, settings: text}, nil
 }
 
 // send queues the alerts, and the warnings about certificates that end soon. The notifier takes each only once.
-func (w *webhook) send(o monitor.Outcome) error {
+func (w *alertQueue) send(o monitor.Outcome) error {
 	if w == nil {
 		return nil
 	}
@@ -97,14 +82,14 @@ func (w *webhook) send(o monitor.Outcome) error {
 	return nil
 }
 
-func (w *webhook) run(ctx context.Context) {
+func (w *alertQueue) run(ctx context.Context) {
 	if w != nil {
 		_ = w.notifier.Run(ctx) // it only ends with ctx
 	}
 }
 
 // drain delivers what it can before the process ends.
-func (w *webhook) drain(ctx context.Context, limit time.Duration) {
+func (w *alertQueue) drain(ctx context.Context, limit time.Duration) {
 	if w == nil {
 		return
 	}
@@ -116,7 +101,7 @@ func (w *webhook) drain(ctx context.Context, limit time.Duration) {
 	}
 }
 
-func (w *webhook) waiting() int {
+func (w *alertQueue) waiting() int {
 	if w == nil {
 		return 0
 	}

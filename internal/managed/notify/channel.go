@@ -3,7 +3,6 @@ package notify
 import (
 	"context"
 	"crypto/rand"
-	"encoding/base64"
 	"encoding/hex"
 	"errors"
 	"fmt"
@@ -15,6 +14,7 @@ import (
 
 	"synod/internal/base/redact"
 	"synod/internal/managed/model"
+	"synod/internal/net/webhook"
 )
 
 // Channel is one way to reach people: an e-mail with recipients, or a webhook with a URL.
@@ -43,7 +43,6 @@ const (
 	channelsMax   = 50
 	recipientsMax = 50
 	nameMax       = 100
-	secretPrefix  = "whsec_"
 )
 
 // wants reports whether the channel gets a notification.
@@ -76,12 +75,12 @@ func (c *Channel) check(g Guard) error {
 	if c.URL == "" {
 		return nil
 	}
-	u, err := url.Parse(c.URL)
-	if err != nil || u.Hostname() == "" || u.User != nil || u.Scheme != "https" && u.Scheme != "http" {
-		return errors.New("invalid URL of the webhook: use an address such as https://hooks.example.com/synod, without a password") // it may have a secret
+	u, err := webhook.ParseURL(c.URL)
+	if err != nil {
+		return err
 	}
 	unsigned := c.Secret == "" && (isSlack(u) || isTeams(u)) // they check no signature
-	if _, err := c.key(); err != nil && !unsigned {
+	if _, err := webhook.Key(c.Secret); err != nil && !unsigned {
 		return err
 	}
 	// A proxy resolves a name again, perhaps to an internal host. With HTTPS, that host gets no request.
@@ -98,26 +97,10 @@ func portOf(u *url.URL) string {
 	return map[string]string{"https": "443", "http": "80"}[u.Scheme]
 }
 
-// key returns the key of the webhook's signatures.
-func (c *Channel) key() ([]byte, error) {
-	text, ok := strings.CutPrefix(c.Secret, secretPrefix)
-	key, err := base64.StdEncoding.DecodeString(text)
-	if !ok || err != nil || len(key) < 24 || len(key) > 64 {
-		return nil, errors.New("invalid secret of the webhook: use whsec_ and 24 to 64 random bytes in base64")
-	}
-	return key, nil
-}
-
 func newID() string {
 	id := make([]byte, 8)
 	_, _ = rand.Read(id) // never fails
 	return hex.EncodeToString(id)
-}
-
-func newSecret() string {
-	b := make([]byte, 32)
-	_, _ = rand.Read(b) // never fails
-	return secretPrefix + base64.StdEncoding.EncodeToString(b)
 }
 
 func (c *Channel) send(ctx context.Context, m Mail, g Guard, note Notification) error {
@@ -199,7 +182,7 @@ func (n *Notifier) PutChannel(c Channel) (Channel, error) {
 		c.URL, c.Secret, c.Email = n.state.Channels[i].URL, n.state.Channels[i].Secret, n.state.Channels[i].Email
 	}
 	if c.URL != "" && c.Secret == "" {
-		c.Secret = newSecret()
+		c.Secret = webhook.NewSecret()
 	}
 	if err := c.check(n.o.Guard); err != nil {
 		return c, invalid(err)

@@ -13,6 +13,7 @@ import (
 	"synod/internal/base/backoff"
 	"synod/internal/base/ctxtime"
 	"synod/internal/base/redact"
+	"synod/internal/net/webhook"
 )
 
 // Notification tells people about one matter. Its text must have no private data.
@@ -50,12 +51,6 @@ var ErrNotStored = errors.New("the notification is queued only in memory")
 // errRefused means that a receiver will never take a notification. Retries would only hold back the
 // later ones.
 var errRefused = errors.New("the notification is not sent again")
-
-// busyError is the refusal of a receiver that has said when to retry.
-type busyError struct {
-	error
-	wait time.Duration
-}
 
 // Values of Notification.State.
 const (
@@ -351,8 +346,8 @@ func (n *Notifier) deliver(ctx context.Context, c Channel) {
 		n.state.Waiting[c.ID] = queue[1:]
 	default:
 		wait := backoff.Pause(d.Attempts, retryAfter, retryMax)
-		if busy, ok := errors.AsType[busyError](err); ok {
-			wait = max(wait, busy.wait)
+		if busy, ok := errors.AsType[*webhook.StatusError](err); ok {
+			wait = max(wait, busy.RetryAfter)
 		}
 		queue = slices.Clone(queue)
 		queue[0].Due = time.Now().Add(min(wait, retryMax))

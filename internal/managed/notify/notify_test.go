@@ -23,6 +23,7 @@ import (
 	_ "modernc.org/sqlite" // the store's driver
 
 	"synod/internal/managed/model"
+	"synod/internal/net/webhook"
 )
 
 // receiver is a webhook that fails a number of times first.
@@ -41,8 +42,8 @@ func (r *receiver) ServeHTTP(w http.ResponseWriter, q *http.Request) {
 		r.faults = append(r.faults, err.Error())
 	}
 	c := Channel{Secret: testSecret}
-	key, err := c.key()
-	if err != nil || q.Header.Get("Webhook-Signature") != sign(key, q.Header.Get("Webhook-Id"), q.Header.Get("Webhook-Timestamp"), body) {
+	key, err := webhook.Key(c.Secret)
+	if err != nil || q.Header.Get("Webhook-Signature") != webhook.Sign(key, q.Header.Get("Webhook-Id"), q.Header.Get("Webhook-Timestamp"), body) {
 		r.faults = append(r.faults, fmt.Sprint("signature: ", q.Header, err))
 	}
 	if r.fails > 0 {
@@ -66,7 +67,7 @@ func (r *receiver) wants(t *testing.T, want ...string) {
 	}
 }
 
-var testSecret = secretPrefix + strings.Repeat("QUJD", 10)
+var testSecret = "whsec_" + strings.Repeat("QUJD", 10)
 
 // newDocument returns a document in a new store.
 func newDocument(t *testing.T) model.Document {

@@ -12,6 +12,7 @@ import (
 
 	"synod/internal/base/redact"
 	"synod/internal/managed/model"
+	"synod/internal/net/webhook"
 )
 
 // Limits of subscriptions.
@@ -120,7 +121,7 @@ func (n *Notifier) newSubscription(owner Subscriber, r SubscriptionRequest) (sub
 		s.Kinds = []string{KindVote}
 	}
 	if r.Email == "" {
-		s.Secret = newSecret()
+		s.Secret = webhook.NewSecret()
 	} else {
 		const codeSize = 12 // 60 bits
 		s.Email = []string{r.Email}
