@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"io"
 	"net/http"
 	"strings"
 	"time"
@@ -21,6 +22,9 @@ const (
 	silenceMax = 30 * time.Second
 	// feedPause is the pause before the client opens a feed again.
 	feedPause = time.Second
+	// endsMax is how often a service may end a feed at one position. A new application ends it once; an
+	// event that cannot be made ends it each time.
+	endsMax = 3
 )
 
 // Feed selects the events to follow.
@@ -32,6 +36,15 @@ type Feed struct {
 	Since synod.TxID
 	// FromStart starts with the first transaction of the service, if Since is zero.
 	FromStart bool
+	// Positions adds events without Data, which say how far the feed has come. A caller that saves
+	// their IDs resumes faster.
+	Positions bool
+}
+
+// following is a feed through all its connections. Since is its present position.
+type following struct {
+	Feed
+	ends int // by the service, at this position
 }
 
 // Event is one event of a feed: the changes of one transaction.
@@ -57,10 +70,11 @@ type ChangedValue struct {
 // Follow calls tell for each event of a feed, in order and once each, until ctx ends or
 // tell returns an error, which Follow returns. After a connection failure it reconnects
 // and resumes from the last event. If the service cannot resume the feed, Follow returns
-// its *synod.Error.
+// its *synod.Error. So it does if the service keeps ending the feed before the same event.
 func (c *Client) Follow(ctx context.Context, f Feed, tell func(Event) error) error {
+	state := &following{Feed: f}
 	for {
-		err := c.followOnce(ctx, &f, tell)
+		err := c.followOnce(ctx, state, tell)
 		var told *tellError
 		var wire *synod.Error
 		switch {
@@ -84,7 +98,7 @@ func (e *tellError) Error() string { return e.err.Error() }
 func (e *tellError) Unwrap() error { return e.err }
 
 // followOnce follows a feed on one connection. It records the last event in f.
-func (c *Client) followOnce(ctx context.Context, f *Feed, tell func(Event) error) error {
+func (c *Client) followOnce(ctx context.Context, f *following, tell func(Event) error) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	silence := time.AfterFunc(silenceMax, cancel)
@@ -121,7 +135,18 @@ func (c *Client) followOnce(ctx context.Context, f *Feed, tell func(Event) error
 		}
 		return errorOf(&Response{Status: resp.StatusCode, Header: resp.Header, Body: body})
 	}
-	lines := bufio.NewScanner(resp.Body)
+	before := f.Since
+	err = f.read(resp.Body, silence, tell)
+	isFeed := f.Since != before || strings.HasPrefix(resp.Header.Get("content-type"), "text/event-stream")
+	if err == nil && !isFeed {
+		return &tellError{fmt.Errorf("%s is no feed: its response is not text/event-stream", target.Path)}
+	}
+	return err
+}
+
+// read passes on the events of one response.
+func (f *following) read(body io.Reader, silence *time.Timer, tell func(Event) error) (err error) {
+	lines := bufio.NewScanner(body)
 	lines.Buffer(nil, DefaultBodyMax)
 	var now Event
 	for lines.Scan() {
@@ -135,16 +160,40 @@ func (c *Client) followOnce(ctx context.Context, f *Feed, tell func(Event) error
 		case "data":
 			now.Data = json.RawMessage(value)
 		case "":
-			if now.Data != nil {
-				if err := tell(now); err != nil {
-					return &tellError{err}
-				}
+			reason, ends := strings.CutPrefix(value, "this feed ends: ")
+			if ends {
+				return f.ended(reason)
 			}
-			if !now.ID.IsZero() {
-				f.Since = now.ID
+			if err := f.pass(now, tell); err != nil {
+				return &tellError{err}
 			}
 			now = Event{}
 		}
 	}
 	return lines.Err()
+}
+
+// pass tells an event, and then moves the position.
+func (f *following) pass(e Event, tell func(Event) error) error {
+	moves := !e.ID.IsZero() && e.ID != f.Since
+	if e.Data != nil || moves && f.Positions {
+		if err := tell(e); err != nil {
+			return err
+		}
+	}
+	if moves {
+		f.Since = e.ID
+		f.ends = 0
+	}
+	return nil
+}
+
+// ended returns nil while another connection is worth a try. A caller without access is refused there.
+func (f *following) ended(reason string) error {
+	f.ends++
+	if f.ends < endsMax {
+		return nil
+	}
+	code, message, _ := strings.Cut(reason, ": ")
+	return synod.Errorf(http.StatusInternalServerError, code, "%s", message)
 }

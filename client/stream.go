@@ -27,11 +27,12 @@ func (s *Service) Follow(ctx context.Context, f Feed, tell func(Event) error) er
 		}
 		return tell(e)
 	}
+	state := &following{Feed: f}
 	var ahead time.Time // since when nodes have not known f.Since
 	for {
 		s.doubts.Add(1)
 		err := s.persist(ctx, 0, func(_ context.Context, l link) error {
-			err := l.followOnce(ctx, &f, checked) // a feed outlasts the time limit of a call
+			err := l.followOnce(ctx, state, checked) // a feed outlasts the time limit of a call
 			if !hasCode(err, synod.CodeTransactionPendingOrUnknown) {
 				ahead = time.Time{}
 			} else if ahead.IsZero() {
