@@ -51,7 +51,7 @@ test failures. --readers adds read replicas, which serve reads but never vote.
 Prints the output and the exceptions of the application's scripts; exceptions
 have the lines of the sources. With --watch, builds and deploys each saved
 change of the sources. If a build fails, prints the reason and keeps the
-previous application.
+previous application. Calls its due jobs, and prints those that fail.
 
 Takes the options of CCF's sandbox.sh; only the common ones are listed here. With
 any of them its defaults apply too: one member, each proposal is accepted at
@@ -74,6 +74,7 @@ which each run replaces.`,
 	http2 := f.Bool("http2", false, "serve HTTP/2 instead of HTTP/1.1")
 	issuers := f.StringArray("jwt-issuer", nil, `token issuer to trust: a JSON file with "issuer" and "jwks", as for CCF's sandbox; may be repeated`)
 	watch := f.Bool("watch", false, "deploy again when the sources of --app change")
+	noJobs := f.Bool("no-jobs", false, "do not call the application's due jobs; synod app jobs does that then")
 	level := f.String("log-level", "info", "level of the node's log in node.log: trace, debug, info, fail or fatal")
 	ledger, script := newLedgerFlags(c), newScriptFlags(c)
 	saver := command.NewContextSaver(env, c)
@@ -106,7 +107,7 @@ which each run replaces.`,
 		signal.Ignore(syscall.SIGPIPE)
 		o := sandbox.Options{
 			App: *app, Dir: *dir, Addresses: []string{*address}, Members: *members, Nodes: *nodes, Readers: *readers, Users: *users, HTTP2: *http2,
-			LogLevel: *level, Version: serve.Version, Watch: *watch, Messages: env.Stderr,
+			LogLevel: *level, Version: serve.Version, Watch: *watch, NoJobs: *noJobs, Messages: env.Stderr,
 		}
 		err := script.apply(&o)
 		if err != nil {

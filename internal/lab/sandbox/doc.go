@@ -6,10 +6,10 @@
 //
 // Do not use it for production, because the keys of all members are in one directory.
 //
-// Goroutines: those of the first node, those of package launcher, and short ones that make keys.
+// Goroutines: those of the first node, those of package launcher, one that calls jobs, and short ones that make keys.
 //
 // Reading order: sandbox.go (one run), service.go (from keys to an open service), nodes.go
 // (more nodes), native.go (native applications), watch.go (changes of the application), scripts.go (output of its scripts),
-// info.go (addresses and first commands). For the options of CCF's sandbox.sh: settings.go,
+// jobs.go, info.go (addresses and first commands). For the options of CCF's sandbox.sh: settings.go,
 // members.go, workspace.go, recover.go.
 package sandbox

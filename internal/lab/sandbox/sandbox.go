@@ -33,6 +33,7 @@ type Options struct {
 	LogLevel string // log level of the nodes; see package logfmt
 	Version  string // version that the first node reports
 	Watch    bool   // deploy each saved change of App, which must be a directory
+	NoJobs   bool   // do not call the application's jobs
 	// Addresses has host:port to listen on for the first nodes, at least one. Port 0 selects a free
 	// port. A published address may follow after a comma.
 	Addresses []string
@@ -180,8 +181,13 @@ func (s *sandbox) run(ctx context.Context, opened func(*Info) error) error {
 }
 
 // wait returns when ctx ends, or with an error when the node ends by itself.
-// Meanwhile it follows the application's sources, if that was asked for.
+// Meanwhile it calls jobs, and follows the application's sources, if that was asked for.
 func (s *sandbox) wait(ctx context.Context, r *service, deployed []byte) error {
+	stopJobs, err := r.startJobs(ctx)
+	if err != nil {
+		return err
+	}
+	defer stopJobs()
 	if s.Watch {
 		w, err := s.newWatcher(r, deployed)
 		if err != nil {
