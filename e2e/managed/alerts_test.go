@@ -40,6 +40,7 @@ var realFaults = []struct {
 	{"ledger", damageLedger, []string{"SynodLedgerDamaged", "SynodNodeDown", "SynodMetricsMissing"}},
 	{"quorum", loseQuorum, []string{"SynodNetworkUnavailable", "SynodQuorumAtRisk", "SynodNetworkDegraded", "SynodDisksKept"}},
 	{"requests", failRequests, []string{"SynodRequestErrors", "SynodSlowRequests"}},
+	{"jobs", failJob, []string{"SynodJobFailing"}},
 	{"disk", fillDisk, []string{"SynodDiskNearlyFull"}},
 	{"upkeep", obstructUpkeep, []string{"SynodLogExportFailing", "SynodLogLinesDropped", "SynodNodeNotAllowed", "SynodCertificateEndsSoon", "SynodBackupOverdue"}},
 	{"opening", joinWhileOpening, []string{"SynodWaitingForMembers", "SynodForeignNode"}},

@@ -32,6 +32,8 @@ const (
 	ConditionDisksDurable = "DisksDurable"
 	// ConditionDisksKept exists, and is True, while kept disks may have data that the network lacks.
 	ConditionDisksKept = "DisksKept"
+	// ConditionJobsFailing exists, and is True, while a job of the application fails.
+	ConditionJobsFailing = "JobsFailing"
 	// ConditionConfidential exists if the nodes are machines of a measured image. It is False while one of
 	// them is virtual.
 	ConditionConfidential = "Confidential"
@@ -153,6 +155,7 @@ var notable = map[string]struct{ status, severity string }{
 	ConditionBackupRecent:      {"False", SeverityWarning},
 	ConditionDegraded:          {"True", SeverityWarning},
 	ConditionDisksKept:         {"True", SeverityWarning},
+	ConditionJobsFailing:       {"True", SeverityWarning},
 	ConditionLedgerWhole:       {"False", SeverityWarning},
 	ConditionLogsExported:      {"False", SeverityWarning},
 	ConditionMembersInControl:  {"False", SeverityWarning},

@@ -28,5 +28,5 @@
 // Several goroutines may use a Manager.
 //
 // Reading order: manager.go, worker.go, observe.go, execute.go, report.go, confirm.go; operation.go, handle.go, cancel.go,
-// incident.go; genesis.go (a new service); recover.go, restore.go, share.go, owners.go, vouch.go, reboot.go (disaster recovery).
+// incident.go, jobs.go; genesis.go (a new service); recover.go, restore.go, share.go, owners.go, vouch.go, reboot.go (disaster recovery).
 package provision

@@ -49,6 +49,7 @@ type worker struct {
 	routing endpoint.Routing
 	mover   plan.Mover
 	resume  resumeTries
+	jobs    *jobCaller // nil while no job may run
 	nudge   chan struct{}
 	storing sync.Mutex // held while the status is stored, because confirmStatus runs beside a step
 
@@ -106,6 +107,7 @@ func (w *worker) wake() {
 // run manages the network until the context ends or the network is deleted.
 func (w *worker) run(ctx context.Context) {
 	defer w.watcher.Close()
+	defer w.stopJobs()
 	w.routing.Lifetime = ctx
 	defer w.routing.Close()
 	w.progress = time.Now()

@@ -115,6 +115,11 @@ var Rules = []Rule{
 		Advice: "The alert ends when you delete the disks. To see which they are, run: synod network health {network}",
 	},
 	{
+		Name: "SynodJobFailing", Condition: model.ConditionJobsFailing, For: 10 * time.Minute,
+		Title:  "A job of the application of {network} keeps failing",
+		Advice: "For its name, run: synod network health {network}. The portal has its exception under Application > Requests.",
+	},
+	{
 		Name: "SynodLogExportFailing", Condition: model.ConditionLogsExported, For: 10 * time.Minute,
 		Title:  "The logs of {network} are not exported",
 		Advice: "For the cause, run: synod network health {network}. The lines stay in the nodes' log files; the last four files of each node are kept.",

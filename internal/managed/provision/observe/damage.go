@@ -16,6 +16,7 @@ const damageEvery = IdleInterval
 // disk is not repaired when its node stops responding.
 type ledgerFiles struct {
 	damaged, scrubbed bool
+	appChecksum       uint32 // from the same response
 	reported          time.Time
 }
 
@@ -30,10 +31,13 @@ func (w *Watcher) ReadDamage(ctx context.Context, o *plan.Observed) {
 			if _, err := c.Get(ctx, "/node/metrics", &out); err == nil {
 				// Nodes of 0.3.0 and before never scrub, so there is nothing to wait for.
 				scrubbed := out.Synod.LedgerScrubbed == nil || *out.Synod.LedgerScrubbed
-				l = ledgerFiles{damaged: out.Synod.LedgerDamaged, scrubbed: scrubbed, reported: time.Now()}
+				l = ledgerFiles{damaged: out.Synod.LedgerDamaged, scrubbed: scrubbed, appChecksum: out.Synod.AppChecksum, reported: time.Now()}
 				w.ledgerFiles[n.NodeID] = l
 			}
 		}
 		n.LedgerDamaged, n.LedgerScrubbed = l.damaged, l.scrubbed
 	}
 }
+
+// AppChecksum returns the checksum of the application, as a node has last reported it to ReadDamage.
+func (w *Watcher) AppChecksum(nodeID string) uint32 { return w.ledgerFiles[nodeID].appChecksum }

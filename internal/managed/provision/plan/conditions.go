@@ -104,6 +104,11 @@ func Conditions(old []model.Condition, d model.Desired, o Observed, steps []Step
 	} else {
 		old = slices.DeleteFunc(slices.Clone(old), func(c model.Condition) bool { return c.Type == model.ConditionDisksKept })
 	}
+	if o.JobFailure != nil && *o.JobFailure != "" {
+		all = append(all, model.Condition{Type: model.ConditionJobsFailing, Status: "True", Reason: "JobFailed", Message: *o.JobFailure})
+	} else if o.JobFailure != nil || d.RunningState == model.RunningPaused {
+		old = slices.DeleteFunc(slices.Clone(old), func(c model.Condition) bool { return c.Type == model.ConditionJobsFailing })
+	}
 	if o.ExportsLogs {
 		c := model.Condition{Type: model.ConditionLogsExported, Status: is(o.LogsError == ""), Reason: "Taken"}
 		if o.LogsError != "" {

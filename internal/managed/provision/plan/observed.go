@@ -207,6 +207,9 @@ type Observed struct {
 	// receiver does not accept them.
 	ExportsLogs bool
 	LogsError   string
+	// JobFailure says which job of the application fails, or is "". It is nil until the jobs were tried at this
+	// primary. The condition then stays as it is.
+	JobFailure *string
 	// OpenRefused: the constitution lets only members open the service.
 	OpenRefused bool
 	// Target is the release that nodes should run, and TargetCode what they prove.
