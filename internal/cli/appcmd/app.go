@@ -18,6 +18,7 @@ import (
 	"synod/internal/base/hint"
 	"synod/internal/base/printable"
 	"synod/internal/cli/command"
+	"synod/internal/cli/forwardcmd"
 	"synod/internal/cli/notecmd"
 	"synod/internal/cli/propose"
 	"synod/internal/script/appsource"
@@ -31,7 +32,7 @@ func New(env *command.Env) *cobra.Command {
 	return command.NewGroup("app", "Build and deploy a JavaScript or TypeScript application",
 		newAppShow(env), newAppRemove(env),
 		newAppInit(env), newAppBuild(env), newAppDeploy(env), newAppDiff(env), newAppPage(env), newAppRollback(env), newAppTest(env), newAppTrace(env), newAppVerify(env),
-		newAppPending(env), notecmd.NewCIKey(env))
+		newAppJobs(env), forwardcmd.New(env), newAppPending(env), notecmd.NewCIKey(env))
 }
 
 func newAppBuild(env *command.Env) *cobra.Command {

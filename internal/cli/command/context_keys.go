@@ -34,7 +34,7 @@ func (v *invocation) defaultKeys(c *contexts.Context) []string {
 	case !v.env.used.relied: // the remaining commands also work without a key, and a script may mean that
 	case v.isBelow("ledger download", "ledger tail") && len(c.Members) > 0:
 		return c.Members[:1]
-	case v.isBelow("entry", "proxy", "receipt get") && c.User != "" && !v.cmd.Flags().Changed("token-file"):
+	case v.isBelow("app forward", "entry", "proxy", "receipt get") && c.User != "" && !v.cmd.Flags().Changed("token-file"):
 		return []string{c.User}
 	}
 	return nil

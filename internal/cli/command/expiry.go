@@ -17,9 +17,10 @@ import (
 
 // User is a person who calls an application with a certificate. The zero value is nobody.
 type User struct {
-	Options []client.Option
-	name    string
-	end     time.Time
+	Options   []client.Option
+	PublicKey []byte // DER
+	name      string
+	end       time.Time
 }
 
 // ReadUser reads the files that --as names, if it names any, and warns if the certificate ends soon.
@@ -35,7 +36,7 @@ func ReadUser(env *Env, name string) (User, error) {
 	if err != nil {
 		return User{}, err
 	}
-	user := User{Options: []client.Option{option}, name: name, end: key.Certificate.NotAfter}
+	user := User{Options: []client.Option{option}, PublicKey: key.Certificate.RawSubjectPublicKeyInfo, name: name, end: key.Certificate.NotAfter}
 	user.warn(env)
 	return user, nil
 }
