@@ -37,38 +37,47 @@ func (c *cursor) peek() *row {
 
 // take is peek, and passes the row.
 func (c *cursor) take() *row {
-	r := c.peek()
-	if r != nil {
-		c.next++
+	if c.next == len(c.batch) && c.peek() == nil {
+		return nil
 	}
-	return r
+	c.next++
+	return &c.batch[c.next-1]
 }
 
 // fill reads the next batch. It looks at a limited number of cells, so the batch can be empty.
 func (c *cursor) fill() {
-	t := c.table
-	left := min(firstBatch+c.looked, lastBatch)
-	c.batch, c.next = c.batch[:0], 0
-	var last []byte
+	t, stamp := c.table, c.rest.stamp
+	limit := min(firstBatch+c.looked, lastBatch)
+	rows := c.batch[:0]
+	if cap(rows) < limit {
+		rows = make([]row, 0, limit)
+	}
+	looked := 0
+	var last, unread *cell
 	t.rlock()
-	if cap(c.batch) < left {
-		c.batch = make([]row, 0, min(left, t.order.size))
-	}
 	c.rest.run(t, func(at *cell) bool {
-		if v := t.at(at, c.rest.stamp); v != nil && !v.tomb {
-			c.batch = append(c.batch, row{v.pair, v.seqno})
+		if looked == limit {
+			unread = at
+			return false
 		}
-		last = at.key()
-		c.looked++
-		left--
-		return left > 0
+		looked++
+		last = at
+		if v := t.at(at, stamp); v != nil && !v.tomb {
+			rows = append(rows, row{v.pair, v.seqno})
+		}
+		return true
 	})
-	t.mu.RUnlock()
-	if left > 0 {
+	switch {
+	case unread == nil:
 		c.table = nil
-		return
+	case c.rest.direction == ascending:
+		c.rest.from = unread.key()
+	default:
+		c.rest.to = last.key()
 	}
-	_, c.rest.span = c.rest.cut(last, c.rest.direction)
+	t.mu.RUnlock()
+	c.batch, c.next = rows, 0
+	c.looked += looked
 }
 
 // skipThrough passes all rows up to and including key, which is that of the next row or a later one.
