@@ -90,27 +90,33 @@ func (s *scriptApp) Resolve(tx app.Tx, method, path string) (*app.Match, error) 
 	return s.resolveTemplate(tx, method, path)
 }
 
+// jobTemplate is the path of the endpoint that the build adds for jobs. It wins over other templates,
+// or an application with /{a}/{b}/{c} could run no job.
+const jobTemplate = "/synod/jobs/{name}"
+
 func (s *scriptApp) resolveTemplate(tx app.Tx, method, path string) (*app.Match, error) {
 	var found *scriptEndpoint
 	var matching, allow []string
-	var params []app.Param
 	tx.ForEach(s.tables.Endpoints, func(k, row []byte) bool {
-		verb, template, ok := strings.Cut(string(k), " ")
-		if !ok {
+		// Most rows do not match, and nothing is allocated for them.
+		_, template, ok := strings.Cut(bytesAsString(k), " ")
+		if !ok || !matchTemplate(template, path, nil) {
 			return true
 		}
-		values, ok := matchTemplate(template, path)
-		if !ok {
-			return true
-		}
+		key := string(k)
+		verb, template, _ := strings.Cut(key, " ")
 		if !slices.Contains(allow, verb) {
 			allow = append(allow, verb)
 		}
-		if verb == method {
-			if matching = append(matching, template); len(matching) == 1 {
-				found, params = s.endpoint(string(k), row), values
-			}
+		if verb != method {
+			return true
 		}
+		found = s.endpoint(key, row)
+		if template == jobTemplate {
+			matching = []string{template}
+			return false
+		}
+		matching = append(matching, template)
 		return true
 	})
 	switch {
@@ -120,7 +126,9 @@ func (s *scriptApp) resolveTemplate(tx app.Tx, method, path string) (*app.Match,
 	case found != nil && found.err != nil:
 		return nil, found.err
 	case found != nil:
-		return &app.Match{Endpoint: found.endpoint, Params: params}, nil
+		m := &app.Match{Endpoint: found.endpoint}
+		matchTemplate(matching[0], path, &m.Params)
+		return m, nil
 	case len(allow) > 0:
 		return &app.Match{Allow: allow}, nil
 	default:
@@ -229,23 +237,19 @@ func policiesOf(raw []json.RawMessage) ([]app.Policy, error) {
 	return out, nil
 }
 
-// matchTemplate matches a whole path against a template and returns the
-// values. {name} stands for one or more characters other than "/" and than
+// matchTemplate matches a whole path against a template, and appends the values to params
+// unless that is nil. {name} stands for one or more characters other than "/" and than
 // the character that follows the brace. A path without braces matches
 // itself; a malformed template matches nothing.
-func matchTemplate(template, path string) ([]app.Param, bool) {
-	if !strings.Contains(template, "{") {
-		return nil, template == path
-	}
-	var params []app.Param
+func matchTemplate(template, path string, params *[]app.Param) bool {
 	for {
 		open := strings.IndexByte(template, '{')
 		if open < 0 {
-			return params, template == path
+			return template == path
 		}
 		end := strings.IndexByte(template, '}')
 		if end < open || !strings.HasPrefix(path, template[:open]) {
-			return nil, false
+			return false
 		}
 		name := template[open+1 : end]
 		path, template = path[open:], template[end+1:]
@@ -258,9 +262,11 @@ func matchTemplate(template, path string) ([]app.Param, bool) {
 			n = len(path)
 		}
 		if n == 0 {
-			return nil, false
+			return false
 		}
-		params = append(params, app.Param{Name: name, Value: path[:n]})
+		if params != nil {
+			*params = append(*params, app.Param{Name: name, Value: path[:n]})
+		}
 		path = path[n:]
 	}
 }
