@@ -156,6 +156,7 @@ func (e *Engine) buildProgram(ctx context.Context, kind realmKind, preamble, ent
 	p := &program{entry: entry, pure: evaluate, exports: map[string]value{}}
 	c := &call{ctx: ctx, recording: true, limits: loadLimits()}
 	l := &loader{find: find}
+	servesRequests := kind == realmApp || kind == realmHosted
 	err = v.protect(func() error {
 		v.call, v.modules = c, l
 		if err := v.limited(c, 0, func() error { return v.runPreamble(preamble) }); err != nil {
@@ -170,17 +171,33 @@ func (e *Engine) buildProgram(ctx context.Context, kind realmKind, preamble, ent
 			return err
 		}
 		c.limits.Execution = loadLimits().Execution
-		return v.limited(c, 0, func() (err error) {
+		err = v.limited(c, 0, func() (err error) {
 			p.namespace, err = v.evaluate(p.module, entry)
 			return err
 		})
+		if err != nil || !servesRequests {
+			return err
+		}
+		return v.limited(c, 0, func() error { return v.beforeSnapshot(entry) })
 	})
 	v.call, v.modules = nil, nil
 	p.deps = l.deps
-	if err == nil && (kind == realmApp || kind == realmHosted) {
+	if err == nil && servesRequests {
 		err = v.protect(func() error { v.spare = v.newRequest(); return nil })
 	}
 	return p.loaded(v, err)
+}
+
+// beforeSnapshot lets evaluated modules do once what each request would repeat: synod:fetch builds
+// its routers here. As in a top level, an effect makes the program impure.
+func (v *vm) beforeSnapshot(entry string) error {
+	r, err := v.await(v.evalNative(`this["synod.beforeSnapshot"]?.()`))
+	if x, ok := errors.AsType[*Exception](err); ok {
+		return asLoadError(x, "Failed to execute %s", entry)
+	}
+	v.free(r)
+	v.forgetRejections()
+	return err
 }
 
 // runPreamble makes the globals of a space.
