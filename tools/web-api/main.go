@@ -97,7 +97,7 @@ func build() (map[string][]byte, error) {
 	// Minified, since a bundle must fit into one request. Line breaks keep it fit for a diff.
 	built := api.Build(api.BuildOptions{
 		AbsWorkingDir: dir, EntryPoints: []string{"src/*.ts"}, Outdir: "out", ChunkNames: "shared-[hash]",
-		Bundle: true, Splitting: true, Format: api.FormatESModule, Target: api.ES2020, Charset: api.CharsetUTF8,
+		Bundle: true, Splitting: true, Format: api.FormatESModule, Target: api.ES2022, Charset: api.CharsetUTF8,
 		Platform: api.PlatformNeutral, MainFields: []string{"module", "main"}, // files for browsers would use the API itself
 		// whatwg-url needs the tables of Asian encodings only for HTML documents.
 		Alias: map[string]string{"@exodus/bytes/encoding.js": "@exodus/bytes/encoding-lite.js"},

@@ -1,61 +1,117 @@
-// The body of a Request or a Response. It stays bytes until somebody asks for its stream.
+// What Request and Response have in common.
 import '../url'
 import { Blob, contentOf, FormData } from '../blob'
-import { type Bytes, concat, copyOf, isBinary } from './bytes'
+import { type Fields, fromFields, Headers, toFields } from '../headers'
+import { type Bytes, copyOf, isBinary } from './bytes'
+import { bytesOf, Content, contentOfStream, type Data, type Stream } from './content'
 import { encodeForm, parseForm } from './form'
+import { mimeTypeOf } from './mime'
+import { decode } from './utf8'
 
-type Stream = ReadableStream<Uint8Array>
+// Most requests never look at a Headers or a stream. Until one does, a body keeps only what these are made from.
+//
+// A string is the content type of a message without other headers. An object is the request of an endpoint.
+export type LazyHeaders = Headers | string | { headers: Fields }
+export type LazyContent = Content | Data | null
 
-// extract returns the content of what a constructor got, and the content type that follows from it.
-function extract(source: unknown): [Bytes | Stream | null, string?] {
-  if (source === undefined || source === null) return [null]
-  if (source instanceof ReadableStream) return [source]
-  if (isBinary(source)) return [copyOf(source)]
-  if (source instanceof FormData) return extract(encodeForm(source))
-  if (source instanceof Blob) return [contentOf(source), source.type]
-  const type = source instanceof URLSearchParams ? 'application/x-www-form-urlencoded' : 'text/plain'
-  return [new TextEncoder().encode(String(source)), `${type};charset=UTF-8`]
+export const plainText = 'text/plain;charset=UTF-8'
+
+// synod:fetch calls the method of this name.
+const toEndpoint = Symbol.for('synod.toEndpoint')
+
+// extract returns the content of what a constructor got. It adds the content type, unless the headers have one.
+export function extract(source: unknown, headers: Headers): LazyContent {
+  if (source === undefined || source === null) return null
+  if (typeof source === 'string') return typed(source.toWellFormed(), plainText, headers)
+  const known = contentOfStream.get(source)
+  if (known || source instanceof ReadableStream) {
+    const content = known ?? new Content(source as Stream, true)
+    content.checkUnread()
+    return content
+  }
+  if (source instanceof Content) return source
+  if (isBinary(source)) return copyOf(source).buffer
+  if (source instanceof FormData) return extract(encodeForm(source), headers)
+  if (source instanceof Blob) return typed(copyOf(contentOf(source)).buffer, source.type, headers)
+  if (source instanceof URLSearchParams) {
+    return typed(String(source), 'application/x-www-form-urlencoded;charset=UTF-8', headers)
+  }
+  return extract(String(source), headers)
+}
+
+function typed(data: Data, type: string, headers: Headers): Data {
+  if (type && !headers.has('content-type')) headers.set('content-type', type)
+  return data
 }
 
 export class Body {
-  readonly headers: Headers
-  #content: Bytes | Stream | null
-  #used = false
+  declare readonly headers: Headers
+  #headers: LazyHeaders
+  #lazyContent: LazyContent | undefined // undefined after data was read
 
-  constructor(source: unknown, headers?: HeadersInit) {
-    const [content, type] = extract(source)
-    this.#content = content
-    this.headers = new Headers(headers)
-    if (type && !this.headers.has('content-type')) this.headers.set('content-type', type)
+  // Each body has this as a property of its own, because released programs copy it with { ...response }.
+  static #headersProperty: PropertyDescriptor & ThisType<Body> = {
+    get() {
+      const lazy = this.#headers
+      if (typeof lazy === 'string') this.#headers = Headers[fromFields]({ 'content-type': lazy })
+      else if ('headers' in lazy) this.#headers = Headers[fromFields](lazy.headers)
+      return this.#headers
+    },
+    set(headers: Headers) {
+      this.#headers = headers
+    },
+    enumerable: true,
+    configurable: true,
+  }
+
+  constructor(content: LazyContent, headers: LazyHeaders) {
+    this.#lazyContent = content
+    this.#headers = headers
+    Object.defineProperty(this, 'headers', Body.#headersProperty)
+  }
+
+  get #content(): Content | null {
+    const lazy = this.#lazyContent
+    if (lazy === null || lazy instanceof Content) return lazy
+    this.#lazyContent = new Content(lazy ?? '')
+    if (lazy === undefined) this.#lazyContent.take()
+    return this.#lazyContent
+  }
+
+  // #take reads all of the content. Only a stream needs a promise.
+  #take(): Data | Promise<ArrayBuffer> {
+    const lazy = this.#lazyContent
+    if (typeof lazy !== 'string' && !(lazy instanceof ArrayBuffer)) return this.#content?.take() ?? ''
+    this.#lazyContent = undefined
+    return lazy
   }
 
   get bodyUsed(): boolean {
-    return this.#used || (this.#content instanceof ReadableStream && this.#content.locked)
+    return this.#content?.used ?? false
   }
 
   get body(): Stream | null {
-    if (this.#content instanceof Uint8Array) this.#content = new Blob([this.#content]).stream()
-    return this.#content
+    return this.#content?.stream ?? null
   }
 
   // share returns the content for a clone.
-  protected share(): Bytes | Stream | null {
-    if (this.bodyUsed) throw new TypeError('the body has already been read')
-    if (!(this.#content instanceof ReadableStream)) return this.#content
-    const [own, other] = this.#content.tee()
-    this.#content = own
+  protected share(): Content | null {
+    if (!this.#content) return null
+    const [own, other] = this.#content.split()
+    this.#lazyContent = own
     return other
   }
 
+  // This reads the message as the result of an endpoint. It returns nothing if that needs the public methods.
+  [toEndpoint](statusCode: number): { statusCode: number; headers: Fields; body: Data } | undefined {
+    if (this.arrayBuffer !== Body.prototype.arrayBuffer) return undefined
+    if (typeof this.#lazyContent !== 'string' && this.#content?.isStream) return undefined
+    const headers = typeof this.#headers === 'string' ? { 'content-type': this.#headers } : this.headers[toFields]?.()
+    return headers && { statusCode, headers, body: this.#take() as Data }
+  }
+
   async bytes(): Promise<Bytes> {
-    if (this.bodyUsed) throw new TypeError('the body has already been read')
-    if (this.#content === null) return new Uint8Array()
-    this.#used = true
-    if (this.#content instanceof Uint8Array) return this.#content.slice()
-    const chunks: Uint8Array[] = []
-    const reader = this.#content.getReader()
-    for (let next = await reader.read(); !next.done; next = await reader.read()) chunks.push(copyOf(next.value))
-    return concat(chunks)
+    return bytesOf(await this.#take())
   }
 
   async arrayBuffer(): Promise<ArrayBuffer> {
@@ -63,7 +119,8 @@ export class Body {
   }
 
   async text(): Promise<string> {
-    return new TextDecoder().decode(await this.bytes())
+    const data = this.#take()
+    return decode(typeof data === 'string' || data instanceof ArrayBuffer ? data : await data)
   }
 
   async json(): Promise<unknown> {
@@ -71,7 +128,7 @@ export class Body {
   }
 
   async blob(): Promise<Blob> {
-    return new Blob([await this.bytes()], { type: this.headers.get('content-type') ?? '' })
+    return new Blob([await this.bytes()], { type: mimeTypeOf(this.headers.get('content-type') ?? '') })
   }
 
   async formData(): Promise<FormData> {

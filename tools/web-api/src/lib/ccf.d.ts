@@ -5,6 +5,7 @@ type WrapParameters = { name: string; label?: ArrayBuffer }
 
 declare const ccf: {
   strToBuf(text: string): ArrayBuffer
+  bufToStr(data: ArrayBuffer): string
   crypto: Record<`${string}emToJwk`, (pem: string) => JsonWebKey> &
     Record<`${string}wkToPem`, (jwk: JsonWebKey) => string> & {
       digest(name: 'SHA-256', data: ArrayBuffer): ArrayBuffer
