@@ -114,7 +114,7 @@ vet: build ## go vet, also of the end-to-end tests
 	$(GO) vet -tags e2e ./...
 
 types: generate portal $(SAMPLE_DEPS) $(EXAMPLE_DEPS) $(CLIENT_DEPS) ## type checks of the portal and the examples
-	for project in examples/*/tsconfig.json examples/*/web/tsconfig.json internal/script/scaffold/templates/tsconfig.json tools/web-api/tsconfig.json internal/script/db/tsconfig.json; do examples/node_modules/.bin/tsc --noEmit -p $$project || exit; done
+	for project in examples/*/tsconfig.json examples/*/web/tsconfig.json internal/script/scaffold/templates/tsconfig.json tools/web-api/tsconfig.json internal/script/db/tsconfig.json internal/script/bundle/fetch/tsconfig.json; do examples/node_modules/.bin/tsc --noEmit -p $$project || exit; done
 
 unit: build $(SAMPLE_DEPS) ## unit tests of Go with -short, except those of unit-node
 	all=$$($(GO) list ./...) && $(GO) test -short -vet=off -timeout 20m $$(echo "$$all" | grep -vx synod/internal/node)

@@ -73,6 +73,10 @@ func Build(dir string) (*Result, error) {
 		return nil, err
 	}
 	built, meta := run(b.options())
+	if meta.importsFetch() {
+		b.fetch = true
+		built, meta = run(b.options())
+	}
 	b.checkBuild(built, meta, endpoints, &found)
 	if err, failed := errors.AsType[*Error](found.err()); failed {
 		err.Inputs = sortedKeys(b.inputs.files)
@@ -152,6 +156,7 @@ type builder struct {
 	dir, src string
 	entries  map[string]string // js_module as written → source file under src
 	inexact  bool              // some import needs esbuild's resolution
+	fetch    bool              // the application imports synod:fetch
 	inputs   inputs
 }
 
@@ -215,7 +220,10 @@ func (b *builder) options() api.BuildOptions {
 	o := forNodes(b.dir)
 	o.EntryPointsAdvanced, o.Outdir, o.ChunkNames = points, "out", "shared/[name]-[hash]"
 	o.Splitting = len(points) > 1 // else import() needs no module that each request would compile
-	o.Plugins = []api.Plugin{builtIn(fetchAPI, fetchSource), dbAsModule, b.inputs.plugin(), browserScripts(b.dir, &b.inputs), {Name: "tables", Setup: b.resolveLikeTables}, asSaved}
+	o.Plugins = []api.Plugin{fetchModule, dbAsModule, b.inputs.plugin(), browserScripts(b.dir, &b.inputs), {Name: "tables", Setup: b.resolveLikeTables}, asSaved}
+	if b.fetch {
+		forFrameworks(&o)
+	}
 	return o
 }
 

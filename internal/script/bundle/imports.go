@@ -18,7 +18,7 @@ func (in *inputs) noteImports(meta metafile) {
 		stems[stemOf(file)]++
 	}
 	for file, input := range meta.Inputs {
-		if strings.Contains("/"+file, "/node_modules/") {
+		if strings.Contains("/"+file, "/node_modules/") || isOfFetch(file) {
 			continue
 		}
 		for _, imported := range input.Imports {

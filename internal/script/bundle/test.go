@@ -45,7 +45,7 @@ func BuildTest(dir, file, harness string) (*Test, error) {
 	entry := fmt.Sprintf("export * from %q;\nimport %q;\n", testAPI, "./"+filepath.ToSlash(file))
 	o := forNodes(dir)
 	o.Stdin, o.Outfile = &api.StdinOptions{Contents: entry, ResolveDir: dir, Sourcefile: "tests"}, "out/test.js"
-	o.Plugins = []api.Plugin{builtIn(testAPI, harness), builtIn(ExpectAPI, expect), builtIn(fetchAPI, fetchSource), browserScripts(dir, &inputs{}), asSaved}
+	o.Plugins = []api.Plugin{builtIn(testAPI, harness), builtIn(ExpectAPI, expect), fetchModule, browserScripts(dir, &inputs{}), asSaved}
 	o.Plugins = append(o.Plugins, builtIn(db.Specifier, database))
 	built, meta := run(o)
 	if needs := findNeeds(o, meta); len(needs.features) > 0 { // a test is one module, so they go into it

@@ -1,0 +1,51 @@
+// Converts between the requests and responses of endpoints and those of the web's API.
+//
+// The symbols are shortcuts of the classes in tools/web-api. A package may bring its own classes, so each
+// conversion also works without them.
+const incoming = Symbol.for('synod.incoming')
+const toEndpoint = Symbol.for('synod.toEndpoint')
+
+declare const ccf: { strToBuf(text: string): ArrayBuffer }
+
+type Fields = Record<string, string | string[]>
+
+export type EndpointRequest = {
+  method: string
+  hostname: string | null
+  path: string
+  query: string
+  headers: Record<string, string>
+  caller: unknown
+  body: { arrayBuffer(): ArrayBuffer }
+}
+
+export type Result = { statusCode: number; headers: Fields; body?: string | ArrayBuffer }
+
+type RequestClass = typeof Request & { [incoming]?: new (mark: symbol, parts: object) => Request }
+
+// toWeb takes a body that was read beforehand. In a reused interpreter, a later read would get that of another request.
+export function toWeb(url: string, request: EndpointRequest, bytes: ArrayBuffer | undefined): Request {
+  const body = bytes?.byteLength && request.method !== 'HEAD' ? bytes : null
+  const Own = (Request as RequestClass)[incoming]
+  if (Own && (Own as unknown) === Request) return new Own(incoming, { url, request, body })
+  return new Request(url, { method: request.method, headers: request.headers, body })
+}
+
+// resultAtOnce returns nothing if the response needs resultOf.
+export function resultAtOnce(response: Response & { [toEndpoint]?(status: number): Result | undefined }) {
+  const result = response[toEndpoint]?.(response.status)
+  if (!result) return undefined
+  const { body, headers } = result
+  const size = typeof body === 'string' ? body.length : body?.byteLength
+  // The node chooses a missing content type by the kind of the body.
+  if (size === 0) result.body = undefined
+  else if (typeof body === 'string' && !headers['content-type']) result.body = ccf.strToBuf(body)
+  return result
+}
+
+export async function resultOf(response: Response): Promise<Result> {
+  const body = await response.arrayBuffer()
+  const headers: Fields = Object.fromEntries(response.headers)
+  if (headers['set-cookie']) headers['set-cookie'] = response.headers.getSetCookie()
+  return { statusCode: response.status, headers, body: body.byteLength > 0 ? body : undefined }
+}
