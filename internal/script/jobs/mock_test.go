@@ -41,22 +41,21 @@ func newMock(left map[string]int) *mock {
 	return &mock{endpoints: markedEndpoints, left: left, dueAt: map[string]time.Time{}, status: map[string]int{}}
 }
 
-// after lets time pass, and then calls f while no request runs.
-func (m *mock) after(d time.Duration, f func()) {
-	time.Sleep(d)
+// locked calls f while no request runs.
+func (m *mock) locked(f func()) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	f()
 }
 
 func (m *mock) dial(context.Context) (Node, error) {
-	m.after(0, func() { m.dials++ })
+	m.locked(func() { m.dials++ })
 	return m, nil
 }
 
 func (m *mock) watch(t *testing.T) {
 	go Watch(t.Context(), Options{Dial: m.dial, OnHealth: func(failures []error) {
-		m.after(0, func() { m.failures = failures })
+		m.locked(func() { m.failures = failures })
 	}})
 }
 

@@ -11,6 +11,12 @@ import (
 	"time"
 )
 
+// after lets the test's own clock advance, and then calls f.
+func (m *mock) after(d time.Duration, f func()) {
+	time.Sleep(d)
+	m.locked(f)
+}
+
 func TestJobsTakeTurnsAndOneThatFailsStopsNoOther(t *testing.T) {
 	for _, status := range []int{500, 503} {
 		synctest.Test(t, func(t *testing.T) {
