@@ -1,8 +1,11 @@
 package db_test
 
 import (
+	"os"
+	"regexp"
 	"testing"
 
+	"synod/internal/lab/testkit"
 	"synod/internal/script/unittest"
 )
 
@@ -23,3 +26,14 @@ func runScripts(t *testing.T, dir string) {
 
 // TestScripts runs the tests in testdata/app/src as synod app test does.
 func TestScripts(t *testing.T) { runScripts(t, "testdata/app") }
+
+func TestGuide(t *testing.T) {
+	texts := files{"app.json": `{"endpoints":{"/orders":{
+		"post":{"js_module":"app.js","js_function":"add","mode":"readwrite","authn_policies":["user_cert"]},
+		"get":{"js_module":"app.js","js_function":"newest","mode":"readonly","authn_policies":["user_cert"]}}}}`}
+	page := testkit.Must(os.ReadFile(testkit.Repo("docs/develop/data.md")))
+	for _, block := range regexp.MustCompile("(?s)```ts\n// (\\S+)\n(.*?)```").FindAllStringSubmatch(string(page), -1) {
+		texts[block[1]] += block[2]
+	}
+	runScripts(t, project(t, texts))
+}

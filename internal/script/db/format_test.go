@@ -1,0 +1,89 @@
+package db_test
+
+import (
+	"encoding/json"
+	"fmt"
+	"os"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"synod/app"
+	"synod/internal/lab/testkit"
+)
+
+func TestTuplesHaveFoundationDBsBytes(t *testing.T) {
+	text := testkit.Must(os.ReadFile(testkit.Repo("app/testdata/tuples.json")))
+	var vectors struct{ Ascending []struct{ Hex string } }
+	testkit.NoError(t, json.Unmarshal(text, &vectors))
+	s := start(t, console(t, `
+		const part = (p) => ("bytes" in p ? Uint8Array.fromHex(p.bytes) : "number" in p ? Number(p.number) : p.text ?? p.bool)
+		const key = (r) => r.parts.map(part)
+		const t = table("t", { key, sums: { s: { by: key, of: () => 1 } } })`))
+	s.eval(string(text) + `.ascending.map(t.insert)`).Expect(200)
+	var want, stored, decoded []string
+	for _, v := range vectors.Ascending {
+		want = append(want, v.Hex)
+	}
+	s.eval(`ccf.kv.t.range({ limit: 1000 }).map(([key]) => new Uint8Array(key).toHex())`).JSON(&stored)
+	s.eval(`t.sums.s.list().items.map(({ key }) => t.get(key).hex)`).JSON(&decoded)
+	if len(want) == 0 || !slices.Equal(stored, want) || !slices.Equal(decoded, want) {
+		t.Errorf("stored  %v\ndecoded %v\nwant    %v", stored, decoded, want)
+	}
+}
+
+// The record has a table whose job is half done. Services hold such data, so never change it.
+const formatRecord = "testdata/format-1.txt"
+
+const recordedCode = `
+	const t = table("t", {
+		key: (r) => r.id, version: 2,
+		indexes: { tag: { key: (r) => r.tag, unique: true } },
+		sums: { total: { by: (r) => r.tag, of: (r) => r.n } },
+		upgrade: { 1: (r) => ({ ...r, n: -7 }) },
+	})
+	export const once = job({}, () => {})
+	export const long = job({}, ({ cursor }) => ({ cursor: cursor ? undefined : "half" }))`
+
+func TestWritesHaveTheRecordedFormat(t *testing.T) {
+	s := start(t, console(t, `const t = table("t", { key: (r) => r.id })`))
+	written := s.eval(`[t.put({ id: 0, tag: "w" }), t.put({ id: 2, tag: "y" })]`).TxID()
+	s.deploy(t, patched(t, console(t, recordedCode), "STEP_ROWS = 100", "STEP_ROWS = 1"))
+	s.SetClock(time.UnixMilli(1_900_000_000_000))
+	s.eval(`t.put({ id: 1, tag: "x", n: 5 })`).Expect(200)
+	for _, name := range []string{"table.t", "once", "long"} {
+		s.step(name).Expect(200)
+	}
+	var lines []string
+	s.Read(func(tx app.Tx) {
+		for _, name := range []string{"t", "t#by.tag", "t#sums.total", "t#state", "#jobs"} {
+			tx.ForEach(name, func(key, value []byte) bool {
+				lines = append(lines, fmt.Sprintf("%s %x %#q\n", name, key, value))
+				return true
+			})
+		}
+	})
+	slices.Sort(lines)
+	got := strings.Replace(strings.Join(lines, ""), fmt.Sprintf(`"writtenAt":%d,`, written.SeqNo), `"writtenAt":4,`, 1)
+	if got != string(testkit.Must(os.ReadFile(formatRecord))) {
+		t.Errorf("the store differs from %s:\n%s", formatRecord, got)
+	}
+}
+
+func TestRecordedFormatOpens(t *testing.T) {
+	s := start(t, console(t, recordedCode))
+	s.Write(func(tx app.Tx) {
+		for line := range strings.Lines(string(testkit.Must(os.ReadFile(formatRecord)))) {
+			var name, key, value string
+			testkit.Must(fmt.Sscanf(line, "%s %x %q", &name, &key, &value))
+			tx.Put(name, []byte(key), []byte(value))
+		}
+	})
+	s.step("once").ExpectBody(notRun)
+	s.step("long").ExpectBody(ended)
+	s.step("table.t").ExpectBody(hasMore)
+	s.step("table.t").ExpectBody(ended)
+	s.eval(`[t.writtenAt(0), t.delete(0), t.by.tag.list().items.map((r) => r.id), t.sums.total.list().items.map((g) => g.sum)]`).
+		ExpectBody(`[4,true,[1,2],[5,-7]]`)
+}
