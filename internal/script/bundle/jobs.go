@@ -6,6 +6,7 @@ import (
 	"io/fs"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 
 	"synod/internal/base/textfile"
@@ -43,8 +44,15 @@ var (
 	scriptFile   = regexp.MustCompile(`\.m?[jt]sx?$`)
 )
 
-// addJobs adds JobsModule and its endpoints.
+// jobWord finds job, and each option that gives a table a job. Only a plain table with textKey has none.
+// A word that means something else adds endpoints at which nothing is ever due.
+var jobWord = regexp.MustCompile(`\b(job|key|indexes|sums|version|upgrade)\b`)
+
+// addJobs adds JobsModule and its endpoints, unless the application cannot have a job.
 func (b *Bundle) addJobs(entries map[string]bool) error {
+	if !slices.ContainsFunc(b.Modules, func(m Module) bool { return jobWord.MatchString(m.Source) }) {
+		return nil
+	}
 	metadata, err := withJobEndpoints(b.Metadata)
 	if err != nil {
 		return err

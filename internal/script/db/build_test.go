@@ -11,6 +11,7 @@ import (
 	"synod/internal/lab/testkit"
 	"synod/internal/script/bundle"
 	"synod/internal/script/db"
+	"synod/internal/script/scaffold"
 	"synod/internal/script/unittest"
 )
 
@@ -40,6 +41,15 @@ func TestTypesAloneAddNothing(t *testing.T) {
 	b := build(t, project(t, files{"src/app.ts": `import { Key } from "synod:db"; let key: Key` + handler}))
 	if len(b.Modules) != 1 || string(b.Metadata) != manifest("/f") {
 		t.Errorf("got %d modules, and %s", len(b.Modules), b.Metadata)
+	}
+}
+
+func TestTemplateHasNoJobEndpoints(t *testing.T) {
+	dir := t.TempDir()
+	testkit.Must(scaffold.Write(dir, scaffold.Project{Lang: scaffold.TypeScript, Name: "notes"}))
+	b := build(t, dir)
+	if b.Texts()[db.Module] == "" || strings.Contains(string(b.Metadata), "/synod/jobs") {
+		t.Errorf("got %s, want synod:db without jobs", b.Metadata)
 	}
 }
 
