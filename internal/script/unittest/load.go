@@ -145,7 +145,7 @@ func (s *service) probe(module string, functions []string, heapBytes int64) (*lo
 	tx.Put(tables.Modules, []byte(probeName), []byte(probeSource))
 	tx.Put(tables.Endpoints, []byte("POST "+probeName), []byte(`{"js_module":"`+probeName+`","js_function":"probe","authn_policies":[]}`))
 	// Here, compilation counts toward the limit. A busy machine must not fail a good bundle.
-	tx.Put(tables.JSRuntime, tables.UnitKey(), fmt.Appendf(nil, `{"max_heap_bytes":%d,"max_stack_bytes":1048576,"max_execution_time_ms":20000}`, heapBytes))
+	tx.Put(tables.JSRuntime, tables.UnitKey(), fmt.Appendf(nil, `{"max_heap_bytes":%d,"max_stack_bytes":1048576,"max_execution_time_ms":20000,"return_exception_details":true}`, heapBytes))
 	body, err := json.Marshal(map[string]any{"module": "/" + module, "functions": functions})
 	if err != nil {
 		return nil, err
@@ -166,6 +166,8 @@ func (s *service) probe(module string, functions []string, heapBytes int64) (*lo
 	switch {
 	case kind == thrown.NeverSettles:
 		got.Reason = "its top-level await never ends"
+	case refused != nil && !done && kind != thrown.TimeLimit && len(refused.Details) > 0: // probe.js could not catch it
+		got.Reason, got.Trace = refused.Details[0].Message, refused.Details[0].Trace
 	case refused != nil && (!done || kind == thrown.TimeLimit):
 		got.Reason = refused.Message
 	default:
