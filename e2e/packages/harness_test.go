@@ -63,6 +63,14 @@ func (s *service) deploy(t testing.TB, dir string) (string, error) {
 	return s.govern(t, "app", "deploy", dir)
 }
 
+func (s *service) mustDeploy(t testing.TB, files map[string]string) {
+	t.Helper()
+	said, err := s.deploy(t, application(t, files))
+	if err != nil {
+		t.Fatalf("deploy: %v\n%s", err, said)
+	}
+}
+
 // call returns the response, whatever its status. A body is sent as JSON.
 func (s *service) call(t testing.TB, method, path, body string) *client.Response {
 	t.Helper()

@@ -9,14 +9,34 @@ const contents = new WeakMap<Blob, Bytes>()
 // contentOf returns the bytes of a blob without a promise, for constructors.
 export const contentOf = (blob: Blob): Bytes => contents.get(blob) as Bytes
 
-export class Blob {
-  readonly type: string
+const wellFormed = (value: unknown): string => `${value}`.toWellFormed()
 
-  constructor(parts: Iterable<unknown> = [], { type = '' }: BlobPropertyBag = {}) {
-    const bytesOf = (part: unknown): Uint8Array =>
-      part instanceof Blob ? contentOf(part) : isBinary(part) ? copyOf(part) : new TextEncoder().encode(String(part))
-    contents.set(this, concat(Array.from(parts, bytesOf)))
-    this.type = /^[ -~]*$/.test(type) ? String(type).toLowerCase() : ''
+// positionOf rounds as Web IDL does: a half goes to the even number.
+function positionOf(n?: number): number | undefined {
+  if (n === undefined) return undefined
+  return Math.abs(n % 1) === 0.5 ? 2 * Math.round(n / 2) : Math.round(n)
+}
+
+export class Blob {
+  readonly #type: string
+
+  constructor(parts: Iterable<unknown> = [], options?: BlobPropertyBag) {
+    const { type = '', endings = 'transparent' } = options ?? {}
+    if (typeof parts !== 'object') throw new TypeError('the parts of a blob must be in an array')
+    if (endings !== 'transparent' && endings !== 'native') {
+      throw new TypeError(`the option endings is "${endings}": use transparent or native`)
+    }
+    function bytesOf(part: unknown): Uint8Array {
+      if (part instanceof Blob) return contentOf(part)
+      if (isBinary(part)) return copyOf(part)
+      return new TextEncoder().encode(endings === 'native' ? `${part}`.replace(/\r\n?/g, '\n') : `${part}`)
+    }
+    contents.set(this, concat([...parts].map(bytesOf)))
+    this.#type = /^[ -~]*$/.test(type) ? String(type).toLowerCase() : ''
+  }
+
+  get type(): string {
+    return this.#type
   }
 
   get size(): number {
@@ -28,7 +48,7 @@ export class Blob {
   }
 
   slice(start?: number, end?: number, type?: string): Blob {
-    return new Blob([contentOf(this).subarray(start, end)], { type })
+    return new Blob([contentOf(this).subarray(positionOf(start), positionOf(end))], { type })
   }
 
   async bytes(): Promise<Bytes> {
@@ -54,47 +74,74 @@ export class Blob {
 }
 
 export class File extends Blob {
-  readonly name: string
-  readonly lastModified: number
+  readonly #name: string
+  readonly #lastModified: number
 
-  constructor(parts: Iterable<unknown>, name: string, options: FilePropertyBag = {}) {
+  constructor(...given: [parts: Iterable<unknown>, name: string, options?: FilePropertyBag]) {
+    const [parts, name, options] = given
+    if (given.length < 2) throw new TypeError('a file needs its parts and a name')
     super(parts, options)
-    this.name = String(name)
-    this.lastModified = options.lastModified ?? Date.now()
+    const { lastModified = Date.now() } = options ?? {}
+    this.#name = wellFormed(name)
+    this.#lastModified = Math.trunc(lastModified) || 0
+  }
+
+  get name(): string {
+    return this.#name
+  }
+
+  get lastModified(): number {
+    return this.#lastModified
   }
 }
 
 type Entry = [name: string, value: string | File]
+type Given = [name: string, value: unknown, filename?: string]
 
-function entryOf(name: string, value: unknown, filename?: string): Entry {
-  if (!(value instanceof Blob)) return [String(name), String(value)]
-  if (value instanceof File && filename === undefined) return [String(name), value]
-  return [String(name), new File([value], filename ?? 'blob', { type: value.type })]
+function fileOf(blob: Blob, filename?: string): File {
+  if (blob instanceof File && filename === undefined) return blob
+  const { type, lastModified } = blob as File
+  return new File([blob], filename === undefined ? 'blob' : filename, { type, lastModified })
+}
+
+function entryOf(given: Given): Entry {
+  const [name, value, filename] = given
+  if (given.length < 2) throw new TypeError('an entry of a form needs a name and a value')
+  if (value instanceof Blob) return [wellFormed(name), fileOf(value, filename)]
+  if (filename !== undefined) throw new TypeError('only a Blob can have a filename')
+  return [wellFormed(name), wellFormed(value)]
 }
 
 export class FormData {
   #entries: Entry[] = []
 
+  constructor(form?: unknown) {
+    if (form !== undefined) throw new TypeError('FormData takes no argument: add the entries with append')
+  }
+
   get [Symbol.toStringTag](): string {
     return 'FormData'
   }
 
-  append(name: string, value: unknown, filename?: string): void {
-    this.#entries.push(entryOf(name, value, filename))
+  append(...given: Given): void {
+    this.#entries.push(entryOf(given))
   }
 
-  set(name: string, value: unknown, filename?: string): void {
-    const first = this.#entries.findIndex(([n]) => n === String(name))
-    this.delete(name)
-    this.#entries.splice(first < 0 ? this.#entries.length : first, 0, entryOf(name, value, filename))
+  set(...given: Given): void {
+    const entry = entryOf(given)
+    const first = this.#entries.findIndex(([name]) => name === entry[0])
+    this.delete(entry[0])
+    this.#entries.splice(first < 0 ? this.#entries.length : first, 0, entry)
   }
 
   delete(name: string): void {
-    this.#entries = this.#entries.filter(([n]) => n !== String(name))
+    const unwanted = wellFormed(name)
+    this.#entries = this.#entries.filter(([n]) => n !== unwanted)
   }
 
   getAll(name: string): Entry[1][] {
-    return this.#entries.filter(([n]) => n === String(name)).map(([, value]) => value)
+    const wanted = wellFormed(name)
+    return this.#entries.filter(([n]) => n === wanted).map(([, value]) => value)
   }
 
   get(name: string): Entry[1] | null {
@@ -109,16 +156,17 @@ export class FormData {
     for (const [name, value] of this) visit.call(self, value, name, this)
   }
 
-  entries(): IterableIterator<Entry> {
-    return this.#entries.map((entry): Entry => [...entry]).values()
+  // An iterator sees the changes that are made while it runs.
+  *entries(): IterableIterator<Entry> {
+    for (let i = 0; i < this.#entries.length; i++) yield [...this.#entries[i]]
   }
 
-  keys(): IterableIterator<string> {
-    return this.#entries.map(([name]) => name).values()
+  *keys(): IterableIterator<string> {
+    for (const [name] of this) yield name
   }
 
-  values(): IterableIterator<Entry[1]> {
-    return this.#entries.map(([, value]) => value).values()
+  *values(): IterableIterator<Entry[1]> {
+    for (const [, value] of this) yield value
   }
 
   [Symbol.iterator](): IterableIterator<Entry> {

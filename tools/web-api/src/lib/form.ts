@@ -1,9 +1,10 @@
 // Forms as the body of a Request or a Response.
 import '../random'
 import '../url'
-import { getMultipartBoundary, parseMultipart } from '@remix-run/multipart-parser'
-import { Blob, File, FormData } from '../blob'
+import { Blob, FormData } from '../blob'
 import type { Bytes } from './bytes'
+import { extractMimeType } from './mime'
+import { parseMultipart } from './multipart'
 
 // encodeForm returns a form as multipart/form-data. The blob's type has the boundary.
 export function encodeForm(form: FormData): Blob {
@@ -22,19 +23,19 @@ export function encodeForm(form: FormData): Blob {
   return new Blob([...parts, `--${boundary}--\r\n`], { type: `multipart/form-data; boundary=${boundary}` })
 }
 
-// parseForm reads a body that has the given content type.
-export function parseForm(bytes: Bytes, type: string): FormData {
+function parseURLEncoded(bytes: Bytes): FormData {
   const form = new FormData()
-  if (/^application\/x-www-form-urlencoded\b/i.test(type)) {
-    new URLSearchParams(new TextDecoder().decode(bytes)).forEach((value, name) => void form.append(name, value))
-    return form
-  }
-  const boundary = /^multipart\/form-data\b/i.test(type) && getMultipartBoundary(type)
-  if (!boundary) throw new TypeError('the content type is not that of a form')
-  for (const part of parseMultipart(bytes, { boundary, maxFileSize: bytes.length, maxTotalSize: bytes.length })) {
-    const value =
-      part.filename === undefined ? part.text : new File(part.content, part.filename, { type: part.mediaType })
-    form.append(part.name ?? '', value)
-  }
+  const text = new TextDecoder().decode(bytes)
+  for (const [name, value] of new URLSearchParams(text)) form.append(name, value)
   return form
+}
+
+// parseForm reads a body that has the given content type.
+export function parseForm(bytes: Bytes, contentType: string): FormData {
+  const type = extractMimeType(contentType)
+  if (type?.essence === 'application/x-www-form-urlencoded') return parseURLEncoded(bytes)
+  if (type?.essence !== 'multipart/form-data') throw new TypeError('the content type is not that of a form')
+  const boundary = type.parameters.get('boundary')
+  if (!boundary) throw new TypeError('the content type of the form has no boundary')
+  return parseMultipart(bytes, boundary)
 }
