@@ -24,6 +24,8 @@ type Feature struct {
 	Globals []string
 	// Patterns are regular expressions for other code that needs it, such as the name of a method.
 	Patterns []string
+	// Import is the specifier of a feature that an application must ask for.
+	Import string
 	// Warning is for a feature that throws where the web's API has a result.
 	Warning string
 
@@ -49,6 +51,9 @@ func (f Feature) Module() string { return f.Name + ".js" }
 
 // Matches reports whether code has one of the feature's patterns.
 func (f Feature) Matches(code string) bool {
+	if f.Name == "date" && convertsDateText(code) { // a pattern cannot follow nested brackets
+		return true
+	}
 	return slices.ContainsFunc(f.patterns, func(p *regexp.Regexp) bool { return p.MatchString(code) })
 }
 
