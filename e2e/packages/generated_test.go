@@ -63,7 +63,7 @@ func comparingApplication(t *testing.T, source string) string {
 
 // forNodeJS removes the import of what Node.js has built in.
 func forNodeJS(source string) string {
-	return strings.ReplaceAll(source, `import "synod:timezones";`, "")
+	return strings.ReplaceAll(source, importZones, "")
 }
 
 func comparisonsOnNodeJS(t *testing.T, source string) []comparison {

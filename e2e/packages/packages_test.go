@@ -53,7 +53,10 @@ func (s *service) agrees(t *testing.T, dir string) {
 // refusals has the packages that do not build, and failures those whose program fails, each with the build's
 // message that names the cause.
 var (
-	refusals = map[string]string{"jsonwebtoken": `needs the Node.js module "crypto"`}
+	refusals = map[string]string{
+		"jsonwebtoken":          `needs the Node.js module "crypto"`,
+		"@js-temporal/polyfill": "a node lacks the locale data of Intl.DateTimeFormat for en-US-u-ca-indian",
+	}
 	failures = map[string]string{"jsonata": "uses the global Buffer"}
 )
 
@@ -82,7 +85,7 @@ func TestPackages(t *testing.T) {
 					t.Errorf("got %d %s, want a failure", got.Status, got.Body)
 				}
 			default:
-				s.agrees(t, dir)
+				s.agrees(t, application(t, program(f.Name, forNodeJS(string(f.Data)))))
 			}
 			rows = append(rows, fmt.Sprintf("| `%s` | %s | %s | %s |\n", name, pinned.Dependencies[name], subject, result))
 		})
@@ -118,8 +121,8 @@ func TestLocalesThatANodeLacksThrow(t *testing.T) {
 	s := start(t)
 	said, err := s.deploy(t, application(t, program("f.js", `export default () => [
 		() => new Date(0).toLocaleDateString("de-DE"), () => new Date(0).toLocaleString("en-US", { timeZone: "Europe/Berlin" }),
-		() => new Intl.DateTimeFormat("en", { month: "long" }).format(0), () => (1.5).toLocaleString("en", { style: "percent" }),
-		() => "ä".localeCompare("z", "sv"), () => "山".localeCompare("川"), () => "i".toLocaleUpperCase("tr"),
+		() => new Intl.DateTimeFormat("en", { dayPeriod: "long" }).format(0), () => (1.5).toLocaleString("en", { style: "percent" }),
+		() => "ä".localeCompare("z", "sv"), () => "ᚠ".localeCompare("ᚢ"), () => "i".toLocaleUpperCase("tr"),
 	].map((f) => { try { return f(); } catch (e) { return e.message; } })`)))
 	if err != nil || !strings.Contains(said, "src/f.js: uses Intl") {
 		t.Fatalf("deploy: %v, want a warning\n%s", err, said)

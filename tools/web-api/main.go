@@ -65,7 +65,8 @@ func run() error {
 
 // wantedStamp is a digest of everything that the output depends on. go.sum has esbuild's version.
 func wantedStamp() (string, error) {
-	names := []string{"go.sum", toolDir + "/main.go", toolDir + "/package-lock.json"}
+	names, _ := filepath.Glob(toolDir + "/*.go") // the pattern is valid
+	names = append(names, "go.sum", toolDir+"/package-lock.json")
 	err := fs.WalkDir(os.DirFS("."), toolDir+"/src", func(name string, d fs.DirEntry, err error) error {
 		if err == nil && !d.IsDir() {
 			names = append(names, name)
@@ -103,6 +104,7 @@ func build() (map[string][]byte, error) {
 		Alias: map[string]string{"@exodus/bytes/encoding.js": "@exodus/bytes/encoding-lite.js"},
 		// core-js draws a number for its private names. A module that does so is evaluated again for each request.
 		Define:           map[string]string{"Math.random": "Number"},
+		Plugins:          []api.Plugin{zoneData},
 		MinifyWhitespace: true, MinifySyntax: true, LineLimit: 400, Metafile: true, LogLevel: api.LogLevelWarning,
 	})
 	var meta metafile
@@ -125,6 +127,12 @@ func build() (map[string][]byte, error) {
 	if files["expect.js"], err = buildExpect(dir); err != nil {
 		return nil, err
 	}
+	tz, err := readTZData(tzdataFile)
+	if err != nil {
+		return nil, err
+	}
+	files["tzdata-version"] = []byte(tz.Version)
+	files["timezones.js"] = fmt.Appendf(nil, "// The time zones of tzdata %s.\n%s", tz.Version, files["timezones.js"])
 	files["imports.json"], err = json.Marshal(imports)
 	return files, err
 }
@@ -160,8 +168,7 @@ func banner(inputs map[string]struct{}) (string, error) {
 			name += "/" + parts[1]
 		}
 		var p struct{ Version, License string }
-		text, err := os.ReadFile(filepath.Join(toolDir, input[:i], name, "package.json")) //nolint:gosec // a package of the lock file
-		if err = errors.Join(err, json.Unmarshal(text, &p)); err != nil {
+		if err := readJSON(filepath.Join(toolDir, input[:i], name, "package.json"), &p); err != nil {
 			return "", fmt.Errorf("package %s: %w", name, err)
 		}
 		lines = append(lines, fmt.Sprintf("// It has code of %s %s (%s).\n", name, p.Version, p.License))

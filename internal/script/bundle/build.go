@@ -129,6 +129,9 @@ func Build(dir string) (*Result, error) {
 	}
 	needs := findNeeds(asRun, meta)
 	res.Warnings = append(res.Warnings, needs.warnings...)
+	if err := res.noteTimeZones(needs.features); err != nil {
+		return nil, err
+	}
 	if res.Bundle.Modules, err = needs.addTo(res.Bundle.Modules, entries); err != nil {
 		return nil, err
 	}
@@ -220,7 +223,7 @@ func (b *builder) options() api.BuildOptions {
 	o := forNodes(b.dir)
 	o.EntryPointsAdvanced, o.Outdir, o.ChunkNames = points, "out", "shared/[name]-[hash]"
 	o.Splitting = len(points) > 1 // else import() needs no module that each request would compile
-	o.Plugins = []api.Plugin{fetchModule, dbAsModule, b.inputs.plugin(), browserScripts(b.dir, &b.inputs), {Name: "tables", Setup: b.resolveLikeTables}, asSaved}
+	o.Plugins = []api.Plugin{fetchModule, dbAsModule, timeZonesImport, b.inputs.plugin(), browserScripts(b.dir, &b.inputs), {Name: "tables", Setup: b.resolveLikeTables}, asSaved}
 	if b.fetch {
 		forFrameworks(&o)
 	}

@@ -106,7 +106,8 @@ func findNeeds(options api.BuildOptions, meta metafile) needs {
 	}
 	var n needs
 	for _, f := range webapi.Features() {
-		if used[f.Name] == nil {
+		imported := f.Import != "" && meta.imports(f.Import)
+		if used[f.Name] == nil && !imported {
 			continue
 		}
 		if n.features = append(n.features, f); f.Warning != "" {

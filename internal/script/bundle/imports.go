@@ -3,6 +3,8 @@ package bundle
 import (
 	"path"
 	"strings"
+
+	"synod/internal/script/webapi"
 )
 
 // noteImports notes the imports that a reader of the files could not follow: a link or a setting
@@ -22,7 +24,7 @@ func (in *inputs) noteImports(meta metafile) {
 			continue
 		}
 		for _, imported := range input.Imports {
-			if imported.External || imported.Original == "" || imported.Original == fetchAPI {
+			if imported.External || imported.Original == "" || imported.Original == fetchAPI || imported.Original == webapi.TimeZones {
 				continue
 			}
 			written, found := strings.TrimSuffix(imported.Original, forBrowser), ownerOf(strings.TrimPrefix(imported.Path, "browser:"))

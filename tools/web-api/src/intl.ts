@@ -1,55 +1,42 @@
-// Intl without locale data. Packages often make a formatter that they never use, or only ask it for the
-// default locale. So a constructor never throws, but a method does, unless it knows the right value.
-import { collator } from './lib/collation'
+// Intl for en-US. collation.ts adds Collator.
+import './locale'
+import { isEnglish, localeOf, type Options, optionsOf, otherThan } from './intl/arguments'
+import { dateTimeFormat } from './intl/date-format'
+import { Locale } from './intl/locale-class'
+import { numberFormat, pluralRules } from './intl/number'
+import { lacksData } from './intl/refusal'
+import { constructorOf, type Service } from './intl/service'
 import { install } from './lib/install'
-import { day, decimal, isPlain, lacks } from './locale'
+import { replace } from './lib/replace'
 
-type Methods = Record<string, ((...values: never[]) => unknown) | undefined>
+const intl = Object.defineProperty({}, Symbol.toStringTag, { value: 'Intl', configurable: true })
 
-// service returns a constructor. methods has those that work for en-US without options; the others are undefined.
-function service(name: string, methods: Methods): unknown {
-  const refuse = (): never => lacks(`Intl.${name}`, `@formatjs/intl-${name.toLowerCase()}`)
-  function Service(locales?: unknown, options?: object): object {
-    const all: Methods = {
-      resolvedOptions: () => ({ locale: 'en-US', numberingSystem: 'latn', calendar: 'gregory', timeZone: 'UTC' }),
-      ...methods,
-    }
-    const made = Object.create(Service.prototype)
-    for (const [method, plain] of Object.entries(all)) made[method] = (isPlain(locales, options) && plain) || refuse
-    if (name === 'Collator') made.compare = collator(locales, options)
-    return made
+function add(name: string, methods: string[], make: Service['make']): void {
+  const refuse = (what: string): never => lacksData(name, what)
+  // No locale is whole. To call one supported would tell a polyfill that it is not needed.
+  const supports = (): boolean => false
+  replace(intl, { [name]: constructorOf({ name, methods, make, supports, refuse }) })
+}
+
+// onlyDefaults makes a service that can tell its default options, and nothing else.
+function onlyDefaults(defaults: Options): Service['make'] {
+  return (locales, options) => {
+    const locale = localeOf(locales)
+    const lacking = isEnglish(locale) ? otherThan(optionsOf(options), defaults) : locale
+    return lacking ?? { resolvedOptions: () => ({ locale, ...defaults }) }
   }
-  return Object.assign(Service, { supportedLocalesOf: refuse })
 }
 
-function date(value: Date | number = Date.now()): string {
-  const d = new Date(value)
-  if (!(d.getUTCFullYear() >= 1)) throw new RangeError('Invalid time value')
-  return day(d)
-}
+const formats = ['format', 'formatToParts']
+const ranges = [...formats, 'formatRange', 'formatRangeToParts']
 
-// exact keeps all digits of a decimal string, such as an amount of money.
-function exact(n: unknown): number | bigint | string {
-  if (typeof n === 'bigint') return n
-  const text = String(n).trim().toLowerCase().replace(/^\+/, '')
-  const isDecimal = typeof n !== 'number' && /^-?(\d+\.?\d*|\.\d+)(e[+-]?\d{1,3})?$/.test(text)
-  return isDecimal && Number.isFinite(Number(n)) ? text : Number(n)
-}
+add('DateTimeFormat', ranges, dateTimeFormat)
+add('NumberFormat', ranges, numberFormat)
+add('PluralRules', ['select', 'selectRange'], pluralRules)
+add('RelativeTimeFormat', formats, onlyDefaults({ style: 'long', numeric: 'always', numberingSystem: 'latn' }))
+add('ListFormat', formats, onlyDefaults({ type: 'conjunction', style: 'long' }))
+add('Segmenter', ['segment'], onlyDefaults({ granularity: 'grapheme' }))
+add('DisplayNames', ['of'], localeOf)
+replace(intl, { Locale })
 
-const unknown = { format: undefined, formatToParts: undefined, formatRange: undefined }
-
-install({
-  Intl: {
-    DateTimeFormat: service('DateTimeFormat', { ...unknown, format: date }),
-    NumberFormat: service('NumberFormat', {
-      ...unknown,
-      format: (n: unknown) => decimal(exact(n)),
-    }),
-    Collator: service('Collator', {}),
-    PluralRules: service('PluralRules', { select: (n: number) => (decimal(Math.abs(n)) === '1' ? 'one' : 'other') }),
-    RelativeTimeFormat: service('RelativeTimeFormat', unknown),
-    ListFormat: service('ListFormat', unknown),
-    DisplayNames: service('DisplayNames', { of: undefined }),
-    Segmenter: service('Segmenter', { segment: undefined }),
-  },
-})
+install({ Intl: intl })

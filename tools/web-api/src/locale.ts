@@ -1,77 +1,64 @@
-// The engine ignores locales, options and time zones, and so returns wrong values. These functions return
-// the right value for en-US in UTC without options, and otherwise throw an error that says what to add.
-import { collator } from './lib/collation'
+// The engine's toLocale methods ignore their arguments, and so return wrong values. These return the right
+// value for en-US, and otherwise throw an error that says what to add.
+import { localeOf } from './intl/arguments'
+import { dateTimeFormat } from './intl/date-format'
+import { numberFormat } from './intl/number'
+import { lacksData } from './intl/refusal'
+import { replace } from './lib/replace'
 
-export function lacks(what: string, packages: string): never {
-  throw new RangeError(
-    `${what} needs locale data, which a node lacks: install ${packages} and the polyfills that it requires, and import their polyfill-force.js and locale data first`,
-  )
+type Make = (locales: unknown, options: unknown) => { format(value: unknown): string } | string
+
+// formatterOf makes the format for calls without arguments only once.
+function formatterOf(service: string, make: Make) {
+  const plain = make(undefined, undefined)
+  return (value: unknown, locales: unknown, options: unknown): string => {
+    const made = options === undefined && localeOf(locales) === 'en-US' ? plain : make(locales, options)
+    return typeof made === 'string' ? lacksData(service, made) : made.format(value)
+  }
 }
 
-const isEnglish = (locales: unknown): boolean => ['en', 'en-US'].includes(String([locales ?? []].flat()[0] ?? 'en'))
-
-// isPlain reports whether a call asks for nothing but the defaults.
-export function isPlain(locales: unknown, options: object | undefined): boolean {
-  const isDefault = ([name, value]: [string, unknown]): boolean =>
-    value === undefined || (name === 'timeZone' && value === 'UTC')
-  return isEnglish(locales) && Object.entries(options ?? {}).every(isDefault)
-}
-
-function replace<T>(prototype: object, name: string, method: (this: T, ...rest: never[]) => unknown): void {
-  Object.defineProperty(prototype, name, { value: method, writable: true, configurable: true })
-}
-
-const two = (n: number): string => String(n).padStart(2, '0')
-export const day = (d: Date): string => `${d.getUTCMonth() + 1}/${d.getUTCDate()}/${d.getUTCFullYear()}`
-const time = (d: Date): string =>
-  `${d.getUTCHours() % 12 || 12}:${two(d.getUTCMinutes())}:${two(d.getUTCSeconds())} ${d.getUTCHours() < 12 ? 'AM' : 'PM'}`
-
-const formats = {
-  toLocaleDateString: day,
-  toLocaleTimeString: time,
-  toLocaleString: (d: Date) => `${day(d)}, ${time(d)}`,
-}
-for (const [name, format] of Object.entries(formats)) {
-  replace(Date.prototype, name, function (this: Date, locales?: unknown, options?: object) {
-    if (Number.isNaN(this.getTime())) return 'Invalid Date'
-    if (!isPlain(locales, options) || this.getUTCFullYear() < 1)
-      lacks(`Date's ${name}`, '@formatjs/intl-datetimeformat')
-    return format(this)
+for (const name of ['toLocaleString', 'toLocaleDateString', 'toLocaleTimeString'] as const) {
+  const format = formatterOf('DateTimeFormat', (locales, options) => dateTimeFormat(locales, options, name))
+  replace(Date.prototype, {
+    [name](locales?: unknown, options?: unknown) {
+      const time = Date.prototype.getTime.call(this)
+      return Number.isNaN(time) ? 'Invalid Date' : format(time, locales, options)
+    },
   })
 }
 
-// decimal has at most three digits after the point. It rounds the shortest decimal form of a number, as ICU does.
-// A string must be a decimal number.
-export function decimal(n: number | bigint | string): string {
-  if (typeof n === 'number' && !Number.isFinite(n)) return String(n).replace('Infinity', '∞')
-  const [digits, exponent = '0'] = String(n).replace(/^-/, '').split('e')
-  const [whole, fraction = ''] = digits.split('.')
-  const shift = Number(exponent) - fraction.length + 3
-  const scale = 10n ** BigInt(Math.abs(shift))
-  const thousandths = shift >= 0 ? BigInt(whole + fraction) * scale : (BigInt(whole + fraction) + scale / 2n) / scale
-  const rest = `.${String(thousandths % 1000n).padStart(3, '0')}`.replace(/\.?0*$/, '')
-  const sign = String(n).startsWith('-') || Object.is(n, -0) ? '-' : ''
-  return sign + String(thousandths / 1000n).replace(/\B(?=(\d{3})+$)/g, ',') + rest
-}
-
-for (const { name, prototype } of [Number, BigInt]) {
-  replace(prototype, 'toLocaleString', function (this: number | bigint, locales?: unknown, options?: object) {
-    return isPlain(locales, options)
-      ? decimal(this.valueOf())
-      : lacks(`${name}'s toLocaleString`, '@formatjs/intl-numberformat')
+const formatNumber = formatterOf('NumberFormat', numberFormat)
+for (const { prototype } of [Number, BigInt]) {
+  replace(prototype, {
+    toLocaleString(locales?: unknown, options?: unknown) {
+      return formatNumber(Reflect.apply(prototype.valueOf, this, []), locales, options)
+    },
   })
 }
 
-replace(String.prototype, 'localeCompare', function (this: string, other: unknown, locales?: string, options?: object) {
-  return collator(locales, options)(this, other)
-})
+type Element = { toLocaleString(locales: unknown, options: unknown): unknown } | null | undefined
 
-// Only these languages have other rules for case.
+for (const prototype of [Array.prototype, Object.getPrototypeOf(Uint8Array.prototype)]) {
+  replace(prototype, {
+    toLocaleString(this: ArrayLike<Element>, locales?: unknown, options?: unknown) {
+      const textOf = (e: Element): string =>
+        e === undefined || e === null ? '' : `${e.toLocaleString(locales, options)}`
+      return Array.from(this, textOf).join(',')
+    },
+  })
+}
+
+// Only these languages have rules of their own for case. Each has several codes.
+const ownCase = /^(az|aze|azj|el|ell|gre|hy|hye|arm|lt|lit|tr|tur)\b/
+
 for (const name of ['Lower', 'Upper'] as const) {
-  replace(String.prototype, `toLocale${name}Case`, function (this: string, locales?: unknown) {
-    const language = String([locales ?? []].flat()[0])
-    if (/^(az|el|hy|lt|tr)\b/i.test(language))
-      throw new RangeError(`a node lacks the rules of ${language} for case: replace the letters yourself`)
-    return String(this)[`to${name}Case`]()
+  replace(String.prototype, {
+    [`toLocale${name}Case`](locales?: unknown) {
+      const locale = localeOf(locales)
+      if (ownCase.test(locale)) {
+        throw new RangeError(`a node lacks the rules of ${locale} for case: replace the letters yourself`)
+      }
+      return String.prototype[`to${name}Case`].call(this)
+    },
   })
 }
