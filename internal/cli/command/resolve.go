@@ -77,7 +77,7 @@ func ResolveMember(ctx context.Context, c *cobra.Command, cl *client.Client, tex
 	}
 	candidates := make([]Candidate, len(members))
 	for i, m := range members {
-		candidates[i] = Candidate{ID: string(m.ID), Name: NameOf(m.Data, m.Certificate)}
+		candidates[i] = Candidate{ID: string(m.ID), Name: displayname.OfJSON(m.Data, m.Certificate)}
 		cert, err := identity.ParseCertPEM([]byte(m.Certificate))
 		if err == nil {
 			candidates[i].Key = trusted.Fingerprint(cert)
@@ -105,7 +105,7 @@ func ResolveUser(ctx context.Context, c *cobra.Command, cl *client.Client, text 
 	}
 	candidates := make([]Candidate, len(users.Value))
 	for i, u := range users.Value {
-		candidates[i] = Candidate{ID: u.ID, Name: NameOf(u.Data, u.Certificate)}
+		candidates[i] = Candidate{ID: u.ID, Name: displayname.OfJSON(u.Data, u.Certificate)}
 	}
 	return matchListed(c, "user", text, candidates)
 }
@@ -141,11 +141,4 @@ func matchListed(c *cobra.Command, what, text string, candidates []Candidate) (s
 		return id, err
 	}
 	return "", Usagef(c, "%w: no %s matches %q; want 64 hex digits, the first %d or more of them, or a name", ErrUnknownID, what, text, prefixMin)
-}
-
-// NameOf returns the name of a member or user with this data and certificate. Escape it before you print it.
-func NameOf(data json.RawMessage, certificate string) string {
-	var fields any
-	_ = json.Unmarshal(data, &fields) // without data, the certificate has the name
-	return displayname.Of(fields, certificate)
 }

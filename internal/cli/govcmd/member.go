@@ -13,6 +13,7 @@ import (
 	"synod/internal/cli/command"
 	"synod/internal/cli/pemfile"
 	"synod/internal/cli/propose"
+	"synod/internal/verify/displayname"
 	"synod/internal/verify/replacement"
 )
 
@@ -113,7 +114,7 @@ func newMemberList(env *command.Env) *cobra.Command {
 		}
 		return command.PrintList(p, members, []string{"member", "status", "recovery role", "data", "name"}, func(m client.MemberInfo) []string {
 			// The name is last, and shorter than an ID, because scripts count columns and search for IDs.
-			name := fmt.Sprintf("%.48s", command.NameOf(m.Data, m.Certificate))
+			name := fmt.Sprintf("%.48s", displayname.OfJSON(m.Data, m.Certificate))
 			return []string{string(m.ID), m.Status, m.RecoveryRole, string(m.Data), printable.OneLine(printable.Escape(name))}
 		})
 	})

@@ -19,6 +19,7 @@ import (
 	"synod/internal/crypto/identity"
 	"synod/internal/crypto/note"
 	"synod/internal/store/keyfile"
+	"synod/internal/verify/displayname"
 )
 
 // ciKey is the result of the commands of this file.
@@ -145,7 +146,7 @@ func newCIKeyList(env *command.Env) *cobra.Command {
 		keys := []ciKey{}
 		for _, m := range members {
 			if m.CIKeyID() != "" {
-				keys = append(keys, ciKey{m.ID, command.NameOf(m.Data, m.Certificate), m.CIKeyID()})
+				keys = append(keys, ciKey{m.ID, displayname.OfJSON(m.Data, m.Certificate), m.CIKeyID()})
 			}
 		}
 		return command.PrintList(p, keys, []string{"member", "name", "key"}, func(k ciKey) []string {

@@ -3,7 +3,6 @@ package portal
 import (
 	"cmp"
 	"context"
-	"encoding/json"
 	"net/http"
 	"slices"
 	"time"
@@ -88,9 +87,7 @@ func memberNames(ctx context.Context, c *client.Client) []string {
 	}
 	names := make([]string, len(members))
 	for i, m := range members {
-		var data any
-		_ = json.Unmarshal(m.Data, &data) // a member need not have data
-		names[i] = cmp.Or(displayname.Of(data, m.Certificate), string(m.ID))
+		names[i] = cmp.Or(displayname.OfJSON(m.Data, m.Certificate), string(m.ID))
 	}
 	slices.Sort(names)
 	return names

@@ -3,7 +3,6 @@ package candidate
 import (
 	"cmp"
 	"context"
-	"encoding/json"
 	"fmt"
 	"slices"
 	"strings"
@@ -108,9 +107,7 @@ func Openings(ctx context.Context, cl *client.Client) ([]client.Proposal, error)
 func namesOf(members []client.MemberInfo) []string {
 	names := []string{}
 	for _, m := range members {
-		var data any
-		_ = json.Unmarshal(m.Data, &data) // without data, the certificate names the member
-		name := cmp.Or(displayname.Of(data, m.Certificate), string(m.ID))
+		name := cmp.Or(displayname.OfJSON(m.Data, m.Certificate), string(m.ID))
 		names = append(names, printable.OneLine(fmt.Sprintf("%.64s", name)))
 	}
 	slices.Sort(names)

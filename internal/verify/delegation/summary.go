@@ -134,9 +134,7 @@ func (in Input) describe(m listedMember, message []byte) (Keeper, string, error)
 		return Keeper{}, "", fmt.Errorf("the certificate of member %.64q: %w", string(m.ID), err)
 	}
 	k := Keeper{Member: identity.MemberIDOf(cert.Raw), Key: m.Keeper.Key, State: None}
-	var data any
-	_ = json.Unmarshal(m.Data, &data) // without data, the certificate names the member
-	name := cmp.Or(displayname.Of(data, m.Certificate), string(k.Member))
+	name := cmp.Or(displayname.OfJSON(m.Data, m.Certificate), string(k.Member))
 	k.Name = printable.OneLine(fmt.Sprintf("%.64s", name))
 	key, canSign := cert.PublicKey.(*ecdsa.PublicKey)
 	if k.Key == "" || !canSign {

@@ -25,3 +25,10 @@ func Of(data any, cert string) string {
 	}
 	return ""
 }
+
+// OfJSON is Of for data that is not yet decoded.
+func OfJSON(data json.RawMessage, cert string) string {
+	var fields any
+	_ = json.Unmarshal(data, &fields) // without data, the certificate has the name
+	return Of(fields, cert)
+}

@@ -27,7 +27,7 @@ type listed struct {
 }
 
 func (l listed) member() Member {
-	name := cmp.Or(displayname.Of(decoded[any](l.Data), l.Certificate), report.ShortID(string(l.ID)))
+	name := cmp.Or(displayname.OfJSON(l.Data, l.Certificate), report.ShortID(string(l.ID)))
 	return Member{
 		Member: tally.Member{ID: l.ID, Name: shownName(name), Active: l.Status == tables.MemberActive, Data: l.Data, HasEncryptionKey: l.EncryptionKey != ""},
 		Role:   l.Role,

@@ -125,10 +125,8 @@ func read(about Subject, member note.Member, message []byte) (Note, error) {
 	if err != nil {
 		return Note{}, err
 	}
-	var data any
-	_ = json.Unmarshal(member.Data, &data) // without data, the certificate has the name
 	n := Note{
-		Member: member.ID, Name: displayname.Of(data, member.Certificate), CreatedAt: m.CreatedAt,
+		Member: member.ID, Name: displayname.OfJSON(member.Data, member.Certificate), CreatedAt: m.CreatedAt,
 		CI: m.KID != string(member.ID), Operator: tables.IsOperator(member.Data),
 	}
 	err = json.Unmarshal(m.Payload, &n.Payload)

@@ -62,7 +62,7 @@ func (s Service) Make(old client.MemberInfo, keys Keys) ([]client.Action, error)
 	}
 	// Without a name in its data, a member has that of its certificate.
 	name := NameOf(old)
-	if name != "" && data["name"] == nil && displayname.Of(decoded(old.Data), keys.Certificate) != name {
+	if name != "" && data["name"] == nil && displayname.OfJSON(old.Data, keys.Certificate) != name {
 		text, err := json.Marshal(name)
 		if err != nil {
 			return nil, err
@@ -125,7 +125,7 @@ func roleOf(m client.MemberInfo) string {
 }
 
 // NameOf returns the name of a member, or "".
-func NameOf(m client.MemberInfo) string { return displayname.Of(decoded(m.Data), m.Certificate) }
+func NameOf(m client.MemberInfo) string { return displayname.OfJSON(m.Data, m.Certificate) }
 
 func decoded(text json.RawMessage) (value any) {
 	_ = json.Unmarshal(text, &value) // a member need not have data

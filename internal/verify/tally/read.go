@@ -48,10 +48,8 @@ func ReadElectorate(ctx context.Context, read Reader) (*Electorate, error) {
 	}
 	e := &Electorate{Constitution: string(constitution), Rules: rules.Of(string(constitution))}
 	for _, m := range members.Value {
-		var data any
-		_ = json.Unmarshal(m.Data, &data) // without data, the certificate has the name
 		e.Members = append(e.Members, Member{
-			ID: m.ID, Name: displayname.Of(data, m.Certificate), Active: m.Status == tables.MemberActive,
+			ID: m.ID, Name: displayname.OfJSON(m.Data, m.Certificate), Active: m.Status == tables.MemberActive,
 			Data: m.Data, HasEncryptionKey: m.EncryptionKey != "",
 		})
 	}
