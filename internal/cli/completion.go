@@ -1,6 +1,8 @@
 package cli
 
 import (
+	"io"
+
 	"github.com/spf13/cobra"
 
 	"synod/internal/cli/command"
@@ -16,17 +18,22 @@ file. Synod's packages have installed it already.`,
 		ValidArgs: []string{"bash", "zsh", "fish", "powershell"},
 		Args:      command.Args(cobra.ExactArgs(1)),
 		RunE: func(c *cobra.Command, a []string) error {
-			switch a[0] {
-			case "bash":
-				return c.Root().GenBashCompletionV2(env.Stdout, true)
-			case "zsh":
-				return c.Root().GenZshCompletion(env.Stdout)
-			case "fish":
-				return c.Root().GenFishCompletion(env.Stdout, true)
-			case "powershell":
-				return c.Root().GenPowerShellCompletionWithDesc(env.Stdout)
-			}
-			return command.Usagef(c, "unknown shell %q: want bash, zsh, fish or powershell", a[0])
+			return WriteCompletion(c, env.Stdout, a[0])
 		},
 	}
+}
+
+// WriteCompletion writes a shell's script for the whole tree of commands to which c belongs.
+func WriteCompletion(c *cobra.Command, w io.Writer, shell string) error {
+	switch shell {
+	case "bash":
+		return c.Root().GenBashCompletionV2(w, true)
+	case "zsh":
+		return c.Root().GenZshCompletion(w)
+	case "fish":
+		return c.Root().GenFishCompletion(w, true)
+	case "powershell":
+		return c.Root().GenPowerShellCompletionWithDesc(w)
+	}
+	return command.Usagef(c, "unknown shell %q: want bash, zsh, fish or powershell", shell)
 }

@@ -36,10 +36,11 @@ func (n *control) resolveOperation(ctx context.Context, c *cobra.Command, cl *ar
 	}
 	var candidates []command.Candidate
 	err := armclient.List(ctx, cl, n.subscriptionPath()+"/providers/Microsoft.ConfidentialLedger/managedCCFs", func(net networkResource) error {
-		return armclient.List(ctx, cl, net.ID+"/operations", func(op operationResource) error {
+		operations, err := listOperations(ctx, cl, net.ID)
+		for _, op := range operations {
 			candidates = append(candidates, command.Candidate{ID: operationID(op.Name)})
-			return nil
-		})
+		}
+		return err
 	})
 	if err != nil {
 		return "", err

@@ -38,12 +38,13 @@ nodes with time and reason, the repair, and when writes worked again.`,
 	p := command.NewPrinter(env, c)
 	_, name := newNetworkControl(env, c)
 	c.RunE = name.callingAt(func(ctx context.Context, cl *armclient.Client, path string, _ []string) error {
-		var events []event
-		if err := armclient.List(ctx, cl, path+"/operations", func(op operationResource) error {
-			events = append(events, event{operationResource: op})
-			return nil
-		}); err != nil {
+		operations, err := listOperations(ctx, cl, path)
+		if err != nil {
 			return err
+		}
+		var events []event
+		for _, op := range operations {
+			events = append(events, event{operationResource: op})
 		}
 		if err := armclient.List(ctx, cl, path+"/incidents", func(i model.Incident) error {
 			events = append(events, incidentEvent(i))

@@ -20,11 +20,7 @@ func newOperationList(env *command.Env) *cobra.Command {
 	p := command.NewPrinter(env, c)
 	_, name := newNetworkControl(env, c)
 	c.RunE = name.callingAt(func(ctx context.Context, cl *armclient.Client, path string, _ []string) error {
-		var operations []operationResource
-		err := armclient.List(ctx, cl, path+"/operations", func(op operationResource) error {
-			operations = append(operations, op)
-			return nil
-		})
+		operations, err := listOperations(ctx, cl, path)
 		if err != nil {
 			return err
 		}
@@ -33,4 +29,14 @@ func newOperationList(env *command.Env) *cobra.Command {
 		})
 	})
 	return c
+}
+
+// listOperations returns all operations of the network at a path.
+func listOperations(ctx context.Context, cl *armclient.Client, path string) ([]operationResource, error) {
+	var operations []operationResource
+	err := armclient.List(ctx, cl, path+"/operations", func(op operationResource) error {
+		operations = append(operations, op)
+		return nil
+	})
+	return operations, err
 }

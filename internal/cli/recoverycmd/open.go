@@ -86,11 +86,12 @@ renewal. The service then waits for recovery shares.` + checkHelp + signHelp,
 
 // refuseSameIdentity stops a proposal that could never be applied, and would stay open.
 func refuseSameIdentity(previousPEM, nextPEM string) error {
-	previous, errPrevious := identity.ParseCertPEM([]byte(previousPEM))
-	next, errNext := identity.ParseCertPEM([]byte(nextPEM))
-	same := errPrevious == nil && errNext == nil && trusted.Fingerprint(previous) == trusted.Fingerprint(next)
-	if !same {
+	if !identity.SameKey(previousPEM, nextPEM) {
 		return nil
+	}
+	next, err := identity.ParseCertPEM([]byte(nextPEM))
+	if err != nil {
+		return err
 	}
 	return hint.Add(fmt.Errorf("the previous and the next identity have the same key, %s, but a recovered service has a new one", trusted.Fingerprint(next)),
 		"pass your copy of the certificate from before the loss with --previous-identity, or use synod recovery approve")

@@ -75,15 +75,15 @@ var ErrRejected = errors.New("the members have rejected the proposal to open the
 // Members who propose at the same moment make several proposals. Each of them looks again afterwards, and
 // votes for all, so the first proposal gets every vote.
 //
-// After a rejection it returns ErrRejected, unless anew says that a person has just asked for another vote.
-func VoteToOpen(ctx context.Context, cl *client.Client, member *client.Member, checked *founding.Checked, anew bool) error {
+// After a rejection it returns ErrRejected, unless afterRejection says that a person has just asked for another vote.
+func VoteToOpen(ctx context.Context, cl *client.Client, member *client.Member, checked *founding.Checked, afterRejection bool) error {
 	body, err := OpeningBody(ctx, cl, checked.Previous.ServiceKey)
 	if err != nil {
 		return err
 	}
 	open, err := EqualProposals(ctx, cl, body)
 	if err == nil && len(open) == 0 {
-		open, err = propose(ctx, cl, member, body, anew)
+		open, err = propose(ctx, cl, member, body, afterRejection)
 	}
 	if err != nil {
 		return err
@@ -95,7 +95,7 @@ func VoteToOpen(ctx context.Context, cl *client.Client, member *client.Member, c
 	}
 	// Proposals count as equal despite the line breaks in their certificates, so a member might make one that never passes.
 	// No person sees the error of a keeper, so it makes its own.
-	open, err = propose(ctx, cl, member, body, anew)
+	open, err = propose(ctx, cl, member, body, afterRejection)
 	if err != nil {
 		return err
 	}
@@ -115,7 +115,7 @@ func voteOnAll(ctx context.Context, cl *client.Client, member *client.Member, op
 }
 
 // propose returns the equal proposals that are open afterwards.
-func propose(ctx context.Context, cl *client.Client, member *client.Member, body []byte, anew bool) ([]client.Proposal, error) {
+func propose(ctx context.Context, cl *client.Client, member *client.Member, body []byte, afterRejection bool) ([]client.Proposal, error) {
 	// Perhaps none is open because one has just been accepted.
 	network, err := cl.Network(ctx)
 	if err != nil || network.ServiceStatus != "Recovering" {
@@ -125,7 +125,7 @@ func propose(ctx context.Context, cl *client.Client, member *client.Member, body
 	if err != nil {
 		return nil, err
 	}
-	if len(rejected) > 0 && !anew {
+	if len(rejected) > 0 && !afterRejection {
 		return nil, ErrRejected
 	}
 	own, err := member.Propose(ctx, body)

@@ -12,7 +12,6 @@ import (
 	"errors"
 	"flag"
 	"fmt"
-	"io"
 	"os"
 	"path/filepath"
 	"time"
@@ -39,17 +38,13 @@ func run(dir string, date time.Time) error {
 	if err := writePages(root, filepath.Join(dir, "man/man1"), date); err != nil {
 		return err
 	}
-	for name, generate := range map[string]func(io.Writer) error{
-		"bash/synod":           func(w io.Writer) error { return root.GenBashCompletionV2(w, true) },
-		"zsh/_synod":           root.GenZshCompletion,
-		"fish/synod.fish":      func(w io.Writer) error { return root.GenFishCompletion(w, true) },
-		"powershell/synod.ps1": root.GenPowerShellCompletionWithDesc,
-	} {
+	for shell, name := range map[string]string{"bash": "synod", "zsh": "_synod", "fish": "synod.fish", "powershell": "synod.ps1"} {
 		var b bytes.Buffer
-		if err := generate(&b); err != nil {
-			return fmt.Errorf("completion %s: %w", name, err)
+		err := cli.WriteCompletion(root, &b, shell)
+		if err != nil {
+			return fmt.Errorf("completion %s: %w", shell, err)
 		}
-		if err := write(filepath.Join(dir, "completions", name), b.Bytes()); err != nil {
+		if err := write(filepath.Join(dir, "completions", shell, name), b.Bytes()); err != nil {
 			return err
 		}
 	}
