@@ -73,7 +73,7 @@ func (r *memberReplace) run(member, certificateFile string) error {
 	if err != nil {
 		return err
 	}
-	service, err := replacement.Read(ctx, cl)
+	service, err := replacement.Read(ctx, cl.Governance)
 	if err != nil {
 		return err
 	}
@@ -162,7 +162,7 @@ func (r *memberReplace) preview(ctx context.Context, cl *client.Client, service 
 		return err
 	}
 	fmt.Fprintln(r.env.Stderr, state.Title(body))
-	propose.ShowCheckCodes(ctx, r.env.Stderr, cl, body)
+	propose.ShowCheckCodes(ctx, r.env.Stderr, cl.Governance, body)
 	if !service.Enforced {
 		command.Warn(r.env, withoutReplaces)
 	}
@@ -172,7 +172,7 @@ func (r *memberReplace) preview(ctx context.Context, cl *client.Client, service 
 			"Or take three steps: synod member add, activate and remove")
 	}
 	if err == nil {
-		propose.ShowMargins(ctx, r.env.Stderr, cl, body)
+		propose.ShowMargins(ctx, r.env.Stderr, cl.Governance, body)
 	}
 	return err
 }

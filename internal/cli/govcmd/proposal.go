@@ -70,7 +70,7 @@ signed; see synod proposal submit.`,
 			return err
 		}
 		warnOfFreezing(ctx, env, cl, body)
-		propose.ShowMargins(ctx, env.Stderr, cl, body)
+		propose.ShowMargins(ctx, env.Stderr, cl.Governance, body)
 		var prop *client.Proposal
 		if *vote {
 			prop, err = propose.Decide(ctx, cmd, cl, members, body)

@@ -166,7 +166,7 @@ func proposalAndState(env *command.Env, n *command.Conn, cmd *cobra.Command, arg
 		state, err := ledgerState(ctx, n, dirs)
 		return body, state, err
 	}
-	propose.ShowMargins(ctx, env.Stderr, cl, body)
+	propose.ShowMargins(ctx, env.Stderr, cl.Governance, body)
 	state, err := propdiff.FromService(ctx, cl.Governance)
 	if err != nil {
 		return nil, nil, err

@@ -69,7 +69,8 @@ func listProposals(ctx context.Context, cl *client.Client, state string) ([]list
 	if err != nil {
 		return nil, err
 	}
-	electorate, err := tally.ReadElectorate(ctx, cl.Governance)
+	read := tally.Cached(cl.Governance)
+	electorate, err := tally.ReadElectorate(ctx, read)
 	if err != nil {
 		return nil, err
 	}
@@ -84,7 +85,7 @@ func listProposals(ctx context.Context, cl *client.Client, state string) ([]list
 		listed := listedProposal{Proposal: prop, ProposerName: names[string(prop.Proposer)], CreatedAt: created[prop.ID]}
 		body, err := cl.ProposalActions(ctx, prop.ID)
 		if err == nil {
-			listed.Title = described.TitleAt(ctx, cl, body, names)
+			listed.Title = described.TitleAt(ctx, read, body, names)
 			listed.Reason = reason.Of(body)
 			listed.Tally, err = electorate.Read(ctx, cl.Governance, prop.ID)
 		}

@@ -64,9 +64,9 @@ type review struct {
 	// Upgrade is set if the proposal is exactly that of synod constitution upgrade.
 	Upgrade *tally.Upgrade `json:"upgrade,omitempty"`
 
-	client *client.Client
-	body   []byte
-	names  map[string]string
+	read  tally.Reader
+	body  []byte
+	names map[string]string
 }
 
 func readReview(ctx context.Context, env *command.Env, cl *client.Client, id string) (*review, error) {
@@ -78,12 +78,13 @@ func readReview(ctx context.Context, env *command.Env, cl *client.Client, id str
 	if err != nil {
 		return nil, err
 	}
-	electorate, err := tally.ReadElectorate(ctx, cl.Governance)
+	read := tally.Cached(cl.Governance)
+	electorate, err := tally.ReadElectorate(ctx, read)
 	if err != nil {
 		return nil, err
 	}
-	r := &review{Result: propose.ResultOf(prop), Actions: actionsOf(body), Upgrade: electorate.UpgradeIn(body), client: cl, body: body, names: namesIn(electorate)}
-	r.Title = propdiff.DescribedIn(electorate.Constitution).TitleAt(ctx, cl, body, r.names)
+	r := &review{Result: propose.ResultOf(prop), Actions: actionsOf(body), Upgrade: electorate.UpgradeIn(body), read: read, body: body, names: namesIn(electorate)}
+	r.Title = propdiff.DescribedIn(electorate.Constitution).TitleAt(ctx, read, body, r.names)
 	r.ProposerName = r.names[string(prop.Proposer)]
 	r.Reason, err = reason.Read(body)
 	if err != nil {
@@ -122,8 +123,8 @@ func (r *review) print(ctx context.Context, w io.Writer, full bool) error {
 	_, _ = fmt.Fprint(w, notecmd.SourceLines(r.Notes, r.body), r.Elsewhere.Lines())
 	if r.State == client.ProposalOpen {
 		r.printUpgrade(w)
-		propose.ShowMargins(ctx, w, r.client, r.body)
-		propose.ShowCheckCodes(ctx, w, r.client, r.body)
+		propose.ShowMargins(ctx, w, r.read, r.body)
+		propose.ShowCheckCodes(ctx, w, r.read, r.body)
 	}
 	return nil
 }

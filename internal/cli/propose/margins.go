@@ -5,20 +5,20 @@ import (
 	"fmt"
 	"io"
 
-	"synod/client"
 	"synod/internal/base/printable"
 	"synod/internal/store/tables"
 	"synod/internal/verify/margins"
+	"synod/internal/verify/tally"
 )
 
 // ShowMargins prints how many lost keys the service survives before and after a proposal. It prints
 // nothing for a proposal that changes neither the members nor the recovery threshold.
-func ShowMargins(ctx context.Context, w io.Writer, cl *client.Client, body []byte) {
+func ShowMargins(ctx context.Context, w io.Writer, read tally.Reader, body []byte) {
 	actions, err := tables.ProposedActions(body)
 	if err != nil || !margins.Concerns(actions) {
 		return
 	}
-	state, err := margins.Read(ctx, cl.Governance)
+	state, err := margins.Read(ctx, read)
 	if err != nil {
 		_, _ = fmt.Fprintln(w, "warning:", printable.Escape(err.Error()))
 		return

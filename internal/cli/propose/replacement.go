@@ -5,17 +5,17 @@ import (
 	"fmt"
 	"io"
 
-	"synod/client"
 	"synod/internal/verify/replacement"
+	"synod/internal/verify/tally"
 )
 
 // ShowCheckCodes prints what voters compare before they add a member or replace its key. For other proposals it prints nothing.
-func ShowCheckCodes(ctx context.Context, w io.Writer, cl *client.Client, body []byte) {
+func ShowCheckCodes(ctx context.Context, w io.Writer, read tally.Reader, body []byte) {
 	if replacement.Claimed(body) == nil {
 		_, _ = io.WriteString(w, replacement.CheckCodes(body))
 		return
 	}
-	service, err := replacement.Read(ctx, cl)
+	service, err := replacement.Read(ctx, read)
 	r := service.Recognise(body)
 	switch {
 	case err != nil:

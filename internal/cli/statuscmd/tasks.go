@@ -123,10 +123,7 @@ func (s *survey) findVotes(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	described, err := propdiff.DescribedBy(ctx, s.client.Governance)
-	if err != nil {
-		return err
-	}
+	described := propdiff.DescribedIn(s.electorate.Constitution)
 	names := map[string]string{}
 	for id, name := range s.electorate.Names() {
 		names[string(id)] = name
@@ -148,7 +145,7 @@ func (s *survey) findVotes(ctx context.Context) error {
 			return err
 		}
 		rulesProposed = rulesProposed || s.electorate.UpgradeIn(body) != nil
-		s.addVotes(p, described.TitleAt(ctx, s.client, body, names), votes)
+		s.addVotes(p, described.TitleAt(ctx, s.client.Governance, body, names), votes)
 		s.note("the source of proposal "+command.ShortID(p.ID), s.checkSource(ctx, p.ID, body))
 	}
 	if !rulesProposed {

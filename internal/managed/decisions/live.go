@@ -41,7 +41,7 @@ func (s *Store) Live(ctx context.Context, key string, c *client.Client) ([]Propo
 			}
 			p = Proposal{
 				ID: now.ID, ProposerID: string(now.Proposer), Proposer: members.names[string(now.Proposer)],
-				Title: described.TitleAt(ctx, c, body, members.names), State: string(tables.ProposalOpen), For: -1, Against: -1, Voters: members.voters,
+				Title: described.TitleAt(ctx, c.Governance, body, members.names), State: string(tables.ProposalOpen), For: -1, Against: -1, Voters: members.voters,
 				ReasonTitle: reason.Of(body).Title,
 			}
 		} else if err != nil {

@@ -21,11 +21,11 @@ func ReplacementTitle(r *replacement.Replacement) string {
 
 // TitleAt is Title for a proposal of a running service. It asks the service only about a proposal that has
 // the form of a replacement.
-func (d Described) TitleAt(ctx context.Context, c *client.Client, body []byte, names map[string]string) string {
+func (d Described) TitleAt(ctx context.Context, read Reader, body []byte, names map[string]string) string {
 	if replacement.Claimed(body) == nil {
 		return d.Title(body, names)
 	}
-	service, err := replacement.Read(ctx, c)
+	service, err := replacement.Read(ctx, read)
 	r := service.Recognise(body)
 	if err != nil || r == nil {
 		return d.Title(body, names)

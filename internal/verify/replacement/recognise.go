@@ -16,6 +16,7 @@ import (
 	"synod/internal/store/tables"
 	"synod/internal/verify/displayname"
 	"synod/internal/verify/rules"
+	"synod/internal/verify/tally"
 )
 
 // Service has what a proposal is compared with.
@@ -26,14 +27,15 @@ type Service struct {
 }
 
 // Read asks a service for its members and its constitution.
-func Read(ctx context.Context, c *client.Client) (Service, error) {
-	members, err := c.Members(ctx)
+func Read(ctx context.Context, read tally.Reader) (Service, error) {
+	var members struct{ Value []client.MemberInfo }
+	err := read(ctx, "service/members", &members)
 	if err != nil {
 		return Service{}, err
 	}
 	var constitution []byte
-	err = c.Governance(ctx, "service/constitution", &constitution)
-	return Service{Members: members, Enforced: rules.Of(string(constitution)).ReplacesKeys}, err
+	err = read(ctx, "service/constitution", &constitution)
+	return Service{Members: members.Value, Enforced: rules.Of(string(constitution)).ReplacesKeys}, err
 }
 
 // Member returns the member with an ID.
