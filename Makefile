@@ -32,6 +32,8 @@ KEY           ?=
 URL           ?=
 SAMPLE_DEPS    = examples/logging-ts/node_modules/.package-lock.json
 EXAMPLE_DEPS   = examples/node_modules/.package-lock.json
+# go test starts packages in the order of its arguments. If the longest began last, it would end alone.
+E2E_FIRST      = ./e2e/portal ./e2e/managed ./e2e/examples ./e2e/verifiers
 STORIES       ?= .
 SHORT_TESTS    = TestNetwork$$
 QUICK_NODE     = EachPart|NodeThatMustNot|NativeApplication|ScriptApplication|NodeEndpoints|JoinOpenService|JoinFromSnapshotBefore|ReadReplicaJoins|RetiringPrimary|InterfacesForward|RecoveryKeepsData|RecoverOnSNP|SealedNodeResumes|NewRulesGet|OnlyTwins|PlantedSecrets|Reference|PromisedDocuments|EveryTable
@@ -150,7 +152,7 @@ long: build $(SAMPLE_DEPS) ## in full, the tests that -short skips or shortens
 	tools/long
 
 e2e: needs build clients setup ledger-sdks $(SAMPLE_DEPS) $(EXAMPLE_DEPS) $(AZURE_DEPS) $(PACKAGES_DEPS) ## real binaries, judged by CCF's own Python package and Azure's SDKs
-	$(GO) test -tags e2e -vet=off -count=1 -timeout 45m -p 3 -skip '^TestCompile' ./e2e/... ./internal/store/snapshot
+	$(GO) test -tags e2e -vet=off -count=1 -timeout 45m -p 3 -skip '^TestCompile' $(E2E_FIRST) ./e2e/... ./internal/store/snapshot
 
 verifiers: needs build clients ## every verifier against every alteration of its input (part of e2e); VERIFIER_FLAGS='-seed N' repeats a run
 	$(GO) test -tags e2e -vet=off -count=1 -timeout 30m ./e2e/verifiers -args $(VERIFIER_FLAGS)
