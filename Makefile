@@ -34,6 +34,8 @@ SAMPLE_DEPS    = examples/logging-ts/node_modules/.package-lock.json
 EXAMPLE_DEPS   = examples/node_modules/.package-lock.json
 # go test starts packages in the order of its arguments. If the longest began last, it would end alone.
 E2E_FIRST      = ./e2e/portal ./e2e/managed ./e2e/examples ./e2e/verifiers
+TS_PROJECTS    = examples/*/tsconfig.json examples/*/web/tsconfig.json tools/web-api internal/script/db \
+                 internal/script/bundle/fetch internal/script/scaffold/templates internal/lab/bench/register
 STORIES       ?= .
 SHORT_TESTS    = TestNetwork$$
 QUICK_NODE     = EachPart|NodeThatMustNot|NativeApplication|ScriptApplication|NodeEndpoints|JoinOpenService|JoinFromSnapshotBefore|ReadReplicaJoins|RetiringPrimary|InterfacesForward|RecoveryKeepsData|RecoverOnSNP|SealedNodeResumes|NewRulesGet|OnlyTwins|PlantedSecrets|Reference|PromisedDocuments|EveryTable
@@ -116,7 +118,7 @@ vet: build ## go vet, also of the end-to-end tests
 	$(GO) vet -tags e2e ./...
 
 types: generate portal $(SAMPLE_DEPS) $(EXAMPLE_DEPS) $(CLIENT_DEPS) ## type checks of the portal and the examples
-	for project in examples/*/tsconfig.json examples/*/web/tsconfig.json internal/script/scaffold/templates/tsconfig.json tools/web-api/tsconfig.json internal/script/db/tsconfig.json internal/script/bundle/fetch/tsconfig.json; do examples/node_modules/.bin/tsc --noEmit -p $$project || exit; done
+	for project in $(TS_PROJECTS); do examples/node_modules/.bin/tsc --noEmit -p $$project || exit; done
 
 unit: build $(SAMPLE_DEPS) ## unit tests of Go with -short, except those of unit-node
 	all=$$($(GO) list ./...) && $(GO) test -short -vet=off -timeout 20m $$(echo "$$all" | grep -vx synod/internal/node)

@@ -23,7 +23,7 @@ const files = all.filter(f => !untouched.includes(f))
 install()
 const fix = process.argv[2] === 'fix'
 const biome = (cwd, names) => spawnSync(join(here, 'node_modules/.bin/biome'), ['check', ...(fix ? ['--write'] : []), '--error-on-warnings', ...names], { cwd, stdio: 'inherit' }).status ?? 1
-const status = Math.max(biome(here, files), ...['../examples', '../clients/typescript', '../tools/web-api', '../e2e/ledger/js', '../internal/script/db', '../internal/script/bundle/fetch'].map(dir => biome(join(here, dir), ['.'])))
+const status = Math.max(biome(here, files), ...['../examples', '../clients/typescript', '../tools/web-api', '../e2e/ledger/js', '../internal/script/db', '../internal/lab/bench/register', '../internal/script/bundle/fetch'].map(dir => biome(join(here, dir), ['.'])))
 if (fix) writeFileSync(list, `${JSON.stringify(Object.fromEntries(untouched.map(f => [f, old[f]])), null, 2)}\n`)
 else if (status) console.error('Run: npm --prefix portal run format')
 process.exit(status)

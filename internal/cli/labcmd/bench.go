@@ -48,8 +48,9 @@ a plain Go service run beside. Sections for --only:
 	age := f.StringSlice("age", nil, "services of the section age, each KIND=WRITES, separated by commas; kinds: "+strings.Join(bench.AgeKinds, ", ")+" (default: all, up to --transactions)")
 	valueBytes := f.Int("value-bytes", bench.DefaultValueBytes, "size of a value in the section age, 1 to 4096")
 	linkRate := f.Int("link-rate", 0, "Mbit/s that all connections share while the section age heals, upgrades and restores a second time; needs a network namespace of its own")
-	keys := f.Int("keys", bench.DefaultKeys, "number of keys in the section keys, 1000 to 100000000; the section reboot takes at most 1000000")
+	keys := f.Int("keys", bench.DefaultKeys, "number of keys in the section keys, 1000 to 100000000; the sections reboot, data and reindex take at most 1000000")
 	rates := f.IntSlice("rate", nil, "requests a second in the section open, 1 to 1000000, separated by commas (default: 10 to 110 % of what the node can do)")
+	releaseBin := f.String("release-bin", "", "directory with synod-node and logging of an earlier release, for the section release")
 	ccfBin := f.String("ccf-bin", "", "build directory of CCF 7, with js_generic and samples/apps/logging/logging, for the sections ccf and age")
 	page := f.String("page", "", "Markdown file whose marked parts get the figures and plots, such as docs/internals/benchmarks.md")
 	c.RunE = func(cmd *cobra.Command, _ []string) (err error) {
@@ -101,7 +102,7 @@ a plain Go service run beside. Sections for --only:
 		defer func() { err = errors.Join(err, os.RemoveAll(scratch)) }()
 		s := &bench.Suite{
 			Out: env.Stdout, Bin: *bin, Duration: *duration, Scratch: scratch, Only: *only,
-			Transactions: *transactions, Age: cases, ValueBytes: *valueBytes, LinkRate: *linkRate, Keys: *keys, Rates: *rates, CCFBin: *ccfBin,
+			Transactions: *transactions, Age: cases, ValueBytes: *valueBytes, LinkRate: *linkRate, Keys: *keys, Rates: *rates, CCFBin: *ccfBin, ReleaseBin: *releaseBin,
 		}
 		if p.WantsJSON() {
 			s.Out = env.Stderr

@@ -4,7 +4,7 @@
 // measures a build of CCF, etcd, immudb and a plain Go service, in the same run.
 //
 // It is not a test. It prints the results next to the project's goals, and never fails
-// because of a result.
+// because a figure misses its goal.
 //
 // It starts one goroutine for each connection, and a few others. All of them end before the
 // call that started them.

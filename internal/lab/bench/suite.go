@@ -28,9 +28,11 @@ type Suite struct {
 	Age          []AgeCase // the services of the section about age; if empty, they follow from Transactions
 	ValueBytes   int       // of its records
 	LinkRate     int       // in Mbit/s, for a second pass over its managed networks; 0 for none. See CheckThrottle
-	Keys         int       // in the sections about keys and a reboot; 0 means DefaultKeys
+	Keys         int       // in the sections about keys, a reboot and synod:db; 0 means DefaultKeys
 	Rates        []int     // requests a second of the open loop; if empty, shares of what the node can do
 	CCFBin       string    // build directory of CCF, to compare with; "" for none
+	ReleaseBin   string    // directory with the binaries of an earlier release, to compare with; "" for none
+	KillPrimary  bool      // in the section reindex, the primary gets no time to hand over
 
 	// Figures has the results of Run, in order.
 	Figures []Figure
@@ -62,6 +64,9 @@ var sections = []section{
 	{"open", "one node: writes at fixed rates (--rate), and how long they wait", (*Suite).measureOpen},
 	{"mixed", "one node: transfers, tokens, large values, history; beside a plain Go service", (*Suite).measureMixed},
 	{"keys", "one node: cost of a write, memory and snapshots, up to --keys", (*Suite).measureKeys},
+	{"data", "one node: pages and sums of synod:db, with 10³ and with --keys rows", (*Suite).measureData},
+	{"reindex", "three nodes: a new index under load, through a change of primary", (*Suite).measureReindex},
+	{"release", "one node: the same loads on an earlier release (--release-bin), in turn", (*Suite).measureRelease},
 	{"nodes", "one to nine nodes: committed writes", (*Suite).measureNodes},
 	{"links", "three nodes: committed writes over links with a delay of 1, 10 and 50 ms", (*Suite).measureLinks},
 	{"readers", "three voters and 0, 2 and 4 readers: stale and linearizable reads", (*Suite).measureReaders},

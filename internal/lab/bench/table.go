@@ -48,14 +48,14 @@ func title(name string) string {
 
 // firstColumns has the order of the usual values: first what was varied, then the results. A peer's
 // value and the ratio follow ours.
-var firstColumns = []string{"nodes", "readers", "delay", "keys", "transactions", "offered", "requests", "cpu", "backup_cpu", "reader_cpu", "p50", "p99", "resident"}
+var firstColumns = []string{"nodes", "readers", "delay", "keys", "rows", "transactions", "offered", "requests", "cpu", "backup_cpu", "reader_cpu", "p50", "p99", "resident"}
 
 func columnOrder(a, b string) int {
 	place := func(name string) int {
 		bare := unitless(name)
 		for i, first := range firstColumns {
-			if j := slices.Index([]string{first, "ccf_" + first, "plain_go_" + first, first + "_ratio"}, bare); j >= 0 {
-				return 4*i + j
+			if j := slices.Index([]string{first, "ccf_" + first, "plain_go_" + first, "baseline_" + first, first + "_ratio"}, bare); j >= 0 {
+				return 5*i + j
 			}
 		}
 		return math.MaxInt

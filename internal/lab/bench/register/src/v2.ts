@@ -1,0 +1,13 @@
+// The second version changes every row, and adds an index.
+import { table } from 'synod:db'
+import { endpoints, type Head } from './endpoints'
+
+const invoices = table<Head & { amount: { minor: number } }>('invoices', {
+  key: i => [i.seller, i.number],
+  indexes: { due: i => [i.bank, i.due], debtor: i => [i.debtor] },
+  sums: { monthly: { by: i => [i.due.slice(0, 7)], of: i => i.amount.minor } },
+  version: 2,
+  upgrade: { 1: ({ cents, ...head }) => ({ ...head, amount: { minor: cents } }) },
+})
+
+export const { write, page, monthly, scan } = endpoints(invoices, (head, minor) => ({ ...head, amount: { minor } }))
