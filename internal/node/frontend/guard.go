@@ -1,6 +1,7 @@
 package frontend
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	"errors"
@@ -30,7 +31,8 @@ type guard struct {
 
 	seen   synod.TxID // last committed transaction at the last check
 	looked time.Time
-	since  synod.TxID // the state of the handler's last run included this transaction
+	asked  time.Time  // time of the handler's last run
+	since  synod.TxID // the state of that run included this transaction
 	epoch  uint64     // of the state that last allowed the stream
 	ended  error      // why the stream ends, for the caller
 }
@@ -42,7 +44,7 @@ func (x *execution) guardFeed(c *app.Context, tx *kv.Tx) {
 		return
 	}
 	now := x.server.cfg.Now()
-	g := &guard{x: *x, caller: c, looked: now}
+	g := &guard{x: *x, caller: c, looked: now, asked: now}
 	g.x.snapshot = nil
 	if tx != nil {
 		g.epoch, g.seen, g.since = tx.Epoch(), tx.ReadVersion(), tx.ReadVersion()
@@ -56,7 +58,9 @@ func (x *execution) guardFeed(c *app.Context, tx *kv.Tx) {
 	stream := resp.Stream
 	resp.Stream = func(ctx context.Context, send func([]byte) error) error {
 		err := stream(ctx, func(b []byte) error {
-			g.ended = untilDecided(ctx, func() error { return g.checkAccess(ctx) })
+			if g.ended == nil {
+				g.ended = untilDecided(ctx, func() error { return g.checkAccess(ctx, b) })
+			}
 			if g.ended != nil {
 				return g.ended
 			}
@@ -94,6 +98,15 @@ func untilDecided(ctx context.Context, check func() error) error {
 	}
 }
 
+// covers reports whether the handler's last run has seen the transaction of an event. A later event
+// needs a new run, however little time has passed: the host can stop the clock.
+func (g *guard) covers(event []byte) bool {
+	line, _, _ := bytes.Cut(event, []byte("\n"))
+	text, ok := bytes.CutPrefix(line, []byte("id: "))
+	id, err := synod.ParseTxID(string(text))
+	return ok && err == nil && id.SeqNo <= g.since.SeqNo
+}
+
 // present is the feed's app.Present. The right, the caller's data and the code of an event all come
 // from one state. That state is taken after the event's transaction was read, so a forged state that
 // has been replaced never sees it.
@@ -115,14 +128,13 @@ func (g *guard) present(ctx context.Context, use func(*app.Context) error) error
 
 // checkAccess returns nil if the caller may get the next part of the stream, and otherwise the reason.
 // It checks the certificate, the token and the tables again after each commit.
-func (g *guard) checkAccess(ctx context.Context) error {
+func (g *guard) checkAccess(ctx context.Context, part []byte) error {
 	s := g.x.server
 	now, committed := s.cfg.Now(), s.cfg.Replica.Committed()
 	epoch := s.cfg.Store.Epoch()
 	replaced := epoch != g.epoch // forged tables may have allowed the stream, so nothing passes unchecked
 	g.epoch = epoch
-	// Each commit needs a new run, however little time has passed: the host can stop the clock.
-	ask := g.caller.FeedMaps() != nil && (replaced || committed != g.since)
+	ask := g.caller.FeedMaps() != nil && (replaced || committed != g.since && (now.Sub(g.asked) >= guardEvery || !g.covers(part)))
 	if !ask && !replaced && committed == g.seen && now.Sub(g.looked) < guardEvery {
 		return nil
 	}
@@ -145,8 +157,8 @@ func (g *guard) checkAccess(ctx context.Context) error {
 // errUndecided, unless the state was replaced.
 func (g *guard) ask(ctx context.Context, replaced bool, allowed func(*app.Context)) error {
 	s := g.x.server
-	g.since = s.cfg.Replica.Committed()
-	err := g.rerunHandler(ctx, s.cfg.Now(), allowed)
+	g.since, g.asked = s.cfg.Replica.Committed(), s.cfg.Now()
+	err := g.rerunHandler(ctx, g.asked, allowed)
 	if err == nil {
 		return nil
 	}

@@ -204,8 +204,9 @@ func TestOnlyNewerEventsNeedAnotherCheck(t *testing.T) {
 	})
 }
 
-// The rows are older than the feed, and no time passes.
-func TestFeedThatCatchesUpSendsNoRowAfterADeploy(t *testing.T) {
+// The rows are older than the feed, so it ends at its next regular check. It stays ended, also if
+// the stream ignores the error.
+func TestFeedThatCatchesUpEndsAfterADeploy(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newService(t, 1, nil)
 		deployed := app.Feed{Maps: []string{"m"}}
@@ -213,7 +214,8 @@ func TestFeedThatCatchesUpSendsNoRowAfterADeploy(t *testing.T) {
 		feed.Endpoint.Handler = func(c *app.Context) error {
 			c.AskOnly()
 			c.Response().Stream = func(_ context.Context, send func([]byte) error) error {
-				return send([]byte("id: 2.1\ndata: a row\n\n"))
+				row := []byte("id: 2.1\ndata: a row\n\n")
+				return errors.Join(send(row), send(row))
 			}
 			return app.ServeChanges(c, deployed)
 		}
@@ -225,6 +227,7 @@ func TestFeedThatCatchesUpSendsNoRowAfterADeploy(t *testing.T) {
 		deployed.Event = func(*app.Context, *app.State) (any, error) { return "an event", nil }
 		caller.do("POST /app/put?k=deploy")
 		s.commit()
+		pass(guardEvery)
 		var got string
 		err := resp.Stream(t.Context(), func(b []byte) error {
 			got += string(b)
