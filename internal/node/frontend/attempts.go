@@ -25,7 +25,7 @@ const (
 type usage struct {
 	script      time.Duration
 	scriptLimit time.Duration // 0 for a handler in Go, which has none
-	inTurn      time.Duration // how long the handler ran with a turn
+	handler     time.Duration // measured only with a turn or a waitLimit
 	maps        []string      // that it has read; only after a refused write
 }
 
@@ -44,9 +44,6 @@ func (s *Server) serve(ctx context.Context, x *execution) (*app.Response, int) {
 		return resp, 0
 	}
 	var all attempts
-	if x.waitLimit != 0 {
-		all.deadline = time.Now().Add(min(x.waitLimit, turnWaitMax))
-	}
 	resp := x.attempt(ctx, &all)
 	x.turn.end()
 	if resp == nil || all.count > 1 {
@@ -81,7 +78,9 @@ func (x *execution) attempt(ctx context.Context, all *attempts) *app.Response {
 // prepareRetry waits until a request may run again after a conflict. It returns false if it must not.
 func (x *execution) prepareRetry(ctx context.Context, all *attempts, last usage, err error) bool {
 	all.script += last.script
-	all.inTurns += last.inTurn
+	if x.turn != nil {
+		all.inTurns += last.handler
+	}
 	conflict, named := errors.AsType[*kv.ConflictError](err)
 	if named {
 		all.conflict = conflict
@@ -105,13 +104,18 @@ func (x *execution) prepareRetry(ctx context.Context, all *attempts, last usage,
 	if all.deadline.IsZero() {
 		all.deadline = time.Now().Add(turnWaitMax)
 	}
-	x.waitForTurn(ctx, all.deadline, *conflict, reads)
+	patience := time.Until(all.deadline)
+	if x.waitLimit != 0 {
+		// The next attempt must end in time too, or the follower cannot say whether it has written.
+		patience = min(patience, x.waitLimit-time.Since(x.arrived)-last.handler)
+	}
+	x.waitForTurn(ctx, patience, *conflict, reads)
 	return x.turn != nil && !x.isAbandoned(ctx)
 }
 
-// waitForTurn sets the request's turn, or nil if the deadline passes or the client leaves.
-func (x *execution) waitForTurn(ctx context.Context, deadline time.Time, cause kv.ConflictError, reads []string) {
-	ctx, cancel := context.WithDeadline(ctx, deadline)
+// waitForTurn sets the request's turn, or nil if the time is up or the client leaves.
+func (x *execution) waitForTurn(ctx context.Context, patience time.Duration, cause kv.ConflictError, reads []string) {
+	ctx, cancel := context.WithTimeout(ctx, patience)
 	defer cancel()
 	watch := watchClient(x.session, cancel)
 	x.turn = x.server.turns.take(ctx, cause, reads)
@@ -122,9 +126,9 @@ func isOfService(mapName string) bool { return tables.Access(mapName).Category !
 
 // runHandler runs the endpoint's handler, and notes the time that it uses.
 func (x *execution) runHandler(c *app.Context) error {
-	if x.turn != nil {
+	if x.turn != nil || x.waitLimit != 0 {
 		began := time.Now()
-		defer func() { x.used.inTurn = time.Since(began) }()
+		defer func() { x.used.handler = time.Since(began) }()
 	}
 	err := c.Endpoint.Handler(c)
 	x.used.script, x.used.scriptLimit = c.ScriptTime()

@@ -34,6 +34,7 @@ type execution struct {
 	wait    wait
 	// waitLimit is the time limit for waiting during the request; 0 means the usual limits.
 	waitLimit    time.Duration
+	arrived      time.Time    // when waitLimit began
 	forwarded    bool         // another node sent it
 	from         synod.NodeID // this other node
 	linearizable bool         // must read the service's commit, or a later state

@@ -136,6 +136,7 @@ func (s *Server) HandleForwarded(ctx context.Context, from synod.NodeID, request
 		sess:    &session{cache: s.forwardedCaches.of(from, r, s.cfg.UnknownTokenKey), view: r.view, seen: r.seen},
 		// The way back takes a part of the time.
 		waitLimit: max(r.timeout-r.timeout/10, time.Millisecond),
+		arrived:   time.Now(),
 	}
 	resp := s.respond(ctx, x)
 	work.End()

@@ -48,17 +48,19 @@ type heldWrite struct {
 	ordered chan struct{}
 }
 
-// take waits for a turn that protects the reads of these maps. It returns nil if ctx ends first.
-// Otherwise the caller must call end.
+// take waits for a turn that protects the reads of these maps. It returns nil if ctx ends while
+// others are ahead. Otherwise the caller must call end.
 func (ts *turns) take(ctx context.Context, cause kv.ConflictError, reads []string) *turn {
 	t := &turn{of: ts, cause: cause, reads: map[string]bool{}, begins: make(chan struct{}), ends: make(chan struct{})}
 	t.protect(reads)
-	ts.enqueue(t)
-	select {
-	case <-t.begins:
-	case <-ctx.Done():
-		t.end()
-		return nil
+	begun := ts.enqueue(t)
+	if !begun {
+		select {
+		case <-t.begins:
+		case <-ctx.Done():
+			t.end()
+			return nil
+		}
 	}
 	for _, w := range t.earlier {
 		select {
@@ -69,16 +71,18 @@ func (ts *turns) take(ctx context.Context, cause kv.ConflictError, reads []strin
 	return t
 }
 
-func (ts *turns) enqueue(t *turn) {
+func (ts *turns) enqueue(t *turn) (begun bool) {
 	ts.mu.Lock()
 	defer ts.mu.Unlock()
 	if ts.queues == nil {
 		ts.queues = map[kv.ConflictError][]*turn{}
 	}
 	ts.queues[t.cause] = append(ts.queues[t.cause], t)
-	if len(ts.queues[t.cause]) == 1 {
-		ts.begin(t)
+	if len(ts.queues[t.cause]) > 1 {
+		return false
 	}
+	ts.begin(t)
+	return true
 }
 
 // begin makes a turn active. The caller holds mu.

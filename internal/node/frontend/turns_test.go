@@ -3,6 +3,7 @@ package frontend
 import (
 	"fmt"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -112,6 +113,50 @@ func TestForwardedRequestLeavesTheQueueInTime(t *testing.T) {
 		s.post("n2", "/app/add?in=m&keys=k&takes=100ms", 503)
 		clients.Wait()
 		s.wantCount("k", 50)
+	})
+}
+
+// The writers need longer than a follower waits. Each must still learn whether it has written.
+func TestForwardedWritersLearnTheirOutcome(t *testing.T) {
+	for _, takes := range []string{"100ms", "650ms"} {
+		for _, fields := range [][]string{nil, {"x-synod-wait: committed"}} { // nothing commits
+			contend(t, func(t *testing.T, s *contended, clients *sync.WaitGroup) {
+				var written atomic.Int32
+				for range 32 {
+					clients.Go(func() {
+						resp := s.service.dial(t, "n2").do("POST /app/add?in=m&keys=k&takes="+takes, fields...)
+						if resp.Status == 204 {
+							written.Add(1)
+						} else if resp.Status != 503 {
+							t.Errorf("%s %v: got %d, want 204 or 503", takes, fields, resp.Status)
+						}
+					})
+				}
+				clients.Wait()
+				s.wantCount("k", int(written.Load()))
+			})
+		}
+	}
+}
+
+func TestSlowWritersOfOneKeyAllSucceedAtThePrimary(t *testing.T) {
+	contend(t, func(_ *testing.T, s *contended, clients *sync.WaitGroup) {
+		for range 32 {
+			clients.Go(func() { s.post("n1", "/app/add?in=m&keys=k&takes=100ms", 204) })
+		}
+		clients.Wait()
+		s.wantCount("k", 32)
+	})
+}
+
+// There is time for a second attempt, but none to wait for it.
+func TestForwardedRequestTakesAFreeTurn(t *testing.T) {
+	contend(t, func(_ *testing.T, s *contended, clients *sync.WaitGroup) {
+		for range 20 {
+			clients.Go(func() { s.post("n2", "/app/add?in=m&keys=k&takes=1400ms", 204) })
+			s.post("n1", "/app/add?in=m&keys=k&takes=1ms", 204)
+			clients.Wait()
+		}
 	})
 }
 

@@ -96,7 +96,9 @@ func (x *execution) needsProof() bool { return x.wait == waitReceipt || x.wantsP
 func (x *execution) withWaitLimit(ctx context.Context) (context.Context, context.CancelFunc) {
 	limit := waitMax
 	if x.waitLimit != 0 {
-		limit = min(limit, x.waitLimit)
+		// Attempts and turns have used a part of the limit. A late write still gets a moment to commit.
+		left := max(x.waitLimit-time.Since(x.arrived), x.waitLimit/20)
+		limit = min(limit, left)
 	}
 	return context.WithTimeout(ctx, limit)
 }
