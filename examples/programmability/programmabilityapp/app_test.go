@@ -80,6 +80,16 @@ func TestInstallNeedsAnAdmin(t *testing.T) {
 	s.Anybody().Get("/app/a").ExpectError(404, "ResourceNotFound")
 }
 
+func TestBodyMayHaveAByteOrderMark(t *testing.T) {
+	admin := start(t).As("admin")
+	const empty = `{"metadata":{"endpoints":{}},"modules":[]}`
+	admin.Put("/app/custom_endpoints", "\ufeff"+empty).Expect(204)
+	admin.Put("/app/custom_endpoints", "\xff\xfe"+strings.Join(strings.Split(empty, ""), "\x00")+"\x00").Expect(204)
+	for _, nothing := range []string{"", "\ufeff", "\xff\xfe"} { // must not remove all endpoints
+		admin.Put("/app/custom_endpoints", nothing).ExpectError(400, "InvalidInput")
+	}
+}
+
 func TestReplayedActionsAreRefused(t *testing.T) {
 	s := start(t)
 	at := func(after time.Duration, body string) *apptest.Answer {

@@ -43,11 +43,11 @@ func (i installer) take(c *app.Context, v any) error {
 	if !isAdmin(c.Caller.Data) {
 		return synod.Errorf(403, synod.CodeAuthorizationFailed, "Only admins may access this endpoint.")
 	}
-	format, content := jsapp.JSON, c.Request.Body
+	format, decode := jsapp.JSON, decodeBody
 	if c.Caller.COSE != nil {
-		format, content = jsapp.COSE, c.Caller.COSE.Content
+		format, decode = jsapp.COSE, decodeSigned
 	}
-	if err := decode(content, v); err != nil {
+	if err := decode(c, v); err != nil {
 		return err
 	}
 	action := c.Request.Method + " " + c.Request.Path
@@ -63,8 +63,17 @@ func (i installer) take(c *app.Context, v any) error {
 	return i.CheckNotReplayed(c.Tx(), c.Caller.COSE.CreatedAt, c.Request.Body)
 }
 
-func decode(content []byte, v any) error {
-	dec := json.NewDecoder(bytes.NewReader(content))
+func decodeBody(c *app.Context, v any) error {
+	// Decode reads an empty file as {}, which would remove all endpoints.
+	if !bytes.ContainsRune(c.Request.Body, '{') {
+		return synod.Errorf(400, synod.CodeInvalidInput, "The request body must be a JSON object.")
+	}
+	return c.Decode(v)
+}
+
+// decodeSigned accepts no byte-order mark, as in governance: auditors read the signed bytes as they are.
+func decodeSigned(c *app.Context, v any) error {
+	dec := json.NewDecoder(bytes.NewReader(c.Caller.COSE.Content))
 	if err := dec.Decode(v); err != nil {
 		return synod.Errorf(400, synod.CodeInvalidInput, "The request body does not have the JSON form of this endpoint: %v", err)
 	}
