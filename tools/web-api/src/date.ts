@@ -17,11 +17,13 @@ function timeOf(value: unknown): unknown {
   return typeof primitive === 'string' ? parseDate(primitive) : primitive
 }
 
-function ParsingDate(...values: unknown[]): Date | string {
+// biome-ignore-start lint/complexity/noArguments: a rest parameter is slower, and most calls have one number
+function ParsingDate(value?: unknown): Date | string {
+  if (typeof value === 'number' && arguments.length === 1 && new.target === ParsingDate) return new Native(value)
   if (!new.target) return new Native().toString()
-  if (values.length === 1 && typeof values[0] !== 'number') values[0] = timeOf(values[0])
-  return Reflect.construct(Native, values, new.target)
+  return Reflect.construct(Native, arguments.length === 1 ? [timeOf(value)] : arguments, new.target)
 }
+// biome-ignore-end lint/complexity/noArguments: see above
 
 for (const name of ['toString', 'toTimeString'] as const) {
   const withoutZoneName = prototype[name]

@@ -19,7 +19,8 @@ function comesAfter(c: string, weight: number): boolean {
 }
 
 // checkOrder throws unless the first difference of two levels is certain. Unknown weights are the highest.
-function checkOrder(lower: string, higher: string, level: number): void {
+function checkOrder(x: string, y: string, level: number): void {
+  const [lower, higher] = x < y ? [x, y] : [y, x]
   let at = 0
   while (lower[at] === higher[at]) at++
   if (higher.charCodeAt(at) < unknownFrom) return
@@ -32,12 +33,11 @@ function comparer(levels: number[], key: typeof keyOf): (a: unknown, b: unknown)
   return (a, b) => {
     const left = key(`${a}`)
     const right = key(`${b}`)
-    for (const level of levels) {
-      const x = left[level]
-      const y = right[level]
+    for (let i = 0; i < levels.length; i++) {
+      const x = left.weights[levels[i]]
+      const y = right.weights[levels[i]]
       if (x === y) continue
-      if (x < y) checkOrder(x, y, level)
-      else checkOrder(y, x, level)
+      if (!left.certain || !right.certain) checkOrder(x, y, levels[i])
       return x < y ? -1 : 1
     }
     return 0

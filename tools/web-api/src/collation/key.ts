@@ -1,6 +1,6 @@
 // The sort key of a text: the weights of its characters, with the rules that look at several of them.
 import { contractions } from './table'
-import { joined, lowest, ownAccent, unknownWeights, type Weights, weightsOf } from './weights'
+import { joined, lowest, ownAccent, unknownWeights, hasUnknown, type Weights, weightsOf } from './weights'
 
 const decomposable = new RegExp(`[^${contractions}]+`, 'g')
 // Thai and Lao write some vowels before their consonant, and can write the vowel am as two characters.
@@ -51,11 +51,16 @@ function numericKey(text: string): Weights {
   return joined(runs.map((run, i) => (i % 2 ? numberKey(run) : textKey(run))))
 }
 
+export interface Key {
+  weights: Weights
+  certain: boolean
+}
+
 // A sort asks for each key many times. This many characters of text keep their keys.
 const rememberedLength = 500_000
 
-function remembering(makeKey: (text: string) => Weights): (text: string) => Weights {
-  const keys = new Map<string, Weights>()
+function remembering(makeKey: (text: string) => Weights): (text: string) => Key {
+  const keys = new Map<string, Key>()
   let length = 0
   return text => {
     const known = keys.get(text)
@@ -64,7 +69,8 @@ function remembering(makeKey: (text: string) => Weights): (text: string) => Weig
       keys.clear()
       length = 0
     }
-    const key = makeKey(normalized(text))
+    const weights = makeKey(normalized(text))
+    const key = { weights, certain: !hasUnknown(weights) }
     keys.set(text, key)
     length += text.length
     return key

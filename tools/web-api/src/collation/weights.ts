@@ -18,6 +18,9 @@ function unknown(c: string): string {
 
 export const unknownWeights = (c: string): Weights => [unknown(c), unknown(c), unknown(c), unknown(c)]
 
+// What is unknown on any level is also unknown on that of variants.
+export const hasUnknown = ([, , variant]: Weights): boolean => /[\uf000-\uffff]/.test(variant)
+
 // unknownAt returns the character of which a level has a code unit at this position.
 export function unknownAt(level: string, position: number): string {
   const start = level.charCodeAt(position) & 0x800 ? position - 1 : position
