@@ -3,11 +3,15 @@
 package packages
 
 import (
+	"context"
 	"encoding/json"
 	"fmt"
 	"strings"
 	"testing"
 
+	"golang.org/x/sync/errgroup"
+
+	"synod/client"
 	"synod/internal/lab/testkit"
 	"synod/internal/node/nodewire"
 )
@@ -54,21 +58,37 @@ func (s *service) cpuSeconds(b *testing.B) float64 {
 	return metrics.Synod.Process.CPUSeconds
 }
 
-// cost returns the node's CPU time for a request, in microseconds.
-func (s *service) cost(b *testing.B, method, route string) float64 {
-	b.Helper()
-	const requests = 200
-	path, body := "/app/"+route+"/42?q=open", ""
-	if method == "POST" {
-		path, body = "/app/"+route+"/42", `{"q":"open","owner":"Zoë","amount":17,"note":"about as long as a usual body"}`
-	}
-	s.call(b, method, path, body) // loads the module
-	before := s.cpuSeconds(b)
-	for range requests {
-		if got := s.call(b, method, path, body); string(got.Body) != `{"id":"42","q":"open"}` {
-			b.Fatalf("%s %s: got %d %s", method, path, got.Status, got.Body)
+func (s *service) repeat(ctx context.Context, request client.Request, times int) error {
+	for range times {
+		got, err := s.client.Do(ctx, request)
+		if err != nil {
+			return err
+		}
+		if string(got.Body) != `{"id":"42","q":"open"}` {
+			return fmt.Errorf("%s %s: got %s", request.Method, request.Path, got.Body)
 		}
 	}
+	return nil
+}
+
+// cost returns the node's CPU time for a request, in microseconds.
+func (s *service) cost(b *testing.B, method, route string, clients int) float64 {
+	b.Helper()
+	const requests = 320
+	request := client.Request{Method: method, Path: "/app/" + route + "/42"}
+	if method == "GET" {
+		request.Path += "?q=open"
+	} else {
+		request.Body = []byte(`{"q":"open","owner":"Zoë","amount":17,"note":"about as long as a usual body"}`)
+	}
+	testkit.NoError(b, s.repeat(b.Context(), request, 1)) // loads the module
+	before := s.cpuSeconds(b)
+	var group errgroup.Group
+	for range clients {
+		// Goroutine: the group, which is awaited below.
+		group.Go(func() error { return s.repeat(b.Context(), request, requests/clients) })
+	}
+	testkit.NoError(b, group.Wait())
 	return 1e6 * (s.cpuSeconds(b) - before) / requests
 }
 
@@ -84,17 +104,20 @@ func BenchmarkFramework(b *testing.B) {
 				b.Fatalf("deploy: %v\n%s", err, said)
 			}
 			for _, method := range []string{"GET", "POST"} {
-				b.Run(method, func(b *testing.B) { s.compareCosts(b, method) })
+				b.Run(method+"/1-client", func(b *testing.B) { s.compareCosts(b, method, 1) })
+				b.Run(method+"/16-clients", func(b *testing.B) { s.compareCosts(b, method, 16) })
 			}
 		})
 	}
 }
 
-func (s *service) compareCosts(b *testing.B, method string) {
+func (s *service) compareCosts(b *testing.B, method string, clients int) {
+	b.Helper()
+	s.cost(b, method, "plain", clients) // opens the connections
 	var plain, hono float64
 	for b.Loop() {
-		plain += s.cost(b, method, "plain")
-		hono += s.cost(b, method, "r29")
+		plain += s.cost(b, method, "plain", clients)
+		hono += s.cost(b, method, "r29", clients)
 	}
 	b.ReportMetric(0, "ns/op")
 	b.ReportMetric(plain/float64(b.N), "plain-µs/op")
