@@ -87,6 +87,7 @@ const uses = {
   clone: (m) => m.clone().text(),
   copy: (m) => new Response(m.body).text(),
   look: (m) => [m.body instanceof ReadableStream, m.body === m.body, m.body?.locked],
+  cancel: (m) => void m.body.cancel().catch(() => {}),
   lock: (m) => void m.body.getReader(),
   async read(m) {
     const reader = m.body.getReader();
@@ -105,9 +106,10 @@ export const bodies = {
   },
 };
 
+// No value is only a space: Node.js keeps such a parameter, and the standard drops it.
 export const blobTypes = {
   count: 150,
-  input: (r) => [r.pick(["Text/Plain", "a/b", "a"]) + r.text(4, ["; charset=UTF-8", ';a="b c"', ';A="b"', ";c=", ";d", ", a/b", ", */*", " ", ';e="x,\\";"'])],
+  input: (r) => [r.pick(["Text/Plain", "a/b", "a"]) + r.text(4, ["; charset=UTF-8", ';a="b c"', ';A="b"', ";c=;", ";d", ", a/b", ", */*", " ", ';e="x,\\";"'])],
   run: async (type) => (await new Response("", { headers: { "content-type": type } }).blob()).type,
 };
 
