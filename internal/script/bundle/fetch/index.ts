@@ -1,6 +1,7 @@
 // The module synod:fetch. It makes an endpoint of what takes a Request and returns a Response.
 import { JSONWatch } from './json'
 import { type EndpointRequest, type Result, resultAtOnce, resultOf, toWeb } from './messages'
+import { phase } from './phase'
 import { normalURL } from './url'
 
 type EndpointResponse = { statusCode: number; body?: unknown }
@@ -18,6 +19,7 @@ export function handler(application: Application): (request: EndpointRequest) =>
 
 // serve awaits only what is not there yet, because promises are slow in the engine.
 async function serve(application: Application, request: EndpointRequest): Promise<EndpointResponse> {
+  phase.isLoading = false
   const path = request.path.startsWith('/app/') ? request.path.slice('/app'.length) : request.path
   const url = normalURL(request.hostname ?? 'localhost', path, request.query)
   if (url === undefined) return invalidInput('The host or the path is not in its normal form.')

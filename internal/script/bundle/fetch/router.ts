@@ -4,6 +4,7 @@
 // A built router takes no more routes. Therefore a copy is built, and a route that comes later discards the copy.
 // No handler runs: a router only stores them.
 import type { Route, Router } from './hono'
+import { phase } from './phase'
 import { ByPrefix } from './prefixes'
 
 // SmartRouter takes the routers from which it chooses. The others take nothing.
@@ -14,7 +15,6 @@ type Plan = { routes: Route[]; empty(): Router; built?: Router }
 
 const plans = new WeakMap<Router, Plan>()
 const unbuilt = new Set<Router>()
-let isLoading = true
 
 // builtEarly wraps one of Hono's classes. A router with code of the application stays as it is.
 export function builtEarly(Base: RouterClass): RouterClass {
@@ -22,7 +22,7 @@ export function builtEarly(Base: RouterClass): RouterClass {
     constructor(options?: Options) {
       super(options)
       const choices = options?.routers ?? []
-      if (isLoading && new.target === Early && choices.every(choice => plans.has(choice))) {
+      if (phase.isLoading && new.target === Early && choices.every(choice => plans.has(choice))) {
         watch(this, { routes: [], empty: () => new Base({ routers: choices.map(copyOf) }) })
       }
     }
@@ -70,8 +70,9 @@ function build(router: Router): void {
   Object.defineProperty(router, 'activeRouter', { value: copy.activeRouter, configurable: true })
 }
 
+// Nodes after 0.3.0 call this when all modules are evaluated, unless one of them has had an effect.
 Reflect.set(globalThis, 'synod.beforeSnapshot', () => {
-  isLoading = false
+  phase.isLoading = false
   for (const router of unbuilt) {
     try {
       build(router)
