@@ -33,9 +33,13 @@ type submitted struct {
 
 func (s *Submission) reply(id synod.TxID, err error) { s.result <- submitted{id, err} }
 
-var submissionPool = sync.Pool{New: func() any {
-	return &Submission{result: make(chan submitted, 1), waiter: newWaiter()}
-}}
+// newSubmissionPool returns the pool of one replica. A global one would pass channels from one
+// synctest bubble to the next, which is fatal.
+func newSubmissionPool() *sync.Pool {
+	return &sync.Pool{New: func() any {
+		return &Submission{result: make(chan submitted, 1), waiter: newWaiter()}
+	}}
+}
 
 // Submit orders a prepared transaction and returns its ID. It does not wait for the disk, a
 // signature or other nodes. The errors are kv.ErrConflict (run the transaction again),
@@ -49,7 +53,7 @@ func (r *Replica) Submit(p *apply.Prepared) (synod.TxID, error) {
 	}
 	select {
 	case a := <-s.result:
-		s.recycle()
+		r.recycle(s)
 		return a.id, a.err
 	case <-r.done:
 		a := s.atTheEnd()
@@ -69,7 +73,7 @@ func (r *Replica) SubmitAndWait(ctx context.Context, p *apply.Prepared, wantProo
 	for {
 		select {
 		case a := <-s.result:
-			s.recycle()
+			r.recycle(s)
 			return r.outcome(a)
 		case <-x.done:
 			return r.waited(s)
@@ -99,7 +103,7 @@ func (r *Replica) outcome(a submitted) (synod.TxID, synod.TxStatus, *Proof, erro
 // waited returns the result of a transaction that has waited for its commit.
 func (r *Replica) waited(s *Submission) (synod.TxID, synod.TxStatus, *Proof, error) {
 	id, proof := s.waiter.id, s.waiter.proof
-	s.recycle()
+	r.recycle(s)
 	return id, r.Status(id), proof, nil
 }
 
@@ -111,7 +115,7 @@ func (r *Replica) enqueue(p *apply.Prepared, waits, wantProof bool) (*Submission
 	if !r.joined.Load() {
 		return nil, ErrNotPrimary
 	}
-	s := submissionPool.Get().(*Submission)
+	s := r.recycled.Get().(*Submission)
 	s.prepared, s.waits, s.waiter.wantProof = p, waits, wantProof
 	select {
 	case r.submissions <- s: // the usual case, without the lock of done
@@ -127,10 +131,10 @@ func (r *Replica) enqueue(p *apply.Prepared, waits, wantProof bool) (*Submission
 }
 
 // recycle makes a completed submission available again.
-func (s *Submission) recycle() {
+func (r *Replica) recycle(s *Submission) {
 	s.prepared, s.id = nil, synod.TxID{}
 	s.waiter = waiter{done: s.waiter.done}
-	submissionPool.Put(s)
+	r.recycled.Put(s)
 }
 
 // atTheEnd returns the result after the replica has stopped. The submission may have been

@@ -216,6 +216,7 @@ type Replica struct {
 	saidLimit uint64       // the last limit for views that was logged
 
 	submissions  chan *Submission
+	recycled     *sync.Pool // of *Submission
 	disk         chan diskOp
 	syncNow      chan struct{} // ends the storage goroutine's pause between two syncs
 	stored       chan storedOp
@@ -291,6 +292,7 @@ func New(cfg Config) (*Replica, error) {
 		cfg:         cfg,
 		store:       &store{log: cfg.Log},
 		submissions: make(chan *Submission, queueMax),
+		recycled:    newSubmissionPool(),
 		disk:        make(chan diskOp, 2*diskMax),
 		syncNow:     make(chan struct{}, 1),
 		stored:      make(chan storedOp, 2*diskMax),
