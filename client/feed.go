@@ -22,7 +22,7 @@ const (
 	silenceMax = 30 * time.Second
 	// feedPause is the pause before the client opens a feed again.
 	feedPause = time.Second
-	// endsMax is how often a service may end a feed at one position. A new application ends it once; an
+	// endsMax is how often a service may end a strict feed at one position. A new application ends it once; an
 	// event that cannot be made ends it each time.
 	endsMax = 3
 )
@@ -39,6 +39,9 @@ type Feed struct {
 	// Positions adds events without Data, which say how far the feed has come. A caller that saves
 	// their IDs resumes faster.
 	Positions bool
+	// Strict makes Follow return an error where it would wait for a corrected application: if the response
+	// is no feed, or if the service keeps ending the feed before the same event.
+	Strict bool
 }
 
 // following is a feed through all its connections. Since is its present position.
@@ -70,7 +73,7 @@ type ChangedValue struct {
 // Follow calls tell for each event of a feed, in order and once each, until ctx ends or
 // tell returns an error, which Follow returns. After a connection failure it reconnects
 // and resumes from the last event. If the service cannot resume the feed, Follow returns
-// its *synod.Error. So it does if the service keeps ending the feed before the same event.
+// its *synod.Error.
 func (c *Client) Follow(ctx context.Context, f Feed, tell func(Event) error) error {
 	state := &following{Feed: f}
 	for {
@@ -135,13 +138,11 @@ func (c *Client) followOnce(ctx context.Context, f *following, tell func(Event) 
 		}
 		return errorOf(&Response{Status: resp.StatusCode, Header: resp.Header, Body: body})
 	}
-	before := f.Since
-	err = f.read(resp.Body, silence, tell)
-	isFeed := f.Since != before || strings.HasPrefix(resp.Header.Get("content-type"), "text/event-stream")
-	if err == nil && !isFeed {
+	isFeed := strings.HasPrefix(resp.Header.Get("content-type"), "text/event-stream")
+	if f.Strict && !isFeed {
 		return &tellError{fmt.Errorf("%s is no feed: its response is not text/event-stream", target.Path)}
 	}
-	return err
+	return f.read(resp.Body, silence, tell)
 }
 
 // read passes on the events of one response.
@@ -190,10 +191,13 @@ func (f *following) pass(e Event, tell func(Event) error) error {
 
 // ended returns nil while another connection is worth a try. A caller without access is refused there.
 func (f *following) ended(reason string) error {
+	code, message, _ := strings.Cut(reason, ": ")
+	if !f.Strict || code == synod.CodeInvalidAuthenticationInfo { // any number of tokens can expire on an idle feed
+		return nil
+	}
 	f.ends++
 	if f.ends < endsMax {
 		return nil
 	}
-	code, message, _ := strings.Cut(reason, ": ")
 	return synod.Errorf(http.StatusInternalServerError, code, "%s", message)
 }

@@ -54,7 +54,7 @@ func (f *forwarder) run(ctx context.Context) error {
 	// Goroutine: warns before the user's certificate ends. run waits.
 	reminder.Go(func() { f.user.WarnDaily(ctx, f.env) })
 	for {
-		feed := client.Feed{Path: f.path, Since: f.checkpoint.After, FromStart: true, Positions: true}
+		feed := client.Feed{Path: f.path, Since: f.checkpoint.After, FromStart: true, Positions: true, Strict: true}
 		err = f.service.Follow(ctx, feed, func(e client.Event) error { return f.forward(ctx, e) })
 		if !errors.Is(err, errReopen) {
 			return err

@@ -1,0 +1,49 @@
+package client
+
+import (
+	"fmt"
+	"io"
+	"net/http"
+	"strings"
+	"sync/atomic"
+	"testing"
+)
+
+func TestOnlyAStrictFollowerGivesUp(t *testing.T) {
+	t.Parallel()
+	const (
+		events  = "text/event-stream"
+		expired = "id: 2.1\n\n: this feed ends: InvalidAuthenticationInfo: The token has expired.\n\n"
+		failed  = ": this feed ends: InternalError: No event.\n\n"
+	)
+	for name, c := range map[string]struct {
+		strict                  bool
+		contentType, body, want string
+	}{
+		"an event fails":                     {false, events, failed, "EOF"},
+		"no feed for a while":                {false, "text/plain", "maintenance", "EOF"},
+		"strict, tokens end on an idle feed": {true, events, expired, "EOF"},
+		"strict, an event fails":             {true, events, failed, "No event."},
+		"strict, no feed":                    {true, "text/plain", "maintenance", "is no feed"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			s := newService(t)
+			var connections atomic.Int32
+			node := s.only("http/1.1", func(w http.ResponseWriter, _ *http.Request) {
+				if connections.Add(1) > endsMax {
+					w.Header().Set("content-type", events)
+					io.WriteString(w, "id: 2.2\ndata: {}\n\n")
+					return
+				}
+				w.Header().Set("content-type", c.contentType)
+				io.WriteString(w, c.body)
+			})
+			feed := Feed{Path: "/app/events", Strict: c.strict}
+			err := s.dial(node.URL).Follow(t.Context(), feed, func(Event) error { return io.EOF })
+			if !strings.Contains(fmt.Sprint(err), c.want) {
+				t.Errorf("got %v, want %s", err, c.want)
+			}
+		})
+	}
+}
