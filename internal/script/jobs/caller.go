@@ -15,6 +15,9 @@ const (
 	listMax = time.Minute
 	// declinedMax is the longest pause for a job that is listed as due, but does not run: it waits for another one.
 	declinedMax = 10 * time.Second
+	// stuckPause is reached when a job has declined four times in a row. Once proves nothing: another caller
+	// may have been faster, and with a short period the job is already due again.
+	stuckPause = drainRetryMax
 	// never is the pause for an application without jobs.
 	never time.Duration = math.MaxInt64
 )
@@ -129,7 +132,7 @@ func (c *caller) advance(ctx context.Context, e *entry) {
 	}
 	if !ran { // another caller has finished it, or it waits for another job
 		e.postpone(nil, min(c.retryMax, declinedMax))
-		e.stuck = true
+		e.stuck = e.pause >= stuckPause
 		c.app.listAt = time.Time{}
 		return
 	}

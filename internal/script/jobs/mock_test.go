@@ -31,6 +31,7 @@ type mock struct {
 	status    map[string]int       // of jobs that fail; with 200, a job declines
 	downUntil time.Time
 	undo      int // number of steps that an election will undo
+	overtaken int // number of steps that another caller will take first
 
 	calls            []string // the last segment of each request to the application
 	dials, discovery int
@@ -96,6 +97,9 @@ func (m *mock) Do(ctx context.Context, r client.Request) (*client.Response, erro
 	case m.status[name] != 0:
 		resp.Status = m.status[name]
 		err = synod.Errorf(resp.Status, "JobFailed", "a private row")
+	case m.overtaken > 0:
+		m.overtaken--
+		resp.Body = []byte(`{"ran": false}`)
 	case m.undo > 0:
 		m.undo--
 		resp.TxStatus = synod.TxPending

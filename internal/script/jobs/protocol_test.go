@@ -5,11 +5,11 @@ import (
 	"fmt"
 	"io"
 	"net/http"
+	"net/http/httptest"
 	"strings"
 	"sync/atomic"
 	"testing"
 
-	"net/http/httptest"
 	"synod/client"
 	"synod/internal/crypto/identity"
 	"synod/internal/lab/testkit"

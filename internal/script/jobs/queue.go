@@ -45,7 +45,7 @@ type entry struct {
 	retry
 	name  string
 	steps int // committed since it became due
-	// stuck: it has failed or declined, and no other job has advanced since, which could have mended that.
+	// stuck: it has failed or keeps declining, and no other job has advanced since, which could have mended that.
 	stuck bool
 }
 

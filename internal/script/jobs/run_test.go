@@ -54,12 +54,26 @@ func TestDrainRetriesAJobThatAnotherOneMends(t *testing.T) {
 }
 
 func TestAJobThatStaysDueIsNoSuccess(t *testing.T) {
-	m := newMock(map[string]int{"expire": 1})
-	m.status["expire"] = 200
-	err := Drain(t.Context(), Options{Dial: m.dial})
-	if !strings.Contains(fmt.Sprint(err), "expire is due, but does not run") {
-		t.Errorf("got %v, want the job's name", err)
-	}
+	synctest.Test(t, func(t *testing.T) {
+		m := newMock(map[string]int{"expire": 1})
+		m.status["expire"] = 200
+		err := Drain(t.Context(), Options{Dial: m.dial})
+		if !strings.Contains(fmt.Sprint(err), "expire is due, but does not run") {
+			t.Errorf("got %v, want the job's name", err)
+		}
+	})
+}
+
+// With a short period, the job is due again in each list.
+func TestAnotherCallerDoesNotMakeDrainFail(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		m := newMock(map[string]int{"often": -1})
+		m.overtaken = 3
+		err := Drain(t.Context(), Options{Dial: m.dial})
+		if err != nil {
+			t.Error(err)
+		}
+	})
 }
 
 func TestAStepThatAnElectionUndoesIsNotDone(t *testing.T) {
