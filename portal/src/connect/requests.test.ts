@@ -25,3 +25,8 @@ test('the template of app init gets the body that it needs, and reads the same n
   const [put, get] = requestsOf(JSON.parse(template).endpoints)
   expect(put).toMatchObject({ method: 'PUT', target: get!.target, body: '{"text":"Hello"}' })
 })
+
+test('the endpoints of jobs are no examples', () => {
+  const endpoints = { '/synod/jobs': { GET: { openapi: { 'x-synod-jobs': true } } }, '/tickets': { GET: {} } }
+  expect(requestsOf(endpoints).map(r => r.id)).toEqual(['GET /tickets', 'GET /commit'])
+})

@@ -69,10 +69,12 @@ function exampleOf(o: Operation): Request {
 export function requestsOf(endpoints: unknown): Request[] {
   const all = Object.entries(fields(endpoints)).flatMap(([path, methods]) =>
     Object.entries(fields(methods)).flatMap(([method, entry]) => {
+      const openapi = fields(fields(entry).openapi)
+      if (openapi['x-synod-jobs']) return [] // the managed service calls these itself
       const policies = list(fields(entry).authn_policies)
       const caller = credentials.find(([policy]) => !policies.length || policies.includes(policy))?.[1]
       const [o] = operationsOf({
-        paths: { [`/app${path}`]: { [method.toLowerCase()]: fields(fields(entry).openapi) } },
+        paths: { [`/app${path}`]: { [method.toLowerCase()]: openapi } },
       })
       try {
         return o && caller && !o.common ? [{ ...exampleOf(o), ...caller }] : []

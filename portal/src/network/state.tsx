@@ -92,7 +92,7 @@ const words: Record<string, (c: Condition) => [text: string, to: string, action:
       : ['Applications see the operator', 'members', 'Members'],
   SuccessionMissing: () => ['Members have not signed the recovery', 'recovery', 'Recovery'],
   SurvivesReboot: () => ['A reboot would need people', 'recovery', 'Recovery'],
-  JobsFailing: () => ['A job of the application fails', 'logs', 'Logs'],
+  JobsFailing: () => ['A job of the application fails', 'requests', 'Requests'],
   LogsExported: () => ['Logs are not exported', 'logs', 'Logs'],
 }
 
