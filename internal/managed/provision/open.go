@@ -11,6 +11,7 @@ import (
 	"synod/internal/crypto/attest"
 	"synod/internal/managed/model"
 	"synod/internal/node/nodewire"
+	nodeneeds "synod/internal/script/needs"
 	"synod/internal/verify/genesis"
 )
 
@@ -35,6 +36,9 @@ func (w *worker) open(ctx context.Context, c *client.Client) error {
 			return fmt.Errorf("read the constitution: %w", err)
 		}
 		if bytes.Contains(constitution.Body, fmt.Appendf(nil, "actions.set(%q", genesis.SetupAction)) {
+			if err := meetsNeeds(ctx, c, constitution.Body); err != nil {
+				return err
+			}
 			actions = append(actions, client.Action{Name: genesis.SetupAction})
 		}
 	}
@@ -50,6 +54,23 @@ func servesSample(ctx context.Context, c *client.Client) error {
 		err = &model.Error{
 			Code: model.CodeNativeApplication, Target: model.TargetApplication,
 			Message: "This server's nodes run a native application, which cannot serve JavaScript. Create the network with the application " + model.AppCustom + ".",
+		}
+	}
+	return err
+}
+
+// meetsNeeds returns an error if the nodes are too old for the bundle that a constitution installs. The management API
+// knows only the name of a chosen release, and a Kubernetes resource does not pass through it.
+func meetsNeeds(ctx context.Context, c *client.Client, constitution []byte) error {
+	if !bytes.Contains(constitution, []byte(nodeneeds.Extension)) {
+		return nil
+	}
+	var version nodewire.Version
+	_, err := c.Get(ctx, "/node/version", &version)
+	if err == nil && nodeneeds.Lacking(version.CCFVersion) {
+		err = &model.Error{
+			Code: model.CodeInvalidContent, Target: model.TargetApplication,
+			Message: "The nodes run " + version.CCFVersion + ", which is too old for this application. Delete the network, and create it with a later release or another application.",
 		}
 	}
 	return err
