@@ -80,6 +80,7 @@ func (i *Info) curl(method, path string, body []byte, asUser bool) string {
 type operation struct {
 	AuthnPolicies []json.RawMessage `json:"authn_policies"`
 	OpenAPI       struct {
+		Jobs       bool `json:"x-synod-jobs"` // the build has added it
 		Parameters []struct {
 			Name     string `json:"name"`
 			In       string `json:"in"`
@@ -111,7 +112,7 @@ func (i *Info) appCommands(bundleJSON []byte) []string {
 	for _, method := range []string{"POST", "PUT", "GET"} {
 		for _, path := range paths {
 			for name, op := range b.Metadata.Endpoints[path] {
-				if strings.ToUpper(name) != method || len(out) >= shownMax {
+				if strings.ToUpper(name) != method || op.OpenAPI.Jobs || len(out) >= shownMax {
 					continue
 				}
 				if target, body, ok := op.example(method, path); ok {
