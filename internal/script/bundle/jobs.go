@@ -1,6 +1,7 @@
 package bundle
 
 import (
+	"crypto/sha256"
 	"encoding/json"
 	"fmt"
 	"io/fs"
@@ -32,10 +33,12 @@ const jobEndpoints = `{
   }}
 }`
 
-// nameJobs ends an entry module. Through it, a job learns the name under which it is exported.
-const nameJobs = `import * as __exports from %q;
-import { __nameJobs } from %q;
+// entryEnd ends an entry module. Through it, a job learns the name under which it is exported, and a
+// table learns whether the code has changed.
+const entryEnd = `import * as __exports from %q;
+import { __nameJobs, __noteCode } from %q;
 __nameJobs(__exports);
+__noteCode("%.8x");
 `
 
 var (
@@ -57,6 +60,10 @@ func (b *Bundle) addJobs(entries map[string]bool) error {
 	if err != nil {
 		return err
 	}
+	code := sha256.New()
+	for _, m := range b.Modules {
+		code.Write([]byte(m.Source))
+	}
 	var source strings.Builder
 	tables := map[string]bool{}
 	for i, m := range b.Modules {
@@ -64,7 +71,7 @@ func (b *Bundle) addJobs(entries map[string]bool) error {
 			tables[found[1]] = true
 		}
 		if entries[m.Name] {
-			b.Modules[i].Source += fmt.Sprintf(nameJobs, m.Name, db.Module)
+			b.Modules[i].Source += fmt.Sprintf(entryEnd, m.Name, db.Module, code.Sum(nil))
 			fmt.Fprintf(&source, "import %q;\n", m.Name)
 		}
 	}

@@ -36,6 +36,10 @@ export function refuseNewer(stored: number, known: number): void {
   }
 }
 
+export function foreignWrite(): Error {
+  return new Error("A row was changed without synod:db. Rename all of its table's indexes and sums to rebuild them.")
+}
+
 export function errorReply(statusCode: number, code: string, message: string): Reply {
   return { statusCode, body: { error: { code, message } } }
 }

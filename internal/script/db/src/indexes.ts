@@ -1,22 +1,13 @@
 // Indexes. An entry's key is the tuple, SEPARATOR and the row's key. Its value is the row's key.
 import type { Index } from 'synod:db'
 import type { Definition, View } from './definition'
-import { envelopeOf, type IndexShare, type Shares, sameShare } from './envelope'
-import { Conflict } from './errors'
+import { envelopeOf, type IndexShare, type Shares, sameShare, unpackRow, versionOf } from './envelope'
+import { Conflict, foreignWrite } from './errors'
 import { indexKeys, SEPARATOR, spanOfTuple } from './keys'
 import { type Query, queryOf, readPage } from './page'
 import { readRow } from './row'
-import {
-  isReady,
-  isStale,
-  loadPlace,
-  loadState,
-  notReady,
-  requireReady,
-  type State,
-  setStatus,
-  viewsWith,
-} from './state'
+import { isStale } from './stale'
+import { isReady, loadPlace, loadState, notReady, requireReady, type State, setStatus, viewsWith } from './state'
 import { bytesOf, type Hex, hexOf, LAST, readSpan, type Write } from './store'
 import { encodeTuple } from './tuple'
 
@@ -32,7 +23,7 @@ export function openIndex(table: Definition, view: View): Index<unknown> {
     return readPage(map, query, entry => {
       const key = entry[1]
       const value = indexedValue(table, key)
-      const row = readRow(table, key, value)
+      const row = unpackRow(table.head, ccf.bufToStr(value)) ?? readOlderRow(table, key, value)
       if (unverified && !sameShare(view.shareOf(row), envelopeOf(value).shares[view.id])) throw notReady(view)
       return row
     })
@@ -56,8 +47,14 @@ export function openIndex(table: Definition, view: View): Index<unknown> {
 
 function indexedValue(table: Definition, key: ArrayBuffer): ArrayBuffer {
   const value = table.rows.get(key)
-  if (!value) throw new Error('An index has a row that was deleted without synod:db. Rename the index to rebuild it.')
+  if (!value) throw foreignWrite()
   return value
+}
+
+/** An index never leads to a row without an envelope, unless other code has replaced the row. */
+function readOlderRow(table: Definition, key: ArrayBuffer, value: ArrayBuffer): unknown {
+  if (versionOf(ccf.bufToStr(value)) === 0) throw foreignWrite()
+  return readRow(table, key, value)
 }
 
 function without(tuples: IndexShare = [], others?: IndexShare): IndexShare {

@@ -4,7 +4,7 @@ import { envelopeOf, pack, sameShare } from './envelope'
 import { Conflict } from './errors'
 import { indexToSearch, searchDuplicates } from './indexes'
 import { checkSameKey, countsAs, readRow, sharesOf } from './row'
-import { loadPlace, loadState, type State, savePlace, saveState, setStatus } from './state'
+import { loadPlace, loadState, refuseForeign, type State, savePlace, saveState, setStatus } from './state'
 import { type Hex, hexOf, LAST, scan } from './store'
 import { replaceRow } from './write'
 
@@ -13,7 +13,8 @@ const STEP_ROWS = 100
 const STEP_BYTES = 128 << 10
 
 export function needsMaintenance(table: Definition, state = loadState(table)): boolean {
-  return !state.visited || indexToSearch(table, state) !== undefined
+  // Until a changed state is saved, each request checks the sample again.
+  return state.unsaved === 'changed' || !state.visited || indexToSearch(table, state) !== undefined
 }
 
 /** Runs one step, and returns whether another is needed. */
@@ -22,6 +23,7 @@ export function maintain(table: Definition): boolean {
   if (!needsMaintenance(table, state)) return false
   saveState(table, state)
   const index = indexToSearch(table, state)
+  if (state.visited && !index) return false
   const place = index ? proveUnique(table, state, index) : visitRows(table, state)
   savePlace(table, place)
   saveState(table, state)
@@ -51,6 +53,7 @@ function visitRows(table: Definition, state: State): Hex | undefined {
 function visitRow(table: Definition, state: State, keyBytes: ArrayBuffer, stored: ArrayBuffer): number {
   const key = hexOf(keyBytes)
   const old = envelopeOf(stored)
+  refuseForeign(state, old.version)
   const row = readRow(table, keyBytes, stored)
   const json = JSON.stringify(row) // before an index's function can change the row
   const upgraded = countsAs(table, old.version) !== table.version
@@ -58,7 +61,8 @@ function visitRow(table: Definition, state: State, keyBytes: ArrayBuffer, stored
   const shares = sharesOf(table, row)
   const stale = table.views.filter(view => !sameShare(old.shares[view.id], shares[view.id]))
   const dropped = Object.keys(old.shares).some(id => !(id in shares))
-  if (!upgraded && !dropped && stale.length === 0) return 0
+  const needsEnvelope = old.version === 0 && table.views.length > 0
+  if (!upgraded && !dropped && !needsEnvelope && stale.length === 0) return 0
 
   const writtenAt = old.writtenAt ?? table.rows.getVersionOfPreviousWrite(keyBytes)
   const value = pack(table.head, shares, json, writtenAt)

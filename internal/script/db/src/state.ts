@@ -4,18 +4,16 @@
 // whether those are the shares that the running code would compute. One record says so. It belongs to the
 // definition that wrote last: other code derives its own record from it, and stores that with its first write.
 import type { Definition, View } from './definition'
-import { envelopeOf, sameShare } from './envelope'
-import { NotReady, refuseNewer } from './errors'
-import { readRow } from './row'
-import { type Hex, LAST, readJSON, scan } from './store'
+import { foreignWrite, NotReady, refuseNewer } from './errors'
+import { isStale, staleInSample } from './stale'
+import { type Hex, readJSON } from './store'
 
 const STATE = ccf.strToBuf('state')
 /** The job's place has a key of its own, so that its steps do not conflict with each write. */
 const PLACE = ccf.strToBuf('place')
 
-/** How much is checked at each end of a table, before an index with a changed function is used. */
-const SAMPLE_ROWS = 4
-const SAMPLE_BYTES = 16 << 10
+/** Up to this size, the job verifies all rows after each deployment. */
+const SMALL_TABLE_ROWS = 10_000
 
 /**
  * - ready: all rows have the right shares.
@@ -24,13 +22,23 @@ const SAMPLE_BYTES = 16 << 10
  */
 type Status = 'ready' | 'unverified' | 'building'
 
+interface ViewState {
+  fingerprint: string
+  unique: boolean
+  status: Status
+  /** Whether it has ever been ready. All rows had an envelope then. */
+  built: boolean
+}
+
 export interface State {
   fingerprint: string
   /** No row has a higher version. */
   version: number
   /** Whether the job has visited all rows under this fingerprint. */
   visited: boolean
-  views: Record<string, { fingerprint: string; unique: boolean; status: Status }>
+  views: Record<string, ViewState>
+  /** The digest of the application that has last checked the views. */
+  code: string | undefined
   /** Only in memory: the record is new, or has changed. */
   unsaved?: 'new' | 'changed'
   /** Only in memory: the table has always been plain, and needs no record. */
@@ -40,17 +48,18 @@ export interface State {
 const settledStates = new WeakMap<Definition, { state: State; text: string }>()
 
 /** Prepares the record of a table whose job has ended, so that nearly no request has to parse one. */
-export function prepareState(table: Definition): void {
-  const state = newState(table, () => 'ready')
-  settledStates.set(table, { state, text: JSON.stringify(state) })
-}
-
-function newState(table: Definition, statusOf: (view: View) => Status): State {
-  const views: State['views'] = {}
-  for (const view of table.views) {
-    views[view.id] = { fingerprint: view.fingerprint, unique: view.unique, status: statusOf(view) }
+export function prepareState(table: Definition, code: string | undefined): void {
+  const state: State = {
+    fingerprint: table.fingerprint,
+    version: table.version,
+    visited: true,
+    views: {},
+    code: table.views.length > 0 ? code : undefined,
   }
-  return { fingerprint: table.fingerprint, version: table.version, visited: true, views }
+  for (const { id, fingerprint, unique } of table.views) {
+    state.views[id] = { fingerprint, unique, status: 'ready', built: true }
+  }
+  settledStates.set(table, { state, text: JSON.stringify(state) })
 }
 
 /** Returns the state for the running code, and writes nothing. A settled state is shared, and must not be changed. */
@@ -62,34 +71,36 @@ export function loadState(table: Definition): State {
   if (text === undefined && table.plain) return { ...settled.state, plain: true }
   if (table.rows.range({ limit: 1 }).length === 0) return { ...settled.state, unsaved: 'new' }
   const stored: State | undefined = text === undefined ? undefined : JSON.parse(text)
-  return stored?.fingerprint === table.fingerprint ? stored : takeOver(table, stored)
+  if (stored?.fingerprint !== table.fingerprint) return takeOver(table, stored)
+  const { code } = settled.state
+  if (code === undefined || code === stored.code) return stored
+
+  // The declaration has the same text, but a constant or a function that it uses may have changed.
+  if (needsFullCheck(table, stored)) return takeOver(table, stored)
+  return { ...stored, code, unsaved: 'changed' }
+}
+
+function needsFullCheck(table: Definition, stored: State): boolean {
+  return !stored.visited || table.rows.size <= SMALL_TABLE_ROWS || staleInSample(table, table.views).length > 0
 }
 
 /** The views that the code lacks are forgotten, because its writes do not maintain them. */
 function takeOver(table: Definition, previous: State | undefined): State {
-  const state = newState(table, view => {
+  const settled = settledStates.get(table)!.state
+  const version = Math.max(table.version, previous?.version ?? 0)
+  const state: State = { ...settled, version, visited: false, views: {}, unsaved: 'new' }
+  for (const view of table.views) {
     const was = previous?.views[view.id]
-    if (!was || was.status === 'building' || (view.unique && !was.unique)) return 'building'
-    return was.fingerprint === view.fingerprint ? was.status : 'unverified'
-  })
-  state.version = Math.max(table.version, previous?.version ?? 0)
-  state.visited = false
-  state.unsaved = 'new'
-  verifySample(table, state, false)
-  verifySample(table, state, true)
+    state.views[view.id] = { ...settled.views[view.id], status: statusAfter(view, was), built: was?.built ?? false }
+  }
+  const open = table.views.filter(view => state.views[view.id].status !== 'building')
+  for (const view of staleInSample(table, open)) setStatus(state, view, 'building')
   return state
 }
 
-function verifySample(table: Definition, state: State, reverse: boolean): void {
-  if (viewsWith(table, state, 'unverified').length === 0) return
-  let rows = 0
-  let bytes = 0
-  for (const [key, value] of scan(table.rows, { from: '', to: LAST, reverse })) {
-    verifyRow(table, state, key, value)
-    rows++
-    bytes += value.byteLength
-    if (rows === SAMPLE_ROWS || bytes >= SAMPLE_BYTES) return
-  }
+function statusAfter(view: View, was: ViewState | undefined): Status {
+  if (!was || was.status === 'building' || (view.unique && !was.unique)) return 'building'
+  return was.fingerprint === view.fingerprint ? was.status : 'unverified'
 }
 
 export function viewsWith(table: Definition, state: State, status: Status): View[] {
@@ -99,6 +110,7 @@ export function viewsWith(table: Definition, state: State, status: Status): View
 export function setStatus(state: State, view: View, status: Status): void {
   if (state.views[view.id].status === status) return
   state.views[view.id].status = status
+  if (status === 'ready') state.views[view.id].built = true
   state.unsaved ??= 'changed'
 }
 
@@ -110,16 +122,9 @@ export function verifyRow(table: Definition, state: State, key: ArrayBuffer, val
   }
 }
 
-/** Whether the code would not compute the share that a row has stored. It cannot judge a newer row. */
-export function isStale(table: Definition, view: View, key: ArrayBuffer, value: ArrayBuffer): boolean {
-  const { version, shares } = envelopeOf(value)
-  if (version > table.version) return false
-  try {
-    return !sameShare(view.shareOf(readRow(table, key, value)), shares[view.id])
-  } catch {
-    // The job reports this exception. Here it would prevent the write that mends the row.
-    return true
-  }
+/** A row without an envelope may have replaced one with shares, and nothing can take those out of a view again. */
+export function refuseForeign(state: State, version: number): void {
+  if (version === 0 && Object.values(state.views).some(view => view.built)) throw foreignWrite()
 }
 
 export function saveState(table: Definition, state: State): void {

@@ -13,9 +13,19 @@ import { deleteRow, writeRow } from './write'
 
 export const declaredTables = new Declared<Definition>()
 
+/** The digest of the application's modules. A test's copy of this module has none. */
+let code: string | undefined
+
+/** Each entry module ends with a call of this. */
+export function noteCode(digest: string): void {
+  if (code === digest) return
+  code = digest
+  for (const definition of declaredTables.all()) prepareState(definition, code)
+}
+
 export function table(name: string, options: Options): Table<unknown, unknown, string, string> {
   const definition = define(name, options)
-  prepareState(definition)
+  prepareState(definition, code)
   declaredTables.add(definition)
   const { rows, layout } = definition
   const encode = (key: Key) => bytesOf(layout.encode(key))

@@ -6,7 +6,7 @@ import { Conflict, refuseNewer } from './errors'
 import { checkUnique, planEntries } from './indexes'
 import { checkKeySize } from './keys'
 import { sharesOf } from './row'
-import { loadState, type State, saveState, verifyRow } from './state'
+import { loadState, refuseForeign, type State, saveState, verifyRow } from './state'
 import { applyWrites, bytesOf, type Hex, type Write } from './store'
 import { planShards } from './sums'
 
@@ -44,6 +44,7 @@ export function deleteRow(table: Definition, key: Hex): boolean {
 function sharesToRemove(table: Definition, state: State, key: ArrayBuffer, old: ArrayBuffer): Shares {
   const { version, shares } = envelopeOf(old)
   refuseNewer(version, table.version)
+  refuseForeign(state, version)
   verifyRow(table, state, key, old)
   return shares
 }
