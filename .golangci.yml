@@ -129,7 +129,7 @@ linters:
             - synod/internal/base
         internal-script:
           list-mode: strict
-          files: ["**/internal/script/**", "!**/internal/script/scaffold/**", "!$test", "!**/e2e/**"]
+          files: ["**/internal/script/**", "!**/internal/script/jobs/**", "!**/internal/script/scaffold/**", "!$test", "!**/e2e/**"]
           allow:
             - $gostd
             - synod$
@@ -143,6 +143,15 @@ linters:
             - synod/internal/net
             - synod/internal/script
             - synod/internal/store
+        internal-script-jobs:
+          list-mode: strict
+          files: ["**/internal/script/jobs/**", "!$test", "!**/e2e/**"]
+          allow:
+            - $gostd
+            - synod$
+            - synod/client
+            - synod/internal/base
+            - synod/internal/script/jobs
         internal-script-scaffold:
           list-mode: strict
           files: ["**/internal/script/scaffold/**", "!$test", "!**/e2e/**"]

@@ -80,8 +80,8 @@ tidy: generate ## rewrite what is made from the code: docs/reference, depguard r
 	$(GO) -C tools/release mod tidy
 	$(GO) -C operator mod tidy
 	$(GO) -C examples/bank mod tidy
-	$(GO) test -skip ^TestPromised ./internal/repocheck -args -update
 	$(GO) test -run '^TestReference' ./internal/cli ./internal/node/config ./internal/script/js ./internal/node ./internal/store/tables ./internal/managed/portal ./internal/managed/telemetry -args -update
+	$(GO) test -skip ^TestPromised ./internal/repocheck -args -update
 
 clean: ## remove what make has made
 	rm -rf bin dist .venv .cache workspace
