@@ -81,7 +81,7 @@ func (s *Suite) withRegister(ctx context.Context, nodes, rows int, measure func(
 
 // writeRows sets the amount of the invoices with from <= number < to.
 func writeRows(from, to, cents int) []byte {
-	return PostCommitted(fmt.Sprintf("/app/rows/%d/%d/%d", from, to, cents), "")
+	return Post(fmt.Sprintf("/app/rows/%d/%d/%d", from, to, cents), "")
 }
 
 // scattered returns the number of the invoice for write i.

@@ -53,7 +53,7 @@ func startUsers(ctx context.Context, t Target, cents []int) (stop func() (experi
 		start(func(writer, i int) []byte {
 			number := scattered(i, len(cents)/writers)*writers + writer // no two writers share an invoice
 			cents[number]++
-			return writeRows(number, number+1, cents[number])
+			return withHeader(writeRows(number, number+1, cents[number]), "x-synod-wait: committed")
 		})
 	}
 	start(pages("forward"))
