@@ -34,7 +34,6 @@ func modelBundle(t *testing.T) *bundle.Bundle {
 		"STEP_ENTRIES = 1e3":  "STEP_ENTRIES = 3",
 		"SAMPLE_ROWS = 4":     "SAMPLE_ROWS = 1",
 		"GROUPS_AT_ONCE = 64": "GROUPS_AT_ONCE = 1",
-		"SHARDS = 16":         "SHARDS = 3",
 	} {
 		b = patched(t, b, text, replacement)
 	}

@@ -9,7 +9,8 @@ import { isReady, requireReady } from './state'
 import { bytesOf, type Hex, hexOf, readSpan, type Write } from './store'
 import { decodeTuple, encodeTuple } from './tuple'
 
-const SHARDS = 16
+/** More shards mean fewer conflicts, but a read visits them all. With 16, a list of sums cost twice as much. */
+const SHARDS = 4
 /** With this bound on each shard, their total is exact, and a write need not read the others. */
 const SHARD_MAX = Math.floor(Number.MAX_SAFE_INTEGER / SHARDS)
 const GROUPS_AT_ONCE = 64

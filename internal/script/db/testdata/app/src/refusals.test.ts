@@ -20,7 +20,7 @@ test('a write that fails has written nothing', () => {
   const invalid = [
     ...values.map(value => ({ value })),
     ...keys.flatMap(key => [{ id: key }, { tags: [key] }]),
-    ...[0.1, '1', undefined, 2 ** 53, 2 ** 49, -(2 ** 50)].map(n => ({ n })),
+    ...[0.1, '1', undefined, 2 ** 53, 2 ** 51, -(2 ** 52)].map(n => ({ n })),
     { tags: 'text' },
     { tags: Array(1001).fill('x') },
   ]
@@ -34,12 +34,12 @@ test('a write that fails has written nothing', () => {
 test('the largest sum is exact', () => {
   for (let id = 0; id < 100; id++) {
     try {
-      t.insert({ id, mail: `${id}`, n: 2 ** 49 - 1 })
+      t.insert({ id, mail: `${id}`, n: 2 ** 51 - 1 })
     } catch (error) {
       expect(error).toBeInstanceOf(Invalid)
     }
   }
-  expect(t.sums.total.get([])).toEqual({ sum: 2 ** 53 - 16, count: 16 })
+  expect(t.sums.total.get([])).toEqual({ sum: 2 ** 53 - 4, count: 4 })
 })
 
 test('a cursor stays in its prefix and bounds', () => {
