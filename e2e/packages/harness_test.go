@@ -80,3 +80,12 @@ func (s *service) call(t testing.TB, method, path, body string) *client.Response
 	}
 	return resp
 }
+
+// responds fails unless the deployed program responds with this body.
+func (s *service) responds(t testing.TB, want string) {
+	t.Helper()
+	got := s.call(t, "GET", "/app/run", "")
+	if string(got.Body) != want {
+		t.Errorf("got %d %s, want %s", got.Status, got.Body, want)
+	}
+}

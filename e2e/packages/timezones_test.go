@@ -77,3 +77,17 @@ func TestUnitTestsHaveTimeZonesButNotThatOfTheHost(t *testing.T) {
 		t.Errorf("exit code %d\n%s%s", code, stdout, stderr)
 	}
 }
+
+func TestOwnCodeCanCatchAMissingTimeZone(t *testing.T) {
+	t.Parallel()
+	s := start(t)
+	s.mustDeploy(t, program("f.js", `import dayjs from "dayjs";
+		export default () => {
+			try {
+				return new Intl.DateTimeFormat("en-US", { timeZone: "Europe/Berlin" }).format(0);
+			} catch (e) {
+				return [e.name, dayjs(0).year()];
+			}
+		};`))
+	s.responds(t, `["RangeError",1970]`)
+}

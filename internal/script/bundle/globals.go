@@ -98,8 +98,9 @@ func findNeeds(options api.BuildOptions, meta metafile) needs {
 			}
 		}
 		code = strings.ReplaceAll(code, freeMark, "")
+		inPackage := ownerOf(file) != file
 		for _, f := range webapi.Features() {
-			if f.Matches(code) {
+			if (inPackage || !f.OnlyForPackages) && f.Matches(code) {
 				note(used, f.Name, file)
 			}
 		}

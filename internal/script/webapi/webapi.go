@@ -24,6 +24,8 @@ type Feature struct {
 	Globals []string
 	// Patterns are regular expressions for other code that needs it, such as the name of a method.
 	Patterns []string
+	// OnlyForPackages says that the patterns do not count in the application's own code.
+	OnlyForPackages bool
 	// Import is the specifier of a feature that an application must ask for.
 	Import string
 	// Warning is for a feature that throws where the web's API has a result.

@@ -4,8 +4,9 @@ import { isEnglish, localeOf, optionsOf, otherThan } from './arguments'
 import { fieldTexts, localTime, type Styles } from './date-fields'
 import { type Caller, resolvedStyles, stylesOf } from './date-options'
 import { narrowSpace, patternOf } from './date-pattern'
+import { missingZone } from './missing-zone'
 import { type Part, textOf } from './parts'
-import { failRequest, lacksData } from './refusal'
+import { lacksData } from './refusal'
 import { lacksZone, type Zone, zoneOf } from './zone'
 
 const plain = { numberingSystem: 'latn', formatMatcher: 'best fit', dayPeriod: undefined }
@@ -22,10 +23,9 @@ function lackingName({ timeZoneName }: Styles, zone: Zone): string | undefined {
 }
 
 function refuseZone(zone: Zone, caller: Caller): never {
-  // Libraries test a zone's name with Intl.DateTimeFormat. They take any exception to mean that there is no
-  // such zone, and go on with an invalid date, which is neither before nor after a deadline.
-  if (caller === 'DateTimeFormat') failRequest(lacksZone(zone))
-  throw lacksZone(zone)
+  const error = lacksZone(zone)
+  if (caller === 'DateTimeFormat') missingZone.listener?.(error)
+  throw error
 }
 
 export function dateTimeFormat(locales: unknown, given: unknown, caller: Caller = 'DateTimeFormat') {
