@@ -22,3 +22,17 @@ func TestFormsOfClientsThatAreNoBrowsers(t *testing.T) {
 		t.Errorf("got %d %s, want %s", got.Status, got.Body, want)
 	}
 }
+
+func TestFormsAtTheirLimitsAndWithBadEncodings(t *testing.T) {
+	t.Parallel()
+	s := start(t)
+	s.mustDeploy(t, program("f.js", `
+		const part = (more, content = "") => "--b\r\nContent-Disposition: form-data; name=a" + more + "\r\n\r\n" + content + "\r\n";
+		const base64 = "\r\nContent-Transfer-Encoding: base64";
+		const read = (parts) => new Response(parts + "--b--", { headers: { "content-type": "multipart/form-data; boundary=b" } }).formData();
+		export default () => Promise.all([
+			part("").repeat(1001), part("a".repeat(8000)), part("a".repeat(8200)),
+			part(base64, "YQ=="), part(base64, "!"), part("; filename*=none''f"),
+		].map((parts) => read(parts).then((form) => [...form].length, (e) => e.name)));`))
+	s.responds(t, `["TypeError",1,"TypeError",1,"TypeError","TypeError"]`)
+}

@@ -1,6 +1,13 @@
 // multipart/form-data (RFC 7578), with names as the HTML standard writes them.
+//
+// @remix-run/multipart-parser would not do: it keeps %22 in names, drops their backslashes, and drops the parameters
+// of a file's type.
 import { File, FormData } from '../blob'
 import type { Bytes } from './bytes'
+
+// Parts and headers cost far more time for each byte than content does.
+const mostParts = 1000
+const mostHeaderBytes = 8192
 
 function malformed(fault: string): never {
   throw new TypeError(`the body is not a valid form: ${fault}`)
@@ -10,6 +17,15 @@ const bytesOf = (text: string): Uint8Array => new TextEncoder().encode(text)
 const fromBinary = (text: string): Bytes => Uint8Array.from(text, c => c.charCodeAt(0))
 const textOf = (bytes: Uint8Array): string => new TextDecoder().decode(bytes)
 
+// decoded turns any fault of a decoder into the TypeError that formData has for a bad body.
+function decoded(what: string, decode: () => string): string {
+  try {
+    return decode()
+  } catch {
+    return malformed(`${what} cannot be decoded`)
+  }
+}
+
 function hasAt(bytes: Uint8Array, wanted: Uint8Array, at: number): boolean {
   for (let i = 0; i < wanted.length; i++) {
     if (bytes[at + i] !== wanted[i]) return false
@@ -17,6 +33,7 @@ function hasAt(bytes: Uint8Array, wanted: Uint8Array, at: number): boolean {
   return true
 }
 
+// find takes linear time: it stops only at a CR, and a boundary has none.
 function find(bytes: Uint8Array, wanted: Uint8Array, from: number): number {
   let at = bytes.indexOf(wanted[0], from)
   while (at >= 0 && !hasAt(bytes, wanted, at)) at = bytes.indexOf(wanted[0], at + 1)
@@ -54,7 +71,7 @@ function filenameOf(parameters: Map<string, string>): string | undefined {
   if (!match) return parameters.get('filename') ?? extended
   const [, charset, escaped] = match
   const binary = escaped.replace(/%([\da-f]{2})/gi, (_, hex) => String.fromCharCode(parseInt(hex, 16)))
-  return new TextDecoder(charset).decode(fromBinary(binary))
+  return decoded('a filename', () => new TextDecoder(charset).decode(fromBinary(binary)))
 }
 
 function headersOf(head: string): Map<string, string> {
@@ -72,13 +89,14 @@ function addPart(form: FormData, part: Bytes): void {
   const emptyLine = bytesOf('\r\n\r\n')
   const end = find(part, emptyLine, 0)
   if (end < 0) malformed('the headers of a part do not end')
+  if (end > mostHeaderBytes) malformed(`the headers of a part have more than ${mostHeaderBytes} bytes`)
   const headers = headersOf(textOf(part.subarray(0, end)))
   const parameters = parametersOf(headers.get('content-disposition') ?? '')
   const name = parameters.get('name') ?? malformed('a part has no name')
   const filename = filenameOf(parameters)
   let content = part.subarray(end + emptyLine.length)
   if (headers.get('content-transfer-encoding')?.toLowerCase() === 'base64') {
-    content = fromBinary(atob(textOf(content)))
+    content = fromBinary(decoded('a part in base64', () => atob(textOf(content))))
   }
   const type = headers.get('content-type') ?? 'text/plain'
   form.append(name, filename === undefined ? textOf(content) : new File([content], filename, { type }))
@@ -96,7 +114,8 @@ export function parseMultipart(bytes: Bytes, boundary: string): FormData {
 
   const form = new FormData()
   let start = hasAt(bytes, first, 0) ? first.length : nextDelimiter(0) + delimiter.length
-  while (!hasAt(bytes, dashes, start)) {
+  for (let parts = 0; !hasAt(bytes, dashes, start); parts++) {
+    if (parts === mostParts) malformed(`it has more than ${mostParts} parts`)
     const end = nextDelimiter(start)
     addPart(form, bytes.subarray(start, end))
     start = end + delimiter.length
