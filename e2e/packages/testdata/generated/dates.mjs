@@ -2,8 +2,8 @@ const two = (r, most) => String(r.int(0, most)).padStart(2, "0");
 const year = (r) => r.pick([r.int(1890, 2110), r.int(1890, 2110), two(r, 99), `00${two(r, 99)}`, r.int(100, 300000)]);
 const month = (r) => r.pick(["Jan", "feb", "March", "Apr.", "MAY", "Juni", "Sept", "December", "Okt", "März"]);
 const zone = (r) =>
-  r.pick(["", "", "Z", "z", " UTC", " GMT", " EST", " pdt", " CET", " BST", " Europe/Berlin", "+01", "+0530", "-03:30", "+24:00", " +1", " GMT-0800 (PST)", " UTC+2"]);
-const time = (r) => `${two(r, 25)}:${two(r, 61)}${r.pick(["", `:${two(r, 61)}`, `:${two(r, 59)}${r.pick("..,:")}${r.text(9, "0159")}`])}`;
+  r.pick(["", "", "Z", "z", " UTC", " GMT", " EST", " pdt", " MEZ", " BST", " Europe/Berlin", " +01", "+0530", "-03:30", "+24:00", " +1", " GMT-0800 (PST)", " UTC+2"]);
+const time = (r) => `${two(r, 25)}:${two(r, 61)}${r.pick(["", `:${two(r, 61)}`, `:${two(r, 59)}${r.pick("..;:")}${r.text(9, "0159")}`])}`;
 const read = (text) => [Date.parse(text), new Date(text).getTime()];
 
 export const nearlyISO = {

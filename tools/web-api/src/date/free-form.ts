@@ -2,9 +2,10 @@
 import { isDay, millisecondsOf, timeOf } from './fields'
 
 const months = ['jan', 'feb', 'mar', 'apr', 'may', 'jun', 'jul', 'aug', 'sep', 'oct', 'nov', 'dec']
-const zoneHours = new Map(
-  Object.entries({ z: 0, ut: 0, utc: 0, gmt: 0, edt: 4, est: 5, cdt: 5, cst: 6, mdt: 6, mst: 7, pdt: 7, pst: 8 }),
-)
+// The hours behind UTC. V8 lacks Europe's zones, but the engine knows them, and stored dates may have them.
+const america = { edt: 4, est: 5, cdt: 5, cst: 6, mdt: 6, mst: 7, pdt: 7, pst: 8 }
+const europe = { wet: 0, west: -1, cet: -1, cest: -2, eet: -2, eest: -3 }
+const zoneHours = new Map(Object.entries({ z: 0, ut: 0, utc: 0, gmt: 0, ...america, ...europe }))
 
 const isNumber = (token: string): boolean => token[0] >= '0' && token[0] <= '9'
 const isWord = (token: string): boolean => token >= 'A' && token.trim() !== ''

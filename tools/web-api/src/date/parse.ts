@@ -3,7 +3,8 @@ import { millisecondsOf, timeOf } from './fields'
 import { parseFreeForm } from './free-form'
 
 const isoDate = /^(\d{4}|[+-]\d{6})(?!\d)(?:-(0[1-9]|1[0-2])(?!\d)(?:-(0[1-9]|[12]\d|3[01])(?!\d))?)?/
-const isoTime = /^T(\d\d):(\d\d)(?::(\d\d)(?:\.(\d+))?)?(?:Z|([+-])([01]\d|2[0-3]):?([0-5]\d))?$/i
+// Unlike V8, the engine allows a decimal comma and an offset without minutes. Stored dates may have them.
+const isoTime = /^T(\d\d):(\d\d)(?::(\d\d)(?:[.,](\d+))?)?(?:Z|([+-])([01]\d|2[0-3])(?::?([0-5]\d))?)?$/i
 // The engine reads these right, and several times faster.
 const usual = /^\d{4}-(?:0[1-9]|1[0-2])-(?:0[1-9]|[12]\d|3[01])(?:T(?:[01]\d|2[0-3]):[0-5]\d:[0-5]\d(?:\.\d{3})?Z)?$/
 const parseUsual = Date.parse
