@@ -16,6 +16,7 @@ import (
 	"synod/internal/cli/command"
 	"synod/internal/script/appsource"
 	"synod/internal/script/bundle"
+	"synod/internal/script/webapi"
 	"synod/internal/verify/appdiff"
 	"synod/internal/verify/evidence"
 	"synod/serve"
@@ -82,8 +83,12 @@ context's key is never used for it. For a CI job, see synod app ci-key add.`,
 		if *proposal != "" {
 			what = "proposed"
 		}
+		differences, err := differencesFrom(theirs, built, source)
+		if err != nil {
+			return err
+		}
 		v := verdict{
-			Differences: appdiff.Verify(theirs, built, source), Digest: source.Digest, Checkout: source.Origin,
+			Differences: differences, Digest: source.Digest, Checkout: source.Origin,
 			OtherActions: found.others, Trusted: found.trusted,
 		}
 		stated := appsource.Parse(theirs.Modules[appsource.Module])
@@ -129,7 +134,7 @@ func completeID(cmd *cobra.Command, idOrFile string) (string, error) {
 	return command.Lookup(cmd, command.ResolveProposal, idOrFile)
 }
 
-func rebuild(ctx context.Context, dir string) (*evidence.Application, *appsource.Source, error) {
+func rebuild(ctx context.Context, dir string) (*bundle.Result, *appsource.Source, error) {
 	res, err := bundle.Build(dir)
 	if err != nil {
 		return nil, nil, err
@@ -139,8 +144,21 @@ func rebuild(ctx context.Context, dir string) (*evidence.Application, *appsource
 		return nil, nil, err
 	}
 	source.Synod = serve.Version
-	built, err := appdiff.FromBundle(res.Bundle)
-	return built, source, err
+	return res, source, nil
+}
+
+// differencesFrom compares an application with a build. Plain JavaScript also matches as it is saved.
+func differencesFrom(theirs *evidence.Application, res *bundle.Result, source *appsource.Source) ([]string, error) {
+	own := *res.Bundle
+	_, hasParser := theirs.Modules[webapi.DateParserModule]
+	if res.AsSaved != nil && !hasParser {
+		own.Modules = res.AsSaved
+	}
+	built, err := appdiff.FromBundle(&own)
+	if err != nil {
+		return nil, err
+	}
+	return appdiff.Verify(theirs, built, source), nil
 }
 
 // subject is the application with which a checkout is compared.

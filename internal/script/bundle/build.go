@@ -26,6 +26,9 @@ type Result struct {
 	// Packed reports that the sources are in the bundle unchanged.
 	Packed   bool
 	Warnings []string
+	// AsSaved has the modules of plain JavaScript to which the build adds only the parser of dates, without
+	// that parser. CCF's tools and releases up to 0.3.0 pack them so. It is nil for other applications.
+	AsSaved []Module
 	// Inputs has the absolute paths of the imported files, without those of packages.
 	Inputs []string
 
@@ -131,6 +134,9 @@ func Build(dir string) (*Result, error) {
 	res.Warnings = append(res.Warnings, needs.warnings...)
 	if err := res.noteTimeZones(needs.features); err != nil {
 		return nil, err
+	}
+	if res.Packed && needs.onlyDateParser() {
+		res.AsSaved = slices.Clone(res.Bundle.Modules)
 	}
 	if res.Bundle.Modules, err = needs.addTo(res.Bundle.Modules, entries); err != nil {
 		return nil, err

@@ -174,6 +174,10 @@ func ownerOf(file string) string {
 	return "package " + parts[0]
 }
 
+func (n needs) onlyDateParser() bool {
+	return len(n.features) == 1 && n.features[0].Name == webapi.DateParser
+}
+
 // imports returns the statements that load the features, from a directory that has webapi.Dir at dir.
 func (n needs) imports(dir string) string {
 	var b strings.Builder

@@ -5,6 +5,12 @@ import (
 	"strings"
 )
 
+// DateParser is the name of the feature that reads dates as V8 does.
+const DateParser = "date"
+
+// DateParserModule is the name of its module in a bundle.
+const DateParserModule = Dir + "/" + DateParser + ".js"
+
 var (
 	newDate = regexp.MustCompile(`\bnew (?:\w+\.)?Date\(`)
 	// numeric matches the outline of arguments that are no text: none, several, a product or difference, a sum

@@ -53,7 +53,7 @@ func (f Feature) Module() string { return f.Name + ".js" }
 
 // Matches reports whether code has one of the feature's patterns.
 func (f Feature) Matches(code string) bool {
-	if f.Name == "date" && convertsDateText(code) { // a pattern cannot follow nested brackets
+	if f.Name == DateParser && convertsDateText(code) { // a pattern cannot follow nested brackets
 		return true
 	}
 	return slices.ContainsFunc(f.patterns, func(p *regexp.Regexp) bool { return p.MatchString(code) })
