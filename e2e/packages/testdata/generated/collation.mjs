@@ -47,3 +47,11 @@ export const otherRules = {
     r.options(0.1, { caseFirst: ["upper"], ignorePunctuation: [true], usage: ["search"], sensitivity: ["none"] })],
   run,
 };
+
+const emoji = [..."🟢🟥⏰⌚🆕🅰🀄🃏⬆⤴🈵😀❤ b1'"];
+
+export const namesWithEmoji = {
+  count: 100,
+  input: (r) => [r.text(2, emoji), r.text(2, emoji)],
+  run: (a, b) => a.localeCompare(b),
+};
