@@ -39,17 +39,19 @@ export class Headers {
     }
   }
 
-  static [fromFields](fields: Fields): Headers {
+  // This is the constructor without its check of names, which the node has made.
+  static [fromFields](fields: Record<string, string> = {}): Headers {
+    if (Symbol.iterator in fields) return new Headers(fields)
     const headers = new Headers()
-    headers.#copy(fields)
+    for (const name of Object.keys(fields)) headers.#add(name.toLowerCase(), fields[name])
     return headers
   }
 
-  // #copy takes fields whose names are valid.
   #copy(fields: Fields): void {
-    for (const name of Object.keys(fields)) {
-      const value = fields[name]
-      this.#fields[name.toLowerCase()] = typeof value === 'string' ? normalised(value) : value
+    for (const key of Object.keys(fields)) {
+      const value = fields[key]
+      // After an empty value was appended, the text ends with a space.
+      this.#fields[key] = typeof value === 'string' ? normalised(value) : value
     }
   }
 
@@ -64,7 +66,10 @@ export class Headers {
   }
 
   append(name: string, value: string): void {
-    const key = nameOf(name)
+    this.#add(nameOf(name), value)
+  }
+
+  #add(key: string, value: string): void {
     const text = normalised(value)
     const fields = this.#fields
     if (fields[key] === undefined) fields[key] = text

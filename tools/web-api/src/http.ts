@@ -31,7 +31,10 @@ function setFetchOptions(request: Request, init: RequestInit, from: Request | un
   }
 }
 
+const usualMethods = ['GET', 'POST', 'PUT', 'PATCH', 'DELETE']
+
 function methodOf(method: string): string {
+  if (usualMethods.includes(method)) return method
   if (!token.test(method)) throw new TypeError(`"${method}" is no name of a method`)
   return /^(delete|get|head|options|post|put)$/i.test(method) ? method.toUpperCase() : method
 }
@@ -48,7 +51,7 @@ class Request extends Body {
       const { url, request, body } = options as Incoming
       super(body, request)
       this.url = url
-      this.method = request.method
+      this.method = methodOf(request.method)
       return
     }
     const init: RequestInit = options ?? {}

@@ -36,7 +36,7 @@ export default async () => {
   for (const change of changes()) {
     const request = { ...plain, ...change };
     const { statusCode, body } = await endpoint(request);
-    const got = statusCode === 200 ? body : statusCode;
+    const got = statusCode === 200 ? ccf.bufToStr(body) : statusCode;
     const want = byParser(request);
     if (got !== want) faults.push({ change, got, want });
   }

@@ -26,15 +26,36 @@ const cases = {
   foreign: [() => ({ status: 200, headers: new Map(), arrayBuffer: async () => ccf.strToBuf("ä") }), "", "ä"],
 };
 
-const textOf = (body) => (typeof body === "string" ? body : ccf.bufToStr(body));
+const textOf = (body) => (body instanceof ArrayBuffer ? ccf.bufToStr(body) : `a body of the type ${typeof body}`);
 
-function post(application, text) {
+function post(application, text, changes) {
   const body = { arrayBuffer: () => ccf.strToBuf(text) };
-  return handler(application)({ method: "POST", path: "/", query: "", headers: { a: "1" }, body });
+  return handler(application)({ method: "POST", path: "/", query: "", headers: { a: "1" }, body, ...changes });
+}
+
+// A function around the endpoint may change the request and the result, as in 0.3.0.
+async function wrapperFaults() {
+  const faults = [];
+  const describe = (r) => new Response(JSON.stringify([r.method, r.headers.get("a")]));
+  for (const [changes, want] of [
+    [{ method: "put" }, '["PUT","1"]'],
+    [{ headers: { a: 2 } }, '["POST","2"]'],
+    [{ headers: { a: "1", A: "2" } }, '["POST","1, 2"]'],
+    [{ headers: new Headers({ a: "2" }) }, '["POST","2"]'],
+    [{ headers: undefined }, '["POST",null]'],
+  ]) {
+    const got = await post(describe, "", changes).then(({ body }) => new Response(body).text(), String);
+    if (got !== want) faults.push({ changes, got, want });
+  }
+  const kept = new Response(ccf.strToBuf("a"));
+  const { body } = await post(() => kept.clone(), "");
+  new Uint8Array(body).fill(0);
+  if ((await kept.text()) !== "a") faults.push("the result shares its bytes with another response");
+  return faults;
 }
 
 export default async () => {
-  const faults = [];
+  const faults = await wrapperFaults();
   for (const [name, [application, sent, want]] of Object.entries(cases)) {
     const got = textOf((await post(application, sent)).body);
     if (got !== want) faults.push({ name, got, want });

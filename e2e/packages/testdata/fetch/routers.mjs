@@ -29,7 +29,7 @@ async function withRoutes(make, count) {
   const sub = new Hono();
   for (let i = 0; i < count; i++) sub.get(`/r${i}/:id`, say);
   app.route("/api", sub);
-  const get = async (path) => (await endpoint({ method: "GET", path, query: "" })).body;
+  const get = async (path) => ccf.bufToStr((await endpoint({ method: "GET", path, query: "" })).body);
   return { app, get };
 }
 

@@ -46,9 +46,7 @@ async function serve(application: Application, request: EndpointRequest): Promis
 
 // isUnhandled recognises a framework's default response to an exception.
 function isUnhandled({ statusCode, body }: Result): boolean {
-  if (statusCode !== 500) return false
-  const text = typeof body === 'string' ? body : new TextDecoder().decode(body)
-  return text === 'Internal Server Error'
+  return statusCode === 500 && new TextDecoder().decode(body) === 'Internal Server Error'
 }
 
 function notJSON(error: SyntaxError): EndpointResponse {

@@ -5,8 +5,6 @@
 const incoming = Symbol.for('synod.incoming')
 const toEndpoint = Symbol.for('synod.toEndpoint')
 
-declare const ccf: { strToBuf(text: string): ArrayBuffer }
-
 type Fields = Record<string, string | string[]>
 
 export type EndpointRequest = {
@@ -19,7 +17,7 @@ export type EndpointRequest = {
   body: { arrayBuffer(): ArrayBuffer }
 }
 
-export type Result = { statusCode: number; headers: Fields; body?: string | ArrayBuffer }
+export type Result = { statusCode: number; headers: Fields; body?: ArrayBuffer }
 
 type RequestClass = typeof Request & { [incoming]?: new (mark: symbol, parts: object) => Request }
 
@@ -33,14 +31,7 @@ export function toWeb(url: string, request: EndpointRequest, bytes: ArrayBuffer 
 
 // resultAtOnce returns nothing if the response needs resultOf.
 export function resultAtOnce(response: Response & { [toEndpoint]?(status: number): Result | undefined }) {
-  const result = response[toEndpoint]?.(response.status)
-  if (!result) return undefined
-  const { body, headers } = result
-  const size = typeof body === 'string' ? body.length : body?.byteLength
-  // The node chooses a missing content type by the kind of the body.
-  if (size === 0) result.body = undefined
-  else if (typeof body === 'string' && !headers['content-type']) result.body = ccf.strToBuf(body)
-  return result
+  return response[toEndpoint]?.(response.status)
 }
 
 export async function resultOf(response: Response): Promise<Result> {

@@ -3,7 +3,7 @@ import '../url'
 import { Blob, contentOf, FormData } from '../blob'
 import { type Fields, fromFields, Headers, toFields } from '../headers'
 import { type Bytes, copyOf, isBinary } from './bytes'
-import { bytesOf, Content, contentOfStream, type Data, type Stream } from './content'
+import { bufferOf, Content, contentOfStream, type Data, type Stream } from './content'
 import { encodeForm, parseForm } from './form'
 import { mimeTypeOf } from './mime'
 import { decode } from './utf8'
@@ -11,7 +11,7 @@ import { decode } from './utf8'
 // Most requests never look at a Headers or a stream. Until one does, a body keeps only what these are made from.
 //
 // A string is the content type of a message without other headers. An object is the request of an endpoint.
-export type LazyHeaders = Headers | string | { headers: Fields }
+export type LazyHeaders = Headers | string | { method: string; headers?: Record<string, string> }
 export type LazyContent = Content | Data | null
 
 export const plainText = 'text/plain;charset=UTF-8'
@@ -54,7 +54,7 @@ export class Body {
     get() {
       const lazy = this.#headers
       if (typeof lazy === 'string') this.#headers = Headers[fromFields]({ 'content-type': lazy })
-      else if ('headers' in lazy) this.#headers = Headers[fromFields](lazy.headers)
+      else if ('method' in lazy) this.#headers = Headers[fromFields](lazy.headers)
       return this.#headers
     },
     set(headers: Headers) {
@@ -103,15 +103,17 @@ export class Body {
   }
 
   // This reads the message as the result of an endpoint. It returns nothing if that needs the public methods.
-  [toEndpoint](statusCode: number): { statusCode: number; headers: Fields; body: Data } | undefined {
+  [toEndpoint](statusCode: number): { statusCode: number; headers: Fields; body?: ArrayBuffer } | undefined {
     if (this.arrayBuffer !== Body.prototype.arrayBuffer) return undefined
     if (typeof this.#lazyContent !== 'string' && this.#content?.isStream) return undefined
     const headers = typeof this.#headers === 'string' ? { 'content-type': this.#headers } : this.headers[toFields]?.()
-    return headers && { statusCode, headers, body: this.#take() as Data }
+    if (!headers) return undefined
+    const body = bufferOf(this.#take() as Data)
+    return { statusCode, headers, body: body.byteLength > 0 ? body : undefined }
   }
 
   async bytes(): Promise<Bytes> {
-    return bytesOf(await this.#take())
+    return new Uint8Array(bufferOf(await this.#take()))
   }
 
   async arrayBuffer(): Promise<ArrayBuffer> {

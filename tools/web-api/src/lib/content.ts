@@ -2,7 +2,6 @@
 import '../streams'
 import { concat, copyOf } from './bytes'
 import { lazy } from './lazy'
-import { encode } from './utf8'
 
 // Data is well-formed text, or a buffer that nobody changes.
 export type Data = string | ArrayBuffer
@@ -10,7 +9,8 @@ export type Data = string | ArrayBuffer
 // The standard gives scripts no way to ask whether a stream was read. _disturbed is of web-streams-polyfill.
 export type Stream = ReadableStream<Uint8Array> & { _disturbed?: boolean }
 
-export const bytesOf = (data: Data) => (typeof data === 'string' ? encode(data) : copyOf(data))
+// bufferOf returns a copy, which its receiver may change.
+export const bufferOf = (data: Data): ArrayBuffer => (typeof data === 'string' ? ccf.strToBuf(data) : data.slice(0))
 
 // Middleware copies a response with new Response(r.body, r). This map leads from r.body back to the content.
 export const contentOfStream = new WeakMap<object, Content>()
@@ -70,7 +70,7 @@ export class Content {
 }
 
 function streamOf(data: Data): Stream {
-  const bytes = bytesOf(data)
+  const bytes = new Uint8Array(bufferOf(data))
   return new ReadableStream({
     start(controller) {
       if (bytes.length > 0) controller.enqueue(bytes)

@@ -1,12 +1,7 @@
-// UTF-8 for bodies. The engine converts much faster than TextEncoder and TextDecoder, but agrees with them only
-// on well-formed input.
+// UTF-8 for bodies. The engine converts much faster than TextDecoder, but agrees with it only on well-formed input.
 import '../text'
-import type { Bytes } from './bytes'
 
 const withoutMark = (text: string): string => (text[0] === '\ufeff' ? text.slice(1) : text)
-
-// encode takes well-formed text.
-export const encode = (text: string): Bytes => new Uint8Array(ccf.strToBuf(text))
 
 // decode returns what TextDecoder returns for a buffer, or for the encoding of well-formed text.
 export function decode(data: ArrayBuffer | string): string {
