@@ -41,9 +41,12 @@ func TestHono(t *testing.T) {
 	if said, err := deploy("get /{name} no_auth", "post /notes no_auth"); err == nil || !strings.Contains(said, `the route GET /secret has no endpoint. Add "/secret"`) {
 		t.Errorf("without a route's endpoint: %v\n%s", err, said)
 	}
-	said, err := deploy("get /{name} no_auth", "post /notes no_auth", "get /secret user_cert", "put /old no_auth")
+	said, err := deploy("get /{name} no_auth", "post /notes no_auth", "get /secret user_cert", "put /old no_auth", "head /{any} no_auth")
 	if err != nil || !strings.Contains(said, "handle has no route for PUT /old") {
 		t.Fatalf("deploy: %v\n%s", err, said)
+	}
+	if !strings.Contains(said, "GET /secret with the policies of HEAD /{any}") || strings.Count(said, "policies of HEAD") != 1 {
+		t.Errorf("want one warning of HEAD /secret, got %s", said)
 	}
 
 	wrote := s.call(t, "POST", "/app/notes", `{"text":"ä"}`)

@@ -3,6 +3,7 @@ package unittest
 import (
 	"encoding/json"
 	"fmt"
+	"maps"
 	"regexp"
 	"slices"
 	"strings"
@@ -84,7 +85,26 @@ func (x export) check(module, function string, own []declared, all js.BundleMeta
 			}
 		}
 	}
-	return faults, warnings
+	return faults, append(warnings, headWarnings(own, all, listed)...)
+}
+
+// headWarnings finds the GET endpoints that a HEAD request reaches through the template of another path.
+// Hono runs the GET route for it, and the response has that route's status and headers.
+func headWarnings(own []declared, all js.BundleMetadata, listed map[string]bool) (warnings []string) {
+	for _, head := range own {
+		if head.method != "HEAD" {
+			continue
+		}
+		pattern := strings.ReplaceAll(regexp.QuoteMeta(shape(head.path)), `\{\}`, "[^/]+")
+		covered := regexp.MustCompile("^" + pattern + "$")
+		for _, path := range slices.Sorted(maps.Keys(all.Endpoints)) {
+			if covered.MatchString(path) && listed["GET "+shape(path)] && !listed["HEAD "+shape(path)] {
+				warnings = append(warnings, fmt.Sprintf(
+					"app.json: HEAD %[1]s can run the route GET %[1]s with the policies of HEAD %[2]s. Add an endpoint for HEAD %[1]s", path, head.path))
+			}
+		}
+	}
+	return warnings
 }
 
 func entryFor(method, path, module, function string) string {
