@@ -100,6 +100,13 @@ func Load(ctx context.Context, b *bundle.Bundle) (warnings []string, err error) 
 			wrong, unused := got.Exports[name].check(module, name, byModule[module][name], metadata)
 			faults, warnings = append(faults, wrong...), append(warnings, unused...)
 		}
+		if got.hasFreshFramework(byModule[module]) {
+			slow, err := s.effectWarnings(engine, module)
+			if err != nil {
+				return nil, err
+			}
+			warnings = append(warnings, slow...)
+		}
 	}
 	if len(faults) > 0 {
 		return warnings, &bundle.Error{Faults: faults}
