@@ -55,3 +55,16 @@ function isPlain(value: unknown): value is Record<string, unknown> {
   const prototype = Object.getPrototypeOf(value)
   return prototype === Object.prototype || prototype === null
 }
+
+/**
+ * Refuses further arguments, such as the options of Deno KV or the parts of a key, which would be
+ * ignored. Those of an array's method pass, so that `keys.map(table.get)` works.
+ */
+export function unary<Argument, Result>(method: (argument: Argument) => Result): (argument?: Argument) => Result {
+  return (argument, second?: unknown, third?: unknown) => {
+    if (second !== undefined && !Array.isArray(third)) {
+      throw new TypeError('This method takes one argument: a row, a whole key such as [a, b], or all options.')
+    }
+    return method(argument as Argument)
+  }
+}

@@ -1,5 +1,6 @@
 // Indexes. An entry's key is the tuple, SEPARATOR and the row's key. Its value is the row's key.
 import type { Index } from 'synod:db'
+import { unary } from './checks'
 import type { Definition, View } from './definition'
 import { envelopeOf, type IndexShare, type Shares, sameShare, unpackRow, versionOf } from './envelope'
 import { Conflict, foreignWrite } from './errors'
@@ -32,11 +33,11 @@ export function openIndex(table: Definition, view: View): Index<unknown> {
     get ready() {
       return isReady(table, view)
     },
-    list: options => read(queryOf(indexKeys, options)),
-    get(key) {
+    list: unary(options => read(queryOf(indexKeys, options))),
+    get: unary(key => {
       if (!view.unique) throw new TypeError(`${view.id} is not unique, so it has no get. Use list with a prefix.`)
       return read({ ...spanOfTuple(encodeTuple(key)), limit: 1 }).items[0]
-    },
+    }),
     duplicates() {
       if (indexToSearch(table, loadState(table)) !== view) return []
       const { groups } = searchDuplicates(table, view)

@@ -1,5 +1,5 @@
 // The options of list, and cursors.
-import type { ListOptions, Page } from 'synod:db'
+import type { Key, ListOptions, Page } from 'synod:db'
 import { checkOptions, checkType, kindOf } from './checks'
 import { Invalid } from './errors'
 import type { Layout } from './keys'
@@ -27,10 +27,8 @@ export function queryOf(layout: Layout, options: ListOptions = {}): Query {
   }
   const start = prefix === undefined ? '' : layout.encode(prefix)
   const query = { from: start, to: start + LAST, reverse, limit }
-  const lower = from === undefined ? query.from : layout.encode(from)
-  const upper = to === undefined ? query.to : layout.encode(to)
-  if (lower > query.from) query.from = lower
-  if (upper < query.to) query.to = upper
+  if (from !== undefined) query.from = boundOf(layout, start, from)
+  if (to !== undefined) query.to = boundOf(layout, start, to)
   if (after === undefined || after === null || after === '') return query
 
   const position = positionOf(after)
@@ -39,6 +37,15 @@ export function queryOf(layout: Layout, options: ListOptions = {}): Query {
   }
   skipPast(query, layout, position)
   return query
+}
+
+/** A bound without the prefix would select all of its rows or none, and a job might then delete them all. */
+function boundOf(layout: Layout, prefix: Hex, bound: Key): Hex {
+  const encoded = layout.encode(bound)
+  if (encoded < prefix || encoded >= prefix + LAST) {
+    throw new Invalid('"from" and "to" must begin with the prefix, as in { prefix: [a], to: [a, b] }.')
+  }
+  return encoded
 }
 
 export function skipPast(span: Span, layout: Layout, position: Hex): void {

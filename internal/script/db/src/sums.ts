@@ -1,5 +1,6 @@
 // Sums. A shard's key is the group, SEPARATOR and one byte. Its value is two doubles: the sum and the count.
 import type { KeyPart, Page, Sum, Total } from 'synod:db'
+import { unary } from './checks'
 import type { Definition, View } from './definition'
 import type { SumShare } from './envelope'
 import { Invalid } from './errors'
@@ -23,17 +24,17 @@ export function openSum(table: Definition, view: View): Sum {
     get ready() {
       return isReady(table, view)
     },
-    list(options) {
+    list: unary(options => {
       const query = queryOf(groupKeys, options)
       requireReady(table, view)
       return listGroups(map, query)
-    },
-    get(group) {
+    }),
+    get: unary(group => {
       const span = spanOfTuple(encodeTuple(group))
       requireReady(table, view)
       const shards = readSpan(map, span, SHARDS)
       return addUp(shards, 0, shards.length)
-    },
+    }),
   }
 }
 

@@ -1,4 +1,5 @@
 import type { Change, Key, PastState, Table } from 'synod:db'
+import { unary } from './checks'
 import { Declared } from './declared'
 import { type Definition, define, INDEX, type Options, SUM, type View } from './definition'
 import { envelopeOf } from './envelope'
@@ -35,15 +36,15 @@ export function table(name: string, options: Options): Table<unknown, unknown, s
     get size() {
       return rows.size
     },
-    get: key => getRow(definition, rows, encode(key)),
-    has: key => rows.has(encode(key)),
-    list: options => readPage(rows, queryOf(layout, options), entry => readRow(definition, entry[0], entry[1])),
-    insert: row => writeRow(definition, row, 'insert'),
-    put: row => writeRow(definition, row, 'put'),
-    delete: key => deleteRow(definition, layout.encode(key)),
+    get: unary((key: Key) => getRow(definition, rows, encode(key))),
+    has: unary((key: Key) => rows.has(encode(key))),
+    list: unary(options => readPage(rows, queryOf(layout, options), entry => readRow(definition, entry[0], entry[1]))),
+    insert: unary(row => writeRow(definition, row, 'insert')),
+    put: unary(row => writeRow(definition, row, 'put')),
+    delete: unary((key: Key) => deleteRow(definition, layout.encode(key))),
     changes: change => changesOf(definition, change),
     at: state => ({ get: key => getRow(definition, state.kv[name], encode(key)) }),
-    writtenAt: key => lastWrite(rows, encode(key)),
+    writtenAt: unary((key: Key) => lastWrite(rows, encode(key))),
     maintain: () => ({ more: maintain(definition) }),
   }
 }

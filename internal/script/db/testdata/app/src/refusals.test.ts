@@ -88,3 +88,22 @@ test('no name is special', () => {
     expect(odd.delete(name)).toBe(true)
   }
 })
+
+test('a bound outside the prefix is refused', () => {
+  t.insert({ id: ['a', 1], mail: 'a', n: 1 })
+  expect(t.list({ prefix: ['a'], from: ['a'], to: ['a', 2] }).items).toHaveLength(1)
+  for (const bound of [[2], [], ['a\0'], ['b', 2]]) {
+    expect(() => t.list({ prefix: ['a'], to: bound })).toThrow(Invalid)
+    expect(() => t.list({ prefix: ['a'], from: bound })).toThrow(Invalid)
+  }
+})
+
+test('a second argument is refused, except from the method of an array', () => {
+  const { mail } = t.by
+  const { total } = t.sums
+  for (const method of [t.get, t.has, t.delete, t.list, t.put, t.insert, mail.get, mail.list, total.get, total.list]) {
+    expect(() => Reflect.apply(method, t, [{}, { limit: 1 }])).toThrow('takes one argument')
+  }
+  t.insert({ id: 2, mail: 'a', n: 1 })
+  expect([1, 2].map(t.has)).toEqual([false, true])
+})

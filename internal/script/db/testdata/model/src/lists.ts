@@ -27,11 +27,11 @@ export function same(what: string, got: unknown, want: unknown): void {
   }
 }
 
-export const randomBounds = () => ({
-  prefix: sometimes(randomTuple()),
-  from: sometimes(randomTuple()),
-  to: sometimes(randomTuple()),
-})
+export function randomBounds() {
+  const prefix = sometimes(randomTuple())
+  const bound = () => sometimes([...(prefix ?? []), ...randomTuple()])
+  return { prefix, from: bound(), to: bound() }
+}
 
 /** Reads all pages, with a random size and direction. Entries with equal keys must be in order already. */
 export function checkPages(
