@@ -16,6 +16,7 @@ import (
 	"synod/internal/cli/command"
 	"synod/internal/cli/propose"
 	"synod/internal/script/bundle"
+	"synod/internal/script/db"
 )
 
 func newAppRollback(env *command.Env) *cobra.Command {
@@ -87,9 +88,19 @@ proposal submit.`,
 		if err := loadModules(cmd.Context(), env.Stderr, text); err != nil { // the way back must stay open
 			fmt.Fprintf(env.Stderr, "warning: %s\n", err)
 		}
+		warnOfNewerRows(env, past[len(past)-1])
 		return deploy(cmd, n, p, off, *as, text, "rolled back to the application of "+chosen.TxID.String())
 	}
 	return c
+}
+
+// warnOfNewerRows can only name the risk, because the versions of rows are private.
+func warnOfNewerRows(env *command.Env, present *deployment) {
+	for name := range present.app.Modules {
+		if strings.TrimPrefix(name, "/") == db.Module {
+			command.Warn(env, "the present application uses synod:db. If the earlier one has a lower version of a table, or no synod:db, it may not read the rows: then deploy a corrected application instead")
+		}
+	}
 }
 
 var digestPrefix = regexp.MustCompile(`^[0-9a-fA-F]{4,64}$`)
