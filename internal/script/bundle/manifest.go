@@ -108,9 +108,14 @@ func parseManifest(b []byte, file string, fs *faults) []endpoint {
 func unknownKeys(b []byte, file string) (warnings []string) {
 	unknown, _ := textfile.CheckKeys(b, new(manifestKeys)) // parseManifest reports the error
 	for _, key := range unknown {
-		if !strings.HasPrefix(key.Key, "x-") && !strings.HasPrefix(key.Key, "$") {
-			warnings = append(warnings, Fault{File: file, Line: key.Line, Column: key.Column, Text: key.Message}.String())
+		text := key.Message
+		switch {
+		case strings.HasPrefix(key.Key, "x-synod-"):
+			text = fmt.Sprintf(`%q has no effect here: move it into the endpoint's "openapi" object`, key.Key)
+		case strings.HasPrefix(key.Key, "x-"), strings.HasPrefix(key.Key, "$"):
+			continue
 		}
+		warnings = append(warnings, Fault{File: file, Line: key.Line, Column: key.Column, Text: text}.String())
 	}
 	return warnings
 }
