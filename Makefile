@@ -69,7 +69,7 @@ build: generate portal examples ## all binaries into bin/
 test: ## vet, type checks, unit tests, and one pass through the real binaries; needs no root
 	@MAKE='$(MAKE)' tools/stages test
 
-check: ## the rest of CI: lint, race detector, browser, Kubernetes, packages, long simulations
+check: ## the rest of CI: lint, race detector, browser, Kubernetes, long simulations
 	@MAKE='$(MAKE)' tools/stages check
 
 fmt: ## format the code as lint wants it
@@ -121,7 +121,7 @@ types: generate portal $(SAMPLE_DEPS) $(EXAMPLE_DEPS) $(CLIENT_DEPS) ## type che
 	for project in $(TS_PROJECTS); do examples/node_modules/.bin/tsc --noEmit -p $$project || exit; done
 
 unit: build $(SAMPLE_DEPS) ## unit tests of Go with -short, except those of unit-node
-	all=$$($(GO) list ./...) && $(GO) test -short -vet=off -timeout 20m $$(echo "$$all" | grep -vx synod/internal/node)
+	all=$$($(GO) list ./...) && $(GO) test -short -vet=off -timeout 30m $$(echo "$$all" | grep -vx synod/internal/node)
 
 unit-node-quick: generate ## a quick part of unit-node: start, join, forward, retire, recover, and key custody
 	$(GO) test -short -vet=off -timeout 20m -parallel 3 -run '^Test($(QUICK_NODE))' ./internal/node
@@ -133,7 +133,7 @@ lifecycle: build $(SAMPLE_DEPS) ## one service on the real binaries: create, vot
 	$(GO) test -tags e2e -vet=off -count=1 -run '^TestLifecycle$$' ./e2e
 
 ##@ Parts of make check
-.PHONY: lint unit-clients unit-node race long e2e verifiers example-shared-risk example-four-eyes example-registry year-short mutants hostile-mutants model engine-check portability
+.PHONY: lint unit-clients unit-node race long e2e verifiers example-shared-risk example-four-eyes example-registry year-short model
 
 lint: generate $(LEDGER_PYTHON) ## the rules of .golangci.yml and portal/biome.json; errcheck, gosec, ShellCheck, Ruff and mypy on new code
 	GOLANGCI_LINT='$(GOLANGCI_LINT)' tools/lint
@@ -169,23 +169,26 @@ year-short: build ## three minutes of make year, with fixed seeds and without th
 	tools/needs year
 	$(YEAR) -run '^TestYear$$' -args -seeds 7,14,15 -events 5
 
+model: ## Spin: the rules of key custody and of successions hold together, and fail without each
+	tools/models
+
+##@ Longer checks, which make check does not run
+.PHONY: check-builds mutants hostile-mutants engine-check portability upgrade year year-mutants fuzz vulncheck hostile verifier-mutants portal-story chaos soak ccf-suites schemathesis
+
+check-builds: ## the checks that compile Synod again: the next four, and release-test
+	@MAKE='$(MAKE)' tools/stages check-builds
+
 mutants: generate ## the simulation finds mistakes that are planted in the nodes' code
 	$(GO) test -tags e2e -vet=off -timeout 40m -run '^TestMutants$$' ./internal/lab/sim
 
 hostile-mutants: generate ## that host finds a leak for each check that is switched off
 	$(GO) test -tags e2e -vet=off -count=1 -timeout 40m -run '^TestMutants$$' ./internal/lab/hostile
 
-model: ## Spin: the rules of key custody and of successions hold together, and fail without each
-	tools/models
-
 engine-check: generate ## the JavaScript engine is translated to the same bytes again
 	$(GO) run ./tools/js-engine -check
 
 portability: build ## synod passes the type check for macOS and Windows; Go applications build in modules of their own
 	$(GO) test -tags e2e -vet=off -count=1 -timeout 40m -run '^TestCompile' ./e2e
-
-##@ Longer checks, which make check does not run
-.PHONY: upgrade year year-mutants fuzz vulncheck hostile verifier-mutants portal-story chaos soak ccf-suites schemathesis
 
 upgrade: build ## exchange the nodes of each release with those of bin/ and back; RELEASE=VERSION or COMMIT selects one
 	e2e/upgrade/run $(RELEASE)

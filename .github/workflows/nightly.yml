@@ -30,3 +30,19 @@ jobs:
         with:
           name: fuzz-inputs
           path: "**/testdata/fuzz/"
+
+  builds:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 180
+    # The tests of packages install them as root, and start containers.
+    container:
+      image: buildpack-deps:bookworm
+      options: --privileged --init
+    steps:
+      - uses: actions/checkout@v4
+        with:
+          fetch-depth: 0 # the tests of releases read the history
+          persist-credentials: false
+      - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
+      - uses: ./.github/actions/setup
+      - run: make check-builds
