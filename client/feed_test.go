@@ -33,11 +33,11 @@ func TestOnlyAStrictFollowerGivesUp(t *testing.T) {
 			node := s.only("http/1.1", func(w http.ResponseWriter, _ *http.Request) {
 				if connections.Add(1) > endsMax {
 					w.Header().Set("content-type", events)
-					io.WriteString(w, "id: 2.2\ndata: {}\n\n")
+					_, _ = io.WriteString(w, "id: 2.2\ndata: {}\n\n")
 					return
 				}
 				w.Header().Set("content-type", c.contentType)
-				io.WriteString(w, c.body)
+				_, _ = io.WriteString(w, c.body)
 			})
 			feed := Feed{Path: "/app/events", Strict: c.strict}
 			err := s.dial(node.URL).Follow(t.Context(), feed, func(Event) error { return io.EOF })

@@ -136,7 +136,7 @@ func TestTransactionFindsEachOfManyMaps(t *testing.T) {
 // conflicts must agree with look-ups by hash, which do not use the tree.
 func TestSkippingDeletedRunsLosesNoKey(t *testing.T) {
 	const n = 8000
-	rnd := rand.New(rand.NewPCG(5, 6))
+	rnd := rand.New(rand.NewPCG(5, 6)) //nolint:gosec // a fixed seed repeats the test
 	s := New()
 	commitRun(t, s, 0, n, true)
 	open := []*Tx{s.Begin(), s.Begin(), s.Begin()}
