@@ -69,9 +69,12 @@ func (t *translated) NewStringLen(ctx, ptr, n int32) value { return t.m.XJS_NewS
 func (t *translated) ToCStringLen(ctx, outLen int32, v value) int32 {
 	return t.m.XJS_ToCStringLen2(ctx, outLen, v, 0)
 }
-func (t *translated) FreeCString(ctx, ptr int32)           { t.m.XJS_FreeCString(ctx, ptr) }
-func (t *translated) NewAtomLen(ctx, ptr, n int32) int32   { return t.m.XJS_NewAtomLen(ctx, ptr, n) }
-func (t *translated) NewArrayFrom(ctx, n, ptr int32) value { return t.m.XJS_NewArrayFrom(ctx, n, ptr) }
+func (t *translated) FreeCString(ctx, ptr int32)         { t.m.XJS_FreeCString(ctx, ptr) }
+func (t *translated) NewAtomLen(ctx, ptr, n int32) int32 { return t.m.XJS_NewAtomLen(ctx, ptr, n) }
+
+func (t *translated) NewArrayFrom(ctx, n, ptr int32) value {
+	return t.m.XJS_NewArrayFrom(ctx, n, ptr)
+}
 
 func (t *translated) NewArrayBufferCopy(ctx, ptr, n int32) value {
 	return t.m.XJS_NewArrayBufferCopy(ctx, ptr, n)
