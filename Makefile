@@ -33,7 +33,8 @@ URL           ?=
 SAMPLE_DEPS    = examples/logging-ts/node_modules/.package-lock.json
 EXAMPLE_DEPS   = examples/node_modules/.package-lock.json
 # go test starts packages in the order of its arguments. If the longest began last, it would end alone.
-E2E_FIRST      = ./e2e/portal ./e2e/managed ./e2e/examples ./e2e/verifiers
+E2E_FIRST      = ./e2e/portal ./e2e/managed ./e2e/examples
+LONG_E2E       = ^Test(EveryVerifierAgainst|ExamplesLead|Consortium|StolenLaptop|TwoMembers|PagesTell|NoMeansNo|Browser(Replaces|Verifies|Tells|Follows|Outlasts))
 TS_PROJECTS    = examples/*/tsconfig.json examples/*/web/tsconfig.json tools/web-api internal/script/db \
                  internal/script/bundle/fetch internal/script/scaffold/templates internal/lab/bench/register
 STORIES       ?= .
@@ -51,7 +52,7 @@ UNWATCHED      = synod/internal/script/js/engine modernc.org/sqlite/lib crypto/i
 RACE           = CGO_ENABLED=1 GORACE=atexit_sleep_ms=0 $(GO) test -race -short -vet=off -timeout 45m $(UNWATCHED:%='-gcflags=%=-dwarf=false -race=false')
 
 ##@ Every day
-.PHONY: help run sandbox build test check fmt tidy clean
+.PHONY: help run sandbox build test check check-long fmt tidy clean
 
 help: ## list the targets
 	@awk -F':.*## ' '/^##@ / { printf "%s%s\n", gap, substr($$0, 5); gap = "\n" } \
@@ -69,8 +70,11 @@ build: generate portal examples ## all binaries into bin/
 test: ## vet, type checks, unit tests, and one pass through the real binaries; needs no root
 	@MAKE='$(MAKE)' tools/stages test
 
-check: ## the rest of CI: lint, race detector, browser, Kubernetes, long simulations
+check: ## the rest of CI: lint, whole services, browser, Kubernetes
 	@MAKE='$(MAKE)' tools/stages check
+
+check-long: ## what is too slow for CI: all of the race detector and the browser, long simulations, packages, mutants
+	@MAKE='$(MAKE)' tools/stages check-long
 
 fmt: ## format the code as lint wants it
 	$(GOLANGCI_LINT) fmt
@@ -133,7 +137,7 @@ lifecycle: build $(SAMPLE_DEPS) ## one service on the real binaries: create, vot
 	$(GO) test -tags e2e -vet=off -count=1 -run '^TestLifecycle$$' ./e2e
 
 ##@ Parts of make check
-.PHONY: lint unit-clients unit-node race long e2e verifiers example-shared-risk example-four-eyes example-registry year-short model
+.PHONY: lint unit-clients unit-node race-short e2e e2e-short verifiers example-shared-risk example-four-eyes example-registry model
 
 lint: generate $(LEDGER_PYTHON) ## the rules of .golangci.yml and portal/biome.json; errcheck, gosec, ShellCheck, Ruff and mypy on new code
 	GOLANGCI_LINT='$(GOLANGCI_LINT)' tools/lint
@@ -144,17 +148,15 @@ unit-clients: clients ## type checks and unit tests of the TypeScript and Python
 	npm --prefix clients/typescript test
 	tools/python/client test
 
-unit-node: generate ## the tests of internal/node, which start whole services; make check runs them with the race detector
-	$(GO) test -short -vet=off -timeout 20m -parallel 3 ./internal/node
+unit-node: generate ## the tests of internal/node, which start whole services; make race runs them with the race detector
+	$(GO) test -short -vet=off -timeout 30m -parallel 3 ./internal/node
 
-race: build $(SAMPLE_DEPS) ## the packages with goroutines under the race detector (needs a C compiler)
-	tools/race env $(RACE)
+race-short: generate ## the packages on a request's path under the race detector (needs a C compiler)
+	$(RACE) ./internal/store/kv ./internal/node/frontend ./internal/node/httpd ./internal/script/jobs ./jsapp
 
-long: build $(SAMPLE_DEPS) ## in full, the tests that -short skips or shortens
-	tools/long
-
-e2e: needs build clients setup ledger-sdks $(SAMPLE_DEPS) $(EXAMPLE_DEPS) $(AZURE_DEPS) $(PACKAGES_DEPS) ## real binaries, judged by CCF's own Python package and Azure's SDKs
-	$(GO) test -tags e2e -vet=off -count=1 -timeout 45m -p 3 -skip '^TestCompile' $(E2E_FIRST) ./e2e/... ./internal/store/snapshot
+e2e-short: E2E_SKIP = |$(LONG_E2E)
+e2e e2e-short: needs build clients setup ledger-sdks $(SAMPLE_DEPS) $(EXAMPLE_DEPS) $(AZURE_DEPS) $(PACKAGES_DEPS) ## real binaries, judged by CCF's own Python package and Azure's SDKs; e2e-short leaves out the longest
+	$(GO) test -tags e2e -vet=off -count=1 -timeout 60m -p 3 -skip '^TestCompile$(E2E_SKIP)' $(E2E_FIRST) ./e2e/... ./internal/store/snapshot
 
 verifiers: needs build clients ## every verifier against every alteration of its input (part of e2e); VERIFIER_FLAGS='-seed N' repeats a run
 	$(GO) test -tags e2e -vet=off -count=1 -timeout 30m ./e2e/verifiers -args $(VERIFIER_FLAGS)
@@ -165,18 +167,24 @@ example-registry: EXAMPLE_TEST = TestRegistry
 example-shared-risk example-four-eyes example-registry: needs build setup $(EXAMPLE_DEPS) ## the end-to-end test of one example; SHOTS=DIR keeps screenshots
 	$(GO) test -tags e2e -count=1 -timeout 15m -v -run '^$(EXAMPLE_TEST)' ./e2e/examples
 
-year-short: build ## three minutes of make year, with fixed seeds and without the upgrade
-	tools/needs year
-	$(YEAR) -run '^TestYear$$' -args -seeds 7,14,15 -events 5
-
 model: ## Spin: the rules of key custody and of successions hold together, and fail without each
 	tools/models
 
-##@ Longer checks, which make check does not run
-.PHONY: check-builds mutants hostile-mutants engine-check portability upgrade year year-mutants fuzz vulncheck hostile verifier-mutants portal-story chaos soak ccf-suites schemathesis
+##@ Parts of make check-long
+.PHONY: e2e-rest race long year-short mutants hostile-mutants engine-check portability
 
-check-builds: ## the checks that compile Synod again: the next four, and release-test
-	@MAKE='$(MAKE)' tools/stages check-builds
+e2e-rest: needs build clients setup $(SAMPLE_DEPS) $(EXAMPLE_DEPS) ## the tests that e2e-short leaves out
+	$(GO) test -tags e2e -vet=off -count=1 -timeout 60m -run '$(LONG_E2E)' ./e2e/portal ./e2e/verifiers ./e2e/examples
+
+race: build $(SAMPLE_DEPS) ## the packages with goroutines under the race detector (needs a C compiler)
+	tools/race env $(RACE)
+
+long: build $(SAMPLE_DEPS) ## in full, the tests that -short skips or shortens
+	tools/long
+
+year-short: build ## three minutes of make year, with fixed seeds and without the upgrade
+	tools/needs year
+	$(YEAR) -run '^TestYear$$' -args -seeds 7,14,15 -events 5
 
 mutants: generate ## the simulation finds mistakes that are planted in the nodes' code
 	$(GO) test -tags e2e -vet=off -timeout 40m -run '^TestMutants$$' ./internal/lab/sim
@@ -189,6 +197,9 @@ engine-check: generate ## the JavaScript engine is translated to the same bytes 
 
 portability: build ## synod passes the type check for macOS and Windows; Go applications build in modules of their own
 	$(GO) test -tags e2e -vet=off -count=1 -timeout 40m -run '^TestCompile' ./e2e
+
+##@ Further checks
+.PHONY: upgrade year year-mutants fuzz vulncheck hostile verifier-mutants portal-story chaos soak ccf-suites schemathesis
 
 upgrade: build ## exchange the nodes of each release with those of bin/ and back; RELEASE=VERSION or COMMIT selects one
 	e2e/upgrade/run $(RELEASE)
@@ -247,7 +258,7 @@ linked: generate ## the table of what synod-node links: our lines, generated one
 	@GO='$(GO)' tools/linked
 
 ##@ Kubernetes
-.PHONY: kube images operator-test operator-rest kubernetes-short kubernetes kubernetes-shell
+.PHONY: kube images operator-test kubernetes-short kubernetes kubernetes-shell
 
 kube: ## build Kubernetes for these tests, once (about 16 minutes of CPU time)
 	operator/cluster/binaries build
@@ -258,9 +269,6 @@ images: build ## container images of the binaries in bin/, for tests
 
 operator-test: build ## unit tests of the Kubernetes operator; some need a built Kubernetes (make kube)
 	$(GO) -C operator test -vet=off ./...
-
-operator-rest: build ## those of them that make race does not run
-	cd operator && all=$$($(GO) list ./...) && raced=$$(../tools/concurrent) && $(GO) test -vet=off $$(echo "$$all" | grep -vxF "$$raced")
 
 kubernetes-short: images ## the first of these tests, where a built Kubernetes is at hand
 	@if operator/cluster/binaries check; then $(GO) -C operator test -tags e2e -vet=off -count=1 -timeout 10m -v -run '$(SHORT_TESTS)' ./e2e/...; fi

@@ -31,7 +31,7 @@ jobs:
           name: fuzz-inputs
           path: "**/testdata/fuzz/"
 
-  builds:
+  long:
     runs-on: ubuntu-24.04
     timeout-minutes: 180
     # The tests of packages install them as root, and start containers.
@@ -45,4 +45,4 @@ jobs:
           persist-credentials: false
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
       - uses: ./.github/actions/setup
-      - run: make check-builds
+      - run: make check-long
