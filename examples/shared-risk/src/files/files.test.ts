@@ -238,10 +238,18 @@ test('names ten faults at once', () => {
   expect(() => read(header + 'X,Mining,España,1\n'.repeat(50))).toThrow(/Line 2: .*Line 11: [^\n]*\nThe lines after/s)
 })
 
-test('limits', () => {
-  const many = (count: number) => header + 'X,Energy,España,1\n'.repeat(count)
+// Each large file has a test of its own, because a test has the time limit of one request.
+const many = (count: number) => header + 'X,Energy,España,1\n'.repeat(count)
+
+test('the largest number of rows is read', () => {
   expect(read(many(rowsMax)).rows).toHaveLength(rowsMax)
+})
+
+test('one more row is refused', () => {
   expect(() => read(many(rowsMax + 1))).toThrow('5000 rows at most')
+})
+
+test('too many lines or bytes are refused', () => {
   expect(() => read(header + '\n'.repeat(20_000))).toThrow('more than 20000 lines')
   expect(() => readExposures(rules, new ArrayBuffer(bytesMax + 1))).toThrow('512 KiB at most')
 })
