@@ -27,20 +27,10 @@ export const lost = handler(new Hono().post("/lost", (c) => { c.req.text().then(
 export const size = () => ({ body: ccf.kv.t.size });
 `
 
-func (s *service) hideExceptionDetails(t *testing.T) {
-	t.Helper()
-	proposal := filepath.Join(t.TempDir(), "options.json")
-	testkit.NoError(t, os.WriteFile(proposal, []byte(`{"actions":[{"name":"set_js_runtime_options","args":{"max_heap_bytes":104857600,
-		"max_stack_bytes":1048576,"max_execution_time_ms":20000,"log_exception_details":false,"return_exception_details":false}}]}`), 0o600))
-	if out, err := s.govern(t, "proposal", "create", proposal, "--vote"); err != nil {
-		t.Fatalf("%v\n%s", err, out)
-	}
-}
-
 func TestExceptionUnderHonoLeavesOnlyItsLine(t *testing.T) {
 	t.Parallel()
 	s := start(t)
-	s.hideExceptionDetails(t)
+	s.setOptions(t, false)
 	failing := []string{"plain", "framed", "printed", "silent", "lost"}
 	var endpoints []string
 	for _, name := range append([]string{"size"}, failing...) {

@@ -26,7 +26,24 @@ func start(t testing.TB) *service {
 	s := &service{Sandbox: harness.In(".").StartSandbox(t, "--members", "1", "--dir", t.TempDir(), "--address", "127.0.0.1:0")}
 	s.client = testkit.Must(client.Dial(s.URL, client.WithServiceCertificate(testkit.Must(os.ReadFile(s.ServiceCert))), client.WithTimeout(2*time.Minute)))
 	t.Cleanup(s.client.Close)
+	s.setOptions(t, true)
 	return s
+}
+
+// setOptions chooses whether exceptions have details, which a default node hides. It also raises the time
+// limit, which counts wall time: these tests compare values, and must not depend on the machine's load.
+func (s *service) setOptions(t testing.TB, details bool) {
+	t.Helper()
+	action := client.Action{Name: "set_js_runtime_options", Args: map[string]any{
+		"max_heap_bytes": 100 << 20, "max_stack_bytes": 1 << 20, "max_execution_time_ms": 60_000,
+		"log_exception_details": details, "return_exception_details": details,
+	}}
+	proposal := filepath.Join(t.TempDir(), "options.json")
+	testkit.NoError(t, os.WriteFile(proposal, testkit.Must(client.ProposalBody(action)), 0o600))
+	out, err := s.govern(t, "proposal", "create", proposal, "--vote")
+	if err != nil {
+		t.Fatalf("%v\n%s", err, out)
+	}
 }
 
 // application writes files into a directory that has the pinned packages.

@@ -28,7 +28,7 @@ func TestHonoWithData(t *testing.T) {
 	const manifest = `{"endpoints":{"/notes":{"post":{"js_module":"app.js","js_function":"handle","mode":"readwrite",
 		"authn_policies":["no_auth"],"openapi":{"x-synod-raw-query":true}}}}}`
 	s := start(t)
-	s.hideExceptionDetails(t) // for its longer time limit
+	s.setOptions(t, false) // for its longer time limit
 	for i, effect := range []string{"", "globalThis.started = Date.now();"} {
 		said, err := s.deploy(t, application(t, map[string]string{"app.json": manifest, "src/app.js": honoWithData + effect}))
 		warned := strings.Contains(said, "each request loads the framework again")

@@ -15,7 +15,7 @@ import (
 func TestFetchModule(t *testing.T) {
 	t.Parallel()
 	s := start(t)
-	s.hideExceptionDetails(t) // for its longer time limit
+	s.setOptions(t, false) // for its longer time limit
 	for _, file := range testkit.Must(filepath.Glob("testdata/fetch/*.mjs")) {
 		t.Run(filepath.Base(file), func(t *testing.T) {
 			source := string(testkit.Must(os.ReadFile(file)))
