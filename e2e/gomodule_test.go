@@ -68,7 +68,7 @@ func TestAppBuildsFromThePublishedModule(t *testing.T) {
 		}
 	}
 	proxy := filepath.Join(home, "proxy")
-	t.Log(in(clone).Run(t, "go", "-C", "tools/release", "run", "./cmd/gotag", "-proxy", proxy, "-path", module+".git"))
+	t.Log(harness.In(clone).Run(t, "go", "-C", "tools/release", "run", "./cmd/gotag", "-proxy", proxy, "-path", module+".git"))
 
 	// Other modules come from this machine's cache if it has them.
 	t.Setenv("GOMODCACHE", filepath.Join(home, "modules"))
