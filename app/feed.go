@@ -23,7 +23,8 @@ type Feed struct {
 	//
 	// The handler runs again before each call, and c is the Context of that run. So it has the
 	// caller's present data, and a transaction that reads the present state. An error ends the
-	// feed before this event. The caller gets the text of a *synod.Error as the reason.
+	// feed before this event. The caller gets the text of a *synod.Error as the reason, and a fixed
+	// text for any other error.
 	Event func(c *Context, s *State) (any, error)
 }
 
@@ -181,29 +182,34 @@ func (c *Caller) key() string {
 	return ""
 }
 
-// eventOf returns the event of one transaction, or nil.
-func (f Feed) eventOf(ctx context.Context, c *Context, s *State) (event any, err error) {
+// dataOf returns the JSON of one transaction's event, or nil.
+func (f Feed) dataOf(c *Context, s *State) ([]byte, error) {
 	if f.Event == nil {
-		return ChangeOf(s, f.Maps), nil
+		return MarshalJSON(ChangeOf(s, f.Maps))
 	}
-	if c.present == nil {
-		return f.Event(c, s)
+	event, err := f.Event(c, s)
+	if err != nil || event == nil {
+		return nil, err
+	}
+	return MarshalJSON(event)
+}
+
+// presentDataOf is dataOf with the Context of the present state, if the front end has one.
+func (f Feed) presentDataOf(ctx context.Context, c *Context, s *State) (data []byte, err error) {
+	if f.Event == nil || c.present == nil {
+		return f.dataOf(c, s)
 	}
 	err = c.present(ctx, func(now *Context) (err error) {
-		event, err = f.Event(now, s)
+		data, err = f.dataOf(now, s)
 		return err
 	})
-	return event, err
+	return data, err
 }
 
 // send sends the event of one transaction.
 func (f Feed) send(ctx context.Context, c *Context, s *State, send func([]byte) error) error {
-	told, err := f.eventOf(ctx, c, s)
-	if err != nil || told == nil {
-		return err
-	}
-	data, err := MarshalJSON(told)
-	if err != nil {
+	data, err := f.presentDataOf(ctx, c, s)
+	if err != nil || data == nil {
 		return err
 	}
 	return send(appendEvent(nil, s.ID(), data, s.ID().SeqNo))

@@ -2,10 +2,13 @@ package node_test
 
 import (
 	"cmp"
+	"errors"
+	"math"
 	"strings"
 	"testing"
 	"time"
 
+	"synod/app"
 	"synod/client"
 	"synod/internal/crypto/identity"
 	"synod/internal/lab/testkit"
@@ -20,6 +23,8 @@ export const upper = async (request, change) => (await own(request, change))?.to
 export const endless = () => { for (;;); };
 export const allow = () => ({});
 export function put(request) { ccf.kv.invoices.set(ccf.strToBuf("k"), request.body.arrayBuffer()); return {}; }`
+
+const eventFailed = "InternalError: The feed's event function has failed. Resume when the application is corrected."
 
 // deployBankFeed deploys bankEvents with an event function, or with none for "".
 func (s *service) deployBankFeed(event string, more ...client.Action) {
@@ -105,10 +110,9 @@ func TestNoBankGetsAnotherBanksEvent(t *testing.T) {
 	last := s.wantNext(north, `"WEST 1"`)
 
 	// A failure tells nothing, and loses nothing.
-	const failed = "InternalError: The feed's event function has failed. Resume when the application is corrected."
 	s.deployBankFeed("broken")
 	put("west 2")
-	last = cmp.Or(s.wantNext(north, failed), last)
+	last = cmp.Or(s.wantNext(north, eventFailed), last)
 	log := s.nodes[0].said.String()
 	if !strings.Contains(log, "RangeError") || !strings.Contains(log, "main.js:3") || strings.Contains(log, "PRIVATE") {
 		t.Error("the log must have the exception's type and line, and not its message")
@@ -117,5 +121,32 @@ func TestNoBankGetsAnotherBanksEvent(t *testing.T) {
 	s.wantNext(s.follow(s.user, "/app/feed?since="+last), `"west 2"`)
 
 	s.deployBankFeed("endless", limit(1000))
-	s.wantNext(s.follow(s.user, "/app/feed?since="+last), failed)
+	s.wantNext(s.follow(s.user, "/app/feed?since="+last), eventFailed)
+}
+
+// Without that last line, synod app forward would take the end for a lost connection, and try for ever.
+func TestFeedInGoSaysThatItsEventHasFailed(t *testing.T) {
+	t.Parallel()
+	a := app.New("failing events")
+	a.Post("/put", func(c *app.Context) error {
+		c.Tx().Put("invoices", []byte("k"), c.Request.Body)
+		return nil
+	})
+	events := map[string]func(*app.Context, *app.State) (any, error){
+		"/error":   func(*app.Context, *app.State) (any, error) { return nil, errors.New("PRIVATE") },
+		"/no-json": func(*app.Context, *app.State) (any, error) { return math.NaN(), nil },
+	}
+	for path, event := range events {
+		a.Get(path, app.ChangeFeed(app.Feed{Maps: []string{"invoices"}, Event: event}), app.UserCert).Historical()
+	}
+	s := start(t, a)
+	s.open()
+	s.request(s.nodes[0], "POST", "/app/put", "north 1")
+	for path := range events {
+		s.wantNext(s.follow(s.user, "/app"+path+"?since=start"), eventFailed)
+	}
+	log := s.nodes[0].said.String()
+	if !strings.Contains(log, "GET /app/error has failed") || strings.Contains(log, "PRIVATE") {
+		t.Error("the log must name the feed, and not quote the error")
+	}
 }

@@ -5,6 +5,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"log/slog"
 	"net/http"
 	"slices"
@@ -35,6 +36,7 @@ type guard struct {
 	since  synod.TxID // the state of that run included this transaction
 	epoch  uint64     // of the state that last allowed the stream
 	ended  error      // why the stream ends, for the caller
+	failed error      // of an event, if the caller must not see it; the stream returns it
 }
 
 // guardFeed makes a stream check the permission of its caller.
@@ -69,7 +71,8 @@ func (x *execution) guardFeed(c *app.Context, tx *kv.Tx) {
 		if g.ended == nil || c.FeedMaps() == nil {
 			return err
 		}
-		return send([]byte(": this feed ends: " + strings.ReplaceAll(reasonOf(g.ended), "\n", " ") + "\n\n"))
+		err = send([]byte(": this feed ends: " + strings.ReplaceAll(reasonOf(g.ended), "\n", " ") + "\n\n"))
+		return cmp.Or(g.failed, err)
 	}
 }
 
@@ -120,10 +123,24 @@ func (g *guard) present(ctx context.Context, use func(*app.Context) error) error
 		defer g.x.freeSlot()
 		return g.ask(ctx, false, func(c *app.Context) { failed = use(c) })
 	})
-	if shown, ok := errors.AsType[*synod.Error](failed); ok {
+	shown, isShown := errors.AsType[*synod.Error](failed)
+	switch {
+	case isShown:
 		g.ended = shown
+	case failed != nil && ctx.Err() == nil:
+		g.endWithoutDetails(ctx, failed)
 	}
 	return cmp.Or(g.ended, failed)
+}
+
+// endWithoutDetails ends a feed after an error whose text can quote another caller's row. Without any
+// reason, a follower would take the end for a lost connection, and never report it.
+func (g *guard) endWithoutDetails(ctx context.Context, failed error) {
+	g.failed = failed
+	g.ended = synod.Errorf(500, synod.CodeInternalError, "The feed's event function has failed. Resume when the application is corrected.")
+	e := g.caller.Endpoint
+	line := fmt.Sprintf("The event function of %s %s%s has failed", e.Method, g.x.mount.Prefix, e.Path)
+	g.x.server.cfg.Logger.LogAttrs(ctx, slog.LevelInfo, line, slog.String("tag", "app"))
 }
 
 // checkAccess returns nil if the caller may get the next part of the stream, and otherwise the reason.
