@@ -55,6 +55,7 @@ func TestBackupsInABucket(t *testing.T) {
 		})
 	}
 
+	t.Run("a longer retention does not hide a file from an earlier time", s3.retentionKeepsFilesInSight)
 	step("a retained backup stays", func(_ *testing.T, s *shell) {
 		for _, where := range []string{"bank", locked} {
 			s.refused("backup delete --yes "+where+" "+name, "Object Lock until 20")

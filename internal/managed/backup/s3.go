@@ -154,15 +154,21 @@ func (s *s3Store) list(ctx context.Context, prefix string, recursive bool) ([]Ob
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel() // ends the lister if an error ends the loop
 	var found []Object
+	settled := false // the last of found is the version that the store reads
 	for o := range s.client.ListObjects(ctx, s.cfg.Bucket, options) {
 		if o.Err != nil {
 			return nil, o.Err
 		}
 		key := strings.TrimPrefix(o.Key, s.dir())
 		older := len(found) > 0 && found[len(found)-1].Key == key
-		if s.sees(o) && !older {
-			found = append(found, Object{Key: key, SizeBytes: o.Size, Stamp: stampOf(o)})
+		if older && settled || !s.sees(o) && !s.mayBeEarlier(o) {
+			continue
 		}
+		if older {
+			found = found[:len(found)-1]
+		}
+		found = append(found, Object{Key: key, SizeBytes: o.Size, Stamp: stampOf(o)})
+		settled = s.sees(o)
 	}
 	return found, ctx.Err() // the lister may end without an error when the context does
 }

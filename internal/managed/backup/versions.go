@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"net/url"
+	"path"
 	"strings"
 	"time"
 
@@ -78,18 +79,34 @@ func (s *s3Store) sees(version minio.ObjectInfo) bool {
 	return !version.IsDeleteMarker && (s.asOf.IsZero() || !version.LastModified.After(s.asOf))
 }
 
-// newestVersion returns the newest version of an object that the store sees. S3 lists versions newest first.
+// mayBeEarlier reports whether a version may have been written before the time that the bucket reports.
+// SeaweedFS sets that time anew when Lock extends the retention, which happens after the manifest is written.
+// So if the store sees no version of a shared file, it reads the oldest one. The manifest has its digest.
+func (s *s3Store) mayBeEarlier(version minio.ObjectInfo) bool {
+	key := strings.TrimPrefix(version.Key, s.dir())
+	sharedFile := strings.HasPrefix(key, sharedDir) && !strings.HasPrefix(key, claimDir) && path.Base(key) != unsharedName
+	return sharedFile && !version.IsDeleteMarker
+}
+
+// newestVersion returns the version in which the store reads an object. S3 lists versions newest first.
 func (s *s3Store) newestVersion(ctx context.Context, key string) (minio.ObjectInfo, error) {
+	var oldest minio.ObjectInfo
 	options := minio.ListObjectsOptions{Prefix: s.key(key), Recursive: true, WithVersions: true}
 	for version := range s.client.ListObjectsIter(ctx, s.cfg.Bucket, options) {
 		if version.Err != nil || (version.Key == s.key(key) && s.sees(version)) {
 			return version, version.Err
 		}
+		if version.Key == s.key(key) && s.mayBeEarlier(version) {
+			oldest = version
+		}
 	}
 	if err := ctx.Err(); err != nil {
 		return minio.ObjectInfo{}, err
 	}
-	return minio.ObjectInfo{}, minio.ErrorResponse{Code: minio.NoSuchKey}
+	if oldest.Key == "" {
+		return oldest, minio.ErrorResponse{Code: minio.NoSuchKey}
+	}
+	return oldest, nil
 }
 
 // versionID returns the version in which the store reads an object; "" for the current one.
