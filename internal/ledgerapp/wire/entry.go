@@ -64,8 +64,11 @@ const (
 type Entry struct {
 	CollectionID  string   `json:"collectionId"`
 	Contents      string   `json:"contents"`
-	Tags          []string `json:"tags,omitempty"` // only in lists; a receipt does not prove them
+	Tags          []string `json:"tags,omitempty"` // only in lists, and in proofs with Metadata
 	TransactionID string   `json:"transactionId"`
+	// Like Tags. Entries that a node of 0.3.0 wrote have neither.
+	Time   string `json:"time,omitempty"`
+	Writer string `json:"writer,omitempty"`
 }
 
 // Check returns a 400 error if a ledger refuses the entry, whatever it holds. The error does not quote the contents.

@@ -25,8 +25,9 @@ const (
 
 // Claim is an application claim: the data from which a receipt's claims digest is computed.
 type Claim struct {
-	Kind        string     `json:"kind"`
-	LedgerEntry EntryClaim `json:"ledgerEntry"`
+	Hidden      *HiddenClaim `json:"digest,omitempty"` // instead of LedgerEntry; a ledger never sends it
+	Kind        string       `json:"kind"`
+	LedgerEntry EntryClaim   `json:"ledgerEntry,omitzero"`
 }
 
 // EntryClaim is the claim that a transaction wrote these contents to this collection.
@@ -38,15 +39,23 @@ type EntryClaim struct {
 	SecretKey    []byte `json:"secretKey"`
 }
 
+// IsZero reports whether a claim has no entry.
+func (e EntryClaim) IsZero() bool {
+	return e.CollectionID == "" && e.Contents == "" && e.Protocol == "" && e.SecretKey == nil
+}
+
 // NewClaim returns the claim of an entry.
 func NewClaim(collection, contents string, secretKey []byte) Claim {
-	return Claim{claimKind, EntryClaim{CollectionID: collection, Contents: contents, Protocol: claimProtocol, SecretKey: secretKey}}
+	return Claim{Kind: claimKind, LedgerEntry: EntryClaim{CollectionID: collection, Contents: contents, Protocol: claimProtocol, SecretKey: secretKey}}
 }
 
 // Digest returns the claims digest of a transaction with only this claim (Azure's Python SDK:
 // azure/confidentialledger/receipt/_claims_digest_computation.py).
 func (c Claim) Digest() [32]byte {
-	e := c.LedgerEntry
+	return claimsDigest(c.LedgerEntry.Protocol, c.LedgerEntry.digest())
+}
+
+func (e EntryClaim) digest() [32]byte {
 	var both []byte
 	mac := hmac.New(sha256.New, e.SecretKey)
 	for _, text := range []string{e.CollectionID, e.Contents} {
@@ -54,8 +63,11 @@ func (c Claim) Digest() [32]byte {
 		mac.Write([]byte(text))
 		both = mac.Sum(both)
 	}
-	entry := sha256.Sum256(both)
-	claim := sha256.Sum256(append([]byte(e.Protocol), entry[:]...))
+	return sha256.Sum256(both)
+}
+
+func claimsDigest(protocol string, entry [32]byte) [32]byte {
+	claim := sha256.Sum256(append([]byte(protocol), entry[:]...))
 	return sha256.Sum256(append(binary.LittleEndian.AppendUint32(nil, 1), claim[:]...))
 }
 
@@ -63,12 +75,14 @@ func (c Claim) Digest() [32]byte {
 // claim if the transaction wrote no entry.
 type Proof struct {
 	ApplicationClaims []Claim         `json:"applicationClaims,omitempty"`
+	Metadata          *Metadata       `json:"metadata,omitempty"`
 	Receipt           json.RawMessage `json:"receipt,omitempty"`
 	State             string          `json:"state,omitempty"`
 	TransactionID     string          `json:"transactionId,omitempty"`
 }
 
-// Verify checks the receipt and its claim, and returns the entry that they prove. It sets o.Claims and o.TxID itself.
+// Verify checks the receipt and its claim, and returns the entry that they prove. That has a writer, a time and
+// tags only if the proof has Metadata. Verify sets o.Claims and o.TxID itself.
 func (p Proof) Verify(o receipt.Options) (Entry, error) {
 	if len(p.ApplicationClaims) != 1 {
 		return Entry{}, fmt.Errorf("the receipt has %d application claims, want one: it proves no entry", len(p.ApplicationClaims))
@@ -78,22 +92,41 @@ func (p Proof) Verify(o receipt.Options) (Entry, error) {
 	if claim.Kind != claimKind || e.Protocol != claimProtocol {
 		return Entry{}, fmt.Errorf("the claim has the kind %.40q and the protocol %.40q, want %s and %s", claim.Kind, e.Protocol, claimKind, claimProtocol)
 	}
-	id, err := synod.ParseTxID(p.TransactionID)
-	if err != nil || id.IsZero() {
-		return Entry{}, fmt.Errorf("transactionId is %.40q, want an ID such as 2.41", p.TransactionID)
+	if claim.Hidden != nil {
+		return Entry{}, errors.New("the claim has both an entry and a digest, want one")
 	}
-	if len(p.Receipt) == 0 {
-		return Entry{}, errors.New("the field receipt is missing")
-	}
-	r, err := receipt.Parse(ToCCF(p.Receipt))
+	id, err := p.VerifyClaims(claim.Digest(), o)
 	if err != nil {
 		return Entry{}, err
 	}
-	o.Claims, o.TxID = new(claim.Digest()), id
-	if _, err := r.Verify(o); err != nil {
-		return Entry{}, err
+	entry := Entry{CollectionID: e.CollectionID, Contents: e.Contents, TransactionID: id.String()}
+	if m := p.Metadata; m != nil {
+		if err := m.check(e.SecretKey); err != nil {
+			return Entry{}, err
+		}
+		entry.Tags, entry.Time, entry.Writer = m.Tags, m.Time, m.Writer
 	}
-	return Entry{CollectionID: e.CollectionID, Contents: e.Contents, TransactionID: id.String()}, nil
+	return entry, nil
+}
+
+// VerifyClaims checks that the receipt is of the transaction that the proof names, and has this claims digest.
+func (p Proof) VerifyClaims(digest [32]byte, o receipt.Options) (synod.TxID, error) {
+	id, err := synod.ParseTxID(p.TransactionID)
+	if err != nil || id.IsZero() {
+		return synod.TxID{}, fmt.Errorf("transactionId is %.40q, want an ID such as 2.41", p.TransactionID)
+	}
+	if len(p.Receipt) == 0 {
+		return synod.TxID{}, errors.New("the field receipt is missing")
+	}
+	r, err := receipt.Parse(ToCCF(p.Receipt))
+	if err != nil {
+		return synod.TxID{}, err
+	}
+	o.Claims, o.TxID = &digest, id
+	if _, err := r.Verify(o); err != nil {
+		return synod.TxID{}, err
+	}
+	return id, nil
 }
 
 // The fields of a receipt whose names differ between CCF and Azure.

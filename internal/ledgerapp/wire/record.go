@@ -1,9 +1,12 @@
 package wire
 
 import (
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
+	"slices"
+	"strings"
 
 	"synod/internal/base/jsonwalk"
 	"synod/internal/base/textfile"
@@ -16,8 +19,14 @@ type Record struct {
 	CollectionID *string  `json:"collectionId,omitempty"`
 	Contents     *string  `json:"contents,omitempty"`
 	Tags         []string `json:"tags,omitempty"`
+	Time         string   `json:"time,omitempty"`
+	Writer       string   `json:"writer,omitempty"`
 	Proof
 }
+
+// fieldValuesMax is the number of JSON keys and values in one field of a record. A receipt has about a
+// hundred, and one more for each recovery.
+const fieldValuesMax = 10_000
 
 // Origin is in the first line of an export. It keeps another export from continuing the file.
 type Origin struct {
@@ -58,6 +67,9 @@ func ParseRecord(text []byte) (r Record, _ error) {
 
 // decode reads the value of a key.
 func (r *Record) decode(key string, raw json.RawMessage) error {
+	if HasMoreValues(raw, fieldValuesMax) {
+		return fmt.Errorf("the field %.40q has more than %d values", key, fieldValuesMax)
+	}
 	var into any
 	want := "a string"
 	switch key {
@@ -69,12 +81,18 @@ func (r *Record) decode(key string, raw json.RawMessage) error {
 		into = &r.TransactionID
 	case "state":
 		into = &r.State
+	case "time":
+		into = &r.Time
+	case "writer":
+		into = &r.Writer
 	case "tags":
 		into, want = &r.Tags, "a list of strings"
 	case "receipt":
 		into = &r.Receipt // package receipt is strict itself
 	case "applicationClaims":
 		return decodeStrictly(key, raw, &r.ApplicationClaims)
+	case "metadata":
+		return decodeStrictly(key, raw, &r.Metadata)
 	case "export":
 		return decodeStrictly(key, raw, &r.Export)
 	default:
@@ -101,7 +119,8 @@ func decodeStrictly(key string, raw json.RawMessage, into any) error {
 	return nil
 }
 
-// Verify is Proof.Verify, and also checks what the record says beside its claim. Nothing proves Tags and Export.
+// Verify is Proof.Verify, and also checks what the record says beside its claim. Nothing proves Export,
+// and only Metadata proves Tags.
 func (r Record) Verify(o receipt.Options) (Entry, error) {
 	if r.Contents != nil && r.CollectionID == nil { // as import reads the line
 		r.CollectionID = new(DefaultCollection)
@@ -116,8 +135,31 @@ func (r Record) Verify(o receipt.Options) (Entry, error) {
 		return e, errors.New("the contents differ from those that the receipt proves")
 	case r.CollectionID != nil && *r.CollectionID != e.CollectionID:
 		return e, fmt.Errorf("the collection is %.80q, but the receipt proves %.80q", *r.CollectionID, e.CollectionID)
-	case r.State != "" && r.State != Ready && r.State != Committed:
-		return e, fmt.Errorf("the state is %.40q, but the receipt proves a commit", r.State)
 	}
-	return e, nil
+	return e, cmp.Or(r.checkState(), r.checkMetadata(e))
+}
+
+func (r Record) checkState() error {
+	if r.State != "" && r.State != Ready && r.State != Committed {
+		return fmt.Errorf("the state is %.40q, but the receipt proves a commit", r.State)
+	}
+	return nil
+}
+
+// checkMetadata compares the writer, time and tags of a line with those of the entry that its receipt proves.
+func (r Record) checkMetadata(proved Entry) error {
+	showsTags := r.Tags != nil || r.Contents != nil // a line without the field says that there are none
+	switch {
+	case r.Metadata == nil && (r.Writer != "" || r.Time != ""):
+		return errors.New("it names a writer or a time, but lacks the field metadata, which proves them")
+	case r.Metadata == nil:
+		return nil
+	case r.Writer != "" && r.Writer != proved.Writer:
+		return fmt.Errorf("the writer is %.100q, but the receipt proves %.100q", r.Writer, proved.Writer)
+	case r.Time != "" && r.Time != proved.Time:
+		return fmt.Errorf("the time is %.40q, but the receipt proves %.40q", r.Time, proved.Time)
+	case showsTags && !slices.Equal(r.Tags, proved.Tags):
+		return fmt.Errorf("the tags are %.80q, but the receipt proves %.80q", strings.Join(r.Tags, ","), strings.Join(proved.Tags, ","))
+	}
+	return nil
 }
