@@ -2,7 +2,6 @@ package ledgerapp
 
 import (
 	"bytes"
-	"crypto/rand"
 	"encoding/json"
 	"strings"
 
@@ -12,6 +11,15 @@ import (
 )
 
 var sources = app.MapOf[string, wire.Source]("private:synod.sources")
+
+// bodyMax holds the largest contents, even if JSON needs six bytes for each of theirs.
+const bodyMax = 6*wire.ContentsMax + 64<<10
+
+// addAppendRoutes declares the endpoints that write entries.
+func addAppendRoutes(a *app.App) {
+	a.AllowBodies(bodyMax).Intercept(intercept)
+	route(a, "POST", "/transactions", mayWrite, appendEntry, "Appends an entry.")
+}
 
 type newEntry struct {
 	inCollection
@@ -66,9 +74,10 @@ func appendEntry(c *app.Context, in newEntry) (out wire.Appended, err error) {
 	if c.WithoutConflicts(func() { err = m.admit(c.Tx(), e) }); err != nil {
 		return out, err
 	}
-	r := record{Entry: e, secretKey: make([]byte, wire.SecretKeySize)}
-	_, _ = rand.Read(r.secretKey) // it never fails
+	meta := newMetadata(c, e)
+	r := record{Entry: e, secretKey: meta.withTags(e.Tags).SecretKey()}
 	m.put(c.Tx(), r)
+	c.Tx().Put(metadataMap, onlyKey, meta.encode())
 	c.Claim(r.claim().Digest())
 
 	out.CollectionID = e.CollectionID

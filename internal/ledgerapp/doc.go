@@ -1,12 +1,12 @@
 // Package ledgerapp is the application of synod-ledger: an append-only store with the API of Azure
 // Confidential Ledger (docs/ledger/api.md). Of the node, it uses only the public package app.
 //
-// Invariants: an entry is one transaction, whose claims digest proves its collection and contents. Memory has
-// only the newest entry of each collection; lists and receipts come from the ledger's files. Appends
-// do not conflict with each other, unless they have the same source.
+// Invariants: an entry is one transaction, whose claims digest proves its collection, contents, writer, time
+// and tags. Time never runs backwards. Memory has only the newest entry of each collection; lists and receipts
+// come from the ledger's files. Appends conflict only if they have the same source, or when a new second begins.
 //
 // The package starts no goroutine.
 //
-// Reading order: routes.go, record.go, append.go, read.go, list.go; access.go, users.go, roles.go;
-// protocol.go, paging.go, service.go.
+// Reading order: routes.go, record.go, append.go, metadata.go, clock.go, read.go; list.go, query.go, search.go;
+// access.go, users.go, roles.go; protocol.go, paging.go, service.go.
 package ledgerapp

@@ -62,8 +62,10 @@ func TestListsEqualAModel(t *testing.T) {
 	f, random := start(t, wire.Private), rand.New(rand.NewPCG(1, 2)) //nolint:gosec // a seeded test
 	collections, tags := []string{wire.DefaultCollection, "a", "a&b=c/{é} +%2F#"}, []string{"", "t", "t&u v"}
 	var all []wire.Entry
+	f.SetClock(noon)
 	for i := range 300 {
 		e := wire.Entry{CollectionID: collections[random.IntN(3)], Contents: strconv.Itoa(i), Tags: wire.SortTags(tags[1+random.IntN(3):])}
+		e.Writer, e.Time = f.id("admin"), wire.FormatTime(noon)
 		e.TransactionID = f.add(in(e.CollectionID)+"&tags="+url.QueryEscape(strings.Join(e.Tags, ", ")), e.Contents)
 		if all = append(all, e); i%4 != 0 {
 			continue
@@ -219,11 +221,14 @@ func TestASourceWritesEachEntryOnceAndInOrder(t *testing.T) {
 	f.admin.Post("/transactions"+v+"&source=s&sequence=3", body{"contents": "x"}).ExpectError(409, wire.CodeSequence)
 }
 
-func TestAppendsDoNotConflict(t *testing.T) {
+func TestAppendsInOneSecondDoNotConflict(t *testing.T) {
 	f, runs := start(t, wire.Private), 0
+	f.SetClock(noon)
+	f.add("", "the first of this second")
 	f.Interrupt(2, func(tx app.Tx) {
 		runs++
 		tx.Put(tagsMap, listKey("c", "t"), nil)
+		tx.Put(metadataMap, onlyKey, metadata{salt: make([]byte, wire.SaltSize)}.encode())
 		contentMapsByType[wire.Private].put(tx, record{Entry: wire.Entry{CollectionID: "c"}, secretKey: make([]byte, wire.SecretKeySize)})
 	})
 	if f.add("&tags=t"+in("c"), "x"); runs != 1 {

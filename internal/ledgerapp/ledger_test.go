@@ -4,6 +4,7 @@ import (
 	"net/url"
 	"strings"
 	"testing"
+	"time"
 
 	"synod/app"
 	"synod/app/apptest"
@@ -15,6 +16,9 @@ const (
 	issuer      = "https://issuer.example"
 	otherIssuer = "https://other.example"
 )
+
+// noon is a time at which the certificates of a test are valid.
+var noon = time.Now().Truncate(24 * time.Hour).Add(36 * time.Hour)
 
 type body = map[string]any
 

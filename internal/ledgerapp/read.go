@@ -82,7 +82,13 @@ func statusOf(c *app.Context, in ofTransaction) (wire.Status, error) {
 	return wire.Status{State: wire.Committed, TransactionID: id.String()}, err
 }
 
-func receiptOf(c *app.Context, in ofTransaction) (wire.Proof, error) {
+type receiptQuery struct {
+	ofTransaction
+	// Metadata must be asked for, because synod of 0.3.0 refuses a saved response with a field that it does not know.
+	Metadata bool `query:"metadata,optional"`
+}
+
+func receiptOf(c *app.Context, in receiptQuery) (wire.Proof, error) {
 	id, err := committedID(c, in.ID)
 	out := wire.Proof{State: wire.Loading, TransactionID: id.String()}
 	if err != nil {
@@ -97,8 +103,12 @@ func receiptOf(c *app.Context, in ofTransaction) (wire.Proof, error) {
 		return out, unlessLoading(c, err)
 	}
 	out.State, out.Receipt = wire.Ready, wire.FromCCF(proof.Receipt)
-	if r, ok := recordIn(states[0]); ok {
+	r, ok := recordIn(states[0])
+	if ok {
 		out.ApplicationClaims = []wire.Claim{r.claim()}
+	}
+	if in.Metadata {
+		out.Metadata = r.metadata
 	}
 	return out, nil
 }

@@ -59,6 +59,7 @@ type record struct {
 	redact.Struct
 	wire.Entry
 	secretKey []byte
+	metadata  *wire.Metadata // nil if a node of 0.3.0 wrote the entry
 }
 
 func (r record) claim() wire.Claim { return wire.NewClaim(r.CollectionID, r.Contents, r.secretKey) }
@@ -89,6 +90,10 @@ func recordIn(s *app.State) (record, bool) {
 	}
 	r := decodeRecord(value)
 	r.TransactionID = s.ID().String()
+	if value, ok := s.Get(metadataMap, onlyKey); ok {
+		r.metadata = decodeMetadata(value).withTags(r.Tags)
+		r.Writer, r.Time = r.metadata.Writer, r.metadata.Time
+	}
 	for _, m := range contentMapsByType {
 		contents, ok := s.Get(m.logs, []byte(r.CollectionID))
 		if string(contents) == largeMark {

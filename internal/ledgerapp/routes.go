@@ -8,25 +8,22 @@ import (
 	"synod/internal/ledgerapp/wire"
 )
 
-// bodyMax holds the largest contents, even if JSON needs six bytes for each of theirs.
-const bodyMax = 6*wire.ContentsMax + 64<<10
-
 // manageBodyMax is for users and roles, whose lists need many times their size in memory.
 const manageBodyMax = 1 << 20
 
 // ledger has what one node keeps outside the key-value store.
 type ledger struct {
-	index *app.KeyIndex // by listKey
+	index      *app.KeyIndex // by listKey
+	byMetadata *app.KeyIndex // by writerKey, fileKey and periodKey
 }
 
 // New returns the application for one node.
 func New() *app.App {
 	a := app.New("ledger").Describe("Ledger", "An append-only store with the API of Azure Confidential Ledger.", wire.APIVersion)
-	a.AllowBodies(bodyMax).Intercept(intercept)
 	a.NameAccessTables(granted.Name(), assigned.Name(), roles.Name())
-	l := &ledger{a.IndexBy("entries", recordsMap, listKeysOf)}
+	l := &ledger{a.IndexBy("entries", recordsMap, listKeysOf), a.IndexBy("metadata", metadataMap, metadataKeysOf)}
 
-	route(a, "POST", "/transactions", mayWrite, appendEntry, "Appends an entry.")
+	addAppendRoutes(a)
 	route(a, "GET", "/transactions", mayRead, l.listEntries, "Lists committed entries.")
 	route(a, "GET", "/transactions/current", mayRead, currentEntry, "Returns the newest entry of a collection.")
 	route(a, "GET", "/transactions/{transactionId}", mayRead, l.entryAt, "Returns the newest entry of a collection at a transaction.")

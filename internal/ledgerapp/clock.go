@@ -1,0 +1,84 @@
+package ledgerapp
+
+import (
+	"encoding/binary"
+	"time"
+
+	"synod"
+	"synod/app"
+)
+
+// clockMap has one key, with the time of the newest entry.
+const clockMap = "private:synod.clock"
+
+// seconds is a time since 1970. No entry has the time 0.
+type seconds uint64
+
+const (
+	// secondsMax is the end of the year 9999, after which RFC 3339 has no spelling.
+	secondsMax = 253_402_300_799
+	// periodLevels is the number of bits of secondsMax.
+	periodLevels = 38
+)
+
+func (s seconds) encode() []byte { return binary.BigEndian.AppendUint64(nil, uint64(s)) }
+
+func decodeSeconds(b []byte) seconds { return seconds(binary.BigEndian.Uint64(b)) }
+
+// secondsOf returns the whole second in which t lies, or the nearest one that an entry can have.
+func secondsOf(t time.Time) seconds { return seconds(min(max(t.Unix(), 1), secondsMax)) } //nolint:gosec // it is positive
+
+// advanceClock returns the time of a new entry, and that of the one before it.
+//
+// The hosts' clocks differ and can be set back, and concurrent appends are not ordered as they began. So each
+// append reads the last time, and conflicts if another one has changed it. Only the first append of a second
+// does that. A finer unit would make most concurrent appends conflict.
+func advanceClock(c *app.Context) (now, previous seconds) {
+	if value, ok := c.Tx().Get(clockMap, onlyKey); ok {
+		previous = decodeSeconds(value)
+	}
+	now = max(secondsOf(c.Now()), previous)
+	if now != previous {
+		c.Tx().Put(clockMap, onlyKey, now.encode())
+	}
+	return now, previous
+}
+
+// The index finds only exact keys, but a query may name any time. So it has the first entry of each period,
+// where period n of a level is the 2^level seconds from n × 2^level on. All time from any second on consists
+// of at most one period of each level, and these have odd numbers.
+
+func periodKey(level byte, n seconds) []byte { return append([]byte{'t', level}, n.encode()...) }
+
+// periodsBegun returns the keys of the periods in which an entry is the first one.
+func periodsBegun(previous, now seconds) (keys [][]byte) {
+	for level := byte(0); now != previous; level++ {
+		if now%2 == 1 {
+			keys = append(keys, periodKey(level, now))
+		}
+		now /= 2
+		previous /= 2
+	}
+	return keys
+}
+
+// firstSince returns the first entry whose time is not before t, or last + 1 if there is none up to last.
+func (l *ledger) firstSince(c *app.Context, t time.Time, last synod.SeqNo) (synod.SeqNo, error) {
+	if t.After(time.Unix(secondsMax, 0)) {
+		return last + 1, nil
+	}
+	n := secondsOf(t.Add(time.Second - time.Nanosecond))
+	for level := range byte(periodLevels) {
+		if n%2 == 1 {
+			found, err := l.byMetadata.Find(c, periodKey(level, n), 1, last, 1)
+			if err != nil {
+				return 0, err
+			}
+			if len(found) > 0 {
+				return found[0], nil
+			}
+		}
+		n = (n + 1) / 2
+	}
+	return last + 1, nil
+}

@@ -1,0 +1,72 @@
+package ledgerapp
+
+import (
+	"crypto/rand"
+	"encoding/binary"
+	"slices"
+	"time"
+
+	"synod/app"
+	"synod/internal/ledgerapp/wire"
+)
+
+// metadataMap has one key. It is apart from recordsMap, where nodes of 0.3.0 would read any addition as a tag.
+const metadataMap = "private:synod.metadata"
+
+// metadata is a value of metadataMap.
+type metadata struct {
+	salt           []byte
+	time, previous seconds // of this entry, and of the one before it
+	fileDigest     []byte  // empty unless the entry notarizes a file
+	writer         string
+}
+
+// newMetadata returns the metadata of an entry that the caller appends now.
+func newMetadata(c *app.Context, e wire.Entry) metadata {
+	m := metadata{salt: make([]byte, wire.SaltSize), writer: c.Caller.ID}
+	_, _ = rand.Read(m.salt) // it never fails
+	m.time, m.previous = advanceClock(c)
+	if d, ok := wire.FileDigestIn(e.Contents); ok {
+		m.fileDigest = d.Value[:]
+	}
+	return m
+}
+
+func (m metadata) encode() []byte {
+	numbers := binary.BigEndian.AppendUint64(m.time.encode(), uint64(m.previous))
+	numbers = append(numbers, byte(len(m.fileDigest))) //nolint:gosec // 0 or 32
+	return slices.Concat(m.salt, numbers, m.fileDigest, []byte(m.writer))
+}
+
+func decodeMetadata(value []byte) metadata {
+	numbers := value[wire.SaltSize:]
+	digestSize := numbers[16]
+	rest := numbers[17:]
+	return metadata{
+		salt:       value[:wire.SaltSize],
+		time:       decodeSeconds(numbers),
+		previous:   decodeSeconds(numbers[8:]),
+		fileDigest: rest[:digestSize],
+		writer:     string(rest[digestSize:]),
+	}
+}
+
+// withTags returns what a proof shows of an entry with these tags.
+func (m metadata) withTags(tags []string) *wire.Metadata {
+	at := time.Unix(int64(m.time), 0) //nolint:gosec // at most secondsMax
+	return &wire.Metadata{Salt: m.salt, Tags: tags, Time: wire.FormatTime(at), Writer: m.writer}
+}
+
+func writerKey(id string) []byte { return []byte("w" + id) }
+
+func fileKey(digest []byte) []byte { return append([]byte("f"), digest...) }
+
+// metadataKeysOf returns the keys by which the second index finds an entry.
+func metadataKeysOf(w app.Write) [][]byte {
+	m := decodeMetadata(w.Value)
+	keys := append(periodsBegun(m.previous, m.time), writerKey(m.writer))
+	if len(m.fileDigest) > 0 {
+		keys = append(keys, fileKey(m.fileDigest))
+	}
+	return keys
+}

@@ -1,0 +1,160 @@
+package ledgerapp
+
+import (
+	"encoding/hex"
+	"regexp"
+	"time"
+
+	"synod"
+	"synod/app"
+	"synod/internal/ledgerapp/wire"
+)
+
+var hexDigest = regexp.MustCompile(`^[0-9a-fA-F]{64}$`)
+
+// entryRange selects entries.
+type entryRange struct {
+	inCollection
+	sized
+	All    bool   `query:"allCollections,optional"`
+	Tag    string `query:"tag,optional"`
+	From   string `query:"fromTransactionId,optional"`
+	To     string `query:"toTransactionId,optional"`
+	Order  string `query:"order,optional"`
+	Writer string `query:"writer,optional"`
+	Since  string `query:"since,optional"`
+	Until  string `query:"until,optional"`
+	Digest string `query:"digest,optional"`
+}
+
+// Validate refuses parameters that contradict each other, or that no entry can match.
+func (in entryRange) Validate() error {
+	switch {
+	case in.Order != "" && in.Order != "asc" && in.Order != "desc":
+		return badQuery("The order is %.40q: use asc or desc.", in.Order)
+	case in.All && in.Collection != "":
+		return badQuery("Use either collectionId or allCollections.")
+	case in.Digest != "" && !hexDigest.MatchString(in.Digest):
+		return badQuery("The digest is %.80q: use 64 hex digits.", in.Digest)
+	case in.Tag != "":
+		if err := wire.CheckTag(in.Tag); err != nil {
+			return err
+		}
+	}
+	if _, _, err := in.times(); err != nil {
+		return err
+	}
+	return in.inCollection.Validate()
+}
+
+// times returns since and until. Each is zero if the query lacks it.
+func (in entryRange) times() (since, until time.Time, err error) {
+	since, err = parseTime("since", in.Since)
+	if err != nil {
+		return since, until, err
+	}
+	until, err = parseTime("until", in.Until)
+	if err == nil && in.Until != "" && until.Before(since) {
+		err = badQuery("The range ends at %s, before its start %s.", in.Until, in.Since)
+	}
+	return since, until, err
+}
+
+func parseTime(parameter, text string) (time.Time, error) {
+	if text == "" {
+		return time.Time{}, nil
+	}
+	t, err := time.Parse(time.RFC3339, text)
+	if err != nil {
+		return t, badQuery("The parameter %s is %.60q. Use a time such as 2026-05-01T12:00:00Z, and write a + as %%2B.", parameter, text)
+	}
+	return t, nil
+}
+
+// bounds returns the first and the last transaction of the range. The last one can be pending.
+func (in entryRange) bounds(c *app.Context) (from, to synod.SeqNo, err error) {
+	first := synod.TxID{SeqNo: 1}
+	if in.From != "" { // its view does not count, so that a client can go on after a known entry
+		if first, err = parseID(in.From); err != nil {
+			return 0, 0, err
+		}
+	}
+	switch {
+	case in.To != "":
+		var last synod.TxID
+		if last, err = committedID(c, in.To); err == nil && last.SeqNo < first.SeqNo {
+			err = badQuery("The range ends at %s, before its start %s.", last, first)
+		}
+		to = last.SeqNo
+	case first.SeqNo > c.Tx().ReadVersion().SeqNo: // the link may be of a node that is ahead, and an empty page would end the list
+		if to = c.Node().Committed().SeqNo; to < first.SeqNo {
+			err = unknown(c, first)
+		}
+	case in.All:
+		to, _ = c.Tx().VersionOfPreviousWrite(recordsMap, onlyKey)
+	default:
+		to, _ = c.Tx().VersionOfPreviousWrite(mapsOf(c).logs, []byte(in.collection()))
+	}
+	return first.SeqNo, to, err
+}
+
+// listsOf returns the lists that an entry must be in.
+func (l *ledger) listsOf(in entryRange) (lists []indexed) {
+	if in.Digest != "" {
+		digest, _ := hex.DecodeString(in.Digest) // Validate has checked it
+		lists = append(lists, indexed{l.byMetadata, fileKey(digest)})
+	}
+	if in.Writer != "" {
+		lists = append(lists, indexed{l.byMetadata, writerKey(spelled(in.Writer))})
+	}
+	if !in.All {
+		return append(lists, indexed{l.index, listKey(in.collection(), in.Tag)})
+	}
+	if in.Tag != "" || len(lists) == 0 {
+		return append(lists, indexed{l.index, listKey("", in.Tag)})
+	}
+	return lists
+}
+
+// narrowToTimes takes the entries outside since and until out of a search. Time never runs backwards, so
+// the others are one range of transactions.
+func (l *ledger) narrowToTimes(c *app.Context, in entryRange, s *search) error {
+	if in.Since == "" && in.Until == "" {
+		return nil
+	}
+	since, until, err := in.times()
+	if err != nil {
+		return err
+	}
+	first, err := l.firstSince(c, since, s.to) // without since, this leaves out the old entries, which have no time
+	s.from = max(s.from, first)
+	if err != nil || in.Until == "" {
+		return err
+	}
+	after, err := l.firstSince(c, until, s.to)
+	s.to = after - 1
+	return err
+}
+
+// find returns the first limit transactions of the range, in the order of the list. For resume, see search.run.
+func (l *ledger) find(c *app.Context, in entryRange, limit int) (found []synod.SeqNo, resume synod.SeqNo, _ error) {
+	from, to, err := in.bounds(c)
+	if err != nil || to < from {
+		return nil, 0, err
+	}
+	// A page that should have a pending entry waits for it, so that clients see their own writes.
+	committed := c.Node().Committed().SeqNo
+	s := search{lists: l.listsOf(in), from: max(from, 1), to: min(to, committed), descending: in.Order == "desc"}
+	if s.descending && to > committed {
+		return nil, 0, errPending
+	}
+	if err := l.narrowToTimes(c, in, &s); err != nil {
+		return nil, 0, err
+	}
+	reachesPending := to > committed && s.to == committed
+	found, resume, err = s.run(c, limit)
+	if err == nil && reachesPending && len(found) < limit && resume == 0 {
+		err = errPending
+	}
+	return found, resume, err
+}
