@@ -1,9 +1,7 @@
 package entrycmd
 
 import (
-	"errors"
 	"fmt"
-	"os"
 
 	"github.com/spf13/cobra"
 
@@ -11,10 +9,7 @@ import (
 	"synod/internal/cli/command"
 	"synod/internal/ledgerapp/entries"
 	"synod/internal/ledgerapp/wire"
-	"synod/internal/store/wholefile"
 )
-
-const receiptHelp = "save the receipt in this new file; it includes the contents"
 
 func newAppend(env *command.Env) *cobra.Command {
 	c := &cobra.Command{
@@ -31,7 +26,8 @@ Nobody can change or delete an entry.`,
 	var e wire.Entry
 	f.StringVar(&e.CollectionID, "collection", wire.DefaultCollection, "collection of the entry")
 	f.StringSliceVar(&e.Tags, "tag", nil, "tag of the entry; may be repeated")
-	file, saveAs := f.String("file", "", "read the contents from this file"), f.String("receipt", "", receiptHelp)
+	file := f.String("file", "", "read the contents from this file")
+	saveAs := addReceiptFile(c)
 	c.RunE = func(cmd *cobra.Command, a []string) (err error) {
 		if e.Contents, err = contents(env, cmd, a, *file); err != nil {
 			return err
@@ -39,7 +35,7 @@ Nobody can change or delete an entry.`,
 		if err := entries.Check(e); err != nil {
 			return err
 		}
-		if err := checkNew(*saveAs); err != nil {
+		if err := checkReceiptFile(cmd, *saveAs); err != nil {
 			return err
 		}
 		l, err := n.connect(cmd)
@@ -74,16 +70,4 @@ func contents(env *command.Env, cmd *cobra.Command, a []string, file string) (st
 		err = hint.Add(fmt.Errorf("%s is empty", command.InputName(file)), `to append an empty entry, pass "" as TEXT`)
 	}
 	return string(text), err
-}
-
-// checkNew makes sure that a receipt can be saved, and replaces no other.
-func checkNew(name string) error {
-	if name == "" {
-		return nil
-	}
-	f, err := wholefile.Create(name, 0o600)
-	if err != nil {
-		return fmt.Errorf("--receipt needs a new file: %w", err)
-	}
-	return errors.Join(f.Close(), os.Remove(name))
 }

@@ -23,7 +23,8 @@ are shown as \uXXXX; --out and -o json give the exact contents.`,
 	}
 	p, n, f := newPrinter(env, c), newAccess(env, c), c.Flags()
 	collection := f.String("collection", wire.DefaultCollection, "collection of the entry")
-	out, saveAs := f.String("out", "", "write the contents to this file"), f.String("receipt", "", receiptHelp)
+	out := f.String("out", "", "write the contents to this file")
+	saveAs := addReceiptFile(c)
 	c.RunE = func(cmd *cobra.Command, a []string) error {
 		var r wire.Record
 		if len(a) == 1 {
@@ -35,14 +36,14 @@ are shown as \uXXXX; --out and -o json give the exact contents.`,
 		if len(a) == 0 || f.Changed("collection") {
 			r.CollectionID = collection
 		}
-		if err := checkNew(*saveAs); err != nil {
+		if err := checkReceiptFile(cmd, *saveAs); err != nil {
 			return err
 		}
 		e, err := n.get(cmd, &r)
 		if err != nil {
 			return err
 		}
-		if err := entries.SaveReceipt(*saveAs, r); err != nil {
+		if err := saveAs.Save(r.Proof); err != nil {
 			return err
 		}
 		if *out == "" {

@@ -2,62 +2,23 @@ package entrycmd
 
 import (
 	"fmt"
-	"net/url"
-	"strconv"
 	"strings"
 	"text/tabwriter"
 
 	"github.com/spf13/cobra"
 
-	"synod"
 	"synod/internal/cli/command"
 	"synod/internal/ledgerapp/wire"
 )
-
-// filters are the flags that select entries, with their query parameters.
-var filters = []struct{ flag, parameter, help string }{
-	{"collection", "collectionId", "only this collection, instead of all"},
-	{"tag", "tag", "only entries with this tag"},
-	{"from", "fromTransactionId", "first transaction, such as 2.41"},
-	{"to", "toTransactionId", "last transaction"},
-}
-
-func addFilters(c *cobra.Command) {
-	for _, f := range filters {
-		c.Flags().StringArray(f.flag, nil, f.help)
-	}
-}
-
-// selection returns the query of a command's filters.
-func selection(cmd *cobra.Command) (url.Values, error) {
-	query := url.Values{"maxpagesize": {strconv.Itoa(wire.PageMax)}}
-	for _, f := range filters {
-		if !cmd.Flags().Changed(f.flag) {
-			continue
-		}
-		values, _ := cmd.Flags().GetStringArray(f.flag) // one empty value gives none
-		if len(values) != 1 || values[0] == "" {
-			return nil, command.Usagef(cmd, "--%s needs a value, and can be passed only once", f.flag)
-		}
-		value := values[0]
-		if _, err := synod.ParseTxID(value); err != nil && (f.flag == "from" || f.flag == "to") {
-			return nil, command.Usagef(cmd, "--%s: %w", f.flag, err)
-		}
-		query.Set(f.parameter, value)
-	}
-	if !query.Has("collectionId") {
-		query.Set("allCollections", "true")
-	}
-	return query, nil
-}
 
 func newList(env *command.Env) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "list",
 		Short: "List committed entries, oldest first",
-		Long: `The table shows the start of each entry. -o json prints whole entries, one on each
-line. The command checks no receipts.`,
-		Example: "  synod entry list --reverse --limit 10\n  synod entry list --collection reports --tag q4",
+		Long: `The table shows the start of each entry and writer. -o json prints whole entries,
+one on each line. Times are in UTC, by the clock of the service's host. The command
+checks no receipts.`,
+		Example: "  synod entry list --reverse --limit 10\n  synod entry list --collection reports --tag q4\n  synod entry list --since 2026-11-01 --until 2026-12-01 --writer alice_cert.pem",
 		Args:    command.Args(cobra.NoArgs),
 	}
 	p, n := newPrinter(env, c), newAccess(env, c)
@@ -81,7 +42,7 @@ line. The command checks no receipts.`,
 		defer l.Close()
 		table := tabwriter.NewWriter(p.Out, 0, 0, 2, ' ', 0)
 		if !p.WantsJSON() {
-			fmt.Fprintln(table, "TRANSACTION\tCOLLECTION\tTAGS\tCONTENTS")
+			fmt.Fprintln(table, "TRANSACTION\tTIME\tWRITER\tCOLLECTION\tTAGS\tCONTENTS")
 		}
 		listed, next := uint(0), ""
 		err = l.Pages(cmd.Context(), query, func(page []wire.Entry) (bool, error) {
@@ -91,7 +52,8 @@ line. The command checks no receipts.`,
 					break
 				}
 				if !p.WantsJSON() {
-					fmt.Fprintf(table, "%s\t%s\t%s\t%s\n", e.TransactionID, oneLine(e.CollectionID, 60), oneLine(strings.Join(e.Tags, ","), 40), oneLine(e.Contents, 80))
+					fmt.Fprintf(table, "%s\t%s\t%s\t%s\t%s\t%s\n", e.TransactionID, oneLine(e.Time, 20), oneLine(e.Writer, 11),
+						oneLine(e.CollectionID, 60), oneLine(strings.Join(e.Tags, ","), 40), oneLine(e.Contents, 80))
 				} else if err := p.JSONLine(e); err != nil {
 					return false, err
 				}

@@ -9,6 +9,7 @@ import (
 
 	"synod/internal/cli/command"
 	"synod/internal/ledgerapp/entries"
+	"synod/internal/ledgerapp/wire"
 )
 
 // newPrinter adds -o to a command. What it prints cannot control a terminal.
@@ -37,6 +38,18 @@ func oneLine(text string, most int) string {
 		start += "…"
 	}
 	return breaks.Replace(string(entries.Escape([]byte(start))))
+}
+
+// describe returns indented lines with the fields of a verified entry.
+func describe(e wire.Entry) string {
+	text := fmt.Sprintf("  collection  %s\n  contents    %s\n", oneLine(e.CollectionID, wire.CollectionIDMax), oneLine(e.Contents, 1000))
+	if e.Writer != "" {
+		text += fmt.Sprintf("  writer      %s\n  time        %s, by the clock of the service's host\n", oneLine(e.Writer, 256), oneLine(e.Time, 40))
+	}
+	if len(e.Tags) > 0 {
+		text += fmt.Sprintf("  tags        %s\n", oneLine(strings.Join(e.Tags, ","), 1000))
+	}
+	return text
 }
 
 // visibleError is an error that may quote a file or a service.

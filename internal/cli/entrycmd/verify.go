@@ -20,7 +20,13 @@ import (
 
 // limits says what is not verified, and which keys vouch for the rest.
 func limits(v *entries.Verified) string {
-	text := []string{"Receipts do not prove tags, or that no entry is missing."}
+	text := []string{"Receipts do not prove that no entry is missing."}
+	if v.WithMetadata < v.Entries {
+		text = []string{"Receipts do not prove tags, or that no entry is missing. For writers, times and tags, save them with --metadata."}
+	}
+	if v.Hidden > 0 {
+		text = append(text, "Hidden, and proved only by a digest: "+command.Counted(v.Hidden, "entry")+".")
+	}
 	for _, run := range v.Signers {
 		key := run.Describe()
 		if len(v.Signers) > 1 {
@@ -38,8 +44,9 @@ func newVerify(env *command.Env) *cobra.Command {
 		Long: `For a transaction ID, fetches the receipt. A file ("-" for standard input) is verified
 offline, and needs only a trust file (--policy) or --service-cert, whose file may have
 several certificates, as "synod identity history" writes them.
-A receipt proves an entry's contents, collection
-and transaction. It does not prove tags, or that an export is complete.
+A receipt proves an entry's contents, collection and transaction. If it was saved with
+--metadata, it also proves the writer, time and tags. It does not prove that an export
+is complete.
 Exit code 3: verification failed.`,
 		Example: "  synod entry verify 2.41\n  synod entry verify audit.jsonl --service-cert service_cert.pem",
 		Args:    command.Args(cobra.ExactArgs(1)),
@@ -47,7 +54,7 @@ Exit code 3: verification failed.`,
 	p, n := newPrinter(env, c), newAccess(env, c)
 	n.AddSuccessions()
 	c.RunE = func(cmd *cobra.Command, a []string) (err error) {
-		v := entries.Verified{Unproven: []string{"tags", "completeness"}}
+		var v entries.Verified
 		if _, notID := synod.ParseTxID(a[0]); notID != nil {
 			err = verifyFile(cmd.Context(), &v, env, a[0], &n.Trust)
 		} else {
@@ -57,9 +64,9 @@ Exit code 3: verification failed.`,
 			return err
 		}
 		if e := v.Entry; e != nil {
-			return p.Line(v, "verified: entry %s\n  collection  %s\n  contents    %s\n%s", v.First, oneLine(e.CollectionID, wire.CollectionIDMax), oneLine(e.Contents, 1000), limits(&v))
+			return p.Line(v, "verified: entry %s\n%s%s", v.First, describe(*e), limits(&v))
 		}
-		return p.Line(v, "verified: %d entries, from %s to %s\n%s", v.Entries, v.First, v.Last, limits(&v))
+		return p.Line(v, "verified: %s, from %s to %s\n%s", command.Counted(v.Entries, "entry"), v.First, v.Last, limits(&v))
 	}
 	return c
 }

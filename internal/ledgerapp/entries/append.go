@@ -22,17 +22,30 @@ func Check(e wire.Entry) error {
 	return err
 }
 
-// SaveReceipt writes the receipt of a record to a file, unless name is empty.
-func SaveReceipt(name string, r wire.Record) error {
-	if name == "" {
-		return nil
-	}
-	return wholefile.Write(name, jsonLine(r.Proof), 0o600)
+// ReceiptFile says where and how a receipt is saved.
+type ReceiptFile struct {
+	Name     string // if empty, none is saved
+	Metadata bool   // also prove the writer, time and tags, in a field that synod of 0.3.0 refuses
+	Hidden   bool   // replace the entry by its digest
 }
 
-// Append writes an entry once, verifies its receipt, and returns its transaction ID. It saves the
-// receipt in the file saveAs, unless that is empty.
-func (l *Ledger) Append(ctx context.Context, e wire.Entry, saveAs string) (id string, _ error) {
+// Save writes a proof that Prove has verified.
+func (f ReceiptFile) Save(p wire.Proof) error {
+	switch {
+	case f.Name == "":
+		return nil
+	case f.Hidden:
+		p = p.Hide()
+	case !f.Metadata:
+		p.Metadata = nil
+	case p.Metadata == nil:
+		return hint.Add(fmt.Errorf("entry %s has no writer or time: a node of release 0.3.0 wrote or served it", p.TransactionID), "save its receipt without --metadata")
+	}
+	return wholefile.Write(f.Name, jsonLine(p), 0o600)
+}
+
+// Append writes an entry once, verifies and saves its receipt, and returns its transaction ID.
+func (l *Ledger) Append(ctx context.Context, e wire.Entry, saveAs ReceiptFile) (id string, _ error) {
 	res, err := l.Call(ctx, appendRequest(e, url.Values{"waitForCommit": {"true"}}))
 	if errors.As(err, new(*client.CommitError)) || errors.As(err, new(*client.ReceiptError)) {
 		err = hint.Add(err, "the entry may be written: check with `synod entry list --reverse` before you append it again")
@@ -40,15 +53,16 @@ func (l *Ledger) Append(ctx context.Context, e wire.Entry, saveAs string) (id st
 	if err != nil {
 		return "", err
 	}
-	r := wire.Record{CollectionID: &e.CollectionID, Contents: &e.Contents}
-	if json.Unmarshal(res.Body, &r.Proof) != nil || r.ApplicationClaims == nil {
-		r.Proof = wire.Proof{} // the response to a repeat can lack it, and prove fetches it
+	r := wire.Record{CollectionID: &e.CollectionID, Contents: &e.Contents, Tags: wire.SortTags(e.Tags)}
+	err = json.Unmarshal(res.Body, &r.Proof)
+	if err != nil || r.ApplicationClaims == nil || saveAs.Metadata {
+		r.Proof = wire.Proof{} // no response has the metadata, and that to a repeat can lack all. Prove fetches it
 	}
 	id = res.TxID.String()
 	r.TransactionID = id
 	_, err = l.Prove(ctx, &r)
 	if err == nil {
-		err = SaveReceipt(saveAs, r)
+		err = saveAs.Save(r.Proof)
 	}
 	return id, hint.Add(err, "transaction "+id+" is committed, so do not append the entry again. `synod entry get "+id+" --receipt FILE` saves its receipt")
 }

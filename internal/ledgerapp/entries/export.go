@@ -104,5 +104,6 @@ func (x *exporter) line(ctx context.Context, e wire.Entry, first bool) (_ []byte
 		return nil, err
 	}
 	r.State = ""
+	r.Metadata = nil
 	return jsonLine(r), nil
 }

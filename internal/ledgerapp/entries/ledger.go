@@ -117,7 +117,7 @@ func (l *Ledger) Prove(ctx context.Context, r *wire.Record) (Proven, error) {
 	defer cancel()
 	id := r.TransactionID
 	for r.Receipt == nil {
-		err := l.read(ctx, path("transactions/"+url.PathEscape(id)+"/receipt", url.Values{}), &r.Proof)
+		err := l.read(ctx, path("transactions/"+url.PathEscape(id)+"/receipt", url.Values{"metadata": {"true"}}), &r.Proof)
 		if err == nil && r.Receipt == nil {
 			err = ctxtime.Sleep(ctx, loadingPause)
 		}

@@ -20,6 +20,7 @@ type verifier struct {
 type Proven struct {
 	wire.Entry
 	Signer report.Signer
+	Hidden bool // the receipt has only a digest, and Entry only its transaction ID
 }
 
 // verify is report.VerifyRecord with advice for the user.
@@ -28,8 +29,21 @@ func (v *verifier) verify(r wire.Record) (Proven, error) {
 		return Proven{}, hint.Add(errors.New("it has no receipt"), "export with --receipts, or save the whole response to a request for a receipt, once its state is Ready")
 	}
 	e, signer, err := report.VerifyRecord(r, v.services, &v.cache)
-	if errors.Is(err, receipt.ErrWrongService) {
-		err = hint.Add(err, "check --service-cert. A receipt that was saved before a recovery needs the certificate of that time; the file may have several")
+	return Proven{Entry: e, Signer: signer}, adviseOnKey(err)
+}
+
+// verifySaved is verify for a record in a file, which may hide its entry. A node's response must not.
+func (v *verifier) verifySaved(r wire.Record) (Proven, error) {
+	if !r.IsHidden() {
+		return v.verify(r)
 	}
-	return Proven{e, signer}, err
+	id, signer, err := report.VerifyHidden(r, v.services, &v.cache)
+	return Proven{Entry: wire.Entry{TransactionID: id.String()}, Signer: signer, Hidden: true}, adviseOnKey(err)
+}
+
+func adviseOnKey(err error) error {
+	if !errors.Is(err, receipt.ErrWrongService) {
+		return err
+	}
+	return hint.Add(err, "check --service-cert. A receipt that was saved before a recovery needs the certificate of that time; the file may have several")
 }

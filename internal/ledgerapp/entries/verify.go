@@ -21,6 +21,9 @@ type Verified struct {
 	Last     synod.TxID  `json:"last"`
 	Entry    *wire.Entry `json:"entry,omitempty"` // if there is only one
 	Unproven []string    `json:"unproven"`
+	// WithMetadata counts the entries whose writer, time and tags are proved, and Hidden those of which only a digest is.
+	WithMetadata int `json:"withMetadata"`
+	Hidden       int `json:"hidden"`
 	// Trusted is the key of the last entry. Signers has all: a file of certificates may list unrelated services.
 	Trusted *string     `json:"trusted"`
 	Signers []SignedRun `json:"signers"`
@@ -49,8 +52,18 @@ func (v *Verified) Add(e Proven) error {
 	v.Last = id
 	v.Entry = nil
 	v.Entries++
-	if v.Entries == 1 {
+	if v.Entries == 1 && !e.Hidden {
 		v.Entry = &e.Entry
+	}
+	if e.Hidden {
+		v.Hidden++
+	}
+	if e.Writer != "" {
+		v.WithMetadata++
+	}
+	v.Unproven = []string{"tags", "completeness"}
+	if v.WithMetadata == v.Entries {
+		v.Unproven = []string{"completeness"}
 	}
 	v.Trusted = e.Signer.Trusted
 	if len(v.Signers) == 0 || v.Signers[len(v.Signers)-1].Describe() != e.Signer.Describe() {
@@ -70,7 +83,7 @@ func (v *Verified) AddFile(ctx context.Context, in io.Reader, services trusted.L
 		good, err := inParallel(len(batch), runtime.GOMAXPROCS(0), func(i int) error {
 			r, err := wire.ParseRecord(batch[i].text)
 			if err == nil {
-				entries[i], err = by.verify(r)
+				entries[i], err = by.verifySaved(r)
 			}
 			return err
 		})

@@ -1,0 +1,95 @@
+package entrycmd
+
+import (
+	"fmt"
+	"net/url"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"synod"
+	"synod/internal/base/textfile"
+	"synod/internal/cli/command"
+	"synod/internal/crypto/identity"
+	"synod/internal/ledgerapp/wire"
+)
+
+// filters are the flags that select entries. parse turns a flag's value into that of its query parameter.
+var filters = []struct {
+	flag, parameter, help string
+	parse                 func(string) (string, error)
+}{
+	{"collection", "collectionId", "only this collection, instead of all", asItIs},
+	{"tag", "tag", "only entries with this tag", asItIs},
+	{"from", "fromTransactionId", "first transaction, such as 2.41", parseTransaction},
+	{"to", "toTransactionId", "last transaction", parseTransaction},
+	{"writer", "writer", "only entries of this user: its ID, or the file of its certificate", parseUser},
+	{"since", "since", "only entries from this time on: 2026-05-01 (UTC) or 2026-05-01T12:00:00+02:00", parseTime},
+	{"until", "until", "only entries before this time", parseTime},
+}
+
+func addFilters(c *cobra.Command) {
+	for _, f := range filters {
+		c.Flags().StringArray(f.flag, nil, f.help)
+	}
+}
+
+// selection returns the query of a command's filters.
+func selection(cmd *cobra.Command) (url.Values, error) {
+	query := url.Values{"maxpagesize": {strconv.Itoa(wire.PageMax)}}
+	for _, f := range filters {
+		if !cmd.Flags().Changed(f.flag) {
+			continue
+		}
+		values, _ := cmd.Flags().GetStringArray(f.flag) // one empty value gives none
+		if len(values) != 1 || values[0] == "" {
+			return nil, command.Usagef(cmd, "--%s needs a value, and can be passed only once", f.flag)
+		}
+		value, err := f.parse(values[0])
+		if err != nil {
+			return nil, command.Usagef(cmd, "--%s: %w", f.flag, err)
+		}
+		query.Set(f.parameter, value)
+	}
+	if !query.Has("collectionId") {
+		query.Set("allCollections", "true")
+	}
+	return query, nil
+}
+
+func asItIs(text string) (string, error) { return text, nil }
+
+func parseTransaction(text string) (string, error) {
+	_, err := synod.ParseTxID(text)
+	return text, err
+}
+
+func parseTime(text string) (string, error) {
+	for _, layout := range []string{time.DateOnly, time.RFC3339} {
+		if t, err := time.Parse(layout, text); err == nil {
+			return t.UTC().Format(time.RFC3339Nano), nil
+		}
+	}
+	return "", fmt.Errorf("%.60q is not a time: use a day in UTC such as 2026-05-01, or a time with its zone such as 2026-05-01T12:00:00Z", text)
+}
+
+// parseUser returns the ID of the user whose certificate is in a file. Any other text is an ID itself.
+func parseUser(text string) (string, error) {
+	// A file must not stand in for the ID that is its name, so only the usual extensions count.
+	if !slices.Contains([]string{".pem", ".crt", ".cer"}, strings.ToLower(filepath.Ext(text))) {
+		return text, nil
+	}
+	pem, err := textfile.Read(text)
+	if err != nil {
+		return "", err
+	}
+	cert, err := identity.ParseCertPEM(pem)
+	if err != nil {
+		return "", fmt.Errorf("%s: %w", text, err)
+	}
+	return wire.Fingerprint(cert.Raw), nil
+}

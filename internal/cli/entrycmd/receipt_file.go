@@ -1,0 +1,40 @@
+package entrycmd
+
+import (
+	"errors"
+	"fmt"
+	"os"
+
+	"github.com/spf13/cobra"
+
+	"synod/internal/cli/command"
+	"synod/internal/ledgerapp/entries"
+	"synod/internal/store/wholefile"
+)
+
+// addReceiptFile adds the flags that save an entry's receipt.
+func addReceiptFile(c *cobra.Command) *entries.ReceiptFile {
+	var file entries.ReceiptFile
+	f := c.Flags()
+	f.StringVar(&file.Name, "receipt", "", "save the receipt in this new file; it includes the contents")
+	f.BoolVar(&file.Metadata, "metadata", false, "let the saved receipt also prove the writer, time and tags; release 0.3.0 cannot read it")
+	f.BoolVar(&file.Hidden, "hide-contents", false, "put only a digest of the entry into the saved receipt")
+	return &file
+}
+
+// checkReceiptFile makes sure that a receipt can be saved, and replaces no other.
+func checkReceiptFile(cmd *cobra.Command, file entries.ReceiptFile) error {
+	switch {
+	case file.Metadata && file.Hidden:
+		return command.Usagef(cmd, "a receipt that hides its entry cannot prove the metadata: pass --metadata or --hide-contents")
+	case file.Name == "" && (file.Metadata || file.Hidden):
+		return command.Usagef(cmd, "--metadata and --hide-contents decide what a saved receipt has: pass --receipt FILE too")
+	case file.Name == "":
+		return nil
+	}
+	f, err := wholefile.Create(file.Name, 0o600)
+	if err != nil {
+		return fmt.Errorf("--receipt needs a new file: %w", err)
+	}
+	return errors.Join(f.Close(), os.Remove(file.Name))
+}
