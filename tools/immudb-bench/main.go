@@ -4,7 +4,7 @@
 // Source License.
 //
 //	immudb-bench serve --url … --dir … --cert … --key …   immudb, which syncs before it responds
-//	immudb-bench load --endpoints … …                     Set, or proofs, in a closed loop; see package peerload
+//	immudb-bench load --endpoints … …                     Set, SetAll or proofs, in a closed loop; see package peerload
 package main
 
 import (
@@ -96,6 +96,14 @@ func connect(config *tls.Config, endpoint string) (peerload.Client, error) {
 		Prover: func() (func() error, error) { return prover(c) },
 		Put: func(key, value string) error {
 			_, err := c.Set(context.Background(), []byte(key), []byte(value))
+			return err
+		},
+		PutAll: func(keys []string, value string) error {
+			request := &schema.SetRequest{}
+			for _, key := range keys {
+				request.KVs = append(request.KVs, &schema.KeyValue{Key: []byte(key), Value: []byte(value)})
+			}
+			_, err := c.SetAll(context.Background(), request)
 			return err
 		},
 	}, nil

@@ -3,7 +3,8 @@
 //
 // A load connects one client for each connection to the leader, lets each write once, prints
 // {"Leader":i} with the leader's place among the endpoints, waits for a line, writes in a closed
-// loop, and prints its result. Times are in nanoseconds. With --proofs, the loop requests proofs instead.
+// loop, and prints its result. Times are in nanoseconds. With --proofs, the loop requests proofs instead,
+// and with --batch, each request writes several keys.
 package peerload
 
 import (
@@ -29,6 +30,8 @@ const StartMax = 30 * time.Second
 type Client struct {
 	Put   func(key, value string) error // returns when the write is on disk
 	Close func() error
+	// PutAll writes one value to several keys in one request. It is nil if no load needs it.
+	PutAll func(keys []string, value string) error
 	// Prover verifies one proof, and returns a function that fetches the proof of a random earlier write.
 	// It is nil if the database has no proofs.
 	Prover func() (func() error, error)
@@ -82,6 +85,7 @@ func (p Peer) load(args []string) error {
 	keys := f.Int("keys", 1000, "how many keys")
 	value := f.String("value", "", "what to write")
 	proofs := f.Bool("proofs", false, "request proofs of earlier writes")
+	batch := f.Int("batch", 0, "write so many keys in each request")
 	if err := f.Parse(args); err != nil {
 		return err
 	}
@@ -105,6 +109,12 @@ func (p Peer) load(args []string) error {
 		}
 	}
 	request := func(i, n int) error { return clients[i].Put(name(i, n%100, *keys), *value) }
+	if *batch > 0 {
+		request, err = batches(clients, *batch, *keys, *value)
+		if err != nil {
+			return err
+		}
+	}
 	if *proofs {
 		if request, err = provers(clients); err != nil {
 			return err
@@ -119,6 +129,20 @@ func (p Peer) load(args []string) error {
 	}
 	res, err := run(len(clients), *duration, request)
 	return errors.Join(err, out.Encode(res))
+}
+
+// batches returns a function that writes size keys on a connection.
+func batches(clients []Client, size, keys int, value string) (request func(connection, n int) error, _ error) {
+	if clients[0].PutAll == nil {
+		return nil, errors.New("--batch: this database's client has none")
+	}
+	return func(i, _ int) error {
+		names := make([]string, size)
+		for n := range names {
+			names[n] = name(i, n, keys)
+		}
+		return clients[i].PutAll(names, value)
+	}, nil
 }
 
 // provers returns a function that requests a proof on a connection.

@@ -39,7 +39,7 @@ func (s *Suite) agedLedger(ctx context.Context, plan Plan, count int) error {
 		}
 		first := service.Nodes[0]
 		return s.rows(ctx, l.rest("at rest"),
-			l.pages("page from a random entry", first, true), l.pages("first page", first, false),
+			l.pages("page from a random entry", first, true), l.pages("first page", first, false), l.pagesByTime(first),
 			l.proofs("first receipts", min(agedReceipts, count/2)), l.proofs("further receipts", manyReceipts),
 			l.rest("at rest after the reads"), l.join)
 	})

@@ -46,7 +46,7 @@ func (s *Suite) WritePage(path string) error {
 // method says how many runs are behind the figures of a section, and how long a timed run is.
 func (s *Suite) method(section string) string {
 	switch section {
-	case "ccf", "durable", "ledger", "data", "release":
+	case "ccf", "durable", "ledger", "batches", "data", "release":
 		return fmt.Sprintf("Medians of %d runs of %s.", rounds, s.Duration)
 	case "mixed":
 		return fmt.Sprintf("One run of %s for each row; beside plain Go, medians of %d runs.", s.Duration, rounds)

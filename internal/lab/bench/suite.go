@@ -72,6 +72,7 @@ var sections = []section{
 	{"readers", "three voters and 0, 2 and 4 readers: stale and linearizable reads", (*Suite).measureReaders},
 	{"signatures", "one node: ledger bytes of a lone write, with both signatures and COSE only", (*Suite).measureSignatures},
 	{"ledger", "three nodes of synod-ledger: committed entries and receipts, beside immudb", (*Suite).measureLedger},
+	{"batches", "three nodes of synod-ledger: lines singly and in batches, beside immudb", (*Suite).measureBatches},
 	{"reboot", "a managed network: from power on to a committed write; an idle keeper", (*Suite).measureReboot},
 	{"age", "one node, a managed network, a ledger: routine work, from 10⁵ to --transactions", (*Suite).measureAge},
 }
