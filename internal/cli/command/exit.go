@@ -28,12 +28,13 @@ const (
 	ExitRefused     = 4 // the service responded with an error
 	ExitUnreachable = 5 // no response from the service
 	ExitUndecided   = 6 // proposed, and votes of other members are missing
+	ExitNotFound    = 7 // a search has found nothing
 )
 
 // ExitCodesHelp lists the exit codes for the help.
 const ExitCodesHelp = `Exit codes: 0 done; 1 failed; 2 wrong usage; 3 verification failed;
 4 the service refused; 5 the service could not be reached; 6 proposed, and votes
-of other members are missing.`
+of other members are missing; 7 a search found nothing.`
 
 // Fail prints an error with its hint, and returns the exit code.
 func Fail(ctx context.Context, env *Env, err error) int {
@@ -67,6 +68,8 @@ func exitCodeOf(err error) int {
 		return ExitUsage
 	case errors.Is(err, ErrUndecided):
 		return ExitUndecided
+	case errors.Is(err, ErrNotFound):
+		return ExitNotFound
 	case errors.As(err, new(*UnverifiedError)), slices.Contains(unverifiedStages, client.StageOf(err)):
 		return ExitUnverified
 	case client.StageOf(err) == client.StageConnection: // it may wrap a node's 503
@@ -101,6 +104,9 @@ func Usagef(c *cobra.Command, format string, a ...any) error {
 
 // ErrUndecided gives the errors that wrap it the exit code ExitUndecided.
 var ErrUndecided = errors.New("the proposal needs more votes")
+
+// ErrNotFound gives the errors that wrap it the exit code ExitNotFound.
+var ErrNotFound = errors.New("not found")
 
 // UnverifiedError is a failed verification. Its exit code is ExitUnverified.
 type UnverifiedError = report.UnverifiedError

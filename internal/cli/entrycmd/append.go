@@ -1,11 +1,15 @@
 package entrycmd
 
 import (
+	"bytes"
 	"fmt"
+	"io"
+	"os"
 
 	"github.com/spf13/cobra"
 
 	"synod/internal/base/hint"
+	"synod/internal/base/textfile"
 	"synod/internal/cli/command"
 	"synod/internal/ledgerapp/entries"
 	"synod/internal/ledgerapp/wire"
@@ -59,15 +63,51 @@ func contents(env *command.Env, cmd *cobra.Command, a []string, file string) (st
 	case len(a) == 1 && file != "":
 		return "", command.Usagef(cmd, "both TEXT and --file give the contents: pass one")
 	case len(a) == 1 && a[0] != "-":
+		warnIfFile(env, a[0])
 		return a[0], nil
 	case len(a) == 0 && file == "" && command.IsTerminal(env.Stdin):
 		return "", command.Usagef(cmd, "pass the contents as TEXT, with --file, or on standard input")
 	case file == "":
 		file = "-"
 	}
-	text, err := command.ReadText(env, file)
-	if err == nil && len(text) == 0 { // usually, the command before the pipe has failed
-		err = hint.Add(fmt.Errorf("%s is empty", command.InputName(file)), `to append an empty entry, pass "" as TEXT`)
+	return readContents(env, file)
+}
+
+// warnIfFile is for a user who has forgotten --file. Scripts may mean the name, so it is no error.
+func warnIfFile(env *command.Env, text string) {
+	info, err := os.Stat(text)
+	if err == nil && info.Mode().IsRegular() {
+		command.Warn(env, "the entry is the name %q, not that file's contents. For those, pass --file, or use `synod entry notarize`", text)
 	}
-	return string(text), err
+}
+
+// inputMax is the size of the longest input whose text can fit into an entry: UTF-16 with its mark.
+const inputMax = 2*wire.ContentsMax + 2
+
+const notarizeHint = "`synod entry notarize` records the digest of a file of any kind and size"
+
+// readContents returns the text of a file, or of standard input for "-".
+func readContents(env *command.Env, file string) (string, error) {
+	in, _, err := openExactly(env, file)
+	if err != nil {
+		return "", err
+	}
+	defer in.Close()
+	name := command.InputName(file)
+	raw, err := io.ReadAll(io.LimitReader(in, inputMax+1))
+	if err != nil {
+		return "", err
+	}
+	text, err := textfile.Decode(raw)
+	switch {
+	case len(raw) > inputMax, len(text) > wire.ContentsMax:
+		return "", hint.Add(fmt.Errorf("%s is too large: an entry has at most %d bytes", name, wire.ContentsMax), notarizeHint)
+	case err != nil:
+		return "", hint.Add(fmt.Errorf("%s: %w", name, err), "an entry is text. "+notarizeHint)
+	case len(text) == 0: // usually, the command before the pipe has failed
+		return "", hint.Add(fmt.Errorf("%s is empty", name), `to append an empty entry, pass "" as TEXT`)
+	case !bytes.Equal(text, raw):
+		command.Warn(env, "the entry is the text of %s in UTF-8 without a byte-order mark, so its bytes differ. To prove the exact bytes, use `synod entry notarize`", name)
+	}
+	return string(text), nil
 }

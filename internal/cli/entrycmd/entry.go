@@ -18,7 +18,8 @@ import (
 // New makes the command synod entry.
 func New(env *command.Env) *cobra.Command {
 	group := command.NewGroup("entry", "Append, read and verify the entries of a ledger",
-		newAppend(env), newGet(env), newList(env), newVerify(env), newImport(env), newExport(env))
+		newAppend(env), newGet(env), newList(env), newVerify(env), newImport(env), newExport(env),
+		newNotarize(env), newFind(env), newVerifyFile(env))
 	for _, c := range group.Commands() {
 		run := c.RunE
 		c.RunE = func(cmd *cobra.Command, a []string) error {

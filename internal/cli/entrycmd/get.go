@@ -1,11 +1,15 @@
 package entrycmd
 
 import (
+	"bytes"
+	"io"
+	"os"
 	"strings"
 
 	"github.com/spf13/cobra"
 
 	"synod"
+	"synod/internal/base/textfile"
 	"synod/internal/cli/command"
 	"synod/internal/ledgerapp/entries"
 	"synod/internal/ledgerapp/wire"
@@ -23,7 +27,7 @@ are shown as \uXXXX; --out and -o json give the exact contents.`,
 	}
 	p, n, f := newPrinter(env, c), newAccess(env, c), c.Flags()
 	collection := f.String("collection", wire.DefaultCollection, "collection of the entry")
-	out := f.String("out", "", "write the contents to this file")
+	out := f.String("out", "", "write the exact contents to this file; - for standard output")
 	saveAs := addReceiptFile(c)
 	c.RunE = func(cmd *cobra.Command, a []string) error {
 		var r wire.Record
@@ -35,6 +39,9 @@ are shown as \uXXXX; --out and -o json give the exact contents.`,
 		}
 		if len(a) == 0 || f.Changed("collection") {
 			r.CollectionID = collection
+		}
+		if *out == "-" && p.WantsJSON() {
+			return command.Usagef(cmd, "both --out - and -o json write to standard output: pass one")
 		}
 		if err := checkReceiptFile(cmd, *saveAs); err != nil {
 			return err
@@ -49,15 +56,50 @@ are shown as \uXXXX; --out and -o json give the exact contents.`,
 		if *out == "" {
 			return p.Line(e.Entry, "%s", strings.TrimSuffix(e.Contents, "\n"))
 		}
-		if err := command.KeepTrusted(env.Stderr, *out, []byte(e.Contents)); err != nil {
-			return err
+		if *out == "-" {
+			return printExactly(env, p, e.Contents)
 		}
-		if err := wholefile.Write(*out, []byte(e.Contents), 0o600); err != nil {
+		if err := saveContents(env, *out, []byte(e.Contents)); err != nil {
 			return err
 		}
 		return p.Line(e.Entry, "wrote %s: the contents of %s, verified\n%s", *out, e.TransactionID, e.Signer.Describe())
 	}
 	return c
+}
+
+// printExactly writes contents as they are, unless they could control a terminal.
+func printExactly(env *command.Env, p *command.Printer, contents string) error {
+	out := env.Stdout
+	if command.IsTerminal(command.Unwrapped(out)) {
+		out = p.Out
+	}
+	_, err := io.WriteString(out, contents)
+	return err
+}
+
+// saveContents writes a file, and warns if that had other contents.
+func saveContents(env *command.Env, name string, contents []byte) error {
+	replaces := hasOtherContents(name, contents)
+	var kept strings.Builder
+	if err := command.KeepTrusted(io.MultiWriter(env.Stderr, &kept), name, contents); err != nil {
+		return err
+	}
+	if err := wholefile.Write(name, contents, 0o600); err != nil {
+		return err
+	}
+	if replaces && kept.Len() == 0 {
+		command.Warn(env, "replaced %s, which had other contents", name)
+	}
+	return nil
+}
+
+func hasOtherContents(name string, contents []byte) bool {
+	info, err := os.Stat(name)
+	if err != nil || !info.Mode().IsRegular() || info.Size() == 0 {
+		return false
+	}
+	old, err := textfile.ReadBytes(name, int64(len(contents)))
+	return err != nil || !bytes.Equal(old, contents)
 }
 
 // get proves the entry of r's transaction, or else the newest one of its collection.

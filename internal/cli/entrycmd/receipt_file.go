@@ -32,9 +32,21 @@ func checkReceiptFile(cmd *cobra.Command, file entries.ReceiptFile) error {
 	case file.Name == "":
 		return nil
 	}
-	f, err := wholefile.Create(file.Name, 0o600)
+	err := checkNewFiles(file.Name)
 	if err != nil {
 		return fmt.Errorf("--receipt needs a new file: %w", err)
 	}
-	return errors.Join(f.Close(), os.Remove(file.Name))
+	return nil
+}
+
+// checkNewFiles makes sure that files can be created. They all exist for a moment, so two names of one file fail too.
+func checkNewFiles(names ...string) error {
+	if len(names) == 0 {
+		return nil
+	}
+	f, err := wholefile.Create(names[0], 0o600)
+	if err != nil {
+		return err
+	}
+	return errors.Join(f.Close(), checkNewFiles(names[1:]...), os.Remove(names[0]))
 }

@@ -46,23 +46,36 @@ func (f ReceiptFile) Save(p wire.Proof) error {
 
 // Append writes an entry once, verifies and saves its receipt, and returns its transaction ID.
 func (l *Ledger) Append(ctx context.Context, e wire.Entry, saveAs ReceiptFile) (id string, _ error) {
+	proof, _, err := l.appendAndProve(ctx, e, saveAs.Metadata)
+	if err != nil {
+		return proof.TransactionID, err
+	}
+	return proof.TransactionID, afterCommit(saveAs.Save(proof), proof.TransactionID)
+}
+
+// appendAndProve writes an entry once, and verifies its receipt. The metadata costs a second request.
+// If the entry is committed, the proof has its transaction ID, also after an error.
+func (l *Ledger) appendAndProve(ctx context.Context, e wire.Entry, withMetadata bool) (wire.Proof, Proven, error) {
 	res, err := l.Call(ctx, appendRequest(e, url.Values{"waitForCommit": {"true"}}))
 	if errors.As(err, new(*client.CommitError)) || errors.As(err, new(*client.ReceiptError)) {
 		err = hint.Add(err, "the entry may be written: check with `synod entry list --reverse` before you append it again")
 	}
 	if err != nil {
-		return "", err
+		return wire.Proof{}, Proven{}, err
 	}
 	r := wire.Record{CollectionID: &e.CollectionID, Contents: &e.Contents, Tags: wire.SortTags(e.Tags)}
 	err = json.Unmarshal(res.Body, &r.Proof)
-	if err != nil || r.ApplicationClaims == nil || saveAs.Metadata {
+	if err != nil || r.ApplicationClaims == nil || withMetadata {
 		r.Proof = wire.Proof{} // no response has the metadata, and that to a repeat can lack all. Prove fetches it
 	}
-	id = res.TxID.String()
+	id := res.TxID.String()
 	r.TransactionID = id
-	_, err = l.Prove(ctx, &r)
-	if err == nil {
-		err = saveAs.Save(r.Proof)
-	}
-	return id, hint.Add(err, "transaction "+id+" is committed, so do not append the entry again. `synod entry get "+id+" --receipt FILE` saves its receipt")
+	proven, err := l.Prove(ctx, &r)
+	r.TransactionID = id // a response that Prove has refused may have named another
+	return r.Proof, proven, afterCommit(err, id)
+}
+
+// afterCommit adds advice to an error that follows the commit of an entry.
+func afterCommit(err error, id string) error {
+	return hint.Add(err, "transaction "+id+" is committed, so do not append the entry again. `synod entry get "+id+" --receipt FILE` saves its receipt")
 }

@@ -1,0 +1,114 @@
+package entries
+
+import (
+	"context"
+	"crypto/hmac"
+	"crypto/sha256"
+	"encoding/hex"
+	"errors"
+	"fmt"
+	"io"
+	"net/url"
+
+	"synod"
+	"synod/internal/base/hint"
+	"synod/internal/ledgerapp/wire"
+	"synod/internal/verify/report"
+)
+
+// DigestFile returns the digest of a file's exact bytes, and their number. With a salt, it is their HMAC.
+func DigestFile(ctx context.Context, file io.Reader, salt Salt) (_ wire.FileDigest, size int64, _ error) {
+	d := wire.FileDigest{Kind: wire.PlainDigest}
+	h := sha256.New()
+	if salt != nil {
+		d.Kind = wire.SaltedDigest
+		h = hmac.New(sha256.New, salt)
+	}
+	size, err := io.Copy(h, interruptible{ctx, file})
+	d.Value = [sha256.Size]byte(h.Sum(nil))
+	return d, size, err
+}
+
+// interruptible lets a context end the reading of a large file.
+type interruptible struct {
+	ctx context.Context
+	in  io.Reader
+}
+
+func (r interruptible) Read(p []byte) (int, error) {
+	if err := r.ctx.Err(); err != nil {
+		return 0, err
+	}
+	return r.in.Read(p)
+}
+
+// Notarize is Append for a caller that reports the writer and the time. If a node of release 0.3.0 has
+// written or served the entry, the result and the saved receipt lack both, and the caller must say so.
+// If the entry is committed, the result has its transaction ID, also after an error.
+func (l *Ledger) Notarize(ctx context.Context, e wire.Entry, saveAs ReceiptFile) (Proven, error) {
+	proof, proven, err := l.appendAndProve(ctx, e, true)
+	if err != nil {
+		return Proven{Entry: wire.Entry{TransactionID: proof.TransactionID}}, err
+	}
+	saveAs.Metadata = saveAs.Metadata && proof.Metadata != nil
+	return proven, afterCommit(saveAs.Save(proof), proof.TransactionID)
+}
+
+// FindFile returns the oldest entries of a query that have a file's digest, each proved by its receipt.
+// limit is their maximum number, or 0 for all. That there are no others is only the node's word.
+func (l *Ledger) FindFile(ctx context.Context, query url.Values, d wire.FileDigest, limit uint) (found []Proven, more bool, _ error) {
+	query.Set("digest", hex.EncodeToString(d.Value[:]))
+	var last synod.TxID
+	err := l.Pages(ctx, query, func(page []wire.Entry) (bool, error) {
+		for _, e := range page {
+			listed, isDigest := wire.FileDigestIn(e.Contents)
+			if !isDigest || listed.Value != d.Value {
+				return false, hint.Add(errors.New("the node cannot search by digest: it has listed other entries, as release 0.3.0 does"),
+					"upgrade the ledger. `synod entry verify-file` checks a file against a saved receipt with any release")
+			}
+			if listed.Kind != d.Kind {
+				continue // any writer can record the same digits as the other kind
+			}
+			id, err := synod.ParseTxID(e.TransactionID)
+			if err != nil || id.SeqNo <= last.SeqNo {
+				return false, report.Unverified(fmt.Errorf("the node lists transaction %.40q after %s", e.TransactionID, last))
+			}
+			last = id
+			more = limit > 0 && uint(len(found)) == limit
+			if more {
+				return false, nil
+			}
+			r := wire.Record{CollectionID: &e.CollectionID, Contents: &e.Contents, Tags: e.Tags, Proof: wire.Proof{TransactionID: e.TransactionID}}
+			proven, err := l.Prove(ctx, &r)
+			if err != nil {
+				return false, err
+			}
+			found = append(found, proven)
+		}
+		return true, nil
+	})
+	if err != nil {
+		return nil, false, err
+	}
+	return found, more, nil
+}
+
+// MatchFile returns an error unless a verified entry has a file's digest.
+func MatchFile(e wire.Entry, d wire.FileDigest) error {
+	recorded, isDigest := wire.FileDigestIn(e.Contents)
+	switch {
+	case !isDigest:
+		return hint.Add(fmt.Errorf("entry %s is not the digest of a file", e.TransactionID), "`synod entry verify` shows what the receipt proves")
+	case recorded == d:
+		return nil
+	case recorded.Kind == d.Kind:
+		advice := "check that the receipt is for this file. Each byte counts, also line ends and a byte-order mark"
+		if d.Kind == wire.SaltedDigest {
+			advice = "check that the receipt and the salt are for this file. Each byte counts, also line ends and a byte-order mark"
+		}
+		return hint.Add(fmt.Errorf("its %s is %x, but entry %s has %x", d.Kind, d.Value, e.TransactionID, recorded.Value), advice)
+	case recorded.Kind == wire.SaltedDigest:
+		return hint.Add(fmt.Errorf("entry %s was made with a salt", e.TransactionID), "pass its file with --salt. Without it, nothing links the file to the entry")
+	}
+	return hint.Add(fmt.Errorf("entry %s was made without a salt", e.TransactionID), "leave out --salt")
+}
