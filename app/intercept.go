@@ -2,7 +2,11 @@ package app
 
 // Interceptor surrounds the requests of an application. next routes a request, authenticates it, runs or
 // forwards it, and waits for what its headers ask. An Interceptor can pass a changed copy of req to next, change
-// the response, or respond itself. It must not call next twice, or change method, path or certificate.
+// the response, or respond itself. It must not change method, path or certificate.
+//
+// It can call next several times, but only one call after the other. Each call is a request of the client's
+// session, with its own transaction: a later one does not undo it. If such calls change Query, each must also
+// set URL, which a follower forwards.
 type Interceptor func(req *Request, next func(*Request) *Response) *Response
 
 // Intercept sets the application's Interceptor. It runs once for a request, on the node to which the client is
