@@ -15,10 +15,16 @@ var sources = app.MapOf[string, wire.Source]("private:synod.sources")
 // bodyMax holds the largest contents, even if JSON needs six bytes for each of theirs.
 const bodyMax = 6*wire.ContentsMax + 64<<10
 
-// addAppendRoutes declares the endpoints that write entries.
+const entriesPath = "/transactions"
+
+// addAppendRoutes declares the endpoints that write entries, and the one that counts them.
 func addAppendRoutes(a *app.App) {
-	a.AllowBodies(bodyMax).Intercept(intercept)
-	route(a, "POST", "/transactions", mayWrite, appendEntry, "Appends an entry.")
+	f := &front{}
+	a.AllowBodies(bodyMax).Intercept(f.intercept)
+	route(a, "POST", entriesPath, mayWrite, appendEntry, "Appends an entry.")
+	batches := route(a, "POST", batchPath, mayWrite, runStep, "Appends each line of JSON Lines or text, or each element of a JSON array, and waits for their commit.")
+	app.Document[batchQuery, batchResult](batches)
+	route(a, "GET", metricsPath, anyUser, f.counters.show, "Returns this node's counters in Prometheus' text format.").Forward(app.ForwardNever)
 }
 
 type newEntry struct {
@@ -69,22 +75,30 @@ func appendEntry(c *app.Context, in newEntry) (out wire.Appended, err error) {
 			return out, err
 		}
 	}
-	m := mapsOf(c)
-	// Names are never removed, so the only harm of an old snapshot is that concurrent appends pass a limit together.
-	if c.WithoutConflicts(func() { err = m.admit(c.Tx(), e) }); err != nil {
+	r, err := writeEntry(c, e)
+	if err != nil {
 		return out, err
 	}
-	meta := newMetadata(c, e)
-	r := record{Entry: e, secretKey: meta.withTags(e.Tags).SecretKey()}
-	m.put(c.Tx(), r)
-	c.Tx().Put(metadataMap, onlyKey, meta.encode())
-	c.Claim(r.claim().Digest())
-
 	out.CollectionID = e.CollectionID
 	if in.Wait { // withProof adds the contents, which would not fit into the record of an idempotency key
 		out.ApplicationClaims = []wire.Claim{wire.NewClaim(e.CollectionID, "", r.secretKey)}
 	}
 	return out, nil
+}
+
+// writeEntry makes a checked entry the one of the request's transaction.
+func writeEntry(c *app.Context, e wire.Entry) (r record, err error) {
+	m := mapsOf(c)
+	// Names are never removed, so the only harm of an old snapshot is that concurrent appends pass a limit together.
+	if c.WithoutConflicts(func() { err = m.admit(c.Tx(), e) }); err != nil {
+		return r, err
+	}
+	meta := newMetadata(c, e)
+	r = record{Entry: e, secretKey: meta.withTags(e.Tags).SecretKey()}
+	m.put(c.Tx(), r)
+	c.Tx().Put(metadataMap, onlyKey, meta.encode())
+	c.Claim(r.claim().Digest())
+	return r, nil
 }
 
 // admit checks that the ledger has room for an entry's collection, and adds its new tags.

@@ -1,6 +1,8 @@
 package ledgerapp
 
 import (
+	"bytes"
+	"cmp"
 	"crypto/rand"
 	"encoding/json"
 	"reflect"
@@ -20,6 +22,12 @@ const firstVersion = "2022-05-13"
 
 // parametersMax is the number of parameters in a query.
 const parametersMax = 32
+
+// The node's headers for a wait, and for its result.
+const (
+	waitHeader   = "x-synod-wait"
+	statusHeader = "x-synod-status"
+)
 
 // versioned is a part of every input.
 type versioned struct {
@@ -44,7 +52,8 @@ func parametersOf(input reflect.Type) (names []string) {
 	return names
 }
 
-// checkQuery checks the version, and refuses a query of which a part would have no effect.
+// checkQuery checks the version, and refuses a query of which a part would have no effect. As the last check
+// before a body is decoded, it also counts its lists.
 func checkQuery(c *app.Context, known []string) error {
 	version, ok := c.Query("api-version")
 	if !ok {
@@ -70,13 +79,59 @@ func checkQuery(c *app.Context, known []string) error {
 		}
 		seen[name] = value
 	}
-	return nil
+	return checkLists(c.Request)
 }
 
-// intercept gives responses Azure's headers, and turns waitForCommit into the node's own way to wait.
-func intercept(original *app.Request, next func(*app.Request) *app.Response) *app.Response {
+// front is what a node does with the requests of its own clients, before and after they run on any node.
+type front struct {
+	unpacker unpacker
+	counters counters
+}
+
+// intercept gives responses Azure's headers.
+func (f *front) intercept(original *app.Request, next func(*app.Request) *app.Response) *app.Response {
 	req := *original
-	req.Query = decodeLink(req.Query)
+	setQuery(&req, decodeLink(req.Query))
+	path := strings.TrimPrefix(req.Path, "/app")
+	if path == batchPath || path == metricsPath {
+		addVersion(&req)
+	}
+	var resp *app.Response
+	switch {
+	case req.Header.Has(stepHeader):
+		resp = refusal(synod.Errorf(400, synod.CodeInvalidHeaderValue, "The header %s is only for the ledger itself. Leave it out.", stepHeader))
+	case req.Method == "POST" && path == batchPath:
+		resp = f.appendBatch(&req, next)
+	default:
+		resp = serveAzure(&req, next)
+	}
+	if req.Method == "POST" && path == entriesPath && resp.Status == 200 {
+		f.reportDropped(&req, resp)
+	}
+	resp.Header.Set("x-ms-request-id", rand.Text())
+	if id := req.Header.Get("x-ms-client-request-id"); id != "" {
+		resp.Header.Set("x-ms-client-request-id", id)
+	}
+	return resp
+}
+
+// setQuery also sets the URL, which is what a follower forwards.
+func setQuery(req *app.Request, query string) {
+	if query != req.Query {
+		req.Query = query
+		req.URL = req.Path + "?" + query
+	}
+}
+
+// addVersion makes api-version optional, for the routes whose callers know nothing of Azure.
+func addVersion(req *app.Request) {
+	if _, ok := req.QueryValue("api-version"); !ok {
+		setQuery(req, strings.TrimPrefix(req.Query+"&api-version="+wire.APIVersion, "&"))
+	}
+}
+
+// serveAzure turns waitForCommit into the node's own way to wait, and gives errors Azure's form.
+func serveAzure(req *app.Request, next func(*app.Request) *app.Response) *app.Response {
 	if text, err := textfile.JSONBody(req.Body); err == nil { // else the endpoint refuses it
 		req.Body = text
 	}
@@ -84,25 +139,23 @@ func intercept(original *app.Request, next func(*app.Request) *app.Response) *ap
 	waits := wait == "true" && req.Method == "POST"
 	if waits {
 		req.Header = slices.Clone(req.Header)
-		req.Header.Set("x-synod-wait", "receipt")
+		req.Header.Set(waitHeader, "receipt")
 	}
-	resp := next(&req)
-	switch status := synod.TxStatus(resp.Header.Get("x-synod-status")); {
+	resp := next(req)
+	switch status := synod.TxStatus(resp.Header.Get(statusHeader)); {
 	case resp.Status == 504: // a follower's plain text
 		fail(resp, synod.Errorf(504, wire.CodeOutcomeUnknown, "%s. It may have been executed.", resp.Body))
+	case resp.Status == 400:
+		explainBody(req, resp)
 	case waits && status == synod.TxInvalid:
 		fail(resp, synod.Errorf(503, wire.CodeRolledBack, "The entry was not written, because the service elected another primary. Append it again."))
 	case waits && resp.Status == 200 && status != synod.TxCommitted:
 		fail(resp, synod.Errorf(504, wire.CodeOutcomeUnknown,
 			"Transaction %s is not committed yet. Ask for its status before you append the entry again.", resp.Header.Get(app.TransactionHeader)))
 	case waits && resp.Status == 200:
-		if err := withProof(&req, resp); err != nil {
+		if err := withProof(req, resp); err != nil {
 			fail(resp, synod.Errorf(500, synod.CodeInternalError, "Transaction %s is committed, but its response was lost.", resp.Header.Get(app.TransactionHeader)))
 		}
-	}
-	resp.Header.Set("x-ms-request-id", rand.Text())
-	if id := req.Header.Get("x-ms-client-request-id"); id != "" {
-		resp.Header.Set("x-ms-client-request-id", id)
 	}
 	return resp
 }
@@ -129,4 +182,28 @@ func fail(resp *app.Response, e *synod.Error) {
 	resp.Status = e.Status
 	resp.Body, _ = e.MarshalJSON() // it has only strings
 	resp.Header.Set("content-type", "application/json")
+}
+
+// refusal returns the response with an error.
+func refusal(e *synod.Error) *app.Response {
+	resp := &app.Response{}
+	fail(resp, e)
+	switch e.Status {
+	case 415:
+		resp.Header.Set("accept-encoding", "gzip")
+	case 503:
+		resp.Header.Set("retry-after", "3")
+	}
+	return resp
+}
+
+// errorIn returns the error in a response.
+func errorIn(resp *app.Response) *synod.Error {
+	var body struct {
+		Error struct{ Code, Message string }
+	}
+	if json.Unmarshal(resp.Body, &body) != nil { // a follower's plain text
+		body.Error.Message = string(bytes.TrimSpace(resp.Body))
+	}
+	return &synod.Error{Status: resp.Status, Code: body.Error.Code, Message: cmp.Or(body.Error.Message, "The node gave no reason.")}
 }

@@ -1,0 +1,70 @@
+package ledgerapp
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+
+	"synod"
+	"synod/internal/ledgerapp/wire"
+)
+
+func TestABadBodyNamesItsLineAndCause(t *testing.T) {
+	f := start(t, wire.Private)
+	const good = `{"contents":"x"}`
+	for _, c := range [][3]string{
+		{"POST /transactions", "[" + good + "]", "/app/batches"},
+		{"POST /transactions", good + "\n" + good, "line 2, column 1. This route takes one entry"},
+		{"POST /transactions", gzipped(good), "gzip to /app/batches"},
+		{"POST /transactions", "{\n\"contents\":\"\xe9\"}", "line 2, column 13"},
+		{"PATCH /users/u", "{\r\n\"assignedRole\": Reader}", "line 2, column 17: invalid character 'R'"},
+		{"PUT /roles", "{\"roles\":[\n{},\n]}", "line 3, column 1"},
+		{"PUT /roles", "[]", "must be an object"},
+	} {
+		method, path, _ := strings.Cut(c[0], " ")
+		wantMessage(t, f.admin.Do(method, path+v, c[1]).ExpectError(400, synod.CodeInvalidInput), c[2])
+	}
+}
+
+func TestListsOfUsersAndRolesAreCountedFirst(t *testing.T) {
+	f := start(t, wire.Private)
+	list := func(element string, n int) string { return "[" + strings.Repeat(element+",", n-1) + element + "]" }
+	for _, c := range [][3]string{
+		{"PATCH /ledgerUsers/u", `{"assignedRoles":` + list(`0`, 500_000) + `}`, "line 1, column 18 has more than 1000"},
+		{"PUT /roles", `{"roles":` + list(`{}`, 300_000) + `}`, "more than 1000"},
+		{"PUT /roles", `{"roles":` + list(`{}`, 300_000) + `} and more`, "more than 1000"},
+		{"PATCH /roles", `{"roles":` + list(`{"roleActions":`+list(`0`, 500)+`}`, 1000) + `}`, "110000 JSON values"},
+	} {
+		method, path, _ := strings.Cut(c[0], " ")
+		used := bytesAllocatedBy(func() { wantMessage(t, f.admin.Do(method, path+v, c[1]).Expect(400), c[2]) })
+		if copies := used / uint64(len(c[1])); copies > 5 {
+			t.Errorf("%.40q: memory for %d copies of the body", c, copies)
+		}
+	}
+	largest := make([]role, rolesMax)
+	for i := range largest {
+		largest[i].Name = fmt.Sprint("r", i)
+		for action := range roleActionsMax {
+			largest[i].Actions = append(largest[i].Actions, fmt.Sprint(action))
+		}
+	}
+	f.admin.Put("/roles"+v, roleList{Roles: largest}).Expect(200)
+}
+
+func TestDroppedFieldsAreReported(t *testing.T) {
+	f := start(t, wire.Private)
+	for _, c := range [][3]string{
+		{"", `{"contents":"x","Tags":[],"preHooks":null,"other":null,"collectionId":"subledger:0"}`, ""},
+		{in("c"), `{"contents":"x","collectionId":"c"}`, ""},
+		{"&waitForCommit=true", `{"host":"a","contents":"x","log":{"level":1}}`, "host, log"},
+		{in("c") + "&tags=a", `{"contents":"x","collectionId":"d","tags":["b"]}`, "collectionId, tags"},
+		{"", `{"contents":"x","a\r\nb: é,":1,"":2,"` + strings.Repeat("n", 9000) + `":3}`, `a%0D%0Ab%3A+%C3%A9%2C, "", ` + strings.Repeat("n", 64)},
+		{"", `{"contents":"x"` + strings.Repeat(`,"a":1`, 20) + `}`, strings.Repeat("a, ", 16) + "(4 more)"},
+	} {
+		f.admin.Post("/transactions"+v+c[0], c[1]).Expect(200).ExpectHeader(droppedHeader, c[2])
+	}
+	f.admin.Post("/transactions"+v, `{"message":"x"}`).Expect(400).ExpectHeader(droppedHeader, "")
+	if metrics := f.admin.Get("/metrics").Body(); !strings.Contains(metrics, "\nsynod_ledger_dropped_fields_total 27\n") {
+		t.Error(metrics)
+	}
+}
