@@ -2,8 +2,7 @@ package entrycmd
 
 import (
 	"fmt"
-	"io"
-	"os"
+	"slices"
 
 	"github.com/spf13/cobra"
 
@@ -12,80 +11,121 @@ import (
 	"synod/internal/ledgerapp/wire"
 )
 
+// importFlags are the flags of synod entry import.
+type importFlags struct {
+	entries.ImportOptions
+	raw, follow bool
+	rejects     string
+}
+
 func newImport(env *command.Env) *cobra.Command {
 	c := &cobra.Command{
-		Use:   "import FILE",
-		Short: "Append the entries of a JSON Lines file, each once",
-		Long: `Each line is an object with contents, and optionally collectionId and tags, as in an
-export. The whole file ("-" for standard input) is checked first. The entries keep
-their order, and are committed when the command succeeds.
+		Use:   "import FILE...",
+		Short: "Append the lines of logs and other files, each once",
+		Long: `Without --format, each line is a JSON object with contents, and optionally collectionId
+and tags, as in an export. Files can be compressed with gzip; "-" is standard input.
+All lines are checked first. The entries keep their order, and are committed when the
+command succeeds.
 
-Run the command again to resume, or after the file has grown. The ledger knows a
-file by its first entry, or by --source, and counts its entries.`,
-		Example: "  synod entry import entries.jsonl\n  synod entry import events.jsonl --raw --collection events",
-		Args:    command.Args(cobra.ExactArgs(1)),
+Run the command again to resume, or after a file has grown or was rotated. The ledger
+knows a file by its first entry, or by --source, and counts its entries. A half-written
+last line waits for the next run.`,
+		Example: `  synod entry import entries.jsonl
+  synod entry import events.jsonl --raw --collection events
+  synod entry import app.log.2.gz app.log.1 app.log --format text --collection app
+  tail -F app.log | synod entry import - --follow --format text --collection app`,
+		Args: command.Args(cobra.MinimumNArgs(1)),
 	}
 	p := newPrinter(env, c)
 	n := newAccess(env, c)
-	f := c.Flags()
-	var options entries.ImportOptions
-	f.BoolVar(&options.Raw, "raw", false, "store each line of JSON as the contents of an entry")
-	f.StringVar(&options.Defaults.CollectionID, "collection", wire.DefaultCollection, "collection of the lines that name none")
-	f.StringSliceVar(&options.Defaults.Tags, "tag", nil, "add this tag to each entry; may be repeated")
-	f.StringVar(&options.Source, "source", "", "name by which the ledger knows the file, instead of its first entry")
-	c.RunE = func(cmd *cobra.Command, a []string) error {
-		if err := entries.Check(options.Defaults); err != nil {
-			return command.Usagef(cmd, "%w", err)
+	o := newImportFlags(c)
+	o.Warn = func(message string) { command.Warn(env, "%s", oneLine(message, 2000)) }
+	done := func(result entries.Imported) error { return p.Line(result, "%s", describeImport(result, o.rejects)) }
+	c.RunE = func(cmd *cobra.Command, names []string) error {
+		if err := o.check(cmd, names); err != nil {
+			return err
 		}
-		if err := entries.CheckSource(options.Source); err != nil && f.Changed("source") {
-			return command.Usagef(cmd, "%w", err)
-		}
+		ctx := cmd.Context()
 		l, err := n.connect(cmd)
 		if err != nil {
 			return err
 		}
 		defer l.Close()
 		warnIfPublic(env, l)
-		return rereadable(env.Stdin, a[0], func(text *io.SectionReader) error {
-			result, err := l.Import(cmd.Context(), command.InputName(a[0]), text, options)
+		if o.rejects != "" {
+			o.Rejects, err = entries.OpenRejects(o.rejects)
+			if err != nil {
+				return fmt.Errorf("--rejects: %w", err)
+			}
+			defer o.Rejects.Close()
+		}
+		in := &inputs{env: env, rejects: o.rejects}
+		defer in.close()
+		if o.follow {
+			pipe, err := in.pipe(ctx, names[0])
 			if err != nil {
 				return err
 			}
-			if result.FromExport && result.Imported > 0 {
-				command.Warn(env, "the entries have new transaction IDs and receipts; those in the file were neither verified nor stored")
+			result, err := l.Follow(ctx, command.InputName(names[0]), pipe, o.ImportOptions)
+			if err != nil {
+				return err
 			}
-			return p.Line(result, "imported %s, committed; skipped %d imported before", command.Counted(result.Imported, "entry"), result.Skipped)
-		})
+			return done(result)
+		}
+		files, err := in.files(ctx, names)
+		if err != nil {
+			return err
+		}
+		return l.Import(ctx, files, o.ImportOptions, done)
 	}
 	return c
 }
 
-// rereadable passes an input to use. It copies a pipe to a temporary file.
-func rereadable(in io.Reader, name string, use func(*io.SectionReader) error) error {
-	if name != "-" {
-		f, err := os.Open(name) //nolint:gosec // the user's own file
-		if err != nil {
-			return err
-		}
-		defer f.Close()
-		if info, err := f.Stat(); err == nil && info.Mode().IsRegular() {
-			return use(io.NewSectionReader(f, 0, info.Size()))
-		} else if err == nil && info.IsDir() {
-			return fmt.Errorf("%s is a directory: pass a file", name)
-		}
-		in = f
+func newImportFlags(c *cobra.Command) *importFlags {
+	o := &importFlags{}
+	f := c.Flags()
+	f.StringVar((*string)(&o.Format), "format", string(entries.FormatEntries), "what becomes an entry: entries, raw, text (a line), csv (a row) or json-array (an element)")
+	f.BoolVar(&o.raw, "raw", false, "store each line of JSON as the contents of an entry; the same as --format raw")
+	f.StringVar(&o.Defaults.CollectionID, "collection", wire.DefaultCollection, "collection of the lines that name none")
+	f.StringSliceVar(&o.Defaults.Tags, "tag", nil, "add this tag to each entry; may be repeated")
+	f.StringVar(&o.Source, "source", "", "name by which the ledger knows the file, instead of its first entry")
+	f.BoolVar(&o.follow, "follow", false, "commit the lines of a pipe as they come")
+	f.BoolVar(&o.Finished, "finished", false, "nothing will be added to the files: take a last line that has no line end")
+	f.StringVar(&o.rejects, "rejects", "", "write bad lines to this file, and import the others")
+	f.StringVar((*string)(&o.Overlap), "overlap", "", "for lines that the ledger has from another file: refuse (the default), skip (the default with --follow) or append")
+	f.IntVar(&o.Lookback, "lookback", entries.LookbackDefault, "look for an overlap in this many of the collection's newest entries")
+	return o
+}
+
+func (o *importFlags) check(cmd *cobra.Command, names []string) error {
+	if o.raw && cmd.Flags().Changed("format") && o.Format != entries.FormatRaw {
+		return command.Usagef(cmd, "both --raw and --format name a format: pass one")
 	}
-	spool, err := os.CreateTemp("", "synod-import-")
-	if err != nil {
-		return err
+	if o.raw {
+		o.Format = entries.FormatRaw
 	}
-	if os.Remove(spool.Name()) != nil { // at once, so that a kill leaves nothing; Windows refuses
-		defer os.Remove(spool.Name())
+	if err := o.Check(len(names)); err != nil {
+		return command.Usagef(cmd, "%w", err)
 	}
-	defer spool.Close()
-	size, err := io.Copy(spool, in)
-	if err != nil {
-		return err
+	if err := entries.CheckSource(o.Source); err != nil && cmd.Flags().Changed("source") {
+		return command.Usagef(cmd, "%w", err)
 	}
-	return use(io.NewSectionReader(spool, 0, size))
+	if o.follow && len(names) > 1 {
+		return command.Usagef(cmd, "--follow reads one pipe, but %d files are named", len(names))
+	}
+	if first := slices.Index(names, "-"); first >= 0 && slices.Contains(names[first+1:], "-") {
+		return command.Usagef(cmd, "standard input can be read only once")
+	}
+	return nil
+}
+
+func describeImport(r entries.Imported, rejects string) string {
+	text := fmt.Sprintf("imported %s, committed; skipped %d imported before", command.Counted(r.Imported, "entry"), r.Skipped)
+	if r.File != "" {
+		text = oneLine(r.File, 1000) + ": " + text
+	}
+	if r.Rejected > 0 {
+		text += fmt.Sprintf("; %s set aside in %s", command.Counted(r.Rejected, "bad line"), rejects)
+	}
+	return text
 }

@@ -6,37 +6,57 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"net/url"
-	"slices"
-	"strconv"
+	"net/http"
 	"time"
 
-	"synod/client"
 	"synod/internal/base/hint"
 	"synod/internal/base/progress"
+	"synod/internal/ledgerapp/entries/logfile"
 	"synod/internal/ledgerapp/wire"
-	"synod/internal/verify/report"
-)
-
-const (
-	changedHint = "entries cannot be changed: restore the file, or put only the new lines into another. To import all its lines as new entries, pass --source with a new name"
-	// stallsMax is the number of attempts in a row after which a source must have grown.
-	stallsMax = 5
 )
 
 // ImportOptions say how the lines of a file become entries.
 type ImportOptions struct {
-	Raw      bool       // each line of JSON is the contents of an entry
+	Format   Format
 	Defaults wire.Entry // the collection of lines that name none, and tags for all
 	Source   string     // the name by which the ledger knows the file; if empty, its first entry names it
+	Finished bool       // nothing will be added to the input, so its last line is whole
+	Overlap  Overlap    // if empty, Import refuses an overlap, and Follow skips it
+	Lookback int        // see LookbackDefault
+	Rejects  *Rejects   // if nil, a bad line is an error
+	Warn     func(message string)
 }
 
-// Imported is the result of Import.
+// Check returns the fault in options that a user has chosen for a number of inputs.
+func (o *ImportOptions) Check(inputs int) error {
+	_, known := formats[o.Format]
+	switch {
+	case !known:
+		return fmt.Errorf("--format is %.40q: use entries, raw, text, csv or json-array", o.Format)
+	case o.Overlap != "" && o.Overlap != OverlapRefuse && o.Overlap != OverlapSkip && o.Overlap != OverlapAppend:
+		return fmt.Errorf("--overlap is %.40q: use refuse, skip or append", o.Overlap)
+	case o.Lookback < 1:
+		return fmt.Errorf("--lookback is %d: use at least 1", o.Lookback)
+	case inputs > 1 && o.Source != "" && o.strict():
+		return errors.New("--source names one file of JSON lines: leave it out, or add --overlap refuse for the files of a rotated log")
+	}
+	return Check(o.Defaults)
+}
+
+func (o *ImportOptions) jsonLines() bool { return formats[o.Format] == logfile.JSONLines }
+
+// strict reports whether a file must fit the one source that its first entry or --source names.
+// Scripts for 0.3.0 rely on that error to notice a changed file.
+func (o *ImportOptions) strict() bool { return o.jsonLines() && o.Overlap == "" }
+
+// Imported is the result for one input.
 type Imported struct {
-	Imported   uint64 `json:"imported"`
-	Skipped    uint64 `json:"skipped"` // the ledger had these already
-	Source     string `json:"source"`
-	FromExport bool   `json:"-"` // the file has transaction IDs, which the entries do not keep
+	File        string `json:"file,omitempty"` // only if there are several
+	Imported    uint64 `json:"imported"`
+	Skipped     uint64 `json:"skipped"` // the ledger had these already
+	Source      string `json:"source"`
+	Rejected    uint64 `json:"rejected,omitempty"`    // bad lines, which this run or an earlier one has set aside
+	WaitingLine int    `json:"waitingLine,omitempty"` // where the part begins that is still being written
 }
 
 // CheckSource checks the name of a source, with a plain error as Check has.
@@ -47,150 +67,85 @@ func CheckSource(name string) error {
 	return nil
 }
 
-// Import appends the entries of a JSON Lines text that the ledger lacks, and waits for their commit.
-// Entries cannot be deleted, so it checks the whole text before it writes any. name is for messages.
-func (l *Ledger) Import(ctx context.Context, name string, text *io.SectionReader, o ImportOptions) (Imported, error) {
-	file := &importFile{text: text, raw: o.Raw, defaults: o.Defaults}
-	if err := file.validate(ctx); err != nil {
-		return Imported{}, fmt.Errorf("nothing was imported: %s: %w", name, err)
-	}
-	im := &importer{Ledger: l, source: cmp.Or(o.Source, file.source)}
-	skipped, err := im.run(ctx, file)
-	if err != nil {
-		resume := fmt.Sprintf("at least %d of %d entries are committed. Run the command again to resume", im.committed.Sequence, file.end.Sequence)
-		return Imported{}, hint.Add(fmt.Errorf("%s: %w", name, err), cmp.Or(hint.Of(err), resume))
-	}
-	return Imported{Imported: file.end.Sequence - skipped, Skipped: skipped, Source: im.source, FromExport: file.exported}, nil
+// ImportFile is a file to import.
+type ImportFile struct {
+	Name string            // for messages
+	Text *io.SectionReader // without what is added while the command runs
 }
 
-// importer writes the entries of one source. The ledger takes each only directly after the one
-// before it, so no repeat, rollback or second importer can cause a duplicate or a gap.
-type importer struct {
-	*Ledger
-	source    string
-	committed wire.Source // how far the ledger has the source
-}
-
-// run returns the number of entries that the ledger had already.
-func (im *importer) run(ctx context.Context, file *importFile) (skipped uint64, err error) {
-	if err := im.refresh(ctx); err != nil {
-		return 0, err
-	}
-	if im.committed.Sequence == 0 && im.source == file.source {
-		if err := im.checkTail(ctx, file.tail); err != nil {
-			return 0, err
+// Import appends the entries of files that the ledger lacks, and calls done when those of a file are
+// committed. Entries cannot be deleted, so it checks the lines of all files before it writes any.
+func (l *Ledger) Import(ctx context.Context, files []ImportFile, o ImportOptions, done func(Imported) error) error {
+	checked := make([]*importFile, len(files))
+	for i, file := range files {
+		checked[i] = newImportFile(file, &o)
+		if err := checked[i].validate(ctx); err != nil {
+			return fmt.Errorf("nothing was imported: %s: %w", file.Name, err)
 		}
 	}
-	skipped = im.committed.Sequence
-	if im.committed != file.end && skipped <= file.end.Sequence {
-		err = im.commitAll(ctx, file)
-	}
-	switch {
-	case err != nil:
-	case im.committed.Sequence > file.end.Sequence:
-		err = hint.Add(fmt.Errorf("it has %s, but %d were imported from it: it was shortened, or is another file with the same first entry or --source",
-			report.Counted(file.end.Sequence, "entry"), im.committed.Sequence), changedHint)
-	case im.committed != file.end:
-		err = hint.Add(errors.New("it was changed during the import"), "`synod entry list --reverse` shows what was written")
-	}
-	return skipped, err
-}
-
-func (im *importer) commitAll(ctx context.Context, file *importFile) error {
-	began := time.Now()
-	skipped := int64(im.committed.Sequence) //nolint:gosec // at most the file's lines
-	total := int64(file.end.Sequence)       //nolint:gosec // likewise
-	return file.eachBatch(progress.Unheard(ctx), func(entries []sourceEntry) error {
-		done := int64(entries[0].before.Sequence) //nolint:gosec // likewise
-		if done <= skipped {
-			began = time.Now() // skipped batches take no time, and would spoil the estimate
+	for _, f := range checked {
+		result, err := l.importFile(ctx, f)
+		if err != nil {
+			return fmt.Errorf("%s: %w", f.name, err)
 		}
-		left := progress.Estimate(done-skipped, total-skipped, time.Since(began))
-		progress.Report(ctx, progress.Status{Step: "importing", Done: done, Total: total, Left: left, Entries: true})
-		return im.commit(ctx, entries)
-	})
-}
-
-// refresh waits until all that the source has is committed.
-func (im *importer) refresh(ctx context.Context) error {
-	_, err := im.Read(ctx, path("sources", url.Values{"source": {im.source}}), &im.committed)
-	return err
-}
-
-// checkTail refuses a new source whose last entries are among the ledger's newest. A file with
-// another first line would otherwise be imported again.
-func (im *importer) checkTail(ctx context.Context, tail []wire.Entry) error {
-	same := func(a, b wire.Entry) bool {
-		return a.CollectionID == b.CollectionID && a.Contents == b.Contents && slices.Equal(wire.SortTags(a.Tags), wire.SortTags(b.Tags))
-	}
-	found := ""
-	query := url.Values{"allCollections": {"true"}, "order": {"desc"}, "maxpagesize": {strconv.Itoa(wire.PageMax)}}
-	err := im.Pages(ctx, query, func(page []wire.Entry) (bool, error) {
-		slices.Reverse(page)
-		for ; len(tail) > 0 && len(page) >= len(tail); page = page[1:] {
-			if slices.EqualFunc(page[:len(tail)], tail, same) {
-				found = page[0].TransactionID
-			}
+		if len(files) > 1 {
+			result.File = f.name
 		}
-		return false, nil
-	})
-	if found == "" {
-		return err
-	}
-	if err := im.refresh(ctx); err != nil || im.committed.Sequence > 0 { // another importer was faster
-		return err
-	}
-	return hint.Add(fmt.Errorf("the ledger already has its last %s, from %s on: its start was changed after an import, or it is a copy of these entries",
-		report.Counted(len(tail), "entry"), found), changedHint)
-}
-
-// commit returns when the source has all these entries, or more. In that case, a later batch compares the digests.
-func (im *importer) commit(ctx context.Context, entries []sourceEntry) error {
-	first := entries[0].before.Sequence
-	failed := false
-	stalls := 0
-	for {
-		was := im.committed
-		if was.Sequence < first || stalls == stallsMax {
-			return fmt.Errorf("the ledger does not keep the entries after the first %d", was.Sequence)
-		}
-		done := was.Sequence - first
-		if done > 0 && done <= uint64(len(entries)) && entries[done-1].after != was {
-			return hint.Add(fmt.Errorf("lines 1 to %d differ from the %s imported before: it was changed, or is another file with the same first entry or --source",
-				entries[done-1].line, report.Counted(was.Sequence, "entry")), changedHint)
-		}
-		if done >= uint64(len(entries)) {
-			return nil
-		}
-		requests := im.requests(entries[done:])
-		if failed {
-			// A pipeline fails at an election just as at a refused entry. A single call outlasts an
-			// election, so its error is final. CodeSequence only means that the source has moved meanwhile.
-			if _, err := im.Call(ctx, requests[0]); err != nil && refusal(err).Code != wire.CodeSequence {
-				return LineError{entries[done].line, err}
-			}
-			requests = requests[1:]
-		}
-		_, err := im.Client().Pipeline(ctx, requests)
-		failed = err != nil
-		if err := im.refresh(ctx); err != nil {
+		if err := done(result); err != nil {
 			return err
 		}
-		stalls++
-		if im.committed.Sequence > was.Sequence {
-			stalls = 0
-		}
 	}
+	return nil
 }
 
-func (im *importer) requests(entries []sourceEntry) []client.Request {
-	requests := make([]client.Request, len(entries))
-	for i, s := range entries {
-		query := url.Values{"source": {im.source}, "sequence": {strconv.FormatUint(s.after.Sequence, 10)}}
-		if s.before.Digest != "" {
-			query.Set("after", s.before.Digest)
-		}
-		requests[i] = appendRequest(s.Entry, query)
+func newImportFile(file ImportFile, o *ImportOptions) *importFile {
+	return &importFile{input: input{ImportOptions: o, name: file.Name}, text: &steadyFile{SectionReader: file.Text}}
+}
+
+func (l *Ledger) importFile(ctx context.Context, f *importFile) (Imported, error) {
+	if f.end.Sequence == 0 { // as after a rotation
+		return f.result(f.Source, 0), nil
 	}
-	return requests
+	r := &resumption{importer: &importer{Ledger: l}, file: f}
+	err := r.find(ctx)
+	base := r.committed.Sequence
+	if err == nil && !r.done() {
+		err = r.commitRest(ctx)
+	}
+	if err != nil {
+		committed := min(r.known+max(r.committed.Sequence, base)-base, f.end.Sequence)
+		return Imported{}, withAdvice(err, fmt.Sprintf("at least %d of %d entries are committed. Run the command again to resume", committed, f.end.Sequence))
+	}
+	if f.oneArray && !r.done() {
+		f.warn("its only line is a JSON array, which has become one entry. --format json-array makes an entry of each element")
+	}
+	return f.result(r.source, f.end.Sequence-r.known), nil
+}
+
+// withAdvice gives an error a hint, unless it has one.
+func withAdvice(err error, resume string) error {
+	if refusal(err).Status == http.StatusForbidden {
+		resume = "ask an administrator for a role that may read and write, such as Contributor"
+	}
+	return hint.Add(err, cmp.Or(hint.Of(err), resume))
+}
+
+// commitRest writes the entries that are not known.
+func (r *resumption) commitRest(ctx context.Context) error {
+	began := time.Now()
+	known := int64(r.known)             //nolint:gosec // at most the file's lines
+	total := int64(r.file.end.Sequence) //nolint:gosec // likewise
+	done := known
+	at := r.committed
+	err := r.file.eachBatch(progress.Unheard(ctx), r.last.record, func(entries []sourceEntry) error {
+		left := progress.Estimate(done-known, total-known, time.Since(began))
+		progress.Report(ctx, progress.Status{Step: "importing", Done: done, Total: total, Left: left, Entries: true})
+		done += int64(len(entries))
+		at = chain(at, entries)
+		return r.commit(ctx, entries)
+	})
+	if err == nil && r.committed != at {
+		err = shortened(at.Sequence, r.committed)
+	}
+	return err
 }

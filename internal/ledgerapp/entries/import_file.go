@@ -3,111 +3,174 @@ package entries
 import (
 	"context"
 	"errors"
-	"fmt"
+	"hash/maphash"
 	"io"
-	"runtime"
-	"slices"
 
-	"synod"
 	"synod/internal/base/hint"
 	"synod/internal/base/progress"
-	"synod/internal/base/sha256hex"
+	"synod/internal/ledgerapp/entries/logfile"
 	"synod/internal/ledgerapp/wire"
 )
 
-// tailMax is the number of last entries by which a file with another start is recognized.
-const tailMax = 16
-
-// importFile is the input of an import.
+// importFile is an input that can be read again.
 type importFile struct {
-	text     *io.SectionReader // without what is added while the command runs
-	raw      bool
-	defaults wire.Entry
+	input
+	text *steadyFile
 
 	// Set by validate:
-	source   string       // named after the first entry, which stays if the file grows or is saved again
-	end      wire.Source  // after the last entry
-	tail     []wire.Entry // the last entries, without the first one
-	exported bool         // a line has a transaction ID
+	first      []sourceEntry // the first runMax entries, without their contents; they name the source
+	tail       []fingerprint // the last runMax entries, without the first one
+	collection string        // of all entries; empty if they have several
+	oneArray   bool          // the only entry is a JSON array
 }
 
-// sourceEntry is an entry of a file, with the state of its source.
-type sourceEntry struct {
-	wire.Entry
-	line          int
-	before, after wire.Source
-}
+// errEnough ends a pass over a file early.
+var errEnough = errors.New("enough was read")
 
-func (f *importFile) entry(text []byte) (wire.Entry, error) {
-	e := f.defaults
-	if f.raw {
-		e.Contents = string(text)
-		if err := wire.CheckJSON(text); err != nil {
-			return e, err
-		}
-		return e, Check(e)
-	}
-	r, err := wire.ParseRecord(text)
-	_, notID := synod.ParseTxID(r.TransactionID)
-	switch {
-	case err != nil:
-	case r.Contents == nil:
-		err = errors.New("the field contents is missing")
-	case r.State != "":
-		err = errors.New(`unknown field "state"`)
-	case notID != nil && (r.TransactionID != "" || r.Receipt != nil || r.ApplicationClaims != nil || r.Export != nil):
-		err = errors.New("it has fields of an export, but no transactionId such as 2.41")
-	case r.CollectionID != nil && e.CollectionID != wire.DefaultCollection && *r.CollectionID != e.CollectionID:
-		return e, fmt.Errorf("its collection is %.80q, but --collection is %.80q: remove one", *r.CollectionID, e.CollectionID)
-	}
-	if err != nil {
-		return e, hint.Add(err, "a line has contents, and may have collectionId and tags. With --raw, any line of JSON becomes the contents of an entry")
-	}
-	if r.CollectionID != nil {
-		e.CollectionID = *r.CollectionID
-	}
-	e.Contents = *r.Contents
-	e.TransactionID = r.TransactionID
-	e.Tags = wire.SortTags(slices.Concat(e.Tags, r.Tags))
-	return e, Check(e)
-}
-
-// eachBatch passes all entries to do, in batches.
-func (f *importFile) eachBatch(ctx context.Context, do func([]sourceEntry) error) error {
-	in := progress.Begin(ctx, "checking the file", f.text.Size()).Reader(io.NewSectionReader(f.text, 0, f.text.Size()))
-	var at wire.Source
-	return inBatches(lines(ctx, in), func(batch []line) error {
-		entries := make([]sourceEntry, len(batch))
-		good, err := inParallel(len(batch), runtime.GOMAXPROCS(0), func(i int) (err error) {
-			entries[i].Entry, err = f.entry(batch[i].text)
-			return err
-		})
+// eachRecordBatch passes the records after the first ones to do, with the number of those before them.
+func (f *importFile) eachRecordBatch(ctx context.Context, skip int, do func(before int, _ []logfile.Record) error) error {
+	size := f.text.Size()
+	in := progress.Begin(ctx, "checking the file", size).Reader(f.text.reader(ctx))
+	var batch recordBatch
+	var ended error
+	count := 0
+	for record, err := range f.records(in) {
+		ended = err
 		if err != nil {
-			return LineError{batch[good].number, err}
+			break
 		}
-		for i := range entries {
-			s := &entries[i]
-			s.line = batch[i].number
-			s.before = at
-			s.after = at.After(s.Entry)
-			at = s.after
+		if batch.full() {
+			if err := do(count-len(batch.records), batch.records); err != nil {
+				return err
+			}
+			batch = recordBatch{}
 		}
-		return do(entries)
-	})
+		count++
+		if count > skip {
+			batch.add(record)
+		}
+		if err := ctx.Err(); err != nil {
+			return err
+		}
+	}
+	if err := f.ended(ended); err != nil {
+		return err
+	}
+	return do(count-len(batch.records), batch.records)
 }
 
 // validate checks the whole file.
 func (f *importFile) validate(ctx context.Context) error {
-	return f.eachBatch(ctx, func(entries []sourceEntry) error {
+	return f.eachRecordBatch(ctx, 0, func(_ int, records []logfile.Record) error {
+		entries, err := f.admit(records)
 		for _, s := range entries {
-			if f.source == "" {
-				f.source = "import:" + sha256hex.Sum([]byte(s.after.Digest+s.TransactionID))
+			f.oneArray = len(f.first) == 0 && f.Format == FormatRaw && s.Contents[0] == '['
+			if len(f.first) == 0 {
+				f.collection = s.CollectionID
 			} else {
-				f.tail = append(f.tail[max(0, len(f.tail)+1-tailMax):], s.Entry)
+				f.tail = append(f.tail[max(0, len(f.tail)+1-runMax):], fingerprintOf(s.Entry))
 			}
-			f.end = s.after
-			f.exported = f.exported || s.TransactionID != ""
+			if s.CollectionID != f.collection {
+				f.collection = ""
+			}
+			if len(f.first) < runMax {
+				s.Contents = ""
+				f.first = append(f.first, s)
+			}
+		}
+		return err
+	})
+}
+
+// eachBatch passes the entries after a number of records to do, until it returns errEnough. The file
+// must have been validated.
+func (f *importFile) eachBatch(ctx context.Context, skip int, do func([]sourceEntry) error) error {
+	err := f.eachRecordBatch(ctx, skip, func(before int, records []logfile.Record) error {
+		var entries []sourceEntry
+		for i, p := range f.parse(records) {
+			if p.err == nil {
+				entries = append(entries, sourceEntry{Entry: p.entry, line: p.Line, record: before + i + 1})
+			}
+		}
+		if len(entries) == 0 {
+			return nil
+		}
+		return do(entries)
+	})
+	if errors.Is(err, errEnough) {
+		return nil
+	}
+	return err
+}
+
+// readAs reads as many entries as a source has, after a number of records, and returns the last one.
+// They are the source's entries if its field after equals the source.
+func (f *importFile) readAs(ctx context.Context, skip int, source wire.Source) (last sourceEntry, _ error) {
+	err := f.eachBatch(ctx, skip, func(entries []sourceEntry) error {
+		entries = entries[:min(uint64(len(entries)), source.Sequence-last.after.Sequence)]
+		chain(last.after, entries)
+		last = entries[len(entries)-1]
+		if last.after.Sequence == source.Sequence {
+			return errEnough
 		}
 		return nil
 	})
+	return last, err
+}
+
+// steadyFile gives each reader the bytes that the first one got, or an error. A log can be truncated
+// and written again during an import, and its new lines must not continue the source of the old ones.
+type steadyFile struct {
+	*io.SectionReader
+	sums []uint64 // of each block
+}
+
+const blockSize = 1 << 20
+
+var errChanged = hint.Add(errors.New("it was changed during the import"), "if it was rotated, run the command again, also for the rotated file")
+
+func (f *steadyFile) reader(ctx context.Context) io.Reader {
+	return &steadyReader{ctx: ctx, file: f, buffer: make([]byte, min(blockSize, f.Size()))}
+}
+
+type steadyReader struct {
+	ctx    context.Context //nolint:containedctx // Read has no parameter for it
+	file   *steadyFile
+	block  int // the next one
+	buffer []byte
+	unread []byte
+}
+
+func (r *steadyReader) Read(p []byte) (int, error) {
+	if len(r.unread) == 0 {
+		if err := r.fill(); err != nil {
+			return 0, err
+		}
+	}
+	n := copy(p, r.unread)
+	r.unread = r.unread[n:]
+	return n, nil
+}
+
+func (r *steadyReader) fill() error {
+	f := r.file
+	offset := int64(r.block) * blockSize
+	if offset >= f.Size() {
+		return io.EOF
+	}
+	block := r.buffer[:min(blockSize, f.Size()-offset)]
+	n, err := f.ReadAt(block, offset)
+	if err != nil && !errors.Is(err, io.EOF) {
+		return err
+	}
+	sum := maphash.Bytes(seed, block)
+	if r.block == len(f.sums) {
+		f.sums = append(f.sums, sum)
+	}
+	if n < len(block) || sum != f.sums[r.block] {
+		return errChanged
+	}
+	r.block++
+	r.unread = block
+	return r.ctx.Err()
 }

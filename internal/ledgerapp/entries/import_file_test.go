@@ -1,18 +1,31 @@
 package entries
 
 import (
+	"bytes"
 	"encoding/binary"
+	"errors"
 	"io"
+	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 	"unicode/utf16"
 
+	"synod/internal/lab/testkit"
 	"synod/internal/ledgerapp/wire"
 )
 
 func validated(t *testing.T, text string, raw bool) (*importFile, error) {
-	f := &importFile{text: io.NewSectionReader(strings.NewReader(text), 0, int64(len(text))), raw: raw, defaults: wire.Entry{CollectionID: wire.DefaultCollection}}
+	f := fileOf([]byte(text), raw)
 	return f, f.validate(t.Context())
+}
+
+func fileOf(text []byte, raw bool) *importFile {
+	o := &ImportOptions{Format: FormatEntries, Defaults: wire.Entry{CollectionID: wire.DefaultCollection}, Warn: func(string) {}}
+	if raw {
+		o.Format = FormatRaw
+	}
+	return newImportFile(ImportFile{"file", io.NewSectionReader(bytes.NewReader(text), 0, int64(len(text)))}, o)
 }
 
 func asUTF16(order binary.AppendByteOrder, text string) string {
@@ -37,11 +50,11 @@ func TestFileThatIsSavedAgainIsTheSameSource(t *testing.T) {
 	} {
 		for _, raw := range []bool{false, true} {
 			want, _ := validated(t, text, raw)
-			if got, err := validated(t, save(text), raw); err != nil || got.source != want.source || got.end != want.end || got.end.Sequence != batchMax+1 {
+			if got, err := validated(t, save(text), raw); err != nil || sourceName("", got.first[0]) != sourceName("", want.first[0]) || got.end != want.end || got.end.Sequence != batchMax+1 {
 				t.Errorf("%s, raw %t: got %v, %v, want %v", name, raw, got.end, err, want.end)
 			}
 		}
-		if _, err := validated(t, save("1\n\n2\n{\n"), true); err == nil || !strings.HasPrefix(err.Error(), "line 4: ") {
+		if _, err := validated(t, save("1\n\n2\n}\n"), true); err == nil || !strings.HasPrefix(err.Error(), "line 4: ") {
 			t.Errorf("%s: got %v, want an error in line 4", name, err)
 		}
 	}
@@ -49,7 +62,6 @@ func TestFileThatIsSavedAgainIsTheSameSource(t *testing.T) {
 
 func TestImportRefusesWhatItWouldLose(t *testing.T) {
 	for _, c := range [][2]string{
-		{" \n", "the file is empty"},
 		{"[\n{}\n]", "begins a JSON array"},
 		{`{"contents":"a","who":1}`, `unknown field "who"`},
 		{`{"contents":"a","state":"paid"}`, `unknown field "state"`},
@@ -57,6 +69,9 @@ func TestImportRefusesWhatItWouldLose(t *testing.T) {
 		{`{"contents":"a","\u0063ontents":"b"}`, "appears twice"},
 		{`{"contents":"a","receipt":"no. 7"}`, "fields of an export"},
 		{`{"contents":"a","transactionId":"order-7"}`, "fields of an export"},
+		{`{"contents":"a","writer":"me"}`, "fields of an export"},
+		{`{"contents":"a","time":"noon"}`, "fields of an export"},
+		{`{"contents":"a","manifest":{}}`, `unknown field "manifest"`},
 		{`{"contents":{"a":1}}`, "contents is not a string"},
 		{`{"contents":null}`, "contents is not a string"},
 		{`{"tags":[]}`, "contents is missing"},
@@ -71,6 +86,42 @@ func TestImportRefusesWhatItWouldLose(t *testing.T) {
 	} {
 		if _, err := validated(t, c[0], false); err == nil || !strings.Contains(err.Error(), c[1]) {
 			t.Errorf("%.60q: got %v, want %q", c[0], err, c[1])
+		}
+	}
+}
+
+func TestFileThatIsRewrittenDuringAnImportGivesNoEntry(t *testing.T) {
+	text := []byte("1\n2\n3\n")
+	f := fileOf(text, true)
+	testkit.NoError(t, f.validate(t.Context()))
+	copy(text, "4\n5\n6\n")
+	err := f.eachBatch(t.Context(), 1, func(entries []sourceEntry) error {
+		t.Errorf("got %v", entries)
+		return nil
+	})
+	if !errors.Is(err, errChanged) {
+		t.Errorf("got %v, want %v", err, errChanged)
+	}
+}
+
+func TestBadLinesAreSetAsideOnceAlsoAfterAKill(t *testing.T) {
+	name := filepath.Join(t.TempDir(), "rejects")
+	run := func(text string) []byte {
+		f := fileOf([]byte(text), true)
+		f.Rejects = testkit.Must(OpenRejects(name))
+		testkit.NoError(t, f.validate(t.Context()))
+		testkit.NoError(t, f.Rejects.Close())
+		return testkit.Must(os.ReadFile(name))
+	}
+	text := "1\nbad\nbad\n2\n" + strings.Repeat("\xf6", 5000) + "\n"
+	want := run(text)
+	if bytes.Count(want, []byte(`"text":"bad"`)) != 2 || bytes.Count(want, []byte(`"base64":"9vb2`)) != 1 {
+		t.Fatalf("got %s", want)
+	}
+	for _, size := range []int{3, 30, len(want) / 2, len(want) - 1, len(want)} {
+		testkit.NoError(t, os.Truncate(name, int64(size)))
+		if got := run(text + "3\n"); !bytes.Equal(got, want) {
+			t.Errorf("after %d bytes: got %s", size, got)
 		}
 	}
 }

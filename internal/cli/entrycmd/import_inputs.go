@@ -1,0 +1,128 @@
+package entrycmd
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"os"
+	"time"
+
+	"synod/internal/base/hint"
+	"synod/internal/cli/command"
+	"synod/internal/ledgerapp/entries"
+)
+
+// pipePatience is the time after which the user is told that a pipe is still open.
+const pipePatience = 2 * time.Second
+
+// inputs opens the files and pipes of an import.
+type inputs struct {
+	env     *command.Env
+	rejects string // the file for bad lines, if there is one
+	opened  []*os.File
+	spools  []string // that could not be removed at once
+}
+
+func (in *inputs) close() {
+	for _, f := range in.opened {
+		_ = f.Close() // all that was needed has been read
+	}
+	for _, name := range in.spools {
+		_ = os.Remove(name) // nothing more can be done
+	}
+}
+
+// interruptible waits for work that can block on a pipe, but not beyond the end of ctx. It calls slow,
+// if the work takes long.
+func interruptible[T any](ctx context.Context, work func() (T, error), slow func()) (none T, _ error) {
+	var result T
+	done := make(chan error, 1)
+	// Goroutine: does the work. If ctx ends first, it ends with the pipe, or with the process.
+	go func() {
+		var err error
+		result, err = work()
+		done <- err
+	}()
+	late := time.After(pipePatience)
+	for {
+		select {
+		case err := <-done:
+			return result, err
+		case <-late:
+			slow()
+		case <-ctx.Done():
+			return none, fmt.Errorf("nothing was imported: %w", ctx.Err())
+		}
+	}
+}
+
+// open returns a regular file as text, and anything else as pipe.
+func (in *inputs) open(ctx context.Context, name string) (text *io.SectionReader, pipe io.Reader, _ error) {
+	if name == "-" {
+		return nil, in.env.Stdin, nil
+	}
+	f, err := interruptible(ctx, func() (*os.File, error) {
+		return os.Open(name) //nolint:gosec // the user's own file
+	}, func() { command.Note(in.env, "waiting for a program to open %s", name) })
+	if err != nil {
+		return nil, nil, err
+	}
+	in.opened = append(in.opened, f)
+	info, err := f.Stat()
+	if err != nil {
+		return nil, nil, err
+	}
+	rejects, err := os.Stat(in.rejects)
+	switch {
+	case err == nil && os.SameFile(info, rejects):
+		return nil, nil, fmt.Errorf("%s is also the file of --rejects: keep that apart from the files to import", name)
+	case info.IsDir():
+		return nil, nil, fmt.Errorf("%s is a directory: pass a file", name)
+	case info.Mode().IsRegular():
+		return io.NewSectionReader(f, 0, info.Size()), nil, nil
+	}
+	return nil, f, nil
+}
+
+// pipe opens the input of --follow.
+func (in *inputs) pipe(ctx context.Context, name string) (io.Reader, error) {
+	text, pipe, err := in.open(ctx, name)
+	if text != nil {
+		return nil, hint.Add(fmt.Errorf("--follow reads a pipe, but %s is a file", name), "tail -F "+hint.Quote(name)+" | synod entry import - --follow")
+	}
+	return pipe, err
+}
+
+// files opens all inputs before any is read, so that a rotation meanwhile does no harm.
+func (in *inputs) files(ctx context.Context, names []string) ([]entries.ImportFile, error) {
+	files := make([]entries.ImportFile, len(names))
+	for i, name := range names {
+		text, pipe, err := in.open(ctx, name)
+		if err == nil && text == nil {
+			text, err = in.spool(ctx, command.InputName(name), pipe)
+		}
+		if err != nil {
+			return nil, err
+		}
+		files[i] = entries.ImportFile{Name: command.InputName(name), Text: text}
+	}
+	return files, nil
+}
+
+// spool copies a pipe to a temporary file, which can be read again.
+func (in *inputs) spool(ctx context.Context, name string, pipe io.Reader) (*io.SectionReader, error) {
+	f, err := os.CreateTemp("", "synod-import-")
+	if err != nil {
+		return nil, err
+	}
+	in.opened = append(in.opened, f)
+	if err := os.Remove(f.Name()); err != nil { // at once, so that a kill leaves nothing; Windows refuses
+		in.spools = append(in.spools, f.Name())
+	}
+	size, err := interruptible(ctx, func() (int64, error) {
+		return io.Copy(struct{ io.Writer }{f}, pipe) // without ReadFrom, which can hold f while it waits
+	}, func() {
+		command.Note(in.env, "%s is still open, and nothing is written before it ends. With --follow, lines are committed as they come", name)
+	})
+	return io.NewSectionReader(f, 0, size), err
+}

@@ -1,0 +1,98 @@
+package entries
+
+import (
+	"context"
+	"fmt"
+	"net/http"
+	"net/url"
+	"strconv"
+
+	"synod"
+	"synod/client"
+	"synod/internal/base/hint"
+	"synod/internal/ledgerapp/wire"
+)
+
+// stallsMax is the number of attempts in a row after which a source must have grown.
+const stallsMax = 5
+
+// importer writes the entries of one source. The ledger takes each only directly after the one
+// before it, so no repeat, rollback or second importer can cause a duplicate or a gap.
+type importer struct {
+	*Ledger
+	source    string
+	committed wire.Source // how far the ledger has the source
+	readAt    synod.TxID  // the ledger's newest transaction at that time
+}
+
+// open turns to a source.
+func (im *importer) open(ctx context.Context, source string) error {
+	im.source = source
+	return im.refresh(ctx)
+}
+
+// refresh waits until all that the source has is committed.
+func (im *importer) refresh(ctx context.Context) error {
+	var state wire.Source
+	res, err := im.Read(ctx, path("sources", url.Values{"source": {im.source}}), &state)
+	if refusal(err).Status == http.StatusForbidden {
+		return hint.Add(err, "an import also reads, to find out which lines the ledger has. "+
+			"Ask an administrator for a role that may read and write, such as Contributor. `synod entry append` only writes")
+	}
+	if err != nil {
+		return err
+	}
+	im.committed = state
+	im.readAt = res.TxID
+	return nil
+}
+
+// commit returns when the source has all these entries, or more. In that case, a later batch compares the digests.
+func (im *importer) commit(ctx context.Context, entries []sourceEntry) error {
+	first := entries[0].before.Sequence
+	failed := false
+	stalls := 0
+	for {
+		was := im.committed
+		if was.Sequence < first || stalls == stallsMax {
+			return fmt.Errorf("the ledger does not keep the entries after the first %d", was.Sequence)
+		}
+		done := was.Sequence - first
+		if done > 0 && done <= uint64(len(entries)) && entries[done-1].after != was {
+			return changed(entries[done-1].line, was)
+		}
+		if done >= uint64(len(entries)) {
+			return nil
+		}
+		requests := im.requests(entries[done:])
+		if failed {
+			// A pipeline fails at an election just as at a refused entry. A single call outlasts an
+			// election, so its error is final. CodeSequence only means that the source has moved meanwhile.
+			if _, err := im.Call(ctx, requests[0]); err != nil && refusal(err).Code != wire.CodeSequence {
+				return LineError{entries[done].line, err}
+			}
+			requests = requests[1:]
+		}
+		_, err := im.Client().Pipeline(ctx, requests)
+		failed = err != nil
+		if err := im.refresh(ctx); err != nil {
+			return err
+		}
+		stalls++
+		if im.committed.Sequence > was.Sequence {
+			stalls = 0
+		}
+	}
+}
+
+func (im *importer) requests(entries []sourceEntry) []client.Request {
+	requests := make([]client.Request, len(entries))
+	for i, s := range entries {
+		query := url.Values{"source": {im.source}, "sequence": {strconv.FormatUint(s.after.Sequence, 10)}}
+		if s.before.Digest != "" {
+			query.Set("after", s.before.Digest)
+		}
+		requests[i] = appendRequest(s.Entry, query)
+	}
+	return requests
+}

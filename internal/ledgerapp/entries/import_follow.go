@@ -1,0 +1,182 @@
+package entries
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"io"
+	"time"
+
+	"synod/internal/ledgerapp/entries/logfile"
+	"synod/internal/ledgerapp/wire"
+	"synod/internal/verify/report"
+)
+
+// gatherTime is how long a line of a pipe waits for others, to be committed with them.
+const gatherTime = 50 * time.Millisecond
+
+// Follow appends the entries of a pipe as they come, until it ends. It returns at once when ctx ends,
+// and then leaves one read of the pipe behind. name is for messages.
+func (l *Ledger) Follow(ctx context.Context, name string, pipe io.Reader, o ImportOptions) (Imported, error) {
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	o.Overlap = cmp.Or(o.Overlap, OverlapSkip) // tail begins with lines that it has printed before
+	records := make(chan logfile.Record)
+	var ended error // valid once records is closed
+	// Goroutine: reads the pipe, which nothing can interrupt. It ends with the pipe, or at the next record after Follow.
+	go func() {
+		defer close(records)
+		for record, err := range o.records(pipe) {
+			ended = err
+			if err != nil {
+				return
+			}
+			select {
+			case records <- record:
+			case <-ctx.Done():
+				ended = ctx.Err()
+				return
+			}
+		}
+	}()
+	f := &follower{input: input{ImportOptions: &o, name: name}, importer: &importer{Ledger: l}}
+	err := f.takeAll(ctx, records)
+	if err == nil {
+		err = f.ended(ended)
+	}
+	if err == nil && f.end.Sequence < f.had.Sequence {
+		err = shortened(f.end.Sequence, f.had)
+	}
+	if err != nil {
+		return Imported{}, withAdvice(fmt.Errorf("%s: %w", name, err),
+			fmt.Sprintf("this run has committed at least %s. To resume, send the same lines again", report.Counted(f.written, "entry")))
+	}
+	return f.result(f.source, f.written), nil
+}
+
+// follower imports an input that can be read only once.
+type follower struct {
+	input
+	*importer
+	had     wire.Source // the source before this run
+	own     sourceEntry // its last entry
+	written uint64
+	at      wire.Source // after the entries that were written
+
+	// Set at the first entry that the source lacks:
+	comparison *comparison
+	rule       overlapRule
+	rest       *importer
+}
+
+func (f *follower) takeAll(ctx context.Context, records <-chan logfile.Record) error {
+	for {
+		batch, err := gather(ctx, records)
+		if err != nil || len(batch) == 0 {
+			return err
+		}
+		entries, bad := f.admit(batch)
+		if err := cmp.Or(f.take(ctx, entries), bad); err != nil {
+			return err
+		}
+	}
+}
+
+// gather waits for a record, and returns it with those that follow soon. At the end it returns none.
+func gather(ctx context.Context, records <-chan logfile.Record) ([]logfile.Record, error) {
+	var batch recordBatch
+	var late <-chan time.Time
+	for !batch.full() {
+		select {
+		case <-ctx.Done():
+			return nil, ctx.Err()
+		case <-late:
+			return batch.records, nil
+		case record, more := <-records:
+			if !more {
+				return batch.records, nil
+			}
+			batch.add(record)
+			if late == nil {
+				late = time.After(gatherTime)
+			}
+		}
+	}
+	return batch.records, nil
+}
+
+func (f *follower) take(ctx context.Context, entries []sourceEntry) error {
+	entries, err := f.withoutOwn(ctx, entries)
+	if err == nil && len(entries) > 0 && f.Overlap != OverlapAppend {
+		entries, err = f.withoutOverlap(ctx, entries)
+	}
+	if err != nil || len(entries) == 0 {
+		return err
+	}
+	f.at = chain(f.at, entries)
+	if err := f.commit(ctx, entries); err != nil {
+		return err
+	}
+	f.written += uint64(len(entries))
+	return nil
+}
+
+// withoutOwn drops the entries that the source had before this run.
+func (f *follower) withoutOwn(ctx context.Context, entries []sourceEntry) ([]sourceEntry, error) {
+	if f.source == "" && len(entries) > 0 {
+		if err := f.open(ctx, sourceName(f.Source, entries[0])); err != nil {
+			return nil, err
+		}
+		f.had, f.at = f.committed, f.committed
+		if f.had.Sequence > f.end.Sequence {
+			f.warn("an input with the same first line has %s in the ledger; nothing is written before these have come again", report.Counted(f.had.Sequence, "entry"))
+		}
+	}
+	for len(entries) > 0 && entries[0].after.Sequence <= f.had.Sequence {
+		f.own, entries = entries[0], entries[1:]
+	}
+	if f.own.after.Sequence == f.had.Sequence && f.own.after != f.had {
+		return nil, changed(f.own.line, f.had)
+	}
+	return entries, nil
+}
+
+// withoutOverlap drops the entries at the start that the ledger has from another input.
+func (f *follower) withoutOverlap(ctx context.Context, entries []sourceEntry) (_ []sourceEntry, err error) {
+	if f.comparison == nil {
+		collection := f.Defaults.CollectionID
+		if f.Format == FormatEntries && collection == wire.DefaultCollection {
+			collection = "" // a line can name any
+		}
+		f.rest, f.comparison, err = f.beginComparison(ctx, collection, f.Lookback, f.own)
+		if err != nil {
+			return nil, err
+		}
+		f.rule = overlapRule{mode: f.Overlap, skippedBefore: f.rest.committed.Sequence > 0}
+	}
+	c := f.comparison
+	c.inner = run{}
+	inHead := c.add(entries)
+	if c.inner.rare >= innerRunMax {
+		return nil, c.inner.refuse(innerHint)
+	}
+	f.warnOfRun(c.inner, 2)
+	if f.written > 0 {
+		return entries, nil
+	}
+	skips, err := f.rule.skipsHead(c.head)
+	if err != nil {
+		return nil, err
+	}
+	if !skips {
+		f.warnOfRun(c.head, 1)
+		c.afterHead = true // it is written now, so more of it must not be skipped
+		return entries, nil
+	}
+	if c.afterHead {
+		f.warn("skipped %s, which the ledger has already", c.head)
+	}
+	f.importer = f.rest
+	f.at = f.committed
+	return entries[inHead:], nil
+}

@@ -1,0 +1,110 @@
+package entries
+
+import (
+	"bytes"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"regexp"
+	"slices"
+
+	"synod"
+	"synod/internal/base/hint"
+	"synod/internal/ledgerapp/entries/logfile"
+	"synod/internal/ledgerapp/wire"
+)
+
+// Format says which parts of a file become entries. Its values are those of --format.
+type Format string
+
+// The formats of an import.
+const (
+	FormatEntries   Format = "entries" // each line is a JSON object with contents, as in an export
+	FormatRaw       Format = "raw"     // each line of JSON is the contents of an entry
+	FormatText      Format = "text"
+	FormatCSV       Format = "csv"
+	FormatJSONArray Format = "json-array"
+)
+
+var formats = map[Format]logfile.Format{
+	FormatEntries: logfile.JSONLines, FormatRaw: logfile.JSONLines,
+	FormatText: logfile.Text, FormatCSV: logfile.CSV, FormatJSONArray: logfile.JSONArray,
+}
+
+const (
+	formatsHint = "--format text takes any line, --format csv the rows of a table, --format json-array the elements of an array, and --raw lines of JSON"
+	rejectsHint = "--rejects FILE sets bad lines aside, and imports the others"
+)
+
+var (
+	manifestLine = regexp.MustCompile(`^\{\s*"manifest"\s*:`)
+	arrayStart   = regexp.MustCompile(`^\[\s*($|[{"\[])`)
+
+	// errManifest marks a line of a complete export that is no entry.
+	errManifest = errors.New("it is a manifest")
+)
+
+// entry returns the entry that a record stands for.
+func (o *ImportOptions) entry(r logfile.Record) (wire.Entry, error) {
+	e := o.Defaults
+	switch {
+	case r.Fault != nil:
+		return e, r.Fault
+	case o.Format == FormatEntries:
+		return o.parseEntry(r.Text)
+	case o.Format == FormatRaw:
+		if err := wire.CheckJSON(r.Text); err != nil {
+			return e, err
+		}
+	}
+	e.Contents = string(r.Text)
+	return e, Check(e)
+}
+
+func (o *ImportOptions) parseEntry(text []byte) (wire.Entry, error) {
+	e := o.Defaults
+	if manifestLine.Match(text) && json.Valid(text) {
+		return e, errManifest
+	}
+	r, err := wire.ParseRecord(text)
+	_, notID := synod.ParseTxID(r.TransactionID)
+	exported := r.TransactionID != "" || r.Receipt != nil || r.ApplicationClaims != nil || r.Export != nil ||
+		r.Writer != "" || r.Time != "" || r.Metadata != nil
+	switch {
+	case err != nil:
+	case r.Contents == nil:
+		err = errors.New("the field contents is missing")
+	case r.State != "":
+		err = errors.New(`unknown field "state"`)
+	case notID != nil && exported:
+		err = errors.New("it has fields of an export, but no transactionId such as 2.41")
+	case r.CollectionID != nil && e.CollectionID != wire.DefaultCollection && *r.CollectionID != e.CollectionID:
+		return e, fmt.Errorf("its collection is %.80q, but --collection is %.80q: remove one", *r.CollectionID, e.CollectionID)
+	}
+	if err != nil {
+		return e, hint.Add(err, "a line has contents, and may have collectionId and tags. With --raw, any line of JSON becomes the contents of an entry")
+	}
+	if r.CollectionID != nil {
+		e.CollectionID = *r.CollectionID
+	}
+	e.Contents = *r.Contents
+	e.TransactionID = r.TransactionID
+	e.Writer = r.Writer
+	e.Tags = wire.SortTags(slices.Concat(e.Tags, r.Tags))
+	return e, Check(e)
+}
+
+// badLine returns the error for a record. If it is the first one, the format is the likely cause.
+func (o *ImportOptions) badLine(r logfile.Record, cause error, first bool) error {
+	err := LineError{r.Line, cause}
+	wantsJSON := formats[o.Format] == logfile.JSONLines
+	switch {
+	case first && wantsJSON && arrayStart.Match(bytes.TrimPrefix(r.Raw, []byte("\uFEFF"))):
+		return hint.Add(err, "--format json-array makes an entry of each element of an array")
+	case first && wantsJSON && r.Fault == nil && !json.Valid(r.Text):
+		return hint.Add(err, formatsHint+". "+rejectsHint)
+	case hint.Of(cause) != "":
+		return hint.Add(err, hint.Of(cause)+". "+rejectsHint)
+	}
+	return hint.Add(err, rejectsHint)
+}

@@ -1,0 +1,161 @@
+package entries
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"iter"
+	"runtime"
+
+	"synod/internal/base/hint"
+	"synod/internal/ledgerapp/entries/logfile"
+	"synod/internal/ledgerapp/wire"
+)
+
+// input turns the records of a file or pipe into entries, and notes what the user must be told.
+type input struct {
+	*ImportOptions
+	name string // for messages
+
+	end        wire.Source // after all entries that were admitted
+	badInRow   int         // bad records since the last entry
+	rejected   uint64
+	unfinished *logfile.UnfinishedError
+	exported   bool // a line has a transaction ID
+	attributed bool // a line has a writer
+}
+
+// parsed is a record with its entry, or with the reason why it has none.
+type parsed struct {
+	logfile.Record
+	entry wire.Entry
+	err   error
+}
+
+// sourceEntry is an entry of an input, with the state of its source.
+type sourceEntry struct {
+	wire.Entry
+	line          int
+	record        int // counted from 1; only in files
+	before, after wire.Source
+}
+
+// chain makes entries the next ones of a source, and returns the state after them.
+func chain(at wire.Source, entries []sourceEntry) wire.Source {
+	for i := range entries {
+		entries[i].before = at
+		at = at.After(entries[i].Entry)
+		entries[i].after = at
+	}
+	return at
+}
+
+// records yields the records of r. Nobody adds to a line of a gzip file that is whole.
+func (o *ImportOptions) records(r io.Reader) iter.Seq2[logfile.Record, error] {
+	text, compressed, err := logfile.Unpack(r)
+	if err != nil {
+		return func(yield func(logfile.Record, error) bool) { yield(logfile.Record{}, err) }
+	}
+	return logfile.Records(text, formats[o.Format], o.Finished || compressed)
+}
+
+// recordBatch is a limited number of records.
+type recordBatch struct {
+	records []logfile.Record
+	size    int
+}
+
+func (b *recordBatch) add(r logfile.Record) {
+	b.records = append(b.records, r)
+	b.size += max(len(r.Raw), len(r.Text))
+}
+
+func (b *recordBatch) full() bool { return len(b.records) == batchMax || b.size >= batchBytesMax }
+
+func (o *ImportOptions) parse(records []logfile.Record) []parsed {
+	all := make([]parsed, len(records))
+	_, _ = inParallel(len(all), runtime.GOMAXPROCS(0), func(i int) error { // each keeps its own error
+		all[i].Record = records[i]
+		all[i].entry, all[i].err = o.entry(records[i])
+		return nil
+	})
+	return all
+}
+
+// admit returns the entries of the next records, and sets bad records aside. After an error, it
+// returns the entries before it.
+func (in *input) admit(records []logfile.Record) ([]sourceEntry, error) {
+	var entries []sourceEntry
+	for _, p := range in.parse(records) {
+		switch {
+		case p.err == nil:
+			entries = append(entries, sourceEntry{Entry: p.entry, line: p.Line})
+			in.end = chain(in.end, entries[len(entries)-1:])
+			in.badInRow = 0
+			in.exported = in.exported || p.entry.TransactionID != ""
+			in.attributed = in.attributed || p.entry.Writer != ""
+		case errors.Is(p.err, errManifest):
+			in.exported = true
+		case in.Rejects == nil:
+			return entries, in.badLine(p.Record, p.err, in.end.Sequence == 0)
+		default:
+			if err := in.reject(p); err != nil {
+				return entries, err
+			}
+		}
+	}
+	return entries, in.Rejects.sync()
+}
+
+// rejectsNamedMax is the number of an input's bad lines that get a warning each.
+const rejectsNamedMax = 10
+
+func (in *input) reject(p parsed) error {
+	in.rejected++
+	in.badInRow++
+	// The entries before a line stay the same if its file is renamed, compressed or grows.
+	place := fmt.Sprintf("%q %s %d", in.Source, in.end.Digest, in.badInRow)
+	added, err := in.Rejects.add(in.name, place, p.Record, p.err)
+	if added && in.rejected <= rejectsNamedMax {
+		in.warn("line %d is set aside: %s", p.Line, p.err)
+	}
+	return err
+}
+
+// ended takes the error with which the records have ended, and returns it if it is a failure.
+func (in *input) ended(err error) error {
+	unfinished, ok := errors.AsType[*logfile.UnfinishedError](err)
+	if ok && !in.Finished {
+		in.unfinished = unfinished
+		return nil
+	}
+	wrongFormat := errors.As(err, new(*logfile.FormatError))
+	if wrongFormat {
+		return hint.Add(err, formatsHint)
+	}
+	return err
+}
+
+func (in *input) warn(format string, a ...any) {
+	in.Warn(in.name + ": " + fmt.Sprintf(format, a...))
+}
+
+// result tells the user what was left out, and returns the result for a number of written entries.
+func (in *input) result(source string, written uint64) Imported {
+	r := Imported{Imported: written, Skipped: in.end.Sequence - written, Source: source, Rejected: in.rejected}
+	if in.unfinished != nil {
+		r.WaitingLine = in.unfinished.Line
+		advice := ""
+		if errors.Is(in.unfinished, logfile.ErrNoLineEnd) {
+			advice = ". If it is whole, pass --finished"
+		}
+		in.warn("line %d waits for the next run: %s%s", in.unfinished.Line, in.unfinished.Reason, advice)
+	}
+	if in.exported && written > 0 {
+		in.Warn("the entries have new transaction IDs and receipts; those in the file were neither verified nor stored")
+	}
+	if in.attributed && written > 0 {
+		in.Warn("the writers and times in the file are not kept: the new entries have you as their writer, and the time of this import")
+	}
+	return r
+}

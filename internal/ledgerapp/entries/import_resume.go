@@ -1,0 +1,217 @@
+package entries
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	"synod/internal/base/hint"
+	"synod/internal/base/sha256hex"
+	"synod/internal/ledgerapp/entries/logfile"
+	"synod/internal/ledgerapp/wire"
+	"synod/internal/verify/report"
+)
+
+const changedHint = "entries cannot be changed: restore the file, or put only the new lines into another. " +
+	"To import all its lines as new entries, pass --source with a new name"
+
+// sourceName names a source after the entries up to s, which stay if their file grows, is renamed or
+// is saved again. Ledgers store these names, so the rule must never change.
+func sourceName(log string, s sourceEntry) string {
+	return "import:" + sha256hex.Sum([]byte(s.after.Digest+s.TransactionID+log))
+}
+
+// resumption finds out which entries of a file are new, and which source they continue.
+type resumption struct {
+	*importer
+	file   *importFile
+	known  uint64      // entries at the file's start that the ledger has
+	last   sourceEntry // the last of them
+	banner bool        // another source begins with the same entry
+}
+
+func (r *resumption) done() bool { return r.known == r.file.end.Sequence }
+
+func (r *resumption) find(ctx context.Context) error {
+	if err := r.findSource(ctx); err != nil || r.done() || r.file.Overlap == OverlapAppend {
+		return err
+	}
+	if err := r.passJoinedFiles(ctx); err != nil || r.done() {
+		return err
+	}
+	err := r.compare(ctx)
+	if overlap, ok := errors.AsType[overlapError](err); ok && r.file.strict() && r.file.Source != "" {
+		// A new --source has always been the way to import lines again.
+		r.file.warn("the ledger already has %s. They are imported again, because of --source; --overlap refuse would prevent that", overlap.run)
+		return nil
+	}
+	return err
+}
+
+// findSource chooses the first source that is empty, or has the start of the file. Files that begin
+// with the same entry are told apart by their first two, and so on.
+func (r *resumption) findSource(ctx context.Context) error {
+	f := r.file
+	var names []string
+	if f.Source != "" && f.jsonLines() {
+		names = append(names, f.Source)
+	}
+	named := len(names)
+	for _, s := range f.first {
+		names = append(names, sourceName(f.Source, s))
+	}
+	var differs error
+	for i, name := range names {
+		r.banner = i > named
+		if err := r.open(ctx, name); err != nil || r.committed.Sequence == 0 {
+			return err
+		}
+		longer := r.committed.Sequence > f.end.Sequence
+		cutOff := f.unfinished != nil && errors.Is(f.unfinished, logfile.ErrCutOff)
+		if r.committed == f.end || (longer && cutOff) { // a later run can compare the whole file
+			r.known = f.end.Sequence
+			return nil
+		}
+		differs = shortened(f.end.Sequence, r.committed)
+		if !longer {
+			last, err := f.readAs(ctx, 0, r.committed)
+			if err != nil || last.after == r.committed {
+				r.known, r.last = r.committed.Sequence, last
+				return err
+			}
+			differs = changed(last.line, r.committed)
+		}
+		if f.strict() {
+			return hint.Add(differs, changedHint+". For the next file of a rotated log, pass --overlap refuse")
+		}
+	}
+	if f.end.Sequence > runMax {
+		return differs
+	}
+	r.known = f.end.Sequence // the last name stands for all its entries
+	return nil
+}
+
+func shortened(has uint64, source wire.Source) error {
+	return hint.Add(fmt.Errorf("it has %s, but %d were imported from it: it was shortened, or is another file with the same first entry or --source",
+		report.Counted(has, "entry"), source.Sequence), changedHint)
+}
+
+func changed(line int, source wire.Source) error {
+	return hint.Add(fmt.Errorf("lines 1 to %d differ from the %s imported before: it was changed, or is another file with the same first entry or --source",
+		line, report.Counted(source.Sequence, "entry")), changedHint)
+}
+
+// passJoinedFiles looks for whole sources that follow in the file. It finds them however old they are.
+func (r *resumption) passJoinedFiles(ctx context.Context) error {
+	f := r.file
+	passed := map[string]bool{r.source: true} // a file may repeat its own lines
+	for r.known > 0 && !r.done() && (f.Source == "" || !f.strict()) {
+		first, err := f.readAs(ctx, r.last.record, wire.Source{Sequence: 1})
+		next := &importer{Ledger: r.Ledger}
+		name := sourceName(f.Source, first)
+		if err != nil || passed[name] {
+			return err
+		}
+		passed[name] = true
+		// A single equal line may be a coincidence.
+		if err := next.open(ctx, name); err != nil || next.committed.Sequence < 2 {
+			return err
+		}
+		last, err := f.readAs(ctx, r.last.record, next.committed)
+		if err != nil || last.after != next.committed {
+			return err
+		}
+		if f.Overlap != OverlapSkip {
+			return run{first: first, lastLine: last.line}.refuse(overlapHint)
+		}
+		r.importer = next
+		r.known += next.committed.Sequence
+		r.last = last
+	}
+	return nil
+}
+
+// compare looks for the new entries among the ledger's newest.
+func (r *resumption) compare(ctx context.Context) error {
+	f := r.file
+	banner := r.banner && r.known == 0
+	if r.known == 0 && f.strict() && f.Source == "" {
+		if err := r.checkTail(ctx, f.tail); err != nil {
+			return err
+		}
+	}
+	rest, c, err := r.beginComparison(ctx, f.collection, f.Lookback, r.last)
+	if err != nil {
+		return err
+	}
+	rule := overlapRule{mode: f.Overlap, banner: banner, skippedBefore: rest.committed.Sequence > 0}
+	if len(c.window) > 0 {
+		err = f.eachBatch(ctx, r.last.record, func(entries []sourceEntry) error {
+			c.add(entries)
+			return nil
+		})
+	}
+	switch {
+	case err != nil:
+		return err
+	case banner && c.head.length == 0:
+		return hint.Add(errors.New("it begins like an earlier file, which is too far back to tell whether this is a changed copy"),
+			"pass a greater --lookback. "+appendHint)
+	case banner && !c.afterHead:
+		f.warn("it is taken for an older copy of a file that was imported. If it is another file, pass --overlap append")
+		r.known = f.end.Sequence
+		return nil
+	}
+	skips, err := rule.skipsHead(c.head)
+	if err == nil {
+		err = r.checkInner(ctx, c.inner)
+	}
+	switch {
+	case err != nil:
+		return err
+	case skips:
+		r.importer = rest
+		r.known += c.head.length
+		r.last = sourceEntry{record: c.head.lastRecord}
+	case banner:
+		f.warn("it begins like an earlier file, but goes on differently: it is taken for a new file")
+	default:
+		f.warnOfRun(c.head, 1)
+	}
+	return nil
+}
+
+// checkInner refuses a run after the head that is long, is most of the new entries, or is a whole source.
+func (r *resumption) checkInner(ctx context.Context, inner run) error {
+	if inner.rare < 2 {
+		return nil
+	}
+	first := inner.first
+	first.after = wire.Source{}.After(first.Entry)
+	other := &importer{Ledger: r.Ledger}
+	if err := other.open(ctx, sourceName(r.file.Source, first)); err != nil {
+		return err
+	}
+	whole := other.committed.Sequence > 1 && other.committed.Sequence <= inner.length
+	if whole || inner.rare >= innerRunMax || 2*inner.length > r.file.end.Sequence-r.known {
+		return inner.refuse(innerHint)
+	}
+	r.file.warnOfRun(inner, 2)
+	return nil
+}
+
+// beginComparison reads the window. rest is the source for the entries after a head that is skipped.
+// Its name does not depend on the length of the head, so two importers cannot both write them.
+func (im *importer) beginComparison(ctx context.Context, collection string, lookback int, own sourceEntry) (rest *importer, _ *comparison, _ error) {
+	rest = &importer{Ledger: im.Ledger}
+	if err := rest.open(ctx, "import:"+sha256hex.Sum([]byte("after an overlap "+im.committed.Digest+im.source))); err != nil {
+		return nil, nil, err
+	}
+	from := im
+	if rest.committed.Sequence > 0 {
+		from = rest // the window must have all its entries
+	}
+	w, err := from.window(ctx, collection, lookback, own)
+	return rest, &comparison{window: w}, err
+}

@@ -1,0 +1,146 @@
+package logfile
+
+import (
+	"bytes"
+	"compress/gzip"
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+	"testing"
+	"testing/iotest"
+	"unicode/utf16"
+
+	"synod/internal/lab/testkit"
+)
+
+// read returns each record as LINE=TEXT or LINE!FAULT, and the error after them.
+func read(r io.Reader, format Format, finished bool) (all []string, _ error) {
+	text, compressed, err := Unpack(r)
+	if err != nil {
+		return nil, err
+	}
+	for record, err := range Records(text, format, finished || compressed) {
+		switch {
+		case err != nil:
+			return all, err
+		case record.Fault != nil:
+			all = append(all, fmt.Sprintf("%d!%s", record.Line, record.Fault))
+		default:
+			all = append(all, fmt.Sprintf("%d=%s", record.Line, record.Text))
+		}
+	}
+	return all, nil
+}
+
+func asUTF16(order binary.AppendByteOrder, text string) string {
+	var b []byte
+	for _, unit := range utf16.Encode([]rune(mark + text)) {
+		b = order.AppendUint16(b, unit)
+	}
+	return string(b)
+}
+
+func packed(members ...string) string {
+	var b bytes.Buffer
+	for _, member := range members {
+		w := gzip.NewWriter(&b)
+		testkit.Must(w.Write([]byte(member)))
+		testkit.Must(0, w.Close())
+	}
+	return b.String()
+}
+
+var samples = []struct {
+	format Format
+	text   string
+	want   []string
+}{
+	{Text, "a Ċ😀\n\n  at b \n\"c\n", []string{"1=a Ċ😀", "3=  at b ", `4="c`}},
+	{JSONLines, " {\"a\": \"😀\"}\n\n[1]\n", []string{`1={"a": "😀"}`, "3=[1]"}},
+	{CSV, "\"z;\",a,\n1,\"x\n\"\"y\"\",\",5\" <\n\n,,\n", []string{`2={"z;":"1","a":"x\n\"y\",","column 3":"5\" <"}`, `5={"z;":"","a":"","column 3":""}`}},
+	{CSV, "a;b\n1,5;\"ü;\"\na;b\n2;3\n", []string{`2={"a":"1,5","b":"ü;"}`, `4={"a":"2","b":"3"}`}},
+	{CSV, "a\tb\n1\t2\n", []string{`2={"a":"1","b":"2"}`}},
+	{CSV, "sep=|\na,|b\n1|2\n", []string{`3={"a,":"1","b":"2"}`}},
+	{JSONArray, "[\n {\n  \"a\": [1, \"],\\\"\"]\n },\n 12.50, \"\"\n]\n[ ][true]\n", []string{`2={"a":[1,"],\""]}`, "5=12.50", `5=""`, "7=true"}},
+}
+
+var savings = map[string]func(string) string{
+	"plain":      func(s string) string { return s },
+	"mark, CRLF": func(s string) string { return mark + strings.ReplaceAll(s, "\n", "\r\n") },
+	"UTF-16 LE":  func(s string) string { return asUTF16(binary.LittleEndian, s) },
+	"UTF-16 BE":  func(s string) string { return asUTF16(binary.BigEndian, s) },
+	"NULs":       func(s string) string { return "\x00\x00\x00" + s },
+	"gzip":       func(s string) string { return packed("\x00\x00" + s) },
+	"gzip twice": func(s string) string { return packed(asUTF16(binary.LittleEndian, s)) + packed("") },
+}
+
+func TestRecordsDoNotDependOnHowAFileIsSaved(t *testing.T) {
+	for _, c := range samples {
+		for name, save := range savings {
+			text := save(c.text)
+			for _, r := range []io.Reader{strings.NewReader(text), iotest.OneByteReader(strings.NewReader(text))} {
+				if got, err := read(r, c.format, false); err != nil || !slices.Equal(got, c.want) {
+					t.Errorf("%q, %s: got %q, %v, want %q", c.text, name, got, err, c.want)
+				}
+			}
+		}
+	}
+}
+
+// An entry cannot be corrected, so what a growing file gives must stay true.
+func TestEveryStartOfAFileGivesOnlyWholeRecords(t *testing.T) {
+	for _, c := range samples {
+		for name, save := range savings {
+			text := save(c.text)
+			for size := range len(text) {
+				got, err := read(strings.NewReader(text[:size]), c.format, false)
+				failed := err != nil && !errors.As(err, new(*UnfinishedError))
+				if failed || len(got) > len(c.want) || !slices.Equal(got, c.want[:len(got)]) {
+					t.Errorf("%q, %s, %d bytes: got %q, %v", c.text, name, size, got, err)
+				}
+			}
+		}
+	}
+}
+
+func TestBadAndUnfinishedRecordsAreNamed(t *testing.T) {
+	damaged := []byte(packed("a\n"))
+	damaged[len(damaged)-5]++
+	for _, c := range []struct {
+		format     Format
+		finished   bool
+		text, want string
+	}{
+		{Text, false, "a\rb\nc", "1=a\rb|line 2: it has no line end"},
+		{Text, true, "a\nb", "1=a|2=b|<nil>"},
+		{Text, false, packed("a\nb", "c\nd"), "1=a|2=bc|3=d|<nil>"},
+		{Text, false, packed("a\nb") + packed("c")[:5], "1=a|line 2: the gzip data is cut off"},
+		{Text, false, string(damaged), "gzip: invalid checksum"},
+		{Text, false, "J\xf6rg\nb\n", "1!column 2: 0xF6 is not UTF-8: save the file as UTF-8|2=b"},
+		{Text, false, "\xff\xfea\x00\x00\xd8\n\x00b\x00\n\x00", "1!column 2: incomplete UTF-16 character: save the file as UTF-8|2=b"},
+		{Text, false, strings.Repeat("x", RecordMax+1) + "\nb\n", "longer than 33554432 bytes: want one entry on each line|2=b"},
+		{Text, false, "\xff\xfe\x00\x00a\x00\x00\x00", "UTF-32"},
+		{Text, false, "\x00\x00\xfe\xff\x00\x00\x00a", "UTF-32"},
+		{JSONLines, false, "1\n{}", "1=1|2={}|<nil>"},
+		{JSONLines, false, "1\n{\"a", "1=1|line 2: it is half-written"},
+		{CSV, false, "a,b\n1\n1,2\n", `2!the number of its columns is 1, but the header has 2|3={"a":"1","b":"2"}`},
+		{CSV, false, "a\n\"1\n2\n", "line 2: a quotation mark is not closed"},
+		{CSV, true, "a\r1\r\"2", `2={"a":"1"}|3!a quotation mark is not closed`},
+		{CSV, false, "a,a\n", `line 1, the header: two columns have the name "a"`},
+		{CSV, false, strings.Repeat(",", columnsMax) + "\n", "16385 columns"},
+		{CSV, false, "{\"a\":1}\n", "it is JSON"},
+		{JSONArray, false, "{}", "line 1: it does not begin a JSON array"},
+		{JSONArray, false, "[1,\n2", "1=1|line 2: the array is not closed"},
+		{JSONArray, false, "[{}", "1={}|line 1: the array is not closed"},
+		{JSONArray, false, "[1 2,\n3]", "after top-level value|2=3"},
+		{JSONArray, false, "[1,]", "1=1|1!the element is not one JSON value"},
+	} {
+		all, err := read(strings.NewReader(c.text), c.format, c.finished)
+		if got := strings.Join(append(all, fmt.Sprint(err)), "|"); !strings.Contains(got, c.want) {
+			t.Errorf("%.40q: got %.200q, want %q", c.text, got, c.want)
+		}
+	}
+}
