@@ -43,6 +43,9 @@ func (s State) MarshalJSON() ([]byte, error) {
 
 // UnmarshalJSON reads a state. It verifies no signature; Connect does.
 func (s *State) UnmarshalJSON(b []byte) error {
+	if bytes.HasPrefix(bytes.TrimSpace(b), []byte("[")) {
+		return errors.New("it begins a JSON array, and a state is one object")
+	}
 	var in stateJSON
 	if err := textfile.UnmarshalUnique(b, &in); err != nil {
 		return err

@@ -101,6 +101,9 @@ func ParsePolicy(b []byte) (*Policy, error) {
 	if err != nil {
 		return nil, err
 	}
+	if bytes.HasPrefix(bytes.TrimSpace(text), []byte("[")) { // often a large export of another tool, so it is not parsed
+		return nil, hint.Add(errors.New("not a policy file: it begins a JSON array, and a policy is one object"), write)
+	}
 	var kind struct {
 		Format  *string `json:"format"`
 		Virtual *struct {

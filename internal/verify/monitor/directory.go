@@ -1,6 +1,7 @@
 package monitor
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -114,6 +115,9 @@ func readJSON(name string, into any) error {
 	text, err := textfile.Read(name)
 	if err != nil {
 		return err
+	}
+	if bytes.HasPrefix(bytes.TrimSpace(text), []byte("[")) { // often a large export of another tool, so it is not parsed
+		return fmt.Errorf("%s begins a JSON array, and a state is one object", name)
 	}
 	if err := textfile.UnmarshalUnique(text, into); err != nil {
 		return fmt.Errorf("%s: %w", name, err)
