@@ -15,7 +15,8 @@ func newNetworkDelete(env *command.Env) *cobra.Command {
 		Use:   "delete [NAME]",
 		Short: "Delete a network and its nodes' data",
 		Long: `Stops the nodes and removes their files. Backups stay. Without --yes, the
-network's name must be typed on standard input.
+network's name must be typed on standard input. For a ledger without a backup that
+can be restored, a warning comes first, also with --yes.
 
 ` + azureCLIHelp,
 		Example: "  synod network delete bank --yes",
@@ -31,6 +32,9 @@ network's name must be typed on standard input.
 			return err
 		}
 		short := path[strings.LastIndex(path, "/")+1:]
+		if warning := n.missingBackup(cmd.Context(), path); warning != "" {
+			command.Warn(env, "%s", warning)
+		}
 		if !*yes {
 			if err := confirm(env, "This deletes the network and its nodes' data. Type its name to continue: ", short, "nothing was deleted"); err != nil {
 				return err

@@ -1,0 +1,59 @@
+package managedcmd
+
+import (
+	"context"
+	"fmt"
+	"net/http"
+	"path"
+	"slices"
+	"strings"
+	"time"
+
+	"synod/internal/managed/armclient"
+	"synod/internal/managed/model"
+)
+
+// backupCheckWait bounds the time by which a store that does not respond delays a deletion.
+const backupCheckWait = 10 * time.Second
+
+// missingBackup returns a warning if the network at a path is a ledger of which no backup is known, or else "".
+// It never fails: if the server refuses or cannot be reached, the deletion says so.
+func (n *control) missingBackup(ctx context.Context, network string) string {
+	ctx, cancel := context.WithTimeout(ctx, backupCheckWait)
+	defer cancel()
+	ctx, cl, done, err := n.dial(ctx)
+	if err != nil {
+		return ""
+	}
+	defer done()
+	var net struct {
+		networkResource
+		SystemData struct {
+			CreatedAt time.Time `json:"createdAt"`
+		} `json:"systemData"`
+	}
+	_, err = cl.Do(ctx, armclient.Call{Method: http.MethodGet, Path: network}, &net)
+	if err != nil || net.Properties.LedgerType == "" {
+		return ""
+	}
+	name := path.Base(network)
+	owner := *n
+	owner.subscription, _, _ = strings.Cut(strings.TrimPrefix(network, "/subscriptions/"), "/") // --ids may name another
+	// The store is asked, because the network's status learns only later that a backup was deleted.
+	backups, err := listBackups(ctx, cl, owner.backupsPath()+queryOf("network", name))
+	if err != nil {
+		return fmt.Sprintf("cannot tell whether the ledger %s has a backup: %s. Without one, its entries are lost for good", name, err)
+	}
+	// A deleted network with the same name has the same resource ID, and its backups are still there.
+	backups = slices.DeleteFunc(backups, func(b model.BackupRecord) bool {
+		return !strings.EqualFold(b.Network, net.ID) || b.At.Before(net.SystemData.CreatedAt)
+	})
+	if slices.ContainsFunc(backups, model.BackupRecord.Restorable) {
+		return ""
+	}
+	lacks := "no backup"
+	if len(backups) > 0 {
+		lacks = "no backup that can be restored"
+	}
+	return fmt.Sprintf("the ledger %s has %s in its stores, so deleting it loses its entries for good. `synod backup create %[1]s` makes one", name, lacks)
+}
