@@ -19,29 +19,45 @@ import (
 func New(env *command.Env) *cobra.Command {
 	group := command.NewGroup("entry", "Append, read and verify the entries of a ledger",
 		newAppend(env), newGet(env), newList(env), newVerify(env), newImport(env), newExport(env),
-		newNotarize(env), newFind(env), newVerifyFile(env))
+		newNotarize(env), newFind(env), newVerifyFile(env), newUser(env))
+	finishEach(group)
+	return group
+}
+
+// finishEach makes each command below a group save its history, and print errors safely.
+func finishEach(group *cobra.Command) {
 	for _, c := range group.Commands() {
+		if c.HasSubCommands() {
+			finishEach(c)
+			continue
+		}
 		run := c.RunE
 		c.RunE = func(cmd *cobra.Command, a []string) error {
-			if err := run(cmd, a); err != nil {
+			err := run(cmd, a)
+			if h, ok := cmd.Context().Value(historyKey{}).(*history); ok {
+				err = h.finish(cmd.Context(), err)
+			}
+			if err != nil {
 				return visibleError{err}
 			}
 			return nil
 		}
 	}
-	return group
 }
 
 // access has the flags that name a ledger and its user.
 type access struct {
 	*command.Conn
 	as, tokenFile string
+	history       history
 }
 
 func newAccess(env *command.Env, c *cobra.Command) *access {
 	n := &access{Conn: command.NewConn(env, c)}
 	c.Flags().StringVar(&n.as, "as", env.Getenv("SYNOD_USER"), "the user: NAME_cert.pem with NAME_privk.pem (SYNOD_USER)")
 	c.Flags().StringVar(&n.tokenFile, "token-file", "", "file with a bearer token, instead of --as; read for each request")
+	n.history.conn = n.Conn
+	c.Flags().StringVar(&n.history.named, "state", "", "file that remembers the ledger's history, or "+noState+" (default: one for each ledger in the state directory)")
 	return n
 }
 
@@ -72,17 +88,27 @@ func (n *access) connect(cmd *cobra.Command) (*entries.Ledger, error) {
 	if err != nil {
 		return nil, err
 	}
-	s, err := n.Connect(cmd.Context(), opts...)
-	// The client's own advice is about state files, which these commands do not have.
-	if other, ok := errors.AsType[*client.IdentityError](err); ok && other.Reason == client.ReasonChanged && n.Policy == "" {
-		err = hint.Add(command.Unverified(fmt.Errorf("%s is not the certificate of the service at %s", n.ServiceCert, n.URL)),
-			"check --service-cert and --url. After a recovery, `synod identity get` fetches the new certificate: let members confirm its fingerprint. "+
-				"A trust file (--policy) follows recoveries by itself")
-	}
+	cmd.SetContext(context.WithValue(cmd.Context(), historyKey{}, &n.history))
+	s, err := n.history.connect(cmd.Context(), opts)
 	if err != nil {
-		return nil, err
+		return nil, n.explainOtherKey(err)
 	}
 	return entries.Open(cmd.Context(), s, n.URL, n.Timeout)
+}
+
+// explainOtherKey replaces the client's error for an unexpected key, whose advice is for programs.
+func (n *access) explainOtherKey(err error) error {
+	refused, ok := errors.AsType[*client.IdentityError](err)
+	switch {
+	case !ok || refused.Reason != client.ReasonChanged || n.Policy != "":
+		return err
+	case n.history.hasLeftKey(refused):
+		return hint.Add(command.Unverified(fmt.Errorf("the service at %s has a key that it had left, as %s remembers", n.URL, n.history.file)),
+			"this is the ledger from before a recovery: check --url. To use it beside its successor, name another file with --state")
+	}
+	return hint.Add(command.Unverified(fmt.Errorf("%s is not the certificate of the service at %s", n.ServiceCert, n.URL)),
+		"check --service-cert and --url. After a recovery, `synod identity get` fetches the new certificate: let members confirm its fingerprint. "+
+			"A trust file (--policy) follows recoveries by itself")
 }
 
 // warnIfPublic passes on the node's word, because the managed service could call a public ledger private.

@@ -83,7 +83,7 @@ func parseUser(text string) (string, error) {
 	if !slices.Contains([]string{".pem", ".crt", ".cer"}, strings.ToLower(filepath.Ext(text))) {
 		return text, nil
 	}
-	pem, err := textfile.Read(text)
+	pem, err := textfile.ReadPEM(text)
 	if err != nil {
 		return "", err
 	}

@@ -48,7 +48,7 @@ func Open(ctx context.Context, s *client.Service, address string, timeout time.D
 	case err == nil && l.about.LedgerType != "":
 		return l, nil
 	case status == http.StatusUnauthorized:
-		err = hint.Add(err, "name a user of the ledger with --as, SYNOD_USER or --token-file. An administrator adds users: see docs/ledger/start.md")
+		err = hint.Add(err, "name a user of the ledger with --as, SYNOD_USER or --token-file. An administrator adds users with `synod entry user add`")
 	case status == http.StatusNotFound, status == http.StatusMethodNotAllowed, err == nil, errors.As(err, new(*json.SyntaxError)):
 		err = hint.Add(fmt.Errorf("the service at %s is not a ledger: it runs another application", address),
 			"check --url, or create a ledger with `synod network up NAME --kind ledger` or `synod sandbox --kind ledger`")

@@ -1,0 +1,158 @@
+package entrycmd
+
+import (
+	"errors"
+	"net/http"
+	"os"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"synod"
+	"synod/client"
+	"synod/internal/base/hint"
+	"synod/internal/cli/command"
+	"synod/internal/ledgerapp/wire"
+)
+
+const userHelp = `USER is the file of a certificate (.pem, .crt or .cer), or an ID: a certificate's
+SHA-256 fingerprint, or the oid or else the sub of the user's tokens.
+Only an administrator may do this. The command waits for the commit.`
+
+func newUser(env *command.Env) *cobra.Command {
+	return command.NewGroup("user", "List, add and remove the users of a ledger", newUserList(env), newUserAdd(env), newUserRemove(env))
+}
+
+func newUserList(env *command.Env) *cobra.Command {
+	c := &cobra.Command{
+		Use:     "list",
+		Short:   "List all users of a ledger, with their roles",
+		Long:    "Only an administrator may list the users. A certificate's ID is its SHA-256 fingerprint.",
+		Example: "  synod entry user list",
+		Args:    command.Args(cobra.NoArgs),
+	}
+	p, n := newPrinter(env, c), newAccess(env, c)
+	c.RunE = func(cmd *cobra.Command, _ []string) error {
+		l, err := n.connect(cmd)
+		if err != nil {
+			return err
+		}
+		defer l.Close()
+		users, err := l.Users(cmd.Context())
+		if err != nil {
+			return adviseOnUsers(err)
+		}
+		return command.PrintList(p, users, []string{"user", "roles"}, func(u wire.User) []string {
+			return []string{oneLine(u.UserID, 256), showRoles(u.AssignedRoles)}
+		})
+	}
+	return c
+}
+
+func newUserAdd(env *command.Env) *cobra.Command {
+	c := &cobra.Command{
+		Use:     "add USER --role ROLE",
+		Short:   "Add a user to a ledger, or replace its roles",
+		Long:    "A Reader may read, a Contributor also append, and an Administrator also manage users.\n\n" + userHelp,
+		Example: "  synod entry user add alice_cert.pem --role Contributor\n  synod entry user add billing --role Reader",
+		Args:    command.Args(cobra.ExactArgs(1)),
+	}
+	p, n, idOf := newPrinter(env, c), newAccess(env, c), addUserID(c)
+	roles := c.Flags().StringArray("role", nil, "Reader, Contributor, Administrator or a custom role; may be repeated")
+	c.RunE = func(cmd *cobra.Command, a []string) error {
+		if len(*roles) == 0 || slices.Contains(*roles, "") {
+			return command.Usagef(cmd, "pass the user's role with --role: Reader, Contributor, Administrator or a custom role")
+		}
+		id, err := idOf(a[0])
+		if err != nil {
+			return err
+		}
+		l, err := n.connect(cmd)
+		if err != nil {
+			return err
+		}
+		defer l.Close()
+		user, before, err := l.SetUser(cmd.Context(), id, *roles)
+		if err != nil {
+			return adviseOnUsers(err)
+		}
+		if len(before) > 0 {
+			return p.Line(user, "%s is now %s, and was %s: committed", oneLine(user.UserID, 256), showRoles(user.AssignedRoles), showRoles(before))
+		}
+		return p.Line(user, "added %s as %s: committed", oneLine(user.UserID, 256), showRoles(user.AssignedRoles))
+	}
+	return c
+}
+
+func newUserRemove(env *command.Env) *cobra.Command {
+	c := &cobra.Command{
+		Use:     "remove USER",
+		Short:   "Remove a user from a ledger",
+		Long:    "The user's entries stay. The last administrator cannot be removed.\n\n" + userHelp,
+		Example: "  synod entry user remove alice_cert.pem",
+		Args:    command.Args(cobra.ExactArgs(1)),
+	}
+	p, n, idOf := newPrinter(env, c), newAccess(env, c), addUserID(c)
+	c.RunE = func(cmd *cobra.Command, a []string) error {
+		id, err := idOf(a[0])
+		if err != nil {
+			return err
+		}
+		l, err := n.connect(cmd)
+		if err != nil {
+			return err
+		}
+		defer l.Close()
+		user, err := l.RemoveUser(cmd.Context(), id)
+		if err != nil {
+			return adviseOnUsers(err)
+		}
+		return p.Line(user, "removed %s, who was %s: committed", oneLine(user.UserID, 256), showRoles(user.AssignedRoles))
+	}
+	return c
+}
+
+// addUserID adds --id. The result returns the ID of the user that an argument names.
+func addUserID(c *cobra.Command) func(string) (string, error) {
+	isID := c.Flags().Bool("id", false, "USER is an ID, even if it looks like a file")
+	return func(text string) (string, error) {
+		if text == "" {
+			return "", command.Usagef(c, "USER is empty: if you passed a shell variable, check that it is set")
+		}
+		if *isID {
+			return text, nil
+		}
+		id, err := parseUser(text)
+		if err != nil || id != text {
+			return id, err
+		}
+		// --as takes such a name, but here it would give the role to whoever has a token with that subject.
+		for _, file := range []string{text + "_cert.pem", text} {
+			if info, err := os.Stat(file); err == nil && !info.IsDir() {
+				return "", command.Usagef(c, "%s would be taken as an ID, but there is a file %s: pass a certificate whose name ends in .pem, .crt or .cer, or add --id", text, file)
+			}
+		}
+		return id, nil
+	}
+}
+
+func showRoles(roles []string) string { return oneLine(strings.Join(roles, ","), 1000) }
+
+// adviseOnUsers adds the next step to an error of the routes for users.
+func adviseOnUsers(err error) error {
+	refused, isRefusal := errors.AsType[*synod.Error](err)
+	switch {
+	case errors.As(err, new(*client.CommitError)), errors.As(err, new(*client.ReceiptError)):
+		return hint.Add(err, "the change may be committed: check with `synod entry user list`")
+	case !isRefusal:
+		return err
+	case refused.Status == http.StatusForbidden:
+		return hint.Add(err, "name an administrator with --as, SYNOD_USER or --token-file. If none is left, members can name one: see docs/ledger/administer.md")
+	case refused.Status == http.StatusNotFound:
+		return hint.Add(err, "`synod entry user list` shows the ID of each user")
+	case refused.Code == wire.CodeConflict:
+		return hint.Add(err, "`synod entry user add USER --role Administrator` adds one")
+	}
+	return err
+}

@@ -1,0 +1,96 @@
+package entries
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"time"
+
+	"synod/client"
+	"synod/internal/base/ctxtime"
+	"synod/internal/base/textfile"
+	"synod/internal/store/filelock"
+	"synod/internal/store/wholefile"
+)
+
+const (
+	stateFileMax = 1 << 20 // bytes, as in package client
+	// Another command holds the lock only while it writes the file.
+	stateLockWait  = 10 * time.Second
+	stateLockPause = 10 * time.Millisecond
+)
+
+// ErrDamagedState is wrapped by the error for a file that can be read, but has no client's state.
+var ErrDamagedState = errors.New("it is not the state file of a client")
+
+// StateFile is the name of a file with a client.State. Unlike that of client.WithStateFile, it may be
+// shared by processes that run at the same time.
+type StateFile string
+
+// Load returns the state, or nil if the file is missing. client.Connect verifies its signature.
+func (f StateFile) Load() (*client.State, error) {
+	in, err := os.Open(string(f))
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil, nil
+	}
+	if err != nil {
+		return nil, err
+	}
+	defer in.Close()
+	content, err := textfile.ReadAll(in, stateFileMax)
+	if errors.As(err, new(*fs.PathError)) {
+		return nil, err
+	}
+	var state client.State
+	if err == nil {
+		content, err = textfile.Decode(content)
+	}
+	if err == nil {
+		err = state.UnmarshalJSON(content)
+	}
+	if err == nil && state.Root == nil {
+		err = errors.New("it has no root")
+	}
+	if err != nil {
+		return nil, fmt.Errorf("%s: %w: %w", f, ErrDamagedState, err)
+	}
+	return &state, nil
+}
+
+// Advance stores a state, unless the file has one that reaches as far. So the file never goes back.
+func (f StateFile) Advance(ctx context.Context, state client.State) error {
+	if err := os.MkdirAll(filepath.Dir(string(f)), 0o700); err != nil {
+		return err
+	}
+	lock, err := f.lock(ctx)
+	if err != nil {
+		return err
+	}
+	defer lock.Close()
+	stored, err := f.Load()
+	if err != nil {
+		return err
+	}
+	if stored != nil && stored.Root.TxID.SeqNo >= state.Root.TxID.SeqNo {
+		return nil
+	}
+	return wholefile.WriteJSON(string(f), state)
+}
+
+// lock locks a second file, because each write replaces the first.
+func (f StateFile) lock(ctx context.Context) (*os.File, error) {
+	ctx, cancel := context.WithTimeout(ctx, stateLockWait)
+	defer cancel()
+	for {
+		lock, err := filelock.TryLock(string(f) + ".lock")
+		if !errors.Is(err, filelock.ErrLocked) {
+			return lock, err
+		}
+		if ctxtime.Sleep(ctx, stateLockPause) != nil {
+			return nil, fmt.Errorf("%s.lock: %w", f, err)
+		}
+	}
+}
