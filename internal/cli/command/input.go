@@ -91,8 +91,14 @@ func readPolicy(env *Env, name string) (*evidence.Policy, []byte, error) {
 	return nil, nil, fmt.Errorf("%s: %w", InputName(name), err)
 }
 
+// keyFileMax keeps the search for a key, which only improves a message, from taking seconds.
+const keyFileMax = 1 << 20
+
 // isKeyFile is false for a damaged trust file, although that has a certificate inside.
 func isKeyFile(content []byte) bool {
+	if len(content) > keyFileMax {
+		return false
+	}
 	text, _ := textfile.Decode(content) // DER is no text
 	return textfile.HasKey(content) && !bytes.Contains(text, []byte("{"))
 }

@@ -5,7 +5,6 @@ import (
 	"crypto/hmac"
 	"crypto/sha256"
 	"encoding/hex"
-	"errors"
 	"fmt"
 	"io"
 	"net/url"
@@ -63,8 +62,7 @@ func (l *Ledger) FindFile(ctx context.Context, query url.Values, d wire.FileDige
 		for _, e := range page {
 			listed, isDigest := wire.FileDigestIn(e.Contents)
 			if !isDigest || listed.Value != d.Value {
-				return false, hint.Add(errors.New("the node cannot search by digest: it has listed other entries, as release 0.3.0 does"),
-					"upgrade the ledger. `synod entry verify-file` checks a file against a saved receipt with any release")
+				return false, report.Unverified(fmt.Errorf("the node lists transaction %.40q, which lacks this digest", e.TransactionID))
 			}
 			if listed.Kind != d.Kind {
 				continue // any writer can record the same digits as the other kind
