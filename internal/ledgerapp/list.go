@@ -4,6 +4,7 @@ import (
 	"synod"
 	"synod/app"
 	"synod/internal/ledgerapp/wire"
+	"synod/internal/ledgerapp/wire/manifest"
 )
 
 const (
@@ -11,6 +12,8 @@ const (
 	entriesPerPage = 100
 	// pageBytes is the size of the JSON at which a page ends.
 	pageBytes = 4 << 20
+	// countMax is the number of entries that one request counts.
+	countMax = 100_000
 )
 
 func (l *ledger) listEntries(c *app.Context, in entryRange) (wire.Page, error) {
@@ -48,10 +51,28 @@ func (l *ledger) page(c *app.Context, in entryRange) (wire.Page, error) {
 		resume = rest[0]
 	}
 	if resume != 0 {
-		view, _ := c.Node().ViewOf(resume) // it is committed
-		page.NextLink = linkWith(c, bound, synod.TxID{View: view, SeqNo: resume}.String())
+		page.NextLink = linkWith(c, bound, idOf(c, resume).String())
 	}
 	return page, nil
+}
+
+// idOf returns the ID of a committed transaction.
+func idOf(c *app.Context, seqno synod.SeqNo) synod.TxID {
+	view, _ := c.Node().ViewOf(seqno)
+	return synod.TxID{View: view, SeqNo: seqno}
+}
+
+// countEntries reads only the index.
+func (l *ledger) countEntries(c *app.Context, in selection) (manifest.Count, error) {
+	found, resume, err := l.find(c, entryRange{selection: in}, countMax+1)
+	if len(found) > countMax {
+		found, resume = found[:countMax], found[countMax]
+	}
+	out := manifest.Count{Count: int64(len(found))}
+	if resume != 0 {
+		out.NextLink = linkWith(c, "fromTransactionId", idOf(c, resume).String())
+	}
+	return out, err
 }
 
 // sizeInJSON estimates the size of texts. Only control characters can more than double it.

@@ -12,30 +12,23 @@ import (
 
 var hexDigest = regexp.MustCompile(`^[0-9a-fA-F]{64}$`)
 
-// entryRange selects entries.
-type entryRange struct {
+// selection selects entries.
+type selection struct {
 	inCollection
-	sized
-	All    bool   `query:"allCollections,optional"`
-	Tag    string `query:"tag,optional"`
-	From   string `query:"fromTransactionId,optional"`
-	To     string `query:"toTransactionId,optional"`
-	Order  string `query:"order,optional"`
-	Writer string `query:"writer,optional"`
-	Since  string `query:"since,optional"`
-	Until  string `query:"until,optional"`
-	Digest string `query:"digest,optional"`
+	All    bool   `query:"allCollections,optional" json:"-"`
+	Tag    string `query:"tag,optional" json:"-"`
+	From   string `query:"fromTransactionId,optional" json:"-"`
+	To     string `query:"toTransactionId,optional" json:"-"`
+	Writer string `query:"writer,optional" json:"-"`
+	Since  string `query:"since,optional" json:"-"`
+	Until  string `query:"until,optional" json:"-"`
 }
 
 // Validate refuses parameters that contradict each other, or that no entry can match.
-func (in entryRange) Validate() error {
+func (in selection) Validate() error {
 	switch {
-	case in.Order != "" && in.Order != "asc" && in.Order != "desc":
-		return badQuery("The order is %.40q: use asc or desc.", in.Order)
 	case in.All && in.Collection != "":
 		return badQuery("Use either collectionId or allCollections.")
-	case in.Digest != "" && !hexDigest.MatchString(in.Digest):
-		return badQuery("The digest is %.80q: use 64 hex digits.", in.Digest)
 	case in.Tag != "":
 		if err := wire.CheckTag(in.Tag); err != nil {
 			return err
@@ -47,8 +40,27 @@ func (in entryRange) Validate() error {
 	return in.inCollection.Validate()
 }
 
+// entryRange is the query of a list.
+type entryRange struct {
+	selection
+	sized
+	Order  string `query:"order,optional"`
+	Digest string `query:"digest,optional"`
+}
+
+// Validate adds the checks of the parameters that only a list has.
+func (in entryRange) Validate() error {
+	switch {
+	case in.Order != "" && in.Order != "asc" && in.Order != "desc":
+		return badQuery("The order is %.40q: use asc or desc.", in.Order)
+	case in.Digest != "" && !hexDigest.MatchString(in.Digest):
+		return badQuery("The digest is %.80q: use 64 hex digits.", in.Digest)
+	}
+	return in.selection.Validate()
+}
+
 // times returns since and until. Each is zero if the query lacks it.
-func (in entryRange) times() (since, until time.Time, err error) {
+func (in selection) times() (since, until time.Time, err error) {
 	since, err = parseTime("since", in.Since)
 	if err != nil {
 		return since, until, err
@@ -72,7 +84,7 @@ func parseTime(parameter, text string) (time.Time, error) {
 }
 
 // bounds returns the first and the last transaction of the range. The last one can be pending.
-func (in entryRange) bounds(c *app.Context) (from, to synod.SeqNo, err error) {
+func (in selection) bounds(c *app.Context) (from, to synod.SeqNo, err error) {
 	first := synod.TxID{SeqNo: 1}
 	if in.From != "" { // its view does not count, so that a client can go on after a known entry
 		if first, err = parseID(in.From); err != nil {

@@ -29,6 +29,8 @@ func New() *app.App {
 	route(a, "GET", "/transactions/{transactionId}", mayRead, l.entryAt, "Returns the newest entry of a collection at a transaction.")
 	route(a, "GET", "/transactions/{transactionId}/status", anyUser, statusOf, "Says whether a transaction is committed.")
 	route(a, "GET", "/transactions/{transactionId}/receipt", mayRead, receiptOf, "Returns a receipt, with the entry that it proves.")
+	route(a, "GET", "/entryCount", mayRead, l.countEntries, "Counts committed entries.")
+	route(a, "POST", "/manifests", mayRead, l.writeManifest, "Writes a manifest, whose receipt proves that an export is complete.")
 	route(a, "GET", "/collections", mayRead, listCollections, "Lists the collections.")
 	route(a, "GET", "/collections/tags", mayRead, listTags, "Lists the tags of a collection.")
 	route(a, "GET", "/sources", mayRead, sourceOf, "Says how many entries a source has written.").Forward(app.ForwardAlways)

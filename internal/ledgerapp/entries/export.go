@@ -8,10 +8,12 @@ import (
 	"maps"
 	"net/url"
 	"slices"
+	"sync/atomic"
 
 	"synod"
 	"synod/internal/base/progress"
 	"synod/internal/ledgerapp/wire"
+	"synod/internal/ledgerapp/wire/manifest"
 )
 
 // fetchers is the number of receipts that are requested at the same time.
@@ -21,37 +23,79 @@ const fetchers = 16
 type ExportOptions struct {
 	Query    url.Values // selects the entries, as for Pages
 	Receipts bool       // verify and include the receipt of each entry
-	// Label stands for both in the user's words, and is stored in the first line. A file is continued
-	// only with the same label, because it would otherwise mix two selections.
+	Metadata bool       // let the receipts also prove writers, times and tags
+	Complete bool       // instead of receipts, include manifests
+	CSV      bool       // instead of JSON Lines, and without any proof
+	// Label stands for the query and the receipts in the user's words, and is stored in the first line. A file is
+	// continued only with the same label, because it would otherwise mix two selections.
 	Label string
 }
 
-// Exported is the result of ExportFile.
+// Exported is the result of an export.
 type Exported struct {
 	Exported int64  `json:"exported"` // by this call
 	Entries  int64  `json:"entries"`  // in the file
 	File     string `json:"file"`
+	// Complete is the transaction up to which manifests prove that the file has all entries.
+	Complete synod.TxID `json:"completeUpTo,omitzero"`
+
+	WithoutMetadata int64 `json:"-"` // new lines that should have it, and do not
+	Uncounted       bool  `json:"-"` // the node could not say whether the file had lost lines
 }
 
-// Export writes committed entries to out as JSON Lines, in the ledger's order.
-func (l *Ledger) Export(ctx context.Context, out io.Writer, o ExportOptions) error {
+// Export writes committed entries to out, in the ledger's order.
+func (l *Ledger) Export(ctx context.Context, out io.Writer, o ExportOptions) (Exported, error) {
 	x := &exporter{Ledger: l, ExportOptions: o}
-	return x.run(ctx, out)
+	err := x.run(ctx, out)
+	return x.result("-"), err
 }
 
-// ExportFile is Export to a file. If that has the start of the same export, it is continued.
+// ExportFile is Export to a file. If that has the start of the same export, it is continued, unless it is CSV.
 func (l *Ledger) ExportFile(ctx context.Context, name string, o ExportOptions) (Exported, error) {
 	x := &exporter{Ledger: l, ExportOptions: o}
-	err := x.toFile(ctx, name)
-	return Exported{Exported: x.added, Entries: x.kept + x.added, File: name}, err
+	write := x.toFile
+	if o.CSV {
+		write = x.toCSVFile
+	}
+	err := write(ctx, name)
+	return x.result(name), err
 }
 
 // exporter is one export in progress.
 type exporter struct {
 	*Ledger
 	ExportOptions
-	last        synod.TxID // of the last line
-	kept, added int64      // lines
+	last            synod.TxID // of the last line
+	kept, added     int64      // entries
+	withoutMetadata atomic.Int64
+	uncounted       bool
+
+	previous *manifest.Line // the last manifest in the file
+	tail     tail           // what follows it
+}
+
+func (x *exporter) result(name string) Exported {
+	result := Exported{Exported: x.added, Entries: x.kept + x.added, File: name, WithoutMetadata: x.withoutMetadata.Load(), Uncounted: x.uncounted}
+	if x.previous != nil {
+		result.Complete = x.previous.Manifest.Last
+	}
+	return result
+}
+
+func (x *exporter) run(ctx context.Context, out io.Writer) error {
+	switch {
+	case x.Complete:
+		return x.writeParts(ctx, out)
+	case x.CSV:
+		return x.writeCSV(ctx, out)
+	}
+	return x.writeLines(ctx, out)
+}
+
+// wrote counts new entries.
+func (x *exporter) wrote(ctx context.Context, entries int) {
+	x.added += int64(entries)
+	progress.Report(ctx, progress.Status{Step: "exporting", Done: x.kept + x.added, Entries: true})
 }
 
 // originOf returns the origin of an export that begins with r. It fails if the ledger lacks r's entry.
@@ -63,7 +107,7 @@ func (x *exporter) originOf(ctx context.Context, r wire.Record) (*wire.Origin, e
 	return &wire.Origin{Ledger: fmt.Sprintf("%x", r.ApplicationClaims[0].Digest()), Query: x.Label}, nil
 }
 
-func (x *exporter) run(ctx context.Context, out io.Writer) error {
+func (x *exporter) writeLines(ctx context.Context, out io.Writer) error {
 	query := maps.Clone(x.Query)
 	if !x.last.IsZero() {
 		query.Set("fromTransactionId", x.last.String())
@@ -86,8 +130,7 @@ func (x *exporter) run(ctx context.Context, out io.Writer) error {
 		})
 		// Only the lines before the first failure are written, so that the export has no gap.
 		_, writeErr := out.Write(slices.Concat(texts[:good]...))
-		x.added += int64(good)
-		progress.Report(ctx, progress.Status{Step: "exporting", Done: x.kept + x.added, Entries: true})
+		x.wrote(ctx, good)
 		return true, cmp.Or(writeErr, err)
 	})
 }
@@ -104,6 +147,13 @@ func (x *exporter) line(ctx context.Context, e wire.Entry, first bool) (_ []byte
 		return nil, err
 	}
 	r.State = ""
-	r.Metadata = nil
+	switch {
+	case !x.Metadata:
+		r.Metadata = nil
+	case r.Metadata == nil:
+		x.withoutMetadata.Add(1)
+	default:
+		r.Time, r.Writer = r.Metadata.Time, r.Metadata.Writer
+	}
 	return jsonLine(r), nil
 }

@@ -9,19 +9,25 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
+	"maps"
 	"net/http"
+	"net/url"
 	"os"
 
 	"synod"
 	"synod/internal/base/hint"
 	"synod/internal/base/progress"
 	"synod/internal/ledgerapp/wire"
+	"synod/internal/ledgerapp/wire/manifest"
 	"synod/internal/store/filelock"
 	"synod/internal/store/wholefile"
 	"synod/internal/verify/report"
 )
 
-const otherFile = "the file is unchanged. Export to a new one"
+const (
+	otherFile   = "the file is unchanged. Export to a new one"
+	sameOptions = "pass the same options, or export to a new file"
+)
 
 var errNoExport = hint.Add(errors.New("it is not an export, or another program has changed it"), otherFile)
 
@@ -41,7 +47,11 @@ func (x *exporter) toFile(ctx context.Context, name string) error {
 		return fmt.Errorf("%s: %w", name, err)
 	}
 	defer f.Close()
-	size, err := x.resume(ctx, progress.Begin(ctx, "reading the file", info.Size()).Reader(f))
+	resume := x.resumeLines
+	if x.Complete {
+		resume = x.resumeParts
+	}
+	size, err := resume(ctx, progress.Begin(ctx, "reading the file", info.Size()).Reader(f))
 	if err != nil {
 		return fmt.Errorf("cannot continue %s: %w", name, err)
 	}
@@ -50,13 +60,11 @@ func (x *exporter) toFile(ctx context.Context, name string) error {
 			return err
 		}
 	}
-	if _, err := f.Seek(size, io.SeekStart); err != nil {
-		return err
+	out := &replacer{file: f, kept: size}
+	err = x.run(ctx, out)
+	if err == nil {
+		err = out.cut()
 	}
-	if err := f.Truncate(size); err != nil {
-		return err
-	}
-	err = x.run(ctx, f)
 	err = cmp.Or(err, f.Sync()) // also after a failure: the next run continues from these lines
 	if x.added > 0 {
 		return hint.Add(err, cmp.Or(hint.Of(err), "run the command again to resume"))
@@ -64,8 +72,46 @@ func (x *exporter) toFile(ctx context.Context, name string) error {
 	return err
 }
 
-// resume checks that a file is the start of this export, and returns the size of its complete lines.
-func (x *exporter) resume(ctx context.Context, in io.Reader) (size int64, _ error) {
+// replacer writes after the part of a file that is kept. Until its first write, the file is unchanged.
+type replacer struct {
+	file  *os.File
+	kept  int64
+	isCut bool
+}
+
+func (r *replacer) cut() error {
+	if r.isCut {
+		return nil
+	}
+	r.isCut = true
+	if _, err := r.file.Seek(r.kept, io.SeekStart); err != nil {
+		return err
+	}
+	return r.file.Truncate(r.kept)
+}
+
+func (r *replacer) Write(text []byte) (int, error) {
+	if err := r.cut(); err != nil {
+		return 0, err
+	}
+	return r.file.Write(text)
+}
+
+// How the lines of an export begin.
+const (
+	originStart   = `{"export":{"ledger":"`
+	entryStart    = `{"collectionId":"`
+	manifestStart = `{"manifest":{"query":{`
+)
+
+// beginsLike reports whether a line, which may be cut off anywhere, has this start.
+func beginsLike(text []byte, start string) bool {
+	n := min(len(text), len(start))
+	return string(text[:n]) == start[:n]
+}
+
+// exactLines returns a scanner for the lines of a file, each with its line feed if it has one.
+func exactLines(ctx context.Context, in io.Reader) *bufio.Scanner {
 	scanner := bufio.NewScanner(in)
 	scanner.Buffer(make([]byte, 64<<10), lineMax)
 	scanner.Split(func(data []byte, atEOF bool) (int, []byte, error) {
@@ -73,21 +119,26 @@ func (x *exporter) resume(ctx context.Context, in io.Reader) (size int64, _ erro
 		if n == 0 {
 			return 0, nil, ctx.Err()
 		}
-		return n, data[:n], nil // with its line feed
+		return n, data[:n], nil
 	})
+	return scanner
+}
+
+// resumeLines checks that a file is the start of this export, and returns the size of its complete lines.
+func (x *exporter) resumeLines(ctx context.Context, in io.Reader) (size int64, _ error) {
+	scanner := exactLines(ctx, in)
 	var last []byte
 	for scanner.Scan() {
 		text := scanner.Bytes()
-		start := []byte(`{"export":{"ledger":"`)
+		start := originStart
 		if x.kept > 0 {
-			start = []byte(`{"collectionId":"`)
+			start = entryStart
 			text = bytes.TrimRight(text, "\x00") // what a power failure can leave at the end
 		}
 		// The caller cuts off an incomplete last line. That must never destroy another program's text, so
 		// even such a line has to begin like one of an export.
-		ours := bytes.HasPrefix(text, start) || bytes.HasPrefix(start, text)
-		if !ours || bytes.IndexByte(text, 0) >= 0 {
-			return 0, fmt.Errorf("at line %d: %w", x.kept+1, errNoExport)
+		if !beginsLike(text, start) || bytes.IndexByte(text, 0) >= 0 {
+			return 0, notContinued(x.kept+1, text)
 		}
 		complete := bytes.HasSuffix(text, []byte("\n"))
 		if x.kept == 0 && (complete || wire.CheckJSON(text) == nil) {
@@ -108,8 +159,55 @@ func (x *exporter) resume(ctx context.Context, in io.Reader) (size int64, _ erro
 	if err == nil && last != nil {
 		x.last, err = x.checkLine(ctx, last)
 	}
+	if err == nil && last != nil {
+		err = x.checkCount(ctx)
+	}
 	return size, err
 }
+
+// notContinued is the error for a line that does not begin as it should.
+func notContinued(number int64, text []byte) error {
+	err := fmt.Errorf("at line %d: %w", number, errNoExport)
+	if number == 1 && (bytes.HasPrefix(text, []byte(entryStart)) || manifest.IsLine(text)) {
+		return hint.Add(err, otherFile+", or pass --complete if the file was exported so")
+	}
+	return err
+}
+
+// checkCount notices that lines were removed from the file, or added to it.
+func (x *exporter) checkCount(ctx context.Context) error {
+	query := x.selectionUpTo(x.last)
+	var total int64
+	for link := path("entryCount", query); link != ""; {
+		var part manifest.Count
+		err := x.read(ctx, link, &part)
+		if lacksRoute(err) {
+			x.uncounted = true
+			return nil
+		}
+		if err != nil {
+			return err
+		}
+		total += part.Count
+		link = part.NextLink
+	}
+	if total != x.kept {
+		return hint.Add(fmt.Errorf("it has %s, but the ledger has %s up to its last one, %s: lines were removed or added",
+			report.Counted(x.kept, "line"), report.Counted(total, "entry"), x.last), otherFile)
+	}
+	return nil
+}
+
+// selectionUpTo returns the export's query for a route that has no pages.
+func (x *exporter) selectionUpTo(end synod.TxID) url.Values {
+	query := maps.Clone(x.Query)
+	query.Del("maxpagesize")
+	query.Set("toTransactionId", end.String())
+	return query
+}
+
+// lacksRoute reports whether an error is that of an older node for a new route.
+func lacksRoute(err error) bool { return refusal(err).Code == synod.CodeResourceNotFound }
 
 // checkLine checks that a line is from this ledger and this query, and returns its transaction.
 func (x *exporter) checkLine(ctx context.Context, text []byte) (synod.TxID, error) {
@@ -119,8 +217,7 @@ func (x *exporter) checkLine(ctx context.Context, text []byte) (synod.TxID, erro
 		return id, errNoExport
 	}
 	if r.Export != nil && r.Export.Query != x.Label {
-		return id, hint.Add(fmt.Errorf("it was exported with %s, not with %s", cmp.Or(r.Export.Query, "no options"), cmp.Or(x.Label, "no options")),
-			"pass the same options, or export to a new file")
+		return id, hint.Add(fmt.Errorf("it was exported with %s, not with %s", cmp.Or(r.Export.Query, "no options"), cmp.Or(x.Label, "no options")), sameOptions)
 	}
 	now, err := x.originOf(ctx, r)
 	otherLedger := err == nil && r.Export != nil && *r.Export != *now

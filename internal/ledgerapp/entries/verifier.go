@@ -2,10 +2,12 @@ package entries
 
 import (
 	"errors"
+	"fmt"
 
 	"synod/internal/base/hint"
 	"synod/internal/crypto/trusted"
 	"synod/internal/ledgerapp/wire"
+	"synod/internal/ledgerapp/wire/manifest"
 	"synod/internal/verify/report"
 	"synod/receipt"
 )
@@ -26,7 +28,7 @@ type Proven struct {
 // verify is report.VerifyRecord with advice for the user.
 func (v *verifier) verify(r wire.Record) (Proven, error) {
 	if r.Receipt == nil {
-		return Proven{}, hint.Add(errors.New("it has no receipt"), "export with --receipts, or save the whole response to a request for a receipt, once its state is Ready")
+		return Proven{}, hint.Add(errors.New("it has no receipt"), "export with --complete or --receipts, or save the whole response to a request for a receipt, once its state is Ready")
 	}
 	e, signer, err := report.VerifyRecord(r, v.services, &v.cache)
 	return Proven{Entry: e, Signer: signer}, adviseOnKey(err)
@@ -39,6 +41,15 @@ func (v *verifier) verifySaved(r wire.Record) (Proven, error) {
 	}
 	id, signer, err := report.VerifyHidden(r, v.services, &v.cache)
 	return Proven{Entry: wire.Entry{TransactionID: id.String()}, Signer: signer, Hidden: true}, adviseOnKey(err)
+}
+
+// verifyManifest checks the receipt of a manifest.
+func (v *verifier) verifyManifest(l manifest.Line) (report.Signer, error) {
+	_, signer, err := report.VerifyWith(l.Proof(), v.services, &v.cache, l.Manifest.Verify)
+	if errors.Is(err, receipt.ErrClaimsMismatch) {
+		return signer, fmt.Errorf("the manifest was changed: %w", err)
+	}
+	return signer, adviseOnKey(err)
 }
 
 func adviseOnKey(err error) error {

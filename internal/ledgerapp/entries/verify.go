@@ -27,6 +27,8 @@ type Verified struct {
 	// Trusted is the key of the last entry. Signers has all: a file of certificates may list unrelated services.
 	Trusted *string     `json:"trusted"`
 	Signers []SignedRun `json:"signers"`
+	// Complete is set only for an export with manifests.
+	Complete *Completeness `json:"complete,omitempty"`
 }
 
 // SignedRun is a sequence of entries for which the same key vouches.
@@ -37,16 +39,25 @@ type SignedRun struct {
 	Last    synod.TxID `json:"last"`
 }
 
-// Add counts an entry. It demands the ledger's order, which finds duplicates without a list of all transactions.
-func (v *Verified) Add(e Proven) error {
-	id, err := synod.ParseTxID(e.TransactionID)
+// parseNext demands the ledger's order, which finds duplicates without a list of all transactions.
+func parseNext(transaction string, last synod.TxID) (synod.TxID, error) {
+	id, err := synod.ParseTxID(transaction)
 	switch {
 	case err != nil:
+		return id, err
+	case id == last:
+		return id, fmt.Errorf("transaction %s appears twice", id)
+	case id.SeqNo <= last.SeqNo || id.View < last.View:
+		return id, fmt.Errorf("transaction %s follows %s: it appears twice, or the order was changed", id, last)
+	}
+	return id, nil
+}
+
+// Add counts an entry, which must follow the last one in the ledger.
+func (v *Verified) Add(e Proven) error {
+	id, err := parseNext(e.TransactionID, v.Last)
+	if err != nil {
 		return err
-	case id == v.Last:
-		return fmt.Errorf("transaction %s appears twice", id)
-	case id.SeqNo <= v.Last.SeqNo || id.View < v.Last.View:
-		return fmt.Errorf("transaction %s follows %s: it appears twice, or the order was changed", id, v.Last)
 	}
 	v.First = cmp.Or(v.First, id)
 	v.Last = id
@@ -65,38 +76,58 @@ func (v *Verified) Add(e Proven) error {
 	if v.WithMetadata == v.Entries {
 		v.Unproven = []string{"completeness"}
 	}
-	v.Trusted = e.Signer.Trusted
-	if len(v.Signers) == 0 || v.Signers[len(v.Signers)-1].Describe() != e.Signer.Describe() {
-		v.Signers = append(v.Signers, SignedRun{Signer: e.Signer, First: id})
+	v.addSigned(SignedRun{Signer: e.Signer, Entries: 1, First: id, Last: id})
+	return nil
+}
+
+func (v *Verified) addSigned(next SignedRun) {
+	v.Trusted = next.Trusted
+	if len(v.Signers) == 0 || v.Signers[len(v.Signers)-1].Describe() != next.Describe() {
+		v.Signers = append(v.Signers, SignedRun{Signer: next.Signer})
 	}
 	run := &v.Signers[len(v.Signers)-1]
-	run.Entries++
-	run.Last = id
-	return nil
+	run.Entries += next.Entries
+	run.First = cmp.Or(run.First, next.First)
+	run.Last = cmp.Or(next.Last, run.Last)
 }
 
 // AddFile verifies an export or a saved receipt offline. A fault of its text is a LineError.
 func (v *Verified) AddFile(ctx context.Context, in io.Reader, services trusted.List) error {
 	by := &verifier{services: services}
-	return inBatches(joinIndented(lines(ctx, in)), func(batch []line) error {
-		entries := make([]Proven, len(batch))
-		good, err := inParallel(len(batch), runtime.GOMAXPROCS(0), func(i int) error {
-			r, err := wire.ParseRecord(batch[i].text)
-			if err == nil {
-				entries[i], err = by.verifySaved(r)
-			}
-			return err
-		})
-		for i, e := range entries[:good] {
-			if err := v.Add(e); err != nil {
-				return LineError{batch[i].number, err}
-			}
+	var complete *completeFile
+	err := inBatches(joinIndented(lines(ctx, in)), func(batch []line) error {
+		if v.Entries == 0 && complete == nil && beginsComplete(batch[0].text) {
+			complete = &completeFile{verifier: by, result: v}
 		}
-		if err != nil {
-			return LineError{batch[good].number, err}
+		if complete != nil {
+			return complete.add(batch)
 		}
-		return nil
+		return v.addReceipts(batch, by)
 	})
+	if err != nil || complete == nil {
+		return err
+	}
+	return complete.end()
+}
+
+func (v *Verified) addReceipts(batch []line, by *verifier) error {
+	entries := make([]Proven, len(batch))
+	good, err := inParallel(len(batch), runtime.GOMAXPROCS(0), func(i int) error {
+		r, err := wire.ParseRecord(batch[i].text)
+		if err == nil {
+			entries[i], err = by.verifySaved(r)
+		}
+		return err
+	})
+	for i, e := range entries[:good] {
+		if err := v.Add(e); err != nil {
+			return LineError{batch[i].number, err}
+		}
+	}
+	if err != nil {
+		return LineError{batch[good].number, err}
+	}
+	return nil
 }
 
 // joinIndented takes all from a line "{" on as one line: a receipt that was saved as indented JSON.

@@ -1,0 +1,93 @@
+package entries
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"encoding/csv"
+	"errors"
+	"io"
+	"io/fs"
+	"maps"
+	"os"
+	"regexp"
+	"strings"
+	"unicode"
+	"unicode/utf8"
+
+	"synod/internal/base/hint"
+	"synod/internal/ledgerapp/wire"
+	"synod/internal/store/wholefile"
+)
+
+// csvHeader begins with the mark by which spreadsheets recognize UTF-8.
+const csvHeader = "\ufefftransactionId,time,writer,collectionId,tags,contents\n"
+
+// toCSVFile writes a new file. Nothing in CSV says which export it is, so none is continued,
+// and that of a failed export is removed.
+func (x *exporter) toCSVFile(ctx context.Context, name string) error {
+	f, err := wholefile.Create(name, 0o600)
+	if errors.Is(err, fs.ErrExist) {
+		return hint.Add(err, "a CSV export is not continued: remove the file, or export to a new one")
+	}
+	if err != nil {
+		return err
+	}
+	err = x.run(ctx, f)
+	err = cmp.Or(err, f.Sync(), f.Close())
+	if err != nil {
+		_ = os.Remove(name) // the first error says more
+	}
+	return err
+}
+
+func (x *exporter) writeCSV(ctx context.Context, out io.Writer) error {
+	if _, err := io.WriteString(out, csvHeader); err != nil {
+		return err
+	}
+	return x.Pages(ctx, maps.Clone(x.Query), func(page []wire.Entry) (bool, error) {
+		_, err := out.Write(csvRows(page))
+		x.wrote(ctx, len(page))
+		return true, err
+	})
+}
+
+func csvRows(entries []wire.Entry) []byte {
+	var text bytes.Buffer
+	w := csv.NewWriter(&text) // UseCRLF would also change the line breaks in the contents
+	for _, e := range entries {
+		row := []string{e.TransactionID, e.Time, e.Writer, e.CollectionID, strings.Join(e.Tags, ","), e.Contents}
+		for i := range row {
+			row[i] = textCell(row[i])
+		}
+		_ = w.Write(row) // a buffer never fails
+	}
+	w.Flush()
+	return text.Bytes()
+}
+
+// innerFormula finds formulas for spreadsheets that separate cells at semicolons or tabs. They see no quoted field, and so also
+// end a row at each line break. It finds apostrophes too, so that those of textCell can be told from the text's own.
+var innerFormula = regexp.MustCompile(`([;\t\r\n][ "]*)([=+\-@＝＋－＠'])`)
+
+// textCell adds apostrophes, so that a spreadsheet neither runs a text nor converts it. docs/ledger/export.md
+// says how to remove them.
+func textCell(text string) string {
+	text = innerFormula.ReplaceAllString(text, "$1'$2")
+	if staysText(text) {
+		return text
+	}
+	return "'" + text
+}
+
+func staysText(text string) bool {
+	first, _ := utf8.DecodeRuneInString(text)
+	switch {
+	case text == "", first == '{', first == '[':
+		return true
+	case !unicode.IsLetter(first), strings.ContainsFunc(text, unicode.IsDigit): // MARCH1 becomes a date
+		return false
+	}
+	word := strings.TrimSpace(text)
+	return !strings.EqualFold(word, "true") && !strings.EqualFold(word, "false")
+}
