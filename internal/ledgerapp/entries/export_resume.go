@@ -44,7 +44,7 @@ func (t *tail) check(next []byte) error {
 
 // resumeParts checks that a file is the start of this complete export, and returns the size of its whole parts.
 func (x *exporter) resumeParts(ctx context.Context, in io.Reader) (size int64, _ error) {
-	var c chain
+	var c manifestChain
 	var read int64
 	scanner := exactLines(ctx, in)
 	for number := 1; scanner.Scan(); number++ {
@@ -75,7 +75,7 @@ func (x *exporter) resumeParts(ctx context.Context, in io.Reader) (size int64, _
 	return size, x.checkPrevious(ctx)
 }
 
-func (x *exporter) resumeLine(c *chain, number int, text []byte) (endsPart bool, _ error) {
+func (x *exporter) resumeLine(c *manifestChain, number int, text []byte) (endsPart bool, _ error) {
 	whole := bytes.HasSuffix(text, []byte("\n"))
 	switch {
 	case !whole && beginsLike(text, manifestStart): // the next manifest has another salt, so it cannot be compared

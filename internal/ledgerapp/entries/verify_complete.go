@@ -55,7 +55,7 @@ func beginsComplete(text []byte) bool {
 // completeFile verifies a complete export.
 type completeFile struct {
 	*verifier
-	chain
+	manifestChain
 	result       *Verified
 	manifestLine int // the number of the last one
 }

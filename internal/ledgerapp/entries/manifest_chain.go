@@ -11,9 +11,9 @@ import (
 	"synod/internal/verify/report"
 )
 
-// chain checks that the lines of a complete export belong to its manifests, and these to each other. It checks
+// manifestChain checks that the lines of a complete export belong to its manifests, and these to each other. It checks
 // no receipt. A part is the entries before a manifest, with that manifest.
-type chain struct {
+type manifestChain struct {
 	previous *manifest.Line // the last manifest
 	last     synod.TxID     // of the last entry
 	open     part           // the entries after the last manifest
@@ -40,7 +40,7 @@ func parseEntry(text []byte) (wire.Entry, error) {
 	return wire.Entry{CollectionID: *r.CollectionID, Contents: *r.Contents, Tags: r.Tags, TransactionID: r.TransactionID, Time: r.Time, Writer: r.Writer}, nil
 }
 
-func (c *chain) addEntry(number int, e wire.Entry) error {
+func (c *manifestChain) addEntry(number int, e wire.Entry) error {
 	id, err := parseNext(e.TransactionID, c.last)
 	if err != nil {
 		return err
@@ -57,7 +57,7 @@ func (c *chain) addEntry(number int, e wire.Entry) error {
 }
 
 // addManifest ends a part, and returns it.
-func (c *chain) addManifest(l manifest.Line) (part, error) {
+func (c *manifestChain) addManifest(l manifest.Line) (part, error) {
 	m, p := l.Manifest, c.open
 	switch {
 	case c.previous == nil && m.Previous != "":
