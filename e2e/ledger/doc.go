@@ -13,4 +13,6 @@
 //
 // No program may reach Azure. So each names the identity service, and none has Azure's library of
 // credentials, which would ask a metadata address.
+//
+// The package also runs syslog-ng, which `make needs` unpacks, with the configuration in docs/ledger/shippers.md.
 package ledger

@@ -15,6 +15,7 @@ from azure.confidentialledger.certificate import ConfidentialLedgerCertificateCl
 from azure.confidentialledger.receipt import verify_receipt
 from azure.core.credentials import AccessToken
 from azure.core.exceptions import HttpResponseError
+from azure.core.rest import HttpRequest
 
 POLL = 0.02  # seconds
 TEXT = 'Grüße 🌍 <&> "quoted" \\ \n\0\u2028'
@@ -139,6 +140,16 @@ def lists(ledger: ConfidentialLedgerClient) -> None:
     equal({name, *Path("collections.txt").read_text("utf-8").splitlines()} - set(names), set())
 
 
+def batches(ledger: ConfidentialLedgerClient) -> None:
+    """Sends a batch as a log shipper does. The SDK has no operation for that, but reads and verifies its entries."""
+    name, lines = str(uuid.uuid4()), ['{"n": 1}', '"Grüße"', "[3]"]
+    response = ledger.send_request(HttpRequest("POST", f"/app/batches?collectionId={name}", content="\n".join(lines).encode()))
+    equal(response.status_code, 200)
+    prove(ledger, response.json()["firstTransactionId"], name, lines[0])
+    settle(ledger)
+    equal([e["contents"] for e in ledger.list_ledger_entries(collection_id=name)], lines)
+
+
 def errors(ledger: ConfidentialLedgerClient) -> None:
     name, largest = new_name(), "x" * 2**20
     with refused(400, "EntrySizeCapacityExceeded"):
@@ -202,7 +213,7 @@ def run(*more: Callable[[ConfidentialLedgerClient, ConfidentialLedgerClient, str
         for kind in "pem", "token":
             print(url, kind, flush=True)
             ledger, guest = connect(url, f"admin.{kind}"), connect(url, f"guest.{kind}")
-            for alone in first_entry, entries, lists, errors, service:
+            for alone in first_entry, entries, lists, batches, errors, service:
                 alone(ledger)
             for with_guest in (users, *more):
                 with_guest(ledger, guest, Path(f"guest.{kind}.id").read_text())
