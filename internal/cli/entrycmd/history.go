@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"path/filepath"
 	"slices"
+	"time"
 
 	"synod"
 	"synod/client"
@@ -19,6 +20,9 @@ import (
 
 // noState is the value of --state with which a command remembers nothing.
 const noState = "none"
+
+// catchUpWait bounds the time by which a node that has stopped responding delays the end of a command.
+const catchUpWait = 5 * time.Second
 
 // history carries the newest signed root from one command to the next, so that the client notices
 // a ledger that was shortened or forked in between.
@@ -166,9 +170,30 @@ func (h *history) warn(err error) {
 	command.Warn(h.conn.Env(), "the ledger's history is not remembered, so a rollback can go unnoticed: %s. Pass --state FILE, or --state %s", err, noState)
 }
 
+// catchUp fetches the newest root, because imports and lists get no root with their entries.
+// It returns the command's error, or that of a ledger that has lost entries during the command.
+func (h *history) catchUp(ctx context.Context, err error) error {
+	if h.file == "" || h.service == nil || client.StageOf(err) == client.StageConnection {
+		return err
+	}
+	ctx, cancel := context.WithTimeout(ctx, catchUpWait)
+	defer cancel()
+	defer h.service.Close()
+	_, failed := h.service.Sync(ctx)
+	if errors.As(failed, new(*client.HistoryError)) {
+		return failed
+	}
+	if failed != nil && err == nil {
+		command.Warn(h.conn.Env(), "the ledger's history is remembered only in part, so a loss of its newest entries can go unnoticed: %s", failed)
+	}
+	return err
+}
+
 // finish saves the state after a command, and returns the command's error with advice.
 func (h *history) finish(ctx context.Context, err error) error {
-	if failed := h.save(context.WithoutCancel(ctx)); failed != nil {
+	ctx = context.WithoutCancel(ctx) // Ctrl-C is the usual end of a long import
+	err = h.catchUp(ctx, err)
+	if failed := h.save(ctx); failed != nil {
 		h.warn(failed) // the command's writes are committed, so it must not fail
 	}
 	refused, isIdentity := errors.AsType[*client.IdentityError](err)
