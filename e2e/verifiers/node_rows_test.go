@@ -22,6 +22,7 @@ func nodeRows() []row {
 		{name: "receipt get", kind: nodeKind, run: receiptGet},
 		{name: "entry verify, from a node", kind: nodeKind, run: entryFetch},
 		{name: "entry get", kind: nodeKind, run: entryGet},
+		{name: "entry find", kind: nodeKind, run: entryFind, options: map[string]string{"--salt": ""}},
 		{name: "proposal diff, from a node", kind: nodeKind, run: proposalDiffOfNode, options: map[string]string{"--ledger": ""}},
 		{name: "app verify", kind: checkoutKind, run: appVerify, options: map[string]string{"--proposal": ""}},
 		{name: "monitor", kind: stateKind, run: monitor, options: policy},

@@ -21,6 +21,10 @@ func receiptRows() []row {
 		{name: "receipt verify-fork", kind: forkKind, run: forkVerify},
 		{name: "entry verify, receipt", kind: savedEntryKind, run: entryVerify},
 		{name: "entry verify, export", kind: exportKind, run: exportVerify},
+		{name: "entry verify, metadata", kind: metadataKind, run: metadataVerify},
+		{name: "entry verify, hidden", kind: hiddenKind, run: hiddenVerify},
+		{name: "entry verify, complete export", kind: completeKind, run: completeVerify},
+		{name: "entry verify-file", kind: notarizedKind, run: fileVerify, options: map[string]string{"--salt": ""}},
 	}
 }
 

@@ -54,11 +54,15 @@ func savedOnWindows(text []byte) (saved []byte) {
 	return saved
 }
 
+func (w *world) successions() []byte {
+	return savedOnWindows(w.bank.get("/gov/service/successions?api-version=2024-07-01"))
+}
+
 // trustFileAlterations give a verifier a trust file instead of a certificate.
 func (w *world) trustFileAlterations(r row, base input) (list []input) {
 	var successions []byte // the others find them in the ledger, or ask the node
 	if r.name == backupByServer || slices.ContainsFunc(receiptRows(), func(other row) bool { return other.name == r.name }) {
-		successions = savedOnWindows(w.bank.get("/gov/service/successions?api-version=2024-07-01"))
+		successions = w.successions()
 	}
 	add := func(name string, in input, k key, want verdict) {
 		k.successions = successions
@@ -103,7 +107,7 @@ func (w *world) trustFileAlterations(r row, base input) (list []input) {
 
 // receiptFor returns nil if the kind is no receipt.
 func (p payment) receiptFor(k *kind) []byte {
-	return map[*kind][]byte{jsonReceiptKind: p.json, coseReceiptKind: p.cose, savedEntryKind: p.saved}[k]
+	return map[*kind][]byte{jsonReceiptKind: p.json, coseReceiptKind: p.cose, savedEntryKind: p.saved, metadataKind: p.metadata, hiddenKind: p.hidden}[k]
 }
 
 // trustFileOfFork returns a trust file for the service of a recorded fork, which has no node to write one.

@@ -70,12 +70,18 @@ type service struct {
 	dropped        payment   // signed by that identity, and lost in the recovery
 	olderTrust     []byte    // a trust file of that identity
 	lostTrust      []byte    // one whose floor the recovery has lost
+	olderComplete  []byte    // a complete export that that identity has signed
+	lostComplete   []byte    // one with the dropped payment
+	bothComplete   []byte    // olderComplete, extended after the recovery
 
+	entries  []string // their transactions
 	payments []payment
+	contract contract
 	ledger   ledger
 	manifest []byte // of the last backup
 	snapshot files  // of the last backup
 	export   []byte // of synod entry export
+	complete []byte // of synod entry export --complete
 	record   []byte // of synod identity audit
 	trust    []byte // of synod trust write
 }
@@ -84,6 +90,7 @@ type service struct {
 type payment struct {
 	id                string
 	saved, json, cose []byte
+	metadata, hidden  []byte // other forms of saved
 }
 
 func newWorld(t *testing.T, b build) *world {
@@ -96,13 +103,20 @@ func newWorld(t *testing.T, b build) *world {
 	w.work(t, w.bank, 1)
 	w.recover(t, w.bank)
 	w.rootAfterRecovery = w.bank.get("/node/root")
+	w.notarize(t, w.bank)
+	w.exportCompletely(t, w.bank, "complete.jsonl")
 	w.work(t, w.bank, 2)
+	w.exportCompletely(t, w.bank, "complete.jsonl")
+	w.bank.complete = w.exportCompletely(t, w.bank, "complete.jsonl")
+	w.bank.bothComplete = w.exportCompletely(t, w.bank, "older.jsonl")
 	w.synod(t, "backup", "create", "bank") // completes a file
 	w.work(t, w.bank, 3)
 	w.collect(t, w.bank)
 	w.checkpoint = w.makeCheckpoint(t)
 
 	w.other = w.create(t, "other", "--kind", "ledger", "--ledger-type", "public")
+	w.notarize(t, w.other)
+	w.other.complete = w.exportCompletely(t, w.other, "complete.jsonl")
 	w.work(t, w.other, 7)
 	w.collect(t, w.other)
 
@@ -140,9 +154,10 @@ const (
 // work appends the entry "pay N00 EUR", and votes for the application "edition N" and for a measurement.
 func (w *world) work(t *testing.T, s *service, n int) {
 	contents := fmt.Sprintf("pay %d00 EUR", n)
+	before := time.Now()
 	p := w.pay(t, s, contents)
 	s.payments = append(s.payments, p)
-	s.facts.add(seqnoOf(p.id), "contents", p.id, "subledger:0", contents)
+	s.addEntry(p.id, "subledger:0", contents, before)
 	s.facts.add(seqnoOf(p.id), "leaf", p.leaf())
 
 	module := object{"name": "app.js", "module": fmt.Sprintf("export const name = 'edition %d'", n)}
@@ -160,14 +175,19 @@ func (w *world) work(t *testing.T, s *service, n int) {
 func (w *world) pay(t *testing.T, s *service, contents string) payment {
 	file := filepath.Join(s.dir, contents+".json")
 	id := textAt(w.synod(t, s.asMember("entry", "append", contents, "--receipt", file)...), "transactionId")
-	return payment{id, read(file), s.get("/node/receipt?transaction_id=" + id), s.get("/app/receipt/cose?transaction_id=" + id)}
+	return payment{
+		id, read(file), s.get("/node/receipt?transaction_id=" + id), s.get("/app/receipt/cose?transaction_id=" + id),
+		w.savedWith(t, s, id, "--metadata"), w.savedWith(t, s, id, "--hide-contents"),
+	}
 }
 
 // recover restores a service from a backup that lacks its last payment.
 func (w *world) recover(t *testing.T, s *service) {
+	s.olderComplete = w.exportCompletely(t, s, "older.jsonl")
 	s.olderTrust = w.writeTrust(t, s)
 	backup := at(w.synod(t, "backup", "create", s.name), "backup")
 	s.dropped = w.pay(t, s, "pay 800 EUR")
+	s.lostComplete = w.exportCompletely(t, s, "lost.jsonl")
 	s.lostTrust = w.writeTrust(t, s)
 	w.synod(t, "backup", "restore", s.name, textAt(backup, "share"), "--in-place")
 	s.earlier = new(s.identity)
@@ -210,8 +230,9 @@ func (w *world) collect(t *testing.T, s *service) {
 	}
 	s.ledger = parseLedger(chunks)
 	s.ledger.addFacts(s.facts)
+	s.addCompleteFacts()
 
-	w.synod(t, s.asMember("entry", "export", filepath.Join(s.dir, "export.jsonl"), "--receipts")...)
+	w.synod(t, s.asMember("entry", "export", filepath.Join(s.dir, "export.jsonl"), "--receipts", "--collection", "subledger:0")...)
 	s.export = read(s.dir, "export.jsonl")
 	w.synod(t, "identity", "audit", s.url, "--record", filepath.Join(s.dir, "record.json"))
 	s.record = read(s.dir, "record.json")
