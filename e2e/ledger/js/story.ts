@@ -99,7 +99,12 @@ async function lists(ledger: Client): Promise<void> {
   const list = async (range: { fromTransactionId?: string; toTransactionId?: string }) => {
     const page = await ok(ledger.path('/app/transactions').get({ queryParameters: { collectionId, ...range } }))
     assert.ok(page.body.nextLink, 'one page only')
-    return all(paginate(ledger, page))
+    // This SDK passes on the two fields that Azure does not have.
+    return (await all(paginate(ledger, page))).map((listed: object) => {
+      const { writer, time, ...entry } = listed as Record<string, string>
+      assert.ok(writer && Date.parse(time), JSON.stringify(listed))
+      return entry
+    })
   }
   assert.deepEqual(await list({}), want)
   const range = { fromTransactionId: want[1].transactionId, toTransactionId: want[102].transactionId }
