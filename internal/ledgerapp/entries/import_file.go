@@ -19,6 +19,7 @@ type importFile struct {
 
 	// Set by validate:
 	first      []sourceEntry // the first runMax entries, without their contents; they name the source
+	start      fingerprint   // of the first entry
 	tail       []fingerprint // the last runMax entries, without the first one
 	collection string        // of all entries; empty if they have several
 	oneArray   bool          // the only entry is a JSON array
@@ -67,6 +68,7 @@ func (f *importFile) validate(ctx context.Context) error {
 			f.oneArray = len(f.first) == 0 && f.Format == FormatRaw && s.Contents[0] == '['
 			if len(f.first) == 0 {
 				f.collection = s.CollectionID
+				f.start = fingerprintOf(s.Entry)
 			} else {
 				f.tail = append(f.tail[max(0, len(f.tail)+1-runMax):], fingerprintOf(s.Entry))
 			}

@@ -3,6 +3,7 @@ package entries
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"time"
@@ -46,6 +47,9 @@ func (l *Ledger) Follow(ctx context.Context, name string, pipe io.Reader, o Impo
 	}
 	if err == nil && f.end.Sequence < f.had.Sequence {
 		err = shortened(f.end.Sequence, f.had)
+	}
+	if errors.Is(err, context.Canceled) { // the usual end of a pipe that never ends
+		return Imported{}, err
 	}
 	if err != nil {
 		return Imported{}, withAdvice(fmt.Errorf("%s: %w", name, err),

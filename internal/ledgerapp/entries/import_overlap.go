@@ -97,6 +97,25 @@ func (im *importer) window(ctx context.Context, collection string, most int, own
 	return w, err
 }
 
+// windowFrom returns up to most entries from the newest one that equals start on, however old it is.
+func (im *importer) windowFrom(ctx context.Context, collection string, most int, start fingerprint) (window, error) {
+	var w window
+	place := 0
+	err := im.newest(ctx, collection, func(page []wire.Entry) (bool, error) {
+		for _, e := range page {
+			next := seen{fingerprintOf(e), place}
+			w = append(w[max(0, len(w)+1-most):], next)
+			place--
+			if next.print == start {
+				return false, nil
+			}
+		}
+		return true, nil
+	})
+	slices.SortFunc(w, compareSeen)
+	return w, err
+}
+
 // run is entries in a row that the window has in the same order. Others can have written between them.
 type run struct {
 	length uint64

@@ -146,19 +146,14 @@ func (r *resumption) compare(ctx context.Context) error {
 		return err
 	}
 	rule := overlapRule{mode: f.Overlap, banner: banner, skippedBefore: rest.committed.Sequence > 0}
-	if len(c.window) > 0 {
-		err = f.eachBatch(ctx, r.last.record, func(entries []sourceEntry) error {
-			c.add(entries)
-			return nil
-		})
+	err = r.addNew(ctx, c)
+	if err == nil && banner && c.head.length == 0 {
+		err = r.compareWithEarlierFile(ctx, c)
 	}
-	switch {
-	case err != nil:
+	if err != nil {
 		return err
-	case banner && c.head.length == 0:
-		return hint.Add(errors.New("it begins like an earlier file, which is too far back to tell whether this is a changed copy"),
-			"pass a greater --lookback. "+appendHint)
-	case banner && !c.afterHead:
+	}
+	if banner && !c.afterHead {
 		f.warn("it is taken for an older copy of a file that was imported. If it is another file, pass --overlap append")
 		r.known = f.end.Sequence
 		return nil
@@ -180,6 +175,29 @@ func (r *resumption) compare(ctx context.Context) error {
 		f.warnOfRun(c.head, 1)
 	}
 	return nil
+}
+
+// addNew passes the entries that are not known to a comparison.
+func (r *resumption) addNew(ctx context.Context, c *comparison) error {
+	if len(c.window) == 0 {
+		c.afterHead = true
+		return nil
+	}
+	return r.file.eachBatch(ctx, r.last.record, func(entries []sourceEntry) error {
+		c.add(entries)
+		return nil
+	})
+}
+
+// compareWithEarlierFile repeats a comparison whose window did not reach the last file with the same
+// first entry. This file could be an unfinished copy of that one.
+func (r *resumption) compareWithEarlierFile(ctx context.Context, c *comparison) error {
+	w, err := r.windowFrom(ctx, r.file.collection, max(r.file.Lookback, 2*runMax), r.file.start)
+	if err != nil {
+		return err
+	}
+	*c = comparison{window: w, inner: c.inner}
+	return r.addNew(ctx, c)
 }
 
 // checkInner refuses a run after the head that is long, is most of the new entries, or is a whole source.
