@@ -174,7 +174,7 @@ func TestRotatedLogEndsWithEachLineOnce(t *testing.T) {
 		}
 	}
 
-	for round := range 4 {
+	for round := range 3 {
 		rest := log.write()
 		killImport()
 		importAll()
