@@ -1,15 +1,16 @@
 // From the wizard to a verified entry of a ledger: with lost responses, hostile text, a changed receipt, and a
-// key without a role.
+// key without a role. notary.mjs adds files.
 //
 // usage: node entries.mjs SIGN-IN-ADDRESS DIR
 import assert from 'node:assert/strict'
 import { execFileSync } from 'node:child_process'
-import { createPrivateKey } from 'node:crypto'
+import { X509Certificate, createPrivateKey } from 'node:crypto'
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { hands, look } from './apps.mjs'
 import { kept, launch, open, picture, pinned, shots } from './browser.mjs'
+import { notarize, verifyOffline } from './notary.mjs'
 import { chosenFiles, ledgerPage } from './verdicts.mjs'
 
 const [address, dir] = process.argv.slice(2)
@@ -93,6 +94,7 @@ async function appendTwice() {
   assert.equal(await field('The contents').innerText(), shown)
   await look(me, 'entry')
   const receipt = await save('Download receipt', 'receipt.json')
+  assert.deepEqual(Object.keys(JSON.parse(receipt)), ['applicationClaims', 'receipt', 'state', 'transactionId']) // all that 0.3.0 reads
   await button('Close').click()
   return receipt
 }
@@ -115,6 +117,43 @@ async function list(appendByCurl) {
   }
 }
 
+async function filter() {
+  const rows = button(/^Verify /)
+  const search = async (label, value, shows) => {
+    await field(label).fill(value)
+    await button('Filter').click()
+    await shows.waitFor()
+  }
+  const none = page.getByText('No matching entries')
+  const writer = await table('Entries').getByRole('button', { name: /^([0-9A-F]{2}:){31}/ }).innerText()
+  await search('Writer', 'nobody', none)
+  await search('Writer', writer, rows)
+  await search('Until', '2020-01-01T00:00', none)
+  await search('Until', '2999-01-01T00:00', rows)
+  await search('Since', '2998-01-01T00:00', none)
+  await button('Clear filter').click()
+  return writer
+}
+
+// deletion: the wizard has turned on the continuous backup. Then the store's list says that it is damaged.
+async function deletion() {
+  const warning = dialog.getByText('This ledger has no backup')
+  await go('Settings')
+  await button('Delete network').click()
+  await dialog.getByText('Last backup').waitFor()
+  assert.equal(await warning.count(), 0)
+  await button('Cancel').click()
+  await dialog.waitFor({ state: 'detached' })
+  const damaged = { share: 'audit', at: '2026-05-01T12:00:00Z', continual: true, damage: 'a file is missing' }
+  await page.route('**/networks/audit/backups', route => route.fulfill({ json: { backups: [damaged] } }))
+  await button('Delete network').click()
+  await warning.waitFor()
+  await kept(me, 'ledger-delete')
+  await button('Cancel').click()
+  await page.unrouteAll()
+  await go('Entries')
+}
+
 async function users() {
   const row = text => table('Users').getByRole('row').filter({ hasText: text })
   await link('Check who else has a role').click()
@@ -133,12 +172,21 @@ async function users() {
   await button('Remove user').click()
   await dialog.waitFor({ state: 'detached' })
   await added.waitFor({ state: 'detached' })
+  const request = 'req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=bob -keyout bob.key -out bob.pem'
+  execFileSync('openssl', request.split(' '), { cwd: dir, stdio: 'pipe' })
+  const { fingerprint256 } = new X509Certificate(readFileSync(join(dir, 'bob.pem')))
+  await button('Give a role').click()
+  await dialog.getByLabel('certificate file').setInputFiles(join(dir, 'bob.pem'))
+  await button('Give role').click()
+  await row(fingerprint256).waitFor()
   await go('Entries')
 }
 
 async function stranger() {
+  await table('Entries').waitFor() // it moves the button, which would lose a click
   await button('Add a user’s key').click()
   await button('Create key').click()
+  await page.getByText('needs a role to read this ledger').waitFor()
   await page.getByText(/^([0-9A-F]{2}:){31}[0-9A-F]{2}$/).waitFor()
   assert.equal(await table('Entries').count(), 0)
   await look(me, 'entries-no-role')
@@ -157,6 +205,7 @@ async function renew() {
   const request = 'req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -days 29 -subj /CN=old -keyout old.key -out old.pem'
   execFileSync('openssl', request.split(' '), { cwd: dir, stdio: 'pipe' })
   assert.equal(await button('Renew').count(), 0)
+  await table('Entries').waitFor()
   await button('Add a user’s key').click()
   await dialog.getByText('From files').click()
   await dialog.getByLabel('Certificate and private key').setInputFiles([join(dir, 'old.pem'), join(dir, 'old.key')])
@@ -176,7 +225,7 @@ async function renew() {
   assert.equal(await button('Renew').count(), 0)
 }
 
-async function offline(receipt, certificate) {
+async function offline(receipt, certificate, notarized) {
   const file = pathToFileURL(join(import.meta.dirname, '../../portal/dist/verify.html')).href
   const auditor = await open(browser, file, { offline: true })
   const at = auditor.page
@@ -199,6 +248,7 @@ async function offline(receipt, certificate) {
   }
   assert.equal(await field('The contents', at).innerText(), shown)
   await look(auditor, 'entry-offline')
+  await verifyOffline(auditor, notarized)
   await chosenFiles(auditor, certificate)
 }
 
@@ -206,12 +256,15 @@ try {
   const { certificate, appendByCurl } = await found()
   const receipt = await appendTwice()
   await list(appendByCurl)
+  const writer = await filter()
+  const notarized = await notarize(me, { dir, save, writer })
+  await deletion()
   await users()
   await stranger()
   await renew()
   await ledgerPage(me, new URL(address).origin, 'audit')
   assert.deepEqual(me.faults(), [])
-  await offline(receipt, certificate)
+  await offline(receipt, certificate, notarized)
 } catch (e) {
   console.error(await page.locator('body').innerText(), me.faults())
   if (shots) await picture(me, 'failure')

@@ -1,6 +1,7 @@
-// The contents of a ledger's entry, which anybody with a role may have chosen.
+// The contents and facts of a ledger's entry, which anybody with a role may have chosen.
+import type { ReactNode } from 'react'
 import { utf8 } from '../crypto/bytes'
-import { Button, Copy, bytes, download, plain } from '../ui/ui'
+import { Button, Copy, Identifier, bytes, download, plain } from '../ui/ui'
 import type { LedgerEntry } from './verifier'
 
 const SHOWN_MAX = 20_000 // characters
@@ -8,6 +9,24 @@ const SHOWN_MAX = 20_000 // characters
 // startOf cuts a text between two characters.
 export const startOf = (s: string, most: number) =>
   s.length > most ? `${s.slice(0, most).replace(/\p{Cs}$/u, '')}…` : s
+
+// factsOf has tags only beside a writer: without metadata, no receipt proves them.
+export function factsOf({ collectionId, writer, time, tags }: LedgerEntry): [string, ReactNode][] {
+  const collection: [string, ReactNode] = ['Collection', plain(collectionId)]
+  if (!writer) return [collection]
+  return [
+    collection,
+    // Whole, because an intruder can make a certificate whose ID has the same ends as a known one.
+    ['Writer', <Identifier value={plain(writer)} label="the writer’s ID" whole />],
+    [
+      'Time',
+      <>
+        {plain(time ?? '')} <span className="muted">by the clock of the node’s host</span>
+      </>,
+    ],
+    ['Tags', tags?.length ? plain(tags.join(', ')) : <span className="muted">none</span>],
+  ]
+}
 
 export function Contents({ entry: { contents, transactionId } }: { entry: LedgerEntry }) {
   if (!contents) return <p className="muted">The entry is empty.</p>

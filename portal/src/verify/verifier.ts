@@ -6,6 +6,7 @@ export type WorkerRequest =
   | { id: number; kind: 'start'; wasm: string | ArrayBuffer }
   | { id: number; kind: 'receipt'; body: Uint8Array; options: string }
   | { id: number; kind: 'ledger'; files: { name: string; blob: Blob }[]; options: string }
+  | { id: number; kind: 'digest'; file: Blob; salt?: Uint8Array }
   | { id: number; kind: 'entry'; seqno: number }
   | { id: number; kind: 'evidence' | 'service' | 'audit' | 'round'; input: string }
   | { id: number; kind: 'share' | 'ownShare'; share: Uint8Array; options: string }
@@ -29,8 +30,17 @@ export interface Step {
 export interface LedgerEntry {
   collectionId: string
   contents: string
-  tags?: string[] // no receipt proves them
   transactionId: string
+  // Only a receipt with metadata proves these. Entries of releases up to 0.3.0 have no writer and no time.
+  tags?: string[]
+  time?: string
+  writer?: string
+}
+
+// FileDigest is what a ledger records of a file.
+export interface FileDigest {
+  hex: string
+  contents: string // of the entry
 }
 
 export interface ReceiptVerdict {
@@ -44,6 +54,9 @@ export interface ReceiptVerdict {
   claims_digest?: string
   node_id?: string
   entry?: LedgerEntry // that a ledger's receipt proves
+  hidden?: boolean // the receipt has only a digest of its entry
+  notarized?: { salted: boolean } // the entry has the digest of a file
+  file?: string // the name of the file that has this digest; the page adds it
   decoded?: Entry // from the bytes in the option entry, if the receipt proves them
   steps: Step[]
   error?: string
@@ -260,6 +273,16 @@ export class Verifier {
   ): Promise<ReceiptVerdict> {
     await this.ready
     return JSON.parse(await this.ask({ id: 0, kind: 'receipt', body, options: JSON.stringify(options) }))
+  }
+
+  // digest returns null if the file cannot be read to its end.
+  async digest(
+    file: Blob,
+    salt: Uint8Array | undefined,
+    progress: (percent: number) => void,
+  ): Promise<FileDigest | null> {
+    await this.ready
+    return JSON.parse(await this.ask({ id: 0, kind: 'digest', file, salt }, percent => progress(Number(percent))))
   }
 
   async ledger(

@@ -1,10 +1,12 @@
 // The worker that runs the Go verifier.
 import { setFiles } from './fs' // first: it installs the file system
 import '../../generated/wasm_exec.js'
+import { readPieces } from './pieces'
 import type { WorkerResponse, WorkerRequest } from './verifier'
 
 interface Verifier {
   receipt(body: Uint8Array, options: string): string
+  digest(salt?: Uint8Array): { write(piece: Uint8Array): void; finish(): string }
   ledger(options: string, progress: (json: string) => void): Promise<string>
   entry(seqno: number): Promise<string>
   evidence(input: string): string
@@ -49,6 +51,11 @@ addEventListener('message', async (e: MessageEvent<WorkerRequest>) => {
     if (q.kind === 'ledger') {
       setFiles(q.files)
       post({ id: q.id, done: await v.ledger(q.options, json => post({ id: q.id, progress: json })) })
+    }
+    if (q.kind === 'digest') {
+      const digest = v.digest(q.salt)
+      const whole = await readPieces(q.file, digest.write, percent => post({ id: q.id, progress: `${percent}` }))
+      post({ id: q.id, done: whole ? digest.finish() : 'null' })
     }
     if (q.kind === 'entry') post({ id: q.id, done: await v.entry(q.seqno) })
   } catch (error) {

@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"syscall/js"
 
+	"synod/internal/base/textfile"
 	"synod/internal/ledgerapp/wire"
 	"synod/internal/managed/portal/caller"
 	"synod/internal/store/ledger"
@@ -20,6 +21,7 @@ func main() {
 	var files ledgerFiles
 	js.Global().Set("synodVerifier", map[string]any{
 		"receipt":  js.FuncOf(verifyReceipt),
+		"digest":   js.FuncOf(startDigest),
 		"ledger":   js.FuncOf(files.verify),
 		"entry":    js.FuncOf(files.entry),
 		"evidence": js.FuncOf(verifyEvidence),
@@ -72,6 +74,16 @@ func (o *receiptOptions) options() (receipt.Options, error) {
 	return out, nil
 }
 
+// hidesEntry reports whether a receipt has only the digest of a ledger's entry.
+func hidesEntry(body []byte) bool {
+	text, err := textfile.Decode(body)
+	if err != nil {
+		return false
+	}
+	record, err := wire.ParseRecord(text)
+	return err == nil && record.IsHidden()
+}
+
 func verifyReceipt(_ js.Value, args []js.Value) any {
 	body := make([]byte, args[0].Get("length").Int())
 	js.CopyBytesToGo(body, args[0])
@@ -99,7 +111,9 @@ func verifyReceipt(_ js.Value, args []js.Value) any {
 	}
 	return encode(struct {
 		*report.Receipt
-		Entry   *wire.Entry   `json:"entry,omitempty"`
-		Decoded *decodedEntry `json:"decoded,omitempty"`
-	}{v, v.Proved, decoded})
+		Entry     *wire.Entry   `json:"entry,omitempty"`
+		Hidden    bool          `json:"hidden,omitempty"`
+		Notarized *notarized    `json:"notarized,omitempty"`
+		Decoded   *decodedEntry `json:"decoded,omitempty"`
+	}{v, v.Proved, v.Verified && hidesEntry(body), notarizedBy(v.Proved), decoded})
 }

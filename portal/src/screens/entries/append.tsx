@@ -4,7 +4,8 @@ import { useState } from 'react'
 import { utf8 } from '../../crypto/bytes'
 import { Button, Dialog, Field, Notice, count } from '../../ui/ui'
 import type { LedgerEntry } from '../../verify/verifier'
-import { CONTENTS_MAX, DEFAULT_COLLECTION, type Draft, type Ledger } from './ledger'
+import { CONTENTS_MAX, type Draft, type Ledger } from './ledger'
+import { usePlacement } from './placement'
 
 interface Props {
   ledger: Ledger
@@ -16,8 +17,7 @@ interface Props {
 
 export function Append({ ledger, isPrivate, open, onClose, onDone }: Props) {
   const [contents, setContents] = useState('')
-  const [collection, setCollection] = useState('')
-  const [tags, setTags] = useState('')
+  const placement = usePlacement()
   const sent = useMutation({
     gcTime: 0,
     networkMode: 'always', // never sent later by itself
@@ -29,8 +29,7 @@ export function Append({ ledger, isPrivate, open, onClose, onDone }: Props) {
   const send = (e: React.SyntheticEvent) => {
     e.preventDefault()
     if (blocked) return
-    const each = [...new Set(tags.split(',').map(tag => tag.trim()))].filter(Boolean).sort()
-    sent.mutate({ collectionId: collection.trim() || DEFAULT_COLLECTION, contents, tags: each }, { onSuccess: onDone })
+    sent.mutate(placement.draftOf(contents), { onSuccess: onDone })
   }
   return (
     <Dialog title="Append an entry" open={open} onClose={onClose}>
@@ -55,16 +54,7 @@ export function Append({ ledger, isPrivate, open, onClose, onDone }: Props) {
             excess > 0 ? `${count(excess, 'byte')} too long. Store the data elsewhere, and append its digest.` : ''
           }
         />
-        <div className="pair">
-          <Field
-            label="Collection"
-            value={collection}
-            onChange={setCollection}
-            placeholder={DEFAULT_COLLECTION}
-            hint="Optional. A new name creates a collection"
-          />
-          <Field label="Tags" value={tags} onChange={setTags} hint="Optional, separated by commas" />
-        </div>
+        {placement.inputs}
         {sent.error && (
           <Notice tone="failed">
             <b>{sent.error.message}</b>

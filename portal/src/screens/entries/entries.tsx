@@ -1,4 +1,4 @@
-// The page of a ledger: it lists, appends and verifies entries, over this browser's own TLS connection to a node.
+// The page of a ledger: it lists, appends and verifies entries and notarizes files, over this browser's own TLS connection to a node.
 import { useState } from 'react'
 import { Link } from 'wouter'
 import { Problem } from '../../api/http'
@@ -15,6 +15,7 @@ import { Append } from './append'
 import { lacksRole } from './ledger'
 import { List } from './list'
 import { NoRole } from './no_role'
+import { Notarize } from './notarize'
 import { useLedger } from './use_ledger'
 
 export function Entries(page: PageProps) {
@@ -30,13 +31,9 @@ export function Entries(page: PageProps) {
   const known = stranger ? undefined : about.data
   const roles = known?.caller.assignedRoles ?? []
   const readsOnly = roles.length === 1 && roles[0] === 'Reader'
+  const refusal = readsOnly ? 'Needs the role Contributor.' : undefined
   const append = (
-    <Button
-      kind="primary"
-      disabled={!known}
-      why={readsOnly ? 'Needs the role Contributor.' : undefined}
-      onPress={() => set({ append: 'new' })}
-    >
+    <Button kind="primary" disabled={!known} why={refusal} onPress={() => set({ append: 'new' })}>
       <Icon name="add" />
       Append entry
     </Button>
@@ -48,8 +45,15 @@ export function Entries(page: PageProps) {
         crumb={<Crumb n={n} />}
         // The node's word, because the managed service could call a public ledger private.
         state={known && <span className="tag">{plain(known.ledgerType)} ledger</span>}
-        lead="The newest first. Calls are encrypted from this browser to the node."
-        actions={append}
+        lead="The newest first. Calls are encrypted from this browser to the node. Drop a file here to notarize or find it."
+        actions={
+          <>
+            <Button disabled={!known || locked} onPress={() => set({ file: 'new' })}>
+              Notarize or find a file
+            </Button>
+            {append}
+          </>
+        }
       >
         Entries
       </Title>
@@ -101,6 +105,17 @@ export function Entries(page: PageProps) {
             set({ append: '', entry: entry.transactionId })
             void queries.invalidateQueries({ queryKey: ['entries'] })
           }}
+        />
+      )}
+      {known && !locked && (
+        <Notarize
+          key={ledger.id}
+          ledger={ledger}
+          pin={page.trust.pin}
+          isPrivate={known.ledgerType === 'Private'}
+          refusal={refusal}
+          open={!!now.file}
+          onOpen={open => set({ file: open ? 'new' : '' })}
         />
       )}
       {adding && <NewUser network={n.name} caller={caller} onClose={() => setAdding(false)} />}

@@ -1,18 +1,16 @@
 // One entry, with what this browser has verified of it.
-import { useEffect, useState } from 'react'
+import { useEffect } from 'react'
 import { Link } from 'wouter'
 import * as db from '../../crypto/db'
 import type { PageProps } from '../../network/page'
 import { useMarks } from '../../start/marks'
-import { useDerived } from '../../ui/derived'
-import { Button, Dialog, Facts, Identifier, Notice, ProblemView, download, plain } from '../../ui/ui'
-import { Contents, startOf } from '../../verify/contents'
+import { Button, Dialog, Facts, Identifier, Notice, ProblemView, plain } from '../../ui/ui'
+import { Contents, factsOf, startOf } from '../../verify/contents'
 import { Steps, sentence } from '../../verify/steps'
 import { VerdictBox } from '../../verify/verdict'
-import { Verifier, type LedgerEntry } from '../../verify/verifier'
-import { faultOf, type Ledger } from './ledger'
-
-let verifier: Verifier | undefined // kept, because its start takes longer than a verification
+import type { LedgerEntry } from '../../verify/verifier'
+import type { Ledger } from './ledger'
+import { ReceiptButtons, useProof } from './proof'
 
 interface Props extends PageProps {
   ledger: Ledger
@@ -22,23 +20,9 @@ interface Props extends PageProps {
 }
 
 export function EntryDialog({ n, trust: { pin }, ledger, id, listed, onClose }: Props) {
-  const [tries, setTries] = useState(0)
-  const { value, error } = useDerived(
-    async signal => {
-      verifier ??= new Verifier()
-      const proof = await ledger.proof(id, signal)
-      return { proof, verdict: await verifier.receipt(proof, { serviceCert: pin?.certificate ?? '', tx: id }) }
-    },
-    [ledger, id, pin?.certificate, tries],
-  )
-  const retry = () => {
-    verifier?.end() // it may have failed to load
-    verifier = undefined
-    setTries(tries + 1)
-  }
-  const fault = value && faultOf(value.verdict, listed)
-  const verified = fault === ''
-  const entry = verified ? value?.verdict.entry : listed
+  const { value, error, retry, fault, proved } = useProof(ledger, pin, id, listed)
+  const verified = !!proved
+  const entry = proved ?? listed
   const [marks, mark] = useMarks(n)
   useEffect(() => {
     if (verified && marks && !marks.verified) mark({ verified })
@@ -52,8 +36,8 @@ export function EntryDialog({ n, trust: { pin }, ledger, id, listed, onClose }: 
           <Notice tone={verified ? 'healthy' : fault ? 'failed' : 'working'}>
             <b>{verified ? 'Verified in this browser' : fault ? 'Not verified' : 'Verifying…'}</b>
             <p>
-              {verified
-                ? 'The pinned service has committed these contents to this collection.'
+              {proved
+                ? `The pinned service has committed these contents to this collection${proved.writer ? ', with this writer, time and tags' : ''}.`
                 : fault
                   ? plain(sentence(fault))
                   : 'This browser fetches the receipt, and checks it against the entry.'}
@@ -65,7 +49,7 @@ export function EntryDialog({ n, trust: { pin }, ledger, id, listed, onClose }: 
             <Contents entry={entry} />
             <Facts
               rows={[
-                ['Collection', plain(entry.collectionId)],
+                ...factsOf(entry),
                 [
                   'Service',
                   <>
@@ -78,7 +62,9 @@ export function EntryDialog({ n, trust: { pin }, ledger, id, listed, onClose }: 
           </>
         )}
       </VerdictBox>
-      {!!listed?.tags?.length && <Facts rows={[['Tags (not proved)', plain(listed.tags.join(', '))]]} />}
+      {!entry?.writer && !!listed?.tags?.length && (
+        <Facts rows={[['Tags (not proved)', plain(listed.tags.join(', '))]]} />
+      )}
       {value?.verdict.steps && (
         <details>
           <summary>What this browser checked</summary>
@@ -88,16 +74,12 @@ export function EntryDialog({ n, trust: { pin }, ledger, id, listed, onClose }: 
       <p className="small muted">
         The receipt includes the contents. Anybody with the service’s certificate can{' '}
         <Link href="/verify">verify it</Link>, also offline.
+        {proved?.writer &&
+          ' With metadata, it also proves the writer, time and tags, but release 0.3.0 cannot read it.'}
       </p>
       <div className="row end">
         <Button onPress={onClose}>Close</Button>
-        <Button
-          kind="primary"
-          disabled={!value}
-          onPress={() => download(`receipt-${id}.json`, value!.proof, 'application/json')}
-        >
-          Download receipt
-        </Button>
+        <ReceiptButtons id={id} proof={value?.proof} hasMetadata={!!proved?.writer} primary />
       </div>
     </Dialog>
   )

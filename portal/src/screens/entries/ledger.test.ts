@@ -1,8 +1,11 @@
 import { afterEach, expect, test, vi } from 'vitest'
 import type { Outcome } from '../../call/once'
 import type { Call } from '../../call/openapi'
-import { utf8 } from '../../crypto/bytes'
-import { Ledger, faultOf, firstLink } from './ledger'
+import { hex, sha256, text, utf8 } from '../../crypto/bytes'
+import { encodePEM } from '../../crypto/pem'
+import { selfSigned } from '../../crypto/x509'
+import { formats } from '../../ui/format'
+import { ALL, Ledger, faultOf, firstLink, userIdIn, withoutMetadata } from './ledger'
 
 const draft = { collectionId: 'a', contents: 'text', tags: [] }
 const entry = { ...draft, transactionId: '2.9' }
@@ -18,7 +21,10 @@ function scripted(...responses: Outcome[]) {
   return { ledger: new Ledger('one', send, send), calls }
 }
 
-afterEach(() => vi.useRealTimers())
+afterEach(() => {
+  vi.useRealTimers()
+  formats.utc = false
+})
 
 test('a list goes on past empty, loading and oversized pages', async () => {
   vi.useFakeTimers()
@@ -29,7 +35,7 @@ test('a list goes on past empty, loading and oversized pages', async () => {
     ok({ entries: [entry], state: 'Ready' }),
   )
   const loading = vi.fn()
-  const page = ledger.page(firstLink({ collection: 'a&b +', tag: '' }), signal, loading)
+  const page = ledger.page(firstLink({ ...ALL, collection: 'a&b +' }), signal, loading)
   await vi.runAllTimersAsync()
   expect((await page).entries).toEqual([entry])
   expect(loading).toHaveBeenCalledOnce()
@@ -59,4 +65,73 @@ test('a valid receipt proves only its own entry', () => {
     expect(faultOf(valid, { ...entry, [field]: 'other' })).toMatch('another entry')
   expect(faultOf({ ...valid, entry: undefined }, entry)).toMatch('no entry')
   expect(faultOf({ ...valid, verified: false }, entry)).not.toBe('')
+})
+
+const recorded = { ...entry, tags: ['a', 'b'], time: '2026-05-01T12:00:00Z', writer: 'alice' }
+const proving = (proved: typeof entry | typeof recorded) => ({
+  verified: true,
+  kind: 'JSON',
+  is_signature: false,
+  steps: [],
+  entry: proved,
+})
+
+test('verified covers the writer, time and tags that the list shows', () => {
+  const valid = proving(recorded)
+  expect(faultOf(valid, recorded)).toBe('')
+  expect(faultOf(valid, { ...entry, tags: ['b', 'a'] })).toBe('') // as it was typed
+  expect(faultOf(valid, { ...recorded, writer: 'mallory' })).toMatch('another writer')
+  expect(faultOf(valid, { ...recorded, time: '2026-05-01T12:00:01Z' })).toMatch('another time')
+  for (const tags of [undefined, ['a'], ['a,b'], ['a', 'b', 'c']])
+    expect(faultOf(valid, { ...recorded, tags })).toMatch('other tags')
+})
+
+test('a receipt without metadata verifies only an entry without writer and time', () => {
+  const old = proving(entry)
+  expect(faultOf(old, { ...entry, tags: ['unproved'] })).toBe('')
+  expect(faultOf(old, { ...entry, writer: 'alice' })).toMatch('proves neither')
+  expect(faultOf(old, { ...entry, time: recorded.time })).toMatch('proves neither')
+})
+
+test('the receipt is fetched with metadata, and can be saved without', async () => {
+  const bare = { applicationClaims: [{ kind: 'LedgerEntry' }], receipt: {}, state: 'Ready' }
+  const { ledger, calls } = scripted(ok({ ...bare, metadata: { writer: 'alice' } }))
+  const proof = await ledger.proof('2.9', signal)
+  expect(calls[0]!.target).toMatch(/&metadata=true$/)
+  expect(JSON.parse(text(withoutMetadata(proof)))).toEqual(bare)
+})
+
+test('a filter has its times in the zone that the page shows', () => {
+  const filter = { ...ALL, writer: 'a&b', since: '2026-05-01T12:00', until: 'never' }
+  const sent = () => Object.fromEntries(new URLSearchParams(firstLink(filter)))
+  expect(sent()).toMatchObject({ writer: 'a&b', since: new Date(2026, 4, 1, 12).toISOString(), until: 'never' })
+  formats.utc = true
+  expect(sent().since).toBe('2026-05-01T12:00:00.000Z')
+})
+
+const digest = { hex: 'ab', contents: '{"sha256":"ab"}' }
+
+test('a node that ignores a search gives an error, not its other entries', async () => {
+  const old = () => scripted(ok({ entries: [entry], state: 'Ready' })).ledger
+  for (const name of ['writer', 'since', 'until'])
+    await expect(old().page(firstLink({ ...ALL, [name]: 'x' }), signal, () => {})).rejects.toThrow('Upgrade')
+  await expect(old().find(digest, '', signal)).rejects.toThrow('Upgrade')
+})
+
+test('a file has only the entries with exactly its digest', async () => {
+  const own = { ...recorded, contents: digest.contents }
+  const entries = [recorded, { ...recorded, contents: '{"hmacSha256":"ab"}' }, own]
+  const { ledger } = scripted(ok({ entries, state: 'Ready' }))
+  expect((await ledger.find(digest, '', signal)).entries).toEqual([own])
+})
+
+test('a user’s ID comes from one certificate, in PEM or DER', async () => {
+  const pair = await crypto.subtle.generateKey({ name: 'ECDSA', namedCurve: 'P-384' }, false, ['sign'])
+  const der = await selfSigned(pair, 'bob', 1, new Date(0))
+  const pem = encodePEM('CERTIFICATE', der)
+  const idIn = (content: BlobPart) => userIdIn([new File([content], 'bob')])
+  for (const content of [der, `\ufeff${pem.replaceAll('\n', '\r\n')}`])
+    expect((await idIn(content)).replaceAll(':', '')).toBe(hex(await sha256(der)).toUpperCase())
+  await expect(idIn(pem + pem)).rejects.toThrow('2 certificates')
+  await expect(idIn(encodePEM('PRIVATE KEY', der))).rejects.toThrow('private key')
 })

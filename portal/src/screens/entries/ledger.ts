@@ -3,13 +3,16 @@ import type { CallResponse } from '../../call/call'
 import type { Outcome } from '../../call/once'
 import type { Call } from '../../call/openapi'
 import { text, utf8, type Bytes } from '../../crypto/bytes'
+import { readPublicKeys } from '../../crypto/public_files'
+import { certificateDigest, parsePEMCertificate } from '../../crypto/x509'
 import { LEDGER_VERSION } from '../../network/kind'
-import { plain } from '../../ui/format'
-import type { LedgerEntry, ReceiptVerdict } from '../../verify/verifier'
+import { count, formats, plain } from '../../ui/format'
+import type { FileDigest, LedgerEntry, ReceiptVerdict } from '../../verify/verifier'
 
 export const DEFAULT_COLLECTION = 'subledger:0'
 export const CONTENTS_MAX = 1 << 20 // bytes
 const PAGE_SIZE = 25
+const FOUND_PAGE_SIZE = 5 // each of these entries costs a receipt
 const LOADING_PAUSE = 500 // milliseconds
 
 export interface About {
@@ -27,10 +30,23 @@ export interface User {
 // userIdOf spells the SHA-256 of a certificate as the ledger does.
 export const userIdOf = (digest: string) => digest.toUpperCase().replace(/..(?!$)/g, '$&:')
 
+// userIdIn returns the ID of the user whose certificate was chosen. It does not guess among several.
+export async function userIdIn(files: File[]): Promise<string> {
+  const { certificates } = await readPublicKeys(files)
+  if (certificates.length !== 1)
+    throw new Error(`Found ${count(certificates.length, 'certificate')}. Choose a file with only the user’s own.`)
+  return userIdOf(await certificateDigest(parsePEMCertificate(certificates[0]!)))
+}
+
 export interface Filter {
   collection: string // '' is all
   tag: string
+  writer: string
+  since: string // as an input of the type datetime-local has it
+  until: string
 }
+
+export const ALL: Filter = { collection: '', tag: '', writer: '', since: '', until: '' }
 
 export interface Page {
   entries: LedgerEntry[]
@@ -38,7 +54,7 @@ export interface Page {
   state: string
 }
 
-export type Draft = Required<Omit<LedgerEntry, 'transactionId'>>
+export type Draft = Required<Pick<LedgerEntry, 'collectionId' | 'contents' | 'tags'>>
 
 // Refusal is an error of the ledger. It is no Problem, whose advice is about the managed service.
 export class Refusal extends Error {
@@ -65,8 +81,23 @@ const targetOf = (path: string, query: Record<string, string> = {}) =>
     `/app/${path}?api-version=${LEDGER_VERSION}`,
   )
 
-export const firstLink = ({ collection, tag }: Filter) =>
-  targetOf('transactions', { order: 'desc', collectionId: collection, allCollections: collection ? '' : 'true', tag })
+// instantOf reads a typed time in the zone in which the page shows times. The node refuses what is no time.
+const instantOf = (typed: string) => typed && (new Date(formats.utc ? `${typed}Z` : typed).toJSON() ?? typed)
+
+export const firstLink = ({ collection, tag, writer, since, until }: Filter) =>
+  targetOf('transactions', {
+    order: 'desc',
+    collectionId: collection,
+    allCollections: collection ? '' : 'true',
+    tag,
+    writer,
+    since: instantOf(since),
+    until: instantOf(until),
+  })
+
+// An old node ignores these parameters, and lists entries that they would exclude.
+const needsMetadata = (link: string) => /[?&](writer|since|until|digest)=/.test(link)
+const OLD_NODE = 'This node cannot search by writer, time or file. Upgrade the ledger to a release after 0.3.0.'
 
 const sized = (link: string, size: number) => {
   const [path, query = ''] = link.split(/\?(.*)/)
@@ -107,12 +138,13 @@ export class Ledger {
   }
 
   // page follows links to the first page that has entries, or to the end.
-  async page(first: string, signal: AbortSignal, onLoading: () => void): Promise<Page> {
+  async page(first: string, signal: AbortSignal, onLoading: () => void, size = PAGE_SIZE): Promise<Page> {
     for (let link = first; ; ) {
       signal.throwIfAborted()
-      const whole = await this.get(sized(link, PAGE_SIZE))
+      const whole = await this.get(sized(link, size))
       // JSON can make contents six times as long. One entry always fits.
       const page = bodyOf<Page>(whole.cut ? await this.get(sized(link, 1)) : whole)
+      if (needsMetadata(first) && page.entries.some(e => !e.writer)) throw new Error(OLD_NODE)
       const loading = page.state === 'Loading'
       if (page.entries.length || !(page.nextLink || loading)) return page
       link = page.nextLink ?? link
@@ -122,12 +154,20 @@ export class Ledger {
     }
   }
 
-  // proof returns a transaction's receipt with its claim, as the node wrote it.
+  // find returns the entries that record a file, the oldest first. link is '' for the first part of the list.
+  async find(digest: FileDigest, link: string, signal: AbortSignal): Promise<Page> {
+    const first = targetOf('transactions', { allCollections: 'true', digest: digest.hex })
+    const page = await this.page(link || first, signal, () => {}, FOUND_PAGE_SIZE)
+    // The node also lists an entry that has the same value as another kind of digest.
+    return { ...page, entries: page.entries.filter(e => e.contents === digest.contents) }
+  }
+
+  // proof returns a transaction's receipt with its claim and metadata, as the node wrote it.
   async proof(id: string, signal: AbortSignal): Promise<Bytes> {
     if (!/^\d+\.\d+$/.test(id)) throw new Error('Not a transaction ID. Use one such as 2.41.')
     for (; ; await pause()) {
       signal.throwIfAborted()
-      const r = await this.get(targetOf(`transactions/${id}/receipt`))
+      const r = await this.get(targetOf(`transactions/${id}/receipt`, { metadata: 'true' }))
       const { state, applicationClaims } = bodyOf<{ state: string; applicationClaims?: unknown }>(r)
       if (applicationClaims) return r.body
       if (state !== 'Loading') throw new Error(`Transaction ${id} wrote no entry.`)
@@ -153,6 +193,21 @@ export class Ledger {
 export function faultOf(v: ReceiptVerdict, shown?: LedgerEntry): string {
   const proved = v.verified && v.entry
   if (!proved) return v.error || 'the receipt proves no entry'
-  const differs = shown && (['transactionId', 'collectionId', 'contents'] as const).some(k => shown[k] !== proved[k])
-  return differs ? 'the receipt is valid, but for another entry than this one' : ''
+  if (!shown) return ''
+  if ((['transactionId', 'collectionId', 'contents'] as const).some(k => shown[k] !== proved[k]))
+    return 'the receipt is valid, but for another entry than this one'
+  if (!proved.writer)
+    return shown.writer || shown.time ? 'the node lists a writer or a time, but its receipt proves neither' : ''
+  // An entry that the user has just typed has no writer and no time yet.
+  if (shown.writer && shown.writer !== proved.writer) return 'the receipt proves another writer than the node lists'
+  if (shown.time && shown.time !== proved.time) return 'the receipt proves another time than the node lists'
+  return tagsOf(shown) === tagsOf(proved) ? '' : 'the receipt proves other tags than these'
+}
+
+const tagsOf = (e: LedgerEntry) => JSON.stringify([...(e.tags ?? [])].sort())
+
+// withoutMetadata returns a proof that synod of 0.3.0 can read: that refuses a field that it does not know.
+export function withoutMetadata(proof: Bytes): Bytes {
+  const { metadata, ...rest } = JSON.parse(text(proof))
+  return metadata === undefined ? proof : utf8(JSON.stringify(rest))
 }

@@ -4,14 +4,24 @@ import { useEffect, useState } from 'react'
 import type { Held } from '../../crypto/keys'
 import type { PageProps } from '../../network/page'
 import { useParameters } from '../../ui/picker'
-import { Button, EmptyState, Field, Loading, Notice, ReadState, Table, count, plain, type Column } from '../../ui/ui'
+import {
+  Button,
+  EmptyState,
+  Field,
+  Loading,
+  Notice,
+  ReadState,
+  Table,
+  count,
+  formats,
+  plain,
+  type Column,
+} from '../../ui/ui'
 import { startOf } from '../../verify/contents'
 import type { LedgerEntry } from '../../verify/verifier'
 import { EntryDialog } from './entry'
-import { firstLink, lacksRole, type Filter, type Ledger } from './ledger'
+import { ALL, firstLink, lacksRole, type Filter, type Ledger } from './ledger'
 import { NoRole } from './no_role'
-
-const ALL: Filter = { collection: '', tag: '' }
 
 interface Props extends PageProps {
   ledger: Ledger
@@ -67,7 +77,7 @@ export function List({ ledger, user, appended, ...page }: Props) {
         className="row bottom"
         onSubmit={e => {
           e.preventDefault()
-          show({ ...typed, tag: typed.tag.trim() })
+          show({ ...typed, tag: typed.tag.trim(), writer: typed.writer.trim() })
         }}
       >
         <Field
@@ -84,12 +94,35 @@ export function List({ ledger, user, appended, ...page }: Props) {
           value={typed.tag}
           onChange={tag => setTyped({ ...typed, tag })}
         />
+        <Field
+          label="Writer"
+          kind="search"
+          placeholder="Any user ID"
+          value={typed.writer}
+          onChange={writer => setTyped({ ...typed, writer })}
+        />
+        <Field
+          label="Since"
+          kind="datetime-local"
+          value={typed.since}
+          onChange={since => setTyped({ ...typed, since })}
+        />
+        <Field
+          label="Until"
+          kind="datetime-local"
+          value={typed.until}
+          onChange={until => setTyped({ ...typed, until })}
+        />
         <Button type="submit">{firstLink(typed) === links[0] ? 'Refresh' : 'Filter'}</Button>
         {filtered && (
           <Button kind="quiet" onPress={() => show(ALL)}>
             Clear filter
           </Button>
         )}
+        <p className="small muted times">
+          Times come from the clock of the node’s host, and are shown in {formats.utc ? 'UTC' : 'your time zone'}.
+          “Until” is excluded. Entries of releases up to 0.3.0 have no writer and no time.
+        </p>
       </form>
       {q.isPending && slow !== link && <Loading what="the entries" />}
       {q.isPending && slow === link && <Notice tone="working">The node is loading the ledger’s history…</Notice>}
@@ -139,13 +172,13 @@ function columnsOf(show: (f: Filter) => void, open: (id: string) => void): Colum
       type="button"
       className={`clip ${tag ? 'tag' : 'link'}`}
       title={`Show only ${plain(tag || collection)}`}
-      onClick={() => show({ collection, tag })}
+      onClick={() => show({ ...ALL, collection, tag })}
     >
       {plain(tag || collection)}
     </button>
   )
   return [
-    { kind: 'name', name: 'Transaction', value: e => e.transactionId, width: 130 },
+    { kind: 'name', name: 'Transaction', value: e => e.transactionId, width: 116 },
     {
       kind: 'text',
       name: 'Contents',
@@ -156,11 +189,30 @@ function columnsOf(show: (f: Filter) => void, open: (id: string) => void): Colum
           <span className="muted">empty</span>
         ),
     },
-    { kind: 'text', name: 'Collection', width: 180, cell: e => narrowTo(e.collectionId, '') },
+    { kind: 'time', name: 'Time', bare: true, none: '–', value: e => Date.parse(e.time ?? '') || undefined },
+    {
+      kind: 'text',
+      name: 'Writer',
+      width: 130,
+      cell: ({ writer }) =>
+        writer ? (
+          <button
+            type="button"
+            className="clip link mono"
+            title={`Show only entries of ${plain(writer)}`}
+            onClick={() => show({ ...ALL, writer })}
+          >
+            {plain(writer)}
+          </button>
+        ) : (
+          <span className="muted">–</span>
+        ),
+    },
+    { kind: 'text', name: 'Collection', width: 130, cell: e => narrowTo(e.collectionId, '') },
     {
       kind: 'text',
       name: 'Tags',
-      width: 200,
+      width: 130,
       cell: e => !!e.tags?.length && <span className="row">{e.tags.map(t => narrowTo(e.collectionId, t))}</span>,
     },
     {

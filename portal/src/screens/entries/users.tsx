@@ -9,6 +9,7 @@ import type { PageProps } from '../../network/page'
 import {
   Button,
   Dialog,
+  Drop,
   EmptyState,
   Field,
   Identifier,
@@ -21,7 +22,7 @@ import {
   Table,
   plain,
 } from '../../ui/ui'
-import { ROLES, lacksRole, userIdOf, type Ledger, type User } from './ledger'
+import { ROLES, lacksRole, userIdIn, userIdOf, type Ledger, type User } from './ledger'
 import { useLedger } from './use_ledger'
 
 export function LedgerUsers(page: PageProps) {
@@ -145,6 +146,13 @@ function RoleDialog({ ledger, removed, onClose }: { ledger: Ledger; removed?: Us
         </>
       ) : (
         <>
+          <Drop
+            label="The user’s certificate file, unless you enter the ID below"
+            onFiles={async files => {
+              setId('') // if this file is refused, the earlier one must not count
+              if (files.length) setId(await userIdIn(files))
+            }}
+          />
           <Field
             label="User ID"
             value={id}

@@ -14,7 +14,6 @@ import {
   Panel,
   ProblemView,
   Table,
-  Time,
   Title,
   count,
   duration,
@@ -24,6 +23,7 @@ import { kindOf } from '../../network/kind'
 import { ShowHousekeeping, isRoutineOperation } from '../../network/housekeeping'
 import { Crumb, type PageProps } from '../../network/page'
 import { kindWords, operationState } from '../../network/state'
+import { Deletion } from './deletion'
 
 export function NetworkSettings({ n }: PageProps) {
   const [housekeeping, setHousekeeping] = useState(false)
@@ -107,18 +107,7 @@ export function NetworkSettings({ n }: PageProps) {
                 intent={remove(n)}
                 type={n.name}
                 why={n.deleteProtection ? 'Protected from deletion.' : undefined}
-                confirm={
-                  <p>
-                    Stops all nodes and deletes their ledgers. <b>Data without a backup is lost.</b>{' '}
-                    {n.status.lastBackup ? (
-                      <>
-                        Last backup: <Time at={n.status.lastBackup.at} />.
-                      </>
-                    ) : (
-                      'This network has no backup.'
-                    )}
-                  </p>
-                }
+                confirm={<Deletion n={n} />}
               />
             </Setting>
           </ul>

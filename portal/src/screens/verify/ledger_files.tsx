@@ -7,6 +7,7 @@ import { useTrustFiles } from '../../verify/trust_files'
 import { VerdictBox, optional, useVerification } from '../../verify/verdict'
 import { Verifier, type LedgerResponse, type Progress, type Row } from '../../verify/verifier'
 import { LedgerResult } from './ledger_result'
+import { EXPORT_ADVICE, isExportName } from './receipt_text'
 
 export function VerifyLedger({ links }: { links?: React.ReactNode }) {
   const [files, setFiles] = useState<{ name: string; blob: Blob }[]>([])
@@ -18,6 +19,7 @@ export function VerifyLedger({ links }: { links?: React.ReactNode }) {
   const total = files.reduce((n, f) => n + f.blob.size, 0)
 
   const verify = async (): Promise<Checked> => {
+    if (files.length && files.every(f => isExportName(f.name))) throw new Error(EXPORT_ADVICE)
     const options = {
       serviceCert: optional('The service certificate', cert),
       contains: optional('The expected transaction', contains),

@@ -1,25 +1,22 @@
 import { useEffect, useRef, useState } from 'react'
 import * as db from '../../crypto/db'
-import { base64, hex, sha256, unbase64, utf8 } from '../../crypto/bytes'
-import { decodeText, readPEM } from '../../crypto/textfile'
+import { hex, sha256, utf8 } from '../../crypto/bytes'
+import { readPEM } from '../../crypto/textfile'
 import { decodePEM } from '../../crypto/pem'
 import { useDerived } from '../../ui/derived'
 import { parseCertificate, keyFingerprint } from '../../crypto/x509'
 import { verifyEntry, verifyReceipt } from '../../commands'
-import { Button, Choices, Cli, Drop, Facts, Field, Hash, Panel, Title, download, plain } from '../../ui/ui'
-import { Contents } from '../../verify/contents'
+import { Button, Choices, Cli, Drop, Facts, Field, Hash, Notice, Panel, Title, download, plain } from '../../ui/ui'
+import { Contents, factsOf } from '../../verify/contents'
 import { Steps } from '../../verify/steps'
 import { pasted } from '../../verify/pasted'
 import { useTrustFiles } from '../../verify/trust_files'
 import { VerdictBox, optional, useVerification } from '../../verify/verdict'
 import { Verifier, type ReceiptVerdict } from '../../verify/verifier'
+import { useNotarizedFile } from './notarized_file'
+import { readReceipt, readReceiptFile } from './receipt_text'
 
 let verifier: Verifier | undefined
-
-export function readReceipt(s: string): Uint8Array {
-  const t = s.trim()
-  return t.startsWith('{') ? utf8(t) : unbase64(t)
-}
 
 interface Identity {
   value: string
@@ -71,6 +68,7 @@ export function VerifyReceipt({ links }: { links?: React.ReactNode }) {
     setAnchor('') // the text is no longer that network's pin
     setCert(text)
   }
+  const notarized = useNotarizedFile()
   const result = useRef<HTMLDivElement>(null)
   useEffect(() => {
     pasted.text = ''
@@ -85,24 +83,23 @@ export function VerifyReceipt({ links }: { links?: React.ReactNode }) {
     value: verdict,
   } = useVerification(
     async () => {
-      let body: Uint8Array
-      try {
-        body = readReceipt(receipt)
-      } catch {
-        throw new Error('Not a receipt. Enter the JSON that /app/receipt returns, or a COSE message in base64.')
-      }
+      const body = readReceipt(receipt)
       if (!cert.includes('BEGIN CERTIFICATE') && !chosen.files.trustFile)
         throw new Error('No service certificate. Enter it, or choose a trust file or a pinned network.')
       const kept = keptFileOf(pins.find(p => p.network === anchor))
       verifier ??= new Verifier()
-      return verifier.receipt(body, {
+      const verdict = await verifier.receipt(body, {
         ...(kept ?? { serviceCert: optional('The service certificate', cert), ...(await chosen.read()) }),
         tx: optional('The transaction', tx),
         claimsDigest: claim ? hex(await sha256(utf8(claim))) : undefined,
       })
+      return notarized.check(verdict)
     },
-    [receipt, cert, claim, tx, anchor, chosen.files],
-    chosen.clear,
+    [receipt, cert, claim, tx, anchor, chosen.files, notarized.files],
+    () => {
+      chosen.clear()
+      notarized.clear()
+    },
   )
   const verify = async () => {
     await start()
@@ -119,10 +116,7 @@ export function VerifyReceipt({ links }: { links?: React.ReactNode }) {
             label="Receipt file, JSON or COSE"
             onFiles={async ([f]) => {
               setReceipt('')
-              if (!f) return
-              const b = new Uint8Array(await f.arrayBuffer())
-              // A COSE message begins so, and no text does.
-              setReceipt(b[0]! >= 0x80 && b[0]! < 0xe0 ? base64(b) : decodeText(b))
+              if (f) setReceipt(await readReceiptFile(f))
             }}
           />
           <Field
@@ -132,6 +126,7 @@ export function VerifyReceipt({ links }: { links?: React.ReactNode }) {
             onChange={setReceipt}
             hint="JSON, also with a ledger’s entry, or a COSE message in base64"
           />
+          {notarized.inputs}
           {pins.length > 0 && (
             <Choices
               label="Trust"
@@ -185,6 +180,7 @@ export function VerifyReceipt({ links }: { links?: React.ReactNode }) {
               {busy ? 'Verifying…' : 'Verify'}
             </Button>
           </div>
+          {busy && notarized.progress}
         </Panel>
         <div ref={result} tabIndex={-1} aria-live="polite" className="stack">
           {problem && (
@@ -214,6 +210,14 @@ export function VerifyReceipt({ links }: { links?: React.ReactNode }) {
   )
 }
 
+// reachOf says what a valid receipt proves, and what it does not.
+function reachOf({ entry, hidden }: ReceiptVerdict): string {
+  if (hidden) return 'The receipt hides its entry. It proves no contents, collection, writer, time or tags.'
+  if (entry?.writer) return 'It proves this entry, with its writer, time and tags:'
+  const unproved = 'The receipt does not prove the time of the transaction or'
+  return entry ? `${unproved} who sent it. It proves this entry:` : `${unproved} the content of its private data.`
+}
+
 function Verdict({ v }: { v: ReceiptVerdict }) {
   return (
     <Panel
@@ -225,6 +229,16 @@ function Verdict({ v }: { v: ReceiptVerdict }) {
         </Button>
       }
     >
+      {v.verified && v.file !== undefined && (
+        <Notice tone="healthy">
+          <b>The receipt is of exactly this file: {plain(v.file)}</b>
+        </Notice>
+      )}
+      {v.verified && v.notarized && v.file === undefined && (
+        <Notice tone="attention">
+          The entry records a file, but no file was compared. Choose it, and verify again.
+        </Notice>
+      )}
       {v.verified ? (
         <p className="prose">
           {!v.transaction_id ? (
@@ -234,9 +248,7 @@ function Verdict({ v }: { v: ReceiptVerdict }) {
               Transaction <b>{v.transaction_id}</b> is in the ledger
             </>
           )}{' '}
-          of the service with the fingerprint <span className="hash">{v.trusted}</span>. The receipt does not prove the
-          time of the transaction or{' '}
-          {v.entry ? 'who sent it. It proves this entry:' : 'the content of its private data.'}
+          of the service with the fingerprint <span className="hash">{v.trusted}</span>. {reachOf(v)}
         </p>
       ) : (
         <>
@@ -248,7 +260,7 @@ function Verdict({ v }: { v: ReceiptVerdict }) {
       )}
       {v.verified && v.entry && (
         <>
-          <Facts rows={[['Collection', plain(v.entry.collectionId)]]} />
+          <Facts rows={factsOf(v.entry)} />
           <Contents entry={v.entry} />
         </>
       )}

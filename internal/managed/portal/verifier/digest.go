@@ -1,0 +1,53 @@
+//go:build js && wasm
+
+package main
+
+import (
+	"crypto/hmac"
+	"crypto/sha256"
+	"encoding/hex"
+	"syscall/js"
+
+	"synod/internal/ledgerapp/wire"
+)
+
+// startDigest hashes a file piece by piece, which WebCrypto cannot do. Its argument is the salt, or undefined.
+func startDigest(_ js.Value, args []js.Value) any {
+	digest, sum := wire.FileDigest{Kind: wire.PlainDigest}, sha256.New()
+	if given := args[0]; !given.IsUndefined() {
+		salt := make([]byte, given.Length())
+		js.CopyBytesToGo(salt, given)
+		digest.Kind, sum = wire.SaltedDigest, hmac.New(sha256.New, salt)
+	}
+	var buffer []byte // used again for each piece, because a module's memory never shrinks
+	write := js.FuncOf(func(_ js.Value, piece []js.Value) any {
+		if size := piece[0].Length(); size > len(buffer) {
+			buffer = make([]byte, size)
+		}
+		copied := js.CopyBytesToGo(buffer, piece[0])
+		sum.Write(buffer[:copied])
+		return nil
+	})
+	finish := js.FuncOf(func(js.Value, []js.Value) any {
+		digest.Value = [sha256.Size]byte(sum.Sum(nil))
+		return encode(map[string]string{"hex": hex.EncodeToString(digest.Value[:]), "contents": digest.Contents()})
+	})
+	return map[string]any{"write": write, "finish": finish}
+}
+
+// notarized says how an entry records a file.
+type notarized struct {
+	Salted bool `json:"salted"`
+}
+
+// notarizedBy returns nil unless the entry has the digest of a file.
+func notarizedBy(e *wire.Entry) *notarized {
+	if e == nil {
+		return nil
+	}
+	digest, ok := wire.FileDigestIn(e.Contents)
+	if !ok {
+		return nil
+	}
+	return &notarized{Salted: digest.Kind == wire.SaltedDigest}
+}

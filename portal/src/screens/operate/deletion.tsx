@@ -1,0 +1,63 @@
+// What the dialog that deletes a network says: first, whether a backup outlives it.
+import { useQuery } from '@tanstack/react-query'
+import { Link } from 'wouter'
+import * as api from '../../api/portal'
+import { isLedger } from '../../network/kind'
+import { Notice, Time } from '../../ui/ui'
+
+// outliving returns the backups that stay after a deletion. The status can name one that was deleted since, so the
+// store's list counts if it is known. That leaves out a continuous backup unless it is damaged.
+export function outliving(last?: api.Backup, listed?: api.Backup[]): api.Backup[] {
+  if (!last) return [] // any in the list are of an earlier network with this name
+  if (!listed) return [last]
+  return last.continual && !listed.some(b => b.continual) ? [last, ...listed] : listed
+}
+
+const canRestore = (b: api.Backup) => !b.damage && !b.noRecoveryShares
+
+// lackOf says why none of these backups can bring a network back, or returns ''.
+export function lackOf(backups: api.Backup[]): string {
+  if (!backups.length) return 'has no backup'
+  return backups.some(canRestore) ? '' : 'has no backup that can be restored: each is damaged or lacks recovery shares'
+}
+
+export function Deletion({ n }: { n: api.Network }) {
+  const stored = useQuery({
+    queryKey: ['backups before deletion', n.name],
+    queryFn: () => api.backups(n.name),
+    gcTime: 0,
+  })
+  const backups = outliving(n.status.lastBackup, stored.data)
+  const lack = lackOf(backups)
+  const newest = Math.max(0, ...backups.filter(canRestore).map(b => Date.parse(b.at) || 0))
+  const toBackups = (
+    <Link className="button" href={`/networks/${n.name}/backups`}>
+      Go to backups
+    </Link>
+  )
+  return (
+    <>
+      {lack && (
+        <Notice tone="failed" actions={toBackups}>
+          <b>
+            This {isLedger(n) ? 'ledger' : 'network'} {lack}.
+          </b>{' '}
+          If you delete it, all its {isLedger(n) ? 'entries are' : 'data is'} lost for good.
+        </Notice>
+      )}
+      {!lack && stored.error && (
+        <Notice tone="attention" actions={toBackups}>
+          The backups cannot be listed, so it is not known whether one still exists.
+        </Notice>
+      )}
+      <p>
+        Stops all nodes and deletes their ledgers. <b>Data without a backup is lost.</b>{' '}
+        {newest > 0 && (
+          <>
+            Last backup: <Time at={new Date(newest).toISOString()} />.
+          </>
+        )}
+      </p>
+    </>
+  )
+}
