@@ -144,7 +144,7 @@ async function deletion() {
   assert.equal(await warning.count(), 0)
   await button('Cancel').click()
   await dialog.waitFor({ state: 'detached' })
-  const damaged = { share: 'audit', at: '2026-05-01T12:00:00Z', continual: true, damage: 'a file is missing' }
+  const damaged = { share: 'audit', at: new Date().toISOString(), continual: true, damage: 'a file is missing' }
   await page.route('**/networks/audit/backups', route => route.fulfill({ json: { backups: [damaged] } }))
   await button('Delete network').click()
   await warning.waitFor()

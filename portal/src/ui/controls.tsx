@@ -315,6 +315,8 @@ export function Drop({
 
 async function droppedFiles(data: DataTransfer): Promise<File[]> {
   const entries = [...data.items].map(i => i.webkitGetAsEntry()).filter(e => e !== null)
+  // Chromium refuses to read entries in a page that was opened from the disk, as verify.html is.
+  if (!entries.some(e => e.isDirectory)) return [...data.files]
   const out: File[] = []
   const walk = async (e: FileSystemEntry): Promise<void> => {
     if (e.isFile) out.push(await new Promise<File>((ok, no) => (e as FileSystemFileEntry).file(ok, no)))
@@ -327,6 +329,10 @@ async function droppedFiles(data: DataTransfer): Promise<File[]> {
       }
     }
   }
-  for (const e of entries) await walk(e)
-  return out.length ? out : [...data.files]
+  try {
+    for (const e of entries) await walk(e)
+  } catch (cause) {
+    throw new Error('This browser cannot read the directory. Drop or choose the files in it.', { cause })
+  }
+  return out
 }

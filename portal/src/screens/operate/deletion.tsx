@@ -7,10 +7,10 @@ import { Notice, Time } from '../../ui/ui'
 
 // outliving returns the backups that stay after a deletion. The status can name one that was deleted since, so the
 // store's list counts if it is known. That leaves out a continuous backup unless it is damaged.
-export function outliving(last?: api.Backup, listed?: api.Backup[]): api.Backup[] {
-  if (!last) return [] // any in the list are of an earlier network with this name
-  if (!listed) return [last]
-  return last.continual && !listed.some(b => b.continual) ? [last, ...listed] : listed
+export function outliving(created: string, last?: api.Backup, listed?: api.Backup[]): api.Backup[] {
+  const isUnlisted = !listed || (last?.continual && !listed.some(b => b.continual))
+  const all = [...(last && isUnlisted ? [last] : []), ...(listed ?? [])]
+  return all.filter(b => Date.parse(b.at) >= Date.parse(created)) // older ones are of an earlier network with this name
 }
 
 const canRestore = (b: api.Backup) => !b.damage && !b.noRecoveryShares
@@ -27,7 +27,7 @@ export function Deletion({ n }: { n: api.Network }) {
     queryFn: () => api.backups(n.name),
     gcTime: 0,
   })
-  const backups = outliving(n.status.lastBackup, stored.data)
+  const backups = outliving(n.createdAt, n.status.lastBackup, stored.data)
   const lack = lackOf(backups)
   const newest = Math.max(0, ...backups.filter(canRestore).map(b => Date.parse(b.at) || 0))
   const toBackups = (
