@@ -34,7 +34,7 @@ func TestGuidesPrintWhatTheyShow(t *testing.T) {
 		{page: "docs/govern/audit.md"},
 		{page: "docs/govern/hardware-keys.md", needs: []string{"mkdir", "jq", "softhsm2-util", "pkcs11-tool"}, network: "bank"},
 		{page: "docs/govern/charter.md", network: "joint"},
-		{page: "docs/ledger/start.md", needs: []string{"curl", "openssl"}, network: "audit"},
+		{page: "docs/ledger/start.md", network: "audit"},
 	} {
 		t.Run(filepath.Base(guide.page), func(t *testing.T) {
 			page := harness.ReadText(t, testkit.Repo(guide.page))

@@ -7,6 +7,7 @@
 //
 // The package starts no goroutine.
 //
-// Reading order: routes.go, record.go, append.go, metadata.go, clock.go, read.go; list.go, query.go, search.go;
-// access.go, users.go, roles.go; protocol.go, paging.go, service.go.
+// Reading order: routes.go, record.go, append.go, metadata.go, clock.go, read.go; list.go, query.go, search.go,
+// manifest.go; access.go, users.go, roles.go; protocol.go, body.go, dropped.go, paging.go; batch.go, unpack.go,
+// lines.go; metrics.go, service.go.
 package ledgerapp

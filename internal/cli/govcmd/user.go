@@ -49,7 +49,7 @@ func newUserAdd(env *command.Env) *cobra.Command {
 		},
 		After: func(ctx context.Context, cl *client.Client, a []string) {
 			if isLedger(ctx, cl) {
-				command.Warn(env, "this gives no access to a ledger. An administrator gives the user a role (docs/ledger/start.md), or members do: "+
+				command.Warn(env, "this gives no access to a ledger. An administrator gives the user a role with synod entry user add, or members do: "+
 					`synod proposal create --action %s --arg cert=@%s --arg roles='["Contributor"]' --as MEMBER --vote`, wire.SetUserAction, hint.Quote(a[0]))
 			}
 		},
