@@ -83,6 +83,8 @@ export const samples: { [K in keyof Shown]: Parameters<Shown[K]>[] } = {
   ],
   appendAndList: [[url]],
   verifyEntry: [[]],
+  verifyExport: [[]],
+  verifyFile: [[]],
   getIdentity: [[url]],
   verifyIdentity: [[url]],
   verifyEvidence: [[]],

@@ -151,6 +151,9 @@ export function callEndpoint(endpoint: string, url: string | undefined): Command
 export const appendAndList = (url?: string) =>
   command(`synod entry append Hello ${signed(url)}`, `synod entry list ${signed(url)}`)
 export const verifyEntry = () => command('synod entry verify receipt.json --service-cert service_cert.pem')
+export const verifyExport = () => command('synod entry verify --help')
+export const verifyFile = () =>
+  command('synod entry verify-file contract.pdf --receipt receipt.json --service-cert service_cert.pem')
 
 // Checks.
 

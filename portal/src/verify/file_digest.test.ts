@@ -27,19 +27,19 @@ test('none of several files is picked', () => {
   expect(() => onlyFile([file('a'), file('b')])).toThrow('2 files')
 })
 
-test('a file is read in pieces, with progress', async () => {
+test('a file is read in pieces, through one buffer, with progress', async () => {
   const content = Uint8Array.from({ length: (2 << 20) + 1 }, (_, i) => i % 251)
   const pieces: Uint8Array[] = []
+  const buffers = new Set<Uint8Array>()
+  const write = (buffer: Uint8Array, size: number) => {
+    buffers.add(buffer)
+    pieces.push(buffer.slice(0, size))
+  }
   const percents: number[] = []
-  expect(
-    await readPieces(
-      file(content),
-      p => pieces.push(p),
-      p => percents.push(p),
-    ),
-  ).toBe(true)
+  expect(await readPieces(file(content), write, p => percents.push(p))).toBe(true)
   expect(pieces.map(p => p.length)).toEqual([1 << 20, 1 << 20, 1])
   expect(concat(...pieces).every((byte, i) => byte === content[i])).toBe(true)
+  expect(buffers.size).toBe(1)
   expect(percents).toEqual([49, 99, 100])
 })
 

@@ -6,7 +6,7 @@ import type { WorkerResponse, WorkerRequest } from './verifier'
 
 interface Verifier {
   receipt(body: Uint8Array, options: string): string
-  digest(salt?: Uint8Array): { write(piece: Uint8Array): void; finish(): string }
+  digest(salt?: Uint8Array): { write(buffer: Uint8Array, size: number): void; finish(): string }
   ledger(options: string, progress: (json: string) => void): Promise<string>
   entry(seqno: number): Promise<string>
   evidence(input: string): string

@@ -19,12 +19,15 @@ func startDigest(_ js.Value, args []js.Value) any {
 		js.CopyBytesToGo(salt, given)
 		digest.Kind, sum = wire.SaltedDigest, hmac.New(sha256.New, salt)
 	}
-	var buffer []byte // used again for each piece, because a module's memory never shrinks
+	// The caller passes the same array with each piece. Go keeps any array that it has seen until its own garbage
+	// collector runs, which is almost never here: new arrays would add up to the whole file.
+	var buffer []byte
 	write := js.FuncOf(func(_ js.Value, piece []js.Value) any {
-		if size := piece[0].Length(); size > len(buffer) {
+		array, size := piece[0], piece[1].Int()
+		if size > len(buffer) {
 			buffer = make([]byte, size)
 		}
-		copied := js.CopyBytesToGo(buffer, piece[0])
+		copied := js.CopyBytesToGo(buffer[:size], array)
 		sum.Write(buffer[:copied])
 		return nil
 	})

@@ -7,7 +7,7 @@
 //
 //	receipt(body Uint8Array, options JSON) → JSON of report.Receipt; for a wire.Proof, with its entry; with the
 //	    option entry, with what those bytes hold
-//	digest(salt Uint8Array or undefined) → {write(piece Uint8Array), finish() → {"hex", "contents"}} of a wire.FileDigest
+//	digest(salt Uint8Array or undefined) → {write(Uint8Array, size), finish() → {"hex", "contents"}} of a wire.FileDigest
 //	ledger(options JSON, progress (JSON) → void) → Promise of JSON
 //	entry(seqno) → Promise of JSON of report.Entry for a row of the last ledger call, or {"error"}
 //	evidence(input JSON) → JSON of evidence.Results, or {"error", "hint"}

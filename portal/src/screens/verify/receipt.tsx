@@ -5,7 +5,7 @@ import { readPEM } from '../../crypto/textfile'
 import { decodePEM } from '../../crypto/pem'
 import { useDerived } from '../../ui/derived'
 import { parseCertificate, keyFingerprint } from '../../crypto/x509'
-import { verifyEntry, verifyReceipt } from '../../commands'
+import { verifyEntry, verifyFile, verifyReceipt } from '../../commands'
 import { Button, Choices, Cli, Drop, Facts, Field, Hash, Notice, Panel, Title, download, plain } from '../../ui/ui'
 import { Contents, factsOf } from '../../verify/contents'
 import { Steps } from '../../verify/steps'
@@ -101,6 +101,7 @@ export function VerifyReceipt({ links }: { links?: React.ReactNode }) {
       notarized.clear()
     },
   )
+  const receiptCommand = receipt.includes('"applicationClaims"') ? verifyEntry() : verifyReceipt()
   const verify = async () => {
     await start()
     setTimeout(() => result.current?.focus(), 0)
@@ -202,7 +203,8 @@ export function VerifyReceipt({ links }: { links?: React.ReactNode }) {
           )}
           <details className="how">
             <summary>On the command line</summary>
-            <Cli line={receipt.includes('"applicationClaims"') ? verifyEntry() : verifyReceipt()} />
+            <Cli line={notarized.files.file?.length ? verifyFile() : receiptCommand} />
+            {!!notarized.files.salt?.length && <p>Add --salt with the salt’s file.</p>}
           </details>
         </div>
       </div>

@@ -1,12 +1,12 @@
 // Reads a receipt that was pasted or chosen, and tells it from an export of entries.
+import { verifyExport } from '../../commands'
 import { base64, unbase64, utf8 } from '../../crypto/bytes'
 import { decodeText } from '../../crypto/textfile'
 
 // An entry of 1 MiB, escaped in JSON, beside its claim, in UTF-16.
 const FILE_MAX = 32e6 // bytes
 
-export const EXPORT_ADVICE =
-  'This page does not verify exports of entries. Run: synod entry verify FILE --service-cert service_cert.pem'
+export const EXPORT_ADVICE = `Only the command line verifies exports of entries. See: ${verifyExport()}`
 
 // isExportName reports whether a file is named like an export of entries.
 export const isExportName = (name: string) => /\.(jsonl|ndjson|csv)(\.gz)?$/i.test(name)
