@@ -15,6 +15,7 @@ import (
 // no receipt. A part is the entries before a manifest, with that manifest.
 type manifestChain struct {
 	previous *manifest.Line // the last manifest
+	written  synod.TxID     // the transaction that wrote it
 	last     synod.TxID     // of the last entry
 	open     part           // the entries after the last manifest
 }
@@ -72,9 +73,32 @@ func (c *manifestChain) addManifest(l manifest.Line) (part, error) {
 	case p.Sum() != m.Digest:
 		return p, fmt.Errorf("an entry was changed or replaced: this manifest does not prove the %s", p.describe())
 	}
+	if err := c.checkReach(l); err != nil {
+		return p, err
+	}
 	c.previous = &l
 	c.open = part{}
 	return p, nil
+}
+
+// checkReach refuses what no honest service signs. A key from before a recovery is trusted only for the transactions
+// of its time, so whoever has it must not speak of later ones, or change the meaning of a later key's manifest.
+func (c *manifestChain) checkReach(l manifest.Line) error {
+	own, err := synod.ParseTxID(l.TransactionID)
+	switch {
+	case err != nil:
+		return err
+	case !precedes(l.Manifest.End, own):
+		return fmt.Errorf("the manifest of transaction %s cannot prove the ledger up to %s", own, l.Manifest.End)
+	case !precedes(c.last, own):
+		return fmt.Errorf("the manifest of transaction %s cannot prove the entry %s", own, c.last)
+	case !precedes(c.written, own):
+		return fmt.Errorf("the manifest of transaction %s cannot continue the later one of %s", own, c.written)
+	case c.previous != nil && l.Manifest.Query != c.previous.Manifest.Query:
+		return errors.New("this manifest has another query than the one before it")
+	}
+	c.written = own
+	return nil
 }
 
 // describe counts the entries, and names their lines.
@@ -87,3 +111,6 @@ func (p *part) describe() string {
 	}
 	return fmt.Sprintf("%d in lines %d to %d", p.Entries, p.firstLine, p.lastLine)
 }
+
+// precedes reports whether one history can have a before b.
+func precedes(a, b synod.TxID) bool { return a.SeqNo < b.SeqNo && a.View <= b.View }
