@@ -165,8 +165,8 @@ func (o *notarizer) notarize(ctx context.Context, l *entries.Ledger, p *command.
 		return err
 	}
 	if e.Writer == "" {
-		command.Warn(o.env, "the receipt of %s proves no writer or time, as with a node of release 0.3.0. Such a node indexes no digests, "+
-			"so do not count on `synod entry find`: keep the receipt", e.TransactionID)
+		command.Warn(o.env, "the receipt of %s proves no writer or time: this user may not read, or the node is of release 0.3.0. "+
+			"Such a node indexes no digests, so do not count on `synod entry find`: keep the receipt", e.TransactionID)
 	}
 	out := newNotarized(file, d, e.Entry, e.Signer.Trusted)
 	out.Receipt = o.receiptOf(file)

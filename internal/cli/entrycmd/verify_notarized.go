@@ -72,6 +72,8 @@ func verifyOneReceipt(ctx context.Context, env *command.Env, name string, trust 
 		return nil, err
 	case v.Entry != nil:
 		return &v, nil
+	case v.Complete != nil:
+		err = fmt.Errorf("%s is a complete export, not a receipt", command.InputName(name))
 	case v.Entries == 1:
 		err = fmt.Errorf("%s hides its entry, so no file can be compared with it", command.InputName(name))
 	default:

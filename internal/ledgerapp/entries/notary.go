@@ -7,7 +7,13 @@ import (
 	"encoding/hex"
 	"fmt"
 	"io"
+	"maps"
+	"net/http"
 	"net/url"
+	"regexp"
+	"slices"
+	"strings"
+	"time"
 
 	"synod"
 	"synod/internal/base/hint"
@@ -42,15 +48,32 @@ func (r interruptible) Read(p []byte) (int, error) {
 }
 
 // Notarize is Append for a caller that reports the writer and the time. If a node of release 0.3.0 has
-// written or served the entry, the result and the saved receipt lack both, and the caller must say so.
+// written or served the entry, or the user may not read, the result and the saved receipt lack both, and the caller must say so.
 // If the entry is committed, the result has its transaction ID, also after an error.
 func (l *Ledger) Notarize(ctx context.Context, e wire.Entry, saveAs ReceiptFile) (Proven, error) {
-	proof, proven, err := l.appendAndProve(ctx, e, true)
+	proof, proven, err := l.appendAndProve(ctx, e, false)
+	if err == nil && proof.Metadata == nil {
+		proof, proven, err = l.addMetadata(ctx, e, proof, proven)
+	}
 	if err != nil {
 		return Proven{Entry: wire.Entry{TransactionID: proof.TransactionID}}, err
 	}
 	saveAs.Metadata = saveAs.Metadata && proof.Metadata != nil
 	return proven, afterCommit(saveAs.Save(proof), proof.TransactionID)
+}
+
+// addMetadata replaces the proof that came with the response to an append by one with metadata, if the user may read that.
+func (l *Ledger) addMetadata(ctx context.Context, e wire.Entry, bare wire.Proof, proven Proven) (wire.Proof, Proven, error) {
+	id := bare.TransactionID
+	r := wire.Record{CollectionID: &e.CollectionID, Contents: &e.Contents, Tags: wire.SortTags(e.Tags), Proof: wire.Proof{TransactionID: id}}
+	full, err := l.Prove(ctx, &r)
+	switch {
+	case err == nil:
+		return r.Proof, full, nil
+	case refusal(err).Status == http.StatusForbidden:
+		return bare, proven, nil
+	}
+	return bare, proven, afterCommit(err, id)
 }
 
 // FindFile returns the oldest entries of a query that have a file's digest, each proved by its receipt.
@@ -81,6 +104,9 @@ func (l *Ledger) FindFile(ctx context.Context, query url.Values, d wire.FileDige
 			if err != nil {
 				return false, err
 			}
+			if err := checkMatch(query, proven.Entry); err != nil {
+				return false, report.Unverified(err)
+			}
 			found = append(found, proven)
 		}
 		return true, nil
@@ -89,6 +115,54 @@ func (l *Ledger) FindFile(ctx context.Context, query url.Values, d wire.FileDige
 		return nil, false, err
 	}
 	return found, more, nil
+}
+
+// checkMatch returns an error unless a verified entry meets each condition of a query.
+func checkMatch(query url.Values, e wire.Entry) error {
+	for _, parameter := range slices.Sorted(maps.Keys(query)) {
+		value := query.Get(parameter)
+		if !meets(e, parameter, value) {
+			return fmt.Errorf("the node lists transaction %s, but its receipt does not prove that it matches %s=%.100s", e.TransactionID, parameter, value)
+		}
+	}
+	return nil
+}
+
+// meets reports whether a parameter of a list selects an entry. One without metadata meets no condition on that.
+func meets(e wire.Entry, parameter, value string) bool {
+	switch parameter {
+	case "collectionId":
+		return e.CollectionID == value
+	case "tag":
+		return slices.Contains(e.Tags, value)
+	case "writer":
+		return sameUser(e.Writer, value)
+	case "since", "until":
+		at, noTime := time.Parse(time.RFC3339, e.Time)
+		bound, noBound := time.Parse(time.RFC3339, value)
+		return noTime == nil && noBound == nil && at.Before(bound) == (parameter == "until")
+	case "fromTransactionId":
+		return seqnoOf(e.TransactionID) >= seqnoOf(value)
+	case "toTransactionId":
+		return seqnoOf(e.TransactionID) <= seqnoOf(value)
+	}
+	return true
+}
+
+// seqnoOf returns 0 for a text that is no transaction ID.
+func seqnoOf(transaction string) synod.SeqNo {
+	id, _ := synod.ParseTxID(transaction)
+	return id.SeqNo
+}
+
+// hexID matches fingerprints and UUIDs. A ledger accepts them in either case, and fingerprints also without colons.
+var hexID = regexp.MustCompile(`^[0-9A-Fa-f:-]{36,}$`)
+
+func sameUser(recorded, given string) bool {
+	if !hexID.MatchString(recorded) {
+		return recorded == given
+	}
+	return strings.EqualFold(strings.ReplaceAll(recorded, ":", ""), strings.ReplaceAll(given, ":", ""))
 }
 
 // MatchFile returns an error unless a verified entry has a file's digest.
