@@ -89,7 +89,7 @@ func exportTo(ctx context.Context, env *command.Env, l *entries.Ledger, name str
 	switch {
 	case name != "-":
 		return l.ExportFile(ctx, name, o)
-	case o.CSV && command.IsTerminal(env.Stdout): // unlike JSON, CSV has control characters as they are
+	case o.CSV && printsToTerminal(env): // unlike JSON, CSV has control characters as they are
 		return l.Export(ctx, escaping{env.Stdout}, o)
 	}
 	return l.Export(ctx, env.Stdout, o)

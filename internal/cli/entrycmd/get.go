@@ -70,11 +70,16 @@ are shown as \uXXXX; --out and -o json give the exact contents.`,
 // printExactly writes contents as they are, unless they could control a terminal.
 func printExactly(env *command.Env, p *command.Printer, contents string) error {
 	out := env.Stdout
-	if command.IsTerminal(command.Unwrapped(out)) {
+	if printsToTerminal(env) {
 		out = p.Out
 	}
 	_, err := io.WriteString(out, contents)
 	return err
+}
+
+// printsToTerminal looks below the writer that erases the line of progress.
+func printsToTerminal(env *command.Env) bool {
+	return command.IsTerminal(command.Unwrapped(env.Stdout))
 }
 
 // saveContents writes a file, and warns if that had other contents.
@@ -104,6 +109,7 @@ func hasOtherContents(name string, contents []byte) bool {
 
 // get proves the entry of r's transaction, or else the newest one of its collection.
 func (n *access) get(cmd *cobra.Command, r *wire.Record) (entries.Proven, error) {
+	n.history.onlyProves = r.TransactionID != ""
 	l, err := n.connect(cmd)
 	if err != nil {
 		return entries.Proven{}, err

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"net/http"
 	"path/filepath"
 	"slices"
 	"time"
@@ -32,6 +33,8 @@ type history struct {
 	file    entries.StateFile // "" if nothing is remembered
 	service *client.Service
 	stored  synod.SeqNo // how far file reaches, as far as this command knows
+	// onlyProves is set for a command that reads one named transaction. No rollback makes its receipt false.
+	onlyProves bool
 }
 
 // historyKey is the key of a command's *history in its context.
@@ -46,11 +49,15 @@ func (h *history) connect(ctx context.Context, opts []client.Option) (*client.Se
 	if err != nil {
 		return nil, err
 	}
+	withState := opts
 	if state != nil {
-		opts = append(slices.Clip(opts), client.WithState(*state))
+		withState = append(slices.Clip(opts), client.WithState(*state))
 		h.stored = state.Root.TxID.SeqNo
 	}
-	service, err := h.conn.Connect(ctx, opts...)
+	service, err := h.conn.Connect(ctx, withState...)
+	if state != nil && isUnconfirmed(err) {
+		return h.connectUnconfirmed(ctx, opts, err)
+	}
 	if err != nil {
 		return nil, err
 	}
@@ -61,6 +68,26 @@ func (h *history) connect(ctx context.Context, opts []client.Option) (*client.Se
 		return nil, err
 	}
 	return service, nil
+}
+
+// isUnconfirmed reports whether a node responds, but cannot serve. So does a follower that is behind the
+// remembered root, and cannot ask the primary whether that is a rollback.
+func isUnconfirmed(err error) bool {
+	refused, ok := errors.AsType[*synod.Error](err)
+	return ok && refused.Status == http.StatusServiceUnavailable && client.StageOf(err) == client.StageConnection
+}
+
+// connectUnconfirmed lets scripts of release 0.3.0 still get a receipt from such a node. A host can cause
+// this state, so no command that writes, or that needs the newest entries, may go on.
+func (h *history) connectUnconfirmed(ctx context.Context, opts []client.Option, cause error) (*client.Service, error) {
+	if !h.onlyProves || h.named != "" {
+		return nil, hint.Add(cause, fmt.Sprintf("the node may be behind the history in %s. Name another one with --url, or try again later. "+
+			"To read what it has, pass --state %s", h.file, noState))
+	}
+	command.Warn(h.conn.Env(), "the node cannot confirm that it continues the history in %s, so a rollback can go unnoticed. "+
+		"To make this an error, name that file with --state", h.file)
+	h.file = ""
+	return h.conn.Connect(ctx, opts...)
 }
 
 // load sets h.file, and returns the state to begin with, or nil.

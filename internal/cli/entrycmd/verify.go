@@ -54,10 +54,11 @@ func completeness(v *entries.Verified) []string {
 	default:
 		text = append(text, "The ledger may have later entries.")
 	}
-	if q.Writer != "" || q.Since != "" || q.Until != "" {
-		text = append(text, "Entries that a node of release 0.3.0 wrote have no writer or time, and do not match.")
-	} else if v.WithMetadata < v.Entries {
+	// A range of time has such entries too, if that node was the primary between newer ones.
+	if v.WithMetadata < v.Entries {
 		text = append(text, "Written by a node of release 0.3.0, without a writer or a time: "+command.Counted(v.Entries-v.WithMetadata, "entry")+".")
+	} else if q.Writer != "" || q.Since != "" || q.Until != "" {
+		text = append(text, "Entries that a node of release 0.3.0 wrote have no writer or time, and do not match.")
 	}
 	return text
 }

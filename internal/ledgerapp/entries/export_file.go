@@ -167,11 +167,19 @@ func (x *exporter) resumeLines(ctx context.Context, in io.Reader) (size int64, _
 
 // notContinued is the error for a line that does not begin as it should.
 func notContinued(number int64, text []byte) error {
+	if hasMark(text) {
+		return hint.Add(fmt.Errorf("line %d begins with a byte-order mark, so another program has saved the file", number), otherFile)
+	}
 	err := fmt.Errorf("at line %d: %w", number, errNoExport)
 	if number == 1 && (bytes.HasPrefix(text, []byte(entryStart)) || manifest.IsLine(text)) {
 		return hint.Add(err, otherFile+", or pass --complete if the file was exported so")
 	}
 	return err
+}
+
+// hasMark reports whether a text begins with the byte-order mark of UTF-8 or UTF-16.
+func hasMark(text []byte) bool {
+	return bytes.HasPrefix(text, []byte("\ufeff")) || bytes.HasPrefix(text, []byte("\xff\xfe")) || bytes.HasPrefix(text, []byte("\xfe\xff"))
 }
 
 // checkCount notices that lines were removed from the file, or added to it.

@@ -53,8 +53,8 @@ func (x *exporter) resumeParts(ctx context.Context, in io.Reader) (size int64, _
 		if number == 1 && bytes.HasPrefix(text, []byte(originStart)) {
 			return 0, hint.Add(errors.New("it was exported without --complete"), otherFile)
 		}
-		if number == 1 && len(text) == 0 {
-			return 0, errNoExport
+		if number == 1 && (len(text) == 0 || hasMark(text)) {
+			return 0, notContinued(1, text)
 		}
 		endsPart, err := x.resumeLine(&c, number, text)
 		if err != nil {
