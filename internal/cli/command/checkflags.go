@@ -66,6 +66,9 @@ func namesCheck(c *cobra.Command, f *pflag.Flag) bool {
 	if verifies(c) {
 		return !slices.Contains(neutralFlags, f.Name)
 	}
+	if f.Name == "state" && strings.HasPrefix(c.CommandPath(), "synod entry ") {
+		return true // the default file may know nothing of the history that the named one has
+	}
 	return slices.Contains(checkFlags, f.Name) || slices.Contains(commandCheckFlags[c.CommandPath()], f.Name)
 }
 
