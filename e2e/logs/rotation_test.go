@@ -25,7 +25,7 @@ import (
 const (
 	linesPerWrite = 1500
 	patience      = time.Minute
-	banner        = "# log opened"
+	banner        = `{"log":"opened"}`
 )
 
 // appLog is a program's log, with the tool that rotates it.
@@ -55,12 +55,12 @@ func (l *appLog) begin() {
 // write adds lines, some of them equal and one bad. It returns the missing end of the last one.
 func (l *appLog) write() (rest string) {
 	var text strings.Builder
-	fmt.Fprintf(&text, "visit %d of J\xf6rg, in Latin-1\n", l.bad)
+	fmt.Fprintf(&text, "{\"visit\":%d,\"inLatin1\":\"J\xf6rg\"}\n", l.bad)
 	l.bad++
 	for i := range linesPerWrite {
-		line := fmt.Sprintf("request %d served", len(l.want))
+		line := fmt.Sprintf(`{"request":%d,"state":"served"}`, len(l.want))
 		if i%100 == 50 || i%100 == 51 {
-			line = "heartbeat"
+			line = `{"state":"alive"}`
 		}
 		l.want = append(l.want, line)
 		text.WriteString(line + "\n")
@@ -103,7 +103,7 @@ func (l *appLog) compress(meanwhile func()) {
 }
 
 func (l *appLog) importArgs() []string {
-	return slices.Concat([]string{"entry", "import", "--format", "text", "--collection", "app", "--rejects", "rejects.jsonl"}, l.rotated, []string{l.path()})
+	return slices.Concat([]string{"entry", "import", "--format", "jsonl", "--collection", "app", "--rejects", "rejects.jsonl"}, l.rotated, []string{l.path()})
 }
 
 // service is a ledger of three nodes.

@@ -28,8 +28,9 @@ All lines are checked first. The entries keep their order, and are committed whe
 command succeeds.
 
 Run the command again to resume, or after a file has grown or was rotated. The ledger
-knows a file by its first entry, or by --source, and counts its entries. A half-written
-last line waits for the next run.`,
+knows a file by its first entry, or by --source, and counts its entries. With --format
+jsonl, text or csv, a half-written last line waits for the next run, and a file can be
+empty. Without --format, and with --raw, both are errors.`,
 		Example: `  synod entry import entries.jsonl
   synod entry import events.jsonl --raw --collection events
   synod entry import app.log.2.gz app.log.1 app.log --format text --collection app
@@ -84,7 +85,7 @@ last line waits for the next run.`,
 func newImportFlags(c *cobra.Command) *importFlags {
 	o := &importFlags{}
 	f := c.Flags()
-	f.StringVar((*string)(&o.Format), "format", string(entries.FormatEntries), "what becomes an entry: entries, raw, text (a line), csv (a row) or json-array (an element)")
+	f.StringVar((*string)(&o.Format), "format", string(entries.FormatEntries), "what becomes an entry: entries, raw, jsonl (a line of a JSON log), text (a line), csv (a row) or json-array (an element)")
 	f.BoolVar(&o.raw, "raw", false, "store each line of JSON as the contents of an entry; the same as --format raw")
 	f.StringVar(&o.Defaults.CollectionID, "collection", wire.DefaultCollection, "collection of the lines that name none")
 	f.StringSliceVar(&o.Defaults.Tags, "tag", nil, "add this tag to each entry; may be repeated")
@@ -104,6 +105,7 @@ func (o *importFlags) check(cmd *cobra.Command, names []string) error {
 	if o.raw {
 		o.Format = entries.FormatRaw
 	}
+	o.LookbackChosen = cmd.Flags().Changed("lookback")
 	if err := o.Check(len(names)); err != nil {
 		return command.Usagef(cmd, "%w", err)
 	}

@@ -25,6 +25,8 @@ type ImportOptions struct {
 	Lookback int        // see LookbackDefault
 	Rejects  *Rejects   // if nil, a bad line is an error
 	Warn     func(message string)
+
+	LookbackChosen bool // by the user, so that it holds for small files too
 }
 
 // Check returns the fault in options that a user has chosen for a number of inputs.
@@ -32,22 +34,29 @@ func (o *ImportOptions) Check(inputs int) error {
 	_, known := formats[o.Format]
 	switch {
 	case !known:
-		return fmt.Errorf("--format is %.40q: use entries, raw, text, csv or json-array", o.Format)
+		return fmt.Errorf("--format is %.40q: use entries, raw, jsonl, text, csv or json-array", o.Format)
 	case o.Overlap != "" && o.Overlap != OverlapRefuse && o.Overlap != OverlapSkip && o.Overlap != OverlapAppend:
 		return fmt.Errorf("--overlap is %.40q: use refuse, skip or append", o.Overlap)
 	case o.Lookback < 1:
 		return fmt.Errorf("--lookback is %d: use at least 1", o.Lookback)
 	case inputs > 1 && o.Source != "" && o.strict():
-		return errors.New("--source names one file of JSON lines: leave it out, or add --overlap refuse for the files of a rotated log")
+		return errors.New("--source names one file of JSON lines: leave it out, or use --format jsonl for the files of a rotated log")
 	}
 	return Check(o.Defaults)
 }
 
 func (o *ImportOptions) jsonLines() bool { return formats[o.Format] == logfile.JSONLines }
 
+// wholeFiles reports whether an input that is empty, is cut off or begins with NUL bytes is an error.
+// Scripts for 0.3.0 rely on that to notice a failed producer or download.
+func (o *ImportOptions) wholeFiles() bool { return o.Format == FormatEntries || o.Format == FormatRaw }
+
+// finished reports whether nothing of an input may wait for a later run.
+func (o *ImportOptions) finished() bool { return o.Finished || o.wholeFiles() }
+
 // strict reports whether a file must fit the one source that its first entry or --source names.
 // Scripts for 0.3.0 rely on that error to notice a changed file.
-func (o *ImportOptions) strict() bool { return o.jsonLines() && o.Overlap == "" }
+func (o *ImportOptions) strict() bool { return o.wholeFiles() && o.Overlap == "" }
 
 // Imported is the result for one input.
 type Imported struct {

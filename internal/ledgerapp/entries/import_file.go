@@ -62,10 +62,10 @@ func (f *importFile) eachRecordBatch(ctx context.Context, skip int, do func(befo
 
 // validate checks the whole file.
 func (f *importFile) validate(ctx context.Context) error {
-	return f.eachRecordBatch(ctx, 0, func(_ int, records []logfile.Record) error {
+	err := f.eachRecordBatch(ctx, 0, func(_ int, records []logfile.Record) error {
 		entries, err := f.admit(records)
 		for _, s := range entries {
-			f.oneArray = len(f.first) == 0 && f.Format == FormatRaw && s.Contents[0] == '['
+			f.oneArray = len(f.first) == 0 && f.jsonLines() && f.Format != FormatEntries && s.Contents[0] == '['
 			if len(f.first) == 0 {
 				f.collection = s.CollectionID
 				f.start = fingerprintOf(s.Entry)
@@ -82,6 +82,11 @@ func (f *importFile) validate(ctx context.Context) error {
 		}
 		return err
 	})
+	empty := f.end.Sequence == 0 && f.rejected == 0 && !f.exported
+	if err == nil && empty && f.wholeFiles() {
+		return hint.Add(errEmpty, logHint)
+	}
+	return err
 }
 
 // eachBatch passes the entries after a number of records to do, until it returns errEnough. The file

@@ -72,6 +72,8 @@ func TestImportRefusesWhatItWouldLose(t *testing.T) {
 		{`{"contents":"a","writer":"me"}`, "fields of an export"},
 		{`{"contents":"a","time":"noon"}`, "fields of an export"},
 		{`{"contents":"a","manifest":{}}`, `unknown field "manifest"`},
+		{`{"manifest":"of the cargo","contents":"a"}`, "no manifest of an export"},
+		{`{"manifest":{"ship":"Ann"}}`, "no manifest of an export"},
 		{`{"contents":{"a":1}}`, "contents is not a string"},
 		{`{"contents":null}`, "contents is not a string"},
 		{`{"tags":[]}`, "contents is missing"},

@@ -131,7 +131,8 @@ func (f *follower) withoutOwn(ctx context.Context, entries []sourceEntry) ([]sou
 		if err := f.open(ctx, sourceName(f.Source, entries[0])); err != nil {
 			return nil, err
 		}
-		f.had, f.at = f.committed, f.committed
+		f.had = f.committed
+		f.at = f.committed
 		if f.had.Sequence > f.end.Sequence {
 			f.warn("an input with the same first line has %s in the ledger; nothing is written before these have come again", report.Counted(f.had.Sequence, "entry"))
 		}
@@ -164,7 +165,7 @@ func (f *follower) withoutOverlap(ctx context.Context, entries []sourceEntry) (_
 	if c.inner.rare >= innerRunMax {
 		return nil, c.inner.refuse(innerHint)
 	}
-	f.warnOfRun(c.inner, 2)
+	f.warnOfInner(c.inner)
 	if f.written > 0 {
 		return entries, nil
 	}
@@ -173,7 +174,7 @@ func (f *follower) withoutOverlap(ctx context.Context, entries []sourceEntry) (_
 		return nil, err
 	}
 	if !skips {
-		f.warnOfRun(c.head, 1)
+		f.warnOfHead(c.head)
 		c.afterHead = true // it is written now, so more of it must not be skipped
 		return entries, nil
 	}

@@ -12,6 +12,7 @@ import (
 	"synod/internal/base/hint"
 	"synod/internal/ledgerapp/entries/logfile"
 	"synod/internal/ledgerapp/wire"
+	"synod/internal/ledgerapp/wire/manifest"
 )
 
 // Format says which parts of a file become entries. Its values are those of --format.
@@ -21,24 +22,25 @@ type Format string
 const (
 	FormatEntries   Format = "entries" // each line is a JSON object with contents, as in an export
 	FormatRaw       Format = "raw"     // each line of JSON is the contents of an entry
+	FormatJSONLines Format = "jsonl"   // likewise, from a log that grows and is rotated
 	FormatText      Format = "text"
 	FormatCSV       Format = "csv"
 	FormatJSONArray Format = "json-array"
 )
 
 var formats = map[Format]logfile.Format{
-	FormatEntries: logfile.JSONLines, FormatRaw: logfile.JSONLines,
+	FormatEntries: logfile.JSONLines, FormatRaw: logfile.JSONLines, FormatJSONLines: logfile.JSONLines,
 	FormatText: logfile.Text, FormatCSV: logfile.CSV, FormatJSONArray: logfile.JSONArray,
 }
 
 const (
-	formatsHint = "--format text takes any line, --format csv the rows of a table, --format json-array the elements of an array, and --raw lines of JSON"
+	formatsHint = "--format text takes any line, --format csv the rows of a table, --format json-array the elements of an array, and --format jsonl lines of JSON"
 	rejectsHint = "--rejects FILE sets bad lines aside, and imports the others"
+	logHint     = "if it is a log that is still being written or was rotated, --format jsonl takes each whole line of JSON as it is, and lets the rest wait"
 )
 
 var (
-	manifestLine = regexp.MustCompile(`^\{\s*"manifest"\s*:`)
-	arrayStart   = regexp.MustCompile(`^\[\s*($|[{"\[])`)
+	arrayStart = regexp.MustCompile(`^\[\s*($|[{"\[])`)
 
 	// errManifest marks a line of a complete export that is no entry.
 	errManifest = errors.New("it is a manifest")
@@ -52,7 +54,7 @@ func (o *ImportOptions) entry(r logfile.Record) (wire.Entry, error) {
 		return e, r.Fault
 	case o.Format == FormatEntries:
 		return o.parseEntry(r.Text)
-	case o.Format == FormatRaw:
+	case o.jsonLines():
 		if err := wire.CheckJSON(r.Text); err != nil {
 			return e, err
 		}
@@ -63,7 +65,10 @@ func (o *ImportOptions) entry(r logfile.Record) (wire.Entry, error) {
 
 func (o *ImportOptions) parseEntry(text []byte) (wire.Entry, error) {
 	e := o.Defaults
-	if manifestLine.Match(text) && json.Valid(text) {
+	if manifest.IsLine(text) {
+		if _, err := manifest.ParseLine(text); err != nil { // or a line of the user's would be left out silently
+			return e, fmt.Errorf("it has the field manifest, but is no manifest of an export: %w", err)
+		}
 		return e, errManifest
 	}
 	r, err := wire.ParseRecord(text)
@@ -97,10 +102,12 @@ func (o *ImportOptions) parseEntry(text []byte) (wire.Entry, error) {
 // badLine returns the error for a record. If it is the first one, the format is the likely cause.
 func (o *ImportOptions) badLine(r logfile.Record, cause error, first bool) error {
 	err := LineError{r.Line, cause}
-	wantsJSON := formats[o.Format] == logfile.JSONLines
+	wantsJSON := o.jsonLines()
 	switch {
 	case first && wantsJSON && arrayStart.Match(bytes.TrimPrefix(r.Raw, []byte("\uFEFF"))):
 		return hint.Add(err, "--format json-array makes an entry of each element of an array")
+	case o.wholeFiles() && (r.CutOff || first && bytes.HasPrefix(r.Raw, []byte{0})):
+		return hint.Add(err, logHint)
 	case first && wantsJSON && r.Fault == nil && !json.Valid(r.Text):
 		return hint.Add(err, formatsHint+". "+rejectsHint)
 	case hint.Of(cause) != "":

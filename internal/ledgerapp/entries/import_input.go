@@ -53,10 +53,13 @@ func chain(at wire.Source, entries []sourceEntry) wire.Source {
 // records yields the records of r. Nobody adds to a line of a gzip file that is whole.
 func (o *ImportOptions) records(r io.Reader) iter.Seq2[logfile.Record, error] {
 	text, compressed, err := logfile.Unpack(r)
+	if err == nil && !o.wholeFiles() {
+		err = logfile.SkipNULs(text)
+	}
 	if err != nil {
 		return func(yield func(logfile.Record, error) bool) { yield(logfile.Record{}, err) }
 	}
-	return logfile.Records(text, formats[o.Format], o.Finished || compressed)
+	return logfile.Records(text, formats[o.Format], o.finished() || compressed)
 }
 
 // recordBatch is a limited number of records.
@@ -125,12 +128,14 @@ func (in *input) reject(p parsed) error {
 // ended takes the error with which the records have ended, and returns it if it is a failure.
 func (in *input) ended(err error) error {
 	unfinished, ok := errors.AsType[*logfile.UnfinishedError](err)
-	if ok && !in.Finished {
+	wrongFormat := errors.As(err, new(*logfile.FormatError))
+	switch {
+	case ok && !in.finished():
 		in.unfinished = unfinished
 		return nil
-	}
-	wrongFormat := errors.As(err, new(*logfile.FormatError))
-	if wrongFormat {
+	case ok && !in.Finished:
+		return hint.Add(err, logHint)
+	case wrongFormat:
 		return hint.Add(err, formatsHint)
 	}
 	return err

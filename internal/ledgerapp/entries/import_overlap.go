@@ -32,6 +32,8 @@ const (
 	LookbackDefault = 100_000
 	// lookbackBytes is the size that each of them may have on average.
 	lookbackBytes = 1024
+	// lookbackPerLine leaves room for the entries of other writers, where the window depends on the input.
+	lookbackPerLine = 10
 	// runMax is the number of equal lines that is no banner at the start of each log.
 	runMax = 16
 	// innerRunMax is the number of equal lines within a log that is no repeated stack trace.
@@ -57,7 +59,7 @@ type window []seen
 
 type seen struct {
 	print fingerprint
-	place int // greater for a newer entry
+	place int // 0 for the newest entry, and less for older ones
 }
 
 func compareSeen(a, b seen) int {
@@ -176,12 +178,15 @@ type comparison struct {
 // add compares the next entries, and returns the number of those that belong to the head.
 func (c *comparison) add(entries []sourceEntry) (inHead int) {
 	for _, s := range entries {
-		c.afterHead = c.afterHead || !c.head.extend(c.window, s)
+		if !c.afterHead {
+			c.afterHead = !c.head.extend(c.window, s)
+		}
 		if !c.afterHead {
 			inHead++
 			continue
 		}
-		if !c.last.extend(c.window, s) {
+		extended := c.last.extend(c.window, s)
+		if !extended {
 			c.last = run{}
 			c.last.extend(c.window, s)
 		}
@@ -197,6 +202,9 @@ type overlapRule struct {
 	mode Overlap
 	// banner says that an earlier file begins like this one, so that a short head is no overlap.
 	banner bool
+	// sure says that a few equal lines are an overlap only if the ledger ends with them. Files can share
+	// lines such as "started" and "stopped", and 0.3.0 has imported those.
+	sure bool
 	// skippedBefore says that an earlier run has skipped a head, and has imported lines after it.
 	skippedBefore bool
 }
@@ -212,6 +220,8 @@ func (o overlapRule) skipsHead(head run) (bool, error) {
 		return true, nil
 	case o.banner && head.rare < runMax:
 		return false, nil
+	case o.sure && head.rare < runMax && head.place != 0:
+		return false, nil
 	case o.mode == OverlapSkip:
 		return head.rare > 0, nil
 	case head.rare > 1:
@@ -220,11 +230,19 @@ func (o overlapRule) skipsHead(head run) (bool, error) {
 	return false, nil
 }
 
-// warnOfRun names a run that is written, because it may be a coincidence. least is the number of rare
-// entries that is worth a warning.
-func (in *input) warnOfRun(r run, least int) {
-	if r.rare >= least || r.length >= runMax {
-		in.warn("%s: the ledger has the same already; taken for a repetition in the log, and imported", r)
+const repetition = "%s: the ledger has the same already; taken for a repetition in the log, and imported"
+
+// warnOfHead names a head that is written. Even lines that a log repeats anyway can be an overlap there.
+func (in *input) warnOfHead(head run) {
+	if head.length > 0 {
+		in.warn(repetition, head)
+	}
+}
+
+// warnOfInner names a later run that is written, unless it is likely to be a coincidence.
+func (in *input) warnOfInner(inner run) {
+	if inner.rare > 1 || inner.length >= runMax {
+		in.warn(repetition, inner)
 	}
 }
 

@@ -33,14 +33,17 @@ type resumption struct {
 func (r *resumption) done() bool { return r.known == r.file.end.Sequence }
 
 func (r *resumption) find(ctx context.Context) error {
-	if err := r.findSource(ctx); err != nil || r.done() || r.file.Overlap == OverlapAppend {
+	err := r.findSource(ctx)
+	if err != nil || r.done() || r.file.Overlap == OverlapAppend {
 		return err
 	}
-	if err := r.passJoinedFiles(ctx); err != nil || r.done() {
+	err = r.passJoinedFiles(ctx)
+	if err != nil || r.done() {
 		return err
 	}
-	err := r.compare(ctx)
-	if overlap, ok := errors.AsType[overlapError](err); ok && r.file.strict() && r.file.Source != "" {
+	err = r.compare(ctx)
+	overlap, overlaps := errors.AsType[overlapError](err)
+	if overlaps && r.file.strict() && r.file.Source != "" {
 		// A new --source has always been the way to import lines again.
 		r.file.warn("the ledger already has %s. They are imported again, because of --source; --overlap refuse would prevent that", overlap.run)
 		return nil
@@ -82,7 +85,7 @@ func (r *resumption) findSource(ctx context.Context) error {
 			differs = changed(last.line, r.committed)
 		}
 		if f.strict() {
-			return hint.Add(differs, changedHint+". For the next file of a rotated log, pass --overlap refuse")
+			return hint.Add(differs, changedHint+". For the next file of a rotated log, use --format jsonl")
 		}
 	}
 	if f.end.Sequence > runMax {
@@ -141,11 +144,11 @@ func (r *resumption) compare(ctx context.Context) error {
 			return err
 		}
 	}
-	rest, c, err := r.beginComparison(ctx, f.collection, f.Lookback, r.last)
+	rest, c, err := r.beginComparison(ctx, f.collection, r.lookback(), r.last)
 	if err != nil {
 		return err
 	}
-	rule := overlapRule{mode: f.Overlap, banner: banner, skippedBefore: rest.committed.Sequence > 0}
+	rule := overlapRule{mode: f.Overlap, banner: banner, sure: f.strict(), skippedBefore: rest.committed.Sequence > 0}
 	err = r.addNew(ctx, c)
 	if err == nil && banner && c.head.length == 0 {
 		err = r.compareWithEarlierFile(ctx, c)
@@ -172,9 +175,20 @@ func (r *resumption) compare(ctx context.Context) error {
 	case banner:
 		f.warn("it begins like an earlier file, but goes on differently: it is taken for a new file")
 	default:
-		f.warnOfRun(c.head, 1)
+		f.warnOfHead(c.head)
 	}
 	return nil
+}
+
+// lookback returns the size of the window. Scripts for 0.3.0 import many small files, so their search
+// must not cost much more than their entries. It still finds a sliding window.
+func (r *resumption) lookback() int {
+	f := r.file
+	if !f.strict() || f.LookbackChosen {
+		return f.Lookback
+	}
+	fresh := int(min(f.end.Sequence-r.known, LookbackDefault))
+	return min(f.Lookback, max(wire.PageMax, lookbackPerLine*fresh))
 }
 
 // addNew passes the entries that are not known to a comparison.
@@ -212,10 +226,14 @@ func (r *resumption) checkInner(ctx context.Context, inner run) error {
 		return err
 	}
 	whole := other.committed.Sequence > 1 && other.committed.Sequence <= inner.length
-	if whole || inner.rare >= innerRunMax || 2*inner.length > r.file.end.Sequence-r.known {
+	most := 2*inner.length > r.file.end.Sequence-r.known
+	if r.file.strict() && inner.rare < runMax { // see overlapRule.sure
+		most = false
+	}
+	if whole || most || inner.rare >= innerRunMax {
 		return inner.refuse(innerHint)
 	}
-	r.file.warnOfRun(inner, 2)
+	r.file.warnOfInner(inner)
 	return nil
 }
 

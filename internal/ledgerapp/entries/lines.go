@@ -28,6 +28,8 @@ type LineError struct {
 func (e LineError) Error() string { return fmt.Sprintf("line %d: %s", e.number, e.error) }
 func (e LineError) Unwrap() error { return e.error }
 
+var errEmpty = LineError{1, errors.New("the file is empty")}
+
 // lines yields the lines of a text that are not blank. It reads the encodings of textfile.Decode.
 func lines(ctx context.Context, r io.Reader) iter.Seq2[line, error] {
 	return func(yield func(line, error) bool) {
@@ -69,7 +71,7 @@ func inBatches(all iter.Seq2[line, error], do func([]line) error) error {
 		size += len(l.text)
 	}
 	if len(batch) == 0 {
-		return LineError{1, errors.New("the file is empty")}
+		return errEmpty
 	}
 	return do(batch)
 }

@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"io"
 	"iter"
+	"regexp"
 
 	"synod/internal/base/textfile"
 )
@@ -38,6 +39,7 @@ type Record struct {
 	Text      []byte // in UTF-8
 	Raw       []byte // as in the file, but converted from UTF-16
 	Truncated bool   // Raw has only the first RecordMax bytes
+	CutOff    bool   // the text ends within this line of JSON
 	Fault     error  // if not nil, the record is bad, and has no Text
 }
 
@@ -171,13 +173,20 @@ func (s *scanner) textLine() (Record, error) {
 	return r, nil
 }
 
+var number = regexp.MustCompile(`^\x{FEFF}?[ \t]*[-+.eE0-9]+$`)
+
 func (s *scanner) jsonLine() (Record, error) {
 	ended, err := s.collect(lineEnd, s.countLines)
 	if err != nil {
 		return Record{}, err
 	}
-	if !ended && !s.finished && !s.blank() && s.beginsJSON() {
+	s.record.CutOff = !ended && !s.blank() && s.beginsJSON()
+	switch {
+	case ended || s.finished:
+	case s.record.CutOff:
 		return s.unfinished(errors.New("it is half-written"))
+	case number.Match(s.record.Raw): // more digits can follow
+		return s.unfinished(ErrNoLineEnd)
 	}
 	r := s.decoded()
 	r.Text = bytes.Trim(r.Text, " \t")

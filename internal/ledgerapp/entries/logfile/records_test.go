@@ -19,6 +19,9 @@ import (
 // read returns each record as LINE=TEXT or LINE!FAULT, and the error after them.
 func read(r io.Reader, format Format, finished bool) (all []string, _ error) {
 	text, compressed, err := Unpack(r)
+	if err == nil {
+		err = SkipNULs(text)
+	}
 	if err != nil {
 		return nil, err
 	}

@@ -12,9 +12,8 @@ import (
 // ErrCutOff means that compressed data ends too early.
 var ErrCutOff = errors.New("the gzip data is cut off, or still being written")
 
-// Unpack returns the text of a log. It decompresses gzip, and drops the NUL bytes that a file begins
-// with if it was truncated under a writer that keeps its position.
-func Unpack(r io.Reader) (text io.Reader, compressed bool, _ error) {
+// Unpack returns the text of a log. It decompresses gzip.
+func Unpack(r io.Reader) (text *bufio.Reader, compressed bool, _ error) {
 	in := bufio.NewReaderSize(r, bufferSize)
 	start, err := peek(in, gzipMark)
 	if err != nil {
@@ -24,13 +23,18 @@ func Unpack(r io.Reader) (text io.Reader, compressed bool, _ error) {
 	if compressed {
 		in = bufio.NewReaderSize(&gunzip{from: in}, bufferSize)
 	}
+	return in, compressed, nil
+}
+
+// SkipNULs drops the NUL bytes that a file begins with if it was truncated under a writer that keeps its position.
+func SkipNULs(in *bufio.Reader) error {
 	for {
 		first, err := in.Peek(1)
 		if errors.Is(err, io.EOF) || errors.Is(err, ErrCutOff) {
-			return in, compressed, nil // the next read returns the error again
+			return nil // the next read returns the error again
 		}
 		if err != nil || first[0] != 0 {
-			return in, compressed, err
+			return err
 		}
 		buffered, _ := in.Peek(in.Buffered())
 		zeros := 0
