@@ -52,8 +52,7 @@ func parametersOf(input reflect.Type) (names []string) {
 	return names
 }
 
-// checkQuery checks the version, and refuses a query of which a part would have no effect. As the last check
-// before a body is decoded, it also counts its lists.
+// checkQuery checks the version, and refuses a query of which a part would have no effect.
 func checkQuery(c *app.Context, known []string) error {
 	version, ok := c.Query("api-version")
 	if !ok {
@@ -79,7 +78,7 @@ func checkQuery(c *app.Context, known []string) error {
 		}
 		seen[name] = value
 	}
-	return checkLists(c.Request)
+	return nil
 }
 
 // front is what a node does with the requests of its own clients, before and after they run on any node.

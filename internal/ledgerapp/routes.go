@@ -71,6 +71,9 @@ func route[In, Out any](a *app.App, method, path string, need rights, f func(*ap
 		if err := checkQuery(c, known); err != nil {
 			return err
 		}
+		if err := checkLists(c.Request); err != nil {
+			return err
+		}
 		return typed(c)
 	}
 	if method == "GET" {
