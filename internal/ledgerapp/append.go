@@ -80,8 +80,12 @@ func appendEntry(c *app.Context, in newEntry) (out wire.Appended, err error) {
 		return out, err
 	}
 	out.CollectionID = e.CollectionID
-	if in.Wait { // withProof adds the contents, which would not fit into the record of an idempotency key
-		out.ApplicationClaims = []wire.Claim{wire.NewClaim(e.CollectionID, "", r.secretKey)}
+	if in.Wait {
+		// The contents would not fit into the record of a key, so withProof adds them. Without a key, a follower of 0.3.0 does not.
+		if c.Request.Header.Has("idempotency-key") {
+			r.Contents = ""
+		}
+		out.ApplicationClaims = []wire.Claim{r.claim()}
 	}
 	return out, nil
 }

@@ -65,7 +65,7 @@ func (f *front) appendBatch(req *app.Request, next func(*app.Request) *app.Respo
 	b := batch{req: req, next: next}
 	resp := next(b.step(b.header(stepCheck), nil))
 	if resp.Status != 204 {
-		return failedCheck(resp)
+		return unwritten(resp)
 	}
 	if err := checkBatchHeaders(req.Header); err != nil {
 		return refusal(err)
@@ -83,17 +83,20 @@ func (f *front) appendBatch(req *app.Request, next func(*app.Request) *app.Respo
 	resp = b.write(lines)
 	if resp.Status == 200 {
 		f.counters.batchEntries.Add(int64(count))
-	} else if resp.Status >= 500 {
+	} else if errorIn(resp).Code == wire.CodeOutcomeUnknown {
 		f.counters.interruptedBatches.Add(1)
 	}
 	return resp
 }
 
-// failedCheck returns the response to a batch whose first step did not pass.
-func failedCheck(resp *app.Response) *app.Response {
+// unwritten returns the response to a batch that failed before its first line. Shippers drop a batch after a 404,
+// so a cause that will pass gets a 503.
+func unwritten(resp *app.Response) *app.Response {
 	cause := errorIn(resp)
 	switch {
-	case resp.Status == 404 && strings.HasPrefix(cause.Message, "Unknown path"): // shippers drop a batch after a 404
+	case cause.Code == synod.CodeFrontendNotOpen:
+		fail(resp, synod.Errorf(503, cause.Code, "Nothing was written: the ledger is not open on this node yet. Retry the batch."))
+	case resp.Status == 404 && strings.HasPrefix(cause.Message, "Unknown path"):
 		fail(resp, synod.Errorf(503, synod.CodeNodeCannotHandleRequest,
 			"Nothing was written: the primary is of an older release, which takes no batches. Retry after its upgrade."))
 	case resp.Status == 504:
@@ -153,7 +156,7 @@ func (b *batch) write(lines lines) *app.Response {
 		id, err := synod.ParseTxID(resp.Header.Get(app.TransactionHeader))
 		switch {
 		case resp.Status >= 300 && resp.Status < 500 && b.ordered == 0:
-			return resp
+			return unwritten(resp)
 		case resp.Status != 204 || err != nil:
 			return b.interrupted(resp, errorIn(resp).Message)
 		case b.ordered == 0:

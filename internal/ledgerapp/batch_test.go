@@ -104,6 +104,9 @@ func TestABadBatchNamesItsCauseAndWritesNothing(t *testing.T) {
 		{"", "", "[1,\n2", 400, "unexpected end"},
 		{"", "", "1\n{}{}", 400, "line 2, column 3"},
 		{"", "", "Dec 30 sshd", 400, "format=text"},
+		{"format=text", "", "a\nb\x00", 400, "NUL"},
+		{"", packed, good + "3\n", 400, "gzip"},
+		{"", packed, good + good[:12], 400, "gzip"},
 		{"format=text", "", "a\nb\xe9", 400, "line 2, column 2"},
 		{"format=text", "", "a\n" + strings.Repeat("x", wire.ContentsMax+1), 400, "line 2, column 1: entry 2 has 1048577 bytes"},
 		{"format=text", "", strings.Repeat("\n", batchLinesMax+1), 413, "50000 entries"},
@@ -123,6 +126,10 @@ func TestABadBatchNamesItsCauseAndWritesNothing(t *testing.T) {
 		{"", stepHeader + ": " + stepLine, "1", 400, stepHeader},
 	} {
 		wantMessage(t, withField(f.admin, c.field).Post("/batches?"+c.query, c.body).Expect(c.status), c.message)
+	}
+	for _, path := range []string{"/batches/", "/app//batches", "/app/app/batches", "/appbatches", "/Batches"} {
+		f.admin.Post(path+v, "1").Expect(404)
+		f.admin.With(stepHeader, stepLine).Post(path+v, "1").Expect(400)
 	}
 	f.admin.Get("/collections" + v).ExpectBody(`{"collections":[]}`)
 }
@@ -183,6 +190,7 @@ func TestABatchSucceedsOnlyIfAllLinesAreCommitted(t *testing.T) {
 	}
 	checked, first := ordered("2.1", ""), ordered("2.5", "")
 	busy := failed(503, synod.CodeTooManyPendingTransactions, "Busy.")
+	closed := func() *app.Response { return failed(404, synod.CodeFrontendNotOpen, "Frontend is not open.") }
 	for name, c := range map[string]struct {
 		steps   []*app.Response
 		status  int
@@ -196,6 +204,8 @@ func TestABatchSucceedsOnlyIfAllLinesAreCommitted(t *testing.T) {
 		"refused":     {[]*app.Response{checked, failed(400, wire.CodeTooManyTags, "Full.")}, 400, "Full."},
 		"busy":        {[]*app.Response{checked, first, busy, busy, ordered("2.7", synod.TxCommitted)}, 200, `"entries":2`},
 		"always busy": {append([]*app.Response{checked, first}, slices.Repeat([]*app.Response{busy}, pausesMax+1)...), 503, "Busy."},
+		"not open":    {[]*app.Response{closed()}, 503, "not open"},
+		"closed now":  {[]*app.Response{checked, closed()}, 503, "not open"},
 		"old primary": {[]*app.Response{failed(404, synod.CodeResourceNotFound, "Unknown path: /batches.")}, 503, "older release"},
 	} {
 		synctest.Test(t, func(t *testing.T) {

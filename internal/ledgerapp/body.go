@@ -19,17 +19,25 @@ const (
 	valuesMax = rolesMax * (roleActionsMax + 10)
 )
 
+// jsonOf returns a body as UTF-8, or nil if the endpoint refuses its encoding. That can take many times its size
+// in memory, so the caller must be authorized first.
+func jsonOf(req *app.Request) []byte {
+	text, _ := textfile.JSONBody(req.Body)
+	return text
+}
+
 // checkLists counts the values in a body with users or roles. Decoded, they can need a hundred times their size.
 // The lists in other bodies are never decoded.
 func checkLists(req *app.Request) error {
 	if req.Method != "PUT" && req.Method != "PATCH" {
 		return nil
 	}
-	if offset, found := findLongList(req.Body); found {
+	text := jsonOf(req)
+	if offset, found := findLongList(text); found {
 		return synod.Errorf(400, synod.CodeInvalidInput,
-			"The list at %s has more than %d elements. Send several requests.", position(req.Body, offset), listMax)
+			"The list at %s has more than %d elements. Send several requests.", position(text, offset), listMax)
 	}
-	if wire.HasMoreValues(req.Body, valuesMax) {
+	if wire.HasMoreValues(text, valuesMax) {
 		return synod.Errorf(400, synod.CodeInvalidInput, "The body has more than %d JSON values. Send several requests.", valuesMax)
 	}
 	return nil

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"synod"
+	"synod/app/apptest"
 	"synod/internal/ledgerapp/wire"
 )
 
@@ -51,6 +52,45 @@ func TestListsOfUsersAndRolesAreCountedFirst(t *testing.T) {
 	f.admin.Put("/roles"+v, roleList{Roles: largest}).Expect(200)
 }
 
+// inUTF16 encodes ASCII as PowerShell does.
+func inUTF16(text string) string {
+	return "\xff\xfe" + strings.Join(strings.Split(text, ""), "\x00") + "\x00"
+}
+
+func TestABodyIsNotDecodedBeforeAuthentication(t *testing.T) {
+	f := start(t, wire.Private)
+	large := "\xff\xfe" + strings.Repeat("NN", 1<<20) + "\x00\x00"
+	used := bytesAllocatedBy(func() { f.Anybody().Post("/transactions"+v, large).Expect(401) })
+	if copies := used / uint64(len(large)); copies > 2 {
+		t.Errorf("memory for %d copies of the body", copies)
+	}
+}
+
+func TestTheClaimOfAnEntryInUTF16HasItsContents(t *testing.T) {
+	f := start(t, wire.Private)
+	for _, caller := range []*apptest.Client{f.admin, f.admin.With("idempotency-key", "the key of this one entry")} {
+		wantClaimOfX(t, caller.Post("/transactions"+v+"&waitForCommit=true", inUTF16(`{"contents":"x"}`)))
+	}
+}
+
+func wantClaimOfX(t *testing.T, a *apptest.Answer) {
+	t.Helper()
+	var out wire.Appended
+	a.Expect(200).JSON(&out)
+	if len(out.ApplicationClaims) != 1 || out.ApplicationClaims[0].LedgerEntry.Contents != "x" {
+		t.Error(a.Body())
+	}
+}
+
+// A forwarded request passes only the follower's interceptor. That of 0.3.0 leaves UTF-16 as it is, and adds the
+// contents to a claim only if the request has an idempotency key.
+func TestAPrimaryServesAnOlderFollower(t *testing.T) {
+	f := startApp(t, New().Intercept(nil), wire.Private)
+	wantClaimOfX(t, f.admin.Post("/transactions"+v+"&waitForCommit=true", `{"contents":"x"}`))
+	long := inUTF16(`{"roles":[` + strings.Repeat("{},", listMax) + `{}]}`)
+	wantMessage(t, f.admin.Put("/roles"+v, long).Expect(400), "more than 1000 elements")
+}
+
 func TestDroppedFieldsAreReported(t *testing.T) {
 	f := start(t, wire.Private)
 	for _, c := range [][3]string{
@@ -59,12 +99,13 @@ func TestDroppedFieldsAreReported(t *testing.T) {
 		{"&waitForCommit=true", `{"host":"a","contents":"x","log":{"level":1}}`, "host, log"},
 		{in("c") + "&tags=a", `{"contents":"x","collectionId":"d","tags":["b"]}`, "collectionId, tags"},
 		{"", `{"contents":"x","a\r\nb: é,":1,"":2,"` + strings.Repeat("n", 9000) + `":3}`, `a%0D%0Ab%3A+%C3%A9%2C, "", ` + strings.Repeat("n", 64)},
+		{"", inUTF16(`{"contents":"x","host":"a"}`), "host"},
 		{"", `{"contents":"x"` + strings.Repeat(`,"a":1`, 20) + `}`, strings.Repeat("a, ", 16) + "(4 more)"},
 	} {
 		f.admin.Post("/transactions"+v+c[0], c[1]).Expect(200).ExpectHeader(droppedHeader, c[2])
 	}
 	f.admin.Post("/transactions"+v, `{"message":"x"}`).Expect(400).ExpectHeader(droppedHeader, "")
-	if metrics := f.admin.Get("/metrics").Body(); !strings.Contains(metrics, "\nsynod_ledger_dropped_fields_total 27\n") {
+	if metrics := f.admin.Get("/metrics").Body(); !strings.Contains(metrics, "\nsynod_ledger_dropped_fields_total 28\n") {
 		t.Error(metrics)
 	}
 }

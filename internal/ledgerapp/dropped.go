@@ -25,7 +25,7 @@ const (
 func (f *front) reportDropped(req *app.Request, resp *app.Response) {
 	var names []string
 	var count int64
-	w := jsonwalk.New(req.Body)
+	w := jsonwalk.New(jsonOf(req))
 	w.Enter()
 	for w.More() {
 		name := w.Key()

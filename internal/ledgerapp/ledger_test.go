@@ -31,7 +31,12 @@ type fixture struct {
 
 func start(t *testing.T, kind string) fixture {
 	t.Helper()
-	s := apptest.New(t, New(), apptest.WithUser("admin", nil), apptest.WithUser("writer", nil), apptest.WithUser("reader", nil),
+	return startApp(t, New(), kind)
+}
+
+func startApp(t *testing.T, a *app.App, kind string) fixture {
+	t.Helper()
+	s := apptest.New(t, a, apptest.WithUser("admin", nil), apptest.WithUser("writer", nil), apptest.WithUser("reader", nil),
 		apptest.WithUser("guest", nil), apptest.WithMember("member", nil), apptest.WithConstitution("abc"),
 		apptest.WithIssuer(issuer), apptest.WithIssuer(otherIssuer))
 	f := fixture{s, t, s.As("admin")}

@@ -12,7 +12,6 @@ import (
 
 	"synod"
 	"synod/app"
-	"synod/internal/base/textfile"
 	"synod/internal/ledgerapp/wire"
 )
 
@@ -131,9 +130,7 @@ func addVersion(req *app.Request) {
 
 // serveAzure turns waitForCommit into the node's own way to wait, and gives errors Azure's form.
 func serveAzure(req *app.Request, next func(*app.Request) *app.Response) *app.Response {
-	if text, err := textfile.JSONBody(req.Body); err == nil { // else the endpoint refuses it
-		req.Body = text
-	}
+	req.Body = bytes.TrimPrefix(req.Body, []byte("\uFEFF")) // a primary of 0.3.0 would refuse it
 	wait, _ := req.QueryValue("waitForCommit")
 	waits := wait == "true" && req.Method == "POST"
 	if waits {
@@ -163,7 +160,7 @@ func serveAzure(req *app.Request, next func(*app.Request) *app.Response) *app.Re
 func withProof(req *app.Request, resp *app.Response) (err error) {
 	var in newEntry
 	var out wire.Appended
-	if err := json.Unmarshal(req.Body, &in); err != nil {
+	if err := json.Unmarshal(jsonOf(req), &in); err != nil {
 		return err
 	}
 	if err := json.Unmarshal(resp.Body, &out); err != nil {
