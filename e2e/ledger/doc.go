@@ -15,4 +15,5 @@
 // credentials, which would ask a metadata address.
 //
 // The package also runs syslog-ng, which `make needs` unpacks, with the configuration in docs/ledger/shippers.md.
+// It does the same with Fluent Bit, if fluent-bit is on the PATH.
 package ledger

@@ -23,34 +23,62 @@ import (
 
 const shippersPage = "docs/ledger/shippers.md"
 
-// shipper is syslog-ng with the configuration of the page.
+// shipper is a log with the settings for the configurations of the page.
 type shipper struct {
 	url, serviceCert, user string
 	lines                  []string
 	changes                []string // pairs of a text in the configuration and its replacement
 }
 
-func (s shipper) start(t *testing.T) *harness.Process {
+// configure writes the log and the page's configuration in a language to dir, and returns the latter's name.
+func (s shipper) configure(t *testing.T, dir, language string, changes ...string) string {
 	t.Helper()
-	dir := t.TempDir()
-	config := harness.CodeBlocks(harness.ReadText(t, testkit.Repo(shippersPage)), "conf")[0]
-	for pair := range slices.Chunk(append([]string{
-		"https://ledger.example.com", s.url,
-		"/var/log/app.log", dir + "/app.log",
-		"/etc/syslog-ng/ledger/service_cert.pem", s.serviceCert,
-		"/etc/syslog-ng/ledger/shipper", s.user,
-		"/etc/syslog-ng/ledger", dir,
-	}, s.changes...), 2) {
+	config := harness.CodeBlocks(harness.ReadText(t, testkit.Repo(shippersPage)), language)[0]
+	for pair := range slices.Chunk(slices.Concat(changes, []string{"/var/log/app.log", dir + "/app.log"}, s.changes), 2) {
 		if !strings.Contains(config, pair[0]) {
 			t.Fatalf("the configuration lacks %s", pair[0])
 		}
 		config = strings.ReplaceAll(config, pair[0], pair[1])
 	}
-	testkit.NoError(t, os.WriteFile(dir+"/syslog-ng.conf", []byte(config), 0o600))
+	name := dir + "/shipper." + language
+	testkit.NoError(t, os.WriteFile(name, []byte(config), 0o600))
 	testkit.NoError(t, os.WriteFile(dir+"/app.log", []byte(strings.Join(s.lines, "\n")+"\n"), 0o600))
-	withoutProxy := harness.In(dir).WithEnv([]string{"PATH=" + os.Getenv("PATH")})
-	return withoutProxy.Start(t, syscall.SIGTERM, testkit.Repo("tools/syslog-ng"), "--foreground", "--stderr", "--no-caps",
-		"--cfgfile", dir+"/syslog-ng.conf", "--persist-file", dir+"/persist", "--pidfile", dir+"/pid", "--control", dir+"/ctl")
+	return name
+}
+
+func withoutProxy(dir string) harness.Runner {
+	return harness.In(dir).WithEnv([]string{"PATH=" + os.Getenv("PATH")})
+}
+
+func (s shipper) startSyslogNG(t *testing.T) *harness.Process {
+	t.Helper()
+	dir := t.TempDir()
+	config := s.configure(t, dir, "conf",
+		"https://ledger.example.com", s.url,
+		"/etc/syslog-ng/ledger/service_cert.pem", s.serviceCert,
+		"/etc/syslog-ng/ledger/shipper", s.user,
+		"/etc/syslog-ng/ledger", dir)
+	return withoutProxy(dir).Start(t, syscall.SIGTERM, testkit.Repo("tools/syslog-ng"), "--foreground", "--stderr", "--no-caps",
+		"--cfgfile", config, "--persist-file", dir+"/persist", "--pidfile", dir+"/pid", "--control", dir+"/ctl")
+}
+
+// standIn returns a shipper whose ledger is a handler.
+func standIn(t *testing.T, handler http.HandlerFunc) shipper {
+	t.Helper()
+	server := httptest.NewTLSServer(handler)
+	t.Cleanup(server.Close)
+	l := &ledger{home: t.TempDir()}
+	l.write(t, "ca.pem", string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: server.Certificate().Raw})))
+	return shipper{url: server.URL, serviceCert: l.home + "/ca.pem", user: newUser(t)}
+}
+
+// newUser makes a certificate and a key, and returns the beginning of their names.
+func newUser(t *testing.T) string {
+	t.Helper()
+	dir := t.TempDir()
+	harness.In(dir).Run(t, "openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes", "-subj", "/CN=shipper",
+		"-keyout", "shipper_privk.pem", "-out", "shipper_cert.pem")
+	return dir + "/shipper"
 }
 
 func awaitOutput(t *testing.T, p *harness.Process, text string) {
@@ -73,8 +101,12 @@ func logLines(count int) (lines []string) {
 // curl sends a request as the administrator.
 func (l *ledger) curl(t *testing.T, url string, args ...string) string {
 	t.Helper()
-	return harness.In(l.home).Run(t, "curl", append(args, "-sS", "--noproxy", "*", url,
-		"--cacert", l.ServiceCert, "--cert", l.Users[0]+"_cert.pem", "--key", l.Users[0]+"_privk.pem")...)
+	return harness.In(l.home).Run(t, "curl", l.curlArgs(url, args...)...)
+}
+
+func (l *ledger) curlArgs(url string, args ...string) []string {
+	return append(args, "-sS", "--noproxy", "*", url,
+		"--cacert", l.ServiceCert, "--cert", l.Users[0]+"_cert.pem", "--key", l.Users[0]+"_privk.pem")
 }
 
 // contents returns those of the committed entries in a collection.
@@ -111,7 +143,7 @@ func TestShippers(t *testing.T) {
 
 	t.Run("syslog-ng through a follower, once it has a role", func(t *testing.T) {
 		lines := logLines(59)
-		p := shipper{url: l.Others[0].URL, serviceCert: l.ServiceCert, user: l.Users[1], lines: append(lines, "caf\xe9")}.start(t)
+		p := shipper{url: l.Others[0].URL, serviceCert: l.ServiceCert, user: l.Users[1], lines: append(lines, "caf\xe9")}.startSyslogNG(t)
 		awaitOutput(t, p, "status_code='401'")
 		block, _ := pem.Decode([]byte(harness.ReadText(t, l.Users[1]+"_cert.pem")))
 		l.curl(t, l.URL+"/app/users/"+wire.Fingerprint(block.Bytes)+"?api-version="+wire.APIVersion,
@@ -131,15 +163,17 @@ func TestShippers(t *testing.T) {
 		s := shipper{url: l.URL, serviceCert: l.ServiceCert, user: l.Users[0], lines: logLines(50), changes: []string{
 			"collectionId=app", "collectionId=bare", "application/x-ndjson", "text/plain", "$(format-json host=$HOST message=$MESSAGE)", "$MESSAGE",
 		}}
-		if got := l.delivered(t, s.start(t), "bare", 50); !slices.Equal(got, s.lines) {
+		if got := l.delivered(t, s.startSyslogNG(t), "bare", 50); !slices.Equal(got, s.lines) {
 			t.Errorf("got %q", got)
 		}
 	})
 
 	t.Run("syslog-ng verifies the service", func(t *testing.T) {
 		s := shipper{url: l.URL, serviceCert: l.home + "/ca.pem", user: l.Users[0], lines: logLines(25)}
-		awaitOutput(t, s.start(t), "SSL peer certificate")
+		awaitOutput(t, s.startSyslogNG(t), "SSL peer certificate")
 	})
+
+	t.Run("Fluent Bit", l.testFluentBit)
 
 	t.Run("the commands of the page", func(t *testing.T) {
 		env := []string{"PATH=" + os.Getenv("PATH"), "SYNOD_URL=" + l.Others[1].URL, "SYNOD_SERVICE_CERT=" + l.ServiceCert, "SYNOD_USER=" + l.Users[0]}
@@ -164,29 +198,23 @@ func TestShippers(t *testing.T) {
 // A ledger cannot be made to respond with 504 quickly, so a server stands in for it.
 func TestSyslogNGKeepsABatchAfter504(t *testing.T) {
 	t.Parallel()
-	lines := logLines(25)
 	var attempts atomic.Int64
-	server := httptest.NewTLSServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+	s := standIn(t, func(w http.ResponseWriter, r *http.Request) {
 		if body, _ := io.ReadAll(r.Body); strings.Contains(string(body), "[0] sshd") {
 			attempts.Add(1)
 		}
 		w.WriteHeader(http.StatusGatewayTimeout)
-	}))
-	t.Cleanup(server.Close)
-	l := &ledger{home: t.TempDir()}
-	l.write(t, "ca.pem", string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: server.Certificate().Raw})))
-	harness.In(l.home).Run(t, "openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes", "-subj", "/CN=shipper",
-		"-keyout", "shipper_privk.pem", "-out", "shipper_cert.pem")
-	s := shipper{url: server.URL, serviceCert: l.home + "/ca.pem", user: l.home + "/shipper", lines: lines}
+	})
+	s.lines = logLines(25)
 
 	s.changes = []string{"response-action(504 => disconnect)", ""}
-	byDefault := s.start(t)
+	byDefault := s.startSyslogNG(t)
 	awaitOutput(t, byDefault, "dropped")
 	byDefault.Stop()
 	limit := attempts.Swap(0)
 
 	s.changes = nil
-	s.start(t).Await(t, func() error {
+	s.startSyslogNG(t).Await(t, func() error {
 		if got := attempts.Load(); got <= limit {
 			return fmt.Errorf("%d attempts, and %d by default", got, limit)
 		}
