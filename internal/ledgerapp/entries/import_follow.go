@@ -134,7 +134,8 @@ func (f *follower) withoutOwn(ctx context.Context, entries []sourceEntry) ([]sou
 		f.had = f.committed
 		f.at = f.committed
 		if f.had.Sequence > f.end.Sequence {
-			f.warn("an input with the same first line has %s in the ledger; nothing is written before these have come again", report.Counted(f.had.Sequence, "entry"))
+			f.warn("an input with the same first line has %s in the ledger; nothing is written before these have come again. "+
+				"If this is a new run of a program that always begins with that line, start again with a new --source and --overlap append", report.Counted(f.had.Sequence, "entry"))
 		}
 	}
 	for len(entries) > 0 && entries[0].after.Sequence <= f.had.Sequence {
