@@ -58,12 +58,12 @@ func fingerprintOf(e wire.Entry) fingerprint {
 type window []seen
 
 type seen struct {
-	print fingerprint
+	hash  fingerprint
 	place int // 0 for the newest entry, and less for older ones
 }
 
 func compareSeen(a, b seen) int {
-	return cmp.Or(cmp.Compare(a.print, b.print), cmp.Compare(a.place, b.place))
+	return cmp.Or(cmp.Compare(a.hash, b.hash), cmp.Compare(a.place, b.place))
 }
 
 // newest lists a collection, or all, as it was when the source was read. Later entries could be
@@ -87,7 +87,7 @@ func (im *importer) window(ctx context.Context, collection string, most int, own
 	err := im.newest(ctx, collection, func(page []wire.Entry) (bool, error) {
 		for _, e := range page {
 			next := seen{fingerprintOf(e), -len(w)}
-			if next.print == end || len(w) >= most || size > int64(most)*lookbackBytes {
+			if next.hash == end || len(w) >= most || size > int64(most)*lookbackBytes {
 				return false, nil
 			}
 			w = append(w, next)
@@ -108,7 +108,7 @@ func (im *importer) windowFrom(ctx context.Context, collection string, most int,
 			next := seen{fingerprintOf(e), place}
 			w = append(w[max(0, len(w)+1-most):], next)
 			place--
-			if next.print == start {
+			if next.hash == start {
 				return false, nil
 			}
 		}
@@ -136,7 +136,7 @@ func (r *run) extend(w window, s sourceEntry) bool {
 		want.place = math.MinInt
 		r.first = s
 	}
-	has := func(i int) bool { return i >= 0 && i < len(w) && w[i].print == want.print }
+	has := func(i int) bool { return i >= 0 && i < len(w) && w[i].hash == want.hash }
 	i, _ := slices.BinarySearchFunc(w, want, compareSeen)
 	if !has(i) {
 		return false

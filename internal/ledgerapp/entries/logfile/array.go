@@ -69,7 +69,7 @@ func (a *array) element() (Record, error) {
 	a.record.Raw = bytes.TrimRight(a.record.Raw, " \t\r\n")
 	r := a.decoded()
 	if r.Fault != nil {
-		return r, nil
+		return r, nil //nolint:nilerr // a bad element is a record, which can be set aside
 	}
 	var compact bytes.Buffer
 	if err := json.Compact(&compact, r.Text); err != nil {
