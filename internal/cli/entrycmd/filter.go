@@ -3,7 +3,9 @@ package entrycmd
 import (
 	"fmt"
 	"net/url"
+	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -27,7 +29,7 @@ var filters = []struct {
 	{"tag", "tag", "only entries with this tag", asItIs},
 	{"from", "fromTransactionId", "first transaction, such as 2.41", parseTransaction},
 	{"to", "toTransactionId", "last transaction", parseTransaction},
-	{"writer", "writer", "only entries of this user: its ID, or the file of its certificate", parseUser},
+	{"writer", "writer", "only entries of this user: its ID, or the file of its certificate", parseWriter},
 	{"since", "since", "only entries from this time on: 2026-05-01 (UTC) or 2026-05-01T12:00:00+02:00", parseTime},
 	{"until", "until", "only entries before this time", parseTime},
 }
@@ -75,6 +77,20 @@ func parseTime(text string) (string, error) {
 		}
 	}
 	return "", fmt.Errorf("%.60q is not a time: use a day in UTC such as 2026-05-01, or a time with its zone such as 2026-05-01T12:00:00Z", text)
+}
+
+// partOfFingerprint matches the start of a certificate's ID, as the table of a list shows it.
+var partOfFingerprint = regexp.MustCompile(`^([0-9A-Fa-f]{2}:){3,30}[0-9A-Fa-f]{0,2}…?$`)
+
+// parseWriter refuses two mistakes that would match no entry, and so give an export that is empty but complete.
+func parseWriter(text string) (string, error) {
+	if partOfFingerprint.MatchString(text) {
+		return "", fmt.Errorf("%s is only the start of an ID: pass the whole one, as -o json prints it, or the file of the user's certificate", text)
+	}
+	if _, err := os.Stat(text + "_cert.pem"); err == nil {
+		return "", fmt.Errorf("%s would be taken as a token's subject: pass %[1]s_cert.pem for the user with that certificate, or change the directory", text)
+	}
+	return parseUser(text)
 }
 
 // parseUser returns the ID of the user whose certificate is in a file. Any other text is an ID itself.

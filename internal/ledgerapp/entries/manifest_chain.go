@@ -62,7 +62,7 @@ func (c *manifestChain) addManifest(l manifest.Line) (part, error) {
 	m, p := l.Manifest, c.open
 	switch {
 	case c.previous == nil && m.Previous != "":
-		return p, fmt.Errorf("the start of the export is missing: this manifest begins at sequence number %d, and continues one that is not before it", m.First)
+		return p, fmt.Errorf("the start of the export, or an earlier manifest, is missing: this manifest begins at sequence number %d, and continues one that is not before it", m.First)
 	case c.previous != nil && m.Previous != c.previous.Manifest.ID():
 		return p, fmt.Errorf("this manifest begins at sequence number %d, and does not continue the one before it, which reaches %s: "+
 			"a part was removed, repeated or moved, or is from another export", m.First, c.previous.Manifest.Last)

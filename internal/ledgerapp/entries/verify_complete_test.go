@@ -127,7 +127,7 @@ func TestFaultOfACompleteExportIsNamed(t *testing.T) {
 		{slices.Concat(l[:3], l[4:]), "line 5: entries are missing: this manifest proves 2 entries, but the file has 1 in line 4"},
 		{slices.Concat(l[:5], l[6:7], l[5:]), "line 7: entries were added"},
 		{slices.Concat(l[:4], l[3:]), "line 5: transaction 2.103 appears twice"},
-		{l[3:], "line 3: the start of the export is missing"},
+		{l[3:], "line 3: the start of the export, or an earlier manifest, is missing"},
 		{slices.Concat(l[:3], l[6:]), "line 6: this manifest begins at sequence number 105, and does not continue"},
 		{slices.Concat(l[:3], again[3:]), "line 6: this manifest begins at sequence number 103, and does not continue"},
 		{slices.Concat(l, l[8:]), "line 10: this manifest begins"},

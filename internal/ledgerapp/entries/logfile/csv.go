@@ -141,9 +141,11 @@ func (t *table) readHeader(text []byte) (err error) {
 	}
 	t.header = text
 	seen := map[string]bool{}
+	unnamed := 0
 	cells(text, t.separator, func(value []byte) {
 		name := string(value)
 		if name == "" {
+			unnamed++
 			name = "column " + strconv.Itoa(len(t.keys)+1)
 		}
 		if seen[name] {
@@ -152,6 +154,10 @@ func (t *table) readHeader(text []byte) (err error) {
 		seen[name] = true
 		t.keys = append(t.keys, quote(name))
 	})
+	// A spreadsheet pads a title with separators. Taken for the header, it would be in each entry for good.
+	if unnamed > 1 && unnamed >= len(t.keys)-1 {
+		return fmt.Errorf("%d of its %d columns have no name, as in a title: remove the rows above the header", unnamed, len(t.keys))
+	}
 	return err
 }
 
