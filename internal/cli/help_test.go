@@ -17,6 +17,7 @@ func TestEachCommandHasAGroupInTheHelp(t *testing.T) {
 func TestWhatIsListedCanBeShownAndRemoved(t *testing.T) {
 	absent := map[string]string{
 		"synod entry remove":           "a ledger only grows",
+		"synod entry user show":        "the list has all that a ledger knows of a user",
 		"synod ledger remove":          "a ledger only grows",
 		"synod identity remove":        "old receipts need old identities",
 		"synod operation remove":       "they are a record of what happened",

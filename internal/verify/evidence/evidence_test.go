@@ -298,7 +298,7 @@ func TestEachPolicyMismatchFailsItsOwnStep(t *testing.T) {
 		"a number":          {strings.Replace(policy, `"100"`, `"x"`, 1), "snp.uvm_endorsements[0]"},
 		"a CPU":             {strings.Replace(policy, "00A00F11", "Milan", 1), "snp.minimum_tcb[0]: cpuid is"},
 		"a bare digest":     {`{"format": "synod attestation policy 1", "snp": {"measurements": ["ab"]}}`, "measurements cannot have a JSON string"},
-		"a list":            {"[]", "cannot unmarshal array"},
+		"a list":            {"[]", "it begins a JSON array"},
 	} {
 		if _, err := evidence.ParsePolicy([]byte(tc.text)); err == nil || !strings.Contains(err.Error(), tc.want) {
 			t.Errorf("%s: %v, want %s", name, err, tc.want)
