@@ -1,15 +1,13 @@
 package wire
 
 import (
-	"crypto/sha256"
-	"encoding/binary"
-	"encoding/hex"
 	"slices"
 	"strings"
 	"unicode"
 	"unicode/utf8"
 
 	"synod"
+	"synod/internal/base/sha256hex"
 )
 
 // APIVersion is the newest version of the API, which Synod's own clients send.
@@ -174,10 +172,7 @@ type Source struct {
 
 // After returns the source with one more entry.
 func (s Source) After(e Entry) Source {
-	h := sha256.New()
-	for _, part := range append([]string{s.Digest, e.CollectionID, e.Contents}, SortTags(e.Tags)...) {
-		h.Write(binary.BigEndian.AppendUint64(nil, uint64(len(part))))
-		h.Write([]byte(part))
-	}
-	return Source{Digest: hex.EncodeToString(h.Sum(nil)), Sequence: s.Sequence + 1}
+	text := AppendFields(nil, s.Digest, e.CollectionID, e.Contents)
+	text = AppendFields(text, SortTags(e.Tags)...)
+	return Source{Digest: sha256hex.Sum(text), Sequence: s.Sequence + 1}
 }

@@ -3,7 +3,6 @@ package wire
 import (
 	"crypto/hmac"
 	"crypto/sha256"
-	"encoding/binary"
 	"errors"
 	"fmt"
 	"time"
@@ -33,11 +32,8 @@ func FormatTime(t time.Time) string { return t.UTC().Format(time.RFC3339) }
 
 // SecretKey returns the key for the claim of an entry with this metadata.
 func (m Metadata) SecretKey() []byte {
-	text := make([]byte, 0, 256)
-	for _, part := range append([]string{metadataLabel, m.Writer, m.Time}, m.Tags...) {
-		text = binary.BigEndian.AppendUint64(text, uint64(len(part)))
-		text = append(text, part...)
-	}
+	text := AppendFields(make([]byte, 0, 256), metadataLabel, m.Writer, m.Time)
+	text = AppendFields(text, m.Tags...)
 	mac := hmac.New(sha256.New, m.Salt)
 	mac.Write(text)
 	return mac.Sum(nil)

@@ -47,13 +47,21 @@ func CheckJSON(text []byte) error {
 	return fmt.Errorf("not one complete JSON value: %w", json.Unmarshal(text, new(json.RawMessage)))
 }
 
-// ParseRecord refuses all that encoding/json would drop or replace, or that other parsers could read differently.
-func ParseRecord(text []byte) (r Record, _ error) {
+// CheckExactJSON is CheckJSON, and also refuses the escapes that encoding/json would replace by another character.
+func CheckExactJSON(text []byte) error {
 	if err := CheckJSON(text); err != nil {
-		return r, err
+		return err
 	}
 	if half := textfile.LoneSurrogate(text); half != "" {
-		return r, fmt.Errorf("%s is half of a surrogate pair, not a character", half)
+		return fmt.Errorf("%s is half of a surrogate pair, not a character", half)
+	}
+	return nil
+}
+
+// ParseRecord refuses all that encoding/json would drop or replace, or that other parsers could read differently.
+func ParseRecord(text []byte) (r Record, _ error) {
+	if err := CheckExactJSON(text); err != nil {
+		return r, err
 	}
 	err := jsonwalk.Object(text, r.decode)
 	if errors.Is(err, jsonwalk.ErrNotObject) {

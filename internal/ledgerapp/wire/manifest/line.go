@@ -7,7 +7,6 @@ import (
 
 	"synod"
 	"synod/internal/base/jsonwalk"
-	"synod/internal/base/textfile"
 	"synod/internal/ledgerapp/wire"
 	"synod/receipt"
 )
@@ -33,11 +32,8 @@ func ParseLine(text []byte) (l Line, _ error) {
 	if len(text) > lineMax {
 		return l, fmt.Errorf("the manifest has %d bytes; the maximum is %d", len(text), lineMax)
 	}
-	if err := wire.CheckJSON(text); err != nil {
+	if err := wire.CheckExactJSON(text); err != nil {
 		return l, err
-	}
-	if half := textfile.LoneSurrogate(text); half != "" {
-		return l, fmt.Errorf("%s is half of a surrogate pair, not a character", half)
 	}
 	m, q := &l.Manifest, &l.Manifest.Query
 	err := fields{

@@ -2,7 +2,6 @@ package manifest
 
 import (
 	"crypto/sha256"
-	"encoding/binary"
 	"encoding/hex"
 	"fmt"
 	"hash"
@@ -57,7 +56,7 @@ type Count struct {
 // and this one of more, so neither can pass for the other.
 func (m Manifest) ClaimsDigest() [32]byte {
 	q := m.Query
-	return sha256.Sum256(appendFields(nil,
+	return sha256.Sum256(wire.AppendFields(nil,
 		label, m.Salt, q.CollectionID, q.Tag, q.Writer, q.Since, q.Until, fmt.Sprint(uint64(q.From)),
 		fmt.Sprint(uint64(m.First)), m.Last.String(), m.End.String(), strconv.FormatBool(m.Closed),
 		strconv.Itoa(m.Entries), m.Digest, m.Previous))
@@ -68,14 +67,6 @@ func (m Manifest) ID() string { return fmt.Sprintf("%x", m.ClaimsDigest()) }
 
 // EndsExport reports whether an export may end with this manifest.
 func (m Manifest) EndsExport() bool { return m.Last == m.End }
-
-func appendFields(to []byte, fields ...string) []byte {
-	for _, field := range fields {
-		to = binary.BigEndian.AppendUint64(to, uint64(len(field)))
-		to = append(to, field...)
-	}
-	return to
-}
 
 // Digest is the digest of a sequence of entries. The zero value has none.
 type Digest struct {
@@ -90,8 +81,8 @@ func (d *Digest) Add(e wire.Entry) {
 	if d.hash == nil {
 		d.hash = sha256.New()
 	}
-	d.encoded = appendFields(d.encoded[:0], e.TransactionID, e.CollectionID, e.Contents, e.Writer, e.Time, strconv.Itoa(len(e.Tags)))
-	d.encoded = appendFields(d.encoded, e.Tags...)
+	d.encoded = wire.AppendFields(d.encoded[:0], e.TransactionID, e.CollectionID, e.Contents, e.Writer, e.Time, strconv.Itoa(len(e.Tags)))
+	d.encoded = wire.AppendFields(d.encoded, e.Tags...)
 	d.hash.Write(d.encoded)
 	d.Entries++
 	d.Size += len(d.encoded)
