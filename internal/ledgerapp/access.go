@@ -108,7 +108,7 @@ func subjectOf(c *app.Context) (id, tenant string, err error) {
 	if !isList {
 		named = []any{claims["aud"]}
 	}
-	id = spelled(cmp.Or(text("oid"), text("sub")))
+	id = wire.SpellUserID(cmp.Or(text("oid"), text("sub")))
 	switch {
 	case len(accepted) == 0:
 		err = unauthenticated("The ledger accepts no tokens of the issuer %.200q. Members allow them with %s.", text("iss"), wire.SetIssuerAction)
@@ -116,7 +116,7 @@ func subjectOf(c *app.Context) (id, tenant string, err error) {
 		err = unauthenticated("The token is signed with a key of %.200q. Members allow that issuer with %s.", c.Caller.JWT.KeyIssuer, wire.SetIssuerAction)
 	case !slices.ContainsFunc(accepted, func(audience string) bool { return slices.Contains(named, any(audience)) }):
 		err = unauthenticated("The token is for another audience. Ask for one with the aud %s.", accepted[0])
-	case id == "" || len(id) > nameMax || fingerprint.MatchString(id): // an issuer must not speak for a certificate
+	case id == "" || len(id) > nameMax || wire.IsFingerprint(id): // an issuer must not speak for a certificate
 		err = unauthenticated("The token has no oid or sub that can name a user.")
 	}
 	return id, text("tid"), err

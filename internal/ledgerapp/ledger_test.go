@@ -53,7 +53,7 @@ func (f fixture) govern(table, key, value string) {
 	f.Write(func(tx app.Tx) { tx.Put(table, []byte(key), []byte(value)) })
 }
 
-func (f fixture) id(name string) string { return spelled(f.ID(name)) }
+func (f fixture) id(name string) string { return wire.SpellUserID(f.ID(name)) }
 
 func in(collection string) string { return "&collectionId=" + url.QueryEscape(collection) }
 

@@ -117,7 +117,7 @@ func (l *ledger) listsOf(in entryRange) (lists []indexed) {
 		lists = append(lists, indexed{l.byMetadata, fileKey(digest)})
 	}
 	if in.Writer != "" {
-		lists = append(lists, indexed{l.byMetadata, writerKey(spelled(in.Writer))})
+		lists = append(lists, indexed{l.byMetadata, writerKey(wire.SpellUserID(in.Writer))})
 	}
 	if !in.All {
 		return append(lists, indexed{l.index, listKey(in.collection(), in.Tag)})

@@ -2,7 +2,6 @@ package ledgerapp
 
 import (
 	"cmp"
-	"encoding/hex"
 	"fmt"
 	"regexp"
 	"slices"
@@ -85,23 +84,7 @@ func assign(tx app.Tx, u user, names []string) error {
 	return assigned.Put(tx, u.id, append([]string{}, names...))
 }
 
-var (
-	fingerprint = regexp.MustCompile(`^(?i:[0-9a-f]{64}|[0-9a-f]{2}(:[0-9a-f]{2}){31})$`)
-	uuid        = regexp.MustCompile(`^(?i:[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12})$`)
-	hexPairs    = regexp.MustCompile(`(?i:[0-9a-f]{2}:){15}`)
-)
-
-// spelled returns the one spelling of an ID, as constitutions/ledger does. Otherwise the removal of a user could miss it.
-func spelled(id string) string {
-	switch {
-	case fingerprint.MatchString(id):
-		sum, _ := hex.DecodeString(strings.ReplaceAll(id, ":", "")) // it is hex
-		return strings.ReplaceAll(fmt.Sprintf("% X", sum), " ", ":")
-	case uuid.MatchString(id):
-		return strings.ToLower(id)
-	}
-	return id
-}
+var hexPairs = regexp.MustCompile(`(?i:[0-9a-f]{2}:){15}`)
 
 type userPath struct {
 	versioned
@@ -110,7 +93,7 @@ type userPath struct {
 
 // Validate refuses IDs that are mistakes, such as the SHA-1 fingerprint that OpenSSL prints by default.
 func (in userPath) Validate() error {
-	if in.ID != strings.TrimSpace(in.ID) || hexPairs.MatchString(in.ID) && !fingerprint.MatchString(in.ID) {
+	if in.ID != strings.TrimSpace(in.ID) || hexPairs.MatchString(in.ID) && !wire.IsFingerprint(in.ID) {
 		return fmt.Errorf("%.130q is no user ID. Use the object ID in the user's tokens, or the 32 hex pairs from openssl x509 -fingerprint -sha256", in.ID)
 	}
 	return wire.CheckName("user ID", in.ID, nameMax)
@@ -147,7 +130,7 @@ func (f userForm) list(c *app.Context, in nameRange) (wire.Users, error) {
 
 func (f userForm) get(c *app.Context, in userPath) (wire.User, error) {
 	u, err := callerOf(c)
-	if id := spelled(in.ID); err == nil && id != u.id {
+	if id := wire.SpellUserID(in.ID); err == nil && id != u.id {
 		if err = authorize(c, mayManage); err == nil {
 			u, err = userOf(c.Tx(), id)
 		}
@@ -183,7 +166,7 @@ func (f userForm) set(c *app.Context, in userChange) (out wire.User, err error) 
 		}
 		names = union(names, name)
 	}
-	u, err := userOf(c.Tx(), spelled(in.ID))
+	u, err := userOf(c.Tx(), wire.SpellUserID(in.ID))
 	if err != nil {
 		return out, err
 	}
@@ -196,7 +179,7 @@ func (f userForm) set(c *app.Context, in userChange) (out wire.User, err error) 
 
 // deleteUser succeeds for an unknown user too, because SDKs repeat requests.
 func deleteUser(c *app.Context, in userPath) (app.None, error) {
-	u, err := userOf(c.Tx(), spelled(in.ID))
+	u, err := userOf(c.Tx(), wire.SpellUserID(in.ID))
 	if err != nil || len(u.Roles) == 0 {
 		return app.None{}, err
 	}

@@ -10,9 +10,7 @@ import (
 	"maps"
 	"net/http"
 	"net/url"
-	"regexp"
 	"slices"
-	"strings"
 	"time"
 
 	"synod"
@@ -136,7 +134,7 @@ func meets(e wire.Entry, parameter, value string) bool {
 	case "tag":
 		return slices.Contains(e.Tags, value)
 	case "writer":
-		return sameUser(e.Writer, value)
+		return e.Writer == wire.SpellUserID(value)
 	case "since", "until":
 		at, noTime := time.Parse(time.RFC3339, e.Time)
 		bound, noBound := time.Parse(time.RFC3339, value)
@@ -153,16 +151,6 @@ func meets(e wire.Entry, parameter, value string) bool {
 func seqnoOf(transaction string) synod.SeqNo {
 	id, _ := synod.ParseTxID(transaction)
 	return id.SeqNo
-}
-
-// hexID matches fingerprints and UUIDs. A ledger accepts them in either case, and fingerprints also without colons.
-var hexID = regexp.MustCompile(`^[0-9A-Fa-f:-]{36,}$`)
-
-func sameUser(recorded, given string) bool {
-	if !hexID.MatchString(recorded) {
-		return recorded == given
-	}
-	return strings.EqualFold(strings.ReplaceAll(recorded, ":", ""), strings.ReplaceAll(given, ":", ""))
 }
 
 // MatchFile returns an error unless a verified entry has a file's digest.

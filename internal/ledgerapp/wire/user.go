@@ -2,6 +2,9 @@ package wire
 
 import (
 	"crypto/sha256"
+	"encoding/hex"
+	"fmt"
+	"regexp"
 	"strings"
 )
 
@@ -36,6 +39,26 @@ func Fingerprint(der []byte) string {
 		text = append(text, ':', digits[b>>4], digits[b&15])
 	}
 	return string(text[1:])
+}
+
+var (
+	fingerprint = regexp.MustCompile(`^(?i:[0-9a-f]{64}|[0-9a-f]{2}(:[0-9a-f]{2}){31})$`)
+	uuid        = regexp.MustCompile(`^(?i:[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12})$`)
+)
+
+// IsFingerprint reports whether an ID is that of a certificate, in any spelling.
+func IsFingerprint(id string) bool { return fingerprint.MatchString(id) }
+
+// SpellUserID returns the one spelling of an ID, as constitutions/ledger does. Otherwise the removal of a user could miss it.
+func SpellUserID(id string) string {
+	switch {
+	case IsFingerprint(id):
+		sum, _ := hex.DecodeString(strings.ReplaceAll(id, ":", "")) // it is hex
+		return strings.ReplaceAll(fmt.Sprintf("% X", sum), " ", ":")
+	case uuid.MatchString(id):
+		return strings.ToLower(id)
+	}
+	return id
 }
 
 // User is a user of a ledger. /app/users has AssignedRole, and /app/ledgerUsers has AssignedRoles.
