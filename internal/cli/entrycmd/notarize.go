@@ -13,7 +13,6 @@ import (
 	"github.com/spf13/cobra"
 
 	"synod"
-	"synod/client"
 	"synod/internal/base/hint"
 	"synod/internal/cli/command"
 	"synod/internal/ledgerapp/entries"
@@ -203,6 +202,5 @@ func (o *notarizer) write(ctx context.Context, l *entries.Ledger, d wire.FileDig
 // wasRefused reports whether the ledger has certainly not executed a write.
 func wasRefused(err error) bool {
 	refused, ok := errors.AsType[*synod.Error](err)
-	unknown := errors.As(err, new(*client.CommitError)) || errors.As(err, new(*client.ReceiptError))
-	return ok && !unknown && refused.Status < http.StatusInternalServerError
+	return ok && !entries.MayBeCommitted(err) && refused.Status < http.StatusInternalServerError
 }

@@ -10,9 +10,9 @@ import (
 	"github.com/spf13/cobra"
 
 	"synod"
-	"synod/client"
 	"synod/internal/base/hint"
 	"synod/internal/cli/command"
+	"synod/internal/ledgerapp/entries"
 	"synod/internal/ledgerapp/wire"
 )
 
@@ -143,7 +143,7 @@ func showRoles(roles []string) string { return oneLine(strings.Join(roles, ","),
 func adviseOnUsers(err error) error {
 	refused, isRefusal := errors.AsType[*synod.Error](err)
 	switch {
-	case errors.As(err, new(*client.CommitError)), errors.As(err, new(*client.ReceiptError)):
+	case entries.MayBeCommitted(err):
 		return hint.Add(err, "the change may be committed: check with `synod entry user list`")
 	case !isRefusal:
 		return err

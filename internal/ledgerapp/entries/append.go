@@ -57,7 +57,7 @@ func (l *Ledger) Append(ctx context.Context, e wire.Entry, saveAs ReceiptFile) (
 // If the entry is committed, the proof has its transaction ID, also after an error.
 func (l *Ledger) appendAndProve(ctx context.Context, e wire.Entry, withMetadata bool) (wire.Proof, Proven, error) {
 	res, err := l.Call(ctx, appendRequest(e, url.Values{"waitForCommit": {"true"}}))
-	if errors.As(err, new(*client.CommitError)) || errors.As(err, new(*client.ReceiptError)) {
+	if MayBeCommitted(err) {
 		err = hint.Add(err, "the entry may be written: check with `synod entry list --reverse` before you append it again")
 	}
 	if err != nil {
@@ -73,6 +73,11 @@ func (l *Ledger) appendAndProve(ctx context.Context, e wire.Entry, withMetadata 
 	proven, err := l.Prove(ctx, &r)
 	r.TransactionID = id // a response that Prove has refused may have named another
 	return r.Proof, proven, afterCommit(err, id)
+}
+
+// MayBeCommitted reports whether a write has failed only after the ledger had taken it.
+func MayBeCommitted(err error) bool {
+	return errors.As(err, new(*client.CommitError)) || errors.As(err, new(*client.ReceiptError))
 }
 
 // afterCommit adds advice to an error that follows the commit of an entry.

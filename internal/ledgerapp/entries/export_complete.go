@@ -8,7 +8,6 @@ import (
 	"io"
 	"maps"
 	"net/http"
-	"net/url"
 
 	"synod"
 	"synod/client"
@@ -21,8 +20,7 @@ import (
 // manifestQuery returns the query that the export's manifests must have.
 func (x *exporter) manifestQuery() manifest.Query {
 	get := x.Query.Get
-	from, _ := synod.ParseTxID(get("fromTransactionId")) // zero if there is none
-	return manifest.Query{CollectionID: get("collectionId"), Tag: get("tag"), Writer: get("writer"), Since: get("since"), Until: get("until"), From: from.SeqNo}
+	return manifest.Query{CollectionID: get("collectionId"), Tag: get("tag"), Writer: get("writer"), Since: get("since"), Until: get("until"), From: seqnoOf(get("fromTransactionId"))}
 }
 
 // end returns the transaction up to which this run exports.
@@ -139,13 +137,4 @@ func (x *exporter) entriesOf(ctx context.Context, m manifest.Manifest) (text []b
 		err = differs
 	}
 	return text, err
-}
-
-// newestTransaction returns a committed transaction that follows all earlier writes. Only the primary serves sources.
-func (l *Ledger) newestTransaction(ctx context.Context) (synod.TxID, error) {
-	now, err := l.Read(ctx, path("sources", url.Values{"source": {"none"}}), nil)
-	if err != nil {
-		return synod.TxID{}, err
-	}
-	return now.TxID, nil
 }

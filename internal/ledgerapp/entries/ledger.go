@@ -136,16 +136,30 @@ func (l *Ledger) Prove(ctx context.Context, r *wire.Record) (Proven, error) {
 	return e, nil
 }
 
+// newestTransaction returns a committed transaction that follows all earlier writes. Only the primary serves sources.
+func (l *Ledger) newestTransaction(ctx context.Context) (synod.TxID, error) {
+	now, err := l.Read(ctx, path("sources", url.Values{"source": {"none"}}), nil)
+	if err != nil {
+		return synod.TxID{}, err
+	}
+	return now.TxID, nil
+}
+
+// seqnoOf returns 0 for a text that is no transaction ID.
+func seqnoOf(transaction string) synod.SeqNo {
+	id, _ := synod.ParseTxID(transaction)
+	return id.SeqNo
+}
+
 // Pages passes each page with entries to do, until do returns false. It changes query.
 func (l *Ledger) Pages(ctx context.Context, query url.Values, do func([]wire.Entry) (more bool, _ error)) error {
 	if !query.Has("toTransactionId") {
 		// The list must end while others write, and have all earlier writes, also on a follower.
-		// Only the primary serves sources, so its response names the newest transaction.
-		now, err := l.Read(ctx, path("sources", url.Values{"source": {"none"}}), nil)
-		if from, _ := synod.ParseTxID(query.Get("fromTransactionId")); err != nil || from.SeqNo > now.TxID.SeqNo {
+		now, err := l.newestTransaction(ctx)
+		if err != nil || seqnoOf(query.Get("fromTransactionId")) > now.SeqNo {
 			return err
 		}
-		query.Set("toTransactionId", now.TxID.String())
+		query.Set("toTransactionId", now.String())
 	}
 	advanced := time.Now()
 	for link := path("transactions", query); link != ""; {

@@ -147,12 +147,6 @@ func meets(e wire.Entry, parameter, value string) bool {
 	return true
 }
 
-// seqnoOf returns 0 for a text that is no transaction ID.
-func seqnoOf(transaction string) synod.SeqNo {
-	id, _ := synod.ParseTxID(transaction)
-	return id.SeqNo
-}
-
 // MatchFile returns an error unless a verified entry has a file's digest.
 func MatchFile(e wire.Entry, d wire.FileDigest) error {
 	recorded, isDigest := wire.FileDigestIn(e.Contents)
