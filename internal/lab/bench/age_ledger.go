@@ -109,6 +109,15 @@ func (l *oldLedger) nextCollection() []writtenEntry {
 	return l.collection(c)
 }
 
+// pageValues returns the figures of agedPages pages, from the time of each and the CPU time of all.
+func pageValues(times []time.Duration, cpu time.Duration) map[string]float64 {
+	slices.Sort(times)
+	return map[string]float64{
+		"p50_ms": inMillis(quantile(times, 0.50)), "p99_ms": inMillis(quantile(times, 0.99)), "slowest_ms": inMillis(slices.Max(times)),
+		"cpu_us_per_request": micros(cpu) / agedPages,
+	}
+}
+
 // pages times default pages, one after the other. First pages alone would flatter a large ledger:
 // they all lie under its first signatures.
 func (l *oldLedger) pages(what string, n *Node, anywhere bool) func(context.Context) error {
@@ -132,11 +141,9 @@ func (l *oldLedger) pages(what string, n *Node, anywhere bool) func(context.Cont
 				}
 				times, listed = append(times, time.Since(began)), listed+min(len(want), pageSize)
 			}
-			slices.Sort(times)
-			l.note(what, n, map[string]float64{
-				"p50_ms": inMillis(quantile(times, 0.50)), "p99_ms": inMillis(quantile(times, 0.99)), "slowest_ms": inMillis(slices.Max(times)),
-				"cpu_us_per_request": micros(cpuTime(n.PID)-cpu) / agedPages, "entries": float64(listed) / agedPages,
-			})
+			values := pageValues(times, cpuTime(n.PID)-cpu)
+			values["entries"] = float64(listed) / agedPages
+			l.note(what, n, values)
 			return nil
 		})
 	}

@@ -5,7 +5,6 @@ import (
 	"encoding/json"
 	"fmt"
 	"math/rand/v2"
-	"slices"
 	"time"
 
 	"synod/internal/ledgerapp/wire"
@@ -38,11 +37,7 @@ func (l *oldLedger) pagesByTime(n *Node) func(context.Context) error {
 				}
 				times = append(times, time.Since(began))
 			}
-			slices.Sort(times)
-			l.note("page from a random time", n, map[string]float64{
-				"p50_ms": inMillis(quantile(times, 0.50)), "p99_ms": inMillis(quantile(times, 0.99)), "slowest_ms": inMillis(slices.Max(times)),
-				"cpu_us_per_request": micros(cpuTime(n.PID)-cpu) / agedPages,
-			})
+			l.note("page from a random time", n, pageValues(times, cpuTime(n.PID)-cpu))
 			return nil
 		})
 	}
