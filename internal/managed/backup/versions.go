@@ -80,7 +80,7 @@ func (s *s3Store) sees(version minio.ObjectInfo) bool {
 }
 
 // mayBeEarlier reports whether a version may have been written before the time that the bucket reports.
-// SeaweedFS sets that time anew when Lock extends the retention, which happens after the manifest is written.
+// SeaweedFS resets that time when Lock extends the retention, which happens after the manifest is written.
 // So if the store sees no version of a shared file, it reads the oldest one. The manifest has its digest.
 func (s *s3Store) mayBeEarlier(version minio.ObjectInfo) bool {
 	key := strings.TrimPrefix(version.Key, s.dir())
