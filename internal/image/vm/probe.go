@@ -14,6 +14,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"syscall"
 
 	"synod/internal/base/hint"
 )
@@ -122,11 +123,17 @@ func (h *Host) findQEMU(ctx context.Context, lookPath func(string) (string, erro
 
 // device checks that this user may read and write a device. create says how to get a missing one.
 func device(root, name, create string) error {
-	switch err := access(filepath.Join(root, name)); {
+	return deviceError(name, access(filepath.Join(root, name)), create)
+}
+
+func deviceError(name string, err error, create string) error {
+	switch {
 	case errors.Is(err, fs.ErrNotExist):
 		return hint.Add(fmt.Errorf("%s does not exist", name), create)
+	case errors.Is(err, syscall.EPERM): // a control group refuses it; the file's mode would give EACCES
+		return hint.Add(fmt.Errorf("%s: %w", name, err), "add DeviceAllow="+name+" rw to the systemd unit, or give the container the device")
 	case err != nil:
-		return hint.Add(fmt.Errorf("%s: %w", name, err), "let this user read and write it: give it the group kvm and the mode 0660, and add the user to that group")
+		return hint.Add(fmt.Errorf("%s: %w", name, err), "let this user read and write it: give it a group and the mode 0660 by a udev rule, add the user to that group, and start again")
 	}
 	return nil
 }

@@ -10,6 +10,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"syscall"
 	"testing"
 
 	"synod/internal/base/hint"
@@ -81,6 +82,15 @@ func TestProbeChoosesACPUTypeThatQEMUHas(t *testing.T) {
 	}{{25, 1, "9.1", "EPYC-Milan"}, {25, 17, "9.1", "EPYC-Genoa"}, {26, 2, "10.0.3", "EPYC-Genoa"}, {26, 2, "10.1.0", "EPYC-Turin"}} {
 		if h := probe(t, map[string]string{cpuPath: epyc(tc.family, tc.model), qemuPath: qemuOf(tc.qemu)}); h.CPUType != tc.want {
 			t.Errorf("%+v: got %s", tc, h.CPUType)
+		}
+	}
+}
+
+func TestHintTellsAUnitsPolicyFromAFilesMode(t *testing.T) {
+	for refusal, want := range map[error]string{syscall.EPERM: "DeviceAllow=/dev/sev rw", syscall.EACCES: "udev rule"} {
+		got := hint.Of(deviceError("/dev/sev", refusal, ""))
+		if !strings.Contains(got, want) {
+			t.Errorf("%v: got %q, want %q", refusal, got, want)
 		}
 	}
 }

@@ -166,7 +166,7 @@ func (s *Server) checkMachines(h vm.Host) (found []Finding) {
 	}
 	add("qemu", h.NoQEMU, true, h.QEMU+": version "+h.Version)
 	add("e2fsprogs", h.NoE2fsprogs, true, "mke2fs, e2fsck and debugfs are installed")
-	add("kvm", h.NoKVM, demanded || c.Accelerator == vm.KVM, "this user may use /dev/kvm")
+	add("kvm", h.NoKVM, demanded || c.Accelerator == vm.KVM, "this user may use /dev/kvm; a systemd unit with a DevicePolicy must also allow it, as the packaged one does")
 	for _, lack := range h.NoSNP {
 		add("sev-snp", lack, demanded, "")
 	}

@@ -128,7 +128,7 @@ func (m Machine) Find(cfg *config.Attestation, log *slog.Logger) (*Guest, error)
 // the measured image there is none, as in release 0.2.0: nothing has bound a launch document to the
 // TPM. A host gains nothing by that: the node's evidence then says that it is virtual.
 func (m Machine) withoutFirmware(cfg *config.Attestation, log *slog.Logger, absent error) (attest.Platform, error) {
-	const hidden = "this machine has Intel TDX, but this process cannot use " + TSMPath + ": mount configfs, and let the node's user make directories there"
+	const hidden = "this machine has Intel TDX, but this process cannot use " + TSMPath + ": mount configfs writable, and give the node CAP_DAC_OVERRIDE; for a packaged unit, see /usr/share/synod/systemd/tdx.conf"
 	switch inImage := cfg.LaunchDocumentSHA256 != ""; {
 	case m.isTDXGuest() && inImage:
 		return "", errors.New(hidden)

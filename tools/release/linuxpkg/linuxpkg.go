@@ -122,6 +122,8 @@ func list(s stage.Stage, format, own string) (files.Contents, error) {
 		add(files.TypeFile, filepath.Join(own, unit), "/usr/lib/systemd/system/"+unit, "root", 0o644)
 	}
 	add(files.TypeFile, filepath.Join(own, "synod.rules"), "/usr/lib/udev/rules.d/70-synod.rules", "root", 0o644)
+	add(files.TypeFile, filepath.Join(own, "synod-sev.rules"), "/usr/lib/udev/rules.d/40-synod-sev.rules", "root", 0o644)
+	add(files.TypeFile, filepath.Join(own, "tdx.conf"), "/usr/share/synod/systemd/tdx.conf", "root", 0o644)
 	// Configurations can contain credentials of stores and log receivers.
 	add(files.TypeDir, "", "/etc/synod", user, 0o750)
 	add(files.TypeDir, "", "/etc/synod/nodes", user, 0o750)

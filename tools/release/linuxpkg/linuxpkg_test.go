@@ -2,8 +2,12 @@ package linuxpkg
 
 import (
 	"bytes"
+	"errors"
+	"io/fs"
 	"os"
+	"os/exec"
 	"path/filepath"
+	"regexp"
 	"runtime"
 	"strings"
 	"testing"
@@ -89,5 +93,41 @@ func TestDebAndRPMInstallTheSameFiles(t *testing.T) {
 		if deb, rpm := installed(c.name, "deb"), installed(c.name, "rpm"); deb != c.deb || rpm != c.rpm {
 			t.Errorf("%s is installed as %s (deb) and %s (rpm), want %s and %s", c.name, deb, rpm, c.deb, c.rpm)
 		}
+	}
+}
+
+// systemd only warns of a line that it does not understand, and runs the unit without it.
+func TestSystemdUnderstandsEachLine(t *testing.T) {
+	analyze, err := exec.LookPath("systemd-analyze")
+	if err != nil {
+		t.Skip(err)
+	}
+	dir := t.TempDir()
+	write := func(name, from string) string {
+		text, err := Unit(from)
+		if err != nil {
+			t.Fatal(err)
+		}
+		// The binaries are not installed.
+		text = regexp.MustCompile(`/usr/bin/synod\S*`).ReplaceAll(text, []byte("/bin/true"))
+		path := filepath.Join(dir, name)
+		err = errors.Join(os.MkdirAll(filepath.Dir(path), 0o700), os.WriteFile(path, text, 0o600))
+		if err != nil {
+			t.Fatal(err)
+		}
+		return path
+	}
+	units, err := fs.Glob(own, "files/*.service")
+	if err != nil {
+		t.Fatal(err)
+	}
+	args := []string{"verify", "--man=no"}
+	for _, unit := range units {
+		args = append(args, write(filepath.Base(unit), filepath.Base(unit)))
+	}
+	write("synod-node@.service.d/tdx.conf", "tdx.conf")
+	out, err := exec.CommandContext(t.Context(), analyze, args...).CombinedOutput() //nolint:gosec // the test's own files
+	if err != nil || bytes.Contains(out, []byte("synod")) {
+		t.Errorf("got %v: %s", err, out)
 	}
 }

@@ -14,3 +14,9 @@ add_user() { # name, comment
 
 add_user synod "Synod services"
 add_user synod-keeper "Synod keepers"
+
+# The server opens /dev/kvm. SupplementaryGroups in its unit would not hold for synod server doctor,
+# and would fail the unit where udev has not made the group.
+if getent group kvm >/dev/null; then
+  usermod --append --groups kvm synod || echo "Nodes in virtual machines need the user synod in the group kvm. Add it yourself." >&2
+fi
