@@ -8,7 +8,7 @@ import (
 	"strings"
 )
 
-//go:embed default/*.js sandbox/*.js operator/*.js operator_provisioner/*.js veto/*.js roles/*.js managed/*.js ledger/*.js
+//go:embed default/*.js sandbox/*.js operator/*.js operator_provisioner/*.js veto/*.js roles/*.js managed/*.js ledger/*.js seats/*.js
 var files embed.FS
 
 // Default returns the constitution in which a majority of the active members decides.
@@ -47,17 +47,24 @@ func Managed(more ...string) string {
 	return joinedWith(more, "managed/resolve.js", "managed/releases.js")
 }
 
+// Seats returns the constitution for a service whose nodes are run by several hosts. Members give each host a
+// seat, in which it can replace one node without a vote. A majority of the members who are no operators decides
+// everything else. more lists further action files, as for Managed.
+func Seats(more ...string) string {
+	return joinedWith(more, "seats/resolve.js", "seats/seats.js")
+}
+
 // LedgerActions returns the action file that a service of synod-ledger needs. It goes after the default actions.
 func LedgerActions() string { return read("ledger/ledger.js") }
 
 // Names returns the names of the constitutions for Files.
 func Names() []string {
-	return []string{"default", "sandbox", "operator", "operator_provisioner", "veto", "roles", "managed", "ledger"}
+	return []string{"default", "sandbox", "operator", "operator_provisioner", "veto", "roles", "managed", "ledger", "seats"}
 }
 
 // Files returns the files that are specific to a constitution. "default" has all four
 // files. "roles" and "ledger" have one action file to add after the default actions. All others have a
-// resolve.js that replaces the default one; "managed" also has an action file.
+// resolve.js that replaces the default one; "managed" and "seats" also have an action file.
 func Files(name string) (fs.FS, error) {
 	sub, err := fs.Sub(files, name)
 	if err != nil {
@@ -82,6 +89,8 @@ func Parts(name string) ([]string, error) {
 		return parts("default/resolve.js", "ledger/ledger.js"), nil
 	case "managed":
 		return parts("managed/resolve.js", "managed/releases.js"), nil
+	case "seats":
+		return parts("seats/resolve.js", "seats/seats.js"), nil
 	}
 	return parts(name + "/resolve.js"), nil
 }

@@ -20,6 +20,7 @@ func TestJoinedConstitutionHasEachExportOnce(t *testing.T) {
 		"veto":                 constitutions.Veto(),
 		"roles":                constitutions.Roles(),
 		"managed":              constitutions.Managed(),
+		"seats":                constitutions.Seats(),
 	} {
 		t.Run(name, func(t *testing.T) {
 			for _, export := range []string{"validate(input)", "resolve(proposal, proposerId, votes", "apply(proposal, proposalId)"} {
@@ -47,7 +48,7 @@ func TestFilesListsThePartsOfEachConstitution(t *testing.T) {
 		"default": {"actions.js", "apply.js", "resolve.js", "validate.js"},
 		"sandbox": {"resolve.js"}, "operator": {"resolve.js"}, "operator_provisioner": {"resolve.js"},
 		"veto": {"resolve.js"}, "roles": {"set_role_definition.js"},
-		"managed": {"releases.js", "resolve.js"}, "ledger": {"ledger.js"},
+		"managed": {"releases.js", "resolve.js"}, "ledger": {"ledger.js"}, "seats": {"resolve.js", "seats.js"},
 	}
 	for _, name := range constitutions.Names() {
 		parts, err := constitutions.Files(name)

@@ -8,11 +8,11 @@
 //
 // The rule that counts votes is resolve.js. The constitutions sandbox, operator,
 // operator_provisioner and veto differ from the default one only in this file. roles adds
-// an action. managed adds two actions and has its own resolve.js. A service's configuration
-// names the files in this order:
+// an action. managed and seats add actions, and have their own resolve.js. A service's
+// configuration names the files in this order:
 //
-//	default/actions.js  [roles/set_role_definition.js | managed/releases.js]  default/validate.js
-//	(default | sandbox | operator | operator_provisioner | veto | managed)/resolve.js
+//	default/actions.js  [roles/set_role_definition.js | managed/releases.js | seats/seats.js]  default/validate.js
+//	(default | sandbox | operator | operator_provisioner | veto | managed | seats)/resolve.js
 //	default/apply.js
 //
 // The default actions include those for virtual measurements and host data. CCF's samples
