@@ -63,6 +63,7 @@ var afterRecovery = map[string]string{
 	tables.SealedResume:         inDigest,
 	tables.LedgerSignatures:     inDigest,
 	tables.BoundShares:          inDigest,
+	tables.Seats:                inDigest,
 	tables.CCFSealedKeys:        inDigest,
 
 	tables.Nodes:                   replacedByRecovery,
@@ -86,6 +87,7 @@ var afterRecovery = map[string]string{
 	tables.NodeEndorsedCertificates: "the new service key has signed none of them",
 	tables.Keepers:                  "a node verifies the member's signature of a delegation at each use, and a keeper checks a recovery itself",
 	tables.Successions:              "no node acts on it, and verifiers check members' signatures",
+	tables.SeatNodes:                "a recovery retires the nodes that it names, and a node needs a seat before the service opens",
 	tables.NodeReaders:              "a row only takes a node's vote away",
 	tables.Proposals:                "only an open proposal is carried out",
 	tables.GovHistory:               "it is a record for auditors",

@@ -33,6 +33,7 @@ var schemaTypes = map[string]func(*app.Schemas) string{
 	"UserList":             generate[listJSON[userJSON]],
 	"Node":                 generate[nodeJSON],
 	"NodeList":             generate[listJSON[nodeJSON]],
+	"SeatList":             generate[listJSON[seatJSON]],
 	"KeeperList":           generate[listJSON[keeperMessagesJSON]],
 	"NoteList":             generate[note.List],
 	"CiKeyList":            generate[listJSON[note.Member]],

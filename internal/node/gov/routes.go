@@ -240,6 +240,10 @@ func (g *gov) serviceRoutes() []route {
 			id: "getNode", summary: "A node", returns: "Node",
 		},
 		{
+			path: "/service/seats", handler: g.listSeats,
+			id: "listSeats", summary: "The hosts that may each keep one node in the service, and their nodes", returns: "SeatList",
+		},
+		{
 			path: "/service/transactions/commit", handler: g.commit, noTx: true,
 			id: "getCommit", summary: "The last committed transaction", returns: "TransactionStatus",
 		},

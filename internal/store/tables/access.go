@@ -54,11 +54,11 @@ func Access(name string) Kind {
 
 // IsRule reports whether a map decides who governs a service, or who may get its secrets. That is
 // every map of governance, also one that a constitution defines, except those of proposals,
-// acknowledgements, users, the application, tokens, and the nodes' own rows.
+// acknowledgements, users, the application, tokens, and the nodes' own rows, with their seats.
 func IsRule(name string) bool {
 	switch name {
 	case Proposals, ProposalsInfo, GovHistory, COSEHistory, COSERecentProposals, MemberAcks, UserCerts, Users,
-		Modules, ModulesBytecode, ModulesVersion, InterpreterFlush, JSRuntime, Endpoints, CACertBundles, Nodes, NodeEndorsedCertificates:
+		Modules, ModulesBytecode, ModulesVersion, InterpreterFlush, JSRuntime, Endpoints, CACertBundles, Nodes, NodeEndorsedCertificates, SeatNodes:
 		return false
 	}
 	return strings.HasPrefix(name, GovPrefix) && !strings.HasPrefix(name, GovPrefix+"jwt.") || strings.HasPrefix(name, SynodPrefix+"gov.")

@@ -109,6 +109,14 @@ const (
 	SNPPlatformFlags = "public:ccf.gov.synod.snp_platform_flags" // name of a flag raw → true or false json; the value that a flag of an SEV-SNP machine must have to join
 )
 
+// Synod's own: seats
+//
+// The actions in constitutions/seats write them.
+const (
+	Seats     = "public:ccf.gov.synod.seats"      // name of a seat raw → Seat json; the hosts that may each keep one node in the service
+	SeatNodes = "public:ccf.gov.synod.seat_nodes" // name of a seat raw → SeatNode json; the node that has last filled each seat
+)
+
 // Synod's own: private
 //
 // Only the node reads and writes them. Their prefix hides them from the scripts of earlier releases too.
