@@ -8,6 +8,7 @@ import (
 	"synod/client"
 	"synod/internal/crypto/trusted"
 	"synod/internal/node/nodewire"
+	"synod/internal/verify/succession"
 )
 
 // reachTimeout bounds the first request if the context has no earlier deadline.
@@ -21,6 +22,15 @@ func Reach(ctx context.Context, address string) (*client.Client, error) {
 		return nil, err
 	}
 	return client.Dial(address, client.WithServiceCertificate(shown.ServiceCertificate), client.WithExpiredCertificates())
+}
+
+// Messages returns the successions and the hosts' statements that a node carries. It does not verify them.
+func Messages(ctx context.Context, cl *client.Client) ([][]byte, error) {
+	resp, err := cl.Get(ctx, succession.Path, nil)
+	if err != nil {
+		return nil, err
+	}
+	return succession.ParseList(resp.Body)
 }
 
 // Previous returns the identity of the service that a candidate claims to continue.

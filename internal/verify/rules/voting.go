@@ -16,6 +16,7 @@ const (
 	Veto                Voting = "veto"
 	Operator            Voting = "operator"
 	OperatorProvisioner Voting = "operator_provisioner"
+	Seats               Voting = "seats"
 	Sandbox             Voting = "sandbox"
 )
 

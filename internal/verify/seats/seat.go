@@ -1,0 +1,92 @@
+package seats
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net"
+	"net/http"
+	"net/url"
+	"slices"
+
+	"synod"
+	"synod/client"
+	"synod/internal/crypto/identity"
+	"synod/internal/crypto/trusted"
+	"synod/internal/store/tables"
+)
+
+// Seat lets one host keep one voting node in a service.
+type Seat struct {
+	Name   string         `json:"name"`
+	HostID synod.MemberID `json:"hostId"`
+	// HostKey is the fingerprint of the host's key. It is "" if members have removed the host.
+	HostKey string `json:"hostKey,omitempty"`
+	// NodeID and Address are those of the node that has last filled the seat. The host has chosen the address.
+	NodeID  synod.NodeID `json:"nodeId,omitempty"`
+	Address string       `json:"address,omitempty"`
+	// NodeStatus is "" once that node has left consensus.
+	NodeStatus tables.NodeStatus `json:"nodeStatus,omitempty"`
+}
+
+// URL returns where the seat's host was last seen, or "" if its address is not just a host and a port.
+func (s Seat) URL() string { return URLOf(s.Address) }
+
+// URLOf returns the URL of a published address, or "" if that is not just a host and a port.
+func URLOf(address string) string {
+	_, _, err := net.SplitHostPort(address)
+	if err != nil {
+		return ""
+	}
+	parsed, err := url.Parse("https://" + address)
+	if err != nil || parsed.Host != address {
+		return ""
+	}
+	return parsed.String()
+}
+
+// List returns the seats of a service, sorted by name. Nodes of CCF and of releases up to 0.3.0 show none.
+func List(ctx context.Context, cl *client.Client) ([]Seat, error) {
+	var list struct {
+		Value []Seat `json:"value"`
+	}
+	err := cl.Governance(ctx, "service/seats", &list)
+	refused, ok := errors.AsType[*synod.Error](err)
+	if ok && refused.Status == http.StatusNotFound {
+		return nil, nil
+	}
+	if err != nil {
+		return nil, fmt.Errorf("list the seats: %w", err)
+	}
+	if len(list.Value) == 0 {
+		return nil, nil
+	}
+	members, err := cl.Members(ctx)
+	if err != nil {
+		return nil, fmt.Errorf("list the hosts: %w", err)
+	}
+	for i := range list.Value {
+		list.Value[i].HostKey = keyOf(members, list.Value[i].HostID)
+	}
+	return list.Value, nil
+}
+
+// keyOf goes by the certificates, of which IDs are digests.
+func keyOf(members []client.MemberInfo, id synod.MemberID) string {
+	for _, m := range members {
+		cert, err := identity.ParseCertPEM([]byte(m.Certificate))
+		if err == nil && identity.MemberIDOf(cert.Raw) == id {
+			return trusted.Fingerprint(cert)
+		}
+	}
+	return ""
+}
+
+// OfHost returns a host's seat. ok is false if it has none.
+func OfHost(all []Seat, host synod.MemberID) (_ Seat, ok bool) {
+	i := slices.IndexFunc(all, func(s Seat) bool { return s.HostID == host })
+	if i < 0 {
+		return Seat{}, false
+	}
+	return all[i], true
+}

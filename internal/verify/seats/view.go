@@ -1,0 +1,121 @@
+package seats
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"time"
+
+	"synod"
+	"synod/client"
+	"synod/internal/node/nodewire"
+	"synod/internal/store/tables"
+)
+
+// SilentAfter is the time without a response to the primary from which a node counts as silent.
+const SilentAfter = 3 * time.Second
+
+// State says what a seat's node does.
+type State string
+
+// The states of a seat.
+const (
+	Voting  State = "voting"
+	Joining State = "joining" // its node is trusted, but does not vote yet
+	Silent  State = "silent"  // its node is trusted, but does not respond to the primary
+	Leaving State = "leaving" // its node is retired, but consensus has not dropped it yet
+	Empty   State = "empty"
+)
+
+// View is the seats of a service, with what its primary knows of consensus.
+type View struct {
+	Seats   []Seat
+	Primary synod.NodeID
+	// Voters has the nodes that count for the quorum, sorted. It includes those without a seat.
+	Voters []synod.NodeID
+	// Heard has the nodes that have responded to the primary within SilentAfter, and the primary.
+	Heard map[synod.NodeID]bool
+}
+
+// Observe asks a node for the seats, and its primary for the rest.
+func Observe(ctx context.Context, cl *client.Client) (*View, error) {
+	all, err := List(ctx, cl)
+	if err != nil {
+		return nil, err
+	}
+	details, err := askPrimary(ctx, cl)
+	if err != nil {
+		return nil, err
+	}
+	v := &View{Seats: all, Primary: synod.NodeID(details.PrimaryID)}
+	v.Heard = map[synod.NodeID]bool{v.Primary: true}
+	for id, ack := range details.Acks {
+		if ack.Seqno > 0 && ack.LastReceivedMS <= SilentAfter.Milliseconds() {
+			v.Heard[synod.NodeID(id)] = true
+		}
+	}
+	for _, config := range details.Configs {
+		for id := range config.Nodes {
+			v.Voters = append(v.Voters, synod.NodeID(id))
+		}
+	}
+	slices.Sort(v.Voters)
+	v.Voters = slices.Compact(v.Voters)
+	return v, nil
+}
+
+const leader = "Leader"
+
+// askPrimary returns the primary's state in consensus. No other node knows who responds to it.
+func askPrimary(ctx context.Context, cl *client.Client) (*nodewire.ConsensusDetails, error) {
+	var own nodewire.Consensus
+	_, err := cl.Get(ctx, "/node/consensus", &own)
+	if err != nil || own.Details.LeadershipState == leader {
+		return &own.Details, err
+	}
+	var primary nodewire.NodeInfo
+	_, err = cl.Get(ctx, "/node/network/nodes/primary", &primary)
+	if err != nil {
+		return nil, fmt.Errorf("find the primary: %w", err)
+	}
+	failure := errors.New("the primary has no address")
+	for _, name := range slices.Sorted(maps.Keys(primary.RPCInterfaces)) {
+		details, err := askLeader(ctx, URLOf(primary.RPCInterfaces[name].PublishedAddress), cl.ServiceCertificate())
+		if err == nil {
+			return details, nil
+		}
+		failure = err
+	}
+	return nil, fmt.Errorf("ask the primary: %w", failure)
+}
+
+func askLeader(ctx context.Context, url string, service []byte) (*nodewire.ConsensusDetails, error) {
+	cl, err := client.Dial(url, client.WithServiceCertificate(service), client.WithExpiredCertificates(), client.WithRetries(0))
+	if err != nil {
+		return nil, err
+	}
+	defer cl.Close()
+	var out nodewire.Consensus
+	_, err = cl.Get(ctx, "/node/consensus", &out)
+	if err == nil && out.Details.LeadershipState != leader {
+		err = errors.New("it has just handed over")
+	}
+	return &out.Details, err
+}
+
+// StateOf returns the state of one of the view's seats.
+func (v *View) StateOf(s Seat) State {
+	switch {
+	case s.NodeStatus == "":
+		return Empty
+	case s.NodeStatus != tables.NodeTrusted:
+		return Leaving
+	case !v.Heard[s.NodeID]:
+		return Silent
+	case slices.Contains(v.Voters, s.NodeID):
+		return Voting
+	}
+	return Joining
+}
