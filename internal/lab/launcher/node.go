@@ -9,6 +9,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"runtime"
 	"sync/atomic"
 	"syscall"
 	"time"
@@ -27,6 +28,8 @@ type Options struct {
 	StopTimeout time.Duration
 	// OwnGroup keeps Ctrl-C in a terminal from the node, so that the caller can stop its nodes in order.
 	OwnGroup bool
+	// EndsWithCaller has Linux kill the node when this process ends, also if that is killed.
+	EndsWithCaller bool
 	// PipeLog lets this process write the log, so that a limit on the size of the node's files spares it.
 	PipeLog bool
 }
@@ -73,20 +76,33 @@ func Start(dir string, cfg Config, o Options) (*Node, error) {
 	if o.Stderr != nil {
 		cmd.Stderr = o.Stderr
 	}
-	if err := cmd.Start(); err != nil {
-		return nil, errors.Join(fmt.Errorf("start a node: %w", err), log.Close())
-	}
+	started := make(chan error)
 	n := Go(dir, log.Name(), func(ctx context.Context) error {
+		// Linux takes the end of the thread that has started a process for the end of its parent.
+		runtime.LockOSThread()
+		defer runtime.UnlockOSThread()
+		err := cmd.Start()
+		started <- err
+		if err != nil {
+			return err
+		}
 		release := context.AfterFunc(ctx, func() { terminate(cmd.Process, cmp.Or(o.StopTimeout, StopTimeout)) })
 		defer release()
 		return errors.Join(cmd.Wait(), log.Close())
 	})
+	err = <-started
+	if err != nil {
+		return nil, errors.Join(fmt.Errorf("start a node: %w", err), log.Close())
+	}
 	n.Config, n.Process = cfg, cmd.Process
 	return n, nil
 }
 
 func (o Options) command(dir string) (cmd *exec.Cmd, err error) {
 	cmd = &exec.Cmd{Dir: dir, Env: o.Env, SysProcAttr: &syscall.SysProcAttr{Setpgid: o.OwnGroup}}
+	if o.EndsWithCaller {
+		endWithParent(cmd.SysProcAttr)
+	}
 	if o.Binary == "" {
 		cmd.Path, err = os.Executable()
 		cmd.Args = []string{"synod", "node"}
