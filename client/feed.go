@@ -189,15 +189,21 @@ func (f *following) pass(e Event, tell func(Event) error) error {
 	return nil
 }
 
-// ended returns nil while another connection is worth a try. A caller without access is refused there.
+// errFeedEnded is no outage: the service has ended a feed, and further connections either work or end Follow with the cause.
+var errFeedEnded = errors.New("the service has ended the feed")
+
+// ended returns a *synod.Error if no other connection is worth a try. A caller without access is refused there.
 func (f *following) ended(reason string) error {
 	code, message, _ := strings.Cut(reason, ": ")
-	if !f.Strict || code == synod.CodeInvalidAuthenticationInfo { // any number of tokens can expire on an idle feed
-		return nil
+	if code == synod.CodeInvalidAuthenticationInfo { // any number of tokens can expire on an idle feed
+		return errFeedEnded
+	}
+	if !f.Strict {
+		return nil // this can go on forever, so it deserves the warning of an outage
 	}
 	f.ends++
 	if f.ends < endsMax {
-		return nil
+		return errFeedEnded
 	}
 	return synod.Errorf(http.StatusInternalServerError, code, "%s", message)
 }

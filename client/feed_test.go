@@ -1,12 +1,18 @@
 package client
 
 import (
+	"cmp"
 	"fmt"
 	"io"
+	"log/slog"
 	"net/http"
+	"net/url"
 	"strings"
 	"sync/atomic"
 	"testing"
+
+	"synod"
+	"synod/internal/lab/testkit"
 )
 
 func TestOnlyAStrictFollowerGivesUp(t *testing.T) {
@@ -45,5 +51,26 @@ func TestOnlyAStrictFollowerGivesUp(t *testing.T) {
 				t.Errorf("got %v, want %s", err, c.want)
 			}
 		})
+	}
+}
+
+func TestAnnouncedEndOfAFeedIsNoOutage(t *testing.T) {
+	for _, c := range []struct {
+		strict, warns bool
+		code          string
+	}{
+		{false, false, synod.CodeInvalidAuthenticationInfo},
+		{true, false, synod.CodeInvalidAuthenticationInfo},
+		{true, false, synod.CodeInternalError},
+		{false, true, synod.CodeInternalError}, // no error ever tells this caller
+	} {
+		var log strings.Builder
+		s := &Service{o: &options{}}
+		testkit.NoError(t, WithLogger(slog.New(slog.NewTextHandler(&log, nil)))(s.o))
+		f := following{Feed: Feed{Strict: c.strict}}
+		s.logFailure(t.Context(), &url.URL{Host: "node"}, cmp.Or(f.ended(c.code+": No."), io.ErrUnexpectedEOF))
+		if warned := log.Len() > 0; warned != c.warns {
+			t.Errorf("%+v: got the log %q", c, &log)
+		}
 	}
 }

@@ -37,6 +37,9 @@ func (s *Service) logFailure(ctx context.Context, node *url.URL, err error) {
 	if wire, ok := errors.AsType[*synod.Error](err); ok && wire.Status == http.StatusAccepted {
 		return // the node is preparing the response
 	}
+	if errors.Is(err, errFeedEnded) {
+		return
+	}
 	s.warn(ctx, node, publicCause(err))
 }
 

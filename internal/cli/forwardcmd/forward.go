@@ -140,20 +140,27 @@ func (f *forwarder) stateWith(ctx context.Context, id synod.TxID) (client.State,
 func (f *forwarder) explain(err error) error {
 	c := f.checkpoint
 	identity, refused := errors.AsType[*client.IdentityError](err)
-	otherService := refused && identity.Reason == client.ReasonOtherService && !c.isNew()
 	refusal, _ := errors.AsType[*synod.Error](err)
+	// The client's errors about an identity advise synod monitor accept, which cannot move a checkpoint.
 	switch stage := client.StageOf(err); {
-	case stage == client.StageHistory || otherService:
-		err = fmt.Errorf("the service does not continue the checkpoint at %s: a disaster recovery has lost transactions, "+
-			"or this is another service: %w", c.position(), err)
-		return hint.Add(err, "the receiver may have events that the service lacks: compare the two. Then remove "+c.file+
-			", and pass --since with the last transaction that both have. For another service, pass another --checkpoint")
+	case stage == client.StageHistory:
+		return c.notContinued(err)
+	case refused && identity.Reason == client.ReasonOtherService && !c.isNew():
+		return c.notContinued(command.Unverified(errors.New("nothing proves a link between the checkpoint's service certificate and the trusted one")))
 	case refused && identity.Reason == client.ReasonChanged:
-		return hint.Add(err, "after a recovery, pass the new --service-cert, or a trust file with --policy")
+		return hint.Add(command.Unverified(fmt.Errorf("the service at %s has a key that you do not trust, or that it had left", f.conn.URL)),
+			"check --url. After a recovery, pass the new --service-cert, or a trust file with --policy")
 	case stage == client.StageRequest:
 		return explainRefusal(refusal, c.position())
 	}
 	return err
+}
+
+func (c *checkpoint) notContinued(cause error) error {
+	err := fmt.Errorf("the service does not continue the checkpoint at %s: a disaster recovery has lost transactions, "+
+		"or this is another service: %w", c.position(), cause)
+	return hint.Add(err, "check --service-cert or --policy. If they are right, the receiver may have events that the service lacks: compare the two. Then remove "+c.file+
+		", and pass --since with the last transaction that both have. For another service, pass another --checkpoint")
 }
 
 // explainRefusal leaves out the message of a failure in the application, because an exception can quote a row.
