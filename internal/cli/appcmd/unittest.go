@@ -34,6 +34,7 @@ code 1: a test failed.`,
 			dir = a[0]
 		}
 		opts := unittest.Options{Log: slog.New(&scriptPrinter{env: env})}
+		opts.Warn = func(warning string) { command.Warn(env, "%s", warning) }
 		if *filter != "" {
 			var err error
 			if opts.Filter, err = regexp.Compile(*filter); err != nil {

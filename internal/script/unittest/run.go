@@ -40,6 +40,8 @@ var ErrNoTests = errors.New("no tests found: name them src/*.test.ts or src/*.te
 type Options struct {
 	Filter *regexp.Regexp // for the names of the tests; nil for all
 	Log    *slog.Logger   // receives the output of scripts; nil discards it
+	// Warn is called with each warning of the build, before the tests.
+	Warn func(string)
 	// Done is called after each test, in order.
 	Done func(Result)
 }
@@ -54,6 +56,11 @@ func Run(ctx context.Context, dir string, opts Options) ([]Result, error) {
 	built, err := bundle.Build(dir)
 	if err != nil {
 		return nil, err
+	}
+	if opts.Warn != nil {
+		for _, warning := range built.Warnings {
+			opts.Warn(warning)
+		}
 	}
 	engine, err := js.NewEngine(js.Config{Log: opts.Log})
 	if err != nil {
