@@ -37,6 +37,28 @@ var lacking = map[string]string{
 	"URLPattern": "use the package urlpattern-polyfill", "Temporal": "use the package temporal-polyfill",
 }
 
+// harmlessUse is the use of a global or a feature by a tested package, about which its user can do nothing. A
+// warning that comes with each build would teach people to skip the others.
+type harmlessUse struct {
+	owner, name string
+	withImport  string // if set, the use is harmless only in an application that imports this
+}
+
+var harmlessUses = []harmlessUse{
+	{"package hono", "addEventListener", ""}, // only in app.fire, which is for service workers
+	{"package luxon", "intl", webapi.TimeZones},
+	{"package luxon", "locale", webapi.TimeZones},
+}
+
+// toWarnOf returns those of the files and packages that use a global or a feature whose use may fail.
+func toWarnOf(name string, owners map[string]bool, meta metafile) []string {
+	return slices.DeleteFunc(sortedKeys(owners), func(owner string) bool {
+		return slices.ContainsFunc(harmlessUses, func(u harmlessUse) bool {
+			return u.owner == owner && u.name == name && (u.withImport == "" || meta.imports(u.withImport))
+		})
+	})
+}
+
 // freeMark precedes a name that no scope declares, in the build that looks for such names.
 const freeMark = "__synod_free_"
 
@@ -111,13 +133,18 @@ func findNeeds(options api.BuildOptions, meta metafile) needs {
 		if used[f.Name] == nil && !imported {
 			continue
 		}
-		if n.features = append(n.features, f); f.Warning != "" {
-			n.warnings = append(n.warnings, strings.Join(sortedKeys(used[f.Name]), ", ")+": "+f.Warning)
+		n.features = append(n.features, f)
+		owners := toWarnOf(f.Name, used[f.Name], meta)
+		if f.Warning != "" && len(owners) > 0 {
+			n.warnings = append(n.warnings, strings.Join(owners, ", ")+": "+f.Warning)
 		}
 	}
 	for _, name := range sortedKeys(users) {
-		n.warnings = append(n.warnings, fmt.Sprintf("%s: uses the global %s, which a node lacks (%s). A call that reaches it fails",
-			strings.Join(sortedKeys(users[name]), ", "), name, lacking[name]))
+		owners := toWarnOf(name, users[name], meta)
+		if len(owners) > 0 {
+			n.warnings = append(n.warnings, fmt.Sprintf("%s: uses the global %s, which a node lacks (%s). A call that reaches it fails",
+				strings.Join(owners, ", "), name, lacking[name]))
+		}
 	}
 	return n
 }

@@ -50,6 +50,7 @@ func TestBundleGetsOnlyThePartsOfTheWebAPIThatItUses(t *testing.T) {
 
 func TestBuildNamesWhatANodeLacks(t *testing.T) {
 	const use = `import "@a/b"`
+	const luxon = "-- node_modules/luxon/index.js --\nf(new Intl.DateTimeFormat(), n.toLocaleString())\n"
 	pack := func(manifest, code string) string {
 		return "-- node_modules/@a/b/package.json --\n" + manifest + "\n-- node_modules/@a/b/index.js --\n" + code +
 			"\n-- node_modules/@a/b/web.js --\nconsole.log(1)\n"
@@ -64,6 +65,11 @@ func TestBuildNamesWhatANodeLacks(t *testing.T) {
 		{use, pack(`{}`, `process.exit()`), "package @a/b: uses the global process"},
 		{use, pack(`{}`, `global.Buffer.from("")`), "package @a/b: uses the global Buffer"},
 		{use, pack(`{}`, `console.log(process.env.NODE_ENV, globalThis.Buffer)`), "warnings []"},
+		{`import "hono"`, "-- node_modules/hono/index.js --\naddEventListener(1)\n", "warnings []"},
+		{`import "hono"; addEventListener(2)`, "-- node_modules/hono/index.js --\naddEventListener(1)\n", "[src/main.js: uses the global addEventListener"},
+		{`import "hono"`, "-- node_modules/hono/index.js --\nsetTimeout(1)\n", "package hono: uses the global setTimeout"},
+		{`import "luxon"`, luxon, "package luxon: uses Intl"},
+		{`import "luxon"; import "synod:timezones"`, luxon, "warnings []"},
 		{use, pack(`{}`, `require("querystring")`), `package @a/b needs the Node.js module "querystring"`},
 		{use, pack(`{"browser": {"fs": false}}`, `require("fs")`), "warnings []"},
 		{use, pack(`{"exports": {"node": "./index.js", "worker": "./web.js", "default": "./index.js"}}`, `require("fs")`), "warnings []"},
