@@ -6,6 +6,7 @@ import (
 	"fmt"
 
 	"synod"
+	"synod/internal/base/hint"
 	"synod/internal/ledgerapp/wire"
 	"synod/internal/ledgerapp/wire/manifest"
 	"synod/internal/verify/report"
@@ -31,6 +32,9 @@ type part struct {
 func parseEntry(text []byte) (wire.Entry, error) {
 	r, err := wire.ParseRecord(text)
 	switch {
+	case err != nil && manifest.IsReorderedLine(text):
+		return wire.Entry{}, hint.Add(errors.New(`it is a manifest, but "manifest" is not its first key: a tool has reordered the keys`),
+			"verify the file as it was exported, or move that key to the front")
 	case err != nil:
 		return wire.Entry{}, err
 	case r.CollectionID == nil || r.Contents == nil || r.TransactionID == "":

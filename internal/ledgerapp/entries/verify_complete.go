@@ -49,7 +49,7 @@ func DescribeQuery(q manifest.Query) string {
 // beginsComplete reports whether a file with this first line can verify only by manifests.
 func beginsComplete(text []byte) bool {
 	_, err := parseEntry(text)
-	return err == nil || manifest.IsLine(text)
+	return err == nil || manifest.IsLine(text) || manifest.IsReorderedLine(text)
 }
 
 // completeFile verifies a complete export.

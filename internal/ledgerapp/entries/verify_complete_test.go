@@ -108,6 +108,8 @@ func TestFaultOfACompleteExportIsNamed(t *testing.T) {
 	edit := func(line int, from, to string) []string {
 		return slices.Concat(l[:line-1], []string{strings.Replace(l[line-1], from, to, 1)}, l[line:])
 	}
+	at := strings.Index(l[2], `,"transactionId"`)
+	reordered := "{" + strings.TrimSuffix(l[2][at+1:], "}\n") + "," + l[2][1:at] + "}\n"
 	const changed = "line 6: an entry was changed or replaced: this manifest does not prove the 2 in lines 4 to 5"
 	for _, c := range []struct {
 		lines []string
@@ -132,6 +134,8 @@ func TestFaultOfACompleteExportIsNamed(t *testing.T) {
 		{slices.Concat(l[:3], again[3:]), "line 6: this manifest begins at sequence number 103, and does not continue"},
 		{slices.Concat(l, l[8:]), "line 10: this manifest begins"},
 		{slices.Concat(l[:3], foreign[3:6], l[6:]), "line 6: "},
+		{slices.Concat(l[:2], []string{reordered}, l[3:]), `line 3: it is a manifest, but "manifest" is not its first key`},
+		{[]string{reordered}, `line 1: it is a manifest, but "manifest" is not its first key`},
 		{l[:6], "line 6: the end of the export is missing"},
 		{l[:8], "line 7: no manifest proves the last entries, 2 in lines 7 to 8"},
 		{l[:2], "line 1: it has no receipt, and no manifest follows"},

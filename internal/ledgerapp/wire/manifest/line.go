@@ -27,6 +27,12 @@ func IsLine(text []byte) bool {
 	return isObject && bytes.HasPrefix(bytes.TrimLeft(rest, " \t"), []byte(`"manifest"`))
 }
 
+// IsReorderedLine reports whether a text would be a manifest's line, if "manifest" were its first key.
+func IsReorderedLine(text []byte) bool {
+	l, err := ParseLine(text)
+	return err == nil && l.Manifest != Manifest{} && !IsLine(text)
+}
+
 // ParseLine refuses all that encoding/json would drop or replace, or that other parsers could read differently.
 func ParseLine(text []byte) (l Line, _ error) {
 	if len(text) > lineMax {
