@@ -44,6 +44,8 @@ var (
 
 	// errManifest marks a line of a complete export that is no entry.
 	errManifest = errors.New("it is a manifest")
+	// errOtherCollection marks a line that is good, so that a file of rejects is no remedy.
+	errOtherCollection = errors.New("it names another collection")
 )
 
 // entry returns the entry that a record stands for.
@@ -84,7 +86,7 @@ func (o *ImportOptions) parseEntry(text []byte) (wire.Entry, error) {
 	case notID != nil && exported:
 		err = errors.New("it has fields of an export, but no transactionId such as 2.41")
 	case r.CollectionID != nil && e.CollectionID != wire.DefaultCollection && *r.CollectionID != e.CollectionID:
-		return e, fmt.Errorf("its collection is %.80q, but --collection is %.80q: remove one", *r.CollectionID, e.CollectionID)
+		return e, fmt.Errorf("%w: it has %.80q, but --collection is %.80q", errOtherCollection, *r.CollectionID, e.CollectionID)
 	}
 	if err != nil {
 		return e, hint.Add(err, "a line has contents, and may have collectionId and tags. With --raw, any line of JSON becomes the contents of an entry")
@@ -104,6 +106,8 @@ func (o *ImportOptions) badLine(r logfile.Record, cause error, first bool) error
 	err := LineError{r.Line, cause}
 	wantsJSON := o.jsonLines()
 	switch {
+	case errors.Is(cause, errOtherCollection):
+		return hint.Add(err, "leave out --collection to keep the collection of each line, or remove collectionId from the lines")
 	case first && wantsJSON && arrayStart.Match(bytes.TrimPrefix(r.Raw, []byte("\uFEFF"))):
 		return hint.Add(err, "--format json-array makes an entry of each element of an array")
 	case o.wholeFiles() && (r.CutOff || first && bytes.HasPrefix(r.Raw, []byte{0})):
