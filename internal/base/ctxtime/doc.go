@@ -1,4 +1,4 @@
-// Package ctxtime has waits that end with a context.
+// Package ctxtime has waits and reads that end with a context.
 //
 // The package starts no goroutine.
 package ctxtime

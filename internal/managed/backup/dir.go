@@ -10,6 +10,8 @@ import (
 	"path"
 	"path/filepath"
 	"strings"
+
+	"synod/internal/base/ctxtime"
 )
 
 // dirStore is a store in a directory.
@@ -47,7 +49,7 @@ func (d *dirStore) Put(ctx context.Context, key string, r io.ReaderAt, size int6
 			os.Remove(f.Name())
 		}
 	}()
-	n, err := io.Copy(f, &contextReader{ctx, io.NewSectionReader(r, 0, size)})
+	n, err := io.Copy(f, ctxtime.Reader(ctx, io.NewSectionReader(r, 0, size)))
 	if err != nil {
 		return err
 	}
@@ -187,17 +189,4 @@ func (d *dirStore) Delete(_ context.Context, key string) error {
 		dir = filepath.Dir(dir)
 	}
 	return nil
-}
-
-// contextReader returns an error once its context has ended, to stop a long copy.
-type contextReader struct {
-	ctx context.Context
-	r   io.Reader
-}
-
-func (c *contextReader) Read(p []byte) (int, error) {
-	if err := c.ctx.Err(); err != nil {
-		return 0, err
-	}
-	return c.r.Read(p)
 }

@@ -17,6 +17,7 @@ import (
 	"time"
 
 	"synod"
+	"synod/internal/base/ctxtime"
 	"synod/internal/base/progress"
 	"synod/internal/base/redact"
 	"synod/internal/crypto/identity"
@@ -335,7 +336,7 @@ func (t *transfer) from(ctx context.Context, address string) error {
 		return err
 	}
 	h := sha256.New()
-	if _, err := io.Copy(h, &contextReader{ctx, io.NewSectionReader(t.to, 0, t.size)}); err != nil {
+	if _, err := io.Copy(h, ctxtime.Reader(ctx, io.NewSectionReader(t.to, 0, t.size))); err != nil {
 		return err
 	}
 	if got := "sha-256=:" + base64.StdEncoding.EncodeToString(h.Sum(nil)) + ":"; got != file.Version {

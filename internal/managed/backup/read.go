@@ -8,6 +8,8 @@ import (
 	"fmt"
 	"io"
 	"os"
+
+	"synod/internal/base/ctxtime"
 )
 
 // Fetch copies a backup to dir/ledger and dir/snapshots, and verifies it: each file against the manifest,
@@ -74,7 +76,7 @@ func (m *Manifest) checkFile(ctx context.Context, f File, r io.Reader, w io.Writ
 // matches copies at most the file's size from r to w, and reports whether r was this file.
 func (f File) matches(ctx context.Context, r io.Reader, w io.Writer) (bool, error) {
 	h := sha256.New()
-	n, err := io.Copy(io.MultiWriter(w, h), io.LimitReader(&contextReader{ctx, r}, f.SizeBytes))
+	n, err := io.Copy(io.MultiWriter(w, h), io.LimitReader(ctxtime.Reader(ctx, r), f.SizeBytes))
 	if err != nil {
 		return false, err
 	}

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"synod"
+	"synod/internal/base/ctxtime"
 	"synod/internal/base/progress"
 	"synod/internal/base/reboot"
 	"synod/internal/store/ledger"
@@ -181,7 +182,7 @@ func put(ctx context.Context, st Store, key string, file SourceFile, meter *prog
 	defer f.Close()
 	trips.ended(1)
 	sent := sha256.New()
-	if _, err := io.Copy(sent, &contextReader{ctx, io.NewSectionReader(f, 0, file.SizeBytes)}); err != nil {
+	if _, err := io.Copy(sent, ctxtime.Reader(ctx, io.NewSectionReader(f, 0, file.SizeBytes))); err != nil {
 		return "", err
 	}
 	sum = hex.EncodeToString(sent.Sum(nil))
