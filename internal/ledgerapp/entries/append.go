@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"net/http"
 	"net/url"
 
 	"synod/client"
@@ -46,16 +47,50 @@ func (f ReceiptFile) Save(p wire.Proof) error {
 
 // Append writes an entry once, verifies and saves its receipt, and returns its transaction ID.
 func (l *Ledger) Append(ctx context.Context, e wire.Entry, saveAs ReceiptFile) (id string, _ error) {
-	proof, _, err := l.appendAndProve(ctx, e, saveAs.Metadata)
+	proof, proven, err := l.appendAndProve(ctx, e)
+	id = proof.TransactionID
 	if err != nil {
-		return proof.TransactionID, err
+		return id, err
 	}
-	return proof.TransactionID, afterCommit(saveAs.Save(proof), proof.TransactionID)
+	if saveAs.Metadata && proof.Metadata == nil {
+		proof, _, err = l.addMetadata(ctx, e, proof, proven)
+	}
+	if refusal(err).Status == http.StatusForbidden {
+		return id, saveWithoutMetadata(saveAs, proof, refusal(err))
+	}
+	if err != nil {
+		return id, afterCommit(err, id)
+	}
+	return id, afterCommit(saveAs.Save(proof), id)
 }
 
-// appendAndProve writes an entry once, and verifies its receipt. The metadata costs a second request.
+// saveWithoutMetadata is for a user who may only write, and so can never fetch the receipt that came with the response.
+// It always returns an error, because the file proves less than the user has asked for.
+func saveWithoutMetadata(saveAs ReceiptFile, proof wire.Proof, refused error) error {
+	id := proof.TransactionID
+	saveAs.Metadata = false
+	err := saveAs.Save(proof)
+	if err != nil {
+		return afterCommit(err, id)
+	}
+	return hint.Add(fmt.Errorf("the entry is written as %s, but its receipt in %s proves no writer or time, because you may not read: %w", id, saveAs.Name, refused),
+		"do not append the entry again. A reader saves the whole receipt with `synod entry get "+id+" --receipt FILE --metadata`")
+}
+
+// addMetadata replaces the proof that came with the response to an append by one with metadata, which costs a
+// second request and the right to read. After an error, it returns the earlier proof.
+func (l *Ledger) addMetadata(ctx context.Context, e wire.Entry, bare wire.Proof, proven Proven) (wire.Proof, Proven, error) {
+	r := wire.Record{CollectionID: &e.CollectionID, Contents: &e.Contents, Tags: wire.SortTags(e.Tags), Proof: wire.Proof{TransactionID: bare.TransactionID}}
+	full, err := l.Prove(ctx, &r)
+	if err != nil {
+		return bare, proven, err
+	}
+	return r.Proof, full, nil
+}
+
+// appendAndProve writes an entry once, and verifies its receipt.
 // If the entry is committed, the proof has its transaction ID, also after an error.
-func (l *Ledger) appendAndProve(ctx context.Context, e wire.Entry, withMetadata bool) (wire.Proof, Proven, error) {
+func (l *Ledger) appendAndProve(ctx context.Context, e wire.Entry) (wire.Proof, Proven, error) {
 	res, err := l.Call(ctx, appendRequest(e, url.Values{"waitForCommit": {"true"}}))
 	if MayBeCommitted(err) {
 		err = hint.Add(err, "the entry may be written: check with `synod entry list --reverse` before you append it again")
@@ -65,8 +100,8 @@ func (l *Ledger) appendAndProve(ctx context.Context, e wire.Entry, withMetadata 
 	}
 	r := wire.Record{CollectionID: &e.CollectionID, Contents: &e.Contents, Tags: wire.SortTags(e.Tags)}
 	err = json.Unmarshal(res.Body, &r.Proof)
-	if err != nil || r.ApplicationClaims == nil || withMetadata {
-		r.Proof = wire.Proof{} // no response has the metadata, and that to a repeat can lack all. Prove fetches it
+	if err != nil || r.ApplicationClaims == nil {
+		r.Proof = wire.Proof{} // the response to a repeat can lack it. Prove fetches it
 	}
 	id := res.TxID.String()
 	r.TransactionID = id

@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"synod"
+	"synod/internal/base/ctxtime"
 	"synod/internal/base/hint"
 	"synod/internal/ledgerapp/wire"
 	"synod/internal/verify/report"
@@ -27,51 +28,28 @@ func DigestFile(ctx context.Context, file io.Reader, salt Salt) (_ wire.FileDige
 		d.Kind = wire.SaltedDigest
 		h = hmac.New(sha256.New, salt)
 	}
-	size, err := io.Copy(h, interruptible{ctx, file})
+	size, err := io.Copy(h, ctxtime.Reader(ctx, file))
 	d.Value = [sha256.Size]byte(h.Sum(nil))
 	return d, size, err
-}
-
-// interruptible lets a context end the reading of a large file.
-type interruptible struct {
-	ctx context.Context
-	in  io.Reader
-}
-
-func (r interruptible) Read(p []byte) (int, error) {
-	if err := r.ctx.Err(); err != nil {
-		return 0, err
-	}
-	return r.in.Read(p)
 }
 
 // Notarize is Append for a caller that reports the writer and the time. If a node of release 0.3.0 has
 // written or served the entry, or the user may not read, the result and the saved receipt lack both, and the caller must say so.
 // If the entry is committed, the result has its transaction ID, also after an error.
 func (l *Ledger) Notarize(ctx context.Context, e wire.Entry, saveAs ReceiptFile) (Proven, error) {
-	proof, proven, err := l.appendAndProve(ctx, e, false)
-	if err == nil && proof.Metadata == nil {
+	proof, proven, err := l.appendAndProve(ctx, e)
+	committed := Proven{Entry: wire.Entry{TransactionID: proof.TransactionID}}
+	if err != nil {
+		return committed, err
+	}
+	if proof.Metadata == nil {
 		proof, proven, err = l.addMetadata(ctx, e, proof, proven)
 	}
-	if err != nil {
-		return Proven{Entry: wire.Entry{TransactionID: proof.TransactionID}}, err
+	if err != nil && refusal(err).Status != http.StatusForbidden {
+		return committed, afterCommit(err, proof.TransactionID)
 	}
 	saveAs.Metadata = saveAs.Metadata && proof.Metadata != nil
 	return proven, afterCommit(saveAs.Save(proof), proof.TransactionID)
-}
-
-// addMetadata replaces the proof that came with the response to an append by one with metadata, if the user may read that.
-func (l *Ledger) addMetadata(ctx context.Context, e wire.Entry, bare wire.Proof, proven Proven) (wire.Proof, Proven, error) {
-	id := bare.TransactionID
-	r := wire.Record{CollectionID: &e.CollectionID, Contents: &e.Contents, Tags: wire.SortTags(e.Tags), Proof: wire.Proof{TransactionID: id}}
-	full, err := l.Prove(ctx, &r)
-	switch {
-	case err == nil:
-		return r.Proof, full, nil
-	case refusal(err).Status == http.StatusForbidden:
-		return bare, proven, nil
-	}
-	return bare, proven, afterCommit(err, id)
 }
 
 // FindFile returns the oldest entries of a query that have a file's digest, each proved by its receipt.
