@@ -79,14 +79,12 @@ func cloneRoot(r *receipt.SignedRoot) *receipt.SignedRoot {
 func (s *Service) restore() error {
 	state, name := s.o.state, "the state"
 	if s.o.stateFile != "" {
-		content, err := textfile.ReadBytes(s.o.stateFile, fileMax)
+		var err error
+		state, err = ReadState(s.o.stateFile)
 		if errors.Is(err, fs.ErrNotExist) {
 			return nil
 		}
 		name = "the state in " + s.o.stateFile
-		if err == nil {
-			state, err = parseState(content)
-		}
 		if err != nil {
 			return damaged(name, err)
 		}
@@ -105,13 +103,20 @@ func (s *Service) restore() error {
 	return nil
 }
 
-func parseState(content []byte) (*State, error) {
+// ReadState reads a state file, for WithState. It verifies no signature; Connect does. If the file is
+// missing or cannot be read, the error is an *fs.PathError.
+func ReadState(name string) (*State, error) {
+	content, err := textfile.ReadBytes(name, fileMax)
+	if err != nil {
+		return nil, err
+	}
 	text, err := textfile.Decode(content)
 	if err != nil {
 		return nil, err
 	}
 	state := &State{}
-	if err := json.Unmarshal(text, state); err != nil {
+	err = state.UnmarshalJSON(text)
+	if err != nil {
 		return nil, err
 	}
 	if state.Root == nil {

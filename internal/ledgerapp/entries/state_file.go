@@ -11,13 +11,11 @@ import (
 
 	"synod/client"
 	"synod/internal/base/ctxtime"
-	"synod/internal/base/textfile"
 	"synod/internal/store/filelock"
 	"synod/internal/store/wholefile"
 )
 
 const (
-	stateFileMax = 1 << 20 // bytes, as in package client
 	// Another command holds the lock only while it writes the file.
 	stateLockWait  = 10 * time.Second
 	stateLockPause = 10 * time.Millisecond
@@ -32,32 +30,14 @@ type StateFile string
 
 // Load returns the state, or nil if the file is missing. client.Connect verifies its signature.
 func (f StateFile) Load() (*client.State, error) {
-	in, err := os.Open(string(f))
-	if errors.Is(err, fs.ErrNotExist) {
+	state, err := client.ReadState(string(f))
+	switch {
+	case errors.Is(err, fs.ErrNotExist):
 		return nil, nil
+	case err == nil, errors.As(err, new(*fs.PathError)):
+		return state, err
 	}
-	if err != nil {
-		return nil, err
-	}
-	defer in.Close()
-	content, err := textfile.ReadAll(in, stateFileMax)
-	if errors.As(err, new(*fs.PathError)) {
-		return nil, err
-	}
-	var state client.State
-	if err == nil {
-		content, err = textfile.Decode(content)
-	}
-	if err == nil {
-		err = state.UnmarshalJSON(content)
-	}
-	if err == nil && state.Root == nil {
-		err = errors.New("it has no root")
-	}
-	if err != nil {
-		return nil, fmt.Errorf("%s: %w: %w", f, ErrDamagedState, err)
-	}
-	return &state, nil
+	return nil, fmt.Errorf("%s: %w: %w", f, ErrDamagedState, err)
 }
 
 // Advance stores a state, unless the file has one that reaches as far. So the file never goes back.
