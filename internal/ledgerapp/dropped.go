@@ -21,38 +21,50 @@ const (
 	droppedNameMax  = 64
 )
 
-// reportDropped completes the response to an entry that was written. So the body is a JSON object.
-func (f *front) reportDropped(req *app.Request, resp *app.Response) {
-	var names []string
-	var count int64
+// sentEntry is what the response to an append needs of the request's body. The handler may have run on another node.
+type sentEntry struct {
+	contents     []byte   // a JSON string, or nil
+	droppedNames []string // the first ones, as the header has them
+	dropped      int64
+}
+
+// readSentEntry reads the body of an entry that was written. So that is a JSON object.
+func readSentEntry(req *app.Request) (e sentEntry) {
 	w := jsonwalk.New(jsonOf(req))
 	w.Enter()
 	for w.More() {
 		name := w.Key()
-		if !isDropped(req, name, w.Value()) {
-			continue
+		value := w.Value()
+		switch {
+		case string(value) == "null":
+		case bytes.EqualFold(name, []byte("contents")): // the last one counts, as in encoding/json
+			e.contents = value
+		case isDropped(req, name, value):
+			e.dropped++
+			if e.dropped <= droppedNamesMax {
+				e.droppedNames = append(e.droppedNames, cmp.Or(url.QueryEscape(string(name[:min(len(name), droppedNameMax)])), `""`))
+			}
 		}
-		count++
-		if count <= droppedNamesMax {
-			names = append(names, cmp.Or(url.QueryEscape(string(name[:min(len(name), droppedNameMax)])), `""`))
-		}
 	}
-	if count == 0 {
-		return
-	}
-	if count > droppedNamesMax {
-		names = append(names, fmt.Sprintf("(%d more)", count-droppedNamesMax))
-	}
-	resp.Header.Set(droppedHeader, strings.Join(names, ", "))
-	f.counters.droppedFields.Add(count)
+	return e
 }
 
-// isDropped reports whether a field of an accepted newEntry had no effect. Names match as in encoding/json.
+func (f *front) reportDropped(e sentEntry, resp *app.Response) {
+	if e.dropped == 0 {
+		return
+	}
+	names := strings.Join(e.droppedNames, ", ")
+	if e.dropped > droppedNamesMax {
+		names += fmt.Sprintf(", (%d more)", e.dropped-droppedNamesMax)
+	}
+	resp.Header.Set(droppedHeader, names)
+	f.counters.droppedFields.Add(e.dropped)
+}
+
+// isDropped reports whether a further field of an accepted newEntry had no effect. Names match as in encoding/json.
 func isDropped(req *app.Request, name, value []byte) bool {
 	is := func(field string) bool { return bytes.EqualFold(name, []byte(field)) }
 	switch {
-	case is("contents"), string(value) == "null":
-		return false
 	case is("tags"), is("preHooks"), is("postHooks"):
 		return given(value)
 	case is("collectionId"):

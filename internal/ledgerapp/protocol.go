@@ -12,6 +12,7 @@ import (
 
 	"synod"
 	"synod/app"
+	"synod/internal/base/jsonwalk"
 	"synod/internal/ledgerapp/wire"
 )
 
@@ -104,7 +105,7 @@ func (f *front) intercept(original *app.Request, next func(*app.Request) *app.Re
 		resp = serveAzure(&req, next)
 	}
 	if req.Method == "POST" && path == entriesPath && resp.Status == 200 {
-		f.reportDropped(&req, resp)
+		f.completeAppend(&req, resp)
 	}
 	resp.Header.Set("x-ms-request-id", rand.Text())
 	if id := req.Header.Get("x-ms-client-request-id"); id != "" {
@@ -131,8 +132,7 @@ func addVersion(req *app.Request) {
 // serveAzure turns waitForCommit into the node's own way to wait, and gives errors Azure's form.
 func serveAzure(req *app.Request, next func(*app.Request) *app.Response) *app.Response {
 	req.Body = bytes.TrimPrefix(req.Body, []byte("\uFEFF")) // a primary of 0.3.0 would refuse it
-	wait, _ := req.QueryValue("waitForCommit")
-	waits := wait == "true" && req.Method == "POST"
+	waits := waitsForCommit(req)
 	if waits {
 		req.Header = slices.Clone(req.Header)
 		req.Header.Set(waitHeader, "receipt")
@@ -148,25 +148,36 @@ func serveAzure(req *app.Request, next func(*app.Request) *app.Response) *app.Re
 	case waits && resp.Status == 200 && status != synod.TxCommitted:
 		fail(resp, synod.Errorf(504, wire.CodeOutcomeUnknown,
 			"Transaction %s is not committed yet. Ask for its status before you append the entry again.", resp.Header.Get(app.TransactionHeader)))
-	case waits && resp.Status == 200:
-		if err := withProof(req, resp); err != nil {
-			fail(resp, synod.Errorf(500, synod.CodeInternalError, "Transaction %s is committed, but its response was lost.", resp.Header.Get(app.TransactionHeader)))
-		}
 	}
 	return resp
 }
 
-// withProof completes the response of appendEntry after the commit.
-func withProof(req *app.Request, resp *app.Response) (err error) {
-	var in newEntry
+func waitsForCommit(req *app.Request) bool {
+	wait, _ := req.QueryValue("waitForCommit")
+	return wait == "true" && req.Method == "POST"
+}
+
+// completeAppend adds to the response of appendEntry what only the request and the commit can tell.
+func (f *front) completeAppend(req *app.Request, resp *app.Response) {
+	sent := readSentEntry(req)
+	f.reportDropped(sent, resp)
+	if !waitsForCommit(req) {
+		return
+	}
+	err := withProof(string(jsonwalk.Unquote(sent.contents)), resp)
+	if err != nil {
+		fail(resp, synod.Errorf(500, synod.CodeInternalError, "Transaction %s is committed, but its response was lost.", resp.Header.Get(app.TransactionHeader)))
+	}
+}
+
+// withProof adds the contents and the receipt to the response for a committed entry.
+func withProof(contents string, resp *app.Response) error {
 	var out wire.Appended
-	if err := json.Unmarshal(jsonOf(req), &in); err != nil {
+	err := json.Unmarshal(resp.Body, &out)
+	if err != nil {
 		return err
 	}
-	if err := json.Unmarshal(resp.Body, &out); err != nil {
-		return err
-	}
-	out.ApplicationClaims[0].LedgerEntry.Contents = in.Contents
+	out.ApplicationClaims[0].LedgerEntry.Contents = contents
 	out.State, out.TransactionID = wire.Committed, resp.Header.Get(app.TransactionHeader)
 	out.Receipt = wire.FromCCF([]byte(resp.Header.Get("x-synod-receipt"))) // none if the node cannot read its disk
 	resp.Header.Delete("x-synod-receipt")
