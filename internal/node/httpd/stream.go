@@ -17,6 +17,15 @@ func streamed(resp *app.Response) bool {
 	return resp.Stream != nil && status != http.StatusNoContent && status != http.StatusNotModified
 }
 
+// bufferingHeader tells nginx whether to collect a response. By default it does, and so holds a feed's events back.
+const bufferingHeader = "x-accel-buffering"
+
+// needsNoBuffering reports whether a stream must ask proxies to pass each part on at once. One with a length is a
+// file, for which a buffer does no harm. An application's own choice stays.
+func needsNoBuffering(resp *app.Response) bool {
+	return resp.Length <= 0 && !resp.Header.Has(bufferingHeader)
+}
+
 // errLength ends a stream whose size differs from the announced length.
 var errLength = errors.New("a streamed response does not have the announced length")
 
@@ -31,6 +40,9 @@ func (s *http1) stream(ctx context.Context, method string, resp *app.Response) e
 		if isName(f.Name) && !framesMessage(f.Name) {
 			head = appendField(head, f.Name, f.Value)
 		}
+	}
+	if needsNoBuffering(resp) {
+		head = appendField(head, bufferingHeader, "no")
 	}
 	switch {
 	case known:
@@ -96,6 +108,9 @@ func (c *conn) sendStream(ctx context.Context, w http.ResponseWriter, method str
 		if isName(f.Name) && !framesMessage(f.Name) && !equalName(f.Name, "content-length") {
 			header.Add(f.Name, f.Value)
 		}
+	}
+	if needsNoBuffering(resp) {
+		header.Set(bufferingHeader, "no")
 	}
 	if resp.Length > 0 {
 		header.Set("content-length", strconv.FormatInt(resp.Length, 10))

@@ -68,6 +68,9 @@ func TestStreamSendsEachPartAtOnce(t *testing.T) {
 			if resp.ContentLength != -1 || resp.Header.Get("content-type") != "text/event-stream" {
 				t.Errorf("got %+v, want ContentLength -1 and content-type text/event-stream", resp)
 			}
+			if got := resp.Header.Get("x-accel-buffering"); got != "no" {
+				t.Errorf("got x-accel-buffering %q, want no", got)
+			}
 			// Each part arrives before the next is made.
 			for i := range 10 {
 				next <- struct{}{}
@@ -145,7 +148,7 @@ func TestStreamOverHTTP10EndsWithTheConnection(t *testing.T) {
 	c := dial(t, start(t, Interface{}, counting(next)), nil)
 	c.send("GET / HTTP/1.0\r\n\r\n")
 	got, err := io.ReadAll(c)
-	want := "HTTP/1.1 200 OK\r\ncontent-type: text/event-stream\r\nconnection: close\r\n\r\n0 1 2 3 4 5 6 7 8 9 "
+	want := "HTTP/1.1 200 OK\r\ncontent-type: text/event-stream\r\nx-accel-buffering: no\r\nconnection: close\r\n\r\n0 1 2 3 4 5 6 7 8 9 "
 	if err != nil || string(got) != want {
 		t.Errorf("got %q, %v, want %v", got, err, want)
 	}
