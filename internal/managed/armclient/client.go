@@ -231,7 +231,9 @@ func (c *Client) resolve(path string) (string, error) {
 		return "", fmt.Errorf("address of a resource: %w", err)
 	}
 	if u.Scheme != c.base.Scheme || u.Host != c.base.Host {
-		return "", fmt.Errorf("the server refers to another address, %s: not followed, because the request contains a token", u.Host)
+		return "", hint.Add(fmt.Errorf("the server refers to another address, %s: not followed, because the request contains a token", u.Host),
+			"behind a proxy, the proxy must pass on the header Host with its port, and the server's publicUrl must be "+
+				c.base.Scheme+"://"+c.base.Host+": see docs/operate/reverse-proxy.md. The server may have accepted the request")
 	}
 	q := u.Query()
 	if q.Get("api-version") == "" && c.cfg.APIVersion != "" {
