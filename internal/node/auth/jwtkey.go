@@ -27,6 +27,12 @@ type verifiedToken struct {
 	keys  []tables.JWTKey
 }
 
+// notBeforeLeeway is how many seconds early a token is accepted (RFC 7519 §4.1.5). Many issuers set nbf
+// to their present time, so a node whose clock is a second behind would refuse each new token. CCF has
+// no leeway, and its tests expect the refusal of a token that is 60 seconds early. exp gets none: that
+// would extend each token's life, and a client can renew its token in time.
+const notBeforeLeeway = 30
+
 // jwt accepts a bearer token that is signed with a key of a registered issuer. It tries the
 // keys with the token's kid in the order of the table, and accepts the first that passes
 // all checks. If none does, the client gets the reasons of all; CCF shows only the last one
@@ -83,7 +89,7 @@ func (a *attempt) tryJWT() (*app.Caller, *refusal, error) {
 		}
 		verified = true
 		switch {
-		case t.nbf != nil && a.now < *t.nbf:
+		case t.nbf != nil && a.now+notBeforeLeeway < *t.nbf:
 			add("Current time %d is before token's Not Before (nbf) claim %d", a.now, *t.nbf)
 		case a.now > t.exp:
 			add("Current time %d is after token's Expiration Time (exp) claim %d", a.now, t.exp)

@@ -261,7 +261,8 @@ function TokenVerdict({ token, jwk }: { token: string; jwk?: JWK }) {
   if (!keys.length) reasons.push(`unknown key ID “${plain(String(head.kid))}”`)
   const now = Date.now() / 1000
   if (typeof claims.exp === 'number' && claims.exp < now) reasons.push(`expired on ${dateTime(claims.exp * 1000)}`)
-  if (typeof claims.nbf === 'number' && claims.nbf > now)
+  const leeway = 30 // seconds by which a node accepts a token early
+  if (typeof claims.nbf === 'number' && claims.nbf > now + leeway)
     reasons.push(`not valid before ${dateTime(claims.nbf * 1000)}`)
   if (keys.length && !keys.some(k => !k.constraint || k.constraint === claims.iss))
     reasons.push(`the key belongs to another issuer than “${plain(String(claims.iss))}”`)
