@@ -64,6 +64,9 @@ func TestNodeRunsIn256MBAndKeepsItsLedger(t *testing.T) {
 					t.Errorf("the console lacks %q", want)
 				}
 			}
+			if strings.Contains(g.console(t), "may take 240000 ms") != strings.Contains(c.devices, "nvme") {
+				t.Error("the timeout must be extended for an NVMe disk, and for no other")
+			}
 			super := debugfs(t, disk, "stats -h")
 			if strings.Contains(super, "needs_recovery") || !regexp.MustCompile(fmt.Sprintf(`Block count: +%d\n`, size/4096)).MatchString(super) {
 				t.Errorf("the file system is not unmounted, or does not fill the disk:\n%s", super)

@@ -10,6 +10,7 @@ import (
 	"log/slog"
 	"os"
 	"path/filepath"
+	"strings"
 	"unsafe"
 
 	"golang.org/x/sys/unix"
@@ -101,6 +102,7 @@ func (m *machine) mountDisk(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	m.extendTimeout(ctx, filepath.Base(d.path))
 	if err := mount(d.path, launch.DataDir, "ext4", inert|unix.MS_NOSYMFOLLOW|unix.MS_NOATIME, "errors=remount-ro,barrier"); err != nil {
 		return fmt.Errorf("the data disk is damaged or read-only, or has features that this kernel lacks: %w. Run e2fsck on it, or replace the node", err)
 	}
@@ -109,6 +111,22 @@ func (m *machine) mountDisk(ctx context.Context) error {
 		m.log.LogAttrs(ctx, slog.LevelWarn, "cannot grow the file system to the size of the data disk", slog.String("err", err.Error()))
 	}
 	return nil
+}
+
+// extendTimeout lets requests to an NVMe disk take as long as Azure asks for. A cloud's disk can pause
+// for longer than the kernel's 30 s, and a failed write would make the file system read-only. This is
+// not nvme_core.io_timeout on the command line, because the inits of released images refuse another line.
+func (m *machine) extendTimeout(ctx context.Context, device string) {
+	const milliseconds = "240000"
+	if !strings.HasPrefix(device, "nvme") {
+		return
+	}
+	err := writeSetting("/sys/block/"+device+"/queue/io_timeout", milliseconds)
+	if err != nil {
+		m.log.LogAttrs(ctx, slog.LevelWarn, "cannot extend the timeout of the data disk", slog.String("err", err.Error()))
+		return
+	}
+	m.log.LogAttrs(ctx, slog.LevelInfo, "requests to the NVMe disk may take "+milliseconds+" ms")
 }
 
 // grow lets the mounted file system fill the disk. Clouds make large disks from small images.
