@@ -54,6 +54,8 @@ func TestRealFaultsFireEachAlert(t *testing.T) {
 	// Only a runtime class of Kubernetes causes this one. TestNetworkThatRunsWithoutDisksGoesOnAndSaysSo in
 	// the operator has the fault, and TestAlertRulesFireOnlyOnFaults the rule.
 	covered := []string{"SynodDisksNotDurable"}
+	// Only a virtual machine has a clock of its own. TestClockFollowsOnlyCertifiedServers in e2e/image has these faults.
+	covered = append(covered, "SynodClockWrong", "SynodClockNotSynchronized")
 	var scenarios sync.WaitGroup
 	// The scenarios mostly wait, and t.Parallel would run only one for each CPU. With all at once, scrapes
 	// time out on a busy machine.

@@ -14,7 +14,7 @@ func TestPrometheusHasEachFigure(t *testing.T) {
 	want := []string{
 		"synod_node_up 1", "synod_node_primary 1", "synod_node_has_primary 1", "synod_node_view ", "synod_node_sessions ", "synod_js_max_heap_size ",
 		`synod_node_requests_total{result="failed"} 0`, "# TYPE synod_node_request_seconds histogram",
-		"synod_node_certificate_expiry_timestamp_seconds ", "synod_node_service_certificate_expiry_timestamp_seconds ",
+		"synod_node_time_seconds ", "synod_node_certificate_expiry_timestamp_seconds ", "synod_node_service_certificate_expiry_timestamp_seconds ",
 	}
 	own, _ := s.decoded(s.primary(), "/node/metrics")["synod"].(object)
 	process, _ := own["process"].(object)

@@ -155,6 +155,18 @@ var Rules = []Rule{
 		Advice: "Nodes on CPUs with a revoked certificate can join. Check that the node reaches a server of type AMD in attestation.snp_endorsements_servers.",
 	},
 	{
+		// A sample has the time at which its scrape began, and a scrape can last for 10 seconds.
+		Name: "SynodClockWrong", Severity: model.SeverityWarning, For: 10 * time.Minute,
+		Expr:   `abs(synod_node_time_seconds - timestamp(synod_node_time_seconds)) > 15 or abs(synod_node_clock_offset_seconds) > 1`,
+		Title:  "The clock of node {node} of {network} is wrong",
+		Advice: "The node can refuse valid tokens and certificates, and accept expired ones. Run NTP on its machine and on that of Prometheus. For the measured image, name time servers in the launch document.",
+	},
+	{
+		Name: "SynodClockNotSynchronized", Severity: model.SeverityWarning, Expr: `synod_node_clock_synchronized == 0`, For: 30 * time.Minute,
+		Title:  "Node {node} of {network} gets no time from its time servers",
+		Advice: "Its clock is the host's, and drifts. The machine's log has the reason for each server. Check that it reaches them, at TCP port 4460 and their UDP ports.",
+	},
+	{
 		Name: "SynodLedgerDamaged", Condition: model.ConditionLedgerWhole, Severity: model.SeverityError,
 		Title:  "A ledger file of {network} is missing or damaged",
 		Advice: "The node's log names the file: synod logs {network} --level fail. Replace it by the copy of another node or a backup.",

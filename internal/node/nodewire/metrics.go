@@ -52,6 +52,7 @@ type SynodMetrics struct {
 	Certificates           Expiry          `json:"certificates"`
 	ClientMemory           int64           `json:"client_memory"`
 	ClientMemoryMax        int64           `json:"client_memory_max"`
+	Clock                  Clock           `json:"clock"` // zero from releases up to 0.3.0
 	CommittedSeqno         synod.SeqNo     `json:"committed_seqno"`
 	CutOff                 bool            `json:"cut_off"`
 	DiskQueue              int             `json:"disk_queue"`
@@ -74,6 +75,13 @@ type SynodMetrics struct {
 	SubmissionQueueMax     int             `json:"submission_queue_max"`
 	Uncommitted            int             `json:"uncommitted"`
 	WaitingForCommit       int             `json:"waiting_for_commit"`
+}
+
+// Clock is the state of the node's clock. Only the measured image with time servers has the pointers.
+type Clock struct {
+	OffsetSeconds *float64 `json:"offset_seconds,omitempty"` // ahead of the servers, before the last correction
+	Synchronized  *bool    `json:"synchronized,omitempty"`   // by the last attempt
+	TimeSeconds   int64    `json:"time_seconds"`             // since 1970
 }
 
 // Expiry says when the certificates that clients see expire.
