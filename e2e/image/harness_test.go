@@ -36,9 +36,9 @@ const builtImage = "../../.cache/image/synod"
 // bootWait limits the life of a machine. Emulation is slow on a busy computer.
 const bootWait = 10 * time.Minute
 
-// virtualDocument is the default launch document, for machines without a TEE.
+// virtualDocument is the default launch document, for machines without a TEE that reach no time servers.
 func virtualDocument() []byte {
-	return bytes.Replace(launch.Default(), []byte(`"require_hardware": true`), []byte(`"require_hardware": false`), 1)
+	return bytes.Replace(launch.DefaultWithoutTime(), []byte(`"require_hardware": true`), []byte(`"require_hardware": false`), 1)
 }
 
 // startValues returns the values of a service's first node. more is further keys, each after a comma.

@@ -46,7 +46,7 @@ func TestMeasureRefusesADocumentThatTheInitRefuses(t *testing.T) {
 	for text, want := range map[string]string{
 		"\ufeff" + strings.ReplaceAll(good, "\n", "\r\n"):         "",
 		"\xff\xfe{\x00}\x00":                                      "save it as UTF-8",
-		`{"command": {"type": "Join"}}`:                           "a launch document has log_level and node",
+		`{"command": {"type": "Join"}}`:                           "a launch document has log_level, time and node",
 		strings.Replace(good, "max_snapshots", "max_snapshot", 1): "max_snapshot",
 	} {
 		write(t, "mine.json", text)

@@ -53,7 +53,8 @@ func newQEMU(ctx context.Context, r *report, image *measured, virtual bool) mach
 		r.step(stepHost, fmt.Sprintf("%s, %d × %s", version, image.cpus, image.cpuType), nil, "")
 		return q
 	}
-	// A virtual node must not need hardware, and has no reason to ask AMD for revocation lists.
+	// A virtual node must not need hardware, and has no reason to ask AMD for revocation lists. It
+	// asks no time servers either: the key time is dropped with all others that this type lacks.
 	var document struct {
 		LogLevel string `json:"log_level,omitempty"`
 		Node     object `json:"node"`

@@ -8,9 +8,9 @@
 //   - The node is not root. Its environment, arguments and paths are not the host's.
 //   - The init has no secret, so its errors can show none.
 //
-// Goroutines wait for the power button, renew the DHCP lease, and wait for the node. They end with
-// the machine.
+// Goroutines wait for the power button, renew the DHCP lease, correct the clock, and wait for the
+// node. They end with the machine.
 //
 // Reading order: main_linux.go, bind.go, tee_linux.go, disk_linux.go, files_linux.go, lease.go,
-// network_linux.go, system_linux.go, node_linux.go.
+// network_linux.go, clock_linux.go, system_linux.go, node_linux.go.
 package guest

@@ -86,6 +86,10 @@ func (m *machine) run() (int, error) {
 	if err != nil {
 		return 0, err
 	}
+	err = m.startClock(ctx, node.Time)
+	if err != nil {
+		return 0, err
+	}
 	if err := confine(tee); err != nil {
 		return 0, err
 	}

@@ -140,10 +140,7 @@ func (s settings) apply(index int) error {
 	for _, server := range s.dns {
 		resolver = fmt.Appendf(resolver, "nameserver %s\n", server)
 	}
-	if err := writePublic(resolverFile+".new", resolver); err != nil {
-		return err
-	}
-	return os.Rename(resolverFile+".new", resolverFile)
+	return replacePublic(resolverFile, resolver)
 }
 
 // setLink switches a device on, and sets its MTU unless that is 0.

@@ -21,6 +21,15 @@ func makeDir(path string) error { return os.MkdirAll(path, 0o755) } //nolint:gos
 
 func writePublic(path string, content []byte) error { return os.WriteFile(path, content, 0o644) } //nolint:gosec // see above
 
+// replacePublic is writePublic for a file that the node may be reading.
+func replacePublic(path string, content []byte) error {
+	err := writePublic(path+".new", content)
+	if err != nil {
+		return err
+	}
+	return os.Rename(path+".new", path)
+}
+
 // writeSetting writes to a file of the kernel.
 func writeSetting(path, value string) error {
 	f, err := os.OpenFile(path, os.O_WRONLY, 0) //nolint:gosec // paths are constants

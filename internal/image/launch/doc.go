@@ -14,5 +14,5 @@
 //
 // The package does no I/O and starts no goroutine.
 //
-// Reading order: launch.go, keys.go, merge.go, split.go, ip.go.
+// Reading order: launch.go, keys.go, merge.go, split.go, ip.go, time.go.
 package launch

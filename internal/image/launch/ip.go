@@ -1,7 +1,6 @@
 package launch
 
 import (
-	"encoding/json"
 	"errors"
 	"fmt"
 	"net/netip"
@@ -28,18 +27,11 @@ func readIP(v any) (*IP, error) {
 		return nil, errors.New("want an object with address, gateway, dns and mtu")
 	}
 	ip := &IP{}
-	fields := map[string]struct {
-		to      any
-		example string
-	}{"address": {&ip.Address, `"10.0.0.4/24"`}, "gateway": {&ip.Gateway, `"10.0.0.1"`}, "dns": {&ip.DNS, `["10.0.0.1"]`}, "mtu": {&ip.MTU, "1460"}}
-	for _, key := range keysOf(o) {
-		field, known := fields[key]
-		if !known {
-			return nil, fmt.Errorf("unknown key %s: want address, gateway, dns or mtu", place{key})
-		}
-		if text := encode(o[key]); json.Unmarshal(text, field.to) != nil {
-			return nil, fmt.Errorf("%s is %.80s, want a value such as %s", key, text, field.example)
-		}
+	err := readFields(o, "address, gateway, dns or mtu", map[string]field{
+		"address": {&ip.Address, `"10.0.0.4/24"`}, "gateway": {&ip.Gateway, `"10.0.0.1"`}, "dns": {&ip.DNS, `["10.0.0.1"]`}, "mtu": {&ip.MTU, "1460"},
+	})
+	if err != nil {
+		return nil, err
 	}
 	switch {
 	case !Usable(ip.Address.Addr()):

@@ -136,6 +136,28 @@ func decode(text []byte, most int) (object, error) {
 	return root, nil
 }
 
+// field is where the value of a key goes, and an example of it for errors.
+type field struct {
+	to      any
+	example string
+}
+
+// readFields decodes the keys of o. Unlike encoding/json, it refuses a key in another case.
+func readFields(o object, names string, fields map[string]field) error {
+	for _, key := range keysOf(o) {
+		f, known := fields[key]
+		if !known {
+			return fmt.Errorf("unknown key %s: want %s", place{key}, names)
+		}
+		text := encode(o[key])
+		err := json.Unmarshal(text, f.to)
+		if err != nil {
+			return fmt.Errorf("%s is %.80s, want a value such as %s", key, text, f.example)
+		}
+	}
+	return nil
+}
+
 // encode does not indent: a few kilobytes of nested lists would fill the machine's memory.
 func encode(v any) []byte {
 	text, _ := json.Marshal(v) // cannot fail for decoded values

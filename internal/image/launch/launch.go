@@ -65,10 +65,18 @@ type Status struct {
 }
 
 // Default returns the launch document that a release ships. Its bytes are part of the release's
-// policy file.
+// policy file. The time servers belong to three organisations, so one of them can fail or lie.
 func Default() []byte {
+	return defaultWith(`
+  "time": {"servers": ["time.cloudflare.com", "nts.netnod.se", "ptbtime1.ptb.de"]},`)
+}
+
+// DefaultWithoutTime returns the default of release 0.3.0, whose init refuses the key time.
+func DefaultWithoutTime() []byte { return defaultWith("") }
+
+func defaultWith(more string) []byte {
 	return []byte(`{
-  "log_level": "Info",
+  "log_level": "Info",` + more + `
   "node": {
     "attestation": {
       "require_hardware": true,

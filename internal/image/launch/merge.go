@@ -27,6 +27,7 @@ type Node struct {
 	LogFormat string   // logging.format
 	Files     []string // names in the disk's root, sorted; Config expects copies in FilesDir
 	IP        *IP      // nil: DHCP
+	Time      *Time    // nil: nothing corrects the clock
 	Recovers  bool     // from the ledger on the disk
 }
 
@@ -80,8 +81,8 @@ func (n *Node) readDocument(text []byte) (object, error) {
 		return nil, errors.New("it is UTF-16: save it as UTF-8")
 	}
 	for _, key := range keysOf(root) {
-		if key != "log_level" && key != "node" {
-			return nil, fmt.Errorf("unknown key %s: a launch document has log_level and node", place{key})
+		if key != "log_level" && key != "node" && key != "time" {
+			return nil, fmt.Errorf("unknown key %s: a launch document has log_level, time and node", place{key})
 		}
 	}
 	n.LogLevel = "Info"
@@ -90,6 +91,12 @@ func (n *Node) readDocument(text []byte) (object, error) {
 	}
 	if _, err := logfmt.ParseLevel(n.LogLevel); err != nil {
 		return nil, err
+	}
+	if servers, ok := root["time"]; ok {
+		n.Time, err = readTime(servers)
+		if err != nil {
+			return nil, fmt.Errorf("time: %w", err)
+		}
 	}
 	node, ok := root["node"].(object)
 	if !ok {

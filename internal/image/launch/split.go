@@ -7,7 +7,7 @@ import (
 	"synod/internal/node/config"
 )
 
-// Split divides a node's configuration, which may also have the key ip, into a launch document and
+// Split divides a node's configuration, which may also have the keys ip and time, into a launch document and
 // the node's values. Nodes with equal settings get equal documents. logLevel "" is Info.
 //
 // It drops the paths that the init chooses. Files must have plain names: the caller puts them into
@@ -29,7 +29,12 @@ func Split(configuration []byte, logLevel string) (document, values []byte, err 
 	if logLevel == "" {
 		logLevel = "Info"
 	}
-	document, values = indent(object{"log_level": logLevel, "node": root}), indent(own)
+	shared := object{"log_level": logLevel, "node": root}
+	if servers, ok := root["time"]; ok {
+		shared["time"] = servers
+		delete(root, "time")
+	}
+	document, values = indent(shared), indent(own)
 	if _, err := Merge(document, values, Options{}); err != nil {
 		return nil, nil, err
 	}

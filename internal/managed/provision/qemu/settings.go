@@ -27,6 +27,9 @@ type Config struct {
 	// MinimumTCB is the oldest firmware of SEV-SNP that gets the operator's recovery share, as release.SNPMinimumTCB
 	// has it. It is no part of a release, so it can still be set after a disaster.
 	MinimumTCB string `json:"minimumTCB"`
+	// Time names the time servers in the launch document. There is no default, because the images of
+	// release 0.3.0 refuse the key.
+	Time *launch.Time `json:"time"`
 }
 
 // emulatedElection is the election timeout of emulated machines, which are many times slower.
@@ -130,6 +133,9 @@ func (s Settings) document(o process.Options) ([]byte, error) {
 			}
 		}
 		config["attestation"] = attestation
+	}
+	if s.Time != nil {
+		config["time"] = s.Time
 	}
 	document, _, err := split(config, ports{1, 2, 3}, o.LogLevel)
 	return document, err

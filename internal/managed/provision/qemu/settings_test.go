@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"synod/internal/base/sha256hex"
+	"synod/internal/image/launch"
 	"synod/internal/image/pack"
 	"synod/internal/image/pack/packtest"
 	"synod/internal/image/vm"
@@ -79,6 +80,16 @@ func TestChooseDoesNotFallBack(t *testing.T) {
 		_, err := Choose(tc.config, tc.host, tc.options)
 		wantError(t, err, want)
 	}
+}
+
+func TestDocumentHasTimeServersOnlyIfTheyAreConfigured(t *testing.T) {
+	without := choose(t, Config{}, snpHost, demand).Template.Document
+	with := choose(t, Config{Time: &launch.Time{Servers: []string{"time.example.com"}}}, snpHost, demand).Template.Document
+	if strings.Contains(without, `"time"`) || !strings.Contains(with, "time.example.com") {
+		t.Errorf("got %s and %s", without, with)
+	}
+	_, err := Choose(Config{Time: &launch.Time{}}, snpHost, demand)
+	wantError(t, err, "time: servers has 0 entries")
 }
 
 // standInImage returns an image that no machine can boot, and a store for its releases.
