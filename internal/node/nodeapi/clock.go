@@ -2,11 +2,11 @@ package nodeapi
 
 import (
 	"encoding/json"
-	"os"
 	"time"
 
 	"synod/internal/node/config"
 	"synod/internal/node/nodewire"
+	"synod/internal/store/hostfile"
 )
 
 // clock reports the node's time, and in the measured image, what its init has measured. It does not
@@ -17,7 +17,7 @@ func (n *API) clock() nodewire.Clock {
 		return out
 	}
 	var measured config.ImageClock
-	text, err := os.ReadFile(config.ImageClockFile)
+	text, err := hostfile.Read(config.ImageClockFile)
 	if err == nil {
 		err = json.Unmarshal(text, &measured)
 	}
