@@ -63,6 +63,7 @@ var sharedRules = []struct {
 			"node/tee/revocation.go", // fetches only what AMD or Intel have signed
 			// These verify the peer themselves, in VerifyConnection.
 			"consensus/peer/trust.go",
+			"image/clock/server.go",
 			"managed/portal/caller/call.go",
 			"node/join/join_client.go",
 			"node/oidc/fetch.go",

@@ -1,9 +1,7 @@
 package launch
 
 import (
-	"bytes"
 	"crypto/x509"
-	"encoding/pem"
 	"errors"
 	"fmt"
 	"net/netip"
@@ -11,6 +9,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"synod/internal/crypto/identity"
 )
 
 // Time is the key time of the launch document. It names the servers by which the init sets the clock.
@@ -76,20 +76,18 @@ func timeAddress(server string) (string, error) {
 
 // RootPool returns the certificates of Roots.
 func (t *Time) RootPool() (*x509.CertPool, error) {
-	pool, rest := x509.NewCertPool(), []byte(t.Roots)
-	for {
-		var block *pem.Block
-		block, rest = pem.Decode(rest)
-		if block == nil || block.Type != "CERTIFICATE" {
-			return nil, errors.New("roots must have certificates as PEM, and nothing else")
-		}
-		certificate, err := x509.ParseCertificate(block.Bytes)
+	roots := identity.CertsDER([]byte(t.Roots))
+	// A block that is skipped would be a root that members see, and that has no effect.
+	if len(roots) == 0 || len(roots) != strings.Count(t.Roots, "-----BEGIN") {
+		return nil, errors.New("roots must have certificates as PEM, and no other blocks")
+	}
+	pool := x509.NewCertPool()
+	for _, der := range roots {
+		certificate, err := x509.ParseCertificate(der)
 		if err != nil {
 			return nil, fmt.Errorf("roots has a damaged certificate: %w", err)
 		}
 		pool.AddCert(certificate)
-		if len(bytes.TrimSpace(rest)) == 0 {
-			return pool, nil
-		}
 	}
+	return pool, nil
 }
