@@ -75,7 +75,12 @@ func Create(ctx context.Context, st Store, name string, src Source, about About,
 	if err := m.ownsName(ctx, st, about.Network); err != nil {
 		return nil, err
 	}
-	return c, m.write(ctx, st, about)
+	err = m.write(ctx, st, about)
+	if err != nil {
+		return c, err
+	}
+	// A repeated operation replaces its own backup, which a check may have marked in between.
+	return c, unmark(ctx, st, name, []Finding{BadFile, BadLedger, BadOrigin, BadRecovery})
 }
 
 // ownsName returns an error if something else has used the name of a new backup. Networks of two servers or

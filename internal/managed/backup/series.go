@@ -140,6 +140,17 @@ func Delete(ctx context.Context, st Store, name string) error {
 	return nil
 }
 
+// NameInUse reports whether a store has anything under a name: a backup, the claim of one that is being made, or
+// what is left of one, such as its mark of damage.
+func NameInUse(ctx context.Context, st Store, name string) (bool, error) {
+	objects, err := st.List(ctx, name+"/")
+	if err != nil || len(objects) > 0 {
+		return len(objects) > 0, err
+	}
+	found, err := claims(ctx, st, func(c claim) bool { return c.backup == name })
+	return len(found) > 0, err
+}
+
 // DropPartial removes what a failed Create has left. It does nothing if the backup is complete.
 func DropPartial(ctx context.Context, st Store, name string) error {
 	_, err := Read(ctx, st, name)

@@ -382,20 +382,19 @@ func TestPartialBackupIsRemoved(t *testing.T) {
 	for _, kind := range []string{"", model.KindRecover, model.KindRenew} {
 		m := newManaged(t, func(s *model.Store) { stuck(t, s, wanted()) })
 		op := &model.Operation{Kind: model.KindBackup, Network: testID, Input: []byte("{}"), RequestedBy: "schedule"}
-		name := "net1-20260501-120000"
 		if kind == model.KindRenew { // only an early backup gives way to it
 			op.Input = []byte(`{"early":true}`)
-			name = "net1-20260501-115959"
 		}
-		m.backups.add(name + "/ledger/ledger_1-2.committed")
 		if err := m.store.StartOperation(t.Context(), op); err != nil {
 			t.Fatal(err)
 		}
+		var now model.Operation
+		var err error
 		m.wait("it is begun", func() bool {
-			now, err := m.store.Operation(t.Context(), op.ID)
+			now, err = m.store.Operation(t.Context(), op.ID)
 			return err == nil && len(now.Steps) > 0
 		})
-		var err error
+		m.backups.add(now.Steps[0].Message + "/ledger/ledger_1-2.committed") // the first step has the name
 		if kind == "" {
 			err = m.store.RequestCancel(t.Context(), op.ID)
 		} else {
@@ -416,12 +415,13 @@ func TestPartialBackupIsRemovedAfterAReport(t *testing.T) {
 	t.Parallel()
 	m := newIdle(t, nil)
 	w := m.alone(wanted(), &model.Operation{Kind: model.KindBackup, Input: []byte("{}")})
-	m.backups.add(backupjob.Name(w.net, *w.op) + "/ledger/ledger_1-2.committed")
+	name := backupjob.Name(w.net, *w.op)
+	m.backups.add(name + "/ledger/ledger_1-2.committed")
 	w.runHandler(t.Context(), func(ctx context.Context, _ model.Network, _ model.Operation, report func(string, string, string)) (json.RawMessage, error) {
 		if err := storeOf(w).StartOperation(ctx, &model.Operation{Kind: model.KindRecover, Network: testID}); err != nil {
 			t.Error(err)
 		}
-		report("CopyFiles", model.OperationRunning, "1 of 2 bytes")
+		report("NameBackup", model.OperationSucceeded, name)
 		<-ctx.Done()
 		return nil, ctx.Err()
 	})

@@ -6,7 +6,6 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"strings"
 	"time"
 
 	"synod"
@@ -15,26 +14,31 @@ import (
 )
 
 // Backup copies the committed files of a network to a store, and verifies the copy. It shares the files of
-// the previous backup in that store. The backup's name depends only on the operation, so an interrupted
+// the previous backup in that store. The operation records the backup's name, so an interrupted
 // backup is replaced.
 func (r *Runner) Backup(ctx context.Context, n model.Network, op model.Operation, report func(name, status, message string)) (json.RawMessage, error) {
 	var in model.BackupInput
 	if err := json.Unmarshal(op.Input, &in); err != nil {
 		return nil, fmt.Errorf("input of the operation: %w", err)
 	}
-	result, err := r.backUp(ctx, n, Name(n, op), in, report)
+	result, err := r.backUp(ctx, n, op, in, report)
 	if err != nil && in.Scheduled && ctx.Err() == nil {
 		r.changeState(n.ID, func(s *backupState) { s.failure = err.Error() })
 	}
 	return result, err
 }
 
-func (r *Runner) backUp(ctx context.Context, n model.Network, name string, in model.BackupInput, report func(name, status, message string)) (json.RawMessage, error) {
+func (r *Runner) backUp(ctx context.Context, n model.Network, op model.Operation, in model.BackupInput, report func(name, status, message string)) (json.RawMessage, error) {
 	address := cmp.Or(in.URI, n.Desired.Backup.Target)
 	st, err := r.storeOf(n.ID, address)
 	if err != nil {
 		return nil, err
 	}
+	name, err := r.chooseName(ctx, st, n, op)
+	if err != nil {
+		return nil, err
+	}
+	report(nameStep, model.OperationSucceeded, name)
 	base := r.loadBase(ctx, n.ID, st)
 	report("RotateLedger", model.OperationRunning, "the network ends its ledger file")
 	var snapshotWait time.Duration
@@ -143,15 +147,6 @@ func (r *Runner) protect(ctx context.Context, id model.NetworkID, st backup.Stor
 	return note, r.saveBase(ctx, id, st, made.Base)
 }
 
-// Name returns the name of the backup that an operation makes.
-func Name(n model.Network, op model.Operation) string {
-	at := op.StartedAt
-	if op.IsEarlyBackup() { // a user's backup may follow it within the same second, and needs another name
-		at = at.Add(-time.Second)
-	}
-	return strings.ToLower(n.ID.Name) + "-" + at.UTC().Format(nameTime)
-}
-
 func (r *Runner) describeBackup(n model.Network) backup.About {
 	return backup.About{
 		Network: n.ID.ResourceID(), Service: n.Status.ServiceCertificate, Release: n.Status.Release, LedgerType: n.Desired.LedgerType(), Now: r.o.Now(),
@@ -174,8 +169,12 @@ func (r *Runner) Undo(ctx context.Context, n model.Network, op model.Operation) 
 	}
 	ctx, cancel := context.WithTimeout(ctx, undoBackupMax)
 	defer cancel()
-	name := Name(n, op)
-	if err := backup.Delete(ctx, st, name); err != nil && !errors.Is(err, backup.ErrNotFound) {
+	name, remove := recordedName(n, op), backup.Delete
+	if name == "" { // release 0.3.0 has recorded none. A complete backup with this name may be another operation's
+		name, remove = Name(n, op), backup.DropPartial
+	}
+	err = remove(ctx, st, name)
+	if err != nil && !errors.Is(err, backup.ErrNotFound) {
 		return "The partial backup is still in the store: " + name + ".", nil
 	}
 	return "The copied files were removed.", nil

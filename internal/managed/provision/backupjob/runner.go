@@ -40,13 +40,14 @@ type Runner struct {
 	o Options
 
 	mu      sync.Mutex
-	backups map[string]backupState // guarded by mu, by the key of the network
-	files   map[string]connected   // the same
+	backups map[string]backupState  // guarded by mu, by the key of the network
+	files   map[string]connected    // the same
+	named   map[nameScope]time.Time // guarded by mu: the time in the newest name that was chosen
 }
 
 // New returns a Runner. Call Run to start the backups that the networks' policies ask for.
 func New(o Options) *Runner {
-	return &Runner{o: o, backups: map[string]backupState{}, files: map[string]connected{}}
+	return &Runner{o: o, backups: map[string]backupState{}, files: map[string]connected{}, named: map[nameScope]time.Time{}}
 }
 
 // RemoteDisks reports whether the nodes' disks are on other machines, which fetch backups themselves.

@@ -91,7 +91,11 @@ func TestFirstBackupBeginsAtCreationAndGivesWay(t *testing.T) {
 	}
 	own := model.Operation{Network: g.n.ID, Kind: model.KindBackup, RequestedBy: "token", Input: []byte("{}")}
 	g.must(store.StartOperation(t.Context(), &own))
-	if Name(g.n, own) == Name(g.n, first[0]) {
+	earlyName, err := g.r.chooseName(t.Context(), g.st, g.n, first[0])
+	g.must(err)
+	ownName, err := g.r.chooseName(t.Context(), g.st, g.n, own)
+	g.must(err)
+	if ownName == earlyName {
 		t.Error("two backups have the same name")
 	}
 	g.r = New(g.r.o)
