@@ -91,4 +91,14 @@ func (m *machine) relay(sent map[string][]byte) {
 			m.report(launch.Status{File: name, Content: content})
 		}
 	}
+	// The host can read these public files on the disk anyway, but not while the machine runs.
+	cached, _ := os.ReadDir(launch.DataDir + "/" + launch.EndorsementsDir)
+	for _, e := range cached {
+		name := launch.EndorsementsDir + "/" + e.Name()
+		content, err := readInput(launch.DataDir, name, most)
+		if err == nil && launch.IsEndorsement(e.Name()) && !bytes.Equal(content, sent[name]) {
+			sent[name] = content
+			m.report(launch.Status{File: name, Content: content})
+		}
+	}
 }

@@ -1,5 +1,7 @@
 package launch
 
+import "regexp"
+
 // CommandLine is the kernel's command line. The init refuses any other. The kernel takes no
 // randomness from the host's boot loader, and ends at its first internal error. It does not
 // test the timer's interrupt: on a busy host that test fails, and the kernel panics.
@@ -52,6 +54,11 @@ const (
 	FilesMax        = 1024     // files that the values name
 	FilesSizeMax    = 16 << 20 // of these files together
 )
+
+var endorsementName = regexp.MustCompile(`^\w{1,160}\.pem$`)
+
+// IsEndorsement reports whether a machine tells its host of the file in EndorsementsDir with this name.
+func IsEndorsement(name string) bool { return endorsementName.MatchString(name) }
 
 // Status is a line of JSON on the machine's second serial port. It has a file, or says how the
 // machine ended. Nothing authenticates it.

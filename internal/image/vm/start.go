@@ -28,6 +28,8 @@ type Options struct {
 	// Certificate gets each certificate that the guest reports on the second serial port. name is
 	// launch.NodeCertificateFile or launch.ServiceCertificateFile. Wait returns its error.
 	Certificate func(name string, content []byte) error
+	// Endorsement gets each file of the guest's launch.EndorsementsDir, for the disks of later machines. It may be nil.
+	Endorsement func(name string, content []byte)
 }
 
 // Running is a machine that was started.
@@ -50,7 +52,7 @@ func Start(m Machine, o Options) (*Running, error) {
 	r := &Running{
 		cmd:    &exec.Cmd{Path: m.QEMU, Args: append([]string{m.QEMU}, args...), Stderr: o.Log, SysProcAttr: endWithThread()},
 		ended:  make(chan struct{}),
-		status: status{certificate: o.Certificate},
+		status: status{certificate: o.Certificate, endorsement: o.Endorsement},
 	}
 	for _, port := range []struct {
 		lineMax int

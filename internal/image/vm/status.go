@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"os"
+	"strings"
 	"syscall"
 
 	"synod/internal/image/launch"
@@ -20,6 +21,7 @@ const (
 // status has what a guest has said on its status port. All of it may be lies.
 type status struct {
 	certificate func(name string, content []byte) error
+	endorsement func(name string, content []byte)
 	exit        *int
 	err         error
 }
@@ -34,6 +36,10 @@ func (s *status) read(line []byte) {
 	}
 	if said.Error != "" {
 		s.err = errors.New(said.Error)
+	}
+	name, cached := strings.CutPrefix(said.File, launch.EndorsementsDir+"/")
+	if cached && launch.IsEndorsement(name) && len(said.Content) <= certificateMax && s.endorsement != nil {
+		s.endorsement(name, said.Content)
 	}
 	known := said.File == launch.NodeCertificateFile || said.File == launch.ServiceCertificateFile
 	if known && len(said.Content) <= certificateMax && s.certificate != nil {

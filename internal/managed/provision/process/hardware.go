@@ -10,9 +10,9 @@ import (
 	"synod/internal/net/transport"
 )
 
-// endorsementsDir keeps the certificates of the CPU for all nodes of a network. It is
+// EndorsementsDir keeps the certificates of the CPU for all nodes of a network. It is
 // relative to a node's directory.
-const endorsementsDir = "../../endorsements"
+const EndorsementsDir = "../../endorsements"
 
 // attestation completes the part "attestation" of the nodes' configuration. Who asks for evidence
 // does not want virtual nodes if the hardware cannot be used. The result is nil if there is no such
@@ -25,7 +25,7 @@ func attestation(part json.RawMessage) (json.RawMessage, error) {
 	if err := json.Unmarshal(part, &keys); err != nil {
 		return nil, fmt.Errorf("nodes.attestation is not a JSON object: %w", err)
 	}
-	for key, value := range map[string]any{"require_hardware": true, "snp_endorsements_cache_directory": endorsementsDir} {
+	for key, value := range map[string]any{"require_hardware": true, "snp_endorsements_cache_directory": EndorsementsDir} {
 		if keys[key] != nil {
 			continue
 		}

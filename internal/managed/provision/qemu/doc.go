@@ -21,5 +21,5 @@
 //
 // The package runs on Linux only.
 //
-// Reading order: settings.go, release.go, driver.go, run.go, unpack.go.
+// Reading order: settings.go, release.go, driver.go, run.go, unpack.go, endorsements.go.
 package qemu

@@ -132,6 +132,7 @@ func (l *launcher) makeDisk(ctx context.Context, n process.Launch, document, val
 	for _, e := range entries {
 		err = errors.Join(err, os.Rename(filepath.Join(n.Home, e.Name()), filepath.Join(stage, e.Name())))
 	}
+	err = errors.Join(err, passEndorsements(n.Home, stage))
 	err = errors.Join(err, os.WriteFile(filepath.Join(stage, launch.DocumentFile), document, 0o600), os.WriteFile(filepath.Join(stage, launch.ValuesFile), values, 0o600))
 	if err != nil {
 		return err

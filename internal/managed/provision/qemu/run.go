@@ -54,7 +54,7 @@ func run(ctx context.Context, home string) (code int, err error) {
 	}
 	late := time.NewTimer(bootTimeout)
 	defer late.Stop()
-	m, err := vm.Start(g.spec.Machine, vm.Options{Log: bootLog{os.Stdout, late}, Certificate: g.saveCertificate})
+	m, err := vm.Start(g.spec.Machine, vm.Options{Log: bootLog{os.Stdout, late}, Certificate: g.saveCertificate, Endorsement: g.saveEndorsement})
 	if err != nil {
 		return 1, err
 	}
@@ -105,4 +105,13 @@ func (g *guest) saveCertificate(name string, content []byte) error {
 		g.booted.Store(err == nil)
 	}
 	return err
+}
+
+// saveEndorsement only logs a failure, because the node works without the cache.
+func (g *guest) saveEndorsement(name string, content []byte) {
+	err := keepEndorsement(g.home, name, content)
+	if err != nil {
+		slog.New(logfmt.New(os.Stdout, logfmt.Options{})).LogAttrs(context.Background(), slog.LevelWarn,
+			"cannot keep the endorsements of the CPU; the next machine fetches them again", slog.String("err", err.Error()))
+	}
 }
