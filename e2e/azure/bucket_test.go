@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -28,12 +29,10 @@ func (s *shell) refused(line, want string) string {
 	return out
 }
 
-// backUp makes a backup, and returns its name. Names and versions count in seconds, so it waits for the next one.
+// backUp makes a backup, and returns its name.
 func (s *shell) backUp(arguments string) string {
 	s.t.Helper()
 	out := s.synod("backup create "+arguments, "verified")
-	ended := time.Now().Unix()
-	await(s.t, "the next second", func() bool { return time.Now().Unix() > ended })
 	return regexp.MustCompile(`\w+-\d{8}-\d{6}`).FindString(out)
 }
 
@@ -62,6 +61,18 @@ func TestBackupsInABucket(t *testing.T) {
 			s.synod("backup verify "+where+" "+name, "verified")
 		}
 		s.synod("backup list bank", name)
+	})
+	keyless := "s3://" + locked[strings.Index(locked, "@")+1:]
+	step("a command needs no secret in its arguments", func(_ *testing.T, s *shell) {
+		s.env = append(slices.Clone(s.env), "AWS_ACCESS_KEY_ID=test", "AWS_SECRET_ACCESS_KEY=test", "AWS_SESSION_TOKEN=")
+		s.synod("backup verify "+keyless+"&auth=env "+name, "verified")
+		s.refused("backup delete --yes "+keyless+"&auth=env "+name, "Object Lock until 20")
+		s.refused("backup verify "+keyless+" "+name, "rejected the credentials")
+	})
+	step("a client cannot choose the server's credentials", func(_ *testing.T, s *shell) {
+		for _, command := range []string{"create bank --to", "schedule bank --to", "list bank --in", "restore other " + name + " --from"} {
+			s.refused("backup "+command+" "+keyless+"&auth=env", "only its administrator")
+		}
 	})
 	step("a legal hold on a shared file keeps its last backup", func(t *testing.T, s *shell) {
 		held := s3.lockedBucket(t, "held", 0)
@@ -94,7 +105,8 @@ func TestBackupsInABucket(t *testing.T) {
 		}
 	})
 	step("a new machine needs only the bucket and a member's keys", func(t *testing.T, _ *shell) {
-		s := newShell(t, t.TempDir(), "second", fmt.Sprintf(`"backup":{"stores":{"offsite":%q}}`, locked))
+		keys := first.write("credentials", "[offsite]\naws_access_key_id=test\naws_secret_access_key=test\n")
+		s := newShell(t, t.TempDir(), "second", fmt.Sprintf(`"backup":{"stores":{"offsite":%q}}`, keyless+"&auth=file&authProfile=offsite&authFile="+keys))
 		s.restoreAsDocumented(name, dir+"/bank/member0")
 		s.synod("entry get", "hello")
 		s.losesANode("bank")

@@ -73,6 +73,8 @@ operator:
     - {key: node.kubernetes.io/not-ready, operator: Exists, effect: NoExecute, tolerationSeconds: 30}
   affinity: {}
   priorityClassName: ""
+  # For example the role of a backup store with auth=web-identity.
+  serviceAccountAnnotations: {}
   podAnnotations: {}
   podLabels: {}
 
@@ -100,6 +102,8 @@ api:
   tolerations: []
   affinity: {}
   priorityClassName: ""
+  # For example the role of a backup store with auth=web-identity.
+  serviceAccountAnnotations: {}
   podAnnotations: {}
   podLabels: {}
 

@@ -23,7 +23,10 @@ const whereHelp = `
 
 With the name of a network, the server does this in that network's store. With
 store:NAME, it does so in that store. With file:///DIRECTORY or
-s3://KEY:SECRET@BUCKET/PREFIX?endpoint=HOST, the command needs no server.`
+s3://BUCKET/PREFIX?auth=env&endpoint=HOST, the command needs no server.
+auth=env takes the keys from AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY and
+AWS_SESSION_TOKEN, and auth=file from ~/.aws/credentials. s3://KEY:SECRET@BUCKET
+works too, but other users of this machine can see a command's arguments.`
 
 // knownToServer matches the name of a network or of a store.
 var knownToServer = regexp.MustCompile(`^(store:.*|[A-Za-z][A-Za-z0-9-]*)$`)
@@ -107,5 +110,5 @@ func openStore(address string) (backup.Store, error) {
 	if knownToServer.MatchString(address) {
 		return nil, errors.New("only the server knows stores by name: use a file: or s3: address; store:default is file:///DATA/backups, where DATA is the server's data directory")
 	}
-	return backup.Policy{Roots: []string{"/"}, S3: true, MustExist: true}.Open(address)
+	return backup.Policy{Roots: []string{"/"}, S3: true, MustExist: true, Ambient: true}.Open(address)
 }

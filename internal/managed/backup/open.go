@@ -2,6 +2,7 @@ package backup
 
 import (
 	"cmp"
+	"context"
 	"errors"
 	"fmt"
 	"net/url"
@@ -22,7 +23,12 @@ type Policy struct {
 
 	// Keys returns the keys that an s3: address names with the parameter credentials, where keys are
 	// kept apart from addresses. Nil: no address may have this parameter.
-	Keys func(name string) (accessKey, secretKey string, err error)
+	// It is called again for each request to the store.
+	Keys func(name string) (Keys, error)
+
+	// Ambient allows the parameter auth, which uses the credentials of this process. Set it only for addresses that
+	// the owner of the process has written, never for those of a client.
+	Ambient bool
 }
 
 const defaultAddress = "store:default"
@@ -32,7 +38,9 @@ const defaultAddress = "store:default"
 //	store:<name>
 //	file:///<directory>
 //	s3://<access key>:<secret key>@<bucket>/<prefix>?endpoint=<host>&region=<region>&insecure=true
+//	s3://<bucket>/<prefix>?auth=<source of ambient credentials>
 //
+// Temporary keys also need the parameter sessionToken.
 // The endpoint may also be a URL, as other S3 clients accept it. http:// means a connection
 // without TLS, as does insecure=true. Errors never contain the address, because it may contain
 // a secret. With the parameter asOf=<time>, a bucket is opened as of that time.
@@ -146,18 +154,47 @@ func (p Policy) openS3(u *url.URL) (Store, error) {
 	}
 	cfg.Endpoint = strings.TrimSuffix(strings.TrimPrefix(cfg.Endpoint, "https://"), "/")
 	cfg.Endpoint = cmp.Or(cfg.Endpoint, "s3.amazonaws.com")
-	if u.User != nil {
-		cfg.AccessKey = u.User.Username()
-		cfg.SecretKey, _ = u.User.Password()
-	}
-	if name := q.Get("credentials"); name != "" {
-		if p.Keys == nil {
-			return nil, errors.New("the address of the backup store has the parameter credentials, which this server does not use: put the keys before the bucket, s3://ACCESSKEY:SECRETKEY@BUCKET")
-		}
-		var err error
-		if cfg.AccessKey, cfg.SecretKey, err = p.Keys(name); err != nil {
-			return nil, fmt.Errorf("keys of the backup store: %w", err)
-		}
+	var err error
+	cfg.Source, err = p.keySource(u)
+	if err != nil {
+		return nil, err
 	}
 	return OpenS3(cfg)
+}
+
+// SessionTokenParameter is the parameter of an s3: address with the session token of its keys.
+const SessionTokenParameter = "sessionToken"
+
+// KeysIn returns the keys that are written in an s3: address.
+func KeysIn(u *url.URL) Keys {
+	secret, _ := u.User.Password()
+	// Tokens have plus signs, which a query turns into spaces.
+	token := strings.ReplaceAll(u.Query().Get(SessionTokenParameter), " ", "+")
+	return Keys{Access: u.User.Username(), Secret: secret, SessionToken: token}
+}
+
+// keySource returns the source of the keys for an s3: address.
+func (p Policy) keySource(u *url.URL) (KeySource, error) {
+	q, written := u.Query(), KeysIn(u)
+	name := q.Get("credentials")
+	switch {
+	case q.Has("auth") && !p.Ambient:
+		return nil, fmt.Errorf("the parameter auth would use the server's own credentials, which only its administrator may choose, in backup.stores: "+
+			"use a named store, or keys of your own; available named stores: %s", p.names())
+	case q.Has("auth") && (u.User != nil || name != "" || written.SessionToken != ""):
+		return nil, errors.New("the address of the backup store has both keys and the parameter auth: remove one of them")
+	case q.Has("auth"):
+		return ambientSource(q)
+	case written.SessionToken != "" && (written.Access == "" || written.Secret == ""):
+		return nil, errors.New("the address of the backup store has a session token without its keys: use s3://ACCESSKEY:SECRETKEY@BUCKET?sessionToken=TOKEN")
+	case name == "":
+		return fixed(written), nil
+	case p.Keys == nil:
+		return nil, errors.New("the address of the backup store has the parameter credentials, which this server does not use: put the keys before the bucket, s3://ACCESSKEY:SECRETKEY@BUCKET")
+	}
+	_, err := p.Keys(name)
+	if err != nil {
+		return nil, fmt.Errorf("keys of the backup store: %w", err)
+	}
+	return func(context.Context) (Keys, error) { return p.Keys(name) }, nil
 }

@@ -24,6 +24,8 @@ const (
 	pageFiles = 5000
 	// signedDir is beside the manifest, and has what is too large for a list. It goes with the backup.
 	signedDir = "/signed/"
+	// sessionMin is the shortest life of Amazon's temporary credentials. It stands in for an unknown one.
+	sessionMin = 15 * time.Minute
 )
 
 // Presigner is a store that can give others access to single objects.
@@ -41,6 +43,8 @@ type presigned struct {
 	Prefix   string   `json:"prefix,omitempty"`
 	Region   string   `json:"region,omitempty"`
 	URLs     []string `json:"urls"` // with a signature each
+	// Expires is when the temporary credentials that have signed end, and with them the addresses.
+	Expires time.Time `json:"expires,omitzero"`
 
 	// Pages are the keys of lists with further addresses.
 	Pages []string `json:"pages,omitempty"`
@@ -65,6 +69,17 @@ func (l *presigned) decode(from io.Reader) error {
 	return json.NewDecoder(io.LimitReader(r, presignedMax)).Decode(l)
 }
 
+// PresignedUntil returns when the addresses of a list end because temporary credentials have signed them. It is zero for
+// any other list.
+func PresignedUntil(list []byte) time.Time {
+	var l presigned
+	err := l.decode(bytes.NewReader(list))
+	if err != nil {
+		return time.Time{}
+	}
+	return l.Expires
+}
+
 // PresignBackup returns a list with which OpenPresigned reads one backup of a store as it is now, and nothing
 // else. The list stays small: most addresses of a large backup are written to the store, in pages.
 func PresignBackup(ctx context.Context, st Store, name string, valid time.Duration) ([]byte, error) {
@@ -86,7 +101,12 @@ func presignBackup(ctx context.Context, st Store, name string, valid time.Durati
 		if err != nil {
 			return err
 		}
-		return list.decode(bytes.NewReader(text))
+		first := list.Expires // the pages may have been signed before a renewal
+		err = list.decode(bytes.NewReader(text))
+		if !first.IsZero() {
+			list.Expires = first
+		}
+		return err
 	}
 	keys := []string{name + "/" + manifestName}
 	if err := sign(keys); err != nil {
@@ -160,6 +180,14 @@ func (m *Manifest) pages(ctx context.Context, st Store, perPage int) (pages [][]
 // Presign implements Presigner.
 func (s *s3Store) Presign(ctx context.Context, keys []string, valid time.Duration) ([]byte, error) {
 	list := presigned{Endpoint: s.cfg.Endpoint, Plain: s.cfg.Plain, Bucket: s.cfg.Bucket, Prefix: s.cfg.Prefix, Region: s.cfg.Region}
+	signing, err := s.cfg.Source(ctx)
+	if err != nil {
+		return nil, fmt.Errorf("%s: %w: %w", s, errNoKeys, err)
+	}
+	list.Expires = signing.Expires
+	if signing.SessionToken != "" && signing.Expires.IsZero() {
+		list.Expires = time.Now().Add(sessionMin)
+	}
 	for _, key := range keys {
 		if err := checkKey(key); err != nil {
 			return nil, err
@@ -171,7 +199,7 @@ func (s *s3Store) Presign(ctx context.Context, keys []string, valid time.Duratio
 		query := url.Values{}
 		if version != "" {
 			query.Set("versionId", version)
-		} else if s.cfg.AccessKey == "" {
+		} else if signing.Access == "" {
 			continue // everybody can read the bucket
 		}
 		u, err := s.client.PresignedGetObject(ctx, s.cfg.Bucket, s.key(key), valid, query)

@@ -28,6 +28,8 @@ type S3 struct {
 	Region    string // "" if the store does not need one
 	AccessKey string // "" for a store without authentication
 	SecretKey string
+	// Source replaces these two keys, unless it is nil.
+	Source KeySource
 
 	Transport http.RoundTripper // nil for the shared one
 }
@@ -61,8 +63,11 @@ func OpenS3(cfg S3) (Store, error) {
 		}
 		cfg.Transport = shared
 	}
+	if cfg.Source == nil {
+		cfg.Source = fixed(Keys{Access: cfg.AccessKey, Secret: cfg.SecretKey})
+	}
 	client, err := minio.New(cfg.Endpoint, &minio.Options{
-		Creds:     credentials.NewStaticV4(cfg.AccessKey, cfg.SecretKey, ""),
+		Creds:     credentials.New(provider{cfg.Source}),
 		Secure:    !cfg.Plain,
 		Region:    cfg.Region,
 		Transport: apart{cfg.Transport},
@@ -217,12 +222,16 @@ func (s *s3Store) explain(key string, err error) error {
 		return fmt.Errorf("%s: %w", key, ErrNotFound)
 	case minio.NoSuchBucket:
 		return fmt.Errorf("%s: bucket not found: create it, or use another bucket", s)
+	case "ExpiredToken", "TokenRefreshRequired":
+		return fmt.Errorf("%s: %w (%s): the temporary credentials have expired: renew them, or use a source that does so (auth= in the address)", s, ErrDenied, response.Code)
+	case "InvalidToken", "InvalidTokenId":
+		return fmt.Errorf("%s: %w (%s): the session token has expired, or belongs to other keys: renew the keys and the token together", s, ErrDenied, response.Code)
 	case minio.AccessDenied, "SignatureDoesNotMatch", "InvalidAccessKeyId":
 		permissions := "their permissions"
 		if !s.asOf.IsZero() {
 			permissions += " s3:ListBucketVersions and s3:GetObjectVersion"
 		}
-		return fmt.Errorf("%s: %w (%s): check the access key, the secret key and %s", s, ErrDenied, response.Code, permissions)
+		return fmt.Errorf("%s: %w (%s): check the access key, the secret key and %s; temporary credentials need their session token, and may have expired", s, ErrDenied, response.Code, permissions)
 	}
 	return fmt.Errorf("%s: %s: %s", s, response.Code, response.Message)
 }

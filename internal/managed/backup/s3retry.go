@@ -46,7 +46,7 @@ func passes(err error) bool {
 	if errors.As(err, &response) {
 		return response.Code == "NoSuchUpload"
 	}
-	return !errors.As(err, new(*url.Error))
+	return !errors.As(err, new(*url.Error)) && !errors.Is(err, errNoKeys)
 }
 
 // rest waits before the next attempt. It returns false if ctx has ended.

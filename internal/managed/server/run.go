@@ -282,7 +282,7 @@ func (s *Server) backupPolicy() (backup.Policy, error) {
 	}
 	policy.Named["default"] = own
 	for name, address := range s.Config.Backup.Stores {
-		anything := backup.Policy{Roots: []string{"/"}, S3: true} // the configuration may use any address
+		anything := backup.Policy{Roots: []string{"/"}, S3: true, Ambient: true} // the configuration may use any address
 		st, err := anything.Open(address)
 		if err != nil {
 			return policy, fmt.Errorf("backup store %s: %w", name, err)

@@ -138,7 +138,7 @@ func openTarget(target string) (backup.Store, error) {
 	if filepath.IsAbs(target) {
 		return backup.OpenPresigned(target)
 	}
-	address, err := withKeys(target, os.Getenv(pods.AccessKey), os.Getenv(pods.SecretKey))
+	address, err := withKeys(target, os.Getenv(pods.AccessKey), os.Getenv(pods.SecretKey), os.Getenv(pods.SessionToken))
 	if err != nil {
 		return nil, err
 	}
@@ -166,7 +166,7 @@ func reach(ctx context.Context, disk, out string, service bool) error {
 }
 
 // withKeys adds the keys of a backup store to its address.
-func withKeys(address, access, secret string) (string, error) {
+func withKeys(address, access, secret, token string) (string, error) {
 	if access == "" {
 		return address, nil
 	}
@@ -175,5 +175,10 @@ func withKeys(address, access, secret string) (string, error) {
 		return "", errors.New("invalid address of the backup store: use s3://BUCKET/PREFIX")
 	}
 	u.User = url.UserPassword(strings.TrimSpace(access), strings.TrimSpace(secret))
+	if token != "" {
+		q := u.Query()
+		q.Set(backup.SessionTokenParameter, strings.TrimSpace(token))
+		u.RawQuery = q.Encode()
+	}
 	return u.String(), nil
 }

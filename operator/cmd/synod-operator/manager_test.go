@@ -82,7 +82,11 @@ func TestCopyTakesOnlyMissingCommittedFiles(t *testing.T) {
 }
 
 func TestKeysLoseTheirLineEnds(t *testing.T) {
-	if got, err := withKeys("s3://bucket", "a\n", "b\r\n"); got != "s3://a:b@bucket" || err != nil {
+	temporary, err := withKeys("s3://bucket", "a", "b", "c+d\n")
+	if temporary != "s3://a:b@bucket?sessionToken=c%2Bd" || err != nil {
+		t.Errorf("got %q, %v, want the session token", temporary, err)
+	}
+	if got, err := withKeys("s3://bucket", "a\n", "b\r\n", ""); got != "s3://a:b@bucket" || err != nil {
 		t.Errorf("got %s, %v, want s3://a:b@bucket", got, err)
 	}
 }

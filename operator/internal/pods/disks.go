@@ -40,9 +40,10 @@ const (
 	// Sealed is a flag of CommandCopy: copy the sealed secrets too.
 	Sealed = "--sealed"
 
-	// AccessKey and SecretKey are variables of the environment.
-	AccessKey = "SYNOD_ACCESS_KEY"
-	SecretKey = "SYNOD_SECRET_KEY"
+	// AccessKey, SecretKey and SessionToken are variables of the environment.
+	AccessKey    = "SYNOD_ACCESS_KEY"
+	SecretKey    = "SYNOD_SECRET_KEY"
+	SessionToken = "SYNOD_SESSION_TOKEN" //nolint:gosec // the name of a variable
 )
 
 // Reach describes the ledger on a disk.
@@ -75,6 +76,8 @@ const (
 	presignedMax  = 900 << 10
 	// renewEvery is the time between two renewals of these addresses. Several may fail before they expire.
 	renewEvery = time.Hour
+	// renewSoon is the shortest such time, and the pause after a failure.
+	renewSoon = time.Minute
 	// renewStalled is how long a renewal may make no progress.
 	renewStalled = 30 * time.Second
 
@@ -121,29 +124,39 @@ func (d *Driver) filesOf(ctx context.Context, spec driver.NodeSpec) (*files, err
 			Message: fmt.Sprintf("The backup %s has too many files for the store %s, whose keys stay with the operator. Name the store as s3://BUCKET/PREFIX, with a Secret in the namespace of the network.", b.Share, address),
 		}
 	}
-	return &files{Target: configDir + "/" + presignedFile, Share: b.Share, Service: service, Store: b.Target, RenewAt: d.o.Now().Add(renewEvery).UTC(), list: list}, nil
+	return &files{Target: configDir + "/" + presignedFile, Share: b.Share, Service: service, Store: b.Target, RenewAt: d.renewalOf(list), list: list}, nil
 }
 
-// renew replaces the presigned addresses in the ConfigMap of a pod that fetches a backup.
-func (d *Driver) renew(ctx context.Context, k key, n *disk) error {
+// renewalOf returns when presigned addresses are renewed. They end with the temporary credentials that have signed them,
+// and a changed ConfigMap needs a minute or two to reach its pod.
+func (d *Driver) renewalOf(list []byte) time.Time {
+	now, until := d.o.Now().UTC(), backup.PresignedUntil(list)
+	if until.IsZero() {
+		return now.Add(renewEvery)
+	}
+	return now.Add(min(max(until.Sub(now)/3, renewSoon), renewEvery))
+}
+
+// renew replaces the presigned addresses in the ConfigMap of a pod that fetches a backup. It returns them.
+func (d *Driver) renew(ctx context.Context, k key, n *disk) ([]byte, error) {
 	f := n.Files
 	// Tenants can change the record, and another address could name the keys of another namespace.
 	if f.Store != "" && !strings.HasPrefix(f.Store, "store:") {
-		return fmt.Errorf("the annotation of disk %s names no store of the operator: restore again", n.claim.Name)
+		return nil, fmt.Errorf("the annotation of disk %s names no store of the operator: restore again", n.claim.Name)
 	}
 	ctx, cancel := progress.Watch(progress.Unheard(ctx), renewStalled)
 	defer cancel()
 	list, err := d.o.Presign(ctx, k.String(), f.Store, f.Share)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	config := &corev1.ConfigMap{}
 	if err := d.o.Client.Get(ctx, k.object(k.node(n.ordinal)+taskFiles), config); err != nil {
-		return err
+		return nil, err
 	}
 	before := config.DeepCopy()
 	config.BinaryData = map[string][]byte{presignedFile: list}
-	return d.o.Client.Patch(ctx, config, client.MergeFrom(before))
+	return list, d.o.Client.Patch(ctx, config, client.MergeFrom(before))
 }
 
 func (f *files) describe() string {
@@ -193,7 +206,9 @@ func (d *Driver) filesPod(k key, n *v1alpha1.Network, node *disk) *corev1.Pod {
 			return &corev1.EnvVarSource{SecretKeyRef: &corev1.SecretKeySelector{LocalObjectReference: corev1.LocalObjectReference{Name: f.Secret}, Key: name}}
 		}
 		if f.Secret != "" {
-			c.Env = []corev1.EnvVar{{Name: AccessKey, ValueFrom: key("access-key")}, {Name: SecretKey, ValueFrom: key("secret-key")}}
+			token := key("session-token")
+			token.SecretKeyRef.Optional = new(true)
+			c.Env = []corev1.EnvVar{{Name: AccessKey, ValueFrom: key("access-key")}, {Name: SecretKey, ValueFrom: key("secret-key")}, {Name: SessionToken, ValueFrom: token}}
 		}
 		c.Env = append(c.Env, d.proxy()...)
 		if strings.HasPrefix(f.Target, configDir) {
@@ -221,10 +236,12 @@ var errNoPod = errors.New("its pod cannot be created")
 // followFiles starts a node once its disk has the files that it needs.
 func (d *Driver) followFiles(ctx context.Context, k key, resource *v1alpha1.Network, n *disk) error {
 	if f := n.Files; n.files != nil && !hasEnded(n.files) && !f.RenewAt.IsZero() && d.o.Now().After(f.RenewAt) {
-		if err := d.renew(ctx, k, n); err != nil {
+		list, err := d.renew(ctx, k, n)
+		f.RenewAt = d.renewalOf(list)
+		if err != nil {
 			d.o.Log.WarnContext(ctx, "failed to renew the signed addresses of a backup; retrying", "pod", n.files.Name, "err", err.Error())
+			f.RenewAt = d.o.Now().Add(renewSoon).UTC()
 		}
-		f.RenewAt = d.o.Now().Add(renewEvery).UTC()
 		return d.save(ctx, n)
 	}
 	if n.pod == nil {

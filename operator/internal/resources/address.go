@@ -10,6 +10,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/types"
 
+	"synod/internal/managed/backup"
 	"synod/internal/managed/model"
 	"synod/operator/api/v1alpha1"
 )
@@ -22,6 +23,8 @@ import (
 const (
 	KeyAccess = "access-key"
 	KeySecret = "secret-key"
+	// KeySessionToken is only in a Secret with temporary credentials.
+	KeySessionToken = "session-token"
 )
 
 const credentials = "credentials"
@@ -105,15 +108,19 @@ func shortAddress(address string) string {
 }
 
 // addressKeys returns the keys in an address, and the address without them.
-func addressKeys(address string) (uri, access, secret string) {
+func addressKeys(address string) (uri string, keys backup.Keys) {
 	u, err := url.Parse(address)
 	if err != nil || u.Scheme != "s3" || u.User == nil {
-		return address, "", ""
+		return address, backup.Keys{}
 	}
-	access = u.User.Username()
-	secret, _ = u.User.Password()
+	keys = backup.KeysIn(u)
 	u.User = nil
-	return u.String(), access, secret
+	q := u.Query()
+	if q.Has(backup.SessionTokenParameter) {
+		q.Del(backup.SessionTokenParameter)
+		u.RawQuery = q.Encode()
+	}
+	return u.String(), keys
 }
 
 // mapAddresses applies change to each address in the input of an operation.

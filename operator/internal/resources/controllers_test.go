@@ -603,8 +603,9 @@ func TestFailedRestoreIsRetried(t *testing.T) {
 // TestKeysLoseTheirLineEnds are what kubectl create secret --from-file stores.
 func TestKeysLoseTheirLineEnds(t *testing.T) {
 	o := newOperator(t, false, backup.Policy{})
-	o.create(&corev1.Secret{ObjectMeta: metav1.ObjectMeta{Name: "keys"}, StringData: map[string]string{KeyAccess: "a\n", KeySecret: "b\r\n"}})
-	if access, secret, err := o.Keys(o.namespace + "/keys"); access != "a" || secret != "b" || err != nil {
-		t.Errorf("got %q, %q, %v, want a and b without line ends", access, secret, err)
+	o.create(&corev1.Secret{ObjectMeta: metav1.ObjectMeta{Name: "keys"}, StringData: map[string]string{KeyAccess: "a\n", KeySecret: "b\r\n", KeySessionToken: "c\n"}})
+	keys, err := o.Keys(o.namespace + "/keys")
+	if keys.Access != "a" || keys.Secret != "b" || keys.SessionToken != "c" || err != nil {
+		t.Errorf("got %q, %q, %q, %v, want a, b and c without line ends", keys.Access, keys.Secret, keys.SessionToken, err)
 	}
 }

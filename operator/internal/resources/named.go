@@ -15,17 +15,19 @@ import (
 
 // Stores returns the backup stores that networks may use: any S3 store, and those that the operator's
 // configuration names. named has their addresses. The keys of each are in the Secret that the parameter
-// credentials of its address names, as NAMESPACE/SECRET.
+// credentials of its address names, as NAMESPACE/SECRET. Only these stores may use the operator's own role.
 func (s *Store) Stores(named map[string]string) (backup.Policy, error) {
 	policy := backup.Policy{S3: true, Keys: s.Keys}
 	all := map[string]backup.Store{}
+	configured := policy
+	configured.Ambient = true
 	for name, address := range named {
-		check := policy
-		check.Keys = func(string) (string, string, error) { return "", "", nil } // the Secret may come later
+		check := configured
+		check.Keys = func(string) (backup.Keys, error) { return backup.Keys{}, nil } // the Secret may come later
 		if _, err := check.Open(address); err != nil {
 			return policy, fmt.Errorf("backup store %s: %w", name, err)
 		}
-		all[name] = namedStore{policy: policy, address: address}
+		all[name] = namedStore{policy: configured, address: address}
 	}
 	policy.Named = all
 	return policy, nil
@@ -177,7 +179,7 @@ func (s namedStore) Retain(ctx context.Context, key string, r backup.Retention) 
 
 // String implements backup.Store.
 func (s namedStore) String() string {
-	address, _, _ := addressKeys(s.address)
+	address, _ := addressKeys(s.address)
 	address, _ = SplitAddress(address)
 	if u, err := url.Parse(address); err == nil && s.directory != "" {
 		address = u.JoinPath(s.directory).String()

@@ -64,8 +64,9 @@ func TestPromisedObjects(t *testing.T) {
 				t.Fatalf("got %+v, %v, want Shop of ann in westeurope, with a tag and hourly backups", shop, err)
 			}
 			_, name := SplitAddress(shop.Desired.Backup.Target)
-			if access, secret, err := s.Keys(name.String()); err != nil || access != "access" || secret != "secret" {
-				t.Errorf("got the keys %q and %q, %v, want access and secret", access, secret, err)
+			keys, err := s.Keys(name.String())
+			if err != nil || keys.Access != "access" || keys.Secret != "secret" {
+				t.Errorf("got the keys %q and %q, %v, want access and secret", keys.Access, keys.Secret, err)
 			}
 		})
 	}

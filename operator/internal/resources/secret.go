@@ -16,6 +16,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/controller/controllerutil"
 
+	"synod/internal/managed/backup"
 	"synod/internal/managed/model"
 	"synod/operator/api/v1alpha1"
 )
@@ -32,18 +33,18 @@ const (
 )
 
 type keys struct {
-	access, secret string
-	read           time.Time
+	backup.Keys
+	read time.Time
 }
 
 // Keys returns the keys of a backup store, for backup.Policy. name is the parameter credentials of its
 // address.
-func (s *Store) Keys(name string) (access, secret string, err error) {
+func (s *Store) Keys(name string) (backup.Keys, error) {
 	s.mu.Lock()
 	known, ok := s.keys[name]
 	s.mu.Unlock()
 	if ok && s.now().Sub(known.read) < keysFor {
-		return known.access, known.secret, nil
+		return known.Keys, nil
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), keysTimeout)
 	defer cancel()
@@ -51,27 +52,36 @@ func (s *Store) Keys(name string) (access, secret string, err error) {
 	found := new(corev1.Secret)
 	if err := s.direct.Get(ctx, types.NamespacedName{Namespace: namespace, Name: short}, found); err != nil {
 		if apierrors.IsNotFound(err) {
-			return "", "", fmt.Errorf("the Secret %s in the namespace %s does not exist: create it with the keys %s and %s", short, namespace, KeyAccess, KeySecret)
+			return backup.Keys{}, fmt.Errorf("the Secret %s in the namespace %s does not exist: create it with the keys %s and %s", short, namespace, KeyAccess, KeySecret)
 		}
-		return "", "", explain("read Secret "+name, err)
+		if ok && !apierrors.IsForbidden(err) { // a running backup must outlast a restart of the API server
+			return s.keepKeys(name, known.Keys), nil
+		}
+		return backup.Keys{}, explain("read Secret "+name, err)
 	}
 	// Secrets that are made from files have line ends.
-	k := keys{strings.TrimSpace(string(found.Data[KeyAccess])), strings.TrimSpace(string(found.Data[KeySecret])), s.now()}
-	if k.access == "" || k.secret == "" {
-		return "", "", fmt.Errorf("the Secret %s in the namespace %s needs the keys %s and %s", short, namespace, KeyAccess, KeySecret)
+	value := func(key string) string { return strings.TrimSpace(string(found.Data[key])) }
+	k := backup.Keys{Access: value(KeyAccess), Secret: value(KeySecret), SessionToken: value(KeySessionToken)}
+	if k.Access == "" || k.Secret == "" {
+		return backup.Keys{}, fmt.Errorf("the Secret %s in the namespace %s needs the keys %s and %s", short, namespace, KeyAccess, KeySecret)
 	}
+	return s.keepKeys(name, k), nil
+}
+
+// keepKeys keeps the keys of a Secret for keysFor, and returns them.
+func (s *Store) keepKeys(name string, k backup.Keys) backup.Keys {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if len(s.keys) >= keysMax {
 		clear(s.keys)
 	}
-	s.keys[name] = k
-	return k.access, k.secret, nil
+	s.keys[name] = keys{k, s.now()}
+	return k
 }
 
 // hide returns an address for a resource of a network. It moves keys in the address to a Secret.
 func (s *Store) hide(ctx context.Context, network types.NamespacedName, address string) (string, error) {
-	uri, access, secret := addressKeys(address)
+	uri, written := addressKeys(address)
 	switch {
 	case address == "" || strings.HasPrefix(address, "store:"):
 		return address, nil
@@ -80,15 +90,18 @@ func (s *Store) hide(ctx context.Context, network types.NamespacedName, address 
 			Code: model.CodeInvalidBackupStore, Target: model.TargetAddress,
 			Message: "Unsupported address of a backup store. On Kubernetes, use store:NAME or s3://BUCKET/PREFIX.",
 		}
-	case access == "" && secret == "":
+	case written.Access == "" && written.Secret == "":
 		return localAddress(network.Namespace, uri), nil
 	}
 	o := &corev1.Secret{
 		ObjectMeta: metav1.ObjectMeta{
-			Namespace: network.Namespace, Name: keysName(network.Name, uri, access),
+			Namespace: network.Namespace, Name: keysName(network.Name, uri, written.Access),
 			Labels: map[string]string{labelKeys: "true", v1alpha1.LabelNetwork: network.Name},
 		},
-		Data: map[string][]byte{KeyAccess: []byte(access), KeySecret: []byte(secret)},
+		Data: map[string][]byte{KeyAccess: []byte(written.Access), KeySecret: []byte(written.Secret)},
+	}
+	if written.SessionToken != "" {
+		o.Data[KeySessionToken] = []byte(written.SessionToken)
 	}
 	err := s.ownKeys(ctx, o, network)
 	if err != nil {

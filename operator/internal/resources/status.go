@@ -67,7 +67,7 @@ func (s *Store) PutStatusUnlessChanged(ctx context.Context, n model.Network) err
 func (s *Store) putStatus(ctx context.Context, id model.NetworkID, status model.Status, unchanged string) error {
 	if b := status.LastBackup; b != nil {
 		shown := *b
-		shown.Target, _, _ = addressKeys(b.Target)
+		shown.Target, _ = addressKeys(b.Target)
 		status.LastBackup = &shown
 	}
 	status.Conditions = slices.Clone(status.Conditions)

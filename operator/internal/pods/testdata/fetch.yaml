@@ -46,6 +46,12 @@ spec:
         secretKeyRef:
           key: secret-key
           name: keys
+    - name: SYNOD_SESSION_TOKEN
+      valueFrom:
+        secretKeyRef:
+          key: session-token
+          name: keys
+          optional: true
     image: synod-operator:1
     name: disk
     resources:
