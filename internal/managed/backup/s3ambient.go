@@ -2,6 +2,7 @@ package backup
 
 import (
 	"context"
+	"crypto/tls"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -13,10 +14,12 @@ import (
 	"time"
 
 	"github.com/minio/minio-go/v7/pkg/credentials"
+
+	"synod/internal/net/transport"
 )
 
 // Ambient credentials are those of the process: in its environment, in its files, or of its role. Whoever chooses an
-// address with them can use the process's rights on any bucket, and gets its tokens at any endpoint. So only
+// address with them can use the process's rights on any bucket, and can have its tokens sent to any endpoint. So only
 // Policy.Ambient allows them. An address names exactly one source. Nothing falls back to another source or to an
 // anonymous request, and no service has a default address.
 
@@ -148,14 +151,15 @@ func (a ambient) client() *http.Client {
 		Timeout:       authTimeout,
 		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
 	}
+	config := &tls.Config{MinVersion: tls.VersionTLS12}
 	// The services of containers and instances are local and have no TLS, so a proxy would see the keys.
 	switch a.auth {
 	case authContainer:
-		web.Transport = &http.Transport{}
+		web.Transport = transport.Direct(config)
 	case authInstance:
-		web.Transport = sessionOnly{&http.Transport{}}
+		web.Transport = sessionOnly{transport.Direct(config)}
 	default:
-		web.Transport = &http.Transport{Proxy: http.ProxyFromEnvironment}
+		web.Transport = transport.New(config)
 	}
 	return web
 }
