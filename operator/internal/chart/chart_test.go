@@ -101,6 +101,7 @@ func TestFullValuesRender(t *testing.T) {
 	for _, want := range []string{
 		"image: registry.example.com:5000/synod/operator@sha256:1111", "- --image=registry.example.com:5000/synod/node:0.2.0\n",
 		"- --host-data=2222", "- --architecture=arm64\n", `- "--allow={\"snp_host_data\":[\"33\"]}"`, "- --namespaces=bank,shop\n", "kind: PodMonitor\n", "honorLabels: true", "- --node-metrics=false\n", "storageClassName: fast\n",
+		"  annotations:\n    eks.amazonaws.com/role-arn: writer\n", "  annotations:\n    eks.amazonaws.com/role-arn: reader\n",
 	} {
 		if !strings.Contains(all, want) {
 			t.Errorf("lacks %q", want)

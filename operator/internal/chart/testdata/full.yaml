@@ -25,7 +25,9 @@ operator:
   priorityClassName: system-cluster-critical
   podAnnotations: {team: ledger}
   podLabels: {team: ledger}
+  serviceAccountAnnotations: {eks.amazonaws.com/role-arn: writer}
 api:
+  serviceAccountAnnotations: {eks.amazonaws.com/role-arn: reader}
   config: {hosts: [synod.example.com]}
   logLevel: warn
   storage: {size: 2Gi, className: fast}
