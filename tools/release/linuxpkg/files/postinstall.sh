@@ -16,7 +16,7 @@ if [ -d /run/systemd/system ]; then
   systemctl daemon-reload
   systemctl try-restart 'synod-keeper@*' || echo "A keeper did not start. Read its log: journalctl -u 'synod-keeper@*'" >&2
   if [ -e /dev/sev-guest ] || [ -e /dev/sev ]; then # apply the new rules. Containers have no udev
-    udevadm control --reload && udevadm trigger --settle --sysname-match=sev-guest --sysname-match=sev || true
+    { udevadm control --reload && udevadm trigger --settle --sysname-match=sev-guest --sysname-match=sev; } || true
   fi
   case "$(systemctl show --property ActiveState --value synod-server)" in
   inactive | failed) ;;
