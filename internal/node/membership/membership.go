@@ -188,22 +188,39 @@ func (m *Keeper) Run(ctx context.Context) error {
 	}
 }
 
+// hasLeft reports whether a node has no vote in a configuration. In a joint one, no node has left yet.
+func hasLeft(conf *pb.ConfState, id synod.NodeID) bool {
+	name, err := consensus.RaftID(id)
+	return err == nil && conf != nil && len(conf.GetVotersOutgoing()) == 0 && !slices.Contains(conf.GetVoters(), name)
+}
+
+// newestConfiguration returns raft's configuration after the newest change, which may not be committed yet.
+func newestConfiguration(tx *kv.Tx) (*pb.ConfState, error) {
+	row, _, err := tables.GetJSON[tables.RaftConfig](tx, tables.Raft, tables.UnitKey())
+	if err != nil {
+		return nil, err
+	}
+	conf := &pb.ConfState{}
+	return conf, proto.Unmarshal(row.ConfState, conf)
+}
+
 func (m *Keeper) completeRetirements() error {
-	conf := m.Roster.Voters.Load()
-	if conf == nil || len(conf.GetVotersOutgoing()) > 0 {
-		return nil
-	}
-	var done []synod.NodeID
-	for _, id := range m.Roster.Retiring() {
-		if name, err := consensus.RaftID(id); err == nil && !slices.Contains(conf.GetVoters(), name) {
-			done = append(done, id)
-		}
-	}
+	committed := m.Roster.Voters.Load()
+	done := slices.DeleteFunc(m.Roster.Retiring(), func(id synod.NodeID) bool { return !hasLeft(committed, id) })
 	if len(done) == 0 {
 		return nil
 	}
 	return m.Transact(func(tx *kv.Tx) error {
+		// The leader may have ordered a learner's promotion just before its retirement was committed. That node
+		// will vote, so the table must not say that it has left: its host could then add a second voter.
+		newest, err := newestConfiguration(tx)
+		if err != nil {
+			return err
+		}
 		for _, id := range done {
+			if !hasLeft(newest, id) {
+				continue
+			}
 			info, ok, err := tables.GetJSON[tables.NodeInfo](tx, tables.Nodes, []byte(id))
 			if err != nil {
 				return err
