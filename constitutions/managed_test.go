@@ -19,6 +19,7 @@ import (
 // whom has a recovery key, an operator with another, and one who is not active yet.
 type consortium struct {
 	t      *testing.T
+	source string // the constitution
 	engine *js.Engine
 	store  *kv.Store
 	at     synod.TxID
@@ -35,6 +36,7 @@ func newConsortium(t *testing.T, status tables.ServiceStatus) *consortium {
 	}
 	t.Cleanup(engine.Close)
 	c := &consortium{t: t, engine: engine, store: kv.New(), at: synod.TxID{View: 2}}
+	c.source = constitutions.Managed(constitutions.LedgerActions(), "actions.set('install_sample_application', { check() {}, run() {} });")
 	c.write(func(tx *kv.Tx) {
 		c.put(tx, tables.Service, tables.UnitKey(), tables.ServiceInfo{Status: status})
 		for _, id := range []string{"voter0", "voter1", "voter2"} {
@@ -71,7 +73,7 @@ func (c *consortium) write(f func(*kv.Tx)) {
 func (c *consortium) call(tx *kv.Tx, access js.Access, out any, function string, args ...any) {
 	c.t.Helper()
 	value, err := c.engine.CallGov(c.t.Context(), js.GovCall{
-		Module: "constitution", Source: constitutions.Managed(constitutions.LedgerActions(), "actions.set('install_sample_application', { check() {}, run() {} });") + moreFunctions,
+		Module: "constitution", Source: c.source + moreFunctions,
 		Function: function, Args: args, Access: access, Tx: tx,
 	})
 	if err == nil && out != nil {

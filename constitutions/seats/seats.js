@@ -43,6 +43,8 @@ const nodeInSeat = (seat) => globalThis.row.get(SEAT_NODES, seat)?.node_id;
   const needSeat = (seat) => row.need(SEATS, seat, `There is no seat ${seat}`);
   const seatOfNode = (id) => keysOf(SEAT_NODES).find((seat) => nodeInSeat(seat) === id);
   const statusOf = (id) => (id === undefined ? undefined : row.get("nodes.info", id)?.status);
+  // A retired node votes until consensus has dropped it, which can take long.
+  const mayVote = (info) => info?.status === "Trusted" || (info?.status === "Retired" && info.retired_committed !== true);
   const isReadReplica = (id) => ccf.kv["public:synod.internal.node_readers"].has(ccf.strToBuf(id));
 
   // perform runs another action as the service has it, so that the service's own changes of it hold here too.
@@ -63,18 +65,21 @@ const nodeInSeat = (seat) => globalThis.row.get(SEAT_NODES, seat)?.node_id;
     };
   }
 
-  // needRoom throws unless a node may take a seat. A retired node votes until consensus has dropped it,
-  // which can take long. If its successor came earlier, their host would have two votes.
+  // needRoom throws unless a node may take a seat. If it came while the seat's last node may still vote, their
+  // host would have two votes. So it would with the last node of a seat that members have taken from it.
   function needRoom(seat, id) {
     const info = row.need("nodes.info", id, `No such node: ${id}`);
     if (info.status === "Retired") throw new Error(`Node ${id} has left the service: start a new node`);
     if (isReadReplica(id)) throw new Error(`Node ${id} is a read replica, and a seat is for a voter`);
     const taken = seatOfNode(id);
     if (taken !== undefined) throw new Error(`Node ${id} already has the seat ${taken}`);
-    const before = nodeInSeat(seat);
-    const last = before === undefined ? undefined : row.get("nodes.info", before);
-    if (last !== undefined && last.retired_committed !== true) {
-      throw new Error(`The seat ${seat} still has the node ${before}: vacate it, and wait until that node has left consensus`);
+    const host = needSeat(seat).host_id;
+    for (const name of keysOf(SEAT_NODES)) {
+      const { node_id: before, former_host_id } = row.get(SEAT_NODES, name);
+      if (name !== seat && former_host_id !== host) continue;
+      if (mayVote(row.get("nodes.info", before))) {
+        throw new Error(`The seat ${name} still has the node ${before}: vacate it, and wait until that node has left consensus`);
+      }
     }
     return info;
   }
@@ -151,11 +156,14 @@ const nodeInSeat = (seat) => globalThis.row.get(SEAT_NODES, seat)?.node_id;
   actions.set("remove_seat", {
     check: wants({ seat: seatName }),
     run({ seat }, proposalId) {
-      needSeat(seat);
-      const id = nodeInSeat(seat);
-      if (statusOf(id) === "Trusted") perform("remove_node", { node_id: id }, proposalId);
-      row.drop(SEAT_NODES, seat);
+      const { host_id } = needSeat(seat);
       row.drop(SEATS, seat);
+      const id = nodeInSeat(seat);
+      if (id === undefined) return;
+      if (statusOf(id) === "Trusted") perform("remove_node", { node_id: id }, proposalId);
+      // The host may get another seat before this node has left consensus; see needRoom.
+      const former_host_id = row.get(SEAT_NODES, seat).former_host_id ?? host_id;
+      row.put(SEAT_NODES, { node_id: id, former_host_id }, seat);
     },
   });
 
@@ -224,9 +232,9 @@ const nodeInSeat = (seat) => globalThis.row.get(SEAT_NODES, seat)?.node_id;
   // machine. If these had no seat, their host could fill its seat as well.
   guard("transition_service_to_open", () => {
     if (gov(SEATS).size === 0 || row.get("service.info").status === "Open") return;
-    const seatless = keysOf("nodes.info").find((id) => statusOf(id) === "Trusted" && !isReadReplica(id) && seatOfNode(id) === undefined);
+    const seatless = keysOf("nodes.info").find((id) => mayVote(row.get("nodes.info", id)) && !isReadReplica(id) && seatOfNode(id) === undefined);
     if (seatless !== undefined) {
-      throw new Error(`Node ${seatless} has no seat: let its host fill one, give it one with set_seat, or remove it`);
+      throw new Error(`Node ${seatless} has no seat: let its host fill one, give it one with set_seat, or remove it and wait until it has left consensus`);
     }
   });
 

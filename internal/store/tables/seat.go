@@ -7,8 +7,10 @@ type Seat struct {
 	HostID synod.MemberID `json:"host_id"`
 }
 
-// SeatNode is a row of SeatNodes. It stays when its node leaves.
+// SeatNode is a row of SeatNodes. It stays when its node leaves, and when members remove its seat.
 type SeatNode struct {
 	NodeID  synod.NodeID `json:"node_id"`
 	Address string       `json:"address,omitempty"` // the node's first published address for clients
+	// FormerHostID is set once members have removed the seat. That host can fill no seat until the node has left.
+	FormerHostID synod.MemberID `json:"former_host_id,omitempty"`
 }
