@@ -9,9 +9,11 @@
 // The seed fixes the moves, but not the order of threads. A slow machine can make a move miss its
 // aim. It cannot make the oracle report a leak.
 //
-// There are three searches. The first is about key custody in the nodes. In the second, in product_*, the
+// There are four searches. The first is about key custody in the nodes. In the second, in product_*, the
 // host also founds the service, acts as its operator member, and chooses what members and clients reach.
 // That one also demands that honest steps succeed. In the third, in keepers_*, keepers take the members' part.
+// In the fourth, in seats_*, three hosts have a seat each. One of them must gain no second vote, and must
+// remove no other's node.
 //
 // Reading order:
 //
@@ -45,4 +47,11 @@
 //	keepers_test.go         the moves of a seed
 //	keepers_moves_test.go   the host's candidates, and which keepers see them
 //	keepers_oracle_test.go  when a keeper must not act
+//
+// And for the fourth:
+//
+//	seats_plan_test.go    the scenarios, and the moves of later seeds
+//	seats_oracle_test.go  what no entry of the ledger may do
+//	seats_moves_test.go   what hosts and members do
+//	seats_test.go         the service, and how proposals reach it
 package hostile

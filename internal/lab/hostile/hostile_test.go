@@ -35,7 +35,7 @@ var (
 	traced    = flag.Bool("moves", false, "log the moves of every seed, and their results")
 )
 
-// search is one of the three searches.
+// search is one of the four searches.
 type search struct {
 	test, mutants string // the names of its test, and of its file with mutants
 	describe      func(game) string
@@ -83,7 +83,7 @@ type game struct {
 }
 
 func mutants(t *testing.T) []mutant {
-	return slices.Concat(custodySearch.readMutants(t), productSearch.readMutants(t), keeperSearch.readMutants(t))
+	return slices.Concat(custodySearch.readMutants(t), productSearch.readMutants(t), keeperSearch.readMutants(t), seatSearch.readMutants(t))
 }
 
 func (s search) readMutants(t *testing.T) (list []mutant) {
@@ -100,9 +100,12 @@ func (s search) readMutants(t *testing.T) (list []mutant) {
 	return list
 }
 
+const switchVariable = "SYNOD_CHECK_OFF"
+
 // withSwitches returns the sources with the mutants in them. The variable checkOff selects one.
 func withSwitches(t *testing.T, list []mutant) *mutate.Sources {
-	sources := testkit.Must(mutate.Read(testkit.Repo("internal"), "node", "store/founding", "store/kv", "ledgerapp", "verify"))
+	sources := testkit.Must(mutate.Read(testkit.Repo(),
+		"internal/node", "internal/store/founding", "internal/store/kv", "internal/ledgerapp", "internal/verify", "constitutions/seats"))
 	for _, m := range list {
 		off := func(string) string { return fmt.Sprintf("(checkOff == %q)", m.what) }
 		if err := sources.Plant(m.changes, off); err != nil {

@@ -47,8 +47,6 @@ func TestMutants(t *testing.T) {
 	}
 }
 
-const switchVariable = "SYNOD_CHECK_OFF"
-
 // compileSwitches builds this package's tests with an overlay, in which a variable selects the mutant.
 func compileSwitches(t *testing.T, list []mutant) (binary string) {
 	dir := t.TempDir()

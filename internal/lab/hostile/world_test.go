@@ -142,6 +142,8 @@ type process struct {
 	gate    *custody.Gate // for the oracle, and for the host of a virtual node
 	log     syncBuffer
 
+	dataFile *string // has its node_data; nil if there is none
+
 	clients, peers *relay // its published addresses
 	peerAddress    string // the bound one
 
@@ -214,7 +216,7 @@ func (w *world) start(p *process, command object) error {
 	command = maps.Clone(command)
 	command["service_certificate_file"] = p.path("service.pem")
 	cfg := testkit.Must(config.Parse(testkit.Must(json.Marshal(object{
-		"command": command, "attestation": object{"allow_virtual_nodes": p.resumes, "snp_endorsements_cache_directory": p.path("endorsements")},
+		"command": command, "node_data_json_file": p.dataFile, "attestation": object{"allow_virtual_nodes": p.resumes, "snp_endorsements_cache_directory": p.path("endorsements")},
 		"network": object{
 			"node_to_node_interface": object{"bind_address": "127.0.0.1:0", "published_address": p.peers.address()},
 			"rpc_interfaces":         object{"main": itf("Service"), "self": itf("Node")},
