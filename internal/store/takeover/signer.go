@@ -5,6 +5,7 @@ import (
 	"os"
 	"slices"
 
+	"synod"
 	"synod/internal/crypto/cose"
 	"synod/internal/store/check"
 	"synod/internal/store/ledger"
@@ -15,19 +16,25 @@ import (
 // service that a recovery continues: the files of an unfinished one do not count. It returns "" if that cannot
 // be read, as in the ledgers of early versions of CCF. It verifies nothing.
 func LastSigner(dir string) string {
+	_, signer := LastSignature(dir)
+	return signer
+}
+
+// LastSignature is LastSigner, and also returns the ID of that signature.
+func LastSignature(dir string) (id synod.TxID, signer string) {
 	chunks, _, err := ledger.List(dir)
 	if err != nil {
-		return ""
+		return synod.TxID{}, ""
 	}
 	for _, c := range slices.Backward(chunks) {
 		if c.Recovery {
 			continue
 		}
 		if signature := lastEntry(c, (*ledger.Entry).IsSignature); signature != nil {
-			return signerOf(signature)
+			return signature.TxID, signerOf(signature)
 		}
 	}
-	return ""
+	return synod.TxID{}, ""
 }
 
 // lastEntry returns the last wanted entry in a file, as far as the file can be read; nil if there is none.
