@@ -1,0 +1,201 @@
+package seat
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+	"strconv"
+
+	"synod"
+	"synod/client"
+	"synod/internal/base/textfile"
+	"synod/internal/store/takeover"
+)
+
+// home is the directory of one node. Its number grows with each node.
+type home struct {
+	number int
+	dir    string
+}
+
+func (d home) path(name string) string { return filepath.Join(d.dir, name) }
+
+// certificate returns a certificate file with its key's fingerprint, or nothing if it cannot be read.
+func (d home) certificate(name string) (text []byte, key string) {
+	text, err := textfile.Read(d.path(name))
+	if err != nil {
+		return nil, ""
+	}
+	key, err = client.ServiceIDOf(text)
+	if err != nil {
+		return nil, ""
+	}
+	return text, key
+}
+
+// homes lists the nodes' directories, oldest first.
+func (h *host) homes() ([]home, error) {
+	entries, err := os.ReadDir(filepath.Join(h.Dir, nodesDir))
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return nil, err
+	}
+	var all []home
+	for _, e := range entries {
+		number, err := strconv.Atoi(e.Name())
+		if err == nil && e.IsDir() {
+			all = append(all, home{number, filepath.Join(h.Dir, nodesDir, e.Name())})
+		}
+	}
+	slices.SortFunc(all, func(a, b home) int { return cmp.Compare(a.number, b.number) })
+	return all, nil
+}
+
+// stopped is the directory of a node that has ended, with the end of its ledger.
+type stopped struct {
+	home
+	last    synod.TxID // of the last signature
+	signer  string     // the key that it names
+	current bool       // that is the trusted key, or one that this host's recoveries have made from it
+}
+
+// disk is what the stopped nodes have left.
+type disk struct {
+	homes []home
+	// best has the newest ledger; nil if no ledger has a signature.
+	best *stopped
+	// recovered has the key that each recovery has read a ledger of, by the key that it has made.
+	recovered map[string]string
+}
+
+// readDisk must not be called while a node runs.
+func (h *host) readDisk() (*disk, error) {
+	homes, err := h.homes()
+	if err != nil {
+		return nil, err
+	}
+	d := &disk{homes: homes, recovered: map[string]string{}}
+	for _, dir := range homes {
+		_, made := dir.certificate(ServiceCertificateFile)
+		_, previous := dir.certificate(previousCertificateFile)
+		if made != "" && previous != "" {
+			d.recovered[made] = previous
+		}
+	}
+	for _, dir := range homes {
+		s := &stopped{home: dir}
+		s.last, s.signer = takeover.LastSignature(dir.path(LedgerDir))
+		s.current = slices.Contains(d.ancestry(s.signer), h.state.Service)
+		if s.signer != "" && s.isNewerThan(d.best) {
+			d.best = s
+		}
+	}
+	return d, nil
+}
+
+// isNewerThan compares as an election does. Transaction IDs alone would not do: after a restore from a backup, the
+// history that members have dropped has the higher ones. Of two equal ledgers the older one stays, because a copy
+// may have been interrupted.
+func (s *stopped) isNewerThan(other *stopped) bool {
+	if other == nil || s.current != other.current {
+		return other == nil || s.current
+	}
+	return cmp.Or(cmp.Compare(s.last.View, other.last.View), cmp.Compare(s.last.SeqNo, other.last.SeqNo)) > 0
+}
+
+// ancestry returns a key, and those from which this host's recoveries have made it.
+func (d *disk) ancestry(key string) []string {
+	var keys []string
+	for key != "" && !slices.Contains(keys, key) {
+		keys = append(keys, key)
+		key = d.recovered[key]
+	}
+	return keys
+}
+
+// certificateOf finds the certificate of a service key in the nodes' directories, or returns nil.
+func (d *disk) certificateOf(key string) []byte {
+	for _, dir := range slices.Backward(d.homes) {
+		for _, name := range []string{ServiceCertificateFile, previousCertificateFile} {
+			text, has := dir.certificate(name)
+			if has == key {
+				return text
+			}
+		}
+	}
+	return nil
+}
+
+// snapshotDirs returns those of all nodes.
+func (d *disk) snapshotDirs() []string {
+	var dirs []string
+	for _, dir := range d.homes {
+		dirs = append(dirs, dir.path(SnapshotsDir))
+	}
+	return dirs
+}
+
+// isNeeded reports whether a later node may need a directory. The newest one may have fetched a snapshot.
+func (d *disk) isNeeded(dir home) bool {
+	if dir == d.homes[len(d.homes)-1] {
+		return true
+	}
+	if d.best == nil {
+		return false
+	}
+	_, key := dir.certificate(ServiceCertificateFile)
+	madeSigner := d.recovered[key] != "" && slices.Contains(d.ancestry(d.best.signer), key)
+	return dir == d.best.home || madeSigner
+}
+
+// newHome makes the directory of the next node. It first removes those of failed attempts, or a node that
+// cannot start would fill the disk.
+func (h *host) newHome(d *disk) (home, error) {
+	next := home{number: 1}
+	for _, dir := range d.homes {
+		next.number = dir.number + 1
+		if d.isNeeded(dir) {
+			continue
+		}
+		err := os.RemoveAll(dir.dir)
+		if err != nil {
+			return home{}, err
+		}
+	}
+	next.dir = filepath.Join(h.Dir, nodesDir, strconv.Itoa(next.number))
+	for _, name := range []string{LedgerDir, SnapshotsDir} {
+		err := os.MkdirAll(next.path(name), 0o700)
+		if err != nil {
+			return home{}, fmt.Errorf("make the node's directory: %w", err)
+		}
+	}
+	// The node syncs only its own directories, and its ledger must be found after a power cut.
+	return next, errors.Join(syncDir(next.dir), syncDir(filepath.Dir(next.dir)), syncDir(h.Dir))
+}
+
+func syncDir(dir string) error {
+	f, err := os.Open(filepath.Clean(dir))
+	if err != nil {
+		return err
+	}
+	return errors.Join(f.Sync(), f.Close())
+}
+
+// removeOtherHomes frees the files of all nodes but the one that runs.
+func (h *host) removeOtherHomes() error {
+	homes, err := h.homes()
+	for _, dir := range homes {
+		if dir != h.node.home {
+			err = errors.Join(err, os.RemoveAll(dir.dir))
+		}
+	}
+	return err
+}
+
+// hasRun reports whether one of the directories is that of a node.
+func (d *disk) hasRun(id synod.NodeID) bool {
+	return slices.ContainsFunc(d.homes, func(dir home) bool { return dir.nodeID() == id })
+}

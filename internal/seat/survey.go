@@ -1,0 +1,160 @@
+package seat
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"sync"
+	"time"
+
+	"synod/client"
+	"synod/internal/store/tables"
+	"synod/internal/verify/candidate"
+	"synod/internal/verify/monitor"
+)
+
+const (
+	// surveyTimeout is the time limit for all addresses. A machine without power does not even refuse a connection.
+	surveyTimeout = 4 * time.Second
+	// surveyGrace is how long the others may still respond once one address has a quorum. One of them may have a newer key.
+	surveyGrace = 300 * time.Millisecond
+)
+
+// peer is whatever responds at an address.
+type peer struct {
+	*client.Client // accepts only key
+	key            string
+	replaces       []string // the keys whose succession members have signed, if key follows from the trust file
+}
+
+// survey is what the addresses have said in one round.
+type survey struct {
+	peers []*peer
+	// serving is a node with the newest trusted key that has a quorum, or nil. failure then says why not.
+	serving *peer
+	failure error
+}
+
+func (s *survey) close() {
+	for _, p := range s.peers {
+		p.Close()
+	}
+}
+
+// urls returns all known addresses. The host's own node comes first, so that its word is preferred.
+func (h *host) urls() []string {
+	var urls []string
+	if h.node != nil {
+		urls = append(urls, h.OwnURL)
+	}
+	others := slices.Clone(h.Peers)
+	for _, s := range h.state.Seats {
+		if s.HostID != h.id() {
+			others = append(others, s.URL())
+		}
+	}
+	for _, url := range others {
+		if url != "" && !slices.Contains(urls, url) {
+			urls = append(urls, url)
+		}
+	}
+	return urls
+}
+
+func (h *host) survey(ctx context.Context) *survey {
+	ctx, cancel := context.WithTimeout(ctx, surveyTimeout)
+	defer cancel()
+	urls := h.urls()
+	peers := make([]*peer, len(urls))
+	failures := make([]error, len(urls))
+	var asking sync.WaitGroup
+	for i, url := range urls {
+		// Goroutine: ends with ctx.
+		asking.Go(func() {
+			peers[i], failures[i] = reach(ctx, url)
+			if failures[i] == nil {
+				failures[i] = h.checkServes(ctx, peers[i])
+			}
+			if failures[i] == nil {
+				time.AfterFunc(surveyGrace, cancel)
+			}
+		})
+	}
+	asking.Wait()
+	s := &survey{}
+	for i, p := range peers {
+		if p != nil {
+			s.peers = append(s.peers, p)
+		}
+		switch {
+		case failures[i] != nil:
+			s.failure = errors.Join(s.failure, fmt.Errorf("%s: %w", urls[i], failures[i]))
+		case s.serving == nil || slices.Contains(p.replaces, s.serving.key):
+			s.serving = p
+		}
+	}
+	if len(urls) == 0 {
+		s.failure = errors.New("the host knows no other node's address")
+	}
+	return s
+}
+
+func reach(ctx context.Context, url string) (*peer, error) {
+	shown, err := client.FetchIdentity(ctx, url, surveyTimeout)
+	if err != nil {
+		return nil, err
+	}
+	key, err := client.ServiceIDOf(shown.ServiceCertificate)
+	if err != nil {
+		return nil, err
+	}
+	cl, err := dial(url, shown.ServiceCertificate)
+	if err != nil {
+		return nil, err
+	}
+	return &peer{Client: cl, key: key}, nil
+}
+
+// checkServes returns nil if a node is of the trusted service, and has a quorum.
+func (h *host) checkServes(ctx context.Context, p *peer) error {
+	if p.key != h.state.Service {
+		err := h.checkSucceeds(ctx, p)
+		if err != nil {
+			return err
+		}
+	}
+	network, err := p.Network(ctx)
+	if err != nil {
+		return err
+	}
+	if tables.ServiceStatus(network.ServiceStatus) != tables.ServiceOpen {
+		return fmt.Errorf("the service has the status %.40q", network.ServiceStatus)
+	}
+	_, err = monitor.NewestRoot(ctx, p.Client)
+	if err != nil {
+		return errors.New("the node has no quorum")
+	}
+	return nil
+}
+
+// checkSucceeds returns nil if members have signed that a node's key succeeds the trusted one.
+func (h *host) checkSucceeds(ctx context.Context, p *peer) error {
+	if slices.Contains(h.state.Replaced, p.key) {
+		return errors.New("the node has a key that a recovery has replaced")
+	}
+	messages, err := candidate.Messages(ctx, p.Client)
+	if err != nil {
+		return err
+	}
+	chain, err := h.trust.Consortium.Follow(messages)
+	if err != nil {
+		return err
+	}
+	key, err := chain.Key(p.key)
+	if err != nil {
+		return err
+	}
+	p.replaces = key.Replaces
+	return nil
+}
