@@ -24,6 +24,7 @@ import (
 	"synod/internal/cli/monitorcmd"
 	"synod/internal/cli/proxycmd"
 	"synod/internal/cli/recoverycmd"
+	"synod/internal/cli/seatcmd"
 	"synod/internal/cli/statuscmd"
 	"synod/internal/cli/trustcmd"
 	"synod/internal/cli/versioncmd"
@@ -95,7 +96,7 @@ func newRoot(env *command.Env) *cobra.Command {
 		attestcmd.NewAttest(env), identity, ledgercmd.NewLedger(env), ledgercmd.NewReceipt(env),
 		managedcmd.NewNetwork(env), managedcmd.NewOperation(env), managedcmd.NewBackup(env),
 		managedcmd.NewUpgrade(env), managedcmd.NewLogs(env), managedcmd.NewPortal(env),
-		imagecmd.New(env), migratecmd.New(env), monitorcmd.New(env), keepercmd.New(env), proxycmd.New(env), versioncmd.New(env),
+		imagecmd.New(env), migratecmd.New(env), monitorcmd.New(env), keepercmd.New(env), seatcmd.New(env), proxycmd.New(env), versioncmd.New(env),
 	)
 	root.AddCommand(newLinuxCommands(env)...)
 	root.AddCommand(newCompletion(env))

@@ -14,7 +14,7 @@ var helpGroups = []struct {
 	{"Every day:", []string{"context", "portal", "status"}},
 	{"For members:", []string{"charter", "constitution", "jwt", "keeper", "member", "proposal", "recovery", "trust", "user"}},
 	{"For developers and users:", []string{"app", "entry", "proxy", "sandbox"}},
-	{"For operators:", []string{"backup", "image", "logs", "migrate", "network", "node", "operation", "selftest", "server", "upgrade"}},
+	{"For operators:", []string{"backup", "image", "logs", "migrate", "network", "node", "operation", "seat", "selftest", "server", "upgrade"}},
 	{"For auditors:", []string{"attest", "identity", "ledger", "monitor", "receipt"}},
 	{aboutSynod, []string{"bench", "completion", "sim", "version"}},
 }

@@ -1,0 +1,6 @@
+// Package seatcmd has the command synod seat, with which several parties found a service, and each hosts one of its nodes.
+//
+// Package seat keeps a seat filled, and package seats reads them. This package has the flags and the output.
+//
+// Reading order: seat.go, keygen.go, found.go, run.go, run_linux.go, and the members' commands in the other files.
+package seatcmd

@@ -1,0 +1,167 @@
+//go:build !nonodes
+
+package seatcmd
+
+import (
+	"cmp"
+	"fmt"
+	"log/slog"
+	"net/url"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+
+	"github.com/spf13/cobra"
+
+	"synod/internal/base/hint"
+	"synod/internal/base/textfile"
+	"synod/internal/cli/command"
+	"synod/internal/node/logfmt"
+	"synod/internal/seat"
+	"synod/internal/seat/local"
+	"synod/internal/seat/parties"
+	"synod/internal/verify/seats"
+)
+
+func (r *running) run(cmd *cobra.Command, files []string) error {
+	cfg := seat.Config{
+		TrustFile:  func() ([]byte, error) { return textfile.Read(r.policy) },
+		OfferAfter: r.offerAfter, GiveUpAfter: r.giveUpAfter,
+		Log: slog.New(logfmt.New(r.env.Stdout, logfmt.Options{})),
+	}
+	var err error
+	cfg.Host, err = r.identity()
+	if err != nil {
+		return err
+	}
+	cfg.Peers, err = r.peers(cmd)
+	if err != nil {
+		return err
+	}
+	if len(files) > 0 {
+		err = r.useParties(&cfg, files)
+	}
+	if err != nil {
+		return err
+	}
+	if r.address == "" {
+		return command.Usagef(cmd, "pass your node's --address, or the party files")
+	}
+	if len(cfg.Peers) == 0 && !r.start {
+		return command.Usagef(cmd, "pass the address of another node with --url, or the party files")
+	}
+	machine, err := r.machine(cmd)
+	if err != nil {
+		return err
+	}
+	cfg.Dir = machine.Dir
+	cfg.OwnURL = machine.Addresses.OwnURL()
+	cfg.Machine = machine
+	return seat.Run(cmd.Context(), cfg)
+}
+
+func (r *running) identity() (seat.Identity, error) {
+	key, err := r.env.Keys().Open(r.as)
+	if err != nil {
+		return seat.Identity{}, err
+	}
+	id := seat.Identity{Certificate: key.Certificate}
+	id.Signer, err = key.Signer()
+	if err != nil {
+		return id, err
+	}
+	id.TLS, err = key.ClientCertificate()
+	return id, err
+}
+
+func (r *running) peers(cmd *cobra.Command) ([]string, error) {
+	var urls []string
+	for _, text := range r.urls {
+		parsed, err := url.Parse(text)
+		if err != nil || parsed.Scheme != "https" || seats.URLOf(parsed.Host) == "" {
+			return nil, command.Usagef(cmd, "--url is %q, want https://HOST:PORT", text)
+		}
+		urls = append(urls, seats.URLOf(parsed.Host))
+	}
+	return urls, nil
+}
+
+// useParties takes the addresses from the party files, and with --start the new service.
+func (r *running) useParties(cfg *seat.Config, files []string) error {
+	service, err := r.founders.service(files)
+	if err != nil {
+		return err
+	}
+	hosts := service.Hosts()
+	own := slices.IndexFunc(hosts, func(p *parties.Party) bool { return p.Host.ID() == cfg.Host.Signer.ID() })
+	if own < 0 {
+		return hint.Add(fmt.Errorf("no party file has the host %s", r.as), "pass your own party file too, and its host's key, as in --as alice_host")
+	}
+	r.address = cmp.Or(r.address, hosts[own].Host.Address)
+	for i, p := range hosts {
+		if i != own {
+			cfg.Peers = append(cfg.Peers, seats.URLOf(p.Host.Address))
+		}
+	}
+	if r.start {
+		cfg.Founding = &seat.Founding{Seat: hosts[own].Name}
+		cfg.Founding.Start, cfg.Founding.Files = service.Start()
+	}
+	return nil
+}
+
+func (r *running) machine(cmd *cobra.Command) (m *local.Machine, err error) {
+	m = &local.Machine{Virtual: r.virtual, LogLevel: r.logLevel, Output: command.Unwrapped(r.env.Stdout)}
+	_, err = logfmt.ParseLevel(r.logLevel)
+	if err != nil {
+		return nil, command.Usagef(cmd, "--log-level: %w", err)
+	}
+	m.Addresses, err = local.NewAddresses(r.address, r.nodesAddress, r.bind)
+	if err != nil {
+		return nil, command.Usagef(cmd, "%w", err)
+	}
+	m.Dir, err = filepath.Abs(r.dir)
+	if err != nil {
+		return nil, err
+	}
+	m.Binary, err = findNode(r.binary)
+	if err != nil {
+		return nil, hint.Add(err, "pass the node's binary with --node")
+	}
+	if r.settings == "" {
+		return m, m.Check()
+	}
+	text, err := textfile.Read(r.settings)
+	if err == nil {
+		m.Settings, err = local.ParseSettings(text)
+	}
+	if err == nil {
+		err = m.Check()
+	}
+	if err != nil {
+		return nil, fmt.Errorf("--config %s: %w", r.settings, err)
+	}
+	return m, nil
+}
+
+// findNode returns an absolute path, because each node runs in a directory of its own.
+func findNode(given string) (string, error) {
+	const name = "synod-node"
+	candidates := []string{given}
+	if given == "" {
+		self, _ := os.Executable() // PATH is left
+		candidates = []string{filepath.Join(filepath.Dir(self), name), name}
+	} else if filepath.Base(given) == given {
+		candidates = []string{"./" + given, given}
+	}
+	var err error
+	for _, candidate := range candidates {
+		var path string
+		path, err = exec.LookPath(candidate)
+		if err == nil {
+			return filepath.Abs(path)
+		}
+	}
+	return "", fmt.Errorf("find the node's binary: %w", err)
+}
