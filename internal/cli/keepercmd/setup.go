@@ -33,7 +33,8 @@ The copy has no passphrase. A key behind a key helper is not copied: the keeper
 runs the helper.
 
 On hardware, --policy must name the code. On virtual nodes, --host must name who
-starts the nodes: in a managed network, pass --host operator.
+starts the nodes: in a managed network, pass --host operator. A service with
+seats needs no --host: the keeper follows the seats, and their addresses.
 
 To change settings, stop the keeper, and repeat the command with all its flags.
 If your key is kept elsewhere, pass --cert and --digest-out, send the request

@@ -23,7 +23,7 @@ func Accept(ctx context.Context, o Options, urls []string, consent monitor.Conse
 		k.SetURLs(urls)
 	}
 	defer k.closeNodes()
-	serving, err := k.survey(ctx, nil)
+	serving, err := k.survey(ctx, &monitor.State{})
 	if err == nil { // most alerts can be accepted without a node
 		k.SetURLs(serving)
 	}

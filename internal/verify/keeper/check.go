@@ -10,7 +10,6 @@ import (
 	"synod/client"
 	"synod/internal/store/founding"
 	"synod/internal/store/tables"
-	"synod/internal/verify/anchors"
 	"synod/internal/verify/delegation"
 	"synod/internal/verify/evidence"
 	"synod/internal/verify/monitor"
@@ -42,8 +41,7 @@ func (k *Keeper) expectation(state *monitor.State) *expectation {
 func (k *Keeper) check(ctx context.Context, n *node, state *monitor.State) (*founding.Checked, error) {
 	ctx, cancel := context.WithTimeout(ctx, k.settings.Timeout)
 	defer cancel()
-	var answer founding.Answer
-	_, err := n.client.Get(ctx, anchors.FoundingPath+"?earlier=true", &answer)
+	err := n.readFounding(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -52,13 +50,13 @@ func (k *Keeper) check(ctx context.Context, n *node, state *monitor.State) (*fou
 	if err != nil {
 		return nil, err
 	}
-	path, err := want.check(&answer, n.key)
+	path, err := want.check(&n.founding, n.key)
 	if err != nil {
 		return nil, refuse(RemedyApprove, "it refuses the recovery %s: %v", report.ShortID(n.key), err)
 	}
 	// A virtual node can invent the recoveries before it, so each one needs its own statement.
 	for _, c := range path {
-		if !c.Hardware && !delegation.Vouched(n.messages, k.presentHosts(), c.Previous.ServiceKey, c.ServiceKey) {
+		if !c.Hardware && !delegation.Vouched(n.messages, k.presentHosts(state), c.Previous.ServiceKey, c.ServiceKey) {
 			return nil, errNotVouched
 		}
 	}

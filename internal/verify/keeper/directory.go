@@ -31,6 +31,7 @@ const (
 	trustFile      = "trust.json"          // without code: the monitor must see a vote for other code before it can agree
 	policyFile     = "policy.json"         // the code that the member has named
 	mandateFile    = "mandate.json"        // a mandate; missing while all of the set-up holds
+	offersFile     = "offers.json"         // an offers; only after an outage of a service with seats
 	// WebhookFile has the URL and the secret of the member's webhook, if it has one.
 	WebhookFile = "hook.json"
 )

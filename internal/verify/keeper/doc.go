@@ -5,6 +5,7 @@
 //
 //   - A vote, a share and a signature that helps a key to its majority each follow the whole check of
 //     check.go, in the same round. No approval is remembered, so a restart changes nothing.
+//   - With seats, it votes only for a ledger that is as long as those of a majority; see offers.go.
 //   - The keeper acts only while all that it has seen is on disk.
 //   - A succession is in the keeper's record before it is signed; see package records. Each later candidate
 //     must continue that history.
@@ -13,6 +14,6 @@
 // The package prints nothing. Its only goroutines ask all addresses at once, and end within the round.
 // Package keepercmd has the commands.
 //
-// Reading order: round.go, survey.go, recover.go, check.go, clock.go, records.go, upkeep.go, directory.go,
+// Reading order: round.go, survey.go, recover.go, check.go, offers.go, clock.go, records.go, upkeep.go, directory.go,
 // setup.go, accept.go, status.go, vouch.go.
 package keeper

@@ -12,6 +12,7 @@ import (
 	"synod/internal/crypto/trusted"
 	"synod/internal/store/founding"
 	"synod/internal/store/wholefile"
+	"synod/internal/verify/monitor"
 )
 
 // mandate says which parts of the set-up have ended since. Only the running service can tell that, and a
@@ -76,16 +77,28 @@ func (k *Keeper) noteHosts(ctx context.Context, cl *client.Client, anchor *found
 	return nil
 }
 
-// presentHosts returns the fingerprints of those who may vouch for a recovery.
-func (k *Keeper) presentHosts() []string { return without(k.hosts, k.mandate.FormerHosts) }
+// presentHosts returns the fingerprints of those who may vouch for a recovery. Seats replace the named hosts:
+// a host stays a member when it loses its seat, and the member may have named all operators.
+func (k *Keeper) presentHosts(state *monitor.State) []string {
+	if len(state.Seats()) == 0 {
+		return without(k.hosts, k.mandate.FormerHosts)
+	}
+	var hosts []string
+	for _, s := range state.Seats() {
+		if s.HostKey != "" {
+			hosts = append(hosts, s.HostKey)
+		}
+	}
+	return hosts
+}
 
 func without(all, others []string) []string {
 	return slices.DeleteFunc(slices.Clone(all), func(s string) bool { return slices.Contains(others, s) })
 }
 
 // checkHosts refuses if a recovery on virtual nodes would wait for ever.
-func (k *Keeper) checkHosts(anchor *founding.Anchor) error {
-	if !anchor.Hardware && len(k.presentHosts()) == 0 {
+func (k *Keeper) checkHosts(state *monitor.State) error {
+	if !state.Baseline.Anchor.Hardware && len(k.presentHosts(state)) == 0 {
 		return errNoHost
 	}
 	return nil

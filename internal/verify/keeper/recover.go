@@ -28,7 +28,7 @@ func (k *Keeper) whileLost(ctx context.Context, out *Outcome) {
 	if k.mandate.Revoked {
 		out.take(errRevoked)
 	}
-	out.take(k.checkHosts(&out.Poll.Baseline.Anchor))
+	out.take(k.checkHosts(out.Poll.State))
 	if out.State != delegation.Blocked {
 		out.State = delegation.Recovering
 		out.take(k.help(ctx, out))
@@ -48,20 +48,30 @@ func (k *Keeper) whileLost(ctx context.Context, out *Outcome) {
 func (k *Keeper) help(ctx context.Context, out *Outcome) error {
 	if k.hasQuorum() {
 		out.Reason = "the service has a quorum, but has not proven its history"
-		return nil
+		return k.options.forgetOffers() // it may commit more than they have
 	}
 	err := k.clock.checkAge(k.options.now(), k.settings.MaxProofAge)
 	if err != nil {
 		return err
 	}
 	out.Reason = "the service is lost, and it waits for a recovery to start"
-	candidates, err := k.candidates(ctx, out)
-	if len(candidates) == 0 {
+	candidates, refused := k.candidates(ctx, out)
+	seen, err := k.noteOffers(out.Poll.State, candidates)
+	if err != nil {
 		return err
+	}
+	if len(candidates) == 0 {
+		return seen.explain(out, refused)
 	}
 	if !k.clock.hasWaited(k.options.now(), k.settings.Wait) {
 		out.Reason = fmt.Sprintf("it waits until the service has been lost for %s", k.settings.Wait)
 		return nil
+	}
+	if seen != nil {
+		candidates, err = seen.choose(out, candidates)
+		if len(candidates) == 0 {
+			return err
+		}
 	}
 	var failures error
 	for _, c := range candidates {

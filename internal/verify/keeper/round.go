@@ -223,7 +223,7 @@ func (k *Keeper) whileRunning(ctx context.Context, out *Outcome, poll monitor.Ou
 		return // a report would tell the members that the keeper holds the removal of a host
 	}
 	out.take(k.saveMandate())
-	out.take(k.checkHosts(&poll.Baseline.Anchor))
+	out.take(k.checkHosts(poll.State))
 	if out.State == delegation.Ready {
 		out.take(k.keepUp(ctx, cl, poll))
 	}

@@ -26,6 +26,7 @@ import (
 	"synod/internal/verify/monitor"
 	"synod/internal/verify/records"
 	"synod/internal/verify/report"
+	"synod/internal/verify/seats"
 	"synod/internal/verify/trust"
 )
 
@@ -63,6 +64,7 @@ type setup struct {
 	plan     Plan
 	settings stored
 	anchor   *founding.Anchor
+	hasSeats bool
 	ownsKey  bool // the member's share alone opens the data
 	out      Installed
 }
@@ -100,6 +102,11 @@ func (s *setup) checkService(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	seated, err := seats.List(ctx, s.plan.Client)
+	if err != nil {
+		return err
+	}
+	s.hasSeats = len(seated) > 0
 	s.anchor, err = anchorOf(ctx, s.plan.Client)
 	switch {
 	case err != nil:
@@ -109,7 +116,7 @@ func (s *setup) checkService(ctx context.Context) error {
 	case s.anchor.Hardware && !s.plan.Policy.NamesCode():
 		return hint.Add(errors.New("the service runs on hardware, so a keeper must know which code may get its share"),
 			"pass a trust file or a policy that names the code with --policy; see synod attest policy")
-	case !s.anchor.Hardware && len(s.settings.Hosts) == 0:
+	case !s.anchor.Hardware && len(s.settings.Hosts) == 0 && !s.hasSeats:
 		return hint.Add(errors.New("the service runs on virtual nodes, which prove nothing, so a host must vouch for each recovery"),
 			"in a managed network, pass --host operator. Otherwise, pass the certificate of the member who starts the nodes, as in --host member0_cert.pem")
 	}
@@ -157,6 +164,9 @@ func (s *setup) checkPolicy(ctx context.Context) error {
 		return err
 	}
 	s.out.Trust, s.out.Warnings = file.Policy, file.Warnings
+	if s.hasSeats && len(s.settings.Hosts) > 0 {
+		s.out.Warnings = append(s.out.Warnings, "--host has no effect while the service has seats: the hosts of the seats vouch for a recovery")
+	}
 	text, err := file.Policy.Encode()
 	if err != nil {
 		return err

@@ -8,7 +8,10 @@ import (
 	"sync"
 
 	"synod/client"
+	"synod/internal/store/founding"
 	"synod/internal/store/tables"
+	"synod/internal/verify/anchors"
+	"synod/internal/verify/candidate"
 	"synod/internal/verify/monitor"
 	"synod/internal/verify/succession"
 )
@@ -18,20 +21,45 @@ type node struct {
 	client   *client.Client // accepts only key
 	key      string
 	status   tables.ServiceStatus
-	messages [][]byte // successions and hosts' statements
+	messages [][]byte        // successions and hosts' statements
+	founding founding.Answer // only of a candidate
 
 	trusted bool // the keeper follows this key, or members have signed its succession
 	quorum  bool // it is trusted, and has reached a majority of its nodes
 }
 
-// survey asks all addresses, and returns those at which the monitor can find the service.
-func (k *Keeper) survey(ctx context.Context, known *client.State) ([]string, error) {
-	ctx, cancel := context.WithTimeout(ctx, k.settings.Timeout)
-	defer cancel()
+// survey returns the addresses at which the monitor can find the service. Hosts choose the addresses of their seats,
+// so the keeper asks there only if the member's own have failed.
+func (k *Keeper) survey(ctx context.Context, state *monitor.State) ([]string, error) {
+	known := state.Verified
 	if known == nil {
 		known = &client.State{ServiceCertificate: k.trust.Consortium.ServiceCertificate}
 	}
-	urls := k.settings.URLs
+	own := k.settings.URLs
+	var ofSeats []string
+	for _, s := range state.Seats() {
+		if s.URL() != "" && !slices.Contains(own, s.URL()) && !slices.Contains(ofSeats, s.URL()) {
+			ofSeats = append(ofSeats, s.URL())
+		}
+	}
+	if !state.Failing.IsZero() { // in an outage, each round would otherwise wait twice for machines without power
+		return k.ask(ctx, slices.Concat(own, ofSeats), known)
+	}
+	serving, ownErr := k.ask(ctx, own, known)
+	if ownErr == nil || len(ofSeats) == 0 {
+		return serving, ownErr
+	}
+	serving, err := k.ask(ctx, ofSeats, known)
+	if err != nil {
+		return nil, errors.Join(ownErr, err)
+	}
+	return serving, nil
+}
+
+// ask adds the nodes at some addresses to those of the round, and returns where the service has a quorum.
+func (k *Keeper) ask(ctx context.Context, urls []string, known *client.State) ([]string, error) {
+	ctx, cancel := context.WithTimeout(ctx, k.settings.Timeout)
+	defer cancel()
 	found := make([]*node, len(urls))
 	failures := make([]error, len(urls))
 	var asking sync.WaitGroup
@@ -45,7 +73,7 @@ func (k *Keeper) survey(ctx context.Context, known *client.State) ([]string, err
 		})
 	}
 	asking.Wait()
-	k.nodes = slices.DeleteFunc(found, func(n *node) bool { return n == nil })
+	k.nodes = append(k.nodes, slices.DeleteFunc(found, func(n *node) bool { return n == nil })...)
 	var serving []string
 	for i, url := range urls {
 		if failures[i] == nil {
@@ -102,12 +130,13 @@ func (k *Keeper) identify(ctx context.Context, n *node, known *client.State) err
 	return err
 }
 
-func (n *node) readMessages(ctx context.Context) error {
-	resp, err := n.client.Get(ctx, succession.Path, nil)
-	if err != nil {
-		return err
-	}
-	n.messages, err = succession.ParseList(resp.Body)
+func (n *node) readMessages(ctx context.Context) (err error) {
+	n.messages, err = candidate.Messages(ctx, n.client)
+	return err
+}
+
+func (n *node) readFounding(ctx context.Context) error {
+	_, err := n.client.Get(ctx, anchors.FoundingPath+"?earlier=true", &n.founding)
 	return err
 }
 

@@ -67,6 +67,10 @@ func (s *service) observe(ctx context.Context, cl *client.Client, before *baseli
 		if err != nil {
 			return nil, err
 		}
+		now.Seats, err = committedSeats(limited, cl, before, now)
+		if err != nil {
+			return nil, err
+		}
 	}
 	if before != nil {
 		now.feedErr = read(ctx, cl, before, now)
@@ -213,6 +217,7 @@ func (r *record) compare(before *baseline, now *observation) {
 			r.raise(rule.kind, cause, "%s is as before, but transactions %d and %d wrote to it: a change may have been undone", rule.name, writes[0], last)
 		}
 	}
+	r.compareSeats(before, now)
 	// A keeper has judged all code that the join policy lists. Only a script can admit more.
 	judged := now.JoinPolicy != nil && now.JoinPolicy.NodeJoinPolicy == ""
 	for _, code := range sorted(slices.Concat(now.Code, now.joined)) {

@@ -20,6 +20,7 @@ import (
 	"synod/internal/store/filelock"
 	"synod/internal/store/founding"
 	"synod/internal/store/wholefile"
+	"synod/internal/verify/seats"
 )
 
 // The files of a monitor's directory.
@@ -54,6 +55,7 @@ type baseline struct {
 	// Only a keeper has the rest. Supported has the open proposals that its member has submitted or voted on.
 	JoinPolicy *attest.Policy `json:"join_policy,omitempty"`
 	Supported  []string       `json:"supported,omitempty"`
+	Seats      []seats.Seat   `json:"seats,omitempty"`
 }
 
 // State is the content of a directory.

@@ -21,7 +21,7 @@ import (
 type Keeper struct {
 	Member *x509.Certificate
 	// Nodes replaces Config.URLs for one poll. A client waits for a recovery to end, but a keeper must act in it.
-	Nodes func(ctx context.Context, known *client.State) ([]string, error)
+	Nodes func(ctx context.Context, state *State) ([]string, error)
 	// CheckRecovery says why the code that has made a new key is not allowed by the state's last complete poll.
 	CheckRecovery func(state *State, answer *founding.Answer, key string) error
 	Now           func() time.Time

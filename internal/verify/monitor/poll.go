@@ -166,17 +166,17 @@ func (m *Monitor) verifyHistory(ctx context.Context, state *State) error {
 	return m.verifyAllNodes(ctx, state)
 }
 
-func (m *Monitor) nodes(ctx context.Context, known *client.State) ([]string, error) {
+func (m *Monitor) nodes(ctx context.Context, state *State) ([]string, error) {
 	if m.Keeper == nil {
 		return m.URLs, nil
 	}
-	return m.Keeper.Nodes(ctx, known)
+	return m.Keeper.Nodes(ctx, state)
 }
 
 // verifyAllNodes checks each node against the same history, so that it finds a fork behind one address.
 func (m *Monitor) verifyAllNodes(ctx context.Context, state *State) error {
 	m.disconnect()
-	urls, err := m.nodes(ctx, state.Verified)
+	urls, err := m.nodes(ctx, state)
 	if err != nil {
 		return err
 	}

@@ -38,6 +38,7 @@ type votes struct {
 	supported []string               // see baseline.Supported
 	agreed    map[string]synod.SeqNo // by group: the last write that needs no acceptance
 	disputed  map[string]bool        // the groups with any other write
+	seated    []synod.MemberID       // the hosts who have got a seat with the member's vote
 }
 
 func newVotes(member *x509.Certificate, supported []string) *votes {
@@ -64,6 +65,9 @@ func (s *service) readVotes(ctx context.Context, cl *client.Client, before *base
 	}
 	names := []string{tables.COSEHistory, tables.Proposals, tables.ProposalsInfo, tables.MemberAcks, tables.Foundings}
 	names = slices.AppendSeq(names, maps.Keys(v.groupOf))
+	if len(now.Seats) > 0 {
+		names = append(names, tables.Seats)
+	}
 	ctx, cancel := context.WithTimeout(ctx, s.Timeout)
 	defer cancel()
 	return readChanges(ctx, cl, names, before.Anchor.Committed, last, func(seqno synod.SeqNo, change client.Change) error {
@@ -93,6 +97,8 @@ func (v *votes) add(seqno synod.SeqNo, writes []client.ChangedValue) {
 	for _, w := range writes {
 		group := v.groupOf[w.Map]
 		switch {
+		case w.Map == tables.Seats && voted:
+			v.noteSeat(w)
 		case group == "":
 		case voted || isRoutine(group, w, writes, &tx):
 			v.agreed[group] = seqno

@@ -23,6 +23,8 @@ type Offer struct {
 	Lost string `json:"lost"`
 	// Last is the last transaction that the recovery keeps. It is only the node's word.
 	Last synod.TxID `json:"last"`
+
+	History History `json:"-"`
 }
 
 // ErrNoOffer is the error for a node that has recovered nothing, or for which no seat's host has vouched.
@@ -36,28 +38,91 @@ func OfferAt(ctx context.Context, cl *client.Client, all []Seat) (*Offer, error)
 		return nil, err
 	}
 	var answer founding.Answer
-	_, err = cl.Get(ctx, anchors.FoundingPath, &answer)
+	_, err = cl.Get(ctx, anchors.FoundingPath+"?earlier=true", &answer)
 	if err != nil {
 		return nil, err
 	}
-	if answer.Current == nil {
-		return nil, ErrNoOffer
-	}
-	statement, err := founding.Parse(answer.Current.Statement)
-	if err != nil {
-		return nil, err
-	}
-	if statement.Kind != founding.Recovery || statement.Previous == nil {
+	history := HistoryOf(&answer, key)
+	if len(history) == 0 {
 		return nil, ErrNoOffer
 	}
 	messages, err := candidate.Messages(ctx, cl)
 	if err != nil {
 		return nil, err
 	}
-	lost := statement.Previous
-	i := slices.IndexFunc(all, func(s Seat) bool { return delegation.Vouched(messages, []string{s.HostKey}, lost.ServiceKey, key) })
-	if i < 0 {
+	seat := history.VouchedBy(messages, all)
+	if seat == "" {
 		return nil, ErrNoOffer
 	}
-	return &Offer{Seat: all[i].Name, URL: cl.URL(), Key: key, Lost: lost.ServiceKey, Last: lost.Last}, nil
+	lost := history[0].Previous
+	return &Offer{Seat: seat, URL: cl.URL(), Key: key, Lost: lost.ServiceKey, Last: lost.Last, History: history}, nil
+}
+
+// History has the recoveries that have led to a node's key, newest first. It is only the node's word.
+type History []*founding.Statement
+
+// HistoryOf returns the history of a key, which is empty if no recovery has made that.
+func HistoryOf(answer *founding.Answer, key string) History {
+	var h History
+	for _, row := range slices.Backward(append(slices.Clip(answer.Earlier), answer.Current)) {
+		if row == nil {
+			break
+		}
+		s, err := founding.Parse(row.Statement)
+		if err != nil || s.Kind != founding.Recovery || s.Previous == nil || s.Previous.Last.SeqNo == 0 || s.ServiceKey != key {
+			continue
+		}
+		h = append(h, s)
+		key = s.Previous.ServiceKey
+	}
+	return h
+}
+
+// VouchedBy returns the name of the seat whose host has vouched for the newest recovery, or "".
+func (h History) VouchedBy(messages [][]byte, all []Seat) string {
+	for _, s := range all {
+		if len(h) > 0 && delegation.Vouched(messages, []string{s.HostKey}, h[0].Previous.ServiceKey, h[0].ServiceKey) {
+			return s.Name
+		}
+	}
+	return ""
+}
+
+// Ledger says how far a history takes the lost service, which had the earlier keys before. ok is false if the
+// history is that of another service.
+func (h History) Ledger(lost string, earlier []string) (_ Ledger, ok bool) {
+	end := slices.IndexFunc(h, func(s *founding.Statement) bool { return s.Previous.ServiceKey == lost })
+	if end < 0 {
+		i := slices.IndexFunc(h, func(s *founding.Statement) bool { return slices.Contains(earlier, s.Previous.ServiceKey) })
+		if i < 0 {
+			return Ledger{}, false
+		}
+		return Ledger{Key: EarlierKey, Last: h[i].Previous.Last}, true
+	}
+	i := h.sinceOpening() - 1
+	if i < end {
+		return Ledger{Key: LaterKey, Last: h[i].Previous.Last}, true
+	}
+	return Ledger{Key: LostKey, Last: h[end].Previous.Last}, true
+}
+
+// Keys returns the last key with which the service was open, and those before it. h must not be empty.
+func (h History) Keys() (lost string, earlier []string) {
+	n := h.sinceOpening()
+	for _, s := range h[n:] {
+		earlier = append(earlier, s.Previous.ServiceKey)
+	}
+	return h[n-1].Previous.ServiceKey, earlier
+}
+
+// sinceOpening counts the newest recoveries that began with the same shares, which each opening replaces.
+//
+// A recovery that never opened adds a view and transactions, but no commit of a user. If these counted, a host
+// that lags would win by starting twice.
+func (h History) sinceOpening() int {
+	n := 1
+	for n < len(h) && h[n].Tables.Shares == h[0].Tables.Shares {
+		n++
+	}
+	return n
 }

@@ -14,6 +14,7 @@ import (
 	"synod/internal/crypto/identity"
 	"synod/internal/crypto/trusted"
 	"synod/internal/store/tables"
+	"synod/internal/verify/evidence"
 )
 
 // Seat lets one host keep one voting node in a service.
@@ -47,28 +48,34 @@ func URLOf(address string) string {
 
 // List returns the seats of a service, sorted by name. Nodes of CCF and of releases up to 0.3.0 show none.
 func List(ctx context.Context, cl *client.Client) ([]Seat, error) {
+	all, _, err := ListAt(ctx, cl)
+	return all, err
+}
+
+// ListAt is List, with the transaction at which the node has read the seats. That may not be committed.
+func ListAt(ctx context.Context, cl *client.Client) (_ []Seat, at synod.TxID, _ error) {
 	var list struct {
 		Value []Seat `json:"value"`
 	}
-	err := cl.Governance(ctx, "service/seats", &list)
+	resp, err := cl.Get(ctx, evidence.GovernancePath("seats"), &list)
 	refused, ok := errors.AsType[*synod.Error](err)
 	if ok && refused.Status == http.StatusNotFound {
-		return nil, nil
+		return nil, at, nil
 	}
 	if err != nil {
-		return nil, fmt.Errorf("list the seats: %w", err)
+		return nil, at, fmt.Errorf("list the seats: %w", err)
 	}
 	if len(list.Value) == 0 {
-		return nil, nil
+		return nil, resp.TxID, nil
 	}
 	members, err := cl.Members(ctx)
 	if err != nil {
-		return nil, fmt.Errorf("list the hosts: %w", err)
+		return nil, at, fmt.Errorf("list the hosts: %w", err)
 	}
 	for i := range list.Value {
 		list.Value[i].HostKey = keyOf(members, list.Value[i].HostID)
 	}
-	return list.Value, nil
+	return list.Value, resp.TxID, nil
 }
 
 // keyOf goes by the certificates, of which IDs are digests.
