@@ -40,7 +40,8 @@ var keptEncryptionKeys = sync.OnceValue(func() (pairs [3][2]string) {
 	return pairs
 })
 
-func newKeptService(t *testing.T, platform, flags string) *keptService {
+// openKeptService returns one whose members have no keepers yet.
+func openKeptService(t *testing.T, platform, constitution string) *keptService {
 	t.Helper()
 	t.Chdir(t.TempDir())
 	c := &consortium{t: t, root: testkit.Must(simulated.NewRoot()), env: map[string]string{"XDG_STATE_HOME": "state"}}
@@ -55,7 +56,7 @@ func newKeptService(t *testing.T, platform, flags string) *keptService {
 		s.must(os.WriteFile(fmt.Sprintf("m%d_enc_privk.pem", i), []byte(pair[0]), 0o600))
 		s.must(os.WriteFile(fmt.Sprintf("m%d_enc_pubk.pem", i), []byte(pair[1]), 0o600))
 	}
-	s.must(os.WriteFile("constitution.js", []byte(constitutions.Default()), 0o600))
+	s.must(os.WriteFile("constitution.js", []byte(constitution), 0o600))
 	s.stop = s.node("A", `"type": "Start", "start": {"constitution_files": ["constitution.js"], "service_configuration": {"recovery_threshold": 2}, "members": [
   {"certificate_file": "m0_cert.pem", "encryption_public_key_file": "m0_enc_pubk.pem"},
   {"certificate_file": "m1_cert.pem", "encryption_public_key_file": "m1_enc_pubk.pem"},
@@ -63,6 +64,12 @@ func newKeptService(t *testing.T, platform, flags string) *keptService {
 	s.urls = []string{s.env["SYNOD_URL"]}
 	s.run(0, "member activate --as m0 --as m1 --as m2", "")
 	s.pass("transition_service_to_open --arg next_service_identity=@A/cert.pem")
+	return s
+}
+
+func newKeptService(t *testing.T, platform, flags string) *keptService {
+	t.Helper()
+	s := openKeptService(t, platform, constitutions.Default())
 	if platform == "virtual" {
 		s.run(0, "trust write --out A.json", "")
 		s.run(1, "keeper setup --as m0 --dir k0", "a host must vouch")

@@ -40,25 +40,28 @@ fingerprint from the operator, and pass --next-identity or --fingerprint.
 If the ledger lacks transactions that you have seen, or its tables have changed,
 the command sends nothing, and names the flag that accepts this.
 
+With seats, it waits until more than half of them have offered their ledgers,
+and refuses if another is longer. --without-seat leaves a seat out of both.
+
 At the end, it replaces the file of --service-cert with the new certificate, and
 keeps the old one beside it. A trust file needs no change.
 
 Exit code 3: a check failed. 6: you have done all that you can do so far, and
-other members are missing; run the command again later.`
+other members or hosts are missing; run the command again later.`
 
 const (
 	approvePoll    = 250 * time.Millisecond
 	approveTimeout = time.Hour
 )
 
-// approveCommand is synod recovery approve. This file has its flags and its loop, approve_check.go what comes
-// before the member acts, and approve_steps.go the acts.
+// approveCommand is synod recovery approve. This file has its flags and its loop, approve_check.go and
+// approve_offers.go what comes before the member acts, and approve_steps.go the acts.
 type approveCommand struct {
 	successionSigner
 	printer *command.Printer
 	conn    *command.Conn
 
-	as, hostFiles               []string
+	as, hostFiles, withoutSeats []string
 	nextFile, fingerprint       string
 	acceptChanges, keyFile, out string
 	noWait, replaceOriginal     bool
@@ -115,6 +118,7 @@ func newRecoveryApprove(env *command.Env) *cobra.Command {
 	f.StringArrayVar(&a.as, "as", nil, propose.AsHelp+"; may be repeated")
 	f.StringVar(&a.keyFile, "encryption-key", "", "the member's private encryption key (default NAME_enc_privk.pem)")
 	f.StringArrayVar(&a.hostFiles, "host", nil, "certificate `file` of the member who vouches for virtual nodes; may be repeated (default: the operator members in your record)")
+	f.StringArrayVar(&a.withoutSeats, "without-seat", nil, "go on without the offer of the seat with this `name`, and lose what only its host has; may be repeated")
 	f.StringVar(&a.nextFile, "next-identity", "", "PEM file with the certificate that the recovering service must have")
 	f.StringVar(&a.fingerprint, "fingerprint", "", "fingerprint that the recovering service must have, in hex")
 	f.StringVar(&a.acceptChanges, "accept-changes", "", "accept the changed tables that a refusal has listed under this `digest`")

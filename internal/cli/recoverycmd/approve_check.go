@@ -40,6 +40,7 @@ type approver struct {
 	name      string
 	signer    client.Signer
 	previous  string            // see signing.Reviewed
+	operators []string          // see signing.Reviewed
 	checked   *founding.Checked // nil if the member has nothing to approve, and so sends no vote and no share
 	proof     string            // why the member believes the new key
 	voted     bool
@@ -112,7 +113,11 @@ func (a *approveCommand) checkAll(ctx context.Context) error {
 		}
 		approvers = append(approvers, m)
 	}
-	err := a.remember(ctx, approvers)
+	err := a.checkOffers(ctx, approvers)
+	if err != nil {
+		return err
+	}
+	err = a.remember(ctx, approvers)
 	if err == nil {
 		a.attempt.approvers = approvers
 	}
@@ -124,7 +129,7 @@ func (a *approveCommand) checkFor(ctx context.Context, m *approver) error {
 	if err != nil {
 		return err
 	}
-	m.previous = reviewed.Previous
+	m.previous, m.operators = reviewed.Previous, reviewed.Operators
 	a.attempt.isCopy = a.attempt.isCopy || reviewed.Copy
 	if reviewed.Row == nil {
 		return nil
