@@ -131,7 +131,8 @@ var (
 	// ErrMeasurement means that the policy does not list the measurement.
 	ErrMeasurement = errors.New("measurement is not in the policy")
 	// ErrTCB means that the firmware is older than the policy's minimum, or that the policy
-	// has no minimum for the CPU. On TDX, the collateral is missing or older than the minimum.
+	// has no minimum for the CPU. On TDX, the collateral is missing or older than the minimum, or the
+	// grace period does not accept the firmware.
 	ErrTCB = errors.New("TCB version is not accepted")
 	// ErrChip means that the policy lists chips, and not this one.
 	ErrChip = errors.New("chip is not in the policy")

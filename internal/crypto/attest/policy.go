@@ -6,8 +6,10 @@ import (
 	"maps"
 	"slices"
 	"strconv"
+	"time"
 
 	"synod/internal/crypto/attest/snp"
+	"synod/internal/crypto/attest/tdx"
 )
 
 // Policy says which code may run and on which firmware. Its JSON is the response of
@@ -28,6 +30,8 @@ type TDXPolicy struct {
 	// MinimumEvaluation is the lowest tcbEvaluationDataNumber of Intel's collateral. The host chooses
 	// the collateral and the clock, and old collateral has old firmware as up to date.
 	MinimumEvaluation uint32 `json:"minimumTcbEvaluationDataNumber,omitempty"`
+	// GracePeriod accepts firmware that is out of date; nil accepts none. MinimumEvaluation holds for it too.
+	GracePeriod *tdx.GracePeriod `json:"gracePeriod,omitempty"`
 }
 
 // SNPPolicy has the rows of the tables public:ccf.gov.nodes.snp.* and public:ccf.gov.synod.snp_*.
@@ -111,12 +115,23 @@ func (p *Policy) checkTCB(r *snp.Report) error {
 	return nil
 }
 
-func (p *TDXPolicy) checkTCB(t *TDX) error {
+func (p *TDXPolicy) checkTCB(t *TDX, now time.Time) error {
 	switch {
-	case !t.UpToDate:
+	case !t.HasCollateral():
 		return fmt.Errorf("%w: no collateral for this CPU, so its firmware version is unknown", ErrTCB)
 	case t.Evaluation < p.MinimumEvaluation:
 		return fmt.Errorf("%w: Intel's collateral has the TCB evaluation data number %d, the policy's minimum is %d: give the node newer collateral", ErrTCB, t.Evaluation, p.MinimumEvaluation)
+	case t.UpToDate:
+		return nil
+	}
+	return checkGrace(p.GracePeriod, t, now)
+}
+
+// checkGrace judges firmware that is out of date.
+func checkGrace(g *tdx.GracePeriod, t *TDX, now time.Time) error {
+	err := g.Admits(t, now)
+	if err != nil {
+		return fmt.Errorf("%w: the firmware has %w, and %w", ErrTCB, tdx.ErrOutOfDate, err)
 	}
 	return nil
 }

@@ -33,6 +33,11 @@ type Verifier struct {
 	// Stored checks Intel's collateral as of its own date. It expires after 30 days, and the
 	// ledger keeps that of a node's start. SNP.AllowExpired implies it.
 	Stored bool
+	// AllowOutOfDate accepts all firmware of TDX with the TCB status OutOfDate, for callers that only
+	// ask what runs. GracePeriod accepts some. A Policy overrules both with its own grace period.
+	// A period ends by Now, also if Stored is set.
+	AllowOutOfDate bool
+	GracePeriod    *tdx.GracePeriod
 	// AzureV1 also accepts FormatAzureCVM. No node makes it, and its two values mean other things.
 	AzureV1 bool
 }
@@ -135,6 +140,10 @@ func (v Verifier) snp(q Quote) (Claims, []byte, []Step) {
 
 func (v Verifier) tdx(q Quote) (Claims, []byte, []Step) {
 	verifier := tdx.Verifier{Roots: v.SNP.Roots, Collateral: v.Collateral, Stored: v.Stored || v.SNP.AllowExpired}
+	verifier.AllowOutOfDate = v.AllowOutOfDate || v.GracePeriod != nil
+	if v.Policy != nil {
+		verifier.AllowOutOfDate = v.Policy.TDX.GracePeriod != nil
+	}
 	t, data, steps := verifier.Explain(q.Evidence, q.Endorsements, v.now())
 	if invalid(steps) {
 		return Claims{}, nil, steps
@@ -186,10 +195,12 @@ func (v Verifier) judge(q Quote, c *Claims) (steps []Step) {
 	}
 	switch {
 	case c.TDX != nil && v.Policy != nil:
-		step(CheckTCB, "up to date by Intel's collateral", v.Policy.TDX.checkTCB(c.TDX))
+		step(CheckTCB, ratingOf(c.TDX), v.Policy.TDX.checkTCB(c.TDX, v.now()))
 		if !c.TDX.SEPTVEDisabled {
 			step(CheckPlatformFlags, "SEPT_VE_DISABLE", fmt.Errorf("%w: SEPT_VE_DISABLE is off, so the host can raise exceptions in the guest's kernel: start the guest with it", ErrPlatformFlags))
 		}
+	case c.TDX != nil && c.TDX.TCBDate != "" && !v.AllowOutOfDate:
+		step(CheckTCB, ratingOf(c.TDX), checkGrace(v.GracePeriod, c.TDX, v.now()))
 	case c.SNP == nil:
 	case v.Policy != nil:
 		step(CheckTCB, c.SNP.LowestTCB().String(), v.Policy.checkTCB(c.SNP))
@@ -203,6 +214,13 @@ func (v Verifier) judge(q Quote, c *Claims) (steps []Step) {
 		steps = append(steps, Step{Check: CheckTCB, Skipped: true, Detail: c.SNP.LowestTCB().String()})
 	}
 	return steps
+}
+
+func ratingOf(t *TDX) string {
+	if t.TCBDate != "" {
+		return "out of date by Intel's collateral, with the TCB date " + t.TCBDate
+	}
+	return "up to date by Intel's collateral"
 }
 
 func (v Verifier) uvm(message, measurement []byte) (snp.UVM, error) {

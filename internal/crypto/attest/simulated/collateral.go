@@ -12,12 +12,19 @@ import (
 	"synod/internal/crypto/attest/tdx"
 )
 
+// The TCB dates of a simulated CPU's versions, and of the versions before them.
+const (
+	TCBDate      = "2024-11-13"
+	OlderTCBDate = "2024-03-13"
+)
+
 // Collateral is what Intel says of a CPU. The zero value has it as up to date.
 type Collateral struct {
 	// Evaluation is the tcbEvaluationDataNumber; 0 is 18.
 	Evaluation uint32
-	// Status is that of the CPU's firmware; "" is UpToDate.
-	Status string
+	// Status is that of the CPU's firmware, ModuleStatus that of the TDX module, and EnclaveStatus
+	// that of the quoting enclave; "" is UpToDate. Their TCB date is TCBDate.
+	Status, ModuleStatus, EnclaveStatus string
 	// Issued begins the 30 days of the collateral; zero is now.
 	Issued time.Time
 	// Revoked, IssuerRevoked and SignerRevoked revoke the certificates of the CPU, of its issuer,
@@ -37,12 +44,12 @@ func (c *TDXCPU) EditedCollateral(says Collateral, edit func(string) string) (*t
 	next := issued.AddDate(0, 0, 30)
 	dates := fmt.Sprintf(`"issueDate":%q,"nextUpdate":%q,"tcbEvaluationDataNumber":%d`, issued.Format(time.RFC3339), next.Format(time.RFC3339), cmp.Or(says.Evaluation, 18))
 	module := `"mrsigner":"` + strings.Repeat("0", 96) + `","attributes":"0000000000000000","attributesMask":"FFFFFFFFFFFFFFFF"`
-	level := func(tcb, status string) string {
-		return fmt.Sprintf(`{"tcb":{%s},"tcbDate":"2024-11-13T00:00:00Z","tcbStatus":%q}`, tcb, status)
+	level := func(tcb, date, status string) string {
+		return fmt.Sprintf(`{"tcb":{%s},"tcbDate":"%sT00:00:00Z","tcbStatus":%q}`, tcb, date, status)
 	}
 	// Each list has the CPU's version, and the one before it as out of date.
 	levels := func(tcb func(older int) string, status string) string {
-		return `"tcbLevels":[` + level(tcb(0), status) + "," + level(tcb(1), "OutOfDate") + "]"
+		return `"tcbLevels":[` + level(tcb(0), TCBDate, cmp.Or(status, "UpToDate")) + "," + level(tcb(1), OlderTCBDate, "OutOfDate") + "]"
 	}
 	svn := func(newest int) func(int) string {
 		return func(older int) string { return fmt.Sprintf(`"isvsvn":%d`, newest-older) }
@@ -58,10 +65,10 @@ func (c *TDXCPU) EditedCollateral(says Collateral, edit func(string) string) (*t
 		name, text string
 	}{
 		{&out.TCBInfo, "tcbInfo", fmt.Sprintf(`{"id":"TDX","version":3,%s,"fmspc":%q,"pceId":"0000","tcbType":0,"tdxModule":{%s},"tdxModuleIdentities":[{"id":"TDX_01",%[3]s,%s}],%s}`,
-			dates, Family, module, levels(svn(moduleSVN), "UpToDate"), levels(firmware, cmp.Or(says.Status, "UpToDate")))},
+			dates, Family, module, levels(svn(moduleSVN), says.ModuleStatus), levels(firmware, says.Status))},
 		{&out.QEIdentity, "enclaveIdentity", fmt.Sprintf(`{"id":"TD_QE","version":2,%s,"miscselect":"00000000","miscselectMask":"FFFFFFFF",`+
 			`"attributes":"11000000000000000000000000000000","attributesMask":"FBFFFFFFFFFFFFFF0000000000000000","mrsigner":%q,"isvprodid":2,%s}`,
-			dates, enclaveSigner, levels(svn(enclaveSVN), "UpToDate"))},
+			dates, enclaveSigner, levels(svn(enclaveSVN), says.EnclaveStatus))},
 	} {
 		text := edit(part.text)
 		signature, err := sign(c.intel.signer.key, []byte(text))

@@ -31,6 +31,8 @@ var (
 	ErrExpired = errors.New("the collateral has expired")
 	// ErrRejected means that Intel's collateral has the machine as revoked, or as not up to date.
 	ErrRejected = errors.New("the collateral rejects this machine")
+	// ErrOutOfDate is part of the errors for the one status that a GracePeriod can accept.
+	ErrOutOfDate = errors.New("the TCB status OutOfDate")
 )
 
 func (c *Collateral) parts() []*[]byte {

@@ -19,5 +19,5 @@
 // All input is untrusted, and its size is limited. The package starts no goroutine, and its
 // functions are safe for concurrent use.
 //
-// Reading order: verify.go, quote.go, pck.go, collateral.go, tcb.go.
+// Reading order: verify.go, quote.go, pck.go, collateral.go, tcb.go, grace.go, outlook.go.
 package tdx

@@ -73,12 +73,21 @@ type level struct {
 		PCESVN int         `json:"pcesvn"`
 		TDX    []component `json:"tdxtcbcomponents"`
 	} `json:"tcb"`
-	Status     string   `json:"tcbStatus"`
-	Advisories []string `json:"advisoryIDs"`
+	Date       time.Time `json:"tcbDate"`
+	Status     string    `json:"tcbStatus"`
+	Advisories []string  `json:"advisoryIDs"`
 }
 
-// checkLevel returns nil if the first level that is reached is up to date.
-func checkLevel(what string, levels []level, reached func(level) bool) error {
+// outdated collects the parts of a machine that have the status OutOfDate.
+type outdated struct {
+	allowed bool      // otherwise such a part is an error
+	parts   []string  // for people
+	oldest  time.Time // of their TCB dates
+}
+
+// checkLevel returns nil if the first level that is reached is up to date, or if it is out of date and
+// that is allowed. OutOfDateConfigurationNeeded never is: it was ConfigurationNeeded before the update.
+func (o *outdated) checkLevel(what string, levels []level, reached func(level) bool) error {
 	const advice = "the host's operator has to update it, and then to restart the guest"
 	at := slices.IndexFunc(levels, reached)
 	if at < 0 {
@@ -88,10 +97,23 @@ func checkLevel(what string, levels []level, reached func(level) bool) error {
 	if l.Status == "UpToDate" {
 		return nil
 	}
+	advisories := ""
 	if len(l.Advisories) > 0 {
-		l.Status += " (" + strings.Join(l.Advisories, ", ") + ")"
+		advisories = " (" + strings.Join(l.Advisories, ", ") + ")"
 	}
-	return fmt.Errorf("%w: %s has the TCB status %s, not UpToDate: %s", ErrRejected, what, l.Status, advice)
+	if l.Status != "OutOfDate" || l.Date.IsZero() {
+		return fmt.Errorf("%w: %s has the TCB status %s%s, not UpToDate: %s", ErrRejected, what, l.Status, advisories, advice)
+	}
+	if !o.allowed {
+		return fmt.Errorf("%w: %s has %w%s, not UpToDate, and no grace period accepts its TCB date %s: %s", ErrRejected, what, ErrOutOfDate, advisories, day(l.Date), advice)
+	}
+	if len(o.parts) == 0 || l.Date.Before(o.oldest) {
+		o.oldest = l.Date
+	}
+	if !slices.Contains(o.parts, what+advisories) { // a quote of version 5 has two versions
+		o.parts = append(o.parts, what+advisories)
+	}
+	return nil
 }
 
 // masked reports whether the bits of a value that a mask selects are as wanted.
@@ -107,8 +129,8 @@ func masked(value, mask, want []byte) bool {
 	return true
 }
 
-// check returns nil if the firmware and the TDX module of a quote are up to date.
-func (t *tcbInfo) check(c cpu, b body) error {
+// check returns nil if the firmware and the TDX module of a quote pass checkLevel.
+func (t *tcbInfo) check(c cpu, b body, old *outdated) error {
 	switch {
 	case t.ID != "TDX" || t.Version != 3 || t.Type != 0:
 		return fmt.Errorf("the collateral's tcbInfo is for %s, of version %d and type %d: want TDX, 3 and 0", t.ID, t.Version, t.Type)
@@ -116,14 +138,14 @@ func (t *tcbInfo) check(c cpu, b body) error {
 		return fmt.Errorf("the collateral is for family %x and PCE %x, but the CPU has %s and %s", t.Family, t.PCEID, c.family, c.pceID)
 	}
 	for _, svn := range b.versions() {
-		if err := t.checkVersion(c, b, svn); err != nil {
+		if err := t.checkVersion(c, b, svn, old); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-func (t *tcbInfo) checkVersion(c cpu, b body, svn [16]byte) error {
+func (t *tcbInfo) checkVersion(c cpu, b body, svn [16]byte, old *outdated) error {
 	// Since TDX 1.5, the first two components are the module's minor and major version, and
 	// each major version has levels of its own.
 	m, first := t.Module, 0
@@ -134,14 +156,14 @@ func (t *tcbInfo) checkVersion(c cpu, b body, svn [16]byte) error {
 			return fmt.Errorf("the collateral does not list the TDX module %s: get the current one", id)
 		}
 		m, first = t.Modules[at], 2
-		if err := checkLevel(fmt.Sprintf("the TDX module (%s, version %d)", id, minor), m.Levels, func(l level) bool { return minor >= l.TCB.SVN }); err != nil {
+		if err := old.checkLevel(fmt.Sprintf("the TDX module (%s, version %d)", id, minor), m.Levels, func(l level) bool { return minor >= l.TCB.SVN }); err != nil {
 			return err
 		}
 	}
 	if !bytes.Equal(b.moduleSigner(), m.Signer) || !masked(b.moduleAttributes(), m.Mask, m.Attributes) {
 		return errors.New("the TDX module is not the one in Intel's collateral")
 	}
-	return checkLevel("the CPU's firmware", t.Levels, func(l level) bool {
+	return old.checkLevel("the CPU's firmware", t.Levels, func(l level) bool {
 		if len(l.TCB.SGX) != len(c.components) || len(l.TCB.TDX) != len(svn) {
 			return false
 		}
@@ -157,8 +179,8 @@ func (t *tcbInfo) checkVersion(c cpu, b body, svn [16]byte) error {
 // errEnclave matters because the PCK signs the report of any enclave that the host lets ask.
 var errEnclave = errors.New("the quoting enclave is not Intel's production enclave for TDX")
 
-// check returns nil if a report is of Intel's quoting enclave, and that is up to date.
-func (id *qeIdentity) check(e enclaveReport) error {
+// check returns nil if a report is of Intel's quoting enclave, and that passes checkLevel.
+func (id *qeIdentity) check(e enclaveReport, old *outdated) error {
 	if id.ID != "TD_QE" || id.Version != 2 {
 		return fmt.Errorf("the collateral's enclaveIdentity is for %s, of version %d: want TD_QE and 2", id.ID, id.Version)
 	}
@@ -166,7 +188,7 @@ func (id *qeIdentity) check(e enclaveReport) error {
 		!masked(e.attributes(), id.Mask, id.Attributes) || !masked(e.miscSelect(), id.MiscSelectMask, id.MiscSelect) {
 		return errEnclave
 	}
-	return checkLevel(fmt.Sprintf("the quoting enclave (version %d)", e.version()), id.Levels, func(l level) bool { return e.version() >= l.TCB.SVN })
+	return old.checkLevel(fmt.Sprintf("the quoting enclave (version %d)", e.version()), id.Levels, func(l level) bool { return e.version() >= l.TCB.SVN })
 }
 
 // The identity of the quoting enclave in Intel's collateral since 2023.

@@ -3,6 +3,7 @@ package tdx
 import (
 	"crypto/sha512"
 	"fmt"
+	"strings"
 	"time"
 
 	"synod/internal/crypto/attest/snp"
@@ -18,15 +19,21 @@ type Claims struct {
 	// SEPTVEDisabled is the attribute SEPT_VE_DISABLE. Without it, the host can raise an
 	// exception in the guest's kernel at any access to memory.
 	SEPTVEDisabled bool
-	// UpToDate is set if Intel's collateral has this firmware as up to date, and false if there
-	// was no collateral. Quotes with any other status do not verify.
+	// UpToDate is set if Intel's collateral has this firmware as up to date. It is false if there
+	// was no collateral, and if TCBDate is set. Quotes with any other status do not verify.
 	UpToDate bool
+	// TCBDate is set only for firmware with the status OutOfDate, which needs Verifier.AllowOutOfDate.
+	// It is the oldest tcbDate, as a day, of the parts with that status: CPU, TDX module, quoting enclave.
+	TCBDate string
 	// Evaluation is the collateral's tcbEvaluationDataNumber. Intel raises it when it changes
 	// what is up to date.
 	Evaluation uint32
-	// Expires is when the first part of the collateral ends.
-	Expires time.Time
+	// Issued is the date of the collateral's newest part, and Expires is when its first part ends.
+	Issued, Expires time.Time
 }
+
+// HasCollateral reports whether Intel's collateral has rated the firmware.
+func (c *Claims) HasCollateral() bool { return c.UpToDate || c.TCBDate != "" }
 
 // Measurement returns the SHA-384 of MRTD and the four RTMRs, in this order.
 func (c *Claims) Measurement() []byte {
@@ -47,6 +54,8 @@ type Verifier struct {
 	Collateral *Collateral
 	// Stored checks a quote as of the date of its newest part, in place of the present.
 	Stored bool
+	// AllowOutOfDate also verifies firmware with the status OutOfDate. The caller judges Claims.TCBDate.
+	AllowOutOfDate bool
 }
 
 // Explain checks a quote with its endorsements, which are encoded collateral or empty. The steps
@@ -132,21 +141,27 @@ func (v Verifier) checkChip(q *quote, certs chain, c *Collateral, at time.Time, 
 	if v.Collateral == nil {
 		at = later(at, c.Issued())
 	}
+	old := &outdated{allowed: v.AllowOutOfDate}
 	intel, err := c.verify(certs, at)
 	if err == nil {
-		err = intel.info.check(cpu, q.body)
+		err = intel.info.check(cpu, q.body, old)
 	}
 	if err == nil {
-		err = intel.identity.check(q.enclave)
+		err = intel.identity.check(q.enclave, old)
 	}
 	if err != nil {
 		return snp.Step{Check: snp.CheckChip, Err: err}
 	}
-	claims.UpToDate, claims.Expires = true, intel.expires
+	claims.UpToDate, claims.Issued, claims.Expires = len(old.parts) == 0, c.Issued(), intel.expires
 	claims.Evaluation = min(intel.info.Evaluation, intel.identity.Evaluation)
-	detail := fmt.Sprintf("up to date by Intel's collateral for family %s, evaluation %d of %s", cpu.family, claims.Evaluation, intel.info.Issued.UTC().Format(time.DateOnly))
+	detail := fmt.Sprintf("by Intel's collateral for family %s, evaluation %d of %s", cpu.family, claims.Evaluation, day(intel.info.Issued))
 	if !c.hasLists() {
 		detail += ", which has no revocation lists"
 	}
+	if claims.UpToDate {
+		return snp.Step{Check: snp.CheckChip, Detail: "up to date " + detail}
+	}
+	claims.TCBDate = day(old.oldest)
+	detail = "out of date " + detail + ": " + strings.Join(old.parts, "; ")
 	return snp.Step{Check: snp.CheckChip, Detail: detail}
 }
