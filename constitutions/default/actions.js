@@ -140,6 +140,15 @@ const actions = new Map();
   kind.id = kind.hex(64);
   kind.cpuid = kind.hex(8, true);
 
+  // A day in UTC.
+  kind.day = (value, name) => {
+    kind.string(value, name);
+    const [year, month, day] = /^\d{4}-\d\d-\d\d$/.test(value) ? value.split("-").map(Number) : [];
+    const leap = year % 4 === 0 && (year % 100 !== 0 || year % 400 === 0);
+    const last = [31, leap ? 29 : 28, 31, 30, 31, 30, 31, 31, 30, 31, 30, 31][month - 1];
+    if (!(day >= 1 && day <= last)) throw new Error(`${name} must be a day such as 2026-01-31, but is ${value}`);
+  };
+
   // The ID of an AMD chip, as its certificate has it: 64 bytes, or 8 since Turin.
   kind.chip = (value, name) => {
     kind.string(value, name);
@@ -910,6 +919,23 @@ const actions = new Map();
         row.put("synod.tdx_minimum_tcb_evaluation", args.number);
         dropOtherProposals(proposalId);
       },
+    },
+
+    // After one of Intel's TCB updates, unchanged machines are out of date. They may join before the day
+    // until, if they have all fixes up to tcb_date. A host can stop its clock, so only the removal binds it.
+    set_tdx_grace_period: {
+      check: wants({ tcb_date: kind.day, until: kind.day }, (args) => {
+        if (args.until <= args.tcb_date) throw new Error(`until must be after tcb_date, but is ${args.until}`);
+      }),
+      run(args, proposalId) {
+        row.put("synod.tdx_grace_period", { tcbDate: args.tcb_date, until: args.until });
+        dropOtherProposals(proposalId);
+      },
+    },
+
+    remove_tdx_grace_period: {
+      check: wantsAnything,
+      run: () => row.drop("synod.tdx_grace_period"),
     },
 
     // The firmware, chips and flags of these machines are those of the actions for SEV-SNP.

@@ -26,9 +26,10 @@ import (
 type keptService struct {
 	lineage
 	platform string
-	urls     []string      // that the keepers ask
-	ahead    time.Duration // the keepers' clock, compared with the real one
-	sameUser bool          // the keepers see the records of the members' commands
+	urls     []string             // that the keepers ask
+	ahead    time.Duration        // the keepers' clock, compared with the real one
+	intel    simulated.Collateral // what Intel says about the next machine with TDX
+	sameUser bool                 // the keepers see the records of the members' commands
 }
 
 // keptEncryptionKeys are made once, because RSA keys take long.
@@ -92,6 +93,7 @@ func (s *keptService) withCode(code byte) tee.Machine {
 		return s.machine(code)
 	case "tdx":
 		g := testkit.Must(fakesnp.NewTDX(s.root, simulated.TD{MRTD: [48]byte{0xf1}, RTMR: [4][48]byte{{}, {code}, {2}, {3}}, Version: 5}))
+		g.Collateral = s.intel
 		s.configure = g.Configure
 		return g.Machine()
 	case "azure":

@@ -139,6 +139,7 @@ func (n *Node) Run(ctx context.Context) error {
 	group.Go(func() error { return n.tokens.run(ctx) })
 	group.Go(func() error { return n.policyWatch.Run(ctx) })
 	group.Go(func() error { return n.policyWatch.WatchRevocations(ctx) })
+	group.Go(func() error { return n.policyWatch.WatchTCB(ctx) })
 	group.Go(func() error { return n.catchUp.Run(ctx) })
 	group.Go(func() error { return n.backfill.Run(ctx) })
 	group.Go(func() error { return n.scrubber.Run(ctx) })

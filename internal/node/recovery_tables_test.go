@@ -44,6 +44,7 @@ var afterRecovery = map[string]string{
 	tables.SNPPlatformFlags:     inDigest,
 	tables.TDXMeasurements:      inDigest,
 	tables.TDXHostData:          inDigest,
+	tables.TDXGracePeriod:       inDigest,
 	tables.TDXMinimumTCB:        inDigest,
 	tables.AzureCVMMeasurements: inDigest,
 	tables.AzureCVMHostData:     inDigest,

@@ -123,7 +123,7 @@ func recordPolicy(ctx context.Context, n *command.Conn, env *command.Env) (*evid
 		}
 		services = trusted.List{service}
 	}
-	options := evidence.Options{Roots: env.Roots, AllowVirtual: true}
+	options := evidence.Options{Roots: env.Roots, AllowVirtual: true, AllowOutOfDate: true}
 	if err := refusal(evidence.Service(responses, evidence.Trusted{Services: services}, options)); err != nil {
 		return nil, err
 	}

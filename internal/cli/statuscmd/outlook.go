@@ -43,6 +43,7 @@ func (s *survey) readExpiry(ctx context.Context, network *client.Network) error 
 	var metrics nodewire.Metrics
 	_, err = s.client.Get(ctx, "/node/metrics", &metrics)
 	s.report.Expiry.Node = metrics.Synod.Certificates.NodeNotAfter
+	s.tdx = metrics.Synod.TDX
 	return err
 }
 

@@ -13,6 +13,7 @@ import (
 	"synod/client"
 	"synod/internal/base/hint"
 	"synod/internal/cli/command"
+	"synod/internal/crypto/attest/tdx"
 	"synod/internal/verify/tally"
 )
 
@@ -37,6 +38,7 @@ type survey struct {
 
 	client     *client.Client
 	electorate *tally.Electorate // nil until it is read
+	tdx        *tdx.Outlook      // of the node that responds; nil on other platforms
 	report     report
 }
 
@@ -125,6 +127,7 @@ func (s *survey) askService(parent context.Context) error {
 	s.note("lost keys", s.readMargins(ctx))
 	s.findTasks(ctx)
 	s.note("expiry", s.readExpiry(ctx, network))
+	s.note("firmware", s.readFirmware(ctx))
 	s.note("keepers", s.readKeepers(ctx))
 	return err
 }

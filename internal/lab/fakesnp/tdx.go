@@ -22,6 +22,8 @@ type TDX struct {
 	TD   simulated.TD
 	// Collateral is what the simulated server says.
 	Collateral simulated.Collateral
+	// Early, if set, is what it says with update=early.
+	Early *simulated.Collateral
 	// Replay, if set, is returned in place of each new quote.
 	Replay []byte
 }
@@ -90,7 +92,11 @@ func (g *TDX) RoundTrip(r *http.Request) (*http.Response, error) {
 	if r.URL.Hostname() != collateralHost {
 		return Offline{}.RoundTrip(r)
 	}
-	c, err := g.CPU.Collateral(g.Collateral)
+	says := g.Collateral
+	if g.Early != nil && r.URL.Query().Get("update") == config.CollateralEarly {
+		says = *g.Early
+	}
+	c, err := g.CPU.Collateral(says)
 	if err != nil {
 		return nil, err
 	}

@@ -14,6 +14,7 @@ import (
 	"synod"
 	"synod/internal/crypto/attest"
 	"synod/internal/crypto/attest/snp"
+	"synod/internal/crypto/attest/tdx"
 	"synod/internal/node/custody"
 	"synod/internal/node/gov"
 	"synod/internal/node/tee"
@@ -224,10 +225,17 @@ func AllowedChips(tx tables.Reader) []string {
 	return policy.SNP.Chips
 }
 
+// GracePeriod returns the join policy's grace period for Intel TDX, or nil.
+func GracePeriod(tx tables.Reader) *tdx.GracePeriod {
+	policy, _ := gov.JoinPolicy(tx) // checkBound reports unreadable rows
+	return policy.TDX.GracePeriod
+}
+
 // PolicyTables are the tables of the join policy.
 var PolicyTables = []string{
 	tables.VirtualMeasurements, tables.VirtualHostData,
 	tables.SNPMeasurements, tables.SNPHostData, tables.SNPUVMEndorsements, tables.SNPTCBVersions,
 	tables.SNPChips, tables.SNPPlatformFlags, tables.NodeJoinPolicy,
-	tables.TDXMeasurements, tables.TDXHostData, tables.TDXMinimumTCB, tables.AzureCVMMeasurements, tables.AzureCVMHostData,
+	tables.TDXMeasurements, tables.TDXHostData, tables.TDXMinimumTCB, tables.TDXGracePeriod,
+	tables.AzureCVMMeasurements, tables.AzureCVMHostData,
 }

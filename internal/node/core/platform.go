@@ -96,6 +96,10 @@ func (p *Platform) Attest(key *ecdsa.PublicKey) error {
 	if err != nil {
 		return fmt.Errorf("check the node's own evidence: %w", err)
 	}
+	// A node that joins or recovers is judged by others, who may have a grace period. A new service has none.
+	if claims.TDX != nil && !claims.TDX.UpToDate && p.cfg.Command.Type == config.CommandStart {
+		return fmt.Errorf("the firmware has the TCB status OutOfDate by Intel's evaluation %d: start a new service on a host that is up to date", claims.TDX.Evaluation)
+	}
 	p.Evidence = attestation{Key: key, Quote: QuoteInfo(quote), Claims: claims}
 	begin := "Initial node attestation (" + string(p.driver.Platform()) + "): "
 	code := []slog.Attr{slog.String("measurement", hex.EncodeToString(claims.Measurement)), slog.String("host_data", hex.EncodeToString(claims.HostData[:]))}
@@ -219,7 +223,7 @@ func sameMachine(first, now *attest.Claims) error {
 func judged(c *attest.Claims) [][2]string {
 	facts := [][2]string{{"platform", string(c.Platform)}, {"measurement", hex.EncodeToString(c.Measurement)}, {"host data", hex.EncodeToString(c.HostData[:])}}
 	if t := c.TDX; t != nil {
-		return append(facts, [2]string{"TCB evaluation", fmt.Sprint(t.Evaluation)}, [2]string{"status up to date", strconv.FormatBool(t.UpToDate)})
+		return append(facts, [2]string{"TCB evaluation", fmt.Sprint(t.Evaluation)}, [2]string{"status up to date", strconv.FormatBool(t.UpToDate)}, [2]string{"TCB date", t.TCBDate})
 	}
 	facts = append(facts, [2]string{"TCB", c.SNP.LowestTCB().String()}, [2]string{"CPUID", c.SNP.CPUID()}, [2]string{"chip", c.SNP.Chip()})
 	for _, name := range snp.PlatformFlags() {

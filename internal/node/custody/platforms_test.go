@@ -30,6 +30,7 @@ func TestTwinsOnTDX(t *testing.T) {
 		"":                func(c *attest.Claims) { c.TDX.Evaluation++ },
 		"older than 18":   func(c *attest.Claims) { c.TDX.Evaluation-- },
 		"lacks Intel":     func(c *attest.Claims) { c.TDX.UpToDate = false },
+		"is out of date":  func(c *attest.Claims) { c.TDX.UpToDate, c.TDX.TCBDate = false, simulated.TCBDate },
 		"MRCONFIGID":      func(c *attest.Claims) { c.TDX.ConfigID[47]++ },
 		"SEPT_VE_DISABLE": func(c *attest.Claims) { c.TDX.SEPTVEDisabled = false },
 		"its platform":    func(c *attest.Claims) { c.Platform, c.TDX = attest.PlatformSNP, nil },
@@ -39,6 +40,21 @@ func TestTwinsOnTDX(t *testing.T) {
 		change(&other)
 		if err := twins(&own, &other); (err == nil) != (refusal == "") || err != nil && !strings.Contains(err.Error(), refusal) {
 			t.Errorf("got %v, want the refusal %q", err, refusal)
+		}
+	}
+}
+
+func TestTwinOfANodeThatIsOutOfDateIsNoOlder(t *testing.T) {
+	own := &attest.TDX{Evaluation: 20, TCBDate: "2030-05-14"}
+	for other, twin := range map[attest.TDX]bool{
+		{Evaluation: 20, TCBDate: "2030-05-14"}: true,
+		{Evaluation: 20, UpToDate: true}:        true,
+		{Evaluation: 20, TCBDate: "2029-11-13"}: false,
+		{Evaluation: 19, UpToDate: true}:        false,
+	} {
+		err := twinsOnTDX(own, &other)
+		if (err == nil) != twin {
+			t.Errorf("evaluation %d, TCB date %q: got %v", other.Evaluation, other.TCBDate, err)
 		}
 	}
 }

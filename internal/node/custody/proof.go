@@ -235,6 +235,7 @@ func verify(v attest.Verifier, id synod.NodeID, q tables.QuoteInfo) (attest.Clai
 	}
 	q.UVMEndorsements = nil // only a policy says who may endorse
 	v.Stored = true         // a node outlives the collateral in its row
+	v.AllowOutOfDate = true // the join policy judges that, twins compares it, and the record has it
 	return v.Verify(q.ForVerifier(), attest.ReportData(data))
 }
 
@@ -279,10 +280,14 @@ func twinsOnTDX(own, other *attest.TDX) error {
 		return fmt.Errorf("its MRCONFIGID is %x, not %x", other.ConfigID, own.ConfigID)
 	case own.SEPTVEDisabled != other.SEPTVEDisabled:
 		return fmt.Errorf("its attribute SEPT_VE_DISABLE is %v, not %v", other.SEPTVEDisabled, own.SEPTVEDisabled)
-	case !other.UpToDate:
+	case !other.HasCollateral():
 		return errors.New("its evidence lacks Intel's collateral")
 	case other.Evaluation < own.Evaluation:
 		return fmt.Errorf("its TCB evaluation is %d, older than %d", other.Evaluation, own.Evaluation)
+	case !other.UpToDate && own.UpToDate:
+		return errors.New("its firmware is out of date")
+	case !other.UpToDate && other.TCBDate < own.TCBDate:
+		return fmt.Errorf("its TCB date is %s, older than %s", other.TCBDate, own.TCBDate)
 	}
 	return nil
 }

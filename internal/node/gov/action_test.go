@@ -138,6 +138,8 @@ func TestEachDefaultActionHasItsEffect(t *testing.T) {
 		"set_snp_platform_flags":               {before: map[string]string{"synod.snp_platform_flags ecc_enabled": "true"}, name: "set_snp_platform_flags", args: args{"flags": args{"smt_enabled": false}}, rows: map[string]string{"synod.snp_platform_flags ecc_enabled": "", "synod.snp_platform_flags smt_enabled": "false"}},
 		"remove_snp_minimum_tcb_version, none": {name: "remove_snp_minimum_tcb_version", args: args{"cpuid": "00a00f11"}, fails: "Failed to apply(): Error: CPUID 00a00f11 not found"},
 
+		"set_tdx_grace_period":           {name: "set_tdx_grace_period", args: args{"tcb_date": "2025-05-14", "until": "2026-11-01"}, rows: map[string]string{"synod.tdx_grace_period ": `{"tcbDate":"2025-05-14","until":"2026-11-01"}`}},
+		"remove_tdx_grace_period":        {before: map[string]string{"synod.tdx_grace_period ": "{}"}, name: "remove_tdx_grace_period", rows: map[string]string{"synod.tdx_grace_period ": ""}},
 		"set_tdx_minimum_tcb_evaluation": {name: "set_tdx_minimum_tcb_evaluation", args: args{"number": 17}, rows: map[string]string{"synod.tdx_minimum_tcb_evaluation ": "17"}},
 		"add_tdx_measurement":            {name: "add_tdx_measurement", args: args{"measurement": strings.Repeat("AB", 48)}, rows: map[string]string{"synod.tdx_measurements " + strings.Repeat("ab", 48): `"AllowedToJoin"`}},
 		"remove_tdx_measurement":         {before: map[string]string{"synod.tdx_measurements " + strings.Repeat("ab", 48): `"AllowedToJoin"`}, name: "remove_tdx_measurement", args: args{"measurement": strings.Repeat("AB", 48)}, rows: map[string]string{"synod.tdx_measurements " + strings.Repeat("ab", 48): ""}},

@@ -124,6 +124,7 @@ var descriptions = map[string]string{
 	"Operation.openApi":                             "Any JSON value, null if there is none.",
 	"JoinPolicy.tdx":                                "Intel TDX. Missing if members have set nothing. Not in CCF.",
 	"JoinPolicy.tdx.minimumTcbEvaluationDataNumber": "The lowest tcbEvaluationDataNumber of Intel's collateral. Without it, no node may join.",
+	"JoinPolicy.tdx.gracePeriod":                    "Firmware with the status OutOfDate may join before the day `until`, if its TCB date is `tcbDate` or later. Missing if there is none.",
 	"JoinPolicy.azureCvm":                           "Azure's confidential VMs. Their firmware is judged by snp. Missing if members have set nothing. Not in CCF.",
 	"JoinPolicy.snp.hostData":                       "Policies by their digest.",
 	"JoinPolicy.snp.chipIds":                        "The only chips that may join. Missing if all may. Not in CCF.",

@@ -7,6 +7,7 @@ import (
 	"synod/app"
 	"synod/internal/crypto/attest"
 	"synod/internal/crypto/attest/snp"
+	"synod/internal/crypto/attest/tdx"
 	"synod/internal/store/tables"
 )
 
@@ -39,7 +40,7 @@ func (g *gov) joinPolicy(c *app.Context) error {
 	}
 	response := joinPolicyJSON{SGX: sgx, Virtual: policy.Virtual, SNP: policy.SNP}
 	// CCF does not have these platforms, so a service without their rows responds as CCF does.
-	if t := policy.TDX; len(t.HostData)+len(t.Measurements) > 0 || t.MinimumEvaluation > 0 {
+	if t := policy.TDX; len(t.HostData)+len(t.Measurements) > 0 || t.MinimumEvaluation > 0 || t.GracePeriod != nil {
 		response.TDX = &t
 	}
 	if a := policy.AzureCVM; len(a.HostData)+len(a.Measurements) > 0 {
@@ -67,6 +68,7 @@ func JoinPolicy(tx tables.Reader) (*attest.Policy, error) {
 	policy.AzureCVM.HostData, policy.AzureCVM.Measurements = p.measurements(tables.AzureCVMHostData), p.measurements(tables.AzureCVMMeasurements)
 	policy.TDX.HostData, policy.TDX.Measurements = p.measurements(tables.TDXHostData), p.measurements(tables.TDXMeasurements)
 	policy.TDX.MinimumEvaluation = rows[uint32](&p, tables.TDXMinimumTCB)[string(tables.UnitKey())]
+	policy.TDX.GracePeriod = rows[*tdx.GracePeriod](&p, tables.TDXGracePeriod)[string(tables.UnitKey())]
 	tx.ForEach(tables.VirtualHostData, func(key, _ []byte) bool {
 		policy.Virtual.HostData = append(policy.Virtual.HostData, string(key))
 		return true

@@ -8,6 +8,7 @@ import (
 
 	"synod"
 	"synod/internal/crypto/attest/snp"
+	"synod/internal/crypto/attest/tdx"
 	"synod/internal/node/core"
 	"synod/internal/store/kv"
 	"synod/internal/store/tables"
@@ -21,6 +22,7 @@ type PolicyWatch struct {
 	client  *Client
 	due     chan struct{} // buffer of one: the policy has changed
 	Refused atomic.Bool
+	Outlook atomic.Pointer[tdx.Outlook] // nil except on Intel TDX
 }
 
 // PolicyWatchDeps has what the PolicyWatch uses of its node. All fields are required.
@@ -102,6 +104,7 @@ func (s *PolicyWatch) compare(ctx context.Context) error {
 	if err != nil || info.Status != tables.NodeTrusted {
 		return err // it has not joined yet, or it leaves
 	}
+	s.warnOfTCB(ctx, tx)
 	_, _, err = s.JoinPolicy.CheckEvidence(ctx, tx, s.Platform.Evidence.Key, info.QuoteInfo, s.client.Statement)
 	switch was := s.Refused.Load(); {
 	case err != nil && !was:

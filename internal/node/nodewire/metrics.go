@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"synod"
+	"synod/internal/crypto/attest/tdx"
 	"synod/internal/node/series"
 )
 
@@ -73,6 +74,7 @@ type SynodMetrics struct {
 	SigningMicroseconds    int64           `json:"signing_us"`
 	SubmissionQueue        int             `json:"submission_queue"`
 	SubmissionQueueMax     int             `json:"submission_queue_max"`
+	TDX                    *tdx.Outlook    `json:"tdx,omitempty"` // only on Intel TDX
 	Uncommitted            int             `json:"uncommitted"`
 	WaitingForCommit       int             `json:"waiting_for_commit"`
 }

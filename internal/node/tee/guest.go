@@ -124,11 +124,11 @@ type Proof struct {
 func (g *Guest) Check(q attest.Quote, data attest.ReportData) (Proof, error) {
 	uvm := q.UVMEndorsements
 	q.UVMEndorsements = nil // verified below: here, nobody says yet who may endorse it
-	claims, err := attest.Verifier{SNP: snp.Verifier{Roots: g.machine.Roots}}.Verify(q, data)
+	claims, err := attest.Verifier{SNP: snp.Verifier{Roots: g.machine.Roots}, AllowOutOfDate: true}.Verify(q, data)
 	if err != nil {
 		return Proof{}, err
 	}
-	if claims.TDX != nil && !claims.TDX.UpToDate {
+	if claims.TDX != nil && !claims.TDX.HasCollateral() {
 		return Proof{}, fmt.Errorf("%w: the evidence lacks Intel's collateral", attest.ErrTCB)
 	}
 	// In clouds the host data of TDX is zero, and the image's init extends RTMR3 in its place.

@@ -232,11 +232,35 @@ func TestCollateralIsRenewedAndOutlastsTheServer(t *testing.T) {
 		p.failures, p.Collateral.Evaluation = 0, 19
 		step("the server is back", 0, 19, 4, "")
 		p.Collateral = simulated.Collateral{Evaluation: 20, Status: "OutOfDate"}
-		step("firmware that is out of date now", day, 0, 4, "TCB status OutOfDate")
+		step("firmware that is out of date now", day, 20, 4, "")
+		p.Collateral = simulated.Collateral{Evaluation: 19}
+		step("a server that hides the update", day, 20, 4, "")
+		p.Collateral = simulated.Collateral{Evaluation: 21, Status: "Revoked"}
+		step("firmware that is revoked now", day, 0, 4, "TCB status Revoked")
 		p.failures = 1000
 		g = p.start(t, cfg)
 		step("a restart without the server", 0, 0, 3, "no source has Intel's collateral")
 	})
+}
+
+func TestEarlyCollateralWarnsAndStaysOutOfEvidence(t *testing.T) {
+	for status, want := range map[string]tdx.Rating{
+		"UpToDate": {Evaluation: 20}, "OutOfDate": {Evaluation: 20, TCBDate: simulated.TCBDate}, "Revoked": {Rejected: true},
+	} {
+		p, cfg := &pccs{TDX: simulateTDX(4)}, &config.Attestation{}
+		p.Configure(cfg)
+		p.Early = &simulated.Collateral{Evaluation: 20, Status: status}
+		g := p.start(t, cfg)
+		got := g.Outlook(t.Context())
+		if *got.Present != (tdx.Rating{Evaluation: 18}) || *got.Early != want {
+			t.Errorf("%s: got %+v and %+v, want evaluation 18 and %+v", status, got.Present, got.Early, want)
+		}
+		p.failures = 1000
+		got = g.Outlook(t.Context())
+		if *got.Present != (tdx.Rating{Evaluation: 18}) || got.Early != nil {
+			t.Errorf("%s, without the server: got %+v and %+v, want only evaluation 18", status, got.Present, got.Early)
+		}
+	}
 }
 
 func TestCollateralComesFromAFile(t *testing.T) {

@@ -50,13 +50,14 @@ func (g *Guest) attestTDX(ctx context.Context, data [64]byte) (attest.Quote, err
 	return attest.Quote{Format: attest.FormatTDX, Evidence: quote, Endorsements: g.last}, nil
 }
 
-// verifyTDX returns the evaluation number of collateral that has a quote as up to date.
-func (g *Guest) verifyTDX(quote, collateral []byte) (uint32, error) {
-	claims, _, steps := tdx.Verifier{Roots: g.machine.Roots}.Explain(quote, collateral, time.Now())
+// verifyTDX returns what collateral says about a quote. Firmware may be out of date: the evidence
+// then says so, and the grace period of whoever checks it decides.
+func (g *Guest) verifyTDX(quote, collateral []byte) (tdx.Claims, error) {
+	claims, _, steps := tdx.Verifier{Roots: g.machine.Roots, AllowOutOfDate: true}.Explain(quote, collateral, time.Now())
 	if claims == nil {
-		return 0, steps[len(steps)-1].Err
+		return tdx.Claims{}, steps[len(steps)-1].Err
 	}
-	return claims.Evaluation, nil
+	return *claims, nil
 }
 
 // renewCollateral sets g.last to collateral for a quote: that of the file, else that of a server.
@@ -84,17 +85,17 @@ func (g *Guest) renewCollateral(ctx context.Context, quote []byte) error {
 		if current {
 			s.RetriesMax = 0 // nobody should wait for what is not needed yet
 		}
-		var evaluation uint32
+		var offered tdx.Claims
 		collateral, err := g.askIntel(ctx, s, subject)
 		if err == nil {
-			evaluation, err = g.verifyTDX(quote, collateral)
+			offered, err = g.verifyTDX(quote, collateral)
 		}
 		switch {
 		case errors.Is(err, tdx.ErrRejected): // older collateral must not hide this
 			g.keep(ctx, cache, collateral)
 			return fmt.Errorf("%w: %w", attest.ErrInvalid, err)
-		case err == nil && evaluation < known:
-			err = fmt.Errorf("its collateral has the TCB evaluation data number %d, the known one has %d", evaluation, known)
+		case err == nil && offered.Evaluation < known.Evaluation:
+			err = fmt.Errorf("its collateral has the TCB evaluation data number %d, the known one has %d", offered.Evaluation, known.Evaluation)
 		case err == nil:
 			g.keep(ctx, cache, collateral)
 			g.last, g.renew = collateral, time.Now().Add(collateralInterval)

@@ -105,6 +105,8 @@ func (s *service) known() map[string]any {
 		"add_azure_cvm_host_data":            args{"host_data": idOf("host data")},
 		"remove_azure_cvm_host_data":         args{"host_data": idOf("host data")},
 		"set_tdx_minimum_tcb_evaluation":     args{"number": 17},
+		"set_tdx_grace_period":               args{"tcb_date": "2025-05-14", "until": "2026-11-01"},
+		"remove_tdx_grace_period":            args{},
 		"set_node_join_policy":               args{"policy": "export function apply() { return true }"},
 		"remove_node_join_policy":            args{},
 		"add_node_code":                      args{"code_id": strings.Repeat("ab", 32)},

@@ -247,6 +247,7 @@ func powerOf(table string) string {
 		{tables.TDXMeasurements, "what may join"},
 		{tables.TDXHostData, "what may join"},
 		{tables.TDXMinimumTCB, "what may join"},
+		{tables.TDXGracePeriod, "what may join"},
 		{tables.AzureCVMMeasurements, "what may join"},
 		{tables.AzureCVMHostData, "what may join"},
 		{tables.ServiceConfiguration, "service configuration"},

@@ -51,7 +51,7 @@ type Code struct {
 	SVN         string          `json:"svn,omitempty"`
 }
 
-// Firmware is the version and the settings of a machine. On Intel TDX, it has only the last two fields.
+// Firmware is the version and the settings of a machine. On Intel TDX, it has only the fields from Platform on.
 type Firmware struct {
 	CPUID string `json:"cpuid"`
 	TCB   string `json:"tcb"`            // the lowest in the report, in hexadecimal
@@ -59,14 +59,21 @@ type Firmware struct {
 
 	Platform attest.Platform `json:"platform,omitempty"` // "" is SEV-SNP, also in Azure's confidential VMs
 	// Evaluation is the tcbEvaluationDataNumber of the collateral by which the firmware was up to date. It is 0
-	// if no policy accepts the machine: without collateral, or without SEPT_VE_DISABLE.
+	// if it was out of date, and if no policy accepts the machine: without collateral, or without SEPT_VE_DISABLE.
 	Evaluation uint32 `json:"tcb_evaluation,omitempty"`
+	// OutOfDateEvaluation and TCBDate are for firmware that was out of date. Release 0.3.0 drops them,
+	// and would take a number in Evaluation as proof that the firmware was up to date.
+	OutOfDateEvaluation uint32 `json:"out_of_date_evaluation,omitempty"`
+	TCBDate             string `json:"tcb_date,omitempty"`
 }
 
 // FirmwareOfTDX returns the firmware in a verified quote.
 func FirmwareOfTDX(t *attest.TDX) Firmware {
-	if !t.UpToDate || !t.SEPTVEDisabled {
+	if !t.HasCollateral() || !t.SEPTVEDisabled {
 		return Firmware{Platform: attest.PlatformTDX}
+	}
+	if !t.UpToDate {
+		return Firmware{Platform: attest.PlatformTDX, OutOfDateEvaluation: t.Evaluation, TCBDate: t.TCBDate}
 	}
 	return Firmware{Platform: attest.PlatformTDX, Evaluation: t.Evaluation}
 }

@@ -133,6 +133,7 @@ const (
 	TDXMeasurements      = "public:ccf.gov.synod.tdx_measurements"           // 96 hex digits raw → "AllowedToJoin" json; Intel TDX measurements that may join: SHA-384 of MRTD and the four RTMRs
 	TDXHostData          = "public:ccf.gov.synod.tdx_host_data"              // 64 hex digits raw → "AllowedToJoin" json; Intel TDX host data that may join: the first 32 bytes of MRCONFIGID
 	TDXMinimumTCB        = "public:ccf.gov.synod.tdx_minimum_tcb_evaluation" // unit → number json; lowest tcbEvaluationDataNumber of Intel's collateral; without a row, no node on TDX may join
+	TDXGracePeriod       = "public:ccf.gov.synod.tdx_grace_period"           // unit → {tcbDate, until} json; firmware on Intel TDX that is out of date may join before the day until, if its TCB date is tcbDate or later
 	AzureCVMMeasurements = "public:ccf.gov.synod.azure_cvm_measurements"     // 96 hex digits raw → "AllowedToJoin" json; measurements of Azure's confidential VMs that may join: SHA-384 of the launch measurement and PCRs 4, 9 and 11
 	AzureCVMHostData     = "public:ccf.gov.synod.azure_cvm_host_data"        // 64 hex digits raw → "AllowedToJoin" json; launch documents of Azure's confidential VMs that may join, by digest
 )

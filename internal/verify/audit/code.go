@@ -47,7 +47,7 @@ func (r *Report) code(rec *Record, h *History, o Options) {
 	add := func(c Code, by change) { r.Code = append(r.Code, r.withOrigin(c, by, h)) }
 	nodes, _ := evidence.Read(rec.Answers.Nodes) // a step of the evidence has the error
 	for i, n := range nodes {
-		result := evidence.Check(&nodes[i], evidence.Options{Roots: o.Evidence.Roots, AllowVirtual: true})
+		result := evidence.Check(&nodes[i], evidence.Options{Roots: o.Evidence.Roots, AllowVirtual: true, AllowOutOfDate: true})
 		add(Code{Kind: "node", Value: shortName(n.NodeID), Detail: describe(result)}, h.Rows[tables.Nodes][n.NodeID])
 	}
 	for _, table := range joinTables {

@@ -42,7 +42,7 @@ const (
 var joinTables = []string{
 	tables.VirtualHostData, tables.VirtualMeasurements, tables.SNPHostData, tables.SNPMeasurements,
 	tables.SNPUVMEndorsements, tables.SNPTCBVersions, tables.SNPChips, tables.SNPPlatformFlags, tables.NodeJoinPolicy,
-	tables.TDXHostData, tables.TDXMeasurements, tables.TDXMinimumTCB, tables.AzureCVMHostData, tables.AzureCVMMeasurements,
+	tables.TDXHostData, tables.TDXMeasurements, tables.TDXMinimumTCB, tables.TDXGracePeriod, tables.AzureCVMHostData, tables.AzureCVMMeasurements,
 }
 
 var otherTables = []string{

@@ -19,6 +19,9 @@ type Options struct {
 	Policy *Policy
 	// AllowVirtual accepts virtual evidence, which proves nothing.
 	AllowVirtual bool
+	// AllowOutOfDate accepts firmware on Intel TDX that is out of date, for callers that only ask what
+	// runs. If the policy names code, its grace period decides instead.
+	AllowOutOfDate bool
 	// Roots are for simulated chips in tests; nil elsewhere.
 	Roots snp.Roots
 	// Time is when certificates must be valid. The zero value is the present, and for quotes of
@@ -46,8 +49,23 @@ func (o *Options) noPolicy() string {
 	return "no policy"
 }
 
+// now returns the time of the check.
+func (o *Options) now() time.Time {
+	if o.Time.IsZero() {
+		return time.Now()
+	}
+	return o.Time
+}
+
 // Check checks evidence of one node or guest.
 func Check(r *Recorded, o Options) *Result {
+	result := checkOne(r, o)
+	result.warnOfGrace(&o)
+	return result
+}
+
+// checkOne is Check without the warnings that are the same for all nodes of a service.
+func checkOne(r *Recorded, o Options) *Result {
 	o.NodeID = cmp.Or(o.NodeID, r.NodeID)
 	result := &Result{Format: string(r.Quote.Format), NodeID: o.NodeID, Note: r.Note}
 	result.evidence(r, &o)
@@ -72,7 +90,7 @@ func (o *Options) verifier(r *Recorded) (attest.Verifier, attest.Quote) {
 	at := o.Time
 	settings := snp.Verifier{Roots: o.Roots, RevocationLists: o.Endorsements.lists}
 	// Evidence without a nonce is as old as its node, and so is Intel's collateral in it.
-	v := attest.Verifier{Stored: (at.IsZero() || o.Stored) && len(o.Nonce) == 0}
+	v := attest.Verifier{Stored: (at.IsZero() || o.Stored) && len(o.Nonce) == 0, AllowOutOfDate: o.AllowOutOfDate, GracePeriod: o.Policy.grace()}
 	if o.Policy.NamesCode() {
 		v.Policy = o.Policy.attest()
 		settings.VLEK = o.Policy.SNP != nil && o.Policy.SNP.AllowVLEK
@@ -158,6 +176,7 @@ func claimsOf(v attest.Verifier, q attest.Quote, steps []attest.Step) attest.Cla
 	if last.Check != attest.CheckReportData || err != nil || len(data) != snp.ReportData.Size {
 		return attest.Claims{}
 	}
+	v.AllowOutOfDate = true
 	v.Policy, v.Nonce, q.UVMEndorsements = nil, [32]byte(data[32:]), nil
 	claims, _ := v.Verify(q, attest.ReportData(data)) // the steps have the errors
 	return claims

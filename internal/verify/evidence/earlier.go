@@ -60,6 +60,7 @@ func (p *Policy) hasHad(c *founding.Code) (hostData, image bool) {
 func (p *Policy) WithoutEarlier() *Policy {
 	now := *p
 	now.SNPEarlier, now.TDXEarlier, now.AzureCVMEarlier, now.ConstitutionEarlier = nil, nil, nil, nil
+	now.TDXEarlierTCBDate = ""
 	return &now
 }
 

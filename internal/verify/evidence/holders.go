@@ -12,6 +12,7 @@ import (
 
 	"synod/internal/crypto/attest"
 	"synod/internal/crypto/attest/snp"
+	"synod/internal/crypto/attest/tdx"
 	"synod/internal/crypto/identity"
 	"synod/internal/store/founding"
 )
@@ -64,6 +65,8 @@ func (r *Result) origin(a *Answers, node, service *x509.Certificate, o *Options)
 		s.Result, s.Text, s.Hint = NotCompared, o.noPolicy(), ""
 	} else if err := o.Policy.accepts(&record); errors.Is(err, errNoEvaluation) {
 		s.Text, s.Hint = err.Error(), setEvaluation
+	} else if errors.Is(err, tdx.ErrOutOfDate) {
+		s.Text, s.Hint = err.Error(), "if you still trust it, set tdx_earlier_tcb_date in the policy file. Otherwise "+newKeys
 	} else if err != nil {
 		s.Text, s.Hint = err.Error(), "if you still trust it, add it to "+earlier+" in the policy file. Otherwise "+newKeys
 	} else if other := o.Policy.otherConstitutions(&record); len(other) > 0 {
@@ -102,14 +105,9 @@ func (p *Policy) accepts(record *founding.Record) error {
 	}
 	for _, f := range record.Firmware {
 		if f.Platform == attest.PlatformTDX {
-			if f.Evaluation == 0 {
-				return errors.New("a node on Intel TDX whose firmware was not known to be up to date has had the service's key")
-			}
-			if p.leastEvaluation() == 0 {
-				return errNoEvaluation
-			}
-			if f.Evaluation < p.leastEvaluation() {
-				return fmt.Errorf("a node on Intel TDX with TCB evaluation %d has had the service's key", f.Evaluation)
+			err := p.acceptsTDX(f)
+			if err != nil {
+				return err
 			}
 			continue
 		}
@@ -132,6 +130,22 @@ func (p *Policy) accepts(record *founding.Record) error {
 	}
 	if len(record.Chips) >= founding.RecordMax {
 		return fmt.Errorf("the record names only the first %d chips that have had the service's key", founding.RecordMax)
+	}
+	return nil
+}
+
+// acceptsTDX is the part of accepts for firmware on Intel TDX.
+func (p *Policy) acceptsTDX(f founding.Firmware) error {
+	evaluation := cmp.Or(f.Evaluation, f.OutOfDateEvaluation)
+	switch {
+	case evaluation == 0:
+		return errors.New("a node on Intel TDX whose firmware was not known to be up to date has had the service's key")
+	case f.Evaluation == 0 && !p.everInGrace(f.TCBDate):
+		return fmt.Errorf("a node on Intel TDX with %w and the TCB date %.10s has had the service's key", tdx.ErrOutOfDate, f.TCBDate)
+	case p.leastEvaluation() == 0:
+		return errNoEvaluation
+	case evaluation < p.leastEvaluation():
+		return fmt.Errorf("a node on Intel TDX with TCB evaluation %d has had the service's key", evaluation)
 	}
 	return nil
 }
@@ -199,9 +213,13 @@ func (p *Policy) allowEarlier(record *founding.Record) error {
 	}
 	for _, f := range record.Firmware {
 		if f.Platform == attest.PlatformTDX {
-			if least := p.leastEvaluation(); f.Evaluation > 0 && (least == 0 || f.Evaluation < least) {
+			evaluation, least := cmp.Or(f.Evaluation, f.OutOfDateEvaluation), p.leastEvaluation()
+			if evaluation > 0 && (least == 0 || evaluation < least) {
 				p.earlier(f.Platform)
-				p.TDXEarlier.MinimumTCBEvaluation = f.Evaluation
+				p.TDXEarlier.MinimumTCBEvaluation = evaluation
+			}
+			if f.TCBDate != "" && !p.everInGrace(f.TCBDate) {
+				p.TDXEarlierTCBDate = f.TCBDate
 			}
 			continue
 		}

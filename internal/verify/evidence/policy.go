@@ -2,6 +2,7 @@ package evidence
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/hex"
 	"encoding/json"
 	"errors"
@@ -40,6 +41,10 @@ type Policy struct {
 	// TDXEarlier and AzureCVMEarlier are like SNPEarlier. Their images and firmware combine with the present ones.
 	TDXEarlier      *TDX      `json:"tdx_earlier,omitempty"`
 	AzureCVMEarlier *AzureCVM `json:"azure_cvm_earlier,omitempty"`
+	// TDXGracePeriod accepts firmware that Intel has as out of date. It is outside TDX, so that a file
+	// without code can have it. TDXEarlierTCBDate is the oldest such firmware that may have had the service's key.
+	TDXGracePeriod    *GracePeriod `json:"tdx_grace_period,omitempty"`
+	TDXEarlierTCBDate string       `json:"tdx_earlier_tcb_date,omitempty"`
 	// Virtual accepts virtual nodes, which prove nothing.
 	Virtual *Code `json:"virtual,omitempty"`
 	// NodeJoinPolicy has the SHA-256 of scripts that may admit more host data.
@@ -198,7 +203,7 @@ func (p *Policy) check() error {
 			}
 		}
 	}
-	return p.checkConsortium()
+	return cmp.Or(p.checkGrace(), p.checkConsortium())
 }
 
 // checkConsortium makes sure that a trust file names one key. A verifier that follows no succession
@@ -285,7 +290,7 @@ func (c *Code) attest() attest.CodePolicy {
 func (p *Policy) attest() *attest.Policy {
 	out := &attest.Policy{Virtual: p.Virtual.attest(), AzureCVM: p.AzureCVM.parts().attest()}
 	if p.TDX != nil {
-		out.TDX = attest.TDXPolicy{CodePolicy: p.TDX.parts().attest(), MinimumEvaluation: p.TDX.MinimumTCBEvaluation}
+		out.TDX = attest.TDXPolicy{CodePolicy: p.TDX.parts().attest(), MinimumEvaluation: p.TDX.MinimumTCBEvaluation, GracePeriod: p.grace()}
 	}
 	if p.SNP == nil {
 		return out

@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 
 	"synod/internal/base/hint"
 	"synod/internal/crypto/attest"
@@ -69,10 +70,14 @@ func Record(a *Answers, o Options) (*Policy, error) {
 
 // Warning says why evidence that the policy allows may prove little, or is "".
 func (p *Policy) Warning() string {
+	var warnings []string
 	if zero := p.zeroWarningOf(p.attest()); zero != "" {
-		return "the policy file allows nodes on which " + zero
+		warnings = append(warnings, "the policy file allows nodes on which "+zero)
 	}
-	return ""
+	if g := p.grace(); g != nil {
+		warnings = append(warnings, fmt.Sprintf("until %.10s, the policy file allows nodes on Intel TDX that lack the security fixes from after %.10s", g.Until, g.TCBDate))
+	}
+	return strings.Join(warnings, "; ")
 }
 
 // NodeError is the error for a node whose evidence is not valid.
@@ -90,6 +95,7 @@ func (e *NodeError) Hint() string { return e.Result.Hint }
 // allow adds the code and the firmware of a node.
 func (p *Policy) allow(node *Recorded, o Options) error {
 	o.AllowVirtual, o.NodeID = true, node.NodeID
+	o.AllowOutOfDate = p.grace() != nil // no node's evidence adds one: only members grant it
 	if result := Check(node, o); !result.Accepted {
 		return &NodeError{node.NodeID, result}
 	}
@@ -200,6 +206,7 @@ func fromJoinPolicy(join *attest.Policy, comment string) *Policy {
 	}
 	if t := join.TDX; len(t.HostData)+len(t.Measurements) > 0 {
 		p.TDX = &TDX{Code: Code{HostData: list(t.HostData), Measurements: list(t.Measurements)}, MinimumTCBEvaluation: t.MinimumEvaluation}
+		p.TDXGracePeriod = (*GracePeriod)(t.GracePeriod)
 	}
 	if a := join.AzureCVM; len(a.HostData)+len(a.Measurements) > 0 {
 		p.AzureCVM = &AzureCVM{Code: Code{HostData: list(a.HostData), Measurements: list(a.Measurements)}}

@@ -54,6 +54,8 @@ type Result struct {
 	Steps    []Step `json:"steps"`
 	// Claims is what the evidence says, also if the policy refuses it. It is zero for invalid evidence.
 	Claims attest.Claims `json:"-"`
+
+	serviceGrace *tdx.GracePeriod // of the join policy, if the node has shown one
 }
 
 // Results are the results for the nodes in one input.
@@ -128,6 +130,8 @@ func advice(check snp.Check, err error, q *attest.Quote) string {
 		return "do not trust this machine: its TPM has measured another launch document than the evidence names"
 	case errors.Is(err, tdx.ErrExpired):
 		return "the node cannot renew Intel's collateral: see its log. For older evidence, set --time"
+	case errors.Is(err, tdx.ErrOutOfDate):
+		return "the operator of the host has to update its firmware. To accept the risk until then, set tdx_grace_period in the policy file"
 	case errors.Is(err, tdx.ErrRejected):
 		return "the operator of the host has to update its firmware"
 	case check == attest.CheckTCB && q.Format == attest.FormatTDX:

@@ -65,6 +65,7 @@ func Service(a *Answers, known Trusted, o Options) *Result {
 	r := &Result{}
 	o.ofNode = true
 	r.service(a, known, &o)
+	r.warnOfGrace(&o)
 	r.conclude(&o)
 	return r
 }
@@ -126,10 +127,7 @@ func (r *Result) certificate(node, service *x509.Certificate, known Trusted, o *
 	key := trusted.Fingerprint(service)
 	_, listed := known.Services.Match(service)
 	s := Step{Name: stepCertificate, Value: "service key " + key, Result: OK}
-	at := o.Time
-	if at.IsZero() {
-		at = time.Now()
-	}
+	at := o.now()
 	switch err := identity.EndorsedBy(node, service.PublicKey); {
 	case len(known.Services) > 0 && !listed:
 		s.Value, s.Result, s.Hint = "service key "+known.Services.String(), Failed, other
@@ -302,6 +300,7 @@ func (r *Result) joinPolicy(text json.RawMessage, o *Options) {
 	if zero := o.Policy.zeroWarningOf(&join); zero != "" && r.Warning == "" {
 		r.Warning = "the join policy admits nodes on which " + zero
 	}
+	r.serviceGrace = join.TDX.GracePeriod
 	var admitted []string
 	if admitsVirtual(&join) {
 		admitted = append(admitted, "virtual nodes")
@@ -324,6 +323,9 @@ func (r *Result) joinPolicy(text json.RawMessage, o *Options) {
 		if errors.Is(err, errNoEvaluation) {
 			advice = setEvaluation
 		}
+		if err == nil {
+			err, advice = o.Policy.coversGrace(&join.TDX, o.now()), setGrace
+		}
 		r.compared(stepJoinPolicy, value, err, advice)
 	case admitsVirtual(&join) && r.Hardware && !o.AllowVirtual:
 		r.compared(stepJoinPolicy, value, errVirtualJoin, remove)
@@ -344,7 +346,7 @@ func (r *Result) nodes(text json.RawMessage, o *Options) {
 		options := *o
 		options.Nonce, options.NodeID = nil, ""
 		options.AllowVirtual = o.AllowVirtual || !r.Hardware
-		one := Check(&all[i], options)
+		one := checkOne(&all[i], options)
 		if one.Warning != "" && r.Warning == "" {
 			r.Warning = fmt.Sprintf("on node %.12s, %s", all[i].NodeID, one.Warning)
 		}

@@ -102,7 +102,7 @@ func sorted(list []string) []string { return slices.Compact(slices.Sorted(slices
 
 // codeOf names the code in a node's evidence.
 func (s *service) codeOf(q tables.QuoteInfo) string {
-	c := evidence.Check(&evidence.Recorded{Quote: q.ForVerifier()}, evidence.Options{Roots: s.Roots, AllowVirtual: true}).Claims
+	c := evidence.Check(&evidence.Recorded{Quote: q.ForVerifier()}, evidence.Options{Roots: s.Roots, AllowVirtual: true, AllowOutOfDate: true}).Claims
 	switch {
 	case c.Measurement == nil:
 		return fmt.Sprintf("%.40s evidence that does not verify", q.Format)

@@ -27,6 +27,14 @@ type Keeper struct {
 	Now           func() time.Time
 }
 
+// withAnyGracePeriod returns a keeper's trust file for a connection. That file only names the service, so
+// that no vote outdates it. Firmware on Intel TDX is judged like code: by CheckRecovery, and by the
+// alert for a join policy that the member has not voted for.
+func withAnyGracePeriod(file evidence.Policy) ([]byte, error) {
+	file.TDXGracePeriod = &evidence.GracePeriod{TCBDate: "0001-01-01", Until: "9999-12-31"}
+	return file.Encode()
+}
+
 // judgeRecovery raises an alert if members have signed a recovery with code that the keeper does not allow.
 func (s *service) judgeRecovery(ctx context.Context, cl *client.Client, state *State, key string) error {
 	if s.Keeper == nil || key == state.Baseline.Anchor.ServiceKey {

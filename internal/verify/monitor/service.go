@@ -92,6 +92,12 @@ func (s *service) connect(ctx context.Context, url string, state *client.State) 
 	if s.ServiceCertFile != "" {
 		opts = append(opts, client.WithServiceCertificateFile(s.ServiceCertFile))
 	}
+	if s.Keeper != nil && policy != nil && !policy.NamesCode() {
+		text, err = withAnyGracePeriod(*policy)
+		if err != nil {
+			return nil, err
+		}
+	}
 	if policy != nil {
 		opts = append(opts, client.WithPolicy(text))
 	}

@@ -25,7 +25,7 @@ const supportedMax = 1000
 // for example, admits all.
 var allowLists = []string{
 	tables.VirtualHostData, tables.VirtualMeasurements, tables.SNPHostData, tables.SNPMeasurements, tables.SNPUVMEndorsements,
-	tables.TDXHostData, tables.TDXMeasurements, tables.AzureCVMHostData, tables.AzureCVMMeasurements,
+	tables.TDXHostData, tables.TDXMeasurements, tables.TDXGracePeriod, tables.AzureCVMHostData, tables.AzureCVMMeasurements,
 }
 
 // votes finds out whether a member has agreed to each write to the rules between two polls.

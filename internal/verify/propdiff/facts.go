@@ -53,6 +53,7 @@ var subjects = map[string]string{
 	tables.TDXMeasurements:              "Nodes on Intel TDX with measurement {key}",
 	tables.TDXHostData:                  "Nodes on Intel TDX with host data {key}",
 	tables.TDXMinimumTCB:                "Oldest TCB evaluation of Intel TDX",
+	tables.TDXGracePeriod:               "Grace period for outdated firmware on Intel TDX",
 	tables.AzureCVMMeasurements:         "Nodes on Azure's confidential VMs with measurement {key}",
 	tables.AzureCVMHostData:             "Nodes on Azure's confidential VMs with host data {key}",
 	tables.NodeJoinPolicy:               "Node join policy",

@@ -187,6 +187,7 @@ func (c *copier) machines() error {
 		TDX, AzureCVM struct {
 			HostData, Measurements []string
 			Minimum                json.RawMessage `json:"minimumTcbEvaluationDataNumber"`
+			GracePeriod            json.RawMessage
 		}
 	}
 	if err := c.read(c.ctx, "service/join-policy", &policy); err != nil {
@@ -205,6 +206,9 @@ func (c *copier) machines() error {
 	}
 	if minimum := policy.TDX.Minimum; minimum != nil {
 		c.raw(tables.TDXMinimumTCB, string(tables.UnitKey()), minimum)
+	}
+	if grace := policy.TDX.GracePeriod; grace != nil {
+		c.raw(tables.TDXGracePeriod, string(tables.UnitKey()), grace)
 	}
 	for name, value := range policy.SNP.Flags {
 		if err := c.json(tables.SNPPlatformFlags, name, value); err != nil {

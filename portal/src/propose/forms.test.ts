@@ -147,4 +147,6 @@ test('code is a digest of the right length', () => {
   ])
   expect(fill('add_azure_cvm_host_data', { digest: 'ab'.repeat(48) }).errors.digest).toContain('64 hexadecimal')
   expect(fill('set_tdx_minimum_tcb_evaluation', { number: '17' }).actions[0]?.args).toEqual({ number: 17 })
+  const grace = { tcb_date: '2025-05-14', until: '2027-01-31' }
+  expect(fill('set_tdx_grace_period', grace).actions[0]?.args).toEqual(grace)
 })

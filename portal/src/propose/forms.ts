@@ -142,14 +142,16 @@ const renewal = (title: string, about: string, days: number): Form => ({
     { kind: 'text', name: 'days', label: 'Days' },
   ],
   start: () => ({ from: new Date().toISOString().slice(0, 10), days: String(days) }),
-  args: r => ({ valid_from: r.required('from', dayIn), validity_period_days: r.whole('days', 1, 36500) }),
+  args: r => ({ valid_from: r.required('from', midnightIn), validity_period_days: r.whole('days', 1, 36500) }),
 })
 
 function dayIn(text: string): string {
   const day = text.trim()
   if (new Date(`${day}T00:00:00Z`).toJSON()?.slice(0, 10) !== day) throw new Error('Write a day like 2027-01-31.')
-  return `${day} 00:00:00Z`
+  return day
 }
+
+const midnightIn = (text: string) => `${dayIn(text)} 00:00:00Z`
 
 function keySetIn(text: string): unknown {
   const set = jsonIn(text) as { keys?: Record<string, unknown>[] } | null
@@ -443,6 +445,22 @@ export const forms = {
     about: 'Nodes can join only if this evaluation by Intel, or a later one, has their firmware as up to date.',
     fields: [{ kind: 'text', name: 'number', label: 'TCB evaluation data number' }],
     args: r => ({ number: r.whole('number', 1, 2 ** 32 - 1) }),
+  },
+  set_tdx_grace_period: {
+    group: 'Code of nodes',
+    title: 'Grant time to update firmware on Intel TDX',
+    about: 'Nodes can join although Intel has their firmware as out of date. Clients need the same in their policy files first.',
+    fields: [
+      { kind: 'text', name: 'tcb_date', label: 'Oldest TCB date', hint: 'As in the node’s warning, such as 2025-05-14' },
+      { kind: 'text', name: 'until', label: 'Ends on', hint: 'A day in UTC, such as 2027-01-31' },
+    ],
+    args: r => ({ tcb_date: r.required('tcb_date', dayIn), until: r.required('until', dayIn) }),
+  },
+  remove_tdx_grace_period: {
+    group: 'Code of nodes',
+    title: 'End the grace period on Intel TDX',
+    about: 'Nodes can join only if Intel has their firmware as up to date. Running nodes stay.',
+    args: () => ({}),
   },
   add_azure_cvm_measurement: measurement('Allow an image on Azure’s VMs', allowing),
   remove_azure_cvm_measurement: measurement('Remove an image on Azure’s VMs', disallowing),
