@@ -76,7 +76,7 @@ func (h *host) load() error {
 	}
 	text, err = textfile.Read(filepath.Join(h.Dir, trustFile))
 	if err == nil {
-		h.trust, err = parseTrustFile(text)
+		h.trust, err = ParseTrustFile(text)
 	}
 	if err != nil {
 		return fmt.Errorf("the host's copy of the trust file: %w: remove %s, and the host begins again with the given one", err, path)
@@ -84,7 +84,8 @@ func (h *host) load() error {
 	return h.adoptTrustFile()
 }
 
-func parseTrustFile(text []byte) (*evidence.Policy, error) {
+// ParseTrustFile refuses a file with which no host can keep a seat.
+func ParseTrustFile(text []byte) (*evidence.Policy, error) {
 	policy, err := evidence.ParsePolicy(text)
 	if err != nil {
 		return nil, err
@@ -109,7 +110,7 @@ func (h *host) adoptTrustFile() error {
 	if digest == h.state.Given {
 		return nil
 	}
-	policy, err := parseTrustFile(text)
+	policy, err := ParseTrustFile(text)
 	if err != nil {
 		return fmt.Errorf("the trust file: %w", err)
 	}

@@ -2,7 +2,6 @@ package seatcmd
 
 import (
 	"fmt"
-	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -49,8 +48,7 @@ func (f *founders) service(files []string) (*parties.Service, error) {
 		if err != nil {
 			return nil, fmt.Errorf("--actions: %w", err)
 		}
-		// Each party has a copy of its own, and all must get the same constitution.
-		actions = append(actions, strings.ReplaceAll(string(text), "\r\n", "\n"))
+		actions = append(actions, string(text))
 	}
 	return parties.New(all, f.threshold, actions)
 }

@@ -32,7 +32,12 @@ type Service struct {
 // New checks the founders. A threshold of 0 stands for more than half of the members. actions are further action
 // files of the constitution.
 func New(all []*Party, threshold int, actions []string) (*Service, error) {
-	s := &Service{Parties: slices.Clone(all), Constitution: constitutions.Seats(actions...)}
+	// Each party has its own copies of the action files, and all must get the same constitution.
+	var texts []string
+	for _, text := range actions {
+		texts = append(texts, strings.ReplaceAll(text, "\r\n", "\n"))
+	}
+	s := &Service{Parties: slices.Clone(all), Constitution: constitutions.Seats(texts...)}
 	slices.SortFunc(s.Parties, func(a, b *Party) int { return cmp.Compare(a.Name, b.Name) })
 	err := s.checkDistinct()
 	if err != nil {
