@@ -2,6 +2,7 @@ package chartercmd
 
 import (
 	"cmp"
+	"fmt"
 	"path"
 	"path/filepath"
 
@@ -13,6 +14,7 @@ import (
 	"synod/internal/cli/managedcmd"
 	"synod/internal/crypto/identity"
 	"synod/internal/image/launch"
+	"synod/internal/image/seatfiles"
 	"synod/internal/node/config"
 	"synod/internal/verify/activation"
 	"synod/internal/verify/charter"
@@ -117,12 +119,28 @@ func (s *source) fromValues() (*charter.Charter, error) {
 	if err != nil {
 		return nil, err
 	}
+	dir := cmp.Or(s.files, filepath.Dir(s.values))
+	if node.Seat != nil {
+		return s.fromSeat(node.Seat, dir)
+	}
 	cfg, err := config.Parse(node.Config)
 	if err != nil {
 		return nil, err
 	}
-	dir := cmp.Or(s.files, filepath.Dir(s.values))
 	return activation.CharterOf(cfg, func(inImage string) string { return filepath.Join(dir, path.Base(inImage)) })
+}
+
+func (s *source) fromSeat(seat *launch.Seat, dir string) (*charter.Charter, error) {
+	if seat.Start == nil {
+		return nil, fmt.Errorf("%s has no seat.start, so its machine founds no service: pass the values of the first machine", s.values)
+	}
+	service, err := seatfiles.Service(seat.Start, func(name string) ([]byte, error) {
+		return textfile.ReadBytes(filepath.Join(dir, name), launch.FilesSizeMax)
+	})
+	if err != nil {
+		return nil, err
+	}
+	return service.Charter(), nil
 }
 
 func (s *source) fromRequest(env *command.Env) (*charter.Charter, error) {

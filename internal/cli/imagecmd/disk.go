@@ -14,9 +14,9 @@ import (
 	"synod/internal/base/sha256hex"
 	"synod/internal/base/textfile"
 	"synod/internal/cli/command"
-	"synod/internal/crypto/leak"
 	"synod/internal/image/launch"
 	"synod/internal/image/pack"
+	"synod/internal/image/seatfiles"
 	"synod/internal/image/vm"
 	"synod/internal/store/wholefile"
 )
@@ -88,7 +88,8 @@ func newDataDisk(env *command.Env) *cobra.Command {
 		Long: `Checks a launch document and a node's values, and puts both on a new ext4 disk,
 with the files that the values name. The node keeps its ledger there. Needs mke2fs.
 For the command Recover, it adds the directories ledger, snapshots and
-previously_sealed from beside these files.
+previously_sealed from beside these files. With the key seat, the disk has the
+host's private key.
 
 ` + formatsHelp,
 		Example: "  synod image disk data --launch launch.json --values values.json --size 1 --out data.raw",
@@ -113,7 +114,7 @@ previously_sealed from beside these files.
 		if dir == "" {
 			dir = filepath.Dir(values)
 		}
-		files, recovers, err := readFiles(document, values, dir)
+		files, node, err := readFiles(document, values, dir)
 		if err != nil {
 			return err
 		}
@@ -129,7 +130,7 @@ previously_sealed from beside these files.
 				return err
 			}
 		}
-		if recovers {
+		if node.Recovers {
 			if err := copyLedger(c.Context(), root, dir); err != nil {
 				return err
 			}
@@ -140,6 +141,9 @@ previously_sealed from beside these files.
 		if err := pack.ConvertDisk(d.File, pack.DiskFormat(d.Format), raw); err != nil {
 			return err
 		}
+		if node.Seat != nil {
+			command.Note(env, "%s has the host's private key: let only its machine read it", d.File)
+		}
 		d.HostData = sha256hex.Sum(files[launch.DocumentFile])
 		return p.Line(d, "%s is the data disk, in the format %s. Its launch document has the SHA-256 %s", d.File, d.Format, d.HostData)
 	}
@@ -147,34 +151,42 @@ previously_sealed from beside these files.
 }
 
 // readFiles returns the files of a data disk by their names, if the init would accept them.
-func readFiles(document, values, dir string) (_ map[string][]byte, recovers bool, err error) {
+func readFiles(document, values, dir string) (_ map[string][]byte, _ *launch.Node, err error) {
 	files := map[string][]byte{}
 	if files[launch.DocumentFile], err = readDocument(document); err != nil {
-		return nil, false, err
+		return nil, nil, err
 	}
 	if files[launch.ValuesFile], err = textfile.ReadBytes(values, launch.ValuesSizeMax); err != nil {
-		return nil, false, err
+		return nil, nil, err
 	}
 	node, err := launch.Merge(files[launch.DocumentFile], files[launch.ValuesFile], launch.Options{})
 	if err != nil {
 		// Merge calls the files by their names on the disk.
-		return nil, false, fmt.Errorf("no machine starts with %s: %w", values, errors.Unwrap(err))
+		return nil, nil, fmt.Errorf("no machine starts with %s: %w", values, errors.Unwrap(err))
 	}
 	total := 0
-	for _, name := range node.Files {
+	read := seatfiles.Reader(func(name string) ([]byte, error) {
 		content, err := textfile.ReadBytes(filepath.Join(dir, name), launch.FilesSizeMax)
 		if err != nil {
-			return nil, false, hint.Add(fmt.Errorf("a file that %s names: %w", values, err), "--files names the directory of these files")
+			return nil, hint.Add(fmt.Errorf("a file that %s names: %w", values, err), "--files names the directory of these files")
 		}
-		if total += len(content); total > launch.FilesSizeMax {
-			return nil, false, fmt.Errorf("the files that %s names have more than %d bytes together", values, launch.FilesSizeMax)
-		}
-		if err := leak.Check(name, content); err != nil { // the host can read the disk
-			return nil, false, err
+		total += len(content)
+		if total > launch.FilesSizeMax {
+			return nil, fmt.Errorf("the files that %s names have more than %d bytes together", values, launch.FilesSizeMax)
 		}
 		files[name] = content
+		return content, nil
+	})
+	for _, name := range node.Files {
+		_, err = read.Public(name) // the host can read the disk
+		if err != nil {
+			return nil, nil, err
+		}
 	}
-	return files, node.Recovers, nil
+	if node.Seat != nil {
+		_, err = seatfiles.Config(node.Seat, read)
+	}
+	return files, node, err
 }
 
 // readDocument returns a launch document, if the init would accept it.

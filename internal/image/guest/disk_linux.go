@@ -10,6 +10,7 @@ import (
 	"log/slog"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"unsafe"
 
@@ -103,10 +104,9 @@ func (m *machine) mountDisk(ctx context.Context) error {
 		return err
 	}
 	m.extendTimeout(ctx, filepath.Base(d.path))
-	if err := mount(d.path, launch.DataDir, "ext4", inert|unix.MS_NOSYMFOLLOW|unix.MS_NOATIME, "errors=remount-ro,barrier"); err != nil {
+	if err := m.mountForNow(d.path, launch.DataDir, "ext4", inert|unix.MS_NOSYMFOLLOW|unix.MS_NOATIME, "errors=remount-ro,barrier"); err != nil {
 		return fmt.Errorf("the data disk is damaged or read-only, or has features that this kernel lacks: %w. Run e2fsck on it, or replace the node", err)
 	}
-	m.mounted = true
 	if err := d.grow(); err != nil {
 		m.log.LogAttrs(ctx, slog.LevelWarn, "cannot grow the file system to the size of the data disk", slog.String("err", err.Error()))
 	}
@@ -143,12 +143,22 @@ func (d *disk) grow() error {
 	return nil
 }
 
-func (m *machine) unmountDisk() {
-	if !m.mounted {
-		return
+// mountForNow is mount for what unmountDisk must undo.
+func (m *machine) mountForNow(source, dir, kind string, flags uintptr, options string) error {
+	err := mount(source, dir, kind, flags, options)
+	if err == nil {
+		m.mounts = append(m.mounts, dir)
 	}
+	return err
+}
+
+func (m *machine) unmountDisk() {
 	unix.Sync()
-	if err := unix.Unmount(launch.DataDir, 0); err != nil {
+	err := os.Chdir("/") // see hideDisk
+	for _, dir := range slices.Backward(m.mounts) {
+		err = errors.Join(err, unix.Unmount(dir, 0))
+	}
+	if err != nil {
 		m.log.LogAttrs(context.Background(), slog.LevelWarn, "cannot unmount the data disk", slog.String("err", err.Error()))
 	}
 }

@@ -19,43 +19,64 @@ const (
 	entriesMax = 1 << 20
 )
 
-// prepareFiles puts the node's configuration and input files into memory, where the host cannot
-// change them, and gives the node its directories.
-func prepareFiles(document []byte, o launch.Options) (*launch.Node, error) {
+// readValues reads the disk's values, and merges them with the document.
+func readValues(document []byte, o launch.Options) (*launch.Node, error) {
 	values, err := readInput(launch.DataDir, launch.ValuesFile, launch.ValuesSizeMax)
 	if err != nil {
 		return nil, err
 	}
-	node, err := launch.Merge(document, values, o)
+	return launch.Merge(document, values, o)
+}
+
+// prepareNode gives the only node of a machine its files and directories.
+func prepareNode(document []byte, node *launch.Node) error {
+	err := writeInputs(document, node, inputsOf(launch.DataDir))
 	if err != nil {
-		return nil, err
+		return err
 	}
-	if err := errors.Join(makeDir(launch.FilesDir), makeDir(launch.OutputDir), os.Chown(launch.OutputDir, nodeUser, nodeUser),
+	// The node must enter the root, and may change nothing in it.
+	if err := errors.Join(os.Chown(launch.DataDir, 0, 0), os.Chmod(launch.DataDir, 0o755)); err != nil { //nolint:gosec // see above
+		return diskError("the root directory", err)
+	}
+	for _, name := range launch.Dirs() {
+		if err := adoptDir(launch.DataDir, name, nodeUser, nodeUser); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// writeInputs puts the node's configuration and input files into memory, where the host cannot change them.
+// It first removes what an earlier node has had.
+func writeInputs(document []byte, node *launch.Node, read func(name string) ([]byte, error)) error {
+	err := errors.Join(os.RemoveAll(launch.FilesDir), os.RemoveAll(launch.OutputDir),
+		os.RemoveAll(launch.ConfigFile), os.RemoveAll(launch.PolicyFile),
+		makeDir(launch.FilesDir), makeDir(launch.OutputDir), os.Chown(launch.OutputDir, nodeUser, nodeUser),
 		writePublic(launch.ConfigFile, node.Config),
-		writePublic(launch.PolicyFile, base64.StdEncoding.AppendEncode(nil, document))); err != nil {
-		return nil, err
+		writePublic(launch.PolicyFile, base64.StdEncoding.AppendEncode(nil, document)))
+	if err != nil {
+		return err
 	}
-	left := int64(launch.FilesSizeMax)
 	for _, name := range node.Files {
-		content, err := readInput(launch.DataDir, name, left)
+		content, err := read(name)
 		if err == nil {
 			err = writePublic(filepath.Join(launch.FilesDir, name), content)
 		}
 		if err != nil {
-			return nil, err
+			return err
 		}
+	}
+	return nil
+}
+
+// inputsOf returns a function that reads files of a directory, up to launch.FilesSizeMax together.
+func inputsOf(dir string) func(name string) ([]byte, error) {
+	left := int64(launch.FilesSizeMax)
+	return func(name string) ([]byte, error) {
+		content, err := readInput(dir, name, left)
 		left -= int64(len(content))
+		return content, err
 	}
-	// The node must enter the root, and may change nothing in it.
-	if err := errors.Join(os.Chown(launch.DataDir, 0, 0), os.Chmod(launch.DataDir, 0o755)); err != nil { //nolint:gosec // see above
-		return nil, diskError("the root directory", err)
-	}
-	for _, name := range launch.Dirs() {
-		if err := adoptDir(launch.DataDir, name, nodeUser, nodeUser); err != nil {
-			return nil, err
-		}
-	}
-	return node, nil
 }
 
 // diskError says which entry of the disk is wrong.
@@ -117,35 +138,49 @@ func readInput(root, name string, most int64) ([]byte, error) {
 // adoptDir makes a directory of the disk's root, with all in it, the node's. The disk's owners and
 // modes are those of whoever made it.
 func adoptDir(root, name string, user, group int) error {
-	if err := os.Mkdir(filepath.Join(root, name), 0o700); err != nil && !errors.Is(err, fs.ErrExist) {
-		return diskError(name, err)
-	}
-	a := &adoption{root: root, user: user, group: group}
-	return a.take(name, 0)
+	a := &adoption{root: root, depthMax: depthMax, rule: func(string) entryRule { return entryRule{user: user, group: group} }}
+	return a.adopt(name)
+}
+
+// entryRule says who gets an entry of the disk.
+type entryRule struct {
+	user, group int
+	shared      bool // a file may have other names
 }
 
 type adoption struct {
-	root                 string
-	user, group, entries int
+	root              string
+	rule              func(name string) entryRule
+	depthMax, entries int
+}
+
+func (a *adoption) adopt(name string) error {
+	err := os.Mkdir(filepath.Join(a.root, name), 0o700)
+	if err != nil && !errors.Is(err, fs.ErrExist) {
+		return diskError(name, err)
+	}
+	return a.take(name, 0)
 }
 
 func (a *adoption) take(name string, depth int) error {
 	path := filepath.Join(a.root, name)
 	info, err := os.Lstat(path)
 	mode := fs.FileMode(0o600)
+	rule := a.rule(name)
 	switch a.entries++; {
 	case err != nil:
-	case a.entries > entriesMax || depth > depthMax:
-		err = fmt.Errorf("a directory can have at most %d files, in %d levels", entriesMax, depthMax)
+	case a.entries > entriesMax || depth > a.depthMax:
+		err = fmt.Errorf("a directory can have at most %d files, in %d levels", entriesMax, a.depthMax)
 	case info.IsDir():
 		mode = fs.ModeDir | 0o700
 	case depth == 0:
 		err = errors.New("it is not a directory, but a link, a device or another file: remove it")
+	case rule.shared && info.Mode().IsRegular():
 	default:
 		err = checkRegular(info)
 	}
-	if err == nil && (info.Mode() != mode || int(info.Sys().(*syscall.Stat_t).Uid) != a.user) {
-		if err = os.Lchown(path, a.user, a.group); err == nil {
+	if err == nil && (info.Mode() != mode || int(info.Sys().(*syscall.Stat_t).Uid) != rule.user) {
+		if err = os.Lchown(path, rule.user, rule.group); err == nil {
 			err = os.Chmod(path, mode)
 		}
 	}

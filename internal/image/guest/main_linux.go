@@ -20,9 +20,9 @@ import (
 
 // machine is the state of the init.
 type machine struct {
-	log     *slog.Logger
-	port    *os.File // for Status lines; nil if there is none
-	mounted bool     // the data disk
+	log    *slog.Logger
+	port   *os.File // for Status lines; nil if there is none
+	mounts []string // the data disk, and what lies on it
 }
 
 // Main runs the machine, and does not return.
@@ -77,7 +77,17 @@ func (m *machine) run() (int, error) {
 	if err != nil {
 		return 0, err
 	}
-	node, err := prepareFiles(document, launch.Options{SecurityPolicy: tee.hostData != nil})
+	options := launch.Options{SecurityPolicy: tee.hostData != nil}
+	node, err := readValues(document, options)
+	if err != nil {
+		return 0, err
+	}
+	var seated *seatMachine
+	if node.Seat != nil {
+		seated, err = prepareSeat(document, options, node)
+	} else {
+		err = prepareNode(document, node)
+	}
 	if err != nil {
 		return 0, err
 	}
@@ -93,7 +103,22 @@ func (m *machine) run() (int, error) {
 	if err := confine(tee); err != nil {
 		return 0, err
 	}
-	return m.runNode(ctx, node.LogLevel, address, tee.usesConfigfs())
+	settings := nodeSettings{level: node.LogLevel, address: address, configfs: tee.usesConfigfs()}
+	settings.memory, err = setLimits()
+	if err != nil {
+		return 0, err
+	}
+	var code int
+	if seated != nil {
+		code, err = m.runSeat(ctx, seated, settings)
+	} else {
+		code, err = m.runNode(ctx, settings)
+	}
+	cause := context.Cause(ctx)
+	if cause != nil && !errors.Is(cause, errButton) {
+		return 0, cause
+	}
+	return code, err
 }
 
 var errButton = errors.New("the power button was pressed before the node started")

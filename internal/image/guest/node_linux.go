@@ -1,9 +1,7 @@
 package guest
 
 import (
-	"bytes"
 	"context"
-	"encoding/pem"
 	"errors"
 	"fmt"
 	"log/slog"
@@ -29,20 +27,37 @@ const (
 	signalBase = 128
 )
 
-// runNode runs the node until it ends, or ctx does. It returns the exit code.
-func (m *machine) runNode(ctx context.Context, level string, address netip.Addr, configfs bool) (int, error) {
+// nodeSettings says how a node runs.
+type nodeSettings struct {
+	level    string
+	address  netip.Addr
+	configfs bool
+	memory   uint64 // bytes
+	// keep gets the node's certificates, before the host does. It can be nil.
+	keep func(name string, content []byte) error
+}
+
+// setLimits sets the limits that nodes inherit, and returns the memory for one. Later, the cache of the disk
+// would count as used.
+func setLimits() (memory uint64, err error) {
 	var system unix.Sysinfo_t
-	if err := errors.Join(context.Cause(ctx), unix.Sysinfo(&system),
+	err = errors.Join(unix.Sysinfo(&system),
 		unix.Setrlimit(unix.RLIMIT_MEMLOCK, &unix.Rlimit{Cur: unix.RLIM_INFINITY, Max: unix.RLIM_INFINITY}),
-		unix.Setrlimit(unix.RLIMIT_NOFILE, &unix.Rlimit{Cur: 1 << 16, Max: 1 << 16})); err != nil {
-		return 0, err
+		unix.Setrlimit(unix.RLIMIT_NOFILE, &unix.Rlimit{Cur: 1 << 16, Max: 1 << 16}))
+	return system.Freeram / 10 * 9, err
+}
+
+// runNode runs the node until it ends, or ctx does. It returns the exit code.
+func (m *machine) runNode(ctx context.Context, s nodeSettings) (int, error) {
+	if ctx.Err() != nil {
+		return 0, context.Cause(ctx)
 	}
-	node := exec.CommandContext(ctx, nodeBinary, "--config", launch.ConfigFile, "--log-level", level, "--published-host", address.String()) //nolint:gosec // Merge has checked the level
+	node := exec.CommandContext(ctx, nodeBinary, "--config", launch.ConfigFile, "--log-level", s.level, "--published-host", s.address.String()) //nolint:gosec // Merge has checked the level
 	node.Dir, node.Stdout, node.Stderr = launch.OutputDir, os.Stdout, os.Stdout
 	// There is no swap space, so the node collects garbage before the kernel would kill it.
-	node.Env = []string{fmt.Sprintf("GOMEMLIMIT=%d", system.Freeram/10*9), "TMPDIR=" + launch.OutputDir}
+	node.Env = []string{fmt.Sprintf("GOMEMLIMIT=%d", s.memory), "TMPDIR=" + launch.OutputDir}
 	node.SysProcAttr = &syscall.SysProcAttr{Credential: &syscall.Credential{Uid: nodeUser, Gid: nodeUser}}
-	if configfs { // configfs-tsm gives the files of each new request to root
+	if s.configfs { // configfs-tsm gives the files of each new request to root
 		node.SysProcAttr.AmbientCaps = []uintptr{unix.CAP_DAC_OVERRIDE}
 	}
 	node.Cancel = func() error {
@@ -58,16 +73,13 @@ func (m *machine) runNode(ctx context.Context, level string, address netip.Addr,
 	ended := make(chan error, 1)
 	// Goroutine: ends with the node.
 	go func() { ended <- node.Wait() }()
-	sent := map[string][]byte{}
+	out := &relay{output: launch.OutputDir, disk: launch.DataDir, keep: s.keep, report: m.report, log: m.log, sent: map[string][]byte{}}
 	for {
 		select {
 		case <-time.After(relayInterval):
-			m.relay(sent)
+			out.pass(ctx)
 		case err := <-ended:
-			m.relay(sent)
-			if cause := context.Cause(ctx); cause != nil && !errors.Is(cause, errButton) {
-				return 0, cause
-			}
+			out.pass(ctx)
 			if node.ProcessState == nil {
 				return 0, fmt.Errorf("wait for the node: %w", err)
 			}
@@ -77,28 +89,6 @@ func (m *machine) runNode(ctx context.Context, level string, address netip.Addr,
 			}
 			m.log.LogAttrs(ctx, slog.LevelInfo, fmt.Sprintf("the node has ended with exit code %d", code))
 			return code, nil
-		}
-	}
-}
-
-// relay reports the node's certificates when they are complete, and when they change.
-func (m *machine) relay(sent map[string][]byte) {
-	const most = 64 << 10 // bytes
-	for _, name := range []string{launch.NodeCertificateFile, launch.ServiceCertificateFile} {
-		content, _ := readInput(launch.OutputDir, name, most) // missing until the node writes it
-		if block, _ := pem.Decode(content); block != nil && block.Type == "CERTIFICATE" && !bytes.Equal(content, sent[name]) {
-			sent[name] = content
-			m.report(launch.Status{File: name, Content: content})
-		}
-	}
-	// The host can read these public files on the disk anyway, but not while the machine runs.
-	cached, _ := os.ReadDir(launch.DataDir + "/" + launch.EndorsementsDir)
-	for _, e := range cached {
-		name := launch.EndorsementsDir + "/" + e.Name()
-		content, err := readInput(launch.DataDir, name, most)
-		if err == nil && launch.IsEndorsement(e.Name()) && !bytes.Equal(content, sent[name]) {
-			sent[name] = content
-			m.report(launch.Status{File: name, Content: content})
 		}
 	}
 }

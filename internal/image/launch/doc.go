@@ -5,7 +5,8 @@
 //   - The node's values differ between nodes. Nothing covers them, so only listed keys are accepted.
 //   - The init chooses all paths, and sets the document's digest.
 //
-// Split divides a configuration, and Merge puts one together.
+// Split divides a configuration, and Merge puts one together. Values with the key seat describe no
+// single node: the init derives the values of each node from them.
 //
 // Invariants:
 //   - Each key has one owner. The values cannot replace a key of the document.
@@ -14,5 +15,5 @@
 //
 // The package does no I/O and starts no goroutine.
 //
-// Reading order: launch.go, keys.go, merge.go, split.go, ip.go, time.go.
+// Reading order: launch.go, keys.go, merge.go, seat.go, split.go, ip.go, time.go.
 package launch

@@ -113,7 +113,7 @@ func (p place) owner() (who owner, above bool) {
 
 type object = map[string]any
 
-func keysOf(o object) []string { return slices.Sorted(maps.Keys(o)) }
+func keysOf[V any](o map[string]V) []string { return slices.Sorted(maps.Keys(o)) }
 
 // decode reads a JSON object, in which no key appears twice.
 func decode(text []byte, most int) (object, error) {

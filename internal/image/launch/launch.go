@@ -26,6 +26,10 @@ const (
 	EndorsementsDir     = "endorsements"
 )
 
+// SeatDir is the directory of a seat in the root of the data disk. Each of its nodes has its own Dirs below it,
+// except EndorsementsDir.
+const SeatDir = "seat"
+
 // Dirs returns the directories of the data disk.
 func Dirs() []string {
 	return []string{LedgerDir, SnapshotsDir, SealedDir, PreviouslySealedDir, KeptDir, EndorsementsDir}

@@ -29,17 +29,29 @@ type Node struct {
 	IP        *IP      // nil: DHCP
 	Time      *Time    // nil: nothing corrects the clock
 	Recovers  bool     // from the ledger on the disk
+	// Seat is nil unless the values have that key. Config is then nil: merge Seat.NodeValues for each node.
+	Seat *Seat
 }
 
 // Merge makes a node's configuration from a launch document and the node's values. Both can be hostile.
 func Merge(document, values []byte, o Options) (*Node, error) {
+	own, _ := decode(values, ValuesSizeMax) // mergeNode has the error, after those of the document
+	_, hasSeat := own["seat"]
+	if hasSeat {
+		return mergeSeat(document, own, o)
+	}
+	n, _, err := mergeNode(document, values, o)
+	return n, err
+}
+
+func mergeNode(document, values []byte, o Options) (*Node, *config.Config, error) {
 	n := &Node{}
 	root, err := n.readDocument(document)
 	if err != nil {
-		return nil, fmt.Errorf("%s: %w", DocumentFile, err)
+		return nil, nil, fmt.Errorf("%s: %w", DocumentFile, err)
 	}
 	if err := n.addValues(root, values); err != nil {
-		return nil, fmt.Errorf("%s: %w", ValuesFile, err)
+		return nil, nil, fmt.Errorf("%s: %w", ValuesFile, err)
 	}
 	set(root, "ledger.directory", DataDir+"/"+LedgerDir)
 	set(root, "ledger.read_only_directories", []string{DataDir + "/" + KeptDir})
@@ -59,10 +71,10 @@ func Merge(document, values []byte, o Options) (*Node, error) {
 		err = fmt.Errorf("%s. Remove the key", c.Findings[0])
 	}
 	if err != nil {
-		return nil, fmt.Errorf("%s and %s do not make a valid configuration: %w", DocumentFile, ValuesFile, err)
+		return nil, nil, fmt.Errorf("%s and %s do not make a valid configuration: %w", DocumentFile, ValuesFile, err)
 	}
 	n.LogFormat, n.Recovers = c.Logging.Format, c.Command.Type == config.CommandRecover
-	return n, nil
+	return n, c, nil
 }
 
 // CheckDocument returns an error if no machine starts with a launch document.
@@ -207,6 +219,12 @@ func (n *Node) checkValue(v any, p place) (any, error) {
 // plainName has no $, which a node would take for a variable.
 var plainName = regexp.MustCompile(`^[A-Za-z0-9_][A-Za-z0-9_.+@-]{0,127}$`)
 
+func isOwnFile(name string) bool {
+	return plainName.MatchString(name) && name != DocumentFile && name != ValuesFile
+}
+
+const wantOwnFile = "want the name of a file of its own in the disk's root, of letters, digits and _.+@-"
+
 func (n *Node) addFiles(v any, p place) (_ any, err error) {
 	switch v := v.(type) {
 	case nil:
@@ -220,8 +238,8 @@ func (n *Node) addFiles(v any, p place) (_ any, err error) {
 		if v == "" {
 			return v, nil
 		}
-		if !plainName.MatchString(v) || v == DocumentFile || v == ValuesFile {
-			return nil, fmt.Errorf("the key %s is %.80q: want the name of a file of its own in the disk's root, of letters, digits and _.+@-", p, v)
+		if !isOwnFile(v) {
+			return nil, fmt.Errorf("the key %s is %.80q: %s", p, v, wantOwnFile)
 		}
 		n.Files = append(n.Files, v)
 		return FilesDir + "/" + v, nil
