@@ -449,9 +449,15 @@ export const forms = {
   set_tdx_grace_period: {
     group: 'Code of nodes',
     title: 'Grant time to update firmware on Intel TDX',
-    about: 'Nodes can join although Intel has their firmware as out of date. Clients need the same in their policy files first.',
+    about:
+      'Nodes can join although Intel has their firmware as out of date. Clients need the same in their policy files first.',
     fields: [
-      { kind: 'text', name: 'tcb_date', label: 'Oldest TCB date', hint: 'As in the node’s warning, such as 2025-05-14' },
+      {
+        kind: 'text',
+        name: 'tcb_date',
+        label: 'Oldest TCB date',
+        hint: 'As in the node’s warning, such as 2025-05-14',
+      },
       { kind: 'text', name: 'until', label: 'Ends on', hint: 'A day in UTC, such as 2027-01-31' },
     ],
     args: r => ({ tcb_date: r.required('tcb_date', dayIn), until: r.required('until', dayIn) }),
