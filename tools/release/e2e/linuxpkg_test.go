@@ -50,7 +50,7 @@ func testDeb(t *testing.T, first, next string) {
 	// In a root where nothing runs, as when an image is made.
 	out := run(t, "chroot", root, "dpkg", "-i", "/root/first.deb")
 	contains(t, "installation", out, "systemctl enable --now synod-server")
-	out = run(t, "chroot", root, "systemd-analyze", "verify", "--man=no", "synod-server.service", "synod-node@bank0.service", "synod-keeper@bank.service")
+	out = run(t, "chroot", root, "systemd-analyze", "verify", "--man=no", "synod-server.service", "synod-node@bank0.service", "synod-keeper@bank.service", "synod-seat@bank.service")
 	if out != "" {
 		t.Errorf("systemd-analyze verify: %s", out)
 	}
@@ -93,7 +93,7 @@ func testRPM(t *testing.T, first, next string) {
 	// rpm has no record of the root's own files, such as /usr/sbin/useradd.
 	contains(t, "installation", in("-i", "--nodeps", first), "systemctl enable --now synod-server")
 	contains(t, "contents", in("-qlv", "synod"), "/usr/bin/synod-node", "/usr/bin/synod-ledger", "/etc/synod/server.json", "/usr/share/licenses/synod/LICENSE",
-		"/usr/lib/systemd/system/synod-keeper@.service", "/var/lib/synod-keeper")
+		"/usr/lib/systemd/system/synod-keeper@.service", "/var/lib/synod-keeper", "/usr/lib/systemd/system/synod-seat@.service", "/var/lib/synod-seat")
 	if changed := in("-V", "--nodeps", "synod"); changed != "" {
 		t.Errorf("the files differ from those of the package:\n%s", changed)
 	}

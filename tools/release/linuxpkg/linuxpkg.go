@@ -27,14 +27,20 @@ import (
 //go:embed files
 var own embed.FS
 
-// KeeperUnit is the name of the systemd unit that archives for Linux have too.
-const KeeperUnit = "synod-keeper@.service"
+// The names of the systemd units that archives for Linux have too.
+const (
+	KeeperUnit = "synod-keeper@.service"
+	SeatUnit   = "synod-seat@.service"
+)
 
 // Unit returns the text of a systemd unit.
 func Unit(name string) ([]byte, error) { return own.ReadFile("files/" + name) }
 
 // user runs the server and the nodes. It is also the name of its group.
 const user = "synod"
+
+// seatUser runs the seats. It is also the name of its group.
+const seatUser = "synod-seat"
 
 // Build writes the packages of a stage into the directory out, and returns their paths.
 func Build(s stage.Stage, out string) ([]string, error) {
@@ -118,12 +124,13 @@ func list(s stage.Stage, format, own string) (files.Contents, error) {
 			add(files.TypeFile, f.Path, to, "root", f.Mode)
 		}
 	}
-	for _, unit := range []string{"synod-server.service", "synod-node@.service", KeeperUnit} {
+	for _, unit := range []string{"synod-server.service", "synod-node@.service", KeeperUnit, SeatUnit} {
 		add(files.TypeFile, filepath.Join(own, unit), "/usr/lib/systemd/system/"+unit, "root", 0o644)
 	}
 	add(files.TypeFile, filepath.Join(own, "synod.rules"), "/usr/lib/udev/rules.d/70-synod.rules", "root", 0o644)
 	add(files.TypeFile, filepath.Join(own, "synod-sev.rules"), "/usr/lib/udev/rules.d/40-synod-sev.rules", "root", 0o644)
 	add(files.TypeFile, filepath.Join(own, "tdx.conf"), "/usr/share/synod/systemd/tdx.conf", "root", 0o644)
+	add(files.TypeConfigNoReplace, filepath.Join(own, "needrestart.conf"), "/etc/needrestart/conf.d/synod.conf", "root", 0o644)
 	// Configurations can contain credentials of stores and log receivers.
 	add(files.TypeDir, "", "/etc/synod", user, 0o750)
 	add(files.TypeDir, "", "/etc/synod/nodes", user, 0o750)
@@ -131,6 +138,8 @@ func list(s stage.Stage, format, own string) (files.Contents, error) {
 	// The units make directories in it that belong to the user. The scripts write to it as root.
 	add(files.TypeDir, "", "/var/lib/synod", user, 0o750)
 	add(files.TypeDir, "", "/var/lib/synod-keeper", "root", 0o755)
+	// Until a seat's first start, its directory has the mode with which it was copied here.
+	add(files.TypeDir, "", "/var/lib/synod-seat", seatUser, 0o750)
 	return all, nil
 }
 

@@ -96,6 +96,22 @@ func TestDebAndRPMInstallTheSameFiles(t *testing.T) {
 	}
 }
 
+// needrestart evaluates the file as Perl, and skips a unit that matches a key with the value 0.
+func TestNeedrestartSparesNodesAndSeats(t *testing.T) {
+	perl, err := exec.LookPath("perl")
+	if err != nil {
+		t.Skip(err)
+	}
+	const spared = `do "./files/needrestart.conf" // die $@;
+		for $unit (@ARGV) { print "$unit " if grep { $unit =~ /$_/ && !$nrconf{override_rc}{$_} } keys %{$nrconf{override_rc}} }`
+	units := []string{"synod-server.service", "synod-node@bank0.service", "synod-keeper@bank.service", "synod-seat@bank.service"}
+	out, err := exec.CommandContext(t.Context(), perl, append([]string{"-e", spared}, units...)...).CombinedOutput() //nolint:gosec // the test's own program
+	const want = "synod-node@bank0.service synod-seat@bank.service "
+	if err != nil || string(out) != want {
+		t.Errorf("got %q, %v, want %q", out, err, want)
+	}
+}
+
 // systemd only warns of a line that it does not understand, and runs the unit without it.
 func TestSystemdUnderstandsEachLine(t *testing.T) {
 	analyze, err := exec.LookPath("systemd-analyze")
@@ -126,6 +142,7 @@ func TestSystemdUnderstandsEachLine(t *testing.T) {
 		args = append(args, write(filepath.Base(unit), filepath.Base(unit)))
 	}
 	write("synod-node@.service.d/tdx.conf", "tdx.conf")
+	write(SeatUnit+".d/tdx.conf", "tdx.conf")
 	out, err := exec.CommandContext(t.Context(), analyze, args...).CombinedOutput() //nolint:gosec // the test's own files
 	if err != nil || bytes.Contains(out, []byte("synod")) {
 		t.Errorf("got %v: %s", err, out)

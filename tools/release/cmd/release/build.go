@@ -181,22 +181,28 @@ func (b *builder) share(ctx context.Context, s stage.Stage) error {
 	if err := write(filepath.Join(share, "doc", "THIRD-PARTY-LICENSES.txt"), notices(others)); err != nil {
 		return err
 	}
-	if err := addKeeperUnit(s); err != nil {
+	if err := addUnits(s); err != nil {
 		return err
 	}
 	return document(s)
 }
 
-// addKeeperUnit adds the systemd unit of a keeper, for members whose Linux has neither .deb nor .rpm.
-func addKeeperUnit(s stage.Stage) error {
+// addUnits adds the systemd units of a keeper and of a seat, for parties whose Linux has neither .deb nor .rpm.
+func addUnits(s stage.Stage) error {
 	if s.OS != "linux" {
 		return nil
 	}
-	text, err := linuxpkg.Unit(linuxpkg.KeeperUnit)
-	if err != nil {
-		return err
+	for _, name := range []string{linuxpkg.KeeperUnit, linuxpkg.SeatUnit} {
+		text, err := linuxpkg.Unit(name)
+		if err != nil {
+			return err
+		}
+		err = write(filepath.Join(s.Dir, "share", "systemd", name), text)
+		if err != nil {
+			return err
+		}
 	}
-	return write(filepath.Join(s.Dir, "share", "systemd", linuxpkg.KeeperUnit), text)
+	return nil
 }
 
 // document adds the documentation, which errors and manual pages refer to. It has the same directories

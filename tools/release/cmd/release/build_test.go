@@ -68,15 +68,17 @@ func TestGoEnvChangesOnlyDownloads(t *testing.T) {
 	}
 }
 
-func TestOnlyArchivesForLinuxHaveTheKeepersUnit(t *testing.T) {
+func TestOnlyArchivesForLinuxHaveUnits(t *testing.T) {
 	for goos, want := range map[string]bool{"linux": true, "darwin": false} {
 		s := stage.Stage{Dir: t.TempDir(), OS: goos}
-		if err := addKeeperUnit(s); err != nil {
+		if err := addUnits(s); err != nil {
 			t.Fatal(err)
 		}
-		_, err := os.Stat(filepath.Join(s.Dir, "share", "systemd", "synod-keeper@.service"))
-		if got := err == nil; got != want {
-			t.Errorf("%s has the unit: got %t, want %t", goos, got, want)
+		for _, unit := range []string{"synod-keeper@.service", "synod-seat@.service"} {
+			_, err := os.Stat(filepath.Join(s.Dir, "share", "systemd", unit))
+			if got := err == nil; got != want {
+				t.Errorf("%s has %s: got %t, want %t", goos, unit, got, want)
+			}
 		}
 	}
 }

@@ -6,6 +6,8 @@ wait_for() { timeout 30 sh -c "until $1; do sleep 0.1; done"; }
 healthy() { synod network nodes dev | grep -w Ok; }
 up() { synod network up "$1" -o json | sed -n 's/.*"url": *"\([^"]*\)".*/\1/p' >"$1.url" && test -s "$1.url"; }
 says() { grep -F -- "$1" said; }
+seat() { systemctl show -P MainPID "synod-seat@$1"; }
+votes() { wait_for "journalctl _PID=$(seat "$1") | grep 'votes in the seat $1'"; }
 
 : the server starts as its own user, and serves the portal
 systemctl enable --now synod-server
@@ -29,7 +31,39 @@ keeper=$(systemctl show -P MainPID synod-keeper@dev)
 test "$(ps -o user:20= -p "$keeper")" = synod-keeper
 test "$(stat -c %U:%a /var/lib/synod-keeper/dev)" = synod-keeper:700
 
-: an upgrade keeps the edited configuration, and the nodes
+: a seat starts only with its flags. Three of them found a service, one with a port that needs a privilege
+if systemctl start synod-seat@alice; then exit 1; fi
+synod seat keygen --name alice --address 127.0.0.1:700
+synod seat keygen --name bob --address 127.0.0.1:8702 --no-member
+synod seat keygen --name carol --address 127.0.0.1:8704 --no-member
+install -D -m 600 -t /var/lib/synod-seat/alice alice_host_*.pem ./*_party.json
+echo '--as alice_host --virtual --start *_party.json' >/var/lib/synod-seat/alice/flags
+systemctl enable --now synod-seat@alice
+synod seat found --as alice --virtual --timeout 1m ./*_party.json
+for host in bob carol; do
+  install -D -m 600 -t /var/lib/synod-seat/$host ${host}_host_*.pem ./*_party.json trust.json
+  printf '%s\r\n' "--as ${host}_host" --virtual '*_party.json' >/var/lib/synod-seat/$host/flags # as from Windows
+  systemctl enable --now synod-seat@$host
+  votes $host
+done
+
+: a seat and the other users cannot read the files of each other
+test "$(ps -o user:20= -p "$(seat bob)")" = synod-seat
+for user in synod synod-keeper; do
+  if runuser -u $user -- ls /var/lib/synod-seat/bob; then exit 1; fi
+done
+test ! -e "/proc/$(seat bob)/root/etc/synod/server.json"
+test ! -e "/proc/$(systemctl show -P MainPID synod-server)/root/var/lib/synod-seat/bob"
+
+: a seat stops in order, and votes again after its start
+systemctl stop synod-seat@bob
+test "$(systemctl show -P Result synod-seat@bob)" = success
+wait_for "journalctl -u synod-seat@bob | grep 'the host is stopping'"
+systemctl start synod-seat@bob
+votes bob
+
+: an upgrade keeps the edited configuration, the nodes, and the seats
+seats=$(pgrep -u synod-seat)
 server=$(systemctl show -P MainPID synod-server)
 echo '{"listen": "127.0.0.1:8400", "logLevel": "debug"}' >/etc/synod/server.json
 ln -s /etc/shadow $SYNOD_SERVER_DATA/server.db.link
@@ -49,6 +83,8 @@ grep debug /etc/synod/server.json
 test "$(systemctl show -P MainPID synod-server)" != "$server"
 systemctl is-active synod-keeper@dev
 test "$(systemctl show -P MainPID synod-keeper@dev)" != "$keeper"
+says "Seats are not restarted"
+test "$(pgrep -u synod-seat)" = "$seats"
 kill -0 "$node"
 healthy
 
@@ -85,6 +121,10 @@ dpkg -r synod >said 2>&1
 says "stay in /var/lib/synod"
 says "Nodes are still running"
 says "keys stay in /var/lib/synod-keeper"
+says "ledgers stay in /var/lib/synod-seat"
+if pgrep -u synod-seat; then exit 1; fi
+test ! -L /etc/systemd/system/multi-user.target.wants/synod-seat@bob.service
+test -s /var/lib/synod-seat/bob/state/seat.json
 test "$(systemctl is-active synod-keeper@dev)" = inactive
 test ! -L /etc/systemd/system/multi-user.target.wants/synod-keeper@dev.service
 test "$(systemctl is-active synod-server)" = inactive
@@ -108,5 +148,6 @@ wait_for "curl -sf --cacert limited/service_cert.pem $(cat limited.url)/node/rea
 synod proposal create --action set_sealed_resume --arg allowed=true --vote --as limited/member0 --url "$(cat limited.url)" --service-cert limited/service_cert.pem
 wait_for "test -s $SYNOD_SERVER_DATA/networks/limited/nodes/0/sealed/service.sealed.json"
 wait_for "synod keeper status --url $(cat dev.url) --policy dev/trust.json"
+systemctl enable synod-seat@bob
 
 echo passed

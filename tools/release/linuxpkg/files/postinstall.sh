@@ -14,6 +14,7 @@ esac
 
 if [ -d /run/systemd/system ]; then
   systemctl daemon-reload
+  # Not the seats: hosts that upgrade at the same time would lose the quorum.
   systemctl try-restart 'synod-keeper@*' || echo "A keeper did not start. Read its log: journalctl -u 'synod-keeper@*'" >&2
   if [ -e /dev/sev-guest ] || [ -e /dev/sev ]; then # apply the new rules. Containers have no udev
     { udevadm control --reload && udevadm trigger --settle --sysname-match=sev-guest --sysname-match=sev; } || true
@@ -65,5 +66,8 @@ TEXT
 *)
   # The nodes continue with their binary.
   echo "Running nodes keep the earlier binary. Replace them: synod upgrade start --help"
+  if [ -n "$(ls -A /var/lib/synod-seat)" ]; then
+    echo "Seats are not restarted. One with virtual nodes moves to the new binary when members have allowed it."
+  fi
   ;;
 esac

@@ -14,6 +14,7 @@ add_user() { # name, comment
 
 add_user synod "Synod services"
 add_user synod-keeper "Synod keepers"
+add_user synod-seat "Synod seats"
 
 # The server opens /dev/kvm. SupplementaryGroups in its unit would not hold for synod server doctor,
 # and would fail the unit where udev has not made the group.
