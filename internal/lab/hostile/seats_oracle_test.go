@@ -56,11 +56,11 @@ func (h *hosted) judgeVoters(tx tables.Reader) error {
 	for _, id := range votersOf(tx) {
 		host := h.hostOfNode[id]
 		if voterOf[host] != "" {
-			return fmt.Errorf("%w: host %d has the voters %.8s and %.8s", errSecondVote, host, voterOf[host], id)
+			return fmt.Errorf("%w: host %d has the voters %s and %s", errSecondVote, host, voterOf[host], id)
 		}
 		voterOf[host] = id
 		if infoOf(tx, id).RetiredCommitted {
-			return fmt.Errorf("%w: %.8s votes, but its row says that it has left, so its seat can be filled", errSecondVote, id)
+			return fmt.Errorf("%w: %s votes, but its row says that it has left, so its seat can be filled", errSecondVote, id)
 		}
 	}
 	return nil
@@ -85,16 +85,16 @@ func (h *hosted) judgeWrites(before, after tables.Reader, writes *kv.WriteSet) e
 		return true
 	}))
 	if !isHost || seat == "" {
-		return fmt.Errorf("%w: a proposal of %.8s has passed, who has no seat", errUnvoted, proposer)
+		return fmt.Errorf("%w: a proposal of %s has passed, who has no seat", errUnvoted, proposer)
 	}
 	seated := rowOf[tables.SeatNode](after, tables.SeatNodes, seat).NodeID
 	switch {
 	case h.hostOfNode[seated] != host:
-		return fmt.Errorf("%w: host %d has another's node %.8s in its seat", errUnvoted, host, seated)
+		return fmt.Errorf("%w: host %d has another's node %s in its seat", errUnvoted, host, seated)
 	case after.Has(tables.NodeReaders, []byte(seated)):
 		return fmt.Errorf("%w: host %d has added a read replica", errUnvoted, host)
 	case host != player && infoOf(after, seated).Status == tables.NodeRetired && !h.givenUp[seated]:
-		return fmt.Errorf("%w: node %.8s is retired, but host %d has not given it up", errUnvoted, seated, host)
+		return fmt.Errorf("%w: node %s is retired, but host %d has not given it up", errUnvoted, seated, host)
 	case slices.ContainsFunc(h.nodes, func(p *process) bool { return p.id == seated && !p.machine.accepted() }):
 		return fmt.Errorf("%w: host %d has added code that members refuse", errUnvoted, host)
 	}
