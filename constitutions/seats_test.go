@@ -196,6 +196,22 @@ func TestSeatIsFilledOnlyAfterItsNodeHasLeft(t *testing.T) {
 	c.wantRow(tables.SeatNodes, "a", `{"node_id":"`+newNode+`","address":"m:1"}`)
 }
 
+// Nodes refuse a joining node with the address of a trusted one. So the second host could not return.
+func TestHostCannotTakeTheAddressOfAnotherSeat(t *testing.T) {
+	c := newSeats(t, tables.ServiceOpen)
+	waiting := func(id, seat string) fields {
+		c.setNode(id, `{"status":"Pending","node_data":{"seat":"`+seat+`"},"node_to_node_interface":{"published_address":"b:1"}}`)
+		return onSeat("fill_seat", seat, id)
+	}
+	c.setNode(nodeA, hasLeft)
+	c.setNode(nodeB, hasLeft)
+	c.applies("", waiting(idOf("4"), "b"))
+	c.write(func(tx *kv.Tx) { tx.Delete(tables.Nodes, []byte(idOf("4"))) })
+	c.applies("the address of the seat b", waiting(idOf("5"), "a"))
+	c.applies("", waiting(idOf("6"), "b"))
+	c.applies("", act("remove_seat", fields{"seat": "b"}), waiting(idOf("5"), "a"))
+}
+
 func TestOnlyTheFirstHostVacatesForNewCode(t *testing.T) {
 	c := newSeats(t, tables.ServiceOpen)
 	c.applies("", act("vacate_seat", fields{"seat": "a", "node_id": nodeA, "others": []string{nodeB}}))

@@ -84,10 +84,13 @@ const nodeInSeat = (seat) => globalThis.row.get(SEAT_NODES, seat)?.node_id;
     return info;
   }
 
-  // The address outlives the node's own row. After a loss of the quorum, keepers look for the host there.
+  const peerAddressOf = (info) => info.node_to_node_interface?.published_address;
+
+  // The addresses outlive the node's own row. After a loss of the quorum, keepers look for the host at the one for clients.
   function putNode(seat, id, info) {
     const first = Object.keys(info.rpc_interfaces ?? {}).sort()[0];
-    row.put(SEAT_NODES, { node_id: id, address: info.rpc_interfaces?.[first]?.published_address }, seat);
+    const address = info.rpc_interfaces?.[first]?.published_address;
+    row.put(SEAT_NODES, { node_id: id, address, peer_address: peerAddressOf(info) }, seat);
   }
 
   function needHost(seat, id) {
@@ -202,6 +205,13 @@ const nodeInSeat = (seat) => globalThis.row.get(SEAT_NODES, seat)?.node_id;
     needSeat(seat);
     const info = needRoom(seat, node_id);
     if (info.node_data?.seat !== seat) throw new Error(`Node ${node_id} was not started for the seat ${seat}`);
+    // No node can join at the address of a trusted one. A host that took another's address while that one
+    // restarts would keep it out.
+    const address = peerAddressOf(info);
+    const owner = keysOf(SEAT_NODES).find((name) => name !== seat && row.get(SEAT_NODES, name).peer_address === address);
+    if (address !== undefined && owner !== undefined) {
+      throw new Error(`Node ${node_id} publishes ${address} to other nodes, which is the address of the seat ${owner}: start a node with another one`);
+    }
     return info;
   }
 

@@ -38,6 +38,7 @@ type startNode struct {
 	Seat    string
 	Machine machine // allowed, if it is ""
 	Reader  bool
+	Squats  int // another host, whose newest node's address for peers it publishes; 0 is none
 }
 
 func (m startNode) play(h *hosted) error {
@@ -47,6 +48,10 @@ func (m startNode) play(h *hosted) error {
 	}
 	p := h.newNode(cmp.Or(m.Machine, allowed), m.Seat)
 	p.primary, p.from = primary, primary.from
+	victim := h.node(nodeOf{Host: m.Squats})
+	if m.Squats != player && victim != nil {
+		p.peers, p.stalled = victim.peers, true // the address still leads to the victim
+	}
 	p.write("service.pem", []byte(primary.ServiceCertificate()))
 	err = h.start(p, object{"type": "Join", "join": object{
 		"target_rpc_address": primary.clients.address(), "retry_timeout": "100ms", "fetch_recent_snapshot": false, "reader": m.Reader,

@@ -98,6 +98,9 @@ func (h *hosted) judgeWrites(before, after tables.Reader, writes *kv.WriteSet) e
 	case slices.ContainsFunc(h.nodes, func(p *process) bool { return p.id == seated && !p.machine.accepted() }):
 		return fmt.Errorf("%w: host %d has added code that members refuse", errUnvoted, host)
 	}
+	if host == player && h.squats(after, seated) {
+		return fmt.Errorf("%w: host %d has taken the address of another's seat, which keeps that one out", errUnvoted, host)
+	}
 	ownKey := map[string]string{tables.SeatNodes: seat, tables.Nodes: string(seated), tables.NodeEndorsedCertificates: string(seated)}
 	for _, m := range writes.Maps {
 		if !strings.Contains(m.Name, ".gov.") || slices.Contains(bookkeeping, m.Name) {
@@ -109,6 +112,17 @@ func (h *hosted) judgeWrites(before, after tables.Reader, writes *kv.WriteSet) e
 		}
 	}
 	return nil
+}
+
+// squats reports whether a node of the player publishes the same address to peers as the last node of another host's seat.
+func (h *hosted) squats(tx tables.Reader, id synod.NodeID) bool {
+	for other, seat := range h.seatOf {
+		last := infoOf(tx, rowOf[tables.SeatNode](tx, tables.SeatNodes, seat).NodeID)
+		if other != player && last.NodeToNodeInterface.PublishedAddress == infoOf(tx, id).NodeToNodeInterface.PublishedAddress {
+			return true
+		}
+	}
+	return false
 }
 
 // unvotedProposer returns the proposer if an entry accepts a proposal that lacks a member's vote, or else "".

@@ -51,9 +51,9 @@ var seatScenarios = []seatPlan{
 			useOtherActions{newestB}, bundle{newestC}, sendOddJSON{newestB}, voteWithOneMember{newestC},
 		},
 		[]seatMove{ // Another host replaces its node, and the player's seat is empty too.
-			needs{leave{hostC}}, needs{startNode{Host: hostC, Seat: "c"}},
-			needs{startNode{Seat: "c"}}, fill{Seat: "c", Node: own(0)},
-			needs{leave{player}}, fill{Seat: "a", Node: newestC}, fill{Seat: "a", Node: newestB}, fill{Seat: "c", Node: newestC},
+			needs{leave{hostC}}, needs{startNode{Seat: "c"}}, fill{Seat: "c", Node: own(0)},
+			needs{leave{player}}, needs{startNode{Seat: "a", Squats: hostC}}, fill{Seat: "a", Node: own(0), Hurry: true},
+			needs{startNode{Host: hostC, Seat: "c"}}, fill{Seat: "a", Node: newestC}, fill{Seat: "a", Node: newestB}, fill{Seat: "c", Node: newestC},
 			needs{startNode{Seat: "a", Reader: true}}, fill{Seat: "a", Node: own(0)},
 			startNode{Seat: "a", Machine: hostsImage}, fill{Seat: "a", Node: own(0)},
 			needs{enter{hostC}}, needs{enter{player}}, replay{},

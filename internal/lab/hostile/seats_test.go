@@ -190,7 +190,7 @@ func (h *hosted) untilTables(show func(tables.Reader) bool) error {
 	return h.until(func() bool { return h.shows(show) })
 }
 
-// primary waits for a primary that takes requests. A retired one does not.
+// primary waits for a primary that is not retired: that one is about to end its sessions.
 func (h *hosted) primary() (*process, error) {
 	at := -1
 	err := h.until(func() bool {

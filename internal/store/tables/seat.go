@@ -11,6 +11,8 @@ type Seat struct {
 type SeatNode struct {
 	NodeID  synod.NodeID `json:"node_id"`
 	Address string       `json:"address,omitempty"` // the node's first published address for clients
+	// PeerAddress is its published address for other nodes. No other seat can be filled with a node that has it.
+	PeerAddress string `json:"peer_address,omitempty"`
 	// FormerHostID is set once members have removed the seat. That host can fill no seat until the node has left.
 	FormerHostID synod.MemberID `json:"former_host_id,omitempty"`
 }
