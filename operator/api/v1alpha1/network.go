@@ -202,7 +202,7 @@ type BackupTarget struct {
 	// +kubebuilder:validation:XValidation:rule="!self.contains('credentials=')",message="name the Secret in the field credentials"
 	// +optional
 	URI string `json:"uri,omitempty"`
-	// Credentials is a Secret in the same namespace with the keys access-key and secret-key.
+	// Credentials is a Secret in the same namespace with the keys access-key and secret-key. Temporary keys also need session-token.
 	// +optional
 	Credentials *corev1.LocalObjectReference `json:"credentials,omitempty"`
 }

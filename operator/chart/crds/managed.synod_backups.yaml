@@ -67,7 +67,8 @@ spec:
                 properties:
                   credentials:
                     description: Credentials is a Secret in the same namespace with
-                      the keys access-key and secret-key.
+                      the keys access-key and secret-key. Temporary keys also need
+                      session-token.
                     properties:
                       name:
                         default: ""
@@ -132,7 +133,8 @@ spec:
                 properties:
                   credentials:
                     description: Credentials is a Secret in the same namespace with
-                      the keys access-key and secret-key.
+                      the keys access-key and secret-key. Temporary keys also need
+                      session-token.
                     properties:
                       name:
                         default: ""

@@ -103,7 +103,8 @@ spec:
                     type: boolean
                   credentials:
                     description: Credentials is a Secret in the same namespace with
-                      the keys access-key and secret-key.
+                      the keys access-key and secret-key. Temporary keys also need
+                      session-token.
                     properties:
                       name:
                         default: ""
@@ -1371,7 +1372,8 @@ spec:
                     properties:
                       credentials:
                         description: Credentials is a Secret in the same namespace
-                          with the keys access-key and secret-key.
+                          with the keys access-key and secret-key. Temporary keys
+                          also need session-token.
                         properties:
                           name:
                             default: ""
