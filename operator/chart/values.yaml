@@ -21,6 +21,10 @@ images:
     name: synod-ledger
     tag: ""
     digest: ""
+  seat: # it has both synod and synod-node
+    name: synod
+    tag: ""
+    digest: ""
 
 # The Release of this chart: the binary that the nodes of new networks run. Existing networks
 # keep theirs until you change spec.release.
@@ -122,3 +126,38 @@ networkPolicy:
   # who reaches the pods.
   metricsFrom: []
   apiFrom: []
+
+# A party's seat, instead of the operator: see docs/operate/kubernetes-seat.md. Of the values above, it uses
+# only images, openShift, proxy and clusterDomain.
+seat:
+  create: false
+  # The Secret with the host's key, the party files and trust.json. Empty: RELEASE-seat.
+  secret: ""
+  as: "" # the host's key: bob_host for the files bob_host_cert.pem and bob_host_privk.pem
+  address: "" # HOST:PORT at which clients and the other parties reach the Service
+  nodeAddress: "" # the same for other nodes. Empty: the port after that of address
+  # How to find the other nodes: names of the party files in the Secret, or URLs.
+  partyFiles: []
+  urls: []
+  start: false # start a new service of the party files. Only one host does
+  # Without a TEE, the cluster's administrators can read all data. Otherwise name a confidential runtime class.
+  virtual: false
+  runtimeClassName: ""
+  config: {} # further keys of the node's configuration
+  extraArgs: [] # further flags of synod seat run
+  logLevel: info
+  # The ledger. The disk stays when the chart is removed.
+  storage:
+    size: 10Gi
+    className: "" # the default of the cluster
+  service:
+    type: LoadBalancer
+    annotations: {}
+  resources:
+    requests: {cpu: 250m, memory: 512Mi}
+  nodeSelector: {}
+  tolerations: []
+  affinity: {}
+  priorityClassName: ""
+  podAnnotations: {}
+  podLabels: {}

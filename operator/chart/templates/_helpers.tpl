@@ -88,3 +88,8 @@ env:
   - {name: NO_PROXY, value: {{ join "," .except | printf "$(KUBERNETES_SERVICE_HOST),.svc,.%s,%s" $domain | toJson }}}
 {{- end }}
 {{- end }}
+
+{{/* Not empty if the release is a seat, which has no part of the operator. Values that are reused from 0.3.0 lack the key. */}}
+{{- define "synod.isSeat" -}}
+{{ if (.Values.seat).create }}true{{ end }}
+{{- end }}

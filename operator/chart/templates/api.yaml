@@ -1,4 +1,4 @@
-{{- if .Values.api.create }}
+{{- if and .Values.api.create (not (include "synod.isSeat" .)) }}
 {{- $name := printf "%s-api" .Release.Name -}}
 {{- $all := list . "api" -}}
 apiVersion: v1

@@ -1,3 +1,4 @@
+{{- if not (include "synod.isSeat" .) -}}
 apiVersion: v1
 kind: ConfigMap
 metadata:
@@ -7,3 +8,4 @@ metadata:
 data:
   operator.json: {{ toPrettyJson .Values.config | quote }}
   api.json: {{ mustMergeOverwrite (deepCopy .Values.config) .Values.api.config | toPrettyJson | quote }}
+{{- end }}

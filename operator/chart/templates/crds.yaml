@@ -1,5 +1,5 @@
 {{- /* Helm and Argo CD keep them when the chart is removed. Otherwise all networks would be deleted. */ -}}
-{{- if .Values.crds.create }}
+{{- if and .Values.crds.create (not (include "synod.isSeat" .)) }}
 {{- range $name, $_ := .Files.Glob "files/crds/*.yaml" }}
 {{ $.Files.Get $name | replace "\n  annotations:\n" "\n  annotations:\n    helm.sh/resource-policy: keep\n    argocd.argoproj.io/sync-options: Prune=false,Delete=false\n" }}
 {{- end }}

@@ -1,4 +1,4 @@
-{{- if .Values.networkPolicy.create -}}
+{{- if and .Values.networkPolicy.create (not (include "synod.isSeat" .)) -}}
 {{- $all := list . "operator" -}}
 # Networks have policies of their own, which the operator makes.
 apiVersion: networking.k8s.io/v1

@@ -1,3 +1,4 @@
+{{- if not (include "synod.isSeat" .) -}}
 {{- $name := printf "%s-operator" .Release.Name -}}
 {{- $all := list . "operator" -}}
 apiVersion: v1
@@ -119,3 +120,4 @@ spec:
             name: {{ .Release.Name }}-config
         - name: scratch
           emptyDir: {}
+{{- end }}

@@ -1,4 +1,4 @@
-{{- if .Values.metrics.podMonitor.create }}
+{{- if and .Values.metrics.podMonitor.create (not (include "synod.isSeat" .)) }}
 apiVersion: monitoring.coreos.com/v1
 kind: PodMonitor
 metadata:

@@ -1,3 +1,4 @@
+{{- if not (include "synod.isSeat" .) -}}
 # Refuses to delete protected networks. Kubernetes cannot undo a deletion, so the operator could only delay it.
 # A network cannot outlive its namespace.
 apiVersion: admissionregistration.k8s.io/v1
@@ -26,3 +27,4 @@ metadata:
 spec:
   policyName: {{ .Release.Name }}-protection
   validationActions: [Deny]
+{{- end }}

@@ -119,6 +119,7 @@ subjects:
   - {kind: ServiceAccount, name: {{ $name }}, namespace: {{ $root.Release.Namespace }}}
 {{- end }}
 {{- end }}
+{{- if not (include "synod.isSeat" .) }}
 {{- include "synod.bindings" (list . "operator") }}
 {{- if .Values.api.create }}
 {{- include "synod.bindings" (list . "api") }}
@@ -195,4 +196,5 @@ metadata:
 roleRef: {apiGroup: rbac.authorization.k8s.io, kind: Role, name: {{ .Release.Name }}-api-own}
 subjects:
   - {kind: ServiceAccount, name: {{ .Release.Name }}-api, namespace: {{ .Release.Namespace }}}
+{{- end }}
 {{- end }}

@@ -20,8 +20,22 @@ import (
 	"synod/operator/internal/apiserver"
 )
 
-// helm returns a function that runs Helm against the API server.
+// helm returns a function that runs Helm against the API server, and wants it to succeed.
 func helm(t *testing.T) func(args ...string) string {
+	t.Helper()
+	try := tryHelm(t)
+	return func(args ...string) string {
+		t.Helper()
+		out, err := try(args...)
+		if err != nil {
+			t.Fatalf("helm %s: %v\n%s", strings.Join(args, " "), err, out)
+		}
+		return out
+	}
+}
+
+// tryHelm returns a function that runs Helm against the API server.
+func tryHelm(t *testing.T) func(args ...string) (string, error) {
 	t.Helper()
 	binary, err := filepath.Abs("../../../.cache/helm/helm")
 	if err != nil {
@@ -41,15 +55,11 @@ func helm(t *testing.T) func(args ...string) string {
 	if err := clientcmd.WriteToFile(*config, filepath.Join(home, "config")); err != nil {
 		t.Fatal(err)
 	}
-	return func(args ...string) string {
-		t.Helper()
+	return func(args ...string) (string, error) {
 		cmd := exec.CommandContext(t.Context(), binary, args...)
 		cmd.Env = append(os.Environ(), "HOME="+home, "KUBECONFIG="+filepath.Join(home, "config"))
 		out, err := cmd.CombinedOutput()
-		if err != nil {
-			t.Fatalf("helm %s: %v\n%s", strings.Join(args, " "), err, out)
-		}
-		return string(out)
+		return string(out), err
 	}
 }
 
