@@ -114,7 +114,8 @@ const nodeInSeat = (seat) => globalThis.row.get(SEAT_NODES, seat)?.node_id;
     }
   }
 
-  const allowsVirtualNodes = () => gov("nodes.virtual.host_data").size > 0;
+  // The host data alone would not tell, because the script of set_node_join_policy can admit more.
+  const allowsVirtualNodes = () => gov("nodes.virtual.measurements").size + gov("nodes.virtual.host_data").size > 0;
 
   /* @action set_seat
   {
