@@ -84,6 +84,9 @@ func (s State) hasVote(m Member) bool { return (&tally.Electorate{Rules: s.Rules
 // isCounted reports whether a member is among those of whom a change of members needs a majority.
 // That is the proposal which repairs a lost key.
 func (s State) isCounted(m Member) bool {
+	if s.Rules.Voting == rules.Seats {
+		return s.hasVote(m) && (m.Active || s.Status == tables.ServiceOpening)
+	}
 	countsFounders := s.Rules.CountsFounders || s.Rules.CountsFoundersForMembers
 	return s.hasVote(m) && (m.Active || (m.Founder && countsFounders))
 }

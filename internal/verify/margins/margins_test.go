@@ -48,6 +48,22 @@ func randomMembers(r *rand.Rand) string {
 }
 
 // TestMarginsAgreeWithBruteForce tries each set of members who keep their keys.
+func TestInactiveMembersCountWithSeatsOnlyUntilTheOpening(t *testing.T) {
+	s := State{Threshold: 1, Rules: rules.Of(constitutions.Seats()), Members: make([]Member, 4)}
+	s.Members[0].Active = true
+	s.Members[1].mayBeFounder = true
+	s.Members[2].mayBeFounder = true
+	s.Members[3].Active = true
+	s.Members[3].Data = []byte(`{"is_operator":true}`)
+	for status, want := range map[tables.ServiceStatus]int{tables.ServiceOpening: 2, tables.ServiceOpen: 1} {
+		s.Status = status
+		got := s.Margin()
+		if got.Majority != want || got.Voters != 1 || len(s.assumptions()) > 0 {
+			t.Errorf("%s: got %+v and %q, want a majority of %d without assumptions", status, got, s.assumptions(), want)
+		}
+	}
+}
+
 func TestMarginsAgreeWithBruteForce(t *testing.T) {
 	r := rand.New(rand.NewPCG(1, 2)) //nolint:gosec // repeatable cases
 	for range 3000 {

@@ -105,8 +105,9 @@ func (s State) assumptions() (lines []string) {
 		lines = append(lines, "The constitution is not recognised. These numbers assume the built-in actions, and that a majority of the active members decides, without operators.")
 	}
 	mayCount := func(m Member) bool {
+		counts := s.isCounted(m)
 		m.Founder = m.mayBeFounder
-		return !m.Active && s.isCounted(m)
+		return !counts && s.isCounted(m)
 	}
 	counted := s.count(s.isCounted)
 	if most := majority(counted + s.count(mayCount)); most > majority(counted) {

@@ -37,10 +37,14 @@ func shippedText(path string) string {
 
 // knownFiles returns this program's files, and then the released ones.
 var knownFiles = sync.OnceValue(func() []file {
-	var present []file
+	paths := slices.Clone(unreleased)
 	for _, old := range released {
-		text := shippedText(old.path)
-		f := file{path: old.path, start: text[:startSize], size: len(text), digest: sha256hex.Sum([]byte(text))}
+		paths = append(paths, old.path)
+	}
+	var present []file
+	for _, path := range paths {
+		text := shippedText(path)
+		f := file{path: path, start: text[:startSize], size: len(text), digest: sha256hex.Sum([]byte(text))}
 		if !slices.Contains(present, f) {
 			present = append(present, f)
 		}

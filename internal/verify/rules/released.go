@@ -1,5 +1,8 @@
 package rules
 
+// unreleased has the paths of the files that no release has shipped yet.
+var unreleased = []string{"seats/seats.js", "seats/resolve.js"}
+
 // released lists the files that releases have shipped. A file that several releases share has the newest one's number.
 // The files with a ledger's actions and with roles are not here: they count as a network's own.
 var released = []file{

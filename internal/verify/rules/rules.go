@@ -9,9 +9,10 @@ type Rules struct {
 	// CountsFoundersForMembers is the rule of 0.3.0: inactive first members count only in changes of who decides.
 	CountsFoundersForMembers bool
 
-	CountsFounders bool // the first members count before they are active
+	CountsFounders bool // the first members count before they are active; under Seats, only until the service opens
 	Rejects        bool // a proposal that can no longer get a majority is rejected
 	ReplacesKeys   bool // set_member has the argument "replaces"
+	HasSeats       bool // it has the actions of seats/seats.js
 }
 
 // Of looks for the line of each rule.
@@ -23,5 +24,6 @@ func Of(text string) Rules {
 		CountsFounders: strings.Contains(text, `if (inFavour * 2 > voters.size + awaited) return "Accepted";`),
 		Rejects:        strings.Contains(text, `if (against > 0 && against * 2 >= voters.size + awaited) return "Rejected";`),
 		ReplacesKeys:   strings.Contains(text, `const old = given(args.replaces) ? replacedMember(args) : undefined;`),
+		HasSeats:       strings.Contains(text, `const SEATS = "synod.seats";`),
 	}
 }

@@ -1,6 +1,8 @@
 package rules_test
 
 import (
+	"errors"
+	"strings"
 	"testing"
 
 	"synod/constitutions"
@@ -15,5 +17,21 @@ func TestShippedConstitutionsAreRecognised(t *testing.T) {
 	plain := rules.Of(constitutions.Default())
 	if plain.CountsFounders || plain.Rejects || !plain.ReplacesKeys {
 		t.Errorf("default: got %+v, want only the replacement of keys", plain)
+	}
+}
+
+func TestSeatsAreRecognisedUnlessEdited(t *testing.T) {
+	text := constitutions.Seats(constitutions.LedgerActions())
+	got := rules.Of(text)
+	if got.Voting != rules.Seats || !got.HasSeats || rules.Of(constitutions.Managed()).HasSeats {
+		t.Errorf("got %+v, want seats here, and not in the managed rules", got)
+	}
+	_, err := rules.UpgradeOf(text)
+	if !errors.Is(err, rules.ErrUpToDate) {
+		t.Errorf("got %v, want no upgrade", err)
+	}
+	got = rules.Of(strings.Replace(text, "proposed.length !== 1", "false", 1))
+	if got.Voting != rules.Unknown || !got.HasSeats {
+		t.Errorf("edited: got %+v, want seats with unknown voting", got)
 	}
 }

@@ -65,6 +65,9 @@ func checkShipped(parts []part) error {
 	if voting == Managed {
 		wanted = append(wanted, "managed/releases.js")
 	}
+	if voting == Seats {
+		wanted = append(wanted, "seats/seats.js")
+	}
 	for _, path := range wanted {
 		if !slices.ContainsFunc(parts, func(p part) bool { return p.path == path }) {
 			return fmt.Errorf("the constitution's part %s was edited, or is not from a known release", path)

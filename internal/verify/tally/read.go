@@ -53,7 +53,27 @@ func ReadElectorate(ctx context.Context, read Reader) (*Electorate, error) {
 			Data: m.Data, HasEncryptionKey: m.EncryptionKey != "",
 		})
 	}
+	if e.Rules.Voting == rules.Seats {
+		err = e.readOpening(ctx, read)
+	}
+	if err != nil {
+		return nil, err
+	}
 	return e, nil
+}
+
+// readOpening is for the rules of seats, under which all members count as founders until the service opens, and none after.
+func (e *Electorate) readOpening(ctx context.Context, read Reader) error {
+	var info struct{ Status tables.ServiceStatus }
+	err := read(ctx, "service/info", &info)
+	if err != nil {
+		return err
+	}
+	e.Founders = map[synod.MemberID]bool{}
+	for _, m := range e.Members {
+		e.Founders[m.ID] = info.Status == tables.ServiceOpening
+	}
+	return nil
 }
 
 // Read asks a node for a proposal's ballots, and counts them.
