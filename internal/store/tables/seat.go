@@ -2,6 +2,9 @@ package tables
 
 import "synod"
 
+// HostNamePrefix, with the name of a seat after it, is the name in the member data of that seat's host.
+const HostNamePrefix = "host of "
+
 // Seat is a row of Seats.
 type Seat struct {
 	HostID synod.MemberID `json:"host_id"`

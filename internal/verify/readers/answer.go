@@ -103,7 +103,7 @@ func (r *Record) Answer(source Source) *Answer {
 		a.OneParty = Unknown
 	}
 	a.Operator = r.operator(a.Shares, people)
-	a.Sections = a.sections(r.Doubts)
+	a.Sections = a.sections(r)
 	return a
 }
 

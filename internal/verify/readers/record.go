@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 
 	"synod"
 	"synod/internal/base/sha256hex"
@@ -88,6 +89,9 @@ type member struct {
 	// Visible is when applications saw it as a member. The policy member_cert also accepts one that is not active.
 	Visible period `json:"visible,omitzero"`
 }
+
+// isHost goes by the name that the host of a seat gets. No verdict depends on it.
+func (m member) isHost() bool { return m.Operator && strings.HasPrefix(m.Name, tables.HostNamePrefix) }
 
 // Fingerprint returns the SHA-256 of an encryption key's DER, in hex. Like a node, it uses the
 // first PEM block.

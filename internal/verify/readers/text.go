@@ -3,6 +3,7 @@ package readers
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
@@ -51,12 +52,17 @@ func (a *Answer) Text(topics ...Topic) string {
 	return text.String()
 }
 
-func (a *Answer) sections(doubts []string) []Section {
+func (a *Answer) sections(r *Record) []Section {
 	operator := Section{TopicOperator, a.Operator.summary(), []string{}}
+	if slices.ContainsFunc(slices.Collect(maps.Values(r.Members)), member.isHost) {
+		operator.Lines = append(operator.Lines,
+			"Members have added hosts for seats, so the operator stands for each of these hosts.",
+			"A ledger cannot show whether a host and a member are one organisation. If so, that host also has the member's shares.")
+	}
 	for _, reason := range a.Operator.Reasons {
 		operator.Lines = append(operator.Lines, reason.Text)
 	}
-	for _, why := range doubts[:min(len(doubts), doubtsMax)] {
+	for _, why := range r.Doubts[:min(len(r.Doubts), doubtsMax)] {
 		operator.Lines = append(operator.Lines, "The answer is incomplete, because "+strings.TrimSuffix(cut(why, sentenceMax), ".")+".")
 	}
 	all := []Section{{TopicShares, a.sharesSummary(), a.sharesLines()}, operator}

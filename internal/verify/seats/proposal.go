@@ -10,7 +10,7 @@ import (
 
 // HostData returns the member data of a seat's host: an operator, whom applications do not see.
 func HostData(seat string) json.RawMessage {
-	data, _ := json.Marshal(map[string]any{"is_operator": true, tables.HiddenMark: true, "name": "host of " + seat}) // cannot fail
+	data, _ := json.Marshal(map[string]any{"is_operator": true, tables.HiddenMark: true, "name": tables.HostNamePrefix + seat}) // cannot fail
 	return data
 }
 
