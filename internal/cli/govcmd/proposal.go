@@ -71,6 +71,7 @@ signed; see synod proposal submit.`,
 		}
 		warnOfFreezing(ctx, env, cl, body)
 		propose.ShowMargins(ctx, env.Stderr, cl.Governance, body)
+		propose.WarnOfHosts(ctx, env, cl, body)
 		var prop *client.Proposal
 		if *vote {
 			prop, err = propose.Decide(ctx, cmd, cl, members, body)

@@ -63,6 +63,8 @@ type review struct {
 	Elsewhere    notecmd.Elsewhere         `json:"otherProposals,omitzero"`
 	// Upgrade is set if the proposal is exactly that of synod constitution upgrade.
 	Upgrade *tally.Upgrade `json:"upgrade,omitempty"`
+	// Warnings say which hosts of seats could read all data.
+	Warnings []string `json:"warnings,omitempty"`
 
 	read  tally.Reader
 	body  []byte
@@ -85,6 +87,7 @@ func readReview(ctx context.Context, env *command.Env, cl *client.Client, id str
 	}
 	r := &review{Result: propose.ResultOf(prop), Actions: actionsOf(body), Upgrade: electorate.UpgradeIn(body), read: read, body: body, names: namesIn(electorate)}
 	r.Title = propdiff.DescribedIn(electorate.Constitution).TitleAt(ctx, read, body, r.names)
+	r.Warnings = propdiff.HostWarningsAt(ctx, read, body)
 	r.ProposerName = r.names[string(prop.Proposer)]
 	r.Reason, err = reason.Read(body)
 	if err != nil {
@@ -125,6 +128,9 @@ func (r *review) print(ctx context.Context, w io.Writer, full bool) error {
 		r.printUpgrade(w)
 		propose.ShowMargins(ctx, w, r.read, r.body)
 		propose.ShowCheckCodes(ctx, w, r.read, r.body)
+	}
+	for _, warning := range r.Warnings {
+		printField(w, "warning", warning)
 	}
 	return nil
 }

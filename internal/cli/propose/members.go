@@ -51,6 +51,9 @@ func VotesOn(ctx context.Context, cmd *cobra.Command, cl *client.Client, members
 		return v
 	}
 	body, err := cl.ProposalActions(ctx, id)
+	if !v.conn.Env().OnTerminal() { // there, the preview of the vote has said it
+		WarnOfHosts(ctx, v.conn.Env(), cl, body)
+	}
 	if err != nil || !signing.TouchesMembers(body) {
 		return v // the ballot's own request reports an unknown proposal
 	}

@@ -83,6 +83,7 @@ func (s *State) Preview(ctx context.Context, body []byte) (*Preview, error) {
 	before := s.store.Begin()
 	defer before.Release()
 	p.lasting(ctx, engine, before, tx) // first: replaceable changes tx
+	p.Lasting = append(p.Lasting, HostWarnings(body, hasRows(before, tables.Seats))...)
 	if !replaceable(ctx, engine, tx) {
 		if p.Freezes = replaceable(ctx, engine, before); p.Freezes {
 			p.Lasting = append([]string{frozen}, p.Lasting...)

@@ -89,7 +89,7 @@ type Reader func(ctx context.Context, path string, out any) error
 func FromService(ctx context.Context, read Reader) (*State, error) {
 	s := &State{store: kv.New(), Partial: true}
 	c := &copier{ctx: ctx, read: read, rows: map[string]map[string][]byte{}}
-	for _, step := range []func() error{c.service, c.members, c.users, c.nodes, c.machines, c.script, c.tokens} {
+	for _, step := range []func() error{c.service, c.members, c.users, c.nodes, c.machines, c.script, c.tokens, c.seats} {
 		if err := step(); err != nil {
 			return nil, err
 		}
@@ -273,6 +273,7 @@ func (c *copier) nodes() error {
 			Status string          `json:"status"`
 			Data   json.RawMessage `json:"nodeData"`
 			Reader bool            `json:"reader"`
+			Left   bool            `json:"retiredCommitted"`
 		} `json:"value"`
 	}
 	if err := c.read(c.ctx, "service/nodes", &list); err != nil {
@@ -283,6 +284,9 @@ func (c *copier) nodes() error {
 		row := map[string]any{"status": n.Status, "certificate_signing_request": ""}
 		if len(n.Data) > 0 && string(n.Data) != "null" {
 			row["node_data"] = n.Data
+		}
+		if n.Left {
+			row["retired_committed"] = true
 		}
 		if n.Reader {
 			c.raw(tables.NodeReaders, n.ID, []byte("true"))

@@ -76,6 +76,10 @@ func (d Described) Title(body []byte, names map[string]string) string {
 	if err != nil || len(actions) == 0 {
 		return "Unreadable proposal"
 	}
+	ofSeat := d.seatTitle(actions, names)
+	if ofSeat != "" {
+		return ofSeat
+	}
 	first := 0
 	for i, a := range actions {
 		if d.weight(a.Name) > d.weight(actions[first].Name) {
