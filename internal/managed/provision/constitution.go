@@ -10,6 +10,7 @@ import (
 	"synod/internal/ledgerapp/wire"
 	"synod/internal/managed/model"
 	"synod/internal/script/conlint"
+	"synod/internal/verify/rules"
 )
 
 // needs lists the actions that the operator must be able to pass alone. Without them the server
@@ -23,6 +24,12 @@ var needs = []string{
 func (w *worker) checkConstitution(ctx context.Context, text string) error {
 	if w.checked == text {
 		return nil
+	}
+	if rules.Of(text).HasSeats {
+		return &model.Error{
+			Code: model.CodeConstitutionInvalid, Target: model.TargetConstitution,
+			Message: "A managed network cannot have seats, because its server controls all nodes. Remove constitutions/seats/seats.js from the constitution, or start the service without a server, with synod seat found.",
+		}
 	}
 	report, err := conlint.Lint(ctx, []conlint.File{{Name: "constitution.js", Text: text}}, conlint.Options{})
 	if err != nil {

@@ -30,6 +30,7 @@ export function apply(proposal, proposalId) {}
 	for name, tc := range map[string]struct{ text, code, says string }{
 		"denies":         {small, "ConstitutionDeniesOperator", "transition_node_to_trusted"},
 		"does not parse": {"export function {", "ConstitutionInvalid", "line 1"},
+		"has seats":      {constitutions.Seats(), "ConstitutionInvalid", "cannot have seats"},
 		"empty":          {" ", "Constitution", ""},
 	} {
 		t.Run(name, func(t *testing.T) {
