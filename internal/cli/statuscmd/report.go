@@ -37,6 +37,7 @@ type report struct {
 	State    string              `json:"service_status,omitempty"`
 	Recovery *candidate.Waiting  `json:"recovery,omitempty"`
 	Nodes    *nodes              `json:"nodes,omitempty"`
+	Seats    *seating            `json:"seats,omitempty"`
 	Expiry   *ends               `json:"expiry,omitempty"`
 	Keepers  *delegation.Summary `json:"keepers,omitempty"`
 	Margins  *margins.Report     `json:"margins,omitempty"`
@@ -102,6 +103,9 @@ func (r *report) facts() (lines []string) {
 	}
 	if r.Nodes != nil {
 		add("nodes", r.Nodes.String())
+	}
+	if r.Seats != nil {
+		r.Seats.describe(add)
 	}
 	if r.Expiry != nil {
 		add("expiry", r.Expiry.String())

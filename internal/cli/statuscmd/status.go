@@ -14,6 +14,7 @@ import (
 	"synod/internal/base/hint"
 	"synod/internal/cli/command"
 	"synod/internal/crypto/attest/tdx"
+	"synod/internal/verify/rules"
 	"synod/internal/verify/tally"
 )
 
@@ -21,6 +22,9 @@ const help = `Shows whether the service can commit writes, its nodes, when its c
 expire, its keepers, and how many lost keys it survives. If the context names a
 managed network, it adds the server's word on backups. Then it lists what waits
 for you, each with its command, and what it could not find out.
+
+For a service with seats, it also shows these, whether one party alone can stop
+the service, and whether the hosts can read its data.
 
 You are the members of the context, or those of --as. The command signs nothing,
 and needs no passphrase.
@@ -39,6 +43,7 @@ type survey struct {
 	client     *client.Client
 	electorate *tally.Electorate // nil until it is read
 	tdx        *tdx.Outlook      // of the node that responds; nil on other platforms
+	rules      rules.Rules       // empty until the margins are read
 	report     report
 }
 
@@ -125,6 +130,7 @@ func (s *survey) askService(parent context.Context) error {
 		cl.Close() // a node that has lost its primary fails the next request of each open session
 	}
 	s.note("lost keys", s.readMargins(ctx))
+	s.note("seats", s.readSeats(ctx))
 	s.findTasks(ctx)
 	s.note("expiry", s.readExpiry(ctx, network))
 	s.note("firmware", s.readFirmware(ctx))
