@@ -2,5 +2,5 @@
 //
 // Package seat keeps a seat filled, and package seats reads them. This package has the flags and the output.
 //
-// Reading order: seat.go, keygen.go, found.go, run.go, run_linux.go, and the members' commands in the other files.
+// Reading order: seat.go, keygen.go, found.go, run.go, run_linux.go, and the members' commands: list.go, change.go, add.go.
 package seatcmd

@@ -13,7 +13,7 @@ import (
 // New makes synod seat.
 func New(env *command.Env) *cobra.Command {
 	return command.NewGroup("seat", "Let each party host a node, which returns by itself after a reboot",
-		newKeygen(env), newFound(env), newRun(env))
+		newKeygen(env), newFound(env), newRun(env), newList(env), newShow(env), newAdd(env), newRemove(env))
 }
 
 // founders has the flags that describe a new service, besides its party files.
