@@ -36,6 +36,13 @@ func (l *linter) apply() error {
 		if !s.valid {
 			continue
 		}
+		store := store
+		if s.name == "set_seat" && l.hasSeats() {
+			store, err = l.unmanagedWorld(people)
+		}
+		if err != nil {
+			return err
+		}
 		if err := l.carryOut(store, s); err != nil {
 			return err
 		}

@@ -71,6 +71,9 @@ func Lint(ctx context.Context, files []File, o Options) (*Report, error) {
 		seen: map[string]bool{}, odd: map[string]*oddThrow{},
 		report: &Report{SHA256: hex.EncodeToString(sum[:]), Files: []string{}, Kinds: []string{}, Actions: []Action{}, Findings: []Finding{}, Unreached: []Unreached{}},
 	}
+	if l.hasSeats() {
+		l.may = append(l.may, hostActions...)
+	}
 	for _, f := range files {
 		l.report.Files = append(l.report.Files, f.Name)
 	}

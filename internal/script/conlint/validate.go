@@ -159,6 +159,10 @@ func (l *linter) study(name string) error {
 	if isDescribed {
 		given = description.Example(l.svc.cert)
 	}
+	ofSeat, concernsSeats := seatArguments[name]
+	if concernsSeats && l.hasSeats() {
+		given = ofSeat
+	}
 	first := &subject{request: request{name: name, args: given}, at: at, guessed: isDescribed}
 	ask := func(a any) (string, error) {
 		v, err := l.validity(proposal(request{name: name, args: a}))
@@ -241,6 +245,8 @@ func powerOf(table string) string {
 		{"public:ccf.gov.users.", "users"},
 		{tables.Nodes, "nodes"},
 		{tables.NodeEndorsedCertificates, "nodes"},
+		{tables.Seats, "seats"},
+		{tables.SeatNodes, "nodes"},
 		{"public:ccf.gov.nodes.", "what may join"},
 		{tables.SNPChips, "what may join"},
 		{tables.SNPPlatformFlags, "what may join"},

@@ -170,6 +170,9 @@ func (l *linter) world(people []person) (*kv.Store, error) {
 	put(tables.CACertBundles, "n", s.cert)
 	tx.Put(tables.Modules, []byte("/old.js"), []byte("export function f() {}"))
 	tx.Put(tables.UserCerts, []byte(idOf("user")), []byte(s.cert))
+	if l.hasSeats() {
+		putSeats(tx)
+	}
 	// Another proposal is open: some actions end it.
 	put(tables.ProposalsInfo, idOf("other proposal"), tables.ProposalInfo{State: tables.ProposalOpen, ProposerID: synod.MemberID(idOf("member 0"))})
 	return store, store.Commit(tx.WriteSet(), synod.TxID{View: 2, SeqNo: 1})
