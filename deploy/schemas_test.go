@@ -81,7 +81,8 @@ func TestTemplatesFitAzuresTypes(t *testing.T) {
 func TestTemplateFitsGooglesProvider(t *testing.T) {
 	dir, template := t.TempDir(), read("google-tdx/main.tf")
 	put(t, filepath.Join(dir, "main.tf"), template)
-	for _, args := range [][]string{{"init", "-plugin-dir=" + filepath.Join(providers(t), "plugins")}, {"validate"}} {
+	put(t, filepath.Join(dir, "plans.tftest.hcl"), read("testdata/plans.tftest.hcl"))
+	for _, args := range [][]string{{"init", "-plugin-dir=" + filepath.Join(providers(t), "plugins")}, {"validate"}, {"test"}} {
 		if out, err := provider(t, dir, "terraform", args...); err != nil {
 			t.Fatalf("%v\n%s", err, out)
 		}

@@ -1,4 +1,4 @@
-# Three nodes on Intel TDX. up.sh puts the disks beside this file.
+# Nodes on Intel TDX: one with a seat, or three without. up.sh puts the disks beside this file.
 
 terraform {
   required_providers {
@@ -12,7 +12,7 @@ variable "zone" { type = string }
 
 variable "clients" {
   type        = string
-  description = "Addresses that may reach the port for clients, as a CIDR range"
+  description = "Addresses that may reach the port for clients, as CIDR ranges with commas between them"
 }
 
 variable "nodes" {
@@ -21,11 +21,30 @@ variable "nodes" {
   description = "How many of the three nodes exist. Those that join need the first one's certificate"
 }
 
+variable "seat" {
+  type        = bool
+  default     = false
+  description = "There is only one machine, and it keeps a seat. Each seat has its own copy of these resources"
+}
+
+variable "peers" {
+  type        = list(string)
+  default     = []
+  description = "Addresses of the seats' hosts, which may reach both ports"
+}
+
+variable "generation" {
+  type        = number
+  default     = 0
+  description = "Counts the machines of a seat. Each gets new disks, whose names end with this number"
+}
+
 locals {
+  suffix = var.generation == 0 ? "" : "-${var.generation}"
   region = replace(var.zone, "/-[a-z]$/", "")
   subnet = "10.80.0.0/24"
   inside = ["10.80.0.10", "10.80.0.11", "10.80.0.12"]
-  disks  = toset(var.nodes == 0 ? [] : concat(["boot"], [for i in range(var.nodes) : "data${i}"]))
+  disks  = toset(var.nodes == 0 ? [] : concat(["boot${local.suffix}"], [for i in range(var.nodes) : "data${i}${local.suffix}"]))
 }
 
 provider "google" {
@@ -46,7 +65,7 @@ resource "google_compute_subnetwork" "nodes" {
 }
 
 resource "google_compute_address" "node" {
-  count = 3
+  count = var.seat ? 1 : 3
   name  = "${var.name}-${count.index}"
 }
 
@@ -54,7 +73,7 @@ resource "google_compute_address" "node" {
 resource "google_compute_firewall" "clients" {
   name          = "${var.name}-clients"
   network       = google_compute_network.nodes.id
-  source_ranges = concat([var.clients, local.subnet], google_compute_address.node[*].address)
+  source_ranges = concat(split(",", var.clients), [local.subnet], google_compute_address.node[*].address, var.peers)
   allow {
     protocol = "tcp"
     ports    = ["8000"]
@@ -64,7 +83,7 @@ resource "google_compute_firewall" "clients" {
 resource "google_compute_firewall" "nodes" {
   name          = "${var.name}-nodes"
   network       = google_compute_network.nodes.id
-  source_ranges = [local.subnet]
+  source_ranges = concat([local.subnet], var.peers)
   allow {
     protocol = "tcp"
     ports    = ["8001"]
@@ -91,7 +110,7 @@ resource "google_compute_image" "disk" {
     source = google_storage_bucket_object.disk[each.key].self_link
   }
   dynamic "guest_os_features" {
-    for_each = each.key == "boot" ? ["UEFI_COMPATIBLE", "GVNIC", "TDX_CAPABLE"] : []
+    for_each = each.key == "boot${local.suffix}" ? ["UEFI_COMPATIBLE", "GVNIC", "TDX_CAPABLE"] : []
     content {
       type = guest_os_features.value
     }
@@ -100,9 +119,9 @@ resource "google_compute_image" "disk" {
 
 resource "google_compute_disk" "data" {
   count = var.nodes
-  name  = "${var.name}-${count.index}-data"
+  name  = "${var.name}-${count.index}-data${local.suffix}"
   type  = "pd-balanced"
-  image = google_compute_image.disk["data${count.index}"].self_link
+  image = google_compute_image.disk["data${count.index}${local.suffix}"].self_link
   lifecycle {
     prevent_destroy = true # it has the ledger
   }
@@ -120,12 +139,12 @@ resource "google_compute_instance" "node" {
     enable_secure_boot = false # the image is measured, not signed
   }
   scheduling {
-    on_host_maintenance = "TERMINATE"
-    automatic_restart   = false # a node's identity ends with its process
+    on_host_maintenance = "TERMINATE" # machines with TDX cannot migrate
+    automatic_restart   = var.seat    # without a seat, a restarted node cannot return
   }
   boot_disk {
     initialize_params {
-      image = google_compute_image.disk["boot"].self_link
+      image = google_compute_image.disk["boot${local.suffix}"].self_link
       type  = "pd-balanced"
       size  = 10 # the measured partition table is for this size
     }
