@@ -1,6 +1,7 @@
 # shellcheck shell=bash disable=SC2154 # the script of each cloud sets inside and outside
 # What the scripts of all clouds share. Each calls `stay_in`, and defines `create NODE...`, which starts these nodes,
 # and the arrays `outside` and `inside`: each node's host for clients, and for other nodes.
+# That starts nodes without seats, as in release 0.3.0. With PARTIES, seats.sh takes over.
 set -euo pipefail
 
 client_port=8000
@@ -28,10 +29,15 @@ need() {
   done
 }
 
-need NAME MEMBERS CONSTITUTION POLICY -- synod jq curl
+need NAME POLICY -- synod jq curl
 [[ $NAME =~ ^[a-z][a-z0-9]{2,19}$ ]] || fail "NAME is \"$NAME\": use 3 to 20 lower-case letters and digits, and begin with a letter"
-members=("$MEMBERS"/*_enc_pubk.pem)
-[ -f "${members[0]}" ] || fail "$MEMBERS has no member: make each with synod member keygen --enc-key"
+if [ -z "${PARTIES:-}" ]; then
+  [[ ! ${1:-} =~ ^(replace|status)$ ]] || fail "$1 is for a service with seats: set PARTIES, as in deploy/README.md"
+  [ -n "${MEMBERS:-}" ] || fail "neither PARTIES nor MEMBERS is set: see deploy/README.md"
+  need CONSTITUTION --
+  members=("$MEMBERS"/*_enc_pubk.pem)
+  [ -f "${members[0]}" ] || fail "$MEMBERS has no member: make each with synod member keygen --enc-key"
+fi
 scripts=(actions.js validate.js resolve.js apply.js)
 work=$PWD/$NAME
 mkdir -p "$work"
@@ -43,12 +49,28 @@ stay_in() {
     fail "$work belongs to $(cat "$work/place"), not to $place: choose another NAME"
 }
 
+# read_zones PATTERN EXAMPLE sets the array zones from ZONES, which may be empty.
+read_zones() {
+  local zone seen=" "
+  read -ra zones <<<"${ZONES:-}"
+  for zone in "${zones[@]}"; do
+    [[ $zone =~ $1 ]] || fail "ZONES has \"$zone\": want zones with spaces between them, as in \"$2\""
+    [[ $seen != *" $zone "* ]] || fail "ZONES has $zone twice, so one failure could stop two nodes"
+    seen+="$zone "
+  done
+}
+
+# need_section SECTION
+need_section() {
+  jq -e --arg s "$1" '.[$s]' "$POLICY" >/dev/null || fail "$POLICY must be JSON in UTF-8, with the section $1"
+}
+
 # write_policy SECTION [FLAG...] writes the policy with which the first node is verified: the user's, but
 # without virtual code and what a new service cannot have, and with the constitution and the values of these flags.
 write_policy() {
-  local section=$1 script flags=()
+  local script flags=()
+  need_section "$1"
   shift
-  jq -e --arg s "$section" '.[$s]' "$POLICY" >/dev/null || fail "$POLICY must be JSON in UTF-8, with the section $section"
   for script in "${scripts[@]}"; do flags+=(--constitution "$CONSTITUTION/$script"); done
   synod attest policy "${flags[@]}" "$@" >"$work/computed.json"
   jq --slurpfile ours "$work/computed.json" '

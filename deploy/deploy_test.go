@@ -26,12 +26,13 @@ func put(t *testing.T, name, text string) {
 }
 
 // script returns a function that runs a cloud's script in dir. No program that reaches a cloud is real.
-func script(t *testing.T, cloud, dir string) func(env ...string) (string, error) {
+// Its words are variables if they have an equals sign, and otherwise arguments.
+func script(t *testing.T, cloud, dir string) func(words ...string) (string, error) {
 	t.Helper()
 	if _, err := exec.LookPath("jq"); err != nil {
 		t.Skip("the scripts need jq")
 	}
-	for _, name := range []string{"common.sh", cloud + "/up.sh", "testdata/fake"} {
+	for _, name := range append(testkit.Must(filepath.Glob(cloud+"/*")), "common.sh", "seats.sh", "testdata/fake") {
 		read(name) // or Go would keep a result after the file has changed
 	}
 	bin := t.TempDir()
@@ -44,13 +45,19 @@ func script(t *testing.T, cloud, dir string) func(env ...string) (string, error)
 		put(t, filepath.Join(dir, name), name)
 	}
 	put(t, filepath.Join(dir, "policy.json"), `{"snp": {"minimum_tcb": []}, "tdx": {}, "azure_cvm": {}, "virtual": {}}`)
-	return func(env ...string) (string, error) {
+	return func(words ...string) (string, error) {
 		cmd := exec.CommandContext(t.Context(), "bash", testkit.Must(filepath.Abs(cloud+"/up.sh")))
 		cmd.Dir, cmd.Env = dir, []string{
 			"PATH=" + bin + ":" + os.Getenv("PATH"), "NAME=bank", "MEMBERS=.", "POLICY=policy.json", "IMAGE=.", "ARCHIVE=image.tar",
 			"CONSTITUTION=" + testkit.Repo("constitutions/default"), "GROUP=g", "PROJECT=p", "ZONE=z-a", "CLIENTS=192.0.2.0/24", "DISK_GIB=1",
 		}
-		cmd.Env = append(cmd.Env, env...)
+		for _, word := range words {
+			if strings.Contains(word, "=") {
+				cmd.Env = append(cmd.Env, word)
+			} else {
+				cmd.Args = append(cmd.Args, word)
+			}
+		}
 		out, err := cmd.CombinedOutput()
 		return string(out), err
 	}

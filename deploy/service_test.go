@@ -12,7 +12,28 @@ import (
 	"synod/internal/lab/testkit"
 )
 
-// The stand-ins of the other tests say yes to everything. Here, nodes and synod are those of bin/.
+// localCloud runs a script with the nodes and the synod of bin/. The stand-ins of the other tests say yes to everything.
+func localCloud(t *testing.T, script string) *exec.Cmd {
+	t.Helper()
+	// The nodes end with the first process of their namespace.
+	cmd := exec.CommandContext(t.Context(), "unshare", "--map-root-user", "--net", "--pid", "--kill-child", //nolint:gosec // the test's own script
+		"bash", testkit.Must(filepath.Abs(script)))
+	cmd.Dir = filepath.Join(t.TempDir(), `it's "a" $dir`)
+	err := os.Mkdir(cmd.Dir, 0o700)
+	if err != nil {
+		t.Fatal(err)
+	}
+	cmd.Env = []string{"PATH=" + testkit.Repo("bin") + ":" + os.Getenv("PATH") + ":/usr/sbin:/sbin", "HOME=" + cmd.Dir, "NAME=bank", "POLICY=policy.json"}
+	return cmd
+}
+
+func TestSeatsOutliveTheirMachines(t *testing.T) {
+	out, err := localCloud(t, "testdata/local_seats.sh").CombinedOutput()
+	if err != nil || !strings.Contains(string(out), "the service has outlived all its machines") {
+		t.Fatalf("%v:\n%s", err, out)
+	}
+}
+
 func TestScriptsStartARealService(t *testing.T) {
 	const foreign = "the service was not founded as the charter says"
 	for name, c := range map[string]struct{ edit, want string }{
@@ -23,17 +44,8 @@ func TestScriptsStartARealService(t *testing.T) {
 		"a recovery owner":       {`.command.start.members[0].recovery_role = "Owner"`, foreign},
 	} {
 		t.Run(name, func(t *testing.T) {
-			// The nodes end with the first process of their namespace.
-			cmd := exec.CommandContext(t.Context(), "unshare", "--map-root-user", "--net", "--pid", "--kill-child", //nolint:gosec // the test's own script
-				"bash", testkit.Must(filepath.Abs("testdata/local.sh")))
-			cmd.Dir = filepath.Join(t.TempDir(), `it's "a" $dir`)
-			if err := os.Mkdir(cmd.Dir, 0o700); err != nil {
-				t.Fatal(err)
-			}
-			cmd.Env = []string{
-				"PATH=" + testkit.Repo("bin") + ":" + os.Getenv("PATH") + ":/usr/sbin:/sbin", "HOME=" + cmd.Dir, "HOST_EDIT=" + c.edit,
-				"NAME=bank", "MEMBERS=" + cmd.Dir, "POLICY=policy.json", "CONSTITUTION=" + testkit.Repo("constitutions/default"),
-			}
+			cmd := localCloud(t, "testdata/local.sh")
+			cmd.Env = append(cmd.Env, "HOST_EDIT="+c.edit, "MEMBERS="+cmd.Dir, "CONSTITUTION="+testkit.Repo("constitutions/default"))
 			out, err := cmd.CombinedOutput()
 			if err != nil || !strings.Contains(string(out), c.want) {
 				t.Fatalf("got %v, want %q:\n%s", err, c.want, out)

@@ -2,8 +2,11 @@
 # Starts three nodes on Azure's confidential container instances. See ../README.md.
 here=$(CDPATH='' cd "$(dirname "$0")" && pwd)
 . "$here/../common.sh"
+[ -z "${PARTIES:-}" ] || fail "container instances cannot keep seats safely (see deploy/README.md): use azure-vms, or MEMBERS instead of PARTIES"
 need GROUP ARCHIVE IMAGE -- az docker
-stay_in "containers in the group $GROUP"
+read_zones '^[1-9]$' "1 2 3"
+[[ ${#zones[@]} = [03] ]] || fail "ZONES is \"$ZONES\": name a zone for each of the three nodes, as in \"1 2 3\""
+stay_in "containers in the group $GROUP${zones[*]:+, in the zones ${zones[*]}}"
 
 location=$(az group show --name "$GROUP" --query location --output tsv)
 outside=("$NAME-"{0,1,2}".$location.azurecontainer.io")
@@ -17,8 +20,9 @@ write_parameters() {
     for file in "$work/node$node"/*; do
       jq -Rs --arg node "node$node" --arg name "${file##*/}" '{($node): {($name): @base64}}' "$file"
     done
-  done | jq -s --arg name "$NAME" --arg image "$IMAGE" --rawfile policy "$policy" '{contentVersion: "1.0.0.0", parameters: ({
-    name: $name, image: $image, policy: ($policy | @base64), nodes: $ARGS.positional, files: (reduce .[] as $f ({}; . * $f))
+  done | jq -s --arg name "$NAME" --arg image "$IMAGE" --arg zones "${zones[*]}" --rawfile policy "$policy" '{contentVersion: "1.0.0.0", parameters: ({
+    name: $name, image: $image, policy: ($policy | @base64), nodes: $ARGS.positional, zones: ($zones | split(" ")),
+    files: (reduce .[] as $f ({}; . * $f))
   } | map_values({value: .}))}' --jsonargs "$@" >"$work/parameters.json"
 }
 
@@ -41,7 +45,7 @@ if [ ! -e "$work/first-created" ]; then # until then, ARCHIVE and IMAGE can be c
   docker save --output "$work/image.tar" "$IMAGE"
   write_parameters /dev/null
   # confcom knows no loops or functions. It gets one node, without the values that no policy covers.
-  jq 'del(.variables) | .resources |= map(select(.properties.containers) | del(.copy, .dependsOn, .properties.ipAddress)
+  jq 'del(.variables) | .resources |= map(select(.properties.containers) | del(.copy, .dependsOn, .zones, .properties.ipAddress)
     | .name = "node" | .properties.confidentialComputeProperties.ccePolicy = ""
     | .properties.volumes[0].secret = {} | .properties.volumes[1].azureFile[] = "none")' "$here/template.json" >"$work/template.json"
   az confcom acipolicygen --template-file "$work/template.json" --parameters "$work/parameters.json" --tar "$work/image.tar" \

@@ -2,6 +2,12 @@
 # Starts three nodes on Azure's confidential VMs. See ../README.md.
 here=$(CDPATH='' cd "$(dirname "$0")" && pwd)
 . "$here/../common.sh"
+if [ -n "${PARTIES:-}" ]; then
+  . "$here/../seats.sh"
+  . "$here/seat.sh"
+  run_seats "$@"
+  exit
+fi
 need GROUP IMAGE CLIENTS -- az mke2fs
 launch=$IMAGE/launch.json
 stay_in "VMs in the group $GROUP"

@@ -2,6 +2,12 @@
 # Starts three nodes on Google's machines with Intel TDX. See ../README.md.
 here=$(CDPATH='' cd "$(dirname "$0")" && pwd)
 . "$here/../common.sh"
+if [ -n "${PARTIES:-}" ]; then
+  . "$here/../seats.sh"
+  . "$here/seat.sh"
+  run_seats "$@"
+  exit
+fi
 need PROJECT ZONE IMAGE CLIENTS -- terraform mke2fs
 launch=$IMAGE/launch.json
 stay_in "the project $PROJECT in $ZONE"
