@@ -115,8 +115,8 @@ func onSeat(name, seat, node string) fields {
 
 const hasLeft = `{"status":"Retired","retired_committed":true}`
 
-func TestHostPassesOnlyItsThreeActionsAlone(t *testing.T) {
-	its := []string{"vacate_seat", "fill_seat", "set_node_certificate_validity"}
+func TestHostPassesOnlyItsOwnActionsAlone(t *testing.T) {
+	its := []string{"vacate_seat", "fill_seat", "set_node_certificate_validity", "trigger_snapshot"}
 	all := []vote{{"voter0", true}, {"voter1", true}, {"voter2", true}, {"unmarked", true}, {hostA, true}}
 	for _, status := range []tables.ServiceStatus{tables.ServiceOpening, tables.ServiceOpen, tables.ServiceRecovering, tables.ServiceWaitingForRecoveryShares} {
 		t.Run(string(status), func(t *testing.T) {
@@ -136,7 +136,9 @@ func TestHostPassesOnlyItsThreeActionsAlone(t *testing.T) {
 			for _, name := range its {
 				own := onSeat(name, "a", nodeA)
 				c.resolves("Accepted", hostA, nil, own)
-				c.resolves("Rejected", hostA, nil, onSeat(name, "b", nodeB))
+				if name != "trigger_snapshot" { // it names no seat
+					c.resolves("Rejected", hostA, nil, onSeat(name, "b", nodeB))
+				}
 				c.resolves("Rejected", hostA, nil, own, own)
 				c.resolves("Rejected", hostC, nil, own)
 				c.resolves("Rejected", hostC, nil, act(name, fields{})) // no seat is not its seat

@@ -1,6 +1,6 @@
 // resolve for a service whose nodes are run by several hosts; see seats.js. A host is an operator: a member with
-// is_operator in its data. It has no vote. Alone, it can vacate and fill its own seat, and renew the certificate
-// of the node in it. All other proposals of an operator are rejected.
+// is_operator in its data. It has no vote. Alone, it can vacate and fill its own seat, renew the certificate
+// of the node in it, and ask for a snapshot. All other proposals of an operator are rejected.
 //
 // The proposals of the other members need the votes of more than half of those who are active. Until the service
 // opens, all of them count: otherwise the first one to activate would be a majority.
@@ -9,13 +9,14 @@ function memberInfo(id) {
   return globalThis.row.get("members.info", id);
 }
 
-// isOwnSeat reports whether a host's proposal concerns only its own seat. It may have only one action, because
+// isOwnSeat reports whether a host's proposal is one that it needs for its own seat. It may have only one action, because
 // each is judged by the tables from before the proposal.
 function isOwnSeat(host, proposed) {
   const seat = seatOfHost(host);
   if (seat === undefined || proposed.length !== 1) return false;
   const [{ name, args }] = proposed;
   if (name === "vacate_seat" || name === "fill_seat") return args.seat === seat;
+  if (name === "trigger_snapshot") return true; // a new node can keep only the ledger files before a snapshot
   return name === "set_node_certificate_validity" && args.node_id === nodeInSeat(seat);
 }
 
