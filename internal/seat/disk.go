@@ -13,6 +13,7 @@ import (
 	"synod"
 	"synod/client"
 	"synod/internal/base/textfile"
+	"synod/internal/store/ledger"
 	"synod/internal/store/takeover"
 )
 
@@ -129,6 +130,15 @@ func (d *disk) certificateOf(key string) []byte {
 	return nil
 }
 
+// committedFiles returns those of the newest ledger.
+func (d *disk) committedFiles() ([]ledger.Chunk, error) {
+	if d.best == nil {
+		return nil, nil
+	}
+	all, _, err := ledger.List(d.best.path(LedgerDir))
+	return ledger.OnlyCommitted(all), err
+}
+
 // snapshotDirs returns those of all nodes.
 func (d *disk) snapshotDirs() []string {
 	var dirs []string
@@ -151,19 +161,12 @@ func (d *disk) isNeeded(dir home) bool {
 	return dir == d.best.home || madeSigner
 }
 
-// newHome makes the directory of the next node. It first removes those of failed attempts, or a node that
-// cannot start would fill the disk.
-func (h *host) newHome(d *disk) (home, error) {
+// newHome makes the directory of the next node, and lets fill put files of earlier nodes into it. It then removes
+// the directories of failed attempts, or a node that cannot start would fill the disk.
+func (h *host) newHome(d *disk, fill func(home) error) (home, error) {
 	next := home{number: 1}
-	for _, dir := range d.homes {
-		next.number = dir.number + 1
-		if d.isNeeded(dir) {
-			continue
-		}
-		err := os.RemoveAll(dir.dir)
-		if err != nil {
-			return home{}, err
-		}
+	if len(d.homes) > 0 {
+		next.number = d.homes[len(d.homes)-1].number + 1
 	}
 	next.dir = filepath.Join(h.Dir, nodesDir, strconv.Itoa(next.number))
 	for _, name := range []string{LedgerDir, SnapshotsDir} {
@@ -172,8 +175,15 @@ func (h *host) newHome(d *disk) (home, error) {
 			return home{}, fmt.Errorf("make the node's directory: %w", err)
 		}
 	}
+	err := fill(next)
+	if err != nil {
+		return home{}, errors.Join(err, os.RemoveAll(next.dir))
+	}
+	for _, dir := range slices.DeleteFunc(slices.Clone(d.homes), d.isNeeded) {
+		err = errors.Join(err, os.RemoveAll(dir.dir))
+	}
 	// The node syncs only its own directories, and its ledger must be found after a power cut.
-	return next, errors.Join(syncDir(next.dir), syncDir(filepath.Dir(next.dir)), syncDir(h.Dir))
+	return next, errors.Join(err, syncDir(next.dir), syncDir(filepath.Dir(next.dir)), syncDir(h.Dir))
 }
 
 func syncDir(dir string) error {

@@ -16,7 +16,7 @@
 //
 // Its goroutines ask all addresses at once, and end within the round.
 //
-// Reading order: config.go, host.go, survey.go, serving.go, reuse.go, upkeep.go, lost.go, founding.go. state.go and
+// Reading order: config.go, host.go, survey.go, serving.go, snapshot.go, reuse.go, upkeep.go, lost.go, founding.go. state.go and
 // disk.go have the files, and node.go the node that runs. Package local runs nodes as processes, and package parties
 // describes a new service.
 package seat

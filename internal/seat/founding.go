@@ -44,7 +44,7 @@ func (h *host) found(ctx context.Context) (outcome, error) {
 	if err != nil {
 		return outcome{}, err
 	}
-	dir, err := h.newHome(d)
+	dir, err := h.newHome(d, func(home) error { return nil })
 	if err != nil {
 		return outcome{}, err
 	}

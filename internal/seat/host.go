@@ -14,6 +14,7 @@ import (
 	"synod/client"
 	"synod/internal/base/backoff"
 	"synod/internal/base/printable"
+	"synod/internal/base/progress"
 	"synod/internal/store/filelock"
 	"synod/internal/verify/evidence"
 )
@@ -66,6 +67,7 @@ func Run(ctx context.Context, cfg Config) error {
 		return err
 	}
 	defer h.stopNode("the host is stopping")
+	ctx = progress.Log(progress.Unheard(ctx), func(line string) { h.Log.Info("seat: " + line) })
 	var failed time.Duration
 	for ctx.Err() == nil {
 		out, err := h.round(ctx)
@@ -125,7 +127,7 @@ func (h *host) rest(ctx context.Context, pause time.Duration) {
 	}
 	h.say(ctx, slog.LevelWarn, fmt.Sprintf("the node has ended, and its last lines say why: %v", h.node.Err()))
 	if !h.node.voted {
-		h.failures[h.node.code]++
+		h.countFailure(ctx, h.node.code)
 	}
 	h.node = nil
 	h.restart = backoff.Next(h.restart, busyPause, failurePauseMax)
@@ -148,7 +150,7 @@ func (h *host) member(cl *client.Client) *client.Member {
 }
 
 // act passes an action alone, and waits for its commit.
-func (h *host) act(ctx context.Context, cl *client.Client, name string, args map[string]any) error {
+func (h *host) act(ctx context.Context, cl *client.Client, name string, args any) error {
 	ctx, cancel := context.WithTimeout(ctx, stepTimeout)
 	defer cancel()
 	body, err := client.ProposalBody(client.Action{Name: name, Args: args})

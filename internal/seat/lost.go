@@ -123,17 +123,15 @@ func (h *host) recover(ctx context.Context) (outcome, error) {
 	if previous == nil {
 		return outcome{}, fmt.Errorf("the ledger in %s is signed by the key %s, whose certificate is not on this disk", d.best.dir, d.best.signer)
 	}
-	dir, err := h.newHome(d)
-	if err != nil {
-		return outcome{}, err
-	}
-	err = takeover.Ledger(ctx, dir.path(LedgerDir), d.best.path(LedgerDir))
+	dir, err := h.newHome(d, func(dir home) error {
+		err := takeover.Ledger(ctx, dir.path(LedgerDir), d.best.path(LedgerDir))
+		if err != nil {
+			return err
+		}
+		return takeover.NewerSnapshot(ctx, dir.path(SnapshotsDir), dir.path(LedgerDir), string(previous), d.snapshotDirs())
+	})
 	if err != nil {
 		return outcome{}, fmt.Errorf("take over the ledger: %w", err)
-	}
-	err = takeover.NewerSnapshot(ctx, dir.path(SnapshotsDir), dir.path(LedgerDir), string(previous), d.snapshotDirs())
-	if err != nil {
-		return outcome{}, fmt.Errorf("take over a snapshot: %w", err)
 	}
 	command := map[string]any{"type": "Recover", "recover": map[string]any{
 		"previous_service_identity_file":            previousCertificateFile,

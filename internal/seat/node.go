@@ -93,6 +93,13 @@ func (h *host) startNode(dir home, command map[string]any, files map[string][]by
 // failuresMax is the number of nodes in a row that may end before they vote, until the host prefers other code.
 const failuresMax = 3
 
+func (h *host) countFailure(ctx context.Context, code string) {
+	h.failures[code]++
+	if code != "" && h.failures[code] == failuresMax {
+		h.say(ctx, slog.LevelWarn, fmt.Sprintf("%d nodes with the code %s have ended before they voted: until its next start, this program prefers other allowed code", failuresMax, code))
+	}
+}
+
 // nextCode chooses among the code that members allow. A release that does not run here must not keep the seat empty.
 func (h *host) nextCode() (string, error) {
 	working := slices.DeleteFunc(slices.Clone(h.state.Allowed), func(code string) bool { return h.failures[code] >= failuresMax })

@@ -5,7 +5,6 @@ import (
 	"context"
 	"crypto/sha256"
 	"encoding/base64"
-	"errors"
 	"fmt"
 	"io"
 	"log/slog"
@@ -21,9 +20,9 @@ import (
 	"synod/internal/store/wholefile"
 )
 
-// comparedMin is the number of bytes at the end of a ledger that are always compared with the service's. A reboot must
-// not take longer as the ledger grows. A node needs no file before its snapshot to join, and verifies those later.
-const comparedMin = 256 << 20
+// comparedMax is the number of bytes at the end of a ledger that are compared with the service's. A reboot must not
+// take longer as the ledger grows. A node needs none of these files to join, and verifies all of them later.
+const comparedMax = 256 << 20
 
 // reused has the files of earlier nodes that the service has too.
 type reused struct {
@@ -63,49 +62,35 @@ func (h *host) reusable(ctx context.Context, service *peer, d *disk) (*reused, e
 		return nil, err
 	}
 	defer cl.Close()
-	newest, err := newestSnapshot(ctx, cl)
+	own, err := d.committedFiles()
 	if err != nil {
 		return nil, err
 	}
+	snapshot, err := h.chooseSnapshot(ctx, service.Client, own)
+	if err != nil || !snapshot.Committed {
+		return &reused{}, err
+	}
 	r := &reused{}
 	for _, dir := range d.snapshotDirs() {
-		path := filepath.Join(dir, newest.String())
-		if r.snapshot == "" && newest.Committed && isSame(ctx, cl, "/node/snapshot/", path) {
+		path := filepath.Join(dir, snapshot.String())
+		if r.snapshot == "" && isSame(ctx, cl, "/node/snapshot/", path) {
 			r.snapshot = path
 		}
 	}
-	if d.best == nil {
+	if len(own) == 0 {
 		return r, nil
 	}
 	var theirs nodewire.LedgerChunks
 	_, err = cl.Get(ctx, "/node/ledger_chunks", &theirs)
 	if err != nil {
-		h.say(ctx, slog.LevelWarn, "cannot list the service's ledger files, so the node fetches more than it lacks: "+err.Error())
-	}
-	own, _, err := ledger.List(d.best.path(LedgerDir))
-	if err != nil {
-		return nil, err
+		h.say(ctx, slog.LevelWarn, "cannot list the service's ledger files, to compare those on this disk: "+err.Error())
 	}
 	c := comparison{
-		theirs: theirs.Chunks, snapshot: newest.SeqNo, sameHistory: d.best.signer == service.key,
+		theirs: theirs.Chunks, snapshot: snapshot.SeqNo, sameHistory: d.best.signer == service.key,
 		isSame: func(file string) bool { return isSame(ctx, cl, "/node/ledger_chunk/", file) },
 	}
-	r.chunks = c.usable(ledger.OnlyCommitted(own))
+	r.chunks = c.usable(own)
 	return r, ctx.Err()
-}
-
-// newestSnapshot returns the name of the snapshot from which a node would join; the zero value if there is none.
-func newestSnapshot(ctx context.Context, cl *client.Client) (ledger.SnapshotName, error) {
-	resp, err := cl.Do(ctx, client.Request{Method: http.MethodHead, Path: "/node/snapshot"})
-	refused, ok := errors.AsType[*synod.Error](err)
-	if ok && refused.Status == http.StatusNotFound {
-		return ledger.SnapshotName{}, nil
-	}
-	if err != nil {
-		return ledger.SnapshotName{}, fmt.Errorf("find the newest snapshot: %w", err)
-	}
-	name, _ := ledger.ParseSnapshotName(resp.Header.Get("x-ms-ccf-snapshot-name"))
-	return name, nil
 }
 
 // isSame reports whether a file has the SHA-256 of the node's file of that name.
@@ -135,18 +120,19 @@ type comparison struct {
 	isSame      func(file string) bool
 }
 
-// usable returns the files to keep, in order.
+// usable returns the files to keep, in order. The node fetches what is missing between them.
 func (c comparison) usable(own []ledger.Chunk) []ledger.Chunk {
 	var kept []ledger.Chunk
 	var compared int64
 	for _, file := range slices.Backward(own) {
-		old := file.Last <= c.snapshot
 		other, has := c.overlapping(file)
 		switch {
-		case !has && old && c.sameHistory: // this may be the only copy
+		case file.Last > c.snapshot:
+			continue
+		case !has && c.sameHistory: // this may be the only copy
 		case !has || other.Name != filepath.Base(file.File) || other.Size != file.SizeBytes:
 			continue
-		case old && compared >= comparedMin:
+		case compared >= comparedMax:
 		case c.isSame(file.File):
 			// Each file ends with a signature over all entries before it.
 			c.sameHistory = true
@@ -157,7 +143,7 @@ func (c comparison) usable(own []ledger.Chunk) []ledger.Chunk {
 		kept = append(kept, file)
 	}
 	slices.Reverse(kept)
-	return withoutGapAfter(c.snapshot, kept)
+	return kept
 }
 
 // overlapping returns the other node's first file with an entry of this one.
@@ -169,16 +155,4 @@ func (c comparison) overlapping(file ledger.Chunk) (nodewire.LedgerChunk, bool) 
 		return nodewire.LedgerChunk{}, false
 	}
 	return c.theirs[i], true
-}
-
-// withoutGapAfter ends the files at the first gap after a snapshot. A node can fill only the gaps before it.
-func withoutGapAfter(snapshot synod.SeqNo, files []ledger.Chunk) []ledger.Chunk {
-	end := snapshot
-	for i, file := range files {
-		if file.First > end+1 {
-			return files[:i]
-		}
-		end = max(end, file.Last)
-	}
-	return files
 }

@@ -100,6 +100,13 @@ func (h *host) replace(ctx context.Context, service *peer, view *seats.View, sea
 	if isForeign && seat.NodeStatus == tables.NodeTrusted && view.Heard[seat.NodeID] {
 		return outcome{fmt.Sprintf("the seat's node %s still runs, at %s: waiting until it stops", short(seat.NodeID), seat.Address), time.Second}, nil
 	}
+	code, err := h.nextCode()
+	if err != nil {
+		return outcome{}, err
+	}
+	if code != "" && !slices.Contains(h.state.Allowed, code) {
+		return calm("members have not allowed the node's binary, whose SHA-256 is %s: install an allowed release, or ask them to vote for add_virtual_host_data", code), nil
+	}
 	err = h.activate(ctx, service.Client)
 	if err != nil {
 		return outcome{}, err
@@ -125,11 +132,7 @@ func (h *host) join(ctx context.Context, service *peer, d *disk) (outcome, error
 	if err != nil {
 		return outcome{}, err
 	}
-	dir, err := h.newHome(d)
-	if err != nil {
-		return outcome{}, err
-	}
-	err = reused.linkInto(ctx, dir)
+	dir, err := h.newHome(d, func(dir home) error { return reused.linkInto(ctx, dir) })
 	if err != nil {
 		return outcome{}, err
 	}

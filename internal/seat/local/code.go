@@ -28,7 +28,7 @@ type installed struct {
 }
 
 // Code implements seat.Machine. It prefers the installed binary, and then the newest allowed copy. Without any allowed
-// one it returns the installed one: the service then says why it refuses it.
+// one it returns the installed one: a new service allows the code of its first node.
 func (m *Machine) Code(allowed []string) (string, error) {
 	if !m.Virtual {
 		return "", nil
