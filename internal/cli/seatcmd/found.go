@@ -230,9 +230,12 @@ func (s *founding) activate(ctx context.Context, text []byte) error {
 	if err != nil || isActive {
 		return err
 	}
-	tx, err := client.NewMember(s.client, s.signer).Activate(ctx)
-	if err != nil {
-		return err
+	var tx synod.TxID
+	for _, m := range append(s.ownHost(), client.NewMember(s.client, s.signer)) {
+		tx, err = m.Activate(ctx)
+		if err != nil {
+			return err
+		}
 	}
 	err = s.client.WaitCommitted(ctx, tx)
 	if err != nil {
@@ -240,6 +243,20 @@ func (s *founding) activate(ctx context.Context, text []byte) error {
 	}
 	activate.Finish(ctx, s.env, s.client, checked)
 	return nil
+}
+
+// ownHost returns the member's host, if its key is beside the member's. A host can activate itself later. But that
+// changes the table of members after the founders have seen it, which they would have to accept in a recovery.
+func (s *founding) ownHost() []*client.Member {
+	signer, err := s.env.Keys().Signer(s.as + hostSuffix)
+	if err != nil {
+		return nil
+	}
+	isOwn := func(p *parties.Party) bool { return p != s.first && p.Host.ID() == signer.ID() }
+	if !slices.ContainsFunc(s.service.Hosts(), isOwn) {
+		return nil
+	}
+	return []*client.Member{client.NewBoundMember(s.client, signer)}
 }
 
 func (s *founding) isOpen(ctx context.Context) (bool, error) {

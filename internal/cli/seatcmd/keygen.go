@@ -18,6 +18,9 @@ import (
 	"synod/internal/verify/seats"
 )
 
+// hostSuffix follows a party's name in the names of its host's files.
+const hostSuffix = "_host"
+
 // hostLife is that of a host's certificate. A new certificate is a new member, which would need a vote.
 const hostLife = 20 * 365 * expiry.Day
 
@@ -126,7 +129,7 @@ func (k *keygen) member() (*parties.Member, error) {
 }
 
 func (k *keygen) host() (*parties.Host, error) {
-	name := k.name + "_host"
+	name := k.name + hostSuffix
 	err := k.ensure(name, false, hostLife)
 	if err != nil {
 		return nil, err

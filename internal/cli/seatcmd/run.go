@@ -54,7 +54,7 @@ func newRun(env *command.Env) *cobra.Command {
 	f.StringVar(&r.bind, "bind", "", "`IP` address to listen on (default: all, or that of --address if it is a loopback address)")
 	f.StringVar(&r.binary, "node", "", "`file` with the node's binary (default: synod-node, beside this program or in PATH)")
 	f.StringVar(&r.settings, "config", "", "`file` with further keys of the node's configuration")
-	f.StringVar(&r.logLevel, "log-level", "info", "of the node")
+	f.StringVar(&r.logLevel, "log-level", "fail", "of the node: trace, debug, info, fail or fatal")
 	f.BoolVar(&r.virtual, "virtual", false, "run the node without a TEE; otherwise it refuses to start without one")
 	f.BoolVar(&r.start, "start", false, "start a new service of the parties whose files are the arguments")
 	f.DurationVar(&r.offerAfter, "offer-after", seat.DefaultOfferAfter, "without a node, offer the ledger after this time without a quorum")
