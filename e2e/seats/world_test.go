@@ -1,0 +1,238 @@
+//go:build e2e && linux
+
+package seats
+
+import (
+	"encoding/json"
+	"fmt"
+	"log"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+	"sync/atomic"
+	"syscall"
+	"testing"
+	"time"
+
+	"synod/e2e/harness"
+	"synod/internal/lab/testkit"
+)
+
+const patience = 2 * time.Minute
+
+// TestMain moves the tests into namespaces of their own, so that they need no root, and reach no other network.
+func TestMain(m *testing.M) {
+	const isolated = "SYNOD_SEATS_ISOLATED"
+	if os.Getenv(isolated) != "" {
+		os.Exit(m.Run())
+	}
+	// The shell stays as process 1, and reaps the orphans.
+	command := strings.Fields("unshare --map-root-user --mount --net --pid --fork --kill-child --mount-proc bash -c")
+	command = append(command, `export PATH=$PATH:/usr/sbin:/sbin; mount -t tmpfs none /run && mkdir /run/home && ip link set lo up && "$0" "$@"; exit`)
+	path, err := exec.LookPath(command[0])
+	if err == nil {
+		err = syscall.Exec(path, append(command, os.Args...), append(os.Environ(), isolated+"=1")) //nolint:gosec // this test
+	}
+	log.Fatal(err)
+}
+
+var worlds atomic.Int32
+
+// world is a network with the machines of three parties.
+type world struct {
+	t                 *testing.T
+	root              string // has the machines' disks
+	bridge, subnet    string
+	alice, bob, carol *machine
+	machines          []*machine
+	blocks            []string // of the guide
+}
+
+// machine is one party's.
+type machine struct {
+	w            *world
+	name, ip     string
+	netns, cable string
+	disk         string
+	services     []string // the commands that it starts at each boot
+}
+
+func newWorld(t *testing.T) *world {
+	t.Helper()
+	n := worlds.Add(1)
+	w := &world{t: t, root: t.TempDir(), bridge: fmt.Sprint("bridge", n), subnet: fmt.Sprintf("10.0.%d.", n)}
+	w.blocks = harness.PageCommands(t, "docs/operate/seats.md", 7)
+	w.ip("link add %s up type bridge", w.bridge)
+	w.ip("address add %s254/24 dev %s", w.subnet, w.bridge)
+	w.alice, w.bob, w.carol = w.addMachine("alice"), w.addMachine("bob"), w.addMachine("carol")
+	return w
+}
+
+func (w *world) ip(format string, a ...any) string {
+	w.t.Helper()
+	return harness.Runner{}.Run(w.t, "ip", strings.Fields(fmt.Sprintf(format, a...))...)
+}
+
+func (w *world) addMachine(name string) *machine {
+	number := len(w.machines) + 1
+	m := &machine{w: w, name: name, ip: fmt.Sprint(w.subnet, number), disk: filepath.Join(w.root, name)}
+	m.netns = fmt.Sprintf("%s-%d", w.bridge, number)
+	m.cable = m.netns
+	w.machines = append(w.machines, m)
+	w.ip("netns add %s", m.netns)
+	w.ip("link add %s master %s up type veth peer name eth0 netns %s", m.cable, w.bridge, m.netns)
+	w.ip("-n %s address add %s/24 dev eth0", m.netns, m.ip)
+	w.ip("-n %s link set eth0 up", m.netns)
+	w.ip("-n %s link set lo up", m.netns)
+	testkit.NoError(w.t, os.MkdirAll(m.path("bin"), 0o700))
+	harness.Runner{}.Run(w.t, "cp", harness.Bin("synod"), harness.Bin("synod-node"), m.path("bin"))
+	w.t.Cleanup(func() {
+		m.kill()
+		if w.t.Failed() {
+			w.t.Logf("%s:\n%s\n%s", name, harness.Tail(m.read("seat.log"), 120), harness.Tail(m.read("keeper.log"), 20))
+		}
+	})
+	return m
+}
+
+func (m *machine) path(name string) string { return filepath.Join(m.disk, name) }
+
+func (m *machine) url() string { return "https://" + m.ip + ":8000" }
+
+func (m *machine) read(name string) string {
+	text, _ := os.ReadFile(m.path(name)) // empty until the program has started
+	return string(text)
+}
+
+// try runs commands on the machine, which sees no other machine's disk.
+func (m *machine) try(script string) (output string, code int) {
+	m.w.t.Helper()
+	const enter = `mount --bind "$1" /run/home && mount -t tmpfs none "$2" && cd /run/home && exec bash -euc "$3"`
+	run := harness.Runner{Timeout: patience, Env: []string{"HOME=/run/home", "PATH=/run/home/bin:" + os.Getenv("PATH")}}
+	return run.TryCombined(m.w.t, "ip", "netns", "exec", m.netns, "bash", "-c", enter, "bash", m.disk, m.w.root, script)
+}
+
+func (m *machine) run(script string) string {
+	m.w.t.Helper()
+	out, code := m.try(script)
+	if code != 0 {
+		m.w.t.Fatalf("%s: %s: exit code %d\n%s", m.name, script, code, out)
+	}
+	return out
+}
+
+// synod runs a member's command at the machine's own node.
+func (m *machine) synod(args string) string {
+	m.w.t.Helper()
+	return m.run(fmt.Sprintf("synod %s --as %s --policy trust.json --url %s", args, m.name, m.url()))
+}
+
+// guide returns the guide's block with a text, as this party would type it.
+func (m *machine) guide(text string) string {
+	m.w.t.Helper()
+	i := slices.IndexFunc(m.w.blocks, func(block string) bool { return strings.Contains(block, text) })
+	if i < 0 {
+		m.w.t.Fatalf("the guide has no block with %q", text)
+	}
+	return strings.NewReplacer("--address 192.0.2.1", "--address "+m.ip, "192.0.2.", m.w.subnet, "alice", m.name, "bob", m.name).Replace(m.w.blocks[i])
+}
+
+// boot starts what systemd would.
+func (m *machine) boot() {
+	m.w.t.Helper()
+	m.connect()
+	m.run(strings.Join(m.services, "\n"))
+}
+
+func (m *machine) connect()    { m.w.ip("link set %s up", m.cable) }
+func (m *machine) disconnect() { m.w.ip("link set %s down", m.cable) }
+
+func (m *machine) signal(signal syscall.Signal) (found bool) {
+	out, _ := exec.Command("ip", "netns", "pids", m.netns).Output() //nolint:gosec,noctx // it also runs after the test's context has ended
+	for text := range strings.FieldsSeq(string(out)) {
+		pid, _ := strconv.Atoi(text)
+		_ = syscall.Kill(pid, signal) // it may have ended
+		found = true
+	}
+	return found
+}
+
+func (m *machine) kill() {
+	testkit.Eventually(m.w.t, patience, "the end of "+m.name+"'s processes", func() bool { return !m.signal(syscall.SIGKILL) })
+}
+
+// cutPower stops all machines before any ends, so that none sees the end of another, or a closed connection.
+func (w *world) cutPower(machines ...*machine) {
+	for _, m := range machines {
+		m.signal(syscall.SIGSTOP)
+	}
+	for _, m := range machines {
+		m.disconnect()
+		m.kill()
+	}
+}
+
+// received returns the bytes that the machine has got from the network.
+func (m *machine) received() int64 {
+	var links []struct {
+		Stats struct {
+			Tx struct{ Bytes int64 }
+		} `json:"stats64"`
+	}
+	testkit.NoError(m.w.t, json.Unmarshal([]byte(m.w.ip("-json -stats link show dev %s", m.cable)), &links))
+	return links[0].Stats.Tx.Bytes
+}
+
+// send copies a public file to another machine, as by e-mail.
+func (m *machine) send(name string, to *machine) {
+	testkit.NoError(m.w.t, os.WriteFile(to.path(name), []byte(m.read(name)), 0o600))
+}
+
+// awaitLog waits until the seat's log has a text after an offset.
+func (m *machine) awaitLog(offset int, text string) {
+	m.w.t.Helper()
+	testkit.Eventually(m.w.t, patience, fmt.Sprintf("%q in %s's log", text, m.name), func() bool {
+		return strings.Contains(m.read("seat.log")[offset:], text)
+	})
+}
+
+// found types the guide's set-up on all machines. edit may change each machine's commands.
+func (w *world) found(edit func(commands []string) []string) {
+	w.t.Helper()
+	for _, m := range w.machines {
+		m.run(m.guide("seat keygen"))
+		for _, other := range w.machines {
+			m.send(m.name+"_party.json", other)
+		}
+	}
+	results := make(chan string)
+	for _, m := range w.machines {
+		block := m.guide("bob_host")
+		if m == w.alice {
+			block = m.guide("--start")
+		}
+		commands := strings.Split(strings.TrimSpace(block), "\n")
+		if 1+len(commands) > 5 {
+			w.t.Errorf("the guide has %d commands for %s, want at most 5", 1+len(commands), m.name)
+		}
+		commands = edit(commands)
+		m.services = slices.DeleteFunc(slices.Clone(commands), func(line string) bool { return !strings.HasSuffix(line, "&") })
+		go func() {
+			out, code := m.try(strings.Join(commands, "\n"))
+			if code == 0 {
+				out = ""
+			}
+			results <- out
+		}()
+	}
+	failures := ""
+	for range w.machines {
+		failures += <-results
+	}
+	if failures != "" {
+		w.t.Fatal(failures)
+	}
+}
