@@ -189,6 +189,9 @@ func (g *guest) end(t *testing.T) launch.Status {
 	for {
 		var s launch.Status
 		testkit.NoError(t, g.status.Decode(&s))
+		if bytes.Contains(s.Content, []byte("PRIVATE KEY")) {
+			t.Errorf("the status port shows a key in %s", s.File)
+		}
 		if s.File != "" {
 			continue
 		}
