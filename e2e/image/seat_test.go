@@ -4,6 +4,7 @@ package image
 
 import (
 	"context"
+	"encoding/json"
 	"fmt"
 	"io"
 	"os"
@@ -17,6 +18,7 @@ import (
 	"synod"
 	"synod/client"
 	"synod/e2e/harness"
+	"synod/internal/base/sha256hex"
 	"synod/internal/image/launch"
 	"synod/internal/image/pack"
 	"synod/internal/lab/testkit"
@@ -37,7 +39,7 @@ func TestMachineReturnsToItsSeat(t *testing.T) {
 	checkWhatTheNodeSees(t, w)
 
 	disk := w.disk()
-	g := w.boot(disk)
+	g := w.boot(builtImage, disk)
 	if string(g.output(t, "endorsements/chip.pem")) != "cached" {
 		t.Error("the machine does not pass on its cached endorsements")
 	}
@@ -47,13 +49,23 @@ func TestMachineReturnsToItsSeat(t *testing.T) {
 	written := w.write()
 
 	g.cutPower(t)
-	g = w.boot(disk)
-	w.awaitVoters(first)
+	g = w.boot(builtImage, disk)
+	second := w.awaitVoters(first)
 	w.write()
 	w.retry(func(ctx context.Context, cl *client.Client) error { return cl.WaitCommitted(ctx, written) })
 	if !regexp.MustCompile(`with [1-9]\d* ledger files`).MatchString(g.console(t)) {
 		t.Error("the new node has not got the ledger files of the old one")
 	}
+
+	// An upgrade, to an image that members allow only later.
+	g.stopCleanly(t, disk)
+	binary := harness.ReadText(t, harness.Bin("synod-node")) + "next"
+	testkit.NoError(t, os.WriteFile(w.path("next-node"), []byte(binary), 0o600))
+	next := imageOf(t, w.path("next-node"))
+	g = w.boot(next, disk)
+	g.awaitLine(t, "seat: the node has ended", 1)
+	w.allow(sha256hex.Sum([]byte(binary)))
+	w.awaitVoters(second)
 
 	// The other two restart at once, so the machine replaces its node by one that offers the ledger.
 	for _, host := range hosts {
@@ -64,20 +76,16 @@ func TestMachineReturnsToItsSeat(t *testing.T) {
 	g.stopCleanly(t, disk)
 
 	// Now two nodes' directories share files.
-	g = w.boot(disk)
+	g = w.boot(next, disk)
 	g.awaitLine(t, "offering this host's ledger", 1)
 	g.stopCleanly(t, disk)
 }
 
 // checkWhatTheNodeSees boots an image whose node lists all files, and ends. It lists names, which modes do not hide.
 func checkWhatTheNodeSees(t *testing.T, w *seatWorld) {
-	dir := t.TempDir()
-	lister := filepath.Join(dir, "lister")
+	lister := w.path("lister")
 	harness.Runner{Timeout: stepWait, Env: append(os.Environ(), "CGO_ENABLED=0")}.Run(t, "go", "build", "-o", lister, "./testdata/lister")
-	image, err := pack.Build(pack.Options{Parts: builtImage, OwnParts: true, Node: lister, Out: filepath.Join(dir, "image")})
-	testkit.NoError(t, err)
-	disk := w.disk()
-	g := bootGuest(t, []string{"-kernel", image.Path(pack.KernelFile), "-initrd", image.Path(pack.InitrdFile), "-append", launch.CommandLine}, disk)
+	g := w.boot(imageOf(t, lister), w.disk())
 	g.awaitLine(t, "a link gives: open /data/ledger/link: too many levels of symbolic links", 2)
 	g.pressPowerButton(t)
 	g.end(t)
@@ -147,9 +155,33 @@ func (w *seatWorld) disk() string {
 	return disk
 }
 
-func (w *seatWorld) boot(disk string) *guest {
+func (w *seatWorld) boot(image, disk string) *guest {
 	network := fmt.Sprintf("user,id=net,ipv6=off,hostfwd=tcp:%[1]s:8000-:8000,hostfwd=tcp:%[1]s:8001-:8001", seatsHost)
-	return bootGuest(w.t, append(directBoot(launch.CommandLine), "-netdev", network), disk)
+	return bootGuest(w.t, []string{
+		"-kernel", filepath.Join(image, pack.KernelFile), "-initrd", filepath.Join(image, pack.InitrdFile), "-append", launch.CommandLine, "-netdev", network,
+	}, disk)
+}
+
+// imageOf returns the directory of an image with another node.
+func imageOf(t *testing.T, node string) string {
+	image, err := pack.Build(pack.Options{Parts: builtImage, OwnParts: true, Node: node, Out: t.TempDir()})
+	testkit.NoError(t, err)
+	return image.Dir
+}
+
+// allow lets two members vote for a node's binary.
+func (w *seatWorld) allow(digest string) {
+	as := func(name string, args ...string) string {
+		args = append(args, "--as", name, "--policy", name+"_trust.json", "--url", "https://"+seatAddress(1), "-o", "json")
+		return w.run.Run(w.t, harness.Bin("synod"), args...)
+	}
+	var proposal struct {
+		ID string `json:"proposalId"`
+	}
+	created := as("alice", "proposal", "create", "--action", "add_virtual_host_data", "--arg", "host_data="+digest)
+	testkit.NoError(w.t, json.Unmarshal([]byte(created), &proposal))
+	as("bob", "proposal", "vote", proposal.ID)
+	as("carol", "proposal", "vote", proposal.ID)
 }
 
 // found lets all members open the service of the machine.
