@@ -19,7 +19,7 @@ import (
 
 const (
 	ledgerMegabytes = 48
-	// returnMax is the promise of the guide's reference. A return takes a fifth of it.
+	// returnMax is the promise of the guide's reference. A return takes about a tenth of it.
 	returnMax = 30 * time.Second
 )
 
@@ -142,17 +142,15 @@ func (w *world) wantCode(digest string) {
 	}
 }
 
-// checkRestOfGuide runs the commands for the status, the backup and the renewal, and audits each host's ledger.
+// checkRestOfGuide runs the commands for the status, the backup and the renewal, and audits the backup.
 func (w *world) checkRestOfGuide() {
 	w.t.Helper()
 	for _, m := range w.machines {
 		m.awaitWholeLedger()
 	}
-	status, _ := w.alice.try(w.alice.guide("synod status"))
-	w.t.Log(status)
+	w.wantStatus("healthy", "No party alone can stop the service")
 	w.alice.run(w.alice.guide("ledger download"))
-	out := w.alice.run("synod ledger verify backup/ledger --governance --policy trust.json --successions " + w.bob.url())
-	w.t.Log(out)
+	w.alice.run("synod ledger verify backup/ledger --governance --policy trust.json --successions " + w.bob.url())
 
 	certificate := func() string { return w.carol.run("synod identity get --policy trust.json --url " + w.carol.url()) }
 	before := certificate()
@@ -162,4 +160,20 @@ func (w *world) checkRestOfGuide() {
 	}
 	w.bob.run(w.bob.guide("identity renew"))
 	testkit.Eventually(w.t, patience, "a new certificate", func() bool { return certificate() != before })
+
+	w.cutPower(w.carol)
+	w.wantStatus("degraded", "One party alone can stop the service")
+}
+
+func (w *world) wantStatus(texts ...string) {
+	w.t.Helper()
+	testkit.Retry(w.t, patience, func() error {
+		status, _ := w.alice.try(w.alice.guide("synod status"))
+		for _, text := range texts {
+			if !strings.Contains(status, text) {
+				return fmt.Errorf("got %s, want %q", status, text)
+			}
+		}
+		return nil
+	})
 }

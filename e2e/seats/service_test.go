@@ -88,21 +88,18 @@ func (w *world) serviceKey() (key string) {
 	return key
 }
 
-var proposalID = regexp.MustCompile(`[0-9a-f]{64}`)
+var proposalID = regexp.MustCompile(`"proposalId": "([0-9a-f]{64})"`)
 
 // pass lets Alice run a command that proposes, and Bob and Carol vote.
 func (w *world) pass(command string) {
 	w.t.Helper()
-	out, _ := w.alice.try(command + " -o json 2>/dev/null")
-	var p struct {
-		ID string `json:"proposalId"`
-	}
-	_ = json.Unmarshal([]byte(out), &p)
-	if !proposalID.MatchString(p.ID) {
+	out, _ := w.alice.try(command + " -o json")
+	id := proposalID.FindStringSubmatch(out)
+	if id == nil {
 		w.t.Fatalf("%s has made no proposal: %s", command, out)
 	}
 	for _, m := range []*machine{w.bob, w.carol} {
-		out, _ = m.try(fmt.Sprintf("synod proposal vote %s --as %s --policy trust.json --url %s", p.ID, m.name, m.url()))
+		out, _ = m.try(fmt.Sprintf("synod proposal vote %s --as %s --policy trust.json --url %s", id[1], m.name, m.url()))
 		if strings.Contains(out, "Accepted") {
 			return
 		}
