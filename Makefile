@@ -34,7 +34,7 @@ SAMPLE_DEPS    = examples/logging-ts/node_modules/.package-lock.json
 EXAMPLE_DEPS   = examples/node_modules/.package-lock.json
 # go test starts packages in the order of its arguments. If the longest began last, it would end alone.
 E2E_FIRST      = ./e2e/portal ./e2e/managed ./e2e/examples
-LONG_E2E       = ^Test(EveryVerifierAgainst|ExamplesLead|Consortium|StolenLaptop|TwoMembers|PagesTell|NoMeansNo|Browser(Replaces|Verifies|Tells|Follows|Outlasts))
+LONG_E2E       = ^Test(Long|EveryVerifierAgainst|ExamplesLead|Consortium|StolenLaptop|TwoMembers|PagesTell|NoMeansNo|Browser(Replaces|Verifies|Tells|Follows|Outlasts))
 TS_PROJECTS    = examples/*/tsconfig.json examples/*/web/tsconfig.json tools/web-api internal/script/db \
                  internal/script/bundle/fetch internal/script/scaffold/templates internal/lab/bench/register
 STORIES       ?= .
@@ -174,7 +174,7 @@ model: ## Spin: the rules of key custody and of successions hold together, and f
 .PHONY: e2e-rest race long year-short mutants hostile-mutants engine-check portability
 
 e2e-rest: needs build clients setup $(SAMPLE_DEPS) $(EXAMPLE_DEPS) ## the tests that e2e-short leaves out
-	$(GO) test -tags e2e -vet=off -count=1 -timeout 60m -run '$(LONG_E2E)' ./e2e/portal ./e2e/verifiers ./e2e/examples
+	$(GO) test -tags e2e -vet=off -count=1 -timeout 60m -run '$(LONG_E2E)' ./e2e/portal ./e2e/verifiers ./e2e/examples ./e2e/seats
 
 race: build $(SAMPLE_DEPS) ## the packages with goroutines under the race detector (needs a C compiler)
 	tools/race env $(RACE)

@@ -87,6 +87,8 @@ var limitConstants = map[string]string{
 	"Files that the values name":                                     "image/launch.FilesMax",
 	"Size of these files together":                                   "image/launch.FilesSizeMax",
 	"Wait for the disk or network device":                            "image/guest.deviceWait",
+	"Time servers":                                                   "image/launch.TimeServersMax",
+	"Wait for the time at boot":                                      "image/guest.timeWait",
 	"Wait for DHCP":                                                  "image/guest.dhcpWait",
 	"Boot of a managed machine":                                      "managed/provision/qemu.bootTimeout",
 	"Request body of the management API":                             "managed/azure.BodyMax",
