@@ -215,7 +215,7 @@ linters:
             - synod/internal/base
         internal-verify:
           list-mode: strict
-          files: ["**/internal/verify/**", "!**/internal/verify/activation/**", "!**/internal/verify/anchors/**", "!**/internal/verify/candidate/**", "!**/internal/verify/replacement/**", "!**/internal/verify/propdiff/**", "!**/internal/verify/records/**", "!**/internal/verify/genesis/**", "!**/internal/verify/rules/**", "!**/internal/verify/readers/ask/**", "!**/internal/verify/keeper/**", "!**/internal/verify/monitor/**", "!**/internal/verify/migrate/**", "!$test", "!**/e2e/**"]
+          files: ["**/internal/verify/**", "!**/internal/verify/activation/**", "!**/internal/verify/anchors/**", "!**/internal/verify/candidate/**", "!**/internal/verify/replacement/**", "!**/internal/verify/propdiff/**", "!**/internal/verify/records/**", "!**/internal/verify/genesis/**", "!**/internal/verify/rules/**", "!**/internal/verify/readers/ask/**", "!**/internal/verify/seats/**", "!**/internal/verify/keeper/**", "!**/internal/verify/monitor/**", "!**/internal/verify/migrate/**", "!$test", "!**/e2e/**"]
           allow:
             - $gostd
             - synod$
@@ -330,6 +330,18 @@ linters:
             - synod/internal/base
             - synod/internal/store/tables
             - synod/internal/verify/readers
+        internal-verify-seats:
+          list-mode: strict
+          files: ["**/internal/verify/seats/**", "!$test", "!**/e2e/**"]
+          allow:
+            - $gostd
+            - synod$
+            - synod/client
+            - synod/internal/base
+            - synod/internal/crypto
+            - synod/internal/node/nodewire
+            - synod/internal/store
+            - synod/internal/verify
         internal-verify-keeper:
           list-mode: strict
           files: ["**/internal/verify/keeper/**", "!$test", "!**/e2e/**"]
@@ -426,19 +438,42 @@ linters:
             - synod/internal/store
             - synod/internal/verify
             - synod/receipt
+        internal-seat:
+          list-mode: strict
+          files: ["**/internal/seat/**", "!$test", "!**/e2e/**"]
+          allow:
+            - $gostd
+            - synod$
+            - synod/client
+            - synod/constitutions
+            - synod/internal/base
+            - synod/internal/crypto
+            - synod/internal/node/config
+            - synod/internal/node/nodewire
+            - synod/internal/node/tee
+            - synod/internal/seat
+            - synod/internal/store
+            - synod/internal/verify
         internal-image:
           list-mode: strict
           files: ["**/internal/image/**", "!**/internal/image/pack/**", "!$test", "!**/e2e/**"]
           allow:
             - $gostd
             - synod$
+            - github.com/beevik/ntp
+            - github.com/beevik/nts
             - github.com/insomniacslk/dhcp
+            - golang.org/x/crypto/x509roots/fallback/bundle
             - golang.org/x/sys
+            - synod/client
             - synod/internal/base
             - synod/internal/crypto
             - synod/internal/image
             - synod/internal/node/config
             - synod/internal/node/logfmt
+            - synod/internal/seat
+            - synod/internal/store/wholefile
+            - synod/internal/verify/seats
         internal-image-pack:
           list-mode: strict
           files: ["**/internal/image/pack/**", "!$test", "!**/e2e/**"]
@@ -485,6 +520,7 @@ linters:
             - synod/internal/verify/delegation
             - synod/internal/verify/genesis
             - synod/internal/verify/ledgercheck
+            - synod/internal/verify/rules
             - synod/internal/verify/succession
             - synod/receipt
         internal-managed:
@@ -541,6 +577,7 @@ linters:
             - synod/internal/net
             - synod/internal/node
             - synod/internal/script
+            - synod/internal/seat
             - synod/internal/store
             - synod/internal/verify
             - synod/receipt

@@ -17,7 +17,6 @@ import (
 
 	"synod"
 	"synod/client"
-	"synod/internal/base/ctxtime"
 	"synod/internal/lab/testkit"
 	"synod/internal/verify/seats"
 )
@@ -173,7 +172,8 @@ func (w *world) startWriter() *writer {
 	wr := &writer{w: w, service: testkit.Must(w.connect(ctx, client.WithCallTimeout(10*time.Second)))}
 	var running sync.WaitGroup
 	running.Go(func() {
-		for i := 0; ctxtime.Sleep(ctx, 20*time.Millisecond) == nil; i++ {
+		for i := 0; ctx.Err() == nil; i++ {
+			testkit.Elapse(50*time.Millisecond, "a steady load leaves CPU time for the three hosts")
 			wr.write(ctx, fmt.Sprint("note", i))
 		}
 	})
