@@ -224,8 +224,9 @@ func (s fixture) runs(name, release string, nodes int) {
 	})
 }
 
-// nextRelease registers a release with other binaries of the same code: with something after their end.
-func (s fixture) nextRelease(name string) {
+// nextImages loads images with the tag name, and with other node binaries of the same code: with something after their
+// end. It returns the digests of those binaries.
+func (s fixture) nextImages(name string, images ...string) map[string]string {
 	s.t.Helper()
 	dir := testkit.Repo(".cache/images", name) // machines that start later read it too
 	digests := map[string]string{}
@@ -242,11 +243,18 @@ func (s fixture) nextRelease(name string) {
 		digests[file] = hex.EncodeToString(digest[:])
 	}
 	s.run(testkit.Repo("tools/release"), "go", "run", "./cmd/images", "-binaries", dir, "-tag", name, dir)
-	for file := range digests {
-		if err := s.Load(s.t.Context(), fmt.Sprintf("%s/%s-%s-image.tar", dir, file, name)); err != nil {
+	for _, image := range images {
+		if err := s.Load(s.t.Context(), fmt.Sprintf("%s/%s-%s-image.tar", dir, image, name)); err != nil {
 			s.t.Fatal(err)
 		}
 	}
+	return digests
+}
+
+// nextRelease registers a release with the binaries of nextImages.
+func (s fixture) nextRelease(name string) {
+	s.t.Helper()
+	digests := s.nextImages(name, "synod-node", "synod-ledger")
 	s.apply(&v1alpha1.Release{
 		TypeMeta: metav1.TypeMeta{APIVersion: v1alpha1.GroupVersion.String(), Kind: "Release"}, ObjectMeta: metav1.ObjectMeta{Name: name},
 		Spec: v1alpha1.ReleaseSpec{
