@@ -58,7 +58,7 @@ func (m *machine) runSeat(ctx context.Context, s *seatMachine, settings nodeSett
 	s.stopping = func() bool { return ctx.Err() != nil }
 	s.settings = settings
 	s.settings.memory -= min(seatMemory, settings.memory/2)
-	debug.SetMemoryLimit(2 * seatMemory)
+	debug.SetMemoryLimit(2 * seatMemory) // what the init has now, and what it keeps back
 	err := m.hideDisk()
 	if err != nil {
 		return 0, err
