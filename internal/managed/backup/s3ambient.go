@@ -93,6 +93,11 @@ func (a ambient) fetch(ctx context.Context) (Keys, error) {
 	web := a.client()
 	defer web.CloseIdleConnections()
 	v, err := from.RetrieveWithCredContext(&credentials.CredContext{Client: web, Context: ctx})
+	// On ECS, the path of the request is all that protects the role, and users of a network see this error.
+	request, hasURL := errors.AsType[*url.Error](err)
+	if hasURL {
+		err = request.Err
+	}
 	_, unread := errors.AsType[*fs.PathError](err)
 	switch {
 	case err != nil && a.auth == authFile && !unread: // the parser's errors quote lines, which may have a secret

@@ -167,6 +167,8 @@ func TestBadSourceSaysWhyAndSendsNothing(t *testing.T) {
 	service, _ := issuer(t)
 	token := fileWith(t, "pod's token")
 	pod := map[string]string{envTokenFile: token, "AWS_ROLE_ARN": "role"}
+	broken := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) { panic(http.ErrAbortHandler) }))
+	t.Cleanup(broken.Close)
 	for _, c := range []struct {
 		parameters, want string
 		env              map[string]string
@@ -182,6 +184,8 @@ func TestBadSourceSaysWhyAndSendsNothing(t *testing.T) {
 		{"&auth=web-identity&authEndpoint=" + service + "/moved", "cannot get credentials", pod},
 		{"&auth=container&authEndpoint=" + service, "give the container a role", nil},
 		{"&auth=container&authEndpoint=" + service, "403", map[string]string{envRelativeURI: "/other"}},
+		{"&auth=container&authEndpoint=" + broken.URL, "auth=container", map[string]string{envRelativeURI: "/v2/credentials/hush"}},
+		{"&auth=container", "invalid URL escape", map[string]string{envFullURI: broken.URL + "/hush%"}},
 		{"&auth=instance&authEndpoint=" + service, "use auth=web-identity", pod},
 	} {
 		t.Run(c.want, func(t *testing.T) {
