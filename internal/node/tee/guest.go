@@ -14,6 +14,7 @@ import (
 
 	"synod/internal/crypto/attest"
 	"synod/internal/crypto/attest/snp"
+	"synod/internal/crypto/attest/tdx"
 	"synod/internal/node/config"
 )
 
@@ -32,6 +33,8 @@ type Guest struct {
 	uvm    []byte          // endorsements of the utility VM; nil: none
 
 	warned sync.Once // about host data that is zero
+
+	outlook tdx.Outlook // the last result of Outlook
 
 	firmware sync.Mutex // guards the fields below, and the TPM
 	request  reporter   // nil on Azure

@@ -12,28 +12,28 @@ import (
 
 // Outlook returns what Intel says about this machine, which must have TDX. It renews the collateral
 // if that is due. The early collateral is never kept: evidence with it would be refused months too soon.
+// What no server tells today stays as it was, so that an outage ends no warning. One goroutine may call it.
 func (g *Guest) Outlook(ctx context.Context) *tdx.Outlook {
 	q, err := g.Attest(ctx, attest.ReportData{}) // no key has this hash
-	if errors.Is(err, tdx.ErrRejected) {
-		return &tdx.Outlook{Present: &tdx.Rating{Rejected: true}}
+	switch {
+	case err == nil:
+		g.outlook = tdx.Outlook{Present: g.rate(q.Evidence, q.Endorsements), Early: g.rateEarly(ctx, q.Evidence, g.outlook.Early)}
+	case errors.Is(err, tdx.ErrRejected):
+		g.outlook.Present = &tdx.Rating{Rejected: true}
+	case ctx.Err() == nil:
+		g.log.LogAttrs(ctx, slog.LevelWarn, "cannot check the firmware against Intel's collateral", slog.String("err", err.Error()))
 	}
-	if err != nil {
-		if ctx.Err() == nil {
-			g.log.LogAttrs(ctx, slog.LevelWarn, "cannot check the firmware against Intel's collateral", slog.String("err", err.Error()))
-		}
-		return &tdx.Outlook{}
-	}
-	return &tdx.Outlook{Present: g.rate(q.Evidence, q.Endorsements), Early: g.rateEarly(ctx, q.Evidence)}
+	return new(g.outlook)
 }
 
-// rateEarly returns the newest rating that a server has. It asks all, because older caches ignore the
-// parameter, and respond with the standard collateral.
-func (g *Guest) rateEarly(ctx context.Context, quote []byte) *tdx.Rating {
+// rateEarly returns the newest rating that a server has, or the known one if that is newer still. It asks all
+// servers, because older caches ignore the parameter, and respond with the standard collateral.
+func (g *Guest) rateEarly(ctx context.Context, quote []byte, known *tdx.Rating) *tdx.Rating {
 	subject, err := tdx.SubjectOf(quote)
 	if err != nil {
-		return nil
+		return known
 	}
-	var newest *tdx.Rating
+	newest := known
 	for _, s := range g.cfg.TDXCollateralServers {
 		s.Update, s.RetriesMax = config.CollateralEarly, 0
 		collateral, err := g.askIntel(ctx, s, subject)
@@ -46,7 +46,7 @@ func (g *Guest) rateEarly(ctx context.Context, quote []byte) *tdx.Rating {
 		case rating == nil:
 		case rating.Rejected:
 			return rating
-		case newest == nil || rating.Evaluation > newest.Evaluation:
+		case newest == nil || rating.Evaluation >= newest.Evaluation: // the host may have been updated since
 			newest = rating
 		}
 	}

@@ -257,10 +257,36 @@ func TestEarlyCollateralWarnsAndStaysOutOfEvidence(t *testing.T) {
 		}
 		p.failures = 1000
 		got = g.Outlook(t.Context())
-		if *got.Present != (tdx.Rating{Evaluation: 18}) || got.Early != nil {
-			t.Errorf("%s, without the server: got %+v and %+v, want only evaluation 18", status, got.Present, got.Early)
+		if *got.Present != (tdx.Rating{Evaluation: 18}) || got.Early == nil || *got.Early != want {
+			t.Errorf("%s, without the server: got %+v and %+v, want the last ratings", status, got.Present, got.Early)
 		}
 	}
+}
+
+func TestWarningOutlastsAServerThatForgetsTheUpdate(t *testing.T) {
+	p, cfg := &pccs{TDX: simulateTDX(4)}, &config.Attestation{}
+	p.Configure(cfg)
+	synctest.Test(t, func(t *testing.T) {
+		const day = 24 * time.Hour
+		time.Sleep(25 * 365 * day) // to a time at which the certificates are valid
+		g := p.start(t, cfg)
+		step := func(what string, early *simulated.Collateral, want int) {
+			t.Helper()
+			p.Early = early
+			got := g.Outlook(t.Context()).Warnings(nil, time.Now())
+			if len(got) != want {
+				t.Errorf("%s: got %q, want %d warnings", what, got, want)
+			}
+		}
+		update := &simulated.Collateral{Evaluation: 20, Status: "OutOfDate"}
+		step("the update is announced", update, 1)
+		step("a cache with only the standard collateral", nil, 1)
+		step("the host is updated", &simulated.Collateral{Evaluation: 20}, 0)
+		step("the next update", update, 1)
+		time.Sleep(31 * day)
+		p.failures = 1000
+		step("no collateral at all", nil, 1)
+	})
 }
 
 func TestCollateralComesFromAFile(t *testing.T) {
