@@ -56,6 +56,8 @@ func TestRealFaultsFireEachAlert(t *testing.T) {
 	covered := []string{"SynodDisksNotDurable"}
 	// Only a virtual machine has a clock of its own. TestClockFollowsOnlyCertifiedServers in e2e/image has these faults.
 	covered = append(covered, "SynodClockWrong", "SynodClockNotSynchronized")
+	// Only a node on TDX has this fault. TestServiceOnTDXOutlivesATCBUpdate in internal/node has it and its metric.
+	covered = append(covered, "SynodTDXFirmwareNeedsAttention")
 	var scenarios sync.WaitGroup
 	// The scenarios mostly wait, and t.Parallel would run only one for each CPU. With all at once, scrapes
 	// time out on a busy machine.

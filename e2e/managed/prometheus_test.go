@@ -153,19 +153,20 @@ func readNode(t *testing.T, address, certificate string) map[string]json.RawMess
 }
 
 // repeatNode responds as a busy node does, with or without all faults. It changes only figures that the responses have,
-// and adds those of the measured image's clock.
+// and adds those of the measured image's clock and of Intel TDX.
 func repeatNode(t *testing.T, responses map[string]json.RawMessage, faults bool) http.HandlerFunc {
 	var requests atomic.Int64
 	return func(w http.ResponseWriter, r *http.Request) {
 		n := strconv.FormatInt(requests.Add(1), 10)
 		figures := map[string]map[string]string{"/node/metrics": {
 			"disk_size_bytes": "100", "disk_free_bytes": "50", "succeeded": n, "latency": "[" + n + ",0,0,0,0,0,0,0,0,0,0]",
-			"time_seconds": fmt.Sprintf(`%d,"synchronized":true,"offset_seconds":-0.002`, time.Now().Unix()),
+			"missing_revocation_lists": `0,"tdx_warnings":0`,
+			"time_seconds":             fmt.Sprintf(`%d,"synchronized":true,"offset_seconds":-0.002`, time.Now().Unix()),
 		}}
 		if faults {
 			figures = map[string]map[string]string{"/node/consensus": {"current_view": n}, "/node/metrics": {
 				"disk_size_bytes": "100", "disk_free_bytes": "5", "failed": n, "latency": "[0,0,0,0,0,0,0,0,0,0," + n + "]",
-				"allowed_to_join": "false", "missing_revocation_lists": "1", "ledger_damaged": "true",
+				"allowed_to_join": "false", "missing_revocation_lists": `1,"tdx_warnings":1`, "ledger_damaged": "true",
 				"time_seconds": fmt.Sprintf(`%d,"synchronized":false`, time.Now().Unix()-60),
 			}}
 		}

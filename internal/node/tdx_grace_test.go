@@ -31,9 +31,23 @@ func TestServiceOnTDXOutlivesATCBUpdate(t *testing.T) {
 	s.open()
 	s.record(1, "private")
 	s.logs(s.nodes[0], "next TCB update (evaluation 20)")
+	wantWarnings := func(want string) {
+		t.Helper()
+		s.poll(want+" warnings in the metrics", func() error {
+			metrics := s.request(s.nodes[0], "GET", "/node/metrics/prometheus", "")
+			if !strings.Contains(string(metrics.body), "\nsynod_node_tdx_warnings "+want+"\n") {
+				return errRetry
+			}
+			return nil
+		})
+	}
+	wantWarnings("1")
 	s.wantResponse(applicantOn(t, unchanged), "no grace period accepts its TCB date "+simulated.TCBDate)
 
+	s.pass(grace(100))
+	wantWarnings("0")
 	s.pass(grace(10), client.Action{Name: "set_tdx_minimum_tcb_evaluation", Args: object{"number": 20}})
+	wantWarnings("1")
 	s.onVM(unchanged)
 	second := s.join(func(cfg object) { cfg["attestation"] = object{"snp_endorsements_cache_directory": t.TempDir()} })
 	s.trust(second)

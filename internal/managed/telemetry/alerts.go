@@ -155,6 +155,11 @@ var Rules = []Rule{
 		Advice: "Nodes on CPUs with a revoked certificate can join. Check that the node reaches a server of type AMD in attestation.snp_endorsements_servers.",
 	},
 	{
+		Name: "SynodTDXFirmwareNeedsAttention", Severity: model.SeverityWarning, Expr: `synod_node_tdx_warnings > 0`, For: 10 * time.Minute,
+		Title:  "The firmware of node {node} of {network} is or will be out of date, or its grace period ends",
+		Advice: "Without a grace period, no node joins on such a host, and no recovery passes there. The node's log and synod status have the reason. Have the host updated, or pass set_tdx_grace_period.",
+	},
+	{
 		// A sample has the time at which its scrape began, and a scrape can last for 10 seconds.
 		Name: "SynodClockWrong", Severity: model.SeverityWarning, For: 10 * time.Minute,
 		Expr:   `abs(synod_node_time_seconds - timestamp(synod_node_time_seconds)) > 15 or abs(synod_node_clock_offset_seconds) > 1`,

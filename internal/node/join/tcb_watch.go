@@ -37,13 +37,30 @@ func (s *PolicyWatch) WatchTCB(ctx context.Context) error {
 	}
 }
 
-// warnOfTCB logs the warnings for the newest outlook.
-func (s *PolicyWatch) warnOfTCB(ctx context.Context, tx tables.Reader) {
+// tcbWarnings returns the warnings for the newest outlook.
+func (s *PolicyWatch) tcbWarnings(tx tables.Reader) []string {
 	outlook := s.Outlook.Load()
 	if outlook == nil {
-		return
+		return nil
 	}
-	for _, warning := range outlook.Warnings(core.GracePeriod(tx), time.Now()) {
+	return outlook.Warnings(core.GracePeriod(tx), time.Now())
+}
+
+// CountTCBWarnings returns the number of warnings that hold now, or nil except on Intel TDX.
+func (s *PolicyWatch) CountTCBWarnings() *int {
+	if s.Outlook.Load() == nil {
+		return nil
+	}
+	tx, err := s.Store.BeginAt(s.Store.Compacted().SeqNo)
+	if err != nil {
+		return nil // a commit has overtaken this reading; the next one succeeds
+	}
+	defer tx.Release()
+	return new(len(s.tcbWarnings(tx)))
+}
+
+func (s *PolicyWatch) warnOfTCB(ctx context.Context, tx tables.Reader) {
+	for _, warning := range s.tcbWarnings(tx) {
 		s.Log.LogAttrs(ctx, slog.LevelWarn, "The firmware on Intel TDX needs attention", slog.String("reason", warning))
 	}
 }

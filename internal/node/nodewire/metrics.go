@@ -74,7 +74,8 @@ type SynodMetrics struct {
 	SigningMicroseconds    int64           `json:"signing_us"`
 	SubmissionQueue        int             `json:"submission_queue"`
 	SubmissionQueueMax     int             `json:"submission_queue_max"`
-	TDX                    *tdx.Outlook    `json:"tdx,omitempty"` // only on Intel TDX
+	TDX                    *tdx.Outlook    `json:"tdx,omitempty"`          // only on Intel TDX
+	TDXWarnings            *int            `json:"tdx_warnings,omitempty"` // the same
 	Uncommitted            int             `json:"uncommitted"`
 	WaitingForCommit       int             `json:"waiting_for_commit"`
 }

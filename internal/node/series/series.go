@@ -71,6 +71,7 @@ var figures = []struct{ name, path, help string }{
 	{"synod_node_cut_off", "synod.cut_off", "1 if the node is a read replica that hears from no primary."},
 	{"synod_node_allowed_to_join", "synod.allowed_to_join", "1 if the join policy still allows the node's code and firmware."},
 	{"synod_node_missing_revocation_lists", "synod.missing_revocation_lists", "Types of CPUs without a current revocation list."},
+	{"synod_node_tdx_warnings", "synod.tdx_warnings", "Warnings about the firmware on Intel TDX: it is or will be out of date, or a grace period ends."},
 	{"synod_node_certificate_expiry_timestamp_seconds", "synod.certificates.node_not_after", "When the node's certificate expires."},
 	{"synod_node_service_certificate_expiry_timestamp_seconds", "synod.certificates.service_not_after", "When the service certificate expires."},
 	{"synod_node_time_seconds", "synod.clock.time_seconds", "The node's clock, in whole seconds since 1970."},
