@@ -157,6 +157,9 @@ func (r *Runner) describeBackup(n model.Network) backup.About {
 
 // Undo removes the files that a canceled backup has copied. It returns what is left, for the user.
 func (r *Runner) Undo(ctx context.Context, n model.Network, op model.Operation) (left string, err error) {
+	if len(op.Steps) == 0 { // it has no name yet. A network of another group may be writing under the likely one
+		return "", nil
+	}
 	var in model.BackupInput
 	if len(op.Input) > 0 {
 		if err := json.Unmarshal(op.Input, &in); err != nil {

@@ -3,6 +3,7 @@ package backupjob
 import (
 	"encoding/json"
 	"errors"
+	"strings"
 	"testing"
 	"time"
 
@@ -60,10 +61,30 @@ func TestBackupsOfOneSecondStayApart(t *testing.T) {
 	}
 }
 
+// stepsOf030 are those of a backup that release 0.3.0 has begun.
+var stepsOf030 = []model.OperationStep{{Name: "RotateLedger", Status: model.OperationRunning}}
+
+func TestOnlyABackupThatHasBegunRemovesFiles(t *testing.T) {
+	g := newRig(t, model.BackupPolicy{})
+	op := g.operation()
+	name := Name(g.n, *op)
+	g.must(g.st.Put(t.Context(), name+"/ledger/ledger_1-2.committed", strings.NewReader("a"), 1))
+	for _, steps := range [][]model.OperationStep{nil, stepsOf030} {
+		op.Steps = steps
+		_, err := g.r.Undo(t.Context(), g.n, *op)
+		g.must(err)
+		left, err := backup.NameInUse(t.Context(), g.st, name)
+		if err != nil || left != (steps == nil) {
+			t.Errorf("after the steps %v: got that the files are left: %v, %v", steps, left, err)
+		}
+	}
+}
+
 func TestCanceledBackupRemovesOnlyItsOwn(t *testing.T) {
 	g := newRig(t, model.BackupPolicy{})
 	first := g.run(g.operation())
 	unnamed, named := g.operation(), g.operation()
+	unnamed.Steps = stepsOf030
 	g.run(named)
 	g.r = New(g.r.o)
 	for _, op := range []*model.Operation{unnamed, named} {
