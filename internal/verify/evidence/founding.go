@@ -18,7 +18,7 @@ func Founding(row *tables.Founding, want founding.Expected, o Options) (*foundin
 		own.Quote = row.Evidence.ForVerifier()
 	}
 	want.Verifier, _ = o.verifier(&own)
-	want.Verifier.Stored = o.Stored // a share goes only to firmware that is up to date today
+	want.Verifier.Stored = o.Stored // a share goes only to firmware that current collateral and the policy accept today
 	if o.Stored && own.Quote.Format == attest.FormatTDX && o.Policy.NamesCode() && o.Policy.leastEvaluation() == 0 {
 		return nil, errNoEvaluation
 	}
