@@ -30,7 +30,8 @@ func Split(configuration []byte, logLevel string) (document, values []byte, err 
 		logLevel = "Info"
 	}
 	shared := object{"log_level": logLevel, "node": root}
-	if servers, ok := root["time"]; ok {
+	servers, ok := root["time"]
+	if ok {
 		shared["time"] = servers
 		delete(root, "time")
 	}

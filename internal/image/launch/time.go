@@ -52,7 +52,8 @@ func readTime(v any) (*Time, error) {
 			return nil, fmt.Errorf("servers has %s twice: remove one", t.Servers[i])
 		}
 	}
-	if _, named := o["roots"]; named { // an empty value must not mean all public authorities
+	_, named := o["roots"]
+	if named { // an empty value must not mean all public authorities
 		_, err = t.RootPool()
 	}
 	return t, err

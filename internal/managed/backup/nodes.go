@@ -336,7 +336,8 @@ func (t *transfer) from(ctx context.Context, address string) error {
 		return err
 	}
 	h := sha256.New()
-	if _, err := io.Copy(h, ctxtime.Reader(ctx, io.NewSectionReader(t.to, 0, t.size))); err != nil {
+	_, err = io.Copy(h, ctxtime.Reader(ctx, io.NewSectionReader(t.to, 0, t.size)))
+	if err != nil {
 		return err
 	}
 	if got := "sha-256=:" + base64.StdEncoding.EncodeToString(h.Sum(nil)) + ":"; got != file.Version {

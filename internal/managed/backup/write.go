@@ -182,7 +182,8 @@ func put(ctx context.Context, st Store, key string, file SourceFile, meter *prog
 	defer f.Close()
 	trips.ended(1)
 	sent := sha256.New()
-	if _, err := io.Copy(sent, ctxtime.Reader(ctx, io.NewSectionReader(f, 0, file.SizeBytes))); err != nil {
+	_, err = io.Copy(sent, ctxtime.Reader(ctx, io.NewSectionReader(f, 0, file.SizeBytes)))
+	if err != nil {
 		return "", err
 	}
 	sum = hex.EncodeToString(sent.Sum(nil))

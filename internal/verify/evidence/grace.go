@@ -65,7 +65,8 @@ func (p *Policy) coversGrace(join *attest.TDXPolicy, now time.Time) error {
 // warnOfGrace adds the warnings about firmware that is out of date, and about grace periods that end.
 func (r *Result) warnOfGrace(o *Options) {
 	warnings := []string{r.Warning}
-	if t := r.Claims.TDX; t != nil && t.TCBDate != "" {
+	t := r.Claims.TDX
+	if t != nil && t.TCBDate != "" {
 		warnings = append(warnings, "the firmware is out of date: it may lack Intel's security fixes from after "+t.TCBDate)
 	}
 	ending := o.Policy.grace().Ending(o.now())

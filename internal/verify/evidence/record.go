@@ -74,7 +74,8 @@ func (p *Policy) Warning() string {
 	if zero := p.zeroWarningOf(p.attest()); zero != "" {
 		warnings = append(warnings, "the policy file allows nodes on which "+zero)
 	}
-	if g := p.grace(); g != nil {
+	g := p.grace()
+	if g != nil {
 		warnings = append(warnings, fmt.Sprintf("until %.10s, the policy file allows nodes on Intel TDX that lack the security fixes from after %.10s", g.Until, g.TCBDate))
 	}
 	return strings.Join(warnings, "; ")

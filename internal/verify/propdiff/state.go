@@ -207,7 +207,8 @@ func (c *copier) machines() error {
 	if minimum := policy.TDX.Minimum; minimum != nil {
 		c.raw(tables.TDXMinimumTCB, string(tables.UnitKey()), minimum)
 	}
-	if grace := policy.TDX.GracePeriod; grace != nil {
+	grace := policy.TDX.GracePeriod
+	if grace != nil {
 		c.raw(tables.TDXGracePeriod, string(tables.UnitKey()), grace)
 	}
 	for name, value := range policy.SNP.Flags {

@@ -138,7 +138,8 @@ func (t *tcbInfo) check(c cpu, b body, old *outdated) error {
 		return fmt.Errorf("the collateral is for family %x and PCE %x, but the CPU has %s and %s", t.Family, t.PCEID, c.family, c.pceID)
 	}
 	for _, svn := range b.versions() {
-		if err := t.checkVersion(c, b, svn, old); err != nil {
+		err := t.checkVersion(c, b, svn, old)
+		if err != nil {
 			return err
 		}
 	}
@@ -156,7 +157,8 @@ func (t *tcbInfo) checkVersion(c cpu, b body, svn [16]byte, old *outdated) error
 			return fmt.Errorf("the collateral does not list the TDX module %s: get the current one", id)
 		}
 		m, first = t.Modules[at], 2
-		if err := old.checkLevel(fmt.Sprintf("the TDX module (%s, version %d)", id, minor), m.Levels, func(l level) bool { return minor >= l.TCB.SVN }); err != nil {
+		err := old.checkLevel(fmt.Sprintf("the TDX module (%s, version %d)", id, minor), m.Levels, func(l level) bool { return minor >= l.TCB.SVN })
+		if err != nil {
 			return err
 		}
 	}
