@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"synod/client"
+	"synod/internal/crypto/anykey"
 )
 
 // Defaults of a Config.
@@ -45,6 +46,18 @@ type Identity struct {
 	Signer      client.Signer
 	// TLS presents the certificate, with which the host may list the service's ledger files.
 	TLS client.Option
+}
+
+// ParseIdentity reads a host's certificate and its unencrypted key. In a TEE, these files are hostile, so unlike the
+// keys of other commands, they can name no helper program.
+func ParseIdentity(certificate, key []byte) (id Identity, err error) {
+	id.TLS = client.WithClientCertificate(certificate, key)
+	id.Signer, err = client.NewKeySigner(certificate, key)
+	if err != nil {
+		return Identity{}, err
+	}
+	id.Certificate, err = anykey.Leaf(certificate)
+	return id, err
 }
 
 // Founding describes the first node of a new service.

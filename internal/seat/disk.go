@@ -12,7 +12,6 @@ import (
 
 	"synod"
 	"synod/client"
-	"synod/internal/base/textfile"
 	"synod/internal/store/ledger"
 	"synod/internal/store/takeover"
 )
@@ -27,7 +26,7 @@ func (d home) path(name string) string { return filepath.Join(d.dir, name) }
 
 // certificate returns a certificate file with its key's fingerprint, or nothing if it cannot be read.
 func (d home) certificate(name string) (text []byte, key string) {
-	text, err := textfile.Read(d.path(name))
+	text, err := readOwn(d.path(name))
 	if err != nil {
 		return nil, ""
 	}
@@ -170,28 +169,20 @@ func (h *host) newHome(d *disk, fill func(home) error) (home, error) {
 	}
 	next.dir = filepath.Join(h.Dir, nodesDir, strconv.Itoa(next.number))
 	for _, name := range []string{LedgerDir, SnapshotsDir} {
-		err := os.MkdirAll(next.path(name), 0o700)
+		err := h.makeDir(next, name)
 		if err != nil {
 			return home{}, fmt.Errorf("make the node's directory: %w", err)
 		}
 	}
 	err := fill(next)
 	if err != nil {
-		return home{}, errors.Join(err, os.RemoveAll(next.dir))
+		return home{}, errors.Join(err, h.removeHome(next))
 	}
 	for _, dir := range slices.DeleteFunc(slices.Clone(d.homes), d.isNeeded) {
-		err = errors.Join(err, os.RemoveAll(dir.dir))
+		err = errors.Join(err, h.removeHome(dir))
 	}
 	// The node syncs only its own directories, and its ledger must be found after a power cut.
 	return next, errors.Join(err, syncDir(next.dir), syncDir(filepath.Dir(next.dir)), syncDir(h.Dir))
-}
-
-func syncDir(dir string) error {
-	f, err := os.Open(filepath.Clean(dir))
-	if err != nil {
-		return err
-	}
-	return errors.Join(f.Sync(), f.Close())
 }
 
 // removeOtherHomes frees the files of all nodes but the one that runs.
@@ -199,7 +190,7 @@ func (h *host) removeOtherHomes() error {
 	homes, err := h.homes()
 	for _, dir := range homes {
 		if dir != h.node.home {
-			err = errors.Join(err, os.RemoveAll(dir.dir))
+			err = errors.Join(err, h.removeHome(dir))
 		}
 	}
 	return err

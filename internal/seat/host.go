@@ -91,7 +91,7 @@ func lockDir(dir string) (*os.File, error) {
 	if err != nil {
 		return nil, fmt.Errorf("make the seat's directory: %w", err)
 	}
-	lock, err := filelock.TryLock(filepath.Join(dir, lockFile))
+	lock, err := filelock.TryLockUnlinked(filepath.Join(dir, lockFile))
 	if errors.Is(err, filelock.ErrLocked) {
 		return nil, fmt.Errorf("another process keeps a seat in %s: stop it, or use another directory", dir)
 	}

@@ -124,7 +124,7 @@ func (h *host) recover(ctx context.Context) (outcome, error) {
 		return outcome{}, fmt.Errorf("the ledger in %s is signed by the key %s, whose certificate is not on this disk", d.best.dir, d.best.signer)
 	}
 	dir, err := h.newHome(d, func(dir home) error {
-		err := takeover.Ledger(ctx, dir.path(LedgerDir), d.best.path(LedgerDir))
+		err := takeover.Chunks(ctx, dir.path(LedgerDir), d.best.path(LedgerDir))
 		if err != nil {
 			return err
 		}

@@ -11,7 +11,6 @@ import (
 
 	"synod"
 	"synod/client"
-	"synod/internal/base/textfile"
 	"synod/internal/crypto/identity"
 	"synod/internal/store/tables"
 	"synod/internal/store/wholefile"
@@ -32,7 +31,7 @@ type node struct {
 
 // nodeID returns the ID in the certificate that a node writes at its start, or "" before that.
 func (d home) nodeID() synod.NodeID {
-	text, err := textfile.Read(d.path(NodeCertificateFile))
+	text, err := readOwn(d.path(NodeCertificateFile))
 	if err != nil {
 		return ""
 	}

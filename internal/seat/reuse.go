@@ -16,6 +16,7 @@ import (
 	"synod"
 	"synod/client"
 	"synod/internal/node/nodewire"
+	"synod/internal/store/hostfile"
 	"synod/internal/store/ledger"
 	"synod/internal/store/wholefile"
 )
@@ -95,7 +96,7 @@ func (h *host) reusable(ctx context.Context, service *peer, d *disk) (*reused, e
 
 // isSame reports whether a file has the SHA-256 of the node's file of that name.
 func isSame(ctx context.Context, cl *client.Client, route, file string) bool {
-	f, err := os.Open(filepath.Clean(file))
+	f, err := hostfile.Open(file, os.O_RDONLY)
 	if err != nil {
 		return false
 	}

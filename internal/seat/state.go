@@ -57,7 +57,7 @@ type state struct {
 // load reads the host's files, and a trust file that has changed since the last start.
 func (h *host) load() error {
 	path := filepath.Join(h.Dir, stateFile)
-	text, err := textfile.Read(path)
+	text, err := readOwn(path)
 	if errors.Is(err, fs.ErrNotExist) {
 		h.state.Version = stateVersion
 		return h.adoptTrustFile()
@@ -74,7 +74,7 @@ func (h *host) load() error {
 	if h.state.Service == "" {
 		return h.adoptTrustFile()
 	}
-	text, err = textfile.Read(filepath.Join(h.Dir, trustFile))
+	text, err = readOwn(filepath.Join(h.Dir, trustFile))
 	if err == nil {
 		h.trust, err = ParseTrustFile(text)
 	}

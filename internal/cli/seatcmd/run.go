@@ -23,7 +23,11 @@ have allowed that, and all other seats vote. Until then, it runs its own copy of
 the old one.
 
 One host starts a new service: it passes --start and the party files. These count
-only while it has no trust file, and no other host runs a service.`
+only while it has no trust file, and no other host runs a service. A directory
+stands for all its files *_party.json.
+
+Without --virtual, it reads the node's binary once, at its start, and trusts no
+other file. The host's key must then be unencrypted, and can name no key helper.`
 
 // running has the flags of synod seat run.
 type running struct {

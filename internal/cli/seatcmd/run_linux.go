@@ -11,6 +11,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"slices"
+	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -21,16 +22,21 @@ import (
 	"synod/internal/seat"
 	"synod/internal/seat/local"
 	"synod/internal/seat/parties"
+	"synod/internal/store/hostfile"
+	"synod/internal/store/keyfile"
 	"synod/internal/verify/seats"
 )
 
 func (r *running) run(cmd *cobra.Command, files []string) error {
+	machine, err := r.machine() // before any file of the host is read
+	if err != nil {
+		return err
+	}
 	cfg := seat.Config{
-		TrustFile:  func() ([]byte, error) { return textfile.Read(r.policy) },
+		TrustFile:  func() ([]byte, error) { return r.read(r.policy) },
 		OfferAfter: r.offerAfter, GiveUpAfter: r.giveUpAfter,
 		Log: slog.New(logfmt.New(r.env.Stdout, logfmt.Options{})),
 	}
-	var err error
 	cfg.Host, err = r.identity()
 	if err != nil {
 		return err
@@ -51,7 +57,7 @@ func (r *running) run(cmd *cobra.Command, files []string) error {
 	if len(cfg.Peers) == 0 && !r.start {
 		return command.Usagef(cmd, "pass the address of another node with --url, or the party files")
 	}
-	machine, err := r.machine(cmd)
+	err = r.configure(cmd, machine)
 	if err != nil {
 		return err
 	}
@@ -61,7 +67,36 @@ func (r *running) run(cmd *cobra.Command, files []string) error {
 	return seat.Run(cmd.Context(), cfg)
 }
 
+// read returns a text that the flags name. In a TEE, the host chooses what such a name leads to.
+func (r *running) read(name string) ([]byte, error) {
+	if r.virtual {
+		return textfile.Read(name)
+	}
+	return hostfile.Read(name)
+}
+
+// plainIdentity does without the keyring, which opens any kind of file, and runs the helper that a key names.
+func plainIdentity(files keyfile.Files) (seat.Identity, error) {
+	const advice = "without --virtual, the host's key must be an unencrypted file, and can name no key helper"
+	certificate, err := hostfile.ReadPEM(files.Certificate)
+	if err != nil {
+		return seat.Identity{}, fmt.Errorf("read the host's certificate: %w", err)
+	}
+	key, err := hostfile.ReadPEM(files.Key)
+	if err != nil {
+		return seat.Identity{}, hint.Add(fmt.Errorf("read the host's key: %w", err), advice)
+	}
+	id, err := seat.ParseIdentity(certificate, key)
+	if err != nil {
+		return id, hint.Add(fmt.Errorf("%s: %w", files.Key, err), advice)
+	}
+	return id, nil
+}
+
 func (r *running) identity() (seat.Identity, error) {
+	if !r.virtual {
+		return plainIdentity(keyfile.Locate(r.as))
+	}
 	key, err := r.env.Keys().Open(r.as)
 	if err != nil {
 		return seat.Identity{}, err
@@ -89,7 +124,7 @@ func (r *running) peers(cmd *cobra.Command) ([]string, error) {
 
 // useParties takes the addresses from the party files, and with --start the new service.
 func (r *running) useParties(cfg *seat.Config, files []string) error {
-	service, err := r.founders.service(files)
+	service, err := r.founders.serviceFrom(r.read, partyFiles(files))
 	if err != nil {
 		return err
 	}
@@ -111,28 +146,53 @@ func (r *running) useParties(cfg *seat.Config, files []string) error {
 	return nil
 }
 
-func (r *running) machine(cmd *cobra.Command) (m *local.Machine, err error) {
-	m = &local.Machine{Virtual: r.virtual, LogLevel: r.logLevel, Output: command.Unwrapped(r.env.Stdout)}
-	_, err = logfmt.ParseLevel(r.logLevel)
-	if err != nil {
-		return nil, command.Usagef(cmd, "--log-level: %w", err)
+// partyFiles replaces each directory by its party files. So a container's command line, which its evidence covers,
+// does not depend on the parties.
+func partyFiles(arguments []string) []string {
+	var files []string
+	for _, argument := range arguments {
+		entries, err := os.ReadDir(argument)
+		if err != nil { // it is a file, or reading it says what is wrong
+			files = append(files, argument)
+		}
+		for _, e := range entries {
+			if strings.HasSuffix(e.Name(), "_party.json") {
+				files = append(files, filepath.Join(argument, e.Name()))
+			}
+		}
 	}
-	m.Addresses, err = local.NewAddresses(r.address, r.nodesAddress, r.bind)
-	if err != nil {
-		return nil, command.Usagef(cmd, "%w", err)
-	}
-	m.Dir, err = filepath.Abs(r.dir)
-	if err != nil {
-		return nil, err
-	}
-	m.Binary, err = findNode(r.binary)
+	return files
+}
+
+func (r *running) machine() (*local.Machine, error) {
+	binary, err := findNode(r.binary)
 	if err != nil {
 		return nil, hint.Add(err, "pass the node's binary with --node")
 	}
-	if r.settings == "" {
-		return m, m.Check()
+	m := &local.Machine{Binary: binary, Virtual: r.virtual, LogLevel: r.logLevel, Output: command.Unwrapped(r.env.Stdout)}
+	if r.virtual {
+		return m, nil
 	}
-	text, err := textfile.Read(r.settings)
+	return m, m.Seal()
+}
+
+func (r *running) configure(cmd *cobra.Command, m *local.Machine) error {
+	_, err := logfmt.ParseLevel(r.logLevel)
+	if err != nil {
+		return command.Usagef(cmd, "--log-level: %w", err)
+	}
+	m.Addresses, err = local.NewAddresses(r.address, r.nodesAddress, r.bind)
+	if err != nil {
+		return command.Usagef(cmd, "%w", err)
+	}
+	m.Dir, err = filepath.Abs(r.dir)
+	if err != nil {
+		return err
+	}
+	if r.settings == "" {
+		return m.Check()
+	}
+	text, err := r.read(r.settings)
 	if err == nil {
 		m.Settings, err = local.ParseSettings(text)
 	}
@@ -140,9 +200,9 @@ func (r *running) machine(cmd *cobra.Command) (m *local.Machine, err error) {
 		err = m.Check()
 	}
 	if err != nil {
-		return nil, fmt.Errorf("--config %s: %w", r.settings, err)
+		return fmt.Errorf("--config %s: %w", r.settings, err)
 	}
-	return m, nil
+	return nil
 }
 
 // findNode returns an absolute path, because each node runs in a directory of its own.

@@ -30,9 +30,13 @@ func addFounders(c *cobra.Command) *founders {
 }
 
 func (f *founders) service(files []string) (*parties.Service, error) {
+	return f.serviceFrom(textfile.Read, files)
+}
+
+func (f *founders) serviceFrom(read func(name string) ([]byte, error), files []string) (*parties.Service, error) {
 	var all []*parties.Party
 	for _, file := range files {
-		text, err := textfile.Read(file)
+		text, err := read(file)
 		if err != nil {
 			return nil, fmt.Errorf("read a party file: %w", err)
 		}
@@ -44,7 +48,7 @@ func (f *founders) service(files []string) (*parties.Service, error) {
 	}
 	var actions []string
 	for _, file := range f.actions {
-		text, err := textfile.Read(file)
+		text, err := read(file)
 		if err != nil {
 			return nil, fmt.Errorf("--actions: %w", err)
 		}

@@ -5,9 +5,7 @@ import (
 	"io/fs"
 	"slices"
 
-	"synod/client"
 	"synod/internal/base/textfile"
-	"synod/internal/crypto/anykey"
 	"synod/internal/crypto/leak"
 	"synod/internal/image/launch"
 	"synod/internal/seat"
@@ -70,11 +68,7 @@ func identity(s *launch.Seat, read Reader) (seat.Identity, error) {
 	if err != nil {
 		return seat.Identity{}, err
 	}
-	id := seat.Identity{TLS: client.WithClientCertificate(certificate, key)}
-	id.Signer, err = client.NewKeySigner(certificate, key)
-	if err == nil {
-		id.Certificate, err = anykey.Leaf(certificate)
-	}
+	id, err := seat.ParseIdentity(certificate, key)
 	if err != nil {
 		return seat.Identity{}, fmt.Errorf("the host's files %s and %s: %w", s.HostCertificateFile, s.HostKeyFile, err)
 	}

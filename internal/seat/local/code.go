@@ -90,11 +90,8 @@ func (m *Machine) copies() []string {
 // copiesMax is the number of binaries that are kept whether members allow them or not.
 const copiesMax = 3
 
-// binaryOf returns the file to run for a result of Code.
+// binaryOf returns the file that a virtual node runs, for a result of Code.
 func (m *Machine) binaryOf(code string) (string, error) {
-	if !m.Virtual {
-		return m.Binary, nil
-	}
 	path := filepath.Join(m.Dir, codeDir, code)
 	content, err := os.ReadFile(filepath.Clean(path))
 	if err == nil && sha256hex.Sum(content) == code {

@@ -74,6 +74,8 @@ func TestANodeInATEERunsNothingFromTheSeatsDirectory(t *testing.T) {
 	want(t, ran(t, m, planted), "planted")
 	m.Virtual = false
 	install(t, m, "measured")
+	sealScript(t, m)
+	install(t, m, "overwritten")
 	want(t, ran(t, m, planted), "measured")
 	text := testkit.Must(m.config(seat.Launch{CertificateDays: 1, Command: object{"type": "Join", "join": object{"target_rpc_address": "a:1"}}}))
 	if !testkit.Must(config.Parse(text)).Attestation.RequireHardware {

@@ -25,13 +25,14 @@ const configFile = "node.json"
 type Machine struct {
 	Dir    string // seat.Config.Dir; absolute
 	Binary string // the installed node; absolute
-	// Virtual runs nodes without a TEE. Otherwise they refuse to start without one.
+	// Virtual runs nodes without a TEE. Otherwise they refuse to start without one, and Seal must be called.
 	Virtual   bool
 	Addresses Addresses
 	Settings  map[string]any // from ParseSettings; may be nil
 	LogLevel  string
 	Output    io.Writer // gets the nodes' logs
 
+	sealed    *os.File // from Seal
 	installed installed
 	allowed   []string // as in the last call of Code
 }
@@ -42,29 +43,34 @@ func (m *Machine) Start(l seat.Launch) (seat.Process, error) {
 	if err != nil {
 		return nil, err
 	}
-	err = wholefile.Write(filepath.Join(l.Dir, configFile), append(config, '\n'), 0o600)
-	if err != nil {
-		return nil, err
-	}
-	binary, err := m.binaryOf(l.Code)
-	if err != nil {
-		return nil, err
-	}
 	cmd := &exec.Cmd{
-		Path: binary, Args: []string{m.Binary, "--config", configFile, "--log-level", m.LogLevel},
 		Dir: l.Dir, Env: os.Environ(), Stdout: m.Output, Stderr: m.Output,
 		// The node ends with this program, or the next one could not use its address. Its own process group keeps
 		// Ctrl-C from it, so that it is stopped only once.
 		SysProcAttr: &syscall.SysProcAttr{Setpgid: true, Pdeathsig: syscall.SIGKILL},
 	}
-	if m.Virtual {
-		cmd.Env = append(cmd.Env, tee.VirtualEnv)
+	if !m.Virtual {
+		return m.startSealed(cmd, config)
 	}
+	err = wholefile.Write(filepath.Join(l.Dir, configFile), append(config, '\n'), 0o600)
+	if err != nil {
+		return nil, err
+	}
+	cmd.Path, err = m.binaryOf(l.Code)
+	if err != nil {
+		return nil, err
+	}
+	cmd.Env = append(cmd.Env, tee.VirtualEnv)
+	return m.start(cmd, configFile)
+}
+
+func (m *Machine) start(cmd *exec.Cmd, config string) (seat.Process, error) {
+	cmd.Args = []string{m.Binary, "--config", config, "--log-level", m.LogLevel}
 	p := &process{cmd: cmd, done: make(chan struct{})}
 	started := make(chan error)
 	// Goroutine: ends with the node.
 	go p.run(started)
-	err = <-started
+	err := <-started
 	if err != nil {
 		return nil, err
 	}

@@ -25,3 +25,6 @@ func TryLock(name string) (*os.File, error) {
 	}
 	return os.NewFile(uintptr(file), name), nil
 }
+
+// TryLockUnlinked is TryLock, because only Linux has TEEs.
+func TryLockUnlinked(name string) (*os.File, error) { return TryLock(name) }

@@ -9,6 +9,7 @@ import (
 
 	"synod"
 	"synod/internal/base/progress"
+	"synod/internal/store/hostfile"
 	"synod/internal/store/ledger"
 	"synod/internal/store/snapshot"
 	"synod/internal/store/wholefile"
@@ -52,7 +53,7 @@ func (c candidate) usable(ctx context.Context, ledgerDir, certificate string) bo
 	if evidence == nil {
 		return false
 	}
-	f, err := os.Open(c.path)
+	f, err := hostfile.Open(c.path, os.O_RDONLY)
 	if err != nil {
 		return false
 	}

@@ -8,6 +8,7 @@ import (
 	"synod"
 	"synod/internal/crypto/cose"
 	"synod/internal/store/check"
+	"synod/internal/store/hostfile"
 	"synod/internal/store/ledger"
 	"synod/internal/store/tables"
 )
@@ -39,7 +40,7 @@ func LastSignature(dir string) (id synod.TxID, signer string) {
 
 // lastEntry returns the last wanted entry in a file, as far as the file can be read; nil if there is none.
 func lastEntry(c ledger.Chunk, wanted func(*ledger.Entry) bool) (last *ledger.Entry) {
-	f, err := os.Open(c.File)
+	f, err := hostfile.Open(c.File, os.O_RDONLY)
 	if err != nil {
 		return nil
 	}

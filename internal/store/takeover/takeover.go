@@ -34,6 +34,23 @@ func Ledger(ctx context.Context, to, from string) error {
 	return wholefile.Gather(ctx, to, files)
 }
 
+// Chunks is Ledger for directories that a hostile host can change at any time. It takes only regular files with the
+// name of a ledger file. So whatever the two directories lead to, it reads and creates no file with another name.
+func Chunks(ctx context.Context, to, from string) error {
+	entries, err := readDir(from)
+	if err != nil {
+		return err
+	}
+	var files []wholefile.Source
+	for _, e := range entries {
+		name, ok := ledger.ParseName(e.Name())
+		if ok && e.Type().IsRegular() {
+			files = append(files, source(from, e, name.Committed))
+		}
+	}
+	return wholefile.Gather(ctx, to, files)
+}
+
 // Snapshots is Ledger for the committed snapshots, from the one at the entry oldest on.
 func Snapshots(ctx context.Context, to, from string, oldest uint64) error {
 	entries, err := readDir(from)
@@ -62,7 +79,7 @@ func NewestSnapshot(dir string) (newest ledger.SnapshotName, err error) {
 
 // source describes a file. The content behind a symbolic link is copied, because a node refuses such links.
 func source(dir string, e fs.DirEntry, committed bool) wholefile.Source {
-	return wholefile.Source{Path: filepath.Join(dir, e.Name()), Immutable: committed && e.Type().IsRegular()}
+	return wholefile.Source{Path: filepath.Join(dir, e.Name()), Immutable: committed && e.Type().IsRegular(), Linked: e.Type() == fs.ModeSymlink}
 }
 
 func readDir(dir string) ([]fs.DirEntry, error) {

@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 
 	"synod/internal/base/progress"
+	"synod/internal/store/hostfile"
 )
 
 // CopyDir copies a directory with all directories below it. A missing directory counts as empty. Only
@@ -84,7 +85,7 @@ func CopySome(ctx context.Context, to, from string, wanted func(name string) boo
 const copyStep = 8 << 20
 
 func copyFile(to, from string, meter *progress.Meter) error {
-	in, err := os.Open(from)
+	in, err := hostfile.Open(from, os.O_RDONLY) // the name may lead elsewhere than when it was listed
 	if err != nil {
 		return err
 	}

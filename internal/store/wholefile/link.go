@@ -14,6 +14,19 @@ type Source struct {
 	Path string
 	// Immutable: no program writes to the file any more, so two directories can share it.
 	Immutable bool
+	// Linked: Path may be a symbolic link, whose target is copied. Otherwise a link is never followed.
+	Linked bool
+}
+
+func (s Source) copyInto(dir string, meter *progress.Meter) (err error) {
+	from := s.Path
+	if s.Linked {
+		from, err = filepath.EvalSymlinks(from)
+	}
+	if err != nil {
+		return err
+	}
+	return copyFile(filepath.Join(dir, filepath.Base(s.Path)), from, meter)
 }
 
 // Gather puts files into the directory to, under their own names, and creates it if necessary. An immutable file
@@ -23,7 +36,7 @@ func Gather(ctx context.Context, to string, files []Source) error {
 	if err := os.MkdirAll(to, 0o700); err != nil {
 		return err
 	}
-	var toCopy []string
+	var toCopy []Source
 	var size int64
 	var linkErr error
 	for _, f := range files {
@@ -41,7 +54,7 @@ func Gather(ctx context.Context, to string, files []Source) error {
 		if err != nil {
 			return err
 		}
-		toCopy = append(toCopy, f.Path)
+		toCopy = append(toCopy, f)
 		size += info.Size()
 	}
 	// Copies in the place of links take time and can fill the disk, so progress and errors name the cause.
@@ -50,11 +63,12 @@ func Gather(ctx context.Context, to string, files []Source) error {
 		task = "copying files that cannot be hard-linked"
 	}
 	meter := progress.Begin(ctx, task, size)
-	for _, path := range toCopy {
+	for _, f := range toCopy {
 		if err := ctx.Err(); err != nil {
 			return err
 		}
-		if err := copyFile(filepath.Join(to, filepath.Base(path)), path, meter); err != nil {
+		err := f.copyInto(to, meter)
+		if err != nil {
 			return errors.Join(err, linkErr)
 		}
 	}
