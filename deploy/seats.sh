@@ -9,10 +9,15 @@
 #   remove_machine    makes room for the next machine, and leaves the last one's data disk as it is
 #   create_machine    starts a machine with the values in $dir/values
 #   update_firewall   applies CLIENTS and `peers`
+#
+# If the script itself makes a part of what the evidence covers, it also replaces `prepare_code` and `own_host_data`.
 umask 077 # the disks have the hosts' keys
 
 hosts_min=3 # with fewer, the restart of one machine costs the quorum
 peers='[]'
+
+prepare_code() { :; }
+own_host_data() { :; }
 
 # undecided LINE... ends as synod does when it waits for other people.
 undecided() {
@@ -61,7 +66,10 @@ read_hosts() {
 }
 
 # accepted_code prints what POLICY says about code on hardware. Members compare the constitution, in synod seat found.
-accepted_code() { jq 'del(.virtual, .service_keys, .consortium, .constitution, .application)' "$POLICY"; }
+accepted_code() {
+  own_host_data | jq --slurpfile own /dev/stdin 'del(.virtual, .service_keys, .consortium, .constitution, .application)
+    | if $own == [] then . else .snp.host_data |= (. + $own | unique_by(.value)) end' "$POLICY"
+}
 
 # write_seat_policy takes only the service from TRUST. The code in that file is outdated by each new image.
 write_seat_policy() {
@@ -267,6 +275,7 @@ run_seats() {
   esac
   jq -se 'any(.member)' "$PARTIES"/*_party.json >/dev/null ||
     fail "$PARTIES must have each member's NAME_party.json, in UTF-8: make it with synod seat keygen --name NAME"
+  [ "${1:-}" = status ] || prepare_code
   write_seat_policy
   if [ $# = 0 ]; then
     echo "$place" >"$work/place"

@@ -229,10 +229,9 @@ func TestWrongVariablesReachNoCloud(t *testing.T) {
 	}
 }
 
-func TestContainersGetZonesButNoSeats(t *testing.T) {
+func TestContainersWithoutSeatsGetZones(t *testing.T) {
 	t.Parallel()
 	a := newAccount(t, "azure-containers", "3", "1", "2")
-	a.changesNothing(a.up(1, "cannot keep seats"))
 	a.words = []string{"ZONES=3 1 2"}
 	a.changesNothing(a.up(1, "each of the three nodes", "ZONES=1 2"))
 	a.up(1, "the first node is not verified")
