@@ -15,18 +15,18 @@ command='["/usr/bin/synod", "seat", "run", "--node=/usr/bin/synod-node", "--dir=
 
 # prepare_code writes the security policy for a new ARCHIVE or IMAGE.
 prepare_code() {
-  local image used
-  image="$(sha256sum <"$ARCHIVE") $IMAGE"
-  [ ! -e "$work/image" ] || [ "$(cat "$work/image")" != "$image" ] || return 0
+  local release used
+  release="$(sha256sum <"$ARCHIVE") $IMAGE"
+  [ ! -e "$work/image" ] || [ "$(cat "$work/image")" != "$release" ] || return 0
   for used in "$work"/seat?/image; do
     [ -e "$used" ] || continue
     # Azure pulls the image again when it moves a group, whose policy would then refuse it.
-    [[ $(cat "$used") = "$image" || $(cat "$used") != *" $IMAGE" ]] || fail "a seat runs $IMAGE from another archive than $ARCHIVE: give IMAGE a new tag"
+    [[ $(cat "$used") = "$release" || $(cat "$used") != *" $IMAGE" ]] || fail "a seat runs $IMAGE from another archive than $ARCHIVE: give IMAGE a new tag"
   done
   rm -f "$work/image"
   write_security_policy
   synod attest policy --security-policy "$work/policy.rego" >"$work/code.json"
-  echo "$image" >"$work/image"
+  echo "$release" >"$work/image"
   echo "Members must accept the security policy $work/policy.rego, whose host data is in $work/code.json (see deploy/README.md)."
 }
 
