@@ -38,7 +38,7 @@ type host struct {
 	node      *node          // nil while none runs
 	lostSince time.Time      // zero while the service has a quorum
 	restart   time.Duration  // the pause after the last node that ended by itself; zero once a node has voted
-	failures  map[string]int // by code: nodes that have ended before they voted
+	failures  map[string]int // by code: nodes that have failed before they voted
 	said      string         // the last line of say
 }
 

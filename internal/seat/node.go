@@ -83,19 +83,20 @@ func (h *host) startNode(dir home, command map[string]any, files map[string][]by
 	days := cmp.Or(h.state.NodeDays, tables.DefaultNodeCertDays)
 	process, err := h.Machine.Start(Launch{Dir: dir.dir, Command: command, CertificateDays: days, Code: code})
 	if err != nil {
+		h.countFailure(context.Background(), code)
 		return fmt.Errorf("start a node: %w", err)
 	}
 	h.node = &node{Process: process, home: dir, code: code, started: time.Now()}
 	return nil
 }
 
-// failuresMax is the number of nodes in a row that may end before they vote, until the host prefers other code.
+// failuresMax is the number of nodes in a row that may fail before they vote, until the host prefers other code.
 const failuresMax = 3
 
 func (h *host) countFailure(ctx context.Context, code string) {
 	h.failures[code]++
 	if code != "" && h.failures[code] == failuresMax {
-		h.say(ctx, slog.LevelWarn, fmt.Sprintf("%d nodes with the code %s have ended before they voted: until its next start, this program prefers other allowed code", failuresMax, code))
+		h.say(ctx, slog.LevelWarn, fmt.Sprintf("%d nodes with the code %s have failed before they voted: until its next start, this program prefers other allowed code", failuresMax, code))
 	}
 }
 
