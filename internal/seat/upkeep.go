@@ -2,6 +2,7 @@ package seat
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"log/slog"
 	"net/http"
@@ -38,15 +39,14 @@ func (h *host) whileSeated(ctx context.Context, cl *client.Client, view *seats.V
 		return outcome{}, err
 	}
 	h.renewTrust(ctx, cl)
-	err = h.tidy(ctx, cl)
-	if err != nil {
-		return outcome{}, err
-	}
+	// A directory that cannot be removed, for example, must not keep the host from renewals and upgrades.
+	untidy := h.tidy(ctx, cl)
 	err = h.renewCertificate(ctx, cl, seat.NodeID)
 	if err != nil {
-		return outcome{}, err
+		return outcome{}, errors.Join(err, untidy)
 	}
-	return h.changeCode(ctx, cl, view, seat)
+	out, err := h.changeCode(ctx, cl, view, seat)
+	return out, errors.Join(err, untidy)
 }
 
 // readRules reads what members allow.
