@@ -157,7 +157,21 @@ func (d *disk) isNeeded(dir home) bool {
 	}
 	_, key := dir.certificate(ServiceCertificateFile)
 	madeSigner := d.recovered[key] != "" && slices.Contains(d.ancestry(d.best.signer), key)
-	return dir == d.best.home || madeSigner
+	return dir == d.best.home || madeSigner || d.fillsGap(dir)
+}
+
+// fillsGap reports whether a directory has a committed file that the newest ledger lacks. A node that began from
+// a snapshot may have ended before it fetched that file, and no other host may have it.
+func (d *disk) fillsGap(dir home) bool {
+	newest, _, _ := ledger.List(d.best.path(LedgerDir)) // without a list, each file counts as missing
+	own, _, _ := ledger.List(dir.path(LedgerDir))       // what cannot be listed cannot be used
+	starts := map[synod.SeqNo]bool{}
+	for _, file := range newest {
+		starts[file.First] = true
+	}
+	return slices.ContainsFunc(ledger.OnlyCommitted(own), func(file ledger.Chunk) bool {
+		return !starts[file.First] && file.First <= d.best.last.SeqNo
+	})
 }
 
 // newHome makes the directory of the next node, and lets fill put files of earlier nodes into it. It then removes

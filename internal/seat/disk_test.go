@@ -4,6 +4,8 @@ import (
 	"testing"
 
 	"synod"
+	"synod/internal/lab/fakeledger"
+	"synod/internal/lab/testkit"
 )
 
 func TestTheNewestLedgerIsOfTheTrustedService(t *testing.T) {
@@ -18,5 +20,24 @@ func TestTheNewestLedgerIsOfTheTrustedService(t *testing.T) {
 		if !c.newer.isNewerThan(c.older) || c.older.isNewerThan(c.newer) || c.newer.isNewerThan(c.newer) {
 			t.Errorf("%s: wrong order", name)
 		}
+	}
+}
+
+func TestTheOnlyCopyOfOldFilesStays(t *testing.T) {
+	service := fakeledger.NewIdentity(nil)
+	h := hostOf(t, service)
+	whole := h.hasJoined(t, service, 2, "1-4 5-8")
+	h.hasJoined(t, service, 2, "9-12") // from a snapshot
+	h.hasJoined(t, service, 2, "9-12 13-14")
+	h.hasJoined(t, service, 2, "9-12 13-14 15-16")
+	homes := testkit.Must(h.homes())
+	if homes[0] != whole || len(homes) != 3 {
+		t.Errorf("got %v, want the first directory, and the last two", homes)
+	}
+	h.hasJoined(t, service, 2, "1-4 5-8 9-12 13-14 15-18")
+	h.hasJoined(t, service, 2, "")
+	homes = testkit.Must(h.homes())
+	if len(homes) != 2 {
+		t.Errorf("got %v, want only the last two directories", homes)
 	}
 }
