@@ -76,7 +76,7 @@ func (h *host) reasonToGiveUp(ctx context.Context, found *survey) string {
 func (h *host) offersOfOthers(ctx context.Context, found *survey) []*seats.Offer {
 	var offers []*seats.Offer
 	for _, p := range found.peers {
-		if p.key == h.state.Service || slices.Contains(h.state.Replaced, p.key) {
+		if h.state.hasTrusted(p.key) {
 			continue
 		}
 		offer, err := seats.OfferAt(ctx, p.Client, h.state.Seats)

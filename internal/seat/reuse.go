@@ -87,7 +87,7 @@ func (h *host) reusable(ctx context.Context, service *peer, d *disk) (*reused, e
 		h.say(ctx, slog.LevelWarn, "cannot list the service's ledger files, to compare those on this disk: "+err.Error())
 	}
 	c := comparison{
-		theirs: theirs.Chunks, snapshot: snapshot.SeqNo, sameHistory: d.best.signer == service.key,
+		theirs: theirs.Chunks, snapshot: snapshot.SeqNo, sameHistory: h.state.hasTrusted(d.best.signer),
 		isSame: func(file string) bool { return isSame(ctx, cl, "/node/ledger_chunk/", file) },
 	}
 	r.chunks = c.usable(own)
@@ -116,7 +116,7 @@ func isSame(ctx context.Context, cl *client.Client, route, file string) bool {
 type comparison struct {
 	theirs   []nodewire.LedgerChunk // of a node of the service, in order
 	snapshot synod.SeqNo            // from which the node begins
-	// sameHistory says that the files are known to be the service's, so that only damage can make them differ.
+	// sameHistory says that the files were committed by the service, under this key or an earlier one.
 	sameHistory bool
 	isSame      func(file string) bool
 }

@@ -1,12 +1,17 @@
 package seat
 
 import (
+	"encoding/json"
 	"fmt"
+	"net/http"
 	"slices"
 	"strings"
 	"testing"
 
 	"synod"
+	"synod/client"
+	"synod/internal/lab/fakeledger"
+	"synod/internal/lab/testkit"
 	"synod/internal/node/nodewire"
 	"synod/internal/store/ledger"
 )
@@ -35,7 +40,7 @@ func TestOnlyFilesOfTheServiceAreKept(t *testing.T) {
 		"the same names in another history":  {theirs: all, snapshot: 40, damaged: all, want: ""},
 		"the other node lacks the old files": {theirs: "31-40", snapshot: 40, want: all},
 		"the only copy, of the same service": {theirs: "91-99", snapshot: 90, sameHistory: true, want: all},
-		"no proof, of an earlier service":    {theirs: "91-99", snapshot: 90, want: ""},
+		"no proof, of another service":       {theirs: "91-99", snapshot: 90, want: ""},
 	} {
 		own, _ := files(all, 100)
 		_, theirs := files(c.theirs, 100)
@@ -65,5 +70,25 @@ func TestALongLedgerIsNotReadWhole(t *testing.T) {
 	kept := comparison{theirs: theirs, snapshot: own[len(own)-1].Last, isSame: isSame}.usable(own)
 	if len(kept) != len(own) || read != comparedMax/size {
 		t.Errorf("kept %d of %d files and read %d, want all, and %d", len(kept), len(own), read, comparedMax/size)
+	}
+}
+
+// The longest offer may be that of a host which had not fetched the files before its snapshot yet.
+func TestOldFilesGoIntoARecoveryThatLacksThem(t *testing.T) {
+	lost := fakeledger.NewIdentity(nil)
+	service := serve(t, fakeledger.NewIdentity(lost), func(w http.ResponseWriter, _ *http.Request) {
+		w.Header().Set("x-ms-ccf-snapshot-name", "snapshot_30_31.committed")
+		_, listed := files("21-30", 100)
+		testkit.NoError(t, json.NewEncoder(w).Encode(nodewire.LedgerChunks{Chunks: listed}))
+	})
+	for signer, want := range map[*fakeledger.Identity]int{lost: 2, fakeledger.NewIdentity(nil): 0} {
+		h := hostOf(t, lost)
+		h.Host.TLS = client.WithoutProxy()
+		h.hasJoined(t, signer, 2, "1-4 5-8")
+		h.follow(service)
+		got := testkit.Must(h.reusable(t.Context(), service, testkit.Must(h.readDisk())))
+		if len(got.chunks) != want {
+			t.Errorf("got %s, want %d files", got, want)
+		}
 	}
 }

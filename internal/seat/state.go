@@ -54,6 +54,11 @@ type state struct {
 	renewed time.Time // when this process last tried to renew the trust file
 }
 
+// hasTrusted reports whether a key is the service's, or was before a recovery.
+func (s *state) hasTrusted(key string) bool {
+	return key == s.Service || slices.Contains(s.Replaced, key)
+}
+
 // load reads the host's files, and a trust file that has changed since the last start.
 func (h *host) load() error {
 	path := filepath.Join(h.Dir, stateFile)
