@@ -89,7 +89,9 @@ func (h *host) readDisk() (*disk, error) {
 		s := &stopped{home: dir}
 		s.last, s.signer = takeover.LastSignature(dir.path(LedgerDir))
 		s.current = slices.Contains(d.ancestry(s.signer), h.state.Service)
-		if s.signer != "" && s.isNewerThan(d.best) {
+		// A recovery begins a later view. But if the host has since joined the trusted service again, it was abandoned.
+		hasRejoined := s.signer == h.state.Service && d.best != nil && d.best.signer != s.signer
+		if s.signer != "" && (hasRejoined || s.isNewerThan(d.best)) {
 			d.best = s
 		}
 	}

@@ -41,3 +41,23 @@ func TestTheOnlyCopyOfOldFilesStays(t *testing.T) {
 		t.Errorf("got %v, want only the last two directories", homes)
 	}
 }
+
+// Members have opened a host's offer, and have not signed it, because the service has come back. The host's next node
+// confirms commits. Keepers would count an offer without them as proof that none is missing.
+func TestAnAbandonedRecoveryHidesNoCommits(t *testing.T) {
+	service := fakeledger.NewIdentity(nil)
+	h := hostOf(t, service)
+	h.hasJoined(t, service, 2, "1-4 5-8")
+	testkit.Must(h.recover(t.Context()))
+	opened := h.node.home
+	opened.hasSigned(t, fakeledger.NewIdentity(service), 4, "9-10")
+	wantBest := func(want home) {
+		t.Helper()
+		best := testkit.Must(h.readDisk()).best
+		if best.home != want {
+			t.Errorf("got the ledger of node %d, which ends at %s, want that of node %d", best.number, best.last, want.number)
+		}
+	}
+	wantBest(opened)
+	wantBest(h.hasJoined(t, service, 2, "1-4 5-8 9-20"))
+}
