@@ -99,8 +99,13 @@ func (h *host) isQuorumGone(ctx context.Context, offers []*seats.Offer) bool {
 	if err != nil {
 		return false
 	}
+	// The host's own list is some seconds older than the outage, and may lack a voter.
+	all, err := seats.List(ctx, own)
+	if err != nil {
+		return false
+	}
 	gone := 0
-	for _, s := range h.state.Seats {
+	for _, s := range all {
 		_, votes := voters[s.NodeID]
 		offered := slices.ContainsFunc(offers, func(o *seats.Offer) bool { return o.Seat == s.Name && o.Lost == h.state.Service })
 		if votes && offered {

@@ -1,0 +1,84 @@
+package seat
+
+import (
+	"encoding/json"
+	"io"
+	"net/http"
+	"os"
+	"strings"
+	"sync/atomic"
+	"testing"
+
+	"synod"
+	"synod/client"
+	"synod/internal/crypto/identity"
+	"synod/internal/lab/fakeledger"
+	"synod/internal/lab/testkit"
+	"synod/internal/node/nodewire"
+	"synod/internal/verify/delegation"
+	"synod/internal/verify/seats"
+	"synod/internal/verify/succession"
+)
+
+// outage is a service of two seats without a quorum. The host's node still runs, and the other host offers its ledger.
+type outage struct {
+	*host
+	offer *peer
+	other seats.Seat
+}
+
+func newOutage(t *testing.T) *outage {
+	service, keys := fakeledger.NewIdentity(nil), fakeledger.NewIdentity(nil)
+	cert := testkit.Must(identity.ParseCertPEM([]byte(keys.Cert)))
+	o := &outage{host: hostOf(t, service), offer: offerOf(t, service, keys)}
+	o.other = seats.Seat{Name: "other", HostID: identity.MemberIDOf(cert.Raw), HostKey: keys.Fingerprint(), NodeID: "other"}
+	responses := map[string]any{
+		"/node/config":         map[synod.NodeID]nodewire.Voter{"own": {}, "other": {}},
+		"/gov/service/seats":   map[string]any{"value": []seats.Seat{o.other}},
+		"/gov/service/members": map[string]any{"value": []client.MemberInfo{{ID: o.other.HostID, Certificate: keys.Cert}}},
+	}
+	o.OwnURL = serve(t, service, func(w http.ResponseWriter, r *http.Request) {
+		testkit.NoError(t, json.NewEncoder(w).Encode(responses[r.URL.Path]))
+	}).URL()
+	o.GiveUpAfter, o.OfferAfter = DefaultGiveUpAfter, DefaultGiveUpAfter
+	o.node = &node{Process: idle{}, home: home{dir: t.TempDir()}, seated: true}
+	testkit.NoError(t, os.WriteFile(o.node.home.path(ServiceCertificateFile), []byte(service.Cert), 0o600))
+	return o
+}
+
+// offerOf starts a recovery for which a host has vouched.
+func offerOf(t *testing.T, lost, host *fakeledger.Identity) *peer {
+	recovery := fakeledger.NewIdentity(lost)
+	var message atomic.Value
+	p := serve(t, recovery, func(w http.ResponseWriter, r *http.Request) {
+		response := recovery.Evidence[r.URL.Path]
+		switch {
+		case r.Method == http.MethodPost:
+			message.Store(testkit.Must(io.ReadAll(r.Body)))
+		case strings.HasPrefix(succession.Path, r.URL.Path):
+			response = map[string]any{"value": []any{message.Load()}}
+		}
+		testkit.NoError(t, json.NewEncoder(w).Encode(response))
+	})
+	cert := testkit.Must(identity.ParseCertPEM([]byte(host.Cert)))
+	signer := testkit.Must(client.NewKeySigner([]byte(host.Cert), []byte(testkit.Must(identity.KeyPEM(host.Key)))))
+	statement := testkit.Must(delegation.Vouch(cert, lost.Fingerprint(), recovery.Fingerprint()))
+	_, _ = client.NewMember(p.Client, signer).SubmitSuccession(t.Context(), statement) // the response names no transaction
+	return p
+}
+
+func (o *outage) wantGivenUp(t *testing.T, peers ...*peer) {
+	t.Helper()
+	out := testkit.Must(o.whileLost(t.Context(), &survey{peers: peers}))
+	if o.node != nil {
+		t.Errorf("got %q, want the end of the node, whose quorum cannot return", out.status)
+	}
+}
+
+// A host looks at the seats only every few seconds, and another may fill its seat and fail in between.
+func TestAHostKnowsTheNodesThatHaveJoinedJustBeforeAnOutage(t *testing.T) {
+	o := newOutage(t)
+	o.state.Seats = []seats.Seat{o.other}
+	o.state.Seats[0].NodeID = ""
+	o.wantGivenUp(t, o.offer)
+}
