@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"sync"
 	"time"
 
 	"synod"
@@ -58,8 +59,6 @@ func (h *host) reasonToGiveUp(ctx context.Context, found *survey) string {
 	if !h.node.seated && !isFounder {
 		return "the service that it was to join has no quorum"
 	}
-	ctx, cancel := context.WithTimeout(ctx, surveyTimeout)
-	defer cancel()
 	offers := h.offersOfOthers(ctx, found)
 	if len(offers) == 0 {
 		return ""
@@ -73,22 +72,29 @@ func (h *host) reasonToGiveUp(ctx context.Context, found *survey) string {
 	return ""
 }
 
+// offersOfOthers asks all peers at once, or one that hangs would use up the time of the others.
 func (h *host) offersOfOthers(ctx context.Context, found *survey) []*seats.Offer {
-	var offers []*seats.Offer
-	for _, p := range found.peers {
+	ctx, cancel := context.WithTimeout(ctx, surveyTimeout)
+	defer cancel()
+	offers := make([]*seats.Offer, len(found.peers))
+	var asking sync.WaitGroup
+	for i, p := range found.peers {
 		if h.state.hasTrusted(p.key) {
 			continue
 		}
-		offer, err := seats.OfferAt(ctx, p.Client, h.state.Seats)
-		if err == nil && offer.Seat != h.state.Seat {
-			offers = append(offers, offer)
-		}
+		// Goroutine: ends with ctx.
+		asking.Go(func() {
+			offers[i], _ = seats.OfferAt(ctx, p.Client, h.state.Seats) // the next round asks again
+		})
 	}
-	return offers
+	asking.Wait()
+	return slices.DeleteFunc(offers, func(o *seats.Offer) bool { return o == nil || o.Seat == h.state.Seat })
 }
 
 // isQuorumGone reports whether half of the node's voters are those of hosts who offer this service's ledger.
 func (h *host) isQuorumGone(ctx context.Context, offers []*seats.Offer) bool {
+	ctx, cancel := context.WithTimeout(ctx, surveyTimeout)
+	defer cancel()
 	own, err := h.dialOwn()
 	if err != nil {
 		return false

@@ -82,3 +82,11 @@ func TestAHostKnowsTheNodesThatHaveJoinedJustBeforeAnOutage(t *testing.T) {
 	o.state.Seats[0].NodeID = ""
 	o.wantGivenUp(t, o.offer)
 }
+
+func TestAnAddressThatHangsHidesNoOffer(t *testing.T) {
+	t.Parallel()
+	o := newOutage(t)
+	o.state.Seats = []seats.Seat{o.other}
+	hanging := serve(t, fakeledger.NewIdentity(nil), func(_ http.ResponseWriter, r *http.Request) { <-r.Context().Done() })
+	o.wantGivenUp(t, hanging, o.offer)
+}
