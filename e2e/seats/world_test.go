@@ -191,11 +191,12 @@ func (m *machine) send(name string, to *machine) {
 	testkit.NoError(m.w.t, os.WriteFile(to.path(name), []byte(m.read(name)), 0o600))
 }
 
-// awaitLog waits until the seat's log has a text after an offset.
-func (m *machine) awaitLog(offset int, text string) {
+// awaitLog waits until the seat's log has one of some texts after an offset.
+func (m *machine) awaitLog(offset int, texts ...string) {
 	m.w.t.Helper()
-	testkit.Eventually(m.w.t, patience, fmt.Sprintf("%q in %s's log", text, m.name), func() bool {
-		return strings.Contains(m.read("seat.log")[offset:], text)
+	testkit.Eventually(m.w.t, patience, fmt.Sprintf("%q in %s's log", texts, m.name), func() bool {
+		log := m.read("seat.log")[offset:]
+		return slices.ContainsFunc(texts, func(text string) bool { return strings.Contains(log, text) })
 	})
 }
 
