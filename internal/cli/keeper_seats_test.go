@@ -125,6 +125,11 @@ func (s *seatedService) follow(tx synod.TxID) {
 
 func TestKeepersWaitForTheHostWithAllCommits(t *testing.T) {
 	s := newSeatedService(t, "snp")
+	var polled monitor.State
+	testkit.NoError(t, json.Unmarshal(testkit.Must(os.ReadFile("k0/monitor.json")), &polled))
+	if len(polled.VotingSeats()) != 1 {
+		t.Errorf("the keeper has seen the voting seats %v, want a", polled.VotingSeats())
+	}
 	s.backUp("A", "lagging")
 	committed := s.commitUnseen()
 	s.stop()

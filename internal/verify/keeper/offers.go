@@ -116,21 +116,25 @@ func (o offer) lengthen(longest map[string]seats.Ledger) bool {
 
 // awaited returns the seats that may have a commit which a ledger lacks, or nil if it has all commits.
 //
-// The seats with a trusted node were the voters. Since the last poll, others may have become voters, so all seats
-// count too. A longer ledger that fails the check counts like no offer: it may be true, with a change of the rules
-// that the keeper has missed. So its host gains nothing that it would not gain by silence.
+// Each commit is on the disks of most voters, so any half of them has it. Since the last poll, the other trusted nodes
+// may have become voters, and then those of all seats, so these count too. A longer ledger that fails the check counts
+// like no offer: it may be true, with a change of the rules that the keeper has missed. So its host gains nothing that
+// it would not gain by silence.
 func (all *offers) awaited(ledger seats.Ledger) []string {
-	every := all.state.Seats()
-	voters := slices.DeleteFunc(slices.Clone(every), func(s seats.Seat) bool { return s.NodeStatus != tables.NodeTrusted })
+	every, voting := all.state.Seats(), all.state.VotingSeats()
+	trusted := slices.DeleteFunc(slices.Clone(every), func(s seats.Seat) bool { return s.NodeStatus != tables.NodeTrusted })
 	ofEvery, others := ledger.Covers(every, all.Seen)
-	ofVoters, otherVoters := ledger.Covers(voters, all.Seen)
+	ofTrusted, otherTrusted := ledger.Covers(trusted, all.Seen)
+	_, otherVoting := ledger.Covers(voting, all.Seen)
 	switch {
 	case !ofEvery:
 		return others
-	case len(voters) == 0: // the commits are on nodes without a seat
+	case len(trusted) == 0: // the commits are on nodes without a seat
 		return []string{"none had a trusted node"}
-	case !ofVoters:
-		return otherVoters
+	case !ofTrusted:
+		return otherTrusted
+	case 2*len(otherVoting) > len(voting):
+		return otherVoting
 	}
 	return nil
 }

@@ -71,6 +71,10 @@ func (s *service) observe(ctx context.Context, cl *client.Client, before *baseli
 		if err != nil {
 			return nil, err
 		}
+		now.Voters, err = votersOf(limited, cl, now.Seats)
+		if err != nil {
+			return nil, err
+		}
 	}
 	if before != nil {
 		now.feedErr = read(ctx, cl, before, now)

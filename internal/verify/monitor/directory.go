@@ -10,6 +10,7 @@ import (
 	"path/filepath"
 	"time"
 
+	"synod"
 	"synod/client"
 	"synod/internal/base/ctxtime"
 	"synod/internal/base/hint"
@@ -56,6 +57,7 @@ type baseline struct {
 	JoinPolicy *attest.Policy `json:"join_policy,omitempty"`
 	Supported  []string       `json:"supported,omitempty"`
 	Seats      []seats.Seat   `json:"seats,omitempty"`
+	Voters     []synod.NodeID `json:"voters,omitempty"` // only with seats
 }
 
 // State is the content of a directory.

@@ -5,9 +5,12 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 
+	"synod"
 	"synod/client"
+	"synod/internal/node/nodewire"
 	"synod/internal/store/founding"
 	"synod/internal/store/tables"
 	"synod/internal/verify/report"
@@ -20,6 +23,25 @@ func (s *State) Seats() []seats.Seat {
 		return nil
 	}
 	return s.Baseline.Seats
+}
+
+// VotingSeats returns the seats whose nodes were voters at a keeper's last complete poll.
+func (s *State) VotingSeats() []seats.Seat {
+	return slices.DeleteFunc(slices.Clone(s.Seats()), func(seat seats.Seat) bool { return !slices.Contains(s.Baseline.Voters, seat.NodeID) })
+}
+
+// votersOf returns the voters of a service with seats. A trusted node becomes one only when it has caught up, and
+// no table shows that.
+func votersOf(ctx context.Context, cl *client.Client, all []seats.Seat) ([]synod.NodeID, error) {
+	if len(all) == 0 {
+		return nil, nil
+	}
+	var voters map[synod.NodeID]nodewire.Voter
+	_, err := cl.Get(ctx, "/node/config", &voters)
+	if err != nil {
+		return nil, fmt.Errorf("list the voters: %w", err)
+	}
+	return slices.Sorted(maps.Keys(voters)), nil
 }
 
 // committedSeats returns the seats of an observation. As with the join policy, nodes serve only their newest ones.
