@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"synod/client"
+	"synod/internal/base/hint"
 	"synod/internal/base/sha256hex"
 	"synod/internal/base/textfile"
 	"synod/internal/store/wholefile"
@@ -93,7 +94,7 @@ func (h *host) load() error {
 func ParseTrustFile(text []byte) (*evidence.Policy, error) {
 	policy, err := evidence.ParsePolicy(text)
 	if err != nil {
-		return nil, err
+		return nil, hint.Add(err, "pass the file that synod seat found or synod trust write has written")
 	}
 	if policy.Consortium == nil {
 		return nil, errors.New("it names no members, so it could follow no recovery: write a trust file with synod trust write")
