@@ -30,6 +30,7 @@ var withoutFormat = map[string]string{
 	"synod app trace":            "a filter of text",
 	"synod ledger export":        "JSON, always",
 	"synod attest policy":        "a policy file, always",
+	"synod seat run":             "a log",
 }
 
 // leaves are the commands that do something, by their whole names.

@@ -103,6 +103,7 @@ func scriptParams(dir string) testscript.Params {
 			"until":    cmdUntil,
 			"webhook":  cmdWebhook,
 			"parts":    cmdParts,
+			"freeaddr": cmdFreeAddr,
 		},
 	}
 }
