@@ -154,11 +154,7 @@ func (w *world) checkRestOfGuide() {
 
 	certificate := func() string { return w.carol.run("synod identity get --policy trust.json --url " + w.carol.url()) }
 	before := certificate()
-	out, code := w.alice.try(w.alice.guide("identity renew"))
-	if code != 6 {
-		w.t.Errorf("the first member's renewal: got exit code %d, want 6: %s", code, out)
-	}
-	w.bob.run(w.bob.guide("identity renew"))
+	w.pass(strings.TrimSpace(w.alice.guide("identity renew")))
 	testkit.Eventually(w.t, patience, "a new certificate", func() bool { return certificate() != before })
 
 	w.cutPower(w.carol)
