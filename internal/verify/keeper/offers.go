@@ -126,6 +126,9 @@ func (all *offers) awaited(ledger seats.Ledger) []string {
 	ofEvery, others := ledger.Covers(every, all.Seen)
 	ofTrusted, otherTrusted := ledger.Covers(trusted, all.Seen)
 	_, otherVoting := ledger.Covers(voting, all.Seen)
+	// While one of three hosts replaces its node, each commit is on both other disks.
+	isPair := len(trusted) == 2 && len(voting) == len(all.state.Baseline.Voters)
+	ofTrusted = ofTrusted || (isPair && len(otherTrusted) == 1)
 	switch {
 	case !ofEvery:
 		return others
