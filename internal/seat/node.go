@@ -120,17 +120,21 @@ func (h *host) stopNode(why string) {
 	h.node = nil
 }
 
-// backdated is how long before the present a node's certificate begins, because other clocks may be slower.
-const backdated = 5 * time.Minute
+// backdatedMax is how long before the present a node's certificate begins. This host's clock may be ahead of the
+// others, by hours if its time zone is wrong, and they refuse a certificate that is not valid yet.
+const backdatedMax = 24 * time.Hour
 
 // certifying returns the arguments that give a node a certificate, for as long as members allow.
-func certifying(id synod.NodeID) map[string]any {
-	return map[string]any{"node_id": id, "valid_from": time.Now().Add(-backdated).UTC().Format(time.RFC3339)}
+func (h *host) certifying(id synod.NodeID) map[string]any {
+	days := min(cmp.Or(h.state.NodeDays, tables.DefaultNodeCertDays), tables.DefaultNodeCertDays)
+	life := time.Duration(days) * 24 * time.Hour
+	from := time.Now().Add(-min(life/10, backdatedMax))
+	return map[string]any{"node_id": id, "valid_from": from.UTC().Format(time.RFC3339)}
 }
 
 // fillSeat signs the ID of the host's node.
 func (h *host) fillSeat(ctx context.Context, cl *client.Client, id synod.NodeID) error {
-	args := certifying(id)
+	args := h.certifying(id)
 	args["seat"] = h.state.Seat
 	h.node.seated = true // also if the response is lost
 	return h.act(ctx, cl, "fill_seat", args)

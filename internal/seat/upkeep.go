@@ -117,7 +117,7 @@ func (h *host) renewCertificate(ctx context.Context, cl *client.Client, id synod
 	if time.Until(cert.NotAfter) > cert.NotAfter.Sub(cert.NotBefore)/3 {
 		return nil
 	}
-	err = h.act(ctx, cl, "set_node_certificate_validity", certifying(id))
+	err = h.act(ctx, cl, "set_node_certificate_validity", h.certifying(id))
 	if err == nil {
 		h.say(ctx, slog.LevelInfo, "renewed the node's certificate")
 	}
