@@ -67,10 +67,9 @@ func Run(ctx context.Context, cfg Config) error {
 		return err
 	}
 	defer h.stopNode("the host is stopping")
-	ctx = progress.Log(progress.Unheard(ctx), func(line string) { h.Log.Info("seat: " + line) })
 	var failed time.Duration
 	for ctx.Err() == nil {
-		out, err := h.round(ctx)
+		out, err := h.round(h.withProgress(ctx))
 		switch {
 		case ctx.Err() != nil:
 		case err != nil:
@@ -84,6 +83,11 @@ func Run(ctx context.Context, cfg Config) error {
 		h.rest(ctx, out.pause)
 	}
 	return nil
+}
+
+// withProgress logs the progress of a round that takes long, as when it copies a ledger.
+func (h *host) withProgress(ctx context.Context) context.Context {
+	return progress.Log(progress.Unheard(ctx), func(line string) { h.Log.InfoContext(ctx, "seat: "+line) })
 }
 
 func lockDir(dir string) (*os.File, error) {

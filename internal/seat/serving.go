@@ -30,7 +30,7 @@ func (h *host) whileServing(ctx context.Context, service *peer) (outcome, error)
 	}
 	switch {
 	case !has:
-		return calm("host %s has no seat: members give it one with synod seat add", h.id()), nil
+		return calm("host %s has no seat: members give it one with synod seat add, if this is the key of a host", h.id()), nil
 	case h.node == nil:
 		return h.replace(ctx, service, view, seat)
 	case seat.NodeID != "" && seat.NodeID == h.node.home.nodeID():

@@ -72,7 +72,7 @@ func (a *addition) planHost(now *seating, name string) (synod.MemberID, []client
 	const ownKey = "a host needs a key of its own for each seat: make one with synod seat keygen"
 	text, err := pemfile.Read(a.host, pemfile.MemberLeaf)
 	if err != nil {
-		return "", nil, err
+		return "", nil, hint.Add(err, "--host takes the file NAME_host_cert.pem from synod seat keygen")
 	}
 	cert, err := identity.ParseCertPEM([]byte(text))
 	if err != nil {

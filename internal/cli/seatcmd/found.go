@@ -227,6 +227,9 @@ func (s *founding) activate(ctx context.Context, text []byte) error {
 	}
 	own := activate.Own(s.env, s.as, s.signer.ID())
 	checked, err := activate.Check(ctx, s.env, s.client, s.client.URL(), activate.Expected{Members: []charter.Own{own}, Charter: text})
+	if errors.As(err, new(*command.UnverifiedError)) {
+		return hint.Add(err, "compare your party files, --recovery-threshold and --actions with those of "+s.first.Name+", who has started the service. If they are equal, send it no data")
+	}
 	if err != nil || isActive {
 		return err
 	}

@@ -15,7 +15,6 @@ import (
 	"synod/internal/crypto/identity"
 	"synod/internal/seat/parties"
 	"synod/internal/store/keyfile"
-	"synod/internal/verify/seats"
 )
 
 // hostSuffix follows a party's name in the names of its host's files.
@@ -54,14 +53,9 @@ func newKeygen(env *command.Env) *cobra.Command {
 	f.StringVar(&k.dir, "dir", ".", "directory for the files")
 	f.BoolVar(&k.noMember, "no-member", false, "make only a host, which has no vote")
 	c.RunE = func(cmd *cobra.Command, _ []string) error {
-		err := parties.CheckName(k.name)
-		switch {
-		case err != nil:
-			return command.Usagef(cmd, "--name: %w", err)
-		case k.address == "" && k.noMember:
-			return command.Usagef(cmd, "with --no-member, pass the host's --address")
-		case k.address != "" && seats.URLOf(k.address) == "":
-			return command.Usagef(cmd, "--address is %q, want HOST:PORT, as in node.example.com:8000", k.address)
+		err := k.checkFlags()
+		if err != nil {
+			return command.Usagef(cmd, "%w", err)
 		}
 		file, err := k.run()
 		if err != nil {
@@ -71,6 +65,19 @@ func newKeygen(env *command.Env) *cobra.Command {
 		return p.Line(result, "wrote %s\nnext: send %s to the other parties, and keep the files with privk in their names secret", strings.Join(k.written, ", "), file)
 	}
 	return c
+}
+
+func (k *keygen) checkFlags() error {
+	err := parties.CheckName(k.name)
+	switch {
+	case err != nil:
+		return fmt.Errorf("--name: %w", err)
+	case k.address == "" && k.noMember:
+		return errors.New("with --no-member, pass the host's --address")
+	case k.address != "":
+		_, _, err = parties.SplitAddress(k.address)
+	}
+	return err
 }
 
 func (k *keygen) run() (file string, err error) {

@@ -16,7 +16,7 @@ import (
 	"synod/internal/crypto/identity"
 	"synod/internal/node/config"
 	"synod/internal/seat"
-	"synod/internal/verify/seats"
+	"synod/internal/seat/parties"
 )
 
 type object = map[string]any
@@ -32,14 +32,14 @@ type Addresses struct {
 // NewAddresses checks a node's addresses. Without nodes, it takes the port after that of clients. Without bind, the
 // node listens on all interfaces, or only on a loopback address if it publishes one.
 func NewAddresses(clients, nodes, bind string) (Addresses, error) {
-	host, port, err := split(clients)
+	host, port, err := parties.SplitAddress(clients)
 	if err != nil {
 		return Addresses{}, err
 	}
 	if nodes == "" {
 		nodes = net.JoinHostPort(host, strconv.Itoa(port+1))
 	}
-	_, _, err = split(nodes)
+	_, _, err = parties.SplitAddress(nodes)
 	if err != nil {
 		return Addresses{}, err
 	}
@@ -57,16 +57,6 @@ func NewAddresses(clients, nodes, bind string) (Addresses, error) {
 		return Addresses{}, fmt.Errorf("%q is no IP address to listen on", bind)
 	}
 	return a, nil
-}
-
-func split(address string) (host string, port int, err error) {
-	host, text, _ := net.SplitHostPort(address)
-	number, err := strconv.ParseUint(text, 10, 16)
-	ip, _ := netip.ParseAddr(host)
-	if err != nil || number == 0 || host == "" || ip.IsUnspecified() || seats.URLOf(address) == "" {
-		return "", 0, fmt.Errorf("the address %q is not one at which others can reach a node: want HOST:PORT, as in node.example.com:8000", address)
-	}
-	return host, int(number), nil
 }
 
 // own returns the IP address at which this machine reaches the node. The published one may lead here only from outside.

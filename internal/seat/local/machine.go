@@ -3,6 +3,7 @@
 package local
 
 import (
+	"fmt"
 	"io"
 	"os"
 	"os/exec"
@@ -66,7 +67,7 @@ func (m *Machine) Start(l seat.Launch) (seat.Process, error) {
 
 func (m *Machine) start(cmd *exec.Cmd, config string) (seat.Process, error) {
 	cmd.Args = []string{m.Binary, "--config", config, "--log-level", m.LogLevel}
-	p := &process{cmd: cmd, done: make(chan struct{})}
+	p := &process{cmd: cmd, virtual: m.Virtual, done: make(chan struct{})}
 	started := make(chan error)
 	// Goroutine: ends with the node.
 	go p.run(started)
@@ -82,6 +83,8 @@ type process struct {
 	cmd  *exec.Cmd
 	done chan struct{}
 	err  error // valid once done is closed
+
+	virtual bool
 }
 
 // run keeps its thread, because the kernel kills the node when the thread that has started it ends.
@@ -98,7 +101,13 @@ func (p *process) run(started chan<- error) {
 
 func (p *process) Done() <-chan struct{} { return p.done }
 
-func (p *process) Err() error { return p.err }
+// Err names the flag, because the node's own message can name only the key that the flag has set.
+func (p *process) Err() error {
+	if p.err != nil && !p.virtual {
+		return fmt.Errorf("%w (without --virtual, a node needs a TEE)", p.err)
+	}
+	return p.err
+}
 
 // Stop ignores the errors of signals, which fail only if the node has ended.
 func (p *process) Stop() {

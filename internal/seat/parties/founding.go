@@ -3,7 +3,6 @@ package parties
 import (
 	"cmp"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -60,8 +59,8 @@ func (s *Service) checkDistinct() error {
 	var err error
 	claim := func(what, value, party string) {
 		earlier, taken := owners[what+value]
-		if taken {
-			err = errors.Join(err, fmt.Errorf("the parties %s and %s have the same %s: pass each party's file once", earlier, party, what))
+		if taken && err == nil {
+			err = fmt.Errorf("the parties %s and %s have the same %s: pass each party's file once", earlier, party, what)
 		}
 		owners[what+value] = party
 	}

@@ -4,7 +4,10 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"net"
+	"net/netip"
 	"regexp"
+	"strconv"
 
 	"synod/internal/base/textfile"
 	"synod/internal/crypto/anykey"
@@ -45,6 +48,17 @@ func CheckName(name string) error {
 		return fmt.Errorf("the name is %.40q, want 1 to 32 lower-case letters, digits or hyphens, and no hyphen first", name)
 	}
 	return nil
+}
+
+// SplitAddress returns the parts of an address that a node may publish.
+func SplitAddress(address string) (host string, port int, err error) {
+	host, text, _ := net.SplitHostPort(address)
+	number, err := strconv.ParseUint(text, 10, 16)
+	ip, _ := netip.ParseAddr(host) // a name leaves it invalid
+	if err != nil || number == 0 || host == "" || ip.IsUnspecified() || seats.URLOf(address) == "" {
+		return "", 0, fmt.Errorf("the address %.80q is not one at which others can reach a node: want HOST:PORT, as in node.example.com:8000", address)
+	}
+	return host, int(number), nil
 }
 
 // Parse reads a party file. It spells the keys as a node stores them, because the charter has a digest of these bytes.
@@ -105,8 +119,9 @@ func (h *Host) normalise() error {
 	if h == nil {
 		return nil
 	}
-	if seats.URLOf(h.Address) == "" {
-		return fmt.Errorf("host.address is %.80q, want HOST:PORT", h.Address)
+	_, _, err := SplitAddress(h.Address)
+	if err != nil {
+		return fmt.Errorf("host.address: %w", err)
 	}
 	return normaliseCertificate("host", &h.Certificate)
 }
