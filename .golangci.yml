@@ -444,6 +444,7 @@ linters:
           allow:
             - $gostd
             - synod$
+            - golang.org/x/sys
             - synod/client
             - synod/constitutions
             - synod/internal/base
