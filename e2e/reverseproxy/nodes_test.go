@@ -147,7 +147,8 @@ func TestNginxEndsTLS(t *testing.T) {
 
 	token := harness.Token(t, nil)
 	checkFailover(t, s, caller{
-		url, []string{"--cacert", certFile, "-H", "authorization: Bearer " + token},
+		url,
+		[]string{"--cacert", certFile, "-H", "authorization: Bearer " + token},
 		[]client.Option{client.WithServiceCertificateFile(certFile), client.WithToken(token)},
 	})
 	changes.awaitOnce(t, base64.StdEncoding.EncodeToString([]byte("after2")))

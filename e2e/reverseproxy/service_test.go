@@ -78,7 +78,8 @@ type caller struct {
 // member returns a caller with the member's certificate, who trusts only the service.
 func (s *service) member(url string) caller {
 	return caller{
-		url, []string{"--cacert", s.certFile, "--cert", s.memberCert, "--key", s.memberKey},
+		url,
+		[]string{"--cacert", s.certFile, "--cert", s.memberCert, "--key", s.memberKey},
 		[]client.Option{client.WithServiceCertificateFile(s.certFile), client.WithClientCertificateFiles(s.memberCert, s.memberKey)},
 	}
 }

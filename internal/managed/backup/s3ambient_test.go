@@ -93,7 +93,7 @@ func issuer(t *testing.T) (address string, requests *atomic.Int32) {
 		default:
 			w.WriteHeader(http.StatusForbidden)
 		}
-		_, _ = w.Write([]byte(body))
+		_, _ = w.Write([]byte(body)) //nolint:gosec // a mock for this test, and no browser reads it
 	}))
 	t.Cleanup(server.Close)
 	return server.URL, requests

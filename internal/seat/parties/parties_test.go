@@ -42,7 +42,7 @@ func TestParties(t *testing.T) {
 			"lower-case":                         {`"name": "a"`, `"name": "../A"`},
 			"want HOST:PORT":                     {":8000", ":8000/path"},
 			"member.certificate":                 {"MII", "AAA"},
-			"adress":                             {"address", "adress"},
+			"location":                           {"address", "location"},
 		} {
 			_, err := parties.Parse([]byte(strings.Replace(string(file), change[0], change[1], 1)))
 			if err == nil || !strings.Contains(err.Error(), wanted) {

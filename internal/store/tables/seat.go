@@ -2,7 +2,7 @@ package tables
 
 import "synod"
 
-// HostNamePrefix, with the name of a seat after it, is the name in the member data of that seat's host.
+// HostNamePrefix comes before the name of a seat, in the name that its host has in its member data.
 const HostNamePrefix = "host of "
 
 // Seat is a row of Seats.

@@ -42,7 +42,7 @@ const (
 
 	// AccessKey, SecretKey and SessionToken are variables of the environment.
 	AccessKey    = "SYNOD_ACCESS_KEY"
-	SecretKey    = "SYNOD_SECRET_KEY"
+	SecretKey    = "SYNOD_SECRET_KEY"    //nolint:gosec // the name of a variable
 	SessionToken = "SYNOD_SESSION_TOKEN" //nolint:gosec // the name of a variable
 )
 
