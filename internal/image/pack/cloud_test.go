@@ -36,7 +36,9 @@ func TestSparseTarHasTheDisk(t *testing.T) {
 func TestGooglesTemplateHasTheMeasuredDiskSize(t *testing.T) {
 	template, err := os.ReadFile("../../../deploy/google-tdx/main.tf")
 	testkit.NoError(t, err)
-	if want := fmt.Sprintf(`boot_disk \{[^}]*\ssize += %d\s`, googleBootSize/gibibyte); !regexp.MustCompile(want).Match(template) {
+	const inBlock = `(?:\$\{[^}]*\}|[^}])*` // the brace of an interpolation does not end the block
+	want := fmt.Sprintf(`boot_disk \{%s\ssize += %d\s`, inBlock, googleBootSize/gibibyte)
+	if !regexp.MustCompile(want).Match(template) {
 		t.Errorf("the template does not match %s", want)
 	}
 }
