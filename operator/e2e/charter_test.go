@@ -38,6 +38,7 @@ spec:
 	s.whole(name)
 
 	v := service{fixture: s, name: name, members: []member{ann, bo}}
+	v.routed()
 	url := v.client().URL()
 	certificate := write("service_cert.pem", string(v.certificate()))
 	for who, m := range map[string]member{"ann": ann, "bo": bo} {

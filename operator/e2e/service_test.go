@@ -68,12 +68,26 @@ func (s fixture) openAs(name string, spec v1alpha1.NetworkSpec, members ...membe
 	})
 	s.whole(name)
 	v := service{fixture: s, name: name, members: members}
+	v.routed()
 	for i := range members {
 		if _, err := v.as(i).Activate(s.t.Context()); err != nil {
 			s.t.Fatal(err)
 		}
 	}
 	return v.withUser()
+}
+
+// routed waits until the Service of a new network leads to a node. Kubernetes adds the pods to it only some
+// time after the operator has labelled them, and refuses connections until then.
+func (v service) routed() {
+	v.t.Helper()
+	v.wait("the Service "+v.name+" accepts connections", func() error {
+		conn, err := v.Dial(v.t.Context(), "tcp", v.host()+":443")
+		if err != nil {
+			return err
+		}
+		return conn.Close()
+	})
 }
 
 // withUser waits until the service is open, and has its members accept a user.
