@@ -26,7 +26,7 @@ YEAR_PLAN     ?=
 YEAR_OLD      ?=
 YEAR           = $(GO) test -tags e2e -vet=off -count=1 -timeout 0 -v -parallel $(YEAR_PARALLEL) ./e2e/year
 # Another version of Go makes a release with other bytes.
-RELEASE_GO    ?= go1.26.8
+RELEASE_GO    ?= go1.26.12
 OUT           ?= dist
 KEY           ?=
 URL           ?=
