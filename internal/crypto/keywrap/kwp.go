@@ -55,6 +55,13 @@ func WrapAES(key, target []byte) ([]byte, error) {
 		block.Encrypt(out, out)
 		return out, nil
 	}
+	wrapBlocks(block, out)
+	return out, nil
+}
+
+// wrapBlocks encrypts an initial value and two or more semiblocks in place (RFC 3394, section 2.2.1).
+func wrapBlocks(block cipher.Block, out []byte) {
+	padded := len(out) - semiblock
 	var b [2 * semiblock]byte
 	copy(b[:semiblock], out)
 	for t := uint64(1); t <= uint64(rounds*padded/semiblock); t++ {
@@ -65,7 +72,21 @@ func WrapAES(key, target []byte) ([]byte, error) {
 		copy(r, b[semiblock:])
 	}
 	copy(out, b[:semiblock])
-	return out, nil
+}
+
+// unwrapBlocks undoes wrapBlocks (RFC 3394, section 2.2.2). The caller checks the initial value.
+func unwrapBlocks(block cipher.Block, out []byte) {
+	padded := len(out) - semiblock
+	var b [2 * semiblock]byte
+	copy(b[:semiblock], out)
+	for t := uint64(rounds * padded / semiblock); t > 0; t-- { //nolint:gosec // a length
+		r := out[semiblock+int(t-1)*semiblock%padded:][:semiblock] //nolint:gosec // at most 6 × TargetMax
+		xorCounter(b[:semiblock], t)
+		copy(b[semiblock:], r)
+		block.Decrypt(b[:], b[:])
+		copy(r, b[semiblock:])
+	}
+	copy(out, b[:semiblock])
 }
 
 // UnwrapAES decrypts a result of WrapAES (RFC 5649, section 4.2). All faults in the content
@@ -83,16 +104,7 @@ func UnwrapAES(key, wrapped []byte) ([]byte, error) {
 	if padded == semiblock {
 		block.Decrypt(out, out)
 	} else {
-		var b [2 * semiblock]byte
-		copy(b[:semiblock], out)
-		for t := uint64(rounds * padded / semiblock); t > 0; t-- {
-			r := out[semiblock+int(t-1)*semiblock%padded:][:semiblock]
-			xorCounter(b[:semiblock], t)
-			copy(b[semiblock:], r)
-			block.Decrypt(b[:], b[:])
-			copy(r, b[semiblock:])
-		}
-		copy(out, b[:semiblock])
+		unwrapBlocks(block, out)
 	}
 	n, ok := targetSize(out[:semiblock], out[semiblock:])
 	if !ok {
