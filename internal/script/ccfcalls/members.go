@@ -25,7 +25,9 @@ const (
 	jsonCompatibleToBuf kv pemToId strToBuf tcbHexToPolicy wrapKey`
 	endpoints = `
 	consensus consensus.getLastCommittedTxId consensus.getStatusForTxId consensus.getViewForSeqno historical
-	historical.dropCachedStates historical.getStateRange rpc rpc.setApplyWrites rpc.setClaimsDigest rpc.setFinalHeader`
+	historical.dropCachedStates historical.getStateRange rpc rpc.setApplyWrites rpc.setClaimsDigest rpc.setFinalHeader
+	symmetric symmetric.decrypt symmetric.digest symmetric.encrypt symmetric.hkdf symmetric.hmac symmetric.pbkdf2
+	symmetric.verifyHmac`
 	governance = `
 	network network.generateEndorsedCertificate network.generateNetworkCertificate network.getLatestLedgerSecretSeqno
 	node node.setSealedResume node.shuffleSealedShares node.transitionServiceToOpen node.triggerACMERefresh

@@ -57,7 +57,9 @@ const (
 	isValidX509CertChain/2 jsonCompatibleToBuf/1 kv pemToId/1 strToBuf/1 tcbHexToPolicy/2 wrapKey/3`
 	membersOfApps = `
 	consensus consensus.getLastCommittedTxId/0 consensus.getStatusForTxId/2 consensus.getViewForSeqno/1 historical
-	historical.dropCachedStates/1 historical.getStateRange/4 rpc rpc.setApplyWrites/1 rpc.setClaimsDigest/1 rpc.setFinalHeader/2`
+	historical.dropCachedStates/1 historical.getStateRange/4 rpc rpc.setApplyWrites/1 rpc.setClaimsDigest/1 rpc.setFinalHeader/2
+	symmetric symmetric.decrypt/5 symmetric.digest/2 symmetric.encrypt/5 symmetric.hkdf/5 symmetric.hmac/3 symmetric.pbkdf2/5
+	symmetric.verifyHmac/4`
 	membersOfApply = `
 	network network.generateEndorsedCertificate/3 network.generateNetworkCertificate/2 network.getLatestLedgerSecretSeqno/0
 	node node.setSealedResume/1 node.shuffleSealedShares/0 node.transitionServiceToOpen/2 node.triggerACMERefresh/0 node.triggerLedgerChunk/0 node.triggerLedgerRekey/0

@@ -74,6 +74,12 @@ interface WrapAlgorithm {
   label?: ArrayBuffer;
 }
 
+/** A hash function of `ccf.symmetric`: SHA-1, SHA-256, SHA-384 or SHA-512. */
+type SymmetricHash = "SHA-1" | "SHA-256" | "SHA-384" | "SHA-512";
+
+/** A mode of `ccf.symmetric`: AES-GCM with a tag of 16 bytes and an IV of 8 or more, AES-CBC with the padding of PKCS #7, or AES-KW for up to 16 MiB. */
+type SymmetricMode = "AES-GCM" | "AES-CBC" | "AES-KW";
+
 /** A JSON Web Key. */
 type Jwk = Record<string, unknown>;
 
@@ -120,6 +126,22 @@ declare const ccf: {
     getStatusForTxId(view: number, seqno: number): "Unknown" | "Pending" | "Committed" | "Invalid";
     /** View of a seqno. */
     getViewForSeqno(seqno: number): number | null;
+  };
+  readonly symmetric: {
+    /** Digest of bytes. `crypto.subtle` calls the functions of `ccf.symmetric`, which is not in CCF, nor in Synod 0.3.0 and older. */
+    digest(hash: SymmetricHash, data: ArrayBuffer): ArrayBuffer;
+    /** HMAC of bytes. */
+    hmac(hash: SymmetricHash, key: ArrayBuffer, data: ArrayBuffer): ArrayBuffer;
+    /** Whether mac is the whole HMAC of the data. It compares in constant time. */
+    verifyHmac(hash: SymmetricHash, key: ArrayBuffer, data: ArrayBuffer, mac: ArrayBuffer): boolean;
+    /** Derives length bytes from a secret, with HKDF. */
+    hkdf(hash: SymmetricHash, secret: ArrayBuffer, salt: ArrayBuffer, info: ArrayBuffer, length: number): ArrayBuffer;
+    /** Derives length bytes from a password, with PBKDF2. */
+    pbkdf2(hash: SymmetricHash, password: ArrayBuffer, salt: ArrayBuffer, iterations: number, length: number): ArrayBuffer;
+    /** Encrypts with an AES key. additionalData must be empty except for AES-GCM, and iv must be empty for AES-KW. */
+    encrypt(mode: SymmetricMode, key: ArrayBuffer, iv: ArrayBuffer, additionalData: ArrayBuffer, data: ArrayBuffer): ArrayBuffer;
+    /** Decrypts a result of encrypt. AES-CBC does not notice every change of it. */
+    decrypt(mode: SymmetricMode, key: ArrayBuffer, iv: ArrayBuffer, additionalData: ArrayBuffer, data: ArrayBuffer): ArrayBuffer;
   };
   readonly gov: {
     /** Throws an exception if the text is not a valid constitution. */
