@@ -102,13 +102,7 @@ func (d *Driver) Entries(n int) (entries []*pb.Entry) {
 // Sync completes the oldest n appends with one fdatasync, and reports this to raft.
 func (d *Driver) Sync(n int) {
 	batch := d.appends[:n]
-	done := storedOp{err: d.write(batch)}
-	for _, op := range batch {
-		if op.committed == 0 {
-			done.ops++
-			done.responses = append(done.responses, op.responses...)
-		}
-	}
+	done := storedAs(batch, d.write(batch))
 	d.appends = append([]diskOp(nil), d.appends[n:]...)
 	d.finishStore(done)
 	d.settle()
