@@ -7,12 +7,18 @@ import (
 	"time"
 )
 
+// p256Config gives the nodes and the service keys on P-256. A lone write has a signature of its own,
+// so it is the load on which the curve counts.
+var p256Config = map[string]any{"node_certificate.curve_id": "Secp256R1"}
+
 // measureDurable compares writes that are acknowledged once a majority has them on
 // disk, ours signed too, with those of the peers. They take turns.
 func (s *Suite) measureDurable(ctx context.Context) error {
 	for _, nodes := range []int{1, 3} {
-		err := s.with(ctx, Plan{Binary: "logging", Nodes: nodes}, func(service *Service) error {
-			return s.besidePeers(ctx, service)
+		err := s.with(ctx, Plan{Binary: "logging", Nodes: nodes}, func(usual *Service) error {
+			return s.with(ctx, Plan{Binary: "logging", Nodes: nodes, Config: p256Config}, func(p256 *Service) error {
+				return s.besidePeers(ctx, usual, p256)
+			})
 		})
 		if err != nil {
 			return fmt.Errorf("%d nodes: %w", nodes, err)
@@ -21,8 +27,8 @@ func (s *Suite) measureDurable(ctx context.Context) error {
 	return nil
 }
 
-func (s *Suite) besidePeers(ctx context.Context, service *Service) (err error) {
-	nodes := len(service.Nodes)
+func (s *Suite) besidePeers(ctx context.Context, usual, p256 *Service) (err error) {
+	nodes := len(usual.Nodes)
 	clusters, err := s.startPeers(ctx, []peer{etcd, immudb}, nodes)
 	defer func() { err = errors.Join(err, stopPeers(clusters)) }()
 	if err != nil {
@@ -32,24 +38,54 @@ func (s *Suite) besidePeers(ctx context.Context, service *Service) (err error) {
 		"The ratios are our figure ÷ the peer's (goal: 1, 2 and 3 times etcd's requests/s):\n", nodes, rounds)
 	defer s.table()()
 	for _, connections := range []int{1, 16, 64} {
-		if err := s.compareDurable(ctx, service, clusters, connections); err != nil {
+		writers := []*committer{{name: "committed writes", service: usual}}
+		if connections == 1 {
+			writers = append(writers, &committer{name: "committed writes, P-256", service: p256})
+		}
+		err := s.compareDurable(ctx, writers, clusters, connections)
+		if err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-func (s *Suite) compareDurable(ctx context.Context, service *Service, clusters []*cluster, connections int) error {
-	before, err := ledgerTotals(service.Nodes[0].Ledger())
+// committer sends committed writes to one service, and sums up its turns.
+type committer struct {
+	name    string
+	service *Service
+
+	requests          int
+	elapsed           time.Duration
+	signatures, bytes float64 // that the ledger has gained
+}
+
+func (c *committer) turn(ctx context.Context, s *Suite, connections int) (Result, error) {
+	ledger := c.service.Nodes[0].Ledger()
+	before, err := ledgerTotals(ledger)
 	if err != nil {
-		return err
+		return Result{}, err
 	}
-	requests, elapsed := 0, time.Duration(0)
-	turns := []turn{func() (Result, error) {
-		res, err := s.run(ctx, Load{Connections: connections, Request: postCommitted, Committed: true}, service)
-		requests, elapsed = requests+res.Requests, elapsed+res.Elapsed
-		return res, err
-	}}
+	res, err := s.run(ctx, Load{Connections: connections, Request: postCommitted, Committed: true}, c.service)
+	if err != nil {
+		return Result{}, err
+	}
+	after, err := ledgerTotals(ledger)
+	if err != nil {
+		return Result{}, err
+	}
+	c.requests += res.Requests
+	c.elapsed += res.Elapsed
+	c.signatures += float64(after.signatures - before.signatures)
+	c.bytes += float64(after.bytes - before.bytes)
+	return res, nil
+}
+
+func (s *Suite) compareDurable(ctx context.Context, writers []*committer, clusters []*cluster, connections int) error {
+	var turns []turn
+	for _, w := range writers {
+		turns = append(turns, func() (Result, error) { return w.turn(ctx, s, connections) })
+	}
 	for _, c := range clusters {
 		turns = append(turns, func() (Result, error) { return c.load(ctx, connections, s.Duration) })
 	}
@@ -57,20 +93,20 @@ func (s *Suite) compareDurable(ctx context.Context, service *Service, clusters [
 	if err != nil {
 		return err
 	}
-	after, err := ledgerTotals(service.Nodes[0].Ledger())
-	if err != nil {
-		return err
+	ours, theirs := results[:len(writers)], results[len(writers):]
+	nodes := len(writers[0].service.Nodes)
+	for i, w := range writers {
+		us := ours[i]
+		us["signatures_per_s"] = w.signatures / w.elapsed.Seconds()
+		us["ledger_bytes"] = w.bytes / float64(w.requests)
+		for j, c := range clusters {
+			us["of_"+c.name+"_ratio"] = us["requests_per_s"] / theirs[j]["requests_per_s"]
+			us["p50_of_"+c.name+"_ratio"] = us["p50_ms"] / theirs[j]["p50_ms"]
+		}
+		s.figure(fmt.Sprintf("%s, nodes: %d", w.name, nodes), connections, us)
 	}
-	us := results[0]
-	us["signatures_per_s"] = float64(after.signatures-before.signatures) / elapsed.Seconds()
-	us["ledger_bytes"] = float64(after.bytes-before.bytes) / float64(requests)
 	for i, c := range clusters {
-		them := results[i+1]
-		us["of_"+c.name+"_ratio"], us["p50_of_"+c.name+"_ratio"] = us["requests_per_s"]/them["requests_per_s"], us["p50_ms"]/them["p50_ms"]
-	}
-	s.figure(fmt.Sprintf("committed writes, nodes: %d", len(service.Nodes)), connections, us)
-	for i, c := range clusters {
-		s.figure(fmt.Sprintf("%s's %s, members: %d", c.name, c.writes, len(service.Nodes)), connections, results[i+1])
+		s.figure(fmt.Sprintf("%s's %s, members: %d", c.name, c.writes, nodes), connections, theirs[i])
 	}
 	return nil
 }
