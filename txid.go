@@ -1,6 +1,7 @@
 package synod
 
 import (
+	"cmp"
 	"fmt"
 	"strconv"
 	"strings"
@@ -66,6 +67,13 @@ func (t TxID) AppendTo(b []byte) []byte {
 
 // IsZero reports whether t is the zero ID, which belongs to no transaction.
 func (t TxID) IsZero() bool { return t == TxID{} }
+
+// Compare returns -1, 0 or +1 if a ledger that ends with t is older than, as new as, or newer than one
+// that ends with other. As in an election, the view counts first, and then the sequence number. It does
+// not say that one ledger contains the other.
+func (t TxID) Compare(other TxID) int {
+	return cmp.Or(cmp.Compare(t.View, other.View), cmp.Compare(t.SeqNo, other.SeqNo))
+}
 
 // MarshalText encodes a TxID as "view.seqno", also in JSON.
 func (t TxID) MarshalText() ([]byte, error) { return t.AppendTo(nil), nil }

@@ -105,7 +105,7 @@ func (s *stopped) isNewerThan(other *stopped) bool {
 	if other == nil || s.current != other.current {
 		return other == nil || s.current
 	}
-	return cmp.Or(cmp.Compare(s.last.View, other.last.View), cmp.Compare(s.last.SeqNo, other.last.SeqNo)) > 0
+	return s.last.Compare(other.last) > 0
 }
 
 // ancestry returns a key, and those from which this host's recoveries have made it.

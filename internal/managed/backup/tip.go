@@ -36,7 +36,7 @@ func Furthest(ctx context.Context, dirs []string) (best int, keep []bool) {
 func FurthestTip(tips []synod.TxID, damaged []bool) (best int, keep []bool) {
 	best, tip := -1, synod.TxID{}
 	for i, at := range tips {
-		if at.View > tip.View || at.View == tip.View && at.SeqNo > tip.SeqNo || best >= 0 && at == tip && damaged[best] {
+		if at.Compare(tip) > 0 || best >= 0 && at == tip && damaged[best] {
 			best, tip = i, at
 		}
 	}

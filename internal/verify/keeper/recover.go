@@ -119,7 +119,7 @@ func preference(a, b approved) int {
 		return 1
 	}
 	lastA, lastB := a.checked.Previous.Last, b.checked.Previous.Last
-	return cmp.Or(cmp.Compare(rank(a), rank(b)), cmp.Compare(lastB.View, lastA.View), cmp.Compare(lastB.SeqNo, lastA.SeqNo), cmp.Compare(a.key, b.key))
+	return cmp.Or(cmp.Compare(rank(a), rank(b)), lastB.Compare(lastA), cmp.Compare(a.key, b.key))
 }
 
 // step does what a candidate needs now, unless the member has done it.

@@ -1,7 +1,6 @@
 package migrate
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -103,7 +102,7 @@ func (p *Plan) longest(ctx context.Context, found *files, from *start) (*history
 		h := &history{store: kv.New(), tail: tail, from: from}
 		if err := h.try(ctx, found); err != nil {
 			failed[tail] = err
-		} else if best == nil || cmp.Or(cmp.Compare(h.Last.View, best.Last.View), cmp.Compare(h.Last.SeqNo, best.Last.SeqNo)) > 0 {
+		} else if best == nil || h.Last.Compare(best.Last) > 0 {
 			best = h
 		}
 	}

@@ -25,7 +25,7 @@ const (
 // Compare is positive if l is the longer ledger. As in an election, the view comes first: a ledger with more
 // transactions of an earlier view can lack commits.
 func (l Ledger) Compare(other Ledger) int {
-	return cmp.Or(cmp.Compare(l.Key, other.Key), cmp.Compare(l.Last.View, other.Last.View), cmp.Compare(l.Last.SeqNo, other.Last.SeqNo))
+	return cmp.Or(cmp.Compare(l.Key, other.Key), l.Last.Compare(other.Last))
 }
 
 // Covers reports whether more than half of some seats have offered a ledger that is no longer than l, and names
