@@ -198,7 +198,8 @@ func (h *host) newHome(d *disk, fill func(home) error) (home, error) {
 		err = errors.Join(err, h.removeHome(dir))
 	}
 	// The node syncs only its own directories, and its ledger must be found after a power cut.
-	return next, errors.Join(err, syncDir(next.dir), syncDir(filepath.Dir(next.dir)), syncDir(h.Dir))
+	files := ledger.Disk()
+	return next, errors.Join(err, files.SyncDir(next.dir), files.SyncDir(filepath.Dir(next.dir)), files.SyncDir(h.Dir))
 }
 
 // removeOtherHomes frees the files of all nodes but the one that runs.

@@ -35,11 +35,3 @@ func (h *host) inside(dir home, change func(root *os.Root, home string) error) e
 	}
 	return errors.Join(change(root, filepath.Join(nodesDir, filepath.Base(dir.dir))), root.Close())
 }
-
-func syncDir(dir string) error {
-	f, err := hostfile.OpenDir(dir)
-	if err != nil {
-		return err
-	}
-	return errors.Join(f.Sync(), f.Close())
-}

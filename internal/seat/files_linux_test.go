@@ -9,6 +9,7 @@ import (
 
 	"synod/internal/lab/testkit"
 	"synod/internal/store/hostfile"
+	"synod/internal/store/ledger"
 )
 
 // A FIFO that is opened blocks, and fails these tests by their time limit.
@@ -62,7 +63,7 @@ func TestASwappedDirectoryLeadsNowhere(t *testing.T) {
 	testkit.NoError(t, os.Remove(nodes))
 	testkit.NoError(t, syscall.Mkfifo(nodes, 0o600))
 	_, listed := h.homes()
-	if listed == nil || syncDir(nodes) == nil || h.makeDir(first, LedgerDir) == nil {
+	if listed == nil || ledger.Disk().SyncDir(nodes) == nil || h.makeDir(first, LedgerDir) == nil {
 		t.Error("a FIFO counts as a directory")
 	}
 }

@@ -8,6 +8,8 @@ import (
 	"os"
 	"path/filepath"
 	"strconv"
+
+	"synod/internal/store/ledger"
 )
 
 // asideDir is the directory of a network with the directories of nodes that a restore in place has replaced.
@@ -52,7 +54,8 @@ func (d *Driver) moveTo(subdir, network string, ordinal int) error {
 	if err != nil {
 		return fmt.Errorf("keep the files of node %d: %w", ordinal, err)
 	}
-	return errors.Join(SyncDir(to), SyncDir(dir), SyncDir(filepath.Dir(home)))
+	disk := ledger.Disk()
+	return errors.Join(disk.SyncDir(to), disk.SyncDir(dir), disk.SyncDir(filepath.Dir(home)))
 }
 
 // DropSetAside implements driver.Driver.

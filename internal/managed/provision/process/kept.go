@@ -8,6 +8,8 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+
+	"synod/internal/store/ledger"
 )
 
 // keptDir is the directory of a network with the committed ledger files that nodes could not fetch from
@@ -64,18 +66,10 @@ func linkCommitted(to, from string) error {
 			return err
 		}
 	}
-	if err := SyncDir(to); err != nil {
+	// The originals are removed later, so the new names must survive a power failure.
+	err = ledger.Disk().SyncDir(to)
+	if err != nil {
 		return fmt.Errorf("sync %s: %w", filepath.Base(to), err)
 	}
 	return nil
-}
-
-// SyncDir syncs a directory, so that its file names survive a power failure. The originals of
-// linked files are removed later.
-func SyncDir(name string) error {
-	dir, err := os.Open(name)
-	if err != nil {
-		return err
-	}
-	return errors.Join(dir.Sync(), dir.Close())
 }

@@ -17,6 +17,7 @@ import (
 
 	"synod/internal/managed/provision/driver"
 	"synod/internal/managed/provision/release"
+	"synod/internal/store/ledger"
 	"synod/internal/store/wholefile"
 )
 
@@ -54,7 +55,8 @@ func (d *Driver) Start(ctx context.Context, spec driver.NodeSpec) (driver.Node, 
 			return driver.Node{}, fmt.Errorf("make directory of node %d: %w", ordinal, err)
 		}
 	}
-	if err := SyncDir(filepath.Dir(home)); err != nil {
+	err = ledger.Disk().SyncDir(filepath.Dir(home))
+	if err != nil {
 		return driver.Node{}, fmt.Errorf("make directory of node %d: %w", ordinal, err)
 	}
 	if err := d.dropOldLogs(spec.Network); err != nil {

@@ -14,6 +14,7 @@ import (
 	"synod/internal/image/launch"
 	"synod/internal/image/vm"
 	"synod/internal/managed/provision/process"
+	"synod/internal/store/ledger"
 	"synod/internal/store/wholefile"
 )
 
@@ -54,7 +55,7 @@ func (l *launcher) Unpack(ctx context.Context, home string) (damage string, err 
 	}
 	for _, dir := range dirs {
 		from, to := filepath.Join(stage, dir), filepath.Join(home, dir)
-		if err := errors.Join(process.SyncDir(from), os.RemoveAll(to), os.Rename(from, to)); err != nil {
+		if err := errors.Join(ledger.Disk().SyncDir(from), os.RemoveAll(to), os.Rename(from, to)); err != nil {
 			return "", err
 		}
 	}
