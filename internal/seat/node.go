@@ -54,9 +54,12 @@ func (h *host) dialOwn() (*client.Client, error) {
 	return dial(h.OwnURL, cert)
 }
 
+// retriesMax is low, because the host's next round repeats what has failed.
+const retriesMax = 1
+
 // dial accepts expired certificates: such a service is not lost, and only its nodes can renew them.
 func dial(url string, service []byte, more ...client.Option) (*client.Client, error) {
-	return client.Dial(url, append(more, client.WithServiceCertificate(service), client.WithExpiredCertificates(), client.WithRetries(1))...)
+	return client.Dial(url, append(more, client.WithServiceCertificate(service), client.WithExpiredCertificates(), client.WithRetries(retriesMax))...)
 }
 
 // startNode writes a node's files, and starts it.

@@ -101,19 +101,11 @@ func (h *host) survey(ctx context.Context) *survey {
 }
 
 func reach(ctx context.Context, url string) (*peer, error) {
-	shown, err := client.FetchIdentity(ctx, url, surveyTimeout)
+	cl, shown, err := candidate.ReachWithin(ctx, url, surveyTimeout, client.WithRetries(retriesMax))
 	if err != nil {
 		return nil, err
 	}
-	key, err := client.ServiceIDOf(shown.ServiceCertificate)
-	if err != nil {
-		return nil, err
-	}
-	cl, err := dial(url, shown.ServiceCertificate)
-	if err != nil {
-		return nil, err
-	}
-	return &peer{Client: cl, key: key}, nil
+	return &peer{Client: cl, key: shown.Key}, nil
 }
 
 // checkServes returns nil if a node is of the trusted service, and has a quorum.

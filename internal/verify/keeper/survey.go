@@ -89,20 +89,12 @@ func (k *Keeper) ask(ctx context.Context, urls []string, known *client.State) ([
 }
 
 func (k *Keeper) reach(ctx context.Context, url string) (*node, error) {
-	shown, err := client.FetchIdentity(ctx, url, k.settings.Timeout)
+	// The next round repeats a request that fails.
+	cl, shown, err := candidate.ReachWithin(ctx, url, k.settings.Timeout, client.WithRetries(0))
 	if err != nil {
 		return nil, err
 	}
-	key, err := client.ServiceIDOf(shown.ServiceCertificate)
-	if err != nil {
-		return nil, err
-	}
-	// A service whose certificates have expired is not lost. The next round repeats a request that fails.
-	cl, err := client.Dial(url, client.WithServiceCertificate(shown.ServiceCertificate), client.WithExpiredCertificates(), client.WithRetries(0))
-	if err != nil {
-		return nil, err
-	}
-	return &node{client: cl, key: key, status: tables.ServiceStatus(shown.ServiceStatus)}, nil
+	return &node{client: cl, key: shown.Key, status: shown.Status}, nil
 }
 
 // identify returns nil if a node is of the service, and has a quorum.
