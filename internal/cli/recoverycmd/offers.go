@@ -16,8 +16,6 @@ import (
 	"synod/internal/base/hint"
 	"synod/internal/base/printable"
 	"synod/internal/cli/command"
-	"synod/internal/store/founding"
-	"synod/internal/verify/anchors"
 	"synod/internal/verify/candidate"
 	"synod/internal/verify/seats"
 )
@@ -71,17 +69,11 @@ func newOfferSurvey(ctx context.Context, cl *client.Client) (*offerSurvey, error
 	if len(all) > seatsMax {
 		return nil, fmt.Errorf("the node lists %d seats, want at most %d", len(all), seatsMax)
 	}
-	s := &offerSurvey{client: cl, seats: all}
-	s.key, err = client.ServiceIDOf(cl.ServiceCertificate())
-	if err != nil {
-		return nil, err
-	}
-	var answer founding.Answer
-	_, err = cl.Get(ctx, anchors.FoundingPath+"?earlier=true", &answer)
-	history := seats.HistoryOf(&answer, s.key)
+	key, history, err := seats.HistoryAt(ctx, cl)
 	if err != nil || len(history) == 0 {
 		return nil, err
 	}
+	s := &offerSurvey{client: cl, key: key, seats: all}
 	s.lost, s.earlier = history.Keys()
 	s.ledger, _ = history.Ledger(s.lost, s.earlier)
 	return s, nil

@@ -23,6 +23,13 @@ const FoundingPath = "/node/founding"
 // anchorTimeout bounds the request for an anchor, which follows a member's command.
 const anchorTimeout = 2 * time.Second
 
+// FetchFoundings returns a node's founding statement, with those of earlier recoveries. It does not verify them.
+func FetchFoundings(ctx context.Context, cl *client.Client) (founding.Answer, error) {
+	var answer founding.Answer
+	_, err := cl.Get(ctx, FoundingPath+"?earlier=true", &answer)
+	return answer, err
+}
+
 // File returns the file with the anchor of the service that has a key, or "" if the user
 // has no directory for it. Each key has its own file, so no service replaces another's anchor.
 func File(getenv func(string) string, key string) string {

@@ -127,8 +127,8 @@ func (n *node) readMessages(ctx context.Context) (err error) {
 	return err
 }
 
-func (n *node) readFounding(ctx context.Context) error {
-	_, err := n.client.Get(ctx, anchors.FoundingPath+"?earlier=true", &n.founding)
+func (n *node) readFounding(ctx context.Context) (err error) {
+	n.founding, err = anchors.FetchFoundings(ctx, n.client)
 	return err
 }
 

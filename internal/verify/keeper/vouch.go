@@ -18,8 +18,7 @@ import (
 // Keepers demand one for each recovery since their last poll, and a second power cut may have come before the
 // host could vouch. So this also covers the recoveries just before, if they never opened. One that did may be a copy.
 func HostStatements(ctx context.Context, cl *client.Client, host *x509.Certificate) ([][]byte, error) {
-	var answer founding.Answer
-	_, err := cl.Get(ctx, anchors.FoundingPath+"?earlier=true", &answer)
+	answer, err := anchors.FetchFoundings(ctx, cl)
 	if err != nil {
 		return nil, err
 	}

@@ -40,8 +40,7 @@ func (s *service) judgeRecovery(ctx context.Context, cl *client.Client, state *S
 	if s.Keeper == nil || key == state.Baseline.Anchor.ServiceKey {
 		return nil
 	}
-	var answer founding.Answer
-	_, err := cl.Get(ctx, anchors.FoundingPath+"?earlier=true", &answer)
+	answer, err := anchors.FetchFoundings(ctx, cl)
 	if err != nil {
 		return err
 	}

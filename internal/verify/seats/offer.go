@@ -33,16 +33,10 @@ var ErrNoOffer = errors.New("no host of a seat has vouched for this node as a re
 // OfferAt returns the offer of the node that cl leads to. The caller must know the seats from the lost service:
 // the node's own list would prove nothing.
 func OfferAt(ctx context.Context, cl *client.Client, all []Seat) (*Offer, error) {
-	key, err := client.ServiceIDOf(cl.ServiceCertificate())
+	key, history, err := HistoryAt(ctx, cl)
 	if err != nil {
 		return nil, err
 	}
-	var answer founding.Answer
-	_, err = cl.Get(ctx, anchors.FoundingPath+"?earlier=true", &answer)
-	if err != nil {
-		return nil, err
-	}
-	history := HistoryOf(&answer, key)
 	if len(history) == 0 {
 		return nil, ErrNoOffer
 	}
@@ -60,6 +54,19 @@ func OfferAt(ctx context.Context, cl *client.Client, all []Seat) (*Offer, error)
 
 // History has the recoveries that have led to a node's key, newest first. It is only the node's word.
 type History []*founding.Statement
+
+// HistoryAt returns the fingerprint of the key that cl accepts, and its history.
+func HistoryAt(ctx context.Context, cl *client.Client) (key string, _ History, _ error) {
+	key, err := client.ServiceIDOf(cl.ServiceCertificate())
+	if err != nil {
+		return "", nil, err
+	}
+	answer, err := anchors.FetchFoundings(ctx, cl)
+	if err != nil {
+		return "", nil, err
+	}
+	return key, HistoryOf(&answer, key), nil
+}
 
 // HistoryOf returns the history of a key, which is empty if no recovery has made that.
 func HistoryOf(answer *founding.Answer, key string) History {
