@@ -4,7 +4,6 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
-	"net/http"
 	"slices"
 
 	"github.com/spf13/cobra"
@@ -72,10 +71,9 @@ func readSeating(ctx context.Context, cl *client.Client) (*seating, error) {
 		return nil, hint.Add(errors.New("a managed network cannot have seats, because its server controls all nodes"),
 			"start a service without a server, with synod seat found")
 	}
-	err = cl.Governance(ctx, "service/seats", new(any))
-	refused, ok := errors.AsType[*synod.Error](err)
-	if ok && refused.Status == http.StatusNotFound {
-		return nil, hint.Add(errors.New("the node knows no seats: it runs CCF, or Synod 0.3.0 or earlier"), "first upgrade all nodes to this release")
+	all, err := seats.ListWith(ctx, cl, members)
+	if errors.Is(err, seats.ErrUnsupported) {
+		return nil, hint.Add(err, "first upgrade all nodes to this release")
 	}
 	if err != nil {
 		return nil, err
@@ -90,8 +88,7 @@ func readSeating(ctx context.Context, cl *client.Client) (*seating, error) {
 			"write the shipped one with synod constitution join seats > constitution.js, with --actions for the service's own actions. "+
 				"Then propose it: synod proposal create --action set_constitution --arg constitution=@constitution.js --as MEMBER --vote")
 	}
-	all, err := seats.List(ctx, cl)
-	return &seating{client: cl, seats: all, members: members}, err
+	return &seating{client: cl, seats: all, members: members}, nil
 }
 
 // isManagedServer goes by the same mark as set_seat.

@@ -54,28 +54,51 @@ func List(ctx context.Context, cl *client.Client) ([]Seat, error) {
 
 // ListAt is List, with the transaction at which the node has read the seats. That may not be committed.
 func ListAt(ctx context.Context, cl *client.Client) (_ []Seat, at synod.TxID, _ error) {
+	all, at, err := fetch(ctx, cl)
+	if errors.Is(err, ErrUnsupported) {
+		return nil, at, nil
+	}
+	if err != nil || len(all) == 0 {
+		return nil, at, err
+	}
+	members, err := cl.Members(ctx)
+	if err != nil {
+		return nil, synod.TxID{}, fmt.Errorf("list the hosts: %w", err)
+	}
+	setHostKeys(all, members)
+	return all, at, nil
+}
+
+// ErrUnsupported is the error of ListWith for a node that lacks the route.
+var ErrUnsupported = errors.New("the node knows no seats: it runs CCF, or Synod 0.3.0 or earlier")
+
+// ListWith is List for a caller that has the members already, and needs a node that supports seats.
+func ListWith(ctx context.Context, cl *client.Client, members []client.MemberInfo) ([]Seat, error) {
+	all, _, err := fetch(ctx, cl)
+	setHostKeys(all, members)
+	return all, err
+}
+
+// fetch returns the seats as the node lists them, which is without their hosts' keys.
+func fetch(ctx context.Context, cl *client.Client) (_ []Seat, at synod.TxID, _ error) {
 	var list struct {
 		Value []Seat `json:"value"`
 	}
 	resp, err := cl.Get(ctx, evidence.GovernancePath("seats"), &list)
 	refused, ok := errors.AsType[*synod.Error](err)
 	if ok && refused.Status == http.StatusNotFound {
-		return nil, at, nil
+		return nil, at, ErrUnsupported
 	}
 	if err != nil {
 		return nil, at, fmt.Errorf("list the seats: %w", err)
 	}
-	if len(list.Value) == 0 {
-		return nil, resp.TxID, nil
-	}
-	members, err := cl.Members(ctx)
-	if err != nil {
-		return nil, at, fmt.Errorf("list the hosts: %w", err)
-	}
-	for i := range list.Value {
-		list.Value[i].HostKey = keyOf(members, list.Value[i].HostID)
-	}
 	return list.Value, resp.TxID, nil
+}
+
+func setHostKeys(all []Seat, members []client.MemberInfo) {
+	for i := range all {
+		all[i].HostKey = keyOf(members, all[i].HostID)
+	}
 }
 
 // keyOf goes by the certificates, of which IDs are digests.
