@@ -16,6 +16,7 @@ import (
 	"synod/internal/base/printable"
 	"synod/internal/base/progress"
 	"synod/internal/store/filelock"
+	"synod/internal/store/tables"
 	"synod/internal/verify/evidence"
 )
 
@@ -186,7 +187,7 @@ func (h *host) activate(ctx context.Context, cl *client.Client) error {
 	if err != nil {
 		return fmt.Errorf("find this host among the members: %w", err)
 	}
-	if own.Status == "Active" {
+	if tables.MemberStatus(own.Status) == tables.MemberActive {
 		return nil
 	}
 	tx, err := h.member(cl).Activate(ctx)

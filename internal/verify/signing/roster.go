@@ -66,7 +66,9 @@ func (r Roster) Members() ([]succession.Member, error) {
 }
 
 func (r Roster) isActive(key string) bool {
-	return slices.ContainsFunc(r, func(e rosterEntry) bool { return e.Status == "Active" && trusted.Fingerprint(e.cert) == key })
+	return slices.ContainsFunc(r, func(e rosterEntry) bool {
+		return tables.MemberStatus(e.Status) == tables.MemberActive && trusted.Fingerprint(e.cert) == key
+	})
 }
 
 // operators returns the keys of the operator members, sorted.
