@@ -2,8 +2,6 @@ package entries
 
 import (
 	"context"
-	"crypto/hmac"
-	"crypto/sha256"
 	"encoding/hex"
 	"fmt"
 	"io"
@@ -22,15 +20,9 @@ import (
 
 // DigestFile returns the digest of a file's exact bytes, and their number. With a salt, it is their HMAC.
 func DigestFile(ctx context.Context, file io.Reader, salt Salt) (_ wire.FileDigest, size int64, _ error) {
-	d := wire.FileDigest{Kind: wire.PlainDigest}
-	h := sha256.New()
-	if salt != nil {
-		d.Kind = wire.SaltedDigest
-		h = hmac.New(sha256.New, salt)
-	}
+	h := wire.NewFileHasher(salt)
 	size, err := io.Copy(h, ctxtime.Reader(ctx, file))
-	d.Value = [sha256.Size]byte(h.Sum(nil))
-	return d, size, err
+	return h.Digest(), size, err
 }
 
 // Notarize is Append for a caller that reports the writer and the time. If a node of release 0.3.0 has

@@ -1,7 +1,10 @@
 package wire
 
 import (
+	"crypto/hmac"
+	"crypto/sha256"
 	"encoding/hex"
+	"hash"
 	"strings"
 )
 
@@ -15,6 +18,28 @@ const (
 type FileDigest struct {
 	Kind  string
 	Value [32]byte
+}
+
+// FileHasher computes a FileDigest from the bytes that are written to it.
+type FileHasher struct {
+	kind string
+	hash hash.Hash
+}
+
+// NewFileHasher starts a plain digest if salt is nil, and otherwise a salted one.
+func NewFileHasher(salt []byte) *FileHasher {
+	if salt == nil {
+		return &FileHasher{kind: PlainDigest, hash: sha256.New()}
+	}
+	return &FileHasher{kind: SaltedDigest, hash: hmac.New(sha256.New, salt)}
+}
+
+// Write adds the next piece of the file. It never fails.
+func (h *FileHasher) Write(piece []byte) (int, error) { return h.hash.Write(piece) }
+
+// Digest returns the digest of what has been written.
+func (h *FileHasher) Digest() FileDigest {
+	return FileDigest{Kind: h.kind, Value: [sha256.Size]byte(h.hash.Sum(nil))}
 }
 
 // Contents returns the contents of the entry, such as {"sha256":"9f86…"}.

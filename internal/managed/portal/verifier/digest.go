@@ -3,8 +3,6 @@
 package main
 
 import (
-	"crypto/hmac"
-	"crypto/sha256"
 	"encoding/hex"
 	"syscall/js"
 
@@ -13,12 +11,12 @@ import (
 
 // startDigest hashes a file piece by piece, which WebCrypto cannot do. Its argument is the salt, or undefined.
 func startDigest(_ js.Value, args []js.Value) any {
-	digest, sum := wire.FileDigest{Kind: wire.PlainDigest}, sha256.New()
+	var salt []byte
 	if given := args[0]; !given.IsUndefined() {
-		salt := make([]byte, given.Length())
+		salt = make([]byte, given.Length())
 		js.CopyBytesToGo(salt, given)
-		digest.Kind, sum = wire.SaltedDigest, hmac.New(sha256.New, salt)
 	}
+	hasher := wire.NewFileHasher(salt)
 	// The caller passes the same array with each piece. Go keeps any array that it has seen until its own garbage
 	// collector runs, which is almost never here: new arrays would add up to the whole file.
 	var buffer []byte
@@ -28,11 +26,11 @@ func startDigest(_ js.Value, args []js.Value) any {
 			buffer = make([]byte, size)
 		}
 		copied := js.CopyBytesToGo(buffer[:size], array)
-		sum.Write(buffer[:copied])
+		_, _ = hasher.Write(buffer[:copied]) // never fails
 		return nil
 	})
 	finish := js.FuncOf(func(js.Value, []js.Value) any {
-		digest.Value = [sha256.Size]byte(sum.Sum(nil))
+		digest := hasher.Digest()
 		return encode(map[string]string{"hex": hex.EncodeToString(digest.Value[:]), "contents": digest.Contents()})
 	})
 	return map[string]any{"write": write, "finish": finish}
