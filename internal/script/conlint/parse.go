@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"regexp"
-	"strings"
 
 	"github.com/dop251/goja/ast"
 	"github.com/dop251/goja/parser"
@@ -102,25 +101,12 @@ func parseScript(text string) (program *ast.Program, err error) {
 	program, err = parser.ParseFile(nil, "", text, parser.IgnoreRegExpErrors, parser.WithDisableSourceMaps)
 	var list parser.ErrorList
 	if errors.As(err, &list) && len(list) > 0 {
-		return nil, &syntaxError{offsetOf(text, list[0].Position.Line, list[0].Position.Column), list[0].Message}
+		return nil, &syntaxError{min(max(0, list[0].Offset), len(text)), list[0].Message}
 	}
 	if err != nil {
 		return nil, &syntaxError{0, err.Error()}
 	}
 	return program, nil
-}
-
-// offsetOf is the offset of a line and column, both from 1.
-func offsetOf(text string, line, column int) int {
-	at := 0
-	for range line - 1 {
-		i := strings.IndexByte(text[at:], '\n')
-		if i < 0 {
-			break
-		}
-		at += i + 1
-	}
-	return min(at+max(0, column-1), len(text))
 }
 
 // begin is the offset of a node, as its own positions tell.
