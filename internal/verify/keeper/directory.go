@@ -82,8 +82,8 @@ func (s *Settings) Check() error {
 		return fmt.Errorf("--timeout is %s, want more than 0", s.Timeout)
 	case s.Wait < 0:
 		return fmt.Errorf("--wait is %s, want 0s or more", s.Wait)
-	case s.MaxProofAge <= s.Wait+s.Interval:
-		return fmt.Errorf("--max-proof-age is %s, want more than --wait and --interval together (%s): the keeper could never act", s.MaxProofAge, s.Wait+s.Interval)
+	case s.MaxProofAge <= s.Wait || s.MaxProofAge-s.Wait <= s.Interval: // their sum can overflow
+		return fmt.Errorf("--max-proof-age is %s, want more than --wait and --interval together (%s and %s): the keeper could never act", s.MaxProofAge, s.Wait, s.Interval)
 	}
 	for _, address := range s.URLs {
 		parsed, err := url.Parse(address)
