@@ -11,7 +11,7 @@ import (
 	"synod/internal/seat/parties"
 )
 
-func newParty(t *testing.T, name string) *parties.Party {
+func newParty(t testing.TB, name string) *parties.Party {
 	t.Helper()
 	certificate := func() string { return testkit.Must(identity.NewMember(name, identity.Secp384r1, time.Now())).CertPEM }
 	_, key, err := identity.NewEncryptionKey()

@@ -14,7 +14,7 @@ import (
 )
 
 // ledgerCharter returns the charter for a request in the spelling of Azure's clients, and its only member's certificate.
-func ledgerCharter(t *testing.T) (file []byte, certificate string) {
+func ledgerCharter(t testing.TB) (file []byte, certificate string) {
 	t.Helper()
 	alice, err := identity.NewMember("alice", identity.Secp384r1, time.Now())
 	testkit.NoError(t, err)
