@@ -1,10 +1,13 @@
 """The rows, their verdicts, and the page docs/ccf/conformance.md.
 
-The page is also the store of the results: a run replaces only those of its own rows.
+The page is also the store of the results. A run replaces those of its own rows, and drops all that
+are of another product or of other suites.
 """
 
 import collections
+import datetime
 import fcntl
+import functools
 import pathlib
 import re
 import tomllib
@@ -18,14 +21,18 @@ HEAD = """# Conformance
 These are the results of CCF's own end-to-end suites on Synod's nodes. `e2e/ccf/run` writes this page, and
 `e2e/ccf/run ROW` repeats one row. [Its manual](../../e2e/ccf/README.md) names the versions of the suites, and what they need.
 
-Each row is a *sub-run*: a group of tests that one of the suites' scripts runs by name. The page shows its last
-result. "Failed by design" means that it failed at the place where it contradicts an [intended
+Each row is a *sub-run*: a group of tests that one of the suites' scripts runs by name.
+"Failed by design" means that it failed at the place where it contradicts an [intended
 difference](differences.md). Any other failure is "FAILED".
-
-**The totals are not the result of one build.** A run replaces only its own rows, and a result says nothing about a
-later build or a release. To check a build, run `make ccf-suites` on it.
 """
+BUILD = """**All results are of one build: that of commit `{commit}`, of {date}.** A row that has not run on it counts as not run.
+<!-- product {product} -->
+"""
+PEER = "- The suites of CCF {release} are those of {version} at commit `{commit}`, of {date}: {age} older than this build.\n"
 
+# product is what tools/product prints. It stays the same through commits that change only documents or tests.
+Build = collections.namedtuple("Build", "product commit date")
+Peer = collections.namedtuple("Peer", "version commit date")  # a checkout of CCF
 Result = collections.namedtuple("Result", "verdict reason")
 
 
@@ -43,8 +50,13 @@ def rows():
     return [Row(*("" if word == "-" else word for word in line.split(None, 5))) for line in lines]
 
 
+@functools.cache
+def remarks():
+    return tomllib.loads((HERE / "remarks.toml").read_text(encoding="utf-8"))
+
+
 def remark(row):
-    return tomllib.loads((HERE / "remarks.toml").read_text(encoding="utf-8")).get(row.number, {})
+    return remarks().get(row.number, {})
 
 
 def inapplicable(row):
@@ -98,6 +110,28 @@ def parse(page):
     return results
 
 
+def parse_build(page):
+    """The build that the results on a page are of, or None."""
+    found = re.search(r"commit `(\w+)`, of ([\d-]+)\.\*\*.*\n<!-- product (\w+) -->", page)
+    return found and Build(product=found[3], commit=found[1], date=found[2])
+
+
+def parse_peers(page):
+    """The checkouts of CCF that a page names, by their major versions."""
+    found = re.findall(r"^- The suites of CCF (\d) are those of (\S+) at commit `(\w+)`, of ([\d-]+):", page, re.M)
+    return {int(release): Peer(*peer) for release, *peer in found}
+
+
+def origin(build, peers):
+    """The paragraphs that say what has run."""
+    text = BUILD.format(**build._asdict()) + "\n"
+    for release, peer in sorted(peers.items(), reverse=True):
+        days = (datetime.date.fromisoformat(build.date) - datetime.date.fromisoformat(peer.date)).days
+        age = f"{days * 12 // 365} months" if days > 60 else f"{days} days"
+        text += PEER.format(release=release, age=age, **peer._asdict())
+    return text
+
+
 def shown(row, result):
     """The result with the present text of remarks.toml."""
     if inapplicable(row):
@@ -120,7 +154,7 @@ def listing(groups):
     return "".join(f"- {label}: {text}\n" for label, text in names.items())
 
 
-def render(results):
+def render(results, build, peers):
     totals, exceptions = [], []
     passed, not_run = collections.defaultdict(list), collections.defaultdict(list)
     for title, pattern in SECTIONS.items():
@@ -140,14 +174,20 @@ def render(results):
         "Not run": listing(not_run),
     }
     sections = [f"## {title}\n\n{text}" for title, text in parts.items() if text]
-    return "\n".join([HEAD, table(("Suites", "rows", *VERDICTS), totals), *sections])
+    return "\n".join([HEAD, origin(build, peers), table(("Suites", "rows", *VERDICTS), totals), *sections])
 
 
-def record(path, results):
+def record(path, results, build, peers):
     """Adds results, by the numbers of their rows, to the page. Several runs may do so at once."""
     with open(path, "a+", encoding="utf-8") as page:
         fcntl.flock(page, fcntl.LOCK_EX)
         page.seek(0)
-        text = render(parse(page.read()) | results)
+        old = page.read()
+        old_build, old_peers, kept = parse_build(old), parse_peers(old), {}
+        if old_build and old_build.product == build.product:
+            build, peers = old_build, old_peers | peers
+            same = {row.number for row in rows() if old_peers.get(row.release) == peers.get(row.release)}
+            kept = {number: result for number, result in parse(old).items() if number in same}
+        text = render(kept | results, build, peers)
         page.truncate(0)
         page.write(text)
