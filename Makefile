@@ -16,6 +16,8 @@ CHAOS_FLAGS   ?= -election 2s -strict
 SOAK_FLAGS    ?=
 VERIFIER_FLAGS ?=
 SEEDS         ?= 2000
+HOSTILE_FLAGS ?=
+CCF_JOBS      ?= 3
 RELEASE       ?=
 YEAR_SEEDS    ?= 1-20
 YEAR_EVENTS   ?= 15
@@ -25,6 +27,11 @@ YEAR_PLAN     ?=
 # The directory with the binaries of 0.3.0. Without it, make year builds them once.
 YEAR_OLD      ?=
 YEAR           = $(GO) test -tags e2e -vet=off -count=1 -timeout 0 -v -parallel $(YEAR_PARALLEL) ./e2e/year
+# tools/release-check/stages reads these sizes.
+SIZES          = FUZZTIME SEEDS HOSTILE_FLAGS YEAR_SEEDS YEAR_EVENTS YEAR_PARALLEL CHAOS_TIME CHAOS_SEED CHAOS_FLAGS SOAK_FLAGS BENCH_FLAGS CCF_JOBS
+# Not by go run, which would not pass on a signal.
+RELEASE_CHECK  = $(GO) build -o .cache/release-check/ ./tools/release-check && \
+                 exec env $(foreach size,$(SIZES),$(size)='$($(size))') .cache/release-check/release-check -only '$(ONLY)' -skip '$(SKIP)'
 # Another version of Go makes a release with other bytes.
 RELEASE_GO    ?= go1.26.12
 OUT           ?= dist
@@ -213,14 +220,14 @@ year-mutants: build ## its observer finds each fault of backups, health and repa
 	tools/needs year
 	$(YEAR) -run '^TestMutants$$' -args -mutants
 
-fuzz: generate ## every fuzz target for FUZZTIME
-	tools/fuzz $(FUZZTIME)
+fuzz: generate ## every fuzz target for FUZZTIME; FUZZ=PATTERN selects some
+	tools/fuzz $(FUZZTIME) '$(FUZZ)'
 
 vulncheck: generate ## known vulnerabilities in the Go code that ships; needs the internet
 	for module in . operator; do $(GO) -C $$module run $(GOVULNCHECK) ./... || exit; done
 
 hostile: generate ## a hostile host plays SEEDS seeds against nodes on the three simulated platforms in turn, and must learn no secret
-	$(GO) test -vet=off -count=1 -timeout 0 -v -run '^TestHost' ./internal/lab/hostile -args -seeds $(SEEDS)
+	$(GO) test -vet=off -count=1 -timeout 0 -v -run '^TestHost' ./internal/lab/hostile -args -seeds $(SEEDS) $(HOSTILE_FLAGS)
 
 verifier-mutants: needs build clients ## that test fails for each check that is switched off
 	$(GO) test -tags e2e -vet=off -count=1 -timeout 30m -run '^TestMutants$$' ./e2e/verifiers -args -mutants $(VERIFIER_FLAGS)
@@ -258,10 +265,13 @@ linked: generate ## the table of what synod-node links: our lines, generated one
 	@GO='$(GO)' tools/linked
 
 ##@ Kubernetes
-.PHONY: kube images operator-test kubernetes-short kubernetes kubernetes-shell
+.PHONY: kube helm images operator-test kubernetes-short kubernetes kubernetes-shell
 
 kube: ## build Kubernetes for these tests, once (about 16 minutes of CPU time)
 	operator/cluster/binaries build
+
+helm: ## build Helm for these tests, unless the machine has it (about 3 minutes of CPU time)
+	@command -v helm >/dev/null || [ -x .cache/helm/helm ] || $(MAKE) -C operator helm
 
 images: build ## container images of the binaries in bin/, for tests
 	$(GO) -C operator build -o ../bin/ ./cmd/...
@@ -273,7 +283,7 @@ operator-test: build ## unit tests of the Kubernetes operator; some need a built
 kubernetes-short: images ## the first of these tests, where a built Kubernetes is at hand
 	@if operator/cluster/binaries check; then $(GO) -C operator test -tags e2e -vet=off -count=1 -timeout 10m -v -run '$(SHORT_TESTS)' ./e2e/...; fi
 
-kubernetes: images setup $(AZURE_DEPS) ## the end-to-end tests of the Kubernetes operator on a real Kubernetes with three machines; STORIES=PATTERN selects some
+kubernetes: images setup helm $(AZURE_DEPS) ## the end-to-end tests of the Kubernetes operator on a real Kubernetes with three machines; STORIES=PATTERN selects some
 	$(GO) -C operator test -tags e2e -count=1 -timeout 60m -p 1 -v -run '$(STORIES)' ./cluster ./e2e/...
 
 kubernetes-shell: images ## a shell beside a Kubernetes, to try things on
@@ -294,7 +304,13 @@ image-test: image ## that image in QEMU's emulation: boots, hostile disks, the T
 	$(GO) test -tags e2e,image -vet=off -count=1 -timeout 60m -v -run '$(STORIES)' ./e2e/image ./deploy
 
 ##@ Releases
-.PHONY: release release-test promises
+.PHONY: release-check release-status release release-test promises
+
+release-check: ## all that CI leaves out, in turn; continues where it has stopped. ONLY='STAGE…' and SKIP='STAGE…' select
+	@$(RELEASE_CHECK)
+
+release-status: ## the table of make release-check, without running anything
+	@$(RELEASE_CHECK) -status
 
 release: image-parts ## all files of a release into OUT (dist); KEY=FILE signs them and tags the Go module, URL=ADDRESS is where users will find them
 	GOTOOLCHAIN=$(RELEASE_GO) $(GO) -C tools/release run ./cmd/release -out '$(OUT)' -key '$(KEY)' -url '$(URL)' $(RELEASE_FLAGS)

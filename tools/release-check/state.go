@@ -1,0 +1,65 @@
+//go:build unix
+
+package main
+
+import (
+	"encoding/json"
+	"errors"
+	"os"
+	"path/filepath"
+	"syscall"
+	"time"
+)
+
+// stateDir has a directory for each stage, with the log and the result of each part.
+const stateDir = ".cache/release-check"
+
+// result is how a part has ended. A part that was interrupted has none.
+type result struct {
+	Key    string // see source.key
+	Commit string
+	Passed bool
+	Took   time.Duration
+}
+
+func (p part) file(extension string) string { return filepath.Join(stateDir, p.String()+extension) }
+
+// result returns the part's last result. One that is missing or damaged has no key, so the part runs again.
+func (p part) result() (r result) {
+	text, err := os.ReadFile(p.file(".json"))
+	if err != nil {
+		return result{}
+	}
+	err = json.Unmarshal(text, &r)
+	if err != nil {
+		return result{}
+	}
+	return r
+}
+
+func (p part) record(r result) error {
+	text, err := json.Marshal(r)
+	if err != nil {
+		return err
+	}
+	return os.WriteFile(p.file(".json"), text, 0o600)
+}
+
+// openLock opens a file for flock. The system releases its lock when the process ends in any way.
+func openLock(name string) (*os.File, error) {
+	name = filepath.Join(stateDir, name)
+	err := os.MkdirAll(filepath.Dir(name), 0o750)
+	if err != nil {
+		return nil, err
+	}
+	return os.OpenFile(name, os.O_RDWR|os.O_CREATE, 0o600) //nolint:gosec // in stateDir
+}
+
+// tryLock takes a lock of the kind syscall.LOCK_EX or LOCK_SH, unless another process is in the way.
+func tryLock(f *os.File, kind int) (bool, error) {
+	err := syscall.Flock(int(f.Fd()), kind|syscall.LOCK_NB) //nolint:gosec // a descriptor fits
+	if errors.Is(err, syscall.EWOULDBLOCK) {
+		return false, nil
+	}
+	return err == nil, err
+}
