@@ -1,14 +1,6 @@
-// crypto.subtle. ccf.crypto does all that it can. Hashes and AES, which it lacks, come from the noble packages.
+// crypto.subtle. ccf.crypto does the work for key pairs, and lib/symmetric.ts the rest.
 import './random'
 import './text'
-import { aeskw, cbc, gcm } from '@noble/ciphers/aes.js'
-import { equalBytes } from '@noble/ciphers/utils.js'
-import { hkdf } from '@noble/hashes/hkdf.js'
-import { hmac } from '@noble/hashes/hmac.js'
-import { sha1 } from '@noble/hashes/legacy.js'
-import { pbkdf2 } from '@noble/hashes/pbkdf2.js'
-import { sha256, sha384, sha512 } from '@noble/hashes/sha2.js'
-import type { CHash } from '@noble/hashes/utils.js'
 import { type Bytes, copyOf } from './lib/bytes'
 import { install } from './lib/install'
 import {
@@ -23,10 +15,12 @@ import {
   usagesOf,
   use,
 } from './lib/keys'
+import { symmetric } from './lib/symmetric'
 
 type Algorithm = string | { name: string; hash?: Algorithm }
 
-const hashes: Record<string, CHash> = { 'SHA-1': sha1, 'SHA-256': sha256, 'SHA-384': sha384, 'SHA-512': sha512 }
+// Each hash has the length of its block in bits, which is that of a new key for HMAC.
+const hashes: Record<string, number> = { 'SHA-1': 512, 'SHA-256': 512, 'SHA-384': 1024, 'SHA-512': 1024 }
 
 function nameIn(known: object, algorithm: Algorithm): string {
   const given = String(typeof algorithm === 'string' ? algorithm : algorithm.name)
@@ -45,7 +39,7 @@ function parametersOf(algorithm: Algorithm): Parameters {
   return { ...rest, name: nameIn(families, algorithm), hash: hash && nameIn(hashes, hash) }
 }
 
-const hashOf = (name: string | undefined): CHash => hashes[nameIn(hashes, String(name))]
+const hashOf = (name: string | undefined): string => nameIn(hashes, String(name))
 
 function signing(p: Parameters, key: CryptoKey): SigningAlgorithm {
   const hash = key.algorithm.hash?.name ?? p.hash
@@ -75,13 +69,10 @@ function crypt(
       })
     }
     if ((p.tagLength ?? 128) !== 128) fail('NotSupportedError', 'AES-GCM needs a tagLength of 128 on a node')
-    const cipher =
-      p.name === 'AES-KW'
-        ? aeskw(material)
-        : p.name === 'AES-CBC'
-          ? cbc(material, copyOf(p.iv))
-          : gcm(material, copyOf(p.iv), p.additionalData ? copyOf(p.additionalData) : undefined)
-    return copyOf(cipher[direction](bytes)).buffer
+    const none = new ArrayBuffer(0)
+    const iv = p.name === 'AES-KW' ? none : copyOf(p.iv).buffer
+    const additionalData = p.name === 'AES-GCM' && p.additionalData ? copyOf(p.additionalData).buffer : none
+    return symmetric()[direction](p.name, material.buffer, iv, additionalData, bytes.buffer)
   })
 }
 
@@ -90,14 +81,14 @@ function derive(usage: string, algorithm: Algorithm, key: CryptoKey, bits: numbe
   const [secret, salt, hash] = [use(key, p, usage) as Bytes, copyOf(p.salt), hashOf(p.hash)]
   if (!Number.isInteger(bits / 8) || bits === null) fail('OperationError', `the length ${bits} is no multiple of 8`)
   return failsAs('OperationError', () => {
-    if (p.name === 'HKDF') return copyOf(hkdf(hash, secret, salt, copyOf(p.info), bits / 8)).buffer
-    return copyOf(pbkdf2(hash, secret, salt, { c: p.iterations as number, dkLen: bits / 8 })).buffer
+    if (p.name === 'HKDF') return symmetric().hkdf(hash, secret.buffer, salt.buffer, copyOf(p.info).buffer, bits / 8)
+    return symmetric().pbkdf2(hash, secret.buffer, salt.buffer, p.iterations as number, bits / 8)
   })
 }
 
 // bitsOf returns the length of a new secret key.
 function bitsOf(p: Parameters): number {
-  const bits = (p.length as number | undefined) ?? (p.name === 'HMAC' ? 8 * hashOf(p.hash).blockLen : 0)
+  const bits = (p.length as number | undefined) ?? (p.name === 'HMAC' ? hashes[hashOf(p.hash)] : 0)
   return bits > 0 && bits % 8 === 0
     ? bits
     : fail('OperationError', `a new key for ${p.name} cannot have the length ${p.length}`)
@@ -119,15 +110,15 @@ function generatePair(p: Parameters): PemPair {
 
 const subtle = {
   async digest(algorithm: Algorithm, data: unknown): Promise<ArrayBuffer> {
-    const [name, bytes] = [nameIn(hashes, algorithm), copyOf(data)]
-    return name === 'SHA-256' ? ccf.crypto.digest(name, bytes.buffer) : copyOf(hashes[name](bytes)).buffer
+    return symmetric().digest(nameIn(hashes, algorithm), copyOf(data).buffer)
   },
 
   async sign(algorithm: Algorithm, key: CryptoKey, data: unknown): Promise<ArrayBuffer> {
     const p = parametersOf(algorithm)
     const [material, bytes] = [use(key, p, 'sign'), copyOf(data)]
-    // The HMAC of ccf.crypto takes only text as a key.
-    if (typeof material !== 'string') return copyOf(hmac(hashOf(key.algorithm.hash?.name), material, bytes)).buffer
+    if (typeof material !== 'string') {
+      return symmetric().hmac(hashOf(key.algorithm.hash?.name), material.buffer, bytes.buffer)
+    }
     const how = signing(p, key)
     return failsAs('OperationError', () => ccf.crypto.sign(how, material, bytes.buffer))
   },
@@ -135,8 +126,9 @@ const subtle = {
   async verify(algorithm: Algorithm, key: CryptoKey, signature: unknown, data: unknown): Promise<boolean> {
     const p = parametersOf(algorithm)
     const [material, claimed, bytes] = [use(key, p, 'verify'), copyOf(signature), copyOf(data)]
-    if (typeof material !== 'string')
-      return equalBytes(hmac(hashOf(key.algorithm.hash?.name), material, bytes), claimed)
+    if (typeof material !== 'string') {
+      return symmetric().verifyHmac(hashOf(key.algorithm.hash?.name), material.buffer, bytes.buffer, claimed.buffer)
+    }
     // ccf.crypto would accept r and s with leading zeros.
     const { namedCurve } = key.algorithm as { namedCurve?: string }
     if (namedCurve && claimed.length !== 2 * Math.ceil(Number(namedCurve.slice(2)) / 8)) return false

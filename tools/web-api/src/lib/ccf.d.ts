@@ -3,7 +3,26 @@ type PemPair = { privateKey: string; publicKey: string }
 type SigningAlgorithm = { name: string; hash?: string; saltLength?: number }
 type WrapParameters = { name: string; label?: ArrayBuffer }
 
+type Crypt = (
+  mode: string,
+  key: ArrayBuffer,
+  iv: ArrayBuffer,
+  additionalData: ArrayBuffer,
+  data: ArrayBuffer,
+) => ArrayBuffer
+
+interface Symmetric {
+  digest(hash: string, data: ArrayBuffer): ArrayBuffer
+  hmac(hash: string, key: ArrayBuffer, data: ArrayBuffer): ArrayBuffer
+  verifyHmac(hash: string, key: ArrayBuffer, data: ArrayBuffer, mac: ArrayBuffer): boolean
+  hkdf(hash: string, secret: ArrayBuffer, salt: ArrayBuffer, info: ArrayBuffer, length: number): ArrayBuffer
+  pbkdf2(hash: string, password: ArrayBuffer, salt: ArrayBuffer, iterations: number, length: number): ArrayBuffer
+  encrypt: Crypt
+  decrypt: Crypt
+}
+
 declare const ccf: {
+  symmetric?: Symmetric
   strToBuf(text: string): ArrayBuffer
   bufToStr(data: ArrayBuffer): string
   crypto: Record<`${string}emToJwk`, (pem: string) => JsonWebKey> &
