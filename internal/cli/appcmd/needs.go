@@ -25,28 +25,30 @@ import (
 const versionTimeout = 3 * time.Second
 
 // needsOf does not check the bundle, because a rollback must stay possible.
-func needsOf(bundleJSON []byte) (needs.List, error) {
+func needsOf(bundleJSON []byte) (needs.List, bundle.Subtle, error) {
 	var b bundle.Bundle
 	if err := json.Unmarshal(bundleJSON, &b); err != nil {
-		return nil, err
+		return nil, bundle.NoSubtle, err
 	}
-	return b.Needs()
+	list, err := b.Needs()
+	return list, b.Subtle(), err
 }
 
 // noteNeeds says what an application needs, for commands that ask no node.
 func noteNeeds(w io.Writer, bundleJSON []byte) error {
-	list, err := needsOf(bundleJSON)
+	list, subtle, err := needsOf(bundleJSON)
 	if len(list) > 0 {
 		fmt.Fprintf(w, "note: %s. CCF and older nodes cannot run it\n", list)
 	}
+	noteSubtle(w, subtle)
 	return err
 }
 
 // checkNeeds returns an error while a node serves that cannot run an application. A node whose
-// version is unknown gives a warning.
+// version is unknown gives a warning, and so does one on which crypto.subtle is weaker.
 func checkNeeds(ctx context.Context, warn io.Writer, c *client.Client, bundleJSON []byte) error {
-	list, err := needsOf(bundleJSON)
-	if err != nil || len(list) == 0 {
+	list, subtle, err := needsOf(bundleJSON)
+	if err != nil || len(list) == 0 && subtle == bundle.NoSubtle {
 		return err
 	}
 	var old, unknown []string
@@ -58,14 +60,15 @@ func checkNeeds(ctx context.Context, warn io.Writer, c *client.Client, bundleJSO
 			unknown = append(unknown, n.name)
 		}
 	}
-	if len(old) > 0 {
+	if len(list) > 0 && len(old) > 0 {
 		return hint.Add(fmt.Errorf("%s. But %s; nothing was proposed", list, printable.Escape(strings.Join(old, ", "))),
 			"upgrade or retire these nodes, then deploy again")
 	}
-	if len(unknown) > 0 {
+	if len(list) > 0 && len(unknown) > 0 {
 		fmt.Fprintf(warn, "warning: %s. Cannot learn the version of %s: ask the operator. An older node would respond with 500\n",
 			list, printable.Escape(strings.Join(unknown, ", ")))
 	}
+	warnOfSubtle(warn, subtle, old, unknown)
 	return ctx.Err()
 }
 
