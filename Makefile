@@ -279,6 +279,7 @@ images: build ## container images of the binaries in bin/, for tests
 
 operator-test: build ## unit tests of the Kubernetes operator; some need a built Kubernetes (make kube)
 	$(GO) -C operator test -vet=off ./...
+	$(GO) test -vet=off -count=1 -run '^TestFIPSPageListsLinkedCryptography$$/operator' ./internal/repocheck
 
 kubernetes-short: images ## the first of these tests, where a built Kubernetes is at hand
 	@if operator/cluster/binaries check; then $(GO) -C operator test -tags e2e -vet=off -count=1 -timeout 10m -v -run '$(SHORT_TESTS)' ./e2e/...; fi
