@@ -18,7 +18,7 @@ import (
 // TestClientsGoOnAfterRecovery loses a real service while clients with a trust file write to it, and follow its feed.
 func TestClientsGoOnAfterRecovery(t *testing.T) {
 	dir := t.TempDir()
-	first := startService(t, counterApp(t, nil), 1)
+	first := startService(t, counterApp(t, nil), 1, "--curve", "secp256r1") // the second is on P-384
 	file, successions := filepath.Join(dir, "trust.json"), filepath.Join(dir, "successions.json")
 	first.Synod(t, "trust", "write", "--out", file)
 	front := newDropper(t, first)

@@ -33,12 +33,13 @@ func TestSDKs(t *testing.T) {
 		t.Run(name, func(t *testing.T) { l.run(t, p, l.URL, l.Others[0].URL) })
 	}
 
-	// It takes two recoveries for the order of a receipt's endorsements to matter.
+	// It takes two recoveries for the order of a receipt's endorsements to matter. The second service is on P-256.
 	t.Run("recoveries", func(t *testing.T) {
+		curves := []string{1: "secp256r1", 2: "secp384r1"}
 		for recoveries, sdk := range []string{"stable", "preview", "stable"} {
 			if recoveries > 0 {
 				l.Stop()
-				l.start(t, 1, "--recover", "--ledger-dir", l.Ledger, "--common-dir", l.Dir)
+				l.start(t, 1, "--recover", "--ledger-dir", l.Ledger, "--common-dir", l.Dir, "--curve", curves[recoveries])
 			}
 			l.run(t, python(sdk, "recovered.py"), l.URL, strconv.Itoa(recoveries))
 		}

@@ -14,15 +14,8 @@ import (
 	"synod/internal/base/hint"
 	"synod/internal/cli/command"
 	"synod/internal/cli/pemfile"
-	"synod/internal/crypto/identity"
 	"synod/internal/store/keyfile"
 )
-
-// curves are the names that --curve takes (CCF: python/utils/keygenerator.sh).
-var curves = map[string]identity.Curve{
-	"secp384r1": "Secp384R1",
-	"secp256r1": "Secp256R1",
-}
 
 func newKeygen(env *command.Env, who string) *cobra.Command {
 	c := &cobra.Command{
@@ -58,9 +51,9 @@ the helper in your configuration, so that --as NAME uses it from then on.`,
 		if certificate, _ := keyfile.Names(*name); !filepath.IsLocal(certificate) {
 			return command.Usagef(cmd, "--name %q: this system does not allow it in the name of a file", *name)
 		}
-		cv, ok := curves[*curve]
-		if !ok {
-			return command.Usagef(cmd, "--curve %q: want secp384r1 or secp256r1", *curve)
+		cv, err := command.ParseCurve(cmd, *curve)
+		if err != nil {
+			return err
 		}
 		helper, err := keyHelperOf(cmd)
 		if err != nil {

@@ -71,6 +71,7 @@ which each run replaces.`,
 	users := f.Int("users", 1, "number of users, 1 to 100")
 	rules := f.StringArray("constitution", nil, "constitution of the service: a directory, a name, or a file; repeat for more files")
 	actions := constitutioncmd.NewActionsFlag(c)
+	curve := f.String("curve", "", command.ServiceCurveHelp)
 	http2 := f.Bool("http2", false, "serve HTTP/2 instead of HTTP/1.1")
 	issuers := f.StringArray("jwt-issuer", nil, `token issuer to trust: a JSON file with "issuer" and "jwks", as for CCF's sandbox; may be repeated`)
 	watch := f.Bool("watch", false, "deploy again when the sources of --app change")
@@ -113,6 +114,10 @@ which each run replaces.`,
 		if err != nil {
 			return command.Usagef(cmd, "%w", err)
 		}
+		err = setCurve(cmd, &o, *curve)
+		if err != nil {
+			return err
+		}
 		if err := ledger.apply(cmd, &o); err != nil {
 			return err
 		}
@@ -125,6 +130,25 @@ which each run replaces.`,
 		return runSandbox(cmd.Context(), p, &o, script, saver)
 	}
 	return c
+}
+
+// setCurve applies --curve. Unlike CCF's --curve-id, it leaves the sandbox's other defaults as they are.
+func setCurve(cmd *cobra.Command, o *sandbox.Options, name string) error {
+	if name == "" {
+		return nil
+	}
+	if cmd.Flags().Changed("curve-id") {
+		return command.Usagef(cmd, "--curve-id and --curve: use only one")
+	}
+	curve, err := command.ParseCurve(cmd, name)
+	if err != nil {
+		return err
+	}
+	if o.Settings == nil {
+		o.Settings = sandbox.Settings{}
+	}
+	o.Settings["node_certificate.curve_id"] = curve
+	return nil
 }
 
 // runSandbox serves until ctx ends, or until the time of --auto-shutdown.
