@@ -5,9 +5,12 @@ package azure
 import (
 	"context"
 	"crypto"
+	"crypto/ecdsa"
 	"crypto/rand"
 	"crypto/rsa"
 	"crypto/sha256"
+	"crypto/tls"
+	"crypto/x509"
 	"encoding/base64"
 	"encoding/json"
 	"fmt"
@@ -150,14 +153,36 @@ func TestLedgerOfTheSDK(t *testing.T) {
 	s.run(t, 1, python, script, "delete")
 }
 
+// wantP256 checks the curve of a network's service, and of the node that responds at its address.
+func (s *shell) wantP256(name string) {
+	s.t.Helper()
+	s.synod("network show "+name, "secp256r1")
+	n := s.network("default", name)
+	roots := x509.NewCertPool()
+	roots.AppendCertsFromPEM([]byte(n.ServiceCertificate))
+	dialer := tls.Dialer{Config: &tls.Config{RootCAs: roots, MinVersion: tls.VersionTLS13}}
+	conn, err := dialer.DialContext(s.t.Context(), "tcp", strings.TrimPrefix(n.AppURI, "https://"))
+	testkit.NoError(s.t, err)
+	chain := conn.(*tls.Conn).ConnectionState().VerifiedChains[0]
+	testkit.NoError(s.t, conn.Close())
+	for _, cert := range chain {
+		curve := cert.PublicKey.(*ecdsa.PublicKey).Params().Name
+		if curve != "P-256" {
+			s.t.Errorf("%s of %s: got a key on %s, want P-256", cert.Subject, name, curve)
+		}
+	}
+}
+
 // TestLedgerKeepsItsEntry follows an entry through the loss of a node, an upgrade, and a restore on another server.
+// The ledger is on P-256, and the other server learns that only from the backup.
 func TestLedgerKeepsItsEntry(t *testing.T) {
 	dir, store := t.TempDir(), fmt.Sprintf(`"backup":{"stores":{"default":%q}}`, "file://"+t.TempDir())
 	s := newShell(t, dir, "first", store)
-	_, next, _ := strings.Cut(s.synod("network up audit --kind ledger --ledger-type public", "synod entry append"), "export ")
+	_, next, _ := strings.Cut(s.synod("network up audit --kind ledger --ledger-type public --curve secp256r1", "synod entry append"), "export ")
 	s.env = strings.Fields(next)[:3]
 	s.synod("entry append hello --receipt receipt.json", "")
 	s.synod("network list", "public ledger")
+	s.wantP256("audit")
 	s.awaitCondition("default", "audit", "MembersRecover")
 
 	s.synod("network update audit --node-count 3", "")
@@ -192,6 +217,7 @@ func TestLedgerKeepsItsEntry(t *testing.T) {
 		return n.RunningRelease == "next" && n.ProvisioningState == model.StateSucceeded
 	})
 	s.synod("entry get", "hello")
+	s.wantP256("audit")
 	s.synod("backup create audit", "")
 	s.synod("backup test audit", "")
 	backup := s.network("default", "audit").LastBackup.Share
@@ -207,6 +233,7 @@ func TestLedgerKeepsItsEntry(t *testing.T) {
 	s.synod("recovery share submit --as audit/member0", "")
 	await(t, "the restore ends", func() bool { return s.network("default", "copy").ProvisioningState == model.StateSucceeded })
 	s.synod("network show copy", "public ledger")
+	s.wantP256("copy")
 	s.synod("entry get", "hello")
 	s.synod("identity history copy --out identities.pem", "")
 	s.synod("entry verify receipt.json --service-cert identities.pem", "")

@@ -222,12 +222,18 @@ func TestScheduledBackupsRestoreALostNetwork(t *testing.T) {
 }
 
 // On Kubernetes, no API checks the kind before the worker does.
-func TestBackupOfAnotherKindIsRefused(t *testing.T) {
+func TestBackupOfAnotherKindOrCurveIsRefused(t *testing.T) {
 	w := newWorld(t)
 	d := desired(1, newMember(t, false))
 	w.succeed(put(t, w.store, "bank", model.KindCreate, d), time.Minute)
+	share, quick := w.backup("bank").Share, d
+	quick.Curve = model.CurveP256
+	refused := w.wait(w.restore("quick", share, quick), time.Minute)
+	if refused.Error == nil || !strings.Contains(refused.Error.Message, "this network has secp256r1") {
+		t.Errorf("got %s with %+v, want a refusal that names the curve", refused.Status, refused.Error)
+	}
 	d.Kind, d.AppSourceURI = model.KindLedger, model.AppCustom
-	if last := w.wait(w.restore("audit", w.backup("bank").Share, d), time.Minute); last.Error == nil || !strings.Contains(last.Error.Message, "this is a private ledger") {
+	if last := w.wait(w.restore("audit", share, d), time.Minute); last.Error == nil || !strings.Contains(last.Error.Message, "this is a private ledger") {
 		t.Errorf("got %s with %+v, want a refusal that names the kind", last.Status, last.Error)
 	}
 }

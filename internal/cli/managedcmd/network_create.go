@@ -98,7 +98,7 @@ activate finds it, and refuses a service that the server has founded otherwise.
 		if err := founder.create(ctx, cl, path, body, *noWait, &made); err != nil {
 			return err
 		}
-		if err := cmp.Or(checkKind(body, made), checkChoice(body, made)); err != nil {
+		if err := cmp.Or(checkKind(body, made), checkCurve(body, made), checkChoice(body, made)); err != nil {
 			return err
 		}
 		if founder.saved != nil {

@@ -125,18 +125,26 @@ func warnOfUnknownApp(c *cobra.Command, app string) {
 	}
 }
 
-// kindFlags are what create and up have in common.
-type kindFlags struct{ kind, ledgerType string }
+// kindFlags are what create and up have in common: the choices that never change.
+type kindFlags struct{ kind, ledgerType, curve string }
 
 func newKindFlags(c *cobra.Command) *kindFlags {
 	k := &kindFlags{}
 	c.Flags().StringVar(&k.kind, "kind", "", "ledger: the network keeps entries, and needs no application")
 	c.Flags().StringVar(&k.ledgerType, "ledger-type", "", "private (default): entries are encrypted in the ledger files; or public")
+	c.Flags().StringVar(&k.curve, "curve", "", command.ServiceCurveHelp)
 	return k
 }
 
 // apply changes a request to what the flags say.
 func (k *kindFlags) apply(c *cobra.Command, p *networkProperties) error {
+	if k.curve != "" {
+		_, err := command.ParseCurve(c, k.curve)
+		if err != nil {
+			return err
+		}
+		p.Curve = k.curve
+	}
 	p.Kind, p.LedgerType = strings.ToLower(cmp.Or(k.kind, p.Kind)), cmp.Or(k.ledgerType, p.LedgerType)
 	switch {
 	case p.Kind != "" && p.Kind != model.KindLedger:
@@ -146,6 +154,14 @@ func (k *kindFlags) apply(c *cobra.Command, p *networkProperties) error {
 		return command.Usagef(c, "--ledger-type needs --kind %s", model.KindLedger)
 	case !strings.EqualFold(k.ledgerType, model.LedgerPrivate) && !strings.EqualFold(k.ledgerType, model.LedgerPublic):
 		return command.Usagef(c, "--ledger-type: want private or public, not %q", k.ledgerType)
+	}
+	return nil
+}
+
+// checkCurve returns an error if the server has ignored --curve secp256r1, as releases up to 0.3.0 do.
+func checkCurve(wanted, made networkResource) error {
+	if strings.EqualFold(wanted.Properties.Curve, model.CurveP256) && made.Properties.Curve == "" {
+		return fmt.Errorf("the server does not know --curve, and has created %s with %s: delete it, and upgrade the server", made.Name, model.CurveP384)
 	}
 	return nil
 }

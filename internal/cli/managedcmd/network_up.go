@@ -133,7 +133,7 @@ func (u *networkUp) run(ctx context.Context, p *command.Printer, props networkPr
 	if err := u.create(ctx, cl, u.path, body, false, &net); err != nil {
 		return err
 	}
-	if err := cmp.Or(checkKind(body, net), checkChoice(body, net)); err != nil {
+	if err := cmp.Or(checkKind(body, net), checkCurve(body, net), checkChoice(body, net)); err != nil {
 		return err
 	}
 	if err := u.open(ctx, cl, &net, member, serviceCert); err != nil {

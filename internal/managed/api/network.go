@@ -21,12 +21,14 @@ type Settings struct {
 	DeleteProtection *bool         `json:"deleteProtection,omitempty"`
 	CertificateDays  *int          `json:"certificateDays,omitempty"`
 	Kind             string        `json:"kind,omitempty"` // ledger, or missing
+	Curve            string        `json:"curve,omitempty" enum:"secp384r1,secp256r1"`
 	AfterReboot      reboot.Choice `json:"afterReboot,omitempty" enum:"Keepers,SealedResume,People"`
 	LedgerSettings
 }
 
 // SettingsOf returns the settings of a network, without secrets.
-func SettingsOf(d model.Desired) Settings {
+func SettingsOf(n model.Network) Settings {
+	d := n.Desired
 	every := ""
 	if d.Backup.Every != 0 {
 		every = d.Backup.Every.String()
@@ -37,6 +39,7 @@ func SettingsOf(d model.Desired) Settings {
 		DeleteProtection: &d.DeleteProtection,
 		CertificateDays:  &d.CertificateDays,
 		Kind:             d.Kind,
+		Curve:            n.Curve(),
 		AfterReboot:      d.AfterReboot,
 		LedgerSettings:   LedgerSettings{d.Ledger.Type, d.Ledger.CertUsers, d.Ledger.EntraUsers},
 	}
@@ -47,6 +50,7 @@ func SettingsOf(d model.Desired) Settings {
 func (s Settings) Apply(d *model.Desired, f *Faults) {
 	f.SetEnum(&d.UpgradeStrategy, s.UpgradeStrategy, "properties.upgradeStrategy", model.Supervised, model.Unsupervised)
 	f.SetEnum(&d.Kind, s.Kind, "properties.kind", model.KindLedger)
+	f.SetEnum(&d.Curve, s.Curve, model.TargetCurve, model.CurveP384, model.CurveP256)
 	choice, err := reboot.Parse(string(s.AfterReboot))
 	if err != nil {
 		f.Add(model.TargetAfterReboot, "Invalid value: %.60q. Use Keepers, SealedResume or People.", s.AfterReboot)

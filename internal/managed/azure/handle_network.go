@@ -202,6 +202,9 @@ func (s *Server) tryWriteNetwork(c *call, n model.Network, in api.NetworkRequest
 		in.Properties.RunningState = ""
 	}
 	s.applyProperties(&n.Desired, in.Properties, c.isOwnVersion(), exists, n.EverServed(), &f)
+	if exists {
+		keepCurve(&n, before, &f)
+	}
 	s.checkApplication(c, n, before, &f)
 	checkChoice(before.AfterReboot, n, &f)
 	if err := f.Err(); err != nil {

@@ -214,6 +214,7 @@ func (s *Server) prepareRestored(c *call, n *model.Network, g model.Group, in ap
 	}
 	o.passKind(&n.Desired)
 	n.Desired.AfterReboot = o.afterReboot()
+	n.Desired.Curve = "" // the backup's ledger decides
 	if !c.sees(n.Desired) {
 		return errorf(http.StatusConflict, model.CodeOperationNotAllowed, "fileShareName",
 			"The backup is of %s. Restore ledgers as %s, and other networks as %s.", model.DescribeKind(n.Desired.LedgerType()), model.LedgerResourceType, model.NetworkType)

@@ -65,7 +65,7 @@ func asLedger(out *api.Network, n model.Network) {
 	out.ID = "/subscriptions/" + n.ID.Subscription + "/resourceGroups/" + n.ID.Group + "/providers/" + out.Type + "/" + n.ID.Name
 	p := &out.Properties
 	p.LedgerName, p.LedgerURI, p.ApplicationType, p.DeploymentType = n.ID.Name, n.Status.AppURI, ledgerApplication, nil
-	p.LedgerSettings = api.SettingsOf(n.Desired).LedgerSettings
+	p.LedgerSettings = api.SettingsOf(n).LedgerSettings
 }
 
 // readCertUsers returns users with their certificates in standard PEM. It accepts the forms that readPEM does.

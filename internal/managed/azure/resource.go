@@ -70,7 +70,7 @@ func ownProperties(n model.Network) api.OwnProperties {
 	o := api.OwnProperties{
 		Readers: &d.Readers, ReadersURI: status.ReadersURI, Zones: append([]string{}, d.Zones...),
 		Constitution: d.Constitution, ConstitutionDigest: status.ConstitutionDigest,
-		Release: &d.Release, RunningRelease: status.Release, Settings: api.SettingsOf(d),
+		Release: &d.Release, RunningRelease: status.Release, Settings: api.SettingsOf(n),
 		ServiceCertificate: status.ServiceCertificate, PreviousIdentities: status.PreviousIdentities,
 		Nodes: append([]model.NodeStatus{}, status.Nodes...), Conditions: append([]model.Condition{}, status.Conditions...),
 		Reboot: status.Reboot, Waiting: status.Waiting,

@@ -101,6 +101,8 @@ type Desired struct {
 	// Kind is KindLedger, or "" for a network that runs its members' application. It never changes.
 	Kind   string `json:"kind,omitempty"`
 	Ledger Ledger `json:"ledger,omitzero"`
+	// Curve is the founder's choice, or "". It never changes. Network.Curve returns the curve in use.
+	Curve string `json:"curve,omitempty"`
 
 	NodeCount int      `json:"nodeCount"`         // 1, 3, 5, 7 or 9
 	Readers   int      `json:"readers,omitempty"` // read replicas: further nodes, which never vote
@@ -144,7 +146,7 @@ func (d Desired) WithPoliciesOf(other Desired) Desired {
 // update cannot change.
 func (d *Desired) Revert(before Desired) {
 	before.Members, before.Constitution, before.Deleted, before.RestoreFrom = d.Members, d.Constitution, d.Deleted, d.RestoreFrom
-	before.Kind, before.Ledger = d.Kind, d.Ledger
+	before.Kind, before.Ledger, before.Curve = d.Kind, d.Ledger, d.Curve
 	*d = before.WithPoliciesOf(*d)
 }
 

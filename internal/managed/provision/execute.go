@@ -110,7 +110,7 @@ func (w *worker) startNode(ctx context.Context, s plan.Step) error {
 		return fmt.Errorf("this server has no release %q", s.Release)
 	}
 	spec := driver.NodeSpec{
-		Network: w.name, Zone: s.Zone, Release: rel, Kind: s.NodeKind,
+		Network: w.name, Zone: s.Zone, Release: rel, Kind: s.NodeKind, Curve: w.net.Curve(),
 		CertificateDays: w.net.Desired.CertificateDays, Hosts: w.m.o.Hosts, Placement: s.Placement,
 	}
 	switch s.NodeKind {

@@ -1,6 +1,7 @@
 package provision
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -35,6 +36,10 @@ func (w *worker) fetchBackup(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
+		err = w.net.CheckBackupCurve(disk.ServiceCertificate)
+		if err != nil {
+			return err
+		}
 		return w.m.backups.PutStage(w.id, backupjob.Stage{Operation: id, Service: disk.ServiceCertificate})
 	}
 	var s backupjob.Stage
@@ -47,7 +52,8 @@ func (w *worker) fetchBackup(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if err := w.net.Desired.CheckBackupKind(s.LedgerType); err != nil {
+	err = cmp.Or(w.net.Desired.CheckBackupKind(s.LedgerType), w.net.CheckBackupCurve(s.Service))
+	if err != nil {
 		w.m.backups.DropStage(ctx, w.id)
 		return err
 	}

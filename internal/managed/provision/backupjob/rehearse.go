@@ -86,7 +86,7 @@ func (r *Runner) Rehearse(ctx context.Context, n model.Network, op model.Operati
 		return nil, &model.Error{Code: model.CodeReleaseUnknown, Message: fmt.Sprintf("This server has no release %q.", n.Status.Release)}
 	}
 	node, err := r.o.Driver.Start(ctx, driver.NodeSpec{
-		Network: name, Release: rel, Kind: driver.KindRecover, CertificateDays: n.Desired.CertificateDays, Hosts: r.o.Hosts,
+		Network: name, Release: rel, Kind: driver.KindRecover, CertificateDays: n.Desired.CertificateDays, Curve: n.Curve(), Hosts: r.o.Hosts,
 		Recover: driver.Recover{Backup: r.backupCopy(in.Target, in.Share, dir), PreviousCertificate: check.Service().Certificate},
 	})
 	if err != nil {

@@ -17,6 +17,15 @@ func ServiceCertificateDays(certificateDays int) int {
 	return certificateDays
 }
 
+// CertificateConfig returns node_certificate of a node's configuration.
+func (s NodeSpec) CertificateConfig(subjectAltNames []string) map[string]any {
+	c := map[string]any{"initial_validity_days": s.CertificateDays, "subject_alt_names": subjectAltNames}
+	if s.Curve == model.CurveP256 { // the default stays out, or the launch documents of images would change
+		c["curve_id"] = identity.Secp256r1
+	}
+	return c
+}
+
 // RecoveredCertificateDays returns the validity of a recovered service's certificate: that of the previous one.
 // The members' limit is in the ledger, which no node has read yet, and the previous certificate was within it.
 func (s NodeSpec) RecoveredCertificateDays() int {

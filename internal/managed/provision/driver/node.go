@@ -28,6 +28,8 @@ type NodeSpec struct {
 	Kind    Kind
 	// CertificateDays is the validity of the node's first certificate, in days.
 	CertificateDays int
+	// Curve is that of the node's key, and of the service's key that it makes: a result of model.Network.Curve.
+	Curve string
 	// Hosts are additional names and addresses for the node's certificate: those of the network's
 	// endpoint.
 	Hosts []string

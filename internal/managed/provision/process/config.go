@@ -47,7 +47,7 @@ func (o Options) NodeConfig(spec driver.NodeSpec) map[string]any {
 			},
 		},
 		"node_data_json_file": "node_data.json",
-		"node_certificate":    object{"initial_validity_days": spec.CertificateDays, "subject_alt_names": names},
+		"node_certificate":    spec.CertificateConfig(names),
 		"consensus":           object{"election_timeout": fmt.Sprintf("%dms", cmp.Or(o.ElectionTimeout, 2*time.Second)/time.Millisecond)},
 		"ledger":              object{"directory": "ledger", "read_only_directories": []string{filepath.Join("..", "..", keptDir)}},
 		"snapshots":           object{"directory": "snapshots"},

@@ -12,6 +12,7 @@ import (
 	"synod/internal/image/measure"
 	"synod/internal/image/pack"
 	"synod/internal/image/vm"
+	"synod/internal/managed/model"
 	"synod/internal/managed/provision/driver"
 	"synod/internal/managed/provision/process"
 	"synod/internal/store/wholefile"
@@ -46,6 +47,19 @@ func (d Driver) Nodes(ctx context.Context, network string) ([]driver.Node, error
 		nodes[i].Emulated = d.emulated
 	}
 	return nodes, err
+}
+
+// Start implements driver.Driver. A machine takes its curve from the measured launch document, which all networks
+// of a release share. It would ignore another curve without a word.
+func (d Driver) Start(ctx context.Context, spec driver.NodeSpec) (driver.Node, error) {
+	if spec.Curve == model.CurveP256 {
+		return driver.Node{}, &model.Error{
+			Code: model.CodeOperationNotAllowed, Target: model.TargetCurve,
+			Message: "This server runs measured images, which have only the curve secp384r1. Delete the network, and create it without a curve. " +
+				"To use secp256r1, or to restore a backup that has it, use a server whose nodes are processes or pods.",
+		}
+	}
+	return d.Driver.Start(ctx, spec)
 }
 
 // UnpackStopped implements driver.Enclosed.

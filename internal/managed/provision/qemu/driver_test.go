@@ -206,3 +206,11 @@ func TestDiskInUseHoldsUpNoOther(t *testing.T) {
 		t.Errorf("got %v, want that the wait for the disk ends", err)
 	}
 }
+
+func TestMachinesRefuseACurveThatTheirDocumentLacks(t *testing.T) {
+	_, err := Driver{}.Start(t.Context(), driver.NodeSpec{Curve: model.CurveP256})
+	var refused *model.Error
+	if !errors.As(err, &refused) || refused.Target != model.TargetCurve {
+		t.Errorf("got %v, want a refusal of the curve, which ends the operation", err)
+	}
+}

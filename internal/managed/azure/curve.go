@@ -1,0 +1,21 @@
+package azure
+
+import (
+	"synod/internal/managed/api"
+	"synod/internal/managed/model"
+)
+
+// keepCurve adds an error to f if a request has given an existing network another curve. before is n's desired
+// state without the request. A client may send back the curve that it has read, and that starts no operation.
+func keepCurve(n *model.Network, before model.Desired, f *api.Faults) {
+	sent := n.Desired.Curve
+	n.Desired.Curve = before.Curve
+	if sent == before.Curve || sent == n.Curve() {
+		return
+	}
+	if n.Curve() == "" {
+		f.Add(model.TargetCurve, "A restored network gets the curve of its backup. Omit the curve.")
+		return
+	}
+	f.Add(model.TargetCurve, "The network has the curve %s, and its curve cannot change. Omit the curve, or create another network.", n.Curve())
+}
