@@ -28,6 +28,7 @@ import (
 // +kubebuilder:validation:XValidation:rule="!has(oldSelf.status) || !has(oldSelf.status.serviceFingerprint) || (has(self.spec.members) && has(oldSelf.spec.members) ? self.spec.members == oldSelf.spec.members : (!has(self.spec.members) || size(self.spec.members) == 0) && (!has(oldSelf.spec.members) || size(oldSelf.spec.members) == 0))",message="the members cannot be changed here: members add and remove members with proposals (set_member, remove_member)"
 // +kubebuilder:validation:XValidation:rule="!has(oldSelf.status) || !has(oldSelf.status.serviceFingerprint) || ((has(self.spec.ledger) && has(self.spec.ledger.users) && size(self.spec.ledger.users) > 0) ? (has(oldSelf.spec.ledger) && has(oldSelf.spec.ledger.users) && size(oldSelf.spec.ledger.users) > 0) && self.spec.ledger.users == oldSelf.spec.ledger.users : !(has(oldSelf.spec.ledger) && has(oldSelf.spec.ledger.users) && size(oldSelf.spec.ledger.users) > 0))",message="the users of a ledger cannot be changed here: its administrators change them, or its members with the proposal set_ledger_user"
 // +kubebuilder:validation:XValidation:rule="!has(oldSelf.status) || !has(oldSelf.status.serviceFingerprint) || (has(self.spec.afterReboot) && self.spec.afterReboot == 'SealedResume') == (has(oldSelf.spec.afterReboot) && oldSelf.spec.afterReboot == 'SealedResume') || (has(oldSelf.status.reboot) && (has(self.spec.afterReboot) && self.spec.afterReboot == 'SealedResume') == (oldSelf.status.reboot.outcome == 'SealedResume'))",message="only members turn sealed resume on or off, with the proposal set_sealed_resume: change afterReboot once status.reboot.outcome shows their decision"
+// +kubebuilder:validation:XValidation:rule="!has(self.spec.curve) || (has(oldSelf.spec.curve) && self.spec.curve == oldSelf.spec.curve) || (has(oldSelf.status) && has(oldSelf.status.curve) && self.spec.curve == oldSelf.status.curve)",message="the curve of a network never changes: keep the one in status.curve, or create another network"
 type Network struct {
 	metav1.TypeMeta   `json:",inline"`
 	metav1.ObjectMeta `json:"metadata,omitempty"`
@@ -53,6 +54,12 @@ type NetworkSpec struct {
 	// Ledger has the type and the first users of a ledger.
 	// +optional
 	Ledger *LedgerSpec `json:"ledger,omitempty"`
+	// Curve is the elliptic curve of the keys of the service and its nodes. secp256r1 signs faster, but has 128
+	// instead of 192 bits of security. Without a value, a new network gets secp384r1, and a restored one the
+	// curve of its backup. It never changes, even if this field is removed, as operators up to 0.3.0 do.
+	// +kubebuilder:validation:Enum=secp384r1;secp256r1
+	// +optional
+	Curve string `json:"curve,omitempty"`
 
 	// Nodes is the number of nodes. A network of 2f+1 nodes survives the loss of f.
 	// +kubebuilder:validation:XValidation:rule="self in [1, 3, 5, 7, 9]",message="use 1, 3, 5, 7 or 9 nodes: an even number survives no more losses than one node less"
@@ -325,6 +332,9 @@ type NetworkStatus struct {
 	// Compare fingerprint instead. The ConfigMap NETWORK-service has the certificate.
 	// +optional
 	ServiceFingerprint string `json:"serviceFingerprint,omitempty"`
+	// Curve is the elliptic curve of the service's key.
+	// +optional
+	Curve string `json:"curve,omitempty"`
 	// CertificatesNotAfter is when the first certificate that clients see expires.
 	// +optional
 	CertificatesNotAfter *metav1.Time `json:"certificatesNotAfter,omitempty"`

@@ -161,6 +161,15 @@ func TestForbiddenChangesAreRefused(t *testing.T) {
 		{"Network", "afterReboot: SealedResume", sealed, []change{{"people without a vote", "afterReboot: People", "set_sealed_resume"}}},
 		{"Network", "storage: {size: 1073741824}", nil, []change{{"the same size", "storage: {size: 1Gi}", ""}, {"fewer bytes", "storage: {size: 1000}", "disks cannot shrink"}}},
 		{"Network", "nodes: 3", nil, []change{{"a kind", "kind: ledger", "the kind of a network never changes"}}},
+		{"Network", "curve: secp256r1", nil, []change{
+			{"the same curve", "curve: secp256r1, nodes: 5", ""},
+			{"another curve", "curve: secp384r1", "the curve of a network never changes"},
+			{"an earlier operator drops the curve", "nodes: 3", ""},
+		}},
+		{"Network", "nodes: 3", map[string]any{"curve": "secp256r1"}, []change{
+			{"the service's curve", "curve: secp256r1", ""},
+			{"not the service's curve", "curve: secp384r1", "the curve of a network never changes"},
+		}},
 		{"Network", "kind: ledger", nil, []change{
 			{"no kind", "nodes: 3", "the kind of a network never changes"},
 			{"the same type", "kind: ledger, ledger: {type: Private}", ""},

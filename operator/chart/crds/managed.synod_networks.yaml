@@ -166,6 +166,15 @@ spec:
                   managed networks.
                 maxLength: 1000000
                 type: string
+              curve:
+                description: |-
+                  Curve is the elliptic curve of the keys of the service and its nodes. secp256r1 signs faster, but has 128
+                  instead of 192 bits of security. Without a value, a new network gets secp384r1, and a restored one the
+                  curve of its backup. It never changes, even if this field is removed, as operators up to 0.3.0 do.
+                enum:
+                - secp384r1
+                - secp256r1
+                type: string
               deleteProtection:
                 description: 'DeleteProtection: the network keeps running when somebody
                   deletes it, until this is false.'
@@ -1585,6 +1594,9 @@ spec:
                 x-kubernetes-list-map-keys:
                 - type
                 x-kubernetes-list-type: map
+              curve:
+                description: Curve is the elliptic curve of the service's key.
+                type: string
               endpoint:
                 description: Endpoint is the host:port for clients.
                 type: string
@@ -1827,6 +1839,11 @@ spec:
             == (has(oldSelf.spec.afterReboot) && oldSelf.spec.afterReboot == ''SealedResume'')
             || (has(oldSelf.status.reboot) && (has(self.spec.afterReboot) && self.spec.afterReboot
             == ''SealedResume'') == (oldSelf.status.reboot.outcome == ''SealedResume''))'
+        - message: 'the curve of a network never changes: keep the one in status.curve,
+            or create another network'
+          rule: '!has(self.spec.curve) || (has(oldSelf.spec.curve) && self.spec.curve
+            == oldSelf.spec.curve) || (has(oldSelf.status) && has(oldSelf.status.curve)
+            && self.spec.curve == oldSelf.status.curve)'
     served: true
     storage: true
     subresources:

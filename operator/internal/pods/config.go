@@ -82,7 +82,7 @@ func config(k key, resource *v1alpha1.Network, ordinal int, spec driver.NodeSpec
 			},
 		},
 		"node_data_json_file": put("node_data.json", string(about)),
-		"node_certificate":    object{"initial_validity_days": spec.CertificateDays, "subject_alt_names": alternatives},
+		"node_certificate":    spec.CertificateConfig(alternatives),
 		"consensus":           object{"election_timeout": "2000ms"},
 		"ledger":              object{"directory": LedgerDir, "fetch_missing_files": true},
 		"snapshots":           object{"directory": SnapshotsDir},

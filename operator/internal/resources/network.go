@@ -77,6 +77,7 @@ func plainFields(spec *v1alpha1.NetworkSpec, d *model.Desired) []field {
 		numberField(&spec.Readers, &d.Readers),
 		numberField(&spec.CertificateDays, &d.CertificateDays),
 		sameField(&spec.Kind, &d.Kind),
+		sameField(&spec.Curve, &d.Curve),
 		sameField(&spec.AfterReboot, (*string)(&d.AfterReboot)),
 		sameField(&spec.Zones, &d.Zones),
 		sameField(&spec.Constitution, &d.Constitution),

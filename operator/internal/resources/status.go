@@ -243,6 +243,7 @@ func describe(o *v1alpha1.Network, s model.Status, now time.Time) {
 	to.Nodes, to.Ready, to.Primary = nil, 0, ""
 	to.ReadyReaders, to.ReadersEndpoint = 0, strings.TrimPrefix(s.ReadersURI, "https://")
 	to.Fingerprint, to.ServiceFingerprint, to.CertificatesNotAfter = "", "", nil
+	to.Curve = model.ServiceCurve(s.ServiceCertificate)
 	first := func(at time.Time) {
 		if !at.IsZero() && (to.CertificatesNotAfter == nil || at.Before(to.CertificatesNotAfter.Time)) {
 			to.CertificatesNotAfter = ptr.To(metav1.NewTime(at))
