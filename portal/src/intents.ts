@@ -22,6 +22,8 @@ const at = (n: NetworkRef) =>
 
 export type AfterReboot = 'Keepers' | 'SealedResume' | 'People'
 
+export type Curve = 'secp384r1' | 'secp256r1'
+
 export interface NewNetwork extends NetworkRef {
   location: string
   nodeCount: number
@@ -33,6 +35,7 @@ export interface NewNetwork extends NetworkRef {
   members: { name: string; certificate: string; encryptionKey?: string; madeHere?: boolean }[]
   policy?: { name: string; content: string } // a file in base64, whose code goes into the charter
   afterReboot?: AfterReboot
+  curve?: Curve
   backupTarget: string
   backupEvery: string // '' is none
   deleteProtection: boolean
@@ -51,6 +54,7 @@ export function createNetwork(n: NewNetwork): Intent {
     })),
   }
   if (n.afterReboot) properties.afterReboot = n.afterReboot
+  if (n.curve) properties.curve = n.curve
   if (n.zones.length) properties.zones = n.zones
   if (n.constitution) properties.constitution = n.constitution
   if (n.deleteProtection) properties.deleteProtection = true

@@ -1,6 +1,7 @@
 import type { ReactNode } from 'react'
 import { lintConstitution } from '../../commands'
 import { readText } from '../../crypto/textfile'
+import { DEFAULT_CURVE, curveNames } from '../../network/curve'
 import { Button, Check, Choices, Cli, Drop, Field } from '../../ui/ui'
 import { readBase64 } from '../../verify/chosen_file'
 import { constitutionMissing, wantsOwnConstitution } from './constitution'
@@ -34,6 +35,7 @@ export function Options({ n, set }: Part) {
     <div className="stack wide">
       <ConstitutionStep n={n} set={set} />
       <AllowedCode n={n} set={set} />
+      <CurveChoice n={n} set={set} />
       <Choices
         label="Backups"
         value={n.backupEvery}
@@ -76,6 +78,27 @@ export function Options({ n, set }: Part) {
         </Check>
       </Group>
     </div>
+  )
+}
+
+function CurveChoice({ n, set }: Part) {
+  return (
+    <>
+      <Choices
+        label="Curve of the service’s keys"
+        value={n.curve ?? DEFAULT_CURVE}
+        onChange={curve => set({ curve })}
+        options={[
+          { value: 'secp384r1', name: curveNames.secp384r1, text: '192 bits of security' },
+          {
+            value: 'secp256r1',
+            name: curveNames.secp256r1,
+            text: '128 bits of security. Writes commit sooner. Not for nodes that run a measured image',
+          },
+        ]}
+      />
+      <p className="hint">The curve cannot change later.</p>
+    </>
   )
 }
 

@@ -23,6 +23,7 @@ import {
 } from '../../ui/ui'
 import { Request, run } from '../../network/act'
 import { applications } from '../../network/applications'
+import { DEFAULT_CURVE, curveNames } from '../../network/curve'
 import { allowActivation } from '../../signing/activate'
 import { expectConfirmation, keepCharter, makeCharter } from '../../trust/charter'
 import { RebootChoice, rebootChoice } from './after_reboot'
@@ -261,7 +262,7 @@ export function Wizard() {
           <Others n={n} set={set} />
           <FoundingMargins founders={all} ownConstitution={wantsOwnConstitution(n)} />
           <details className="panel more">
-            <summary>More options: constitution, code, backups, placement</summary>
+            <summary>More options: constitution, code, curve, backups, placement</summary>
             <Options n={n} set={set} />
           </details>
         </div>
@@ -278,6 +279,7 @@ export function Wizard() {
                 ],
                 ['After a reboot', rebootChoice(n.afterReboot)?.title],
                 ['Code of the nodes', n.policy ? `as in ${n.policy.name}` : 'not compared'],
+                ['Curve', curveNames[n.curve ?? DEFAULT_CURVE]],
                 ['Constitution', wantsOwnConstitution(n) ? 'your own' : 'default'],
                 [
                   'Backups',

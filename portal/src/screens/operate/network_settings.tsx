@@ -19,6 +19,7 @@ import {
   duration,
 } from '../../ui/ui'
 import { Act } from '../../network/act'
+import { curveNames } from '../../network/curve'
 import { kindOf } from '../../network/kind'
 import { ShowHousekeeping, isRoutineOperation } from '../../network/housekeeping'
 import { Crumb, type PageProps } from '../../network/page'
@@ -43,6 +44,7 @@ export function NetworkSettings({ n }: PageProps) {
           <Facts
             rows={[
               ['Kind', kindOf(n)],
+              ['Curve', n.curve ? curveNames[n.curve] : 'that of the backup'],
               ['Location', n.location],
               ['Resource group', n.group],
               ['Nodes', <Link href={`/networks/${n.name}/nodes`}>{count(n.nodeCount, 'node')}</Link>],
