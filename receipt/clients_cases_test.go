@@ -172,6 +172,11 @@ func coseCases(t *testing.T) []clientCase {
 	add("trailing byte", "malformed", service, append(bytes.Clone(good), 0))
 	add("no tag", "malformed", service, good[1:])
 
+	for _, c := range unsignedHeaderCases() {
+		add(c.name, c.verdict, service, withHeaders(good, c.proofs, c.header))
+	}
+	add("ML-DSA-65", "malformed", service, bytes.Replace(good, []byte("\x01\x38\x22"), []byte("\x01\x38\x30"), 1))
+
 	add("P-384, endorsed by P-256", "ok", p256.pem(), good, p256.endorse(p384, "2.1", "2.40"))
 	add("signature after the epoch", "wrong_service", p256.pem(), good, p256.endorse(p384, "2.1", "2.39"))
 	add("transaction before the epoch", "wrong_service", p256.pem(), good, p256.endorse(p384, "2.18", "2.40"))
@@ -245,6 +250,7 @@ func rootCases(t *testing.T) []clientCase {
 	add("changed signature", "bad_signature", service, SignedRoot{good.TxID, good.Root, lastBitFlipped(good.Signature)})
 	add("other size than the signed one", "malformed", service, SignedRoot{tx("2.41"), good.Root, good.Signature})
 	add("other view than the signed one", "malformed", service, SignedRoot{tx("3.40"), good.Root, good.Signature})
+	add("a receipt as signature", "malformed", service, SignedRoot{good.TxID, good.Root, p384.coseReceipt(nil)})
 	add("an endorsement as signature", "malformed", service, SignedRoot{good.TxID, good.Root, p384.endorse(p256, "2.1", "2.40")})
 	add("version 2", "malformed", service, edited(good, `"version":1`, `"version":2`))
 	add("no version", "malformed", service, edited(good, `"version":1,`, ``))

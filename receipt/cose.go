@@ -33,7 +33,9 @@ type COSEProof struct {
 }
 
 // ParseCOSE reads a COSE receipt. It accepts only one encoding of each value; see package
-// cose. It ignores unprotected headers other than the proofs: CCF's profile allows them, and
+// cose. It refuses what Verify cannot check: proofs of an unknown type, countersignatures and
+// ML-DSA. Consistency proofs must lead to the root of the inclusion proof; they are not compared
+// with any older root. It ignores other unprotected headers: CCF's profile allows them, and
 // nobody has signed them. Errors wrap ErrMalformed.
 func ParseCOSE(b []byte) (*COSEReceipt, error) {
 	if len(b) > sizeMax {

@@ -118,6 +118,10 @@ func (r *SignedRoot) message() (*cose.LedgerSignature, *cose.Message, error) {
 	if err != nil {
 		return nil, nil, malformed("signed root: %w", err)
 	}
+	err = m.CheckBare()
+	if err != nil {
+		return nil, nil, malformed("signed root: %w", err)
+	}
 	if sig.TxID != r.TxID {
 		return nil, nil, malformed("signed root: it names transaction %s, but its signature is for %s", r.TxID, sig.TxID)
 	}

@@ -86,6 +86,8 @@ func coseReceiptInputs(w *world, random *rand.Rand) []input {
 	const header, afterProof = "\x19\x01\x8c\xa1\x20", 1 + 2 + 96
 	proof := string(p.cose[bytes.Index(p.cose, []byte(header))+len(header)+1 : len(p.cose)-afterProof])
 	proofs := func(list string) []byte { return replaced(header+"\x81"+proof, header+list) }
+	besideProof := func(pair string) []byte { return replaced(header+"\x81"+proof, "\x19\x01\x8c\xa2\x20\x81"+proof+pair) }
+	zeros := "\x58\x20" + strings.Repeat("\x00", sha256.Size)
 	falseProof := strings.Replace(proof, claims, writeSet, 1)
 
 	return append(w.receiptsOf(func(p payment) []byte { return p.cose }), []input{
@@ -97,6 +99,8 @@ func coseReceiptInputs(w *world, random *rand.Rand) []input {
 		{column: omitted, name: "the end", data: p.cose[:random.IntN(len(p.cose))], want: refused},
 		{column: repeated, name: "the proof, first false", data: proofs("\x82" + falseProof + proof)},
 		{column: repeated, name: "the proof, then false", data: proofs("\x82" + proof + falseProof)},
+		{column: unsignedEnd, name: "a false consistency proof", data: besideProof("\x21\x81\x58\x49\xa2\x01" + zeros + "\x02\x81\x82\xf4" + zeros), want: refused},
+		{column: unsignedEnd, name: "a proof of an unknown type", data: besideProof("\x22\x81\x41x"), want: refused},
 		{column: reordered, name: "two digests", data: replaced(claims, writeSet, writeSet, claims)},
 		{column: renamed, name: "the transaction", data: replaced("ce:"+p.id, "ce:9"+p.id[1:])},
 	}...)

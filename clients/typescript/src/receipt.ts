@@ -12,6 +12,7 @@ import { parseTxID, type TxID } from './txid.js'
 export const stepsMax = 64
 const evidenceMax = 1024
 const inclusionProofs = -1
+const consistencyProofs = -2
 
 /** A receipt that was verified. */
 export interface Receipt {
@@ -107,23 +108,45 @@ export function parseCoseReceipt(bytes: Uint8Array) {
     if (bytes.length > sizeMax) throw new Error(`${bytes.length} bytes, more than ${sizeMax}`)
     const signature = parseLedgerSignature(bytes)
     const all = asMap(signature.message.unprotected.get(label.proofs), 'the header with the proofs')
-    const proofs = asList(all.get(inclusionProofs), 'the list of proofs', 1, Infinity).map(parseInclusion)
+    if ([...all.keys()].some(type => type !== inclusionProofs && type !== consistencyProofs)) {
+      throw new Error('it has proofs of an unknown type, which cannot be checked')
+    }
+    const listed = (type: number) => asList(all.get(type), 'the list of proofs', 1, Infinity)
+    const proofs = listed(inclusionProofs).map(parseInclusion)
     const roots = proofs.map(proof => climb(proof.leaf.hash, proof.path))
+    // Nobody has signed this header, so anybody could have added a false proof.
+    const newerRoots = all.has(consistencyProofs) ? listed(consistencyProofs).map(newerRoot) : []
+    if (newerRoots.some(newer => hex(newer) !== hex(roots[0]))) {
+      throw new Error('a consistency proof does not lead to the root of the inclusion proof')
+    }
     const signed = base64(encodeMessage(signature.message))
     const root: SignedRoot = { version: 1, transaction_id: signature.id.text, root: hex(roots[0]), signature: signed }
     return { signature, leaves: proofs.map(proof => proof.leaf), roots, root }
   })
 }
 
-function parseInclusion(encoded: unknown): { leaf: Leaf; path: Step[] } {
+/** Reads what both types of proofs have: the value at which they start, and a path. */
+function parseProof(encoded: unknown): { start: unknown; path: Step[] } {
   const proof = asMap(decode(asBytes(encoded, 'a proof')), 'a proof')
-  if (JSON.stringify([...proof.keys()]) !== '[1,2]') throw new Error('a proof must have a leaf and then a path')
-  const [writeSet, evidence, claims] = asList(proof.get(1), 'the leaf', 3)
+  if (JSON.stringify([...proof.keys()]) !== '[1,2]') throw new Error('a proof must have the keys 1 and then 2')
   const path = asList(proof.get(2), 'the path', 1, stepsMax).map(step => {
     const [left, hash] = asList(step, 'a step', 2)
     if (typeof left !== 'boolean') throw new Error("a step's side is not a boolean")
     return { left, hash: asDigest(hash, 'a sibling') }
   })
+  return { start: proof.get(1), path }
+}
+
+/** Returns the root to which a consistency proof leads. */
+function newerRoot(encoded: unknown) {
+  const { start, path } = parseProof(encoded)
+  if (path[0].left) throw new Error('the first sibling of a consistency proof is on the left')
+  return climb(asDigest(start, 'the anchor'), path)
+}
+
+function parseInclusion(encoded: unknown): { leaf: Leaf; path: Step[] } {
+  const { start, path } = parseProof(encoded)
+  const [writeSet, evidence, claims] = asList(start, 'the leaf', 3)
   return {
     leaf: leafOf(
       asDigest(writeSet, 'the write set digest'),

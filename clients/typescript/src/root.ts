@@ -1,5 +1,6 @@
 // Signed roots of the ledger, and proofs that one extends another.
 import { type Bytes, type Content, digestOf, hex, sha256, unbase64 } from './bytes.js'
+import { label } from './cose.js'
 import { HistoryError, parsing, ReceiptError } from './errors.js'
 import { fieldsOf, listOf, parseJSON } from './json.js'
 import { checkOptions } from './options.js'
@@ -28,7 +29,8 @@ function versioned(input: unknown, names: string[]): Record<string, unknown> {
 
 function rootOf(input: unknown): SignedRoot {
   const { transaction_id, root, signature } = versioned(input, ['transaction_id', 'root', 'signature'])
-  const { id } = parseLedgerSignature(unbase64(signature))
+  const { id, message } = parseLedgerSignature(unbase64(signature))
+  if (message.unprotected.has(label.proofs)) throw new Error('its signature has proofs: verify it as a receipt')
   if (parseTxID(transaction_id).text !== id.text) throw new Error(`its signature is for transaction ${id.text}`)
   return { version: 1, transaction_id: id.text, root: hex(digestOf(root)), signature: signature as string }
 }

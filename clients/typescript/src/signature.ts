@@ -7,6 +7,9 @@ import { parseTxID, type TxID } from './txid.js'
 import { type Certificate, certificateOption, PublicKey } from './x509.js'
 
 const ledgerTree = 2
+const mlDsa = [-48, -49, -50]
+/** The headers of countersignatures (RFC 8152, RFC 9338) and of receipts (RFC 9942). */
+const signatureLabels = [7, 9, 11, 12, 394]
 const claim = { issuer: 1, subject: 2, issuedAt: 6 }
 
 export interface Trust {
@@ -45,6 +48,12 @@ export function parseLedgerSignature(bytes: Uint8Array): LedgerSignature {
   const { header } = message
   if (message.payload) throw new Error('the root must be a detached payload')
   if (header.get(label.tree) !== ledgerTree) throw new Error("the verifiable data structure is not CCF's ledger")
+  if (mlDsa.includes(header.get(label.algorithm) as number)) {
+    throw new Error('it is signed with ML-DSA, which cannot be checked: ask the service without identity_type=PQ')
+  }
+  if (signatureLabels.some(other => message.unprotected.has(other))) {
+    throw new Error('a header has a further signature, which cannot be checked')
+  }
   const claims = asMap(header.get(label.claims), 'the claims')
   asInt(claims.get(claim.issuedAt), 'the time')
   asText(claims.get(claim.issuer), 'the issuer')

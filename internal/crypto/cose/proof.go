@@ -19,8 +19,6 @@ const (
 
 	proofLeaf = 1
 	proofPath = 2
-
-	inclusionProofs = int64(-1)
 )
 
 // InclusionProof proves that an entry is part of a Merkle root.
@@ -91,29 +89,39 @@ func parseInclusionProof(r *reader) (p InclusionProof, err error) {
 	if p.ClaimsDigest, err = r.hash("claims digest"); err != nil {
 		return p, err
 	}
-	if err := r.key(proofPath); err != nil {
-		return p, err
+	p.Path, err = r.path()
+	return p, err
+}
+
+// path reads the rest of a proof of either type: the key of its path, and the steps.
+func (r *reader) path() (merkle.Path, error) {
+	err := r.key(proofPath)
+	if err != nil {
+		return nil, err
 	}
 	steps, err := r.expect(majorArray, "path")
 	if err != nil {
-		return p, err
+		return nil, err
 	}
 	if steps == 0 || steps > pathMax {
-		return p, malformed("path of %d steps", steps)
+		return nil, malformed("path of %d steps", steps)
 	}
-	p.Path = make(merkle.Path, steps)
-	for i := range p.Path {
-		if err := r.count(majorArray, 2, "step"); err != nil {
-			return p, err
+	path := make(merkle.Path, steps)
+	for i := range path {
+		err = r.count(majorArray, 2, "step")
+		if err != nil {
+			return nil, err
 		}
-		if p.Path[i].Left, err = r.bool("side"); err != nil {
-			return p, err
+		path[i].Left, err = r.bool("side")
+		if err != nil {
+			return nil, err
 		}
-		if p.Path[i].Hash, err = r.hash("sibling"); err != nil {
-			return p, err
+		path[i].Hash, err = r.hash("sibling")
+		if err != nil {
+			return nil, err
 		}
 	}
-	return p, r.end()
+	return path, r.end()
 }
 
 func (r *reader) count(major byte, want uint64, what string) error {
@@ -180,33 +188,6 @@ func Receipt(ledgerSignature []byte, proof InclusionProof) ([]byte, error) {
 	u = appendArray(u, 1)
 	u = appendBytes(u, encoded)
 	return appendMessage(make([]byte, 0, len(ledgerSignature)+len(u)), m.Protected, u, nil, m.Signature), nil
-}
-
-// InclusionProofs returns the proofs in a receipt's unprotected header, at
-// least one. Errors wrap ErrMalformed.
-func (m *Message) InclusionProofs() ([]InclusionProof, error) {
-	vdp, err := need[map[any]any](m.Unprotected, labelVDP)
-	if err != nil {
-		return nil, err
-	}
-	list, err := need[[]any](vdp, inclusionProofs)
-	if err != nil {
-		return nil, err
-	}
-	if len(list) == 0 {
-		return nil, malformed("no inclusion proof")
-	}
-	out := make([]InclusionProof, len(list))
-	for i, v := range list {
-		b, ok := v.([]byte)
-		if !ok {
-			return nil, malformed("inclusion proof is a %T, want a byte string", v)
-		}
-		if out[i], err = ParseInclusionProof(b); err != nil {
-			return nil, err
-		}
-	}
-	return out, nil
 }
 
 // WithoutProofs returns the ledger signature that a receipt was made from.

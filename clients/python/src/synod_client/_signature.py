@@ -13,6 +13,8 @@ from .txid import TxID
 _CCF = "ccf.v1"
 _CCF_LEDGER = 2
 _ISSUER, _SUBJECT, _ISSUED_AT = 1, 2, 6
+_ML_DSA = (-48, -49, -50)
+_SIGNATURE_LABELS = {7, 9, 11, 12, 394}  # the headers of countersignatures (RFC 8152, RFC 9338) and of receipts (RFC 9942)
 
 
 @dataclass(frozen=True)
@@ -28,6 +30,10 @@ class Signature:
         header = message.header
         if message.payload is not None or field(header, _cose.VDS, int) != _CCF_LEDGER:
             raise ValueError("it is not a signature over the root of a ledger")
+        if header[_cose.ALG] in _ML_DSA:
+            raise ValueError("it is signed with ML-DSA, which cannot be checked: ask the service without identity_type=PQ")
+        if message.unprotected.keys() & _SIGNATURE_LABELS:
+            raise ValueError("a header has a further signature, which cannot be checked")
         for claim, kind in (_ISSUER, str), (_SUBJECT, str), (_ISSUED_AT, int):
             field(field(header, _cose.CWT, dict), claim, kind)
         return cls(message, TxID.parse(field(field(header, _CCF, dict), "txid", str)), field(header, _cose.KID, bytes))

@@ -26,7 +26,7 @@ from .txid import TxID
 _STEPS_MAX = 64
 _ENDORSEMENTS_MAX = 1000
 _EVIDENCE_MAX = 1024
-_INCLUSION_PROOFS = -1
+_INCLUSION_PROOFS, _CONSISTENCY_PROOFS = -1, -2
 _NO_CLAIMS = bytes(32)
 
 _Path = list[tuple[bool, bytes]]  # whether the sibling is on the left, and its hash
@@ -120,26 +120,46 @@ def _expect(proofs: Sequence[_Proof], transaction_id: TxID | str | None, digest:
         raise ReceiptError(f"the receipt is for transaction {proofs[0].transaction_id}, not {transaction_id}", "transaction")
 
 
+def _cose_path(steps: list[Any]) -> _Path:
+    path: _Path = []
+    for step in _parse.array(steps, _STEPS_MAX, "the path"):
+        match step:
+            case [bool(left), bytes(sibling)] if len(sibling) == 32:
+                path.append((left, sibling))
+    if not path or len(path) != len(steps):
+        raise ValueError("a path is not a list of sides and hashes")
+    return path
+
+
 def _cose_proof(data: object) -> _Proof:
     match _cose.decode(_parse.typed(data, bytes, "an inclusion proof")):
         case {1: [bytes(write_set), str(evidence), bytes(claims)], 2: list(steps)} as whole if list(whole) == [1, 2]:
-            path: _Path = []
-            for step in _parse.array(steps, _STEPS_MAX, "the path"):
-                match step:
-                    case [bool(left), bytes(sibling)] if len(sibling) == 32:
-                        path.append((left, sibling))
-            if steps and len(path) == len(steps) and len(write_set) == len(claims) == 32:
-                return _proof(write_set, evidence, claims, path)
+            if len(write_set) == len(claims) == 32:
+                return _proof(write_set, evidence, claims, _cose_path(steps))
     raise ValueError("an inclusion proof is not a leaf and a path")
+
+
+def _newer_root(data: object) -> bytes:
+    """Returns the root to which a consistency proof leads."""
+    match _cose.decode(_parse.typed(data, bytes, "a consistency proof")):
+        case {1: bytes(anchor), 2: [[False, _], *_] as steps} as whole if list(whole) == [1, 2] and len(anchor) == 32:
+            return _climb(anchor, _cose_path(list(steps)))
+    raise ValueError("a consistency proof is not an anchor and a path that begins on the right")
 
 
 def _parse_cose(receipt: bytes) -> tuple[Signature, list[_Proof]]:
     with _parse.malformed("the receipt"):
         signature = Signature.parse(receipt)
-        listed = _parse.field(_parse.field(signature.message.unprotected, _cose.VDP, dict), _INCLUSION_PROOFS, list)
-        proofs = [_cose_proof(item) for item in listed]
-        if not proofs:
-            raise ValueError("it has no inclusion proof")
+        by_type = _parse.field(signature.message.unprotected, _cose.VDP, dict)
+        if by_type.keys() - {_INCLUSION_PROOFS, _CONSISTENCY_PROOFS}:
+            raise ValueError("it has proofs of an unknown type, which cannot be checked")
+        if [] in by_type.values():
+            raise ValueError("it has an empty list of proofs")
+        proofs = [_cose_proof(item) for item in _parse.field(by_type, _INCLUSION_PROOFS, list)]
+        # Nobody has signed this header, so anybody could have added a false proof.
+        for item in _parse.typed(by_type.get(_CONSISTENCY_PROOFS, []), list, "the list of consistency proofs"):
+            if _newer_root(item) != proofs[0].root:
+                raise ValueError("a consistency proof does not lead to the root of the inclusion proof")
     return signature, proofs
 
 

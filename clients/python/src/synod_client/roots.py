@@ -8,7 +8,7 @@ from dataclasses import dataclass
 from hashlib import sha256
 from typing import Any
 
-from . import _parse
+from . import _cose, _parse
 from ._base_errors import ReceiptError
 from ._signature import Signature
 from .trust_file import TrustedService
@@ -65,6 +65,8 @@ class SignedRoot:
     def _parsed(self) -> Signature:
         with _parse.malformed("the signed root"):
             signature = Signature.parse(self.signature)
+            if _cose.VDP in signature.message.unprotected:
+                raise ValueError("its signature has proofs: verify it as a receipt")
             if signature.transaction_id != self.transaction_id:  # the size decides what a proof means
                 raise ValueError(f"it names transaction {self.transaction_id}, but its signature is for {signature.transaction_id}")
         return signature
