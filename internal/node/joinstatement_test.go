@@ -1,6 +1,7 @@
 package node_test
 
 import (
+	"bytes"
 	"crypto/sha256"
 	"embed"
 	"errors"
@@ -102,6 +103,8 @@ func TestNodeJoinPolicy(t *testing.T) {
 	ask(next, []byte{}, 401, "Quote host data is not authorised")
 	ask(next, signed, 401, "0 receipts")
 	ask(next, good[:100], 401, "malformed")
+	beside := bytes.Replace(good, []byte("\xa1\x19\x01\x8c\x81"), []byte("\xa2\x19\x01\x8a\x41x\x19\x01\x8c\x81"), 1)
+	ask(next, beside, 401, "header 394 is not a list of receipts")
 	ask(guest(t, build('a'), "a third policy", presentTCB), good, 401, "the transparent statement is about")
 	ask(guest(t, build('b'), statedPolicy, presentTCB), good, 401, "known enclave measurement")
 	changed := slices.Clone(receipt)

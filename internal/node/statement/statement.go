@@ -66,9 +66,16 @@ func Verify(raw []byte, service Service) (*Statement, error) {
 		return nil, fmt.Errorf("its payload has %d bytes: sign the %d bytes of the host data", len(m.Payload), len(s.HostData))
 	}
 	s.HostData = [32]byte(m.Payload)
-	receipts, _ := m.Unprotected[labelReceipts].([]any)
-	more, _ := m.Unprotected[labelProofs].([]any)
-	if receipts = append(receipts, more...); len(receipts) == 0 || len(receipts) > proofsMax {
+	var receipts []any
+	for _, label := range []int64{labelReceipts, labelProofs} {
+		value, present := m.Unprotected[label]
+		list, isList := value.([]any)
+		if present && !isList {
+			return nil, fmt.Errorf("its unprotected header %d is not a list of receipts", label)
+		}
+		receipts = append(receipts, list...)
+	}
+	if len(receipts) == 0 || len(receipts) > proofsMax {
 		return nil, fmt.Errorf("it has %d receipts, want 1 to %d in the unprotected header %d", len(receipts), proofsMax, labelReceipts)
 	}
 	digest := sha256.Sum256(m.WithoutUnprotected())
