@@ -238,7 +238,7 @@ func (x *execution) find() (*app.Match, *kv.Tx, error) {
 	}
 	tx := x.begin()
 	dynamic, err := resolver.Resolve(tx, x.req.Method, x.path)
-	if err != nil || dynamic != nil && dynamic.Endpoint != nil {
+	if err != nil || dynamic != nil && dynamic.Endpoint != nil && !x.mount.router.keeps(dynamic, x.req.Method, x.path) {
 		return dynamic, tx, err
 	}
 	match, err := x.mount.router.match(x.req.Method, x.path)

@@ -28,6 +28,7 @@ func TestRoutesMatchByMethodAndTemplate(t *testing.T) {
 	r := routes(t,
 		"GET /a", "POST /a", "GET /nodes/self", "GET /nodes/{id}", "DELETE /nodes/{id}",
 		"POST /members/{memberId}:ack", "GET /a/{x}/c", "GET /a/{y}/{z}",
+		"GET /old/{id}:act", "GET /old/{all}", "GET /old/{id}:x:act", "POST /old/{id}:act",
 	)
 	for path, want := range map[string]string{
 		"GET /a":                "/a []",
@@ -38,7 +39,9 @@ func TestRoutesMatchByMethodAndTemplate(t *testing.T) {
 		"PUT /nodes/self":       "allow GET,DELETE,GET",
 		"DELETE /nodes/self":    "/nodes/{id} [{id self}]",
 		"POST /members/m:ack":   "/members/{memberId}:ack [{memberId m}]",
-		"POST /members/m:x:ack": "nothing",
+		"POST /members/m:x:ack": "/members/{memberId}:ack [{memberId m:x}]",
+		"GET /old/a:b:x:act":    "/old/{all} [{all a:b:x:act}]",
+		"POST /old/a:b:act":     "/old/{id}:act [{id a:b}]",
 		"GET /nodes/":           "nothing",
 		"GET /nodes/a/b":        "nothing",
 		"GET /a/1/2":            "/a/{y}/{z} [{y 1} {z 2}]",
@@ -68,6 +71,24 @@ func TestRoutesMatchByMethodAndTemplate(t *testing.T) {
 	var e *synod.Error
 	if !errors.As(err, &e) || e.Status != 500 || !strings.Contains(e.Message, "/a/{x}/c") || !strings.Contains(e.Message, "/a/{y}/{z}") {
 		t.Errorf("two templates match: got %v", err)
+	}
+}
+
+func TestDeclaredEndpointKeepsWhatAResolverMatchesLoosely(t *testing.T) {
+	resolved := &app.Match{Endpoint: &app.Endpoint{Path: "/{id}:act"}, Params: []app.Param{{Name: "id"}}}
+	for _, c := range []struct {
+		declared, path string
+		keeps          bool
+	}{
+		{"GET /{all}", "/a:b:act", true},
+		{"GET /{all}", "/a:act", false},
+		{"POST /{all}", "/a:b:act", false},
+		{"GET /{id}:act", "/a:b:act", false},
+	} {
+		got := routes(t, c.declared).keeps(resolved, "GET", c.path)
+		if got != c.keeps {
+			t.Errorf("%s keeps %s: got %t, want %t", c.declared, c.path, got, c.keeps)
+		}
 	}
 }
 

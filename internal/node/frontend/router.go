@@ -2,12 +2,12 @@ package frontend
 
 import (
 	"fmt"
-	"regexp"
 	"sort"
 	"strings"
 
 	"synod"
 	"synod/app"
+	"synod/internal/base/pathtemplate"
 )
 
 // router finds declared endpoints. Exact paths come before templates.
@@ -20,8 +20,6 @@ type router struct {
 // template is a path with parameters, and its endpoints by method.
 type template struct {
 	path    string
-	names   []string
-	pattern *regexp.Regexp
 	methods map[string]*app.Endpoint
 }
 
@@ -39,10 +37,11 @@ func newRouter(endpoints []*app.Endpoint) (*router, error) {
 		}
 		t := byPath[e.Path]
 		if t == nil {
-			var err error
-			if t, err = compileTemplate(e.Path); err != nil {
+			err := checkBraces(e.Path)
+			if err != nil {
 				return nil, err
 			}
+			t = &template{path: e.Path, methods: map[string]*app.Endpoint{}}
 			byPath[e.Path] = t
 			r.templates = append(r.templates, t)
 		}
@@ -51,39 +50,16 @@ func newRouter(endpoints []*app.Endpoint) (*router, error) {
 	return r, nil
 }
 
-// compileTemplate compiles a path with parameters. {name} matches one or more characters,
-// except "/" and the character that follows it in the template (CCF:
-// src/endpoints/endpoint_registry.cpp).
-func compileTemplate(path string) (*template, error) {
-	t := &template{path: path, methods: map[string]*app.Endpoint{}}
-	var b strings.Builder
-	b.WriteByte('^')
-	for rest := path; rest != ""; {
-		open := strings.IndexByte(rest, '{')
-		if open < 0 {
-			b.WriteString(regexp.QuoteMeta(rest))
-			break
-		}
+// checkBraces refuses a template that could never match.
+func checkBraces(path string) error {
+	for rest := path; strings.Contains(rest, "{"); {
 		shut := strings.IndexByte(rest, '}')
-		if shut < open {
-			return nil, fmt.Errorf("path template %q: { has no matching }", path)
+		if shut < strings.IndexByte(rest, '{') {
+			return fmt.Errorf("path template %q: { has no matching }", path)
 		}
-		b.WriteString(regexp.QuoteMeta(rest[:open]))
-		t.names = append(t.names, rest[open+1:shut])
 		rest = rest[shut+1:]
-		if rest != "" && rest[0] != '/' {
-			b.WriteString("([^/" + regexp.QuoteMeta(rest[:1]) + "]+)")
-		} else {
-			b.WriteString("([^/]+)")
-		}
 	}
-	b.WriteByte('$')
-	pattern, err := regexp.Compile(b.String())
-	if err != nil {
-		return nil, fmt.Errorf("path template %q: %w", path, err)
-	}
-	t.pattern = pattern
-	return t, nil
+	return nil
 }
 
 // match returns the result for a path, or nil if the path is unknown.
@@ -93,31 +69,45 @@ func (r *router) match(method, path string) (*app.Match, error) {
 	}
 	allow := methodsOf(r.exact[path])
 	var found []*template
-	var params []app.Param
+	best := pathtemplate.Loose
 	for _, t := range r.templates {
-		m := t.pattern.FindStringSubmatch(path)
-		if m == nil {
-			continue
-		}
-		if t.methods[method] == nil {
+		fit := pathtemplate.Match(t.path, path, nil)
+		switch {
+		case fit == pathtemplate.None:
+		case t.methods[method] == nil:
 			allow = append(allow, methodsOf(t.methods)...)
-			continue
-		}
-		found = append(found, t)
-		params = make([]app.Param, len(t.names))
-		for i, n := range t.names {
-			params[i] = app.Param{Name: n, Value: m[i+1]}
+		case fit > best:
+			best, found = fit, []*template{t}
+		case fit == best:
+			found = append(found, t)
 		}
 	}
 	switch {
 	case len(found) > 1:
 		return nil, ambiguous(path, found)
 	case len(found) == 1:
-		return &app.Match{Endpoint: found[0].methods[method], Params: params}, nil
+		m := &app.Match{Endpoint: found[0].methods[method]}
+		pathtemplate.Match(found[0].path, path, func(name, value string) {
+			m.Params = append(m.Params, app.Param{Name: name, Value: value})
+		})
+		return m, nil
 	case allow != nil:
 		return &app.Match{Allow: allow}, nil
 	}
 	return nil, nil
+}
+
+// keeps reports whether a declared endpoint keeps a request that a resolver's endpoint matches only loosely.
+func (r *router) keeps(resolved *app.Match, method, path string) bool {
+	if len(resolved.Params) == 0 || !isLoose(resolved, path) {
+		return false
+	}
+	declared, _ := r.match(method, path)
+	return declared != nil && declared.Endpoint != nil && !isLoose(declared, path)
+}
+
+func isLoose(m *app.Match, path string) bool {
+	return pathtemplate.Match(m.Endpoint.Path, path, nil) == pathtemplate.Loose
 }
 
 func ambiguous(path string, found []*template) error {

@@ -10,6 +10,7 @@ import (
 
 	"synod"
 	"synod/app"
+	"synod/internal/base/pathtemplate"
 	"synod/internal/script/feedspec"
 	"synod/internal/store/tables"
 )
@@ -97,10 +98,12 @@ const jobTemplate = "/synod/jobs/{name}"
 func (s *scriptApp) resolveTemplate(tx app.Tx, method, path string) (*app.Match, error) {
 	var found *scriptEndpoint
 	var matching, allow []string
+	best := pathtemplate.Loose
 	tx.ForEach(s.tables.Endpoints, func(k, row []byte) bool {
 		// Most rows do not match, and nothing is allocated for them.
 		_, template, ok := strings.Cut(bytesAsString(k), " ")
-		if !ok || !matchTemplate(template, path, nil) {
+		fit := pathtemplate.Match(template, path, nil)
+		if !ok || fit == pathtemplate.None {
 			return true
 		}
 		key := string(k)
@@ -108,8 +111,11 @@ func (s *scriptApp) resolveTemplate(tx app.Tx, method, path string) (*app.Match,
 		if !slices.Contains(allow, verb) {
 			allow = append(allow, verb)
 		}
-		if verb != method {
+		if verb != method || fit < best {
 			return true
+		}
+		if fit > best {
+			best, matching = fit, nil
 		}
 		found = s.endpoint(key, row)
 		if template == jobTemplate {
@@ -127,7 +133,9 @@ func (s *scriptApp) resolveTemplate(tx app.Tx, method, path string) (*app.Match,
 		return nil, found.err
 	case found != nil:
 		m := &app.Match{Endpoint: found.endpoint}
-		matchTemplate(matching[0], path, &m.Params)
+		pathtemplate.Match(matching[0], path, func(name, value string) {
+			m.Params = append(m.Params, app.Param{Name: name, Value: value})
+		})
 		return m, nil
 	case len(allow) > 0:
 		return &app.Match{Allow: allow}, nil
@@ -235,38 +243,4 @@ func policiesOf(raw []json.RawMessage) ([]app.Policy, error) {
 		out = append(out, app.AllOf(parts...))
 	}
 	return out, nil
-}
-
-// matchTemplate matches a whole path against a template, and appends the values to params
-// unless that is nil. {name} stands for one or more characters other than "/" and than
-// the character that follows the brace. A path without braces matches
-// itself; a malformed template matches nothing.
-func matchTemplate(template, path string, params *[]app.Param) bool {
-	for {
-		open := strings.IndexByte(template, '{')
-		if open < 0 {
-			return template == path
-		}
-		end := strings.IndexByte(template, '}')
-		if end < open || !strings.HasPrefix(path, template[:open]) {
-			return false
-		}
-		name := template[open+1 : end]
-		path, template = path[open:], template[end+1:]
-		stop := "/"
-		if template != "" && template[0] != '/' {
-			stop += template[:1]
-		}
-		n := strings.IndexAny(path, stop)
-		if n < 0 {
-			n = len(path)
-		}
-		if n == 0 {
-			return false
-		}
-		if params != nil {
-			*params = append(*params, app.Param{Name: name, Value: path[:n]})
-		}
-		path = path[n:]
-	}
 }

@@ -137,6 +137,7 @@ func TestRequestsReachTheirEndpoints(t *testing.T) {
 	s := newService(t, Wasm2Go)
 	s.deploy(map[string]string{"m.js": `export const f = (r) => ({body: r.route})`},
 		"GET /a m.js f", "POST /a m.js f", "GET /t/{x} m.js f", "GET /t/{y} m.js f", "PUT /t/{x}/z m.js f",
+		"GET /u/{id}:act m.js f", "POST /u/{id}:act m.js f", "POST /u/{all} m.js f",
 		`GET /p m.js f {"authn_policies":["nobody"]}`,
 		`GET /q m.js f {"authn_policies":[{"all_of":[]}]}`,
 		`GET /r m.js f {"authn_policies":["jwt",{"all_of":["user_cert","jwt"]}]}`,
@@ -153,6 +154,8 @@ func TestRequestsReachTheirEndpoints(t *testing.T) {
 		{"GET", "/t/1", 500, `{"error":{"code":"InternalError","message":"Multiple potential matches for path: /t/1\n  /t/{x}\n  /t/{y}"}}`},
 		{"PUT", "/t/1/z", 200, "/app/t/{x}/z"},
 		{"GET", "/t/1/z", 405, "PUT"},
+		{"GET", "/u/a:b:act", 200, "/app/u/{id}:act"},
+		{"POST", "/u/a:b:act", 200, "/app/u/{all}"}, // as in 0.3.0
 		{"GET", "/p", 500, `{"error":{"code":"InternalError","message":"Unknown auth policy: nobody"}}`},
 		{"GET", "/q", 500, `{"error":{"code":"InternalError","message":"Unsupported auth policy. Policies must be either a string, or an object containing an \"all_of\" key with list-of-strings value. Unsupported value: {\"all_of\":[]}"}}`},
 	} {
@@ -166,8 +169,8 @@ func TestRequestsReachTheirEndpoints(t *testing.T) {
 		t.Fatalf("got %v, %v; want two policies, the second jwt+user_cert", m, err)
 	}
 	all, err := s.app.Resolver().List(s.tx)
-	if err != nil || len(all) != 8 {
-		t.Fatalf("got %d endpoints, %v; want 8", len(all), err)
+	if err != nil || len(all) != 11 {
+		t.Fatalf("got %d endpoints, %v; want 11", len(all), err)
 	}
 }
 

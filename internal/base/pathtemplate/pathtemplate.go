@@ -1,0 +1,67 @@
+// Package pathtemplate matches paths with the templates of endpoints, such as /notes/{id}:archive
+// (CCF: src/endpoints/endpoint_registry.cpp).
+//
+// {name} stands for one or more characters other than "/". If another parameter follows in the
+// same segment, the value ends before the first character that follows the brace.
+package pathtemplate
+
+import "strings"
+
+// Fit says how well a path matches. Of the endpoints of a method, those with the highest Fit count.
+type Fit int
+
+const (
+	// None means that the path does not match.
+	None Fit = iota
+	// Loose means that a value contains the character that follows its parameter, as /a:b:action does
+	// for /{id}:action. Synod 0.3.0 and CCF 7.0 do not match such a path. Their applications may
+	// serve it with another endpoint, so that endpoint must keep it.
+	Loose
+	// Strict is every other match.
+	Strict
+)
+
+// Match matches a whole path. Unless param is nil, it gets each value, also if a later part does
+// not match. A template without braces matches itself, and a malformed one matches nothing.
+func Match(template, path string, param func(name, value string)) Fit {
+	fit := Strict
+	for {
+		open := strings.IndexByte(template, '{')
+		if open < 0 && template == path {
+			return fit
+		}
+		end := strings.IndexByte(template, '}')
+		if open < 0 || end < open || !strings.HasPrefix(path, template[:open]) {
+			return None
+		}
+		name := template[open+1 : end]
+		path, template = path[open:], template[end+1:]
+		value, valueFit := valueOf(segment(path), segment(template))
+		if value == "" {
+			return None
+		}
+		if param != nil {
+			param(name, value)
+		}
+		path, fit = path[len(value):], min(fit, valueFit)
+	}
+}
+
+// segment returns the text before the first "/".
+func segment(text string) string {
+	before, _, _ := strings.Cut(text, "/")
+	return before
+}
+
+// valueOf returns a parameter's value at the start of text. rest follows the parameter in its segment.
+func valueOf(text, rest string) (string, Fit) {
+	if rest == "" {
+		return text, Strict
+	}
+	shortest, _, _ := strings.Cut(text, rest[:1])
+	longest, endsWithRest := strings.CutSuffix(text, rest)
+	if !endsWithRest || longest == shortest || strings.Contains(rest, "{") {
+		return shortest, Strict
+	}
+	return longest, Loose
+}
