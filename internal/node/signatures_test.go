@@ -73,6 +73,11 @@ func (s *service) proves(r *running, id synod.TxID) {
 	if err != nil {
 		s.t.Errorf("the COSE receipt of %s: %v", id, err)
 	}
+	for _, prefix := range []string{"/node", "/app"} {
+		for identity, status := range map[string]int{"CLASSICAL": 200, "PQ": 404, "pq": 400, "": 400} {
+			s.responses(r, status, prefix+"/receipt/cose?transaction_id="+id.String()+"&identity_type="+identity)
+		}
+	}
 }
 
 func (s *service) wantAudit(dir string) {

@@ -46,6 +46,7 @@ var foreignKeys = []foreignKey{
 	{"", "observability", Lost, "", "nothing is sent to Fluentd. Set logging.format to Json, and collect the standard output"},
 	{"command", "pq_service_certificate_file", Lost, "", noMLDSA},
 	{"command.start", "service_mldsa_parameter_set", Lost, "", noMLDSA},
+	{"command.recover", "service_mldsa_parameter_set", Lost, "", noMLDSA},
 	{"command.start.members", "did_key", Refused, "", noDIDKey},
 	{"node_certificate", "id_format", Refused, "sha256", noDIDKey},
 }

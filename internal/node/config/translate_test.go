@@ -15,27 +15,35 @@ func TestFilesOfOtherReleasesKeepTheirMeaning(t *testing.T) {
 	}
 	top, network, start := before(`"command":`), before(`"rpc_interfaces"`), before(`"members"`)
 	iface := before(`"bind_address": "127.0.0.1:8000"`)
+	recovering := func(more string) string {
+		text := before(`"start"`)(`"recover": {"previous_service_identity_file": "<p>"` + more + `}`)
+		return strings.Replace(text, `"Start"`, `"Recover"`, 1)
+	}
 	hardware := top(`"attestation": {"require_hardware": true}`)
 	for name, tc := range map[string]struct{ text, same, findings string }{
-		"virtual of 3": {top(`"enclave": {"file": "a.so", "type": "Virtual"}`), smallest, "file ignored, type ignored"},
-		"virtual of 6": {top(`"enclave": {"type": "Release", "platform": "Virtual"}`), smallest, "type ignored, platform ignored"},
-		"SNP":          {top(`"enclave": {"platform": "SNP"}`), hardware, "platform mapped"},
-		"SGX":          {top(`"enclave": {"platform": "SGX"}`), hardware, "platform refused"},
-		"no platform":  {top(`"enclave": {"file": "a.enclave.so.signed"}`), hardware, "file ignored, platform mapped"},
-		"decided":      {top(`"enclave": {"platform": "SGX"}, "attestation": {"require_hardware": false}`), smallest, "platform ignored"},
-		"CFT":          {top(`"consensus": {"type": "CFT"}`), smallest, "type ignored"},
-		"BFT":          {top(`"consensus": {"type": "BFT"}`), smallest, "type refused"},
-		"ACME":         {network(`"acme": {"configurations": {"a": {"contact": ["b"]}}}`), smallest, "acme lost"},
-		"ACME unused":  {network(`"acme": {"configurations": {}}`), smallest, "acme ignored"},
-		"ACME signer":  {iface(`"endorsement": {"authority": "ACME", "acme_configuration": "a"}`), smallest, "acme_configuration lost, authority lost"},
-		"udp of 3":     {iface(`"protocol": "udp"`), iface(`"protocol": "udp", "app_protocol": "QUIC"`), "app_protocol mapped"},
-		"sealing":      {top(`"sealing_recovery": {"location": {"name": "a"}}`), smallest, "sealing_recovery refused"},
-		"threads":      {top(`"worker_threads": 64, "node_to_node": {}`), smallest, "node_to_node ignored, worker_threads ignored"},
-		"too large":    {top(`"ledger": {"max_transaction_size": "100MB"}`), smallest, "max_transaction_size lost"},
-		"null":         {top(`"files_cleanup": {"max_snapshots": null, "max_committed_ledger_chunks": null}`), smallest, ""},
-		"fraction":     {iface(`"max_open_sessions_soft": 1.0e1`), iface(`"max_open_sessions_soft": 10`), ""},
-		"not selected": {before(`"start"`)(`"recover": {"constitution_files": ["a"]}`), smallest, ""},
-		"variable":     {top(`"attestation": {"environment": {"security_policy": "P", "uvm_endorsements": null}}`), smallest, "security_policy refused, uvm_endorsements ignored"},
+		"virtual of 3":      {top(`"enclave": {"file": "a.so", "type": "Virtual"}`), smallest, "file ignored, type ignored"},
+		"virtual of 6":      {top(`"enclave": {"type": "Release", "platform": "Virtual"}`), smallest, "type ignored, platform ignored"},
+		"SNP":               {top(`"enclave": {"platform": "SNP"}`), hardware, "platform mapped"},
+		"SGX":               {top(`"enclave": {"platform": "SGX"}`), hardware, "platform refused"},
+		"no platform":       {top(`"enclave": {"file": "a.enclave.so.signed"}`), hardware, "file ignored, platform mapped"},
+		"decided":           {top(`"enclave": {"platform": "SGX"}, "attestation": {"require_hardware": false}`), smallest, "platform ignored"},
+		"CFT":               {top(`"consensus": {"type": "CFT"}`), smallest, "type ignored"},
+		"BFT":               {top(`"consensus": {"type": "BFT"}`), smallest, "type refused"},
+		"ACME":              {network(`"acme": {"configurations": {"a": {"contact": ["b"]}}}`), smallest, "acme lost"},
+		"ACME unused":       {network(`"acme": {"configurations": {}}`), smallest, "acme ignored"},
+		"ACME signer":       {iface(`"endorsement": {"authority": "ACME", "acme_configuration": "a"}`), smallest, "acme_configuration lost, authority lost"},
+		"udp of 3":          {iface(`"protocol": "udp"`), iface(`"protocol": "udp", "app_protocol": "QUIC"`), "app_protocol mapped"},
+		"sealing":           {top(`"sealing_recovery": {"location": {"name": "a"}}`), smallest, "sealing_recovery refused"},
+		"threads":           {top(`"worker_threads": 64, "node_to_node": {}`), smallest, "node_to_node ignored, worker_threads ignored"},
+		"too large":         {top(`"ledger": {"max_transaction_size": "100MB"}`), smallest, "max_transaction_size lost"},
+		"null":              {top(`"files_cleanup": {"max_snapshots": null, "max_committed_ledger_chunks": null}`), smallest, ""},
+		"fraction":          {iface(`"max_open_sessions_soft": 1.0e1`), iface(`"max_open_sessions_soft": 10`), ""},
+		"not selected":      {before(`"start"`)(`"recover": {"constitution_files": ["a"]}`), smallest, ""},
+		"variable":          {top(`"attestation": {"environment": {"security_policy": "P", "uvm_endorsements": null}}`), smallest, "security_policy refused, uvm_endorsements ignored"},
+		"ML-DSA at a start": {start(`"service_mldsa_parameter_set": "ML-DSA-65"`), smallest, "service_mldsa_parameter_set lost"},
+		"ML-DSA at a recovery": {
+			recovering(`, "service_mldsa_parameter_set": "ML-DSA-65"`), recovering(""), "service_mldsa_parameter_set lost",
+		},
 		"reconfiguration": {
 			start(`"service_configuration": {"recovery_threshold": 0, "reconfiguration_type": "TwoTransaction"}`),
 			smallest, "reconfiguration_type refused",

@@ -42,7 +42,10 @@ func (s *Server) common(m *mount) []*app.Endpoint {
 const coseReceiptOperation = `{
 	"summary": "COSE receipt for a transaction",
 	"description": "The service's signature over the ledger as COSE_Sign1, with the transaction's Merkle proof in the unprotected header",
-	"parameters": [{"name": "transaction_id", "in": "query", "required": true, "schema": {"type": "string", "pattern": "^[0-9]+\\.[0-9]+$"}}],
+	"parameters": [
+		{"name": "transaction_id", "in": "query", "required": true, "schema": {"type": "string", "pattern": "^[0-9]+\\.[0-9]+$"}},
+		{"name": "identity_type", "in": "query", "required": false, "description": "PQ gets 404: the service has no ML-DSA identity", "schema": {"type": "string", "enum": ["CLASSICAL", "PQ"]}}
+	],
 	"responses": {
 		"200": {"description": "The receipt", "content": {"application/cose": {"schema": {"type": "string", "format": "binary"}}}},
 		"202": {"description": "The transaction is being read from the ledger: ask again"},
@@ -138,9 +141,15 @@ func (s *Server) receipt(c *app.Context) error {
 }
 
 // coseReceipt has no response for a signature transaction, or for a transaction from before CCF 6.
+// It has none by an ML-DSA identity either, and a caller who asks for one must not get ECDSA instead.
 func (s *Server) coseReceipt(c *app.Context) error {
 	return s.withProof(c, func(proof *app.Proof) error {
-		if proof.COSEReceipt == nil {
+		identity, named := c.Query("identity_type")
+		if named && identity != "CLASSICAL" && identity != "PQ" {
+			return synod.Errorf(400, synod.CodeInvalidQueryParameterValue,
+				"The value '%s' passed as 'identity_type' could not be converted to a valid identity type (CLASSICAL or PQ).", identity)
+		}
+		if proof.COSEReceipt == nil || identity == "PQ" {
 			return synod.Errorf(404, synod.CodeResourceNotFound, "No COSE receipt available for this transaction.")
 		}
 		c.Bytes("application/cose", proof.COSEReceipt)
