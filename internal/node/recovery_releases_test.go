@@ -11,6 +11,7 @@ import (
 	"synod"
 	"synod/client"
 	"synod/internal/crypto/identity"
+	"synod/internal/lab/fakeledger"
 	"synod/internal/store/ledger"
 	"synod/internal/verify/governance"
 	"synod/internal/verify/ledgercheck"
@@ -105,6 +106,17 @@ func (s *service) wantReceipts(dir string, from, to synod.SeqNo) {
 	if err != nil {
 		s.t.Error(err)
 	}
+}
+
+func TestRecoveryLogsASecondSignature(t *testing.T) {
+	t.Parallel()
+	s := moved(t, filepath.Join(releases, "7"), releases)
+	err := fakeledger.AddSecondSignature(s.path("ledger"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	s.recoverHere()
+	s.logs(s.nodes[len(s.nodes)-1], "is not checked (keys: 0, signatures: 1")
 }
 
 func TestRecoverEachRelease(t *testing.T) {

@@ -39,10 +39,18 @@ func NoteFloor(env *Env, r *ledgercheck.Report) {
 	}
 }
 
+// WarnOfUnchecked tells the user about signatures that the check of a ledger could not verify.
+func WarnOfUnchecked(env *Env, r *ledgercheck.Report) {
+	if !r.Unchecked.IsZero() {
+		Warn(env, "%s", r.Unchecked.Describe())
+	}
+}
+
 // NoteLedger tells the user on which part of a ledger a result rests.
 func NoteLedger(env *Env, r *ledgercheck.Report) {
 	_, _ = fmt.Fprintf(env.Stderr, "note: %s\n", WhoseLedger(r))
 	NoteFloor(env, r)
+	WarnOfUnchecked(env, r)
 	if r.Unsigned > 0 {
 		Warn(env, "%s. They are left out", UnsignedEntries(r))
 	}

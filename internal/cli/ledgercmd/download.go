@@ -72,6 +72,7 @@ enabled_operator_features.`,
 			return command.LedgerError(err)
 		}
 		command.NoteFloor(env, r)
+		command.WarnOfUnchecked(env, r)
 		command.WarnOfUnreadFiles(env, r)
 		if r.Unsigned > 0 {
 			command.Warn(env, "%s", command.UnsignedEntries(r))

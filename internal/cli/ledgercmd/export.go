@@ -90,6 +90,7 @@ func (x *exporter) run(ctx context.Context, dirs []string, out io.Writer) error 
 	}
 	fmt.Fprintf(x.env.Stderr, "note: %s\n", command.WhoseLedger(r))
 	command.NoteFloor(x.env, r)
+	command.WarnOfUnchecked(x.env, r)
 	if wanted, first := max(x.part.First, 1), r.Chunks[0].First; first > wanted {
 		command.Warn(x.env, "entries %d to %d are missing: the files begin after them", wanted, first-1)
 	}

@@ -107,6 +107,7 @@ another service.`,
 			}
 		}
 		command.NoteFloor(env, r)
+		command.WarnOfUnchecked(env, r)
 		// Whoever examines a damaged file still sees the entry.
 		return errors.Join(refusal, printEntry(p, found, originOf(found, r, refusal)))
 	}

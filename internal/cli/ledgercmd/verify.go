@@ -194,6 +194,9 @@ func printSigned(w io.Writer, r *ledgercheck.Report, hasKey bool, err error) {
 	default:
 		fmt.Fprintln(w, "good      nothing: no valid signature")
 	}
+	if !r.Unchecked.IsZero() {
+		_, _ = fmt.Fprintf(w, "unchecked %s\n", r.Unchecked.Describe())
+	}
 	if err == nil && r.Unsigned > 0 {
 		fmt.Fprintf(w, "rest      %s\n", command.UnsignedEntries(r))
 	}

@@ -9,12 +9,17 @@ import (
 	"os"
 	"path/filepath"
 	"reflect"
+	"strings"
 	"testing"
+
+	"github.com/spf13/cobra"
 
 	"synod"
 	"synod/internal/base/progress"
 	"synod/internal/cli/command"
 	"synod/internal/consensus/recovery"
+	"synod/internal/lab/fakeledger"
+	"synod/internal/lab/testkit"
 	"synod/internal/store/ledger"
 	"synod/internal/verify/ledgercheck"
 )
@@ -45,6 +50,37 @@ func TestVerifyReadsAWholeLedgerOnce(t *testing.T) {
 		want, refusal := recovery.Forecast(t.Context(), dir)
 		if err := errors.Join(err, refusal, json.Unmarshal(out.Bytes(), &got)); err != nil || !reflect.DeepEqual(got.Cut, want) || len(steps) != x.reads {
 			t.Errorf("%s: got %+v and %v after %v, want %+v after %d reads", name, got.Cut, err, steps, want, x.reads)
+		}
+	}
+}
+
+func TestSecondSignatureIsReportedAsUnchecked(t *testing.T) {
+	t.Parallel()
+	const text = "is not checked (keys: 0, signatures: 1, endorsements: 0)"
+	dir := t.TempDir()
+	testkit.NoError(t, os.CopyFS(dir, os.DirFS("../../node/testdata/ccf-releases/7/ledger")))
+	for _, second := range []bool{false, true} {
+		if second {
+			testkit.NoError(t, fakeledger.AddSecondSignature(dir))
+		}
+		for _, x := range []struct {
+			command func(*command.Env) *cobra.Command
+			args    []string
+			want    string
+		}{
+			{newLedgerVerify, []string{dir}, text},
+			{newLedgerVerify, []string{dir, "--governance"}, text},
+			{newLedgerVerify, []string{dir, "-o", "json"}, `"unchecked"`},
+			{newLedgerShow, []string{dir, "22"}, text},
+			{newLedgerExport, []string{dir}, text},
+		} {
+			var out bytes.Buffer
+			c := x.command(&command.Env{Stdout: &out, Stderr: &out, Getenv: func(string) string { return "" }})
+			c.SetArgs(x.args)
+			err := c.ExecuteContext(t.Context())
+			if err != nil || strings.Contains(out.String(), x.want) != second {
+				t.Errorf("%s %v, second signature %t: got %v and\n%s", c.Name(), x.args[1:], second, err, &out)
+			}
 		}
 	}
 }

@@ -50,6 +50,8 @@ type Outcome struct {
 	Read    synod.SeqNo // last readable entry
 	Present synod.SeqNo // last entry according to the files
 	Reason  string      // why the entries after Last are not valid; "" if there are none
+
+	Unchecked check.Unchecked // in the snapshot, and in the entries that were read
 }
 
 // Public reads the public part of the log after begin into the store, up to the last valid
@@ -296,6 +298,7 @@ func (p *public) cut() (*Outcome, error) {
 		out.Reason = "no valid signature of the service covers them"
 	}
 	p.store.Rollback(out.Last)
+	out.Unchecked = p.verifier.Unchecked()
 	var err error
 	if out.Tree, err = p.verifier.Back(out.Last.SeqNo); err != nil {
 		return nil, err

@@ -78,6 +78,9 @@ func (m *Manifest) verifyIn(ctx context.Context, st Store, dir string, files []F
 	if report.Floor != nil && report.Floor.Result != ledgercheck.FloorContained {
 		found.Warnings = append(found.Warnings, report.Floor.Describe())
 	}
+	if !report.Unchecked.IsZero() {
+		found.Warnings = append(found.Warnings, report.Unchecked.Describe())
+	}
 	if found.noRecoveryShares() {
 		found.Warnings = append(found.Warnings, "the backup has no recovery shares, so nobody could open a restored service: back up again after the service has opened")
 	}

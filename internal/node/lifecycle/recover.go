@@ -217,13 +217,16 @@ func (r *PublicRecovery) checkKeyInUse(tx *kv.Tx, out *recovery.Outcome) error {
 	return fmt.Errorf("the state at %s names a service key that has certified none of its nodes: use the ledger and snapshots of another node", out.Last)
 }
 
-// logDropped logs the end of the recovered ledger, and the dropped entries.
+// logDropped logs the end of the recovered ledger, the dropped entries, and a dropped second identity.
 func (r *PublicRecovery) logDropped(ctx context.Context, out *recovery.Outcome) {
 	r.Log.Info(ctx, fmt.Sprintf("End of public ledger recovery - Truncating ledger to last signed TxID: %s", out.Last))
 	if out.Reason != "" {
 		r.Log.LogAttrs(ctx, slog.LevelWarn, "The recovery drops entries at the end of the ledger",
 			slog.Uint64("from", uint64(out.Last.SeqNo+1)), slog.Uint64("to", uint64(out.Present)),
 			slog.Uint64("readable_to", uint64(out.Read)), slog.String("reason", out.Reason))
+	}
+	if !out.Unchecked.IsZero() {
+		r.Log.LogAttrs(ctx, slog.LevelWarn, "The recovered service has no ML-DSA identity", slog.String("unchecked", out.Unchecked.Describe()))
 	}
 }
 

@@ -21,9 +21,11 @@
 // valid signature are reported; a recovery removes them. A signature transaction proves the
 // entries before it, but nothing covers its own other bytes until the next one.
 //
+// The signatures of a second identity, such as the ML-DSA identity of CCF 8, are only counted: see [Unchecked].
+//
 // A [Verifier] belongs to one goroutine. The [Check] values that it returns are independent
 // of it. The package starts no goroutine.
 //
 // Reading order: decode.go, verifier.go, state.go, signature.go, position.go, part.go,
-// backward.go, leaves.go, accept.go.
+// backward.go, leaves.go, unchecked.go, accept.go.
 package check

@@ -22,6 +22,7 @@ type Position struct {
 	NodeStatus map[synod.NodeID]tables.NodeStatus `json:"node_status"`
 	NodeKeys   map[synod.NodeID][]byte            `json:"node_keys"` // DER
 	Services   []Service                          `json:"services"`
+	Unchecked  Unchecked                          `json:"unchecked,omitzero"`
 }
 
 // Position returns a copy of the verifier's state.
@@ -31,7 +32,7 @@ func (v *Verifier) Position() (Position, error) {
 		return Position{}, err
 	}
 	p := Position{
-		After: v.last, Signed: v.signed, Tree: tree,
+		After: v.last, Signed: v.signed, Tree: tree, Unchecked: v.unchecked,
 		NodeStatus: maps.Clone(v.state.nodeStatus), NodeKeys: map[synod.NodeID][]byte{}, Services: slices.Clone(v.state.services),
 	}
 	for id, key := range v.state.nodeKey {
@@ -51,7 +52,7 @@ func NewVerifierAt(p Position) (*Verifier, error) {
 	if tree.MaxIndex() != uint64(p.After.SeqNo) {
 		return nil, errors.New("its tree and its transactions do not agree")
 	}
-	v := &Verifier{tree: tree, last: p.After, signed: p.Signed, state: newState()}
+	v := &Verifier{tree: tree, last: p.After, signed: p.Signed, state: newState(), unchecked: p.Unchecked}
 	maps.Copy(v.state.nodeStatus, p.NodeStatus)
 	for id, der := range p.NodeKeys {
 		parsed, err := x509.ParsePKIXPublicKey(der)

@@ -22,7 +22,7 @@ type signatureWrites struct{ node, cose, tree []byte }
 
 func (s *signatureWrites) take(m kv.MapWrites) error {
 	if m.Name == tables.COSESignatures && len(m.Writes) > 1 {
-		// CCF 7 reserves other keys for other types of identity, and its reader ignores them.
+		// The other keys have the signatures of a second identity, which Unchecked counts.
 		m.Writes = slices.DeleteFunc(slices.Clone(m.Writes), func(w kv.Write) bool { return !bytes.Equal(w.Key, tables.UnitKey()) })
 	}
 	if len(m.Removes) != 0 || len(m.Writes) != 1 || !bytes.Equal(m.Writes[0].Key, tables.UnitKey()) {

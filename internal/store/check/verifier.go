@@ -49,6 +49,8 @@ type Verifier struct {
 		pem string
 		key *ecdsa.PublicKey
 	}
+
+	unchecked Unchecked
 }
 
 // NewVerifier returns a verifier that starts with the first entry of a ledger.
@@ -64,6 +66,7 @@ func NewVerifierAfter(id synod.TxID, tree *merkle.Tree, state tables.Reader) (*V
 	if err := v.state.load(id, state); err != nil {
 		return nil, fmt.Errorf("the state at %s: %w", id, err)
 	}
+	v.unchecked.countState(state)
 	return v, nil
 }
 
@@ -92,6 +95,9 @@ func (v *Verifier) Flush() { v.tree.FlushTo(uint64(v.last.SeqNo)) }
 // Services returns the identities that the entries so far name, whether they have signed or not. Later entries
 // change the last element, and no other.
 func (v *Verifier) Services() []Service { return v.state.services }
+
+// Unchecked counts what the entries so far, and the state before them, have of a second identity.
+func (v *Verifier) Unchecked() Unchecked { return v.unchecked }
 
 // Add replays the next entry. For a signature transaction it has already compared the root,
 // and returns a Check that verifies the signatures. The caller can run the Check at any
@@ -134,6 +140,9 @@ func (v *Verifier) add(d *Decoded) (*Check, error) {
 		}
 		if err != nil {
 			return nil, err
+		}
+		for _, w := range m.Writes {
+			v.unchecked.Count(m.Name, w.Key)
 		}
 	}
 	check, err := v.signature(d, &sig)

@@ -76,6 +76,30 @@ func put(table, key string, value any) write {
 	return write{Map: table, Key: []byte(key), Value: testkit.Must(json.Marshal(value))}
 }
 
+func TestSecondIdentityIsReportedAndBreaksNoChain(t *testing.T) {
+	a, b := newParty(), newParty()
+	unit, second := string(tables.UnitKey()), "\x01\x00\x00\x00\x00\x00\x00\x00"
+	services := event(1, put(tables.Service, unit, tables.ServiceInfo{Cert: a.pem()})) + event(11, put(tables.Service, unit, tables.ServiceInfo{Cert: b.pem()}))
+	endorsement := b.endorses(a, tx(2, 1), tx(2, 10))
+	endorsement.EndorsementEpochBegin = tx(2, 1)
+	first := put(tables.ServiceEndorsement, unit, endorsement)
+	for name, c := range map[string]struct {
+		writes       []write
+		named, noted bool
+	}{
+		"one identity":         {[]write{first}, false, false},
+		"in the history":       {[]write{first, put(tables.ServiceEndorsement, second, map[string]string{})}, false, true},
+		"named by the service": {[]write{first}, true, true},
+	} {
+		h := testkit.Must(readHistory(strings.NewReader(services+event(12, c.writes...)), tx(2, 12)))
+		r := &Report{}
+		r.identities(&Record{SecondIdentity: c.named}, h, b.cert)
+		if !r.Identities[0].Endorsed || strings.Contains(strings.Join(r.Notes, ""), "ML-DSA") != c.noted {
+			t.Errorf("%s: got endorsed %t and the notes %q", name, r.Identities[0].Endorsed, r.Notes)
+		}
+	}
+}
+
 func TestHistoryNamesTheProposalThatIntroducedARow(t *testing.T) {
 	voter := newParty()
 	id := identity.MemberIDOf(voter.cert.Raw)

@@ -64,6 +64,8 @@ type History struct {
 	Proposals    map[string]proposal          `json:"proposals"` // those of the changes
 	// Readers is nil in a record of 0.3.0.
 	Readers *readers.Record `json:"readers,omitempty"`
+	// Unchecked counts the endorsements of a second identity, which Endorsements leaves out.
+	Unchecked int `json:"unchecked_endorsements,omitempty"`
 }
 
 // change is the transaction that has set a value.
@@ -247,6 +249,10 @@ func modulesDigest(modules map[string]string) string {
 // says about its transaction.
 func (r *replay) applyIdentity(w write, by *change) error {
 	if w.Deleted {
+		return nil
+	}
+	if w.Map == tables.ServiceEndorsement && !bytes.Equal(w.Key, tables.UnitKey()) {
+		r.Unchecked++
 		return nil
 	}
 	if len(w.Value) > rowMax && (w.Map == tables.ServiceEndorsement || w.Map == tables.MemberCerts) {

@@ -53,6 +53,9 @@ func (r *Report) identities(rec *Record, h *History, present *x509.Certificate) 
 	if len(r.Identities) < rec.Recoveries {
 		r.note("the service reports %d recoveries, but shows only %d earlier identities", rec.Recoveries, len(r.Identities))
 	}
+	if rec.SecondIdentity || h.Unchecked > 0 {
+		r.note("the service has or had a second identity, such as the ML-DSA identity of CCF 8. Its signatures and endorsements are not checked")
+	}
 	now.Present = true
 	r.Identities = append(r.Identities, now)
 	if len(r.Identities) > 1 {

@@ -54,6 +54,8 @@ type Record struct {
 	// Previous is the certificate before the last recovery, PEM.
 	Previous string   `json:"previous,omitempty"`
 	History  *History `json:"history,omitempty"`
+	// SecondIdentity reports whether the service names an ML-DSA identity, as in CCF 8.
+	SecondIdentity bool `json:"second_identity,omitempty"`
 	// Successions are the members' signed statements, if the service was recovered.
 	Successions [][]byte `json:"successions,omitempty"`
 	// NoHistory says why there is no History.
@@ -125,6 +127,7 @@ func (r *Record) gather(g *evidence.Gatherer, nonce []byte) (committed synod.TxI
 		Recoveries  int        `json:"recovery_count"`
 		Previous    string     `json:"previous_service_identity"`
 		Committed   synod.TxID `json:"transaction_id"`
+		Second      string     `json:"pq_service_certificate"`
 	}
 	if json.Unmarshal(body, &said) != nil || said.Certificate == "" {
 		return committed, fmt.Errorf("%s is not a node of a service: %s has no certificate", r.Address, evidence.PathNetwork)
@@ -134,6 +137,7 @@ func (r *Record) gather(g *evidence.Gatherer, nonce []byte) (committed synod.TxI
 		return committed, err
 	}
 	answers.ServiceCertificate = said.Certificate
+	r.SecondIdentity = said.Second != ""
 	r.Answers, r.Status, r.Recoveries = *answers, said.Status, said.Recoveries
 	if len(g.Need) > 0 {
 		return committed, nil // ask for the commit last, so that the history includes what was read

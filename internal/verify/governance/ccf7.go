@@ -1,6 +1,7 @@
 package governance
 
 import (
+	"bytes"
 	"encoding/json"
 	"slices"
 	"strings"
@@ -27,6 +28,20 @@ func (t *transaction) takeNodeTables() {
 		}
 		return strings.HasPrefix(m.Name, tables.CCFDecisionPrefix) && (t.service().Status != tables.ServiceOpen || t.created())
 	})
+}
+
+// takeSecondEndorsement removes the endorsement by an ML-DSA identity, which CCF 8 writes beside the other
+// one. The check of the ledger's files reports it as unchecked. If the service has no such identity, the row
+// stays, so that the other checks report it.
+func (t *transaction) takeSecondEndorsement() {
+	m := t.writes(tables.ServiceEndorsement)
+	if m == nil || len(m.Writes) != 2 || t.before.Len(tables.CCFSigningIdentities) < 2 {
+		return
+	}
+	first := slices.IndexFunc(m.Writes, func(w kv.Write) bool { return bytes.Equal(w.Key, tables.UnitKey()) })
+	if first >= 0 {
+		m.Writes = m.Writes[first : first+1]
+	}
 }
 
 // sealedForTrusted reports whether the sealed shares are only for nodes that were trusted.

@@ -140,6 +140,8 @@ func (t *transaction) recoveredRows() {
 		if err := t.endorsement(v); err != nil {
 			t.found(Violation, tables.ServiceEndorsement, "", "the endorsement of the previous service is not signed with the service's key: %s", err)
 		}
+	} else if t.writes(tables.ServiceEndorsement) != nil {
+		t.found(Violation, tables.ServiceEndorsement, "", "the table has other changes than the endorsement of the previous service")
 	}
 	if v, ok := t.unitValue(tables.Shares); ok {
 		if err := sharesFor(t.before, v); err != nil {

@@ -20,6 +20,7 @@ import (
 func (t *transaction) judge() {
 	t.report.Transactions++
 	t.takeNodeTables()
+	t.takeSecondEndorsement()
 	t.checkRekey()
 	switch {
 	case t.created():

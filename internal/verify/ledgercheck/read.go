@@ -209,6 +209,7 @@ func (d *reader) signature(j *job, previous synod.TxID) {
 		d.seen.COSESignatures++
 	}
 	d.seen.Good, d.seen.Services = j.check.TxID, d.verifier.Services()
+	d.seen.Unchecked = d.verifier.Unchecked()
 	j.seen = d.seen
 	if n := len(d.seen.Services); n > 0 {
 		j.service = d.seen.Services[n-1]

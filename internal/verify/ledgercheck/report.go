@@ -38,6 +38,8 @@ type Signed struct {
 	COSESignatures uint64          `json:"cose_signatures"`
 	Services       []check.Service `json:"services"` // the last one has signed
 	Good           synod.TxID      `json:"good"`     // that signature; zero if there is none
+	// Unchecked counts the keys and signatures of a second identity. Each caller must show it, unless it is zero.
+	Unchecked check.Unchecked `json:"unchecked,omitzero"`
 	// Views has the first entry of each view. After a checkpoint without them, it begins with the first entry that was read.
 	Views []synod.TxID `json:"-"`
 }

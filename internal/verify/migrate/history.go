@@ -1,6 +1,7 @@
 package migrate
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -12,6 +13,7 @@ import (
 	"synod"
 	"synod/internal/consensus/recovery"
 	"synod/internal/crypto/trusted"
+	"synod/internal/store/check"
 	"synod/internal/store/kv"
 	"synod/internal/store/ledger"
 	"synod/internal/store/snapshot"
@@ -45,7 +47,9 @@ func (p *Plan) readHistory(ctx context.Context, found *files, expected trusted.L
 	if h != nil && expected == nil {
 		signers = []string{h.service.Cert}
 	}
+	var unchecked check.Unchecked
 	if h != nil {
+		unchecked = h.Unchecked
 		p.add(Works, "ledger", "all entries from 1 to %s are %s", h.Last, p.verdict(h, expected))
 	}
 	for _, s := range found.snapshots {
@@ -60,6 +64,7 @@ func (p *Plan) readHistory(ctx context.Context, found *files, expected trusted.L
 		}
 		if h == nil || later.Last.SeqNo >= h.Last.SeqNo {
 			h = later
+			unchecked = cmp.Or(unchecked, later.Unchecked) // a snapshot has only the last rows
 			p.add(Works, "snapshots", "%s is %s, with the entries up to %s", s.path, p.verdict(h, expected), h.Last)
 			break
 		}
@@ -70,6 +75,9 @@ func (p *Plan) readHistory(ctx context.Context, found *files, expected trusted.L
 		return nil
 	case wholeErr != nil:
 		p.add(Operator, "ledger", "the data moves with the snapshot, but receipts and audits of older transactions need the whole ledger: %s", wholeErr)
+	}
+	if !unchecked.IsZero() {
+		p.add(Operator, "ledger", "%s", unchecked.Describe())
 	}
 	if h.Present > h.Last.SeqNo {
 		p.add(Operator, "ledger", "the entries %d to %d will be dropped: %s. Check whether another node has a longer ledger", h.Last.SeqNo+1, h.Present, h.Reason)

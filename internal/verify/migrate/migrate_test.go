@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 
+	"synod/internal/lab/fakeledger"
 	"synod/internal/lab/testkit"
 	"synod/internal/node/config"
 	"synod/internal/verify/ledgercheck"
@@ -98,6 +99,14 @@ func TestEachMigrationObstacleIsReported(t *testing.T) {
 			wantFinding(t, p, x.kind, x.text)
 		})
 	}
+}
+
+func TestSecondSignatureIsReported(t *testing.T) {
+	dir := t.TempDir()
+	testkit.NoError(t, os.CopyFS(dir, os.DirFS(releases+"7")))
+	testkit.NoError(t, fakeledger.AddSecondSignature(filepath.Join(dir, "ledger")))
+	p, _ := read(t, dir).migrate(t, Options{})
+	wantFinding(t, p, Operator, "is not checked (keys: 0, signatures: 1")
 }
 
 func TestOnlyTheUsersKeyVerifiesAMigration(t *testing.T) {

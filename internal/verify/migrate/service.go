@@ -64,6 +64,8 @@ func (p *Plan) verdict(h *history, expected trusted.List) string {
 // releaseOf tells the release from the tables, because a ledger does not record it.
 func releaseOf(state *kv.Tx) string {
 	switch {
+	case hasSecondIdentity(state):
+		return "8"
 	case tree.LastIsCOSEOnly(state), state.Len(tables.CCFSnapshotStatus)+state.Len(tables.CCFSigningIdentities) > 0:
 		return "7"
 	case state.Len(tables.COSESignatures) > 0:
@@ -71,6 +73,9 @@ func releaseOf(state *kv.Tx) string {
 	}
 	return "5 or earlier"
 }
+
+// hasSecondIdentity reports whether the service has an ML-DSA identity beside its ECDSA one.
+func hasSecondIdentity(state *kv.Tx) bool { return state.Len(tables.CCFSigningIdentities) > 1 }
 
 // identity checks that the files belong to the expected service.
 func (p *Plan) identity(h *history, expected trusted.List) {
@@ -103,6 +108,9 @@ func (p *Plan) recoverable(service tables.ServiceInfo, state *kv.Tx) {
 	}
 	if tree.LastIsCOSEOnly(state) {
 		p.add(Changes, "receipts", "COSE-only mode ends, until members choose it with set_ledger_signatures. All transactions get JSON receipts beside their COSE receipts")
+	}
+	if hasSecondIdentity(state) {
+		p.add(Changes, "identity", "the ML-DSA identity ends. Synod signs with ECDSA alone, and answers identity_type=PQ with 404, also for earlier transactions: fetch such receipts before the move")
 	}
 	if state.Len(tables.COSESignatures) == 0 {
 		p.add(Changes, "receipts", "new transactions also have COSE receipts; earlier ones have JSON receipts only")

@@ -42,6 +42,8 @@ type check struct {
 	service *x509.Certificate // as the node shows it
 	key     string            // its fingerprint
 	status  tables.ServiceStatus
+	// secondIdentity reports whether the service also names an ML-DSA identity.
+	secondIdentity bool
 	// expiring has the warnings about certificates that end soon.
 	expiring []string
 	// followed reports whether the trust in key rests on a recovery.
@@ -156,6 +158,7 @@ func (c *check) readNetwork() *Error {
 	var network struct {
 		Status      tables.ServiceStatus `json:"service_status"`
 		Certificate string               `json:"service_certificate"`
+		Second      string               `json:"pq_service_certificate"`
 	}
 	if err == nil {
 		err = json.Unmarshal(body, &network)
@@ -167,6 +170,7 @@ func (c *check) readNetwork() *Error {
 		return refuse(StageIdentity, ReasonMalformed, "this is not a node of a service: %s: %v", evidence.PathNetwork, err)
 	}
 	c.key, c.status = trusted.Fingerprint(c.service), network.Status
+	c.secondIdentity = network.Second != ""
 	// Anybody can put the right key into a certificate with other dates.
 	if err := c.service.CheckSignature(c.service.SignatureAlgorithm, c.service.RawTBSCertificate, c.service.Signature); err != nil {
 		return refuse(StageIdentity, ReasonCertificate, "the certificate of the service %s is not signed by its own key", c.key)

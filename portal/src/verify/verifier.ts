@@ -146,6 +146,7 @@ export interface LedgerVerdict {
   verified: boolean // a trusted key has signed
   consistent: boolean // no check has failed
   trusted?: string | null // the fingerprint of that key
+  unchecked_text?: string // about signatures that the verifier cannot check
   unsigned_entries?: number // after good; the other numbers leave them out
   chunks: Chunk[] | null
   skipped: string[] | null

@@ -47,9 +47,10 @@ type ledgerVerdict struct {
 	Verified   bool `json:"verified"`   // a trusted key has signed
 	Consistent bool `json:"consistent"` // no check has failed
 	*ledgercheck.Report
-	FloorText string `json:"floor_text,omitempty"`
-	Error     string `json:"error,omitempty"`
-	Hint      string `json:"hint,omitempty"`
+	FloorText     string `json:"floor_text,omitempty"`
+	UncheckedText string `json:"unchecked_text,omitempty"`
+	Error         string `json:"error,omitempty"`
+	Hint          string `json:"hint,omitempty"`
 }
 
 // ledgerFiles remembers the entries of the last verification, so that the page can open exactly those.
@@ -82,6 +83,9 @@ func (l *ledgerFiles) verify(_ js.Value, args []js.Value) any {
 		verdict := ledgerVerdict{Verified: result.Trusted != nil, Consistent: true, Report: result}
 		if result.Floor != nil {
 			verdict.FloorText = result.Floor.Describe()
+		}
+		if !result.Unchecked.IsZero() {
+			verdict.UncheckedText = result.Unchecked.Describe()
 		}
 		return encode(verdict)
 	})
