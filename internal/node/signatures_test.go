@@ -3,6 +3,7 @@ package node_test
 import (
 	"bytes"
 	"fmt"
+	"os"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -12,6 +13,7 @@ import (
 	"synod/examples/logging/logapp"
 	"synod/internal/crypto/identity"
 	"synod/internal/store/ledger"
+	"synod/internal/store/snapshot"
 	"synod/internal/store/tables"
 	"synod/internal/verify/governance"
 	"synod/internal/verify/ledgercheck"
@@ -80,6 +82,23 @@ func (s *service) proves(r *running, id synod.TxID) {
 	}
 }
 
+// wantSnapshotReceipt has a snapshot written, and checks the first byte of its receipt.
+func (s *service) wantSnapshotReceipt(r *running, want byte) {
+	s.t.Helper()
+	name := s.snapshotAfter(r, func() { s.pass(client.Action{Name: "trigger_snapshot"}) })
+	file, err := os.ReadFile(filepath.Join(r.dir, "snapshots", name))
+	if err != nil {
+		s.t.Fatal(err)
+	}
+	proof, err := snapshot.Verify(bytes.NewReader(file), int64(len(file)), snapshot.Trust{Service: []byte(s.ServiceCertificate())})
+	if err != nil {
+		s.t.Fatalf("%s: %v", name, err)
+	}
+	if file[proof.Size] != want {
+		s.t.Errorf("the receipt of %s begins with %#x, want %#x", name, file[proof.Size], want)
+	}
+}
+
 func (s *service) wantAudit(dir string) {
 	s.t.Helper()
 	if _, audit, err := governance.Directory(s.t.Context(), ledgercheck.Inspect, filepath.Join(dir, "ledger")); err != nil || len(audit.Findings) > 0 {
@@ -124,7 +143,7 @@ func TestMembersSwitchToCOSEOnlySignaturesAndBack(t *testing.T) {
 		t.Errorf("the service shows %s", info)
 	}
 
-	s.snapshotAfter(first, func() { s.pass(client.Action{Name: "trigger_snapshot"}) })
+	s.wantSnapshotReceipt(first, 0xd2)
 	third := s.join(nil)
 	s.trust(third)
 	s.voting(3)
@@ -145,6 +164,7 @@ func TestMembersSwitchToCOSEOnlySignaturesAndBack(t *testing.T) {
 		t.Error("only the service signs, although members have ended that")
 	}
 	s.proves(next, late)
+	s.wantSnapshotReceipt(next, '{')
 	s.wantAudit(first.dir)
 }
 

@@ -20,7 +20,7 @@ import (
 func NewLedger(env *command.Env) *cobra.Command {
 	return command.NewGroup("ledger", "Inspect and verify ledger files",
 		newLedgerLs(env), newLedgerShow(env), newLedgerTail(env), newLedgerVerify(env), newLedgerPrune(env),
-		newLedgerDownload(env), newLedgerExport(env))
+		newLedgerDownload(env), newLedgerExport(env), newLedgerConvertSnapshot(env))
 }
 
 func newLedgerLs(env *command.Env) *cobra.Command {

@@ -84,7 +84,8 @@ func newestSnapshot(dir string, keys trusted.List) (newest synod.SeqNo, signer s
 			continue
 		}
 		for _, key := range keys {
-			if err := verifySnapshot(filepath.Join(dir, file.Name()), name, key.PEM()); err != nil {
+			_, err := verifySnapshot(filepath.Join(dir, file.Name()), snapshot.Trust{Service: key.PEM(), Name: name})
+			if err != nil {
 				refused = errors.Join(refused, fmt.Errorf("%s: %w", file.Name(), err))
 				continue
 			}
@@ -98,18 +99,17 @@ func newestSnapshot(dir string, keys trusted.List) (newest synod.SeqNo, signer s
 	return newest, signer, nil
 }
 
-func verifySnapshot(path string, name ledger.SnapshotName, service []byte) error {
-	f, err := os.Open(path)
+func verifySnapshot(path string, trust snapshot.Trust) (*snapshot.Proof, error) {
+	f, err := os.Open(path) //nolint:gosec // the user names the file
 	if err != nil {
-		return err
+		return nil, err
 	}
 	defer f.Close()
 	info, err := f.Stat()
 	if err != nil {
-		return err
+		return nil, err
 	}
-	_, err = snapshot.Verify(f, info.Size(), snapshot.Trust{Service: service, Name: name})
-	return err
+	return snapshot.Verify(f, info.Size(), trust)
 }
 
 // prunable are the names of the committed files that end before an entry, each of

@@ -207,7 +207,13 @@ func (s *SnapshotWriter) complete(ctx context.Context, state *kv.Tx, p *snapshot
 	if status != synod.TxCommitted {
 		return "", fmt.Errorf("the transaction %s with its digest was rolled back", id)
 	}
-	receipt, err := s.Host.Receipt(id, proof)
+	// CCF 8 is to read only COSE receipts, while Synod 0.1.0 and CCF 6 read only JSON. These two cannot
+	// read a state with a COSE-only signature anyway, so such a snapshot loses no reader by COSE.
+	receiptOf := s.Host.Receipt
+	if tree.LastIsCOSEOnly(state) {
+		receiptOf = s.Host.COSEReceipt
+	}
+	receipt, err := receiptOf(id, proof)
 	if err != nil {
 		return "", err
 	}

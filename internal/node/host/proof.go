@@ -50,6 +50,19 @@ func (h *Host) Receipt(id synod.TxID, proof *consensus.Proof) ([]byte, error) {
 	return json.Marshal(receipt.New(sig, leaf, proof.Path))
 }
 
+// COSEReceipt is like Receipt, but returns the COSE receipt.
+func (h *Host) COSEReceipt(id synod.TxID, proof *consensus.Proof) ([]byte, error) {
+	if proof == nil || proof.Path == nil {
+		p, err := h.Proof(id)
+		if err != nil {
+			return nil, err
+		}
+		return p.COSEReceipt, nil
+	}
+	root, path := h.pathOf(id, proof)
+	return h.coseReceipt(id, root, path)
+}
+
 func (h *Host) leaf(id synod.TxID) (receipt.LeafComponents, error) {
 	raw, err := h.Replica.Entry(id.SeqNo)
 	if err != nil {
@@ -78,21 +91,29 @@ func (h *Host) Proofs(id synod.TxID, proof *consensus.Proof, since synod.SeqNo) 
 	if len(path) == 0 {
 		return nil, nil, nil
 	}
-	leaf, err := h.leaf(id)
+	coseReceipt, err = h.coseReceipt(id, root, path)
 	if err != nil {
 		return nil, nil, err
 	}
-	if path.Root(leaf.Digest()) != root.Root {
-		h.Past.Suspect(id.SeqNo)
-		return nil, nil, fmt.Errorf("%w (entry %d)", historical.ErrNotBelieved, id.SeqNo)
-	}
-	coseReceipt, err = cose.Receipt(root.Signature, cose.InclusionProof{
-		WriteSetDigest: leaf.WriteSetDigest, CommitEvidence: leaf.CommitEvidence, ClaimsDigest: leaf.ClaimsDigest, Path: path,
-	})
 	if size := root.TxID.SeqNo; since <= h.Replica.Committed().SeqNo {
 		consistency = h.Tree.Consistency(min(since, size), max(since, size))
 	}
-	return coseReceipt, consistency, err
+	return coseReceipt, consistency, nil
+}
+
+// coseReceipt returns the COSE receipt of a transaction, if its entry on disk leads to the root.
+func (h *Host) coseReceipt(id synod.TxID, root *receipt.SignedRoot, path merkle.Path) ([]byte, error) {
+	leaf, err := h.leaf(id)
+	if err != nil {
+		return nil, err
+	}
+	if path.Root(leaf.Digest()) != root.Root {
+		h.Past.Suspect(id.SeqNo)
+		return nil, fmt.Errorf("%w (entry %d)", historical.ErrNotBelieved, id.SeqNo)
+	}
+	return cose.Receipt(root.Signature, cose.InclusionProof{
+		WriteSetDigest: leaf.WriteSetDigest, CommitEvidence: leaf.CommitEvidence, ClaimsDigest: leaf.ClaimsDigest, Path: path,
+	})
 }
 
 // pathOf returns the path from a committed transaction to a signed root, or none.

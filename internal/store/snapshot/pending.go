@@ -60,8 +60,8 @@ func (p *Pending) Recorded(evidence synod.SeqNo) error {
 	return nil
 }
 
-// Complete appends the JSON receipt of the evidence transaction. When the whole file is on
-// disk, it gets its final name. If a file with this name already exists, the existing file
+// Complete appends the JSON or COSE receipt of the evidence transaction. When the whole file is
+// on disk, it gets its final name. If a file with this name already exists, the existing file
 // stays. After an error, the caller must still call Discard.
 func (p *Pending) Complete(text []byte) (ledger.SnapshotName, error) {
 	name := p.name
@@ -88,22 +88,38 @@ func (p *Pending) Complete(text []byte) (ledger.SnapshotName, error) {
 // vouches checks that a receipt belongs to the evidence of this snapshot. It does not check
 // the signer, because the receipt comes from this node.
 func (p *Pending) vouches(text []byte) error {
-	rec, err := receipt.Parse(text)
+	leaf, err := leafOf(text)
 	switch {
 	case err != nil:
 		return err
 	case p.name.Evidence == 0:
 		return fmt.Errorf("%w: it was not recorded yet", ErrEvidence)
-	case rec.LeafComponents == nil:
+	case leaf == nil:
 		return ErrSignatureReceipt
-	case rec.LeafComponents.ClaimsDigest != p.Digest:
+	case leaf.ClaimsDigest != p.Digest:
 		return ErrDigest
 	}
-	id, err := rec.LeafComponents.TxID()
+	id, err := leaf.TxID()
 	if err == nil && id.SeqNo != p.name.Evidence {
 		err = fmt.Errorf("%w: the receipt is for %s, but the evidence is at %d", ErrEvidence, id, p.name.Evidence)
 	}
 	return err
+}
+
+// leafOf returns the leaf of a JSON or COSE receipt, or nil for that of a signature transaction.
+func leafOf(text []byte) (*receipt.LeafComponents, error) {
+	if len(text) > 0 && text[0] == coseSign1 {
+		rec, err := receipt.ParseCOSE(text)
+		if err != nil {
+			return nil, err
+		}
+		return &rec.Proofs[0].LeafComponents, nil
+	}
+	rec, err := receipt.Parse(text)
+	if err != nil {
+		return nil, err
+	}
+	return rec.LeafComponents, nil
 }
 
 // Discard removes the file, unless Complete succeeded. It is safe to call several times.

@@ -93,7 +93,7 @@ func TestSnapshotNeedsAValidReceipt(t *testing.T) {
 	}{
 		"none":               {nil, trust, ErrNoReceipt},
 		"not JSON":           {[]byte("{"), trust, receipt.ErrMalformed},
-		"too long":           {bytes.Repeat([]byte{' '}, receiptMax+1), trust, ErrMalformed},
+		"too long":           {bytes.Repeat([]byte{' '}, ReceiptMax+1), trust, ErrMalformed},
 		"COSE":               {[]byte{0xd2, 0x84}, trust, receipt.ErrMalformed},
 		"of a signature":     {text(func(r *receipt.Receipt) { root := r.Root(); *r = *receipt.NewForSignature(s.signature(root)) }), trust, ErrSignatureReceipt},
 		"without claims":     {text(func(r *receipt.Receipt) { r.LeafComponents.WithoutClaims = true }), trust, ErrEvidence},

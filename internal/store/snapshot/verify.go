@@ -34,8 +34,8 @@ var (
 	ErrInconsistent = errors.New("the snapshot is inconsistent")
 )
 
-// receiptMax is the maximum size of a receipt, in bytes.
-const receiptMax = 1 << 20
+// ReceiptMax is the maximum size of a receipt, in bytes.
+const ReceiptMax = 1 << 20
 
 // Trust has the values that a snapshot must match.
 type Trust struct {
@@ -138,7 +138,7 @@ func (r *reader) verifyReceipt(size int64) error {
 	switch {
 	case n == 0:
 		return ErrNoReceipt
-	case n > receiptMax:
+	case n > ReceiptMax:
 		return fmt.Errorf("%w: a receipt of %d bytes", ErrMalformed, n)
 	}
 	text := make([]byte, n)
@@ -185,7 +185,7 @@ func (r *reader) verifyJSON(text []byte) error {
 	return nil
 }
 
-// verifyCOSE verifies the receipt of a snapshot of CCF 7.
+// verifyCOSE verifies the receipt of a snapshot of CCF 7, or of a service with COSE-only signatures.
 func (r *reader) verifyCOSE(text []byte) (err error) {
 	if r.cose, err = receipt.ParseCOSE(text); err != nil {
 		return err
@@ -231,7 +231,7 @@ func (r *reader) check(chain *secrets.Chain) error {
 }
 
 // mayBeOfCCF7 reports whether the snapshot has a COSE receipt of an earlier identity. The
-// running service also gives COSE receipts to clients, but never puts one into a snapshot.
+// running service's own snapshots pass rebuilt with either kind of receipt, so they need no weaker check.
 func (r *reader) mayBeOfCCF7() bool {
 	return r.cose != nil && r.trust.Running != "" && !identity.SameKey(r.trust.Running, string(r.trust.Service))
 }
