@@ -168,7 +168,11 @@ func issuersToAsk(tx *kv.Tx) (map[string]string, error) {
 		if !row.AutoRefresh {
 			return true
 		}
-		bundle, _, err := tables.GetJSON[string](tx, tables.CACertBundles, []byte(row.CACertBundleName))
+		bundle, found, err := tables.GetJSON[string](tx, tables.CACertBundles, []byte(row.CACertBundleName))
+		// If members have named a bundle that is missing, they want no other roots in its place.
+		if !found && row.CACertBundleName == "" {
+			bundle = oidc.PublicBundle()
+		}
 		bundles[issuer], failed = bundle, err
 		return err == nil
 	})
@@ -202,6 +206,9 @@ func (t *tokenKeys) attempt(ctx context.Context, issuer oidc.Issuer, inherited b
 func (t *tokenKeys) refresh(ctx context.Context, issuer, bundle string) error {
 	if bundle == "" {
 		return errors.New("the issuer's CA certificate bundle does not exist: members have to set it")
+	}
+	if bundle == oidc.PublicBundle() {
+		t.log.LogAttrs(ctx, slog.LevelInfo, "JWT key auto-refresh: the issuer names no CA certificate bundle, so the public roots in the node's binary count", slog.String("issuer", issuer))
 	}
 	keys, err := oidc.Fetch(ctx, issuer, []byte(bundle), t.cfg.JWT.ResponseSizeMax)
 	if err != nil {

@@ -121,7 +121,27 @@ func (p *Plan) recoverable(service tables.ServiceInfo, state *kv.Tx) {
 	if state.Len("public:ccf.gov.jwt.public_signing_keys") > 0 && state.Len(tables.JWTSigningCerts)+state.Len(tables.JWTSigningKeys) == 0 {
 		p.add(Members, "tokens", "the signing keys are in the table of CCF 4. Afterwards, propose set_jwt_public_signing_keys for each issuer without auto_refresh")
 	}
+	p.tokenIssuers(state)
 	p.add(Members, "certificates", "afterwards, renew those of the service and the nodes: by default they are valid for one day (docs/operate/nodes.md)")
+}
+
+// tokenIssuers reports the issuers for whose servers CCF 8 has trusted the host's roots.
+func (p *Plan) tokenIssuers(state *kv.Tx) {
+	err := tables.EachJSON(state, tables.JWTIssuers, func(issuer string, row tables.JWTIssuer) bool {
+		switch {
+		case !row.AutoRefresh, state.Has(tables.CACertBundles, []byte(row.CACertBundleName)):
+		case row.CACertBundleName == "":
+			p.add(Changes, "tokens", "the issuer %.200q names no CA bundle, so its server needs a certificate under Mozilla's roots in the node's binary. "+
+				"The host's roots do not count. For a private CA, members need a constitution with set_ca_cert_bundle", issuer)
+		default:
+			p.add(Members, "tokens", "the keys of the issuer %.200q are not refreshed, because its CA bundle %.80q does not exist. "+
+				"Afterwards, propose set_ca_cert_bundle, or set_jwt_issuer without that name", issuer, row.CACertBundleName)
+		}
+		return true
+	})
+	if err != nil {
+		p.add(Members, "tokens", "no keys are refreshed until members replace a row: %s", err)
+	}
 }
 
 // expiredUsers counts the users whose certificates are no longer valid.

@@ -24,3 +24,22 @@ func TestExpiredUsersAreCounted(t *testing.T) {
 		t.Errorf("%d have expired, want 1", n)
 	}
 }
+
+func TestIssuersWithoutABundleAreReported(t *testing.T) {
+	state := kv.New().Begin()
+	defer state.Release()
+	state.Put(tables.CACertBundles, []byte("own"), []byte(`"roots"`))
+	for issuer, row := range map[string]tables.JWTIssuer{
+		"manual": {}, "bundled": {AutoRefresh: true, CACertBundleName: "own"},
+		"public": {AutoRefresh: true}, "stale": {AutoRefresh: true, CACertBundleName: "removed"},
+	} {
+		testkit.NoError(t, tables.PutJSON(state, tables.JWTIssuers, []byte(issuer), row))
+	}
+	p := &Plan{}
+	p.tokenIssuers(state)
+	wantFinding(t, p, Changes, `"public" names no CA bundle`)
+	wantFinding(t, p, Members, `"stale" are not refreshed`)
+	if len(p.Findings) != 2 {
+		t.Errorf("got %+v, want 2 findings", p.Findings)
+	}
+}
