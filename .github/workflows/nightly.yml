@@ -18,7 +18,7 @@ jobs:
       matrix:
         target: [upgrade, fuzz, vulncheck]
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
         with:
           fetch-depth: 0 # make upgrade builds the earlier releases
           persist-credentials: false
@@ -26,7 +26,7 @@ jobs:
       - run: make ${{ matrix.target }}
       - name: Keep the input that failed
         if: failure() && matrix.target == 'fuzz'
-        uses: actions/upload-artifact@v4
+        uses: actions/upload-artifact@v7
         with:
           name: fuzz-inputs
           path: "**/testdata/fuzz/"
@@ -39,7 +39,7 @@ jobs:
       image: buildpack-deps:bookworm
       options: --privileged --init
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
         with:
           fetch-depth: 0 # the tests of releases read the history
           persist-credentials: false
