@@ -47,6 +47,16 @@ TS_PROJECTS    = examples/*/tsconfig.json examples/*/web/tsconfig.json tools/web
 STORIES       ?= .
 SHORT_TESTS    = TestNetwork$$
 QUICK_NODE     = EachPart|NodeThatMustNot|NativeApplication|ScriptApplication|NodeEndpoints|JoinOpenService|JoinFromSnapshotBefore|ReadReplicaJoins|RetiringPrimary|InterfacesForward|RecoveryKeepsData|RecoverOnSNP|SealedNodeResumes|NewRulesGet|OnlyTwins|PlantedSecrets|Reference|PromisedDocuments|EveryTable
+QUICK_CLI      = EachCommand|EachDocumented|WhatIsListed|CommandsShown|PromisedCommands|ApproveOneMember
+QUICK_SCRIPTS  = help|usage|keygen|offline|receipt|ledger|sandbox_temp
+# make test runs these tests of the packages that start whole services, and make check all others.
+QUICK          = ^Test($(QUICK_NODE)|$(QUICK_CLI))|^TestScripts$$/^($(QUICK_SCRIPTS))$$
+SERVICE_TESTS  = internal/cli internal/node
+# Each of these takes ten seconds or more. On two CPUs, make test has no time for them beside its first build.
+SLOW_TESTS     = internal/managed/provision internal/node/gov internal/script/js internal/lab/hostile deploy \
+                 internal/consensus internal/script/conlint internal/managed/backup internal/node/httpd \
+                 internal/verify/monitor internal/node/custody internal/verify/governance
+UNIT           = $(GO) test -short -vet=off -timeout 30m
 PACKAGES_DEPS  = e2e/packages/testdata/node_modules/.package-lock.json
 CLIENT_DEPS    = clients/typescript/node_modules/.package-lock.json
 AZURE_DEPS     = e2e/azure/js/node_modules/.package-lock.json
@@ -74,10 +84,10 @@ sandbox: build $(SAMPLE_DEPS) ## an open service with the TypeScript sample on h
 build: generate portal examples ## all binaries into bin/
 	$(GO) build -o bin/ ./cmd/... ./examples/...
 
-test: ## vet, type checks, unit tests, and one pass through the real binaries; needs no root
+test: ## type checks, quick unit tests, and one pass through the real binaries; needs no root
 	@MAKE='$(MAKE)' tools/stages test
 
-check: ## the rest of CI: lint, whole services, browser, Kubernetes
+check: ## the rest of CI: lint, slow unit tests, whole services, browser, Kubernetes
 	@MAKE='$(MAKE)' tools/stages check
 
 check-long: ## what is too slow for CI: all of the race detector and the browser, long simulations, packages, mutants
@@ -123,19 +133,16 @@ ledger-sdks: setup $(LEDGER_JS) $(LEDGER_JAVA) ## the SDKs of Azure Confidential
 	@$(MAKE) -s $(LEDGER_PYTHON) # after setup, which may have to fetch Python
 
 ##@ Parts of make test
-.PHONY: vet types unit unit-node-quick unit-portal lifecycle
-
-vet: build ## go vet, also of the end-to-end tests
-	$(GO) vet -tags e2e ./...
+.PHONY: types unit unit-services-quick unit-portal lifecycle
 
 types: generate portal $(SAMPLE_DEPS) $(EXAMPLE_DEPS) $(CLIENT_DEPS) ## type checks of the portal and the examples
 	for project in $(TS_PROJECTS); do examples/node_modules/.bin/tsc --noEmit -p $$project || exit; done
 
-unit: build $(SAMPLE_DEPS) ## unit tests of Go with -short, except those of unit-node
-	all=$$($(GO) list ./...) && $(GO) test -short -vet=off -timeout 30m $$(echo "$$all" | grep -vx synod/internal/node)
+unit: build $(SAMPLE_DEPS) ## unit tests of Go with -short, except those of unit-slow and unit-services
+	all=$$($(GO) list ./...) && $(UNIT) $$(echo "$$all" | grep -vxF $(SERVICE_TESTS:%=-e synod/%) $(SLOW_TESTS:%=-e synod/%))
 
-unit-node-quick: generate ## a quick part of unit-node: start, join, forward, retire, recover, and key custody
-	$(GO) test -short -vet=off -timeout 20m -parallel 3 -run '^Test($(QUICK_NODE))' ./internal/node
+unit-services-quick: build $(SAMPLE_DEPS) ## of the node: start, join, forward, retire, recover, key custody; of the commands: help, docs, a sandbox
+	$(UNIT) -parallel 3 -run '$(QUICK)' $(SERVICE_TESTS:%=./%)
 
 unit-portal: portal ## unit tests of the portal
 	npm --prefix portal test
@@ -144,7 +151,7 @@ lifecycle: build $(SAMPLE_DEPS) ## one service on the real binaries: create, vot
 	$(GO) test -tags e2e -vet=off -count=1 -run '^TestLifecycle$$' ./e2e
 
 ##@ Parts of make check
-.PHONY: lint unit-clients unit-node race-short e2e e2e-short verifiers example-shared-risk example-four-eyes example-registry model
+.PHONY: lint unit-clients unit-slow unit-services race-short e2e e2e-short verifiers example-shared-risk example-four-eyes example-registry model
 
 lint: generate $(LEDGER_PYTHON) ## the rules of .golangci.yml and portal/biome.json; errcheck, gosec, ShellCheck, Ruff and mypy on new code
 	GOLANGCI_LINT='$(GOLANGCI_LINT)' tools/lint
@@ -155,8 +162,11 @@ unit-clients: clients ## type checks and unit tests of the TypeScript and Python
 	npm --prefix clients/typescript test
 	tools/python/client test
 
-unit-node: generate ## the tests of internal/node, which start whole services; make race runs them with the race detector
-	$(GO) test -short -vet=off -timeout 30m -parallel 3 ./internal/node
+unit-slow: build $(SAMPLE_DEPS) ## the slowest packages' unit tests: consensus, governance, JavaScript, HTTP, provisioning and others
+	$(UNIT) $(SLOW_TESTS:%=./%)
+
+unit-services: build $(SAMPLE_DEPS) ## the tests of internal/cli and internal/node that unit-services-quick leaves out
+	$(UNIT) -parallel 3 -skip '$(QUICK)' $(SERVICE_TESTS:%=./%)
 
 race-short: generate ## the packages on a request's path under the race detector (needs a C compiler)
 	$(RACE) ./internal/store/kv ./internal/node/frontend ./internal/node/httpd ./internal/script/jobs ./jsapp
@@ -206,7 +216,10 @@ portability: build ## synod passes the type check for macOS and Windows; Go appl
 	$(GO) test -tags e2e -vet=off -count=1 -timeout 40m -run '^TestCompile' ./e2e
 
 ##@ Further checks
-.PHONY: upgrade year year-mutants fuzz vulncheck hostile verifier-mutants portal-story chaos soak ccf-suites schemathesis
+.PHONY: vet upgrade year year-mutants fuzz vulncheck hostile verifier-mutants portal-story chaos soak ccf-suites schemathesis
+
+vet: build ## go vet, also of the end-to-end tests; make lint includes its checks
+	$(GO) vet -tags e2e ./...
 
 upgrade: build ## exchange the nodes of each release with those of bin/ and back; RELEASE=VERSION or COMMIT selects one
 	e2e/upgrade/run $(RELEASE)
