@@ -14,8 +14,6 @@ import (
 	"testing"
 	"time"
 
-	_ "modernc.org/sqlite" // the driver of the index
-
 	"synod"
 	"synod/internal/lab/testkit"
 	"synod/internal/managed/backup"
@@ -36,8 +34,8 @@ func recordedTail(_ context.Context, since synod.SeqNo) ([]byte, error) {
 
 func newIndex(t testing.TB) (*Index, []backup.SourceFile) {
 	t.Helper()
-	x := &Index{file: filepath.Join(t.TempDir(), "index")}
-	testkit.NoError(t, x.reset(t.Context(), "service"))
+	x := &Index{dir: t.TempDir()}
+	testkit.NoError(t, x.reset("service"))
 	t.Cleanup(func() { testkit.NoError(t, x.remove()) })
 	files, err := backup.Dirs{Ledgers: []string{recorded}, Unfinished: true}.Ledger(t.Context(), 1)
 	testkit.NoError(t, err)
@@ -109,7 +107,8 @@ func TestLargeIndexStopsOnlyOnAFullDisk(t *testing.T) {
 		_, err := x.Update(t.Context(), files, recordedTail, time.Time{}) // one file
 		return err
 	}
-	testkit.NoError(t, errors.Join(next(), os.Truncate(x.file, 2*smallBytes)))
+	testkit.NoError(t, next())
+	x.runs[0].size += smallBytes
 	if err := next(); !errors.Is(err, ErrFull) || x.last.SeqNo != 11 {
 		t.Errorf("got %v at %s, want %v at 11", err, x.last, ErrFull)
 	}
@@ -135,13 +134,22 @@ func TestProgressCountsTheFilesThatWereRead(t *testing.T) {
 // addWrites adds an entry for each element to the index.
 func addWrites(t testing.TB, x *Index, writes []kv.MapWrites) {
 	t.Helper()
+	testkit.NoError(t, addFile(t, x, fileOf(x.last.SeqNo+1, writes)))
+}
+
+func addFile(t testing.TB, x *Index, file []byte) error {
+	return x.add(t.Context(), &batch{}, bytes.NewReader(file), int64(len(file)), x.last.SeqNo+1)
+}
+
+// fileOf returns an incomplete ledger file with an entry for each element.
+func fileOf(first synod.SeqNo, writes []kv.MapWrites) []byte {
 	file := make([]byte, 8)
 	for i, m := range writes {
-		id := synod.TxID{View: 2, SeqNo: x.last.SeqNo + 1 + synod.SeqNo(i)}
+		id := synod.TxID{View: 2, SeqNo: first + synod.SeqNo(i)}
 		public := kv.AppendDomain(ledger.AppendPublicHeader(nil, id.SeqNo, [32]byte{}, [32]byte{}), &kv.WriteSet{Maps: []kv.MapWrites{m}}, true)
 		file = append(file, ledger.Build(0, [16]byte{}, ledger.IV(id), public, nil)...)
 	}
-	testkit.NoError(t, x.add(t.Context(), bytes.NewReader(file), int64(len(file)), x.last.SeqNo+1))
+	return file
 }
 
 // TestOldHistoryGoesAndPresentRowsStay writes a row once, and then many others again and again.
@@ -183,11 +191,16 @@ func TestOldHistoryGoesAndPresentRowsStay(t *testing.T) {
 			}
 		}
 	}
-	var writes, keys int
-	testkit.NoError(t, x.db.QueryRowContext(t.Context(), "SELECT (SELECT count(*) FROM writes WHERE name = ?1), (SELECT count(*) FROM keys WHERE name = ?1)", own).Scan(&writes, &keys))
+	// The index forgets when it has doubled, which is after about 25 rounds here.
+	writes := 0
+	prefix := appendTable(nil, kindWrite, own)
+	testkit.NoError(t, scan(t.Context(), x.runs, prefix, prefix, func(*cursor) (bool, error) {
+		writes++
+		return true, nil
+	}))
 	earlier, _, err := x.Around(t.Context(), own, x.Since(own))
-	if testkit.NoError(t, err); writes > 120 || keys > 25 || x.Since(own) < 1000 || x.Since(own) > 1150 || x.Since(gov) != 0 || earlier != 0 {
-		t.Errorf("got %d writes to %d keys, history since %d, and an earlier change at %d", writes, keys, x.Since(own), earlier)
+	if testkit.NoError(t, err); writes > 450 || x.Since(own) < 600 || x.Since(own) > 1150 || x.Since(gov) != 0 || earlier != 0 {
+		t.Errorf("got %d of 900 writes, history since %d, and an earlier change at %d", writes, x.Since(own), earlier)
 	}
 }
 
@@ -197,8 +210,8 @@ func TestTableThatOnlyGrowsKeepsItsHistory(t *testing.T) {
 	for i := range byte(5) {
 		addWrites(t, x, []kv.MapWrites{{Name: "public:t", Writes: []kv.Write{{Key: []byte{i}}}}})
 	}
-	if since := x.Since("public:t"); since != 0 || x.prunedRow != 4 {
-		t.Errorf("got history since %d after %d writes were pruned, want all after 4", since, x.prunedRow)
+	if since := x.Since("public:t"); since != 0 || x.horizon != 4 || x.runs[0].level == 0 {
+		t.Errorf("got history since %d with the horizon at %d and %d merges, want all, at 4 and some", since, x.horizon, x.runs[0].level)
 	}
 }
 
@@ -215,9 +228,7 @@ func BenchmarkAdd(b *testing.B) {
 				}
 				addWrites(b, x, writes)
 			}
-			info, err := os.Stat(x.file)
-			testkit.NoError(b, err)
-			b.ReportMetric(float64(info.Size())/1e6, "MB")
+			b.ReportMetric(float64(sizeOf(x.runs))/1e6, "MB")
 			b.ReportMetric(float64(b.Elapsed().Microseconds())/float64(x.last.SeqNo), "µs/write")
 		})
 	}
@@ -225,19 +236,16 @@ func BenchmarkAdd(b *testing.B) {
 
 func TestPagesListEveryMatchingRow(t *testing.T) {
 	x, _ := newIndex(t)
-	tx, err := x.db.BeginTx(t.Context(), nil)
-	testkit.NoError(t, err)
-	w, err := newWriter(t.Context(), tx)
-	testkit.NoError(t, err)
-	m := kv.MapWrites{Name: "t", Writes: []kv.Write{{}}} // key and value may be empty
+	m := kv.MapWrites{Name: "public:t", Writes: []kv.Write{{}}} // key and value may be empty
 	for i := range 250 {
 		m.Writes = append(m.Writes, kv.Write{Key: []byte{0, byte(i)}, Value: fmt.Appendf(nil, "\x00%d%%'", i)})
 	}
-	testkit.NoError(t, errors.Join(w.maps(t.Context(), 1, []kv.MapWrites{m}), tx.Commit()))
+	addWrites(t, x, []kv.MapWrites{m})
 	for contains, want := range map[string]int{"": 251, "7%'": 25, "\x00\xf0": 1, "__": 0} {
 		var all []Row
-		for q, more := (Query{Table: "t", At: 1, Contains: []byte(contains)}), true; more; {
+		for q, more := (Query{Table: "public:t", At: 1, Contains: []byte(contains)}), true; more; {
 			var rows []Row
+			var err error
 			rows, more, err = x.Rows(t.Context(), q)
 			testkit.NoError(t, err)
 			if all = append(all, rows...); more {

@@ -1,13 +1,15 @@
 package browse
 
 import (
+	"bytes"
 	"context"
+	"encoding/binary"
+	"slices"
 	"sort"
 	"strings"
 
 	"synod"
 	"synod/internal/base/progress"
-	"synod/internal/managed/model"
 	"synod/internal/store/tables"
 )
 
@@ -18,6 +20,8 @@ const (
 	namesMax = 1000
 	// shownMax bounds a key and a value in a list, in bytes. The ledger's entry has all of it.
 	shownMax = 16 << 10
+	// placesMax is the number of returned rows whose places an index remembers.
+	placesMax = 10_000
 )
 
 // Row is one write to a key.
@@ -71,54 +75,171 @@ func (x *Index) TxID(seqno synod.SeqNo) synod.TxID {
 
 // Names returns the tables that were written up to a transaction, in order.
 func (x *Index) Names(ctx context.Context, at synod.SeqNo) ([]string, error) {
-	return list(ctx, x, func(r model.Scanner, name *string) error { return r.Scan(name) },
-		"SELECT name FROM names WHERE first <= ? ORDER BY name LIMIT ?", at, namesMax)
+	names := []string{}
+	prefix := []byte{kindName}
+	known := newestAt{seqno: at}
+	err := scan(ctx, x.runs, prefix, prefix, func(c *cursor) (bool, error) {
+		if known.is(&c.record) {
+			names = append(names, string(c.key[len(prefix):]))
+		}
+		return len(names) < namesMax, nil
+	})
+	return names, err
 }
-
-// present selects as w the rows of table ?2 after transaction ?3.
-const present = `keys k CROSS JOIN writes w
-	ON w.id = (SELECT id FROM writes INDEXED BY by_key WHERE name = k.name AND key = k.key AND seqno <= ?3 ORDER BY seqno DESC LIMIT 1)
-	WHERE k.name = ?2 AND w.value IS NOT NULL`
 
 // Rows returns the rows that a query selects, in the order of their keys' bytes. more: there are further ones.
 func (x *Index) Rows(ctx context.Context, q Query) (rows []Row, more bool, err error) {
-	rows, err = x.rows(ctx, present+` AND k.key >= coalesce((SELECT key FROM writes WHERE id = ?4), x'')
-		AND k.key IS NOT (SELECT key FROM writes WHERE id = ?4)
-		AND (?5 OR instr(w.key, ?6) OR instr(w.value, ?6)) ORDER BY k.key LIMIT ?7`,
-		shownMax, q.Table, q.At, q.After, len(q.Contains) == 0, q.Contains, RowsMax+1)
+	rows, err = x.rows(ctx, q, RowsMax+1, shownMax)
 	return rows[:min(len(rows), RowsMax)], len(rows) > RowsMax, err
 }
 
+// rows returns the first count rows that a query selects. most bounds each key and value, in bytes.
+func (x *Index) rows(ctx context.Context, q Query, count, most int) ([]Row, error) {
+	prefix := appendTable(nil, kindWrite, q.Table)
+	from := prefix
+	after, err := x.locate(ctx, q.After)
+	if err != nil {
+		return nil, err
+	}
+	if after != nil {
+		_, key := splitKey(after)
+		from = slices.Concat(prefix, key, []byte{0}) // the lowest key above it
+	}
+	rows := []Row{}
+	newest := newestAt{seqno: q.At}
+	err = scan(ctx, x.runs, prefix, from, func(c *cursor) (bool, error) {
+		if !newest.is(&c.record) || c.removed {
+			return true, nil
+		}
+		if !bytes.Contains(c.key[len(prefix):], q.Contains) {
+			value, err := c.value(whole)
+			if err != nil || !bytes.Contains(value, q.Contains) {
+				return true, err
+			}
+		}
+		row, err := x.row(c, most)
+		rows = append(rows, row)
+		return len(rows) < count, err
+	})
+	return rows, err
+}
+
 // History returns the last writes to the key of a row, newest first, beginning with this row.
-func (x *Index) History(ctx context.Context, row int64) ([]Row, error) {
-	return x.rows(ctx, `writes r CROSS JOIN writes w INDEXED BY by_key ON w.name = r.name AND w.key = r.key AND w.seqno <= r.seqno
-		WHERE r.id = ?2 ORDER BY w.seqno DESC LIMIT ?3`, shownMax, row, RowsMax)
+func (x *Index) History(ctx context.Context, id int64) ([]Row, error) {
+	rows := []Row{}
+	key, err := x.locate(ctx, id)
+	if key == nil {
+		return rows, err
+	}
+	err = scan(ctx, x.runs, key, key, func(c *cursor) (bool, error) {
+		if len(c.key) > len(key) {
+			return false, nil
+		}
+		if c.id > id {
+			return true, nil
+		}
+		row, err := x.row(c, shownMax)
+		rows = append(rows, row)
+		return len(rows) < RowsMax, err
+	})
+	return rows, err
+}
+
+// place is the position of a record in a run.
+type place struct {
+	run *run
+	at  int64
+}
+
+// row returns the write at a cursor. most bounds its key and its value, in bytes.
+func (x *Index) row(c *cursor, most int) (Row, error) {
+	if len(x.shown) >= placesMax {
+		clear(x.shown)
+	}
+	x.shown[c.id] = place{c.run, c.at}
+	_, key := splitKey(c.key)
+	row := Row{ID: c.id, Key: bytes.Clone(key[:min(len(key), most)]), SizeBytes: c.size, Removed: c.removed, TxID: x.TxID(c.seqno)}
+	if c.removed {
+		return row, nil
+	}
+	value, err := c.value(most)
+	row.Value = bytes.Clone(value)
+	return row, err
+}
+
+// locate returns the key of the record of a write, or nil if the index does not have it. Runs are not sorted by ID,
+// so it must read a whole one, unless the row was returned lately. That is the case if a user comes from a list.
+func (x *Index) locate(ctx context.Context, id int64) (key []byte, err error) {
+	if p, ok := x.shown[id]; ok {
+		c := &cursor{run: p.run}
+		err = c.moveTo(p.at)
+		if err != nil {
+			return nil, err
+		}
+		return c.key, nil
+	}
+	i := slices.IndexFunc(x.runs, func(r *run) bool { return r.lastID >= id })
+	if id <= 0 || i < 0 {
+		return nil, nil
+	}
+	prefix := []byte{kindWrite}
+	err = scan(ctx, x.runs[i:i+1], prefix, prefix, func(c *cursor) (bool, error) {
+		if c.id == id {
+			key = bytes.Clone(c.key)
+		}
+		return key == nil, nil
+	})
+	return key, err
 }
 
 // Around returns the changes of a table before and after the state that it had at a transaction; 0 for none.
 func (x *Index) Around(ctx context.Context, table string, at synod.SeqNo) (earlier, later synod.SeqNo, err error) {
-	err = x.db.QueryRowContext(ctx, `SELECT
-		coalesce((SELECT max(seqno) FROM writes WHERE name = ?1 AND seqno < (SELECT max(seqno) FROM writes WHERE name = ?1 AND seqno <= ?2)), 0),
-		coalesce((SELECT min(seqno) FROM writes WHERE name = ?1 AND seqno > ?2), 0)`, table, at).Scan(&earlier, &later)
-	if earlier < x.Since(table) {
-		earlier = 0
+	// Each list has a change, so the two lists that end before the transaction, and the next one, are enough.
+	var lists []place
+	prefix := appendTable(nil, kindChanges, table)
+	err = scan(ctx, x.runs, prefix, prefix, func(c *cursor) (bool, error) {
+		lists = append(lists[max(len(lists)-2, 0):], place{c.run, c.at})
+		return c.seqno <= at, nil
+	})
+	if err != nil {
+		return 0, 0, err
 	}
-	return earlier, later, err
+	var seqnos []synod.SeqNo
+	for _, p := range lists {
+		c := &cursor{run: p.run}
+		err = c.moveTo(p.at)
+		if err == nil {
+			seqnos, err = appendChanges(seqnos, c)
+		}
+		if err != nil {
+			return 0, 0, err
+		}
+	}
+	next := sort.Search(len(seqnos), func(i int) bool { return seqnos[i] > at })
+	if next >= 2 && seqnos[next-2] >= x.Since(table) {
+		earlier = seqnos[next-2]
+	}
+	if next < len(seqnos) {
+		later = seqnos[next]
+	}
+	return earlier, later, nil
 }
 
-// rows returns the writes that from selects as w. The first argument bounds keys and values, in bytes.
-func (x *Index) rows(ctx context.Context, from string, args ...any) ([]Row, error) {
-	return list(ctx, x, func(r model.Scanner, row *Row) error {
-		err := r.Scan(&row.ID, &row.Key, &row.Value, &row.SizeBytes, &row.Removed, &row.TxID.SeqNo)
-		row.TxID = x.TxID(row.TxID.SeqNo)
-		return err
-	}, "SELECT w.id, substr(w.key, 1, ?1), substr(w.value, 1, ?1), coalesce(length(w.value), 0), w.value IS NULL, w.seqno FROM "+from, args...)
-}
-
-func list[T any](ctx context.Context, x *Index, scan func(model.Scanner, *T) error, query string, args ...any) ([]T, error) {
-	all, err := model.RowsOf(ctx, x.db, func(r model.Scanner) (one T, err error) {
-		err = scan(r, &one)
-		return one, err
-	}, query, args...)
-	return append([]T{}, all...), err
+// appendChanges appends the entries that a record of kindChanges lists.
+func appendChanges(seqnos []synod.SeqNo, c *cursor) ([]synod.SeqNo, error) {
+	distances, err := c.value(whole)
+	if err != nil {
+		return nil, err
+	}
+	var seqno synod.SeqNo
+	for len(distances) > 0 {
+		distance, n := binary.Uvarint(distances)
+		if n <= 0 {
+			return nil, errDamaged
+		}
+		seqno += synod.SeqNo(distance)
+		seqnos = append(seqnos, seqno)
+		distances = distances[n:]
+	}
+	return seqnos, nil
 }

@@ -2,10 +2,8 @@ package browse
 
 import (
 	"context"
-	"database/sql"
 	"errors"
 	"fmt"
-	"net/url"
 	"os"
 	"path/filepath"
 	"strconv"
@@ -18,14 +16,6 @@ import (
 
 // indexesMax is how many networks have an index. The one that was not used for the longest time gives way.
 const indexesMax = 4
-
-// In writes, the value of a removal is NULL.
-const schema = `
-CREATE TABLE names (name TEXT PRIMARY KEY, first INTEGER NOT NULL) WITHOUT ROWID;
-CREATE TABLE keys (name TEXT, key BLOB, PRIMARY KEY (name, key)) WITHOUT ROWID;
-CREATE TABLE writes (id INTEGER PRIMARY KEY, name TEXT NOT NULL, key BLOB NOT NULL, seqno INTEGER NOT NULL, value BLOB);
-CREATE INDEX by_key ON writes (name, key, seqno);
-CREATE INDEX by_time ON writes (name, seqno);`
 
 // Store has the indexes.
 type Store struct {
@@ -45,16 +35,17 @@ type slot struct {
 
 // Index has the writes to the public tables of one service.
 type Index struct {
-	file     string
+	dir      string
 	service  string
-	db       *sql.DB      // nil: there is no file
-	views    []synod.TxID // the first entry of each view
+	runs     []*run          // oldest first
+	shown    map[int64]place // see locate
+	views    []synod.TxID    // the first entry of each view
 	last     synod.TxID
 	versions map[synod.SeqNo]Version
 
 	history      []stretch   // oldest first
 	historyBytes int64       // their sum
-	prunedRow    int64       // ID of the last write before history
+	horizon      synod.SeqNo // the last entry before history
 	since        synod.SeqNo // see Since
 
 	doneBytes, totalBytes int64         // of the complete ledger files
@@ -67,11 +58,11 @@ type Index struct {
 }
 
 // New returns a store that keeps its files in dir, which it creates when needed. The caller closes the
-// store. The binary registers the database driver "sqlite".
+// store.
 func New(dir string) *Store {
 	s := &Store{}
 	for i := range s.slots {
-		s.slots[i] = slot{turn: make(chan struct{}, 1), index: Index{file: filepath.Join(dir, strconv.Itoa(i)+".db")}}
+		s.slots[i] = slot{turn: make(chan struct{}, 1), index: Index{dir: dir}}
 	}
 	return s
 }
@@ -86,7 +77,7 @@ func (s *Store) With(ctx context.Context, service string, use func(*Index) error
 	}
 	defer func() { <-at.turn }()
 	if at.index.service != service {
-		if err := at.index.reset(ctx, service); err != nil {
+		if err := at.index.reset(service); err != nil {
 			return fmt.Errorf("index of tables: %w", err)
 		}
 	}
@@ -118,29 +109,30 @@ func (s *Store) Close() (err error) {
 	return err
 }
 
-func (x *Index) remove() (err error) {
-	if x.db != nil {
-		err = x.db.Close()
-	}
-	*x = Index{file: x.file}
-	return errors.Join(err, os.RemoveAll(x.file))
+func (x *Index) remove() error {
+	err := closeRuns(x.runs)
+	*x = Index{dir: x.dir}
+	return err
 }
 
 // reset makes x an empty index of a service.
-func (x *Index) reset(ctx context.Context, service string) error {
-	err := errors.Join(x.remove(), os.MkdirAll(filepath.Dir(x.file), 0o700), os.WriteFile(x.file, nil, 0o600))
+func (x *Index) reset(service string) error {
+	err := errors.Join(x.remove(), os.MkdirAll(x.dir, 0o700), removeDatabases(x.dir))
 	if err != nil {
 		return err
 	}
-	const options = "?_pragma=journal_mode(MEMORY)&_pragma=synchronous(OFF)&_pragma=temp_store(MEMORY)"
-	if x.db, err = sql.Open("sqlite", "file:"+(&url.URL{Path: x.file}).EscapedPath()+options); err != nil {
-		return err
-	}
-	x.db.SetMaxOpenConns(1)
-	if _, err := x.db.ExecContext(ctx, schema); err != nil {
-		return err
-	}
-	x.service, x.versions = service, map[synod.SeqNo]Version{}
-	x.historyMax, x.space = historyBytesMax, ledger.Space
+	x.service = service
+	x.versions = map[synod.SeqNo]Version{}
+	x.shown = map[int64]place{}
+	x.historyMax = historyBytesMax
+	x.space = ledger.Space
 	return nil
+}
+
+// removeDatabases removes the indexes that releases up to 0.3.0 leave behind if they are killed.
+func removeDatabases(dir string) (err error) {
+	for i := range indexesMax {
+		err = errors.Join(err, os.RemoveAll(filepath.Join(dir, strconv.Itoa(i)+".db")))
+	}
+	return err
 }

@@ -3,11 +3,10 @@ package browse
 import (
 	"bytes"
 	"context"
-	"database/sql"
 	"errors"
 	"fmt"
 	"io"
-	"strings"
+	"iter"
 	"time"
 
 	"synod"
@@ -15,7 +14,6 @@ import (
 	"synod/internal/managed/follow"
 	"synod/internal/store/kv"
 	"synod/internal/store/ledger"
-	"synod/internal/store/tables"
 )
 
 // tailBytes is the size below which the entries from a node count as the end of the ledger, in bytes. A busy
@@ -30,17 +28,18 @@ type Tail func(ctx context.Context, since synod.SeqNo) ([]byte, error)
 func (x *Index) Update(ctx context.Context, files []backup.SourceFile, tail Tail, until time.Time) (more bool, err error) {
 	defer x.count(files)
 	if first, _ := x.Range(); follow.BeginsBefore(files, first.SeqNo) {
-		if err := x.reset(ctx, x.service); err != nil {
+		if err := x.reset(x.service); err != nil {
 			return false, err
 		}
 	}
+	b := &batch{} // one for all files, so that its memory is allocated once
 	for f, start := range follow.Files(follow.Committed(files), x.next) {
 		began := time.Now()
 		file, err := f.Open(ctx)
 		if err != nil {
 			return false, err
 		}
-		if err := errors.Join(x.add(ctx, file, f.SizeBytes, start), file.Close()); err != nil {
+		if err := errors.Join(x.add(ctx, b, file, f.SizeBytes, start), file.Close()); err != nil {
 			return false, err
 		}
 		x.readBytes += f.SizeBytes
@@ -49,7 +48,7 @@ func (x *Index) Update(ctx context.Context, files []backup.SourceFile, tail Tail
 			return true, nil
 		}
 	}
-	return x.readTail(ctx, tail, until)
+	return x.readTail(ctx, b, tail, until)
 }
 
 // count notes for Progress how much of the files is in the index.
@@ -76,19 +75,19 @@ func (x *Index) next() synod.SeqNo {
 
 // readTail reads the entries after the complete files. A short response usually means the end of the
 // ledger, but a node also stops before a very large entry. So only two in a row count as the end.
-func (x *Index) readTail(ctx context.Context, tail Tail, until time.Time) (more bool, err error) {
+func (x *Index) readTail(ctx context.Context, b *batch, tail Tail, until time.Time) (more bool, err error) {
 	previousShort := false
 	for {
 		next := x.last.SeqNo + 1
-		b, err := tail(ctx, next)
+		entries, err := tail(ctx, next)
 		if err != nil {
 			return false, err
 		}
-		if err := x.add(ctx, bytes.NewReader(b), int64(len(b)), next); err != nil {
+		if err := x.add(ctx, b, bytes.NewReader(entries), int64(len(entries)), next); err != nil {
 			return false, err
 		}
 		empty := x.last.SeqNo < next
-		short := len(b) < tailBytes
+		short := len(entries) < tailBytes
 		if empty || (short && previousShort) {
 			return false, nil
 		}
@@ -100,98 +99,81 @@ func (x *Index) readTail(ctx context.Context, tail Tail, until time.Time) (more 
 }
 
 // add adds all new entries of a file, or none.
-func (x *Index) add(ctx context.Context, file io.ReaderAt, size int64, start synod.SeqNo) error {
-	if err := x.checkSpace(); err != nil {
-		return err
+func (x *Index) add(ctx context.Context, b *batch, file io.ReaderAt, size int64, start synod.SeqNo) error {
+	err := x.compact(context.WithoutCancel(ctx)) // the next caller would have to begin the same work again
+	if err == nil {
+		err = x.checkSpace(0)
 	}
-	ctx = context.WithoutCancel(ctx) // the next caller needs this file too
-	tx, err := x.db.BeginTx(ctx, nil)
 	if err != nil {
 		return err
 	}
-	defer func() { _ = tx.Rollback() }()
-	w, err := newWriter(ctx, tx)
+	b.clear()
+	b.lastID = x.lastID()
+	b.historyBytes = 0
+	added := addition{dir: x.dir, batch: b, last: x.last, views: x.views}
+	err = added.read(follow.Entries(file, size, start, x.next()))
 	if err != nil {
-		return err
+		return errors.Join(err, closeRuns(added.runs))
 	}
-	last := x.last
-	views := x.views
-	for e, err := range follow.Entries(file, size, start, x.next()) {
+	x.runs = append(x.runs, added.runs...)
+	x.last = added.last
+	x.views = added.views
+	x.remember(stretch{end: x.last.SeqNo, bytes: b.historyBytes})
+	return nil
+}
+
+// lastID returns the ID of the last write, or 0.
+func (x *Index) lastID() int64 {
+	if len(x.runs) == 0 {
+		return 0
+	}
+	return x.runs[len(x.runs)-1].lastID
+}
+
+// addition is what one file adds to an index.
+type addition struct {
+	dir   string
+	batch *batch
+	runs  []*run
+	last  synod.TxID
+	views []synod.TxID
+}
+
+func (a *addition) read(entries iter.Seq2[*ledger.Entry, error]) error {
+	for e, err := range entries {
 		if err != nil {
 			return err
 		}
-		if e.TxID.View != last.View {
-			views = append(views, e.TxID)
+		if e.TxID.View != a.last.View {
+			a.views = append(a.views, e.TxID)
 		}
-		last = e.TxID
-		if err := w.entry(ctx, e); err != nil {
+		a.last = e.TxID
+		if e.IsSignature() {
+			continue
+		}
+		maps, err := kv.DecodeDomain(e.PublicMaps, true)
+		if err != nil {
 			return fmt.Errorf("entry %s: %w", e.TxID, err)
 		}
+		a.batch.entry(e.TxID.SeqNo, maps)
+		if a.batch.size >= batchBytesMax {
+			err = a.flush()
+		}
+		if err != nil {
+			return err
+		}
 	}
-	added := stretch{end: last.SeqNo, bytes: w.bytes}
-	if err := tx.QueryRowContext(ctx, "SELECT coalesce(max(id), 0) FROM writes").Scan(&added.row); err != nil {
-		return err
-	}
-	if err := tx.Commit(); err != nil {
-		return err
-	}
-	x.last = last
-	x.views = views
-	x.remember(added)
-	return x.prune(ctx)
+	return a.flush()
 }
 
-// writer has the statements of one transaction, which closes them.
-type writer struct {
-	name, key, write *sql.Stmt
-	named            map[string]bool // tables that are in names
-	bytes            int64           // see stretch
-}
-
-func newWriter(ctx context.Context, tx *sql.Tx) (*writer, error) {
-	w := &writer{named: map[string]bool{}}
-	var errs [3]error
-	w.name, errs[0] = tx.PrepareContext(ctx, "INSERT OR IGNORE INTO names VALUES (?, ?)")
-	w.key, errs[1] = tx.PrepareContext(ctx, "INSERT OR IGNORE INTO keys VALUES (?, coalesce(?, x''))")
-	w.write, errs[2] = tx.PrepareContext(ctx, "INSERT INTO writes VALUES (NULL, ?, coalesce(?, x''), ?, iif(?, NULL, coalesce(?, x'')))")
-	return w, errors.Join(errs[:]...)
-}
-
-func (w *writer) entry(ctx context.Context, e *ledger.Entry) error {
-	if e.IsSignature() {
+func (a *addition) flush() error {
+	if a.batch.size == 0 {
 		return nil
 	}
-	maps, err := kv.DecodeDomain(e.PublicMaps, true)
+	r, err := a.batch.write(a.dir)
 	if err != nil {
 		return err
 	}
-	return w.maps(ctx, e.TxID.SeqNo, maps)
-}
-
-func (w *writer) maps(ctx context.Context, at synod.SeqNo, maps []kv.MapWrites) (err error) {
-	run := func(s *sql.Stmt, args ...any) {
-		if err == nil {
-			_, err = s.ExecContext(ctx, args...)
-		}
-	}
-	for _, m := range maps {
-		if !w.named[m.Name] {
-			w.named[m.Name] = true
-			run(w.name, m.Name, at)
-		}
-		size := (len(m.Removes) + len(m.Writes)) * (rowOverhead + 3*len(m.Name))
-		for _, key := range m.Removes {
-			run(w.write, m.Name, key, at, true, nil)
-			size += 2 * len(key)
-		}
-		for _, row := range m.Writes {
-			run(w.key, m.Name, row.Key)
-			run(w.write, m.Name, row.Key, at, false, row.Value)
-			size += 2*len(row.Key) + len(row.Value)
-		}
-		if !strings.HasPrefix(m.Name, tables.GovPrefix) {
-			w.bytes += int64(size)
-		}
-	}
-	return err
+	a.runs = append(a.runs, r)
+	return nil
 }

@@ -5,10 +5,10 @@ import (
 	"crypto/sha256"
 	"encoding/json"
 	"fmt"
+	"slices"
 	"strings"
 
 	"synod"
-	"synod/internal/managed/model"
 	"synod/internal/store/tables"
 	"synod/internal/verify/proposals"
 )
@@ -16,7 +16,7 @@ import (
 // versionsMax is how many versions of an application are listed.
 const versionsMax = 100
 
-// whole is more bytes than a value can have.
+// whole is more bytes than a value can have, and more rows than an application has.
 const whole = 1 << 30
 
 // Version is an application that was in force. Versions come from the tables of the application, not from
@@ -41,8 +41,7 @@ type Bundle struct {
 
 // Versions returns the last versions of the application, newest first.
 func (x *Index) Versions(ctx context.Context) ([]Version, error) {
-	changes, err := list(ctx, x, func(r model.Scanner, at *synod.SeqNo) error { return r.Scan(at) },
-		"SELECT DISTINCT seqno FROM writes WHERE name IN (?, ?) ORDER BY seqno DESC", tables.Modules, tables.Endpoints)
+	changes, err := x.applicationChanges(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -61,6 +60,23 @@ func (x *Index) Versions(ctx context.Context) ([]Version, error) {
 	return all, nil
 }
 
+// applicationChanges returns the entries that have changed the application, newest first.
+func (x *Index) applicationChanges(ctx context.Context) (seqnos []synod.SeqNo, err error) {
+	for _, table := range []string{tables.Modules, tables.Endpoints} {
+		prefix := appendTable(nil, kindChanges, table)
+		err = scan(ctx, x.runs, prefix, prefix, func(c *cursor) (_ bool, err error) {
+			seqnos, err = appendChanges(seqnos, c)
+			return true, err
+		})
+		if err != nil {
+			return nil, err
+		}
+	}
+	slices.Sort(seqnos)
+	slices.Reverse(seqnos)
+	return slices.Compact(seqnos), nil
+}
+
 func (x *Index) version(ctx context.Context, at synod.SeqNo) (Version, error) {
 	v := Version{TxID: x.TxID(at)}
 	b, err := x.Bundle(ctx, at)
@@ -77,12 +93,17 @@ func (x *Index) version(ctx context.Context, at synod.SeqNo) (Version, error) {
 	v.Digest = fmt.Sprintf("%x", sha256.Sum256(text))
 	var decoded proposals.Transaction
 	for _, table := range []string{tables.ProposalsInfo, tables.COSEHistory} {
-		rows, err := x.rows(ctx, "writes w WHERE name = ?2 AND seqno = ?3", whole, table, at)
+		prefix := appendTable(nil, kindWrite, table)
+		err := scan(ctx, x.runs, prefix, prefix, func(c *cursor) (bool, error) {
+			if c.seqno != at {
+				return true, nil
+			}
+			row, err := x.row(c, whole)
+			decoded.AddReadable(table, row.Key, row.Value)
+			return true, err
+		})
 		if err != nil {
 			return v, err
-		}
-		for _, row := range rows {
-			decoded.AddReadable(table, row.Key, row.Value)
 		}
 	}
 	v.Proposal = decoded.Accepted
@@ -95,14 +116,14 @@ func (x *Index) version(ctx context.Context, at synod.SeqNo) (Version, error) {
 func (x *Index) Bundle(ctx context.Context, at synod.SeqNo) (Bundle, error) {
 	b := Bundle{Modules: []map[string]string{}}
 	b.Metadata.Endpoints = map[string]map[string]json.RawMessage{}
-	modules, err := x.rows(ctx, present+" ORDER BY k.key", whole, tables.Modules, at)
+	modules, err := x.rows(ctx, Query{Table: tables.Modules, At: at}, whole, whole)
 	if err != nil {
 		return b, err
 	}
 	for _, m := range modules {
 		b.Modules = append(b.Modules, map[string]string{"name": strings.TrimPrefix(string(m.Key), "/"), "module": string(m.Value)})
 	}
-	endpoints, err := x.rows(ctx, present, whole, tables.Endpoints, at)
+	endpoints, err := x.rows(ctx, Query{Table: tables.Endpoints, At: at}, whole, whole)
 	if err != nil {
 		return b, err
 	}
