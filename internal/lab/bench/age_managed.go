@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"net/http"
 	"os"
 	"path/filepath"
 	"slices"
@@ -11,6 +12,7 @@ import (
 	"sync"
 	"time"
 
+	"synod"
 	"synod/internal/base/ctxtime"
 )
 
@@ -160,32 +162,55 @@ func (m *network) continuous(ctx context.Context) error {
 	return m.synod(ctx, nil, "backup schedule age --continuous=false")
 }
 
-// tables asks for the table of records as the portal's page does, until it is up to date.
+// tablePage is a response of the portal about a table.
+type tablePage struct {
+	Reading bool
+	Stopped string
+	At      synod.TxID
+	Rows    []struct{}
+}
+
+// tables measures the portal's table of records: its present rows, a state in the middle of its history, and a search.
 func (m *network) tables(ctx context.Context) error {
 	web, err := m.signIn(ctx)
 	if err != nil {
 		return err
 	}
 	defer web.CloseIdleConnections()
-	show := func() error {
-		for began := time.Now(); time.Since(began) < m.patience; {
-			var page struct {
-				Reading bool
-				Stopped string
-				Rows    []struct{}
+	show := func(what, query string, right func(tablePage) bool) error {
+		return m.row("the portal's tables, "+what, func() error {
+			page, err := m.tablePage(ctx, web, query)
+			if err == nil && !right(page) {
+				err = fmt.Errorf("the page has %d rows at transaction %s", len(page.Rows), page.At)
 			}
-			switch err := m.portal(ctx, web, "GET /networks/age/tables?table=public:records", "", &page); {
-			case err != nil:
-				return err
-			case page.Stopped != "" || !page.Reading && len(page.Rows) == 0:
-				return fmt.Errorf("the page has %d rows, and stops: %s", len(page.Rows), page.Stopped)
-			case !page.Reading:
-				return nil
-			}
-		}
-		return fmt.Errorf("the page is still reading after %s", m.patience)
+			return err
+		})
 	}
-	return errors.Join(m.row("the portal's tables, first visit", show), m.row("the portal's tables, again", show))
+	written := synod.SeqNo(m.written) //nolint:gosec // not negative
+	present := func(p tablePage) bool { return len(p.Rows) > 0 && p.At.SeqNo >= written }
+	return errors.Join(
+		show("first visit", "", present),
+		show("then their history", fmt.Sprint("&at=", written/2), func(p tablePage) bool { return len(p.Rows) > 0 && p.At.SeqNo == written/2 }),
+		show("a search of all rows", "&contains=absent", func(p tablePage) bool { return len(p.Rows) == 0 }),
+		show("again", "", present),
+	)
+}
+
+// tablePage asks for the table of records as the portal's page does, until the server has read the whole ledger.
+func (m *network) tablePage(ctx context.Context, web *http.Client, query string) (tablePage, error) {
+	for began := time.Now(); time.Since(began) < m.patience; {
+		var page tablePage
+		err := m.portal(ctx, web, "GET /networks/age/tables?table=public:records"+query, "", &page)
+		switch {
+		case err != nil:
+			return page, err
+		case page.Stopped != "":
+			return page, fmt.Errorf("the page stops: %s", page.Stopped)
+		case !page.Reading:
+			return page, nil
+		}
+	}
+	return tablePage{}, fmt.Errorf("the page is still reading after %s", m.patience)
 }
 
 func (m *network) scale(ctx context.Context) error {
