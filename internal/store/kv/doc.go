@@ -30,7 +30,7 @@
 // The package starts no goroutine.
 //
 // Reading order: store.go, tx.go, overlay.go, read.go. Then the data structures: table.go,
-// cell.go, order.go, pin.go, compact.go, rollback.go. Then ranges: span.go, scan.go,
+// cell.go, order.go, heads.go, pin.go, compact.go, rollback.go. Then ranges: span.go, scan.go,
 // cursor.go, sorted.go, walk.go, rangeread.go. writeset.go and codec.go have the
 // encoding in the ledger, snapshot.go visits all maps and keys, load.go fills an empty
 // store, and advance.go updates a store that lacks many transactions.

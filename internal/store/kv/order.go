@@ -3,7 +3,7 @@ package kv
 import "bytes"
 
 // order keeps the cells of a table in ascending order of their keys. It is a B+ tree of
-// cell numbers and does not copy the keys. An inner node has the first cell of each child.
+// cell numbers and copies only a few bytes of each key. An inner node has the first cell of each child.
 type order struct {
 	root *treeNode
 	size int
@@ -23,11 +23,13 @@ type treeNode struct {
 	// emptySince is a stamp since which all keys below the node are deleted, or 0. Their cells stay
 	// until no snapshot needs them, and scans of later snapshots pass them in one step.
 	emptySince uint64
+
+	heads heads
 }
 
 // search returns the first position whose key is not below key.
 func (nd *treeNode) search(cells *slab[cell], key []byte) (int, bool) {
-	lo, hi := 0, nd.n
+	lo, hi := nd.heads.narrow(nd.n, key)
 	for lo < hi {
 		mid := int(uint(lo+hi) >> 1)
 		switch c := cells.at(nd.ids[mid]); bytes.Compare(c.key(), key) {
@@ -40,6 +42,30 @@ func (nd *treeNode) search(cells *slab[cell], key []byte) (int, bool) {
 		}
 	}
 	return lo, false
+}
+
+// set puts a cell at a position below n.
+func (nd *treeNode) set(cells *slab[cell], i int, id uint32) {
+	nd.ids[i] = id
+	fits := nd.heads.set(i, cells.at(id).key())
+	if !fits {
+		nd.makeHeads(cells)
+	}
+}
+
+// follow updates the first cell of a child that may have changed.
+func (nd *treeNode) follow(cells *slab[cell], i int) {
+	if first := nd.kids[i].ids[0]; first != nd.ids[i] {
+		nd.set(cells, i, first)
+	}
+}
+
+// makeHeads computes all heads again, with the longest prefix. The node must not be empty.
+func (nd *treeNode) makeHeads(cells *slab[cell]) {
+	nd.heads.span(cells.at(nd.ids[0]).key(), cells.at(nd.ids[nd.n-1]).key())
+	for i, id := range nd.ids[:nd.n] {
+		nd.heads.set(i, cells.at(id).key())
+	}
 }
 
 // child returns which child covers key.
@@ -62,6 +88,7 @@ func (o *order) insert(cells *slab[cell], id uint32) {
 		root := &treeNode{n: 2, kids: new([treeWidth]*treeNode)}
 		root.ids[0], root.ids[1] = o.root.ids[0], split.ids[0]
 		root.kids[0], root.kids[1] = o.root, split
+		root.makeHeads(cells)
 		o.root = root
 	}
 }
@@ -72,13 +99,13 @@ func (nd *treeNode) insert(cells *slab[cell], id uint32, key []byte, rightmost b
 	var right *treeNode
 	if nd.kids == nil {
 		i, _ := nd.search(cells, key)
-		right = nd.put(i, id, nil, rightmost)
+		right = nd.put(cells, i, id, nil, rightmost)
 	} else {
 		i := nd.child(cells, key)
 		split := nd.kids[i].insert(cells, id, key, rightmost && i == nd.n-1)
-		nd.ids[i] = nd.kids[i].ids[0]
+		nd.follow(cells, i)
 		if split != nil {
-			right = nd.put(i+1, split.ids[0], split, rightmost)
+			right = nd.put(cells, i+1, split.ids[0], split, rightmost)
 		}
 	}
 	if right != nil {
@@ -90,9 +117,9 @@ func (nd *treeNode) insert(cells *slab[cell], id uint32, key []byte, rightmost b
 	return right
 }
 
-func (nd *treeNode) put(i int, id uint32, kid *treeNode, rightmost bool) *treeNode {
+func (nd *treeNode) put(cells *slab[cell], i int, id uint32, kid *treeNode, rightmost bool) *treeNode {
 	if nd.n < treeWidth {
-		nd.putAt(i, id, kid)
+		nd.putAt(cells, i, id, kid)
 		return nil
 	}
 	right := &treeNode{}
@@ -101,31 +128,34 @@ func (nd *treeNode) put(i int, id uint32, kid *treeNode, rightmost bool) *treeNo
 	}
 	if rightmost && i == nd.n {
 		// Ascending keys leave full nodes behind, not half-full ones.
-		right.putAt(0, id, kid)
+		right.putAt(cells, 0, id, kid)
+		nd.makeHeads(cells)
 		return right
 	}
 	half := treeWidth / 2
-	right.take(nd, half)
+	right.take(cells, nd, half)
+	nd.makeHeads(cells)
 	if i <= half {
-		nd.putAt(i, id, kid)
+		nd.putAt(cells, i, id, kid)
 	} else {
-		right.putAt(i-half, id, kid)
+		right.putAt(cells, i-half, id, kid)
 	}
 	return right
 }
 
-func (nd *treeNode) putAt(i int, id uint32, kid *treeNode) {
+func (nd *treeNode) putAt(cells *slab[cell], i int, id uint32, kid *treeNode) {
 	copy(nd.ids[i+1:nd.n+1], nd.ids[i:nd.n])
-	nd.ids[i] = id
+	copy(nd.heads.of[i+1:nd.n+1], nd.heads.of[i:nd.n])
 	if nd.kids != nil {
 		copy(nd.kids[i+1:nd.n+1], nd.kids[i:nd.n])
 		nd.kids[i] = kid
 	}
 	nd.n++
+	nd.set(cells, i, id)
 }
 
 // take appends the elements of from, beginning at position i.
-func (nd *treeNode) take(from *treeNode, i int) {
+func (nd *treeNode) take(cells *slab[cell], from *treeNode, i int) {
 	k := copy(nd.ids[nd.n:], from.ids[i:from.n])
 	if nd.kids != nil {
 		copy(nd.kids[nd.n:], from.kids[i:from.n])
@@ -133,6 +163,7 @@ func (nd *treeNode) take(from *treeNode, i int) {
 	}
 	nd.n += k
 	from.n = i
+	nd.makeHeads(cells)
 }
 
 // remove removes the cell with this key. The key must exist.
@@ -162,21 +193,22 @@ func (nd *treeNode) remove(cells *slab[cell], key []byte) {
 		return
 	case kid.n < treeLow:
 		if i+1 < nd.n && kid.n+nd.kids[i+1].n <= treeMerge {
-			kid.take(nd.kids[i+1], 0)
+			kid.take(cells, nd.kids[i+1], 0)
 			kid.summarize(cells)
 			nd.removeAt(i + 1)
 		} else if i > 0 && nd.kids[i-1].n+kid.n <= treeMerge {
-			nd.kids[i-1].take(kid, 0)
+			nd.kids[i-1].take(cells, kid, 0)
 			nd.kids[i-1].summarize(cells)
 			nd.removeAt(i)
 			return
 		}
 	}
-	nd.ids[i] = kid.ids[0]
+	nd.follow(cells, i)
 }
 
 func (nd *treeNode) removeAt(i int) {
 	copy(nd.ids[i:], nd.ids[i+1:nd.n])
+	copy(nd.heads.of[i:], nd.heads.of[i+1:nd.n])
 	if nd.kids != nil {
 		copy(nd.kids[i:], nd.kids[i+1:nd.n])
 		nd.kids[nd.n-1] = nil

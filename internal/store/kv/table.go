@@ -114,6 +114,9 @@ func (t *table) state(stamp uint64) tableVersion {
 }
 
 func (t *table) stateLocked(stamp uint64) tableVersion {
+	if n := t.hist.len(); n > 0 && t.hist.at(n-1).stamp <= stamp {
+		return *t.hist.at(n - 1)
+	}
 	i := sort.Search(t.hist.len(), func(i int) bool { return t.hist.at(i).stamp > stamp })
 	if i == 0 {
 		return tableVersion{}
