@@ -26,8 +26,9 @@ func (r *Replica) reread(s span) (entries []*pb.Entry, at synod.SeqNo, err error
 	}
 	entries, placed := make([]*pb.Entry, len(raw)), make([]placedEntry, len(raw))
 	var signature *ledger.Entry // the next one, once it is verified
+	e := &ledger.Entry{}        // one for all: garbage makes the collector read the whole state
 	for i, b := range slices.Backward(raw) {
-		e, err := ledger.ParseEntry(b)
+		err := e.Parse(b)
 		if at = s.from + synod.SeqNo(i); err != nil { //nolint:gosec // an index is not negative
 			return nil, at, r.inFile(at, err)
 		}
@@ -47,7 +48,7 @@ func (r *Replica) reread(s span) (entries []*pb.Entry, at synod.SeqNo, err error
 			return nil, at, r.inFile(at, errors.New("it differs from the entry that the service has signed"))
 		}
 		if e.IsSignature() {
-			signature = e
+			signature = new(*e)
 		}
 		entries[i] = placed[i].set(r.store.kindOf(e), uint64(e.TxID.View), uint64(at), b)
 	}

@@ -167,7 +167,9 @@ func Open(e *ledger.Entry, secret *secrets.Secret) (*kv.WriteSet, error) {
 	if err != nil {
 		return nil, fmt.Errorf("private domain: %w", err)
 	}
-	maps = append(hidden, maps...) //nolint:gocritic // no copy for the usual entry, which is private
+	if len(hidden) > 0 {
+		maps = append(hidden, maps...) //nolint:gocritic // no copy for the usual entry, which has only one domain
+	}
 	slices.SortFunc(maps, func(a, b kv.MapWrites) int {
 		if a.Name < b.Name {
 			return -1
