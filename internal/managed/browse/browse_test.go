@@ -99,6 +99,26 @@ func TestGapInTheLedgerIsAnError(t *testing.T) {
 	}
 }
 
+// TestFileThatIsFetchedAheadKeepsItsTurn: the third file fails while the second is indexed, and comes back later.
+func TestFileThatIsFetchedAheadKeepsItsTurn(t *testing.T) {
+	x, _ := newIndex(t)
+	dir := t.TempDir()
+	testkit.NoError(t, os.CopyFS(dir, os.DirFS(recorded)))
+	files, err := backup.Dirs{Ledgers: []string{dir}}.Ledger(t.Context(), 1)
+	testkit.NoError(t, err)
+	third, until := filepath.Join(dir, files[2].Name), time.Now().Add(time.Hour)
+	testkit.NoError(t, os.Rename(third, third+".away"))
+	_, err = x.Update(t.Context(), files, recordedTail, until)
+	if !errors.Is(err, os.ErrNotExist) || x.last.SeqNo != 20 {
+		t.Errorf("got %v at %s, want %v at 20", err, x.last, os.ErrNotExist)
+	}
+	testkit.NoError(t, os.Rename(third+".away", third))
+	more, err := x.Update(t.Context(), files, recordedTail, until)
+	if more || err != nil || x.last.SeqNo < 156 {
+		t.Errorf("got %v at %s, and more: %t, want the whole ledger", err, x.last, more)
+	}
+}
+
 func TestLargeIndexStopsOnlyOnAFullDisk(t *testing.T) {
 	x, files := newIndex(t)
 	free := int64(0)

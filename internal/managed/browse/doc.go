@@ -15,7 +15,7 @@
 //   - Signature transactions are left out: they would be most of an index.
 //   - Memory holds one batch of writes, a buffer for each run, and 8 bytes for each markBytes of the runs.
 //
-// Goroutines: none of its own. Several goroutines may use a [Store].
+// Goroutines: one that fetches the next file, during Index.Update. Several goroutines may use a [Store].
 //
-// Reading order: store.go, record.go, update.go, batch.go, run.go, scan.go, prune.go, read.go, versions.go.
+// Reading order: store.go, record.go, update.go, fetch.go, batch.go, run.go, scan.go, prune.go, read.go, versions.go.
 package browse

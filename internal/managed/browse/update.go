@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"iter"
+	"slices"
 	"time"
 
 	"synod"
@@ -23,7 +24,7 @@ const tailBytes = 256 << 10
 // Tail returns committed entries from a sequence number on, in the format of an incomplete ledger file.
 type Tail func(ctx context.Context, since synod.SeqNo) ([]byte, error)
 
-// Update reads what is new in a ledger: complete files, and then the tail. It begins no further file after
+// Update reads what is new in a ledger: complete files, and then the tail. It asks for no further file after
 // the time until, and then reports that there is more. After an error, the index is still valid.
 func (x *Index) Update(ctx context.Context, files []backup.SourceFile, tail Tail, until time.Time) (more bool, err error) {
 	defer x.count(files)
@@ -33,22 +34,39 @@ func (x *Index) Update(ctx context.Context, files []backup.SourceFile, tail Tail
 		}
 	}
 	b := &batch{} // one for all files, so that its memory is allocated once
-	for f, start := range follow.Files(follow.Committed(files), x.next) {
+	more, err = x.readFiles(ctx, b, follow.Committed(files), until)
+	if more || err != nil {
+		return more, err
+	}
+	return x.readTail(ctx, b, tail, until)
+}
+
+// readFiles reads the complete files that continue the index. While it indexes one, a node sends the next.
+func (x *Index) readFiles(ctx context.Context, b *batch, files []backup.SourceFile, until time.Time) (more bool, err error) {
+	fetcher := &fetcher{}
+	defer fetcher.stop()
+	for f, start := range follow.Files(files, x.next) {
 		began := time.Now()
-		file, err := f.Open(ctx)
+		file, err := fetcher.open(ctx, f)
 		if err != nil {
 			return false, err
 		}
-		if err := errors.Join(x.add(ctx, b, file, f.SizeBytes, start), file.Close()); err != nil {
+		late := time.Now().After(until)
+		next := slices.IndexFunc(files, func(other backup.SourceFile) bool { return other.Name == f.Name }) + 1
+		if !late && next < len(files) {
+			fetcher.begin(ctx, files[next])
+		}
+		err = errors.Join(x.add(ctx, b, file, f.SizeBytes, start), file.Close())
+		if err != nil {
 			return false, err
 		}
 		x.readBytes += f.SizeBytes
 		x.readTime += time.Since(began)
-		if time.Now().After(until) {
+		if late {
 			return true, nil
 		}
 	}
-	return x.readTail(ctx, b, tail, until)
+	return false, nil
 }
 
 // count notes for Progress how much of the files is in the index.
