@@ -93,6 +93,11 @@ func (t *token) readHeader() error {
 	if _, known := tokenAlgorithms[t.alg]; !known {
 		return fmt.Errorf("JWT header does not follow schema: alg %q is not RS256, ES256, ES384 or ES512", t.alg)
 	}
+	// The issuer has made the token's validity depend on an extension, and nodes know none (RFC 7515 §4.1.11).
+	_, critical := fields["crit"]
+	if critical {
+		return errors.New("JWT header does not follow schema: critical headers (crit) are not supported")
+	}
 	return nil
 }
 
