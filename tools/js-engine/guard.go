@@ -18,7 +18,7 @@ import (
 var (
 	lowering   = regexp.MustCompile(`(?m)^(\t+)m\.g0 = (v\d+)$`)
 	anySetting = regexp.MustCompile(`(?m)^\t+m\.g0 = .*$`)
-	raising    = regexp.MustCompile(`^\t+m\.g0 = (v\d+ \+ i32\(\d+\)|v\d+ - i32\(-\d+\)|i32\(0x100000\))$`)
+	raising    = regexp.MustCompile(`^\t+m\.g0 = (v\d+ \+ int32\(\d+\)|v\d+ - int32\(-\d+\)|int32\(0x100000\))$`)
 )
 
 const (
@@ -49,7 +49,7 @@ func addGuard(source []byte) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	source = lowering.ReplaceAll(source, []byte("${1}m.g0 = $2\n${1}if $2 < m.low.Load() {\n${1}\tm.lowered($2)\n${1}}"))
+	source = lowering.ReplaceAll(source, []byte("${1}m.g0 = $2\n${1}if $2 < m.low.Load() {\n${1}\tpanic(m.whyStopped())\n${1}}"))
 	if source, err = replaceOnce(source, structHead, structHead+"\tguard\n"); err != nil {
 		return nil, err
 	}

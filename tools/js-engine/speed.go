@@ -1,8 +1,6 @@
 package main
 
 import (
-	"bytes"
-	"fmt"
 	"go/format"
 	"regexp"
 )
@@ -15,7 +13,7 @@ func speedUp(source []byte) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	return format.Source(keepMemoryLocal(inlineFrees(source)))
+	return format.Source(inlineFrees(source))
 }
 
 var freeValue = regexp.MustCompile(`(?m)^\t+m\.XJS_FreeValue(?:RT)?\(\w+, (\w+)\)$`)
@@ -25,27 +23,3 @@ var freeValue = regexp.MustCompile(`(?m)^\t+m\.XJS_FreeValue(?:RT)?\(\w+, (\w+)\
 func inlineFrees(source []byte) []byte {
 	return freeValue.ReplaceAll(source, []byte("if $1 < 0 {\n$0\n\t}"))
 }
-
-// keepsMemory matches the uses of the module that cannot make its memory grow.
-var keepsMemory = regexp.MustCompile(`m\.(?:memory[,\[)]|g0|lines\[|low\.|lowered\(|poll\(|Mark\(|depth)`)
-
-// keepMemoryLocal has functions use a variable for the memory, which they set again after each call.
-// Else Go reads the slice again after every write, and repeats checks of its bounds.
-func keepMemoryLocal(source []byte) []byte {
-	return wholeMethod.ReplaceAllFunc(source, func(text []byte) []byte {
-		head, body, _ := bytes.Cut(text, []byte("\n"))
-		if !bytes.Contains(body, []byte("m.memory,")) && !bytes.Contains(body, []byte("m.memory[")) || bytes.Contains(body, []byte("&m.memory")) {
-			return text
-		}
-		out := fmt.Appendf(nil, "%s\nmem := m.memory\n", head)
-		for line := range bytes.Lines(body) {
-			out = append(out, bytes.ReplaceAll(line, []byte("m.memory"), []byte("mem"))...)
-			if bytes.Contains(keepsMemory.ReplaceAll(line, nil), []byte("m.")) {
-				out = append(out, "mem = m.memory\n"...)
-			}
-		}
-		return out
-	})
-}
-
-var wholeMethod = regexp.MustCompile(`(?ms)^func \(m \*Module\) .*?^\}$`)

@@ -19,7 +19,15 @@ func TestEveryWriteToMemoryIsRecorded(t *testing.T) {
 		"copy(m.memory[v0:], data)":                                 refused,
 		"clear(m.memory[v0:v1])":                                    refused,
 		"binary.LittleEndian.PutUint32(m.memory[v0:], v1)":          refused,
-		"mem := m.memory":                                           refused,
+		"store64(mem, uint32(v0), uint64(v1))":                      "m.lines[uint16((uint32(v0))>>lineBits)] = true",
+		"mem[uint32(v0)] = byte(v1)":                                "m.lines[uint16((uint32(v0))>>lineBits)] = true",
+		"memory_fill(mem, uint32(v0), v1, uint32(v2))":              "m.Mark(uint32(v0), uint32(v2))",
+		"mem := m.memory":                                           "",
+		"other := m.memory":                                         refused,
+		"other := mem":                                              refused,
+		"clear(mem[v0:v1])":                                         refused,
+		"store128(mem, uint32(v0), v1)":                             refused,
+		"store32(mem, load32(mem, uint32(v0)), uint32(v1))":         refused,
 		"store32(m.memory, uint32(m.fn1()), uint32(v1))":            refused,
 	} {
 		out, err := markWrites([]byte("type Module struct {\n\tg0 int32\n}\n\t" + statement + "\n"))

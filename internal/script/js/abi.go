@@ -128,6 +128,7 @@ func abiChecks(v *vm) []abiCheck {
 		{"-0.5", evalGlobal, is(floatValue(-0.5))},
 		{"0 / 0", evalGlobal, is(floatValue(math.NaN()))},
 		{"throw 1", evalGlobal, is(valExc)},
+		{"try { throw new InternalError() } catch (e) { e instanceof InternalError }", evalGlobal, is(valTrue)},
 		{"({})", evalGlobal, isObject},
 		{"'a'", evalGlobal, isString},
 		{"'a'.repeat(20000) + 'b'.repeat(20000)", evalGlobal, isString},

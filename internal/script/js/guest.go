@@ -85,6 +85,7 @@ type guest interface {
 	ToFloat64(ctx, out int32, v value) int32
 
 	GetException(ctx int32) value
+	ClearUncatchableError(ctx int32, v value)
 	ThrowTypeError(ctx, format, args int32) value
 	ThrowRangeError(ctx, format, args int32) value
 	ThrowSyntaxError(ctx, format, args int32) value
@@ -101,6 +102,8 @@ type guest interface {
 type hostSide interface {
 	hostCall(ctx int32, this value, argc, argv, magic, data int32) value
 	hostInterrupt() int32
+	// hostBeforeCatch is no import: see engine/catch.go.
+	hostBeforeCatch(thrown value)
 	hostModuleNormalize(base, name int32) int32
 	hostModuleLoad(name, outLen int32) int32
 	hostRejection(promiseBox, reasonBox, handled int32)

@@ -13,6 +13,7 @@ func newTranslated(h hostSide) *translated {
 	imports := &translatedImports{h: h}
 	t := &translated{m: engine.New(imports, imports)}
 	imports.m = t.m
+	t.m.BeforeCatch = h.hostBeforeCatch
 	table := t.m.X__indirect_function_table()
 	t.hostCall = int32(len(*table)) //nolint:gosec // a few hundred entries
 	*table = append(*table, h.hostCall)
@@ -147,6 +148,9 @@ func (t *translated) IsError(v value) int32                   { return t.m.XJS_I
 func (t *translated) ToBool(ctx int32, v value) int32         { return t.m.XJS_ToBool(ctx, v) }
 func (t *translated) ToFloat64(ctx, out int32, v value) int32 { return t.m.XJS_ToFloat64(ctx, out, v) }
 func (t *translated) GetException(ctx int32) value            { return t.m.XJS_GetException(ctx) }
+
+func (t *translated) ClearUncatchableError(ctx int32, v value) { t.m.XJS_ClearUncatchableError(ctx, v) }
+
 func (t *translated) ThrowTypeError(ctx, format, args int32) value {
 	return t.m.XJS_ThrowTypeError(ctx, format, args)
 }

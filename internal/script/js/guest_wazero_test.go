@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"sync"
 
 	"github.com/tetratelabs/wazero"
@@ -81,7 +82,7 @@ func newWazeroRuntime(ctx context.Context) (*wazeroRuntime, error) {
 	if _, err := wasi.Instantiate(ctx); err != nil {
 		return nil, fmt.Errorf("javascript engine: %w", err)
 	}
-	compiled, err := rt.CompileModule(ctx, engine.Wasm)
+	compiled, err := rt.CompileModule(experimental.WithFunctionListenerFactory(ctx, experimental.FunctionListenerFactoryFunc(catchListener)), engine.Wasm)
 	if err != nil {
 		return nil, fmt.Errorf("javascript engine: %w", err)
 	}
@@ -90,6 +91,16 @@ func newWazeroRuntime(ctx context.Context) (*wazeroRuntime, error) {
 		return nil, fmt.Errorf("javascript engine: %w", err)
 	}
 	return &wazeroRuntime{rt: rt, compiled: compiled, link: link}, nil
+}
+
+// catchListener does for the unchanged file what engine/catch.go does for the translated one.
+func catchListener(f api.FunctionDefinition) experimental.FunctionListener {
+	if !slices.Contains(f.ExportNames(), "JS_IsUncatchableError") {
+		return nil
+	}
+	return experimental.FunctionListenerFunc(func(ctx context.Context, _ api.Module, _ api.FunctionDefinition, args []uint64, _ experimental.StackIterator) {
+		ctx.Value(hostKey{}).(hostSide).hostBeforeCatch(value(args[0])) //nolint:gosec // the same 64 bits
+	})
 }
 
 // interpreted is the engine under wazero; despite the name it is compiled
@@ -339,6 +350,10 @@ func (i *interpreted) ToFloat64(ctx, out int32, v value) int32 {
 }
 
 func (i *interpreted) GetException(ctx int32) value { return i.value("JS_GetException", u(ctx)) }
+
+func (i *interpreted) ClearUncatchableError(ctx int32, v value) {
+	i.call("JS_ClearUncatchableError", u(ctx), u(v))
+}
 
 func (i *interpreted) ThrowTypeError(ctx, format, args int32) value {
 	return i.value("JS_ThrowTypeError", u(ctx), u(format), u(args))

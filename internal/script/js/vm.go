@@ -392,6 +392,13 @@ func (v *vm) hostInterrupt() int32 {
 	return 1
 }
 
+// hostBeforeCatch lets scripts catch every error but an interrupt, as in CCF.
+func (v *vm) hostBeforeCatch(thrown value) {
+	if v.call == nil || !v.call.timedOut {
+		v.g.ClearUncatchableError(v.ctx, thrown)
+	}
+}
+
 func (v *vm) hostClock() int64 {
 	if v.baseline {
 		return 0

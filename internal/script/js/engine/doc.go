@@ -14,11 +14,12 @@
 // with a value of type error or string, which callers recover and after which
 // they drop the module. The package starts no goroutine.
 //
-// Reading order: guard.go, written.go, grow.go; the generated files are not for reading.
+// Reading order: guard.go, written.go, catch.go, grow.go; the generated files are not for reading.
 package engine
 
 // The generated embed_gen.go declares it.
 const _ = runMakeGenerateFirst
 
-// Files from a generator before revision 7 do not fit this package.
-const _ uint = runMakeGenerateAgain - 7
+// If this is undefined, the generated files are of another engine or generator. tools/js-engine
+// says what the name must be.
+const _ = runMakeGenerateAgainFor4dc2ff0dr8

@@ -23,47 +23,42 @@ const stackFloor = 16 << 10
 // engine's stack; their Go frames are small, and Go's own limit is 1 GB.
 const callDepthMax = 200_000
 
-// guard watches a module's stack pointer. The translated code calls lowered
+// killed is the value of guard.low that every stack pointer is below.
+const killed = math.MaxInt32
+
+// guard watches a module's stack pointer. The translated code panics
 // wherever a function lowers it below low, so that one comparison per
 // function finds an overflow, and lets another goroutine stop the module.
 // Loops call poll for the same purpose.
 type guard struct {
-	low    atomic.Int32
-	killed atomic.Bool
-	depth  int32 // owned by the goroutine that runs the module
+	low   atomic.Int32 // stackFloor or killed
+	depth int32        // owned by the goroutine that runs the module
 }
 
-// ResetGuard must be called before a script runs.
+// ResetGuard must be called before a script runs. It does not undo Kill.
 func (g *guard) ResetGuard() {
-	g.low.Store(StackTop)
+	g.low.CompareAndSwap(0, stackFloor)
 	g.depth = 0
 }
 
 // Kill makes a running call panic with ErrKilled in the next loop or at the
 // next function with a stack frame, and every later call too. It may be
 // called from any goroutine. The module is of no use afterwards.
-func (g *guard) Kill() {
-	g.killed.Store(true)
-	g.low.Store(math.MaxInt32)
-}
+func (g *guard) Kill() { g.low.Store(killed) }
 
 // poll is called by every loop.
 func (g *guard) poll() {
-	if g.low.Load() == math.MaxInt32 {
+	if g.low.Load() == killed {
 		panic(ErrKilled)
 	}
 }
 
-func (g *guard) lowered(sp int32) {
-	if sp < stackFloor {
-		panic(ErrStackOverflow)
+// whyStopped returns the error for a stack pointer below low.
+func (g *guard) whyStopped() error {
+	if g.low.Load() == killed {
+		return ErrKilled
 	}
-	g.low.Store(sp)
-	// Kill sets killed before low: if the store above undid Kill's, killed
-	// is seen here.
-	if g.killed.Load() {
-		panic(ErrKilled)
-	}
+	return ErrStackOverflow
 }
 
 // enter counts the depth of functions that recurse without using the engine's
