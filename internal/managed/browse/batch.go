@@ -1,6 +1,7 @@
 package browse
 
 import (
+	"cmp"
 	"encoding/binary"
 	"slices"
 	"strings"
@@ -14,7 +15,7 @@ const (
 	// batchBytesMax is the size from which a batch becomes a run before its ledger file ends, in bytes.
 	batchBytesMax = 8 << 20
 	// heldBytes is about the memory that a record of a batch needs beside its key and value, in bytes.
-	heldBytes = 64
+	heldBytes = 104
 )
 
 // batch has the writes of some entries in memory, until they become a run.
@@ -32,10 +33,22 @@ type batch struct {
 type held struct {
 	record
 	value []byte
+
+	// These decide most comparisons between the writes to one table, which are slow with whole keys.
+	table *changes // nil unless it is a write
+	start uint64   // the first bytes of the row's key
+}
+
+func (h *held) compare(other *held) int {
+	if h.table == other.table && h.start != other.start {
+		return cmp.Compare(h.start, other.start)
+	}
+	return h.record.compare(&other.record)
 }
 
 // changes lists the entries that wrote to one table; see kindChanges.
 type changes struct {
+	table     string
 	last      synod.SeqNo
 	distances []byte
 }
@@ -43,16 +56,14 @@ type changes struct {
 // entry adds the writes of an entry.
 func (b *batch) entry(seqno synod.SeqNo, maps []kv.MapWrites) {
 	for _, m := range maps {
-		b.changed(m.Name, seqno)
+		table := b.changed(m.Name, seqno)
 		size := (len(m.Removes) + len(m.Writes)) * (rowOverhead + 3*len(m.Name))
 		for _, key := range m.Removes {
-			b.lastID++
-			b.hold(record{id: b.lastID, seqno: seqno, removed: true}, kindWrite, m.Name, key, nil)
+			b.holdWrite(record{seqno: seqno, removed: true}, table, key, nil)
 			size += 2 * len(key)
 		}
 		for _, w := range m.Writes {
-			b.lastID++
-			b.hold(record{id: b.lastID, seqno: seqno}, kindWrite, m.Name, w.Key, w.Value)
+			b.holdWrite(record{seqno: seqno}, table, w.Key, w.Value)
 			size += 2*len(w.Key) + len(w.Value)
 		}
 		if !strings.HasPrefix(m.Name, tables.GovPrefix) {
@@ -62,10 +73,10 @@ func (b *batch) entry(seqno synod.SeqNo, maps []kv.MapWrites) {
 }
 
 // changed notes that an entry writes to a table.
-func (b *batch) changed(table string, seqno synod.SeqNo) {
+func (b *batch) changed(table string, seqno synod.SeqNo) *changes {
 	c := b.changes[table]
 	if c == nil {
-		c = &changes{}
+		c = &changes{table: table}
 		b.changes[table] = c
 		name := record{key: append([]byte{kindName}, table...), id: nameID(b.lastID + 1), seqno: seqno}
 		b.records = append(b.records, held{record: name})
@@ -73,17 +84,28 @@ func (b *batch) changed(table string, seqno synod.SeqNo) {
 	}
 	c.distances = binary.AppendUvarint(c.distances, uint64(seqno-c.last))
 	c.last = seqno
+	return c
+}
+
+// holdWrite adds the next write.
+func (b *batch) holdWrite(r record, to *changes, key, value []byte) {
+	b.lastID++
+	r.id = b.lastID
+	var start [8]byte
+	copy(start[:], key)
+	b.hold(held{record: r, table: to, start: binary.BigEndian.Uint64(start[:])}, kindWrite, to.table, key, value)
 }
 
 // hold adds a record, with copies of its key and value.
-func (b *batch) hold(r record, kind byte, table string, key, value []byte) {
+func (b *batch) hold(h held, kind byte, table string, key, value []byte) {
 	keyAt := len(b.data)
 	b.data = append(appendTable(b.data, kind, table), key...)
 	valueAt := len(b.data)
 	b.data = append(b.data, value...)
-	r.key = b.data[keyAt:valueAt]
-	r.size = len(value)
-	b.records = append(b.records, held{r, b.data[valueAt:]})
+	h.key = b.data[keyAt:valueAt]
+	h.value = b.data[valueAt:]
+	h.size = len(value)
+	b.records = append(b.records, h)
 	b.size += heldBytes + len(b.data) - keyAt
 }
 
@@ -91,13 +113,13 @@ func (b *batch) hold(r record, kind byte, table string, key, value []byte) {
 func (b *batch) write(dir string) (*run, error) {
 	defer b.clear()
 	for table, c := range b.changes {
-		b.hold(record{seqno: c.last}, kindChanges, table, binary.BigEndian.AppendUint64(nil, uint64(c.last)), c.distances)
+		b.hold(held{record: record{seqno: c.last}}, kindChanges, table, binary.BigEndian.AppendUint64(nil, uint64(c.last)), c.distances)
 	}
 	sorted := make([]*held, len(b.records))
 	for i := range sorted {
 		sorted[i] = &b.records[i]
 	}
-	slices.SortFunc(sorted, func(a, b *held) int { return a.compare(&b.record) })
+	slices.SortFunc(sorted, (*held).compare)
 	return writeRun(dir, func(w *runWriter) error {
 		w.run.lastID = b.lastID
 		for _, h := range sorted {

@@ -129,7 +129,7 @@ func (x *Index) add(ctx context.Context, b *batch, file io.ReaderAt, size int64,
 	b.lastID = x.lastID()
 	b.historyBytes = 0
 	added := addition{dir: x.dir, batch: b, last: x.last, views: x.views}
-	err = added.read(follow.Entries(file, size, start, x.next()))
+	err = added.read(follow.EntriesInPlace(file, size, start, x.next()))
 	if err != nil {
 		return errors.Join(err, closeRuns(added.runs))
 	}

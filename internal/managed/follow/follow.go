@@ -51,6 +51,16 @@ func Files(files []backup.SourceFile, next func() synod.SeqNo) iter.Seq2[backup.
 // Entries yields the entries of a file that begins at start, from next on. An error ends it. In a file
 // that a node is still writing, that may be just an incomplete last entry.
 func Entries(file io.ReaderAt, size int64, start, next synod.SeqNo) iter.Seq2[*ledger.Entry, error] {
+	return entries(file, size, start, next, func() *ledger.Entry { return &ledger.Entry{} })
+}
+
+// EntriesInPlace is Entries for a caller that copies what it keeps: each entry overwrites the one before it.
+func EntriesInPlace(file io.ReaderAt, size int64, start, next synod.SeqNo) iter.Seq2[*ledger.Entry, error] {
+	e := &ledger.Entry{}
+	return entries(file, size, start, next, func() *ledger.Entry { return e })
+}
+
+func entries(file io.ReaderAt, size int64, start, next synod.SeqNo, memory func() *ledger.Entry) iter.Seq2[*ledger.Entry, error] {
 	return func(yield func(*ledger.Entry, error) bool) {
 		scanner, err := ledger.NewScanner(file, size, start)
 		if err != nil {
@@ -58,7 +68,7 @@ func Entries(file io.ReaderAt, size int64, start, next synod.SeqNo) iter.Seq2[*l
 			return
 		}
 		for {
-			e, err := scanner.Next()
+			e, err := scanner.NextInto(memory())
 			switch {
 			case errors.Is(err, io.EOF):
 				return

@@ -141,7 +141,10 @@ func (s *Scanner) Offset() int64 { return s.off }
 
 // Next returns the next entry, or io.EOF after the last. After a *CorruptError, Offset
 // returns the end of the readable entries.
-func (s *Scanner) Next() (*Entry, error) {
+func (s *Scanner) Next() (*Entry, error) { return s.NextInto(&Entry{}) }
+
+// NextInto is Next for a caller that no longer needs e. It returns e, whose fields and bytes it has overwritten.
+func (s *Scanner) NextInto(e *Entry) (*Entry, error) {
 	if s.off == s.end {
 		if s.positions != nil && uint64(s.next-s.first) != uint64(len(s.positions)) {
 			return nil, corrupt(s.end, s.next, "%d entries, but %d positions", s.next-s.first, len(s.positions))
@@ -168,13 +171,17 @@ func (s *Scanner) Next() (*Entry, error) {
 	case s.positions != nil && (i >= uint64(len(s.positions)) || s.off != int64(s.positions[i])):
 		return nil, s.fault("entry is not where the positions table says")
 	}
-	raw := make([]byte, h.size)
+	raw := e.Raw
+	if uint64(cap(raw)) < h.size {
+		raw = make([]byte, h.size)
+	}
+	raw = raw[:h.size]
 	if _, err := io.ReadFull(s.r, raw); err != nil {
 		return nil, err
 	}
-	e, err := ParseEntry(raw)
+	err = e.Parse(raw)
 	if err != nil {
-		return nil, err.(*CorruptError).in("", s.off) //nolint:errorlint // ParseEntry returns no other
+		return nil, err.(*CorruptError).in("", s.off) //nolint:errorlint // Parse returns no other
 	}
 	s.off += int64(h.size)
 	s.next++
