@@ -164,8 +164,9 @@ func addFile(t testing.TB, x *Index, file []byte) error {
 // fileOf returns an incomplete ledger file with an entry for each element.
 func fileOf(first synod.SeqNo, writes []kv.MapWrites) []byte {
 	file := make([]byte, 8)
-	for i, m := range writes {
-		id := synod.TxID{View: 2, SeqNo: first + synod.SeqNo(i)}
+	id := synod.TxID{View: 2, SeqNo: first - 1}
+	for _, m := range writes {
+		id.SeqNo++
 		public := kv.AppendDomain(ledger.AppendPublicHeader(nil, id.SeqNo, [32]byte{}, [32]byte{}), &kv.WriteSet{Maps: []kv.MapWrites{m}}, true)
 		file = append(file, ledger.Build(0, [16]byte{}, ledger.IV(id), public, nil)...)
 	}

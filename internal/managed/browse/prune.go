@@ -127,7 +127,7 @@ func (p *pruning) keeps(r *record) bool {
 		return r.seqno >= p.since
 	case r.seqno > p.newest.seqno:
 		return true
-	case p.newest.is(r):
+	case p.newest.finds(r):
 		p.replaced = r.seqno
 		if !r.removed {
 			return true

@@ -79,7 +79,7 @@ func (x *Index) Names(ctx context.Context, at synod.SeqNo) ([]string, error) {
 	prefix := []byte{kindName}
 	known := newestAt{seqno: at}
 	err := scan(ctx, x.runs, prefix, prefix, func(c *cursor) (bool, error) {
-		if known.is(&c.record) {
+		if known.finds(&c.record) {
 			names = append(names, string(c.key[len(prefix):]))
 		}
 		return len(names) < namesMax, nil
@@ -108,7 +108,7 @@ func (x *Index) rows(ctx context.Context, q Query, count, most int) ([]Row, erro
 	rows := []Row{}
 	newest := newestAt{seqno: q.At}
 	err = scan(ctx, x.runs, prefix, from, func(c *cursor) (bool, error) {
-		if !newest.is(&c.record) || c.removed {
+		if !newest.finds(&c.record) || c.removed {
 			return true, nil
 		}
 		if !bytes.Contains(c.key[len(prefix):], q.Contains) {

@@ -64,8 +64,8 @@ type newestAt struct {
 	found []byte // the last key for which it has found one
 }
 
-// is reports whether a record is that write.
-func (n *newestAt) is(r *record) bool {
+// finds takes the next record, and reports whether it is that write.
+func (n *newestAt) finds(r *record) bool {
 	if r.seqno > n.seqno || bytes.Equal(r.key, n.found) {
 		return false
 	}
