@@ -9,6 +9,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
 
 	"github.com/spf13/cobra"
@@ -50,6 +51,7 @@ func leaves(c *cobra.Command) map[string]*cobra.Command {
 func testRoot() *cobra.Command { return Command() }
 
 func TestEachCommandIsDescribed(t *testing.T) {
+	spare := unparsed{}
 	for name, c := range leaves(testRoot()) {
 		if c.Short == "" || c.Example == "" {
 			t.Errorf("%s: got the description %q and the example %q, want both", name, c.Short, c.Example)
@@ -59,7 +61,7 @@ func TestEachCommandIsDescribed(t *testing.T) {
 		}
 		for example := range strings.SplitSeq(c.Example, "\n") {
 			for _, command := range commandsIn(example) {
-				if _, err := parseUse(command); err != nil {
+				if _, err := spare.parseUse(command); err != nil {
 					t.Errorf("%s: the example %q: %v", name, example, err)
 				}
 			}
@@ -87,10 +89,39 @@ func (u use) covers(other use) bool {
 	return u.command == other.command && min(u.args, 1) == min(other.args, 1) && u.url == other.url
 }
 
+// lookupRoot only finds commands. None of them parses flags.
+var lookupRoot = sync.OnceValue(testRoot)
+
+// unparsed has commands whose flags have no values yet, by their whole names. Flags keep their values, so a
+// command can parse only one line. There are thousands of lines and a tree takes milliseconds to build, so
+// its other commands wait here for later lines.
+type unparsed map[string][]*cobra.Command
+
+// find is Find on a new tree.
+func (spare unparsed) find(args []string) (_ *cobra.Command, rest []string, _ error) {
+	found, rest, err := lookupRoot().Find(args)
+	if err != nil {
+		return nil, nil, err
+	}
+	name := found.CommandPath()
+	if len(spare[name]) == 0 {
+		spare.add(testRoot())
+	}
+	c := spare[name][0]
+	spare[name] = spare[name][1:]
+	return c, rest, nil
+}
+
+func (spare unparsed) add(c *cobra.Command) {
+	spare[c.CommandPath()] = append(spare[c.CommandPath()], c)
+	for _, child := range c.Commands() {
+		spare.add(child)
+	}
+}
+
 // parseUse reads the words of a command line, the first of which is synod.
-func parseUse(words []string) (use, error) {
-	root := testRoot()
-	c, rest, err := root.Find(words[1:])
+func (spare unparsed) parseUse(words []string) (use, error) {
+	c, rest, err := spare.find(words[1:])
 	if err != nil {
 		return use{}, err
 	}
@@ -175,6 +206,7 @@ func usesInScripts(t *testing.T) []use {
 		t.Fatalf("got the scripts %v, %v, want some", files, err)
 	}
 	var uses []use
+	spare := unparsed{}
 	for _, file := range files {
 		text, err := os.ReadFile(file)
 		if err != nil {
@@ -186,7 +218,7 @@ func usesInScripts(t *testing.T) []use {
 				continue
 			}
 			for _, words := range commandsIn(line) {
-				if u, err := parseUse(words); err == nil {
+				if u, err := spare.parseUse(words); err == nil {
 					u.where = file
 					uses = append(uses, u)
 				}
@@ -254,7 +286,7 @@ func TestEachDocumentedCommandIsRun(t *testing.T) {
 // exists returns an error if words name a command that synod does not have. A
 // group of commands exists too.
 func exists(words []string) error {
-	c, rest, err := testRoot().Find(words[1:])
+	c, rest, err := lookupRoot().Find(words[1:])
 	if err != nil {
 		return err
 	}
@@ -268,9 +300,10 @@ func exists(words []string) error {
 func wantRun(t *testing.T, where map[string]string) {
 	t.Helper()
 	scripts := usesInScripts(t)
+	spare := unparsed{}
 	for line, place := range where {
 		for _, words := range commandsIn(line) {
-			want, err := parseUse(words)
+			want, err := spare.parseUse(words)
 			if err != nil {
 				t.Errorf("%s: %s: %v", place, line, err)
 				continue
