@@ -133,7 +133,7 @@ ledger-sdks: setup $(LEDGER_JS) $(LEDGER_JAVA) ## the SDKs of Azure Confidential
 	@$(MAKE) -s $(LEDGER_PYTHON) # after setup, which may have to fetch Python
 
 ##@ Parts of make test
-.PHONY: types unit unit-services-quick unit-portal lifecycle
+.PHONY: types unit unit-services-quick lifecycle
 
 types: generate portal $(SAMPLE_DEPS) $(EXAMPLE_DEPS) $(CLIENT_DEPS) ## type checks of the portal and the examples
 	for project in $(TS_PROJECTS); do examples/node_modules/.bin/tsc --noEmit -p $$project || exit; done
@@ -144,14 +144,11 @@ unit: build $(SAMPLE_DEPS) ## unit tests of Go with -short, except those of unit
 unit-services-quick: build $(SAMPLE_DEPS) ## of the node: start, join, forward, retire, recover, key custody; of the commands: help, docs, a sandbox
 	$(UNIT) -parallel 3 -run '$(QUICK)' $(SERVICE_TESTS:%=./%)
 
-unit-portal: portal ## unit tests of the portal
-	npm --prefix portal test
-
 lifecycle: build $(SAMPLE_DEPS) ## one service on the real binaries: create, vote, write, receipt, kill a node, recover
 	$(GO) test -tags e2e -vet=off -count=1 -run '^TestLifecycle$$' ./e2e
 
 ##@ Parts of make check
-.PHONY: lint unit-clients unit-slow unit-services race-short e2e e2e-short verifiers example-shared-risk example-four-eyes example-registry model
+.PHONY: lint unit-clients unit-portal unit-slow unit-services race-short e2e e2e-short verifiers example-shared-risk example-four-eyes example-registry model
 
 lint: generate $(LEDGER_PYTHON) ## the rules of .golangci.yml and portal/biome.json; errcheck, gosec, ShellCheck, Ruff and mypy on new code
 	GOLANGCI_LINT='$(GOLANGCI_LINT)' tools/lint
@@ -161,6 +158,9 @@ lint: generate $(LEDGER_PYTHON) ## the rules of .golangci.yml and portal/biome.j
 unit-clients: clients ## type checks and unit tests of the TypeScript and Python clients
 	npm --prefix clients/typescript test
 	tools/python/client test
+
+unit-portal: portal ## unit tests of the portal
+	npm --prefix portal test
 
 unit-slow: build $(SAMPLE_DEPS) ## the slowest packages' unit tests: consensus, governance, JavaScript, HTTP, provisioning and others
 	$(UNIT) $(SLOW_TESTS:%=./%)
