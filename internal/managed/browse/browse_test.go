@@ -180,6 +180,7 @@ func TestOldHistoryGoesAndPresentRowsStay(t *testing.T) {
 	x.historyMax = 10_000
 	random, state := rand.New(rand.NewPCG(1, 2)), map[string]map[string]string{own: {}, gov: {}} //nolint:gosec // a seeded test
 	states := []map[string]map[string]string{nil}                                                // by seqno
+	merges := 0
 	for round := range 60 {
 		var writes []kv.MapWrites
 		for i := range 20 {
@@ -197,7 +198,12 @@ func TestOldHistoryGoesAndPresentRowsStay(t *testing.T) {
 			}
 			writes, states = append(writes, m), append(states, state)
 		}
+		since := x.Since(own)
 		addWrites(t, x, writes)
+		if x.Since(own) != since {
+			merges++
+			wantOnlyRecentHistory(t, x, own)
+		}
 		for table, first := range map[string]synod.SeqNo{own: max(x.Since(own), 1), gov: 4} {
 			for _, at := range []synod.SeqNo{first, (first + x.last.SeqNo) / 2, x.last.SeqNo} {
 				rows, _, err := x.Rows(t.Context(), Query{Table: table, At: at})
@@ -213,16 +219,35 @@ func TestOldHistoryGoesAndPresentRowsStay(t *testing.T) {
 		}
 	}
 	// The index forgets when it has doubled, which is after about 25 rounds here.
-	writes := 0
-	prefix := appendTable(nil, kindWrite, own)
-	testkit.NoError(t, scan(t.Context(), x.runs, prefix, prefix, func(*cursor) (bool, error) {
+	writes, _ := countWrites(t, x, own)
+	if merges < 2 || writes > 450 || x.Since(gov) != 0 {
+		t.Errorf("got %d of 900 writes after %d merges, and the history of governance since %d", writes, merges, x.Since(gov))
+	}
+}
+
+// wantOnlyRecentHistory checks the index of that test just after it has forgotten.
+func wantOnlyRecentHistory(t *testing.T, x *Index, table string) {
+	t.Helper()
+	writes, keys := countWrites(t, x, table)
+	entries := x.last.SeqNo - x.Since(table)
+	earlier, _, err := x.Around(t.Context(), table, x.Since(table))
+	testkit.NoError(t, err)
+	if writes > 120 || keys > 25 || entries < 50 || entries > 200 || earlier != 0 {
+		t.Errorf("at %s: got %d writes to %d keys, the history of %d entries, and an earlier change at %d", x.last, writes, keys, entries, earlier)
+	}
+}
+
+// countWrites returns how many writes to a table the index has, and to how many keys.
+func countWrites(t *testing.T, x *Index, table string) (writes, keys int) {
+	t.Helper()
+	seen := map[string]bool{}
+	prefix := appendTable(nil, kindWrite, table)
+	testkit.NoError(t, scan(t.Context(), x.runs, prefix, prefix, func(c *cursor) (bool, error) {
 		writes++
+		seen[string(c.key)] = true
 		return true, nil
 	}))
-	earlier, _, err := x.Around(t.Context(), own, x.Since(own))
-	if testkit.NoError(t, err); writes > 450 || x.Since(own) < 600 || x.Since(own) > 1150 || x.Since(gov) != 0 || earlier != 0 {
-		t.Errorf("got %d of 900 writes, history since %d, and an earlier change at %d", writes, x.Since(own), earlier)
-	}
+	return writes, len(seen)
 }
 
 func TestTableThatOnlyGrowsKeepsItsHistory(t *testing.T) {
