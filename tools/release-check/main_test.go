@@ -89,8 +89,9 @@ func TestProductHasAllThatIsLinkedOrEmbedded(t *testing.T) {
 	}
 }
 
-// The script takes most lists from other files, and would go on without a part that it no longer finds there.
-func TestStagesHaveAllLongTargets(t *testing.T) {
+// withRealStages lets a test read the real plan, with the smallest sizes.
+func withRealStages(t *testing.T) {
+	t.Helper()
 	inClone(t)
 	_, err := output("python3", "-c", "import tomllib")
 	if err != nil {
@@ -102,6 +103,25 @@ func TestStagesHaveAllLongTargets(t *testing.T) {
 	for flags := range strings.FieldsSeq("HOSTILE CHAOS SOAK BENCH") {
 		t.Setenv(flags+"_FLAGS", "")
 	}
+}
+
+// A stage without parts would be missing from the table, and the whole would pass without it.
+func TestSizeThatEmptiesAStageIsRefused(t *testing.T) {
+	for size, c := range map[string]struct{ value, stage string }{"SEEDS": {"0", "hostile"}, "YEAR_SEEDS": {"1..20", "year"}} {
+		t.Run(size, func(t *testing.T) {
+			withRealStages(t)
+			t.Setenv(size, c.value)
+			_, err := readPlan()
+			if err == nil || !strings.Contains(err.Error(), "the stage "+c.stage+" has no parts") {
+				t.Errorf("got %v, want a refusal that names the stage %s", err, c.stage)
+			}
+		})
+	}
+}
+
+// The script takes most lists from other files, and would go on without a part that it no longer finds there.
+func TestStagesHaveAllLongTargets(t *testing.T) {
+	withRealStages(t)
 	stages, files := testkit.Must(readPlan()), slices.Collect(maps.Keys(lines("git", "ls-files")))
 	_, long, _ := strings.Cut(string(testkit.Must(os.ReadFile("Makefile"))), "##@ Parts of make check-long\n.PHONY:")
 	long, _, _ = strings.Cut(long, "\n")

@@ -58,6 +58,9 @@ func summarize(s stage, selected selection, now source) (sum summary) {
 		sum.commits = appendNew(sum.commits, st.result.Commit)
 		if st.result.Passed {
 			sum.passed++
+			if st.result.FailedBefore {
+				sum.reasons = append(sum.reasons, "failed before, see "+p.file(failedLog))
+			}
 			continue
 		}
 		sum.failed = append(sum.failed, p.name)

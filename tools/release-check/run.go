@@ -177,16 +177,16 @@ func runPart(ctx context.Context, p part, product string) error {
 		fmt.Printf("  %s does not count: its tests have changed meanwhile\n", p)
 		return nil
 	}
-	err = p.record(result{Key: state.key, Commit: before.commit, Passed: passed, Took: took})
+	err = p.record(result{Key: state.key, Commit: before.commit, Passed: passed, Took: took, FailedBefore: state.result != nil})
 	if err != nil {
 		return err
 	}
 	if passed {
 		fmt.Printf("  passed %s (%s)\n", p, took)
-	} else {
-		fmt.Printf("  FAILED %s (%s): see %s\n", p, took, p.file(".log"))
+		return nil
 	}
-	return nil
+	fmt.Printf("  FAILED %s (%s): see %s\n", p, took, p.file(".log"))
+	return p.keepLog()
 }
 
 // readSourceOf fails if the checkout no longer has the product that was built.

@@ -20,6 +20,8 @@ type result struct {
 	Commit string
 	Passed bool
 	Took   time.Duration
+
+	FailedBefore bool // with the same key
 }
 
 func (p part) file(extension string) string { return filepath.Join(stateDir, p.String()+extension) }
@@ -43,6 +45,18 @@ func (p part) record(r result) error {
 		return err
 	}
 	return os.WriteFile(p.file(".json"), text, 0o600)
+}
+
+// failedLog is the extension of the log of a part's last failure.
+const failedLog = ".failed.log"
+
+// keepLog saves the log of a failure from the next attempt. That may pass by luck, or with another random seed.
+func (p part) keepLog() error {
+	text, err := os.ReadFile(p.file(".log"))
+	if err != nil {
+		return err
+	}
+	return os.WriteFile(p.file(failedLog), text, 0o600) //nolint:gosec // in stateDir
 }
 
 // openLock opens a file for flock. The system releases its lock when the process ends in any way.
