@@ -169,6 +169,7 @@ linters:
             - $gostd
             - synod$
             - go.etcd.io/raft/v3/raftpb
+            - golang.org/x/crypto/x509roots/fallback/bundle
             - golang.org/x/net
             - golang.org/x/sync
             - golang.org/x/sys

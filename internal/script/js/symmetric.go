@@ -133,7 +133,7 @@ func symmetricHKDF(v *vm, _ *call, a args) (value, bool) {
 }
 
 // iterationsMax is the largest count that the web's API allows. The time limit ends far smaller ones.
-const iterationsMax = math.MaxUint32
+const iterationsMax = 1<<32 - 1
 
 func symmetricPBKDF2(v *vm, c *call, a args) (value, bool) {
 	newHash, in, ok := v.hashArgs(a, 5, 2)
