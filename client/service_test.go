@@ -202,6 +202,22 @@ func TestStateOutlivesTheProcess(t *testing.T) {
 	wantStage(t, err, StageHistory)
 }
 
+// A state with such a root could be saved, but never be read again.
+func TestStateWithAReceiptAsItsRootIsRefused(t *testing.T) {
+	t.Parallel()
+	l := fakeledger.New().Grow(1)
+	n := newMockNode(t, l)
+	root := l.Newest()
+	state := State{ServiceCertificate: l.ID.Cert, Root: cloneRoot(root)}
+	n.connect(t, WithState(state))
+	state.Root.Signature = l.Receipt(root.TxID.SeqNo - 1)
+	_, err := Connect(t.Context(), n.URL, WithState(state))
+	refusal, ok := errors.AsType[*IdentityError](err)
+	if !ok || refusal.Reason != ReasonState {
+		t.Errorf("got %v, want a damaged state", err)
+	}
+}
+
 func TestWriteIsReportedEvenIfTheStateCannotBeSaved(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()

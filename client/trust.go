@@ -106,6 +106,9 @@ func (id *serviceIdentity) verify(root *receipt.SignedRoot) error {
 		return nil
 	}
 	signed, message, err := cose.ParseLedgerSignature(root.Signature)
+	if err == nil {
+		err = message.CheckBare()
+	}
 	switch {
 	case err != nil:
 		return fmt.Errorf("%w: %w", receipt.ErrMalformed, err)
