@@ -3,7 +3,6 @@ package ledgercmd
 import (
 	"bytes"
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
@@ -19,7 +18,6 @@ import (
 	"synod/internal/store/check"
 	"synod/internal/store/ledger"
 	"synod/internal/store/snapshot"
-	"synod/internal/store/tables"
 	"synod/internal/store/wholefile"
 	"synod/internal/verify/ledgercheck"
 	"synod/receipt"
@@ -152,7 +150,7 @@ func (v *conversion) coseReceipt(ctx context.Context, text []byte) (signed []byt
 			return nil
 		}
 		var err error
-		signed, err = cose.Receipt(serviceSignature(e.Entry), proof)
+		signed, err = cose.Receipt(check.Decode(e.Entry).ServiceSignature(), proof)
 		if err != nil {
 			return fmt.Errorf("transaction %s has no signature of the service, as in ledgers from before CCF 6: %w", e.TxID, err)
 		}
@@ -169,21 +167,6 @@ func (v *conversion) coseReceipt(ctx context.Context, text []byte) (signed []byt
 	}
 	return nil, nil, hint.Add(fmt.Errorf("the ledger lacks transaction %s, or the signature of its receipt", v.proof.Evidence),
 		"add this service's ledger files from that transaction on. A download has only complete files: the action trigger_ledger_chunk completes one")
-}
-
-// serviceSignature returns the COSE signature in an entry, or nil.
-func serviceSignature(e *ledger.Entry) []byte {
-	for _, m := range check.Decode(e).Maps {
-		for _, w := range m.Writes {
-			if m.Name != tables.COSESignatures || !bytes.Equal(w.Key, tables.UnitKey()) {
-				continue
-			}
-			var envelope tables.Bytes
-			_ = json.Unmarshal(w.Value, &envelope) // the check of the ledger has parsed it
-			return envelope
-		}
-	}
-	return nil
 }
 
 // writeSnapshot writes a snapshot's entry and its receipt to disk.

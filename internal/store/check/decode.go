@@ -1,7 +1,9 @@
 package check
 
 import (
+	"encoding/json"
 	"fmt"
+	"slices"
 
 	"synod"
 	"synod/internal/crypto/merkle"
@@ -55,3 +57,23 @@ func (d *Decoded) TxID() synod.TxID { return d.entry.TxID }
 
 // Leaf returns the entry's leaf in the Merkle tree.
 func (d *Decoded) Leaf() merkle.Hash { return d.leaf }
+
+// ServiceSignature returns the entry's COSE signature by the service's ECDSA key, or nil if it has none
+// that can be read. It verifies nothing.
+func (d *Decoded) ServiceSignature() []byte {
+	at := slices.IndexFunc(d.Maps, func(m kv.MapWrites) bool { return m.Name == tables.COSESignatures })
+	if at < 0 {
+		return nil
+	}
+	var writes signatureWrites
+	err := writes.take(d.Maps[at])
+	if err != nil {
+		return nil
+	}
+	var envelope tables.Bytes
+	err = json.Unmarshal(writes.cose, &envelope)
+	if err != nil {
+		return nil
+	}
+	return envelope
+}

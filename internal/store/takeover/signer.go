@@ -1,7 +1,6 @@
 package takeover
 
 import (
-	"encoding/json"
 	"os"
 	"slices"
 
@@ -10,7 +9,6 @@ import (
 	"synod/internal/store/check"
 	"synod/internal/store/hostfile"
 	"synod/internal/store/ledger"
-	"synod/internal/store/tables"
 )
 
 // LastSigner returns the ID of the service key that the last signature in a ledger directory names. This is the
@@ -57,17 +55,9 @@ func lastEntry(c ledger.Chunk, wanted func(*ledger.Entry) bool) (last *ledger.En
 }
 
 func signerOf(signature *ledger.Entry) string {
-	for _, m := range check.Decode(signature).Maps {
-		if m.Name != tables.COSESignatures || len(m.Writes) != 1 {
-			continue
-		}
-		var envelope tables.Bytes
-		if err := json.Unmarshal(m.Writes[0].Value, &envelope); err != nil {
-			return ""
-		}
-		if parsed, _, err := cose.ParseLedgerSignature(envelope); err == nil {
-			return parsed.KID
-		}
+	parsed, _, err := cose.ParseLedgerSignature(check.Decode(signature).ServiceSignature())
+	if err != nil {
+		return ""
 	}
-	return ""
+	return parsed.KID
 }
