@@ -46,20 +46,27 @@ type fixture struct {
 
 func newFixture(t *testing.T) fixture {
 	t.Helper()
-	shared.once.Do(func() {
-		images, err := filepath.Glob(testkit.Repo(".cache/images/*-image.tar"))
-		if err != nil || len(images) == 0 {
-			shared.err = fmt.Errorf("no images in .cache/images: run make images (%w)", err)
-			return
-		}
-		ctx, cancel := context.WithTimeout(context.Background(), 2*time.Minute)
-		defer cancel()
-		shared.cluster, shared.err = cluster.Start(ctx, cluster.Options{Images: images, Logs: testkit.Repo(".cache/kubernetes/logs")})
-	})
+	shared.once.Do(func() { shared.cluster, shared.err = startCluster(".cache/kubernetes/logs", "*") })
 	if shared.err != nil {
 		t.Fatal(shared.err)
 	}
-	s := fixture{Cluster: shared.cluster, t: t, namespace: strings.ToLower(strings.NewReplacer("/", "-", "_", "-").Replace(t.Name())), waitTimeout: 3 * time.Minute}
+	return fixtureOn(t, shared.cluster)
+}
+
+// startCluster starts a cluster with those images of make images whose names match a pattern, and further ones.
+func startCluster(logs, pattern string, further ...string) (*cluster.Cluster, error) {
+	images, err := filepath.Glob(testkit.Repo(".cache/images", pattern+"-image.tar"))
+	if err != nil || len(images) == 0 {
+		return nil, fmt.Errorf("no images in .cache/images: run make images (%w)", err)
+	}
+	ctx, cancel := context.WithTimeout(context.Background(), 5*time.Minute) // most of it unpacks images
+	defer cancel()
+	return cluster.Start(ctx, cluster.Options{Images: append(images, further...), Logs: testkit.Repo(logs)})
+}
+
+func fixtureOn(t *testing.T, c *cluster.Cluster) fixture {
+	t.Helper()
+	s := fixture{Cluster: c, t: t, namespace: strings.ToLower(strings.NewReplacer("/", "-", "_", "-").Replace(t.Name())), waitTimeout: 3 * time.Minute}
 	s.kubectl("create", "namespace", s.namespace)
 	t.Cleanup(func() {
 		if t.Failed() {

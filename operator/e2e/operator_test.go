@@ -27,6 +27,10 @@ func (s fixture) operator() {
 	s.t.Helper()
 	installed.Do(func() { s.install("dev") })
 	s.kubectl("wait", "--for=condition=Available", "deployment/synod-operator", "--namespace=synod", "--timeout=60s")
+	s.logOperatorsOnFailure()
+}
+
+func (s fixture) logOperatorsOnFailure() {
 	s.t.Cleanup(func() {
 		if s.t.Failed() {
 			out, err := s.Kubectl(context.Background(), "logs", "--namespace=synod", "--selector=app.kubernetes.io/component=operator", "--container=operator", "--prefix", "--tail=100")

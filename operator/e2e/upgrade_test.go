@@ -29,9 +29,7 @@ func TestNewOperatorKeepsPods(t *testing.T) {
 	}
 	rollOut := func(version string) {
 		s.install(version)
-		for _, name := range []string{"synod-operator", "synod-api"} {
-			s.kubectl("rollout", "status", "deployment/"+name, "--namespace=synod", "--timeout="+s.waitTimeout.String())
-		}
+		s.rolledOut(version)
 	}
 	defer func() {
 		s.kubectl("delete", "release.managed.synod", version)
