@@ -60,7 +60,7 @@ func newWriter(t *testing.T, id uint64, secret byte, change func(*Config)) *writ
 func (w *writer) commit(n, size int) {
 	w.t.Helper()
 	for range n {
-		if w.Appends() >= diskLargeMax/2 {
+		if w.Appends() >= diskMax/2 {
 			w.Sync(w.Appends())
 		}
 		_, err := w.Order(write(w.tables, make([]byte, size)), false)

@@ -102,7 +102,13 @@ func (d *Driver) Entries(n int) (entries []*pb.Entry) {
 // Sync completes the oldest n appends with one fdatasync, and reports this to raft.
 func (d *Driver) Sync(n int) {
 	batch := d.appends[:n]
-	done := storedAs(batch, d.write(batch))
+	done := storedOp{err: d.write(batch)}
+	for _, op := range batch {
+		if op.committed == 0 {
+			done.ops++
+			done.responses = append(done.responses, op.responses...)
+		}
+	}
 	d.appends = append([]diskOp(nil), d.appends[n:]...)
 	d.finishStore(done)
 	d.settle()

@@ -80,7 +80,7 @@ func (r *Replica) offered(m *pb.Message) {
 // earlier entries.
 func (r *Replica) installFetched() {
 	s, now := r.arrived, r.raft.BasicStatus()
-	if s == nil || !r.backlog.empty() || r.failed != nil || now.Lead == raft.None || now.GetTerm() < uint64(s.After.View) {
+	if s == nil || r.onDisk > 0 || r.failed != nil || now.Lead == raft.None || now.GetTerm() < uint64(s.After.View) {
 		return
 	}
 	if s.Check != nil {

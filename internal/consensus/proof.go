@@ -87,7 +87,7 @@ func (r *Replica) admitLeader(m *pb.Message) bool {
 			// Entries that the service has dropped have valid tags. A former node could put them in place of acknowledged ones.
 			r.drop(m, errFalseOverwrite)
 			return false
-		case !r.backlog.empty():
+		case r.onDisk > 0:
 			// Raft knows a write only by an ID, which a former node can bring back with another entry.
 			// Raft would then apply the one from the disk. A true leader repeats its append.
 			return false

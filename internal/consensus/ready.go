@@ -54,12 +54,11 @@ func (r *Replica) ready() {
 // on disk.
 func (r *Replica) append(m *pb.Message) {
 	switch {
-	case len(m.GetEntries()) > 0 || !r.backlog.empty() && len(m.GetResponses()) > 0:
-		op := diskOp{entries: m.GetEntries(), responses: m.GetResponses()}
-		r.backlog.add(op)
-		r.store.give(op.entries)
-		r.disk <- op
-		if r.backlog.halfFull() || r.cadence.urgent(m.GetEntries()) {
+	case len(m.GetEntries()) > 0 || r.onDisk > 0 && len(m.GetResponses()) > 0:
+		r.onDisk++
+		r.store.give(m.GetEntries())
+		r.disk <- diskOp{entries: m.GetEntries(), responses: m.GetResponses()}
+		if r.onDisk >= diskMax/2 || r.cadence.urgent(m.GetEntries()) {
 			r.requestSync()
 		}
 	default:

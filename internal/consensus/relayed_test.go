@@ -43,7 +43,7 @@ func missedExchange(t *testing.T) (g *group, relay func(view synod.View) *pb.Mes
 func waitForDisk(t *testing.T, g *group, n *member) {
 	g.eventually("the disk", func() bool {
 		idle := false
-		return n.Do(t.Context(), func() { idle = n.backlog.empty() }) != nil || idle
+		return n.Do(t.Context(), func() { idle = n.onDisk == 0 }) != nil || idle
 	})
 }
 

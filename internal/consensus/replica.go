@@ -57,6 +57,9 @@ const (
 	batchMax = 512
 	// queueMax is the maximum number of submissions that wait to be ordered.
 	queueMax = 4096
+	// diskMax is the maximum number of appends that the storage goroutine has not
+	// completed.
+	diskMax = 64
 	// uncommittedBytesMax is the maximum size of uncommitted entries, in bytes. One
 	// transaction of governance or of the node may exceed it. The limit is checked before
 	// ordering, so that raft never has to refuse an entry.
@@ -206,7 +209,7 @@ type Replica struct {
 	failed   error              // reason why nothing more is ordered
 	batch    []*Submission
 	ahead    []arrival // messages with opened entries, which raft has just got
-	backlog  backlog
+	onDisk   int       // appends that the storage goroutine has not completed
 
 	oldLeaves *merkle.Tree // of the signature that reread has used last; nil if none
 	dropped   synod.TxID   // the last invalid entry of another node that was logged
@@ -513,7 +516,7 @@ func (r *Replica) tick() {
 
 // receiving returns the queue of messages, or nil while their entries cannot be stored.
 func (r *Replica) receiving() chan arrival {
-	if r.backlog.full() {
+	if r.onDisk >= diskMax {
 		return nil
 	}
 	return r.inbox
@@ -521,7 +524,7 @@ func (r *Replica) receiving() chan arrival {
 
 // accepting returns the queue of submissions, or nil while they cannot be ordered.
 func (r *Replica) accepting() chan *Submission {
-	if r.signer.reserved || r.cadence.batching.paused || r.leading && r.change != nil || r.backlog.full() {
+	if r.signer.reserved || r.cadence.batching.paused || r.leading && r.change != nil || r.onDisk >= diskMax {
 		return nil
 	}
 	return r.submissions

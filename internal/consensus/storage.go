@@ -22,25 +22,13 @@ type diskOp struct {
 
 // storedOp is the storage goroutine's response to one or more appends.
 type storedOp struct {
-	done      backlog
+	ops       int
 	responses []*pb.Message
 	err       error
 }
 
-// storedAs returns the response to a batch whose write has ended with err.
-func storedAs(batch []diskOp, err error) storedOp {
-	stored := storedOp{err: err}
-	for _, op := range batch {
-		if op.committed == 0 {
-			stored.done.add(op)
-			stored.responses = append(stored.responses, op.responses...)
-		}
-	}
-	return stored
-}
-
 // After a sync, the storage goroutine pauses for one of these times, and then syncs all that has come.
-// Urgent entries (cadence.urgent), a half-full backlog and the commit of a chunk end the pause. A sync
+// Urgent entries (cadence.urgent), a half-full queue and the commit of a chunk end the pause. A sync
 // costs more CPU time than several transactions, and nothing is committed before the next signature.
 const (
 	// followerSyncGap is short, because followers show a write only when a quorum has stored it.
@@ -90,9 +78,15 @@ func (r *Replica) runStorage() {
 		} else {
 			gap.Reset(followerSyncGap)
 		}
-		stored := storedAs(batch, failed)
-		if !stored.done.empty() || failed != nil {
-			r.stored <- stored
+		done := storedOp{err: failed}
+		for _, op := range batch {
+			if op.committed == 0 {
+				done.ops++
+				done.responses = append(done.responses, op.responses...)
+			}
+		}
+		if done.ops > 0 || failed != nil {
+			r.stored <- done
 		}
 	}
 }
@@ -174,7 +168,7 @@ func (r *Replica) abdicate() {
 
 // finishStore reports to raft that entries are on disk. After a failed write the replica fails.
 func (r *Replica) finishStore(op storedOp) {
-	r.backlog.remove(op.done)
+	r.onDisk -= op.ops
 	if op.err != nil {
 		r.abdicate()
 		r.failed = op.err

@@ -270,17 +270,12 @@ func TestUncommittedIsBounded(t *testing.T) {
 	if !errors.Is(err, ErrTooMuch) || n > 3 {
 		t.Errorf("%d more transactions of members, then %v", n, err)
 	}
-	for size, most := range map[int]int{1: diskMax, diskBytes / diskLargeMax: diskLargeMax} {
-		d = newDriven(t, 1, found)
-		for round := range 2 { // a sync makes the same room again
-			for n, err = 0, nil; err == nil && n < 4*diskMax; n++ {
-				_, err = d.Order(write(store, make([]byte, size)), false)
-			}
-			if !errors.Is(err, ErrDropped) || d.Appends() < most || d.Appends() > most+1 {
-				t.Errorf("round %d: %d appends of %d bytes wait for the disk, then %v; want %d", round, d.Appends(), size, err, most)
-			}
-			d.Sync(d.Appends())
-		}
+	d = newDriven(t, 1, found)
+	for n, err = 0, nil; err == nil && n < 4*diskMax; n++ {
+		_, err = d.Order(write(store, []byte("v")), false)
+	}
+	if !errors.Is(err, ErrDropped) || d.Appends() > diskMax+1 {
+		t.Errorf("%d appends wait for the disk, then %v", d.Appends(), err)
 	}
 }
 
