@@ -27,15 +27,11 @@ type storedOp struct {
 	err       error
 }
 
-// After a sync, the storage goroutine pauses for one of these times, and then syncs all that has come.
+// syncGap is the pause of the storage goroutine after a sync. It then syncs all that has come.
 // Urgent entries (cadence.urgent), a half-full queue and the commit of a chunk end the pause. A sync
 // costs more CPU time than several transactions, and nothing is committed before the next signature.
-const (
-	// followerSyncGap is short, because followers show a write only when a quorum has stored it.
-	followerSyncGap = 2 * time.Millisecond
-	// primarySyncGap delays that only while the quorum needs the primary's disk.
-	primarySyncGap = 20 * time.Millisecond
-)
+// The price is that followers show a write later, because they wait until a quorum has stored it.
+const syncGap = 20 * time.Millisecond
 
 // requestSync ends the storage goroutine's pause between two syncs.
 func (r *Replica) requestSync() {
@@ -73,11 +69,7 @@ func (r *Replica) runStorage() {
 		if failed == nil {
 			failed = r.writeWhole(batch)
 		}
-		if r.Role().Leading {
-			gap.Reset(primarySyncGap)
-		} else {
-			gap.Reset(followerSyncGap)
-		}
+		gap.Reset(syncGap)
 		done := storedOp{err: failed}
 		for _, op := range batch {
 			if op.committed == 0 {
