@@ -9,7 +9,7 @@ require (
 	github.com/coreos/go-oidc/v3 v3.22.0
 	github.com/dchest/siphash v1.2.3
 	github.com/decred/dcrd/dcrec/secp256k1/v4 v4.4.1
-	github.com/diskfs/go-diskfs v1.9.6
+	github.com/diskfs/go-diskfs v1.9.4 // 1.9.6 lays out other bytes, so images of earlier releases would be refused
 	github.com/evanw/esbuild v0.28.2
 	github.com/google/go-cmp v0.7.0
 	github.com/google/go-sev-guest v0.15.0
