@@ -1,6 +1,9 @@
 package pathtemplate
 
-import "strings"
+import (
+	"strings"
+	"unicode/utf8"
+)
 
 // Fit says how well a path matches. Of the endpoints of a method, those with the highest Fit count.
 type Fit int
@@ -52,6 +55,13 @@ func segment(text string) string {
 func valueOf(text, rest string) (string, Fit) {
 	if rest == "" {
 		return text, Strict
+	}
+	if rest[0] == '{' {
+		// Of adjacent parameters, the later ones get one character each.
+		_, after, _ := strings.Cut(rest, "}")
+		both, fit := valueOf(text, after)
+		_, size := utf8.DecodeLastRuneInString(both)
+		return both[:len(both)-size], fit
 	}
 	shortest, _, _ := strings.Cut(text, rest[:1])
 	longest, endsWithRest := strings.CutSuffix(text, rest)

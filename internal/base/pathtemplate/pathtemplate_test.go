@@ -27,6 +27,9 @@ func TestMatch(t *testing.T) {
 		{"/{a}:{b}", "/x:y:z", Strict, "a=x b=y:z"},
 		{"/{a}:{b}", "/x:y:{b}", Strict, "a=x b=y:{b}"},
 		{"/{a}:{b}:end", "/x:y:z:end", Loose, "a=x b=y:z"},
+		{"/{a}{b}", "/xyz", Strict, "a=xy b=z"},
+		{"/{a}{b}{c}:end", "/wxyü:end", Strict, "a=wx b=y c=ü"},
+		{"/{a}{b}", "/x", None, ""},
 		{"/{id", "/{id", None, ""},
 		{"/}{id", "/}x", None, ""},
 	} {
