@@ -142,9 +142,9 @@ func (t *tokenKeys) tellPrimary() {
 func (t *tokenKeys) readIssuers(ctx context.Context, due bool) {
 	tx := t.store.Begin()
 	defer tx.Release()
-	bundles, err := issuersToAsk(tx)
+	roots, err := issuersToAsk(tx)
 	constraints := map[string][]string{}
-	if err == nil && len(bundles) > 0 {
+	if err == nil && len(roots) > 0 {
 		err = tables.EachJSON(tx, tables.JWTSigningKeys, func(_ string, keys []tables.JWTKey) bool {
 			for _, key := range keys {
 				constraints[key.Issuer] = append(constraints[key.Issuer], key.Constraint)
@@ -156,13 +156,13 @@ func (t *tokenKeys) readIssuers(ctx context.Context, due bool) {
 		t.log.LogAttrs(ctx, slog.LevelWarn, "JWT key auto-refresh: failed to read the token issuers", slog.String("err", err.Error()))
 		return
 	}
-	t.schedule.Set(bundles, constraints, due)
+	t.schedule.Set(roots, constraints, due)
 }
 
 // issuersToAsk returns the issuers whose keys nodes refresh, with the CA certificates for
 // their servers.
-func issuersToAsk(tx *kv.Tx) (map[string]string, error) {
-	bundles := map[string]string{}
+func issuersToAsk(tx *kv.Tx) (map[string]oidc.Roots, error) {
+	roots := map[string]oidc.Roots{}
 	var failed error
 	err := tables.EachJSON(tx, tables.JWTIssuers, func(issuer string, row tables.JWTIssuer) bool {
 		if !row.AutoRefresh {
@@ -170,19 +170,17 @@ func issuersToAsk(tx *kv.Tx) (map[string]string, error) {
 		}
 		bundle, found, err := tables.GetJSON[string](tx, tables.CACertBundles, []byte(row.CACertBundleName))
 		// If members have named a bundle that is missing, they want no other roots in its place.
-		if !found && row.CACertBundleName == "" {
-			bundle = oidc.PublicBundle()
-		}
-		bundles[issuer], failed = bundle, err
+		roots[issuer] = oidc.Roots{Bundle: bundle, Public: !found && row.CACertBundleName == ""}
+		failed = err
 		return err == nil
 	})
-	return bundles, errors.Join(err, failed)
+	return roots, errors.Join(err, failed)
 }
 
 // attempt refreshes the keys of an issuer, and counts the result. inherited means that this node has
 // neither heard from the issuer nor been primary when members set it.
 func (t *tokenKeys) attempt(ctx context.Context, issuer oidc.Issuer, inherited bool) {
-	err := t.refresh(ctx, issuer.Name, issuer.Bundle)
+	err := t.refresh(ctx, issuer.Name, issuer.Roots)
 	if ctx.Err() != nil || core.NotLeading(err) || errors.Is(err, errIssuerChanged) {
 		t.schedule.Abandon(issuer.Name, time.Now())
 		return
@@ -203,11 +201,12 @@ func (t *tokenKeys) attempt(ctx context.Context, issuer oidc.Issuer, inherited b
 }
 
 // refresh replaces the keys of an issuer with those that it publishes.
-func (t *tokenKeys) refresh(ctx context.Context, issuer, bundle string) error {
+func (t *tokenKeys) refresh(ctx context.Context, issuer string, roots oidc.Roots) error {
+	bundle := roots.PEM()
 	if bundle == "" {
 		return errors.New("the issuer's CA certificate bundle does not exist: members have to set it")
 	}
-	if bundle == oidc.PublicBundle() {
+	if roots.Public {
 		t.log.LogAttrs(ctx, slog.LevelInfo, "JWT key auto-refresh: the issuer names no CA certificate bundle, so the public roots in the node's binary count", slog.String("issuer", issuer))
 	}
 	keys, err := oidc.Fetch(ctx, issuer, []byte(bundle), t.cfg.JWT.ResponseSizeMax)
@@ -223,7 +222,7 @@ func (t *tokenKeys) refresh(ctx context.Context, issuer, bundle string) error {
 		if err != nil {
 			return err
 		}
-		if now[issuer] != bundle {
+		if now[issuer] != roots {
 			return errIssuerChanged
 		}
 		return gov.RefreshSigningKeys(tx, issuer, keys.Issuer, keys.Set)

@@ -20,8 +20,8 @@ func TestOnlyAnIssuerThatNamesNoBundleGetsThePublicRoots(t *testing.T) {
 	}
 	got := testkit.Must(issuersToAsk(tx))
 	for name, bundle := range want {
-		if got["https://a/"+name] != bundle {
-			t.Errorf("with the bundle %q: got %.40q, want %.40q", name, got["https://a/"+name], bundle)
+		if got["https://a/"+name].PEM() != bundle {
+			t.Errorf("with the bundle %q: got %.40q, want %.40q", name, got["https://a/"+name].PEM(), bundle)
 		}
 	}
 }

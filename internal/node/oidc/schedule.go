@@ -24,8 +24,8 @@ const (
 // Issuer is an issuer whose keys nodes fetch.
 type Issuer struct {
 	Name      string
-	Bundle    string // CA certificates in PEM
-	Responded bool   // it has responded to this node before
+	Roots     Roots
+	Responded bool // it has responded to this node before
 }
 
 // Schedule decides when the keys of each issuer are fetched. The zero value has no issuers. It is safe
@@ -47,16 +47,16 @@ type scheduled struct {
 }
 
 // Set replaces the issuers. Both maps are by issuer. With due, all keys are fetched at once.
-func (s *Schedule) Set(bundles map[string]string, constraints map[string][]string, due bool) {
+func (s *Schedule) Set(roots map[string]Roots, constraints map[string][]string, due bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	issuers := make(map[string]*scheduled, len(bundles))
-	for name, bundle := range bundles {
+	issuers := make(map[string]*scheduled, len(roots))
+	for name := range roots {
 		i := s.issuers[name]
 		if i == nil {
 			i = &scheduled{}
 		}
-		i.Name, i.Bundle, i.due = name, bundle, i.due || due
+		i.Name, i.Roots, i.due = name, roots[name], i.due || due
 		i.constraints = slices.Compact(slices.Sorted(slices.Values(constraints[name])))
 		issuers[name] = i
 	}

@@ -22,7 +22,7 @@ func fetchTimes(s *Schedule, before func(second int), result func(second int) er
 
 func TestFailedFetchIsRepeatedWithinSeconds(t *testing.T) {
 	var s Schedule
-	s.Set(map[string]string{"https://a": "pem"}, nil, true)
+	s.Set(map[string]Roots{"https://a": {Bundle: "pem"}}, nil, true)
 	got := fetchTimes(&s, func(second int) {
 		if want := map[int]int{2: 2, 31: 6, 46: 0}; want[second] > 0 || second == 46 {
 			if got := s.Failing()["https://a"]; got != want[second] {
@@ -42,7 +42,7 @@ func TestFailedFetchIsRepeatedWithinSeconds(t *testing.T) {
 
 func TestUnknownKeysCauseFewFetchesAndNoneIsLost(t *testing.T) {
 	var s Schedule
-	s.Set(map[string]string{"https://a": "pem"}, nil, false)
+	s.Set(map[string]Roots{"https://a": {Bundle: "pem"}}, nil, false)
 	got := fetchTimes(&s, func(second int) {
 		if second >= 2 && second <= 23 {
 			s.Want("https://a")
@@ -62,7 +62,7 @@ func TestUnknownKeyIsAskedOfItsIssuerOnly(t *testing.T) {
 		"https://other":              nil,
 	} {
 		var s Schedule
-		s.Set(map[string]string{"https://a": "", entra: ""},
+		s.Set(map[string]Roots{"https://a": {}, entra: {}},
 			map[string][]string{"https://a": {"https://a/tokens"}, entra: {"https://sts.windows.net/{tenantid}/"}}, false)
 		s.Want(iss)
 		if got := s.TakeWanted(time.Unix(0, 0)); !slices.Equal(got, want) {
@@ -73,7 +73,7 @@ func TestUnknownKeyIsAskedOfItsIssuerOnly(t *testing.T) {
 
 func TestSlowIssuerDelaysNoOther(t *testing.T) {
 	var s Schedule
-	now, both := time.Unix(0, 0), map[string]string{"a": "", "b": ""}
+	now, both := time.Unix(0, 0), map[string]Roots{"a": {}, "b": {}}
 	s.Set(both, nil, true)
 	slow := s.Start(now, 1)
 	if more := s.Start(now, 1); len(slow) != 1 || len(more) != 0 {
