@@ -105,16 +105,11 @@ func (id *serviceIdentity) verify(root *receipt.SignedRoot) error {
 	if last != nil && last.TxID == root.TxID && last.Root == root.Root && bytes.Equal(last.Signature, root.Signature) {
 		return nil
 	}
-	signed, message, err := cose.ParseLedgerSignature(root.Signature)
-	if err == nil {
-		err = message.CheckBare()
+	signed, message, err := cose.ParseRootSignature(root.Signature, root.TxID)
+	if err != nil {
+		return fmt.Errorf("%w: signed root: %w", receipt.ErrMalformed, err)
 	}
-	switch {
-	case err != nil:
-		return fmt.Errorf("%w: %w", receipt.ErrMalformed, err)
-	case signed.TxID != root.TxID:
-		return fmt.Errorf("%w: the root of %s has the signature of %s", receipt.ErrMalformed, root.TxID, signed.TxID)
-	case signed.KID != id.fingerprint:
+	if signed.KID != id.fingerprint {
 		return errEarlierKey
 	}
 	if err := message.Verify(id.key, root.Root[:]); err != nil {

@@ -112,18 +112,11 @@ func (r *SignedRoot) UnmarshalJSON(b []byte) error {
 	return err
 }
 
-// message parses the signature, which must be for r.TxID: the size decides what a proof means.
+// message parses the signature, without verifying it.
 func (r *SignedRoot) message() (*cose.LedgerSignature, *cose.Message, error) {
-	sig, m, err := cose.ParseLedgerSignature(r.Signature)
+	sig, m, err := cose.ParseRootSignature(r.Signature, r.TxID)
 	if err != nil {
 		return nil, nil, malformed("signed root: %w", err)
-	}
-	err = m.CheckBare()
-	if err != nil {
-		return nil, nil, malformed("signed root: %w", err)
-	}
-	if sig.TxID != r.TxID {
-		return nil, nil, malformed("signed root: it names transaction %s, but its signature is for %s", r.TxID, sig.TxID)
 	}
 	return sig, m, nil
 }

@@ -71,6 +71,28 @@ func (s LedgerSignature) encode(alg int64) []byte {
 	return appendText(b, s.TxID.String())
 }
 
+// ParseRootSignature is ParseLedgerSignature for the signature of a root on its own. It must be for
+// the transaction id, because the size of the tree decides what a proof means. It must have nothing
+// that Verify would skip: no proofs, no further signatures, and no ML-DSA.
+func ParseRootSignature(b []byte, id synod.TxID) (*LedgerSignature, *Message, error) {
+	sig, m, err := ParseLedgerSignature(b)
+	if err != nil {
+		return nil, nil, err
+	}
+	_, hasProofs := m.Unprotected[labelVDP]
+	if hasProofs {
+		return nil, nil, malformed("its signature has proofs in header %d: verify it as a receipt", labelVDP)
+	}
+	err = m.checkable()
+	if err != nil {
+		return nil, nil, err
+	}
+	if sig.TxID != id {
+		return nil, nil, malformed("it names transaction %s, but its signature is for %s", id, sig.TxID)
+	}
+	return sig, m, nil
+}
+
 // ParseLedgerSignature reads a signature over the ledger, or a COSE receipt, without
 // verifying the signature. To verify it, use the returned Message, with the root as the
 // detached payload. Errors wrap ErrMalformed.

@@ -64,16 +64,6 @@ func (m *Message) InclusionProofs() ([]InclusionProof, error) {
 	return proofs, nil
 }
 
-// CheckBare refuses the signature of a root if it has proofs or further signatures, or if it is
-// made with ML-DSA. Errors wrap ErrMalformed.
-func (m *Message) CheckBare() error {
-	_, present := m.Unprotected[labelVDP]
-	if present {
-		return malformed("its signature has proofs in header %d: verify it as a receipt", labelVDP)
-	}
-	return m.checkable()
-}
-
 // checkable refuses signatures that Verify does not check.
 func (m *Message) checkable() error {
 	if m.Alg >= algMLDSAFirst && m.Alg <= algMLDSALast {
