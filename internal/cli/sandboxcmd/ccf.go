@@ -256,12 +256,14 @@ func (s scriptFlags) apply(o *sandbox.Options) (err error) {
 }
 
 func (s scriptFlags) curve(name string) (identity.Curve, error) {
-	for _, curve := range []identity.Curve{identity.Secp384r1, identity.Secp256r1} {
-		if !s.given(name) || strings.EqualFold(s.text(name), string(curve)) {
-			return curve, nil
-		}
+	if !s.given(name) {
+		return identity.Secp384r1, nil
 	}
-	return "", fmt.Errorf("--%s %s: want secp384r1 or secp256r1", name, s.text(name))
+	curve, err := identity.ParseCurve(s.text(name))
+	if err != nil {
+		return "", fmt.Errorf("--%s %s: %w", name, s.text(name), err)
+	}
+	return curve, nil
 }
 
 func (s scriptFlags) directories(o *sandbox.Options) error {

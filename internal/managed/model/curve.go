@@ -10,8 +10,8 @@ import (
 
 // Values of Desired.Curve.
 const (
-	CurveP384 = "secp384r1" // the default
-	CurveP256 = "secp256r1"
+	CurveP384 = identity.NameP384 // the default
+	CurveP256 = identity.NameP256
 )
 
 // TargetCurve is the target of errors about a network's curve.
