@@ -16,32 +16,36 @@ type Unchecked struct {
 	Endorsements uint64 `json:"endorsements"`
 }
 
-// byIdentity lists the tables whose key is a type of identity. That of ECDSA is tables.UnitKey.
-var byIdentity = []string{tables.CCFSigningIdentities, tables.COSESignatures, tables.ServiceEndorsement}
+// identityTable is a table whose key is a type of identity, with its count. The key of ECDSA is tables.UnitKey.
+type identityTable struct {
+	name  string
+	count *uint64
+}
+
+func (u *Unchecked) byIdentity() [3]identityTable {
+	return [...]identityTable{
+		{tables.CCFSigningIdentities, &u.Identities},
+		{tables.COSESignatures, &u.Signatures},
+		{tables.ServiceEndorsement, &u.Endorsements},
+	}
+}
 
 // Count counts a written row if it belongs to a second identity, and reports whether it does.
 func (u *Unchecked) Count(table string, key []byte) bool {
-	var count *uint64
-	switch table {
-	case tables.CCFSigningIdentities:
-		count = &u.Identities
-	case tables.COSESignatures:
-		count = &u.Signatures
-	case tables.ServiceEndorsement:
-		count = &u.Endorsements
+	for _, t := range u.byIdentity() {
+		if t.name == table && !bytes.Equal(key, tables.UnitKey()) {
+			*t.count++
+			return true
+		}
 	}
-	if count == nil || bytes.Equal(key, tables.UnitKey()) {
-		return false
-	}
-	*count++
-	return true
+	return false
 }
 
 // countState counts the rows that a state has, such as that of a snapshot.
 func (u *Unchecked) countState(state tables.Reader) {
-	for _, table := range byIdentity {
-		state.ForEach(table, func(key, _ []byte) bool {
-			u.Count(table, key)
+	for _, table := range u.byIdentity() {
+		state.ForEach(table.name, func(key, _ []byte) bool {
+			u.Count(table.name, key)
 			return true
 		})
 	}
