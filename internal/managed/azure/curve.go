@@ -7,10 +7,15 @@ import (
 
 // keepCurve adds an error to f if a request has given an existing network another curve. before is n's desired
 // state without the request. A client may send back the curve that it has read, and that starts no operation.
-func keepCurve(n *model.Network, before model.Desired, f *api.Faults) {
+// A PUT may choose again while there is no service, because it repeats a creation or replaces a failed restore.
+func keepCurve(n *model.Network, before model.Desired, put bool, f *api.Faults) {
 	sent := n.Desired.Curve
 	n.Desired.Curve = before.Curve
 	if sent == before.Curve || sent == n.Curve() {
+		return
+	}
+	if put && !n.EverServed() {
+		n.Desired.Curve = sent
 		return
 	}
 	if n.Curve() == "" {

@@ -55,3 +55,26 @@ func TestRestoredNetworkLeavesTheCurveToItsBackup(t *testing.T) {
 	}
 	b.want(t, 400, "PATCH", twinPath+ownQuery, `{"properties":{"curve":"secp256r1"}}`).says(t, "curve of its backup")
 }
+
+func TestCreationAfterAFailureChoosesTheCurveAgain(t *testing.T) {
+	for name, first := range map[string]struct {
+		status             int
+		method, path, body string
+	}{
+		"restore":  {202, "POST", bankPath + "/restore" + azure, `{"fileShareName":"a","uri":"store:default","restoreRegion":"local"}`},
+		"creation": {201, "PUT", bankPath + ownQuery, createBody("")},
+	} {
+		t.Run(name, func(t *testing.T) {
+			s := newService(t)
+			s.makeGroup(t)
+			s.want(t, first.status, first.method, first.path, first.body)
+			chosen := createBody(`,"curve":"secp256r1"`)
+			s.want(t, 409, "PUT", bankPath+ownQuery, chosen)
+			finish(t.Context(), t, s.Store, &model.Error{Code: "NodeFailed", Message: "The first node has ended."})
+			s.want(t, 201, "PUT", bankPath+ownQuery, chosen).says(t, `"curve":"secp256r1"`)
+			s.finish(t)
+			s.serveOn(t, identity.Secp256r1)
+			s.want(t, 400, "PUT", bankPath+ownQuery, createBody(`,"curve":"secp384r1"`)).says(t, "cannot change")
+		})
+	}
+}

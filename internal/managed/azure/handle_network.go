@@ -203,7 +203,7 @@ func (s *Server) tryWriteNetwork(c *call, n model.Network, in api.NetworkRequest
 	}
 	s.applyProperties(&n.Desired, in.Properties, c.isOwnVersion(), exists, n.EverServed(), &f)
 	if exists {
-		keepCurve(&n, before, &f)
+		keepCurve(&n, before, put, &f)
 	}
 	s.checkApplication(c, n, before, &f)
 	checkChoice(before.AfterReboot, n, &f)
