@@ -4,7 +4,7 @@
 // `make release-check` runs it in the root of the repository, and docs/internals/testing.md describes it.
 //
 // The script stages lists the stages and their parts. A part is one command. Its result counts while the
-// product (tools/product), the part's own tests and its command stay the same.
+// product (tools/product), the part's own tests, its command and its recipes in the Makefile stay the same.
 package main
 
 import (

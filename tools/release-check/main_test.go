@@ -31,6 +31,7 @@ END
 chmod +x tools/release-check/stages
 echo /.cache >.gitignore
 echo 'package main' >main.go
+touch Makefile
 git init -q
 git add .
 git commit -qm first

@@ -56,6 +56,9 @@ func summarize(s stage, selected selection, now source) (sum summary) {
 		}
 		sum.took += st.result.Took
 		sum.commits = appendNew(sum.commits, st.result.Commit)
+		for _, test := range st.result.Skipped {
+			sum.reasons = appendNew(sum.reasons, "skipped "+test)
+		}
 		if st.result.Passed {
 			sum.passed++
 			if st.result.FailedBefore {

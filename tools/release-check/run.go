@@ -177,7 +177,12 @@ func runPart(ctx context.Context, p part, product string) error {
 		fmt.Printf("  %s does not count: its tests have changed meanwhile\n", p)
 		return nil
 	}
-	err = p.record(result{Key: state.key, Commit: before.commit, Passed: passed, Took: took, FailedBefore: state.result != nil})
+	skipped, allSkipped, err := p.skips()
+	if err != nil {
+		return err
+	}
+	passed = passed && !allSkipped
+	err = p.record(result{Key: state.key, Commit: before.commit, Passed: passed, Took: took, FailedBefore: state.result != nil, Skipped: skipped})
 	if err != nil {
 		return err
 	}

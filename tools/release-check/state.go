@@ -7,6 +7,7 @@ import (
 	"errors"
 	"os"
 	"path/filepath"
+	"regexp"
 	"syscall"
 	"time"
 )
@@ -21,7 +22,8 @@ type result struct {
 	Passed bool
 	Took   time.Duration
 
-	FailedBefore bool // with the same key
+	FailedBefore bool     // with the same key
+	Skipped      []string // tests that have skipped themselves
 }
 
 func (p part) file(extension string) string { return filepath.Join(stateDir, p.String()+extension) }
@@ -45,6 +47,24 @@ func (p part) record(r result) error {
 		return err
 	}
 	return os.WriteFile(p.file(".json"), text, 0o600)
+}
+
+var testVerdict = regexp.MustCompile(`(?m)^ *--- (PASS|SKIP): (\S+)`)
+
+// skips returns the tests that go test -v reports as skipped in the part's log, and whether these are all.
+// A test skips itself if a tool is missing, and go test still exits with 0.
+func (p part) skips() (skipped []string, all bool, err error) {
+	text, err := os.ReadFile(p.file(".log"))
+	if err != nil {
+		return nil, false, err
+	}
+	verdicts := testVerdict.FindAllStringSubmatch(string(text), -1)
+	for _, verdict := range verdicts {
+		if verdict[1] == "SKIP" {
+			skipped = append(skipped, verdict[2])
+		}
+	}
+	return skipped, len(skipped) > 0 && len(skipped) == len(verdicts), nil
 }
 
 // failedLog is the extension of the log of a part's last failure.
