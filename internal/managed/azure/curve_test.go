@@ -61,7 +61,7 @@ func TestCreationAfterAFailureChoosesTheCurveAgain(t *testing.T) {
 		status             int
 		method, path, body string
 	}{
-		"restore":  {202, "POST", bankPath + "/restore" + azure, `{"fileShareName":"a","uri":"store:default","restoreRegion":"local"}`},
+		"restore":  {202, "POST", bankPath + "/restore" + azure, `{"fileShareName":"a","uri":"store:default","restoreRegion":"southcentralus"}`},
 		"creation": {201, "PUT", bankPath + ownQuery, createBody("")},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -69,7 +69,7 @@ func TestCreationAfterAFailureChoosesTheCurveAgain(t *testing.T) {
 			s.makeGroup(t)
 			s.want(t, first.status, first.method, first.path, first.body)
 			chosen := createBody(`,"curve":"secp256r1"`)
-			s.want(t, 409, "PUT", bankPath+ownQuery, chosen)
+			s.want(t, 409, "PUT", bankPath+ownQuery, chosen).says(t, model.CodeOperationNotAllowed)
 			finish(t.Context(), t, s.Store, &model.Error{Code: "NodeFailed", Message: "The first node has ended."})
 			s.want(t, 201, "PUT", bankPath+ownQuery, chosen).says(t, `"curve":"secp256r1"`)
 			s.finish(t)
