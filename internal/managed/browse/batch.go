@@ -48,7 +48,7 @@ func (h *held) compare(other *held) int {
 
 // changes lists the entries that wrote to one table; see kindChanges.
 type changes struct {
-	table     string
+	short     string // see shortName
 	last      synod.SeqNo
 	distances []byte
 }
@@ -57,7 +57,7 @@ type changes struct {
 func (b *batch) entry(seqno synod.SeqNo, maps []kv.MapWrites) {
 	for _, m := range maps {
 		table := b.changed(m.Name, seqno)
-		size := (len(m.Removes) + len(m.Writes)) * (rowOverhead + 3*len(m.Name))
+		size := (len(m.Removes) + len(m.Writes)) * (rowOverhead + 3*len(table.short))
 		for _, key := range m.Removes {
 			b.holdWrite(record{seqno: seqno, removed: true}, table, key, nil)
 			size += 2 * len(key)
@@ -76,7 +76,7 @@ func (b *batch) entry(seqno synod.SeqNo, maps []kv.MapWrites) {
 func (b *batch) changed(table string, seqno synod.SeqNo) *changes {
 	c := b.changes[table]
 	if c == nil {
-		c = &changes{table: table}
+		c = &changes{short: shortName(table)}
 		b.changes[table] = c
 		name := record{key: append([]byte{kindName}, table...), id: nameID(b.lastID + 1), seqno: seqno}
 		b.records = append(b.records, held{record: name})
@@ -93,13 +93,13 @@ func (b *batch) holdWrite(r record, to *changes, key, value []byte) {
 	r.id = b.lastID
 	var start [8]byte
 	copy(start[:], key)
-	b.hold(held{record: r, table: to, start: binary.BigEndian.Uint64(start[:])}, kindWrite, to.table, key, value)
+	b.hold(held{record: r, table: to, start: binary.BigEndian.Uint64(start[:])}, kindWrite, to.short, key, value)
 }
 
 // hold adds a record, with copies of its key and value.
-func (b *batch) hold(h held, kind byte, table string, key, value []byte) {
+func (b *batch) hold(h held, kind byte, short string, key, value []byte) {
 	keyAt := len(b.data)
-	b.data = append(appendTable(b.data, kind, table), key...)
+	b.data = append(appendShortName(b.data, kind, short), key...)
 	valueAt := len(b.data)
 	b.data = append(b.data, value...)
 	h.key = b.data[keyAt:valueAt]
@@ -112,8 +112,8 @@ func (b *batch) hold(h held, kind byte, table string, key, value []byte) {
 // write turns the batch, which must not be empty, into a run, and empties it.
 func (b *batch) write(dir string) (*run, error) {
 	defer b.clear()
-	for table, c := range b.changes {
-		b.hold(held{record: record{seqno: c.last}}, kindChanges, table, binary.BigEndian.AppendUint64(nil, uint64(c.last)), c.distances)
+	for _, c := range b.changes {
+		b.hold(held{record: record{seqno: c.last}}, kindChanges, c.short, binary.BigEndian.AppendUint64(nil, uint64(c.last)), c.distances)
 	}
 	sorted := make([]*held, len(b.records))
 	for i := range sorted {

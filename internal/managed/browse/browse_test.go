@@ -11,6 +11,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strconv"
+	"strings"
 	"testing"
 	"time"
 
@@ -319,5 +320,30 @@ func TestServicesShareNothing(t *testing.T) {
 	}
 	if testkit.NoError(t, s.Close()); known != "aa" {
 		t.Errorf("these found a filled index: %q", known)
+	}
+}
+
+func TestLongNameOfATableIsNotStoredWithEachWrite(t *testing.T) {
+	x, _ := newIndex(t)
+	long := "public:" + strings.Repeat("n", 32<<10)
+	written := []kv.MapWrites{{Name: long + "a"}, {Name: long + "b"}}
+	for i := range 2 * RowsMax {
+		m := &written[i%2]
+		m.Writes = append(m.Writes, kv.Write{Key: fmt.Append(nil, i)})
+	}
+	file := fileOf(1, written)
+	testkit.NoError(t, addFile(t, x, file))
+	if sizeOf(x.runs) > 2*int64(len(file)) {
+		t.Errorf("a ledger of %d bytes has an index of %d", len(file), sizeOf(x.runs))
+	}
+	names := testkit.Must(x.Names(t.Context(), 2))
+	for i, m := range written {
+		rows, more, err := x.Rows(t.Context(), Query{Table: m.Name, At: 2})
+		testkit.NoError(t, err)
+		_, later, err := x.Around(t.Context(), m.Name, 0)
+		testkit.NoError(t, err)
+		if names[i] != m.Name || len(rows) != RowsMax || more || later != rows[0].TxID.SeqNo {
+			t.Errorf("table %d: got a name of %d bytes, %d rows, more: %t, and a change at %d", i, len(names[i]), len(rows), more, later)
+		}
 	}
 }

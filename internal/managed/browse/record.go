@@ -3,6 +3,7 @@ package browse
 import (
 	"bytes"
 	"cmp"
+	"crypto/sha256"
 	"encoding/binary"
 	"errors"
 	"math"
@@ -40,13 +41,30 @@ func (r *record) compare(other *record) int {
 // nameID is the ID of a record of kindName. It puts the earliest use of a name first.
 func nameID(firstWrite int64) int64 { return math.MaxInt64 - firstWrite }
 
-// appendTable appends the beginning of the keys of a table's records of one kind.
-func appendTable(dst []byte, kind byte, table string) []byte {
-	dst = binary.AppendUvarint(append(dst, kind), uint64(len(table)))
-	return append(dst, table...)
+// shortNameMax is the size of a table's name up to which keys have all of it, in bytes.
+const shortNameMax = 128
+
+// shortName returns what stands for a table in keys. An entry has the name once, but an index has it for each
+// write, so a digest replaces the end of a long one. The result is then longer than any name that stays whole.
+func shortName(table string) string {
+	if len(table) <= shortNameMax {
+		return table
+	}
+	digest := sha256.Sum256([]byte(table))
+	return table[:shortNameMax] + string(digest[:])
 }
 
-// splitKey returns the table in the key of a write or of changes, and what follows it.
+// appendTable appends the beginning of the keys of a table's records of one kind.
+func appendTable(dst []byte, kind byte, table string) []byte {
+	return appendShortName(dst, kind, shortName(table))
+}
+
+func appendShortName(dst []byte, kind byte, short string) []byte {
+	dst = binary.AppendUvarint(append(dst, kind), uint64(len(short)))
+	return append(dst, short...)
+}
+
+// splitKey returns the shortName of the table in the key of a write or of changes, and what follows it.
 func splitKey(key []byte) (table, rest []byte) {
 	size, n := binary.Uvarint(key[1:])
 	key = key[1+max(n, 0):]
