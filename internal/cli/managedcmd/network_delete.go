@@ -32,7 +32,8 @@ can be restored, a warning comes first, also with --yes.
 			return err
 		}
 		short := path[strings.LastIndex(path, "/")+1:]
-		if warning := n.missingBackup(cmd.Context(), path); warning != "" {
+		warning := n.deletionWarning(cmd.Context(), path)
+		if warning != "" {
 			command.Warn(env, "%s", warning)
 		}
 		if !*yes {

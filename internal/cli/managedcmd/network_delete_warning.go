@@ -16,9 +16,9 @@ import (
 // backupCheckWait bounds the time by which a store that does not respond delays a deletion.
 const backupCheckWait = 10 * time.Second
 
-// missingBackup returns a warning if the network at a path is a ledger of which no backup is known, or else "".
+// deletionWarning returns a warning if the network at a path does not exist, or is a ledger of which no backup is known.
 // It never fails: if the server refuses or cannot be reached, the deletion says so.
-func (n *control) missingBackup(ctx context.Context, network string) string {
+func (n *control) deletionWarning(ctx context.Context, network string) string {
 	ctx, cancel := context.WithTimeout(ctx, backupCheckWait)
 	defer cancel()
 	ctx, cl, done, err := n.dial(ctx)
@@ -33,10 +33,14 @@ func (n *control) missingBackup(ctx context.Context, network string) string {
 		} `json:"systemData"`
 	}
 	_, err = cl.Do(ctx, armclient.Call{Method: http.MethodGet, Path: network}, &net)
+	name := path.Base(network)
+	// As in Azure, the deletion then succeeds. After a typo, the user would believe that the real network is gone.
+	if missing(err) {
+		return fmt.Sprintf("there is no network %s here, so nothing is left to delete: synod network list shows the names", name)
+	}
 	if err != nil || net.Properties.LedgerType == "" {
 		return ""
 	}
-	name := path.Base(network)
 	owner := *n
 	owner.subscription, _, _ = strings.Cut(strings.TrimPrefix(network, "/subscriptions/"), "/") // --ids may name another
 	// The store is asked, because the network's status learns only later that a backup was deleted.
