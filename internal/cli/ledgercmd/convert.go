@@ -90,7 +90,16 @@ func (v *conversion) verify(keys trusted.List) error {
 		}
 		refused = errors.Join(refused, err)
 	}
-	return fmt.Errorf("%s: %w", v.path, refused)
+	return snapshotError(fmt.Errorf("%s: %w", v.path, refused),
+		"pass the certificate that the service had when it made the snapshot, or take another copy of the snapshot")
+}
+
+// snapshotError marks a failed verification. A file that cannot be read is none.
+func snapshotError(err error, advice string) error {
+	if err == nil || errors.As(err, new(*os.PathError)) {
+		return err
+	}
+	return hint.Add(command.Unverified(err), advice)
 }
 
 // write writes the copy. It gets its name only after it has verified, because a node would use it.
@@ -119,6 +128,7 @@ func (v *conversion) write(ctx context.Context, to string) error {
 	err = writeSnapshot(partial, io.NewSectionReader(from, 0, v.proof.Size), signed)
 	if err == nil {
 		_, err = verifySnapshot(partial, snapshot.Origin{Service: string(v.signer.PEM()), Evidence: evidence}.Trust(v.name))
+		err = snapshotError(err, "pass the ledger of the service that made the snapshot")
 	}
 	if err != nil {
 		_ = os.Remove(partial) // it may not exist
