@@ -101,7 +101,7 @@ type Desired struct {
 	// Kind is KindLedger, or "" for a network that runs its members' application. It never changes.
 	Kind   string `json:"kind,omitempty"`
 	Ledger Ledger `json:"ledger,omitzero"`
-	// Curve is the founder's choice, or "". It never changes. Network.Curve returns the curve in use.
+	// Curve is the founder's choice, or "". It is fixed once there is a service. Network.Curve returns the curve in use.
 	Curve string `json:"curve,omitempty"`
 
 	NodeCount int      `json:"nodeCount"`         // 1, 3, 5, 7 or 9
