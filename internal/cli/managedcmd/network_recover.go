@@ -69,7 +69,7 @@ Without --yes, the network's name must be typed on standard input.`,
 				r.Lost = append(r.Lost, node)
 			}
 		}
-		already := slices.Contains([]string{"ServiceRecovering", "ServiceWaitingForRecoveryShares"}, reason)
+		already := model.IsRecovering(reason)
 		switch {
 		case already:
 			fmt.Fprintf(env.Stderr, "%s is being recovered already%s.\n", net.Name, command.Prefixed(", and is ", net.Properties.waitsFor()))

@@ -22,8 +22,15 @@ func (a *Alerts) delayOf(r telemetry.Rule, setting Setting, n model.Network) tim
 	case n.Status.Waiting.ForPeople(), n.Stale():
 		delete(a.withKeepers, key)
 	}
-	if a.withKeepers[key] {
-		return max(delay, model.KeepersTime)
+	if !a.withKeepers[key] {
+		return delay
 	}
-	return delay
+	longest := max(delay, model.KeepersTime)
+	c := n.Condition(r.Condition)
+	if n.Status.Waiting.ForKeepers() || model.IsRecovering(c.Reason) {
+		return longest
+	}
+	// Keepers cannot end another fault, such as a full disk, so it gets only the usual time from its own beginning.
+	// It can follow the opening so closely that no check has seen the network available.
+	return min(longest, c.Since.Sub(a.pending[key])+delay)
 }

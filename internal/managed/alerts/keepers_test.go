@@ -11,6 +11,7 @@ func TestOutageWakesNobodyWhileKeepersWorkOnIt(t *testing.T) {
 	s := start(t)
 	keepersBegin := func() {
 		s.set("False", model.SeverityError)
+		s.network.Status.Conditions[0].Reason = "ServiceRecovering"
 		s.network.Status.Waiting = &model.Waiting{For: model.WaitingForVotes}
 		s.pass(3 * time.Minute)
 	}
@@ -26,6 +27,14 @@ func TestOutageWakesNobodyWhileKeepersWorkOnIt(t *testing.T) {
 
 	s.set("False", model.SeverityError) // the next outage has the usual time
 	s.pass(70*time.Second, "began"+unavailable)
+	opens("ended" + unavailable)
+
+	keepersBegin()
+	s.set("False", model.SeverityError) // between two checks, the service opens and its disks fill
+	s.network.Status.Conditions[0].Reason = "DiskFull"
+	s.network.Status.Waiting = nil
+	s.pass(50 * time.Second)
+	s.pass(20*time.Second, "began"+unavailable)
 	opens("ended" + unavailable)
 
 	keepersBegin()

@@ -104,6 +104,11 @@ const StepActivateOperator = "ActivateOperator"
 // ReasonOpening is the reason of ConditionAvailable while members have not opened a new service yet.
 const ReasonOpening = "ServiceOpening"
 
+// IsRecovering reports whether a reason of ConditionAvailable is a step of a recovery.
+func IsRecovering(reason string) bool {
+	return reason == "ServiceRecovering" || reason == "ServiceWaitingForRecoveryShares"
+}
+
 // Reasons of ConditionBackupRecent while a network is too new to have a restorable backup.
 const (
 	ReasonNoRecoveryShares = "NoRecoveryShares"
