@@ -228,7 +228,13 @@ func (w *world) approveRecovery(s observer.Status) (err error) {
 			continue
 		}
 		command := printed(strings.ReplaceAll(s.Waiting.Command, "MEMBER", m.name), ".*")
-		err = errors.Join(err, w.confirm(append(command, "--policy", trustFile, "--no-wait", "--timeout", "30s")...))
+		command = append(command, "--policy", trustFile, "--no-wait", "--timeout", "30s")
+		refusal := w.confirm(command...)
+		// Until finishUpgrade, members have no record that names the host. So they follow the hint of the refusal.
+		if w.oldRelease != "" && strings.Contains(fmt.Sprint(refusal), "certificate with --host") {
+			refusal = w.confirm(append(command, "--host", w.hostCertificate())...)
+		}
+		err = errors.Join(err, refusal)
 	}
 	return err
 }
