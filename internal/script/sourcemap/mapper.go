@@ -25,6 +25,25 @@ type module struct {
 	spots *sourcemap.Consumer
 }
 
+// parse reads a source map. The library panics for some damaged ones, such as one with a section that has no map.
+func parse(raw []byte) (spots *sourcemap.Consumer, err error) {
+	defer func() {
+		fault := recover()
+		if fault != nil {
+			err = fmt.Errorf("it is damaged (%v): build the application again", fault)
+		}
+	}()
+	return sourcemap.Parse("", raw)
+}
+
+// source looks a position up. The library panics if its mapping names a source that the map lacks, and
+// offers no way to check that first. Such a position has no source.
+func (m module) source(line, column int) (file string, sourceLine, sourceColumn int, ok bool) {
+	defer func() { _ = recover() }()
+	file, _, sourceLine, sourceColumn, ok = m.spots.Source(line, column)
+	return file, sourceLine, sourceColumn, ok
+}
+
 // New returns a Mapper for a build. texts has the generated modules by name, and maps their
 // source maps by name plus ".map".
 func New(texts map[string]string, maps map[string][]byte) (*Mapper, error) {
@@ -34,7 +53,7 @@ func New(texts map[string]string, maps map[string][]byte) (*Mapper, error) {
 		if !ok {
 			continue
 		}
-		spots, err := sourcemap.Parse("", raw)
+		spots, err := parse(raw)
 		if err != nil {
 			return nil, fmt.Errorf("source map of %s: %w", name, err)
 		}
@@ -73,7 +92,7 @@ func (m *Mapper) Line(name string, line int) (file string, sourceLine int, ok bo
 	text := mod.lines[line-1]
 	// The first mapping of a line stands where its text begins.
 	column := len(text) - len(strings.TrimLeft(text, " \t"))
-	source, _, at, _, ok := mod.spots.Source(line, column)
+	source, at, _, ok := mod.source(line, column)
 	if !ok {
 		return "", 0, false
 	}
@@ -87,6 +106,6 @@ func (m *Mapper) Spot(name string, line, column int) (sourceLine, sourceColumn i
 	if !known {
 		return 0, 0, false
 	}
-	_, _, sourceLine, sourceColumn, ok = mod.spots.Source(line, column)
+	_, sourceLine, sourceColumn, ok = mod.source(line, column)
 	return sourceLine, sourceColumn, ok
 }

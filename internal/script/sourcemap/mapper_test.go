@@ -114,6 +114,24 @@ func TestTraceNamesSourceLines(t *testing.T) {
 	}
 }
 
+func TestDamagedMapIsRefusedOrChangesNothing(t *testing.T) {
+	texts := map[string]string{"a.js": "x"}
+	_, err := sourcemap.New(texts, map[string][]byte{"a.js.map": []byte(`{"version":3,"sections":[{}]}`)})
+	if err == nil {
+		t.Error("a section without a map is accepted")
+	}
+	m, err := sourcemap.New(texts, map[string][]byte{"a.js.map": []byte(`{"version":3,"sources":[],"mappings":"AAAA"}`)})
+	if err != nil {
+		t.Fatal(err)
+	}
+	const trace = "    at f (/a.js:1)"
+	got := m.Trace(trace)
+	_, _, found := m.Spot("a.js", 1, 0)
+	if got != trace || found {
+		t.Errorf("without sources, got %q and a position: %t", got, found)
+	}
+}
+
 func FuzzNew(f *testing.F) {
 	f.Add([]byte(`{"version":3,"sources":["../src/a.ts"],"mappings":"AAAA;CACA","names":[]}`), "  x\ny", 1)
 	f.Fuzz(func(t *testing.T, raw []byte, text string, line int) {
