@@ -242,7 +242,7 @@ func wantOnlyRecentHistory(t *testing.T, x *Index, table string) {
 func countWrites(t *testing.T, x *Index, table string) (writes, keys int) {
 	t.Helper()
 	seen := map[string]bool{}
-	prefix := appendTable(nil, kindWrite, table)
+	prefix := tablePrefix(kindWrite, table)
 	testkit.NoError(t, scan(t.Context(), x.runs, prefix, prefix, func(c *cursor) (bool, error) {
 		writes++
 		seen[string(c.key)] = true

@@ -95,7 +95,7 @@ func (x *Index) Rows(ctx context.Context, q Query) (rows []Row, more bool, err e
 
 // rows returns the first count rows that a query selects. most bounds each key and value, in bytes.
 func (x *Index) rows(ctx context.Context, q Query, count, most int) ([]Row, error) {
-	prefix := appendTable(nil, kindWrite, q.Table)
+	prefix := tablePrefix(kindWrite, q.Table)
 	from := prefix
 	after, err := x.locate(ctx, q.After)
 	if err != nil {
@@ -196,7 +196,7 @@ func (x *Index) locate(ctx context.Context, id int64) (key []byte, err error) {
 func (x *Index) Around(ctx context.Context, table string, at synod.SeqNo) (earlier, later synod.SeqNo, err error) {
 	// Each list has a change, so the two lists that end before the transaction, and the next one, are enough.
 	var lists []place
-	prefix := appendTable(nil, kindChanges, table)
+	prefix := tablePrefix(kindChanges, table)
 	err = scan(ctx, x.runs, prefix, prefix, func(c *cursor) (bool, error) {
 		lists = append(lists[max(len(lists)-2, 0):], place{c.run, c.at})
 		return c.seqno <= at, nil

@@ -54,9 +54,9 @@ func shortName(table string) string {
 	return table[:shortNameMax] + string(digest[:])
 }
 
-// appendTable appends the beginning of the keys of a table's records of one kind.
-func appendTable(dst []byte, kind byte, table string) []byte {
-	return appendShortName(dst, kind, shortName(table))
+// tablePrefix returns the beginning of the keys of a table's records of one kind.
+func tablePrefix(kind byte, table string) []byte {
+	return appendShortName(nil, kind, shortName(table))
 }
 
 func appendShortName(dst []byte, kind byte, short string) []byte {

@@ -63,7 +63,7 @@ func (x *Index) Versions(ctx context.Context) ([]Version, error) {
 // applicationChanges returns the entries that have changed the application, newest first.
 func (x *Index) applicationChanges(ctx context.Context) (seqnos []synod.SeqNo, err error) {
 	for _, table := range []string{tables.Modules, tables.Endpoints} {
-		prefix := appendTable(nil, kindChanges, table)
+		prefix := tablePrefix(kindChanges, table)
 		err = scan(ctx, x.runs, prefix, prefix, func(c *cursor) (_ bool, err error) {
 			seqnos, err = appendChanges(seqnos, c)
 			return true, err
@@ -93,7 +93,7 @@ func (x *Index) version(ctx context.Context, at synod.SeqNo) (Version, error) {
 	v.Digest = fmt.Sprintf("%x", sha256.Sum256(text))
 	var decoded proposals.Transaction
 	for _, table := range []string{tables.ProposalsInfo, tables.COSEHistory} {
-		prefix := appendTable(nil, kindWrite, table)
+		prefix := tablePrefix(kindWrite, table)
 		err := scan(ctx, x.runs, prefix, prefix, func(c *cursor) (bool, error) {
 			if c.seqno != at {
 				return true, nil
