@@ -25,12 +25,12 @@ Each row is a *sub-run*: a group of tests that one of the suites' scripts runs b
 "Failed by design" means that it failed at the place where it contradicts an [intended
 difference](differences.md). Any other failure is "FAILED".
 """
-BUILD = """**All results are of one build: that of commit `{commit}`, of {date}.** A row that has not run on it counts as not run.
+BUILD = """**All results are of one build: that of commit `{commit}`, of {date}.** They also hold for later commits that leave the nodes' code as it is.
 <!-- product {product} -->
 """
 PEER = "- The suites of CCF {release} are those of {version} at commit `{commit}`, of {date}: {age} older than this build.\n"
 
-# product is what tools/product prints. It stays the same through commits that change only documents or tests.
+# product is what `tools/product nodes` prints. It stays the same through commits that do not change the nodes' code.
 Build = collections.namedtuple("Build", "product commit date")
 Peer = collections.namedtuple("Peer", "version commit date")  # a checkout of CCF
 Result = collections.namedtuple("Result", "verdict reason")
