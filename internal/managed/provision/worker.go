@@ -52,6 +52,7 @@ type worker struct {
 	jobs    *jobCaller // nil while no job may run
 	nudge   chan struct{}
 	storing sync.Mutex // held while the status is stored, because confirmStatus runs beside a step
+	logged  loggedErrors
 
 	net  model.Network
 	op   *model.Operation // running, or nil
@@ -86,14 +87,6 @@ func newWorker(m *Manager, id model.NetworkID) *worker {
 	w := &worker{m: m, id: id, name: m.o.Key(id), watcher: observe.NewWatcher(id.Name, m.o.Operator), nudge: make(chan struct{}, 1)}
 	w.routing = endpoint.Routing{Provider: m.o.Endpoints, Name: w.name, Lost: w.wake, Network: &w.net, StoreStatus: w.putStatus}
 	return w
-}
-
-// logError logs an error that is not the error of a step.
-func (w *worker) logError(ctx context.Context, what string, err error) {
-	if errors.Is(err, context.Canceled) {
-		return // the next process repeats the work
-	}
-	w.m.o.Log.ErrorContext(ctx, what, "network", w.name, "err", err.Error())
 }
 
 // wake starts the next round of the worker at once.
