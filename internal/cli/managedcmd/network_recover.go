@@ -61,7 +61,7 @@ Without --yes, the network's name must be typed on standard input.`,
 		}
 		r := recovered{Name: net.Name, State: "unchanged", Lost: []model.NodeStatus{}, Address: net.Properties.AppURI}
 		reason := net.Properties.condition(model.ConditionAvailable).Reason
-		if slices.Contains([]string{"Serving", "Endpoint", "ServiceOpening"}, reason) {
+		if slices.Contains([]string{"Serving", "Endpoint", model.ReasonOpening}, reason) {
 			return p.Line(r, "%s has its quorum: no recovery is needed", net.Name)
 		}
 		for _, node := range net.Properties.Nodes {
@@ -74,7 +74,7 @@ Without --yes, the network's name must be typed on standard input.`,
 		case already:
 			fmt.Fprintf(env.Stderr, "%s is being recovered already%s.\n", net.Name, command.Prefixed(", and is ", net.Properties.waitsFor()))
 			*yes = true
-		case reason == "Paused":
+		case reason == model.ReasonPaused:
 			*yes = true // the server says what to do instead
 		default:
 			explainRecovery(env.Stderr, &net, r.Lost)

@@ -4,6 +4,8 @@ import (
 	"encoding/json"
 	"slices"
 	"time"
+
+	"synod/internal/store/tables"
 )
 
 // Types of conditions.
@@ -104,9 +106,12 @@ const StepActivateOperator = "ActivateOperator"
 // ReasonOpening is the reason of ConditionAvailable while members have not opened a new service yet.
 const ReasonOpening = "ServiceOpening"
 
+// ReasonNotOpen returns the reason of ConditionAvailable for a service with a status other than open.
+func ReasonNotOpen(status tables.ServiceStatus) string { return "Service" + string(status) }
+
 // IsRecovering reports whether a reason of ConditionAvailable is a step of a recovery.
 func IsRecovering(reason string) bool {
-	return reason == "ServiceRecovering" || reason == "ServiceWaitingForRecoveryShares"
+	return reason == ReasonNotOpen(tables.ServiceRecovering) || reason == ReasonNotOpen(tables.ServiceWaitingForRecoveryShares)
 }
 
 // Reasons of ConditionBackupRecent while a network is too new to have a restorable backup.

@@ -182,7 +182,7 @@ func availability(d model.Desired, o Observed, living int) string {
 	case s.Primary == "":
 		return "NoPrimary"
 	case s.Status != tables.ServiceOpen:
-		return "Service" + string(s.Status)
+		return model.ReasonNotOpen(s.Status)
 	case !o.EndpointServes:
 		return "Endpoint"
 	}
