@@ -19,7 +19,7 @@ type source struct {
 	commit, product string
 	files           []file   // of the commit
 	modified        []string // those of them that differ in the checkout
-	makefile        string
+	makefile        makefile
 }
 
 type file struct{ name, object string }
@@ -51,43 +51,16 @@ func readSource() (s source, err error) {
 			s.modified = append(s.modified, line[len("XY "):])
 		}
 	}
-	makefile, err := os.ReadFile("Makefile")
-	s.makefile = string(makefile)
+	text, err := os.ReadFile("Makefile")
+	s.makefile = parseMakefile(string(text))
 	return s, err
-}
-
-var (
-	makeComment = regexp.MustCompile(`(?m)^(#|\.PHONY:).*\n| ## .*`)
-	makeRule    = regexp.MustCompile(`(?m)^([a-z][a-z0-9 -]*):.*\n(\t.*\n)*`)
-)
-
-// recipes returns the Makefile without comments, and without the targets that the command does not need.
-// So a change of one recipe does not repeat the hours of all others.
-func (s source) recipes(command string) string {
-	text := makeComment.ReplaceAllString(s.makefile, "")
-	rules := map[string]string{}
-	for _, rule := range makeRule.FindAllStringSubmatch(text, -1) {
-		for target := range strings.FieldsSeq(rule[1]) {
-			rules[target] += rule[0]
-		}
-	}
-	needed := strings.Fields(makeRule.ReplaceAllString(text, ""))
-	words := strings.Fields("build " + command)
-	for i := 0; i < len(words); i++ {
-		rule := rules[words[i]]
-		delete(rules, words[i])
-		prerequisites, _, _ := strings.Cut(rule, "\n")
-		words = append(words, strings.Fields(prerequisites)...)
-		needed = append(needed, rule)
-	}
-	return strings.Join(needed, " ")
 }
 
 var codeBlock = regexp.MustCompile("(?ms)^ *```.*?^ *```")
 
 // key is a digest of all that the result of a part depends on. Of a page, that is only the code blocks.
 func (s source) key(p part) (string, error) {
-	inputs := []string{s.product, p.command, s.recipes(p.command)}
+	inputs := []string{s.product, p.command, s.makefile.recipes(p.command)}
 	for _, f := range s.files {
 		switch {
 		case !p.files.MatchString(f.name):
