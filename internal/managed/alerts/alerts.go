@@ -49,7 +49,9 @@ type Alerts struct {
 	holds   map[string]time.Time // guarded by mu: when the rule of an alert held last, by key
 	missing map[string]time.Time // guarded by mu: since when networks with settings are gone, by instance
 
-	withKeepers map[string]bool // guarded by mu: the pending outages on which keepers work, by key
+	// Guarded by mu: the pending outages on which keepers have worked, by key. The time is when
+	// another fault followed the recovery, or zero.
+	withKeepers map[string]time.Time
 }
 
 // State is what Alerts stores.
@@ -80,7 +82,7 @@ func (a *Alert) key() string { return keyOf(a.Rule, a.Instance) }
 
 // New loads the stored settings and alerts.
 func New(ctx context.Context, o Options) (*Alerts, error) {
-	a := &Alerts{o: o, pending: map[string]time.Time{}, holds: map[string]time.Time{}, withKeepers: map[string]bool{}}
+	a := &Alerts{o: o, pending: map[string]time.Time{}, holds: map[string]time.Time{}, withKeepers: map[string]time.Time{}}
 	if err := o.Document.Load(ctx, &a.state); err != nil {
 		return nil, err
 	}
@@ -127,7 +129,7 @@ func (a *Alerts) Check(ctx context.Context, networks []model.Network, now time.T
 	for _, times := range []map[string]time.Time{a.pending, a.holds} {
 		maps.DeleteFunc(times, func(key string, _ time.Time) bool { return !seen[key] })
 	}
-	maps.DeleteFunc(a.withKeepers, func(key string, _ bool) bool { return a.pending[key].IsZero() })
+	maps.DeleteFunc(a.withKeepers, func(key string, _ time.Time) bool { return a.pending[key].IsZero() })
 	changed = a.tell(ctx, now) || changed
 	if changed || a.unsaved {
 		err := a.o.Document.Save(a.state)

@@ -18,19 +18,25 @@ func (a *Alerts) delayOf(r telemetry.Rule, setting Setting, n model.Network) tim
 	key := keyOf(r.Name, n.Instance())
 	switch {
 	case n.Status.Waiting.ForKeepers():
-		a.withKeepers[key] = true
+		a.withKeepers[key] = time.Time{}
 	case n.Status.Waiting.ForPeople(), n.Stale():
 		delete(a.withKeepers, key)
 	}
-	if !a.withKeepers[key] {
+	faultBegan, withKeepers := a.withKeepers[key]
+	if !withKeepers {
 		return delay
 	}
 	longest := max(delay, model.KeepersTime)
 	c := n.Condition(r.Condition)
 	if n.Status.Waiting.ForKeepers() || model.IsRecovering(c.Reason) {
+		a.withKeepers[key] = time.Time{}
 		return longest
 	}
 	// Keepers cannot end another fault, such as a full disk, so it gets only the usual time from its own beginning.
 	// It can follow the opening so closely that no check has seen the network available.
-	return min(longest, c.Since.Sub(a.pending[key])+delay)
+	if faultBegan.IsZero() {
+		faultBegan = c.Since // is kept, because Since starts again with each new reason
+		a.withKeepers[key] = faultBegan
+	}
+	return min(longest, faultBegan.Sub(a.pending[key])+delay)
 }

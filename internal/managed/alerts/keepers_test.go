@@ -38,6 +38,16 @@ func TestOutageWakesNobodyWhileKeepersWorkOnIt(t *testing.T) {
 	opens("ended" + unavailable)
 
 	keepersBegin()
+	s.network.Status.Waiting = nil
+	s.set("False", model.SeverityError) // a new reason does not start the usual time again
+	s.network.Status.Conditions[0].Reason = "NoPrimary"
+	s.pass(40 * time.Second)
+	s.set("False", model.SeverityError)
+	s.network.Status.Conditions[0].Reason = model.ReasonQuorumLost
+	s.pass(30*time.Second, "began"+unavailable)
+	opens("ended" + unavailable)
+
+	keepersBegin()
 	s.network.Status.Waiting.People = true
 	s.pass(10*time.Second, "began"+unavailable)
 	opens("ended" + unavailable)
