@@ -91,9 +91,19 @@ func (c *cell) claimEntry(value any) {
 	c.claim("write set", id, at(value, "write_set_digest"))
 	for _, table := range listAt(value, "tables") {
 		if at(table, "name") == paymentsTable {
-			c.claim("contents", id, at(table, "writes", 0, "key"), at(table, "writes", 0, "value"))
+			c.claim("contents", id, at(table, "writes", 0, "key"), storedText(at(table, "writes", 0, "value")))
 		}
 	}
+}
+
+// storedText returns the text of a table's value. The commands print a value that is JSON, as that of a
+// notarized file is, without quoting it.
+func storedText(value any) string {
+	text, isText := value.(string)
+	if isText {
+		return text
+	}
+	return string(encode(value))
 }
 
 // ledgerExport also judges the lines before a refusal: the next program in a pipe has read them.
