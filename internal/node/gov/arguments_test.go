@@ -6,6 +6,7 @@ import (
 	"maps"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -288,10 +289,19 @@ func TestDefaultConstitutionMatchesCCFs(t *testing.T) {
 		}
 		theirs += string(b) + "\n"
 	}
-	for name, tc := range actionCases(t) {
+	// CCF's constitution decides what is compared, because ours has further actions.
+	found := regexp.MustCompile(`"(\w+)",\s+new Action\(`).FindAllStringSubmatch(theirs, -1)
+	declared := strings.Count(theirs, "new Action(")
+	if declared == 0 || len(found) != declared {
+		t.Fatalf("found the names of %d of CCF's %d actions", len(found), declared)
+	}
+	cases := actionCases(t)
+	for _, match := range found {
+		name := match[1]
 		t.Run(name, func(t *testing.T) {
-			if strings.HasSuffix(name, "_node_join_policy") && !strings.Contains(theirs, name) {
-				t.Skip("this checkout of CCF is older than the action")
+			tc, known := cases[name]
+			if !known {
+				t.Fatal("our constitution lacks this action")
 			}
 			a, b := newService(t, theirs), newService(t, constitutions.Default())
 			b.now = a.now
