@@ -85,3 +85,18 @@ func TestOnlyTheBackupsWindowMayBeLost(t *testing.T) {
 		}
 	}
 }
+
+func TestTimeBeforeTheFirstSampleIsNoFault(t *testing.T) {
+	o := &Observer{}
+	o.ServerStarts()
+	unchecked := []Condition{{Type: "BackupRecent", Status: "Unknown", Severity: "Warning"}}
+	at := time.Now()
+	for sample, wantFault := range []bool{false, true} {
+		at = at.Add(2 * lagMax)
+		o.evidence.statuses = append(o.evidence.statuses, Status{At: at, Conditions: unchecked})
+		err := o.CheckClaims(start)
+		if (err != nil) != wantFault {
+			t.Errorf("after sample %d: got %v, want a missing alert: %t", sample, err, wantFault)
+		}
+	}
+}

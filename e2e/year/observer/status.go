@@ -80,6 +80,11 @@ func (o *Observer) Status() Status {
 func (o *Observer) ServerStarts() {
 	o.mu.Lock()
 	defer o.mu.Unlock()
+	// Samples begin only when the network is open. After a note from before that, a fault in
+	// the first sample would seem to have lasted through the whole creation.
+	if len(o.evidence.statuses) == 0 {
+		return
+	}
 	o.evidence.statuses = append(o.evidence.statuses, Status{At: time.Now(), Err: errors.New("the server starts")})
 }
 
