@@ -40,16 +40,22 @@ func TestDrainLosesNoWrite(t *testing.T) {
 			t.Errorf("%s: %v", out, err)
 		}
 	})
+	drain := func(machine string) {
+		s.kubectl("drain", machine, "--ignore-daemonsets", "--delete-emptydir-data", "--timeout=90s")
+	}
 	l.event("three machines are drained", func() {
 		for _, machine := range []string{"m1", "m2", "m3"} {
-			l.event("machine "+machine+" is drained", func() {
-				s.kubectl("drain", machine, "--ignore-daemonsets", "--delete-emptydir-data", "--timeout=90s")
-			})
+			l.event("machine "+machine+" is drained", func() { drain(machine) })
 			if machine != "m3" {
 				s.kubectl("uncordon", machine)
 			}
 		}
 		s.whole("bank", first...)
+		// The scheduler may have chosen m3 for a new pod just before the cordon, and binds the pod only
+		// once its volume exists. The drain has not seen such a pod.
+		late := strings.Fields(s.kubectl("get", "pods", "--field-selector=spec.nodeName=m3", "-o", "jsonpath={.items[*].metadata.name}"))
+		drain("m3")
+		s.whole("bank", late...)
 	})
 
 	s.wait("the status has the pods that run, and no others", func() error {
