@@ -17,10 +17,10 @@ import (
 
 func TestMain(m *testing.M) { testscript.Main(m, map[string]func(){"release-check": main}) }
 
-// newRepository gives a script a repository with the real tools/product, and with the stages of its file plan.
+// newRepository gives a script a repository with the real tools/product and tools/fuzz, and with the stages of its file plan.
 const newRepository = `
 mkdir -p tools/release-check
-cp "$1" tools/product
+cp "$@" tools
 cat >tools/release-check/stages <<'END'
 #!/bin/sh
 case $1 in
@@ -46,7 +46,7 @@ func TestScripts(t *testing.T) {
 		if err != nil {
 			return err
 		}
-		cmd := exec.CommandContext(t.Context(), "bash", "-euc", newRepository, "bash", testkit.Repo("tools/product"))
+		cmd := exec.CommandContext(t.Context(), "bash", "-euc", newRepository, "bash", testkit.Repo("tools/product"), testkit.Repo("tools/fuzz"))
 		cmd.Dir, cmd.Env = env.Cd, env.Vars
 		return cmd.Run()
 	}})
