@@ -167,7 +167,13 @@ type tablePage struct {
 	Reading bool
 	Stopped string
 	At      synod.TxID
+	Since   synod.SeqNo // the server has forgotten earlier states
 	Rows    []struct{}
+}
+
+// shows reports whether the page has the state after a transaction, or the oldest that is kept if that one is forgotten.
+func (p tablePage) shows(seqno synod.SeqNo) bool {
+	return len(p.Rows) > 0 && p.At.SeqNo == max(seqno, p.Since)
 }
 
 // tables measures the portal's table of records: its present rows, a state in the middle of its history, and a search.
@@ -190,7 +196,7 @@ func (m *network) tables(ctx context.Context) error {
 	present := func(p tablePage) bool { return len(p.Rows) > 0 && p.At.SeqNo >= written }
 	return errors.Join(
 		show("first visit", "", present),
-		show("then their history", fmt.Sprint("&at=", written/2), func(p tablePage) bool { return len(p.Rows) > 0 && p.At.SeqNo == written/2 }),
+		show("then their history", fmt.Sprint("&at=", written/2), func(p tablePage) bool { return p.shows(written / 2) }),
 		show("a search of all rows", "&contains=absent", func(p tablePage) bool { return len(p.Rows) == 0 }),
 		show("again", "", present),
 	)
