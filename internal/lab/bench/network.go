@@ -47,7 +47,11 @@ func (s *Suite) withNetwork(ctx context.Context, nodes int, patience time.Durati
 	if m.dir, err = os.MkdirTemp(scratch, "managed"); err != nil {
 		return err
 	}
-	defer func() { err = errors.Join(err, m.powerOff(ctx), os.RemoveAll(m.dir)) }()
+	defer func() { err = errors.Join(m.withServerLog(err), m.powerOff(ctx), os.RemoveAll(m.dir)) }()
+	err = m.configure()
+	if err != nil {
+		return err
+	}
 	if err := m.powerOn(ctx); err != nil {
 		return err
 	}

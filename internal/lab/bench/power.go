@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"math/rand/v2"
 	"os"
 	"path/filepath"
 	"strconv"
@@ -17,9 +18,44 @@ func (m *network) data(path ...string) string {
 	return filepath.Join(m.dir, "synod-server", filepath.Join(path...))
 }
 
+// The server's files in the network's directory.
+const (
+	serverConfig = "server.json"
+	serverLog    = "server.log"
+)
+
+// configure gives the server ports that others are unlikely to want. A port is free while the power is off. With the
+// default ones, another server of this machine would give it to its next network, or lose its own to the benchmark.
+func (m *network) configure() error {
+	const lowest, choices, count = 10_000, 7000, 100 // above the default, and below Linux's ephemeral ports
+	from := lowest + rand.IntN(choices)              //nolint:gosec // no secret
+	config := fmt.Appendf(nil, `{"endpoint": {"portsFrom": %d, "portsTo": %d}}`, from, from+count)
+	return os.WriteFile(filepath.Join(m.dir, serverConfig), config, 0o600)
+}
+
+// withServerLog adds the end of the server's log to an error. A client sees only that the network is missing, and
+// the log is deleted with the network.
+func (m *network) withServerLog(err error) error {
+	const linesMax = 10
+	log, _ := os.ReadFile(filepath.Join(m.dir, serverLog)) // the server may never have started
+	if err == nil || len(log) == 0 {
+		return err
+	}
+	lines := strings.Split(strings.TrimSpace(string(log)), "\n")
+	last := lines[max(len(lines)-linesMax, 0):]
+	return fmt.Errorf("%w\nthe server's log ends with:\n%s", err, strings.Join(last, "\n"))
+}
+
 // powerOn starts the server, which starts the nodes.
 func (m *network) powerOn(ctx context.Context) error {
-	server := m.command(ctx, "server", "--data", m.data(), "--listen", "127.0.0.1:0", "--node-binary", filepath.Join(m.bin, "logging"), "-o", "json")
+	log, err := os.Create(filepath.Join(m.dir, serverLog))
+	if err != nil {
+		return err
+	}
+	defer log.Close() //nolint:errcheck // only the server writes to it
+	server := m.command(ctx, "server", "--data", m.data(), "--config", serverConfig, "--listen", "127.0.0.1:0",
+		"--node-binary", filepath.Join(m.bin, "logging"), "-o", "json")
+	server.Stderr = log
 	out, err := server.StdoutPipe()
 	if err != nil {
 		return err
