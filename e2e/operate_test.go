@@ -5,6 +5,7 @@ package e2e
 import (
 	"fmt"
 	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 
@@ -57,6 +58,10 @@ func TestManagedGuidesRun(t *testing.T) {
 	// Nodes outlive their server, so a guide that fails halfway would leave them running.
 	const cleanUp = `trap 'for name in bank audit audit2; do synod network delete $name --yes || true; done' ERR
 `
+	// A paused network frees its port. Another test's server would take one from the default range.
+	config := harness.WriteJSON(t, filepath.Join(t.TempDir(), "config.json"), map[string]any{
+		"endpoint": map[string]int{"portsFrom": 26420, "portsTo": 26439},
+	})
 	for _, guide := range []struct {
 		page, programs string
 		want           []string
@@ -72,6 +77,9 @@ func TestManagedGuidesRun(t *testing.T) {
 	} {
 		t.Run(guide.page, func(t *testing.T) {
 			commands := harness.PageCommands(t, "docs/operate/"+guide.page+".md", 4)
+			for i, block := range commands {
+				commands[i] = strings.Replace(block, "synod server --listen", "synod server --config "+config+" --listen", 1)
+			}
 			_, out := harness.RunBlocks(t, append([]string{onlyPrograms(guide.programs), cleanUp}, commands...))
 			for _, want := range guide.want {
 				if !strings.Contains(out, want) {
