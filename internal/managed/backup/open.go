@@ -33,6 +33,12 @@ type Policy struct {
 
 const defaultAddress = "store:default"
 
+// HasDefault reports whether there is a store for the empty address.
+func (p Policy) HasDefault() bool {
+	_, err := p.open(defaultAddress)
+	return err == nil
+}
+
 // Open returns the store at an address. "" stands for store:default. The forms are:
 //
 //	store:<name>

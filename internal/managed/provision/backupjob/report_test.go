@@ -307,3 +307,27 @@ func TestRepeatedBackupsWaitLonger(t *testing.T) {
 		t.Errorf("got %d attempts in an hour, want 11", len(g.ops))
 	}
 }
+
+func TestMissingDefaultStoreIsAFaultOnlyIfBackupsArePromised(t *testing.T) {
+	t.Parallel()
+	for what, tc := range map[string]struct {
+		policy model.BackupPolicy
+		store  string
+		want   bool
+	}{
+		"a single backup":                  {model.BackupPolicy{}, "other", false},
+		"the same with a default store":    {model.BackupPolicy{}, "default", true},
+		"the same with a store of its own": {model.BackupPolicy{Target: "store:other"}, "other", true},
+		"a schedule":                       {model.BackupPolicy{Every: time.Hour}, "other", true},
+		"a continuous backup":              {model.BackupPolicy{Continuous: true}, "other", true},
+	} {
+		g := newRig(t, tc.policy)
+		g.r.o.Stores.Named = map[string]backup.Store{tc.store: g.st}
+		g.r.recordBackup(g.n, recordOf(g.backUp(), "store:"+tc.store))
+		g.r.Report(&g.n)
+		got := g.r.surveyDue(g.n)
+		if got != tc.want {
+			t.Errorf("%s: a survey is due: got %t, want %t", what, got, tc.want)
+		}
+	}
+}
