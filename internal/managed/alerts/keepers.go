@@ -16,19 +16,16 @@ func (a *Alerts) delayOf(r telemetry.Rule, setting Setting, n model.Network) tim
 		return delay
 	}
 	key := keyOf(r.Name, n.Instance())
-	switch {
-	case n.Status.Waiting.ForKeepers():
-		a.withKeepers[key] = time.Time{}
-	case n.Status.Waiting.ForPeople(), n.Stale():
-		delete(a.withKeepers, key)
-	}
 	faultBegan, withKeepers := a.withKeepers[key]
-	if !withKeepers {
+	keepersWork := n.Status.Waiting.ForKeepers()
+	keepersHaveWorked := withKeepers && !n.Status.Waiting.ForPeople() && !n.Stale()
+	if !keepersWork && !keepersHaveWorked {
+		delete(a.withKeepers, key)
 		return delay
 	}
 	longest := max(delay, model.KeepersTime)
 	c := n.Condition(r.Condition)
-	if n.Status.Waiting.ForKeepers() || model.IsRecovering(c.Reason) {
+	if keepersWork || model.IsRecovering(c.Reason) {
 		a.withKeepers[key] = time.Time{}
 		return longest
 	}
