@@ -103,11 +103,14 @@ const ReasonOperatorApproval = "OperatorApproval"
 // StepActivateOperator is the step in which the operator becomes active, and the reason of ConditionProgressing meanwhile.
 const StepActivateOperator = "ActivateOperator"
 
+// notOpenPrefix precedes the status of the service in a reason.
+const notOpenPrefix = "Service"
+
 // ReasonOpening is the reason of ConditionAvailable while members have not opened a new service yet.
-const ReasonOpening = "ServiceOpening"
+const ReasonOpening = notOpenPrefix + string(tables.ServiceOpening)
 
 // ReasonNotOpen returns the reason of ConditionAvailable for a service with a status other than open.
-func ReasonNotOpen(status tables.ServiceStatus) string { return "Service" + string(status) }
+func ReasonNotOpen(status tables.ServiceStatus) string { return notOpenPrefix + string(status) }
 
 // IsRecovering reports whether a reason of ConditionAvailable is a step of a recovery.
 func IsRecovering(reason string) bool {
