@@ -116,6 +116,7 @@ func tableRows(r *http.Request, x *browse.Index, known reach) (out *tablePage, e
 		known.At = x.TxID(since)
 	}
 	query := browse.Query{Table: q.Get("table"), At: known.At.SeqNo, Contains: []byte(q.Get("contains"))}
+	// If that row is forgotten, so is the state of the earlier pages. The newer state then begins with its first row.
 	query.After, _ = strconv.ParseInt(q.Get("after"), 10, 64) // 0 is the beginning
 	if digits, ok := strings.CutPrefix(q.Get("contains"), "hex:"); ok {
 		if b, err := hex.DecodeString(digits); err == nil {
