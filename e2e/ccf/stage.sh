@@ -49,12 +49,12 @@ cp -r "$tree/doc/schemas" "$stage/schemas"
 place() { ln "$@" 2>/dev/null || cp "$@"; }
 place "$binaries/synod-node" "$build/js_generic"
 ln "$build/js_generic" "$build/libjs_generic.virtual.so"
-for name in logging basic nobuiltins programmability; do
+while read -r name; do
   directory=$build/samples/apps/$name
   mkdir -p "$directory"
   place "$binaries/$name" "$directory/"
   ln "$directory/$name" "$directory/lib$name.virtual.so"
-done
+done <"$repo/e2e/ccf/samples.txt"
 cp "$repo/e2e/ccf/cchost" "$build/"
 if testssl=$(command -v testssl); then
   mkdir "$build/testssl"
