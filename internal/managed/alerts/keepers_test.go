@@ -55,3 +55,14 @@ func TestOutageWakesNobodyWhileKeepersWorkOnIt(t *testing.T) {
 	keepersBegin()
 	s.pass(8*time.Minute, "began"+unavailable)
 }
+
+func TestKeepersTimeEndsWhenTheStatusIsStale(t *testing.T) {
+	s := start(t)
+	s.set("False", model.SeverityError)
+	s.network.Status.Waiting = &model.Waiting{For: model.WaitingForVotes}
+	s.pass(3 * time.Minute)
+	s.network.Status.Waiting = nil
+	s.set("Unknown", model.SeverityError)
+	s.network.Status.Conditions[0].Reason = model.ReasonStale
+	s.pass(10*time.Second, "began"+unavailable)
+}
