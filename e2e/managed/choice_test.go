@@ -12,7 +12,7 @@ import (
 
 // TestSealedResumeWorksAsSoonAsTheNetworkIsUp cuts the power at once. Nobody acts, and the saved certificate still serves.
 func TestSealedResumeWorksAsSoonAsTheNetworkIsUp(t *testing.T) {
-	s := newRealServer(t, t.TempDir(), 1, endpointPorts(22900), "--after-reboot", "sealed-resume")
+	s := newRealServer(t, t.TempDir(), 1, endpointPorts(), "--after-reboot", "sealed-resume")
 	s.cutPower()
 	s.start()
 	s.prints(0, "", "entry", "append", "after the power cut")

@@ -44,6 +44,7 @@ import (
 const (
 	controlDir   = "SYNOD_TEST_CONTROL" // has this process be a control plane on that directory
 	controlFault = "SYNOD_TEST_FAULT"   // and kill itself at that many faults
+	controlPort  = "SYNOD_TEST_PORT"    // and give out ports from that one
 )
 
 func TestMain(m *testing.M) {
@@ -116,7 +117,7 @@ func openControl(ctx context.Context, dir string, log *slog.Logger, now func() t
 	o := provision.Options{
 		Stores: backup.Policy{Named: map[string]backup.Store{"default": backups}}, Scratch: scratch,
 		Store: c.store, Driver: c.driver, Operator: op, Releases: c.releases, Log: log, Now: now, Fault: fault,
-		PortsFrom: 18500, PortsTo: 19500, Roots: roots,
+		Roots: roots,
 	}
 	for _, change := range changes {
 		change(&o)
@@ -130,6 +131,7 @@ func runControl(dir string) int {
 	ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGTERM)
 	defer stop()
 	most, _ := strconv.Atoi(os.Getenv(controlFault))
+	port, _ := strconv.Atoi(os.Getenv(controlPort))
 	var mu sync.Mutex
 	count := 0
 	c, err := openControl(ctx, dir, slog.New(slog.NewTextHandler(os.Stderr, nil)), time.Now, func(when string, s plan.Step) {
@@ -140,7 +142,7 @@ func runControl(dir string) int {
 			_ = syscall.Kill(os.Getpid(), syscall.SIGKILL)
 			select {}
 		}
-	})
+	}, portsFrom(port))
 	if err == nil {
 		err = c.manager.Run(ctx)
 	}
@@ -156,6 +158,7 @@ type world struct {
 	*control
 	t      *testing.T
 	dir    string
+	port   int // see nextPorts
 	cancel context.CancelFunc
 	ended  chan error
 	log    *os.File
@@ -188,7 +191,7 @@ func newWorld(t *testing.T) *world {
 // newWorldOn starts a control plane on a data directory.
 func newWorldOn(t *testing.T, dir string, changes ...func(*provision.Options)) *world {
 	t.Helper()
-	w := &world{t: t, dir: dir, changes: changes}
+	w := &world{t: t, dir: dir, port: nextPorts(), changes: changes}
 	var err error
 	if w.log, err = os.Create(filepath.Join(w.dir, "control.log")); err != nil {
 		t.Fatal(err)
@@ -218,7 +221,8 @@ func (w *world) start() {
 	if fault == nil {
 		fault = w.holdStep
 	}
-	c, err := openControl(ctx, w.dir, slog.New(slog.NewTextHandler(w.log, nil)), w.now, fault, w.changes...)
+	changes := append([]func(*provision.Options){portsFrom(w.port)}, w.changes...)
+	c, err := openControl(ctx, w.dir, slog.New(slog.NewTextHandler(w.log, nil)), w.now, fault, changes...)
 	if err != nil {
 		cancel()
 		w.t.Fatal(err)
@@ -506,7 +510,7 @@ func (w *world) crashing(op *model.Operation, fault int, within time.Duration) [
 	deadline := time.Now().Add(within)
 	for {
 		cmd := exec.Command(os.Args[0])
-		cmd.Env = append(os.Environ(), controlDir+"="+w.dir, controlFault+"="+strconv.Itoa(fault))
+		cmd.Env = append(os.Environ(), controlDir+"="+w.dir, controlFault+"="+strconv.Itoa(fault), controlPort+"="+strconv.Itoa(w.port))
 		cmd.Stderr = w.log
 		var out strings.Builder
 		cmd.Stdout = &out

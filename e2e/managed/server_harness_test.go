@@ -71,12 +71,6 @@ func newRealServer(t *testing.T, data string, nodes int, settings map[string]any
 	return s
 }
 
-// endpointPorts returns a configuration with ten ports. Each server needs its own, because it gives them up
-// while it restarts.
-func endpointPorts(from int) map[string]any {
-	return map[string]any{"endpoint": map[string]int{"portsFrom": from, "portsTo": from + 10}}
-}
-
 func (s *realServer) start() {
 	s.t.Helper()
 	s.process = harness.In(s.dir).WithEnv(s.env).Start(s.t, os.Kill, harness.Bin("synod"),

@@ -40,7 +40,7 @@ func TestFullDiskTurnsHealthAndSendsAlerts(t *testing.T) {
 		return
 	}
 	testkit.NoError(t, syscall.Mount("tmpfs", data, "tmpfs", 0, "size=200m"))
-	s := newRealServer(t, data, 3, endpointPorts(23450))
+	s := newRealServer(t, data, 3, endpointPorts())
 	write := []string{"entry", "append", "text", "--timeout", "2s"}
 	s.prints(0, "", write...)
 	s.health(0, `Available +True`)
@@ -66,7 +66,7 @@ func TestFullDiskTurnsHealthAndSendsAlerts(t *testing.T) {
 
 func TestPowerCutCountsInIncidentAndAvailability(t *testing.T) {
 	t.Parallel()
-	s := newRealServer(t, t.TempDir(), 1, endpointPorts(23460))
+	s := newRealServer(t, t.TempDir(), 1, endpointPorts())
 	s.prints(0, "", "proposal", "create", "--action", "set_sealed_resume", "--arg", "allowed=true", "--as", "book/member0", "--vote")
 	s.await(`service.sealed.json`, func() string {
 		sealed, err := filepath.Glob(filepath.Join(s.data, "networks", "book", "nodes", "0", "sealed", "*"))
@@ -122,7 +122,7 @@ func TestStatusIsUnknownUntilObserved(t *testing.T) {
 		}
 	}))
 	defer collector.Close()
-	settings := endpointPorts(23470)
+	settings := endpointPorts()
 	settings["logs"] = map[string]any{"otlp": map[string]string{"endpoint": collector.URL + "/v1/logs"}}
 	s := newRealServer(t, t.TempDir(), 1, settings)
 	s.health(0, `Available +True`)
