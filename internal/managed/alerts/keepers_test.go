@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"synod/internal/managed/model"
+	"synod/internal/store/tables"
 )
 
 func TestOutageWakesNobodyWhileKeepersWorkOnIt(t *testing.T) {
@@ -65,4 +66,16 @@ func TestKeepersTimeEndsWhenTheStatusIsStale(t *testing.T) {
 	s.set("Unknown", model.SeverityError)
 	s.network.Status.Conditions[0].Reason = model.ReasonStale
 	s.pass(10*time.Second, "began"+unavailable)
+}
+
+func TestKeepersTimeDoesNotReturnAfterPeopleWereCalled(t *testing.T) {
+	s := start(t)
+	s.set("False", model.SeverityError)
+	s.network.Status.Conditions[0].Reason = model.ReasonNotOpen(tables.ServiceRecovering)
+	s.network.Status.Waiting = &model.Waiting{For: model.WaitingForVotes}
+	s.pass(10 * time.Second)
+	s.network.Status.Waiting.People = true
+	s.pass(10 * time.Second)
+	s.network.Status.Waiting = nil
+	s.pass(3*time.Minute, "began"+unavailable)
 }
