@@ -96,14 +96,18 @@ func newNetworkWait(env *command.Env) *cobra.Command {
 	return c
 }
 
-// waitLine says for whom the network waits, or returns "". The user may be the member who has to act, or to start a keeper.
+// waitLine says for whom or what the network waits, or returns "". The user may be the one who has to vote, to start
+// a keeper, or to free a port or a disk.
 func (p *networkProperties) waitLine() string {
 	members := p.condition(model.ConditionWaitingForMembers)
+	available := p.condition(model.ConditionAvailable)
 	switch {
 	case members.Status == "True":
 		return "waiting for members: " + members.Message
 	case p.Waiting.ForKeepers():
 		return "waiting for keepers: " + p.Waiting.Message
+	case available.Status == "False":
+		return command.Prefixed("not available: ", available.Message)
 	}
 	return ""
 }

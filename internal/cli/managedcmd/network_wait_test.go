@@ -20,6 +20,16 @@ func TestWaitNamesKeepers(t *testing.T) {
 	}
 }
 
+func TestWaitSaysWhyTheNetworkIsNotAvailable(t *testing.T) {
+	for message, want := range map[string]string{"network address in use": "not available: network address in use", "": ""} {
+		props := networkProperties{Conditions: []model.Condition{{Type: model.ConditionAvailable, Status: "False", Message: message}}}
+		got := props.waitLine()
+		if got != want {
+			t.Errorf("got %q, want %q", got, want)
+		}
+	}
+}
+
 func TestWaitForKeepersClaimsNoSuccess(t *testing.T) {
 	began := time.Now()
 	wait := armclient.Step{Name: "Wait: Keepers", Status: model.OperationSucceeded, StartedAt: began, EndedAt: began.Add(time.Minute)}
