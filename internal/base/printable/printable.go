@@ -2,6 +2,7 @@ package printable
 
 import (
 	"fmt"
+	"io"
 	"strings"
 	"unicode"
 )
@@ -24,6 +25,19 @@ func Escape(text string) string {
 		}
 	}
 	return out.String()
+}
+
+// Writer returns a writer that applies Escape. Each write must consist of whole characters, as those of package fmt do.
+func Writer(out io.Writer) io.Writer { return escaping{out} }
+
+type escaping struct{ out io.Writer }
+
+func (e escaping) Write(text []byte) (int, error) {
+	_, err := io.WriteString(e.out, Escape(string(text)))
+	if err != nil {
+		return 0, err
+	}
+	return len(text), nil
 }
 
 // LogLine replaces line ends and other unsafe characters with U+FFFD, and keeps tabs.

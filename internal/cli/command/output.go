@@ -1,6 +1,7 @@
 package command
 
 import (
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"io"
@@ -39,6 +40,7 @@ func (f *format) Set(s string) error {
 // Printer prints a command's result.
 type Printer struct {
 	Out    io.Writer
+	raw    io.Writer // Out as it was before Escaping, or nil
 	format format
 	only   *selection // set by the commands of NewShow
 }
@@ -57,6 +59,21 @@ func NewPrinter(env *Env, c *cobra.Command) *Printer {
 		env.OnPrinter(c)
 	}
 	return p
+}
+
+// Escaping makes p name unsafe characters in all its output except JSON, and returns p. It is for a command that
+// shows a managed server's text: an escape sequence in any field could erase a warning or a fingerprint.
+func (p *Printer) Escaping() *Printer {
+	p.raw = p.Out
+	p.Out = printable.Writer(p.raw)
+	return p
+}
+
+// encoder returns an encoder of JSON that leaves all values as they are.
+func (p *Printer) encoder() *json.Encoder {
+	enc := json.NewEncoder(cmp.Or(p.raw, p.Out))
+	enc.SetEscapeHTML(false)
+	return enc
 }
 
 // WantsJSON reports whether the command has -o json.
@@ -101,8 +118,7 @@ func PrintList[T any](p *Printer, list []T, header []string, row func(T) []strin
 
 // JSON prints v as indented JSON.
 func (p *Printer) JSON(v any) error {
-	enc := json.NewEncoder(p.Out)
-	enc.SetEscapeHTML(false)
+	enc := p.encoder()
 	enc.SetIndent("", "  ")
 	if err := enc.Encode(v); err != nil {
 		return fmt.Errorf("print result: %w", err)
@@ -112,8 +128,7 @@ func (p *Printer) JSON(v any) error {
 
 // JSONLine prints one of several results, each on a line of its own.
 func (p *Printer) JSONLine(v any) error {
-	enc := json.NewEncoder(p.Out)
-	enc.SetEscapeHTML(false)
+	enc := p.encoder()
 	if err := enc.Encode(v); err != nil {
 		return fmt.Errorf("print result: %w", err)
 	}

@@ -70,7 +70,7 @@ store, reads them back and verifies every entry, root and signature.
 		Example: "  synod backup create bank",
 		Args:    command.Args(cobra.MaximumNArgs(1)),
 	}
-	p := command.NewPrinter(env, c)
+	p := command.NewPrinter(env, c).Escaping()
 	n, name := newNetworkControl(env, c)
 	to := c.Flags().String("to", "", "address of the store (default: the network's store)")
 	noWait := c.Flags().Bool("no-wait", false, "do not wait for the end of the operation")
@@ -93,7 +93,7 @@ loses at most the writes of the last minute.
 		Example: "  synod backup schedule bank --every 24h --keep 7 --continuous",
 		Args:    command.Args(cobra.MaximumNArgs(1)),
 	}
-	p := command.NewPrinter(env, c)
+	p := command.NewPrinter(env, c).Escaping()
 	n, name := newNetworkControl(env, c)
 	f := c.Flags()
 	every := f.String("every", "", "interval between backups, for instance 24h; 0: no backups")
@@ -183,7 +183,7 @@ server, they also vote to replace the operator member.
 		Example: "  synod backup restore bank2 bank-20260501-120000\n  synod backup restore bank bank-20260501-120000 --in-place",
 		Args:    command.Args(cobra.ExactArgs(2)),
 	}
-	p := command.NewPrinter(env, c)
+	p := command.NewPrinter(env, c).Escaping()
 	n, name := newNetworkControl(env, c)
 	f := c.Flags()
 	from := f.String("from", "", "address of the store (default: that of the backup's network)")
@@ -243,7 +243,7 @@ code 3: the backup is damaged, or is another service's.`,
 		Example: "  synod backup test bank",
 		Args:    command.Args(cobra.RangeArgs(1, 2)),
 	}
-	p := command.NewPrinter(env, c)
+	p := command.NewPrinter(env, c).Escaping()
 	n, name := newNetworkControl(env, c)
 	from := c.Flags().String("from", "", "address of the store (default: the network's store)")
 	asOf := addAsOf(c)

@@ -21,7 +21,7 @@ func newBackupList(env *command.Env) *cobra.Command {
 		Example: "  synod backup list bank\n  synod backup list",
 		Args:    command.Args(cobra.MaximumNArgs(1)),
 	}
-	p := command.NewPrinter(env, c)
+	p := command.NewPrinter(env, c).Escaping()
 	n := newControl(env, c)
 	in := c.Flags().String("in", "", "address of the store (default: the network's stores, or store:default)")
 	hidden := c.Flags().Bool("hidden", false, "list the deleted and overwritten backups that a bucket with versioning keeps")

@@ -12,6 +12,7 @@ import (
 
 	"synod"
 	"synod/internal/base/hint"
+	"synod/internal/base/printable"
 	"synod/internal/cli/command"
 	"synod/internal/cli/pemfile"
 	"synod/internal/crypto/trusted"
@@ -38,7 +39,7 @@ interruption, it continues.` + whereHelp,
 		Example: "  synod backup verify bank bank-20260501-120000\n  synod backup verify file:///srv/backups bank-20260501-120000 --service-cert service_cert.pem",
 		Args:    command.Args(cobra.ExactArgs(2)),
 	}
-	p := command.NewPrinter(env, c)
+	p := command.NewPrinter(env, c).Escaping()
 	to := c.Flags().String("to", "", "new directory for the files; needs a file: or s3: address")
 	trust := command.NewOfflineTrust(env, c, backupCertHelp)
 	n := newControl(env, c)
@@ -99,7 +100,7 @@ func verifyStored(cmd *cobra.Command, st backup.Store, name, to string, keys bac
 		found, err = backup.Verify(ctx, st, name, "", o)
 	}
 	if unrecorded := backup.RecordCheck(ctx, st, name, err, backup.BadFile, backup.BadLedger); unrecorded != nil {
-		cmd.PrintErrln("warning:", unrecorded)
+		cmd.PrintErrln("warning:", printable.Escape(unrecorded.Error()))
 	}
 	err = backup.SuggestVersion(ctx, st, name, err)
 	switch {
@@ -113,7 +114,7 @@ func verifyStored(cmd *cobra.Command, st backup.Store, name, to string, keys bac
 
 func printWarnings(cmd *cobra.Command, warnings []string) {
 	for _, warning := range warnings {
-		cmd.PrintErrln("warning:", warning)
+		cmd.PrintErrln("warning:", printable.Escape(warning))
 	}
 }
 

@@ -13,6 +13,7 @@ import (
 
 	"synod/client"
 	"synod/internal/base/hint"
+	"synod/internal/base/printable"
 	"synod/internal/cli/command"
 	"synod/internal/managed/armclient"
 	"synod/internal/managed/model"
@@ -50,7 +51,7 @@ Without --yes, the network's name must be typed on standard input.`,
 		Example: "  synod network recover bank\n  synod network recover bank --yes --no-wait",
 		Args:    command.Args(cobra.MaximumNArgs(1)),
 	}
-	p := command.NewPrinter(env, c)
+	p := command.NewPrinter(env, c).Escaping()
 	_, name := newNetworkControl(env, c)
 	yes := c.Flags().BoolP("yes", "y", false, "do not ask")
 	noWait := c.Flags().Bool("no-wait", false, "do not wait until the service is open")
@@ -72,12 +73,12 @@ Without --yes, the network's name must be typed on standard input.`,
 		already := model.IsRecovering(reason)
 		switch {
 		case already:
-			fmt.Fprintf(env.Stderr, "%s is being recovered already%s.\n", net.Name, command.Prefixed(", and is ", net.Properties.waitsFor()))
+			fmt.Fprintf(printable.Writer(env.Stderr), "%s is being recovered already%s.\n", net.Name, command.Prefixed(", and is ", net.Properties.waitsFor()))
 			*yes = true
 		case reason == model.ReasonPaused:
 			*yes = true // the server says what to do instead
 		default:
-			explainRecovery(env.Stderr, &net, r.Lost)
+			explainRecovery(printable.Writer(env.Stderr), &net, r.Lost)
 		}
 		if !*yes {
 			if err := confirm(env, "Type the network's name to recover it: ", net.Name, "nothing was changed"); err != nil {
@@ -161,13 +162,13 @@ func recoveryPrinter(ctx context.Context, env *command.Env, net *networkResource
 			return
 		}
 		told = true
-		fmt.Fprintf(env.Stderr, `Members must act. Each member runs, with their own keys:
+		fmt.Fprintf(printable.Writer(env.Stderr), `Members must act. Each member runs, with their own keys:
   synod recovery approve --as MEMBER --url %s
 On hardware, it also needs --policy with the member's trust file.
 A member who has no record of the service on their machine adds --service-cert service_cert.pem, their copy from before the recovery.
 A member without a copy first runs: synod identity history %s --previous service_cert.pem%s
 This command waits for them. If you stop it, the recovery continues.
-`, net.Properties.AppURI, net.Name, server)
+`, hint.Quote(net.Properties.AppURI), hint.Quote(net.Name), server)
 	}
 }
 

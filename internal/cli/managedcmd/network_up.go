@@ -15,6 +15,7 @@ import (
 	"synod/client"
 	"synod/internal/base/ctxtime"
 	"synod/internal/base/hint"
+	"synod/internal/base/printable"
 	"synod/internal/base/reboot"
 	"synod/internal/cli/activate"
 	"synod/internal/cli/command"
@@ -156,12 +157,14 @@ func (u *networkUp) run(ctx context.Context, p *command.Printer, props networkPr
 		Name: net.Name, URL: net.Properties.AppURI, ServiceCert: serviceCert, Member: member, TrustFile: u.trustFile,
 		AfterReboot: net.Properties.AfterReboot.Words().Name,
 	}
+	// Scripts evaluate the line with export, whose paths must stay as they are. So only the server's text is escaped.
+	name, url := printable.Escape(result.Name), printable.Escape(result.URL)
 	choice := explainChoice(net.Properties)
 	if net.Properties.AfterReboot == reboot.Keepers {
-		result.KeeperSetup, result.KeeperRun = u.keeperCommands(result.URL, member, serviceCert)
+		result.KeeperSetup, result.KeeperRun = u.keeperCommands(url, member, serviceCert)
 		choice += fmt.Sprintf("A reboot needs you until your keeper runs. Set it up, and keep it running:\n  %s\n  %s\n", result.KeeperSetup, result.KeeperRun)
 	}
-	next := fmt.Sprintf("To call it:\n  curl --cacert %s %s/node/network", serviceCert, result.URL)
+	next := fmt.Sprintf("To call it:\n  curl --cacert %s %s", serviceCert, hint.Quote(url+"/node/network"))
 	if props.Kind == model.KindLedger && u.saver.Wanted() {
 		next = "To append an entry:\n  synod entry append hello"
 	} else if props.Kind == model.KindLedger {
@@ -176,9 +179,9 @@ func (u *networkUp) run(ctx context.Context, p *command.Printer, props networkPr
 			trust = "SYNOD_SERVICE_CERT= SYNOD_POLICY=" + hint.Quote(filepath.Join(here, u.trustFile))
 		}
 		next = fmt.Sprintf("To append an entry:\n  export SYNOD_URL=%s %s SYNOD_USER=%s\n  synod entry append hello",
-			hint.Quote(result.URL), trust, hint.Quote(filepath.Join(here, member)))
+			hint.Quote(url), trust, hint.Quote(filepath.Join(here, member)))
 	}
-	return p.Line(result, "%s is open at %s\n  service certificate %s, member %s\n%s%s", result.Name, result.URL, serviceCert, member, choice, next)
+	return p.Line(result, "%s is open at %s\n  service certificate %s, member %s\n%s%s", name, url, serviceCert, member, choice, next)
 }
 
 func fileExists(name string) bool {

@@ -12,6 +12,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"synod/internal/base/ctxtime"
+	"synod/internal/base/printable"
 	"synod/internal/cli/command"
 	"synod/internal/managed/api"
 	"synod/internal/managed/armclient"
@@ -29,7 +30,7 @@ func newNetworkWait(env *command.Env) *cobra.Command {
 		Example: "  synod network wait bank --created\n  synod network wait bank --healthy --timeout 2m",
 		Args:    command.Args(cobra.MaximumNArgs(1)),
 	}
-	p := command.NewPrinter(env, c)
+	p := command.NewPrinter(env, c).Escaping()
 	n, name := newNetworkControl(env, c)
 	f := c.Flags()
 	f.Lookup("timeout").DefValue, n.timeout = "1h0m0s", time.Hour
@@ -76,7 +77,7 @@ func newNetworkWait(env *command.Env) *cobra.Command {
 			line := props.waitLine()
 			if !*deleted && line != "" && line != told {
 				told = line
-				cmd.PrintErrln(line)
+				cmd.PrintErrln(printable.Escape(line))
 			}
 			if !gone && time.Since(asked) >= workEvery {
 				asked = time.Now()

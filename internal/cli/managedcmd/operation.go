@@ -9,7 +9,6 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"synod/internal/base/printable"
 	"synod/internal/cli/command"
 	"synod/internal/managed/armclient"
 	"synod/internal/managed/model"
@@ -54,7 +53,7 @@ func operationPath(name string) string {
 // newOperationCommand makes a command that asks about one operation.
 func newOperationCommand(env *command.Env, use, short, example string, run func(context.Context, *armclient.Client, *command.Printer, string) error) *cobra.Command {
 	c := &cobra.Command{Use: use + " OPERATION", Short: short, Example: "  synod operation " + example, Args: command.Args(cobra.ExactArgs(1))}
-	p := command.NewPrinter(env, c)
+	p := command.NewPrinter(env, c).Escaping()
 	n := newControl(env, c)
 	c.RunE = n.calling(func(ctx context.Context, cl *armclient.Client, argv []string) error {
 		id, err := n.resolveOperation(ctx, c, cl, argv[0])
@@ -85,7 +84,7 @@ func showOperation(ctx context.Context, cl *armclient.Client, p *command.Printer
 	for _, s := range op.Steps {
 		fmt.Fprintf(p.Out, "  %-10s %8s  %s%s\n", s.Status, took(s.StartedAt, s.EndedAt), s.Name, command.Prefixed(": ", s.Message))
 		if s.Progress != nil {
-			fmt.Fprintf(p.Out, "  %-19s  %s\n", "", printable.Escape(s.Progress.Text))
+			fmt.Fprintf(p.Out, "  %-19s  %s\n", "", s.Progress.Text)
 		}
 	}
 	if op.Error != nil {

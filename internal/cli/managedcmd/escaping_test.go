@@ -1,0 +1,82 @@
+package managedcmd
+
+import (
+	"encoding/pem"
+	"io"
+	"net/http"
+	"net/http/httptest"
+	"os"
+	"path/filepath"
+	"strings"
+	"sync/atomic"
+	"testing"
+
+	"github.com/spf13/cobra"
+
+	"synod/internal/cli/command"
+	"synod/internal/lab/testkit"
+	"synod/internal/managed/armclient"
+)
+
+// The text of a hostile server: as it is, in JSON, and as a command must show it.
+const (
+	hostileText = "a\x1b[2K\u202eb"
+	hostileJSON = `"a\u001b[2K\u202eb"`
+	escapedText = "a<U+001B>[2K<U+202E>b"
+)
+
+// againstHostileServer returns all that a command prints. Each response can be read as a network, an operation or a
+// list of either. The network is available from the second response on.
+func againstHostileServer(t *testing.T, line string) string {
+	t.Helper()
+	const fields = `"name": TEXT, "status": TEXT, "steps": [{"name": TEXT, "progress": {"text": TEXT}}], "properties": {"runningState": TEXT,
+		"nodes": [{"reason": TEXT}], "conditions": [{"type": "Available", "status": "False", "reason": TEXT, "message": TEXT}]}`
+	var responses atomic.Int32
+	server := httptest.NewTLSServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		body := strings.ReplaceAll(`{"value": [{`+fields+`}], `+fields+`}`, "TEXT", hostileJSON)
+		number := responses.Add(1)
+		if number > 1 {
+			body = strings.ReplaceAll(body, "False", "True")
+		}
+		_, _ = io.WriteString(w, body)
+	}))
+	defer server.Close()
+	dir := t.TempDir()
+	ca, token := filepath.Join(dir, "ca.pem"), filepath.Join(dir, "token")
+	testkit.NoError(t, os.WriteFile(ca, pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: server.Certificate().Raw}), 0o600))
+	testkit.NoError(t, os.WriteFile(token, []byte("for-tests"), 0o600))
+
+	var out strings.Builder
+	env := &command.Env{Stdin: strings.NewReader(""), Stdout: &out, Stderr: &out, Getenv: func(string) string { return "" }}
+	root := &cobra.Command{SilenceErrors: true, SilenceUsage: true}
+	root.AddCommand(NewNetwork(env), NewOperation(env))
+	root.SetErr(&out)
+	root.SetArgs(append(strings.Fields(line), "--server", server.URL, "--server-ca", ca, "--token-file", token, "--subscription", "s"))
+	err := root.ExecuteContext(t.Context())
+	t.Logf("%s: the error is %+q", line, err) // some refuse this network, after they have shown it
+	return out.String()
+}
+
+func TestServerCannotRewriteTheTerminal(t *testing.T) {
+	var steps strings.Builder
+	stepPrinter(t.Context(), &command.Env{Stderr: &steps})(&armclient.Operation{Steps: []armclient.Step{{Message: hostileText}}})
+	printed := map[string]string{"the steps of an operation": steps.String()}
+	for _, line := range []string{
+		"network list", "network show bank", "network nodes bank", "network health bank", "network recover bank",
+		"network wait bank --healthy --interval 0", "operation show " + exampleOperation,
+	} {
+		printed[line] = againstHostileServer(t, line)
+	}
+	for what, got := range printed {
+		if strings.ContainsAny(got, "\x1b\u202e") || !strings.Contains(got, escapedText) {
+			t.Errorf("%s: got %+q, want the server's text only as %s", what, got, escapedText)
+		}
+	}
+}
+
+func TestJSONKeepsTheServersText(t *testing.T) {
+	got := againstHostileServer(t, "network list -o json")
+	if !strings.Contains(got, `a\u001b[2K`+"\u202eb") {
+		t.Errorf("got %+q, want the name %s", got, hostileJSON)
+	}
+}
