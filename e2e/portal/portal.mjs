@@ -203,6 +203,7 @@ try {
 
   if (!smoke) {
     // A second version, and back.
+    await page.goto(`${origin}/portal/networks/bank`) // the manual has no sections of a network
     await deploy('two.json', ['bob', 'carol'])
     assert.equal((await call('GET', '/app/greet')).text, 'good night')
     await k.enter(see('navigation', { name: 'Sections' }).getByRole('link', { name: 'Application', exact: true }))
