@@ -300,7 +300,7 @@ try {
   await k.enter(dialog().getByRole('button', { name: 'Back up now' }))
   await page.waitForURL(/\/operations\//)
   await page.getByText('Succeeded', { exact: true }).waitFor({ timeout: 60000 })
-  await seen('operation')
+  await look(s, 'operation') // also in CI: its message has a fingerprint, which is wider than a phone
   said('backed up')
   await page.goto(`${origin}/portal/networks/bank/backups`)
   await see('cell', { name: /^bank-/ }).first().waitFor() // the schedule may have made one too
