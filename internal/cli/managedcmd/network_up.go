@@ -144,6 +144,11 @@ func (u *networkUp) run(ctx context.Context, p *command.Printer, props networkPr
 	if err != nil {
 		return err
 	}
+	return u.printResult(p, &net, props.Kind == model.KindLedger, member, serviceCert)
+}
+
+// printResult says where the open network is, and what to do next.
+func (u *networkUp) printResult(p *command.Printer, net *networkResource, isLedger bool, member, serviceCert string) error {
 	result := struct {
 		Name        string `json:"name"`
 		URL         string `json:"url"`
@@ -165,9 +170,9 @@ func (u *networkUp) run(ctx context.Context, p *command.Printer, props networkPr
 		choice += fmt.Sprintf("A reboot needs you until your keeper runs. Set it up, and keep it running:\n  %s\n  %s\n", result.KeeperSetup, result.KeeperRun)
 	}
 	next := fmt.Sprintf("To call it:\n  curl --cacert %s %s", serviceCert, hint.Quote(url+"/node/network"))
-	if props.Kind == model.KindLedger && u.saver.Wanted() {
+	if isLedger && u.saver.Wanted() {
 		next = "To append an entry:\n  synod entry append hello"
-	} else if props.Kind == model.KindLedger {
+	} else if isLedger {
 		here, err := os.Getwd()
 		if err != nil {
 			return err
