@@ -131,7 +131,6 @@ func runControl(dir string) int {
 	ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGTERM)
 	defer stop()
 	most, _ := strconv.Atoi(os.Getenv(controlFault))
-	port, _ := strconv.Atoi(os.Getenv(controlPort))
 	var mu sync.Mutex
 	count := 0
 	c, err := openControl(ctx, dir, slog.New(slog.NewTextHandler(os.Stderr, nil)), time.Now, func(when string, s plan.Step) {
@@ -142,7 +141,7 @@ func runControl(dir string) int {
 			_ = syscall.Kill(os.Getpid(), syscall.SIGKILL)
 			select {}
 		}
-	}, portsFrom(port))
+	}, portsFrom(nextPorts()))
 	if err == nil {
 		err = c.manager.Run(ctx)
 	}

@@ -3,6 +3,8 @@
 package managed
 
 import (
+	"os"
+	"strconv"
 	"sync/atomic"
 
 	"synod/internal/managed/provision"
@@ -14,8 +16,13 @@ const portsEach = 10
 
 var portRanges atomic.Int32
 
-// nextPorts returns the first port of a range that no running test of this package has.
+// nextPorts returns the first port of a range that no running test of this package has. A child process
+// has one server, and gets the range from its parent.
 func nextPorts() int {
+	inherited, err := strconv.Atoi(os.Getenv(controlPort))
+	if err == nil {
+		return inherited
+	}
 	const first, ranges = 18500, 100
 	return first + int(portRanges.Add(1))%ranges*portsEach
 }

@@ -10,6 +10,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strconv"
 	"sync"
 	"sync/atomic"
 	"syscall"
@@ -35,7 +36,7 @@ func TestFullDiskTurnsHealthAndSendsAlerts(t *testing.T) {
 	t.Parallel()
 	data := os.Getenv(smallDiskDir)
 	if data == "" {
-		env := append(os.Environ(), smallDiskDir+"="+t.TempDir())
+		env := append(os.Environ(), smallDiskDir+"="+t.TempDir(), controlPort+"="+strconv.Itoa(nextPorts()))
 		harness.Runner{Env: env}.Run(t, "unshare", "--map-root-user", "--mount", os.Args[0], "-test.run=^"+t.Name()+"$")
 		return
 	}
