@@ -356,7 +356,7 @@ func operationName(address string) string {
 
 func operationError(err error, op *armclient.Operation, address string) error {
 	if errors.Is(err, context.DeadlineExceeded) {
-		return hint.Add(err, "the operation continues; follow it with: synod operation show "+operationName(address))
+		return hint.Add(err, "the operation continues; follow it with: synod operation show "+hint.Quote(operationName(address)))
 	}
 	if op != nil {
 		for _, s := range op.Steps {

@@ -10,6 +10,7 @@ import (
 	"strings"
 	"sync/atomic"
 	"testing"
+	"time"
 
 	"github.com/spf13/cobra"
 
@@ -29,10 +30,11 @@ const (
 // list of either. The network is available from the second response on.
 func againstHostileServer(t *testing.T, line string) string {
 	t.Helper()
-	const fields = `"name": TEXT, "status": TEXT, "steps": [{"name": TEXT, "progress": {"text": TEXT}}], "properties": {"runningState": TEXT,
-		"nodes": [{"reason": TEXT}], "conditions": [{"type": "Available", "status": "False", "reason": TEXT, "message": TEXT}]}`
+	const fields = `"name": TEXT, "status": "Succeeded", "steps": [{"name": TEXT, "progress": {"text": TEXT}}], "properties": {"runningState": TEXT,
+		"appUri": "https://;echo x", "nodes": [{"reason": TEXT}], "conditions": [{"type": "Available", "status": "False", "reason": TEXT, "message": TEXT}]}`
 	var responses atomic.Int32
-	server := httptest.NewTLSServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+	server := httptest.NewTLSServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		w.Header().Set("Azure-AsyncOperation", "https://"+r.Host+"/operation")
 		body := strings.ReplaceAll(`{"value": [{`+fields+`}], `+fields+`}`, "TEXT", hostileJSON)
 		number := responses.Add(1)
 		if number > 1 {
@@ -59,7 +61,8 @@ func againstHostileServer(t *testing.T, line string) string {
 
 func TestServerCannotRewriteTheTerminal(t *testing.T) {
 	var steps strings.Builder
-	stepPrinter(t.Context(), &command.Env{Stderr: &steps})(&armclient.Operation{Steps: []armclient.Step{{Message: hostileText}}})
+	printSteps := recoveryPrinter(t.Context(), &command.Env{Stderr: &steps}, &networkResource{Name: hostileText}, "")
+	printSteps(&armclient.Operation{Steps: []armclient.Step{{Name: hostileText, EndedAt: time.Now()}, {Name: "WaitForMembers", Message: hostileText}}})
 	printed := map[string]string{"the steps of an operation": steps.String()}
 	for _, line := range []string{
 		"network list", "network show bank", "network nodes bank", "network health bank", "network recover bank",
@@ -78,5 +81,29 @@ func TestJSONKeepsTheServersText(t *testing.T) {
 	got := againstHostileServer(t, "network list -o json")
 	if !strings.Contains(got, `a\u001b[2K`+"\u202eb") {
 		t.Errorf("got %+q, want the name %s", got, hostileJSON)
+	}
+}
+
+func TestRecoverQuotesTheServersAddress(t *testing.T) {
+	got := againstHostileServer(t, "network recover bank --yes")
+	if !strings.Contains(got, "identity get --url 'https://;echo x' ") {
+		t.Errorf("got %+q, want a command with the address in quotes", got)
+	}
+}
+
+func TestServerCannotAddToTheCommandsOfNetworkUp(t *testing.T) {
+	const forged = "\x1b[8m\n  export forged=1"
+	net := &networkResource{Name: forged, Properties: networkProperties{
+		AppURI: "https://bank#$(id)", Members: []memberResource{{EncryptionKey: "key"}},
+	}}
+	net.Properties.AfterReboot = forged
+	var out strings.Builder
+	testkit.NoError(t, new(networkUp).printResult(&command.Printer{Out: &out}, net, false, "member0", "my cert.pem"))
+	got := out.String()
+	if strings.Contains(got, "\x1b") || strings.Contains(got, "\n  export") {
+		t.Errorf("got %+q, want no escape sequence and no line with export", got)
+	}
+	if !strings.HasSuffix(got, "curl --cacert 'my cert.pem' 'https://bank#$(id)/node/network'\n") {
+		t.Errorf("got %+q, want a command with its arguments in quotes", got)
 	}
 }

@@ -11,6 +11,7 @@ import (
 	"synod/client"
 	"synod/internal/base/ctxtime"
 	"synod/internal/base/hint"
+	"synod/internal/base/printable"
 	"synod/internal/base/reboot"
 	"synod/internal/cli/command"
 	"synod/internal/node/nodewire"
@@ -30,7 +31,8 @@ func checkChoice(wanted, made networkResource) error {
 // explainChoice says what a reboot means for a network that has just been created.
 func explainChoice(p networkProperties) string {
 	membersHoldShares := slices.ContainsFunc(p.Members, func(m memberResource) bool { return m.EncryptionKey != "" })
-	return p.AfterReboot.Explain("--after-reboot keepers or sealed-resume", membersHoldShares)
+	choice := reboot.Choice(printable.OneLine(p.AfterReboot.String())) // an unknown one is shown as the server spells it
+	return choice.Explain("--after-reboot keepers or sealed-resume", membersHoldShares)
 }
 
 // settleChoice replaces the choice in p if members have voted otherwise about sealed resume. With sealed

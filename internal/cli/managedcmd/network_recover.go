@@ -114,7 +114,7 @@ Without --yes, the network's name must be typed on standard input.`,
 			return p.Line(r, "%s: recovered at %s, with its previous identity", net.Name, r.Address)
 		}
 		return p.Line(r, "%s: recovered at %s\nClients need its new identity: synod identity get --url %s --out new_cert.pem\n"+
-			"Those with a trust file go on by themselves, once more than half of the members have signed: synod recovery approve", net.Name, r.Address, r.Address)
+			"Those with a trust file go on by themselves, once more than half of the members have signed: synod recovery approve", net.Name, r.Address, hint.Quote(r.Address))
 	})
 	return c
 }

@@ -162,14 +162,14 @@ func (u *networkUp) printResult(p *command.Printer, net *networkResource, isLedg
 		Name: net.Name, URL: net.Properties.AppURI, ServiceCert: serviceCert, Member: member, TrustFile: u.trustFile,
 		AfterReboot: net.Properties.AfterReboot.Words().Name,
 	}
-	// Scripts evaluate the line with export, whose paths must stay as they are. So only the server's text is escaped.
-	name, url := printable.Escape(result.Name), printable.Escape(result.URL)
+	// Scripts evaluate the line with export, so its paths must stay as they are, and the server's text must begin no line.
+	name, url := printable.OneLine(result.Name), printable.OneLine(result.URL)
 	choice := explainChoice(net.Properties)
 	if net.Properties.AfterReboot == reboot.Keepers {
 		result.KeeperSetup, result.KeeperRun = u.keeperCommands(url, member, serviceCert)
 		choice += fmt.Sprintf("A reboot needs you until your keeper runs. Set it up, and keep it running:\n  %s\n  %s\n", result.KeeperSetup, result.KeeperRun)
 	}
-	next := fmt.Sprintf("To call it:\n  curl --cacert %s %s", serviceCert, hint.Quote(url+"/node/network"))
+	next := fmt.Sprintf("To call it:\n  curl --cacert %s %s", hint.Quote(serviceCert), hint.Quote(url+"/node/network"))
 	if isLedger && u.saver.Wanted() {
 		next = "To append an entry:\n  synod entry append hello"
 	} else if isLedger {
