@@ -95,7 +95,7 @@ func startEyesCluster(t *testing.T) *eyesCluster {
 	harness.In(k.dir).Run(t, "openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes", "-keyout", "api.key", "-out", "api.crt",
 		"-subj", "/CN=admin/O=system:masters", "-addext", "subjectAltName=IP:127.0.0.1")
 	api := harness.FreeAddress(t)
-	etcd := "http://" + harness.FreeAddress(t, api)
+	etcd := "http://" + harness.FreeAddress(t)
 	host, port, _ := net.SplitHostPort(api)
 	config := eyesWrite(t, fmt.Sprintf(`
 clusters: [{name: c, cluster: {server: "https://%s", certificate-authority: "%[2]s/api.crt"}}]

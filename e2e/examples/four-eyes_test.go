@@ -41,7 +41,7 @@ func TestFourEyesPage(t *testing.T) {
 	// The page makes its own Python environment. That of the tests would hide a package that the page omits.
 	env := append(s.env(), "PIP_CONSTRAINT="+testkit.Repo("tools", "python", "client-requirements.txt"),
 		"EXAMPLE="+exampleDir(t, "four-eyes"), "TEST_SCRIPT="+testkit.Repo("e2e", "examples", "four-eyes.mjs"), "TEST_SERVICE="+eyesJSON(t, s))
-	out := harness.In(dir).WithEnv(env).Run(t, "bash", "-euc", strings.NewReplacer("127.0.0.1:8000", address, "127.0.0.1:8080", harness.FreeAddress(t, address)).Replace(script))
+	out := harness.In(dir).WithEnv(env).Run(t, "bash", "-euc", strings.NewReplacer("127.0.0.1:8000", address, "127.0.0.1:8080", harness.FreeAddress(t)).Replace(script))
 
 	const approved = `approved by Beta, Gamma until \S+\n`
 	want := `(?s)(` + approved + `){3}stopped: another change\nstopped: the receipt does not match\n` +

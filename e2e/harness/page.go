@@ -5,11 +5,9 @@ package harness
 import (
 	"errors"
 	"io/fs"
-	"net"
 	"os"
 	"path/filepath"
 	"regexp"
-	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -81,26 +79,10 @@ func RunBlocks(t testing.TB, blocks []string) (dir, stdout string) {
 func withFreePorts(t testing.TB, script string) string {
 	t.Helper()
 	free := map[string]string{}
-	var taken []string
 	return regexp.MustCompile(`127\.0\.0\.1:8\d{3}`).ReplaceAllStringFunc(script, func(address string) string {
 		if free[address] == "" {
-			free[address] = FreeAddress(t, taken...)
-			taken = append(taken, free[address])
+			free[address] = FreeAddress(t)
 		}
 		return free[address]
 	})
-}
-
-// FreeAddress returns a local address on which nobody listens, and which is none of taken. Another
-// process can still take it, so prefer port 0 where a program tells which port it has got.
-func FreeAddress(t testing.TB, taken ...string) string {
-	t.Helper()
-	for {
-		l, err := new(net.ListenConfig).Listen(t.Context(), "tcp", "127.0.0.1:0")
-		testkit.NoError(t, err)
-		testkit.NoError(t, l.Close())
-		if !slices.Contains(taken, l.Addr().String()) {
-			return l.Addr().String()
-		}
-	}
 }

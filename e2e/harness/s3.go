@@ -33,7 +33,7 @@ func StartS3(t testing.TB) *minio.Client {
 	var addresses []string
 	for _, part := range []string{"s3", "master", "volume", "filer"} {
 		for _, flag := range []string{"port", "port.grpc"} {
-			address := FreeAddress(t, addresses...)
+			address := FreeAddress(t)
 			addresses = append(addresses, address)
 			_, port, _ := strings.Cut(address, ":")
 			args = append(args, fmt.Sprintf("-%s.%s=%s", part, flag, port))

@@ -16,7 +16,7 @@ import (
 func TestNginxInFrontOfTheManagedServer(t *testing.T) {
 	t.Parallel()
 	p := newProxy(t)
-	listen := harness.FreeAddress(t, p.address)
+	listen := harness.FreeAddress(t)
 	var settings map[string]any
 	testkit.NoError(t, json.Unmarshal([]byte(p.adapt(block(t, "json", "publicUrl"))), &settings))
 	file := harness.WriteJSON(t, filepath.Join(p.dir, "server.json"), settings)

@@ -80,7 +80,7 @@ func TestHAProxyPassesThrough(t *testing.T) {
 	t.Parallel()
 	s := startService(t)
 	p := newProxy(t, s.addresses...)
-	primaryAddress := harness.FreeAddress(t, p.address)
+	primaryAddress := harness.FreeAddress(t)
 	p.changes = append(p.changes, "*:8443", primaryAddress)
 	p.startHAProxy(t, block(t, "haproxy", "listen synod"))
 	primary := s.member("https://" + hostOf(primaryAddress))
