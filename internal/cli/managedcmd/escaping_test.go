@@ -107,3 +107,13 @@ func TestServerCannotAddToTheCommandsOfNetworkUp(t *testing.T) {
 		t.Errorf("got %+q, want a command with its arguments in quotes", got)
 	}
 }
+
+func TestNameOfANetworkCannotPassForACommand(t *testing.T) {
+	for name, want := range map[string]string{"bank-1": "bank-1 is open", "  export forged=1 #": "'  export forged=1 #' is open"} {
+		var out strings.Builder
+		testkit.NoError(t, new(networkUp).printResult(&command.Printer{Out: &out}, &networkResource{Name: name}, false, "member0", "cert.pem"))
+		if !strings.HasPrefix(out.String(), want) {
+			t.Errorf("got %q, want %q first", out.String(), want)
+		}
+	}
+}

@@ -163,7 +163,8 @@ func (u *networkUp) printResult(p *command.Printer, net *networkResource, isLedg
 		AfterReboot: net.Properties.AfterReboot.Words().Name,
 	}
 	// Scripts evaluate the line with export, so its paths must stay as they are, and the server's text must begin no line.
-	name, url := printable.OneLine(result.Name), printable.OneLine(result.URL)
+	name := hint.Quote(printable.OneLine(result.Name)) // a valid name gets no quotes
+	url := printable.OneLine(result.URL)
 	choice := explainChoice(net.Properties)
 	if net.Properties.AfterReboot == reboot.Keepers {
 		result.KeeperSetup, result.KeeperRun = u.keeperCommands(url, member, serviceCert)
