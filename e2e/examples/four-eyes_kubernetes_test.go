@@ -14,6 +14,7 @@ import (
 
 	"synod/e2e/harness"
 	"synod/internal/lab/testkit"
+	"synod/internal/lab/testkit/ports"
 )
 
 // TestFourEyesKubernetes installs the webhook as its README says, on a real API server with real
@@ -25,7 +26,7 @@ func TestFourEyesKubernetes(t *testing.T) {
 	harness.In(k.dir).Run(t, "cp", s.ServiceCert, filepath.Join(manifests, "webhook.yaml"), ".")
 	harness.In(k.dir).WithEnv(append(k.env, "IMAGE=localhost/four-eyes-webhook")).Run(t, "bash", "-euc", eyesCommands(harness.ReadText(t, filepath.Join(manifests, "README.md"))))
 
-	address := harness.FreeAddress(t)
+	address := ports.Address(t)
 	host, port, _ := net.SplitHostPort(address)
 	k.must(t, "-n", "four-eyes", "delete", "service", "four-eyes")
 	k.must(t, "-n", "four-eyes", "create", "service", "externalname", "four-eyes", "--external-name", host)
@@ -94,8 +95,8 @@ func startEyesCluster(t *testing.T) *eyesCluster {
 	harness.In(".").Run(t, testkit.Repo("operator", "cluster", "binaries"), "api")
 	harness.In(k.dir).Run(t, "openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes", "-keyout", "api.key", "-out", "api.crt",
 		"-subj", "/CN=admin/O=system:masters", "-addext", "subjectAltName=IP:127.0.0.1")
-	api := harness.FreeAddress(t)
-	etcd := "http://" + harness.FreeAddress(t)
+	api := ports.Address(t)
+	etcd := "http://" + ports.Address(t)
 	host, port, _ := net.SplitHostPort(api)
 	config := eyesWrite(t, fmt.Sprintf(`
 clusters: [{name: c, cluster: {server: "https://%s", certificate-authority: "%[2]s/api.crt"}}]

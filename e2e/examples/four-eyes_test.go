@@ -16,6 +16,7 @@ import (
 	"synod/e2e/harness"
 	"synod/internal/crypto/trusted"
 	"synod/internal/lab/testkit"
+	"synod/internal/lab/testkit/ports"
 )
 
 func TestFourEyesSources(t *testing.T) {
@@ -31,7 +32,7 @@ func TestFourEyesSources(t *testing.T) {
 // TestFourEyesPage types the commands of the page, and does its step 3 in Chromium.
 func TestFourEyesPage(t *testing.T) {
 	harness.RequireBrowser(t)
-	dir, address := t.TempDir(), harness.FreeAddress(t)
+	dir, address := t.TempDir(), ports.Address(t)
 	s := &service{harness.Sandbox{
 		URL: "https://" + address, Dir: dir, ServiceCert: filepath.Join(dir, "sb", "service_cert.pem"),
 		Members: []string{filepath.Join(dir, "sb", "member0"), filepath.Join(dir, "sb", "member1")},
@@ -41,7 +42,7 @@ func TestFourEyesPage(t *testing.T) {
 	// The page makes its own Python environment. That of the tests would hide a package that the page omits.
 	env := append(s.env(), "PIP_CONSTRAINT="+testkit.Repo("tools", "python", "client-requirements.txt"),
 		"EXAMPLE="+exampleDir(t, "four-eyes"), "TEST_SCRIPT="+testkit.Repo("e2e", "examples", "four-eyes.mjs"), "TEST_SERVICE="+eyesJSON(t, s))
-	out := harness.In(dir).WithEnv(env).Run(t, "bash", "-euc", strings.NewReplacer("127.0.0.1:8000", address, "127.0.0.1:8080", harness.FreeAddress(t)).Replace(script))
+	out := harness.In(dir).WithEnv(env).Run(t, "bash", "-euc", strings.NewReplacer("127.0.0.1:8000", address, "127.0.0.1:8080", ports.Address(t)).Replace(script))
 
 	const approved = `approved by Beta, Gamma until \S+\n`
 	want := `(?s)(` + approved + `){3}stopped: another change\nstopped: the receipt does not match\n` +

@@ -8,6 +8,6 @@
 // then the three ways to get a service: sandbox.go, server.go (the managed service) and node.go (single
 // nodes). page.go runs the commands of a page of the docs, token.go issues tokens, and s3.go starts an S3 server.
 //
-// Waiting for a condition and paths in the repository are in internal/lab/testkit, because unit tests
-// need them too.
+// Waiting for a condition, ports and paths in the repository are in internal/lab/testkit, because unit
+// tests need them too.
 package harness

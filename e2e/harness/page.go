@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"synod/internal/lab/testkit"
+	"synod/internal/lab/testkit/ports"
 )
 
 // pageTimeout limits all commands of a page together.
@@ -81,7 +82,7 @@ func withFreePorts(t testing.TB, script string) string {
 	free := map[string]string{}
 	return regexp.MustCompile(`127\.0\.0\.1:8\d{3}`).ReplaceAllStringFunc(script, func(address string) string {
 		if free[address] == "" {
-			free[address] = FreeAddress(t)
+			free[address] = ports.Address(t)
 		}
 		return free[address]
 	})

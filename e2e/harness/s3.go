@@ -14,6 +14,7 @@ import (
 	"github.com/minio/minio-go/v7/pkg/credentials"
 
 	"synod/internal/lab/testkit"
+	"synod/internal/lab/testkit/ports"
 )
 
 // StartS3 runs SeaweedFS on the loopback interface until the test ends, and returns a client. Its access key and
@@ -33,7 +34,7 @@ func StartS3(t testing.TB) *minio.Client {
 	var addresses []string
 	for _, part := range []string{"s3", "master", "volume", "filer"} {
 		for _, flag := range []string{"port", "port.grpc"} {
-			address := FreeAddress(t)
+			address := ports.Address(t)
 			addresses = append(addresses, address)
 			_, port, _ := strings.Cut(address, ":")
 			args = append(args, fmt.Sprintf("-%s.%s=%s", part, flag, port))

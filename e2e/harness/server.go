@@ -3,13 +3,23 @@
 package harness
 
 import (
+	"encoding/json"
+	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
+
+	"synod/internal/lab/testkit"
+	"synod/internal/lab/testkit/ports"
 )
+
+// serverPorts is the size of a server's range. A network takes one port, and another for its read replicas.
+const serverPorts = 40
 
 // Server is a running "synod server", as it describes itself.
 type Server struct {
 	*Process `json:"-"`
+	Config   string `json:"-"` // the file with its configuration and ports, for a script that restarts it
 
 	URL       string `json:"url"`
 	Portal    string `json:"portal"` // the address that signs in, once
@@ -20,11 +30,13 @@ type Server struct {
 
 // StartServer runs "synod server" on a free port until the test ends, and waits until it serves. binary
 // is Bin("synod"), or that of another build. Without the flag --temp, nodes outlive their server, and
-// the test must stop them.
+// the test must stop them. Its networks get ports of their own, unless the file after --config names some.
 func (r Runner) StartServer(t testing.TB, binary string, flags ...string) Server {
 	t.Helper()
-	var s Server
-	s.Process = r.startJSON(t, &s, binary, append([]string{"server", "--listen", "127.0.0.1:0"}, flags...))
+	s := Server{Config: r.configWithPorts(t, flags)}
+	// Of a flag that is given twice, the last counts.
+	args := slices.Concat([]string{"server", "--listen", "127.0.0.1:0"}, flags, []string{"--config", s.Config})
+	s.Process = r.startJSON(t, &s, binary, args)
 	t.Cleanup(func() {
 		s.Stop()
 		if strings.Contains(s.Output(t), "PRIVATE KEY") {
@@ -32,6 +44,29 @@ func (r Runner) StartServer(t testing.TB, binary string, flags ...string) Server
 		}
 	})
 	return s
+}
+
+// configWithPorts returns a copy of the configuration file that flags name, if any, with a range of ports.
+func (r Runner) configWithPorts(t testing.TB, flags []string) string {
+	t.Helper()
+	config := map[string]any{}
+	at := slices.Index(flags, "--config")
+	if at >= 0 {
+		file := flags[at+1]
+		if !filepath.IsAbs(file) {
+			file = filepath.Join(r.Dir, file)
+		}
+		testkit.NoError(t, json.Unmarshal([]byte(ReadText(t, file)), &config))
+	}
+	endpoint, ok := config["endpoint"].(map[string]any)
+	if !ok {
+		endpoint = map[string]any{}
+		config["endpoint"] = endpoint
+	}
+	if endpoint["portsFrom"] == nil {
+		endpoint["portsFrom"], endpoint["portsTo"] = ports.Range(t, serverPorts)
+	}
+	return WriteJSON(t, filepath.Join(t.TempDir(), "server.json"), config)
 }
 
 // StartTempServer is StartServer for a server with a portal, whose networks and data end with the test.

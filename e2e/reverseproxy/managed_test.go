@@ -11,12 +11,13 @@ import (
 
 	"synod/e2e/harness"
 	"synod/internal/lab/testkit"
+	"synod/internal/lab/testkit/ports"
 )
 
 func TestNginxInFrontOfTheManagedServer(t *testing.T) {
 	t.Parallel()
 	p := newProxy(t)
-	listen := harness.FreeAddress(t)
+	listen := ports.Address(t)
 	var settings map[string]any
 	testkit.NoError(t, json.Unmarshal([]byte(p.adapt(block(t, "json", "publicUrl"))), &settings))
 	file := harness.WriteJSON(t, filepath.Join(p.dir, "server.json"), settings)

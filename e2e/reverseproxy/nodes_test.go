@@ -13,6 +13,7 @@ import (
 	"synod/client"
 	"synod/e2e/harness"
 	"synod/internal/lab/testkit"
+	"synod/internal/lab/testkit/ports"
 )
 
 // checkFailover writes and follows at each node, before and after the primary is killed.
@@ -80,7 +81,7 @@ func TestHAProxyPassesThrough(t *testing.T) {
 	t.Parallel()
 	s := startService(t)
 	p := newProxy(t, s.addresses...)
-	primaryAddress := harness.FreeAddress(t)
+	primaryAddress := ports.Address(t)
 	p.changes = append(p.changes, "*:8443", primaryAddress)
 	p.startHAProxy(t, block(t, "haproxy", "listen synod"))
 	primary := s.member("https://" + hostOf(primaryAddress))

@@ -14,6 +14,7 @@ import (
 
 	"synod/e2e/harness"
 	"synod/internal/lab/testkit"
+	"synod/internal/lab/testkit/ports"
 )
 
 const (
@@ -41,7 +42,7 @@ type proxy struct {
 
 func newProxy(t *testing.T, changes ...string) *proxy {
 	t.Helper()
-	p := &proxy{dir: t.TempDir(), address: harness.FreeAddress(t)}
+	p := &proxy{dir: t.TempDir(), address: ports.Address(t)}
 	p.changes = slices.Concat(changes, []string{
 		"*:443", p.address, "https://managed.example", p.url(),
 		"synod.example", "localhost", "managed.example", "localhost", "/etc/nginx", p.dir,
