@@ -87,6 +87,7 @@ func round(in *Input) (result *Result, need []string, err error) {
 		c.start = c.findStart()
 		c.allowServersEntra()
 		c.allowEarlierRelease()
+		c.allowShippedFounding()
 		c.allowLaterRelease()
 		if err := c.compareFirst(); err != nil {
 			return nil, nil, err

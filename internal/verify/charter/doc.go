@@ -8,5 +8,5 @@
 //
 // Reading order: charter.go (the file), request.go (the charter of a managed network), wire.go and check.go,
 // then first.go (the first transaction), present.go and members.go (the present state), and verdict.go.
-// earlier.go, later.go, entra.go and start.go have the exceptions that keep scripts from before charters working.
+// earlier.go, released.go, later.go, entra.go and start.go have the exceptions that keep scripts from before charters working.
 package charter
