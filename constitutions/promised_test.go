@@ -18,8 +18,9 @@ func TestPromisedProposalsStayValid(t *testing.T) {
 		t.Fatal(err)
 	}
 	var released struct {
-		ServiceCertificate string           `json:"service_certificate"`
-		Proposals          []map[string]any `json:"proposals"`
+		ServiceCertificate string             `json:"service_certificate"`
+		Proposals          []map[string]any   `json:"proposals"`
+		WithSeats          [][]map[string]any `json:"proposals_with_seats"`
 	}
 	if err := json.Unmarshal(text, &released); err != nil || len(released.Proposals) == 0 {
 		t.Fatal(err)
@@ -28,15 +29,27 @@ func TestPromisedProposalsStayValid(t *testing.T) {
 	c.write(func(tx *kv.Tx) {
 		c.put(tx, tables.Service, tables.UnitKey(), tables.ServiceInfo{Status: tables.ServiceOpen, Cert: released.ServiceCertificate})
 	})
+	for _, action := range released.Proposals {
+		c.wantPromised(action)
+	}
+	c = newSeats(t, tables.ServiceOpen)
+	c.setNode(nodeA, hasLeft)
+	c.setMember(idOf("d"), tables.MemberActive, "null")
+	for _, actions := range released.WithSeats {
+		c.wantPromised(actions...)
+	}
+}
+
+func (c *consortium) wantPromised(actions ...map[string]any) {
+	c.t.Helper()
 	tx := c.store.Begin()
 	defer tx.Release()
-	for _, action := range released.Proposals {
-		var got struct {
-			Valid       bool   `json:"valid"`
-			Description string `json:"description"`
-		}
-		if c.call(tx, js.GovReadOnly, &got, "validate", proposalOf(t, action)); !got.Valid {
-			t.Errorf("%s is refused: %s. An earlier release promised it: keep it working beside whatever replaces it (docs/compatibility.md)", action["name"], got.Description)
-		}
+	var got struct {
+		Valid       bool   `json:"valid"`
+		Description string `json:"description"`
+	}
+	c.call(tx, js.GovReadOnly, &got, "validate", proposalOf(c.t, actions...))
+	if !got.Valid {
+		c.t.Errorf("%s is refused: %s. An earlier release promised it: keep it working beside whatever replaces it (docs/compatibility.md)", actions[0]["name"], got.Description)
 	}
 }

@@ -7,6 +7,7 @@ import (
 	"maps"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -41,12 +42,13 @@ func filesBelow(t *testing.T, dir string) map[string]string {
 func TestPromisedServer(t *testing.T) {
 	promises.Stored(t)
 	for _, version := range promises.Releases {
-		t.Run(version, func(t *testing.T) { takeOver(t, "testdata/release-"+version) })
+		t.Run(version, func(t *testing.T) { takeOver(t, version) })
 	}
 }
 
-func takeOver(t *testing.T, release string) {
+func takeOver(t *testing.T, version string) {
 	t.Helper()
+	release := "testdata/release-" + version
 	read := func(name string) string {
 		text, err := os.ReadFile(filepath.Join(release, name))
 		if err != nil {
@@ -101,12 +103,20 @@ func takeOver(t *testing.T, release string) {
 	if known := now.Status.PreviousIdentities; now.Status.AppURI != bank.Status.AppURI || len(known) != earlier+1 || strings.TrimSpace(known[earlier].Certificate) != read("service_cert.pem") {
 		t.Errorf("got %s with %d previous identities, want %s with %d, and the release's as the last", now.Status.AppURI, len(known), bank.Status.AppURI, earlier+1)
 	}
-	w.hideOperator(now, m)
+	hasOldRules := !slices.Contains(promises.Since("0.4.0"), version)
+	if hasOldRules {
+		w.hideOperator(now, m)
+	}
+	w.userAt(now, w.operatorMember()).isRefused("GET", "/app/account/alice", "")
 	w.succeed(w.restore("restored", read("backup.txt"), desired(1, m)), time.Minute)
-	balance(id("restored"), "7")
-	w.awaitNotice(id("restored"), model.ConditionOperatorInApplications, "synod member hide-operator") // as in the backup
-	w.awaitNotice(id("restored"), model.ConditionSuccessionMissing, "")                                // nobody should sign for a copy
-	w.staysWithinAYear("restored")
+	restored := balance(id("restored"), "7")
+	w.awaitNotice(id("restored"), model.ConditionSuccessionMissing, "") // nobody should sign for a copy
+	if hasOldRules {
+		w.awaitNotice(id("restored"), model.ConditionOperatorInApplications, "synod member hide-operator") // as in the backup
+		w.staysWithinAYear("restored")
+	} else {
+		w.userAt(restored, w.operatorMember()).isRefused("GET", "/app/account/alice", "")
+	}
 	if !maps.Equal(before, filesBelow(t, backups)) {
 		t.Error("the backup was changed")
 	}

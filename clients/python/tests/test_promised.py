@@ -2,6 +2,7 @@
 
 import dataclasses
 import inspect
+import json
 import os
 import unittest
 from collections.abc import Callable, Iterator
@@ -9,7 +10,7 @@ from pathlib import Path
 from typing import Any
 
 import synod_client
-from synod_client import Error, HistoryError, RequestError, Result, Service, SignedRoot, TxID
+from synod_client import CommitError, Error, Event, HistoryError, Receipt, RequestError, Result, Service, SignedRoot, State, TxID, parse_error
 
 RECORD = Path(__file__).with_name("promised-api.txt")
 
@@ -73,3 +74,14 @@ class Promises(unittest.TestCase):
             RECORD.write_text("".join(f"{line}\n" for line in sorted(now)))
         else:
             self.assertTrue(promised)
+
+    def test_what_0_4_0_saved_still_verifies(self) -> None:
+        saved = json.loads((RECORD.parent / "testdata/release-0.4.0/saved.json").read_text())
+        result = Result.from_dict(saved["result"], saved["pin"])
+        receipt = Receipt.from_dict(saved["receipt"], saved["pin"])
+        self.assertEqual((result.json(), result.transaction_id, result.receipt), (6, TxID(2, 6), receipt))
+        self.assertEqual(State.from_dict(saved["state"]).root, receipt.root)
+        self.assertEqual(Event.from_dict(saved["event"]), Event(TxID(2, 6), b"\xff"))
+        error = parse_error(json.dumps(saved["error"]), saved["pin"])
+        self.assertIsInstance(error, CommitError)
+        self.assertEqual(error.to_dict() | saved["error"], error.to_dict())

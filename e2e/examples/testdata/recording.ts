@@ -58,7 +58,7 @@ export function record(maps: string[], reads: Call[], writes: Call[]): void {
   printList('rows', rowsOf(maps))
   printList('reads', reads.map(exchange))
   printList('later', [...writes, ...reads].map(exchange))
-  printList('counters', rowsOf(maps.filter(map => /\.(lengths|subjects|size)$/.test(map))))
+  printList('counters', rowsOf(maps.filter(map => /^[^#]*\.(lengths|subjects|size)$/.test(map))))
   print(`"time": ${Date.now()}}`)
 }
 

@@ -35,10 +35,17 @@ func TestPromisedRoutesKeepTheirHandlers(t *testing.T) {
 		"PUT /portal/v1/alerts/channels", "DELETE /portal/v1/alerts/channels/1", "POST /portal/v1/alerts/channels/1/test",
 		// Since 0.3.0.
 		"GET /portal/v1/audit-record", "POST /portal/v1/invitation/accept",
+		// Since 0.4.0.
+		"POST /portal/v1/key-codes", "POST /portal/v1/invitation/keys", "GET /portal/v1/margins",
+		"GET /portal/v1/networks/bank/margins", "POST /portal/v1/networks/bank/margins",
+		"GET /portal/v1/networks/bank/who-can-read", "GET /portal/v1/networks/bank/governance/votes",
+		"GET /portal/v1/networks/bank/subscriptions", "POST /portal/v1/networks/bank/subscriptions", "DELETE /portal/v1/networks/bank/subscriptions/1",
+		"POST /portal/v1/networks/bank/subscriptions/1/confirm", "POST /portal/v1/networks/bank/subscriptions/1/test",
 	} {
 		method, path, _ := strings.Cut(route, " ")
 		_, pattern := p.mux.Handler(httptest.NewRequestWithContext(t.Context(), method, path, nil))
-		if pattern == "" || pattern == "/portal/v1/" || strings.HasSuffix(route, "/export") && !strings.HasSuffix(pattern, "/export") { // or {id} takes it
+		takenForAnID := strings.Contains(route, "/governance/") && strings.HasSuffix(pattern, "}") && !strings.HasSuffix(route, "/1")
+		if pattern == "" || pattern == "/portal/v1/" || takenForAnID {
 			t.Errorf("%s has no handler. An earlier release promised it: keep it working beside whatever replaces it (docs/compatibility.md)", route)
 		}
 	}

@@ -101,7 +101,7 @@ func TestPromisedAlertsNotificationsAndVotes(t *testing.T) {
 			u.must(u.r.store.Document(name).Load(t.Context(), state))
 			promises.Whole(t, name, u.files[name], state)
 		}
-		u.wantReleasedState()
+		u.wantReleasedState(2)
 	}
 }
 
@@ -113,12 +113,13 @@ func TestPromisedDocumentsInTheStore(t *testing.T) {
 		u := &upgrade{Server: &Server{Options: Options{Data: dir}, log: slog.New(slog.DiscardHandler)}, t: t}
 		t.Cleanup(u.stop)
 		u.must(u.start())
-		u.wantReleasedState()
+		u.wantReleasedState(map[string]int{"0.3.0": 2, "0.4.0": 3}[version])
 	}
 }
 
 // wantReleasedState wants the alerts, notifications and votes that each release's make.sh has left.
-func (u *upgrade) wantReleasedState() {
+// The waiting notifications are an alert, a vote, and since 0.4.0 a call to the members.
+func (u *upgrade) wantReleasedState(waiting int) {
 	t := u.t
 	t.Helper()
 	v := u.r.alerts.View(time.Time{}, func(string) bool { return true })
@@ -129,8 +130,8 @@ func (u *upgrade) wantReleasedState() {
 	if !slices.ContainsFunc(v.Rules, func(r alerts.RuleView) bool { return len(r.Settings) == 1 }) {
 		t.Errorf("got %+v, want a rule with a setting", v.Rules)
 	}
-	if got := u.r.notifier.Channels(); len(got) != 1 || got[0].Name != "on call" || got[0].Waiting != 2 || got[0].Error == "" {
-		t.Errorf("got %+v, want the failing channel on call, for which an alert and a vote wait", got)
+	if got := u.r.notifier.Channels(); len(got) != 1 || got[0].Name != "on call" || got[0].Waiting != waiting || got[0].Error == "" {
+		t.Errorf("got %+v, want the failing channel on call, for which %d notifications wait", got, waiting)
 	}
 	if got := u.r.votes.Open(model.NetworkID{Subscription: model.DefaultSubscription, Group: "default", Name: "bank"}); got != 1 {
 		t.Errorf("got %d open proposals, want 1", got)

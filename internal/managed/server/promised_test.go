@@ -3,10 +3,12 @@ package server
 import (
 	"bytes"
 	"compress/gzip"
+	"encoding/json"
 	"errors"
 	"io"
 	"io/fs"
 	"log/slog"
+	"maps"
 	"os"
 	"path"
 	"path/filepath"
@@ -21,6 +23,8 @@ import (
 	"synod/internal/managed/decisions"
 	"synod/internal/managed/history"
 	"synod/internal/managed/model"
+	"synod/internal/managed/notify"
+	"synod/internal/managed/votes"
 )
 
 // TestPromisedServerConfiguration keeps each key of the file that `synod server
@@ -80,7 +84,7 @@ func TestPromisedDataOfEachReleaseIsRead(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		size := map[string]float64{"0.2.0": 92_900, "0.3.0": 103_200}[version]
+		size := map[string]float64{"0.2.0": 92_900, "0.3.0": 103_200, "0.4.0": 114_900}[version]
 		if got := r.Network.Ledger; len(r.Nodes) == 0 || !slices.ContainsFunc(got, func(v float64) bool { return v > size-100 && v < size+100 }) {
 			t.Errorf("%s: got %d nodes and the sizes %v, want a node with a ledger of %.0f bytes", version, len(r.Nodes), got, size)
 		}
@@ -98,6 +102,33 @@ func TestPromisedDataOfEachReleaseIsRead(t *testing.T) {
 		}
 		if got := page.Proposals; len(got) < 2 || got[0].State != "Open" || got[0].Proposer != "member0" || got[len(got)-1].State != "Accepted" {
 			t.Errorf("%s: got %+v, want an open proposal of member0 after accepted ones", version, got)
+		}
+		votedByName := slices.ContainsFunc(page.Proposals, func(p decisions.Proposal) bool {
+			return p.ReasonTitle == "Add a user" && p.Tally != nil && len(p.Tally.For) == 1 && p.Tally.For[0].Name == "member0"
+		})
+		if slices.Contains(promises.Since("0.4.0"), version) && !votedByName {
+			t.Errorf("%s: got %+v, want the vote of member0 for a user", version, page.Proposals)
+		}
+	}
+}
+
+// TestPromisedSubscriptionsAndCalls finds what the server has kept for members since 0.4.0.
+func TestPromisedSubscriptionsAndCalls(t *testing.T) {
+	promises.Stored(t)
+	for _, version := range promises.Since("0.4.0") {
+		dir, _ := releasedData(t, version)
+		u := &upgrade{Server: &Server{Options: Options{Data: dir}, log: slog.New(slog.DiscardHandler)}, t: t}
+		t.Cleanup(u.stop)
+		u.must(u.start())
+		owners := slices.Collect(maps.Keys(u.r.notifier.Subscribers()))
+		if len(owners) != 1 || owners[0].Network != "bank" || len(u.r.notifier.Subscriptions(owners[0])) != 1 {
+			t.Errorf("%s: got %+v, want a member of bank with one subscription", version, owners)
+		}
+		for name, state := range map[string]any{"notifications": new(notify.State), "recoveries": new(votes.Calls)} {
+			var stored json.RawMessage
+			u.must(u.r.store.Document(name).Load(t.Context(), &stored))
+			u.must(u.r.store.Document(name).Load(t.Context(), state))
+			promises.Whole(t, name, stored, state)
 		}
 	}
 }

@@ -1,0 +1,98 @@
+// A browser's database of 0.4.0 leads to the same decisions: ../crypto/testdata/release-0.4.0/README.md.
+import { readFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { beforeEach, expect, test, vi } from 'vitest'
+import { unbase64 } from '../crypto/bytes'
+import * as db from '../crypto/db'
+import { decrypts } from '../crypto/keys'
+import { decode, stubBrowser, type Responses } from '../crypto/testdata/browser'
+import { isLocked, lockNow, privateKeys } from '../crypto/unlocked'
+import { unlock } from '../lock/keyring'
+import { consentFor } from '../signing/activate'
+import { approvalsOf } from './approval'
+import { charterOf } from './charter'
+import { followTo } from './file'
+import { knownOf } from './known'
+import type { Reader } from './node'
+import { signSuccession } from './sign'
+import { run, type Review } from './tasks'
+
+interface RecordedNode {
+  key: string
+  certificate: string
+  responses: Responses
+}
+
+const stored = (name: string): string => readFileSync(join(__dirname, '../crypto/testdata/release-0.4.0', name), 'utf8')
+const passphrase = 'correct horse battery staple'
+const nodes = JSON.parse(stored('nodes.json'))
+const database = decode(stored('database.json'))
+let node: RecordedNode
+
+const read: Reader = async path => {
+  const response = node.responses[path]
+  if (!response) throw new Error(`no response to ${path} is recorded`)
+  return { status: response.status, body: unbase64(response.body) }
+}
+
+vi.mock('../verify/verifier', () => import('../crypto/testdata/browser'))
+vi.mock('./node', async original => ({ ...(await original<object>()), direct: () => read, relayed: () => read }))
+vi.setSystemTime(nodes.time)
+stubBrowser(database)
+
+beforeEach(() => {
+  database.stores = decode(stored('database.json')).stores
+  lockNow()
+})
+
+async function review(recovery: RecordedNode): Promise<Review> {
+  node = recovery
+  const pin = (await db.pin('bank'))!
+  return run('review', { service: node.certificate, known: await knownOf(pin), policy: pin.trustFile!.file }, read)
+}
+
+test('the passphrase unlocks the member, and the user who has its key', async () => {
+  const [alice] = await db.keys()
+  const [user] = (await db.draft<(typeof alice)[]>(db.usersAt('bank')))!
+  await expect(unlock(alice, { passphrase: 'another passphrase' })).rejects.toThrow()
+  expect([alice, user].map(isLocked)).toEqual([true, true])
+  await unlock(alice, { passphrase })
+  expect([alice, user].map(isLocked)).toEqual([false, false])
+  expect(await decrypts(privateKeys(alice).decrypter!, alice.encryptionKey!)).toBe(true)
+})
+
+test('the pin knows the host, and notices a rollback', async () => {
+  const honest = await review(nodes.honest)
+  expect([honest.proof, honest.refusal, honest.lost]).toEqual(['host', undefined, undefined])
+  expect((await review(nodes.rollback)).lost).toBeGreaterThan(0)
+})
+
+test('the trust file follows a signed recovery', async () => {
+  node = nodes.opened
+  await followTo('bank', node.key)
+  expect(await db.pin('bank')).toMatchObject({ key: node.key, succeeded: true, how: 'by you' })
+})
+
+test('the record refuses to sign a fork, also under a new pin', async () => {
+  node = nodes.fork
+  const [alice] = await db.keys()
+  await unlock(alice, { passphrase })
+  const previous = (await db.pin('bank'))!.before![0].key
+  await db.putPin({ network: 'bank', key: node.key, certificate: node.certificate, how: 'by you', at: Date.now() })
+  const signed = signSuccession('bank', node.key, alice, { previous, tookPart: true })
+  await expect(signed).rejects.toThrow('whose succession you have signed')
+})
+
+test('the approval holds only for its recovery', async () => {
+  const [alice] = await db.keys()
+  expect(Object.keys(await approvalsOf('bank', nodes.honest.key))).toEqual([alice.memberId])
+  expect(await approvalsOf('bank', nodes.rollback.key)).toEqual({})
+})
+
+test('the signatures, the charter and the consent to an activation are found', async () => {
+  const [{ memberId, certificate }] = await db.keys()
+  expect((await db.signatures())[0]).toMatchObject({ network: 'bank', memberId })
+  expect(JSON.parse(atob((await charterOf('club'))!))).toMatchObject({ members: [{ certificate }] })
+  await db.putPin({ network: 'club', key: 'ab'.repeat(32), certificate, how: 'made here', at: Date.now() })
+  expect((await consentFor('club')).memberIds).toEqual([memberId])
+})
