@@ -31,7 +31,11 @@ export function base64(b: Uint8Array): string {
 // unbase64 accepts the standard alphabet and that of URLs, with or without padding.
 export function unbase64(s: string): Bytes {
   const clean = s.replace(/\s+/g, '').replace(/-/g, '+').replace(/_/g, '/').replace(/=+$/, '')
-  return Uint8Array.from(atob(clean), c => c.charCodeAt(0))
+  const text = atob(clean)
+  // verify.html decodes its verifier here, and would stand still for half a second with Uint8Array.from.
+  const bytes = new Uint8Array(text.length)
+  for (let i = 0; i < text.length; i++) bytes[i] = text.charCodeAt(i)
+  return bytes
 }
 
 export function equal(a: Uint8Array, b: Uint8Array): boolean {

@@ -16,6 +16,11 @@ import { memberID, parsePEMCertificate, readTime } from './x509'
 
 const data = (path: string) => new Uint8Array(readFileSync(join(__dirname, '../../..', path))) as Bytes
 
+test.each(['base64', 'base64url'] as const)('unbase64 reads every byte in %s', alphabet => {
+  const all = Uint8Array.from({ length: 256 }, (_, i) => i)
+  expect(unbase64(Buffer.from(all).toString(alphabet))).toEqual(all)
+})
+
 describe('DER', () => {
   test.each([
     [0, '020100'],
