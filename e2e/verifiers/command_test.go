@@ -4,12 +4,14 @@ package verifiers
 
 import (
 	"cmp"
-	"path/filepath"
+	"context"
 	"slices"
 	"strings"
 	"testing"
 
 	"synod/e2e/harness"
+	"synod/internal/cli"
+	"synod/internal/cli/command"
 )
 
 // Exit codes of synod.
@@ -37,11 +39,32 @@ func (w *world) runner(dir string, args []string) (r harness.Runner, rest []stri
 func (w *world) execute(t *testing.T, dir string, args ...string) result {
 	t.Helper()
 	r, rest := w.runner(dir, args)
-	stdout, stderr, code := r.Try(t, filepath.Join(w.bin, "synod"), rest...)
+	stdout, stderr, code := r.Try(t, w.binary, rest...)
 	if code < 0 {
 		t.Fatalf("synod %s was killed:\n%s", strings.Join(args, " "), stderr)
 	}
 	return result{code, stdout, stderr}
+}
+
+// call is execute without a new process, whose start costs more than most verifications. It has no working
+// directory of its own, so all paths must be absolute.
+func (w *world) call(t *testing.T, dir string, args ...string) result {
+	t.Helper()
+	r, rest := w.runner(dir, args)
+	variables := map[string]string{}
+	for _, pair := range r.Env {
+		name, value, _ := strings.Cut(pair, "=")
+		variables[name] = value
+	}
+	ctx, cancel := context.WithTimeout(t.Context(), r.Timeout)
+	defer cancel()
+	var stdout, stderr strings.Builder
+	env := command.Env{Stdin: strings.NewReader(""), Stdout: &stdout, Stderr: &stderr, Getenv: func(name string) string { return variables[name] }}
+	code := cli.Run(ctx, env, rest)
+	if ctx.Err() != nil {
+		t.Fatalf("synod %s has not ended within %v:\n%s", strings.Join(args, " "), r.Timeout, &stderr)
+	}
+	return result{code, stdout.String(), stderr.String()}
 }
 
 // synod runs a command that must succeed, and returns its JSON.
@@ -95,9 +118,17 @@ func (c *cell) withFingerprint(option string, args ...string) []string {
 	return append(args, option, c.key.fingerprints())
 }
 
+// command runs synod with the cell's directory as its home.
+func (c *cell) command(args ...string) result {
+	if c.inProcess {
+		return c.call(c.t, c.dir, args...)
+	}
+	return c.execute(c.t, c.dir, args...)
+}
+
 // once runs a verifying command, and takes the verdict from its exit code.
 func (c *cell) once(args ...string) result {
-	r := c.execute(c.t, c.dir, slices.Concat(args, c.option)...)
+	r := c.command(slices.Concat(args, c.option)...)
 	c.ended(r)
 	return r
 }

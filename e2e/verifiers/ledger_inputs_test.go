@@ -87,11 +87,11 @@ func ledgerInputs(w *world, random *rand.Rand) []input {
 		return l
 	}
 
-	add(unsignedEnd, "in a committed file", damage, (*ledgerCopy).rewriteEnd)
 	add(unsignedEnd, "in an open file", noDamage, func(l *ledgerCopy) {
 		l.rewriteEnd()
 		l.recent.open()
 	})
+	add(unsignedEnd, "in a committed file", damage, (*ledgerCopy).rewriteEnd)
 	add(unsignedEnd, "a true vote without its signature", noDamage, func(l *ledgerCopy) {
 		vote := slices.IndexFunc(l.recent.entries, func(e entry) bool { return e.tableAt("public:ccf.gov.modules") >= 0 })
 		l.recent.entries = l.recent.entries[:vote+1]

@@ -14,7 +14,7 @@ import (
 func ledgerRows() []row {
 	return []row{
 		{name: "ledger verify", kind: ledgerKind, run: ledgerVerify, options: map[string]string{"--contains": "4.9999", "--checkpoint": ""}},
-		{name: "ledger verify --governance", kind: ledgerKind, run: ledgerGovernance},
+		{name: "ledger verify --governance", kind: ledgerKind, run: ledgerGovernance, costly: true},
 		{name: "ledger verify --checkpoint", kind: ledgerKind, run: ledgerCheckpoint},
 		{name: "ledger export", kind: ledgerKind, run: ledgerExport},
 		{name: "ledger show", kind: ledgerKind, run: ledgerShow},

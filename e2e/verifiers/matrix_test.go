@@ -5,7 +5,6 @@ package verifiers
 import (
 	"cmp"
 	"flag"
-	"hash/crc32"
 	"math"
 	"math/rand/v2"
 	"slices"
@@ -13,14 +12,13 @@ import (
 	"sync/atomic"
 	"testing"
 
-	"synod/internal/lab/testkit"
+	"synod/e2e/harness"
+	"synod/internal/lab/testkit/tier"
 )
 
-var (
-	seed     = flag.Uint64("seed", 0, "selects the parts that are altered; 0 is a new seed")
-	allParts = flag.Bool("all", false, "alter every part of each JSON document, instead of those that the seed selects")
-	binDir   = flag.String("bin", testkit.Repo("bin"), "absolute path of the directory with the binaries")
-)
+var seedFlag = flag.Uint64("seed", 0, "selects the parts that are altered, instead of the test's own seed")
+
+const seedInCI = 1
 
 // column is a class of alterations.
 type column string
@@ -45,7 +43,7 @@ var columns = []column{anotherService, unsignedEnd, changed, omitted, repeated, 
 
 // kind is a kind of input, with its alterations. All verifiers of that kind get the same ones.
 type kind struct {
-	// inputs returns an honest input first.
+	// inputs returns an honest input first. In each column, the first is the one that costly rows get in CI.
 	inputs func(*world, *rand.Rand) []input
 	// without gives the reason for each column that cannot apply.
 	without map[column]string
@@ -82,6 +80,8 @@ type row struct {
 	keyless string
 	// audit is set if the verifier reports each of several checks by itself.
 	audit bool
+	// costly is set if CI has no time for all cells: see rowInCI.
+	costly bool
 }
 
 func allRows() []row {
@@ -89,13 +89,24 @@ func allRows() []row {
 }
 
 func TestEveryVerifierAgainstEveryAlteration(t *testing.T) {
-	w := newWorld(t, build{bin: *binDir})
+	w := newWorld(t, build{binary: harness.Bin("synod"), inProcess: true}, seedInCI)
+	w.runMatrix(t, w.rowInCI)
+}
+
+// TestWholeMatrixWithANewSeed also starts the real binary for each command.
+func TestWholeMatrixWithANewSeed(t *testing.T) {
+	tier.Search(t, "make long")
+	w := newWorld(t, build{binary: harness.Bin("synod")}, rand.Uint64N(1e9)+1) //nolint:gosec // no secret
+	w.runMatrix(t, w.wholeRow)
+}
+
+func (w *world) runMatrix(t *testing.T, inputs func(*testing.T, row) []input) {
 	var all, failed atomic.Int64
 	t.Cleanup(func() { t.Logf("%d of %d cells failed with -seed %d", failed.Load(), all.Load(), w.seed) })
 	for _, r := range allRows() {
 		t.Run(r.name, func(t *testing.T) {
 			t.Parallel()
-			for _, in := range w.sample(r, w.inputsOf(t, r)) {
+			for _, in := range inputs(t, r) {
 				t.Run(string(in.column)+"/"+in.name, func(t *testing.T) {
 					all.Add(1)
 					c := w.try(t, r, in)
@@ -144,27 +155,6 @@ func (w *world) inputsOf(t *testing.T, r row) (list []input) {
 		}
 	}
 	return list
-}
-
-// generatedPerColumn keeps the test's time in bounds.
-const generatedPerColumn = 1
-
-// sample leaves out most generated inputs. Rows of the same kind keep different ones.
-func (w *world) sample(r row, list []input) (kept []input) {
-	random := rand.New(rand.NewPCG(w.seed, uint64(crc32.ChecksumIEEE([]byte(r.name))))) //nolint:gosec // must be repeatable
-	counts, chosen := map[column]int{}, map[int]bool{}
-	for _, i := range random.Perm(len(list)) {
-		if list[i].generated && counts[list[i].column] < generatedPerColumn {
-			counts[list[i].column]++
-			chosen[i] = true
-		}
-	}
-	for i, in := range list {
-		if !in.generated || chosen[i] || *allParts {
-			kept = append(kept, in)
-		}
-	}
-	return kept
 }
 
 // try runs one verifier on one input.

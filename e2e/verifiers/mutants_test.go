@@ -3,7 +3,6 @@
 package verifiers
 
 import (
-	"flag"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -12,11 +11,11 @@ import (
 
 	"golang.org/x/tools/txtar"
 
+	"synod/e2e/harness"
 	"synod/internal/lab/mutate"
 	"synod/internal/lab/testkit"
+	"synod/internal/lab/testkit/tier"
 )
-
-var runMutants = flag.Bool("mutants", false, "run TestMutants, which builds synod and the portal again")
 
 // switchVariable names a file with the name of the mutant that is on. A file reaches the running server and drivers too.
 const switchVariable = "SYNOD_CHECK_OFF"
@@ -80,21 +79,19 @@ func plantMutants(t *testing.T) (list []mutant, sources *mutate.Sources) {
 // Whoever moves a check learns here, without compiling them, that the mutants need a change.
 func TestMutantsFitTheCode(t *testing.T) { plantMutants(t) }
 
-// TestMutants switches off one check after the other. Each time, a cell must fail that passes with the check on.
+// TestMutants switches off one check after the other. Each time, one of CI's cells must fail that passes with the check on.
 func TestMutants(t *testing.T) {
-	if !*runMutants {
-		t.Skip("make verifier-mutants runs it")
-	}
+	tier.Search(t, "make verifier-mutants")
 	list, sources := plantMutants(t)
-	w := newWorld(t, buildMutants(t, sources))
+	w := newWorld(t, buildMutants(t, sources), seedInCI)
 	for _, m := range list {
 		t.Run(m.what, func(t *testing.T) {
 			faultsWith := func(off string, in input) []string {
 				check(os.WriteFile(w.switchFile, []byte(off), 0o600))
 				return w.try(t, m.row, in).faults()
 			}
-			for _, in := range w.inputsOf(t, m.row) {
-				if in.column != m.column || in.generated { // not every run has a generated input
+			for _, in := range w.rowInCI(t, m.row) {
+				if in.column != m.column || in.generated { // a new field in a document changes which of these CI has
 					continue
 				}
 				faults := faultsWith(m.what, in)
@@ -111,11 +108,11 @@ func TestMutants(t *testing.T) {
 // buildMutants builds synod once, with all mutants in it. The nodes' own binaries stay as they are.
 func buildMutants(t *testing.T, sources *mutate.Sources) build {
 	dir := t.TempDir()
-	b := build{bin: dir, overlay: testkit.Must(sources.WriteOverlay(t.TempDir(), goSwitch)), switchFile: write(dir, "off", nil)}
+	b := build{binary: filepath.Join(dir, "synod"), overlay: testkit.Must(sources.WriteOverlay(t.TempDir(), goSwitch)), switchFile: write(dir, "off", nil)}
 	t.Setenv(switchVariable, b.switchFile)
 	tool(t, "go", "build", "-overlay", b.overlay, "-o", dir, "./cmd/synod")
 	for _, name := range []string{"synod-node", "synod-ledger"} {
-		check(os.Symlink(filepath.Join(*binDir, name), filepath.Join(dir, name)))
+		check(os.Symlink(harness.Bin(name), filepath.Join(dir, name)))
 	}
 	return b
 }

@@ -80,7 +80,7 @@ func identityAudit(c *cell) {
 }
 
 func trustWrite(c *cell) {
-	c.once(c.withKey("trust", "write", "--url", c.url, "--out", "written.json")...)
+	c.once(c.withKey("trust", "write", "--url", c.url, "--out", filepath.Join(c.dir, "written.json"))...)
 	if c.verdict == verified {
 		file := decode(read(c.dir, "written.json"))
 		c.claimTrusted(textAt(file, "service_keys", 0, "value"))
@@ -158,7 +158,7 @@ func proxy(c *cell) {
 	defer cancel()
 	args := c.withKey("proxy", "--url", c.url, "--state", c.stateFile(), "--listen", "127.0.0.1:0", "-o", "json")
 	r, args := c.runner(c.dir, append(args, c.option...))
-	cmd := r.Command(ctx, filepath.Join(c.bin, "synod"), args...)
+	cmd := r.Command(ctx, c.binary, args...)
 	var stderr strings.Builder
 	cmd.Stderr = &stderr
 	stdout := testkit.Must(cmd.StdoutPipe())

@@ -12,13 +12,13 @@ func portalRows() []row {
 	const pinned = "the browser has pinned the network's key"
 	expectations := map[string]string{"Transaction": "2.1", "Claim": "pay 900 EUR"}
 	return []row{
-		{name: "portal entry", kind: servedEntryKind, run: portalEntry, keyless: pinned},
-		{name: "portal whole ledger", kind: ledgerKind, run: portalWholeLedger, keyless: pinned},
-		{name: "verify.html JSON receipt", kind: jsonReceiptKind, run: pageReceipt, options: expectations},
-		{name: "verify.html COSE receipt", kind: coseReceiptKind, run: pageReceipt},
-		{name: "verify.html entry", kind: savedEntryKind, run: pageReceipt},
-		{name: "verify.html ledger", kind: ledgerKind, run: pageLedger, options: map[string]string{"Expected transaction": "4.9999"}},
-		{name: "verify.html audit record", kind: recordKind, run: pageRecord, audit: true},
+		{name: "portal entry", kind: servedEntryKind, run: portalEntry, costly: true, keyless: pinned},
+		{name: "portal whole ledger", kind: ledgerKind, run: portalWholeLedger, costly: true, keyless: pinned},
+		{name: "verify.html JSON receipt", kind: jsonReceiptKind, run: pageReceipt, costly: true, options: expectations},
+		{name: "verify.html COSE receipt", kind: coseReceiptKind, run: pageReceipt, costly: true},
+		{name: "verify.html entry", kind: savedEntryKind, run: pageReceipt, costly: true},
+		{name: "verify.html ledger", kind: ledgerKind, run: pageLedger, costly: true, options: map[string]string{"Expected transaction": "4.9999"}},
+		{name: "verify.html audit record", kind: recordKind, run: pageRecord, costly: true, audit: true},
 	}
 }
 

@@ -86,7 +86,7 @@ func backupTest(c *cell) {
 func backupRestore(c *cell) {
 	name := c.putBackup(c.store())
 	r := c.once("backup", "restore", name, name, "-o", "json")
-	defer c.execute(c.t, c.dir, "network", "delete", name, "--yes")
+	defer c.command("network", "delete", name, "--yes")
 	c.claimWhole()
 	if c.verdict != verified {
 		return
@@ -110,7 +110,7 @@ func (c *cell) fetchHistory() (identities []any, file string) {
 // claimAccepted counts each receipt that the written file makes synod entry verify accept.
 func (c *cell) claimAccepted(file string, payments ...payment) {
 	for _, p := range payments {
-		r := c.execute(c.t, c.dir, "entry", "verify", c.file("receipt.json", p.saved), "--service-cert", file, "-o", "json")
+		r := c.command("entry", "verify", c.file("receipt.json", p.saved), "--service-cert", file, "-o", "json")
 		if r.code == 0 {
 			c.claimContents(at(decode(r.stdout), "entry"))
 		}

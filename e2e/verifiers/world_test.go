@@ -11,7 +11,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"math/rand/v2"
 	"net/http"
 	"os"
 	"path/filepath"
@@ -27,7 +26,8 @@ import (
 
 // build is the code under test.
 type build struct {
-	bin        string
+	binary     string // synod
+	inProcess  bool   // the cells call the commands that are linked into this test
 	overlay    string // the file for go build -overlay, if there are mutants
 	switchFile string // names the mutant that is on
 }
@@ -93,10 +93,10 @@ type payment struct {
 	metadata, hidden  []byte // other forms of saved
 }
 
-func newWorld(t *testing.T, b build) *world {
-	w := &world{build: b, seed: cmp.Or(*seed, rand.Uint64N(1e9)+1), home: t.TempDir(), cleanup: t.Cleanup} //nolint:gosec // no secret
+func newWorld(t *testing.T, b build, seed uint64) *world {
+	w := &world{build: b, seed: cmp.Or(*seedFlag, seed), home: t.TempDir(), cleanup: t.Cleanup}
 	t.Logf("to repeat this run: -args -seed %d", w.seed)
-	w.server = harness.StartTempServer(t, filepath.Join(w.bin, "synod"))
+	w.server = harness.StartTempServer(t, w.binary)
 	w.drivers = w.newDrivers()
 
 	w.bank = w.create(t, "bank", "--kind", "ledger", "--ledger-type", "public")

@@ -12,12 +12,16 @@ export async function serveMutants(context, overlay, outDir) {
   await vite.build({ root, logLevel: 'error', plugins: [{ name: 'overlay', enforce: 'pre', load }], build: { outDir } })
 
   await context.route('**/portal/**', route => {
-    if (route.request().isNavigationRequest()) {
-      const off = JSON.stringify(readFileSync(process.env.SYNOD_CHECK_OFF, 'utf8'))
-      const body = readFileSync(join(outDir, 'index.html'), 'utf8').replace('<head>', `<head><script>checkOff = ${off}</script>`)
-      return route.fulfill({ contentType: 'text/html', body })
-    }
+    if (route.request().isNavigationRequest()) return route.fulfill({ path: join(outDir, 'index.html') })
     const path = join(outDir, new URL(route.request().url()).pathname.replace('/portal/', ''))
     return existsSync(path) ? route.fulfill({ path }) : route.fallback()
   })
+}
+
+// switchMutant tells a page which check is off now.
+export async function switchMutant(page) {
+  const checkOff = readFileSync(process.env.SYNOD_CHECK_OFF, 'utf8')
+  await page.evaluate(name => {
+    globalThis.checkOff = name
+  }, checkOff)
 }

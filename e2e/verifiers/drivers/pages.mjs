@@ -4,11 +4,11 @@ import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { createInterface } from 'node:readline'
 import { launch, open } from '../../portal/browser.mjs'
-import { serveMutants } from './mutants.mjs'
+import { serveMutants, switchMutant } from './mutants.mjs'
 
 const [signIn, dir, overlay] = process.argv.slice(2)
 const { origin } = new URL(signIn)
-const browser = await launch()
+const browser = await launch({ asShipped: true }) // these pages verify for long enough to gain from optimised code
 
 // Chromium draws with the CPU here, so a small, still page is faster.
 const small = { viewport: { width: 400, height: 500 }, reducedMotion: 'reduce' }
@@ -57,15 +57,25 @@ async function lastSignedRows() {
   return list.locator('[role=row]:not([data-signed="false"]) [data-row]').allInnerTexts()
 }
 
+// follow changes the page as a link does. Loading the portal again would cost more than the verification.
+const follow = path => portal.evaluate(to => history.pushState(null, '', to), path)
+
+// leave opens a page that is idle and has no verdict, so that the next visit cannot read that of the last.
+async function leave() {
+  await follow('/portal/settings')
+  await portal.locator('//h1[.="Preferences"]').waitFor({ state: 'attached' })
+}
+
 // visit uses a page of the portal. The server's responses to some paths are replaced.
 async function visit({ path, responses, button, part }) {
+  if (overlay) await switchMutant(portal)
   await portal.unrouteAll({ behavior: 'ignoreErrors' })
   const replacement = url => Object.entries(responses).find(([end]) => url.pathname.endsWith(end))?.[1]
   await portal.route(
     url => replacement(url) !== undefined,
     route => route.fulfill({ contentType: 'application/json', body: bytesOf(replacement(new URL(route.request().url()))) }),
   )
-  await portal.goto(origin + path)
+  await follow(path)
   await press(portal, button)
   return shown(portal.locator(part))
 }
@@ -74,6 +84,7 @@ for await (const line of createInterface({ input: process.stdin })) {
   const request = JSON.parse(line)
   const [use, page] = request.tab ? [fillIn, offline] : [visit, portal]
   const reply = await use(request).catch(async error => ({ error: error.message, page: await page.locator('body').innerText() }))
+  if (page === portal) await leave()
   console.log(JSON.stringify(reply))
 }
 await browser.close()
