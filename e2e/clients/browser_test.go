@@ -20,6 +20,7 @@ import (
 
 // TestBrowserOnAnotherOrigin runs the packed TypeScript client in Chromium. browser.mjs has the steps.
 func TestBrowserOnAnotherOrigin(t *testing.T) {
+	t.Parallel()
 	harness.RequireBrowser(t)
 	site := http.FileServer(http.Dir(bundleForBrowser(t)))
 	listed, other := httptest.NewServer(site), httptest.NewServer(site)

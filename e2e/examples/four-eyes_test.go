@@ -31,6 +31,7 @@ func TestFourEyesSources(t *testing.T) {
 
 // TestFourEyesPage types the commands of the page, and does its step 3 in Chromium.
 func TestFourEyesPage(t *testing.T) {
+	t.Parallel()
 	harness.RequireBrowser(t)
 	dir, address := t.TempDir(), ports.Address(t)
 	s := &service{harness.Sandbox{

@@ -24,6 +24,7 @@ import (
 func notes(t *testing.T) string { return testkit.Repo("e2e", "examples", "testdata", "notes") }
 
 func TestKitWorksInABrowser(t *testing.T) {
+	t.Parallel()
 	checkSources(t, notes(t))
 	s := start(t, notes(t))
 	s.propose(t, "set_greeting", map[string]string{"text": "Hello"})

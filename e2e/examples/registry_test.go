@@ -24,6 +24,7 @@ func TestRegistrySources(t *testing.T) { checkSources(t, "registry") }
 
 // TestRegistry fills a register with pyscitt's client, and then reads and writes it in the browser.
 func TestRegistry(t *testing.T) {
+	t.Parallel()
 	python := filepath.Join(withPyscitt(t), "python")
 	s := start(t, "registry")
 	t.Log(harness.In(s.Dir).WithEnv(s.env()).Run(t, python, "-B", testkit.Repo("e2e", "examples", "registry.py"), exampleDir(t, "registry")))

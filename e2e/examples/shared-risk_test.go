@@ -18,6 +18,7 @@ func TestSharedRiskSources(t *testing.T) { checkSources(t, "shared-risk") }
 
 // TestSharedRiskFollowsItsPage follows docs/develop/example-shared-risk.md, which also starts the service.
 func TestSharedRiskFollowsItsPage(t *testing.T) {
+	t.Parallel()
 	s := &service{}
 	s.runScript(t, "shared-risk.mjs", t.TempDir())
 }

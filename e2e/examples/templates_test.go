@@ -10,6 +10,7 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+	"time"
 
 	"synod/e2e/harness"
 	"synod/internal/lab/testkit"
@@ -69,7 +70,7 @@ func shippedActions(t *testing.T) string {
 
 // TestExamplesLeadToAResult creates a network with each example in the portal, and follows its checklist.
 func TestExamplesLeadToAResult(t *testing.T) {
-	harness.RequireBrowser(t)
+	t.Parallel()
 	server := harness.StartTempServer(t, harness.Bin("synod"))
-	t.Log(harness.In(".").Run(t, "node", "wizard.mjs", server.Portal, testkit.Repo("bin"), t.TempDir()))
+	harness.Runner{Timeout: 20 * time.Minute}.Browse(t, "wizard.mjs", server.Portal, testkit.Repo("bin"), t.TempDir())
 }

@@ -31,7 +31,7 @@ async function fillWizard(name, example) {
 
 async function create() {
   await button('Create network').click()
-  await button('Add sample data').waitFor({ timeout: 180000 })
+  await button('Add sample data').waitFor()
 }
 
 async function pass(what) {

@@ -15,16 +15,26 @@ const axe = readFileSync(require.resolve('axe-core/axe.min.js'), 'utf8')
 export const shots = process.env.SHOTS ?? ''
 if (shots) mkdirSync(shots, { recursive: true })
 
-export async function launch() {
+// A test's pages live for seconds, so optimising their code costs more than it saves. Most functions of the
+// verifier never run in one page, and need no validation there.
+const thrifty = [
+  '--js-flags=--disable-optimizing-compilers --wasm-lazy-validation --single-threaded-gc --min-semi-space-size=32',
+  '--disable-smooth-scrolling',
+]
+
+// launch starts a browser. A measurement needs it asShipped.
+export async function launch({ asShipped = false } = {}) {
+  const quiet = ['--disable-gpu', '--disable-background-networking', '--disable-component-update', '--disable-sync', '--disable-dev-shm-usage']
   return chromium.launch({
     executablePath: execFileSync(join(import.meta.dirname, '../../tools/browser'), { encoding: 'utf8' }).trim(),
-    args: ['--disable-gpu', '--disable-background-networking', '--disable-component-update', '--disable-sync', '--disable-dev-shm-usage'],
+    args: asShipped ? quiet : [...quiet, ...thrifty],
   })
 }
 
-// open makes a context of its own, which is a browser of its own to the page.
+// open makes a context of its own, which is a browser of its own to the page. It asks for reduced motion,
+// because one turning icon has the processor draw 60 frames a second.
 export async function open(browser, url, { typesPassphrase = true, ...options } = {}) {
-  const context = await browser.newContext({ ignoreHTTPSErrors: true, viewport: { width: 1280, height: 800 }, acceptDownloads: true, ...options })
+  const context = await browser.newContext({ ignoreHTTPSErrors: true, viewport: { width: 1280, height: 800 }, acceptDownloads: true, reducedMotion: 'reduce', ...options })
   if (typesPassphrase) await context.addInitScript(typeWhenAsked, PASSPHRASE)
   const page = await context.newPage()
   const faults = []
@@ -39,7 +49,7 @@ export async function open(browser, url, { typesPassphrase = true, ...options } 
     const at = new URL(r.url())
     if (!['data:', 'blob:'].includes(at.protocol) && at.origin !== new URL(url).origin) faults.push(`request to ${r.url()}`)
   })
-  page.setDefaultTimeout(Number(process.env.TIMEOUT ?? 60000))
+  page.setDefaultTimeout(Number(process.env.TIMEOUT ?? 180000)) // enough for a network to open on a busy machine
   return {
     context, page, requests, expected,
     faults: () => faults.filter(f => !expected.some(e => e.test(f))),
@@ -68,7 +78,10 @@ export async function check(s, name) {
   await page.evaluate(() => Promise.all(document.getAnimations().filter(a => a.effect.getTiming().iterations !== Infinity).map(a => a.finished.catch(() => {}))))
   if (!(await page.evaluate(() => 'axe' in globalThis))) await page.evaluate(axe)
   const found = await page.evaluate(async () => {
-    const r = await globalThis.axe.run(document, { resultTypes: ['violations'] })
+    // A finding has the impact of its rule, so the lesser rules need not run.
+    const lesser = globalThis.axe._audit.rules.filter(rule => ['minor', 'moderate'].includes(rule.impact))
+    const rules = Object.fromEntries(lesser.map(rule => [rule.id, { enabled: false }]))
+    const r = await globalThis.axe.run(document, { resultTypes: ['violations'], rules })
     return r.violations.filter(v => ['serious', 'critical'].includes(v.impact)).map(v => `${v.id}: ${v.nodes.map(n => n.html.slice(0, 160)).slice(0, 3).join(' | ')}`)
   })
   assert.deepEqual(found, [], `axe on ${name}: ${found.join('; ')}`)
@@ -123,14 +136,16 @@ export async function kept(s, name) {
   if (shots) assert.deepEqual(await photograph(s, name, shots), [])
 }
 
-// look is check in both themes and at 360 px, with pictures if wanted.
-export async function look(s, name) {
+const views = [[1280, 'light'], [1280, 'dark'], [360, 'light']]
+
+// look is check in both themes and at 360 px, or in the first few of these views, with pictures if wanted.
+export async function look(s, name, viewCount = views.length) {
   if (shots) return kept(s, name)
   const { page } = s
-  for (const [width, scheme] of [[1280, 'light'], [1280, 'dark'], [360, 'light']]) {
+  for (const [width, scheme] of views.slice(0, viewCount)) {
     await page.setViewportSize({ width, height: 800 })
     await page.emulateMedia({ colorScheme: scheme })
-    await page.waitForTimeout(150)
+    await page.evaluate(() => new Promise(drawn => requestAnimationFrame(() => requestAnimationFrame(drawn))))
     await check(s, `${name} at ${width} px, ${scheme}`)
   }
   await page.setViewportSize({ width: 1280, height: 800 })

@@ -29,7 +29,7 @@ async function job(what, who, work, stepsMax = Infinity) {
 }
 
 // received waits for a notification that matches a pattern.
-const received = async pattern => (await fetch(`${webhook}?${new URLSearchParams({ pattern })}`, { signal: AbortSignal.timeout(90000) })).text()
+const received = async pattern => (await fetch(`${webhook}?${new URLSearchParams({ pattern })}`, { signal: AbortSignal.timeout(180000) })).text()
 
 async function linkInMail(subject) {
   const text = (await received(`Subject: ${subject}`)).replace(/=\r?\n/g, '') // quoted-printable
@@ -124,10 +124,8 @@ try {
   await backUp(founder)
   const three = [founder, member, developer]
   await job('three members: restore a backup to an open network', three, () => restore(three, linkInMail), 12)
-  if (process.env.PORTAL_WHOLE) {
-    await founder.openNetwork()
-    await job('two members: restore a backup in place', three, () => restoreInPlace(three), 10)
-  }
+  await founder.openNetwork()
+  await job('two members: restore a backup in place', three, () => restoreInPlace(three), 10)
 
   // The founder's key signs in, with the rights of a member.
   await comeBack(founder)

@@ -64,8 +64,8 @@ async function found() {
   await page.getByLabel('Your name').fill('alice')
   for (const label of ['Passphrase of your key file', 'Repeat the passphrase']) await page.getByLabel(label).fill('correct horse')
   await button('Create network').click()
-  await page.getByText('alice is active.').waitFor({ timeout: 180000 })
-  await link('Call an endpoint').waitFor({ timeout: 120000 })
+  await page.getByText('alice is active.').waitFor()
+  await link('Call an endpoint').waitFor()
 }
 
 async function past() {

@@ -15,7 +15,7 @@ import { chosenFiles, ledgerPage } from './verdicts.mjs'
 
 const [address, dir] = process.argv.slice(2)
 const browser = await launch()
-const me = await open(browser, address, { reducedMotion: 'reduce' })
+const me = await open(browser, address)
 const { page } = me
 const { button, link, table, dialog, go } = hands(me)
 const field = (label, at = page) => at.getByLabel(label, { exact: true })
@@ -49,7 +49,7 @@ async function found() {
   await kept(me, 'ledger-wizard')
   const key = await save('Create network', 'user0_cert.pem')
   writeFileSync(join(dir, 'user0_privk.pem'), createPrivateKey({ key, passphrase }).export({ type: 'pkcs8', format: 'pem' }))
-  await link('Append an entry').waitFor({ timeout: 180000 })
+  await link('Append an entry').waitFor()
   assert.equal(await link('Application').count(), 0)
   await page.getByText('Every accepted history contains').waitFor()
   // appendTwice counts the exchanges in tunnels, so the check of the activation has to be over.

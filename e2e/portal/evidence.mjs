@@ -66,7 +66,7 @@ try {
   const judge = async (s, verify) => {
     await s.page.getByLabel('Evidence as text').fill(readFileSync(join(recorded, 'snp/tav-milan.report')).toString('hex'))
     await verify()
-    await s.page.getByText('Refused: chain: Expected 3 endorsement certificates but got 0').waitFor({ timeout: 60000 })
+    await s.page.getByText('Refused: chain: Expected 3 endorsement certificates but got 0').waitFor()
     await s.page.locator('details', { hasText: 'Certificates of the CPU' }).evaluate(e => { e.open = true })
     await s.page.getByLabel("Certificates of the CPU, or Intel's collateral").setInputFiles(join(recorded, 'snp/tav-milan.pem'))
     await verify()

@@ -2,6 +2,12 @@
 // the keys that are not text.
 import assert from 'node:assert/strict'
 
+function focusOf(element) {
+  if (!element.isConnected) return 'replaced'
+  if (element !== document.activeElement) return 'elsewhere'
+  return element.matches(':focus-visible') ? 'visible' : 'hidden'
+}
+
 export function keyboard(page) {
   let keys = 0
   page.mouse.click = page.mouse.move = page.mouse.down = () => {
@@ -13,13 +19,16 @@ export function keyboard(page) {
   }
   // to walks to an element; from a dialog's or page's beginning if need be.
   const to = async locator => {
-    await locator.waitFor()
+    await locator.and(page.locator(':not(:disabled)')).waitFor()
+    let element = await locator.elementHandle() // a locator would search the whole page at each key
     for (let i = 0; i < 90; i++) {
-      if (await locator.evaluate(e => e === document.activeElement)) {
-        const seen = await locator.evaluate(e => e.matches(':focus-visible'))
-        assert.ok(seen, 'focus is visible')
-        return
+      let focus = await element.evaluate(focusOf)
+      if (focus === 'replaced') {
+        element = await locator.elementHandle()
+        focus = await element.evaluate(focusOf)
       }
+      assert.notEqual(focus, 'hidden', 'focus is visible')
+      if (focus === 'visible') return
       await press('Tab')
     }
     assert.fail(`Tab does not lead to ${locator}`)

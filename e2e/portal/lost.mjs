@@ -22,7 +22,7 @@ export async function loseOne(operator) {
   await kill(operator, 0)
   await operator.go('Incidents')
   const incident = operator.row('Resolved').getByRole('link').first()
-  await incident.waitFor({ timeout: 180000 })
+  await incident.waitFor()
   await operator.kept('incidents')
   await incident.click()
   await operator.sees('killed by SIGKILL')
@@ -67,7 +67,7 @@ export async function restore([owner, second, third], linkInMail) {
   await owner.go('Backups')
   await owner.button('Restore').first().click()
   await owner.button('Restore to a new network', owner.dialog).click()
-  await owner.button('Propose and accept').waitFor({ timeout: 180000 })
+  await owner.button('Propose and accept').waitFor()
   await owner.sign('Propose and accept')
   await second.open(await linkInMail('bank-restored: Vote: '))
   await voteAndSubmit(second)
@@ -75,13 +75,13 @@ export async function restore([owner, second, third], linkInMail) {
   await third.link('Submit your share').click()
   await third.sees('pinned at first contact and not compared')
   await submit(third)
-  await owner.front().getByText('The service is open. Nothing to do.').waitFor({ timeout: 180000 })
+  await owner.front().getByText('The service is open. Nothing to do.').waitFor()
 }
 
 // approve takes one more step if the browser has seen another state than the recovered ledger has.
 async function approve(who) {
   const button = who.button(`Approve as ${who.name}`)
-  await button.waitFor({ timeout: 180000 })
+  await button.waitFor()
   await who.sees('These nodes are virtual: the operator of their machines can read the share.')
   const consent = who.page.getByRole('checkbox')
   if (await consent.count()) {
@@ -142,7 +142,7 @@ export async function loseTwo(operator, [first, second]) {
   // The share of an invited member counts: its encryption key came with the invitation.
   await voteAndSubmit(second)
   // Both pages sign the succession by themselves. So the operator, who has typed nothing, goes on.
-  await second.front().getByText(/The succession has 1 of|2 of 3 members/).waitFor({ timeout: 180000 })
+  await second.front().getByText(/The succession has 1 of|2 of 3 members/).waitFor()
   for (const who of [second, first, operator]) await who.sees('The service is open. Nothing to do.')
   await operator.page.goto(new URL(operation, operator.origin).href)
   await operator.page.getByText('Succeeded', { exact: true }).waitFor()

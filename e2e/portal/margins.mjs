@@ -29,13 +29,13 @@ async function found() {
   await me.sees(trap)
   await me.kept('margins-wizard')
   await button('Create network').click()
-  await page.getByText('The key of bob has no copy').waitFor({ timeout: 180000 })
+  await page.getByText('The key of bob has no copy').waitFor()
 }
 
 async function toDos() {
   await me.sees(trap)
   assert.equal(await page.getByText('The key of alice has no copy').count(), 0)
-  await page.getByText(/No recent backup|There is no backup/).waitFor({ state: 'detached', timeout: 180000 })
+  await page.getByText(/No recent backup|There is no backup/).waitFor({ state: 'detached' })
   await page.getByRole('link', { name: 'never', exact: true }).waitFor({ state: 'detached' }) // the last backup
   // The status of a network without a schedule has neither a backup nor a condition about it.
   await page.route(/\/v1\/networks\/bank$/, async route => {

@@ -12,7 +12,7 @@ import { findEveryPage, hardware, housekeeping, unfoldIDs } from './sections.mjs
 const [address, data, dir] = process.argv.slice(2)
 const synod = (...args) => execFileSync(join(import.meta.dirname, '../../bin/synod'), args, { cwd: dir, encoding: 'utf8', stdio: 'pipe' })
 const browser = await launch()
-const s = await open(browser, address, { reducedMotion: 'reduce' })
+const s = await open(browser, address)
 const { page } = s
 const main = page.getByRole('main')
 const look = shots ? kept : check

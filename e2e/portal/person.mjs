@@ -31,7 +31,7 @@ function toFront(page) {
 const signed = new Set() // kinds of messages whose dialog has its pictures
 
 export async function person(browser, origin, name, options = {}) {
-  const s = await open(browser, origin, { reducedMotion: 'reduce', ...options })
+  const s = await open(browser, origin, options)
   const { page } = s
   const dialog = page.getByRole('dialog')
   const main = page.getByRole('main')
@@ -82,7 +82,7 @@ export async function person(browser, origin, name, options = {}) {
       await front().goto(address)
     },
     // activated waits until the key has activated its member, without a step.
-    activated: () => front().getByText(`${name} is active.`).waitFor({ timeout: 180000 }),
+    activated: () => front().getByText(`${name} is active.`).waitFor(),
     // choose opens the dialog of a vote once the member can read what would change, which moves the buttons.
     async choose(how) {
       await button(how).waitFor()

@@ -2,25 +2,22 @@
 // browser, create a network, activate, deploy an application by vote, use it,
 // verify a receipt, replace a node, back up and restore.
 //
-// usage: node portal.mjs SIGN-IN-ADDRESS [smoke]
+// usage: node portal.mjs SIGN-IN-ADDRESS DIR VIEWS; DIR is an empty directory, VIEWS is in how many views axe checks each page
 import assert from 'node:assert/strict'
 import { execFileSync } from 'node:child_process'
 import { publicEncrypt } from 'node:crypto'
-import { mkdtempSync, readFileSync, readdirSync, writeFileSync } from 'node:fs'
+import { readFileSync, readdirSync, writeFileSync } from 'node:fs'
 import { request as httpsRequest } from 'node:https'
-import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { check, launch, look, open, picture, shots } from './browser.mjs'
 import { goTo } from './navigation.mjs'
 import { checkDiagrams } from './diagrams.mjs'
 import { keyboard } from './keyboard.mjs'
 
-const [address, mode] = process.argv.slice(2)
-const smoke = mode === 'smoke'
+const [address, work, views] = process.argv.slice(2)
 const { origin } = new URL(address)
 const began = Date.now()
 const said = what => console.log(`${((Date.now() - began) / 1000).toFixed(1).padStart(6)} s  ${what}`)
-const work = mkdtempSync(join(tmpdir(), 'synod-portal-'))
 
 const browser = await launch()
 const s = await open(browser, origin)
@@ -30,7 +27,7 @@ const button = name => page.getByRole('button', { name, exact: true })
 const link = name => page.getByRole('link', { name, exact: true })
 const dialog = () => page.getByRole('dialog')
 const see = s.page.getByRole.bind(s.page)
-const seen = name => (smoke || process.env.QUICK ? check(s, name) : look(s, name))
+const seen = name => look(s, name, Number(views))
 
 const accepted = () => page.locator('.badge').getByText('Accepted', { exact: true }).waitFor()
 
@@ -64,7 +61,7 @@ try {
   await k.press('c')
   await see('heading', { name: 'Create a network' }).waitFor()
   await k.type(page.getByLabel('Name', { exact: true }), 'bank')
-  await k.choose(see('radiogroup', { name: 'Nodes' }), smoke ? '1' : '3')
+  await k.choose(see('radiogroup', { name: 'Nodes' }), '3')
   await k.type(page.getByLabel('Your name'), 'alice')
   await k.type(page.getByLabel('Passphrase of your key file'), 'correct horse')
   await k.type(page.getByLabel('Repeat the passphrase'), 'wrong')
@@ -98,7 +95,7 @@ try {
   await keyFile.saveAs(join(work, 'alice.pem'))
   await page.waitForURL(/\/operations\//)
   said('asked for the network')
-  for (const who of ['alice', 'bob', 'carol']) await page.getByText(`${who} is active.`).waitFor({ timeout: 90000 })
+  for (const who of ['alice', 'bob', 'carol']) await page.getByText(`${who} is active.`).waitFor()
   said('the network serves')
   for (const r of requests) {
     const body = r.postData() ?? ''
@@ -171,7 +168,7 @@ try {
   // Its receipt, fetched and verified here, and then where nobody is asked.
   await page.goto(`${origin}/portal/networks/bank/ledger/${tx}`)
   await k.enter(dialog().getByRole('button', { name: 'Fetch and verify the receipt' }))
-  await dialog().getByText(`Verified: transaction ${tx} of the pinned service`).waitFor({ timeout: 40000 })
+  await dialog().getByText(`Verified: transaction ${tx} of the pinned service`).waitFor()
   await seen('receipt')
   const [file] = await Promise.all([page.waitForEvent('download'), k.enter(dialog().getByRole('button', { name: 'Download receipt' }))])
   await file.saveAs(join(work, 'receipt.json'))
@@ -182,7 +179,7 @@ try {
   await k.choose(see('group', { name: 'Trust' }), /bank/)
   const before = requests.length
   await k.enter(button('Verify'))
-  await see('heading', { name: 'Verified' }).waitFor({ timeout: 40000 })
+  await see('heading', { name: 'Verified' }).waitFor()
   const asked = requests.slice(before).filter(r => !/\/portal\/assets\//.test(r.url()))
   assert.deepEqual(asked.map(r => r.url()), [], 'a verdict asks nobody')
   await seen('verified')
@@ -194,112 +191,111 @@ try {
 
   await page.goto(`${origin}/portal/networks/bank/ledger`)
   await k.enter(button('Verify the whole ledger'))
-  await see('heading', { name: 'Intact' }).waitFor({ timeout: 60000 })
+  await see('heading', { name: 'Intact' }).waitFor()
   await seen('ledger')
   said('the ledger is verified')
 
   await checkDiagrams(page, origin)
   said('the diagrams of the manual are shown')
 
-  if (!smoke) {
-    // A second version, and back.
-    await page.goto(`${origin}/portal/networks/bank`) // the manual has no sections of a network
-    await deploy('two.json', ['bob', 'carol'])
-    assert.equal((await call('GET', '/app/greet')).text, 'good night')
-    await k.enter(see('navigation', { name: 'Sections' }).getByRole('link', { name: 'Application', exact: true }))
-    await k.enter(page.getByRole('button', { name: /^Roll back to/ }).last())
-    await sign('carol')
-    for (const who of ['alice', 'bob']) {
-      await k.enter(button('Accept'))
-      await sign(who)
-      await page.getByText(`The vote of ${who} is in the ledger`).waitFor()
-    }
-    await accepted()
-    assert.equal((await call('GET', '/app/greet')).text, 'good day')
-    said('rolled back')
-
-    for (const [name, path] of [['nodes', 'nodes'], ['proposals', 'proposals'], ['proposal-new', 'proposals/new'], ['access', 'access'], ['metrics', 'metrics'], ['incidents', 'incidents'], ['logs', 'logs'], ['upgrades', 'upgrades'], ['recovery', 'recovery'], ['settings', 'settings']]) {
-      await page.goto(`${origin}/portal/networks/bank/${path}`)
-      await see('heading', { level: 1 }).waitFor()
-      await page.waitForTimeout(name === 'metrics' ? 5000 : 800)
-      await seen(name)
-    }
-
-    // A control plane that lies: another text for a proposal, another service
-    // under the name. The page says so, and signs nothing.
-    const reply = async (route, change) => {
-      const r = await route.fetch()
-      await route.fulfill({ response: r, body: change(await r.text()) }).catch(() => undefined) // the lies have ended meanwhile
-    }
-    await page.goto(`${origin}/portal/networks/bank/proposals`)
-    const first = link(/^Replace the application: /).first()
-    await first.waitFor()
-    await page.route('**/actions?*', r => reply(r, t => t.replace('good day', 'good dag')))
-    await k.enter(first)
-    await page.getByText('the proposer signed a different text').waitFor()
-    await seen('lying-proposal')
-    await page.unrouteAll({ behavior: 'ignoreErrors' })
-    const other = readFileSync(join(import.meta.dirname, '../../internal/cli/testdata/service-1_cert.pem'), 'utf8')
-    await page.route('**/portal/v1/networks/bank', r => reply(r, t => {
-      const n = JSON.parse(t)
-      n.status.serviceCertificate = other
-      return JSON.stringify(n)
-    }))
-    await page.goto(`${origin}/portal/networks/bank/members`)
-    await see('heading', { name: 'The identity of the service has changed' }).waitFor()
-    assert.equal(await button('Add member').count(), 0, 'nothing can be done')
-    await seen('lying-identity')
-    await goTo(page, 'Recovery', k.enter)
-    await see('heading', { name: 'Recovery', level: 1 }).waitFor()
-    await see('heading', { name: 'The identity of the service has changed' }).waitFor()
-    await page.unrouteAll({ behavior: 'ignoreErrors' })
-    said('lies are found out')
-
-    // Files that are dropped: CCF's own ledger, and the same with one bit changed.
-    const ledger = join(import.meta.dirname, '../../internal/store/check/testdata/ledger')
-    await page.goto(`${origin}/portal/verify/ledger`)
-    const files = readdirSync(ledger).filter(f => f.startsWith('ledger_')).map(name => ({ name, mimeType: '', buffer: readFileSync(join(ledger, name)) }))
-    await page.getByLabel('Files or a directory, dropped or chosen').setInputFiles(files)
-    await k.enter(button('Verify'))
-    await see('heading', { name: 'Consistent, but of an unknown service' }).waitFor({ timeout: 60000 })
-    await seen('dropped')
-    files[3].buffer[Math.floor(files[3].buffer.length / 2)] ^= 1
-    await page.getByLabel('Files or a directory, dropped or chosen').setInputFiles(files)
-    await k.enter(button('Verify'))
-    await see('heading', { name: 'Not verified' }).waitFor({ timeout: 60000 })
-    await page.getByText(files[3].name, { exact: false }).first().waitFor()
-    await seen('damaged')
-
-    // The page that needs no server.
-    const alone = await open(browser, 'file:///')
-    writeFileSync(join(work, 'verify.html'), await (await page.request.get(`${origin}/portal/verify.html`)).body())
-    await alone.page.goto(`file://${join(work, 'verify.html')}`)
-    await alone.page.getByLabel('Receipt', { exact: true }).fill(readFileSync(join(work, 'receipt.json'), 'utf8'))
-    await alone.page.getByLabel('Service certificate').fill(await page.evaluate(async () => {
-      const r = await fetch('/portal/v1/networks/bank', { headers: { 'X-Synod-Session': localStorage.getItem('session') } })
-      return (await r.json()).status.serviceCertificate
-    }))
-    await alone.page.getByRole('button', { name: 'Verify', exact: true }).click()
-    await alone.page.getByRole('heading', { name: 'Verified', exact: true }).waitFor({ timeout: 60000 })
-    await check(alone, 'verify.html')
-    await alone.context.close()
-    said('files are verified, with and without a server')
-
-    // A node is replaced.
-    await page.goto(`${origin}/portal/networks/bank/nodes`)
-    await k.enter(page.getByRole('row', { name: /Follower/ }).first().getByRole('button', { name: 'Replace' }))
-    await k.enter(dialog().getByRole('button', { name: 'Replace node' }))
-    await page.waitForURL(/\/operations\//)
-    await page.getByText('Succeeded', { exact: true }).waitFor({ timeout: 90000 })
-    said('a node is replaced')
+  // A second version, and back.
+  await page.goto(`${origin}/portal/networks/bank`) // the manual has no sections of a network
+  await deploy('two.json', ['bob', 'carol'])
+  assert.equal((await call('GET', '/app/greet')).text, 'good night')
+  await k.enter(see('navigation', { name: 'Sections' }).getByRole('link', { name: 'Application', exact: true }))
+  await k.enter(page.getByRole('button', { name: /^Roll back to/ }).last())
+  await sign('carol')
+  for (const who of ['alice', 'bob']) {
+    await k.enter(button('Accept'))
+    await sign(who)
+    await page.getByText(`The vote of ${who} is in the ledger`).waitFor()
   }
+  await accepted()
+  assert.equal((await call('GET', '/app/greet')).text, 'good day')
+  said('rolled back')
+
+  for (const [name, path] of [['nodes', 'nodes'], ['proposals', 'proposals'], ['proposal-new', 'proposals/new'], ['access', 'access'], ['metrics', 'metrics'], ['incidents', 'incidents'], ['logs', 'logs'], ['upgrades', 'upgrades'], ['recovery', 'recovery'], ['settings', 'settings']]) {
+    await page.goto(`${origin}/portal/networks/bank/${path}`)
+    await see('heading', { level: 1 }).waitFor()
+    await page.locator('.skeletons').first().waitFor({ state: 'detached' })
+    if (name === 'metrics') await page.locator('main canvas').first().waitFor()
+    await seen(name)
+  }
+
+  // A control plane that lies: another text for a proposal, another service
+  // under the name. The page says so, and signs nothing.
+  const reply = async (route, change) => {
+    const r = await route.fetch()
+    await route.fulfill({ response: r, body: change(await r.text()) }).catch(() => undefined) // the lies have ended meanwhile
+  }
+  await page.goto(`${origin}/portal/networks/bank/proposals`)
+  const first = link(/^Replace the application: /).first()
+  await first.waitFor()
+  await page.route('**/actions?*', r => reply(r, t => t.replace('good day', 'good dag')))
+  await k.enter(first)
+  await page.getByText('the proposer signed a different text').waitFor()
+  await seen('lying-proposal')
+  await page.unrouteAll({ behavior: 'ignoreErrors' })
+  const other = readFileSync(join(import.meta.dirname, '../../internal/cli/testdata/service-1_cert.pem'), 'utf8')
+  await page.route('**/portal/v1/networks/bank', r => reply(r, t => {
+    const n = JSON.parse(t)
+    n.status.serviceCertificate = other
+    return JSON.stringify(n)
+  }))
+  await page.goto(`${origin}/portal/networks/bank/members`)
+  await see('heading', { name: 'The identity of the service has changed' }).waitFor()
+  assert.equal(await button('Add member').count(), 0, 'nothing can be done')
+  await seen('lying-identity')
+  await goTo(page, 'Recovery', k.enter)
+  await see('heading', { name: 'Recovery', level: 1 }).waitFor()
+  await see('heading', { name: 'The identity of the service has changed' }).waitFor()
+  await page.unrouteAll({ behavior: 'ignoreErrors' })
+  said('lies are found out')
+
+  // Files that are dropped: CCF's own ledger, and the same with one bit changed.
+  const ledger = join(import.meta.dirname, '../../internal/store/check/testdata/ledger')
+  await page.goto(`${origin}/portal/verify/ledger`)
+  const files = readdirSync(ledger).filter(f => f.startsWith('ledger_')).map(name => ({ name, mimeType: '', buffer: readFileSync(join(ledger, name)) }))
+  await page.getByLabel('Files or a directory, dropped or chosen').setInputFiles(files)
+  await k.enter(button('Verify'))
+  await see('heading', { name: 'Consistent, but of an unknown service' }).waitFor()
+  await seen('dropped')
+  files[3].buffer[Math.floor(files[3].buffer.length / 2)] ^= 1
+  await page.getByLabel('Files or a directory, dropped or chosen').setInputFiles(files)
+  await k.enter(button('Verify'))
+  await see('heading', { name: 'Not verified' }).waitFor()
+  await page.getByText(files[3].name, { exact: false }).first().waitFor()
+  await seen('damaged')
+
+  // The page that needs no server.
+  const alone = await open(browser, 'file:///')
+  writeFileSync(join(work, 'verify.html'), await (await page.request.get(`${origin}/portal/verify.html`)).body())
+  await alone.page.goto(`file://${join(work, 'verify.html')}`)
+  await alone.page.getByLabel('Receipt', { exact: true }).fill(readFileSync(join(work, 'receipt.json'), 'utf8'))
+  await alone.page.getByLabel('Service certificate').fill(await page.evaluate(async () => {
+    const r = await fetch('/portal/v1/networks/bank', { headers: { 'X-Synod-Session': localStorage.getItem('session') } })
+    return (await r.json()).status.serviceCertificate
+  }))
+  await alone.page.getByRole('button', { name: 'Verify', exact: true }).click()
+  await alone.page.getByRole('heading', { name: 'Verified', exact: true }).waitFor()
+  await check(alone, 'verify.html')
+  await alone.context.close()
+  said('files are verified, with and without a server')
+
+  // A node is replaced.
+  await page.goto(`${origin}/portal/networks/bank/nodes`)
+  await k.enter(page.getByRole('row', { name: /Follower/ }).first().getByRole('button', { name: 'Replace' }))
+  await k.enter(dialog().getByRole('button', { name: 'Replace node' }))
+  await page.waitForURL(/\/operations\//)
+  await page.getByText('Succeeded', { exact: true }).waitFor()
+  said('a node is replaced')
 
   // A backup, and a restore of it.
   await page.goto(`${origin}/portal/networks/bank/backups`)
   await k.enter(button('Back up now'))
   await k.enter(dialog().getByRole('button', { name: 'Back up now' }))
   await page.waitForURL(/\/operations\//)
-  await page.getByText('Succeeded', { exact: true }).waitFor({ timeout: 60000 })
+  await page.getByText('Succeeded', { exact: true }).waitFor()
   await look(s, 'operation') // also in CI: its message has a fingerprint, which is wider than a phone
   said('backed up')
   await page.goto(`${origin}/portal/networks/bank/backups`)
@@ -309,7 +305,7 @@ try {
   await k.type(page.getByLabel('Name of the new network', { exact: true }), 'bank-again')
   await k.enter(dialog().getByRole('button', { name: 'Restore to a new network' }))
   await page.waitForURL(/\/operations\//)
-  await dialog().getByText('Digest', { exact: true }).waitFor({ timeout: 120000 }) // the restore leads on to the proposal
+  await dialog().getByText('Digest', { exact: true }).waitFor() // the restore leads on to the proposal
   await k.enter(dialog().getByRole('button', { name: 'Cancel' }))
   await see('heading', { name: 'Recovery', level: 1 }).waitFor()
   said('restored under another name')
@@ -394,20 +390,18 @@ try {
   const shares = requests.filter(r => /:recover\?/.test(r.url())).map(r => r.postDataBuffer().toString('latin1'))
   assert.equal(shares.length, 2)
   for (const body of shares) assert.ok(body.includes('{"encryptedShare":"') && !body.includes('"share"'), 'a share passes the control plane encrypted only')
-  await page.getByText('The service is open. Nothing to do.').waitFor({ timeout: 30000 })
+  await page.getByText('The service is open. Nothing to do.').waitFor()
   await seen('recovered')
   said('two shares have recovered it')
 
-  if (!smoke) {
-    await page.goto(`${origin}/portal/activity`)
-    await see('heading', { name: 'Activity' }).waitFor()
-    await see('cell', { name: 'Create or change network' }).first().waitFor()
-    await see('cell', { name: 'Submit a recovery share' }).first().waitFor()
-    await seen('activity')
-    await page.goto(`${origin}/portal/keys`)
-    await see('heading', { name: 'Keys', level: 1 }).waitFor()
-    await seen('keys')
-  }
+  await page.goto(`${origin}/portal/activity`)
+  await see('heading', { name: 'Activity' }).waitFor()
+  await see('cell', { name: 'Create or change network' }).first().waitFor()
+  await see('cell', { name: 'Submit a recovery share' }).first().waitFor()
+  await seen('activity')
+  await page.goto(`${origin}/portal/keys`)
+  await see('heading', { name: 'Keys', level: 1 }).waitFor()
+  await seen('keys')
 
   // Who signs out takes the session along: a copy of the cookie is worth nothing.
   const copies = await s.context.cookies()

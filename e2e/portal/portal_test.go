@@ -7,38 +7,30 @@ package portal
 import (
 	"os"
 	"path/filepath"
+	"strconv"
 	"testing"
 	"time"
 
 	"synod/e2e/harness"
+	"synod/internal/lab/testkit/tier"
 )
 
 // scripts runs the scripts of this directory. Its limit suffices for one that keeps pictures on a busy machine.
 var scripts = harness.Runner{Timeout: 20 * time.Minute}
 
-// TestPortalSmoke is sign-in, the wizard with keys made in the browser, three
-// activations, a vote and verified receipts, by keyboard.
-func TestPortalSmoke(t *testing.T) { runScenario(t, "smoke") }
-
-// TestPortal adds all pages in both themes and at 360 px, rollback, a replaced
-// node, lies of the control plane, dropped files, backup and restore. It takes
-// minutes: make portal-story. SHOTS=DIR keeps screenshots.
+// TestPortal goes by keyboard through sign-in, the wizard, votes, receipts, a rollback, all pages, lies of the
+// control plane, dropped files, a replaced node, backup and restore. SHOTS=DIR keeps screenshots.
 func TestPortal(t *testing.T) {
-	if os.Getenv("PORTAL_WHOLE") == "" {
-		t.Skip("make portal-story runs it")
-	}
-	runScenario(t, "whole")
-}
-
-func runScenario(t *testing.T, which string) {
+	t.Parallel()
+	views := tier.Size(t, "views of each page (light, dark, narrow)", 1, 3)
 	server := harness.StartTempServer(t, harness.Bin("synod"))
-	scripts.Browse(t, "portal.mjs", server.Portal, which)
+	scripts.Browse(t, "portal.mjs", server.Portal, t.TempDir(), strconv.Itoa(views))
 }
 
 // TestConsortium has a founder invite organisations, who join, vote, deploy, audit, and recover the
-// service from the loss of its majority. With -v it prints the steps of each job. make portal-story
-// adds a restore in place.
+// service from the loss of its majority and from backups. With -v it prints the steps of each job.
 func TestConsortium(t *testing.T) {
+	t.Parallel()
 	in, config := newInbox(t), filepath.Join(t.TempDir(), "config.json")
 	if err := os.WriteFile(config, []byte(`{"notifications":{"allow":["`+in.mail+`","`+in.webhook+`"]}}`), 0o600); err != nil {
 		t.Fatal(err)
@@ -49,12 +41,14 @@ func TestConsortium(t *testing.T) {
 
 // TestSignInWorksWithOIDC signs in at an OpenID Connect issuer.
 func TestSignInWorksWithOIDC(t *testing.T) {
+	t.Parallel()
 	binary := harness.Bin("synod")
 	scripts.Browse(t, "signin.mjs", binary, t.TempDir())
 }
 
 // TestBrowserVerifiesEvidence verifies evidence in the browser: of a running node, and recorded.
 func TestBrowserVerifiesEvidence(t *testing.T) {
+	t.Parallel()
 	server := harness.StartTempServer(t, harness.Bin("synod"))
 	binary := harness.Bin("synod")
 	dir := t.TempDir()

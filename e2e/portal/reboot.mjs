@@ -1,5 +1,5 @@
 // The machine of the managed service loses its power twice. A member brings the network back with one click, and then
-// her keeper with none. owners.mjs has the arguments; the last one is the server's process ID.
+// her keeper with none. owners.mjs has the arguments; two more are the server's process ID and configuration file.
 import assert from 'node:assert/strict'
 import { execFileSync, spawn } from 'node:child_process'
 import { readFileSync } from 'node:fs'
@@ -8,7 +8,7 @@ import { setTimeout as pause } from 'node:timers/promises'
 import { file, origin, owner, path, story } from './owners.mjs'
 import { PASSPHRASE } from './passphrase.mjs'
 
-const [, data, dir, firstServer] = process.argv.slice(2)
+const [, data, dir, firstServer, config] = process.argv.slice(2)
 const bin = join(import.meta.dirname, '../../bin')
 const options = { cwd: dir, encoding: 'utf8', env: { ...process.env, XDG_STATE_HOME: path('state'), PATH: bin + delimiter + process.env.PATH } }
 const start = (...args) => spawn(join(bin, 'synod'), args, { ...options, stdio: 'ignore' })
@@ -39,7 +39,7 @@ async function powerOff(who) {
 
 async function powerCut(who) {
   await powerOff(who)
-  server = start('server', '--data', data, '--config', 'config.json', '--listen', new URL(origin).host).pid
+  server = start('server', '--data', data, '--config', config, '--listen', new URL(origin).host).pid
 }
 
 // found leaves the preselection as it is, unless there is a choice.

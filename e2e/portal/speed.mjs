@@ -9,7 +9,7 @@ import { signIn } from './visit.mjs'
 
 const FRAMES = 60
 const [dir, ...wanted] = process.argv.slice(2)
-const browser = await launch()
+const browser = await launch({ asShipped: true })
 const { origin, visit } = await signIn(browser, dir)
 
 const times = (n, make) => Array.from({ length: n }, (_, i) => make(i))

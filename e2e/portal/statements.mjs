@@ -43,7 +43,7 @@ const verify = (id, as) => service('app', 'verify', 'app', '--proposal', id, '--
 
 const base = `${new URL(address).origin}/portal`
 const browser = await launch()
-const alice = await open(browser, base, { reducedMotion: 'reduce' })
+const alice = await open(browser, base)
 const { page } = alice
 const dialog = page.getByRole('dialog')
 const button = (name, at = page) => at.getByRole('button', { name, exact: true })

@@ -10,6 +10,7 @@ import (
 
 // TestNoMeansNo has the members of a network with the rules of 0.3.0 accept the new ones, and then reject a proposal.
 func TestNoMeansNo(t *testing.T) {
+	t.Parallel()
 	server := harness.StartTempServer(t, harness.Bin("synod"))
 	scripts.Browse(t, "tally.mjs", server.Portal, server.Data, t.TempDir())
 }

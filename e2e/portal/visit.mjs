@@ -26,7 +26,7 @@ export async function signIn(browser, dir) {
     return route.fulfill({ body: readFileSync(file), contentType: types[extname(file)], headers: { 'content-security-policy': policy } })
   }
   const visit = async ({ rebuilt = !!process.env.DIST, ...options } = {}) => {
-    const s = await open(browser, origin, { storageState, reducedMotion: 'reduce', ...options })
+    const s = await open(browser, origin, { storageState, ...options })
     if (rebuilt) await s.context.route(/\/portal\/(?!v1\/|.*\.wasm$)/, fromDist)
     return s
   }
