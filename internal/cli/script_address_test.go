@@ -1,22 +1,43 @@
 package cli
 
 import (
-	"net"
+	"encoding/json"
+	"errors"
+	"io/fs"
+	"os"
+	"strconv"
+	"testing"
 
 	"github.com/rogpeppe/go-internal/testscript"
+
+	"synod/internal/lab/testkit/ports"
 )
 
-// cmdFreeAddr is "freeaddr VARIABLE…". Each variable gets a free host:port of its own, for
-// commands that must publish an address before they listen on it, and so cannot take port 0.
+// scriptTest is the key of a script's own test among its values. The script's ports last as long as that test.
+type scriptTest struct{}
+
+// cmdFreeAddr is "freeaddr VARIABLE…". Each variable gets a free host:port of its own, for commands that
+// cannot take port 0: they publish an address before they listen on it, or return to it after a stop.
 func cmdFreeAddr(ts *testscript.TestScript, _ bool, args []string) {
-	var listeners []net.Listener
 	for _, variable := range args {
-		listener, err := net.Listen("tcp", "127.0.0.1:0")
-		ts.Check(err)
-		listeners = append(listeners, listener)
-		ts.Setenv(variable, listener.Addr().String())
+		ts.Setenv(variable, ports.Address(ts.Value(scriptTest{}).(testing.TB)))
 	}
-	for _, listener := range listeners {
-		ts.Check(listener.Close())
+}
+
+// cmdFreePorts is "freeports FILE". It adds a range of ports for networks to the configuration of a server,
+// or writes a configuration with only that. FIRST_PORT and LAST_PORT get the ends of the range.
+func cmdFreePorts(ts *testscript.TestScript, _ bool, args []string) {
+	file := ts.MkAbs(args[0])
+	config := map[string]any{}
+	_, err := os.Stat(file)
+	if !errors.Is(err, fs.ErrNotExist) {
+		ts.Check(json.Unmarshal([]byte(ts.ReadFile(file)), &config))
 	}
+	first, last := ports.Range(ts.Value(scriptTest{}).(testing.TB), 20)
+	config["endpoint"] = map[string]int{"portsFrom": first, "portsTo": last}
+	text, err := json.Marshal(config)
+	ts.Check(err)
+	ts.Check(os.WriteFile(file, text, 0o600))
+	ts.Setenv("FIRST_PORT", strconv.Itoa(first))
+	ts.Setenv("LAST_PORT", strconv.Itoa(last))
 }

@@ -21,6 +21,7 @@ import (
 	"synod/internal/image/pack/packtest"
 	"synod/internal/lab/sandbox"
 	"synod/internal/lab/testkit"
+	"synod/internal/lab/testkit/tier"
 	"synod/internal/ledgerapp"
 	"synod/serve"
 )
@@ -51,6 +52,7 @@ func scriptParams(dir string) testscript.Params {
 			if err != nil {
 				return err
 			}
+			e.Values[scriptTest{}] = e.T()
 			e.Setenv("LEDGER", vectors)
 			data, err := filepath.Abs("testdata")
 			if err != nil {
@@ -84,31 +86,41 @@ func scriptParams(dir string) testscript.Params {
 			return cond == "npm" && err == nil, nil
 		},
 		Cmds: map[string]func(*testscript.TestScript, bool, []string){
-			"status":   cmdStatus,
-			"outlive":  cmdOutlive,
-			"flip":     cmdFlip,
-			"truncate": cmdTruncate,
-			"mode":     cmdMode,
-			"sign":     cmdSign,
-			"ready":    cmdReady,
-			"field":    cmdField,
-			"paste":    cmdPaste,
-			"empty":    cmdEmpty,
-			"receipt":  cmdReceipt,
-			"txid":     cmdTxID,
-			"served":   cmdServed,
-			"entity":   cmdEntity,
-			"await":    cmdAwait,
-			"capture":  cmdCapture,
-			"until":    cmdUntil,
-			"webhook":  cmdWebhook,
-			"parts":    cmdParts,
-			"freeaddr": cmdFreeAddr,
+			"tier":      cmdTier,
+			"status":    cmdStatus,
+			"outlive":   cmdOutlive,
+			"flip":      cmdFlip,
+			"truncate":  cmdTruncate,
+			"mode":      cmdMode,
+			"sign":      cmdSign,
+			"ready":     cmdReady,
+			"field":     cmdField,
+			"paste":     cmdPaste,
+			"empty":     cmdEmpty,
+			"receipt":   cmdReceipt,
+			"txid":      cmdTxID,
+			"served":    cmdServed,
+			"entity":    cmdEntity,
+			"await":     cmdAwait,
+			"capture":   cmdCapture,
+			"until":     cmdUntil,
+			"webhook":   cmdWebhook,
+			"parts":     cmdParts,
+			"freeaddr":  cmdFreeAddr,
+			"freeports": cmdFreePorts,
 		},
 	}
 }
 
 func TestScripts(t *testing.T) { testscript.Run(t, scriptParams("testdata/script")) }
+
+// tier check leaves a slow script out of make test.
+func cmdTier(ts *testscript.TestScript, _ bool, args []string) {
+	if len(args) != 1 || args[0] != "check" {
+		ts.Fatalf("usage: tier check")
+	}
+	tier.Check(ts.Value(scriptTest{}).(testing.TB))
+}
 
 // status CODE COMMAND… runs a command that must exit with that code.
 func cmdStatus(ts *testscript.TestScript, _ bool, args []string) {

@@ -3,6 +3,7 @@ package provision
 import (
 	"context"
 	"errors"
+	"fmt"
 	"io"
 	"log/slog"
 	"os"
@@ -17,6 +18,7 @@ import (
 
 	"synod/internal/base/progress"
 	"synod/internal/lab/testkit"
+	"synod/internal/lab/testkit/ports"
 	"synod/internal/managed/backup"
 	"synod/internal/managed/model"
 	"synod/internal/managed/provision/backupjob"
@@ -425,8 +427,9 @@ func TestNewNetworkDoesNotTakeThePortsOfOneThatIsDown(t *testing.T) {
 	t.Parallel()
 	m := newManaged(t, nil)
 	o := m.manager.o
-	o.Store = listedStore{status: model.Status{AppURI: "https://127.0.0.1:18401", ReadersURI: "https://127.0.0.1:18402"}}
-	o.Endpoints, o.PortsFrom, o.PortsTo = nil, 18401, 18403
+	first, last := ports.Range(t, 2)
+	o.Store = listedStore{status: model.Status{AppURI: fmt.Sprint("https://127.0.0.1:", first), ReadersURI: fmt.Sprint("https://127.0.0.1:", last)}}
+	o.Endpoints, o.PortsFrom, o.PortsTo = nil, first, last+1
 	restarted, err := New(o)
 	if err != nil {
 		t.Fatal(err)

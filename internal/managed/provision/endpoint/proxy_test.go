@@ -9,13 +9,14 @@ import (
 	"testing"
 	"time"
 
+	"synod/internal/lab/testkit/ports"
 	"synod/internal/managed/provision/provisiontest"
 )
 
 // echo is a node that says its name and then repeats what it hears.
 func echo(t *testing.T, name string) net.Listener {
 	t.Helper()
-	l, err := net.Listen("tcp", "127.0.0.1:0")
+	l, err := net.Listen("tcp", ports.Address(t)) // nobody else may answer there after a test has closed it
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -124,8 +125,10 @@ func TestFreePortSkipsPortsInUse(t *testing.T) {
 	if got, err := freePort(t.Context(), "127.0.0.1", port, port+1, 0); err == nil {
 		t.Errorf("%d is taken, and given as free: %d", port, got)
 	}
-	if got, err := freePort(t.Context(), "127.0.0.1", 18000, 18400, 7); err != nil || got < 18000 || got >= 18400 {
-		t.Errorf("got %d, %v, want a port from 18000 to 18399", got, err)
+	first, last := ports.Range(t, 10)
+	got, err := freePort(t.Context(), "127.0.0.1", first, last+1, 7)
+	if err != nil || got < first || got > last {
+		t.Errorf("got %d, %v, want a port from %d to %d", got, err, first, last)
 	}
 }
 
