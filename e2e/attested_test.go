@@ -17,6 +17,7 @@ import (
 
 // TestPolicyGuideRuns types docs/security/policy.md, and wants the output that the page shows, in its order.
 func TestPolicyGuideRuns(t *testing.T) {
+	t.Parallel()
 	const page = "docs/security/policy.md"
 	script := append([]string{"SYNOD_SOURCE='" + testkit.Repo() + "'\n"}, harness.PageCommands(t, page, 6)...)
 	_, out := harness.RunBlocks(t, script)
@@ -36,6 +37,7 @@ func TestPolicyGuideRuns(t *testing.T) {
 // TestAttestationCommandsRun types two guides in the service of docs/operate/nodes.md: it moves from
 // virtual nodes to simulated SEV-SNP machines, and then to new code.
 func TestAttestationCommandsRun(t *testing.T) {
+	t.Parallel()
 	operate := harness.PageCommands(t, "docs/operate/nodes.md", 8)
 	update := harness.PageCommands(t, "docs/security/update-code.md", 2)
 	move := harness.PageCommands(t, "docs/security/move-to-hardware.md", 2)

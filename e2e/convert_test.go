@@ -12,6 +12,7 @@ import (
 
 // TestCCFReadsAConvertedSnapshot has CCF's package verify the COSE receipt that a snapshot of 0.3.0 gets.
 func TestCCFReadsAConvertedSnapshot(t *testing.T) {
+	t.Parallel()
 	const name = "snapshot_8_9.committed"
 	out := t.TempDir()
 	in(testkit.Repo("internal", "cli", "testdata", "release-0.3.0")).Run(t, harness.Bin("synod"),

@@ -33,6 +33,7 @@ func startSandbox(t *testing.T, flags ...string) harness.Sandbox {
 // a TypeScript application over mutual TLS, receipts, and a ledger that CCF's
 // own Python package accepts.
 func TestNewcomerGetsVerifiableReceipts(t *testing.T) {
+	t.Parallel()
 	s := startSandbox(t)
 	service := filepath.Join(s.Dir, "service_cert.pem")
 
@@ -111,6 +112,7 @@ func flipped(t *testing.T, file, service string) {
 
 // TestTourCommandsRun types docs/start/tour.md.
 func TestTourCommandsRun(t *testing.T) {
+	t.Parallel()
 	text, err := os.ReadFile(testkit.Repo("docs/start/tour.md"))
 	if err != nil {
 		t.Fatal(err)

@@ -216,6 +216,7 @@ func (c *cluster) stop(m *member) {
 // were are equal as far as the service committed, and CCF's package verifies each,
 // and every snapshot.
 func TestLedgersOfAllNodesAgree(t *testing.T) {
+	t.Parallel()
 	c := found(t)
 	c.join()
 	c.join()

@@ -17,6 +17,7 @@ import (
 // TestMigrationCommandsRun types the paths of docs/ccf/migrate.md. CCF's package verifies the receipts of
 // the moved service.
 func TestMigrationCommandsRun(t *testing.T) {
+	t.Parallel()
 	page := harness.PageCommands(t, "docs/ccf/migrate.md", 7)
 	releases := testkit.Repo("internal", "node", "testdata", "ccf-releases")
 	const (
@@ -39,6 +40,7 @@ func TestMigrationCommandsRun(t *testing.T) {
 		{"Managed CCF", "4", backup + page[0]}, {"CCF 4", "4", page[3]}, {"CCF 5", "5", page[3]}, {"CCF 6", "6", page[3]}, {"CCF 7", "7", page[4]},
 	} {
 		t.Run(x.name, func(t *testing.T) {
+			t.Parallel()
 			var notes []struct{ ID, Text, Tx string }
 			text, err := os.ReadFile(filepath.Join(releases, x.release, "notes.json"))
 			if err != nil || json.Unmarshal(text, &notes) != nil {
@@ -62,6 +64,7 @@ func TestMigrationCommandsRun(t *testing.T) {
 		})
 	}
 	t.Run("without recovery shares", func(t *testing.T) {
+		t.Parallel()
 		_, out := harness.RunBlocks(t, []string{given("managed"), backup, page[1], page[2], use, "grep -q 'Microsoft Azure' public.jsonl\n"})
 		if !strings.Contains(out, "by Synod") {
 			t.Errorf("the application does not respond:\n%s", out)

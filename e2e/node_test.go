@@ -24,6 +24,7 @@ func sub(cfg map[string]any, path ...string) map[string]any {
 // TestNodeSaysWhyItRefusesToStart gives a node what it must refuse: it says why on standard
 // output, nothing on standard error, and exits with CCF's code.
 func TestNodeSaysWhyItRefusesToStart(t *testing.T) {
+	t.Parallel()
 	for name, tc := range map[string]struct {
 		change func(cfg map[string]any)
 		put    string // a file to put in the directory first
@@ -74,6 +75,7 @@ func TestNodeSaysWhyItRefusesToStart(t *testing.T) {
 
 // TestCheckFlagOnlyValidates validates and does nothing else.
 func TestCheckFlagOnlyValidates(t *testing.T) {
+	t.Parallel()
 	dir := prepare(t, nil)
 	in(dir).Run(t, harness.Bin("synod-node"), "--config", launcher.ConfigFile, "--check")
 	if _, err := os.Stat(filepath.Join(dir, "node.pid")); err == nil {
@@ -84,6 +86,7 @@ func TestCheckFlagOnlyValidates(t *testing.T) {
 // TestSignalsLeaveAVerifiableLedger ends nodes by signal: cleanly by TERM and HUP, and by KILL in such
 // a way that what is on disk verifies.
 func TestSignalsLeaveAVerifiableLedger(t *testing.T) {
+	t.Parallel()
 	for _, signal := range []syscall.Signal{syscall.SIGTERM, syscall.SIGHUP, syscall.SIGKILL} {
 		t.Run(signal.String(), func(t *testing.T) {
 			n := start(t, prepare(t, nil), "synod-node")

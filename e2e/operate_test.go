@@ -5,7 +5,6 @@ package e2e
 import (
 	"fmt"
 	"os"
-	"path/filepath"
 	"strings"
 	"testing"
 
@@ -16,6 +15,7 @@ import (
 // configurations, one more, each of them replaced, one of them dead, certificates
 // renewed.
 func TestNodesPageCommandsRun(t *testing.T) {
+	t.Parallel()
 	dir, out := harness.RunPage(t, "docs/operate/nodes.md", 10)
 	for i := range 8 {
 		if _, err := os.Stat(fmt.Sprintf("%s/node%d/node.log", dir, i)); err != nil {
@@ -32,6 +32,7 @@ func TestNodesPageCommandsRun(t *testing.T) {
 // TestRehearsalCommandsRun types the rehearsal of docs/operate/disaster-recovery.md: a sandbox that is killed
 // comes back with its user.
 func TestRehearsalCommandsRun(t *testing.T) {
+	t.Parallel()
 	dir, out := harness.RunBlocks(t, append([]string{onlyPrograms("curl")}, harness.PageCommands(t, "docs/operate/disaster-recovery.md", 8)...))
 	user := in(dir).Run(t, "sh", "-c", "openssl x509 -in user1_cert.pem -outform DER | sha256sum | cut -c1-64")
 	for _, want := range []string{
@@ -55,13 +56,10 @@ export PATH=$(dirname "$(command -v synod)"):$PWD/.path XDG_STATE_HOME=$PWD/.sta
 
 // TestManagedGuidesRun types each guide to the managed service in an empty directory.
 func TestManagedGuidesRun(t *testing.T) {
+	t.Parallel()
 	// Nodes outlive their server, so a guide that fails halfway would leave them running.
 	const cleanUp = `trap 'for name in bank audit audit2; do synod network delete $name --yes || true; done' ERR
 `
-	// A paused network frees its port. Another test's server would take one from the default range.
-	config := harness.WriteJSON(t, filepath.Join(t.TempDir(), "config.json"), map[string]any{
-		"endpoint": map[string]int{"portsFrom": 26420, "portsTo": 26439},
-	})
 	for _, guide := range []struct {
 		page, programs string
 		want           []string
@@ -76,10 +74,8 @@ func TestManagedGuidesRun(t *testing.T) {
 		{page: "recover-network", programs: "jq", want: []string{"(QuorumLost)", "needs nothing more from you", "before the outage"}},
 	} {
 		t.Run(guide.page, func(t *testing.T) {
+			t.Parallel()
 			commands := harness.PageCommands(t, "docs/operate/"+guide.page+".md", 4)
-			for i, block := range commands {
-				commands[i] = strings.Replace(block, "synod server --listen", "synod server --config "+config+" --listen", 1)
-			}
 			_, out := harness.RunBlocks(t, append([]string{onlyPrograms(guide.programs), cleanUp}, commands...))
 			for _, want := range guide.want {
 				if !strings.Contains(out, want) {

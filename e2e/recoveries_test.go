@@ -24,6 +24,7 @@ import (
 // in a read-only directory, and from the ledger alone. CCF's package verifies all
 // that is left of the three lives, and the last one proves what the first did.
 func TestLedgerVerifiesAfterTwoRecoveries(t *testing.T) {
+	t.Parallel()
 	c := &lives{cluster: found(t)}
 	c.live(3)
 	first := c.lose()
@@ -83,6 +84,7 @@ func TestLedgerVerifiesAfterTwoRecoveries(t *testing.T) {
 // itself, with rekeys between. It is the same service for its clients, and CCF's
 // package verifies its ledger and what it proves of all its lives.
 func TestSealedResumeKeepsTheIdentity(t *testing.T) {
+	t.Parallel()
 	c := &lives{cluster: found(t)}
 	identity := c.pem("service_cert.pem")
 	c.propose("set_sealed_resume", "allowed=true")
@@ -110,6 +112,7 @@ func TestSealedResumeKeepsTheIdentity(t *testing.T) {
 // TestCOSEOnlyLedgerSurvivesRestarts has members choose COSE-only signatures. The service resumes by itself, is recovered,
 // and returns to both signatures. CCF's package verifies its ledger, snapshots and receipts.
 func TestCOSEOnlyLedgerSurvivesRestarts(t *testing.T) {
+	t.Parallel()
 	c := &lives{cluster: found(t)}
 	c.propose("set_ledger_signatures", "cose_only=true")
 	c.propose("set_sealed_resume", "allowed=true")

@@ -21,8 +21,10 @@ import (
 // and serves linearizable reads, also after noise on the node ports and with
 // a minority killed. With a majority killed, responses still come.
 func TestEachSizeSurvivesLosingAMinority(t *testing.T) {
+	t.Parallel()
 	for _, size := range []int{1, 3, 5, 7, 9} {
 		t.Run(strconv.Itoa(size), func(t *testing.T) {
+			t.Parallel()
 			s := startSandbox(t, "--nodes", strconv.Itoa(size))
 			urls := []string{s.URL}
 			for _, o := range s.Others {

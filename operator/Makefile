@@ -16,4 +16,4 @@ helm: ## Helm into ../.cache/helm, for the tests of the chart, once (about 3 min
 
 bench: ## what NETWORKS networks with simulated nodes cost the operator (up to 20 minutes)
 	$(GO) build -trimpath -o ../bin/ ./cmd/synod-operator
-	$(GO) test -tags e2e -count=1 -timeout 60m -v -exec 'unshare --map-root-user --net' ./e2e/many -args -networks $(NETWORKS)
+	SYNOD_TIER=search $(GO) test -tags e2e -count=1 -timeout 60m -v -exec 'unshare --map-root-user --net' ./e2e/many -args -networks $(NETWORKS)

@@ -57,11 +57,13 @@ func member(t *testing.T) string {
 // operations instead of a reconciler: what is judged are the responses alone, and
 // backup, restore, failures and a restart of the control plane are among them.
 func TestAzureClientsWorkWithTheAPI(t *testing.T) {
+	t.Parallel()
 	allClients(t, newStub(t), 3)
 }
 
 // TestAzureClientsWorkWithTheServer runs each client on the real thing.
 func TestAzureClientsWorkWithTheServer(t *testing.T) {
+	t.Parallel()
 	allClients(t, startServer(t), 1)
 }
 
@@ -263,9 +265,7 @@ func startServerOn(t *testing.T, data string, more ...string) *target {
 	t.Helper()
 	dir := t.TempDir()
 	config := filepath.Join(dir, "config.json")
-	if err := os.WriteFile(config, []byte("{"+strings.Join(append(more, `"endpoint":{"portsFrom":19600,"portsTo":19900}`), ",")+"}"), 0o600); err != nil {
-		t.Fatal(err)
-	}
+	testkit.NoError(t, os.WriteFile(config, []byte("{"+strings.Join(more, ",")+"}"), 0o600))
 	runner := harness.Runner{Timeout: 30 * time.Second, StopTimeout: 20 * time.Second}
 	s := runner.StartServer(t, harness.Bin("synod"), "--data", data, "--config", config)
 	t.Cleanup(func() {

@@ -38,6 +38,7 @@ func (s *shell) backUp(arguments string) string {
 
 // TestBackupsInABucket runs the commands on a real S3 server with Object Lock.
 func TestBackupsInABucket(t *testing.T) {
+	t.Parallel()
 	s3, dir := s3Server{harness.StartS3(t)}, t.TempDir()
 	locked := s3.lockedBucket(t, "locked", 1)
 	first := newShell(t, dir, "first", `"backup":{"s3":true}`)

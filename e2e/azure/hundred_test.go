@@ -5,11 +5,11 @@ package azure
 import (
 	"bytes"
 	"encoding/json"
-	"flag"
 	"fmt"
 	"io"
 	"net/http"
 	"os"
+	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
@@ -18,20 +18,20 @@ import (
 	"time"
 
 	"synod/internal/lab/testkit"
+	"synod/internal/lab/testkit/ports"
+	"synod/internal/lab/testkit/tier"
 	"synod/internal/managed/azure"
 	"synod/internal/managed/model"
 )
-
-var networks = flag.Int("networks", 0, "how many one-node networks TestManyNetworks makes; 0 leaves it out")
 
 // TestManyNetworks makes many networks of one node on one control plane, and
 // measures its API and what it costs at rest. Goals for 100: p99 under 200 ms,
 // less than a tenth of a core.
 func TestManyNetworks(t *testing.T) {
-	if *networks == 0 {
-		t.Skip("make bench-managed runs it")
-	}
-	to := startServer(t)
+	tier.Search(t, "make bench-managed")
+	const networks = 100
+	first, last := ports.Range(t, networks)
+	to := startServerOn(t, filepath.Join(t.TempDir(), "managed"), fmt.Sprintf(`"endpoint":{"portsFrom":%d,"portsTo":%d}`, first, last))
 	to.makeGroup(t, "many")
 	base := "/subscriptions/" + model.DefaultSubscription + "/resourceGroups/many/providers/Microsoft.ConfidentialLedger/managedCCFs"
 	const version = "?api-version=2024-09-19-preview"
@@ -71,8 +71,8 @@ func TestManyNetworks(t *testing.T) {
 	}
 
 	began := time.Now()
-	names := make(chan string, *networks)
-	for i := range *networks {
+	names := make(chan string, networks)
+	for i := range networks {
 		names <- fmt.Sprintf("net-%03d", i)
 	}
 	close(names)
@@ -98,16 +98,16 @@ func TestManyNetworks(t *testing.T) {
 		})
 	}
 	makers.Wait()
-	t.Logf("%d networks created in %.0f s", *networks, time.Since(began).Seconds())
+	t.Logf("%d networks created in %.0f s", networks, time.Since(began).Seconds())
 
 	took := map[string][]time.Duration{}
 	for i := range 1000 {
-		kind, method, path, body := "one", "GET", fmt.Sprintf("%s/net-%03d%s", base, i%*networks, "?api-version="+azure.OwnVersion), []byte(nil)
+		kind, method, path, body := "one", "GET", fmt.Sprintf("%s/net-%03d%s", base, i%networks, "?api-version="+azure.OwnVersion), []byte(nil)
 		switch i % 10 {
 		case 0:
 			kind, path = "list", base+version
 		case 1:
-			kind, method, path, body = "change", "PATCH", fmt.Sprintf("%s/net-%03d%s", base, i%*networks, version), fmt.Appendf(nil, `{"tags":{"n":"%d"}}`, i)
+			kind, method, path, body = "change", "PATCH", fmt.Sprintf("%s/net-%03d%s", base, i%networks, version), fmt.Appendf(nil, `{"tags":{"n":"%d"}}`, i)
 		}
 		r, d := ask(method, path, body)
 		if r.status != http.StatusOK {
@@ -118,7 +118,7 @@ func TestManyNetworks(t *testing.T) {
 	}
 	for kind, all := range took {
 		slices.Sort(all)
-		t.Logf("API with %d networks, %s: p50 %v, p99 %v, longest %v", *networks, kind, all[len(all)/2], all[len(all)*99/100], all[len(all)-1])
+		t.Logf("API with %d networks, %s: p50 %v, p99 %v, longest %v", networks, kind, all[len(all)/2], all[len(all)*99/100], all[len(all)-1])
 	}
 
 	testkit.Elapse(5*time.Second, "the measurement leaves out the work that the requests have caused")

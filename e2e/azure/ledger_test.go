@@ -128,6 +128,7 @@ func mockEntra(t *testing.T) (*httptest.Server, func(claims map[string]any) stri
 
 // TestLedgerOfTheSDK lets the management SDK create a ledger that has only an Entra principal.
 func TestLedgerOfTheSDK(t *testing.T) {
+	t.Parallel()
 	const user, tenant, other = "aaaaaaaa-1111-1111-1111-111111111111", "bbbbbbbb-2222-2222-2222-222222222222", "cccccccc-3333-3333-3333-333333333333"
 	entra, sign := mockEntra(t)
 	ca := filepath.Join(t.TempDir(), "entra.pem")
@@ -176,6 +177,7 @@ func (s *shell) wantP256(name string) {
 // TestLedgerKeepsItsEntry follows an entry through the loss of a node, an upgrade, and a restore on another server.
 // The ledger is on P-256, and the other server learns that only from the backup.
 func TestLedgerKeepsItsEntry(t *testing.T) {
+	t.Parallel()
 	dir, store := t.TempDir(), fmt.Sprintf(`"backup":{"stores":{"default":%q}}`, "file://"+t.TempDir())
 	s := newShell(t, dir, "first", store)
 	_, next, _ := strings.Cut(s.synod("network up audit --kind ledger --ledger-type public --curve secp256r1", "synod entry append"), "export ")

@@ -62,6 +62,7 @@ func (s *shell) losesANode(name string) {
 }
 
 func TestNewMachineRestoresWhatMembersCanOpen(t *testing.T) {
+	t.Parallel()
 	dir, store := t.TempDir(), fmt.Sprintf(`"backup":{"stores":{"offsite":%q}}`, "file://"+t.TempDir())
 	s := newShell(t, dir, "first", store)
 	s.synod("network up bank", "")

@@ -23,7 +23,7 @@ import (
 var (
 	flagTime     = flag.Duration("time", 12*time.Second, "how long there are new faults; what has begun is finished")
 	flagNodes    = flag.Int("nodes", 3, "nodes of the service, 3 to 9")
-	flagSeed     = flag.Uint64("seed", 0, "which faults; 0: any")
+	flagSeed     = flag.Uint64("seed", 1, "which faults; 0: any")
 	flagElection = flag.Duration("election", time.Second, "election timeout of the nodes")
 	flagRate     = flag.Float64("rate", 60, "requests of clients per second")
 	flagStrict   = flag.Bool("strict", false, "fail if the service is not back within twice the election timeout after its primary was lost")

@@ -2,8 +2,8 @@
 // killed, held up, cut off from each other, slowed down and robbed of their
 // disks while clients write and read; dead nodes are replaced by new ones. At
 // the end it checks what clients were told against the ledgers of all nodes
-// that there ever were. It has the build tag e2e. `make e2e` runs it for half a
-// minute, `make chaos` for as long as one likes.
+// that there ever were. It has the build tag e2e. CI runs one fixed seed for half a
+// minute, `make chaos` any seed for as long as one likes.
 //
 // Nodes reach each other through proxies in this process: each node publishes
 // the address of its own, which finds out whose connection it got and holds,

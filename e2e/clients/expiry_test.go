@@ -18,6 +18,7 @@ import (
 
 // TestClientsGoByTheKey gives each client a saved certificate that has expired, of a service whose present one ends soon.
 func TestClientsGoByTheKey(t *testing.T) {
+	t.Parallel()
 	s := startService(t, counterApp(t, nil), 1)
 	saved := filepath.Join(t.TempDir(), "saved.pem")
 	s.Synod(t, "proposal", "create", "--action", "set_service_certificate_validity", "--arg", "valid_from=2020-01-01T00:00:00Z", "--as", s.Members[0], "--vote")

@@ -22,6 +22,7 @@ var baseTools = []string{"cat", "cp", "cut", "date", "grep", "head", "sed", "sle
 type step struct{ commands, shown string }
 
 func TestGuidesPrintWhatTheyShow(t *testing.T) {
+	t.Parallel()
 	for _, guide := range []struct {
 		page    string
 		needs   []string // the programs that the page asks for, besides Synod
@@ -37,6 +38,7 @@ func TestGuidesPrintWhatTheyShow(t *testing.T) {
 		{page: "docs/ledger/start.md", network: "audit"},
 	} {
 		t.Run(filepath.Base(guide.page), func(t *testing.T) {
+			t.Parallel()
 			page := harness.ReadText(t, testkit.Repo(guide.page))
 			introduction, _, _ := strings.Cut(page, "\n## ")
 			for _, program := range guide.needs {
@@ -74,13 +76,12 @@ func TestTutorialReliesOnItsContext(t *testing.T) {
 
 // TestReadmePrintsWhatItShows follows the transcript under "Try it", and the instructions around it.
 func TestReadmePrintsWhatItShows(t *testing.T) {
+	t.Parallel()
 	transcript := strings.Join(harness.CodeBlocks(harness.ReadText(t, testkit.Repo("README.md")), "console"), "")
 	var steps []step
 	for _, part := range strings.Split("\n"+transcript, "\n$ ")[1:] {
 		command, shown, _ := strings.Cut(part, "\n")
 		switch {
-		case strings.HasPrefix(command, "synod server"): // the default port may be taken on this machine
-			command = strings.Replace(command, "server", "server --listen 127.0.0.1:0", 1)
 		case strings.HasPrefix(command, "synod network up"): // the reader pastes the line with export
 			command += ` | tee up.txt; eval "$(grep '^  export ' up.txt)"`
 		case strings.HasPrefix(shown, "synod: "): // an error

@@ -76,9 +76,17 @@ func RunBlocks(t testing.TB, blocks []string) (dir, stdout string) {
 	return dir, stdout
 }
 
+// serverStart matches the beginning of "synod server" without a subcommand.
+var serverStart = regexp.MustCompile(`(?m)^synod server [^a-z]`)
+
 // withFreePorts replaces the local addresses that pages use, because they may be taken on this machine.
+// A server gets its own ports also where the page relies on the defaults.
 func withFreePorts(t testing.TB, script string) string {
 	t.Helper()
+	script = serverStart.ReplaceAllStringFunc(script, func(line string) string {
+		flags := " --listen 127.0.0.1:0 --config " + Runner{}.configWithPorts(t, nil)
+		return strings.Replace(line, " server", " server"+flags, 1)
+	})
 	free := map[string]string{}
 	return regexp.MustCompile(`127\.0\.0\.1:8\d{3}`).ReplaceAllStringFunc(script, func(address string) string {
 		if free[address] == "" {

@@ -1,4 +1,4 @@
-//go:build e2e && image
+//go:build e2e
 
 package image
 
@@ -24,12 +24,15 @@ import (
 	"synod/internal/image/pack"
 	"synod/internal/image/vm"
 	"synod/internal/lab/testkit"
+	"synod/internal/lab/testkit/ports"
+	"synod/internal/lab/testkit/tier"
 	"synod/internal/node/nodewire"
 )
 
 // TestClockFollowsOnlyCertifiedServers boots two machines whose clocks are ten years ahead. Both ask the same
 // chrony, but the launch document of the second has the root of another authority.
 func TestClockFollowsOnlyCertifiedServers(t *testing.T) {
+	tier.Search(t, "make image-test")
 	const wrongBy = 10 * 365 * 24 * time.Hour
 	own, other := newTimeCertificate(t), newTimeCertificate(t)
 	server := startChrony(t, own)
@@ -40,7 +43,7 @@ func TestClockFollowsOnlyCertifiedServers(t *testing.T) {
 		document["time"] = launch.Time{Servers: []string{server}, Roots: harness.ReadText(t, filepath.Join(authority, "cert.pem"))}
 		dir := startFiles(t)
 		testkit.NoError(t, os.WriteFile(filepath.Join(dir, launch.DocumentFile), testkit.Must(json.Marshal(document)), 0o600))
-		address := fmt.Sprintf("127.0.0.1:%d", freePort(t))
+		address := ports.Address(t)
 		g := bootGuest(t, slices.Concat(directBoot(launch.CommandLine), []string{
 			"-rtc", "base=" + time.Now().UTC().Add(wrongBy).Format("2006-01-02T15:04:05"),
 			"-netdev", "user,id=net,ipv6=off,hostfwd=tcp:" + address + "-:8000",
@@ -70,6 +73,7 @@ func TestClockFollowsOnlyCertifiedServers(t *testing.T) {
 }
 
 func TestClockServersAreInTheImagesDocument(t *testing.T) {
+	tier.Search(t, "make image-test")
 	got := harness.ReadText(t, filepath.Join(builtImage, pack.LaunchFile))
 	if got != string(launch.Default()) {
 		t.Errorf("got %s, want the default with time servers", got)
@@ -116,7 +120,7 @@ func newTimeCertificate(t *testing.T) string {
 // startChrony serves this computer's time with NTS, and returns the address for guests. With -x, chrony leaves the clock alone.
 func startChrony(t *testing.T, dir string) string {
 	t.Helper()
-	keys, queries := freePort(t), freePort(t)
+	keys, queries := ports.Port(t), ports.Port(t)
 	cmd := exec.CommandContext(t.Context(), testkit.Repo(".cache", "chrony", "usr", "sbin", "chronyd"), //nolint:gosec // the test's own arguments
 		"-d", "-x", "-4", "-U", "-u", testkit.Must(user.Current()).Username,
 		"local stratum 1", "allow 127.0.0.1", "bindaddress 127.0.0.1", "cmdport 0", "bindcmdaddress /", "pidfile chronyd.pid",
@@ -135,12 +139,4 @@ func startChrony(t *testing.T, dir string) string {
 		return conn.Close()
 	})
 	return fmt.Sprintf("%s:%d", vm.HostAddress, keys)
-}
-
-func freePort(t *testing.T) int {
-	t.Helper()
-	port, err := vm.ReservePort()
-	testkit.NoError(t, err)
-	testkit.NoError(t, port.Release(t.Context()))
-	return port.Number
 }

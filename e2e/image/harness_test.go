@@ -1,4 +1,4 @@
-//go:build e2e && image
+//go:build e2e
 
 package image
 
@@ -12,7 +12,6 @@ import (
 	"crypto/x509"
 	"encoding/json"
 	"encoding/pem"
-	"fmt"
 	"io"
 	"math/big"
 	"os"
@@ -28,6 +27,7 @@ import (
 	"synod/internal/image/pack"
 	"synod/internal/image/vm"
 	"synod/internal/lab/testkit"
+	"synod/internal/lab/testkit/ports"
 )
 
 // builtImage is where make image leaves the image.
@@ -122,10 +122,7 @@ type guest struct {
 // the network with another -netdev, whose id is net.
 func bootGuest(t *testing.T, boot []string, disks ...string) *guest {
 	t.Helper()
-	port, err := vm.ReservePort()
-	testkit.NoError(t, err)
-	testkit.NoError(t, port.Release(t.Context()))
-	g := &guest{address: fmt.Sprintf("127.0.0.1:%d", port.Number), log: filepath.Join(t.TempDir(), "console")}
+	g := &guest{address: ports.Address(t), log: filepath.Join(t.TempDir(), "console")}
 	testkit.NoError(t, os.WriteFile(g.log, nil, 0o600)) // console may read it before QEMU has started
 	args := append([]string{
 		"-nodefaults", "-no-reboot", "-display", "none", "-machine", "q35", "-accel", "tcg", "-cpu", "max", "-m", "256", "-qmp", "stdio",

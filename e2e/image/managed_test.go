@@ -1,4 +1,4 @@
-//go:build e2e && image
+//go:build e2e
 
 package image
 
@@ -27,6 +27,8 @@ import (
 	"synod/internal/image/pack"
 	"synod/internal/image/vm"
 	"synod/internal/lab/testkit"
+	"synod/internal/lab/testkit/ports"
+	"synod/internal/lab/testkit/tier"
 	"synod/internal/managed/backup"
 	"synod/internal/managed/model"
 	"synod/internal/managed/provision"
@@ -44,6 +46,7 @@ var bank = model.NetworkID{Subscription: "s", Group: "g", Name: "bank"}
 // TestManagedServiceRunsANetworkOfMachines takes one network through its life. Each step ends with a committed
 // write, and with all earlier ones. The machines are virtual, so they ask no server for endorsements.
 func TestManagedServiceRunsANetworkOfMachines(t *testing.T) {
+	tier.Search(t, "make image-test")
 	s := newManagedService(t)
 	step := func(name string, nodes int, do func()) {
 		began := time.Now()
@@ -188,9 +191,10 @@ func (s *managedService) start() {
 	backups, err := backup.OpenDir(filepath.Join(s.dir, "backups"))
 	testkit.NoError(t, err)
 	testkit.NoError(t, os.MkdirAll(filepath.Join(s.dir, "scratch"), 0o700))
+	first, last := ports.Range(t, 10)
 	manager, err := provision.New(provision.Options{
 		Store: s.store, Driver: s.driver, Operator: operator, Releases: s.releases, Log: slog.New(slog.NewTextHandler(t.Output(), nil)),
-		Stores: backup.Policy{Named: map[string]backup.Store{"default": backups}}, Scratch: filepath.Join(s.dir, "scratch"), PortsFrom: 19500, PortsTo: 20500,
+		Stores: backup.Policy{Named: map[string]backup.Store{"default": backups}}, Scratch: filepath.Join(s.dir, "scratch"), PortsFrom: first, PortsTo: last + 1,
 	})
 	testkit.NoError(t, err)
 	ctx, cancel := context.WithCancel(t.Context())

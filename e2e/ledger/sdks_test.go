@@ -21,6 +21,7 @@ func python(sdk, file string) program {
 }
 
 func TestSDKs(t *testing.T) {
+	t.Parallel()
 	l := newLedger(t)
 	classes := testkit.Repo(".cache/ledger-java")
 	for name, p := range map[string]program{

@@ -13,6 +13,7 @@ import (
 )
 
 func TestPagePrintsWhatItShows(t *testing.T) {
+	t.Parallel()
 	const page = "docs/ledger/import.md"
 	dir := t.TempDir()
 	sandbox := harness.In(dir).StartSandbox(t, append([]string{"--kind", "ledger", "--dir", filepath.Join(dir, "sb")}, harness.LocalNodes(1)...)...)

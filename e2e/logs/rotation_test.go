@@ -160,6 +160,7 @@ func (s service) otherPrimary() (pid int) {
 }
 
 func TestRotatedLogEndsWithEachLineOnce(t *testing.T) {
+	t.Parallel()
 	dir := t.TempDir()
 	sandbox := harness.In(dir).StartSandbox(t, append([]string{"--kind", "ledger", "--dir", filepath.Join(dir, "sb")}, harness.LocalNodes(3)...)...)
 	env := append(sandbox.Env(), "SYNOD_USER="+sandbox.Users[0], "XDG_STATE_HOME="+filepath.Join(dir, "state"))

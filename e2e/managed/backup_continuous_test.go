@@ -55,6 +55,7 @@ func (w *world) copiedWithinAMinute(name string) model.BackupRecord {
 
 // TestQuietNetworkLosesNoWrite makes one write after each event in a network's life, and finds all in a restore.
 func TestQuietNetworkLosesNoWrite(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	m := newMember(t, false)
 	d := desired(3, m)
@@ -98,6 +99,7 @@ func TestQuietNetworkLosesNoWrite(t *testing.T) {
 
 // TestServerReplacesDamagedBackupsAndThenRests removes a file from a whole and from a continuous backup.
 func TestServerReplacesDamagedBackupsAndThenRests(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	d := desired(1, newMember(t, false))
 	d.Backup = model.BackupPolicy{Every: 24 * time.Hour, Continuous: true}

@@ -53,6 +53,7 @@ func (w *world) restore(name, share string, d model.Desired) *model.Operation {
 }
 
 func TestBackupWithoutSharesFailsItsRehearsal(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	w.succeed(put(t, w.store, "bank", model.KindCreate, desired(1, newMember(t, true))), time.Minute)
 	var made model.MessageResult
@@ -70,6 +71,7 @@ func TestBackupWithoutSharesFailsItsRehearsal(t *testing.T) {
 // and under its old one after it was deleted, rehearses a restore, and refuses a
 // backup with a flipped bit before anything is touched.
 func TestBackupRestoresUnlessDamaged(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	m := newMember(t, false)
 	w.succeed(put(t, w.store, "bank", model.KindCreate, desired(1, m)), time.Minute)
@@ -187,6 +189,7 @@ func TestBackupRestoresUnlessDamaged(t *testing.T) {
 // copied as it grows; then the network's nodes are lost and it comes back from that
 // copy under another name.
 func TestScheduledBackupsRestoreALostNetwork(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	m := newMember(t, false)
 	d := desired(1, m)
@@ -223,6 +226,7 @@ func TestScheduledBackupsRestoreALostNetwork(t *testing.T) {
 
 // On Kubernetes, no API checks the kind before the worker does.
 func TestBackupOfAnotherKindOrCurveIsRefused(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	d := desired(1, newMember(t, false))
 	w.succeed(put(t, w.store, "bank", model.KindCreate, d), time.Minute)

@@ -14,6 +14,7 @@ import (
 // TestFailedCreationLeavesNoNodes asks for networks that cannot be made: each says why, and
 // leaves nothing behind; what is right about them can be made afterwards.
 func TestFailedCreationLeavesNoNodes(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	good := newMember(t, false)
 	bad := good
@@ -65,6 +66,7 @@ func TestFailedCreationLeavesNoNodes(t *testing.T) {
 // TestTakenPortIsReportedAndRegained has another process take a network's port while the control plane is
 // away: it says so, and takes it back when it can.
 func TestTakenPortIsReportedAndRegained(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	m := newMember(t, false)
 	w.succeed(put(t, w.store, "net1", model.KindCreate, desired(1, m)), time.Minute)

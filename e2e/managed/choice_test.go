@@ -12,7 +12,8 @@ import (
 
 // TestSealedResumeWorksAsSoonAsTheNetworkIsUp cuts the power at once. Nobody acts, and the saved certificate still serves.
 func TestSealedResumeWorksAsSoonAsTheNetworkIsUp(t *testing.T) {
-	s := newRealServer(t, t.TempDir(), 1, endpointPorts(), "--after-reboot", "sealed-resume")
+	t.Parallel()
+	s := newRealServer(t, t.TempDir(), 1, endpointPorts(t), "--after-reboot", "sealed-resume")
 	s.cutPower()
 	s.start()
 	s.prints(0, "", "entry", "append", "after the power cut")

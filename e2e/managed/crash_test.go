@@ -21,6 +21,7 @@ import (
 // healing, shrinking, upgrading and deleting a network, and before each, and has the
 // next one go on: nothing is done twice, nothing is left behind, no write is lost.
 func TestControlPlaneResumesAfterEachCrash(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	w.stop()
 	m := newMember(t, false)

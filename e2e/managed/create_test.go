@@ -14,6 +14,7 @@ import (
 // TestNetworkOutlivesControlPlaneRestart creates a network of three nodes, uses its sample application through
 // the endpoint, has the control plane stop and start, and deletes the network.
 func TestNetworkOutlivesControlPlaneRestart(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	m := newMember(t, false)
 	begin := time.Now()
@@ -65,6 +66,7 @@ func TestNetworkOutlivesControlPlaneRestart(t *testing.T) {
 // TestNetworkOpensWhenMembersAreActive creates a network whose members bring recovery keys: it is made
 // at once, and opens when enough of them are active. The operator member has no share.
 func TestNetworkOpensWhenMembersAreActive(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	members := []member{newMember(t, true), newMember(t, true), newMember(t, true)}
 	w.succeed(put(t, w.store, "net2", model.KindCreate, desired(1, members...)), time.Minute)

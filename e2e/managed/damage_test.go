@@ -35,6 +35,7 @@ func (w *world) flipLedgerByte(n model.NodeStatus) {
 // TestDamageOutlastsRestartsUntilTheNodeIsReplaced: the server remembers the damage, leaves the node alone, and
 // replaces it when asked to.
 func TestDamageOutlastsRestartsUntilTheNodeIsReplaced(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	w.succeed(put(t, w.store, "net1", model.KindCreate, desired(3, newMember(t, false))), time.Minute)
 	ledgerIs := func(reason, severity string) {

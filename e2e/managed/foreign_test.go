@@ -19,6 +19,7 @@ import (
 // members: the network's address takes none, and one that came in otherwise is removed. The
 // network tells of it until it has other keys.
 func TestForeignNodeIsRemovedAndReported(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	w.succeed(put(t, w.store, "net9", model.KindCreate, desired(1, newMember(t, true))), time.Minute)
 	n := w.network("net9")

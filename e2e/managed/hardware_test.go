@@ -119,6 +119,7 @@ func onHardware(t *testing.T) (*world, map[string]string) {
 // TestOperatorsShareOnHardware kills a network whose only share the operator member holds: the server checks
 // the founding statement against the release's policy, and the network comes back.
 func TestOperatorsShareOnHardware(t *testing.T) {
+	t.Parallel()
 	w, _ := onHardware(t)
 	d := desired(1, newMember(t, false))
 	d.Release = "a"
@@ -133,6 +134,7 @@ func TestOperatorsShareOnHardware(t *testing.T) {
 // TestUpgradeOnHardware upgrades a network whose nodes prove their code: members allow the new code
 // and its firmware with one vote, and only that may join afterwards.
 func TestUpgradeOnHardware(t *testing.T) {
+	t.Parallel()
 	w, hostData := onHardware(t)
 	members := []member{newMember(t, true), newMember(t, true), newMember(t, true)}
 	d := desired(3, members...)

@@ -32,6 +32,7 @@ import (
 	"synod/internal/crypto/attest/snp"
 	"synod/internal/crypto/identity"
 	"synod/internal/lab/testkit"
+	"synod/internal/lab/testkit/ports"
 	"synod/internal/managed/backup"
 	"synod/internal/managed/model"
 	"synod/internal/managed/provision"
@@ -94,16 +95,8 @@ func openControl(ctx context.Context, dir string, log *slog.Logger, now func() t
 		return nil, err
 	}
 	c.releases.SetCurrent(own.Name)
-	// Another binary of the same code: with something after its end.
-	text, err := os.ReadFile(harness.Bin("synod-node"))
+	err = addNextRelease(c.releases, dir)
 	if err != nil {
-		return nil, err
-	}
-	next := filepath.Join(dir, "synod-node-next")
-	if err := os.WriteFile(next, append(text, "next"...), 0o700); err != nil {
-		return nil, err
-	}
-	if _, err := c.releases.AddBinaries(release.Release{Name: "next", Path: next}, ""); err != nil {
 		return nil, err
 	}
 	backups, err := backup.OpenDir(filepath.Join(dir, "backups"))
@@ -126,6 +119,26 @@ func openControl(ctx context.Context, dir string, log *slog.Logger, now func() t
 	return c, err
 }
 
+// addNextRelease adds another binary of the same code: with something after its end. It does that only at the
+// first start on a directory, because some tests restart their control plane at each step.
+func addNextRelease(releases *release.Store, dir string) error {
+	next := filepath.Join(dir, "synod-node-next")
+	_, err := os.Stat(next)
+	if !errors.Is(err, os.ErrNotExist) {
+		return err
+	}
+	text, err := os.ReadFile(harness.Bin("synod-node"))
+	if err != nil {
+		return err
+	}
+	err = os.WriteFile(next, append(text, "next"...), 0o700) //nolint:gosec // a binary
+	if err != nil {
+		return err
+	}
+	_, err = releases.AddBinaries(release.Release{Name: "next", Path: next}, "")
+	return err
+}
+
 // runControl is the life of a control plane in a process of its own.
 func runControl(dir string) int {
 	ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGTERM)
@@ -141,7 +154,7 @@ func runControl(dir string) int {
 			_ = syscall.Kill(os.Getpid(), syscall.SIGKILL)
 			select {}
 		}
-	}, portsFrom(nextPorts()))
+	}, portsFrom(testkit.Must(strconv.Atoi(os.Getenv(controlPort)))))
 	if err == nil {
 		err = c.manager.Run(ctx)
 	}
@@ -157,7 +170,7 @@ type world struct {
 	*control
 	t      *testing.T
 	dir    string
-	port   int // see nextPorts
+	port   int // the first of its range
 	cancel context.CancelFunc
 	ended  chan error
 	log    *os.File
@@ -190,7 +203,8 @@ func newWorld(t *testing.T) *world {
 // newWorldOn starts a control plane on a data directory.
 func newWorldOn(t *testing.T, dir string, changes ...func(*provision.Options)) *world {
 	t.Helper()
-	w := &world{t: t, dir: dir, port: nextPorts(), changes: changes}
+	first, _ := ports.Range(t, portsEach)
+	w := &world{t: t, dir: dir, port: first, changes: changes}
 	var err error
 	if w.log, err = os.Create(filepath.Join(w.dir, "control.log")); err != nil {
 		t.Fatal(err)
@@ -523,7 +537,7 @@ func (w *world) crashing(op *model.Operation, fault int, within time.Duration) [
 			case <-exited:
 				running = false
 				died = append(died, strings.TrimSpace(out.String()))
-			case <-time.After(20 * time.Millisecond):
+			case <-time.After(200 * time.Millisecond): // each look opens the database
 				if w.ended_(op) {
 					_ = cmd.Process.Signal(syscall.SIGTERM)
 					<-exited

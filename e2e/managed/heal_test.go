@@ -36,12 +36,15 @@ func (u *user) load(account string) *load {
 }
 
 func (l *load) run() {
+	// Without a limit, the load would take a whole CPU, also while the network only refuses it.
+	pace := time.NewTicker(15 * time.Millisecond)
+	defer pace.Stop()
 	last := time.Now()
 	for {
 		select {
 		case <-l.stop:
 			return
-		default:
+		case <-pace.C:
 		}
 		_, err := l.u.do("POST", "/app/deposit/"+l.account, `{"value":1}`)
 		if err != nil && (strings.Contains(err.Error(), "SessionConsistencyLost") || strings.Contains(err.Error(), "status 503")) {
@@ -87,6 +90,7 @@ func (w *world) signal(name string, n model.NodeStatus, s syscall.Signal) {
 
 // TestHealingLosesNoWrite kills nodes of a network of five under load, the primary too, and two at
 // a time; each time it is whole again within a minute, and no committed write is lost.
+// It is not parallel, because that minute is a goal of the product.
 func TestHealingLosesNoWrite(t *testing.T) {
 	w := newWorld(t)
 	m := newMember(t, false)
@@ -139,6 +143,7 @@ func TestHealingLosesNoWrite(t *testing.T) {
 // TestScalingUnderLoadLosesNoWrite has a network grow and shrink under load, and a node be replaced that
 // somebody no longer wants: the primary.
 func TestScalingUnderLoadLosesNoWrite(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	m := newMember(t, false)
 	w.succeed(put(t, w.store, "net1", model.KindCreate, desired(1, m)), time.Minute)

@@ -43,6 +43,7 @@ func (w *world) endFiles(name string, m member, times int) {
 // TestNewNodesGetTheWholeLedger replaces all nodes of a network twice. Each of the last ones then has the ledger from its
 // first entry on, and so has a backup: synod ledger verify agrees. Nothing was saved outside of the nodes.
 func TestNewNodesGetTheWholeLedger(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	m := newMember(t, false)
 	w.succeed(put(t, w.store, "bank", model.KindCreate, desired(3, m)), time.Minute)

@@ -63,6 +63,7 @@ func did(i model.Incident, step string) bool {
 // an end; whoever asks for a recovery gets an open service, once, and what happened is on
 // record when all is well again.
 func TestRecoversWhenTwoOfThreeDie(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	m := newMember(t, false)
 	w.succeed(put(t, w.store, "net1", model.KindCreate, desired(3, m)), time.Minute)
@@ -125,6 +126,7 @@ func TestRecoversWhenTwoOfThreeDie(t *testing.T) {
 // TestHungNodesServeNobodyAfterRecovery has two nodes hang, and come back while the service recovers without
 // them: they serve nobody any more.
 func TestHungNodesServeNobodyAfterRecovery(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	m := newMember(t, false)
 	w.succeed(put(t, w.store, "net1", model.KindCreate, desired(3, m)), time.Minute)
@@ -165,6 +167,7 @@ func TestHungNodesServeNobodyAfterRecovery(t *testing.T) {
 // TestRecoverySurvivesControlPlaneCrash kills the control plane after each step of a recovery,
 // and before each.
 func TestRecoverySurvivesControlPlaneCrash(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	m := newMember(t, false)
 	w.succeed(put(t, w.store, "net1", model.KindCreate, desired(3, m)), time.Minute)
@@ -202,6 +205,7 @@ func TestRecoverySurvivesControlPlaneCrash(t *testing.T) {
 
 // TestHealsWhenTwoOfFiveDie heals by itself, and is on record.
 func TestHealsWhenTwoOfFiveDie(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	m := newMember(t, false)
 	w.succeed(put(t, w.store, "net1", model.KindCreate, desired(5, m)), time.Minute)
@@ -220,6 +224,7 @@ func TestHealsWhenTwoOfFiveDie(t *testing.T) {
 // TestRecoveryWaitsForTheMembersVote has members take a constitution that leaves nothing to the operator
 // alone, though it holds the only recovery share: the recovery waits for their vote.
 func TestRecoveryWaitsForTheMembersVote(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	members := []member{newMember(t, false), newMember(t, false), newMember(t, false)} // a majority with the operator
 	w.succeed(put(t, w.store, "net1", model.KindCreate, desired(3, members...)), time.Minute)
@@ -242,6 +247,7 @@ func TestRecoveryWaitsForTheMembersVote(t *testing.T) {
 // TestCanceledStaysCanceled cancels what is half done, and has another control plane find
 // that: the network is as it was before.
 func TestCanceledStaysCanceled(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	m := newMember(t, false)
 	w.succeed(put(t, w.store, "net1", model.KindCreate, desired(3, m)), time.Minute)

@@ -15,6 +15,7 @@ import (
 
 // TestPollsAreHidden: of all reads, a node's log and its counts have only those of the user.
 func TestPollsAreHidden(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	m := newMember(t, false)
 	w.succeed(put(t, w.store, "net1", model.KindCreate, desired(1, m)), time.Minute)

@@ -125,6 +125,7 @@ func hasFile(all []fs.FileInfo, one fs.FileInfo) bool {
 // TestPowerCutsDuringARestart cuts the power after each step of a recovery, and then after each step of a sealed
 // resume. No write is lost, no attempts pile up, and the three copies of a committed file stay the only ones.
 func TestPowerCutsDuringARestart(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	u := w.newBank(3)
 	w.eventually(30*time.Second, "a committed file on each node", func() bool { return len(w.nodeFiles("ledger/ledger_1-*.committed")) == 3 }, func() any { return w.nodeFiles("ledger/*") })
@@ -165,6 +166,7 @@ func TestPowerCutsDuringARestart(t *testing.T) {
 // TestPowerCutsDuringOtherRepairs cuts the power in a restore in place, a replacement and an upgrade. Each
 // operation still succeeds.
 func TestPowerCutsDuringOtherRepairs(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	u := w.newBank(1)
 	// withoutControl starts an operation that only the next control plane sees.

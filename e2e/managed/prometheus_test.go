@@ -39,6 +39,7 @@ import (
 // The nodes of these two networks repeat the responses of a real node, with other figures.
 // TestRealFaultsFireEachAlert has the real faults.
 func TestAlertRulesFireOnlyOnFaults(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	w.succeed(put(t, w.store, "real", model.KindCreate, desired(1, newMember(t, false))), time.Minute)
 	address := w.whole("real", 1, time.Minute)[0].Address

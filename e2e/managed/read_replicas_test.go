@@ -15,6 +15,7 @@ import (
 
 // TestReadReplicasAreAddedHealedAndRemoved gives a network two read replicas, loses one of them, restarts the server, and removes them.
 func TestReadReplicasAreAddedHealedAndRemoved(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	m := newMember(t, false)
 	w.succeed(put(t, w.store, "net1", model.KindCreate, desired(1, m)), 2*time.Minute)

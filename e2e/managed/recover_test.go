@@ -91,6 +91,7 @@ func (w *world) waitsFor(name, reason string) {
 // with: nothing that was committed is lost, and the identity before is remembered.
 // Then two of three nodes die, and it recovers when somebody asks for that.
 func TestPauseAndResumeLoseNoWrite(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	members := []member{newMember(t, true), newMember(t, true)}
 	w.succeed(put(t, w.store, "net1", model.KindCreate, desired(3, members...)), time.Minute)
@@ -150,6 +151,7 @@ func TestPauseAndResumeLoseNoWrite(t *testing.T) {
 // TestNetworkRecoversWhenAllNodesDie kills every node of a network whose members have no recovery keys: the
 // operator member holds the share, and all comes back by itself.
 func TestNetworkRecoversWhenAllNodesDie(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	m := newMember(t, false)
 	w.succeed(put(t, w.store, "net1", model.KindCreate, desired(3, m)), time.Minute)
@@ -180,6 +182,7 @@ func TestNetworkRecoversWhenAllNodesDie(t *testing.T) {
 // have died, and after a pause, it goes on as itself, and nobody has to do anything.
 // When what was sealed does not fit, shares are needed after all.
 func TestSealedNetworkResumesByItself(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	m := newMember(t, true)
 	w.succeed(put(t, w.store, "net1", model.KindCreate, desired(3, m)), time.Minute)

@@ -23,6 +23,7 @@ import (
 // the client, for certificates of one day: the client connects every eight hours, with
 // what the identity service tells, and never meets one that has run out.
 func TestCertificatesRenewBeforeTheyExpire(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	m := newMember(t, false)
 	d := desired(3, m)
@@ -87,6 +88,7 @@ func (w *world) lastsTenYears(when string) {
 
 // TestServiceCertificateLastsTenYears also keeps a recovery waiting until its nodes' certificates have expired.
 func TestServiceCertificateLastsTenYears(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	m := newMember(t, true)
 	w.succeed(put(t, w.store, "net1", model.KindCreate, desired(1, m)), time.Minute)
@@ -124,6 +126,7 @@ func TestServiceCertificateLastsTenYears(t *testing.T) {
 
 // TestNetworkResumesAfterTheEndOfItsCertificates keeps a network off until its certificates have really expired.
 func TestNetworkResumesAfterTheEndOfItsCertificates(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	m := newMember(t, true)
 	w.succeed(put(t, w.store, "net1", model.KindCreate, desired(3, m)), time.Minute)

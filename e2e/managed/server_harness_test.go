@@ -75,6 +75,8 @@ func (s *realServer) start() {
 	s.t.Helper()
 	s.process = harness.In(s.dir).WithEnv(s.env).Start(s.t, os.Kill, harness.Bin("synod"),
 		"server", "--no-portal", "--config", "config.json", "--listen", "127.0.0.1:0")
+	// Until the server has recorded its address, a command would ask whoever has the default one.
+	s.await(`managed service +https://`, func() string { return s.process.Output(s.t) })
 	s.prints(0, "", "network", "list")
 }
 

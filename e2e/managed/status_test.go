@@ -10,7 +10,6 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
-	"strconv"
 	"sync"
 	"sync/atomic"
 	"syscall"
@@ -36,12 +35,12 @@ func TestFullDiskTurnsHealthAndSendsAlerts(t *testing.T) {
 	t.Parallel()
 	data := os.Getenv(smallDiskDir)
 	if data == "" {
-		env := append(os.Environ(), smallDiskDir+"="+t.TempDir(), controlPort+"="+strconv.Itoa(nextPorts()))
+		env := append(os.Environ(), smallDiskDir+"="+t.TempDir())
 		harness.Runner{Env: env}.Run(t, "unshare", "--map-root-user", "--mount", os.Args[0], "-test.run=^"+t.Name()+"$")
 		return
 	}
 	testkit.NoError(t, syscall.Mount("tmpfs", data, "tmpfs", 0, "size=200m"))
-	s := newRealServer(t, data, 3, endpointPorts())
+	s := newRealServer(t, data, 3, endpointPorts(t))
 	write := []string{"entry", "append", "text", "--timeout", "2s"}
 	s.prints(0, "", write...)
 	s.health(0, `Available +True`)
@@ -67,7 +66,7 @@ func TestFullDiskTurnsHealthAndSendsAlerts(t *testing.T) {
 
 func TestPowerCutCountsInIncidentAndAvailability(t *testing.T) {
 	t.Parallel()
-	s := newRealServer(t, t.TempDir(), 1, endpointPorts())
+	s := newRealServer(t, t.TempDir(), 1, endpointPorts(t))
 	s.prints(0, "", "proposal", "create", "--action", "set_sealed_resume", "--arg", "allowed=true", "--as", "book/member0", "--vote")
 	s.await(`service.sealed.json`, func() string {
 		sealed, err := filepath.Glob(filepath.Join(s.data, "networks", "book", "nodes", "0", "sealed", "*"))
@@ -123,7 +122,7 @@ func TestStatusIsUnknownUntilObserved(t *testing.T) {
 		}
 	}))
 	defer collector.Close()
-	settings := endpointPorts()
+	settings := endpointPorts(t)
 	settings["logs"] = map[string]any{"otlp": map[string]string{"endpoint": collector.URL + "/v1/logs"}}
 	s := newRealServer(t, t.TempDir(), 1, settings)
 	s.health(0, `Available +True`)

@@ -53,6 +53,7 @@ func openProposal(t *testing.T, c *client.Client) string {
 // for the members' vote, whatever happens meanwhile, and ends with nodes of the new
 // release that alone may join. Then back again, with a cancel in between.
 func TestRollingUpgradeWaitsForTheVote(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	members := []member{newMember(t, true), newMember(t, true), newMember(t, true)}
 	w.succeed(put(t, w.store, "net1", model.KindCreate, desired(3, members...)), time.Minute)

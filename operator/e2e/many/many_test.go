@@ -26,12 +26,13 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"synod/internal/lab/testkit"
+	"synod/internal/lab/testkit/tier"
 	"synod/internal/managed/provision/member"
 	"synod/operator/api/v1alpha1"
 	"synod/operator/internal/apiserver"
 )
 
-var networks = flag.Int("networks", 0, "number of networks; 0 skips the test")
+var networks = flag.Int("networks", 1000, "number of networks")
 
 const (
 	namespace = "many"
@@ -41,9 +42,7 @@ const (
 func TestMain(m *testing.M) { apiserver.Main(m) }
 
 func TestManyNetworks(t *testing.T) {
-	if *networks == 0 {
-		t.Skip("a measurement: make -C operator bench runs it")
-	}
+	tier.Search(t, "make -C operator bench")
 	ctx := t.Context()
 	testkit.NoError(t, exec.CommandContext(ctx, "ip", "link", "set", "lo", "up").Run())
 	config := apiserver.Start(t, "service-cluster-ip-range=127.2.0.0/16", "advertise-address=127.0.0.1", "endpoint-reconciler-type=none")
