@@ -289,7 +289,7 @@ code 3: the backup is damaged, or is another service's.`,
 		case keys.source != "":
 			result.Message += fmt.Sprintf(". The key %s in %s has signed them", result.ServiceKey, keys.source)
 		}
-		printWarnings(c, result.Warnings)
+		printWarnings(env, result.Warnings)
 		return p.Line(result, "%s", result.Message)
 	})
 	return c

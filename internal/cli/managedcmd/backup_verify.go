@@ -2,6 +2,7 @@ package managedcmd
 
 import (
 	"cmp"
+	"context"
 	"errors"
 	"fmt"
 	"net/http"
@@ -12,7 +13,6 @@ import (
 
 	"synod"
 	"synod/internal/base/hint"
-	"synod/internal/base/printable"
 	"synod/internal/cli/command"
 	"synod/internal/cli/pemfile"
 	"synod/internal/crypto/trusted"
@@ -65,7 +65,7 @@ interruption, it continues.` + whereHelp,
 			if err := keys.compare(&found.BackupSigner); err != nil {
 				return err
 			}
-			printWarnings(cmd, found.Warnings)
+			printWarnings(env, found.Warnings)
 			// With the keys of backup.Check, so that a script reads both results alike.
 			result := map[string]any{"Files": found.Files, "Bytes": found.SizeBytes, "Entries": found.Entries, "Good": found.SignedUpTo, "trusted": found.Trusted}
 			if len(found.Warnings) > 0 {
@@ -77,11 +77,11 @@ interruption, it continues.` + whereHelp,
 		if err != nil {
 			return command.Usagef(cmd, "%w", err)
 		}
-		found, err := verifyStored(cmd, st, argv[1], *to, keys)
+		found, err := verifyStored(cmd.Context(), env, st, argv[1], *to, keys)
 		if err != nil {
 			return err
 		}
-		printWarnings(cmd, found.Warnings)
+		printWarnings(env, found.Warnings)
 		return p.Line(found, "%s", keys.describe(model.BackupCheck{
 			Files: found.Files, SizeBytes: found.Bytes, Entries: found.Entries, SignedUpTo: found.Good.String(),
 			BackupSigner: model.BackupSigner{Trusted: found.Trusted},
@@ -91,8 +91,7 @@ interruption, it continues.` + whereHelp,
 }
 
 // verifyStored verifies a backup on this machine. It keeps the files in the directory to, unless that is "".
-func verifyStored(cmd *cobra.Command, st backup.Store, name, to string, keys backupKeys) (found *backup.Check, err error) {
-	ctx := cmd.Context()
+func verifyStored(ctx context.Context, env *command.Env, st backup.Store, name, to string, keys backupKeys) (found *backup.Check, err error) {
 	o := backup.Options{Trusted: keys.list, TrustFile: keys.file, WithoutKey: keys.source == ""}
 	if to != "" {
 		found, err = backup.Fetch(ctx, st, name, to, o)
@@ -100,7 +99,7 @@ func verifyStored(cmd *cobra.Command, st backup.Store, name, to string, keys bac
 		found, err = backup.Verify(ctx, st, name, "", o)
 	}
 	if unrecorded := backup.RecordCheck(ctx, st, name, err, backup.BadFile, backup.BadLedger); unrecorded != nil {
-		cmd.PrintErrln("warning:", printable.Escape(unrecorded.Error()))
+		command.Warn(env, "%v", unrecorded)
 	}
 	err = backup.SuggestVersion(ctx, st, name, err)
 	switch {
@@ -112,9 +111,9 @@ func verifyStored(cmd *cobra.Command, st backup.Store, name, to string, keys bac
 	return found, err
 }
 
-func printWarnings(cmd *cobra.Command, warnings []string) {
+func printWarnings(env *command.Env, warnings []string) {
 	for _, warning := range warnings {
-		cmd.PrintErrln("warning:", printable.Escape(warning))
+		command.Warn(env, "%s", warning)
 	}
 }
 
