@@ -38,8 +38,9 @@ type insert struct {
 const probeMark = "\x01synod-probe "
 
 // prologue goes before the first line, on that line. It keeps the function that
-// prints, so that a text which replaces console.log is still seen.
-const prologue = `var $synodSeen=[],$synodLog=console.log;` +
+// prints, so that a text which replaces console.log is still seen. It takes the number of probes:
+// an array with holes would cost a fifth of the lint's time.
+const prologue = `var $synodSeen=new globalThis.Uint8Array(%d),$synodLog=console.log;` +
 	`function $synodHit(n){if(!$synodSeen[n]){$synodSeen[n]=1;$synodLog("\u0001synod-probe "+n)}}` +
 	`function $synodTest(n,v){$synodHit(v?n:n+1);return v}`
 
@@ -61,7 +62,7 @@ func instrument(t *tree) *probes {
 	})
 	slices.SortStableFunc(p.inserts, func(a, b insert) int { return cmp.Compare(a.at, b.at) })
 	var b strings.Builder
-	b.WriteString(prologue)
+	fmt.Fprintf(&b, prologue, len(p.list))
 	last := 0
 	for _, i := range p.inserts {
 		b.WriteString(t.src.text[last:i.at])
