@@ -1,7 +1,7 @@
 version: "2"
 
 run:
-  build-tags: [e2e, image]
+  build-tags: [e2e]
 
 linters:
   default: none

@@ -13,6 +13,7 @@ import (
 
 	"synod/internal/image/launch"
 	"synod/internal/lab/testkit"
+	"synod/internal/lab/testkit/tier"
 	"synod/internal/node/config"
 )
 
@@ -29,6 +30,7 @@ func put(t *testing.T, name, text string) {
 // Its words are variables if they have an equals sign, and otherwise arguments.
 func script(t *testing.T, cloud, dir string) func(words ...string) (string, error) {
 	t.Helper()
+	tier.Check(t) // which installs jq
 	if _, err := exec.LookPath("jq"); err != nil {
 		t.Skip("the scripts need jq")
 	}

@@ -1,4 +1,4 @@
-//go:build linux && e2e && image
+//go:build linux && e2e
 
 package deploy
 
@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"synod/internal/lab/testkit"
+	"synod/internal/lab/testkit/tier"
 )
 
 // packages of conda-forge have the providers' own types of resources.
@@ -58,6 +59,7 @@ func provider(t *testing.T, dir, program string, args ...string) (string, error)
 var bicepFinding = regexp.MustCompile(`.*\bBCP\d+.*`)
 
 func TestTemplatesFitAzuresTypes(t *testing.T) {
+	tier.Search(t, "make image-test")
 	findings := func(template string) []string {
 		dir := t.TempDir()
 		put(t, filepath.Join(dir, "template.json"), template)
@@ -79,6 +81,7 @@ func TestTemplatesFitAzuresTypes(t *testing.T) {
 }
 
 func TestTemplateFitsGooglesProvider(t *testing.T) {
+	tier.Search(t, "make image-test")
 	dir, template := t.TempDir(), read("google-tdx/main.tf")
 	put(t, filepath.Join(dir, "main.tf"), template)
 	put(t, filepath.Join(dir, "plans.tftest.hcl"), read("testdata/plans.tftest.hcl"))

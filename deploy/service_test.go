@@ -1,4 +1,4 @@
-//go:build linux && e2e && image
+//go:build linux && e2e
 
 package deploy
 
@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 
+	"synod/e2e/harness"
 	"synod/internal/lab/testkit"
 )
 
@@ -23,7 +24,7 @@ func localCloud(t *testing.T, script string) *exec.Cmd {
 	if err != nil {
 		t.Fatal(err)
 	}
-	cmd.Env = []string{"PATH=" + testkit.Repo("bin") + ":" + os.Getenv("PATH") + ":/usr/sbin:/sbin", "HOME=" + cmd.Dir, "NAME=bank", "POLICY=policy.json"}
+	cmd.Env = []string{"PATH=" + filepath.Dir(harness.Bin("synod")) + ":" + os.Getenv("PATH") + ":/usr/sbin:/sbin", "HOME=" + cmd.Dir, "NAME=bank", "POLICY=policy.json"}
 	return cmd
 }
 

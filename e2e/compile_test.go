@@ -18,10 +18,11 @@ import (
 
 	"synod/e2e/harness"
 	"synod/internal/lab/testkit"
+	"synod/internal/lab/testkit/tier"
 )
 
 // These tests compile Synod for other systems and in other modules. Go's cache has little of
-// that from make build, so the first run takes minutes. make portability runs them.
+// that from make build, so the first run takes minutes.
 
 // compile runs a command with more variables. It has no time limit of its own.
 func compile(t *testing.T, dir string, env []string, args ...string) string {
@@ -38,6 +39,7 @@ func offline(flags string) []string {
 // TestCompileOtherSystems checks the types of synod and its libraries for systems without nodes.
 // The compiler, which make release runs for them, takes minutes for each.
 func TestCompileOtherSystems(t *testing.T) {
+	tier.Search(t, "make long")
 	for system, arch := range map[string]string{"windows": "amd64", "darwin": "arm64"} {
 		t.Run(system, func(t *testing.T) {
 			linked := checkTypes(t, system, arch, "./cmd/synod")
@@ -101,6 +103,7 @@ func (find imports) Import(path string) (*types.Package, error) { return find(pa
 // TestCompileWithoutNodes runs the binary that other systems get: it has every command except
 // those that run nodes, and says where these work.
 func TestCompileWithoutNodes(t *testing.T) {
+	tier.Search(t, "make long")
 	other := filepath.Join(t.TempDir(), "synod")
 	compile(t, testkit.Repo(), nil, "go", "build", "-tags", "nonodes", "-o", other, "./cmd/synod")
 	commands := func(binary string) (names []string) {
@@ -133,6 +136,7 @@ func TestCompileWithoutNodes(t *testing.T) {
 // TestCompileOutsider runs the commands of docs/develop/go.md in examples/bank, a module that uses
 // only what is public. Its go.mod and go.sum stay as they are.
 func TestCompileOutsider(t *testing.T) {
+	tier.Search(t, "make long")
 	bank, dir := testkit.Repo("examples", "bank"), t.TempDir()
 	in(bank).Run(t, "cp", "go.mod", "go.sum", dir)
 	env := offline("-mod=mod -modfile=" + filepath.Join(dir, "go.mod"))
@@ -148,6 +152,7 @@ func TestCompileOutsider(t *testing.T) {
 
 // TestCompileGoTemplate builds and tests what synod app init writes for Go, without network.
 func TestCompileGoTemplate(t *testing.T) {
+	tier.Search(t, "make long")
 	dir := filepath.Join(t.TempDir(), "ledger")
 	in(".").Run(t, harness.Bin("synod"), "app", "init", dir, "--lang", "go", "--name", "example.com/ledger", "--synod-source", testkit.Repo())
 	compile(t, dir, offline("-mod=mod"), "go", "test", "./...")
@@ -161,6 +166,7 @@ func TestCompileGoTemplate(t *testing.T) {
 // TestCompileOtherModules loads the modules that import packages of this one: they need the sums
 // of its dependencies too, which make tidy writes.
 func TestCompileOtherModules(t *testing.T) {
+	tier.Search(t, "make long")
 	for _, dir := range []string{"examples/bank", "operator", "tools/release"} {
 		compile(t, testkit.Repo(dir), nil, "go", "list", "-deps", "-test", "./...")
 	}

@@ -1,5 +1,3 @@
-//go:build e2e
-
 package e2e
 
 import (
@@ -56,4 +54,18 @@ func start(t testing.TB, dir, binary string) *harness.Node {
 	text := harness.ReadText(t, filepath.Join(dir, launcher.ConfigFile))
 	testkit.NoError(t, json.Unmarshal([]byte(text), &cfg))
 	return harness.StartNode(t, harness.Bin(binary), dir, cfg)
+}
+
+// startSandbox runs the TypeScript sample, with more flags, and waits until the
+// service is open.
+func startSandbox(t *testing.T, flags ...string) harness.Sandbox {
+	t.Helper()
+	dir := filepath.Join(t.TempDir(), "service")
+	args := []string{"--app", testkit.Repo("examples", "logging-ts"), "--dir", dir, "--address", "127.0.0.1:0"}
+	started := harness.Runner{Timeout: time.Minute}.StartSandbox(t, append(args, flags...)...)
+	// Users' scripts read sandbox.json, so these tests go by that file and not by the output.
+	s := harness.Sandbox{Process: started.Process}
+	text := harness.ReadText(t, filepath.Join(dir, "sandbox.json"))
+	testkit.NoError(t, json.Unmarshal([]byte(text), &s))
+	return s
 }

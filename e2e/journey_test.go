@@ -3,31 +3,15 @@
 package e2e
 
 import (
-	"encoding/json"
 	"os"
 	"path/filepath"
 	"regexp"
 	"strings"
 	"testing"
-	"time"
 
 	"synod/e2e/harness"
 	"synod/internal/lab/testkit"
 )
-
-// startSandbox runs the TypeScript sample, with more flags, and waits until the
-// service is open.
-func startSandbox(t *testing.T, flags ...string) harness.Sandbox {
-	t.Helper()
-	dir := filepath.Join(t.TempDir(), "service")
-	args := []string{"--app", testkit.Repo("examples", "logging-ts"), "--dir", dir, "--address", "127.0.0.1:0"}
-	started := harness.Runner{Timeout: time.Minute}.StartSandbox(t, append(args, flags...)...)
-	// Users' scripts read sandbox.json, so these tests go by that file and not by the output.
-	s := harness.Sandbox{Process: started.Process}
-	text := harness.ReadText(t, filepath.Join(dir, "sandbox.json"))
-	testkit.NoError(t, json.Unmarshal([]byte(text), &s))
-	return s
-}
 
 // TestNewcomerGetsVerifiableReceipts is a newcomer's way: an open service with three members' votes,
 // a TypeScript application over mutual TLS, receipts, and a ledger that CCF's

@@ -8,12 +8,14 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"strconv"
 	"strings"
 	"testing"
 	"time"
 
 	"synod/e2e/harness"
 	"synod/internal/lab/testkit"
+	"synod/internal/lab/testkit/tier"
 	"synod/internal/script/scaffold"
 )
 
@@ -72,5 +74,6 @@ func shippedActions(t *testing.T) string {
 func TestExamplesLeadToAResult(t *testing.T) {
 	t.Parallel()
 	server := harness.StartTempServer(t, harness.Bin("synod"))
-	harness.Runner{Timeout: 20 * time.Minute}.Browse(t, "wizard.mjs", server.Portal, testkit.Repo("bin"), t.TempDir())
+	count := tier.Size(t, "examples", 1, 3)
+	harness.Runner{Timeout: 20 * time.Minute}.Browse(t, "wizard.mjs", server.Portal, testkit.Repo("bin"), t.TempDir(), strconv.Itoa(count))
 }

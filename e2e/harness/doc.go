@@ -1,5 +1,5 @@
-// Package harness runs the real binaries for all end-to-end tests. It needs the build tag e2e, and
-// the binaries that make build leaves in bin.
+// Package harness runs the real binaries for all end-to-end tests. It needs the binaries that
+// make build leaves in bin.
 //
 // Whatever a test starts here ends with that test, and shows its log if the test has failed. A helper
 // that cannot do its work ends the test, so it must be called from the test's own goroutine.

@@ -1,10 +1,9 @@
-//go:build e2e
-
 package harness
 
 import (
 	"context"
 	"io"
+	"os"
 	"os/exec"
 	"path/filepath"
 	"strings"
@@ -18,7 +17,11 @@ import (
 const CommandTimeout = 10 * time.Minute
 
 // Bin returns the path of a binary that make build has made.
-func Bin(name string) string { return testkit.Repo("bin", name) }
+func Bin(name string) string {
+	path := testkit.Repo("bin", name)
+	_, _ = os.Stat(path) // or Go would keep a test's result after the binary has changed
+	return path
+}
 
 // Runner says where and how commands run.
 type Runner struct {

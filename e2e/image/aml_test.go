@@ -1,4 +1,4 @@
-//go:build e2e && image
+//go:build e2e
 
 package image
 
@@ -13,6 +13,7 @@ import (
 
 	"synod/internal/image/launch"
 	"synod/internal/lab/testkit"
+	"synod/internal/lab/testkit/tier"
 )
 
 // The functions below encode AML as in chapter 20 of the ACPI specification.
@@ -40,6 +41,7 @@ func amlSay(c byte) string { return "\x70\x0a" + string([]byte{c}) + "PORT" }
 // Emulation has no private pages, so this shows the rule for RAM, and not that for the
 // memory which a confidential machine's firmware reserves.
 func TestHostsACPICodeCannotReachRAM(t *testing.T) {
+	tier.Search(t, "make image-test")
 	const (
 		read  = "\x70DATA\x60"     // Local0 = DATA
 		write = "\x70\x0a\x2aDATA" // DATA = 42

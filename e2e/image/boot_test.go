@@ -1,4 +1,4 @@
-//go:build e2e && image
+//go:build e2e
 
 package image
 
@@ -21,9 +21,11 @@ import (
 	"synod/internal/image/pack"
 	"synod/internal/image/vm"
 	"synod/internal/lab/testkit"
+	"synod/internal/lab/testkit/tier"
 )
 
 func TestImageIsUnder40MB(t *testing.T) {
+	tier.Search(t, "make image-test")
 	for _, packing := range [][]string{{pack.KernelFile, pack.InitrdFile, pack.FirmwareFile}, {pack.UKIFile}} {
 		var size int64
 		for _, name := range packing {
@@ -38,6 +40,7 @@ func TestImageIsUnder40MB(t *testing.T) {
 }
 
 func TestNodeRunsIn256MBAndKeepsItsLedger(t *testing.T) {
+	tier.Search(t, "make image-test")
 	const dhcp = "address 10.0.2.15/24 dhcp=true"
 	for name, c := range map[string]struct{ devices, values, line string }{
 		"virtio": {"-device virtio-blk-pci,drive=data", "", dhcp},

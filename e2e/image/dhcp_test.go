@@ -1,4 +1,4 @@
-//go:build e2e && image
+//go:build e2e
 
 package image
 
@@ -15,6 +15,7 @@ import (
 
 	"synod/internal/image/launch"
 	"synod/internal/lab/testkit"
+	"synod/internal/lab/testkit/tier"
 )
 
 // serveDHCP answers a machine's DHCP messages until it has powered off. QEMU sends each Ethernet
@@ -45,6 +46,7 @@ func serveDHCP(t *testing.T, cable io.ReadWriter, reply func(*dhcpv4.DHCPv4) []d
 }
 
 func TestMachineRenewsItsLeaseAndTakesNoOtherAddress(t *testing.T) {
+	tier.Search(t, "make image-test")
 	listener, err := net.ListenTCP("tcp", &net.TCPAddr{IP: net.IPv4(127, 0, 0, 1)})
 	testkit.NoError(t, err)
 	defer func() { _ = listener.Close() }()

@@ -1,4 +1,4 @@
-//go:build e2e && image
+//go:build e2e
 
 package image
 
@@ -20,6 +20,7 @@ import (
 	"synod/internal/image/launch"
 	"synod/internal/image/pack"
 	"synod/internal/lab/testkit"
+	"synod/internal/lab/testkit/tier"
 )
 
 const (
@@ -145,6 +146,7 @@ func runFirmware(t *testing.T, cpuTime time.Duration, boot ...string) (int, time
 
 // On SEV-SNP, all that the firmware starts gets reports with the image's measurement.
 func TestFirmwareStartsNothingButTheHashedKernel(t *testing.T) {
+	tier.Search(t, "make image-test")
 	program, other := marker(t, pe.IMAGE_SUBSYSTEM_EFI_APPLICATION), []byte("no program")
 	exit, toStart := runFirmware(t, bootWait, firmwareBoot(t, program, program, other)...)
 	if exit != markerExit {

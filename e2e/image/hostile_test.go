@@ -1,4 +1,4 @@
-//go:build e2e && image
+//go:build e2e
 
 package image
 
@@ -11,9 +11,11 @@ import (
 
 	"synod/internal/image/launch"
 	"synod/internal/lab/testkit"
+	"synod/internal/lab/testkit/tier"
 )
 
 func TestHostileInputStopsTheMachineWithItsReason(t *testing.T) {
+	tier.Search(t, "make image-test")
 	for name, c := range map[string]struct {
 		edits        []string // commands of debugfs
 		values, line string   // more values, more of the command line
@@ -60,6 +62,7 @@ func TestHostileInputStopsTheMachineWithItsReason(t *testing.T) {
 
 // The init accepts these disks. The node has made its keys when it finds the old ledger.
 func TestNodeThatCannotRunStopsTheMachineWithItsReason(t *testing.T) {
+	tier.Search(t, "make image-test")
 	for name, c := range map[string]struct {
 		document []byte
 		edits    []string

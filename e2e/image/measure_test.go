@@ -1,4 +1,4 @@
-//go:build e2e && image
+//go:build e2e
 
 package image
 
@@ -14,6 +14,7 @@ import (
 	"synod/internal/image/measure"
 	"synod/internal/image/pack"
 	"synod/internal/lab/testkit"
+	"synod/internal/lab/testkit/tier"
 )
 
 func loadImage(t *testing.T) *pack.Contents {
@@ -30,6 +31,7 @@ func outputOf(t *testing.T, name string, args ...string) string {
 }
 
 func TestSNPMeasurementEqualsThatOfSevSnpMeasure(t *testing.T) {
+	tier.Search(t, "make image-test")
 	const venv = ".cache/image/venv"
 	outputOf(t, "../../tools/python/setup", "e2e/image/requirements.txt", venv)
 	image := loadImage(t)
@@ -48,6 +50,7 @@ func TestSNPMeasurementEqualsThatOfSevSnpMeasure(t *testing.T) {
 }
 
 func TestImageIsBuiltAgainWithTheSameBytes(t *testing.T) {
+	tier.Search(t, "make image-test")
 	image, dir := loadImage(t), t.TempDir()
 	defer syscall.Umask(syscall.Umask(0o077))
 	node := filepath.Join(dir, "another-name")

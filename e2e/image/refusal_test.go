@@ -1,4 +1,4 @@
-//go:build e2e && image
+//go:build e2e
 
 package image
 
@@ -16,10 +16,12 @@ import (
 	"synod/internal/image/launch"
 	"synod/internal/image/pack"
 	"synod/internal/lab/testkit"
+	"synod/internal/lab/testkit/tier"
 )
 
 // TestOnlyTheMeasuredBootIsAccepted boots one image in several ways, and has one policy for all.
 func TestOnlyTheMeasuredBootIsAccepted(t *testing.T) {
+	tier.Search(t, "make image-test")
 	a := newAzure(t)
 	disk, policy := a.image.Path(pack.BootDiskFile), a.policy(t, azureDocument, a.firmware.Measurement)
 

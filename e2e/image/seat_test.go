@@ -1,4 +1,4 @@
-//go:build e2e && image
+//go:build e2e
 
 package image
 
@@ -22,6 +22,7 @@ import (
 	"synod/internal/image/launch"
 	"synod/internal/image/pack"
 	"synod/internal/lab/testkit"
+	"synod/internal/lab/testkit/tier"
 	"synod/internal/verify/seats"
 )
 
@@ -32,6 +33,7 @@ var partyFiles = []string{"alice_party.json", "bob_party.json", "carol_party.jso
 
 // TestMachineReturnsToItsSeat has Alice's seat in a machine, and those of Bob and Carol in processes.
 func TestMachineReturnsToItsSeat(t *testing.T) {
+	tier.Search(t, "make image-test")
 	if !isInOwnNetwork(t) {
 		return
 	}

@@ -1,4 +1,4 @@
-//go:build e2e && image
+//go:build e2e
 
 package image
 
@@ -12,11 +12,13 @@ import (
 
 	"synod/e2e/harness"
 	"synod/internal/lab/testkit"
+	"synod/internal/lab/testkit/tier"
 	"synod/internal/verify/evidence"
 )
 
 // TestSelftestInEmulation: without hardware, the real image takes all steps, and nothing is proven.
 func TestSelftestInEmulation(t *testing.T) {
+	tier.Search(t, "make image-test")
 	cmd := exec.CommandContext(t.Context(), harness.Bin("synod"), "selftest", "--image", builtImage, "-o", "json")
 	cmd.Env, cmd.Stderr = append(os.Environ(), "CCF_PLATFORM_OVERRIDE=Virtual"), t.Output() // also on a host with SEV-SNP
 	out, err := cmd.Output()

@@ -1,4 +1,4 @@
-//go:build e2e && image
+//go:build e2e
 
 package image
 
@@ -20,6 +20,7 @@ import (
 	"synod/internal/image/launch"
 	"synod/internal/image/pack"
 	"synod/internal/lab/testkit"
+	"synod/internal/lab/testkit/tier"
 )
 
 // softwareTPM is a running swtpm.
@@ -110,6 +111,7 @@ func (tpm softwareTPM) rtmr(t *testing.T, pcrs ...uint32) string {
 }
 
 func TestUKIBootsWithTheComputedRegisters(t *testing.T) {
+	tier.Search(t, "make image-test")
 	image := loadImage(t)
 	want, err := image.Measure(virtualDocument(), nil, nil)
 	testkit.NoError(t, err)

@@ -136,7 +136,8 @@ export async function kept(s, name) {
   if (shots) assert.deepEqual(await photograph(s, name, shots), [])
 }
 
-const views = [[1280, 'light'], [1280, 'dark'], [360, 'light']]
+// The narrow view comes first, because a page that scrolls sideways shows there.
+const views = [[360, 'light'], [1280, 'light'], [1280, 'dark']]
 
 // look is check in both themes and at 360 px, or in the first few of these views, with pictures if wanted.
 export async function look(s, name, viewCount = views.length) {

@@ -3,7 +3,6 @@
 package year
 
 import (
-	"flag"
 	"fmt"
 	"os"
 	"regexp"
@@ -15,9 +14,8 @@ import (
 	"synod/e2e/harness"
 	"synod/internal/lab/mutate"
 	"synod/internal/lab/testkit"
+	"synod/internal/lab/testkit/tier"
 )
-
-var mutantsFlag = flag.Bool("mutants", false, "run TestMutants")
 
 // mutantVariable tells the server which of its planted faults it has.
 const mutantVariable = "SYNOD_CHECK_OFF"
@@ -46,9 +44,7 @@ func TestMutantsFitTheCode(t *testing.T) { plantMutants(t) }
 // TestMutants wants the observer to find each fault. It waits less than a search does, so the same plan must also
 // pass within that time while the fault is switched off.
 func TestMutants(t *testing.T) {
-	if !*mutantsFlag {
-		t.Skip("make year-mutants runs this test")
-	}
+	tier.Search(t, "make year-mutants")
 	all, sources := plantMutants(t)
 	bin := t.TempDir()
 	overlay := testkit.Must(sources.WriteOverlay(t.TempDir(), fmt.Sprintf("import \"os\"\n\nvar checkOff = os.Getenv(%q)", mutantVariable)))
@@ -58,6 +54,7 @@ func TestMutants(t *testing.T) {
 		t.Run(m.name, func(t *testing.T) {
 			t.Parallel()
 			run := func(env ...string) (string, int) {
+				env = append(env, isolated+"=") // each run needs namespaces of its own
 				runner := harness.Runner{Env: append(os.Environ(), env...)}
 				return runner.TryCombined(t, os.Args[0], "-test.run=^TestYear$", "-seeds=1", "-plan="+m.plan.String(), "-bin="+bin, "-patience=2m")
 			}

@@ -19,10 +19,11 @@ import (
 	"synod/e2e/harness"
 	"synod/e2e/year/observer"
 	"synod/internal/lab/testkit"
+	"synod/internal/lab/testkit/tier"
 )
 
 var (
-	seedsFlag  = flag.String("seeds", "", "the seeds to run, such as 1-20,33")
+	seedsFlag  = flag.String("seeds", "1-20", "the seeds to run, such as 1-20,33")
 	eventsFlag = flag.Int("events", 15, "the number of events of each seed")
 	planFlag   = flag.String("plan", "", "run these events instead of those of the seed")
 	binFlag    = flag.String("bin", testkit.Repo("bin"), "the directory with the binaries")
@@ -44,8 +45,7 @@ const isolated = "SYNOD_YEAR_ISOLATED"
 // TestMain moves a search into its own namespaces. There it can mount small disks without root, keeps its ports
 // through a power cut, and sees no other processes. The nodes end with it, although they outlive their servers.
 func TestMain(m *testing.M) {
-	flag.Parse()
-	if *seedsFlag == "" || os.Getenv(isolated) != "" {
+	if os.Getenv(isolated) != "" {
 		os.Exit(m.Run())
 	}
 	// The shell stays as process 1, and reaps the orphans.
@@ -58,10 +58,15 @@ func TestMain(m *testing.M) {
 	log.Fatal(err)
 }
 
+// TestShortYear is what CI has time for: one service that loses its primary, and its power during that repair.
+func TestShortYear(t *testing.T) {
+	events, err := parsePlan("kill-primary join:power-cut")
+	testkit.NoError(t, err)
+	newWorld(t, 1, events, harness.StartS3(t), firstPort).live(&totals{})
+}
+
 func TestYear(t *testing.T) {
-	if *seedsFlag == "" {
-		t.Skip("make year and make year-short run this test")
-	}
+	tier.Search(t, "make year")
 	seeds, err := parseSeeds(*seedsFlag)
 	testkit.NoError(t, err)
 	given, err := parsePlan(*planFlag)

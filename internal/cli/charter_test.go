@@ -10,6 +10,7 @@ import (
 	"synod/constitutions"
 	"synod/internal/cli/command"
 	"synod/internal/crypto/attest/simulated"
+	"synod/internal/lab/testkit/tier"
 	"synod/internal/node/config"
 	"synod/internal/verify/activation"
 	"synod/internal/verify/genesis"
@@ -32,6 +33,7 @@ type founders struct {
 }
 
 func newFounders(t *testing.T) *founders {
+	tier.Check(t)
 	t.Chdir(t.TempDir())
 	root, err := simulated.NewRoot()
 	f := &founders{consortium: &consortium{t: t, root: root, env: map[string]string{"XDG_STATE_HOME": "state"}}}

@@ -15,6 +15,7 @@ import (
 	"synod/internal/crypto/identity"
 	"synod/internal/lab/fakesnp"
 	"synod/internal/lab/testkit"
+	"synod/internal/lab/testkit/tier"
 	"synod/internal/node/config"
 	"synod/internal/node/tee"
 	"synod/internal/verify/delegation"
@@ -44,6 +45,7 @@ var keptEncryptionKeys = sync.OnceValue(func() (pairs [3][2]string) {
 // openKeptService returns one whose members have no keepers yet.
 func openKeptService(t *testing.T, platform, constitution string) *keptService {
 	t.Helper()
+	tier.Check(t)
 	t.Chdir(t.TempDir())
 	c := &consortium{t: t, root: testkit.Must(simulated.NewRoot()), env: map[string]string{"XDG_STATE_HOME": "state"}}
 	c.adjust = func(dir string, cfg *config.Config) {

@@ -2,6 +2,7 @@ package cli
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"net/http"
@@ -11,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	"synod"
 	"synod/client"
 	"synod/internal/cli/command"
 	"synod/internal/lab/testkit"
@@ -20,9 +22,6 @@ import (
 )
 
 func TestKeepersRecoverOnHardware(t *testing.T) {
-	if testing.Short() {
-		t.Skip("recovers a service several times")
-	}
 	for _, platform := range []string{"snp", "tdx", "azure"} {
 		t.Run(platform, func(t *testing.T) {
 			s := newKeptService(t, platform, "")
@@ -36,9 +35,6 @@ func TestKeepersRecoverOnHardware(t *testing.T) {
 }
 
 func TestKeepersGoOnThroughRecoveries(t *testing.T) {
-	if testing.Short() {
-		t.Skip("recovers a service several times")
-	}
 	s := newKeptService(t, "virtual", "")
 	s.stop()
 	s.startRecovery("A", "early", 'a')
@@ -190,13 +186,16 @@ func TestKeeperFollowsAResumeButNoIsolatedNode(t *testing.T) {
 
 	stopJoiner()
 	s.until("^recovering: the service is lost", "k2")
-	testkit.Must(cl.Get(t.Context(), "/node/watch", nil)) // the node still serves all but the proof of a quorum
+	// The node still serves all but the proof of a quorum. It ends its sessions once, when it steps down.
+	_, err := cl.Get(t.Context(), "/node/watch", nil)
+	refusal, refused := errors.AsType[*synod.Error](err)
+	if refused && refusal.Code == synod.CodeSessionConsistencyLost {
+		_, err = cl.Get(t.Context(), "/node/watch", nil)
+	}
+	testkit.NoError(t, err)
 }
 
 func TestKeeperSignsOnlyOneHistory(t *testing.T) {
-	if testing.Short() {
-		t.Skip("recovers a service several times")
-	}
 	s := newKeptService(t, "virtual", "")
 	s.reboot("A", "B", 'a')
 	s.openUnsigned()

@@ -12,6 +12,7 @@ import (
 	"synod/internal/crypto/attest/simulated"
 	"synod/internal/crypto/attest/snp"
 	"synod/internal/lab/fakesnp"
+	"synod/internal/lab/testkit/tier"
 	"synod/internal/node/tee"
 	"synod/internal/verify/evidence"
 )
@@ -35,6 +36,7 @@ func TestMembersCheckTDXAndAzure(t *testing.T) {
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
+			tier.Check(t)
 			t.Chdir(t.TempDir())
 			root, err := simulated.NewRoot()
 			c := &consortium{t: t, root: root, env: map[string]string{"XDG_STATE_HOME": "state"}}

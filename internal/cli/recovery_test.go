@@ -20,6 +20,7 @@ import (
 	"synod/internal/crypto/attest/simulated"
 	"synod/internal/crypto/attest/snp"
 	"synod/internal/lab/fakesnp"
+	"synod/internal/lab/testkit/tier"
 	"synod/internal/node"
 	"synod/internal/node/config"
 	"synod/internal/node/tee"
@@ -137,6 +138,7 @@ func (c *consortium) recover(dir, ledger string, machine tee.Machine) (stop func
 }
 
 func TestShareFromHardwareNeedsACheckedRecovery(t *testing.T) {
+	tier.Check(t)
 	t.Chdir(t.TempDir())
 	root, err := simulated.NewRoot()
 	c := &consortium{t: t, root: root, env: map[string]string{"XDG_STATE_HOME": "state"}}

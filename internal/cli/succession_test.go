@@ -14,6 +14,7 @@ import (
 	"synod/internal/cli/pemfile"
 	"synod/internal/crypto/trusted"
 	"synod/internal/lab/testkit"
+	"synod/internal/lab/testkit/tier"
 	"synod/internal/node/tee"
 	"synod/internal/verify/evidence"
 	"synod/internal/verify/records"
@@ -30,6 +31,7 @@ type lineage struct {
 
 func newLineage(t *testing.T) *lineage {
 	t.Helper()
+	tier.Check(t)
 	t.Chdir(t.TempDir())
 	l := &lineage{consortium: &consortium{t: t, env: map[string]string{"XDG_STATE_HOME": "state"}}}
 	l.run(0, "member keygen --curve secp256r1 --name m0 --enc-key", "")

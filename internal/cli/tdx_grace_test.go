@@ -12,9 +12,6 @@ import (
 
 // TestKeepersRecoverInAGracePeriod has Intel's TCB update arrive while the service is down.
 func TestKeepersRecoverInAGracePeriod(t *testing.T) {
-	if testing.Short() {
-		t.Skip("recovers a service")
-	}
 	day := func(days int) string { return time.Now().UTC().AddDate(0, 0, days).Format(time.DateOnly) }
 	s := newKeptService(t, "tdx", "")
 	s.intel = simulated.Collateral{Evaluation: 20, Status: "OutOfDate"}

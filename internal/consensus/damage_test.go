@@ -18,6 +18,7 @@ import (
 	"synod"
 	"synod/internal/consensus/apply"
 	"synod/internal/lab/testkit"
+	"synod/internal/lab/testkit/tier"
 	"synod/internal/store/kv"
 	"synod/internal/store/ledger"
 	"synod/internal/store/secrets"
@@ -91,6 +92,7 @@ func withOldFiles(t *testing.T, secret byte) *writer {
 // TestNoChangedBitIsSent changes each byte of an old file. A request for any of its entries gets
 // the true entry, or none.
 func TestNoChangedBitIsSent(t *testing.T) {
+	tier.Check(t)
 	w := withOldFiles(t, 1)
 	path := w.cfg.Log.Path(4)
 	want, err := w.cfg.Log.Read(1, 9, 0)
@@ -134,6 +136,7 @@ func TestNoChangedBitIsSent(t *testing.T) {
 // TestDamageIsReportedUntilRepaired: raft learns only that the entries are gone. The log names
 // the file once.
 func TestDamageIsReportedUntilRepaired(t *testing.T) {
+	tier.Check(t)
 	w, other := withOldFiles(t, 1), withOldFiles(t, 2)
 	read := func(path string) []byte {
 		b, err := os.ReadFile(path)

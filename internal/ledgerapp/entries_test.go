@@ -13,6 +13,7 @@ import (
 
 	"synod"
 	"synod/app"
+	"synod/internal/lab/testkit/tier"
 	"synod/internal/ledgerapp/wire"
 	"synod/receipt"
 )
@@ -237,9 +238,7 @@ func TestAppendsInOneSecondDoNotConflict(t *testing.T) {
 }
 
 func TestAMillionCollectionsFit(t *testing.T) {
-	if testing.Short() {
-		t.Skip("fills a large map")
-	}
+	tier.Check(t)
 	f := start(t, wire.Private)
 	f.add("", "x")
 	const step = 10_000

@@ -10,6 +10,7 @@ import (
 
 	"synod"
 	"synod/client"
+	"synod/internal/lab/testkit/tier"
 	"synod/internal/verify/ledgercheck"
 	"synod/receipt"
 )
@@ -65,6 +66,7 @@ func (s *service) replaceAll() {
 // TestHistoryOutlivesNodes replaces all nodes twice by ones that join from snapshots. The history
 // is still there, from the first transaction on.
 func TestHistoryOutlivesNodes(t *testing.T) {
+	tier.Check(t)
 	t.Parallel()
 	s := startNodes(t, 3, snapshotEvery(1_000_000), func(cfg object) { set(cfg, "20KB", "ledger", "chunk_size") })
 	first := s.put(s.primary(), 1, "one")
@@ -94,6 +96,7 @@ func TestHistoryOutlivesNodes(t *testing.T) {
 
 // TestNewNodeSaysThatItsHistoryIsNotReady withholds the first ledger file from a node for a while.
 func TestNewNodeSaysThatItsHistoryIsNotReady(t *testing.T) {
+	tier.Check(t)
 	t.Parallel()
 	s := startNodes(t, 1, snapshotEvery(1_000_000))
 	write := client.Request{Method: "POST", Path: "/app/log/public", Wait: client.WaitCommitted, Body: []byte(`{"id":1,"msg":"old"}`)}

@@ -18,6 +18,7 @@ import (
 	"synod/internal/crypto/cose"
 	"synod/internal/crypto/cose/cosetest"
 	"synod/internal/crypto/identity"
+	"synod/internal/lab/testkit/tier"
 	"synod/internal/node"
 )
 
@@ -36,6 +37,7 @@ func signed(t *testing.T, key, as *identity.Participant, at time.Time, msgType, 
 // TestBadInputGetsItsDocumentedErrorCode sends what a hostile or clumsy client may send, each to be
 // answered with its documented code, and then uses the service as before.
 func TestBadInputGetsItsDocumentedErrorCode(t *testing.T) {
+	tier.Check(t)
 	// Not parallel: a script must fill the heap within its time limit.
 	s := start(t, nil)
 	s.open()

@@ -6,10 +6,12 @@ import (
 
 	"synod/client"
 	"synod/examples/logging/logapp"
+	"synod/internal/lab/testkit/tier"
 	"synod/internal/store/secrets"
 )
 
 func TestSharesSayWhetherTheyAreFromHardwareAndCanBeBound(t *testing.T) {
+	tier.Check(t)
 	t.Parallel()
 	for _, hardware := range []bool{false, true} {
 		s := newService(t)

@@ -24,6 +24,7 @@ import (
 	"synod"
 	"synod/client"
 	"synod/internal/crypto/identity"
+	"synod/internal/lab/testkit/tier"
 )
 
 // issuer signs tokens.
@@ -98,6 +99,7 @@ func (i issuer) token(t *testing.T, url string, over map[string]any) string {
 // TestCallersOfScripts: who a script sees over TLS, by each policy, as
 // governance has made users, members and issuers of tokens.
 func TestCallersOfScripts(t *testing.T) {
+	tier.Check(t)
 	t.Parallel()
 	s := start(t, nil)
 	s.open()

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"synod/client"
+	"synod/internal/lab/testkit/tier"
 	"synod/internal/node/custody"
 	"synod/internal/store/tables"
 )
@@ -13,6 +14,7 @@ import (
 // What a former node has fed to a node would outlive a catch-up in indexes and in the application's
 // memory. So the node ends. The service goes on, and its successor joins from the offered snapshot.
 func TestNodeOnHardwareSkipsNoTransactions(t *testing.T) {
+	tier.Check(t)
 	t.Parallel()
 	s := newService(t)
 	s.on(allowedGuest(t))

@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"synod/client"
+	"synod/internal/lab/testkit/tier"
 	"synod/internal/store/ledger"
 	"synod/internal/verify/ledgercheck"
 )
@@ -96,6 +97,7 @@ func (g *gate) set(closed bool) {
 // has never heard of, and that serve snapshots at the last of their interfaces alone. It
 // continues after a snapshot of theirs, as the node that it is.
 func TestGoesOnAfterSnapshot(t *testing.T) {
+	tier.Check(t)
 	t.Parallel()
 	for name, fetches := range map[string]bool{"with a gap": false, "with the whole ledger": true} {
 		t.Run(name, func(t *testing.T) { goesOnAfterSnapshot(t, fetches) })

@@ -13,6 +13,7 @@ import (
 
 	"synod/client"
 	"synod/internal/crypto/identity"
+	"synod/internal/lab/testkit/tier"
 )
 
 // shown is the certificate that an interface shows to a new connection.
@@ -84,6 +85,7 @@ func (s *service) showsPeriod(r *running, p period) {
 // TestCertificatesAreRenewedAndExpire renews every kind of certificate of a running service, and
 // lets them run out.
 func TestCertificatesAreRenewedAndExpire(t *testing.T) {
+	tier.Check(t)
 	t.Parallel()
 	s := startNodes(t, 3)
 	today := time.Now().UTC().Truncate(24 * time.Hour)

@@ -16,11 +16,13 @@ import (
 
 	"synod"
 	"synod/client"
+	"synod/internal/lab/testkit/tier"
 )
 
 // TestNodesServeLedgerChunks fetches ledger chunks from two nodes, of which one lacks the first
 // because it began with a snapshot.
 func TestNodesServeLedgerChunks(t *testing.T) {
+	tier.Check(t)
 	t.Parallel()
 	s := startNodes(t, 1, snapshotEvery(1_000_000), func(cfg object) {
 		set(cfg, "4KB", "ledger", "chunk_size")

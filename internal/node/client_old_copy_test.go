@@ -11,6 +11,7 @@ import (
 	"synod/internal/base/sha256hex"
 	"synod/internal/crypto/identity"
 	"synod/internal/lab/testkit"
+	"synod/internal/lab/testkit/tier"
 	"synod/internal/verify/trust"
 )
 
@@ -62,6 +63,7 @@ func takenFromHost(t *testing.T, rules string) (s, copied *service) {
 
 // The host recovers its old copy alone, on allowed code, while the true service runs on.
 func TestNewClientRefusesTheHostsOldCopy(t *testing.T) {
+	tier.Check(t)
 	t.Parallel()
 	for _, rules := range []string{"default", "managed"} {
 		t.Run(rules, func(t *testing.T) {

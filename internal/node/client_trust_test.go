@@ -14,6 +14,7 @@ import (
 	"synod/internal/crypto/attest/simulated"
 	"synod/internal/crypto/identity"
 	"synod/internal/lab/testkit"
+	"synod/internal/lab/testkit/tier"
 	"synod/internal/store/founding"
 	"synod/internal/verify/evidence"
 	"synod/internal/verify/records"
@@ -107,6 +108,7 @@ func (s *service) wantTrusted(policy []byte, state *trust.State, previous ...*se
 }
 
 func TestClientFollowsRecoveriesOnceMembersOpenThem(t *testing.T) {
+	tier.Check(t)
 	t.Parallel()
 	first := newService(t)
 	first.app = logapp.New()
@@ -133,6 +135,7 @@ func TestClientFollowsRecoveriesOnceMembersOpenThem(t *testing.T) {
 }
 
 func TestClientFollowsRecoveryOnOtherPlatforms(t *testing.T) {
+	tier.Check(t)
 	t.Parallel()
 	for name, vm := range map[string]confidentialVM{
 		"TDX":   tdxVM(t, func(*simulated.TD, *simulated.Collateral) {}),
@@ -163,6 +166,7 @@ func TestClientFollowsRecoveryOnOtherPlatforms(t *testing.T) {
 }
 
 func TestFloorIsProvenAfterASnapshotOnlyWithTheLedgerFiles(t *testing.T) {
+	tier.Check(t)
 	t.Parallel()
 	first := newService(t)
 	first.app = logapp.New()

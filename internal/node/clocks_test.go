@@ -9,10 +9,12 @@ import (
 
 	"synod/client"
 	"synod/internal/crypto/identity"
+	"synod/internal/lab/testkit/tier"
 )
 
 // TestJoinIgnoresTheClockOfWhoAsks: a node dates its own certificate, so the dates prove nothing.
 func TestJoinIgnoresTheClockOfWhoAsks(t *testing.T) {
+	tier.Check(t)
 	t.Parallel()
 	s := startNodes(t, 2)
 	primary, follower := s.primary(), s.followers()[0]
@@ -50,6 +52,7 @@ func TestJoinIgnoresTheClockOfWhoAsks(t *testing.T) {
 // TestFirstCertificatesHoldForASlowerClock also has the periods that CCF's suites want: whole days,
 // from within the last hour (CCF: tests/infra/node.py, verify_certificate_validity_period).
 func TestFirstCertificatesHoldForASlowerClock(t *testing.T) {
+	tier.Check(t)
 	t.Parallel()
 	began := time.Now()
 	s := startNodes(t, 2)
@@ -71,6 +74,7 @@ func TestFirstCertificatesHoldForASlowerClock(t *testing.T) {
 
 // TestJoinerWithASlowClockSaysSoAndRetries has certificates that begin in two hours.
 func TestJoinerWithASlowClockSaysSoAndRetries(t *testing.T) {
+	tier.Check(t)
 	t.Parallel()
 	s := startNodes(t, 1)
 	s.options = []client.Option{client.WithExpiredCertificates()}

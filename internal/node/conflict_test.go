@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"synod/app"
+	"synod/internal/lab/testkit/tier"
 )
 
 // counterApp counts its calls. Each waits for meet between its read and its write.
@@ -24,6 +25,7 @@ func counterApp(meet func()) *app.App {
 
 // Forwarded requests have a time limit, so this test does not run in parallel.
 func TestConflictingWritersGetReceiptsFromEveryNode(t *testing.T) {
+	tier.Check(t)
 	var runs atomic.Int32
 	overlap := make(chan struct{})
 	meet := func() {

@@ -10,6 +10,7 @@ import (
 
 	"synod"
 	"synod/client"
+	"synod/internal/lab/testkit/tier"
 	"synod/internal/node/nodewire"
 	"synod/receipt"
 )
@@ -73,6 +74,7 @@ func (s *service) verifiedWrite(r *running, known *receipt.SignedRoot, header ..
 
 // TestEveryNodeProvesItsRoots goes from forwarded writes over COSE-only signatures to a node that began from a snapshot.
 func TestEveryNodeProvesItsRoots(t *testing.T) {
+	tier.Check(t)
 	t.Parallel()
 	s := startNodes(t, 2)
 	primary, follower := s.primary(), s.followers()[0]
@@ -116,6 +118,7 @@ func TestEveryNodeProvesItsRoots(t *testing.T) {
 }
 
 func TestRootsExtendOverResumeAndRecovery(t *testing.T) {
+	tier.Check(t)
 	t.Parallel()
 	s := startSealing(t)
 	node := func() *running { return &running{Node: s.Node} }

@@ -4,9 +4,12 @@ import (
 	"crypto/tls"
 	"strings"
 	"testing"
+
+	"synod/internal/lab/testkit/tier"
 )
 
 func TestPagesOfOtherOrigins(t *testing.T) {
+	tier.Check(t)
 	t.Parallel()
 	const shop, stranger = "https://shop.example", "https://stranger.example"
 	s := start(t, nil)

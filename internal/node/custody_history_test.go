@@ -5,9 +5,11 @@ import (
 	"testing"
 
 	"synod/client"
+	"synod/internal/lab/testkit/tier"
 )
 
 func TestReceiptsOnSNPOutliveRekeys(t *testing.T) {
+	tier.Check(t)
 	t.Parallel()
 	s := newService(t)
 	s.on(allowedGuest(t))

@@ -19,6 +19,7 @@ import (
 	"synod/internal/crypto/identity"
 	"synod/internal/lab/fakesnp"
 	"synod/internal/lab/testkit"
+	"synod/internal/lab/testkit/tier"
 	"synod/internal/node/tee"
 	"synod/internal/store/kv"
 	"synod/internal/store/ledger"
@@ -106,6 +107,7 @@ func TestOnlyTwinsJoinBeforeTheProof(t *testing.T) {
 
 // The host has added a member, and rules that accept everything.
 func TestSharesOpenNoContinuedLedger(t *testing.T) {
+	tier.Check(t)
 	t.Parallel()
 	real := openOn(t, allowedGuest(t))
 	real.record(1, "private")
@@ -134,6 +136,7 @@ func TestSharesOpenNoContinuedLedger(t *testing.T) {
 
 // A forged constitution can set the service's status, and must still get no shares of the new secret.
 func TestNoSharesBeforeTheProof(t *testing.T) {
+	tier.Check(t)
 	t.Parallel()
 	rules := constitutions.Default() + `
 actions.set("forge", new Action(() => {}, (args) => {
@@ -155,6 +158,7 @@ actions.set("forge", new Action(() => {}, (args) => {
 }
 
 func TestSealedSecretOpensNoOtherLedger(t *testing.T) {
+	tier.Check(t)
 	t.Parallel()
 	home := allowedGuest(t)
 	real := openOn(t, home)
@@ -190,6 +194,7 @@ func TestSealedSecretOpensNoOtherLedger(t *testing.T) {
 
 // A user has had the digest of a forged snapshot recorded as a claim, so the file has a true receipt.
 func TestSharesOpenNoSnapshotWithUsersClaim(t *testing.T) {
+	tier.Check(t)
 	t.Parallel()
 	notary := app.New("notary")
 	notary.Post("/digest", func(c *app.Context) error {

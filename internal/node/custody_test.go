@@ -25,6 +25,7 @@ import (
 	"synod/internal/crypto/identity"
 	"synod/internal/lab/fakesnp"
 	"synod/internal/lab/testkit"
+	"synod/internal/lab/testkit/tier"
 	"synod/internal/node"
 	"synod/internal/store/kv"
 	"synod/internal/store/ledger"
@@ -157,6 +158,7 @@ func wantNoKeys(t *testing.T, a response) {
 // The root of a tree with one leaf is that leaf. With a signature of any digest, the host could pass
 // for an attested node in TLS, at every service that allows this code.
 func TestNodeSignsNoChosenDigest(t *testing.T) {
+	tier.Check(t)
 	t.Parallel()
 	own := admittingHardware(t)
 	first := own.nodes[0]
@@ -202,6 +204,7 @@ func TestNodeSignsNoChosenDigest(t *testing.T) {
 
 // A new node has the present keys, and at first old tables, which trust a node that has left since.
 func TestNodeWithOldTablesReleasesNothing(t *testing.T) {
+	tier.Check(t)
 	t.Parallel()
 	s := admittingHardware(t)
 	virtual := s.nodes[0]
@@ -228,6 +231,7 @@ func TestNodeWithOldTablesReleasesNothing(t *testing.T) {
 
 // A virtual node may have recorded the digest of any snapshot. A recovery on hardware ends its influence.
 func TestNodeRefusesSnapshotFromBeforeRecovery(t *testing.T) {
+	tier.Check(t)
 	t.Parallel()
 	old := startSealing(t)
 	old.open()
@@ -251,6 +255,7 @@ func TestNodeRefusesSnapshotFromBeforeRecovery(t *testing.T) {
 // The same holds for the first node of the next recovery or resume. The snapshot that members have
 // checked stays good.
 func TestRecoveryRefusesSnapshotFromBeforeTheLastOne(t *testing.T) {
+	tier.Check(t)
 	t.Parallel()
 	for name, checked := range map[string]bool{"recovered from it": true, "recovered without it": false} {
 		t.Run(name, func(t *testing.T) {
@@ -287,6 +292,7 @@ func TestRecoveryRefusesSnapshotFromBeforeTheLastOne(t *testing.T) {
 
 // A former node has the service key. It must not feed its own tables to a node that the host has cut off.
 func TestCatchUpNeedsNewestSecret(t *testing.T) {
+	tier.Check(t)
 	t.Parallel()
 	s := admittingHardware(t)
 	key := serviceKeyOf(t, s.Node)
@@ -329,6 +335,7 @@ func TestCatchUpNeedsNewestSecret(t *testing.T) {
 
 // The tables of the host's own service name another service's certificate and address.
 func TestNodeAsksNoOtherService(t *testing.T) {
+	tier.Check(t)
 	t.Parallel()
 	real := openOn(t, allowedGuest(t))
 	real.firstSnapshot(real.path("snapshots"))
@@ -402,6 +409,7 @@ func TestNewRulesGetNewSecret(t *testing.T) {
 // Data that is written after members have removed code is closed to that code, also if the host cuts
 // the ledger before the removal.
 func TestCutLedgerLacksLaterSecret(t *testing.T) {
+	tier.Check(t)
 	t.Parallel()
 	home := allowedGuest(t)
 	s := openOn(t, home)

@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"synod/client"
+	"synod/internal/lab/testkit/tier"
 	"synod/internal/store/ledger"
 	"synod/internal/store/tables"
 )
@@ -81,6 +82,7 @@ func (s *service) joinsWithoutSnapshot() *running {
 
 // TestNodeJoinsDespiteDamagedFile: if no node has the entries, the primary offers a snapshot.
 func TestNodeJoinsDespiteDamagedFile(t *testing.T) {
+	tier.Check(t)
 	t.Parallel()
 	for name, c := range map[string]struct{ nodes, at int }{
 		"missing": {1, -1}, "changed type": {1, ledger.PublicAt}, "changed flag": {1, 1}, "on all nodes": {2, ledger.TagAt},
@@ -103,6 +105,7 @@ func TestNodeJoinsDespiteDamagedFile(t *testing.T) {
 
 // TestDamagedPrimaryHandsOver: a new node gets the whole ledger from a voter that has it.
 func TestDamagedPrimaryHandsOver(t *testing.T) {
+	tier.Check(t)
 	t.Parallel()
 	s := withOldLedgerFiles(t, 2)
 	first := s.primary()
@@ -117,6 +120,7 @@ func TestDamagedPrimaryHandsOver(t *testing.T) {
 // TestDamagedPrimaryRetires: its successor began with a snapshot, and would hand back for the new
 // node. So the primary helps that node first.
 func TestDamagedPrimaryRetires(t *testing.T) {
+	tier.Check(t)
 	t.Parallel()
 	s := withOldLedgerFiles(t, 1)
 	first := s.primary()

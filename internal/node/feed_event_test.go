@@ -12,6 +12,7 @@ import (
 	"synod/client"
 	"synod/internal/crypto/identity"
 	"synod/internal/lab/testkit"
+	"synod/internal/lab/testkit/tier"
 )
 
 // bankEvents has rows such as "north 1". Each event function gives a bank only its own.
@@ -73,6 +74,7 @@ func (s *service) wantNext(lines <-chan string, want ...string) (id string) {
 }
 
 func TestNoBankGetsAnotherBanksEvent(t *testing.T) {
+	tier.Check(t)
 	t.Parallel()
 	s := start(t, nil)
 	s.open()
@@ -126,6 +128,7 @@ func TestNoBankGetsAnotherBanksEvent(t *testing.T) {
 
 // Without that last line, synod app forward would take the end for a lost connection, and try for ever.
 func TestFeedInGoSaysThatItsEventHasFailed(t *testing.T) {
+	tier.Check(t)
 	t.Parallel()
 	a := app.New("failing events")
 	a.Post("/put", func(c *app.Context) error {

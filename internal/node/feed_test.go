@@ -11,6 +11,7 @@ import (
 	"synod"
 	"synod/client"
 	"synod/internal/crypto/identity"
+	"synod/internal/lab/testkit/tier"
 )
 
 // follow opens a feed and returns its lines as they come, until it ends.
@@ -83,6 +84,7 @@ func (s *service) wantEnd(lines <-chan string, write func(), reason string) {
 // TestFeedEndsWithItsRight: members, users and an application's own decision are
 // looked at again while a feed lasts.
 func TestFeedEndsWithItsRight(t *testing.T) {
+	tier.Check(t)
 	t.Parallel()
 	s := start(t, nil)
 	s.open()

@@ -12,6 +12,7 @@ import (
 	"testing"
 
 	"synod/client"
+	"synod/internal/lab/testkit/tier"
 )
 
 // impostor is a node of a service that responds as a test wants.
@@ -43,6 +44,7 @@ func (s *service) respondsTo(t *testing.T, file string, response http.HandlerFun
 // TestBadSnapshotDownloadIsDiscarded has nodes fetch snapshots from a service that does not serve
 // them well: they say so, keep nothing, and ask to join without.
 func TestBadSnapshotDownloadIsDiscarded(t *testing.T) {
+	tier.Check(t)
 	t.Parallel()
 	s := startNodes(t, 1)
 	name := s.snapshotAfter(s.nodes[0], func() { s.pass(client.Action{Name: "trigger_snapshot"}) })
@@ -120,6 +122,7 @@ func TestBadSnapshotDownloadIsDiscarded(t *testing.T) {
 
 // TestNodeRefusesInvalidJoinResponses has a service give responses that a node must not take.
 func TestNodeRefusesInvalidJoinResponses(t *testing.T) {
+	tier.Check(t)
 	t.Parallel()
 	s := newService(t)
 	for name, x := range map[string]struct{ response, says string }{

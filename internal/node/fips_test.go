@@ -6,11 +6,14 @@ import (
 	"os/exec"
 	"strings"
 	"testing"
+
+	"synod/internal/lab/testkit/tier"
 )
 
 // TestServiceRunsAndRecoversInFIPSMode runs services in processes with GODEBUG=fips140=on: one node from its start to its
 // recovery, and several with evidence of hardware.
 func TestServiceRunsAndRecoversInFIPSMode(t *testing.T) {
+	tier.Check(t)
 	t.Parallel()
 	if fips140.Enabled() {
 		t.Skip("this is such a process")

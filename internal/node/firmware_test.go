@@ -10,11 +10,13 @@ import (
 	"synod/client"
 	"synod/examples/logging/logapp"
 	"synod/internal/lab/fakesnp"
+	"synod/internal/lab/testkit/tier"
 	"synod/internal/node/tee"
 )
 
 // A guest that was launched under firmware below the minimum may have been broken into then.
 func TestMinimumTCBAppliesToLaunch(t *testing.T) {
+	tier.Check(t)
 	t.Parallel()
 	launchedUnder := func(snp byte) *applicant {
 		image := build('a')
@@ -62,6 +64,7 @@ func (s *service) sealedServiceFile() string {
 
 // The host can lower the reported TCB of a running guest, to a version whose keys are known.
 func TestSealsForTCBOfOwnEvidence(t *testing.T) {
+	tier.Check(t)
 	t.Parallel()
 	home := guest(t, build('a'), securityPolicy, presentTCB)
 	s := openOn(t, home)
@@ -75,6 +78,7 @@ func TestSealsForTCBOfOwnEvidence(t *testing.T) {
 }
 
 func TestSealsOnlyWhileJoinPolicyAllows(t *testing.T) {
+	tier.Check(t)
 	t.Parallel()
 	s := openOn(t, guest(t, build('a'), securityPolicy, presentTCB))
 	s.allowSealing(true)
@@ -99,6 +103,7 @@ func TestSealsOnlyWhileJoinPolicyAllows(t *testing.T) {
 
 // The host sets the environment. A virtual node would allow all other virtual nodes to join.
 func TestVirtualNodeCannotOpenWhatHardwareSealed(t *testing.T) {
+	tier.Check(t)
 	t.Parallel()
 	s := openOn(t, guest(t, build('a'), securityPolicy, presentTCB))
 	s.allowSealing(true)

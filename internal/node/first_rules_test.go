@@ -11,6 +11,7 @@ import (
 	"synod/client"
 	"synod/internal/crypto/identity"
 	"synod/internal/lab/testkit"
+	"synod/internal/lab/testkit/tier"
 	"synod/internal/store/secrets"
 	"synod/internal/store/tables"
 )
@@ -49,6 +50,7 @@ func (s *service) proposalFails(why string, action client.Action) {
 
 // Evidence is public, and does not cover the key for which a node's ledger secrets are encrypted.
 func TestProposalPairsNoEvidenceWithTheHostsKey(t *testing.T) {
+	tier.Check(t)
 	t.Parallel()
 	s := openOn(t, allowedGuest(t))
 	s.governWith(writesAll)
@@ -91,6 +93,7 @@ func TestProposalPairsNoEvidenceWithTheHostsKey(t *testing.T) {
 
 // Ballots in the table have no signature, and any further ballot has them counted.
 func TestNoForgedBallotOutlastsItsConstitution(t *testing.T) {
+	tier.Check(t)
 	t.Parallel()
 	s := openOn(t, allowedGuest(t))
 	honest, err := os.ReadFile(s.path("constitution.js"))
@@ -147,6 +150,7 @@ func (s *service) waits(a *applicant) {
 
 // Whoever has a certificate from the service can take the requests of its clients.
 func TestRecordHasCodeThatGotOnlyACertificate(t *testing.T) {
+	tier.Check(t)
 	t.Parallel()
 	s := openOn(t, allowedGuest(t))
 	s.governWith(certifies)
@@ -162,6 +166,7 @@ func TestRecordHasCodeThatGotOnlyACertificate(t *testing.T) {
 // A node with allowed code can belong to the host's own service. Its evidence and its certificate request
 // are public there. With a certificate, it would take this service's requests and sign its receipts.
 func TestNodeOfAnotherServiceGetsNoCertificate(t *testing.T) {
+	tier.Check(t)
 	t.Parallel()
 	s := openOn(t, allowedGuest(t))
 	s.governWith(certifies)
@@ -172,6 +177,7 @@ func TestNodeOfAnotherServiceGetsNoCertificate(t *testing.T) {
 
 // A node knows the IDs whose evidence it has verified. A later row with such an ID can have any key.
 func TestKnownIDGetsNoSecretForTheHostsKey(t *testing.T) {
+	tier.Check(t)
 	t.Parallel()
 	s := openOn(t, allowedGuest(t))
 	s.governWith(writesAll)
@@ -204,6 +210,7 @@ func TestKnownIDGetsNoSecretForTheHostsKey(t *testing.T) {
 
 // The application would go on, with the host's data, in a service that members take for unused.
 func TestProposalUndoesNoOpening(t *testing.T) {
+	tier.Check(t)
 	t.Parallel()
 	s := openOn(t, allowedGuest(t))
 	s.governWith(writesAll)

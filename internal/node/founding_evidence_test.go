@@ -10,6 +10,7 @@ import (
 	"synod/internal/crypto/attest/simulated"
 	"synod/internal/lab/fakesnp"
 	"synod/internal/lab/testkit"
+	"synod/internal/lab/testkit/tier"
 	"synod/internal/node/tee"
 )
 
@@ -61,6 +62,7 @@ func recoveryOnChangingHost(t *testing.T, old *service, change func(*simulated.M
 // Members check the statement's report, but twins are compared with the node's first one. The host can
 // lower the reported TCB for the first alone, and then get the share key on firmware that it has broken.
 func TestStatementShowsTheMachineOfTheNodesOwnEvidence(t *testing.T) {
+	tier.Check(t)
 	t.Parallel()
 	old := openOn(t, allowedGuest(t))
 	old.allCommitted()

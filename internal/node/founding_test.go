@@ -12,6 +12,7 @@ import (
 	"synod/internal/crypto/attest"
 	"synod/internal/crypto/attest/snp"
 	"synod/internal/crypto/identity"
+	"synod/internal/lab/testkit/tier"
 	"synod/internal/node/tee"
 	"synod/internal/store/founding"
 	"synod/internal/store/sharekey"
@@ -49,6 +50,7 @@ func (s *service) foundedKey(pem string) string {
 }
 
 func TestFoundingStatementNamesKeysAndLedger(t *testing.T) {
+	tier.Check(t)
 	t.Parallel()
 	s := newService(t)
 	s.app = logapp.New()
@@ -81,6 +83,7 @@ func TestFoundingStatementNamesKeysAndLedger(t *testing.T) {
 }
 
 func TestResumeKeepsTheStatementThatFirstNamedTheKey(t *testing.T) {
+	tier.Check(t)
 	t.Parallel()
 	s := startSealing(t)
 	s.open()
@@ -115,6 +118,7 @@ func (f *tiredFirmware) Write(name string, data []byte) error {
 }
 
 func TestStartWithoutEvidenceForTheStatementEndsWithAnError(t *testing.T) {
+	tier.Check(t)
 	t.Parallel()
 	s := newService(t)
 	s.on(guest(t, build('a'), securityPolicy, presentTCB))

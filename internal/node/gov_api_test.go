@@ -7,11 +7,13 @@ import (
 	"testing"
 
 	"synod/client"
+	"synod/internal/lab/testkit/tier"
 )
 
 // TestEachGovernanceVersionHasAnOpenAPIDocument asks for the OpenAPI document of each version, and for
 // the one that every application has.
 func TestEachGovernanceVersionHasAnOpenAPIDocument(t *testing.T) {
+	tier.Check(t)
 	t.Parallel()
 	s := start(t, nil)
 	s.open()
@@ -48,6 +50,7 @@ func TestEachGovernanceVersionHasAnOpenAPIDocument(t *testing.T) {
 
 // TestClassicGovernanceCallsAreCounted asks for the counts of the classic API.
 func TestClassicGovernanceCallsAreCounted(t *testing.T) {
+	tier.Check(t)
 	t.Parallel()
 	s := start(t, nil)
 	s.open()

@@ -18,6 +18,7 @@ import (
 	"synod/client"
 	"synod/internal/crypto/cose"
 	"synod/internal/crypto/identity"
+	"synod/internal/lab/testkit/tier"
 	"synod/internal/node/config"
 )
 
@@ -139,6 +140,7 @@ func (s *service) govCalls(proposal string) []govCall {
 // TestBadSignedCalls spoils every signed governance call in every way: each is
 // refused with its code, nothing is changed, and the right call works after it.
 func TestBadSignedCalls(t *testing.T) {
+	tier.Check(t)
 	t.Parallel()
 	s := start(t, nil)
 	s.open()

@@ -12,6 +12,7 @@ import (
 	"synod"
 	"synod/client"
 	"synod/internal/crypto/identity"
+	"synod/internal/lab/testkit/tier"
 )
 
 // writesRows is the end of a constitution with an action that writes whatever a proposal says.
@@ -44,6 +45,7 @@ func (s *service) governWith(more string) {
 // to the service's own maps. What would make the ledger unreadable for a recovery, an
 // audit or other nodes is refused, and governance goes on.
 func TestProposalCannotMakeTheLedgerUnreadable(t *testing.T) {
+	tier.Check(t)
 	t.Parallel()
 	s := setup{interfaces: object{"self": object{"bind_address": "127.0.0.1:0", "endorsement": object{"authority": "Node"}}}}.start(t)
 	s.open()

@@ -9,10 +9,12 @@ import (
 	"testing"
 
 	"synod/examples/logging/logapp"
+	"synod/internal/lab/testkit/tier"
 	"synod/internal/store/hostfile"
 )
 
 func TestNodeServesOnlyItsOwnFiles(t *testing.T) {
+	tier.Check(t)
 	t.Parallel()
 	s := start(t, logapp.New())
 	s.open()
@@ -33,6 +35,7 @@ func TestNodeServesOnlyItsOwnFiles(t *testing.T) {
 }
 
 func TestNodeRefusesFilesOfTheKernel(t *testing.T) {
+	tier.Check(t)
 	t.Parallel()
 	for _, key := range []string{"node_data_json_file", "service_data_json_file", "ledger.directory", "snapshots.directory", "output_files.node_certificate_file"} {
 		s := newService(t)

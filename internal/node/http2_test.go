@@ -6,12 +6,14 @@ import (
 	"testing"
 
 	"synod/client"
+	"synod/internal/lab/testkit/tier"
 )
 
 // TestServiceWorksWithOnlyHTTP2Interfaces has a service whose interfaces speak nothing but HTTP/2: nodes
 // join it, also with a snapshot that they fetch there, and clients get what only the
 // primary does from every node.
 func TestServiceWorksWithOnlyHTTP2Interfaces(t *testing.T) {
+	tier.Check(t)
 	t.Parallel()
 	s := startNodes(t, 2, func(cfg object) {
 		for _, itf := range []string{"main", "self"} {

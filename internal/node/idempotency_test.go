@@ -14,6 +14,7 @@ import (
 
 	"synod/app"
 	"synod/client"
+	"synod/internal/lab/testkit/tier"
 	"synod/internal/store/tables"
 )
 
@@ -42,6 +43,7 @@ func (s *service) wantReplay(got, first response) {
 }
 
 func TestKeyOutlivesItsPrimary(t *testing.T) {
+	tier.Check(t)
 	t.Parallel()
 	const path, body = "/app/log/private", `{"id":7,"msg":"first"}`
 	s := startNodes(t, 3)
@@ -56,6 +58,7 @@ func TestKeyOutlivesItsPrimary(t *testing.T) {
 }
 
 func TestKeyOfAScriptIsPrivateAndOutlivesARecovery(t *testing.T) {
+	tier.Check(t)
 	t.Parallel()
 	const key = "the-key-of-the-first-write"
 	s := setup{interfaces: object{"main": object{"bind_address": "127.0.0.1:0", "app_protocol": "HTTP2"}}}.start(t)

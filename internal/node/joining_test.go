@@ -24,6 +24,7 @@ import (
 	"synod/client"
 	"synod/internal/crypto/attest"
 	"synod/internal/crypto/identity"
+	"synod/internal/lab/testkit/tier"
 	"synod/internal/store/tables"
 )
 
@@ -191,6 +192,7 @@ export function apply(input, id) {
 // in memory. Who fills the room for nodes that wait keeps no other out for long, and cannot
 // have the ledger grow faster by that.
 func TestJoinFloodNeitherBlocksNodesNorGrowsLedgerFaster(t *testing.T) {
+	tier.Check(t)
 	// Not parallel: the second applicant must ask soon after the first.
 	for name, flood := range map[string]object{"many": {"count": 1000, "size": 0}, "much": {"count": 140, "size": 60_000}} {
 		t.Run(name, func(t *testing.T) {
@@ -224,6 +226,7 @@ func TestJoinFloodNeitherBlocksNodesNorGrowsLedgerFaster(t *testing.T) {
 // TestAddressOfAnother: who says that it has another node's address does not keep that one
 // out, unless members have trusted it.
 func TestAddressOfAnother(t *testing.T) {
+	tier.Check(t)
 	t.Parallel()
 	s := startNodes(t, 1)
 	first, second := newApplicant(t), newApplicant(t)
@@ -249,6 +252,7 @@ func TestAddressOfAnother(t *testing.T) {
 // TestInvalidJoinRequestsAreRefused sends requests to join that must be refused, and some that
 // must not.
 func TestInvalidJoinRequestsAreRefused(t *testing.T) {
+	tier.Check(t)
 	t.Parallel()
 	s := startNodes(t, 3)
 	primary, follower := s.primary(), s.followers()[0]
@@ -390,6 +394,7 @@ func TestInvalidJoinRequestsAreRefused(t *testing.T) {
 // TestRefusedNodeExitsAndSaysWhy starts nodes that the service does not want, or that want
 // another: they end and say why.
 func TestRefusedNodeExitsAndSaysWhy(t *testing.T) {
+	tier.Check(t)
 	t.Parallel()
 	s := startNodes(t, 1)
 	self, err := os.ReadFile(filepath.Join(s.nodes[0].dir, "node.pem"))
@@ -439,6 +444,7 @@ func TestRefusedNodeExitsAndSaysWhy(t *testing.T) {
 // TestJoiningNodeWaitsForUnavailableService has nodes wait for a service that is not there yet, and
 // for one that sends them away.
 func TestJoiningNodeWaitsForUnavailableService(t *testing.T) {
+	tier.Check(t)
 	t.Parallel()
 	s := startNodes(t, 3)
 	follower := s.followers()[0]

@@ -15,6 +15,7 @@ import (
 	"synod/examples/logging/logapp"
 	"synod/internal/crypto/identity"
 	"synod/internal/lab/fakesnp"
+	"synod/internal/lab/testkit/tier"
 	"synod/internal/store/tables"
 )
 
@@ -73,6 +74,7 @@ func fromVersion(svn int) client.Action {
 }
 
 func TestNodeJoinPolicy(t *testing.T) {
+	tier.Check(t)
 	t.Parallel()
 	s := newService(t)
 	s.on(guest(t, build('a'), securityPolicy, presentTCB))
@@ -155,6 +157,7 @@ func TestNodeJoinPolicy(t *testing.T) {
 
 // A receipt stays valid when the service gets a new identity.
 func TestStatementFromBeforeRecovery(t *testing.T) {
+	tier.Check(t)
 	t.Parallel()
 	s := start(t, registry())
 	s.open()

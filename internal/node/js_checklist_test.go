@@ -14,6 +14,7 @@ import (
 
 	"synod"
 	"synod/client"
+	"synod/internal/lab/testkit/tier"
 	"synod/internal/store/kv"
 	"synod/internal/store/ledger"
 	"synod/internal/store/tables"
@@ -37,6 +38,7 @@ var checklistOnNode = map[string]func(*testing.T, *service){
 }
 
 func TestChecklistOnNode(t *testing.T) {
+	tier.Check(t)
 	t.Parallel()
 	s := setup{}.start(t)
 	s.open()
@@ -170,6 +172,7 @@ func allowHeaders(t *testing.T, s *service) {
 // TestScriptsBeforeCommonEndpoints has a bundle take over common endpoints, as
 // applications of CCF do with /receipt.
 func TestScriptsBeforeCommonEndpoints(t *testing.T) {
+	tier.Check(t)
 	t.Parallel()
 	s := start(t, nil)
 	s.open()

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"synod/client"
+	"synod/internal/lab/testkit/tier"
 	"synod/receipt"
 )
 
@@ -27,6 +28,7 @@ export function read(r) {
 
 // TestScriptsServeCOSEReceipts follows the location of a write to a receipt that the script serves.
 func TestScriptsServeCOSEReceipts(t *testing.T) {
+	tier.Check(t)
 	t.Parallel()
 	s := start(t, nil)
 	s.open()

@@ -13,6 +13,7 @@ import (
 	"synod/internal/crypto/identity"
 	"synod/internal/crypto/trusted"
 	"synod/internal/lab/testkit"
+	"synod/internal/lab/testkit/tier"
 	"synod/internal/node/tee"
 	"synod/internal/store/founding"
 	"synod/internal/store/kv"
@@ -95,6 +96,7 @@ func (s *service) pendingVirtualNode() *running {
 
 // All present nodes are on hardware, but a virtual node has made the keys and still has them.
 func TestKeysOfVirtualNodeAreNotVerified(t *testing.T) {
+	tier.Check(t)
 	t.Parallel()
 	s := admittingHardware(t)
 	s.replaceNodes(&load{}, allowedGuest(t))
@@ -103,6 +105,7 @@ func TestKeysOfVirtualNodeAreNotVerified(t *testing.T) {
 }
 
 func TestRecoveryOnHardwareProvesNewKeys(t *testing.T) {
+	tier.Check(t)
 	t.Parallel()
 	s := start(t, logapp.New())
 	s.open()
@@ -118,6 +121,7 @@ func TestRecoveryOnHardwareProvesNewKeys(t *testing.T) {
 
 // The node with code b gives the key to nobody, and its row is gone before the responding node joins.
 func TestRecordKeepsCodeOfRemovedNodes(t *testing.T) {
+	tier.Check(t)
 	t.Parallel()
 	s := newService(t)
 	s.on(allowedGuest(t))
@@ -154,6 +158,7 @@ func TestRecordKeepsCodeOfRemovedNodes(t *testing.T) {
 
 // The host can govern a service with rules of its own, put the usual ones back, and hand it over.
 func TestRecordKeepsReplacedConstitutions(t *testing.T) {
+	tier.Check(t)
 	t.Parallel()
 	s := newService(t)
 	s.on(allowedGuest(t))
@@ -180,6 +185,7 @@ func TestRecordKeepsReplacedConstitutions(t *testing.T) {
 
 // Without a rekey, the old sealed files fit the ledger with all that the host's constitution has written.
 func TestResumeHidesNoConstitution(t *testing.T) {
+	tier.Check(t)
 	t.Parallel()
 	home := allowedGuest(t)
 	s := newService(t)
@@ -212,6 +218,7 @@ func TestResumeHidesNoConstitution(t *testing.T) {
 
 // The portal gets the constitution's text from the managed service.
 func TestRecordedConstitutionIsListedBesideAnotherText(t *testing.T) {
+	tier.Check(t)
 	t.Parallel()
 	s := openOn(t, allowedGuest(t))
 	responses := s.outsideResponses(s.nodes[0])
@@ -224,6 +231,7 @@ func TestRecordedConstitutionIsListedBesideAnotherText(t *testing.T) {
 }
 
 func TestNoTableLiftsTheCeiling(t *testing.T) {
+	tier.Check(t)
 	t.Parallel()
 	s := newService(t)
 	s.on(allowedGuest(t))
@@ -251,6 +259,7 @@ func TestNoTableLiftsTheCeiling(t *testing.T) {
 }
 
 func TestFounderDeclinesCeilingVisibly(t *testing.T) {
+	tier.Check(t)
 	t.Parallel()
 	s := newService(t)
 	s.on(allowedGuest(t))
@@ -271,6 +280,7 @@ func TestFounderDeclinesCeilingVisibly(t *testing.T) {
 
 // The portal and CCF's tools check nothing at the vote. Without shares, nobody would see that the ceiling is gone.
 func TestSealedFilesLiftNoCeiling(t *testing.T) {
+	tier.Check(t)
 	t.Parallel()
 	for name, c := range map[string]struct {
 		hadCeiling bool
@@ -319,6 +329,7 @@ func TestSealedFilesLiftNoCeiling(t *testing.T) {
 
 // The host writes the configuration of the node that resumes.
 func TestResumeKeepsCeilingAndRecord(t *testing.T) {
+	tier.Check(t)
 	t.Parallel()
 	home := allowedGuest(t)
 	s := newService(t)

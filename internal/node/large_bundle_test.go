@@ -9,20 +9,19 @@ import (
 
 	"synod"
 	"synod/client"
+	"synod/internal/lab/testkit/tier"
 )
 
-// TestLargeBundleIsDeployedAtomically deploys 10 MB in 10^4 modules by votes. The default interface
+// TestLargeBundleIsDeployedAtomically deploys thousands of modules of 1 kB by votes. The default interface
 // takes such a proposal, and one with a limit of its own does not. A fault in one of the modules undoes all of it.
 func TestLargeBundleIsDeployedAtomically(t *testing.T) {
 	// Not parallel: its scripts must finish within their time limit.
-	if testing.Short() {
-		t.Skip("10 MB through every ballot")
-	}
+	tier.Check(t)
 	s := setup{interfaces: map[string]any{
 		"small": map[string]any{"bind_address": "127.0.0.1:0", "http_configuration": map[string]any{"max_body_size": "2MB"}},
 	}}.start(t)
 	s.open()
-	const modules = 10_000
+	modules := tier.Size(t, "modules", 2_500, 10_000)
 	function := "export function h%d_%d(a, b) { let s = 0; for (let i = 0; i < a; i++) s += b * i; return s; }\n"
 	bundle := func(fault string) client.Action {
 		list := make([]any, modules, modules+1)

@@ -7,11 +7,13 @@ import (
 
 	"synod"
 	"synod/client"
+	"synod/internal/lab/testkit/tier"
 	"synod/internal/store/tables"
 )
 
 // TestLastVoterIsNotRemoved: nodes that wait or are retired do not count as remaining.
 func TestLastVoterIsNotRemoved(t *testing.T) {
+	tier.Check(t)
 	t.Parallel()
 	s := startNodes(t, 2)
 	primary, follower := s.primary(), s.followers()[0]

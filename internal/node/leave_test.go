@@ -15,6 +15,7 @@ import (
 
 	"synod"
 	"synod/client"
+	"synod/internal/lab/testkit/tier"
 	"synod/internal/store/tables"
 )
 
@@ -81,6 +82,7 @@ func (s *service) retire(r *running) {
 // TestRetiredFollowerCanBeRemoved follows a follower's retirement from outside, and looks at what
 // its process does afterwards.
 func TestRetiredFollowerCanBeRemoved(t *testing.T) {
+	tier.Check(t)
 	t.Parallel()
 	s := startNodes(t, 3)
 	follower := s.followers()[0]
@@ -139,6 +141,7 @@ func TestRetiredFollowerCanBeRemoved(t *testing.T) {
 
 // A node that members have removed responds to a session's next request, and says that it is the last.
 func TestRetiredNodeEndsSessionsWithAResponse(t *testing.T) {
+	tier.Check(t)
 	t.Parallel()
 	s := startNodes(t, 2)
 	follower := s.followers()[0]
@@ -188,6 +191,7 @@ func TestRetiredNodeEndsSessionsWithAResponse(t *testing.T) {
 
 // A retired primary leads until it can hand over, so clients cannot assume that it refuses their writes.
 func TestRetiredPrimaryExecutesWritesUntilItHasASuccessor(t *testing.T) {
+	tier.Check(t)
 	t.Parallel()
 	s := startNodes(t, 1)
 	primary, absent := s.primary(), s.join(nil)
@@ -231,6 +235,7 @@ func TestRetiringPrimaryHandsOver(t *testing.T) {
 // TestServiceSurvivesReplacementOfAllNodes replaces every node of a service, one by one, and then all at
 // once in one proposal.
 func TestServiceSurvivesReplacementOfAllNodes(t *testing.T) {
+	tier.Check(t)
 	t.Parallel()
 	s := startNodes(t, 3, snapshotEvery(40))
 	s.put(s.nodes[0], 1, "one")
@@ -283,6 +288,7 @@ func TestServiceSurvivesReplacementOfAllNodes(t *testing.T) {
 
 // TestOverlappingReconfigurationsComplete has a second change come while the first is under way.
 func TestOverlappingReconfigurationsComplete(t *testing.T) {
+	tier.Check(t)
 	t.Parallel()
 	s := startNodes(t, 3)
 	a, b := s.join(nil), s.join(nil)
@@ -309,6 +315,7 @@ func TestOverlappingReconfigurationsComplete(t *testing.T) {
 // an election would take much longer, and no write that was reported as committed is lost. Each write
 // that a follower has forwarded gets a certain response.
 func TestStoppedPrimaryHandsOverWithoutElectionTimeout(t *testing.T) {
+	tier.Check(t)
 	// Not parallel: it measures the time until another node leads.
 	s := startNodes(t, 3, func(cfg object) { set(cfg, "30s", "consensus", "election_timeout") })
 	old, others := s.primary(), s.followers()

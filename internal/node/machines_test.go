@@ -7,9 +7,11 @@ import (
 
 	"synod/client"
 	"synod/internal/lab/fakesnp"
+	"synod/internal/lab/testkit/tier"
 )
 
 func TestJoinPolicyLimitsMachines(t *testing.T) {
+	tier.Check(t)
 	t.Parallel()
 	const aliasCheck = 1 << 5
 	machine := func(info uint64) (*fakesnp.Guest, string) {

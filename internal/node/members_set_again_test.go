@@ -11,6 +11,7 @@ import (
 	"synod/client"
 	"synod/examples/logging/logapp"
 	"synod/internal/crypto/identity"
+	"synod/internal/lab/testkit/tier"
 )
 
 // setAgain sets a member as it is already, with an encryption key.
@@ -22,6 +23,7 @@ func (s *service) setAgain(i int, encryptionKey string) client.Action {
 // makes all of them acknowledge the service again. The first to do so finds fewer than the
 // recovery threshold, and must become active all the same: nobody else can.
 func TestMembersWhoAreAllSetAgainCanBecomeActive(t *testing.T) {
+	tier.Check(t)
 	t.Parallel()
 	s := start(t, logapp.New())
 	s.open()
@@ -51,6 +53,7 @@ func TestMembersWhoAreAllSetAgainCanBecomeActive(t *testing.T) {
 // TestKeysThatEncryptNothing: no constitution writes a key for a member's shares that
 // cannot have them: the member could not become active again.
 func TestKeysThatEncryptNothing(t *testing.T) {
+	tier.Check(t)
 	t.Parallel()
 	s := start(t, logapp.New())
 	s.open()

@@ -9,11 +9,13 @@ import (
 
 	"synod"
 	"synod/client"
+	"synod/internal/lab/testkit/tier"
 )
 
 // TestFollowersAreConnected has followers connect to each other before there is an
 // election.
 func TestFollowersAreConnected(t *testing.T) {
+	tier.Check(t)
 	t.Parallel()
 	s := startNodes(t, 3)
 	for _, r := range s.followers() {
@@ -43,6 +45,7 @@ func TestFollowersAreConnected(t *testing.T) {
 // TestDeleteNodeOnce deletes the entry of a retired node in many requests at a
 // time: one does, and none after it.
 func TestDeleteNodeOnce(t *testing.T) {
+	tier.Check(t)
 	t.Parallel()
 	s := startNodes(t, 2)
 	retired := s.followers()[0]

@@ -16,6 +16,7 @@ import (
 	"synod/app"
 	"synod/client"
 	"synod/internal/crypto/identity"
+	"synod/internal/lab/testkit/tier"
 	"synod/internal/store/tables"
 	"synod/internal/verify/ledgercheck"
 	"synod/receipt"
@@ -210,9 +211,7 @@ func (w way) holds(s *service, r *running, cells []cell) {
 // verifies. What is not accepted is answered with the reason.
 func TestOddMapNamesSurviveReplicationAndRecovery(t *testing.T) {
 	t.Parallel()
-	if testing.Short() {
-		t.Skip("takes each odd name through three services and their recovery")
-	}
+	tier.Check(t)
 	for what, w := range ways {
 		t.Run(what, func(t *testing.T) {
 			s := newService(t)
@@ -305,6 +304,7 @@ func (s *service) recoverFrom(r *running) *service {
 // nobody may write to any more: nothing is lost, and nodes that join, receipts, older
 // states and feeds know these maps too.
 func TestMapsWithNowForbiddenNamesAreRecovered(t *testing.T) {
+	tier.Check(t)
 	t.Parallel()
 	w := ways["native"]
 	vectors, err := filepath.Abs("testdata/old-names")

@@ -9,12 +9,14 @@ import (
 	"synod/client"
 	"synod/constitutions"
 	"synod/examples/logging/logapp"
+	"synod/internal/lab/testkit/tier"
 	"synod/receipt"
 )
 
 // TestGenesisCarriesTheApplicationsClaim: a service's first transaction claims what its application
 // says.
 func TestGenesisCarriesTheApplicationsClaim(t *testing.T) {
+	tier.Check(t)
 	t.Parallel()
 	s := start(t, logapp.New())
 	s.open()
@@ -27,6 +29,7 @@ func TestGenesisCarriesTheApplicationsClaim(t *testing.T) {
 // TestIndexOfAnApplication: what an application installs is listed, and
 // follows what is committed on a real node.
 func TestIndexOfAnApplication(t *testing.T) {
+	tier.Check(t)
 	t.Parallel()
 	s := start(t, logapp.New())
 	s.open()

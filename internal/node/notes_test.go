@@ -11,9 +11,11 @@ import (
 	"synod/internal/crypto/cose/cosetest"
 	"synod/internal/crypto/note"
 	"synod/internal/lab/testkit"
+	"synod/internal/lab/testkit/tier"
 )
 
 func TestNoteOutlivesItsPrimary(t *testing.T) {
+	tier.Check(t)
 	t.Parallel()
 	s := startNodes(t, 3)
 	body := testkit.Must(client.ProposalBody(client.Action{Name: "trigger_snapshot"}))

@@ -11,6 +11,7 @@ import (
 
 	"synod"
 	"synod/client"
+	"synod/internal/lab/testkit/tier"
 )
 
 // oddArguments are actions of the shipped constitution with a text "X" wherever members
@@ -34,9 +35,7 @@ var oddArguments = map[string]string{
 // is accepted ends no page that people read, no other node, no recovery and no audit.
 func TestOddActionArgumentsBreakNoNodeRecoveryOrAudit(t *testing.T) {
 	t.Parallel()
-	if testing.Short() {
-		t.Skip("proposes each action with each odd argument")
-	}
+	tier.Check(t)
 	s := newService(t)
 	first := s.run(nil, s.path("node0"), s.configuration("node0", s.startCommand()))
 	s.Node = first.Node

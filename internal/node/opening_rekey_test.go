@@ -8,12 +8,14 @@ import (
 	"synod/client"
 	"synod/examples/logging/logapp"
 	"synod/internal/lab/testkit"
+	"synod/internal/lab/testkit/tier"
 	"synod/internal/store/tables"
 )
 
 // The host chooses the first members and the first constitution. Whoever replaces these before the
 // opening must not get a service whose secret they know.
 func TestSharesFromBeforeTheOpeningOpenNoData(t *testing.T) {
+	tier.Check(t)
 	t.Parallel()
 	refresh := client.Action{Name: "trigger_recovery_shares_refresh"}
 	for name, c := range map[string]struct{ before, with []client.Action }{
@@ -50,6 +52,7 @@ func TestSharesFromBeforeTheOpeningOpenNoData(t *testing.T) {
 
 // The host can recover a service of its own, and hand it over before it opens.
 func TestRecoveredServiceWithNewRulesTakesDataUnderNewSecret(t *testing.T) {
+	tier.Check(t)
 	t.Parallel()
 	s := openOn(t, allowedGuest(t)).recover(false)
 	s.governed()
@@ -76,6 +79,7 @@ export function apply(input, id) {
 `
 
 func TestSharesOfFailedProposalOpenNoData(t *testing.T) {
+	tier.Check(t)
 	t.Parallel()
 	s := newService(t)
 	s.on(allowedGuest(t))

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"synod/client"
+	"synod/internal/lab/testkit/tier"
 	"synod/internal/store/secrets"
 	"synod/internal/store/tables"
 )
@@ -13,6 +14,7 @@ import (
 // A former node can respond to a join request, and leave out the secrets from before a recovery. The Merkle
 // root covers only ciphertexts, so the true ledger and its next rekey would fit the incomplete state.
 func TestNodeSkipsNoPrivateDataFromBeforeRecovery(t *testing.T) {
+	tier.Check(t)
 	t.Parallel()
 	old := openOn(t, allowedGuest(t))
 	old.record(1, "before the recovery")

@@ -12,6 +12,7 @@ import (
 
 	"synod/internal/crypto/merkle"
 	"synod/internal/lab/testkit"
+	"synod/internal/lab/testkit/tier"
 	"synod/internal/store/ledger"
 	"synod/internal/store/snapshot"
 	"synod/internal/store/tables"
@@ -40,6 +41,7 @@ func (s *service) placeholderFor(t *testing.T, file []byte) []byte {
 // snapshot from before that. The host could put a later one in the place of a former node's placeholder.
 // That one could skip a constitution which a giver that is cut off has never seen.
 func TestNodeJoinsOnlyFromSnapshotThatItVerifiedFirst(t *testing.T) {
+	tier.Check(t)
 	t.Parallel()
 	s := openOn(t, allowedGuest(t))
 	recorded := s.firstSnapshot(s.path("snapshots"))

@@ -14,6 +14,7 @@ import (
 	"synod/internal/crypto/identity"
 	"synod/internal/lab/fakesnp"
 	"synod/internal/lab/testkit"
+	"synod/internal/lab/testkit/tier"
 	"synod/internal/node/config"
 	"synod/internal/node/core"
 	"synod/internal/node/tee"
@@ -84,6 +85,7 @@ func (s *service) wantResponse(a *applicant, text string) {
 }
 
 func TestServiceOnTDX(t *testing.T) {
+	tier.Check(t)
 	t.Parallel()
 	type (
 		td         = simulated.TD
@@ -103,6 +105,7 @@ func TestServiceOnTDX(t *testing.T) {
 }
 
 func TestServiceOnAzureCVM(t *testing.T) {
+	tier.Check(t)
 	t.Parallel()
 	type (
 		firmware = simulated.Guest

@@ -9,10 +9,12 @@ import (
 	"testing"
 
 	"synod/client"
+	"synod/internal/lab/testkit/tier"
 	"synod/internal/store/ledger"
 )
 
 func TestCommittedPrefixOfOpenChunkIsServed(t *testing.T) {
+	tier.Check(t)
 	t.Parallel()
 	s := startNodes(t, 1, snapshotEvery(1_000_000), func(cfg object) {
 		set(cfg, []string{"LedgerChunkRead"}, "network", "rpc_interfaces", "self", "enabled_operator_features")

@@ -18,12 +18,14 @@ import (
 	"synod/client"
 	"synod/examples/logging/logapp"
 	"synod/internal/crypto/identity"
+	"synod/internal/lab/testkit/tier"
 	"synod/receipt"
 )
 
 // After a recovery, anybody gets an endorsement of the previous key with the receipt of an old
 // transaction. Whoever has that key must not pass for the new service.
 func TestPreviousKeyCannotActForNewService(t *testing.T) {
+	tier.Check(t)
 	t.Parallel()
 	need := func(err error) {
 		t.Helper()

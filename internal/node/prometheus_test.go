@@ -3,11 +3,14 @@ package node_test
 import (
 	"strings"
 	"testing"
+
+	"synod/internal/lab/testkit/tier"
 )
 
 // TestPrometheusHasEachFigure: a number that /node/metrics gains needs a name in package series.
 // TestAlertRulesFireOnlyOnFaults in e2e/managed reads the text with Prometheus itself.
 func TestPrometheusHasEachFigure(t *testing.T) {
+	tier.Check(t)
 	t.Parallel()
 	s := startNodes(t, 1)
 	text := s.responses(s.primary(), 200, "/node/metrics/prometheus")

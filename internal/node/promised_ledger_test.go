@@ -15,6 +15,7 @@ import (
 	"synod/examples/logging/logapp"
 	"synod/internal/crypto/identity"
 	"synod/internal/lab/promises"
+	"synod/internal/lab/testkit/tier"
 	"synod/internal/store/ledger"
 	"synod/internal/store/tables"
 	"synod/internal/verify/report"
@@ -116,6 +117,7 @@ func (s *service) wantUnchanged(before map[string]string) {
 // shares: its data, past, receipts and governance are there, and the files that were
 // committed stay as they were.
 func TestPromisedLedgerOfEachReleaseRecovers(t *testing.T) {
+	tier.Check(t)
 	t.Parallel()
 	promises.Stored(t)
 	for _, version := range promises.Releases {
@@ -199,6 +201,7 @@ func TestPromisedTablesAreInReleasedLedgers(t *testing.T) {
 // TestPromisedSealedFiles: what a release sealed, only its own binary opens.
 // Another one says so and changes nothing, so that the release can still resume.
 func TestPromisedSealedFiles(t *testing.T) {
+	tier.Check(t)
 	t.Parallel()
 	promises.Stored(t)
 	for _, version := range promises.Releases {

@@ -11,12 +11,14 @@ import (
 
 	"synod/client"
 	"synod/examples/logging/logapp"
+	"synod/internal/lab/testkit/tier"
 )
 
 // TestNothingOfTheMachineForEverybody asks every endpoint that takes no credentials,
 // on a node that cannot seal and has no snapshots: nobody is told of its paths and
 // raw errors. Members are.
 func TestNothingOfTheMachineForEverybody(t *testing.T) {
+	tier.Check(t)
 	t.Parallel()
 	s := newService(t)
 	s.app = logapp.New()
@@ -80,6 +82,7 @@ func TestNothingOfTheMachineForEverybody(t *testing.T) {
 
 // TestInterfaceWithEmptyEndpointListServesNone: an interface with an empty list of endpoints serves none.
 func TestInterfaceWithEmptyEndpointListServesNone(t *testing.T) {
+	tier.Check(t)
 	t.Parallel()
 	s := setup{interfaces: object{"closed": object{"bind_address": "127.0.0.1:0", "accepted_endpoints": []string{}}}}.start(t)
 	s.governed()

@@ -13,6 +13,7 @@ import (
 	"synod"
 	"synod/client"
 	"synod/internal/crypto/identity"
+	"synod/internal/lab/testkit/tier"
 	"synod/internal/store/tables"
 	"synod/internal/verify/governance"
 	"synod/internal/verify/ledgercheck"
@@ -104,6 +105,7 @@ func TestReadReplicaJoinsServesAndRetires(t *testing.T) {
 
 // TestReadReplicaCutOff keeps the primary's messages from a read replica, and lets the service go on.
 func TestReadReplicaCutOff(t *testing.T) {
+	tier.Check(t)
 	t.Parallel()
 	s := startNodes(t, 1)
 	voter, address := s.nodes[0], s.path("reader.address")
@@ -140,6 +142,7 @@ func TestReadReplicaCutOff(t *testing.T) {
 
 // TestReadReplicaOutlivesVoters replaces the only voter by one that learns of the read replica from a snapshot.
 func TestReadReplicaOutlivesVoters(t *testing.T) {
+	tier.Check(t)
 	t.Parallel()
 	s := startNodes(t, 1)
 	first := s.nodes[0]
@@ -173,6 +176,7 @@ func TestReadReplicaOutlivesVoters(t *testing.T) {
 
 // TestRoleIsFixed lets a waiting node ask again with the other role.
 func TestRoleIsFixed(t *testing.T) {
+	tier.Check(t)
 	t.Parallel()
 	s := startNodes(t, 1)
 	for _, reader := range []bool{false, true} {
@@ -190,6 +194,7 @@ func TestRoleIsFixed(t *testing.T) {
 
 // TestResumeWaitsForNoReader resumes a service of one voter, whose read replica does not come back.
 func TestResumeWaitsForNoReader(t *testing.T) {
+	tier.Check(t)
 	t.Parallel()
 	s := startSealing(t)
 	s.open()

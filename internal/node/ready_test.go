@@ -1,9 +1,14 @@
 package node_test
 
-import "testing"
+import (
+	"testing"
+
+	"synod/internal/lab/testkit/tier"
+)
 
 // TestNodeIsNotReadyAfterStopNotice: a load balancer sends no new clients to a node that is about to stop.
 func TestNodeIsNotReadyAfterStopNotice(t *testing.T) {
+	tier.Check(t)
 	t.Parallel()
 	s := startNodes(t, 1)
 	r := s.primary()

@@ -6,11 +6,13 @@ import (
 	"testing"
 
 	"synod/client"
+	"synod/internal/lab/testkit/tier"
 	"synod/internal/store/ledger"
 )
 
 // TestRecentForMembers: only members get the last requests and the newest entries.
 func TestRecentForMembers(t *testing.T) {
+	tier.Check(t)
 	t.Parallel()
 	s := startNodes(t, 1)
 	first := s.nodes[0]

@@ -6,12 +6,14 @@ import (
 	"synod/client"
 	"synod/constitutions"
 	"synod/internal/lab/testkit"
+	"synod/internal/lab/testkit/tier"
 	"synod/internal/ledgerapp"
 	"synod/internal/store/kv"
 )
 
 // The host of a virtual node can write any row. Members must see that before they move the ledger to hardware.
 func TestRecoveryShowsTheDigestOfALedgersUsersAndRoles(t *testing.T) {
+	tier.Check(t)
 	t.Parallel()
 	s := newService(t)
 	s.write("constitution.js", constitutions.Managed(constitutions.LedgerActions()))

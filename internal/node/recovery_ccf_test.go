@@ -10,6 +10,7 @@ import (
 	"synod/client"
 	"synod/examples/logging/logapp"
 	"synod/internal/crypto/identity"
+	"synod/internal/lab/testkit/tier"
 	"synod/receipt"
 )
 
@@ -17,6 +18,7 @@ import (
 // with its members' keys: what was private is readable, what CCF proved is still
 // proved, and the service goes on.
 func TestRecoverServiceOfCCF(t *testing.T) {
+	tier.Check(t)
 	t.Parallel()
 	const vectors = "testdata/ccf-service"
 	read := func(name string) string {

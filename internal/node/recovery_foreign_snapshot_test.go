@@ -16,6 +16,7 @@ import (
 	"synod"
 	"synod/internal/crypto/identity"
 	"synod/internal/lab/testkit"
+	"synod/internal/lab/testkit/tier"
 	"synod/internal/store/kv"
 	"synod/internal/store/ledger"
 	"synod/internal/store/secrets"
@@ -29,6 +30,7 @@ import (
 // entry a tag of its own, and put its own snapshot directly before it, with the true Merkle tree.
 // The founding statement would name the true key, transaction and root.
 func TestRecoveryRefusesSnapshotOfAnotherKeyBeforeTrueSignature(t *testing.T) {
+	tier.Check(t)
 	t.Parallel()
 	real := openOn(t, allowedGuest(t))
 	real.record(1, "private")
@@ -59,6 +61,7 @@ func TestRecoveryRefusesSnapshotOfAnotherKeyBeforeTrueSignature(t *testing.T) {
 // which a former primary may have forged, a receipt that the new key has certified directly. If no
 // signature follows, the founding statement would name the new key.
 func TestRecoveryRefusesEarlierSnapshotWithReceiptOfLaterKey(t *testing.T) {
+	tier.Check(t)
 	t.Parallel()
 	old := startSealing(t)
 	old.open()
@@ -104,6 +107,7 @@ func TestRecoveryRefusesEarlierSnapshotWithReceiptOfLaterKey(t *testing.T) {
 // let a former primary record a snapshot that names the new key. That key then signs a root over the record.
 // The test makes this receipt directly.
 func TestRecoveryRefusesEarlierStateThatNamesTheLaterKey(t *testing.T) {
+	tier.Check(t)
 	t.Parallel()
 	old := openOn(t, allowedGuest(t))
 	old.record(1, "private")

@@ -8,6 +8,7 @@ import (
 
 	"synod/client"
 	"synod/internal/lab/testkit"
+	"synod/internal/lab/testkit/tier"
 )
 
 // interrupted stops a recovering node, and returns a copy of its disk on the same machine.
@@ -22,6 +23,7 @@ func (s *service) interrupted() *service {
 
 // Each of two recoveries in a row is interrupted before the vote, and again between two shares.
 func TestInterruptedRecoveriesOnHardwareBeginFromARecordedSnapshot(t *testing.T) {
+	tier.Check(t)
 	t.Parallel()
 	s := openOn(t, allowedGuest(t))
 	s.pass(client.Action{Name: "set_recovery_threshold", Args: object{"recovery_threshold": 2}})
@@ -49,6 +51,7 @@ func TestInterruptedRecoveriesOnHardwareBeginFromARecordedSnapshot(t *testing.T)
 }
 
 func TestLedgerThatEndsInARecoveryGetsAdviceThatWorks(t *testing.T) {
+	tier.Check(t)
 	t.Parallel()
 	s := openOn(t, allowedGuest(t))
 	s.record(1, "committed")

@@ -8,6 +8,7 @@ import (
 	"synod"
 	"synod/client"
 	"synod/internal/lab/testkit"
+	"synod/internal/lab/testkit/tier"
 	"synod/internal/store/founding"
 	"synod/internal/store/kv"
 	"synod/internal/store/tables"
@@ -15,6 +16,7 @@ import (
 
 // A former primary can have written ballots in every member's name. The next true ballot counts them.
 func TestRecoveryOnHardwareDropsOpenProposals(t *testing.T) {
+	tier.Check(t)
 	t.Parallel()
 	old := openOn(t, allowedGuest(t))
 	body, err := client.ProposalBody(client.Action{Name: "set_recovery_threshold", Args: object{"recovery_threshold": 1}})
@@ -40,6 +42,7 @@ func TestRecoveryOnHardwareDropsOpenProposals(t *testing.T) {
 
 // Nodes write these rows without a signed request, so no audit shows that a former primary has made them up.
 func TestRecoveryOnHardwareForgetsWhatNodesHaveVerified(t *testing.T) {
+	tier.Check(t)
 	t.Parallel()
 	old := openOn(t, allowedGuest(t))
 	const fetched, voted = "https://fetched.example", "https://voted.example"
@@ -75,6 +78,7 @@ func TestRecoveryOnHardwareForgetsWhatNodesHaveVerified(t *testing.T) {
 }
 
 func TestAuditAcceptsWhatARecoveryForgets(t *testing.T) {
+	tier.Check(t)
 	t.Parallel()
 	old := openOn(t, allowedGuest(t))
 	const issuer = "https://fetched.example" // without the bundle, no node asks it

@@ -8,6 +8,7 @@ import (
 	"synod"
 	"synod/client"
 	"synod/internal/lab/testkit"
+	"synod/internal/lab/testkit/tier"
 	"synod/internal/store/kv"
 	"synod/internal/store/tables"
 	"synod/internal/verify/governance"
@@ -34,6 +35,7 @@ func (s *service) wantRecoveryAudited(t *testing.T) {
 // other proposals, it writes each name once, where it first was. Then "ſtate" would be the last. So closed
 // proposals must be removed before a constitution applies anything.
 func TestAmbiguousProposalStaysClosedAfterARecovery(t *testing.T) {
+	tier.Check(t)
 	t.Parallel()
 	old := openOn(t, allowedGuest(t))
 	body, err := client.ProposalBody(client.Action{Name: "set_recovery_threshold", Args: object{"recovery_threshold": 1}})
@@ -63,6 +65,7 @@ func TestAmbiguousProposalStaysClosedAfterARecovery(t *testing.T) {
 }
 
 func TestRecoveryRemovesNodesWithUnreadableRows(t *testing.T) {
+	tier.Check(t)
 	t.Parallel()
 	old := openOn(t, allowedGuest(t))
 	rows := []string{`null`, `[]`, `rubbish`, `{}`, `{"status":"Trusted","rpc_interfaces":7}`, `{"status":"Retired","retired_committed":true,"quote_info":7}`}

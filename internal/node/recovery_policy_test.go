@@ -21,6 +21,7 @@ import (
 	"synod/internal/crypto/cose"
 	"synod/internal/lab/fakesnp"
 	"synod/internal/lab/testkit"
+	"synod/internal/lab/testkit/tier"
 	"synod/internal/node/core"
 	"synod/internal/store/kv"
 	"synod/internal/store/tables"
@@ -86,6 +87,7 @@ func (s *service) loneJoinPolicy() (policy attest.Policy) {
 }
 
 func TestRecoveryAddsNoEndorserOfTheHost(t *testing.T) {
+	tier.Check(t)
 	t.Parallel()
 	endorse := ownEndorser(t)
 	old := openOn(t, guest(t, build('a'), securityPolicy, presentTCB))
@@ -106,6 +108,7 @@ func TestRecoveryAddsNoEndorserOfTheHost(t *testing.T) {
 }
 
 func TestRecoveryKeepsEndorserOfThePolicy(t *testing.T) {
+	tier.Check(t)
 	t.Parallel()
 	endorse := ownEndorser(t)
 	old := openOn(t, endorsedBy(t, endorse, guest(t, build('a'), securityPolicy, presentTCB)))
@@ -121,6 +124,7 @@ func TestRecoveryKeepsEndorserOfThePolicy(t *testing.T) {
 
 // No member checks a node that takes the ledger secret from sealed files.
 func TestLocalUnsealingNeedsAllowedNode(t *testing.T) {
+	tier.Check(t)
 	t.Parallel()
 	// recoverSealed returns a recovery for which members have voted.
 	recoverSealed := func(old *service, g *fakesnp.Guest) *service {

@@ -12,6 +12,7 @@ import (
 	"synod/client"
 	"synod/internal/crypto/identity"
 	"synod/internal/lab/fakeledger"
+	"synod/internal/lab/testkit/tier"
 	"synod/internal/store/ledger"
 	"synod/internal/verify/governance"
 	"synod/internal/verify/ledgercheck"
@@ -121,9 +122,7 @@ func TestRecoveryLogsASecondSignature(t *testing.T) {
 
 func TestRecoverEachRelease(t *testing.T) {
 	t.Parallel()
-	if testing.Short() {
-		t.Skip("recovers seven services")
-	}
+	tier.Check(t)
 	for name, without := range map[string][]string{
 		"4": nil, "5": nil, "6": nil, "7": nil,
 		"4 without snapshots": {"snapshots/*"}, "7 without snapshots": {"snapshots/*"},
@@ -182,6 +181,7 @@ func (s *service) wantCOSEReceipt(id synod.TxID, exists bool) {
 
 // These recoveries cannot succeed without their snapshots.
 func TestRecoverFromCOSESnapshot(t *testing.T) {
+	tier.Check(t)
 	t.Parallel()
 	for name, without := range map[string][]string{
 		"alone":                  {"ledger/*"},
@@ -198,6 +198,7 @@ func TestRecoverFromCOSESnapshot(t *testing.T) {
 
 // A service is recovered twice, without a snapshot between. Nodes can join before members open it.
 func TestJoinWithSnapshotOfEarlierIdentity(t *testing.T) {
+	tier.Check(t)
 	t.Parallel()
 	s := moved(t, releases+"/7", releases, "snapshots/snapshot_??_*")
 	s.recoverHere()
@@ -212,6 +213,7 @@ func TestJoinWithSnapshotOfEarlierIdentity(t *testing.T) {
 
 // One node replays the ledger. The other starts from CCF's snapshot and fetches the files before it.
 func TestJoinCOSEOnlyService(t *testing.T) {
+	tier.Check(t)
 	t.Parallel()
 	s := moved(t, releases+"/7", releases, "snapshots/*")
 	s.recoverHere()

@@ -7,10 +7,12 @@ import (
 	"synod/client"
 	"synod/examples/logging/logapp"
 	"synod/internal/lab/testkit"
+	"synod/internal/lab/testkit/tier"
 )
 
 // Members who sign offline or with CCF's tools send their own copy of the certificate as it is.
 func TestRecoveryOpensWithCertificateFromBeforeARenewal(t *testing.T) {
+	tier.Check(t)
 	t.Parallel()
 	s := start(t, logapp.New())
 	s.open()

@@ -8,6 +8,7 @@ import (
 	"synod/client"
 	"synod/examples/logging/logapp"
 	"synod/internal/lab/testkit"
+	"synod/internal/lab/testkit/tier"
 	"synod/internal/store/kv"
 	"synod/internal/store/tables"
 )
@@ -15,6 +16,7 @@ import (
 // A former primary can have written any row, and the founding statement has no digest of the nodes.
 // Package json takes "ſtatus" for "status", and the last of them counts. Sorted, the first is the last.
 func TestRecoveryRetiresNodesWithAmbiguousRows(t *testing.T) {
+	tier.Check(t)
 	t.Parallel()
 	old := newService(t)
 	old.app, old.machine.Roots = logapp.New(), snpRoot()

@@ -8,6 +8,7 @@ import (
 
 	"synod/examples/logging/logapp"
 	"synod/internal/lab/testkit"
+	"synod/internal/lab/testkit/tier"
 	"synod/internal/node"
 	"synod/internal/node/core"
 	"synod/internal/store/kv"
@@ -17,6 +18,7 @@ import (
 // Whoever has the service key can write a ledger under a secret of its own, with the IDs of a member's
 // anchor. The founding statement must show that this is not the secret of the member's service.
 func TestStatementShowsLedgerUnderAnotherSecret(t *testing.T) {
+	tier.Check(t)
 	t.Parallel()
 	real := openOn(t, allowedGuest(t))
 	real.record(1, "private")

@@ -14,6 +14,7 @@ import (
 	"synod"
 	"synod/client"
 	"synod/internal/lab/testkit"
+	"synod/internal/lab/testkit/tier"
 	"synod/internal/node/core"
 	"synod/internal/store/founding"
 	"synod/internal/store/kv"
@@ -158,6 +159,7 @@ func TestDigestsCoverExactlyTheClassifiedTables(t *testing.T) {
 
 // The host can name a directory for local unsealing, also an empty one. Members then submit shares as usual.
 func TestRecoveryReplacesTheClassifiedTablesWhateverTheHostConfigures(t *testing.T) {
+	tier.Check(t)
 	t.Parallel()
 	for _, unsealing := range []bool{false, true} {
 		t.Run(fmt.Sprint("unsealing=", unsealing), func(t *testing.T) {
@@ -204,6 +206,7 @@ func TestRecoveryReplacesTheClassifiedTablesWhateverTheHostConfigures(t *testing
 
 // Members can allow host data without the text of its security policy, as approve_release does.
 func TestRecoveryWithAllowedCodeKeepsTheDigests(t *testing.T) {
+	tier.Check(t)
 	t.Parallel()
 	old := openOn(t, allowedGuest(t))
 	old.pass(client.Action{Name: "add_snp_host_data", Args: object{"host_data": hostDataOf(securityPolicy), "security_policy": ""}})

@@ -16,6 +16,7 @@ import (
 	"synod"
 	"synod/client"
 	"synod/examples/logging/logapp"
+	"synod/internal/lab/testkit/tier"
 	"synod/internal/node"
 	"synod/internal/store/sharekey"
 	"synod/internal/verify/ledgercheck"
@@ -135,6 +136,7 @@ func (s *service) wantState(want string) {
 
 // Three nodes recover together; the one that began it dies between two shares.
 func TestRecoveryOfSeveralNodes(t *testing.T) {
+	tier.Check(t)
 	t.Parallel()
 	for _, with := range []bool{false, true} {
 		t.Run(fmt.Sprintf("snapshot %v", with), func(t *testing.T) {
@@ -301,6 +303,7 @@ func (s *service) allCommitted() {
 // A service that is stopped on purpose keeps the writes that it has acknowledged, also those whose
 // clients did not wait for a commit.
 func TestStoppingServiceCommitsAcknowledgedWrites(t *testing.T) {
+	tier.Check(t)
 	t.Parallel()
 	s := start(t, logapp.New())
 	s.open()
@@ -379,6 +382,7 @@ func TestRecoveryKeepsDataAndReceipts(t *testing.T) {
 // A failed recovery starts again from the same files, and
 // members who send what is no use can send their shares again.
 func TestFailedRecoveryCanBeRepeated(t *testing.T) {
+	tier.Check(t)
 	t.Parallel()
 	s := start(t, logapp.New())
 	s.open()
@@ -471,6 +475,7 @@ func TestFailedRecoveryCanBeRepeated(t *testing.T) {
 
 // Nobody recovers a service, nor joins one, onto a ledger that a node writes.
 func TestRecoverOntoLiveDirectory(t *testing.T) {
+	tier.Check(t)
 	t.Parallel()
 	s := start(t, logapp.New())
 	s.open()
@@ -508,6 +513,7 @@ func (s *service) previousLedger() map[string][]byte {
 
 // What cannot be recovered says why.
 func TestRefusedRecoverySaysWhy(t *testing.T) {
+	tier.Check(t)
 	t.Parallel()
 	s := start(t, logapp.New())
 	s.open()

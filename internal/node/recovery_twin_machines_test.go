@@ -12,6 +12,7 @@ import (
 	"synod/internal/crypto/attest/snp"
 	"synod/internal/lab/fakesnp"
 	"synod/internal/lab/testkit"
+	"synod/internal/lab/testkit/tier"
 	"synod/internal/node/gov"
 	"synod/internal/store/founding"
 	"synod/internal/store/tables"
@@ -19,6 +20,7 @@ import (
 
 // A twin gets the share key. A forged constitution can lift the ledger's rules about machines, as members do here.
 func TestTwinsRunOnTheMachinesThatMembersHaveChecked(t *testing.T) {
+	tier.Check(t)
 	t.Parallel()
 	home, listed, otherFlags := allowedGuest(t), allowedGuest(t), allowedGuest(t)
 	otherFlags.Chip.PlatformInfo ^= 1 << 5
@@ -57,6 +59,7 @@ func TestTwinsRunOnTheMachinesThatMembersHaveChecked(t *testing.T) {
 }
 
 func TestMemberRefusesARecoveryThatAdmitsOtherChips(t *testing.T) {
+	tier.Check(t)
 	t.Parallel()
 	home := allowedGuest(t)
 	own, other := hex.EncodeToString(home.Chip.ID[:]), strings.Repeat("ab", 64)

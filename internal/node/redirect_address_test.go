@@ -5,10 +5,12 @@ import (
 	"testing"
 
 	"synod/examples/logging/logapp"
+	"synod/internal/lab/testkit/tier"
 )
 
 // 0.2.0 accepts a path, such as that of a proxy. On hardware, the host could choose an endpoint with it.
 func TestOnlyVirtualNodesRedirectToAPath(t *testing.T) {
+	tier.Check(t)
 	t.Parallel()
 	for _, onHardware := range []bool{false, true} {
 		s := newService(t)

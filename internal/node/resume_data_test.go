@@ -5,10 +5,12 @@ import (
 	"testing"
 
 	"synod/examples/logging/logapp"
+	"synod/internal/lab/testkit/tier"
 )
 
 // No member votes in a resume, so the host must not choose what clients read as the service's data.
 func TestResumeKeepsServiceData(t *testing.T) {
+	tier.Check(t)
 	t.Parallel()
 	withData := func(s *service, data string) object {
 		s.write("data.json", data)

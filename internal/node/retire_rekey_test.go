@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"synod/examples/logging/logapp"
+	"synod/internal/lab/testkit/tier"
 	"synod/internal/node/core"
 	"synod/internal/store/tables"
 )
@@ -13,6 +14,7 @@ import (
 // The primary waits two election timeouts for a retired node to learn that it has left, and rekeys only
 // after that. The host chooses the timeout. Members must not take the retirement for complete meanwhile.
 func TestNodeWithCurrentSecretIsNotRemovable(t *testing.T) {
+	tier.Check(t)
 	t.Parallel()
 	s := newService(t)
 	s.on(allowedGuest(t))

@@ -12,6 +12,7 @@ import (
 
 	"synod/client"
 	"synod/internal/lab/fakesnp"
+	"synod/internal/lab/testkit/tier"
 )
 
 // amd responds as AMD's server does, without a network.
@@ -35,6 +36,7 @@ func (a *amd) RoundTrip(r *http.Request) (*http.Response, error) {
 // TestNodeOnRevokedCPUCannotJoin: a node asks for AMD's revocation lists. Nodes on revoked CPUs cannot
 // join. The node reports that this is true of its own CPU too.
 func TestNodeOnRevokedCPUCannotJoin(t *testing.T) {
+	tier.Check(t)
 	t.Parallel()
 	for _, x := range []struct {
 		name              string
@@ -84,6 +86,7 @@ func TestNodeOnRevokedCPUCannotJoin(t *testing.T) {
 // TestRequiredListsOnVirtualNode: a virtual node, too, admits no CPU without a revocation
 // list if the configuration requires one. A service moves to SEV-SNP through such nodes.
 func TestRequiredListsOnVirtualNode(t *testing.T) {
+	tier.Check(t)
 	t.Parallel()
 	s := newService(t)
 	s.machine.Roots = snpRoot()

@@ -10,6 +10,7 @@ import (
 
 	"synod/client"
 	"synod/internal/lab/testkit"
+	"synod/internal/lab/testkit/tier"
 	"synod/internal/node"
 	"synod/internal/node/nodewire"
 )
@@ -36,6 +37,7 @@ func (s *service) wantSoundLedger(n *node.Node) {
 
 // TestFollowerReportsDamageUntilRepaired: nobody reads the file, and the node has it open.
 func TestFollowerReportsDamageUntilRepaired(t *testing.T) {
+	tier.Check(t)
 	t.Parallel()
 	for _, kind := range []string{"changed", "cut", "missing", "changed while incomplete"} {
 		t.Run(kind, func(t *testing.T) {
@@ -93,6 +95,7 @@ func TestFollowerReportsDamageUntilRepaired(t *testing.T) {
 
 // TestSoundLedgerRaisesNoAlarm: neither bad requests nor suspicion of files that are being written count as damage.
 func TestSoundLedgerRaisesNoAlarm(t *testing.T) {
+	tier.Check(t)
 	t.Parallel()
 	s := startNodes(t, 1, func(cfg object) { set(cfg, "5KB", "ledger", "chunk_size") })
 	r := s.primary()

@@ -6,12 +6,15 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+
+	"synod/internal/lab/testkit/tier"
 )
 
 // A node that resumes in its own directories replaces its only sealed file, and renames its ledger files. It
 // crashes just before and just after the renaming that makes the new ledger final, and there again in the next
 // resume.
 func TestSealedResumeSurvivesACrashAtTheOpening(t *testing.T) {
+	tier.Check(t)
 	t.Parallel()
 	s := startSealing(t)
 	s.open()

@@ -16,6 +16,7 @@ import (
 	"synod/examples/logging/logapp"
 	"synod/internal/crypto/attest"
 	"synod/internal/crypto/identity"
+	"synod/internal/lab/testkit/tier"
 	"synod/internal/node/custody"
 	"synod/internal/store/sealing"
 	"synod/internal/store/tables"
@@ -204,6 +205,7 @@ func TestSealedNodeResumesWithoutMembers(t *testing.T) {
 // trusted at once; twice. Who has sealed nothing since the last rekey waits for members,
 // since it may have been removed before, and so does who shows another's proof.
 func TestSealedResumeOfSeveralNodes(t *testing.T) {
+	tier.Check(t)
 	t.Parallel()
 	s := startSealing(t)
 	s.governed()
@@ -309,6 +311,7 @@ func provenBy(t *testing.T, sealed string, a *applicant) []byte {
 
 // What cannot be resumed says why and what to do, and changes nothing.
 func TestSealedResumeRefuses(t *testing.T) {
+	tier.Check(t)
 	t.Parallel()
 	s := startSealing(t)
 	s.open()
@@ -465,6 +468,7 @@ func truncateSealed(t *testing.T, dir string) {
 // Members may also vote on a recovery as ever, in which what is sealed takes the
 // place of their shares, as in CCF.
 func TestSealedSecretReplacesRecoveryShares(t *testing.T) {
+	tier.Check(t)
 	t.Parallel()
 	for _, allowed := range []bool{true, false} {
 		t.Run(fmt.Sprintf("allowed %v", allowed), func(t *testing.T) {
@@ -509,6 +513,7 @@ func TestSealedSecretReplacesRecoveryShares(t *testing.T) {
 
 // A node that reports sealed_at must be able to resume, whatever has happened to its files since it sealed.
 func TestLostSealedFilesAreWrittenAgain(t *testing.T) {
+	tier.Check(t)
 	t.Parallel()
 	s := startSealing(t)
 	s.open()

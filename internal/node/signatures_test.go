@@ -12,6 +12,7 @@ import (
 	"synod/client"
 	"synod/examples/logging/logapp"
 	"synod/internal/crypto/identity"
+	"synod/internal/lab/testkit/tier"
 	"synod/internal/store/ledger"
 	"synod/internal/store/snapshot"
 	"synod/internal/store/tables"
@@ -109,6 +110,7 @@ func (s *service) wantAudit(dir string) {
 // TestMembersSwitchToCOSEOnlySignaturesAndBack follows a service from the members' choice, over a new node and an election, back to
 // both signatures.
 func TestMembersSwitchToCOSEOnlySignaturesAndBack(t *testing.T) {
+	tier.Check(t)
 	t.Parallel()
 	s := startNodes(t, 2)
 	first := s.primary()
@@ -170,6 +172,7 @@ func TestMembersSwitchToCOSEOnlySignaturesAndBack(t *testing.T) {
 
 // A member acknowledges the newest signed state, and not the last one that a node has signed.
 func TestCOSEOnlyStateDigest(t *testing.T) {
+	tier.Check(t)
 	t.Parallel()
 	s := startNodes(t, 1)
 	s.pass(chooseSignatures(true))
@@ -193,6 +196,7 @@ func TestCOSEOnlyStateDigest(t *testing.T) {
 }
 
 func TestCOSEOnlyRecovery(t *testing.T) {
+	tier.Check(t)
 	t.Parallel()
 	s := start(t, logapp.New())
 	s.open()
@@ -223,6 +227,7 @@ func TestCOSEOnlyRecovery(t *testing.T) {
 
 // TestCOSEOnlyAndEarlierRelease keeps such signatures from nodes that speak only version 1.
 func TestCOSEOnlyAndEarlierRelease(t *testing.T) {
+	tier.Check(t)
 	t.Parallel()
 	s := startNodes(t, 1)
 	primary := s.nodes[0]

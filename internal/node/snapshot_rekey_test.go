@@ -8,11 +8,13 @@ import (
 	"synod"
 	"synod/client"
 	"synod/internal/lab/testkit"
+	"synod/internal/lab/testkit/tier"
 )
 
 // The nodes that acknowledge a rekey do not know its commit yet. A former node could make them lose it,
 // and another primary would write another state with the same secret and IV.
 func TestSnapshotWaitsUntilNodesKnowTheRekey(t *testing.T) {
+	tier.Check(t)
 	t.Parallel()
 	s := newService(t)
 	s.on(allowedGuest(t))

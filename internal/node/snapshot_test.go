@@ -13,6 +13,7 @@ import (
 
 	"synod"
 	"synod/client"
+	"synod/internal/lab/testkit/tier"
 	"synod/internal/store/snapshot"
 )
 
@@ -73,6 +74,7 @@ func (s *service) snapshotAfter(r *running, do func()) (name string) {
 // TestSnapshotsAreTakenByCountAndOnDemand takes snapshots by count and on demand, looks at who has them
 // and what is in them, and fetches them as a client may.
 func TestSnapshotsAreTakenByCountAndOnDemand(t *testing.T) {
+	tier.Check(t)
 	t.Parallel()
 	s := startNodes(t, 3, snapshotEvery(100))
 	primary, follower := s.primary(), s.followers()[0]
@@ -195,6 +197,7 @@ func TestSnapshotsAreTakenByCountAndOnDemand(t *testing.T) {
 // TestJoinFromSnapshot joins from a fetched snapshot, from one of its own, and
 // from neither.
 func TestJoinFromSnapshot(t *testing.T) {
+	tier.Check(t)
 	t.Parallel()
 	s := startNodes(t, 3, snapshotEvery(1_000_000))
 	primary, follower := s.primary(), s.followers()[0]
@@ -312,6 +315,7 @@ func foreignSnapshot(t *testing.T) string {
 
 // TestOnlyConfiguredNumberOfSnapshotsIsKept keeps as many snapshots as the configuration says.
 func TestOnlyConfiguredNumberOfSnapshotsIsKept(t *testing.T) {
+	tier.Check(t)
 	t.Parallel()
 	s := startNodes(t, 1, snapshotEvery(1_000_000), func(cfg object) {
 		set(cfg, object{"max_snapshots": 2, "interval": "50ms"}, "files_cleanup")

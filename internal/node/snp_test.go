@@ -14,6 +14,7 @@ import (
 	"synod/internal/crypto/attest/simulated"
 	"synod/internal/crypto/attest/snp"
 	"synod/internal/lab/fakesnp"
+	"synod/internal/lab/testkit/tier"
 )
 
 // snpRoot signs the simulated CPUs of a test run: RSA keys take long to make.
@@ -87,6 +88,7 @@ func (s *service) joinPolicy() (policy attest.Policy) {
 // TestSNPNodesWithOtherCodeAreRefused: the nodes of a service prove what they run, and nodes that run anything
 // else are refused, each with its code and reason.
 func TestSNPNodesWithOtherCodeAreRefused(t *testing.T) {
+	tier.Check(t)
 	t.Parallel()
 	s := newService(t)
 	first := guest(t, build('a'), securityPolicy, presentTCB)
@@ -168,6 +170,7 @@ func readFile(t testing.TB, name string) []byte {
 
 // TestCallerGetsFreshEvidence: a caller can have evidence that did not exist before it asked.
 func TestCallerGetsFreshEvidence(t *testing.T) {
+	tier.Check(t)
 	// Not parallel: the second request must follow the first within core.FreshInterval.
 	s := newService(t)
 	s.on(guest(t, build('a'), securityPolicy, presentTCB))

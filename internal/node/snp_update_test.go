@@ -19,6 +19,7 @@ import (
 	"synod/internal/crypto/attest/snp"
 	"synod/internal/crypto/identity"
 	"synod/internal/lab/fakesnp"
+	"synod/internal/lab/testkit/tier"
 )
 
 func hostDataOf(policy string) string {
@@ -143,6 +144,7 @@ func (s *service) wantRefused(g *fakesnp.Guest, text string) {
 // TestUpdateSNPCode replaces the code of a service on SEV-SNP while it is used, as
 // docs/security/update-code.md describes it.
 func TestUpdateSNPCode(t *testing.T) {
+	tier.Check(t)
 	t.Parallel()
 	const newPolicy = securityPolicy + "# 2\n"
 	s := newService(t)
@@ -169,6 +171,7 @@ func TestUpdateSNPCode(t *testing.T) {
 
 // TestMoveToSNP moves a service from virtual nodes to nodes on SEV-SNP.
 func TestMoveToSNP(t *testing.T) {
+	tier.Check(t)
 	t.Parallel()
 	s := newService(t)
 	s.machine.Roots = snpRoot()
@@ -190,6 +193,7 @@ func TestMoveToSNP(t *testing.T) {
 
 // TestSNPActionsChangeWhoMayJoin: every action of the constitution about SEV-SNP changes who may join.
 func TestSNPActionsChangeWhoMayJoin(t *testing.T) {
+	tier.Check(t)
 	t.Parallel()
 	report, uvm := readFile(t, "../crypto/attest/snp/testdata/milan.report"), readFile(t, "../crypto/attest/snp/testdata/milan_uvm.cose")
 	azure := simulated.Guest{Measurement: [48]byte(report[snp.Measurement.From:][:48])}
@@ -292,6 +296,7 @@ func TestRecoverOnSNP(t *testing.T) {
 // TestRecoveryKeepsMinimumTCBVersions: a recovery does not change the lowest versions that members set, whatever the
 // host has on which the service is recovered.
 func TestRecoveryKeepsMinimumTCBVersions(t *testing.T) {
+	tier.Check(t)
 	t.Parallel()
 	s := newService(t)
 	s.app = logapp.New()
@@ -335,6 +340,7 @@ func TestRecoveryKeepsMinimumTCBVersions(t *testing.T) {
 // TestTrustAfterPolicy: a node that waits for votes is not trusted after members have removed its
 // code from the join policy. Some constitutions let an operator alone trust waiting nodes.
 func TestTrustAfterPolicy(t *testing.T) {
+	tier.Check(t)
 	t.Parallel()
 	s := newService(t)
 	s.machine.Roots = snpRoot()
@@ -373,6 +379,7 @@ func TestTrustAfterPolicy(t *testing.T) {
 
 // TestNodeOutsideJoinPolicyReportsItAndKeepsRunning: a node that could no longer join says so, and continues to run.
 func TestNodeOutsideJoinPolicyReportsItAndKeepsRunning(t *testing.T) {
+	tier.Check(t)
 	t.Parallel()
 	s := newService(t)
 	s.on(guest(t, build('a'), securityPolicy, presentTCB))
@@ -406,6 +413,7 @@ func mustBody(t *testing.T, actions ...client.Action) []byte {
 // TestSealedResumeOnSNP: the firmware derives the sealing key. Only the same code on the same
 // CPU can resume the service, and only while members allow it to join.
 func TestSealedResumeOnSNP(t *testing.T) {
+	tier.Check(t)
 	t.Parallel()
 	home := guest(t, build('a'), securityPolicy, presentTCB)
 	s := newService(t)

@@ -10,9 +10,11 @@ import (
 	"synod/internal/crypto/attest/simulated"
 	"synod/internal/crypto/identity"
 	"synod/internal/lab/fakesnp"
+	"synod/internal/lab/testkit/tier"
 )
 
 func TestServiceOnTDXOutlivesATCBUpdate(t *testing.T) {
+	tier.Check(t)
 	t.Parallel()
 	rated := func(says simulated.Collateral) *fakesnp.TDX {
 		return tdxVM(t, func(_ *simulated.TD, c *simulated.Collateral) { *c = says }).(*fakesnp.TDX)

@@ -9,10 +9,12 @@ import (
 	"testing"
 
 	"synod/client"
+	"synod/internal/lab/testkit/tier"
 )
 
 // The regular refresh has its default of 30 minutes here, so it explains none of the fetches.
 func TestTokenKeysFetchedWhenNeeded(t *testing.T) {
+	tier.Check(t)
 	t.Parallel()
 	p := newProvider(t)
 	s := startNodes(t, 2)

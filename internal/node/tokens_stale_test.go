@@ -10,11 +10,13 @@ import (
 	"testing"
 
 	"synod/client"
+	"synod/internal/lab/testkit/tier"
 )
 
 // The host can delay an issuer's response. Meanwhile members may withdraw the CA, or a catch-up may
 // replace forged tables that named it.
 func TestTokenKeysNeedTheCurrentCABundle(t *testing.T) {
+	tier.Check(t)
 	t.Parallel()
 	p := newProvider(t)
 	p.publish("stale")

@@ -15,6 +15,7 @@ import (
 	"testing"
 
 	"synod/client"
+	"synod/internal/lab/testkit/tier"
 	"synod/internal/verify/governance"
 	"synod/internal/verify/ledgercheck"
 )
@@ -53,6 +54,7 @@ func (p *provider) publish(kids ...string) {
 // TestTokenKeysRefreshed follows an issuer whose keys the primary fetches: when it
 // is added, now and then, and by whoever leads next.
 func TestTokenKeysRefreshed(t *testing.T) {
+	tier.Check(t)
 	t.Parallel()
 	p := newProvider(t)
 	s := startNodes(t, 3, func(cfg object) { set(cfg, "1s", "jwt", "key_refresh_interval") })

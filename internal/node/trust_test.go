@@ -10,6 +10,7 @@ import (
 	"synod"
 	"synod/examples/logging/logapp"
 	"synod/internal/crypto/identity"
+	"synod/internal/lab/testkit/tier"
 	"synod/internal/node"
 	"synod/internal/store/tables"
 )
@@ -17,6 +18,7 @@ import (
 // TestJoinWhileOpening asks a service that is not open yet to take nodes: outsiders wait
 // for members' votes, and learn nothing until then.
 func TestJoinWhileOpening(t *testing.T) {
+	tier.Check(t)
 	t.Parallel()
 	s := setup{app: logapp.New(), interfaces: object{
 		"public": object{"bind_address": "127.0.0.1:0", "published_address": "0.0.0.0:0"},

@@ -7,11 +7,14 @@ import (
 	"path/filepath"
 	"testing"
 	"time"
+
+	"synod/internal/lab/testkit/tier"
 )
 
 // TestUDPInterfaceEchoesDatagrams sends datagrams to an interface over UDP, as CCF's test_udp_echo does,
 // and looks at where the node says that it is.
 func TestUDPInterfaceEchoesDatagrams(t *testing.T) {
+	tier.Check(t)
 	t.Parallel()
 	s := newService(t)
 	cfg := s.configuration("node0", s.startCommand())

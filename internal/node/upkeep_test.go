@@ -11,6 +11,7 @@ import (
 
 	"synod/client"
 	"synod/internal/crypto/identity"
+	"synod/internal/lab/testkit/tier"
 	"synod/internal/store/tables"
 	"synod/internal/verify/governance"
 	"synod/internal/verify/ledgercheck"
@@ -33,6 +34,7 @@ func (s *service) auditPasses(r *running) {
 }
 
 func TestSnapshotsOfOperators(t *testing.T) {
+	tier.Check(t)
 	t.Parallel()
 	s := startNodes(t, 2, func(cfg object) {
 		set(cfg, []string{"SnapshotCreate", "SnapshotRead"}, "network", "rpc_interfaces", "main", "enabled_operator_features")
@@ -65,6 +67,7 @@ func TestSnapshotsOfOperators(t *testing.T) {
 }
 
 func TestSnapshotsByTime(t *testing.T) {
+	tier.Check(t)
 	t.Parallel()
 	s := startNodes(t, 1, func(cfg object) { set(cfg, "100ms", "snapshots", "time_interval") })
 	for i := range 2 {
@@ -73,6 +76,7 @@ func TestSnapshotsByTime(t *testing.T) {
 }
 
 func TestCopiedChunksAreRemoved(t *testing.T) {
+	tier.Check(t)
 	t.Parallel()
 	archive := t.TempDir()
 	s := startNodes(t, 1, func(cfg object) {
@@ -109,6 +113,7 @@ func TestCopiedChunksAreRemoved(t *testing.T) {
 }
 
 func TestSilentPendingNodeIsRemoved(t *testing.T) {
+	tier.Check(t)
 	t.Parallel()
 	s := startNodes(t, 1, func(cfg object) { cfg["pending_node_timeout"] = "2s" })
 	r, asking, silent := s.primary(), s.join(nil), newApplicant(t)
@@ -127,6 +132,7 @@ func TestSilentPendingNodeIsRemoved(t *testing.T) {
 
 // The primary would remove a node that only ever asks a follower.
 func TestFollowerRedirectsPendingNode(t *testing.T) {
+	tier.Check(t)
 	t.Parallel()
 	s := startNodes(t, 2, func(cfg object) { cfg["pending_node_timeout"] = "4s" })
 	waiting := newApplicant(t)
@@ -142,6 +148,7 @@ func TestFollowerRedirectsPendingNode(t *testing.T) {
 }
 
 func TestConfiguredSizeLimitsAreEnforced(t *testing.T) {
+	tier.Check(t)
 	t.Parallel()
 	s := startNodes(t, 1, func(cfg object) {
 		set(cfg, "32KB", "ledger", "max_transaction_size")

@@ -12,6 +12,7 @@ import (
 	"synod/client"
 	"synod/examples/logging/logapp"
 	"synod/internal/lab/testkit"
+	"synod/internal/lab/testkit/tier"
 	"synod/internal/store/kv"
 	"synod/internal/store/ledger"
 	"synod/internal/store/secrets"
@@ -133,6 +134,7 @@ func (s *service) wantReadersTrue(t *testing.T) {
 }
 
 func TestWhoCanReadFollowsTheSharesOnHardware(t *testing.T) {
+	tier.Check(t)
 	t.Parallel()
 	s := newService(t)
 	s.app = logapp.New()
@@ -173,6 +175,7 @@ func TestWhoCanReadFollowsTheSharesOnHardware(t *testing.T) {
 
 // Virtual nodes do not change the ledger secret with the threshold.
 func TestWhoCanReadCountsEarlierSharesOfTheSameSecret(t *testing.T) {
+	tier.Check(t)
 	t.Parallel()
 	s := newService(t)
 	s.app = logapp.New()

@@ -11,6 +11,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"synod/internal/lab/testkit/tier"
 )
 
 const fipsPage = "docs/security/fips.md"
@@ -57,18 +59,15 @@ type linkedPackage struct {
 // linked returns all packages of a program.
 func (p goProgram) linked(t *testing.T) []linkedPackage {
 	t.Helper()
+	if p.module != "." {
+		tier.Check(t) // make test must not download Kubernetes
+	}
 	args := slices.Concat([]string{"-C", inRepo(p.module), "list", "-deps", "-json=ImportPath,Standard,Imports,Module"}, p.packages)
 	cmd := exec.CommandContext(t.Context(), "go", args...)
 	cmd.Env = append(os.Environ(), "GOOS="+p.goos, "GOARCH="+p.goarch, "CGO_ENABLED=0")
-	if p.module != "." {
-		cmd.Env = append(cmd.Env, "GOPROXY=off") // make test must not download Kubernetes
-	}
 	var stderr bytes.Buffer
 	cmd.Stderr = &stderr
 	out, err := cmd.Output()
-	if err != nil && strings.Contains(stderr.String(), "GOPROXY=off") {
-		t.Skipf("the libraries of %s are not on this machine: make operator-test gets them, and runs this test", p.module)
-	}
 	if err != nil {
 		t.Fatalf("go list: %v\n%s", err, &stderr)
 	}

@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"synod/internal/lab/testkit/tier"
 	"synod/operator/cluster"
 )
 
@@ -44,6 +45,7 @@ spec: {type: LoadBalancer, selector: {app: web}, ports: [{port: 80, targetPort: 
 // What other tests rely on: a pod has a disk of its size, is reached in all ways, and runs again
 // with its disk after its machine was lost.
 func TestCluster(t *testing.T) {
+	tier.Search(t, "make kubernetes")
 	ctx, cancel := context.WithTimeout(t.Context(), 2*time.Minute)
 	defer cancel()
 	c, err := cluster.Start(ctx, cluster.Options{})

@@ -11,10 +11,13 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"synod/internal/lab/testkit/tier"
 )
 
 // Nothing is left of a cluster whose process was killed.
 func TestCrashLeavesNothing(t *testing.T) {
+	tier.Search(t, "make kubernetes")
 	binary := filepath.Join(t.TempDir(), "up")
 	if out, err := exec.CommandContext(t.Context(), "go", "build", "-o", binary, "./up").CombinedOutput(); err != nil {
 		t.Fatalf("%v: %s", err, out)

@@ -18,6 +18,7 @@ import (
 	"testing"
 
 	"synod/internal/lab/testkit"
+	"synod/internal/lab/testkit/tier"
 	"synod/operator/api/v1alpha1"
 )
 
@@ -40,6 +41,7 @@ func (s fixture) facade() facade {
 // The clients of e2e/azure, which use Azure's SDKs, create, scale, back up, delete and restore networks
 // through the management API of the cluster.
 func TestAzureSDKsWork(t *testing.T) {
+	tier.Search(t, "make kubernetes")
 	s := newFixture(t)
 	s.operator()
 	b, api := s.bucket(), s.facade()
@@ -66,6 +68,7 @@ func TestAzureSDKsWork(t *testing.T) {
 
 // The portal shows the logs, the ledger and the metrics of nodes that run in pods.
 func TestPortalShowsPods(t *testing.T) {
+	tier.Search(t, "make kubernetes")
 	s := newFixture(t)
 	s.operator()
 	api := s.facade()

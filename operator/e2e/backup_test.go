@@ -17,6 +17,7 @@ import (
 
 	"synod"
 	"synod/client"
+	"synod/internal/lab/testkit/tier"
 	"synod/operator/api/v1alpha1"
 )
 
@@ -24,6 +25,7 @@ import (
 // backups become networks with other names. One is in a store whose keys stay with the operator, and which
 // gives each namespace a directory. The other network is in another namespace.
 func TestBackupsRestore(t *testing.T) {
+	tier.Search(t, "make kubernetes")
 	s := newFixture(t)
 	s.operator()
 	b := s.bucket()
@@ -114,6 +116,7 @@ func TestBackupsRestore(t *testing.T) {
 // The operator member holds the only share of a network. It opens a backup in another namespace only after an
 // administrator has allowed it, and the source's events show both.
 func TestBackupOfAnotherTenant(t *testing.T) {
+	tier.Search(t, "make kubernetes")
 	s := newFixture(t)
 	s.operator()
 	b, other := s.bucket(), s.elsewhere("tenant")

@@ -21,6 +21,7 @@ import (
 
 	"synod/e2e/harness"
 	"synod/internal/lab/testkit"
+	"synod/internal/lab/testkit/tier"
 	"synod/operator/api/v1alpha1"
 )
 
@@ -28,6 +29,7 @@ import (
 // Nobody waits for the network between them: its disruption budget does. The last machine stays closed,
 // so two voters share one. The network says so, and spreads them when that machine is open and has room.
 func TestDrainLosesNoWrite(t *testing.T) {
+	tier.Search(t, "make kubernetes")
 	s := newFixture(t)
 	s.operator()
 	l := s.open("bank", s.newMember(), s.newMember()).load()
@@ -153,6 +155,7 @@ spec:
 
 // The status of a network is old while no operator runs, and kubectl synod says so.
 func TestStatusWithoutOperator(t *testing.T) {
+	tier.Search(t, "make kubernetes")
 	s := newFixture(t)
 	s.operator()
 	s.kubectl("apply", "-f", "testdata/network.yaml")
@@ -177,6 +180,7 @@ func TestStatusWithoutOperator(t *testing.T) {
 
 // Members allow another binary, and it replaces the present one while clients write.
 func TestUpgradeLosesNoWrite(t *testing.T) {
+	tier.Search(t, "make kubernetes")
 	t.Parallel()
 	s := newFixture(t)
 	s.operator()
@@ -200,6 +204,7 @@ func (v service) upgrade(release string) {
 
 // A network grows and shrinks while clients write.
 func TestScaleLosesNoWrite(t *testing.T) {
+	tier.Search(t, "make kubernetes")
 	t.Parallel()
 	s := newFixture(t)
 	s.operator()

@@ -15,11 +15,13 @@ import (
 	"time"
 
 	"synod/internal/lab/testkit"
+	"synod/internal/lab/testkit/tier"
 )
 
 // The operator is killed again and again, each time after a few changes, while it creates a network,
 // replaces a node, upgrades all, and adds two. SYNOD_SEED repeats an earlier run.
 func TestOperatorSurvivesKills(t *testing.T) {
+	tier.Search(t, "make kubernetes")
 	s := newFixture(t)
 	s.operator()
 	s.nextRelease("next")

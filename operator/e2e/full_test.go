@@ -11,12 +11,14 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/utils/ptr"
 
+	"synod/internal/lab/testkit/tier"
 	"synod/operator/api/v1alpha1"
 )
 
 // The disk of one node is full, and clients write on. Then the disks of all nodes are full. The network
 // says so, and accepts writes again when it gets larger disks.
 func TestFullDiskIsReported(t *testing.T) {
+	tier.Search(t, "make kubernetes")
 	t.Parallel()
 	s := newFixture(t)
 	s.operator()
@@ -45,6 +47,7 @@ func TestFullDiskIsReported(t *testing.T) {
 // A full disk cannot grow, and there is no other node. The network continues on a larger disk after a
 // pause.
 func TestFullDiskIsFixed(t *testing.T) {
+	tier.Search(t, "make kubernetes")
 	t.Parallel()
 	s := newFixture(t)
 	s.operator()

@@ -16,6 +16,7 @@ import (
 	"synod/e2e/harness"
 	"synod/internal/base/sha256hex"
 	"synod/internal/lab/testkit"
+	"synod/internal/lab/testkit/tier"
 	"synod/operator/api/v1alpha1"
 	"synod/operator/internal/chart"
 )
@@ -26,6 +27,7 @@ const neededImages = "synod-[no]*"
 // Helm installs the chart and the images of a release, and upgrades them with the guide's command while clients
 // write. The network keeps its resources, its pods and its data. The new operator heals it, and then upgrades it.
 func TestHelmUpgradesARelease(t *testing.T) {
+	tier.Search(t, "make kubernetes")
 	const release = "0.3.0"
 	source, images := buildRelease(t, release)
 	// The shared cluster has the plain manifests, and the present definitions.

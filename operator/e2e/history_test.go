@@ -9,10 +9,12 @@ import (
 	"time"
 
 	"synod/client"
+	"synod/internal/lab/testkit/tier"
 )
 
 // All nodes are replaced twice. Every receipt still verifies, and the new nodes have the whole ledger.
 func TestReplacingKeepsLedger(t *testing.T) {
+	tier.Search(t, "make kubernetes")
 	s := newFixture(t)
 	s.waitTimeout = 4 * time.Minute
 	s.operator()

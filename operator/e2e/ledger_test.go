@@ -17,6 +17,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"synod/internal/crypto/identity"
+	"synod/internal/lab/testkit/tier"
 	"synod/internal/ledgerapp/wire"
 	"synod/internal/managed/model"
 	"synod/operator/api/v1alpha1"
@@ -28,6 +29,7 @@ const ledgerVersion = "?api-version=2022-05-13"
 // A ledger is created, upgraded, backed up and restored. Its entries keep their receipts. Then the management API
 // creates and deletes another one.
 func TestLedgerKeepsItsEntries(t *testing.T) {
+	tier.Search(t, "make kubernetes")
 	s := newFixture(t)
 	s.operator()
 	user, err := identity.NewUser("user", "", time.Now())

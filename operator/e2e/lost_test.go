@@ -8,12 +8,14 @@ import (
 	"strings"
 	"testing"
 
+	"synod/internal/lab/testkit/tier"
 	"synod/operator/api/v1alpha1"
 )
 
 // While clients write, the primary loses its pod. The next primary loses its machine, which returns
 // later.
 func TestPrimaryLossIsSurvived(t *testing.T) {
+	tier.Search(t, "make kubernetes")
 	s := newFixture(t)
 	s.operator()
 	l := s.open("bank", s.newMember(), s.newMember()).load()
@@ -42,6 +44,7 @@ func TestPrimaryLossIsSurvived(t *testing.T) {
 
 // A zone is lost with two of its machines and two of five nodes.
 func TestZoneLossIsSurvived(t *testing.T) {
+	tier.Search(t, "make kubernetes")
 	s := newFixture(t)
 	s.operator()
 	added, err := s.AddMachine(t.Context(), 1)

@@ -14,6 +14,7 @@ import (
 	"synod/e2e/harness"
 	"synod/internal/crypto/identity"
 	"synod/internal/lab/testkit"
+	"synod/internal/lab/testkit/tier"
 	"synod/internal/managed/model"
 	"synod/operator/api/v1alpha1"
 )
@@ -21,6 +22,7 @@ import (
 // All pods are killed at once: the nodes of two networks, the operator and the members' keepers. Nobody acts. One
 // network comes back through its keepers and the other by a sealed resume, and the verifying client of each goes on.
 func TestAllPodsAreKilledAndNobodyActs(t *testing.T) {
+	tier.Search(t, "make kubernetes")
 	s := newFixture(t)
 	s.waitTimeout = 5 * time.Minute
 	s.operator()

@@ -17,6 +17,7 @@ import (
 
 	"synod/client"
 	"synod/internal/lab/testkit"
+	"synod/internal/lab/testkit/tier"
 	"synod/operator/api/v1alpha1"
 	"synod/operator/cluster"
 )
@@ -25,6 +26,7 @@ import (
 // recovers the service from the longest ledger, and members open it. Then they allow a sealed resume, and
 // the service survives the next loss without them, although only the disks return.
 func TestPowerCutIsSurvived(t *testing.T) {
+	tier.Search(t, "make kubernetes")
 	s := newFixture(t)
 	s.waitTimeout = 4 * time.Minute
 	s.operator()
@@ -56,6 +58,7 @@ func TestPowerCutIsSurvived(t *testing.T) {
 // Two of three machines are lost for ever. A person recovers the network with the command that the
 // documentation names. Then the network is deleted, and a new one begins with its disks.
 func TestQuorumLossRecovers(t *testing.T) {
+	tier.Search(t, "make kubernetes")
 	s := newFixture(t)
 	s.waitTimeout = 4 * time.Minute
 	s.operator()

@@ -16,6 +16,7 @@ import (
 
 	"synod/constitutions"
 	"synod/internal/lab/testkit"
+	"synod/internal/lab/testkit/tier"
 	"synod/operator/api/v1alpha1"
 	"synod/operator/internal/chart"
 )
@@ -23,6 +24,7 @@ import (
 // People make mistakes: each is refused, or the status of the network says what to do. After that, the
 // network starts.
 func TestMistakesAreExplained(t *testing.T) {
+	tier.Search(t, "make kubernetes")
 	s := newFixture(t)
 	s.operator()
 	even := v1alpha1.NetworkSpec{Nodes: 4}
@@ -91,6 +93,7 @@ func (s fixture) try(name string, spec v1alpha1.NetworkSpec) error {
 
 // A second operator for the same networks does not work, and says so. The first one is not disturbed.
 func TestSecondOperatorWaits(t *testing.T) {
+	tier.Search(t, "make kubernetes")
 	s := newFixture(t)
 	s.operator()
 	c, err := chart.Read(testkit.Repo("operator/chart"))

@@ -6,11 +6,14 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+
+	"synod/internal/lab/testkit/tier"
 )
 
 // A paused network has no pods, and keeps its disks. It continues from the disk that has the most, and
 // the disks of the earlier nodes go. Those of a deleted network stay, and a new one with its name says so.
 func TestResumeUsesBestDisk(t *testing.T) {
+	tier.Search(t, "make kubernetes")
 	s := newFixture(t)
 	s.operator()
 	s.kubectl("apply", "-f", "testdata/network.yaml")

@@ -19,6 +19,7 @@ import (
 	"synod"
 	"synod/e2e/harness"
 	"synod/internal/lab/testkit"
+	"synod/internal/lab/testkit/tier"
 	"synod/internal/verify/seats"
 	"synod/operator/internal/chart"
 )
@@ -26,6 +27,7 @@ import (
 // Three parties follow the guide, each in a namespace that stands for its own cluster. Then one pod is deleted, one is
 // killed, one loses its disk, and one gets a new image. Each time, the seat votes again with a new node, and nobody acts.
 func TestSeatsReturnByThemselves(t *testing.T) {
+	tier.Search(t, "make kubernetes")
 	s := newFixture(t)
 	s.waitTimeout = 5 * time.Minute
 	dir := t.TempDir()

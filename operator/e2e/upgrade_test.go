@@ -7,11 +7,13 @@ import (
 	"testing"
 
 	"synod/internal/lab/testkit"
+	"synod/internal/lab/testkit/tier"
 )
 
 // The operator and its resources get a new version, which brings a new release. Networks keep their pods
 // and their release.
 func TestNewOperatorKeepsPods(t *testing.T) {
+	tier.Search(t, "make kubernetes")
 	s := newFixture(t)
 	s.operator()
 	l := s.open("bank", s.newMember(), s.newMember()).load()

@@ -124,12 +124,13 @@ func TestSizeThatEmptiesAStageIsRefused(t *testing.T) {
 func TestStagesHaveAllLongTargets(t *testing.T) {
 	withRealStages(t)
 	stages, files := testkit.Must(readPlan()), slices.Collect(maps.Keys(lines("git", "ls-files")))
-	_, long, _ := strings.Cut(string(testkit.Must(os.ReadFile("Makefile"))), "##@ Parts of make check-long\n.PHONY:")
-	long, _, _ = strings.Cut(long, "\n")
-	want := strings.Fields("check-long/release-test ccf-suites/rows/c23 ccf-suites/timed/54 upgrade/0.1.0 year/1 hostile/0-0 fuzz/receipt-FuzzParse benchmarks/age")
-	for target := range strings.FieldsSeq(long) {
-		want = append(want, "check-long/"+target)
+	_, long, found := strings.Cut(string(testkit.Must(os.ReadFile("Makefile"))), "# Further stages of make release-check\n.PHONY:")
+	if !found {
+		t.Fatal("the Makefile lists no stages of make release-check")
 	}
+	long, _, _ = strings.Cut(long, "\n")
+	want := strings.Fields("long/internal-lab-sim long/e2e-verifiers race kubernetes ccf-suites/rows/c23 ccf-suites/timed/54 upgrade/0.1.0 year/1 hostile/0-0 fuzz/receipt-FuzzParse benchmarks/age")
+	want = append(want, strings.Fields(long)...)
 	testkit.NoError(t, selection{only: want}.check(stages))
 	for _, s := range stages {
 		if !slices.ContainsFunc(files, s.parts[0].files.MatchString) {

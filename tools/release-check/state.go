@@ -8,6 +8,7 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"strings"
 	"syscall"
 	"time"
 )
@@ -63,6 +64,9 @@ func (p part) skips() (skipped []string, all bool, err error) {
 		if verdict[1] == "SKIP" {
 			skipped = append(skipped, verdict[2])
 		}
+	}
+	if len(verdicts) == 0 && strings.Contains(string(text), "[no tests to run]") { // as after a rename
+		return []string{"all tests"}, true, nil
 	}
 	return skipped, len(skipped) > 0 && len(skipped) == len(verdicts), nil
 }

@@ -10,9 +10,11 @@ import (
 	"testing"
 
 	"synod/internal/lab/testkit"
+	"synod/internal/lab/testkit/tier"
 )
 
 func TestExtractDiskCopiesOnlyPlainFilesThatFitTheDisk(t *testing.T) {
+	tier.Check(t) // which installs e2fsprogs
 	if _, err := findTool(exec.LookPath, "debugfs"); err != nil {
 		t.Skip(err)
 	}

@@ -6,21 +6,22 @@ import (
 	"io"
 	"net"
 	"net/netip"
+	"path/filepath"
 	"strings"
 	"testing"
 
+	"synod/e2e/harness"
 	"synod/internal/lab/testkit"
+	"synod/internal/lab/testkit/tier"
 )
 
 // TestPortThatIsTakenInAPowerCutIsNamed also checks that the port is none that another server takes by default.
 func TestPortThatIsTakenInAPowerCutIsNamed(t *testing.T) {
-	if testing.Short() {
-		t.Skip("runs a managed network from bin/")
-	}
+	tier.Check(t)
 	const cause = "network address in use by another process"
 	ctx := t.Context()
 	unreachable := errors.New("the client has given up")
-	suite := &Suite{Out: io.Discard, Bin: testkit.Repo("bin"), Scratch: t.TempDir()}
+	suite := &Suite{Out: io.Discard, Bin: filepath.Dir(harness.Bin("synod")), Scratch: t.TempDir()}
 	err := suite.withNetwork(ctx, 1, waitTimeout, func(m *network) error {
 		port := netip.MustParseAddrPort(m.endpoint.Address).Port()
 		if port >= 8500 && port < 9500 {

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"synod/client"
+	"synod/internal/lab/testkit/tier"
 	"synod/serve"
 )
 
@@ -21,9 +22,7 @@ func TestMain(m *testing.M) {
 // TestServiceTakesTheStepsOfAllSections measures nothing. It joins through delayed links, recovers, and
 // then reads each key that a timed load can ask for.
 func TestServiceTakesTheStepsOfAllSections(t *testing.T) {
-	if testing.Short() {
-		t.Skip("runs four nodes")
-	}
+	tier.Check(t)
 	check := func(err error) {
 		t.Helper()
 		if err != nil {

@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"synod/client"
+	"synod/internal/lab/testkit/tier"
 )
 
 var (
@@ -38,6 +39,7 @@ type soak struct {
 // TestSoak sends mixed requests in rounds. During each round something happens to the
 // service. The data keep their size, so what the nodes hold must not grow.
 func TestSoak(t *testing.T) {
+	tier.Search(t, "make soak")
 	if *flagRounds < 20 {
 		t.Fatalf("-rounds %d: want at least 20, so that each quarter has every event", *flagRounds)
 	}

@@ -21,6 +21,7 @@ import (
 	"synod/internal/crypto/attest"
 	"synod/internal/lab/mutate"
 	"synod/internal/lab/testkit"
+	"synod/internal/lab/testkit/tier"
 	"synod/internal/store/secrets"
 	"synod/internal/store/sharekey"
 )
@@ -48,7 +49,7 @@ var custodySearch = search{
 	play:     func(l *lab, seed uint64) (*world, error) { return l.play(planOn(l.platform, seed)) },
 }
 
-func TestHostLearnsNoProtectedSecret(t *testing.T) { custodySearch.run(t, testing.Short()) }
+func TestHostLearnsNoProtectedSecret(t *testing.T) { custodySearch.run(t) }
 
 // play runs a plan until the oracle finds a leak.
 func (l *lab) play(p plan) (*world, error) {
@@ -118,9 +119,8 @@ func withSwitches(t *testing.T, list []mutant) *mutate.Sources {
 // Whoever moves a check learns here, without compiling them, that the mutants need a change.
 func TestMutantsFitTheCode(t *testing.T) { withSwitches(t, mutants(t)) }
 
-// games returns what the flags ask for. A short run has fewer on the later platforms, because each
-// platform plays its own histories first.
-func (s search) games(t *testing.T, short bool) (list []game) {
+// games returns what the flags ask for.
+func (s search) games(t *testing.T) (list []game) {
 	if *only != "" && !slices.Contains(platforms, attest.Platform(*only)) {
 		t.Fatalf("got -platform %s, want one of %v", *only, platforms)
 	}
@@ -128,12 +128,10 @@ func (s search) games(t *testing.T, short bool) (list []game) {
 		list = append(list, game{seed, cmp.Or(attest.Platform(*only), platforms[seed%uint64(len(platforms))])})
 	}
 	if *seeds == 0 { // each of these is stopped by a check
-		left := map[attest.Platform]int{attest.PlatformSNP: 3, attest.PlatformTDX: 1, attest.PlatformAzureCVM: 1}
 		for _, m := range s.readMutants(t) {
 			g := game{m.seed, cmp.Or(attest.Platform(*only), m.platform)}
-			if !slices.Contains(list, g) && (left[m.platform] > 0 || !short) {
+			if !slices.Contains(list, g) {
 				list = append(list, g)
-				left[m.platform]--
 			}
 		}
 	}
@@ -141,8 +139,9 @@ func (s search) games(t *testing.T, short bool) (list []game) {
 }
 
 // run plays the seeds that the flags ask for.
-func (s search) run(t *testing.T, short bool) {
-	list, labs, next, wanted := s.games(t, short), map[attest.Platform]*lab{}, make(chan game), regexp.MustCompile(*like)
+func (s search) run(t *testing.T) {
+	tier.Check(t)
+	list, labs, next, wanted := s.games(t), map[attest.Platform]*lab{}, make(chan game), regexp.MustCompile(*like)
 	for _, g := range list {
 		if labs[g.platform] == nil {
 			labs[g.platform] = newLab(t, g.platform)

@@ -13,7 +13,7 @@ var keeperSearch = search{
 	play:     func(l *lab, seed uint64) (*world, error) { return l.playProduct(keeperPlanOf(seed)) },
 }
 
-func TestHostCannotMisleadKeepers(t *testing.T) { keeperSearch.run(t, testing.Short()) }
+func TestHostCannotMisleadKeepers(t *testing.T) { keeperSearch.run(t) }
 
 // keeperPlanOf returns a founding with three keepers, and up to three attempts of the host. A further throw
 // of the dice changes all later moves: find new seeds for testdata/keeper_mutants.txtar.

@@ -1,5 +1,3 @@
-//go:build e2e
-
 package hostile
 
 import (
@@ -14,12 +12,14 @@ import (
 	"time"
 
 	"synod/internal/lab/testkit"
+	"synod/internal/lab/testkit/tier"
 )
 
 var searchSeeds = flag.Uint64("search", 0, "TestMutants: search this number of seeds, instead of the recorded one")
 
 // TestMutants switches off the checks in testdata/*mutants.txtar, one after the other, and wants a finding each time.
 func TestMutants(t *testing.T) {
+	tier.Search(t, "make hostile-mutants")
 	list := mutants(t)
 	binary := compileSwitches(t, list)
 	for _, m := range list {

@@ -22,7 +22,7 @@ var productSearch = search{
 	play:     func(l *lab, seed uint64) (*world, error) { return l.playProduct(productPlanOf(seed)) },
 }
 
-func TestHostCannotMisleadMembersOrClients(t *testing.T) { productSearch.run(t, testing.Short()) }
+func TestHostCannotMisleadMembersOrClients(t *testing.T) { productSearch.run(t) }
 
 // cast has the people of all seeds. The host has the keys of guest, intruder and visitors.
 type cast struct {

@@ -13,7 +13,7 @@ var seatSearch = search{
 	play:     func(l *lab, seed uint64) (*world, error) { return l.playSeats(seatPlanOf(seed)) },
 }
 
-func TestHostKeepsToItsSeat(t *testing.T) { seatSearch.run(t, testing.Short()) }
+func TestHostKeepsToItsSeat(t *testing.T) { seatSearch.run(t) }
 
 // seatMove is a step of a host or of the members. Its error says why it has missed its aim.
 type seatMove interface{ play(*hosted) error }

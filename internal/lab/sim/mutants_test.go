@@ -1,5 +1,3 @@
-//go:build e2e
-
 package sim
 
 import (
@@ -19,11 +17,14 @@ import (
 	"testing"
 
 	"golang.org/x/tools/txtar"
+
+	"synod/internal/lab/testkit/tier"
 )
 
 // TestMutants plants each mistake of testdata/mutants.txtar in the nodes' code
 // and sees that the simulation finds it within 1000 seeds.
 func TestMutants(t *testing.T) {
+	tier.Search(t, "make mutants")
 	archive, err := txtar.ParseFile("testdata/mutants.txtar")
 	if err != nil {
 		t.Fatal(err)
@@ -91,7 +92,7 @@ func compileMutants(t *testing.T, mutants []txtar.File) (binary string) {
 		t.Fatal(err)
 	}
 	binary = filepath.Join(dir, "sim.test")
-	build := exec.CommandContext(t.Context(), "go", "test", "-c", "-vet=off", "-tags=e2e", "-ldflags=-s -w", "-overlay", write(string(overlay)), "-o", binary, ".")
+	build := exec.CommandContext(t.Context(), "go", "test", "-c", "-vet=off", "-ldflags=-s -w", "-overlay", write(string(overlay)), "-o", binary, ".")
 	if out, err := build.CombinedOutput(); err != nil {
 		t.Fatalf("build: %s", out)
 	}
@@ -135,7 +136,7 @@ func mutantBranch(t *testing.T, m txtar.File, source string) (at int, code strin
 // in binaries with a mistake.
 func TestUntilFound(t *testing.T) {
 	if os.Getenv(mutantVariable) == "" {
-		t.Skip("there is no mistake in this binary")
+		t.Skip("make mutants runs it")
 	}
 	for seed := range uint64(1000) {
 		if _, err := Run(at(seed, NoBug)); err != nil {

@@ -3,15 +3,14 @@ package sim
 import (
 	"slices"
 	"testing"
+
+	"synod/internal/lab/testkit/tier"
 )
 
 // TestSeedsWithReadReplicas runs seeds whose services have read replicas from the start, and get more.
 func TestSeedsWithReadReplicas(t *testing.T) {
 	var all Result
-	seeds := uint64(80)
-	if testing.Short() {
-		seeds = 16
-	}
+	seeds := tier.Size[uint64](t, "seeds", 16, 80)
 	for seed := range seeds {
 		cfg := at(seed, NoBug)
 		cfg.ReadReplicas = 1 + int(seed/4%2)

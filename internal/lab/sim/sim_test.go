@@ -9,6 +9,8 @@ import (
 	"testing"
 
 	pb "go.etcd.io/raft/v3/raftpb"
+
+	"synod/internal/lab/testkit/tier"
 )
 
 // sizes are those of the services that seeds take in turn.
@@ -21,10 +23,7 @@ func at(seed uint64, bug Bug) Config {
 // TestSeedsKeepInvariants runs some seeds of each size; synod sim runs many.
 func TestSeedsKeepInvariants(t *testing.T) {
 	var all Result
-	seeds := uint64(200)
-	if testing.Short() {
-		seeds = 50
-	}
+	seeds := tier.Size[uint64](t, "seeds", 50, 200)
 	for seed := range seeds {
 		r, err := Run(at(seed, NoBug))
 		if err != nil {
@@ -114,9 +113,7 @@ func happenings(t *testing.T) string {
 
 // TestPlantedBugsAreFound plants mistakes, each of which must be found within 1000 seeds.
 func TestPlantedBugsAreFound(t *testing.T) {
-	if testing.Short() {
-		t.Skip("runs up to 1000 seeds for each mistake")
-	}
+	tier.Check(t)
 	for name, bug := range Bugs {
 		t.Run(name, func(t *testing.T) {
 			for seed := range uint64(1000) {

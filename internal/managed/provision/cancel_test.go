@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"synod/internal/crypto/identity"
+	"synod/internal/lab/testkit/tier"
 	"synod/internal/managed/model"
 	"synod/internal/managed/provision/backupjob"
 	"synod/internal/managed/provision/driver"
@@ -39,6 +40,7 @@ func stuck(t *testing.T, store *model.Store, d model.Desired) model.Network {
 
 // The record of each canceled operation says what is left.
 func TestEveryOperationCanBeCanceled(t *testing.T) {
+	tier.Check(t)
 	t.Parallel()
 	for name, tc := range map[string]struct {
 		kind   string

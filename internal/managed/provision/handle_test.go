@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"synod/internal/lab/testkit/tier"
 	"synod/internal/managed/model"
 	"synod/internal/managed/provision/driver"
 	"synod/internal/managed/provision/plan"
@@ -60,6 +61,7 @@ func TestHealsWhileABackupIsMade(t *testing.T) {
 }
 
 func TestCancelOrDeleteEndsAHangingBackup(t *testing.T) {
+	tier.Check(t)
 	w, store, ended := hangingBackup(t)
 	id := w.op.ID
 	if err := store.RequestCancel(t.Context(), id); err != nil {

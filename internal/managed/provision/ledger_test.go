@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"synod/constitutions"
+	"synod/internal/lab/testkit/tier"
 	"synod/internal/managed/model"
 	"synod/internal/script/js"
 	"synod/internal/store/kv"
@@ -49,6 +50,7 @@ func TestLedgerIsSetUpOnlyOnce(t *testing.T) {
 }
 
 func TestOwnConstitutionOfALedgerNeedsItsActions(t *testing.T) {
+	tier.Check(t)
 	t.Parallel()
 	for own, fits := range map[string]bool{constitutions.Managed(): false, constitutions.Managed(constitutions.LedgerActions()): true} {
 		w := &worker{net: model.Network{Desired: model.Desired{Kind: model.KindLedger, Constitution: own}}}

@@ -8,6 +8,7 @@ import (
 	"synod"
 	"synod/internal/crypto/attest"
 	"synod/internal/lab/testkit"
+	"synod/internal/lab/testkit/tier"
 	"synod/internal/store/kv"
 	"synod/internal/store/secrets"
 	"synod/internal/store/tables"
@@ -59,6 +60,7 @@ func TestRekeyOpensOnlyAfterItsOwnHistory(t *testing.T) {
 
 // A former node can give the true Merkle tree with forged tables, under the last secret that it knows.
 func TestRekeyNeedsRecordOfSnapshot(t *testing.T) {
+	tier.Check(t)
 	for name, c := range map[string]struct {
 		digest byte // the true one is 1
 		later  synod.SeqNo

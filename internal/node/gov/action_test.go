@@ -14,6 +14,7 @@ import (
 	"synod/constitutions"
 	"synod/internal/crypto/cose"
 	"synod/internal/crypto/identity"
+	"synod/internal/lab/testkit/tier"
 	"synod/internal/store/kv"
 	"synod/internal/store/tables"
 )
@@ -23,6 +24,7 @@ type args = map[string]any
 // TestEachDefaultActionHasItsEffect proposes each action of the default constitution, has it
 // accepted and looks at what it did.
 func TestEachDefaultActionHasItsEffect(t *testing.T) {
+	tier.Check(t)
 	someone, other := newMember(t), newMember(t)
 	_, encryptionKey, err := identity.NewEncryptionKey()
 	if err != nil {

@@ -15,6 +15,7 @@ import (
 	"synod/constitutions"
 	"synod/internal/crypto/attest/snp"
 	"synod/internal/crypto/identity"
+	"synod/internal/lab/testkit/tier"
 	"synod/internal/store/kv"
 	"synod/internal/store/tables"
 )
@@ -220,6 +221,7 @@ func (s *service) prepare(before map[string]string) {
 // TestActionsRefuseInvalidArguments gives every action what it takes, and then each argument with
 // every kind of wrong value.
 func TestActionsRefuseInvalidArguments(t *testing.T) {
+	tier.Check(t)
 	t.Parallel()
 	for name, tc := range actionCases(t) {
 		t.Run(name, func(t *testing.T) {

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"synod/constitutions"
+	"synod/internal/lab/testkit/tier"
 	"synod/internal/store/kv"
 	"synod/internal/store/tables"
 )
@@ -49,6 +50,7 @@ func TestLostConstitutionIsRefused(t *testing.T) {
 // TestConstitutionCannotBeLost: whatever a constitution's own apply does, there is one
 // that can be evaluated after it.
 func TestConstitutionCannotBeLost(t *testing.T) {
+	tier.Check(t)
 	const write = `ccf.kv["public:ccf.gov.constitution"].set(new ArrayBuffer(8), ccf.jsonCompatibleToBuf(%));`
 	options := func(heap string) string {
 		return `ccf.kv["public:ccf.gov.js_runtime_options"].set(new ArrayBuffer(8), ccf.jsonCompatibleToBuf(
@@ -102,6 +104,7 @@ func TestBallotsHaveTheirOwnLimit(t *testing.T) {
 // TestAllMembersReplaceAConstitutionThatDoesNotLoad: a ledger may hold a constitution that does not load. All members
 // together replace it; nothing else can be proposed.
 func TestAllMembersReplaceAConstitutionThatDoesNotLoad(t *testing.T) {
+	tier.Check(t)
 	for name, c := range lost {
 		t.Run(name, func(t *testing.T) {
 			s := newServiceAt(t, c.text, steady())

@@ -6,12 +6,14 @@ import (
 	"testing"
 
 	"synod/constitutions"
+	"synod/internal/lab/testkit/tier"
 )
 
 // TestEmptyIsAbsent gives every action an empty text for each argument that may be left
 // out, as forms and other programs write one that is not there: the outcome is that of
 // leaving it out.
 func TestEmptyIsAbsent(t *testing.T) {
+	tier.Check(t)
 	t.Parallel()
 	for name, tc := range actionCases(t) {
 		for arg := range tc.good {

@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"synod/internal/lab/testkit/tier"
 	"synod/internal/store/tables"
 )
 
@@ -64,9 +65,7 @@ var async = []string{"returns a promise", "returns an object"}
 // TestHostileBallotNeverCountsInFavour has a member's ballot misbehave: it counts as a failure
 // or as a vote against, never as one for, and the proposal goes on.
 func TestHostileBallotNeverCountsInFavour(t *testing.T) {
-	if testing.Short() {
-		t.Skip("runs each script to its limit of time, stack or memory")
-	}
+	tier.Check(t)
 	t.Parallel()
 	s := newServiceAt(t, plain, stepping(scriptTimeout/20))
 	m := s.addMembers(2)
@@ -116,9 +115,7 @@ func TestHostileBallotNeverCountsInFavour(t *testing.T) {
 // the response is an error that a member can read, nothing is written, and the
 // next proposal is served.
 func TestHostileConstitutionWritesNothing(t *testing.T) {
-	if testing.Short() {
-		t.Skip("runs each script to its limit of time, stack or memory")
-	}
+	tier.Check(t)
 	t.Parallel()
 	for _, function := range []string{"validate", "resolve", "apply"} {
 		t.Run(function, func(t *testing.T) {
@@ -163,6 +160,7 @@ func TestHostileConstitutionWritesNothing(t *testing.T) {
 // TestTooLargeProposals: what is too much for a transaction or for the constitution's
 // memory is the member's to mend, and the refusal has size and limit.
 func TestTooLargeProposals(t *testing.T) {
+	tier.Check(t)
 	s := newService(t, plain)
 	m := s.addMembers(1)
 	for _, x := range []struct{ body, code, want string }{

@@ -14,6 +14,7 @@ import (
 	"synod/app"
 	"synod/constitutions"
 	"synod/internal/crypto/cose"
+	"synod/internal/lab/testkit/tier"
 	"synod/internal/store/kv"
 	"synod/internal/store/tables"
 )
@@ -412,6 +413,7 @@ func TestOneMemberCannotSilenceOthers(t *testing.T) {
 // TestOpenProposalsOfAMemberAreLimited: what one member proposes stays in every node's memory until it is
 // decided.
 func TestOpenProposalsOfAMemberAreLimited(t *testing.T) {
+	tier.Check(t)
 	s := newService(t, plain)
 	m := s.addMembers(2)
 	large := parts(t, map[string]string{"padding": strings.Repeat("x", 24<<20)})

@@ -5,6 +5,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"synod/internal/lab/testkit/tier"
 )
 
 // small is a sound constitution with few actions.
@@ -142,6 +144,7 @@ var planted = []struct {
 }
 
 func TestPlantedFaultsAreFound(t *testing.T) {
+	tier.Check(t)
 	t.Parallel()
 	for _, tc := range planted {
 		t.Run(tc.name, func(t *testing.T) {
@@ -195,6 +198,7 @@ func lintFor(t *testing.T, text string, patience time.Duration) *Report {
 
 // TestDeadCodeIsNamed names dead branches and functions.
 func TestDeadCodeIsNamed(t *testing.T) {
+	tier.Check(t)
 	t.Parallel()
 	for _, tc := range []struct{ name, old, new, what string }{
 		{"if", "// rules", here + `if (size === -1) { return "Rejected"; }`, "the condition is never true"},

@@ -12,6 +12,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"synod/constitutions"
+	"synod/internal/lab/testkit/tier"
 )
 
 var update = flag.Bool("update", false, "rewrite the golden files of testdata")
@@ -54,13 +55,11 @@ func report(t *testing.T, files []File) *Report {
 // TestShippedConstitutionsMatchTheirReports compares the reports of our own constitutions with those that
 // people have read.
 func TestShippedConstitutionsMatchTheirReports(t *testing.T) {
+	tier.Check(t)
 	t.Parallel()
 	for _, name := range constitutions.Names() {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			if testing.Short() && name != "default" {
-				t.Skip("a report takes thousands of calls, each in a fresh interpreter")
-			}
 			r := report(t, filesIn(t, filepath.Join("..", "..", "..", "constitutions"), name))
 			var got bytes.Buffer
 			if err := r.WriteText(&got); err != nil {

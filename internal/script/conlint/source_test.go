@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"synod/constitutions"
+	"synod/internal/lab/testkit/tier"
 	"synod/internal/script/js"
 )
 
@@ -66,6 +67,7 @@ func TestProbesKeepMeaning(t *testing.T) {
 
 // TestHostileTextDoesNotBreakTheLinter lints texts that are made to break tools.
 func TestHostileTextDoesNotBreakTheLinter(t *testing.T) {
+	tier.Check(t)
 	t.Parallel()
 	for name, tc := range map[string]struct{ text, id string }{
 		"empty":          {"", "contract"},

@@ -10,6 +10,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"synod/app"
+	"synod/internal/lab/testkit/tier"
 )
 
 // checkLine is a line of the conformance checklist
@@ -100,6 +101,7 @@ func merged(parts ...map[string]func(*testing.T, *pair)) map[string]func(*testin
 }
 
 func TestScriptsMeetTheCCFChecklist(t *testing.T) {
+	tier.Check(t)
 	engines := differentialEngines(t)
 	for _, c := range checklist {
 		if f := checklistHere[c.section+"/"+c.line]; f != nil {

@@ -8,6 +8,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"synod/internal/lab/testkit/tier"
 )
 
 // differentialScripts are run on both back ends; f's outcome and the whole
@@ -99,6 +101,7 @@ func differentialEngines(t testing.TB) [2]*Engine {
 }
 
 func TestBackendsAgree(t *testing.T) {
+	tier.Check(t)
 	engines := differentialEngines(t)
 	for kind := range realmCount {
 		a, err := engines[0].base(kind)

@@ -6,6 +6,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"synod/internal/lab/testkit/tier"
 )
 
 // backend is how the engine's WebAssembly runs.
@@ -51,6 +53,7 @@ func longLimits() Limits {
 }
 
 func TestCallGovReturnsResultOrException(t *testing.T) {
+	tier.Check(t)
 	for _, b := range backends {
 		t.Run(string(b), func(t *testing.T) {
 			e := newTestEngine(t, b)

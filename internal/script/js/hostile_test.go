@@ -5,6 +5,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"synod/internal/lab/testkit/tier"
 )
 
 // runHostile runs a module under tight limits and fails only if something
@@ -66,9 +68,7 @@ func runLimited(t testing.TB, e *Engine, source string, limits Limits) string {
 // TestHostileScriptsCannotEndTheProcess tries to end the process: recursion in every part of
 // the engine, and work that takes long in one step.
 func TestHostileScriptsCannotEndTheProcess(t *testing.T) {
-	if testing.Short() {
-		t.Skip("runs each script to its limit of time, stack or memory")
-	}
+	tier.Check(t)
 	e := newTestEngine(t, Wasm2Go)
 	nest := func(n int, open, middle, end string) string {
 		return strings.Repeat(open, n) + middle + strings.Repeat(end, n)

@@ -7,11 +7,13 @@ import (
 	"sync"
 	"testing"
 
+	"synod/internal/lab/testkit/tier"
 	"synod/internal/store/tables"
 )
 
 // TestRequestLeavesNothingForTheNext tries to leave something behind for the next request.
 func TestRequestLeavesNothingForTheNext(t *testing.T) {
+	tier.Check(t)
 	onBackends(t, func(t *testing.T, s *service) {
 		s.deploy(map[string]string{"m.js": `
 let count = 0; const list = []; export class C { static n = 0 }

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"synod/internal/lab/testkit"
+	"synod/internal/lab/testkit/tier"
 )
 
 const limitsModule = `
@@ -41,6 +42,7 @@ func limitOptions(heap, stack int64, ms int) string {
 
 // TestHeapStackAndTimeLimitsHold goes through what CCF's end-to-end test of the limits asks.
 func TestHeapStackAndTimeLimitsHold(t *testing.T) {
+	tier.Check(t)
 	const heap, stack, ms = 100 << 20, 1 << 20, 60_000
 	onBackends(t, func(t *testing.T, s *service) {
 		limitsService(t, s)
@@ -106,9 +108,7 @@ func TestHeapStackAndTimeLimitsHold(t *testing.T) {
 }
 
 func TestLoopAtTheTopLevelIsStopped(t *testing.T) {
-	if testing.Short() {
-		t.Skip("takes the time limit of 5 s")
-	}
+	tier.Check(t)
 	s := newService(t, Wasm2Go)
 	s.deploy(map[string]string{"m.js": `for (;;) {} export function f() {}`}, "GET /x m.js f")
 	if got := s.do("GET", "/x", ""); !strings.Contains(got.Body, messageTimeout) {

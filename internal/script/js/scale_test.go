@@ -6,6 +6,8 @@ import (
 	"sync"
 	"testing"
 	"time"
+
+	"synod/internal/lab/testkit/tier"
 )
 
 // library is a module of functions, of about this many bytes.
@@ -21,6 +23,7 @@ func library(size int) string {
 // TestLargeBundlesAreServedOrRefused deploys what is large: it is served, or refused in words,
 // in bounded time.
 func TestLargeBundlesAreServedOrRefused(t *testing.T) {
+	tier.Check(t)
 	const handler = "export const f = () => ({ body: 1 });"
 	flat, chain := map[string]string{}, map[string]string{"m.js": `import "./c0.js";` + handler}
 	var imports strings.Builder

@@ -10,6 +10,7 @@ import (
 
 	"synod"
 	"synod/internal/crypto/merkle"
+	"synod/internal/lab/testkit/tier"
 	"synod/internal/store/ledger"
 )
 
@@ -64,6 +65,7 @@ func TestBeforeVerifiesChunksNewestFirst(t *testing.T) {
 // TestBeforeRefusesAnyChangedChunk changes each byte of a chunk, and cuts, extends and exchanges
 // it.
 func TestBeforeRefusesAnyChangedChunk(t *testing.T) {
+	stride := tier.Size(t, "bytes between flipped bits", 97, 13)
 	names, roots := committedChunks(t)
 	for _, name := range []ledger.Name{names[0], names[len(names)/2]} {
 		file, err := os.ReadFile(filepath.Join(vectors, name.String()))
@@ -75,10 +77,6 @@ func TestBeforeRefusesAnyChangedChunk(t *testing.T) {
 			if _, err := Before(bytes.NewReader(b), int64(len(b)), name, roots[name.End]); err == nil {
 				t.Errorf("%s: %s passes", name, what)
 			}
-		}
-		stride := 13
-		if testing.Short() {
-			stride = 97
 		}
 		for at := 0; at < len(file); at += stride {
 			changed := slices.Clone(file)

@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"synod"
+	"synod/internal/lab/testkit/tier"
 )
 
 // TestConcurrentReadersSeeNoTornSnapshot reads while the writer commits, rolls back and
@@ -15,10 +16,7 @@ import (
 // so a snapshot in which two numbers differ is torn.
 func TestConcurrentReadersSeeNoTornSnapshot(t *testing.T) {
 	const keys = 200
-	rounds := 1500
-	if testing.Short() {
-		rounds = 500
-	}
+	rounds := tier.Size(t, "rounds", 500, 1500)
 	s := New()
 	maps := []string{"public:x", "y"}
 	key := func(i int) []byte { return fmt.Appendf(nil, "%03d", i) }

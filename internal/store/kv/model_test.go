@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"synod"
+	"synod/internal/lab/testkit/tier"
 )
 
 // modelKey is a key of a map.
@@ -475,10 +476,7 @@ func newModel(t *testing.T, seed uint64) *model {
 // TestStoreMatchesAModelUnderRandomOperations compares random transactions, roll backs and
 // compactions with a model that keeps every state whole.
 func TestStoreMatchesAModelUnderRandomOperations(t *testing.T) {
-	runs := 300
-	if testing.Short() {
-		runs = 40
-	}
+	runs := tier.Size(t, "seeds", 40, 300)
 	for seed := range uint64(runs) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			m := newModel(t, seed)

@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"synod"
+	"synod/internal/lab/testkit/tier"
 )
 
 // smallMaps makes maps of one key each, a transaction for each, and returns the
@@ -52,10 +53,8 @@ func heap() int64 {
 // TestCostOfAMapDoesNotGrowWithTheirNumber wants an application with a map for each of its clients
 // to pay for a map what it is worth, however many there are.
 func TestCostOfAMapDoesNotGrowWithTheirNumber(t *testing.T) {
-	few, many := 10_000, 100_000
-	if testing.Short() {
-		few, many = 1_000, 10_000
-	}
+	many := tier.Size(t, "maps", 10_000, 100_000)
+	few := many / 10
 	cpuFew, _ := smallMaps(t, few)
 	cpu, memory := smallMaps(t, many)
 	t.Logf("%d maps: %.0f ns and %.0f bytes each; %d maps: %.0f ns each", many, cpu, memory, few, cpuFew)

@@ -14,13 +14,14 @@ import (
 	"testing"
 
 	"synod"
+	"synod/internal/lab/testkit/tier"
 	"synod/internal/store/ledger"
 	"synod/internal/store/ledger/faultfs"
 )
 
 var (
 	seedFlag  = flag.Uint64("seed", 0, "run the crash test with this seed alone")
-	seedsFlag = flag.Uint64("seeds", 400, "number of seeds of the crash test, for each model")
+	seedsFlag = flag.Uint64("seeds", 0, "number of seeds of the crash test for each model, instead of the tier's")
 )
 
 // TestLedgerSurvivesCrashAtAnyStep runs random workloads that crash in a random step, several times
@@ -32,8 +33,8 @@ func TestLedgerSurvivesCrashAtAnyStep(t *testing.T) {
 	for name, model := range models {
 		t.Run(name, func(t *testing.T) {
 			first, last := uint64(1), *seedsFlag
-			if testing.Short() {
-				last = min(last, 40)
+			if last == 0 {
+				last = tier.Size[uint64](t, "seeds", 40, 400)
 			}
 			if *seedFlag != 0 {
 				first, last = *seedFlag, *seedFlag

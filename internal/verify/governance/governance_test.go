@@ -11,6 +11,7 @@ import (
 	"synod"
 	"synod/internal/crypto/cose"
 	"synod/internal/crypto/identity"
+	"synod/internal/lab/testkit/tier"
 	"synod/internal/store/kv"
 	"synod/internal/store/tables"
 	"synod/internal/verify/ledgercheck"
@@ -178,6 +179,7 @@ func TestSealedResumeNeedsMembersConsent(t *testing.T) {
 
 // Whatever the operator of a service writes without its members is found.
 func TestWritesWithoutTheMembersAreFound(t *testing.T) {
+	tier.Check(t)
 	user := newMember(t)
 	setUser := proposalOf("set_user", map[string]any{"cert": user.CertPEM})
 	userID := []byte(user.id)

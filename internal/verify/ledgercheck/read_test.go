@@ -11,6 +11,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"synod"
+	"synod/internal/lab/testkit/tier"
 	"synod/internal/store/check"
 	"synod/internal/store/ledger"
 	"synod/internal/store/tables"
@@ -57,10 +58,7 @@ func TestLedgerOfCCFVerifies(t *testing.T) {
 // offset would take minutes; a stride that is prime to the sizes of fields
 // visits all kinds of bytes.
 func TestEveryFlippedBitIsFound(t *testing.T) {
-	stride := 1499
-	if testing.Short() {
-		stride = 20011
-	}
+	stride := tier.Size(t, "bytes between flipped bits", 20011, 1499)
 	chunks, _, err := ledger.List(vectors)
 	if err != nil {
 		t.Fatal(err)

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"testing"
 
+	"synod/internal/lab/testkit/tier"
 	"synod/internal/verify/succession"
 )
 
@@ -62,6 +63,7 @@ func (c constraints) callers(services map[string]*service) (callers []caller) {
 }
 
 func TestNoConstraintMakesCheckAcceptMore(t *testing.T) {
+	tier.Check(t)
 	t.Parallel()
 	old := start(then, virtual(goodCode))
 	first := old.grown(1)

@@ -11,6 +11,7 @@ import (
 
 	"synod/internal/crypto/attest"
 	"synod/internal/lab/testkit"
+	"synod/internal/lab/testkit/tier"
 	"synod/internal/store/founding"
 	"synod/internal/store/tables"
 	"synod/internal/verify/evidence"
@@ -163,6 +164,7 @@ func (v *vectors) hardware(s *service) {
 
 // TestVectors holds Check to the file that the clients of all languages use. -update writes it.
 func TestVectors(t *testing.T) {
+	tier.Check(t)
 	t.Parallel()
 	made, s := &vectors{t: t}, start(then, virtual(goodCode))
 	made.identities(s)

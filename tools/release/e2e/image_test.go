@@ -15,6 +15,7 @@ import (
 	"testing"
 	"time"
 
+	"synod/internal/lab/testkit/tier"
 	"synod/tools/release/image"
 	"synod/tools/release/stage"
 )
@@ -145,6 +146,7 @@ func (e engine) testKeeper(server, data, url string) {
 }
 
 func TestImages(t *testing.T) {
+	tier.Search(t, "make release-test")
 	own, other := staged(t, "0.2.0"), staged(t, "0.2.0")
 	if other.Arch = "arm64"; own.Arch == other.Arch {
 		other.Arch = "amd64"

@@ -12,11 +12,13 @@ import (
 	"testing"
 	"time"
 
+	"synod/internal/lab/testkit/tier"
 	"synod/tools/release/linuxpkg"
 )
 
 // TestPackages tests the packages of two versions.
 func TestPackages(t *testing.T) {
+	tier.Search(t, "make release-test")
 	first, err := linuxpkg.Build(staged(t, "0.2.0"), t.TempDir())
 	if err != nil {
 		t.Fatal(err)

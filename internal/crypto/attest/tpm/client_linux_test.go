@@ -23,6 +23,7 @@ import (
 	"synod/internal/crypto/attest/simulated"
 	"synod/internal/crypto/attest/tpm"
 	"synod/internal/lab/testkit"
+	"synod/internal/lab/testkit/tier"
 )
 
 func unhex(text string) []byte {
@@ -35,6 +36,7 @@ var stored = bytes.Repeat([]byte("0123456789abc"), 80)
 // startSWTPM returns a connection to a new swtpm.
 func startSWTPM(t *testing.T) net.Conn {
 	t.Helper()
+	tier.Check(t) // which installs swtpm
 	if _, err := exec.LookPath("swtpm"); err != nil {
 		t.Skip("swtpm is not installed")
 	}

@@ -5,19 +5,20 @@ import (
 	"testing"
 
 	"synod/internal/lab/sim/life"
+	"synod/internal/lab/testkit/tier"
 )
 
 var (
 	seedFlag  = flag.Uint64("seed", 0, "run this life alone, and say what happens")
-	seedsFlag = flag.Uint64("seeds", 200, "number of lives")
+	seedsFlag = flag.Uint64("seeds", 0, "number of lives, instead of the tier's")
 	nthFlag   = flag.Int("nth", 23, "every how many bytes one is changed")
 )
 
 // TestServiceSurvivesACrashAtEachDiskStep kills services at the steps of their disks.
 func TestServiceSurvivesACrashAtEachDiskStep(t *testing.T) {
 	first, last := uint64(1), *seedsFlag
-	if testing.Short() {
-		last = min(last, 60)
+	if last == 0 {
+		last = tier.Size[uint64](t, "seeds", 60, 200)
 	}
 	trace := func(string, ...any) {}
 	if *seedFlag != 0 {
@@ -56,9 +57,7 @@ func TestChangedBytesAreNoticed(t *testing.T) {
 
 // TestPlantedDiskBugsAreFound plants mistakes, one at a time: each is found.
 func TestPlantedDiskBugsAreFound(t *testing.T) {
-	if testing.Short() {
-		t.Skip("runs up to 1500 seeds for each mistake")
-	}
+	tier.Check(t)
 	for name, bug := range life.Bugs {
 		t.Run(name, func(t *testing.T) {
 			for seed := range uint64(1500) {

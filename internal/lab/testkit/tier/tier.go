@@ -4,13 +4,15 @@
 //	check   make check, and so CI: also those that call Check, and the files with the build tag e2e
 //	search  before a release: also those that call Search, and the full size of those that call Size
 //
-// The variable SYNOD_TIER chooses one. Without it, go test runs what CI runs.
+// The variable SYNOD_TIER chooses one. Without it, go test runs what CI runs. In a search,
+// SYNOD_SEARCH can name a command, to leave out the tests that need another command's preparations.
 //
 // Whatever a tier leaves out is a skipped test with a reason, so make check can list it. Build tags
 // would hide such a test from that list, and from the compiler.
 package tier
 
 import (
+	"cmp"
 	"fmt"
 	"os"
 	"testing"
@@ -42,21 +44,22 @@ func Check(t testing.TB) {
 // safety rule must not call it: give that test a Size instead.
 func Search(t testing.TB, command string) {
 	t.Helper()
-	if chosen() != "search" {
+	running := cmp.Or(os.Getenv("SYNOD_SEARCH"), command)
+	if chosen() != "search" || running != command {
 		t.Skipf("%s runs it", command)
 	}
 }
 
 // Size returns full in a search. Otherwise it returns small, and reports the rest as a skipped subtest.
 // what names the number, such as "seeds".
-func Size(t *testing.T, what string, small, full int) int {
+func Size[N int | uint64](t *testing.T, what string, small, full N) N {
 	t.Helper()
 	if chosen() == "search" || small == full {
 		return full
 	}
 	t.Run("full size", func(t *testing.T) {
 		t.Helper()
-		t.Skipf("%s: %d instead of %d", what, small, full)
+		t.Skipf("%s: %d here, and %d in make long", what, small, full)
 	})
 	return small
 }

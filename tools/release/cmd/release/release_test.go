@@ -20,6 +20,7 @@ import (
 	"time"
 
 	"synod/internal/image/pack/packtest"
+	"synod/internal/lab/testkit/tier"
 )
 
 func command(t *testing.T, dir, name string, args ...string) string {
@@ -83,6 +84,7 @@ func names(t *testing.T, dir string) []string {
 // TestReleaseIsReproducible makes a release twice, from a clone and from an archive of the source, and
 // uses it as its users do.
 func TestReleaseIsReproducible(t *testing.T) {
+	tier.Search(t, "make release-test")
 	clone, archive := sources(t)
 	key, pkcs8 := newKey(t, elliptic.P256())
 	private := writePEM(t, "PRIVATE KEY", pkcs8)
