@@ -50,6 +50,7 @@ type pkg struct {
 	ImportPath   string
 	Dir          string
 	Name         string
+	Doc          string
 	GoFiles      []string
 	TestGoFiles  []string
 	XTestGoFiles []string

@@ -2,15 +2,14 @@ package repocheck
 
 import (
 	"regexp"
-	"slices"
 	"strings"
 	"testing"
 )
 
-func TestEachPackageHasDocGo(t *testing.T) {
+func TestEachPackageHasAComment(t *testing.T) {
 	for _, p := range listPackages(t) {
-		if p.Name != "main" && !slices.Contains(p.GoFiles, "doc.go") {
-			t.Errorf("%s has no doc.go", p.ImportPath)
+		if p.Name != "main" && p.Doc == "" {
+			t.Errorf("%s has no package comment", p.ImportPath)
 		}
 	}
 }
