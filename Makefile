@@ -199,7 +199,7 @@ model:
 left-out:
 	@$(GO) run ./tools/left-out docs/internals/security-tests.md .cache/tests/*.json
 	@operator/cluster/binaries check || echo "left out: the operator's end-to-end tests"
-	@echo 'left out: the race detector outside $(WATCHED)'
+	@echo 'left out: the tests for Windows, and the race detector outside $(WATCHED)'
 	@echo 'left out: new seeds and inputs (make hostile chaos fuzz), and make upgrade ccf-suites schemathesis engine-check'
 
 ##@ Before a release
@@ -315,7 +315,7 @@ promises: generate
 # The managed service with 100 networks: its API's times, what it costs at rest.
 bench-managed: build
 	$(GO) test ./internal/managed/azure -run '^$$' -bench HundredNetworks -benchtime 5000x
-	$(SEARCH) -timeout 30m -run TestManyNetworks ./e2e/azure -args -networks 100
+	$(SEARCH) -timeout 30m -run TestManyNetworks ./e2e/azure
 
 # The table of what synod-node links: our lines, generated ones, and those of each module.
 linked: generate

@@ -15,12 +15,14 @@ import (
 
 	"synod/e2e/harness"
 	"synod/internal/lab/testkit"
+	"synod/internal/lab/testkit/tier"
 	"synod/serve"
 )
 
 // TestAppBuildsFromThePublishedModule follows docs/develop/go.md in an empty directory: an application gets Synod
 // from a git address, as tools/release/gotag publishes it, is tested and built, and runs.
 func TestAppBuildsFromThePublishedModule(t *testing.T) {
+	tier.Search(t, "make long") // it compiles the node once more, as another module
 	home := t.TempDir()
 	clone, bank := filepath.Join(home, "synod"), filepath.Join(home, "bank")
 	page, err := os.ReadFile(testkit.Repo("docs/develop/go.md"))

@@ -18,7 +18,7 @@ func TestCIReachesEachTestFile(t *testing.T) {
 	ci.GOOS, ci.GOARCH, ci.BuildTags = "linux", "amd64", []string{"e2e"}
 	makefile := readText(t, "Makefile")
 	sources(t, func(name, _ string) {
-		if !strings.HasSuffix(name, "_test.go") {
+		if !strings.HasSuffix(name, "_test.go") || strings.HasSuffix(name, "_windows_test.go") {
 			return
 		}
 		compiled := testkit.Must(ci.MatchFile(inRepo(path.Dir(name)), path.Base(name)))
