@@ -61,9 +61,9 @@ WATCHED        = ./internal/node ./internal/consensus/... $(addprefix ./internal
 PACKAGES      ?= ./...
 E2E_DEPS       = $(SAMPLE_DEPS) $(EXAMPLE_DEPS) $(AZURE_DEPS) $(PACKAGES_DEPS)
 # $(call test,TIER,NAME) is go test. No stage chooses tests by name: see internal/lab/testkit/tier.
-# It keeps the results, with each test's time, in .cache/tests/NAME.json.
+# It keeps the results, with each test's time, in .cache/tests/TIER/NAME.json.
 test           = SYNOD_TIER=$(1) '$(CURDIR)/.cache/gotestsum-$(GOTESTSUM)/gotestsum' --format-hide-empty-pkg --hide-summary skipped \
-                 --jsonfile '$(CURDIR)/.cache/tests/$(2).json' -- -vet=off -timeout 60m -p 3 -parallel 3
+                 --jsonfile '$(CURDIR)/.cache/tests/$(1)/$(2).json' -- -vet=off -timeout 60m -p 3 -parallel 3
 SEARCH         = SYNOD_TIER=search $(GO) test -tags e2e -vet=off -count=1 -timeout 0 -v
 # $(call except,PATTERNS,DIR) is all other packages in DIR. With -e, a broken one fails in go test.
 except         = $$($(GO) list -e -tags e2e ./$(2)... | grep -vxF "$$($(GO) list -e -tags e2e $(1))")
@@ -183,9 +183,9 @@ race race-node: export GORACE = atexit_sleep_ms=0
 race-node: build $(SAMPLE_DEPS) gotestsum
 	CGO_ENABLED=1 $(call test,check,$@) -tags e2e $(RACE) $(WATCHED)
 
-# The other modules with tests, except the operator's.
+# The other modules with tests, except the operator's. Go's cache of results watches no file outside a module.
 unit-modules: build setup gotestsum
-	cd tools/release && $(call test,check,release) -tags e2e ./...
+	cd tools/release && $(call test,check,release) -tags e2e -count=1 ./...
 	cd examples/bank && $(call test,check,bank) -tags e2e ./...
 
 # The operator's end-to-end tests need a built Kubernetes: see make kube.
@@ -197,7 +197,7 @@ model:
 	tools/models
 
 left-out:
-	@$(GO) run ./tools/left-out docs/internals/security-tests.md .cache/tests/*.json
+	@$(GO) run ./tools/left-out docs/internals/security-tests.md .cache/tests/check/*.json
 	@operator/cluster/binaries check || echo "left out: the operator's end-to-end tests"
 	@echo 'left out: the tests for Windows, and the race detector outside $(WATCHED)'
 	@echo 'left out: new seeds and inputs (make hostile chaos fuzz), and make upgrade ccf-suites schemathesis engine-check'

@@ -16,6 +16,10 @@ import (
 // localCloud runs a script with the nodes and the synod of bin/. The stand-ins of the other tests say yes to everything.
 func localCloud(t *testing.T, script string) *exec.Cmd {
 	t.Helper()
+	// Go would keep a result after a change of the files that only bash opens.
+	for _, name := range append(testkit.Must(filepath.Glob("*/*")), "common.sh", "seats.sh", harness.Bin("synod-node")) {
+		testkit.Must(os.Stat(name))
+	}
 	// The nodes end with the first process of their namespace.
 	cmd := exec.CommandContext(t.Context(), "unshare", "--map-root-user", "--net", "--pid", "--kill-child", //nolint:gosec // the test's own script
 		"bash", testkit.Must(filepath.Abs(script)))

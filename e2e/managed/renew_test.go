@@ -126,7 +126,7 @@ func TestServiceCertificateLastsTenYears(t *testing.T) {
 
 // TestNetworkResumesAfterTheEndOfItsCertificates keeps a network off until its certificates have really expired.
 func TestNetworkResumesAfterTheEndOfItsCertificates(t *testing.T) {
-	t.Parallel()
+	// Not parallel: its certificates last only seconds.
 	w := newWorld(t)
 	m := newMember(t, true)
 	w.succeed(put(t, w.store, "net1", model.KindCreate, desired(3, m)), time.Minute)

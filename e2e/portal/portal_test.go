@@ -22,7 +22,7 @@ var scripts = harness.Runner{Timeout: 20 * time.Minute}
 // control plane, dropped files, a replaced node, backup and restore. SHOTS=DIR keeps screenshots.
 func TestPortal(t *testing.T) {
 	t.Parallel()
-	views := tier.Size(t, "views of each page (narrow, light, dark)", 1, 3)
+	views := tier.Size(t, "views of each page (narrow, light, dark)", 2, 3)
 	server := harness.StartTempServer(t, harness.Bin("synod"))
 	scripts.Browse(t, "portal.mjs", server.Portal, t.TempDir(), strconv.Itoa(views))
 }

@@ -113,6 +113,13 @@ func (all results) checkDefences(page string) error {
 			passed[path.Base(t.Package)+"."+t.Test] = true
 		}
 	}
+	// Go also passes a test whose subtests were skipped. Only tier.Size may skip a part of a defence's test.
+	for t, r := range all {
+		if r.skipped && !r.passed && path.Base(t.Test) != "full_size" {
+			parent, _, _ := strings.Cut(t.Test, "/")
+			delete(passed, path.Base(t.Package)+"."+parent)
+		}
+	}
 	named := namedTest.FindAllStringSubmatch(page, -1)
 	if len(named) == 0 {
 		return errors.New("the page names no test")

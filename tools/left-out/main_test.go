@@ -46,6 +46,16 @@ func TestDefenceNeedsATestThatHasPassed(t *testing.T) {
 	}
 }
 
+func TestDefenceMaySkipOnlyItsFullSize(t *testing.T) {
+	for part, accepted := range map[string]bool{"full_size": true, "on_hardware": false} {
+		all := results{{"b", "TestA"}: {passed: true}, {"b", "TestA/" + part}: {skipped: true}}
+		err := all.checkDefences("`b.TestA`")
+		if (err == nil) != accepted {
+			t.Errorf("%s: got %v, want it accepted: %t", part, err, accepted)
+		}
+	}
+}
+
 func TestCutResultsAreRefused(t *testing.T) {
 	err := results{}.add(events[:20])
 	if err == nil {

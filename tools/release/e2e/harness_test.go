@@ -27,7 +27,7 @@ func TestMain(m *testing.M) {
 	if os.Geteuid() == 0 {
 		os.Exit(m.Run())
 	}
-	cmd := exec.Command("sudo", append([]string{"-n", "--preserve-env=PATH"}, os.Args...)...) //nolint:noctx // go test ends it
+	cmd := exec.Command("sudo", append([]string{"-n", "--preserve-env=PATH,SYNOD_TIER"}, os.Args...)...) //nolint:noctx // go test ends it
 	cmd.Stdout, cmd.Stderr = os.Stdout, os.Stderr
 	err := cmd.Run()
 	if err != nil {
