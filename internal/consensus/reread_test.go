@@ -10,6 +10,7 @@ import (
 	"synod/internal/consensus/apply"
 	"synod/internal/crypto/merkle"
 	"synod/internal/lab/testkit"
+	"synod/internal/lab/testkit/tier"
 	"synod/internal/store/kv"
 	"synod/internal/store/ledger"
 	"synod/internal/store/secrets"
@@ -20,6 +21,7 @@ import (
 // A former node can put its tag on an old signature with any tree. If that tree vouched for entries after
 // the rekey, the primary would send one that the service has dropped, with a valid proof of its commit.
 func TestOldSignatureVouchesForNoLaterEntry(t *testing.T) {
+	tier.Check(t)
 	const signature, later = 3, 9
 	w := newWriter(t, 1, 1, nil)
 	w.commit(1, 8)

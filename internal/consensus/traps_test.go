@@ -17,6 +17,7 @@ import (
 
 	"synod"
 	"synod/internal/consensus/apply"
+	"synod/internal/lab/testkit/tier"
 	"synod/internal/store/kv"
 	"synod/internal/store/ledger"
 	"synod/internal/store/secrets"
@@ -237,6 +238,7 @@ func TestJoinNeedsConfiguration(t *testing.T) {
 // TestUncommittedIsBounded: what waits to be committed has a bound in bytes,
 // before raft's; what waits for the disk has one in appends.
 func TestUncommittedIsBounded(t *testing.T) {
+	tier.Check(t)
 	var store *kv.Store
 	found := func(c *Config) {
 		store = kv.New()

@@ -19,6 +19,7 @@ import (
 )
 
 func TestReceiptsProveContentsOfEachSize(t *testing.T) {
+	tier.Check(t)
 	for _, kind := range []string{wire.Private, wire.Public} {
 		f := start(t, kind)
 		trust := receipt.Options{ServiceCert: []byte(f.Certificate())}
@@ -60,6 +61,7 @@ func TestReceiptsProveContentsOfEachSize(t *testing.T) {
 }
 
 func TestListsEqualAModel(t *testing.T) {
+	tier.Check(t)
 	f, random := start(t, wire.Private), rand.New(rand.NewPCG(1, 2)) //nolint:gosec // a seeded test
 	collections, tags := []string{wire.DefaultCollection, "a", "a&b=c/{é} +%2F#"}, []string{"", "t", "t&u v"}
 	var all []wire.Entry
@@ -109,6 +111,7 @@ func TestListsEqualAModel(t *testing.T) {
 }
 
 func TestLargeEntriesShortenAPage(t *testing.T) {
+	tier.Check(t)
 	f := start(t, wire.Private)
 	for range 5 {
 		f.add("", strings.Repeat("x", wire.ContentsMax))
@@ -121,6 +124,7 @@ func TestLargeEntriesShortenAPage(t *testing.T) {
 }
 
 func TestEscapesCountInTheSizeOfAPage(t *testing.T) {
+	tier.Check(t)
 	f := start(t, wire.Private)
 	for range 7 {
 		f.add("", strings.Repeat("\x01", pageBytes/6/6+1))

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"synod"
+	"synod/internal/lab/testkit/tier"
 	"synod/internal/ledgerapp/wire"
 	"synod/internal/ledgerapp/wire/manifest"
 	"synod/receipt"
@@ -74,6 +75,7 @@ func TestManifestCoversWhatItsQueryLists(t *testing.T) {
 }
 
 func TestManifestsFormOneChainOfBoundedParts(t *testing.T) {
+	tier.Check(t)
 	f := start(t, wire.Private)
 	for range manifest.EntriesMax + 1 {
 		f.add(in("many"), "")

@@ -15,6 +15,7 @@ import (
 	"synod"
 	"synod/app"
 	"synod/internal/lab/testkit"
+	"synod/internal/lab/testkit/tier"
 	"synod/internal/ledgerapp/wire"
 	"synod/receipt"
 )
@@ -130,6 +131,7 @@ func TestTimeNeverRunsBackwards(t *testing.T) {
 }
 
 func TestListsByTimeAndWriterEqualAModel(t *testing.T) {
+	tier.Check(t)
 	f, random := start(t, wire.Private), rand.New(rand.NewPCG(3, 4)) //nolint:gosec // a seeded test
 	f.addOld("a", "old")
 	if got, _ := f.list(in("a")); len(got) != 1 || got[0].Writer != "" || got[0].Time != "" {

@@ -13,6 +13,7 @@ import (
 	"github.com/rogpeppe/go-internal/testscript"
 
 	"synod/internal/lab/testkit"
+	"synod/internal/lab/testkit/tier"
 )
 
 func TestMain(m *testing.M) { testscript.Main(m, map[string]func(){"release-check": main}) }
@@ -38,6 +39,7 @@ git commit -qm first
 `
 
 func TestScripts(t *testing.T) {
+	tier.Check(t)
 	testscript.Run(t, testscript.Params{Dir: "testdata", Setup: func(env *testscript.Env) error {
 		env.Vars = append(env.Vars, "HOME="+env.WorkDir, "GIT_CONFIG_NOSYSTEM=1",
 			"GIT_AUTHOR_NAME=test", "GIT_AUTHOR_EMAIL=test@example.com", "GIT_COMMITTER_NAME=test", "GIT_COMMITTER_EMAIL=test@example.com")
@@ -108,6 +110,7 @@ func withRealStages(t *testing.T) {
 
 // A stage without parts would be missing from the table, and the whole would pass without it.
 func TestSizeThatEmptiesAStageIsRefused(t *testing.T) {
+	tier.Check(t)
 	for size, c := range map[string]struct{ value, stage string }{"SEEDS": {"0", "hostile"}, "YEAR_SEEDS": {"1..20", "year"}} {
 		t.Run(size, func(t *testing.T) {
 			withRealStages(t)

@@ -23,6 +23,7 @@ import (
 	"synod/internal/lab/fakesnp"
 	"synod/internal/lab/launcher"
 	"synod/internal/lab/testkit"
+	"synod/internal/lab/testkit/tier"
 	"synod/internal/node"
 	"synod/internal/node/config"
 	"synod/internal/node/tee"
@@ -56,6 +57,7 @@ func runOn(t *testing.T, s *selftest, boot func(*config.Attestation) tee.Machine
 }
 
 func TestSimulatedSNP(t *testing.T) {
+	tier.Check(t)
 	root := testkit.Must(simulated.NewRoot())
 	const policy = "package policy\n"
 	id := [64]byte([]byte(strings.Repeat("this chip's ID. ", 4)))
@@ -98,6 +100,7 @@ func TestSimulatedSNP(t *testing.T) {
 }
 
 func TestSimulatedPlatformsWithoutSealing(t *testing.T) {
+	tier.Check(t)
 	root := testkit.Must(simulated.NewRoot())
 	register := func(first string, size int) string { return first + strings.Repeat("00", size-1) }
 	image := &measured{document: []byte("{}"), values: &pack.Values{

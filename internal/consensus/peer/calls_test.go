@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"synod"
+	"synod/internal/lab/testkit/tier"
 )
 
 // callIn starts a call; its outcome comes on the channel.
@@ -195,6 +196,7 @@ func TestCallsInFlightAreBounded(t *testing.T) {
 
 // TestCallBytesBounded has as many bytes in flight as may be: the peer says so.
 func TestCallBytesBounded(t *testing.T) {
+	tier.Check(t)
 	inBubble(t, blockedCall, func(t *testing.T, _ *memNet, a, b *testNode) {
 		ctx, cancel := context.WithCancel(t.Context())
 		defer cancel()

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"synod"
+	"synod/internal/lab/testkit/tier"
 )
 
 func TestMessagesArriveInOrderAmongThreeNodes(t *testing.T) {
@@ -79,6 +80,7 @@ func (n *testNode) deliver(t *testing.T, to *testNode, m []byte) received {
 // TestMessagesOfEachSizeArriveWhole sends messages around every border of the buffers, and the
 // largest.
 func TestMessagesOfEachSizeArriveWhole(t *testing.T) {
+	tier.Check(t)
 	s := newService(t)
 	a, b := s.node(), s.node().serve(nil)
 	s.set(a.id, "")

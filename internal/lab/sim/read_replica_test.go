@@ -9,6 +9,7 @@ import (
 
 // TestSeedsWithReadReplicas runs seeds whose services have read replicas from the start, and get more.
 func TestSeedsWithReadReplicas(t *testing.T) {
+	tier.Check(t)
 	var all Result
 	seeds := tier.Size[uint64](t, "seeds", 16, 80)
 	for seed := range seeds {

@@ -22,6 +22,7 @@ func at(seed uint64, bug Bug) Config {
 
 // TestSeedsKeepInvariants runs some seeds of each size; synod sim runs many.
 func TestSeedsKeepInvariants(t *testing.T) {
+	tier.Check(t)
 	var all Result
 	seeds := tier.Size[uint64](t, "seeds", 50, 200)
 	for seed := range seeds {
@@ -55,6 +56,7 @@ func TestSeedsThatOnceFailedPass(t *testing.T) {
 
 // TestSeedsPassWithRealSignatures runs a few seeds with real signatures.
 func TestSeedsPassWithRealSignatures(t *testing.T) {
+	tier.Check(t)
 	for seed := range uint64(4) {
 		cfg := at(seed, NoBug)
 		cfg.Signed = true
@@ -67,6 +69,7 @@ func TestSeedsPassWithRealSignatures(t *testing.T) {
 // TestSeedReplaysToTheByte runs seeds twice, the second time in another process on one
 // CPU: the same happens, to the byte.
 func TestSeedReplaysToTheByte(t *testing.T) {
+	tier.Check(t)
 	here := happenings(t)
 	if os.Getenv("SYNOD_SIM_AGAIN") != "" {
 		fmt.Print(here)

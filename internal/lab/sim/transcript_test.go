@@ -13,6 +13,7 @@ import (
 
 	"synod"
 	"synod/internal/consensus"
+	"synod/internal/lab/testkit/tier"
 )
 
 // TestTranscripts plays the scripts of testdata/transcripts, in the manner of
@@ -20,6 +21,7 @@ import (
 // happened. go test -run TestTranscripts -rewrite ./internal/lab/sim writes what
 // happens now. After each command everything that must always hold is checked.
 func TestTranscripts(t *testing.T) {
+	tier.Check(t)
 	datadriven.Walk(t, filepath.Join("testdata", "transcripts"), func(t *testing.T, path string) {
 		defer seedRandomness(1)()
 		s := &script{world: newWorld(Config{Trace: func(string, ...any) {}})}

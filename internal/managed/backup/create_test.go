@@ -18,6 +18,7 @@ import (
 	"time"
 
 	"synod"
+	"synod/internal/lab/testkit/tier"
 	"synod/internal/verify/ledgercheck"
 )
 
@@ -214,6 +215,7 @@ func mustDelete(t *testing.T, st Store, names ...string) {
 }
 
 func TestSecondBackupCostsWhatIsNew(t *testing.T) {
+	tier.Check(t)
 	t.Parallel()
 	st, src := newMemory(), newEntryFiles(t)
 	src.about.Service = OpenService(t.Context(), ccfLedger) // that after its recoveries

@@ -22,6 +22,7 @@ import (
 	"time"
 
 	"synod/internal/crypto/identity"
+	"synod/internal/lab/testkit/tier"
 	"synod/internal/store/ledger"
 )
 
@@ -356,6 +357,7 @@ func TestBadNodeIsSkipped(t *testing.T) {
 
 // TestHangingNodeTimesOut gives up a node that stops in the middle of a file, and one that never responds.
 func TestHangingNodeTimesOut(t *testing.T) {
+	tier.Check(t)
 	t.Parallel()
 	all := source(t, committedNames(t)[:1]...).Ledgers[0]
 	for _, path := range []string{"/node/ledger_chunks", "/node/ledger_chunk/" + committedNames(t)[0]} {

@@ -12,6 +12,7 @@ import (
 
 	"synod"
 	"synod/internal/base/sha256hex"
+	"synod/internal/lab/testkit/tier"
 )
 
 // lend writes a list for the backup "live" to a file, and opens it.
@@ -76,6 +77,7 @@ func TestPresignedPagesAreRenewedAndChecked(t *testing.T) {
 }
 
 func TestPresignedListOfManyFilesFitsAConfigMap(t *testing.T) {
+	tier.Check(t)
 	t.Parallel()
 	st := privateBucket(t)
 	longBackup(t, st, 24_999)

@@ -19,6 +19,8 @@ import (
 
 	"github.com/johannesboyne/gofakes3"
 	"github.com/johannesboyne/gofakes3/backend/s3mem"
+
+	"synod/internal/lab/testkit/tier"
 )
 
 // bucket is a store in a bucket whose requests go through a handler of the test's.
@@ -77,6 +79,7 @@ func breakOff(w http.ResponseWriter, r *http.Request, inner http.Handler) {
 // TestS3RetriesEachKindOfRequest: the first request of each kind fails, and a backup is made, listed,
 // verified and deleted all the same.
 func TestS3RetriesEachKindOfRequest(t *testing.T) {
+	tier.Check(t)
 	for name, fail := range map[string]http.HandlerFunc{
 		"slow down":   func(w http.ResponseWriter, _ *http.Request) { refuseS3(w, 503, "SlowDown") },
 		"internal":    func(w http.ResponseWriter, _ *http.Request) { refuseS3(w, 500, "InternalError") },

@@ -14,6 +14,7 @@ import (
 
 	"synod/internal/base/sha256hex"
 	"synod/internal/crypto/trusted"
+	"synod/internal/lab/testkit/tier"
 	"synod/internal/store/snapshot"
 )
 
@@ -107,6 +108,7 @@ func TestBackupIsVerifiedOnlyWithItsKey(t *testing.T) {
 }
 
 func TestAlteredBackupIsRefusedByEachCheck(t *testing.T) {
+	tier.Check(t)
 	t.Parallel()
 	for name, alter := range map[string]func(b, other *released){
 		"another service's files": func(b, other *released) {

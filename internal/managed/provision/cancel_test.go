@@ -131,6 +131,7 @@ func TestEveryOperationCanBeCanceled(t *testing.T) {
 
 // A canceled restore in place is undone while all nodes exist, and completed once one was removed.
 func TestARestoreIsNeverLeftInBetween(t *testing.T) {
+	tier.Check(t)
 	t.Parallel()
 	for name, removed := range map[string]int{"nothing is removed": 0, "one node is": 1, "all are": 3} {
 		t.Run(name, func(t *testing.T) {
@@ -294,6 +295,7 @@ func TestCancelDoesNotWait(t *testing.T) {
 
 // Nodes that were asked to stop do not count for the quorum.
 func TestCanceledPauseKeepsRunningOnlyWithAQuorum(t *testing.T) {
+	tier.Check(t)
 	t.Parallel()
 	for stopped, want := range []string{model.RunningActive, model.RunningActive, model.RunningPaused, model.RunningPaused} {
 		m := newIdle(t, nil)
@@ -319,6 +321,7 @@ func TestCanceledPauseKeepsRunningOnlyWithAQuorum(t *testing.T) {
 
 // A canceled update withdraws the proposal for its release, as a canceled upgrade does.
 func TestCanceledReleaseIsWithdrawn(t *testing.T) {
+	tier.Check(t)
 	t.Parallel()
 	for _, kind := range []string{model.KindUpdate, model.KindUpgrade} {
 		w := newIdle(t, nil).alone(wanted(), &model.Operation{Kind: kind, Input: []byte(`{"before":{}}`)})
@@ -380,6 +383,7 @@ func TestCanceledRecoverySaysWhetherItContinues(t *testing.T) {
 
 // It is removed after a cancellation, and after a preemption.
 func TestPartialBackupIsRemoved(t *testing.T) {
+	tier.Check(t)
 	t.Parallel()
 	for _, kind := range []string{"", model.KindRecover, model.KindRenew} {
 		m := newManaged(t, func(s *model.Store) { stuck(t, s, wanted()) })

@@ -8,6 +8,7 @@ import (
 
 	"synod/constitutions"
 	"synod/internal/base/reboot"
+	"synod/internal/lab/testkit/tier"
 	"synod/internal/managed/model"
 	"synod/internal/script/conlint"
 	"synod/internal/verify/genesis"
@@ -63,6 +64,7 @@ export function apply(proposal, proposalId) {}
 }
 
 func TestOwnConstitutionMustFitSealedResume(t *testing.T) {
+	tier.Check(t)
 	t.Parallel()
 	const rules = `const may = ["%s"];
 export const validate = (input) => ({ valid: JSON.parse(input).actions.every(({ name }) => may.includes(name)), description: "" });

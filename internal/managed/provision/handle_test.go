@@ -32,6 +32,7 @@ func hangingBackup(t *testing.T) (*worker, *model.Store, chan time.Duration) {
 
 // During a long operation, the status stays current, and lost nodes are replaced.
 func TestHealsWhileABackupIsMade(t *testing.T) {
+	tier.Check(t)
 	t.Parallel()
 	m := newIdle(t, nil)
 	m.driver.nodes = []driver.Node{{Ordinal: 0, Why: "killed"}}

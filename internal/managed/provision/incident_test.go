@@ -7,6 +7,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"synod/internal/lab/testkit/tier"
 	"synod/internal/managed/model"
 	"synod/internal/managed/provision/plan"
 	"synod/internal/managed/provision/provisiontest"
@@ -110,6 +111,7 @@ func TestLostNodesAreReportedWhileNoNodeResponds(t *testing.T) {
 }
 
 func TestRecoverySaysIfTheQuorumCameBack(t *testing.T) {
+	tier.Check(t)
 	t.Parallel()
 	for step, nothing := range map[string]bool{
 		"": true, "Wait: Joining": true, "StartNode (Join) a": true, "RetireNode 1": true,

@@ -19,6 +19,7 @@ import (
 	"synod/internal/base/progress"
 	"synod/internal/lab/testkit"
 	"synod/internal/lab/testkit/ports"
+	"synod/internal/lab/testkit/tier"
 	"synod/internal/managed/backup"
 	"synod/internal/managed/model"
 	"synod/internal/managed/provision/backupjob"
@@ -280,6 +281,7 @@ func wanted() model.Desired {
 // TestCreateFailsWhenTheFirstNodeKeepsExiting creates a network whose first node ends again and again, creates
 // it again, and deletes it.
 func TestCreateFailsWhenTheFirstNodeKeepsExiting(t *testing.T) {
+	tier.Check(t)
 	t.Parallel()
 	m := newManaged(t, nil)
 	op := m.ended(m.put(model.KindCreate, wanted()))
@@ -369,6 +371,7 @@ func TestManagerEndsADelete(t *testing.T) {
 
 // With the earlier desired state, an operation would have nothing to do, and end at once.
 func TestOperationIsReadWithItsDesiredState(t *testing.T) {
+	tier.Check(t)
 	t.Parallel()
 	m := newIdle(t, nil)
 	w := m.alone(wanted(), nil)

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"synod/internal/crypto/identity"
+	"synod/internal/lab/testkit/tier"
 	"synod/internal/managed/model"
 	"synod/internal/managed/provision/driver"
 	"synod/internal/managed/provision/plan"
@@ -116,6 +117,7 @@ func TestTheLedgerChoosesTheIdentityWhateverTheStatusSays(t *testing.T) {
 }
 
 func TestARecoveryRemovesOnlyAttemptsThatNeverServed(t *testing.T) {
+	tier.Check(t)
 	t.Parallel()
 	for furthest, want := range map[int][]int{0: {0, 6}, 1: {0, 1, 6}, 2: {0, 1, 2, 3, 6}, 3: {0, 1, 2, 3, 6}, 5: {0, 1, 2, 3, 4, 5, 6}} {
 		w, d := newStopped(t, driver.Disk{Ordinal: furthest}, "0 cd", "1 cd", "2 cd", "3 d", "4 cd", "5 d")
@@ -131,6 +133,7 @@ func TestARecoveryRemovesOnlyAttemptsThatNeverServed(t *testing.T) {
 }
 
 func TestAResumeTriesEachSealedFileWithItsRelease(t *testing.T) {
+	tier.Check(t)
 	t.Parallel()
 	const outdated = "exit code 1: sealed resume: the sealed secrets are older than the ledger"
 	const rolledBack = "exit code 1: sealed resume: the ledger is older than the sealed secrets"

@@ -7,6 +7,7 @@ import (
 	"synod"
 	"synod/internal/consensus/apply"
 	"synod/internal/lab/testkit"
+	"synod/internal/lab/testkit/tier"
 	"synod/internal/store/kv"
 	"synod/internal/store/ledger"
 	"synod/internal/store/secrets"
@@ -16,6 +17,7 @@ import (
 // A former node can claim a recovery in its response to a join request. The true ledger and its next
 // rekey fit that response. As primary, the node would then keep the secret of each node that leaves.
 func TestFalseRecoveryHoldsBackNoRekey(t *testing.T) {
+	tier.Check(t)
 	secret := joinSecretBody{RawKey: make([]byte, secrets.Size)}
 	for name, c := range map[string]struct {
 		recovery   *joinRecovery

@@ -5,6 +5,7 @@ import (
 
 	"synod"
 	"synod/internal/lab/testkit"
+	"synod/internal/lab/testkit/tier"
 	"synod/internal/store/kv"
 	"synod/internal/store/tables"
 )
@@ -63,6 +64,7 @@ func TestHighestSeqNoNeedsAProof(t *testing.T) {
 
 // Nodes of 0.1.0 and 0.2.0 send no proofs. That must count only for the secrets that they have.
 func TestProofsAreNeededAgainWhenOldNodesHaveLeft(t *testing.T) {
+	tier.Check(t)
 	p, n := openService(t)
 	n.join(p, nil)
 	want := func(when string, needed bool) {

@@ -10,11 +10,13 @@ import (
 	"synod/internal/crypto/attest/simulated"
 	"synod/internal/crypto/attest/snp"
 	"synod/internal/lab/testkit"
+	"synod/internal/lab/testkit/tier"
 	"synod/internal/store/tables"
 )
 
 // A twin's row can be older than Intel's collateral is valid.
 func TestTwinsOnTDX(t *testing.T) {
+	tier.Check(t)
 	root, err := simulated.NewRoot()
 	testkit.NoError(t, err)
 	cpu, err := root.NewTDXCPU()

@@ -8,6 +8,7 @@ import (
 
 	"synod/internal/crypto/merkle"
 	"synod/internal/lab/testkit"
+	"synod/internal/lab/testkit/tier"
 	"synod/internal/store/sealing"
 	"synod/internal/store/secrets"
 )
@@ -40,6 +41,7 @@ func TestUnprovenNodeSignsNothing(t *testing.T) {
 }
 
 func TestSnapshotWithoutRecordIsDisproven(t *testing.T) {
+	tier.Check(t)
 	for digest, forged := range map[byte]bool{1: false, 2: true} {
 		p, n := openService(t)
 		n.join(p, &Snapshot{Proof: p.snapshot(digest, 1)})

@@ -15,6 +15,7 @@ import (
 	"synod/internal/crypto/identity"
 	"synod/internal/lab/fakesnp"
 	"synod/internal/lab/testkit"
+	"synod/internal/lab/testkit/tier"
 	"synod/internal/store/founding"
 	"synod/internal/store/kv"
 	"synod/internal/store/sealing"
@@ -60,6 +61,7 @@ func codeIn(g *Gate) (first []string) {
 }
 
 func TestGiverCannotHideItself(t *testing.T) {
+	tier.Check(t)
 	giver := founder(t, 0xbb)
 	for name, c := range map[string]struct {
 		change func(to *Gate, r *joinRecord) *joinRecord
@@ -100,6 +102,7 @@ func TestGiverCannotHideItself(t *testing.T) {
 }
 
 func TestRecordHasNodesThatOthersAdmit(t *testing.T) {
+	tier.Check(t)
 	g := founder(t, 0xaa)
 	g.origin = 2
 	for i, c := range []struct {
@@ -129,6 +132,7 @@ func TestRecordHasNodesThatOthersAdmit(t *testing.T) {
 
 // A node of 0.2.0 passes the key on without the record.
 func TestStatementKeepsCeilingWithoutRecord(t *testing.T) {
+	tier.Check(t)
 	g := founder(t, 0xaa)
 	other := attestedGate(t, g.service, 0xbb)
 	for _, ceiling := range []bool{false, true} {

@@ -4,12 +4,14 @@ import (
 	"testing"
 
 	"synod/internal/lab/testkit"
+	"synod/internal/lab/testkit/tier"
 	"synod/internal/store/secrets"
 )
 
 // A resume keeps the service key. So a former node can respond to a join request with a secret of its own,
 // and then copy the true service's ciphertexts into its own ledger.
 func TestPastSecretsOpenOnlyInTheirRecovery(t *testing.T) {
+	tier.Check(t)
 	const origin = 100
 	fresh, own := secrets.SecretFrom([secrets.Size]byte{1}), secrets.SecretFrom([secrets.Size]byte{2})
 	for given, want := range map[*secrets.Secret]bool{fresh: true, own: false} {

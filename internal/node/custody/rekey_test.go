@@ -26,6 +26,7 @@ func trueRekey(p *testNode) (id synod.TxID, ws *kv.WriteSet) {
 }
 
 func TestRekeyOpensOnlyAfterItsOwnHistory(t *testing.T) {
+	tier.Check(t)
 	for name, c := range map[string]struct {
 		before string // the true value is "true"
 		change func(*testNode, *kv.WriteSet)

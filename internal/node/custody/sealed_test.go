@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"synod/internal/crypto/attest"
+	"synod/internal/lab/testkit/tier"
 	"synod/internal/store/kv"
 	"synod/internal/store/sealing"
 	"synod/internal/store/tables"
@@ -13,6 +14,7 @@ import (
 // A secret is sealed before its commit. Its own entry may forbid sealing, or exclude this node, and
 // the host chooses when this entry and its commit arrive.
 func TestSealsNoSecretThatLaterRulesProtect(t *testing.T) {
+	tier.Check(t)
 	errWrites := errors.New("the secrets are sealed")
 	nothing := func(*testNode) {}
 	forbid := func(n *testNode) {

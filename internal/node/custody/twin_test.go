@@ -7,6 +7,7 @@ import (
 	"synod"
 	"synod/internal/crypto/attest"
 	"synod/internal/lab/testkit"
+	"synod/internal/lab/testkit/tier"
 	"synod/internal/store/secrets"
 	"synod/internal/store/snapshot"
 )
@@ -30,6 +31,7 @@ func (n *testNode) restoreWith(latest *secrets.Secret) error {
 // The host recovers a ledger that a former node has forged, and proves it with its own secret. So it gets
 // the recovery's keys. A twin that it has stalled still opens members' shares, and takes any entry.
 func TestTwinProvesOnlyTheLedgerOfTheFirstNode(t *testing.T) {
+	tier.Check(t)
 	for _, forged := range []bool{false, true} {
 		lost, twin := openService(t)
 		_, secret := lost.chain.Latest()
@@ -51,6 +53,7 @@ func TestTwinProvesOnlyTheLedgerOfTheFirstNode(t *testing.T) {
 
 // Whoever has the recovery's keys can record any snapshot in the entries after the recovered ones.
 func TestRecordAfterRecoveryProvesNoSnapshot(t *testing.T) {
+	tier.Check(t)
 	for name, later := range map[string]bool{"at the last signature": false, "after it": true} {
 		first, twin := openService(t)
 		_, secret := first.chain.Latest()
@@ -71,6 +74,7 @@ func TestRecordAfterRecoveryProvesNoSnapshot(t *testing.T) {
 // A forged snapshot can have the true Merkle tree. A twin with the true ledger in its place would
 // prove the entries that the first node has made from forged tables.
 func TestTwinNeedsTheUnrecordedSnapshot(t *testing.T) {
+	tier.Check(t)
 	for _, recorded := range []bool{true, false} {
 		first, twin := openService(t)
 		s := &Snapshot{Proof: snapshot.Proof{Entry: snapshot.Entry{SeqNo: 1}, Evidence: synod.TxID{View: 2, SeqNo: 2}}}

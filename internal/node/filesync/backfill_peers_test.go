@@ -21,6 +21,7 @@ import (
 	"time"
 
 	"synod/internal/crypto/merkle"
+	"synod/internal/lab/testkit/tier"
 	"synod/internal/node/config"
 	"synod/internal/node/core"
 	"synod/internal/store/ledger"
@@ -150,6 +151,7 @@ func newcomer(t *testing.T, said io.Writer, missing []ledger.Chunk, peers ...*ho
 // TestBackfillRefusesAWrongFileAndAsksTheNextNode has a node that is wrong in some way asked first.
 // Its file is refused with the reason, and the next node provides it.
 func TestBackfillRefusesAWrongFileAndAsksTheNextNode(t *testing.T) {
+	tier.Check(t)
 	files, begun := pastFiles(t)
 	for name, x := range map[string]struct {
 		instead func(http.ResponseWriter, *http.Request, string) bool
@@ -319,6 +321,7 @@ func TestBackfillReplacesADamagedLocalFile(t *testing.T) {
 
 // TestBackfillFindsNewNode gets the file from a node that joins during a long pause.
 func TestBackfillFindsNewNode(t *testing.T) {
+	tier.Check(t)
 	files, begun := pastFiles(t)
 	old := newHolder(t, func(w http.ResponseWriter, _ *http.Request, _ string) bool {
 		http.Error(w, "", http.StatusNotFound)

@@ -8,11 +8,13 @@ import (
 
 	"synod/app"
 	"synod/app/apptest"
+	"synod/internal/lab/testkit/tier"
 )
 
 // TestLinearizableOnARealNode: with consensus, store and compaction as they
 // are, linearizable reads beside writes see what was committed before them.
 func TestLinearizableOnARealNode(t *testing.T) {
+	tier.Check(t)
 	const table, key, writes = "public:counter", "n", 60
 	a := app.New("counter")
 	a.Post("/set", func(c *app.Context) error {

@@ -9,6 +9,7 @@ import (
 	"testing/synctest"
 
 	"synod"
+	"synod/internal/lab/testkit/tier"
 )
 
 // history is a random run of sessions against a service whose primaries come
@@ -36,6 +37,7 @@ type promise struct {
 // were answered until it is told that it is lost; a linearizable read sees all that was committed
 // before, and nothing that is not.
 func TestRandomHistoriesKeepSessionAndLinearizableConsistency(t *testing.T) {
+	tier.Check(t)
 	responded := map[string]int{}
 	for seed := range uint64(300) {
 		synctest.Test(t, func(t *testing.T) {

@@ -13,6 +13,7 @@ import (
 	"synod"
 	"synod/app"
 	"synod/app/apptest"
+	"synod/internal/lab/testkit/tier"
 	"synod/internal/node/idempotency"
 	"synod/internal/store/tables"
 )
@@ -229,6 +230,7 @@ func TestApplicationCannotUseTheRecords(t *testing.T) {
 }
 
 func TestCallerWhoHoldsMostLosesItsKeys(t *testing.T) {
+	tier.Check(t)
 	a := app.New("counter")
 	large := []byte(strings.Repeat("x", idempotency.ResponseMax-100))
 	a.Post("/add", increment, app.UserCert)

@@ -37,6 +37,7 @@ func stepping(step time.Duration) func() time.Time {
 // TestLostConstitutionIsRefused: members cannot vote a text in under which nothing
 // could be proposed again.
 func TestLostConstitutionIsRefused(t *testing.T) {
+	tier.Check(t)
 	s := newServiceAt(t, constitutions.Default(), steady())
 	m := s.addMembers(1)
 	for name, c := range lost {

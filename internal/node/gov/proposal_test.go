@@ -174,6 +174,7 @@ func TestOnlyTheProposerWithdrawsAnOpenProposal(t *testing.T) {
 // what they should. Whatever happens, nothing is left of the request, and the response is logged
 // once.
 func TestFailingConstitutionWritesNothingAndIsLoggedOnce(t *testing.T) {
+	tier.Check(t)
 	const timeout = "Operation took too long to complete."
 	cases := map[string]struct {
 		constitution string // "" means plain
@@ -502,6 +503,7 @@ func BenchmarkVote(b *testing.B) {
 // counting them costs is bounded however many there are, and the ballots of
 // the others still count.
 func TestLoopingBallotsCostBoundedTime(t *testing.T) {
+	tier.Check(t)
 	t.Parallel()
 	clock := steady()
 	s := newServiceAt(t, plain, clock)

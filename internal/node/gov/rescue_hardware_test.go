@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"synod/constitutions"
+	"synod/internal/lab/testkit/tier"
 	"synod/internal/node/gov"
 	"synod/internal/script/js"
 	"synod/internal/store/kv"
@@ -15,6 +16,7 @@ import (
 
 // The host's clock makes the top level of the constitution time out. Only its operator is active yet.
 func TestStalledConstitutionLetsNoOperatorReplaceIt(t *testing.T) {
+	tier.Check(t)
 	l := &log{}
 	engine := newEngine(t, js.Config{Log: slog.New(l), Now: steady()})
 	s := newServiceOn(t, constitutions.Managed()+"\nfor (;;);", engine, l)

@@ -6,6 +6,7 @@ import (
 
 	"synod/constitutions"
 	"synod/internal/crypto/cose"
+	"synod/internal/lab/testkit/tier"
 	"synod/internal/store/kv"
 	"synod/internal/store/tables"
 )
@@ -69,6 +70,7 @@ const someKey = "-----BEGIN PUBLIC KEY-----\nAA==\n-----END PUBLIC KEY-----\n"
 // TestOperatorMembersPassOnlyTheirOwnActionsAlone says who may do what alone under the two
 // constitutions that know operators.
 func TestOperatorMembersPassOnlyTheirOwnActionsAlone(t *testing.T) {
+	tier.Check(t)
 	data := args{"is_operator": true}
 	set := func(cert string, more args) args {
 		a := args{"cert": cert, "member_data": data}
@@ -167,6 +169,7 @@ func TestOperatorMembersPassOnlyTheirOwnActionsAlone(t *testing.T) {
 
 // TestOnlyBallotsOfVotersCount has voters, operators and others vote: who of them counts.
 func TestOnlyBallotsOfVotersCount(t *testing.T) {
+	tier.Check(t)
 	body := func(t *testing.T) string { return action(t, "trigger_snapshot", nil) }
 	type step struct {
 		who    string // "v0", "v1", …: a voter, "o": the operator, "p": the provisioner

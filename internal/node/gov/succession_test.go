@@ -7,10 +7,12 @@ import (
 	"testing"
 
 	"synod/internal/crypto/cose"
+	"synod/internal/lab/testkit/tier"
 	"synod/internal/store/tables"
 )
 
 func TestOneMemberCannotFillTheListOfSuccessions(t *testing.T) {
+	tier.Check(t)
 	s := newService(t, plain)
 	members := s.addMembers(2)
 	submit := func(m *member, payload string, want int) {

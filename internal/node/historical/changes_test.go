@@ -15,6 +15,7 @@ import (
 	"synod"
 	"synod/app"
 	"synod/internal/lab/testkit"
+	"synod/internal/lab/testkit/tier"
 	"synod/internal/store/kv"
 	"synod/internal/store/secrets"
 )
@@ -217,6 +218,7 @@ func TestFeedReportsItsPositionBetweenSlowEvents(t *testing.T) {
 
 // TestFeedReadsTheLedgerOnce counts the work of a feed from the start, at two sizes.
 func TestFeedReadsTheLedgerOnce(t *testing.T) {
+	tier.Check(t)
 	for _, signatures := range []int{40, 400} {
 		l := newLongLedger(t, signatures, 100, true)
 		size := 0

@@ -9,6 +9,7 @@ import (
 
 	"synod"
 	"synod/internal/lab/testkit"
+	"synod/internal/lab/testkit/tier"
 	"synod/internal/store/ledger"
 )
 
@@ -34,6 +35,7 @@ func writeFile(t *testing.T, path string, content []byte) {
 
 // TestVerifyFileFindsEachChangedByte also checks that no other file is blamed, in a ledger with two recoveries.
 func TestVerifyFileFindsEachChangedByte(t *testing.T) {
+	tier.Check(t)
 	p, dir := pastOnDisk(t)
 	path := filepath.Join(dir, "ledger_60-61.committed")
 	content := readFile(t, path)

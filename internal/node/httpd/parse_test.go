@@ -15,6 +15,7 @@ import (
 	"github.com/google/go-cmp/cmp/cmpopts"
 
 	"synod/app"
+	"synod/internal/lab/testkit/tier"
 )
 
 // addresses lets cmp compare what is in a request.
@@ -405,6 +406,7 @@ func TestLaterRequestsDoNotOverwriteABody(t *testing.T) {
 
 // TestAnnouncedBodyTakesLittleMemory wants little memory for a body that was only announced.
 func TestAnnouncedBodyTakesLittleMemory(t *testing.T) {
+	tier.Check(t)
 	in := []byte("PUT / HTTP/1.1\r\nContent-Length: 1073741824\r\n\r\nabc")
 	allocated := testing.Benchmark(func(b *testing.B) {
 		for b.Loop() {

@@ -19,6 +19,7 @@ import (
 
 	"synod/app"
 	"synod/internal/lab/testkit"
+	"synod/internal/lab/testkit/tier"
 )
 
 const waitMax = time.Minute // for what must happen soon
@@ -564,6 +565,7 @@ func TestDrainRespondsToWaitingRequests(t *testing.T) {
 // TestDrainDoesNotWaitForeverForAHandler wants the connection of a request to be closed that goes
 // on after its context has ended, and Serve to say so if even that does not help.
 func TestDrainDoesNotWaitForeverForAHandler(t *testing.T) {
+	tier.Check(t)
 	entered, release := make(chan struct{}), make(chan struct{})
 	defer close(release)
 	l, stop := startUntil(t, Interface{}, handlerFunc(func(context.Context, *Session, *app.Request) *app.Response {

@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"synod/app"
+	"synod/internal/lab/testkit/tier"
 )
 
 // counting streams "0 ", "1 ", … up to 9, as long as the test lets it; /forever
@@ -156,6 +157,7 @@ func TestStreamOverHTTP10EndsWithTheConnection(t *testing.T) {
 
 // TestDrainEndsStreamsCleanly ends streams properly when the listener is shut down.
 func TestDrainEndsStreamsCleanly(t *testing.T) {
+	tier.Check(t)
 	for _, protocol := range []string{HTTP1Protocol, HTTP2Protocol} {
 		t.Run(protocol, func(t *testing.T) {
 			l, stop := startUntil(t, Interface{AppProtocol: protocol}, counting(nil))

@@ -175,6 +175,7 @@ func TestPlantedFaultsAreFound(t *testing.T) {
 
 // TestSoundConstitutionHasNoFindings finds nothing in a sound constitution, and reaches all of it.
 func TestSoundConstitutionHasNoFindings(t *testing.T) {
+	tier.Check(t)
 	t.Parallel()
 	r := lint(t, small)
 	if len(r.Findings) > 0 || len(r.Unreached) > 0 || r.Branches == 0 {

@@ -149,6 +149,7 @@ func checkParse(t *testing.T, text string) {
 
 // TestReportIsStable lints the same twice.
 func TestReportIsStable(t *testing.T) {
+	tier.Check(t)
 	t.Parallel()
 	b, err := os.ReadFile(filepath.Join("..", "..", "..", "constitutions", "operator_provisioner", "resolve.js"))
 	if err != nil {

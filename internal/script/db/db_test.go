@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"synod/internal/lab/testkit"
+	"synod/internal/lab/testkit/tier"
 	"synod/internal/script/unittest"
 )
 
@@ -25,9 +26,13 @@ func runScripts(t *testing.T, dir string) {
 }
 
 // TestScripts runs the tests in testdata/app/src as synod app test does.
-func TestScripts(t *testing.T) { runScripts(t, "testdata/app") }
+func TestScripts(t *testing.T) {
+	tier.Check(t)
+	runScripts(t, "testdata/app")
+}
 
 func TestGuide(t *testing.T) {
+	tier.Check(t)
 	texts := files{"app.json": `{"endpoints":{"/orders":{
 		"post":{"js_module":"app.js","js_function":"add","mode":"readwrite","authn_policies":["user_cert"]},
 		"get":{"js_module":"app.js","js_function":"newest","mode":"readonly","authn_policies":["user_cert"]}}}}`}

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"synod/internal/lab/testkit/tier"
 	"synod/internal/script/bundle"
 	"synod/internal/script/db"
 )
@@ -57,12 +58,14 @@ func firstDifference(t *testing.T, b *bundle.Bundle) string {
 }
 
 func TestTablesFollowTheModel(t *testing.T) {
+	tier.Check(t)
 	if difference := firstDifference(t, modelBundle(t)); difference != "" {
 		t.Error(difference)
 	}
 }
 
 func TestModelFindsPlantedFaults(t *testing.T) {
+	tier.Check(t)
 	b := modelBundle(t)
 	for name, fault := range map[string][2]string{
 		"entries of an unknown index stay":  {"!(id in after)", "false"},

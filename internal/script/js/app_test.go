@@ -7,6 +7,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"synod/app"
+	"synod/internal/lab/testkit/tier"
 )
 
 func onBackends(t *testing.T, f func(t *testing.T, s *service)) {
@@ -16,6 +17,7 @@ func onBackends(t *testing.T, f func(t *testing.T, s *service)) {
 }
 
 func TestReturnValuesBecomeResponses(t *testing.T) {
+	tier.Check(t)
 	onBackends(t, func(t *testing.T, s *service) {
 		s.options(`{"return_exception_details": true, "max_heap_bytes": 104857600, "max_stack_bytes": 1048576, "max_execution_time_ms": 1000}`)
 		for _, tc := range []struct {

@@ -13,6 +13,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"synod/internal/lab/testkit/tier"
 )
 
 // vectorsOf is a module text that has the contents of JSON files as constants.
@@ -49,6 +51,7 @@ func cryptoScripts(t *testing.T, vectors string, cases map[string]string) {
 // them where the algorithm has one signature only, and otherwise valid by the
 // same judge.
 func TestSignaturesMatchOpenSSL(t *testing.T) {
+	tier.Check(t)
 	v := vectorsOf(t, map[string]string{"V": "testdata/crypto.json"}) + "const data = S(V.data);\n"
 	cryptoScripts(t, v, map[string]string{
 		"digest": `eq(hex(C.digest("SHA-256", S("abc"))), "ba7816bf8f01cfea414140de5dae2223b00361a396177a9cb410ff61f20015ad");
@@ -200,6 +203,7 @@ func TestJWKConversionsMatchVectors(t *testing.T) {
 }
 
 func TestWrappedKeysMatchVectors(t *testing.T) {
+	tier.Check(t)
 	v := vectorsOf(t, map[string]string{"W": "../../crypto/keywrap/testdata/wrapped.json", "K": "../../crypto/jwk/testdata/keys.json"}) + `
 		const pem = S(W.private), pub = S(C.pubRsaJwkToPem(C.rsaPemToJwk(W.private))), label = (e) => e.label === "" ? undefined : hexed(e.label);
 	`
@@ -230,6 +234,7 @@ func TestWrappedKeysMatchVectors(t *testing.T) {
 }
 
 func TestGeneratedKeysAreUsable(t *testing.T) {
+	tier.Check(t)
 	cryptoScripts(t, vectorsOf(t, nil), map[string]string{
 		"AES": `for (const n of [128, 192, 256]) { eq(C.generateAesKey(n).byteLength, n / 8); eq(hex(C.generateAesKey(n)) === hex(C.generateAesKey(n)), false); }
 			for (const n of [100, 0, -128, 512, "x", undefined]) throws(() => C.generateAesKey(n), "RangeError: invalid key size (not one of 128, 192, 256)"); throws(() => C.generateAesKey(), "TypeError: Passed 0 arguments, but expected 1");`,

@@ -182,6 +182,7 @@ export async function wait() { await null; return {body: ccf.kv["public:t"].size
 }
 
 func TestConcurrentRequestsDoNotMix(t *testing.T) {
+	tier.Check(t)
 	s := newService(t, Wasm2Go)
 	s.deploy(map[string]string{"m.js": `let n = 0; export function f(r) { n++; let s = 0; for (let i = 0; i < 20000; i++) s += i; return { body: r.body.text() + n } }
 export function g(r) { globalThis.n = (globalThis.n ?? 0) + 1; return { body: r.body.text() } }`}, "POST /f m.js f", "POST /g m.js g "+reuse("k"))

@@ -6,11 +6,14 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+
+	"synod/internal/lab/testkit/tier"
 )
 
 // TestTablePermissionsMatchCCF is the matrix of CCF: doc/audit/read_write_restrictions.rst
 // through every method.
 func TestTablePermissionsMatchCCF(t *testing.T) {
+	tier.Check(t)
 	const r, w, rw, none = permitRead, permitWrite, permitBoth, permitNone
 	names := []string{"public:ccf.internal.x", "ccf.internal.x", "public:ccf.gov.x", "ccf.gov.x", "public:app", "app", "public:ccf.other", "ccf.other", "public:synod.x", "public:CCF.gov.x", "Public:x"}
 	matrix := map[Access][]permission{

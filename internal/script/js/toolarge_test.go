@@ -3,11 +3,14 @@ package js
 import (
 	"strings"
 	"testing"
+
+	"synod/internal/lab/testkit/tier"
 )
 
 // TestTooLargeRequestGetsSizeAndLimit has scripts fail since there is too much of a request: the client can mend
 // that, and is told the size and the limit, and none of the script's own words.
 func TestTooLargeRequestGetsSizeAndLimit(t *testing.T) {
+	tier.Check(t)
 	p := newPair(t, differentialEngines(t))
 	p.deploy(map[string]string{"m.js": `
 export function write(r) { ccf.kv["public:x"].set(new ArrayBuffer(8), new ArrayBuffer(Number(r.query))); return {} }

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"synod/internal/lab/testkit/tier"
 	"synod/internal/script/bundle"
 )
 
@@ -26,6 +27,7 @@ func application(t *testing.T, files map[string]string) string {
 }
 
 func TestLoadNamesTheExceptionAndItsLine(t *testing.T) {
+	tier.Check(t)
 	const f = "\nexport function f() {}"
 	for source, want := range map[string]string{
 		"const fine: number = await Promise.resolve(1)" + f: "[] <nil>",

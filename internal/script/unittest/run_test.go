@@ -4,6 +4,8 @@ import (
 	_ "embed"
 	"strings"
 	"testing"
+
+	"synod/internal/lab/testkit/tier"
 )
 
 //go:embed testdata/verdicts.js
@@ -19,6 +21,7 @@ func runTests(t *testing.T, source string) []Result {
 }
 
 func TestOnlyTrueTestsPass(t *testing.T) {
+	tier.Check(t)
 	results := runTests(t, verdicts)
 	if want := strings.Count(verdicts, "passes(") + strings.Count(verdicts, "fails("); len(results) != want {
 		t.Fatalf("got %+v, want %d results", results, want)

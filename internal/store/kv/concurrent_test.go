@@ -15,6 +15,7 @@ import (
 // compacts. Each transaction writes the same number to every key of two maps,
 // so a snapshot in which two numbers differ is torn.
 func TestConcurrentReadersSeeNoTornSnapshot(t *testing.T) {
+	tier.Check(t)
 	const keys = 200
 	rounds := tier.Size(t, "rounds", 500, 1500)
 	s := New()

@@ -6,6 +6,8 @@ import (
 	"math/rand/v2"
 	"slices"
 	"testing"
+
+	"synod/internal/lab/testkit/tier"
 )
 
 func numbered(i int) []byte { return fmt.Appendf(nil, "%06d", i) }
@@ -135,6 +137,7 @@ func TestTransactionFindsEachOfManyMaps(t *testing.T) {
 // levels of the tree. The tables of the model test are too small for that. Ranges and their
 // conflicts must agree with look-ups by hash, which do not use the tree.
 func TestSkippingDeletedRunsLosesNoKey(t *testing.T) {
+	tier.Check(t)
 	const n = 8000
 	rnd := rand.New(rand.NewPCG(5, 6)) //nolint:gosec // a fixed seed repeats the test
 	s := New()

@@ -27,6 +27,7 @@ var (
 // TestLedgerSurvivesCrashAtAnyStep runs random workloads that crash in a random step, several times
 // in a row, and checks after each crash what the package promises.
 func TestLedgerSurvivesCrashAtAnyStep(t *testing.T) {
+	tier.Check(t)
 	models := map[string]faultfs.Model{
 		"ordered": faultfs.Ordered, "zeroed": faultfs.Zeroed, "unordered": faultfs.Unordered, "kept": faultfs.Kept, "mixed": -1,
 	}

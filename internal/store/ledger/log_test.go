@@ -19,6 +19,7 @@ import (
 
 	"synod"
 	"synod/internal/lab/testkit"
+	"synod/internal/lab/testkit/tier"
 	"synod/internal/store/ledger"
 	"synod/internal/store/ledger/faultfs"
 )
@@ -585,6 +586,7 @@ func TestChunkMovedToAReadOnlyDirectoryIsRead(t *testing.T) {
 // TestConcurrentReadersSeeWholeEntries: readers see whole entries, of the branch they read,
 // while the writer appends, cuts, completes and renames.
 func TestConcurrentReadersSeeWholeEntries(t *testing.T) {
+	tier.Check(t)
 	l := open(t, ledger.Config{Dir: t.TempDir(), CacheFiles: 2})
 	defer l.Close()
 	stop := make(chan struct{})

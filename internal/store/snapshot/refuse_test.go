@@ -10,6 +10,7 @@ import (
 
 	"synod"
 	"synod/internal/lab/testkit"
+	"synod/internal/lab/testkit/tier"
 	"synod/internal/store/kv"
 	"synod/internal/store/ledger"
 	"synod/internal/store/ledger/ledgertest"
@@ -25,6 +26,7 @@ func loadBytes(file []byte, trust Trust, chain *secrets.Chain) (*Loaded, error) 
 // TestEveryChangedSnapshotByteIsDetected changes every byte of a snapshot: each is noticed, whether all of
 // it is loaded, only the public part, or none.
 func TestEveryChangedSnapshotByteIsDetected(t *testing.T) {
+	tier.Check(t)
 	s := newService(t, 2)
 	s.set("private", []byte("key"), []byte("value"))
 	file, trust := s.snapshot()

@@ -45,6 +45,7 @@ func TestLedgerOfCCF(t *testing.T) {
 }
 
 func TestHonestServiceHasNoFindings(t *testing.T) {
+	tier.Check(t)
 	s := newService(t, defaultConstitution())
 	user := newMember(t)
 	s.pass(s.members[:2], "set_user", map[string]any{"cert": user.CertPEM, "user_data": map[string]any{"a": 1.5, "b": nil}})
@@ -517,6 +518,7 @@ actions.set("twice", new Action(() => {}, async ({ table, refuse }) => {
 
 // Such a constitution worked up to 0.3.0. If members could not replace it, they could never decide again.
 func TestConstitutionThatLosesARejectionCanBeReplaced(t *testing.T) {
+	tier.Check(t)
 	for function, params := range map[string]string{"validate": "a", "resolve": "a, b, c, d", "apply": "a, b"} {
 		s := newService(t, defaultConstitution())
 		head := "export function " + function + "("

@@ -6,11 +6,13 @@ import (
 
 	"synod/internal/crypto/cose"
 	"synod/internal/lab/testkit"
+	"synod/internal/lab/testkit/tier"
 	"synod/internal/store/kv"
 	"synod/internal/store/tables"
 )
 
 func TestAuditHoldsKeepersToTheirDelegations(t *testing.T) {
+	tier.Check(t)
 	for fault, want := range map[string]string{
 		"":            "",
 		"forged":      "signature does not verify",

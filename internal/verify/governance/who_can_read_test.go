@@ -4,12 +4,14 @@ import (
 	"strings"
 	"testing"
 
+	"synod/internal/lab/testkit/tier"
 	"synod/internal/verify/governance"
 	"synod/internal/verify/ledgercheck"
 	"synod/internal/verify/readers"
 )
 
 func TestWhoCanReadTheLedgersOfEarlierReleasesAndOfCCF(t *testing.T) {
+	tier.Check(t)
 	const node, managed = "../../node/testdata/", "../../../e2e/managed/testdata/"
 	for dir, want := range map[string]string{
 		node + "release-0.1.0/ledger":                               "All data: any 2 of",

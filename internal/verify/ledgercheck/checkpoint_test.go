@@ -8,6 +8,7 @@ import (
 	"reflect"
 	"testing"
 
+	"synod/internal/lab/testkit/tier"
 	"synod/internal/store/ledger"
 )
 
@@ -36,6 +37,7 @@ func checkpointOf(t *testing.T, chunks []ledger.Chunk) *Checkpoint {
 }
 
 func TestContinueGivesTheReportOfAWholeRun(t *testing.T) {
+	tier.Check(t)
 	want, err := Inspect(t.Context(), Options{}, vectors)
 	if err != nil {
 		t.Fatal(err)

@@ -15,6 +15,7 @@ import (
 
 	"synod"
 	"synod/internal/lab/testkit"
+	"synod/internal/lab/testkit/tier"
 	"synod/internal/store/check"
 	"synod/internal/store/kv"
 	"synod/internal/store/ledger"
@@ -203,6 +204,7 @@ func TestNoFileHidesBehindAnother(t *testing.T) {
 }
 
 func TestEachFileOfEachReleaseVerifiesAlone(t *testing.T) {
+	tier.Check(t)
 	ofCCF, err := filepath.Glob("../../node/testdata/ccf-releases/*/ledger")
 	testkit.NoError(t, err)
 	ofSynod, err := filepath.Glob("../../node/testdata/release-*/ledger")

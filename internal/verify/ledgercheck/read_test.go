@@ -58,6 +58,7 @@ func TestLedgerOfCCFVerifies(t *testing.T) {
 // offset would take minutes; a stride that is prime to the sizes of fields
 // visits all kinds of bytes.
 func TestEveryFlippedBitIsFound(t *testing.T) {
+	tier.Check(t)
 	stride := tier.Size(t, "bytes between flipped bits", 20011, 1499)
 	chunks, _, err := ledger.List(vectors)
 	if err != nil {
@@ -131,6 +132,7 @@ func TestChangedEntryIsLocated(t *testing.T) {
 }
 
 func TestOnlyTheOpenChunkMayBeTorn(t *testing.T) {
+	tier.Check(t)
 	tests := map[string]struct {
 		file string
 		size int64

@@ -12,6 +12,7 @@ import (
 	"synod/internal/crypto/attest"
 	"synod/internal/crypto/attest/simulated"
 	"synod/internal/lab/testkit"
+	"synod/internal/lab/testkit/tier"
 	"synod/internal/store/founding"
 	"synod/internal/verify/trust"
 )
@@ -57,6 +58,7 @@ func TestJSONCannotSetRoots(t *testing.T) {
 }
 
 func TestHardware(t *testing.T) {
+	tier.Check(t)
 	t.Parallel()
 	image := strings.Repeat("0", 96)
 	holders := func(codes ...string) func(*service) {

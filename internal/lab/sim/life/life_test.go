@@ -16,6 +16,7 @@ var (
 
 // TestServiceSurvivesACrashAtEachDiskStep kills services at the steps of their disks.
 func TestServiceSurvivesACrashAtEachDiskStep(t *testing.T) {
+	tier.Check(t)
 	first, last := uint64(1), *seedsFlag
 	if last == 0 {
 		last = tier.Size[uint64](t, "seeds", 60, 200)
@@ -41,6 +42,7 @@ func TestServiceSurvivesACrashAtEachDiskStep(t *testing.T) {
 // Every byte of a small ledger and of a small snapshot, changed or the last: it is
 // noticed, or what is believed is what was written. All of them with -nth 1.
 func TestChangedBytesAreNoticed(t *testing.T) {
+	tier.Check(t)
 	for name, change := range map[string]func(int) (life.Changed, error){"ledger": life.ChangeLedger, "snapshot": life.ChangeSnapshot} {
 		t.Run(name, func(t *testing.T) {
 			c, err := change(*nthFlag)
