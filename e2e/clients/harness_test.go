@@ -27,6 +27,9 @@ type object = map[string]any
 // home is the directory, outside the checkout, into which the clients are installed.
 var home string
 
+// compiledVerifier shares the cache of make unit-clients: each Python client that starts without one compiles for seconds.
+var compiledVerifier = "XDG_CACHE_HOME=" + testkit.Repo(".cache/python-client/cache")
+
 func TestMain(m *testing.M) {
 	var err error
 	if home, err = os.MkdirTemp("", "synod-clients-"); err != nil {
@@ -160,7 +163,7 @@ func runDriver(t testing.TB, language string, command []string) *driver {
 	cmd := exec.CommandContext(t.Context(), command[0], command[1:]...)
 	var errs output
 	cmd.Dir, cmd.Stderr, cmd.WaitDelay = home, &errs, 5*time.Second
-	cmd.Env = append(os.Environ(), "XDG_CACHE_HOME="+filepath.Join(home, "cache"))
+	cmd.Env = append(os.Environ(), compiledVerifier)
 	in, err := cmd.StdinPipe()
 	testkit.NoError(t, err)
 	out, err := cmd.StdoutPipe()

@@ -17,7 +17,6 @@ import (
 
 // TestClientsGoOnAfterRecovery loses a real service while clients with a trust file write to it, and follow its feed.
 func TestClientsGoOnAfterRecovery(t *testing.T) {
-	t.Parallel()
 	dir := t.TempDir()
 	first := startService(t, counterApp(t, nil), 1, "--curve", "secp256r1") // the second is on P-384
 	file, successions := filepath.Join(dir, "trust.json"), filepath.Join(dir, "successions.json")

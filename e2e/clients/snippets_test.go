@@ -146,7 +146,7 @@ func (s snippet) cmd(t *testing.T) *exec.Cmd {
 	testkit.NoError(t, os.RemoveAll(filepath.Join(s.dir, "state.json")))
 	cmd := exec.CommandContext(t.Context(), s.command[0], s.command[1:]...)
 	cmd.Dir = s.dir
-	cmd.Env = append(os.Environ(), "TOKEN="+token(t, "alice"), "XDG_CACHE_HOME="+filepath.Join(home, "cache"),
+	cmd.Env = append(os.Environ(), "TOKEN="+token(t, "alice"), compiledVerifier,
 		"PATH="+testkit.Repo("bin")+string(filepath.ListSeparator)+os.Getenv("PATH"))
 	return cmd
 }

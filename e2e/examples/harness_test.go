@@ -27,12 +27,10 @@ func exampleDir(t testing.TB, name string) string {
 	return testkit.Repo("examples", name)
 }
 
-// checkSources checks the types of an example, runs its unit tests and lints its constitution.
+// checkSources runs an example's unit tests, and lints its actions. make types checks its types.
 func checkSources(t *testing.T, name string) {
 	t.Helper()
-	dir, tsc, synod := exampleDir(t, name), testkit.Repo("examples", "node_modules", ".bin", "tsc"), harness.Bin("synod")
-	harness.In(dir).Run(t, tsc, "-p", ".")
-	harness.In(dir).Run(t, tsc, "-p", "web")
+	dir, synod := exampleDir(t, name), harness.Bin("synod")
 	harness.In(dir).Run(t, synod, "app", "test", ".")
 	harness.In(dir).Run(t, synod, "constitution", "lint", "default", "--actions", "constitution")
 }
