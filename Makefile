@@ -148,8 +148,9 @@ ledger-sdks: setup $(LEDGER_JS) $(LEDGER_JAVA)
 types: generate portal $(SAMPLE_DEPS) $(EXAMPLE_DEPS) $(CLIENT_DEPS)
 	for project in $(TS_PROJECTS); do examples/node_modules/.bin/tsc --noEmit -p $$project || exit; done
 
+# It has the flags of the target unit, or Go's cache would give that none of its results.
 unit-quick: build $(SAMPLE_DEPS) gotestsum
-	$(call test,test,$@) $(call except,./e2e/...)
+	$(call test,test,$@) -tags e2e $(call except,./e2e/...)
 
 # The end-to-end tests without the tag e2e, which need only bin/.
 lifecycle: build $(SAMPLE_DEPS) gotestsum

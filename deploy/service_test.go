@@ -11,6 +11,7 @@ import (
 
 	"synod/e2e/harness"
 	"synod/internal/lab/testkit"
+	"synod/internal/lab/testkit/tier"
 )
 
 // localCloud runs a script with the nodes and the synod of bin/. The stand-ins of the other tests say yes to everything.
@@ -33,6 +34,7 @@ func localCloud(t *testing.T, script string) *exec.Cmd {
 }
 
 func TestSeatsOutliveTheirMachines(t *testing.T) {
+	tier.Check(t)
 	out, err := localCloud(t, "testdata/local_seats.sh").CombinedOutput()
 	if err != nil || !strings.Contains(string(out), "the service has outlived all its machines") {
 		t.Fatalf("%v:\n%s", err, out)
@@ -40,6 +42,7 @@ func TestSeatsOutliveTheirMachines(t *testing.T) {
 }
 
 func TestScriptsStartARealService(t *testing.T) {
+	tier.Check(t)
 	const foreign = "the service was not founded as the charter says"
 	for name, c := range map[string]struct{ edit, want string }{
 		"honest host":            {".", "the trust file works"},

@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"synod/internal/lab/testkit"
+	"synod/internal/lab/testkit/tier"
 )
 
 // verifyPy asks CCF's own Python package about a snapshot.
@@ -24,6 +25,7 @@ func verifyPy(t *testing.T, name string, file []byte) (string, error) {
 // TestCCFsPythonReaderAcceptsOurSnapshots: CCF's reader takes what we write, sees the tables and
 // the transaction, and refuses it changed.
 func TestCCFsPythonReaderAcceptsOurSnapshots(t *testing.T) {
+	tier.Check(t)
 	s := newService(t, 2)
 	s.set("public:app", []byte("k"), []byte("v"))
 	s.set("public:", nil, nil)
