@@ -56,10 +56,9 @@ func report(t *testing.T, files []File) *Report {
 // people have read.
 func TestShippedConstitutionsMatchTheirReports(t *testing.T) {
 	tier.Check(t)
-	t.Parallel()
+	// Not parallel: a lint gives up after lintMax, which the largest comes close to beside others.
 	for _, name := range constitutions.Names() {
 		t.Run(name, func(t *testing.T) {
-			t.Parallel()
 			r := report(t, filesIn(t, filepath.Join("..", "..", "..", "constitutions"), name))
 			var got bytes.Buffer
 			if err := r.WriteText(&got); err != nil {
