@@ -38,7 +38,7 @@ func copyConsortium(ts *testscript.TestScript, version string) {
 			return err
 		}
 		if entry.IsDir() {
-			return os.MkdirAll(ts.MkAbs(name), 0o700)
+			return os.MkdirAll(ts.MkAbs(name), 0o700) //nolint:gosec // the script's own directory
 		}
 		content, err := fs.ReadFile(release, name)
 		if err != nil {
