@@ -10,7 +10,20 @@ from pathlib import Path
 from typing import Any
 
 import synod_client
-from synod_client import CommitError, Error, Event, HistoryError, Receipt, RequestError, Result, Service, SignedRoot, State, TxID, parse_error
+from synod_client import (
+    CommitError,
+    Error,
+    Event,
+    HistoryError,
+    Receipt,
+    RequestError,
+    Result,
+    Service,
+    SignedRoot,
+    State,
+    TxID,
+    parse_error,
+)
 
 RECORD = Path(__file__).with_name("promised-api.txt")
 
