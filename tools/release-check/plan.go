@@ -69,7 +69,7 @@ func parsePart(line string) (part, error) {
 	return part{stage: fields[0], name: fields[1], files: files, size: fields[3], width: width, lack: fields[5], command: fields[6]}, nil
 }
 
-// selection has names such as ccf-suites, ccf-suites/race and year/7.
+// selection has names such as ccf-suites, ccf-suites/rows and year/7.
 type selection struct{ only, skip []string }
 
 func (p part) isIn(name string) bool { return strings.HasPrefix(p.String()+"/", name+"/") }
