@@ -10,6 +10,7 @@ import (
 
 	"synod/internal/base/textfile"
 	"synod/internal/store/wholefile"
+	"synod/internal/trust"
 	"synod/receipt"
 )
 
@@ -23,6 +24,9 @@ type State struct {
 	Previous           []string            `json:"previous"`            // fingerprints of earlier identities
 	Hardware           bool                `json:"hardware"`            // if set, virtual evidence is refused
 	Root               *receipt.SignedRoot `json:"root,omitempty"`      // the newest; signed by the certificate's key
+	// Members says which members and keepers have replaced those of a trust file, or is "". It is opaque, and
+	// counts only with a Root. In JSON, it follows the certificate.
+	Members string `json:"-"`
 }
 
 type stateFields State // without its methods
@@ -37,6 +41,7 @@ func (s State) MarshalJSON() ([]byte, error) {
 	if s.Previous == nil {
 		s.Previous = []string{}
 	}
+	s.ServiceCertificate += s.Members
 	return json.Marshal(stateJSON{stateVersion, stateFields(s)})
 }
 
@@ -53,6 +58,7 @@ func (s *State) UnmarshalJSON(b []byte) error {
 		return fmt.Errorf("version %d, but this release reads version %d", in.Version, stateVersion)
 	}
 	*s = State(in.stateFields)
+	s.ServiceCertificate, s.Members = trust.CutMembers(s.ServiceCertificate)
 	return nil
 }
 
@@ -62,7 +68,7 @@ func (s *Service) State() State { return s.known.Load().state() }
 func (k *knowledge) state() State {
 	return State{
 		ServiceCertificate: string(k.id.pem), Previous: slices.Clone(k.id.previous),
-		Hardware: k.id.hardware, Root: cloneRoot(k.root),
+		Hardware: k.id.hardware, Root: cloneRoot(k.root), Members: k.id.members,
 	}
 }
 
@@ -92,7 +98,9 @@ func (s *Service) restore() error {
 		return nil
 	}
 	id, err := s.newIdentity([]byte(state.ServiceCertificate), state.Previous, state.Hardware)
+	// Whoever accepts a loss drops the root. The members are of that history, so they go with it.
 	if err == nil && state.Root != nil {
+		id.members = state.Members
 		err = id.verify(state.Root)
 	}
 	if err != nil {

@@ -46,6 +46,7 @@ type serviceIdentity struct {
 	fingerprint string
 	previous    []string
 	hardware    bool
+	members     string // see State.Members
 	matched     string // see Service.Trusted
 
 	web     *http.Transport
@@ -131,7 +132,8 @@ func (s *Service) checkTrust(ctx context.Context, node *url.URL) (*trust.Trusted
 	if known != nil {
 		in.Linked = known.matched != "" // an identity from a saved state has no match
 		in.State = &trust.State{
-			Version: trust.StateVersion, ServiceCertificate: string(known.pem), Previous: known.previous, Hardware: known.hardware,
+			Version: trust.StateVersion, ServiceCertificate: string(known.pem) + known.members,
+			Previous: known.previous, Hardware: known.hardware,
 		}
 	}
 	unverified := s.newUnverifiedClient(node)
@@ -163,7 +165,7 @@ func (s *Service) checkTrust(ctx context.Context, node *url.URL) (*trust.Trusted
 func (s *Service) identityFor(t *trust.Trusted) (*serviceIdentity, error) {
 	known := s.known.Load().id
 	if known != nil && t.ServiceCertificate == string(known.pem) && t.Matched == known.matched &&
-		t.Hardware == known.hardware && slices.Equal(t.Previous, known.previous) {
+		t.Hardware == known.hardware && t.Members == known.members && slices.Equal(t.Previous, known.previous) {
 		return known, nil
 	}
 	id, err := s.newIdentity([]byte(t.ServiceCertificate), t.Previous, t.Hardware)
@@ -171,6 +173,7 @@ func (s *Service) identityFor(t *trust.Trusted) (*serviceIdentity, error) {
 		return nil, &IdentityError{Reason: trust.ReasonCertificate, Message: err.Error()}
 	}
 	id.matched = t.Matched
+	id.members = t.Members
 	return id, nil
 }
 
@@ -229,7 +232,7 @@ func (c *unverifiedClient) get(ctx context.Context, path string) (*Response, err
 		}
 		wire, _ := errors.AsType[*synod.Error](err)
 		switch {
-		case wire == nil, trust.IsProof(path):
+		case wire == nil, trust.TakesAnyResponse(path):
 			return resp, nil
 		case path == evidence.PathNetwork && (wire.Status >= http.StatusInternalServerError || wire.Code == synod.CodeFrontendNotOpen):
 			return nil, &ConnectionError{err} // the node has not joined yet

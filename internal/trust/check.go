@@ -65,9 +65,10 @@ func (c *check) run() (*Trusted, *Error) {
 	if t == nil {
 		return nil, err
 	}
-	// These three ask in the same round, because each round verifies the successions again.
+	// These four ask in the same round, because each round verifies the successions again.
 	t.Warnings = c.warnings()
 	root, unproven := c.history()
+	t.Members = c.nextMembers()
 	result, err := c.evidence()
 	if err != nil && c.starting() {
 		return nil, refuse(StageIdentity, ReasonNotOpen, "this node of the service %s is still starting: try again later", c.key)

@@ -30,6 +30,7 @@ func (c *check) identifyOnly() (t *Trusted, err *Error) {
 	if t == nil {
 		return nil, err
 	}
+	t.Members = c.members // only Check looks for a change
 	t.Warnings = c.warnings()
 	t.Root, err = c.history()
 	return t, err

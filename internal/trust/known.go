@@ -24,7 +24,9 @@ type known struct {
 	remembered *trusted.Identity // nil without a state
 	previous   []string          // fingerprints of the keys that the client has left
 	hardware   bool
-	repinned   bool // the pin is none of these keys
+	repinned   bool            // the pin is none of these keys
+	members    string          // see Trusted.Members
+	seen       succession.Seen // its content, or zero
 }
 
 func readKnown(in *Input) (*known, *Error) {
@@ -68,9 +70,15 @@ func (k *known) remember(s *State, pin *trusted.Identity) *Error {
 	if s.Version != StateVersion {
 		return refuse(StageIdentity, ReasonState, "the state has version %d, and this client reads version %d", s.Version, StateVersion)
 	}
-	cert, err := textfile.Certificate([]byte(s.ServiceCertificate))
+	certificate, members := CutMembers(s.ServiceCertificate)
+	cert, err := textfile.Certificate([]byte(certificate))
 	if err != nil {
 		return refuse(StageIdentity, ReasonState, "the state is damaged: %v", err)
+	}
+	k.members = members
+	k.seen, err = decodeMembers(members)
+	if err != nil {
+		return refuse(StageIdentity, ReasonState, "the state's block %s is damaged: %v. Restore the state from a copy", membersBlock, err)
 	}
 	k.repinned = pin != nil && pin.Fingerprint() != trusted.Fingerprint(cert) && !slices.Contains(s.Previous, pin.Fingerprint())
 	k.remembered = new(trusted.FromCertificate(cert))

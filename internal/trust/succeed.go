@@ -86,6 +86,10 @@ func (c *check) successor() (*succession.Key, *Error) {
 	case err != nil:
 		return nil, c.unsigned(err)
 	}
+	refusal := c.checkSigners(chain, messages)
+	if refusal != nil {
+		return nil, refusal
+	}
 	return key, nil
 }
 

@@ -171,6 +171,7 @@ func TestVectors(t *testing.T) {
 	made.code(s)
 	made.recoveries(s)
 	made.successions(s)
+	made.members(s)
 	made.hardware(s)
 	if *update {
 		if err := os.WriteFile(vectorsFile, append(testkit.Must(json.MarshalIndent(made, "", " ")), '\n'), 0o600); err != nil {

@@ -36,10 +36,13 @@ type Input struct {
 	Roots snp.Roots `json:"-"`
 }
 
-// IsProof reports whether a needed path asks for a proof of the history. Check takes any response to it, also
-// status 503: a node that lacks an old ledger file would repeat that for ever, while the next node may have it.
-func IsProof(path string) bool {
-	return strings.HasPrefix(path, "/node/root?") || strings.HasPrefix(path, "/node/consistency?")
+// optionalMark ends the query of a request without which Check still has a verdict. Nodes ignore it.
+const optionalMark = "optional=true"
+
+// TakesAnyResponse reports whether a needed path is optional, or asks for a proof of the history. Check then also
+// takes status 503: a node that lacks an old ledger file would repeat that for ever, while the next node may have it.
+func TakesAnyResponse(path string) bool {
+	return strings.HasSuffix(path, optionalMark) || strings.HasPrefix(path, "/node/root?") || strings.HasPrefix(path, "/node/consistency?")
 }
 
 // Response is a node's response to a GET request.
@@ -50,7 +53,8 @@ const StateVersion = 1
 
 // State is what a client remembers of a service. It can only add refusals.
 type State struct {
-	Version            int    `json:"version"`
+	Version int `json:"version"`
+	// ServiceCertificate is Trusted.ServiceCertificate, followed by Trusted.Members.
 	ServiceCertificate string `json:"service_certificate"`
 	// Previous has the fingerprints of the service's earlier keys, oldest first.
 	Previous []string `json:"previous"`
@@ -61,7 +65,7 @@ type State struct {
 
 // Output has exactly one of its fields.
 type Output struct {
-	// Need has paths with queries. The caller gets them from the same node, and calls again.
+	// Need has paths with queries. The caller gets them from the same node, one after the other, and calls again.
 	Need    []string `json:"need,omitempty"`
 	Error   *Error   `json:"error,omitempty"`
 	Trusted *Trusted `json:"trusted,omitempty"`
@@ -77,6 +81,9 @@ type Trusted struct {
 	Matched string `json:"matched,omitempty"`
 	// Previous is the new value of State.Previous.
 	Previous []string `json:"previous"`
+	// Members is a PEM block with the members and keepers that have replaced a trust file's, or "". The caller
+	// keeps it for as long as it demands a history that extends its root.
+	Members string `json:"members,omitempty"`
 	// Hardware reports whether hardware proves the code, and who has had the key.
 	Hardware bool `json:"hardware"`
 	// Recovered reports whether this check has followed a recovery that the state lacks. The caller must

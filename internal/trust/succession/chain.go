@@ -14,11 +14,12 @@ import (
 type Chain struct {
 	file *Consortium
 	// sets has the file's members, and each later set. None replaces another: whoever carries the statements
-	// can leave out the newest, and a proposal that a majority has signed can still fail.
-	sets    [][]string
-	keys    map[string]*Key     // by fingerprint
-	oldKeys map[string][]string // those that each key replaces directly
-	pending []agreement         // not accepted
+	// can leave out the newest, and a proposal that a majority has signed can still fail. Only Seen ends a set.
+	sets     [][]string
+	signedAt map[string]synod.SeqNo // the newest root at which each set was signed, by nameOf
+	keys     map[string]*Key        // by fingerprint
+	oldKeys  map[string][]string    // those that each key replaces directly
+	pending  []agreement            // not accepted
 }
 
 // Key is a key of the service that follows from a trust file.
@@ -41,19 +42,31 @@ func (c *Consortium) Follow(messages [][]byte) (*Chain, error) {
 	if err != nil {
 		return nil, err
 	}
-	chain := &Chain{
-		file:    c,
-		sets:    [][]string{Keys(c.Members)},
-		keys:    map[string]*Key{service.Fingerprint(): {Identity: service, Root: c.Floor}},
-		oldKeys: map[string][]string{},
-		pending: c.agreements(messages),
+	chain := c.newChain(Keys(c.Members), messages)
+	chain.keys[service.Fingerprint()] = &Key{Identity: service, Root: c.Floor}
+	chain.acceptAll()
+	return chain, nil
+}
+
+// newChain begins with one set of members, and no key.
+func (c *Consortium) newChain(members []string, messages [][]byte) *Chain {
+	return &Chain{
+		file:     c,
+		sets:     [][]string{members},
+		signedAt: map[string]synod.SeqNo{},
+		keys:     map[string]*Key{},
+		oldKeys:  map[string][]string{},
+		pending:  c.agreements(messages),
 	}
+}
+
+func (c *Chain) acceptAll() {
 	// In the order of the history, one pass usually accepts all. Another one finds what members have signed late.
 	for {
-		before := len(chain.pending)
-		chain.pending = slices.DeleteFunc(chain.pending, chain.accept)
-		if len(chain.pending) == before {
-			return chain, nil
+		before := len(c.pending)
+		c.pending = slices.DeleteFunc(c.pending, c.accept)
+		if len(c.pending) == before {
+			return
 		}
 	}
 }
@@ -109,6 +122,8 @@ func (c *Chain) accept(a agreement) bool {
 		if !c.HasMembers(newest.Members) {
 			c.sets = append(c.sets, newest.Members)
 		}
+		name := nameOf(newest.Members)
+		c.signedAt[name] = max(c.signedAt[name], newest.Root.TxID.SeqNo)
 		return true
 	}
 	key := newest.Identity.Fingerprint()

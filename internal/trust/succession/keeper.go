@@ -11,7 +11,7 @@ import (
 // the file names, and for each one that the member has named for this service since the floor.
 //
 // A revocation since the floor changes nothing here, because whoever carries the statements can withhold it.
-// Only a newer file excludes the keeper.
+// Only a newer file excludes the keeper, or a client that has seen the revocation.
 func (c *Chain) keeperCounts(s *Signed) bool {
 	d := s.Delegation
 	if d.Since >= c.file.Floor.TxID.SeqNo && c.keys[d.Header.Service] != nil {
