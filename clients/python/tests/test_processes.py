@@ -1,5 +1,6 @@
 """The client in forked children, in process pools, and with a state file that others use too."""
 
+import base64
 import copy
 import multiprocessing
 import os
@@ -14,12 +15,12 @@ from hashlib import sha256
 from typing import Any
 from unittest import mock
 
-from liar import Response
+from liar import Response, refusal
 from test_service import Case, first, says
 from test_vectors import cases
 
 import synod_client
-from synod_client import Fork, HistoryError, RequestError, State, StateError, _files, _parse, _verifier
+from synod_client import Fork, HistoryError, RequestError, State, StateError, _files, _parse, _trust, _verifier
 from synod_client._blocking import complete
 
 PATIENCE_SECONDS = 60
@@ -157,6 +158,11 @@ class Processes(Case):
                 self.assertEqual((type(got), str(got), vars(got)), (type(error), str(error), vars(error)))
 
 
+def members_at(size: int) -> str:
+    content = base64.b64encode(b'{"at": %d, "members": ["a"]}' % size).decode()
+    return f"-----BEGIN SYNOD MEMBERS-----\n{content}\n-----END SYNOD MEMBERS-----\n"
+
+
 class SharedStateFiles(Case):
     def test_an_older_root_does_not_replace_a_newer_one(self) -> None:
         slow, fast = self.connect(), self.connect()
@@ -189,6 +195,31 @@ class SharedStateFiles(Case):
         self.file.write_text(replace(service.state, hardware=True).to_json())
         service.write("/app/write")
         self.assertEqual(State.parse(self.file.read_bytes()), replace(service.state, hardware=True))
+
+    def test_the_newest_members_stay_in_the_file(self) -> None:
+        self.file.write_text(replace(self.connect().state, members=members_at(3)).to_json())
+        service = self.connect()  # a pin needs no members, but may share the file with a trust file
+        for saved, want in (2, 3), (4, 4):
+            self.file.write_text(replace(service.state, members=members_at(saved)).to_json())
+            service.write("/app/write")
+            self.assertEqual(State.parse(self.file.read_bytes()).members, members_at(want))
+
+    def test_members_go_from_the_verifier_to_the_file_and_back(self) -> None:
+        certificate = self.liar.identity.pem.decode()
+        trusted = {"service_certificate": certificate, "members": members_at(3)}
+        with mock.patch.object(_verifier, "load"), mock.patch.object(_trust, "run_verifier", return_value={"trusted": trusted}) as verifier:
+            self.connect(policy=b"{}")
+            self.connect(policy=b"{}")
+        state = verifier.call_args.args[0]["state"]
+        self.assertEqual(state["service_certificate"], certificate + members_at(3))
+        self.assertEqual(set(state), {"version", "service_certificate", "previous", "hardware", "root"})  # 0.4.0 refuses others
+
+    def test_an_optional_request_is_not_repeated(self) -> None:
+        self.liar.lies["/node/watch"] = lambda *_: refusal(503, "ServiceUnavailable")
+        answers = [{"need": ["/node/watch?optional=true"]}, {"trusted": {"service_certificate": self.liar.identity.pem.decode()}}]
+        with mock.patch.object(_verifier, "load"), mock.patch.object(_trust, "run_verifier", side_effect=answers):
+            self.connect(policy=b"{}")
+        self.assertEqual(len(self.liar.seen("/node/watch")), 1)
 
     def test_an_unreadable_file_is_replaced_only_if_it_is_unchanged(self) -> None:
         one, two = self.connect(), self.connect()

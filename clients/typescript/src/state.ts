@@ -7,7 +7,7 @@ import { parseRoot, type SignedRoot, verifyRoot } from './root.js'
 import { Certificate } from './x509.js'
 
 export interface Identity {
-  /** PEM. */
+  /** PEM. An opaque block may follow, with the members and keepers that have replaced those of a trust file. */
   service_certificate: string
   /** The fingerprints of the service's earlier identities. They are refused from now on, and vouch for nothing. */
   previous: string[]
@@ -53,11 +53,18 @@ async function parseState(content: Content): Promise<State> {
   const { hardware = false } = f
   if (f.version !== 1) throw new Error('its version is not 1')
   if (typeof hardware !== 'boolean') throw new Error('hardware is not a boolean')
-  const serviceCertificate = Certificate.fromPEM(asText(f.service_certificate, 'service_certificate'))
+  const pem = asText(f.service_certificate, 'service_certificate')
+  const serviceCertificate = Certificate.fromPEM(pem)
   const previous = listOf(f.previous ?? [], recoveriesMax).map(item => hex(digestOf(item)))
   const root = parseRoot(f.root)
   await verifyRoot(root, { serviceCertificate })
-  return { version: 1, service_certificate: serviceCertificate.pem, previous, hardware, root }
+  return { version: 1, service_certificate: serviceCertificate.pem + membersOf(pem), previous, hardware, root }
+}
+
+/** Returns the block that follows a state's certificate, or ''. Only the verifier reads it. */
+export function membersOf(pem: string): string {
+  const begin = pem.indexOf('-----BEGIN SYNOD MEMBERS-----')
+  return begin < 0 ? '' : pem.slice(begin)
 }
 
 /** Returns a function that saves states one at a time. Of those that wait, it saves only the newest. */

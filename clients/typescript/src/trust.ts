@@ -4,7 +4,7 @@ import { EvidenceError, IdentityError } from './errors.js'
 import { exchange, isTransient, later, type Probe, type Reply } from './http.js'
 import { Again, backOff } from './retry.js'
 import { parseRoot } from './root.js'
-import type { Identity, State, Accepted } from './state.js'
+import { type Accepted, type Identity, membersOf, type State } from './state.js'
 import { Certificate, fingerprint } from './x509.js'
 
 const roundsMax = 10
@@ -57,7 +57,7 @@ export async function checkTrust(
     if (error) throw new (error.stage === 'identity' ? IdentityError : EvidenceError)(error.reason, error.message)
     if (trusted) {
       return {
-        service_certificate: trusted.service_certificate,
+        service_certificate: trusted.service_certificate + (trusted.members ?? ''),
         previous: trusted.previous ?? [],
         hardware: trusted.hardware === true,
         matched: trusted.matched,
@@ -76,6 +76,8 @@ async function fetchPublic(probe: Probe, node: URL, path: string, signal: AbortS
     if (reply.status !== 202 && !isTransient(reply)) return reply
     // A node that lacks an old ledger file would refuse for ever. The verifier says what that means.
     if (/^\/node\/(root|consistency)\?/.test(path)) return reply
+    // So would an interface that lacks an endpoint.
+    if (path.endsWith('optional=true')) return reply
     if (attempt === attemptsMax) throw later(reply)
     await backOff(attempt + 1, later(reply), signal)
   }
@@ -124,7 +126,7 @@ async function pinnedVirtual(
     if (!(await shown.isSignedBy(pinned.key))) return undefined
     if ((await get('/node/quotes/self')).json<{ format: string }>().format !== 'Insecure_Virtual') return undefined
     return {
-      service_certificate: shown.pem,
+      service_certificate: shown.pem + membersOf(state?.service_certificate ?? ''),
       previous: state?.previous ?? [],
       hardware: false,
       matched: pinned.key.fingerprint,

@@ -9,6 +9,7 @@ export interface Verdict {
   trusted?: {
     service_certificate: string
     previous?: string[] | null
+    members?: string
     hardware?: boolean
     matched?: string
     root?: unknown

@@ -12,7 +12,7 @@ from ._state_file import StateFile
 from .errors import ConnectError, HistoryError, ReceiptError, StateError
 from .result import Result
 from .roots import Fork, SignedRoot, parse_proof, verify_consistency
-from .state import State
+from .state import State, _seen_at
 
 #: Gets a path, with headers, from one verified node.
 Get = Callable[[str, Mapping[str, str]], Awaitable[Result]]
@@ -136,6 +136,8 @@ class History:
                     return stored
                 if stored and stored.hardware:
                     state = replace(state, hardware=True)
+                if stored and _seen_at(stored.members) > _seen_at(state.members):
+                    state = replace(state, members=stored.members)
                 if stored == state or file.swap(stored, state):
                     self._covered = state
                     return None

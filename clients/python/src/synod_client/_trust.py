@@ -30,6 +30,7 @@ _NO_RECOVERY = (
 )
 # A node that lacks an old ledger file would refuse these for ever. The verifier says what that means.
 _PROOFS = ("/node/root", "/node/consistency")
+_OPTIONAL = b"optional=true"  # ends the query of a request that an interface may refuse for ever
 
 _Get = Callable[[str], Awaitable[Result]]
 
@@ -114,7 +115,8 @@ def _refusal(stage: str, reason: str, message: str) -> Exception:
 
 
 def _verdict(trusted: dict[str, Any]) -> Verdict:
-    identity = State(trusted["service_certificate"], tuple(trusted.get("previous") or ()), trusted.get("hardware", False))
+    previous = tuple(trusted.get("previous") or ())
+    identity = State(trusted["service_certificate"], previous, trusted.get("hardware", False), members=trusted.get("members", ""))
     floor = SignedRoot.from_dict(trusted["root"]) if "root" in trusted else None
     return Verdict(identity, trusted.get("matched") or None, floor, tuple(trusted.get("warnings", ())))
 
@@ -146,7 +148,7 @@ async def check_pin(pinned: str, peer: x509.Certificate, state: State | None, ge
         return None
     if state and state.hardware:
         raise EvidenceError("hardware has proven this service before, but now its node is virtual", "downgrade")
-    return Verdict(State(_x509.pem(service), state.previous if state else ()), pin)
+    return Verdict(State(_x509.pem(service), state.previous if state else (), members=state.members if state else ""), pin)
 
 
 def _shown_certificate(network: Result) -> x509.Certificate:
@@ -185,7 +187,7 @@ async def _get(runtime: Runtime, log: OutageLog, connections: Connections, reque
     patience = Deadline(_BUSY_SECONDS)
     while True:
         result = await connections.send(request)
-        if not is_behind(result) or request.url.path in _PROOFS:
+        if not is_behind(result) or request.url.path in _PROOFS or request.url.query.endswith(_OPTIONAL):
             return result
         refusal = Refused(result)
         log.failed(request.url, refusal.cause, routine=patience.left() > _BUSY_SECONDS / 2)

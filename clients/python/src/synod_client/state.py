@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import base64
 import json
 from dataclasses import dataclass
 from functools import lru_cache
@@ -10,6 +11,8 @@ from typing import Any
 from . import _parse, _x509
 from .errors import ReceiptError, StateError
 from .roots import SignedRoot
+
+_MEMBERS = "-----BEGIN SYNOD MEMBERS-----"
 
 
 @dataclass(frozen=True)
@@ -22,6 +25,8 @@ class State:
     #: Whether the service has shown hardware evidence. It must then always do so.
     hardware: bool = False
     root: SignedRoot | None = None
+    #: The members and keepers that have replaced those of a trust file. It is opaque. In JSON, it follows the certificate.
+    members: str = ""
 
     @property
     def fingerprint(self) -> str:
@@ -42,12 +47,15 @@ class State:
         try:
             found = _parse.fields(value, ("version", "service_certificate"), ("previous", "hardware", "root"))
             listed = [] if found.get("previous") is None else _parse.field(found, "previous", list)
+            certificate, begin, rest = _parse.field(found, "service_certificate", str).partition(_MEMBERS)
             state = cls(
-                _x509.pem(_x509.service(_parse.field(found, "service_certificate", str))),
+                _x509.pem(_x509.service(certificate)),
                 tuple(_parse.digest(item).hex() for item in listed),
                 _parse.typed(found.get("hardware", False), bool, "field hardware"),
                 SignedRoot.from_dict(found.get("root")),
+                begin + rest,
             )
+            _seen_at(state.members)  # refuses a damaged block
             if state.root:
                 state.root.verify(state.service_certificate)
         except (ValueError, ReceiptError) as error:
@@ -55,11 +63,20 @@ class State:
         return state
 
     def to_dict(self) -> dict[str, Any]:
-        value = {"version": 1, "service_certificate": self.service_certificate, "previous": list(self.previous), "hardware": self.hardware}
+        certificate = self.service_certificate + self.members
+        value = {"version": 1, "service_certificate": certificate, "previous": list(self.previous), "hardware": self.hardware}
         return value | ({"root": self.root.to_dict()} if self.root else {})
 
     def to_json(self) -> str:
         return json.dumps(self.to_dict())
+
+
+def _seen_at(members: str) -> int:
+    """Returns the size of the root at which a client saw these members, or raises ValueError."""
+    if not members:
+        return 0
+    body = members.removeprefix(_MEMBERS).partition("-----")[0]
+    return _parse.field(_parse.document(base64.b64decode(body)), "at", int)
 
 
 @lru_cache(maxsize=16)  # not cached_property: before Python 3.12 it has a lock, which a forked child could inherit held
