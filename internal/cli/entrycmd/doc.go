@@ -2,5 +2,5 @@
 //
 // Invariant: text from a ledger or a file reaches the terminal only through entries.Escape.
 //
-// Reading order: entry.go, print.go, then one file for each command.
+// Reading order: entry.go, print.go, history.go, state_file.go, then one file for each command.
 package entrycmd

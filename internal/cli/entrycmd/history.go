@@ -14,7 +14,6 @@ import (
 	"synod/internal/base/hint"
 	"synod/internal/cli/command"
 	"synod/internal/crypto/identity"
-	"synod/internal/ledgerapp/entries"
 )
 
 // noState is the value of --state with which a command remembers nothing.
@@ -27,10 +26,11 @@ const catchUpWait = 5 * time.Second
 // a ledger that was shortened or forked in between.
 type history struct {
 	conn    *command.Conn
-	named   string            // by --state
-	file    entries.StateFile // "" if nothing is remembered
+	named   string    // by --state
+	file    stateFile // "" if nothing is remembered
 	service *client.Service
 	stored  synod.SeqNo // how far file reaches, as far as this command knows
+	members string      // that file has, as far as this command knows
 	// onlyProves is set for a command that reads one named transaction. No rollback makes its receipt false.
 	onlyProves bool
 }
@@ -51,6 +51,7 @@ func (h *history) connect(ctx context.Context, opts []client.Option) (*client.Se
 	if state != nil {
 		withState = append(slices.Clip(opts), client.WithState(*state))
 		h.stored = state.Root.TxID.SeqNo
+		h.members = state.Members
 	}
 	service, err := h.conn.Connect(ctx, withState...)
 	if state != nil && isUnconfirmed(err) {
@@ -90,7 +91,7 @@ func (h *history) connectUnconfirmed(ctx context.Context, opts []client.Option, 
 
 // load sets h.file, and returns the state to begin with, or nil.
 func (h *history) load(ctx context.Context, opts []client.Option) (*client.State, error) {
-	files := []entries.StateFile{entries.StateFile(h.named)}
+	files := []stateFile{stateFile(h.named)}
 	if h.named == "" {
 		if h.conn.Env().State() == "" {
 			return nil, h.unlessDefault(errors.New("there is no home directory"))
@@ -107,7 +108,7 @@ func (h *history) load(ctx context.Context, opts []client.Option) (*client.State
 	h.file = files[0]
 	for _, file := range files {
 		state, err := file.Load()
-		if errors.Is(err, entries.ErrDamagedState) {
+		if errors.Is(err, errDamagedState) {
 			return nil, command.Unverified(err)
 		}
 		if err == nil && state != nil && file != h.file {
@@ -154,8 +155,8 @@ func (h *history) keys(ctx context.Context, opts []client.Option) ([]string, err
 	return []string{cmp.Or(service.Trusted(), service.Fingerprint())}, nil
 }
 
-func (h *history) fileOf(key string) entries.StateFile {
-	return entries.StateFile(h.conn.Env().State().Path("entry", key+".json"))
+func (h *history) fileOf(key string) stateFile {
+	return stateFile(h.conn.Env().State().Path("entry", key+".json"))
 }
 
 // save stores what the connection has verified since the last call.
@@ -164,10 +165,11 @@ func (h *history) save(ctx context.Context) error {
 		return nil
 	}
 	state := h.service.State()
-	if state.Root.TxID.SeqNo <= h.stored {
+	if state.Root.TxID.SeqNo <= h.stored && state.Members == h.members {
 		return nil
 	}
 	h.stored = state.Root.TxID.SeqNo
+	h.members = state.Members
 	if err := h.file.Advance(ctx, state); err != nil || h.named != "" {
 		return err
 	}
@@ -228,7 +230,7 @@ func (h *history) finish(ctx context.Context, err error) error {
 	case errors.As(err, new(*client.HistoryError)):
 		return hint.Add(err, fmt.Sprintf("entries may be lost: keep your receipts and exports. If the members confirm the loss, go on with "+
 			"`synod monitor accept --state %s`, with the same --url and --service-cert or --policy. To read the ledger meanwhile, pass --state %s", h.file, noState))
-	case errors.Is(err, entries.ErrDamagedState), isIdentity && refused.Reason == client.ReasonState:
+	case errors.Is(err, errDamagedState), isIdentity && refused.Reason == client.ReasonState:
 		return hint.Add(err, fmt.Sprintf("restore %s from a copy, or name another file with --state. If you delete it, an earlier rollback goes unnoticed", h.file))
 	}
 	return err

@@ -9,5 +9,5 @@
 // Goroutines: those of inParallel, which waits for them, and one that reads the pipe of Follow.
 //
 // Reading order: ledger.go, verifier.go, append.go; import.go and the files import_*.go; export.go and the files
-// export_*.go; verify.go, verify_complete.go; notary.go, salt.go; users.go; state_file.go.
+// export_*.go; verify.go, verify_complete.go; notary.go, salt.go; users.go.
 package entries

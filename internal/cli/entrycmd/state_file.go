@@ -1,4 +1,4 @@
-package entries
+package entrycmd
 
 import (
 	"context"
@@ -13,6 +13,7 @@ import (
 	"synod/internal/base/ctxtime"
 	"synod/internal/store/filelock"
 	"synod/internal/store/wholefile"
+	"synod/internal/trust"
 )
 
 const (
@@ -21,15 +22,15 @@ const (
 	stateLockPause = 10 * time.Millisecond
 )
 
-// ErrDamagedState is wrapped by the error for a file that can be read, but has no client's state.
-var ErrDamagedState = errors.New("it is not the state file of a client")
+// errDamagedState is wrapped by the error for a file that can be read, but has no client's state.
+var errDamagedState = errors.New("it is not the state file of a client")
 
-// StateFile is the name of a file with a client.State. Unlike that of client.WithStateFile, it may be
+// stateFile is the name of a file with a client.State. Unlike that of client.WithStateFile, it may be
 // shared by processes that run at the same time.
-type StateFile string
+type stateFile string
 
 // Load returns the state, or nil if the file is missing. client.Connect verifies its signature.
-func (f StateFile) Load() (*client.State, error) {
+func (f stateFile) Load() (*client.State, error) {
 	state, err := client.ReadState(string(f))
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
@@ -37,11 +38,11 @@ func (f StateFile) Load() (*client.State, error) {
 	case err == nil, errors.As(err, new(*fs.PathError)):
 		return state, err
 	}
-	return nil, fmt.Errorf("%s: %w: %w", f, ErrDamagedState, err)
+	return nil, fmt.Errorf("%s: %w: %w", f, errDamagedState, err)
 }
 
-// Advance stores a state, unless the file has one that reaches as far. So the file never goes back.
-func (f StateFile) Advance(ctx context.Context, state client.State) error {
+// Advance stores a state's root and its members, each unless the file's reach as far. So the file never goes back.
+func (f stateFile) Advance(ctx context.Context, state client.State) error {
 	if err := wholefile.MkdirAll(filepath.Dir(string(f)), 0o700); err != nil {
 		return err
 	}
@@ -54,14 +55,22 @@ func (f StateFile) Advance(ctx context.Context, state client.State) error {
 	if err != nil {
 		return err
 	}
-	if stored != nil && stored.Root.TxID.SeqNo >= state.Root.TxID.SeqNo {
-		return nil
+	if stored == nil {
+		return wholefile.WriteJSON(string(f), state)
 	}
+	members := trust.NewerMembers(stored.Members, state.Members)
+	if stored.Root.TxID.SeqNo >= state.Root.TxID.SeqNo {
+		if members == stored.Members {
+			return nil
+		}
+		state = *stored
+	}
+	state.Members = members
 	return wholefile.WriteJSON(string(f), state)
 }
 
 // lock locks a second file, because each write replaces the first.
-func (f StateFile) lock(ctx context.Context) (*os.File, error) {
+func (f stateFile) lock(ctx context.Context) (*os.File, error) {
 	ctx, cancel := context.WithTimeout(ctx, stateLockWait)
 	defer cancel()
 	for {
