@@ -326,7 +326,17 @@ try {
   await page.getByRole('list', { name: 'Votes' }).getByRole('listitem').filter({ hasText: 'alice key here' }).getByText('For', { exact: true }).waitFor()
   await k.enter(button('Accept'))
   await sign('bob')
-  await dialog().getByText('These nodes are virtual').waitFor() // the deciding vote leads on to the share
+  // The browser may have seen a root after the backup, which is a loss if the new node has also changed a table.
+  const reachShare = async () => {
+    const ready = dialog().getByText('These nodes are virtual: the operator of their machines can read the share.')
+    const consent = dialog().getByLabel('I have settled these doubts with other members')
+    await ready.or(consent).waitFor()
+    if (await ready.count()) return
+    await k.space(consent)
+    await k.enter(dialog().getByRole('button', { name: 'Check', exact: true }))
+    await ready.waitFor()
+  }
+  await reachShare() // the deciding vote leads on to the share
   await k.enter(dialog().getByRole('button', { name: 'Cancel' }))
   await page.getByText('2 more recovery shares are needed').waitFor()
   // A control plane that puts a key of its own in the place of the nodes' gets nothing.
@@ -360,28 +370,30 @@ try {
     const r = await route.fetch()
     await route.fulfill({ response: r, json: { ...(await r.json()), shares_signature: undefined } })
   })
-  // A virtual node that shows a bound share of a service on hardware gets nothing, whatever the policy allows.
-  const allowed = join(work, 'allowed.json')
-  writeFileSync(allowed, JSON.stringify(await ofNode('gov/service/join-policy')))
-  const founded = JSON.parse(Buffer.from((await ofNode('node/founding')).current.statement, 'base64'))
   await k.enter(submit)
-  await k.space(dialog().getByLabel('My encryption key holds no share in any other network'))
-  await dialog().getByLabel('Policy file', { exact: true }).setInputFiles(allowed)
-  for (const [previous, refusal] of [
-    ['0'.repeat(64), 'not that of your copy of the previous identity'],
-    [founded.previous.service_key, 'its node is virtual, but the service has run on hardware'],
-  ]) {
-    await dialog().getByLabel('Fingerprint of the lost service').fill(previous)
-    await dialog().getByRole('button', { name: 'Check', exact: true }).click()
-    await dialog().getByText(refusal).waitFor()
-  }
+  await dialog().getByText('The nodes have not signed that this share is theirs').waitFor()
+  await k.enter(dialog().getByRole('button', { name: 'Cancel' }))
+  await page.unrouteAll({ behavior: 'ignoreErrors' })
+  // Nor does a node whose ledger was cut before a change of members, until the member has accepted that.
+  await page.route('**/node/founding?earlier=true', async route => {
+    const r = await route.fetch()
+    const shown = await r.json()
+    const founded = JSON.parse(Buffer.from(shown.current.statement, 'base64'))
+    founded.previous.last = '2.2'
+    founded.tables.members = '0'.repeat(64)
+    shown.current.statement = Buffer.from(JSON.stringify(founded)).toString('base64')
+    await route.fulfill({ response: r, json: shown })
+  })
+  await k.enter(submit)
+  await dialog().getByText('The ledger that ends at 2.2 lacks').first().waitFor()
   await seen('share-check')
+  await reachShare()
   await k.enter(dialog().getByRole('button', { name: 'Cancel' }))
   await page.unrouteAll({ behavior: 'ignoreErrors' })
   for (const left of [2, 1]) {
     await page.getByText(left === 2 ? '2 more recovery shares are needed' : 'One more recovery share is needed').waitFor()
     await k.enter(submit)
-    await dialog().getByText('These nodes are virtual: the operator of their machines can read the share.').waitFor()
+    await reachShare()
     await dialog().getByText('You use this encryption key in another network too: bank.').waitFor()
     if (left === 2) await seen('share')
     await k.enter(dialog().getByRole('button', { name: 'Sign and send' }))

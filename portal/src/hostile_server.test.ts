@@ -118,8 +118,6 @@ test.each([
   [true, false, ['hardware attests', 'allow_virtual_nodes']],
   [false, false, ['nodes are virtual']],
 ])('a checked recovery with hardware %s and ceiling %s shows %j', (hardware, ceiling, want) => {
-  const shown = renderToStaticMarkup(
-    createElement(ShareExposure, { share: { hardware, checked: { ceiling } } as never }),
-  )
+  const shown = renderToStaticMarkup(createElement(ShareExposure, { checked: { hardware, ceiling } as never }))
   expect(['hardware attests', 'allow_virtual_nodes', 'nodes are virtual'].filter(s => shown.includes(s))).toEqual(want)
 })

@@ -14,7 +14,7 @@ export interface Pin extends Anchors {
   at: number
   tip?: string // the newest transaction that this browser has seen
   before?: { key: string; certificate?: string; certificateDigest?: string; until: number }[]
-  code?: { measurement: string; hostData: string } // that a member has said to be the service's
+  code?: { measurement: string; hostData: string } // up to 0.4.0, a member has said that this code is the service's
   succeeded?: boolean // members have signed this key. how is then that of the pin at which their signatures begin
   approved?: boolean // a member has approved its recovery here. how is then that of the pin before
   trustFile?: TrustFile

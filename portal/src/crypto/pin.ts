@@ -9,8 +9,10 @@ export async function ownPin(network: string): Promise<db.Pin | undefined> {
   return pin
 }
 
+// refuseTwin also counts replaced keys. Under a new name, the lost service would be pinned at first contact.
 export async function refuseTwin(pin: db.Pin) {
-  const twin = (await db.pins()).find(p => p.key === pin.key && p.network !== pin.network)
+  const hasHad = (p: db.Pin) => [p, ...(p.before ?? [])].some(({ key }) => key === pin.key)
+  const twin = (await db.pins()).find(p => p.network !== pin.network && hasHad(p))
   if (twin)
     throw new Error(
       `Nothing was sent: the managed service has shown the same identity for ${pin.network} and ${twin.network}, so this would count in both. Tell the other members, and forget the wrong pin under Keys.`,

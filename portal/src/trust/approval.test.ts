@@ -126,12 +126,12 @@ test('nothing is signed for another key, another lost service, the key of anothe
 test.each([
   [{ sealed: 'AA==', checked: { digest: 'read' } }, 1],
   [{ sealed: 'AA==', checked: { digest: 'unread' } }, 0],
-  [{ needsPolicy: true }, 0],
+  [{ verdict: {} }, 0],
 ])('the share goes only to the statement that the member has read: %j', async (share, sent) => {
   reports('WaitingForRecoveryShares')
   encrypt.mockResolvedValue({ share })
   await step()
-  expect(encrypt.mock.calls[0]![3]).toMatchObject({ policy: 'mine', known: { key: lost.key } })
+  expect(encrypt.mock.calls[0]![2]).toMatchObject({ policy: 'mine', known: { key: lost.key } })
   expect(submit).toHaveBeenCalledTimes(sent)
 })
 

@@ -95,12 +95,14 @@ async function voteToOpen(next: db.Pin, key: Held, approved: Approval) {
 async function sendShare(next: db.Pin, key: Held, approved: Approval) {
   const known = { ...(await knownOf(next)), key: approved.pinned }
   const expected = { policy: approved.policy, known, consent: consentOf(approved) }
-  const { share } = await encrypt(next.network, key, false, expected, next)
-  if ('needsPolicy' in share)
+  const { share } = await encrypt(next.network, key, expected, next)
+  if ('verdict' in share && share.verdict.refusal)
+    throw new Error(`The share was not sent: ${share.verdict.refusal.text}.`)
+  if ('verdict' in share)
     throw new Error(
       'The share was not sent: your approval does not cover the present doubts. Choose “Sign nothing more”, and read them under Recovery.',
     )
-  if (share.checked?.digest !== approved.recovery.digest)
+  if (share.checked.digest !== approved.recovery.digest)
     throw new Error('The share was not sent: the node now shows another recovery than the one that you have approved.')
   await signFor(next, key, toSign('recovery_share', submitShare(undefined, key.memberId, share.sealed)))
 }

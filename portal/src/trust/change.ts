@@ -20,7 +20,7 @@ export interface Reviewed extends RecoveryVerdict {
 }
 
 // review returns null if the service is no recovery of the pinned one.
-async function review(pin: db.Pin, reported: string, chosen?: string): Promise<Reviewed | null> {
+export async function review(pin: db.Pin, reported: string, chosen?: string): Promise<Reviewed | null> {
   const certificate = firstCertificate(reported)
   const policy = chosen ?? pin.trustFile?.file
   const input = { service: certificate, known: await knownOf(pin), policy }

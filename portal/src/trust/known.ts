@@ -6,7 +6,7 @@ import { fingerprintOf } from '../crypto/x509'
 import { isOperator } from '../operator'
 import { learn } from './learn'
 import { direct, readJSON } from './node'
-import { allSeen, ranOnHardware } from './seen'
+import { allSeen, changeLearned, keysBefore, learned, ranOnHardware } from './seen'
 import type { Known } from './tasks'
 
 const ASK_EVERY = 600_000 // milliseconds. A user has few tunnels, and the console needs them too
@@ -20,6 +20,8 @@ export async function noteLastState(network: string) {
   const same = last?.anchor.service_key === pin.key && last.members === asked.members
   const keys = await db.keys()
   if (!keys.length) return
+  const own = (await learned())[pin.key]
+  if (!own?.before) await changeLearned(pin.key, now => ({ ...now, before: keysBefore(pin) }))
   if (same && Math.abs(asked.at - last.at) < ASK_EVERY) return learn(network, pin.key, false)
   const read = direct(network, pin.key)
   const { anchor } = await readJSON<{ anchor: Anchor }>(read, '/node/watch')
@@ -40,6 +42,7 @@ export async function knownOf(pin: db.Pin): Promise<Known> {
     seen: await allSeen(),
     hardware: ranOnHardware(pin),
     hosts: pin.lastState?.hosts ?? [],
+    members: keys.map(k => k.memberId),
     own: await Promise.all(keys.map(k => fingerprintOf(k.certificate))),
   }
 }

@@ -78,6 +78,7 @@ export async function learn(network: string, key: string, again: boolean): Promi
   await changeLearned(key, now => {
     if (committed < seqnoOf(now.anchor?.committed)) return now
     return {
+      ...now,
       anchor,
       at: Date.now(),
       joinPolicy: policy ? { digest: anchor.tables.join_policy, content: policy.body } : now.joinPolicy,

@@ -5,7 +5,7 @@ import { beforeEach, expect, test, vi } from 'vitest'
 import { unbase64 } from '../crypto/bytes'
 import * as db from '../crypto/db'
 import { decrypts } from '../crypto/keys'
-import { decode, stubBrowser, type Responses } from '../crypto/testdata/browser'
+import { decode, stubBrowser, withoutKeepers, type Responses } from '../crypto/testdata/browser'
 import { isLocked, lockNow, privateKeys } from '../crypto/unlocked'
 import { unlock } from '../lock/keyring'
 import { consentFor } from '../signing/activate'
@@ -31,7 +31,7 @@ const database = decode(stored('database.json'))
 let node: RecordedNode
 
 const read: Reader = async path => {
-  const response = node.responses[path]
+  const response = withoutKeepers(node.responses)[path]
   if (!response) throw new Error(`no response to ${path} is recorded`)
   return { status: response.status, body: unbase64(response.body) }
 }

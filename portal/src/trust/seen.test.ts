@@ -5,10 +5,11 @@ import { beforeEach, expect, test, vi } from 'vitest'
 import type { Anchor } from '../crypto/anchor'
 import { utf8 } from '../crypto/bytes'
 import * as db from '../crypto/db'
-import { Verifier, decode, stubBrowser } from '../crypto/testdata/browser'
+import { refuseTwin, replaced } from '../crypto/pin'
+import { Verifier, decode, stubBrowser, withoutKeepers } from '../crypto/testdata/browser'
 import type { Withheld } from '../verify/verifier'
 import { approvalsOf, consentOf } from './approval'
-import { knownOf } from './known'
+import { knownOf, noteLastState } from './known'
 import { learn } from './learn'
 import type { Reader } from './node'
 import { allSeen, saveVote } from './seen'
@@ -30,6 +31,7 @@ const read = vi.fn<Reader>(async path => {
       anchor: { ...pin.anchor, committed: '4.60', ...node.anchor },
       written: { join_policy: { code: node.written } },
     },
+    '/gov/service/members': { value: [] },
     '/gov/service/join-policy': { nodeJoinPolicy: node.txid },
     '/gov/members/proposals': { value: node.state ? [{ proposalId: id, proposalState: node.state }] : [] },
   }
@@ -60,13 +62,11 @@ async function visit(shows: Partial<typeof honest>): Promise<void> {
 // No node's offer is recorded. So an accepted verdict ends at the last check, like a key that the server has put in.
 const ACCEPTED = 'another key for shares than the node offers'
 
-async function seal(recovery: string, consent: Consent, offer = {}): Promise<Withheld> {
-  const responses = {
-    ...nodes[recovery].responses,
-  }
+async function seal(recovery: string, consent: Consent, offer = {}, mark = '\x01\x01\x01\x01'): Promise<Withheld> {
+  const responses = withoutKeepers(nodes[recovery].responses)
   const review = { known: await knownOf(pin), consent, responses }
   const options = { serviceCert: nodes[recovery].certificate, offer, review }
-  return (await new Verifier().share(new Uint8Array(44).fill(1), options)) as Withheld
+  return (await new Verifier().share(utf8('\x01'.repeat(40) + mark), options)) as Withheld
 }
 
 const doubts = ({ verdict }: Withheld) => verdict?.doubts?.map(d => d.kind)
@@ -145,5 +145,38 @@ test('the join policy is read once for each digest, and an old one passes for no
   expect(await seen()).toMatchObject(state('4.50', true))
   await visit({ anchor, txid: '4.70' })
   expect(await seen()).toMatchObject(state('4.70', false))
-  await expect(seal('honest', { loss: 100 })).rejects.toThrow('must prove its code')
+  expect((await seal('honest', { loss: 100 })).verdict.refusal?.kind).toBe('needs_policy')
+})
+
+test('a share of hardware goes to no virtual node, whatever the browser has seen', async () => {
+  expect((await seal('honest', {}, {}, 'SNP1')).verdict.refusal?.kind).toBe('needs_policy')
+})
+
+const next = 'cd'.repeat(32)
+
+// followToHardware pins a successor, and visits it. Its node shows the join policy only for a state that is committed.
+async function followToHardware(status: string): Promise<db.Pin> {
+  const moved = { ...(await replaced(pin, next, pin.certificate)), trustFile: { ...pin.trustFile!, key: next } }
+  await db.putPin(moved)
+  database.stores.keys!.rows = [{ key: 'member', value: { certificate: pin.certificate } }]
+  node = { ...honest, status, anchor: { service_key: next, hardware: true } }
+  await noteLastState('bank').catch(e => expect(e.message).toMatch(/not committed/))
+  return moved
+}
+
+test('a join policy that the host withholds after a recovery is outdated', async () => {
+  await followToHardware('Invalid')
+  expect((await allSeen())[next]).toMatchObject({ join_policy: undefined, join_policy_outdated: true })
+})
+
+test('a forgotten pin leaves the way from a replaced key to the bans of its successor', async () => {
+  await followToHardware('Committed')
+  await db.dropPin('bank')
+  expect(await allSeen()).toMatchObject({ [pin.key]: { replaced_by: next }, [next]: { join_policy: {} } })
+})
+
+test('nothing is sent to a replaced key that the server shows under a new name', async () => {
+  const moved = await followToHardware('Committed')
+  await expect(refuseTwin({ ...pin, network: 'new' })).rejects.toThrow('the same identity')
+  await expect(refuseTwin(moved)).resolves.toBeUndefined()
 })

@@ -12,6 +12,7 @@ export interface OwnVote extends Vote {
 export interface Learned {
   anchor?: Anchor // covers the join policy, and the results of the votes that are gone from here
   at?: number
+  before?: string[] // the keys that the pin had earlier. It is saved before a node is asked for the rest
   joinPolicy?: { digest: string; content: object }
   votes?: OwnVote[]
   reported?: string // what the managed service said about the votes when a node was last asked
@@ -53,13 +54,33 @@ function seenOf(key: string, pins: db.Pin[], own: Learned = {}): Seen {
   const roots = files.map(f => f?.seen?.transaction_id).sort((a, b) => seqnoOf(b) - seqnoOf(a))
   // A relayed root can be replayed, so only a node's own response makes the state younger.
   const at = Math.max(...[own, ...states].map(s => s?.at ?? 0))
+  // Up to 0.4.0, the browser never asked for the join policy. Since then, only the host can have withheld it.
+  const hasAsked = !!(own.before ?? own.joinPolicy)
+  // There is no field latest, because this anchor follows each visit, and not only the member's own acts.
   return {
     anchor,
     join_policy: own.joinPolicy?.content,
-    join_policy_outdated: !!anchor && !!own.joinPolicy && own.joinPolicy.digest !== anchor.tables.join_policy,
+    join_policy_outdated: hasAsked && !!anchor?.hardware && own.joinPolicy?.digest !== anchor.tables.join_policy,
     committed: roots[0],
     at: at ? new Date(at) : undefined,
     votes: own.votes,
+  }
+}
+
+export const keysBefore = (pin: db.Pin): string[] => (pin.before ?? []).map(b => b.key)
+
+// linkSuccessors says which key has followed which. A key counts only once its service was seen open. The pin of
+// a recovery that waits for shares would otherwise excuse that it lacks the key before it.
+function linkSuccessors(seen: Record<string, Seen>, history: string[]): void {
+  let earlier: Seen[] = []
+  for (const key of new Set(history)) {
+    seen[key] ??= {}
+    const own = seen[key]
+    if (own.anchor || own.committed) {
+      for (const replaced of earlier) replaced.replaced_by ??= key
+      earlier = []
+    }
+    earlier.push(own)
   }
 }
 
@@ -69,5 +90,8 @@ export async function allSeen(): Promise<Record<string, Seen>> {
   const all = await learned()
   const pinned = pins.flatMap(p => [p.trustFile?.key ?? p.key, ...anchorsOf(p).map(a => a.service_key)])
   const keys = new Set([...pinned, ...Object.keys(all)])
-  return Object.fromEntries([...keys].map(key => [key, seenOf(key, pins, all[key])]))
+  const seen = Object.fromEntries([...keys].map(key => [key, seenOf(key, pins, all[key])]))
+  for (const pin of pins) linkSuccessors(seen, [...keysBefore(pin), pin.key])
+  for (const [key, { before = [] }] of Object.entries(all)) linkSuccessors(seen, [...before, key])
+  return seen
 }

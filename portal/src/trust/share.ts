@@ -1,15 +1,16 @@
 // This browser decrypts a recovery share and encrypts it again to the key of the service's nodes, so that the
 // managed service in between cannot read it.
-import { Problem } from '../api/http'
 import * as api from '../api/portal'
 import * as commands from '../commands'
+import { anchorFor } from '../crypto/anchor'
 import { base64, unbase64 } from '../crypto/bytes'
 import * as db from '../crypto/db'
 import { decryptShare, type Held } from '../crypto/keys'
 import { KeyLocked, isLocked, privateKeys } from '../crypto/unlocked'
 import { Verifier, type EncryptedShare, type Withheld } from '../verify/verifier'
+import { knownOf } from './known'
 import { relayed } from './node'
-import { ranOnHardware } from './seen'
+import { lostKey } from './sign'
 import { run, type Consent, type Known, type RecoveryInput, type Responses } from './tasks'
 
 // Expected is what a member brings to the review of a recovery.
@@ -31,12 +32,9 @@ export const afterReview = (previous: string, policy: string | undefined, consen
 export interface Ready {
   share: EncryptedShare | Withheld
   pin: db.Pin
-  expected?: Expected
+  expected: Expected
   others: string[] // other networks in which this browser has used the encryption key
 }
-
-// Unproven says that the nodes have not signed which shares are theirs.
-export class Unproven extends Error {}
 
 export async function otherNetworks(network: string, by: Held): Promise<string[]> {
   const keys = (await db.keys()).filter(
@@ -48,67 +46,70 @@ export async function otherNetworks(network: string, by: Held): Promise<string[]
   )
 }
 
-async function offered(network: string) {
-  try {
-    return (await api.node<{ shares_signature?: string }>(network, 'node/recovery/share_key', 'primary')).body
-  } catch (e) {
-    if (!(e instanceof Problem) || e.status !== 404) throw e
-    throw new Error(
-      'The nodes run a release that does not accept encrypted shares. The managed service could read an unencrypted share, so this page sends none. Submit the share from your own machine: ' +
-        commands.submitShare(),
-    )
-  }
+// Offer is sharekey.Offer of the Go code.
+interface Offer {
+  shares_signature?: string
 }
 
-// responsesFor collects what a review reads, so that the verifier that gets the share needs no further round.
-async function responsesFor(pin: db.Pin, { known, policy }: Expected): Promise<Responses> {
+// offered refuses nodes up to 0.2.0. The managed service could read a share for them, or pass off that of another network.
+async function offered(network: string): Promise<Offer> {
+  const offer = await api.nodeOrNone<Offer>(network, 'node/recovery/share_key', 'primary')
+  if (!offer?.shares_signature)
+    throw new Error(
+      'The nodes have not signed that this share is theirs, as those up to release 0.2.0 do not, so this page sends none. Submit the share from your own machine: ' +
+        commands.submitShare(),
+    )
+  return offer
+}
+
+// reviewOf also collects what the review reads, so that the verifier that gets the share needs no further round.
+async function reviewOf(pin: db.Pin, { known, policy }: Expected) {
   const responses: Responses = {}
-  await run('review', { service: pin.certificate, known, policy }, async path => {
+  const verdict = await run('review', { service: pin.certificate, known, policy }, async path => {
     const response = await relayed(pin.network)(path)
     responses[path] = { status: response.status, body: base64(response.body) }
     return response
   })
-  return responses
+  return { verdict, responses }
 }
 
-// With unproven, the member accepts that nothing shows which service the share is of.
-// approved takes the place of the stored pin.
-export async function encrypt(
-  network: string,
-  by: Held,
-  unproven: boolean,
-  expected?: Expected,
-  approved?: db.Pin,
-): Promise<Ready> {
+// knownByHand is for a member who has pinned the new key, and may have typed that of the lost service.
+export async function knownByHand(pin: db.Pin, typed = ''): Promise<Known> {
+  const known = { ...(await knownOf(pin)), key: typed || (lostKey(pin) ?? ''), named: true }
+  if (typed) known.seen[typed] = { ...known.seen[typed], anchor: known.seen[typed]?.anchor ?? anchorFor(pin, typed) }
+  return known
+}
+
+// encrypt has the recovery reviewed, and encrypts the share if that passes. Without given, the member has been
+// asked nothing yet, which can be enough on virtual nodes. approved takes the place of the stored pin.
+export async function encrypt(network: string, by: Held, given?: Expected, approved?: db.Pin): Promise<Ready> {
   const pin = approved ?? (await db.pin(network))
   if (!pin)
     throw new Error(
       'This browser has not pinned the identity of the service, so it cannot verify the key of the nodes. Open the network, compare the fingerprint, then try again.',
     )
-  // The share's mark is not enough: the node chooses the share, and one from a truncated ledger or of its own has none.
-  const hasHardwareAnchor = pin.anchor?.hardware || pin.lastState?.anchor.hardware
-  if (hasHardwareAnchor && !expected) return { share: { needsPolicy: true }, pin, others: [] }
   if (isLocked(by)) throw new KeyLocked(by) // an approval tries again and again, and a verifier is costly
   const offer = await offered(network)
-  const review = expected && { ...expected, responses: await responsesFor(pin, expected) }
+  const expected: Expected = given ?? { known: await knownByHand(pin), consent: { step: true } }
+  const { verdict, responses } = await reviewOf(pin, expected)
+  if (!verdict.recovery || verdict.refusal)
+    return { share: { verdict: { id: '', ...verdict } }, pin, expected, others: [] }
+  // A restore under a new name is a copy. The original keeps what its ledger lacks.
+  const lost = verdict.recovery.previous.service_key
+  if (!given) expected.consent.copy = (await db.pins()).some(p => p.key === lost && p.network !== pin.network)
   const { body } = await api.node<{ encryptedShare: string }>(network, `gov/recovery/encrypted-shares/${by.memberId}`)
   const encrypted = unbase64(body.encryptedShare)
-  if (!offer.shares_signature && !unproven) throw new Unproven('The nodes have not signed that this share is theirs.')
   const verifier = new Verifier()
   const options = { offer, serviceCert: pin.certificate, member: by.memberId }
   let secret: Uint8Array | undefined
   try {
-    if (offer.shares_signature) await verifier.ownShare(encrypted, options)
+    await verifier.ownShare(encrypted, options)
     secret = await decryptShare(privateKeys(by).decrypter!, encrypted).catch(() => {
       throw new Error(
         'Cannot decrypt the share with the key in this browser. Submit it from the machine that has the member’s encryption key.',
       )
     })
-    const share = await verifier.share(secret, { ...options, review })
-    if (!('needsPolicy' in share) && ranOnHardware(pin) && !share.hardware)
-      throw new Error(
-        'The share was not sent: this node has no hardware attestation, but earlier nodes of this service had one. Ask the operator why.',
-      )
+    const share = await verifier.share(secret, { ...options, review: { ...expected, responses } })
     return { share, pin, expected, others: await otherNetworks(network, by) }
   } finally {
     secret?.fill(0)

@@ -48,7 +48,7 @@ async function carryOut(
 
 // lostKey returns the key that this browser has trusted before the present one. Of several that the user has only
 // typed, one can be of the operator's own service, so the member has to choose.
-function lostKey({ key, trustFile, before = [], succeeded, approved }: db.Pin): string | undefined {
+export function lostKey({ key, trustFile, before = [], succeeded, approved }: db.Pin): string | undefined {
   if (trustFile && trustFile.key !== key) return trustFile.key
   return succeeded || approved || before.length === 1 ? before.at(-1)?.key : undefined
 }

@@ -87,13 +87,16 @@ export interface Seen {
   committed?: string
   at?: Date
   votes?: Vote[]
+  replaced_by?: string
 }
 
 export interface Known {
-  key: string
+  key: string // without a policy, '' stands for the key that the node names
+  named?: boolean
   seen: Record<string, Seen> // by service key
   hardware: boolean
   hosts: string[]
+  members: string[]
   own: string[]
 }
 
@@ -101,6 +104,7 @@ export interface Consent {
   verdict?: string
   loss?: number
   copy?: boolean
+  step?: boolean
   replace_original?: boolean
 }
 

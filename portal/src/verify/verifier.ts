@@ -191,17 +191,15 @@ export interface Entry {
 // EncryptedShare is a recovery share that only the nodes can read whose key was verified.
 export interface EncryptedShare {
   sealed: string // base64
-  nodeId: string
-  hardware: boolean // whether hardware vouches for the code that has the key
-  measurement?: string
-  hostData?: string
-  checked?: Checked // after a review
+  checked: Checked
+  warnings?: Finding[] | null // doubts that have not stopped the share
   error?: string
 }
 
 // Checked is a founding statement that is as expected.
 export interface Checked {
   digest: string
+  hardware: boolean
   previous: { service_key: string; last: string; snapshot?: string; snapshot_recorded?: boolean }
   tables: Digests
   ceiling: boolean // the keys go to no virtual node
@@ -217,7 +215,7 @@ export interface Finding {
 // RecoveryVerdict is recovery.Verdict of the Go code, for a service that is a recovery of the known one.
 export interface RecoveryVerdict {
   id: string
-  recovery: Checked & { service_key: string; hardware: boolean }
+  recovery: Checked & { service_key: string }
   proof?: 'evidence' | 'host' | 'own'
   refusal?: Finding
   doubts?: Finding[]
@@ -226,10 +224,9 @@ export interface RecoveryVerdict {
   machine_unchecked?: boolean
 }
 
-// Withheld says that a share needs a review with a policy, or the member's consent to the verdict of one.
+// Withheld has a refusal, or doubts that need the member's consent.
 export interface Withheld {
-  needsPolicy: true
-  verdict?: RecoveryVerdict
+  verdict: Omit<RecoveryVerdict, 'recovery'>
 }
 
 // OfflineTrust says whose receipt or ledger is expected. Files are in base64.
@@ -372,11 +369,10 @@ export class Verifier {
     if (out.error) throw new Error(`The share was not decrypted: ${out.error}.`)
   }
 
-  // share encrypts a recovery share to the key that a node offers, if that is a node of
-  // the service with this certificate. With a review, the key is that of the founding statement.
+  // share encrypts a recovery share to the key in the founding statement, if the review accepts the recovery.
   async share(
     share: Uint8Array,
-    options: { offer: unknown; serviceCert: string; member: string; review?: object },
+    options: { offer: unknown; serviceCert: string; member: string; review: object },
   ): Promise<EncryptedShare | Withheld> {
     await this.ready
     const out = JSON.parse(

@@ -15,8 +15,8 @@
 //	audit(input JSON) → JSON of audit.Report, or {"error", "hint"}
 //	round(round JSON) → {"need"}, {"result"}, {"refusal"} or {"error", "hint"}, for charters, trust files and successions
 //	ownShare(encrypted Uint8Array, options JSON) → {} or {"error"}
-//	share(share Uint8Array, options JSON) → JSON of sharekey.Proof and the encrypted share; with a review
-//	    of founding.Checked and that share; or {"needsPolicy", "verdict"}, or {"error"}
+//	share(share Uint8Array, options JSON) → {"sealed", "checked", "warnings"} if the review accepts the recovery,
+//	    or else {"verdict"} or {"error"}
 //
 // and never returns.
 //

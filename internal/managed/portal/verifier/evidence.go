@@ -8,9 +8,13 @@ import (
 	"syscall/js"
 
 	"synod/internal/base/hint"
+	"synod/internal/crypto/attest/snp"
 	"synod/internal/crypto/trusted"
 	"synod/internal/trust/evidence"
 )
+
+// simulatedRoots is nil in each build of this package. Only testdata/simulated.go sets it.
+var simulatedRoots snp.Roots
 
 // judgement is what a page compares evidence with.
 type judgement struct {
@@ -19,7 +23,7 @@ type judgement struct {
 }
 
 func (j *judgement) options() (o evidence.Options, err error) {
-	o.AllowVirtual = j.AllowVirtual
+	o.AllowVirtual, o.Roots = j.AllowVirtual, simulatedRoots
 	if len(j.Policy) > 0 {
 		if o.Policy, err = evidence.ParsePolicy(j.Policy); err != nil {
 			return o, hint.Add(fmt.Errorf("policy file: %w", err), hint.Of(err))

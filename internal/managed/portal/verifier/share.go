@@ -23,7 +23,7 @@ type shareOptions struct {
 	ServiceCert string         `json:"serviceCert"`
 	Member      synod.MemberID `json:"member"`
 
-	Review *shareReview `json:"review"`
+	Review shareReview `json:"review"`
 }
 
 // shareReview repeats the task "review" with the same responses, because an Approval cannot leave Go.
@@ -33,6 +33,8 @@ type shareReview struct {
 	Consent struct {
 		recovery.Consent
 		Beside bool `json:"copy"`
+		// Step lets those doubts pass of which a single step on the command line only warns. The page shows them.
+		Step bool `json:"step"`
 	} `json:"consent"`
 }
 
@@ -61,29 +63,13 @@ func encryptShare(_ js.Value, args []js.Value) any {
 		return failure(fmt.Errorf("invalid key for recovery shares from the node: %w", err))
 	}
 	share, err := secrets.ParseShare(plain)
-	switch {
-	case err != nil:
-		return failure(err)
-	case o.Review != nil:
-		return o.sealReviewed(share)
-	case share.OnHardware():
-		return encode(map[string]bool{"needsPolicy": true})
-	}
-	proof, err := o.Offer.Verify([]byte(o.ServiceCert), time.Now())
 	if err != nil {
 		return failure(err)
 	}
-	sealed, err := sharekey.Seal(o.Offer.Key, o.Member, plain)
-	if err != nil {
-		return failure(err)
-	}
-	return encode(struct {
-		*sharekey.Proof
-		Sealed []byte `json:"sealed"`
-	}{proof, sealed})
+	return o.sealReviewed(share)
 }
 
-// sealReviewed returns the verdict in place of the share if the member's consent is not enough.
+// sealReviewed returns the verdict in place of the share after a refusal, or if the member's consent is not enough.
 func (o *shareOptions) sealReviewed(share secrets.Share) string {
 	in := o.Review.reviewInput
 	in.Service = o.ServiceCert
@@ -94,13 +80,15 @@ func (o *shareOptions) sealReviewed(share secrets.Share) string {
 	}
 	consent := o.Review.Consent.Consent
 	consent.Copy = o.Review.Consent.Beside
+	if o.Review.Consent.Step {
+		consent.Command = recovery.CommandStep
+	}
 	approval, err := verdict.Accept(consent)
-	_, hasDoubts := errors.AsType[*recovery.DoubtError](err)
-	if hasDoubts {
-		return encode(map[string]any{"needsPolicy": true, "verdict": verdict})
+	if errors.Is(err, recovery.ErrUnvouched) {
+		return failure(err) // the verdict does not have this refusal
 	}
 	if err != nil {
-		return failure(err)
+		return encode(map[string]any{"verdict": verdict})
 	}
 	err = o.checkShareKey(verdict.Recovery)
 	if err != nil {
@@ -110,7 +98,8 @@ func (o *shareOptions) sealReviewed(share secrets.Share) string {
 	if err != nil {
 		return failure(err)
 	}
-	return encode(map[string]any{"sealed": sealed, "hardware": verdict.Recovery.Hardware, "checked": verdict.Recovery})
+	_, warnings := verdict.Unanswered(consent)
+	return encode(map[string]any{"sealed": sealed, "checked": verdict.Recovery, "warnings": warnings})
 }
 
 // checkShareKey is needed because nothing signs a virtual node's statement. The managed service relays it, and

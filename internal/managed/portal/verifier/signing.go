@@ -44,7 +44,22 @@ func review(r *round, in reviewInput) (*recovery.Verdict, error) {
 	if err != nil {
 		return nil, err
 	}
-	return recovery.Review(offer, in.Known, o), nil
+	known := in.Known
+	// The review demands the browser's state of each key in the ledger's history, whichever the node names.
+	// But no code may get a share of hardware on the node's word.
+	if known.Key == "" && offer.Ledger() != nil && !o.Policy.NamesCode() {
+		known.Key = offer.Ledger().ServiceKey
+	}
+	err = known.Recall(offer, seenIn(in.Known.Seen))
+	if err != nil {
+		return nil, err
+	}
+	return recovery.Review(offer, known, o), nil
+}
+
+// seenIn reads the browser's trusted state, which a page passes as a whole.
+func seenIn(all map[string]*recovery.Seen) func(key string) (*recovery.Seen, error) {
+	return func(key string) (*recovery.Seen, error) { return cmp.Or(all[key], &recovery.Seen{}), nil }
 }
 
 type progressInput struct {
@@ -68,17 +83,13 @@ type successionInput struct {
 	ReplaceOriginal bool   `json:"replaceOriginal"`
 }
 
-func (in *successionInput) seen(key string) (*recovery.Seen, error) {
-	return cmp.Or(in.Seen[key], &recovery.Seen{}), nil
-}
-
 func succeed(r *round, in successionInput) (*signing.Output, error) {
 	input, err := in.input()
 	if err != nil {
 		return nil, err
 	}
 	out, err := signing.Succeed(&r.Gatherer, input, signing.Recovery{
-		Previous: in.Previous, Seen: in.seen, AcceptLoss: in.AcceptLoss,
+		Previous: in.Previous, Seen: seenIn(in.Seen), AcceptLoss: in.AcceptLoss,
 		CompareTables: !in.TookPart, AcceptChanges: in.AcceptChanges, ReplaceOriginal: in.ReplaceOriginal,
 	})
 	switch {

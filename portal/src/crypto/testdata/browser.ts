@@ -17,6 +17,13 @@ export interface Database {
 // Responses has a node's responses by path, with bodies in base64.
 export type Responses = Record<string, { status: number; body: string }>
 
+// withoutKeepers completes recorded responses. The review of 0.4.0 did not read the members and their keepers.
+export const withoutKeepers = (recorded: Responses): Responses => ({
+  '/gov/service/members?api-version=2024-07-01': { status: 200, body: btoa('{"value":[]}') },
+  '/gov/service/keepers?api-version=2024-07-01': { status: 200, body: btoa('{"value":[]}') },
+  ...recorded,
+})
+
 function request(result: unknown): object {
   const made: { result: unknown; onsuccess?: () => void } = { result }
   queueMicrotask(() => made.onsuccess?.())
@@ -83,12 +90,24 @@ export const encode = (value: unknown): string => `${JSON.stringify(value, bytes
 export const decode = (text: string): Database =>
   JSON.parse(text, (_, value) => (value?.$bytes ? new Uint8Array(Buffer.from(value.$bytes, 'base64')) : value))
 
-declare const Go: new () => { importObject: WebAssembly.Imports; run(i: WebAssembly.Instance): Promise<void> }
-declare const synodVerifier: { round(input: string): string; share(share: Uint8Array, options: string): string }
+declare const Go: new () => {
+  importObject: WebAssembly.Imports
+  env: object
+  run(i: WebAssembly.Instance): Promise<void>
+}
+declare const synodVerifier: {
+  round(input: string): string
+  share(share: Uint8Array, options: string): string
+  ownShare(encrypted: Uint8Array, options: string): string
+}
+
+// The table of recoveries brings a module that trusts its simulated chips.
+const { SYNOD_VERIFIER, SYNOD_SIMULATED_ROOTS = '' } = process.env
 
 async function startGo(): Promise<void> {
   const go = new Go()
-  const code = readFileSync(new URL('../../../generated/verifier.wasm', import.meta.url))
+  go.env = { SYNOD_SIMULATED_ROOTS }
+  const code = readFileSync(SYNOD_VERIFIER ?? new URL('../../../generated/verifier.wasm', import.meta.url))
   const { instance } = await WebAssembly.instantiate(code, go.importObject)
   void go.run(instance)
 }
@@ -112,6 +131,13 @@ export class Verifier {
   round(input: unknown): unknown {
     return resultOf(synodVerifier.round(JSON.stringify(input)))
   }
+
+  async ownShare(encrypted: Uint8Array, options: unknown): Promise<void> {
+    await this.ready
+    resultOf(synodVerifier.ownShare(encrypted, JSON.stringify(options)))
+  }
+
+  end(): void {} // all verifiers of a test share one module
 
   async share(share: Uint8Array, options: unknown): Promise<unknown> {
     await this.ready

@@ -99,9 +99,7 @@ function Decision({ n, trust, held, threshold, review }: Props & { review: Revie
         signs the succession, as far as these are still needed. Clients then follow the new identity. Approve only if
         the old service has stopped: you cannot withdraw a signature.
       </p>
-      {holders.length > 0 && (
-        <ShareExposure share={{ hardware: recovery.hardware, checked: recovery }} threshold={threshold} />
-      )}
+      {holders.length > 0 && <ShareExposure checked={recovery} threshold={threshold} />}
       {!recovery.hardware && <SharedKey others={[...new Set(others?.flat())]} />}
       {held.map(key => (
         <ApproveAs

@@ -2,20 +2,29 @@
 import type { Consent } from '../../trust/tasks'
 import { Check, Time, plain } from '../../ui/ui'
 import { sentence } from '../../verify/steps'
-import type { RecoveryVerdict } from '../../verify/verifier'
+import type { Finding, Withheld } from '../../verify/verifier'
+
+type Verdict = Withheld['verdict']
 
 export const REPLACE_ORIGINAL = 'Replace the original with this copy: its clients then send their data here'
 
-const isCopy = (v: RecoveryVerdict): boolean => !!v.doubts?.some(d => d.kind === 'copy')
-const hasOthers = (v: RecoveryVerdict): boolean => !!v.doubts?.some(d => d.kind !== 'copy')
-const hasRead = (v: RecoveryVerdict, c: Consent): boolean => c.verdict === v.id && c.loss === v.lost
+const isCopy = (v: Verdict): boolean => !!v.doubts?.some(d => d.kind === 'copy')
+const hasOthers = (v: Verdict): boolean => !!v.doubts?.some(d => d.kind !== 'copy')
+const hasRead = (v: Verdict, c: Consent): boolean => c.verdict === v.id && c.loss === v.lost
 
 // isAnswered says that each box of Doubts is checked.
-export const isAnswered = (v: RecoveryVerdict, c: Consent): boolean =>
+export const isAnswered = (v: Verdict, c: Consent): boolean =>
   (!hasOthers(v) || hasRead(v, c)) && (!isCopy(v) || !!c.copy || !!c.replace_original)
 
+export const Findings = ({ list }: { list?: Finding[] }) =>
+  list?.map(({ text }) => (
+    <p key={text} className="prose comparison s-attention">
+      {sentence(plain(text))}
+    </p>
+  ))
+
 interface Props {
-  verdict: RecoveryVerdict
+  verdict: Verdict
   consent: Consent
   onChange: (c: Consent) => void
   beside?: boolean // the network has a new name, so no succession follows
@@ -38,11 +47,7 @@ export function Doubts({ verdict, consent, onChange, beside }: Props) {
           This browser has not read the join policy, so it cannot tell whether members have banned this code or machine.
         </p>
       )}
-      {verdict.doubts?.map(({ text }) => (
-        <p key={text} className="prose comparison s-attention">
-          {sentence(plain(text))}
-        </p>
-      ))}
+      <Findings list={verdict.doubts} />
       {!!verdict.lost && <p className="prose">A shorter ledger can bring back removed members, users and code.</p>}
       {hasOthers(verdict) && (
         <Check value={hasRead(verdict, consent)} onChange={accept}>

@@ -5,8 +5,6 @@ import { renderToStaticMarkup } from 'react-dom/server'
 import { expect, test, vi } from 'vitest'
 import type { Anchor, Digests } from '../../crypto/anchor'
 import type { Pin } from '../../crypto/db'
-import type { Held } from '../../crypto/keys'
-import { encrypt } from '../../trust/share'
 import { CheckRecovery, SharedKey, Statement } from './share_check'
 import { keepAnchor } from '../../signing/message'
 
@@ -31,7 +29,7 @@ test.each([
   ['two, without an anchor', ['aa', 'bb'], undefined, ''],
 ])('only the member chooses between lost services: %s', (_, keys, anchored, want) => {
   const pin = { key: 'cc', before: keys.map(key => ({ key, until: 0 })), anchor: anchored && at('2.9', anchored) }
-  const shown = renderToStaticMarkup(createElement(CheckRecovery, { pin, withheld: {} } as never))
+  const shown = renderToStaticMarkup(createElement(CheckRecovery, { pin, withheld: { verdict: {} } } as never))
   expect(/<input[^>]* value="([^"]*)"/.exec(shown)?.[1]).toBe(want)
 })
 
@@ -65,11 +63,6 @@ test.each([
   const checked = { digest: 'd', previous: { service_key: 'aa', last: '2.9' }, tables, ceiling: true, seen }
   const shown = renderToStaticMarkup(createElement(Statement, { checked }))
   expect([shown.includes('Access tables'), shown.includes('changed since')]).toEqual([true, changed])
-})
-
-test('after a service on hardware, no share is sent without the check, whichever the node offers', async () => {
-  state.pin = { key: 'bb', anchor: at('2.10', 'aa') } as Pin
-  expect((await encrypt('bank', {} as Held, false)).share).toEqual({ needsPolicy: true })
 })
 
 test('an answer that was delayed until the next pin gives that identity no anchor', async () => {

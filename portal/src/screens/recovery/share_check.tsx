@@ -1,18 +1,17 @@
-// The check of a recovery's founding statement, which a share of a service on hardware needs.
+// The check of a recovery's founding statement, which each share needs.
 import { useQuery } from '@tanstack/react-query'
 import { useState } from 'react'
 import * as api from '../../api/portal'
-import { anchorFor, type Digests } from '../../crypto/anchor'
+import type { Digests } from '../../crypto/anchor'
 import type { Pin } from '../../crypto/db'
-import { knownOf } from '../../trust/known'
-import type { Expected } from '../../trust/share'
+import { knownByHand, type Expected } from '../../trust/share'
 import type { Consent } from '../../trust/tasks'
 import { Button, Dialog, Drop, Facts, Field, Hash, Mark, ProblemView, count, dateTime, plain } from '../../ui/ui'
-import type { Checked, EncryptedShare, Withheld } from '../../verify/verifier'
+import type { Checked, Withheld } from '../../verify/verifier'
 import { readBase64 } from '../../verify/chosen_file'
-import { Doubts } from './doubts'
+import { Doubts, Findings } from './doubts'
 
-// CheckRecovery asks for what only the member knows. check throws if the recovery is refused.
+// CheckRecovery asks for what only the member knows.
 export function CheckRecovery({
   pin,
   withheld,
@@ -34,11 +33,8 @@ export function CheckRecovery({
   const typed = previous.replace(/[\s:]/g, '').toLowerCase()
   const key = before.find(b => b.certificateDigest === typed)?.key ?? typed
   const { verdict } = withheld
-  const review = async () => {
-    const known = { ...(await knownOf(pin)), key }
-    known.seen[key] = { ...known.seen[key], anchor: known.seen[key]?.anchor ?? anchorFor(pin, key) }
-    await check({ policy, known, consent })
-  }
+  const review = async () => check({ policy, known: await knownByHand(pin, key), consent })
+  const isNamed = key.length === 64 || (!key && !policy)
   const go = async () => {
     setError(undefined)
     setBusy(true)
@@ -48,7 +44,7 @@ export function CheckRecovery({
   return (
     <Dialog title="Check the recovery" open onClose={onClose}>
       <p className="prose">
-        The lost service ran on hardware. This browser sends the share only to code that your policy file allows. Use
+        The share was not sent yet. On hardware, this browser sends it only to code that your policy file allows. Use
         your own file and your own records, not those of the operator.
       </p>
       <Drop
@@ -68,11 +64,15 @@ export function CheckRecovery({
         </>
       )}
       <Field label="Fingerprint of the lost service, 64 hex digits" value={previous} onChange={setPrevious} />
-      {verdict && <Doubts verdict={verdict} consent={consent} onChange={setConsent} beside={!before.length} />}
+      {verdict.refusal ? (
+        <Findings list={[verdict.refusal]} />
+      ) : (
+        <Doubts verdict={verdict} consent={consent} onChange={setConsent} beside={!before.length} />
+      )}
       {error !== undefined && <ProblemView error={error} />}
       <div className="row end">
         <Button onPress={onClose}>Cancel</Button>
-        <Button kind="primary" disabled={busy || !policy || key.length !== 64} onPress={() => void go()}>
+        <Button kind="primary" disabled={busy || !isNamed} onPress={() => void go()}>
           Check
         </Button>
       </div>
@@ -81,29 +81,21 @@ export function CheckRecovery({
 }
 
 // ShareExposure says who can read a share, and the secrets that it protects. A policy file can allow virtual code.
-export const ShareExposure = ({
-  share,
-  threshold,
-}: {
-  share: Pick<EncryptedShare, 'hardware' | 'checked'>
-  threshold?: number
-}) => (
+export const ShareExposure = ({ checked, threshold }: { checked: Checked; threshold?: number }) => (
   <>
     <p className="prose">
       This browser decrypts the share, and encrypts it again for the nodes of the service.{' '}
-      {!share.hardware ? (
+      {!checked.hardware ? (
         <>
           <b>These nodes are virtual: the operator of their machines can read the share.</b> With{' '}
           {threshold ? count(threshold, 'share') : 'enough shares'} <Mark kind="reported" />, the operator can decrypt
           all private data. Submit the share only if you accept that.
         </>
-      ) : share.checked ? (
-        'The hardware attests that only code that your policy file allows can read it.'
       ) : (
-        'The hardware attests which code receives it. But the share is of release 0.2.0 or earlier, or of virtual nodes: the operator of the machines can get the secrets that it protects.'
+        'The hardware attests that only code that your policy file allows can read it.'
       )}
     </p>
-    {share.hardware && share.checked && !share.checked.ceiling && (
+    {checked.hardware && !checked.ceiling && (
       <p className="s-attention">
         The node has attestation.allow_virtual_nodes. If the join policy allows a virtual node and it is trusted, its
         operator can read all private data.
