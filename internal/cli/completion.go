@@ -18,7 +18,7 @@ file. Synod's packages have installed it already.`,
 		ValidArgs: []string{"bash", "zsh", "fish", "powershell"},
 		Args:      command.Args(cobra.ExactArgs(1)),
 		RunE: func(c *cobra.Command, a []string) error {
-			return WriteCompletion(c, env.Stdout, a[0])
+			return WriteCompletion(c, env.Raw(), a[0])
 		},
 	}
 }

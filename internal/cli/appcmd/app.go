@@ -16,7 +16,6 @@ import (
 	"synod"
 	"synod/client"
 	"synod/internal/base/hint"
-	"synod/internal/base/printable"
 	"synod/internal/cli/command"
 	"synod/internal/cli/forwardcmd"
 	"synod/internal/cli/notecmd"
@@ -125,7 +124,7 @@ func newEncoder(env *command.Env, c *cobra.Command) func(context.Context, *bundl
 				return nil, err
 			}
 			if source != nil {
-				fmt.Fprintf(env.Stderr, "note: the bundle includes its source (%s); --no-source keeps it out of the public ledger\n", printable.Escape(source.Describe()))
+				fmt.Fprintf(env.Stderr, "note: the bundle includes its source (%s); --no-source keeps it out of the public ledger\n", source.Describe())
 			}
 		}
 		return encodeApp(env.Stderr, built)

@@ -8,7 +8,6 @@ import (
 	"github.com/spf13/cobra"
 
 	"synod/client"
-	"synod/internal/base/printable"
 	"synod/internal/cli/command"
 	"synod/internal/cli/propose"
 	"synod/internal/member/appdiff"
@@ -29,7 +28,7 @@ func newAppShow(env *command.Env) *cobra.Command {
 		var rows [][]string
 		for _, name := range slices.Sorted(maps.Keys(deployed.Endpoints)) {
 			properties := deployed.Endpoints[name]
-			rows = append(rows, []string{printable.Escape(name), printable.Escape(properties["mode"]), printable.Escape(properties["authn_policies"])})
+			rows = append(rows, []string{name, properties["mode"], properties["authn_policies"]})
 		}
 		return p.Table(map[string]any{"endpoints": deployed.Endpoints}, []string{"endpoint", "mode", "authentication"}, rows)
 	})

@@ -8,7 +8,6 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"synod/internal/base/printable"
 	"synod/internal/cli/command"
 	"synod/internal/member/appdiff"
 	"synod/internal/script/bundle"
@@ -114,6 +113,6 @@ func printDiff(p *command.Printer, d *appdiff.Diff, local *evidence.Application)
 		}
 		fmt.Fprintf(&out, "%s module %s\n%s", appdiff.Sign[m.Change], m.Module, m.Diff)
 	}
-	_, err := io.WriteString(p.Out, printable.Escape(out.String()))
+	_, err := io.WriteString(p.Out, out.String())
 	return err
 }

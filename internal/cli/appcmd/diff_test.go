@@ -15,7 +15,10 @@ func TestDiffHidesNothing(t *testing.T) {
 	after := &evidence.Application{Modules: map[string]string{"a.js": "one\n\x1b[2Ktwo\u202e\r\n", "long.js": strings.Repeat("x", 1<<20+1)}}
 	d := appdiff.Compare(before, after)
 	var out strings.Builder
-	if err := printDiff(&command.Printer{Out: &out}, d, after); err != nil {
+	env := &command.Env{Stdout: &out}
+	env.EscapeStreams()
+	err := printDiff(&command.Printer{Out: env.Stdout}, d, after)
+	if err != nil {
 		t.Fatal(err)
 	}
 	for _, want := range []string{

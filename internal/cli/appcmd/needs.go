@@ -9,7 +9,6 @@ import (
 
 	"synod/client"
 	"synod/internal/base/hint"
-	"synod/internal/base/printable"
 	"synod/internal/cli/command"
 	"synod/internal/script/bundle"
 	"synod/internal/script/needs"
@@ -52,12 +51,12 @@ func checkNeeds(ctx context.Context, warn io.Writer, c *client.Client, bundleJSO
 		}
 	}
 	if len(list) > 0 && len(old) > 0 {
-		return hint.Add(fmt.Errorf("%s. But %s; nothing was proposed", list, printable.Escape(strings.Join(old, ", "))),
+		return hint.Add(fmt.Errorf("%s. But %s; nothing was proposed", list, strings.Join(old, ", ")),
 			"upgrade or retire these nodes, then deploy again")
 	}
 	if len(list) > 0 && len(unknown) > 0 {
 		fmt.Fprintf(warn, "warning: %s. Cannot learn the version of %s: ask the operator. An older node would respond with 500\n",
-			list, printable.Escape(strings.Join(unknown, ", ")))
+			list, strings.Join(unknown, ", "))
 	}
 	warnOfSubtle(warn, subtle, old, unknown)
 	return ctx.Err()

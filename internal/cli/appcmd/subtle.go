@@ -5,7 +5,6 @@ import (
 	"io"
 	"strings"
 
-	"synod/internal/base/printable"
 	"synod/internal/script/bundle"
 )
 
@@ -30,10 +29,10 @@ func warnOfSubtle(w io.Writer, kind bundle.Subtle, old, unknown []string) {
 	}
 	if len(old) > 0 {
 		fmt.Fprintf(w, "warning: %s. There, %s: the host may learn their keys. Upgrade these nodes before the application uses secret keys\n",
-			printable.Escape(strings.Join(old, ", ")), subtleInJavaScript)
+			strings.Join(old, ", "), subtleInJavaScript)
 	}
 	if len(unknown) > 0 {
 		fmt.Fprintf(w, "warning: cannot learn the version of %s: ask the operator. On CCF, and on Synod 0.3.0 and older, %s\n",
-			printable.Escape(strings.Join(unknown, ", ")), subtleInJavaScript)
+			strings.Join(unknown, ", "), subtleInJavaScript)
 	}
 }

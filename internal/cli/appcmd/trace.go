@@ -3,6 +3,7 @@ package appcmd
 import (
 	"encoding/json"
 	"fmt"
+	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -38,7 +39,8 @@ synod app diff.`,
 			if err != nil {
 				return fmt.Errorf("read trace: %w", err)
 			}
-			_, err = fmt.Fprint(env.Stdout, m.Trace(tracesOf(text)))
+			trace := strings.ReplaceAll(m.Trace(tracesOf(text)), "\r\n", "\n") // Stdout would name each carriage return
+			_, err = fmt.Fprint(env.Stdout, trace)
 			return err
 		},
 	}

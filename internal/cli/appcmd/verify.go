@@ -12,7 +12,6 @@ import (
 	"github.com/spf13/cobra"
 
 	"synod/internal/base/hint"
-	"synod/internal/base/printable"
 	"synod/internal/cli/command"
 	"synod/internal/member/appdiff"
 	"synod/internal/script/appsource"
@@ -235,7 +234,7 @@ func (v verdict) print(p *command.Printer, what string) error {
 	if v.Code != "" {
 		lines = append(lines, "verification code: "+v.Code)
 	}
-	_, err := fmt.Fprintln(p.Out, printable.Escape(strings.Join(lines, "\n")))
+	_, err := fmt.Fprintln(p.Out, strings.Join(lines, "\n"))
 	return err
 }
 

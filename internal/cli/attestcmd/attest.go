@@ -10,7 +10,6 @@ import (
 	"github.com/spf13/cobra"
 
 	"synod/internal/base/hint"
-	"synod/internal/base/printable"
 	"synod/internal/base/textfile"
 	"synod/internal/cli/command"
 	"synod/internal/crypto/attest"
@@ -181,7 +180,7 @@ func printRecorded(p *command.Printer, out *evidence.Results) error {
 			fmt.Fprintln(p.Out)
 		}
 		if len(out.Evidence) > 1 {
-			fmt.Fprintf(p.Out, "node %s\n", printable.Escape(r.NodeID))
+			fmt.Fprintf(p.Out, "node %s\n", r.NodeID)
 		}
 		printSteps(p, r)
 	}
@@ -210,7 +209,7 @@ func printSteps(p *command.Printer, r *evidence.Result) {
 			text = " (" + s.Text + ")"
 		}
 		line := strings.NewReplacer("\r", `\r`, "\n", `\n`).Replace(s.Name + command.Prefixed(": ", s.Value) + text)
-		fmt.Fprintf(p.Out, "%-12s  %s\n", s.Result, printable.Escape(line))
+		fmt.Fprintf(p.Out, "%-12s  %s\n", s.Result, line)
 	}
 	if r.Warning != "" {
 		fmt.Fprintf(p.Out, "warning: %s\n", r.Warning)

@@ -94,7 +94,7 @@ With URL and files, values from files replace those of the service.`,
 			return err
 		}
 		if *out == "" {
-			_, err = env.Stdout.Write(text)
+			_, err = env.Raw().Write(text)
 			return err
 		}
 		if err := command.Save(env.Stderr, *out, text); err != nil {

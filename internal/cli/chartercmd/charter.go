@@ -85,7 +85,7 @@ func show(p *command.Printer, c *charter.Charter) error {
 	w := tabwriter.NewWriter(p.Out, 0, 0, 2, ' ', 0)
 	line := func(name string, value any) {
 		if text := fmt.Sprint(value); text != "" {
-			fmt.Fprintf(w, "%s\t%s\n", name, printable.Escape(printable.LogLine(text)))
+			fmt.Fprintf(w, "%s\t%s\n", name, printable.LogLine(text))
 		}
 	}
 	line("name", c.Name)

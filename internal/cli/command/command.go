@@ -15,7 +15,8 @@ import (
 
 // Env is the environment of a command: its streams and variables.
 type Env struct {
-	Stdin          io.Reader
+	Stdin io.Reader
+	// Stdout and Stderr are for text that people read: see EscapeStreams. Data goes to Raw.
 	Stdout, Stderr io.Writer
 	Getenv         func(string) string
 	// Roots are trusted for simulated hardware, in tests; see snp.Roots. No release sets them.

@@ -9,7 +9,6 @@ import (
 	"strings"
 
 	"synod/internal/base/hint"
-	"synod/internal/base/printable"
 	"synod/internal/cli/contexts"
 )
 
@@ -109,5 +108,5 @@ func (v *invocation) announceSigners() {
 	if c != nil {
 		line += " (context " + c.Name + ")"
 	}
-	_, _ = fmt.Fprintln(v.env.Stderr, printable.Escape(line))
+	_, _ = fmt.Fprintln(v.env.Stderr, line)
 }

@@ -13,7 +13,6 @@ import (
 	"synod"
 	"synod/client"
 	"synod/internal/base/hint"
-	"synod/internal/base/printable"
 	"synod/internal/managed/armclient"
 	"synod/internal/net/transport"
 	"synod/internal/verify/report"
@@ -47,10 +46,9 @@ func Fail(ctx context.Context, env *Env, err error) int {
 			advice = hint.Of(err)
 		}
 	}
-	// An error may quote a node, a server or another member.
-	fmt.Fprintf(env.Stderr, "synod: %s\n", printable.Escape(text))
+	fmt.Fprintf(env.Stderr, "synod: %s\n", text)
 	if advice != "" {
-		fmt.Fprintf(env.Stderr, "hint: %s\n", printable.Escape(advice))
+		fmt.Fprintf(env.Stderr, "hint: %s\n", advice)
 	}
 	code := exitCodeOf(err)
 	if !interrupted {

@@ -9,7 +9,6 @@ import (
 	"github.com/spf13/cobra"
 
 	"synod/internal/base/hint"
-	"synod/internal/base/printable"
 )
 
 // prefixMin is the length of the shortest prefix that stands for an ID. A shorter one would too often match by mistake.
@@ -36,9 +35,9 @@ type Candidate struct {
 // String returns the ID with the name.
 func (c Candidate) String() string {
 	if c.Name == "" {
-		return printable.Escape(c.ID)
+		return c.ID
 	}
-	return fmt.Sprintf("%s (%q)", printable.Escape(c.ID), c.Name)
+	return fmt.Sprintf("%s (%q)", c.ID, c.Name)
 }
 
 // BareID removes what messages print around an ID: the brackets of m[…], and the dots after a shortened one.

@@ -12,8 +12,10 @@ import (
 // OpenKeys gives a command its keyring. Its questions and its key helpers end with ctx.
 func (e *Env) OpenKeys(ctx context.Context) {
 	e.keys = &pemfile.Keyring{
-		Context: ctx, Getenv: e.Getenv, ConfigDir: ConfigDir(e.Getenv), Stderr: e.Stderr, Pause: PauseTimeouts,
-		Ask: func(prompt string) ([]byte, error) { return ReadSecret(ctx, e, prompt) },
+		Context: ctx, Getenv: e.Getenv, ConfigDir: ConfigDir(e.Getenv), Pause: PauseTimeouts,
+		// A key helper is the user's own program. It may draw a prompt, and its writes may split a character.
+		Stderr: unescaped(e.Stderr),
+		Ask:    func(prompt string) ([]byte, error) { return ReadSecret(ctx, e, prompt) },
 	}
 }
 

@@ -9,8 +9,6 @@ import (
 	"text/tabwriter"
 
 	"github.com/spf13/cobra"
-
-	"synod/internal/base/printable"
 )
 
 // format is the value of -o.
@@ -39,8 +37,7 @@ func (f *format) Set(s string) error {
 
 // Printer prints a command's result.
 type Printer struct {
-	// Out is for text that people read. It names unsafe characters, because an escape sequence from a service, a
-	// server or a file could erase a warning or a fingerprint. Each write must consist of whole characters.
+	// Out is for text that people read. It is the Stdout of an Env, which names unsafe characters.
 	Out    io.Writer
 	raw    io.Writer // see Raw
 	format format
@@ -55,7 +52,7 @@ type outputFlag struct {
 
 // NewPrinter adds -o to a command.
 func NewPrinter(env *Env, c *cobra.Command) *Printer {
-	p := &Printer{Out: printable.Writer(env.Stdout), raw: env.Stdout, format: formatTable}
+	p := &Printer{Out: env.Stdout, raw: env.Raw(), format: formatTable}
 	c.Flags().VarP(outputFlag{&p.format, p}, "output", "o", "output format")
 	if env.OnPrinter != nil {
 		env.OnPrinter(c)
@@ -140,10 +137,10 @@ func (p *Printer) JSONLine(v any) error {
 
 // Warn prints a warning on standard error.
 func Warn(env *Env, format string, a ...any) {
-	_, _ = fmt.Fprintf(env.Stderr, "warning: %s\n", printable.Escape(fmt.Sprintf(format, a...)))
+	_, _ = fmt.Fprintf(env.Stderr, "warning: %s\n", fmt.Sprintf(format, a...))
 }
 
 // Note prints a remark on standard error.
 func Note(env *Env, format string, a ...any) {
-	_, _ = fmt.Fprintf(env.Stderr, "note: %s\n", printable.Escape(fmt.Sprintf(format, a...)))
+	_, _ = fmt.Fprintf(env.Stderr, "note: %s\n", fmt.Sprintf(format, a...))
 }

@@ -20,7 +20,9 @@ func TestPrinterEscapesAllButData(t *testing.T) {
 		},
 	} {
 		var out strings.Builder
-		err := write(NewPrinter(&Env{Stdout: &out}, &cobra.Command{}))
+		env := &Env{Stdout: &out}
+		env.EscapeStreams()
+		err := write(NewPrinter(env, &cobra.Command{}))
 		if err != nil || out.String() != want {
 			t.Errorf("got %q, %v, want %q", out.String(), err, want)
 		}

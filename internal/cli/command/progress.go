@@ -93,11 +93,3 @@ func (e erasing) Write(p []byte) (int, error) {
 	e.display.erase()
 	return e.out.Write(p)
 }
-
-// Unwrapped returns the stream below a writer that ShowProgress has put in its place.
-func Unwrapped(stream io.Writer) io.Writer {
-	if e, ok := stream.(erasing); ok {
-		return e.out
-	}
-	return stream
-}

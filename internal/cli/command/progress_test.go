@@ -20,6 +20,7 @@ func TestProgressAppearsAfterTwoSeconds(t *testing.T) {
 			var screen strings.Builder
 			env := &Env{Stdout: &screen, Stderr: &screen}
 			ctx, end := showProgress(t.Context(), env, terminal)
+			env.EscapeStreams()
 			m := progress.Begin(ctx, "copying", 4e6)
 			for range 3 {
 				time.Sleep(time.Second)

@@ -10,8 +10,6 @@ import (
 
 	"github.com/spf13/cobra"
 	"golang.org/x/term"
-
-	"synod/internal/base/printable"
 )
 
 var (
@@ -93,7 +91,7 @@ func ReadSecret(ctx context.Context, env *Env, prompt string) ([]byte, error) {
 func ask(ctx context.Context, env *Env, prompt string, read func() ([]byte, error)) ([]byte, error) {
 	resume := PauseTimeouts()
 	defer resume()
-	_, _ = fmt.Fprint(env.Stderr, printable.Escape(prompt))
+	_, _ = fmt.Fprint(env.Stderr, prompt)
 	type answer struct {
 		text []byte
 		err  error

@@ -5,7 +5,6 @@ import (
 	"io"
 	"path/filepath"
 
-	"synod/internal/base/printable"
 	"synod/internal/base/textfile"
 	"synod/internal/store/wholefile"
 	"synod/internal/trust/evidence"
@@ -40,7 +39,7 @@ func KeepTrusted(stderr io.Writer, name string, next []byte) error {
 	}
 	kept, err := wholefile.Keep(target, next, isTrusted)
 	if kept != "" {
-		_, _ = fmt.Fprintf(stderr, "warning: replacing %s. The earlier file is kept as %s\n", printable.Escape(name), printable.Escape(kept))
+		_, _ = fmt.Fprintf(stderr, "warning: replacing %s. The earlier file is kept as %s\n", name, kept)
 	}
 	return err
 }

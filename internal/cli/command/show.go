@@ -9,7 +9,6 @@ import (
 	"github.com/spf13/cobra"
 
 	"synod/internal/base/hint"
-	"synod/internal/base/printable"
 )
 
 // Show describes a command that prints one element of a list.
@@ -67,7 +66,7 @@ func printSelected[T any](p *Printer, list []T, header []string, rows [][]string
 	}
 	w := tabwriter.NewWriter(p.Out, 0, 0, 2, ' ', 0)
 	for i, column := range header {
-		_, _ = fmt.Fprintf(w, "%s:\t%s\n", column, printable.Escape(rows[at][i])) // Flush reports errors
+		_, _ = fmt.Fprintf(w, "%s:\t%s\n", column, rows[at][i]) // Flush reports errors
 	}
 	return w.Flush()
 }

@@ -8,7 +8,6 @@ import (
 	"github.com/spf13/cobra"
 
 	"synod/client"
-	"synod/internal/base/printable"
 	"synod/internal/cli/command"
 	"synod/internal/govwire"
 )
@@ -28,13 +27,11 @@ func newConstitutionShow(env *command.Env) *cobra.Command {
 		if p.WantsJSON() {
 			return p.JSON(map[string]string{"constitution": string(text)})
 		}
-		lines := strings.Split(string(text), "\n")
 		if env.OnTerminal() { // control characters could hide code there; a file gets the exact bytes
-			for i, line := range lines {
-				lines[i] = printable.Escape(strings.ReplaceAll(line, "\t", "    "))
-			}
+			_, err = io.WriteString(p.Out, strings.ReplaceAll(string(text), "\t", "    "))
+			return err
 		}
-		_, err = io.WriteString(p.Raw(), strings.Join(lines, "\n"))
+		_, err = p.Raw().Write(text)
 		return err
 	})
 }

@@ -10,7 +10,6 @@ import (
 	"github.com/spf13/cobra"
 
 	"synod/internal/base/hint"
-	"synod/internal/base/printable"
 	"synod/internal/cli/command"
 	"synod/internal/cli/contexts"
 )
@@ -62,7 +61,7 @@ func newUse(env *command.Env) *cobra.Command {
 			return p.Line(result, "no context is current")
 		}
 		command.WarnOfVariables(env, chosen.Name)
-		return p.Line(result, "the current context is now %s (%s)", chosen.Name, printable.Escape(chosen.URL))
+		return p.Line(result, "the current context is now %s (%s)", chosen.Name, chosen.URL)
 	}
 	return c
 }
@@ -84,7 +83,7 @@ func newList(env *command.Env) *cobra.Command {
 			if s.Current {
 				mark = "*"
 			}
-			return []string{mark, s.Name, printable.Escape(s.URL), printable.Escape(s.MemberNames())}
+			return []string{mark, s.Name, s.URL, s.MemberNames()}
 		})
 	}
 	return c
@@ -122,7 +121,7 @@ func describe(c *contexts.Context) string {
 	var lines []string
 	add := func(label, value string) {
 		if value != "" {
-			lines = append(lines, fmt.Sprintf("%-12s %s", label, printable.Escape(value)))
+			lines = append(lines, fmt.Sprintf("%-12s %s", label, value))
 		}
 	}
 	add("context", c.Name)

@@ -9,7 +9,6 @@ import (
 	"github.com/spf13/cobra"
 
 	"synod/client"
-	"synod/internal/base/printable"
 	"synod/internal/cli/command"
 	"synod/internal/cli/propose"
 	"synod/internal/store/tables"
@@ -71,7 +70,7 @@ func visibleOperator(members []client.MemberInfo, id string) (found client.Membe
 	for _, m := range members {
 		if tables.IsVisibleOperator(m.Data) && (id == "" || id == string(m.ID)) {
 			found = m
-			ids = append(ids, printable.Escape(string(m.ID)))
+			ids = append(ids, string(m.ID))
 		}
 	}
 	switch {

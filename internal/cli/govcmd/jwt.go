@@ -13,7 +13,6 @@ import (
 
 	"synod/client"
 	"synod/internal/base/hint"
-	"synod/internal/base/printable"
 	"synod/internal/cli/command"
 	"synod/internal/cli/propose"
 )
@@ -156,6 +155,6 @@ func newJWTShow(env *command.Env) *cobra.Command {
 			}
 		}
 		return p.Line(map[string]any{"issuer": issuer, "settings": settings, "keys": ids}, "issuer:    %s\nsettings:  %s\nkeys:      %s",
-			printable.Escape(issuer), printable.Escape(string(settings)), printable.Escape(strings.Join(ids, ", ")))
+			issuer, settings, strings.Join(ids, ", "))
 	})
 }

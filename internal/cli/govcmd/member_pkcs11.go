@@ -35,7 +35,7 @@ See docs/govern/hardware-keys.md.`,
 		if err != nil {
 			return err
 		}
-		_, err = env.Stdout.Write(output)
+		_, err = env.Raw().Write(output)
 		return err
 	}
 	return c

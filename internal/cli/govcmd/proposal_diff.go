@@ -18,7 +18,6 @@ import (
 
 	"synod/client"
 	"synod/internal/base/hint"
-	"synod/internal/base/printable"
 	"synod/internal/cli/command"
 	"synod/internal/cli/propose"
 	"synod/internal/member/appdiff"
@@ -77,7 +76,7 @@ The result is only valid for the current state of the tables.`,
 		if r := state.Replacement(body); r != nil {
 			fmt.Fprint(p.Out, r.Comparison())
 		}
-		_, err = io.WriteString(p.Out, printable.Escape(previewText(preview, *modules, appdiff.Unverified)))
+		_, err = io.WriteString(p.Out, previewText(preview, *modules, appdiff.Unverified))
 		return err
 	}
 	return c

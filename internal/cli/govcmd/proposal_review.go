@@ -172,7 +172,7 @@ func (r *review) printActions(w io.Writer, full bool) error {
 	if err != nil {
 		return err
 	}
-	_, err = fmt.Fprintf(w, "actions  %s\n", printable.Escape(string(text)))
+	_, err = fmt.Fprintf(w, "actions  %s\n", text)
 	return err
 }
 
@@ -200,7 +200,7 @@ func quotedComments(comments, known map[synod.MemberID]string, names map[string]
 	var out strings.Builder
 	for _, member := range slices.Sorted(maps.Keys(comments)) {
 		if known[member] == "" {
-			printField(&out, "comment", printable.Escape(string(member))+" "+names[string(member)])
+			printField(&out, "comment", string(member)+" "+names[string(member)])
 			out.WriteString(reason.Quote("  ", comments[member]))
 		}
 	}

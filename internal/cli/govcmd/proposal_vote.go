@@ -12,7 +12,6 @@ import (
 
 	"synod"
 	"synod/client"
-	"synod/internal/base/printable"
 	"synod/internal/cli/command"
 	"synod/internal/cli/notecmd"
 	"synod/internal/cli/propose"
@@ -154,7 +153,7 @@ func previewVote(ctx context.Context, env *command.Env, cl *client.Client, id st
 		return r, r.print(ctx, env.Stderr, true)
 	}
 	err = r.print(ctx, env.Stderr, false)
-	printField(env.Stderr, "changes", "in the tables that the service's API shows\n"+printable.Escape(previewText(preview, false, "source, as the proposer states it")))
+	printField(env.Stderr, "changes", "in the tables that the service's API shows\n"+previewText(preview, false, "source, as the proposer states it"))
 	warnOfLasting(env, preview)
 	return r, err
 }

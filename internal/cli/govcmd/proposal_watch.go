@@ -14,7 +14,6 @@ import (
 	"synod"
 	"synod/client"
 	"synod/internal/base/ctxtime"
-	"synod/internal/base/printable"
 	"synod/internal/base/reason"
 	"synod/internal/cli/command"
 	"synod/internal/consortium/tally"
@@ -236,7 +235,7 @@ func (w *proposalWatch) print(e *proposalEvent, text string) error {
 	if w.printer.WantsJSON() {
 		return w.printer.JSONLine(e)
 	}
-	_, err := fmt.Fprintln(w.printer.Out, printable.Escape(text))
+	_, err := fmt.Fprintln(w.printer.Out, text)
 	return err
 }
 

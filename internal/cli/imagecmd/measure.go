@@ -6,7 +6,6 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"synod/internal/base/printable"
 	"synod/internal/cli/command"
 	"synod/internal/crypto/attest"
 	"synod/internal/image/measure"
@@ -95,7 +94,7 @@ that sets MRCONFIGID to the host data. On Google, the host data is zero.`,
 }
 
 func (m *measured) rows() [][]string {
-	rows := [][]string{{"node_sha256", m.NodeSHA256}, {"command_line", printable.Escape(m.CommandLine)}, {"host_data", m.HostData}}
+	rows := [][]string{{"node_sha256", m.NodeSHA256}, {"command_line", m.CommandLine}, {"host_data", m.HostData}}
 	for _, s := range m.SNP {
 		rows = append(rows, []string{fmt.Sprintf("snp %s %d", s.CPUType, s.CPUs), s.Measurement})
 	}

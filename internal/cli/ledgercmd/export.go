@@ -51,7 +51,7 @@ If only SYNOD_SERVICE_CERT names another service, a warning says so instead.`,
 			e.tables = append(e.tables, report.Printable([]byte(name)))
 		}
 		if *out == "" {
-			return e.run(cmd.Context(), dirs, env.Stdout)
+			return e.run(cmd.Context(), dirs, env.Raw())
 		}
 		if err := command.KeepTrusted(env.Stderr, *out, nil); err != nil {
 			return err

@@ -16,7 +16,6 @@ import (
 
 	"synod/internal/base/ctxtime"
 	"synod/internal/base/hint"
-	"synod/internal/base/printable"
 	"synod/internal/base/progress"
 	"synod/internal/base/textfile"
 	"synod/internal/cli/command"
@@ -310,7 +309,7 @@ func (n *control) operate(ctx context.Context, c *armclient.Client, call armclie
 		return nil, err
 	}
 	if noWait {
-		fmt.Fprintf(printable.Writer(n.env.Stderr), "continues as operation %s\n", operationName(a.Operation))
+		fmt.Fprintf(n.env.Stderr, "continues as operation %s\n", operationName(a.Operation))
 		return nil, nil
 	}
 	op, err := c.Wait(ctx, a.Operation, stepPrinter(ctx, n.env))
@@ -377,12 +376,12 @@ func stepPrinter(ctx context.Context, env *command.Env) func(*armclient.Operatio
 		for i, s := range op.Steps {
 			if begun[i] != s.Name+s.Message && s.EndedAt.IsZero() {
 				begun[i] = s.Name + s.Message
-				fmt.Fprintf(printable.Writer(env.Stderr), "%s%s …\n", s.Name, command.Prefixed(": ", s.Message))
+				fmt.Fprintf(env.Stderr, "%s%s …\n", s.Name, command.Prefixed(": ", s.Message))
 			}
 			if !s.EndedAt.IsZero() && !ended[i] {
 				ended[i] = true
 				advanced(ctx)
-				fmt.Fprintf(printable.Writer(env.Stderr), "%s: %s after %s\n", s.Name, stepOutcome(s, op.Steps[i+1:]), s.EndedAt.Sub(s.StartedAt).Round(time.Millisecond))
+				fmt.Fprintf(env.Stderr, "%s: %s after %s\n", s.Name, stepOutcome(s, op.Steps[i+1:]), s.EndedAt.Sub(s.StartedAt).Round(time.Millisecond))
 			}
 			if s.Progress != nil && *s.Progress != shown {
 				shown = *s.Progress

@@ -56,9 +56,10 @@ func againstServer(t *testing.T, line string, respond http.HandlerFunc) string {
 
 	var out strings.Builder
 	env := &command.Env{Stdin: strings.NewReader(""), Stdout: &out, Stderr: &out, Getenv: func(string) string { return "" }}
+	env.EscapeStreams()
 	root := &cobra.Command{SilenceErrors: true, SilenceUsage: true}
 	root.AddCommand(NewNetwork(env), NewOperation(env))
-	root.SetErr(&out)
+	root.SetErr(env.Stderr)
 	root.SetArgs(append(strings.Fields(line), "--server", server.URL, "--server-ca", ca, "--token-file", token, "--subscription", "s"))
 	err := root.ExecuteContext(t.Context())
 	t.Logf("%s: the error is %+q", line, err) // some refuse this network, after they have shown it
@@ -67,7 +68,9 @@ func againstServer(t *testing.T, line string, respond http.HandlerFunc) string {
 
 func TestServerCannotRewriteTheTerminal(t *testing.T) {
 	var steps strings.Builder
-	printSteps := recoveryPrinter(t.Context(), &command.Env{Stderr: &steps}, &networkResource{Name: hostileText}, "")
+	env := &command.Env{Stderr: &steps}
+	env.EscapeStreams()
+	printSteps := recoveryPrinter(t.Context(), env, &networkResource{Name: hostileText}, "")
 	printSteps(&armclient.Operation{Steps: []armclient.Step{{Name: hostileText, EndedAt: time.Now()}, {Name: "WaitForMembers", Message: hostileText}}})
 	printed := map[string]string{"the steps of an operation": steps.String()}
 	for _, line := range []string{

@@ -13,7 +13,6 @@ import (
 
 	"synod/client"
 	"synod/internal/base/hint"
-	"synod/internal/base/printable"
 	"synod/internal/cli/command"
 	"synod/internal/managed/armclient"
 	"synod/internal/managed/model"
@@ -73,12 +72,12 @@ Without --yes, the network's name must be typed on standard input.`,
 		already := model.IsRecovering(reason)
 		switch {
 		case already:
-			fmt.Fprintf(printable.Writer(env.Stderr), "%s is being recovered already%s.\n", net.Name, command.Prefixed(", and is ", net.Properties.waitsFor()))
+			fmt.Fprintf(env.Stderr, "%s is being recovered already%s.\n", net.Name, command.Prefixed(", and is ", net.Properties.waitsFor()))
 			*yes = true
 		case reason == model.ReasonPaused:
 			*yes = true // the server says what to do instead
 		default:
-			explainRecovery(printable.Writer(env.Stderr), &net, r.Lost)
+			explainRecovery(env.Stderr, &net, r.Lost)
 		}
 		if !*yes {
 			if err := confirm(env, "Type the network's name to recover it: ", net.Name, "nothing was changed"); err != nil {
@@ -162,7 +161,7 @@ func recoveryPrinter(ctx context.Context, env *command.Env, net *networkResource
 			return
 		}
 		told = true
-		fmt.Fprintf(printable.Writer(env.Stderr), `Members must act. Each member runs, with their own keys:
+		fmt.Fprintf(env.Stderr, `Members must act. Each member runs, with their own keys:
   synod recovery approve --as MEMBER --url %s
 On hardware, it also needs --policy with the member's trust file.
 A member who has no record of the service on their machine adds --service-cert service_cert.pem, their copy from before the recovery.

@@ -12,7 +12,6 @@ import (
 	"github.com/spf13/cobra"
 
 	"synod/internal/base/ctxtime"
-	"synod/internal/base/printable"
 	"synod/internal/cli/command"
 	"synod/internal/managed/api"
 	"synod/internal/managed/armclient"
@@ -80,7 +79,7 @@ func newNetworkWait(env *command.Env) *cobra.Command {
 			}
 			if !*deleted && line != "" && line != told {
 				told = line
-				cmd.PrintErrln(printable.Escape(line))
+				cmd.PrintErrln(line)
 			}
 			if !gone && time.Since(asked) >= workEvery {
 				asked = time.Now()

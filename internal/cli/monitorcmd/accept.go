@@ -10,7 +10,6 @@ import (
 	"github.com/spf13/cobra"
 
 	"synod/internal/base/hint"
-	"synod/internal/base/printable"
 	"synod/internal/cli/command"
 	"synod/internal/member/monitor"
 )
@@ -96,12 +95,12 @@ func (p *lossPrompt) confirm(ctx context.Context, alerts []monitor.Alert, loss *
 	for _, x := range alerts {
 		_, _ = fmt.Fprintln(p.env.Stderr, x)
 	}
-	refusal := hint.Add(command.Unverified(errors.New(printable.Escape(loss.String()))),
+	refusal := hint.Add(command.Unverified(errors.New(loss.String())),
 		fmt.Sprintf("ask the operator for a longer ledger. A shorter one can bring back removed members and code. To accept the loss, pass --accept-loss %d", loss.Count))
 	if p.allowed > 0 || !command.IsTerminal(p.env.Stdin) {
 		return refusal
 	}
-	_, _ = fmt.Fprintf(p.env.Stderr, "%s.\n", printable.Escape(loss.String()))
+	_, _ = fmt.Fprintf(p.env.Stderr, "%s.\n", loss)
 	line, err := command.ReadLine(ctx, p.env, fmt.Sprintf("To accept that, type %d: ", loss.Count))
 	if err != nil {
 		return err

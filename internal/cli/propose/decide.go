@@ -11,7 +11,6 @@ import (
 	"synod"
 	"synod/client"
 	"synod/internal/base/hint"
-	"synod/internal/base/printable"
 	"synod/internal/cli/command"
 	"synod/internal/consortium/tally"
 	"synod/internal/member/candidate"
@@ -138,7 +137,7 @@ func awaitOutcome(ctx context.Context, votes *Votes, p *client.Proposal) (*clien
 // FailureText returns ": " and the reason why a proposal failed, or "".
 func FailureText(p *client.Proposal) string {
 	if p.Failure != nil {
-		return ": " + printable.Escape(p.Failure.Reason) // it may quote the proposer
+		return ": " + p.Failure.Reason
 	}
 	return ""
 }

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"io"
 
-	"synod/internal/base/printable"
 	"synod/internal/consortium/margins"
 	"synod/internal/consortium/tally"
 	"synod/internal/store/tables"
@@ -20,7 +19,7 @@ func ShowMargins(ctx context.Context, w io.Writer, read tally.Reader, body []byt
 	}
 	state, err := margins.Read(ctx, read)
 	if err != nil {
-		_, _ = fmt.Fprintln(w, "warning:", printable.Escape(err.Error()))
+		_, _ = fmt.Fprintln(w, "warning:", err)
 		return
 	}
 	PrintMargins(w, state.Report(actions))

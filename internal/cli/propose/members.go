@@ -231,7 +231,7 @@ func ShowChange(w io.Writer, change *signing.Change) {
 
 // MemberLine describes a member of a trust file.
 func MemberLine(m succession.Member) string {
-	return fmt.Sprintf("%s (key %s)", printable.Escape(m.Comment), command.ShortID(m.Key))
+	return fmt.Sprintf("%s (key %s)", m.Comment, command.ShortID(m.Key))
 }
 
 // Names lists members on one line.

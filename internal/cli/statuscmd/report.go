@@ -131,7 +131,7 @@ func (r *report) facts() (lines []string) {
 func (r *report) tasksError() error {
 	for _, g := range r.Unknown {
 		if g.What == aboutTasks {
-			return fmt.Errorf("could not find out %s: %s", g.What, printable.Escape(g.Why))
+			return fmt.Errorf("could not find out %s: %s", g.What, g.Why)
 		}
 	}
 	return nil

@@ -12,7 +12,6 @@ import (
 
 	"synod/client"
 	"synod/internal/base/ctxtime"
-	"synod/internal/base/printable"
 	"synod/internal/cli/command"
 	"synod/internal/cli/propose"
 	"synod/internal/cli/recoverycmd"
@@ -91,7 +90,7 @@ func describe(s *signing.Status, hasFile bool) string {
 			what = "members " + namesOf(s, subject.Members)
 		}
 		if subject.Proposal != "" {
-			what += " of proposal " + printable.Escape(command.ShortID(subject.Proposal))
+			what += " of proposal " + command.ShortID(subject.Proposal)
 		}
 		line("signed: %s; by %s", what, namesOf(s, subject.Signers))
 	}
