@@ -120,7 +120,7 @@ func (w *world) hangDisk() {
 	w.must("network", "list") // a server cannot start on such a disk
 	resume := w.disk.hang()
 	defer resume()
-	w.awaitReport("the disk hangs", "Available")
+	w.await(falseClaim, "the disk hangs", func() error { return w.observer.ReportsOrHangs("Available", w.alertsSince) })
 }
 
 // hangNode lets the disk of one node hang until that is reported, and the others serve without it.

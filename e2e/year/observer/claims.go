@@ -147,6 +147,17 @@ func (o *Observer) Reports(condition string, since time.Time) error {
 	return nil
 }
 
+// ReportsOrHangs is Reports for a frozen file system, on which the API may be unable to read its store.
+func (o *Observer) ReportsOrHangs(condition string, since time.Time) error {
+	err := o.Reports(condition, since)
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	if last(o.evidence.statuses).Err != nil && o.evidence.firing(Rules[condition], since, time.Now()) {
+		return nil
+	}
+	return err
+}
+
 // ServerIsAhead returns nil if the server's clock is ahead by about that much.
 func (o *Observer) ServerIsAhead(ctx context.Context, want time.Duration) error {
 	_, header, err := Send(ctx, o.plain, http.MethodGet, o.config.Network, "", nil)

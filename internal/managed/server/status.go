@@ -14,6 +14,8 @@ const (
 	// firstStatusWait is how long a starting server holds requests back until it has observed its networks.
 	firstStatusWait = 2 * time.Second
 	firstStatusPoll = 50 * time.Millisecond
+	// storeTimeout is how long the alerts wait for the store.
+	storeTimeout = 2 * time.Second
 )
 
 // recentStore is the store from which the API, the portal, the metrics and the alerts read networks. Each
@@ -85,13 +87,14 @@ func (s recentStore) awaitFirstStatus(ctx context.Context) {
 // store cannot be read, it goes on with the last known statuses, which soon become Unknown.
 func (s recentStore) watch(ctx context.Context, alert func(context.Context, []model.Network, time.Time), announce func(model.NetworkID)) error {
 	var last []model.Network
+	reader := networkReader{store: s.NetworkStore}
 	for {
 		select {
 		case <-ctx.Done():
 			return nil
 		case <-time.After(history.Step):
 		}
-		stored, err := s.NetworkStore.Networks(ctx, model.Filter{})
+		stored, err := reader.read(ctx)
 		if err == nil {
 			last = stored
 		}
@@ -106,5 +109,36 @@ func (s recentStore) watch(ctx context.Context, alert func(context.Context, []mo
 		if err == nil || len(all) > 0 { // an empty list would end all alerts
 			alert(ctx, all, time.Now())
 		}
+	}
+}
+
+// networkReader lets its caller go on while a read hangs, which no context interrupts. SQLite's first reader
+// after a commit writes to the index of the log, so it blocks on a frozen file system.
+type networkReader struct {
+	store   NetworkStore
+	pending chan readNetworks // gets the result of the read that is under way
+}
+
+type readNetworks struct {
+	networks []model.Network
+	err      error
+}
+
+func (r *networkReader) read(ctx context.Context) ([]model.Network, error) {
+	if r.pending == nil {
+		done := make(chan readNetworks, 1)
+		r.pending = done
+		// Goroutine: ends with the read, and only one runs at a time.
+		go func() {
+			networks, err := r.store.Networks(ctx, model.Filter{})
+			done <- readNetworks{networks, err}
+		}()
+	}
+	select {
+	case result := <-r.pending:
+		r.pending = nil
+		return result.networks, result.err
+	case <-time.After(storeTimeout):
+		return nil, context.DeadlineExceeded
 	}
 }
