@@ -93,7 +93,7 @@ func newRoot(env *command.Env) *cobra.Command {
 	root.AddCommand(
 		contextcmd.New(env), statuscmd.New(env),
 		govcmd.NewMember(env), govcmd.NewUser(env), govcmd.NewProposal(env), govcmd.NewJWT(env),
-		chartercmd.New(env), constitutioncmd.New(env), recoverycmd.New(env), trustcmd.New(env), appcmd.New(env), newEntry(env),
+		chartercmd.New(env), constitutioncmd.New(env), recoverycmd.New(env), trustcmd.New(env), appcmd.New(env), entrycmd.New(env),
 		attestcmd.NewAttest(env), identity, ledgercmd.NewLedger(env), ledgercmd.NewReceipt(env),
 		managedcmd.NewNetwork(env), managedcmd.NewOperation(env), managedcmd.NewBackup(env),
 		managedcmd.NewUpgrade(env), managedcmd.NewLogs(env), managedcmd.NewPortal(env),
@@ -107,12 +107,4 @@ func newRoot(env *command.Env) *cobra.Command {
 	command.AddContexts(env, root)
 	command.GuardChecks(root)
 	return root
-}
-
-// newEntry gives the commands of entries the raw standard output, because they write exact contents and exports to
-// Stdout. Their printers escape all text.
-func newEntry(env *command.Env) *cobra.Command {
-	c := entrycmd.New(env)
-	c.PersistentPreRun = func(*cobra.Command, []string) { env.Stdout = env.Raw() }
-	return c
 }

@@ -90,9 +90,9 @@ func exportTo(ctx context.Context, env *command.Env, l *entries.Ledger, name str
 	case name != "-":
 		return l.ExportFile(ctx, name, o)
 	case o.CSV && printsToTerminal(env): // unlike JSON, CSV has control characters as they are
-		return l.Export(ctx, escaping{env.Stdout}, o)
+		return l.Export(ctx, escaping{env.Raw()}, o)
 	}
-	return l.Export(ctx, env.Stdout, o)
+	return l.Export(ctx, env.Raw(), o)
 }
 
 // warnOfExport says where an export has less than the user may expect.

@@ -69,7 +69,7 @@ are shown as \uXXXX; --out and -o json give the exact contents.`,
 
 // printExactly writes contents as they are, unless they could control a terminal.
 func printExactly(env *command.Env, p *command.Printer, contents string) error {
-	out := env.Stdout
+	out := env.Raw()
 	if printsToTerminal(env) {
 		out = p.Out
 	}
