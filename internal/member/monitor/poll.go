@@ -321,10 +321,13 @@ func (m *Monitor) followState(ctx context.Context) []string {
 		err = m.StateDir.Follow(ctx, m.Client(), policy)
 	}
 	conflict, contradicts := errors.AsType[*state.ConflictError](err)
-	if !contradicts {
-		return nil
+	switch {
+	case contradicts:
+		return []string{conflict.Reason + ": " + conflict.Advice()}
+	case errors.Is(err, state.ErrUnchecked):
+		return []string{err.Error()} // a host could break just these requests
 	}
-	return []string{conflict.Reason + ": " + conflict.Advice()}
+	return nil
 }
 
 // saveAnchor saves the anchor for the recovery commands.
