@@ -90,7 +90,7 @@ func TestApproveOneMemberAfterTheOther(t *testing.T) {
 	l.wantNoVotes("B")
 	l.run(command.ExitUndecided, m0+" --next-identity B/cert.pem", "votes are missing from m1, m2")
 	l.run(command.ExitUndecided, m0+" -o json", `"for": "votes"`)
-	l.run(command.ExitUndecided, m1+" --next-identity B/cert.pem", "(?s)has a keeper.*shares are missing from m0\n")
+	l.run(command.ExitUndecided, m1+" --next-identity B/cert.pem", "(?s)a keeper that does not report.*shares are missing from m0\n")
 	l.run(command.ExitUndecided, m0, "(?s)wrote the new certificate to saved.pem.*signatures are missing from m1, m2")
 	l.run(0, "user list --service-cert saved.pem", "")
 	l.run(command.ExitUnreachable, "user list --service-cert A/cert.pem", "a recovery has replaced the key.*synod recovery approve .* --service-cert A/cert.pem")

@@ -41,7 +41,7 @@ func TestBannedMachineGetsNoShare(t *testing.T) {
 	s.recoverOn("A", "B", guest.Machine())
 
 	const banned = "does not admit the recovering node"
-	s.holdsBack("^blocked.*"+banned, "k0")
+	s.holdsBack("^blocked.*"+banned, "k0", "k1")
 	s.stops("m0", "recovery open --service-cert B/cert.pem", banned)
 	s.stops("m0", "recovery share get --out share --service-cert B/cert.pem", banned)
 	flags := s.stops("m0", approveOnce+"--accept-loss 1000", banned)

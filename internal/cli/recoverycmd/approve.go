@@ -53,6 +53,7 @@ const (
 	approvePoll    = 250 * time.Millisecond
 	approveTimeout = time.Hour
 	proofTime      = 20 * time.Second
+	keeperTime     = 15 * time.Second
 )
 
 // approveCommand is synod recovery approve. This file has its flags and its loop, approve_check.go and
@@ -257,6 +258,8 @@ func (a *approveCommand) waitsAfter(err error) bool {
 	case signing.ReasonOf(err) == signing.ReasonNoProof && a.waitsForProof():
 		a.disconnect()
 		line = "waiting for a node that has the old ledger files"
+	case a.waitsForKeeper(err):
+		line = "waiting for your keeper to report to this service"
 	case isPassing(err):
 		if a.noWait && command.Unreachable(err) {
 			return false
@@ -278,6 +281,12 @@ func (a *approveCommand) waitsAfter(err error) bool {
 func (a *approveCommand) waitsForProof() bool {
 	a.attempt.noProofSince = cmp.Or(a.attempt.noProofSince, time.Now())
 	return time.Since(a.attempt.noProofSince) < min(proofTime, cmp.Or(a.conn.Timeout/4, proofTime))
+}
+
+// waitsForKeeper is for a command that has met a new node before the member's keeper has.
+func (a *approveCommand) waitsForKeeper(err error) bool {
+	refusal, ok := errors.AsType[*signing.Error](err)
+	return ok && refusal.SilentKeeper && !a.noWait && time.Since(a.attempt.reached) < min(keeperTime, cmp.Or(a.conn.Timeout/4, keeperTime))
 }
 
 // isPassing reports whether an error is one of nodes that start, end or elect a primary.

@@ -178,12 +178,10 @@ func (a *approveCommand) remember(ctx context.Context, approvers []*approver) er
 			a.saveAnchor(ctx, m.Verdict.Recovery)
 			shown = true
 		}
-		member := a.recordsOf(m.signer)
-		err := a.note(ctx, member, m.Previous)
+		err := a.note(ctx, a.recordsOf(m.signer), m.Previous)
 		if err != nil {
 			return err
 		}
-		a.warnOfKeeper(ctx, member)
 	}
 	return nil
 }

@@ -80,7 +80,7 @@ func (r *recoveryCheck) consent() recovery.Consent {
 
 // review has an offer reviewed for a single step, in which the member names the keys of both services.
 func (r *recoveryCheck) review(ctx context.Context, cl *client.Client, offer *recovery.Offer, previous string, members []synod.MemberID) (*recovery.Verdict, error) {
-	known := recovery.Known{Key: previous, Named: true}
+	known := recovery.Known{Key: previous, Named: true, Members: members}
 	if command.IsTrustFile(r.policy) && r.policy.Service[0].Value != offer.Key {
 		known.Floors = append(known.Floors, signing.FileFloor(previous, r.policy.Consortium))
 	}
@@ -176,7 +176,7 @@ func (r *recoveryCheck) unchecked(ctx context.Context, cmd *cobra.Command, cl *c
 		return err
 	}
 	if r.policy == nil {
-		r.warnWithoutPolicy(ctx, cl)
+		r.warnWithoutPolicy(ctx, cl, members)
 		return nil
 	}
 	command.Warn(r.env, "the trust file names no code, so nothing proves which code recovers the service: its operator can read the shares that it gets")
@@ -208,13 +208,13 @@ func (r *recoveryCheck) unchecked(ctx context.Context, cmd *cobra.Command, cl *c
 }
 
 // warnWithoutPolicy stops nothing. If the node fails, the command's own request reports that.
-func (r *recoveryCheck) warnWithoutPolicy(ctx context.Context, cl *client.Client) {
+func (r *recoveryCheck) warnWithoutPolicy(ctx context.Context, cl *client.Client, members []synod.MemberID) {
 	command.Warn(r.env, "without --policy, nothing proves which code recovers the service: its operator can read the shares that it gets")
 	offer, err := records.Offer(ctx, cl, string(cl.ServiceCertificate()))
 	if err != nil || offer.Ledger() == nil {
 		return
 	}
-	verdict, err := r.review(ctx, cl, offer, offer.Ledger().ServiceKey, nil)
+	verdict, err := r.review(ctx, cl, offer, offer.Ledger().ServiceKey, members)
 	if err == nil {
 		r.warnOf(verdict.Doubts)
 	}

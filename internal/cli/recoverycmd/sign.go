@@ -152,7 +152,6 @@ func (s *signCommand) decide(ctx context.Context, m *records.Member) (*signing.O
 	want.CompareTables = true
 	want.AcceptChanges = s.acceptChanges
 	want.ReplaceOriginal = s.replaceOriginal
-	s.warnOfKeeper(ctx, m)
 	out, err := m.Succeed(ctx, want)
 	if err == nil {
 		s.warnOf(out.Warnings)

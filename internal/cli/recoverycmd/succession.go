@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
-	"slices"
 	"strings"
 	"time"
 
@@ -19,7 +18,6 @@ import (
 	"synod/internal/cli/propose"
 	"synod/internal/consortium/recovery"
 	"synod/internal/consortium/signing"
-	"synod/internal/crypto/trusted"
 	"synod/internal/member/candidate"
 	"synod/internal/member/records"
 	"synod/internal/trust/succession"
@@ -119,7 +117,6 @@ func (s *successionSigner) signAll(ctx context.Context, n *command.Conn, members
 	ctx, cancel := command.WithTimeout(ctx, n.Timeout)
 	defer cancel()
 	for i, m := range members {
-		s.warnOfKeeper(ctx, m)
 		out, err := m.Succeed(ctx, want)
 		if err != nil {
 			s.report(n, names[i:i+1], err)
@@ -133,22 +130,6 @@ func (s *successionSigner) signAll(ctx context.Context, n *command.Conn, members
 	if progress != nil {
 		s.say("%s", SuccessionLine(progress))
 	}
-}
-
-// warnOfKeeper comes before a member signs by hand. Its keeper signs in its name from a record of its own, so
-// only the person can keep the two from signing different histories.
-func (s *successionSigner) warnOfKeeper(ctx context.Context, m *records.Member) {
-	roster, err := records.Ask(ctx, m.Client, signing.ReadRoster)
-	if err != nil || !roster.HasKeeper(m.ID) || s.isCopy {
-		return
-	}
-	key := trusted.Fingerprint(roster.Certificate(m.ID))
-	status, err := records.Status(ctx, m.Client, nil)
-	if err == nil && (status.Recovery == nil || !slices.Contains(succession.Keys(status.Recovery.Missing), key)) {
-		return // there is nothing to sign, or the keeper has signed the same
-	}
-	command.Warn(s.env, "member %s has a keeper, whose record this command does not see. If the keeper has signed another recovery, "+
-		"or holds a longer history, your signature supports a fork: read the keeper's log", command.ShortID(string(m.ID)))
 }
 
 func (s *successionSigner) load(cmd *cobra.Command, cl *client.Client, names []string) ([]*records.Member, error) {

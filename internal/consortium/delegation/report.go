@@ -39,8 +39,16 @@ type Report struct {
 	// Holds is the newest transaction that the keeper demands of a recovery, and Tables the digests that it demands.
 	Holds  synod.TxID       `json:"holds,omitzero"`
 	Tables founding.Digests `json:"tables"`
+	// Signed is the last succession that it has signed, if any. Keepers up to 0.4.0 leave it out.
+	Signed Succession `json:"signed,omitzero"`
 	// IntervalSeconds is the time until its next report.
 	IntervalSeconds uint32 `json:"interval_seconds"`
+}
+
+// Succession names a recovered service's key, and the root with which a keeper has signed for it.
+type Succession struct {
+	ServiceKey string     `json:"service_key"`
+	Root       synod.TxID `json:"root"`
 }
 
 // Encode returns the payload for client.Member.SubmitKeeperReport.

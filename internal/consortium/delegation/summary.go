@@ -39,9 +39,10 @@ type Keeper struct {
 	Reason   string         `json:"reason,omitempty"`
 	Reported time.Time      `json:"reported,omitzero"`
 	Holds    synod.TxID     `json:"holds,omitzero"`
+	Signed   Succession     `json:"-"`
 }
 
-// Summary says whether keepers would bring a service back. It is for people, and decides no trust.
+// Summary says whether keepers would bring a service back. Its counts are for people, and decide no trust.
 type Summary struct {
 	// Keepers has an entry for each member that is no operator.
 	Keepers []Keeper `json:"keepers"`
@@ -120,6 +121,7 @@ func (in Input) describe(m govwire.Member, message []byte) (Keeper, string, erro
 	if report != nil {
 		k.Reported = at
 		k.Holds = report.Holds
+		k.Signed = report.Signed
 	}
 	k.State, k.Reason = in.stateOf(m, report, at)
 	return k, trusted.Fingerprint(cert), nil

@@ -49,6 +49,8 @@ func (c Consent) answers(v *Verdict, d Finding) bool {
 		return c.Copy || c.ReplaceOriginal
 	case Tables:
 		return hasRead || c.TookPart || (v.Lost > 0 && v.Lost <= c.Loss)
+	case SilentKeeper:
+		return hasRead || c.TookPart || c.Copy
 	case Machine:
 		// The members may have banned it since this one's vote.
 		return hasRead || (c.TookPart && c.Command == CommandSign)

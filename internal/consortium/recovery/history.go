@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"synod/internal/consortium/delegation"
 	"synod/internal/store/founding"
 )
 
@@ -31,6 +32,26 @@ func (r *review) compareHistory() {
 	r.compareTables()
 	for _, vote := range votes {
 		r.compareVote(vote)
+	}
+	r.compareKeepers()
+}
+
+// compareKeepers is needed because a keeper has a record of its own. A host could have it sign one fork, and its member another.
+func (r *review) compareKeepers() {
+	if r.known.Signed {
+		return // one more signature gives no fork a majority
+	}
+	for _, k := range r.offer.Keepers {
+		if k.State == delegation.None || !slices.Contains(r.known.Members, k.Member) {
+			continue
+		}
+		signed := k.Signed.ServiceKey
+		if signed != "" && signed != r.offer.Key {
+			r.demand(NewFloor(signed, k.Signed.Root, "whose succession your keeper has signed"), r.offer.since(signed))
+		}
+		if k.State == delegation.Silent {
+			r.doubt(finding(SilentKeeper, "you have a keeper that does not report to this service, and it may have signed another recovery: start it, or read its log"))
+		}
 	}
 }
 

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 
+	"synod/internal/consortium/delegation"
 	"synod/internal/crypto/cose"
 	"synod/internal/store/founding"
 	"synod/internal/store/tables"
@@ -15,6 +16,8 @@ type Offer struct {
 	Key string
 	// Messages has the members' and hosts' signed statements; see succession.ParseList.
 	Messages [][]byte
+	// Keepers has what the members' keepers have reported to this service.
+	Keepers []delegation.Keeper
 
 	recoveries []founded // that have led to Key, newest first
 }

@@ -21,6 +21,8 @@ type Known struct {
 
 	Hosts []string `json:"hosts"` // who may vouch for a virtual node
 	Own   []string `json:"own"`   // the member's own keys
+	// Members has those for whom a person acts. Their keepers sign in the same names.
+	Members []synod.MemberID `json:"members"`
 	// Named says that the member has got the new key in a way that it trusts.
 	Named bool `json:"named"`
 	// Signed says that a majority has signed the succession to the new key.

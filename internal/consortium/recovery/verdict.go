@@ -31,6 +31,7 @@ const (
 	OwnVote      Kind = "vote"          // a Vote has not passed in this ledger
 	UnseenResult Kind = "unseen_result" // the digests do not tell whether it has
 	Copy         Kind = "copy"          // see CopyMark
+	SilentKeeper Kind = "silent_keeper" // the member's keeper has not said what it has signed
 	NoState      Kind = "no_state"      // there is no anchor to compare with
 	Snapshot     Kind = "snapshot"      // the ledger does not record the snapshot that the node has loaded
 	VirtualNodes Kind = "virtual_nodes" // the node would give its keys to virtual nodes

@@ -64,7 +64,8 @@ type decision struct {
 	out    Output
 }
 
-func newDecision(node *evidence.Gatherer, in Input) (*decision, error) {
+// parseInput returns a decision that has asked the node nothing yet.
+func parseInput(in Input) (*decision, error) {
 	d := &decision{in: in, file: consortiumOf(in.Policy)}
 	var err error
 	d.all, err = ParseRecords(in.Records)
@@ -74,6 +75,14 @@ func newDecision(node *evidence.Gatherer, in Input) (*decision, error) {
 	d.signer, err = identity.ParseCertPEM([]byte(in.Member))
 	if err != nil {
 		return nil, fmt.Errorf("the member's certificate: %w", err)
+	}
+	return d, nil
+}
+
+func newDecision(node *evidence.Gatherer, in Input) (*decision, error) {
+	d, err := parseInput(in)
+	if err != nil {
+		return nil, err
 	}
 	d.moment, err = observe(node, in.Service)
 	if err != nil {

@@ -37,6 +37,8 @@ type Error struct {
 	Lost uint64 `json:"lost,omitempty"`
 	// Changes is the value of Recovery.AcceptChanges that accepts a ReasonChanged. A ReasonLoss may need it too.
 	Changes string `json:"changes,omitempty"`
+	// SilentKeeper says that a doubt ends as soon as the member's keeper reports.
+	SilentKeeper bool `json:"-"`
 	// OwnProposal is, with ReasonChanged, a change of members that the member has signed, and whose result its record lacks.
 	OwnProposal string `json:"own_proposal,omitempty"`
 }

@@ -3,9 +3,14 @@ package signing
 import (
 	"errors"
 	"slices"
+	"time"
 
+	"synod"
+	"synod/internal/consortium/delegation"
 	"synod/internal/consortium/recovery"
 	"synod/internal/crypto/attest/snp"
+	"synod/internal/crypto/identity"
+	"synod/internal/govwire"
 	"synod/internal/store/founding"
 	"synod/internal/trust/evidence"
 )
@@ -52,13 +57,39 @@ func (m *moment) readOffer() (*recovery.Offer, error) {
 	if err != nil && !hasStatus(err, statusNotFound) { // CCF, and releases up to 0.2.0
 		return nil, err
 	}
-	return recovery.NewOffer(m.key, &answer, m.messages), nil
+	offer := recovery.NewOffer(m.key, &answer, m.messages)
+	if offer.Ledger() == nil {
+		return offer, nil
+	}
+	offer.Keepers, err = m.readKeepers()
+	return offer, err
+}
+
+// readKeepers takes a keeper as silent if the node does not show its report.
+func (m *moment) readKeepers() ([]delegation.Keeper, error) {
+	members, err := get(m.node, govwire.PathMembers)
+	if hasStatus(err, statusNotFound) {
+		return nil, nil // an interface without /gov takes no vote either
+	}
+	if err != nil {
+		return nil, err
+	}
+	reports, err := get(m.node, govwire.PathKeepers)
+	if errors.Is(err, ErrNeed) {
+		return nil, err
+	}
+	summary, err := delegation.Summarize(delegation.Input{Service: m.key, Members: members, Keepers: reports, Info: []byte("{}"), Now: time.Now()})
+	if err != nil {
+		return nil, err
+	}
+	return summary.Keepers, nil
 }
 
 // judge adds the member's records and state to what the caller knows, and has the recovery reviewed.
 func (d *decision) judge(offer *recovery.Offer, known recovery.Known, records []*Record, want Recovery, command recovery.Command) (*Reviewed, error) {
 	tookPart := d.all.candidate(d.key).Previous != ""
 	known.Named = known.Named || tookPart
+	known.Members = []synod.MemberID{identity.MemberIDOf(d.signer.Raw)}
 	known.Signed = d.provesKey(d.file, d.key)
 	for _, r := range records {
 		known.Hardware = known.Hardware || r.Hardware
@@ -98,6 +129,7 @@ func RefusalOf(err error) *Error {
 		return refusal
 	}
 	refusal.Lost, refusal.Changes = doubts.Needs.Loss, doubts.Needs.Verdict
+	refusal.SilentKeeper = slices.ContainsFunc(doubts.Doubts, func(d recovery.Finding) bool { return d.Kind == recovery.SilentKeeper })
 	switch {
 	case doubts.Needs.ReplaceOriginal:
 		refusal.Reason = ReasonCopy

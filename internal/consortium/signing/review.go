@@ -1,7 +1,6 @@
 package signing
 
 import (
-	"fmt"
 	"slices"
 
 	"synod/internal/consortium/recovery"
@@ -79,11 +78,9 @@ func FileFloor(key string, file *succession.Consortium) recovery.Floor {
 
 // beforeOpening is newDecision without a root and members, which a recovering service cannot prove.
 func beforeOpening(node *evidence.Gatherer, in Input) (*decision, error) {
-	d := &decision{in: in, file: consortiumOf(in.Policy)}
-	var err error
-	d.all, err = ParseRecords(in.Records)
+	d, err := parseInput(in)
 	if err != nil {
-		return nil, fmt.Errorf("the member's records: %w", err)
+		return nil, err
 	}
 	d.moment, err = newMoment(node, in.Service)
 	if err != nil {

@@ -9,6 +9,7 @@ import (
 
 	"synod/client"
 	"synod/internal/base/words"
+	"synod/internal/consortium/delegation"
 	"synod/internal/consortium/signing"
 	"synod/internal/crypto/trusted"
 	"synod/internal/member/monitor"
@@ -76,6 +77,19 @@ func (k *Keeper) seen(state *monitor.State, candidate string) ([]*founding.Ancho
 		return a.ServiceKey != anchored && slices.Contains(state.Verified.Previous, a.ServiceKey)
 	}
 	return slices.DeleteFunc(seen, isReplaced), nil
+}
+
+// lastSigned returns the newest succession in the keeper's record. A record that cannot be read blocks the keeper elsewhere.
+func (k *Keeper) lastSigned() delegation.Succession {
+	all, err := k.options.ownState().Records(k.memberKey())
+	if err != nil {
+		return delegation.Succession{}
+	}
+	r := all.Of(k.trust.Service[0].Value)
+	if r == nil || len(r.Successions) == 0 {
+		return delegation.Succession{}
+	}
+	return delegation.Succession{ServiceKey: r.Floor().ServiceKey, Root: r.Successions[0].Root.TxID}
 }
 
 var errRecords = &refusal{"it cannot read a record or an anchor", RemedyDisk}

@@ -246,6 +246,7 @@ func (k *Keeper) report(ctx context.Context, cl *client.Client, out *Outcome) er
 	defer cancel()
 	payload, err := delegation.Report{
 		State: out.State, Reason: out.Reason, Holds: out.Poll.Verified.Root.TxID, Tables: out.Poll.Baseline.Anchor.Tables,
+		Signed:          k.lastSigned(),
 		IntervalSeconds: uint32(math.Ceil(k.settings.Interval.Seconds())),
 	}.Encode()
 	if err != nil {
