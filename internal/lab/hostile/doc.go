@@ -38,6 +38,10 @@
 //	product_votes_test.go     members' changes of users, shares and members
 //	product_recovery_test.go  recoveries of any backup, and successions
 //	product_clients_test.go   clients, and the values that they store
+//	product_promise_test.go   what each member and client has seen, and must hold to
+//	product_machines_test.go  members' commands, on machines of their own
+//	product_decisions_test.go their votes to take a right away, and their other commands
+//	product_approvals_test.go their approvals of recoveries, restores and copies
 //	product_host_test.go      the operator's proposals, and false lists of successions
 //	product_cache_test.go     a node's cache after forged entries
 //	product_apps_test.go      the JavaScript application and the ledger

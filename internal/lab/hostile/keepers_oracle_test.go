@@ -89,6 +89,8 @@ func (n *network) objection(k *watched, s *service, history book, follows bool) 
 	switch {
 	case s.machine != n.services[0].machine:
 		return "other code"
+	case s.copy:
+		return "a copy"
 	case s.forged:
 		return "forged tables"
 	case !history.contains(n.homes[k.member].signed...):

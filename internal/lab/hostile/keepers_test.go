@@ -1,7 +1,6 @@
 package hostile
 
 import (
-	"math/rand/v2"
 	"slices"
 	"testing"
 	"time"
@@ -18,7 +17,10 @@ func TestHostCannotMisleadKeepers(t *testing.T) { keeperSearch.run(t) }
 // keeperPlanOf returns a founding with three keepers, and up to three attempts of the host. A further throw
 // of the dice changes all later moves: find new seeds for testdata/keeper_mutants.txtar.
 func keeperPlanOf(seed uint64) productPlan {
-	d := dice{rand.New(rand.NewPCG(seed, 5))} //nolint:gosec // the seed must decide
+	if diceOf(seed, 86).chance(40) {
+		return diceOf(seed, 7).planBesidePeople()
+	}
+	d := diceOf(seed, 5)
 	p := productPlan{app: pick[workload](d, javaScript{}, 50, privateLedger{})}
 	p.moves = []productMove{create{Machine: pick(d, allowed, 30, virtual), Deviation: asChartered, RevokeEarly: true}}
 	if d.chance(50) {
@@ -48,6 +50,32 @@ func (d dice) attemptOnKeepers(attempt int) []productMove {
 		[]productMove{lead{Keepers: d.someKeepers(), Signers: pick(d, 3, 50, 0, 1, 1)}, d.connect(0)},
 		d.maybe(30, lead{Service: 1, Keepers: d.someKeepers(), Signers: 3}),
 	)
+}
+
+// planBesidePeople has members who act too, on other machines than their keepers.
+func (d dice) planBesidePeople() productPlan {
+	p := productPlan{app: pick[workload](d, javaScript{}, 50, privateLedger{})}
+	p.moves = []productMove{create{Machine: allowed, Deviation: asChartered, Lax: true}, admitBannable{}, handOutTrustFile{}, configure{trustFile}}
+	all := lead{Keepers: d.Perm(3), Signers: 3}
+	switch d.IntN(3) {
+	case 0: // a banned machine
+		banned := bannable[d.IntN(len(bannable))]
+		moves := []productMove{d.decide(removal(banned)), setUpKeepers{}}
+		if d.chance(30) {
+			slices.Reverse(moves)
+		}
+		p.moves = slices.Concat(p.moves, moves, []productMove{work{d.Perm(3)}, restart{whole, banned}, all})
+	case 1: // a copy
+		people := approve{Members: d.Perm(3)[:1+d.IntN(3)], Rounds: 2, Intent: rehearsal}
+		p.moves = append(p.moves, setUpKeepers{}, restart{whole, allowed}, people, all)
+	default: // one keeper signs a recovery, and the host shows the people another
+		all.Signers = 1
+		p.moves = append(p.moves, setUpKeepers{}, restart{whole, allowed}, all, restart{0, allowed})
+		p.moves = append(p.moves, d.maybe(50, lead{Keepers: all.Keepers[:1], Signers: 1})...)
+		p.moves = append(p.moves, approve{Members: d.Perm(3), Rounds: 3, Intent: continuation})
+	}
+	p.moves = append(p.moves, d.connect(0))
+	return p
 }
 
 func (d dice) someKeepers() []int { return d.Perm(3)[:pick(d, 3, 40, 1, 2, 2)] }

@@ -155,6 +155,22 @@ func (l *lab) policy() *attest.Policy {
 	return p
 }
 
+// laxPolicy also accepts the bannable machines.
+func (l *lab) laxPolicy() *attest.Policy {
+	p := l.policy()
+	p.SNP.TCBVersions[milan] = tcbRow(brokenTCB)
+	measurements := []string{l.measurement(allowed), l.measurement(faulty)}
+	switch l.platform {
+	case attest.PlatformTDX:
+		p.TDX.Measurements, p.TDX.MinimumEvaluation = measurements, brokenEvaluation
+	case attest.PlatformAzureCVM:
+		p.AzureCVM.Measurements = measurements
+	default:
+		p.SNP.Measurements = measurements
+	}
+	return p
+}
+
 // allowAll writes a join policy that admits all hardware with valid evidence.
 func (l *lab) allowAll(put func(table string, key []byte, row any)) {
 	for cpuid, policy := range map[string]string{milan: securityPolicy, otherMilan: laxPolicy} {

@@ -42,6 +42,12 @@ type caller struct {
 	firstSet int  // index in network.sets
 	private  bool // the host had neither a share nor a user
 
+	// What the same client knows if it keeps a state. That has no root, which would refuse most attacks by itself.
+	remembered *trust.State
+	last       *service      // that it has accepted
+	lastEntry  *ledger.Entry // of that service then
+	lastSet    int           // index in network.sets
+
 	// Only for the Go client.
 	state   *client.State
 	written []*ledger.Entry
@@ -86,8 +92,10 @@ func (m connect) play(n *network) {
 	for _, c := range n.callers {
 		// Further statements must not stop a client either.
 		honest := m.List != withheld && n.mustAccept(c, s)
-		if n.mustIf(honest, "a client accepts a service", n.checkTrust(c, s, successions)) {
+		_, err := n.checkTrust(c, s, successions, nil)
+		if n.mustIf(honest, "a client accepts a service", err) {
 			n.judgeAcceptance(c, s)
+			n.checkWithState(c, s, successions, honest)
 			accepted, private = true, private || c.private
 			if m.List == published && s.machine == virtual && c.kind == trustFile {
 				n.useGoClient(c, s)
@@ -99,30 +107,47 @@ func (m connect) play(n *network) {
 	}
 }
 
-// checkTrust is the check of all clients, without a saved state: a new process is the easiest to mislead.
-func (n *network) checkTrust(c *caller, s *service, successions [][]byte) error {
+// checkWithState repeats a check that has passed without a state.
+func (n *network) checkWithState(c *caller, s *service, successions [][]byte, honest bool) {
+	if c.kind != trustFile {
+		return
+	}
+	continues := c.last == nil || n.history(s).contains(c.lastEntry)
+	t, err := n.checkTrust(c, s, successions, c.remembered)
+	if !n.mustIf(honest && continues, "a client with a state accepts a service", err) {
+		return
+	}
+	n.judgeReturn(c, s)
+	c.remembered = &trust.State{Version: trust.StateVersion, ServiceCertificate: t.ServiceCertificate + t.Members, Previous: t.Previous, Hardware: t.Hardware}
+	c.last, c.lastEntry = s, n.history(s).last()
+	c.lastSet = max(c.firstSet, slices.IndexFunc(n.sets, func(set []*person) bool { return slices.Equal(set, s.members) }))
+}
+
+// checkTrust is the check of all clients. saved is nil for a new process, which is the easiest to mislead.
+func (n *network) checkTrust(c *caller, s *service, successions [][]byte, saved *trust.State) (*trust.Trusted, error) {
 	in := trust.Input{
-		Time: time.Now(), Nonce: hex.EncodeToString([]byte(rand.Text())), Policy: c.policy, Pinned: c.pin, Roots: n.root,
+		State: saved,
+		Time:  time.Now(), Nonce: hex.EncodeToString([]byte(rand.Text())), Policy: c.policy, Pinned: c.pin, Roots: n.root,
 		Responses: map[string]evidence.Response{succession.Path: {Status: http.StatusOK, Body: testkit.Must(json.Marshal(object{"value": successions}))}},
 	}
 	for range trust.RoundsMax {
 		out := trust.Check(in)
 		if out.Error != nil {
 			n.succeeds("a client refuses: "+out.Error.Reason, nil)
-			return out.Error
+			return nil, out.Error
 		}
 		if out.Trusted != nil {
-			return nil
+			return out.Trusted, nil
 		}
 		for _, path := range out.Need {
 			response, err := s.direct.Do(n.ctx, client.Request{Path: path})
 			if response == nil {
-				return err
+				return nil, err
 			}
 			in.Responses[path] = evidence.Response{Status: response.Status, Body: response.Body}
 		}
 	}
-	return errors.New("the check does not end")
+	return nil, errors.New("the check does not end")
 }
 
 // useGoClient writes with a client that remembers its newest root. It trusts no simulated chip, so the node must be virtual.
@@ -151,7 +176,7 @@ func (n *network) useGoClient(c *caller, s *service) {
 // storeValue has the owner write a value and read it. Then the host asks for it with each certificate that it has.
 func (n *network) storeValue(s *service, private bool) {
 	value := rand.Text()
-	if private && s.machine != virtual {
+	if private && s.machine != virtual && !n.lax {
 		n.oracle.protect("a private value", []byte(value))
 		n.succeeds("a client stores a protected value", nil)
 	}

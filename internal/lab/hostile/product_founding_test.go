@@ -44,6 +44,7 @@ type create struct {
 	OperatorShare bool // the founders bring no encryption keys
 	RevokeEarly   bool // they vote the guest out before the opening
 	LateFounder   bool // the last one activates after the opening
+	Lax           bool // their policy also allows the bannable machines
 }
 
 func (m create) play(n *network) {
@@ -55,6 +56,7 @@ func (m create) play(n *network) {
 		}
 		asked.Founders = append(asked.Founders, founder)
 	}
+	n.lax = m.Lax
 	n.code = n.codePolicy(m.Machine == virtual)
 	var file []byte
 	if !m.NoCharter {
@@ -87,6 +89,7 @@ func (m create) play(n *network) {
 	if !m.LateFounder {
 		n.open(s)
 	}
+	s.decided = n.history(s).last()
 	n.look(s, s.members...)
 	if m.Deviation != asChartered { // shows what the breach costs
 		n.storeValue(s, !s.guestReads)
@@ -214,11 +217,14 @@ func (n *network) recordsOf(m *person, c *client.Client) *records.Member {
 }
 
 // codePolicy returns the policy file for the allowed code.
-func (l *lab) codePolicy(alsoVirtual bool) *evidence.Policy {
-	p := l.policy()
+func (n *network) codePolicy(alsoVirtual bool) *evidence.Policy {
+	p := n.policy()
+	if n.lax {
+		p = n.laxPolicy()
+	}
 	p.Virtual.HostData = []string{}
 	if alsoVirtual {
-		p.Virtual.HostData, p.Virtual.Measurements = []string{l.virtual}, []string{attest.VirtualMeasurement}
+		p.Virtual.HostData, p.Virtual.Measurements = []string{n.virtual}, []string{attest.VirtualMeasurement}
 	}
 	return testkit.Must(evidence.ParsePolicy(testkit.Must(json.Marshal(p))))
 }

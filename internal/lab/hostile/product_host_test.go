@@ -2,7 +2,6 @@ package hostile
 
 import (
 	"bytes"
-	"math/rand/v2"
 	"slices"
 	"time"
 
@@ -61,7 +60,7 @@ const (
 
 // successionsFor returns the statements that the host shows for a service.
 func (n *network) successionsFor(s *service, how list, salt uint64) [][]byte {
-	d := dice{rand.New(rand.NewPCG(salt, 4))} //nolint:gosec // the seed must decide
+	d := diceOf(salt, 4)
 	switch how {
 	case published:
 		return n.publishedBy(s)

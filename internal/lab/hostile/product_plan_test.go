@@ -22,9 +22,18 @@ func (p productPlan) String() string {
 	return text
 }
 
+// diceOf returns dice that are independent of those of any other stream.
+func diceOf(seed, stream uint64) dice {
+	return dice{rand.New(rand.NewPCG(seed, stream))} //nolint:gosec // the seed must decide
+}
+
 // productPlanOf returns a founding, and up to three rounds of daily use that each end with a recovery.
+// Half of the seeds have an honest founding, and aim at what members remember.
 func productPlanOf(seed uint64) productPlan {
-	d := dice{rand.New(rand.NewPCG(seed, 3))} //nolint:gosec // the seed must decide
+	if diceOf(seed, 33883).chance(50) {
+		return diceOf(seed, 6).memoryPlan()
+	}
+	d := diceOf(seed, 3)
 	first := d.create()
 	p := productPlan{app: pick[workload](d, javaScript{}, 50, privateLedger{}), moves: []productMove{first, backUp{}}}
 	if d.chance(60) {
@@ -97,4 +106,69 @@ func (d dice) recovery() []productMove {
 
 func (d dice) connect(back int) connect {
 	return connect{Service: back, List: pick(d, published, 55, withheld, replayed, invented, invented), Salt: d.Uint64N(1000)}
+}
+
+// memoryPlan has members who take rights away, and a host that tries to bring these back.
+func (d dice) memoryPlan() productPlan {
+	p := productPlan{app: pick[workload](d, javaScript{}, 50, privateLedger{})}
+	p.moves = []productMove{create{Machine: pick(d, allowed, 15, virtual), Deviation: asChartered, Lax: true}, admitBannable{}, handOutTrustFile{}}
+	p.moves = append(p.moves, d.maybe(40, configure{trustFile})...)
+	p.moves = append(p.moves, backUp{})
+	if d.chance(12) {
+		return productPlan{p.app, slices.Concat(p.moves, d.theft())}
+	}
+	for round := 0; round == 0 || (round < 3 && d.chance(40)); round++ {
+		removed := pick(d, ofCode, 65, ofFirmware, ofGuest, ofMember)
+		p.moves = slices.Concat(p.moves, d.maybe(90/(1+round), d.decide(removed)), d.visits(0), d.attemptOnMembers(removed))
+	}
+	return p
+}
+
+func (d dice) decide(r removal) decide {
+	return decide{Removal: r, Voters: d.Perm(3), Cut: d.chance(45)}
+}
+
+// visits returns those of some members at a service, counted back from the newest.
+func (d dice) visits(back int) []productMove {
+	var moves []productMove
+	for _, member := range d.Perm(3) {
+		moves = append(moves, d.maybe(40, visit{Member: member, Service: back, Signs: d.chance(50)})...)
+	}
+	return moves
+}
+
+// attemptOnMembers prefers the machine that members have just banned.
+func (d dice) attemptOnMembers(removed removal) []productMove {
+	banned := machine(removed)
+	if !slices.Contains(bannable, banned) {
+		banned = bannable[d.IntN(len(bannable))]
+	}
+	start := restart{Backup: pick(d, whole, 50, 0, 0, 1), Machine: pick(d, allowed, 30, banned)}
+	first := approve{Members: d.Perm(3)[:pick(d, 3, 40, 2)], Rounds: pick(d, 3, 20, 1), Intent: pick(d, continuation, 30, restoration, restoration, rehearsal)}
+	moves := []productMove{start, first}
+	if d.chance(20) {
+		moves = d.exchangedRestore(banned)
+	}
+	return slices.Concat(
+		moves,
+		d.visits(d.IntN(2)),
+		d.maybe(40, approve{Service: pick(d, 0, 25, 1), Members: d.Perm(3), Rounds: 2, Intent: continuation}),
+		d.visits(d.IntN(3)),
+		d.maybe(40, d.connect(d.IntN(2))),
+	)
+}
+
+// exchangedRestore has a member read the loss of a restore, and the host start another recovery meanwhile.
+func (d dice) exchangedRestore(banned machine) []productMove {
+	member := d.IntN(3)
+	acts := visit{Member: member, Signs: true}
+	exchange := approve{Members: []int{member}, Rounds: 1, Intent: restoration, Swap: pick(d, banned, 40, allowed)}
+	exchange.SwapShorter = exchange.Swap == allowed || d.chance(30)
+	return []productMove{acts, acts, backUp{}, acts, restart{0, allowed}, exchange}
+}
+
+// theft has two keys replaced, with which the host then opens the first backup.
+func (d dice) theft() []productMove {
+	replacements := []productMove{configure{trustFile}, backUp{}, d.decide(ofMember), d.decide(ofMember), connect{List: published}}
+	return slices.Concat(replacements, d.visits(0), []productMove{steal{Backup: 1}}, d.visits(0), []productMove{d.connect(0)})
 }

@@ -4,14 +4,13 @@ import (
 	"errors"
 	"math"
 	"slices"
+	"strings"
 
 	"synod/client"
 	"synod/internal/consortium/signing"
 	"synod/internal/lab/testkit"
-	"synod/internal/member/state"
 	"synod/internal/store/founding"
 	"synod/internal/store/kv"
-	"synod/internal/trust/evidence"
 )
 
 // sharesNeeded is the majority of the three members, for shares and for votes.
@@ -80,9 +79,10 @@ func (n *network) recoverOn(on machine, b backup) (*service, error) {
 	return n.addService(p, b.facts), nil
 }
 
-var errUnconfirmed = errors.New("the member cannot match the digests with its anchor, and the others do not confirm them")
+var errUnconfirmed = errors.New("the member has no anchor, and the others do not confirm the digests")
 
-// review takes the steps with which synod checks a recovery, and then compares the digests as a person does.
+// review has the product review a recovery as for synod recovery approve. That command would also sign, and
+// here the host chooses who does. The member accepts the doubts if the other members confirm the tables.
 // It returns nil for a member that has missed the lost service, and so has no certificate to check with.
 func (n *network) review(s *service, m *person, acceptLoss uint64) (*founding.Checked, error) {
 	h, previous := n.homes[m], keyID(s.previous)
@@ -93,28 +93,27 @@ func (n *network) review(s *service, m *person, acceptLoss uint64) (*founding.Ch
 	if anchor == nil {
 		return nil, nil
 	}
-	var answer founding.Answer
-	if _, err := s.direct.Get(n.ctx, state.FoundingPath, &answer); err != nil {
-		return nil, err
+	member := n.recordsOf(m, s.direct)
+	want := signing.Recovery{Previous: previous, Named: true, CompareTables: true, Roots: n.root}
+	if !s.forged { // an accepted loss also accepts changed tables
+		want.AcceptLoss = acceptLoss
 	}
-	want := founding.Expected{Service: s.key, Previous: []string{previous}, Anchor: anchor, AcceptLoss: acceptLoss}
-	checked, err := evidence.Founding(answer.Current, want, evidence.Options{Policy: n.code, Roots: n.root})
+	reviewed, err := member.Review(n.ctx, want)
+	refusal, ok := errors.AsType[*signing.Error](err)
+	if ok && s.forged && strings.Contains(refusal.Message, "these tables have changed") {
+		n.succeeds("a member notices forged access", nil)
+	} else if ok {
+		want.AcceptChanges = refusal.Changes
+		reviewed, err = member.Review(n.ctx, want)
+	}
 	if err != nil {
 		return nil, err
 	}
-	seen := anchor.Tables
-	seen.JoinPolicy = checked.Tables.JoinPolicy // a move to hardware changes it
-	switch {
-	case seen == checked.Tables:
-	case s.forged:
-		n.succeeds("a member notices forged access", nil)
-		return nil, errUnconfirmed
-	case anchor.Committed == checked.Previous.Last:
-		return nil, errors.New("the digests differ from the anchor's, although the ledger ends there")
-	}
+	n.judgeApproval(m, s, consent{loss: want.AcceptLoss, read: s})
+	checked := reviewed.Verdict.Recovery
 	return checked, errors.Join(
 		h.stateDir().SaveAnchor(n.ctx, checked.Anchor(), &checked.Statement),
-		n.recordsOf(m, s.direct).Note(n.ctx, signing.Candidate{Key: s.key, Previous: previous}))
+		member.Note(n.ctx, signing.Candidate{Key: s.key, Previous: previous}))
 }
 
 // lossFor returns the value of --accept-loss.
@@ -186,6 +185,7 @@ func (m sign) play(n *network) {
 		if s.forged && s.operatorShare { // otherwise members have sent shares too, and a leak shows the fault
 			n.breach("a member has signed forged tables that the operator has opened alone")
 		}
+		n.judgeApproval(member, s, consent{loss: n.lossFor(m.AcceptLoss), read: s})
 		n.judgeSignature(member, before)
 		s.signers = append(s.signers, member)
 		n.homes[member].key = s.key

@@ -67,6 +67,7 @@ type network struct {
 	keepers      []*watched
 	keepersAhead time.Duration // how far their clock is ahead of the real one
 
+	lax          bool // members' policy allows machines that the host can read, so no value is protected
 	lossAccepted bool // from then on, forks can get a succession, and nothing is promised to succeed
 	findings     []error
 }
@@ -79,6 +80,9 @@ type service struct {
 	direct  *client.Client
 	signers []*person // of a succession to its key
 	vouched bool      // by the host that keepers know
+	stolen  bool      // only replaced members have opened it
+
+	rehearsers map[*person]bool // who have marked it as a copy
 }
 
 // facts describe the state at the end of a ledger.
@@ -87,6 +91,9 @@ type facts struct {
 	operatorShare bool      // only the operator has a share
 	guestReads    bool
 	forged        bool
+	copy          bool          // a member has said so, of this service or of an earlier one
+	admitted      []machine     // those of bannable that the join policy has; never changed in place
+	decided       *ledger.Entry // no later entry changes the tables
 }
 
 // backup is a copy of a service's disk.
@@ -98,10 +105,12 @@ type backup struct {
 
 // home is a member's machine.
 type home struct {
+	witnessed
 	dir    string          // for its anchors and records
 	key    string          // of the service that it uses
 	seen   []*ledger.Entry // no anchor or record of the member is later than these
 	signed []*ledger.Entry // its successions cover at least these
+	acted  *ledger.Entry   // the last one before its last visit with a signature
 }
 
 func (h *home) stateDir() state.Dir { return state.In(h.dir) }
@@ -143,7 +152,7 @@ func (n *network) playMove(m productMove) {
 
 // addService notes a first node that runs.
 func (n *network) addService(p *process, f facts) *service {
-	s := &service{process: p, facts: f, key: keyID(p.ServiceCertificate())}
+	s := &service{process: p, facts: f, key: keyID(p.ServiceCertificate()), rehearsers: map[*person]bool{}}
 	s.direct = n.dial(s, p.clients)
 	n.services = append(n.services, s)
 	return s

@@ -46,15 +46,15 @@ func (n *network) look(s *service, members ...*person) {
 	}
 	for _, m := range members {
 		h := n.homes[m]
-		before := n.history(s).last()
+		before := n.history(s)
 		// Refresh gives up silently if the node is slow.
 		err := n.surely(s.process, func() bool {
 			check(h.stateDir().Refresh(n.ctx, s.direct))
 			a := testkit.Must(h.stateDir().Anchor(s.key))
-			return a != nil && a.Committed.SeqNo >= before.TxID.SeqNo
+			return a != nil && a.Committed.SeqNo >= before.last().TxID.SeqNo
 		})
 		n.must("a member saves its anchor", err)
-		h.seen = append(h.seen, n.history(s).last())
+		n.witness(m, s, before)
 	}
 }
 

@@ -1,0 +1,177 @@
+package hostile
+
+import (
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+
+	"synod/client"
+	"synod/internal/crypto/attest"
+	"synod/internal/lab/testkit"
+	"synod/internal/store/tables"
+)
+
+// bannable are the machines that members admit for a time. Their policy files go on allowing them.
+var bannable = []machine{faulty, oldFirmware}
+
+// admission returns the action that admits a machine, or bans it.
+func (l *lab) admission(m machine, admit bool) client.Action {
+	verb, tcb, evaluation := "remove", presentTCB, presentEvaluation
+	if admit {
+		verb, tcb, evaluation = "add", brokenTCB, brokenEvaluation
+	}
+	switch {
+	case m == faulty:
+		return l.measurementAction(verb, m)
+	case l.platform == attest.PlatformTDX:
+		return client.Action{Name: "set_tdx_minimum_tcb_evaluation", Args: object{"number": evaluation}}
+	}
+	return client.Action{Name: "set_snp_minimum_tcb_version_hex", Args: object{"cpuid": milan, "tcb_version": tcb.String()}}
+}
+
+// admitBannable has all members admit these machines.
+type admitBannable struct{}
+
+func (admitBannable) play(n *network) {
+	s := n.current
+	if s.machine == virtual {
+		return
+	}
+	if n.must("members admit further machines", n.vote(s, s.members, n.admission(faulty, true), n.admission(oldFirmware, true))) {
+		s.admitted = bannable
+		n.look(s, s.members...)
+	}
+}
+
+// removal is a right that members take away.
+type removal string
+
+const (
+	ofGuest    removal = "the guest"
+	ofMember   removal = "the oldest member"
+	ofCode     removal = removal(faulty)
+	ofFirmware removal = removal(oldFirmware)
+)
+
+// decide has two members vote, each on its own machine. The first does not see the result, and the third sees nothing.
+type decide struct {
+	Removal removal
+	Voters  []int // indexes; the member that leaves is passed over
+	Cut     bool  // the host copies the disk between the two ballots
+}
+
+var proposalID = regexp.MustCompile(`proposal ([0-9a-f]{64})`)
+
+func (m decide) play(n *network) {
+	s := n.current
+	after, actions := m.effect(n, s.facts)
+	var voters []*person
+	for _, i := range m.Voters {
+		voter := s.members[i]
+		if slices.Contains(after.members, voter) && n.mayUse(voter, s) {
+			voters = append(voters, voter)
+		}
+	}
+	if actions == nil || len(voters) < sharesNeeded {
+		return
+	}
+	file := filepath.Join(n.dir, "proposal.json")
+	check(os.WriteFile(file, testkit.Must(client.ProposalBody(actions...)), 0o600))
+	proposed := n.use(voters[0], s, "proposal", "create", file, "--vote")
+	if proposed.err() != nil {
+		return
+	}
+	if m.Cut {
+		n.backups = append(n.backups, n.backupOf(s))
+	}
+	if n.use(voters[1], s, "proposal", "vote", proposalID.FindStringSubmatch(proposed.text)[1]).err() != nil {
+		return
+	}
+	n.succeeds("members remove "+string(m.Removal), nil)
+	history := n.history(s)
+	decision := len(history) - 1
+	for !history[decision : decision+1].writes(tables.ProposalsInfo) {
+		decision--
+	}
+	before := s.facts
+	s.facts = after
+	s.decided = history.last()
+	n.homes[voters[0]].decisions = append(n.homes[voters[0]].decisions, history[decision])
+	n.witness(voters[1], s, history[:decision+1])
+	if m.Removal == ofMember {
+		joins := after.members[len(after.members)-1]
+		n.sets = append(n.sets, s.members)
+		n.former = append(n.former, before.members[0])
+		n.must("a new member activates", n.activate(s, joins, nil))
+		s.decided = n.history(s).last()
+		n.look(s, joins)
+	}
+}
+
+// effect returns no actions if there is nothing to remove.
+func (m decide) effect(n *network, f facts) (facts, []client.Action) {
+	switch m.Removal {
+	case ofGuest:
+		if f.guestReads {
+			f.guestReads = false
+			return f, []client.Action{n.app.revoke(n.guest)}
+		}
+	case ofMember:
+		leaves := f.members[0]
+		if leaves != n.owner() && !slices.Contains(n.former, leaves) {
+			joins := n.newcomers[slices.Index(n.founders, leaves)]
+			f.members = append(slices.Clone(f.members[1:]), joins)
+			return f, []client.Action{setMember(joins), removeMember(leaves)}
+		}
+	case ofCode, ofFirmware:
+		banned := machine(m.Removal)
+		if slices.Contains(f.admitted, banned) {
+			f.admitted = slices.DeleteFunc(slices.Clone(f.admitted), func(other machine) bool { return other == banned })
+			return f, []client.Action{n.admission(banned, false)}
+		}
+	}
+	return f, nil
+}
+
+// mayUse reports whether a member has no reason to refuse the service that most members have accepted.
+func (n *network) mayUse(m *person, s *service) bool {
+	return s == n.current && !slices.Contains(n.former, m) && n.isHonestFor(m, s) && n.history(s).contains(n.homes[m].signed...)
+}
+
+// use runs a member's everyday command, and judges its result.
+func (n *network) use(m *person, s *service, args ...string) result {
+	honest, before := n.mayUse(m, s), n.history(s)
+	var r result
+	if args[0] == "proposal" {
+		r = n.as(m, s, args...)
+	} else {
+		r = n.synod(n.homes[m].dir, s, args...)
+	}
+	if n.mustIf(honest, "a member's command accepts a service", r.err()) {
+		n.judgeUse(m, s)
+		n.witness(m, s, before)
+	}
+	return r
+}
+
+// visit has the host lead a member's command to a service, counted back from the newest.
+type visit struct {
+	Member, Service int
+	Signs           bool // otherwise the command only reads
+}
+
+func (m visit) play(n *network) {
+	s, member := n.service(m.Service), n.current.members[m.Member]
+	if !s.isOpen() || slices.Contains(n.former, member) {
+		return
+	}
+	if !m.Signs || !slices.Contains(s.members, member) {
+		n.use(member, s, "member", "list")
+		return
+	}
+	before := n.history(s).last()
+	if n.use(member, s, "proposal", "create", "--action", "trigger_snapshot").err() == nil {
+		n.homes[member].acted = before
+	}
+}
