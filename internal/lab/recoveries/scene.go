@@ -1,0 +1,183 @@
+package recoveries
+
+import (
+	"cmp"
+	"crypto/x509"
+	"encoding/json"
+	"fmt"
+	"strings"
+
+	"synod"
+	"synod/internal/consortium/delegation"
+	"synod/internal/consortium/recovery"
+	"synod/internal/crypto/attest"
+	"synod/internal/crypto/attest/simulated"
+	"synod/internal/crypto/attest/snp"
+	"synod/internal/crypto/cose"
+	"synod/internal/crypto/cose/cosetest"
+	"synod/internal/crypto/identity"
+	"synod/internal/lab/testkit"
+	"synod/internal/store/founding"
+	"synod/internal/store/tables"
+	"synod/internal/trust/evidence"
+)
+
+const cpuid = "00a00f11"
+
+var (
+	hostData    = strings.Repeat("00", 32)
+	goodCode    = fmt.Sprintf("%x", [48]byte{})
+	removedCode = fmt.Sprintf("%x", [48]byte{1})
+)
+
+// Founder is the first node of a recovery. Without a guest, it is virtual.
+type Founder struct {
+	founding.Statement
+	guest *simulated.Guest
+}
+
+// Scene is an honest recovery from the key A to the key B, until a row changes it.
+type Scene struct {
+	*Founder // of the first recovery
+	// Seen is the member's state of A, and a part of Known.
+	Seen  *recovery.Seen
+	Known recovery.Known
+
+	hardware  bool
+	later     []*Founder
+	policy    *evidence.Policy
+	payloads  [][]byte
+	hasKeeper bool // that has sent no report
+}
+
+func tx(seqno synod.SeqNo) synod.TxID { return synod.TxID{View: 2, SeqNo: seqno} }
+
+func digests() founding.Digests {
+	return founding.Digests{Constitution: "c", Members: "m", JoinPolicy: "j", Rules: "r", Application: "a", Users: "u", Shares: "s", Access: "t"}
+}
+
+func newFounder(hardware bool, lost, key string, last synod.SeqNo) *Founder {
+	f := &Founder{Statement: founding.Statement{
+		Version: founding.Version, Kind: founding.Recovery, ServiceKey: key, ShareKey: shareKey.PublicKey().Bytes(),
+		TwinsOnly: true, Ceiling: hardware, Tables: digests(),
+		Previous: &founding.Previous{ServiceKey: lost, Last: tx(last), ViewStarts: []synod.SeqNo{1, 1}},
+	}}
+	if hardware {
+		f.guest = &simulated.Guest{}
+	}
+	return f
+}
+
+// NewScene returns an honest recovery.
+func NewScene(hardware bool) *Scene {
+	anchor := &founding.Anchor{ServiceKey: keyA, Committed: tx(10), Tables: digests(), Hardware: hardware}
+	s := &Scene{Founder: newFounder(hardware, keyA, keyB, 10), Seen: &recovery.Seen{Anchor: anchor}, hardware: hardware}
+	s.Known = recovery.Known{
+		Key: keyA, Seen: map[string]*recovery.Seen{keyA: s.Seen},
+		Hosts: []string{identity.ServiceKID(host.Key.Public())}, Members: []synod.MemberID{MemberID},
+	}
+	if !hardware {
+		s.vouch(keyA, keyB)
+		return s
+	}
+	s.policy = &evidence.Policy{SNP: &evidence.SNP{
+		Code: evidence.Code{HostData: []evidence.Value{{Value: hostData}}, Measurements: []evidence.Value{{Value: goodCode}, {Value: removedCode}}},
+		TCB:  []evidence.TCB{{CPUID: cpuid, MinimumTCB: firmware("db18000000000004")}},
+	}}
+	s.Seen.JoinPolicy = admit(goodCode)
+	return s
+}
+
+func firmware(version string) snp.MinimumTCB {
+	return testkit.Must(snp.ParseMinimumTCB(cpuid, version))
+}
+
+// admit returns a join policy for one measurement.
+func admit(code string) *attest.Policy {
+	return &attest.Policy{SNP: attest.SNPPolicy{
+		HostData: map[string]string{hostData: ""}, Measurements: []string{code}, TCBVersions: map[string]snp.MinimumTCB{cpuid: firmware("db18000000000004")},
+	}}
+}
+
+// Ban returns a join policy without the code of an honest node.
+func Ban() *attest.Policy { return admit(removedCode) }
+
+// Again adds an honest recovery from B to C, after B has opened. Changes of the first come before it.
+func (s *Scene) Again() *Founder {
+	next := newFounder(s.hardware, keyB, keyC, 30)
+	next.Tables.Shares = "reissued"
+	next.Previous.Statements = []string{founding.Digest(s.row().Statement)}
+	s.later = append(s.later, next)
+	s.vouch(keyB, keyC)
+	return next
+}
+
+// MarkAsCopy adds a member's statement that B is a copy.
+func (s *Scene) MarkAsCopy() { s.payloads = append(s.payloads, recovery.CopyMark(keyB)) }
+
+func (s *Scene) vouch(lost, key string) {
+	s.payloads = append(s.payloads, testkit.Must(delegation.Vouch(testkit.Must(x509.ParseCertificate(host.CertDER)), lost, key)))
+}
+
+func (s *Scene) allowVirtual() {
+	s.policy.Virtual = &evidence.Code{HostData: []evidence.Value{{Value: hostData}}, Measurements: []evidence.Value{{Value: attest.VirtualMeasurement}}}
+}
+
+func (s *Scene) cut() { s.Previous.Last = tx(6) }
+
+func (s *Scene) vote() {
+	s.Seen.Votes = []recovery.Vote{*recovery.VoteFor(ProposalID, []byte(Proposal))}
+}
+
+func (s *Scene) useRemovedCode() {
+	s.guest.Measurement[0] = 1
+	s.Tables.JoinPolicy = "x"
+}
+
+// follow lets the member see a key replaced, and returns its state of the successor.
+func (s *Scene) follow(key, successor string) *recovery.Seen {
+	s.Known.Seen[key].ReplacedBy = successor
+	s.Known.Seen[successor] = &recovery.Seen{Committed: tx(15)}
+	return s.Known.Seen[successor]
+}
+
+func (f *Founder) row() *tables.Founding {
+	text := testkit.Must(json.Marshal(f.Statement))
+	return &tables.Founding{Statement: text, Evidence: quote(f.guest, founding.ReportData(text))}
+}
+
+// offered returns the key of the recovering service, and its founding statements.
+func (s *Scene) offered() (string, founding.Answer) {
+	key := keyB
+	answer := founding.Answer{Current: s.row()}
+	for _, f := range s.later {
+		key = f.ServiceKey
+		answer.Earlier = append(answer.Earlier, answer.Current)
+		answer.Current = f.row()
+	}
+	return key, answer
+}
+
+func (s *Scene) messages() [][]byte {
+	var messages [][]byte
+	for _, payload := range s.payloads {
+		messages = append(messages, signed(host, payload))
+	}
+	return messages
+}
+
+func signed(by *identity.Participant, payload []byte) []byte {
+	return testkit.Must(cosetest.SignGov(by.Key, string(identity.MemberIDOf(by.CertDER)), cose.GovHeader{MsgType: cose.MsgSuccession, CreatedAt: 1}, payload))
+}
+
+// Review passes the scene to the review, without a front end.
+func (s *Scene) Review() *recovery.Verdict {
+	key, answer := s.offered()
+	offer := recovery.NewOffer(key, &answer, s.messages())
+	if s.hasKeeper {
+		offer.Keepers = []delegation.Keeper{{Member: MemberID, State: delegation.Silent}}
+	}
+	known := s.Known
+	err := known.Recall(offer, func(key string) (*recovery.Seen, error) { return cmp.Or(s.Known.Seen[key], &recovery.Seen{}), nil })
+	return recovery.Review(offer, testkit.Must(known, err), evidence.Options{Policy: s.policy, Roots: Roots()})
+}

@@ -1,0 +1,174 @@
+package recoveries
+
+import (
+	"fmt"
+	"strings"
+
+	"synod/internal/consortium/recovery"
+	"synod/internal/crypto/attest"
+	"synod/internal/crypto/attest/simulated"
+	"synod/internal/store/founding"
+)
+
+// Row is one recovery with its verdict.
+type Row struct {
+	Name     string
+	Hardware bool // the lost service ran on hardware
+	// Kinds has the refusal, or the doubts in their order. A keeper and a browser's approval go on only without any.
+	Kinds string
+	// Approve and Step say what synod recovery approve and a single step need: "-" for nothing, a number for that
+	// loss, "id" for the verdict's ID, both as in "4+id", or "replace" for a copy. With "refused", nothing helps.
+	Approve, Step string
+	Lacks         Lacks
+
+	change func(*Scene)
+}
+
+// FrontEnd is a caller of the review.
+type FrontEnd int
+
+// The front ends.
+const (
+	Approve FrontEnd = iota // synod recovery approve
+	Step                    // synod recovery share submit
+	Keeper
+	Browser
+)
+
+// Lacks says why some front ends do not play a row.
+type Lacks map[FrontEnd]string
+
+func none(why string) Lacks { return Lacks{Approve: why, Step: why, Keeper: why, Browser: why} }
+
+var (
+	all       = Lacks{}
+	noVotes   = Lacks{Keeper: "a keeper has no votes"}
+	noState   = Lacks{Keeper: "a keeper does not start without a state"}
+	needsCode = Lacks{Keeper: "the set-up of a keeper on hardware needs a policy"}
+	unread    = Lacks{Keeper: "a keeper's poll fails without the join policy"}
+	ofPerson  = Lacks{Keeper: "the doubt is about the keeper itself"}
+	named     = Lacks{Keeper: "nobody names a key to a keeper", Browser: "a named key leads to its single steps, which each other row takes"}
+	asWithCCF = Lacks{Step: "without code in its policy, it passes over this refusal, and warns that the operator can read the share"}
+	onlyRead  = Lacks{Keeper: "each poll saves an anchor", Browser: "each visit saves an anchor"}
+
+	released     = none("this release writes no such state. The tests of released files read it")
+	damaged      = none("only a damaged or foreign file has this")
+	opened       = none("the service is open then, and needs no share")
+	signedBefore = none("the member has signed a succession, which the mock nodes do not take")
+	atLaterKey   = none("the member names a later key than that of its first trust file, which no story has")
+)
+
+// inCI has the rows that CI plays: each way to a verdict, and each fact that a front end has to save. The other
+// rows vary these. The review gets all rows in CI, and the front ends in make long.
+var inCI = []string{
+	"honest (virtual)", "honest (hardware)", "vouched for another service (virtual)", "no policy (hardware)", "a virtual node (hardware)",
+	"banned firmware (hardware)", "an unread join policy (hardware)", "a ban under a dropped key (hardware)", "a ban after the anchor, cut off (hardware)",
+	"keys for virtual nodes (hardware)", "cut (virtual)", "a replaced key (virtual)", "other tables (virtual)", "no state (virtual)",
+	"an unrecorded snapshot (hardware)", "a vote without effect (hardware)", "a silent keeper (virtual)", "a copy (hardware)",
+}
+
+// Table returns all rows.
+func Table() []Row {
+	const virtual, hardware = false, true
+	return []Row{
+		{"honest", virtual, "", "-", "-", all, func(*Scene) {}},
+		{"honest", hardware, "", "-", "-", all, func(*Scene) {}},
+		{"honest, twice", virtual, "", "-", "-", all, func(s *Scene) { s.Again() }},
+		{"honest, twice", hardware, "", "-", "-", all, func(s *Scene) { s.Again() }},
+		{"a state of 0.4.0", hardware, "", "-", "-", released, func(s *Scene) { s.Seen.JoinPolicy = nil }},
+		{"an anchor of 0.3.0", hardware, "", "-", "-", all, func(s *Scene) { s.Seen.Anchor.Tables.Access = "" }},
+		{"a named key", virtual, "", "-", "-", named, func(s *Scene) { s.Known.Hosts, s.Known.Named = nil, true }},
+
+		{"another lost service", virtual, "other_service", "refused", "refused", all, func(s *Scene) { s.Previous.ServiceKey = keyX }},
+		{"another key's statement", virtual, "other_service", "refused", "refused", all, func(s *Scene) { s.ServiceKey = keyX }},
+		{"a circle", virtual, "other_service", "refused", "refused", all, func(s *Scene) { s.Previous.ServiceKey = keyB }},
+		{"a resume", virtual, "other_service", "refused", "refused", all, func(s *Scene) { s.Kind = founding.Resume }},
+		{"an unknown host", virtual, "unvouched", "refused", "-", all, func(s *Scene) { s.Known.Hosts = nil }},
+		{"vouched for another service", virtual, "unvouched", "refused", "-", all, func(s *Scene) { s.payloads = nil; s.vouch(keyX, keyB) }},
+		{"vouched only for the second", virtual, "unvouched", "refused", "-", all, func(s *Scene) { s.payloads = nil; s.Again() }},
+		{"no policy", hardware, "needs_policy", "refused", "refused", needsCode, func(s *Scene) { s.policy = nil }},
+		{"no policy for a move", virtual, "needs_policy", "refused", "refused", asWithCCF, func(s *Scene) { s.guest = &simulated.Guest{} }},
+		{"other code", hardware, "evidence", "refused", "refused", all, func(s *Scene) { s.guest.Measurement[0] = 2 }},
+		{"other code before", hardware, "evidence", "refused", "refused", all, func(s *Scene) { s.guest.Measurement[0] = 2; s.Again() }},
+		{"a virtual node", hardware, "evidence", "refused", "refused", all, func(s *Scene) { s.allowVirtual(); s.guest = nil }},
+
+		{"banned firmware", hardware, "machine", "id", "id", all, func(s *Scene) {
+			s.Seen.JoinPolicy.SNP.TCBVersions[cpuid] = firmware("dc19000000000004")
+		}},
+		{"a banned chip", hardware, "machine", "id", "id", all, func(s *Scene) { s.Seen.JoinPolicy.SNP.Chips = []string{"02" + strings.Repeat("0", 14)} }},
+		{"an admitted chip", hardware, "", "-", "-", all, func(s *Scene) {
+			s.TwinChips = []string{fmt.Sprintf("%x", [64]byte{1})}
+			s.Seen.JoinPolicy.SNP.Chips = s.TwinChips
+		}},
+		{"a missing flag", hardware, "machine", "id", "id", all, func(s *Scene) { s.Seen.JoinPolicy.SNP.PlatformFlags = map[string]bool{"alias_check_complete": true} }},
+		{"removed code", hardware, "join_policy machine", "id", "id", all, (*Scene).useRemovedCode},
+		{"removed code, cut", hardware, "loss machine", "4+id", "4+id", all, func(s *Scene) { s.useRemovedCode(); s.cut() }},
+		{"removed code, after keepers' recovery", hardware, "no_state machine", "id", "id", atLaterKey, func(s *Scene) { s.Again().guest.Measurement[0] = 1; s.Known.Key = keyB }},
+		{"an unread join policy", hardware, "machine", "id", "id", unread, func(s *Scene) { s.Seen.JoinPolicyOutdated = true }},
+		{"a ban after keepers' recovery", hardware, "no_state machine", "id", "id", atLaterKey, func(s *Scene) {
+			s.Again()
+			s.Known.Key, s.Known.Seen[keyB] = keyB, &recovery.Seen{JoinPolicy: admit(goodCode)}
+			s.Known.Seen[keyB].JoinPolicy.SNP.Measurements = []string{removedCode}
+		}},
+		{"a ban without an anchor", hardware, "no_state machine", "id", "id", onlyRead, func(s *Scene) { s.Seen.Anchor, s.Seen.JoinPolicy = nil, Ban() }},
+		{"a move without an anchor", hardware, "no_state", "-", "-", onlyRead, func(s *Scene) { s.Seen.Anchor, s.Seen.JoinPolicy = nil, &attest.Policy{} }},
+		{"a ban under a dropped key", hardware, "fork machine", "5+id", "5+id", all, func(s *Scene) { s.follow(keyA, keyX).JoinPolicy = Ban() }},
+		{"a ban under a dropped key of the record", hardware, "fork machine", "1+id", "1+id", signedBefore, func(s *Scene) {
+			s.Known.Floors = []recovery.Floor{recovery.NewFloor(keyX, tx(5), "")}
+			s.Known.Seen[keyX] = &recovery.Seen{JoinPolicy: Ban()}
+		}},
+		{"a ban since the vote for an unfinished recovery", hardware, "machine", "id", "id", atLaterKey, func(s *Scene) {
+			approved := s.Review().Recovery.Anchor()
+			s.Again().Tables = s.Tables
+			s.Known.Key, s.Known.Seen[keyB] = keyB, &recovery.Seen{Anchor: approved, JoinPolicy: s.Seen.JoinPolicy}
+			s.Seen.JoinPolicy = Ban()
+		}},
+		{"a ban after the anchor, cut off", hardware, "loss machine", "2+id", "2+id", all, func(s *Scene) { s.Seen.Committed, s.Seen.Latest.JoinPolicy = tx(12), "x" }},
+		{"an older join policy", hardware, "loss machine", "4+id", "4+id", all, func(s *Scene) { s.Tables.JoinPolicy = "x"; s.cut() }},
+		{"a newer join policy", hardware, "join_policy", "id", "-", all, func(s *Scene) { s.Tables.JoinPolicy = "x" }},
+		{"a newer join policy", virtual, "join_policy", "-", "-", all, func(s *Scene) { s.Tables.JoinPolicy = "x" }},
+		{"keys for virtual nodes", hardware, "virtual_nodes", "id", "id", all, func(s *Scene) { s.Ceiling = false }},
+		{"keys for allowed virtual nodes", hardware, "", "-", "-", all, func(s *Scene) { s.allowVirtual(); s.Ceiling = false }},
+
+		{"cut", virtual, "loss", "4", "4", all, (*Scene).cut},
+		{"cut, with older tables", hardware, "loss tables", "4", "4", all, func(s *Scene) { s.Tables.Users = "x"; s.cut() }},
+		{"cut after the anchor", virtual, "loss", "2", "2", all, func(s *Scene) { s.Seen.Committed = tx(12) }},
+		{"cut by the first of two", virtual, "loss", "4", "4", all, func(s *Scene) { s.cut(); s.Again() }},
+		{"cut by keepers' recovery", virtual, "loss no_state", "4", "4", atLaterKey, func(s *Scene) { s.cut(); s.Again(); s.Known.Key = keyB }},
+		{"cut by the second of two", virtual, "loss", "1", "1", signedBefore, func(s *Scene) { s.Again(); s.Known.Floors = []recovery.Floor{recovery.NewFloor(keyB, tx(31), "")} }},
+		{"a fork", virtual, "fork", "1", "1", signedBefore, func(s *Scene) { s.Known.Floors = []recovery.Floor{recovery.NewFloor(keyX, tx(5), "")} }},
+		{"a replaced key", virtual, "fork", "5", "5", all, func(s *Scene) { s.follow(keyA, keyX) }},
+		{"a key replaced twice", virtual, "fork", "9", "9", all, func(s *Scene) {
+			s.follow(keyA, keyX)
+			s.follow(keyX, keyY).Committed = tx(19)
+		}},
+		{"keys that replace each other", virtual, "fork", "5", "5", damaged, func(s *Scene) { s.follow(keyA, keyX).ReplacedBy = keyA }},
+		{"a followed recovery", virtual, "", "-", "-", opened, func(s *Scene) { s.follow(keyA, keyB) }},
+		{"a followed fork", virtual, "", "-", "-", opened, func(s *Scene) { s.follow(keyA, keyX).ReplacedBy = keyB }},
+		{"other tables", virtual, "tables", "id", "-", all, func(s *Scene) { s.Tables.Shares = "x" }},
+		{"tables changed back", hardware, "tables", "id", "-", all, func(s *Scene) { s.Tables.Members = "x"; s.Again() }},
+		{"no state", virtual, "no_state", "-", "-", noState, func(s *Scene) { s.Known.Seen = nil }},
+		{"no state", hardware, "no_state", "-", "-", noState, func(s *Scene) { s.Known.Seen = nil }},
+		{"another service's anchor", hardware, "no_state", "-", "-", damaged, func(s *Scene) { s.Seen.Anchor.ServiceKey = keyX }},
+		{"an unrecorded snapshot", hardware, "snapshot", "id", "id", all, func(s *Scene) { s.Previous.Snapshot = "x" }},
+		{"an unrecorded snapshot", virtual, "snapshot", "-", "-", all, func(s *Scene) { s.Previous.Snapshot = "x" }},
+		{"a recorded snapshot", hardware, "", "-", "-", all, func(s *Scene) { s.Previous.Snapshot, s.Previous.SnapshotRecorded = "x", true }},
+
+		{"a vote without effect", hardware, "vote", "id", "id", noVotes, (*Scene).vote},
+		{"a vote without effect", virtual, "vote", "-", "-", noVotes, (*Scene).vote},
+		{"a lost vote", hardware, "loss tables vote", "4+id", "4+id", noVotes, func(s *Scene) { s.vote(); s.cut(); s.Tables.Users = "x" }},
+		{"a dropped vote", hardware, "tables vote", "id", "id", noVotes, func(s *Scene) { s.vote(); s.Tables.Members = "x" }},
+		{"a vote that may have passed", hardware, "tables unseen_result", "id", "-", noVotes, func(s *Scene) { s.vote(); s.Tables.Users = "x" }},
+
+		{"a silent keeper", hardware, "silent_keeper", "id", "id", ofPerson, func(s *Scene) { s.hasKeeper = true }},
+		{"a silent keeper", virtual, "silent_keeper", "-", "-", ofPerson, func(s *Scene) { s.hasKeeper = true }},
+
+		{"a copy", hardware, "copy", "replace", "-", all, (*Scene).MarkAsCopy},
+		{"the recovery of a copy", virtual, "copy", "replace", "-", all, func(s *Scene) { s.MarkAsCopy(); s.Again() }},
+		{"a copy that a majority has signed", hardware, "", "-", "-", opened, func(s *Scene) { s.MarkAsCopy(); s.Known.Signed = true }},
+		{"a copy's own recovery", hardware, "", "-", "-", atLaterKey, func(s *Scene) {
+			s.MarkAsCopy()
+			s.Known.Key, s.Known.Seen[keyB] = keyB, &recovery.Seen{Anchor: &founding.Anchor{ServiceKey: keyB, Committed: tx(30), Tables: s.Again().Tables}}
+		}},
+	}
+}

@@ -1,0 +1,53 @@
+package recoveries
+
+import (
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+
+	"synod/internal/consortium/recovery"
+)
+
+// phrases tell the kinds from what a front end says to its member, which is all that a command or a keeper shows.
+var phrases = map[recovery.Kind]string{
+	recovery.OtherService: `no recovery leads from the key`,
+	recovery.NeedsPolicy:  `must prove its code`,
+	recovery.Evidence:     `the recovery that made the key`,
+	recovery.Unvouched:    `no host that you know vouches|(waits|waiting) for (a|the) host`,
+	recovery.Loss:         `the ledger that ends at \S+ lacks`,
+	recovery.Fork:         `lacks the later key`,
+	recovery.Tables:       `these tables have changed|those of the last proof: [^j]`,
+	recovery.JoinPolicy:   `the join policy has changed since|those of the last proof: join policy`,
+	recovery.Machine:      `does not admit the recovering node|could not read the lost service's|shorter ledger has another join policy`,
+	recovery.OwnVote:      `does not show that it has passed`,
+	recovery.UnseenResult: `have not seen its result`,
+	recovery.Copy:         `is a copy, so it does not succeed`,
+	recovery.NoState:      `you have no anchor`,
+	recovery.Snapshot:     `a snapshot that the ledger does not record`,
+	recovery.VirtualNodes: `but the policy allows no virtual nodes`,
+	recovery.SilentKeeper: `a keeper that does not report`,
+}
+
+// CheckKinds fails a test unless a front end has named exactly the wanted kinds, which have spaces between them.
+func CheckKinds(t *testing.T, said, want string) {
+	t.Helper()
+	var got []string
+	for kind, phrase := range phrases {
+		if regexp.MustCompile(phrase).MatchString(said) {
+			got = append(got, string(kind))
+		}
+	}
+	slices.Sort(got)
+	if !slices.Equal(got, slices.Sorted(strings.FieldsSeq(want))) {
+		t.Errorf("got the kinds %q, want %q. The front end has said:\n%s", got, want, said)
+	}
+}
+
+// StepKinds returns the kinds for a single step. The member has named the new key there, so no host has to vouch.
+func (r Row) StepKinds() string {
+	if r.Kinds == string(recovery.Unvouched) {
+		return ""
+	}
+	return r.Kinds
+}
