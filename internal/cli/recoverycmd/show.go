@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"fmt"
 
-	"synod/internal/base/printable"
 	"synod/internal/cli/command"
 	"synod/internal/consortium/recovery"
 	"synod/internal/store/founding"
@@ -33,7 +32,7 @@ func (r *recoveryCheck) warnOf(doubts []recovery.Finding) {
 
 // showDigests prints what members can compare with each other. Standard output stays as scripts know it.
 func (r *recoveryCheck) showDigests(c *founding.Checked) {
-	line := func(name, text string) { _, _ = fmt.Fprintf(r.env.Stderr, "%-18s  %s\n", name, printable.Escape(text)) }
+	line := func(name, text string) { _, _ = fmt.Fprintf(r.env.Stderr, "%-18s  %s\n", name, text) }
 	line("founding statement", c.Digest)
 	line("ledger", fmt.Sprintf("up to %s, root %s", c.Previous.Last, c.Previous.Root))
 	line("snapshot", cmp.Or(c.Previous.Snapshot, "none"))
