@@ -83,8 +83,12 @@ func (a *approveCommand) recordsOf(signer client.Signer) *records.Member {
 
 // wanted returns what the member's flags say about the recovery of the service with the key previous.
 func (a *approveCommand) wanted(previous string) signing.Recovery {
+	var with []synod.MemberID
+	for _, signer := range a.signers {
+		with = append(with, signer.ID())
+	}
 	return signing.Recovery{
-		Previous: previous, Roots: a.env.Roots, Copy: a.isCopy, ReplaceOriginal: a.replaceOriginal,
+		Previous: previous, With: with, Roots: a.env.Roots, Copy: a.isCopy, ReplaceOriginal: a.replaceOriginal,
 		AcceptLoss: a.acceptLoss, CompareTables: true, AcceptChanges: a.acceptChanges, Seen: a.newestSeen,
 		Hosts: a.hosts, Named: len(a.next) > 0 || a.isPinned(),
 	}

@@ -27,6 +27,8 @@ type signCommand struct {
 	as              []string
 	members         string
 	replaceOriginal bool
+
+	with []synod.MemberID // those of --as
 }
 
 // signed is the result for one member.
@@ -83,6 +85,9 @@ func (s *signCommand) run(cmd *cobra.Command) error {
 	members, err := s.load(cmd, cl, s.as)
 	if err != nil {
 		return err
+	}
+	for _, m := range members {
+		s.with = append(s.with, m.ID)
 	}
 	var results []signed
 	var lines []string
@@ -150,7 +155,7 @@ func (s *signCommand) decide(ctx context.Context, m *records.Member) (*signing.O
 	}
 	want.AcceptLoss = s.acceptLoss
 	want.CompareTables = true
-	want.AcceptChanges = s.acceptChanges
+	want.With = s.with
 	want.ReplaceOriginal = s.replaceOriginal
 	out, err := m.Succeed(ctx, want)
 	if err == nil {

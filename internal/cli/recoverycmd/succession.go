@@ -53,7 +53,7 @@ func (s *successionSigner) said() (signing.Recovery, error) {
 		return signing.Recovery{}, err
 	}
 	previous, err := s.previousKey()
-	return signing.Recovery{Previous: previous, Roots: s.env.Roots, Seen: s.seen}, err
+	return signing.Recovery{Previous: previous, AcceptChanges: s.acceptChanges, Roots: s.env.Roots, Seen: s.seen}, err
 }
 
 // note saves what the flags say, for the member's later commands.

@@ -50,7 +50,8 @@ func (c Consent) answers(v *Verdict, d Finding) bool {
 	case Tables:
 		return hasRead || c.TookPart || (v.Lost > 0 && v.Lost <= c.Loss)
 	case SilentKeeper:
-		return hasRead || c.TookPart || c.Copy
+		// The keeper may have fallen silent since the member's vote.
+		return hasRead || c.Copy || (c.TookPart && c.Command != CommandSign)
 	case Machine:
 		// The members may have banned it since this one's vote.
 		return hasRead || (c.TookPart && c.Command == CommandSign)

@@ -29,11 +29,11 @@ func (r *review) compareHistory() {
 			r.doubt(finding(Copy, "a member has stated that the service %.64q is a copy, so it does not succeed the original", step.ServiceKey))
 		}
 	}
+	r.compareKeepers() // the rest depends on r.Lost
 	r.compareTables()
 	for _, vote := range votes {
 		r.compareVote(vote)
 	}
-	r.compareKeepers()
 }
 
 // compareKeepers is needed because a keeper has a record of its own. A host could have it sign one fork, and its member another.
@@ -49,7 +49,7 @@ func (r *review) compareKeepers() {
 		if signed != "" && signed != r.offer.Key {
 			r.demand(NewFloor(signed, k.Signed.Root, "whose succession your keeper has signed"), r.offer.since(signed))
 		}
-		if k.State == delegation.Silent {
+		if k.State == delegation.Silent && signed != r.offer.Key {
 			r.doubt(finding(SilentKeeper, "you have a keeper that does not report to this service, and it may have signed another recovery: start it, or read its log"))
 		}
 	}
@@ -82,7 +82,7 @@ func (r *review) compareSeen() (votes []Vote) {
 			r.demand(NewFloor(step.Previous.ServiceKey, seen.Committed, ""), later)
 		}
 		for _, key := range r.droppedSuccessors(seen, later) {
-			r.demand(NewFloor(key, r.seenOf(key).Committed, ""), nil)
+			r.demand(NewFloor(key, r.seenOf(key).newest(), ""), nil)
 		}
 		votes = append(votes, seen.Votes...)
 		r.SeenAt = cmp.Or(r.SeenAt, seen.At)

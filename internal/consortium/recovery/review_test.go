@@ -131,3 +131,33 @@ func TestNextStep(t *testing.T) {
 		}
 	}
 }
+
+func TestAnotherChangeExplainsNoVote(t *testing.T) {
+	for _, action := range []string{
+		"remove_user", "remove_jwt_issuer", "set_jwt_public_signing_keys", "remove_ca_cert_bundle",
+		"set_recovery_threshold", "set_sealed_resume", "set_bound_shares", "remove_seat",
+	} {
+		s := recoveries.NewScene(true)
+		s.Seen.Votes = []recovery.Vote{*recovery.VoteFor("p", []byte(`{"actions":[{"name":"`+action+`"}]}`))}
+		s.Tables.Application = "x"
+		v := s.Review()
+		if v.Find(recovery.OwnVote) == nil {
+			t.Errorf("%s may have passed, although only the application has changed; a single step needs %q", action, outcome(v, recovery.Consent{Command: recovery.CommandStep}))
+		}
+	}
+}
+
+// A browser that has forgotten a pin has only the anchor of the later key.
+func TestForkCountsTheAnchorOfTheDroppedKey(t *testing.T) {
+	s := recoveries.NewScene(true)
+	s.Seen.ReplacedBy = "X"
+	s.Known.Seen["X"] = &recovery.Seen{Anchor: &founding.Anchor{ServiceKey: "X", Since: 11, Committed: synod.TxID{View: 2, SeqNo: 5010}, Hardware: true}}
+	v := s.Review()
+	if v.Lost != 5000 {
+		t.Errorf("got a loss of %d (%v), want 5000", v.Lost, v.Doubts)
+	}
+	_, err := v.Accept(recovery.Consent{Loss: 1})
+	if err == nil {
+		t.Error("the consent to lose 1 transaction has accepted the loss of 5000")
+	}
+}

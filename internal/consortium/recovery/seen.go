@@ -2,6 +2,7 @@ package recovery
 
 import (
 	"cmp"
+	"slices"
 	"time"
 
 	"synod"
@@ -62,6 +63,15 @@ func (k *Known) Recall(offer *Offer, load func(key string) (*Seen, error)) error
 			return err
 		}
 	}
+	for _, keeper := range offer.Keepers {
+		if keeper.Signed.ServiceKey == "" || !slices.Contains(k.Members, keeper.Member) {
+			continue
+		}
+		err := k.recallFrom(keeper.Signed.ServiceKey, load)
+		if err != nil {
+			return err
+		}
+	}
 	return nil
 }
 
@@ -94,6 +104,14 @@ type Seen struct {
 	Votes []Vote    `json:"votes,omitempty"`
 	// ReplacedBy is the key to which a trust file has led the member from this one.
 	ReplacedBy string `json:"replaced_by,omitempty"`
+}
+
+// newest returns the newest transaction that the member has seen committed.
+func (s *Seen) newest() synod.TxID {
+	if s.Anchor != nil && s.Anchor.Committed.SeqNo > s.Committed.SeqNo {
+		return s.Anchor.Committed
+	}
+	return s.Committed
 }
 
 // isOnlyApproved reports whether the member has never seen the service open. Its join policy is then a copy from the key before.

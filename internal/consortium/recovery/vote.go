@@ -38,6 +38,7 @@ func takesAway(action string) bool {
 // groupByWord has the group of tables that an action changes, by the first such word in its name.
 var groupByWord = map[string]string{
 	"ledger": "other rules", "constitution": "constitution", "member": "members", "user": "users", "app": "application",
+	"jwt": "users", "ca": "users", "threshold": "other rules", "bound": "other rules", "sealed": "other rules", "seat": "other rules",
 	"snp": groupJoinPolicy, "tdx": groupJoinPolicy, "cvm": groupJoinPolicy, "virtual": groupJoinPolicy, "code": groupJoinPolicy, "join": groupJoinPolicy,
 }
 

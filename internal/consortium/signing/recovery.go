@@ -29,6 +29,10 @@ type Recovery struct {
 	AcceptChanges string
 	// ReplaceOriginal makes a copy the successor.
 	ReplaceOriginal bool
+	// With has the members for whom the same command acts. They get one verdict, because they have one consent.
+	With []synod.MemberID
+	// ByKeeper says that the member's keeper acts. It has its record, and needs no report of its own.
+	ByKeeper bool
 	// Roots are trusted for simulated hardware, in tests.
 	Roots snp.Roots
 
@@ -89,7 +93,9 @@ func (m *moment) readKeepers() ([]delegation.Keeper, error) {
 func (d *decision) judge(offer *recovery.Offer, known recovery.Known, records []*Record, want Recovery, command recovery.Command) (*Reviewed, error) {
 	tookPart := d.all.candidate(d.key).Previous != ""
 	known.Named = known.Named || tookPart
-	known.Members = []synod.MemberID{identity.MemberIDOf(d.signer.Raw)}
+	if !want.ByKeeper {
+		known.Members = append(slices.Clone(want.With), identity.MemberIDOf(d.signer.Raw))
+	}
 	known.Signed = d.provesKey(d.file, d.key)
 	for _, r := range records {
 		known.Hardware = known.Hardware || r.Hardware

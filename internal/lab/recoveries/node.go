@@ -37,6 +37,8 @@ type object = map[string]any
 type Node struct {
 	Key                 string
 	WithholdsJoinPolicy bool
+	// Alter may change a response. A nil body is a 404.
+	Alter func(path string, body any) any
 
 	scene      *Scene
 	guest      *simulated.Guest
@@ -55,6 +57,9 @@ func (n *Node) TakeShare() bool { return n.gotShare.Swap(false) }
 // ServeHTTP responds to what members' front ends ask. It verifies no signature.
 func (n *Node) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	body := n.respond(r)
+	if n.Alter != nil {
+		body = n.Alter(r.URL.Path, body)
+	}
 	if body == nil {
 		w.WriteHeader(http.StatusNotFound)
 		body = object{"error": object{"code": synod.CodeResourceNotFound, "message": "the mock lacks " + r.URL.Path}}

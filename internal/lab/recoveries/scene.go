@@ -42,6 +42,8 @@ type Scene struct {
 	// Seen is the member's state of A, and a part of Known.
 	Seen  *recovery.Seen
 	Known recovery.Known
+	// Keeper is what Review gets of the member's keeper. It may be nil.
+	Keeper *delegation.Keeper
 
 	hardware  bool
 	later     []*Founder
@@ -176,6 +178,9 @@ func (s *Scene) Review() *recovery.Verdict {
 	offer := recovery.NewOffer(key, &answer, s.messages())
 	if s.hasKeeper {
 		offer.Keepers = []delegation.Keeper{{Member: MemberID, State: delegation.Silent}}
+	}
+	if s.Keeper != nil {
+		offer.Keepers = []delegation.Keeper{*s.Keeper}
 	}
 	known := s.Known
 	err := known.Recall(offer, func(key string) (*recovery.Seen, error) { return cmp.Or(s.Known.Seen[key], &recovery.Seen{}), nil })

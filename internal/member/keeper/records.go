@@ -96,7 +96,7 @@ var errRecords = &refusal{"it cannot read a record or an anchor", RemedyDisk}
 
 // sign records the succession of an open service everywhere, and then signs it. It can be repeated.
 func (k *Keeper) sign(ctx context.Context, cl *client.Client, state *monitor.State) error {
-	want := signing.Recovery{Previous: state.Baseline.Anchor.ServiceKey, Roots: k.options.Roots}
+	want := signing.Recovery{Previous: state.Baseline.Anchor.ServiceKey, ByKeeper: true, Roots: k.options.Roots}
 	all := k.stateDirs()
 	for i, dir := range all {
 		member := records.Member{State: dir, Client: cl, ID: k.signer.ID(), Policy: k.policy(state)}

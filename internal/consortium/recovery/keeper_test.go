@@ -1,0 +1,57 @@
+package recovery_test
+
+import (
+	"testing"
+
+	"synod"
+	"synod/internal/consortium/delegation"
+	"synod/internal/consortium/recovery"
+	"synod/internal/lab/recoveries"
+)
+
+func TestKeepersForkCountsLikeTheMembersOwn(t *testing.T) {
+	root := synod.TxID{View: 3, SeqNo: 15}
+	for name, change := range map[string]func(*recoveries.Scene){
+		"another join policy": func(s *recoveries.Scene) { s.Tables.JoinPolicy = "x" },
+		"an own vote": func(s *recoveries.Scene) {
+			s.Seen.Votes = []recovery.Vote{{Proposal: "p", Actions: []string{"remove_user"}}}
+			s.Tables.Users = "x"
+		},
+		"a ban in the fork": func(s *recoveries.Scene) { s.Known.Seen["X"] = &recovery.Seen{JoinPolicy: recoveries.Ban()} },
+	} {
+		own, keepers := recoveries.NewScene(true), recoveries.NewScene(true)
+		own.Known.Floors = []recovery.Floor{recovery.NewFloor("X", root, "")}
+		keepers.Keeper = &delegation.Keeper{Member: recoveries.MemberID, State: delegation.Blocked, Signed: delegation.Succession{ServiceKey: "X", Root: root}}
+		change(own)
+		change(keepers)
+		for _, command := range []recovery.Command{recovery.CommandApprove, recovery.CommandStep} {
+			got, want := outcome(keepers.Review(), recovery.Consent{Command: command}), outcome(own.Review(), recovery.Consent{Command: command})
+			if got != want {
+				t.Errorf("%s, command %d: needs %s, want %s", name, command, got, want)
+			}
+		}
+	}
+}
+
+// The keeper reports while its member votes. Then the host cuts it off, and has it sign another recovery.
+func TestKeeperThatFallsSilentAfterTheVoteStopsTheSignature(t *testing.T) {
+	s := recoveries.NewScene(true)
+	s.Keeper = &delegation.Keeper{Member: recoveries.MemberID, State: delegation.Recovering}
+	if len(s.Review().Doubts) > 0 {
+		t.Fatal("the vote has doubts")
+	}
+	s.Keeper.State = delegation.Silent
+	stops, warnings := s.Review().Unanswered(recovery.Consent{Command: recovery.CommandSign, TookPart: true})
+	if len(stops) == 0 {
+		t.Errorf("the member signs, with %d warnings", len(warnings))
+	}
+}
+
+func TestKeeperThatHasSignedThisRecoveryMayStop(t *testing.T) {
+	s := recoveries.NewScene(true)
+	s.Keeper = &delegation.Keeper{Member: recoveries.MemberID, State: delegation.Silent, Signed: delegation.Succession{ServiceKey: s.ServiceKey}}
+	got := outcome(s.Review(), recovery.Consent{Command: recovery.CommandApprove})
+	if got != "-" {
+		t.Errorf("needs %s", got)
+	}
+}
