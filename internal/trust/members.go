@@ -48,6 +48,20 @@ func NewerMembers(a, b string) string {
 	return a
 }
 
+// CheckMembers returns nil unless a client with these Trusted.Members would wait for more signatures for a key
+// that follows from its trust file. known has the keys that the client has had.
+func CheckMembers(file *succession.Consortium, members string, messages [][]byte, known []string, key string) error {
+	seen, err := decodeMembers(members)
+	if err != nil || seen.At <= file.Floor.TxID.SeqNo {
+		return err
+	}
+	service, err := file.Service()
+	if err != nil {
+		return err
+	}
+	return file.CheckSeen(seen, messages, append(slices.Clip(known), service.Fingerprint()), key)
+}
+
 func decodeMembers(text string) (succession.Seen, error) {
 	var seen succession.Seen
 	if text == "" {

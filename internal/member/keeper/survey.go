@@ -13,6 +13,7 @@ import (
 	"synod/internal/member/state"
 	"synod/internal/store/founding"
 	"synod/internal/store/tables"
+	"synod/internal/trust"
 	"synod/internal/trust/succession"
 )
 
@@ -108,6 +109,10 @@ func (k *Keeper) identify(ctx context.Context, n *node, known *client.State) err
 			return err
 		}
 		err = follows(k.trust.Consortium, n.messages, n.key)
+		if err == nil { // the monitor demands this too, and the keeper signs only for a node that it does not trust yet
+			had := append([]string{monitor.Fingerprint(known)}, known.Previous...)
+			err = trust.CheckMembers(k.trust.Consortium, known.Members, n.messages, had, n.key)
+		}
 		// The monitor raises the alert for a signed recovery that has lost the floor.
 		if err != nil && !errors.As(err, new(*succession.FloorError)) {
 			return fmt.Errorf("the node has the key %s, whose succession is not signed yet", n.key)

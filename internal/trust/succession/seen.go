@@ -60,9 +60,7 @@ func (c *Consortium) WithRevocations(s Seen, listed []govwire.Member, committed 
 			continue
 		}
 		member := counted[0]
-		if m.Keeper.Since < revoked[member.Key] {
-			delete(revoked, member.Key) // an election has undone the revocation
-		}
+		// No list takes a revocation back: a follower that lags looks like an election that has undone it.
 		if m.Keeper.Revoked > revoked[member.Key] && m.Keeper.Revoked < committed && c.lacksRevocation(member, m.Keeper.Revoked) {
 			revoked[member.Key] = m.Keeper.Revoked
 		}

@@ -74,7 +74,7 @@ func TestKeeperSignsNothingAfterASeenRevocation(t *testing.T) {
 		"the keeper that replaces it":   {true, revoked, byKeeper(keepers[1], 150)},
 		"the member itself":             {true, revoked, signed(toB, m[0])},
 		"a revocation after the commit": {true, after(file.Seen(), govwire.Keeper{Since: 200, Revoked: 200}), byKeeper(keepers[0], 50)},
-		"an undone revocation":          {true, after(revoked, govwire.Keeper{Key: keepers[0].key(), Since: 50}), byKeeper(keepers[0], 50)},
+		"a list that lacks it":          {false, after(revoked, govwire.Keeper{Key: keepers[0].key(), Since: 50}), byKeeper(keepers[0], 50)},
 	} {
 		err := file.CheckSeen(test.seen, test.messages, []string{a.key()}, b.key())
 		if (err == nil) != test.follows {
