@@ -25,6 +25,7 @@ export const afterReview = (previous: string, policy: string | undefined, consen
   previous,
   policy,
   acceptLoss: consent.loss,
+  acceptChanges: consent.verdict,
   replaceOriginal: consent.replace_original,
   tookPart: true,
 })
@@ -76,6 +77,8 @@ async function reviewOf(pin: db.Pin, { known, policy }: Expected) {
 // knownByHand is for a member who has pinned the new key, and may have typed that of the lost service.
 export async function knownByHand(pin: db.Pin, typed = ''): Promise<Known> {
   const known = { ...(await knownOf(pin)), key: typed || (lostKey(pin) ?? ''), named: true }
+  // A service that needs a share is not open, whatever anchor it has given. So it has replaced no key yet.
+  for (const seen of Object.values(known.seen)) if (seen.replaced_by === pin.key) delete seen.replaced_by
   if (typed) known.seen[typed] = { ...known.seen[typed], anchor: known.seen[typed]?.anchor ?? anchorFor(pin, typed) }
   return known
 }
@@ -96,7 +99,9 @@ export async function encrypt(network: string, by: Held, given?: Expected, appro
     return { share: { verdict: { id: '', ...verdict } }, pin, expected, others: [] }
   // A restore under a new name is a copy. The original keeps what its ledger lacks.
   const lost = verdict.recovery.previous.service_key
-  if (!given) expected.consent.copy = (await db.pins()).some(p => p.key === lost && p.network !== pin.network)
+  // The server can show any key under a second name, so a network that has had another key is no copy.
+  if (!given && !pin.before?.length)
+    expected.consent.copy = (await db.pins()).some(p => p.key === lost && p.network !== pin.network)
   const { body } = await api.node<{ encryptedShare: string }>(network, `gov/recovery/encrypted-shares/${by.memberId}`)
   const encrypted = unbase64(body.encryptedShare)
   const verifier = new Verifier()
