@@ -38,10 +38,11 @@ type observation struct {
 	baseline
 	watch *founding.Watch
 	// The rest is about the transactions since the last poll.
-	writes  map[string][]synod.SeqNo // by group: the first two that wrote to it
-	joined  []string                 // code of the nodes that they made trusted
-	feedErr error                    // why they could not be read
-	votes   *votes                   // only for a keeper
+	writes    map[string][]synod.SeqNo // by group: the first two that wrote to it
+	joined    []string                 // code of the nodes that they made trusted
+	recovered bool                     // one of them has begun a recovery
+	feedErr   error                    // why they could not be read
+	votes     *votes                   // only for a keeper
 	// proposals describes the proposal of each transaction that last changed a rule.
 	proposals map[synod.SeqNo]string
 }
@@ -148,14 +149,27 @@ func (s *service) readWrites(ctx context.Context, cl *client.Client, before *bas
 	}
 	ctx, cancel := context.WithTimeout(ctx, s.Timeout)
 	defer cancel()
-	return readChanges(ctx, cl, slices.Collect(maps.Keys(groupOf)), before.Anchor.Committed, last, func(seqno synod.SeqNo, change client.Change) error {
-		for _, w := range change.Writes {
-			if err := s.noteWrite(now, groupOf[w.Map], seqno, w); err != nil {
-				return err
-			}
-		}
-		return nil
+	names := append(slices.Collect(maps.Keys(groupOf)), tables.Foundings)
+	return readChanges(ctx, cl, names, before.Anchor.Committed, last, func(seqno synod.SeqNo, change client.Change) error {
+		return s.noteTransaction(now, groupOf, seqno, change.Writes)
 	})
+}
+
+// noteTransaction counts all recoveries as one write to the join policy. Each adds its code, so none can undo another.
+func (s *service) noteTransaction(now *observation, groupOf map[string]string, seqno synod.SeqNo, writes []client.ChangedValue) error {
+	isRecovery := slices.ContainsFunc(writes, func(w client.ChangedValue) bool { return w.Map == tables.Foundings })
+	for _, w := range writes {
+		group := groupOf[w.Map]
+		if group == "" || (group == founding.GroupJoinPolicy && isRecovery && now.recovered) {
+			continue
+		}
+		err := s.noteWrite(now, group, seqno, w)
+		if err != nil {
+			return err
+		}
+	}
+	now.recovered = now.recovered || isRecovery
+	return nil
 }
 
 // readChanges visits the writes to some tables, after the transaction since. The feed itself never

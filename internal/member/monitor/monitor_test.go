@@ -66,6 +66,28 @@ func TestNodeThatCameAndWentRaisesAnAlert(t *testing.T) {
 	}
 }
 
+func TestMissedRecoveriesUndoNoChangeOfCode(t *testing.T) {
+	groupOf := map[string]string{tables.SNPMeasurements: founding.GroupJoinPolicy}
+	vote := []client.ChangedValue{{Map: tables.SNPMeasurements}}
+	recovery := []client.ChangedValue{{Map: tables.SNPMeasurements}, {Map: tables.Foundings}}
+	for alerts, transactions := range [][][]client.ChangedValue{{recovery, recovery, recovery}, {recovery, recovery, vote}} {
+		before, now := observationAfter(founding.GroupJoinPolicy)
+		seqno := before.Anchor.Committed.SeqNo
+		for _, writes := range transactions {
+			seqno++
+			err := new(service).noteTransaction(now, groupOf, seqno, writes)
+			if err != nil {
+				t.Fatal(err)
+			}
+		}
+		var r record
+		r.compare(before, now)
+		if len(r.Alerts) != alerts {
+			t.Errorf("got %v, want %d alerts", r.Alerts, alerts)
+		}
+	}
+}
+
 func TestWriteThatTheNodeHidesRaisesAnAlert(t *testing.T) {
 	for group, kind := range map[string]string{founding.GroupMembers: kindMembers, founding.GroupNodes: kindCode} {
 		before, now := observationAfter(group)
