@@ -45,11 +45,15 @@ func (n *Conn) checkState(ctx context.Context, cl *client.Client) (context.Conte
 	case errors.Is(err, state.ErrUnchecked) && dir.HasRecord(cl, n.followed()):
 		return nil, err // or a host would break just these requests
 	}
-	if !errors.Is(err, state.ErrUnchecked) {
+	unanswered := errors.Is(err, state.ErrUnchecked) || (contradicts && conflict.Unanswered && !n.ReportsConflict)
+	if !unanswered {
 		n.warnOfState(err)
 		return ctx, nil
 	}
-	if !dir.HasSeen(cl, n.followed()) {
+	if contradicts {
+		n.conflict = conflict
+		err = fmt.Errorf("%w: %s", conflict, conflict.Advice())
+	} else if !dir.HasSeen(cl, n.followed()) {
 		return ctx, nil
 	}
 	// If the node is down, the command's own request says so. If it responds to that, the host may be hiding a rollback.

@@ -44,6 +44,8 @@ type ConflictError struct {
 	// OfMember says that a member on this machine has a record of the service, and so can accept the loss.
 	OfMember bool
 	Files    []string // that contradict the service
+	// Unanswered says that the node has not answered the check, so it may not even have the key that the user has named.
+	Unanswered bool
 }
 
 func (e *ConflictError) Error() string { return e.Reason }
@@ -81,6 +83,7 @@ type Visit struct {
 func (d Dir) Check(ctx context.Context, cl *client.Client, policy *evidence.Policy) (*Visit, error) {
 	v, err := d.visit(ctx, cl, policy)
 	if v.conflict != nil {
+		v.conflict.Unanswered = errors.Is(err, ErrUnchecked)
 		return nil, v.conflict
 	}
 	if err != nil {
