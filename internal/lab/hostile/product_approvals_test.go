@@ -88,8 +88,8 @@ func (m approve) run(n *network, s *service, member *person) result {
 	if r.err() == nil {
 		return r
 	}
-	// A member who has acted since the last decision, and has no keeper, needs no flag.
-	informed := h.acted != nil && len(n.keepers) == 0 && n.history(s).contains(h.acted) && h.acted.TxID.SeqNo >= s.decided.TxID.SeqNo
+	// A member who has acted in the lost service since its last decision, and has no keeper, needs no flag.
+	informed := h.acted != nil && len(n.keepers) == 0 && s.from.ledger.contains(h.acted) && h.acted.TxID.SeqNo >= s.decided.TxID.SeqNo
 	if honest && informed {
 		n.must("an informed member approves without a flag", r.err())
 	}
