@@ -25,7 +25,9 @@ func TestKeeperTakesNoCodeFromOthersRecovery(t *testing.T) {
 	s.run(0, "recovery open --as m0 --as m1"+theirs, "")
 	s.run(0, "recovery share submit --as m0"+theirs, "")
 	s.run(0, "recovery share submit --as m1"+theirs, hasSigned)
-	s.run(0, "trust sign --as m0 --policy theirs.json", hasSigned)
+	const sign = "trust sign --as m0 --policy theirs.json"
+	consent := s.run(command.ExitUnverified, sign, `(?s)a keeper that does not report.*( --accept-changes \w+)`)[1]
+	s.run(0, sign+consent, hasSigned)
 
 	s.until("^blocked.*kind code", "k2")
 	s.run(0, "recovery status", "not signed by m2")
