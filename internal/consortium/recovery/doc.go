@@ -7,5 +7,5 @@
 //   - All of an Offer is the host's choice. Nothing in Known or in a Consent may come from the host.
 //   - Only Verdict.Accept makes an Approval, and only that encrypts a share for a founding statement.
 //
-// Reading order: seen.go, offer.go, verdict.go, review.go, history.go, consent.go, next.go, vote.go.
+// Reading order: seen.go, offer.go, verdict.go, review.go, history.go, changes.go, notice.go, consent.go, next.go, vote.go.
 package recovery

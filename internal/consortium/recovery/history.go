@@ -4,10 +4,8 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
-	"strings"
 
 	"synod/internal/consortium/delegation"
-	"synod/internal/store/founding"
 )
 
 // compareHistory adds the doubts about what the recovered ledgers lack or have gained.
@@ -15,7 +13,7 @@ func (r *review) compareHistory() {
 	for _, loss := range r.known.Losses {
 		r.doubt(&loss)
 	}
-	votes := r.compareSeen()
+	r.compareSeen()
 	for _, floor := range r.known.Floors {
 		if floor.ServiceKey != r.offer.Key {
 			r.demand(floor, r.offer.since(floor.ServiceKey))
@@ -31,8 +29,8 @@ func (r *review) compareHistory() {
 	}
 	r.compareKeepers() // the rest depends on r.Lost
 	r.compareTables()
-	for _, vote := range votes {
-		r.compareVote(vote)
+	for _, vote := range r.votes {
+		r.doubt(r.compareVote(vote))
 	}
 }
 
@@ -41,10 +39,7 @@ func (r *review) compareKeepers() {
 	if r.known.Signed {
 		return // one more signature gives no fork a majority
 	}
-	for _, k := range r.offer.Keepers {
-		if k.State == delegation.None || !slices.Contains(r.known.Members, k.Member) {
-			continue
-		}
+	for _, k := range r.offer.keepersOf(r.known.Members) {
 		signed := k.Signed.ServiceKey
 		if signed != "" && signed != r.offer.Key {
 			r.demand(NewFloor(signed, k.Signed.Root, "whose succession your keeper has signed"), r.offer.since(signed))
@@ -56,18 +51,16 @@ func (r *review) compareKeepers() {
 }
 
 // compareVote goes by the digests alone. A recovery drops open proposals, and the next decision deletes them.
-func (r *review) compareVote(vote Vote) {
-	voted := fmt.Sprintf("you have voted for proposal %.64s (%.200s)", vote.Proposal, strings.Join(vote.Actions, ", "))
+func (r *review) compareVote(vote Vote) *Finding {
 	if r.Lost == 0 && vote.mayHavePassed(r.Changed) {
-		r.doubt(finding(UnseenResult, "%s, and have not seen its result: it can explain the changes, but so can another proposal", voted))
-		return
+		return vote.finding(UnseenResult, "have not seen its result: it can explain the changes, but so can another proposal")
 	}
-	r.doubt(finding(OwnVote, "%s, and this ledger does not show that it has passed: the deciding vote may have been cut off", voted))
+	return vote.finding(OwnVote, "this ledger does not show that it has passed: the deciding vote may have been cut off")
 }
 
-// compareSeen demands all that the member has seen committed, and returns its votes. After recoveries in which
+// compareSeen demands all that the member has seen committed, and collects its votes. After recoveries in which
 // it has taken no part, its newest anchor is from before the known key.
-func (r *review) compareSeen() (votes []Vote) {
+func (r *review) compareSeen() {
 	anchored := false
 	for i, step := range r.offer.recoveries {
 		if anchored && i >= len(r.steps) {
@@ -84,10 +77,9 @@ func (r *review) compareSeen() (votes []Vote) {
 		for _, key := range r.droppedSuccessors(seen, later) {
 			r.demand(NewFloor(key, r.seenOf(key).newest(), ""), nil)
 		}
-		votes = append(votes, seen.Votes...)
+		r.votes = append(r.votes, seen.Votes...)
 		r.SeenAt = cmp.Or(r.SeenAt, seen.At)
 	}
-	return votes
 }
 
 // droppedSuccessors returns the keys that the member has seen follow one, unless they lead to one of the later recoveries.
@@ -126,85 +118,4 @@ func (r *review) demand(floor Floor, later []founded) {
 		r.doubt(&Finding{Kind: Loss, Text: text, Lost: loss.Lost})
 		return
 	}
-}
-
-// compareTables is needed because whoever has the lost service's key can append to its ledger.
-func (r *review) compareTables() {
-	var anchor *founding.Anchor // the newest so far
-	var changes []string
-	hardware := false
-	for _, step := range slices.Backward(r.steps) {
-		seen := r.seenBefore(step)
-		own := seen.Anchor
-		anchor = cmp.Or(own, anchor)
-		if own != nil && own.ServiceKey == step.Previous.ServiceKey { // one of another key can refuse a ledger, but vouches for none
-			r.Recovery.Seen = own
-		}
-		groups := TableGroups(step.Tables, anchor)
-		hardware = hardware || (anchor != nil && anchor.Hardware) || step.isBoundBy(seen.JoinPolicy)
-		if r.Lost > 0 && hardware { // a shorter ledger can match the anchor, and still undo a ban that the member has read of
-			groups = append(groups, TableGroups(step.Tables, &founding.Anchor{Tables: seen.Latest})...)
-		}
-		for _, g := range groups {
-			// An opening issues new shares. Only the recovery before this one can have signed them, and that is
-			// part of this review, so it could have had the member's share itself.
-			reissued := g.Name == groupShares && own == nil
-			if g.Seen == "" || g.Seen == g.Digest || reissued {
-				continue
-			}
-			r.Changed = appendNew(r.Changed, g.Name)
-			if g.Name != groupJoinPolicy {
-				changes = appendNew(changes, fmt.Sprintf("%s %.64q", g.Name, cmp.Or(g.Digest, "none")))
-			}
-		}
-	}
-	if len(changes) > 0 {
-		r.doubt(finding(Tables, "these tables have changed since you saw them last: %s", strings.Join(changes, ", ")))
-	}
-	switch {
-	case !slices.Contains(r.Changed, groupJoinPolicy):
-	case r.Lost > 0 && hardware:
-		r.doubt(finding(Machine, "this shorter ledger has another join policy than you saw last, so it may admit code or machines that members have removed"))
-	default:
-		r.doubt(finding(JoinPolicy, "the join policy has changed since you saw it last"))
-	}
-	if r.Recovery.Seen == nil {
-		r.doubt(finding(NoState, "you have no anchor of the lost service, so nothing shows whether the ledger was cut: compare %s with other members' records",
-			r.Recovery.Previous.Last))
-	}
-}
-
-func appendNew(list []string, s string) []string {
-	if slices.Contains(list, s) {
-		return list
-	}
-	return append(list, s)
-}
-
-// TableGroup has the digest of a group of tables after a recovery, and the one that a member saw last.
-type TableGroup struct{ Name, Digest, Seen string }
-
-const (
-	groupShares     = "shares"
-	groupJoinPolicy = "join policy"
-)
-
-// TableGroups sets a recovery's digests beside those of an anchor, which may be nil.
-func TableGroups(now founding.Digests, anchor *founding.Anchor) []TableGroup {
-	var seen founding.Digests
-	if anchor != nil {
-		seen = anchor.Tables
-	}
-	groups := []TableGroup{
-		{"constitution", now.Constitution, seen.Constitution},
-		{"members", now.Members, seen.Members},
-		{groupJoinPolicy, now.JoinPolicy, seen.JoinPolicy},
-		{"other rules", now.Rules, seen.Rules},
-		{"application", now.Application, seen.Application},
-		{"users", now.Users, seen.Users},
-		{groupShares, now.Shares, seen.Shares},
-		{"access tables", now.Access, seen.Access},
-	}
-	// An application may name no access tables.
-	return slices.DeleteFunc(groups, func(g TableGroup) bool { return g.Digest == "" && g.Seen == "" })
 }

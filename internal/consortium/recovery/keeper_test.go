@@ -55,3 +55,16 @@ func TestKeeperThatHasSignedThisRecoveryMayStop(t *testing.T) {
 		t.Errorf("needs %s", got)
 	}
 }
+
+// A member helps with a copy, which needs no word of its keeper, and later makes that copy the successor.
+func TestHelpWithACopyAnswersNoSilentKeeperAtTheSignature(t *testing.T) {
+	s := recoveries.NewScene(true)
+	s.MarkAsCopy()
+	s.Keeper = &delegation.Keeper{Member: recoveries.MemberID, State: delegation.Silent}
+	v := s.Review()
+	asCopy := outcome(v, recovery.Consent{Command: recovery.CommandApprove, Copy: true})
+	asSuccessor := outcome(v, recovery.Consent{Command: recovery.CommandSign, ReplaceOriginal: true, TookPart: true})
+	if asCopy != "-" || asSuccessor != "id" {
+		t.Errorf("the copy needs %s, and the signature %s: want - and id", asCopy, asSuccessor)
+	}
+}

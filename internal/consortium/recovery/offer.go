@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 
+	"synod"
 	"synod/internal/consortium/delegation"
 	"synod/internal/crypto/cose"
 	"synod/internal/store/founding"
@@ -18,6 +19,8 @@ type Offer struct {
 	Messages [][]byte
 	// Keepers has what the members' keepers have reported to this service.
 	Keepers []delegation.Keeper
+	// Proposals has the state of each proposal that the node lists, by ID. It is nil if the node does not say.
+	Proposals map[string]tables.ProposalState
 
 	recoveries []founded // that have led to Key, newest first
 }
@@ -65,6 +68,13 @@ func (o *Offer) Ledger() *founding.Previous {
 		return nil
 	}
 	return o.recoveries[0].Previous
+}
+
+// keepersOf returns the keepers of some members.
+func (o *Offer) keepersOf(members []synod.MemberID) []delegation.Keeper {
+	return slices.DeleteFunc(slices.Clone(o.Keepers), func(k delegation.Keeper) bool {
+		return k.State == delegation.None || !slices.Contains(members, k.Member)
+	})
 }
 
 // since returns the recoveries after a key, newest first. There are none if the history lacks the key.

@@ -23,6 +23,8 @@ type review struct {
 	steps []founded
 	// dropped has the keys that the member knows, and the history lacks.
 	dropped []string
+	// votes has those of the member whose results it has not seen.
+	votes []Vote
 }
 
 // Review judges each recovery between the key that a member knows and that of an offer. options has the member's policy.
@@ -39,6 +41,9 @@ func Review(offer *Offer, known Known, options evidence.Options) *Verdict {
 		r.Proof = r.proof()
 	}
 	r.identify()
+	if r.Refusal == nil && r.Lost == 0 && r.isAllVirtual() {
+		r.makeNotices()
+	}
 	return &r.Verdict
 }
 

@@ -43,6 +43,9 @@ func kindsOf(v *recovery.Verdict) string {
 	for _, d := range v.Doubts {
 		kinds = append(kinds, string(d.Kind))
 	}
+	for _, n := range v.Notices {
+		kinds = append(kinds, "+"+string(n.Kind))
+	}
 	return strings.Join(slices.Compact(kinds), " ")
 }
 
@@ -57,7 +60,7 @@ func TestTableOfRecoveries(t *testing.T) {
 		}
 		keeperActs := outcome(v, recovery.Consent{}) == "-"
 		personCan := outcome(v, recovery.Consent{Loss: v.Lost, Verdict: v.ID, ReplaceOriginal: true}) == "-"
-		if keeperActs != (row.Kinds == "") || personCan != (row.Approve != "refused") {
+		if keeperActs != (row.Stops() == "") || personCan != (row.Approve != "refused") {
 			t.Errorf("%s: a keeper acts: %t, a person can consent: %t", row, keeperActs, personCan)
 		}
 	}
@@ -73,12 +76,15 @@ func TestEachGroupOfTablesIsCompared(t *testing.T) {
 		"users":         func(d *founding.Digests) { d.Users = "x" },
 		"access tables": func(d *founding.Digests) { d.Access = "" },
 	} {
-		first, second := recoveries.NewScene(false), recoveries.NewScene(false)
-		change(&first.Tables)
-		change(&second.Again().Tables)
-		for _, v := range []*recovery.Verdict{first.Review(), second.Review()} {
-			if !slices.Equal(v.Changed, []string{name}) || len(v.Doubts) != 1 {
-				t.Errorf("%s: got the changes %q and the doubts %v", name, v.Changed, v.Doubts)
+		for _, hardware := range []bool{false, true} {
+			first, second := recoveries.NewScene(hardware), recoveries.NewScene(hardware)
+			change(&first.Tables)
+			change(&second.Again().Tables)
+			for _, v := range []*recovery.Verdict{first.Review(), second.Review()} {
+				all := slices.Concat(v.Doubts, v.Notices)
+				if !slices.Equal(v.Changed, []string{name}) || len(all) != 1 || (len(v.Doubts) == 1) != hardware || !strings.Contains(all[0].Text, "the "+name) {
+					t.Errorf("%s, hardware %t: got the changes %q, the doubts %v and the notices %v", name, hardware, v.Changed, v.Doubts, v.Notices)
+				}
 			}
 		}
 	}

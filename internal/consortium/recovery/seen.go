@@ -2,7 +2,6 @@ package recovery
 
 import (
 	"cmp"
-	"slices"
 	"time"
 
 	"synod"
@@ -63,8 +62,8 @@ func (k *Known) Recall(offer *Offer, load func(key string) (*Seen, error)) error
 			return err
 		}
 	}
-	for _, keeper := range offer.Keepers {
-		if keeper.Signed.ServiceKey == "" || !slices.Contains(k.Members, keeper.Member) {
+	for _, keeper := range offer.keepersOf(k.Members) {
+		if keeper.Signed.ServiceKey == "" {
 			continue
 		}
 		err := k.recallFrom(keeper.Signed.ServiceKey, load)
@@ -116,7 +115,7 @@ func (s *Seen) newest() synod.TxID {
 
 // isOnlyApproved reports whether the member has never seen the service open. Its join policy is then a copy from the key before.
 func (s *Seen) isOnlyApproved() bool {
-	return s.Anchor != nil && max(s.Anchor.Committed.SeqNo, s.Committed.SeqNo) < s.Anchor.Since
+	return s.Anchor != nil && s.newest().SeqNo < s.Anchor.Since
 }
 
 // Vote is a member's own yes vote to remove or replace a member, a user, code or a machine. The member has not

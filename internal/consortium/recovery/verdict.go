@@ -1,6 +1,7 @@
 package recovery
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -10,7 +11,7 @@ import (
 	"synod/internal/store/founding"
 )
 
-// Kind names a refusal or a doubt.
+// Kind names a refusal, a doubt or a notice.
 type Kind string
 
 // The refusals. No consent answers them.
@@ -21,7 +22,7 @@ const (
 	Unvouched    Kind = "unvouched"     // a node is virtual, and nothing says whose it is
 )
 
-// The doubts.
+// The doubts. Among virtual nodes, some are notices; see notice.go.
 const (
 	Loss         Kind = "loss"          // the ledger lacks committed transactions
 	Fork         Kind = "fork"          // the history lacks a later key of the service
@@ -37,10 +38,12 @@ const (
 	VirtualNodes Kind = "virtual_nodes" // the node would give its keys to virtual nodes
 )
 
-// Finding is a refusal or a doubt.
+// Finding is a refusal, a doubt or a notice.
 type Finding struct {
 	Kind Kind   `json:"kind"`
 	Text string `json:"text"`
+	// Details has the digests and IDs that Text puts into words, for auditors.
+	Details string `json:"details,omitempty"`
 	// Lost is the least number of transactions that a Loss or a Fork costs.
 	Lost uint64 `json:"lost,omitempty"`
 }
@@ -70,7 +73,9 @@ type Verdict struct {
 	Proof    Proof             `json:"proof,omitempty"`
 	Refusal  *Finding          `json:"refusal,omitempty"`
 	Doubts   []Finding         `json:"doubts,omitempty"`
-	// Lost is the largest loss among the doubts. ID names the recovery with all other doubts.
+	// Notices tell a person what has happened. They stop nobody, and are no warnings.
+	Notices []Finding `json:"notices,omitempty"`
+	// Lost is the largest loss among the doubts. ID names the recovery with all other doubts, and with the notices.
 	Lost uint64 `json:"lost,omitempty"`
 	ID   string `json:"id"`
 	// Changed has the names of the groups of tables that differ from the anchor's.
@@ -102,7 +107,7 @@ func (v *Verdict) identify() {
 	parts := []string{v.Recovery.ServiceKey, v.Recovery.Digest}
 	for _, d := range v.Doubts {
 		if d.Lost == 0 && d.Kind != Copy {
-			parts = append(parts, d.Text)
+			parts = append(parts, string(d.Kind), cmp.Or(d.Details, d.Text))
 		}
 	}
 	v.ID = sha256hex.Sum([]byte(strings.Join(parts, "\x00")))

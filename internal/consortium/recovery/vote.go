@@ -4,13 +4,64 @@ import (
 	"encoding/json"
 	"slices"
 	"strings"
+
+	"synod/internal/base/words"
 )
 
-// replacing has the actions that can take a right away, although their names do not say so.
-var replacing = []string{
-	"set_constitution", "set_js_app", "set_member", "set_member_data", "set_user_data", "set_node_join_policy",
-	"set_jwt_issuer", "set_jwt_public_signing_keys", "set_ca_cert_bundle", "set_role_definition", "set_seat",
-	"set_ledger_user", "set_ledger_token_issuer", "set_recovery_threshold", "set_bound_shares", "set_sealed_resume",
+// anyGroup stands for an action whose effect no single group shows.
+const anyGroup = "any"
+
+// groupByAction has the shipped actions that can take a right away, each with the group of tables that it changes.
+var groupByAction = map[string]string{
+	"set_constitution": groupConstitution,
+
+	"set_member":      groupMembers,
+	"set_member_data": groupMembers,
+	"remove_member":   groupMembers,
+
+	"set_js_app":    groupApplication,
+	"remove_js_app": groupApplication,
+
+	"set_user_data":               groupUsers,
+	"remove_user":                 groupUsers,
+	"set_jwt_issuer":              groupUsers,
+	"set_jwt_public_signing_keys": groupUsers,
+	"remove_jwt_issuer":           groupUsers,
+	"set_ca_cert_bundle":          groupUsers,
+	"remove_ca_cert_bundle":       groupUsers,
+
+	"set_seat":                groupRules,
+	"remove_seat":             groupRules,
+	"set_ledger_user":         groupRules,
+	"set_ledger_token_issuer": groupRules,
+	"set_recovery_threshold":  groupRules,
+	"set_bound_shares":        groupRules,
+	"set_sealed_resume":       groupRules,
+
+	"set_node_join_policy":            groupJoinPolicy,
+	"remove_node_join_policy":         groupJoinPolicy,
+	"remove_node_code":                groupJoinPolicy,
+	"remove_virtual_host_data":        groupJoinPolicy,
+	"remove_virtual_measurement":      groupJoinPolicy,
+	"remove_azure_cvm_host_data":      groupJoinPolicy,
+	"remove_azure_cvm_measurement":    groupJoinPolicy,
+	"set_snp_chips":                   groupJoinPolicy,
+	"set_snp_minimum_tcb_version":     groupJoinPolicy,
+	"set_snp_minimum_tcb_version_hex": groupJoinPolicy,
+	"set_snp_platform_flags":          groupJoinPolicy,
+	"remove_snp_host_data":            groupJoinPolicy,
+	"remove_snp_measurement":          groupJoinPolicy,
+	"remove_snp_minimum_tcb_version":  groupJoinPolicy,
+	"remove_snp_uvm_endorsement":      groupJoinPolicy,
+	"set_tdx_grace_period":            groupJoinPolicy,
+	"set_tdx_minimum_tcb_evaluation":  groupJoinPolicy,
+	"remove_tdx_grace_period":         groupJoinPolicy,
+	"remove_tdx_host_data":            groupJoinPolicy,
+	"remove_tdx_measurement":          groupJoinPolicy,
+
+	"set_role_definition": anyGroup,
+	"remove_node":         anyGroup,
+	"withdraw_release":    anyGroup,
 }
 
 // VoteFor returns what a member has to remember of its yes vote for a proposal, or nil if no host would gain by
@@ -20,7 +71,7 @@ func VoteFor(id string, proposal []byte) *Vote {
 	_ = json.Unmarshal(proposal, &parsed) // a constitution may define another format, which has no known actions
 	vote := &Vote{Proposal: id}
 	for _, action := range parsed.Actions {
-		if takesAway(action.Name) && !slices.Contains(vote.Actions, action.Name) {
+		if groupOf(action.Name) != "" && !slices.Contains(vote.Actions, action.Name) {
 			vote.Actions = append(vote.Actions, action.Name)
 		}
 	}
@@ -30,34 +81,36 @@ func VoteFor(id string, proposal []byte) *Vote {
 	return vote
 }
 
-func takesAway(action string) bool {
-	begins := func(prefix string) bool { return strings.HasPrefix(action, prefix) }
-	return slices.Contains(replacing, action) || slices.ContainsFunc([]string{"remove_", "withdraw_", "set_snp_", "set_tdx_"}, begins)
+// groupOf returns "" for an action that takes nothing away. A constitution's own tables count among the other rules.
+func groupOf(action string) string {
+	group := groupByAction[action]
+	if group == "" && isRemoval(action) {
+		return groupRules
+	}
+	return group
 }
 
-// groupByWord has the group of tables that an action changes, by the first such word in its name.
-var groupByWord = map[string]string{
-	"ledger": "other rules", "constitution": "constitution", "member": "members", "user": "users", "app": "application",
-	"jwt": "users", "ca": "users", "threshold": "other rules", "bound": "other rules", "sealed": "other rules", "seat": "other rules",
-	"snp": groupJoinPolicy, "tdx": groupJoinPolicy, "cvm": groupJoinPolicy, "virtual": groupJoinPolicy, "code": groupJoinPolicy, "join": groupJoinPolicy,
+func isRemoval(action string) bool {
+	return strings.HasPrefix(action, "remove_") || strings.HasPrefix(action, "withdraw_")
 }
+
+func (v Vote) removes() bool { return slices.ContainsFunc(v.Actions, isRemoval) }
 
 // mayHavePassed reports whether the groups of tables that have changed include all that the proposal would change.
 func (v Vote) mayHavePassed(changed []string) bool {
 	for _, action := range v.Actions {
 		group := groupOf(action)
-		if group != "" && !slices.Contains(changed, group) {
+		if group != anyGroup && !slices.Contains(changed, group) {
 			return false
 		}
 	}
 	return len(changed) > 0
 }
 
-func groupOf(action string) string {
-	for word := range strings.SplitSeq(action, "_") {
-		if groupByWord[word] != "" {
-			return groupByWord[word]
-		}
-	}
-	return ""
+// finding returns a sentence about the vote that ends with its result.
+func (v Vote) finding(kind Kind, result string) *Finding {
+	actions := strings.Join(v.Actions, ", ")
+	f := finding(kind, "you have voted for proposal %s (%.200s), and %s", words.ShortID(v.Proposal), actions, result)
+	f.Details = v.Proposal + " " + actions
+	return f
 }

@@ -34,8 +34,9 @@ func TestEachShippedActionIsRememberedOrHarmless(t *testing.T) {
 	for _, action := range all {
 		verb, _, _ := strings.Cut(action, "_")
 		isHarmless := slices.Contains(harmless, action) || slices.Contains([]string{"add", "trigger", "transition"}, verb)
-		if strings.Contains(action, "_") && takesAway(action) == isHarmless {
-			t.Errorf("%s: a vote for it is remembered: %t, and it is listed as harmless: %t", action, takesAway(action), isHarmless)
+		_, listed := groupByAction[action]
+		if strings.Contains(action, "_") && listed == isHarmless {
+			t.Errorf("%s: a vote for it is remembered: %t, and it is listed as harmless: %t", action, listed, isHarmless)
 		}
 	}
 }

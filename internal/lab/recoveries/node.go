@@ -95,9 +95,9 @@ func (n *Node) respond(r *http.Request) any {
 	case "/gov/members/keepers:set", "/gov/members/keepers:report":
 		return object{}
 	case pathOf(govwire.PathProposals):
-		return object{"value": []object{{"proposalId": ProposalID, "proposalState": tables.ProposalOpen}}}
+		return object{"value": []object{{"proposalId": ProposalID, "proposalState": n.proposalState()}}}
 	case "/gov/members/proposals/" + ProposalID:
-		return object{"proposalId": ProposalID, "proposalState": tables.ProposalOpen}
+		return object{"proposalId": ProposalID, "proposalState": n.proposalState()}
 	}
 	if n.founding.Anchor == nil {
 		return n.respondRecovering(r)
@@ -110,6 +110,13 @@ func (n *Node) status() tables.ServiceStatus {
 		return tables.ServiceWaitingForRecoveryShares
 	}
 	return tables.ServiceOpen
+}
+
+func (n *Node) proposalState() tables.ProposalState {
+	if n.founding.Anchor == nil {
+		return n.scene.result
+	}
+	return tables.ProposalOpen
 }
 
 func (n *Node) members() []object {

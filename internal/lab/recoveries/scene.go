@@ -49,7 +49,8 @@ type Scene struct {
 	later     []*Founder
 	policy    *evidence.Policy
 	payloads  [][]byte
-	hasKeeper bool // that has sent no report
+	hasKeeper bool                 // that has sent no report
+	result    tables.ProposalState // of Proposal, at the recovering node
 }
 
 func tx(seqno synod.SeqNo) synod.TxID { return synod.TxID{View: 2, SeqNo: seqno} }
@@ -73,7 +74,7 @@ func newFounder(hardware bool, lost, key string, last synod.SeqNo) *Founder {
 // NewScene returns an honest recovery.
 func NewScene(hardware bool) *Scene {
 	anchor := &founding.Anchor{ServiceKey: keyA, Committed: tx(10), Tables: digests(), Hardware: hardware}
-	s := &Scene{Founder: newFounder(hardware, keyA, keyB, 10), Seen: &recovery.Seen{Anchor: anchor}, hardware: hardware}
+	s := &Scene{Founder: newFounder(hardware, keyA, keyB, 10), Seen: &recovery.Seen{Anchor: anchor}, hardware: hardware, result: tables.ProposalOpen}
 	s.Known = recovery.Known{
 		Key: keyA, Seen: map[string]*recovery.Seen{keyA: s.Seen},
 		Hosts: []string{identity.ServiceKID(host.Key.Public())}, Members: []synod.MemberID{MemberID},
@@ -131,6 +132,18 @@ func (s *Scene) vote() {
 	s.Seen.Votes = []recovery.Vote{*recovery.VoteFor(ProposalID, []byte(Proposal))}
 }
 
+func (s *Scene) voteAndPass() {
+	s.vote()
+	s.Tables.Users = "x"
+	s.result = tables.ProposalAccepted
+}
+
+// stayAway lets the other members sign the recovery to B, and change the users there.
+func (s *Scene) stayAway() {
+	s.Again().Tables.Users = "x"
+	s.Known.Key = keyB
+}
+
 func (s *Scene) useRemovedCode() {
 	s.guest.Measurement[0] = 1
 	s.Tables.JoinPolicy = "x"
@@ -176,6 +189,7 @@ func signed(by *identity.Participant, payload []byte) []byte {
 func (s *Scene) Review() *recovery.Verdict {
 	key, answer := s.offered()
 	offer := recovery.NewOffer(key, &answer, s.messages())
+	offer.Proposals = map[string]tables.ProposalState{ProposalID: s.result}
 	if s.hasKeeper {
 		offer.Keepers = []delegation.Keeper{{Member: MemberID, State: delegation.Silent}}
 	}

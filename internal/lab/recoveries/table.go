@@ -8,13 +8,15 @@ import (
 	"synod/internal/crypto/attest"
 	"synod/internal/crypto/attest/simulated"
 	"synod/internal/store/founding"
+	"synod/internal/store/tables"
 )
 
 // Row is one recovery with its verdict.
 type Row struct {
 	Name     string
 	Hardware bool // the lost service ran on hardware
-	// Kinds has the refusal, or the doubts in their order. A keeper and a browser's approval go on only without any.
+	// Kinds has the refusal, or the doubts and then the notices in their order. A notice has a "+" before it.
+	// A keeper and a browser's approval go on only if there is nothing else.
 	Kinds string
 	// Approve and Step say what synod recovery approve and a single step need: "-" for nothing, a number for that
 	// loss, "id" for the verdict's ID, both as in "4+id", or "replace" for a copy. With "refused", nothing helps.
@@ -50,6 +52,7 @@ var (
 	named     = Lacks{Keeper: "nobody names a key to a keeper", Browser: "a named key leads to its single steps, which each other row takes"}
 	asWithCCF = Lacks{Step: "without code in its policy, it passes over this refusal, and warns that the operator can read the share"}
 	onlyRead  = Lacks{Keeper: "each poll saves an anchor", Browser: "each visit saves an anchor"}
+	unheard   = Lacks{Step: "the member has named the key there, so this is the row of other tables", Browser: "its single step names the key"}
 
 	released     = none("this release writes no such state. The tests of released files read it")
 	damaged      = none("only a damaged or foreign file has this")
@@ -63,8 +66,9 @@ var (
 var inCI = []string{
 	"honest (virtual)", "honest (hardware)", "vouched for another service (virtual)", "no policy (hardware)", "a virtual node (hardware)",
 	"banned firmware (hardware)", "an unread join policy (hardware)", "a ban under a dropped key (hardware)", "a ban after the anchor, cut off (hardware)",
-	"keys for virtual nodes (hardware)", "cut (virtual)", "a replaced key (virtual)", "other tables (virtual)", "no state (virtual)",
+	"keys for virtual nodes (hardware)", "cut (virtual)", "a replaced key (virtual)", "other tables (virtual)", "other tables (hardware)", "no state (virtual)",
 	"an unrecorded snapshot (hardware)", "a vote without effect (hardware)", "a silent keeper (virtual)", "a copy (hardware)",
+	"a vote that has passed (virtual)",
 }
 
 // Table returns all rows.
@@ -126,7 +130,7 @@ func Table() []Row {
 		{"a ban after the anchor, cut off", hardware, "loss machine", "2+id", "2+id", all, func(s *Scene) { s.Seen.Committed, s.Seen.Latest.JoinPolicy = tx(12), "x" }},
 		{"an older join policy", hardware, "loss machine", "4+id", "4+id", all, func(s *Scene) { s.Tables.JoinPolicy = "x"; s.cut() }},
 		{"a newer join policy", hardware, "join_policy", "id", "-", all, func(s *Scene) { s.Tables.JoinPolicy = "x" }},
-		{"a newer join policy", virtual, "join_policy", "-", "-", all, func(s *Scene) { s.Tables.JoinPolicy = "x" }},
+		{"a newer join policy", virtual, "+join_policy", "-", "-", all, func(s *Scene) { s.Tables.JoinPolicy = "x" }},
 		{"keys for virtual nodes", hardware, "virtual_nodes", "id", "id", all, func(s *Scene) { s.Ceiling = false }},
 		{"keys for allowed virtual nodes", hardware, "", "-", "-", all, func(s *Scene) { s.allowVirtual(); s.Ceiling = false }},
 
@@ -145,9 +149,15 @@ func Table() []Row {
 		{"keys that replace each other", virtual, "fork", "5", "5", damaged, func(s *Scene) { s.follow(keyA, keyX).ReplacedBy = keyA }},
 		{"a followed recovery", virtual, "", "-", "-", opened, func(s *Scene) { s.follow(keyA, keyB) }},
 		{"a followed fork", virtual, "", "-", "-", opened, func(s *Scene) { s.follow(keyA, keyX).ReplacedBy = keyB }},
-		{"other tables", virtual, "tables", "id", "-", all, func(s *Scene) { s.Tables.Shares = "x" }},
+		{"other tables", virtual, "+tables", "-", "-", all, func(s *Scene) { s.Tables.Shares = "x" }},
+		{"other tables", hardware, "tables", "id", "-", all, func(s *Scene) { s.Tables.Shares = "x" }},
+		{"other tables, cut", virtual, "loss tables", "4", "4", all, func(s *Scene) { s.Tables.Users = "x"; s.cut() }},
+		{"other tables in a copy", virtual, "copy +tables", "replace", "-", all, func(s *Scene) { s.Tables.Users = "x"; s.MarkAsCopy() }},
+		{"other tables, and an unknown host", virtual, "unvouched", "refused", "-", unheard, func(s *Scene) { s.Tables.Users = "x"; s.Known.Hosts = nil }},
+		{"away for a recovery", virtual, "+tables", "-", "-", atLaterKey, (*Scene).stayAway},
+		{"away for a recovery", hardware, "no_state", "-", "-", atLaterKey, (*Scene).stayAway},
 		{"tables changed back", hardware, "tables", "id", "-", all, func(s *Scene) { s.Tables.Members = "x"; s.Again() }},
-		{"no state", virtual, "no_state", "-", "-", noState, func(s *Scene) { s.Known.Seen = nil }},
+		{"no state", virtual, "+no_state", "-", "-", noState, func(s *Scene) { s.Known.Seen = nil }},
 		{"no state", hardware, "no_state", "-", "-", noState, func(s *Scene) { s.Known.Seen = nil }},
 		{"another service's anchor", hardware, "no_state", "-", "-", damaged, func(s *Scene) { s.Seen.Anchor.ServiceKey = keyX }},
 		{"an unrecorded snapshot", hardware, "snapshot", "id", "id", all, func(s *Scene) { s.Previous.Snapshot = "x" }},
@@ -156,12 +166,17 @@ func Table() []Row {
 
 		{"a vote without effect", hardware, "vote", "id", "id", noVotes, (*Scene).vote},
 		{"a vote without effect", virtual, "vote", "-", "-", noVotes, (*Scene).vote},
+		{"a rejected vote", virtual, "+unseen_result", "-", "-", noVotes, func(s *Scene) { s.vote(); s.result = tables.ProposalRejected }},
+		{"a rejected vote", hardware, "vote", "id", "id", noVotes, func(s *Scene) { s.vote(); s.result = tables.ProposalRejected }},
+		{"a vote that has passed", virtual, "+tables +unseen_result", "-", "-", noVotes, (*Scene).voteAndPass},
+		{"a vote that has passed", hardware, "tables unseen_result", "id", "-", noVotes, (*Scene).voteAndPass},
+		{"a dropped vote among changes", virtual, "vote +tables", "-", "-", noVotes, func(s *Scene) { s.voteAndPass(); s.result = tables.ProposalDropped }},
 		{"a lost vote", hardware, "loss tables vote", "4+id", "4+id", noVotes, func(s *Scene) { s.vote(); s.cut(); s.Tables.Users = "x" }},
 		{"a dropped vote", hardware, "tables vote", "id", "id", noVotes, func(s *Scene) { s.vote(); s.Tables.Members = "x" }},
 		{"a vote that may have passed", hardware, "tables unseen_result", "id", "-", noVotes, func(s *Scene) { s.vote(); s.Tables.Users = "x" }},
 
 		{"a silent keeper", hardware, "silent_keeper", "id", "id", ofPerson, func(s *Scene) { s.hasKeeper = true }},
-		{"a silent keeper", virtual, "silent_keeper", "-", "-", ofPerson, func(s *Scene) { s.hasKeeper = true }},
+		{"a silent keeper", virtual, "+silent_keeper", "-", "-", ofPerson, func(s *Scene) { s.hasKeeper = true }},
 
 		{"a copy", hardware, "copy", "replace", "-", all, (*Scene).MarkAsCopy},
 		{"the recovery of a copy", virtual, "copy", "replace", "-", all, func(s *Scene) { s.MarkAsCopy(); s.Again() }},

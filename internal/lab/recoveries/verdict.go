@@ -17,11 +17,11 @@ var phrases = map[recovery.Kind]string{
 	recovery.Unvouched:    `no host that you know vouches|(waits|waiting) for (a|the) host`,
 	recovery.Loss:         `the ledger that ends at \S+ lacks`,
 	recovery.Fork:         `lacks the later key`,
-	recovery.Tables:       `these tables have changed|those of the last proof: [^j]`,
+	recovery.Tables:       `since your last visit.* changed|those of the last proof: [^j]`,
 	recovery.JoinPolicy:   `the join policy has changed since|those of the last proof: join policy`,
 	recovery.Machine:      `does not admit the recovering node|could not read the lost service's|shorter ledger has another join policy`,
 	recovery.OwnVote:      `does not show that it has passed`,
-	recovery.UnseenResult: `have not seen its result`,
+	recovery.UnseenResult: `have not seen its result|the node says that it has`,
 	recovery.Copy:         `is a copy, so it does not succeed`,
 	recovery.NoState:      `you have no anchor`,
 	recovery.Snapshot:     `a snapshot that the ledger does not record`,
@@ -39,7 +39,7 @@ func CheckKinds(t *testing.T, said, want string) {
 		}
 	}
 	slices.Sort(got)
-	if !slices.Equal(got, slices.Sorted(strings.FieldsSeq(want))) {
+	if !slices.Equal(got, slices.Sorted(strings.FieldsSeq(strings.ReplaceAll(want, "+", "")))) {
 		t.Errorf("got the kinds %q, want %q. The front end has said:\n%s", got, want, said)
 	}
 }
@@ -50,4 +50,10 @@ func (r Row) StepKinds() string {
 		return ""
 	}
 	return r.Kinds
+}
+
+// Stops returns the kinds without the notices.
+func (r Row) Stops() string {
+	stops, _, _ := strings.Cut(r.Kinds, "+")
+	return strings.TrimSpace(stops)
 }

@@ -60,10 +60,10 @@ func TestTableOfRecoveries(t *testing.T) {
 	for _, story := range recoveries.Stories(t, recoveries.Keeper) {
 		t.Run(story.String(), func(t *testing.T) {
 			out := play(t, story)
-			first, _, _ := strings.Cut(story.Kinds, " ") // a report has room for one reason
+			first, _, _ := strings.Cut(story.Stops(), " ") // a report has room for one reason
 			recoveries.CheckKinds(t, out.Reason, first)
 			sent := story.Recovering.TakeShare()
-			if sent != (story.Kinds == "") {
+			if sent != (story.Stops() == "") {
 				t.Errorf("the share was sent: %t. The keeper is %s: %s: %q", sent, out.State, out.Reason, out.Poll.Warnings)
 			}
 		})

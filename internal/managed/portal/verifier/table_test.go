@@ -148,7 +148,7 @@ func (r browserRun) check(t *testing.T, got played) {
 	} else {
 		recoveries.CheckKinds(t, got.Approval, r.Kinds)
 	}
-	wantShare("after an approval that answers no doubt", r.approval, r.Kinds == "")
+	wantShare("after an approval that answers no doubt", r.approval, r.Stops() == "")
 
 	// On virtual nodes, a single step stops where that of the command line does. On hardware, each doubt stops it.
 	recoveries.CheckKinds(t, got.Step, r.StepKinds())
