@@ -37,8 +37,9 @@ nothing, so their host must vouch for the new key: the operator member in your
 record, or the member of --host. If none does, get the new certificate or its
 fingerprint from the operator, and pass --next-identity or --fingerprint.
 
-If the recovery is in doubt, as with lost transactions, changed tables or a
-banned machine, the command sends nothing, and names the flags that accept this.
+It says what has changed since your last visit. On hardware, such a change is a
+doubt, like a banned machine. The command then asks you, or in a script sends
+nothing, and names the flag that accepts it. A loss always needs --accept-loss.
 
 With seats, it waits until more than half of them have offered their ledgers,
 and refuses if another is longer. --without-seat leaves a seat out of both.
@@ -138,7 +139,7 @@ func newRecoveryApprove(env *command.Env) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		return a.finish(a.repeatRounds(cmd.Context()))
+		return a.finish(a.repeatRounds(cmd))
 	}
 	return c
 }
@@ -224,7 +225,8 @@ func (a *approveCommand) readNext(cmd *cobra.Command) error {
 }
 
 // repeatRounds ends when the member is done, at a refusal, or at the time limit.
-func (a *approveCommand) repeatRounds(parent context.Context) error {
+func (a *approveCommand) repeatRounds(cmd *cobra.Command) error {
+	parent := cmd.Context()
 	ctx, cancel := command.WithTimeout(parent, a.conn.Timeout)
 	defer cancel()
 	defer a.disconnect()
@@ -238,10 +240,14 @@ func (a *approveCommand) repeatRounds(parent context.Context) error {
 			return parent.Err()
 		case ctx.Err() != nil:
 			return fmt.Errorf("the time limit of %s is over: %w", a.conn.Timeout, cmp.Or(last, err))
-		case !a.waitsAfter(err):
-			return err
+		case a.waitsAfter(err):
+			last = err
+		default:
+			err = a.ask(cmd, err)
+			if err != nil {
+				return err
+			}
 		}
-		last = err
 		_ = ctxtime.Sleep(ctx, approvePoll) // the next round ends with the context
 	}
 }
@@ -280,13 +286,18 @@ func (a *approveCommand) waitsAfter(err error) bool {
 // waitsForProof gives new nodes the time to fetch old ledger files, and the address the chance to lead to another node.
 func (a *approveCommand) waitsForProof() bool {
 	a.attempt.noProofSince = cmp.Or(a.attempt.noProofSince, time.Now())
-	return time.Since(a.attempt.noProofSince) < min(proofTime, cmp.Or(a.conn.Timeout/4, proofTime))
+	return a.mayWait(a.attempt.noProofSince, proofTime)
 }
 
 // waitsForKeeper is for a command that has met a new node before the member's keeper has.
 func (a *approveCommand) waitsForKeeper(err error) bool {
 	refusal, ok := errors.AsType[*signing.Error](err)
-	return ok && refusal.SilentKeeper && !a.noWait && time.Since(a.attempt.reached) < min(keeperTime, cmp.Or(a.conn.Timeout/4, keeperTime))
+	return ok && refusal.SilentKeeper && !a.noWait && a.mayWait(a.attempt.reached, keeperTime)
+}
+
+// mayWait gives one wait at most a quarter of --timeout, so that the command ends with its reason.
+func (a *approveCommand) mayWait(since time.Time, limit time.Duration) bool {
+	return time.Since(since) < min(limit, cmp.Or(a.conn.Timeout/4, limit))
 }
 
 // isPassing reports whether an error is one of nodes that start, end or elect a primary.

@@ -179,6 +179,9 @@ func (a *approveCommand) remember(ctx context.Context, approvers []*approver) er
 		if !shown {
 			a.say("the recovery has the new key %s: %s", command.ShortID(a.attempt.result.ServiceKey), a.describeProof(m.Verdict.Proof))
 			a.show(m.Verdict, m.Warnings)
+			if !m.Verdict.Recovery.Hardware {
+				a.say("the nodes are virtual, so their host can read your share, as it can read all their data")
+			}
 			a.saveAnchor(ctx, m.Verdict.Recovery)
 			shown = true
 		}

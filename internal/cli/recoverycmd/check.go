@@ -129,21 +129,36 @@ func (r *recoveryCheck) verify(ctx context.Context, cmd *cobra.Command, cl *clie
 	if err != nil {
 		return nil, err
 	}
+	if verdict.Refusal != nil {
+		return nil, r.advised(verdict.Refusal, verdict, offer.Key == previous)
+	}
+	err = r.askAbout(cmd, verdict)
+	if err != nil {
+		return nil, r.advised(err, verdict, false)
+	}
 	approval, err := verdict.Accept(r.consent())
 	if err != nil {
-		return nil, r.advised(err, verdict, offer.Key == previous)
+		return nil, r.advised(err, verdict, false)
 	}
 	_, warnings := verdict.Unanswered(r.consent())
 	r.show(verdict, warnings)
+	if !verdict.Recovery.Hardware {
+		command.Warn(r.env, virtualNode)
+	}
 	r.saveAnchor(ctx, verdict.Recovery)
 	return approval, nil
 }
 
 // advised gives the refusal of a single step its exit code and its hint.
 func (r *recoveryCheck) advised(err error, verdict *recovery.Verdict, sameKey bool) error {
-	refusal := signing.RefusalOf(err)
+	refusal, isDoubt := errors.AsType[*signing.Error](err)
+	if !isDoubt {
+		refusal = signing.RefusalOf(err)
+	}
 	advice := "send this node no share, with any tool. Compare your policy file and certificates with those of other members"
 	switch {
+	case errors.Is(err, command.ErrDeclined), errors.Is(err, context.Canceled):
+		return err
 	case sameKey:
 		advice = "both certificates have the same key: --previous-identity needs that of the lost service. Send this node no share until the check passes"
 	case refusal.Reason == signing.ReasonChanged:
@@ -195,15 +210,14 @@ func (r *recoveryCheck) unchecked(ctx context.Context, cmd *cobra.Command, cl *c
 	if verdict.Recovery == nil {
 		return r.advised(verdict.Refusal, verdict, offer.Key == previous)
 	}
-	err = verdict.CheckDoubts(r.consent())
+	err = r.askAbout(cmd, verdict)
 	if err != nil {
 		return r.advised(err, verdict, false)
 	}
 	// A member who takes part signs the succession without another look at the tables.
-	command.Warn(r.env, "these digests are only the node's word:")
-	r.showDigests(verdict.Recovery)
+	command.Warn(r.env, "what follows is only the node's word:")
 	_, warnings := verdict.Unanswered(r.consent())
-	r.warnOf(warnings)
+	r.showLedger(verdict, warnings)
 	return nil
 }
 
@@ -216,6 +230,7 @@ func (r *recoveryCheck) warnWithoutPolicy(ctx context.Context, cl *client.Client
 	}
 	verdict, err := r.review(ctx, cl, offer, offer.Ledger().ServiceKey, members)
 	if err == nil {
+		r.tell(verdict.Notices)
 		r.warnOf(verdict.Doubts)
 	}
 }

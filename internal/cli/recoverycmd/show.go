@@ -3,24 +3,53 @@ package recoverycmd
 import (
 	"cmp"
 	"fmt"
+	"slices"
 
 	"synod/internal/cli/command"
 	"synod/internal/consortium/recovery"
 	"synod/internal/store/founding"
 )
 
+// virtualNode is a warning of the single steps, where scripts expect it.
+const virtualNode = "the node is virtual, so its founding statement proves nothing"
+
 // show prints an accepted verdict, and warns of what it does not prove.
 func (r *recoveryCheck) show(v *recovery.Verdict, warnings []recovery.Finding) {
-	r.showDigests(v.Recovery)
-	r.warnOf(warnings)
+	r.showLedger(v, warnings)
 	if v.MachineUnchecked {
 		command.Warn(r.env, "this machine has not saved the lost service's join policy, so only your policy file says which firmware and chips may get your share")
 	}
-	switch {
-	case !v.Recovery.Hardware:
-		command.Warn(r.env, "the node is virtual, so its founding statement proves nothing")
-	case !v.Recovery.Ceiling:
+	if v.Recovery.Hardware && !v.Recovery.Ceiling {
 		command.Warn(r.env, "the node has attestation.allow_virtual_nodes, so members can give the new keys to a virtual node")
+	}
+}
+
+// showLedger tells a person in words what has changed. Only a log gets the digests, for auditors.
+func (r *recoveryCheck) showLedger(v *recovery.Verdict, warnings []recovery.Finding) {
+	if !r.env.OnTerminal() {
+		r.showDigests(v.Recovery)
+	}
+	line := "the recovered ledger ends at transaction " + v.Recovery.Previous.Last.String()
+	if v.Recovery.Seen != nil && len(v.Changed) == 0 {
+		line += ", and the members, the rules, the application and the users are as you saw them last"
+	}
+	r.say("%s", line)
+	r.tell(v.Notices)
+	for _, d := range v.Doubts {
+		if d.Kind == recovery.Tables && !slices.Contains(warnings, d) { // an accepted loss answers it unread
+			r.say("%s", d.Text)
+		}
+	}
+	r.warnOf(warnings)
+}
+
+func (r *recoveryCheck) say(format string, a ...any) {
+	_, _ = fmt.Fprintf(r.env.Stderr, format+"\n", a...)
+}
+
+func (r *recoveryCheck) tell(notices []recovery.Finding) {
+	for _, notice := range notices {
+		r.say("%s", notice.Text)
 	}
 }
 
@@ -32,7 +61,7 @@ func (r *recoveryCheck) warnOf(doubts []recovery.Finding) {
 
 // showDigests prints what members can compare with each other. Standard output stays as scripts know it.
 func (r *recoveryCheck) showDigests(c *founding.Checked) {
-	line := func(name, text string) { _, _ = fmt.Fprintf(r.env.Stderr, "%-18s  %s\n", name, text) }
+	line := func(name, text string) { r.say("%-18s  %s", name, text) }
 	line("founding statement", c.Digest)
 	line("ledger", fmt.Sprintf("up to %s, root %s", c.Previous.Last, c.Previous.Root))
 	line("snapshot", cmp.Or(c.Previous.Snapshot, "none"))

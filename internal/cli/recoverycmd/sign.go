@@ -93,7 +93,7 @@ func (s *signCommand) run(cmd *cobra.Command) error {
 	var lines []string
 	var unconfirmed *signing.Output
 	for _, m := range members {
-		out, err := s.decide(ctx, m)
+		out, err := s.decide(ctx, cmd, m)
 		if err != nil {
 			return fmt.Errorf("member %s: %w", command.ShortID(string(m.ID)), err)
 		}
@@ -142,7 +142,7 @@ func (s *signCommand) prepare(cmd *cobra.Command) error {
 	return s.awaitOpening(cmd.Context(), s.conn, cl, false)
 }
 
-func (s *signCommand) decide(ctx context.Context, m *records.Member) (*signing.Output, error) {
+func (s *signCommand) decide(ctx context.Context, cmd *cobra.Command, m *records.Member) (*signing.Output, error) {
 	want, err := s.said()
 	if err == nil && s.isCopy {
 		err = s.note(ctx, m, want.Previous)
@@ -157,11 +157,19 @@ func (s *signCommand) decide(ctx context.Context, m *records.Member) (*signing.O
 	want.CompareTables = true
 	want.With = s.with
 	want.ReplaceOriginal = s.replaceOriginal
-	out, err := m.Succeed(ctx, want)
-	if err == nil {
-		s.warnOf(out.Warnings)
+	for {
+		want.AcceptChanges = s.acceptChanges
+		out, err := m.Succeed(ctx, want)
+		if err == nil {
+			s.tell(out.Notices)
+			s.warnOf(out.Warnings)
+			return out, nil
+		}
+		err = s.ask(cmd, err)
+		if err != nil {
+			return nil, err
+		}
 	}
-	return out, err
 }
 
 func (s *signCommand) describe(member synod.MemberID, out *signing.Output) string {
@@ -199,7 +207,7 @@ func (s *signCommand) writeRequest(ctx context.Context, cmd *cobra.Command, cl *
 	if err != nil {
 		return err
 	}
-	out, err := s.decide(ctx, &records.Member{State: s.env.State(), Client: cl, ID: ids[0], Policy: s.policy})
+	out, err := s.decide(ctx, cmd, &records.Member{State: s.env.State(), Client: cl, ID: ids[0], Policy: s.policy})
 	switch {
 	case err != nil:
 		return err

@@ -199,10 +199,6 @@ func (s *successionSigner) report(n *command.Conn, names []string, err error) {
 	}
 }
 
-func (s *successionSigner) say(format string, a ...any) {
-	_, _ = fmt.Fprintf(s.env.Stderr, format+"\n", a...)
-}
-
 // withRemedy gives a refusal to sign its exit code and its hint.
 func withRemedy(err error) error {
 	refusal, ok := errors.AsType[*signing.Error](err)
@@ -226,12 +222,7 @@ func withRemedy(err error) error {
 		return hint.Add(command.Unverified(err), "have the operator add the earlier ledger files, and repeat the command. If they are gone, pass "+
 			consentFlags(refusal)+", and give clients a new trust file")
 	case signing.ReasonChanged:
-		if refusal.OwnProposal != "" {
-			err = fmt.Errorf("%w. Your record shows that you have signed a change of members, in proposal %s, but not its result. "+
-				"That can explain members, other rules and shares, but does not prove that nothing else has changed in them", err, command.ShortID(refusal.OwnProposal))
-		}
-		return hint.Add(command.Unverified(err), "settle each of these doubts with a member who saw the lost service later. "+
-			"If this recovery is the one that members want, pass "+consentFlags(refusal))
+		return hint.Add(command.Unverified(err), settleDoubts+". If this recovery is the one that members want, pass "+consentFlags(refusal))
 	case signing.ReasonCopy:
 		return hint.Add(command.Unverified(err), "to help with a copy, pass --copy. If clients are to follow this service instead, have the original stopped, and pass --replace-original")
 	case signing.ReasonRecovery, signing.ReasonUnproven:

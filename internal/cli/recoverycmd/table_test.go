@@ -23,6 +23,8 @@ import (
 type laptop struct {
 	dir, url string
 	story    *recoveries.Story
+	// typed is what a person answers at a terminal. Without it, a script runs the commands.
+	typed string
 }
 
 func (l *laptop) env() *command.Env {
@@ -90,6 +92,7 @@ func (l *laptop) run(t *testing.T, args ...string) (said, needs string) {
 	out := &terminal{interrupt: cancel}
 	env := l.env()
 	env.Stdout, env.Stderr = out, out
+	env.Stdin, env.AssumeTerminal = strings.NewReader(l.typed), l.typed != ""
 	c := New(env)
 	c.SilenceErrors, c.SilenceUsage = true, true
 	c.SetArgs(append(args, "--as", l.file("member"), "--url", l.url, "--policy", l.file("trust.json")))

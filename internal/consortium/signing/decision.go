@@ -40,6 +40,8 @@ type Output struct {
 	Replaces []Original `json:"replaces,omitempty"`
 	// Warnings has the doubts about a recovery that have not stopped its succession.
 	Warnings []recovery.Finding `json:"warnings,omitempty"`
+	// Notices has those of the recovery's verdict.
+	Notices []recovery.Finding `json:"notices,omitempty"`
 	// Change is what a vote or a confirmation does to the members.
 	Change *Change `json:"change,omitempty"`
 	// Unproven is set if the service lists members that nothing proves to this member. See Confirm.

@@ -39,8 +39,6 @@ type Error struct {
 	Changes string `json:"changes,omitempty"`
 	// SilentKeeper says that a doubt ends as soon as the member's keeper reports.
 	SilentKeeper bool `json:"-"`
-	// OwnProposal is, with ReasonChanged, a change of members that the member has signed, and whose result its record lacks.
-	OwnProposal string `json:"own_proposal,omitempty"`
 }
 
 // Error returns the message.

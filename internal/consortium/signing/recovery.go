@@ -12,6 +12,7 @@ import (
 	"synod/internal/crypto/identity"
 	"synod/internal/govwire"
 	"synod/internal/store/founding"
+	"synod/internal/store/tables"
 	"synod/internal/trust/evidence"
 )
 
@@ -52,7 +53,7 @@ func ReadOffer(node *evidence.Gatherer, certificate string) (*recovery.Offer, er
 	if err != nil {
 		return nil, err
 	}
-	return m.readOffer()
+	return m.readOfferFor(Recovery{})
 }
 
 func (m *moment) readOffer() (*recovery.Offer, error) {
@@ -61,20 +62,36 @@ func (m *moment) readOffer() (*recovery.Offer, error) {
 	if err != nil && !hasStatus(err, statusNotFound) { // CCF, and releases up to 0.2.0
 		return nil, err
 	}
-	offer := recovery.NewOffer(m.key, &answer, m.messages)
-	if offer.Ledger() == nil {
-		return offer, nil
+	return recovery.NewOffer(m.key, &answer, m.messages), nil
+}
+
+// readOfferFor adds what concerns only a person: its keeper's report, and the results of its votes.
+func (m *moment) readOfferFor(want Recovery) (*recovery.Offer, error) {
+	offer, err := m.readOffer()
+	if err != nil || offer.Ledger() == nil || want.ByKeeper {
+		return offer, err
 	}
 	offer.Keepers, err = m.readKeepers()
-	return offer, err
+	if err != nil {
+		return nil, err
+	}
+	var proposals govwire.List[govwire.Proposal]
+	err = getJSON(m.node, govwire.PathProposals, &proposals)
+	if errors.Is(err, ErrNeed) {
+		return nil, err
+	}
+	if err == nil { // without the list, the review goes by the digests
+		offer.Proposals = map[string]tables.ProposalState{}
+		for _, p := range proposals.Value {
+			offer.Proposals[p.ID] = p.State
+		}
+	}
+	return offer, nil
 }
 
 // readKeepers takes a keeper as silent if the node does not show its report.
 func (m *moment) readKeepers() ([]delegation.Keeper, error) {
 	members, err := get(m.node, govwire.PathMembers)
-	if hasStatus(err, statusNotFound) {
-		return nil, nil // an interface without /gov takes no vote either
-	}
 	if err != nil {
 		return nil, err
 	}
@@ -116,11 +133,7 @@ func (d *decision) judge(offer *recovery.Offer, known recovery.Known, records []
 	if err == nil || errors.Is(err, recovery.ErrUnvouched) {
 		return r, nil
 	}
-	refusal := RefusalOf(err)
-	if refusal.Reason == ReasonChanged && slices.Contains(verdict.Changed, "members") {
-		refusal.OwnProposal = pendingProposal(records)
-	}
-	return nil, refusal
+	return nil, RefusalOf(err)
 }
 
 // RefusalOf gives an error of recovery.Verdict.Accept its Reason.
@@ -145,21 +158,4 @@ func RefusalOf(err error) *Error {
 		refusal.Reason = ReasonChanged
 	}
 	return refusal
-}
-
-// pendingProposal returns the last proposal whose members the member has signed, unless its record has
-// moved on since. The newest record comes last.
-func pendingProposal(records []*Record) string {
-	if len(records) == 0 {
-		return ""
-	}
-	r := records[len(records)-1]
-	if len(r.Sets) == 0 {
-		return ""
-	}
-	last := r.Sets[len(r.Sets)-1]
-	if r.Root.TxID.SeqNo > last.Root.TxID.SeqNo {
-		return ""
-	}
-	return last.Proposal
 }

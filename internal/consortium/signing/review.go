@@ -29,7 +29,7 @@ func Review(node *evidence.Gatherer, in Input, want Recovery) (*Reviewed, error)
 	if err != nil {
 		return nil, err
 	}
-	offer, err := d.readOffer()
+	offer, err := d.readOfferFor(want)
 	if err != nil {
 		return nil, err
 	}

@@ -16,7 +16,7 @@ func Succeed(node *evidence.Gatherer, in Input, want Recovery) (*Output, error) 
 	if err != nil {
 		return nil, err
 	}
-	offer, err := d.readOffer()
+	offer, err := d.readOfferFor(want)
 	if err != nil {
 		return nil, err
 	}
@@ -121,6 +121,7 @@ func (d *decision) succeed(named []string, offer *recovery.Offer, want Recovery)
 			return err
 		}
 		d.out.Warnings = reviewed.Warnings
+		d.out.Notices = reviewed.Verdict.Notices
 	}
 	err = lost.refuse(want.AcceptLoss)
 	if err != nil {

@@ -1,0 +1,48 @@
+package recoverycmd
+
+import (
+	"errors"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"synod/internal/base/hint"
+	"synod/internal/cli/command"
+	"synod/internal/consortium/recovery"
+	"synod/internal/consortium/signing"
+)
+
+const settleDoubts = "settle each of these doubts with a member who saw the lost service later"
+
+// ask puts a refusal's doubts to a person at a terminal, in place of --accept-changes. After a yes, it returns
+// nil, and the caller repeats its review. The consent names the verdict, so other doubts lead to a new question.
+//
+// A loss still needs its flag, because it cannot be undone.
+func (r *recoveryCheck) ask(cmd *cobra.Command, err error) error {
+	refusal, ok := errors.AsType[*signing.Error](err)
+	if !ok || refusal.Changes == "" || !command.Asks(r.env, cmd) {
+		return err
+	}
+	if refusal.Reason != signing.ReasonChanged {
+		refusal.Changes = "" // the question follows once the flag is there
+		return err
+	}
+	r.say("This recovery is in doubt:\n  - %s", strings.ReplaceAll(refusal.Message, "; ", "\n  - "))
+	err = command.Confirm(r.env, cmd, "Have you settled these doubts with other members, and is this the recovery that they want?")
+	if errors.Is(err, command.ErrDeclined) {
+		return hint.Add(command.Unverified(err), settleDoubts+", and repeat the command")
+	}
+	if err == nil {
+		r.acceptChanges = refusal.Changes
+	}
+	return err
+}
+
+// askAbout is ask for a single step, whose verdict stays the same.
+func (r *recoveryCheck) askAbout(cmd *cobra.Command, verdict *recovery.Verdict) error {
+	err := verdict.CheckDoubts(r.consent())
+	if err == nil {
+		return nil
+	}
+	return r.ask(cmd, signing.RefusalOf(err))
+}

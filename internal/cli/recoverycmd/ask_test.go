@@ -1,0 +1,49 @@
+package recoverycmd
+
+import (
+	"regexp"
+	"strings"
+	"testing"
+)
+
+var digest = regexp.MustCompile(`[0-9a-f]{64}`)
+
+func TestPersonAnswersAQuestionAndPastesNothing(t *testing.T) {
+	const question = "[y/N]"
+	for _, step := range []bool{false, true} {
+		l := newLaptop(t, storyNamed("a dropped vote (hardware)"))
+		args := []string{"approve", "--no-wait"}
+		if step {
+			args = []string{"share", "submit", "--service-cert", l.file("next.pem"), "--previous-identity", l.file("lost.pem")}
+		}
+		for _, c := range []struct{ typed, want string }{{"n\n", "refused"}, {"y\n", "-"}} {
+			l.typed = c.typed
+			said, needs := l.run(t, args...)
+			asked := strings.Count(said, question) == 1 && strings.Contains(said, "the members have changed")
+			if needs != c.want || !asked || digest.MatchString(said) {
+				t.Errorf("%s, answered with %q: got %q, want %q after one question without a digest:\n%s", args[0], c.typed, needs, c.want, said)
+			}
+		}
+	}
+}
+
+func TestNoAnswerAcceptsALoss(t *testing.T) {
+	l := newLaptop(t, storyNamed("removed code, cut (hardware)"))
+	l.typed = "y\n"
+	l.check(t, "loss machine", "4", "approve", "--no-wait")
+	l.check(t, "loss machine", "-", "approve", "--no-wait", "--accept-loss", "4")
+}
+
+func TestHonestUseOfVirtualNodesGivesNoWarning(t *testing.T) {
+	for name, warns := range map[string]bool{
+		"honest": false, "a vote that has passed": false, "a rejected vote": false, "a silent keeper": false, "no state": false, "a newer join policy": false,
+		"a vote without effect": true,
+	} {
+		l := newLaptop(t, storyNamed(name+" (virtual)"))
+		l.typed = "n\n"
+		said, needs := l.run(t, "approve", "--no-wait")
+		if needs != "-" || strings.Contains(said, "warning") != warns || digest.MatchString(strings.ReplaceAll(said, l.story.Recovering.Key, "")) {
+			t.Errorf("%s: got %q, want a share, no digest, and a warning: %t:\n%s", name, needs, warns, said)
+		}
+	}
+}
