@@ -235,6 +235,25 @@ func TestKeeperFollowsMembersWhoHaveVotedAnOfferOpen(t *testing.T) {
 	s.until("^ready", "k0", "k1")
 }
 
+func TestKeeperFollowsTheMajorityPastALongerOffer(t *testing.T) {
+	s := newSeatedService(t, "virtual")
+	s.run(0, "keeper setup --as m2 --dir k2 --timeout 1m --interval 1m --wait 0s --policy A.json", "")
+	s.until("^ready", "k0", "k1")
+	s.backUp("A", "lagging")
+	s.commitUnseen()
+	s.stop()
+	s.offer("c", "lagging", "C")
+	s.offer("b", "A", "B")
+	s.offer("a", "lagging", "A2")
+	s.until("has voted", "k0")
+
+	all := s.urls
+	s.urls = []string{all[1], all[3]} // the others cannot reach the longer offer
+	s.until("^ready", "k1", "k2")
+	s.urls = all
+	s.until("^ready", "k0")
+}
+
 func TestKeeperFollowsTheSeats(t *testing.T) {
 	s := newSeatedService(t, "virtual")
 	s.run(0, "keeper setup --as m0 --dir k0 --timeout 1m --wait 0s --policy A.json --host operator", "--host has no effect")

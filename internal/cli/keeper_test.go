@@ -2,18 +2,21 @@ package cli
 
 import (
 	"context"
+	"encoding/pem"
 	"errors"
 	"fmt"
 	"io"
 	"net/http"
 	"net/http/httptest"
 	"os"
+	"slices"
 	"strings"
 	"testing"
 	"time"
 
 	"synod"
 	"synod/client"
+	"synod/constitutions"
 	"synod/internal/cli/command"
 	"synod/internal/consortium/delegation"
 	"synod/internal/lab/testkit"
@@ -217,13 +220,19 @@ func TestKeeperSignsOnlyOneHistory(t *testing.T) {
 	s.holdsBack("^blocked.*does not continue the service", "k0")
 	s.until("^ready", "k1", "k2")
 	s.run(command.ExitUnverified, "trust sign --as m0 --policy A.json", "whose succession you have signed")
-	s.until("^blocked.*chosen another history", "k0")
-	s.run(0, "recovery status", "not signed by m0")
-	s.run(0, "keeper accept --dir k0 --url "+s.urls[0], "")
-	s.until("^ready", "k0")
+
+	// Only a keeper that has signed for the loser itself may give that up for its member.
+	s.must(os.CopyFS("apart", os.DirFS("k0")))
+	s.until("^ready", "apart")
 	s.sameUser = true
-	s.until("^blocked.*its member has signed the succession of another", "k0")
-	s.sameUser = false
+	s.until("^blocked.*its member has signed the succession of another", "apart")
+
+	// It follows the majority, and takes its member's record along, but it signs no second succession of that key.
+	s.until("^ready", "k0")
+	s.until("^ready", "k0")
+	s.run(0, "recovery status", "not signed by m0")
+	s.reboot("B", "loser", 'a')
+	s.holdsBack("^blocked.*refuses the recovery", "k0")
 
 	// A signed recovery that was lost before its majority is continued.
 	s.reboot("fork", "C", 'a')
@@ -231,9 +240,60 @@ func TestKeeperSignsOnlyOneHistory(t *testing.T) {
 	s.until("has signed", "k0")
 	s.reboot("C", "D", 'a')
 	s.until("^ready", "k0", "k1")
-	s.run(command.ExitUnverified, "user list --policy A.json", "--accept-loss") // m0's record still has the other history
+	s.run(0, "user list --policy A.json", "")
 	s.env["XDG_STATE_HOME"] = "client"
 	s.follows("A.json")
+}
+
+func TestKeeperAcceptsABackupFromBeforeItsTrustFile(t *testing.T) {
+	s := newKeptService(t, "virtual", "")
+	s.backUp("A", "old")
+	s.pass("trigger_ledger_chunk")
+	s.must(os.Chtimes("k0/trust.json", time.Time{}, time.Now().AddDate(0, 0, -8)))
+	s.until("^ready", "k0") // renews the file
+	s.reboot("old", "restored", 'a')
+	accept := "keeper accept --dir k0 --url " + s.urls[0]
+	s.run(0, accept, "") // nobody has signed yet
+	s.until("^blocked.*lacks transaction", "k0")
+	s.until("^ready", "k1", "k2")
+
+	running := s.startKeeper("k0")
+	defer running.Close()
+	want := func(state delegation.State) {
+		t.Helper()
+		out := testkit.Must(running.Round(t.Context()))
+		if out.State != state {
+			t.Fatalf("got %s: %s with %v, want %s", out.State, out.Reason, out.Poll.Warnings, state)
+		}
+	}
+	want(delegation.Blocked)
+	lost := s.run(command.ExitUnverified, accept, `--accept-loss \d+`)[0]
+	want(delegation.Blocked)
+	s.run(0, accept+" "+lost, "has lost transactions")
+	want(delegation.Ready)
+	running.Close()
+	s.reboot("restored", "B", 'a')
+	s.until("^ready", "k0", "k1")
+}
+
+func TestKeeperIsSetUpFromAFile(t *testing.T) {
+	s := openKeptService(t, "virtual", constitutions.Default())
+	s.run(0, "trust write --out A.json", "")
+	s.run(0, "keeper setup --as m0 --dir made --host m0_cert.pem --timeout 1m", `up to 24h after(?s:.*)--max-proof-age 720h`)
+	read := func(file string) []byte { return testkit.Must(os.ReadFile(file)) }
+	trust := pem.EncodeToMemory(&pem.Block{Type: "SYNOD TRUST FILE", Bytes: read("A.json")})
+	for file, key := range map[string]string{"keeper.pem": "made/keeper_privk.pem", "signing.pem": "m0_privk.pem"} {
+		s.must(os.WriteFile(file, slices.Concat(read("m0_cert.pem"), trust, read(key), read("m0_enc_privk.pem")), 0o600))
+	}
+	pin := s.env["SYNOD_SERVICE_CERT"]
+	s.env["SYNOD_SERVICE_CERT"] = ""
+	const setup = "keeper setup --dir k0 --host m0_cert.pem --timeout 1m --max-proof-age 720h --from "
+	s.run(1, setup+"m0_cert.pem", "not a keeper's file")
+	s.run(1, setup+"signing.pem", "no keeper's key")
+	s.run(0, setup+"keeper.pem", "the keeper is ready(?s:.*)up to 720h after")
+	s.env["SYNOD_SERVICE_CERT"] = pin
+	s.run(0, "keeper revoke --as m0", "")
+	s.run(1, setup+"keeper.pem", "revoked or replaced")
 }
 
 func TestKeeperFollowsItsMembersVotes(t *testing.T) {

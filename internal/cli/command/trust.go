@@ -95,6 +95,11 @@ func (t *Trust) ReadPolicy() (_ *evidence.Policy, err error) {
 	return t.policy, err
 }
 
+// UsePolicy takes a policy that is a part of another file, as if the user had passed it with --policy.
+func (t *Trust) UsePolicy(file string, policy *evidence.Policy, text []byte) {
+	t.Policy, t.policy, t.policyText = file, policy, text
+}
+
 // IsTrustFile reports whether a policy, which may be nil, names the members.
 func IsTrustFile(policy *evidence.Policy) bool { return policy != nil && policy.Consortium != nil }
 

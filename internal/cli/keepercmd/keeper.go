@@ -48,7 +48,7 @@ them, and asks you; without a terminal, pass their number with --accept-loss.`,
 		}
 		accepted, err := keeper.Accept(cmd.Context(), *o, *urls, *consent)
 		if monitor.LacksFloor(err) {
-			return hint.Add(err, "the ledger is older than this keeper's trust file: run synod keeper setup with a new trust file and a new --dir")
+			return hint.Add(err, "the node lacks transactions of this keeper's trust file, and no recovery that members have signed explains that: pass another node with --url")
 		}
 		if err != nil {
 			return err

@@ -17,6 +17,7 @@ import (
 	"synod"
 	"synod/client"
 	"synod/internal/base/hint"
+	"synod/internal/base/reboot"
 	"synod/internal/cli/command"
 	"synod/internal/cli/monitorcmd"
 	"synod/internal/consortium/delegation"
@@ -138,6 +139,7 @@ func samples(now delegation.State) []series.Sample {
 
 // remedyOf returns the step for the member of a blocked keeper.
 func remedyOf(out keeper.Outcome, dir, url string) string {
+	virtual := !out.Poll.Baseline.Anchor.Hardware
 	switch out.Remedy {
 	case keeper.RemedyAccept:
 		return "find the cause, with the other members. If it is harmless, run synod keeper accept --dir " + hint.Quote(dir)
@@ -145,11 +147,11 @@ func remedyOf(out keeper.Outcome, dir, url string) string {
 		return fmt.Sprintf("ask the operator what has happened. To decide about the recovery yourself, run synod recovery approve --as MEMBER --url %s --anchor %s",
 			hint.Quote(cmp.Or(out.Address, url)), hint.Quote(keeper.AnchorFile(dir, out)))
 	case keeper.RemedySign:
-		return "agree with the other members which one counts. If it is the one that runs, run synod trust sign, and then synod keeper setup with a new --dir"
+		return "agree with the other members which one counts. If it is the one that runs, run synod trust sign, and then " + reboot.KeeperSetup("", virtual) + " with a new --dir"
 	case keeper.RemedyHelper:
 		return "find the cause with synod member check-key, as the user that runs the keeper. After a wrong PIN, restart the keeper"
 	case keeper.RemedySetup:
-		return "stop the keeper. If you still want one, run synod keeper setup again; with a new member key, use a new --dir"
+		return "stop the keeper. If you still want one, run " + reboot.KeeperSetup("", virtual) + " again; with a new member key, use a new --dir"
 	default:
 		return "make room on the disk of " + dir + ", or repair the file that the keeper's warning names. It then goes on by itself"
 	}

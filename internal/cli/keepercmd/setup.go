@@ -9,12 +9,15 @@ import (
 	"fmt"
 	"net"
 	"path/filepath"
+	"strings"
+	"time"
 
 	"github.com/spf13/cobra"
 
 	"synod"
 	"synod/client"
 	"synod/internal/base/hint"
+	"synod/internal/base/reboot"
 	"synod/internal/cli/command"
 	"synod/internal/cli/monitorcmd"
 	"synod/internal/cli/propose"
@@ -38,7 +41,11 @@ seats needs no --host: the keeper follows the seats, and their addresses.
 
 To change settings, stop the keeper, and repeat the command with all its flags.
 If your key is kept elsewhere, pass --cert and --digest-out, send the request
-with synod proposal submit, and repeat the command.`
+with synod proposal submit, and repeat the command.
+
+A member whose key is in a browser can make a keeper's file in the portal. Pass
+that with --from instead of --as. It has no signing key, and names the service.
+On hardware, --policy adds the code. Delete the file after the set-up.`
 
 // setupCommand is synod keeper setup.
 type setupCommand struct {
@@ -47,6 +54,8 @@ type setupCommand struct {
 	settings               keeper.Settings
 	hosts                  []string
 	encryptionKey, webhook string
+	from                   string
+	handed                 *pemfile.KeeperFile // that of --from, or nil
 }
 
 // installed is the result of the set-up.
@@ -60,7 +69,8 @@ type installed struct {
 func newSetup(env *command.Env) *cobra.Command {
 	c := &cobra.Command{
 		Use: "setup --as MEMBER --dir DIR", Short: "Set up your keeper", Long: setupHelp,
-		Example: "  synod keeper setup --as keys/member0 --dir keeper --policy trust.json --host operator", Args: command.Args(cobra.NoArgs),
+		Example: "  synod keeper setup --as keys/member0 --dir keeper --policy trust.json --host operator --max-proof-age " + reboot.VirtualProofAge,
+		Args:    command.Args(cobra.NoArgs),
 	}
 	s := &setupCommand{memberCommand: newMemberCommand(env, c), options: dirFlag(env, c)}
 	f := c.Flags()
@@ -73,6 +83,7 @@ func newSetup(env *command.Env) *cobra.Command {
 	f.DurationVar(&s.settings.MaxProofAge, "max-proof-age", keeper.DefaultMaxProofAge, "act only if the last successful poll is at most this old")
 	f.DurationVar(&s.settings.Interval, "interval", keeper.DefaultInterval, "pause between two polls")
 	f.StringVar(&s.encryptionKey, "encryption-key", "", "the member's private encryption key (default NAME_enc_privk.pem)")
+	f.StringVar(&s.from, "from", "", "a keeper's `file` from the portal, instead of --as")
 	monitorcmd.AddAlertFlags(c, &s.settings.Metrics, &s.webhook)
 	c.RunE = func(cmd *cobra.Command, _ []string) error { return s.run(cmd) }
 	return c
@@ -83,8 +94,14 @@ func (s *setupCommand) run(cmd *cobra.Command) error {
 	if err != nil {
 		return err
 	}
+	if s.from != "" {
+		s.handed, err = s.env.Keys().OpenKeeperFile(s.from)
+		if err != nil {
+			return err
+		}
+	}
 	s.conn.URL = s.settings.URLs[0]
-	ctx, cl, done, err := s.conn.Dial(trust.WithRoots(cmd.Context(), s.env.Roots))
+	ctx, cl, done, err := s.dial(trust.WithRoots(cmd.Context(), s.env.Roots))
 	if err != nil {
 		return err
 	}
@@ -124,21 +141,31 @@ func (s *setupCommand) checkFlags(cmd *cobra.Command) error {
 	if err != nil && s.settings.Metrics != "" {
 		return command.Usagef(cmd, "--metrics is %q, want host:port", s.settings.Metrics)
 	}
-	return s.checkMember(cmd)
+	if s.from == "" {
+		return s.checkMember(cmd)
+	}
+	if s.as != "" || s.offline.Wanted() || s.encryptionKey != "" {
+		return command.Usagef(cmd, "the file of --from has the member and its keys: remove --as, --cert, --digest-out and --encryption-key")
+	}
+	return nil
+}
+
+// dial trusts the trust file of --from, unless the user names files of its own. The set-up then demands both.
+func (s *setupCommand) dial(ctx context.Context) (context.Context, *client.Client, func(), error) {
+	if s.handed != nil && !s.conn.Given() {
+		s.conn.UsePolicy(s.from, s.handed.Trust, s.handed.TrustText)
+	}
+	return s.conn.Dial(ctx)
 }
 
 func (s *setupCommand) plan(ctx context.Context, cmd *cobra.Command, cl *client.Client) (plan keeper.Plan, err error) {
 	plan = keeper.Plan{Client: cl, Settings: s.settings}
-	plan.ID, plan.Member, err = s.member(cmd, cl)
-	if err != nil {
-		return plan, err
-	}
 	plan.Policy, err = s.conn.ReadPolicy()
 	if err != nil {
 		return plan, err
 	}
-	plan.EncryptionKey, err = s.decrypter(cmd)
-	if err != nil && !errors.Is(err, pemfile.ErrNoEncryptionKey) {
+	err = s.addMember(cmd, &plan)
+	if err != nil {
 		return plan, err
 	}
 	for _, host := range s.hosts {
@@ -153,6 +180,25 @@ func (s *setupCommand) plan(ctx context.Context, cmd *cobra.Command, cl *client.
 	}
 	plan.Webhook, err = monitorcmd.CheckWebhook(ctx, s.env, s.webhook)
 	return plan, err
+}
+
+func (s *setupCommand) addMember(cmd *cobra.Command, plan *keeper.Plan) (err error) {
+	if s.handed != nil {
+		plan.ID, plan.Key, plan.EncryptionKey = s.handed.Member, s.handed.Key, s.handed.EncryptionKey
+		policy := *cmp.Or(plan.Policy, s.handed.Trust)
+		policy.Service, policy.Consortium = s.handed.Trust.Service, s.handed.Trust.Consortium
+		plan.Policy = &policy
+		return nil
+	}
+	plan.ID, plan.Member, err = s.member(cmd, plan.Client)
+	if err != nil {
+		return err
+	}
+	plan.EncryptionKey, err = s.decrypter(cmd)
+	if errors.Is(err, pemfile.ErrNoEncryptionKey) {
+		return nil
+	}
+	return err
 }
 
 func (s *setupCommand) decrypter(cmd *cobra.Command) (crypto.Decrypter, error) {
@@ -185,7 +231,7 @@ func (s *setupCommand) certificatesOf(ctx context.Context, cl *client.Client, ho
 }
 
 func (s *setupCommand) show(plan keeper.Plan, out *keeper.Installed) error {
-	if !command.IsTrustFile(plan.Policy) {
+	if !command.IsTrustFile(plan.Policy) || s.handed != nil { // the host may have served the page that wrote the file
 		s.say("the keeper follows a majority of these members; compare their IDs with what they tell you:")
 		for _, m := range out.Trust.Consortium.Members {
 			s.say("  %s", propose.MemberLine(m))
@@ -203,7 +249,22 @@ func (s *setupCommand) show(plan keeper.Plan, out *keeper.Installed) error {
 	err := s.printer.Line(result, `set up the keeper of member %s in %s; keep that directory secret
 %s
 %s
+%s
 next: keep it running, for example with the systemd unit synod-keeper@.service, or with
-  synod keeper run --dir %s`, command.ShortID(string(plan.ID)), dir, result.text(), out.Summary, hint.Quote(dir))
+  synod keeper run --dir %s`, command.ShortID(string(plan.ID)), dir, result.text(), out.Summary, s.explainLimit(out), hint.Quote(dir))
 	return cmp.Or(err, failureOf(out.First, dir, s.conn.URL))
+}
+
+// explainLimit names the longest outage that needs no person.
+func (s *setupCommand) explainLimit(out *keeper.Installed) string {
+	limit := s.settings.MaxProofAge.String()
+	if s.settings.MaxProofAge%time.Hour == 0 {
+		limit = strings.TrimSuffix(limit, "0m0s")
+	}
+	text := fmt.Sprintf("it acts for up to %s after its last poll (--max-proof-age). After a longer outage, people decide,\n"+
+		"because a host could have cut it off, and dropped what was committed since", limit)
+	if out.First.Poll.Baseline.Anchor.Hardware || s.settings.MaxProofAge != keeper.DefaultMaxProofAge {
+		return text
+	}
+	return text + ".\nThe host of virtual nodes can change their data anyway: to outlast a weekend, repeat this with --max-proof-age " + reboot.VirtualProofAge
 }

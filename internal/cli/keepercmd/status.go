@@ -11,6 +11,7 @@ import (
 	"synod/client"
 	"synod/internal/base/ctxtime"
 	"synod/internal/base/hint"
+	"synod/internal/base/reboot"
 	"synod/internal/cli/command"
 	"synod/internal/consortium/delegation"
 	"synod/internal/member/keeper"
@@ -48,7 +49,7 @@ then marks the reports as unverified, and also ends with exit code 3.`,
 			return err
 		}
 		return hint.Add(command.Unverified(errors.New("too few keepers are alive and hold the last change of the rules, so a reboot would need people")),
-			"members without a keeper run synod keeper setup. The others look at the output of synod keeper run")
+			"members without a keeper run "+reboot.KeeperSetupAnywhere+". The others look at the output of synod keeper run")
 	}
 	return c
 }

@@ -84,9 +84,9 @@ func (u *networkUp) keeperCommands(url, member, serviceCert string) (setup, run 
 	if u.trustFile != "" {
 		trust = "--policy " + hint.Quote(u.trustFile)
 	}
-	setup = fmt.Sprintf("synod keeper setup --as %s --dir %s --url %s %s", hint.Quote(member), dir, hint.Quote(url), trust)
+	flags := fmt.Sprintf("--as %s --dir %s --url %s %s", hint.Quote(member), dir, hint.Quote(url), trust)
 	if !u.onHardware { // virtual nodes prove nothing, so the keeper needs the word of a host
-		setup += " --host operator"
+		flags += " --host operator"
 	}
-	return setup, "synod keeper run --dir " + dir
+	return reboot.KeeperSetup(flags, !u.onHardware), "synod keeper run --dir " + dir
 }

@@ -11,6 +11,7 @@ import (
 
 	"synod/client"
 	"synod/internal/base/hint"
+	"synod/internal/base/reboot"
 	"synod/internal/cli/activate"
 	"synod/internal/cli/command"
 	"synod/internal/cli/propose"
@@ -43,6 +44,7 @@ type founding struct {
 	code    *evidence.Policy // nil if the founders name none
 	signer  client.Signer
 	charter []byte
+	reached string // the first node's address, as it works from this machine
 }
 
 func newFound(env *command.Env) *cobra.Command {
@@ -74,9 +76,15 @@ func newFound(env *command.Env) *cobra.Command {
 			return err
 		}
 		return p.Line(map[string]string{"service_key": key, "trust_file": s.out}, `the service %s is open, with %s; wrote %s
-next: each host runs synod seat run, and each member sets up a keeper`, key, command.Counted(len(s.service.Hosts()), "seat"), s.out)
+next: each host runs synod seat run, and each member sets up a keeper, as in
+  %s`, key, command.Counted(len(s.service.Hosts()), "seat"), s.out, s.keeperSetup())
 	}
 	return c
+}
+
+func (s *founding) keeperSetup() string {
+	flags := fmt.Sprintf("--as %s --dir keeper --policy %s --url %s", hint.Quote(s.as), hint.Quote(s.out), hint.Quote(s.reached))
+	return reboot.KeeperSetup(flags, s.virtual && s.policy == "")
 }
 
 // run returns the fingerprint of the open service.
@@ -100,6 +108,7 @@ func (s *founding) run(ctx context.Context) (key string, err error) {
 		return "", err
 	}
 	defer cl.Close()
+	s.reached = cl.URL()
 	err = s.env.State().Refresh(ctx, cl)
 	if err != nil {
 		command.Warn(s.env, "%s", state.NotSaved(err))

@@ -1,6 +1,7 @@
 package delegation
 
 import (
+	"bytes"
 	"crypto/ecdsa"
 	"crypto/x509"
 	"encoding/json"
@@ -35,10 +36,18 @@ func Vouch(host *x509.Certificate, lost, candidate string) ([]byte, error) {
 // named by the fingerprints of their keys, and messages is from succession.ParseList. The caller must know the
 // lost key itself, or from another recovery for which a host has vouched.
 func Vouched(messages [][]byte, hosts []string, lost, candidate string) bool {
-	return slices.ContainsFunc(messages, func(message []byte) bool { return vouches(message, hosts, lost, candidate) })
+	return slices.ContainsFunc(messages, func(message []byte) bool { return vouches(message, hosts, &lost, candidate) })
 }
 
-func vouches(message []byte, hosts []string, lost, candidate string) bool {
+// VouchedAfterAny is Vouched for any lost service. It shows whose node a candidate is, but not that it may get a share.
+func VouchedAfterAny(messages [][]byte, hosts []string, candidate string) bool {
+	return slices.ContainsFunc(messages, func(message []byte) bool { return vouches(message, hosts, nil, candidate) })
+}
+
+func vouches(message []byte, hosts []string, lost *string, candidate string) bool {
+	if !bytes.Contains(message, []byte(candidate)) {
+		return false // the list grows with each recovery, so the others are not even parsed
+	}
 	m, err := cose.Parse(message)
 	if err != nil {
 		return false
@@ -49,7 +58,7 @@ func vouches(message []byte, hosts []string, lost, candidate string) bool {
 	}
 	var s hostStatement
 	err = textfile.UnmarshalStrict(m.Payload, &s)
-	if err != nil || s.Version != version || s.Kind != kindHost || s.Service != candidate || s.Lost != lost {
+	if err != nil || s.Version != version || s.Kind != kindHost || s.Service != candidate || (lost != nil && s.Lost != *lost) {
 		return false
 	}
 	key, err := x509.ParsePKIXPublicKey(s.Signer)

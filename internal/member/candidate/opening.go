@@ -81,7 +81,7 @@ func VoteToOpen(ctx context.Context, cl *client.Client, member *client.Member, a
 	if err != nil {
 		return err
 	}
-	open, err := EqualProposals(ctx, cl, body)
+	open, err := openingsInState(ctx, cl, body, client.ProposalOpen)
 	if err == nil && len(open) == 0 {
 		open, err = propose(ctx, cl, member, body, afterRejection)
 	}
@@ -121,7 +121,7 @@ func propose(ctx context.Context, cl *client.Client, member *client.Member, body
 	if err != nil || network.ServiceStatus != "Recovering" {
 		return nil, err
 	}
-	rejected, err := equalInState(ctx, cl, body, client.ProposalRejected)
+	rejected, err := openingsInState(ctx, cl, body, client.ProposalRejected)
 	if err != nil {
 		return nil, err
 	}
@@ -135,7 +135,7 @@ func propose(ctx context.Context, cl *client.Client, member *client.Member, body
 	if own.State != client.ProposalOpen {
 		return nil, failureOf(own)
 	}
-	open, err := EqualProposals(ctx, cl, body)
+	open, err := openingsInState(ctx, cl, body, client.ProposalOpen)
 	// A backup may not list the member's own yet.
 	others := slices.DeleteFunc(open, func(p client.Proposal) bool { return p.ID == own.ID })
 	return append(others, *own), err

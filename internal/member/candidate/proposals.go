@@ -15,17 +15,24 @@ import (
 
 // EqualProposals returns the open proposals that have the actions of body.
 func EqualProposals(ctx context.Context, cl *client.Client, body []byte) ([]client.Proposal, error) {
-	return equalInState(ctx, cl, body, client.ProposalOpen)
+	return equalInState(ctx, cl, body, client.ProposalOpen, nil)
 }
 
-func equalInState(ctx context.Context, cl *client.Client, body []byte, state client.ProposalState) ([]client.Proposal, error) {
+// openingsInState is equalInState for the proposal that opens the service of cl. Each recovery leaves open proposals
+// behind, and a keeper looks twice a second, so it reads each of those only once.
+func openingsInState(ctx context.Context, cl *client.Client, body []byte, state client.ProposalState) ([]client.Proposal, error) {
+	return equalInState(ctx, cl, body, state, &deadOpenings)
+}
+
+// equalInState skips the proposals in dead, and adds those that do not open the service of cl. dead may be nil.
+func equalInState(ctx context.Context, cl *client.Client, body []byte, state client.ProposalState, dead *idSet) ([]client.Proposal, error) {
 	all, err := cl.Proposals(ctx)
 	if err != nil {
 		return nil, err
 	}
 	var equal []client.Proposal
 	for _, p := range all {
-		if p.State != state {
+		if p.State != state || dead.has(p.ID) {
 			continue
 		}
 		actions, err := cl.ProposalActions(ctx, p.ID)
@@ -37,6 +44,8 @@ func equalInState(ctx context.Context, cl *client.Client, body []byte, state cli
 		}
 		if sameActions(actions, body) {
 			equal = append(equal, p)
+		} else if dead != nil && !opens(actions, cl.ServiceCertificate()) {
+			dead.add(p.ID)
 		}
 	}
 	return equal, nil

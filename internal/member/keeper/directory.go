@@ -29,6 +29,7 @@ const (
 	encryptionFile = "member_enc_privk.pem"
 	helperKeyFile  = "member_enc_pubk.pem" // instead of encryptionFile, if a key helper decrypts
 	trustFile      = "trust.json"          // without code: the monitor must see a vote for other code before it can agree
+	nextTrustFile  = "trust.next.json"     // only while the member decides about a restore
 	policyFile     = "policy.json"         // the code that the member has named
 	mandateFile    = "mandate.json"        // a mandate; missing while all of the set-up holds
 	offersFile     = "offers.json"         // an offers; only after an outage of a service with seats
@@ -132,7 +133,7 @@ func AnchorFile(dir string, out Outcome) string {
 func (o Options) monitorConfig(s *stored) monitor.Config {
 	return monitor.Config{
 		URLs: s.URLs, PolicyFile: o.path(trustFile), Timeout: s.Timeout, StateDir: o.ownState(), Roots: o.Roots,
-		Keeper: &monitor.Keeper{Member: s.member, Now: o.now},
+		Keeper: &monitor.Keeper{Member: s.member, Hardware: s.Hardware, Now: o.now},
 	}
 }
 

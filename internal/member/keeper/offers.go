@@ -95,12 +95,11 @@ func (k *Keeper) noteOffers(state *monitor.State, passed []approved) (*offers, e
 }
 
 func (all *offers) offerOf(c approved) offer {
-	history := seats.HistoryOf(&c.founding, c.key)
-	ledger, ok := history.Ledger(all.state.Baseline.Anchor.ServiceKey, all.state.Verified.Previous)
+	ledger, ok := c.history.Ledger(all.state.Baseline.Anchor.ServiceKey, all.state.Verified.Previous)
 	if !ok {
 		return offer{approved: c}
 	}
-	return offer{c, history.VouchedBy(c.messages, all.state.Seats()), ledger}
+	return offer{c, c.history.VouchedBy(c.messages, all.state.Seats()), ledger}
 }
 
 // lengthen enters an offer if it is its seat's longest, and reports whether it was.

@@ -81,15 +81,19 @@ func (k *Keeper) seen(state *monitor.State, candidate string) ([]*founding.Ancho
 
 // lastSigned returns the newest succession in the keeper's record. A record that cannot be read blocks the keeper elsewhere.
 func (k *Keeper) lastSigned() delegation.Succession {
+	if k.signed != nil {
+		return *k.signed
+	}
 	all, err := k.options.ownState().Records(k.memberKey())
 	if err != nil {
 		return delegation.Succession{}
 	}
+	k.signed = &delegation.Succession{}
 	r := all.Of(k.trust.Service[0].Value)
-	if r == nil || len(r.Successions) == 0 {
-		return delegation.Succession{}
+	if r != nil && len(r.Successions) > 0 {
+		k.signed = &delegation.Succession{ServiceKey: r.Floor().ServiceKey, Root: r.Successions[0].Root.TxID}
 	}
-	return delegation.Succession{ServiceKey: r.Floor().ServiceKey, Root: r.Successions[0].Root.TxID}
+	return *k.signed
 }
 
 var errRecords = &refusal{"it cannot read a record or an anchor", RemedyDisk}
@@ -97,6 +101,7 @@ var errRecords = &refusal{"it cannot read a record or an anchor", RemedyDisk}
 // sign records the succession of an open service everywhere, and then signs it. It can be repeated.
 func (k *Keeper) sign(ctx context.Context, cl *client.Client, state *monitor.State) error {
 	want := signing.Recovery{Previous: state.Baseline.Anchor.ServiceKey, ByKeeper: true, Roots: k.options.Roots}
+	k.signed = nil
 	all := k.stateDirs()
 	for i, dir := range all {
 		member := records.Member{State: dir, Client: cl, ID: k.signer.ID(), Policy: k.policy(state)}

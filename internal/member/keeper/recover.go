@@ -15,7 +15,6 @@ import (
 	"synod/internal/consortium/recovery"
 	"synod/internal/member/candidate"
 	"synod/internal/member/monitor"
-	"synod/internal/member/seats"
 	"synod/internal/store/tables"
 	"synod/internal/verify/report"
 )
@@ -131,11 +130,10 @@ type failedNode struct {
 // the others fail. The lengths are only claims here.
 func longestFirst(a, b failedNode) int {
 	claimed := func(f failedNode) synod.SeqNo {
-		history := seats.HistoryOf(&f.founding, f.key)
-		if len(history) == 0 {
+		if len(f.history) == 0 {
 			return 0
 		}
-		return history[0].Previous.Last.SeqNo
+		return f.history[0].Previous.Last.SeqNo
 	}
 	return cmp.Compare(claimed(b), claimed(a))
 }

@@ -46,6 +46,8 @@ type Keeper struct {
 	helperTested time.Time // see testHelper
 	hostsSeenAt  string    // the digest of the members when noteHosts last asked
 
+	signed *delegation.Succession // the result of lastSigned, or nil if the record may have changed since
+
 	clock  clock
 	upkeep upkeep
 	nodes  []*node // that have responded to this round's survey
@@ -202,6 +204,7 @@ func (k *Keeper) Round(ctx context.Context) (Outcome, error) {
 		out.take(unsaved)
 		out.take(errDisk)
 	}
+	out.take(k.rereadTrustFile(poll.State))
 	alerts := poll.Blocking()
 	if len(alerts) > 0 {
 		out.take(refuse(RemedyAccept, "it has an alert of the kind %s, which its member has not accepted", alerts[0].Kind))

@@ -40,6 +40,8 @@ type Plan struct {
 	// Member signs the delegation. It is nil if the key is kept elsewhere: ID then names the member.
 	Member *client.Member
 	ID     synod.MemberID
+	// Key is the keeper's, if the member has made it and delegated to it elsewhere, and otherwise nil.
+	Key *ecdsa.PrivateKey
 	// EncryptionKey is the member's private one. A member without a share needs none.
 	EncryptionKey crypto.Decrypter
 	// Policy is the member's trust file or policy, or nil. On hardware, it must name code.
@@ -258,6 +260,9 @@ func (s *setup) delegate(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	if s.plan.Key != nil {
+		return s.adopt(present)
+	}
 	saved, err := keyfile.ReadKey(s.path(keyFile))
 	if err == nil {
 		_, err = client.NewKeeperSigner(present, saved)
@@ -287,6 +292,20 @@ func (s *setup) delegate(ctx context.Context) error {
 	}
 	s.settings.Delegation, err = s.plan.Member.SetKeeper(ctx, &key.PublicKey)
 	return err
+}
+
+// adopt takes the key of the plan, if the member's present delegation names it.
+func (s *setup) adopt(present []byte) error {
+	text, err := identity.KeyPEM(s.plan.Key)
+	if err != nil {
+		return err
+	}
+	_, err = client.NewKeeperSigner(present, []byte(text))
+	if err != nil {
+		return hint.Add(errors.New("the member has revoked or replaced the keeper of this file"), "ask the member for a new file")
+	}
+	s.settings.Delegation = present
+	return s.write(keyFile, []byte(text))
 }
 
 // presentDelegation returns nil if the member has never had a keeper.

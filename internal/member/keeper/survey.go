@@ -8,8 +8,10 @@ import (
 	"sync"
 
 	"synod/client"
+	"synod/internal/consortium/delegation"
 	"synod/internal/member/candidate"
 	"synod/internal/member/monitor"
+	"synod/internal/member/seats"
 	"synod/internal/member/state"
 	"synod/internal/store/founding"
 	"synod/internal/store/tables"
@@ -24,6 +26,7 @@ type node struct {
 	status   tables.ServiceStatus
 	messages [][]byte        // successions and hosts' statements
 	founding founding.Answer // only of a candidate
+	history  seats.History   // from founding
 
 	trusted bool // the keeper follows this key, or members have signed its succession
 	quorum  bool // it is trusted, and has reached a majority of its nodes
@@ -37,12 +40,10 @@ func (k *Keeper) survey(ctx context.Context, state *monitor.State) ([]string, er
 		known = &client.State{ServiceCertificate: k.trust.Consortium.ServiceCertificate}
 	}
 	own := k.settings.URLs
-	var ofSeats []string
-	for _, s := range state.Seats() {
-		if s.URL() != "" && !slices.Contains(own, s.URL()) && !slices.Contains(ofSeats, s.URL()) {
-			ofSeats = append(ofSeats, s.URL())
-		}
-	}
+	published, local := seats.URLs(state.Seats())
+	local = without(local, slices.Concat(own, published))
+	ofSeats := append(without(published, own), local...)
+	defer k.dropStrangers(local, state)
 	if !state.Failing.IsZero() { // in an outage, each round would otherwise wait twice for machines without power
 		return k.ask(ctx, slices.Concat(own, ofSeats), known)
 	}
@@ -55,6 +56,18 @@ func (k *Keeper) survey(ctx context.Context, state *monitor.State) ([]string, er
 		return nil, errors.Join(ownErr, err)
 	}
 	return serving, nil
+}
+
+// dropStrangers forgets the nodes on this machine that nobody has named, such as a sandbox with a seat's port. They must
+// neither get reports, nor make the keeper call its member.
+func (k *Keeper) dropStrangers(local []string, state *monitor.State) {
+	k.nodes = slices.DeleteFunc(k.nodes, func(n *node) bool {
+		if n.trusted || !slices.Contains(local, n.client.URL()) || delegation.VouchedAfterAny(n.messages, k.presentHosts(state), n.key) {
+			return false
+		}
+		n.client.Close()
+		return true
+	})
 }
 
 // ask adds the nodes at some addresses to those of the round, and returns where the service has a quorum.
@@ -134,6 +147,7 @@ func (n *node) readMessages(ctx context.Context) (err error) {
 
 func (n *node) readFounding(ctx context.Context) (err error) {
 	n.founding, err = state.FetchFoundings(ctx, n.client)
+	n.history = seats.HistoryOf(&n.founding, n.key)
 	return err
 }
 

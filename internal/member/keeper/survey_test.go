@@ -10,6 +10,7 @@ import (
 	"synod/client"
 	"synod/internal/lab/fakeledger"
 	"synod/internal/lab/testkit"
+	"synod/internal/member/monitor"
 	"synod/internal/store/tables"
 	"synod/internal/trust/evidence"
 	"synod/internal/trust/succession"
@@ -46,5 +47,19 @@ func TestKeeperTrustsNoKeyThatItsMonitorRefuses(t *testing.T) {
 		if n.trusted != want || (refusal == nil) != want {
 			t.Errorf("%d signatures: got trusted %t and quorum %t, want %t; the monitor's client says: %v", signers, n.trusted, n.quorum, want, refusal)
 		}
+	}
+}
+
+func TestKeeperIgnoresUnnamedNodesOnItsMachine(t *testing.T) {
+	const local, named = "https://127.0.0.1:1", "https://127.0.0.1:2" // the test sends no request
+	l := fakeledger.New()
+	at := func(url, key string, trusted bool) *node {
+		return &node{client: testkit.Must(client.Dial(url, client.WithServiceCertificate([]byte(l.ID.Cert)))), key: key, trusted: trusted}
+	}
+	k := &Keeper{nodes: []*node{at(local, "sandbox", false), at(local, "own seat", true), at(named, "candidate", false)}}
+	defer k.closeNodes()
+	k.dropStrangers([]string{local}, &monitor.State{})
+	if len(k.nodes) != 2 || k.nodes[0].key != "own seat" {
+		t.Errorf("got %d nodes, want all but the sandbox", len(k.nodes))
 	}
 }

@@ -41,6 +41,7 @@ func (k *Keeper) keepUp(ctx context.Context, cl *client.Client, poll monitor.Out
 	if k.upkeep.subject == subject && k.upkeep.rounds < upkeepEvery && !k.upkeep.failed {
 		return nil
 	}
+	k.signed = nil // Accept may have removed the record
 	ctx, cancel := context.WithTimeout(ctx, k.settings.Timeout)
 	defer cancel()
 	result := errors.Join(checkEncryptionKey(ctx, cl, k.signer.ID(), k.encryptionKey), k.moveOn(ctx, cl, poll), k.testHelper(ctx, cl))
@@ -63,8 +64,13 @@ func (k *Keeper) moveOn(ctx context.Context, cl *client.Client, poll monitor.Out
 	if err != nil {
 		return err
 	}
+	other, err := k.otherSigned(poll.State)
+	if err != nil {
+		return errors.Join(errRecords, err)
+	}
 	recovered := k.trust.Service[0].Value != poll.Baseline.Anchor.ServiceKey
-	if !recovered && !slices.ContainsFunc(poll.Warnings, isOfTrustFile) && time.Since(written.ModTime()).Abs() < floorAgeMax {
+	isOutdated := slices.ContainsFunc(poll.Warnings, isOfTrustFile) || time.Since(written.ModTime()).Abs() >= floorAgeMax
+	if !recovered && !isOutdated && other == "" {
 		return nil
 	}
 	if recovered {
@@ -77,12 +83,21 @@ func (k *Keeper) moveOn(ctx context.Context, cl *client.Client, poll monitor.Out
 	own := records.Member{State: k.options.ownState(), Client: cl, ID: k.signer.ID(), Policy: k.trust}
 	_, err = own.Begin(ctx, nil)
 	reason := signing.ReasonOf(err)
-	if reason == signing.ReasonLoss || reason == signing.ReasonNoPrevious {
+	contradicts := reason == signing.ReasonLoss || reason == signing.ReasonNoPrevious
+	if contradicts && other == "" {
 		return refuse(RemedyAccept, "the members have chosen another history than the one in its record")
 	}
-	if err != nil {
+	if err != nil && !contradicts {
 		return err
 	}
+	err = k.renewTrustFile(ctx, cl)
+	if err != nil || !contradicts {
+		return err
+	}
+	return k.leave(ctx, other, poll.State)
+}
+
+func (k *Keeper) renewTrustFile(ctx context.Context, cl *client.Client) error {
 	file, err := records.TrustFile(ctx, cl, k.trust)
 	if err != nil {
 		return fmt.Errorf("the keeper's trust file is not renewed (see synod trust status): %w", err)
@@ -92,6 +107,19 @@ func (k *Keeper) moveOn(ctx context.Context, cl *client.Client, poll monitor.Out
 		return err
 	}
 	k.trust = file.Policy
+	return nil
+}
+
+// rereadTrustFile notices that Accept has replaced the file while the keeper runs.
+func (k *Keeper) rereadTrustFile(state *monitor.State) error {
+	if k.trust.Service[0].Value == monitor.Fingerprint(state.Verified) {
+		return nil
+	}
+	file, err := k.options.readPolicy(trustFile)
+	if err != nil {
+		return err
+	}
+	k.trust = file
 	return nil
 }
 

@@ -46,6 +46,36 @@ func URLOf(address string) string {
 	return parsed.String()
 }
 
+// LocalURLOf returns where the node with a published address listens if it runs on this machine, or "" if that address
+// is local already. Behind NAT, the published address often works only from outside. Something else may listen here,
+// so the caller must know the node's key, or a host's statement about it.
+func LocalURLOf(address string) string {
+	host, port, _ := net.SplitHostPort(address)
+	if URLOf(address) == "" || host == "localhost" || net.ParseIP(host).IsLoopback() {
+		return ""
+	}
+	return URLOf(net.JoinHostPort("127.0.0.1", port))
+}
+
+// URLs returns the published addresses of the seats, and those of LocalURLOf, each once.
+func URLs(all []Seat) (published, local []string) {
+	for _, s := range all {
+		published = append(published, s.URL())
+		local = append(local, LocalURLOf(s.Address))
+	}
+	return distinct(published), distinct(local)
+}
+
+func distinct(urls []string) []string {
+	var kept []string
+	for _, address := range urls {
+		if address != "" && !slices.Contains(kept, address) {
+			kept = append(kept, address)
+		}
+	}
+	return kept
+}
+
 // List returns the seats of a service, sorted by name. Nodes of CCF and of releases up to 0.3.0 show none.
 func List(ctx context.Context, cl *client.Client) ([]Seat, error) {
 	all, _, err := ListAt(ctx, cl)

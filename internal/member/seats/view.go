@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"time"
 
 	"synod"
 	"synod/client"
@@ -99,13 +100,33 @@ func ReachPrimary(ctx context.Context, cl *client.Client) (*client.Client, *node
 	}
 	failure := errors.New("the primary has no address")
 	for _, name := range slices.Sorted(maps.Keys(primary.RPCInterfaces)) {
-		reached, details, err := askLeader(ctx, URLOf(primary.RPCInterfaces[name].PublishedAddress), cl.ServiceCertificate())
+		reached, details, err := askPublished(ctx, primary.RPCInterfaces[name].PublishedAddress, cl.ServiceCertificate())
 		if err == nil {
 			return reached, details, nil
 		}
 		failure = err
 	}
 	return nil, nil, fmt.Errorf("ask the primary: %w", failure)
+}
+
+// hairpinWait is the time after which a silent address may be this machine's own behind NAT.
+const hairpinWait = 2 * time.Second
+
+// askPublished is askLeader for a published address, which may work only from other machines.
+func askPublished(ctx context.Context, address string, service []byte) (*client.Client, *nodewire.ConsensusDetails, error) {
+	local := LocalURLOf(address)
+	if local == "" {
+		return askLeader(ctx, URLOf(address), service)
+	}
+	for _, url := range []string{URLOf(address), local} {
+		brief, cancel := context.WithTimeout(ctx, hairpinWait)
+		cl, details, err := askLeader(brief, url, service)
+		cancel()
+		if err == nil {
+			return cl, details, nil
+		}
+	}
+	return askLeader(ctx, URLOf(address), service) // the link may just be slow
 }
 
 func askLeader(ctx context.Context, url string, service []byte) (*client.Client, *nodewire.ConsensusDetails, error) {

@@ -119,6 +119,16 @@ func (f *Founder) findFirstNode(ctx context.Context) (waitsFor string, _ error) 
 			return "", nil
 		}
 	}
+	for _, address := range addresses {
+		local := seats.LocalURLOf(address)
+		if local == "" {
+			continue
+		}
+		f.client, f.first = f.vouchedAt(ctx, local)
+		if f.first != nil {
+			return "", nil
+		}
+	}
 	return "the first node, at one of " + strings.Join(addresses, ", "), nil
 }
 
