@@ -55,7 +55,7 @@ func TestCommandsShownInThePortalAreAccepted(t *testing.T) {
 		"service_cert.pem": string(certificate), "previous_cert.pem": string(certificate), "ca.pem": string(certificate),
 		"proposal.json": `{"actions":[{"name":"trigger_snapshot"}]}`, "ballot.js": "export function vote() { return true }",
 		"keys.json": `{"keys":[]}`, "bank.json": `{"location":"local","properties":{}}`, "receipt.json": "{}", "report.json": "{}", "policy.json": "{}",
-		"trust.json": "{}", "keeper/keeper.json": "{}", "constitution.js": "export function resolve() {}",
+		"trust.json": "{}", "keeper/keeper.json": "{}", "keeper.pem": string(certificate), "constitution.js": "export function resolve() {}",
 	} {
 		if err := os.WriteFile(name, []byte(content), 0o600); err != nil {
 			t.Fatal(err)

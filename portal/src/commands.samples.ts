@@ -67,6 +67,10 @@ export const samples: { [K in keyof Shown]: Parameters<Shown[K]>[] } = {
   convertKey: [[]],
   approveRecovery: [[url]],
   setUpKeeper: [[url, true]],
+  setUpKeeperFromFile: [
+    [url, true],
+    [url, false],
+  ],
   runKeeper: [[]],
   keeperStatus: [[url]],
   revokeKeeper: [[url]],

@@ -112,10 +112,15 @@ export const convertKey = () => command('openssl pkcs8 -topk8 -in key.pem -out m
 // Recoveries and keepers.
 
 export const approveRecovery = (url?: string) => command(`synod recovery approve ${signed(url)}`)
-export const setUpKeeper = (url: string | undefined, virtual: boolean, key = 'member0') =>
+// The limit for virtual nodes is VirtualProofAge in internal/base/reboot.
+const keeperSetup = (flags: string, url: string | undefined, virtual: boolean) =>
   command(
-    `synod keeper setup --as ${quote(key)} --dir keeper --url ${address(url)} --policy trust.json${virtual ? ' --host operator' : ''}`,
+    `synod keeper setup ${flags} --dir keeper --url ${address(url)}${virtual ? ' --host operator --max-proof-age 720h' : ''}`,
   )
+export const setUpKeeper = (url: string | undefined, virtual: boolean) =>
+  keeperSetup('--as member0 --policy trust.json', url, virtual)
+export const setUpKeeperFromFile = (url: string | undefined, virtual: boolean) =>
+  keeperSetup(`--from keeper.pem${virtual ? '' : ' --policy policy.json'}`, url, virtual)
 export const runKeeper = () => command('synod keeper run --dir keeper')
 export const keeperStatus = (url?: string) => command(`synod keeper status ${service(url)}`)
 export const revokeKeeper = (url?: string) => command(`synod keeper revoke ${signed(url)}`)

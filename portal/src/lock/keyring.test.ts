@@ -1,10 +1,14 @@
 import { createDecipheriv, pbkdf2Sync } from 'node:crypto'
 import { afterEach, expect, test, vi } from 'vitest'
+import { setUpKeeperFromFile } from '../commands'
+import { utf8 } from '../crypto/bytes'
 import { behindLock } from '../crypto/db'
 import { canDecrypt, decrypts, hold, makeMember, type Held } from '../crypto/keys'
 import { openWithPassphrase } from '../crypto/lock'
+import { decryptKey } from '../crypto/pbes2'
+import { decodePEM } from '../crypto/pem'
 import { KeyLocked, askToUnlock, isLocked, lockNow, openPrompt, privateKeys, watchTabs } from '../crypto/unlocked'
-import { changePassphrase, keepLocked, unlock } from './keyring'
+import { changePassphrase, keeperFileOf, keepLocked, unlock } from './keyring'
 
 const stored = vi.hoisted(() => new Map<string, Held>())
 vi.mock('../crypto/db', async real => ({
@@ -113,4 +117,20 @@ test('a tab that has read a key before it got its lock can no longer sign with i
   expect([otherTab.isLocked(old), otherTab.isLocked(renewed), isLocked(renewed)]).toEqual([true, true, true])
   await unlock(renewed, { passphrase })
   expect(isLocked(old)).toBe(false)
+})
+
+test('a keeper’s file needs the passphrase, and has the encryption key but not the signing key', async () => {
+  const held = await store()
+  const make = (secret: string) =>
+    keeperFileOf(held, { passphrase: secret }, utf8('{}'), setUpKeeperFromFile('https://h', true))
+  await expect(make('a wrong one')).rejects.toThrow(/passphrase/i)
+  const file = await make(passphrase)
+  const blocks = decodePEM(file.text)
+  const sealed = 'ENCRYPTED PRIVATE KEY'
+  expect(blocks.map(b => b.type)).toEqual(['CERTIFICATE', 'SYNOD TRUST FILE', sealed, sealed])
+  const [keeper, encryption] = await Promise.all(blocks.slice(2).map(b => decryptKey(b.bytes, file.passphrase)))
+  expect(encryption).toEqual(member.encPkcs8)
+  expect(keeper).not.toEqual(member.pkcs8)
+  expect(keeper!.slice(-97)).toEqual(file.spki.slice(-97)) // the public point
+  expect(file.text).not.toContain(file.passphrase)
 })

@@ -1,6 +1,8 @@
 // What members do with their keys in this browser: store them locked, unlock them, and change their locks.
-import { equal } from '../crypto/bytes'
+import type { Command } from '../commands'
+import { equal, type Bytes } from '../crypto/bytes'
 import * as db from '../crypto/db'
+import type { KeeperFile } from '../crypto/keeper_file'
 import {
   importKeys,
   keyFile,
@@ -75,11 +77,7 @@ export async function createKey(
 
 // withSecrets needs a proof even for an unlocked key: who finds an open page must not be able to take the key along.
 // It reads the lock again, because another tab may have changed it.
-async function withSecrets(
-  key: Held,
-  proof: Proof,
-  use: (fresh: Fresh, lock: Lock) => Promise<unknown>,
-): Promise<void> {
+async function withSecrets<T>(key: Held, proof: Proof, use: (fresh: Fresh, lock: Lock) => Promise<T>): Promise<T> {
   const held = await stored(lockIdOf(key))
   if (!held?.lock) throw new Error(`This browser no longer has the key of ${key.label}. Import its file under Keys.`)
   const { memberId, certificate, encryptionKey, lock } = held
@@ -89,7 +87,7 @@ async function withSecrets(
       ? await openWithPasskey(memberId, lock.passkeys)
       : await openWithPassphrase(memberId, lock.passphrase, proof.passphrase)
   try {
-    await use({ ...secrets, certificate, encryptionKey }, lock)
+    return await use({ ...secrets, certificate, encryptionKey }, lock)
   } finally {
     wipe(secrets)
   }
@@ -114,7 +112,7 @@ export const addPasskey = (key: Held, proof: Proof, name: string): Promise<void>
   })
 
 // removePasskey takes only the passphrase, so that a member who has forgotten it does not remove the last way in.
-export const removePasskey = (key: Held, passphrase: string, { id }: PasskeyCopy): Promise<void> =>
+export const removePasskey = (key: Held, passphrase: string, { id }: PasskeyCopy): Promise<unknown> =>
   withSecrets(key, { passphrase }, () =>
     changeLock(key, now => ({ passkeys: now.passkeys.filter(p => !equal(p.id, id)) })),
   )
@@ -123,4 +121,12 @@ export const saveKeyFile = (key: Held, passphrase: string): Promise<void> =>
   withSecrets(key, { passphrase }, async fresh => {
     await downloadKeyFile(fresh, key.label, passphrase)
     await db.changeKey(key.memberId, () => ({ exported: true }))
+  })
+
+// keeperFileOf also unlocks the key, which signs the delegation next.
+export const keeperFileOf = (key: Held, proof: Proof, trustFile: Bytes, setUp: Command): Promise<KeeperFile> =>
+  withSecrets(key, proof, async fresh => {
+    keepUnlocked(fresh.memberId, await importKeys(fresh))
+    const { makeKeeperFile } = await import('../crypto/keeper_file') // not with the first page
+    return makeKeeperFile({ certificate: fresh.certificate, encPkcs8: fresh.encPkcs8, trustFile, setUp })
   })

@@ -1,0 +1,161 @@
+// The dialog in which a member sets up a keeper, or hands that to others.
+import { useState } from 'react'
+import { Link } from 'wouter'
+import { queries } from '../../api/live'
+import type * as api from '../../api/portal'
+import * as commands from '../../commands'
+import { unbase64 } from '../../crypto/bytes'
+import type { Pin } from '../../crypto/db'
+import type { KeeperFile } from '../../crypto/keeper_file'
+import type { Held } from '../../crypto/keys'
+import { handOverKeeper } from '../../signing/keeper'
+import { OwnPortal } from '../../signing/own_portal'
+import { ProblemView } from '../../ui/states'
+import { Button, Cli, Dialog, Field, download, plain } from '../../ui/ui'
+
+interface Props {
+  n: api.Network
+  pin?: Pin
+  own?: Held
+  onClose: () => void
+}
+
+export function SetUpKeeper({ n, pin, own, onClose }: Props) {
+  const hardware = !!(pin?.lastState?.anchor ?? pin?.anchor)?.hardware
+  const setUp = (own ? commands.setUpKeeperFromFile : commands.setUpKeeper)(n.status.appUri, !hardware)
+  return (
+    <Dialog title="Set up a keeper" open onClose={onClose}>
+      <p className="prose">
+        A keeper is a small program on a machine that is always on, and that the operator does not control. After a
+        reboot of the nodes, it checks the recovery and approves it for you. Your IT department can run it.
+      </p>
+      {own ? (
+        <HandOver network={n.name} own={own} hardware={hardware} setUp={setUp} />
+      ) : (
+        <OwnFiles pin={pin} hardware={hardware} />
+      )}
+      <h3>2. Set it up on its machine</h3>
+      <p className="prose">
+        Get the command <code>synod</code> as <Link href="/docs/start/install">Install</Link> says: build it from the
+        source, or verify a package. Do not take the operator’s copy unverified.
+      </p>
+      <Cli line={setUp} />
+      {own && (
+        <p className="prose">
+          It asks for the file’s passphrase, and lists the members whom the keeper will follow. Check that list, and
+          then delete the file.
+          {hardware && (
+            <>
+              {' '}
+              <code>policy.json</code> is <Link href="/docs/security/policy">your policy</Link>, which names the code
+              that may get your share.
+            </>
+          )}
+        </p>
+      )}
+      <h3>3. Keep it running</h3>
+      <Cli line={commands.runKeeper()} />
+      <p className="prose">
+        To start it with the machine, <Link href="/docs/start/install#run-a-keeper">use systemd or a container</Link>.
+      </p>
+      <div className="row end">
+        <Button kind="primary" onPress={onClose}>
+          Done
+        </Button>
+      </div>
+    </Dialog>
+  )
+}
+
+function HandOver(p: { network: string; own: Held; hardware: boolean; setUp: commands.Command }) {
+  const [passphrase, setPassphrase] = useState('')
+  const [busy, setBusy] = useState(false)
+  const [error, setError] = useState<unknown>()
+  const [file, setFile] = useState<KeeperFile>()
+  const save = (made: KeeperFile) => download('keeper.pem', made.text)
+  const make = async () => {
+    const made = await handOverKeeper(p.network, p.own, passphrase, p.setUp)
+    setPassphrase('')
+    setFile(made)
+    save(made)
+    void queries.invalidateQueries({ queryKey: ['network', p.network.toLowerCase()] })
+  }
+  return (
+    <>
+      <h3>1. Make the keeper’s file</h3>
+      <p className="prose">
+        Whoever has the file and its passphrase can read your recovery share, and can approve a recovery in your name.
+        Enough shares open all private data. The file does not have your signing key, so nobody can propose or vote on
+        anything else with it. It replaces your earlier keeper, and you can revoke it here.
+      </p>
+      {p.hardware && <OwnPortal next="make the file there" />}
+      {!p.own.lock && (
+        <p className="prose s-attention">
+          The key of {plain(p.own.label)} has no passphrase yet.{' '}
+          <Link href={`/keys?save=${p.own.memberId}`}>Give it one under Keys</Link>.
+        </p>
+      )}
+      {p.own.lock && !file && (
+        <form
+          className="stack"
+          onSubmit={e => {
+            e.preventDefault()
+            setBusy(true)
+            setError(undefined)
+            void make()
+              .catch(setError)
+              .finally(() => setBusy(false))
+          }}
+        >
+          <Field label="Your passphrase" kind="password" value={passphrase} onChange={setPassphrase} />
+          {error !== undefined && <ProblemView error={error} />}
+          <div className="row">
+            <Button type="submit" disabled={busy || !passphrase}>
+              Make keeper.pem
+            </Button>
+          </div>
+        </form>
+      )}
+      {file && (
+        <>
+          <p className="prose">
+            The file’s passphrase is <code>{file.passphrase}</code>. It is shown only now. Send the file to those who
+            will run the keeper, and tell them the passphrase in another way.
+          </p>
+          <div className="row">
+            <Button onPress={() => save(file)}>Save keeper.pem again</Button>
+          </div>
+        </>
+      )}
+    </>
+  )
+}
+
+// OwnFiles is for a member whose keys are from the command line.
+function OwnFiles({ pin, hardware }: { pin?: Pin; hardware: boolean }) {
+  const file = pin?.trustFile?.relayed ? undefined : pin?.trustFile
+  return (
+    <>
+      <h3>1. Get your files</h3>
+      <p className="prose">
+        This browser has no member’s key, so give the name of your key files to <code>--as</code>. Whoever steals the
+        keeper has your recovery share.
+      </p>
+      {hardware ? (
+        <p className="prose">
+          You also need a trust file that names the nodes’ code.{' '}
+          <Link href="/docs/govern/trust-file#write-it">Write it with your policy file</Link>.
+        </p>
+      ) : (
+        <div className="row">
+          <Button
+            why={file ? undefined : 'This browser has no trust file from a node.'}
+            onPress={() => download('trust.json', unbase64(file!.file), 'application/json')}
+          >
+            Download trust.json
+          </Button>
+        </div>
+      )}
+    </>
+  )
+}
