@@ -3,6 +3,7 @@
 package year
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"os"
@@ -19,31 +20,71 @@ import (
 	"synod/internal/lab/testkit"
 )
 
-func (w *world) runner() harness.Runner {
-	env := append(os.Environ(), "SYNOD_SERVER_DATA="+w.data, "SYNOD_URL="+w.url, "SYNOD_SERVICE_CERT=", "SYNOD_POLICY=", "SYNOD_SERVER=",
-		"XDG_STATE_HOME="+w.home.dir, "XDG_CONFIG_HOME="+w.home.dir)
-	return harness.Runner{Dir: w.home.dir, Env: env, Timeout: *patience}
-}
+// exitUndecided is the exit code of a command that has done its part, and waits for other members.
+const exitUndecided = 6
 
-// try runs synod, and returns its standard output. The error has all that it has printed.
-func (w *world) try(args ...string) (string, error) { return w.tryWith(*binFlag, args...) }
-
-func (w *world) tryWith(bin string, args ...string) (string, error) {
-	stdout, stderr, code := w.runner().Try(w.t, filepath.Join(bin, "synod"), args...)
-	report := fmt.Sprintf("synod %s: exit code %d\n%s%s", strings.Join(args, " "), code, stdout, stderr)
-	w.log.Print(strings.ReplaceAll(strings.TrimSpace(report), "\n", "\n\t"))
-	if code != 0 {
-		return stdout, errors.New(report)
+// command returns synod on a person's machine. Nothing else runs synod, so no action escapes the count.
+func (w *world) command(ctx context.Context, p *person, bin string, args ...string) *exec.Cmd {
+	why := w.reasonFor(p, args)
+	w.actions[why]++
+	if why == needless {
+		w.require(needlessAction, fmt.Errorf("nothing was lost, but %s has to run synod %s", p.name, strings.Join(args, " ")))
 	}
-	return stdout, nil
+	env := append(os.Environ(), "SYNOD_URL="+w.url, "SYNOD_SERVICE_CERT=", "SYNOD_POLICY=", "SYNOD_SERVER=", "SYNOD_SERVER_DATA=",
+		"XDG_STATE_HOME="+filepath.Join(p.dir, "state"), "XDG_CONFIG_HOME="+filepath.Join(p.dir, "config"))
+	if p == w.operator {
+		env = append(env, "SYNOD_SERVER_DATA="+w.data)
+	}
+	return harness.Runner{Dir: p.dir, Env: env}.Command(ctx, filepath.Join(bin, "synod"), args...)
 }
 
-// must repeats a command until it succeeds, as a person would after an election or another passing fault.
-func (w *world) must(args ...string) string { return w.mustWith(*binFlag, args...) }
+// run is a command whose output a person reads.
+type run struct {
+	person         *person
+	cmd            *exec.Cmd
+	stdout, stderr strings.Builder
+}
 
-func (w *world) mustWith(bin string, args ...string) (stdout string) {
+func (w *world) begin(ctx context.Context, p *person, bin string, args ...string) *run {
+	r := &run{person: p, cmd: w.command(ctx, p, bin, args...)}
+	r.cmd.Stdout = &r.stdout
+	r.cmd.Stderr = &r.stderr
+	testkit.NoError(w.t, r.cmd.Start())
+	return r
+}
+
+// finish waits for a command, and returns its standard output. The error has all that it has printed.
+func (w *world) finish(r *run) (string, error) {
+	err := r.cmd.Wait()
+	report := fmt.Sprintf("%s$ synod %s: exit code %d\n%s%s", r.person.name, strings.Join(r.cmd.Args[1:], " "), r.cmd.ProcessState.ExitCode(), &r.stdout, &r.stderr)
+	w.log.Print(strings.ReplaceAll(strings.TrimSpace(report), "\n", "\n\t"))
+	if err != nil {
+		return r.stdout.String(), fmt.Errorf("%s(%w)", report, err)
+	}
+	return r.stdout.String(), nil
+}
+
+func isUndecided(err error) bool {
+	ended, ok := errors.AsType[*exec.ExitError](err)
+	return ok && ended.ExitCode() == exitUndecided
+}
+
+func (w *world) try(p *person, args ...string) (string, error) {
+	return w.tryWith(p, *binFlag, args...)
+}
+
+func (w *world) tryWith(p *person, bin string, args ...string) (string, error) {
+	ctx, cancel := context.WithTimeout(w.t.Context(), *patience)
+	defer cancel()
+	return w.finish(w.begin(ctx, p, bin, args...))
+}
+
+// must repeats a command of the operator until it succeeds, as a person would after an election or another passing fault.
+func (w *world) must(args ...string) string { return w.mustWith(w.operator, *binFlag, args...) }
+
+func (w *world) mustWith(p *person, bin string, args ...string) (stdout string) {
 	w.insist(func() (err error) {
-		stdout, err = w.tryWith(bin, args...)
+		stdout, err = w.tryWith(p, bin, args...)
 		return err
 	})
 	return stdout
@@ -60,34 +101,59 @@ func (w *world) insist(try func() error) {
 	}
 }
 
+// printed returns the arguments of the first command in a text that matches a pattern, or nil.
+func printed(text, pattern string) []string {
+	match := regexp.MustCompile("synod (" + pattern + ")").FindStringSubmatch(text)
+	if match == nil {
+		return nil
+	}
+	return strings.Fields(match[1])
+}
+
 var askedFlag = regexp.MustCompile(`(--accept-loss|--accept-changes|--members) ([0-9a-f]+)\b`)
 
-// confirm runs a command. If that refuses and names a flag with which a person confirms, it runs again with that flag.
-func (w *world) confirm(args ...string) error {
-	stdout, err := w.try(args...)
-	asked := askedFlag.FindStringSubmatch(fmt.Sprint(stdout, err))
-	if err == nil || asked == nil || slices.Contains(args, asked[1]) {
-		return err
+// obey runs a command. If that refuses and says how to confirm, the person does so. In honest use, that is a finding.
+func (w *world) obey(p *person, args ...string) (string, error) {
+	stdout, err := w.try(p, args...)
+	if err == nil || isUndecided(err) {
+		return stdout, err
 	}
-	if asked[1] == "--accept-loss" && !w.episode.restored {
-		w.require(lostWrite, fmt.Errorf("no disk was lost, but a member is asked to accept a loss: %w", err))
+	signing := printed(err.Error(), `trust sign --as MEMBER --accept-loss \d+`)
+	if signing != nil && args[0] != "trust" {
+		signing[slices.Index(signing, "MEMBER")] = p.key
+		_, err = w.obey(p, append(signing, "--policy", trustFile)...)
+		if err != nil {
+			return "", err
+		}
+		return w.try(p, args...)
 	}
-	return w.confirm(append(slices.Clone(args), asked[1], asked[2])...)
+	for _, asked := range askedFlag.FindAllStringSubmatch(err.Error(), -1) {
+		if !slices.Contains(args, asked[1]) {
+			return w.obey(p, append(slices.Clone(args), asked[1], asked[2])...)
+		}
+	}
+	return stdout, err
 }
 
 const startMark = "=== start"
 
 // start runs synod in the background. Unlike with harness.Runner.Start, all runs of a program share a log, which
 // outlasts the test.
-func (w *world) start(name, dir, bin string, args ...string) *exec.Cmd {
-	cmd := w.runner().Command(w.t.Context(), filepath.Join(bin, "synod"), args...)
+func (w *world) start(p *person, name, dir, bin string, args ...string) *exec.Cmd {
+	cmd := w.command(w.t.Context(), p, bin, args...)
 	cmd.Dir = dir
-	cmd.Env = append(cmd.Env, "XDG_STATE_HOME="+filepath.Join(dir, name+"-state")) // as on a machine of its own
+	cmd.Env = append(cmd.Env, "XDG_STATE_HOME="+filepath.Join(dir, name+"-state")) // a service has a user of its own
 	cmd.Stdout = w.openLog(name)
 	cmd.Stderr = cmd.Stdout
 	testkit.Must(fmt.Fprintln(cmd.Stdout, startMark, time.Now().Format(time.TimeOnly)))
 	testkit.NoError(w.t, cmd.Start())
 	return cmd
+}
+
+// lastOutput returns what the newest run of a program of start has printed.
+func (w *world) lastOutput(name string) string {
+	output := harness.ReadText(w.t, filepath.Join(w.dir, name+".log"))
+	return output[strings.LastIndex(output, startMark):]
 }
 
 func hasEnded(cmd *exec.Cmd) bool {

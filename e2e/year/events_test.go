@@ -29,9 +29,13 @@ type event struct {
 	happen      func(*world)
 	onOldNodes  bool // it may come before the upgrade
 	needsHealth bool // it never begins during a repair
+	decides     bool // it ends with a vote that passes
 }
 
-const upgradeEvent = "upgrade"
+const (
+	upgradeEvent  = "upgrade"
+	powerCutEvent = "power-cut"
+)
 
 func events() []event {
 	return []event{
@@ -39,7 +43,7 @@ func events() []event {
 		{name: "kill-follower", weight: 3, happen: func(w *world) { w.hitNode("Backup", syscall.SIGKILL) }, onOldNodes: true},
 		{name: "pause-primary", weight: 2, happen: func(w *world) { w.pauseNode("Primary") }, onOldNodes: true},
 		{name: "pause-follower", weight: 2, happen: func(w *world) { w.pauseNode("Backup") }, onOldNodes: true},
-		{name: "power-cut", weight: 9, happen: func(w *world) { w.powerCut(0) }},
+		{name: powerCutEvent, weight: 8, happen: func(w *world) { w.powerCut(0) }},
 		{name: "long-power-cut", weight: 2, happen: func(w *world) { w.powerCut(50 * time.Second) }},
 		{name: "power-cut-with-little-space", weight: 1, happen: (*world).powerCutWithLittleSpace, needsHealth: true},
 		{name: "power-cut-everywhere", weight: 4, happen: (*world).powerCutEverywhere},
@@ -57,9 +61,14 @@ func events() []event {
 		{name: "locked-backup-deleted", weight: 1, happen: (*world).deleteLockedBackup, needsHealth: true},
 		{name: "quiet", weight: 2, happen: (*world).beQuiet, onOldNodes: true},
 		{name: "renewal", weight: 2, happen: (*world).renew, onOldNodes: true},
-		{name: "rekey", weight: 3, happen: (*world).rekey, onOldNodes: true},
-		{name: "sealing-switched", weight: 1, happen: (*world).switchSealing, needsHealth: true},
-		{name: "member-replaced", weight: 2, happen: (*world).replaceMember},
+		{name: "rekey", weight: 3, happen: (*world).rekey, onOldNodes: true, decides: true},
+		{name: "sealing-switched", weight: 1, happen: (*world).switchSealing, needsHealth: true, decides: true},
+		{name: "application-changed", weight: 4, happen: (*world).changeApplication, decides: true},
+		{name: "user-changed", weight: 4, happen: (*world).changeUser, decides: true},
+		{name: "member-admitted", weight: 3, happen: (*world).admitMember, decides: true},
+		{name: "member-removed", weight: 2, happen: (*world).removeMember, decides: true},
+		{name: "key-replaced", weight: 3, happen: (*world).replaceKey, decides: true},
+		{name: "vote-left-open", weight: 1, happen: (*world).leaveVoteOpen},
 		{name: "keeper-down", weight: 3, happen: func(w *world) { w.stopKeepers(1) }},
 		{name: "two-keepers-down", weight: 1, happen: func(w *world) { w.stopKeepers(2) }},
 		{name: "directory-lost", weight: 3, happen: (*world).loseDirectory},
@@ -139,7 +148,7 @@ func (w *world) powerCutWithLittleSpace() {
 			w.insist(func() error { return w.observer.WriteBallast(w.t.Context(), entry) })
 		}
 		w.insist(func() error { return w.observer.WriteBallast(w.t.Context(), 1) }) // snapshots have the newest entry
-		w.vote("proposal", "create", "--action", "trigger_snapshot")
+		w.decide(action("trigger_snapshot")...)
 		w.awaitClients()
 		w.ballast = true
 	}
@@ -226,7 +235,7 @@ func (w *world) damageStore() {
 // deleteLockedBackup makes a whole backup, and has the operator delete it while Object Lock protects it.
 func (w *world) deleteLockedBackup() {
 	name := regexp.MustCompile(network + `-\d{8}-\d{6}`).FindString(w.must("backup", "create", network))
-	_, refusal := w.try("backup", "delete", network, name, "--yes")
+	_, refusal := w.try(w.operator, "backup", "delete", network, name, "--yes")
 	_, err := w.observer.ReadObject(w.t.Context(), name+"/manifest.json")
 	if err != nil || refusal == nil {
 		w.require(lostWrite, errors.Join(fmt.Errorf("the locked backup %s was deleted", name), err))
@@ -249,45 +258,14 @@ func (w *world) beQuiet() {
 	})
 }
 
-// renew has members renew all certificates. The server does so too, every two minutes.
-func (w *world) renew() { w.vote("identity", "renew") }
-
-func (w *world) rekey() {
-	w.vote("proposal", "create", "--action", "trigger_ledger_rekey")
-	w.episode.rulesChanged = true
-}
-
-func (w *world) switchSealing() {
-	w.sealed = !w.sealed
-	w.vote("proposal", "create", "--action", "set_sealed_resume", "--arg", fmt.Sprint("allowed=", w.sealed))
-	w.episode.rulesChanged = true
-}
-
-// replaceMember adds a member with a keeper, and removes the oldest one.
-func (w *world) replaceMember() {
-	w.awaitUpgrade()
-	leaving, joining := w.members[0], w.newMember(fmt.Sprint("member", 2+w.begun))
-	w.changeMembers("add", joining.name+"_cert.pem", "--encryption-key", joining.name+"_enc_pubk.pem")
-	w.episode.rulesChanged = true
-	w.must("member", "activate", "--as", joining.name, "--policy", trustFile)
-	w.members = append(w.members[1:], joining)
-	w.changeMembers("remove", leaving.id)
-	w.kill(&leaving.keeper)
-	if !joining.keeperIsSetUp {
-		w.insist(func() error { return w.setUpKeeper(joining) })
-	}
-	w.newMembers = true
-}
-
 // stopKeepers ends keepers until the next check.
 func (w *world) stopKeepers(count int) {
-	for _, i := range w.random.Perm(len(w.members))[:count] {
-		w.kill(&w.members[i].keeper)
+	for _, m := range w.shuffled(w.voters())[:count] {
+		w.kill(&m.keeper)
 	}
-	if w.runningKeepers() >= 2 {
+	if w.countKeepers() {
 		return
 	}
-	w.episode.fewKeepers = true
 	// The server tells what a reboot would mean only for an open service, and with sealing it needs no keepers.
 	if w.plan[w.begun-1].when == afterRepair && !w.sealed {
 		w.awaitReport("too few keepers run", "SurvivesReboot")
@@ -317,9 +295,12 @@ func (w *world) loseDirectory() {
 		restore = append(restore, w.newestBackup().Name)
 		w.observer.DisksLost(time.Now())
 	}
-	w.episode.restored, w.episode.unscheduled, w.episode.rulesChanged = true, true, true
+	w.episode.restored, w.episode.unscheduled = true, true
+	clear(w.votes)
 	for _, m := range w.members {
-		m.keeperIsSetUp = false // each has named the lost server as its host
+		w.abortApproval(m)
+		m.awayUntil = 0 // its keeper will call it
+		m.mayHaveSeenLoss = true
 	}
 	w.alertsSince = time.Now()
 	w.startServer(*binFlag)
@@ -335,7 +316,7 @@ func (w *world) upgrade() {
 			w.must("upgrade", "start", network, r.Name, "--no-wait")
 		}
 	}
-	w.episode.upgrading, w.episode.fewKeepers = true, true
+	w.episode.upgrading = true
 	w.repair(func() error {
 		if !slices.ContainsFunc(w.observer.Status().Nodes, func(n observer.Node) bool { return n.Release != w.oldRelease }) {
 			return errors.New("no node has the new release")

@@ -10,6 +10,7 @@ import (
 	"strings"
 	"syscall"
 
+	"synod/e2e/harness"
 	"synod/internal/lab/testkit"
 )
 
@@ -56,12 +57,13 @@ func (w *world) endProcesses() {
 // cutPower switches off the machine of the server and its nodes.
 func (w *world) cutPower() {
 	w.endProcesses()
+	w.signalKeepers(syscall.SIGCONT) // see castBallots
 	w.disk.losePower(withJournal + w.random.IntN(2))
 }
 
-// rebootMembers cuts the power of the machine with the members' files, their keepers and the verifying clients.
+// rebootMembers cuts the power of the machines of all members and verifying clients.
 func (w *world) rebootMembers() {
-	var running []*member
+	var running []*person
 	for _, m := range w.members {
 		if m.keeper != nil {
 			running = append(running, m)
@@ -80,6 +82,7 @@ func (w *world) rebootMembers() {
 func (w *world) endMembersProcesses() {
 	for _, m := range w.members {
 		w.kill(&m.keeper)
+		w.abortApproval(m)
 	}
 	for _, c := range w.clients {
 		w.kill(&c.process)
@@ -90,7 +93,7 @@ func (w *world) endMembersProcesses() {
 // single node's disk is made with strace.
 func (w *world) hangSyncs(pid int) (resume func()) {
 	const calls = "fsync,fdatasync"
-	tracer := w.runner().Command(w.t.Context(), "strace", "-f", "-e", "trace="+calls, "-e", "signal=none",
+	tracer := harness.Runner{}.Command(w.t.Context(), "strace", "-f", "-e", "trace="+calls, "-e", "signal=none",
 		"-e", "inject="+calls+":delay_enter=3600s", "-p", strconv.Itoa(pid))
 	tracer.Stderr = w.openLog("strace")
 	testkit.NoError(w.t, tracer.Start())

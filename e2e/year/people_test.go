@@ -3,19 +3,16 @@
 package year
 
 import (
-	"crypto/sha256"
-	"encoding/pem"
 	"errors"
 	"fmt"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
+	"syscall"
 	"time"
 
-	"synod/e2e/harness"
 	"synod/e2e/year/observer"
 	"synod/internal/lab/testkit"
 )
@@ -31,10 +28,9 @@ const (
 type episode struct {
 	began time.Time
 
-	fewKeepers   bool // fewer than two keepers have run, so members approve a recovery
-	rulesChanged bool // keepers may not hold the change yet, and that of a member who did not vote asks for consent
-	restored     bool // all disks were lost
-	upgrading    bool
+	fewKeepers bool // no majority has run its keepers, so members approve a recovery
+	restored   bool // all disks were lost
+	upgrading  bool
 
 	unscheduled bool // the restored network has no backups yet
 	pausedUntil time.Time
@@ -43,61 +39,17 @@ type episode struct {
 	actedAt     time.Time // when people last looked
 }
 
-type member struct {
-	name, id      string
-	keeper        *exec.Cmd // nil while it is down
-	keeperIsSetUp bool
-}
-
-func (m *member) keeperDir() string { return m.name + "-keeper" }
-
-func (w *world) newMember(name string) *member {
-	w.must("member", "keygen", "--name", name, "--enc-key")
-	block, _ := pem.Decode([]byte(harness.ReadText(w.t, filepath.Join(w.home.dir, name+"_cert.pem"))))
-	return &member{name: name, id: fmt.Sprintf("%x", sha256.Sum256(block.Bytes))}
-}
-
-// setUpKeeper begins with a new directory, as docs/govern/keepers.md advises after a restore.
-func (w *world) setUpKeeper(m *member) error {
-	w.kill(&m.keeper)
-	testkit.NoError(w.t, os.RemoveAll(filepath.Join(w.home.dir, m.keeperDir())))
-	_, err := w.try("keeper", "setup", "--as", m.name, "--dir", m.keeperDir(), "--policy", trustFile, "--host", w.hostCertificate(),
-		"--wait", "2s", "--timeout", "1m") // on a busy machine, a step can take longer than the usual ten seconds
-	if err == nil {
-		m.keeperIsSetUp = true
-		w.startKeeper(m)
-	}
-	return err
-}
-
-func (w *world) hostCertificate() string { return filepath.Join(w.data, "operator", "cert.pem") }
-
-func (w *world) startKeeper(m *member) {
-	m.keeper = w.start(m.keeperDir(), w.home.dir, *binFlag, "keeper", "run", "--dir", m.keeperDir())
-}
-
-func (w *world) startKeepers() {
-	for _, m := range w.members {
-		if m.keeperIsSetUp && m.keeper == nil {
-			w.startKeeper(m)
-		}
-	}
-}
-
-func (w *world) runningKeepers() (count int) {
-	for _, m := range w.members {
-		if m.keeper != nil {
-			count++
-		}
-	}
-	return count
-}
+// lacksKeepers reports whether a recovery may need people. 0.3.0 knows no keepers.
+func (w *world) lacksKeepers() bool { return w.episode.fewKeepers || w.oldRelease != "" }
 
 // readyForReboot returns nil if nothing of the episode is left, and the server promises a reboot without people.
 func (w *world) readyForReboot() error {
 	s := w.observer.Status()
 	if len(s.Nodes) != nodeCount || s.At.Before(w.episode.pausedUntil) {
 		return errors.New("a node is missing or paused")
+	}
+	if slices.ContainsFunc(w.members, func(m *person) bool { return m.approval != nil }) {
+		return errors.New("a member's approval has not ended")
 	}
 	if w.oldRelease != "" && !w.episode.upgrading {
 		return nil // 0.3.0 knows no keepers
@@ -113,58 +65,21 @@ func (w *world) readyForReboot() error {
 		return fmt.Errorf("the outcome of a reboot is %q, want %s", s.Reboot.Outcome, want)
 	}
 	for _, m := range w.members {
-		if !m.keeperIsSetUp || !keeperReady(s, m) {
+		if w.isDue(m) && (!m.keeperIsSetUp || !keeperReady(s, m)) {
 			return fmt.Errorf("the keeper of %s is not ready: %+v", m.name, s.Reboot.Members)
 		}
 	}
 	return nil
 }
 
-func keeperReady(s observer.Status, m *member) bool {
+func keeperReady(s observer.Status, m *person) bool {
 	return slices.ContainsFunc(s.Reboot.Members, func(o observer.Member) bool { return o.ID == m.id && o.KeeperReady })
-}
-
-// asMembers adds to a command that all members vote, until the proposal is decided.
-func (w *world) asMembers(args ...string) []string {
-	args = append(args, "--policy", trustFile)
-	if args[1] == "create" {
-		args = append(args, "--vote")
-	}
-	for _, m := range w.members {
-		args = append(args, "--as", m.name)
-	}
-	return args
-}
-
-// vote passes a proposal as soon as the service takes one.
-func (w *world) vote(args ...string) {
-	w.insist(func() error {
-		w.awaitClients()
-		_, err := w.try(w.asMembers(args...)...)
-		return err
-	})
-}
-
-// changeMembers votes for a change of members. A vote signs that change too, unless a fault interrupts the command.
-// The status then shows it as missing, and members sign it afterwards.
-func (w *world) changeMembers(args ...string) {
-	w.vote(append([]string{"member"}, args...)...)
-	status, err := w.try("trust", "status", "--policy", trustFile)
-	if err != nil || strings.Contains(status, "missing") {
-		w.insist(w.signMembers)
-	}
-}
-
-func (w *world) signMembers() (err error) {
-	for _, m := range w.members {
-		err = errors.Join(err, w.confirm("trust", "sign", "--as", m.name, "--policy", trustFile))
-	}
-	return err
 }
 
 // peopleAct takes the next step that the product asks for, if the episode justifies it. A step that fails is in
 // the log, and is repeated while the product asks for it.
 func (w *world) peopleAct() {
+	w.judgeApprovals()
 	s, e := w.observer.Status(), &w.episode
 	if s.Err != nil || s.At.Sub(e.actedAt) < peoplePause {
 		return
@@ -176,16 +91,18 @@ func (w *world) peopleAct() {
 		err = w.recoverQuorum()
 	case waiting.Reason == "ReleaseApproval" && e.upgrading:
 		err = w.approveRelease()
-	case s.Waiting.People && (e.fewKeepers || e.rulesChanged):
-		err = w.approveRecovery(s)
+	case s.Waiting.People && e.restored:
+		err = w.approveRestore(s)
+	case s.Waiting.People && w.lacksKeepers():
+		w.beginApprovals(s)
 	case waiting.Reason == "OperatorApproval" && e.restored:
 		err = w.replaceOperator(waiting.Message)
 		// If each approval has ended before the opening, nobody has signed yet, and the refusal says so.
 		if printed(fmt.Sprint(err), "trust sign") != nil {
-			err = w.signMembers()
+			err = w.allSign()
 		}
 	case s.Condition("Available").Status == "True":
-		err = errors.Join(w.finishUpgrade(s), w.finishRestore(), w.tendKeepers(s))
+		err = errors.Join(w.finishUpgrade(s), w.finishRestore(s), w.newKeysJoin())
 	}
 	if err != nil {
 		w.log.Print("people will try again")
@@ -193,51 +110,106 @@ func (w *world) peopleAct() {
 	e.actedAt = time.Now()
 }
 
-// printed returns the arguments of the first command in a text that matches a pattern, or nil.
-func printed(text, pattern string) []string {
-	match := regexp.MustCompile("synod (" + pattern + ")").FindStringSubmatch(text)
-	if match == nil {
-		return nil
-	}
-	return strings.Fields(match[1])
-}
-
 // recoverQuorum is for a network of 0.3.0. One whose founder has chosen keepers begins its recovery unasked.
 func (w *world) recoverQuorum() error {
-	_, err := w.try("network", "health", network)
+	_, err := w.try(w.operator, "network", "health", network)
 	command := printed(fmt.Sprint(err), `network recover \w+`)
 	if command == nil {
 		return err
 	}
-	_, err = w.try(append(command, "--yes", "--no-wait")...)
+	_, err = w.try(w.operator, append(command, "--yes", "--no-wait")...)
 	return err
 }
 
 func (w *world) approveRelease() error {
-	list, err := w.try("proposal", "list", "--policy", trustFile)
+	list, err := w.try(w.present()[0], "proposal", "list", "--policy", trustFile)
 	for _, open := range regexp.MustCompile(`(?m)^([0-9a-f]+) +Open`).FindAllStringSubmatch(list, -1) {
-		_, err = w.try(w.asMembers("proposal", "vote", open[1])...)
+		err = w.vote("proposal", "vote", open[1])
 	}
 	return err
 }
 
-// approveRecovery has each member whom the status names run the command that it prints.
-func (w *world) approveRecovery(s observer.Status) (err error) {
-	for _, m := range w.members {
-		if !slices.ContainsFunc(s.Waiting.Members, func(o observer.Member) bool { return o.ID == m.id }) {
+// approveCommand returns the command that the status prints for a member, or nil if it does not wait for that one.
+func approveCommand(s observer.Status, m *person) []string {
+	if !slices.ContainsFunc(s.Waiting.Members, func(o observer.Member) bool { return o.ID == m.id }) {
+		return nil
+	}
+	return append(printed(strings.ReplaceAll(s.Waiting.Command, "MEMBER", m.key), ".*"), "--policy", trustFile)
+}
+
+// approval is a member's one command in a recovery with too few keepers. It runs while the year goes on.
+type approval struct {
+	*run
+	event     int // during which it began
+	candidate string
+}
+
+// beginApprovals has members run the printed command. Nobody runs it twice for a recovery, so a recovery that needs
+// more does not return.
+func (w *world) beginApprovals(s observer.Status) {
+	for _, m := range w.shuffled(w.present()) {
+		command := approveCommand(s, m)
+		if command == nil || m.approval != nil || strings.Contains(m.approved, s.Waiting.Candidate) {
 			continue
 		}
-		command := printed(strings.ReplaceAll(s.Waiting.Command, "MEMBER", m.name), ".*")
-		command = append(command, "--policy", trustFile, "--no-wait", "--timeout", "30s")
-		refusal := w.confirm(command...)
-		// Until finishUpgrade, members have no record that names the host. So they follow the hint of the refusal.
-		if w.oldRelease != "" && strings.Contains(fmt.Sprint(refusal), "certificate with --host") {
-			refusal = w.confirm(append(command, "--host", w.hostCertificate())...)
+		if w.oldRelease != "" { // whom 0.3.0 has activated has no record that names the host
+			command = append(command, "--host", w.hostCertificate())
 		}
-		err = errors.Join(err, refusal)
+		m.approval = &approval{run: w.begin(w.t.Context(), m, *binFlag, command...), event: w.begun, candidate: s.Waiting.Candidate}
+	}
+}
+
+// judgeApprovals wants each approval that has ended to have succeeded, without a warning.
+func (w *world) judgeApprovals() {
+	for _, m := range w.members {
+		a := m.approval
+		if a == nil || !hasEnded(a.cmd) {
+			continue
+		}
+		m.approval = nil
+		stdout, err := w.finish(a.run)
+		switch {
+		case err != nil && a.event < w.begun && !askedFlag.MatchString(err.Error()):
+			continue // a further fault has hit the command
+		case err != nil:
+			w.require(needlessAction, fmt.Errorf("one command is not enough for a recovery: %w", err))
+		case warns(a.stderr.String()) && !m.undecidedRemoval:
+			w.require(needlessAction, fmt.Errorf("no removal was undecided, but the approval of %s warns:\n%s", m.name, &a.stderr))
+		}
+		m.approved += a.candidate + " " + stdout // that names the last key, if the recovery has begun again
+		m.undecidedRemoval = false
+	}
+}
+
+// expiryWarning is true, and no fault: the certificates of this test last only minutes.
+var expiryWarning = regexp.MustCompile(`warning: attention is needed: [^:]*certificate expires on`)
+
+func warns(stderr string) bool {
+	return strings.Contains(expiryWarning.ReplaceAllString(stderr, ""), "warning:")
+}
+
+func (w *world) abortApproval(m *person) {
+	if m.approval == nil {
+		return
+	}
+	w.signal(m.approval.cmd.Process.Pid, syscall.SIGKILL)
+	_, _ = w.finish(m.approval.run) // the log has the result
+	m.approval = nil
+}
+
+// approveRestore has members run the printed command, and accept the loss as its refusal says.
+func (w *world) approveRestore(s observer.Status) (err error) {
+	for _, m := range w.voters() {
+		command := approveCommand(s, m)
+		if command != nil {
+			_, refusal := w.obey(m, append(command, "--no-wait", "--timeout", "30s")...)
+			err = errors.Join(err, refusal)
+		}
 	}
 	return err
 }
+
+func (w *world) hostCertificate() string { return filepath.Join(w.data, "operator", "cert.pem") }
 
 func (w *world) replaceOperator(message string) error {
 	message = strings.NewReplacer("CERTIFICATE", w.hostCertificate(), "'", "").Replace(message)
@@ -246,35 +218,49 @@ func (w *world) replaceOperator(message string) error {
 		if command == nil {
 			continue
 		}
-		if _, err := w.try(w.asMembers(command...)...); err != nil {
+		if err := w.vote(command...); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// finishUpgrade does what docs/operate/upgrade.md asks once the last node of 0.3.0 has gone.
+func (w *world) allSign() (err error) {
+	for _, m := range w.voters() {
+		err = errors.Join(err, w.sign(m))
+	}
+	return err
+}
+
+func (w *world) sign(m *person) error {
+	_, err := w.obey(m, "trust", "sign", "--as", m.key, "--policy", trustFile)
+	return err
+}
+
+// finishUpgrade follows docs/operate/after-reboot.md, and docs/govern/trust-file.md for members whom 0.3.0 has
+// activated, once its last node has gone.
 func (w *world) finishUpgrade(s observer.Status) error {
 	if w.oldRelease == "" || slices.ContainsFunc(s.Nodes, func(n observer.Node) bool { return n.Release == w.oldRelease }) {
 		return nil
 	}
-	if _, err := w.try("network", "update", network, "--after-reboot", "keepers"); err != nil {
+	if _, err := w.try(w.operator, "network", "update", network, "--after-reboot", "keepers"); err != nil {
 		return err
 	}
-	if err := w.signMembers(); err != nil {
+	if err := w.allSign(); err != nil {
 		return err
 	}
 	w.oldRelease = ""
+	w.episode.fewKeepers = true // they are set up next
 	return nil
 }
 
-// finishRestore sets the schedule again, and has the owners of clients accept the loss that these report.
-func (w *world) finishRestore() (err error) {
+// finishRestore sets the schedule again, and does what clients and keepers ask of their owners.
+func (w *world) finishRestore(s observer.Status) (err error) {
 	if !w.episode.restored {
 		return nil
 	}
 	if w.episode.unscheduled {
-		_, err = w.try(scheduleBackups...)
+		_, err = w.try(w.operator, scheduleBackups...)
 		w.episode.unscheduled = err != nil
 	}
 	for _, c := range w.clients {
@@ -283,25 +269,52 @@ func (w *world) finishRestore() (err error) {
 		if command != nil {
 			c.lastWords = ""
 			w.kill(&c.process)
-			err = errors.Join(err, w.confirm(append(command, "--policy", trustFile)...))
+			_, refusal = w.obey(c.person, append(command, "--policy", trustFile)...)
+			err = errors.Join(err, refusal)
 			w.startClient(c)
+		}
+	}
+	for _, m := range w.members {
+		if m.keeperIsSetUp && !keeperReady(s, m) {
+			err = errors.Join(err, w.answerKeeper(m))
 		}
 	}
 	return err
 }
 
-// tendKeepers sets up the missing keepers, and accepts a change of the rules for those that ask.
-func (w *world) tendKeepers(s observer.Status) (err error) {
-	if w.oldRelease != "" {
+var (
+	keeperCall   = regexp.MustCompile(`.*synod keeper (accept|setup).*`)
+	newDirectory = regexp.MustCompile(`setup with (a new trust file and )?a new --dir|pass a new`)
+)
+
+// answerKeeper does what a keeper has last asked of its member.
+func (w *world) answerKeeper(m *person) error {
+	calls := keeperCall.FindAllString(w.lastOutput(m.keeperDir()), -1)
+	if calls == nil {
 		return nil
 	}
-	for _, m := range w.members {
-		if m.keeperIsSetUp && w.episode.rulesChanged && !keeperReady(s, m) {
-			err = errors.Join(err, w.confirm("keeper", "accept", "--dir", m.keeperDir()))
+	advice := calls[len(calls)-1]
+	if printed(advice, "keeper accept") != nil {
+		_, err := w.obey(m, "keeper", "accept", "--dir", m.keeperDir())
+		if printed(fmt.Sprint(err), "keeper setup") == nil {
+			return err
 		}
-		if !m.keeperIsSetUp {
-			err = errors.Join(err, w.setUpKeeper(m))
+		advice = err.Error()
+	}
+	if printed(advice, "trust sign") != nil {
+		if err := w.sign(m); err != nil {
+			return err
 		}
 	}
-	return err
+	if !newDirectory.MatchString(advice) {
+		err := w.setUpKeeper(m)
+		if !newDirectory.MatchString(fmt.Sprint(err)) {
+			return err
+		}
+	}
+	w.kill(&m.keeper)
+	testkit.NoError(w.t, os.RemoveAll(filepath.Join(m.dir, m.keeperDir())))
+	m.keeperIsSetUp = false
+	w.actions[forLoss]++ // the set-up then looks like that of a new key
+	return w.setUpKeeper(m)
 }

@@ -47,14 +47,22 @@ type world struct {
 	dir          string // has the logs
 	machine      string // the server's working directory, with its clock and its disk
 	data         string // the server's data directory, on that disk
-	disk, home   disk   // home has the files of members, keepers and clients
+	disk, home   disk   // home has a directory for the machine of each person
 	port         int
 	url, webhook string
 	server       *exec.Cmd
 	store        *store
-	members      []*member
+	operator     *person
+	members      []*person // with those who are admitted, but not active yet
 	clients      []*verifyingClient
 	observer     *observer.Observer
+
+	founded bool // from then on, the actions of people count
+	actions actions
+	keys    int              // the number of members' keys that were made
+	votes   map[string]*vote // that a fault has interrupted, by their commands
+	decided int              // the number of votes that have passed
+	users   []string         // whom members have given a role
 
 	managedSince time.Time     // when the present server's directory got the network
 	alertsSince  time.Time     // from when on the server remembers its alerts
@@ -62,15 +70,16 @@ type world struct {
 	episode      episode
 	oldRelease   string // the name of 0.3.0, until its last node has gone
 	sealed       bool   // members allow a sealed resume
-	newMembers   bool   // a member was replaced since the last restore
+	newMembers   bool   // members or their keys have changed since the last restore
 	ballast      bool   // the ledger was made long
 }
 
 // verifyingClient is synod proxy with the trust file of the first day.
 type verifyingClient struct {
-	name, address string
-	process       *exec.Cmd
-	lastWords     string // of the last process that could not start
+	*person
+	address   string
+	process   *exec.Cmd
+	lastWords string // of the last process that could not start
 }
 
 func newWorld(t *testing.T, seed uint64, p plan, s3 *minio.Client, port int) *world {
@@ -83,6 +92,9 @@ func newWorld(t *testing.T, seed uint64, p plan, s3 *minio.Client, port int) *wo
 	w.store = newStore(t, s3, fmt.Sprint("public-", port))
 	w.disk, w.home = newDisk(t, w.machine), newDisk(t, filepath.Join(dir, "members"))
 	w.data = filepath.Join(w.disk.dir, "data")
+	w.actions = actions{}
+	w.votes = map[string]*vote{}
+	w.operator = w.newPerson("operator")
 	w.setClock(0)
 	t.Cleanup(w.end)
 	return w
@@ -123,23 +135,31 @@ func (w *world) found() {
 	} else {
 		create = append(create, "--after-reboot", "keepers")
 	}
-	for i := range 3 {
-		m := w.newMember(fmt.Sprint("member", i))
+	for range 3 {
+		m := w.newMember()
 		w.members = append(w.members, m)
-		create = append(create, "--members", fmt.Sprintf("{certificate:%[1]s_cert.pem,identifier:%[1]s,encryption-key:%[1]s_enc_pubk.pem}", m.name))
+		create = append(create, "--members", fmt.Sprintf("{certificate:%s,identifier:%s,encryption-key:%s}", w.certificateOf(m), m.name, w.encryptionKeyOf(m)))
 	}
 	w.newObserver()
 	w.alertsSince = time.Now()
 	w.startServer(bin)
-	w.mustWith(bin, create...)
-	w.mustWith(bin, "identity", "get", "--out", "first_cert.pem")
+	w.mustWith(w.operator, bin, create...)
+	first := filepath.Join(w.dir, "first_cert.pem")
+	w.mustWith(w.operator, bin, "identity", "get", "--out", first)
 	for _, m := range w.members {
-		w.mustWith(bin, "member", "activate", "--as", m.name, "--service-cert", "first_cert.pem")
+		w.mustWith(m, bin, "member", "activate", "--as", m.key, "--service-cert", first)
+		m.activated = true
 	}
-	w.mustWith(bin, "network", "wait", network, "--healthy")
-	w.must("trust", "write", "--service-cert", "first_cert.pem", "--out", trustFile)
-	w.mustWith(bin, scheduleBackups...)
+	w.mustWith(w.operator, bin, "network", "wait", network, "--healthy")
+	for _, m := range w.members {
+		w.mustWith(m, *binFlag, "trust", "write", "--service-cert", first, "--out", trustFile)
+	}
+	w.mustWith(w.operator, bin, scheduleBackups...)
 	for _, c := range w.clients {
+		// The first members are the ledger's first administrators, and stay so when they leave.
+		for _, file := range []string{trustFile, "member0_cert.pem", "member0_privk.pem"} {
+			w.handOver(w.members[0], file, c.dir)
+		}
 		w.startClient(c)
 	}
 	var observing sync.WaitGroup
@@ -151,6 +171,7 @@ func (w *world) found() {
 		w.upgradeServer()
 	}
 	w.hastenAlerts()
+	w.founded = true
 }
 
 // upgradeServer replaces the server of 0.3.0 while clients write. It does so before the first event, because that
@@ -170,7 +191,7 @@ func (w *world) releases() (all []struct{ Name string }) {
 var scheduleBackups = []string{"backup", "schedule", network, "--to", "store:offsite", "--continuous"}
 
 func (w *world) newObserver() {
-	user, err := tls.LoadX509KeyPair(filepath.Join(w.home.dir, "member0_cert.pem"), filepath.Join(w.home.dir, "member0_privk.pem"))
+	user, err := tls.LoadX509KeyPair(filepath.Join(w.members[0].dir, "member0_cert.pem"), filepath.Join(w.members[0].dir, "member0_privk.pem"))
 	testkit.NoError(w.t, err)
 	config := observer.Config{
 		Service: w.url, User: user, Token: w.token, Bucket: w.store.directURL(), Logf: w.log.Printf,
@@ -178,7 +199,7 @@ func (w *world) newObserver() {
 			"/providers/Microsoft.ConfidentialLedger/managedCCFs/" + network,
 	}
 	for i := range 2 {
-		c := &verifyingClient{name: fmt.Sprint("client", i), address: local(w.port + 2 + i)}
+		c := &verifyingClient{person: w.newPerson(fmt.Sprint("client", i)), address: local(w.port + 2 + i)}
 		w.clients = append(w.clients, c)
 		config.Clients = append(config.Clients, "http://"+c.address)
 	}
@@ -198,7 +219,7 @@ func (w *world) token() string {
 }
 
 func (w *world) startClient(c *verifyingClient) {
-	c.process = w.start(c.name, w.home.dir, *binFlag, "proxy", "--policy", trustFile, "--as", "member0", "--listen", c.address, "--state", c.name+".json", "--timeout", "10s")
+	c.process = w.start(c.person, c.name, c.dir, *binFlag, "proxy", "--policy", trustFile, "--as", "member0", "--listen", c.address, "--state", c.name+".json", "--timeout", "10s")
 }
 
 // restartClients does what a service manager does. A proxy that boots before its service ends after its --timeout.
@@ -209,8 +230,7 @@ func (w *world) restartClients() {
 		}
 		w.log.Printf("%s has ended: %v", c.name, c.process.Wait())
 		c.process = nil
-		output := harness.ReadText(w.t, filepath.Join(w.dir, c.name+".log"))
-		c.lastWords = output[strings.LastIndex(output, startMark):]
+		c.lastWords = w.lastOutput(c.name)
 		if strings.Contains(c.lastWords, "\nhttp://"+c.address) {
 			w.require(noReturn, fmt.Errorf("%s has ended after its start: %s", c.name, c.lastWords))
 		}
@@ -230,7 +250,7 @@ func (w *world) startServer(bin string) {
 		config["certificates"] = object{"nodeSeconds": 180, "serviceSeconds": 240, "serverSeconds": 120}
 	}
 	w.observer.ServerStarts()
-	w.server = w.start("server", w.machine, bin, "server", "--config", harness.WriteJSON(w.t, filepath.Join(w.dir, "server.json"), config))
+	w.server = w.start(w.operator, "server", w.machine, bin, "server", "--config", harness.WriteJSON(w.t, filepath.Join(w.dir, "server.json"), config))
 	testkit.Retry(w.t, *patience, func() error {
 		conn, err := new(net.Dialer).DialContext(w.t.Context(), "tcp", local(w.port))
 		if err != nil {

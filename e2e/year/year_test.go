@@ -39,6 +39,9 @@ const (
 	noReturn   = "no return"
 )
 
+// needlessAction is the finding if people have to do more than the episode justifies.
+const needlessAction = "needless action"
+
 // isolated marks the process that has namespaces of its own.
 const isolated = "SYNOD_YEAR_ISOLATED"
 
@@ -116,6 +119,7 @@ type totals struct{ seeds, events, duringRepair atomic.Int64 }
 
 // live runs the plan.
 func (w *world) live(sum *totals) {
+	defer func() { w.t.Logf("seed %d: %d votes; further actions of people: %s", w.seed, w.decided, w.actions) }()
 	w.found()
 	w.check()
 	unchecked := int64(0)
@@ -159,10 +163,6 @@ func (w *world) check() {
 	w.startKeepers()
 	since := time.Now()
 	w.repair(func() error { return cmp.Or(w.observer.Returned(since, w.runningNodes()), w.readyForReboot()) })
-
-	if w.episode.rulesChanged && w.oldRelease == "" {
-		w.must("keeper", "status", "--policy", trustFile) // the server's status may be from before the change
-	}
 
 	var entries []observer.Entry
 	listedAt := time.Now()

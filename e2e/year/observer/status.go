@@ -20,9 +20,9 @@ type Status struct {
 		Members []Member
 	}
 	Waiting struct {
-		For, Command string
-		People       bool
-		Members      []Member
+		For, Command, Candidate string
+		People                  bool
+		Members                 []Member
 	}
 }
 
