@@ -42,8 +42,8 @@ func (d Document) Save(value any) error {
 	ctx := context.Background()
 	text, err := json.Marshal(value)
 	if err == nil {
-		err = d.store.documents.run(func() error {
-			return d.store.change(ctx, func(tx *sql.Tx) error { return d.put(ctx, tx, text) })
+		_, err = d.store.documents.Run(hungAfter, func() (struct{}, error) {
+			return struct{}{}, d.store.change(ctx, func(tx *sql.Tx) error { return d.put(ctx, tx, text) })
 		})
 	}
 	if err != nil {

@@ -9,14 +9,15 @@ import (
 
 func TestHungWriteHoldsUpOneCallerAndIsNotOvertaken(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		var writes boundedWrites
+		var writes BoundedCalls[string]
 		disk, stored, began := make(chan struct{}), "", time.Now()
 		save := func(text string) error {
-			return writes.run(func() error {
+			_, err := writes.Run(hungAfter, func() (string, error) {
 				<-disk
 				stored += text
-				return nil
+				return stored, nil
 			})
+			return err
 		}
 		for _, text := range []string{"a", "b"} {
 			err := save(text)

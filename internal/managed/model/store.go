@@ -45,7 +45,7 @@ type Store struct {
 
 	watchers     Watchers
 	observations observations
-	documents    boundedWrites
+	documents    BoundedCalls[struct{}]
 }
 
 // OpenStore opens the store in the file at path, or creates it, and updates its tables to this

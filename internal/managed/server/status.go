@@ -87,14 +87,14 @@ func (s recentStore) awaitFirstStatus(ctx context.Context) {
 // store cannot be read, it goes on with the last known statuses, which soon become Unknown.
 func (s recentStore) watch(ctx context.Context, alert func(context.Context, []model.Network, time.Time), announce func(model.NetworkID)) error {
 	var last []model.Network
-	reader := networkReader{store: s.NetworkStore}
+	var reads model.BoundedCalls[[]model.Network]
 	for {
 		select {
 		case <-ctx.Done():
 			return nil
 		case <-time.After(history.Step):
 		}
-		stored, err := reader.read(ctx)
+		stored, err := reads.Run(storeTimeout, func() ([]model.Network, error) { return s.NetworkStore.Networks(ctx, model.Filter{}) })
 		if err == nil {
 			last = stored
 		}
@@ -109,36 +109,5 @@ func (s recentStore) watch(ctx context.Context, alert func(context.Context, []mo
 		if err == nil || len(all) > 0 { // an empty list would end all alerts
 			alert(ctx, all, time.Now())
 		}
-	}
-}
-
-// networkReader lets its caller go on while a read hangs, which no context interrupts. SQLite's first reader
-// after a commit writes to the index of the log, so it blocks on a frozen file system.
-type networkReader struct {
-	store   NetworkStore
-	pending chan readNetworks // gets the result of the read that is under way
-}
-
-type readNetworks struct {
-	networks []model.Network
-	err      error
-}
-
-func (r *networkReader) read(ctx context.Context) ([]model.Network, error) {
-	if r.pending == nil {
-		done := make(chan readNetworks, 1)
-		r.pending = done
-		// Goroutine: ends with the read, and only one runs at a time.
-		go func() {
-			networks, err := r.store.Networks(ctx, model.Filter{})
-			done <- readNetworks{networks, err}
-		}()
-	}
-	select {
-	case result := <-r.pending:
-		r.pending = nil
-		return result.networks, result.err
-	case <-time.After(storeTimeout):
-		return nil, context.DeadlineExceeded
 	}
 }
