@@ -48,6 +48,8 @@ func TestContextsGoOnAfterARecovery(t *testing.T) {
 func TestStatusOffersNewRulesOnce(t *testing.T) {
 	old := testkit.Repo("internal/consortium/rules/testdata/managed-0.3.0.txt")
 	l := newLineage(t)
+	// Keepers leave such a proposal, which can have no effect.
+	l.run(0, "proposal create --action transition_service_to_open --arg next_service_identity=@A/cert.pem --as m1", "")
 	l.run(0, "status --as m0", "Nothing waits")
 	l.run(0, "proposal create --action set_constitution --arg constitution=@"+old+" --vote --as m0 --as m1", "Accepted")
 	l.run(0, "status --as m0", "synod constitution upgrade --as m0\n")

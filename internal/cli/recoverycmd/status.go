@@ -18,6 +18,7 @@ import (
 	"synod/internal/base/printable"
 	"synod/internal/cli/command"
 	"synod/internal/consortium/signing"
+	"synod/internal/consortium/todo"
 	"synod/internal/member/candidate"
 	"synod/internal/node/nodewire"
 )
@@ -86,11 +87,17 @@ func printStatus(ctx context.Context, env *command.Env, cl *client.Client, p *co
 	}
 	s := status{Recovery: r, Sealing: sealing, Next: nextStep(r), Succession: successionOf(ctx, env, cl), Unverified: unverified}
 	s.Waiting, _ = candidate.WaitsFor(ctx, cl, r) // an interface may serve /node alone
+	longer, _ := LongerOffer(ctx, cl, r)
+	advice := ""
+	if longer != nil {
+		s.Next = printable.OneLine(fmt.Sprintf("the seat %.32q offers a longer ledger at %s. Before you approve one, compare them with synod %s", longer.Seat, longer.URL, todo.CompareOffers))
+		advice = "\nnext: " + s.Next
+	}
 	if unverified {
 		if s.Waiting == nil {
 			return nil
 		}
-		return p.Line(s, "unverified, as the node says: %s", s.Waiting)
+		return p.Line(s, "unverified, as the node says: %s%s", s.Waiting, advice)
 	}
 	lines := progress(r)
 	if r.NodeState == "ReadingPrivateLedger" {
@@ -113,6 +120,24 @@ func printStatus(ctx context.Context, env *command.Env, cl *client.Client, p *co
 		lines = append(lines, s.Waiting.String())
 	}
 	return p.Line(s, "%s\n%s\n%s\nnext: %s", strings.Join(lines, "\n"), dropped(r), sealingText(sealing), s.Next)
+}
+
+// LongerOffer returns the longest offer of the seats if it is longer than that of a node which waits for members,
+// and otherwise nil.
+func LongerOffer(ctx context.Context, cl *client.Client, r *client.Recovery) (*todo.Offer, error) {
+	if !candidate.NeedsVotes(r) && !candidate.NeedsShares(r) {
+		return nil, nil
+	}
+	survey, err := newOfferSurvey(ctx, cl)
+	if err != nil || survey == nil {
+		return nil, err
+	}
+	for _, row := range survey.rows(ctx) {
+		if row.Longest && row.ledger.Compare(survey.ledger) > 0 {
+			return &todo.Offer{Seat: row.Seat, URL: row.URL}, nil
+		}
+	}
+	return nil, nil
 }
 
 // sealingText says whether the service can come back without shares.

@@ -3,11 +3,8 @@ package statuscmd
 import (
 	"context"
 	"errors"
-	"fmt"
 	"slices"
 
-	"synod/internal/cli/command"
-	"synod/internal/consortium/signing"
 	"synod/internal/member/records"
 	"synod/internal/member/state"
 	"synod/internal/trust/succession"
@@ -25,7 +22,7 @@ func (s *survey) saveAnchor(ctx context.Context) {
 	}
 }
 
-// checkRecords looks for what trust files and the next recovery need from the user.
+// checkRecords reads what members have signed, and the user's records, which it then moves on.
 func (s *survey) checkRecords(ctx context.Context) error {
 	policy, err := s.conn.ReadPolicy()
 	if err != nil {
@@ -36,11 +33,15 @@ func (s *survey) checkRecords(ctx context.Context) error {
 		return err
 	}
 	s.env.State().MarkCopy(status)
+	s.known.Signatures = status
+	if status.Unproven != nil {
+		s.warn("your trust file does not follow the present members, because too few have signed them. synod status tells each member who has to sign")
+	}
 	if status.Outdated != "" {
 		s.warn("your trust file accepts the service, but %s", status.Outdated)
 	}
 	var failures error
-	for _, who := range s.report.You {
+	for i, who := range s.report.You {
 		if !who.isAmong(status.Members) { // an operator keeps no record
 			continue
 		}
@@ -49,7 +50,9 @@ func (s *survey) checkRecords(ctx context.Context) error {
 			failures = errors.Join(failures, err)
 			continue
 		}
-		s.addRecordTask(who, own, status)
+		if s.env.State() != "" {
+			s.report.You[i].records = own
+		}
 		if s.conn.Conflict() != nil {
 			continue // a record that follows a recovery counts as consent to its loss
 		}
@@ -60,32 +63,6 @@ func (s *survey) checkRecords(ctx context.Context) error {
 		}
 	}
 	return failures
-}
-
-func (s *survey) addRecordTask(who person, own *signing.Records, status *signing.Status) {
-	last := status.Recovery
-	unsigned := last != nil && !last.Copy && who.isAmong(last.Missing)
-	switch {
-	case unsigned && last.Signed < last.Needed:
-		text := fmt.Sprintf("Sign the succession of the last recovery: it has %s, and trust files need %d", command.Counted(last.Signed, "signature"), last.Needed)
-		s.add(who, task{Kind: "succession", Text: text, Command: "trust sign"})
-	case unsigned && own.Of(last.OldKey) != nil: // a key that was added later has never known the lost service
-		s.add(who, task{Kind: "succession", Text: "Check the last recovery, and sign it too. A majority has signed, but older trust files may need you", Command: "trust sign"})
-	case who.Status != active:
-	case status.Unproven != nil && !who.isAmong(status.Unproven.Added):
-		s.add(who, task{Kind: "members", Text: "Too few have signed the present members, so trust files do not follow", Command: "trust sign"})
-	case !hasRecord(own, status) && s.env.State() != "":
-		s.add(who, task{Kind: "record", Text: "Check the service, and save the record that a recovery needs: this machine has none for your key", Command: "member activate"})
-	}
-}
-
-// hasRecord also counts the record of an earlier key, which is all that a member has after recoveries by keepers.
-func hasRecord(own *signing.Records, status *signing.Status) bool {
-	knows := func(key string) bool {
-		record := own.Of(key)
-		return record != nil && record.Consortium != nil
-	}
-	return knows(status.Key) || slices.ContainsFunc(status.Signed, func(s signing.Subject) bool { return knows(s.OldKey) })
 }
 
 func (who person) isAmong(members []succession.Member) bool {

@@ -10,6 +10,7 @@ import (
 	"synod/internal/cli/command"
 	"synod/internal/consortium/delegation"
 	"synod/internal/consortium/margins"
+	"synod/internal/consortium/todo"
 	"synod/internal/member/candidate"
 )
 
@@ -23,10 +24,7 @@ const (
 	unknown     = "unknown"
 )
 
-const (
-	kindVote   = "vote"
-	aboutTasks = "what waits for you"
-)
+const aboutTasks = "what waits for you"
 
 // report is the command's result. A part is nil if it is not known.
 type report struct {
@@ -140,7 +138,7 @@ func (r *report) tasksError() error {
 func (r *report) printProposals(w io.Writer) error {
 	last := ""
 	for _, t := range r.Waiting {
-		if t.Kind != kindVote || t.Proposal == last {
+		if t.Kind != todo.KindVote || t.Proposal == last {
 			continue
 		}
 		last = t.Proposal

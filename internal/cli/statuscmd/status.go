@@ -14,7 +14,7 @@ import (
 	"synod/internal/base/hint"
 	"synod/internal/cli/command"
 	"synod/internal/consortium/rules"
-	"synod/internal/consortium/tally"
+	"synod/internal/consortium/todo"
 	"synod/internal/crypto/attest/tdx"
 )
 
@@ -43,11 +43,11 @@ type survey struct {
 	conn *command.Conn
 	as   []string
 
-	client     *client.Client
-	electorate *tally.Electorate // nil until it is read
-	tdx        *tdx.Outlook      // of the node that responds; nil on other platforms
-	rules      rules.Rules       // empty until the margins are read
-	report     report
+	client *client.Client
+	known  *todo.Input  // what the list of tasks is made from
+	tdx    *tdx.Outlook // of the node that responds; nil on other platforms
+	rules  rules.Rules  // empty until the margins are read
+	report report
 }
 
 // New makes the command synod status.
@@ -88,8 +88,10 @@ func New(env *command.Env) *cobra.Command {
 // run fills the report. Its error says why the service can commit nothing.
 func (s *survey) run(ctx context.Context) error {
 	s.report = report{URL: cmp.Or(s.conn.URL, command.DefaultURL), Health: unknown, You: []person{}, Waiting: []task{}, Warnings: []string{}, Unknown: []gap{}}
+	s.known = &todo.Input{}
 	s.readKeys()
 	err := s.askService(ctx)
+	s.addTasks()
 	if err != nil {
 		s.report.Reason = err.Error()
 	}
@@ -143,7 +145,7 @@ func (s *survey) askService(parent context.Context) error {
 	}
 	s.note("lost keys", s.readMargins(ctx))
 	s.note("seats", s.readSeats(ctx))
-	s.findTasks(ctx)
+	s.readTasks(ctx)
 	s.note("expiry", s.readExpiry(ctx, network))
 	s.note("firmware", s.readFirmware(ctx))
 	s.note("keepers", s.readKeepers(ctx))
@@ -162,7 +164,7 @@ func (s *survey) explainRefusal(ctx context.Context, node *client.Client, err er
 		return err
 	}
 	s.report.Health = unverified
-	s.note(aboutTasks, s.findRecovery(ctx, node))
+	s.note(aboutTasks, s.readRecovery(ctx, node))
 	return err
 }
 

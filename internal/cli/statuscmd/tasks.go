@@ -3,7 +3,6 @@ package statuscmd
 import (
 	"context"
 	"errors"
-	"fmt"
 	"net/http"
 	"slices"
 	"strings"
@@ -14,8 +13,11 @@ import (
 	"synod/internal/cli/command"
 	"synod/internal/cli/contexts"
 	"synod/internal/cli/notecmd"
+	"synod/internal/cli/recoverycmd"
 	"synod/internal/consortium/notes"
+	"synod/internal/consortium/signing"
 	"synod/internal/consortium/tally"
+	"synod/internal/consortium/todo"
 	"synod/internal/crypto/trusted"
 	"synod/internal/member/candidate"
 	"synod/internal/member/propdiff"
@@ -35,16 +37,17 @@ type person struct {
 	ID     synod.MemberID `json:"member_id"`
 	Status string         `json:"status,omitempty"`
 
-	key string // its fingerprint
+	key     string           // its fingerprint
+	records *signing.Records // nil if this machine keeps none
 }
 
 // task is something that waits for one of the user's keys.
 type task struct {
-	Kind     string `json:"kind"`
-	Member   string `json:"member"`
-	Proposal string `json:"proposal_id,omitempty"`
-	Text     string `json:"text"`
-	Command  string `json:"command"`
+	Kind     todo.Kind `json:"kind"`
+	Member   string    `json:"member"`
+	Proposal string    `json:"proposal_id,omitempty"`
+	Text     string    `json:"text"`
+	Command  string    `json:"command"`
 }
 
 func (s *survey) readKeys() {
@@ -64,44 +67,82 @@ func (s *survey) readKeys() {
 	}
 }
 
-// add completes the task's command, so that it reaches the same service as this one.
-func (s *survey) add(who person, t task) {
-	words := []string{"synod", t.Command, "--as", hint.Quote(who.Name)}
-	for _, flag := range []string{"context", "url", "service-cert", "policy"} {
-		if s.cmd.Flags().Changed(flag) {
-			words = append(words, "--"+flag, hint.Quote(s.cmd.Flag(flag).Value.String()))
+// addTasks fills the report from all that the survey has found.
+func (s *survey) addTasks() {
+	s.known.Keepers = s.report.Keepers
+	s.known.Members = nil
+	for _, who := range s.report.You {
+		s.known.Members = append(s.known.Members, todo.Member{ID: who.ID, Key: who.key, Records: who.records})
+	}
+	for _, t := range todo.List(s.known) {
+		for _, who := range s.report.You {
+			if !slices.Contains(t.Members, who.ID) {
+				continue
+			}
+			s.report.Waiting = append(s.report.Waiting, task{Kind: t.Kind, Member: who.Name, Proposal: t.Proposal, Text: t.Text, Command: s.commandOf(t, who)})
+			if t.Kind == todo.KindRules { // one proposal is enough
+				break
+			}
 		}
 	}
-	t.Member, t.Command = who.Name, strings.Join(words, " ")
-	s.report.Waiting = append(s.report.Waiting, t)
 }
 
-func (s *survey) findTasks(ctx context.Context) {
+// commandOf completes a task's command, so that it reaches the same service as this one.
+func (s *survey) commandOf(t todo.Task, who person) string {
+	if t.Kind == todo.KindKeeper { // its directory names the member and the service
+		return "synod " + t.Command
+	}
+	words := []string{"synod", t.Command}
+	given := map[string]string{}
+	for _, flag := range serviceFlags {
+		if s.cmd.Flags().Changed(flag) {
+			given[flag] = s.cmd.Flag(flag).Value.String()
+		}
+	}
+	if t.URL != "" {
+		given["url"] = t.URL
+	}
+	if t.URL != "" && s.env.Context() != nil { // a context applies to another address only if it is named
+		given["context"] = s.env.Context().Name
+	}
+	if t.Command != todo.CompareOffers {
+		words = append(words, "--as", hint.Quote(who.Name))
+	}
+	for _, flag := range serviceFlags {
+		value, ok := given[flag]
+		if ok {
+			words = append(words, "--"+flag, hint.Quote(value))
+		}
+	}
+	return strings.Join(words, " ")
+}
+
+var serviceFlags = []string{"context", "url", "service-cert", "policy"}
+
+// readTasks reads what the list of tasks needs of a verified service.
+func (s *survey) readTasks(ctx context.Context) {
 	if len(s.report.You) == 0 {
 		return
 	}
-	var err error
-	s.electorate, err = tally.ReadElectorate(ctx, s.client.Governance)
+	electorate, err := tally.ReadElectorate(ctx, s.client.Governance)
 	if err != nil {
 		s.note(aboutTasks, err)
 		return
 	}
-	s.findActivations()
-	state := tables.ServiceStatus(s.report.State)
-	if state == tables.ServiceRecovering || state == tables.ServiceWaitingForRecoveryShares {
-		// A plain vote for the opening would skip the checks of the recovery.
-		s.note(aboutTasks, s.findRecovery(ctx, s.client))
-		return
-	}
-	s.note(aboutTasks, s.findVotes(ctx))
-	if state == tables.ServiceOpen {
+	s.setStatuses(electorate.Members)
+	s.known, err = todo.Read(ctx, s.client.Governance, electorate)
+	s.note(aboutTasks, err)
+	s.describeProposals(ctx)
+	switch {
+	case s.known.IsRecovering():
+		s.note(aboutTasks, s.readRecovery(ctx, s.client))
+	case s.known.Status == tables.ServiceOpen:
 		s.note(aboutTasks, s.checkRecords(ctx))
 		s.saveAnchor(ctx)
 	}
 }
 
-func (s *survey) findActivations() {
-	members := s.electorate.Members
+func (s *survey) setStatuses(members []tally.Member) {
 	for i := range s.report.You {
 		who := &s.report.You[i]
 		at := slices.IndexFunc(members, func(m tally.Member) bool { return m.ID == who.ID })
@@ -112,46 +153,21 @@ func (s *survey) findActivations() {
 			who.Status = active
 		default:
 			who.Status = inactive
-			s.add(*who, task{Kind: "activation", Text: "Activate yourself, so that you can vote", Command: "member activate"})
 		}
 	}
 }
 
-// findVotes also offers new rules, unless a proposal for them is open.
-func (s *survey) findVotes(ctx context.Context) error {
-	proposals, err := s.client.Proposals(ctx)
-	if err != nil {
-		return err
-	}
-	described := propdiff.DescribedIn(s.electorate.Constitution)
+// describeProposals gives the open proposals their titles, and checks their sources.
+func (s *survey) describeProposals(ctx context.Context) {
+	described := propdiff.DescribedIn(s.known.Electorate.Constitution)
 	names := map[string]string{}
-	for id, name := range s.electorate.Names() {
+	for id, name := range s.known.Electorate.Names() {
 		names[string(id)] = name
 	}
-	rulesProposed := false
-	for _, p := range proposals {
-		if p.State != client.ProposalOpen {
-			continue
-		}
-		var votes *tally.Tally
-		body, err := s.client.ProposalActions(ctx, p.ID)
-		if err == nil {
-			votes, err = s.electorate.Read(ctx, s.client.Governance, p.ID)
-		}
-		if hasStatus(err, http.StatusNotFound) { // it has just been decided
-			continue
-		}
-		if err != nil {
-			return err
-		}
-		rulesProposed = rulesProposed || s.electorate.UpgradeIn(body) != nil
-		s.addVotes(p, described.TitleAt(ctx, s.client.Governance, body, names), votes)
-		s.note("the source of proposal "+command.ShortID(p.ID), s.checkSource(ctx, p.ID, body))
+	for i, p := range s.known.Proposals {
+		s.known.Proposals[i].Title = described.TitleAt(ctx, s.client.Governance, p.Body, names)
+		s.note("the source of proposal "+command.ShortID(p.ID), s.checkSource(ctx, p.ID, p.Body))
 	}
-	if !rulesProposed {
-		s.offerRules()
-	}
-	return nil
 }
 
 // checkSource also warns those who have voted already.
@@ -166,27 +182,7 @@ func (s *survey) checkSource(ctx context.Context, id string, body []byte) error 
 	return err
 }
 
-func (s *survey) addVotes(p client.Proposal, title string, votes *tally.Tally) {
-	id := command.ShortID(p.ID)
-	for _, who := range s.report.You {
-		switch {
-		case votes.WaitsFor(who.ID):
-			s.add(who, task{Kind: kindVote, Proposal: p.ID, Text: fmt.Sprintf("Vote on: %s (%s)", title, votes), Command: "proposal vote " + id})
-		case votes.CannotPass && p.Proposer == who.ID:
-			s.add(who, task{Kind: "withdrawal", Proposal: p.ID, Text: "Your proposal " + tally.CannotPassText + ": " + title, Command: "proposal withdraw " + id})
-		}
-	}
-}
-
-func (s *survey) offerRules() {
-	upgrade, err := s.electorate.Upgrade() // it fails for rules that are up to date, or are the members' own
-	at := slices.IndexFunc(s.report.You, func(who person) bool { return who.Status == active })
-	if err == nil && upgrade.Refusal == "" && at >= 0 {
-		s.add(s.report.You[at], task{Kind: "rules", Text: "Propose the new rules: the constitution has those of release " + upgrade.From, Command: "constitution upgrade"})
-	}
-}
-
-func (s *survey) findRecovery(ctx context.Context, node *client.Client) error {
+func (s *survey) readRecovery(ctx context.Context, node *client.Client) error {
 	r, err := node.Recovery(ctx)
 	if hasStatus(err, http.StatusNotFound) {
 		return nil
@@ -194,21 +190,12 @@ func (s *survey) findRecovery(ctx context.Context, node *client.Client) error {
 	if err != nil {
 		return err
 	}
-	s.report.Recovery, err = candidate.WaitsFor(ctx, node, r)
-	for _, who := range s.report.You {
-		t := task{Kind: "recovery", Command: "recovery approve"}
-		sent, holds := r.Members[who.ID]
-		switch {
-		case candidate.NeedsVotes(r):
-			t.Text = "The node says that a recovery waits for votes. Check and approve it"
-		case candidate.NeedsShares(r) && holds && !sent:
-			t.Kind, t.Text = "share", "The node says that a recovery waits for your share"
-		case r.Status == string(tables.ServiceOpen) && !r.Resumed && s.report.Health == unverified:
-			t.Text = "The node says that the service was recovered. Check its new key, and sign it"
-		default:
-			continue
-		}
-		s.add(who, t)
+	// Without the other offers, the advice could be for a shorter one.
+	longer, err := recoverycmd.LongerOffer(ctx, node, r)
+	if err != nil {
+		return err
 	}
+	s.known.Recovery = &todo.Recovery{Progress: candidate.ProgressOf(r), Unverified: s.report.Health == unverified, Longer: longer}
+	s.report.Recovery, err = candidate.WaitsFor(ctx, node, r)
 	return err
 }

@@ -106,6 +106,7 @@ func (p *Portal) sessionRoutes() map[string]handler {
 		"GET " + network + "/metrics":         ofNetwork(p, p.measurements).withQuery("from", "to", "points", "nodes"),
 		"GET " + network + "/releases":        ofNetwork(p, p.releases),
 		"GET " + network + "/who-can-read":    ofNetwork(p, p.whoCanRead),
+		"GET " + network + "/tasks":           ofNetwork(p, p.tasks),
 
 		"GET /portal/v1/margins":       returns(foundingMargins).withQuery("founders", "holders"),
 		"GET " + network + "/margins":  ofNetwork(p, p.presentMargins).withQuery("invited", "recovery"),

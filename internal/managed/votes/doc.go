@@ -1,6 +1,7 @@
-// Package votes tells people of proposals that wait for the votes of members. It asks the networks
-// themselves, so it also finds proposals that did not pass through the portal. It also tells them of
-// recoveries that wait for members, which it takes from the networks' status.
+// Package votes tells people of the tasks of package todo: proposals that wait for the votes of members, missing
+// signatures, and blocked keepers. It asks the networks themselves, so it also finds proposals that did not pass
+// through the portal. When a recovery needs people, it takes from the networks' status, which also exists while
+// no node responds.
 //
 // Invariants:
 //
@@ -9,5 +10,5 @@
 //
 // Goroutines: [Watcher.Run] asks several networks at once, and waits for them in each round.
 //
-// Reading order: votes.go, service.go, recovery.go.
+// Reading order: votes.go, tasks.go, service.go, recovery.go.
 package votes

@@ -50,8 +50,10 @@ func votesOf(ctx context.Context, c *client.Client, id string) string {
 	if err != nil {
 		return " The votes could not be read."
 	}
-	return " Votes " + excerpt(t.String()) + "."
+	return votesText(t)
 }
+
+func votesText(t *tally.Tally) string { return " Votes " + excerpt(t.String()) + "." }
 
 // outcomeOf says how a proposal has ended, and quotes the comments of its ballots.
 func outcomeOf(ctx context.Context, c *client.Client, p *client.Proposal) string {

@@ -12,12 +12,14 @@ import (
 )
 
 // Calls has the notification of each recovery that waits for people, by the key of its network.
+// It also has those of missing signatures and blocked keepers; see taskPrefix.
 type Calls map[string]notify.Notification
 
-// callMembers tells people when a recovery begins to need them, and when that has ended.
+// callMembers tells people when a recovery or a task begins to need them, and when that has ended.
 func (w *Watcher) callMembers(networks []model.Network) error {
 	next := Calls{}
 	for _, n := range networks {
+		maps.Copy(next, w.taskCalls(n))
 		last, called := w.calls[n.ID.Key()]
 		switch {
 		case n.Stale() && called: // the need has not ended because nobody looks
@@ -36,6 +38,9 @@ func (w *Watcher) callMembers(networks []model.Network) error {
 			note.State = notify.Ended
 			note.At = time.Now().UTC()
 			note.Text = "The recovery no longer waits for this."
+			if strings.HasPrefix(note.ID, "task-") {
+				note.Text = "This no longer waits for anybody."
+			}
 			err = errors.Join(err, w.o.Notify(note))
 		}
 	}

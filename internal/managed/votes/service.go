@@ -3,6 +3,7 @@ package votes
 import (
 	"context"
 	"slices"
+	"time"
 
 	"synod/client"
 	"synod/internal/managed/model"
@@ -12,11 +13,16 @@ import (
 type service struct {
 	client               *client.Client
 	address, certificate string
+
+	// The last reading of the tasks: when it was, the service's status and open proposals then, and what it has found.
+	readAt    time.Time
+	proposals []string
+	calls     Calls // nil before the first reading that was complete
 }
 
-// primaryOf returns a client for the primary of a network, or nil. Another node may not have a proposal
+// primaryOf returns the connection to the primary of a network, or nil. Another node may not have a proposal
 // yet, which would look like its end.
-func (w *Watcher) primaryOf(ctx context.Context, n model.Network) *client.Client {
+func (w *Watcher) primaryOf(ctx context.Context, n model.Network) *service {
 	i := slices.IndexFunc(n.Status.Nodes, func(s model.NodeStatus) bool {
 		return s.Role == model.RolePrimary && s.Health == model.HealthOk && s.Address != ""
 	})
@@ -26,7 +32,7 @@ func (w *Watcher) primaryOf(ctx context.Context, n model.Network) *client.Client
 	key, address, certificate := n.ID.Key(), n.Status.Nodes[i].Address, n.Status.ServiceCertificate
 	old := w.services[key]
 	if old != nil && old.address == address && old.certificate == certificate {
-		return old.client
+		return old
 	}
 	options := []client.Option{client.WithServiceCertificate([]byte(certificate)), client.WithRetries(1)}
 	if w.o.Polling != nil {
@@ -40,8 +46,8 @@ func (w *Watcher) primaryOf(ctx context.Context, n model.Network) *client.Client
 	if old != nil {
 		old.client.Close()
 	}
-	w.services[key] = &service{c, address, certificate}
-	return c
+	w.services[key] = &service{client: c, address: address, certificate: certificate}
+	return w.services[key]
 }
 
 // closeExcept closes the connections to all other networks.

@@ -1,26 +1,29 @@
 package votes
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"log/slog"
 	"maps"
+	"slices"
 	"strings"
 	"sync"
 	"time"
 
 	"synod/client"
 	"synod/internal/base/ctxtime"
+	"synod/internal/consortium/tally"
+	"synod/internal/consortium/todo"
 	"synod/internal/managed/decisions"
 	"synod/internal/managed/model"
 	"synod/internal/managed/notify"
-	"synod/internal/store/tables"
 )
 
 const (
 	// interval is the time between two rounds.
 	interval = 10 * time.Second
+	// tasksInterval is the time between two readings of a network's tasks, while its proposals stay the same.
+	tasksInterval = time.Minute
 	// askTimeout bounds the requests to one network in a round.
 	askTimeout = 10 * time.Second
 	// askingMax is the number of networks that are asked for their proposals at once.
@@ -106,15 +109,16 @@ func (w *Watcher) round(ctx context.Context) error {
 	slots, exists := make(chan struct{}, askingMax), map[string]bool{}
 	for _, n := range networks {
 		exists[n.ID.Key()] = true
-		c := w.primaryOf(ctx, n)
-		if c == nil {
+		s := w.primaryOf(ctx, n)
+		if s == nil {
 			continue
 		}
+		calls := w.taskCalls(n)
 		slots <- struct{}{}
 		// Goroutines: one for each network, with a timeout. round waits.
 		asking.Go(func() {
 			defer func() { <-slots }()
-			if err := w.follow(ctx, n, c, subscribers[n.Instance()]); err != nil { // alerts tell of networks that do not respond
+			if err := w.follow(ctx, n, s, calls, subscribers[n.Instance()]); err != nil { // alerts tell of networks that do not respond
 				w.o.Log.DebugContext(ctx, "failed to follow the proposals of a network", "network", n.ID.Name, "err", err.Error())
 			}
 		})
@@ -138,44 +142,82 @@ func (w *Watcher) store(exists map[string]bool) error {
 	return err
 }
 
-// follow tells of the proposals of a network that have begun or ended since the last round.
-func (w *Watcher) follow(ctx context.Context, n model.Network, c *client.Client, subscribers []notify.Subscriber) error {
+// follow tells of the proposals of a network that have begun or ended since the last round, and finds the
+// calls for the next round. calls has the present ones.
+func (w *Watcher) follow(ctx context.Context, n model.Network, s *service, calls Calls, subscribers []notify.Subscriber) error {
 	ctx, cancel := context.WithTimeout(ctx, askTimeout)
 	defer cancel()
-	listed, err := c.Proposals(ctx)
+	listed, err := s.client.Proposals(ctx)
 	if err != nil {
 		return err
 	}
 	// After reading the proposals, so that a key hears of none that was made after its removal.
-	err = w.unsubscribeFormer(ctx, n, c, subscribers)
+	err = w.unsubscribeFormer(ctx, n, s.client, subscribers)
 	if err != nil {
 		return err
 	}
+	proposals := []string{n.Status.ServiceStatus}
+	for _, p := range listed {
+		if p.State == client.ProposalOpen {
+			proposals = append(proposals, p.ID)
+		}
+	}
+	slices.Sort(proposals)
+	if slices.Equal(proposals, s.proposals) && time.Since(s.readAt) < tasksInterval {
+		return nil
+	}
+	electorate, err := tally.ReadElectorate(ctx, s.client.Governance)
+	if err != nil {
+		return err
+	}
+	in, incomplete := ReadTasks(ctx, n, s.client, electorate)
+	if in == nil {
+		return incomplete
+	}
+	tasks := todo.List(in)
+	if incomplete == nil && !in.IsRecovering() { // else a call would end because nobody has looked
+		s.calls = w.callsFor(n, in, tasks, calls)
+	}
+	// A later proposal waits for the next round, which must see that the open ones have changed when it ends.
+	tasks = slices.DeleteFunc(tasks, func(t todo.Task) bool { return !slices.Contains(proposals, t.Proposal) })
+	err = w.followProposals(ctx, n, s.client, listed, in, tasks)
+	if err == nil {
+		s.proposals = proposals
+		s.readAt = time.Now()
+	}
+	return errors.Join(err, incomplete)
+}
+
+// followProposals ends the proposals that are decided or can have no effect, and announces those that have a task.
+func (w *Watcher) followProposals(ctx context.Context, n model.Network, c *client.Client, listed []client.Proposal, in *todo.Input, tasks []todo.Task) error {
 	w.mu.Lock()
 	before := w.open[n.ID.Key()]
 	w.mu.Unlock()
-	open, outcomes, unknown := titles{}, map[string]string{}, false
-	for _, p := range listed {
-		switch title, known := before[p.ID]; {
-		case p.State != client.ProposalOpen:
-			if known {
-				outcomes[p.ID] = outcomeOf(ctx, c, &p)
-			}
-		case known:
-			open[p.ID] = title
-		default:
-			unknown = true
-		}
-	}
+	open := titles{}
+	var err error
 	for id, title := range before {
-		if _, still := open[id]; !still {
-			err = errors.Join(err, w.tell(n.ID, id, title, notify.Ended, "The proposal needs no more votes."+cmp.Or(outcomes[id], " The ledger has its outcome.")))
+		i := slices.IndexFunc(listed, func(p client.Proposal) bool { return p.ID == id })
+		outcome := " It is still open, but can no longer have an effect."
+		switch {
+		case i < 0:
+			outcome = " The ledger has its outcome."
+		case listed[i].State != client.ProposalOpen:
+			outcome = outcomeOf(ctx, c, &listed[i])
+		case !slices.Contains(in.Dead, id):
+			open[id] = title
+			continue
+		}
+		err = errors.Join(err, w.tell(n.ID, id, title, notify.Ended, "The proposal needs no more votes."+outcome))
+	}
+	unknown := map[string]*tally.Tally{}
+	for _, t := range tasks {
+		_, known := before[t.Proposal]
+		if t.Proposal != "" && !known {
+			unknown[t.Proposal] = t.Votes
 		}
 	}
-	// A keeper's proposal to open a recovered service must wake nobody.
-	withoutPeople := n.Status.ServiceStatus == string(tables.ServiceRecovering) && !n.Status.Waiting.ForPeople()
-	if unknown && len(open) < openMax && !withoutPeople {
-		err = errors.Join(err, w.announce(ctx, n, c, open))
+	if len(unknown) > 0 && len(open) < openMax {
+		err = errors.Join(err, w.announce(ctx, n, c, unknown, open))
 	}
 	if err == nil && !maps.Equal(before, open) {
 		w.mu.Lock()
@@ -185,17 +227,17 @@ func (w *Watcher) follow(ctx context.Context, n model.Network, c *client.Client,
 	return err
 }
 
-// announce tells of the open proposals that are not in open, and adds them.
-func (w *Watcher) announce(ctx context.Context, n model.Network, c *client.Client, open titles) error {
+// announce tells of the proposals with these votes, and adds them to open.
+func (w *Watcher) announce(ctx context.Context, n model.Network, c *client.Client, votes map[string]*tally.Tally, open titles) error {
 	live, err := w.o.Decisions.Live(ctx, n.Instance(), c)
 	if err != nil {
 		return err
 	}
 	for _, p := range live {
-		if _, known := open[p.ID]; known || p.State != string(client.ProposalOpen) || len(open) >= openMax {
+		if votes[p.ID] == nil || p.State != string(client.ProposalOpen) || len(open) >= openMax {
 			continue
 		}
-		text := "Proposed by " + p.Proposer + "." + votesOf(ctx, c, p.ID)
+		text := "Proposed by " + p.Proposer + "." + votesText(votes[p.ID])
 		if err := w.tell(n.ID, p.ID, p.Title, notify.Began, text+reasonOf(ctx, c, p.ID)); err != nil {
 			return err
 		}

@@ -25,19 +25,23 @@ import (
 
 var proposalID, memberID = strings.Repeat("a", 64), strings.Repeat("b", 64)
 
-// newNetwork returns a network with one proposal in a state. In the state "", its node fails.
+// newNetwork returns a network with one proposal in a state. In the state "", its node fails. The proposal
+// opens the service, which in the state "Dead" has happened otherwise.
 func newNetwork(t *testing.T, state *atomic.Value) model.Network {
 	t.Helper()
 	node := httptest.NewTLSServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		switch last := path.Base(r.URL.Path); {
 		case state.Load() == "":
 			w.WriteHeader(http.StatusInternalServerError)
+		case last == "info" && state.Load() == "Dead":
+			fmt.Fprint(w, `{"status":"Open"}`)
 		case last == "proposals":
-			fmt.Fprintf(w, `{"value":[{"proposalId":%q,"proposerId":%q,"proposalState":%q,"ballotCount":1}]}`, proposalID, memberID, state.Load())
+			state := strings.Replace(state.Load().(string), "Dead", "Open", 1)
+			fmt.Fprintf(w, `{"value":[{"proposalId":%q,"proposerId":%q,"proposalState":%q,"ballotCount":1}]}`, proposalID, memberID, state)
 		case last == proposalID:
 			_, _ = fmt.Fprintf(w, `{"proposalState":%q,"ballotCount":1,"ballotSubmitters":[%q]}`, state.Load(), memberID)
 		case last == "members":
-			fmt.Fprintf(w, `{"value":[{"memberId":%q,"status":"Active","memberData":{"identifier":"alice"}}]}`, memberID)
+			fmt.Fprintf(w, `{"value":[{"memberId":%q,"status":"Active","memberData":{"identifier":"alice"}},{"memberId":"c","status":"Active","memberData":{"identifier":"bob"}}]}`, memberID)
 		case last == memberID:
 			fmt.Fprint(w, "// comment: \"Ready\\u001b\"\n"+client.BallotAgainst)
 		default:
@@ -65,7 +69,7 @@ func TestProposalIsAnnouncedWhenItOpensAndEnds(t *testing.T) {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = store.Close() })
-	const votes = " Votes for: none; against: alice; missing: none."
+	const votes = " Votes for: none; against: alice; missing: bob."
 	const began = "began: Vote: Open the service. Proposed by alice." + votes +
 		"\n\nThe proposer wrote:\n> Go live\n> a\n> Outcome: b\n> https://example.com"
 	for i, step := range []struct {
@@ -80,6 +84,9 @@ func TestProposalIsAnnouncedWhenItOpensAndEnds(t *testing.T) {
 		{"Rejected", "ended: Vote: Open the service. The proposal needs no more votes. Outcome: rejected. " +
 			"It was refused, and nothing was changed. It takes no more votes." + votes + "\n\nalice wrote:\n> Ready<U+001B>", nil, 0},
 		{"Rejected", "", nil, 0},
+		{"Dead", "", nil, 0},
+		{"Open", began, nil, 1},
+		{"Dead", "ended: Vote: Open the service. The proposal needs no more votes. It is still open, but can no longer have an effect.", nil, 0},
 	} {
 		state.Store(step.state)
 		told := ""

@@ -50,6 +50,7 @@ export interface Followed {
 // Status is signing.Status of the Go code.
 interface Status {
   members: Signatory[]
+  members_digest: string
   carries_successions: boolean
   recovery?: Unsigned
   refusal?: string

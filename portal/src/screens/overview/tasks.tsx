@@ -3,13 +3,12 @@ import { useQuery } from '@tanstack/react-query'
 import { Link } from 'wouter'
 import { marginsQuery } from '../../api/margins'
 import * as api from '../../api/portal'
-import type { Held } from '../../crypto/keys'
 import type { Action } from '../../intents'
 import { ActionsTitle } from '../../network/described'
 import { useMembers } from '../../network/members'
 import { attention, ready, silence, type Attention } from '../../network/state'
-import { tallyLines, useVotes, type Tally } from '../../network/tally'
-import { Glyph, Loading, Panel, ReadState, count, plain, type Tone } from '../../ui/ui'
+import { linesOf, tasksQuery } from '../../network/todo'
+import { Glyph, Loading, Panel, ReadState, plain, type Tone } from '../../ui/ui'
 
 // backupTasks is for a network without a schedule: no condition says that it has no backup.
 function backupTasks(n: api.Network): Attention[] {
@@ -19,56 +18,31 @@ function backupTasks(n: api.Network): Attention[] {
   return [{ tone: 'attention', text, to: `/networks/${n.name}/backups`, action: 'Back up' }]
 }
 
-// openProposals returns the open proposals with their actions.
-async function openProposals(network: string) {
-  const open = (await api.proposals(network)).filter(p => p.proposalState === 'Open').slice(0, 10)
-  return Promise.all(
-    open.map(async p => {
-      const path = `gov/members/proposals/${p.proposalId}/actions`
-      const actions = await api.node<{ actions?: Action[] }>(network, path).then(
-        r => r.body.actions ?? [],
-        () => [],
-      )
-      return { id: p.proposalId, votes: p.ballotCount, actions: actions.filter(Boolean) }
-    }),
-  )
-}
+const PROPOSALS_MAX = 10 // in the list; the page Proposals has all
 
-// voteTask asks for a vote unless the proposal is lost, or the members in this browser have voted.
-function voteTask(tally: Tally | undefined, ballots: number, held: Held[]): Attention {
-  if (!tally) return { tone: 'attention', text: ` (${count(ballots, 'ballot')})`, action: 'Review and vote' }
-  const mine = !held.length || held.some(k => tally.missing.some(v => v.memberId === k.memberId))
-  const action = mine && !tally.cannotPass ? 'Review and vote' : 'See the votes'
-  return { tone: 'attention', text: plain(`. ${tallyLines(tally).join('. ')}.`), action }
+// ProposalTitle names a proposal by its actions, which never change.
+function ProposalTitle({ network, id }: { network: string; id: string }) {
+  const { data } = useQuery({
+    queryKey: ['proposal actions', network.toLowerCase(), id],
+    queryFn: async () =>
+      (await api.node<{ actions?: Action[] }>(network, `gov/members/proposals/${id}/actions`)).body.actions ?? [],
+    staleTime: Infinity,
+    meta: { aside: true },
+  })
+  return data ? <ActionsTitle network={network} actions={data.filter(Boolean)} /> : `Proposal ${plain(id.slice(0, 12))}`
 }
 
 // Tasks lists what needs action, or says that nothing does.
 export function Tasks({ n, up, old }: { n: api.Network; up: boolean; old: boolean }) {
   const at = `/networks/${n.name}`
-  const proposals = useQuery({
-    queryKey: ['network', n.name.toLowerCase(), 'open proposals'],
-    queryFn: () => openProposals(n.name),
-    enabled: up,
-  })
-  const { held, members } = useMembers(n.name)
-  const ballots = proposals.data?.map(p => [p.id, p.votes])
-  const votes = useVotes(n.name, ballots, up && !!ballots)
+  const tasks = useQuery({ ...tasksQuery(n.name), enabled: up })
+  const { held } = useMembers(n.name)
+  const lines = tasks.data ? linesOf(n.name, tasks.data, held) : []
+  const hidden = lines.filter(l => l.proposal).slice(PROPOSALS_MAX)
   const margins = useQuery({ ...marginsQuery(n.name), enabled: up, refetchInterval: 30e3 })
-  const loading = proposals.isLoading || margins.isLoading
-  const all: (Attention & { actions?: Action[] })[] = [
-    ...held
-      .filter(k => members.find(m => m.memberId === k.memberId)?.status === 'Accepted')
-      .map(k => ({
-        tone: 'attention' as Tone,
-        text: `Member ${k.label} is not active`,
-        to: `${at}/members`,
-        action: 'Activate',
-      })),
-    ...(proposals.data ?? []).map(p => ({
-      ...voteTask(votes?.open[p.id], p.votes, held),
-      actions: p.actions,
-      to: `${at}/proposals/${p.id}`,
-    })),
+  const loading = tasks.isLoading || margins.isLoading
+  const all: typeof lines = [
+    ...lines.filter(l => !hidden.includes(l)),
     ...attention(n),
     ...held
       .filter(k => !k.exported)
@@ -86,17 +60,12 @@ export function Tasks({ n, up, old }: { n: api.Network; up: boolean; old: boolea
     })),
     ...backupTasks(n),
   ]
-  if (votes?.upgradeFrom)
-    all.push({
-      tone: 'attention',
-      text: `The constitution is that of Synod ${plain(votes.upgradeFrom)}. Members can upgrade it by a vote.`,
-      to: `${at}/proposals?rules`,
-      action: 'See the new rules',
-    })
   all.sort((a, b) => Number(b.tone === 'failed') - Number(a.tone === 'failed'))
   if (old) all.unshift({ tone: 'unknown', text: 'The present state of the network is not known.' })
-  else if (up && proposals.error && !proposals.data?.length)
-    all.push({ tone: 'unknown', text: `Open votes are not known. ${proposals.error.message}` })
+  else if (up && tasks.error && !lines.length)
+    all.push({ tone: 'unknown', text: `Open votes are not known. ${tasks.error.message}` })
+  else if (up && tasks.data?.incomplete)
+    all.push({ tone: 'unknown', text: 'It is not known whether a signature is missing, or a keeper is blocked.' })
   else if (up && margins.error && !margins.data)
     all.push({ tone: 'unknown', text: 'It is not known how many lost keys the network survives.' })
   return (
@@ -106,7 +75,7 @@ export function Tasks({ n, up, old }: { n: api.Network; up: boolean; old: boolea
           <li key={i}>
             <Glyph tone={a.tone} />
             <span className="body">
-              {a.actions && <ActionsTitle network={n.name} actions={a.actions} />}
+              {a.proposal && <ProposalTitle network={n.name} id={a.proposal} />}
               {a.text}
             </span>
             {a.to && <Link href={a.to}>{a.action}</Link>}
@@ -122,9 +91,7 @@ export function Tasks({ n, up, old }: { n: api.Network; up: boolean; old: boolea
           </li>
         )}
       </ul>
-      {!!proposals.data?.length && (
-        <ReadState q={proposals} off={!up && `Open votes may have changed. ${silence(n)}`} />
-      )}
+      {lines.length > 0 && <ReadState q={tasks} off={!up && `Open votes may have changed. ${silence(n)}`} />}
       {!all.length && loading && <Loading what="the open votes" />}
     </Panel>
   )

@@ -1,6 +1,7 @@
 // The trust file that this browser keeps for a network.
 import { useMutation } from '@tanstack/react-query'
 import { useState } from 'react'
+import { useLocation, useSearch } from 'wouter'
 import * as api from '../../api/portal'
 import { unbase64 } from '../../crypto/bytes'
 import type { Pin } from '../../crypto/db'
@@ -50,6 +51,8 @@ export function TrustFilePanel(p: PageProps) {
   const { n, trust } = p
   const { data: state, error, refetch } = useFileState(p)
   const [reviewed, review] = useState<Pin>()
+  const [path, navigate] = useLocation()
+  const asked = new URLSearchParams(useSearch()).has('sign-members') // by the to-do list, for the files of others
   const saving = useMutation({ mutationFn: (file: string) => saveForClients(n, file) })
   const pin = trust.pin
   if (!pin) return null
@@ -112,10 +115,12 @@ export function TrustFilePanel(p: PageProps) {
         <summary>Import a trust file</summary>
         <Drop label="Trust file from a member, not from the operator" onFiles={take} />
       </details>
-      {reviewed && (
+      {(reviewed || asked) && (
         <Review
-          pin={reviewed}
+          pin={reviewed ?? pin}
+          asked={asked}
           onClose={() => {
+            if (asked) navigate(path, { replace: true })
             review(undefined)
             void refetch()
           }}
@@ -126,7 +131,9 @@ export function TrustFilePanel(p: PageProps) {
 }
 
 // Review is the user's explicit step when signatures do not lead from the trust file to the present service.
-function Review({ pin, onClose }: { pin: Pin; onClose: () => void }) {
+function Review(props: { pin: Pin; asked: boolean; onClose: () => void }) {
+  const { asked, onClose } = props
+  const [pin] = useState(props.pin) // the list must not change while the user compares it
   const { held } = useMembers(pin.network)
   const { value, error } = useDerived(async () => {
     const input = { service: pin.certificate, trustFile: pin.trustFile?.file }
@@ -138,7 +145,7 @@ function Review({ pin, onClose }: { pin: Pin; onClose: () => void }) {
   }, [pin])
   const act = useMutation({ mutationFn: (task: () => Promise<unknown>) => task(), onSuccess: onClose })
   const change = value?.status.unproven
-  const signers = change && !value.status.refusal ? held : []
+  const signers = value && (change || asked) && !value.status.refusal ? held : []
   const problem = error ?? act.error
   return (
     <Dialog title="Review the members" open onClose={onClose}>
@@ -169,7 +176,9 @@ function Review({ pin, onClose }: { pin: Pin; onClose: () => void }) {
             key={key.memberId}
             kind="primary"
             disabled={act.isPending}
-            onPress={() => act.mutate(() => askToUnlock(key).then(() => signMembers(pin.network, key, change!.digest)))}
+            onPress={() =>
+              act.mutate(() => askToUnlock(key).then(() => signMembers(pin.network, key, value!.status.members_digest)))
+            }
           >
             Sign as {plain(key.label)}
           </Button>

@@ -1,0 +1,59 @@
+package todo
+
+import (
+	"fmt"
+
+	"synod/internal/consortium/recovery"
+	"synod/internal/store/tables"
+)
+
+// CompareOffers is a Task.Command that takes no key.
+const CompareOffers = "recovery offers"
+
+// Recovery is a node's word on its last recovery.
+type Recovery struct {
+	recovery.Progress
+
+	// Unverified says that the member's files do not accept the node's key.
+	Unverified bool
+	// Longer is the longest offer of the seats, if that is longer than this node's.
+	Longer *Offer
+}
+
+// Offer is a ledger that the host of a seat offers, on a recovering node.
+type Offer struct {
+	Seat string
+	URL  string
+}
+
+func (in *Input) recoveryTasks() []Task {
+	r := in.Recovery
+	if r == nil {
+		return nil
+	}
+	t := Task{Kind: KindRecovery, Command: "recovery approve"}
+	t.Members = in.those(func(m Member) bool {
+		listed := in.listed(m.ID)
+		return listed == nil || in.Electorate.HasVote(*listed)
+	})
+	switch step := r.Needs(); {
+	case step == recovery.StepVote && r.Longer != nil:
+		t.Text = fmt.Sprintf("The node says that a recovery waits for votes, but the seat %.32q offers a longer ledger. Check and approve that one", r.Longer.Seat)
+		t.URL = r.Longer.URL
+	case step == recovery.StepVote:
+		t.Text = "The node says that a recovery waits for votes. Check and approve it"
+	case step == recovery.StepShare:
+		t.Kind = KindShare
+		t.Members = in.those(func(m Member) bool { return r.Next(m.ID) == recovery.StepShare })
+		t.Text = "The node says that a recovery waits for your share"
+		if r.Longer != nil { // members have voted for this one, so to approve the other could open two services
+			t.Text += fmt.Sprintf(", but the seat %.32q offers a longer ledger. Compare the offers, and agree on one with the other members", r.Longer.Seat)
+			t.Command = CompareOffers
+		}
+	case r.Status == tables.ServiceOpen && !r.Resumed && r.Unverified:
+		t.Text = "The node says that the service was recovered. Check its new key, and sign it"
+	default:
+		return nil
+	}
+	return []Task{t}
+}

@@ -1,0 +1,24 @@
+import { expect, test } from 'vitest'
+import { linesOf, openVotes, type Tasks } from './todo'
+
+const votes = { for: [{ memberId: 'a', name: 'alice' }], against: [], missing: [{ memberId: 'b', name: 'bob' }] }
+const all: Tasks = {
+  memberIds: ['a', 'b'],
+  tasks: [
+    { kind: 'vote', memberIds: ['b'], text: '', command: '', proposalId: 'p', votes },
+    { kind: 'members', memberIds: ['b'], text: 'Sign', command: 'trust sign' },
+    { kind: 'keeper', memberIds: ['a'], text: 'Blocked', command: 'keeper accept' },
+  ],
+}
+const tally = '. For: alice. Missing: bob. /proposals/p'
+
+test.each([
+  ['a', 0, [`${tally} See the votes`, 'key: Blocked: synod keeper accept /recovery Keepers']],
+  ['b', 1, [`${tally} Review and vote`, 'key: Sign ?sign-members Review the members']],
+  ['stranger', 1, [`${tally} Review and vote`]],
+])('the key %s sees its own tasks', (memberId, count, want) => {
+  const keys = [{ memberId, label: 'key' }]
+  const lines = linesOf('bank', all, keys).map(l => `${l.text} ${l.to!.replace('/networks/bank', '')} ${l.action}`)
+  expect(lines).toEqual(want)
+  expect(openVotes(all, keys)).toBe(count)
+})
