@@ -15,7 +15,6 @@ import (
 	"synod/internal/crypto/identity"
 	"synod/internal/lab/testkit"
 	"synod/internal/member/candidate"
-	"synod/internal/member/keeper"
 	"synod/internal/member/monitor"
 	"synod/internal/member/seats"
 	"synod/internal/member/state"
@@ -263,10 +262,7 @@ func TestKeeperFollowsTheSeats(t *testing.T) {
 
 	// The host of b is still a member, so only the seats change.
 	s.propose("--as m1 --as m2", s.setSeat("b", ""))
-	s.until("^ready", "k1")
-	s.until("^blocked.*alert of the kind members", "k0")
-	testkit.Must(keeper.Accept(t.Context(), keeper.Options{Dir: "k0"}, nil, monitor.Consent{}))
-	s.until("^ready", "k0")
+	s.until("^ready", "k0", "k1")
 
 	s.stop()
 	s.startRecovery("A", "removed", 'a')

@@ -296,44 +296,6 @@ func TestKeeperIsSetUpFromAFile(t *testing.T) {
 	s.run(1, setup+"keeper.pem", "revoked or replaced")
 }
 
-func TestKeeperFollowsItsMembersVotes(t *testing.T) {
-	s := newKeptService(t, "snp", "")
-	measurement := func(code byte) string { return fmt.Sprintf("%x", [48]byte{code}) }
-	propose := func(action, code string) string {
-		body := fmt.Appendf(nil, `{"actions": [{"name": %q, "args": {"measurement": %q}}]}`, action, code)
-		s.must(os.WriteFile("proposal.json", body, 0o600))
-		return s.run(0, "proposal create proposal.json --as m1", `[0-9a-f]{64}`)[0]
-	}
-	id := propose("add_snp_measurement", measurement('b'))
-	s.run(0, "proposal vote "+id+" --as m0", "")
-	s.until("^ready", "k0") // the ballot and its effect are in different polls
-	s.run(0, "proposal vote "+id+" --as m1", "Accepted")
-	s.until("^ready", "k0", "k1")
-	s.until("^blocked.*kind code", "k2")
-	s.run(0, "keeper accept --dir k2", "the join policy has changed")
-
-	// Nothing of this needs the vote of m2.
-	s.run(0, "proposal vote "+propose("remove_snp_measurement", measurement('a'))+" --as m0 --as m1", "Accepted")
-	s.pass("trigger_ledger_rekey")
-	s.pass("set_service_certificate_validity --arg valid_from=" + time.Now().UTC().Add(-time.Hour).Format(time.RFC3339))
-	s.until("^ready", "k2")
-
-	s.run(0, "member keygen --curve secp256r1 --name n", "")
-	s.run(0, "member add n_cert.pem --as m0 --as m1", "")
-	s.run(0, "member activate --as n", "")
-	s.until("^ready", "k0", "k1")
-	s.until("^blocked.*kind members", "k2")
-	s.pass("trigger_ledger_chunk --as n") // follows the rekey that the activation brings
-	s.until("^(ready|blocked)", "k0", "k1", "k2")
-
-	s.reboot("A", "replaced", 'a')
-	s.holdsBack("^blocked.*evidence of the founding statement is refused", "k0")
-	s.reboot("A", "B", 'b')
-	s.holdsBack("^blocked.*kind members", "k2")
-	s.run(0, "keeper accept --dir k2 --url "+s.urls[0], "the list of members has changed")
-	s.until("^ready", "k0", "k1", "k2")
-}
-
 func TestKeeperRemembersWhatItsDiskRefuses(t *testing.T) {
 	s := newKeptService(t, "virtual", "")
 	s.backUp("A", "cut")

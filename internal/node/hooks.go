@@ -8,7 +8,7 @@ import (
 
 	"synod"
 	"synod/internal/crypto/identity"
-	"synod/internal/node/core"
+	"synod/internal/store/founding"
 	"synod/internal/store/kv"
 	"synod/internal/store/tables"
 )
@@ -36,7 +36,7 @@ func (n *Node) installHooks() {
 		{tables.Endpoints, func(_ synod.TxID, w kv.MapWrites) { n.api.AppEndpoints.Store(checksum(w)) }},
 		{tables.Modules, func(_ synod.TxID, w kv.MapWrites) { n.api.AppModules.Store(checksum(w)) }},
 	}
-	for _, table := range core.PolicyTables {
+	for _, table := range founding.JoinPolicyTables {
 		hooks = append(hooks, onTable{table, n.policyWatch.OnPolicy})
 	}
 	hooks = append(hooks, onTable{tables.Tree, n.onSignature})

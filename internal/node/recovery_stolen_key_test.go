@@ -10,7 +10,7 @@ import (
 	"synod/internal/lab/testkit"
 	"synod/internal/lab/testkit/tier"
 	"synod/internal/node"
-	"synod/internal/node/core"
+	"synod/internal/store/founding"
 	"synod/internal/store/kv"
 	"synod/internal/store/tables"
 )
@@ -43,7 +43,7 @@ func TestStatementShowsLedgerUnderAnotherSecret(t *testing.T) {
 	public := real.Store().Begin()
 	defer public.Release()
 	testkit.NoError(t, n.RogueWrite(func(tx *kv.Tx) error {
-		for _, name := range append([]string{tables.Foundings, tables.MemberCerts, tables.MemberEncryptionKeys, tables.Members, tables.UserCerts, tables.Users}, core.PolicyTables...) {
+		for _, name := range append([]string{tables.Foundings, tables.MemberCerts, tables.MemberEncryptionKeys, tables.Members, tables.UserCerts, tables.Users}, founding.JoinPolicyTables...) {
 			tx.Clear(name)
 			public.ForEach(name, func(key, value []byte) bool {
 				tx.Put(name, key, value)

@@ -15,7 +15,6 @@ import (
 	"synod/client"
 	"synod/internal/lab/testkit"
 	"synod/internal/lab/testkit/tier"
-	"synod/internal/node/core"
 	"synod/internal/store/founding"
 	"synod/internal/store/kv"
 	"synod/internal/store/tables"
@@ -145,7 +144,7 @@ func TestDigestsCoverExactlyTheClassifiedTables(t *testing.T) {
 		testkit.NoError(t, store.Commit(&kv.WriteSet{Maps: maps}, synod.TxID{View: 2, SeqNo: 1}))
 		tx := store.Begin()
 		defer tx.Release()
-		d, err := founding.DigestsOf(tx, core.PolicyTables)
+		d, err := founding.DigestsOf(tx, founding.JoinPolicyTables)
 		testkit.NoError(t, err)
 		return d
 	}

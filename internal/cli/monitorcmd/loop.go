@@ -97,10 +97,13 @@ func (l *Loop) runUntilStopped(ctx context.Context, poll func(context.Context) (
 	}
 }
 
-// reportNotes prints a recovery that the monitor has followed, and new warnings about the policy.
+// reportNotes prints what the monitor has followed, and new warnings about the policy.
 func (l *Loop) reportNotes(last, o monitor.Outcome) {
 	if o.Succession != "" {
 		_, _ = fmt.Fprintf(l.Env.Stderr, "note: %s\n", o.Succession)
+	}
+	for _, notice := range o.Notices {
+		_, _ = fmt.Fprintf(l.Env.Stderr, "note: %s\n", notice.Text)
 	}
 	for _, warning := range o.Warnings {
 		if !slices.Contains(last.Warnings, warning) {

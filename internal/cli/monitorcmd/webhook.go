@@ -57,7 +57,7 @@ func readWebhook(ctx context.Context, env *command.Env, file string, queue monit
 	return &alertQueue{env: env, notifier: notifier, settings: text}, nil
 }
 
-// send queues the alerts, and the warnings about certificates that end soon. The notifier takes each only once.
+// send queues the alerts, the notices, and the warnings about certificates that end soon. The notifier takes each only once.
 func (w *alertQueue) send(o monitor.Outcome) error {
 	if w == nil {
 		return nil
@@ -65,6 +65,9 @@ func (w *alertQueue) send(o monitor.Outcome) error {
 	var notes []notify.Notification
 	for _, a := range o.Alerts {
 		notes = append(notes, notify.Notification{ID: a.ID, At: a.At, Severity: "Error", Title: a.Kind, Text: a.Text})
+	}
+	for _, a := range o.Notices {
+		notes = append(notes, notify.Notification{ID: a.ID, At: a.At, Severity: "Warning", Title: a.Kind, Text: a.Text})
 	}
 	for _, warning := range o.Warnings {
 		if expiry.IsOfService(warning) {

@@ -10,7 +10,6 @@ import (
 	pb "go.etcd.io/raft/v3/raftpb"
 
 	"synod/internal/lab/testkit"
-	"synod/internal/node/core"
 	"synod/internal/store/founding"
 	"synod/internal/store/kv"
 	"synod/internal/store/ledger"
@@ -48,7 +47,7 @@ func (poison) play(n *network) {
 	if !n.offerSnapshot(p, b, source, func(f *forger) file { return f.snapshotWith(func(*kv.Tx) {}) }) {
 		return
 	}
-	want := testkit.Must(founding.DigestsOf(b.state().Begin(), core.PolicyTables, n.app.native().AccessTables()...))
+	want := testkit.Must(founding.DigestsOf(b.state().Begin(), founding.JoinPolicyTables, n.app.native().AccessTables()...))
 	if got := n.anchorOf(p); got != nil && got.Tables != want {
 		n.breach("an anchor has the digests of tables that were replaced")
 	}

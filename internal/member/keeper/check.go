@@ -45,7 +45,16 @@ func (k *Keeper) check(ctx context.Context, n *node, state *monitor.State) (appr
 	case err != nil:
 		return approved{}, refuse(RemedyApprove, "it refuses the recovery %s: %s", words.ShortID(n.key), firstReason(verdict))
 	}
-	return approved{n, approval, offer.Ledger().Last}, nil
+	return approved{n, approval, offer.Ledger().Last, len(verdict.Changed) > 0}, nil
+}
+
+// checkVotes keeps a host from getting the members' signatures for rules that it has written itself.
+func (k *Keeper) checkVotes(ctx context.Context, c approved, state *monitor.State) error {
+	err := k.monitor.CheckVotes(ctx, c.client, state, recovery.NewOffer(c.key, &c.founding, nil).Path())
+	if errors.Is(err, monitor.ErrNoConsent) {
+		return refuse(RemedyApprove, "it signs no succession, because %v", err)
+	}
+	return err
 }
 
 // firstReason is short enough for a report. The member's own command lists all doubts.
@@ -82,7 +91,7 @@ func (k *Keeper) checkFollowed(state *monitor.State, answer *founding.Answer, ke
 }
 
 // policy returns the trust file with the code that may recover the service. That is the member's own
-// list until the join policy changes, and from then on the join policy, to which the member has agreed.
+// list until the join policy changes, and from then on the join policy, to which the member or a majority has agreed.
 func (k *Keeper) policy(state *monitor.State) *evidence.Policy {
 	policy := *k.code
 	changed := state.Baseline.Anchor.Tables.JoinPolicy != k.settings.JoinPolicy

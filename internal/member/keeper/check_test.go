@@ -20,7 +20,7 @@ import (
 
 func TestAllKeepersPreferTheSameCandidate(t *testing.T) {
 	one := func(key string, status tables.ServiceStatus, last synod.SeqNo) approved {
-		return approved{&node{key: key, status: status}, nil, synod.TxID{View: 2, SeqNo: last}}
+		return approved{&node{key: key, status: status}, nil, synod.TxID{View: 2, SeqNo: last}, false}
 	}
 	want := []approved{
 		one("z", tables.ServiceOpen, 10), one("y", tables.ServiceRecovering, 12),

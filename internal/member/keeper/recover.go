@@ -24,6 +24,7 @@ type approved struct {
 	*node
 	approval *recovery.Approval
 	last     synod.TxID // of its ledger
+	changed  bool       // its tables differ from those of the last poll, which only virtual nodes may
 }
 
 // whileLost is the rest of a round in which no node has proven the history.
@@ -173,6 +174,9 @@ func (k *Keeper) step(ctx context.Context, c approved, state *monitor.State) (wa
 	case recovery.StepSign:
 		waitsFor = "it has signed the succession, and waits for other signatures"
 		err = checkHistory(ctx, c.client, state.Verified.Root)
+		if err == nil && c.changed {
+			err = k.checkVotes(ctx, c, state)
+		}
 		if err == nil {
 			err = k.sign(ctx, c.client, state)
 		}

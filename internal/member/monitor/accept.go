@@ -126,7 +126,7 @@ func AcceptAlerts(ctx context.Context, cfg Config, dir Directory, consent Consen
 	stored.Alerts = slices.DeleteFunc(stored.Alerts, func(x Alert) bool {
 		return slices.ContainsFunc(state.Alerts, func(named Alert) bool { return named.ID == x.ID })
 	})
-	return a.result(state, loss), wholefile.WriteJSON(a.dir.path(recordFile), stored.record)
+	return a.result(state, loss), a.dir.saveRecord(&stored.record)
 }
 
 // store moves the anchor and the state. The alerts go last, so that a crash leaves them.
@@ -266,7 +266,7 @@ func (a *acceptance) trustConfirmed(cert []byte) error {
 // acceptLoss has the member confirm what a node's history lacks. A loss can bring back removed
 // members and code, so it adds the alerts for those.
 func (a *acceptance) acceptLoss(ctx context.Context, node *client.Service, stored *State) (*Loss, error) {
-	now, err := a.observe(ctx, node.Client(), nil)
+	now, err := a.observe(ctx, node.Client(), nil, knowledge{dir: a.dir, keys: node.State().Previous})
 	if err != nil {
 		return nil, err
 	}
@@ -289,7 +289,7 @@ func (a *acceptance) acceptLoss(ctx context.Context, node *client.Service, store
 			"do not use this service. Keep your files, and show them to the other members")
 	}
 	if stored.Baseline != nil {
-		err = a.judgeRecovery(limited, node.Client(), stored, now.Anchor.ServiceKey)
+		err = a.judgeRecovery(limited, node.Client(), stored, now)
 		if err != nil {
 			return nil, err
 		}

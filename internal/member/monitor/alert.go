@@ -20,10 +20,12 @@ const (
 	kindConstitution = "constitution"
 	kindMembers      = "members"
 	kindUnproven     = "unproven" // no node has proven the history for too long
+	kindSecrecy      = "secrecy"  // fewer parties can read the private data without the others
+	kindDecision     = "decision" // only of a keeper's notice
 )
 
 // Kinds lists all kinds of alerts that a State can have.
-var Kinds = []string{kindRollback, kindFork, kindIdentity, kindEvidence, kindCode, kindConstitution, kindMembers, kindUnproven}
+var Kinds = []string{kindRollback, kindFork, kindIdentity, kindEvidence, kindCode, kindConstitution, kindMembers, kindUnproven, kindSecrecy}
 
 // Limits of the stored alerts. A service chooses some of their text.
 const (

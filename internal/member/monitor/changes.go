@@ -3,16 +3,15 @@ package monitor
 import (
 	"context"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"maps"
-	"net/url"
 	"slices"
 	"strings"
 
 	"synod"
 	"synod/client"
-	"synod/internal/base/words"
+	"synod/internal/consortium/majority"
+	"synod/internal/member/changes"
 	"synod/internal/member/state"
 	"synod/internal/node/nodewire"
 	"synod/internal/store/founding"
@@ -42,17 +41,26 @@ type observation struct {
 	joined    []string                 // code of the nodes that they made trusted
 	recovered bool                     // one of them has begun a recovery
 	feedErr   error                    // why they could not be read
-	votes     *votes                   // only for a keeper
+	weakened  record                   // has the alerts of the kind kindSecrecy
+	byKeeper  bool
+	votes     *majority.Findings // only for a keeper; may be nil
 	// proposals describes the proposal of each transaction that last changed a rule.
 	proposals map[synod.SeqNo]string
 }
 
+// knowledge is what a keeper needs besides its baseline to verify votes.
+type knowledge struct {
+	dir    Directory
+	keys   []string // that the service has had before
+	unread int      // see unreadMax
+}
+
 // observe finds what a service's rules and code are, and what has happened to them since before,
 // which may be nil.
-func (s *service) observe(ctx context.Context, cl *client.Client, before *baseline) (*observation, error) {
+func (s *service) observe(ctx context.Context, cl *client.Client, before *baseline, known knowledge) (*observation, error) {
 	limited, cancel := context.WithTimeout(ctx, s.Timeout)
 	defer cancel()
-	w, err := watch(limited, cl)
+	w, err := watch(limited, cl, s.Keeper != nil && (before == nil || !before.Votes.HasRows))
 	if err != nil {
 		return nil, err
 	}
@@ -62,24 +70,20 @@ func (s *service) observe(ctx context.Context, cl *client.Client, before *baseli
 	} else if now.Code, err = s.runningCode(limited, cl); err != nil {
 		return nil, err
 	}
-	read := s.readWrites
-	if s.Keeper != nil {
-		read = s.readVotes
-		now.JoinPolicy, err = joinPolicy(limited, cl, before, now)
-		if err != nil {
-			return nil, err
+	switch {
+	case s.Keeper != nil:
+		err = s.readVotes(ctx, cl, before, now, known)
+		if err == nil {
+			err = s.readSeats(ctx, cl, before, now)
 		}
-		now.Seats, err = committedSeats(limited, cl, before, now)
-		if err != nil {
-			return nil, err
-		}
-		now.Voters, err = votersOf(limited, cl, now.Seats)
-		if err != nil {
-			return nil, err
-		}
+	case before != nil:
+		now.feedErr = s.readWrites(ctx, cl, before, now)
 	}
+	if err != nil {
+		return nil, err
+	}
+	s.readSecrecy(ctx, cl, before, now)
 	if before != nil {
-		now.feedErr = read(ctx, cl, before, now)
 		s.findProposals(ctx, cl, before, now)
 	}
 	return now, nil
@@ -120,7 +124,7 @@ func (s *service) codeOf(q tables.QuoteInfo) string {
 // node could join, get the secrets and leave.
 func (now *observation) ambiguousGroups(before *baseline) []string {
 	var groups []string
-	if now.votes == nil { // a keeper judges the join policy instead
+	if !now.byKeeper { // a keeper judges the join policy instead
 		groups = append(groups, founding.GroupNodes)
 	}
 	for _, r := range rules {
@@ -130,8 +134,6 @@ func (now *observation) ambiguousGroups(before *baseline) []string {
 	}
 	return slices.DeleteFunc(groups, func(group string) bool { return now.lastWrite(group) <= before.Anchor.Committed.SeqNo })
 }
-
-var errCaughtUp = errors.New("the feed has reached the last write")
 
 // readWrites reads the writes to the ambiguous groups from the change feed. Most polls have none, so the
 // node rarely reads its ledger.
@@ -150,7 +152,7 @@ func (s *service) readWrites(ctx context.Context, cl *client.Client, before *bas
 	ctx, cancel := context.WithTimeout(ctx, s.Timeout)
 	defer cancel()
 	names := append(slices.Collect(maps.Keys(groupOf)), tables.Foundings)
-	return readChanges(ctx, cl, names, before.Anchor.Committed, last, func(seqno synod.SeqNo, change client.Change) error {
+	return changes.Read(ctx, cl, names, before.Anchor.Committed, last, func(seqno synod.SeqNo, change client.Change) error {
 		return s.noteTransaction(now, groupOf, seqno, change.Writes)
 	})
 }
@@ -170,29 +172,6 @@ func (s *service) noteTransaction(now *observation, groupOf map[string]string, s
 	}
 	now.recovered = now.recovered || isRecovery
 	return nil
-}
-
-// readChanges visits the writes to some tables, after the transaction since. The feed itself never
-// ends, so last must be a transaction that wrote to one of them.
-func readChanges(ctx context.Context, cl *client.Client, names []string, since synod.TxID, last synod.SeqNo, visit func(synod.SeqNo, client.Change) error) error {
-	path := "/node/changes?maps=" + url.QueryEscape(strings.Join(sorted(names), ","))
-	err := cl.Follow(ctx, client.Feed{Path: path, Since: since}, func(e client.Event) error {
-		var change client.Change
-		if err := json.Unmarshal(e.Data, &change); err != nil {
-			return err
-		}
-		if err := visit(e.ID.SeqNo, change); err != nil {
-			return err
-		}
-		if e.ID.SeqNo >= last {
-			return errCaughtUp
-		}
-		return nil
-	})
-	if errors.Is(err, errCaughtUp) {
-		return nil
-	}
-	return err
 }
 
 func (now *observation) countWrite(group string, seqno synod.SeqNo) {
@@ -220,7 +199,7 @@ func (s *service) noteWrite(now *observation, group string, seqno synod.SeqNo, w
 func (r *record) compare(before *baseline, now *observation) {
 	for _, rule := range rules {
 		last := now.lastWrite(rule.group)
-		if now.votes.cover(rule.group, last) {
+		if now.votes.Cover(rule.group, last) {
 			continue
 		}
 		cause := fmt.Sprintf("%s %d", rule.group, last)
@@ -228,12 +207,17 @@ func (r *record) compare(before *baseline, now *observation) {
 		is := rule.digest(now.Anchor.Tables)
 		// One write that leaves the digest has changed nothing. A recovery makes such a write.
 		if writes := now.writes[rule.group]; was != is {
-			r.raise(rule.kind, cause, "%s has changed, last in transaction %d: its digest was %s, and is %s%s", rule.name, last, words.ShortID(was), words.ShortID(is), now.proposals[last])
+			r.raise(rule.kind, cause, "%s has changed, last in transaction %d%s%s", rule.name, last, now.dispute(rule.group), now.proposals[last])
 		} else if len(writes) > 1 {
 			r.raise(rule.kind, cause, "%s is as before, but transactions %d and %d wrote to it: a change may have been undone", rule.name, writes[0], last)
 		}
 	}
 	r.compareSeats(before, now)
+	for _, a := range now.weakened.Alerts {
+		if !now.byKeeper { // a keeper follows these, and tells its member
+			r.raise(a.Kind, a.Cause, "%s", a.Text)
+		}
+	}
 	// A keeper has judged all code that the join policy lists. Only a script can admit more.
 	judged := now.JoinPolicy != nil && now.JoinPolicy.NodeJoinPolicy == ""
 	for _, code := range sorted(slices.Concat(now.Code, now.joined)) {
@@ -253,4 +237,12 @@ func (r *record) compare(before *baseline, now *observation) {
 		r.raise(kind, fmt.Sprintf("%s %d", group, last), "transaction %d wrote to the tables of %s, and the node does not show whether a change was undone since %s: %s",
 			last, strings.ReplaceAll(group, "_", " "), before.Anchor.Committed, now.feedErr)
 	}
+}
+
+// dispute returns a part of an alert's text: why a keeper does not follow a change, or "".
+func (now *observation) dispute(group string) string {
+	if now.votes == nil || now.votes.Disputed[group] == "" {
+		return ""
+	}
+	return ", and " + now.votes.Disputed[group]
 }

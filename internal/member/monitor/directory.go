@@ -17,6 +17,7 @@ import (
 	"synod/internal/crypto/attest"
 	"synod/internal/crypto/identity"
 	"synod/internal/crypto/trusted"
+	"synod/internal/member/changes"
 	"synod/internal/member/seats"
 	"synod/internal/member/state"
 	"synod/internal/store/founding"
@@ -48,13 +49,23 @@ type record struct {
 
 // baseline is what the last complete poll has found. The next poll is compared with it.
 type baseline struct {
-	Anchor founding.Anchor `json:"anchor"`
-	Code   []string        `json:"code"` // of the trusted nodes
-	// Only a keeper has the rest. Supported has the open proposals that its member has submitted or voted on.
+	Anchor    founding.Anchor `json:"anchor"`
+	Code      []string        `json:"code"` // of the trusted nodes
+	Threshold uint64          `json:"recovery_threshold,omitempty"`
+	// Only a keeper has the rest. Up to 0.4.0, it had Supported instead of Votes: the open proposals that its member has submitted or voted on.
+	Votes      changes.Mark   `json:"votes,omitzero"`
 	JoinPolicy *attest.Policy `json:"join_policy,omitempty"`
 	Supported  []string       `json:"supported,omitempty"`
 	Seats      []seats.Seat   `json:"seats,omitempty"`
 	Voters     []synod.NodeID `json:"voters,omitempty"` // only with seats
+}
+
+// anchor returns nil if b is nil.
+func (b *baseline) anchor() *founding.Anchor {
+	if b == nil {
+		return nil
+	}
+	return &b.Anchor
 }
 
 // State is the content of a directory.
@@ -98,10 +109,18 @@ func damaged(err error) error {
 
 // save writes the alerts first: after a crash, the older state only shows their cause again.
 func (d Directory) save(state *State) error {
-	if err := wholefile.WriteJSON(d.path(recordFile), state.record); err != nil {
+	if err := d.saveRecord(&state.record); err != nil {
 		return err
 	}
 	return wholefile.WriteJSON(d.path(stateFile), state.Verified)
+}
+
+func (d Directory) saveRecord(r *record) error {
+	var votes changes.Mark
+	if r.Baseline != nil {
+		votes = r.Baseline.Votes
+	}
+	return votes.Save(string(d), func() error { return wholefile.WriteJSON(d.path(recordFile), r) })
 }
 
 func readJSON(name string, into any) error {

@@ -17,6 +17,6 @@
 // The package prints nothing. Its only goroutines look for the primary, and end within the check.
 // Package monitorcmd has its commands.
 //
-// Reading order: poll.go, directory.go, alert.go, service.go, succession.go, changes.go, accept.go, compare.go,
+// Reading order: poll.go, directory.go, alert.go, service.go, succession.go, changes.go, secrecy.go, accept.go, compare.go,
 // and for a keeper, keeper.go and votes.go. Then margin.go and primary.go.
 package monitor

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"synod/client"
-	"synod/internal/crypto/attest"
+	"synod/internal/consortium/recovery"
 	"synod/internal/member/state"
 	"synod/internal/store/founding"
 	"synod/internal/trust"
@@ -17,9 +17,10 @@ import (
 )
 
 // Keeper makes a monitor a part of a keeper. Alerts stop a keeper, so its monitor raises none for what the
-// member has voted for, for routine, or for what an outage brings with it.
+// member or a majority has voted for, for routine, or for what an outage brings with it.
 type Keeper struct {
-	Member *x509.Certificate
+	Member   *x509.Certificate
+	Hardware bool // the service ran on hardware at the set-up
 	// Nodes replaces Config.URLs for one poll. A client waits for a recovery to end, but a keeper must act in it.
 	Nodes func(ctx context.Context, state *State) ([]string, error)
 	// CheckRecovery says why the code that has made a new key is not allowed by the state's last complete poll.
@@ -29,24 +30,38 @@ type Keeper struct {
 
 // withAnyGracePeriod returns a keeper's trust file for a connection. That file only names the service, so
 // that no vote outdates it. Firmware on Intel TDX is judged like code: by CheckRecovery, and by the
-// alert for a join policy that the member has not voted for.
+// alert for a join policy that no vote explains.
 func withAnyGracePeriod(file evidence.Policy) ([]byte, error) {
 	file.TDXGracePeriod = &evidence.GracePeriod{TCBDate: "0001-01-01", Until: "9999-12-31"}
 	return file.Encode()
 }
 
 // judgeRecovery raises an alert if members have signed a recovery with code that the keeper does not allow.
-func (s *service) judgeRecovery(ctx context.Context, cl *client.Client, known *State, key string) error {
-	if s.Keeper == nil || key == known.Baseline.Anchor.ServiceKey {
+func (s *service) judgeRecovery(ctx context.Context, cl *client.Client, known *State, now *observation) error {
+	if s.Keeper == nil {
 		return nil
 	}
-	answer, err := state.FetchFoundings(ctx, cl)
-	if err != nil {
-		return err
+	was, key := known.Baseline.Anchor.ServiceKey, now.Anchor.ServiceKey
+	var answer founding.Answer
+	if key != was {
+		var err error
+		answer, err = state.FetchFoundings(ctx, cl)
+		if err != nil {
+			return err
+		}
+		err = s.Keeper.CheckRecovery(known, &answer, key)
+		if err != nil {
+			known.raise(kindCode, key, "members have signed the recovery %s, which your keeper would have refused: %s", key, err)
+		}
 	}
-	err = s.Keeper.CheckRecovery(known, &answer, key)
-	if err != nil {
-		known.raise(kindCode, key, "members have signed the recovery %s, which your keeper would have refused: %s", key, err)
+	if now.votes == nil {
+		return nil
+	}
+	// Whoever has the service's key could add code in a recovery that never was.
+	for _, statement := range now.votes.Recoveries {
+		if !recovery.NewOffer(key, &answer, nil).AttestsJoinPolicy(was, statement) {
+			now.votes.Dispute(founding.GroupJoinPolicy, "no recovery that members have signed attests that")
+		}
 	}
 	return nil
 }
@@ -75,26 +90,4 @@ func anybodyCauses(err error) bool {
 	identity, wrongIdentity := errors.AsType[*client.IdentityError](err)
 	refusal, refused := errors.AsType[*client.EvidenceError](err)
 	return (wrongIdentity && identity.Reason != client.ReasonFloor) || (refused && refusal.Reason == trust.ReasonMalformed)
-}
-
-// unreadMax is the number of times that nodes may fail to show the writes since a keeper's last poll.
-// A new node lacks older ledger files at first, and that alone must not call a person.
-const unreadMax = 20
-
-// retryFeed returns an error if the observation is to be repeated, instead of raising alerts.
-func (r *record) retryFeed(now *observation) error {
-	if now.votes == nil || now.feedErr == nil || r.Unread >= unreadMax {
-		r.Unread = 0
-		return nil
-	}
-	r.Unread++
-	return fmt.Errorf("the node does not show the votes since the last poll: %w", now.feedErr)
-}
-
-// joinPolicy returns the join policy of an observation.
-func joinPolicy(ctx context.Context, cl *client.Client, before *baseline, now *observation) (*attest.Policy, error) {
-	if before != nil && before.JoinPolicy != nil && before.Anchor.Tables.JoinPolicy == now.Anchor.Tables.JoinPolicy {
-		return before.JoinPolicy, nil
-	}
-	return state.ReadJoinPolicy(ctx, cl, now.watch)
 }

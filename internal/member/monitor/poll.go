@@ -32,8 +32,9 @@ type Monitor struct {
 
 	node       *client.Service // the last node that has proven the history, or nil
 	polls      int
-	succession string // see Outcome
-	unsaved    *State // of the last poll, if the directory lacks it
+	succession string  // see Outcome
+	notices    []Alert // see Outcome
+	unsaved    *State  // of the last poll, if the directory lacks it
 
 	// failing is since when this process has seen polls fail. State.Failing can be from a clock that was ahead,
 	// but must not move, because a keeper's wait begins there.
@@ -84,7 +85,9 @@ type Outcome struct {
 	Failure error // why no node has proven the history
 	// Succession describes a recovery that this poll has followed by the members' signatures, or is "".
 	Succession string
-	Warnings   []string // about the policy and the trusted state
+	// Notices has what a keeper has followed in this poll without its member. They stop nothing.
+	Notices  []Alert
+	Warnings []string // about the policy and the trusted state
 }
 
 // Poll asks the service once, and stores what it finds. If only that fails, it returns both the outcome and
@@ -100,7 +103,7 @@ func (m *Monitor) Poll(ctx context.Context) (Outcome, error) {
 	if err != nil {
 		return Outcome{}, err
 	}
-	m.succession = ""
+	m.succession, m.notices = "", nil
 	failure := m.verifyHistory(ctx, state)
 	if state.Verified == nil { // a first contact that fails is a wrong address or file, not an alert
 		return Outcome{}, failure
@@ -121,7 +124,7 @@ func (m *Monitor) Poll(ctx context.Context) (Outcome, error) {
 	if failure == nil || ctx.Err() == nil {
 		m.noteResult(state, failure)
 	}
-	outcome := Outcome{State: state, Failure: failure, Succession: m.succession}
+	outcome := Outcome{State: state, Failure: failure, Succession: m.succession, Notices: m.notices}
 	if m.node != nil {
 		outcome.Warnings = slices.Concat(m.node.Warnings(), conflicts)
 	}
@@ -230,7 +233,7 @@ func (m *Monitor) disconnect() {
 // follow moves the state to what a node has committed.
 func (m *Monitor) follow(ctx context.Context, node *client.Service, stored *State) error {
 	cl := node.Client()
-	now, observeErr := m.observe(ctx, cl, stored.Baseline)
+	now, observeErr := m.observe(ctx, cl, stored.Baseline, knowledge{dir: m.dir, keys: node.State().Previous, unread: stored.Unread})
 	ctx, cancel := context.WithTimeout(ctx, m.Timeout)
 	defer cancel()
 	if observeErr == nil { // else the caller connects again, which shows a rollback too
@@ -264,11 +267,14 @@ func (m *Monitor) follow(ctx context.Context, node *client.Service, stored *Stat
 		if err != nil {
 			return err
 		}
-		err = m.judgeRecovery(ctx, cl, stored, now.Anchor.ServiceKey)
+		err = m.judgeRecovery(ctx, cl, stored, now)
 		if err != nil {
 			return err
 		}
 		stored.compare(stored.Baseline, now)
+		if now.byKeeper {
+			m.notices = slices.Concat(m.notices, now.outvoted(), now.weakened.Alerts)
+		}
 	}
 	stored.Baseline = &now.baseline
 	return nil

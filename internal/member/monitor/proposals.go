@@ -11,6 +11,7 @@ import (
 	"synod/internal/base/reason"
 	"synod/internal/base/words"
 	"synod/internal/govwire/proposals"
+	"synod/internal/member/changes"
 	"synod/internal/store/tables"
 )
 
@@ -24,7 +25,7 @@ func (s *service) findProposals(ctx context.Context, cl *client.Client, before *
 	var last synod.SeqNo
 	for _, r := range rules {
 		seqno := now.lastWrite(r.group)
-		if !now.votes.cover(r.group, seqno) && seqno > before.Anchor.Committed.SeqNo && r.digest(before.Anchor.Tables) != r.digest(now.Anchor.Tables) {
+		if !now.votes.Cover(r.group, seqno) && seqno > before.Anchor.Committed.SeqNo && r.digest(before.Anchor.Tables) != r.digest(now.Anchor.Tables) {
 			now.proposals[seqno] = ""
 			last = max(last, seqno)
 			names = slices.AppendSeq(names, maps.Keys(now.watch.Written[r.group])) // not every write has a proposal
@@ -36,7 +37,7 @@ func (s *service) findProposals(ctx context.Context, cl *client.Client, before *
 	ctx, cancel := context.WithTimeout(ctx, s.Timeout)
 	defer cancel()
 	reasons := map[string]reason.Reason{}
-	err := readChanges(ctx, cl, names, before.Anchor.Committed, last, func(seqno synod.SeqNo, change client.Change) error {
+	err := changes.Read(ctx, cl, names, before.Anchor.Committed, last, func(seqno synod.SeqNo, change client.Change) error {
 		var decoded proposals.Transaction
 		for _, w := range change.Writes {
 			if !w.Deleted {

@@ -2,7 +2,6 @@ package monitor
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"maps"
@@ -14,7 +13,6 @@ import (
 	"synod/internal/member/seats"
 	"synod/internal/node/nodewire"
 	"synod/internal/store/founding"
-	"synod/internal/store/tables"
 )
 
 // Seats returns those of a keeper's last complete poll. s may be nil.
@@ -28,6 +26,17 @@ func (s *State) Seats() []seats.Seat {
 // VotingSeats returns the seats whose nodes were voters at a keeper's last complete poll.
 func (s *State) VotingSeats() []seats.Seat {
 	return slices.DeleteFunc(slices.Clone(s.Seats()), func(seat seats.Seat) bool { return !slices.Contains(s.Baseline.Voters, seat.NodeID) })
+}
+
+func (s *service) readSeats(ctx context.Context, cl *client.Client, before *baseline, now *observation) (err error) {
+	ctx, cancel := context.WithTimeout(ctx, s.Timeout)
+	defer cancel()
+	now.Seats, err = committedSeats(ctx, cl, before, now)
+	if err != nil {
+		return err
+	}
+	now.Voters, err = votersOf(ctx, cl, now.Seats)
+	return err
 }
 
 // votersOf returns the voters of a service with seats. A trusted node becomes one only when it has caught up, and
@@ -65,7 +74,7 @@ func committedSeats(ctx context.Context, cl *client.Client, before *baseline, no
 	if err != nil {
 		return nil, err
 	}
-	later, err := watch(ctx, cl)
+	later, err := watch(ctx, cl, false)
 	if err != nil {
 		return nil, err
 	}
@@ -75,24 +84,15 @@ func committedSeats(ctx context.Context, cl *client.Client, before *baseline, no
 	return all, nil
 }
 
-// noteSeat takes a write to the seats for which the member has voted.
-func (v *votes) noteSeat(w client.ChangedValue) {
-	var seat tables.Seat
-	err := json.Unmarshal(w.Value, &seat)
-	if err == nil && !w.Deleted {
-		v.seated = append(v.seated, seat.HostID)
-	}
-}
-
-// compareSeats raises an alert for a host who has got a seat without the member's vote. A host's word gets a
+// compareSeats raises an alert for a host who has got a seat without a verified vote. A host's word gets a
 // virtual node the keeper's share, and its offer counts in the choice of a ledger. It may have been a member
 // before, so the alert about the members is not enough.
 func (r *record) compareSeats(before *baseline, now *observation) {
 	for _, s := range now.Seats {
 		_, had := seats.OfHost(before.Seats, s.HostID)
-		if had || (now.votes != nil && slices.Contains(now.votes.seated, s.HostID)) {
+		if had || (now.votes != nil && slices.Contains(now.votes.Seated, s.HostID)) {
 			continue
 		}
-		r.raise(kindMembers, "seat "+string(s.HostID), "member %s has got the seat %.32q without your vote", words.ShortID(string(s.HostID)), s.Name)
+		r.raise(kindMembers, "seat "+string(s.HostID), "member %s has got the seat %.32q, and no signed vote explains that", words.ShortID(string(s.HostID)), s.Name)
 	}
 }

@@ -131,10 +131,13 @@ func sameState(a, b *client.State) bool {
 }
 
 // watch returns the committed state of a node, which is up to date.
-func watch(ctx context.Context, cl *client.Client) (*founding.Watch, error) {
+func watch(ctx context.Context, cl *client.Client, withRows bool) (*founding.Watch, error) {
 	newest, err := state.NewestRoot(ctx, cl)
 	if err != nil {
 		return nil, err
+	}
+	if withRows {
+		return state.WatchWithRows(ctx, cl, newest.TxID)
 	}
 	return state.WatchFrom(ctx, cl, newest.TxID)
 }

@@ -12,6 +12,7 @@ import (
 	"synod/client"
 	"synod/internal/base/ctxtime"
 	"synod/internal/crypto/attest"
+	"synod/internal/crypto/merkle"
 	"synod/internal/store/founding"
 	"synod/internal/trust/evidence"
 	"synod/receipt"
@@ -35,13 +36,22 @@ func NewestRoot(ctx context.Context, cl *client.Client) (*receipt.SignedRoot, er
 
 // WatchFrom returns the committed state of a node, once that has reached a transaction.
 func WatchFrom(ctx context.Context, cl *client.Client, least synod.TxID) (*founding.Watch, error) {
+	return watchFrom(ctx, cl, "/node/watch", least)
+}
+
+// WatchWithRows is WatchFrom with the rows of the rules, if the node shows them.
+func WatchWithRows(ctx context.Context, cl *client.Client, least synod.TxID) (*founding.Watch, error) {
+	return watchFrom(ctx, cl, "/node/watch?rows=true", least)
+}
+
+func watchFrom(ctx context.Context, cl *client.Client, path string, least synod.TxID) (*founding.Watch, error) {
 	key, err := keyOf(cl.ServiceCertificate())
 	if err != nil {
 		return nil, err
 	}
 	for {
 		w := &founding.Watch{}
-		if _, err := cl.Get(ctx, "/node/watch", w); err != nil {
+		if _, err := cl.Get(ctx, path, w); err != nil {
 			return nil, err
 		}
 		if w.Root == nil || w.Root.TxID != w.Anchor.Committed || w.Anchor.ServiceKey != key {
@@ -65,19 +75,39 @@ func CheckConsistency(ctx context.Context, cl *client.Client, a, b *receipt.Sign
 	if a.TxID.SeqNo > b.TxID.SeqNo {
 		a, b = b, a
 	}
+	proof, err := readProof(ctx, cl, a.TxID.SeqNo, b.TxID.SeqNo)
+	if err != nil {
+		return nil, err
+	}
+	err = receipt.Consistent(a, b, proof)
+	if errors.Is(err, receipt.ErrFork) {
+		return &receipt.Fork{Older: a, Newer: b, Proof: proof}, nil
+	}
+	return nil, err
+}
+
+func readProof(ctx context.Context, cl *client.Client, from, to synod.SeqNo) (receipt.ConsistencyProof, error) {
+	if from == to {
+		return nil, nil
+	}
 	var out struct {
 		Proof receipt.ConsistencyProof `json:"proof"`
 	}
-	if a.TxID.SeqNo != b.TxID.SeqNo {
-		if _, err := cl.Get(ctx, fmt.Sprintf("/node/consistency?from=%d&to=%d", a.TxID.SeqNo, b.TxID.SeqNo), &out); err != nil {
-			return nil, err
-		}
+	_, err := cl.Get(ctx, fmt.Sprintf("/node/consistency?from=%d&to=%d", from, to), &out)
+	return out.Proof, err
+}
+
+// EarlierRoot returns the root that a verified history had at a smaller size.
+func EarlierRoot(ctx context.Context, cl *client.Client, of *receipt.SignedRoot, size synod.SeqNo) ([32]byte, error) {
+	proof, err := readProof(ctx, cl, size, of.TxID.SeqNo)
+	if err != nil {
+		return [32]byte{}, err
 	}
-	err := receipt.Consistent(a, b, out.Proof)
-	if errors.Is(err, receipt.ErrFork) {
-		return &receipt.Fork{Older: a, Newer: b, Proof: out.Proof}, nil
+	earlier, root, ok := merkle.Consistency(proof).Roots(uint64(size), uint64(of.TxID.SeqNo))
+	if !ok || root != of.Root {
+		return [32]byte{}, fmt.Errorf("%s does not prove its history up to transaction %d", cl.URL(), size)
 	}
-	return nil, err
+	return earlier, nil
 }
 
 func verifyRoot(root *receipt.SignedRoot, certificate []byte) error {

@@ -18,6 +18,7 @@ import (
 	"synod/internal/node/custody"
 	"synod/internal/node/gov"
 	"synod/internal/node/tee"
+	"synod/internal/store/founding"
 	"synod/internal/store/kv"
 	"synod/internal/store/tables"
 )
@@ -205,7 +206,7 @@ func (p *Platform) mayBeTrusted(store *kv.Store, ws *kv.WriteSet, nodes []kv.Wri
 	tx := store.Begin()
 	defer tx.Release()
 	for i := range ws.Maps { // the same proposal may change the policy
-		if slices.Contains(PolicyTables, ws.Maps[i].Name) {
+		if slices.Contains(founding.JoinPolicyTables, ws.Maps[i].Name) {
 			tx.Apply(&kv.WriteSet{Maps: ws.Maps[i : i+1]})
 		}
 	}
@@ -237,13 +238,4 @@ func AllowedChips(tx tables.Reader) []string {
 func GracePeriod(tx tables.Reader) *tdx.GracePeriod {
 	policy, _ := gov.JoinPolicy(tx) // checkBound reports unreadable rows
 	return policy.TDX.GracePeriod
-}
-
-// PolicyTables are the tables of the join policy.
-var PolicyTables = []string{
-	tables.VirtualMeasurements, tables.VirtualHostData,
-	tables.SNPMeasurements, tables.SNPHostData, tables.SNPUVMEndorsements, tables.SNPTCBVersions,
-	tables.SNPChips, tables.SNPPlatformFlags, tables.NodeJoinPolicy,
-	tables.TDXMeasurements, tables.TDXHostData, tables.TDXMinimumTCB, tables.TDXGracePeriod,
-	tables.AzureCVMMeasurements, tables.AzureCVMHostData,
 }

@@ -8,8 +8,12 @@ import (
 	"synod/internal/store/tables"
 )
 
+// addedMembers is the table in which the managed constitution lists the members who are no founders.
+const addedMembers = tables.GovPrefix + "synod.added_members"
+
 // memberJSON is a member in the API's format.
 type memberJSON struct {
+	Admitted            bool                `json:"admitted,omitempty"`    // not in CCF: a vote has added this inactive member, so it is no founder
 	Certificate         string              `json:"certificate,omitempty"` // PEM
 	Keeper              *keeperJSON         `json:"keeper,omitempty"`      // not in CCF
 	MemberData          any                 `json:"memberData"`
@@ -30,6 +34,7 @@ func describeMember(tx tables.Reader, id synod.MemberID, info tables.MemberInfo)
 	return memberJSON{
 		Certificate: string(cert), MemberData: data, MemberID: id, PublicEncryptionKey: string(key),
 		RecoveryRole: recoveryRole(tx, id, info), Status: info.Status, Keeper: keeper,
+		Admitted: info.Status == tables.MemberAccepted && tx.Has(addedMembers, []byte(id)),
 	}, err
 }
 

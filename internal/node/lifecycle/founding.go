@@ -76,7 +76,7 @@ func (f *Founder) statement(tx *kv.Tx) (*founding.Statement, error) {
 	if s.Ceiling, err = f.gate.SetCeiling(tx, !f.Config.Attestation.AllowVirtualNodes); err != nil {
 		return nil, err
 	}
-	if s.Tables, err = founding.DigestsOf(tx, core.PolicyTables, f.app.AccessTables()...); err != nil {
+	if s.Tables, err = founding.DigestsOf(tx, founding.JoinPolicyTables, f.app.AccessTables()...); err != nil {
 		return nil, err
 	}
 	previous := f.recovery.Previous

@@ -4,7 +4,6 @@ import (
 	"bytes"
 
 	"synod/app"
-	"synod/internal/node/core"
 	"synod/internal/node/lifecycle"
 	"synod/internal/store/founding"
 	"synod/internal/store/tables"
@@ -60,6 +59,6 @@ func (n *API) anchor(tx app.Tx, key string, current *tables.Founding) (*founding
 	}
 	state := n.Store.Begin() // app.Tx cannot list the tables
 	defer state.Release()
-	a.Tables, err = n.digests.Of(state, core.PolicyTables, n.App.AccessTables()...)
+	a.Tables, err = n.digests.Of(state, founding.JoinPolicyTables, n.App.AccessTables()...)
 	return a, err
 }

@@ -14,7 +14,10 @@ import (
 )
 
 func (n *API) watchRoutes(a *app.App) {
-	get(a, "/watch", n.watch, text{summary: "Committed anchor with its signed root, and the last writes to rules and nodes"}).NoTx().Hide()
+	get(a, "/watch", n.watch, text{
+		summary: "Committed anchor with its signed root, and the last writes to rules and nodes",
+		query:   []parameter{{"rows", "true adds the rows of the constitution, the members, the join policy and the application"}},
+	}).NoTx().Hide()
 }
 
 // watch describes the committed state to a member's monitor. Its cost does not depend on the number
@@ -33,6 +36,10 @@ func (n *API) watch(c *app.Context) (*founding.Watch, error) {
 			return nil, err
 		}
 		w, err := n.watchOf(state, root)
+		rows, _ := c.Query("rows")
+		if err == nil && rows == "true" {
+			w.Rows, w.BeforeOpen = founding.RowsOf(state), n.beforeOpen(state)
+		}
 		state.Release()
 		return w, err
 	}
@@ -57,8 +64,21 @@ func (n *API) watchOf(state *kv.Tx, root *receipt.SignedRoot) (*founding.Watch, 
 	if current != nil {
 		a.Statement, a.Since = founding.Digest(current.Statement), info.CurrentServiceCreateTxID.SeqNo
 	}
-	if a.Tables, err = n.digests.Of(state, core.PolicyTables, n.App.AccessTables()...); err != nil {
+	if a.Tables, err = n.digests.Of(state, founding.JoinPolicyTables, n.App.AccessTables()...); err != nil {
 		return nil, err
 	}
-	return &founding.Watch{Root: root, Anchor: a, Written: founding.WrittenOf(state, core.PolicyTables)}, nil
+	return &founding.Watch{Root: root, Anchor: a, Written: founding.WrittenOf(state)}, nil
+}
+
+// beforeOpen returns Watch.BeforeOpen. The text of a proposal is written only once.
+func (n *API) beforeOpen(state *kv.Tx) (before synod.TxID) {
+	state.EachKey(tables.Proposals, func(id, _ []byte, made synod.SeqNo) bool {
+		info, _ := core.Readable[tables.ProposalInfo](state, tables.ProposalsInfo, string(id))
+		view, known := n.Replica.ViewOf(made - 1)
+		if known && info.State == tables.ProposalOpen && (before.SeqNo == 0 || made <= before.SeqNo) {
+			before = synod.TxID{View: view, SeqNo: made - 1}
+		}
+		return true
+	})
+	return before
 }

@@ -96,6 +96,15 @@ var (
 	applicationTables = []string{tables.Modules, tables.Endpoints, tables.JSRuntime}
 )
 
+// JoinPolicyTables are the tables of the join policy, in the order of its digest.
+var JoinPolicyTables = []string{
+	tables.VirtualMeasurements, tables.VirtualHostData,
+	tables.SNPMeasurements, tables.SNPHostData, tables.SNPUVMEndorsements, tables.SNPTCBVersions,
+	tables.SNPChips, tables.SNPPlatformFlags, tables.NodeJoinPolicy,
+	tables.TDXMeasurements, tables.TDXHostData, tables.TDXMinimumTCB, tables.TDXGracePeriod,
+	tables.AzureCVMMeasurements, tables.AzureCVMHostData,
+}
+
 // DigestsOf returns the digests of a state. joinPolicy names the tables of the join policy,
 // and nativeAccess the access tables of a native application.
 func DigestsOf(tx State, joinPolicy []string, nativeAccess ...string) (Digests, error) {

@@ -1,6 +1,7 @@
 package founding
 
 import (
+	"maps"
 	"slices"
 
 	"synod"
@@ -26,15 +27,59 @@ type Watch struct {
 	// Written has the last transaction that wrote to each table, by group and table. Unlike a
 	// digest, it also shows a change that was undone.
 	Written map[string]map[string]synod.SeqNo `json:"written"`
+
+	// Rows has those of all RuleTables, if the caller asks for them. Nodes up to 0.4.0 show none.
+	Rows []Row `json:"rows,omitempty"`
+	// BeforeOpen comes with Rows. It is the transaction before the oldest open proposal, if there is one.
+	BeforeOpen synod.TxID `json:"before_open,omitzero"`
 }
 
-// WrittenOf returns Watch.Written for a state. joinPolicy names the tables of the join policy.
-func WrittenOf(tx State, joinPolicy []string) map[string]map[string]synod.SeqNo {
+// Row is one row of a table.
+type Row struct {
+	Table string `json:"table"`
+	Key   []byte `json:"key"`
+	Value []byte `json:"value"`
+}
+
+// RuleTables has the tables that say who decides and which code runs, by group.
+var RuleTables = map[string][]string{
+	GroupConstitution: {tables.Constitution}, GroupMembers: memberTables, GroupJoinPolicy: JoinPolicyTables, GroupApplication: applicationTables,
+}
+
+// OfRules returns the digests of the groups in RuleTables.
+func (d Digests) OfRules() map[string]string {
+	return map[string]string{GroupConstitution: d.Constitution, GroupMembers: d.Members, GroupJoinPolicy: d.JoinPolicy, GroupApplication: d.Application}
+}
+
+// RuleDigests returns Digests.OfRules for a state that has only the RuleTables.
+func RuleDigests(tx tables.Reader) map[string]string {
+	text, _, _ := tables.GetJSON[string](tx, tables.Constitution, tables.UnitKey()) // a node shows no digest of an unreadable one
+	return Digests{
+		Constitution: ConstitutionDigest(text), Members: digestOf(tx, memberTables...),
+		JoinPolicy: digestOf(tx, JoinPolicyTables...), Application: digestOf(tx, applicationTables...),
+	}.OfRules()
+}
+
+// RowsOf returns Watch.Rows for a state.
+func RowsOf(tx tables.Reader) []Row {
+	var rows []Row
+	for _, group := range slices.Sorted(maps.Keys(RuleTables)) {
+		for _, table := range RuleTables[group] {
+			tx.ForEach(table, func(key, value []byte) bool {
+				rows = append(rows, Row{table, slices.Clone(key), slices.Clone(value)})
+				return true
+			})
+		}
+	}
+	return rows
+}
+
+// WrittenOf returns Watch.Written for a state.
+func WrittenOf(tx State) map[string]map[string]synod.SeqNo {
+	groups := map[string][]string{GroupNodes: {tables.Nodes}, GroupRequests: {tables.COSEHistory}}
+	maps.Copy(groups, RuleTables)
 	written := map[string]map[string]synod.SeqNo{}
-	for group, names := range map[string][]string{
-		GroupConstitution: {tables.Constitution}, GroupMembers: memberTables, GroupJoinPolicy: joinPolicy,
-		GroupApplication: applicationTables, GroupNodes: {tables.Nodes}, GroupRequests: {tables.COSEHistory},
-	} {
+	for group, names := range groups {
 		written[group] = map[string]synod.SeqNo{}
 		tx.EachMap(func(name string, version synod.SeqNo, _ int) bool {
 			if slices.Contains(names, name) {

@@ -1,0 +1,177 @@
+package majority
+
+import (
+	"cmp"
+	"crypto/ecdsa"
+	"crypto/sha256"
+	"crypto/x509"
+	"maps"
+	"slices"
+	"strings"
+
+	"synod"
+	"synod/internal/base/reason"
+	"synod/internal/base/sha256hex"
+	"synod/internal/consortium/tally"
+	"synod/internal/crypto/cose"
+	"synod/internal/crypto/identity"
+	"synod/internal/govwire/proposals"
+	"synod/internal/store/tables"
+)
+
+// Limits of State.Open, above what a node allows three members. The oldest proposals are dropped first.
+const (
+	openMax      = 1000
+	openBytesMax = 256 << 20
+)
+
+// rootSearchMax is the number of states before a proposal that are searched for the one in its ID, as in an audit.
+const rootSearchMax = 1000
+
+// NoteRequests takes the proposals and ballots of a transaction whose other writes are in the rows already.
+func (j *Judge) NoteRequests(seqno synod.SeqNo, writes []Write) error {
+	tx := decode(writes)
+	j.noteRequest(seqno, tx)
+	j.close(seqno, tx)
+	return nil
+}
+
+func decode(writes []Write) *proposals.Transaction {
+	var tx proposals.Transaction
+	for _, w := range writes {
+		if !w.Deleted {
+			tx.AddReadable(w.Map, w.Key, w.Value)
+		}
+	}
+	return &tx
+}
+
+// noteRequest remembers a proposal or a ballot that a member has signed with its own key. So keepers never count.
+func (j *Judge) noteRequest(seqno synod.SeqNo, tx *proposals.Transaction) {
+	request := tx.Cause()
+	id, signed := strings.ToLower(request.Header.ProposalID), request.Message
+	isProposal := request.Header.MsgType == cose.MsgProposal
+	if isProposal {
+		for created, body := range tx.Bodies {
+			id, signed = created, cose.AttachProposal(request.Message, body)
+		}
+	}
+	message := j.verify(request, signed)
+	isOwn := j.Member != nil && request.Member == identity.MemberIDOf(j.Member.Raw)
+	p := j.Open[id]
+	switch {
+	case message == nil:
+	case isProposal && p == nil:
+		j.open(id, &Proposal{Text: message.Payload, Signature: message.Signature, Made: seqno, After: j.LastWrite, Supported: isOwn})
+	case request.Header.MsgType == cose.MsgBallot && (p != nil || isOwn):
+		if p == nil {
+			p = &Proposal{}
+			j.open(id, p)
+		}
+		p.noteBallot(request.Member, message.Payload, isOwn)
+	}
+}
+
+// verify returns nil unless a member has signed a request, and for this service: members also vote in copies.
+func (j *Judge) verify(request proposals.Request, signed []byte) *cose.Message {
+	cert := j.certificateOf(request.Member)
+	header := request.Header
+	if cert == nil || !strings.EqualFold(header.KID, string(request.Member)) || (header.HasService && !slices.Contains(j.Keys, header.Service)) {
+		return nil
+	}
+	key, canSign := cert.PublicKey.(*ecdsa.PublicKey)
+	message, err := cose.ParseRecorded(signed)
+	if err != nil || !canSign || message.Verify(key, nil) != nil {
+		return nil
+	}
+	return message
+}
+
+// certificateOf returns nil for a stranger. It compares the ID, or one key could vote under several.
+func (j *Judge) certificateOf(member synod.MemberID) *x509.Certificate {
+	if j.Member != nil && member == identity.MemberIDOf(j.Member.Raw) {
+		return j.Member
+	}
+	text, _ := j.Rows.Get(tables.MemberCerts, []byte(member))
+	cert, err := identity.ParseCertPEM(text)
+	if err != nil || identity.MemberIDOf(cert.Raw) != member {
+		return nil
+	}
+	return cert
+}
+
+func (p *Proposal) noteBallot(member synod.MemberID, payload []byte, isOwn bool) {
+	script, _ := reason.ScriptOf(payload)
+	side, only := tally.SideOf(script)
+	if only != "" && p.Text != nil && only != sha256hex.Sum(p.Text) {
+		side = tally.Against
+	}
+	if side == tally.For && !slices.Contains(p.Yes, member) {
+		p.Yes = append(p.Yes, member)
+	}
+	if isOwn {
+		p.Supported = side != tally.Against
+	}
+}
+
+func (s *State) open(id string, p *Proposal) {
+	if s.Open == nil {
+		s.Open = map[string]*Proposal{}
+	}
+	oldestFirst := slices.SortedFunc(maps.Keys(s.Open), func(a, b string) int { return cmp.Compare(s.Open[a].Made, s.Open[b].Made) })
+	size := len(p.Text)
+	for _, other := range s.Open {
+		size += len(other.Text)
+	}
+	for _, oldest := range oldestFirst {
+		if len(s.Open) < openMax && size <= openBytesMax {
+			break
+		}
+		size -= len(s.Open[oldest].Text)
+		delete(s.Open, oldest)
+	}
+	s.Open[id] = p
+}
+
+// close forgets the proposals that a transaction has decided or dropped.
+func (s *State) close(seqno synod.SeqNo, tx *proposals.Transaction) {
+	for id, info := range tx.Infos {
+		s.LastWrite = max(s.LastWrite, seqno)
+		if info.State != tables.ProposalOpen {
+			delete(s.Open, id)
+		}
+	}
+}
+
+// count returns the yes ballots of those who can vote, and the number of these members.
+func (s *State) count(p *Proposal) (yes, voters int) {
+	for id := range s.Rows[tables.Members] {
+		info, _, err := tables.GetJSON[tables.MemberInfo](s.Rows, tables.Members, []byte(id))
+		if err != nil || info.Status != tables.MemberActive || tables.IsOperator(info.MemberData) {
+			continue
+		}
+		voters++
+		if slices.Contains(p.Yes, synod.MemberID(id)) {
+			yes++
+		}
+	}
+	return yes, voters
+}
+
+// isBound reports whether an ID is that of a proposal's signature, at a root of this history.
+//
+// A node reads all open proposals while it makes one, so the state in the ID has each earlier write to them. An
+// older root therefore belongs to a proposal that is shown a second time.
+func (j *Judge) isBound(id string, p *Proposal) (bool, error) {
+	digest := sha256.Sum256(p.Signature)
+	for size := p.Made; size > p.After && p.Made-size < rootSearchMax; size-- {
+		root, err := j.RootAt(size)
+		if err != nil {
+			return false, err
+		}
+		if sha256hex.Sum(slices.Concat(root[:], digest[:])) == id {
+			return true, nil
+		}
+	}
+	return false, nil
+}

@@ -1,0 +1,264 @@
+package majority
+
+import (
+	"bytes"
+	"crypto/x509"
+	"encoding/json"
+	"fmt"
+	"slices"
+
+	"synod"
+	"synod/internal/base/words"
+	"synod/internal/crypto/identity"
+	"synod/internal/govwire/proposals"
+	"synod/internal/store/founding"
+	"synod/internal/store/tables"
+)
+
+// Write is one write of a transaction, as a change feed has it.
+type Write struct {
+	Map        string
+	Key, Value []byte
+	Deleted    bool
+}
+
+// Judge moves a State through the transactions of a feed of Tables. All of the feed is the service's word.
+type Judge struct {
+	*State
+	Member *x509.Certificate // whose own yes is enough; may be nil
+	Keys   []string          // that the service has had
+	// RootAt returns the root of so many transactions, in the history that the member has verified.
+	RootAt func(size synod.SeqNo) ([32]byte, error)
+
+	Findings
+}
+
+// Findings say which changes the votes explain.
+type Findings struct {
+	Writes   map[string][]synod.SeqNo // by group: the first two transactions that wrote to it
+	Disputed map[string]string        // by group: why a write to it has no consent
+	Seated   []synod.MemberID         // the hosts who have got a seat by a vote
+	// Decisions has the last decisionsMax proposals that a majority has passed.
+	Decisions []Decision
+	// Recoveries has those that have added to the join policy on hardware. The caller must verify them.
+	Recoveries []founding.Statement
+
+	last map[string]synod.SeqNo // by group
+}
+
+const decisionsMax = 100
+
+// Decision is a proposal that a majority has passed.
+type Decision struct {
+	Proposal    string
+	Text        []byte
+	Yes, Voters int
+	Supported   bool // by the member
+}
+
+// Tables returns those that a Judge reads.
+func Tables() []string {
+	names := []string{tables.COSEHistory, tables.Proposals, tables.ProposalsInfo, tables.MemberAcks, tables.Foundings, tables.Seats}
+	for _, group := range founding.RuleTables {
+		names = append(names, group...)
+	}
+	return names
+}
+
+// Cover reports whether each write to a group has consent, up to its last one. f may be nil.
+func (f *Findings) Cover(group string, last synod.SeqNo) bool {
+	return f != nil && last > 0 && f.last[group] == last && f.Disputed[group] == ""
+}
+
+// Dispute notes why a change of a group has no consent. The first reason stays.
+func (f *Findings) Dispute(group, why string) {
+	if f.Disputed == nil {
+		f.Disputed = map[string]string{}
+	}
+	if f.Disputed[group] == "" {
+		f.Disputed[group] = why
+	}
+}
+
+func (f *Findings) noteWrite(group string, seqno synod.SeqNo) {
+	if f.last == nil {
+		f.last, f.Writes = map[string]synod.SeqNo{}, map[string][]synod.SeqNo{}
+	}
+	if f.last[group] != seqno && len(f.Writes[group]) < 2 {
+		f.Writes[group] = append(f.Writes[group], seqno)
+	}
+	f.last[group] = seqno
+}
+
+// Add judges the next transaction. The error is one of RootAt.
+func (j *Judge) Add(seqno synod.SeqNo, writes []Write) error {
+	tx := decode(writes)
+	j.noteRequest(seqno, tx)
+	vote := j.tally(tx) // by the members before the transaction
+	var needy []change
+	for _, c := range j.apply(seqno, writes) {
+		if !j.isRoutine(c, writes, tx) {
+			needy = append(needy, c)
+		}
+	}
+	if vote.refusal == "" && len(needy) > 0 {
+		err := j.bind(vote)
+		if err != nil {
+			return err
+		}
+	}
+	for _, c := range needy {
+		j.judge(c, vote)
+	}
+	if vote.refusal == "" && vote.hasMajority() {
+		j.Decisions = append(j.Decisions[max(0, len(j.Decisions)-decisionsMax+1):], vote.Decision)
+	}
+	j.close(seqno, tx)
+	return nil
+}
+
+// vote is the proposal that a transaction has accepted.
+type vote struct {
+	Decision
+	proposal *Proposal
+	actions  []action
+	refusal  string // why it explains nothing
+	// unchecked says that the member has agreed, and that the effects are the service's word.
+	unchecked bool
+}
+
+func (v *vote) hasMajority() bool { return 2*v.Yes > v.Voters }
+
+func (j *Judge) tally(tx *proposals.Transaction) *vote {
+	p := j.Open[tx.Accepted]
+	name := "proposal " + words.ShortID(tx.Accepted)
+	switch {
+	case tx.Accepted == "":
+		return &vote{refusal: "no proposal was accepted in that transaction"}
+	case p == nil:
+		return &vote{refusal: "the node has not shown the signed text of " + name}
+	}
+	v := &vote{Decision: Decision{Proposal: tx.Accepted, Text: p.Text, Supported: p.Supported}, proposal: p, actions: actionsOf(p.Text)}
+	v.Yes, v.Voters = j.count(p)
+	if v.Supported && j.Member != nil { // a ballot is a script, so the service may count it as a no
+		own, info := identity.MemberIDOf(j.Member.Raw), tx.Infos[tx.Accepted]
+		_, hasBallot := info.Ballots[own]
+		v.Supported = !hasBallot || info.FinalVotes[own]
+	}
+	// The host of virtual nodes can read everything anyway.
+	v.unchecked = v.Supported && (j.Rows == nil || !j.Hardware)
+	switch {
+	case v.Supported || v.hasMajority():
+	case j.Rows == nil:
+		v.refusal = "you have not voted for " + name + ", and nodes up to 0.4.0 do not show enough to verify the other ballots"
+	default:
+		v.refusal = fmt.Sprintf("%s has the signed yes of only %d of %d members", name, v.Yes, v.Voters)
+	}
+	return v
+}
+
+// bind refuses a vote whose ballots are not for its text.
+func (j *Judge) bind(v *vote) error {
+	if v.unchecked {
+		return nil
+	}
+	bound, err := j.isBound(v.Proposal, v.proposal)
+	if err == nil && !bound {
+		v.refusal = "the text that the node shows for proposal " + words.ShortID(v.Proposal) + " is another proposal's, or has counted before"
+	}
+	// Only the constitution knows what one of its own actions does.
+	v.unchecked = v.Supported && slices.ContainsFunc(v.actions, action.isCustom)
+	return err
+}
+
+// change is a write that has changed a row.
+type change struct {
+	Write
+	old  []byte // nil if there was no row
+	rows Rows   // after the transaction
+}
+
+// apply returns the changes of the rules and the seats. Without rows, each write counts as one.
+func (j *Judge) apply(seqno synod.SeqNo, writes []Write) []change {
+	var changes []change
+	for _, w := range writes {
+		group := groupOf(w.Map)
+		if w.Map == tables.Seats && !w.Deleted {
+			changes = append(changes, change{Write: w})
+		}
+		if group == "" {
+			continue
+		}
+		j.noteWrite(group, seqno)
+		old, had := j.Rows.Get(w.Map, w.Key)
+		switch {
+		case j.Rows == nil:
+		case had != w.Deleted && bytes.Equal(old, w.Value):
+			continue
+		case w.Deleted:
+			delete(j.Rows[w.Map], string(w.Key))
+		default:
+			j.Rows.put(founding.Row{Table: w.Map, Key: w.Key, Value: w.Value})
+		}
+		changes = append(changes, change{w, old, j.Rows})
+	}
+	return changes
+}
+
+func (j *Judge) judge(c change, v *vote) {
+	why := v.refusal
+	if why == "" && !v.unchecked && !slices.ContainsFunc(v.actions, c.isNamedBy) {
+		why = fmt.Sprintf("the signed text of proposal %s does not name the row %.70q of %s", words.ShortID(v.Proposal), c.Key, c.Map)
+	}
+	switch {
+	case c.Map == tables.Seats && why == "":
+		j.Seated = append(j.Seated, hostOf(c))
+	case c.Map != tables.Seats && why != "":
+		j.Dispute(groupOf(c.Map), why)
+	}
+}
+
+func hostOf(seat change) synod.MemberID {
+	var row tables.Seat
+	_ = json.Unmarshal(seat.Value, &row) // an unreadable seat has no host
+	return row.HostID
+}
+
+// allowLists are the tables of the join policy in which fewer rows admit fewer nodes. An empty list of chips,
+// for example, admits all.
+var allowLists = []string{
+	tables.VirtualHostData, tables.VirtualMeasurements, tables.SNPHostData, tables.SNPMeasurements, tables.SNPUVMEndorsements,
+	tables.TDXHostData, tables.TDXMeasurements, tables.TDXGracePeriod, tables.AzureCVMHostData, tables.AzureCVMMeasurements,
+}
+
+// isRoutine reports whether a change needs no vote.
+func (j *Judge) isRoutine(c change, all []Write, tx *proposals.Transaction) bool {
+	switch {
+	case c.Deleted:
+		return slices.Contains(allowLists, c.Map) // as when the operator removes replaced code
+	case tx.Accepted != "":
+		return false
+	case groupOf(c.Map) == founding.GroupJoinPolicy:
+		return slices.ContainsFunc(all, j.noteRecovery)
+	}
+	isAck := func(w Write) bool { return w.Map == tables.MemberAcks && bytes.Equal(w.Key, c.Key) }
+	return c.Map == tables.Members && slices.ContainsFunc(all, isAck) && (j.Rows == nil || c.onlyActivates())
+}
+
+// noteRecovery reports whether a write is the statement of a recovery, which adds the code of its first node.
+func (j *Judge) noteRecovery(w Write) bool {
+	if w.Map != tables.Foundings {
+		return false
+	}
+	if j.Rows == nil || !j.Hardware {
+		return true
+	}
+	var row tables.Founding
+	_ = json.Unmarshal(w.Value, &row) // the statement is then empty
+	s, err := founding.Parse(row.Statement)
+	if err != nil || s.Tables.JoinPolicy != founding.RuleDigests(j.Rows)[founding.GroupJoinPolicy] {
+		return false
+	}
+	j.Recoveries = append(j.Recoveries, *s)
+	return true
+}

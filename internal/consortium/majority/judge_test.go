@@ -1,0 +1,308 @@
+package majority
+
+import (
+	"crypto/sha256"
+	"encoding/json"
+	"fmt"
+	"os"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"synod"
+	"synod/client"
+	"synod/internal/base/sha256hex"
+	"synod/internal/consortium/tally"
+	"synod/internal/crypto/cose"
+	"synod/internal/crypto/identity"
+	"synod/internal/lab/testkit"
+	"synod/internal/store/founding"
+	"synod/internal/store/tables"
+)
+
+type member struct {
+	*identity.Participant
+	id synod.MemberID
+}
+
+func newMember(name string) member {
+	p := testkit.Must(identity.NewMember(name, identity.Secp256r1, time.Now()))
+	return member{p, identity.MemberIDOf(testkit.Must(identity.ParseCertPEM([]byte(p.CertPEM))).Raw)}
+}
+
+// The keeper is c's. Only a, b and c can vote.
+var a, b, c, operator, inactive, stranger = newMember("a"), newMember("b"), newMember("c"), newMember("operator"), newMember("inactive"), newMember("stranger")
+
+// feed is a service that shows a keeper whatever a test wants.
+type feed struct {
+	Judge
+	seqno synod.SeqNo
+}
+
+func rootAt(size synod.SeqNo) [32]byte { return sha256.Sum256(fmt.Append(nil, size)) }
+
+func newFeed() *feed {
+	rows := Rows{}
+	for m, info := range map[member]string{
+		a: `{"status":"Active"}`, b: `{"status":"Active"}`, c: `{"status":"Active"}`,
+		operator: `{"member_data":{"is_operator":true},"status":"Active"}`, inactive: `{"status":"Accepted"}`,
+	} {
+		rows.put(founding.Row{Table: tables.MemberCerts, Key: []byte(m.id), Value: []byte(m.CertPEM)})
+		rows.put(founding.Row{Table: tables.Members, Key: []byte(m.id), Value: []byte(info)})
+	}
+	rows.put(founding.Row{Table: tables.SNPChips, Key: []byte("chip"), Value: []byte(`"AllowedToJoin"`)})
+	rows.put(founding.Row{Table: tables.SNPMeasurements, Key: []byte("old"), Value: []byte(`"AllowedToJoin"`)})
+	return &feed{seqno: 10, Judge: Judge{
+		State: &State{Rows: rows, Hardware: true}, Member: testkit.Must(identity.ParseCertPEM([]byte(c.CertPEM))),
+		RootAt: func(size synod.SeqNo) ([32]byte, error) { return rootAt(size), nil },
+	}}
+}
+
+func row[K ~string](table string, key K, value any) Write {
+	return Write{Map: table, Key: []byte(key), Value: testkit.Must(json.Marshal(value))}
+}
+
+func raw[K ~string](table string, key K, value string) Write {
+	return Write{Map: table, Key: []byte(key), Value: []byte(value)}
+}
+
+func gone[K ~string](table string, key K) Write {
+	return Write{Map: table, Key: []byte(key), Deleted: true}
+}
+
+func (f *feed) show(writes ...Write) {
+	f.seqno++
+	testkit.Must(0, f.Add(f.seqno, writes))
+}
+
+func sign(by member, message client.Message) []byte {
+	return testkit.Must(client.Sign(testkit.Must(client.NewKeySigner([]byte(by.CertPEM), []byte(by.KeyPEM))), message))
+}
+
+// proposal returns the ID and the writes of one that a node has made three transactions ago.
+func (f *feed) proposal(by member, actions string) (string, []Write) {
+	text := `{"actions":[` + actions + `]}`
+	signed := sign(by, client.Message{Kind: client.KindProposal, Payload: []byte(text)})
+	root, digest := rootAt(f.seqno+1), sha256.Sum256(testkit.Must(cose.Parse(signed)).Signature)
+	f.seqno += 3
+	id := sha256hex.Sum(slices.Concat(root[:], digest[:]))
+	return id, []Write{row(tables.COSEHistory, by.id, signed), raw(tables.Proposals, id, text), row(tables.ProposalsInfo, id, tables.ProposalInfo{State: tables.ProposalOpen})}
+}
+
+func (f *feed) propose(actions string) string {
+	id, writes := f.proposal(a, actions)
+	f.show(writes...)
+	return id
+}
+
+func ballot(by member, id, script string) Write {
+	payload := testkit.Must(json.Marshal(map[string]string{"ballot": script}))
+	return row(tables.COSEHistory, by.id, sign(by, client.Message{Kind: client.KindBallot, ProposalID: id, Payload: payload}))
+}
+
+func (f *feed) vote(id string, voters ...member) string {
+	for _, m := range voters {
+		f.show(ballot(m, id, client.BallotFor))
+	}
+	return id
+}
+
+func (f *feed) accept(id string, effects ...Write) {
+	f.show(append(effects, row(tables.ProposalsInfo, id, tables.ProposalInfo{State: tables.ProposalAccepted}))...)
+}
+
+func (f *feed) pass(actions string, effects ...Write) {
+	f.accept(f.vote(f.propose(actions), a, b), effects...)
+}
+
+func act(name string, args object) string {
+	return string(testkit.Must(json.Marshal(object{"name": name, "args": args})))
+}
+
+var (
+	addCode = act("add_snp_measurement", object{"measurement": "AB"})
+	code    = row(tables.SNPMeasurements, "ab", tables.AllowedToJoin)
+	evil    = row(tables.SNPMeasurements, "ee", tables.AllowedToJoin)
+)
+
+func (f *feed) want(t *testing.T, dispute string) {
+	t.Helper()
+	got := fmt.Sprint(f.Disputed)
+	if (dispute == "") != (len(f.Disputed) == 0) || !strings.Contains(got, dispute) {
+		t.Errorf("got the disputes %s, want %q", got, dispute)
+	}
+}
+
+func TestOnlySignedVotesExplainAChange(t *testing.T) {
+	const few, unbound = "has the signed yes of only 1 of 3", "is another proposal's, or has counted before"
+	withBallot := func(write func(id string) Write) func(*feed) {
+		return func(f *feed) {
+			id := f.vote(f.propose(addCode), a)
+			f.show(write(id))
+			f.accept(id, code)
+		}
+	}
+	byVoters := func(voters ...member) func(*feed) {
+		return func(f *feed) { f.accept(f.vote(f.propose(addCode), voters...), code) }
+	}
+	for name, test := range map[string]struct {
+		play    func(*feed)
+		dispute string
+	}{
+		"a majority":           {byVoters(a, b), ""},
+		"the member's own yes": {byVoters(c), ""},
+		"a majority against the member": {func(f *feed) {
+			id := f.propose(addCode)
+			f.show(ballot(c, id, client.BallotAgainst))
+			f.accept(f.vote(id, b, a), code)
+		}, ""},
+		"two open proposals": {func(f *feed) {
+			first := f.vote(f.propose(addCode), a)
+			f.pass(act("set_constitution", object{"constitution": "new"}), row(tables.Constitution, string(tables.UnitKey()), "new"))
+			f.accept(f.vote(first, b), code)
+		}, ""},
+		"the portal's ballot": {withBallot(func(id string) Write {
+			return ballot(b, id, tally.BallotForText(sha256hex.Sum([]byte(`{"actions":[`+addCode+`]}`))))
+		}), ""},
+		"removed code": {func(f *feed) { f.show(gone(tables.SNPMeasurements, "old")) }, ""},
+
+		"no proposal":                       {func(f *feed) { f.show(code) }, "no proposal was accepted"},
+		"only the service's word":           {func(f *feed) { f.accept("invented", code) }, "has not shown the signed text"},
+		"a removed list of chips":           {func(f *feed) { f.show(gone(tables.SNPChips, "chip")) }, "no proposal was accepted"},
+		"one ballot twice":                  {byVoters(a, a), few},
+		"those without a vote":              {byVoters(a, operator, inactive, stranger), few},
+		"a no":                              {withBallot(func(id string) Write { return ballot(b, id, client.BallotAgainst) }), few},
+		"the member's no":                   {withBallot(func(id string) Write { return ballot(c, id, client.BallotAgainst) }), few},
+		"another member's script":           {withBallot(func(id string) Write { return ballot(b, id, "export const vote = () => 1 > 0") }), few},
+		"a ballot for another proposal":     {withBallot(func(string) Write { return ballot(b, strings.Repeat("0", 64), client.BallotFor) }), few},
+		"the portal's ballot for some text": {withBallot(func(id string) Write { return ballot(b, id, tally.BallotForText(id)) }), few},
+		"a forged ballot": {withBallot(func(id string) Write {
+			forged := ballot(member{stranger.Participant, b.id}, id, client.BallotFor)
+			return forged
+		}), few},
+		"a ballot in a copy": {withBallot(func(id string) Write {
+			payload := testkit.Must(json.Marshal(map[string]string{"ballot": client.BallotFor}))
+			return row(tables.COSEHistory, b.id, sign(b, client.Message{Kind: client.KindBallot, ProposalID: id, Payload: payload, Service: strings.Repeat("c", 64)}))
+		}), few},
+		"another text than the signed one": {func(f *feed) {
+			id, writes := f.proposal(a, addCode)
+			writes[1] = raw(tables.Proposals, id, `{"actions":[`+act("add_snp_measurement", object{"measurement": "ee"})+`]}`)
+			f.show(writes...)
+			f.accept(f.vote(id, a, b), evil)
+		}, "does not name"},
+		"the ballots of another text": {func(f *feed) {
+			id, honest := f.proposal(a, act("trigger_snapshot", nil))
+			_, other := f.proposal(a, addCode)
+			f.show(other[0], raw(tables.Proposals, id, string(other[1].Value)), honest[2])
+			f.accept(f.vote(id, a, b, c), code)
+		}, unbound},
+		"a second time": {func(f *feed) {
+			id, writes := f.proposal(a, addCode)
+			for range 2 {
+				f.show(gone(tables.SNPMeasurements, "ab"))
+				f.show(writes...)
+				f.accept(f.vote(id, a, b, c), code)
+			}
+		}, unbound},
+		"a withdrawn proposal": {func(f *feed) {
+			id := f.vote(f.propose(addCode), a)
+			f.show(row(tables.ProposalsInfo, id, tables.ProposalInfo{State: tables.ProposalWithdrawn}))
+			f.accept(f.vote(id, b), code)
+		}, "has not shown the signed text"},
+		"the member's yes to other code": {func(f *feed) { f.accept(f.vote(f.propose(addCode), c), evil) }, "does not name"},
+		"a recovery that attests other code": {func(f *feed) {
+			f.show(code, row(tables.Foundings, "1", tables.Founding{}))
+		}, "no proposal was accepted"},
+		"an activation that makes an operator": {func(f *feed) {
+			f.show(raw(tables.MemberAcks, b.id, "{}"), raw(tables.Members, b.id, `{"member_data":{"is_operator":true},"status":"Active"}`))
+		}, "no proposal was accepted"},
+		"a majority of those who could vote before an activation": {func(f *feed) {
+			f.show(raw(tables.MemberAcks, inactive.id, "{}"), raw(tables.Members, inactive.id, `{"status":"Active"}`))
+			f.pass(addCode, code)
+		}, "only 2 of 4"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			f := newFeed()
+			test.play(f)
+			f.want(t, test.dispute)
+		})
+	}
+}
+
+// TestKeepersFollowEachActionOfAMajority, in package cli, has the rows that real nodes write.
+func TestAVoteExplainsOnlyWhatItsTextNames(t *testing.T) {
+	admit := act("set_member", object{"cert": stranger.CertPEM})
+	endpoint := object{"js_module": "a.js", "js_function": "f", "mode": "readonly", "authn_policies": []string{"user_cert"}}
+	deploy := act("set_js_app", object{"bundle": object{
+		"modules": []object{{"name": "a.js", "module": "honest"}}, "metadata": object{"endpoints": object{"/f": object{"get": endpoint}}},
+	}})
+	for name, test := range map[string]struct {
+		actions string
+		effect  Write
+	}{
+		"other code":             {addCode, evil},
+		"another platform":       {act("add_virtual_measurement", object{"measurement": "ab"}), code},
+		"code that was removed":  {act("remove_snp_measurement", object{"measurement": "ab"}), code},
+		"code that was replaced": {act("approve_release", object{"disallow": object{"snp_measurement": []string{"ab"}}}), code},
+		"another constitution":   {act("set_constitution", object{"constitution": "new"}), row(tables.Constitution, string(tables.UnitKey()), "evil")},
+		"a user as a member":     {act("set_user", object{"cert": stranger.CertPEM}), raw(tables.MemberCerts, stranger.id, stranger.CertPEM)},
+		"a key under another ID": {admit, raw(tables.MemberCerts, b.id, stranger.CertPEM)},
+		"an encryption key":      {admit, raw(tables.MemberEncryptionKeys, stranger.id, "key")},
+		"an owner":               {admit, raw(tables.Members, stranger.id, `{"recovery_role":"Owner","status":"Accepted"}`)},
+		"an operator as a voter": {act("set_member", object{"cert": stranger.CertPEM, "member_data": object{"is_operator": true}}), raw(tables.Members, stranger.id, `{"status":"Active"}`)},
+		"another member leaves":  {act("remove_member", object{"member_id": inactive.id}), gone(tables.Members, b.id)},
+		"a lost vote":            {act("set_member_data", object{"member_id": b.id, "member_data": object{}}), raw(tables.Members, b.id, `{"status":"Accepted"}`)},
+		"another module":         {deploy, raw(tables.Modules, "/a.js", "evil")},
+		"an open endpoint": {deploy, row(tables.Endpoints, "GET /f", object{
+			"js_module": "/a.js", "js_function": "f", "mode": "readonly", "forwarding_required": "always", "authn_policies": []string{"no_auth"},
+		})},
+		"older firmware": {
+			act("set_snp_minimum_tcb_version_hex", object{"cpuid": "00a00f11", "tcb_version": "db18000000000004"}),
+			raw(tables.SNPTCBVersions, "00a00f11", `{"hexstring":"db18000000000004","microcode":0,"snp":24,"tee":0,"boot_loader":4}`),
+		},
+		"all chips":              {act("set_snp_chips", object{"chip_ids": []string{"new"}}), gone(tables.SNPChips, "chip")},
+		"another feed":           {act("add_snp_uvm_endorsement", object{"did": "d", "feed": "f", "svn": "2"}), raw(tables.SNPUVMEndorsements, "d", `{"f":{"svn":"2"},"g":{"svn":"2"}}`)},
+		"not in a custom action": {act("admit", object{"code": "ab"}), evil},
+	} {
+		t.Run(name, func(t *testing.T) {
+			f := newFeed()
+			f.pass(test.actions, test.effect)
+			f.want(t, "does not name")
+		})
+	}
+	f := newFeed()
+	f.pass(act("admit", object{"party": object{"cert": stranger.CertPEM, "code": []string{"ab"}}}),
+		code, raw(tables.MemberCerts, stranger.id, stranger.CertPEM), raw(tables.Members, stranger.id, `{"status":"Accepted"}`))
+	f.pass(act("approve_release", object{"allow": object{"tdx_minimum_tcb_evaluation": []string{"17"}, "snp_uvm_endorsement": []string{"d f 2"}, "snp_measurement": []string{"ee"}}}),
+		evil, row(tables.TDXMinimumTCB, string(tables.UnitKey()), 17), raw(tables.SNPUVMEndorsements, "d", `{"f":{"svn":"2"}}`))
+	f.pass(act("set_seat", object{"host_id": operator.id}), row(tables.Seats, "one", tables.Seat{HostID: operator.id}), row(tables.Seats, "two", tables.Seat{HostID: a.id}))
+	f.want(t, "")
+	if !slices.Equal(f.Seated, []synod.MemberID{operator.id}) {
+		t.Errorf("got the hosts %v, want only the one in the text", f.Seated)
+	}
+}
+
+func TestWithoutRowsOnlyTheMembersOwnVoteCounts(t *testing.T) {
+	f := newFeed()
+	f.Rows = nil
+	f.Support([]string{"earlier"})
+	f.accept("earlier", code)
+	f.accept(f.vote(f.propose(addCode), c), code)
+	if !f.Cover(founding.GroupJoinPolicy, f.seqno) || f.Cover(founding.GroupJoinPolicy, f.seqno+1) {
+		t.Errorf("got %+v, want consent up to the last write that was shown", f.Findings)
+	}
+	f.pass(addCode, code)
+	f.want(t, "has not shown the signed text")
+}
+
+// An action that the table lacks would count as a service's own, and could explain a row of any table.
+func TestAllShippedActionsAreListed(t *testing.T) {
+	titles := testkit.Must(os.ReadFile("../../member/propdiff/titles.json"))
+	for _, match := range regexp.MustCompile(`(?m)^  "(\w+)":`).FindAllSubmatch(titles, -1) {
+		if (action{name: string(match[1])}).isCustom() {
+			t.Errorf("the table lacks %s", match[1])
+		}
+	}
+}

@@ -1,0 +1,37 @@
+package changes
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"net/url"
+	"slices"
+	"strings"
+
+	"synod"
+	"synod/client"
+)
+
+var errCaughtUp = errors.New("the feed has reached the last write")
+
+// Read visits the writes to some tables, after the transaction since. The feed itself never
+// ends, so last must be a transaction that wrote to one of them.
+func Read(ctx context.Context, cl *client.Client, names []string, since synod.TxID, last synod.SeqNo, visit func(synod.SeqNo, client.Change) error) error {
+	names = slices.Compact(slices.Sorted(slices.Values(names)))
+	path := "/node/changes?maps=" + url.QueryEscape(strings.Join(names, ","))
+	err := cl.Follow(ctx, client.Feed{Path: path, Since: since}, func(e client.Event) error {
+		var change client.Change
+		err := json.Unmarshal(e.Data, &change)
+		if err == nil {
+			err = visit(e.ID.SeqNo, change)
+		}
+		if err == nil && e.ID.SeqNo >= last {
+			return errCaughtUp
+		}
+		return err
+	})
+	if errors.Is(err, errCaughtUp) {
+		return nil
+	}
+	return err
+}

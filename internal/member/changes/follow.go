@@ -1,0 +1,130 @@
+package changes
+
+import (
+	"cmp"
+	"context"
+	"crypto/x509"
+	"errors"
+	"fmt"
+	"maps"
+
+	"synod"
+	"synod/client"
+	"synod/internal/consortium/majority"
+	"synod/internal/crypto/attest"
+	"synod/internal/member/state"
+	"synod/internal/node/gov"
+	"synod/internal/store/founding"
+	"synod/internal/store/tables"
+)
+
+// Follower verifies the votes of one service.
+type Follower struct {
+	Client *client.Client
+	Dir    string // has the file of a Mark
+	// Member is the one whose own yes is enough, or nil. Supported has the open proposals that a release up to
+	// 0.4.0 has seen it support.
+	Member    *x509.Certificate
+	Supported []string
+	Keys      []string // that the service has had, with its present one
+	Hardware  bool     // the service is known to have run on hardware
+}
+
+// Result is what has happened between an anchor and a watch.
+type Result struct {
+	// Findings is nil if nothing was written, or if Unread says why the writes are not known.
+	*majority.Findings
+	Unread error
+	Mark   Mark // belongs to the watch's anchor
+	// JoinPolicy is that of verified rows, if this call has read any.
+	JoinPolicy *attest.Policy
+}
+
+var errOtherRows = errors.New("the writes that the node shows do not lead to its digests")
+
+// Follow goes from an anchor, which may be nil, to a watch. The caller verifies that the watch's root extends its
+// history, and asks for a watch with rows unless the mark has them.
+func (f *Follower) Follow(ctx context.Context, before *founding.Anchor, mark Mark, w *founding.Watch) Result {
+	last := state.LastWrite(w, founding.GroupRequests)
+	for group := range founding.RuleTables {
+		last = max(last, state.LastWrite(w, group))
+	}
+	written := before != nil && last > before.Committed.SeqNo
+	changed := before != nil && !maps.Equal(before.Tables.OfRules(), w.Anchor.Tables.OfRules())
+	shown := majority.NewRows(w.Rows)
+	begins := !mark.HasRows && shown.Match(&w.Anchor)
+	if !written && !changed && !begins {
+		return Result{Mark: mark}
+	}
+	s, damage := mark.load(f.Dir)
+	judge := f.newJudge(ctx, s, w)
+	if mark.Digest == "" {
+		s.Support(f.Supported)
+	}
+	result := Result{Findings: &judge.Findings, Unread: damage, Mark: mark}
+	if damage == nil && written {
+		result.Unread = f.read(ctx, majority.Tables(), before.Committed, last, judge.Add)
+	}
+	diverges := s.Rows != nil && !s.Rows.Match(&w.Anchor)
+	switch {
+	case result.Unread == nil && !diverges:
+	case !changed && damage == nil: // the saved rows still hold, and only lack some ballots
+		return Result{Mark: mark, Unread: cmp.Or(result.Unread, errOtherRows)}
+	case result.Unread != nil:
+		return Result{Unread: result.Unread}
+	default:
+		for group := range founding.RuleTables {
+			judge.Dispute(group, errOtherRows.Error())
+		}
+		s.Rows = nil
+	}
+	if begins {
+		f.begin(ctx, s, shown, w)
+	}
+	result.Mark, result.JoinPolicy = markOf(s), joinPolicyOf(s.Rows)
+	return result
+}
+
+func (f *Follower) newJudge(ctx context.Context, s *majority.State, w *founding.Watch) *majority.Judge {
+	s.Hardware = s.Hardware || f.Hardware || w.Anchor.Hardware
+	rootAt := func(size synod.SeqNo) ([32]byte, error) { return state.EarlierRoot(ctx, f.Client, w.Root, size) }
+	return &majority.Judge{State: s, Member: f.Member, Keys: f.Keys, RootAt: rootAt}
+}
+
+func (f *Follower) read(ctx context.Context, names []string, since synod.TxID, last synod.SeqNo, add func(synod.SeqNo, []majority.Write) error) error {
+	return Read(ctx, f.Client, names, since, last, func(seqno synod.SeqNo, change client.Change) error {
+		if seqno > last {
+			return fmt.Errorf("the feed lacks transaction %d", last)
+		}
+		var writes []majority.Write
+		for _, w := range change.Writes {
+			writes = append(writes, majority.Write(w))
+		}
+		return add(seqno, writes)
+	})
+}
+
+// begin takes the first rows, and the signatures of the proposals that are open already. If the node lacks these,
+// such a proposal counts as one without consent.
+func (f *Follower) begin(ctx context.Context, s *majority.State, rows majority.Rows, w *founding.Watch) {
+	last := state.LastWrite(w, founding.GroupRequests)
+	s.Rows, s.LastWrite = rows, max(s.LastWrite, last)
+	if w.BeforeOpen.SeqNo == 0 {
+		return
+	}
+	earlier := f.newJudge(ctx, &majority.State{Rows: rows}, w)
+	err := f.read(ctx, []string{tables.COSEHistory, tables.Proposals, tables.ProposalsInfo}, w.BeforeOpen, last, earlier.NoteRequests)
+	if err == nil {
+		s.Open = earlier.Open
+	}
+}
+
+func joinPolicyOf(rows majority.Rows) *attest.Policy {
+	if rows == nil {
+		return nil
+	}
+	policy, _ := gov.JoinPolicy(rows) // as on a node, a row that cannot be read admits nobody
+	script, _ := rows.Get(tables.NodeJoinPolicy, tables.UnitKey())
+	policy.NodeJoinPolicy = string(script)
+	return policy
+}

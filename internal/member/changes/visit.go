@@ -1,0 +1,117 @@
+package changes
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"fmt"
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"synod"
+	"synod/client"
+	"synod/internal/base/words"
+	"synod/internal/consortium/majority"
+	"synod/internal/member/propdiff"
+	"synod/internal/member/state"
+	"synod/internal/store/founding"
+	"synod/internal/store/wholefile"
+	"synod/receipt"
+)
+
+const visitFile = "visit.json"
+
+// visit is what a person's last call of SinceLastVisit has seen.
+type visit struct {
+	Anchor *founding.Anchor    `json:"anchor"`
+	Root   *receipt.SignedRoot `json:"root"`
+	Votes  Mark                `json:"votes"`
+}
+
+// News is what has happened since a member's last visit, in sentences.
+type News struct {
+	Passed      []string // the proposals that a majority has passed
+	Unexplained []string // the changes that no signed vote explains
+}
+
+// Describe says in one line what was decided.
+func Describe(d majority.Decision) string {
+	return fmt.Sprintf("%d of %d members have passed proposal %s: %s", d.Yes, d.Voters, words.ShortID(d.Proposal), propdiff.Described(nil).Title(d.Text, nil))
+}
+
+// SinceLastVisit verifies the votes since its last call. If they explain all changes, it moves the member's anchor on,
+// so that a recovery raises no doubt about them. It does nothing for a user without an anchor.
+func SinceLastVisit(ctx context.Context, member state.Dir, cl *client.Client) (News, error) {
+	key, err := client.ServiceIDOf(cl.ServiceCertificate())
+	if err != nil {
+		return News{}, err
+	}
+	known, err := member.Anchor(key)
+	if err != nil || known == nil {
+		return News{}, err
+	}
+	dir := member.Path("visits", key)
+	last, w, err := resume(ctx, cl, dir)
+	if err != nil || (last.Anchor != nil && w.Root.TxID.SeqNo <= last.Root.TxID.SeqNo) {
+		return News{}, err
+	}
+	follower := Follower{Client: cl, Dir: dir, Keys: []string{key}, Hardware: known.Hardware}
+	result := follower.Follow(ctx, last.Anchor, last.Votes, w)
+	news, follows := last.judge(result, known, w)
+	if follows && known.Statement == w.Anchor.Statement {
+		err = member.SaveAnchor(ctx, &w.Anchor, nil)
+	}
+	// Like all of the trusted state, a visit is optional for a command that only reads.
+	_ = wholefile.MkdirAll(dir, 0o700)
+	_ = result.Mark.Save(dir, func() error { //nolint:errcheck // see above
+		return wholefile.WriteJSON(filepath.Join(dir, visitFile), visit{&w.Anchor, w.Root, result.Mark})
+	})
+	return news, cmp.Or(err, result.Unread)
+}
+
+// resume returns the present state, and the last visit if that is of the same history and has rows.
+func resume(ctx context.Context, cl *client.Client, dir string) (visit, *founding.Watch, error) {
+	var last visit
+	text, _ := os.ReadFile(filepath.Join(dir, visitFile)) // without it, this is the first visit
+	if json.Unmarshal(text, &last) == nil && last.Anchor != nil && last.Root != nil && last.Votes.HasRows {
+		w, err := state.WatchFrom(ctx, cl, synod.TxID{})
+		if err != nil {
+			return last, nil, err
+		}
+		fork, err := state.CheckConsistency(ctx, cl, last.Root, w.Root)
+		if fork == nil && err == nil {
+			return last, w, nil
+		}
+	}
+	w, err := state.WatchWithRows(ctx, cl, synod.TxID{})
+	return visit{}, w, err
+}
+
+// judge reports whether all rules are those of the member's anchor, or follow from them by votes.
+func (last visit) judge(result Result, known *founding.Anchor, w *founding.Watch) (news News, follows bool) {
+	if last.Anchor == nil || result.Unread != nil {
+		return news, false
+	}
+	if result.Findings != nil {
+		for _, d := range result.Decisions {
+			news.Passed = append(news.Passed, Describe(d))
+		}
+	}
+	accepted, was, is := known.Tables.OfRules(), last.Anchor.Tables.OfRules(), w.Anchor.Tables.OfRules()
+	isLater := known.Committed.SeqNo >= last.Anchor.Committed.SeqNo
+	follows = true
+	for _, group := range slices.Sorted(maps.Keys(is)) {
+		covered := result.Cover(group, state.LastWrite(w, group)) && len(result.Recoveries) == 0
+		if accepted[group] == is[group] || (covered && (isLater || accepted[group] == was[group])) {
+			continue
+		}
+		follows = false
+		if !covered && was[group] != is[group] {
+			news.Unexplained = append(news.Unexplained, "no signed vote of a majority explains the change of the "+strings.ReplaceAll(group, "_", " ")+" since your last visit")
+		}
+	}
+	return news, follows
+}
