@@ -9,6 +9,8 @@ import (
 	"synod/internal/store/tables"
 )
 
+const actionOpen = "transition_service_to_open"
+
 // effect is what an action would do to the present service.
 type effect int
 
@@ -48,8 +50,8 @@ func (in *Input) effectOf(a tables.ProposedAction) effect {
 	lacksMember := member != "" && in.Electorate != nil && in.listed(member) == nil
 	lacksNode := node != "" && in.Nodes != nil && !slices.Contains(in.Nodes, node)
 	switch a.Name {
-	case "transition_service_to_open":
-		if in.Status == tables.ServiceOpen {
+	case actionOpen:
+		if in.Status == tables.ServiceOpen || in.Status == tables.ServiceWaitingForRecoveryShares {
 			return changesNothing
 		}
 		return effectIf(in.isOtherService(text("next_service_identity")), fails)

@@ -36,9 +36,6 @@ func Read(ctx context.Context, read govwire.Reader, electorate *tally.Electorate
 	}
 	in.Status = info.Status
 	in.Certificate = info.Certificate
-	if in.IsRecovering() {
-		return in, nil
-	}
 	return in, in.readProposals(ctx, read)
 }
 

@@ -2,8 +2,10 @@ package todo
 
 import (
 	"fmt"
+	"slices"
 
 	"synod/internal/consortium/recovery"
+	"synod/internal/consortium/tally"
 	"synod/internal/store/tables"
 )
 
@@ -42,6 +44,7 @@ func (in *Input) recoveryTasks() []Task {
 		t.URL = r.Longer.URL
 	case step == recovery.StepVote:
 		t.Text = "The node says that a recovery waits for votes. Check and approve it"
+		t.Proposal, t.Votes = in.opening()
 	case step == recovery.StepShare:
 		t.Kind = KindShare
 		t.Members = in.those(func(m Member) bool { return r.Next(m.ID) == recovery.StepShare })
@@ -56,4 +59,16 @@ func (in *Input) recoveryTasks() []Task {
 		return nil
 	}
 	return []Task{t}
+}
+
+// opening returns the proposal to open this recovery that has most votes in favour, if there is one.
+func (in *Input) opening() (id string, votes *tally.Tally) {
+	for _, p := range in.Proposals {
+		actions, _ := tables.ProposedActions(p.Body) // an unreadable proposal has none
+		opens := slices.ContainsFunc(actions, func(a tables.ProposedAction) bool { return a.Name == actionOpen })
+		if opens && !in.hasNoEffect(p.Body) && (votes == nil || len(p.Votes.For) > len(votes.For)) {
+			id, votes = p.ID, p.Votes
+		}
+	}
+	return id, votes
 }

@@ -41,6 +41,7 @@ type Task struct {
 	// URL is set if the command must go to another node than the one that was asked.
 	URL string `json:"url,omitempty"`
 
+	// Proposal and Votes are set for a vote, a withdrawal, and a recovery whose opening has been proposed.
 	Proposal string       `json:"proposalId,omitempty"`
 	Votes    *tally.Tally `json:"votes,omitempty"`
 }

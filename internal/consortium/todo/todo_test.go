@@ -101,7 +101,8 @@ func TestList(t *testing.T) {
 		"admission of a node":          {changes: changes{proposed(`{"name":"transition_node_to_trusted","args":{"node_id":"n"}}`)}, want: vote},
 		"admission of a node now gone": {changes: changes{proposed(`{"name":"transition_node_to_trusted","args":{"node_id":"x"}}`)}},
 
-		"recovery":             {changes: changes{recovering(tables.ServiceRecovering, nil), proposed(opening(present)), blocked}, want: "recovery [a b c] recovery approve"},
+		"recovery":             {changes: changes{recovering(tables.ServiceRecovering, nil), proposed(opening(present)), blocked}, want: "recovery [a b c] recovery approve", says: "[p]"},
+		"second recovery":      {changes: changes{recovering(tables.ServiceRecovering, nil), proposed(opening(lost))}, want: "recovery [a b c] recovery approve", says: "[]"},
 		"shorter offer":        {changes: changes{recovering(tables.ServiceRecovering, longer)}, want: "recovery [a b c] recovery approve https://east"},
 		"share":                {changes: changes{recovering(tables.ServiceWaitingForRecoveryShares, nil)}, want: "share [b] recovery approve"},
 		"share for a shorter":  {changes: changes{recovering(tables.ServiceWaitingForRecoveryShares, longer)}, want: "share [b] recovery offers"},
@@ -144,7 +145,7 @@ func TestList(t *testing.T) {
 				ids = append(ids, string(id))
 			}
 			got = append(got, strings.TrimSpace(fmt.Sprintf("%s %v %s %s", task.Kind, ids, task.Command, task.URL)))
-			text += task.Text
+			text += task.Text + " [" + task.Proposal + "]"
 		}
 		if strings.Join(got, "; ") != test.want || !strings.Contains(text, test.says) {
 			t.Errorf("%s: got %q with the text %q, want %q with %q", name, got, text, test.want, test.says)

@@ -14,7 +14,7 @@ type service struct {
 	client               *client.Client
 	address, certificate string
 
-	// The last reading of the tasks: when it was, the service's status and open proposals then, and what it has found.
+	// The last reading of the tasks: when it was, the network's status and open proposals then, and what it has found.
 	readAt    time.Time
 	proposals []string
 	calls     Calls // nil before the first reading that was complete

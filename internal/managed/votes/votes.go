@@ -6,6 +6,7 @@ import (
 	"log/slog"
 	"maps"
 	"slices"
+	"strconv"
 	"strings"
 	"sync"
 	"time"
@@ -156,7 +157,7 @@ func (w *Watcher) follow(ctx context.Context, n model.Network, s *service, calls
 	if err != nil {
 		return err
 	}
-	proposals := []string{n.Status.ServiceStatus}
+	proposals := []string{n.Status.ServiceStatus, strconv.FormatBool(n.Status.Waiting.ForPeople())}
 	for _, p := range listed {
 		if p.State == client.ProposalOpen {
 			proposals = append(proposals, p.ID)

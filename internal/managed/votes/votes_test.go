@@ -26,7 +26,8 @@ import (
 var proposalID, memberID = strings.Repeat("a", 64), strings.Repeat("b", 64)
 
 // newNetwork returns a network with one proposal in a state. In the state "", its node fails. The proposal
-// opens the service, which in the state "Dead" has happened otherwise.
+// opens the service, which in the state "Dead" has happened otherwise. In the states "Keepers" and "People", it
+// opens a recovery that waits for these.
 func newNetwork(t *testing.T, state *atomic.Value) model.Network {
 	t.Helper()
 	node := httptest.NewTLSServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -35,8 +36,10 @@ func newNetwork(t *testing.T, state *atomic.Value) model.Network {
 			w.WriteHeader(http.StatusInternalServerError)
 		case last == "info" && state.Load() == "Dead":
 			fmt.Fprint(w, `{"status":"Open"}`)
+		case last == "info" && (state.Load() == "Keepers" || state.Load() == "People"), last == "recovery":
+			fmt.Fprint(w, `{"status":"Recovering","service_status":"Recovering"}`)
 		case last == "proposals":
-			state := strings.Replace(state.Load().(string), "Dead", "Open", 1)
+			state := strings.NewReplacer("Dead", "Open", "Keepers", "Open", "People", "Open").Replace(state.Load().(string))
 			fmt.Fprintf(w, `{"value":[{"proposalId":%q,"proposerId":%q,"proposalState":%q,"ballotCount":1}]}`, proposalID, memberID, state)
 		case last == proposalID:
 			_, _ = fmt.Fprintf(w, `{"proposalState":%q,"ballotCount":1,"ballotSubmitters":[%q]}`, state.Load(), memberID)
@@ -87,13 +90,19 @@ func TestProposalIsAnnouncedWhenItOpensAndEnds(t *testing.T) {
 		{"Dead", "", nil, 0},
 		{"Open", began, nil, 1},
 		{"Dead", "ended: Vote: Open the service. The proposal needs no more votes. It is still open, but can no longer have an effect.", nil, 0},
+		{"Keepers", "", nil, 0},
+		{"People", began, nil, 1},
 	} {
 		state.Store(step.state)
+		n.Status.Waiting = &model.Waiting{People: step.state == "People"}
 		told := ""
 		w, err := New(t.Context(), Options{
 			Document: store.Document("votes"), Calls: store.Document("recoveries"), Decisions: index, Log: log,
 			Networks: func(context.Context, model.Filter) ([]model.Network, error) { return []model.Network{n}, nil },
 			Notify: func(note notify.Notification) error {
+				if strings.HasPrefix(note.ID, "recovery-") {
+					return nil
+				}
 				told += note.State + ": " + note.Title + ". " + note.Text
 				return step.fails
 			},

@@ -39,7 +39,7 @@ export function linesOf(network: string, all: Tasks, keys: Key[]): (Attention & 
   const at = `/networks/${network}`
   return all.tasks.flatMap(t => {
     const line = { tone: 'attention' as const, kind: t.kind }
-    if (t.proposalId && t.votes) {
+    if (t.proposalId && t.votes && t.kind !== 'recovery') {
       const text = plain(`. ${tallyLines(t.votes).join('. ')}.`)
       const action = asksForVote(t, all, keys) ? 'Review and vote' : 'See the votes'
       return [{ ...line, text, action, proposal: t.proposalId, to: `${at}/proposals/${t.proposalId}` }]
