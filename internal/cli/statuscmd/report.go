@@ -41,6 +41,7 @@ type report struct {
 	Margins  *margins.Report     `json:"margins,omitempty"`
 	Backups  *backups            `json:"backups,omitempty"`
 	You      []person            `json:"you"`
+	Passed   []string            `json:"passed,omitempty"` // since the last call
 	Warnings []string            `json:"warnings"`
 	Waiting  []task              `json:"waiting"`
 	Unknown  []gap               `json:"unknown"`
@@ -59,6 +60,12 @@ func (r *report) hasKeepers() bool {
 // text escapes each line and keeps it one line, because nodes, servers and other members have chosen parts of them.
 func (r *report) text() string {
 	lines := r.facts()
+	if len(r.Passed) > 0 {
+		lines = append(lines, "", "Since your last visit:")
+	}
+	for _, decision := range r.Passed {
+		lines = append(lines, "  "+decision)
+	}
 	if len(r.Warnings) > 0 {
 		lines = append(lines, "", "Warnings:")
 	}

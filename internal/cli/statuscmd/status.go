@@ -20,8 +20,9 @@ import (
 
 const help = `Shows whether the service can commit writes, its nodes, when its certificates
 expire, its keepers, and how many lost keys it survives. If the context names a
-managed network, it adds the server's word on backups. Then it lists what waits
-for you, each with its command, and what it could not find out.
+managed network, it adds the server's word on backups. Then it lists what a
+majority has passed since your last call, what waits for you, each with its
+command, and what it could not find out.
 
 For a service with seats, it also shows these, whether one party alone can stop
 the service, and whether the hosts can read its data.
@@ -149,6 +150,7 @@ func (s *survey) askService(parent context.Context) error {
 	s.note("expiry", s.readExpiry(ctx, network))
 	s.note("firmware", s.readFirmware(ctx))
 	s.note("keepers", s.readKeepers(ctx))
+	s.note("changes", s.readNews(ctx)) // last, because after months the node has much ledger to read
 	return err
 }
 
