@@ -151,10 +151,7 @@ await story(async () => {
   await alice.sees('Sign the succession as alice')
   await alice.seen('succession')
   await alice.button('Sign the succession as alice_cert').click()
-  await alice.button('Sign and send').click()
-  await alice.sees('have changed since you saw them last: members') // Carol has activated since Alice's vote
-  await alice.dialog.getByLabel('I have settled these doubts with other members').check()
-  await alice.confirm('Sign and send')
+  await alice.confirm('Sign and send') // Carol has activated since Alice's vote, which among virtual nodes is no doubt
   await alice.button('Sign the succession as alice_cert').click() // a repetition counts once
   await alice.confirm('Sign and send')
   await client.sees('Not signed yet: bob, carol.')

@@ -193,6 +193,7 @@ export interface EncryptedShare {
   sealed: string // base64
   checked: Checked
   warnings?: Finding[] | null // doubts that have not stopped the share
+  notices?: Finding[] | null
   error?: string
 }
 
@@ -219,6 +220,8 @@ export interface RecoveryVerdict {
   proof?: 'evidence' | 'host' | 'own'
   refusal?: Finding
   doubts?: Finding[]
+  notices?: Finding[]
+  changed?: string[]
   lost?: number
   seen_at?: string
   machine_unchecked?: boolean

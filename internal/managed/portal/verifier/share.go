@@ -99,7 +99,7 @@ func (o *shareOptions) sealReviewed(share secrets.Share) string {
 		return failure(err)
 	}
 	_, warnings := verdict.Unanswered(consent)
-	return encode(map[string]any{"sealed": sealed, "checked": verdict.Recovery, "warnings": warnings})
+	return encode(map[string]any{"sealed": sealed, "checked": verdict.Recovery, "warnings": warnings, "notices": verdict.Notices})
 }
 
 // checkShareKey is needed because nothing signs a virtual node's statement. The managed service relays it, and

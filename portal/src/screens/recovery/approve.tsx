@@ -15,7 +15,7 @@ import { Button, Cli, Drop, Facts, Hash, Mark, Panel, ProblemView, plain } from 
 import { readBase64 } from '../../verify/chosen_file'
 import { sentence } from '../../verify/steps'
 import { Doubts, isAnswered } from './doubts'
-import { ShareExposure, SharedKey, Statement, UncomparedPin } from './share_check'
+import { ShareExposure, SharedKey, StatementDetails, UncomparedPin } from './share_check'
 
 const proofs = {
   evidence: 'The hardware attests that code which your policy allows has made this key.',
@@ -81,17 +81,15 @@ function Decision({ n, trust, held, threshold, review }: Props & { review: Revie
             'Ledger',
             <>
               It ends at transaction {recovery.previous.last}.{' '}
-              {!review.doubts &&
-                `It contains ${recovery.seen?.committed}, which you saw last, and has the same members and rules. `}
+              {recovery.seen &&
+                !review.doubts &&
+                `It contains ${recovery.seen.committed}, which you saw last${review.changed ? '' : ', and has the same members and rules'}. `}
               <Mark kind={recovery.hardware ? 'verified' : 'reported'} />
             </>,
           ],
         ]}
       />
-      <details className="how">
-        <summary>Digests to compare with other members</summary>
-        <Statement checked={recovery} />
-      </details>
+      <StatementDetails checked={recovery} />
       <Doubts verdict={review} consent={consent} onChange={setConsent} />
       {trust.pin?.how === 'first seen' && <UncomparedPin pin={trust.pin} />}
       <p className="prose">

@@ -23,6 +23,14 @@ export const Findings = ({ list }: { list?: Finding[] }) =>
     </p>
   ))
 
+// Notices are no warnings, and need no answer.
+export const Notices = ({ list }: { list?: Finding[] | null }) =>
+  list?.map(({ text }) => (
+    <p key={text} className="prose">
+      {sentence(plain(text))}
+    </p>
+  ))
+
 interface Props {
   verdict: Verdict
   consent: Consent
@@ -47,6 +55,7 @@ export function Doubts({ verdict, consent, onChange, beside }: Props) {
           This browser has not read the join policy, so it cannot tell whether members have banned this code or machine.
         </p>
       )}
+      <Notices list={verdict.notices} />
       <Findings list={verdict.doubts} />
       {!!verdict.lost && <p className="prose">A shorter ledger can bring back removed members, users and code.</p>}
       {hasOthers(verdict) && (

@@ -8,8 +8,8 @@ import { UnlockForm, useLocked } from '../../lock/unlock'
 import { allowSuccession } from '../../trust/sign'
 import { afterReview, encrypt, type Expected, type Ready } from '../../trust/share'
 import { Button, Dialog, Loading, ProblemView } from '../../ui/ui'
-import { Findings } from './doubts'
-import { CheckRecovery, ShareExposure, SharedKey, Statement, UncomparedPin } from './share_check'
+import { Findings, Notices } from './doubts'
+import { CheckRecovery, ShareExposure, SharedKey, StatementDetails, UncomparedPin } from './share_check'
 import { SignDialog } from '../../signing/dialog'
 import { toSign } from '../../signing/message'
 
@@ -79,8 +79,9 @@ export function SubmitShare({
       make={id => toSign('recovery_share', submitShare(n.status.appUri, id, share.sealed))}
     >
       <ShareExposure checked={checked} threshold={threshold} />
-      <Findings list={share.warnings?.filter(w => w.kind !== 'no_state')} />
-      <Statement checked={checked} />
+      <Notices list={share.notices} />
+      <Findings list={share.warnings ?? undefined} />
+      <StatementDetails checked={checked} />
       {!checked.hardware && <SharedKey others={others} />}
       {pin.before && <p className="small muted">Once the service is open, this browser also signs its succession.</p>}
       <UncomparedPin pin={pin} />

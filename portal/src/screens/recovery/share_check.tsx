@@ -180,6 +180,14 @@ export function Statement({ checked }: { checked: Checked }) {
   )
 }
 
+// StatementDetails keeps the digests for auditors. Members read the changes in words.
+export const StatementDetails = ({ checked }: { checked: Checked }) => (
+  <details className="how">
+    <summary>Digests to compare with other members</summary>
+    <Statement checked={checked} />
+  </details>
+)
+
 // UncomparedPin warns of a pin that is the word of the managed service, also if this browser created the network.
 export const UncomparedPin = ({ pin }: { pin: Pin }) =>
   pin.how !== 'by you' && (

@@ -63,7 +63,7 @@ vi.mock('../../call/call', () => ({
 }))
 
 const pinned = async () => (await db.pin('bank'))!
-const textOf = (findings?: Finding[] | null) => findings?.map(f => f.text).join('\n') ?? ''
+const textOf = (...lists: (Finding[] | null | undefined)[]) => lists.flatMap(l => l?.map(f => f.text) ?? []).join('\n')
 
 // open does what each page of a network does. An hour has passed, so that it asks the node again.
 async function open({ node, acts, votes }: Visit): Promise<void> {
@@ -87,7 +87,7 @@ async function approve({ approval, policy }: Story): Promise<string> {
   if (!reviewed.proof) return textOf(reviewed.doubts) || 'no host that you know vouches for it'
   await setApproval('bank', key.memberId, { ...reviewed, consent: {} })
   await carryOn('bank', approval.key)
-  return textOf(reviewed.doubts)
+  return textOf(reviewed.doubts, reviewed.notices)
 }
 
 async function send({ share, pin }: Ready): Promise<void> {
@@ -103,11 +103,11 @@ async function takeStep({ first, step, consent, policy }: Story): Promise<string
   let ready = await encrypt('bank', key)
   if ('verdict' in ready.share && ready.share.verdict.refusal) ready = await check({})
   await send(ready)
-  if ('sealed' in ready.share) return textOf(ready.share.warnings)
-  const { id, lost, refusal, doubts } = ready.share.verdict
+  if ('sealed' in ready.share) return textOf(ready.share.warnings, ready.share.notices)
+  const { id, lost, refusal, doubts, notices } = ready.share.verdict
   shown = consent
   if (!refusal) await send(await check({ verdict: id, loss: lost, replace_original: true }))
-  return refusal?.text ?? textOf(doubts)
+  return refusal?.text ?? textOf(doubts, notices)
 }
 
 async function play(story: Story): Promise<object> {
