@@ -304,8 +304,8 @@ func TestSigningReportsWhatVotesCannotSign(t *testing.T) {
 	l.run(0, "trust write --out between.json", "")
 	l.run(0, "proposal vote --as m1 "+first, "Accepted")
 	l.run(0, "trust write --policy between.json --out next.json", "n0")
-	l.run(0, "proposal vote --as m1 "+second, "too few members have signed the present members")
-	l.run(0, "trust status --policy next.json", `missing: .*\n  \+ n1`)
+	l.run(0, "proposal vote --as m1 "+second, "Accepted")
+	l.run(0, "trust write --policy next.json --out next.json", `n1.*, not active yet\n(?s:.*)as for a vote, 2 of those who are active`)
 
 	operator := "proposal create --vote --action set_member_data --arg member_id=" + l.idOf("n0") + ` --arg member_data={"is_operator":true}`
 	id := l.run(0, operator+" --as m1", `(?s)- n0.*proposal ([0-9a-f]{64})`)[1]

@@ -16,6 +16,8 @@ type Member struct {
 	EncryptionKey string              `json:"publicEncryptionKey"` // PEM, or ""
 	Role          tables.RecoveryRole `json:"recoveryRole"`
 	Keeper        *Keeper             `json:"keeper"` // nil if the member has never had one
+	// Admitted says that an inactive member is no founder. It is only set if the constitution records that.
+	Admitted bool `json:"admitted"`
 }
 
 // Keeper describes a member's newest delegation.

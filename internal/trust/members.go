@@ -59,7 +59,11 @@ func CheckMembers(file *succession.Consortium, members string, messages [][]byte
 	if err != nil {
 		return err
 	}
-	return file.CheckSeen(seen, messages, append(slices.Clip(known), service.Fingerprint()), key)
+	known = append(slices.Clip(known), service.Fingerprint())
+	if slices.Contains(known, key) {
+		return nil
+	}
+	return file.CheckSeen(seen, messages, known, key)
 }
 
 func decodeMembers(text string) (succession.Seen, error) {
@@ -88,16 +92,16 @@ func (k *known) stateIsNewer() bool { return k.seen.At > k.consortium.Floor.TxID
 
 // checkSigners demands that a new key, which follows from the trust file, also follows from the state's members.
 func (c *check) checkSigners(chain *succession.Chain, messages [][]byte) *Error {
-	if !c.stateIsNewer() || c.listed.HasKey(c.key) || c.remembered.Fingerprint() == c.key {
+	if c.remembered == nil {
 		return nil
 	}
-	known := append([]string{c.listed[0].Fingerprint(), c.remembered.Fingerprint()}, c.previous...)
-	err := c.consortium.CheckSeen(c.seen, messages, known, c.key)
+	known := append([]string{c.remembered.Fingerprint()}, c.previous...)
+	err := CheckMembers(c.consortium, c.members, messages, known, c.key)
 	if err == nil {
 		return nil
 	}
 	why := fmt.Errorf("the state has later members or keepers than the trust file, from seqno %d, and by their count %w", c.seen.At, err)
-	if !c.hasLostMembers(chain, known) {
+	if !c.hasLostMembers(chain, append(known, c.listed[0].Fingerprint())) {
 		return c.unsigned(why)
 	}
 	// Those members may not exist in the restored ledger, so waiting would not help.
@@ -167,7 +171,7 @@ func (c *check) listedAfter(last succession.Seen, path string, committed synod.S
 		}
 		next = chain.WithMembers(next, keys)
 	}
-	next = c.consortium.WithRevocations(next, listed, committed)
+	next = c.consortium.WithRevocations(next.WithActivations(members), listed, committed)
 	return next, !next.SameSigners(last)
 }
 

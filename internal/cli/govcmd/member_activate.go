@@ -39,6 +39,9 @@ encryption key in MEMBER_enc_pubk.pem and MEMBER_enc_privk.pem. It finds the
 charter of a network that you have created. Other founders pass --charter. It
 also shows who can open the data. Exit code 3: the service differs.
 
+If the member's share leaves the recovery threshold below a majority, the command
+proposes to raise it, on a terminal or with a context.
+
 If the key is kept elsewhere, sign two requests there and send each with synod
 proposal submit. --cert and --digest-out write the first; its response contains a
 state digest. With --state-digest they write the second, which acknowledges this
@@ -129,6 +132,7 @@ func (a *memberActivate) run(cmd *cobra.Command) error {
 	if err != nil {
 		return err
 	}
+	raise := planRaise(ctx, a.env, cmd, cl, members)
 	for _, m := range members {
 		id, err := m.Activate(ctx)
 		if err != nil {
@@ -144,6 +148,7 @@ func (a *memberActivate) run(cmd *cobra.Command) error {
 		}
 	}
 	activate.Finish(ctx, a.env, cl, checked)
+	raise()
 	return nil
 }
 

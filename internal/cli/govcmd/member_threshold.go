@@ -8,6 +8,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"synod"
 	"synod/client"
 	"synod/internal/base/hint"
 	"synod/internal/cli/command"
@@ -116,7 +117,7 @@ func (f *thresholdFlag) review(c *cobra.Command, report margins.Report) error {
 // withThreshold adds the action that sets a threshold, unless that is 0. It comes before a removal,
 // which the constitution checks against the threshold.
 func withThreshold(action client.Action, threshold int) []client.Action {
-	set := client.Action{Name: "set_recovery_threshold", Args: map[string]any{"recovery_threshold": threshold}}
+	set := setThreshold(threshold)
 	switch {
 	case threshold == 0:
 		return []client.Action{action}
@@ -124,6 +125,45 @@ func withThreshold(action client.Action, threshold int) []client.Action {
 		return []client.Action{set, action}
 	}
 	return []client.Action{action, set}
+}
+
+func setThreshold(threshold int) client.Action {
+	return client.Action{Name: "set_recovery_threshold", Args: map[string]any{"recovery_threshold": threshold}}
+}
+
+// planRaise is called before members activate. It returns the step that afterwards proposes a fitting threshold.
+// The activation is committed by then, so a failure is only a warning.
+func planRaise(ctx context.Context, env *command.Env, c *cobra.Command, cl *client.Client, members []*client.Member) func() {
+	state, err := margins.Read(ctx, cl.Governance)
+	var ids []synod.MemberID
+	for _, m := range members {
+		ids = append(ids, m.ID())
+	}
+	fit := state.RaiseAfter(ids)
+	if err != nil || fit == 0 { // a node of CCF may not show its threshold
+		return func() {}
+	}
+	step := fmt.Sprintf("synod proposal create --action set_recovery_threshold --arg recovery_threshold=%d --vote", fit)
+	return func() {
+		c.PrintErrf("The recovery threshold is %d, which is less than a majority of the members with a share.\n", state.Threshold)
+		if (&thresholdFlag{env: env}).isOldScript() {
+			c.PrintErrln("To raise it, run: " + step)
+			return
+		}
+		var p *client.Proposal
+		body, err := client.ProposalBody(setThreshold(fit))
+		if err == nil {
+			p, err = propose.DecideBeside(ctx, c, cl, members, body)
+		}
+		switch {
+		case err != nil:
+			command.Warn(env, "the threshold is not raised: %v. To try again, run: %s", err, step)
+		case p.State == client.ProposalOpen:
+			c.PrintErrf("You have voted to raise it to %d. Other members agree with: synod proposal vote %s\n", fit, p.ID)
+		default:
+			c.PrintErrf("Proposal %s has raised it to %d.\n", command.ShortID(p.ID), fit)
+		}
+	}
 }
 
 func reportOn(state margins.State, actions []client.Action) (margins.Report, error) {

@@ -161,6 +161,22 @@ func decideReusingOpen(ctx context.Context, cmd *cobra.Command, cl *client.Clien
 	return voteFor(ctx, newVotes(cmd, cl, members, body), prop, ballot)
 }
 
+// DecideBeside is DecideTogether for a command that has another purpose, and so no flags for a reason.
+func DecideBeside(ctx context.Context, cmd *cobra.Command, cl *client.Client, members []*client.Member, body []byte) (*client.Proposal, error) {
+	votes := newVotes(cmd, cl, members, body)
+	prop, err := openProposal(ctx, cl, body)
+	if err == nil && prop == nil {
+		prop, err = votes.propose(ctx, body)
+	}
+	if err != nil {
+		return nil, err
+	}
+	if prop.State != client.ProposalOpen {
+		return awaitOutcome(ctx, votes, prop)
+	}
+	return voteFor(ctx, votes, prop, client.BallotFor)
+}
+
 // openProposal finds an open proposal of the same actions; nil if there is none.
 func openProposal(ctx context.Context, cl *client.Client, body []byte) (*client.Proposal, error) {
 	open, err := candidate.EqualProposals(ctx, cl, body)

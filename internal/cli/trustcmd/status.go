@@ -86,7 +86,7 @@ func describe(s *signing.Status, hasFile bool) string {
 	}
 	for _, subject := range s.Signed {
 		what := "succession from " + command.ShortID(subject.OldKey) + " to " + command.ShortID(subject.Key)
-		if subject.Kind == succession.KindMembers {
+		if subject.Kind != succession.KindSuccession {
 			what = "members " + namesOf(s, subject.Members)
 		}
 		if subject.Proposal != "" {
@@ -156,8 +156,8 @@ signature, so anybody may pass the file on.`,
 		if err != nil {
 			return err
 		}
-		// Scripts take the number to show that nobody has signed for a copy.
-		messages = slices.DeleteFunc(messages, func(message []byte) bool { return recovery.IsCopyMark(message, key) })
+		// Scripts take the number to show that nobody has signed for a copy. A vote counts once, as it always has.
+		messages = slices.DeleteFunc(messages, func(message []byte) bool { return recovery.IsCopyMark(message, key) || succession.IsChange(message) })
 		err = command.Save(env.Stderr, *out, response.Body)
 		if err != nil {
 			return err

@@ -3,6 +3,7 @@ package trustcmd
 import (
 	"context"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -68,8 +69,16 @@ not.`,
 			fmt.Sprintf("wrote %s: service %s, floor %s", *out, key, consortium.Floor.TxID),
 			fmt.Sprintf("a succession needs %d of these members:", consortium.Threshold),
 		}
+		awaited := consortium.Awaited()
 		for _, m := range consortium.Members {
-			lines = append(lines, "  "+propose.MemberLine(m))
+			line := "  " + propose.MemberLine(m)
+			if slices.Contains(awaited, m.Key) {
+				line += ", not active yet"
+			}
+			lines = append(lines, line)
+		}
+		if consortium.NeededOfActive() < consortium.Threshold {
+			lines = append(lines, fmt.Sprintf("or, as for a vote, %d of those who are active", consortium.NeededOfActive()))
 		}
 		return p.Line(map[string]any{
 			"file": *out, "service_key": key, "floor": consortium.Floor.TxID, "threshold": consortium.Threshold, "members": consortium.Members,

@@ -134,6 +134,15 @@ func add(t *testing.T, name, more string) tables.ProposedAction {
 	return action("set_member", `"cert":%q,"encryption_pub_key":"key"%s`, identity.CertPEM(der), more)
 }
 
+func TestActivationOfTheThirdHolderRaisesTheThreshold(t *testing.T) {
+	for letters, want := range map[string]int{"ipp": 2, "ip": 0, "ipi": 0, "ppp": 0, "ipppp": 3} {
+		got := stateOf(letters, 1).RaiseAfter([]synod.MemberID{"m0"})
+		if got != want {
+			t.Errorf("%s: got %d, want %d", letters, got, want)
+		}
+	}
+}
+
 func TestAdmissionNeverLowersTheThresholdOrFails(t *testing.T) {
 	r := rand.New(rand.NewPCG(3, 4)) //nolint:gosec // repeatable cases
 	west := add(t, "West", "")

@@ -1,6 +1,12 @@
 package margins
 
-import "synod/internal/store/tables"
+import (
+	"slices"
+
+	"synod"
+	"synod/internal/consortium/rules"
+	"synod/internal/store/tables"
+)
 
 // ThresholdMax is the highest recovery threshold that the constitution accepts.
 const ThresholdMax = 254
@@ -13,6 +19,20 @@ func Fitting(participants int) int { return min(majority(participants), Threshol
 func (s State) highestThreshold() int {
 	m := s.Margin()
 	return max(m.Participants, min(m.Owners, 1))
+}
+
+// RaiseAfter returns the threshold to propose once some members have activated, or 0. An admission cannot set
+// a threshold that counts on members who are not active yet, so admissions in a row leave it too low.
+func (s State) RaiseAfter(activated []synod.MemberID) int {
+	after := s.withActive(func(m Member) bool { return slices.Contains(activated, m.ID) })
+	holders := after.Margin().Participants
+	fit := after.Fit(nil)
+	// If all holders were needed, a higher threshold would only exchange one danger for another.
+	// In a sandbox, nobody else would get to vote on it.
+	if holders == s.Margin().Participants || fit >= holders || s.Rules.Voting == rules.Sandbox {
+		return 0
+	}
+	return fit
 }
 
 // Fit returns the threshold that fits the members after actions, or 0 if the threshold should stay.

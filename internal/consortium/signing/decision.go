@@ -25,6 +25,8 @@ type Input struct {
 	Policy *evidence.Policy
 	// Keeper says that the member's keeper will sign, which it may do only for successions.
 	Keeper bool
+	// Mute says that the caller only keeps the record, and sends no statement.
+	Mute bool
 }
 
 // Output is the result of a decision.
@@ -218,19 +220,25 @@ func (d *decision) advance() {
 		d.out.Unproven = changeOf(nil, d.members)
 	case d.provesMembers(known):
 		// From here on, the service cannot bring back an earlier set.
-		d.believe(d.members)
+		d.believe(d.members, d.awaitedAfter(known))
+		if !d.in.Keeper && !d.provesMembersBySets(known) {
+			d.signMembers(d.members, "", false)
+		}
+	case d.ownEarlyVote(known) != "":
+		d.signChange(known.Members, d.members, d.ownEarlyVote(known))
+		d.believe(d.members, d.awaitedAfter(known))
 	case d.provesKey(known, d.key):
 		r.Consortium = known // its floor stays, so that the signatures so far still count
 		d.out.Unproven = changeOf(known.Members, d.members)
 	default:
-		d.believe(known.Members)
+		d.believe(known.Members, known.Awaited())
 		d.out.Unproven = changeOf(known.Members, d.members)
 	}
 }
 
 // believe records who the members are at this moment.
-func (d *decision) believe(members []succession.Member) {
-	d.record.Consortium = d.consortium(members)
+func (d *decision) believe(members []succession.Member, awaited []string) {
+	d.record.Consortium = d.consortium(members, awaited)
 	present := &d.record.Keys[len(d.record.Keys)-1]
 	present.First = cmp.Or(present.First, d.record.Consortium)
 	d.out.Unproven = nil

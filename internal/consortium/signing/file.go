@@ -32,7 +32,7 @@ func TrustFile(node *evidence.Gatherer, certificate string, base *evidence.Polic
 	if base != nil {
 		policy = *base
 	}
-	next := m.consortium(m.members)
+	next := m.consortium(m.members, m.awaitedAfter(policy.Consortium))
 	next.ServiceCertificate = string(m.service.HistoryPEM())
 	next.Shareholders, err = succession.Shareholders(m.memberList, m.info)
 	if err != nil {
@@ -94,9 +94,9 @@ func (m *moment) warnings(policy *evidence.Policy) []string {
 			active++
 		}
 	}
-	if active < policy.Consortium.Threshold {
+	if active < policy.Consortium.NeededOfActive() {
 		warnings = append(warnings, fmt.Sprintf("a succession needs %d of the %d members, but the number of active members is %d: ask the others to activate",
-			policy.Consortium.Threshold, len(m.members), active))
+			policy.Consortium.NeededOfActive(), len(m.members), active))
 	}
 	if !m.carries {
 		warnings = append(warnings, tooOld)

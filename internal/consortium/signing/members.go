@@ -37,7 +37,7 @@ func without(members []succession.Member, keys []string) []succession.Member {
 
 // Begin begins a member's record at its activation. checked has the members that the activation has
 // compared or shown. If the member knows the members already, or checked is nil, Begin only follows what
-// members have signed. It signs nothing.
+// members have signed.
 func Begin(node *evidence.Gatherer, in Input, checked []succession.Member) (*Output, error) {
 	d, err := newDecision(node, in)
 	if err != nil {
@@ -48,7 +48,7 @@ func Begin(node *evidence.Gatherer, in Input, checked []succession.Member) (*Out
 		return nil, err
 	}
 	if d.record.Consortium == nil && checked != nil {
-		d.believe(checked)
+		d.believe(checked, d.awaitedAfter(nil))
 		d.advance()
 	}
 	return d.finish()
@@ -69,10 +69,13 @@ func MembersChanged(in Input, roster Roster) (bool, error) {
 		return false, nil
 	}
 	members, err := roster.Members()
-	return Digest(members) != Digest(record.Consortium.Members) || !slices.Equal(roster.operators(), record.Operators), err
+	inactive := succession.InactiveKeys(members)
+	activated := slices.ContainsFunc(record.Consortium.Awaited(), func(key string) bool { return !slices.Contains(inactive, key) })
+	return activated || Digest(members) != Digest(record.Consortium.Members) || !slices.Equal(roster.operators(), record.Operators), err
 }
 
-// Follow moves a record on by what members have signed. It signs nothing.
+// Follow moves a record on by what members have signed. It signs the present members only if they follow
+// from the record, and some trust files would not follow without that.
 func Follow(node *evidence.Gatherer, in Input) (*Output, error) {
 	d, err := newSigning(node, in)
 	if err != nil {
@@ -99,7 +102,7 @@ func Confirm(node *evidence.Gatherer, in Input, digest string) (*Output, error) 
 		return nil, err
 	}
 	d.out.Change = d.out.Unproven
-	d.believe(d.members)
+	d.believe(d.members, d.awaitedAfter(d.record.Consortium))
 	d.signMembers(d.members, "", d.out.Change != nil)
 	return d.finish()
 }
@@ -138,7 +141,7 @@ func (d *decision) repeatMembers() {
 		}
 	}
 	behind := slices.ContainsFunc(files, func(c *succession.Consortium) bool { return !d.provesMembers(c) })
-	if behind {
+	if behind || (!d.in.Keeper && d.isMissed()) {
 		d.signMembers(d.members, "", false)
 	}
 }

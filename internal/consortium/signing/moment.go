@@ -32,6 +32,7 @@ type moment struct {
 	anchor           *founding.Anchor // nil before a new service is opened
 	roster           Roster
 	members          []succession.Member
+	admitted         []string // see readAdmitted
 	openProposals    []string
 	voters           map[string][]synod.MemberID // by proposal, if the node lists them
 	memberList, info []byte                      // the responses that say who holds shares
@@ -48,7 +49,7 @@ func observe(node *evidence.Gatherer, certificate string) (*moment, error) {
 	if err != nil {
 		return nil, err
 	}
-	for _, read := range []func() error{m.readRoot, m.readProposals, m.readMembers, m.checkCommitted, m.readMessages} {
+	for _, read := range []func() error{m.readRoot, m.readProposals, m.readMembers, m.checkCommitted, m.readMessages, m.readAdmitted} {
 		err = read()
 		if err != nil {
 			return nil, err
@@ -160,11 +161,13 @@ func (m *moment) readMessages() error {
 }
 
 // consortium returns that of a trust file of this moment.
-func (m *moment) consortium(members []succession.Member) *succession.Consortium {
-	return &succession.Consortium{
+func (m *moment) consortium(members []succession.Member, awaited []string) *succession.Consortium {
+	c := &succession.Consortium{
 		ServiceCertificate: string(m.service.PEM()), Members: members, Threshold: succession.Majority(len(members)),
 		Floor: m.root, OpenProposals: m.openProposals,
 	}
+	c.SetAwaited(awaited)
+	return c
 }
 
 // follow returns what the node's statements prove to somebody who knows c. Without a valid c, that is nothing.

@@ -113,11 +113,12 @@ func (d *decision) judge(offer *recovery.Offer, known recovery.Known, records []
 	if !want.ByKeeper {
 		known.Members = append(slices.Clone(want.With), identity.MemberIDOf(d.signer.Raw))
 	}
-	known.Signed = d.provesKey(d.file, d.key)
+	members := d.file
 	for _, r := range records {
 		known.Hardware = known.Hardware || r.Hardware
-		known.Signed = known.Signed || d.provesKey(r.Consortium, d.key)
+		members = newer(r.Consortium, members)
 	}
+	known.Signed = d.provesKey(members, d.key) // a majority of older members may have left since
 	err := known.Recall(offer, want.Seen)
 	if err != nil {
 		return nil, err

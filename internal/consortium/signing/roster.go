@@ -80,9 +80,3 @@ func (r Roster) operators() []string {
 	slices.Sort(keys)
 	return keys
 }
-
-// HasKeeper reports whether a member has named a keeper, and has not revoked it.
-func (r Roster) HasKeeper(id synod.MemberID) bool {
-	i := r.index(id)
-	return i >= 0 && r[i].KeeperKey() != ""
-}

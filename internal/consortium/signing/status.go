@@ -70,9 +70,10 @@ func ReadStatus(node *evidence.Gatherer, certificate string, policy *evidence.Po
 	}
 	s.Signed = subjects(m.messages)
 	if offer.Ledger() != nil {
-		_, missing := succession.Missing(m.messages, m.key, m.members)
+		more, missing := succession.Missing(m.messages, m.key, m.members)
+		signed := len(m.members) - len(missing)
 		s.Recovery = &Progress{
-			OldKey: offer.Ledger().ServiceKey, Signed: len(m.members) - len(missing), Needed: succession.Majority(len(m.members)),
+			OldKey: offer.Ledger().ServiceKey, Signed: signed, Needed: min(signed+more, succession.Majority(len(m.members))),
 			Missing: append([]succession.Member{}, missing...),
 		}
 	}
@@ -102,6 +103,9 @@ func subjects(messages [][]byte) []Subject {
 		}
 	}
 	slices.SortStableFunc(valid, func(a, b *succession.Signed) int { return cmp.Compare(a.Root.TxID.SeqNo, b.Root.TxID.SeqNo) })
+	// A vote signs both a change and a set. The change stands for both once it has its majority.
+	passed := passedChanges(valid)
+	valid = slices.DeleteFunc(valid, func(s *succession.Signed) bool { return (s.Kind == succession.KindChange) != passed[s.Proposal] })
 	all := []Subject{}
 	index := map[string]int{}
 	for _, s := range valid {
@@ -111,9 +115,33 @@ func subjects(messages [][]byte) []Subject {
 			index[s.Subject()] = i
 			all = append(all, Subject{Kind: s.Kind, Key: s.Identity.Fingerprint(), OldKey: s.OldKey, LastKept: s.LastKept, Members: s.Members, Proposal: s.Proposal})
 		}
+		all[i].Members = s.Members // those of the last signer, if other proposals have passed in between
 		if !slices.Contains(all[i].Signers, s.SignerKey) {
 			all[i].Signers = append(all[i].Signers, s.SignerKey)
 		}
 	}
 	return all
+}
+
+// passedChanges returns the proposals whose change has the signatures of most of the members who could vote,
+// as one of its signers has counted them.
+func passedChanges(valid []*succession.Signed) map[string]bool {
+	signers := map[string][]string{}
+	passed := map[string]bool{}
+	for _, s := range valid {
+		if s.Kind != succession.KindChange {
+			continue
+		}
+		signers[s.Proposal] = append(signers[s.Proposal], s.SignerKey)
+		balance := 0
+		for _, key := range s.Before() {
+			if slices.Contains(signers[s.Proposal], key) {
+				balance++
+			} else if !slices.Contains(s.Awaited, key) {
+				balance--
+			}
+		}
+		passed[s.Proposal] = passed[s.Proposal] || balance > 0
+	}
+	return passed
 }

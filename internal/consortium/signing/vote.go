@@ -10,6 +10,7 @@ import (
 	"synod/internal/crypto/identity"
 	"synod/internal/crypto/trusted"
 	"synod/internal/govwire"
+	"synod/internal/store/tables"
 	"synod/internal/trust/evidence"
 	"synod/internal/trust/succession"
 )
@@ -62,21 +63,21 @@ func vote(node *evidence.Gatherer, in Input, proposalID string, body []byte, rea
 		return nil, err
 	}
 	if votes {
-		d.signMembers(next, proposalID, false)
+		d.signMembers(next, proposalID, false) // for verifiers of 0.4.0
+		d.signChange(d.members, next, proposalID)
 	}
 	return d.finish()
 }
 
 // vouchedFor reports whether a present member has signed that a proposal makes these members.
 func (d *decision) vouchedFor(proposalID string, next []succession.Member) bool {
-	want := succession.Signed{
-		Statement: succession.Statement{Kind: succession.KindMembers, Proposal: proposalID, Members: succession.Keys(next)},
-		Identity:  d.service,
-	}
-	subject, signers := want.Subject(), succession.Keys(d.members)
-	return slices.ContainsFunc(d.messages, func(message []byte) bool {
-		s, err := succession.Parse(message)
-		return err == nil && s.Subject() == subject && slices.Contains(signers, s.SignerKey) && s.Verify() == nil
+	present, want := succession.Keys(d.members), succession.Keys(next)
+	return slices.ContainsFunc(d.statementsOf(proposalID), func(s *succession.Signed) bool {
+		agrees := slices.Equal(s.Members, want) && s.Identity.Fingerprint() == d.key
+		if s.Kind == succession.KindChange {
+			agrees = slices.Equal(s.Apply(present), want) && d.record.index(s.Identity.Fingerprint()) >= 0
+		}
+		return agrees && slices.Contains(present, s.SignerKey) && s.Verify() == nil
 	})
 }
 
@@ -155,9 +156,18 @@ func (r Roster) after(actions []object) (Roster, error) {
 		if cert == nil {
 			continue
 		}
+		// New keys for an active member are active at once, and so is a member whose data changes.
+		status := tables.MemberAccepted
+		if name == setMember {
+			id = field[synod.MemberID](args, "replaces")
+		}
+		old := next.index(id)
+		if old >= 0 {
+			status = next[old].Status
+		}
 		next = slices.DeleteFunc(next, func(e rosterEntry) bool { return e.cert.Equal(cert) })
 		if name != removeMember {
-			changed := govwire.Member{Certificate: identity.CertPEM(cert.Raw), Data: args["member_data"]}
+			changed := govwire.Member{Certificate: identity.CertPEM(cert.Raw), Data: args["member_data"], Status: status}
 			next = append(next, rosterEntry{Member: changed, cert: cert})
 		}
 	}

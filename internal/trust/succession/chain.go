@@ -12,14 +12,18 @@ import (
 
 // Chain is all that members have signed since a trust file was written. It is not safe for concurrent use.
 type Chain struct {
-	file *Consortium
-	// sets has the file's members, and each later set. None replaces another: whoever carries the statements
+	file  *Consortium
+	start Seen
+	// electorates has the first members, and each later set. None replaces another: whoever carries the statements
 	// can leave out the newest, and a proposal that a majority has signed can still fail. Only Seen ends a set.
-	sets     [][]string
-	signedAt map[string]synod.SeqNo // the newest root at which each set was signed, by nameOf
-	keys     map[string]*Key        // by fingerprint
-	oldKeys  map[string][]string    // those that each key replaces directly
-	pending  []agreement            // not accepted
+	electorates []electorate
+	steps       []step
+	early       map[string]string      // see SignedEarly
+	inferred    int                    // the number of steps that inferredMax bounds
+	signedAt    map[string]synod.SeqNo // the newest root at which each set was signed, by nameOf
+	keys        map[string]*Key        // by fingerprint
+	oldKeys     map[string][]string    // those that each key replaces directly
+	pending     []agreement            // not accepted, and all changes
 }
 
 // Key is a key of the service that follows from a trust file.
@@ -42,30 +46,32 @@ func (c *Consortium) Follow(messages [][]byte) (*Chain, error) {
 	if err != nil {
 		return nil, err
 	}
-	chain := c.newChain(Keys(c.Members), messages)
+	chain := c.newChain(c.Seen(), messages)
 	chain.keys[service.Fingerprint()] = &Key{Identity: service, Root: c.Floor}
 	chain.acceptAll()
 	return chain, nil
 }
 
 // newChain begins with one set of members, and no key.
-func (c *Consortium) newChain(members []string, messages [][]byte) *Chain {
+func (c *Consortium) newChain(start Seen, messages [][]byte) *Chain {
 	return &Chain{
-		file:     c,
-		sets:     [][]string{members},
-		signedAt: map[string]synod.SeqNo{},
-		keys:     map[string]*Key{},
-		oldKeys:  map[string][]string{},
-		pending:  c.agreements(messages),
+		file:        c,
+		start:       start,
+		early:       map[string]string{},
+		electorates: []electorate{{start.Members, start.Awaited}},
+		signedAt:    map[string]synod.SeqNo{},
+		keys:        map[string]*Key{},
+		oldKeys:     map[string][]string{},
+		pending:     c.agreements(messages),
 	}
 }
 
 func (c *Chain) acceptAll() {
 	// In the order of the history, one pass usually accepts all. Another one finds what members have signed late.
 	for {
-		before := len(c.pending)
+		pending, steps := len(c.pending), len(c.steps)
 		c.pending = slices.DeleteFunc(c.pending, c.accept)
-		if len(c.pending) == before {
+		if len(c.pending) == pending && len(c.steps) == steps {
 			return
 		}
 	}
@@ -100,11 +106,15 @@ func (c *Consortium) agreements(messages [][]byte) []agreement {
 // added a member would bring it back after its removal.
 func (c *Consortium) supersedes(s *Signed) bool {
 	wasOpen := s.Proposal != "" && slices.Contains(c.OpenProposals, s.Proposal)
-	return s.Kind == KindMembers && s.Root.TxID.SeqNo < c.Floor.TxID.SeqNo && !wasOpen
+	return s.Kind != KindSuccession && s.Root.TxID.SeqNo < c.Floor.TxID.SeqNo && !wasOpen
 }
 
 // accept adds what an agreement says to the chain, if it begins there and enough members have signed it.
 func (c *Chain) accept(a agreement) bool {
+	if a[0].Kind == KindChange {
+		c.acceptChange(a)
+		return false // it may count for a set that is accepted later, too
+	}
 	if !c.continues(a[0]) || c.cutsFloor(a[0]) {
 		return false
 	}
@@ -114,14 +124,10 @@ func (c *Chain) accept(a agreement) bool {
 	}
 	newest := signers[0]
 	if newest.Kind == KindMembers {
-		// OpenProposals is the service's word, and it could list the proposal that once added a former member.
-		// One that was really open gets a vote after the floor.
-		if newest.Root.TxID.SeqNo < c.file.Floor.TxID.SeqNo {
+		if c.isBeforeFloor(newest) {
 			return false
 		}
-		if !c.HasMembers(newest.Members) {
-			c.sets = append(c.sets, newest.Members)
-		}
+		c.addElectorate(electorate{members: newest.Members})
 		name := nameOf(newest.Members)
 		c.signedAt[name] = max(c.signedAt[name], newest.Root.TxID.SeqNo)
 		return true
@@ -132,6 +138,18 @@ func (c *Chain) accept(a agreement) bool {
 		c.keys[key] = &Key{Identity: newest.Identity, LastKept: newest.LastKept, Root: newest.Root}
 	}
 	return true
+}
+
+// isBeforeFloor is for the newest statement under a set. OpenProposals is the service's word, and it could list
+// the proposal that once added a former member. One that was really open gets a vote after the floor.
+func (c *Chain) isBeforeFloor(newest *Signed) bool {
+	return newest.Root.TxID.SeqNo < c.file.Floor.TxID.SeqNo
+}
+
+func (c *Chain) addElectorate(e electorate) {
+	if !slices.ContainsFunc(c.electorates, e.equal) {
+		c.electorates = append(c.electorates, e)
+	}
 }
 
 // continues reports whether a statement is about this service. Members may use their keys in others too.
@@ -150,9 +168,8 @@ func (c *Chain) cutsFloor(s *Signed) bool {
 // and how many this set needs. Signers of different sets do not add up.
 func (c *Chain) count(a agreement) (signers []*Signed, needed int) {
 	a = slices.DeleteFunc(slices.Clone(a), func(s *Signed) bool { return s.Delegation != nil && !c.keeperCounts(s) })
-	for _, set := range slices.Backward(c.sets) {
-		want := c.file.Needed(len(set))
-		have := a.signedBy(set, want)
+	for _, e := range slices.Backward(c.electorates) {
+		have, want := a.signedBy(e, c.file)
 		if needed == 0 || want-len(have) < needed-len(signers) {
 			signers, needed = have, want
 		}
@@ -163,16 +180,15 @@ func (c *Chain) count(a agreement) (signers []*Signed, needed int) {
 	return signers, needed
 }
 
-// signedBy returns valid statements of different members of a set, newest root first. A signature takes
-// milliseconds in WebAssembly, so it stops when it has enough, and verifies only the root that a Key keeps.
-func (a agreement) signedBy(set []string, enough int) []*Signed {
-	var signers []*Signed
+// signedBy returns valid statements of different members, newest root first, and how many the file needs. A signature
+// takes milliseconds in WebAssembly, so it stops when it has enough, and verifies only the root that a Key keeps.
+func (a agreement) signedBy(e electorate, file *Consortium) (signers []*Signed, needed int) {
 	counted := map[string]bool{}
 	for _, s := range a {
-		if len(signers) == enough {
+		if len(signers) >= file.needed(e, signers) {
 			break
 		}
-		_, isMember := slices.BinarySearch(set, s.SignerKey)
+		_, isMember := slices.BinarySearch(e.members, s.SignerKey)
 		if !isMember || counted[s.SignerKey] {
 			continue
 		}
@@ -186,12 +202,12 @@ func (a agreement) signedBy(set []string, enough int) []*Signed {
 			signers = append(signers, s)
 		}
 	}
-	return signers
+	return signers, file.needed(e, signers)
 }
 
 // HasMembers reports whether these keys, as Keys returns them, are the file's members or a later set.
 func (c *Chain) HasMembers(keys []string) bool {
-	return slices.ContainsFunc(c.sets, func(set []string) bool { return slices.Equal(set, keys) })
+	return slices.ContainsFunc(c.electorates, func(e electorate) bool { return slices.Equal(e.members, keys) })
 }
 
 // Fingerprints returns the file's key and all that follow from it, oldest first.
@@ -229,7 +245,7 @@ func (c *Chain) Key(fingerprint string) (*Key, error) {
 
 // explain says why the chain lacks a key.
 func (c *Chain) explain(fingerprint string) error {
-	nearest := &UnsignedError{Key: fingerprint, Needed: c.file.Needed(len(c.sets[len(c.sets)-1]))}
+	nearest := &UnsignedError{Key: fingerprint, Needed: c.file.needed(c.electorates[len(c.electorates)-1], nil)}
 	for _, a := range c.pending {
 		if a[0].Kind != KindSuccession || a[0].Identity.Fingerprint() != fingerprint || !c.continues(a[0]) {
 			continue

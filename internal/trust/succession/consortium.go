@@ -26,6 +26,7 @@ type Consortium struct {
 	Floor *receipt.SignedRoot `json:"floor"`
 	// OpenProposals has the IDs of the proposals that were open at the floor. Members sign a change of members
 	// when they vote, so for these proposals a signature from before the floor counts too.
+	// It also has the open activations; see Awaited.
 	OpenProposals []string `json:"open_proposals,omitempty"`
 	// Shareholders is a digest of who held recovery shares. It only serves to say that the file is outdated.
 	Shareholders string `json:"shareholders,omitempty"`
@@ -38,6 +39,8 @@ type Member struct {
 	// Keeper is the same for the key of the member's keeper at the floor, if it had one.
 	Keeper  string `json:"keeper,omitempty"`
 	Comment string `json:"comment,omitempty"`
+	// Inactive is set if a service lists the member as not active yet. No file has it.
+	Inactive bool `json:"-"`
 }
 
 // Majority returns the smallest number that is more than half of n.
@@ -127,20 +130,24 @@ func ParseMembers(response []byte) ([]Member, error) {
 // nobody would sign it. Two members with one key are one party, and count once.
 func MembersOf(listed []govwire.Member) ([]Member, error) {
 	var members []Member
-	seen := map[string]bool{}
-	for i, m := range listed {
+	index := map[string]int{}
+	for n, m := range listed {
 		if tables.IsOperator(m.Data) {
 			continue
 		}
 		cert, err := identity.ParseCertPEM([]byte(m.Certificate))
 		if err != nil {
-			return nil, fmt.Errorf("the certificate of member %d in the list: %w", i+1, err)
+			return nil, fmt.Errorf("the certificate of member %d in the list: %w", n+1, err)
 		}
 		key := trusted.Fingerprint(cert)
-		if !seen[key] {
-			members = append(members, Member{Key: key, Keeper: m.KeeperKey(), Comment: fmt.Sprintf("%.64s, member %s", cert.Subject.CommonName, string(identity.MemberIDOf(cert.Raw)))})
+		i, known := index[key]
+		if !known {
+			comment := fmt.Sprintf("%.64s, member %s", cert.Subject.CommonName, string(identity.MemberIDOf(cert.Raw)))
+			i = len(members)
+			index[key] = i
+			members = append(members, Member{Key: key, Keeper: m.KeeperKey(), Comment: comment, Inactive: true})
 		}
-		seen[key] = true
+		members[i].Inactive = members[i].Inactive && m.Status == tables.MemberAccepted
 	}
 	return members, nil
 }

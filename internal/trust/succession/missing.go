@@ -19,9 +19,10 @@ func Missing(messages [][]byte, key string, members []Member) (needed int, unsig
 		agreements[subject] = append(agreements[subject], s)
 	}
 	keys := Keys(members)
+	everybody := &Consortium{Members: members, Threshold: len(keys)}
 	var most []*Signed
 	for _, subject := range subjects {
-		signers := agreements[subject].signedBy(keys, len(keys))
+		signers, _ := agreements[subject].signedBy(electorate{members: keys}, everybody)
 		if len(signers) > len(most) {
 			most = signers
 		}
@@ -31,5 +32,6 @@ func Missing(messages [][]byte, key string, members []Member) (needed int, unsig
 			unsigned = append(unsigned, m)
 		}
 	}
-	return max(Majority(len(keys))-len(most), 0), unsigned
+	majority := new(Consortium{Members: members}).needed(electorate{keys, Admitted(messages, members)}, most)
+	return max(majority-len(most), 0), unsigned
 }

@@ -16,6 +16,10 @@ type Seen struct {
 	At synod.SeqNo `json:"at"`
 	// Members is the set, as Keys returns it.
 	Members []string `json:"members"`
+	// Awaited has those of them whom a vote has admitted, and who were not active yet.
+	Awaited []string `json:"awaited,omitempty"`
+	// Votes has those that have made the set. They show which other proposals may still pass.
+	Votes []Vote `json:"votes,omitempty"`
 	// Since orders the sets, as a file's floor does: a statement with an older root is of an earlier set.
 	// It is usually before At, because the votes for the next set may have begun by then.
 	Since synod.SeqNo `json:"since,omitempty"`
@@ -25,12 +29,12 @@ type Seen struct {
 
 // Seen returns what the file itself says.
 func (c *Consortium) Seen() Seen {
-	return Seen{At: c.Floor.TxID.SeqNo, Members: Keys(c.Members)}
+	return Seen{At: c.Floor.TxID.SeqNo, Members: Keys(c.Members), Awaited: c.Awaited()}
 }
 
 // SameSigners reports whether both count the same members and keepers.
 func (s Seen) SameSigners(other Seen) bool {
-	return slices.Equal(s.Members, other.Members) && maps.Equal(s.Revoked, other.Revoked)
+	return slices.Equal(s.Members, other.Members) && slices.Equal(s.Awaited, other.Awaited) && maps.Equal(s.Revoked, other.Revoked)
 }
 
 // WithMembers returns s with the members that the service lists, if the chain has that set. Otherwise the members
@@ -40,8 +44,23 @@ func (c *Chain) WithMembers(s Seen, members []string) Seen {
 		return s
 	}
 	s.Members = members
+	s.Awaited = nil
+	s.Votes = nil
+	since := c.signedAt[nameOf(members)]
+	last := c.stepTo(members)
+	if last != nil && (since == 0 || last.votes[0].At >= s.Since) {
+		s.Awaited = last.to.awaited
+		s.Votes = last.votes
+		since = last.votes[0].At
+	}
 	// If the service has returned to an earlier set, its statements may be older than those of the replaced one.
-	s.Since = max(c.signedAt[nameOf(members)], s.Since+1)
+	s.Since = max(since, s.Since+1)
+	return s
+}
+
+// WithActivations returns s without the wait for those who are active in a service's list.
+func (s Seen) WithActivations(listed []Member) Seen {
+	s.Awaited = without(s.Awaited, without(Keys(listed), InactiveKeys(listed)))
 	return s
 }
 
@@ -78,7 +97,7 @@ func (c *Consortium) lacksRevocation(present Member, revoked synod.SeqNo) bool {
 // CheckSeen returns nil if the members in s, or later ones, have signed the successions from one of the known
 // keys to a new one. The error is that of Chain.Key.
 func (c *Consortium) CheckSeen(s Seen, messages [][]byte, known []string, key string) error {
-	chain := c.newChain(s.Members, slices.DeleteFunc(slices.Clone(messages), s.excludes))
+	chain := c.newChain(s, slices.DeleteFunc(slices.Clone(messages), s.excludes))
 	for _, fingerprint := range known {
 		chain.keys[fingerprint] = &Key{}
 	}

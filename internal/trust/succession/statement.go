@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"slices"
 	"sync"
 
 	"synod"
@@ -31,6 +32,7 @@ type Kind string
 const (
 	KindSuccession Kind = "succession" // the service's key replaces an earlier one
 	KindMembers    Kind = "members"    // these are the service's members
+	KindChange     Kind = "change"     // a proposal adds and removes these members; verifiers of 0.4.0 ignore it
 )
 
 // Statement is what one member signs, as the payload of a governance message of the type cose.MsgSuccession.
@@ -54,6 +56,14 @@ type Statement struct {
 	Members []string `json:"members,omitempty"`
 	// Proposal is the ID of the proposal that makes this set, if the member signs as part of its vote.
 	Proposal string `json:"proposal,omitempty"`
+
+	// Only a change has the rest. Added and Removed say how Members differs from the set that the signer has verified.
+	Added   []string `json:"added,omitempty"`
+	Removed []string `json:"removed,omitempty"`
+	// Awaited has those of Members who are not active yet.
+	Awaited []string `json:"awaited,omitempty"`
+	// Open has the other open proposals whose changes members have signed.
+	Open []string `json:"open,omitempty"`
 }
 
 // Encode returns the payload to sign.
@@ -72,20 +82,27 @@ func (s *Statement) validate() error {
 		return fmt.Errorf("the statement has version %d, and this release reads version %d", s.Version, Version)
 	case s.Root == nil:
 		return errors.New("the statement has no root")
+	case s.Kind != KindChange && len(s.Added)+len(s.Removed)+len(s.Awaited)+len(s.Open) > 0:
+		return errors.New("only a change has added, removed, awaited or open")
 	case s.Kind == KindSuccession:
 		if !isFingerprint(s.OldKey) || s.LastKept.IsZero() || s.Root.TxID.SeqNo <= s.LastKept.SeqNo {
 			return errors.New("a succession needs old_key, last_kept, and a root from after last_kept")
 		}
 		return nil
-	case s.Kind != KindMembers:
+	case s.Kind != KindMembers && s.Kind != KindChange:
 		return fmt.Errorf("the statement has the unknown kind %.20q", s.Kind)
 	case len(s.Members) == 0 || len(s.Members) > MembersMax:
 		return fmt.Errorf("the statement has %d members, want 1 to %d", len(s.Members), MembersMax)
 	}
-	for i, key := range s.Members {
-		if !isFingerprint(key) || (i > 0 && key <= s.Members[i-1]) {
-			return errors.New("the statement's members must be fingerprints in lower case, sorted, and each once")
+	for _, keys := range [][]string{s.Members, s.Added, s.Removed, s.Awaited} {
+		for i, key := range keys {
+			if !isFingerprint(key) || (i > 0 && key <= keys[i-1]) {
+				return errors.New("the statement's members must be fingerprints in lower case, sorted, and each once")
+			}
 		}
+	}
+	if s.Kind == KindChange && (s.Proposal == "" || !slices.Equal(s.Apply(s.Members), s.Members)) {
+		return errors.New("a change needs a proposal, and its members must have the added keys, and lack the removed ones")
 	}
 	return nil
 }
@@ -175,6 +192,10 @@ func (s *Signed) Verify() error {
 func (s *Signed) Subject() string {
 	if s.Kind == KindSuccession {
 		return fmt.Sprintf("%s %s %s %s", s.Kind, s.Identity.Fingerprint(), s.OldKey, s.LastKept)
+	}
+	if s.Kind == KindChange {
+		// A ballot outlasts other changes of members, and recoveries. See Chain.setsFor.
+		return fmt.Sprintf("%s %q", s.Kind, s.Proposal)
 	}
 	// With the proposal, the votes of two attempts that have each failed do not add up.
 	return fmt.Sprintf("%s %s %q %s", s.Kind, s.Identity.Fingerprint(), s.Proposal, s.Members)

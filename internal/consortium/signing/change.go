@@ -1,0 +1,87 @@
+package signing
+
+import (
+	"slices"
+
+	"synod/internal/crypto/trusted"
+	"synod/internal/trust/succession"
+)
+
+// signChange adds a statement about what a proposal does to the members. Unlike one about the resulting set, it
+// still counts if another proposal passes first. The record does not keep it, because 0.4.0 could not read that.
+func (d *decision) signChange(from, to []succession.Member, proposal string) {
+	change := changeOf(from, to)
+	s := d.statement(succession.KindChange)
+	s.Proposal = proposal
+	s.Members = succession.Keys(to)
+	s.Added = succession.Keys(change.Added)
+	s.Removed = succession.Keys(change.Removed)
+	s.Awaited = succession.InactiveKeys(to)
+	for _, id := range d.openProposals {
+		if id != proposal && len(d.statementsOf(id)) > 0 {
+			s.Open = append(s.Open, id)
+		}
+	}
+	d.due = append(d.due, s)
+}
+
+// statementsOf returns those that name a proposal. It verifies nothing.
+func (m *moment) statementsOf(proposal string) []*succession.Signed {
+	var found []*succession.Signed
+	for _, message := range m.messages {
+		s, err := succession.Parse(message)
+		if err == nil && s.Proposal == proposal && s.Kind != succession.KindSuccession {
+			found = append(found, s)
+		}
+	}
+	return found
+}
+
+// ownEarlyVote returns the proposal that has made the present members, if the member is one of a majority that has
+// signed it before the floor of c, and nobody has after it. Otherwise it returns "".
+//
+// That happens if the deciding ballot was against, and has only made the service count again after a member had left.
+func (d *decision) ownEarlyVote(c *succession.Consortium) string {
+	id := d.follow(c).SignedEarly(succession.Keys(d.members))
+	voted := slices.ContainsFunc(d.record.Sets, func(s succession.Statement) bool { return s.Proposal == id })
+	if !voted || d.in.Keeper || d.in.Mute || slices.Contains(d.openProposals, id) {
+		return ""
+	}
+	return id
+}
+
+// provesMembersBySets is provesMembers for a verifier of 0.4.0, which reads no changes, and awaits nobody.
+func (m *moment) provesMembersBySets(c *succession.Consortium) bool {
+	present := succession.Keys(m.members)
+	if slices.Equal(present, succession.Keys(c.Members)) {
+		return true
+	}
+	released := *c
+	released.SetAwaited(nil)
+	chain, err := released.Follow(slices.DeleteFunc(slices.Clone(m.messages), succession.IsChange))
+	return err == nil && chain.HasMembers(present)
+}
+
+// isMissed reports whether a trust file that is older than the member's record may lack its signature under the
+// present members. A member who was admitted before them, and has activated after them, has no such file. So each
+// set with this member that a vote has signed stands for one.
+func (d *decision) isMissed() bool {
+	present, own := succession.Keys(d.members), trusted.Fingerprint(d.signer)
+	for _, message := range d.messages {
+		s, err := succession.Parse(message)
+		if err != nil || s.Kind != succession.KindMembers || s.Proposal == "" || slices.Contains(d.openProposals, s.Proposal) {
+			continue
+		}
+		if !slices.Contains(s.Members, own) || !slices.Contains(present, s.SignerKey) || s.Verify() != nil {
+			continue
+		}
+		file := &succession.Consortium{ServiceCertificate: string(s.Identity.PEM()), Floor: s.Root}
+		for _, key := range s.Members {
+			file.Members = append(file.Members, succession.Member{Key: key})
+		}
+		if !d.provesMembersBySets(file) {
+			return true
+		}
+	}
+	return false
+}
