@@ -37,7 +37,8 @@ type recovery struct {
 // a forged constitution can change the join policy. Call it before the replica runs.
 func (g *Gate) LimitTwins(chips []string) { g.recovery.Load().chips = chips }
 
-var errNotRecovering = errors.New("this node does not wait for recovery shares")
+// errNotRecovering is CCF's response to a share that comes too late. Other shares can open the service while one is handled.
+var errNotRecovering error = synod.Errorf(403, "NodeAlreadyRecovering", "Node is already recovering private ledger.")
 
 // CheckSnapshot is the rule of BeginsFrom for the first node of a recovery or a resume: on hardware, the
 // only snapshot from before the lost service is the one from which that was recovered. A node of an

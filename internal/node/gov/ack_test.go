@@ -135,6 +135,11 @@ func TestMembersFetchAndSubmitRecoveryShares(t *testing.T) {
 		t.Errorf("submit while it is read %v", a)
 	}
 	s.node.reading = false
+	s.node.fault = synod.Errorf(403, "NodeAlreadyRecovering", "others have been faster")
+	if a := submit(m, m.id, `{"share":"AQ=="}`); a.Status != 403 {
+		t.Errorf("submit while the last share is handled %v", a)
+	}
+	s.node.fault = nil
 	for to, want := range map[string]string{n.id: "InvalidAuthenticationInfo", "me": "InvalidResourceName"} {
 		if a := submit(m, to, `{"share":"AQ=="}`); a.Status != 400 || a.code() != want {
 			t.Errorf("submit as %s %v", to, a)

@@ -100,6 +100,9 @@ func (n *node) OpenShare(id synod.MemberID, sealed []byte) ([]byte, error) {
 
 // SubmitShare takes shares of one byte: 0 is the whole key.
 func (n *node) SubmitShare(tx app.Tx, id synod.MemberID, share []byte) (int, bool, error) {
+	if errors.As(n.fault, new(*synod.Error)) {
+		return 0, false, n.fault
+	}
 	if len(share) != 1 {
 		return 0, false, secrets.ErrShares
 	}

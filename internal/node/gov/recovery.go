@@ -102,13 +102,20 @@ func (g *gov) takeShare(c *app.Context, response func(recoveryJSON) any) error {
 	}
 	if len(signed.EncryptedShare) > 0 {
 		var err error
-		if signed.Share, err = g.node.OpenShare(id, signed.EncryptedShare); err != nil {
+		signed.Share, err = g.node.OpenShare(id, signed.EncryptedShare)
+		if isTooLate(err) {
+			return err
+		}
+		if err != nil {
 			return synod.Errorf(400, synod.CodeInvalidInput,
 				"Cannot decrypt the encrypted share: it was made for another service or by another member. Encrypt it again with the key from /node/recovery/share_key.")
 		}
 	}
 	submitted, full, err := g.node.SubmitShare(c.Tx(), id, signed.Share)
 	clear(signed.Share)
+	if isTooLate(err) {
+		return err
+	}
 	if errors.Is(err, secrets.ErrShares) {
 		return synod.Errorf(400, synod.CodeInvalidInput, "Not a valid recovery share. Decrypt the value returned by /gov/recovery/encrypted-shares/%s and submit the result.", string(id))
 	}
@@ -126,6 +133,9 @@ func (g *gov) takeShare(c *app.Context, response func(recoveryJSON) any) error {
 	if full || uint64(submitted) >= config.RecoveryThreshold {
 		message += "\nEnd of recovery procedure initiated"
 		wrong, err := g.node.Recover(c.Tx())
+		if isTooLate(err) {
+			return err
+		}
 		if errors.Is(err, secrets.ErrShares) {
 			// Keep the submitted shares, because one more may be enough.
 			g.log.WarnContext(c.Context(), "The submitted recovery shares do not open the ledger secret", slog.String("tag", "gov"), slog.String("err", err.Error()))
@@ -145,6 +155,12 @@ func (g *gov) takeShare(c *app.Context, response func(recoveryJSON) any) error {
 		}
 	}
 	return c.JSON(response(recoveryJSON{full, message, config.RecoveryThreshold, submitted}))
+}
+
+// isTooLate reports whether other shares have been enough since checkWaiting.
+func isTooLate(err error) bool {
+	refusal, ok := errors.AsType[*synod.Error](err)
+	return ok && refusal.Code == codeAlreadyRecovering
 }
 
 // errHidden returns an error with status 500. As in CCF, its cause is only in the log.
