@@ -37,6 +37,7 @@ export interface Consortium {
   members: Signatory[]
   threshold: number
   floor: Root
+  open_proposals?: string[]
   shareholders?: string // a digest
 }
 

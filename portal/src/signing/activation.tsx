@@ -6,6 +6,7 @@ import type { Held } from '../crypto/keys'
 import { WaitsForKey, useLocked } from '../lock/unlock'
 import { useMembers } from '../network/members'
 import type { PageProps } from '../network/page'
+import { RaiseOffer } from '../propose/raise'
 import { ComparisonView, Refusal } from '../trust/comparison'
 import { useDerived } from '../ui/derived'
 import { Button, Notice, plain } from '../ui/ui'
@@ -16,11 +17,12 @@ import { keepAnchor } from './message'
 export function Activation({ n, trust }: PageProps) {
   const ids = useDerived(() => consentFor(n.name), [n.name, trust.pin?.key]).value?.memberIds
   if (!ids?.length || trust.state !== 'pinned' || n.refused?.govern) return null
-  return ids.map(id => <OfMember key={id} network={n.name} id={id} last={id === ids.at(-1)} />)
+  return ids.map(id => <OfMember key={id} n={n} id={id} last={id === ids.at(-1)} />)
 }
 
 // Keys that were created together have the same comparison, so only the last one shows it.
-function OfMember({ network, id, last }: { network: string; id: string; last: boolean }) {
+function OfMember({ n, id, last }: { n: PageProps['n']; id: string; last: boolean }) {
+  const network = n.name
   const { held, members } = useMembers(network)
   const key = held.find(k => k.memberId === id)
   const status = members.find(m => m.memberId === id)?.status
@@ -54,9 +56,12 @@ function OfMember({ network, id, last }: { network: string; id: string; last: bo
     )
   if (isPending) return <Notice tone="info">Activating {name} with the key in this browser…</Notice>
   return doneAt ? (
-    <Notice tone="healthy">
-      <p>{name} is active.</p>
-      {last && data && <ComparisonView c={data} />}
-    </Notice>
+    <>
+      <Notice tone="healthy">
+        <p>{name} is active.</p>
+        {last && data && <ComparisonView c={data} />}
+      </Notice>
+      {last && !path.endsWith('/members') && <RaiseOffer n={n} />}
+    </>
   ) : null
 }

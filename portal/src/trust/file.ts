@@ -85,13 +85,16 @@ export const importFile = (network: string, key: string, file: string, acceptLos
     await moveOn(pin, fileOf(key, { file, consortium: result.consortium }), result, 'by you')
   })
 
+// awaitedOf is Consortium.Awaited of the Go code: the members whom a vote had admitted, but who were not active yet.
+export const awaitedOf = (c: db.Consortium) => c.members.filter(m => c.open_proposals?.includes(`activation:${m.key}`))
+
 // renew replaces an outdated file if members have signed all changes. Former members then lose their say.
 async function renew(pin: db.Pin) {
   if (!pin.trustFile?.warnings?.length) return
   try {
     const old = pin.trustFile
     const next = { ...fileOf(pin.key, await write(pin)), seen: old.seen, renewed: true }
-    const who = ({ consortium }: db.TrustFile) => JSON.stringify([consortium.members, consortium.shareholders])
+    const who = ({ consortium: c }: db.TrustFile) => JSON.stringify([c.members, c.shareholders, awaitedOf(c)])
     // The warning rests on relayed responses, and a node has now said whether it is true.
     await keep(pin, who(next) === who(old) ? { ...old, warnings: undefined } : next)
   } catch (e) {

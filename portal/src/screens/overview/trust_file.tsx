@@ -4,11 +4,11 @@ import { useState } from 'react'
 import { useLocation, useSearch } from 'wouter'
 import * as api from '../../api/portal'
 import { unbase64 } from '../../crypto/bytes'
-import type { Pin } from '../../crypto/db'
+import type { Consortium, Pin } from '../../crypto/db'
 import { askToUnlock } from '../../crypto/unlocked'
 import { useMembers } from '../../network/members'
 import type { PageProps } from '../../network/page'
-import { importFile, replaceFile, write } from '../../trust/file'
+import { awaitedOf, importFile, replaceFile, write } from '../../trust/file'
 import { direct } from '../../trust/node'
 import { MemberKeys, WhyNotFollowed, namesOf } from '../../trust/parts'
 import { signMembers } from '../../trust/sign'
@@ -78,7 +78,7 @@ export function TrustFilePanel(p: PageProps) {
       {own && (
         <Facts
           rows={[
-            ['Signatures', `${own.consortium.threshold} of ${namesOf(own.consortium.members)}`],
+            ['Signatures', signaturesOf(own.consortium)],
             ['Floor', `Every accepted history contains transaction ${own.consortium.floor.transaction_id}`],
             [
               own.renewed ? 'Renewed' : 'Kept since',
@@ -128,6 +128,13 @@ export function TrustFilePanel(p: PageProps) {
       )}
     </Panel>
   )
+}
+
+function signaturesOf(c: Consortium) {
+  const all = `${c.threshold} of ${namesOf(c.members)}`
+  const awaited = awaitedOf(c)
+  const asVotes = awaited.length > 0 && c.threshold === Math.floor(c.members.length / 2) + 1
+  return asVotes ? `${all}, or a majority without those who are not active yet: ${namesOf(awaited)}` : all
 }
 
 // Review is the user's explicit step when signatures do not lead from the trust file to the present service.

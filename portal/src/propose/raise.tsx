@@ -1,0 +1,57 @@
+// The offer of a higher recovery threshold. Admissions in a row need it: none can count on the shares of the others.
+import { useQuery } from '@tanstack/react-query'
+import { useState } from 'react'
+import { useLocation } from 'wouter'
+import { marginsQuery } from '../api/margins'
+import type * as api from '../api/portal'
+import { propose } from '../intents'
+import { SignDialog } from '../signing/dialog'
+import { toSign } from '../signing/message'
+import { useDerived } from '../ui/derived'
+import { Button, Notice, ProblemView } from '../ui/ui'
+import { confirmRaise, setThreshold } from './member_change'
+
+export function useRaise(n: api.Network) {
+  const [signing, setSigning] = useState(0) // the threshold, kept: the server reports the holders
+  const [, go] = useLocation()
+  const q = useQuery({ ...marginsQuery(n.name), refetchInterval: 5000 })
+  // With two holders, a higher threshold would only exchange one danger for another.
+  const fit = q.data?.fit && q.data.fit < q.data.now.participants ? q.data.fit : 0
+  const present = useDerived(async () => (signing ? confirmRaise(n.name, signing) : undefined), [n.name, signing])
+  const title = `Propose to require ${signing || fit} shares`
+  const button = fit > 0 && (
+    <Button why={n.refused?.govern} onPress={() => setSigning(fit)}>
+      {title}
+    </Button>
+  )
+  const dialog = (
+    <SignDialog
+      network={n.name}
+      title={title}
+      open={signing > 0}
+      disabled={present.value === undefined}
+      onClose={() => setSigning(0)}
+      make={() => toSign('proposal', propose(n.status.appUri, [setThreshold(signing)]))}
+      onDone={r => go(`/networks/${n.name}/proposals/${(r.body as api.Proposal).proposalId}`)}
+    >
+      <p className="prose">The present recovery threshold is {present.value ?? '…'}.</p>
+      {present.error !== undefined && <ProblemView error={present.error} />}
+    </SignDialog>
+  )
+  return { q, button, dialog }
+}
+
+// RaiseOffer is for a member who has just become active.
+export function RaiseOffer({ n }: { n: api.Network }) {
+  const { button, dialog } = useRaise(n)
+  return (
+    <>
+      {button && (
+        <Notice tone="attention" actions={button}>
+          The recovery threshold is now less than a majority of the members with a share.
+        </Notice>
+      )}
+      {dialog}
+    </>
+  )
+}
