@@ -110,7 +110,7 @@ func describe(s *signing.Status, hasFile bool) string {
 		line("trust file: accepts the service's key, and has its present members")
 	}
 	if s.Unproven != nil {
-		line("missing: more than half of the earlier members must sign this change with synod trust sign")
+		line("missing: more than half of the earlier members must sign this change: %s", s.Remedy)
 		propose.ShowChange(&text, s.Unproven)
 	}
 	return strings.TrimSuffix(text.String(), "\n")

@@ -113,7 +113,7 @@ func makeFile(cmd *cobra.Command, n *command.Conn) (*signing.File, error) {
 		return signing.TrustFile(node, string(certificates), base)
 	})
 	if signing.ReasonOf(err) == signing.ReasonUnproven {
-		return nil, hint.Add(command.Unverified(err), "synod trust status shows what is missing, and members sign it with synod trust sign")
+		return nil, hint.Add(command.Unverified(err), "synod trust status shows what is missing")
 	}
 	return file, err
 }

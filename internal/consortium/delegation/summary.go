@@ -73,7 +73,9 @@ func Summarize(in Input) (*Summary, error) {
 			return nil, err
 		}
 		s.Keepers = append(s.Keepers, k)
-		parties[party] = true
+		if !m.Admitted { // until it is active, it counts neither for a vote nor for a trust file
+			parties[party] = true
+		}
 		shares := sharesOf(m.Role, threshold)
 		if shares > 0 {
 			s.SharesNeeded = threshold

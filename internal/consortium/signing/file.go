@@ -3,6 +3,8 @@ package signing
 import (
 	"fmt"
 	"slices"
+	"strconv"
+	"strings"
 
 	"synod/internal/trust/evidence"
 	"synod/internal/trust/succession"
@@ -63,9 +65,32 @@ func TrustFile(node *evidence.Gatherer, certificate string, base *evidence.Polic
 func (m *moment) followsFrom(old *succession.Consortium) error {
 	err := m.acceptedBy(old)
 	if err == nil && !m.provesMembers(old) {
-		return refuse(ReasonUnproven, "the service lists other members than the trust file, and too few of the file's members have signed that change")
+		return refuse(ReasonUnproven, "the service lists other members than the trust file, and too few of the file's members have signed that change: %s", m.remedy(old))
 	}
 	return err
+}
+
+// remedy names the step after which a trust file follows the present members, and who can take it.
+func (m *moment) remedy(file *succession.Consortium) string {
+	present := succession.Keys(m.members)
+	able := m.follow(file).CouldSign(present)
+	for _, s := range m.statementsOf("") {
+		if slices.Equal(s.Members, present) && s.Identity.Fingerprint() == m.key && s.Root.TxID.SeqNo >= file.Floor.TxID.SeqNo && s.Verify() == nil {
+			able = slices.DeleteFunc(able, func(key string) bool { return key == s.SignerKey })
+		}
+	}
+	var names []string
+	for _, member := range m.members {
+		if slices.Contains(able, member.Key) {
+			name, _, _ := strings.Cut(member.Comment, ", member ")
+			names = append(names, strconv.Quote(name))
+		}
+	}
+	if len(names) == 0 {
+		return "too few of them are left to sign, so write a new file with synod trust write --service-cert"
+	}
+	slices.Sort(names)
+	return "ask " + strings.Join(names, " and ") + " to run synod trust sign"
 }
 
 // acceptedBy checks the key and the history against a trust file.

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"slices"
+	"strings"
 	"testing"
 
 	"synod/internal/consortium/signing"
@@ -34,7 +35,7 @@ type story struct {
 }
 
 func newStory(t *testing.T, seed uint64, founders int) *story {
-	s := &story{service: &service{ledger: fakeledger.New()}, t: t, random: rand.New(rand.NewPCG(seed, 0))}
+	s := &story{service: &service{ledger: fakeledger.New()}, t: t, random: rand.New(rand.NewPCG(seed, 0))} //nolint:gosec // repeatable cases
 	s.next = fakeledger.NewIdentity(s.ledger.ID)
 	for i := range founders {
 		m := newMember(fmt.Sprint("founder ", i))
@@ -80,13 +81,6 @@ func (s *story) proposeAny() {
 		remove = nil
 	}
 	s.t.Logf("%d: %s adds %v and removes %v", s.event, s.propose(add, remove).id, add, remove)
-}
-
-func (m *member) String() string {
-	if m == nil {
-		return "nobody"
-	}
-	return m.name
 }
 
 func (s *story) voteAny() {
@@ -196,6 +190,31 @@ func TestWhoeverPassesAVoteSignsItsResult(t *testing.T) {
 	}
 }
 
+// After a member has left, the next ballot makes the service count again. Nobody signs with a ballot against.
+func TestBallotAgainstCanPassAProposal(t *testing.T) {
+	s := newStory(t, 0, 4)
+	m := slices.Clone(s.members)
+	admission, removal := s.propose(newMember("new"), nil), s.propose(nil, m[3])
+	s.addClient()
+	for _, ballot := range []struct {
+		by *member
+		on *proposal
+	}{{m[0], admission}, {m[1], admission}, {m[0], removal}, {m[1], removal}, {m[2], removal}} {
+		_, err := s.vote(ballot.by, ballot.on, true)
+		s.must(err)
+	}
+	s.follow(m[0])
+	between := testkit.Must(s.write(nil))
+	passed, err := s.vote(m[2], admission, false)
+	if err != nil || !passed {
+		t.Fatalf("got %t, %v", passed, err)
+	}
+	s.check()
+	s.follow(m[0])
+	_, err = s.write(between)
+	s.must(err)
+}
+
 // Earlier releases have signed only sets, and have counted inactive members.
 func TestStrandedFileFollowsOnceTheMissingMemberHasSigned(t *testing.T) {
 	s := newStory(t, 0, 1)
@@ -212,7 +231,7 @@ func TestStrandedFileFollowsOnceTheMissingMemberHasSigned(t *testing.T) {
 	s.must(s.join(bob))
 	for _, m := range []*member{bob, carol} {
 		_, err = s.write(stranded)
-		if signing.ReasonOf(err) != signing.ReasonUnproven {
+		if signing.ReasonOf(err) != signing.ReasonUnproven || !strings.HasSuffix(err.Error(), `ask "carol" to run synod trust sign`) {
 			t.Fatalf("before %v has signed: got %v", m, err)
 		}
 		_, err = s.act(m, func(node *evidence.Gatherer, in signing.Input) (*signing.Output, error) {
@@ -224,6 +243,16 @@ func TestStrandedFileFollowsOnceTheMissingMemberHasSigned(t *testing.T) {
 	s.must(err)
 }
 
+func TestFileWhoseMembersHaveLeftNeedsANewOne(t *testing.T) {
+	s := newStory(t, 0, 2)
+	stranded := testkit.Must(s.write(nil))
+	s.members[1] = newMember("new key")
+	_, err := s.write(stranded)
+	if err == nil || !strings.Contains(err.Error(), "write a new file") {
+		t.Errorf("got %v", err)
+	}
+}
+
 func TestServiceCannotCallActiveMembersAwaited(t *testing.T) {
 	s := newStory(t, 0, 3)
 	first := testkit.Must(s.write(nil))
@@ -232,5 +261,11 @@ func TestServiceCannotCallActiveMembersAwaited(t *testing.T) {
 	renewed := testkit.Must(s.write(first))
 	if awaited := renewed.Consortium.Awaited(); len(awaited) > 0 {
 		t.Errorf("the renewed file awaits %v", awaited)
+	}
+	_, err := s.vote(s.members[0], s.propose(newMember("new key"), s.members[1]), true)
+	s.must(err)
+	change := testkit.Must(succession.Parse(s.messages[len(s.messages)-1]))
+	if change.Kind != succession.KindChange || len(change.Awaited) > 0 {
+		t.Errorf("the vote for a replacement has signed %+v", change.Statement)
 	}
 }

@@ -69,6 +69,17 @@ func (r Roster) isActive(key string) bool {
 	})
 }
 
+// awaiting returns a roster in which only members with these keys can be inactive.
+func (r Roster) awaiting(keys []string) Roster {
+	next := slices.Clone(r)
+	for i, e := range next {
+		if !slices.Contains(keys, trusted.Fingerprint(e.cert)) {
+			next[i].Status = tables.MemberActive
+		}
+	}
+	return next
+}
+
 // operators returns the keys of the operator members, sorted.
 func (r Roster) operators() []string {
 	var keys []string

@@ -37,6 +37,13 @@ func newMember(name string) *member {
 	return &member{Participant: testkit.Must(identity.NewMember(name, identity.Secp256r1, time.Now())), name: name}
 }
 
+func (m *member) String() string {
+	if m == nil {
+		return "nobody"
+	}
+	return m.name
+}
+
 func (m *member) id() synod.MemberID { return identity.MemberIDOf(m.CertDER) }
 
 func (m *member) sign(payload []byte) []byte {

@@ -26,7 +26,9 @@ type Status struct {
 	// follow, and why it should be written again.
 	Refusal  string  `json:"refusal,omitempty"`
 	Unproven *Change `json:"unproven,omitempty"`
-	Outdated string  `json:"outdated,omitempty"`
+	// Remedy says who can end Unproven, and how.
+	Remedy   string `json:"remedy,omitempty"`
+	Outdated string `json:"outdated,omitempty"`
 }
 
 // Progress counts the present members who have signed a succession.
@@ -89,6 +91,7 @@ func (s *Status) compare(m *moment, file *succession.Consortium) error {
 	}
 	if !m.provesMembers(file) {
 		s.Unproven = changeOf(file.Members, m.members)
+		s.Remedy = m.remedy(file)
 	}
 	s.Outdated, err = file.Outdated(m.memberList, m.info)
 	return err

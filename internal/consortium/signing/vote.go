@@ -35,11 +35,7 @@ func vote(node *evidence.Gatherer, in Input, proposalID string, body []byte, rea
 	if err != nil {
 		return nil, err
 	}
-	roster, err := d.roster.after(memberActions(body))
-	if err != nil {
-		return nil, err
-	}
-	next, err := roster.Members()
+	next, err := d.roster.membersAfter(body)
 	if err != nil {
 		return nil, err
 	}
@@ -56,6 +52,11 @@ func vote(node *evidence.Gatherer, in Input, proposalID string, body []byte, rea
 		return nil, refuse(ReasonUnproven, "too few members have signed an earlier change of members")
 	case !read && !d.vouchedFor(proposalID, next):
 		return nil, refuse(ReasonUnread, "you have not read this proposal on this machine, and no other member has signed its change of members")
+	}
+	// The service could call a member inactive, so that its new key would be awaited.
+	next, err = d.roster.awaiting(d.record.Consortium.Awaited()).membersAfter(body)
+	if err != nil {
+		return nil, err
 	}
 	d.out.Change = changeOf(d.members, next)
 	votes, err := d.canVote(proposalID)
@@ -137,6 +138,15 @@ func memberActions(body []byte) []object {
 	return slices.DeleteFunc(field[[]object](proposal, "actions"), func(action object) bool {
 		return !slices.Contains([]string{setMember, removeMember, setMemberData}, field[string](action, "name"))
 	})
+}
+
+// membersAfter returns the members that a proposal makes.
+func (r Roster) membersAfter(body []byte) ([]succession.Member, error) {
+	next, err := r.after(memberActions(body))
+	if err != nil {
+		return nil, err
+	}
+	return next.Members()
 }
 
 // after returns the roster that actions make.

@@ -118,7 +118,7 @@ func (c *Chain) acceptStep(from electorate, members []string, a agreement) {
 	next := step{from: nameOf(from.members), to: electorate{members, without(members, without(from.members, from.awaited))}}
 	for _, s := range signers {
 		// One signer who has seen an activation ends the wait. So a minority cannot lower the majority.
-		next.to.awaited = without(next.to.awaited, without(s.Members, s.Awaited))
+		next.to.awaited = without(next.to.awaited, append(without(s.Members, s.Awaited), s.SignerKey))
 		next.votes = append(next.votes, Vote{Proposal: s.Proposal, At: s.Root.TxID.SeqNo, Open: s.Open})
 	}
 	isKnown := slices.ContainsFunc(c.steps, func(old step) bool {
@@ -137,6 +137,20 @@ func (c *Chain) acceptStep(from electorate, members []string, a agreement) {
 
 func (e electorate) equal(other electorate) bool {
 	return slices.Equal(e.members, other.members) && slices.Equal(e.awaited, other.awaited)
+}
+
+// CouldSign returns those of some keys that could sign for the newest set in which they are enough, or nil.
+func (c *Chain) CouldSign(keys []string) []string {
+	for _, e := range slices.Backward(c.electorates) {
+		var signers []*Signed
+		for _, key := range among(keys, e.members) {
+			signers = append(signers, &Signed{SignerKey: key})
+		}
+		if c.file.needed(e, signers) <= len(signers) {
+			return among(keys, e.members)
+		}
+	}
+	return nil
 }
 
 // SignedEarly returns the proposal that makes a set, if enough members have signed its change, but all before
