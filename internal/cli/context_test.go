@@ -84,8 +84,7 @@ func TestStatusPreparesTheRecoveryAfterAReplacement(t *testing.T) {
 	l.run(command.ExitUndecided, step+" --as n0", "has voted")
 	l.env["XDG_STATE_HOME"] = "away"
 	l.run(1, "status --as m0 --service-cert B/cert.pem", "not open")
-	l.run(command.ExitUnverified, step+" --as m0", "(?s)saw them last: members.*you have signed a change of members.*--accept-changes")
-	l.run(command.ExitUnverified, step+" --as m1", `saw them last: members.*"; you have voted for proposal [^;]*; your state of the service is of [^;]* UTC\n`) // it has signed nothing on this machine
+	l.run(command.ExitUndecided, step+" --as m0", `(?s)\nsince your last visit on [^\n]*, the members have changed\nyou have voted for proposal [^\n]* has passed\n.*has voted`)
 	l.env["XDG_STATE_HOME"] = "state"
-	l.run(command.ExitUndecided, step+" --as m0", "has voted")
+	l.run(0, step+" --as m1", "are as you saw them last")
 }

@@ -96,7 +96,7 @@ func TestMemberTakesOverFromItsKeeper(t *testing.T) {
 	s.run(command.ExitUnverified, step, "--accept-loss")
 	s.reboot("B", "C", 'a')
 	s.must(os.RemoveAll("state/synod/anchors"))
-	s.run(command.ExitUndecided, step, "as you saw it last")
+	s.run(command.ExitUndecided, step, "as you saw them last")
 }
 
 func TestKeeperDemandsEachCondition(t *testing.T) {
@@ -113,8 +113,7 @@ func TestKeeperDemandsEachCondition(t *testing.T) {
 	s.run(0, "keeper vouch --as m1", "") // nobody has named this host
 	s.holdsBack("^recovering.*to vouch for it", "k0")
 	s.run(0, "keeper vouch --as m0", "")
-	s.holdsBack("^recovering.*lost for 1h", "k0")
-	s.holdsBack("^blocked.*tables differ.*: shares$", "k2")
+	s.holdsBack("^recovering.*lost for 1h", "k0", "k2") // k2 has not seen the new shares
 
 	// A sign of life ends the wait, which then begins again.
 	s.ahead = 2 * time.Hour
@@ -138,14 +137,22 @@ func TestKeeperDemandsEachCondition(t *testing.T) {
 
 	s.reboot("A", "C", 'a')
 	s.until("has voted", "k0")
+	s.until("^ready", "k0", "k1", "k2")
+}
 
-	// The member of the third keeper runs the command that it prints.
+func TestKeeperOnHardwareCallsItsMemberForAChangeThatItHasMissed(t *testing.T) {
+	s := newKeptService(t, "snp", "")
+	s.until("^ready", "k2")
+	s.pass("trigger_recovery_shares_refresh")
+	s.reboot("A", "B", 'a')
+	s.holdsBack("^blocked.*shares", "k2")
+
+	// The member runs the command that its keeper prints.
 	s.must(os.RemoveAll("state/synod/anchors"))
 	step := s.run(command.ExitUnverified, "keeper run --once --dir k2 --url "+s.urls[0], `synod (recovery approve .*)`)[1]
-	step = strings.Replace(step, "MEMBER", "m2", 1) + " --policy A.json --host m0_cert.pem --no-wait"
+	step = strings.Replace(step, "MEMBER", "m2", 1) + " --policy policy.json --previous-identity A/cert.pem --no-wait"
 	changes := s.run(command.ExitUnverified, step, `--accept-changes \w+`)[0]
-	s.run(command.ExitUndecided, step+" "+changes, "")
-	s.until("^ready", "k0", "k1")
+	s.run(command.ExitUndecided, step+" "+changes, "has voted")
 }
 
 func TestKeeperFollowsAResumeButNoIsolatedNode(t *testing.T) {

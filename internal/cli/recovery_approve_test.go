@@ -175,7 +175,7 @@ func TestApproveOutlastsAnInterruptedRecovery(t *testing.T) {
 	l.follows("A.json")
 }
 
-func TestApproveStopsAtALossOrAChange(t *testing.T) {
+func TestApproveNamesAChangeAndStopsAtALoss(t *testing.T) {
 	l := newLineage(t)
 	l.backUp("A", "backup")
 	l.run(0, "user add n0_cert.pem --as m0 --as m1", "")
@@ -185,16 +185,13 @@ func TestApproveStopsAtALossOrAChange(t *testing.T) {
 
 	l.reboot("A", "B")
 	line := approve + "--no-wait --as m0 --policy A.json --next-identity B/cert.pem"
-	digest := l.run(command.ExitUnverified, line+" --accept-loss 1000", `(?s)changed since you saw them last: users.*--accept-changes (\w+)`)[1]
-	l.run(command.ExitUnverified, line, "changed since")
-	l.wantNoVotes("B")
-	l.run(command.ExitUndecided, line+" --accept-changes "+digest, "has voted")
+	l.run(command.ExitUndecided, line, `(?s)\nsince your last visit on [^\n]*, the users have changed\n.*has voted`)
 
 	l.reboot("backup", "C")
 	line = approve + "--as m0 --as m1 --policy A.json --next-identity C/cert.pem"
 	lost := l.run(command.ExitUnverified, line, `(?s)would be lost.*--accept-loss (\d+)`)[1]
 	l.run(command.ExitUnverified, line+" --accept-loss 1", "would be lost")
-	l.run(command.ExitUnverified, line+" --copy", "changed since")
+	l.run(command.ExitUnverified, line+" --copy", "the users have changed")
 	l.run(command.ExitUnverified, "recovery open --as m0 --policy A.json --service-cert C/cert.pem --copy", "would be lost")
 	l.wantNoVotes("C")
 	l.run(0, line+" --accept-loss "+lost, approved)

@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"synod/constitutions"
 	"synod/internal/cli/command"
 )
 
@@ -68,21 +69,31 @@ func TestSigningTakesNoProposalOnTheServicesWord(t *testing.T) {
 	l.run(0, "proposal vote --as m2 "+id, `\+ n1`)
 }
 
-// m2 takes no part in the recovery, so no other command shows it the digests.
-func TestSigningStopsAtTablesThatDifferFromTheAnchor(t *testing.T) {
-	l := newLineage(t)
-	l.must(os.CopyFS("absent", os.DirFS("state")))
-	l.run(0, "user add n0_cert.pem --as m0 --as m1", "")
-	l.lose("A", "B")
-	l.open("--policy A.json", hasSigned)
-	l.env["XDG_STATE_HOME"] = "absent"
-	const sign = "trust sign --as m2 --policy A.json"
-	digest := l.run(command.ExitUnverified, sign, `(?s)last: users "\w+".*--accept-changes (\w+)`)[1]
-	l.run(command.ExitUnverified, sign+" --accept-changes 00", "users")
-	l.wantStatements(1)
-	l.run(0, sign+" --accept-changes "+digest, hasSigned)
-	l.run(0, sign, hasSigned)
-	l.follows("A.json")
+// m2 takes no part in the recovery, so no other command shows it the changes.
+func TestSigningStopsAtChangedTablesOnlyOnHardware(t *testing.T) {
+	for _, platform := range []string{"virtual", "snp"} {
+		t.Run(platform, func(t *testing.T) {
+			s := openKeptService(t, platform, constitutions.Default())
+			s.run(0, "attest policy "+s.urls[0]+" --out policy.json", "")
+			s.must(os.CopyFS("absent", os.DirFS("state")))
+			s.run(0, "user add m0_cert.pem --as m0 --as m1", "")
+			s.stop()
+			s.startRecovery("A", "B", 'a')
+			const flags = " --policy policy.json --previous-identity A/cert.pem"
+			s.run(0, "recovery approve --next-identity B/cert.pem --as m0 --as m1"+flags, hasSigned)
+			s.env["XDG_STATE_HOME"] = "absent"
+			sign := "trust sign --as m2" + flags
+			if platform == "virtual" {
+				s.run(0, sign, `(?s)the users have changed.*`+hasSigned)
+				return
+			}
+			digest := s.run(command.ExitUnverified, sign, `(?s)the users have changed.*--accept-changes (\w+)`)[1]
+			s.run(command.ExitUnverified, sign+" --accept-changes 00", "users")
+			s.run(0, "recovery status", "not signed by m2")
+			s.run(0, sign+" --accept-changes "+digest, hasSigned)
+			s.run(0, sign, hasSigned)
+		})
+	}
 }
 
 func TestPreviewOfAVoteCountsAsRead(t *testing.T) {

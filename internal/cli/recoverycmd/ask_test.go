@@ -8,6 +8,11 @@ import (
 
 var digest = regexp.MustCompile(`[0-9a-f]{64}`)
 
+// hasDigest passes over the service's new key, which the result names.
+func (l *laptop) hasDigest(said string) bool {
+	return digest.MatchString(strings.ReplaceAll(said, l.story.Recovering.Key, ""))
+}
+
 func TestPersonAnswersAQuestionAndPastesNothing(t *testing.T) {
 	const question = "[y/N]"
 	for _, step := range []bool{false, true} {
@@ -20,7 +25,7 @@ func TestPersonAnswersAQuestionAndPastesNothing(t *testing.T) {
 			l.typed = c.typed
 			said, needs := l.run(t, args...)
 			asked := strings.Count(said, question) == 1 && strings.Contains(said, "the members have changed")
-			if needs != c.want || !asked || digest.MatchString(said) {
+			if needs != c.want || !asked || l.hasDigest(said) {
 				t.Errorf("%s, answered with %q: got %q, want %q after one question without a digest:\n%s", args[0], c.typed, needs, c.want, said)
 			}
 		}
@@ -31,7 +36,7 @@ func TestNoAnswerAcceptsALoss(t *testing.T) {
 	l := newLaptop(t, storyNamed("removed code, cut (hardware)"))
 	l.typed = "y\n"
 	l.check(t, "loss machine", "4", "approve", "--no-wait")
-	l.check(t, "loss machine", "-", "approve", "--no-wait", "--accept-loss", "4")
+	l.check(t, "machine", "-", "approve", "--no-wait", "--accept-loss", "4")
 }
 
 func TestHonestUseOfVirtualNodesGivesNoWarning(t *testing.T) {
@@ -42,7 +47,7 @@ func TestHonestUseOfVirtualNodesGivesNoWarning(t *testing.T) {
 		l := newLaptop(t, storyNamed(name+" (virtual)"))
 		l.typed = "n\n"
 		said, needs := l.run(t, "approve", "--no-wait")
-		if needs != "-" || strings.Contains(said, "warning") != warns || digest.MatchString(strings.ReplaceAll(said, l.story.Recovering.Key, "")) {
+		if needs != "-" || strings.Contains(said, "warning") != warns || l.hasDigest(said) {
 			t.Errorf("%s: got %q, want a share, no digest, and a warning: %t:\n%s", name, needs, warns, said)
 		}
 	}

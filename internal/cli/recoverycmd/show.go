@@ -36,7 +36,7 @@ func (r *recoveryCheck) showLedger(v *recovery.Verdict, warnings []recovery.Find
 	r.say("%s", line)
 	r.tell(v.Notices)
 	for _, d := range v.Doubts {
-		if d.Kind == recovery.Tables && !slices.Contains(warnings, d) { // an accepted loss answers it unread
+		if d.Kind == recovery.Tables && v.Lost > 0 && !slices.Contains(warnings, d) { // an accepted loss answers it unread
 			r.say("%s", d.Text)
 		}
 	}

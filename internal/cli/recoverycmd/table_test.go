@@ -69,14 +69,14 @@ func newLaptop(t *testing.T, story *recoveries.Story) *laptop {
 	return l
 }
 
-// terminal interrupts a command that would wait two minutes for a host.
+// terminal interrupts a command that would wait two minutes for a host, or for an opening.
 type terminal struct {
 	strings.Builder
 	interrupt context.CancelFunc
 }
 
 func (w *terminal) Write(text []byte) (int, error) {
-	if strings.Contains(string(text), errNoHostYet.Error()) {
+	if strings.Contains(string(text), errNoHostYet.Error()) || strings.Contains(string(text), "waiting until the service is open") {
 		w.interrupt()
 	}
 	return w.Builder.Write(text)
