@@ -49,9 +49,11 @@ func (k *Keeper) seen(state *monitor.State, candidate string) ([]*founding.Ancho
 		if slices.ContainsFunc(all.Candidates, func(c signing.Candidate) bool { return c.Key == candidate && c.Copy }) {
 			return nil, refuse(RemedyApprove, "by the member's record, the recovery %s is a copy", words.ShortID(candidate))
 		}
-		for _, key := range append([]string{followed}, state.Verified.Previous...) {
-			r := all.Of(key)
-			if r != nil {
+		isOfService := func(k signing.Key) bool {
+			return k.Fingerprint == followed || slices.Contains(state.Verified.Previous, k.Fingerprint)
+		}
+		for _, r := range all.Services {
+			if slices.ContainsFunc(r.Keys, isOfService) {
 				seen = append(seen, &founding.Anchor{ServiceKey: r.Keys[len(r.Keys)-1].Fingerprint, Committed: r.Root.TxID})
 			}
 		}

@@ -26,8 +26,9 @@ async function setKeeper(pin: Pin, key: Held, cli: Command, spki?: Bytes) {
   await signFor(pin, key, { kind: 'keeper', path: 'members/keepers:set', text, cli })
   const member = await readJSON<Member>(read, `/gov/service/members/${key.memberId}?api-version=${GOV}`)
   const wanted = spki ? hex(await sha256(spki)) : ''
-  if ((member.keeper?.key ?? '') !== wanted)
-    throw new Error('A node does not show the change of your keeper. Try again, or use the command line.')
+  if ((member.keeper?.key ?? '') === wanted) return
+  const shown = spki ? 'does not list the new keeper' : 'still lists the keeper'
+  throw new Error(`A node ${shown}. Try again, or use the command line.`)
 }
 
 export async function revokeKeeper(network: string, key: Held) {
