@@ -5,10 +5,12 @@ import (
 	"encoding/json"
 	"maps"
 	"reflect"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 
+	"synod/internal/base/textfile"
 	"synod/internal/crypto/attest/snp"
 	"synod/internal/crypto/identity"
 	"synod/internal/store/tables"
@@ -116,6 +118,11 @@ func partsOfRelease(allow object) []action {
 	return parts
 }
 
+// repeatsField reports whether a node could read another value from a row than this package does. A module is only text.
+func (c change) repeatsField() bool {
+	return c.Map != tables.Modules && textfile.Unique(c.Value) != nil
+}
+
 func (c change) isNamedBy(a action) bool {
 	if a.isCustom() {
 		return c.appearsIn(textsOf(a.args))
@@ -178,7 +185,9 @@ func namesMember(args object, c change) bool {
 		return args["encryption_pub_key"] == string(c.Value)
 	}
 	info := asObject(parse(c.Value))
-	return same(info["recovery_role"], args["recovery_role"]) && isSameData(info, args)
+	others := maps.Clone(info)
+	maps.DeleteFunc(others, func(name string, _ any) bool { return plainName.MatchString(name) })
+	return len(others) == 0 && same(info["recovery_role"], args["recovery_role"]) && isSameData(info, args)
 }
 
 func namesMemberData(args object, c change) bool {
@@ -295,11 +304,14 @@ func asList(value any) []any {
 
 func same(a, b any) bool { return reflect.DeepEqual(a, b) }
 
+// plainName matches the names that a node cannot take for another spelling of a field.
+var plainName = regexp.MustCompile(`^[a-z0-9_]*$`)
+
 // withoutEmpty returns a copy without the fields that a constitution takes as not given.
 func withoutEmpty(fields object) object {
 	given := object{}
 	for name, value := range fields {
-		if value != nil && value != "" {
+		if (value != nil && value != "") || !plainName.MatchString(name) {
 			given[name] = value
 		}
 	}

@@ -97,7 +97,10 @@ func (j *Judge) Add(seqno synod.SeqNo, writes []Write) error {
 	vote := j.tally(tx) // by the members before the transaction
 	var needy []change
 	for _, c := range j.apply(seqno, writes) {
-		if !j.isRoutine(c, writes, tx) {
+		switch {
+		case c.Map != tables.Seats && c.repeatsField():
+			j.Dispute(groupOf(c.Map), fmt.Sprintf("the row %.70q of %s has a field twice", c.Key, c.Map))
+		case !j.isRoutine(c, writes, tx):
 			needy = append(needy, c)
 		}
 	}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
+	"fmt"
 	"net/url"
 	"slices"
 	"strings"
@@ -19,7 +20,13 @@ var errCaughtUp = errors.New("the feed has reached the last write")
 func Read(ctx context.Context, cl *client.Client, names []string, since synod.TxID, last synod.SeqNo, visit func(synod.SeqNo, client.Change) error) error {
 	names = slices.Compact(slices.Sorted(slices.Values(names)))
 	path := "/node/changes?maps=" + url.QueryEscape(strings.Join(names, ","))
+	previous := since.SeqNo
 	err := cl.Follow(ctx, client.Feed{Path: path, Since: since}, func(e client.Event) error {
+		// Otherwise a change and its undoing could pass as one write, and a proposal could count twice.
+		if e.ID.SeqNo <= previous {
+			return fmt.Errorf("the feed has transaction %d after %d", e.ID.SeqNo, previous)
+		}
+		previous = e.ID.SeqNo
 		var change client.Change
 		err := json.Unmarshal(e.Data, &change)
 		if err == nil {
