@@ -14,6 +14,7 @@ import (
 	"synod/internal/store/founding"
 	"synod/internal/store/tables"
 	"synod/internal/trust/evidence"
+	"synod/internal/trust/succession"
 )
 
 // Recovery is what a member says about a recovery. Nothing in it may come from the service or its host.
@@ -113,12 +114,10 @@ func (d *decision) judge(offer *recovery.Offer, known recovery.Known, records []
 	if !want.ByKeeper {
 		known.Members = append(slices.Clone(want.With), identity.MemberIDOf(d.signer.Raw))
 	}
-	members := d.file
 	for _, r := range records {
 		known.Hardware = known.Hardware || r.Hardware
-		members = newer(r.Consortium, members)
 	}
-	known.Signed = d.provesKey(members, d.key) // a majority of older members may have left since
+	known.Signed = d.provesKey(d.newestMembers(records), d.key)
 	err := known.Recall(offer, want.Seen)
 	if err != nil {
 		return nil, err
@@ -135,6 +134,26 @@ func (d *decision) judge(offer *recovery.Offer, known recovery.Known, records []
 		return r, nil
 	}
 	return nil, RefusalOf(err)
+}
+
+// newestMembers chooses among the trust file and the records. A majority of older members may have left since.
+func (d *decision) newestMembers(records []*Record) *succession.Consortium {
+	members := d.file
+	for _, r := range records {
+		members = newer(r.Consortium, members)
+	}
+	return members
+}
+
+// newestKnown returns the index of the key in a path after which the review begins, or -1. Older members must not
+// choose it, because no recovery before it is checked.
+func (d *decision) newestKnown(path, named, lineage []string) int {
+	members := d.newestMembers(d.recordsOf(d.all, lineage...))
+	return slices.IndexFunc(path, func(key string) bool {
+		isOwn := slices.Contains(named, key) || d.all.Of(key) != nil ||
+			slices.ContainsFunc(d.all.Candidates, func(c Candidate) bool { return c.Previous == key })
+		return slices.Contains(lineage, key) && (isOwn || d.provesKey(members, key))
+	})
 }
 
 // RefusalOf gives an error of recovery.Verdict.Accept its Reason.

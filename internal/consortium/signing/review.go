@@ -44,7 +44,7 @@ func Review(node *evidence.Gatherer, in Input, want Recovery) (*Reviewed, error)
 		return nil, err
 	}
 	lineage := d.lineage(named)
-	newest := slices.IndexFunc(path, func(key string) bool { return slices.Contains(lineage, key) })
+	newest := d.newestKnown(path, named, lineage)
 	known := recovery.Known{Key: path[newest], Named: want.Named, Hosts: want.Hosts}
 	records := d.recordsOf(d.all, lineage...)
 	var operators []string

@@ -95,7 +95,7 @@ func (d *decision) succeed(named []string, offer *recovery.Offer, want Recovery)
 	}
 	known := d.lineage(named)
 	path := offer.Path()
-	steps := 1 + slices.IndexFunc(path, func(key string) bool { return slices.Contains(known, key) })
+	steps := 1 + d.newestKnown(path, named, known)
 	if steps == 0 {
 		return refuse(ReasonRecovery, "no recovery leads from the key %s to the service %s", named[0], d.key)
 	}
