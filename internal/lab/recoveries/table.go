@@ -46,6 +46,7 @@ var (
 	all       = Lacks{}
 	noVotes   = Lacks{Keeper: "a keeper has no votes"}
 	noState   = Lacks{Keeper: "a keeper does not start without a state"}
+	noHost    = Lacks{Keeper: noState[Keeper], Browser: "without a state, it knows no host either"}
 	needsCode = Lacks{Keeper: "the set-up of a keeper on hardware needs a policy"}
 	unread    = Lacks{Keeper: "a keeper's poll fails without the join policy"}
 	ofPerson  = Lacks{Keeper: "the doubt is about the keeper itself"}
@@ -157,7 +158,7 @@ func Table() []Row {
 		{"away for a recovery", virtual, "+tables", "-", "-", atLaterKey, (*Scene).stayAway},
 		{"away for a recovery", hardware, "no_state", "-", "-", atLaterKey, (*Scene).stayAway},
 		{"tables changed back", hardware, "tables", "id", "-", all, func(s *Scene) { s.Tables.Members = "x"; s.Again() }},
-		{"no state", virtual, "+no_state", "-", "-", noState, func(s *Scene) { s.Known.Seen = nil }},
+		{"no state", virtual, "+no_state", "-", "-", noHost, func(s *Scene) { s.Known.Seen = nil }},
 		{"no state", hardware, "no_state", "-", "-", noState, func(s *Scene) { s.Known.Seen = nil }},
 		{"another service's anchor", hardware, "no_state", "-", "-", damaged, func(s *Scene) { s.Seen.Anchor.ServiceKey = keyX }},
 		{"an unrecorded snapshot", hardware, "snapshot", "id", "id", all, func(s *Scene) { s.Previous.Snapshot = "x" }},
