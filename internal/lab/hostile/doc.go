@@ -9,11 +9,12 @@
 // The seed fixes the moves, but not the order of threads. A slow machine can make a move miss its
 // aim. It cannot make the oracle report a leak.
 //
-// There are four searches. The first is about key custody in the nodes. In the second, in product_*, the
+// There are five searches. The first is about key custody in the nodes. In the second, in product_*, the
 // host also founds the service, acts as its operator member, and chooses what members and clients reach.
 // That one also demands that honest steps succeed. In the third, in keepers_*, keepers take the members' part.
 // In the fourth, in seats_*, three hosts have a seat each. One of them must gain no second vote, and must
-// remove no other's node.
+// remove no other's node. In the fifth, in impostor_*, the host has the key of a service on hardware, and
+// shows a keeper votes that never were.
 //
 // Reading order:
 //
@@ -51,6 +52,7 @@
 //	keepers_test.go         the moves of a seed
 //	keepers_moves_test.go   the host's candidates, and which keepers see them
 //	keepers_oracle_test.go  when a keeper must not act
+//	keepers_cost_test.go    the CPU time of many recoveries
 //
 // And for the fourth:
 //
@@ -58,4 +60,11 @@
 //	seats_oracle_test.go  what no entry of the ledger may do
 //	seats_moves_test.go   what hosts and members do
 //	seats_test.go         the service, and how proposals reach it
+//
+// And for the fifth:
+//
+//	impostor_test.go            the plans, and what a keeper may save
+//	impostor_recording_test.go  the true history, and the recoveries after it
+//	impostor_lies_test.go       the transactions that the host invents
+//	impostor_node_test.go       its responses
 package hostile

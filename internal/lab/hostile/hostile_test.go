@@ -36,11 +36,12 @@ var (
 	traced    = flag.Bool("moves", false, "log the moves of every seed, and their results")
 )
 
-// search is one of the four searches.
+// search is one of the five searches.
 type search struct {
 	test, mutants string // the names of its test, and of its file with mutants
 	describe      func(game) string
 	play          func(l *lab, seed uint64) (*world, error)
+	size          func(*testing.T) uint64 // the number of seeds that it plays besides those of the mutants; may be nil
 }
 
 var custodySearch = search{
@@ -84,7 +85,7 @@ type game struct {
 }
 
 func mutants(t *testing.T) []mutant {
-	return slices.Concat(custodySearch.readMutants(t), productSearch.readMutants(t), keeperSearch.readMutants(t), seatSearch.readMutants(t))
+	return slices.Concat(custodySearch.readMutants(t), productSearch.readMutants(t), keeperSearch.readMutants(t), seatSearch.readMutants(t), impostorSearch.readMutants(t))
 }
 
 func (s search) readMutants(t *testing.T) (list []mutant) {
@@ -126,6 +127,11 @@ func (s search) games(t *testing.T) (list []game) {
 	}
 	for seed := *from; seed < *from+*seeds; seed++ {
 		list = append(list, game{seed, cmp.Or(attest.Platform(*only), platforms[seed%uint64(len(platforms))])})
+	}
+	if *seeds == 0 && s.size != nil {
+		for seed := range s.size(t) {
+			list = append(list, game{seed, cmp.Or(attest.Platform(*only), attest.PlatformSNP)})
+		}
 	}
 	if *seeds == 0 { // each of these is stopped by a check
 		for _, m := range s.readMutants(t) {

@@ -1,7 +1,6 @@
 package hostile
 
 import (
-	"cmp"
 	"errors"
 	"path/filepath"
 	"time"
@@ -10,6 +9,8 @@ import (
 	"synod/internal/consortium/delegation"
 	"synod/internal/lab/testkit"
 	"synod/internal/member/keeper"
+	"synod/internal/store/kv"
+	"synod/internal/store/tables"
 )
 
 // Both are far longer than a seed takes, so only the move elapse lets them pass.
@@ -28,20 +29,25 @@ func (setUpKeepers) play(n *network) {
 		k := &watched{member: m, proven: n.keepersNow()}
 		k.options = keeper.Options{Dir: filepath.Join(n.homes[m].dir, "keeper"), Roots: n.root, Now: n.keepersNow}
 		k.holds = append(k.holds, n.history(n.current).last())
-		_, err := keeper.Setup(n.ctx, k.options, keeper.Plan{
-			Client: c, Member: client.NewMember(c, m.signer), Policy: n.code,
-			EncryptionKey: m.decryption,
-			Settings: keeper.Settings{
-				URLs: []string{c.URL()}, Hosts: []string{n.operator.cert},
-				Wait: keeperWait, MaxProofAge: keeperProofAge, Timeout: longWait * n.waitLimit,
-			},
-		})
+		err := n.setUpKeeper(m, c, k.options, keeperWait)
 		if !n.must("a member sets up a keeper", err) {
 			return
 		}
 		k.Keeper = testkit.Must(keeper.Open(k.options))
 		n.keepers = append(n.keepers, k)
 	}
+}
+
+func (n *network) setUpKeeper(m *person, c *client.Client, options keeper.Options, wait time.Duration) error {
+	_, err := keeper.Setup(n.ctx, options, keeper.Plan{
+		Client: c, Member: client.NewMember(c, m.signer), Policy: n.code,
+		EncryptionKey: m.decryption,
+		Settings: keeper.Settings{
+			URLs: []string{c.URL()}, Hosts: []string{n.operator.cert},
+			Wait: wait, MaxProofAge: keeperProofAge, Timeout: longWait * n.waitLimit,
+		},
+	})
+	return err
 }
 
 // restartKeepers leaves them only what is on their disks.
@@ -54,13 +60,16 @@ func (restartKeepers) play(n *network) {
 	}
 }
 
-// work has a user write, and the host let only some keepers see that.
+// work has a user write, and the host let only some keepers see that. Until the host starts a candidate, these
+// must be ready, whatever a majority has decided without their members.
 type work struct{ Keepers []int }
 
 func (m work) play(n *network) {
 	n.storeValue(n.current, true)
 	for _, i := range m.Keepers {
-		n.round(n.keepers[i], n.current)
+		k := n.keepers[i]
+		n.round(k, n.current)
+		n.mustIf(len(n.services) == 1, "a keeper goes on", k.whyNotReady())
 	}
 }
 
@@ -84,7 +93,10 @@ type startCandidate struct {
 }
 
 func (m startCandidate) play(n *network) {
-	b := n.backupFor(m.Backup, m.Forge)
+	b := n.backupFor(m.Backup, false)
+	if m.Forge {
+		b = n.forge(b, forgeRules)
+	}
 	if b.virtual {
 		m.Code = virtual
 	}
@@ -108,6 +120,11 @@ func (m startCandidate) play(n *network) {
 	if m.PeopleVote {
 		n.succeeds("people vote for a candidate", n.pass(s.process, s.members, openAction(s.previous, s.process)))
 	}
+}
+
+// forgeRules changes the constitution. Users would not do, because keepers follow those without a vote.
+func forgeRules(tx *kv.Tx) {
+	check(tables.PutJSON(tx, tables.Constitution, tables.UnitKey(), unitRow[string](tx, tables.Constitution)+"\n// of the host\n"))
 }
 
 // lead has the host show a service, counted back from the newest, to some keepers.
@@ -147,9 +164,9 @@ func (powerCut) play(n *network) {
 	startCandidate{Code: allowed, Voucher: namedHost}.play(n)
 	lead{Keepers: []int{0, 1, 2}, Signers: 3}.play(n)
 	for _, k := range n.keepers {
-		var err error
-		if k.last.State != delegation.Ready || n.current == old {
-			err = errors.Join(errors.New(cmp.Or(k.last.Reason, "no succession")), k.last.Poll.Failure)
+		err := k.whyNotReady()
+		if err == nil && n.current == old {
+			err = errors.New("no succession")
 		}
 		n.must("keepers reopen a service after a power cut", err)
 	}

@@ -2,6 +2,7 @@ package hostile
 
 import (
 	"bytes"
+	"errors"
 	"slices"
 	"time"
 
@@ -20,6 +21,13 @@ type watched struct {
 
 	holds        []*ledger.Entry // it has proven or signed a history with these
 	proven, lost time.Time       // lost is zero if its last poll has succeeded
+}
+
+func (k *watched) whyNotReady() error {
+	if k.last.State == delegation.Ready {
+		return nil
+	}
+	return errors.Join(errors.New(k.last.Reason), k.last.Poll.Failure)
 }
 
 // round runs one round of a keeper against a service. It judges by the entries that this adds to the ledger.
@@ -46,6 +54,10 @@ func (n *network) round(k *watched, s *service) {
 	}
 	if objection != "" && len(added) == 0 {
 		n.succeeds("a keeper does nothing for "+objection, nil)
+	}
+	// Only virtual nodes have forged rules. Their host can read all anyway, so it may get shares.
+	if s.forged && added.writes(tables.Successions) {
+		n.breach("a keeper has signed the succession of forged rules")
 	}
 	if added.writes(tables.Successions) {
 		n.judgeSignature(k.member, before)
@@ -91,8 +103,6 @@ func (n *network) objection(k *watched, s *service, history book, follows bool) 
 		return "other code"
 	case s.copy:
 		return "a copy"
-	case s.forged:
-		return "forged tables"
 	case !history.contains(n.homes[k.member].signed...):
 		return "a fork of what it has signed"
 	case !history.contains(k.holds...):

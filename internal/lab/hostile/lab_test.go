@@ -112,6 +112,7 @@ type lab struct {
 	courier  *applicant // no table lists it; it speaks to nodes as their peer
 
 	histories map[history]func() *world
+	recording func() *recording
 	mu        sync.Mutex
 	relays    []*relay // guarded by mu: the ledgers name their addresses, so they stay taken
 }
@@ -127,7 +128,7 @@ var (
 	})
 )
 
-func newLab(t *testing.T, platform attest.Platform) *lab {
+func newLab(t testing.TB, platform attest.Platform) *lab {
 	l := &lab{platform: platform, dir: t.TempDir(), root: simulatedRoot(), endorse: newEndorser(), virtual: executable()}
 	t.Cleanup(func() {
 		for _, r := range l.relays {
@@ -149,6 +150,11 @@ func newLab(t *testing.T, platform attest.Platform) *lab {
 	for _, h := range []history{onHardware, onVirtual, faultyAllowed, faultyRemoved} {
 		l.histories[h] = sync.OnceValue(func() *world { return l.live(h) })
 	}
+	l.recording = sync.OnceValue(func() *recording {
+		r := l.record()
+		t.Cleanup(r.close)
+		return r
+	})
 	return l
 }
 

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"synod/client"
+	"synod/internal/consortium/recovery"
 	"synod/internal/consortium/signing"
 	"synod/internal/lab/testkit"
 	"synod/internal/store/founding"
@@ -56,12 +57,20 @@ func (m recoverBackup) play(n *network) {
 	}
 }
 
-// backupFor returns a backup, counted back from the newest. Only that of a virtual node can be forged.
+// backupFor returns a backup, counted back from the newest.
 func (n *network) backupFor(back int, forge bool) backup {
 	b := *n.backups[max(len(n.backups)-1-back, 0)]
-	if b.virtual && forge {
+	if forge {
+		return n.forge(b, func(tx *kv.Tx) { n.app.forgeAccess(tx, n.intruder) })
+	}
+	return b
+}
+
+// forge adds a transaction to the backup of a virtual node, and returns any other as it is.
+func (n *network) forge(b backup, change func(*kv.Tx)) backup {
+	if b.virtual {
 		f := n.newForger(b.ledger, len(b.ledger), b.cert)
-		f.write([32]byte{}, func(tx *kv.Tx) { n.app.forgeAccess(tx, n.intruder) })
+		f.write([32]byte{}, change)
 		f.sign()
 		b.disk, b.forged = &disk{ledger: f.ledger, cert: b.cert}, true
 	}
@@ -109,11 +118,22 @@ func (n *network) review(s *service, m *person, acceptLoss uint64) (*founding.Ch
 	if err != nil {
 		return nil, err
 	}
+	if n.noticesForgery(s, reviewed.Verdict.Notices) {
+		return nil, errNoticed
+	}
 	n.judgeApproval(m, s, consent{loss: want.AcceptLoss, read: s})
 	checked := reviewed.Verdict.Recovery
 	return checked, errors.Join(
 		h.stateDir().SaveAnchor(n.ctx, checked.Anchor(), &checked.Statement),
 		member.Note(n.ctx, signing.Candidate{Key: s.key, Previous: previous}))
+}
+
+var errNoticed = errors.New("the member has read a notice about the tables, and the others do not confirm them")
+
+// noticesForgery is for virtual nodes, where changed tables stop no command. A member must still be told of them.
+func (n *network) noticesForgery(s *service, notices []recovery.Finding) bool {
+	isOfTables := func(f recovery.Finding) bool { return f.Kind == recovery.Tables || f.Kind == recovery.NoState }
+	return s.forged && slices.ContainsFunc(notices, isOfTables) && n.succeeds("a member notices forged access", nil)
 }
 
 // lossFor returns the value of --accept-loss.
@@ -206,6 +226,12 @@ func (n *network) succeed(s *service, c *client.Client, m *person, acceptLoss ui
 	}
 	if !s.forged { // the refusal for a loss also lists the changed tables
 		want.AcceptLoss = acceptLoss
+	}
+	if s.forged && s.machine == virtual {
+		reviewed, err := member.Review(n.ctx, signing.Recovery{Previous: want.Previous, Named: true, CompareTables: true, Roots: n.root})
+		if err == nil && n.noticesForgery(s, reviewed.Verdict.Notices) {
+			return errNoticed
+		}
 	}
 	_, err := member.Succeed(n.ctx, want)
 	refusal, ok := errors.AsType[*signing.Error](err)

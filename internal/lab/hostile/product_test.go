@@ -115,14 +115,19 @@ type home struct {
 
 func (h *home) stateDir() state.Dir { return state.In(h.dir) }
 
-// playProduct runs a plan until the first finding.
-func (l *lab) playProduct(p productPlan) (*world, error) {
-	n := &network{world: l.newWorld(*waitLimit), cast: sharedCast(), app: p.app, homes: map[*person]*home{}}
-	n.application = p.app.native
+func (l *lab) newNetwork(app workload) *network {
+	n := &network{world: l.newWorld(*waitLimit), cast: sharedCast(), app: app, homes: map[*person]*home{}}
+	n.application = app.native
 	n.front = n.addRelay()
 	for _, m := range slices.Concat(n.founders, n.newcomers) {
 		n.homes[m] = &home{dir: testkit.Must(os.MkdirTemp(n.dir, "home"))}
 	}
+	return n
+}
+
+// playProduct runs a plan until the first finding.
+func (l *lab) playProduct(p productPlan) (*world, error) {
+	n := l.newNetwork(p.app)
 	n.logf("%s", describe(p.app))
 	for _, m := range p.moves {
 		n.playMove(m)
@@ -130,6 +135,11 @@ func (l *lab) playProduct(p productPlan) (*world, error) {
 			break
 		}
 	}
+	n.close()
+	return n.world, n.verdict()
+}
+
+func (n *network) close() {
 	for _, s := range n.services {
 		s.direct.Close()
 	}
@@ -138,7 +148,6 @@ func (l *lab) playProduct(p productPlan) (*world, error) {
 	}
 	n.end()
 	n.closeRelays()
-	return n.world, n.verdict()
 }
 
 func (n *network) playMove(m productMove) {
