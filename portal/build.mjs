@@ -53,7 +53,9 @@ if (existsSync(stampFile) && readFileSync(stampFile, 'utf8') === want) process.e
 install()
 
 await import('./schema.mjs')
-execFileSync('go', ['build', '-trimpath', '-buildvcs=false', '-gcflags=all=-dwarf=false', '-ldflags=-s -w', '-o', join(generated, 'verifier.wasm'), verifierPackage],
+// These packages spend their time in signatures, so inlining only makes them larger.
+const notInlined = ['consortium', 'trust'].map(dir => `-gcflags=synod/internal/${dir}/...=-dwarf=false -l`)
+execFileSync('go', ['build', '-trimpath', '-buildvcs=false', '-gcflags=all=-dwarf=false', ...notInlined, '-ldflags=-s -w', '-o', join(generated, 'verifier.wasm'), verifierPackage],
   { cwd: root, stdio: 'inherit', env: wasmEnv })
 const goroot = execFileSync('go', ['env', 'GOROOT']).toString().trim()
 cpSync(join(goroot, 'lib/wasm/wasm_exec.js'), join(generated, 'wasm_exec.js')) // of the same release as the module
