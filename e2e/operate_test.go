@@ -34,7 +34,9 @@ func TestNodesPageCommandsRun(t *testing.T) {
 // comes back with its user.
 func TestRehearsalCommandsRun(t *testing.T) {
 	t.Parallel()
-	dir, out := harness.RunBlocks(t, append([]string{onlyPrograms("curl")}, harness.PageCommands(t, "docs/operate/disaster-recovery.md", 8)...))
+	commands := harness.PageCommands(t, "docs/operate/disaster-recovery.md", 14)
+	ownNodes := commands[endOfServer(commands):]
+	dir, out := harness.RunBlocks(t, append([]string{onlyPrograms("curl")}, ownNodes...))
 	user := in(dir).Run(t, "sh", "-c", "openssl x509 -in user1_cert.pem -outform DER | sha256sum | cut -c1-64")
 	for _, want := range []string{
 		"next: start the other nodes", "votes are missing from member0, member1, member2", "needs nothing more from you",
@@ -55,6 +57,11 @@ export PATH=$(dirname "$(command -v synod)"):$PWD/.path XDG_STATE_HOME=$PWD/.sta
 `
 }
 
+// endOfServer returns the number of blocks up to and with the one that stops a guide's managed server.
+func endOfServer(blocks []string) int {
+	return 1 + slices.IndexFunc(blocks, func(block string) bool { return strings.Contains(block, "kill $server") })
+}
+
 // TestManagedGuidesRun types each guide to the managed service in an empty directory.
 func TestManagedGuidesRun(t *testing.T) {
 	t.Parallel()
@@ -71,15 +78,14 @@ func TestManagedGuidesRun(t *testing.T) {
 			page: "backup", programs: "jq", lost: "after the backup",
 			want: []string{"served by a recovered node", "keeping the last 7", "needs nothing more from you", "subledger:0        before the backup", "verified: entry"},
 		},
-		{page: "recover-network", programs: "jq", want: []string{"(QuorumLost)", "needs nothing more from you", "before the outage"}},
+		{page: "disaster-recovery", programs: "jq", want: []string{"(QuorumLost)", "needs nothing more from you", "before the outage"}},
 	} {
 		t.Run(guide.page, func(t *testing.T) {
 			t.Parallel()
 			commands := harness.PageCommands(t, "docs/operate/"+guide.page+".md", 4)
-			// The variants after the end of the server need a bucket, another machine or a cluster.
-			if guide.page == "backup" {
-				end := slices.IndexFunc(commands, func(block string) bool { return strings.Contains(block, "kill $server") })
-				commands = commands[:end+1]
+			// The variants after the end of the server need a bucket, another machine, a cluster or other nodes.
+			if guide.page != "managed-service" {
+				commands = commands[:endOfServer(commands)]
 			}
 			_, out := harness.RunBlocks(t, append([]string{onlyPrograms(guide.programs), cleanUp}, commands...))
 			for _, want := range guide.want {

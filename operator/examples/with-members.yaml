@@ -6,7 +6,7 @@ metadata:
   name: bank
 spec:
   nodes: 3
-  afterReboot: Keepers # each member runs one: see docs/operate/kubernetes-keeper.md
+  afterReboot: Keepers # each member runs one: see docs/operate/after-reboot.md#on-kubernetes
   members:
     - certificate: |
         -----BEGIN CERTIFICATE-----

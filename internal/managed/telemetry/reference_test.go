@@ -29,7 +29,7 @@ var metricSections = []struct{ title, names, intro string }{
 		"The label `type` names a [condition](managed-networks.md#conditions). Only the server sets the label `running`."},
 	{"The server", "server_|log_export_", "`synod server` serves these at `/metrics`. Those of the [log export](server.md#export-log-lines) exist only if it is configured."},
 	{"The Kubernetes operator", "operations$", "`synod-operator` serves this at [`/metrics`](kubernetes.md#metrics). It also adds the label `namespace` to the metrics of networks and nodes."},
-	{"The monitor", "monitor_|keeper_", "A member's [monitor](../govern/monitor.md) or [keeper](../govern/keepers.md) serves these at the address of its option `--metrics`."},
+	{"The monitor", "monitor_|keeper_", "A member's [monitor](../govern/trust-file.md#monitor-the-service) or [keeper](../operate/after-reboot.md#set-up-a-keeper) serves these at the address of its option `--metrics`."},
 }
 
 // metricLabels has the labels that the code passes as arguments. Those of nodes come from their paths.

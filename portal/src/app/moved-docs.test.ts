@@ -5,7 +5,7 @@ test('old addresses of the documentation lead to the present page and section', 
   expect(movedTo('backups', '')).toBe('/docs/operate/backup')
   expect(movedTo('feeds', '')).toBe('/docs/develop/feeds')
   expect(movedTo('platforms', '')).toBe('/docs/start/install#macos-and-windows')
-  expect(movedTo('sealed-resume', '#prepare')).toBe('/docs/operate/sealed-resume#prepare')
+  expect(movedTo('sealed-resume', '#turn-it-off')).toBe('/docs/operate/after-reboot#turn-it-off')
   expect(movedTo('formats/ledger', '')).toBe('/docs/reference/formats/ledger')
   expect(movedTo('advisories/key-custody', '')).toBe('/docs/security/advisories/key-custody')
 })

@@ -27,7 +27,7 @@ export function WhoCanRead({ n, up }: { n: Network; up: boolean }) {
           <ReadersAnswer answer={q.data} />
           <p className="small muted">
             <Mark kind="reported" /> This browser has not checked the answer.{' '}
-            <Link href="/docs/security/who-can-read">Check it yourself</Link>.
+            <Link href="/docs/security/threat-model#who-can-read-this">Check it yourself</Link>.
           </p>
         </>
       )}

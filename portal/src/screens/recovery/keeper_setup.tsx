@@ -144,7 +144,7 @@ function OwnFiles({ pin, hardware }: { pin?: Pin; hardware: boolean }) {
       {hardware ? (
         <p className="prose">
           You also need a trust file that names the nodes’ code.{' '}
-          <Link href="/docs/govern/trust-file#write-it">Write it with your policy file</Link>.
+          <Link href="/docs/govern/trust-file#write-a-trust-file">Write it with your policy file</Link>.
         </p>
       ) : (
         <div className="row">

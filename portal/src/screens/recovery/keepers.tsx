@@ -81,7 +81,7 @@ export function Keepers({ n, trust, old }: PageProps & { old: boolean }) {
           <p className="prose">Nodes then refuse its votes, shares and signatures. This needs no vote.</p>
           <p className="prose">
             The keeper still has a copy of your encryption key. If it was stolen,{' '}
-            <Link href="/docs/govern/keepers">replace that key too</Link>.
+            <Link href="/docs/operate/after-reboot#revoke-it">replace that key too</Link>.
           </p>
         </FormDialog>
       )}
