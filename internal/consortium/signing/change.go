@@ -37,19 +37,6 @@ func (m *moment) statementsOf(proposal string) []*succession.Signed {
 	return found
 }
 
-// ownEarlyVote returns the proposal that has made the present members, if the member is one of a majority that has
-// signed it before the floor of c, and nobody has after it. Otherwise it returns "".
-//
-// That happens if the deciding ballot was against, and has only made the service count again after a member had left.
-func (d *decision) ownEarlyVote(c *succession.Consortium) string {
-	id := d.follow(c).SignedEarly(succession.Keys(d.members))
-	voted := slices.ContainsFunc(d.record.Sets, func(s succession.Statement) bool { return s.Proposal == id })
-	if !voted || d.in.Keeper || d.in.Mute || slices.Contains(d.openProposals, id) {
-		return ""
-	}
-	return id
-}
-
 // provesMembersBySets is provesMembers for a verifier of 0.4.0, which reads no changes, and awaits nobody.
 func (m *moment) provesMembersBySets(c *succession.Consortium) bool {
 	present := succession.Keys(m.members)

@@ -25,8 +25,6 @@ type Input struct {
 	Policy *evidence.Policy
 	// Keeper says that the member's keeper will sign, which it may do only for successions.
 	Keeper bool
-	// Mute says that the caller only keeps the record, and sends no statement.
-	Mute bool
 }
 
 // Output is the result of a decision.
@@ -224,9 +222,6 @@ func (d *decision) advance() {
 		if !d.in.Keeper && !d.provesMembersBySets(known) {
 			d.signMembers(d.members, "", false)
 		}
-	case d.ownEarlyVote(known) != "":
-		d.signChange(known.Members, d.members, d.ownEarlyVote(known))
-		d.believe(d.members, d.awaitedAfter(known))
 	case d.provesKey(known, d.key):
 		r.Consortium = known // its floor stays, so that the signatures so far still count
 		d.out.Unproven = changeOf(known.Members, d.members)

@@ -97,12 +97,8 @@ func (s *story) voteAny() {
 	s.t.Logf("%d: %v votes %t on %s; it passes: %t", s.event, voters[0], inFavour, p.id, passed)
 	s.must(err)
 	if passed && !inFavour {
-		// The service has counted again after a member has left. Files from between need one of those in favour.
-		for _, m := range s.voters() {
-			if p.ballots[m] {
-				s.follow(m)
-			}
-		}
+		// The service has counted again after a member has left. Nobody signs with a ballot against.
+		s.confirm(s.voters()...)
 	}
 	if passed && s.random.IntN(2) == 0 && slices.Contains(s.members, voters[0]) { // otherwise the power has failed
 		s.follow(voters[0])
@@ -114,6 +110,18 @@ func (s *story) follow(m *member) {
 	s.must(err)
 	if out.Unproven != nil {
 		s.t.Fatalf("event %d: the record of %v does not follow", s.event, m)
+	}
+}
+
+func (s *story) confirm(members ...*member) {
+	for _, m := range members {
+		if m.records == nil {
+			continue
+		}
+		_, err := s.act(m, func(node *evidence.Gatherer, in signing.Input) (*signing.Output, error) {
+			return signing.Confirm(node, in, signing.Digest(s.listed()))
+		})
+		s.must(err)
 	}
 }
 
@@ -210,9 +218,30 @@ func TestBallotAgainstCanPassAProposal(t *testing.T) {
 		t.Fatalf("got %t, %v", passed, err)
 	}
 	s.check()
-	s.follow(m[0])
+	s.confirm(m[0], m[1])
 	_, err = s.write(between)
 	s.must(err)
+}
+
+// To a record and a file, this looks like TestBallotAgainstCanPassAProposal. So no tool may sign there unasked.
+func TestServiceAloneBringsNoFormerMemberBack(t *testing.T) {
+	s := newStory(t, 0, 1)
+	alice, former := s.members[0], newMember("former")
+	admission := s.propose(former, nil)
+	testkit.Must(s.vote(alice, admission, true))
+	testkit.Must(s.vote(alice, s.propose(nil, former), true))
+	s.open = []*proposal{admission}
+	s.follow(alice)
+	file := testkit.Must(s.write(nil))
+
+	s.open = nil
+	s.members = append(s.members, former)
+	s.ledger.Grow(1)
+	out := testkit.Must(s.act(alice, signing.Follow))
+	_, err := s.write(file)
+	if out.Unproven == nil || len(out.Statements) > 0 || signing.ReasonOf(err) != signing.ReasonUnproven {
+		t.Errorf("the record lacks %v, the member has signed %d statements, and the file's renewal returns %v", out.Unproven, len(out.Statements), err)
+	}
 }
 
 // Earlier releases have signed only sets, and have counted inactive members.

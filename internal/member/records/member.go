@@ -36,7 +36,6 @@ func For(dir state.Dir, cl *client.Client, signer *client.Member) *Member {
 // Begin carries out signing.Begin.
 func (m *Member) Begin(ctx context.Context, checked []succession.Member) (*signing.Output, error) {
 	return m.carryOut(ctx, func(node *evidence.Gatherer, in signing.Input) (*signing.Output, error) {
-		in.Mute = m.Signer == nil
 		return signing.Begin(node, in, checked)
 	})
 }
@@ -127,10 +126,7 @@ func (m *Member) Follow(ctx context.Context) (*signing.Change, error) {
 	if err != nil || !changed {
 		return nil, err
 	}
-	out, err := m.carryOut(ctx, func(node *evidence.Gatherer, in signing.Input) (*signing.Output, error) {
-		in.Mute = m.Signer == nil
-		return signing.Follow(node, in)
-	})
+	out, err := m.carryOut(ctx, signing.Follow)
 	if err != nil {
 		return nil, err
 	}

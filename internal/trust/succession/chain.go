@@ -18,7 +18,6 @@ type Chain struct {
 	// can leave out the newest, and a proposal that a majority has signed can still fail. Only Seen ends a set.
 	electorates []electorate
 	steps       []step
-	early       map[string]string      // see SignedEarly
 	inferred    int                    // the number of steps that inferredMax bounds
 	signedAt    map[string]synod.SeqNo // the newest root at which each set was signed, by nameOf
 	keys        map[string]*Key        // by fingerprint
@@ -57,7 +56,6 @@ func (c *Consortium) newChain(start Seen, messages [][]byte) *Chain {
 	return &Chain{
 		file:        c,
 		start:       start,
-		early:       map[string]string{},
 		electorates: []electorate{{start.Members, start.Awaited}},
 		signedAt:    map[string]synod.SeqNo{},
 		keys:        map[string]*Key{},

@@ -93,26 +93,29 @@ func (c *Chain) acceptChange(a agreement) {
 		}
 	}
 	for _, e := range slices.Clone(c.electorates) {
-		signed := bySet[nameOf(e.members)]
-		for len(signed) > 0 {
-			next := signed[0].Apply(e.members)
-			agrees := func(s *Signed) bool { return slices.Equal(s.Apply(e.members), next) }
-			c.acceptStep(e, next, slices.DeleteFunc(slices.Clone(signed), func(s *Signed) bool { return !agrees(s) }))
-			signed = slices.DeleteFunc(slices.Clone(signed), agrees)
+		// Nothing is verified yet, and anybody can make up thousands of results. So each statement is applied once.
+		var results []string
+		byResult := map[string]agreement{}
+		for _, s := range bySet[nameOf(e.members)] {
+			name := nameOf(s.Apply(e.members))
+			if byResult[name] == nil {
+				results = append(results, name)
+			}
+			byResult[name] = append(byResult[name], s)
+		}
+		for _, name := range results {
+			c.acceptStep(e, byResult[name])
 		}
 	}
 }
 
-func (c *Chain) acceptStep(from electorate, members []string, a agreement) {
+func (c *Chain) acceptStep(from electorate, a agreement) {
+	members := a[0].Apply(from.members)
 	if len(members) == 0 || len(members) > MembersMax || slices.Equal(members, from.members) {
 		return
 	}
 	signers, needed := a.signedBy(from, c.file)
-	if needed > len(signers) {
-		return
-	}
-	if c.isBeforeFloor(signers[0]) {
-		c.early[nameOf(members)] = a[0].Proposal
+	if needed > len(signers) || c.isBeforeFloor(signers[0]) {
 		return
 	}
 	next := step{from: nameOf(from.members), to: electorate{members, without(members, without(from.members, from.awaited))}}
@@ -152,10 +155,6 @@ func (c *Chain) CouldSign(keys []string) []string {
 	}
 	return nil
 }
-
-// SignedEarly returns the proposal that makes a set, if enough members have signed its change, but all before
-// the floor. One more statement by any of them would prove the set. Otherwise it returns "".
-func (c *Chain) SignedEarly(members []string) string { return c.early[nameOf(members)] }
 
 // stepTo returns the newest step that leads to a set, or nil.
 func (c *Chain) stepTo(members []string) *step {

@@ -1,6 +1,7 @@
 package succession_test
 
 import (
+	"fmt"
 	"slices"
 	"testing"
 
@@ -57,7 +58,7 @@ func TestServiceAloneRevivesNoChangeFromBeforeTheFloor(t *testing.T) {
 	m := newParties(t, 5)
 	chain, err := fileOf(m[4], m[:3]...).Follow(signed(vote(m[4], 90, "open", m[:3], m[:4]), m[:3]...))
 	next := succession.Keys(asMembers(m[:4]))
-	if err != nil || chain.HasMembers(next) || chain.SignedEarly(next) != "open" {
+	if err != nil || chain.HasMembers(next) {
 		t.Errorf("got %v; it follows: %t", err, chain.HasMembers(next))
 	}
 }
@@ -95,5 +96,21 @@ func TestAwaitedMemberCountsOnceItSigns(t *testing.T) {
 		if (err == nil) != test.follows {
 			t.Errorf("%s: got %v, want that it follows: %t", name, err, test.follows)
 		}
+	}
+}
+
+func TestMadeUpChangesCostLinearWork(t *testing.T) {
+	m := newParties(t, 3)
+	file, s := fileOf(m[0], m[1]), vote(m[0], 110, "p", m[1:2], m[1:2])
+	var messages [][]byte
+	for i := range 200 {
+		s.Added = []string{fmt.Sprintf("%064x", i)}
+		s.Members = s.Apply([]string{m[1].key()})
+		messages = append(messages, signed(s, m[2])...)
+	}
+	cost := func(n int) float64 { return testing.AllocsPerRun(3, func() { _, _ = file.Follow(messages[:n]) }) }
+	few, many := cost(20), cost(200)
+	if many > 15*few {
+		t.Errorf("20 statements take %.0f allocations, and 200 take %.0f", few, many)
 	}
 }
