@@ -144,6 +144,7 @@ func (c *check) compareOwnKeys() error {
 func (c *check) compareMembers() {
 	for _, want := range c.charter.Members {
 		id := want.ID()
+		c.result.Founders = append(c.result.Founders, id)
 		who := label(want.Name, id)
 		has := c.state.member(id)
 		if has == nil {

@@ -85,6 +85,8 @@ type Result struct {
 	Hardware bool `json:"hardware"`
 	// CodeCompared reports whether there was a charter with code to compare the nodes with.
 	CodeCompared bool `json:"-"`
+	// Founders has the members that the charter names, if there was one.
+	Founders []synod.MemberID `json:"-"`
 	// Differences can be there although the result is accepted. Show them in either case.
 	Differences []Difference `json:"differences"`
 	// Changes is a digest of the differences, if a member may accept them with Input.AcceptChanges.

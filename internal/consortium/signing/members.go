@@ -37,7 +37,7 @@ func without(members []succession.Member, keys []string) []succession.Member {
 
 // Begin begins a member's record at its activation. checked has the members that the activation has
 // compared or shown. If the member knows the members already, or checked is nil, Begin only follows what
-// members have signed.
+// members have signed. Only those who are inactive in checked can be awaited.
 func Begin(node *evidence.Gatherer, in Input, checked []succession.Member) (*Output, error) {
 	d, err := newDecision(node, in)
 	if err != nil {
@@ -48,7 +48,8 @@ func Begin(node *evidence.Gatherer, in Input, checked []succession.Member) (*Out
 		return nil, err
 	}
 	if d.record.Consortium == nil && checked != nil {
-		d.believe(checked, d.awaitedAfter(nil))
+		inactive := succession.InactiveKeys(checked)
+		d.believe(checked, slices.DeleteFunc(d.awaitedAfter(nil), func(key string) bool { return !slices.Contains(inactive, key) }))
 		d.advance()
 	}
 	return d.finish()

@@ -298,3 +298,17 @@ func TestServiceCannotCallActiveMembersAwaited(t *testing.T) {
 		t.Errorf("the vote for a replacement has signed %+v", change.Statement)
 	}
 }
+
+func TestFirstRecordAwaitsNobodyWhomTheActivationCounts(t *testing.T) {
+	s := newStory(t, 0, 3)
+	checked := s.listed()
+	s.members[0].records = nil
+	s.members[2].active = false
+	out := testkit.Must(s.act(s.members[0], func(node *evidence.Gatherer, in signing.Input) (*signing.Output, error) {
+		return signing.Begin(node, in, checked)
+	}))
+	awaited := testkit.Must(signing.ParseRecords(out.Records)).Services[0].Consortium.Awaited()
+	if len(awaited) > 0 {
+		t.Errorf("the record awaits %v", awaited)
+	}
+}

@@ -17,6 +17,7 @@ import (
 	"synod/internal/govwire"
 	"synod/internal/member/records"
 	"synod/internal/member/state"
+	"synod/internal/store/tables"
 	"synod/internal/trust/evidence"
 	"synod/internal/trust/succession"
 )
@@ -163,7 +164,17 @@ func (c *Checked) Activated() error {
 
 // BeginRecords starts each member's record of the consortium, with the members that were checked.
 func (c *Checked) BeginRecords(ctx context.Context, dir state.Dir, cl *client.Client) error {
-	consortium, err := succession.ParseMembers(c.responses[govwire.PathMembers].Body)
+	listed, err := govwire.ParseMembers(c.responses[govwire.PathMembers].Body)
+	if err != nil {
+		return err
+	}
+	for i, m := range listed {
+		// The service could call founders awaited, so that the others would be a majority.
+		if slices.Contains(c.Founders, m.ID) {
+			listed[i].Status = tables.MemberActive
+		}
+	}
+	consortium, err := succession.MembersOf(listed)
 	if err != nil {
 		return err
 	}
