@@ -248,6 +248,20 @@ func changedFeeds(c change) object {
 	return is
 }
 
+// parts returns a change for each feed that a row of endorsements has gained, because an action names only one.
+func (c change) parts() []change {
+	if c.Map != tables.SNPUVMEndorsements || len(changedFeeds(c)) < 2 {
+		return []change{c}
+	}
+	var parts []change
+	for feed, minimum := range changedFeeds(c) {
+		part := c
+		part.Value, _ = json.Marshal(object{feed: minimum}) // it is decoded JSON
+		parts = append(parts, part)
+	}
+	return parts
+}
+
 func addsNoFeed(_ object, c change) bool { return len(changedFeeds(c)) == 0 }
 
 func namesEndorsement(args object, c change) bool {

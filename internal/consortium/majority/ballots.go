@@ -25,8 +25,9 @@ const (
 	openBytesMax = 256 << 20
 )
 
-// rootSearchMax is the number of states before a proposal that are searched for the one in its ID, as in an audit.
-const rootSearchMax = 1000
+// rootSearchMax is the number of states before a proposal that are searched for the one in its ID. While the
+// constitution checks a large proposal, a busy service commits more than ten thousand transactions a second.
+const rootSearchMax = 100_000
 
 // NoteRequests takes the proposals and ballots of a transaction whose other writes are in the rows already.
 func (j *Judge) NoteRequests(seqno synod.SeqNo, writes []Write) error {

@@ -101,7 +101,7 @@ func (j *Judge) Add(seqno synod.SeqNo, writes []Write) error {
 		case c.Map != tables.Seats && c.repeatsField():
 			j.Dispute(groupOf(c.Map), fmt.Sprintf("the row %.70q of %s has a field twice", c.Key, c.Map))
 		case !j.isRoutine(c, writes, tx):
-			needy = append(needy, c)
+			needy = append(needy, c.parts()...)
 		}
 	}
 	if vote.refusal == "" && len(needy) > 0 {

@@ -127,6 +127,10 @@ var (
 	evil    = row(tables.SNPMeasurements, "ee", tables.AllowedToJoin)
 )
 
+func addFeed(name string) string {
+	return act("add_snp_uvm_endorsement", object{"did": "d", "feed": name, "svn": "2"})
+}
+
 func (f *feed) want(t *testing.T, dispute string) {
 	t.Helper()
 	got := fmt.Sprint(f.Disputed)
@@ -166,6 +170,15 @@ func TestOnlySignedVotesExplainAChange(t *testing.T) {
 		"the portal's ballot": {withBallot(func(id string) Write {
 			return ballot(b, id, tally.BallotForText(sha256hex.Sum([]byte(`{"actions":[`+addCode+`]}`))))
 		}), ""},
+		"a service that commits for a second while it checks the proposal": {func(f *feed) {
+			id, writes := f.proposal(a, addCode)
+			f.seqno += 14_000
+			f.show(writes...)
+			f.accept(f.vote(id, a, b), code)
+		}, ""},
+		"two feeds of one endorser": {func(f *feed) {
+			f.pass(addFeed("f")+","+addFeed("g"), raw(tables.SNPUVMEndorsements, "d", `{"f":{"svn":"2"},"g":{"svn":"2"}}`))
+		}, ""},
 		"removed code": {func(f *feed) { f.show(gone(tables.SNPMeasurements, "old")) }, ""},
 
 		"no proposal":                       {func(f *feed) { f.show(code) }, "no proposal was accepted"},
@@ -266,7 +279,7 @@ func TestAVoteExplainsOnlyWhatItsTextNames(t *testing.T) {
 			raw(tables.SNPTCBVersions, "00a00f11", `{"hexstring":"db18000000000004","microcode":0,"snp":24,"tee":0,"boot_loader":4}`),
 		},
 		"all chips":              {act("set_snp_chips", object{"chip_ids": []string{"new"}}), gone(tables.SNPChips, "chip")},
-		"another feed":           {act("add_snp_uvm_endorsement", object{"did": "d", "feed": "f", "svn": "2"}), raw(tables.SNPUVMEndorsements, "d", `{"f":{"svn":"2"},"g":{"svn":"2"}}`)},
+		"another feed":           {addFeed("f"), raw(tables.SNPUVMEndorsements, "d", `{"f":{"svn":"2"},"g":{"svn":"2"}}`)},
 		"not in a custom action": {act("admit", object{"code": "ab"}), evil},
 	} {
 		t.Run(name, func(t *testing.T) {
