@@ -1,17 +1,23 @@
 package cli
 
 import (
+	"context"
 	"encoding/json"
 	"fmt"
+	"net/http/httptrace"
 	"os"
 	"path/filepath"
 	"strings"
 	"testing"
 
+	"synod"
+	"synod/client"
 	"synod/constitutions"
 	"synod/internal/cli/command"
 	"synod/internal/lab/testkit"
+	"synod/internal/member/changes"
 	"synod/internal/member/pemfile"
+	"synod/internal/member/state"
 )
 
 // propose returns the ID of a proposal of m1. Each action is a name and its arguments in JSON.
@@ -156,4 +162,48 @@ func TestVisitAfterAVoteLeavesNoDoubtOnHardware(t *testing.T) {
 	s.run(command.ExitUnverified, open, "the application has changed")
 	s.env["XDG_STATE_HOME"] = "laptop"
 	s.run(command.ExitUndecided, open, "")
+}
+
+func TestStatusLosesNoNews(t *testing.T) {
+	s := openKeptService(t, "virtual", constitutions.Default())
+	cl := testkit.Must(client.Dial(s.urls[0], client.WithServiceCertificateFile("A/cert.pem")))
+	defer cl.Close()
+	status := func() string { return s.run(0, "status --as m2", "(?s).*")[0] }
+
+	// Recoveries leave such proposals, and the node may no longer have the ledger since then.
+	s.propose(`transition_service_to_open {"next_service_identity": ` + quoted("A/cert.pem") + `}`)
+	s.pass("trigger_ledger_chunk")
+	since := testkit.Must(state.WatchWithRows(t.Context(), cl, synod.TxID{})).BeforeOpen
+	if !since.IsZero() {
+		t.Errorf("a first visit reads the ledger since %s, for a proposal without effect", since)
+	}
+
+	status()
+	s.pass("add_virtual_measurement --arg measurement=first")
+	s.run(0, "status --as m2 --quiet", "")
+	wantText(t, status(), "2 of 3 members have passed")
+
+	s.must(os.WriteFile("alone.js", []byte(aloneRules), 0o600))
+	s.pass("set_constitution --arg constitution=@alone.js")
+	ctx, interrupt := context.WithCancel(t.Context())
+	defer interrupt()
+	atFeed := &httptrace.ClientTrace{WroteHeaderField: func(name string, _ []string) {
+		if strings.EqualFold(name, "last-event-id") {
+			interrupt()
+		}
+	}}
+	_, err := changes.SinceLastVisit(httptrace.WithClientTrace(ctx, atFeed), state.In("state"), cl, nil)
+	if err == nil {
+		t.Error("got no error from an interrupted visit")
+	}
+	wantText(t, status(), "Replace the constitution")
+
+	s.run(0, "proposal create --as m2 --action add_virtual_measurement --arg measurement=own", "Accepted")
+	if got := status(); strings.Contains(got, "no signed vote") {
+		t.Errorf("got %q, want no warning of the member's own change", got)
+	}
+
+	// With a member's key, the command has already saved the new anchor.
+	s.propose(`add_virtual_measurement {"measurement": "second"}`)
+	wantText(t, status(), "no signed vote of a majority explains the change of the join policy")
 }

@@ -44,6 +44,9 @@ type survey struct {
 	conn *command.Conn
 	as   []string
 
+	showsNews bool              // else they stay for the next call
+	own       *x509.Certificate // of the user's first key, or nil
+
 	client *client.Client
 	known  *todo.Input  // what the list of tasks is made from
 	tdx    *tdx.Outlook // of the node that responds; nil on other platforms
@@ -74,6 +77,7 @@ func New(env *command.Env) *cobra.Command {
 		if err != nil {
 			return err
 		}
+		s.showsNews = !*quiet || *asJSON || p.WantsJSON()
 		err = s.run(cmd.Context())
 		switch {
 		case *asJSON || p.WantsJSON():

@@ -1,6 +1,7 @@
 package statuscmd
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"net/http"
@@ -63,6 +64,7 @@ func (s *survey) readKeys() {
 		if s.env.KeyPath(contexts.KeyName(name)) == name {
 			name = contexts.KeyName(name)
 		}
+		s.own = cmp.Or(s.own, key.Certificate)
 		s.report.You = append(s.report.You, person{Name: name, ID: key.ID(), key: trusted.Fingerprint(key.Certificate)})
 	}
 }

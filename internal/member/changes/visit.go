@@ -3,6 +3,7 @@ package changes
 import (
 	"cmp"
 	"context"
+	"crypto/x509"
 	"encoding/json"
 	"fmt"
 	"maps"
@@ -24,11 +25,16 @@ import (
 
 const visitFile = "visit.json"
 
+// failuresMax is the number of calls that repeat the reading of the same votes. No node may have that ledger any more.
+const failuresMax = 3
+
 // visit is what a person's last call of SinceLastVisit has seen.
 type visit struct {
 	Anchor *founding.Anchor    `json:"anchor"`
 	Root   *receipt.SignedRoot `json:"root"`
 	Votes  Mark                `json:"votes"`
+	// Failures counts the later calls that could not read the votes since then.
+	Failures int `json:"failures,omitempty"`
 }
 
 // News is what has happened since a member's last visit, in sentences.
@@ -43,8 +49,9 @@ func Describe(d majority.Decision) string {
 }
 
 // SinceLastVisit verifies the votes since its last call. If they explain all changes, it moves the member's anchor on,
-// so that a recovery raises no doubt about them. It does nothing for a user without an anchor.
-func SinceLastVisit(ctx context.Context, member state.Dir, cl *client.Client) (News, error) {
+// so that a recovery raises no doubt about them. It does nothing for a user without an anchor. As for a keeper,
+// the yes of own is enough; it may be nil.
+func SinceLastVisit(ctx context.Context, member state.Dir, cl *client.Client, own *x509.Certificate) (News, error) {
 	key, err := client.ServiceIDOf(cl.ServiceCertificate())
 	if err != nil {
 		return News{}, err
@@ -58,16 +65,21 @@ func SinceLastVisit(ctx context.Context, member state.Dir, cl *client.Client) (N
 	if err != nil || (last.Anchor != nil && w.Root.TxID.SeqNo <= last.Root.TxID.SeqNo) {
 		return News{}, err
 	}
-	follower := Follower{Client: cl, Dir: dir, Keys: []string{key}, Hardware: known.Hardware}
+	follower := Follower{Client: cl, Dir: dir, Member: own, Keys: []string{key}, Hardware: known.Hardware}
 	result := follower.Follow(ctx, last.Anchor, last.Votes, w)
 	news, follows := last.judge(result, known, w)
 	if follows && known.Statement == w.Anchor.Statement {
 		err = member.SaveAnchor(ctx, &w.Anchor, nil)
 	}
+	next := visit{Anchor: &w.Anchor, Root: w.Root, Votes: result.Mark}
+	if result.Unread != nil && last.Failures < failuresMax {
+		next = last
+		next.Failures++
+	}
 	// Like all of the trusted state, a visit is optional for a command that only reads.
 	_ = wholefile.MkdirAll(dir, 0o700)
-	_ = result.Mark.Save(dir, func() error { //nolint:errcheck // see above
-		return wholefile.WriteJSON(filepath.Join(dir, visitFile), visit{&w.Anchor, w.Root, result.Mark})
+	_ = next.Votes.Save(dir, func() error { //nolint:errcheck // see above
+		return wholefile.WriteJSON(filepath.Join(dir, visitFile), next)
 	})
 	return news, cmp.Or(err, result.Unread)
 }
@@ -105,11 +117,8 @@ func (last visit) judge(result Result, known *founding.Anchor, w *founding.Watch
 	follows = true
 	for _, group := range slices.Sorted(maps.Keys(is)) {
 		covered := result.Cover(group, state.LastWrite(w, group)) && len(result.Recoveries) == 0
-		if accepted[group] == is[group] || (covered && (isLater || accepted[group] == was[group])) {
-			continue
-		}
-		follows = false
-		if !covered && was[group] != is[group] {
+		follows = follows && (accepted[group] == is[group] || (covered && (isLater || accepted[group] == was[group])))
+		if !covered && was[group] != is[group] { // also if the anchor has it: a command with a member's key saves any
 			news.Unexplained = append(news.Unexplained, "no signed vote of a majority explains the change of the "+strings.ReplaceAll(group, "_", " ")+" since your last visit")
 		}
 	}

@@ -72,13 +72,20 @@ func (n *API) watchOf(state *kv.Tx, root *receipt.SignedRoot) (*founding.Watch, 
 
 // beforeOpen returns Watch.BeforeOpen. The text of a proposal is written only once.
 func (n *API) beforeOpen(state *kv.Tx) (before synod.TxID) {
-	state.EachKey(tables.Proposals, func(id, _ []byte, made synod.SeqNo) bool {
+	state.EachKey(tables.Proposals, func(id, body []byte, made synod.SeqNo) bool {
 		info, _ := core.Readable[tables.ProposalInfo](state, tables.ProposalsInfo, string(id))
 		view, known := n.Replica.ViewOf(made - 1)
-		if known && info.State == tables.ProposalOpen && (before.SeqNo == 0 || made <= before.SeqNo) {
+		if known && info.State == tables.ProposalOpen && (before.SeqNo == 0 || made <= before.SeqNo) && !onlyOpens(body) {
 			before = synod.TxID{View: view, SeqNo: made - 1}
 		}
 		return true
 	})
 	return before
+}
+
+// onlyOpens reports whether a proposal has no effect on an open service. Recoveries leave such proposals open for
+// ever, and nodes need not have the ledger since then.
+func onlyOpens(body []byte) bool {
+	actions, _ := tables.ProposedActions(body) // a constitution may define another format
+	return len(actions) == 1 && actions[0].Name == "transition_service_to_open"
 }

@@ -30,7 +30,7 @@ type Watch struct {
 
 	// Rows has those of all RuleTables, if the caller asks for them. Nodes up to 0.4.0 show none.
 	Rows []Row `json:"rows,omitempty"`
-	// BeforeOpen comes with Rows. It is the transaction before the oldest open proposal, if there is one.
+	// BeforeOpen comes with Rows. It is the transaction before the oldest open proposal, except those to open the service.
 	BeforeOpen synod.TxID `json:"before_open,omitzero"`
 }
 
