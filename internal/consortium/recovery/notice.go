@@ -83,7 +83,7 @@ func (r *review) askNodeAbout(vote Vote) {
 	case state != "":
 		r.notice(vote.finding(UnseenResult, "the node says that it has ended without effect"))
 	case byDigests.Kind == OwnVote:
-		r.notice(vote.finding(OwnVote, "it is closed, but its effect does not show: if you still want it, propose it again after the recovery"))
+		r.notice(vote.finding(OwnVote, "the node no longer lists it, and nothing since your last visit shows its effect: after the recovery, check whether it has passed"))
 	default:
 		r.notice(byDigests)
 	}
