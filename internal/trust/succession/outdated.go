@@ -64,7 +64,7 @@ func holderLines(members []byte) ([]string, error) {
 // and otherwise "". It takes the responses at PathMembers and govwire.PathInfo. They are only the service's word, so
 // the result must never decide whether the service is trusted.
 func (c *Consortium) Outdated(members, info []byte) (string, error) {
-	const remedy = "ask a member for a new one (synod trust write)"
+	const remedy = "write a new one, or ask a member for it (synod trust write)"
 	present, err := ParseMembers(members)
 	if err != nil {
 		return "", err
