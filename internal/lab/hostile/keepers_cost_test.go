@@ -3,6 +3,7 @@
 package hostile
 
 import (
+	"flag"
 	"slices"
 	"syscall"
 	"testing"
@@ -14,16 +15,17 @@ import (
 	"synod/internal/lab/testkit"
 )
 
+var recoveries = flag.Int("recoveries", 50, "BenchmarkRecoveries: their number")
+
 func cpuTime() time.Duration {
 	var u syscall.Rusage
 	check(syscall.Getrusage(syscall.RUSAGE_SELF, &u))
 	return time.Duration(u.Utime.Nano() + u.Stime.Nano())
 }
 
-// BenchmarkFiftyRecoveries has three keepers reopen a service again and again. It reports the CPU time of the node
+// BenchmarkRecoveries has three keepers reopen a service again and again. It reports the CPU time of the node
 // and the keepers together, from the node's start until all keepers are ready.
-func BenchmarkFiftyRecoveries(b *testing.B) {
-	const recoveries = 50
+func BenchmarkRecoveries(b *testing.B) {
 	for _, m := range []machine{allowed, virtual} {
 		b.Run(string(m), func(b *testing.B) {
 			l := newLab(b, attest.PlatformSNP)
@@ -33,13 +35,13 @@ func BenchmarkFiftyRecoveries(b *testing.B) {
 				create{Machine: m, Deviation: asChartered}.play(n)
 				setUpKeepers{}.play(n)
 				var costs []time.Duration
-				for range recoveries {
+				for range *recoveries {
 					costs = append(costs, n.timeRecovery(b))
 				}
 				n.close()
 				b.Log(costs)
 				b.ReportMetric(costs[0].Seconds(), "first-cpu-s")
-				b.ReportMetric(costs[recoveries-1].Seconds(), "fiftieth-cpu-s")
+				b.ReportMetric(costs[len(costs)-1].Seconds(), "last-cpu-s")
 			}
 		})
 	}
@@ -52,6 +54,7 @@ func (n *network) timeRecovery(b *testing.B) time.Duration {
 	disk := n.backupOf(old)
 	old.cancel()
 	<-old.ended
+	disk.snapshots = filesIn(old.path("snapshots"), "*.committed")
 	began := cpuTime()
 	s := testkit.Must(n.recoverOn(old.machine, *disk))
 	if s.machine == virtual {

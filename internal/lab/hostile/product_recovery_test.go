@@ -81,6 +81,9 @@ func (n *network) recoverOn(on machine, b backup) (*service, error) {
 	p := n.newProcess(on)
 	p.from, p.previous = b.disk, b.cert
 	p.write("ledger/ledger_1", b.ledger.chunk())
+	for _, f := range b.snapshots {
+		p.write("snapshots/"+f.name, f.content)
+	}
 	err := n.found(p, object{"type": "Recover", "recover": object{"previous_service_identity_file": p.write("previous.pem", []byte(b.cert))}})
 	if err != nil {
 		return nil, err
