@@ -75,6 +75,28 @@ func MembersChanged(in Input, roster Roster) (bool, error) {
 	return activated || Digest(members) != Digest(record.Consortium.Members) || !slices.Equal(roster.operators(), record.Operators), err
 }
 
+// WithOperators returns the records with the operators of a roster, or nil if nothing changes. While keepers sign the
+// recoveries, a member's record stays at an earlier key, and would never learn who vouches for the next one.
+func WithOperators(in Input, roster Roster) ([]byte, error) {
+	all, err := ParseRecords(in.Records)
+	if err != nil {
+		return nil, err
+	}
+	service, err := trusted.Parse([]byte(in.Service))
+	if err != nil {
+		return nil, err
+	}
+	record := all.Of(service.Fingerprint())
+	if record == nil && consortiumOf(in.Policy) != nil && !all.IsCopy(service.Fingerprint()) {
+		record = all.Of(in.Policy.Service[0].Value) // the trust file has led from that key to this one
+	}
+	if record == nil || slices.Equal(roster.operators(), record.Operators) {
+		return nil, nil
+	}
+	record.Operators = roster.operators()
+	return all.Encode()
+}
+
 // Follow moves a record on by what members have signed. It signs the present members only if they follow
 // from the record, and some trust files would not follow without that.
 func Follow(node *evidence.Gatherer, in Input) (*Output, error) {

@@ -98,6 +98,10 @@ func Setup(ctx context.Context, o Options, plan Plan) (*Installed, error) {
 	if s.out.Unsigned != nil {
 		return &Installed{Unsigned: s.out.Unsigned}, nil
 	}
+	if o.MemberState != "" { // a new operator makes members repeat the set-up, also those who have not voted for it
+		member := records.Member{State: o.MemberState, Client: plan.Client, ID: plan.ID, Policy: plan.Policy}
+		_ = member.NoteOperators(ctx) //nolint:errcheck // the member's own commands report a record that they cannot use
+	}
 	return &s.out, s.firstRound(ctx)
 }
 

@@ -1,6 +1,7 @@
 package records
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -123,14 +124,47 @@ func (m *Member) Follow(ctx context.Context) (*signing.Change, error) {
 		return nil, err
 	}
 	changed, err := signing.MembersChanged(in, roster)
-	if err != nil || !changed {
+	if err != nil {
 		return nil, err
+	}
+	if !changed {
+		return nil, m.noteOperators(ctx, roster)
 	}
 	out, err := m.carryOut(ctx, signing.Follow)
 	if err != nil {
 		return nil, err
 	}
 	return out.Unproven, nil
+}
+
+// NoteOperators carries out signing.WithOperators.
+func (m *Member) NoteOperators(ctx context.Context) error {
+	roster, err := Ask(ctx, m.Client, signing.ReadRoster)
+	if err != nil {
+		return err
+	}
+	return m.noteOperators(ctx, roster)
+}
+
+func (m *Member) noteOperators(ctx context.Context, roster signing.Roster) error {
+	in, memberKey, err := m.inputFrom(roster)
+	if err != nil {
+		return err
+	}
+	in.Records, err = m.State.RecordsText(memberKey)
+	if err != nil {
+		return err
+	}
+	next, err := signing.WithOperators(in, roster)
+	if err != nil || next == nil {
+		return err
+	}
+	return m.State.UpdateRecords(ctx, memberKey, func(old []byte) ([]byte, error) {
+		if !bytes.Equal(old, in.Records) {
+			return old, nil // another command has just moved the record on
+		}
+		return next, nil
+	})
 }
 
 // CheckPrevious is signing.CheckPrevious with the member's records.
