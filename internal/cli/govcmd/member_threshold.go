@@ -83,6 +83,9 @@ func (f *thresholdFlag) plan(ctx context.Context, c *cobra.Command, cl *client.C
 	if err == nil && auto && report.Fit > 0 {
 		c.PrintErrf("The proposal also changes the recovery threshold from %d to %d. To leave it, pass --recovery-threshold keep.\n", state.Threshold, report.Fit)
 		actions = withThreshold(action, report.Fit)
+		if report.Fit > state.Threshold {
+			actions = append(actions, rekey)
+		}
 		report, err = reportOn(state, actions)
 	}
 	if err != nil {
@@ -127,6 +130,9 @@ func withThreshold(action client.Action, threshold int) []client.Action {
 	return []client.Action{action, set}
 }
 
+// rekey goes with a higher threshold. Without it, the shares of the lower one open new data too.
+var rekey = client.Action{Name: "trigger_ledger_rekey"}
+
 func setThreshold(threshold int) client.Action {
 	return client.Action{Name: "set_recovery_threshold", Args: map[string]any{"recovery_threshold": threshold}}
 }
@@ -144,6 +150,7 @@ func planRaise(ctx context.Context, env *command.Env, c *cobra.Command, cl *clie
 		return func() {}
 	}
 	step := fmt.Sprintf("synod proposal create --action set_recovery_threshold --arg recovery_threshold=%d --vote", fit)
+	step += ", and once that has passed: synod proposal create --action " + rekey.Name + " --vote"
 	return func() {
 		c.PrintErrf("The recovery threshold is %d, which is less than a majority of the members with a share.\n", state.Threshold)
 		if (&thresholdFlag{env: env}).isOldScript() {
@@ -151,7 +158,7 @@ func planRaise(ctx context.Context, env *command.Env, c *cobra.Command, cl *clie
 			return
 		}
 		var p *client.Proposal
-		body, err := client.ProposalBody(setThreshold(fit))
+		body, err := client.ProposalBody(setThreshold(fit), rekey)
 		if err == nil {
 			p, err = propose.DecideBeside(ctx, c, cl, members, body)
 		}

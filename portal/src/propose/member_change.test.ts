@@ -22,7 +22,7 @@ function dialog(...actions: Action[]): Promise<string> {
 
 test('an admission raises the threshold', async () => {
   nodeHas(1)
-  expect(await dialog({ name: 'set_member' })).toContain('set_recovery_threshold')
+  expect(await dialog({ name: 'set_member' })).toMatch(/set_recovery_threshold.*trigger_ledger_rekey/s)
   await expect(confirmRaise('bank', 2)).resolves.toBe(1)
 })
 

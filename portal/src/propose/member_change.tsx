@@ -14,6 +14,12 @@ export const setThreshold = (shares: number): Action => ({
   args: { recovery_threshold: shares },
 })
 
+// raiseThreshold also replaces the ledger secret. Otherwise the shares of the lower threshold open new data too.
+export const raiseThreshold = (shares: number): Action[] => [setThreshold(shares), { name: 'trigger_ledger_rekey' }]
+
+const changeThreshold = ({ from, to }: { from: number; to: number }) =>
+  to > from ? raiseThreshold(to) : [setThreshold(to)]
+
 // presentThreshold asks a node itself. The managed service could report too low a number, and so pass off a lower
 // threshold as a higher one.
 async function presentThreshold(network: string): Promise<number> {
@@ -56,7 +62,7 @@ export function MemberChangeDialog({ n, actions, children, disabled, ...dialog }
   // A removal lowers the threshold only on request, because fewer members can then open the data.
   const removes = removesMember(actions)
   const wanted = chosen ?? !removes
-  const threshold = change && wanted ? [setThreshold(change.to)] : []
+  const threshold = change && wanted ? changeThreshold(change) : []
   const all = removes ? [...threshold, ...actions] : [...actions, ...threshold]
   const pending = advice === undefined && error === undefined
   const fails = !!advice?.refusal && !threshold.length

@@ -9,7 +9,7 @@ import { SignDialog } from '../signing/dialog'
 import { toSign } from '../signing/message'
 import { useDerived } from '../ui/derived'
 import { Button, Notice, ProblemView } from '../ui/ui'
-import { confirmRaise, setThreshold } from './member_change'
+import { confirmRaise, raiseThreshold } from './member_change'
 
 export function useRaise(n: api.Network) {
   const [signing, setSigning] = useState(0) // the threshold, kept: the server reports the holders
@@ -31,7 +31,7 @@ export function useRaise(n: api.Network) {
       open={signing > 0}
       disabled={present.value === undefined}
       onClose={() => setSigning(0)}
-      make={() => toSign('proposal', propose(n.status.appUri, [setThreshold(signing)]))}
+      make={() => toSign('proposal', propose(n.status.appUri, raiseThreshold(signing)))}
       onDone={r => go(`/networks/${n.name}/proposals/${(r.body as api.Proposal).proposalId}`)}
     >
       <p className="prose">The present recovery threshold is {present.value ?? '…'}.</p>
