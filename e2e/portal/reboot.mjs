@@ -94,14 +94,14 @@ async function approve(alice) {
   assert.match(alice.signed().slice(signed).join(' '), /proposals:create.*ballots.*:recover.*successions:submit/)
 }
 
-// setUpKeeper hands the keeper to people who get only its file, and that file's passphrase.
+// setUpKeeper hands the keeper to people who get only its file, that file's passphrase, and the command.
 async function setUpKeeper(alice) {
   await alice.button('Set up a keeper').click()
   await alice.dialog.getByLabel('Your passphrase').fill(PASSPHRASE)
   await alice.save('Make keeper.pem', 'keeper.pem')
   await alice.seen('set-up-keeper')
   const [passphrase] = (await alice.dialog.innerText()).match(/([0-9a-f]{4}-){5}[0-9a-f]{4}/)
-  const [setUp] = file('keeper.pem').match(/^synod keeper setup .*/m)
+  const [setUp] = (await alice.dialog.innerText()).match(/synod keeper setup .*/)
   execFileSync('sh', ['-ec', `${setUp} --wait 0s --interval 1s`], { ...options, env: { ...options.env, SYNOD_KEY_PASSPHRASE: passphrase } })
   keeper = start('keeper', 'run', '--dir', 'keeper')
   await alice.confirm('Done')

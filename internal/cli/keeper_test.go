@@ -1,7 +1,10 @@
 package cli
 
 import (
+	"bytes"
 	"context"
+	"crypto/hmac"
+	"crypto/sha256"
 	"encoding/pem"
 	"errors"
 	"fmt"
@@ -21,6 +24,7 @@ import (
 	"synod/internal/consortium/delegation"
 	"synod/internal/lab/testkit"
 	"synod/internal/member/keeper"
+	"synod/internal/member/pemfile"
 	"synod/internal/node/nodewire"
 )
 
@@ -289,14 +293,29 @@ func TestKeeperIsSetUpFromAFile(t *testing.T) {
 	s.run(0, "keeper setup --as m0 --dir made --host m0_cert.pem --timeout 1m", `up to 24h after(?s:.*)--max-proof-age 720h`)
 	read := func(file string) []byte { return testkit.Must(os.ReadFile(file)) }
 	trust := pem.EncodeToMemory(&pem.Block{Type: "SYNOD TRUST FILE", Bytes: read("A.json")})
-	for file, key := range map[string]string{"keeper.pem": "made/keeper_privk.pem", "signing.pem": "m0_privk.pem"} {
-		s.must(os.WriteFile(file, slices.Concat(read("m0_cert.pem"), trust, read(key), read("m0_enc_privk.pem")), 0o600))
+	const passphrase = "0123-4567-89ab-cdef-0123-4567"
+	s.env["SYNOD_KEY_PASSPHRASE"] = passphrase
+	fileWith := func(key []byte) []byte {
+		content := slices.Concat(read("m0_cert.pem"), trust, key, read("m0_enc_privk.pem"))
+		mac := hmac.New(sha256.New, []byte(passphrase))
+		mac.Write(content)
+		return append(content, pem.EncodeToMemory(&pem.Block{Type: "SYNOD MAC", Bytes: mac.Sum(nil)})...)
+	}
+	made := fileWith([]byte(testkit.Must(pemfile.Encrypt(string(read("made/keeper_privk.pem")), []byte(passphrase)))))
+	otherTrust := pem.EncodeToMemory(&pem.Block{Type: "SYNOD TRUST FILE", Bytes: append(read("A.json"), ' ')})
+	for file, text := range map[string][]byte{
+		"keeper.pem": made, "signing.pem": fileWith(read("m0_privk.pem")),
+		"changed.pem": bytes.Replace(made, trust, otherTrust, 1), "plain.pem": fileWith(read("made/keeper_privk.pem")),
+	} {
+		s.must(os.WriteFile(file, text, 0o600))
 	}
 	pin := s.env["SYNOD_SERVICE_CERT"]
 	s.env["SYNOD_SERVICE_CERT"] = ""
 	const setup = "keeper setup --dir k0 --host m0_cert.pem --timeout 1m --max-proof-age 720h --from "
 	s.run(1, setup+"m0_cert.pem", "not a keeper's file")
 	s.run(1, setup+"signing.pem", "no keeper's key")
+	s.run(1, setup+"changed.pem", "somebody may have changed it")
+	s.run(1, setup+"plain.pem", "somebody may have changed it")
 	s.run(0, setup+"keeper.pem", "the keeper is ready(?s:.*)up to 720h after")
 	s.env["SYNOD_SERVICE_CERT"] = pin
 	s.run(0, "keeper revoke --as m0", "")

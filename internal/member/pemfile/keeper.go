@@ -1,8 +1,12 @@
 package pemfile
 
 import (
+	"bytes"
 	"crypto"
 	"crypto/ecdsa"
+	"crypto/hmac"
+	"crypto/sha256"
+	"encoding/pem"
 	"errors"
 	"fmt"
 
@@ -59,10 +63,29 @@ func (r *Keyring) OpenKeeperFile(file string) (*KeeperFile, error) {
 	if err != nil {
 		return nil, err
 	}
+	if !r.isAuthentic(text) {
+		return nil, fmt.Errorf("%s is not the file that was made with this passphrase, so somebody may have changed it: ask the member for a new file", file)
+	}
 	f.Key, _ = key.(*ecdsa.PrivateKey)
 	f.EncryptionKey, err = r.Decrypter(file)
 	if errors.Is(err, errNotInFile) {
 		return f, nil
 	}
 	return f, err
+}
+
+// isAuthentic reports whether the last block is the MAC of all others, under a passphrase that has opened a key.
+// The encryption alone would let whoever carries the file exchange the trust file or the certificate.
+func (r *Keyring) isAuthentic(text []byte) bool {
+	const macType = "SYNOD MAC"
+	content, _, _ := bytes.Cut(text, []byte("-----BEGIN "+macType))
+	for _, passphrase := range r.passphrases {
+		mac := hmac.New(sha256.New, passphrase)
+		mac.Write(content)
+		want := pem.EncodeToMemory(&pem.Block{Type: macType, Bytes: mac.Sum(nil)})
+		if hmac.Equal(text[len(content):], want) {
+			return true
+		}
+	}
+	return false
 }

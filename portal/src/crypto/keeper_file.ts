@@ -1,9 +1,8 @@
 // The file from which others set up a member's keeper; see docs/reference/formats/keepers.md.
-import type { Command } from '../commands'
-import { hex, type Bytes } from './bytes'
+import { hex, utf8, type Bytes } from './bytes'
 import { random } from './lock'
 import { encryptKey } from './pbes2'
-import { encodePEM } from './pem'
+import { encodePEM, firstCertificate } from './pem'
 
 export interface KeeperFile {
   text: string
@@ -16,18 +15,25 @@ export interface KeeperParts {
   certificate: string
   encPkcs8?: Bytes
   trustFile: Bytes
-  setUp: Command
+}
+
+// macOf needs no key derivation, because the passphrase is random.
+async function macOf(text: string, passphrase: string): Promise<Bytes> {
+  const key = await crypto.subtle.importKey('raw', utf8(passphrase), { name: 'HMAC', hash: 'SHA-256' }, false, ['sign'])
+  return new Uint8Array(await crypto.subtle.sign('HMAC', key, utf8(text)))
 }
 
 // makeKeeperFile makes the keeper's key. The passphrase is new, because the member's own opens the signing key.
-export async function makeKeeperFile({ certificate, encPkcs8, trustFile, setUp }: KeeperParts): Promise<KeeperFile> {
+export async function makeKeeperFile({ certificate, encPkcs8, trustFile }: KeeperParts): Promise<KeeperFile> {
   const pair = await crypto.subtle.generateKey({ name: 'ECDSA', namedCurve: 'P-384' }, true, ['sign', 'verify'])
   const passphrase = hex(random(12)).replace(/.{4}(?!$)/g, '$&-')
   const pkcs8 = new Uint8Array(await crypto.subtle.exportKey('pkcs8', pair.privateKey))
-  let text = `A keeper's file. Ask its member for the passphrase, and run:\n${setUp}\n\n`
-  text += certificate + encodePEM('SYNOD TRUST FILE', trustFile)
+  let text = firstCertificate(certificate) + encodePEM('SYNOD TRUST FILE', trustFile)
   for (const key of encPkcs8 ? [pkcs8, encPkcs8] : [pkcs8])
     text += encodePEM('ENCRYPTED PRIVATE KEY', await encryptKey(key, passphrase))
   pkcs8.fill(0)
+  text += encodePEM('SYNOD MAC', await macOf(text, passphrase))
+  // The file names no command: a person would run that before anything has authenticated it.
+  text = `A keeper's file. Take the passphrase and the command only from its member.\n\n${text}`
   return { text, passphrase, spki: new Uint8Array(await crypto.subtle.exportKey('spki', pair.publicKey)) }
 }

@@ -1,6 +1,5 @@
-import { createDecipheriv, pbkdf2Sync } from 'node:crypto'
+import { createDecipheriv, createHmac, pbkdf2Sync } from 'node:crypto'
 import { afterEach, expect, test, vi } from 'vitest'
-import { setUpKeeperFromFile } from '../commands'
 import { utf8 } from '../crypto/bytes'
 import { behindLock } from '../crypto/db'
 import { canDecrypt, decrypts, hold, makeMember, type Held } from '../crypto/keys'
@@ -121,14 +120,15 @@ test('a tab that has read a key before it got its lock can no longer sign with i
 
 test('a keeper’s file needs the passphrase, and has the encryption key but not the signing key', async () => {
   const held = await store()
-  const make = (secret: string) =>
-    keeperFileOf(held, { passphrase: secret }, utf8('{}'), setUpKeeperFromFile('https://h', true))
+  const make = (secret: string) => keeperFileOf(held, { passphrase: secret }, utf8('{}'))
   await expect(make('a wrong one')).rejects.toThrow(/passphrase/i)
   const file = await make(passphrase)
   const blocks = decodePEM(file.text)
   const sealed = 'ENCRYPTED PRIVATE KEY'
-  expect(blocks.map(b => b.type)).toEqual(['CERTIFICATE', 'SYNOD TRUST FILE', sealed, sealed])
-  const [keeper, encryption] = await Promise.all(blocks.slice(2).map(b => decryptKey(b.bytes, file.passphrase)))
+  expect(blocks.map(b => b.type)).toEqual(['CERTIFICATE', 'SYNOD TRUST FILE', sealed, sealed, 'SYNOD MAC'])
+  const content = file.text.slice(file.text.indexOf('-----BEGIN'), file.text.indexOf('-----BEGIN SYNOD MAC'))
+  expect(Buffer.from(blocks[4]!.bytes)).toEqual(createHmac('sha256', file.passphrase).update(content).digest())
+  const [keeper, encryption] = await Promise.all(blocks.slice(2, 4).map(b => decryptKey(b.bytes, file.passphrase)))
   expect(encryption).toEqual(member.encPkcs8)
   expect(keeper).not.toEqual(member.pkcs8)
   expect(keeper!.slice(-97)).toEqual(file.spki.slice(-97)) // the public point

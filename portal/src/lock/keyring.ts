@@ -1,5 +1,4 @@
 // What members do with their keys in this browser: store them locked, unlock them, and change their locks.
-import type { Command } from '../commands'
 import { equal, type Bytes } from '../crypto/bytes'
 import * as db from '../crypto/db'
 import type { KeeperFile } from '../crypto/keeper_file'
@@ -124,9 +123,9 @@ export const saveKeyFile = (key: Held, passphrase: string): Promise<void> =>
   })
 
 // keeperFileOf also unlocks the key, which signs the delegation next.
-export const keeperFileOf = (key: Held, proof: Proof, trustFile: Bytes, setUp: Command): Promise<KeeperFile> =>
+export const keeperFileOf = (key: Held, proof: Proof, trustFile: Bytes): Promise<KeeperFile> =>
   withSecrets(key, proof, async fresh => {
     keepUnlocked(fresh.memberId, await importKeys(fresh))
     const { makeKeeperFile } = await import('../crypto/keeper_file') // not with the first page
-    return makeKeeperFile({ certificate: fresh.certificate, encPkcs8: fresh.encPkcs8, trustFile, setUp })
+    return makeKeeperFile({ certificate: fresh.certificate, encPkcs8: fresh.encPkcs8, trustFile })
   })

@@ -41,7 +41,7 @@ export async function revokeKeeper(network: string, key: Held) {
 export async function handOverKeeper(network: string, key: Held, passphrase: string, setUp: Command) {
   await pinOf(network)
   const pin = await pinWithFile(network)
-  const file = await keeperFileOf(key, { passphrase }, unbase64(pin.trustFile.file), setUp)
+  const file = await keeperFileOf(key, { passphrase }, unbase64(pin.trustFile.file))
   await setKeeper(pin, key, setUp, file.spki)
   return file
 }

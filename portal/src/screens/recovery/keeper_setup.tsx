@@ -120,7 +120,7 @@ function HandOver(p: { network: string; own: Held; hardware: boolean; setUp: com
         <>
           <p className="prose">
             The file’s passphrase is <code>{file.passphrase}</code>. It is shown only now. Send the file to those who
-            will run the keeper, and tell them the passphrase in another way.
+            will run the keeper, and tell them the passphrase and the command below in another way.
           </p>
           <div className="row">
             <Button onPress={() => save(file)}>Save keeper.pem again</Button>
