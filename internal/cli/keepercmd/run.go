@@ -141,16 +141,16 @@ func samples(now delegation.State) []series.Sample {
 func remedyOf(out keeper.Outcome, dir, url string) string {
 	virtual := !out.Poll.Baseline.Anchor.Hardware
 	switch out.Remedy {
-	case keeper.RemedyAccept:
+	case delegation.RemedyAccept:
 		return "find the cause, with the other members. If it is harmless, run synod keeper accept --dir " + hint.Quote(dir)
-	case keeper.RemedyApprove:
+	case delegation.RemedyApprove:
 		return fmt.Sprintf("ask the operator what has happened. To decide about the recovery yourself, run synod recovery approve --as MEMBER --url %s --anchor %s",
 			hint.Quote(cmp.Or(out.Address, url)), hint.Quote(keeper.AnchorFile(dir, out)))
-	case keeper.RemedySign:
+	case delegation.RemedySign:
 		return "agree with the other members which one counts. If it is the one that runs, run synod trust sign, and then " + reboot.KeeperSetup("", virtual) + " with a new --dir"
-	case keeper.RemedyHelper:
+	case delegation.RemedyHelper:
 		return "find the cause with synod member check-key, as the user that runs the keeper. After a wrong PIN, restart the keeper"
-	case keeper.RemedySetup:
+	case delegation.RemedySetup:
 		return "stop the keeper. If you still want one, run " + reboot.KeeperSetup("", virtual) + " again; with a new member key, use a new --dir"
 	default:
 		return "make room on the disk of " + dir + ", or repair the file that the keeper's warning names. It then goes on by itself"

@@ -21,6 +21,7 @@ import (
 	"synod/internal/consortium/todo"
 	"synod/internal/crypto/trusted"
 	"synod/internal/member/candidate"
+	"synod/internal/member/keeper"
 	"synod/internal/member/propdiff"
 	"synod/internal/store/tables"
 )
@@ -91,7 +92,7 @@ func (s *survey) addTasks() {
 
 // commandOf completes a task's command, so that it reaches the same service as this one.
 func (s *survey) commandOf(t todo.Task, who person) string {
-	if t.Kind == todo.KindKeeper { // its directory names the member and the service
+	if t.Kind == todo.KindKeeper || t.Kind == todo.KindSilentKeeper { // its directory names the member and the service
 		return "synod " + t.Command
 	}
 	words := []string{"synod", t.Command}
@@ -198,6 +199,11 @@ func (s *survey) readRecovery(ctx context.Context, node *client.Client) error {
 		return err
 	}
 	s.known.Recovery = &todo.Recovery{Progress: candidate.ProgressOf(r), Unverified: s.report.Health == unverified, Longer: longer}
+	keepers, _ := keeper.Status(ctx, node) // without their reports, people are asked
+	s.known.Recovery.ByKeepers = keepers != nil && keepers.Enough
+	if s.known.Recovery.ByKeepers && s.known.Recovery.Status != tables.ServiceOpen {
+		s.warn("the node says that enough keepers are recovering the service. If it stays closed, see synod keeper status")
+	}
 	s.report.Recovery, err = candidate.WaitsFor(ctx, node, r)
 	return err
 }

@@ -30,12 +30,27 @@ const (
 	Behind State = "behind" // it does not hold the last change of the rules yet
 )
 
+// Remedy says what the member of a blocked keeper has to do.
+type Remedy string
+
+// The remedies.
+const (
+	RemedyAccept  Remedy = "accept"  // look at the alerts, and accept them
+	RemedyApprove Remedy = "approve" // take the keeper's part in this recovery
+	RemedySign    Remedy = "sign"    // decide between two services
+	RemedySetup   Remedy = "setup"   // set the keeper up again
+	RemedyDisk    Remedy = "disk"    // repair the keeper's directory
+	RemedyHelper  Remedy = "helper"  // repair the key helper
+)
+
 // Report is what a keeper says about itself after each poll. Everybody can read it.
 type Report struct {
 	Version int   `json:"version"`
 	State   State `json:"state"`
 	// Reason says why it is blocked, or what it waits for. It must not name files or addresses of the keeper's machine.
 	Reason string `json:"reason,omitempty"`
+	// Remedy is set if it is blocked. Keepers up to 0.4.0 leave it out.
+	Remedy Remedy `json:"remedy,omitempty"`
 	// Holds is the newest transaction that the keeper demands of a recovery, and Tables the digests that it demands.
 	Holds  synod.TxID       `json:"holds,omitzero"`
 	Tables founding.Digests `json:"tables"`

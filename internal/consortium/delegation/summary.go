@@ -40,6 +40,7 @@ type Keeper struct {
 	Reported time.Time      `json:"reported,omitzero"`
 	Holds    synod.TxID     `json:"holds,omitzero"`
 	Signed   Succession     `json:"-"`
+	Remedy   Remedy         `json:"-"`
 }
 
 // Summary says whether keepers would bring a service back. Its counts are for people, and decide no trust.
@@ -124,6 +125,7 @@ func (in Input) describe(m govwire.Member, message []byte) (Keeper, string, erro
 		k.Reported = at
 		k.Holds = report.Holds
 		k.Signed = report.Signed
+		k.Remedy = report.Remedy
 	}
 	k.State, k.Reason = in.stateOf(m, report, at)
 	return k, trusted.Fingerprint(cert), nil

@@ -20,6 +20,8 @@ type Recovery struct {
 	Unverified bool
 	// Longer is the longest offer of the seats, if that is longer than this node's.
 	Longer *Offer
+	// ByKeepers says that enough keepers report to this node to open the service.
+	ByKeepers bool
 }
 
 // Offer is a ledger that the host of a seat offers, on a recovering node.
@@ -39,6 +41,8 @@ func (in *Input) recoveryTasks() []Task {
 		return listed == nil || in.Electorate.HasVote(*listed)
 	})
 	switch step := r.Needs(); {
+	case r.ByKeepers && r.Status != tables.ServiceOpen:
+		return nil
 	case step == recovery.StepVote && r.Longer != nil:
 		t.Text = fmt.Sprintf("The node says that a recovery waits for votes, but the seat %.32q offers a longer ledger. Check and approve that one", r.Longer.Seat)
 		t.URL = r.Longer.URL

@@ -73,25 +73,21 @@ func unsignedMembers(s *signing.Status) []string {
 	electors := slices.DeleteFunc(slices.Clone(present), func(key string) bool { return !slices.Contains(earlier, key) })
 	suffices := func(a signing.Subject) bool {
 		isChange := a.Kind != succession.KindMembers // a status has only those that a majority has signed
-		return isChange || len(a.Signers) > len(without(electors, a.Signers))
+		return isChange || len(a.Signers) > len(succession.Without(electors, a.Signers))
 	}
 	switch {
 	case s.Unproven != nil:
-		electors = without(present, succession.Keys(s.Unproven.Added))
+		electors = succession.Without(present, succession.Keys(s.Unproven.Added))
 	case attempts == nil || attempts[0].Proposal == "":
 		return nil // no vote has made these members, so the earlier sets may be of proposals that have failed
 	case slices.ContainsFunc(attempts, suffices):
 		return nil
 	}
-	unsigned := without(electors, signers)
+	unsigned := succession.Without(electors, signers)
 	if len(unsigned) == 0 && attempts != nil {
-		unsigned = without(electors, attempts[len(attempts)-1].Signers)
+		unsigned = succession.Without(electors, attempts[len(attempts)-1].Signers)
 	}
 	return unsigned
-}
-
-func without(keys, others []string) []string {
-	return slices.DeleteFunc(slices.Clone(keys), func(key string) bool { return slices.Contains(others, key) })
 }
 
 // hasRecord also counts the record of an earlier key, which is all that a member has after recoveries by keepers.

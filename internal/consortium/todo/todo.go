@@ -28,6 +28,8 @@ const (
 	KindMembers    Kind = "members"
 	KindRecord     Kind = "record"
 	KindKeeper     Kind = "keeper"
+	// KindSilentKeeper needs no notification: after each election, all keepers are silent until their next report.
+	KindSilentKeeper Kind = "silent_keeper"
 )
 
 // Task is one step that waits for some members.
@@ -91,7 +93,7 @@ func List(in *Input) []Task {
 		tasks = append(tasks, in.votes()...)
 		tasks = append(tasks, in.newRules()...)
 		tasks = append(tasks, in.signatures()...)
-		tasks = append(tasks, in.blockedKeepers()...)
+		tasks = append(tasks, in.keepers()...)
 	}
 	return slices.DeleteFunc(tasks, func(t Task) bool { return len(t.Members) == 0 })
 }
@@ -171,22 +173,32 @@ func (in *Input) newRules() []Task {
 	return []Task{{Kind: KindRules, Members: in.those(in.isActive), Text: text, Command: "constitution upgrade"}}
 }
 
-// blockedKeepers leaves out the keeper of an inactive member, whose step is to activate.
-func (in *Input) blockedKeepers() []Task {
+// keepers leaves out the keeper of an inactive member, whose step is to activate.
+func (in *Input) keepers() []Task {
 	if in.Keepers == nil {
 		return nil
 	}
 	var tasks []Task
 	for _, k := range in.Keepers.Keepers {
-		if k.State != delegation.Blocked {
+		t := Task{Kind: KindKeeper, Command: "keeper run --dir DIR"}
+		t.Members = in.those(func(m Member) bool { return m.ID == k.Member && in.isActive(m) })
+		blocked := "Your keeper is blocked, and would not help in a recovery: " + k.Reason + ". "
+		switch {
+		case k.State == delegation.Silent:
+			t.Kind = KindSilentKeeper
+			t.Text = "Your keeper does not report, and may not help in a recovery. Read its log, or start it on its machine"
+		case k.State != delegation.Blocked:
 			continue
+		case k.Remedy == delegation.RemedySetup:
+			t.Text = blocked + "Stop it, and repeat its set-up with your present keys and all its flags"
+			t.Command = "keeper setup --as MEMBER --dir DIR"
+		case k.Remedy == delegation.RemedyAccept || k.Remedy == "":
+			t.Text = blocked + "Its log names the step. If it has an alert, find the cause, and accept it on the keeper's machine"
+			t.Command = "keeper accept --dir DIR"
+		default:
+			t.Text = blocked + "Its log names the step, and so does a restart on its machine"
 		}
-		tasks = append(tasks, Task{
-			Kind:    KindKeeper,
-			Members: in.those(func(m Member) bool { return m.ID == k.Member && in.isActive(m) }),
-			Text:    "Your keeper is blocked, and would not help in a recovery: " + k.Reason + ". Its log names the step. If it has an alert, find the cause, and accept it on the keeper's machine",
-			Command: "keeper accept --dir DIR",
-		})
+		tasks = append(tasks, t)
 	}
 	return tasks
 }

@@ -73,6 +73,12 @@ func TestList(t *testing.T) {
 	blocked := func(in *Input) {
 		in.Keepers = &delegation.Summary{Keepers: []delegation.Keeper{{Member: "a", State: delegation.Ready}, {Member: "c", State: delegation.Blocked, Reason: "a fork"}}}
 	}
+	keeper := func(state delegation.State, remedy delegation.Remedy) func(*Input) {
+		return func(in *Input) {
+			in.Keepers = &delegation.Summary{Keepers: []delegation.Keeper{{Member: "c", State: state, Remedy: remedy}}}
+		}
+	}
+	byKeepers := func(in *Input) { in.Recovery.ByKeepers = true }
 	oldRules := func(in *Input) {
 		in.Electorate.Constitution = string(testkit.Must(os.ReadFile("../rules/testdata/managed-0.3.0.txt")))
 		in.Electorate.Rules = rules.Of(in.Electorate.Constitution)
@@ -123,6 +129,10 @@ func TestList(t *testing.T) {
 		"no record":                  {changes: changes{func(in *Input) { in.Members[0].Records = &signing.Records{} }}, want: "record [a] member activate"},
 
 		"blocked keeper":      {changes: changes{blocked}, want: "keeper [c] keeper accept --dir DIR", says: "a fork"},
+		"new encryption key":  {changes: changes{keeper(delegation.Blocked, delegation.RemedySetup)}, want: "keeper [c] keeper setup --as MEMBER --dir DIR"},
+		"keeper's full disk":  {changes: changes{keeper(delegation.Blocked, delegation.RemedyDisk)}, want: "keeper [c] keeper run --dir DIR"},
+		"silent keeper":       {changes: changes{keeper(delegation.Silent, delegation.RemedySetup)}, want: "silent_keeper [c] keeper run --dir DIR"},
+		"keepers recover":     {changes: changes{recovering(tables.ServiceRecovering, nil), byKeepers}},
 		"keeper, if inactive": {changes: changes{blocked, inactive}, want: "activation [c] member activate"},
 	} {
 		in := &Input{

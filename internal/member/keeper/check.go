@@ -8,6 +8,7 @@ import (
 
 	"synod/client"
 	"synod/internal/base/words"
+	"synod/internal/consortium/delegation"
 	"synod/internal/consortium/recovery"
 	"synod/internal/member/monitor"
 	"synod/internal/member/state"
@@ -43,7 +44,7 @@ func (k *Keeper) check(ctx context.Context, n *node, state *monitor.State) (appr
 	case errors.Is(err, recovery.ErrUnvouched):
 		return approved{}, errNotVouched
 	case err != nil:
-		return approved{}, refuse(RemedyApprove, "it refuses the recovery %s: %s", words.ShortID(n.key), firstReason(verdict))
+		return approved{}, refuse(delegation.RemedyApprove, "it refuses the recovery %s: %s", words.ShortID(n.key), firstReason(verdict))
 	}
 	return approved{n, approval, offer.Ledger().Last, len(verdict.Changed) > 0}, nil
 }
@@ -52,7 +53,7 @@ func (k *Keeper) check(ctx context.Context, n *node, state *monitor.State) (appr
 func (k *Keeper) checkVotes(ctx context.Context, c approved, state *monitor.State) error {
 	err := k.monitor.CheckVotes(ctx, c.client, state, recovery.NewOffer(c.key, &c.founding, nil).Path())
 	if errors.Is(err, monitor.ErrNoConsent) {
-		return refuse(RemedyApprove, "it signs no succession, because %v", err)
+		return refuse(delegation.RemedyApprove, "it signs no succession, because %v", err)
 	}
 	return err
 }
@@ -114,7 +115,7 @@ func checkHistory(ctx context.Context, cl *client.Client, known *receipt.SignedR
 	}
 	fork, err := state.CheckConsistency(ctx, cl, known, newest)
 	if fork != nil || newest.TxID.SeqNo < known.TxID.SeqNo {
-		return refuse(RemedyApprove, "the history of the recovered service does not extend its newest root, at %s", known.TxID)
+		return refuse(delegation.RemedyApprove, "the history of the recovered service does not extend its newest root, at %s", known.TxID)
 	}
 	return err
 }

@@ -3,6 +3,7 @@ package keeper
 import (
 	"time"
 
+	"synod/internal/consortium/delegation"
 	"synod/internal/member/monitor"
 )
 
@@ -51,9 +52,9 @@ func (c *clock) checkAge(now time.Time, limit time.Duration) error {
 	at := c.proven.UTC().Format(time.RFC3339)
 	switch {
 	case age < -clockSlack:
-		return refuse(RemedyApprove, "its clock is before its last proof of the service, at %s, so the age of that proof is unknown", at)
+		return refuse(delegation.RemedyApprove, "its clock is before its last proof of the service, at %s, so the age of that proof is unknown", at)
 	case age > limit:
-		return refuse(RemedyApprove, "its last proof of the service, at %s, is older than %s", at, limit)
+		return refuse(delegation.RemedyApprove, "its last proof of the service, at %s, is older than %s", at, limit)
 	}
 	return nil
 }

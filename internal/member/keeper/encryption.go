@@ -13,6 +13,7 @@ import (
 
 	"synod/client"
 	"synod/internal/base/textfile"
+	"synod/internal/consortium/delegation"
 	"synod/internal/crypto/anykey"
 	"synod/internal/crypto/identity"
 	"synod/internal/member/candidate"
@@ -98,7 +99,7 @@ func (k *Keeper) testHelper(ctx context.Context, cl *client.Client) error {
 	}
 	_, err := candidate.TryShare(ctx, cl, k.signer.ID(), k.encryptionKey)
 	if errors.Is(err, candidate.ErrUnusableShare) {
-		return refuse(RemedyHelper, "its key helper cannot decrypt the share of its member")
+		return refuse(delegation.RemedyHelper, "its key helper cannot decrypt the share of its member")
 	}
 	if err == nil {
 		k.helperTested = time.Now()

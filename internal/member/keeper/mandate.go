@@ -9,10 +9,12 @@ import (
 
 	"synod/client"
 	"synod/internal/base/textfile"
+	"synod/internal/consortium/delegation"
 	"synod/internal/crypto/trusted"
 	"synod/internal/member/monitor"
 	"synod/internal/store/founding"
 	"synod/internal/store/wholefile"
+	"synod/internal/trust/succession"
 )
 
 // mandate says which parts of the set-up have ended since. Only the running service can tell that, and a
@@ -24,8 +26,8 @@ type mandate struct {
 }
 
 var (
-	errRevoked = &refusal{"the service refuses its key, which its member has revoked or replaced", RemedySetup}
-	errNoHost  = &refusal{"no host that its member has named is still a member, so nobody can vouch for a recovery", RemedySetup}
+	errRevoked = &refusal{"the service refuses its key, which its member has revoked or replaced", delegation.RemedySetup}
+	errNoHost  = &refusal{"no host that its member has named is still a member, so nobody can vouch for a recovery", delegation.RemedySetup}
 )
 
 func (o Options) readMandate() (mandate, error) {
@@ -72,7 +74,7 @@ func (k *Keeper) noteHosts(ctx context.Context, cl *client.Client, anchor *found
 			present = append(present, member.Fingerprint())
 		}
 	}
-	k.mandate.FormerHosts = without(k.hosts, present)
+	k.mandate.FormerHosts = succession.Without(k.hosts, present)
 	k.hostsSeenAt = anchor.Tables.Members
 	return nil
 }
@@ -81,7 +83,7 @@ func (k *Keeper) noteHosts(ctx context.Context, cl *client.Client, anchor *found
 // a host stays a member when it loses its seat, and the member may have named all operators.
 func (k *Keeper) presentHosts(state *monitor.State) []string {
 	if len(state.Seats()) == 0 {
-		return without(k.hosts, k.mandate.FormerHosts)
+		return succession.Without(k.hosts, k.mandate.FormerHosts)
 	}
 	var hosts []string
 	for _, s := range state.Seats() {
@@ -90,10 +92,6 @@ func (k *Keeper) presentHosts(state *monitor.State) []string {
 		}
 	}
 	return hosts
-}
-
-func without(all, others []string) []string {
-	return slices.DeleteFunc(slices.Clone(all), func(s string) bool { return slices.Contains(others, s) })
 }
 
 // checkHosts refuses if a recovery on virtual nodes would wait for ever.

@@ -12,6 +12,7 @@ import (
 
 	"synod/internal/base/printable"
 	"synod/internal/base/textfile"
+	"synod/internal/consortium/delegation"
 	"synod/internal/member/monitor"
 	"synod/internal/member/seats"
 	"synod/internal/store/tables"
@@ -60,7 +61,7 @@ func (o Options) forgetOffers() error {
 	return err
 }
 
-var errOffers = &refusal{"it cannot read the offers that it has seen, in " + offersFile, RemedyDisk}
+var errOffers = &refusal{"it cannot read the offers that it has seen, in " + offersFile, delegation.RemedyDisk}
 
 // noteOffers adds the offers of this round to those on disk. It returns nil for a service without seats.
 func (k *Keeper) noteOffers(state *monitor.State, passed []approved) (*offers, error) {
@@ -238,7 +239,7 @@ func (all *offers) describe(awaited []string) string {
 // hold notes what the keeper waits for. Hosts may be gone for good, so an overdue outage calls the member.
 func hold(out *Outcome, reason string) error {
 	if isOverdue(out) {
-		return refuse(RemedyApprove, "%s", reason)
+		return refuse(delegation.RemedyApprove, "%s", reason)
 	}
 	out.Reason = printable.OneLine(reason)
 	return nil

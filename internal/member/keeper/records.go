@@ -47,7 +47,7 @@ func (k *Keeper) seen(state *monitor.State, candidate string) ([]*founding.Ancho
 			return nil, errors.Join(errRecords, err)
 		}
 		if slices.ContainsFunc(all.Candidates, func(c signing.Candidate) bool { return c.Key == candidate && c.Copy }) {
-			return nil, refuse(RemedyApprove, "by the member's record, the recovery %s is a copy", words.ShortID(candidate))
+			return nil, refuse(delegation.RemedyApprove, "by the member's record, the recovery %s is a copy", words.ShortID(candidate))
 		}
 		isOfService := func(k signing.Key) bool {
 			return k.Fingerprint == followed || slices.Contains(state.Verified.Previous, k.Fingerprint)
@@ -98,7 +98,7 @@ func (k *Keeper) lastSigned() delegation.Succession {
 	return *k.signed
 }
 
-var errRecords = &refusal{"it cannot read a record or an anchor", RemedyDisk}
+var errRecords = &refusal{"it cannot read a record or an anchor", delegation.RemedyDisk}
 
 // sign records the succession of an open service everywhere, and then signs it. It can be repeated.
 func (k *Keeper) sign(ctx context.Context, cl *client.Client, state *monitor.State) error {
@@ -124,8 +124,8 @@ func refusalToSign(err error) error {
 	case "", signing.ReasonAgain, signing.ReasonNotOpen, signing.ReasonNoProof:
 		return err
 	case signing.ReasonCopy: // that text has an address
-		return refuse(RemedyApprove, "it signs no succession for a copy of the service")
+		return refuse(delegation.RemedyApprove, "it signs no succession for a copy of the service")
 	default:
-		return refuse(RemedyApprove, "it signs no succession: %v", err)
+		return refuse(delegation.RemedyApprove, "it signs no succession: %v", err)
 	}
 }

@@ -186,9 +186,9 @@ func (k *Keeper) step(ctx context.Context, c approved, state *monitor.State) (wa
 	case hasStatus(err, http.StatusForbidden) && next != recovery.StepSign:
 		return "the service takes no vote or share from it now", nil // usually, those of the others were enough
 	case errors.Is(err, candidate.ErrRejected):
-		err = refuse(RemedyApprove, "%v", err)
+		err = refuse(delegation.RemedyApprove, "%v", err)
 	case hasStatus(err, http.StatusUnauthorized):
-		err = refuse(RemedyApprove, "the recovering service refuses its key, which its member has revoked or replaced")
+		err = refuse(delegation.RemedyApprove, "the recovering service refuses its key, which its member has revoked or replaced")
 	}
 	return waitsFor, err
 }
@@ -200,7 +200,7 @@ func (k *Keeper) releaseShare(ctx context.Context, c approved, member *client.Me
 	}
 	_, err = candidate.ReleaseShare(ctx, c.client, member, k.encryptionKey, c.approval)
 	if errors.As(err, new(*report.UnverifiedError)) {
-		return refuse(RemedyApprove, "%v", err)
+		return refuse(delegation.RemedyApprove, "%v", err)
 	}
 	return err
 }

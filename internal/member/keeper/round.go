@@ -53,25 +53,12 @@ type Keeper struct {
 	nodes  []*node // that have responded to this round's survey
 }
 
-// Remedy says what the member has to do.
-type Remedy string
-
-// The remedies.
-const (
-	RemedyAccept  Remedy = "accept"  // look at the alerts, and accept them
-	RemedyApprove Remedy = "approve" // take the keeper's part in this recovery
-	RemedySign    Remedy = "sign"    // decide between two services
-	RemedySetup   Remedy = "setup"   // set the keeper up again
-	RemedyDisk    Remedy = "disk"    // repair the keeper's directory
-	RemedyHelper  Remedy = "helper"  // repair the key helper
-)
-
 // Outcome is the result of a round.
 type Outcome struct {
 	State delegation.State
 	// Reason says why the keeper is blocked, or what it waits for. It is public.
 	Reason string
-	Remedy Remedy // only if it is blocked
+	Remedy delegation.Remedy // only if it is blocked
 	Alerts []monitor.Alert
 	// Address is that of the candidate, if there is one.
 	Address string
@@ -82,12 +69,12 @@ type Outcome struct {
 // refusal is a reason to call the member. Its text is public.
 type refusal struct {
 	text   string
-	remedy Remedy
+	remedy delegation.Remedy
 }
 
 func (r *refusal) Error() string { return r.text }
 
-func refuse(remedy Remedy, format string, a ...any) error {
+func refuse(remedy delegation.Remedy, format string, a ...any) error {
 	return &refusal{text: printable.OneLine(fmt.Sprintf(format, a...)), remedy: remedy}
 }
 
@@ -108,7 +95,7 @@ func (out *Outcome) take(err error) {
 	}
 }
 
-var errDisk = &refusal{"it cannot save what it has seen", RemedyDisk}
+var errDisk = &refusal{"it cannot save what it has seen", delegation.RemedyDisk}
 
 // Open takes the directory of Setup, until Close.
 func Open(o Options) (*Keeper, error) {
@@ -207,7 +194,7 @@ func (k *Keeper) Round(ctx context.Context) (Outcome, error) {
 	out.take(k.rereadTrustFile(poll.State))
 	alerts := poll.Blocking()
 	if len(alerts) > 0 {
-		out.take(refuse(RemedyAccept, "it has an alert of the kind %s, which its member has not accepted", alerts[0].Kind))
+		out.take(refuse(delegation.RemedyAccept, "it has an alert of the kind %s, which its member has not accepted", alerts[0].Kind))
 	}
 	if poll.Failure != nil {
 		k.whileLost(ctx, &out)
@@ -249,6 +236,7 @@ func (k *Keeper) report(ctx context.Context, cl *client.Client, out *Outcome) er
 	defer cancel()
 	payload, err := delegation.Report{
 		State: out.State, Reason: out.Reason, Holds: out.Poll.Verified.Root.TxID, Tables: out.Poll.Baseline.Anchor.Tables,
+		Remedy:          out.Remedy,
 		Signed:          k.lastSigned(),
 		IntervalSeconds: uint32(math.Ceil(k.settings.Interval.Seconds())),
 	}.Encode()

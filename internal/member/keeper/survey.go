@@ -41,8 +41,8 @@ func (k *Keeper) survey(ctx context.Context, state *monitor.State) ([]string, er
 	}
 	own := k.settings.URLs
 	published, local := seats.URLs(state.Seats())
-	local = without(local, slices.Concat(own, published))
-	ofSeats := append(without(published, own), local...)
+	local = succession.Without(local, slices.Concat(own, published))
+	ofSeats := append(succession.Without(published, own), local...)
 	defer k.dropStrangers(local, state)
 	if !state.Failing.IsZero() { // in an outage, each round would otherwise wait twice for machines without power
 		return k.ask(ctx, slices.Concat(own, ofSeats), known)

@@ -32,7 +32,7 @@ func IsChange(message []byte) bool {
 
 // Apply returns the set that the change in a statement makes of another.
 func (s *Statement) Apply(members []string) []string {
-	next := append(without(members, s.Removed), s.Added...)
+	next := append(Without(members, s.Removed), s.Added...)
 	slices.Sort(next)
 	return slices.Compact(next)
 }
@@ -118,10 +118,10 @@ func (c *Chain) acceptStep(from electorate, a agreement) {
 	if needed > len(signers) || c.isBeforeFloor(signers[0]) {
 		return
 	}
-	next := step{from: nameOf(from.members), to: electorate{members, without(members, without(from.members, from.awaited))}}
+	next := step{from: nameOf(from.members), to: electorate{members, Without(members, Without(from.members, from.awaited))}}
 	for _, s := range signers {
 		// One signer who has seen an activation ends the wait. So a minority cannot lower the majority.
-		next.to.awaited = without(next.to.awaited, append(without(s.Members, s.Awaited), s.SignerKey))
+		next.to.awaited = Without(next.to.awaited, append(Without(s.Members, s.Awaited), s.SignerKey))
 		next.votes = append(next.votes, Vote{Proposal: s.Proposal, At: s.Root.TxID.SeqNo, Open: s.Open})
 	}
 	isKnown := slices.ContainsFunc(c.steps, func(old step) bool {

@@ -54,7 +54,7 @@ func Admitted(messages [][]byte, members []Member) []string {
 	if len(inactive) == 0 {
 		return nil
 	}
-	active := without(Keys(members), inactive)
+	active := Without(Keys(members), inactive)
 	var added []string
 	for _, message := range messages {
 		s, err := Parse(message)
@@ -70,8 +70,9 @@ func InactiveKeys(members []Member) []string {
 	return Keys(slices.DeleteFunc(slices.Clone(members), func(m Member) bool { return !m.Inactive }))
 }
 
-func without(keys, others []string) []string {
+// Without returns the keys that are not among the others.
+func Without(keys, others []string) []string {
 	return slices.DeleteFunc(slices.Clone(keys), func(key string) bool { return slices.Contains(others, key) })
 }
 
-func among(keys, others []string) []string { return without(keys, without(keys, others)) }
+func among(keys, others []string) []string { return Without(keys, Without(keys, others)) }

@@ -72,7 +72,7 @@ func (c *Consortium) Outdated(members, info []byte) (string, error) {
 	if !slices.Equal(Keys(present), Keys(c.Members)) {
 		return "the trust file is older than the last change of members, and a majority of the members in it can still sign a succession: " + remedy, nil
 	}
-	if len(without(c.Awaited(), InactiveKeys(present))) > 0 {
+	if len(Without(c.Awaited(), InactiveKeys(present))) > 0 {
 		return "the trust file is older than a member's activation, and a majority of the others can still sign a succession: " + remedy, nil
 	}
 	keepers, err := c.outdatedKeepers(members, present)

@@ -60,7 +60,7 @@ func (c *Chain) WithMembers(s Seen, members []string) Seen {
 
 // WithActivations returns s without the wait for those who are active in a service's list.
 func (s Seen) WithActivations(listed []Member) Seen {
-	s.Awaited = without(s.Awaited, without(Keys(listed), InactiveKeys(listed)))
+	s.Awaited = Without(s.Awaited, Without(Keys(listed), InactiveKeys(listed)))
 	return s
 }
 

@@ -32,6 +32,7 @@ const steps = new Map([
   ['succession', ['/recovery', 'Recovery']],
   ['members', ['?sign-members', 'Review the members']],
   ['keeper', ['/recovery', 'Keepers']],
+  ['silent_keeper', ['/recovery', 'Keepers']],
 ])
 
 // linesOf returns the lines of the to-do list: all votes and new rules, and the tasks of the keys in this browser.
@@ -47,7 +48,7 @@ export function linesOf(network: string, all: Tasks, keys: Key[]): (Attention & 
     if (t.kind === 'rules')
       return [{ ...line, text: plain(t.text), to: `${at}/proposals?rules`, action: 'See the new rules' }]
     const [page, action] = steps.get(t.kind) ?? []
-    const command = t.kind === 'keeper' ? `: synod ${t.command}` : '' // no page can take that step
+    const command = t.kind.endsWith('keeper') ? `: synod ${t.command}` : '' // no page can take that step
     return awaited(t, keys).map(k => ({
       ...line,
       text: plain(`${k.label}: ${t.text}${command}`),
