@@ -207,3 +207,38 @@ func TestStatusLosesNoNews(t *testing.T) {
 	s.propose(`add_virtual_measurement {"measurement": "second"}`)
 	wantText(t, status(), "no signed vote of a majority explains the change of the join policy")
 }
+
+// The opening deletes a decided proposal, so its voter can learn the result only from the ledger.
+func TestVisitContinuesAfterARecoveryByKeepers(t *testing.T) {
+	s := newKeptService(t, "virtual", "")
+	s.env["XDG_STATE_HOME"] = "laptop"
+	s.run(0, "status --as m2", "health")
+	passed := s.propose(`remove_js_app {}`, `add_virtual_measurement {"measurement": "other"}`)
+	open := s.propose(`remove_virtual_measurement {"measurement": "other"}`)
+	s.run(0, "proposal vote --as m2 "+open, "")
+	s.run(0, "proposal vote --as m2 "+passed, "")
+	s.env["XDG_STATE_HOME"] = "state"
+	s.run(0, "proposal vote --as m0 "+passed, "Accepted")
+	s.until("^ready", "k0", "k1", "k2")
+	s.reboot("A", "B", 'a')
+	s.run(1, "status --as m2", "recovery approve")
+	s.round("k0")
+	s.round("k1")
+	got := s.run(1, "status --as m2", "(?s).*enough keepers are recovering.*")[0]
+	if strings.Contains(got, "recovery approve") {
+		t.Errorf("got %q, want no call for an approval", got)
+	}
+	s.until("^ready", "k0", "k1")
+
+	s.env["XDG_STATE_HOME"] = "laptop"
+	got = s.run(0, "status --as m2", "(?s).*")[0]
+	wantText(t, got, "2 of 3 members have passed proposal "+passed[:12])
+	if strings.Contains(got, "no signed vote") {
+		t.Errorf("got %q, want no warning", got)
+	}
+	key := testkit.Must(client.ServiceIDOf(testkit.Must(os.ReadFile("B/cert.pem"))))
+	votes := testkit.Must(state.In("laptop").Seen(key)).Votes
+	if len(votes) != 1 || votes[0].Proposal != open {
+		t.Errorf("got the votes %v, want only that for %s, which the recovery has dropped", votes, open)
+	}
+}

@@ -30,11 +30,10 @@ const (
 const rootSearchMax = 100_000
 
 // NoteRequests takes the proposals and ballots of a transaction whose other writes are in the rows already.
-func (j *Judge) NoteRequests(seqno synod.SeqNo, writes []Write) error {
+func (j *Judge) NoteRequests(seqno synod.SeqNo, writes []Write) {
 	tx := decode(writes)
 	j.noteRequest(seqno, tx)
 	j.close(seqno, tx)
-	return nil
 }
 
 func decode(writes []Write) *proposals.Transaction {

@@ -113,7 +113,10 @@ func (f *Follower) begin(ctx context.Context, s *majority.State, rows majority.R
 		return
 	}
 	earlier := f.newJudge(ctx, &majority.State{Rows: rows}, w)
-	err := f.read(ctx, []string{tables.COSEHistory, tables.Proposals, tables.ProposalsInfo}, w.BeforeOpen, last, earlier.NoteRequests)
+	err := f.read(ctx, []string{tables.COSEHistory, tables.Proposals, tables.ProposalsInfo}, w.BeforeOpen, last, func(seqno synod.SeqNo, writes []majority.Write) error {
+		earlier.NoteRequests(seqno, writes)
+		return nil
+	})
 	if err == nil {
 		s.Open = earlier.Open
 	}

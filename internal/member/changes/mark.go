@@ -45,6 +45,12 @@ func (m Mark) load(dir string) (*majority.State, error) {
 	return s, json.Unmarshal(text, s)
 }
 
+// takenFrom returns the mark with its state from a directory, so that it can be loaded and saved in another.
+func (m Mark) takenFrom(dir string) Mark {
+	m.unsaved, _ = os.ReadFile(filepath.Join(dir, m.name())) // load reports a failure
+	return m
+}
+
 // Save writes a new state, then calls store, which writes the mark, and then removes the earlier state.
 func (m Mark) Save(dir string, store func() error) error {
 	if m.unsaved == nil {

@@ -61,14 +61,21 @@ func SinceLastVisit(ctx context.Context, member state.Dir, cl *client.Client, ow
 		return News{}, err
 	}
 	dir := member.Path("visits", key)
-	last, w, err := resume(ctx, cl, dir)
+	last, earlier, err := findVisit(ctx, member, cl, key)
+	if err != nil {
+		return News{}, err
+	}
+	last, w, err := resume(ctx, cl, last)
 	if err != nil || (last.Anchor != nil && w.Root.TxID.SeqNo <= last.Root.TxID.SeqNo) {
 		return News{}, err
 	}
-	follower := Follower{Client: cl, Dir: dir, Member: own, Keys: []string{key}, Hardware: known.Hardware}
+	follower := Follower{Client: cl, Dir: dir, Member: own, Keys: append([]string{key}, earlier...), Hardware: known.Hardware}
 	result := follower.Follow(ctx, last.Anchor, last.Votes, w)
 	news, follows := last.judge(result, known, w)
-	if follows && known.Statement == w.Anchor.Statement {
+	switch {
+	case earlier != nil && len(news.Passed) > 0:
+		err = member.DropPassed(ctx, w, earlier, result.passed())
+	case earlier == nil && follows && known.Statement == w.Anchor.Statement: // only the node says which keys are earlier ones
 		err = member.SaveAnchor(ctx, &w.Anchor, nil)
 	}
 	next := visit{Anchor: &w.Anchor, Root: w.Root, Votes: result.Mark}
@@ -84,11 +91,49 @@ func SinceLastVisit(ctx context.Context, member state.Dir, cl *client.Client, ow
 	return news, cmp.Or(err, result.Unread)
 }
 
-// resume returns the present state, and the last visit if that is of the same history and has rows.
-func resume(ctx context.Context, cl *client.Client, dir string) (visit, *founding.Watch, error) {
+func (r Result) passed() []string {
+	var ids []string
+	for _, d := range r.Decisions {
+		ids = append(ids, d.Proposal)
+	}
+	return ids
+}
+
+// readVisit returns the zero value unless a directory has a visit with rows.
+func readVisit(dir string) visit {
 	var last visit
 	text, _ := os.ReadFile(filepath.Join(dir, visitFile)) // without it, this is the first visit
-	if json.Unmarshal(text, &last) == nil && last.Anchor != nil && last.Root != nil && last.Votes.HasRows {
+	err := json.Unmarshal(text, &last)
+	if err != nil || last.Anchor == nil || last.Root == nil || !last.Votes.HasRows {
+		return visit{}
+	}
+	return last
+}
+
+// findVisit returns the last visit. If that was before a recovery, it also returns the service's earlier keys.
+func findVisit(ctx context.Context, member state.Dir, cl *client.Client, key string) (visit, []string, error) {
+	last := readVisit(member.Path("visits", key))
+	if last.Anchor != nil && last.Anchor.ServiceKey == key {
+		return last, nil, nil
+	}
+	earlier, err := state.EarlierKeys(ctx, cl)
+	if err != nil || last.Anchor != nil {
+		return last, earlier, err
+	}
+	for _, old := range earlier {
+		dir := member.Path("visits", old)
+		last = readVisit(dir)
+		if last.Anchor != nil {
+			last.Votes = last.Votes.takenFrom(dir)
+			return last, earlier, nil
+		}
+	}
+	return visit{}, nil, nil
+}
+
+// resume returns the present state, and the last visit if that is of the same history.
+func resume(ctx context.Context, cl *client.Client, last visit) (visit, *founding.Watch, error) {
+	if last.Anchor != nil {
 		w, err := state.WatchFrom(ctx, cl, synod.TxID{})
 		if err != nil {
 			return last, nil, err
@@ -116,8 +161,8 @@ func (last visit) judge(result Result, known *founding.Anchor, w *founding.Watch
 	isLater := known.Committed.SeqNo >= last.Anchor.Committed.SeqNo
 	follows = true
 	for _, group := range slices.Sorted(maps.Keys(is)) {
-		covered := result.Cover(group, state.LastWrite(w, group)) && len(result.Recoveries) == 0
-		follows = follows && (accepted[group] == is[group] || (covered && (isLater || accepted[group] == was[group])))
+		covered := result.Cover(group, state.LastWrite(w, group)) && (group != founding.GroupJoinPolicy || len(result.Recoveries) == 0)
+		follows = follows && (accepted[group] == is[group] || (covered && len(result.Recoveries) == 0 && (isLater || accepted[group] == was[group])))
 		if !covered && was[group] != is[group] { // also if the anchor has it: a command with a member's key saves any
 			news.Unexplained = append(news.Unexplained, "no signed vote of a majority explains the change of the "+strings.ReplaceAll(group, "_", " ")+" since your last visit")
 		}

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"slices"
 
 	"synod/client"
 	"synod/internal/base/textfile"
@@ -19,6 +20,33 @@ func FetchFoundings(ctx context.Context, cl *client.Client) (founding.Answer, er
 	var answer founding.Answer
 	_, err := cl.Get(ctx, FoundingPath+"?earlier=true", &answer)
 	return answer, err
+}
+
+// EarlierKeys returns the keys that a node says its service has had, newest first.
+func EarlierKeys(ctx context.Context, cl *client.Client) ([]string, error) {
+	answer, err := FetchFoundings(ctx, cl)
+	if err != nil {
+		return nil, err
+	}
+	var keys []string
+	for _, row := range slices.Backward(append(answer.Earlier, answer.Origin, answer.Current)) {
+		if row == nil {
+			continue
+		}
+		s, err := founding.Parse(row.Statement)
+		if err != nil {
+			return nil, err
+		}
+		if s.Previous == nil || s.Previous.ServiceKey == s.ServiceKey {
+			continue
+		}
+		key, err := fileKey(s.Previous.ServiceKey)
+		if err != nil {
+			return nil, err
+		}
+		keys = append(keys, key)
+	}
+	return keys, nil
 }
 
 // AnchorFile returns the file with the anchor of the service that has a key, or "" if the user

@@ -136,3 +136,36 @@ func (v *Visit) isOver(cast vote, found results) bool {
 	}
 	return true
 }
+
+// DropPassed drops the votes for proposals whose deciding ballots the caller has verified in the history of a watch.
+// Nothing else shows them after a recovery, because its opening deletes the decided proposals.
+func (d Dir) DropPassed(ctx context.Context, w *founding.Watch, earlierKeys, passed []string) error {
+	drop := func(m *memory) {
+		m.Votes = slices.DeleteFunc(m.Votes, func(cast vote) bool { return slices.Contains(passed, cast.Proposal) })
+	}
+	return d.locked(ctx, func() error {
+		key := w.Anchor.ServiceKey
+		own, err := d.memory(key)
+		if err != nil || own.Newest == nil {
+			return err
+		}
+		// A vote must stay until the next recovery would demand its result.
+		if own.Newest.Statement != w.Anchor.Statement || own.Newest.Committed.SeqNo < LastWrite(w, founding.GroupRequests) {
+			return nil
+		}
+		replacing := []string{key}
+		for _, earlier := range earlierKeys {
+			m, err := d.memory(earlier)
+			if err != nil {
+				return err
+			}
+			if slices.Contains(replacing, m.ReplacedBy) { // else this service may be a copy
+				replacing = append(replacing, earlier)
+			}
+		}
+		for _, k := range replacing {
+			err = errors.Join(err, d.change(k, drop))
+		}
+		return err
+	})
+}
