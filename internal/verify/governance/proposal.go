@@ -16,6 +16,7 @@ import (
 	"synod/internal/script/js"
 	"synod/internal/store/kv"
 	"synod/internal/store/tables"
+	"synod/internal/verify/ledgercheck"
 )
 
 // Paths of the handlers that record what members sign.
@@ -27,7 +28,7 @@ const (
 
 // idSearchMax is the number of transactions before a proposal that are searched for the
 // state in its ID, because a proposal is made at one state and ordered later.
-const idSearchMax = 1000
+const idSearchMax = ledgercheck.RootsKept
 
 // proposal checks a transaction that recorded a proposal.
 func (t *transaction) proposal(s *signed) {

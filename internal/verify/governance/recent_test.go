@@ -30,3 +30,27 @@ func TestRecentProposalsMayStay(t *testing.T) {
 		t.Errorf("got findings %+v, want none", r.Findings)
 	}
 }
+
+// A busy service orders many transactions while a constitution runs.
+func TestProposalMayBeOrderedMuchLater(t *testing.T) {
+	s := newService(t, defaultConstitution())
+	raw := s.request(s.members[0], cose.GovHeader{MsgType: cose.MsgProposal}, proposalOf("trigger_snapshot", nil))
+	made, _ := s.handle(s.members[0], raw)
+	defer made.Release()
+	for range 5000 {
+		s.tx(func(tx *kv.Tx) { tx.Put("public:records", []byte("key"), []byte("value")) })
+	}
+	s.sign()
+	s.tx(func(tx *kv.Tx) {
+		for _, m := range made.WriteSet().Maps {
+			for _, w := range m.Writes {
+				tx.Put(m.Name, w.Key, w.Value)
+			}
+		}
+	})
+	s.sign()
+	r := s.replay()
+	if len(r.Findings) != 0 || r.Proposals != 2 {
+		t.Errorf("got %d proposals and the findings %+v, want 2 and none", r.Proposals, r.Findings)
+	}
+}

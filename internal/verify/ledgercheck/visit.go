@@ -22,8 +22,8 @@ type Entry struct {
 	tree *merkle.Tree
 }
 
-// RootsKept is the number of earlier entries that RootAt knows.
-const RootsKept = 4096
+// RootsKept is the number of earlier entries that RootAt knows. Each takes 64 bytes.
+const RootsKept = 100_000
 
 // RootAt returns the Merkle root over the entries up to a recent one. Call it only during the visit.
 func (e Entry) RootAt(seqno synod.SeqNo) ([32]byte, bool) {
