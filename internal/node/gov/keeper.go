@@ -67,7 +67,7 @@ func checkKeeperProposal(c *app.Context, body []byte) error {
 	if err != nil {
 		return errTable(err)
 	}
-	if info.Status != tables.ServiceRecovering || !onlyOpens(body) {
+	if info.Status != tables.ServiceRecovering || !OnlyOpens(body) {
 		return synod.Errorf(403, synod.CodeAuthorizationFailed,
 			"A keeper may only propose and vote for the single action transition_service_to_open, while the service is Recovering. Use the member's own key.")
 	}
@@ -82,9 +82,9 @@ func checkKeeperBallot(c *app.Context, body []byte, ballot string) error {
 	return checkKeeperProposal(c, body)
 }
 
-// onlyOpens reports whether a proposal opens the service, and says nothing else that a constitution could
+// OnlyOpens reports whether a proposal opens the service, and says nothing else that a constitution could
 // act on. It decodes into maps, because Go matches the fields of a struct in any case, and JavaScript does not.
-func onlyOpens(body []byte) bool {
+func OnlyOpens(body []byte) bool {
 	var proposal map[string]json.RawMessage
 	err := json.Unmarshal(body, &proposal)
 	delete(proposal, "reason")

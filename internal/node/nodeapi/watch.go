@@ -6,6 +6,7 @@ import (
 	"synod"
 	"synod/app"
 	"synod/internal/node/core"
+	"synod/internal/node/gov"
 	"synod/internal/node/lifecycle"
 	"synod/internal/store/founding"
 	"synod/internal/store/kv"
@@ -70,22 +71,16 @@ func (n *API) watchOf(state *kv.Tx, root *receipt.SignedRoot) (*founding.Watch, 
 	return &founding.Watch{Root: root, Anchor: a, Written: founding.WrittenOf(state)}, nil
 }
 
-// beforeOpen returns Watch.BeforeOpen. The text of a proposal is written only once.
+// beforeOpen returns Watch.BeforeOpen. The text of a proposal is written only once. It leaves out openings,
+// because recoveries leave them open for ever, and nodes need not have the ledger since then.
 func (n *API) beforeOpen(state *kv.Tx) (before synod.TxID) {
 	state.EachKey(tables.Proposals, func(id, body []byte, made synod.SeqNo) bool {
 		info, _ := core.Readable[tables.ProposalInfo](state, tables.ProposalsInfo, string(id))
 		view, known := n.Replica.ViewOf(made - 1)
-		if known && info.State == tables.ProposalOpen && (before.SeqNo == 0 || made <= before.SeqNo) && !onlyOpens(body) {
+		if known && info.State == tables.ProposalOpen && (before.SeqNo == 0 || made <= before.SeqNo) && !gov.OnlyOpens(body) {
 			before = synod.TxID{View: view, SeqNo: made - 1}
 		}
 		return true
 	})
 	return before
-}
-
-// onlyOpens reports whether a proposal has no effect on an open service. Recoveries leave such proposals open for
-// ever, and nodes need not have the ledger since then.
-func onlyOpens(body []byte) bool {
-	actions, _ := tables.ProposedActions(body) // a constitution may define another format
-	return len(actions) == 1 && actions[0].Name == "transition_service_to_open"
 }
