@@ -23,6 +23,7 @@ type Offer struct {
 	Proposals map[string]tables.ProposalState
 
 	recoveries []founded // that have led to Key, newest first
+	marks      [][]byte  // those of Messages that may be a CopyMark
 }
 
 // founded is one recovery.
@@ -45,6 +46,9 @@ func NewOffer(key string, answer *founding.Answer, messages [][]byte) *Offer {
 		}
 	}
 	offer := &Offer{Key: key, Messages: messages}
+	offer.marks = slices.DeleteFunc(slices.Clone(messages), func(message []byte) bool {
+		return !bytes.Contains(message, []byte(`copy"`))
+	})
 	passed := map[string]bool{key: true} // statements may form a circle
 	for r := made[key]; r.row != nil && !passed[r.Previous.ServiceKey]; r = made[r.Previous.ServiceKey] {
 		passed[r.Previous.ServiceKey] = true
@@ -91,7 +95,7 @@ func CopyMark(key string) []byte {
 
 // IsMarkedAsCopy reports whether the ledger has a CopyMark for a key.
 func (o *Offer) IsMarkedAsCopy(key string) bool {
-	return slices.ContainsFunc(o.Messages, func(message []byte) bool { return IsCopyMark(message, key) })
+	return slices.ContainsFunc(o.marks, func(message []byte) bool { return IsCopyMark(message, key) })
 }
 
 // IsCopyMark verifies no signature: nodes store only members' statements, and a mark can only add a doubt.

@@ -39,6 +39,7 @@ type moment struct {
 
 	carries  bool // the node stores signed statements
 	messages [][]byte
+	groups   succession.Groups // of messages, once follow has needed them
 	chains   map[*succession.Consortium]*succession.Chain
 }
 
@@ -176,7 +177,10 @@ func (m *moment) follow(c *succession.Consortium) *succession.Chain {
 		return &succession.Chain{}
 	}
 	if m.chains[c] == nil {
-		chain, err := c.Follow(m.messages)
+		if m.groups == nil {
+			m.groups = succession.Group(m.messages)
+		}
+		chain, err := c.FollowGroups(m.groups)
 		if err != nil {
 			return &succession.Chain{}
 		}

@@ -36,7 +36,7 @@ type Record struct {
 	// Address is where the member has last reached the service.
 	Address  string `json:"address,omitempty"`
 	Hardware bool   `json:"hardware,omitempty"`
-	// Operators has the keys of the operator members at Root. They may vouch for a recovery on virtual nodes.
+	// Operators has the keys of the operator members, at Root or later. They may vouch for a recovery on virtual nodes.
 	Operators []string `json:"operators,omitempty"`
 	// Root extends each root that the member has signed. Whatever it signs next must extend Root.
 	Root *receipt.SignedRoot `json:"root"`
@@ -63,24 +63,19 @@ type Candidate struct {
 	Copy     bool   `json:"copy,omitempty"`     // the original service goes on
 }
 
-// ParseRecords reads what Encode has returned. Only nil stands for a member without records: an empty
-// or damaged text must not let a member sign a second history.
-func ParseRecords(text []byte) (*Records, error) {
-	if text == nil {
-		return &Records{Version: RecordsVersion}, nil
-	}
-	all := &Records{}
-	err := textfile.UnmarshalStrict(text, all)
+func parseRecords(text []byte) (Records, error) {
+	var all Records
+	err := textfile.UnmarshalStrict(text, &all)
 	if err != nil {
-		return nil, err
+		return all, err
 	}
 	if all.Version != RecordsVersion {
-		return nil, fmt.Errorf("the version is %d, and this release reads version %d", all.Version, RecordsVersion)
+		return all, fmt.Errorf("the version is %d, and this release reads version %d", all.Version, RecordsVersion)
 	}
 	for i, r := range all.Services {
-		err = r.validateOnce()
+		err = r.validate()
 		if err != nil {
-			return nil, fmt.Errorf("services[%d]: %w", i, err)
+			return all, fmt.Errorf("services[%d]: %w", i, err)
 		}
 	}
 	return all, nil

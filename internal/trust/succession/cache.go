@@ -2,38 +2,31 @@ package succession
 
 import (
 	"bytes"
-	"sync"
+	"slices"
+
+	"synod/internal/base/memo"
+	"synod/internal/crypto/trusted"
 )
 
-// cacheSizeMax bounds the bytes of the cached messages. It is enough for about 1,500 statements.
-const cacheSizeMax = 4 << 20
-
-// cache has statements by their messages. A member follows the whole list once for each key in its record, and
-// a keeper twice a second during a recovery. If each pass verified the signatures again, the time would grow
-// with the square of the number of recoveries.
-var cache struct {
-	sync.Mutex
-	statements map[string]*Signed
-	size       int
-}
+// A member follows the whole list once for each key in its record, and a keeper twice a second during a recovery.
+// Without these caches, each pass would parse and verify all that earlier recoveries have left.
+var (
+	statements memo.Cache[*Signed]
+	lists      memo.Cache[[][]byte]
+	services   memo.Cache[trusted.Identity]
+	floors     memo.Cache[struct{}]
+)
 
 // Parse reads a signed statement. It verifies no signature. Callers share the result, and must not change it.
 func Parse(message []byte) (*Signed, error) {
-	cache.Lock()
-	defer cache.Unlock()
-	known := cache.statements[string(message)]
-	if known != nil {
-		return known, nil
-	}
-	s, err := parse(bytes.Clone(message)) // it is verified later, when the caller may have reused its buffer
-	if err != nil {
-		return nil, err
-	}
-	if cache.statements == nil || cache.size+len(message) > cacheSizeMax {
-		cache.statements = map[string]*Signed{}
-		cache.size = 0
-	}
-	cache.statements[string(message)] = s
-	cache.size += len(message)
-	return s, nil
+	return statements.Get(message, func() (*Signed, error) {
+		return parse(bytes.Clone(message)) // it is verified later, when the caller may have reused its buffer
+	})
+}
+
+// ParseList reads the response at Path, or a file with it, and returns the messages.
+// Callers share the bytes of each message, and must not change them.
+func ParseList(response []byte) ([][]byte, error) {
+	messages, err := lists.Get(response, func() ([][]byte, error) { return parseList(response) })
+	return slices.Clone(messages), err
 }

@@ -41,11 +41,16 @@ type agreement []*Signed
 
 // Follow finds the keys and sets of members that the messages prove. The consortium must have passed Validate.
 func (c *Consortium) Follow(messages [][]byte) (*Chain, error) {
+	return c.FollowGroups(Group(messages))
+}
+
+// FollowGroups is Follow for a caller that follows the same messages from many files.
+func (c *Consortium) FollowGroups(groups Groups) (*Chain, error) {
 	service, err := c.Service()
 	if err != nil {
 		return nil, err
 	}
-	chain := c.newChain(c.Seen(), messages)
+	chain := c.chainOf(c.Seen(), groups)
 	chain.keys[service.Fingerprint()] = &Key{Identity: service, Root: c.Floor}
 	chain.acceptAll()
 	return chain, nil
@@ -53,6 +58,10 @@ func (c *Consortium) Follow(messages [][]byte) (*Chain, error) {
 
 // newChain begins with one set of members, and no key.
 func (c *Consortium) newChain(start Seen, messages [][]byte) *Chain {
+	return c.chainOf(start, Group(messages))
+}
+
+func (c *Consortium) chainOf(start Seen, groups Groups) *Chain {
 	return &Chain{
 		file:        c,
 		start:       start,
@@ -60,7 +69,7 @@ func (c *Consortium) newChain(start Seen, messages [][]byte) *Chain {
 		signedAt:    map[string]synod.SeqNo{},
 		keys:        map[string]*Key{},
 		oldKeys:     map[string][]string{},
-		pending:     c.agreements(messages),
+		pending:     c.agreements(groups),
 	}
 }
 
@@ -75,13 +84,16 @@ func (c *Chain) acceptAll() {
 	}
 }
 
-// agreements groups the messages by their subject, in the order of their roots.
-func (c *Consortium) agreements(messages [][]byte) []agreement {
-	var all []agreement
+// Groups has statements by their subject, in the order of their roots.
+type Groups []agreement
+
+// Group leaves out the messages that are no statements.
+func Group(messages [][]byte) Groups {
+	var all Groups
 	index := map[string]int{}
 	for _, message := range messages {
 		s, err := Parse(message)
-		if err != nil || c.supersedes(s) {
+		if err != nil {
 			continue
 		}
 		subject := s.Subject()
@@ -97,6 +109,18 @@ func (c *Consortium) agreements(messages [][]byte) []agreement {
 		slices.SortStableFunc(a, func(x, y *Signed) int { return cmp.Compare(y.Root.TxID.SeqNo, x.Root.TxID.SeqNo) })
 	}
 	slices.SortStableFunc(all, func(a, b agreement) int { return cmp.Compare(a[0].Root.TxID.SeqNo, b[0].Root.TxID.SeqNo) })
+	return all
+}
+
+// agreements returns a copy of the groups, without what the file supersedes.
+func (c *Consortium) agreements(groups Groups) []agreement {
+	var all []agreement
+	for _, a := range groups {
+		a = slices.DeleteFunc(slices.Clone(a), c.supersedes)
+		if len(a) > 0 {
+			all = append(all, a)
+		}
+	}
 	return all
 }
 

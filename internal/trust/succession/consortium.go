@@ -48,7 +48,8 @@ func Majority(n int) int { return n/2 + 1 }
 
 // Service returns the identity that the file names.
 func (c *Consortium) Service() (trusted.Identity, error) {
-	id, err := trusted.Parse([]byte(c.ServiceCertificate))
+	text := []byte(c.ServiceCertificate)
+	id, err := services.Get(text, func() (trusted.Identity, error) { return trusted.Parse(text) })
 	if err != nil {
 		return id, fmt.Errorf("service_certificate: %w", err)
 	}
@@ -89,7 +90,10 @@ func (c *Consortium) Validate() error {
 	if c.Floor == nil {
 		return errors.New("floor is missing")
 	}
-	err = c.Floor.Verify(receipt.Options{ServiceCert: service.PEM()})
+	input := fmt.Appendf(nil, "%d %s%s %s%s", len(c.ServiceCertificate), c.ServiceCertificate, c.Floor.TxID, c.Floor.Root[:], c.Floor.Signature)
+	_, err = floors.Get(input, func() (struct{}, error) {
+		return struct{}{}, c.Floor.Verify(receipt.Options{ServiceCert: service.PEM()})
+	})
 	if err != nil {
 		return fmt.Errorf("floor is not a root that the key of service_certificate has signed: %w", err)
 	}

@@ -204,8 +204,7 @@ func (s *Signed) Subject() string {
 // messagesMax bounds the work for a list. It is enough for 100 members and 500 recoveries.
 const messagesMax = 50_000
 
-// ParseList reads the response at Path, or a file with it, and returns the messages.
-func ParseList(response []byte) ([][]byte, error) {
+func parseList(response []byte) ([][]byte, error) {
 	text, err := textfile.Decode(response)
 	if err != nil {
 		return nil, fmt.Errorf("the list of successions: %w", err)

@@ -1,0 +1,2 @@
+// Package memo remembers the results of functions that depend only on their input.
+package memo
