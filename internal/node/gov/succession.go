@@ -36,15 +36,19 @@ func (g *gov) submitSuccession(c *app.Context) error {
 
 // listSuccessions also returns the messages of former members, which old trust files need.
 func (g *gov) listSuccessions(c *app.Context) error {
-	list := listJSON[[]byte]{Value: [][]byte{}}
-	err := tables.EachJSON(c.Tx(), tables.Successions, func(_ string, row tables.SignedStatements) bool {
-		for _, message := range row {
-			list.Value = append(list.Value, message)
+	err := c.JSON(nil) // refuses a client that does not accept JSON
+	if err != nil {
+		return err
+	}
+	// The rows grow with each recovery, and already have the form of the response. So they are joined, not decoded.
+	var parts [][]byte
+	c.Tx().ForEach(tables.Successions, func(_, row []byte) bool {
+		messages := bytes.TrimSuffix(bytes.TrimPrefix(row, []byte("[")), []byte("]"))
+		if len(messages) > 0 {
+			parts = append(parts, messages)
 		}
 		return true
 	})
-	if err != nil {
-		return errTable(err)
-	}
-	return c.JSON(list)
+	c.Bytes("application/json", slices.Concat([]byte(`{"value":[`), bytes.Join(parts, []byte(",")), []byte("]}")))
+	return nil
 }

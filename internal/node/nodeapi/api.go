@@ -66,6 +66,7 @@ type API struct {
 	AppEndpoints, AppModules atomic.Uint32
 	usage                    usage
 	digests                  founding.DigestCache
+	foundings                atomic.Pointer[founding.Answer] // see earlier
 }
 
 // Custody is what the endpoints may ask of the key gate. None of these methods returns a secret.

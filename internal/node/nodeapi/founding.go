@@ -26,14 +26,17 @@ func (n *API) founding(c *app.Context) (*founding.Answer, error) {
 		return nil, err
 	}
 	out := &founding.Answer{Current: current}
-	if out.Origin, err = founding.Origin(c.Tx(), key); err != nil {
+	if !hasMade(current, key) {
+		out.Origin, err = founding.Origin(c.Tx(), key)
+	}
+	if err != nil {
 		return nil, err
 	}
 	if out.Origin != nil && current != nil && bytes.Equal(out.Origin.Statement, current.Statement) {
 		out.Origin = nil
 	}
 	if earlier, _ := c.Query("earlier"); earlier == "true" {
-		if out.Earlier, err = founding.Recoveries(c.Tx(), current); err != nil {
+		if out.Earlier, err = n.earlier(c.Tx(), current); err != nil {
 			return nil, err
 		}
 	}
@@ -41,6 +44,28 @@ func (n *API) founding(c *app.Context) (*founding.Answer, error) {
 		return nil, err
 	}
 	return out, nil
+}
+
+// earlier is founding.Recoveries. Keepers ask in each round of a recovery, and the table changes only with current.
+func (n *API) earlier(tx app.Tx, current *tables.Founding) ([]*tables.Founding, error) {
+	last := n.foundings.Load()
+	if last != nil && current != nil && bytes.Equal(last.Current.Statement, current.Statement) {
+		return last.Earlier, nil
+	}
+	rows, err := founding.Recoveries(tx, current)
+	if err == nil && current != nil {
+		n.foundings.Store(&founding.Answer{Current: current, Earlier: rows})
+	}
+	return rows, err
+}
+
+// hasMade reports whether a key is new in a statement. No earlier one can name it then, so these need not be read.
+func hasMade(row *tables.Founding, key string) bool {
+	if row == nil {
+		return false
+	}
+	s, err := founding.Parse(row.Statement)
+	return err == nil && s.Kind == founding.Recovery && s.ServiceKey == key
 }
 
 // anchor returns what members keep of an open service, or nil. A recovery that members have not

@@ -96,6 +96,15 @@ func (b Bytes) MarshalJSON() ([]byte, error) {
 
 // UnmarshalJSON accepts base64 text or an array of numbers from 0 to 255.
 func (b *Bytes) UnmarshalJSON(text []byte) error {
+	// Base64 needs no escapes, so a second pass of the JSON decoder is seldom necessary.
+	if len(text) > 2 && text[0] == '"' && text[len(text)-1] == '"' {
+		encoded := text[1 : len(text)-1]
+		out, err := base64.StdEncoding.Strict().AppendDecode(nil, encoded)
+		if err == nil && base64.StdEncoding.EncodedLen(len(out)) == len(encoded) { // the decoder ignores line breaks
+			*b = out
+			return nil
+		}
+	}
 	if len(text) > 0 && text[0] == '[' {
 		var nums []uint16
 		if err := json.Unmarshal(text, &nums); err != nil {
