@@ -302,6 +302,7 @@ linters:
             - synod/internal/govwire
             - synod/internal/member
             - synod/internal/node/config
+            - synod/internal/node/gov
             - synod/internal/node/nodewire
             - synod/internal/script
             - synod/internal/store
