@@ -3,7 +3,6 @@ package succession
 import (
 	"slices"
 
-	"synod/internal/crypto/identity"
 	"synod/internal/govwire"
 )
 
@@ -17,8 +16,7 @@ func (c *Chain) keeperCounts(s *Signed) bool {
 	if d.Since >= c.file.Floor.TxID.SeqNo && c.keys[d.Header.Service] != nil {
 		return true
 	}
-	keeper := identity.ServiceKID(d.Keeper())
-	return slices.ContainsFunc(c.file.Members, func(m Member) bool { return m.Key == s.SignerKey && m.Keeper == keeper })
+	return slices.ContainsFunc(c.file.Members, func(m Member) bool { return m.Key == s.SignerKey && m.Keeper == s.keeperKey })
 }
 
 // outdatedKeepers says why the file counts other keepers than the response at govwire.PathMembers has, or returns "".

@@ -119,6 +119,7 @@ type Signed struct {
 	Identity  trusted.Identity // of Service
 	// Delegation names the keeper that has signed for Signer, or is nil.
 	Delegation *cose.Delegation
+	keeperKey  string // the fingerprint of that keeper
 
 	verifySigner, verifyRoot func() error // each remembers its result
 }
@@ -168,6 +169,7 @@ func parse(message []byte) (*Signed, error) {
 		if s.Kind != KindSuccession || s.Delegation.Keeper() == nil {
 			return nil, errors.New("a keeper may sign only successions, and needs a delegation that names it")
 		}
+		s.keeperKey = identity.ServiceKID(s.Delegation.Keeper())
 	}
 	s.SignerKey = identity.ServiceKID(signer)
 	s.Identity = trusted.FromCertificate(service)
