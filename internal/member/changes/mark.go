@@ -37,7 +37,7 @@ func (m Mark) load(dir string) (*majority.State, error) {
 	}
 	file, text := filepath.Join(dir, m.name()), m.unsaved
 	if text == nil {
-		text, _ = os.ReadFile(file) // the digest shows a failure
+		text, _ = os.ReadFile(file) //nolint:gosec // the member's own file. The digest shows a failure
 	}
 	if sha256hex.Sum(text) != m.Digest {
 		return s, fmt.Errorf("%s is missing or damaged", file)
@@ -47,7 +47,7 @@ func (m Mark) load(dir string) (*majority.State, error) {
 
 // takenFrom returns the mark with its state from a directory, so that it can be loaded and saved in another.
 func (m Mark) takenFrom(dir string) Mark {
-	m.unsaved, _ = os.ReadFile(filepath.Join(dir, m.name())) // load reports a failure
+	m.unsaved, _ = os.ReadFile(filepath.Join(dir, m.name())) //nolint:gosec // the member's own file. load reports a failure
 	return m
 }
 

@@ -102,7 +102,7 @@ func (r Result) passed() []string {
 // readVisit returns the zero value unless a directory has a visit with rows.
 func readVisit(dir string) visit {
 	var last visit
-	text, _ := os.ReadFile(filepath.Join(dir, visitFile)) // without it, this is the first visit
+	text, _ := os.ReadFile(filepath.Join(dir, visitFile)) //nolint:gosec // the member's own file. Without it, this is the first visit
 	err := json.Unmarshal(text, &last)
 	if err != nil || last.Anchor == nil || last.Root == nil || !last.Votes.HasRows {
 		return visit{}
