@@ -182,8 +182,9 @@ func TestKeeperRemembersOffers(t *testing.T) {
 	s.follow(committed)
 }
 
+// Only on hardware does a change since the last poll make an offer fail. The next test needs that too.
 func TestKeeperJudgesOffersThatFailItsCheck(t *testing.T) {
-	s := newSeatedService(t, "virtual")
+	s := newSeatedService(t, "snp")
 	s.backUp("A", "cut")
 	s.pass("trigger_snapshot")
 	s.until("^ready", "k0", "k1")
@@ -202,7 +203,7 @@ func TestKeeperJudgesOffersThatFailItsCheck(t *testing.T) {
 }
 
 func TestKeeperCallsOnlyAboutTheLongestOffer(t *testing.T) {
-	s := newSeatedService(t, "virtual")
+	s := newSeatedService(t, "snp")
 	s.backUp("A", "cut")
 	s.pass("trigger_snapshot")
 	s.until("^ready", "k0", "k1")
