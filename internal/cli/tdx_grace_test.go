@@ -16,8 +16,7 @@ func TestKeepersRecoverInAGracePeriod(t *testing.T) {
 	s := newKeptService(t, "tdx", "")
 	s.intel = simulated.Collateral{Evaluation: 20, Status: "OutOfDate"}
 	s.pass("set_tdx_grace_period --arg tcb_date=" + simulated.TCBDate + " --arg until=" + day(10))
-	s.until("^ready", "k0", "k1")
-	s.until("^blocked", "k2") // its member has not voted
+	s.until("^ready", "k0", "k1", "k2")
 	s.run(command.ExitUnverified, "identity verify --policy policy.json", "the service admits firmware on Intel TDX that is out of date")
 
 	s.reboot("A", "B", 'a')

@@ -112,7 +112,7 @@ func (n *network) review(s *service, m *person, acceptLoss uint64) (*founding.Ch
 	}
 	reviewed, err := member.Review(n.ctx, want)
 	refusal, ok := errors.AsType[*signing.Error](err)
-	if ok && s.forged && strings.Contains(refusal.Message, "these tables have changed") {
+	if ok && s.forged && strings.Contains(refusal.Message, "since your last visit") {
 		n.succeeds("a member notices forged access", nil)
 	} else if ok {
 		want.AcceptChanges = refusal.Changes
