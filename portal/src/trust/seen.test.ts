@@ -62,8 +62,16 @@ async function visit(shows: Partial<typeof honest>): Promise<void> {
 // No node's offer is recorded. So an accepted verdict ends at the last check, like a key that the server has put in.
 const ACCEPTED = 'another key for shares than the node offers'
 
+// A recovery drops the proposals that were open.
+const undecided = {
+  '/gov/members/proposals?api-version=2024-07-01': {
+    status: 200,
+    body: btoa(JSON.stringify({ value: [{ proposalId: id, proposalState: 'Dropped' }] })),
+  },
+}
+
 async function seal(recovery: string, consent: Consent, offer = {}, mark = '\x01\x01\x01\x01'): Promise<Withheld> {
-  const responses = withoutKeepers(nodes[recovery].responses)
+  const responses = withoutKeepers({ ...nodes[recovery].responses, ...undecided })
   const review = { known: await knownOf(pin), consent, responses }
   const options = { serviceCert: nodes[recovery].certificate, offer, review }
   return (await new Verifier().share(utf8('\x01'.repeat(40) + mark), options)) as Withheld
@@ -96,7 +104,9 @@ test('a share needs the consent to this verdict, and to its loss', async () => {
 test('the server cannot hide a vote behind another change', async () => {
   await voteFor('remove_member')
   await visit({ txid: '4.42', anchor: { committed: '4.42', tables: { ...pin.anchor!.tables, users: 'other' } } })
-  expect(doubts(await seal('honest', {}))).toEqual(['tables', 'vote'])
+  const withheld = await seal('honest', {})
+  expect(doubts(withheld)).toEqual(['vote'])
+  expect(withheld.verdict?.notices?.map(n => n.kind)).toEqual(['tables'])
 })
 
 test('a harmless vote on virtual nodes costs no tunnel', async () => {
