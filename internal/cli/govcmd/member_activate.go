@@ -40,7 +40,7 @@ charter of a network that you have created. Other founders pass --charter. It
 also shows who can open the data. Exit code 3: the service differs.
 
 If the member's share leaves the recovery threshold below a majority, the command
-proposes to raise it, on a terminal or with a context.
+proposes to raise it. In a script, it only prints the commands for that.
 
 If the key is kept elsewhere, sign two requests there and send each with synod
 proposal submit. --cert and --digest-out write the first; its response contains a

@@ -153,7 +153,8 @@ func planRaise(ctx context.Context, env *command.Env, c *cobra.Command, cl *clie
 	step += ", and once that has passed: synod proposal create --action " + rekey.Name + " --vote"
 	return func() {
 		c.PrintErrf("The recovery threshold is %d, which is less than a majority of the members with a share.\n", state.Threshold)
-		if (&thresholdFlag{env: env}).isOldScript() {
+		// Released scripts, also those with a context, count on their own proposals and number of shares.
+		if !env.Interactive() {
 			c.PrintErrln("To raise it, run: " + step)
 			return
 		}
