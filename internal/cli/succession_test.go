@@ -12,6 +12,7 @@ import (
 	"synod/constitutions"
 	"synod/internal/cli/command"
 	"synod/internal/consortium/signing"
+	"synod/internal/consortium/tally"
 	"synod/internal/crypto/trusted"
 	"synod/internal/govwire"
 	"synod/internal/lab/testkit"
@@ -33,6 +34,14 @@ type lineage struct {
 
 func newLineage(t *testing.T) *lineage {
 	t.Helper()
+	l := newLineageKeys(t)
+	l.found("A")
+	return l
+}
+
+// newLineageKeys returns a lineage that has no service yet.
+func newLineageKeys(t *testing.T) *lineage {
+	t.Helper()
 	tier.Check(t)
 	t.Chdir(t.TempDir())
 	l := &lineage{consortium: &consortium{t: t, env: map[string]string{"XDG_STATE_HOME": "state"}}}
@@ -41,16 +50,21 @@ func newLineage(t *testing.T) *lineage {
 		l.run(0, "member keygen --curve secp256r1 --name "+name, "")
 	}
 	l.must(os.WriteFile("constitution.js", []byte(constitutions.Default()), 0o600))
-	l.found("A")
 	return l
 }
 
-// found starts a service in which only m0 has a share.
-func (l *lineage) found(dir string) {
+// startService starts a service in which only m0 has a share.
+func (l *lineage) startService(dir string) {
 	l.t.Helper()
 	l.stop = l.node(dir, `"type": "Start", "start": {"constitution_files": ["constitution.js"], "members": [
   {"certificate_file": "m0_cert.pem", "encryption_public_key_file": "m0_enc_pubk.pem"},
   {"certificate_file": "m1_cert.pem"}, {"certificate_file": "m2_cert.pem"}]}`, tee.Virtual())
+}
+
+// found starts a service, and opens it.
+func (l *lineage) found(dir string) {
+	l.t.Helper()
+	l.startService(dir)
 	l.run(0, "member activate --as m0", "")
 	l.run(0, "trust write --out early.json", "the number of active members is 1")
 	l.run(0, "member activate --as m1 --as m2", "")
@@ -294,6 +308,44 @@ func TestSigningNeedsAPlainVoteInFavour(t *testing.T) {
 	l.open("--previous-identity A/cert.pem", "you have not signed")
 	l.run(0, "trust sign --as m1 --as m2 --previous-identity A/cert.pem --accept-loss 100", hasSigned)
 	l.run(0, "trust write --policy A.json --out B.json", "n0")
+}
+
+func TestSigningTakesEachBallotThatIsPlainlyInFavour(t *testing.T) {
+	l := newLineage(t)
+	vote := func(id, member, ballot, pattern string) {
+		t.Helper()
+		l.must(os.WriteFile("ballot.js", []byte(ballot), 0o600))
+		l.run(0, "proposal vote --ballot ballot.js --as "+member+" "+id, pattern)
+	}
+	id := l.proposeMember("n0")
+	vote(id, "m0", tally.BallotForText(strings.Repeat("0", 64)), "signs no members")
+	l.wantStatements(0)
+	vote(id, "m1", "export function vote (rawProposal, proposerId)\n{\n  return true\n}", `\+ n0`)
+	vote(id, "m2", "export function vote() { return true; }", "Accepted")
+	l.run(0, "trust write --policy A.json --out next.json", "n0")
+
+	// Nobody signs this change, so only the members' records show that signatures are missing.
+	id = l.proposeMember("n1")
+	vote(id, "m0", "export function vote() { return 1 < 2; }", "signs no members")
+	vote(id, "m1", "export function vote() { return 1 < 2; }", "Accepted")
+	l.run(0, "status --as m2", "Sign the present members(?s:.*)synod trust sign")
+}
+
+func TestSigningByAFounderWhoActivatesLate(t *testing.T) {
+	l := newLineageKeys(t)
+	l.startService("A")
+	l.run(0, "member activate --as m0", "")
+	l.run(0, "proposal create --action transition_service_to_open --arg next_service_identity=@A/cert.pem --vote --as m0", "Accepted")
+	l.run(0, "trust write --out A.json", "")
+	l.run(0, "member add n0_cert.pem --as m0", "")
+	l.run(0, "member activate --as m1", "")
+	l.run(command.ExitUnverified, "trust write --policy A.json --out next.json", "too few of the file's members")
+	l.run(0, "status --as m1", "Sign the present members(?s:.*)synod trust sign")
+	l.run(0, "trust sign --as m1", "has signed the present members")
+	l.run(0, "trust write --policy A.json --out next.json", "n0")
+	if said := l.run(0, "status --as m1", "(?s).*")[0]; strings.Contains(said, "trust sign") {
+		t.Errorf("the task stays:\n%s", said)
+	}
 }
 
 func TestSigningReportsWhatVotesCannotSign(t *testing.T) {

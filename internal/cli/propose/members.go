@@ -14,6 +14,7 @@ import (
 
 	"synod/client"
 	"synod/internal/base/printable"
+	"synod/internal/base/sha256hex"
 	"synod/internal/base/textfile"
 	"synod/internal/cli/command"
 	"synod/internal/consortium/signing"
@@ -72,7 +73,7 @@ func VotesOn(ctx context.Context, cmd *cobra.Command, cl *client.Client, members
 	switch {
 	case err != nil:
 		v.warn("%v. Your vote signs no members", err)
-	case ballot != client.BallotFor:
+	case !isFor(ballot, body):
 		v.warn("a ballot of your own signs no members, and %s", signAfterwards)
 	default:
 		v.body = body
@@ -259,6 +260,13 @@ func (r *Prepared) SaveVote(ctx context.Context, env *command.Env, cl *client.Cl
 	if err != nil {
 		command.Warn(env, voteNotSaved, err)
 	}
+}
+
+// isFor reports whether a ballot votes for a text in each state of the service. Of another script, only the
+// service would know how it has voted, and its word must not make a member sign.
+func isFor(ballot string, body []byte) bool {
+	side, only := tally.SideOf(ballot)
+	return side == tally.For && (only == "" || only == sha256hex.Sum(body))
 }
 
 // isAgainst is false for a script whose side is unknown, because that may vote in favour.

@@ -35,7 +35,7 @@ func (s *survey) checkRecords(ctx context.Context) error {
 	s.env.State().MarkCopy(status)
 	s.known.Signatures = status
 	if status.Unproven != nil {
-		s.warn("your trust file does not follow the present members, because too few have signed them. synod status tells each member who has to sign")
+		s.warn("your trust file does not follow the present members, because too few have signed them: %s", status.Remedy)
 	}
 	if status.Outdated != "" {
 		s.warn("your trust file accepts the service, but %s", status.Outdated)
@@ -57,7 +57,8 @@ func (s *survey) checkRecords(ctx context.Context) error {
 			continue // a record that follows a recovery counts as consent to its loss
 		}
 		member := records.Member{State: s.env.State(), Client: s.client, ID: who.ID, Policy: policy}
-		_, err = member.Follow(ctx)
+		unproven, err := member.Follow(ctx)
+		s.report.You[i].isRecordBehind = unproven != nil
 		if err != nil {
 			s.warn("the record of %s was not updated: %s", who.Name, causeOf(err))
 		}

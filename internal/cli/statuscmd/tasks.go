@@ -41,6 +41,8 @@ type person struct {
 
 	key     string           // its fingerprint
 	records *signing.Records // nil if this machine keeps none
+
+	isRecordBehind bool // as in todo.Member
 }
 
 // task is something that waits for one of the user's keys.
@@ -75,7 +77,7 @@ func (s *survey) addTasks() {
 	s.known.Keepers = s.report.Keepers
 	s.known.Members = nil
 	for _, who := range s.report.You {
-		s.known.Members = append(s.known.Members, todo.Member{ID: who.ID, Key: who.key, Records: who.records})
+		s.known.Members = append(s.known.Members, todo.Member{ID: who.ID, Key: who.key, Records: who.records, IsRecordBehind: who.isRecordBehind})
 	}
 	for _, t := range todo.List(s.known) {
 		for _, who := range s.report.You {

@@ -51,19 +51,23 @@ func (m *moment) provesMembersBySets(c *succession.Consortium) bool {
 
 // isMissed reports whether a trust file that is older than the member's record may lack its signature under the
 // present members. A member who was admitted before them, and has activated after them, has no such file. So each
-// set with this member that a vote has signed stands for one.
+// set with this member that a vote has signed stands for one. So does the set before a change: nobody signs the founders.
 func (d *decision) isMissed() bool {
 	present, own := succession.Keys(d.members), trusted.Fingerprint(d.signer)
 	for _, message := range d.messages {
 		s, err := succession.Parse(message)
-		if err != nil || s.Kind != succession.KindMembers || s.Proposal == "" || slices.Contains(d.openProposals, s.Proposal) {
+		if err != nil || s.Kind == succession.KindSuccession || s.Proposal == "" || slices.Contains(d.openProposals, s.Proposal) {
 			continue
 		}
-		if !slices.Contains(s.Members, own) || !slices.Contains(present, s.SignerKey) || s.Verify() != nil {
+		keys := s.Before() // of a set, these are its members
+		if !slices.Contains(keys, own) || !slices.Contains(present, s.SignerKey) || s.Verify() != nil {
 			continue
 		}
 		file := &succession.Consortium{ServiceCertificate: string(s.Identity.PEM()), Floor: s.Root}
-		for _, key := range s.Members {
+		if s.Kind == succession.KindChange {
+			file.OpenProposals = append([]string{s.Proposal}, s.Open...)
+		}
+		for _, key := range keys {
 			file.Members = append(file.Members, succession.Member{Key: key})
 		}
 		if !d.provesMembersBySets(file) {

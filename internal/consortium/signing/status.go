@@ -50,6 +50,8 @@ type Subject struct {
 	Members  []string        `json:"members,omitempty"`
 	Proposal string          `json:"proposal,omitempty"`
 	Signers  []string        `json:"signers"`
+	// Voters has the keys of those who counted before the proposal, by the word of one who has signed its change.
+	Voters []string `json:"-"`
 }
 
 // ReadStatus describes the service with a certificate. policy may be nil.
@@ -108,6 +110,12 @@ func subjects(messages [][]byte) []Subject {
 	slices.SortStableFunc(valid, func(a, b *succession.Signed) int { return cmp.Compare(a.Root.TxID.SeqNo, b.Root.TxID.SeqNo) })
 	// A vote signs both a change and a set. The change stands for both once it has its majority.
 	passed := passedChanges(valid)
+	voters := map[string][]string{}
+	for _, s := range valid {
+		if s.Kind == succession.KindChange {
+			voters[s.Proposal] = succession.Without(s.Before(), s.Awaited)
+		}
+	}
 	valid = slices.DeleteFunc(valid, func(s *succession.Signed) bool { return (s.Kind == succession.KindChange) != passed[s.Proposal] })
 	all := []Subject{}
 	index := map[string]int{}
@@ -118,6 +126,7 @@ func subjects(messages [][]byte) []Subject {
 			index[s.Subject()] = i
 			all = append(all, Subject{Kind: s.Kind, Key: s.Identity.Fingerprint(), OldKey: s.OldKey, LastKept: s.LastKept, Members: s.Members, Proposal: s.Proposal})
 		}
+		all[i].Voters = voters[s.Proposal]
 		all[i].Members = s.Members // those of the last signer, if other proposals have passed in between
 		if !slices.Contains(all[i].Signers, s.SignerKey) {
 			all[i].Signers = append(all[i].Signers, s.SignerKey)
@@ -132,19 +141,10 @@ func passedChanges(valid []*succession.Signed) map[string]bool {
 	signers := map[string][]string{}
 	passed := map[string]bool{}
 	for _, s := range valid {
-		if s.Kind != succession.KindChange {
-			continue
+		if s.Kind == succession.KindChange {
+			signers[s.Proposal] = append(signers[s.Proposal], s.SignerKey)
+			passed[s.Proposal] = passed[s.Proposal] || s.HasMajority(signers[s.Proposal])
 		}
-		signers[s.Proposal] = append(signers[s.Proposal], s.SignerKey)
-		balance := 0
-		for _, key := range s.Before() {
-			if slices.Contains(signers[s.Proposal], key) {
-				balance++
-			} else if !slices.Contains(s.Awaited, key) {
-				balance--
-			}
-		}
-		passed[s.Proposal] = passed[s.Proposal] || balance > 0
 	}
 	return passed
 }

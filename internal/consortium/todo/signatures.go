@@ -44,7 +44,7 @@ func (in *Input) signatures() []Task {
 	unsigned := unsignedMembers(s)
 	text := "Sign the present members: too few have, so trust files do not follow"
 	add(Task{Kind: KindMembers, Text: text, Command: "trust sign"}, func(m Member) bool {
-		return in.isActive(m) && slices.Contains(unsigned, m.Key)
+		return in.isActive(m) && (m.IsRecordBehind || slices.Contains(unsigned, m.Key))
 	})
 	text = "Check the service, and save the record that a recovery needs: this machine has none for your key"
 	add(Task{Kind: KindRecord, Text: text, Command: "member activate"}, func(m Member) bool {
@@ -64,6 +64,7 @@ func unsignedMembers(s *signing.Status) []string {
 		case slices.Equal(subject.Members, present):
 			attempts = append(attempts, subject)
 			signers = append(signers, subject.Signers...)
+			earlier = append(earlier, subject.Voters...) // nobody has signed the set of the founders
 		case attempts == nil:
 			earlier = append(earlier, subject.Members...)
 		}

@@ -73,6 +73,8 @@ type Member struct {
 	HasKeeper bool
 	// Records is nil unless the caller runs where the member keeps them.
 	Records *signing.Records
+	// IsRecordBehind says that too few signatures lead from the member's record to the present members.
+	IsRecordBehind bool
 }
 
 // Proposal is an open proposal.

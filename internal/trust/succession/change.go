@@ -43,6 +43,12 @@ func (s *Statement) Before() []string {
 	return undo.Apply(s.Members)
 }
 
+// HasMajority reports whether some keys are a majority of those who could vote on a change, by its signer's word.
+func (s *Statement) HasMajority(keys []string) bool {
+	before := s.Before()
+	return new(Consortium).areEnough(electorate{before, among(before, s.Awaited)}, keys)
+}
+
 // overlaps reports whether a statement's proposal was open together with that of some votes: of each pair, the
 // later signer must say so. The votes are a majority's, so a minority cannot revive a proposal that has ended.
 func (s *Signed) overlaps(votes []Vote) bool {
@@ -145,11 +151,7 @@ func (e electorate) equal(other electorate) bool {
 // CouldSign returns those of some keys that could sign for the newest set in which they are enough, or nil.
 func (c *Chain) CouldSign(keys []string) []string {
 	for _, e := range slices.Backward(c.electorates) {
-		var signers []*Signed
-		for _, key := range among(keys, e.members) {
-			signers = append(signers, &Signed{SignerKey: key})
-		}
-		if c.file.needed(e, signers) <= len(signers) {
+		if c.file.areEnough(e, keys) {
 			return among(keys, e.members)
 		}
 	}

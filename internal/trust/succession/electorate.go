@@ -42,6 +42,15 @@ func (c *Consortium) needed(e electorate, signers []*Signed) int {
 	return c.Needed(voters)
 }
 
+// areEnough reports whether the signatures of some keys would be enough for an electorate.
+func (c *Consortium) areEnough(e electorate, keys []string) bool {
+	var signers []*Signed
+	for _, key := range among(e.members, keys) {
+		signers = append(signers, &Signed{SignerKey: key})
+	}
+	return c.needed(e, signers) <= len(signers)
+}
+
 // NeededOfActive returns how many must sign of the members who are not awaited.
 func (c *Consortium) NeededOfActive() int {
 	return c.needed(electorate{Keys(c.Members), c.Awaited()}, nil)
