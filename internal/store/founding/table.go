@@ -79,6 +79,17 @@ func Recoveries(tx tables.Reader, current *tables.Founding) ([]*tables.Founding,
 	return rows[max(len(rows)-EarlierMax, 0):], err
 }
 
+// After returns the recoveries that have followed the one which made a key, or all if none has made it.
+func After(recoveries []*tables.Founding, serviceKey string) []*tables.Founding {
+	for i, row := range slices.Backward(recoveries) {
+		s, err := Parse(row.Statement)
+		if err == nil && s.ServiceKey == serviceKey {
+			return recoveries[i+1:]
+		}
+	}
+	return recoveries
+}
+
 // State is a state of the tables that can list them.
 type State interface {
 	tables.Reader
@@ -108,7 +119,6 @@ var JoinPolicyTables = []string{
 // DigestsOf returns the digests of a state. joinPolicy names the tables of the join policy,
 // and nativeAccess the access tables of a native application.
 func DigestsOf(tx State, joinPolicy []string, nativeAccess ...string) (Digests, error) {
-	text, _, err := tables.GetJSON[string](tx, tables.Constitution, tables.UnitKey())
 	// A recovery replaces the service's identity. EachMap lacks the configuration that a first transaction writes.
 	others := slices.Concat(memberTables, joinPolicy, []string{
 		tables.Constitution, tables.Service, tables.PreviousServiceIdentity, tables.CCFSigningIdentities, tables.ServiceConfiguration,
@@ -120,16 +130,23 @@ func DigestsOf(tx State, joinPolicy []string, nativeAccess ...string) (Digests, 
 		}
 		return true
 	})
+	d, err := ruleDigestsOf(tx, joinPolicy)
+	d.Rules = digestOf(tx, rules...)
+	d.Users = digestOf(tx, tables.UserCerts, tables.Users, tables.JWTIssuers, tables.CACertBundles,
+		tables.JWTSigningKeys, tables.JWTSigningCerts, tables.JWTSigningKeyV1, tables.JWTSigningKeyIssuer)
+	d.Shares = digestOf(tx, tables.Shares)
+	d.Access = accessDigest(tx, accessNames(tx, nativeAccess))
+	return d, err
+}
+
+// ruleDigestsOf sets only the digests of the groups in RuleTables.
+func ruleDigestsOf(tx tables.Reader, joinPolicy []string) (Digests, error) {
+	text, _, err := tables.GetJSON[string](tx, tables.Constitution, tables.UnitKey())
 	return Digests{
 		Constitution: ConstitutionDigest(text),
 		Members:      digestOf(tx, memberTables...),
 		JoinPolicy:   digestOf(tx, joinPolicy...),
-		Rules:        digestOf(tx, rules...),
 		Application:  digestOf(tx, applicationTables...),
-		Users: digestOf(tx, tables.UserCerts, tables.Users, tables.JWTIssuers, tables.CACertBundles,
-			tables.JWTSigningKeys, tables.JWTSigningCerts, tables.JWTSigningKeyV1, tables.JWTSigningKeyIssuer),
-		Shares: digestOf(tx, tables.Shares),
-		Access: accessDigest(tx, accessNames(tx, nativeAccess)),
 	}, err
 }
 
