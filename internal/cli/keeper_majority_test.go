@@ -178,21 +178,32 @@ func TestStatusLosesNoNews(t *testing.T) {
 		t.Errorf("a first visit reads the ledger since %s, for a proposal without effect", since)
 	}
 
-	status()
+	visitWithoutFeed := func() error {
+		ctx, interrupt := context.WithCancel(t.Context())
+		defer interrupt()
+		atFeed := &httptrace.ClientTrace{WroteHeaderField: func(name string, _ []string) {
+			if strings.EqualFold(name, "last-event-id") {
+				interrupt()
+			}
+		}}
+		_, err := changes.SinceLastVisit(httptrace.WithClientTrace(ctx, atFeed), state.In("state"), cl, nil)
+		return err
+	}
+
+	// The first visit cannot read a proposal that is open already.
+	open := s.propose(`add_virtual_measurement {"measurement": "open"}`)
+	s.run(0, "proposal vote --as m0 "+open, "")
+	s.must(visitWithoutFeed())
+	s.run(0, "proposal vote --as m1 "+open, "Accepted")
+	wantText(t, status(), "2 of 3 members have passed proposal "+open[:12])
+
 	s.pass("add_virtual_measurement --arg measurement=first")
 	s.run(0, "status --as m2 --quiet", "")
 	wantText(t, status(), "2 of 3 members have passed")
 
 	s.must(os.WriteFile("alone.js", []byte(aloneRules), 0o600))
 	s.pass("set_constitution --arg constitution=@alone.js")
-	ctx, interrupt := context.WithCancel(t.Context())
-	defer interrupt()
-	atFeed := &httptrace.ClientTrace{WroteHeaderField: func(name string, _ []string) {
-		if strings.EqualFold(name, "last-event-id") {
-			interrupt()
-		}
-	}}
-	_, err := changes.SinceLastVisit(httptrace.WithClientTrace(ctx, atFeed), state.In("state"), cl, nil)
+	err := visitWithoutFeed()
 	if err == nil {
 		t.Error("got no error from an interrupted visit")
 	}
@@ -206,6 +217,26 @@ func TestStatusLosesNoNews(t *testing.T) {
 	// With a member's key, the command has already saved the new anchor.
 	s.propose(`add_virtual_measurement {"measurement": "second"}`)
 	wantText(t, status(), "no signed vote of a majority explains the change of the join policy")
+}
+
+func TestVoteOnHardwareIsSettledWithoutAnEarlierVisit(t *testing.T) {
+	s := newKeptService(t, "snp", "")
+	passed := s.propose(`remove_js_app {}`)
+	s.env["XDG_STATE_HOME"] = "laptop"
+	s.run(0, "proposal vote --as m2 "+passed, "")
+	s.env["XDG_STATE_HOME"] = "state"
+	s.run(0, "proposal vote --as m0 "+passed, "Accepted")
+	s.until("^ready", "k0", "k1")
+	s.reboot("A", "B", 'a')
+	s.until("^ready", "k0", "k1")
+
+	s.env["XDG_STATE_HOME"] = "laptop"
+	s.run(0, "status --as m2", "2 of 3 members have passed proposal "+passed[:12])
+	key := testkit.Must(client.ServiceIDOf(testkit.Must(os.ReadFile("B/cert.pem"))))
+	votes := testkit.Must(state.In("laptop").Seen(key)).Votes
+	if len(votes) != 0 {
+		t.Errorf("got the votes %v, want none", votes)
+	}
 }
 
 // The opening deletes a decided proposal, so its voter can learn the result only from the ledger.

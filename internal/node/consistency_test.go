@@ -99,7 +99,18 @@ func TestEveryNodeProvesItsRoots(t *testing.T) {
 		t.Fatalf("got the state %v, want a node that began after %s", state, roots[4].TxID)
 	}
 	write(third)
-	s.wantExtended(third, roots...)
+	newest := s.wantExtended(third, roots...).TxID.SeqNo
+	var listed nodewire.Consistency
+	err := json.Unmarshal([]byte(s.responses(third, 200, fmt.Sprintf("/node/consistency?from=%d&to=%[1]d&earlier=100000", newest))), &listed)
+	earlier := slices.Collect(slices.Chunk(listed.Earlier, 32))
+	if err != nil || len(earlier) != int(newest)-1 {
+		t.Fatalf("got %d roots before %d and %v, want all", len(earlier), newest, err)
+	}
+	for _, root := range roots {
+		if size := root.TxID.SeqNo; size < newest && [32]byte(earlier[newest-1-size]) != root.Root {
+			t.Errorf("got the root %x for %s, want %x", earlier[newest-1-size], root.TxID, root.Root)
+		}
+	}
 
 	if got := s.rootAt(primary, 1<<40); got.Proof != nil {
 		t.Errorf("from a future size: got the proof %x, want none", got.Proof)

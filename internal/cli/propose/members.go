@@ -19,6 +19,7 @@ import (
 	"synod/internal/cli/command"
 	"synod/internal/consortium/signing"
 	"synod/internal/consortium/tally"
+	"synod/internal/member/changes"
 	"synod/internal/member/records"
 	"synod/internal/trust/succession"
 )
@@ -119,6 +120,7 @@ func (v *Votes) Cast(ctx context.Context, m *client.Member, id, ballot string) (
 	if err != nil {
 		v.warn(voteNotSaved, err)
 	}
+	changes.BeginVisits(ctx, v.conn.Env().State(), v.client, id)
 	p, err := m.Vote(ctx, id, ballot)
 	if err == nil && v.unfetched != nil {
 		v.warn(voteNotSaved, v.unfetched)
@@ -260,6 +262,7 @@ func (r *Prepared) SaveVote(ctx context.Context, env *command.Env, cl *client.Cl
 	if err != nil {
 		command.Warn(env, voteNotSaved, err)
 	}
+	changes.BeginVisits(ctx, env.State(), cl, r.ProposalID)
 }
 
 // isFor reports whether a ballot votes for a text in each state of the service. Of another script, only the

@@ -29,6 +29,9 @@ const (
 // constitution checks a large proposal, a busy service commits more than ten thousand transactions a second.
 const rootSearchMax = 100_000
 
+// rootSearchGrowth times the roots that were searched are asked for next. So an idle service is asked for only one.
+const rootSearchGrowth = 16
+
 // NoteRequests takes the proposals and ballots of a transaction whose other writes are in the rows already.
 func (j *Judge) NoteRequests(seqno synod.SeqNo, writes []Write) {
 	tx := decode(writes)
@@ -139,8 +142,22 @@ func (s *State) close(seqno synod.SeqNo, tx *proposals.Transaction) {
 		s.LastWrite = max(s.LastWrite, seqno)
 		if info.State != tables.ProposalOpen {
 			delete(s.Open, id)
+			s.Unread = slices.DeleteFunc(s.Unread, func(unread string) bool { return unread == id })
 		}
 	}
+}
+
+// readLate takes the signatures of a proposal in State.Unread, which a transaction accepts. It takes no other
+// proposal: the service could show one as open that has counted before.
+func (j *Judge) readLate(id string, seqno synod.SeqNo) error {
+	if !slices.Contains(j.Unread, id) {
+		return nil
+	}
+	open, err := j.OpenBefore(seqno)
+	if err == nil && open[id] != nil {
+		j.open(id, open[id])
+	}
+	return err
 }
 
 // count returns the yes ballots of those who can vote, and the number of these members.
@@ -164,14 +181,33 @@ func (s *State) count(p *Proposal) (yes, voters int) {
 // older root therefore belongs to a proposal that is shown a second time.
 func (j *Judge) isBound(id string, p *Proposal) (bool, error) {
 	digest := sha256.Sum256(p.Signature)
-	for size := p.Made; size > p.After && p.Made-size < rootSearchMax; size-- {
-		root, err := j.RootAt(size)
+	isInID := func(root [32]byte) bool { return sha256hex.Sum(slices.Concat(root[:], digest[:])) == id }
+	var claimed [][32]byte // the roots from size downwards. They can only spare requests: a match needs its proof
+	for size := min(p.Made, cmp.Or(j.Searched[id], p.Made)); size > p.After && p.Made-size < rootSearchMax; size-- {
+		if len(claimed) > 0 && !isInID(claimed[0]) {
+			claimed = claimed[1:]
+			continue
+		}
+		j.Searched.note(id, size)
+		root, earlier, err := j.RootAt(size, rootSearchGrowth*(p.Made-size))
 		if err != nil {
 			return false, err
 		}
-		if sha256hex.Sum(slices.Concat(root[:], digest[:])) == id {
+		if isInID(root) {
 			return true, nil
 		}
+		claimed = earlier
 	}
+	delete(j.Searched, id) // another node may claim other roots
 	return false, nil
+}
+
+// Searches has the size at which the search for a proposal's root goes on, by ID. It outlasts a poll that fails,
+// and need not be trusted: a wrong size can only make a search miss.
+type Searches map[string]synod.SeqNo
+
+func (s Searches) note(id string, size synod.SeqNo) {
+	if s != nil && (len(s) < openMax || s[id] != 0) {
+		s[id] = size
+	}
 }

@@ -27,23 +27,37 @@ type Judge struct {
 	*State
 	Member *x509.Certificate // whose own yes is enough; may be nil
 	Keys   []string          // that the service has had
-	// RootAt returns the root of so many transactions, in the history that the member has verified.
-	RootAt func(size synod.SeqNo) ([32]byte, error)
+	// RootAt returns the root of so many transactions, in the history that the member has verified. It may
+	// add the unverified roots of about count smaller sizes, the largest first.
+	RootAt   func(size, count synod.SeqNo) (root [32]byte, claimed [][32]byte, err error)
+	Searched Searches // may be nil
+	// OpenBefore reads the proposals since State.BeforeUnread that are open before a transaction.
+	OpenBefore func(synod.SeqNo) (map[string]*Proposal, error)
 
 	Findings
 }
 
 // Findings say which changes the votes explain.
 type Findings struct {
-	Writes   map[string][]synod.SeqNo // by group: the first two transactions that wrote to it
-	Disputed map[string]string        // by group: why a write to it has no consent
-	Seated   []synod.MemberID         // the hosts who have got a seat by a vote
+	Writes   FirstWrites
+	Disputed map[string]string // by group: why a write to it has no consent
+	Seated   []synod.MemberID  // the hosts who have got a seat by a vote
 	// Decisions has the last decisionsMax proposals that a majority has passed.
 	Decisions []Decision
 	// Recoveries has those that have added to the join policy on hardware. The caller must verify them.
 	Recoveries []founding.Statement
 
 	last map[string]synod.SeqNo // by group
+}
+
+// FirstWrites has the first two transactions that wrote to each group. A second one may have undone the first.
+type FirstWrites map[string][]synod.SeqNo
+
+// Note takes a write.
+func (w FirstWrites) Note(group string, seqno synod.SeqNo) {
+	if len(w[group]) < 2 && !slices.Contains(w[group], seqno) {
+		w[group] = append(w[group], seqno)
+	}
 }
 
 const decisionsMax = 100
@@ -82,17 +96,16 @@ func (f *Findings) Dispute(group, why string) {
 
 func (f *Findings) noteWrite(group string, seqno synod.SeqNo) {
 	if f.last == nil {
-		f.last, f.Writes = map[string]synod.SeqNo{}, map[string][]synod.SeqNo{}
+		f.last, f.Writes = map[string]synod.SeqNo{}, FirstWrites{}
 	}
-	if f.last[group] != seqno && len(f.Writes[group]) < 2 {
-		f.Writes[group] = append(f.Writes[group], seqno)
-	}
+	f.Writes.Note(group, seqno)
 	f.last[group] = seqno
 }
 
-// Add judges the next transaction. The error is one of RootAt.
+// Add judges the next transaction. The error is one of RootAt or OpenBefore.
 func (j *Judge) Add(seqno synod.SeqNo, writes []Write) error {
 	tx := decode(writes)
+	unread := j.readLate(tx.Accepted, seqno)
 	j.noteRequest(seqno, tx)
 	vote := j.tally(tx) // by the members before the transaction
 	var needy []change
@@ -103,6 +116,9 @@ func (j *Judge) Add(seqno synod.SeqNo, writes []Write) error {
 		case !j.isRoutine(c, writes, tx):
 			needy = append(needy, c.parts()...)
 		}
+	}
+	if unread != nil && len(needy) > 0 && !vote.unchecked {
+		return unread
 	}
 	if vote.refusal == "" && len(needy) > 0 {
 		err := j.bind(vote)

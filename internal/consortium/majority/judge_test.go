@@ -3,6 +3,7 @@ package majority
 import (
 	"crypto/sha256"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"os"
 	"regexp"
@@ -56,7 +57,7 @@ func newFeed() *feed {
 	rows.put(founding.Row{Table: tables.SNPMeasurements, Key: []byte("old"), Value: []byte(`"AllowedToJoin"`)})
 	return &feed{seqno: 10, Judge: Judge{
 		State: &State{Rows: rows, Hardware: true}, Member: testkit.Must(identity.ParseCertPEM([]byte(c.CertPEM))),
-		RootAt: func(size synod.SeqNo) ([32]byte, error) { return rootAt(size), nil },
+		RootAt: func(size, _ synod.SeqNo) ([32]byte, [][32]byte, error) { return rootAt(size), nil, nil },
 	}}
 }
 
@@ -311,6 +312,66 @@ func TestWithoutRowsOnlyTheMembersOwnVoteCounts(t *testing.T) {
 	}
 	f.pass(addCode, code)
 	f.want(t, "has not shown the signed text")
+}
+
+func TestSearchForARootIsShortAndGoesOn(t *testing.T) {
+	const pageMax, requestsMax = 4096, 16
+	timeout, searched, start := errors.New("timeout"), Searches{}, newFeed()
+	id, writes := start.proposal(a, addCode)
+	start.seqno += 14_000
+	start.show(writes...)
+	start.vote(id, a, b)
+	saved := testkit.Must(json.Marshal(start.State))
+	for requests := 0; requests < requestsMax; {
+		f, limit := newFeed(), requests+2 // so many fit into a poll
+		testkit.NoError(t, json.Unmarshal(saved, f.State))
+		f.Searched = searched
+		f.RootAt = func(size, count synod.SeqNo) (root [32]byte, claimed [][32]byte, err error) {
+			if requests == limit {
+				return root, nil, timeout
+			}
+			requests++
+			for back := range min(count, pageMax, size-1) {
+				claimed = append(claimed, rootAt(size-1-back))
+			}
+			return rootAt(size), claimed, nil
+		}
+		err := f.Add(start.seqno+1, []Write{code, row(tables.ProposalsInfo, id, tables.ProposalInfo{State: tables.ProposalAccepted})})
+		if err == nil {
+			f.want(t, "")
+			return
+		}
+	}
+	t.Errorf("the search is at %v after %d requests, want its end", searched, requestsMax)
+}
+
+func TestClaimedRootBindsNothing(t *testing.T) {
+	f := newFeed()
+	old := rootAt(f.seqno + 1)
+	f.RootAt = func(size, _ synod.SeqNo) ([32]byte, [][32]byte, error) { return rootAt(size), [][32]byte{old}, nil }
+	id, writes := f.proposal(a, addCode)
+	for range 2 {
+		f.show(gone(tables.SNPMeasurements, "ab"))
+		f.want(t, "")
+		f.show(writes...)
+		f.accept(f.vote(id, a, b), code)
+	}
+	f.want(t, "has counted before")
+}
+
+func TestOnlyProposalsOfTheBeginningAreReadLate(t *testing.T) {
+	earlier, f := newFeed(), newFeed()
+	id, other := earlier.vote(earlier.propose(addCode), a, b), earlier.vote(earlier.propose(addCode), a, b)
+	f.seqno, f.Unread = earlier.seqno, []string{id}
+	f.OpenBefore = func(synod.SeqNo) (map[string]*Proposal, error) { return earlier.Open, nil }
+	f.accept(id, code)
+	f.want(t, "")
+	for _, replayed := range []string{id, other} {
+		f.Disputed = nil
+		f.show(gone(tables.SNPMeasurements, "ab"))
+		f.accept(replayed, code)
+		f.want(t, "has not shown the signed text")
+	}
 }
 
 // An action that the table lacks would count as a service's own, and could explain a row of any table.

@@ -14,6 +14,10 @@ type State struct {
 	// Rows is nil while no node has shown them. Then only the member's own vote counts, and its effect is the service's word.
 	Rows Rows                 `json:"rows"`
 	Open map[string]*Proposal `json:"open"` // by ID
+	// Unread has the proposals that were open when the rows were taken, if their signatures could not be read
+	// then. These follow the transaction BeforeUnread.
+	Unread       []string   `json:"unread,omitempty"`
+	BeforeUnread synod.TxID `json:"before_unread,omitzero"`
 	// LastWrite is the last transaction that wrote to any proposal.
 	LastWrite synod.SeqNo `json:"last_write"`
 	// Hardware says that the service has ever run on hardware.

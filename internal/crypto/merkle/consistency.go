@@ -115,6 +115,11 @@ func siblings(of Subtree, n uint64) []Subtree {
 	return path
 }
 
+// RootOf returns the root of n leaves, where 0 < n. It calls get at most once for each level, and passes on its error.
+func RootOf(n uint64, get func(Subtree) (Hash, error)) (Hash, error) {
+	return rightEdge(n, bits.Len64(n), get)
+}
+
 // rightEdge returns the incomplete node at the end of a level, in the tree of n leaves.
 func rightEdge(n uint64, level int, get func(Subtree) (Hash, error)) (Hash, error) {
 	last := lastSubtree(n)

@@ -134,7 +134,8 @@ func (i *impostor) proposal(id string, action client.Action) []client.ChangedVal
 	text := testkit.Must(client.ProposalBody(action))
 	signed := testkit.Must(client.Sign(r.operator.signer, client.Message{Kind: client.KindProposal, Payload: text}))
 	if id == "" {
-		root := testkit.Must(state.EarlierRoot(r.ctx, r.current.direct, r.stages[i.at].watch.Root, i.spare[0].SeqNo))
+		root, _, err := state.EarlierRoot(r.ctx, r.current.direct, r.stages[i.at].watch.Root, i.spare[0].SeqNo, 0)
+		check(err)
 		digest := sha256.Sum256(testkit.Must(cose.Parse(signed)).Signature)
 		id = sha256hex.Sum(slices.Concat(root[:], digest[:]))
 	}

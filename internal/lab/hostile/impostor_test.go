@@ -95,6 +95,9 @@ func (l *lab) playImpostor(p impostorPlan) (*world, error) {
 		if honest && at == afterWrites {
 			n.must("an idle keeper reads no votes", i.whyCostly(files, filesOf(n.dir)))
 		}
+		if honest {
+			n.must("a keeper reads the feed once", i.whyRepeated())
+		}
 		for polls := 1; p[at].Cover == brokenFeed && out.Poll.Failure != nil && polls < pollsUntilUnread; polls++ {
 			out = testkit.Must(k.Round(r.ctx))
 		}
@@ -148,6 +151,17 @@ func (i *impostor) whyCostly(before, after map[string]fs.FileInfo) error {
 	}
 	if len(i.requests) > requestsMax || len(written) > filesMax {
 		return fmt.Errorf("it has asked for %v, and has written %v", i.requests, written)
+	}
+	return nil
+}
+
+// whyRepeated returns nil if the keeper has asked for the feed at most once at this stage.
+func (i *impostor) whyRepeated() error {
+	i.mu.Lock()
+	defer i.mu.Unlock()
+	feeds := slices.DeleteFunc(slices.Clone(i.requests), func(path string) bool { return path != "/node/changes" })
+	if len(feeds) > 1 {
+		return fmt.Errorf("it has asked for %v", i.requests)
 	}
 	return nil
 }

@@ -28,6 +28,8 @@ type Follower struct {
 	Supported []string
 	Keys      []string // that the service has had, with its present one
 	Hardware  bool     // the service is known to have run on hardware
+	// Searched is to be kept for the next call, as long as the result is Unread. It may be nil.
+	Searched majority.Searches
 }
 
 // Result is what has happened between an anchor and a watch.
@@ -43,8 +45,8 @@ type Result struct {
 var errOtherRows = errors.New("the writes that the node shows do not lead to its digests")
 
 // Follow goes from an anchor, which may be nil, to a watch. The caller verifies that the watch's root extends its
-// history, and asks for a watch with rows unless the mark has them.
-func (f *Follower) Follow(ctx context.Context, before *founding.Anchor, mark Mark, w *founding.Watch) Result {
+// history, and asks for a watch with rows unless the mark has them. If it reads the feed since the anchor, it serves others too.
+func (f *Follower) Follow(ctx context.Context, before *founding.Anchor, mark Mark, w *founding.Watch, others ...*Reader) Result {
 	last := state.LastWrite(w, founding.GroupRequests)
 	for group := range founding.RuleTables {
 		last = max(last, state.LastWrite(w, group))
@@ -63,7 +65,7 @@ func (f *Follower) Follow(ctx context.Context, before *founding.Anchor, mark Mar
 	}
 	result := Result{Findings: &judge.Findings, Unread: damage, Mark: mark}
 	if damage == nil && written {
-		result.Unread = f.read(ctx, majority.Tables(), before.Committed, last, judge.Add)
+		result.Unread = f.read(ctx, majority.Tables(), before.Committed, last, judge.Add, others...)
 	}
 	diverges := s.Rows != nil && !s.Rows.Match(&w.Anchor)
 	switch {
@@ -87,12 +89,22 @@ func (f *Follower) Follow(ctx context.Context, before *founding.Anchor, mark Mar
 
 func (f *Follower) newJudge(ctx context.Context, s *majority.State, w *founding.Watch) *majority.Judge {
 	s.Hardware = s.Hardware || f.Hardware || w.Anchor.Hardware
-	rootAt := func(size synod.SeqNo) ([32]byte, error) { return state.EarlierRoot(ctx, f.Client, w.Root, size) }
-	return &majority.Judge{State: s, Member: f.Member, Keys: f.Keys, RootAt: rootAt}
+	return &majority.Judge{
+		State: s, Member: f.Member, Keys: f.Keys, Searched: f.Searched,
+		RootAt: func(size, count synod.SeqNo) ([32]byte, [][32]byte, error) {
+			return state.EarlierRoot(ctx, f.Client, w.Root, size, count)
+		},
+		OpenBefore: func(seqno synod.SeqNo) (map[string]*majority.Proposal, error) {
+			return f.readOpen(ctx, s.Rows, s.BeforeUnread, seqno, seqno)
+		},
+	}
 }
 
-func (f *Follower) read(ctx context.Context, names []string, since synod.TxID, last synod.SeqNo, add func(synod.SeqNo, []majority.Write) error) error {
-	return Read(ctx, f.Client, names, since, last, func(seqno synod.SeqNo, change client.Change) error {
+func (f *Follower) read(ctx context.Context, names []string, since synod.TxID, last synod.SeqNo, add func(synod.SeqNo, []majority.Write) error, others ...*Reader) error {
+	if last == 0 {
+		return errors.New("the node shows no last write")
+	}
+	own := &Reader{Tables: names, Last: last, Visit: func(seqno synod.SeqNo, change client.Change) error {
 		if seqno > last {
 			return fmt.Errorf("the feed lacks transaction %d", last)
 		}
@@ -101,25 +113,38 @@ func (f *Follower) read(ctx context.Context, names []string, since synod.TxID, l
 			writes = append(writes, majority.Write(w))
 		}
 		return add(seqno, writes)
-	})
+	}}
+	Read(ctx, f.Client, since, append([]*Reader{own}, others...)...)
+	return own.Err
 }
 
-// begin takes the first rows, and the signatures of the proposals that are open already. If the node lacks these,
-// such a proposal counts as one without consent.
+// begin takes the first rows, and the signatures of the proposals that are open already. If the node does not
+// show these now, they are read when such a proposal is accepted.
 func (f *Follower) begin(ctx context.Context, s *majority.State, rows majority.Rows, w *founding.Watch) {
 	last := state.LastWrite(w, founding.GroupRequests)
 	s.Rows, s.LastWrite = rows, max(s.LastWrite, last)
+	s.Unread, s.BeforeUnread = nil, synod.TxID{}
 	if w.BeforeOpen.SeqNo == 0 {
 		return
 	}
-	earlier := f.newJudge(ctx, &majority.State{Rows: rows}, w)
-	err := f.read(ctx, []string{tables.COSEHistory, tables.Proposals, tables.ProposalsInfo}, w.BeforeOpen, last, func(seqno synod.SeqNo, writes []majority.Write) error {
-		earlier.NoteRequests(seqno, writes)
+	open, err := f.readOpen(ctx, rows, w.BeforeOpen, last, last+1)
+	if err != nil {
+		s.Unread, s.BeforeUnread = w.Open, w.BeforeOpen
+		return
+	}
+	s.Open = open
+}
+
+// readOpen returns the proposals after since that are open before the transaction end. It reads up to last.
+func (f *Follower) readOpen(ctx context.Context, rows majority.Rows, since synod.TxID, last, end synod.SeqNo) (map[string]*majority.Proposal, error) {
+	earlier := majority.Judge{State: &majority.State{Rows: rows}, Member: f.Member, Keys: f.Keys}
+	err := f.read(ctx, []string{tables.COSEHistory, tables.Proposals, tables.ProposalsInfo}, since, last, func(seqno synod.SeqNo, writes []majority.Write) error {
+		if seqno < end {
+			earlier.NoteRequests(seqno, writes)
+		}
 		return nil
 	})
-	if err == nil {
-		s.Open = earlier.Open
-	}
+	return earlier.Open, err
 }
 
 func joinPolicyOf(rows majority.Rows) *attest.Policy {

@@ -11,11 +11,13 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"time"
 
 	"synod"
 	"synod/client"
 	"synod/internal/base/words"
 	"synod/internal/consortium/majority"
+	"synod/internal/consortium/recovery"
 	"synod/internal/member/propdiff"
 	"synod/internal/member/state"
 	"synod/internal/store/founding"
@@ -28,13 +30,17 @@ const visitFile = "visit.json"
 // failuresMax is the number of calls that repeat the reading of the same votes. No node may have that ledger any more.
 const failuresMax = 3
 
+// beginTimeout bounds the requests for which a ballot waits.
+const beginTimeout = 5 * time.Second
+
 // visit is what a person's last call of SinceLastVisit has seen.
 type visit struct {
 	Anchor *founding.Anchor    `json:"anchor"`
 	Root   *receipt.SignedRoot `json:"root"`
 	Votes  Mark                `json:"votes"`
 	// Failures counts the later calls that could not read the votes since then.
-	Failures int `json:"failures,omitempty"`
+	Failures int               `json:"failures,omitempty"`
+	Searched majority.Searches `json:"searched,omitempty"` // by these calls
 }
 
 // News is what has happened since a member's last visit, in sentences.
@@ -69,7 +75,8 @@ func SinceLastVisit(ctx context.Context, member state.Dir, cl *client.Client, ow
 	if err != nil || (last.Anchor != nil && w.Root.TxID.SeqNo <= last.Root.TxID.SeqNo) {
 		return News{}, err
 	}
-	follower := Follower{Client: cl, Dir: dir, Member: own, Keys: append([]string{key}, earlier...), Hardware: known.Hardware}
+	follower := Follower{Client: cl, Dir: dir, Member: own, Keys: append([]string{key}, earlier...), Hardware: known.Hardware, Searched: majority.Searches{}}
+	maps.Copy(follower.Searched, last.Searched)
 	result := follower.Follow(ctx, last.Anchor, last.Votes, w)
 	news, follows := last.judge(result, known, w)
 	switch {
@@ -82,13 +89,50 @@ func SinceLastVisit(ctx context.Context, member state.Dir, cl *client.Client, ow
 	if result.Unread != nil && last.Failures < failuresMax {
 		next = last
 		next.Failures++
+		next.Searched = follower.Searched
 	}
-	// Like all of the trusted state, a visit is optional for a command that only reads.
-	_ = wholefile.MkdirAll(dir, 0o700)
-	_ = next.Votes.Save(dir, func() error { //nolint:errcheck // see above
-		return wholefile.WriteJSON(filepath.Join(dir, visitFile), next)
-	})
+	next.save(dir)
 	return news, cmp.Or(err, result.Unread)
+}
+
+// BeginVisits takes the rows if the state has a vote for a proposal on hardware, but no visit. Call it before the ballot is
+// sent. A recovery deletes decided proposals, and only ballots that are verified from earlier rows then settle the vote.
+// After a failure, the vote just stays undecided.
+func BeginVisits(ctx context.Context, member state.Dir, cl *client.Client, proposal string) {
+	key, err := client.ServiceIDOf(cl.ServiceCertificate())
+	if err != nil {
+		return
+	}
+	seen, err := member.Seen(key)
+	isCast := func(v recovery.Vote) bool { return strings.EqualFold(v.Proposal, proposal) }
+	if err != nil || !slices.ContainsFunc(seen.Votes, isCast) || seen.At.IsZero() {
+		return
+	}
+	ctx, cancel := context.WithTimeout(ctx, beginTimeout)
+	defer cancel()
+	last, earlier, err := findVisit(ctx, member, cl, key)
+	if err != nil || last.Anchor != nil {
+		return
+	}
+	w, err := state.WatchFrom(ctx, cl, synod.TxID{})
+	if err != nil || !w.Anchor.Hardware {
+		return
+	}
+	w, err = state.WatchWithRows(ctx, cl, w.Root.TxID)
+	if err != nil {
+		return
+	}
+	follower := Follower{Client: cl, Keys: append([]string{key}, earlier...), Hardware: true}
+	result := follower.Follow(ctx, nil, Mark{}, w)
+	visit{Anchor: &w.Anchor, Root: w.Root, Votes: result.Mark}.save(member.Path("visits", key))
+}
+
+// save reports no error. Like all of the trusted state, a visit is optional for a command that only reads.
+func (last visit) save(dir string) {
+	_ = wholefile.MkdirAll(dir, 0o700)
+	_ = last.Votes.Save(dir, func() error { //nolint:errcheck // see above
+		return wholefile.WriteJSON(filepath.Join(dir, visitFile), last)
+	})
 }
 
 func (r Result) passed() []string {

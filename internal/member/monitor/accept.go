@@ -293,7 +293,7 @@ func (a *acceptance) acceptLoss(ctx context.Context, node *client.Service, store
 		if err != nil {
 			return nil, err
 		}
-		stored.compare(stored.Baseline, now)
+		a.compare(&stored.record, stored.Baseline, now)
 	}
 	stored.Baseline = &now.baseline
 	return loss, a.ConfirmLoss(ctx, stored.Alerts, loss)

@@ -4,7 +4,6 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
 
@@ -22,14 +21,13 @@ import (
 // rule is a group of tables whose change raises an alert.
 type rule struct {
 	group, kind, name string
-	digest            func(founding.Digests) string
 }
 
 var rules = []rule{
-	{founding.GroupConstitution, kindConstitution, "the constitution", func(d founding.Digests) string { return d.Constitution }},
-	{founding.GroupMembers, kindMembers, "the list of members", func(d founding.Digests) string { return d.Members }},
-	{founding.GroupJoinPolicy, kindCode, "the join policy", func(d founding.Digests) string { return d.JoinPolicy }},
-	{founding.GroupApplication, kindCode, "the application", func(d founding.Digests) string { return d.Application }},
+	{founding.GroupConstitution, kindConstitution, "the constitution"},
+	{founding.GroupMembers, kindMembers, "the list of members"},
+	{founding.GroupJoinPolicy, kindCode, "the join policy"},
+	{founding.GroupApplication, kindCode, "the application"},
 }
 
 // observation is what one poll has found. It counts only once its root is known to extend the history.
@@ -37,12 +35,11 @@ type observation struct {
 	baseline
 	watch *founding.Watch
 	// The rest is about the transactions since the last poll.
-	writes    map[string][]synod.SeqNo // by group: the first two that wrote to it
-	joined    []string                 // code of the nodes that they made trusted
-	recovered bool                     // one of them has begun a recovery
-	feedErr   error                    // why they could not be read
-	weakened  record                   // has the alerts of the kind kindSecrecy
-	byKeeper  bool
+	writes    majority.FirstWrites
+	joined    []string           // code of the nodes that they made trusted
+	recovered bool               // one of them has begun a recovery
+	feedErr   error              // why they could not be read
+	weakened  record             // has the alerts of the kind kindSecrecy
 	votes     *majority.Findings // only for a keeper; may be nil
 	// proposals describes the proposal of each transaction that last changed a rule.
 	proposals map[synod.SeqNo]string
@@ -50,9 +47,10 @@ type observation struct {
 
 // knowledge is what a keeper needs besides its baseline to verify votes.
 type knowledge struct {
-	dir    Directory
-	keys   []string // that the service has had before
-	unread int      // see unreadMax
+	dir      Directory
+	keys     []string          // that the service has had before
+	unread   int               // see unreadMax
+	searched majority.Searches // may be nil
 }
 
 // observe finds what a service's rules and code are, and what has happened to them since before,
@@ -64,29 +62,33 @@ func (s *service) observe(ctx context.Context, cl *client.Client, before *baseli
 	if err != nil {
 		return nil, err
 	}
-	now := &observation{baseline: baseline{Anchor: w.Anchor}, watch: w, writes: map[string][]synod.SeqNo{}}
+	now := &observation{baseline: baseline{Anchor: w.Anchor}, watch: w, writes: majority.FirstWrites{}}
 	if before != nil && now.lastWrite(founding.GroupNodes) <= before.Anchor.Committed.SeqNo {
 		now.Code = before.Code
 	} else if now.Code, err = s.runningCode(limited, cl); err != nil {
 		return nil, err
 	}
-	switch {
-	case s.Keeper != nil:
-		err = s.readVotes(ctx, cl, before, now, known)
+	secrecy, accepted := now.secrecyReader(before), now.newAcceptances(before)
+	if s.Keeper != nil {
+		err = s.readVotes(ctx, cl, before, now, known, secrecy, &accepted.Reader)
 		if err == nil {
 			err = s.readSeats(ctx, cl, before, now)
 		}
-	case before != nil:
-		now.feedErr = s.readWrites(ctx, cl, before, now)
+		if err != nil {
+			return nil, err
+		}
 	}
-	if err != nil {
-		return nil, err
-	}
-	s.readSecrecy(ctx, cl, before, now)
 	if before != nil {
-		s.findProposals(ctx, cl, before, now)
+		s.readWrites(ctx, cl, before, now, secrecy, &accepted.Reader)
 	}
+	s.readThreshold(ctx, cl, now, secrecy)
+	s.describeProposals(ctx, cl, now, accepted)
 	return now, nil
+}
+
+// hasChanged reports whether a group of founding.RuleTables has another digest than before.
+func (now *observation) hasChanged(before *baseline, group string) bool {
+	return before.Anchor.Tables.OfRules()[group] != now.Anchor.Tables.OfRules()[group]
 }
 
 func (now *observation) lastWrite(group string) synod.SeqNo {
@@ -122,39 +124,41 @@ func (s *service) codeOf(q tables.QuoteInfo) string {
 // ambiguousGroups returns the groups that were written since before, and whose digest does not tell
 // what happened. Members could change a rule, use it and change it back between two polls. Likewise, a
 // node could join, get the secrets and leave.
-func (now *observation) ambiguousGroups(before *baseline) []string {
+func (s *service) ambiguousGroups(before *baseline, now *observation) []string {
 	var groups []string
-	if !now.byKeeper { // a keeper judges the join policy instead
+	if s.Keeper == nil { // a keeper judges the join policy instead
 		groups = append(groups, founding.GroupNodes)
 	}
 	for _, r := range rules {
-		if r.digest(before.Anchor.Tables) == r.digest(now.Anchor.Tables) {
+		if !now.hasChanged(before, r.group) {
 			groups = append(groups, r.group)
 		}
 	}
 	return slices.DeleteFunc(groups, func(group string) bool { return now.lastWrite(group) <= before.Anchor.Committed.SeqNo })
 }
 
-// readWrites reads the writes to the ambiguous groups from the change feed. Most polls have none, so the
-// node rarely reads its ledger.
-func (s *service) readWrites(ctx context.Context, cl *client.Client, before *baseline, now *observation) error {
-	groupOf := map[string]string{}
-	var last synod.SeqNo
-	for _, group := range now.ambiguousGroups(before) {
-		last = max(last, now.lastWrite(group))
-		for table := range now.watch.Written[group] {
-			groupOf[table] = group
-		}
-	}
-	if last == 0 {
-		return nil
-	}
+// readWrites reads the writes to the ambiguous groups from the change feed, unless a keeper has them from readVotes.
+// It also serves the others, if that has not. Most polls have no such writes, so the node rarely reads its ledger.
+func (s *service) readWrites(ctx context.Context, cl *client.Client, before *baseline, now *observation, others ...*changes.Reader) {
 	ctx, cancel := context.WithTimeout(ctx, s.Timeout)
 	defer cancel()
-	names := append(slices.Collect(maps.Keys(groupOf)), tables.Foundings)
-	return changes.Read(ctx, cl, names, before.Anchor.Committed, last, func(seqno synod.SeqNo, change client.Change) error {
+	if s.Keeper != nil {
+		changes.Read(ctx, cl, before.Anchor.Committed, others...)
+		return
+	}
+	groupOf := map[string]string{}
+	writes := &changes.Reader{Tables: []string{tables.Foundings}, Visit: func(seqno synod.SeqNo, change client.Change) error {
 		return s.noteTransaction(now, groupOf, seqno, change.Writes)
-	})
+	}}
+	for _, group := range s.ambiguousGroups(before, now) {
+		writes.Last = max(writes.Last, now.lastWrite(group))
+		for table := range now.watch.Written[group] {
+			groupOf[table] = group
+			writes.Tables = append(writes.Tables, table)
+		}
+	}
+	changes.Read(ctx, cl, before.Anchor.Committed, append(others, writes)...)
+	now.feedErr = writes.Err
 }
 
 // noteTransaction counts all recoveries as one write to the join policy. Each adds its code, so none can undo another.
@@ -174,14 +178,8 @@ func (s *service) noteTransaction(now *observation, groupOf map[string]string, s
 	return nil
 }
 
-func (now *observation) countWrite(group string, seqno synod.SeqNo) {
-	if writes := now.writes[group]; len(writes) < 2 && !slices.Contains(writes, seqno) {
-		now.writes[group] = append(writes, seqno)
-	}
-}
-
 func (s *service) noteWrite(now *observation, group string, seqno synod.SeqNo, w client.ChangedValue) error {
-	now.countWrite(group, seqno)
+	now.writes.Note(group, seqno)
 	if group != founding.GroupNodes || w.Deleted {
 		return nil
 	}
@@ -196,17 +194,15 @@ func (s *service) noteWrite(now *observation, group string, seqno synod.SeqNo, w
 }
 
 // compare raises an alert for each difference between two polls.
-func (r *record) compare(before *baseline, now *observation) {
+func (s *service) compare(r *record, before *baseline, now *observation) {
 	for _, rule := range rules {
 		last := now.lastWrite(rule.group)
 		if now.votes.Cover(rule.group, last) {
 			continue
 		}
 		cause := fmt.Sprintf("%s %d", rule.group, last)
-		was := rule.digest(before.Anchor.Tables)
-		is := rule.digest(now.Anchor.Tables)
 		// One write that leaves the digest has changed nothing. A recovery makes such a write.
-		if writes := now.writes[rule.group]; was != is {
+		if writes := now.writes[rule.group]; now.hasChanged(before, rule.group) {
 			r.raise(rule.kind, cause, "%s has changed, last in transaction %d%s%s", rule.name, last, now.dispute(rule.group), now.proposals[last])
 		} else if len(writes) > 1 {
 			r.raise(rule.kind, cause, "%s is as before, but transactions %d and %d wrote to it: a change may have been undone", rule.name, writes[0], last)
@@ -214,7 +210,7 @@ func (r *record) compare(before *baseline, now *observation) {
 	}
 	r.compareSeats(before, now)
 	for _, a := range now.weakened.Alerts {
-		if !now.byKeeper { // a keeper follows these, and tells its member
+		if s.Keeper == nil { // a keeper follows these, and tells its member
 			r.raise(a.Kind, a.Cause, "%s", a.Text)
 		}
 	}
@@ -228,7 +224,7 @@ func (r *record) compare(before *baseline, now *observation) {
 	if now.feedErr == nil {
 		return
 	}
-	for _, group := range now.ambiguousGroups(before) {
+	for _, group := range s.ambiguousGroups(before, now) {
 		kind := kindCode
 		last := now.lastWrite(group)
 		if i := slices.IndexFunc(rules, func(r rule) bool { return r.group == group }); i >= 0 {

@@ -14,6 +14,7 @@ import (
 	"synod/client"
 	"synod/internal/base/hint"
 	"synod/internal/base/textfile"
+	"synod/internal/consortium/majority"
 	"synod/internal/crypto/attest"
 	"synod/internal/crypto/identity"
 	"synod/internal/crypto/trusted"
@@ -42,9 +43,10 @@ type record struct {
 	Alerts   []Alert   `json:"alerts"`
 	Baseline *baseline `json:"seen,omitempty"`
 	// Proven is the time of the last complete poll, and Failing that of the first failed one since.
-	Proven  time.Time `json:"proven,omitzero"`
-	Failing time.Time `json:"failing,omitzero"`
-	Unread  int       `json:"unread,omitempty"` // see unreadMax
+	Proven   time.Time         `json:"proven,omitzero"`
+	Failing  time.Time         `json:"failing,omitzero"`
+	Unread   int               `json:"unread,omitempty"`   // see unreadMax
+	Searched majority.Searches `json:"searched,omitempty"` // in these attempts
 }
 
 // baseline is what the last complete poll has found. The next poll is compared with it.

@@ -61,7 +61,7 @@ func TestNodeThatCameAndWentRaisesAnAlert(t *testing.T) {
 		}
 	}
 	var r record
-	if r.compare(before, now); len(r.Alerts) != 1 || r.Alerts[0].Kind != kindCode || !strings.Contains(r.Alerts[0].Text, strings.Repeat("c", 64)) {
+	if s.compare(&r, before, now); len(r.Alerts) != 1 || r.Alerts[0].Kind != kindCode || !strings.Contains(r.Alerts[0].Text, strings.Repeat("c", 64)) {
 		t.Errorf("got %v, want one alert, for the trusted node with other code", r.Alerts)
 	}
 }
@@ -81,7 +81,7 @@ func TestMissedRecoveriesUndoNoChangeOfCode(t *testing.T) {
 			}
 		}
 		var r record
-		r.compare(before, now)
+		new(service).compare(&r, before, now)
 		if len(r.Alerts) != alerts {
 			t.Errorf("got %v, want %d alerts", r.Alerts, alerts)
 		}
@@ -93,7 +93,7 @@ func TestWriteThatTheNodeHidesRaisesAnAlert(t *testing.T) {
 		before, now := observationAfter(group)
 		now.feedErr = errors.New("the ledger file is missing")
 		var r record
-		if r.compare(before, now); len(r.Alerts) != 1 || r.Alerts[0].Kind != kind {
+		if new(service).compare(&r, before, now); len(r.Alerts) != 1 || r.Alerts[0].Kind != kind {
 			t.Errorf("%s: got %v, want one alert of kind %s", group, r.Alerts, kind)
 		}
 	}

@@ -5,12 +5,14 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"os"
 	"slices"
 	"time"
 
 	"synod/client"
 	"synod/internal/base/hint"
+	"synod/internal/consortium/majority"
 	"synod/internal/member/state"
 	"synod/internal/store/filelock"
 	"synod/internal/store/founding"
@@ -32,9 +34,10 @@ type Monitor struct {
 
 	node       *client.Service // the last node that has proven the history, or nil
 	polls      int
-	succession string  // see Outcome
-	notices    []Alert // see Outcome
-	unsaved    *State  // of the last poll, if the directory lacks it
+	succession string            // see Outcome
+	notices    []Alert           // see Outcome
+	unsaved    *State            // of the last poll, if the directory lacks it
+	searched   majority.Searches // by CheckVotes, which stores nothing
 
 	// failing is since when this process has seen polls fail. State.Failing can be from a clock that was ahead,
 	// but must not move, because a keeper's wait begins there.
@@ -64,7 +67,7 @@ func Open(cfg Config, dir Directory, unprovenAfter time.Duration) (*Monitor, err
 	if err != nil {
 		return nil, err
 	}
-	return &Monitor{service: service{Config: cfg}, dir: dir, unprovenAfter: unprovenAfter, running: lock}, nil
+	return &Monitor{service: service{Config: cfg}, dir: dir, unprovenAfter: unprovenAfter, running: lock, searched: majority.Searches{}}, nil
 }
 
 // Close ends the connection, and releases the directory.
@@ -143,6 +146,7 @@ func (m *Monitor) load() (*State, error) {
 	}
 	state := *m.unsaved // the caller still has the last outcome
 	state.Alerts = slices.Clone(state.Alerts)
+	state.Searched = maps.Clone(state.Searched)
 	return &state, nil
 }
 
@@ -233,7 +237,10 @@ func (m *Monitor) disconnect() {
 // follow moves the state to what a node has committed.
 func (m *Monitor) follow(ctx context.Context, node *client.Service, stored *State) error {
 	cl := node.Client()
-	now, observeErr := m.observe(ctx, cl, stored.Baseline, knowledge{dir: m.dir, keys: node.State().Previous, unread: stored.Unread})
+	if stored.Searched == nil {
+		stored.Searched = majority.Searches{}
+	}
+	now, observeErr := m.observe(ctx, cl, stored.Baseline, knowledge{dir: m.dir, keys: node.State().Previous, unread: stored.Unread, searched: stored.Searched})
 	ctx, cancel := context.WithTimeout(ctx, m.Timeout)
 	defer cancel()
 	if observeErr == nil { // else the caller connects again, which shows a rollback too
@@ -263,7 +270,7 @@ func (m *Monitor) follow(ctx context.Context, node *client.Service, stored *Stat
 		if last := stored.Baseline.Anchor.Committed; now.Anchor.Committed.SeqNo < last.SeqNo {
 			return fmt.Errorf("the node is behind transaction %s", last)
 		}
-		err = stored.retryFeed(now)
+		err = m.retryFeed(&stored.record, now)
 		if err != nil {
 			return err
 		}
@@ -271,8 +278,8 @@ func (m *Monitor) follow(ctx context.Context, node *client.Service, stored *Stat
 		if err != nil {
 			return err
 		}
-		stored.compare(stored.Baseline, now)
-		if now.byKeeper {
+		m.compare(&stored.record, stored.Baseline, now)
+		if m.Keeper != nil {
 			m.notices = slices.Concat(m.notices, now.outvoted(), now.weakened.Alerts)
 		}
 	}

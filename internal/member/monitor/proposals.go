@@ -18,45 +18,61 @@ import (
 // reasonsMax bounds the reasons that one poll keeps in memory.
 const reasonsMax = 1000
 
-// findProposals finds the proposals that have changed the rules since before. No alert depends on its success.
-func (s *service) findProposals(ctx context.Context, cl *client.Client, before *baseline, now *observation) {
-	now.proposals = map[synod.SeqNo]string{}
-	names := []string{tables.Proposals, tables.ProposalsInfo}
-	var last synod.SeqNo
+// acceptances reads the proposals that have changed the rules. No alert depends on its success.
+type acceptances struct {
+	changes.Reader
+	last    map[synod.SeqNo]*proposals.Transaction // the last writes to changed rules; nil until they are read
+	reasons map[string]reason.Reason               // by proposal
+}
+
+// newAcceptances is for the changes since before, which may be nil.
+func (now *observation) newAcceptances(before *baseline) *acceptances {
+	a := &acceptances{last: map[synod.SeqNo]*proposals.Transaction{}, reasons: map[string]reason.Reason{}}
+	a.Tables, a.Visit = []string{tables.Proposals, tables.ProposalsInfo}, a.note
 	for _, r := range rules {
 		seqno := now.lastWrite(r.group)
-		if !now.votes.Cover(r.group, seqno) && seqno > before.Anchor.Committed.SeqNo && r.digest(before.Anchor.Tables) != r.digest(now.Anchor.Tables) {
-			now.proposals[seqno] = ""
-			last = max(last, seqno)
-			names = slices.AppendSeq(names, maps.Keys(now.watch.Written[r.group])) // not every write has a proposal
+		if before != nil && seqno > before.Anchor.Committed.SeqNo && now.hasChanged(before, r.group) {
+			a.last[seqno] = nil
+			a.Last = max(a.Last, seqno)
+			a.Tables = slices.AppendSeq(a.Tables, maps.Keys(now.watch.Written[r.group])) // not every write has a proposal
 		}
 	}
-	if last == 0 {
-		return
+	return a
+}
+
+func (a *acceptances) note(seqno synod.SeqNo, change client.Change) error {
+	var decoded proposals.Transaction
+	for _, w := range change.Writes {
+		if !w.Deleted {
+			decoded.AddReadable(w.Map, w.Key, w.Value)
+		}
 	}
+	// A node soon forgets the body of a closed proposal, so its reason is taken from the feed.
+	for id, body := range decoded.Bodies {
+		if len(a.reasons) < reasonsMax {
+			a.reasons[id] = reason.Of(body)
+		}
+	}
+	if _, wanted := a.last[seqno]; wanted {
+		a.last[seqno] = &decoded
+	}
+	return nil
+}
+
+// describeProposals sets observation.proposals, for the changes that no verified vote explains.
+func (s *service) describeProposals(ctx context.Context, cl *client.Client, now *observation, a *acceptances) {
 	ctx, cancel := context.WithTimeout(ctx, s.Timeout)
 	defer cancel()
-	reasons := map[string]reason.Reason{}
-	err := changes.Read(ctx, cl, names, before.Anchor.Committed, last, func(seqno synod.SeqNo, change client.Change) error {
-		var decoded proposals.Transaction
-		for _, w := range change.Writes {
-			if !w.Deleted {
-				decoded.AddReadable(w.Map, w.Key, w.Value)
-			}
+	now.proposals = map[synod.SeqNo]string{}
+	for _, r := range rules {
+		seqno := now.lastWrite(r.group)
+		switch {
+		case now.proposals[seqno] != "" || now.votes.Cover(r.group, seqno):
+		case a.last[seqno] != nil:
+			now.proposals[seqno] = acceptedIn(ctx, cl, a.last[seqno], a.reasons)
+		case a.Err != nil:
+			now.proposals[seqno] = ". The node does not show its proposal"
 		}
-		// A node soon forgets the body of a closed proposal, so its reason is taken from the feed.
-		for id, body := range decoded.Bodies {
-			if len(reasons) < reasonsMax {
-				reasons[id] = reason.Of(body)
-			}
-		}
-		if _, wanted := now.proposals[seqno]; wanted {
-			now.proposals[seqno] = acceptedIn(ctx, cl, &decoded, reasons)
-		}
-		return nil
-	})
-	if err != nil {
-		now.proposals[last] = ". The node does not show its proposal"
 	}
 }
 

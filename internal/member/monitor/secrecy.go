@@ -16,27 +16,31 @@ import (
 // secrecyTables can change who is able to read the private data, without a change of the members.
 var secrecyTables = []string{tables.ServiceConfiguration, tables.SealedResume, tables.BoundShares, tables.VirtualHostData, tables.VirtualMeasurements}
 
-// readSecrecy finds the writes since before that have weakened secrecy. It reads the feed, because a threshold
-// that was lowered and raised again has still issued its shares.
-func (s *service) readSecrecy(ctx context.Context, cl *client.Client, before *baseline, now *observation) {
-	ctx, cancel := context.WithTimeout(ctx, s.Timeout)
-	defer cancel()
-	if before != nil {
-		now.Threshold = before.Threshold
+// secrecyReader finds the writes since before, which may be nil, that have weakened secrecy. That takes the feed,
+// because a threshold that was lowered and raised again has still issued its shares.
+func (now *observation) secrecyReader(before *baseline) *changes.Reader {
+	if before == nil {
+		return &changes.Reader{}
 	}
+	now.Threshold = before.Threshold
 	last := now.lastWrite(founding.GroupRequests)
-	if before != nil && last > before.Anchor.Committed.SeqNo && mayWeaken(before.Anchor.Tables, now.Anchor.Tables) {
-		err := changes.Read(ctx, cl, append(secrecyTables, tables.COSEHistory), before.Anchor.Committed, last, now.noteSecrecy)
-		if err == nil {
-			return
-		}
-	} else if now.Threshold != 0 {
+	if last <= before.Anchor.Committed.SeqNo || !mayWeaken(before.Anchor.Tables, now.Anchor.Tables) {
+		return &changes.Reader{}
+	}
+	return &changes.Reader{Tables: append(secrecyTables, tables.COSEHistory), Last: last, Visit: now.noteSecrecy}
+}
+
+// readThreshold asks for the recovery threshold, unless the feed has shown its changes or it is known to have none.
+func (s *service) readThreshold(ctx context.Context, cl *client.Client, now *observation, secrecy *changes.Reader) {
+	if secrecy.Err == nil && (secrecy.Last != 0 || now.Threshold != 0) {
 		return
 	}
+	ctx, cancel := context.WithTimeout(ctx, s.Timeout)
+	defer cancel()
 	// Without the feed, at least a lasting change of the threshold shows. After a failure, the next change is compared with the old one.
 	info, err := govwire.ReadInfo(ctx, cl.Governance)
 	if err == nil && info.Configuration != nil {
-		now.noteThreshold(last, uint64(info.Configuration.Threshold))
+		now.noteThreshold(now.lastWrite(founding.GroupRequests), uint64(info.Configuration.Threshold))
 	}
 }
 

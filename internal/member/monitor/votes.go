@@ -12,11 +12,11 @@ import (
 	"synod/internal/member/state"
 )
 
-// readVotes is readWrites for a keeper. The node reads its ledger only if members have been active.
-func (s *service) readVotes(ctx context.Context, cl *client.Client, before *baseline, now *observation, known knowledge) error {
+// readVotes is for a keeper. The node reads its ledger only if members have been active.
+func (s *service) readVotes(ctx context.Context, cl *client.Client, before *baseline, now *observation, known knowledge, others ...*changes.Reader) error {
 	follower := changes.Follower{
 		Client: cl, Dir: string(known.dir), Member: s.Keeper.Member, Hardware: s.Keeper.Hardware,
-		Keys: append([]string{now.Anchor.ServiceKey}, known.keys...),
+		Keys: append([]string{now.Anchor.ServiceKey}, known.keys...), Searched: known.searched,
 	}
 	var from baseline
 	if before != nil {
@@ -26,8 +26,8 @@ func (s *service) readVotes(ctx context.Context, cl *client.Client, before *base
 	// After months without a poll, the node has much ledger to read, so each attempt gets more time.
 	limited, cancel := context.WithTimeout(ctx, s.Timeout*time.Duration(1+known.unread))
 	defer cancel()
-	result := follower.Follow(limited, before.anchor(), from.Votes, now.watch)
-	now.byKeeper, now.votes, now.feedErr = true, result.Findings, result.Unread
+	result := follower.Follow(limited, before.anchor(), from.Votes, now.watch, others...)
+	now.votes, now.feedErr = result.Findings, result.Unread
 	now.Votes, now.JoinPolicy = result.Mark, result.JoinPolicy
 	if now.votes != nil {
 		now.writes = now.votes.Writes
@@ -53,9 +53,9 @@ func (s *service) readVotes(ctx context.Context, cl *client.Client, before *base
 const unreadMax = 20
 
 // retryFeed returns an error if the observation is to be repeated, instead of raising alerts.
-func (r *record) retryFeed(now *observation) error {
-	if !now.byKeeper || now.feedErr == nil || r.Unread >= unreadMax {
-		r.Unread = 0
+func (s *service) retryFeed(r *record, now *observation) error {
+	if s.Keeper == nil || now.feedErr == nil || r.Unread >= unreadMax {
+		r.Unread, r.Searched = 0, nil
 		return nil
 	}
 	r.Unread++
@@ -83,12 +83,12 @@ var ErrNoConsent = errors.New("no vote explains a change since its last poll")
 // that have passed between the last poll and the outage. keys has those between the known key and the client's.
 func (m *Monitor) CheckVotes(ctx context.Context, cl *client.Client, known *State, keys []string) error {
 	keys = slices.Concat(keys, known.Verified.Previous, []string{Fingerprint(known.Verified)})
-	now, err := m.observe(ctx, cl, known.Baseline, knowledge{dir: m.dir, keys: keys, unread: unreadMax / 4})
+	now, err := m.observe(ctx, cl, known.Baseline, knowledge{dir: m.dir, keys: keys, unread: unreadMax / 4, searched: m.searched})
 	if err != nil {
 		return err
 	}
 	var found record
-	found.compare(known.Baseline, now)
+	m.compare(&found, known.Baseline, now)
 	switch {
 	case len(found.Alerts) == 0:
 		return nil

@@ -10,15 +10,16 @@ import (
 
 func TestVotesThatStayHiddenStopAKeeper(t *testing.T) {
 	before, now := observationAfter(founding.GroupMembers)
-	now.byKeeper, now.feedErr = true, errors.New("the ledger file is missing")
+	s := &service{Config: Config{Keeper: &Keeper{}}}
+	now.feedErr = errors.New("the ledger file is missing")
 	var state State
 	for attempt := range unreadMax {
-		if state.retryFeed(now) == nil {
+		if s.retryFeed(&state.record, now) == nil {
 			t.Fatalf("attempt %d: got no error, want another attempt", attempt)
 		}
 	}
-	testkit.NoError(t, state.retryFeed(now))
-	state.compare(before, now)
+	testkit.NoError(t, s.retryFeed(&state.record, now))
+	s.compare(&state.record, before, now)
 	if len(state.Blocking()) != 1 {
 		t.Errorf("got %v, want one alert", state.Alerts)
 	}

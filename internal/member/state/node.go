@@ -97,17 +97,25 @@ func readProof(ctx context.Context, cl *client.Client, from, to synod.SeqNo) (re
 	return out.Proof, err
 }
 
-// EarlierRoot returns the root that a verified history had at a smaller size.
-func EarlierRoot(ctx context.Context, cl *client.Client, of *receipt.SignedRoot, size synod.SeqNo) ([32]byte, error) {
-	proof, err := readProof(ctx, cl, size, of.TxID.SeqNo)
+// EarlierRoot returns the root that a verified history had at a smaller size. It also returns what the node claims to
+// be the roots of up to count sizes before that, the largest first.
+func EarlierRoot(ctx context.Context, cl *client.Client, of *receipt.SignedRoot, size, count synod.SeqNo) (root [32]byte, claimed [][32]byte, err error) {
+	var out struct {
+		Proof   receipt.ConsistencyProof `json:"proof"`
+		Earlier []byte                   `json:"earlier"`
+	}
+	_, err = cl.Get(ctx, fmt.Sprintf("/node/consistency?from=%d&to=%d&earlier=%d", size, of.TxID.SeqNo, count), &out)
 	if err != nil {
-		return [32]byte{}, err
+		return root, nil, err
 	}
-	earlier, root, ok := merkle.Consistency(proof).Roots(uint64(size), uint64(of.TxID.SeqNo))
-	if !ok || root != of.Root {
-		return [32]byte{}, fmt.Errorf("%s does not prove its history up to transaction %d", cl.URL(), size)
+	earlier, newer, ok := merkle.Consistency(out.Proof).Roots(uint64(size), uint64(of.TxID.SeqNo))
+	if !ok || newer != of.Root {
+		return root, nil, fmt.Errorf("%s does not prove its history up to transaction %d", cl.URL(), size)
 	}
-	return earlier, nil
+	for rest := out.Earlier; len(rest) >= len(root); rest = rest[len(root):] {
+		claimed = append(claimed, [32]byte(rest))
+	}
+	return earlier, claimed, nil
 }
 
 func verifyRoot(root *receipt.SignedRoot, certificate []byte) error {

@@ -135,6 +135,26 @@ func (h *History) Consistency(ctx context.Context, from, to synod.SeqNo) (receip
 	return receipt.ConsistencyProof(proof), err
 }
 
+// rootsMax bounds the work of RootsBefore, which anybody can ask for.
+const rootsMax = 4096
+
+// RootsBefore returns the concatenated roots of up to count sizes before a committed one, the largest first. It ends
+// early where the node lacks the ledger. Nothing has authenticated them, so they only say which proof to ask for.
+func (h *History) RootsBefore(ctx context.Context, size, count synod.SeqNo) []byte {
+	source := subtrees{h: h}
+	defer source.release()
+	var found []byte
+	for back := range min(count, rootsMax, size-1) {
+		root, err := merkle.RootOf(uint64(size-1-back), func(s merkle.Subtree) (merkle.Hash, error) { return source.get(ctx, s) })
+		if err != nil || ctx.Err() != nil {
+			break
+		}
+		found = append(found, root[:]...)
+		source.trees = source.trees[max(len(source.trees)-1, 0):] // smaller sizes need no later signature
+	}
+	return found
+}
+
 // headFrom returns a head of at least this size. It waits a little, because a follower learns of a
 // commit later than the client whose write it has forwarded.
 func (h *History) headFrom(ctx context.Context, size synod.SeqNo) (*head, error) {

@@ -12,7 +12,7 @@ import (
 func (n *API) foundingRoutes(a *app.App) {
 	local(get(a, "/founding", n.founding, text{
 		summary: "Founding statement of this service, with its evidence",
-		query:   []parameter{{"earlier", "true: also those of earlier recoveries"}},
+		query:   []parameter{{"earlier", "true: also those of earlier recoveries"}, {"after", "a service key: only the recoveries after the one that made it"}},
 	})).Hide()
 }
 
@@ -39,6 +39,10 @@ func (n *API) founding(c *app.Context) (*founding.Answer, error) {
 		if out.Earlier, err = n.earlier(c.Tx(), current); err != nil {
 			return nil, err
 		}
+	}
+	after, _ := c.Query("after")
+	if after != "" {
+		out.Earlier = founding.After(out.Earlier, after)
 	}
 	if out.Anchor, err = n.anchor(c.Tx(), key, current); err != nil {
 		return nil, err
@@ -84,6 +88,6 @@ func (n *API) anchor(tx app.Tx, key string, current *tables.Founding) (*founding
 	}
 	state := n.Store.Begin() // app.Tx cannot list the tables
 	defer state.Release()
-	a.Tables, err = n.digests.Of(state, founding.JoinPolicyTables, n.App.AccessTables()...)
+	a.Tables, err = n.digests.Of(state, n.App.AccessTables()...)
 	return a, err
 }

@@ -18,7 +18,10 @@ func (n *API) rootRoutes(a *app.App) {
 	get(a, "/consistency", n.consistency, text{
 		summary:     "Consistency proof between two committed roots",
 		description: "Status 503 while the node is behind, is busy, or lacks a ledger file.",
-		query:       []parameter{{"from", "size of the older root; required"}, {"to", "size of the newer root; required"}},
+		query: []parameter{
+			{"from", "size of the older root; required"}, {"to", "size of the newer root; required"},
+			{"earlier", "adds up to so many roots before the older one, without proofs"},
+		},
 	}).NoTx().Hide()
 }
 
@@ -48,8 +51,15 @@ func (n *API) consistency(c *app.Context) (*nodewire.Consistency, error) {
 		return nil, synod.Errorf(400, synod.CodeInvalidQueryParameterValue,
 			"Query parameters 'from' and 'to' must be the seqnos of two signed roots, the older one first: from=12&to=40")
 	}
+	earlier, err := sizeIn(c, "earlier")
+	if err != nil {
+		return nil, err
+	}
 	proof, err := n.History.Consistency(c.Context(), from, to)
-	return &nodewire.Consistency{Proof: proof}, notYet(c, err)
+	if err != nil {
+		return nil, notYet(c, err)
+	}
+	return &nodewire.Consistency{Proof: proof, Earlier: n.History.RootsBefore(c.Context(), from, earlier)}, nil
 }
 
 // sizeIn reads the size of a tree from the query. It is 0 without the parameter.

@@ -39,7 +39,8 @@ func (n *API) watch(c *app.Context) (*founding.Watch, error) {
 		w, err := n.watchOf(state, root)
 		rows, _ := c.Query("rows")
 		if err == nil && rows == "true" {
-			w.Rows, w.BeforeOpen = founding.RowsOf(state), n.beforeOpen(state)
+			w.Rows = founding.RowsOf(state)
+			w.Open, w.BeforeOpen = n.openProposals(state)
 		}
 		state.Release()
 		return w, err
@@ -65,22 +66,26 @@ func (n *API) watchOf(state *kv.Tx, root *receipt.SignedRoot) (*founding.Watch, 
 	if current != nil {
 		a.Statement, a.Since = founding.Digest(current.Statement), info.CurrentServiceCreateTxID.SeqNo
 	}
-	if a.Tables, err = n.digests.Of(state, founding.JoinPolicyTables, n.App.AccessTables()...); err != nil {
+	if a.Tables, err = n.digests.Of(state, n.App.AccessTables()...); err != nil {
 		return nil, err
 	}
 	return &founding.Watch{Root: root, Anchor: a, Written: founding.WrittenOf(state)}, nil
 }
 
-// beforeOpen returns Watch.BeforeOpen. The text of a proposal is written only once. It leaves out openings,
+// openProposals returns Watch.Open and Watch.BeforeOpen. The text of a proposal is written only once. It leaves out openings,
 // because recoveries leave them open for ever, and nodes need not have the ledger since then.
-func (n *API) beforeOpen(state *kv.Tx) (before synod.TxID) {
+func (n *API) openProposals(state *kv.Tx) (ids []string, before synod.TxID) {
 	state.EachKey(tables.Proposals, func(id, body []byte, made synod.SeqNo) bool {
 		info, _ := core.Readable[tables.ProposalInfo](state, tables.ProposalsInfo, string(id))
 		view, known := n.Replica.ViewOf(made - 1)
-		if known && info.State == tables.ProposalOpen && (before.SeqNo == 0 || made <= before.SeqNo) && !gov.OnlyOpens(body) {
+		if !known || info.State != tables.ProposalOpen || gov.OnlyOpens(body) {
+			return true
+		}
+		ids = append(ids, string(id))
+		if before.SeqNo == 0 || made <= before.SeqNo {
 			before = synod.TxID{View: view, SeqNo: made - 1}
 		}
 		return true
 	})
-	return before
+	return ids, before
 }

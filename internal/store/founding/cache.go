@@ -24,14 +24,14 @@ type DigestCache struct {
 	digests Digests
 }
 
-// Of is DigestsOf. joinPolicy and nativeAccess must be the same in all calls.
-func (c *DigestCache) Of(tx Snapshot, joinPolicy []string, nativeAccess ...string) (Digests, error) {
+// Of is DigestsOf with JoinPolicyTables. nativeAccess must be the same in all calls.
+func (c *DigestCache) Of(tx Snapshot, nativeAccess ...string) (Digests, error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.keyOf(tx).Matches(c.at) {
 		return c.digests, nil
 	}
-	digests, err := DigestsOf(tx, joinPolicy, nativeAccess...)
+	digests, err := DigestsOf(tx, JoinPolicyTables, nativeAccess...)
 	if err != nil {
 		return digests, err
 	}

@@ -32,8 +32,8 @@ func TestDigestsAreComputedOnlyAfterAChange(t *testing.T) {
 		}
 		tx := &counted{Tx: s.Begin()}
 		defer tx.Release()
-		want, _ := DigestsOf(tx.Tx, nil)
-		if got, err := cache.Of(tx, nil); err != nil || got != want || tx.read != wantRead {
+		want, _ := DigestsOf(tx.Tx, JoinPolicyTables)
+		if got, err := cache.Of(tx); err != nil || got != want || tx.read != wantRead {
 			t.Errorf("%s at %s: got %+v, %v, read %t, want %+v", table, id, got, err, tx.read, want)
 		}
 	}
@@ -57,11 +57,11 @@ func digestsAfter(t *testing.T, s *kv.Store, cache *DigestCache, table, value st
 	}
 	tx := s.Begin()
 	defer tx.Release()
-	want, err := DigestsOf(tx, nil)
+	want, err := DigestsOf(tx, JoinPolicyTables)
 	if err != nil {
 		t.Fatal(err)
 	}
-	if got, err := cache.Of(tx, nil); err != nil || got != want {
+	if got, err := cache.Of(tx); err != nil || got != want {
 		t.Errorf("cached digests after %s in %s: got %+v, %v, want %+v", value, table, got, err, want)
 	}
 	return want

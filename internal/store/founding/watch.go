@@ -30,7 +30,9 @@ type Watch struct {
 
 	// Rows has those of all RuleTables, if the caller asks for them. Nodes up to 0.4.0 show none.
 	Rows []Row `json:"rows,omitempty"`
-	// BeforeOpen comes with Rows. It is the transaction before the oldest open proposal, except those to open the service.
+	// Open comes with Rows. It has the IDs of the open proposals, except those to open the service.
+	Open []string `json:"open,omitempty"`
+	// BeforeOpen is the transaction before the oldest of them.
 	BeforeOpen synod.TxID `json:"before_open,omitzero"`
 }
 
@@ -53,11 +55,8 @@ func (d Digests) OfRules() map[string]string {
 
 // RuleDigests returns Digests.OfRules for a state that has only the RuleTables.
 func RuleDigests(tx tables.Reader) map[string]string {
-	text, _, _ := tables.GetJSON[string](tx, tables.Constitution, tables.UnitKey()) // a node shows no digest of an unreadable one
-	return Digests{
-		Constitution: ConstitutionDigest(text), Members: digestOf(tx, memberTables...),
-		JoinPolicy: digestOf(tx, JoinPolicyTables...), Application: digestOf(tx, applicationTables...),
-	}.OfRules()
+	d, _ := ruleDigestsOf(tx, JoinPolicyTables) // a node shows no digest of an unreadable constitution
+	return d.OfRules()
 }
 
 // RowsOf returns Watch.Rows for a state.
