@@ -91,7 +91,6 @@ func (g *gov) checkWaiting(c *app.Context) error {
 // takeShare accepts the caller's recovery share. When there are enough shares, the recovery
 // of private data begins (CCF: src/node/gov/handlers/recovery.h).
 func (g *gov) takeShare(c *app.Context, response func(recoveryJSON) any) error {
-	id := synod.MemberID(c.Caller.ID)
 	var signed struct {
 		Share tables.Bytes `json:"share"`
 		// EncryptedShare is set if the share is sent through a party that must not read it.
@@ -100,61 +99,78 @@ func (g *gov) takeShare(c *app.Context, response func(recoveryJSON) any) error {
 	if err := signedJSON(c, &signed); err != nil {
 		return err
 	}
-	if len(signed.EncryptedShare) > 0 {
-		var err error
-		signed.Share, err = g.node.OpenShare(id, signed.EncryptedShare)
-		if isTooLate(err) {
-			return err
-		}
-		if err != nil {
-			return synod.Errorf(400, synod.CodeInvalidInput,
-				"Cannot decrypt the encrypted share: it was made for another service or by another member. Encrypt it again with the key from /node/recovery/share_key.")
-		}
-	}
-	submitted, full, err := g.node.SubmitShare(c.Tx(), id, signed.Share)
-	clear(signed.Share)
-	if isTooLate(err) {
-		return err
-	}
-	if errors.Is(err, secrets.ErrShares) {
-		return synod.Errorf(400, synod.CodeInvalidInput, "Not a valid recovery share. Decrypt the value returned by /gov/recovery/encrypted-shares/%s and submit the result.", string(id))
-	}
-	if err != nil {
-		return g.errHidden(c, "Error submitting recovery shares.", err)
-	}
 	config, _, err := tables.GetJSON[tables.ServiceConfig](c.Tx(), tables.ServiceConfiguration, tables.UnitKey())
 	if err != nil {
 		return errTable(err)
 	}
-	message := fmt.Sprintf("%d/%d recovery shares successfully submitted", submitted, config.RecoveryThreshold)
-	if full {
-		message = "Full recovery key successfully submitted"
+	result := recoveryJSON{RecoveryThreshold: config.RecoveryThreshold}
+	step, err := g.useShare(c, signed.Share, signed.EncryptedShare, &result)
+	switch {
+	case err == nil:
+		return c.JSON(response(result))
+	case isTooLate(err):
+		return err
+	case step == decryptShare:
+		return synod.Errorf(400, synod.CodeInvalidInput,
+			"Cannot decrypt the encrypted share: it was made for another service or by another member. Encrypt it again with the key from /node/recovery/share_key.")
+	case step == storeShare && errors.Is(err, secrets.ErrShares):
+		return synod.Errorf(400, synod.CodeInvalidInput, "Not a valid recovery share. Decrypt the value returned by /gov/recovery/encrypted-shares/%s and submit the result.", c.Caller.ID)
+	case step == storeShare:
+		return g.errHidden(c, "Error submitting recovery shares.", err)
+	case errors.Is(err, secrets.ErrShares):
+		// Keep the submitted shares, because one more may be enough.
+		g.log.WarnContext(c.Context(), "The submitted recovery shares do not open the ledger secret", slog.String("tag", "gov"), slog.String("err", err.Error()))
+		c.SetApplyWrites(true)
+		return internal("Failed to initiate private recovery. The %d submitted shares do not match each other: at least one is wrong. "+
+			"The service keeps them, and recovers when enough shares are valid. A member who may have submitted a wrong share can submit it again.", result.SubmittedCount)
 	}
-	if full || uint64(submitted) >= config.RecoveryThreshold {
-		message += "\nEnd of recovery procedure initiated"
-		wrong, err := g.node.Recover(c.Tx())
-		if isTooLate(err) {
-			return err
-		}
-		if errors.Is(err, secrets.ErrShares) {
-			// Keep the submitted shares, because one more may be enough.
-			g.log.WarnContext(c.Context(), "The submitted recovery shares do not open the ledger secret", slog.String("tag", "gov"), slog.String("err", err.Error()))
-			c.SetApplyWrites(true)
-			return internal("Failed to initiate private recovery. The %d submitted shares do not match each other: at least one is wrong. "+
-				"The service keeps them, and recovers when enough shares are valid. A member who may have submitted a wrong share can submit it again.", submitted)
-		}
+	// The members must submit their shares again. This change is kept.
+	c.Tx().Clear(tables.SubmittedShares)
+	c.SetApplyWrites(true)
+	return g.errHidden(c, "Failed to initiate private recovery.", err)
+}
+
+type shareStep int
+
+const (
+	decryptShare shareStep = iota
+	storeShare
+	combineShares
+)
+
+// useShare fills in the result, and returns the last step that it has begun.
+func (g *gov) useShare(c *app.Context, share, encrypted []byte, result *recoveryJSON) (_ shareStep, err error) {
+	id := synod.MemberID(c.Caller.ID)
+	if len(encrypted) > 0 {
+		share, err = g.node.OpenShare(id, encrypted)
 		if err != nil {
-			// The members must submit their shares again. This change is kept.
-			c.Tx().Clear(tables.SubmittedShares)
-			c.SetApplyWrites(true)
-			return g.errHidden(c, "Failed to initiate private recovery.", err)
-		}
-		for _, id := range wrong {
-			message += fmt.Sprintf("\nThe share of member %s is wrong and was not used", string(id))
-			g.log.WarnContext(c.Context(), "A member has submitted a wrong recovery share", slog.String("tag", "gov"), slog.String("member", string(id)))
+			return decryptShare, err
 		}
 	}
-	return c.JSON(response(recoveryJSON{full, message, config.RecoveryThreshold, submitted}))
+	submitted, full, err := g.node.SubmitShare(c.Tx(), id, share)
+	clear(share)
+	if err != nil {
+		return storeShare, err
+	}
+	result.SubmittedCount = submitted
+	result.FullKeySubmitted = full
+	result.Message = fmt.Sprintf("%d/%d recovery shares successfully submitted", submitted, result.RecoveryThreshold)
+	if full {
+		result.Message = "Full recovery key successfully submitted"
+	}
+	if !full && uint64(submitted) < result.RecoveryThreshold {
+		return storeShare, nil
+	}
+	result.Message += "\nEnd of recovery procedure initiated"
+	wrong, err := g.node.Recover(c.Tx())
+	if err != nil {
+		return combineShares, err
+	}
+	for _, id := range wrong {
+		result.Message += fmt.Sprintf("\nThe share of member %s is wrong and was not used", string(id))
+		g.log.WarnContext(c.Context(), "A member has submitted a wrong recovery share", slog.String("tag", "gov"), slog.String("member", string(id)))
+	}
+	return combineShares, nil
 }
 
 // isTooLate reports whether other shares have been enough since checkWaiting.
