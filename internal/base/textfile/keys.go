@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 
 	"synod/internal/base/jsonwalk"
 )
@@ -152,8 +153,21 @@ func plain(t reflect.Type) reflect.Type {
 	return t
 }
 
-// fieldsOf returns the types of a struct's fields by their names in JSON, or nil for other types.
+// fieldsByType has the results of findFields, which each key of a text needs.
+var fieldsByType sync.Map
+
+// fieldsOf returns the types of a struct's fields by their names in JSON, or nil for other types. Callers share the result.
 func fieldsOf(t reflect.Type) map[string]reflect.Type {
+	known, _ := fieldsByType.Load(t)
+	fields, ok := known.(map[string]reflect.Type)
+	if !ok {
+		fields = findFields(t)
+		fieldsByType.Store(t, fields)
+	}
+	return fields
+}
+
+func findFields(t reflect.Type) map[string]reflect.Type {
 	if t = plain(t); t == nil || t.Kind() != reflect.Struct {
 		return nil
 	}

@@ -63,19 +63,24 @@ type Candidate struct {
 	Copy     bool   `json:"copy,omitempty"`     // the original service goes on
 }
 
-func parseRecords(text []byte) (Records, error) {
-	var all Records
-	err := textfile.UnmarshalStrict(text, &all)
+// ParseRecords reads what Encode has returned. Only nil stands for a member without records: an empty
+// or damaged text must not let a member sign a second history.
+func ParseRecords(text []byte) (*Records, error) {
+	if text == nil {
+		return &Records{Version: RecordsVersion}, nil
+	}
+	all := &Records{}
+	err := textfile.UnmarshalStrict(text, all)
 	if err != nil {
-		return all, err
+		return nil, err
 	}
 	if all.Version != RecordsVersion {
-		return all, fmt.Errorf("the version is %d, and this release reads version %d", all.Version, RecordsVersion)
+		return nil, fmt.Errorf("the version is %d, and this release reads version %d", all.Version, RecordsVersion)
 	}
 	for i, r := range all.Services {
 		err = r.validate()
 		if err != nil {
-			return all, fmt.Errorf("services[%d]: %w", i, err)
+			return nil, fmt.Errorf("services[%d]: %w", i, err)
 		}
 	}
 	return all, nil

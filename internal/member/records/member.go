@@ -95,7 +95,7 @@ func (m *Member) MarkCopy(ctx context.Context, key string) error {
 	return err
 }
 
-// Record returns the member's record of the service that has had a key, or nil.
+// Record returns the member's record of the service that has had a key, or nil. The caller must not change it.
 func (m *Member) Record(ctx context.Context, key string) (*signing.Record, error) {
 	_, memberKey, err := m.input(ctx)
 	if err != nil {
@@ -115,11 +115,7 @@ func (m *Member) Follow(ctx context.Context) (*signing.Change, error) {
 	if err != nil {
 		return nil, err
 	}
-	in, memberKey, err := m.inputFrom(roster)
-	if err != nil {
-		return nil, err
-	}
-	in.Records, err = m.State.RecordsText(memberKey)
+	in, memberKey, err := m.inputWithRecords(roster)
 	if err != nil {
 		return nil, err
 	}
@@ -128,7 +124,7 @@ func (m *Member) Follow(ctx context.Context) (*signing.Change, error) {
 		return nil, err
 	}
 	if !changed {
-		return nil, m.noteOperators(ctx, roster)
+		return nil, m.noteOperators(ctx, in, memberKey, roster)
 	}
 	out, err := m.carryOut(ctx, signing.Follow)
 	if err != nil {
@@ -143,18 +139,14 @@ func (m *Member) NoteOperators(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	return m.noteOperators(ctx, roster)
+	in, memberKey, err := m.inputWithRecords(roster)
+	if err != nil {
+		return err
+	}
+	return m.noteOperators(ctx, in, memberKey, roster)
 }
 
-func (m *Member) noteOperators(ctx context.Context, roster signing.Roster) error {
-	in, memberKey, err := m.inputFrom(roster)
-	if err != nil {
-		return err
-	}
-	in.Records, err = m.State.RecordsText(memberKey)
-	if err != nil {
-		return err
-	}
+func (m *Member) noteOperators(ctx context.Context, in signing.Input, memberKey string, roster signing.Roster) error {
 	next, err := signing.WithOperators(in, roster)
 	if err != nil || next == nil {
 		return err
@@ -216,6 +208,15 @@ func (m *Member) inputFrom(roster signing.Roster) (in signing.Input, memberKey s
 	in = signing.Input{Service: string(m.Client.ServiceCertificate()), Address: m.Client.URL(), Member: identity.CertPEM(cert.Raw), Policy: m.Policy}
 	in.Keeper = m.Signer != nil && m.Signer.IsKeeper()
 	return in, trusted.Fingerprint(cert), nil
+}
+
+func (m *Member) inputWithRecords(roster signing.Roster) (in signing.Input, memberKey string, err error) {
+	in, memberKey, err = m.inputFrom(roster)
+	if err != nil {
+		return in, "", err
+	}
+	in.Records, err = m.State.RecordsText(memberKey)
+	return in, memberKey, err
 }
 
 // carryOut decides, saves the records, and only then signs.

@@ -2,7 +2,6 @@ package records
 
 import (
 	"context"
-	"errors"
 	"net/http"
 	"time"
 
@@ -35,22 +34,27 @@ func Ask[T any](ctx context.Context, cl *client.Client, decide func(*evidence.Ga
 	}
 }
 
+// askOnce returns no decision that has missed a response, even if the function has gone on without it.
 func askOnce[T any](ctx context.Context, cl *client.Client, decide func(*evidence.Gatherer) (T, error)) (T, error) {
-	responses := map[string]evidence.Response{}
-	for {
-		node := &evidence.Gatherer{Responses: responses}
-		result, err := decide(node)
-		if !errors.Is(err, signing.ErrNeed) {
-			return result, err
+	var failure error
+	node := &evidence.Gatherer{Responses: map[string]evidence.Response{}}
+	node.Fetch = func(path string) {
+		if failure != nil {
+			return
 		}
-		for _, path := range node.Need {
-			response, err := cl.Do(ctx, client.Request{Method: http.MethodGet, Path: path})
-			if response == nil {
-				return result, err
-			}
-			responses[path] = evidence.Response{Status: response.Status, Body: response.Body}
+		response, err := cl.Do(ctx, client.Request{Method: http.MethodGet, Path: path})
+		if response == nil {
+			failure = err
+			return
 		}
+		node.Responses[path] = evidence.Response{Status: response.Status, Body: response.Body}
 	}
+	result, err := decide(node)
+	if failure != nil {
+		var none T
+		return none, failure
+	}
+	return result, err
 }
 
 // TrustFile is signing.TrustFile for the service that a client trusts.

@@ -123,7 +123,7 @@ func (k *known) addRecords(file string) {
 	if err != nil || !bytes.Contains(text, []byte(k.key)) { // parsing verifies signatures, which takes time
 		return
 	}
-	all, err := signing.ParseRecords(text)
+	all, err := sharedRecords(text)
 	if err != nil {
 		return
 	}

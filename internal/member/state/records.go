@@ -9,12 +9,23 @@ import (
 	"os"
 
 	"synod/internal/base/hint"
+	"synod/internal/base/memo"
 	"synod/internal/consortium/signing"
 	"synod/internal/store/wholefile"
 )
 
 // ErrNoDirectory is the error for a user without a directory for state.
 var ErrNoDirectory = errors.New("there is no directory for the member's records: set XDG_STATE_HOME to one that you keep")
+
+// parsed has valid records by their text. A keeper reads them in each round of a recovery, and each recovery makes them longer.
+var parsed memo.Cache[*signing.Records]
+
+// sharedRecords is signing.ParseRecords for the text of a file, and for a caller that changes nothing.
+func sharedRecords(text []byte) (*signing.Records, error) {
+	return parsed.Get(text, func() (*signing.Records, error) {
+		return signing.ParseRecords(append([]byte{}, text...)) // not nil, even if the file is empty
+	})
+}
 
 // RecordsFile returns the file with the records of a member's key, or "" if the user has no directory for it.
 func (d Dir) RecordsFile(memberKey string) string {
@@ -31,12 +42,16 @@ func (d Dir) RemoveRecords(memberKey string) {
 }
 
 // Records returns the records of a member's key, which are empty if it has no file.
+// Callers share the result, and must not change it; see UpdateRecords.
 func (d Dir) Records(memberKey string) (*signing.Records, error) {
 	text, err := d.RecordsText(memberKey)
 	if err != nil {
 		return nil, err
 	}
-	return signing.ParseRecords(text)
+	if text == nil {
+		return signing.ParseRecords(nil)
+	}
+	return sharedRecords(text)
 }
 
 // MarkCopy sets status.Recovery.Copy if the records of a member on this machine call the service a copy.
@@ -61,7 +76,7 @@ func (d Dir) RecordsText(memberKey string) ([]byte, error) {
 	}
 	text, err := wholefile.Read(file)
 	if err == nil {
-		_, err = signing.ParseRecords(append([]byte{}, text...))
+		_, err = sharedRecords(text)
 	}
 	if err != nil {
 		return nil, hint.Add(fmt.Errorf("read the member's records %s: %w", file, err),

@@ -21,6 +21,9 @@ type Response struct {
 type Gatherer struct {
 	Responses map[string]Response // by path with query
 	Need      []string
+	// Fetch is for a caller that can wait for the node, and so need not begin again. It adds a missing response to
+	// Responses, if it can. It may be nil.
+	Fetch func(path string)
 }
 
 // Wanted says what Gatherer.Answers asks for.
@@ -44,7 +47,7 @@ const (
 
 // Get returns the body of a response. If the node has refused the request, the error is a *synod.Error.
 func (g *Gatherer) Get(path string) ([]byte, error) {
-	r, ok := g.Responses[path]
+	r, ok := g.response(path)
 	if !ok {
 		g.Need = append(g.Need, path)
 		return nil, nil
@@ -64,6 +67,15 @@ func (g *Gatherer) Get(path string) ([]byte, error) {
 	return nil, synod.Errorf(r.Status, refusal.Error.Code, "%s", refusal.Error.Message)
 }
 
+func (g *Gatherer) response(path string) (Response, bool) {
+	r, ok := g.Responses[path]
+	if !ok && g.Fetch != nil {
+		g.Fetch(path)
+		r, ok = g.Responses[path]
+	}
+	return r, ok
+}
+
 // optional is Get for what an interface may not serve.
 func (g *Gatherer) optional(path string) []byte {
 	body, _ := g.Get(path) // Service says what is missing, and whether that matters
@@ -72,7 +84,8 @@ func (g *Gatherer) optional(path string) []byte {
 
 // either asks for the present path, or for that of earlier releases and of CCF.
 func (g *Gatherer) either(path, legacy string) ([]byte, error) {
-	if g.Responses[path].Status == statusNotFound {
+	r, _ := g.response(path)
+	if r.Status == statusNotFound {
 		return g.Get(legacy)
 	}
 	return g.Get(path)

@@ -120,6 +120,7 @@ type Signed struct {
 	// Delegation names the keeper that has signed for Signer, or is nil.
 	Delegation *cose.Delegation
 	keeperKey  string // the fingerprint of that keeper
+	subject    string
 
 	verifySigner, verifyRoot func() error // each remembers its result
 }
@@ -173,6 +174,7 @@ func parse(message []byte) (*Signed, error) {
 	}
 	s.SignerKey = identity.ServiceKID(signer)
 	s.Identity = trusted.FromCertificate(service)
+	s.subject = s.findSubject()
 	s.verifySigner = sync.OnceValue(func() error {
 		_, err := m.VerifyMemberOrKeeper(signer)
 		return err
@@ -191,7 +193,9 @@ func (s *Signed) Verify() error {
 }
 
 // Subject is equal for statements that say the same, and so count together.
-func (s *Signed) Subject() string {
+func (s *Signed) Subject() string { return s.subject }
+
+func (s *Signed) findSubject() string {
 	if s.Kind == KindSuccession {
 		return fmt.Sprintf("%s %s %s %s", s.Kind, s.Identity.Fingerprint(), s.OldKey, s.LastKept)
 	}
