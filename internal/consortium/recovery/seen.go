@@ -46,7 +46,7 @@ func (k *Known) Recall(offer *Offer, load func(key string) (*Seen, error)) error
 	k.Seen = map[string]*Seen{}
 	reached := false
 	for _, key := range offer.Path() {
-		err := k.recallFrom(key, load)
+		err := k.RecallFrom(key, load)
 		if err != nil {
 			return err
 		}
@@ -57,7 +57,7 @@ func (k *Known) Recall(offer *Offer, load func(key string) (*Seen, error)) error
 		}
 	}
 	for _, floor := range k.Floors {
-		err := k.recallFrom(floor.ServiceKey, load)
+		err := k.RecallFrom(floor.ServiceKey, load)
 		if err != nil {
 			return err
 		}
@@ -66,7 +66,7 @@ func (k *Known) Recall(offer *Offer, load func(key string) (*Seen, error)) error
 		if keeper.Signed.ServiceKey == "" {
 			continue
 		}
-		err := k.recallFrom(keeper.Signed.ServiceKey, load)
+		err := k.RecallFrom(keeper.Signed.ServiceKey, load)
 		if err != nil {
 			return err
 		}
@@ -74,8 +74,8 @@ func (k *Known) Recall(offer *Offer, load func(key string) (*Seen, error)) error
 	return nil
 }
 
-// recallFrom also loads the keys that have replaced one, because a host can leave them out of its offer.
-func (k *Known) recallFrom(key string, load func(key string) (*Seen, error)) error {
+// RecallFrom adds a key to Seen. It also loads the keys that have replaced it, because a host can leave them out of its offer.
+func (k *Known) RecallFrom(key string, load func(key string) (*Seen, error)) error {
 	for k.Seen[key] == nil {
 		seen, err := load(key)
 		if err != nil {

@@ -12,7 +12,6 @@ import (
 	"synod/internal/consortium/recovery"
 	"synod/internal/member/monitor"
 	"synod/internal/member/state"
-	"synod/internal/store/founding"
 	"synod/internal/trust/evidence"
 	"synod/receipt"
 )
@@ -21,7 +20,8 @@ var errNotVouched = errors.New("the recovering node is virtual, so it waits for 
 
 // check returns the approval of a candidate about which the review has no doubt.
 func (k *Keeper) check(ctx context.Context, n *node, state *monitor.State) (approved, error) {
-	err := n.readFounding(ctx)
+	anchor := &state.Baseline.Anchor
+	err := n.readOffer(ctx, anchor.ServiceKey)
 	if err != nil {
 		return approved{}, err
 	}
@@ -29,7 +29,6 @@ func (k *Keeper) check(ctx context.Context, n *node, state *monitor.State) (appr
 	if err != nil {
 		return approved{}, err
 	}
-	anchor := &state.Baseline.Anchor
 	known := recovery.Known{
 		Key: anchor.ServiceKey, Hardware: k.settings.Hardware, Hosts: k.presentHosts(state),
 		Seen: map[string]*recovery.Seen{anchor.ServiceKey: {Anchor: anchor, JoinPolicy: state.Baseline.JoinPolicy}},
@@ -37,8 +36,7 @@ func (k *Keeper) check(ctx context.Context, n *node, state *monitor.State) (appr
 	for _, a := range seen {
 		known.Floors = append(known.Floors, recovery.Floor{Anchor: a})
 	}
-	offer := recovery.NewOffer(n.key, &n.founding, n.messages)
-	verdict := recovery.Review(offer, known, evidence.Options{Policy: k.policy(state), Roots: k.options.Roots})
+	verdict := recovery.Review(n.offer, known, evidence.Options{Policy: k.policy(state), Roots: k.options.Roots})
 	approval, err := verdict.Accept(recovery.Consent{})
 	switch {
 	case errors.Is(err, recovery.ErrUnvouched):
@@ -46,12 +44,12 @@ func (k *Keeper) check(ctx context.Context, n *node, state *monitor.State) (appr
 	case err != nil:
 		return approved{}, refuse(delegation.RemedyApprove, "it refuses the recovery %s: %s", words.ShortID(n.key), firstReason(verdict))
 	}
-	return approved{n, approval, offer.Ledger().Last, len(verdict.Changed) > 0}, nil
+	return approved{n, approval, n.offer.Ledger().Last, len(verdict.Changed) > 0}, nil
 }
 
 // checkVotes keeps a host from getting the members' signatures for rules that it has written itself.
 func (k *Keeper) checkVotes(ctx context.Context, c approved, state *monitor.State) error {
-	err := k.monitor.CheckVotes(ctx, c.client, state, recovery.NewOffer(c.key, &c.founding, nil).Path())
+	err := k.monitor.CheckVotes(ctx, c.client, state, c.offer.Path())
 	if errors.Is(err, monitor.ErrNoConsent) {
 		return refuse(delegation.RemedyApprove, "it signs no succession, because %v", err)
 	}
@@ -76,14 +74,14 @@ func firstReason(v *recovery.Verdict) string {
 // From then on, the keeper believes the new service about votes and the join policy. Without this check, the
 // other members could choose the code that gets its share in the next recovery. On virtual nodes, only the
 // host's statement protects the share.
-func (k *Keeper) checkFollowed(state *monitor.State, answer *founding.Answer, key string) error {
+func (k *Keeper) checkFollowed(state *monitor.State, offer *recovery.Offer) error {
 	anchor := &state.Baseline.Anchor
 	if !k.settings.Hardware && !anchor.Hardware {
 		return nil
 	}
 	// The keeper may have been off for longer than Intel's collateral lasts.
 	options := evidence.Options{Policy: k.policy(state), Roots: k.options.Roots, Stored: true}
-	verdict := recovery.Review(recovery.NewOffer(key, answer, nil), recovery.Known{Key: anchor.ServiceKey, Hardware: true}, options)
+	verdict := recovery.Review(offer, recovery.Known{Key: anchor.ServiceKey, Hardware: true}, options)
 	found := cmp.Or(verdict.Refusal, verdict.Find(recovery.VirtualNodes, recovery.Snapshot))
 	if found != nil {
 		return found

@@ -4,12 +4,14 @@ import (
 	"context"
 	"errors"
 	"io/fs"
+	"maps"
 	"os"
 	"slices"
 
 	"synod/client"
 	"synod/internal/base/words"
 	"synod/internal/consortium/delegation"
+	"synod/internal/consortium/recovery"
 	"synod/internal/consortium/signing"
 	"synod/internal/crypto/trusted"
 	"synod/internal/member/monitor"
@@ -57,23 +59,20 @@ func (k *Keeper) seen(state *monitor.State, candidate string) ([]*founding.Ancho
 				seen = append(seen, &founding.Anchor{ServiceKey: r.Keys[len(r.Keys)-1].Fingerprint, Committed: r.Root.TxID})
 			}
 		}
-		own, err := dir.Seen(anchored)
+		// The member may have followed recoveries that the host has hidden from its keeper.
+		known := recovery.Known{Seen: map[string]*recovery.Seen{}}
+		err = known.RecallFrom(anchored, dir.Seen)
 		if err != nil {
 			return nil, errors.Join(errRecords, err)
 		}
+		own := known.Seen[anchored]
 		if own.Anchor != nil {
 			seen = append(seen, own.Anchor, &founding.Anchor{ServiceKey: anchored, Committed: own.Committed})
 		}
-		// The member may have followed a recovery that the host has hidden from its keeper.
-		successor := own.ReplacedBy
-		if successor == "" {
-			continue
+		delete(known.Seen, anchored)
+		for _, later := range slices.Sorted(maps.Keys(known.Seen)) {
+			seen = append(seen, &founding.Anchor{ServiceKey: later, Committed: known.Seen[later].Committed})
 		}
-		later, err := dir.Seen(successor)
-		if err != nil {
-			return nil, errors.Join(errRecords, err)
-		}
-		seen = append(seen, &founding.Anchor{ServiceKey: successor, Committed: later.Committed})
 	}
 	isReplaced := func(a *founding.Anchor) bool {
 		return a.ServiceKey != anchored && slices.Contains(state.Verified.Previous, a.ServiceKey)

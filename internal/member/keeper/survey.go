@@ -9,11 +9,11 @@ import (
 
 	"synod/client"
 	"synod/internal/consortium/delegation"
+	"synod/internal/consortium/recovery"
 	"synod/internal/member/candidate"
 	"synod/internal/member/monitor"
 	"synod/internal/member/seats"
 	"synod/internal/member/state"
-	"synod/internal/store/founding"
 	"synod/internal/store/tables"
 	"synod/internal/trust"
 	"synod/internal/trust/succession"
@@ -25,8 +25,8 @@ type node struct {
 	key      string
 	status   tables.ServiceStatus
 	messages [][]byte        // successions and hosts' statements
-	founding founding.Answer // only of a candidate
-	history  seats.History   // from founding
+	offer    *recovery.Offer // only of a candidate, like history
+	history  seats.History
 
 	trusted bool // the keeper follows this key, or members have signed its succession
 	quorum  bool // it is trusted, and has reached a majority of its nodes
@@ -145,9 +145,11 @@ func (n *node) readMessages(ctx context.Context) (err error) {
 	return err
 }
 
-func (n *node) readFounding(ctx context.Context) (err error) {
-	n.founding, err = state.FetchFoundings(ctx, n.client)
-	n.history = seats.HistoryOf(&n.founding, n.key)
+// readOffer asks only for the recoveries since the lost service. A node that leaves out more gets no approval.
+func (n *node) readOffer(ctx context.Context, lost string) error {
+	answer, err := state.FetchFoundingsAfter(ctx, n.client, lost)
+	n.offer = recovery.NewOffer(n.key, &answer, n.messages)
+	n.history = seats.HistoryOf(&answer, n.key)
 	return err
 }
 

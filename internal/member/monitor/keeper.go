@@ -24,7 +24,7 @@ type Keeper struct {
 	// Nodes replaces Config.URLs for one poll. A client waits for a recovery to end, but a keeper must act in it.
 	Nodes func(ctx context.Context, state *State) ([]string, error)
 	// CheckRecovery says why the code that has made a new key is not allowed by the state's last complete poll.
-	CheckRecovery func(state *State, answer *founding.Answer, key string) error
+	CheckRecovery func(state *State, offer *recovery.Offer) error
 	Now           func() time.Time
 }
 
@@ -45,11 +45,14 @@ func (s *service) judgeRecovery(ctx context.Context, cl *client.Client, known *S
 	var answer founding.Answer
 	if key != was {
 		var err error
-		answer, err = state.FetchFoundings(ctx, cl)
+		answer, err = state.FetchFoundingsAfter(ctx, cl, was)
 		if err != nil {
 			return err
 		}
-		err = s.Keeper.CheckRecovery(known, &answer, key)
+	}
+	offer := recovery.NewOffer(key, &answer, nil)
+	if key != was {
+		err := s.Keeper.CheckRecovery(known, offer)
 		if err != nil {
 			known.raise(kindCode, key, "members have signed the recovery %s, which your keeper would have refused: %s", key, err)
 		}
@@ -59,7 +62,7 @@ func (s *service) judgeRecovery(ctx context.Context, cl *client.Client, known *S
 	}
 	// Whoever has the service's key could add code in a recovery that never was.
 	for _, statement := range now.votes.Recoveries {
-		if !recovery.NewOffer(key, &answer, nil).AttestsJoinPolicy(was, statement) {
+		if !offer.AttestsJoinPolicy(was, statement) {
 			now.votes.Dispute(founding.GroupJoinPolicy, "no recovery that members have signed attests that")
 		}
 	}

@@ -5,10 +5,11 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"slices"
+	"net/url"
 
 	"synod/client"
 	"synod/internal/base/textfile"
+	"synod/internal/consortium/recovery"
 	"synod/internal/store/founding"
 )
 
@@ -22,29 +23,29 @@ func FetchFoundings(ctx context.Context, cl *client.Client) (founding.Answer, er
 	return answer, err
 }
 
+// FetchFoundingsAfter is FetchFoundings for a caller that knows the history up to a key. The node may leave that part out.
+func FetchFoundingsAfter(ctx context.Context, cl *client.Client, key string) (founding.Answer, error) {
+	var answer founding.Answer
+	_, err := cl.Get(ctx, FoundingPath+"?earlier=true&after="+url.QueryEscape(key), &answer)
+	return answer, err
+}
+
 // EarlierKeys returns the keys that a node says its service has had, newest first.
 func EarlierKeys(ctx context.Context, cl *client.Client) ([]string, error) {
+	present, err := keyOf(cl.ServiceCertificate())
+	if err != nil {
+		return nil, err
+	}
 	answer, err := FetchFoundings(ctx, cl)
 	if err != nil {
 		return nil, err
 	}
-	var keys []string
-	for _, row := range slices.Backward(append(answer.Earlier, answer.Origin, answer.Current)) {
-		if row == nil {
-			continue
-		}
-		s, err := founding.Parse(row.Statement)
+	keys := recovery.NewOffer(present, &answer, nil).Path()
+	for i, key := range keys {
+		keys[i], err = fileKey(key)
 		if err != nil {
 			return nil, err
 		}
-		if s.Previous == nil || s.Previous.ServiceKey == s.ServiceKey {
-			continue
-		}
-		key, err := fileKey(s.Previous.ServiceKey)
-		if err != nil {
-			return nil, err
-		}
-		keys = append(keys, key)
 	}
 	return keys, nil
 }
