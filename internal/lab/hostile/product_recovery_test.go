@@ -78,12 +78,21 @@ func (n *network) forge(b backup, change func(*kv.Tx)) backup {
 }
 
 func (n *network) recoverOn(on machine, b backup) (*service, error) {
+	return n.startRecovery(n.restore(on, b), b)
+}
+
+// restore copies a backup to the disk of a new node.
+func (n *network) restore(on machine, b backup) *process {
 	p := n.newProcess(on)
 	p.from, p.previous = b.disk, b.cert
 	p.write("ledger/ledger_1", b.ledger.chunk())
 	for _, f := range b.snapshots {
 		p.write("snapshots/"+f.name, f.content)
 	}
+	return p
+}
+
+func (n *network) startRecovery(p *process, b backup) (*service, error) {
 	err := n.found(p, object{"type": "Recover", "recover": object{"previous_service_identity_file": p.write("previous.pem", []byte(b.cert))}})
 	if err != nil {
 		return nil, err
