@@ -107,6 +107,7 @@ const (
 	CodeNodeBusy                     = "NodeBusy"        // Synod's own
 	CodeHistoryNotReady              = "HistoryNotReady" // Synod's own
 	CodeTooFewVoters                 = "TooFewVoters"    // Synod's own
+	CodeStoreFull                    = "StoreFull"       // Synod's own
 	CodeTooManyPendingTransactions   = "TooManyPendingTransactions"
 	CodeMissingAPIVersionParameter   = "MissingApiVersionParameter"
 	CodeUnsupportedAPIVersionValue   = "UnsupportedApiVersionValue"

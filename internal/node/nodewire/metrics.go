@@ -63,15 +63,20 @@ type SynodMetrics struct {
 	LedgerDamaged          bool            `json:"ledger_damaged"`
 	LedgerFirstSeqno       synod.SeqNo     `json:"ledger_first_seqno"`
 	LedgerScrubbed         *bool           `json:"ledger_scrubbed"` // nil from releases up to 0.3.0
+	MemoryBudget           int64           `json:"memory_budget"`   // 0 from releases up to 0.4.0, like the figures of the state
 	MissingRevocationLists int             `json:"missing_revocation_lists"`
 	Peers                  map[string]Peer `json:"peers"` // by node ID
 	Process                Process         `json:"process"`
 	ReadReplica            bool            `json:"reader"`
 	RefusedForMemory       int64           `json:"refused_for_memory"`
+	RefusedForState        int64           `json:"refused_for_state"`
 	RefusedPeers           uint64          `json:"refused_peers"`
 	Requests               RequestCounts   `json:"requests"`
 	Signatures             int64           `json:"signatures"`
 	SigningMicroseconds    int64           `json:"signing_us"`
+	StateBytes             int64           `json:"state_bytes"`
+	StateLimit             int64           `json:"state_limit"`                // the smallest of the voters; 0 if none is known
+	StateLimitNode         synod.NodeID    `json:"state_limit_node,omitempty"` // the voter that has it
 	SubmissionQueue        int             `json:"submission_queue"`
 	SubmissionQueueMax     int             `json:"submission_queue_max"`
 	TDX                    *tdx.Outlook    `json:"tdx,omitempty"`          // only on Intel TDX
