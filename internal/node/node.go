@@ -11,6 +11,7 @@ import (
 
 	"synod"
 	"synod/app"
+	"synod/internal/base/shortage"
 	"synod/internal/consensus"
 	"synod/internal/consensus/apply"
 	"synod/internal/node/config"
@@ -20,6 +21,7 @@ import (
 	"synod/internal/node/frontend"
 	"synod/internal/node/historical"
 	"synod/internal/node/host"
+	"synod/internal/node/memory"
 	"synod/internal/node/tee"
 	"synod/internal/script/js"
 	"synod/internal/store/kv"
@@ -36,6 +38,8 @@ type Options struct {
 	Version string // the version in /node/version
 	// Machine is where the node looks for its TEE. Tests simulate one.
 	Machine tee.Machine
+	// Memory is for a node that shares its process; see memory.Divide. Without it, the node has the process's limit.
+	Memory memory.Budget
 }
 
 // Node is one node of a service. It makes the parts and starts their goroutines; each part
@@ -48,8 +52,10 @@ type Node struct {
 	// Start sets the fields below, and they do not change later. The values behind them are safe for
 	// concurrent use, unless a comment says otherwise.
 	cfg      *config.Config
+	memory   memory.Budget
 	log      core.Logger
 	progress *core.Progress
+	pauses   *shortage.Pauses
 	life     *core.LifeCycle
 
 	gate       *custody.Gate // has all private keys and ledger secrets
@@ -86,8 +92,10 @@ func newNode(opts Options) *Node {
 		opts:      opts,
 		disproven: make(chan error, 1),
 		cfg:       opts.Config,
+		memory:    budgetOf(opts),
 		log:       core.Logger{Logger: opts.Logger},
 		progress:  core.NewProgress(opts.Logger),
+		pauses:    shortage.NewPauses(opts.Logger),
 		service:   &custody.Service{},
 		origin:    core.UnknownOrigin(),
 		platform:  core.NewPlatform(opts.Config, opts.Logger, opts.Machine),

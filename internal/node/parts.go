@@ -319,6 +319,7 @@ func (n *Node) makeAPI() {
 		Config:       n.cfg,
 		Log:          n.log,
 		Progress:     n.progress,
+		Pauses:       n.pauses,
 		ID:           n.id,
 		ReadReplica:  n.isReadReplica(),
 		Service:      n.service,

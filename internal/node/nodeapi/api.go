@@ -5,6 +5,7 @@ import (
 
 	"synod"
 	"synod/app"
+	"synod/internal/base/shortage"
 	"synod/internal/consensus"
 	"synod/internal/node/config"
 	"synod/internal/node/core"
@@ -30,6 +31,7 @@ type API struct {
 	Config      *config.Config
 	Log         core.Logger
 	Progress    *core.Progress
+	Pauses      *shortage.Pauses
 	ID          *core.Identity
 	ReadReplica bool
 	Service     *custody.Service

@@ -46,7 +46,7 @@ func (n *API) metrics() nodewire.Metrics {
 		Signatures: signatures, SigningMicroseconds: cost.Microseconds(),
 		LedgerFirstSeqno: n.Ledger.Oldest(), LedgerScrubbed: &scrubbed, LedgerDamaged: n.Scrubber.Damaged(),
 		FetchedLedgerFiles: n.Backfill.Fetched.Files.Load(), FetchedLedgerBytes: n.Backfill.Fetched.Bytes.Load(),
-		ReadReplica: n.ReadReplica, CutOff: n.isCutOff(), Clock: n.clock(),
+		ReadReplica: n.ReadReplica, CutOff: n.isCutOff(), Clock: n.clock(), Paused: n.Pauses.List(),
 		TDX: n.PolicyWatch.Outlook.Load(), TDXWarnings: n.PolicyWatch.CountTCBWarnings(),
 		AllowedToJoin: new(!n.PolicyWatch.Refused.Load()), MissingRevocationLists: n.Platform.MissingRevocationLists(),
 		Certificates: n.expiry(), Peers: map[string]nodewire.Peer{}, RefusedPeers: n.Peers.Links.Refused(),

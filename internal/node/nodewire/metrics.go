@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"synod"
+	"synod/internal/base/shortage"
 	"synod/internal/crypto/attest/tdx"
 	"synod/internal/node/series"
 )
@@ -48,41 +49,42 @@ type InterfaceSessions struct {
 
 // SynodMetrics has the metrics that CCF lacks.
 type SynodMetrics struct {
-	AllowedToJoin          *bool           `json:"allowed_to_join"` // nil from release 0.1.0
-	AppChecksum            uint32          `json:"app_checksum"`
-	Certificates           Expiry          `json:"certificates"`
-	ClientMemory           int64           `json:"client_memory"`
-	ClientMemoryMax        int64           `json:"client_memory_max"`
-	Clock                  Clock           `json:"clock"` // zero from releases up to 0.3.0
-	CommittedSeqno         synod.SeqNo     `json:"committed_seqno"`
-	CutOff                 bool            `json:"cut_off"`
-	DiskQueue              int             `json:"disk_queue"`
-	DiskQueueMax           int             `json:"disk_queue_max"`
-	FetchedLedgerBytes     int64           `json:"fetched_ledger_bytes"`
-	FetchedLedgerFiles     int64           `json:"fetched_ledger_files"`
-	LedgerDamaged          bool            `json:"ledger_damaged"`
-	LedgerFirstSeqno       synod.SeqNo     `json:"ledger_first_seqno"`
-	LedgerScrubbed         *bool           `json:"ledger_scrubbed"` // nil from releases up to 0.3.0
-	MemoryBudget           int64           `json:"memory_budget"`   // 0 from releases up to 0.4.0, like the figures of the state
-	MissingRevocationLists int             `json:"missing_revocation_lists"`
-	Peers                  map[string]Peer `json:"peers"` // by node ID
-	Process                Process         `json:"process"`
-	ReadReplica            bool            `json:"reader"`
-	RefusedForMemory       int64           `json:"refused_for_memory"`
-	RefusedForState        int64           `json:"refused_for_state"`
-	RefusedPeers           uint64          `json:"refused_peers"`
-	Requests               RequestCounts   `json:"requests"`
-	Signatures             int64           `json:"signatures"`
-	SigningMicroseconds    int64           `json:"signing_us"`
-	StateBytes             int64           `json:"state_bytes"`
-	StateLimit             int64           `json:"state_limit"`                // the smallest of the voters; 0 if none is known
-	StateLimitNode         synod.NodeID    `json:"state_limit_node,omitempty"` // the voter that has it
-	SubmissionQueue        int             `json:"submission_queue"`
-	SubmissionQueueMax     int             `json:"submission_queue_max"`
-	TDX                    *tdx.Outlook    `json:"tdx,omitempty"`          // only on Intel TDX
-	TDXWarnings            *int            `json:"tdx_warnings,omitempty"` // the same
-	Uncommitted            int             `json:"uncommitted"`
-	WaitingForCommit       int             `json:"waiting_for_commit"`
+	AllowedToJoin          *bool            `json:"allowed_to_join"` // nil from release 0.1.0
+	AppChecksum            uint32           `json:"app_checksum"`
+	Certificates           Expiry           `json:"certificates"`
+	ClientMemory           int64            `json:"client_memory"`
+	ClientMemoryMax        int64            `json:"client_memory_max"`
+	Clock                  Clock            `json:"clock"` // zero from releases up to 0.3.0
+	CommittedSeqno         synod.SeqNo      `json:"committed_seqno"`
+	CutOff                 bool             `json:"cut_off"`
+	DiskQueue              int              `json:"disk_queue"`
+	DiskQueueMax           int              `json:"disk_queue_max"`
+	FetchedLedgerBytes     int64            `json:"fetched_ledger_bytes"`
+	FetchedLedgerFiles     int64            `json:"fetched_ledger_files"`
+	LedgerDamaged          bool             `json:"ledger_damaged"`
+	LedgerFirstSeqno       synod.SeqNo      `json:"ledger_first_seqno"`
+	LedgerScrubbed         *bool            `json:"ledger_scrubbed"` // nil from releases up to 0.3.0
+	MemoryBudget           int64            `json:"memory_budget"`   // 0 from releases up to 0.4.0, like the figures of the state
+	MissingRevocationLists int              `json:"missing_revocation_lists"`
+	Paused                 []shortage.Pause `json:"paused"` // nil from releases up to 0.4.0
+	Peers                  map[string]Peer  `json:"peers"`  // by node ID
+	Process                Process          `json:"process"`
+	ReadReplica            bool             `json:"reader"`
+	RefusedForMemory       int64            `json:"refused_for_memory"`
+	RefusedForState        int64            `json:"refused_for_state"`
+	RefusedPeers           uint64           `json:"refused_peers"`
+	Requests               RequestCounts    `json:"requests"`
+	Signatures             int64            `json:"signatures"`
+	SigningMicroseconds    int64            `json:"signing_us"`
+	StateBytes             int64            `json:"state_bytes"`
+	StateLimit             int64            `json:"state_limit"`                // the smallest of the voters; 0 if none is known
+	StateLimitNode         synod.NodeID     `json:"state_limit_node,omitempty"` // the voter that has it
+	SubmissionQueue        int              `json:"submission_queue"`
+	SubmissionQueueMax     int              `json:"submission_queue_max"`
+	TDX                    *tdx.Outlook     `json:"tdx,omitempty"`          // only on Intel TDX
+	TDXWarnings            *int             `json:"tdx_warnings,omitempty"` // the same
+	Uncommitted            int              `json:"uncommitted"`
+	WaitingForCommit       int              `json:"waiting_for_commit"`
 }
 
 // Clock is the state of the node's clock. Only the measured image with time servers has the pointers.

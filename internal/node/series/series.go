@@ -113,6 +113,9 @@ func (a Answers) Samples() []Sample {
 		out = find(out, Sample{Name: "synod_node_has_primary", Help: "1 if the node knows a primary."}, consensus["primary_id"] != nil, "")
 		out = append(out, Sample{Name: "synod_node_stalled_voters", Help: "Voters that store none of the entries that they lack. Only the primary counts them.", Value: stalledVoters(consensus)})
 	}
+	if paused, ok := own["paused"].([]any); ok {
+		out = append(out, Sample{Name: "synod_node_paused", Help: "Parts of the node that wait for disk space, file descriptors or memory.", Value: float64(len(paused))})
+	}
 	if counts, _ := object(own["requests"])["latency"].([]any); len(counts) == len(LatencyBounds)+1 {
 		out = append(out, latency(counts))
 	}
