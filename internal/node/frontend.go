@@ -180,7 +180,7 @@ func (n *Node) newHistory() *historical.History {
 		Files: n.ledger, Fetched: fetched, Stuck: n.backfill.Stuck,
 		Loading: func() bool { return n.life.Startup() == core.StateReadingPrivateLedger },
 		Store:   n.store, Hidden: n.life.PrivateHidden, OnHardware: n.gate.OnHardware, Tree: n.tree, Secrets: n.gate.LedgerSecrets(),
-		Service: n.service.Certificate, Endorse: n.gate.EndorseFormer, SignRoot: n.id.SignRoot, SoftLimit: n.cfg.HistoricalCacheSoftLimit, Logger: n.log.Logger,
+		Service: n.service.Certificate, Endorse: n.gate.EndorseFormer, SignRoot: n.id.SignRoot, SoftLimit: n.memory.Historical, Logger: n.log.Logger,
 	})
 }
 

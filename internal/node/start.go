@@ -34,7 +34,7 @@ func (n *Node) start() error {
 	}
 	// The identity is made below, and no handshake begins before Run.
 	certificate := func(authority config.Authority) *tls.Certificate { return n.id.CertificateFor(authority) }
-	if err := n.listeners.Bind(n.opts.App.AllowedBodies(), certificate); err != nil {
+	if err := n.listeners.Bind(n.opts.App.AllowedBodies(), n.memory.Clients, certificate); err != nil {
 		return err
 	}
 	if err := n.listeners.WriteAddresses(); err != nil {

@@ -42,10 +42,10 @@ type Config struct {
 	// No effect.
 	NodeToNodeMessageLimit int64
 	// Memory for historical states. Above it, the states that were not used for the
-	// longest time are dropped.
+	// longest time are dropped. Without this key, or with 0, it is a share of the node's memory.
 	HistoricalCacheSoftLimit int64
 	// Memory for requests in progress and responses being sent. Above it, new requests
-	// get status 503. Not in CCF.
+	// get status 503. Without this key, or with 0, it is a share of the node's memory. Not in CCF.
 	ClientMemoryLimit int64
 	// The primary removes a Pending node that has not asked to join for this time. 0s: never.
 	PendingNodeTimeout time.Duration

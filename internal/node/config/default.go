@@ -71,11 +71,7 @@ const (
 	DefaultMaxMsgSize              = 64 << 20
 	DefaultMaxFragmentSize         = 256 << 10
 	// DefaultNodeToNodeMessageLimit is 2^24.5 (RFC 8446 §5.5).
-	DefaultNodeToNodeMessageLimit   = 23726566
-	DefaultHistoricalCacheSoftLimit = 512 << 20
-	// DefaultClientMemoryLimit keeps a node below 1 GB, even if clients request large
-	// responses and read them slowly. The garbage collector needs the same amount again.
-	DefaultClientMemoryLimit = 256 << 20
+	DefaultNodeToNodeMessageLimit = 23726566
 )
 
 // KeepAll is the value of FilesCleanup.ChunksMax without a limit.
@@ -158,13 +154,11 @@ func Default() *Config {
 			MaxMsgSize:      DefaultMaxMsgSize,
 			MaxFragmentSize: DefaultMaxFragmentSize,
 		},
-		SlowIOThreshold:          DefaultSlowIOThreshold,
-		ClientConnectionTimeout:  DefaultClientConnectionTimeout,
-		IdleConnectionTimeout:    DefaultIdleConnectionTimeout,
-		NodeToNodeMessageLimit:   DefaultNodeToNodeMessageLimit,
-		HistoricalCacheSoftLimit: DefaultHistoricalCacheSoftLimit,
-		PendingNodeTimeout:       DefaultPendingNodeTimeout,
-		ClientMemoryLimit:        DefaultClientMemoryLimit,
+		SlowIOThreshold:         DefaultSlowIOThreshold,
+		ClientConnectionTimeout: DefaultClientConnectionTimeout,
+		IdleConnectionTimeout:   DefaultIdleConnectionTimeout,
+		NodeToNodeMessageLimit:  DefaultNodeToNodeMessageLimit,
+		PendingNodeTimeout:      DefaultPendingNodeTimeout,
 	}
 }
 

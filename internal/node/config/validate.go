@@ -91,7 +91,7 @@ func (c *Config) check(skip map[string]bool) []Fault {
 	if c.JWT.ResponseSizeMax <= 0 {
 		k.fault("$.jwt.key_refresh_max_response_size", "is zero")
 	}
-	if c.ClientMemoryLimit < ClientMemoryMin {
+	if c.ClientMemoryLimit != 0 && c.ClientMemoryLimit < ClientMemoryMin {
 		k.fault("$.client_memory_limit", "is %d bytes, want at least %d", c.ClientMemoryLimit, int64(ClientMemoryMin))
 	}
 	k.most("$.worker_threads", c.WorkerThreads, WorkerThreadsMax)

@@ -38,13 +38,13 @@ func NewListeners(cfg *config.Config, log *slog.Logger) *Listeners {
 }
 
 // Bind opens every listener; requests wait until Run. appBodyMax is the application's own limit, or 0.
-// Each TLS handshake calls certificate, which returns nil while the node has none.
-func (l *Listeners) Bind(appBodyMax int64, certificate func(config.Authority) *tls.Certificate) error {
+// clientMemory is in bytes. Each TLS handshake calls certificate, which returns nil while the node has none.
+func (l *Listeners) Bind(appBodyMax, clientMemory int64, certificate func(config.Authority) *tls.Certificate) error {
 	if err := l.bindPeers(); err != nil {
 		return err
 	}
 	l.Clients = map[string]*httpd.Listener{}
-	l.Budget = httpd.NewBudget(l.cfg.ClientMemoryLimit)
+	l.Budget = httpd.NewBudget(clientMemory)
 	for name, itf := range l.cfg.Network.RPCInterfaces {
 		listener, err := httpd.Listen(httpd.Interface{
 			Name: name, BindAddress: itf.BindAddress, AppProtocol: itf.AppProtocol,

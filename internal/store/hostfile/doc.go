@@ -6,6 +6,7 @@
 // file systems, and was not opened through a link in the last part of its name. The checks that count
 // are made on the descriptor, because the host can change a name at any time. os.Root is not
 // enough for this: it follows links inside its directory, and opens FIFOs, devices and procfs.
+// ReadConfiguration and ReadKernel check less, and are for the time before a node has keys.
 //
 // Only Linux has TEEs. Other systems check the kind of a file, and not its file system.
 //

@@ -98,6 +98,21 @@ func ReadConfiguration(name string, most int64) ([]byte, error) {
 	return textfile.Opener(func(name string) (*os.File, error) { return open(name, os.O_RDONLY, true) }).ReadBytes(name, most)
 }
 
+// ReadKernel is like ReadBytes, for a file in which the kernel describes the process. It can be any
+// regular file, so call it only before the node has a key, and never show its content.
+func ReadKernel(name string, most int64) ([]byte, error) {
+	return textfile.Opener(func(name string) (*os.File, error) {
+		info, err := os.Lstat(name)
+		if err != nil {
+			return nil, asOpen(name, err)
+		}
+		if err := checkKind(name, info); err != nil {
+			return nil, err
+		}
+		return os.OpenFile(name, os.O_RDONLY|noFollow|noBlock, 0) //nolint:gosec // see above
+	}).ReadBytes(name, most)
+}
+
 // OpenDir opens a directory, to sync or lock it. Its name may be a link.
 func OpenDir(dir string) (*os.File, error) {
 	return os.OpenFile(dir, os.O_RDONLY|onlyDir, 0) //nolint:gosec // nothing is read
