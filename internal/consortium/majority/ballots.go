@@ -149,8 +149,10 @@ func (s *State) close(seqno synod.SeqNo, tx *proposals.Transaction) {
 
 // readLate takes the signatures of a proposal in State.Unread, which a transaction accepts. It takes no other
 // proposal: the service could show one as open that has counted before.
-func (j *Judge) readLate(id string, seqno synod.SeqNo) error {
-	if !slices.Contains(j.Unread, id) {
+func (j *Judge) readLate(id string, seqno synod.SeqNo, writes []Write) error {
+	needsVote := func(w Write) bool { return groupOf(w.Map) != "" || w.Map == tables.Seats }
+	isWanted := j.AllDecisions || slices.ContainsFunc(writes, needsVote)
+	if !isWanted || !slices.Contains(j.Unread, id) {
 		return nil
 	}
 	open, err := j.OpenBefore(seqno)
@@ -180,30 +182,48 @@ func (s *State) count(p *Proposal) (yes, voters int) {
 // A node reads all open proposals while it makes one, so the state in the ID has each earlier write to them. An
 // older root therefore belongs to a proposal that is shown a second time.
 func (j *Judge) isBound(id string, p *Proposal) (bool, error) {
+	start := min(p.Made, cmp.Or(j.Searched[id], p.Made))
+	found, skipped, err := j.search(id, p, start, rootSearchGrowth, j.Searched)
+	if found || err != nil {
+		return found, err
+	}
+	delete(j.Searched, id) // another node may claim other roots
+	if !skipped {
+		return false, nil
+	}
+	// A host can falsify what its node claims, so a refusal needs the proof of each root.
+	found, _, err = j.search(id, p, p.Made, 0, nil)
+	return found, err
+}
+
+// search looks for the root in an ID from a size downwards, and reports whether it has skipped any without a proof.
+// With a growth of 0, it takes no claims.
+func (j *Judge) search(id string, p *Proposal, start, growth synod.SeqNo, position Searches) (found, skipped bool, err error) {
 	digest := sha256.Sum256(p.Signature)
 	isInID := func(root [32]byte) bool { return sha256hex.Sum(slices.Concat(root[:], digest[:])) == id }
+	skipped = start < p.Made
 	var claimed [][32]byte // the roots from size downwards. They can only spare requests: a match needs its proof
-	for size := min(p.Made, cmp.Or(j.Searched[id], p.Made)); size > p.After && p.Made-size < rootSearchMax; size-- {
-		if len(claimed) > 0 && !isInID(claimed[0]) {
+	for size := start; size > p.After && p.Made-size < rootSearchMax; size-- {
+		if growth > 0 && len(claimed) > 0 && !isInID(claimed[0]) {
 			claimed = claimed[1:]
+			skipped = true
 			continue
 		}
-		j.Searched.note(id, size)
-		root, earlier, err := j.RootAt(size, rootSearchGrowth*(p.Made-size))
+		position.note(id, size)
+		root, earlier, err := j.RootAt(size, growth*(p.Made-size))
 		if err != nil {
-			return false, err
+			return false, skipped, err
 		}
 		if isInID(root) {
-			return true, nil
+			return true, skipped, nil
 		}
 		claimed = earlier
 	}
-	delete(j.Searched, id) // another node may claim other roots
-	return false, nil
+	return false, skipped, nil
 }
 
 // Searches has the size at which the search for a proposal's root goes on, by ID. It outlasts a poll that fails,
-// and need not be trusted: a wrong size can only make a search miss.
+// and need not be trusted: a wrong size can only make a search longer.
 type Searches map[string]synod.SeqNo
 
 func (s Searches) note(id string, size synod.SeqNo) {

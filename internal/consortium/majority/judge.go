@@ -33,6 +33,8 @@ type Judge struct {
 	Searched Searches // may be nil
 	// OpenBefore reads the proposals since State.BeforeUnread that are open before a transaction.
 	OpenBefore func(synod.SeqNo) (map[string]*Proposal, error)
+	// AllDecisions calls it even for a proposal that changes no rule. That can take longer than a keeper's poll.
+	AllDecisions bool
 
 	Findings
 }
@@ -105,7 +107,7 @@ func (f *Findings) noteWrite(group string, seqno synod.SeqNo) {
 // Add judges the next transaction. The error is one of RootAt or OpenBefore.
 func (j *Judge) Add(seqno synod.SeqNo, writes []Write) error {
 	tx := decode(writes)
-	unread := j.readLate(tx.Accepted, seqno)
+	unread := j.readLate(tx.Accepted, seqno, writes)
 	j.noteRequest(seqno, tx)
 	vote := j.tally(tx) // by the members before the transaction
 	var needy []change

@@ -359,6 +359,42 @@ func TestClaimedRootBindsNothing(t *testing.T) {
 	f.want(t, "has counted before")
 }
 
+// A node takes the claimed roots from its disk, so one host can falsify them without the service's key.
+func TestFalseClaimsAndPositionsRefuseNoVote(t *testing.T) {
+	for name, mislead := range map[string]func(f *feed, id string){
+		"claims": func(f *feed, _ string) {
+			f.RootAt = func(size, count synod.SeqNo) ([32]byte, [][32]byte, error) {
+				return rootAt(size), make([][32]byte, count), nil
+			}
+		},
+		"position": func(f *feed, id string) { f.Searched = Searches{id: 1} },
+	} {
+		t.Run(name, func(t *testing.T) {
+			f := newFeed()
+			id := f.vote(f.propose(addCode), a, b)
+			mislead(f, id)
+			f.accept(id, code)
+			f.want(t, "")
+		})
+	}
+}
+
+// The reading can take all the time of a poll, and would then hide the later votes.
+func TestProposalThatChangesNoRuleIsReadLateOnlyOnRequest(t *testing.T) {
+	for _, all := range []bool{false, true} {
+		f, read := newFeed(), false
+		f.Unread, f.AllDecisions = []string{"id"}, all
+		f.OpenBefore = func(synod.SeqNo) (map[string]*Proposal, error) {
+			read = true
+			return map[string]*Proposal{}, nil
+		}
+		f.accept("id")
+		if read != all || len(f.Unread) != 0 {
+			t.Errorf("with AllDecisions %t: got a reading %t, and the unread %v", all, read, f.Unread)
+		}
+	}
+}
+
 func TestOnlyProposalsOfTheBeginningAreReadLate(t *testing.T) {
 	earlier, f := newFeed(), newFeed()
 	id, other := earlier.vote(earlier.propose(addCode), a, b), earlier.vote(earlier.propose(addCode), a, b)

@@ -29,7 +29,8 @@ type Follower struct {
 	Keys      []string // that the service has had, with its present one
 	Hardware  bool     // the service is known to have run on hardware
 	// Searched is to be kept for the next call, as long as the result is Unread. It may be nil.
-	Searched majority.Searches
+	Searched     majority.Searches
+	AllDecisions bool // as in majority.Judge
 }
 
 // Result is what has happened between an anchor and a watch.
@@ -90,7 +91,7 @@ func (f *Follower) Follow(ctx context.Context, before *founding.Anchor, mark Mar
 func (f *Follower) newJudge(ctx context.Context, s *majority.State, w *founding.Watch) *majority.Judge {
 	s.Hardware = s.Hardware || f.Hardware || w.Anchor.Hardware
 	return &majority.Judge{
-		State: s, Member: f.Member, Keys: f.Keys, Searched: f.Searched,
+		State: s, Member: f.Member, Keys: f.Keys, Searched: f.Searched, AllDecisions: f.AllDecisions,
 		RootAt: func(size, count synod.SeqNo) ([32]byte, [][32]byte, error) {
 			return state.EarlierRoot(ctx, f.Client, w.Root, size, count)
 		},

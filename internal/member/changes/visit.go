@@ -75,7 +75,10 @@ func SinceLastVisit(ctx context.Context, member state.Dir, cl *client.Client, ow
 	if err != nil || (last.Anchor != nil && w.Root.TxID.SeqNo <= last.Root.TxID.SeqNo) {
 		return News{}, err
 	}
-	follower := Follower{Client: cl, Dir: dir, Member: own, Keys: append([]string{key}, earlier...), Hardware: known.Hardware, Searched: majority.Searches{}}
+	follower := Follower{
+		Client: cl, Dir: dir, Member: own, Keys: append([]string{key}, earlier...), Hardware: known.Hardware,
+		Searched: majority.Searches{}, AllDecisions: true,
+	}
 	maps.Copy(follower.Searched, last.Searched)
 	result := follower.Follow(ctx, last.Anchor, last.Votes, w)
 	news, follows := last.judge(result, known, w)
