@@ -100,11 +100,17 @@ func TestEveryNodeProvesItsRoots(t *testing.T) {
 	}
 	write(third)
 	newest := s.wantExtended(third, roots...).TxID.SeqNo
-	var listed nodewire.Consistency
-	err := json.Unmarshal([]byte(s.responses(third, 200, fmt.Sprintf("/node/consistency?from=%d&to=%[1]d&earlier=100000", newest))), &listed)
-	earlier := slices.Collect(slices.Chunk(listed.Earlier, 32))
-	if err != nil || len(earlier) != int(newest)-1 {
-		t.Fatalf("got %d roots before %d and %v, want all", len(earlier), newest, err)
+	var earlier [][]byte
+	for from := int(newest); from > 1; from = int(newest) - len(earlier) { // one response has those of only a few signatures
+		var listed nodewire.Consistency
+		err := json.Unmarshal([]byte(s.responses(third, 200, fmt.Sprintf("/node/consistency?from=%d&to=%d&earlier=100000", from, newest))), &listed)
+		if err != nil || len(listed.Earlier) == 0 {
+			t.Fatalf("got %v and no roots before %d, want some", err, from)
+		}
+		earlier = slices.AppendSeq(earlier, slices.Chunk(listed.Earlier, 32))
+	}
+	if len(earlier) != int(newest)-1 {
+		t.Fatalf("got %d roots before %d, want all", len(earlier), newest)
 	}
 	for _, root := range roots {
 		if size := root.TxID.SeqNo; size < newest && [32]byte(earlier[newest-1-size]) != root.Root {

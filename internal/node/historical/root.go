@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"math/bits"
 	"sync"
 	"time"
 
@@ -139,12 +140,17 @@ func (h *History) Consistency(ctx context.Context, from, to synod.SeqNo) (receip
 const rootsMax = 4096
 
 // RootsBefore returns the concatenated roots of up to count sizes before a committed one, the largest first. It ends
-// early where the node lacks the ledger. Nothing has authenticated them, so they only say which proof to ask for.
+// early where the node lacks the ledger, or has read as many signatures as a proof may: other proofs wait meanwhile.
+// Nothing has authenticated the roots, so they only say which proof to ask for.
 func (h *History) RootsBefore(ctx context.Context, size, count synod.SeqNo) []byte {
 	source := subtrees{h: h}
 	defer source.release()
 	var found []byte
+	readsMax := 2 * bits.Len64(uint64(size))
 	for back := range min(count, rootsMax, size-1) {
+		if source.reads >= readsMax {
+			break
+		}
 		root, err := merkle.RootOf(uint64(size-1-back), func(s merkle.Subtree) (merkle.Hash, error) { return source.get(ctx, s) })
 		if err != nil || ctx.Err() != nil {
 			break
@@ -181,6 +187,7 @@ type subtrees struct {
 	h       *History
 	trees   []*merkle.Tree
 	reading bool // it has the turn of roots.reading
+	reads   int  // of signatures
 }
 
 func (s *subtrees) get(ctx context.Context, want merkle.Subtree) (merkle.Hash, error) {
@@ -196,6 +203,7 @@ func (s *subtrees) get(ctx context.Context, want merkle.Subtree) (merkle.Hash, e
 		return merkle.Hash{}, err
 	}
 	last := synod.SeqNo(want.Last())
+	s.reads++
 	tree, err := s.h.treeAfter(last)
 	if errors.Is(err, ledger.ErrNotFound) {
 		err = laterError(fmt.Sprintf("this node lacks the ledger file with the signature after entry %d: "+

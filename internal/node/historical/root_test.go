@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"math/bits"
+	"slices"
 	"testing"
 
 	"synod"
@@ -72,6 +73,23 @@ func TestOldProofsComeFromFewSignatures(t *testing.T) {
 			if most := 2 * bits.Len64(uint64(last)); err != nil || reads > most {
 				t.Fatalf("%d to %d: got %v after %d signatures, want a valid proof after at most %d", from, to, err, reads, most)
 			}
+		}
+	}
+}
+
+// Anybody can ask for these roots, and other proofs wait meanwhile.
+func TestEarlierRootsCostNoMoreThanAProof(t *testing.T) {
+	p, all := rootedPast(t)
+	reads, last := 0, p.last.SeqNo
+	p.cfg.SignatureAfter = func(synod.SeqNo) (synod.SeqNo, bool) { reads++; return 0, false }
+	found := slices.Collect(slices.Chunk(p.RootsBefore(t.Context(), last, last), 32))
+	if most := 2 * bits.Len64(uint64(last)); reads > most || len(found) < most {
+		t.Errorf("got %d roots from %d signatures, want at least %d from at most as many", len(found), reads, most)
+	}
+	for i, root := range found {
+		size := last - 1 - synod.SeqNo(i)
+		if [32]byte(root) != rootOf(t, all, size).Root {
+			t.Errorf("got a wrong root of the size %d", size)
 		}
 	}
 }
