@@ -81,7 +81,9 @@ func (n *Node) respond(r *http.Request) any {
 	case "/node/network":
 		return object{"service_status": n.status(), "service_certificate": n.Certificate()}
 	case "/node/founding":
-		return n.founding
+		answer := n.founding
+		answer.Earlier = founding.After(answer.Earlier, r.URL.Query().Get("after"))
+		return answer
 	case "/node/tx":
 		return object{"status": synod.TxCommitted}
 	case pathOf(govwire.PathSuccessions):

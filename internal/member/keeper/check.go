@@ -21,11 +21,11 @@ var errNotVouched = errors.New("the recovering node is virtual, so it waits for 
 // check returns the approval of a candidate about which the review has no doubt.
 func (k *Keeper) check(ctx context.Context, n *node, state *monitor.State) (approved, error) {
 	anchor := &state.Baseline.Anchor
-	err := n.readOffer(ctx, anchor.ServiceKey)
+	seen, err := k.seen(state, n.key)
 	if err != nil {
 		return approved{}, err
 	}
-	seen, err := k.seen(state, n.key)
+	err = n.readOffer(ctx, anchor.ServiceKey, seen)
 	if err != nil {
 		return approved{}, err
 	}

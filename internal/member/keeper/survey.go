@@ -14,6 +14,7 @@ import (
 	"synod/internal/member/monitor"
 	"synod/internal/member/seats"
 	"synod/internal/member/state"
+	"synod/internal/store/founding"
 	"synod/internal/store/tables"
 	"synod/internal/trust"
 	"synod/internal/trust/succession"
@@ -145,9 +146,15 @@ func (n *node) readMessages(ctx context.Context) (err error) {
 	return err
 }
 
-// readOffer asks only for the recoveries since the lost service. A node that leaves out more gets no approval.
-func (n *node) readOffer(ctx context.Context, lost string) error {
+// readOffer asks only for the recoveries since the lost service, unless a floor may be from before it. A node that
+// leaves out more gets no approval.
+func (n *node) readOffer(ctx context.Context, lost string, floors []*founding.Anchor) error {
 	answer, err := state.FetchFoundingsAfter(ctx, n.client, lost)
+	shown := append(recovery.NewOffer(n.key, &answer, nil).Path(), n.key)
+	isMissing := func(floor *founding.Anchor) bool { return !slices.Contains(shown, floor.ServiceKey) }
+	if err == nil && slices.ContainsFunc(floors, isMissing) {
+		answer, err = state.FetchFoundings(ctx, n.client)
+	}
 	n.offer = recovery.NewOffer(n.key, &answer, n.messages)
 	n.history = seats.HistoryOf(&answer, n.key)
 	return err

@@ -1,6 +1,7 @@
 package keeper
 
 import (
+	"slices"
 	"strings"
 	"testing"
 
@@ -11,6 +12,7 @@ import (
 	"synod/internal/lab/testkit/tier"
 	"synod/internal/member/records"
 	"synod/internal/member/state"
+	"synod/internal/store/founding"
 )
 
 // round starts the keeper anew, so that it knows only what it has saved.
@@ -24,9 +26,9 @@ func round(t *testing.T, o Options) Outcome {
 	return out
 }
 
-// play returns the round in which the keeper meets the recovering node. The keeper polls what its member signs.
+// play takes a keeper up to the loss, and returns a client of the recovering node. The keeper polls what its member signs.
 // The other visits are those of the member alone, on the same machine.
-func play(t *testing.T, story *recoveries.Story) Outcome {
+func play(t *testing.T, story *recoveries.Story) (Options, *client.Client) {
 	t.Helper()
 	ctx := t.Context()
 	address := recoveries.Listen(t)
@@ -50,8 +52,24 @@ func play(t *testing.T, story *recoveries.Story) Outcome {
 			t.Fatalf("before the loss, the keeper is %s: %s: %v", out.State, out.Reason, out.Poll.Failure)
 		}
 	}
-	address.Show(t, story.Recovering)
-	return round(t, o)
+	return o, address.Show(t, story.Recovering)
+}
+
+// A member may have signed a recovery that was lost before a majority had. No succession then says that it was replaced.
+func TestFloorFromBeforeTheAnchorIsNoFork(t *testing.T) {
+	rows := recoveries.Table()
+	twice := slices.IndexFunc(rows, func(r recoveries.Row) bool { return r.String() == "honest, twice (virtual)" })
+	story := rows[twice].Story()
+	o, cl := play(t, story)
+	last := testkit.Must(founding.Parse(testkit.Must(state.FetchFoundings(t.Context(), cl)).Current.Statement))
+	polled := round(t, o).Poll.State
+	polled.Baseline.Anchor = founding.Anchor{ServiceKey: last.Previous.ServiceKey, Committed: last.Previous.Last, Tables: last.Tables}
+	k := testkit.Must(Open(o))
+	defer k.Close()
+	n := &node{client: cl, key: story.Recovering.Key}
+	testkit.NoError(t, n.readMessages(t.Context()))
+	_, err := k.check(t.Context(), n, polled)
+	testkit.NoError(t, err)
 }
 
 func TestTableOfRecoveries(t *testing.T) {
@@ -59,7 +77,8 @@ func TestTableOfRecoveries(t *testing.T) {
 	tier.WithoutDetector(t)
 	for _, story := range recoveries.Stories(t, recoveries.Keeper) {
 		t.Run(story.String(), func(t *testing.T) {
-			out := play(t, story)
+			o, _ := play(t, story)
+			out := round(t, o)
 			first, _, _ := strings.Cut(story.Stops(), " ") // a report has room for one reason
 			recoveries.CheckKinds(t, out.Reason, first)
 			sent := story.Recovering.TakeShare()
