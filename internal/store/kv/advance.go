@@ -5,6 +5,31 @@ import (
 	"fmt"
 )
 
+// NewForAdvance returns an empty store, to be loaded and then passed to Advance. It shares the memory
+// of all values that s has too, because a node has no room for two states.
+func (s *Store) NewForAdvance() *Store {
+	next := New()
+	next.beside = s
+	return next
+}
+
+// loaded returns a version with a key and a value from a snapshot.
+func (s *Store) loaded(mapName string, key, value []byte) version {
+	var t *table
+	if s.beside != nil {
+		t = s.beside.table(mapName)
+	}
+	if t != nil {
+		t.rlock()
+		defer t.mu.RUnlock()
+		id := t.find(key)
+		if id != 0 && !t.cells.at(id).tomb && bytes.Equal(t.cells.at(id).value(), value) {
+			return version{pair: t.cells.at(id).pair}
+		}
+	}
+	return version{pair: newPair(key, value)}
+}
+
 // Advance changes the store to the newest state of another store. The other store must be
 // loaded and not written to since. The change is one transaction, with the ID of the other
 // store's newest transaction, and is compacted at once. Only differences are written and
@@ -60,16 +85,16 @@ func (s *Store) advanceMap(from *table, at place) (MapWrites, int) {
 		}
 	}
 	count, n := now.count, 0
-	push := func(key, value []byte, tomb bool, seqno uint64) {
+	push := func(p pair, tomb bool, seqno uint64) {
 		if n++; n%lockedWrites == 0 {
 			t.mu.Unlock()
 			t.lock()
 		}
-		s.writes.push(write{t, t.push(key, value, tomb, at.stamp, seqno, &count)})
+		s.writes.push(write{t, t.pushVersion(version{pair: p, tomb: tomb, stamp: at.stamp, seqno: seqno}, &count)})
 	}
 	t.lock()
 	for _, key := range w.Removes {
-		push(key, nil, true, uint64(at.id.SeqNo))
+		push(newPair(key, nil), true, uint64(at.id.SeqNo))
 	}
 	for id := uint32(1); id <= from.cells.used; id++ {
 		c := from.cells.at(id)
@@ -79,7 +104,7 @@ func (s *Store) advanceMap(from *table, at place) (MapWrites, int) {
 		if own := t.find(c.key()); own != 0 && !t.cells.at(own).tomb && t.cells.at(own).seqno == c.seqno && bytes.Equal(t.cells.at(own).value(), c.value()) {
 			continue
 		}
-		push(c.key(), c.value(), false, c.seqno)
+		push(c.pair, false, c.seqno)
 		w.Writes = append(w.Writes, Write{Key: c.key(), Value: c.value()})
 	}
 	s.writes.push(write{table: t}) // the history is trimmed even if no key differs

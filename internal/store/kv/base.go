@@ -11,10 +11,18 @@ import (
 // It belongs to one goroutine.
 type Base struct {
 	tables map[string]*table
+	total  *total
 }
 
 // NewBase returns a base without maps.
-func NewBase() *Base { return &Base{tables: map[string]*table{}} }
+func NewBase() *Base { return &Base{tables: map[string]*table{}, total: &total{}} }
+
+// NewBase returns a base for s to adopt. The Size of s includes it from the start.
+func (s *Store) NewBase() *Base {
+	b := NewBase()
+	b.total = s.total
+	return b
+}
 
 // NewForBase returns a store for BaseOf. Its Loader leaves out the keys of public maps: a recovery
 // has them already, and would need their memory twice.
@@ -24,12 +32,20 @@ func NewForBase() *Store {
 	return s
 }
 
+// NewForBase returns a store for a base that s will adopt. The Size of s includes it from the start.
+func (s *Store) NewForBase() *Store {
+	loaded := NewForBase()
+	loaded.total = s.total
+	return loaded
+}
+
 // BaseOf moves the private maps out of a store that was loaded and not written to since.
 // The store cannot be used afterwards.
 func BaseOf(loaded *Store) *Base {
-	b := NewBase()
+	b := loaded.NewBase()
 	for _, t := range loaded.sortedTables() {
 		if isPublic(t.name) {
+			b.total.remove(t)
 			continue
 		}
 		for id := uint32(1); id <= t.cells.used; id++ {
@@ -73,12 +89,16 @@ func (b *Base) Apply(ws *WriteSet, seqno synod.SeqNo) {
 			}
 		}
 		*t.hist.at(0) = tableVersion{seqno: uint64(seqno), count: count}
+		t.shrink()
+		b.total.update(t)
 	}
 }
 
 func (t *table) overwrite(w Write, seqno uint64, count *int) {
 	v := newVersion(w.Key, w.Value, false, 0, seqno)
 	if id := t.find(w.Key); id != 0 {
+		t.tally.newest(&t.cells.at(id).version, -1)
+		t.tally.newest(&v, 1)
 		t.cells.at(id).version = v
 		return
 	}
@@ -97,6 +117,8 @@ func (s *Store) Adopt(b *Base) {
 		if s.table(name) != nil {
 			panic("kv: adopt a map that exists")
 		}
+		b.total.remove(t)
+		s.total.update(t)
 		s.tables.Store(name, t)
 	}
 }

@@ -34,12 +34,27 @@ func (s *Store) Compact(seqno synod.SeqNo) {
 	}
 	s.commits.pop(done)
 	s.floor = at
-	r := round{store: s, floor: at.stamp}
-	if len(s.pins.list) > 0 && s.pins.list[0].stamp < at.stamp {
+	s.mu.Unlock()
+	s.trim(writes)
+	s.hooks.committed(seqno)
+}
+
+// Sweep frees some of the versions that only released snapshots could see. Compact does that too, but
+// it may never come if writes wait for this memory. Only the writer may call Sweep.
+func (s *Store) Sweep() { s.trim(0) }
+
+// trim frees what nobody can see of the oldest writes, and of the cells of released pins.
+func (s *Store) trim(writes int) {
+	s.mu.Lock()
+	r := round{store: s, floor: s.floor.stamp}
+	if len(s.pins.list) > 0 && s.pins.list[0].stamp < r.floor {
 		r.pinned = true
 	}
 	loose := s.takeLoose(writes + looseWork)
 	s.mu.Unlock()
+	if writes+len(loose) == 0 {
+		return
+	}
 
 	s.rounds++
 	r.number = s.rounds
@@ -53,7 +68,6 @@ func (s *Store) Compact(seqno synod.SeqNo) {
 	}
 	r.unlock()
 	s.writes.pop(writes)
-	s.hooks.committed(seqno)
 }
 
 // takeLoose removes up to n cells from the released pins and returns them. The caller holds
@@ -100,7 +114,9 @@ func (r *round) lock(t *table) {
 
 func (r *round) unlock() {
 	if r.locked != nil {
+		r.locked.shrink()
 		r.locked.mu.Unlock()
+		r.store.total.update(r.locked)
 		r.locked = nil
 	}
 }
@@ -135,7 +151,7 @@ func (r *round) trim(w write) {
 		w.table.mark = r.number
 		r.trimHistory(w.table)
 	}
-	if w.cell != 0 {
+	if w.cell != 0 && w.cell <= w.table.cells.used { // the table may have shrunk since
 		r.trimCell(w)
 	}
 }
@@ -160,6 +176,7 @@ func (r *round) trimCell(w write) {
 			link = &old.older
 		} else {
 			*link = old.older
+			t.tally.pairs.Old -= old.cost()
 			t.past.release(id)
 		}
 		to = from

@@ -15,7 +15,7 @@
 //
 // Invariants:
 //
-//   - One goroutine, the writer, calls Check, Commit, Rollback and Compact.
+//   - One goroutine, the writer, calls Check, Effect, Commit, Rollback, Compact and Sweep.
 //     Any goroutine may call everything else.
 //   - A version that a pinned snapshot can see is never freed. Begin and
 //     BeginAt pin a snapshot, Release unpins it.
@@ -33,5 +33,5 @@
 // cell.go, order.go, heads.go, pin.go, compact.go, rollback.go. Then ranges: span.go, scan.go,
 // cursor.go, sorted.go, walk.go, rangeread.go. writeset.go and codec.go have the
 // encoding in the ledger, snapshot.go visits all maps and keys, load.go fills an empty
-// store, and advance.go updates a store that lacks many transactions.
+// store, and advance.go updates a store that lacks many transactions. size.go counts the memory.
 package kv

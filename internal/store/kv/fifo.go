@@ -7,6 +7,9 @@ type fifo[T any] struct {
 	head  int
 }
 
+// fifoKept is the capacity up to which an empty queue keeps its memory.
+const fifoKept = 1 << 16
+
 func (q *fifo[T]) len() int    { return len(q.items) - q.head }
 func (q *fifo[T]) at(i int) *T { return &q.items[q.head+i] }
 func (q *fifo[T]) push(v T)    { q.items = append(q.items, v) }
@@ -16,6 +19,8 @@ func (q *fifo[T]) pop(n int) {
 	clear(q.items[q.head : q.head+n])
 	q.head += n
 	switch {
+	case q.head == len(q.items) && cap(q.items) > fifoKept:
+		q.items, q.head = nil, 0
 	case q.head == len(q.items):
 		q.items, q.head = q.items[:0], 0
 	case q.head > len(q.items)/2 && q.head > 64:

@@ -64,9 +64,12 @@ func (l *Loader) Put(key, value []byte, version synod.SeqNo) error {
 		return errors.New("a key occurs twice")
 	}
 	h := t.hash(key)
+	v := l.store.loaded(t.name, key, value)
+	v.stamp, v.seqno = l.now.stamp, uint64(version)
 	t.lock()
-	id := t.add(h, t.index[h], newVersion(key, value, false, l.now.stamp, uint64(version)))
+	id := t.add(h, t.index[h], v)
 	t.mu.Unlock()
+	l.store.total.update(t)
 	var start [8]byte
 	copy(start[:], key)
 	l.cells = append(l.cells, unordered{binary.BigEndian.Uint64(start[:]), id})
@@ -122,5 +125,6 @@ func (l *Loader) endMap() {
 	l.now.count = len(l.cells)
 	t.hist.push(l.now)
 	t.mu.Unlock()
+	l.store.total.update(t)
 	l.cells = l.cells[:0]
 }

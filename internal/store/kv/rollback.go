@@ -39,6 +39,7 @@ func (s *Store) Rollback(to synod.TxID) {
 	s.writes.cut(writes)
 	for _, w := range restored {
 		s.writes.push(w)
+		s.total.update(w.table)
 	}
 	s.mu.Lock()
 	s.commits.cut(undone)

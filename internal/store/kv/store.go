@@ -53,7 +53,10 @@ type Store struct {
 	pins    pinList      // guarded by mu
 	epoch   uint64       // number of rollbacks and calls of Advance; guarded by mu
 
-	forBase bool // see NewForBase
+	total *total // see Size
+
+	forBase bool   // see NewForBase
+	beside  *Store // see NewForAdvance; nil otherwise
 }
 
 // A place is a state of the store: the last transaction in it, and its stamp.
@@ -75,7 +78,7 @@ type write struct {
 }
 
 // New returns an empty store whose tip is the zero TxID.
-func New() *Store { return &Store{} }
+func New() *Store { return &Store{total: &total{}} }
 
 // Tip returns the newest transaction.
 func (s *Store) Tip() synod.TxID {
@@ -164,5 +167,6 @@ func (s *Store) install(m *MapWrites, at place) int {
 	}
 	t.hist.push(tableVersion{stamp: at.stamp, seqno: uint64(at.id.SeqNo), count: count})
 	t.mu.Unlock()
+	s.total.update(t)
 	return n
 }

@@ -20,7 +20,8 @@ type table struct {
 	order order
 	hist  fifo[tableVersion] // ascending stamps; never empty after the first write
 
-	mark uint32 // last compaction that trimmed hist; belongs to the writer
+	mark  uint32 // last compaction that trimmed hist; belongs to the writer
+	tally tally
 }
 
 // A tableVersion is the state of a whole table from one stamp on.
@@ -135,7 +136,11 @@ func (t *table) lastStamp() uint64 {
 // push adds a new version to a key and returns its cell. It replaces an earlier version
 // with the same stamp. The caller holds mu.
 func (t *table) push(key, value []byte, tomb bool, stamp, seqno uint64, count *int) uint32 {
-	v := newVersion(key, value, tomb, stamp, seqno)
+	return t.pushVersion(newVersion(key, value, tomb, stamp, seqno), count)
+}
+
+func (t *table) pushVersion(v version, count *int) uint32 {
+	key := v.key()
 	h := t.hash(key)
 	first := t.index[h]
 	for id := first; id != 0; id = t.cells.at(id).next {
@@ -146,7 +151,7 @@ func (t *table) push(key, value []byte, tomb bool, stamp, seqno uint64, count *i
 	}
 	id := t.add(h, first, v)
 	t.order.insert(&t.cells, id)
-	if !tomb {
+	if !v.tomb {
 		*count++
 	}
 	return id
@@ -159,6 +164,7 @@ func (t *table) add(h, first uint32, v version) uint32 {
 	c := t.cells.at(id)
 	c.version, c.next = v, first
 	t.index[h] = id
+	t.tally.newest(&v, 1)
 	return id
 }
 
@@ -174,7 +180,10 @@ func (t *table) replace(c *cell, v version, count *int) {
 	} else {
 		v.older = t.past.alloc()
 		*t.past.at(v.older) = c.version
+		t.tally.pairs.Old += c.cost()
 	}
+	t.tally.newest(&c.version, -1)
+	t.tally.newest(&v, 1)
 	wasTomb := c.tomb
 	c.version = v
 	if wasTomb != v.tomb {
@@ -199,5 +208,6 @@ func (t *table) drop(id uint32) {
 	} else {
 		delete(t.index, h)
 	}
+	t.tally.newest(&c.version, -1)
 	t.cells.release(id)
 }
