@@ -242,6 +242,9 @@ func (r *Replica) isCaughtUp(id uint64) bool {
 	if !r.available(id) || r.stalledFor(id) > 0 {
 		return false
 	}
+	if r.cfg.TooSmall != nil && r.cfg.TooSmall(id) {
+		return false // it may be killed at any time, and the quorum would have counted on it
+	}
 	p, ok := r.progress()[id]
 	near := r.keepsUp(id) || p.Match+caughtUp >= uint64(r.last)
 	return ok && p.RecentActive && p.Match > 0 && p.State == tracker.StateReplicate && near && p.Match+1 >= uint64(r.feedFrom)

@@ -43,7 +43,8 @@ func newSubmissionPool() *sync.Pool {
 
 // Submit orders a prepared transaction and returns its ID. It does not wait for the disk, a
 // signature or other nodes. The errors are kv.ErrConflict (run the transaction again),
-// ErrNotPrimary, ErrTooMuch, ErrFull, ErrTooFewVoters, ErrDropped and ErrStopped, or wrap apply.ErrRefused.
+// ErrNotPrimary, ErrTooMuch, ErrFull, ErrTooFewVoters, a *StoreFullError, ErrDropped and ErrStopped, or wrap
+// apply.ErrRefused.
 // After each of them, nothing was recorded. Submit has no context, because only the replica
 // knows the result of a queued transaction.
 func (r *Replica) Submit(p *apply.Prepared) (synod.TxID, error) {
@@ -202,6 +203,10 @@ drain:
 	for _, s := range r.batch {
 		if s.prepared.ByUser && r.writesWait() {
 			s.reply(synod.TxID{}, ErrTooFewVoters)
+			continue
+		}
+		if err := r.checkQuota(s.prepared); err != nil {
+			s.reply(synod.TxID{}, err)
 			continue
 		}
 		size := uint64(s.prepared.Size())

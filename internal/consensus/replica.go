@@ -29,8 +29,8 @@ var (
 	// ErrDropped is returned while the leader hands over. Nothing was recorded; the
 	// caller may try again.
 	ErrDropped = errors.New("the transaction was refused by consensus")
-	// ErrTooMuch is returned while too many bytes are uncommitted. Nothing was recorded; the
-	// caller may try again.
+	// ErrTooMuch is returned while too many bytes are uncommitted, or old values fill the memory.
+	// Nothing was recorded; the caller may try again.
 	ErrTooMuch = errors.New("too many uncommitted bytes")
 	// ErrFull is returned while this node's disk is full. Nothing was recorded; the caller may
 	// try again once there is free space.
@@ -108,6 +108,10 @@ type Config struct {
 	// WritesWait reports whether too few voters stay for users' writes; nil means never. It must hold
 	// as soon as Wanted asks for too few. The leader's replica goroutine calls it.
 	WritesWait func() bool
+	// Quota returns the limit for users' writes; nil means none. It must be quick. TooSmall reports whether
+	// a learner lacks the memory for the state, by raft name. It then gets no vote.
+	Quota    func() Quota
+	TooSmall func(uint64) bool
 	// ReadReplica means that this node is a read replica. IsReadReplica reports the same of any node, by raft
 	// name, from the committed state; nil means that there are none. Wanted must never request
 	// a read replica as a voter.
@@ -259,6 +263,8 @@ type Replica struct {
 	waiters    waiters
 	peers      atomic.Pointer[Status]
 	joined     atomic.Bool
+
+	refusedForState atomic.Int64
 }
 
 // logged is an entry that raft has not committed yet.
@@ -531,6 +537,7 @@ func (r *Replica) tick() {
 	r.helpLagging()
 	r.watchLearners()
 	r.handOverIfStalled()
+	r.cfg.Machine.Store().Sweep()
 }
 
 // receiving returns the queue of messages, or nil while their entries cannot be stored. A leader

@@ -85,6 +85,8 @@ func (n *Node) newReplica() (*consensus.Replica, error) {
 		IsReadReplica: n.roster.NamesReader,
 		Wanted:        n.roster.Membership,
 		WritesWait:    func() bool { return n.roster.WritesWait() != nil },
+		Quota:         n.roster.Quota,
+		TooSmall:      n.roster.TooSmall,
 		Begins:        n.roster.LogStart,
 
 		Tick:             raftTick(n.cfg),
@@ -103,6 +105,9 @@ func (n *Node) newReplica() (*consensus.Replica, error) {
 		Offer:        func(fresh bool) (synod.TxID, bool) { return n.catchUp.Offer(fresh) },
 		Fetch:        func(from uint64) { n.catchUp.NoteOffer(from) },
 		Snapshot:     func(seqno synod.SeqNo) { n.snapshotter.Pin(seqno) },
+	}
+	if !n.isReadReplica() {
+		n.roster.SetOwnQuota(consensus.Quota{Limit: n.memory.State, Node: n.id.Node})
 	}
 	if n.cfg.Command.Type != config.CommandJoin {
 		cfg.Create = func() (*apply.Prepared, error) { return n.founder.FirstTransaction() }

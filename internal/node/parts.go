@@ -109,6 +109,9 @@ func (n *Node) makeMembershipParts() {
 		Origin:  n.origin,
 		Replica: n.replica,
 		Roster:  n.roster,
+		Store:   n.store,
+
+		StateLimit: n.memory.State,
 	}
 	n.peers.Links = n.newLinks()
 	n.signer = &membership.Signer{
@@ -337,6 +340,7 @@ func (n *Node) makeAPI() {
 		Custody:      n.gate,
 		Version:      n.opts.Version,
 		App:          n.opts.App,
+		MemoryBudget: n.memory.Total,
 		Peers:        n.peers,
 		Admission:    n.admission,
 		PolicyWatch:  n.policyWatch,

@@ -52,6 +52,9 @@ func New(store *kv.Store, leaves *tree.Tree, chain *secrets.Chain, chunkSize uin
 	return &Machine{Tree: leaves, store: store, secrets: chain, chunks: chunker{threshold: min(chunkSize, thresholdMax)}}
 }
 
+// Store returns the machine's store.
+func (m *Machine) Store() *kv.Store { return m.store }
+
 // Order orders a prepared transaction: it checks that the values it read are current,
 // encrypts and hashes the entry, and applies it to store and tree. The machine owns the
 // returned bytes until raft has accepted them. The error is kv.ErrConflict or wraps

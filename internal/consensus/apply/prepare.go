@@ -118,6 +118,9 @@ func check(ws *kv.WriteSet) error {
 // WriteSet returns the writes of the transaction.
 func (p *Prepared) WriteSet() *kv.WriteSet { return p.ws }
 
+// Check returns kv.ErrConflict if a value that the transaction has read has changed.
+func (p *Prepared) Check(store *kv.Store) error { return store.Check(p.tx) }
+
 // Release releases the transaction.
 func (p *Prepared) Release() { p.tx.Release() }
 

@@ -35,11 +35,14 @@ type Roster struct {
 	served       map[synod.NodeID]uint64 // guarded by mu: all current and former nodes, with raft's names; replaced as a whole
 	seats        map[string]bool         // guarded by mu: their names
 	statedBy     synod.NodeID            // guarded by mu: the founder, while its intended voters are awaited
+	memory       map[synod.NodeID]Memory // guarded by mu: the last reports of other nodes
+	ownQuota     consensus.Quota         // guarded by mu
 
 	Voters atomic.Pointer[pb.ConfState]         // raft's committed configuration
 	wanted atomic.Pointer[consensus.Membership] // the requested membership in the committed table; nil before it is known
 
 	writesWait atomic.Pointer[nodewire.WritesWait] // see WritesWait
+	quota      atomic.Pointer[consensus.Quota]     // see Quota
 }
 
 // NewRoster returns a roster without nodes.
@@ -47,7 +50,7 @@ func NewRoster() *Roster {
 	return &Roster{
 		nodes: map[synod.NodeID]tables.NodeInfo{}, names: map[uint64]synod.NodeID{}, begun: map[synod.NodeID]synod.SeqNo{},
 		readers: map[synod.NodeID]bool{}, unknownNodes: map[synod.NodeID]unknownNode{}, told: map[synod.NodeID]string{},
-		seats: map[string]bool{},
+		seats: map[string]bool{}, memory: map[synod.NodeID]Memory{},
 	}
 }
 
@@ -105,6 +108,7 @@ func (r *Roster) ApplyNodes(w kv.MapWrites) (removed []synod.NodeID, err error) 
 		id := synod.NodeID(key)
 		removed = append(removed, id)
 		delete(r.nodes, id)
+		delete(r.memory, id)
 	}
 	r.updateWanted()
 	return removed, err

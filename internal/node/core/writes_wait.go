@@ -35,6 +35,7 @@ func (r *Roster) ApplyConfiguration(row tables.RaftConfig, conf *pb.ConfState) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.Voters.Store(conf)
+	r.updateQuota()
 	r.statedBy = ""
 	if row.AwaitsVoters {
 		r.statedBy = row.Founder

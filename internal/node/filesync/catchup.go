@@ -220,7 +220,7 @@ func (c *CatchUp) load(ctx context.Context, f *snapshot.File, service string, re
 	if err != nil {
 		return nil, err
 	}
-	store := kv.New()
+	store := c.Machine.Store().NewForAdvance()
 	loaded, err := snapshot.Load(metered(ctx, "loading the snapshot", f), f.Size, snapshot.Trust{Service: []byte(service), Name: f.Name}, given.LedgerSecrets(), store)
 	if err != nil {
 		return nil, err

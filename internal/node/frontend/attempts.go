@@ -67,6 +67,9 @@ func (x *execution) attempt(ctx context.Context, all *attempts) *app.Response {
 		if refused, ok := errors.AsType[*synod.Error](err); ok && refused.Code == synod.CodeTooManyPendingTransactions {
 			return retryLater(refused)
 		}
+		if full, ok := errors.AsType[*consensus.StoreFullError](err); ok {
+			return storeFull(full)
+		}
 		if errors.Is(err, consensus.ErrTooFewVoters) {
 			refusal := x.awaitVoters(ctx, try.used)
 			if refusal != nil {

@@ -198,10 +198,10 @@ func (r *PrivateRecovery) read(ctx context.Context, target synod.SeqNo) error {
 func (r *PrivateRecovery) begin(ctx context.Context, target synod.SeqNo) (*privateReader, error) {
 	f := r.initial.File
 	if f == nil {
-		p := recovery.NewPrivate(r.Ledger, r.gate.LedgerSecrets(), kv.NewBase(), merkle.New(), 0)
+		p := recovery.NewPrivate(r.Ledger, r.gate.LedgerSecrets(), r.Store.NewBase(), merkle.New(), 0)
 		return &privateReader{p, target}, nil
 	}
-	store := kv.NewForBase()
+	store := r.Store.NewForBase()
 	loaded, err := r.initial.LoadInto(ctx, store, r.initial.TrustWithLedger(f), r.initial.SecretsOf(f))
 	if err != nil {
 		return nil, err

@@ -25,6 +25,10 @@ type Keeper struct {
 	WhileLeading []func(context.Context) // called regularly on the primary
 
 	changed chan struct{} // buffer of one: run has work
+
+	// These fields belong to Run.
+	warned  map[string]time.Time // by message
+	refused int64                // the last value of Replica.RefusedForState
 }
 
 // KeeperDeps has what the Keeper uses of its node. All fields are required.
@@ -43,7 +47,7 @@ type KeeperDeps struct {
 
 // NewKeeper returns the part that follows the table of nodes.
 func NewKeeper(peers *Peers, deps KeeperDeps) *Keeper {
-	return &Keeper{KeeperDeps: deps, peers: peers, changed: make(chan struct{}, 1)}
+	return &Keeper{KeeperDeps: deps, peers: peers, changed: make(chan struct{}, 1), warned: map[string]time.Time{}}
 }
 
 // RecordChange returns the transaction that records a change of raft's configuration.
@@ -165,8 +169,8 @@ func (m *Keeper) Wake() {
 // in addition to hooks, because a new leader must continue the work of the previous one.
 const keepEvery = 500 * time.Millisecond
 
-// Run keeps this node, once it has its role, connected to the voters. On the primary it also calls
-// whileLeading, and completes retirements: when a node has left consensus, and this is
+// Run keeps this node, once it has its role, connected to the voters, and tells them its memory. On the
+// primary it also calls whileLeading, and completes retirements: when a node has left consensus, and this is
 // committed, the node table records it.
 func (m *Keeper) Run(ctx context.Context) error {
 	ticker := time.NewTicker(keepEvery)
@@ -183,6 +187,8 @@ func (m *Keeper) Run(ctx context.Context) error {
 				m.peers.Links.Connect(id)
 			}
 		}
+		m.shareMemory()
+		m.warnOfMemory(ctx)
 		if !m.Replica.Role().Leading {
 			continue
 		}

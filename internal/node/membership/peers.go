@@ -1,6 +1,7 @@
 package membership
 
 import (
+	"bytes"
 	"context"
 	"fmt"
 	"log/slog"
@@ -16,6 +17,7 @@ import (
 	"synod/internal/node/config"
 	"synod/internal/node/core"
 	"synod/internal/node/custody"
+	"synod/internal/store/kv"
 	"synod/internal/store/tree"
 )
 
@@ -27,6 +29,9 @@ type Peers struct {
 	Origin  *core.Origin
 	Replica *consensus.Replica
 	Roster  *core.Roster
+	Store   *kv.Store
+	// StateLimit is this node's memory for the state, in bytes.
+	StateLimit int64
 
 	Links    *peer.Links
 	verifier *tree.Verifier // for signatures of other nodes; belongs to the verifying worker
@@ -61,6 +66,9 @@ func (p *Peers) Send(m *pb.Message) {
 	if err != nil {
 		panic("node: encode a message of consensus: " + err.Error()) // no required field is missing
 	}
+	if p.mayPromote(m) {
+		p.reportMemory(to)
+	}
 	p.Links.Send(to, b)
 }
 
@@ -74,6 +82,10 @@ func (p *Peers) ReportUnreachable(to synod.NodeID) {
 // Receive passes a message to consensus. It drops messages with a wrong sender, and those
 // that the sender may not send any more.
 func (p *Peers) Receive(from synod.NodeID, b []byte) {
+	if report, ok := bytes.CutPrefix(b, []byte(memoryReport)); ok {
+		p.receiveMemory(from, report)
+		return
+	}
 	m, err := consensus.DecodeMessage(b)
 	if err != nil {
 		return

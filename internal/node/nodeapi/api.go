@@ -52,6 +52,8 @@ type API struct {
 	App     *app.App // nil: the JavaScript application that members deploy
 	Front   *frontend.Server
 
+	MemoryBudget int64 // in bytes
+
 	Peers        *membership.Peers
 	Admission    *join.Admission
 	PolicyWatch  *join.PolicyWatch

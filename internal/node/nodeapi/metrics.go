@@ -6,6 +6,7 @@ import (
 	"runtime/metrics"
 
 	"synod/app"
+	"synod/internal/consensus"
 	"synod/internal/node/frontend"
 	"synod/internal/node/nodewire"
 	"synod/internal/node/series"
@@ -53,7 +54,11 @@ func (n *API) metrics() nodewire.Metrics {
 		AppChecksum: n.AppEndpoints.Load() ^ n.AppModules.Load(),
 		Requests:    n.Front.Counts(), Process: n.usage.read(n.Config.Ledger.Directory),
 	}
+	quota := n.Replica.Quota()
+	own.StateBytes, own.StateLimit, own.StateLimitNode = consensus.PublicSize(n.Store.Size().State), quota.Limit, quota.Node
+	own.MemoryBudget, own.RefusedForState = n.MemoryBudget, n.Replica.RefusedForState()
 	own.ClientMemory, own.ClientMemoryMax, own.RefusedForMemory = n.Listeners.Budget.Read()
+	own.RequestQueue, own.RefusedForQueue = n.Front.Queue()
 	for _, s := range n.Peers.Links.Stats() {
 		own.Peers[string(s.Peer)] = nodewire.Peer{
 			Connected: s.Connected, Accepted: s.Accepted, Queued: s.Queued, QueuedBytes: s.QueuedBytes,

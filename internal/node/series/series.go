@@ -57,6 +57,8 @@ var figures = []struct{ name, path, help string }{
 	{"synod_node_state_bytes", "synod.state_bytes", "Memory of the keys and values in the store."},
 	{"synod_node_state_limit", "synod.state_limit", "Size of the state, in bytes, beyond which writes that add data are refused. The smallest voter sets it."},
 	{"synod_node_refused_for_state", "synod.refused_for_state", "Writes that were refused because the store was full, since the start."},
+	{"synod_node_request_queue", "synod.request_queue", "Requests that wait for others before their handler runs."},
+	{"synod_node_refused_for_queue", "synod.refused_for_queue", "Requests that were refused because too many waited, or after too long a wait, since the start."},
 	{"synod_node_submission_queue", "synod.submission_queue", "Transactions that wait for a sequence number."},
 	{"synod_node_submission_queue_max", "synod.submission_queue_max", "Limit of the transactions that wait for a sequence number."},
 	{"synod_node_disk_queue", "synod.disk_queue", "Appends and renames that wait for the disk."},
@@ -107,6 +109,9 @@ func (a Answers) Samples() []Sample {
 	out := []Sample{Up(true)}
 	for _, f := range figures {
 		out = find(out, Sample{Name: f.name, Help: f.help}, all, f.path)
+	}
+	if id, ok := own["state_limit_node"].(string); ok {
+		out = append(out, Sample{Name: "synod_node_state_limit_node", Help: "1 for the voter whose memory sets the limit of the state.", Labels: []Label{{"voter", id}}, Value: 1})
 	}
 	if consensus != nil {
 		out = find(out, Sample{Name: "synod_node_primary", Help: "1 if the node is the primary."}, consensus["leadership_state"] == "Leader", "")

@@ -1,0 +1,106 @@
+package membership
+
+import (
+	"context"
+	"encoding/binary"
+	"log/slog"
+	"slices"
+	"time"
+
+	pb "go.etcd.io/raft/v3/raftpb"
+
+	"synod"
+	"synod/internal/consensus"
+	"synod/internal/node/core"
+)
+
+// Nodes tell each other their memory over their links, which prove the sender's key. A row in the ledger
+// could not come before a node's vote, and tools that verify ledgers would have to know it.
+
+const (
+	// memoryReport begins a message with a core.Memory. No message of raft begins with a zero, so earlier
+	// releases drop it.
+	memoryReport = "\x00\x02"
+	// reportedMax bounds the numbers in a report, so that no sum overflows.
+	reportedMax = 1 << 60
+	// warnEvery is the least time between two equal warnings about memory.
+	warnEvery = time.Minute
+)
+
+func (p *Peers) ownMemory() core.Memory {
+	return core.Memory{Limit: p.StateLimit, State: consensus.PublicSize(p.Store.Size().State)}
+}
+
+func (p *Peers) reportMemory(to synod.NodeID) {
+	own := p.ownMemory()
+	b := binary.LittleEndian.AppendUint64([]byte(memoryReport), uint64(own.Limit))
+	p.Links.Send(to, binary.LittleEndian.AppendUint64(b, uint64(own.State)))
+}
+
+// receiveMemory takes the content of a report. A later release may add to its end.
+func (p *Peers) receiveMemory(from synod.NodeID, b []byte) {
+	if len(b) < 16 {
+		return
+	}
+	limit := min(binary.LittleEndian.Uint64(b), reportedMax)
+	state := min(binary.LittleEndian.Uint64(b[8:]), reportedMax)
+	p.Roster.NoteMemory(from, core.Memory{Limit: int64(limit), State: int64(state)})
+}
+
+// mayPromote reports whether a message can make its receiver give this node a vote. A report must precede it.
+func (p *Peers) mayPromote(m *pb.Message) bool {
+	return m.GetType() == pb.MsgAppResp && !p.Config.Command.Join.Reader &&
+		!slices.Contains(p.Roster.Voters.Load().GetVoters(), m.GetFrom())
+}
+
+// shareMemory reports to all voters, so that each knows the quota before it is elected. Read replicas
+// hear only from the primary, because no other voter connects to them.
+func (m *Keeper) shareMemory() {
+	if m.ReadReplica || !m.Life.HasRole() {
+		return
+	}
+	receivers := m.Roster.TrustedVoters()
+	if m.Replica.Role().Leading {
+		receivers = m.Roster.Trusted()
+	}
+	for _, id := range receivers {
+		if id != m.Self {
+			m.peers.reportMemory(id)
+		}
+	}
+}
+
+// warnOfMemory logs what lacks memory. A node that is too small goes on, also in a recovery: its budget
+// allows for a full load, so the state may still fit.
+func (m *Keeper) warnOfMemory(ctx context.Context) {
+	own := m.peers.ownMemory()
+	if own.TooSmall() {
+		m.warn(ctx, "the state is too large for this node, which may be killed for lack of memory; replace it by a node with more memory",
+			m.Self, own)
+	}
+	refused := m.Replica.RefusedForState()
+	if refused > m.refused {
+		quota := m.Roster.Quota()
+		m.warn(ctx, "the store is full, so writes that add data are refused; delete data, or replace the smallest voters by nodes with more memory",
+			quota.Node, core.Memory{Limit: quota.Limit, State: own.State})
+	}
+	m.refused = refused
+	if !m.Replica.Role().Leading {
+		return
+	}
+	for _, name := range m.Roster.Voters.Load().GetLearners() {
+		if m.Roster.TooSmall(name) {
+			id, _ := m.Roster.ByRaftID(name)
+			m.warn(ctx, "a node gets no vote, because the state is too large for it; replace it by a node with more memory", id, m.Roster.Memory(id))
+		}
+	}
+}
+
+func (m *Keeper) warn(ctx context.Context, message string, id synod.NodeID, memory core.Memory) {
+	if time.Since(m.warned[message]) < warnEvery {
+		return
+	}
+	m.warned[message] = time.Now()
+	m.Log.LogAs(ctx, slog.LevelWarn, message,
+		[]slog.Attr{slog.String("node", string(id)), slog.Int64("state_bytes", memory.State), slog.Int64("state_limit", memory.Limit)})
+}
