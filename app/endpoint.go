@@ -55,6 +55,9 @@ type Endpoint struct {
 	// Command marks an endpoint that uses no tables. It runs without a transaction, and its
 	// response has no transaction ID.
 	Command bool
+	// Script marks a handler that runs JavaScript. The script engine sets it. A node runs only a few
+	// such handlers at a time, even if they wait for something.
+	Script bool
 
 	in, out              reflect.Type // for /api; nil if unknown
 	summary, description string       // for /api; "" for none

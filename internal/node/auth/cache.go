@@ -2,6 +2,7 @@ package auth
 
 import (
 	"bytes"
+	"crypto/ecdsa"
 	"crypto/sha256"
 	"crypto/x509"
 	"encoding/hex"
@@ -21,6 +22,22 @@ type Cache struct {
 	cert  atomic.Pointer[certificate]
 	row   atomic.Pointer[dataRow]
 	token atomic.Pointer[verifiedToken]
+	share atomic.Pointer[tokenShare]
+
+	message atomic.Pointer[verifiedMessage]
+}
+
+// verifiedMessage is a request's body, and the key that has signed it.
+type verifiedMessage struct {
+	body []byte
+	key  *ecdsa.PublicKey
+}
+
+// ForgetMessage drops the last signed message, which can be large. Call it at the end of a request.
+func (c *Cache) ForgetMessage() {
+	if c.message.Load() != nil {
+		c.message.Store(nil)
+	}
 }
 
 // certificate has the data of a client's certificate that the policies need.

@@ -1,6 +1,7 @@
 package auth
 
 import (
+	"bytes"
 	"cmp"
 	"crypto/ecdsa"
 	"crypto/x509"
@@ -54,7 +55,7 @@ func (a *attempt) userCOSE(policy string, headers app.COSEHeaders) (*app.Caller,
 	if id.CreatedAt, id.HasCreated, err = m.Uint(cmp.Or(headers.CreatedAt, userCreatedAt)); err != nil {
 		return nil, nil, err
 	}
-	der, no, err := a.verifySigner(m, tables.UserCerts, "Signer is not a known user", verifyOwnKey)
+	der, no, err := a.verifySigner(m, tables.UserCerts, "Signer is not a known user", a.verifyOnce)
 	if no != nil || err != nil {
 		return nil, no, err
 	}
@@ -233,6 +234,21 @@ func verifyOwnKey(m *cose.Message, key *ecdsa.PublicKey) *refusal {
 		return nil
 	}
 	return refuseCOSE("Failed to validate COSE Sign1")
+}
+
+// verifyOnce is verifyOwnKey for the request's body. A request that has waited is authenticated again,
+// and a busy node must not verify each signature twice.
+func (a *attempt) verifyOnce(m *cose.Message, key *ecdsa.PublicKey) *refusal {
+	body := a.c.Request.Body
+	known := a.cache.message.Load()
+	if known != nil && known.key.Equal(key) && bytes.Equal(known.body, body) {
+		return nil
+	}
+	no := verifyOwnKey(m, key)
+	if no == nil {
+		a.cache.message.Store(&verifiedMessage{body: bytes.Clone(body), key: key})
+	}
+	return no
 }
 
 // verifyKeeper accepts a message with a delegation, if the member's present keeper has signed it.

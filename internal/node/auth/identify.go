@@ -77,7 +77,16 @@ func identifyToken(t *app.JWTIdentity) Identity {
 // identifyCustom takes a text or an integer as a name. Another value may have parts that differ
 // between a caller's requests, or hide those that differ between callers.
 func identifyCustom(c *app.Caller) Identity {
-	name := "custom " + strconv.Quote(c.Policy)
+	name, unique := customName(c)
+	if !unique {
+		detail, _ := json.Marshal(c.Custom) // a value without JSON has no detail
+		return Identity{Name: name, Detail: string(detail)}
+	}
+	return Identity{Name: name, Unique: true, Admitted: true}
+}
+
+func customName(c *app.Caller) (name string, unique bool) {
+	name = "custom " + strconv.Quote(c.Policy)
 	// Not fmt, because the type of a secret may print all its values alike.
 	switch v := reflect.ValueOf(c.Custom); {
 	case v.Kind() == reflect.String && !v.IsZero():
@@ -87,8 +96,7 @@ func identifyCustom(c *app.Caller) Identity {
 	case v.CanUint() && !v.IsZero():
 		name += " " + strconv.FormatUint(v.Uint(), 10)
 	default:
-		detail, _ := json.Marshal(c.Custom) // a value without JSON has no detail
-		return Identity{Name: name, Detail: string(detail)}
+		return name, false
 	}
-	return Identity{Name: name, Unique: true, Admitted: true}
+	return name, true
 }

@@ -52,8 +52,7 @@ func newContended(t *testing.T) *contended {
 			cfg.Cluster = cancellingLink{n}
 		}
 		n.Server = testkit.Must(New(cfg))
-		n.gate.busy = func() bool { return false }
-		n.reruns.busy = n.gate.busy
+		n.queue.busy = func() bool { return false }
 	}
 	t.Cleanup(func() {
 		if s.turns.inUse.Load() || len(s.turns.queues)+len(s.turns.writes) > 0 {

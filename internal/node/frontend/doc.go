@@ -10,14 +10,15 @@
 //     decides otherwise.
 //   - The response to a write leaves after consensus has ordered the write.
 //   - Governance and the node never wait for the turn of an application's request.
+//   - A request that has waited for a place is authenticated again, on the state that its handler reads.
 //   - One function makes every error body.
 //   - A request is forwarded at most once, and only a primary runs it.
 //   - All responses of a session come from one view.
 //
 // It starts no goroutine: requests run on the goroutine of their connection. Timers end a turn,
-// and look for the client of a request that waits.
+// look for the client of a request that waits, and free the places of handlers that do not compute.
 //
-// Reading order: server.go, router.go, execute.go, wait.go, attempts.go, turns.go, conflicts.go, early.go,
-// common.go, openapi.go, poller.go; then, for several nodes, cluster.go, route.go, session.go,
+// Reading order: server.go, router.go, execute.go, admit.go, queue.go, wait.go, attempts.go, turns.go,
+// conflicts.go, early.go, common.go, openapi.go, poller.go; then, for several nodes, cluster.go, route.go, session.go,
 // forward.go, once.go, wire.go, decode.go, linearizable.go, routing.go, stop.go.
 package frontend

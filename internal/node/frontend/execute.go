@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
 	"time"
 
 	"synod"
@@ -39,7 +38,9 @@ type execution struct {
 	from         synod.NodeID // this other node
 	linearizable bool         // must read the service's commit, or a later state
 	snapshot     *kv.Tx       // the transaction to use, if it is not nil
-	place        *gate        // the gate at which the request has a place
+	confirmed    synod.SeqNo  // for a linearizable read, the oldest state that it may read; 0 before that is known
+	ticket       *ticket      // while the request has a place, or waits for one
+	caller       string       // who is charged for the place; see auth.Cache.Share
 	awaited      bool         // a provisional response has waited for the commit
 	turn         *turn        // after a conflict; else nil
 	used         usage
@@ -52,6 +53,26 @@ type execution struct {
 // run responds to the request. If it returns kv.ErrConflict, the caller runs it again. Any
 // other error is shown to the client.
 func (x *execution) run(ctx context.Context) (*app.Response, error) {
+	defer x.sess.cache.ForgetMessage()
+	defer x.leavePlace()
+	for {
+		before := *x.sess
+		resp, err := x.runOnState(ctx)
+		if !errors.Is(err, errQueued) {
+			return resp, err
+		}
+		// The endpoint, the caller's rights and the node's role can all change during the wait.
+		*x.sess = before
+		x.snapshot = nil
+		refusal := x.awaitPlace(ctx)
+		if refusal != nil {
+			return refusal, nil
+		}
+	}
+}
+
+// runOnState responds from the present state, or returns errQueued.
+func (x *execution) runOnState(ctx context.Context) (*app.Response, error) {
 	match, tx, err := x.find()
 	if tx != nil {
 		defer tx.Release()
@@ -70,17 +91,11 @@ func (x *execution) run(ctx context.Context) (*app.Response, error) {
 	if x.linearizable && x.snapshot == nil {
 		return x.runLinearizable(ctx, e, tx)
 	}
-	defer x.freeSlot()
-	waited, err := x.waitForSlot(ctx, e)
-	if err != nil {
-		return nil, err
-	}
-	if waited && x.clientHasLeft() {
-		return &app.Response{Status: 503, Close: true}, nil
-	}
-	if waited && tx != nil && x.snapshot == nil {
-		tx.Release() // the handler would see an old state, and its writes would conflict
-		return x.run(ctx)
+	if x.ticket == nil && x.sess.cache.IsExpensive(x.req, e.Policies) {
+		err := x.takePlace(e, unverified)
+		if err != nil {
+			return nil, err
+		}
 	}
 	x.sess.noteRole(x.server.cfg.Replica.Role())
 	if tx == nil && !(e.Command && len(e.Policies) == 0) {
@@ -122,8 +137,13 @@ func (x *execution) handle(ctx context.Context, match *app.Match, tx *kv.Tx) (*a
 		}
 		c.Caller = caller
 	}
+	x.caller = x.sess.cache.Share(c.Caller)
+	err := x.takePlace(e, x.caller)
+	if err != nil {
+		return nil, err
+	}
 	var first *idempotency.Record
-	err := e.Authorized(c)
+	err = e.Authorized(c)
 	if err == nil {
 		first, err = x.findFirst(c, tx)
 	}
@@ -133,7 +153,7 @@ func (x *execution) handle(ctx context.Context, match *app.Match, tx *kv.Tx) (*a
 	if first == nil && err == nil {
 		err = x.runHandler(c)
 	}
-	x.freeSlot() // the rest of the request waits, but does not compute
+	x.leavePlace() // the rest of the request waits, but does not compute
 	if c.IsProvisional() && tx != nil && e.Mode != app.ReadWrite {
 		if resp, err := x.retryProvisional(ctx, match, tx); resp != nil || err != nil {
 			return resp, err
@@ -177,45 +197,6 @@ func (x *execution) newContext(ctx context.Context, match *app.Match, tx *kv.Tx)
 	c.Attach(x.server.cfg.Node)
 	c.SetClock(x.server.cfg.Now)
 	return c
-}
-
-// waitForSlot waits until a handler of an application may run. waited reports whether it
-// had to wait. Commands, for example the query for a transaction's status, read only a few
-// numbers and do not wait. For governance and the node, only lists wait, at a separate
-// gate.
-func (x *execution) waitForSlot(ctx context.Context, e *app.Endpoint) (waited bool, err error) {
-	g := x.server.gate
-	if x.turn != nil {
-		g = x.server.reruns
-	}
-	if x.mount.governs || x.mount.node {
-		if e.Method != "GET" || !slices.Contains(x.mount.Lists, e.Path) {
-			return false, nil
-		}
-		g = x.server.lists
-	}
-	if x.place != nil || e.Command {
-		return false, nil
-	}
-	if waited, err = g.enter(ctx); err == nil {
-		x.place = g
-	}
-	return waited, err
-}
-
-// clientHasLeft reports whether a request only reads and its client has disconnected.
-// Hundreds of clients may do so while they wait, and the others should not wait for their
-// responses.
-func (x *execution) clientHasLeft() bool {
-	reads := x.req.Method == "GET" || x.req.Method == "HEAD"
-	return reads && x.session != nil && x.session.Gone != nil && x.session.Gone()
-}
-
-func (x *execution) freeSlot() {
-	if x.place != nil {
-		x.place.leave()
-		x.place = nil
-	}
 }
 
 // begin returns the transaction for the request.

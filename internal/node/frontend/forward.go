@@ -22,6 +22,7 @@ import (
 func (x *execution) forward(ctx context.Context) *app.Response {
 	s := x.server
 	x.turn.end() // this node is no longer primary
+	x.leavePlace()
 	itf := s.cfg.Interfaces[x.session.Interface]
 	if itf.AppProtocol == config.AppHTTP2 {
 		return failure(synod.Errorf(501, synod.CodeNotImplemented, "Request cannot be forwarded to primary on HTTP/2 interface."))

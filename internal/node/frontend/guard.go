@@ -48,6 +48,7 @@ func (x *execution) guardFeed(c *app.Context, tx *kv.Tx) {
 	now := x.server.cfg.Now()
 	g := &guard{x: *x, caller: c, looked: now, asked: now}
 	g.x.snapshot = nil
+	g.x.turn = nil
 	if tx != nil {
 		g.epoch, g.seen, g.since = tx.Epoch(), tx.ReadVersion(), tx.ReadVersion()
 	}
@@ -116,11 +117,6 @@ func (g *guard) covers(event []byte) bool {
 func (g *guard) present(ctx context.Context, use func(*app.Context) error) error {
 	var failed error
 	g.ended = untilDecided(ctx, func() error {
-		// An event computes like a request, so it waits like one.
-		if _, err := g.x.waitForSlot(ctx, g.caller.Endpoint); err != nil {
-			return err
-		}
-		defer g.x.freeSlot()
 		return g.ask(ctx, false, func(c *app.Context) { failed = use(c) })
 	})
 	shown, isShown := errors.AsType[*synod.Error](failed)
@@ -173,9 +169,14 @@ func (g *guard) checkAccess(ctx context.Context, part []byte) error {
 // ask calls allowed if the feed's handler still accepts the caller. For a busy handler it returns
 // errUndecided, unless the state was replaced.
 func (g *guard) ask(ctx context.Context, replaced bool, allowed func(*app.Context)) error {
+	defer g.x.leavePlace()
+	err := untilDecided(ctx, func() error { return g.waitForPlace(ctx) })
+	if err != nil {
+		return cmp.Or(ctx.Err(), err)
+	}
 	s := g.x.server
 	g.since, g.asked = s.cfg.Replica.Committed(), s.cfg.Now()
-	err := g.rerunHandler(ctx, g.asked, allowed)
+	err = g.rerunHandler(ctx, g.asked, allowed)
 	if err == nil {
 		return nil
 	}
@@ -186,6 +187,21 @@ func (g *guard) ask(ctx context.Context, replaced bool, allowed func(*app.Contex
 		return errUndecided
 	}
 	return err
+}
+
+// waitForPlace lets the handler wait like a request, because it computes like one. A full queue
+// does not end the stream.
+func (g *guard) waitForPlace(ctx context.Context) error {
+	queued := g.x.takePlace(g.caller.Endpoint, g.x.caller)
+	if queued == nil {
+		return nil
+	}
+	placed := g.x.ticket.wait(ctx)
+	if !placed {
+		g.x.leavePlace()
+		return errUndecided
+	}
+	return nil
 }
 
 // rerunHandler runs the current handler of a feed again. It checks whether the handler

@@ -57,7 +57,7 @@ func (x *execution) runLinearizable(ctx context.Context, e *app.Endpoint, tx *kv
 	}
 	defer snapshot.Release()
 	x.snapshot = snapshot
-	return x.run(ctx)
+	return x.runOnState(ctx)
 }
 
 // committedSnapshot starts a transaction on the service's commit. The state includes
@@ -65,6 +65,9 @@ func (x *execution) runLinearizable(ctx context.Context, e *app.Endpoint, tx *kv
 // has seen. It never includes uncommitted writes.
 func (x *execution) committedSnapshot(ctx context.Context) (*kv.Tx, error) {
 	s := x.server
+	if x.confirmed != 0 {
+		return s.beginCommitted(x.confirmed) // it has waited in the queue since
+	}
 	s.routing.linearizable.Add(1)
 	limit := s.forwardTimeout(x.session.Interface)
 	if x.waitLimit != 0 {
@@ -85,6 +88,12 @@ func (x *execution) committedSnapshot(ctx context.Context) (*kv.Tx, error) {
 		s.routing.notConfirmed.Add(1)
 		return nil, notConfirmed(limit, err)
 	}
+	x.confirmed = least
+	return s.beginCommitted(least)
+}
+
+// beginCommitted starts a transaction on the service's commit, or on least if that is later.
+func (s *Server) beginCommitted(least synod.SeqNo) (*kv.Tx, error) {
 	for {
 		// The store has no states before the service's commit.
 		tx, err := s.cfg.Store.BeginAt(max(least, s.cfg.Store.Compacted().SeqNo))

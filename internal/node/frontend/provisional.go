@@ -26,8 +26,12 @@ func (x *execution) retryProvisional(ctx context.Context, match *app.Match, tx *
 		limited, cancel := context.WithTimeout(ctx, provisionalWaitMax)
 		defer cancel()
 		_, _, _ = cfg.Replica.WaitCommitted(limited, tx.ReadVersion(), false) // the handler finds out
-		if _, err := x.waitForSlot(ctx, e); err != nil {
-			return nil, err
+		queued := x.takePlace(e, x.caller)
+		if queued != nil {
+			refusal := x.awaitPlace(ctx)
+			if refusal != nil {
+				return refusal, nil
+			}
 		}
 		// The snapshot stays, because under load each newer one has uncommitted writes again.
 		return x.handle(ctx, match, tx)

@@ -93,9 +93,8 @@ type Server struct {
 	records records
 	turns   turns
 	holding holding
-	gate    *gate // for applications
-	reruns  *gate // for requests with a turn, which must not wait behind those that wait for them
-	lists   *gate // for the paths in Mount.Lists
+	queue   *queue // for applications
+	lists   *queue // for the paths in Mount.Lists, which must not wait behind an application
 
 	counters        counters
 	recent          recent
@@ -122,7 +121,7 @@ var _ httpd.Handler = (*Server)(nil)
 // New returns a front end for the applications in cfg.
 func New(cfg Config) (*Server, error) {
 	s := &Server{
-		cfg: cfg, mounts: map[string]*mount{}, gate: newGate(), reruns: newGate(), lists: newGate(),
+		cfg: cfg, mounts: map[string]*mount{}, queue: newQueue(), lists: newQueue(),
 		responses: cfg.Budget.Account(forwardedFree), records: records{wake: make(chan struct{}, 1)},
 	}
 	for _, m := range cfg.Mounts {

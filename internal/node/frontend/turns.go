@@ -19,7 +19,7 @@ const turnMax = time.Second
 //   - A turn waits for the writes to these maps that were waiting when it began.
 //
 // Everybody waits only for something older, so there is no deadlock and no starvation. Nobody waits
-// with a place at a gate. Turns only save work: it is still kv.Store.Check that decides about each write.
+// with a place in the queue. Turns only save work: it is still kv.Store.Check that decides about each write.
 type turns struct {
 	inUse atomic.Bool // active is not empty
 

@@ -91,15 +91,17 @@ func TestSlowRequestHoldsFewOthersBriefly(t *testing.T) {
 
 func TestTurnDoesNotWaitBehindNewRequests(t *testing.T) {
 	contend(t, func(_ *testing.T, s *contended, clients *sync.WaitGroup) {
-		s.gate.busy = func() bool { return true }
+		s.queue.busy = func() bool { return true }
+		s.queue.places = 2
 		for range 2 {
 			clients.Go(func() { s.post("n1", "/app/add?in=m&keys=k&takes=2ms", 204) })
 		}
 		pass(time.Millisecond)
-		s.gate.running.Add(s.gate.places)
+		for range 100 {
+			clients.Go(func() { s.post("n1", "/app/add?in=unread&takes=100ms", 204) })
+		}
 		pass(turnMax / 2)
 		s.wantCount("k", 2)
-		s.gate.running.Add(-s.gate.places)
 	})
 }
 

@@ -111,7 +111,7 @@ func (x *execution) await(ctx context.Context, resp *app.Response, id synod.TxID
 	if x.server.cfg.Replica.Status(id) == synod.TxCommitted {
 		return outcome{status: synod.TxCommitted}, nil
 	}
-	x.freeSlot()
+	x.leavePlace()
 	if !x.session.Hold(int64(len(resp.Body)), httpd.HasPriority(x.req.Path)) {
 		return outcome{}, httpd.NoMemoryResponse()
 	}

@@ -71,8 +71,10 @@ type SynodMetrics struct {
 	Process                Process          `json:"process"`
 	ReadReplica            bool             `json:"reader"`
 	RefusedForMemory       int64            `json:"refused_for_memory"`
+	RefusedForQueue        int64            `json:"refused_for_queue"`
 	RefusedForState        int64            `json:"refused_for_state"`
 	RefusedPeers           uint64           `json:"refused_peers"`
+	RequestQueue           int              `json:"request_queue"`
 	Requests               RequestCounts    `json:"requests"`
 	Signatures             int64            `json:"signatures"`
 	SigningMicroseconds    int64            `json:"signing_us"`

@@ -189,6 +189,7 @@ func (s *scriptApp) parseEndpoint(key string, row []byte) *scriptEndpoint {
 		Redirection: app.Redirection(orDefault(e.props.RedirectionStrategy, string(app.RedirectToPrimary))),
 		OpenAPI:     e.props.OpenAPI,
 		Hidden:      e.props.OpenAPIHidden,
+		Script:      true,
 		Handler:     func(c *app.Context) error { return s.run(c, e) },
 	}
 	// A bad policy is an error when the endpoint is called, not before: the

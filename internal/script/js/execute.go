@@ -45,11 +45,6 @@ func (s *scriptApp) runOn(c *app.Context, e *scriptEndpoint, host AppHost, past 
 	if e.endpoint.Mode != app.ReadWrite {
 		access = AppReadOnly
 	}
-	leave, err := enter(c.Context(), s.eng.slots)
-	if err != nil {
-		return err
-	}
-	defer leave()
 	p, err := s.program(c.Context(), tx, e.props.JSModule)
 	if err == nil {
 		err = p.failed

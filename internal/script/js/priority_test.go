@@ -22,13 +22,12 @@ func (h held) LastCommitted() synod.TxID {
 	return h.fakeHost.LastCommitted()
 }
 
-// TestGovernanceHasItsOwnCapacity runs as many endpoints as may run at once, and more
-// that wait. Members' scripts run beside them.
+// TestGovernanceHasItsOwnCapacity runs more endpoints than governance has slots. Members' scripts run beside them.
 func TestGovernanceHasItsOwnCapacity(t *testing.T) {
 	e := newTestEngine(t, Wasm2Go)
 	host := held{came: make(chan struct{}), free: make(chan struct{})}
-	running := cap(e.slots)
-	services := make([]*service, running+10)
+	running := 2 * cap(e.govSlots)
+	services := make([]*service, running)
 	for i := range services {
 		s := newServiceOn(t, e)
 		s.app = NewApp(e, host, e.log)
@@ -50,9 +49,6 @@ func TestGovernanceHasItsOwnCapacity(t *testing.T) {
 		t.Error(err)
 	}
 	close(host.free)
-	for range 10 {
-		<-host.came
-	}
 	wg.Wait()
 }
 

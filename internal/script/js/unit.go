@@ -33,11 +33,6 @@ func (e *Engine) CallUnit(ctx context.Context, c UnitCall) (json.RawMessage, err
 	if err != nil {
 		return nil, err
 	}
-	leave, err := enter(ctx, e.slots)
-	if err != nil {
-		return nil, err
-	}
-	defer leave()
 	p, err := e.unitProgram(c)
 	if err != nil {
 		return nil, err
