@@ -471,6 +471,7 @@ linters:
             - synod/internal/member/candidate
             - synod/internal/net
             - synod/internal/node/logfmt
+            - synod/internal/node/memory
             - synod/internal/node/nodewire
             - synod/internal/script
             - synod/internal/store
@@ -566,6 +567,7 @@ linters:
             - synod/app
             - synod/internal/base
             - synod/internal/crypto/cose
+            - synod/internal/node/memory
             - synod/internal/script/js
             - synod/internal/store/tables
             - synod/jsapp

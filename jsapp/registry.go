@@ -10,6 +10,7 @@ import (
 
 	"synod"
 	"synod/app"
+	"synod/internal/node/memory"
 	"synod/internal/script/js"
 	"synod/internal/store/tables"
 )
@@ -58,7 +59,9 @@ func New(cfg Config) (*Registry, error) {
 	}
 	r := &Registry{space: js.Space{Prefix: cfg.Prefix, Restrict: cfg.Restrict}}
 	log := slog.New(nodeLog{&r.log})
-	engine, err := js.NewEngine(js.Config{Log: log})
+	// The node's own engine runs only governance beside a native application, so the share is free.
+	budget, _ := memory.Find() // the node logs the error
+	engine, err := js.NewEngine(js.Config{Log: log, MemoryBytes: budget.Scripts})
 	if err != nil {
 		return nil, err
 	}

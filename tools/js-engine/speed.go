@@ -8,11 +8,6 @@ import (
 // speedUp changes guarded code so that it does the same to the heap in less time. Each step relies only
 // on what wasm2go writes and on exported names, so it fits any release of the engine.
 func speedUp(source []byte) ([]byte, error) {
-	const grow = "\t*mem = append(buf, "
-	source, err := replaceOnce(source, grow, "buf = withRoom(buf, int(new<<16))\n"+grow)
-	if err != nil {
-		return nil, err
-	}
 	return format.Source(inlineFrees(source))
 }
 

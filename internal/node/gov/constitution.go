@@ -78,7 +78,7 @@ func (g *gov) keepsRules(c *app.Context, before script, was js.Limits) error {
 		return errConstitution("Failed to apply(): the constitution cannot be evaluated after it, so no proposal could ever be made again: "+thrown.Reason, thrown.Trace)
 	}
 	if err != nil {
-		return internal("Failed to apply(): the constitution cannot be checked: %s", err)
+		return notRun(c, "Failed to apply(): the constitution cannot be checked", err)
 	}
 	return nil
 }

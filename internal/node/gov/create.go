@@ -113,7 +113,7 @@ func (g *gov) proposalID(tx app.Tx, signature [32]byte) (string, error) {
 func (g *gov) validate(c *app.Context, constitution script, body string) error {
 	value, failure, err := g.call(c, run{script: constitution, function: "validate", args: []any{body}})
 	if err != nil {
-		return internal("Failed to execute validation: %s", err)
+		return notRun(c, "Failed to execute validation", err)
 	}
 	if failure != nil {
 		if err := tooLarge(c, failure, len(body)); err != nil {

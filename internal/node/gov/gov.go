@@ -131,6 +131,14 @@ func internal(format string, args ...any) *synod.Error {
 	return synod.Errorf(500, synod.CodeInternalError, format, args...)
 }
 
+// notRun returns the error for a script that something other than itself has stopped.
+func notRun(c *app.Context, what string, err error) error {
+	if busy := js.Busy(c, err); busy != nil {
+		return busy
+	}
+	return internal("%s: %s", what, err)
+}
+
 // errTable returns the error for a table with invalid content.
 func errTable(err error) *synod.Error { return internal("%s", err) }
 

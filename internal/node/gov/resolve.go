@@ -71,7 +71,7 @@ func (g *gov) resolve(c *app.Context, p *proposal, constitution script, fresh sy
 		access: js.GovReadWrite, effects: g.effects(c.Tx()),
 	})
 	if err != nil {
-		return internal("Failed to apply(): %s", err)
+		return notRun(c, "Failed to apply()", err)
 	}
 	if failure != nil {
 		if err := tooLarge(c, failure, len(p.body)); err != nil {
@@ -121,7 +121,7 @@ func (g *gov) runBallots(c *app.Context, p *proposal, fresh synod.MemberID) ([]v
 		left -= spent
 		switch {
 		case err != nil:
-			return nil, nil, internal("Failed to execute ballot of %s: %s", member, err)
+			return nil, nil, notRun(c, "Failed to execute ballot of "+string(member), err)
 		case failure != nil && member == fresh && doesNotLoad(failure):
 			return nil, nil, synod.Errorf(400, synod.CodeInvalidInput, "Ballot cannot be evaluated: %s", failure.Reason)
 		case failure != nil:
@@ -139,7 +139,7 @@ func (g *gov) runResolve(c *app.Context, p *proposal, constitution script, votes
 		script: constitution, function: "resolve", args: []any{string(p.body), string(p.info.ProposerID), votes, p.id},
 	})
 	if err != nil {
-		return "", internal("Failed to resolve(): %s", err)
+		return "", notRun(c, "Failed to resolve()", err)
 	}
 	if failure != nil {
 		if err := tooLarge(c, failure, len(p.body)); err != nil {

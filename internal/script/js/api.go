@@ -69,6 +69,11 @@ type Config struct {
 	Now func() time.Time
 	// Ahead, if set, returns the difference between the scripts' time and time.Now.
 	Ahead func() time.Duration
+	// MemoryBytes bounds the memory of all instances together; 0 means no bound. Governance may use
+	// half as much more. See Busy for a call that lacks room.
+	MemoryBytes int64
+	// SpareBytes, if set, returns how much more running scripts may use at the moment.
+	SpareBytes func() int64
 }
 
 // GovCall is a call of a function of the constitution or of a ballot.

@@ -150,9 +150,12 @@ func isTimeout(err error) bool {
 	return ok && x.Timeout
 }
 
-// endAfterTimeout ends a call that may write if err is the timeout of a step with its own time limit.
-// The script could catch an exception, and the host would choose which of its writes are applied.
-func (c *call) endAfterTimeout(err error) {
+// endIfHostChose ends a call if a step with its own instance found no memory, or if the call may write
+// and the step timed out. The script could catch an exception, and the host would choose its result.
+func (c *call) endIfHostChose(err error) {
+	if errors.Is(err, errNoRoom) {
+		panic(errNoRoom)
+	}
 	if (c.access == AppReadWrite || c.access == GovReadWrite) && isTimeout(asException(err)) {
 		panic(engine.ErrKilled)
 	}

@@ -20,6 +20,6 @@
 // An [Engine] is safe for concurrent use and starts no goroutine. Each call runs on its
 // caller's goroutine, with a timer that stops it at the time limit.
 //
-// Reading order: api.go, engine.go, guest.go, abi.go, vm.go, snapshot.go, prelude.js, program.go,
+// Reading order: api.go, engine.go, guest.go, abi.go, vm.go, snapshot.go, heaps.go, prelude.js, program.go,
 // gov.go, app.go, execute.go, promise.go; then the parts of `ccf`, one file each.
 package js

@@ -20,14 +20,17 @@ type Engine struct {
 	// newGuest makes the memory of an instance. Tests replace it, to compare with wazero.
 	newGuest func(hostSide) (guest, error)
 	random   randomness
-	// slots bound how many calls run at once, and with it memory. Governance has its
-	// own: members must be able to replace an application that takes all of its.
-	slots, govSlots chan struct{}
-	turns           turns
+	// govSlots bound how many scripts of governance run at once, and with it memory. Those of
+	// applications are bounded by the front end's queue, for which governance never waits.
+	govSlots chan struct{}
+	turns    turns
+	// reusedMax bounds the live interpreters that are kept for one key: as many as that queue has places.
+	reusedMax int
 	// idleMax bounds the instances that a program keeps for later calls: as
 	// many as really run at the same time.
 	idleMax int
 
+	heaps heaps
 	bases [realmCount]base
 	gov   govCache
 
@@ -54,7 +57,7 @@ func NewEngine(cfg Config) (*Engine, error) {
 	cpus := runtime.GOMAXPROCS(0)
 	e := &Engine{
 		version: version, log: cfg.Log, now: cfg.Now, idleMax: cpus + 1,
-		slots: make(chan struct{}, 2*cpus+2), govSlots: make(chan struct{}, cpus+2),
+		reusedMax: 2*cpus + 2, govSlots: make(chan struct{}, cpus+2),
 	}
 	if e.log == nil {
 		e.log = slog.New(slog.DiscardHandler)
@@ -66,6 +69,7 @@ func NewEngine(cfg Config) (*Engine, error) {
 		now := e.now
 		e.now = func() time.Time { return now().Add(cfg.Ahead()) }
 	}
+	e.heaps.share, e.heaps.spare = cfg.MemoryBytes, cfg.SpareBytes
 	e.ops = hostTable()
 	e.newGuest = func(h hostSide) (guest, error) { return newTranslated(h), nil }
 	return e, nil

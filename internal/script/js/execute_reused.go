@@ -96,7 +96,7 @@ func (s *scriptApp) callReused(run *call, p *program, e *scriptEndpoint, marker 
 	v.call = nil
 	metrics := v.metricsLogging
 	s.eng.observed(v)
-	s.reuse.put(i, opts.MaxCachedInterpreters, cap(s.eng.slots))
+	s.reuse.put(i, opts.MaxCachedInterpreters, s.eng.reusedMax)
 	return metrics, err
 }
 

@@ -21,6 +21,8 @@ func (s *scriptApp) failure(c *app.Context, opts tables.JSRuntimeOptions, err er
 	var x *Exception
 	var t *trap
 	switch {
+	case errors.Is(err, errNoRoom):
+		return Busy(c, err)
 	case errors.As(err, &load) && load.thrown != nil && load.thrown.Trace != "":
 		return &synod.Error{Status: 500, Code: synod.CodeInternalError, Message: load.message, Cause: s.reportThrown(c, load.thrown, opts.LogExceptionDetails)}
 	case load != nil:

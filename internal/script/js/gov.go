@@ -181,6 +181,8 @@ func asException(err error) error {
 	var l *loadError
 	var t *trap
 	switch {
+	case errors.Is(err, errNoRoom):
+		return errNoRoom
 	case errors.As(err, &l):
 		return &Exception{Reason: l.message, NotLoaded: true}
 	case errors.As(err, &t):

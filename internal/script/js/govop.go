@@ -33,7 +33,7 @@ var govOps = []hostOp{
 			return v.throw(typeError, "constitution is empty")
 		}
 		if err := v.eng.checkProposed(c, source); err != nil {
-			c.endAfterTimeout(err)
+			c.endIfHostChose(err)
 			return v.throw(typeError, "%s", err)
 		}
 		return valTrue, true
@@ -49,7 +49,7 @@ var applyOps = []hostOp{
 			return valExc, false
 		}
 		if err := c.timer.without(func() error { return v.eng.refreshBytecode(c) }); err != nil {
-			c.endAfterTimeout(err)
+			c.endIfHostChose(err)
 			return v.throw(internalError, "Failed to refresh bytecode: %s", err)
 		}
 		return valUndef, true
@@ -298,11 +298,6 @@ func (e *Engine) refreshBytecode(c *call) error {
 // all modules must be valid (CCF: src/js/registry.cpp, install_custom_endpoints_v1).
 // Otherwise the error is an *Exception.
 func (e *Engine) RefreshSpace(ctx context.Context, tx app.Tx, s *Space) error {
-	leave, err := enter(ctx, e.slots)
-	if err != nil {
-		return err
-	}
-	defer leave()
 	return e.refresh(&call{ctx: ctx, tx: tx, access: AppReadWrite, limits: DefaultLimits()}, s.Tables())
 }
 
@@ -311,7 +306,9 @@ func (e *Engine) refresh(c *call, in SpaceTables) error {
 	if err != nil {
 		return err
 	}
-	v, err := base.instance(e)
+	forMembers := *base
+	forMembers.refs.governs = true
+	v, err := forMembers.instance(e)
 	if err != nil {
 		return err
 	}

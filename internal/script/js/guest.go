@@ -104,6 +104,9 @@ type hostSide interface {
 	hostInterrupt() int32
 	// hostBeforeCatch is no import: see engine/catch.go.
 	hostBeforeCatch(thrown value)
+	// hostBeforeGrow and hostClosed are no imports either: they count the memory; see heaps.
+	hostBeforeGrow(capacity int)
+	hostClosed()
 	hostModuleNormalize(base, name int32) int32
 	hostModuleLoad(name, outLen int32) int32
 	hostRejection(promiseBox, reasonBox, handled int32)

@@ -5,15 +5,17 @@ import "synod/internal/script/js/engine"
 // translated is the engine as Go code.
 type translated struct {
 	m *engine.Module
+	h hostSide
 	// hostCall is a C function pointer: the index of an entry that is added to the table of functions.
 	hostCall int32
 }
 
 func newTranslated(h hostSide) *translated {
 	imports := &translatedImports{h: h}
-	t := &translated{m: engine.New(imports, imports)}
+	t := &translated{m: engine.New(imports, imports), h: h}
 	imports.m = t.m
 	t.m.BeforeCatch = h.hostBeforeCatch
+	t.m.BeforeGrow = h.hostBeforeGrow
 	table := t.m.X__indirect_function_table()
 	t.hostCall = int32(len(*table)) //nolint:gosec // a few hundred entries
 	*table = append(*table, h.hostCall)
@@ -47,7 +49,7 @@ func (t *translated) StackPointer() int32      { return t.m.StackPointer() }
 func (t *translated) SetStackPointer(sp int32) { t.m.SetStackPointer(sp) }
 func (t *translated) ResetGuard()              { t.m.ResetGuard() }
 func (t *translated) Kill()                    { t.m.Kill() }
-func (t *translated) Close()                   {}
+func (t *translated) Close()                   { t.h.hostClosed() }
 
 func (t *translated) Initialize()             { t.m.X_initialize() }
 func (t *translated) Init() int32             { return t.m.Xqjs_init() }

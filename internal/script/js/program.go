@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"path"
+	"slices"
 	"strings"
 	"sync"
 	"unsafe"
@@ -232,6 +233,7 @@ func (p *program) loaded(v *vm, err error) (*program, error) {
 	if p.snap, err = v.capture(); err != nil {
 		return nil, err
 	}
+	v.eng.heaps.park(v)
 	p.idle = append(p.idle, v)
 	return p, nil
 }
@@ -336,11 +338,14 @@ func (p *program) unchanged(find sources) bool {
 // acquire returns an instance in the snapshot's state.
 func (p *program) acquire(e *Engine) (*vm, error) {
 	p.mu.Lock()
-	if n := len(p.idle); n > 0 {
+	for n := len(p.idle); n > 0; n-- {
 		v := p.idle[n-1]
-		p.idle = p.idle[:n-1]
-		p.mu.Unlock()
-		return v, nil
+		p.idle = slices.Delete(p.idle, n-1, n)
+		alive := e.heaps.wake(v)
+		if alive {
+			p.mu.Unlock()
+			return v, nil
+		}
 	}
 	p.mu.Unlock()
 	return p.snap.instance(e)
@@ -352,7 +357,7 @@ func (p *program) drop() {
 	defer p.mu.Unlock()
 	p.dropped = true
 	for _, v := range p.idle {
-		v.g.Close()
+		v.closeIdle()
 	}
 	p.idle = nil
 }
@@ -367,6 +372,7 @@ func (p *program) release(e *Engine, v *vm) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if !p.dropped && len(p.idle) < e.idleMax {
+		e.heaps.park(v)
 		p.idle = append(p.idle, v)
 		return
 	}

@@ -26,7 +26,8 @@ type programCache struct {
 
 // programEntry has the versions of one module, the newest used first.
 type programEntry struct {
-	used uint64 // guarded by programCache.mu
+	used  uint64 // guarded by programCache.mu
+	bytes int64  // guarded by programCache.mu; of the versions' snapshots
 
 	mu       sync.Mutex // held while loading, so that it happens once
 	versions []*program
@@ -49,6 +50,30 @@ func (c *programCache) entry(module string) *programEntry {
 	}
 	e.used = c.clock
 	return e
+}
+
+// weigh counts the versions of e, and evicts entries until all fit into limit bytes or one is left.
+// The caller holds e.mu.
+func (c *programCache) weigh(e *programEntry, limit int64) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	e.bytes = 0
+	for _, p := range e.versions {
+		if p.snap != nil {
+			e.bytes += int64(len(p.snap.mem))
+		}
+	}
+	for len(c.entries) > 1 && c.bytes() > limit {
+		c.evict()
+	}
+}
+
+// bytes returns the size of all snapshots. The caller holds mu.
+func (c *programCache) bytes() (sum int64) {
+	for _, e := range c.entries {
+		sum += e.bytes
+	}
+	return sum
 }
 
 // evict forgets the entry that was used least recently; calls that run keep
@@ -99,6 +124,9 @@ func (s *scriptApp) program(ctx context.Context, tx app.Tx, module string) (*pro
 	}
 	e.versions = append([]*program{p}, e.versions...)
 	e.checkedAt = at
+	if s.eng.heaps.share > 0 {
+		s.programs.weigh(e, s.eng.heaps.programsLimit())
+	}
 	return p, nil
 }
 

@@ -75,6 +75,7 @@ func (e *Engine) newRealm(kind realmKind) (*vm, error) {
 		return nil, err
 	}
 	v.g = g
+	v.governs = kind == realmGov || kind == realmApply || kind == realmBare
 	if err := v.protect(func() error { return v.setUp(kind) }); err != nil {
 		g.Close()
 		return nil, fmt.Errorf("javascript realm %s: %w", kind, err)

@@ -1,6 +1,7 @@
 package js
 
 import (
+	"slices"
 	"sync"
 
 	"synod/internal/store/kv"
@@ -62,7 +63,11 @@ func (r *reuseCache) take(key reuseName, marker kv.CacheKey) *reused {
 	k.used = r.clock
 	last := len(k.idle) - 1
 	i := k.idle[last]
-	k.idle = k.idle[:last]
+	k.idle = slices.Delete(k.idle, last, last+1)
+	alive := i.vm.eng.heaps.wake(i.vm)
+	if !alive {
+		return nil // the others have been idle longer, and are gone too
+	}
 	return i
 }
 
@@ -83,6 +88,7 @@ func (r *reuseCache) put(i *reused, keysMax uint64, perKey int) {
 	r.clock++
 	k.used = r.clock
 	if len(k.idle) < perKey {
+		i.vm.eng.heaps.park(i.vm)
 		k.idle = append(k.idle, i)
 	} else {
 		i.vm.g.Close()
@@ -101,7 +107,7 @@ func (r *reuseCache) evict() {
 		}
 	}
 	for _, i := range r.keys[oldest].idle {
-		i.vm.g.Close()
+		i.vm.closeIdle()
 	}
 	delete(r.keys, oldest)
 }
@@ -109,7 +115,7 @@ func (r *reuseCache) evict() {
 func (r *reuseCache) closeAll() {
 	for _, k := range r.keys {
 		for _, i := range k.idle {
-			i.vm.g.Close()
+			i.vm.closeIdle()
 		}
 	}
 }

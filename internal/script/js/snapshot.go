@@ -59,15 +59,22 @@ func (v *vm) heapUsed() int64 {
 
 // instance makes a vm whose memory is the snapshot's.
 func (s *snapshot) instance(e *Engine) (*vm, error) {
-	v := &vm{eng: e}
+	v := &vm{eng: e, refs: s.refs}
 	g, err := e.newGuest(v)
 	if err != nil {
 		return nil, err
 	}
 	v.g = g
-	if !g.Resize(s.size()) {
+	err = v.protect(func() error {
+		resized := g.Resize(s.size())
+		if !resized {
+			return &trap{cause: errNoMemory}
+		}
+		return nil
+	})
+	if err != nil {
 		g.Close()
-		return nil, &trap{cause: errNoMemory}
+		return nil, err
 	}
 	copy(g.Memory()[s.sp:], s.mem)
 	s.reset(v)

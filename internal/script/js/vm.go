@@ -44,6 +44,8 @@ type refs struct {
 	textList value
 	spare    value // a request object made beforehand, or 0
 	atoms    [atomCount]int32
+	// governs says that the instance works for members; see heaps.grow.
+	governs bool
 }
 
 // vm is one engine with its memory. It belongs to one goroutine at a time.
@@ -51,6 +53,7 @@ type vm struct {
 	eng *Engine
 	g   guest
 	refs
+	heap heap
 	// call is what runs now, for host functions; nil between calls.
 	call *call
 	// timer is that of each call in turn; nil before the first.
@@ -94,7 +97,7 @@ func (t *trap) exception() *Exception {
 // expected says that a script can cause the trap: it needs no alarm.
 func (t *trap) expected() bool {
 	return errors.Is(t.cause, engine.ErrKilled) || errors.Is(t.cause, engine.ErrStackOverflow) ||
-		errors.Is(t.cause, errNoMemory) || errors.Is(t.cause, errImpure)
+		errors.Is(t.cause, errNoMemory) || errors.Is(t.cause, errNoRoom) || errors.Is(t.cause, errImpure)
 }
 
 // errImpure stops the evaluation of a module that has effects.

@@ -1,0 +1,83 @@
+package js
+
+import (
+	"errors"
+	"fmt"
+	"strings"
+	"sync"
+	"testing"
+
+	"synod/app"
+)
+
+// hungry takes as many MiB as its request says, and would hide a failure.
+const hungry = `export function f(request) {
+	try {
+		const held = new ArrayBuffer(Number(request.query) << 20);
+		ccf.consensus.getLastCommittedTxId();
+		return { body: "done" };
+	} catch { return { body: "caught" } }
+}`
+
+func TestCallsShareTheMemoryForScripts(t *testing.T) {
+	var spare int64
+	e := newEngineOn(t, Wasm2Go, Config{MemoryBytes: 16 << 20, SpareBytes: func() int64 { return spare }})
+	first, second := newServiceOn(t, e), newServiceOn(t, e)
+	host := held{came: make(chan struct{}), free: make(chan struct{})}
+	first.app = NewApp(e, host, e.log)
+	for _, s := range []*service{first, second} {
+		s.deploy(map[string]string{"m.js": hungry}, "GET /f m.js f")
+	}
+	var group sync.WaitGroup
+	group.Go(func() { first.do("GET", "/f?9", "") })
+	<-host.came
+	var c *app.Context
+	got := second.do("GET", "/f?9", "", func(used *app.Context) { c = used })
+	if got.Status != 503 || !strings.Contains(got.Body, "memory for scripts") || c.AppliesWrites() || !c.Response().Header.Has("retry-after") {
+		t.Errorf("beside a large call: got %+v, want 503 with retry-after and without writes", got)
+	}
+	vote := func(mebibytes int) error {
+		source := fmt.Sprintf("export function f() { try { new ArrayBuffer(%d << 20) } catch {} }", mebibytes)
+		_, err := e.CallGov(t.Context(), GovCall{Module: "m", Source: source, Function: "f"})
+		return err
+	}
+	if err := vote(5); err != nil {
+		t.Errorf("an application keeps members out: %v", err)
+	}
+	if err := vote(40); !errors.Is(err, errNoRoom) || errors.As(err, new(*Exception)) {
+		t.Errorf("got %v, want a lack of room, which is not the script's failure", err)
+	}
+	close(host.free)
+	group.Wait()
+	if got := second.do("GET", "/f?9", ""); got.Body != "done" {
+		t.Errorf("alone: got %+v", got)
+	}
+	spare = 40 << 20
+	if got := second.do("GET", "/f?40", ""); got.Body != "done" {
+		t.Errorf("with spare memory: got %+v", got)
+	}
+	if e.heaps.held != e.heaps.idleBytes {
+		t.Errorf("%d bytes are counted, but only %d are idle", e.heaps.held, e.heaps.idleBytes)
+	}
+}
+
+func TestIdleInstancesAndProgramsMakeRoom(t *testing.T) {
+	const share = 8 << 20
+	s := newServiceOn(t, newEngineOn(t, Wasm2Go, Config{MemoryBytes: share}))
+	modules := map[string]string{}
+	var endpoints []string
+	for i := range 12 {
+		modules[fmt.Sprint(i, ".js")] = hungry
+		endpoints = append(endpoints, fmt.Sprintf("GET /%d %d.js f", i, i), fmt.Sprintf(`POST /%d %d.js f {"interpreter_reuse": {"key": "%d"}}`, i, i, i))
+	}
+	s.deploy(modules, endpoints...)
+	for i := range 4 * len(modules) {
+		got := s.do([]string{"GET", "POST"}[i%2], fmt.Sprintf("/%d?1", i/2%len(modules)), "")
+		if got.Body != "done" || s.eng.heaps.held > share {
+			t.Fatalf("call %d: got %+v, with %d bytes held", i, got, s.eng.heaps.held)
+		}
+	}
+	if bytes := s.app.Resolver().(*scriptApp).programs.bytes(); bytes == 0 || bytes > share/3 {
+		t.Errorf("the programs have %d bytes, want at most %d", bytes, share/3)
+	}
+}
