@@ -7,6 +7,8 @@ import (
 	"runtime/metrics"
 	"sync"
 	"time"
+
+	"synod/internal/node/memory"
 )
 
 const (
@@ -19,8 +21,11 @@ const (
 	restTime, restBytes = 10 * time.Second, 8 << 20
 )
 
-// tuneMemory sets how much garbage the process may have, unless GOGC does.
+// tuneMemory sets how much garbage the process may have, unless GOGC does. Near the node's limit,
+// Go collects more often in either case. A higher GOMEMLIMIT would only let the kernel kill the node.
 var tuneMemory = sync.OnceFunc(func() {
+	budget, _ := memory.Find() // the node logs the error
+	debug.SetMemoryLimit(min(debug.SetMemoryLimit(-1), budget.Soft()))
 	if os.Getenv("GOGC") == "" {
 		pace(0)
 		rest(0, 0)

@@ -157,12 +157,15 @@ func (r *Replica) replyOrdered(s *Submission) {
 	}
 }
 
-// fits reports whether this number of uncommitted bytes is allowed. ws is the last
-// transaction. Transactions of governance and of the node may exceed the limit by one large
-// transaction. So members can replace an application that writes too much, and nodes can
-// join.
-func fits(bytes uint64, ws *kv.WriteSet) bool {
-	return bytes <= uncommittedBytesMax || bytes <= uncommittedBytesMax+apply.EntryMax &&
+// fits reports whether a transaction of size bytes may follow the uncommitted ones. One of any size
+// may cross Config.UncommittedBytes. Transactions of governance and of the node may exceed the
+// limit by one large transaction. So members can replace an application that writes too much, and
+// nodes can join.
+func (r *Replica) fits(size uint64, ws *kv.WriteSet) bool {
+	before := r.pending - r.settled
+	bytes := before + size
+	below := r.cfg.UncommittedBytes == 0 || before < r.cfg.UncommittedBytes
+	return below && bytes <= uncommittedBytesMax || bytes <= uncommittedBytesMax+apply.EntryMax &&
 		slices.ContainsFunc(ws.Maps, func(m kv.MapWrites) bool {
 			return m.Name != tables.Idempotency && tables.Access(m.Name).Category != tables.Application
 		})
@@ -210,7 +213,7 @@ drain:
 			continue
 		}
 		size := uint64(s.prepared.Size())
-		if !fits(r.pending-r.settled+size, s.prepared.WriteSet()) {
+		if !r.fits(size, s.prepared.WriteSet()) {
 			s.reply(synod.TxID{}, ErrTooMuch)
 			continue
 		}

@@ -1,6 +1,7 @@
 package consensus
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -112,6 +113,10 @@ type Config struct {
 	// a learner lacks the memory for the state, by raft name. It then gets no vote.
 	Quota    func() Quota
 	TooSmall func(uint64) bool
+	// UncommittedBytes is the size of uncommitted entries from which applications' writes are refused, and
+	// InflightBytes that of the entries on their way to one node. They can only lower uncommittedBytesMax
+	// and inflightBytesMax, and 0 does not.
+	UncommittedBytes, InflightBytes uint64
 	// ReadReplica means that this node is a read replica. IsReadReplica reports the same of any node, by raft
 	// name, from the committed state; nil means that there are none. Wanted must never request
 	// a read replica as a voter.
@@ -378,7 +383,7 @@ func (r *Replica) Join(begin *Start) error {
 		AsyncStorageWrites:        true,
 		MaxSizePerMsg:             1 << 20,
 		MaxInflightMsgs:           256,
-		MaxInflightBytes:          inflightBytesMax,
+		MaxInflightBytes:          min(cmp.Or(r.cfg.InflightBytes, inflightBytesMax), inflightBytesMax),
 		CheckQuorum:               true,
 		PreVote:                   true,
 		DisableProposalForwarding: true,

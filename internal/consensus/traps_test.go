@@ -273,6 +273,17 @@ func TestUncommittedIsBounded(t *testing.T) {
 	if !errors.Is(err, ErrTooMuch) || n > 3 {
 		t.Errorf("%d more transactions of members, then %v", n, err)
 	}
+	// A small node takes one transaction above its share, and then only those of members.
+	d = newDriven(t, 1, func(c *Config) { found(c); c.UncommittedBytes = 1 << 20 })
+	value = value[:2<<20]
+	for _, want := range []error{nil, ErrTooMuch} {
+		if _, err := d.Order(write(store, value), false); !errors.Is(err, want) {
+			t.Errorf("with a share of 1 MiB: got %v, want %v", err, want)
+		}
+	}
+	if err := governed(); err != nil {
+		t.Errorf("a full share keeps members out: %v", err)
+	}
 	d = newDriven(t, 1, found)
 	for n, err = 0, nil; err == nil && n < 4*diskMax; n++ {
 		_, err = d.Order(write(store, []byte("v")), false)

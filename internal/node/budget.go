@@ -23,6 +23,7 @@ func budgetOf(opts Options) memory.Budget {
 	shares := b.Clients + b.Historical
 	b.Clients = cmp.Or(opts.Config.ClientMemoryLimit, b.Clients)
 	b.Historical = cmp.Or(opts.Config.HistoricalCacheSoftLimit, b.Historical)
+	b.HistoricalMax = cmp.Or(opts.Config.HistoricalCacheSoftLimit, b.HistoricalMax)
 	log.LogAttrs(ctx, slog.LevelInfo, "memory budget in bytes", slog.Int64("total", b.Total), slog.String("source", b.Source),
 		slog.Int64("state", b.State), slog.Int64("clients", b.Clients), slog.Int64("historical", b.Historical),
 		slog.Int64("uncommitted", b.Uncommitted), slog.Int64("scripts", b.Scripts))
@@ -32,4 +33,18 @@ func budgetOf(opts Options) memory.Budget {
 			"so a full node can be killed under load: remove these keys, or give the node more memory", slog.Int64("excess_bytes", excess))
 	}
 	return b
+}
+
+// spareMemory returns what a part may use beyond its share at the moment.
+func (n *Node) spareMemory() int64 {
+	if n.store == nil { // the constitution of a new service is checked first
+		return n.memory.Spare(0)
+	}
+	size := n.store.Size()
+	return n.memory.Spare(size.State + size.Old)
+}
+
+// spareForHistory returns what earlier states may use beyond their share at the moment.
+func (n *Node) spareForHistory() int64 {
+	return min(n.spareMemory(), n.memory.HistoricalMax-n.memory.Historical)
 }

@@ -95,6 +95,8 @@ func (n *Node) newReplica() (*consensus.Replica, error) {
 		SignatureTxCount: int(n.cfg.LedgerSignatures.TxCount),
 		SignatureDelay:   n.cfg.LedgerSignatures.Delay,
 		Hold:             consensus.DefaultHold,
+		UncommittedBytes: uint64(n.memory.Uncommitted),
+		InflightBytes:    uint64(n.memory.Queue / 2),
 
 		// These parts use the replica, so they are made after it. A method value would bind a nil
 		// part, so each function looks its part up when the running replica calls it.

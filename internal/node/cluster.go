@@ -94,5 +94,7 @@ func (n *Node) newLinks() *peer.Links {
 		Unreachable: n.peers.ReportUnreachable,
 		Logger:      n.log.Logger,
 		Dial:        n.peers.Dial,
+		QueueBytes:  int(n.memory.Queue),
+		CallBytes:   int(n.memory.Calls),
 	})
 }

@@ -55,6 +55,7 @@ func (n *Node) buildFrontend() error {
 		Replica: n.replica, Store: n.store, Cluster: cluster{n}, Interfaces: n.cfg.Network.RPCInterfaces, UncommittedMax: int(n.cfg.Consensus.UncommittedTxMax),
 		Receipt: n.host.Receipt, Node: n.host, Accepted: accepted, Unsecured: unsecured, Logger: n.log.Logger, Now: time.Now, Budget: n.listeners.Budget,
 		TransactionSizeMax: int(n.cfg.Ledger.TransactionSizeMax), UnknownTokenKey: n.tokens.onUnknownKey, Proofs: n.host.Proofs,
+		ForwardingBytes: n.memory.Forwarding, CallBytes: n.memory.Calls, RecordBytes: n.memory.Records,
 		WritesWait: n.roster.WritesWait,
 		Mounts: []frontend.Mount{
 			{Prefix: "/app", App: application, Open: n.life.AppOpen},
@@ -180,7 +181,8 @@ func (n *Node) newHistory() *historical.History {
 		Files: n.ledger, Fetched: fetched, Stuck: n.backfill.Stuck,
 		Loading: func() bool { return n.life.Startup() == core.StateReadingPrivateLedger },
 		Store:   n.store, Hidden: n.life.PrivateHidden, OnHardware: n.gate.OnHardware, Tree: n.tree, Secrets: n.gate.LedgerSecrets(),
-		Service: n.service.Certificate, Endorse: n.gate.EndorseFormer, SignRoot: n.id.SignRoot, SoftLimit: n.memory.Historical, Logger: n.log.Logger,
+		Service: n.service.Certificate, Endorse: n.gate.EndorseFormer, SignRoot: n.id.SignRoot, Logger: n.log.Logger,
+		SoftLimit: n.memory.Historical, Spare: n.spareForHistory, SignatureBytes: n.memory.Signatures,
 	})
 }
 
@@ -189,6 +191,6 @@ func (n *Node) newHost() *host.Host {
 	start := &n.cfg.Command.Start // of a node that joins, the service says
 	return &host.Host{
 		Replica: n.replica, Store: n.store, Tree: n.tree, Secrets: n.gate.LedgerSecrets(), Past: n.history,
-		Issuer: start.COSEIssuer, Subject: start.COSESubject, NodeID: n.id.Node, IndexDir: n.cfg.Ledger.Directory, Logger: n.log.Logger,
+		Issuer: start.COSEIssuer, Subject: start.COSESubject, NodeID: n.id.Node, IndexDir: n.cfg.Ledger.Directory, Pauses: n.pauses, Logger: n.log.Logger,
 	}
 }

@@ -34,7 +34,7 @@ func (n *Node) start() error {
 	}
 	// The identity is made below, and no handshake begins before Run.
 	certificate := func(authority config.Authority) *tls.Certificate { return n.id.CertificateFor(authority) }
-	if err := n.listeners.Bind(n.opts.App.AllowedBodies(), n.memory.Clients, certificate); err != nil {
+	if err := n.listeners.Bind(n.opts.App.AllowedBodies(), n.memory.Clients, n.pauses, certificate); err != nil {
 		return err
 	}
 	if err := n.listeners.WriteAddresses(); err != nil {
@@ -160,7 +160,7 @@ func (n *Node) startEngine() (err error) {
 	if n.engine != nil {
 		return nil
 	}
-	if n.engine, err = js.NewEngine(js.Config{Log: n.log.Logger}); err != nil {
+	if n.engine, err = js.NewEngine(js.Config{Log: n.log.Logger, MemoryBytes: n.memory.Scripts, SpareBytes: n.spareMemory}); err != nil {
 		return fmt.Errorf("start the JavaScript engine: %w", err)
 	}
 	return nil

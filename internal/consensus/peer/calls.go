@@ -51,7 +51,7 @@ func (k *link) enqueue(c *call) error {
 	switch {
 	case k.state == linkDown || k.state == linkEnded:
 		return fmt.Errorf("%w: %w", ErrUnreachable, k.err)
-	case len(k.calls)+len(k.requests) >= callsMax || k.requestBytes > 0 && k.requestBytes+len(c.request) > callBytesMax:
+	case len(k.calls)+len(k.requests) >= callsMax || k.requestBytes > 0 && k.requestBytes+len(c.request) > k.links.config.CallBytes:
 		return fmt.Errorf("%w: to %s", ErrBusy, k.id)
 	}
 	k.requests = append(k.requests, c)

@@ -168,7 +168,7 @@ func (in *inbound) begin(number uint64, n int) (context.Context, error) {
 	switch {
 	case in.serving[number] != nil:
 		return nil, fmt.Errorf("%w: call %d is being served already", errFrame, number)
-	case len(in.serving) >= servedMax || in.bytes > 0 && in.bytes+n > callBytesMax:
+	case len(in.serving) >= servedMax || in.bytes > 0 && in.bytes+n > in.links.config.CallBytes:
 		return nil, ErrBusy
 	}
 	ctx, cancel := context.WithCancel(in.ctx)

@@ -61,7 +61,10 @@ type link struct {
 }
 
 func newLink(l *Links, id synod.NodeID, cancel context.CancelFunc) *link {
-	return &link{links: l, id: id, cancel: cancel, wake: make(chan struct{}, 1), nudge: make(chan struct{}, 1), calls: map[uint64]*call{}}
+	return &link{
+		links: l, id: id, cancel: cancel, wake: make(chan struct{}, 1), nudge: make(chan struct{}, 1),
+		calls: map[uint64]*call{}, messages: queue{most: l.config.QueueBytes},
+	}
 }
 
 // notify sends a signal on a channel with a buffer of one. If a signal is already waiting,
@@ -260,7 +263,7 @@ func (k *link) end() {
 		k.err = errForgotten
 	}
 	k.settle(k.err, true)
-	k.messages = queue{}
+	k.messages = queue{most: k.messages.most}
 }
 
 func (k *link) stat() Stat {

@@ -1,6 +1,7 @@
 package peer
 
 import (
+	"cmp"
 	"context"
 	"crypto/tls"
 	"crypto/x509"
@@ -60,6 +61,8 @@ type Config struct {
 	// Unreachable, if not nil, is called when messages to a peer were or may have been lost
 	// after Send accepted them. It must not block.
 	Unreachable func(to synod.NodeID)
+	// QueueBytes and CallBytes replace queueBytesMax and callBytesMax, unless they are 0.
+	QueueBytes, CallBytes int
 	// Logger gets a line when a connection starts or breaks, at a limited rate.
 	Logger *slog.Logger
 	// Dial opens a connection. nil means the function of net.Dialer.
@@ -90,6 +93,7 @@ type Links struct {
 // New returns the links of a node. No goroutine starts before the first Serve, Send,
 // Connect or Call. The caller must call Close.
 func New(config Config) *Links {
+	config.CallBytes = cmp.Or(config.CallBytes, callBytesMax)
 	l := &Links{
 		config: config, dial: config.Dial,
 		large:  make(chan struct{}, largeFramesMax),

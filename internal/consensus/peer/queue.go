@@ -1,6 +1,9 @@
 package peer
 
-import "time"
+import (
+	"cmp"
+	"time"
+)
 
 // Limits of the queue for one peer. An empty queue accepts a message of any size.
 const (
@@ -24,12 +27,13 @@ type queue struct {
 	items []queued
 	first int // items before it are already taken
 	bytes int
+	most  int // bytes; 0 means queueBytesMax
 }
 
 func (q *queue) len() int { return len(q.items) - q.first }
 
 func (q *queue) fits(n int) bool {
-	return q.len() == 0 || q.len() < queueMax && q.bytes+n <= queueBytesMax
+	return q.len() == 0 || q.len() < queueMax && q.bytes+n <= cmp.Or(q.most, queueBytesMax)
 }
 
 // push appends a message. If there is no room and evict is set, it drops the oldest

@@ -76,6 +76,8 @@ func TestPromisedDefaultsStayUnchanged(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+	// These two defaults are now the most that a node derives from its memory; see package memory.
+	said.ClientMemoryLimit, said.HistoricalCacheSoftLimit = 0, 0
 	if d := cmp.Diff(said, smallest, asWritten, cmpopts.EquateEmpty()); d != "" {
 		t.Errorf("a default changed (- promised, + now). %s\n%s", toKeep, d)
 	}

@@ -17,21 +17,23 @@ import (
 const (
 	// forgetEvery is the longest time between two searches for records to forget.
 	forgetEvery = time.Minute
-	// forgetAfter is the weight of new records that starts a search at once. A search reads all
-	// records, so this many writes share its cost.
-	forgetAfter = idempotency.BytesMax / 4
 	// forgetBatch is the number of records that one transaction removes. Other writes wait meanwhile.
 	forgetBatch = 512
 )
 
 // records counts the weight of the idempotency records that were written since the last search.
 type records struct {
+	most  int64 // weight of the records that are kept
 	added atomic.Int64
 	wake  chan struct{} // buffer of one
 }
 
+// forgetAfter returns the weight of new records that starts a search at once. A search reads all
+// records, so this many writes share its cost.
+func (r *records) forgetAfter() int64 { return r.most / 4 }
+
 func (r *records) add(weight int) {
-	if weight > 0 && r.added.Add(int64(weight)) >= forgetAfter {
+	if weight > 0 && r.added.Add(int64(weight)) >= r.forgetAfter() {
 		r.search()
 	}
 }
@@ -45,7 +47,7 @@ func (r *records) search() {
 
 // full reports that records come faster than they are removed.
 func (r *records) full() bool {
-	if r.added.Load() < idempotency.BytesMax {
+	if r.added.Load() < r.most {
 		return false
 	}
 	r.search()
@@ -63,7 +65,7 @@ func (s *Server) ForgetKeys(ctx context.Context) {
 			return
 		case <-tick.C:
 		case <-s.records.wake:
-			if s.records.added.Load() < forgetAfter {
+			if s.records.added.Load() < s.records.forgetAfter() {
 				continue // asked for during the last search
 			}
 		}
@@ -82,7 +84,7 @@ func (s *Server) forgetSurplus() error {
 		return nil
 	}
 	tx := s.cfg.Store.Begin()
-	rows := idempotency.Surplus(tx, s.cfg.Now(), idempotency.BytesMax)
+	rows := idempotency.Surplus(tx, s.cfg.Now(), int(s.records.most))
 	tx.Release()
 	for batch := range slices.Chunk(rows, forgetBatch) {
 		tx := s.cfg.Store.Begin()

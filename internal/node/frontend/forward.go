@@ -51,7 +51,7 @@ func (x *execution) forward(ctx context.Context) *app.Response {
 	if err != nil {
 		return failure(synod.Errorf(413, synod.CodeRequestBodyTooLarge, "%s", err))
 	}
-	if !s.routing.beginForward(len(request), x.mount.governs) {
+	if !s.routing.beginForward(len(request), x.mount.governs, &s.cfg) {
 		return retryLater(tooManyPending())
 	}
 	defer s.routing.endForward(len(request))

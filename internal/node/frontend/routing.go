@@ -28,13 +28,13 @@ type routing struct {
 
 // beginForward counts a request as on its way to the primary, until endForward. It returns
 // false if the limit is reached.
-func (r *routing) beginForward(size int, governs bool) bool {
-	times := int64(1)
+func (r *routing) beginForward(size int, governs bool, cfg *Config) bool {
+	times, most := int64(1), cfg.ForwardingBytes
 	if governs {
-		times = 2
+		times, most = 2, cfg.CallBytes
 	}
 	n, bytes := r.onTheWay.Add(1), r.onTheWayBytes.Add(int64(size))
-	if n <= times*forwardingMax && (bytes <= times*forwardingBytesMax || bytes == int64(size)) {
+	if n <= times*forwardingMax && (bytes <= most || bytes == int64(size)) {
 		return true
 	}
 	r.endForward(size)

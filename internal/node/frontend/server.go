@@ -17,6 +17,7 @@ import (
 	"synod/internal/node/auth"
 	"synod/internal/node/config"
 	"synod/internal/node/httpd"
+	"synod/internal/node/idempotency"
 	"synod/internal/node/nodewire"
 	"synod/internal/store/kv"
 )
@@ -61,6 +62,9 @@ type Config struct {
 	// Budget limits the memory for requests of clients and other nodes together; nil means
 	// no limit.
 	Budget *httpd.Budget
+	// ForwardingBytes bounds the requests on their way to the primary, and CallBytes those with members'.
+	// RecordBytes bounds the records of idempotency keys. 0 means the constant for a large node.
+	ForwardingBytes, CallBytes, RecordBytes int64
 	// NamesConflicts shows the private map of a conflict without the members' consent. It is for apptest.
 	NamesConflicts bool
 	// UnknownTokenKey is auth.Cache.UnknownKey.
@@ -120,9 +124,12 @@ var _ httpd.Handler = (*Server)(nil)
 
 // New returns a front end for the applications in cfg.
 func New(cfg Config) (*Server, error) {
+	cfg.ForwardingBytes = cmp.Or(cfg.ForwardingBytes, forwardingBytesMax)
+	cfg.CallBytes = cmp.Or(cfg.CallBytes, 2*forwardingBytesMax)
+	cfg.RecordBytes = cmp.Or(cfg.RecordBytes, idempotency.BytesMax)
 	s := &Server{
 		cfg: cfg, mounts: map[string]*mount{}, queue: newQueue(), lists: newQueue(),
-		responses: cfg.Budget.Account(forwardedFree), records: records{wake: make(chan struct{}, 1)},
+		responses: cfg.Budget.Account(forwardedFree), records: records{most: cfg.RecordBytes, wake: make(chan struct{}, 1)},
 	}
 	for _, m := range cfg.Mounts {
 		mm := &mount{Mount: m, node: m.Prefix == "/node", governs: m.Prefix == governancePrefix}

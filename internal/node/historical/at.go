@@ -95,7 +95,7 @@ func (h *History) timeline(maps []string, seqno synod.SeqNo) (*timeline, error) 
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	key := strings.Join(maps, "\x00")
-	if from, known := h.tooLarge[key]; known && seqno >= from {
+	if from, known := h.tooLarge[key]; known && seqno >= from && h.limit() < 2*h.tooLargeFor {
 		return nil, errMapsTooLarge
 	}
 	t := h.timelines[key]
@@ -168,11 +168,12 @@ func (h *History) chargeTimeline(t *timeline, size int64) error {
 		return nil
 	}
 	h.dropTimeline(t)
-	if size <= h.cfg.SoftLimit {
+	if size <= h.limit() {
 		return app.ErrNotYet // other requests use the memory at the moment
 	}
-	if h.tooLarge == nil || len(h.tooLarge) == tooLargeMax {
+	if h.tooLarge == nil || len(h.tooLarge) == tooLargeMax || h.limit() >= 2*h.tooLargeFor {
 		h.tooLarge = map[string]synod.SeqNo{}
+		h.tooLargeFor = h.limit()
 	}
 	h.tooLarge[t.key] = t.store.Tip().SeqNo
 	return errMapsTooLarge
@@ -311,7 +312,7 @@ func (t *timeline) size() int64 {
 // account updates the recorded size of the timeline. If it is too large, the timeline drops
 // the states before floor.
 func (t *timeline) account(floor synod.SeqNo) error {
-	if t.size() > t.h.cfg.SoftLimit {
+	if t.size() > t.h.limit() {
 		t.store.Compact(max(floor, t.store.Compacted().SeqNo))
 		t.measure()
 		t.before = 0

@@ -260,7 +260,7 @@ func TestEveryChangedLedgerByteIsDetected(t *testing.T) {
 			if seqno == 25 && at == 1 {
 				continue // a signature's own flags: the next signature covers them, and nothing here depends on them
 			}
-			p.signatures = newSignatureCaches()
+			p.signatures = newSignatureCaches(0)
 			p.entries[seqno] = bytes.Clone(clean)
 			p.entries[seqno][at] ^= 1 << (at % 8)
 			if _, err := p.readOne(23); !errors.Is(err, ErrNotBelieved) {

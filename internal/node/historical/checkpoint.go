@@ -98,7 +98,7 @@ func (t *timeline) save() {
 	if all == nil {
 		all = &checkpoints{every: h.checkpointEvery}
 	}
-	wanted := !t.dropped && all.due(s.upTo) && h.held+t.live+t.written < h.cfg.SoftLimit/2
+	wanted := !t.dropped && all.due(s.upTo) && h.held+t.live+t.written < h.limit()/2
 	h.mu.Unlock()
 	if !wanted {
 		return
@@ -110,7 +110,7 @@ func (t *timeline) save() {
 	}
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	if !t.dropped && h.held+p.size < h.cfg.SoftLimit/2 {
+	if !t.dropped && h.held+p.size < h.limit()/2 {
 		h.checkpoints[t.key] = all
 		h.held += all.add(p)
 	}

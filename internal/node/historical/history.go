@@ -79,9 +79,14 @@ type Config struct {
 	// SignRoot signs a root with the node's key. It may be nil if nodes have signed the whole ledger.
 	SignRoot func(merkle.Children) (receipt.Signature, error)
 
-	SoftLimit int64            // bytes; DefaultSoftLimit if zero
-	Now       func() time.Time // time.Now if nil
-	Logger    *slog.Logger     // discards if nil
+	SoftLimit int64 // bytes; DefaultSoftLimit if zero
+	// Spare returns how much more than SoftLimit may be held at the moment. nil means nothing.
+	Spare func() int64
+	// SignatureBytes bounds the verified signatures that are remembered; 0 means signatureBytesMax.
+	SignatureBytes int64
+
+	Now    func() time.Time // time.Now if nil
+	Logger *slog.Logger     // discards if nil
 }
 
 // History reads past transactions of a service. See New.
@@ -116,6 +121,7 @@ type History struct {
 	// maps need too much memory.
 	checkpoints map[string]*checkpoints
 	tooLarge    map[string]synod.SeqNo
+	tooLargeFor int64 // the limit when tooLarge began; at twice as much, the maps are tried again
 
 	checkpointEvery synod.SeqNo // the constant with this name, except in tests
 }
@@ -140,10 +146,18 @@ func New(cfg Config) *History {
 		cfg.Logger = slog.New(slog.DiscardHandler)
 	}
 	return &History{
-		cfg: cfg, older: &olderSecrets{chain: secrets.NewChain()}, signatures: newSignatureCaches(), roots: roots{reading: make(chan struct{}, 1)},
+		cfg: cfg, older: &olderSecrets{chain: secrets.NewChain()}, signatures: newSignatureCaches(cfg.SignatureBytes), roots: roots{reading: make(chan struct{}, 1)},
 		queue: make(chan func(context.Context), queueMax), scan: make(chan struct{}, 1), stopped: make(chan struct{}),
 		checkpointEvery: checkpointEvery, requests: map[uint64]*request{}, recent: list.New(), states: map[synod.SeqNo]*shared{},
 	}
+}
+
+// limit returns the bytes that may be held at the moment.
+func (h *History) limit() int64 {
+	if h.cfg.Spare == nil {
+		return h.cfg.SoftLimit
+	}
+	return h.cfg.SoftLimit + h.cfg.Spare()
 }
 
 // Run fetches requested transactions, feeds followers with past writes, and drops expired
@@ -251,7 +265,7 @@ func (h *History) Usage() Usage {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	return Usage{
-		Feeds: feeds.open, FeedsBehind: feeds.behind, Requests: len(h.requests), States: len(h.states), Bytes: h.held, Limit: h.cfg.SoftLimit,
+		Feeds: feeds.open, FeedsBehind: feeds.behind, Requests: len(h.requests), States: len(h.states), Bytes: h.held, Limit: h.limit(),
 		Hits: h.counts.hits, Misses: h.counts.misses,
 	}
 }

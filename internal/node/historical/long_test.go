@@ -239,7 +239,7 @@ func TestChangedLeavesOfRememberedSignatureAreRefused(t *testing.T) {
 
 func TestSignatureCacheIsBounded(t *testing.T) {
 	for _, leaves := range []synod.SeqNo{1, leavesMax / 10} {
-		c, last := newSignatureCache(signaturesMax), synod.SeqNo(0)
+		c, last := newSignatureCache(signaturesMax, leavesMax), synod.SeqNo(0)
 		for range signaturesMax + 10 {
 			last += leaves
 			for range 2 {

@@ -43,7 +43,7 @@ const failureKept = time.Minute
 // seqnosMax returns the maximum number of transactions in one request. It follows from the
 // memory limit and the smallest possible state. So a request that can never succeed is
 // refused before anything is read.
-func (h *History) seqnosMax() int { return int(h.cfg.SoftLimit / stateOverhead) }
+func (h *History) seqnosMax() int { return int(h.limit() / stateOverhead) }
 
 // StateRange returns the transactions from..to. See app.History.
 func (h *History) StateRange(handle uint64, from, to synod.SeqNo, expiry time.Duration) ([]*app.State, error) {
@@ -187,6 +187,7 @@ func (h *History) sweep() {
 			h.drop(r)
 		}
 	}
+	h.makeRoom(nil, nil) // the limit falls when the state grows
 }
 
 // runWorker runs jobs from the queue, one at a time.
@@ -210,7 +211,7 @@ func (h *History) serveRequest(ctx context.Context, r *request) {
 	}
 	err := h.fetch(ctx, lacking, func(s *state) error {
 		switch {
-		case own+taken+s.size > h.cfg.SoftLimit:
+		case own+taken+s.size > h.limit():
 			return ErrTooLarge
 		case !h.reserve(r, s.size):
 			return app.ErrNotYet // other requests use all memory at the moment
@@ -248,19 +249,19 @@ func (h *History) reserve(r *request, size int64) bool {
 // requests, then timelines with their checkpoints. It does not drop one request (but) and
 // one timeline. The caller holds mu.
 func (h *History) makeRoom(but *request, timeline *timeline) bool {
-	for e := h.recent.Back(); e != nil && h.held > h.cfg.SoftLimit; {
+	for e := h.recent.Back(); e != nil && h.held > h.limit(); {
 		r := e.Value.(*request)
 		e = e.Prev()
 		if r != but && r.holds {
 			h.drop(r)
 		}
 	}
-	for h.held > h.cfg.SoftLimit && h.forgetTimeline(timeline) {
+	for h.held > h.limit() && h.forgetTimeline(timeline) {
 	}
-	if h.held > h.cfg.SoftLimit && timeline != nil {
+	if h.held > h.limit() && timeline != nil {
 		h.dropCheckpoints(timeline.key)
 	}
-	return h.held <= h.cfg.SoftLimit
+	return h.held <= h.limit()
 }
 
 // lacksEvery is the shortest time between two log lines about missing entries.
@@ -341,7 +342,7 @@ func (h *History) complete(r *request, have map[synod.SeqNo]*state) {
 		for _, s := range have {
 			own += s.size
 		}
-		if r.err = app.ErrNotYet; own > h.cfg.SoftLimit {
+		if r.err = app.ErrNotYet; own > h.limit() {
 			r.err = ErrTooLarge
 		}
 		r.states = nil

@@ -90,6 +90,21 @@ func TestSoftLimitEvictsTheLeastRecentlyUsed(t *testing.T) {
 	}
 }
 
+func TestSpareMemoryIsUsedAndGivenBack(t *testing.T) {
+	p := ccfPast(t)
+	var spare atomic.Int64
+	spare.Store(1 << 30)
+	p.mu.Lock()
+	p.cfg.SoftLimit, p.cfg.Spare = stateOverhead, spare.Load
+	p.mu.Unlock()
+	p.states(t, 1, 62, 71)
+	spare.Store(0)
+	p.sweep()
+	if u := p.Usage(); u.Bytes != 0 || u.Limit != stateOverhead {
+		t.Errorf("got %+v, want nothing held, and the share as the limit", u)
+	}
+}
+
 func TestInvalidRangesAndEntriesAreRefused(t *testing.T) {
 	p := ccfPast(t)
 	for text, ask := range map[string]func() error{

@@ -1,6 +1,7 @@
 package historical
 
 import (
+	"cmp"
 	"slices"
 	"sync"
 
@@ -16,14 +17,19 @@ const (
 	manyLeaves = 512
 	// largeMax replaces signaturesMax for large signatures.
 	largeMax = 2 * signaturesMax
+	// signatureBytesMax is the memory of both caches at these limits. With less, all limits shrink alike.
+	signatureBytesMax = (signaturesMax+largeMax)*3<<10 + leavesMax
 )
 
 // signatureCaches keeps large signatures apart. A ledger can have millions of small ones, which cost little to
 // verify again, and would push the large ones out.
 type signatureCaches struct{ small, large *signatureCache }
 
-func newSignatureCaches() signatureCaches {
-	return signatureCaches{newSignatureCache(signaturesMax), newSignatureCache(largeMax)}
+// newSignatureCaches takes Config.SignatureBytes.
+func newSignatureCaches(bytes int64) signatureCaches {
+	bytes = min(cmp.Or(bytes, signatureBytesMax), signatureBytesMax)
+	part := func(most int64) int { return int(most * bytes / signatureBytesMax) }
+	return signatureCaches{newSignatureCache(part(signaturesMax), part(leavesMax)), newSignatureCache(part(largeMax), part(leavesMax))}
 }
 
 // after returns the first remembered signature after an entry, or nil.
@@ -51,7 +57,8 @@ func (c signatureCaches) clear() {
 // signatureCache has the signatures that were verified last. Without it, each receipt would cost a
 // hash for every transaction under its signature. It is safe for concurrent use.
 type signatureCache struct {
-	most int // signatures
+	most       int // signatures
+	mostLeaves uint64
 
 	mu sync.Mutex
 	// The fields below are guarded by mu. The slices have no pointers, because each put moves thousands
@@ -62,8 +69,8 @@ type signatureCache struct {
 	leaves uint64        // number of leaves of all signatures
 }
 
-func newSignatureCache(most int) *signatureCache {
-	return &signatureCache{most: most, all: map[synod.SeqNo]*outlined{}}
+func newSignatureCache(most, leaves int) *signatureCache {
+	return &signatureCache{most: most, mostLeaves: uint64(leaves), all: map[synod.SeqNo]*outlined{}}
 }
 
 // after returns the first remembered signature after an entry, or nil.
@@ -90,7 +97,7 @@ func (c *signatureCache) put(s *outlined) {
 	if c.all[seqno] != nil {
 		c.remove(slices.Index(c.added, seqno))
 	}
-	for len(c.added) > 0 && (len(c.added) >= c.most || c.leaves+s.leaves() > leavesMax) {
+	for len(c.added) > 0 && (len(c.added) >= c.most || c.leaves+s.leaves() > c.mostLeaves) {
 		c.remove(0)
 	}
 	i, _ := slices.BinarySearch(c.sorted, seqno)

@@ -5,6 +5,8 @@ const (
 	TotalMin = 128 << 20
 	// base is what a node needs without state or load, in bytes.
 	base = 32 << 20
+	// clientsMax is the most for clients, in bytes. Like the other maximums, it is enough for any load.
+	clientsMax = 256 << 20
 )
 
 // Budget has the shares of a node's memory, in bytes.
@@ -17,7 +19,14 @@ type Budget struct {
 	Historical  int64 // earlier states; the default of historical_cache_soft_limit
 	Uncommitted int64 // transactions that wait for their commit
 	Scripts     int64 // the heaps of all engines, running or idle
-	Buffer      int64 // each smaller queue or cache, such as the messages that wait for one peer
+	Signatures  int64 // verified signatures, for receipts
+	Queue       int64 // the messages that wait for one peer
+	Forwarding  int64 // applications' requests on their way to the primary
+	Calls       int64 // all requests to or from one peer, with those of members
+	Records     int64 // idempotency keys with their responses; a part of State
+
+	// HistoricalMax is what earlier states may have while the state leaves room; see Spare.
+	HistoricalMax int64
 }
 
 // Divide returns the budget of a node that has total bytes, or TotalMin if that is more.
@@ -28,18 +37,28 @@ func Divide(total int64, source string) Budget {
 	b := Budget{
 		Total:       total,
 		Source:      source,
-		Clients:     min(8*part, 256<<20),
+		Clients:     min(8*part, clientsMax),
 		Historical:  min(4*part, 512<<20),
 		Uncommitted: min(3*part, 128<<20),
 		Scripts:     13 * part,
-		Buffer:      min(part, 64<<20),
+		Signatures:  min(2*part, 104<<20),
+		Queue:       min(2*part, 64<<20),
+		Forwarding:  min(2*part, 64<<20),
+
+		HistoricalMax: 512 << 20,
 	}
-	// Buffers are seldom full together.
-	work := b.Clients + b.Historical + b.Uncommitted + b.Scripts + 4*b.Buffer
+	b.Calls = b.Forwarding + max(b.Forwarding, 32<<20) // room for the largest proposal
+	// Only a primary fills queues, and only the others forward.
+	work := b.Clients + b.Historical + b.Uncommitted + b.Scripts + b.Signatures + b.Queue
 	// With less garbage than a tenth of the live memory, the node would do little but collect it.
 	b.State = b.Soft()/11*10 - base - work
+	b.Records = min(b.State/32, 64<<20) // a full state may exceed its limit by this much
 	return b
 }
+
+// Spare returns what scripts may use beyond their share while the state has so many bytes, and so may
+// earlier states. Both give it back within seconds. The last third lets the state grow meanwhile.
+func (b Budget) Spare(state int64) int64 { return max(b.State-state, 0) / 3 }
 
 // Soft returns the memory below which the node keeps itself. The rest is for its code, for the
 // kernel's buffers, and for what the node allocates during a collection of garbage.

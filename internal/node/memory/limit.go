@@ -4,8 +4,6 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"math"
-	"os"
 	"path"
 	"runtime/debug"
 	"slices"
@@ -41,11 +39,7 @@ const (
 func Find() (Budget, error) { return found() }
 
 var found = sync.OnceValues(func() (Budget, error) {
-	variable := int64(math.MaxInt64)
-	if os.Getenv("GOMEMLIMIT") != "" {
-		variable = debug.SetMemoryLimit(-1) // Go has parsed it, and does not start with a malformed one
-	}
-	return find("/", variable)
+	return find("/", debug.SetMemoryLimit(-1)) // Go has parsed GOMEMLIMIT, and does not start with a malformed one
 })
 
 // find takes the root of the file system, and the bytes of GOMEMLIMIT.
