@@ -36,7 +36,9 @@ type Interface struct {
 	// Application protocol: `HTTP1`, `HTTP2`, or `QUIC` with protocol udp (an echo service
 	// for tests).
 	AppProtocol string
-	// Number of open sessions above which new sessions get status 503.
+	// Number of open sessions above which new sessions get status 503. Without this key and
+	// max_open_sessions_hard, the node sets the limits by its memory, closes idle sessions for
+	// new ones, and keeps some for members, probes and other callers.
 	SessionsSoft int64
 	// Number of open sessions above which new connections are closed at once.
 	SessionsHard int64
@@ -63,6 +65,14 @@ type Interface struct {
 	// Raw is the JSON object of the interface as written, with unknown keys, for endpoints
 	// that show it. It is nil for an Interface made in code.
 	Raw json.RawMessage
+}
+
+// HasSessionCaps reports whether somebody has set a cap on sessions, even if to its default.
+func (i *Interface) HasSessionCaps() bool {
+	var keys map[string]json.RawMessage
+	_ = json.Unmarshal(i.Raw, &keys) // fails only for an Interface made in code
+	written := keys["max_open_sessions_soft"] != nil || keys["max_open_sessions_hard"] != nil
+	return written || i.SessionsSoft != DefaultSessionsSoft || i.SessionsHard != DefaultSessionsHard
 }
 
 // HTTP limits the requests of one interface.

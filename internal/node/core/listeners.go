@@ -14,6 +14,8 @@ import (
 	"sync"
 
 	"synod"
+	"synod/internal/base/shortage"
+	"synod/internal/net/socket"
 	"synod/internal/node/config"
 	"synod/internal/node/httpd"
 	"synod/internal/store/tables"
@@ -39,18 +41,22 @@ func NewListeners(cfg *config.Config, log *slog.Logger) *Listeners {
 
 // Bind opens every listener; requests wait until Run. appBodyMax is the application's own limit, or 0.
 // clientMemory is in bytes. Each TLS handshake calls certificate, which returns nil while the node has none.
-func (l *Listeners) Bind(appBodyMax, clientMemory int64, certificate func(config.Authority) *tls.Certificate) error {
+func (l *Listeners) Bind(appBodyMax, clientMemory int64, pauses *shortage.Pauses, certificate func(config.Authority) *tls.Certificate) error {
 	if err := l.bindPeers(); err != nil {
 		return err
 	}
 	l.Clients = map[string]*httpd.Listener{}
 	l.Budget = httpd.NewBudget(clientMemory)
 	for name, itf := range l.cfg.Network.RPCInterfaces {
+		sessions := 0
+		if !itf.HasSessionCaps() {
+			sessions = httpd.SessionsFor(clientMemory, socket.FilesMax(), len(l.cfg.Network.RPCInterfaces))
+		}
 		listener, err := httpd.Listen(httpd.Interface{
 			Name: name, BindAddress: itf.BindAddress, AppProtocol: itf.AppProtocol,
 			MaxBody: itf.HTTP.BodySizeMax, MaxProposal: itf.HTTP.ProposalSizeMax(), MaxHeader: itf.HTTP.HeaderSizeMax, MaxHeaders: int(itf.HTTP.HeadersCountMax),
 			MaxTarget: int(itf.HTTP.TargetSizeMax), MaxAppBody: appBodyMax,
-			SoftCap: int(itf.SessionsSoft), HardCap: int(itf.SessionsHard),
+			SoftCap: int(itf.SessionsSoft), HardCap: int(itf.SessionsHard), Sessions: sessions,
 			Unsecured: itf.Authority == config.AuthorityUnsecured,
 			HTTP2: httpd.HTTP2{
 				MaxStreams: uint32(itf.HTTP.StreamsMax), InitialWindow: int32(itf.HTTP.InitialWindowSize), MaxFrame: uint32(itf.HTTP.FrameSizeMax),
@@ -59,6 +65,7 @@ func (l *Listeners) Bind(appBodyMax, clientMemory int64, certificate func(config
 			GetCertificate: func() *tls.Certificate { return certificate(itf.Authority) },
 			Total:          &l.Sessions,
 			Budget:         l.Budget,
+			Pauses:         pauses,
 			Log:            l.log,
 		})
 		if err != nil {

@@ -6,6 +6,7 @@ import (
 	"log/slog"
 	"net"
 	"net/netip"
+	"time"
 
 	"synod/internal/net/socket"
 )
@@ -33,7 +34,7 @@ func (l *Listener) admit(ctx context.Context, raw *net.TCPConn) *conn {
 	c := &conn{
 		l: l, raw: raw, rw: socket.Direct(raw), counted: true,
 		session: Session{ID: l.lastID, Interface: l.cfg.Name, Remote: remoteOf(raw)},
-		capped:  l.active >= int64(l.cfg.SoftCap), account: l.cfg.Budget.Account(sessionFree),
+		capped:  l.cfg.Sessions == 0 && l.active >= int64(l.cfg.SoftCap), account: l.cfg.Budget.Account(sessionFree),
 	}
 	c.session.Account = c.account
 	c.account.end = func() { raw.Close() }
@@ -48,10 +49,12 @@ func (l *Listener) admit(ctx context.Context, raw *net.TCPConn) *conn {
 		c.session.Gone = func() bool { return gone(raw) }
 	}
 	c.touch()
+	c.use = use{caller: c.callerOf(""), since: time.Now()}
 	l.sessions[c] = struct{}{}
 	l.active++
 	l.peak = max(l.peak, l.active)
 	l.cfg.Total.add(1)
+	l.charge(1)
 	return c
 }
 
@@ -67,10 +70,24 @@ func remoteOf(c *net.TCPConn) netip.AddrPort {
 func (l *Listener) release(c *conn) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if c.counted {
-		c.counted = false
-		l.active--
-		l.cfg.Total.add(-1)
+	l.uncount(c)
+}
+
+// uncount is release for a caller that holds mu.
+func (l *Listener) uncount(c *conn) {
+	if !c.counted {
+		return
+	}
+	c.counted = false
+	l.active--
+	l.cfg.Total.add(-1)
+	l.charge(-1)
+	if c.use.requests > 0 {
+		l.busy--
+	}
+	select {
+	case l.freed <- struct{}{}:
+	default:
 	}
 }
 
@@ -80,4 +97,11 @@ func (l *Listener) forget(c *conn) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	delete(l.sessions, c)
+}
+
+// charge counts the memory of n more sessions. Configured caps hold, so their sessions take nothing from requests.
+func (l *Listener) charge(n int64) {
+	if l.cfg.Sessions > 0 && l.cfg.Budget != nil {
+		l.cfg.Budget.sessions.Add(n * sessionCost)
+	}
 }

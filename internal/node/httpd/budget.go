@@ -38,10 +38,11 @@ const (
 // requests, requests in progress, and responses being sent. A nil Budget has no limit. It is
 // safe for concurrent use.
 type Budget struct {
-	limit   int64
-	held    atomic.Int64
-	working atomic.Int64 // the part of held that belongs to requests in progress
-	refused atomic.Int64
+	limit    int64
+	held     atomic.Int64
+	working  atomic.Int64 // the part of held that belongs to requests in progress
+	refused  atomic.Int64
+	sessions atomic.Int64 // the memory of sessions themselves, which lowers the limit
 	// turns has two channels with a buffer of one, for ordinary and for priority requests. A
 	// request with a turn may exceed the limit. So even the largest allowed request can
 	// run.
@@ -68,7 +69,7 @@ func (b *Budget) Read() (held, limit, refused int64) {
 }
 
 // isShort reports whether memory is short, so that slow clients are disconnected.
-func (b *Budget) isShort() bool { return b != nil && b.held.Load() > b.limit/2 }
+func (b *Budget) isShort() bool { return b != nil && b.held.Load() > b.limitFor(true)/2 }
 
 // reserve reserves n bytes if there is room. own is the size that the request already has.
 // If no other party holds memory, the request may exceed the limit.
@@ -87,10 +88,11 @@ func (b *Budget) reserve(n, own int64, priority bool) bool {
 
 // limitFor returns the limit for a request.
 func (b *Budget) limitFor(priority bool) int64 {
+	limit := max(b.limit-b.sessions.Load(), b.limit/4) // several interfaces can be full
 	if priority {
-		return b.limit
+		return limit
 	}
-	return b.limit - b.limit/priorityPart
+	return limit - limit/priorityPart
 }
 
 // reserveSome reserves as many of n bytes as possible, and returns their number. It does

@@ -7,6 +7,7 @@ import (
 	"io"
 	"log/slog"
 	"net"
+	"net/http"
 	"sync/atomic"
 	"time"
 
@@ -39,14 +40,16 @@ type conn struct {
 	tls     *tls.Conn // nil if Unsecured
 	rw      net.Conn  // tls or raw
 	session Session
-	capped  bool // over the soft cap: its first request gets an error
-	counted bool // guarded by the Listener
-	h2      bool // guarded by the Listener: the HTTP/2 library has the connection
+	capped  bool         // over the soft cap: its first request gets an error
+	counted bool         // guarded by the Listener
+	use     use          // guarded by the Listener
+	h2      *http.Server // guarded by the Listener; nil until the HTTP/2 library has the connection
 	account *Account
 
 	last      atomic.Int64 // approximate time of the last activity
 	responded atomic.Int64 // exact time of the last HTTP/1 response; 0 before the first
 	busy      atomic.Int32 // requests being served
+	leaving   atomic.Bool  // the next response ends the session, because another one needs its place
 	ending    bool         // for the sweeper: reads were stopped, writes are next
 }
 
@@ -66,6 +69,7 @@ func (c *conn) run(ctx context.Context, h Handler) {
 			c.session.ClientCert = certs[0].Raw
 		}
 		c.touch()
+		c.expectRequest()
 	}
 	if c.l.cfg.AppProtocol == HTTP2Protocol {
 		c.serveHTTP2(ctx, h)

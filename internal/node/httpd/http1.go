@@ -155,7 +155,7 @@ func unparsable(f *fault, received []byte) *app.Response {
 func (s *http1) next() (*app.Request, *fault, error) {
 	s.head.reset()
 	s.in = incoming{account: s.account}
-	for {
+	for begun := false; ; {
 		done, f := s.head.parse(s.buf[s.r:s.w])
 		if f != nil {
 			return nil, f, nil
@@ -164,6 +164,10 @@ func (s *http1) next() (*app.Request, *fault, error) {
 			break
 		}
 		s.dropEmptyLines()
+		if s.w > s.r && !begun { // only once, or a head that never ends would keep its session
+			begun = true
+			s.expectRequest()
+		}
 		if err := s.fill(s.w > s.r); err != nil {
 			return nil, nil, err
 		}
@@ -177,7 +181,11 @@ func (s *http1) next() (*app.Request, *fault, error) {
 	s.in.begin(req.Path)
 	var f *fault
 	var err error
+	s.in.refused, err = s.beginRequest(req.Path, req.Header.Get("authorization"))
 	switch {
+	case err != nil:
+	case s.in.refused != nil:
+		f = &fault{unwanted, "", s.head.pos}
 	case s.head.length > s.l.cfg.bodyMax(req.Path):
 		f = &fault{bodyTooLarge, bodyTooLargeReason, s.head.pos}
 	case s.unwanted(req):
@@ -353,7 +361,7 @@ func (s *http1) respond(method string, resp *app.Response) error {
 // next request before it sees the end, gets no response, and cannot know whether it ran.
 // It records the decision, because the Listener can begin to drain while the response is sent.
 func (s *http1) persistence(resp *app.Response) string {
-	s.closing = s.head.close || resp.Close || s.l.draining.Load()
+	s.closing = s.head.close || resp.Close || s.l.draining.Load() || s.leaving.Load()
 	switch {
 	case s.closing:
 		return "close"
@@ -363,8 +371,9 @@ func (s *http1) persistence(resp *app.Response) string {
 	return ""
 }
 
-// finished releases the memory of a large request.
+// finished makes the session idle, and releases the memory of a large request.
 func (s *http1) finished() {
+	s.endRequest()
 	s.responded.Store(int64(time.Since(s.l.started)))
 	if s.r == s.w {
 		s.r, s.w = 0, 0

@@ -30,27 +30,28 @@ const streamCost = 12 << 10
 // test suites check it.
 var errNotHTTP2 = errors.New("this interface accepts only HTTP/2 (app_protocol)")
 
-// configureHTTP2 prepares the shared settings of all HTTP/2 sessions.
-func (l *Listener) configureHTTP2() error {
+// http2Server returns the library's two servers for one session. Sessions share none, because the library
+// sends GOAWAY only to all sessions of a server.
+func (l *Listener) http2Server() (*http.Server, *http2.Server, error) {
 	if http2.VerboseLogs {
-		return fmt.Errorf("interface %s: the library for HTTP/2 would log requests: remove http2debug from GODEBUG", l.cfg.Name)
+		return nil, nil, fmt.Errorf("interface %s: the library for HTTP/2 would log requests: remove http2debug from GODEBUG", l.cfg.Name)
 	}
-	l.h2Base = &http.Server{
+	base := &http.Server{
 		ErrorLog: slog.NewLogLogger(l.log.Handler(), slog.LevelDebug),
 		// This is twice the limit, so that most heads over the limit get our own error. For
 		// even larger heads, the library closes the session. Only one head arrives at a
 		// time in a session. Those of its streams are within the limit.
 		MaxHeaderBytes: 2 * l.cfg.headMax(),
 	}
-	l.h2 = &http2.Server{
+	server := &http2.Server{
 		MaxConcurrentStreams:     l.cfg.HTTP2.MaxStreams,
 		MaxReadFrameSize:         l.cfg.HTTP2.MaxFrame,
 		MaxUploadBufferPerStream: l.cfg.HTTP2.InitialWindow,
 	}
-	if err := http2.ConfigureServer(l.h2Base, l.h2); err != nil {
-		return fmt.Errorf("interface %s: configure HTTP/2: %w", l.cfg.Name, err)
+	if err := http2.ConfigureServer(base, server); err != nil {
+		return nil, nil, fmt.Errorf("interface %s: configure HTTP/2: %w", l.cfg.Name, err)
 	}
-	return nil
+	return base, server, nil
 }
 
 // serveHTTP2 serves a session. It reads the preface itself. So a client with another
@@ -80,21 +81,35 @@ func (c *conn) serveHTTP2(ctx context.Context, h Handler) {
 	if c.tls != nil {
 		under = &secureConn{activeConn{c.rw, c}, c.tls}
 	}
-	c.beginHTTP2()
+	base, server, err := c.l.http2Server()
+	if err != nil { // Listen has tried the same
+		c.debug(ctx, "HTTP/2 failed", err)
+		return
+	}
+	c.beginHTTP2(base)
 	//nolint:staticcheck // deprecated for net/http's own server, which cannot be given one connection without ALPN
-	c.l.h2.ServeConn(under, &http2.ServeConnOpts{
-		Context: ctx, BaseConfig: c.l.h2Base, Handler: &streams{c, h}, SawClientPreface: true,
+	server.ServeConn(under, &http2.ServeConnOpts{
+		Context: ctx, BaseConfig: base, Handler: &streams{c, h}, SawClientPreface: true,
 	})
 }
 
 // beginHTTP2 frees the session from the deadline of Listener.stop. GOAWAY ends it instead, and the
 // library must read during a response, because window updates arrive in this way.
-func (c *conn) beginHTTP2() {
+func (c *conn) beginHTTP2(base *http.Server) {
 	c.l.mu.Lock()
 	defer c.l.mu.Unlock()
-	c.h2 = true
+	c.h2, c.use.since = base, time.Now()
 	if c.l.stopping.Load() {
 		_ = c.raw.SetReadDeadline(time.Time{}) // fails only if the connection is closed
+	}
+}
+
+// goAway tells an HTTP/2 session to finish. The library closes it after its last stream. The caller holds
+// the Listener's lock.
+func (c *conn) goAway() {
+	if c.h2 != nil {
+		// It does not wait, and the only possible error comes from the context, which never ends.
+		_ = c.h2.Shutdown(context.Background())
 	}
 }
 
@@ -139,6 +154,17 @@ func (s *streams) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		s.send(w, r.Method, softCapResponse())
 		return
 	}
+	_, path, _ := splitTarget(r.RequestURI)
+	refusal, err := s.c.beginRequest(path, r.Header.Get("Authorization"))
+	if err != nil {
+		panic(http.ErrAbortHandler) // the library then resets the stream
+	}
+	if refusal != nil {
+		s.c.l.release(s.c)
+		s.send(w, r.Method, refusal)
+		return
+	}
+	defer s.c.endRequest()
 	in := incoming{account: s.c.account}
 	session := Session{ID: s.c.session.ID, Interface: s.c.session.Interface, ClientCert: s.c.session.ClientCert, Remote: s.c.session.Remote, Account: s.c.account}
 	req, f, err := s.request(w, r, &session, &in)

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"synod/app"
+	"synod/internal/base/shortage"
 )
 
 // The protocols of an interface (CCF: include/ccf/service/node_info_network.h).
@@ -58,6 +59,9 @@ type Interface struct {
 	// SoftCap is the number of open sessions after which new sessions get status 503.
 	// HardCap is the number after which new connections are closed at once.
 	SoftCap, HardCap int
+	// Sessions replaces both caps, if it is not zero. With so many open sessions, a new one ends an idle
+	// one. See room.go and SessionsFor.
+	Sessions int
 	// Unsecured serves without TLS.
 	Unsecured bool
 	HTTP2     HTTP2
@@ -71,7 +75,8 @@ type Interface struct {
 	Total *Gauge
 	// Budget limits the memory of several interfaces together; nil means no limit.
 	Budget *Budget
-	Log    *slog.Logger // nil discards
+	Pauses *shortage.Pauses // may be nil
+	Log    *slog.Logger     // nil discards
 }
 
 // Gauge counts open sessions and records the peak. The zero value is ready to use. It is
@@ -210,6 +215,9 @@ func (i Interface) withDefaults() Interface {
 	setDefault(&i.MaxBody, DefaultBodyMax)
 	setDefault(&i.MaxHeader, DefaultHeaderMax)
 	setDefault(&i.MaxHeaders, DefaultHeadersMax)
+	if i.Sessions > 0 {
+		i.SoftCap, i.HardCap = i.Sessions-i.Sessions/sparePart, i.Sessions
+	}
 	setDefault(&i.SoftCap, DefaultSoftCap)
 	setDefault(&i.HardCap, DefaultHardCap)
 	setDefault(&i.HTTP2.MaxStreams, DefaultStreams)

@@ -8,15 +8,14 @@ import (
 	"io"
 	"log/slog"
 	"net"
-	"net/http"
+	"os"
 	"sync"
 	"sync/atomic"
 	"time"
 
-	"golang.org/x/net/http2"
-
 	"synod/internal/base/backoff"
 	"synod/internal/base/ctxtime"
+	"synod/internal/base/shortage"
 )
 
 const (
@@ -45,14 +44,14 @@ type Listener struct {
 	tcp      *net.TCPListener // nil if udp is set
 	udp      *net.UDPConn     // an echo service instead of sessions
 	tls      *tls.Config      // nil if Unsecured
-	h2       *http2.Server
-	h2Base   *http.Server
+	freed    chan struct{}    // buffer of one: a session has stopped counting
 	started  time.Time
 	clock    atomic.Int64 // time since the start; the sweeper updates it
 	draining atomic.Bool  // each response ends its session
 	stopping atomic.Bool  // sessions have idleGraceMax to begin their last request
 
 	idleGrace time.Duration // idleGraceMax, except in tests
+	idleMin   time.Duration // the constant with this name, except in tests
 
 	parsing, bodies, headers atomic.Int64 // counters for Errors
 
@@ -60,6 +59,7 @@ type Listener struct {
 	sessions map[*conn]struct{}
 	lastID   uint64
 	active   int64 // counted sessions, at most len(sessions)
+	busy     int   // counted sessions with a request in progress; 0 without Interface.Sessions
 	peak     int64
 }
 
@@ -83,13 +83,13 @@ func Listen(cfg Interface) (*Listener, error) {
 	}
 	l := &Listener{
 		cfg: cfg, log: cfg.Log, tcp: tcp.(*net.TCPListener), started: time.Now(),
-		sessions: map[*conn]struct{}{}, idleGrace: idleGraceMax,
+		sessions: map[*conn]struct{}{}, idleGrace: idleGraceMax, idleMin: idleMin, freed: make(chan struct{}, 1),
 	}
 	if !cfg.Unsecured {
 		l.tls = serverTLS(&l.cfg)
 	}
 	if cfg.AppProtocol == HTTP2Protocol {
-		if err := l.configureHTTP2(); err != nil {
+		if _, _, err := l.http2Server(); err != nil {
 			return nil, errors.Join(err, tcp.Close())
 		}
 	}
@@ -190,24 +190,47 @@ func waitFor(done <-chan struct{}, most time.Duration) bool {
 
 // accept returns the next accepted session. ok is false when the listener is closed.
 func (l *Listener) accept(ctx context.Context) (c *conn, ok bool) {
+	for {
+		raw, ok := l.nextConnection(ctx)
+		if !ok {
+			return nil, false
+		}
+		if !l.awaitRoom(ctx) {
+			raw.Close()
+			return nil, false
+		}
+		if c := l.admit(ctx, raw); c != nil {
+			return c, true
+		}
+	}
+}
+
+// nextConnection outlasts all errors of the system. ok is false when the listener is closed.
+func (l *Listener) nextConnection(ctx context.Context) (raw *net.TCPConn, ok bool) {
 	pause := time.Millisecond
 	for {
 		raw, err := l.tcp.AcceptTCP()
-		if err == nil {
-			pause = time.Millisecond
-			if c := l.admit(ctx, raw); c != nil {
-				return c, true
-			}
-			continue
-		}
 		if errors.Is(err, net.ErrClosed) {
 			return nil, false
 		}
+		if err == nil || errors.Is(err, os.ErrDeadlineExceeded) {
+			l.cfg.Pauses.Record(ctx, "interface "+l.cfg.Name, nil)
+			_ = l.tcp.SetDeadline(time.Time{}) // fails only if the listener is closed
+			if err == nil {
+				return raw, true
+			}
+			continue
+		}
+		l.cfg.Pauses.Record(ctx, "interface "+l.cfg.Name, err)
 		l.log.DebugContext(ctx, "accept failed", slog.String("interface", l.cfg.Name), slog.String("err", err.Error()))
+		if l.cfg.Sessions > 0 && shortage.Cause(err) != nil {
+			l.makeRoom()
+		}
 		if ctxtime.Sleep(ctx, pause) != nil {
 			return nil, false
 		}
 		pause = backoff.Next(pause, time.Millisecond, acceptRetryMax)
+		_ = l.tcp.SetDeadline(time.Now().Add(acceptRetryMax)) // the pause must end without a new client too
 	}
 }
 
@@ -259,11 +282,12 @@ func (l *Listener) Drain() {
 	}
 }
 
-// goAway tells HTTP/2 sessions to finish. The library closes each after its last stream.
+// goAway tells all HTTP/2 sessions to finish.
 func (l *Listener) goAway() {
-	if l.h2Base != nil {
-		// The only possible error comes from the context, which never ends.
-		_ = l.h2Base.Shutdown(context.Background())
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	for c := range l.sessions {
+		c.goAway()
 	}
 }
 
@@ -276,7 +300,7 @@ func (l *Listener) stop() {
 	l.stopping.Store(true)
 	due := time.Now().Add(l.idleGrace)
 	for c := range l.sessions {
-		if !c.h2 {
+		if c.h2 == nil {
 			_ = c.raw.SetReadDeadline(due) // fails only if the connection is closed
 		}
 	}
