@@ -17,12 +17,16 @@ import (
 
 	"synod/internal/base/ctxtime"
 	"synod/internal/crypto/identity"
+	"synod/internal/net/socket"
 	"synod/internal/net/transport"
 )
 
 const (
-	// endpointConnsMax bounds the connections of one endpoint. Further ones are closed at once.
+	// endpointConnsMax bounds the connections of one endpoint, for each of its nodes. Further ones wait. It is
+	// well above a node's own limit, because only the node can tell which connections are idle.
 	endpointConnsMax = 4096
+	// lingerMax is how long a client may still send after the node has closed its connection.
+	lingerMax = 2 * time.Second
 	// dialTimeout bounds one attempt to connect to a node.
 	dialTimeout = time.Second
 	// routeWait is how long a new connection waits for an available node, for example during an
@@ -157,9 +161,8 @@ func (e *proxy) serve(ctx context.Context) {
 			}
 			continue
 		}
-		if e.conns.Load() >= endpointConnsMax {
-			_ = conn.Close()
-			continue
+		for e.isFull() && ctx.Err() == nil {
+			_ = ctxtime.Sleep(ctx, routePoll)
 		}
 		e.conns.Add(1)
 		// Goroutine: forwards one connection until it or the endpoint closes. serve waits.
@@ -168,6 +171,11 @@ func (e *proxy) serve(ctx context.Context) {
 			e.forward(ctx, conn)
 		})
 	}
+}
+
+// isFull reports whether the endpoint can forward no more connections.
+func (e *proxy) isFull() bool {
+	return e.conns.Load() >= endpointConnsMax*int64(max(len(e.routes.Load().addresses), 1))
 }
 
 // connection is a connection that the endpoint forwards.
@@ -188,30 +196,13 @@ func (p *connection) close() {
 // traffic, because the content is encrypted.
 func (p *connection) settled(now time.Time) bool {
 	at := p.quiet.Load()
-	return at >= 0 && now.UnixNano()-at >= int64(settledAfter) && !unread(p.from)
+	return at >= 0 && now.UnixNano()-at >= int64(settledAfter) && !socket.Unread(p.from)
 }
 
 // justResponded reports whether the pause of a connection has only begun. That is the best time to
 // close it: later, the client's next request could cross the close, and get no response.
 func (p *connection) justResponded(now time.Time) bool {
 	return now.UnixNano()-p.quiet.Load() < int64(settledAfter+settledAfter/2)
-}
-
-// unread reports whether a connection has received bytes that copyHalf has not read yet.
-func unread(conn net.Conn) (is bool) {
-	tcp, ok := conn.(*net.TCPConn)
-	if !ok {
-		return false
-	}
-	raw, err := tcp.SyscallConn()
-	if err != nil {
-		return false
-	}
-	err = raw.Control(func(fd uintptr) {
-		n, _, err := syscall.Recvfrom(int(fd), make([]byte, 1), syscall.MSG_PEEK|syscall.MSG_DONTWAIT)
-		is = err == nil && n > 0
-	})
-	return is && err == nil
 }
 
 // forward connects a client to a node, and copies data until both directions have ended.
@@ -237,6 +228,8 @@ func (e *proxy) forward(ctx context.Context, from net.Conn) {
 	// Goroutine: copies the other direction until the connection ends. forward waits.
 	both.Go(func() { p.copyHalf(to, from, -1) })
 	p.copyHalf(from, to, 1)
+	// A client that has leaked its connection never closes its side, and would keep its place here.
+	_ = from.SetReadDeadline(time.Now().Add(lingerMax)) // fails only if the connection is closed
 	both.Wait()
 }
 

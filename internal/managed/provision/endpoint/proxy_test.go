@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"synod/internal/lab/testkit"
 	"synod/internal/lab/testkit/ports"
 	"synod/internal/managed/provision/provisiontest"
 )
@@ -248,4 +249,23 @@ func TestOnlyTheReadReplicasEndpointBalances(t *testing.T) {
 	if got := orders(); !slices.Equal(got, []string{"bca", "cab", "abc"}) {
 		t.Errorf("the read replicas' endpoint tries %v", got)
 	}
+}
+
+// A node closes idle connections for new ones. A client that has leaked them never closes its side.
+func TestConnectionThatTheNodeHasClosedFreesItsPlace(t *testing.T) {
+	t.Parallel()
+	e, err := openProxy(t.Context(), "127.0.0.1:0", "net.example", func() {})
+	testkit.NoError(t, err)
+	defer e.Close()
+	node, err := net.Listen("tcp", "127.0.0.1:0")
+	testkit.NoError(t, err)
+	defer node.Close()
+	e.Route(node.Addr().String())
+	leaked, err := net.Dial("tcp", e.listener.Addr().String())
+	testkit.NoError(t, err)
+	defer leaked.Close()
+	idle, err := node.Accept()
+	testkit.NoError(t, err)
+	testkit.NoError(t, idle.Close())
+	testkit.Eventually(t, time.Minute, "a free place", func() bool { return e.conns.Load() == 0 })
 }
