@@ -3,7 +3,7 @@
 //
 // It has no endpoints. Proofs and indexes cover committed transactions only.
 //
-// It starts no goroutine. Indexes run on the goroutine that commits.
+// Indexes run on the goroutine that commits. Each key index has a goroutine that resumes it after a pause.
 //
-// Reading order: host.go, proof.go, index.go.
+// Reading order: host.go, proof.go, index.go, keyfeed.go.
 package host

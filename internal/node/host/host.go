@@ -6,10 +6,12 @@ import (
 
 	"synod"
 	"synod/app"
+	"synod/internal/base/shortage"
 	"synod/internal/consensus"
 	"synod/internal/crypto/cose"
 	"synod/internal/node/historical"
 	"synod/internal/store/kv"
+	"synod/internal/store/ledger"
 	"synod/internal/store/secrets"
 	"synod/internal/store/tables"
 	"synod/internal/store/tree"
@@ -26,8 +28,11 @@ type Host struct {
 	Issuer, Subject string
 	// NodeID identifies the node.
 	NodeID synod.NodeID
-	// IndexDir is where key indexes make their files.
+	// IndexDir is where key indexes make their files, on IndexFS. nil is the real disk.
 	IndexDir string
+	IndexFS  ledger.FS
+	// Pauses lists the indexes that wait for a shortage to end. It may be nil.
+	Pauses *shortage.Pauses
 	// Logger reports indexes that panic or fail. nil discards the reports.
 	Logger *slog.Logger
 

@@ -55,19 +55,30 @@ func (h *Host) InstallIndex(ix app.Index) error {
 	}
 	var installed index
 	if ix.Attach != nil {
-		installed.keys = keyindex.New(ledger.Disk(), h.IndexDir, cmp.Or(h.Logger, slog.New(slog.DiscardHandler)).With(slog.String("index", ix.Name)))
+		installed.keys = h.newKeys(ix.Name)
 		ix.Attach(installed.keys)
 	}
 	apply := func(id synod.TxID, w kv.MapWrites) { h.notifyIndex(ix, id, w) }
-	if ix.FromStart {
+	switch {
+	case ix.FromStart && installed.keys != nil:
+		f := startKeyFeed(h.Past, ix.Map, installed.keys, apply)
+		installed.stop, installed.upTo = f.stop, f.upTo
+	case ix.FromStart:
 		f := h.Past.Follow(ix.Map, apply)
 		installed.stop, installed.upTo = f.Stop, f.UpTo
-	} else {
+	default:
 		installed.stop = h.Store.Follow(ix.Map, apply)
 		installed.upTo = func() (synod.SeqNo, error) { return h.Committed().SeqNo, nil }
 	}
 	h.indexes[ix.Name] = installed
 	return nil
+}
+
+// newKeys returns the empty content of a key index.
+func (h *Host) newKeys(name string) *keyindex.Index {
+	log := cmp.Or(h.Logger, slog.New(slog.DiscardHandler)).With(slog.String("index", name))
+	report := func(err error) { h.Pauses.Record(context.Background(), "index "+name, err) }
+	return keyindex.New(cmp.Or(h.IndexFS, ledger.Disk()), h.IndexDir, log, report)
 }
 
 // notifyIndex passes a transaction to an index. If the index panics, it continues with the

@@ -9,7 +9,9 @@
 // So the host cannot read a block, and cannot replace it by another or an older one. It learns the number
 // of entries, and which blocks a search reads. The digests are keyed, so a position says nothing about a key.
 //
+// A shortage of disk space, descriptors or memory only pauses the index. Any other fault of a file ends it.
+//
 // Goroutines: one for each level that is being merged. Index.Close ends them.
 //
-// Reading order: index.go, run.go, merge.go.
+// Reading order: index.go, run.go, merge.go, pause.go.
 package keyindex

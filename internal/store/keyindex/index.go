@@ -14,6 +14,7 @@ import (
 	"sync"
 
 	"synod"
+	"synod/internal/base/shortage"
 	"synod/internal/store/ledger"
 )
 
@@ -32,6 +33,8 @@ type Index struct {
 	fs        ledger.FS
 	dir       string
 	log       *slog.Logger
+	report    func(error)
+	ended     chan struct{} // closed when err is set
 	space     func(dir string) (free, size int64, ok bool)
 	recentMax int // the constant with this name, except in tests
 
@@ -39,18 +42,23 @@ type Index struct {
 	reading sync.RWMutex // searches hold it to read, so that no file of theirs is closed; comes before mu
 
 	mu      sync.Mutex
-	changed sync.Cond         // runs or err has changed
+	changed sync.Cond         // runs, paused or err has changed
 	mac     hash.Hash         // guarded by mu
 	sum     [sha256.Size]byte // guarded by mu; room for the result of mac
 	recent  []entry           // guarded by mu; in the order of Add; only appended to
 	runs    []*run            // guarded by mu; oldest first, so levels never rise; copied for a change
 	merging map[int]bool      // guarded by mu; by level
+	paused  error             // guarded by mu; see Paused
 	err     error             // guarded by mu; never changes once set
 }
 
-// New returns an empty Index. It makes its files in dir, but they have no name there.
-func New(fs ledger.FS, dir string, log *slog.Logger) *Index {
-	ix := &Index{fs: fs, dir: dir, log: log, space: ledger.Space, recentMax: recentMax, mac: hmac.New(sha256.New, randomKey()), merging: map[int]bool{}}
+// New returns an empty Index. It makes its files in dir, but they have no name there. report receives the
+// result of each attempt to write new entries.
+func New(fs ledger.FS, dir string, log *slog.Logger, report func(error)) *Index {
+	ix := &Index{
+		fs: fs, dir: dir, log: log, report: report, ended: make(chan struct{}),
+		space: ledger.Space, recentMax: recentMax, mac: hmac.New(sha256.New, randomKey()), merging: map[int]bool{},
+	}
 	ix.changed.L = &ix.mu
 	return ix
 }
@@ -71,7 +79,7 @@ func (ix *Index) digestOf(key []byte) digest {
 }
 
 // Add records that a transaction concerns a key. Sequence numbers must not fall. It waits only if the disk
-// is far behind.
+// is far behind, and never for the end of a shortage: see Full.
 func (ix *Index) Add(key []byte, seqno synod.SeqNo) {
 	ix.mu.Lock()
 	defer ix.mu.Unlock()
@@ -85,7 +93,7 @@ func (ix *Index) Add(key []byte, seqno synod.SeqNo) {
 	ix.runs = append(slices.Clip(ix.runs), inMemory(ix.recent))
 	ix.recent = make([]entry, 0, ix.recentMax)
 	ix.startMerges()
-	for ix.err == nil && len(ix.runs) > unwrittenMax && ix.runs[len(ix.runs)-1-unwrittenMax].level == 0 {
+	for ix.err == nil && ix.paused == nil && ix.isBehind() {
 		ix.changed.Wait()
 	}
 }
@@ -162,7 +170,11 @@ func (ix *Index) Err() error {
 }
 
 // fail ends the index after a fault of its files. It returns the error that all calls have from now on.
+// A shortage says nothing about the files, and fails only one call.
 func (ix *Index) fail(cause error) error {
+	if short := shortage.Cause(cause); short != nil {
+		return fmt.Errorf("read the index: %w. Retry later", short)
+	}
 	if ix.end(fmt.Errorf("the index has lost a file: %w. Check the disk and restart the node, which builds the index again", cause)) {
 		ix.log.LogAttrs(context.Background(), slog.LevelError, "an application index has failed", slog.String("err", ix.Err().Error()))
 	}
@@ -177,6 +189,7 @@ func (ix *Index) end(err error) bool {
 		return false
 	}
 	ix.err = err
+	close(ix.ended)
 	ix.changed.Broadcast()
 	return true
 }

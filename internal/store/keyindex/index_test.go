@@ -14,6 +14,7 @@ import (
 	"strings"
 	"sync"
 	"sync/atomic"
+	"syscall"
 	"testing"
 	"testing/synctest"
 
@@ -62,7 +63,7 @@ func (f watchedFile) Close() error {
 func newIndex(t testing.TB, recent int) (*Index, *watchedDisk) {
 	t.Helper()
 	disk, dir := &watchedDisk{FS: ledger.Disk()}, t.TempDir()
-	ix := New(disk, dir, slog.New(slog.DiscardHandler))
+	ix := New(disk, dir, slog.New(slog.DiscardHandler), func(error) {})
 	ix.recentMax = recent
 	t.Cleanup(func() {
 		ix.Close()
@@ -178,9 +179,9 @@ func TestFilesShowNoEntry(t *testing.T) {
 
 func TestFailedWriteEndsTheIndex(t *testing.T) {
 	ix, disk := newIndex(t, 10)
-	disk.beforeWrite = func() error { return errors.New("no space") }
+	disk.beforeWrite = func() error { return errors.New("broken") }
 	addKeys(ix, 1, 1000)
-	if got, err := ix.Find(keyOf(1000), 1, 1000, 1); err == nil || !strings.Contains(err.Error(), "no space") {
+	if got, err := ix.Find(keyOf(1000), 1, 1000, 1); err == nil || !strings.Contains(err.Error(), "broken") {
 		t.Errorf("got %v and %v, want the error of the disk", got, err)
 	}
 }
@@ -233,13 +234,46 @@ func TestIndexLeavesRoomForTheLedger(t *testing.T) {
 		return reserve.BytesMax + spare.Load()*blockSize, 1 << 40, true
 	}
 	last := synod.SeqNo(0)
-	for _, c := range []struct{ spare, files int64 }{{fanIn / 2, fanIn}, {2 * fanIn, 2}, {0, 0}} {
+	for _, c := range []struct{ spare, files int64 }{{fanIn / 2, fanIn}, {2 * fanIn, 2}} {
 		spare.Store(c.spare)
 		addKeys(ix, last+1, last+keys)
 		last += keys
 		got, err := ix.Find(keyOf(1), 1, last, 1)
-		if full := c.spare == 0; errors.Is(err, errNoRoom) != full || (len(got) == 0) != full || disk.open.Load() != c.files {
+		if err != nil || len(got) != 1 || disk.open.Load() != c.files {
 			t.Errorf("room for %d blocks: got %v, %v and %d files, want %d files", c.spare, got, err, disk.open.Load(), c.files)
 		}
+	}
+}
+
+func TestShortagePausesTheIndex(t *testing.T) {
+	for _, fault := range []error{errNoRoom, syscall.ENOSPC, syscall.EMFILE, syscall.ENOMEM} {
+		synctest.Test(t, func(t *testing.T) {
+			const keys = 10 * (unwrittenMax + 1)
+			ix, disk := newIndex(t, 10)
+			var over, reported atomic.Bool
+			ix.report = func(err error) { reported.Store(errors.Is(err, fault)) }
+			ix.space = func(string) (free, size int64, ok bool) { return 0, 1 << 40, fault == errNoRoom && !over.Load() }
+			disk.beforeWrite = func() error {
+				if over.Load() || fault == errNoRoom {
+					return nil
+				}
+				return fault
+			}
+			for seqno := synod.SeqNo(1); seqno <= keys; seqno++ {
+				ix.Add(keyOf(seqno), seqno)
+			}
+			synctest.Wait()
+			if got, err := ix.Keys(); got != keys || err != nil || !ix.Full() || !reported.Load() || disk.open.Load() != 0 {
+				t.Errorf("%v: got %d keys, %v and the pause %v, want all keys in a full index without files", fault, got, err, ix.Paused())
+			}
+			over.Store(true)
+			if err := ix.AwaitRoom(t.Context()); err != nil {
+				t.Fatal(err)
+			}
+			addKeys(ix, keys+1, 2*keys)
+			if got, err := ix.Keys(); got != 2*keys || err != nil || ix.Paused() != nil || reported.Load() || ix.runs[0].level != 2 {
+				t.Errorf("after %v: got %d keys, %v and the pause %v, want all keys in merged files", fault, got, err, ix.Paused())
+			}
+		})
 	}
 }

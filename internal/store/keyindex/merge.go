@@ -1,9 +1,10 @@
 package keyindex
 
 import (
-	"errors"
+	"fmt"
 	"slices"
 
+	"synod/internal/base/shortage"
 	"synod/internal/store/ledger"
 )
 
@@ -17,7 +18,7 @@ var reserve = ledger.Reserve{Divisor: 20, BytesMax: 1 << 30}
 // The ledger and other merges write meanwhile.
 const roomEvery = 64 * blockEntries
 
-var errNoRoom = errors.New("the disk is nearly full, and the ledger needs the rest")
+var errNoRoom = fmt.Errorf("%w, and the ledger needs the rest", shortage.ErrDisk)
 
 // room returns errNoRoom unless the disk can spare the bytes of more entries.
 func (ix *Index) room(entries int) error {
@@ -47,10 +48,12 @@ func (ix *Index) startMerges() {
 
 // replace replaces the oldest runs of a level by one of the next.
 func (ix *Index) replace(inputs []*run) {
-	merged := &run{level: inputs[0].level + 1, oldest: inputs[0].oldest, newest: inputs[len(inputs)-1].newest}
-	err := ix.fill(merged, inputs)
+	merged, err := ix.merge(inputs)
+	for inputs[0].level == 0 && ix.pauseFor(err) {
+		merged, err = ix.merge(inputs)
+	}
 	// Without a merge of files, searches only read more. The next new file starts it again.
-	if later := errors.Is(err, errNoRoom) && inputs[0].level > 0; err != nil && !later {
+	if err != nil && shortage.Cause(err) == nil {
 		_ = ix.fail(err) // later calls report it
 		ix.discard()
 	}
@@ -58,7 +61,9 @@ func (ix *Index) replace(inputs []*run) {
 	ix.merging[inputs[0].level] = false
 	if err != nil || ix.err != nil {
 		ix.mu.Unlock()
-		merged.close(ix.fs)
+		if merged != nil {
+			merged.close(ix.fs)
+		}
 		return
 	}
 	i := slices.Index(ix.runs, inputs[0])
@@ -67,6 +72,17 @@ func (ix *Index) replace(inputs []*run) {
 	ix.changed.Broadcast()
 	ix.mu.Unlock()
 	ix.release(inputs)
+}
+
+// merge returns a run with the entries of some others. After an error it leaves no file, and each attempt has a
+// new key, so no nonce is used twice.
+func (ix *Index) merge(inputs []*run) (*run, error) {
+	merged := &run{level: inputs[0].level + 1, oldest: inputs[0].oldest, newest: inputs[len(inputs)-1].newest}
+	if err := ix.fill(merged, inputs); err != nil {
+		merged.close(ix.fs)
+		return nil, err
+	}
+	return merged, nil
 }
 
 // fill writes the entries of some runs to a new one.
