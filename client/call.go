@@ -330,7 +330,7 @@ func (c *call) judge(resp *Response) (effect bool, err error) {
 	case resp.Status == http.StatusAccepted && later:
 		return false, &ConnectionError{notReady(resp)}
 	case is[*ConnectionError](retriable(refusal)), resp.Status == http.StatusBadGateway && !resp.WroteNothing:
-		return !resp.WroteNothing && (!later || resp.Status != http.StatusServiceUnavailable), &ConnectionError{refusal}
+		return !resp.WroteNothing && (!later || resp.Status != http.StatusServiceUnavailable), &ConnectionError{withPause(refusal, resp.Header)}
 	case hasCode(refusal, synod.CodeIdempotencyKeyExpired) && !c.ran:
 		return false, &ConnectionError{refusal} // the known root is too old, and a sync renews it
 	case hasCode(refusal, synod.CodeIdempotencyKeyExpired):

@@ -8,6 +8,7 @@ import (
 	"net/http"
 	"net/url"
 	"slices"
+	"strconv"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -26,6 +27,8 @@ const (
 	// The pause before a retry doubles from pauseMin to pauseMax.
 	pauseMin = 20 * time.Millisecond
 	pauseMax = time.Second
+	// busyPauseMax limits the pause that a busy node can ask for.
+	busyPauseMax = 5 * time.Second
 )
 
 // Service is a verified connection to a service. It is safe for concurrent use.
@@ -144,6 +147,7 @@ func (s *Service) persist(ctx context.Context, unreachedMax int, attempt func(co
 	ctx, cancel := context.WithTimeout(ctx, s.o.callTimeout)
 	defer cancel()
 	var last *ConnectionError
+	var asked time.Duration // the longest pause that a busy node has asked for, since the last such pause
 	began := time.Now()
 	for failures, unreached := 0, 0; ; failures++ {
 		node, err := s.ready(ctx)
@@ -168,10 +172,36 @@ func (s *Service) persist(ctx context.Context, unreachedMax int, attempt func(co
 			}
 		}
 		pause := backoff.Pause(failures/len(s.nodes), pauseMin, pauseMax)
+		busy, isBusy := errors.AsType[*busyError](failed)
+		if isBusy {
+			asked = max(asked, busy.pause)
+		}
+		if (failures+1)%len(s.nodes) == 0 { // each node was tried
+			pause = max(pause, asked)
+			asked = 0
+		}
 		if ctx.Err() != nil || ctxtime.Sleep(ctx, pause) != nil {
 			return &ConnectionError{fmt.Errorf("%w (stopped trying: %w)", last.Err, ctx.Err())}
 		}
 	}
+}
+
+// busyError is the refusal of a node that is overloaded, with the pause that it asks for.
+type busyError struct {
+	error
+	pause time.Duration
+}
+
+func (e *busyError) Unwrap() error { return e.error }
+
+// withPause adds retry-after to a refusal with NodeBusy. The causes of other refusals, such as an
+// election, usually pass much sooner than that header says.
+func withPause(refusal error, header http.Header) error {
+	seconds, err := strconv.ParseUint(header.Get("retry-after"), 10, 32)
+	if err != nil || !hasCode(refusal, synod.CodeNodeBusy) {
+		return refusal
+	}
+	return &busyError{refusal, min(time.Duration(seconds)*time.Second, busyPauseMax)}
 }
 
 // persistWatched is persist for attempts that should not take long, unlike a feed.

@@ -11,6 +11,7 @@ import (
 	"strings"
 	"sync"
 	"testing"
+	"time"
 
 	"synod/client"
 	"synod/e2e/harness"
@@ -36,6 +37,7 @@ type scenario struct {
 		Kind     string `json:"kind"`     // of a history error
 		Writes   int    `json:"writes"`   // in the ledger that the node has at the end
 		Requests *int   `json:"requests"` // to the application; absent if it depends on the pauses
+		LeastMS  int    `json:"least_ms"` // that the call takes
 	} `json:"want"`
 }
 
@@ -90,9 +92,13 @@ func (s *scenario) run(t *testing.T, c caller, p *player) {
 		call["op"] = "read"
 	}
 	r := s.connect(t, c, p)
+	began := time.Now()
 	if r.Error == nil {
 		p.play(s.Responses)
 		r = c.try(call)
+	}
+	if took := time.Since(began); took.Milliseconds() < int64(s.Want.LeastMS) {
+		t.Errorf("the call took %s, want at least %d ms", took, s.Want.LeastMS)
 	}
 	requests, writes := p.play(nil), p.ledger.Load().Calls()
 	if r.outcome() != s.Want.Outcome || writes != s.Want.Writes {

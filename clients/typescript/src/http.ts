@@ -114,7 +114,9 @@ export function redirectOf({ status, headers }: Pick<Stream, 'status' | 'headers
 export function later(reply: Reply, options: { sent?: boolean } = {}): Again {
   const cause = new RequestError(reply)
   const seconds = Number(reply.headers.get('retry-after'))
-  return new Again(`${cause.code}: ${cause.message}`, { ...options, cause, answered: true, pause: seconds * 1000 })
+  const busy = cause.code === 'NodeBusy'
+  const details = { ...options, cause, answered: true, pause: seconds * 1000, busy }
+  return new Again(`${cause.code}: ${cause.message}`, details)
 }
 
 export function isTransient(reply: Reply): boolean {

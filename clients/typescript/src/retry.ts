@@ -10,6 +10,8 @@ interface Details {
   untrusted?: boolean
   /** The pause that the node has asked for, in milliseconds. */
   pause?: number
+  /** The node is overloaded, so it needs the whole pause. */
+  busy?: boolean
 }
 
 /** A failure after which another attempt can succeed. It never reaches the caller. */
@@ -26,11 +28,14 @@ const pauseMin = 10
 const pauseMax = 1000
 
 /** Waits after `failures` failed attempts. The jitter keeps clients from coming back together. */
-export function backOff(failures: number, last: Again, signal: AbortSignal): Promise<void> {
+export function backOff(failures: number, last: Again, signal: AbortSignal, least = 0): Promise<void> {
   // Retry-After counts in seconds, and most waits are far shorter. So it only limits the pause.
   const most = Math.min(Math.max(pauseMax, last.details.pause || 0), 5 * pauseMax)
-  return sleep(Math.min(pauseMin * 2 ** failures, most) * (0.5 + Math.random() / 2), signal)
+  return sleep(least + Math.min(pauseMin * 2 ** failures, most) * (0.5 + Math.random() / 2), signal)
 }
+
+/** Returns the milliseconds for which a node wants no other attempt; 0 unless it is overloaded. */
+export const busyPause = ({ details }: Again) => (details.busy ? Math.min(details.pause || 0, 5 * pauseMax) : 0)
 
 /** Ends early at the signal. */
 export function sleep(ms: number, signal: AbortSignal): Promise<void> {

@@ -12,7 +12,7 @@ import {
 } from './http.js'
 import type { OutageLog } from './log.js'
 import { parseProof, parseRoot, type SignedRoot, signerOf, sizeOf, verifyConsistency, verifyRoot } from './root.js'
-import { Again, backOff, join } from './retry.js'
+import { Again, backOff, busyPause, join } from './retry.js'
 import type { Identity, State, Accepted } from './state.js'
 import { parseTxID } from './txid.js'
 import { Certificate } from './x509.js'
@@ -118,6 +118,7 @@ export class Session {
     const { signal } = deadline
     const began = performance.now()
     let last: Again | undefined
+    let asked = 0 // the longest pause that a busy node has asked for in this round
     try {
       for (let failures = 0; ; failures++) {
         this.check()
@@ -129,7 +130,10 @@ export class Session {
           if (!signal.aborted || !last) last = error // the deadline is not the cause
           if (!signal.aborted) this.report(node, error, began)
           this.failed(node, error)
-          await backOff(failures, error, signal)
+          asked = Math.max(asked, busyPause(error))
+          const triedAll = (failures + 1) % this.setup.nodes.length === 0
+          await backOff(failures, error, signal, triedAll ? asked : 0)
+          if (triedAll) asked = 0
           if (signal.aborted || enough?.(error)) throw giveUp(last)
         }
       }

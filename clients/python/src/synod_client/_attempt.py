@@ -5,6 +5,8 @@ import time
 
 from .result import Result
 
+_BUSY_PAUSE_MAX = 5
+
 
 class Unavailable(Exception):
     """An attempt has failed, and another may succeed.
@@ -18,6 +20,7 @@ class Unavailable(Exception):
     def __init__(self, cause: str, sent: bool = False, detail: str = "", routine: bool = False) -> None:
         super().__init__(f"{cause}: {detail}" if detail else cause)
         self.cause, self.sent, self.routine = cause, sent, routine
+        self.pause = 0  # the seconds for which a busy node wants no other attempt
 
 
 class Refused(Unavailable):
@@ -27,6 +30,10 @@ class Refused(Unavailable):
         code, message = result.error()
         name = code if re.fullmatch("[A-Za-z]{1,64}", code) else "without a code"
         super().__init__(f"{result.status} {name}", sent, message[:200], routine=result.status == 202)
+        # The causes of other refusals, such as an election, usually pass much sooner than the header says.
+        seconds = result.headers.get("retry-after", "")
+        if code == "NodeBusy" and re.fullmatch("[0-9]{1,10}", seconds):
+            self.pause = min(int(seconds), _BUSY_PAUSE_MAX)
 
 
 class Unverified(Unavailable):

@@ -101,6 +101,7 @@ class Session:
     async def run(self, deadline: Deadline, attempt: Callable[[Node], Awaitable[T]]) -> T:
         """Repeats `attempt` at one node after the other, until it does not raise Unavailable."""
         pause, failures, reason = _PAUSE_MIN, 0, ""
+        asked = 0  # the longest pause that a busy node has asked for in this round
         quiet = Deadline(min(_QUIET_SECONDS, deadline.seconds / 2))
         refusal: IdentityError | EvidenceError | None = None
         while True:
@@ -121,6 +122,7 @@ class Session:
                 self.log.failed(url, error.cause, routine=error.routine or quiet.left() > 0)
                 if deadline.left() or not reason:
                     reason = f"{url.netloc.decode()}: {error}"
+                asked = max(asked, error.pause)
                 if isinstance(error, Unverified):
                     self._trust_until = 0
             except BaseException as error:
@@ -135,7 +137,8 @@ class Session:
             if failures % len(self._urls) == 0:
                 if refusal:
                     raise refusal
-                await self.runtime.pause(min(deadline.left(), pause * random.uniform(0.5, 1)))
+                await self.runtime.pause(min(deadline.left(), max(asked, pause * random.uniform(0.5, 1))))
+                asked = 0
                 pause = min(2 * pause, _PAUSE_MAX)
             if not deadline.left():
                 raise refusal or self._timeout(deadline, reason)
