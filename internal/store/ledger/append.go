@@ -148,7 +148,7 @@ func (l *Log) appendSegment(first synod.SeqNo, entries [][]byte, heads []head, c
 		return l.fail("sync", c.path(), err)
 	}
 	if isNew {
-		if err := l.fs.SyncDir(c.dir); err != nil {
+		if err := l.syncDir(c.dir); err != nil {
 			return l.fail("sync", c.dir, err)
 		}
 	}
@@ -225,7 +225,7 @@ func (l *Log) write(f File, c *chunk, entries [][]byte, positions []uint32, head
 func (l *Log) undoWrite(h *handle, c *chunk, isNew bool, cause error) error {
 	var err error
 	if isNew {
-		err = errors.Join(h.release(), l.fs.Remove(c.path()), l.fs.SyncDir(c.dir))
+		err = errors.Join(h.release(), l.fs.Remove(c.path()), l.syncDir(c.dir))
 	} else {
 		err = errors.Join(h.file.Truncate(c.size), h.file.Sync())
 	}

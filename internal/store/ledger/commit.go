@@ -39,7 +39,7 @@ func (l *Log) rename(c *chunk) error {
 	if err := l.fs.Rename(c.path(), path); err != nil {
 		return ioError("rename", c.path(), err)
 	}
-	if err := l.fs.SyncDir(c.dir); err != nil {
+	if err := l.syncDir(c.dir); err != nil {
 		return l.fail("sync", c.dir, err)
 	}
 	l.mu.Lock()

@@ -9,6 +9,7 @@ import (
 	"sync/atomic"
 
 	"synod"
+	"synod/internal/base/shortage"
 )
 
 // DefaultCacheFiles is the number of completed chunks whose files stay open for reading.
@@ -144,6 +145,17 @@ func (l *Log) writable() error {
 		return ErrClosed
 	}
 	return l.failed
+}
+
+// syncDir syncs a directory for the writer, which cannot go on after a failed sync. If no descriptor is free
+// to open the main directory, it uses the one that holds the lock.
+func (l *Log) syncDir(dir string) error {
+	err := l.fs.SyncDir(dir)
+	locked, ok := l.lock.(interface{ Sync() error })
+	if ok && dir == l.cfg.Dir && errors.Is(shortage.Cause(err), shortage.ErrFiles) {
+		return locked.Sync()
+	}
+	return err
 }
 
 // fail makes the log refuse all further writes. It returns the error.

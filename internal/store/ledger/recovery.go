@@ -38,7 +38,7 @@ func (l *Log) EndRecovery() error {
 		if err := l.fs.Rename(c.path(), filepath.Join(c.dir, name.String())); err != nil {
 			return l.fail("rename", c.path(), err)
 		}
-		if err := l.fs.SyncDir(c.dir); err != nil {
+		if err := l.syncDir(c.dir); err != nil {
 			return l.fail("sync", c.dir, err)
 		}
 		l.mu.Lock()
@@ -89,7 +89,7 @@ func (l *Log) finishRecovery(files []string, elsewhere []Name) ([]string, error)
 		if err := l.fs.Rename(path, filepath.Join(l.cfg.Dir, files[at])); err != nil {
 			return nil, ioError("rename", path, err)
 		}
-		if err := l.fs.SyncDir(l.cfg.Dir); err != nil {
+		if err := l.syncDir(l.cfg.Dir); err != nil {
 			return nil, ioError("sync", l.cfg.Dir, err)
 		}
 		left = slices.Delete(left, i, i+1)

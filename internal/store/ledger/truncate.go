@@ -35,21 +35,31 @@ func (l *Log) truncate(last synod.SeqNo) error {
 	if err != nil {
 		return err
 	}
-	l.mu.Lock()
-	l.epoch++
-	l.last = last
 	i := len(l.chunks)
 	for i > 0 && l.chunks[i-1].start > last {
 		i--
 	}
+	var shorter *chunk
+	var h *handle
+	if i > 0 && l.chunks[i-1].end > last {
+		shorter, h = l.chunks[i-1], l.chunks[i-1].h
+	}
+	if shorter != nil && h == nil { // before any change, so that the log outlasts a shortage of descriptors
+		f, err := l.fs.Open(shorter.path(), true)
+		if err != nil {
+			return ioError("open", shorter.path(), err)
+		}
+		h = newHandle(f, shorter.path())
+	}
+	l.mu.Lock()
+	l.epoch++
+	l.last = last
 	removed := slices.Clone(l.chunks[i:])
 	l.chunks = slices.Clip(l.chunks[:i])
 	for _, c := range removed {
 		l.cache.drop(c)
 	}
-	var shorter *chunk
-	if i > 0 && l.chunks[i-1].end > last {
-		shorter = l.chunks[i-1]
+	if shorter != nil {
 		kept := int(last - shorter.start + 1)
 		shorter.end, shorter.size = last, int64(shorter.positions[kept])
 		shorter.positions = slices.Clone(shorter.positions[:kept])
@@ -66,7 +76,7 @@ func (l *Log) truncate(last synod.SeqNo) error {
 	if shorter == nil {
 		return nil
 	}
-	return l.cut(shorter)
+	return l.cut(shorter, h)
 }
 
 func (l *Log) remove(c *chunk) error {
@@ -79,7 +89,7 @@ func (l *Log) remove(c *chunk) error {
 	if err := l.fs.Remove(c.path()); err != nil {
 		return l.fail("remove", c.path(), err)
 	}
-	if err := l.fs.SyncDir(c.dir); err != nil {
+	if err := l.syncDir(c.dir); err != nil {
 		return l.fail("sync", c.dir, err)
 	}
 	return nil
@@ -87,15 +97,7 @@ func (l *Log) remove(c *chunk) error {
 
 // cut shortens a chunk's file to its remaining entries, and makes the chunk the active one.
 // At least one entry must remain.
-func (l *Log) cut(c *chunk) error {
-	h := c.h
-	if h == nil {
-		f, err := l.fs.Open(c.path(), true)
-		if err != nil {
-			return l.fail("open", c.path(), err)
-		}
-		h = newHandle(f, c.path())
-	}
+func (l *Log) cut(c *chunk, h *handle) error {
 	if err := l.reopen(h.file, c.path(), c.size, c.complete); err != nil {
 		return err
 	}
