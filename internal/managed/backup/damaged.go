@@ -24,7 +24,7 @@ func Damaged(ctx context.Context, dir string) bool {
 	if _, err := os.Lstat(dir); errors.Is(err, fs.ErrNotExist) {
 		return false
 	}
-	if _, err := os.ReadDir(dir); err != nil {
+	if _, err := despiteShortage(os.ReadDir, dir); err != nil {
 		return true
 	}
 	left, meter := int64(inspectMax), progress.Begin(ctx, "looking for damage", 0)
@@ -33,7 +33,7 @@ func Damaged(ctx context.Context, dir string) bool {
 		if left > 0 && n.Start < gapless {
 			return true
 		}
-		f, err := os.Open(filepath.Clean(filepath.Join(dir, n.String())))
+		f, err := despiteShortage(os.Open, filepath.Clean(filepath.Join(dir, n.String())))
 		if err != nil {
 			return true
 		}

@@ -5,12 +5,15 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
+	"errors"
 	"os"
 	"path/filepath"
 	"slices"
+	"time"
 
 	"synod"
 	"synod/internal/base/progress"
+	"synod/internal/base/shortage"
 	"synod/internal/store/check"
 	"synod/internal/store/ledger"
 	"synod/internal/store/tables"
@@ -77,9 +80,24 @@ func First(dir string) (first synod.SeqNo) {
 	return first
 }
 
+// shortageRetry is the pause between two attempts to open a file during a shortage.
+const shortageRetry = 200 * time.Millisecond
+
+// despiteShortage calls open again until descriptors and memory suffice. Callers take any error for the end of a ledger, or
+// for damage, and a recovery could then drop commits.
+func despiteShortage[T any](open func(name string) (T, error), name string) (T, error) {
+	for {
+		opened, err := open(name)
+		if cause := shortage.Cause(err); cause == nil || errors.Is(cause, shortage.ErrDisk) {
+			return opened, err
+		}
+		time.Sleep(shortageRetry)
+	}
+}
+
 // newestFirst lists the files of a ledger, without those of failed recoveries.
 func newestFirst(dir string) []ledger.Name {
-	entries, err := os.ReadDir(dir)
+	entries, err := despiteShortage(os.ReadDir, dir)
 	if err != nil {
 		return nil
 	}
@@ -118,7 +136,7 @@ func OpenService(ctx context.Context, dir string) (certificate string) {
 
 // eachEntry calls do for the entries of a ledger file that can be read.
 func eachEntry(file string, start synod.SeqNo, meter *progress.Meter, do func(*ledger.Entry)) {
-	f, err := os.Open(file)
+	f, err := despiteShortage(os.Open, file)
 	if err != nil {
 		return
 	}
