@@ -14,6 +14,7 @@ import (
 	"synod"
 	"synod/internal/base/backoff"
 	"synod/internal/base/ctxtime"
+	"synod/internal/base/shortage"
 	"synod/internal/node/config"
 	"synod/internal/node/core"
 	"synod/internal/node/join"
@@ -46,6 +47,7 @@ type Backfill struct {
 type BackfillDeps struct {
 	Config  *config.Config
 	Log     core.Logger
+	Pauses  *shortage.Pauses
 	Self    synod.NodeID
 	State   *core.State
 	Ledger  *ledger.Log
@@ -74,6 +76,9 @@ func (b *Backfill) Stuck() (why string, lost bool) {
 	}
 	return "", false
 }
+
+// backfillPart is the name of the Backfill in the list of paused parts.
+const backfillPart = "fetching of ledger files"
 
 // errNobodyHas means that each other node has said that it lacks a file.
 var errNobodyHas = errors.New("no other node has it")
@@ -163,6 +168,7 @@ func (b *Backfill) complete(ctx context.Context, at provenRoot) {
 		}
 		asked := b.nodes()
 		before, err := b.step(ctx, at, from, to)
+		b.Pauses.Record(ctx, backfillPart, err)
 		if err == nil {
 			at, pause = before, backfillPauseMin
 			b.stuck.Store(nil)
@@ -171,7 +177,7 @@ func (b *Backfill) complete(ctx context.Context, at provenRoot) {
 		if pause >= backfillPauseStuck {
 			b.stuck.Store(stuckBy(err))
 		}
-		if ctx.Err() == nil {
+		if ctx.Err() == nil && shortage.Cause(err) == nil {
 			b.sayOnce(ctx, "", "earlier ledger files are missing; retrying", err, slog.Uint64("from", uint64(from)), slog.Uint64("to", uint64(to)))
 		}
 		if b.rest(ctx, pause, asked) {
@@ -194,7 +200,17 @@ func (b *Backfill) rest(ctx context.Context, pause time.Duration, asked []peerAd
 }
 
 func (b *Backfill) finish(ctx context.Context, began time.Time) {
-	if err := errors.Join(b.Ledger.Reunite(), b.Ledger.EndReceiving()); err != nil {
+	tidy := func() error {
+		err := errors.Join(b.Ledger.Reunite(), b.Ledger.EndReceiving())
+		b.Pauses.Record(ctx, backfillPart, err)
+		return err
+	}
+	err := tidy()
+	for shortage.Cause(err) != nil && ctx.Err() == nil {
+		_ = ctxtime.Sleep(ctx, backfillPauseMin)
+		err = tidy()
+	}
+	if err != nil {
 		b.Log.LogAttrs(ctx, slog.LevelWarn, "cannot tidy the ledger directory", slog.String("err", err.Error()))
 	}
 	if files := b.Fetched.Files.Load(); files > 0 {
@@ -218,7 +234,7 @@ func (b *Backfill) step(ctx context.Context, at provenRoot, from, to synod.SeqNo
 		return at, fmt.Errorf("no committed ledger file ends with entry %d", at.seqno)
 	}
 	before, err := b.verifyOwn(ctx, name, at)
-	if err == nil || ctx.Err() != nil {
+	if err == nil || ctx.Err() != nil || shortage.Cause(err) != nil {
 		return before, err
 	}
 	b.sayOnce(ctx, name.String(), "a ledger file of this node is damaged; replacing it by the copy of another node", err)
@@ -338,11 +354,11 @@ func (b *Backfill) receive(ctx context.Context, p peerAddress, name ledger.Name,
 }
 
 // errDiskFull means that the disk needs its free space for new entries.
-var errDiskFull = errors.New("the disk is nearly full: make room, or set ledger.fetch_missing_files to false")
+var errDiskFull = fmt.Errorf("%w: make room, or set ledger.fetch_missing_files to false", shortage.ErrDisk)
 
-// localFault reports whether an error has its cause on this node's disk.
+// localFault reports whether an error has its cause on this node's machine.
 func localFault(err error) bool {
-	return errors.As(err, new(*ledger.IOError)) || errors.Is(err, errDiskFull)
+	return errors.As(err, new(*ledger.IOError)) || shortage.Cause(err) != nil
 }
 
 // backfillReserve is what remains free on the disk for new entries.

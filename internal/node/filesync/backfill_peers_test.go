@@ -20,6 +20,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"synod/internal/base/shortage"
 	"synod/internal/crypto/merkle"
 	"synod/internal/lab/testkit/tier"
 	"synod/internal/node/config"
@@ -136,7 +137,7 @@ func newcomer(t *testing.T, said io.Writer, missing []ledger.Chunk, peers ...*ho
 	cfg.Ledger.Directory = dir
 	life := core.NewLifeCycle(core.LifeCycleDeps{ID: &core.Identity{}})
 	life.TakeRole()
-	deps := BackfillDeps{Config: cfg, Log: core.Logger{Logger: log}, State: life.State, Ledger: chunks, Roster: core.NewRoster()}
+	deps := BackfillDeps{Config: cfg, Log: core.Logger{Logger: log}, Pauses: shortage.NewPauses(log), State: life.State, Ledger: chunks, Roster: core.NewRoster()}
 	b := &Backfill{BackfillDeps: deps, begun: make(chan provenRoot, 1), space: ledger.Space}
 	b.web = b.open(&tls.Config{InsecureSkipVerify: true, VerifyConnection: func(tls.ConnectionState) error { return nil }}) //nolint:gosec // a test's own servers
 	b.nodes = func() (list []peerAddress) {
@@ -256,7 +257,7 @@ func TestBackfillSparesDisk(t *testing.T) {
 		return 6 << 30, 100 << 30, true
 	}
 	b.complete(t.Context(), begun)
-	if b.Ledger.Oldest() != 1 || strings.Count(said.String(), "the disk is nearly full") != 1 {
+	if b.Ledger.Oldest() != 1 || strings.Count(said.String(), "nearly full") != 1 || !strings.Contains(said.String(), "continuing after") || len(b.Pauses.List()) != 0 {
 		t.Errorf("the ledger begins at %d:\n%s", b.Ledger.Oldest(), &said)
 	}
 }

@@ -8,11 +8,11 @@ import (
 	"maps"
 	"slices"
 	"sync/atomic"
-	"syscall"
 	"time"
 
 	"synod"
 	"synod/internal/base/ctxtime"
+	"synod/internal/base/shortage"
 	"synod/internal/consensus"
 	"synod/internal/node/config"
 	"synod/internal/node/core"
@@ -63,6 +63,7 @@ type scrubPass struct {
 type ScrubberDeps struct {
 	Config  *config.Config
 	Log     core.Logger
+	Pauses  *shortage.Pauses
 	State   *core.State
 	Ledger  *ledger.Log
 	Replica *consensus.Replica
@@ -168,6 +169,7 @@ func (s *Scrubber) continuePass(ctx context.Context) {
 // needed. ok is false if there is no result.
 func (s *Scrubber) verify(ctx context.Context, seqno synod.SeqNo, needed bool) (file ledger.Inspected, ok bool) {
 	file, err := s.History.VerifyFile(ctx, seqno)
+	s.Pauses.Record(ctx, "scrubbing", err)
 	switch {
 	case ctx.Err() != nil:
 		return file, false
@@ -189,8 +191,7 @@ func (s *Scrubber) verify(ctx context.Context, seqno synod.SeqNo, needed bool) (
 
 // isTemporary reports whether an error says nothing about the file. Clients can use up the descriptors.
 func isTemporary(err error) bool {
-	causes := []error{ledger.ErrInterrupted, syscall.EMFILE, syscall.ENFILE, syscall.ENOMEM}
-	return slices.ContainsFunc(causes, func(cause error) bool { return errors.Is(err, cause) })
+	return errors.Is(err, ledger.ErrInterrupted) || shortage.Cause(err) != nil
 }
 
 // report logs a file once when it is found damaged, and once when it is repaired.

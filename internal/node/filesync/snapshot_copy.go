@@ -11,6 +11,7 @@ import (
 
 	"synod"
 	"synod/internal/base/ctxtime"
+	"synod/internal/base/shortage"
 	"synod/internal/consensus"
 	"synod/internal/node/config"
 	"synod/internal/node/core"
@@ -32,6 +33,7 @@ type SnapshotCopier struct {
 type SnapshotCopierDeps struct {
 	Config    *config.Config
 	Log       core.Logger
+	Pauses    *shortage.Pauses
 	Service   *custody.Service
 	Store     *kv.Store
 	Snapshots *snapshot.Dir
@@ -56,20 +58,27 @@ func (s *SnapshotCopier) OnEvidence(synod.TxID, kv.MapWrites) {
 // Run fetches each new snapshot. If they come faster than that, it skips to the newest.
 func (s *SnapshotCopier) Run(ctx context.Context) error {
 	cfg := &s.Config.Snapshots.BackupFetch
+	retry := newSnapshotRetry(s.Config.Snapshots.Directory)
 	for cfg.Enabled {
 		select {
 		case <-ctx.Done():
 			return nil
 		case <-s.due:
+		case <-retry.tick():
+			if !retry.due() {
+				continue
+			}
 		}
 		seqno := recordedSnapshot(s.Store)
 		err := s.fetch(ctx, seqno)
-		for try := int64(1); err != nil && try < cfg.Tries && ctx.Err() == nil; try++ {
+		for try := int64(1); err != nil && shortage.Cause(err) == nil && try < cfg.Tries && ctx.Err() == nil; try++ {
 			_ = ctxtime.Sleep(ctx, cfg.Wait) // the primary completes the file only after the commit
 			err = s.fetch(ctx, seqno)
 		}
 		s.web.CloseIdleConnections()
-		if err != nil && ctx.Err() == nil {
+		retry.record(err)
+		s.Pauses.Record(ctx, "copies of snapshots", err)
+		if err != nil && retry.cause == nil && ctx.Err() == nil {
 			s.Log.LogAttrs(ctx, slog.LevelWarn, "failed to fetch the primary's snapshot", slog.Uint64("seqno", uint64(seqno)), slog.String("err", err.Error()))
 		}
 	}

@@ -13,9 +13,9 @@ import (
 )
 
 // triggerSnapshot makes a snapshot due at the signature after tx.
-func (s *FileServer) triggerSnapshot(tx *kv.Tx) error {
+func triggerSnapshot(tx *kv.Tx, self synod.NodeID) error {
 	tx.SetFlag(kv.FlagSnapshot)
-	return putLogStart(tx, s.Self)
+	return putLogStart(tx, self)
 }
 
 // putLogStart repeats the recorded beginning of a node's log, because a transaction needs a write.
@@ -36,7 +36,7 @@ func (s *FileServer) ServeCreateSnapshot(c *app.Context) error {
 	case !s.Replica.Role().Leading:
 		return s.Locator.RedirectToPrimary(c, "/node/snapshot:create")
 	}
-	return s.triggerSnapshot(c.Tx().(*kv.Tx))
+	return triggerSnapshot(c.Tx().(*kv.Tx), s.Self)
 }
 
 // snapshotClock decides when a snapshot is due by snapshots.time_interval.
@@ -70,7 +70,8 @@ func (s *FileServer) RunSnapshotClock(ctx context.Context) error {
 		if !clock.due(time.Now(), recordedSnapshot(s.Store), s.Replica.Committed().SeqNo, s.Replica.Role().Leading) {
 			return
 		}
-		if err := s.Transact(s.triggerSnapshot); err != nil && ctx.Err() == nil {
+		err := s.Transact(func(tx *kv.Tx) error { return triggerSnapshot(tx, s.Self) })
+		if err != nil && ctx.Err() == nil {
 			clock.last = recordedSnapshot(s.Store)
 			s.Log.LogAttrs(ctx, slog.LevelWarn, "failed to trigger a snapshot; retrying after snapshots.time_interval", slog.String("err", err.Error()))
 		}

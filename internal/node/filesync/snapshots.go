@@ -9,6 +9,7 @@ import (
 
 	"synod"
 	"synod/internal/base/ctxtime"
+	"synod/internal/base/shortage"
 	"synod/internal/consensus"
 	"synod/internal/consensus/apply"
 	"synod/internal/node/config"
@@ -33,6 +34,7 @@ type SnapshotWriter struct {
 type SnapshotWriterDeps struct {
 	Config     *config.Config
 	Log        core.Logger
+	Pauses     *shortage.Pauses
 	Self       synod.NodeID
 	OnHardware bool
 	Origin     *core.Origin
@@ -42,6 +44,7 @@ type SnapshotWriterDeps struct {
 	Machine    *apply.Machine
 	Snapshots  *snapshot.Dir
 	Replica    *consensus.Replica
+	Transact   core.Transact
 	Host       *host.Host
 	Secrets    *secrets.Chain
 }
@@ -87,23 +90,39 @@ func (s *SnapshotWriter) Pin(seqno synod.SeqNo) {
 }
 
 // Run writes the snapshots that are due, one at a time. Then it removes old ones, as
-// configured.
+// configured. After a shortage it triggers a new snapshot, because a state that stays pinned needs more and
+// more memory.
 func (s *SnapshotWriter) Run(ctx context.Context) error {
 	look := time.NewTicker(s.Config.FilesCleanup.Interval)
 	defer look.Stop()
+	retry := newSnapshotRetry(s.Config.Snapshots.Directory)
+	record := func(err error) {
+		retry.record(err)
+		s.Pauses.Record(ctx, "snapshots", err)
+	}
+	var again <-chan time.Time
 	for {
 		s.removeOld(ctx)
 		select {
 		case <-ctx.Done():
 			return nil
 		case <-look.C:
+		case <-again:
+			if !s.Replica.Role().Leading {
+				record(consensus.ErrNotPrimary) // snapshots are another node's work now
+			} else if retry.due() {
+				_ = s.Transact(func(tx *kv.Tx) error { return triggerSnapshot(tx, s.Self) }) // it is tried again
+			}
+			again = retry.tick()
 		case job := <-s.due:
 			name, err := s.write(ctx, job)
 			job.tx.Release()
+			record(err)
+			again = retry.tick()
 			switch {
 			case err == nil:
 				s.Log.Info(ctx, "Snapshot written", slog.String("file", name))
-			case ctx.Err() == nil:
+			case ctx.Err() == nil && retry.cause == nil:
 				s.Log.LogAttrs(ctx, slog.LevelWarn, "failed to write a snapshot", slog.Uint64("seqno", uint64(job.seqno)), slog.String("err", err.Error()))
 			}
 		}

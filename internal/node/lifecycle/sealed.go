@@ -9,6 +9,7 @@ import (
 
 	"synod"
 	"synod/app"
+	"synod/internal/base/shortage"
 	"synod/internal/node/config"
 	"synod/internal/node/core"
 	"synod/internal/node/custody"
@@ -33,6 +34,7 @@ type Sealer struct {
 type SealerDeps struct {
 	Config   *config.Config
 	Log      core.Logger
+	Pauses   *shortage.Pauses
 	Service  *custody.Service
 	Platform *core.Platform
 	State    *core.State
@@ -112,6 +114,7 @@ func (s *Sealer) Run(ctx context.Context) error {
 		}
 		again = nil
 		err := s.seal(ctx)
+		s.Pauses.Record(ctx, "sealing", err)
 		if errors.Is(err, custody.ErrRekeyPending) { // a node gets the secret before its store has the entry
 			again = time.After(installEvery)
 			continue
