@@ -159,6 +159,8 @@ func (b *batch) write(lines lines) *app.Response {
 			return unwritten(resp)
 		case resp.Status == 503 && b.ordered == 0 && errorIn(resp).Code == synod.CodeTooFewVoters:
 			return resp
+		case resp.Status == 507 && b.ordered == 0:
+			return resp
 		case resp.Status != 204 || err != nil:
 			return b.interrupted(resp, errorIn(resp).Message)
 		case b.ordered == 0:
@@ -212,10 +214,14 @@ func (b *batch) interrupted(resp *app.Response, cause string) *app.Response {
 		e.Message += ", and perhaps the next one"
 	}
 	e.Message += ". " + strings.TrimSuffix(cause, ".") + ". Send the batch again; this duplicates those of its entries that get committed."
-	if resp.Status == 504 {
-		e.Status = 504
+	// Clients repeat a 503 by themselves. With a full store, each repeat would duplicate the first lines.
+	if resp.Status == 504 || resp.Status == 507 {
+		e.Status = resp.Status
 	}
 	out := refusal(e) // without the step's transaction and status, which would seem to be the batch's
+	if resp.Status == 507 {
+		out.Header.Set("retry-after", resp.Header.Get("retry-after"))
+	}
 	out.Close = resp.Close
 	return out
 }

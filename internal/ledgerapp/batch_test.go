@@ -205,6 +205,8 @@ func TestABatchSucceedsOnlyIfAllLinesAreCommitted(t *testing.T) {
 		"busy":        {[]*app.Response{checked, first, busy, busy, ordered("2.7", synod.TxCommitted)}, 200, `"entries":2`},
 		"always busy": {append([]*app.Response{checked, first}, slices.Repeat([]*app.Response{busy}, pausesMax+1)...), 503, "Busy."},
 		"few voters":  {[]*app.Response{checked, failed(503, synod.CodeTooFewVoters, "Wait.")}, 503, synod.CodeTooFewVoters},
+		"full":        {[]*app.Response{checked, failed(507, synod.CodeStoreFull, "Full.")}, 507, synod.CodeStoreFull},
+		"full later":  {[]*app.Response{checked, first, failed(507, synod.CodeStoreFull, "Full.")}, 507, "1 of its 2 entries"},
 		"not open":    {[]*app.Response{closed()}, 503, "not open"},
 		"closed now":  {[]*app.Response{checked, closed()}, 503, "not open"},
 		"old primary": {[]*app.Response{failed(404, synod.CodeResourceNotFound, "Unknown path: /batches.")}, 503, "older release"},
