@@ -51,6 +51,7 @@ type Replica interface {
 	Status(id synod.TxID) synod.TxStatus
 	ViewHistory(since synod.View) []synod.TxID
 	Interest()
+	Quota() consensus.Quota
 }
 
 var _ Replica = (*consensus.Replica)(nil)

@@ -105,6 +105,7 @@ func (n *fakeNode) Status(id synod.TxID) synod.TxStatus {
 	return synod.StatusOf(id, view, n.committed())
 }
 
+func (n *fakeNode) Quota() consensus.Quota              { return consensus.Quota{} }
 func (n *fakeNode) Uncommitted() int                    { return n.uncommitted }
 func (n *fakeNode) ViewHistory(synod.View) []synod.TxID { return nil }
 func (n *fakeNode) Interest()                           {}

@@ -23,14 +23,14 @@ const (
 
 // records counts the weight of the idempotency records that were written since the last search.
 type records struct {
-	most  int64 // weight of the records that are kept
+	most  func() int64 // weight of the records that are kept
 	added atomic.Int64
 	wake  chan struct{} // buffer of one
 }
 
 // forgetAfter returns the weight of new records that starts a search at once. A search reads all
 // records, so this many writes share its cost.
-func (r *records) forgetAfter() int64 { return r.most / 4 }
+func (r *records) forgetAfter() int64 { return r.most() / 4 }
 
 func (r *records) add(weight int) {
 	if weight > 0 && r.added.Add(int64(weight)) >= r.forgetAfter() {
@@ -47,11 +47,22 @@ func (r *records) search() {
 
 // full reports that records come faster than they are removed.
 func (r *records) full() bool {
-	if r.added.Load() < r.most {
+	if r.added.Load() < r.most() {
 		return false
 	}
 	r.search()
 	return true
+}
+
+// recordsRoom returns the weight of the records to keep. A full store refuses no write for its record, and
+// the smallest voter may have far less memory than this node. So records give way near the limit.
+func (s *Server) recordsRoom() int64 {
+	quota := s.cfg.Replica.Quota()
+	if quota.Limit == 0 {
+		return s.cfg.RecordBytes
+	}
+	free := quota.Limit - s.cfg.Store.Size().State
+	return min(max(free, quota.Reserve()), s.cfg.RecordBytes)
 }
 
 // ForgetKeys keeps the records of idempotency keys within their limits, until ctx ends. It writes
@@ -84,7 +95,7 @@ func (s *Server) forgetSurplus() error {
 		return nil
 	}
 	tx := s.cfg.Store.Begin()
-	rows := idempotency.Surplus(tx, s.cfg.Now(), int(s.records.most))
+	rows := idempotency.Surplus(tx, s.cfg.Now(), int(s.records.most()))
 	tx.Release()
 	for batch := range slices.Chunk(rows, forgetBatch) {
 		tx := s.cfg.Store.Begin()

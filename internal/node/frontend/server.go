@@ -129,8 +129,9 @@ func New(cfg Config) (*Server, error) {
 	cfg.RecordBytes = cmp.Or(cfg.RecordBytes, idempotency.BytesMax)
 	s := &Server{
 		cfg: cfg, mounts: map[string]*mount{}, queue: newQueue(), lists: newQueue(),
-		responses: cfg.Budget.Account(forwardedFree), records: records{most: cfg.RecordBytes, wake: make(chan struct{}, 1)},
+		responses: cfg.Budget.Account(forwardedFree), records: records{wake: make(chan struct{}, 1)},
 	}
+	s.records.most = s.recordsRoom
 	for _, m := range cfg.Mounts {
 		mm := &mount{Mount: m, node: m.Prefix == "/node", governs: m.Prefix == governancePrefix}
 		mm.common = s.common(mm)
