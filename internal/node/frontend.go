@@ -182,7 +182,7 @@ func (n *Node) newHistory() *historical.History {
 		Loading: func() bool { return n.life.Startup() == core.StateReadingPrivateLedger },
 		Store:   n.store, Hidden: n.life.PrivateHidden, OnHardware: n.gate.OnHardware, Tree: n.tree, Secrets: n.gate.LedgerSecrets(),
 		Service: n.service.Certificate, Endorse: n.gate.EndorseFormer, SignRoot: n.id.SignRoot, Logger: n.log.Logger,
-		SoftLimit: n.memory.Historical, Spare: n.spareForHistory, SignatureBytes: n.memory.Signatures,
+		SoftLimit: n.memory.Historical, Spare: n.spareForHistory, SignatureBytes: n.memory.Signatures, FeedBytes: n.memory.Feeds,
 	})
 }
 

@@ -124,7 +124,7 @@ func (h *History) Changes(ctx context.Context, q app.FeedQuery, tell func(*app.S
 		return app.ErrTooManyFeeds
 	}
 	defer func() { h.feeds.leave(q.Caller, behind) }()
-	f := feed{h: h, next: q.After + 1, maps: q.Maps}
+	f := feed{h: h, caller: q.Caller, next: q.After + 1, maps: q.Maps}
 	f.private = !q.MapsOnly || slices.ContainsFunc(q.Maps, func(m string) bool { return !isPublic(m) })
 	due := time.NewTicker(aliveEvery)
 	defer due.Stop()
@@ -142,10 +142,11 @@ func (h *History) Changes(ctx context.Context, q app.FeedQuery, tell func(*app.S
 	for {
 		moved := h.cfg.Moved() // read it first, so that no commit is missed
 		if last := h.cfg.Committed().SeqNo; f.next <= last {
-			if err := f.read(ctx, last); err != nil {
+			var err error
+			moved, err = f.read(ctx, last)
+			if err != nil {
 				return err
 			}
-			moved = atOnce
 			if behind && !h.farBehind(f.next) {
 				behind = false
 				h.feeds.caughtUp(q.Caller)
@@ -181,24 +182,30 @@ func (h *History) upTo(seqno synod.SeqNo) synod.TxID {
 // feed is one reader of committed transactions. It keeps only the data of one read in
 // memory. A slow client gets its events later.
 type feed struct {
-	h    *History
-	next synod.SeqNo // next transaction to read
-	maps []string
-	tell func(*app.State) error
+	h      *History
+	caller string
+	next   synod.SeqNo // next transaction to read
+	maps   []string
+	tell   func(*app.State) error
 	// private is false if the reader sees only public maps. Nothing is decrypted then.
 	private bool
 }
 
 // read reads some of the transactions up to last. It calls tell for those that wrote to the
-// maps.
-func (f *feed) read(ctx context.Context, last synod.SeqNo) error {
-	states, err := f.h.fetchChanges(f.next, last, f.private)
+// maps. The channel is closed when the feed may read again.
+func (f *feed) read(ctx context.Context, last synod.SeqNo) (<-chan struct{}, error) {
+	states, wait, err := f.fetch(ctx, last)
 	if errors.Is(err, ledger.ErrNotFound) {
-		return f.h.missing(f.next)
+		return nil, f.h.missing(f.next)
 	}
-	if err != nil {
-		return err
+	if err != nil || wait != nil {
+		return wait, err
 	}
+	defer f.h.feedMemory.add(f.caller, -weightOf(states))
+	return atOnce, f.tellAll(ctx, states)
+}
+
+func (f *feed) tellAll(ctx context.Context, states []*state) error {
 	for _, s := range states {
 		if err := ctx.Err(); err != nil {
 			return err

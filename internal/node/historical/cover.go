@@ -29,7 +29,7 @@ func (h *History) fetchChanges(from, to synod.SeqNo, private bool) ([]*state, er
 		if private {
 			s, err = h.open(e)
 		} else {
-			s = &state{id: e.TxID}
+			s = &state{id: e.TxID, size: stateSize(e)}
 			s.maps, err = kv.DecodeDomain(e.PublicMaps, true)
 		}
 		if err != nil {

@@ -27,5 +27,5 @@
 //
 // Reading order: history.go, request.go, fetch.go, signature.go, signature_cache.go, confirm.go, proven.go, secret.go,
 // state.go, proof.go, later.go, service.go, root.go; scan.go, follow.go and prepare.go for indexes;
-// at.go, checkpoint.go, changes.go, cover.go; verify_file.go for the scrubber.
+// at.go, checkpoint.go, changes.go, feed_memory.go, cover.go; verify_file.go for the scrubber.
 package historical

@@ -84,6 +84,8 @@ type Config struct {
 	Spare func() int64
 	// SignatureBytes bounds the verified signatures that are remembered; 0 means signatureBytesMax.
 	SignatureBytes int64
+	// FeedBytes bounds what feeds have read and not sent yet; 0 means no bound. See feedMemory.
+	FeedBytes int64
 
 	Now    func() time.Time // time.Now if nil
 	Logger *slog.Logger     // discards if nil
@@ -102,6 +104,7 @@ type History struct {
 	scan          chan struct{}              // signals that some followers have not caught up
 	stopped       chan struct{}              // closed when Run ends
 	feeds         feeds
+	feedMemory    *feedMemory
 	service       atomic.Pointer[serviceRow] // the last one that was decoded
 	skipped       atomic.Uint64              // seqno of the snapshot of the last catch-up
 
@@ -148,6 +151,7 @@ func New(cfg Config) *History {
 	return &History{
 		cfg: cfg, older: &olderSecrets{chain: secrets.NewChain()}, signatures: newSignatureCaches(cfg.SignatureBytes), roots: roots{reading: make(chan struct{}, 1)},
 		queue: make(chan func(context.Context), queueMax), scan: make(chan struct{}, 1), stopped: make(chan struct{}),
+		feedMemory:      newFeedMemory(cfg.FeedBytes),
 		checkpointEvery: checkpointEvery, requests: map[uint64]*request{}, recent: list.New(), states: map[synod.SeqNo]*shared{},
 	}
 }

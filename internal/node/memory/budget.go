@@ -20,6 +20,7 @@ type Budget struct {
 	Uncommitted int64 // transactions that wait for their commit
 	Scripts     int64 // the heaps of all engines, running or idle
 	Signatures  int64 // verified signatures, for receipts
+	Feeds       int64 // transactions that feeds have read and not sent
 	Queue       int64 // the messages that wait for one peer
 	Forwarding  int64 // applications' requests on their way to the primary
 	Calls       int64 // all requests to or from one peer, with those of members
@@ -42,13 +43,14 @@ func Divide(total int64, source string) Budget {
 		Uncommitted: min(3*part, 128<<20),
 		Scripts:     13 * part,
 		Signatures:  min(2*part, 104<<20),
+		Feeds:       2 * part,
 		Queue:       min(2*part, 64<<20),
 		Forwarding:  min(2*part, 64<<20),
 
 		HistoricalMax: 512 << 20,
 	}
 	b.Calls = b.Forwarding + max(b.Forwarding, 32<<20) // room for the largest proposal
-	// Only a primary fills queues, and only the others forward.
+	// Queues, forwarding and feeds fill only while a receiver is slow, so one of them is counted.
 	work := b.Clients + b.Historical + b.Uncommitted + b.Scripts + b.Signatures + b.Queue
 	// With less garbage than a tenth of the live memory, the node would do little but collect it.
 	b.State = b.Soft()/11*10 - base - work

@@ -45,6 +45,9 @@ func (s *scriptApp) eventFailed(c *app.Context, err error) error {
 	if stopped := c.Context().Err(); stopped != nil {
 		return stopped
 	}
+	if wire, ok := errors.AsType[*synod.Error](err); ok && wire.Code == synod.CodeNodeBusy {
+		return err // see Busy: the application is not at fault
+	}
 	out := synod.Errorf(500, synod.CodeInternalError, "The feed's event function has failed. Resume when the application is corrected.")
 	kind := "Error"
 	if x, ok := errors.AsType[*thrown.Exception](err); ok {

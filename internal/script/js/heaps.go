@@ -38,11 +38,12 @@ type heaps struct {
 	idleBytes int64
 }
 
-// heap is one instance's part of heaps. Its fields are guarded by heaps.mu.
+// heap is one instance's part of heaps. Its fields change under heaps.mu.
 type heap struct {
 	bytes   *int64        // nil until the memory first grows
 	idle    *list.Element // nil while a call has the instance
 	evicted bool
+	written int64 // see countWrites
 }
 
 // moduleBytes is what an instance needs besides its linear memory.
@@ -65,18 +66,13 @@ func (h *heaps) grow(v *vm, capacity int) bool {
 	if h.share == 0 || v.baseline {
 		return true
 	}
-	limit, bytes := h.limit(), int64(capacity)+moduleBytes
-	if v.governs {
-		limit += h.share / 2 // so that members can replace an application that takes all
-	}
+	bytes := int64(capacity) + moduleBytes
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	// The old memory counts too, because it is copied.
-	if h.held-h.idleBytes+bytes > limit {
+	fits := h.makeRoom(v, bytes)
+	if !fits {
 		return false
-	}
-	for h.held+bytes > limit {
-		h.evict()
 	}
 	if v.heap.bytes == nil {
 		v.heap.bytes = new(int64)
@@ -87,7 +83,48 @@ func (h *heaps) grow(v *vm, capacity int) bool {
 	return true
 }
 
-// release stops counting an instance that is not idle.
+// makeRoom evicts idle instances until v can have more bytes, if that helps. The caller holds mu.
+func (h *heaps) makeRoom(v *vm, bytes int64) bool {
+	limit := h.limit()
+	if v.governs {
+		limit += h.share / 2 // so that members can replace an application that takes all
+	}
+	if h.held-h.idleBytes+bytes > limit {
+		return false
+	}
+	for h.held+bytes > limit {
+		h.evict()
+	}
+	return true
+}
+
+// countWrites counts the bytes that v's call has set so far, until protect returns. They lie outside
+// its heap. It stops the call if there is no room.
+func (v *vm) countWrites(written int) {
+	const step, copies = 256 << 10, 2 // in the transaction, and in its ledger entry
+	h := &v.eng.heaps
+	more := int64(written/step*step*copies) - v.heap.written
+	if h.share == 0 || more <= 0 {
+		return
+	}
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	fits := h.makeRoom(v, more)
+	if !fits {
+		panic(errNoRoom)
+	}
+	h.held += more
+	v.heap.written += more
+}
+
+// forgetWrites undoes countWrites.
+func (v *vm) forgetWrites() {
+	if v.heap.written > 0 {
+		v.eng.heaps.release(&v.heap.written)
+	}
+}
+
+// release stops counting bytes that are not idle.
 func (h *heaps) release(bytes *int64) {
 	if bytes == nil {
 		return

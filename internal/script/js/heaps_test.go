@@ -52,6 +52,16 @@ func TestCallsShareTheMemoryForScripts(t *testing.T) {
 	if got := second.do("GET", "/f?9", ""); got.Body != "done" {
 		t.Errorf("alone: got %+v", got)
 	}
+	writer := newServiceOn(t, e)
+	writer.deploy(map[string]string{"m.js": `export function f(request) {
+		for (let i = 0; i < Number(request.query); i++) ccf.kv.rows.set(ccf.strToBuf("k" + i), new ArrayBuffer(1 << 20));
+		return { statusCode: 204 };
+	}`}, "POST /f m.js f")
+	for path, want := range map[string]int{"/f?3": 204, "/f?30": 503} {
+		if got := writer.do("POST", path, ""); got.Status != want {
+			t.Errorf("writes of %s MiB: got %+v, want %d", path, got, want)
+		}
+	}
 	spare = 40 << 20
 	if got := second.do("GET", "/f?40", ""); got.Body != "done" {
 		t.Errorf("with spare memory: got %+v", got)

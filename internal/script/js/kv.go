@@ -167,6 +167,7 @@ var tableOps = []tableOp{
 		if c.written += len(key) + len(val); c.written > writtenMax {
 			return v.throw(internalError, "%s", tooMuch(c.written))
 		}
+		v.countWrites(c.written)
 		v.outsideDo(func() { c.tx.Put(table, key, val) })
 		return v.g.DupValue(v.ctx, a.this), true
 	}},

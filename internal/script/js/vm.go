@@ -109,6 +109,7 @@ var errImpure = errors.New("module has effects when it is evaluated")
 // A run that was interrupted anywhere ends as a timeout and loses its instance, whatever f has made
 // of it: the host's clock has chosen how much of the work is done.
 func (v *vm) protect(f func() error) (err error) {
+	defer v.forgetWrites()
 	defer func() {
 		if v.call == nil || !v.call.timedOut {
 			return
