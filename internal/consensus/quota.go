@@ -35,7 +35,7 @@ func (q Quota) Reserve() int64 { return max(q.Limit/reserveShare, reserveMin) }
 
 // Holds reports whether a node with this quota has room for a state. It allows for the reserves, so that a
 // node of the same size can join a full service.
-func (q Quota) Holds(state int64) bool { return state <= q.Limit+4*q.Reserve() }
+func (q Quota) Holds(state int64) bool { return q.Limit == 0 || state <= q.Limit+4*q.Reserve() }
 
 // PublicSize rounds the size of a state for everybody. The ledger shows how much each transaction writes.
 // The exact size would also show whether it has added or replaced a value, and how large a deleted one was.

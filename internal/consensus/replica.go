@@ -15,6 +15,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"synod"
+	"synod/internal/base/shortage"
 	"synod/internal/consensus/apply"
 	"synod/internal/crypto/merkle"
 	"synod/internal/store/kv"
@@ -109,10 +110,10 @@ type Config struct {
 	// WritesWait reports whether too few voters stay for users' writes; nil means never. It must hold
 	// as soon as Wanted asks for too few. The leader's replica goroutine calls it.
 	WritesWait func() bool
-	// Quota returns the limit for users' writes; nil means none. It must be quick. TooSmall reports whether
-	// a learner lacks the memory for the state, by raft name. It then gets no vote.
-	Quota    func() Quota
-	TooSmall func(uint64) bool
+	// Quota returns the limit for users' writes; nil means none. It must be quick. QuotaOf returns that of
+	// a learner, by raft name. It gets no vote unless this holds the state.
+	Quota   func() Quota
+	QuotaOf func(uint64) Quota
 	// UncommittedBytes is the size of uncommitted entries from which applications' writes are refused, and
 	// InflightBytes that of the entries on their way to one node. They can only lower uncommittedBytesMax
 	// and inflightBytesMax, and 0 does not.
@@ -161,6 +162,8 @@ type Config struct {
 	Hold             time.Duration // see DefaultHold; zero means no delay
 
 	Logger *slog.Logger
+	// Pauses lists the ledger while it waits for a shortage to end. It may be nil.
+	Pauses *shortage.Pauses
 	Now    func() time.Time // time.Now if nil
 }
 

@@ -86,7 +86,7 @@ func (n *Node) newReplica() (*consensus.Replica, error) {
 		Wanted:        n.roster.Membership,
 		WritesWait:    func() bool { return n.roster.WritesWait() != nil },
 		Quota:         n.roster.Quota,
-		TooSmall:      n.roster.TooSmall,
+		QuotaOf:       n.roster.QuotaOf,
 		Begins:        n.roster.LogStart,
 
 		Tick:             raftTick(n.cfg),
@@ -95,6 +95,7 @@ func (n *Node) newReplica() (*consensus.Replica, error) {
 		SignatureTxCount: int(n.cfg.LedgerSignatures.TxCount),
 		SignatureDelay:   n.cfg.LedgerSignatures.Delay,
 		Hold:             consensus.DefaultHold,
+		Pauses:           n.pauses,
 		UncommittedBytes: uint64(n.memory.Uncommitted),
 		InflightBytes:    uint64(n.memory.Queue / 2),
 

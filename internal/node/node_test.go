@@ -25,6 +25,7 @@ import (
 	"synod/internal/node"
 	"synod/internal/node/config"
 	"synod/internal/node/logfmt"
+	"synod/internal/node/memory"
 	"synod/internal/node/tee"
 	"synod/receipt"
 )
@@ -41,6 +42,7 @@ type service struct {
 	level      slog.Level                // of their logs
 	onLog      func(line string)         // gets their log lines, while the goroutine that logs waits; may be nil
 	published  string                    // host of their published addresses; "" leaves them as configured
+	stateLimit int64                     // of nodes that start now, in bytes; 0 leaves it to their machine
 	members    []*identity.Participant
 	shares     []string // the members' private encryption keys
 	user       *identity.Participant
@@ -231,7 +233,12 @@ func (s *service) nodeOptions(a *app.App, dir string, configuration object, log 
 		machine.Roots = s.machine.Roots
 	}
 	machine.VirtualDir = dir
-	return node.Options{Config: cfg, App: a, Logger: log, Version: "test", Machine: machine}
+	var budget memory.Budget
+	if s.stateLimit != 0 {
+		budget = memory.Divide(1<<30, "the test")
+		budget.State = s.stateLimit
+	}
+	return node.Options{Config: cfg, App: a, Logger: log, Version: "test", Machine: machine, Memory: budget}
 }
 
 // begin makes a node of a configuration, and runs it if it starts.

@@ -71,6 +71,7 @@ func (n *Node) makeParts(in inputs) {
 	n.backfill = filesync.NewBackfill(n.client, filesync.BackfillDeps{
 		Config:  n.cfg,
 		Log:     n.log,
+		Pauses:  n.pauses,
 		Self:    n.id.Node,
 		State:   n.life.State,
 		Ledger:  n.ledger,
@@ -109,7 +110,6 @@ func (n *Node) makeMembershipParts() {
 		Origin:  n.origin,
 		Replica: n.replica,
 		Roster:  n.roster,
-		Store:   n.store,
 
 		StateLimit: n.memory.State,
 	}
@@ -166,6 +166,7 @@ func (n *Node) makeSnapshotParts() {
 	n.copier = filesync.NewSnapshotCopier(n.client, n.backfill, filesync.SnapshotCopierDeps{
 		Config:    n.cfg,
 		Log:       n.log,
+		Pauses:    n.pauses,
 		Service:   n.service,
 		Store:     n.store,
 		Snapshots: n.snapshots,
@@ -176,6 +177,7 @@ func (n *Node) makeSnapshotParts() {
 	n.snapshotter = filesync.NewSnapshotWriter(filesync.SnapshotWriterDeps{
 		Config:     n.cfg,
 		Log:        n.log,
+		Pauses:     n.pauses,
 		Self:       n.id.Node,
 		OnHardware: n.gate.OnHardware(),
 		Origin:     n.origin,
@@ -185,6 +187,7 @@ func (n *Node) makeSnapshotParts() {
 		Machine:    n.machine,
 		Snapshots:  n.snapshots,
 		Replica:    n.replica,
+		Transact:   n.transact,
 		Host:       n.host,
 		Secrets:    n.gate.LedgerSecrets(),
 	})
@@ -194,6 +197,7 @@ func (n *Node) makeFileParts() {
 	n.scrubber = filesync.NewScrubber(filesync.ScrubberDeps{
 		Config:  n.cfg,
 		Log:     n.log,
+		Pauses:  n.pauses,
 		State:   n.life.State,
 		Ledger:  n.ledger,
 		Replica: n.replica,
@@ -248,6 +252,7 @@ func (n *Node) makeRecoveryParts(previous *lifecycle.PreviousService) {
 	n.sealer = lifecycle.NewSealer(n.gate, lifecycle.SealerDeps{
 		Config:   n.cfg,
 		Log:      n.log,
+		Pauses:   n.pauses,
 		Service:  n.service,
 		Platform: n.platform,
 		State:    n.life.State,
@@ -274,6 +279,7 @@ func (n *Node) makeRecoveryParts(previous *lifecycle.PreviousService) {
 	})
 	n.private = lifecycle.NewPrivateRecovery(n.gate, n.loader, n.sealer, n.membership, lifecycle.PrivateRecoveryDeps{
 		Log:      n.log,
+		Pauses:   n.pauses,
 		Progress: n.progress,
 		Life:     n.life,
 		Store:    n.store,

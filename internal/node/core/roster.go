@@ -35,7 +35,7 @@ type Roster struct {
 	served       map[synod.NodeID]uint64 // guarded by mu: all current and former nodes, with raft's names; replaced as a whole
 	seats        map[string]bool         // guarded by mu: their names
 	statedBy     synod.NodeID            // guarded by mu: the founder, while its intended voters are awaited
-	memory       map[synod.NodeID]Memory // guarded by mu: the last reports of other nodes
+	limits       map[synod.NodeID]int64  // guarded by mu: for the state, as other nodes have reported them
 	ownQuota     consensus.Quota         // guarded by mu
 
 	Voters atomic.Pointer[pb.ConfState]         // raft's committed configuration
@@ -50,7 +50,7 @@ func NewRoster() *Roster {
 	return &Roster{
 		nodes: map[synod.NodeID]tables.NodeInfo{}, names: map[uint64]synod.NodeID{}, begun: map[synod.NodeID]synod.SeqNo{},
 		readers: map[synod.NodeID]bool{}, unknownNodes: map[synod.NodeID]unknownNode{}, told: map[synod.NodeID]string{},
-		seats: map[string]bool{}, memory: map[synod.NodeID]Memory{},
+		seats: map[string]bool{}, limits: map[synod.NodeID]int64{},
 	}
 }
 
@@ -108,7 +108,7 @@ func (r *Roster) ApplyNodes(w kv.MapWrites) (removed []synod.NodeID, err error) 
 		id := synod.NodeID(key)
 		removed = append(removed, id)
 		delete(r.nodes, id)
-		delete(r.memory, id)
+		delete(r.limits, id)
 	}
 	r.updateWanted()
 	return removed, err

@@ -11,40 +11,30 @@ import (
 
 	"synod"
 	"synod/internal/consensus"
-	"synod/internal/node/core"
 )
 
 // Nodes tell each other their memory over their links, which prove the sender's key. A row in the ledger
 // could not come before a node's vote, and tools that verify ledgers would have to know it.
 
 const (
-	// memoryReport begins a message with a core.Memory. No message of raft begins with a zero, so earlier
-	// releases drop it.
+	// memoryReport begins a message with the sender's limit for the state. No message of raft begins with
+	// a zero, so earlier releases drop it.
 	memoryReport = "\x00\x02"
-	// reportedMax bounds the numbers in a report, so that no sum overflows.
+	// reportedMax bounds a reported limit, so that no sum overflows.
 	reportedMax = 1 << 60
 	// warnEvery is the least time between two equal warnings about memory.
 	warnEvery = time.Minute
 )
 
-func (p *Peers) ownMemory() core.Memory {
-	return core.Memory{Limit: p.StateLimit, State: consensus.PublicSize(p.Store.Size().State)}
-}
-
 func (p *Peers) reportMemory(to synod.NodeID) {
-	own := p.ownMemory()
-	b := binary.LittleEndian.AppendUint64([]byte(memoryReport), uint64(own.Limit))
-	p.Links.Send(to, binary.LittleEndian.AppendUint64(b, uint64(own.State)))
+	p.Links.Send(to, binary.LittleEndian.AppendUint64([]byte(memoryReport), uint64(p.StateLimit)))
 }
 
 // receiveMemory takes the content of a report. A later release may add to its end.
 func (p *Peers) receiveMemory(from synod.NodeID, b []byte) {
-	if len(b) < 16 {
-		return
+	if len(b) >= 8 {
+		p.Roster.NoteLimit(from, int64(min(binary.LittleEndian.Uint64(b), reportedMax)))
 	}
-	limit := min(binary.LittleEndian.Uint64(b), reportedMax)
-	state := min(binary.LittleEndian.Uint64(b[8:]), reportedMax)
-	p.Roster.NoteMemory(from, core.Memory{Limit: int64(limit), State: int64(state)})
 }
 
 // mayPromote reports whether a message can make its receiver give this node a vote. A report must precede it.
@@ -73,34 +63,34 @@ func (m *Keeper) shareMemory() {
 // warnOfMemory logs what lacks memory. A node that is too small goes on, also in a recovery: its budget
 // allows for a full load, so the state may still fit.
 func (m *Keeper) warnOfMemory(ctx context.Context) {
-	own := m.peers.ownMemory()
-	if own.TooSmall() {
-		m.warn(ctx, "the state is too large for this node, which may be killed for lack of memory; replace it by a node with more memory",
-			m.Self, own)
+	state := m.Store.Size().State
+	own := consensus.Quota{Limit: m.peers.StateLimit, Node: m.Self}
+	if !own.Holds(state) {
+		m.warn(ctx, "the state is too large for this node, which may be killed for lack of memory; replace it by a node with more memory", own)
 	}
 	refused := m.Replica.RefusedForState()
 	if refused > m.refused {
-		quota := m.Roster.Quota()
-		m.warn(ctx, "the store is full, so writes that add data are refused; delete data, or replace the smallest voters by nodes with more memory",
-			quota.Node, core.Memory{Limit: quota.Limit, State: own.State})
+		m.warn(ctx, "the store is full, so writes that add data are refused; delete data, or replace the smallest voters by nodes with more memory", m.Roster.Quota())
 	}
 	m.refused = refused
 	if !m.Replica.Role().Leading {
 		return
 	}
 	for _, name := range m.Roster.Voters.Load().GetLearners() {
-		if m.Roster.TooSmall(name) {
-			id, _ := m.Roster.ByRaftID(name)
-			m.warn(ctx, "a node gets no vote, because the state is too large for it; replace it by a node with more memory", id, m.Roster.Memory(id))
+		quota := m.Roster.QuotaOf(name)
+		if m.Roster.Membership()[name] && !quota.Holds(state) {
+			m.warn(ctx, "a node gets no vote, because the state is too large for it; replace it by a node with more memory", quota)
 		}
 	}
 }
 
-func (m *Keeper) warn(ctx context.Context, message string, id synod.NodeID, memory core.Memory) {
+func (m *Keeper) warn(ctx context.Context, message string, quota consensus.Quota) {
 	if time.Since(m.warned[message]) < warnEvery {
 		return
 	}
 	m.warned[message] = time.Now()
-	m.Log.LogAs(ctx, slog.LevelWarn, message,
-		[]slog.Attr{slog.String("node", string(id)), slog.Int64("state_bytes", memory.State), slog.Int64("state_limit", memory.Limit)})
+	m.Log.LogAs(ctx, slog.LevelWarn, message, []slog.Attr{
+		slog.String("node", string(quota.Node)), slog.Int64("state_limit", quota.Limit),
+		slog.Int64("state_bytes", consensus.PublicSize(m.Store.Size().State)),
+	})
 }

@@ -17,7 +17,6 @@ import (
 	"synod/internal/node/config"
 	"synod/internal/node/core"
 	"synod/internal/node/custody"
-	"synod/internal/store/kv"
 	"synod/internal/store/tree"
 )
 
@@ -29,7 +28,6 @@ type Peers struct {
 	Origin  *core.Origin
 	Replica *consensus.Replica
 	Roster  *core.Roster
-	Store   *kv.Store
 	// StateLimit is this node's memory for the state, in bytes.
 	StateLimit int64
 
