@@ -75,6 +75,7 @@ func StartService(ctx context.Context, plan Plan) (s *Service, err error) {
 	}
 	s = &Service{plan: plan}
 	options := launcher.Options{Binary: plan.Binary, Env: append(os.Environ(), tee.VirtualEnv), LogLevel: "fail", StopTimeout: s.patience()}
+	options.Sharing = plan.Nodes + plan.Readers
 	if s.lab, err = launcher.NewService(plan.Dir, 3, constitution, options); err != nil {
 		return nil, err
 	}

@@ -51,7 +51,7 @@ type section struct {
 var sections = []section{
 	{"one", "one node: native and JavaScript, reads and writes", (*Suite).measureOne},
 	{"bundle", "one node: a bundle of 1 MB, proposals", (*Suite).measureLarge},
-	{"busy", "one node: governance while the application has all CPUs", (*Suite).measureBusy},
+	{"busy", "governance and a light caller while the application has all CPUs; ten times the load", (*Suite).measureBusy},
 	{"history", "one node: reads of earlier transactions, receipts, ranges, the change feed", (*Suite).measureHistory},
 	{"recovery", "one node: recovery from its ledger, public part, private part, index", (*Suite).measureRecovery},
 	{"memory", "one node: cost of a transaction and memory, from 10³ to --transactions", (*Suite).measureMemory},
