@@ -12,6 +12,7 @@ import (
 	"synod/client"
 	"synod/constitutions"
 	"synod/internal/lab/testkit"
+	"synod/internal/node/memory"
 	"synod/internal/node/tee"
 	"synod/serve"
 )
@@ -94,5 +95,20 @@ func TestSetLeavesSharedObjectsAlone(t *testing.T) {
 	c.Set("ledger.chunk_size", "1MB")
 	if len(shared) != 1 || c.Get("ledger.directory") != "a" || c.Get("ledger.chunk_size") != "1MB" || c.Get("no.key") != nil {
 		t.Errorf("got %v and %v, want the new key only in the first", c, shared)
+	}
+}
+
+func TestNodesShareTheMachineUnlessTheyInheritALimit(t *testing.T) {
+	third := memory.Variable(max(memory.Machine()/3, memory.TotalMin))
+	for want, o := range map[string]Options{
+		"A=1":                  {Env: []string{"A=1"}, Sharing: 1},
+		"A=1 " + third:         {Env: []string{"A=1"}, Sharing: 3},
+		"GOMEMLIMIT= " + third: {Env: []string{"GOMEMLIMIT="}, Sharing: 3},
+		"GOMEMLIMIT=230MiB":    {Env: []string{"GOMEMLIMIT=230MiB"}, Sharing: 3},
+	} {
+		got := strings.Join(testkit.Must(o.command(t.TempDir())).Env, " ")
+		if got != want {
+			t.Errorf("got the environment %q, want %q", got, want)
+		}
 	}
 }

@@ -10,10 +10,13 @@ import (
 	"os/exec"
 	"path/filepath"
 	"runtime"
+	"slices"
+	"strings"
 	"sync/atomic"
 	"syscall"
 	"time"
 
+	"synod/internal/node/memory"
 	"synod/internal/store/wholefile"
 )
 
@@ -28,6 +31,8 @@ type Options struct {
 	Log         string   // file to which the output is appended; "" for LogFile in the node's directory
 	Stderr      *os.File // gets standard error; nil to have that in the log too
 	StopTimeout time.Duration
+	// Sharing is the number of nodes that share this machine's memory; see MemoryShare.
+	Sharing int
 	// OwnGroup keeps Ctrl-C in a terminal from the node, so that the caller can stop its nodes in order.
 	OwnGroup bool
 	// EndsWithCaller has Linux kill the node when this process ends, also if that is killed.
@@ -100,8 +105,32 @@ func Start(dir string, cfg Config, o Options) (*Node, error) {
 	return n, nil
 }
 
+// MemoryShare returns the bytes of memory for each node. It is 0 if the node finds its own limit: it has
+// the machine to itself, or inherits GOMEMLIMIT, which then holds for each node.
+func (o Options) MemoryShare() int64 {
+	inherited := slices.ContainsFunc(o.environment(), func(entry string) bool {
+		name, value, _ := strings.Cut(entry, "=")
+		return name == memory.SourceVariable && value != ""
+	})
+	if o.Sharing <= 1 || inherited {
+		return 0
+	}
+	return memory.Share(memory.Machine(), o.Sharing)
+}
+
+func (o Options) environment() []string {
+	if o.Env == nil {
+		return os.Environ()
+	}
+	return slices.Clone(o.Env)
+}
+
 func (o Options) command(dir string) (cmd *exec.Cmd, err error) {
 	cmd = &exec.Cmd{Dir: dir, Env: o.Env, SysProcAttr: &syscall.SysProcAttr{Setpgid: o.OwnGroup}}
+	share := o.MemoryShare()
+	if share > 0 {
+		cmd.Env = append(o.environment(), memory.Variable(share))
+	}
 	if o.EndsWithCaller {
 		endWithParent(cmd.SysProcAttr)
 	}

@@ -36,6 +36,7 @@ const stopTimeout = 10 * time.Second
 func (s *sandbox) processOptions(i int) launcher.Options {
 	o := launcher.Options{
 		Env: append(os.Environ(), tee.VirtualEnv), LogLevel: s.LogLevel, Log: s.logFile(i), StopTimeout: stopTimeout, OwnGroup: true,
+		Sharing: s.Nodes + s.Readers,
 		// To kill a sandbox is to kill its first node, whether or not that runs in this process. The others
 		// go on, so that users can try a failover.
 		EndsWithCaller: i == 0,

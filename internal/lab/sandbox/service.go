@@ -9,6 +9,7 @@ import (
 	"log/slog"
 	"os"
 	"path/filepath"
+	"runtime/debug"
 	"strings"
 	"sync"
 
@@ -19,6 +20,7 @@ import (
 	"synod/internal/node"
 	"synod/internal/node/config"
 	"synod/internal/node/logfmt"
+	"synod/internal/node/memory"
 	"synod/internal/node/tee"
 	"synod/internal/store/keyfile"
 	"synod/internal/store/wholefile"
@@ -159,7 +161,15 @@ func (s *sandbox) startInProcess() (*launcher.Node, error) {
 		return nil, err
 	}
 	log := slog.New(&scriptLog{Handler: logfmt.New(file, logfmt.Options{Level: level, Format: logfmt.Format(cfg.Logging.Format)}), s: s})
-	n, err := node.Start(node.Options{Config: cfg, Logger: log, Version: s.Version, Machine: tee.Virtual()})
+	options := node.Options{Config: cfg, Logger: log, Version: s.Version, Machine: tee.Virtual()}
+	budget, _ := memory.Find() // the node logs the error
+	share := s.processOptions(0).MemoryShare()
+	if share > 0 {
+		budget = memory.Divide(share, "share of the "+memory.SourceMachine)
+		options.Memory = budget
+	}
+	debug.SetMemoryLimit(min(debug.SetMemoryLimit(-1), budget.Soft())) // as a node does in a process of its own
+	n, err := node.Start(options)
 	if err != nil {
 		_ = file.Close() // the first error is the reason
 		return nil, hint.Add(err, "if another service runs at "+s.Addresses[0]+", pass another --address")

@@ -118,6 +118,16 @@ type Spreading interface {
 	Machines(ctx context.Context, network string) ([]Machine, error)
 }
 
+// Sharing is a driver whose nodes share the memory of one machine.
+type Sharing interface {
+	Driver
+	// Memory counts the running nodes of all networks. With an error, it returns the last count.
+	Memory(ctx context.Context) (Memory, error)
+}
+
+// Memory has the bytes that a machine has, that its nodes may use together, and that they do use.
+type Memory struct{ Machine, Given, Resident int64 }
+
 // Machine is a computer for nodes.
 type Machine struct {
 	Name, Zone string

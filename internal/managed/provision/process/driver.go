@@ -57,7 +57,10 @@ type Options struct {
 }
 
 // Driver runs nodes as processes. It implements driver.Driver.
-type Driver struct{ o Options }
+type Driver struct {
+	o     Options
+	usage usage
+}
 
 // New returns a Driver. It also manages the nodes that an earlier Driver started in the same
 // directory.
@@ -73,13 +76,13 @@ func New(o Options) (*Driver, error) {
 	o.LogLevel = cmp.Or(o.LogLevel, "info")
 	o.LogSizeMax = cmp.Or(o.LogSizeMax, 16<<20)
 	o.LogsMax = cmp.Or(o.LogsMax, 3)
-	if err := o.Limits.check(); err != nil {
+	if err := o.Limits.check(o.Launcher != nil); err != nil {
 		return nil, err
 	}
 	if o.Attestation, err = attestation(o.Attestation); err != nil {
 		return nil, err
 	}
-	return &Driver{o}, nil
+	return &Driver{o: o}, nil
 }
 
 var errName = errors.New("use 1 to 64 letters, digits and hyphens")

@@ -43,8 +43,9 @@ func TestNodesAreVirtualUnlessEvidenceIsConfigured(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
+		// The shell adds four variables. TestNodesKeepTheirMemoryAndAreCounted checks the fifth.
 		env := slices.DeleteFunc(strings.Fields(string(text)), func(line string) bool {
-			return slices.Contains([]string{"PWD", "OLDPWD", "SHLVL", "_"}, strings.SplitN(line, "=", 2)[0]) // of the shell
+			return slices.Contains([]string{"PWD", "OLDPWD", "SHLVL", "_", "GOMEMLIMIT"}, strings.SplitN(line, "=", 2)[0])
 		})
 		slices.Sort(env)
 		if got := strings.Join(env, " "); got != want.env {

@@ -8,22 +8,29 @@ import (
 	"path/filepath"
 	"strconv"
 	"strings"
+
+	"synod/internal/node/memory"
 )
 
-// Limits bound the memory and CPU time of each node. They need a directory of control groups,
+// Limits bound the memory and CPU time of each node. The kernel enforces them in a directory of control groups,
 // version 2, in which this process may create groups, with the controllers memory and cpu enabled.
+// Without one, a node keeps to its memory by itself.
 type Limits struct {
 	Cgroup string // directory, such as /sys/fs/cgroup/synod; empty for no limits
-	// MemoryBytes bounds the memory of a node, CPUs its CPUs. 0 means no limit.
+	// MemoryBytes bounds the memory of a node; 0 gives it a share of the machine. CPUs bounds its CPUs; 0 means no limit.
 	MemoryBytes int64
 	CPUs        float64
 }
 
-func (l Limits) check() error {
-	if l.Cgroup == "" {
-		if l.MemoryBytes != 0 || l.CPUs != 0 {
-			return errors.New("nodes.memoryBytes and nodes.cpus need a directory of control groups: set nodes.cgroup")
-		}
+func (l Limits) check(launched bool) error {
+	switch {
+	case l.Cgroup == "" && l.CPUs != 0:
+		return errors.New("nodes.cpus needs a directory of control groups: set nodes.cgroup")
+	case l.Cgroup == "" && l.MemoryBytes != 0 && launched:
+		return errors.New("for virtual machines, nodes.memoryBytes needs a directory of control groups: set nodes.cgroup, or use nodes.machine.memoryBytes")
+	case l.Cgroup == "" && l.MemoryBytes != 0 && l.MemoryBytes < memory.TotalMin:
+		return fmt.Errorf("nodes.memoryBytes is %d, but a node needs at least %d bytes", l.MemoryBytes, memory.TotalMin)
+	case l.Cgroup == "":
 		return nil
 	}
 	if _, err := os.Stat(filepath.Join(l.Cgroup, "cgroup.controllers")); err != nil {
@@ -49,8 +56,6 @@ func (l Limits) apply(cmd *exec.Cmd, network string, ordinal int) (release func(
 	settings := map[string]string{}
 	if l.MemoryBytes > 0 {
 		settings["memory.max"] = strconv.FormatInt(l.MemoryBytes, 10)
-		// Go collects more garbage near this limit, before the kernel kills the node.
-		cmd.Env = append(cmd.Env, fmt.Sprintf("GOMEMLIMIT=%d", l.MemoryBytes/10*9))
 	}
 	if l.CPUs > 0 {
 		settings["cpu.max"] = fmt.Sprintf("%d %d", int64(l.CPUs*period), period)

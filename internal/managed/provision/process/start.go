@@ -16,6 +16,7 @@ import (
 
 	"synod/internal/managed/provision/driver"
 	"synod/internal/managed/provision/release"
+	"synod/internal/node/memory"
 	"synod/internal/store/wholefile"
 )
 
@@ -28,6 +29,8 @@ type specFile struct {
 	Command   []string        `json:"command,omitempty"`
 	Reader    bool            `json:"reader,omitempty"`
 	Spare     bool            `json:"spare,omitempty"`
+
+	MemoryBytes int64 `json:"memoryBytes,omitempty"` // 0 from releases up to 0.4.0
 }
 
 // Start implements driver.Driver.
@@ -42,6 +45,10 @@ func (d *Driver) Start(ctx context.Context, spec driver.NodeSpec) (driver.Node, 
 		if err := d.DropKept(ctx, spec.Network); err != nil {
 			return driver.Node{}, err
 		}
+	}
+	bytes, err := d.memoryFor(spec)
+	if err != nil {
+		return driver.Node{}, fmt.Errorf("read the memory of earlier nodes: %w", err)
 	}
 	ordinal, err := d.reserveOrdinal(dir, spec.Network)
 	if err != nil {
@@ -60,10 +67,10 @@ func (d *Driver) Start(ctx context.Context, spec driver.NodeSpec) (driver.Node, 
 	if err != nil {
 		return driver.Node{}, errors.Join(fmt.Errorf("prepare node %d: %w", ordinal, err), os.RemoveAll(home))
 	}
-	if err := wholefile.WriteJSON(filepath.Join(home, "spec.json"), specFile{spec.Kind, spec.Zone, spec.Release, time.Now().UTC(), command, spec.Join.Reader, spec.Join.History != nil}); err != nil {
+	if err := wholefile.WriteJSON(filepath.Join(home, "spec.json"), specFile{spec.Kind, spec.Zone, spec.Release, time.Now().UTC(), command, spec.Join.Reader, spec.Join.History != nil, bytes}); err != nil {
 		return driver.Node{}, err
 	}
-	if err := d.launch(home, spec, ordinal); err != nil {
+	if err := d.launch(home, spec, ordinal, bytes); err != nil {
 		return driver.Node{}, errors.Join(fmt.Errorf("start node %d: %w", ordinal, err), os.RemoveAll(home))
 	}
 	// The node runs now, even if its state cannot be read.
@@ -104,7 +111,7 @@ func (d *Driver) reserveOrdinal(dir, network string) (int, error) {
 }
 
 // launch starts the parent, which starts the node.
-func (d *Driver) launch(home string, spec driver.NodeSpec, ordinal int) error {
+func (d *Driver) launch(home string, spec driver.NodeSpec, ordinal int, memoryBytes int64) error {
 	log, err := os.OpenFile(d.LogFile(spec.Network, ordinal), os.O_WRONLY|os.O_CREATE|os.O_APPEND, 0o600)
 	if err != nil {
 		return fmt.Errorf("open log: %w", err)
@@ -120,6 +127,9 @@ func (d *Driver) launch(home string, spec driver.NodeSpec, ordinal int) error {
 		Stdout: log, Stderr: log, ExtraFiles: []*os.File{resultWriter},
 		// Its own process group: Ctrl-C in a terminal must not end it.
 		SysProcAttr: &syscall.SysProcAttr{Setpgid: true},
+	}
+	if memoryBytes > 0 {
+		cmd.Env = append(cmd.Env, memory.Variable(memoryBytes))
 	}
 	release, err := d.o.Limits.apply(cmd, spec.Network, ordinal)
 	if err == nil {
