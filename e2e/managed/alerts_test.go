@@ -37,6 +37,7 @@ var realFaults = []struct {
 	rules []string
 }{
 	{"elections", stallPrimaries, []string{"SynodElections"}},
+	{"memory", fillMemory, []string{"SynodMemoryNearlyFull", "SynodStoreFull"}},
 	{"ledger", damageLedger, []string{"SynodLedgerDamaged", "SynodNodeDown", "SynodMetricsMissing"}},
 	{"quorum", loseQuorum, []string{"SynodNetworkUnavailable", "SynodQuorumAtRisk", "SynodNetworkDegraded", "SynodDisksKept"}},
 	{"requests", failRequests, []string{"SynodRequestErrors", "SynodSlowRequests"}},
@@ -143,6 +144,7 @@ func fillDisk(t *testing.T) *watched {
 	x.turn(func() {
 		testkit.NoError(t, os.WriteFile(filepath.Join(disk, "net1", "ballast"), make([]byte, size*95/100), 0o600))
 	}, "SynodDiskNearlyFull")
+	x.await(`synod_network_condition_severity{type="DiskLow"} == 2`, "network", "net1")
 	return x
 }
 

@@ -99,6 +99,11 @@ func TestAlertRulesFireOnlyOnFaults(t *testing.T) {
 	}
 	await(`ALERTS{alertstate="firing",network="ill",severity=~"warning|critical"}`, "alertname", all...)
 	await(`ALERTS{network!="real",network!="bank"}`, "network", "ill")
+	for _, r := range telemetry.Rules { // nodes without a managed service have no conditions
+		if r.Condition == model.ConditionStoreFull || r.Condition == model.ConditionMemoryLow {
+			await(strings.Replace(r.Expr, r.Condition, "None", 1), "network", "ill")
+		}
+	}
 	await(`ALERTS{alertname="SynodNodeNotAllowed"} and on (network, node) synod_node_up`, "network", "ill")
 
 	// The documentation calls the network of the nodes that are scraped directly bank.
@@ -167,7 +172,7 @@ func repeatNode(t *testing.T, responses map[string]json.RawMessage, faults bool)
 		if faults {
 			figures = map[string]map[string]string{"/node/consensus": {"current_view": n}, "/node/metrics": {
 				"disk_size_bytes": "100", "disk_free_bytes": "5", "failed": n, "latency": "[0,0,0,0,0,0,0,0,0,0," + n + "]",
-				"allowed_to_join": "false", "missing_revocation_lists": `1,"tdx_warnings":1`, "ledger_damaged": "true",
+				"state_bytes": "100", "state_limit": "100", "allowed_to_join": "false", "missing_revocation_lists": `1,"tdx_warnings":1`, "ledger_damaged": "true",
 				"time_seconds": fmt.Sprintf(`%d,"synchronized":false`, time.Now().Unix()-60),
 			}}
 		}

@@ -33,6 +33,7 @@ func TestErrorsHaveHintAndExitCode(t *testing.T) {
 	}{
 		{refusal(synod.CodeNotImplemented), "lost its quorum", ExitRefused},
 		{refusal(synod.CodeRequestBodyTooLarge), "max_body_size", ExitRefused},
+		{refusal(synod.CodeStoreFull), "more memory", ExitRefused},
 		{refusal(synod.CodeFrontendNotOpen), "transition_service_to_open", ExitRefused},
 		{refusal(synod.CodeInvalidAuthenticationInfo), "an active member", ExitRefused},
 		{refusal(synod.CodeProposalNotFound), "a later proposal is decided", ExitRefused},

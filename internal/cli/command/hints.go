@@ -96,6 +96,8 @@ func refusedHint(e *synod.Error) string {
 		return "wait until the transaction is committed, or ask another node"
 	case synod.CodeProposalFailedToValidate:
 		return "the constitution rejected the proposal's actions or arguments"
+	case synod.CodeStoreFull:
+		return "nothing was written. Delete data, or have the operator move the service to nodes with more memory: see docs/operate/capacity.md"
 	case synod.CodeRequestBodyTooLarge:
 		return "the node's operator can raise max_body_size in the interface's http_configuration"
 	case "ServiceNotWaitingForRecoveryShares":

@@ -1,6 +1,7 @@
 package statuscmd
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -8,11 +9,13 @@ import (
 	"net/http"
 	"slices"
 	"strings"
+	"time"
 
 	"synod"
 	"synod/client"
 	"synod/internal/cli/command"
 	"synod/internal/node/nodewire"
+	"synod/internal/node/nodewire/headroom"
 	"synod/internal/store/tables"
 )
 
@@ -27,6 +30,8 @@ type nodes struct {
 	DiskFull   bool `json:"primary_disk_full,omitempty"`
 
 	WritesWait *nodewire.WritesWait `json:"writes_wait,omitempty"`
+
+	headroom headroom.Report // of the primary
 }
 
 func (n *nodes) String() string {
@@ -81,7 +86,28 @@ func (s *survey) checkHealth(ctx context.Context) error {
 	default:
 		r.Health, r.Reason = healthy, "the service is open, and has a quorum"
 	}
+	if r.Nodes != nil {
+		r.addHeadroom(r.Nodes.headroom)
+	}
 	return nil
+}
+
+// addHeadroom adds what the primary says of its memory and disk. A service that is full, or has paused a
+// part, is not healthy.
+func (r *report) addHeadroom(h headroom.Report) {
+	memory := cmp.Or(h.Full, h.Memory.Message)
+	for _, text := range []string{memory, h.Disk.Message, h.Paused} {
+		if text != "" {
+			r.Warnings = append(r.Warnings, text)
+		}
+	}
+	switch {
+	case r.Health != healthy:
+	case h.Full != "":
+		r.Health, r.Reason = degraded, "the service is full, and refuses writes that add data"
+	case h.Paused != "":
+		r.Health, r.Reason = degraded, "the service is open and has a quorum, but a part of its primary waits for a shortage to end"
+	}
 }
 
 // confirmQuorum does not rely on the node's own view, because a primary that is cut off still takes itself for one.
@@ -158,6 +184,8 @@ func (s *survey) readNodesAt(ctx context.Context, cl *client.Client) error {
 	if err != nil {
 		return err
 	}
+	primary := headroom.Node{ID: synod.NodeID(view.PrimaryID), Name: "the primary", Metrics: metrics.Synod}
+	n.headroom = headroom.Check([]headroom.Node{primary}, nil, time.Now())
 	// An idle node reports a full disk only after a write has failed.
 	disk := metrics.Synod.Process
 	n.DiskFull = view.DiskFull || (disk.DiskSize > 0 && disk.DiskFree == 0)

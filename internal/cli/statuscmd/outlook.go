@@ -94,7 +94,8 @@ func (s *survey) askServer(ctx context.Context, saved *contexts.Context) error {
 		if c.Type == model.ConditionBackupRecent && c.Status == "Unknown" {
 			s.note("backups", errors.New(text))
 		}
-		if c.Reason == model.ReasonDiskFull && s.report.Health == healthy {
+		short := c.Reason == model.ReasonDiskFull || c.Reason == model.ReasonPartsPaused
+		if short && s.report.Health == healthy {
 			s.report.Health, s.report.Reason = degraded, text
 		}
 	}

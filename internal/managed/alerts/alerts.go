@@ -15,6 +15,7 @@ import (
 	"synod/internal/managed/model"
 	"synod/internal/managed/notify"
 	"synod/internal/managed/telemetry"
+	"synod/internal/node/nodewire/headroom"
 )
 
 const (
@@ -173,6 +174,13 @@ func look(r telemetry.Rule, above float64, n model.Network, latest model.Measure
 	case telemetry.MeasureDisk:
 		value = last(latest.DiskUsed)
 		text = fmt.Sprintf("%.1f %% of the disk are in use. The limit is %.4g %%.", value*100, above*100)
+		low := n.Condition(model.ConditionDiskLow)
+		if low.Message != "" {
+			text += " Health says: " + low.Message + "."
+		}
+		if low.Reason == headroom.ReasonFillsSoon {
+			return finding{holds: true, known: true, severity: r.Severity, text: text}
+		}
 	}
 	return finding{holds: value > above, known: !math.IsNaN(value), severity: r.Severity, text: text}
 }
@@ -287,4 +295,5 @@ func (a *Alerts) send(one Alert, state string, now time.Time) bool {
 var pages = map[string]string{
 	"SynodNetworkUnavailable": "/incidents", "SynodQuorumAtRisk": "/incidents", "SynodNetworkDegraded": "/incidents",
 	"SynodRequestErrors": "/metrics", "SynodSlowRequests": "/metrics", "SynodDiskNearlyFull": "/metrics", "SynodBackupOverdue": "/backups",
+	"SynodStoreFull": "/metrics", "SynodMemoryNearlyFull": "/metrics",
 }

@@ -5,6 +5,7 @@ import (
 	"log/slog"
 	"math"
 	"path/filepath"
+	"strings"
 	"testing"
 	"time"
 
@@ -13,6 +14,8 @@ import (
 
 	"synod/internal/managed/model"
 	"synod/internal/managed/notify"
+	"synod/internal/managed/telemetry"
+	"synod/internal/node/nodewire/headroom"
 )
 
 var began = time.Date(2026, 12, 1, 0, 0, 0, 0, time.UTC)
@@ -218,4 +221,17 @@ func TestAlertDoesNotEndWhileItsConditionIsNotSeen(t *testing.T) {
 	s.pass(time.Hour)
 	s.set("True", model.SeverityOk)
 	s.pass(2*time.Minute, "ended"+unavailable)
+}
+
+func TestDiskAlertBeginsWhenFewDaysAreLeft(t *testing.T) {
+	rule := telemetry.Rule{Measure: telemetry.MeasureDisk}
+	latest := model.Measurements{DiskUsed: model.Series{0.92}}
+	for reason, want := range map[string]bool{headroom.ReasonFillsSoon: true, headroom.ReasonNearlyFull: false} {
+		var n model.Network
+		n.Status.Conditions = []model.Condition{{Type: model.ConditionDiskLow, Reason: reason, Message: "about 3 days are left"}}
+		got := look(rule, 0.95, n, latest) // a user has raised the limit
+		if got.holds != want || !strings.Contains(got.text, "3 days") {
+			t.Errorf("%s: got %+v, want the days, and an alert: %t", reason, got, want)
+		}
+	}
 }

@@ -16,5 +16,5 @@
 // Goroutines: [Recorder.Run] starts one for each network at a time, up to a limit. Several goroutines
 // may use a [Store].
 //
-// Reading order: record.go, store.go, read.go, availability.go, recorder.go.
+// Reading order: record.go, store.go, read.go, availability.go, sizes.go, recorder.go.
 package history

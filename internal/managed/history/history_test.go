@@ -192,7 +192,7 @@ func TestRecorderTurnsCountsIntoRates(t *testing.T) {
 			if passed > 125 && passed < 135 {
 				return c, errors.New("no response")
 			}
-			text := `{"committed_seqno": 1000, "signatures": 10, "requests": {}, "process": {"memory_bytes": 1e6, "disk_size_bytes": 100, "disk_free_bytes": 25}}`
+			text := `{"committed_seqno": 1000, "signatures": 10, "state_bytes": 700, "requests": {}, "process": {"memory_bytes": 1e6, "disk_size_bytes": 100, "disk_free_bytes": 25}}`
 			if err := json.Unmarshal([]byte(text), &c); err != nil {
 				t.Error(err)
 			}
@@ -213,6 +213,10 @@ func TestRecorderTurnsCountsIntoRates(t *testing.T) {
 		stop()
 		if err := <-done; err != nil {
 			t.Fatal(err)
+		}
+		sizes, err := s.Sizes(n, time.Now())
+		if err != nil || len(sizes) == 0 || math.Round(sizes[0].State) != 700 || math.Round(sizes[0].DiskFree) != 25 {
+			t.Errorf("got the sizes %v, %v, want a state of 700 bytes, and 25 free ones", sizes, err)
 		}
 		got := read(t, s, n, time.Now(), began, time.Now(), PointsMax)
 		at := func(second int) int { return (second + int(began.Unix()%10)) / 10 }

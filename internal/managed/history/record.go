@@ -31,7 +31,7 @@ const (
 )
 
 // Network is the number that stands for the network itself in Sample.Node. Its samples have only
-// Up, and the counts of availability.go.
+// Up, the counts of availability.go, and the sizes of sizes.go.
 const Network = math.MaxUint16
 
 // Sample has the measurements of one node, or of the network, in one step.

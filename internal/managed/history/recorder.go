@@ -141,6 +141,7 @@ func (r *Recorder) measure(ctx context.Context, n model.Network) []Sample {
 		}
 	}
 	samples[0].App = newest.AppChecksum
+	samples[0].setSizes(counts)
 	return append(samples, measured...)
 }
 

@@ -36,6 +36,12 @@ const (
 	ConditionDisksKept = "DisksKept"
 	// ConditionJobsFailing exists, and is True, while a job of the application fails.
 	ConditionJobsFailing = "JobsFailing"
+	// ConditionStoreFull exists, and is True, while the nodes refuse writes that add data.
+	ConditionStoreFull = "StoreFull"
+	// ConditionMemoryLow and ConditionDiskLow exist, and are True, while the state or a disk is nearly full, or
+	// soon will be. With ReasonOvercommitted, the first can also be False.
+	ConditionMemoryLow = "MemoryLow"
+	ConditionDiskLow   = "DiskLow"
 	// ConditionConfidential exists if the nodes are machines of a measured image. It is False while one of
 	// them is virtual.
 	ConditionConfidential = "Confidential"
@@ -89,6 +95,13 @@ const ReasonTooFewVoters = "TooFewVoters"
 // ReasonDiskFull is the reason of ConditionDegraded while a node's disk is full, and of
 // ConditionAvailable while too few nodes have free space to commit a transaction.
 const ReasonDiskFull = "DiskFull"
+
+// ReasonPartsPaused is the reason of ConditionDegraded while a part of a node, such as an index, waits for
+// a shortage to end.
+const ReasonPartsPaused = "PartsPaused"
+
+// ReasonOvercommitted is the reason of ConditionMemoryLow while the nodes of a machine may use more memory than it has.
+const ReasonOvercommitted = "Overcommitted"
 
 // ReasonNodesStalled is like ReasonDiskFull, for nodes that respond but store no new entries.
 const ReasonNodesStalled = "NodesStalled"
@@ -172,13 +185,16 @@ var notable = map[string]struct{ status, severity string }{
 	ConditionDisksDurable:      {"False", SeverityError},
 	ConditionForeignNodes:      {"True", SeverityError},
 	ConditionQuorumAtRisk:      {"True", SeverityError},
+	ConditionStoreFull:         {"True", SeverityError},
 	ConditionBackupRecent:      {"False", SeverityWarning},
 	ConditionDegraded:          {"True", SeverityWarning},
+	ConditionDiskLow:           {"True", SeverityWarning},
 	ConditionDisksKept:         {"True", SeverityWarning},
 	ConditionJobsFailing:       {"True", SeverityWarning},
 	ConditionLedgerWhole:       {"False", SeverityWarning},
 	ConditionLogsExported:      {"False", SeverityWarning},
 	ConditionMembersInControl:  {"False", SeverityWarning},
+	ConditionMemoryLow:         {"True", SeverityWarning},
 	ConditionNodesAllowed:      {"False", SeverityWarning},
 	ConditionSurvivesReboot:    {"False", SeverityWarning},
 	ConditionWaitingForMembers: {"True", SeverityWarning},

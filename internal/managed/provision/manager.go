@@ -21,6 +21,7 @@ import (
 	"synod/internal/managed/provision/member"
 	"synod/internal/managed/provision/plan"
 	"synod/internal/managed/provision/release"
+	"synod/internal/node/nodewire/headroom"
 )
 
 // Options configure a Manager.
@@ -54,6 +55,9 @@ type Options struct {
 	// LogExport returns why the last export of a network's log lines failed; "" if it succeeded. It
 	// is nil if logs are not exported.
 	LogExport func(network string) string
+	// Sizes returns a network's recent sizes from the metrics history. If it is nil, growth is measured
+	// from the start of the Manager.
+	Sizes func(n model.Network, now time.Time) ([]headroom.Sample, error)
 
 	// Stores are the allowed backup stores. Scratch is a directory for temporary copies of backups.
 	Stores  backup.Policy

@@ -64,6 +64,7 @@ func (w *worker) observe(ctx context.Context) error {
 	w.followJobs(ctx)
 	w.watcher.ReadProgress(ctx, w.m.o.Driver, w.name, o)
 	w.watcher.ReadFreeSpace(ctx, o)
+	w.observeHeadroom(ctx, o)
 	if c != nil && o.Service.Primary != "" {
 		err = w.keepDropped(ctx, c)
 		if err != nil {
@@ -82,6 +83,21 @@ func (w *worker) observe(ctx context.Context) error {
 		w.observeReboot(ctx, c)
 	}
 	return ctx.Err() // to an interrupted observation, healthy nodes look as if they did not respond
+}
+
+// observeHeadroom only logs its errors, because no step depends on it.
+func (w *worker) observeHeadroom(ctx context.Context, o *plan.Observed) {
+	if w.m.o.Sizes != nil && !w.sizesRecalled {
+		past, err := w.m.o.Sizes(w.net, time.Now())
+		if err != nil {
+			w.logError(ctx, "failed to read the network's growth", err)
+		}
+		w.watcher.RecallSizes(past)
+		w.sizesRecalled = true
+	}
+	if err := w.watcher.ReadHeadroom(ctx, w.m.o.Driver, o); err != nil {
+		w.logError(ctx, "failed to count the memory of all nodes", err)
+	}
 }
 
 // release returns what the network's nodes run with a release.

@@ -85,6 +85,8 @@ type worker struct {
 	incidentRead    bool            // the open incident was read from the store
 	incidentUnsaved bool            // the store lacks changes of incident
 	followed        bool            // followIncident has had an observation of this process
+
+	sizesRecalled bool // the watcher has got Options.Sizes
 }
 
 func newWorker(m *Manager, id model.NetworkID) *worker {

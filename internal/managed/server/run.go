@@ -247,7 +247,7 @@ func (s *Server) openProvision(ctx context.Context, r *running) (*Networks, erro
 	at := s.Config.Endpoint
 	portsFrom, portsTo := s.Config.ports()
 	options := provision.Options{
-		Store: r.store, Driver: nodes, Operator: operator, Releases: releases, Log: s.log,
+		Store: r.store, Driver: nodes, Operator: operator, Releases: releases, Log: s.log, Sizes: r.history.Sizes,
 		EndpointBind: at.Bind, EndpointHost: at.Host, PortsFrom: portsFrom, PortsTo: portsTo,
 		Stores: stores, Scratch: s.path("scratch"), MinimumTCB: s.Config.Nodes.Machine.MinimumTCB,
 		Lifetimes:   plan.Lifetimes{Node: seconds(s.Config.Certificates.NodeSeconds), Service: seconds(s.Config.Certificates.ServiceSeconds)},

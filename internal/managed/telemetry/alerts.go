@@ -1,9 +1,11 @@
 package telemetry
 
 import (
+	"fmt"
 	"time"
 
 	"synod/internal/managed/model"
+	"synod/internal/node/nodewire/headroom"
 )
 
 // Rule is an alert rule. Alerts has all rules for Prometheus. The managed service also follows the
@@ -37,6 +39,21 @@ const (
 	MeasureDisk    Measure = "disk"    // share of the disk in use
 )
 
+// stateShare is the share of its limit that the state takes, in Prometheus's language.
+const stateShare = "synod_node_state_bytes / (synod_node_state_limit > 0)"
+
+// conditionOr returns an expression that holds for a network with a condition, or with a node for which ofNodes holds.
+// Networks without a managed service have no conditions.
+func conditionOr(condition, ofNodes string) string {
+	return fmt.Sprintf("synod_network_condition_severity{type=%q} > 1 or on (namespace, network) max by (namespace, network) (%s)", condition, ofNodes)
+}
+
+// soon returns an expression that holds if a node's metric will meet a comparison within headroom.Days.
+func soon(metric, comparison string) string {
+	return fmt.Sprintf("(predict_linear(%[1]s[%.0[2]fh], %[3]d * 86400) %[4]s and %[1]s offset %.0[5]fh)",
+		metric, headroom.Window.Hours(), headroom.Days, comparison, headroom.SpanMin.Hours())
+}
+
 // Rules are the alert rules, the most urgent first. Each needs a real fault in TestRealFaultsFireEachAlert
 // (e2e/managed).
 var Rules = []Rule{
@@ -67,10 +84,17 @@ var Rules = []Rule{
 		Advice: "Make a backup now: synod backup create {network}. For the next steps, run: synod network health {network}",
 	},
 	{
+		Name: "SynodStoreFull", Condition: model.ConditionStoreFull, For: time.Minute, Severity: model.SeverityError,
+		Title:  "{network} is full, and refuses writes that add data",
+		Advice: "Delete data, or move to nodes with more memory: see docs/operate/capacity.md. Writes then resume by themselves.",
+		Expr: conditionOr(model.ConditionStoreFull, fmt.Sprintf("%[1]s >= %[2]v or (%[1]s >= %[3]v and synod_node_refused_for_state > 0)",
+			stateShare, headroom.FullShare, headroom.RefusingShare)),
+	},
+	{
 		Name: "SynodNetworkDegraded", Condition: model.ConditionDegraded, For: 10 * time.Minute,
 		Title:  "{network} has had too few healthy nodes for some time",
 		Advice: "For the cause, run: synod network health {network}. Without a managed server, run: synod status",
-		Expr:   `synod_network_condition_severity{type="Degraded"} > 1 or on (namespace, network) max by (namespace, network) (clamp_max(synod_node_stalled_voters, 1)) > 0`,
+		Expr:   conditionOr(model.ConditionDegraded, "clamp_max(synod_node_stalled_voters, 1) > 0 or clamp_max(synod_node_paused, 1) > 0"),
 	},
 	{
 		Name: "SynodRequestErrors", Measure: MeasureErrors, Above: 0.05, For: 5 * time.Minute, Severity: model.SeverityError,
@@ -85,10 +109,19 @@ var Rules = []Rule{
 		Expr:   `1000 * histogram_quantile(0.99, sum by (namespace, network, le) (rate(synod_node_request_seconds_bucket[5m]))) > {limit}`,
 	},
 	{
-		Name: "SynodDiskNearlyFull", Measure: MeasureDisk, Above: 0.9, For: 10 * time.Minute, Severity: model.SeverityWarning,
-		Title:  "A disk of {network} is nearly full",
+		Name: "SynodMemoryNearlyFull", Condition: model.ConditionMemoryLow, For: 10 * time.Minute, Severity: model.SeverityWarning,
+		Title:  "The memory of {network} is nearly full, or soon will be",
+		Advice: "For the days that are left, run: synod network health {network}. Delete data, or move to nodes with more memory: see docs/operate/capacity.md",
+		Expr: conditionOr(model.ConditionMemoryLow, fmt.Sprintf("%s > %v or %s",
+			stateShare, headroom.StateShare, soon("synod_node_state_bytes", "> (synod_node_state_limit > 0)"))),
+	},
+	{
+		// It also holds while ConditionDiskLow says that the disk will soon be full.
+		Name: "SynodDiskNearlyFull", Measure: MeasureDisk, Above: headroom.DiskShare, For: 10 * time.Minute, Severity: model.SeverityWarning,
+		Title:  "A disk of {network} is nearly full, or soon will be",
 		Advice: "Nodes reject writes when the disk with their ledger is full. Free some space, or add some.",
-		Expr:   `max by (namespace, network) (1 - synod_node_disk_free_bytes / synod_node_disk_size_bytes) > {limit}`,
+		Expr: "max by (namespace, network) (1 - synod_node_disk_free_bytes / synod_node_disk_size_bytes > {limit} or " +
+			soon("synod_node_disk_free_bytes", "< 0") + ")",
 	},
 	{
 		Name: "SynodWaitingForMembers", Condition: model.ConditionWaitingForMembers, For: time.Hour,

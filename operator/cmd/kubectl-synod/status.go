@@ -174,6 +174,7 @@ func advice(n *v1alpha1.Network, c model.Condition) []string {
 	change := func(spec string) string {
 		return "kubectl patch snet " + of + " --type merge -p '{\"spec\":{" + spec + "}}'"
 	}
+	largerDisks := []string{"To give its nodes larger disks:", change(`"storage":{"size":"SIZE"}`)}
 	const eachMember = "Each member runs, with their own keys and name:"
 	as := " --as member0 --url https://" + n.Status.Endpoint
 	fetchCertificate := func(file string) string {
@@ -193,7 +194,7 @@ func advice(n *v1alpha1.Network, c model.Condition) []string {
 	case "Available " + model.ReasonQuorumLost:
 		return []string{"If the lost nodes cannot return:", "kubectl synod recover " + of}
 	case "Available " + model.ReasonDiskFull, "Degraded " + model.ReasonDiskFull:
-		return []string{"To give its nodes larger disks:", change(`"storage":{"size":"SIZE"}`)}
+		return largerDisks
 	case "QuorumAtRisk " + model.ReasonOneMachine, "QuorumAtRisk " + model.ReasonOneZone:
 		return []string{"The operator moves a node when there is room. To see their machines:", "kubectl get pods -n " + n.Namespace + " -l " + v1alpha1.LabelNetwork + "=" + n.Name + " -o wide"}
 	case "WaitingForMembers MembersToActivate":
@@ -223,6 +224,14 @@ func advice(n *v1alpha1.Network, c model.Condition) []string {
 		return member("member hide-operator")
 	}
 	switch c.Type {
+	case model.ConditionDiskLow:
+		return largerDisks
+	case model.ConditionMemoryLow, model.ConditionStoreFull:
+		return []string{
+			"To move to nodes with more memory, raise the limit, and then replace each node:",
+			change(`"pod":{"resources":{"limits":{"memory":"SIZE"},"requests":{"memory":"SIZE"}}}`),
+			"kubectl synod replace " + n.Name + " NODE -n " + n.Namespace,
+		}
 	case model.ConditionCertsValid:
 		return []string{"To renew them now:", "kubectl synod renew " + of}
 	case model.ConditionBackupRecent:

@@ -16,7 +16,7 @@ const damageEvery = IdleInterval
 // disk is not repaired when its node stops responding.
 type ledgerFiles struct {
 	damaged, scrubbed bool
-	appChecksum       uint32 // from the same response
+	metrics           nodewire.SynodMetrics // the whole response
 	reported          time.Time
 }
 
@@ -31,7 +31,7 @@ func (w *Watcher) ReadDamage(ctx context.Context, o *plan.Observed) {
 			if _, err := c.Get(ctx, "/node/metrics", &out); err == nil {
 				// Nodes of 0.3.0 and before never scrub, so there is nothing to wait for.
 				scrubbed := out.Synod.LedgerScrubbed == nil || *out.Synod.LedgerScrubbed
-				l = ledgerFiles{damaged: out.Synod.LedgerDamaged, scrubbed: scrubbed, appChecksum: out.Synod.AppChecksum, reported: time.Now()}
+				l = ledgerFiles{damaged: out.Synod.LedgerDamaged, scrubbed: scrubbed, metrics: out.Synod, reported: time.Now()}
 				w.ledgerFiles[n.NodeID] = l
 			}
 		}
@@ -40,4 +40,4 @@ func (w *Watcher) ReadDamage(ctx context.Context, o *plan.Observed) {
 }
 
 // AppChecksum returns the checksum of the application, as a node has last reported it to ReadDamage.
-func (w *Watcher) AppChecksum(nodeID string) uint32 { return w.ledgerFiles[nodeID].appChecksum }
+func (w *Watcher) AppChecksum(nodeID string) uint32 { return w.ledgerFiles[nodeID].metrics.AppChecksum }

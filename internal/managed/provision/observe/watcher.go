@@ -13,6 +13,7 @@ import (
 	"synod/internal/managed/provision/member"
 	"synod/internal/managed/provision/plan"
 	"synod/internal/node/nodewire"
+	"synod/internal/node/nodewire/headroom"
 	"synod/internal/store/tables"
 )
 
@@ -65,7 +66,8 @@ type Watcher struct {
 
 	machines     []driver.Machine
 	machinesSeen time.Time
-	spaceSeen    time.Time // when all nodes were last found to have free space
+	spaceSeen    time.Time         // when all nodes were last found to have free space
+	sizes        []headroom.Sample // of the last day, the oldest first
 }
 
 // NewWatcher returns a watcher for the network with this name.

@@ -74,6 +74,9 @@ func Conditions(old []model.Condition, d model.Desired, o Observed, steps []Step
 	if missing := missingReaders(d, o); missing != "" && all[1].Status == "False" {
 		all[1].Status, all[1].Reason, all[1].Message = "True", "ReadersMissing", missing
 	}
+	if o.Headroom != nil && o.Headroom.Paused != "" && all[1].Status == "False" {
+		all[1].Status, all[1].Reason, all[1].Message = "True", model.ReasonPartsPaused, o.Headroom.Paused
+	}
 	for _, step := range steps {
 		switch {
 		case step.Kind == StepWaitMembers:
@@ -124,6 +127,8 @@ func Conditions(old []model.Condition, d model.Desired, o Observed, steps []Step
 	} else if o.JobFailure != nil || d.RunningState == model.RunningPaused {
 		old = slices.DeleteFunc(slices.Clone(old), func(c model.Condition) bool { return c.Type == model.ConditionJobsFailing })
 	}
+	short, old := headroomConditions(old, d, o)
+	all = append(all, short...)
 	if o.ExportsLogs {
 		c := model.Condition{Type: model.ConditionLogsExported, Status: is(o.LogsError == ""), Reason: "Taken"}
 		if o.LogsError != "" {

@@ -9,6 +9,7 @@ import (
 	"synod/internal/managed/provision/driver"
 	"synod/internal/managed/provision/release"
 	"synod/internal/node/nodewire"
+	"synod/internal/node/nodewire/headroom"
 	"synod/internal/store/tables"
 )
 
@@ -223,6 +224,9 @@ type Observed struct {
 	// JobFailure says which job of the application fails, or is "". It is nil until the jobs were tried at this
 	// primary. The condition then stays as it is.
 	JobFailure *string
+	// Headroom is nil if no node has reported its memory and disk. MachineMemory is that of a driver.Sharing.
+	Headroom      *headroom.Report
+	MachineMemory driver.Memory
 	// OpenRefused: the constitution lets only members open the service.
 	OpenRefused bool
 	// LoweringFailed: StepLowerVoters has failed a short time ago.
