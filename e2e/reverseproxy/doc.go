@@ -1,3 +1,3 @@
-// Package reverseproxy runs the configurations of docs/operate/reverse-proxy.md with the real nginx and
+// Package reverseproxy runs the configurations of docs/operate/networking.md with the real nginx and
 // HAProxy, which tools/needs unpacks.
 package reverseproxy

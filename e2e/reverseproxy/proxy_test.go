@@ -18,7 +18,7 @@ import (
 )
 
 const (
-	page     = "docs/operate/reverse-proxy.md"
+	page     = "docs/operate/networking.md"
 	patience = time.Minute
 )
 

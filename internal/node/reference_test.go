@@ -21,7 +21,7 @@ that a node serves at ` + "`/node/api`, `/gov/api?api-version=2024-07-01` and `/
 
 - Routes under ` + "`/app`" + ` belong to the application, except for those in the first section.
 - Bodies are JSON. [Error codes](errors.md) lists the codes of errors.
-- [Routing](../operate/routing.md) describes forwarding and redirects, and how to wait for the commit.
+- [Networking](../operate/networking.md) describes forwarding and redirects, and how to wait for the commit.
 - *Member, signed*: the body is a COSE_Sign1 message (RFC 9052), signed with a member's key, with content type
   ` + "`application/cose`" + `. [Members](../govern/members.md) shows how to sign.
 `

@@ -233,7 +233,7 @@ func (c *Client) resolve(path string) (string, error) {
 	if u.Scheme != c.base.Scheme || u.Host != c.base.Host {
 		return "", hint.Add(fmt.Errorf("the server refers to another address, %s: not followed, because the request contains a token", u.Host),
 			"behind a proxy, the proxy must pass on the header Host with its port, and the server's publicUrl must be "+
-				c.base.Scheme+"://"+c.base.Host+": see docs/operate/reverse-proxy.md. The server may have accepted the request")
+				c.base.Scheme+"://"+c.base.Host+": see docs/operate/networking.md. The server may have accepted the request")
 	}
 	q := u.Query()
 	if q.Get("api-version") == "" && c.cfg.APIVersion != "" {
