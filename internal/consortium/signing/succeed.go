@@ -137,6 +137,7 @@ func (d *decision) succeed(named []string, offer *recovery.Offer, want Recovery)
 		}
 	}
 	d.addKeys(path, known)
+	d.noteKeepersFile()
 	for _, k := range d.record.Keys {
 		reachesPrevious := k.Fingerprint != previous && d.provesKey(k.First, previous)
 		if k.Abandoned || reachesPrevious || !slices.Contains(known, k.Fingerprint) || d.hasSigned(k.Fingerprint) {
@@ -205,6 +206,19 @@ func (d *decision) addKeys(path, known []string) {
 			r.Keys = slices.Insert(r.Keys, at, Key{Fingerprint: key})
 		}
 	}
+}
+
+// noteKeepersFile gives a First to the key of a keeper's trust file, whose record may begin only with a recovery.
+// The keeper would otherwise sign for that key again in each later one. It cannot know the thresholds of other
+// trust files, so it assumes the highest.
+func (d *decision) noteKeepersFile() {
+	i := d.record.index(d.fileKey())
+	if !d.in.Keeper || i < 0 || d.record.Keys[i].First != nil {
+		return
+	}
+	strictest := *d.file
+	strictest.Threshold = len(strictest.Members)
+	d.record.Keys[i].First = &strictest
 }
 
 func (d *decision) hasSigned(oldKey string) bool {

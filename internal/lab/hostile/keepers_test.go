@@ -4,6 +4,12 @@ import (
 	"slices"
 	"testing"
 	"time"
+
+	"synod/internal/crypto/attest"
+	"synod/internal/lab/testkit"
+	"synod/internal/lab/testkit/tier"
+	"synod/internal/member/candidate"
+	"synod/internal/trust/succession"
 )
 
 var keeperSearch = search{
@@ -13,6 +19,38 @@ var keeperSearch = search{
 }
 
 func TestHostCannotMisleadKeepers(t *testing.T) { keeperSearch.run(t) }
+
+// Each signature rewrites a whole row of the ledger. But a trust file may demand all members, so keepers sign
+// again for their first key if one of them has missed a recovery.
+func TestKeepersRepeatASuccessionOnlyIfOneIsMissing(t *testing.T) {
+	tier.Check(t)
+	tier.WithoutDetector(t)
+	l := newLab(t, attest.PlatformSNP)
+	n := l.newNetwork(privateLedger{})
+	n.ctx = t.Context()
+	defer n.close()
+	create{Machine: virtual, Deviation: asChartered}.play(n)
+	setUpKeepers{}.play(n)
+	first := n.current.key
+	for i, step := range []struct {
+		keepers  []int
+		forFirst int
+	}{{[]int{0, 1}, 2}, {[]int{0, 1, 2}, 5}, {[]int{0, 1, 2}, 5}} {
+		backUp{}.play(n)
+		startCandidate{Code: virtual, Voucher: namedHost}.play(n)
+		lead{Keepers: step.keepers, Signers: 3}.play(n)
+		got := 0
+		for _, message := range testkit.Must(candidate.Messages(n.ctx, n.service(0).direct)) {
+			s, err := succession.Parse(message)
+			if err == nil && s.OldKey == first {
+				got++
+			}
+		}
+		if got != step.forFirst || n.keepers[0].whyNotReady() != nil || n.current != n.service(0) {
+			t.Fatalf("recovery %d: got %d successions of the first key, want %d and a signed recovery: %v", i+1, got, step.forFirst, n.verdict())
+		}
+	}
+}
 
 // keeperPlanOf returns a founding with three keepers, and up to three attempts of the host. A further throw
 // of the dice changes all later moves: find new seeds for testdata/keeper_mutants.txtar.
