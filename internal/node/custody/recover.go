@@ -1,6 +1,7 @@
 package custody
 
 import (
+	"bytes"
 	"crypto/hpke"
 	"crypto/sha256"
 	"encoding/hex"
@@ -30,7 +31,16 @@ type recovery struct {
 	lastLeaf      atomic.Pointer[[32]byte] // of the lost service's last signature
 	needsSnapshot bool                     // the first node began from a snapshot that the ledger does not record
 
+	// sent is the last result of restore. Each recovery adds a secret, and RSA takes milliseconds to decrypt one.
+	sent atomic.Pointer[sentSecrets]
+
 	chips []string // the only ones on which twins may run; none: all
+}
+
+// sentSecrets is a row of encrypted secrets that this node has made, with the secrets in their order.
+type sentSecrets struct {
+	row, label []byte
+	list       []secrets.Entry
 }
 
 // LimitTwins keeps the share key on these chips, which the founding statement names. Until the proof,
@@ -177,7 +187,7 @@ func (g *Gate) Recover(tx *kv.Tx) (wrong []synod.MemberID, err error) {
 }
 
 // restore proves the tables with the lost service's newest secret. Only then it finds the older
-// secrets, adds them to known, and encrypts all for the nodes. The gate keeps none until that commits.
+// secrets, adds them to known, and encrypts all for the nodes. The gate uses none until that commits.
 func (g *Gate) restore(tx *kv.Tx, latest *secrets.Secret, known []secrets.Entry) error {
 	r := g.recovery.Load()
 	if r == nil {
@@ -206,7 +216,13 @@ func (g *Gate) restore(tx *kv.Tx, latest *secrets.Secret, known []secrets.Entry)
 	if err != nil {
 		return err
 	}
-	return g.broadcast(tx, all.All(), label)
+	err = g.broadcast(tx, all.All(), label)
+	if err != nil {
+		return err
+	}
+	row, _ := tx.Get(tables.EncryptedLedgerSecrets, tables.UnitKey())
+	r.sent.Store(&sentSecrets{row: bytes.Clone(row), label: label, list: all.All()})
+	return nil
 }
 
 // pastLabel returns the OAEP label of the lost service's secrets: a digest of the recovered service's
@@ -269,16 +285,24 @@ func (g *Gate) combine(tx *kv.Tx) (*secrets.Secret, []synod.MemberID, error) {
 // a node that has proven the tables makes this write. It reports whether there were secrets for this node.
 func (g *Gate) TakePast(w kv.MapWrites) (bool, error) {
 	own, err := g.ownSecrets(w)
-	if err != nil || len(own) == 0 || g.recovery.Load() == nil {
+	r := g.recovery.Load()
+	if err != nil || len(own) == 0 || r == nil {
 		return false, err
 	}
 	label, err := g.pastLabel()
 	if err != nil {
 		return false, err
 	}
+	sent := r.sent.Load()
+	isSent := sent != nil && bytes.Equal(sent.row, w.Writes[0].Value) && bytes.Equal(sent.label, label)
 	var past []secrets.Entry
-	for _, s := range own {
-		secret, err := g.decrypt(s, label, nil)
+	for i, s := range own {
+		var secret *secrets.Secret
+		if isSent {
+			secret = sent.list[i].Secret
+		} else {
+			secret, err = g.decrypt(s, label, nil)
+		}
 		if err != nil {
 			return false, err
 		}
