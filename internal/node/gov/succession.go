@@ -41,14 +41,16 @@ func (g *gov) listSuccessions(c *app.Context) error {
 		return err
 	}
 	// The rows grow with each recovery, and already have the form of the response. So they are joined, not decoded.
-	var parts [][]byte
+	parts := [][]byte{[]byte(`{"value":[`)}
+	var separator []byte
 	c.Tx().ForEach(tables.Successions, func(_, row []byte) bool {
 		messages := bytes.TrimSuffix(bytes.TrimPrefix(row, []byte("[")), []byte("]"))
 		if len(messages) > 0 {
-			parts = append(parts, messages)
+			parts = append(parts, separator, messages)
+			separator = []byte(",")
 		}
 		return true
 	})
-	c.Bytes("application/json", slices.Concat([]byte(`{"value":[`), bytes.Join(parts, []byte(",")), []byte("]}")))
+	c.Bytes("application/json", bytes.Join(append(parts, []byte("]}")), nil))
 	return nil
 }

@@ -121,12 +121,7 @@ func (n *API) freshAttestation(c *app.Context, digits string) (*nodewire.Attesta
 
 func attestations(c *app.Context) (nodewire.Attestations, error) {
 	list := []nodewire.Attestation{}
-	err := tables.EachJSON(c.Tx(), tables.Nodes, func(id string, info tables.NodeInfo) bool {
-		if info.Status == tables.NodeTrusted {
-			list = append(list, attestationOf(id, info))
-		}
-		return true
-	})
+	err := tables.EachTrustedNode(c.Tx(), func(id string, info tables.NodeInfo) { list = append(list, attestationOf(id, info)) })
 	return nodewire.Attestations{Attestations: list}, err
 }
 

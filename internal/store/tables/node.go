@@ -1,7 +1,9 @@
 package tables
 
 import (
+	"bytes"
 	"encoding/json"
+	"fmt"
 	"maps"
 	"slices"
 	"strings"
@@ -96,6 +98,28 @@ func (n *NodeInfo) UnmarshalJSON(b []byte) error {
 		WillLocallySealLedgerSecrets: j.WillLocallySealLedgerSecrets,
 	}
 	return nil
+}
+
+// EachTrustedNode visits the nodes with the status Trusted. Each recovery leaves large rows of retired
+// nodes, so it skips those that end with that status. Of two fields with one name, the last counts.
+func EachTrustedNode(tx Reader, visit func(id string, info NodeInfo)) error {
+	var err error
+	tx.ForEach(Nodes, func(id, row []byte) bool {
+		if bytes.HasSuffix(row, []byte(`,"status":"Retired"}`)) || bytes.HasSuffix(row, []byte(`,"status":"Retired","will_locally_seal_ledger_secrets":true}`)) {
+			return true
+		}
+		var info NodeInfo
+		err = json.Unmarshal(row, &info)
+		if err != nil {
+			err = fmt.Errorf("table %s key %q: %w", Nodes, id, err)
+			return false
+		}
+		if info.Status == NodeTrusted {
+			visit(string(id), info)
+		}
+		return true
+	})
+	return err
 }
 
 // SplitAddress splits an address into host and port at the last colon. Without a colon, the

@@ -248,6 +248,30 @@ func TestRowHelpersReportAbsentAndMalformedValues(t *testing.T) {
 	}
 }
 
+func TestEachTrustedNodeAgreesWithTheDecoder(t *testing.T) {
+	tx := kv.New().Begin()
+	defer tx.Release()
+	for id, row := range map[string]string{
+		"a": `{"node_data":{"x":1,"status":"Retired"},"status":"Trusted"}`,
+		"b": `{"status":"Trusted","node_data":{"x":1,"status":"Retired"}}`,
+		"c": `{"status":"Trusted","status":"Retired"}`,
+		"d": `{"status":"Retired","will_locally_seal_ledger_secrets":true}`,
+		"e": `{"status":"Pending"}`,
+		"f": `{`,
+	} {
+		tx.Put(Nodes, []byte(id), []byte(row))
+	}
+	for id, seals := range map[string]bool{"0": false, "1": true} { // decoding these would fail
+		row, _ := Marshal(NodeInfo{Status: NodeRetired, WillLocallySealLedgerSecrets: seals})
+		tx.Put(Nodes, []byte(id), row[1:])
+	}
+	var ids string
+	err := EachTrustedNode(tx, func(id string, _ NodeInfo) { ids += id })
+	if ids != "ab" || err == nil {
+		t.Errorf("got %q and %v, want ab and an error for f", ids, err)
+	}
+}
+
 func TestSplitAddressReturnsHostAndPort(t *testing.T) {
 	for address, want := range map[string][2]string{"h:1": {"h", "1"}, "[::1]:2": {"[::1]", "2"}, "h": {"h", ""}, "": {"", ""}} {
 		if h, p := SplitAddress(address); h != want[0] || p != want[1] {
