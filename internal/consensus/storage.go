@@ -4,12 +4,12 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"syscall"
 	"time"
 
 	pb "go.etcd.io/raft/v3/raftpb"
 
 	"synod"
+	"synod/internal/base/shortage"
 )
 
 // diskOp is a job for the storage goroutine: entries to append, or chunks to rename as
@@ -86,21 +86,26 @@ func (r *Replica) runStorage() {
 // fullRetry is the pause between attempts to write to a full disk.
 const fullRetry = 200 * time.Millisecond
 
-// writeWhole calls write, and repeats it while the disk is full. Meanwhile no entry is
+// writeWhole calls write, and repeats it during a shortage, such as a full disk. Meanwhile no entry is
 // lost, and no new transaction is ordered. It returns every other error at once. It returns
-// the error of a full disk only if the replica ends, or if the log is no longer usable.
+// the error of a shortage only if the replica ends, or if the log is no longer usable.
 func (r *Replica) writeWhole(batch []diskOp) error {
-	for {
+	for wasDisk := false; ; {
 		err := r.write(batch)
-		if !isFull(err) || !r.cfg.Log.Usable() {
-			if r.full.Swap(false) && err == nil {
+		r.cfg.Pauses.Record(context.Background(), "ledger", err)
+		cause := shortage.Cause(err)
+		if cause == nil || !r.cfg.Log.Usable() {
+			if r.full.Swap(false) && err == nil && wasDisk {
 				r.cfg.Logger.LogAttrs(context.Background(), levelInfo, "disk has free space again; accepting transactions")
 			}
 			return err
 		}
 		if !r.full.Swap(true) {
-			r.cfg.Logger.LogAttrs(context.Background(), levelFail,
-				"disk full; refusing transactions until there is free space", attrErr(err))
+			wasDisk = errors.Is(cause, shortage.ErrDisk)
+			if wasDisk {
+				r.cfg.Logger.LogAttrs(context.Background(), levelFail,
+					"disk full; refusing transactions until there is free space", attrErr(err))
+			}
 			r.Transfer() // to a node that has room
 		}
 		select {
@@ -110,9 +115,6 @@ func (r *Replica) writeWhole(batch []diskOp) error {
 		}
 	}
 }
-
-// isFull reports whether a write failed because the disk or a quota is full.
-func isFull(err error) bool { return errors.Is(err, syscall.ENOSPC) || errors.Is(err, syscall.EDQUOT) }
 
 func (r *Replica) write(batch []diskOp) error {
 	var entries []*pb.Entry

@@ -9,6 +9,7 @@ import (
 	"slices"
 	"unsafe"
 
+	"synod"
 	"synod/app"
 	"synod/internal/consensus/apply"
 	"synod/internal/node/core"
@@ -32,6 +33,9 @@ func (n *Node) Platform() *core.Platform { return n.platform }
 func (n *Node) Store() *kv.Store         { return n.store }
 func (n *Node) Machine() *apply.Machine  { return n.machine }
 func (n *Node) Ledger() *ledger.Log      { return n.ledger }
+
+// FetchSnapshot makes the node look for a new snapshot of the primary.
+func (n *Node) FetchSnapshot() { n.copier.OnEvidence(synod.TxID{}, kv.MapWrites{}) }
 
 // SigningCert is this node's endorsed certificate in the tables.
 func (n *Node) SigningCert() string {

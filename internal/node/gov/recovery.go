@@ -7,6 +7,7 @@ import (
 
 	"synod"
 	"synod/app"
+	"synod/internal/base/shortage"
 	"synod/internal/store/secrets"
 	"synod/internal/store/tables"
 )
@@ -117,6 +118,8 @@ func (g *gov) takeShare(c *app.Context, response func(recoveryJSON) any) error {
 		return synod.Errorf(400, synod.CodeInvalidInput, "Not a valid recovery share. Decrypt the value returned by /gov/recovery/encrypted-shares/%s and submit the result.", c.Caller.ID)
 	case step == storeShare:
 		return g.errHidden(c, "Error submitting recovery shares.", err)
+	case shortage.Cause(err) != nil:
+		return g.errHidden(c, fmt.Sprintf("Failed to initiate private recovery: %v. The service keeps the other shares. Submit this one again later.", shortage.Cause(err)), err)
 	case errors.Is(err, secrets.ErrShares):
 		// Keep the submitted shares, because one more may be enough.
 		g.log.WarnContext(c.Context(), "The submitted recovery shares do not open the ledger secret", slog.String("tag", "gov"), slog.String("err", err.Error()))

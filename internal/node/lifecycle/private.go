@@ -10,6 +10,7 @@ import (
 
 	"synod"
 	"synod/internal/base/ctxtime"
+	"synod/internal/base/shortage"
 	"synod/internal/consensus"
 	"synod/internal/consensus/apply"
 	"synod/internal/consensus/recovery"
@@ -41,6 +42,7 @@ type PrivateRecovery struct {
 type PrivateRecoveryDeps struct {
 	Log      core.Logger
 	Progress *core.Progress
+	Pauses   *shortage.Pauses
 	Life     *core.LifeCycle
 	Store    *kv.Store
 	Tree     *tree.Tree
@@ -155,6 +157,9 @@ func (r *PrivateRecovery) sealBeforeEnd(ctx context.Context) {
 // read.
 const readEvery = 2 * time.Millisecond
 
+// shortageRetry is the pause after a shortage has interrupted the reading.
+const shortageRetry = 200 * time.Millisecond
+
 // read reads the ledger again, with its private part, up to the last commit. Then it adds
 // the private maps to the store.
 func (r *PrivateRecovery) read(ctx context.Context, target synod.SeqNo) error {
@@ -170,7 +175,13 @@ func (r *PrivateRecovery) read(ctx context.Context, target synod.SeqNo) error {
 	defer tick.Stop()
 	for {
 		// This node's disk may not have all committed entries yet.
-		if err := p.Run(ctx, min(r.Store.Compacted().SeqNo, r.Ledger.Last())); err != nil {
+		err := p.Run(ctx, min(r.Store.Compacted().SeqNo, r.Ledger.Last()))
+		r.Pauses.Record(ctx, "recovery", err)
+		if shortage.Cause(err) != nil && ctx.Err() == nil { // another recovery would need the members again
+			_ = ctxtime.Sleep(ctx, shortageRetry)
+			continue
+		}
+		if err != nil {
 			return err
 		}
 		done := false
