@@ -354,7 +354,7 @@ func submitError(err error) error {
 		return tooManyPending()
 	}
 	if errors.Is(err, consensus.ErrFull) {
-		return synod.Errorf(503, synod.CodeTooManyPendingTransactions, "The node's disk is full: nothing was written. Retry when the disk has free space.")
+		return synod.Errorf(503, synod.CodeTooManyPendingTransactions, "The node's disk is full, or it cannot open a file: nothing was written. Retry later; /node/metrics has the reason under paused.")
 	}
 	if errors.Is(err, consensus.ErrNotPrimary) || errors.Is(err, consensus.ErrDropped) || errors.Is(err, consensus.ErrStopped) {
 		return synod.Errorf(503, synod.CodeTransactionReplicationFailed, "Transaction failed to replicate: %s. Retry it.", err)
