@@ -27,9 +27,16 @@ const (
 	overloadConnections = 2200
 )
 
+// crowdedPlan is a service that keeps many connections open, also while a slow machine makes the others.
+func crowdedPlan(nodes int) Plan {
+	const caps = "network.rpc_interfaces.main.max_open_sessions_"
+	config := map[string]any{caps + "soft": 2 * overloadConnections, caps + "hard": 2 * overloadConnections, "idle_connection_timeout": "3600s"}
+	return Plan{Binary: "synod-node", Nodes: nodes, Bundle: busyBundle(), Config: config}
+}
+
 // measureSharing counts the slow requests of one user that end during a read of another.
 func (s *Suite) measureSharing(ctx context.Context) error {
-	return s.with(ctx, Plan{Binary: "synod-node", Nodes: 1, Bundle: busyBundle()}, func(service *Service) error {
+	return s.with(ctx, crowdedPlan(1), func(service *Service) error {
 		other, err := service.dialAsNewUser(ctx)
 		if err != nil {
 			return err
@@ -99,9 +106,7 @@ func store(c, _ int) []byte { return Post("/app/store", strconv.Itoa(c)) }
 
 // measureOverload offers the primary of three nodes many times the writes that it can complete.
 func (s *Suite) measureOverload(ctx context.Context) error {
-	const caps = "network.rpc_interfaces.main.max_open_sessions_"
-	config := map[string]any{caps + "soft": 2 * overloadConnections, caps + "hard": 2 * overloadConnections}
-	return s.with(ctx, Plan{Binary: "synod-node", Nodes: 3, Bundle: busyBundle(), Config: config}, func(service *Service) error {
+	return s.with(ctx, crowdedPlan(3), func(service *Service) error {
 		primary := service.Nodes[0].Target
 		conns := make([]*conn, overloadConnections)
 		for i := range conns {
