@@ -66,9 +66,11 @@ func fillAndSurvive(t *testing.T, limit int64, width int) int64 {
 		s.replaceLast()
 	})
 	s.checkFull()
-	s.cutPower()
-	s.checkFull()
-	s.underLoad(func() {})
+	for range tier.Size(t, "power cuts", 0, 1) {
+		s.cutPower()
+		s.checkFull()
+		s.underLoad(func() {})
+	}
 
 	s.must(s.live[1], "POST", "/app/remove?0", 204)
 	s.must(s.live[1], "POST", "/app/remove?1", 204)
