@@ -182,12 +182,22 @@ func (b *batch) write(lines lines) *app.Response {
 func (b *batch) send(step *app.Request) *app.Response {
 	for {
 		resp := b.next(step)
-		if resp.Status != 503 || b.pauses == pausesMax || errorIn(resp).Code != synod.CodeTooManyPendingTransactions {
+		if b.pauses == pausesMax || !isRefusedForLoad(resp) {
 			return resp
 		}
 		b.pauses++
 		time.Sleep(pause)
 	}
+}
+
+// isRefusedForLoad reports whether a step has written nothing, and may succeed later. If the response ends the
+// connection, the client has left, or the node stops.
+func isRefusedForLoad(resp *app.Response) bool {
+	if resp.Status != 503 || resp.Close {
+		return false
+	}
+	code := errorIn(resp).Code
+	return code == synod.CodeTooManyPendingTransactions || code == synod.CodeNodeBusy
 }
 
 // committed turns the response of the last step into that of the batch.

@@ -190,6 +190,9 @@ func TestABatchSucceedsOnlyIfAllLinesAreCommitted(t *testing.T) {
 	}
 	checked, first := ordered("2.1", ""), ordered("2.5", "")
 	busy := failed(503, synod.CodeTooManyPendingTransactions, "Busy.")
+	queued := failed(503, synod.CodeNodeBusy, "Too many requests wait.")
+	left := failed(503, synod.CodeNodeBusy, "The client has left.")
+	left.Close = true
 	closed := func() *app.Response { return failed(404, synod.CodeFrontendNotOpen, "Frontend is not open.") }
 	for name, c := range map[string]struct {
 		steps   []*app.Response
@@ -204,6 +207,8 @@ func TestABatchSucceedsOnlyIfAllLinesAreCommitted(t *testing.T) {
 		"refused":     {[]*app.Response{checked, failed(400, wire.CodeTooManyTags, "Full.")}, 400, "Full."},
 		"busy":        {[]*app.Response{checked, first, busy, busy, ordered("2.7", synod.TxCommitted)}, 200, `"entries":2`},
 		"always busy": {append([]*app.Response{checked, first}, slices.Repeat([]*app.Response{busy}, pausesMax+1)...), 503, "Busy."},
+		"full queue":  {[]*app.Response{checked, first, queued, ordered("2.7", synod.TxCommitted)}, 200, `"entries":2`},
+		"client left": {[]*app.Response{checked, first, left}, 503, "The client has left."},
 		"few voters":  {[]*app.Response{checked, failed(503, synod.CodeTooFewVoters, "Wait.")}, 503, synod.CodeTooFewVoters},
 		"full":        {[]*app.Response{checked, failed(507, synod.CodeStoreFull, "Full.")}, 507, synod.CodeStoreFull},
 		"full later":  {[]*app.Response{checked, first, failed(507, synod.CodeStoreFull, "Full.")}, 507, "1 of its 2 entries"},
