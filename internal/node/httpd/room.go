@@ -45,6 +45,7 @@ type use struct {
 	path     string    // of the request that made the session busy, if that has priority
 	since    time.Time // the session has waited for a request since then
 	closed   bool      // for another session: it must not begin a request
+	refused  bool      // it no longer counts, so other streams of HTTP/2 must not run either
 }
 
 // callerOf returns use.caller for a request with an authorization header, which may be empty.
@@ -85,9 +86,13 @@ func (c *conn) beginRequest(path, authorization string) (refusal *app.Response, 
 	if c.use.closed {
 		return nil, net.ErrClosed
 	}
+	if c.use.refused {
+		return noSessionResponse(), nil
+	}
 	if c.use.requests == 0 && c.counted {
 		c.use.caller = caller
 		if !l.mayOccupy(caller, path) {
+			c.use.refused = true
 			return noSessionResponse(), nil
 		}
 		c.use.path = path

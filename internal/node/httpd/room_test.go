@@ -176,6 +176,19 @@ func TestOneCallersRequestsLeaveSessionsForOthers(t *testing.T) {
 	}
 }
 
+// An HTTP/2 client can open several streams before it sees the refusal of the first.
+func TestRefusedSessionRunsNoOtherRequest(t *testing.T) {
+	l := &Listener{cfg: Interface{Sessions: roomSessions}.withDefaults(), active: roomSessions, busy: roomSessions - 1}
+	c := &conn{l: l, counted: true}
+	for stream := range 2 {
+		refusal, err := c.beginRequest("/app/feed", "")
+		if refusal == nil || err != nil {
+			t.Fatalf("stream %d: got %v and %v, want a refusal", stream, refusal, err)
+		}
+		l.release(c)
+	}
+}
+
 func TestSessionsFitMemoryAndDescriptors(t *testing.T) {
 	for _, c := range []struct {
 		memory                  int64
