@@ -40,6 +40,8 @@ func TestNodeOutlastsAShortageOfDescriptors(t *testing.T) {
 	s := startNodes(t, 1, func(cfg object) {
 		set(cfg, t.TempDir()+"/sealed", "output_files", "sealed_ledger_secret_location")
 		set(cfg, object{"enabled": true}, "snapshots", "backup_fetch")
+		// Without a cap, the node would close the test's only connection to make room for the latecomer.
+		set(cfg, 1000, "network", "rpc_interfaces", "main", "max_open_sessions_soft")
 	})
 	r := s.primary()
 	s.allowSealing(true)
