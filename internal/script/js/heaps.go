@@ -5,6 +5,7 @@ import (
 	"errors"
 	"runtime"
 	"sync"
+	"weak"
 
 	"synod"
 	"synod/app"
@@ -76,11 +77,22 @@ func (h *heaps) grow(v *vm, capacity int) bool {
 	}
 	if v.heap.bytes == nil {
 		v.heap.bytes = new(int64)
-		runtime.AddCleanup(v, h.release, v.heap.bytes) // a panic can lose an instance without Close
+		h.releaseWhenLost(v)
 	}
 	h.held += bytes - *v.heap.bytes
 	*v.heap.bytes = bytes
 	return true
+}
+
+// releaseWhenLost stops counting v when it is collected, because a panic can lose it without Close.
+// h refers to its idle instances, so a cleanup that held h would keep them, and the engine, for ever.
+func (h *heaps) releaseWhenLost(v *vm) {
+	owner := weak.Make(h)
+	runtime.AddCleanup(v, func(bytes *int64) {
+		if alive := owner.Value(); alive != nil {
+			alive.release(bytes)
+		}
+	}, v.heap.bytes)
 }
 
 // makeRoom evicts idle instances until v can have more bytes, if that helps. The caller holds mu.

@@ -3,11 +3,15 @@ package js
 import (
 	"errors"
 	"fmt"
+	"runtime"
 	"strings"
 	"sync"
 	"testing"
+	"time"
+	"weak"
 
 	"synod/app"
+	"synod/internal/lab/testkit"
 )
 
 // hungry takes as many MiB as its request says, and would hide a failure.
@@ -69,6 +73,20 @@ func TestCallsShareTheMemoryForScripts(t *testing.T) {
 	if e.heaps.held != e.heaps.idleBytes {
 		t.Errorf("%d bytes are counted, but only %d are idle", e.heaps.held, e.heaps.idleBytes)
 	}
+}
+
+// An engine refers to its node, and tests and simulations start thousands of those in one process.
+func TestIdleInstancesDoNotKeepTheirEngine(t *testing.T) {
+	e := testkit.Must(NewEngine(Config{MemoryBytes: 16 << 20}))
+	testkit.Must(e.CallGov(t.Context(), GovCall{Module: "m", Source: "export function f() {}", Function: "f"}))
+	if e.heaps.idleBytes == 0 {
+		t.Fatal("no instance is idle")
+	}
+	engine := weak.Make(e)
+	testkit.Eventually(t, 10*time.Second, "the collection of the engine", func() bool {
+		runtime.GC()
+		return engine.Value() == nil
+	})
 }
 
 func TestIdleInstancesAndProgramsMakeRoom(t *testing.T) {
