@@ -242,7 +242,7 @@ func (r *Replica) isCaughtUp(id uint64) bool {
 	if !r.available(id) || r.stalledFor(id) > 0 {
 		return false
 	}
-	if r.cfg.QuotaOf != nil && !r.cfg.QuotaOf(id).Holds(r.cfg.Machine.Store().Size().State) {
+	if r.cfg.QuotaOf != nil && !r.Quota().Admits(r.cfg.QuotaOf(id), r.cfg.Machine.Store().Size().State) {
 		return false // it may be killed at any time, and the quorum would have counted on it
 	}
 	p, ok := r.progress()[id]

@@ -37,6 +37,12 @@ func (q Quota) Reserve() int64 { return max(q.Limit/reserveShare, reserveMin) }
 // node of the same size can join a full service.
 func (q Quota) Holds(state int64) bool { return q.Limit == 0 || state <= q.Limit+4*q.Reserve() }
 
+// Admits reports whether a learner may vote in a service with this quota. One that is as large as the smallest
+// voter always may: a recovery, an upgrade or members can leave a larger state, and the service must still heal.
+func (q Quota) Admits(learner Quota, state int64) bool {
+	return learner.Holds(state) || q.Limit > 0 && learner.Limit+learner.Reserve() >= q.Limit
+}
+
 // PublicSize rounds the size of a state for everybody. The ledger shows how much each transaction writes.
 // The exact size would also show whether it has added or replaced a value, and how large a deleted one was.
 func PublicSize(state int64) int64 { return (state + sizeStep - 1) / sizeStep * sizeStep }
@@ -89,6 +95,9 @@ func (r *Replica) checkQuota(p *apply.Prepared) error {
 }
 
 func (q Quota) outgrows(size kv.Size, e kv.Effect) bool {
+	if e.Places > smallWrite { // a few are free, because the next writes use them again
+		e.Growth += e.Places
+	}
 	limit := q.Limit
 	if e.Deletes && e.Growth <= smallWrite {
 		limit += q.Reserve()

@@ -103,6 +103,32 @@ func TestFullStoreRefusesOnlyGrowth(t *testing.T) {
 	q.committed(q.write("not by a user", "is never refused"), q.node)
 }
 
+// A deleted key has a place in its map until the commit, also if it was absent, and the map keeps that place.
+func TestDeletesDoNotGrowAFullStore(t *testing.T) {
+	q := newQuotaGroup(t)
+	const count = 1000
+	present, renames, absent := sizes{}, sizes{}, sizes{}
+	for i := range count {
+		present[fmt.Sprint("a", i)] = 0
+		renames[fmt.Sprint("a", i)] = deleted
+		renames[fmt.Sprint("b", i)] = 0
+		absent[fmt.Sprint("c", i)] = deleted
+	}
+	testkit.NoError(t, q.submit(q.begin(present)))
+	limit := q.node.store.Size().State
+	q.limit.Store(limit)
+	for name, rows := range map[string]sizes{"renames": renames, "deletes of nothing": absent} {
+		err := q.submit(q.begin(rows))
+		if _, refused := errors.AsType[*StoreFullError](err); !refused {
+			t.Errorf("%s: got %v, and %d bytes beyond the limit", name, err, q.node.store.Size().State-limit)
+		}
+	}
+	for key := range present {
+		present[key] = deleted
+	}
+	testkit.NoError(t, q.submit(q.begin(present)))
+}
+
 func TestOverwritesWaitForTheValuesThatASnapshotKeeps(t *testing.T) {
 	q := newQuotaGroup(t)
 	const count, size = 8, reserveMin / 2

@@ -111,7 +111,7 @@ type Config struct {
 	// as soon as Wanted asks for too few. The leader's replica goroutine calls it.
 	WritesWait func() bool
 	// Quota returns the limit for users' writes; nil means none. It must be quick. QuotaOf returns that of
-	// a learner, by raft name. It gets no vote unless this holds the state.
+	// a learner, by raft name. See Quota.Admits.
 	Quota   func() Quota
 	QuotaOf func(uint64) Quota
 	// UncommittedBytes is the size of uncommitted entries from which applications' writes are refused, and

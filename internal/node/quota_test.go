@@ -185,11 +185,15 @@ func TestFullServiceMovesAndRecovers(t *testing.T) {
 	s.wantFull(first, next)
 	id = s.limitIs(tiny)
 
+	// Without a vote for such a node, the service could not replace a lost one.
+	equal := s.join(nil)
+	s.trust(equal) // a learner is never ready
+
 	s.stateLimit = 2 * limit
 	larger := s.join(nil)
 	s.trust(larger)
-	s.commit(removeAction(id))
-	s.nodes, s.Node = s.nodes[1:], larger.Node
+	s.commit(removeAction(id), removeAction(s.nodeID(equal)))
+	s.nodes, s.Node = s.nodes[2:], larger.Node
 	s.limitIs(2 * limit)
 	s.primary()
 	s.put(larger, next, largeRecord)

@@ -78,7 +78,7 @@ func (m *Keeper) warnOfMemory(ctx context.Context) {
 	}
 	for _, name := range m.Roster.Voters.Load().GetLearners() {
 		quota := m.Roster.QuotaOf(name)
-		if m.Roster.Membership()[name] && !quota.Holds(state) {
+		if m.Roster.Membership()[name] && !m.Roster.Quota().Admits(quota, state) {
 			m.warn(ctx, "a node gets no vote, because the state is too large for it; replace it by a node with more memory", quota)
 		}
 	}

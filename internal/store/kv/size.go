@@ -112,7 +112,10 @@ type Effect struct {
 	Growth  int64 // of Size.State, once the writes are compacted; negative if it shrinks
 	Written int64 // the new keys and values, also those that replace others
 	Removed int64 // the keys and values that it deletes
-	Deletes bool  // it deletes a key, which may be absent
+	// Places is further growth. A deleted key has a place until it is compacted, also if it was absent.
+	// So new keys cannot use it yet, and the map keeps both.
+	Places  int64
+	Deletes bool // it deletes a key, which may be absent
 }
 
 // Effect returns the effect of a write set on the newest state, without its writes to the map
@@ -134,7 +137,7 @@ func (s *Store) Effect(ws *WriteSet, except string) (e Effect) {
 }
 
 func (t *table) addEffect(e *Effect, m *MapWrites) {
-	var keys int64 // the change of their number
+	var keys, places int64 // the change of the number of keys, and the places that the writes need
 	for _, w := range m.Writes {
 		cost := allocated(len(w.Key) + len(w.Value))
 		replaced := t.costOf(w.Key)
@@ -142,6 +145,7 @@ func (t *table) addEffect(e *Effect, m *MapWrites) {
 		e.Growth += cost - replaced
 		if replaced == 0 {
 			keys++
+			places++
 		}
 	}
 	for _, key := range m.Removes {
@@ -151,9 +155,14 @@ func (t *table) addEffect(e *Effect, m *MapWrites) {
 		e.Growth -= cost
 		if cost != 0 {
 			keys--
+		} else {
+			places++
 		}
 	}
-	e.Growth += keys*orderCost + max(keys-int64(len(t.cells.free)), 0)*cellCost
+	free := int64(len(t.cells.free))
+	filled := max(keys-free, 0)
+	e.Growth += keys*orderCost + filled*cellCost
+	e.Places += (max(places-free, 0) - filled) * cellCost
 }
 
 // costOf returns the memory of a key with its newest value, or 0 if the key is absent.
