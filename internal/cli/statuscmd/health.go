@@ -14,6 +14,7 @@ import (
 	"synod"
 	"synod/client"
 	"synod/internal/cli/command"
+	"synod/internal/managed/model"
 	"synod/internal/node/nodewire"
 	"synod/internal/node/nodewire/headroom"
 	"synod/internal/store/tables"
@@ -104,10 +105,22 @@ func (r *report) addHeadroom(h headroom.Report) {
 	switch {
 	case r.Health != healthy:
 	case h.Full != "":
-		r.Health, r.Reason = degraded, "the service is full, and refuses writes that add data"
+		r.Health, r.Reason = degraded, "the service is full, so writes that add data can be refused"
 	case h.Paused != "":
 		r.Health, r.Reason = degraded, "the service is open and has a quorum, but a part of its primary waits for a shortage to end"
 	}
+}
+
+// saysAlready reports whether a condition of the managed server only repeats the warning about the state.
+func (r *report) saysAlready(condition, reason, message string) bool {
+	if r.Nodes == nil {
+		return false
+	}
+	own := r.Nodes.headroom
+	if condition == model.ConditionStoreFull {
+		return own.Full != ""
+	}
+	return condition == model.ConditionMemoryLow && reason == own.Memory.Reason && !headroom.SaysDays(message)
 }
 
 // confirmQuorum does not rely on the node's own view, because a primary that is cut off still takes itself for one.

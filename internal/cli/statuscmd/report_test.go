@@ -4,6 +4,7 @@ import (
 	"strings"
 	"testing"
 
+	"synod/internal/managed/model"
 	"synod/internal/node/nodewire/headroom"
 )
 
@@ -30,6 +31,27 @@ func TestFullOrPausedServiceIsNotHealthy(t *testing.T) {
 		r.addHeadroom(tt.headroom)
 		if r.Health != tt.want || !strings.Contains(r.text(), "Warnings:\n  the cause") {
 			t.Errorf("%+v: got %q, want %s with a warning", tt.headroom, r.text(), tt.want)
+		}
+	}
+}
+
+func TestServerRepeatsNoWarningAboutTheState(t *testing.T) {
+	nearlyFull := headroom.Report{Memory: headroom.Warning{Reason: headroom.ReasonNearlyFull}}
+	for _, tt := range []struct {
+		own                        headroom.Report
+		condition, reason, message string
+		want                       bool
+	}{
+		{headroom.Report{Full: "full"}, model.ConditionStoreFull, "AtLimit", "full", true},
+		{nearlyFull, model.ConditionStoreFull, "AtLimit", "full", false},
+		{nearlyFull, model.ConditionMemoryLow, headroom.ReasonNearlyFull, "81 %", true},
+		{nearlyFull, model.ConditionMemoryLow, headroom.ReasonNearlyFull, "81 %; at the recent growth, about 9 days are left", false},
+		{nearlyFull, model.ConditionMemoryLow, model.ReasonOvercommitted, "the machine", false},
+		{nearlyFull, model.ConditionDiskLow, headroom.ReasonNearlyFull, "another node's disk", false},
+	} {
+		r := report{Nodes: &nodes{headroom: tt.own}}
+		if got := r.saysAlready(tt.condition, tt.reason, tt.message); got != tt.want {
+			t.Errorf("%+v: got %v", tt, got)
 		}
 	}
 }

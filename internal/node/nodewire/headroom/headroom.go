@@ -54,7 +54,7 @@ type Warning struct{ Reason, Message string }
 
 // Report is the result of Check. Its texts can contain a node's words.
 type Report struct {
-	Full         string // why writes that add data are refused, or ""
+	Full         string // says that the state has no room for many writes, or is ""
 	Memory, Disk Warning
 	Paused       string // the parts of nodes that wait for a shortage to end, or ""
 	Now          Sample
@@ -70,6 +70,7 @@ func Check(nodes []Node, past []Sample, now time.Time) Report {
 }
 
 func (r *Report) checkState(nodes []Node, past []Sample) {
+	const advice = ". Delete data, or move to nodes with more memory"
 	var m nodewire.SynodMetrics
 	refused := false
 	for _, n := range nodes {
@@ -91,12 +92,15 @@ func (r *Report) checkState(nodes []Node, past []Sample) {
 		}
 	}
 	if share >= FullShare || refused && share >= RefusingShare {
-		r.Full = "writes that add data are refused, because " + text + ". Delete data, or move to nodes with more memory"
+		r.Full = text + ", and writes that do not fit into the rest are refused" + advice
 		r.Memory = Warning{ReasonNearlyFull, text}
 		return
 	}
 	growth := perDay(past, r.Now, func(s Sample) float64 { return s.State })
 	r.Memory = warn(text, share > StateShare, limit-r.Now.State, growth)
+	if r.Memory.Message != "" {
+		r.Memory.Message += advice
+	}
 }
 
 func (r *Report) checkDisks(nodes []Node, past []Sample) {
@@ -130,6 +134,11 @@ func perDay(past []Sample, now Sample, size func(Sample) float64) float64 {
 	return 0
 }
 
+const atRecentGrowth = "; at the recent growth, "
+
+// SaysDays reports whether the message of a Warning says how many days are left.
+func SaysDays(message string) bool { return strings.Contains(message, atRecentGrowth) }
+
 // warn takes the bytes that are left, and their daily use.
 func warn(text string, nearlyFull bool, left, growth float64) Warning {
 	days := math.Inf(1)
@@ -138,11 +147,11 @@ func warn(text string, nearlyFull bool, left, growth float64) Warning {
 	}
 	switch {
 	case days < 1:
-		text += "; at the recent growth, less than a day is left"
+		text += atRecentGrowth + "less than a day is left"
 	case days < 2:
-		text += "; at the recent growth, about one day is left"
+		text += atRecentGrowth + "about one day is left"
 	case days < 1000:
-		text += fmt.Sprintf("; at the recent growth, about %d days are left", int(days))
+		text += atRecentGrowth + fmt.Sprintf("about %d days are left", int(days))
 	}
 	switch {
 	case nearlyFull:
