@@ -331,6 +331,7 @@ linters:
             - synod/app
             - synod/internal/base
             - synod/internal/ledgerapp
+            - synod/internal/node/memory
         internal-ledgerapp-wire:
           list-mode: strict
           files: ["**/internal/ledgerapp/wire/**", "!$test", "!**/e2e/**"]

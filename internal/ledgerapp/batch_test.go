@@ -14,6 +14,7 @@ import (
 	"synod/app"
 	"synod/app/apptest"
 	"synod/internal/ledgerapp/wire"
+	"synod/internal/node/memory"
 )
 
 func gzipped(text string) string {
@@ -152,12 +153,12 @@ func TestOnlyWritersGetABatchUnpackedAndOnlyToItsLimit(t *testing.T) {
 func TestUnpackedBatchesShareOneLimit(t *testing.T) {
 	var u unpacker
 	req := &app.Request{Header: app.Header{{Name: "content-encoding", Value: "gzip"}}, Body: []byte(gzipped("12"))}
-	u.held.Store(unpackedMax - 3)
+	u.held.Store(unpackedMax() - 3)
 	_, release, first := u.unpack(req)
 	_, releaseSecond, second := u.unpack(req)
 	releaseSecond()
 	release()
-	if first != nil || second == nil || second.Status != 503 || u.held.Load() != unpackedMax-3 {
+	if first != nil || second == nil || second.Status != 503 || u.held.Load() != unpackedMax()-3 {
 		t.Errorf("%v, then %v; %d bytes are held", first, second, u.held.Load())
 	}
 }
@@ -230,5 +231,12 @@ func TestABatchSucceedsOnlyIfAllLinesAreCommitted(t *testing.T) {
 				t.Errorf("%s: %d %v %s", name, resp.Status, resp.Header, resp.Body)
 			}
 		})
+	}
+}
+
+func TestTheSmallestNodeUnpacksTheLargestBatch(t *testing.T) {
+	b := memory.Divide(memory.TotalMin, "test")
+	if b.Unpacked <= batchBytesMax || 2*b.Unpacked > b.Scripts {
+		t.Errorf("%d bytes for batches of %d, in a share of %d", b.Unpacked, batchBytesMax, b.Scripts)
 	}
 }

@@ -10,13 +10,12 @@ import (
 
 	"synod"
 	"synod/app"
+	"synod/internal/node/memory"
 )
 
 const (
 	// batchBytesMax is the size of a batch, as it is sent and after it is unpacked.
 	batchBytesMax = 6 << 20
-	// unpackedMax is the size of all unpacked batches in a node. Its memory for clients counts only what they send.
-	unpackedMax = 64 << 20
 
 	gzipMagic = "\x1f\x8b"
 )
@@ -25,6 +24,12 @@ var errNoRoom = errors.New("no memory for unpacked batches")
 
 // unpacker undoes the content encoding of batches.
 type unpacker struct{ held atomic.Int64 }
+
+// unpackedMax returns the size of all unpacked batches in a node. Its memory for clients counts only what they send.
+func unpackedMax() int64 {
+	budget, _ := memory.Find() // the node logs the error
+	return budget.Unpacked
+}
 
 // unpacked is a body whose bytes count in an unpacker.
 type unpacked struct {
@@ -35,7 +40,7 @@ type unpacked struct {
 // Write appends to the text, if the node has room.
 func (u *unpacked) Write(p []byte) (int, error) {
 	size := int64(len(p))
-	if u.in.held.Add(size) > unpackedMax {
+	if u.in.held.Add(size) > unpackedMax() {
 		u.in.held.Add(-size)
 		return 0, errNoRoom
 	}
@@ -75,7 +80,7 @@ func (u *unpacked) gunzip(packed []byte) *synod.Error {
 	}
 	switch {
 	case errors.Is(err, errNoRoom):
-		return synod.Errorf(503, synod.CodeNodeBusy, "Nothing was written: the node has %d bytes of unpacked batches in progress. Retry later.", unpackedMax)
+		return synod.Errorf(503, synod.CodeNodeBusy, "Nothing was written: the node has %d bytes of unpacked batches in progress. Retry later.", unpackedMax())
 	case err != nil:
 		return badBatch("the content-encoding is gzip, but the body is not whole and intact gzip data (%s).", err)
 	}

@@ -25,6 +25,7 @@ type Budget struct {
 	Forwarding  int64 // applications' requests on their way to the primary
 	Calls       int64 // all requests to or from one peer, with those of members
 	Records     int64 // idempotency keys with their responses; a part of State
+	Unpacked    int64 // batches of synod-ledger; a part of Scripts, because it runs none for its application
 
 	// HistoricalMax is what earlier states may have while the state leaves room; see Spare.
 	HistoricalMax int64
@@ -50,6 +51,7 @@ func Divide(total int64, source string) Budget {
 		HistoricalMax: 512 << 20,
 	}
 	b.Calls = b.Forwarding + max(b.Forwarding, 32<<20) // room for the largest proposal
+	b.Unpacked = min(b.Scripts/2, 64<<20)              // a text is copied while it grows
 	// Queues, forwarding and feeds fill only while a receiver is slow, so one of them is counted.
 	work := b.Clients + b.Historical + b.Uncommitted + b.Scripts + b.Signatures + b.Queue
 	// With less garbage than a tenth of the live memory, the node would do little but collect it.
