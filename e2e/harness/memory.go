@@ -21,7 +21,7 @@ func LimitMemory(t testing.TB, binary string, bytes int64) string {
 	if own == nil {
 		t.Skip("it needs the memory controller of control groups, version 1")
 	}
-	parent, err := os.MkdirTemp(filepath.Join("/sys/fs/cgroup/memory", string(own[1])), "synod-test-")
+	parent, err := os.MkdirTemp(filepath.Join("/sys/fs/cgroup/memory", string(own[1])), "synod-test-") //nolint:usetesting // this directory is a control group
 	if err != nil {
 		t.Skipf("it needs to make control groups: %v", err)
 	}

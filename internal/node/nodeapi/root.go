@@ -19,7 +19,8 @@ func (n *API) rootRoutes(a *app.App) {
 		summary:     "Consistency proof between two committed roots",
 		description: "Status 503 while the node is behind, is busy, or lacks a ledger file.",
 		query: []parameter{
-			{"from", "size of the older root; required"}, {"to", "size of the newer root; required"},
+			{"from", "size of the older root; required"},
+			{"to", "size of the newer root; required"},
 			{"earlier", "adds up to so many roots before the older one, without proofs"},
 		},
 	}).NoTx().Hide()

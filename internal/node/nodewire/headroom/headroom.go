@@ -14,9 +14,11 @@ import (
 const (
 	// StateShare is the share of its limit above which the state is nearly full.
 	StateShare = 0.8
-	// FullShare is the share from which it is full, and RefusingShare the same for a node that has
-	// refused writes. A write is refused before it would pass the limit, so the state never reaches it.
-	FullShare, RefusingShare = 0.99, 0.95
+	// FullShare is the share from which it is full. A write is refused before it would pass the limit,
+	// so the state never reaches it.
+	FullShare = 0.99
+	// RefusingShare is the same for a node that has refused writes.
+	RefusingShare = 0.95
 	// DiskShare is the share of a disk above which it is nearly full.
 	DiskShare = 0.9
 	// diskPlenty is the free space, in bytes, with which even such a disk is not.

@@ -50,7 +50,8 @@ func TestCheck(t *testing.T) {
 		"disk that fills":       {disk(50, 100), ago(6, 0, 70), "disk FillsSoon the disk of node 1 is 50 % full; at the recent growth, less than a day is left"},
 		"disk that was grown":   {disk(50, 100), ago(12, 0, 1), ""},
 		"paused": {
-			metrics{Paused: []shortage.Pause{{Part: "index", Reason: "the disk is full"}}}, nil,
+			metrics{Paused: []shortage.Pause{{Part: "index", Reason: "the disk is full"}}},
+			nil,
 			"paused node 1 has paused a part (index), because the disk is full",
 		},
 	} {
