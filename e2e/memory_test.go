@@ -198,7 +198,7 @@ func (s *limited) send(n *launcher.Node, method, path string, header ...string) 
 	if err != nil {
 		return 0, ""
 	}
-	for i := 0; i < len(header); i += 2 {
+	for i := 0; i+1 < len(header); i += 2 {
 		req.Header.Set(header[i], header[i+1])
 	}
 	resp, err := s.http.Do(req)
@@ -258,8 +258,8 @@ func (s *limited) underLoad(f func()) {
 		for i := range s.width {
 			group.Go(func() { s.load(n, "POST", "/app/large") })
 			group.Go(func() { s.load(n, "GET", fmt.Sprint("/app/slow?", []int{4, 90, 12, 30}[(i+len(ids))%4])) })
-			group.Go(func() { s.load(n, "GET", "/app/feed", "last-event-id", ids[rand.IntN(len(ids)-1)]) })
-			group.Go(func() { s.load(n, "GET", "/app/past", "x-ms-ccf-transaction-id", ids[rand.IntN(len(ids))]) })
+			group.Go(func() { s.load(n, "GET", "/app/feed", "last-event-id", ids[rand.IntN(len(ids)-1)]) })         //nolint:gosec // no secret
+			group.Go(func() { s.load(n, "GET", "/app/past", "x-ms-ccf-transaction-id", ids[rand.IntN(len(ids))]) }) //nolint:gosec // no secret
 		}
 	}
 	f()

@@ -35,7 +35,7 @@ echo 0 > "$group/memory.swappiness"
 echo $$ > "$group/cgroup.procs"
 exec '%s' "$@"
 `, parent, bytes, binary)
-	testkit.NoError(t, os.WriteFile(program, []byte(script), 0o700))
+	testkit.NoError(t, os.WriteFile(program, []byte(script), 0o700)) //nolint:gosec // a program of this test
 	return program
 }
 
@@ -47,11 +47,11 @@ func removeGroups(t testing.TB, parent string) {
 		if regexp.MustCompile(`(?m)^oom_kill [1-9]`).MatchString(ReadText(t, control)) {
 			t.Errorf("the kernel has killed %s for lack of memory", filepath.Base(group))
 		}
-		if err := os.Remove(group); err != nil {
+		if err := os.Remove(group); err != nil { //nolint:gosec // a path of this test
 			t.Error(err)
 		}
 	}
-	if err := os.Remove(parent); err != nil {
+	if err := os.Remove(parent); err != nil { //nolint:gosec // a path of this test
 		t.Error(err)
 	}
 }

@@ -96,8 +96,8 @@ func (n *Node) newReplica() (*consensus.Replica, error) {
 		SignatureDelay:   n.cfg.LedgerSignatures.Delay,
 		Hold:             consensus.DefaultHold,
 		Pauses:           n.pauses,
-		UncommittedBytes: uint64(n.memory.Uncommitted),
-		InflightBytes:    uint64(n.memory.Queue / 2),
+		UncommittedBytes: uint64(n.memory.Uncommitted), //nolint:gosec // a share is positive
+		InflightBytes:    uint64(n.memory.Queue / 2),   //nolint:gosec // a share is positive
 
 		// These parts use the replica, so they are made after it. A method value would bind a nil
 		// part, so each function looks its part up when the running replica calls it.

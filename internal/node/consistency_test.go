@@ -101,7 +101,7 @@ func TestEveryNodeProvesItsRoots(t *testing.T) {
 	write(third)
 	newest := s.wantExtended(third, roots...).TxID.SeqNo
 	var earlier [][]byte
-	for from := int(newest); from > 1; from = int(newest) - len(earlier) { // one response has those of only a few signatures
+	for from := int(newest); from > 1; from = int(newest) - len(earlier) { //nolint:gosec // few transactions. One response has those of only a few signatures
 		var listed nodewire.Consistency
 		err := json.Unmarshal([]byte(s.responses(third, 200, fmt.Sprintf("/node/consistency?from=%d&to=%d&earlier=100000", from, newest))), &listed)
 		if err != nil || len(listed.Earlier) == 0 {
@@ -109,7 +109,7 @@ func TestEveryNodeProvesItsRoots(t *testing.T) {
 		}
 		earlier = slices.AppendSeq(earlier, slices.Chunk(listed.Earlier, 32))
 	}
-	if len(earlier) != int(newest)-1 {
+	if len(earlier) != int(newest)-1 { //nolint:gosec // a few transactions
 		t.Fatalf("got %d roots before %d, want all", len(earlier), newest)
 	}
 	for _, root := range roots {

@@ -269,5 +269,5 @@ func (q *queue) shed() {
 func cpusBusy() bool {
 	sample := []metrics.Sample{{Name: "/sched/goroutines/runnable:goroutines"}}
 	metrics.Read(sample)
-	return sample[0].Value.Kind() == metrics.KindUint64 && sample[0].Value.Uint64() >= uint64(runtime.GOMAXPROCS(0))
+	return sample[0].Value.Kind() == metrics.KindUint64 && sample[0].Value.Uint64() >= uint64(runtime.GOMAXPROCS(0)) //nolint:gosec // a number of CPUs
 }

@@ -161,7 +161,7 @@ func (g *gov) useShare(c *app.Context, share, encrypted []byte, result *recovery
 	if full {
 		result.Message = "Full recovery key successfully submitted"
 	}
-	if !full && uint64(submitted) < result.RecoveryThreshold {
+	if !full && uint64(submitted) < result.RecoveryThreshold { //nolint:gosec // a count
 		return storeShare, nil
 	}
 	result.Message += "\nEnd of recovery procedure initiated"

@@ -70,7 +70,7 @@ type signatureCache struct {
 }
 
 func newSignatureCache(most, leaves int) *signatureCache {
-	return &signatureCache{most: most, mostLeaves: uint64(leaves), all: map[synod.SeqNo]*outlined{}}
+	return &signatureCache{most: most, mostLeaves: uint64(leaves), all: map[synod.SeqNo]*outlined{}} //nolint:gosec // it is positive
 }
 
 // after returns the first remembered signature after an entry, or nil.

@@ -36,7 +36,7 @@ func (l *Listener) http2Server() (*http.Server, *http2.Server, error) {
 	if http2.VerboseLogs {
 		return nil, nil, fmt.Errorf("interface %s: the library for HTTP/2 would log requests: remove http2debug from GODEBUG", l.cfg.Name)
 	}
-	base := &http.Server{
+	base := &http.Server{ //nolint:gosec // it only has settings, and the Listener ends slow sessions
 		ErrorLog: slog.NewLogLogger(l.log.Handler(), slog.LevelDebug),
 		// This is twice the limit, so that most heads over the limit get our own error. For
 		// even larger heads, the library closes the session. Only one head arrives at a

@@ -196,7 +196,7 @@ func (l *Listener) accept(ctx context.Context) (c *conn, ok bool) {
 			return nil, false
 		}
 		if !l.awaitRoom(ctx) {
-			raw.Close()
+			_ = raw.Close()
 			return nil, false
 		}
 		if c := l.admit(ctx, raw); c != nil {

@@ -203,7 +203,7 @@ func TestSessionsFitMemoryAndDescriptors(t *testing.T) {
 	c := dial(t, l, nil)
 	awaitUse(t, l, 1, 0)
 	with := budget.limitFor(true)
-	c.Close()
+	_ = c.Close()
 	awaitUse(t, l, 0, 0)
 	if without := budget.limitFor(true); with != 1<<20-sessionCost || without != 1<<20 {
 		t.Errorf("got %d bytes for requests with a session and %d without, want a difference of %d", with, without, sessionCost)

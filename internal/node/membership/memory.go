@@ -27,7 +27,7 @@ const (
 )
 
 func (p *Peers) reportMemory(to synod.NodeID) {
-	p.Links.Send(to, binary.LittleEndian.AppendUint64([]byte(memoryReport), uint64(p.StateLimit)))
+	p.Links.Send(to, binary.LittleEndian.AppendUint64([]byte(memoryReport), uint64(p.StateLimit))) //nolint:gosec // a limit is positive
 }
 
 // receiveMemory takes the content of a report. A later release may add to its end.

@@ -86,7 +86,7 @@ func randomWrites(s *Store, rnd *rand.Rand) *WriteSet {
 
 func TestSizeEqualsARecount(t *testing.T) {
 	for seed := range uint64(8) {
-		rnd := rand.New(rand.NewPCG(seed, 1))
+		rnd := rand.New(rand.NewPCG(seed, 1)) //nolint:gosec // must be repeatable
 		s := New()
 		var pinned []*Tx
 		for step := range 200 {
@@ -132,7 +132,7 @@ func TestSizeEqualsARecount(t *testing.T) {
 }
 
 func TestEffectPredictsTheSize(t *testing.T) {
-	rnd := rand.New(rand.NewPCG(1, 1))
+	rnd := rand.New(rand.NewPCG(1, 1)) //nolint:gosec // must be repeatable
 	s := New()
 	// What only the order of the writes decides: places that are kept for later use.
 	spare := func() (bytes int64) {
@@ -160,7 +160,7 @@ func liveHeap() int64 {
 	runtime.GC()
 	var m runtime.MemStats
 	runtime.ReadMemStats(&m)
-	return int64(m.HeapAlloc)
+	return int64(m.HeapAlloc) //nolint:gosec // it fits
 }
 
 func TestSizeIsCloseToTheHeap(t *testing.T) {
@@ -175,7 +175,7 @@ func TestSizeIsCloseToTheHeap(t *testing.T) {
 				for ; from < c.keys; from += 50 {
 					tx := s.Begin()
 					for i := from; i < min(from+50, c.keys); i++ {
-						change(tx, fmt.Sprint(i%c.maps), fmt.Appendf(nil, "%08x", uint32(i)*2654435761))
+						change(tx, fmt.Sprint(i%c.maps), fmt.Appendf(nil, "%08x", uint32(i)*2654435761)) //nolint:gosec // only a hash
 					}
 					tx.Release()
 					commitNext(t, s, tx.WriteSet())

@@ -21,7 +21,7 @@ func echo(t *testing.T, name string) net.Listener {
 	if err != nil {
 		t.Fatal(err)
 	}
-	t.Cleanup(func() { l.Close() })
+	t.Cleanup(func() { _ = l.Close() })
 	go func() {
 		for {
 			c, err := l.Accept()
@@ -91,7 +91,7 @@ func TestProxyForwardsToTheFirstNodeThatAccepts(t *testing.T) {
 	if got := ask(t, e, big); got != "primary "+big {
 		t.Errorf("%d bytes", len(got))
 	}
-	primary.Close()
+	_ = primary.Close()
 	if got := ask(t, e, "late"); got != "backup late" {
 		t.Errorf("got %q, want backup late", got)
 	}
