@@ -9,6 +9,7 @@ import (
 
 	"synod/constitutions"
 	"synod/internal/lab/testkit/tier"
+	"synod/internal/script/js"
 	"synod/internal/store/kv"
 	"synod/internal/store/tables"
 )
@@ -98,6 +99,26 @@ func TestBallotsHaveTheirOwnLimit(t *testing.T) {
 		t.Fatalf("got %v, want status 200 and proposalState Open", a)
 	}
 	if a := s.vote(m[1], id, yes); a.value(t, "proposalState") != "Accepted" {
+		t.Errorf("got %v, want proposalState Accepted", a)
+	}
+}
+
+func TestBallotThatOutgrowsTheNodeBlocksNoOther(t *testing.T) {
+	const share = 8 << 20
+	spare := int64(100 << 20)
+	engine := newEngine(t, js.Config{MemoryBytes: share, SpareBytes: func() int64 { return spare }})
+	s := newServiceOn(t, plain, engine, &log{})
+	m := s.addMembers(2)
+	id, _ := s.propose(m[0], parts(t, nil)).value(t, "proposalId").(string)
+	if a := s.vote(m[0], id, "export function vote() { return new Uint8Array(30 << 20).length < 0; }"); a.Status != 200 {
+		t.Fatalf("got %v, want status 200", a)
+	}
+	spare = -2 * share
+	if a := s.vote(m[1], id, yes); a.Status != 503 {
+		t.Fatalf("without room for any ballot, got %v, want status 503", a)
+	}
+	spare = 0
+	if a := s.vote(m[1], id, yes); a.Status != 200 || a.value(t, "proposalState") != "Accepted" {
 		t.Errorf("got %v, want proposalState Accepted", a)
 	}
 }

@@ -94,6 +94,14 @@ const ballotTimesMax = 3
 // that time.
 const ballotLimitMax = 10 * time.Second
 
+// An earlier ballot that wants more memory than the node has would block all later ones. So it runs again
+// with a heap for an ordinary ballot: these bytes, and copies of the proposal. If it needs more, it fails
+// like an endless one. If the node lacks even this much, the request is refused, and no vote is lost.
+const (
+	ballotHeapBase   = 4 << 20
+	ballotHeapCopies = 8
+)
+
 // runBallots runs the ballots, sorted by member. A ballot that throws an exception is not a
 // vote. A new ballot that cannot be loaded is refused, so that its member can submit
 // another. An earlier ballot that can no longer be loaded is not a vote, because it must
@@ -113,11 +121,16 @@ func (g *gov) runBallots(c *app.Context, p *proposal, fresh synod.MemberID) ([]v
 	left := ballotTimesMax * limit
 	for i, member := range members {
 		var spent time.Duration
-		value, failure, err := g.call(c, run{
+		ballot := run{
 			script:   ballotScript(p.id, member, p.info.Ballots[member]),
 			function: "vote", args: []any{string(p.body), string(p.info.ProposerID)},
 			within: min(limit, max(left/time.Duration(len(members)-i), limit/50)), spent: &spent,
-		})
+		}
+		value, failure, err := g.call(c, ballot)
+		if js.LacksRoom(err) && member != fresh {
+			ballot.heap = ballotHeapBase + ballotHeapCopies*int64(len(p.body))
+			value, failure, err = g.call(c, ballot)
+		}
 		left -= spent
 		switch {
 		case err != nil:

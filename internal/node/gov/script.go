@@ -39,6 +39,7 @@ type run struct {
 	access   js.Access
 	effects  *js.Effects    // with js.GovReadWrite
 	within   time.Duration  // additional time limit of the run; 0 for none
+	heap     int64          // additional limit of the heap, in bytes; 0 for none
 	spent    *time.Duration // if set, the used time is added to it
 }
 
@@ -53,7 +54,7 @@ func (g *gov) call(c *app.Context, r run) (json.RawMessage, *tables.Failure, err
 	value, err := g.engine.CallGov(c.Context(), js.GovCall{
 		Module: r.script.module, Source: r.script.source, Function: r.function, Args: r.args,
 		Access: r.access, Tx: c.Tx(), Effects: r.effects, Limits: limits, Within: r.within, Spent: r.spent,
-		Caller: c.Caller.ID,
+		HeapWithin: r.heap, Caller: c.Caller.ID,
 		// A constitution that loses a rejection in each call would otherwise refuse its own replacement.
 		IgnoreRejections: r.script.rules && onlyReplaces(r.args[0]),
 	})

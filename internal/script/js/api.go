@@ -88,6 +88,8 @@ type GovCall struct {
 	Limits   Limits   // raised to the defaults if lower
 	// Within is an additional, lower time limit; 0 means none.
 	Within time.Duration
+	// HeapWithin, if set, lowers the limit of the heap to so many bytes, also below the default.
+	HeapWithin int64
 	// Spent, if set, is increased by the time that counted toward the limit.
 	Spent *time.Duration
 	// Caller identifies the sender of the request. Calls with the same Caller run one after

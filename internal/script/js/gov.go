@@ -99,6 +99,9 @@ func (e *Engine) CallGov(ctx context.Context, c GovCall) (json.RawMessage, error
 		return nil, asException(p.failed)
 	}
 	run := &call{ctx: ctx, tx: c.Tx, access: c.Access, effects: c.Effects, limits: c.Limits.atLeastDefaults()}
+	if c.HeapWithin > 0 {
+		run.limits.HeapBytes = min(run.limits.HeapBytes, c.HeapWithin)
+	}
 	if c.Within > 0 {
 		run.limits.Execution = min(run.limits.Execution, c.Within)
 	} else {

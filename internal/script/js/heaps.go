@@ -12,13 +12,16 @@ import (
 )
 
 // errNoRoom stops a call for which the node has no memory. The host chooses the node's memory, so
-// this never becomes an exception: a script must not catch it, and a ballot must not fail by it.
+// this never becomes an exception: a script must not catch it, and an ordinary ballot must not fail by it.
 var errNoRoom = errors.New("the node's memory for scripts is full")
+
+// LacksRoom reports whether a call has stopped because the node's memory for scripts is full.
+func LacksRoom(err error) bool { return errors.Is(err, errNoRoom) }
 
 // Busy returns the error response for a call that has stopped because the node's memory for scripts
 // is full. For other errors, it returns nil.
 func Busy(c *app.Context, err error) error {
-	if !errors.Is(err, errNoRoom) {
+	if !LacksRoom(err) {
 		return nil
 	}
 	c.SetApplyWrites(false)
