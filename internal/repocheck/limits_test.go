@@ -58,7 +58,7 @@ var limitConstants = map[string]string{
 	"Columns of an imported CSV file":                                  "ledgerapp/entries/logfile.columnsMax",
 	"Entries of a batch":                                               "ledgerapp.batchLinesMax",
 	"Bytes of a batch, also after gzip is undone":                      "ledgerapp.batchBytesMax",
-	"Unpacked batches in one node":                                     "ledgerapp.unpackedMax",
+	"Unpacked batches in one large node":                               "node/memory.unpackedMax",
 	"Entries of one manifest":                                          "ledgerapp/wire/manifest.EntriesMax",
 	"JSON values in a field of a receipt or an export's line":          "ledgerapp/wire.fieldValuesMax",
 	"All actions of a role together":                                   "ledgerapp.roleBytesMax",

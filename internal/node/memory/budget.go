@@ -7,6 +7,8 @@ const (
 	base = 32 << 20
 	// clientsMax is the most for clients, in bytes. Like the other maximums, it is enough for any load.
 	clientsMax = 256 << 20
+	// unpackedMax is the most for unpacked batches, in bytes.
+	unpackedMax = 64 << 20
 )
 
 // Budget has the shares of a node's memory, in bytes.
@@ -51,7 +53,7 @@ func Divide(total int64, source string) Budget {
 		HistoricalMax: 512 << 20,
 	}
 	b.Calls = b.Forwarding + max(b.Forwarding, 32<<20) // room for the largest proposal
-	b.Unpacked = min(b.Scripts/2, 64<<20)              // a text is copied while it grows
+	b.Unpacked = min(b.Scripts/2, unpackedMax)         // a text is copied while it grows
 	// Queues, forwarding and feeds fill only while a receiver is slow, so one of them is counted.
 	work := b.Clients + b.Historical + b.Uncommitted + b.Scripts + b.Signatures + b.Queue
 	// With less garbage than a tenth of the live memory, the node would do little but collect it.
