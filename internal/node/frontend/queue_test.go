@@ -95,7 +95,7 @@ func TestLightCallerGetsTheNextPlace(t *testing.T) {
 	})
 }
 
-// A flow that is empty between its requests must not begin anew with each.
+// A flow that is empty between its requests must not lose its count of time with each.
 func TestCallersWithOneRequestPayForIt(t *testing.T) {
 	inTraffic(t, func(t *testing.T, q *traffic) {
 		for i := range 9 {
