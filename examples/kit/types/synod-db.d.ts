@@ -40,17 +40,22 @@ declare module 'synod:db' {
     readonly path?: readonly (PropertyKey | { readonly key: PropertyKey })[] | undefined
   }
 
-  /** A function that returns undefined leaves the row out. */
+  /** The name of a field, or a path such as 'price.minor'. */
+  export type Field<Row> = string
+  export type Fields<Row> = readonly Field<Row>[]
+
+  /** A row is left out if one of the fields is undefined or null, or if the function returns undefined. */
   export type IndexOptions<Row> =
+    | Fields<Row>
     | ((row: Row) => Key | undefined)
-    | { key: (row: Row) => Key | undefined; unique?: boolean }
+    | { key: Fields<Row> | ((row: Row) => Key | undefined); unique?: boolean }
     | { keys: (row: Row) => readonly Key[] | undefined; unique?: boolean }
 
   export interface SumOptions<Row> {
     /** The row's group, or undefined to leave the row out. */
-    by: (row: Row) => Key | undefined
+    by: Fields<Row> | ((row: Row) => Key | undefined)
     /** An integer. */
-    of: (row: Row) => number
+    of: Field<Row> | ((row: Row) => number)
   }
 
   // The program has no type for a row of an earlier version.
@@ -98,6 +103,26 @@ declare module 'synod:db' {
     readonly kv: Record<string, { get(key: ArrayBuffer): ArrayBuffer | undefined }>
   }
 
+  /** How far a table's job has come. */
+  export interface Migration {
+    /** In the phases check and failed, no row has been changed. */
+    phase: 'check' | 'failed' | 'rewrite'
+    /** An integer from 0 to 100, within the phase. */
+    percent: number
+  }
+
+  /** A row that stops a table's job. */
+  export interface Failure<RowKey = KeyPart[] | string> {
+    key: RowKey
+    /** The version in which the row is stored. */
+    version: number
+    /** The row as stored. */
+    row: unknown
+    message: string
+    /** The name of the unique index, if the row is a duplicate. */
+    index?: string
+  }
+
   export interface Table<
     Row,
     Input = Row,
@@ -117,19 +142,23 @@ declare module 'synod:db' {
     put(row: Input): Row
     /** Returns whether the row existed. */
     delete(key: Key): boolean
-    /** The rows that a transaction has written. A deleted row is undefined. */
-    changes(change: Change): { key: RowKey; row: Row | undefined }[]
+    /** The rows that a transaction has written. A deleted row is undefined. `upgraded` marks a rewrite by the job. */
+    changes(change: Change): { key: RowKey; row: Row | undefined; upgraded?: true }[]
     /** The rows that an earlier transaction has written. */
     at(state: PastState): { get(key: Key): Row | undefined }
     /** The seqno of the row's last insert or put before this transaction. */
     writtenAt(key: Key): number | undefined
+    /** Undefined if the table's job has nothing to do. */
+    progress(): Migration | undefined
+    /** The failing rows and the duplicates that the job has found so far. A page may be short while it has a cursor. */
+    failures(options?: Pick<ListOptions, 'limit' | 'after'>): Page<Failure<RowKey>>
     /** Runs one step of the table's job. Only a table that is declared inside a function needs this. */
     maintain(): { more: boolean }
   }
 
   export function table<Row = Untyped, Input = Row, Indexes extends string = string, Sums extends string = string>(
     name: string,
-    options: { key: (row: Row) => Key } & TableOptions<Row, Input, Indexes, Sums, KeyPart[]>,
+    options: { key: Fields<Row> | ((row: Row) => Key) } & TableOptions<Row, Input, Indexes, Sums, KeyPart[]>,
   ): Table<Row, Input, Indexes, Sums, KeyPart[]>
   /** With textKey, keys are stored as UTF-8, as ccf.strToBuf makes them. */
   export function table<Row = Untyped, Input = Row, Indexes extends string = string, Sums extends string = string>(
