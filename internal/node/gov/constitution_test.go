@@ -105,21 +105,27 @@ func TestBallotsHaveTheirOwnLimit(t *testing.T) {
 
 func TestBallotThatOutgrowsTheNodeBlocksNoOther(t *testing.T) {
 	const share = 8 << 20
-	spare := int64(100 << 20)
+	var spare int64
 	engine := newEngine(t, js.Config{MemoryBytes: share, SpareBytes: func() int64 { return spare }})
-	s := newServiceOn(t, plain, engine, &log{})
-	m := s.addMembers(2)
-	id, _ := s.propose(m[0], parts(t, nil)).value(t, "proposalId").(string)
-	if a := s.vote(m[0], id, "export function vote() { return new Uint8Array(30 << 20).length < 0; }"); a.Status != 200 {
-		t.Fatalf("got %v, want status 200", a)
-	}
-	spare = -2 * share
-	if a := s.vote(m[1], id, yes); a.Status != 503 {
-		t.Fatalf("without room for any ballot, got %v, want status 503", a)
-	}
-	spare = 0
-	if a := s.vote(m[1], id, yes); a.Status != 200 || a.value(t, "proposalState") != "Accepted" {
-		t.Errorf("got %v, want proposalState Accepted", a)
+	for name, greedy := range map[string]string{
+		"to run":     "export function vote() { return new Uint8Array(30 << 20).length < 0; }",
+		"to compile": "export function vote() { return false; } function unused() {" + strings.Repeat("()=>0;", 50000) + "}",
+	} {
+		spare = 100 << 20
+		s := newServiceOn(t, plain, engine, &log{})
+		m := s.addMembers(2)
+		id, _ := s.propose(m[0], parts(t, nil)).value(t, "proposalId").(string)
+		if a := s.vote(m[0], id, greedy); a.Status != 200 {
+			t.Fatalf("%s: got %v, want status 200", name, a)
+		}
+		spare = -2 * share
+		if a := s.vote(m[1], id, yes); a.Status != 503 {
+			t.Fatalf("%s: without room for any ballot, got %v, want status 503", name, a)
+		}
+		spare = 0
+		if a := s.vote(m[1], id, yes); a.Status != 200 || a.value(t, "proposalState") != "Accepted" {
+			t.Errorf("%s: got %v, want proposalState Accepted", name, a)
+		}
 	}
 }
 

@@ -89,6 +89,7 @@ type GovCall struct {
 	// Within is an additional, lower time limit; 0 means none.
 	Within time.Duration
 	// HeapWithin, if set, lowers the limit of the heap to so many bytes, also below the default.
+	// With Within, that holds for compiling too.
 	HeapWithin int64
 	// Spent, if set, is increased by the time that counted toward the limit.
 	Spent *time.Duration

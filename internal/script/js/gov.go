@@ -122,9 +122,10 @@ func (e *Engine) CallGov(ctx context.Context, c GovCall) (json.RawMessage, error
 }
 
 // programFor returns the program in which a call runs. If that does not have the module, it also
-// returns the source to compile. Hundreds of members can each have a ballot of their own.
+// returns the source to compile. Hundreds of members can each have a ballot of their own. A call
+// with HeapWithin uses no cached program, because that was compiled with a larger heap and keeps its size.
 func (e *Engine) programFor(c GovCall) (p *program, source string, err error) {
-	if c.Within > 0 && c.Source != "" && len(c.Source) <= smallModuleMax {
+	if c.Within > 0 && c.Source != "" && (len(c.Source) <= smallModuleMax || c.HeapWithin > 0) {
 		p, err = e.blank(kindOf(c.Access))
 		return p, c.Source, err
 	}
@@ -159,7 +160,9 @@ func (e *Engine) callOne(p *program, run *call, module, function string, args []
 	err = v.protect(func() (err error) {
 		compiled := p.module
 		if run.source != "" {
-			if compiled, err = v.compileAlone(module, run.source, DefaultLimits()); err != nil {
+			limits := DefaultLimits()
+			limits.HeapBytes = min(limits.HeapBytes, run.limits.HeapBytes)
+			if compiled, err = v.compileAlone(module, run.source, limits); err != nil {
 				return err
 			}
 			v.call = run
