@@ -106,8 +106,15 @@ func (q Quota) outgrows(size kv.Size, e kv.Effect) bool {
 }
 
 // awaitsOld reports whether a write must wait until old values are freed. While a snapshot is written,
-// overwriting everything would double the memory without any growth. A delete needs next to none.
+// overwriting everything would double the memory without any growth. A delete alone needs none. What is
+// written with a delete may also use the reserve for such writes.
 func (q Quota) awaitsOld(size kv.Size, e kv.Effect) bool {
-	mostlyDeletes := e.Deletes && e.Written <= smallWrite+e.Removed/4
-	return !mostlyDeletes && size.Old > max(q.Limit-size.State, 0)+q.Reserve()
+	if e.Removed > 0 && e.Written == 0 {
+		return false
+	}
+	limit := q.Limit
+	if e.Deletes && e.Written <= smallWrite+e.Removed/4 {
+		limit += q.Reserve()
+	}
+	return size.Old > max(limit-size.State, 0)+q.Reserve()
 }

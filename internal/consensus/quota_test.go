@@ -149,3 +149,25 @@ func TestOverwritesWaitForTheValuesThatASnapshotKeeps(t *testing.T) {
 	// No commit comes that could free the old values.
 	q.eventually("an overwrite after the snapshot", func() bool { return write(2, size) == nil })
 }
+
+func TestDeletesLetOverwritesPassOnlyForAnotherReserve(t *testing.T) {
+	q := Quota{Limit: 100 * reserveMin}
+	reserve := q.Reserve()
+	for name, c := range map[string]struct {
+		size   kv.Size
+		effect kv.Effect
+		waits  bool
+	}{
+		"a delete with a counter":    {kv.Size{State: q.Limit, Old: 2 * reserve}, kv.Effect{Deletes: true, Removed: 100, Written: 100}, false},
+		"the same after its reserve": {kv.Size{State: q.Limit, Old: 2*reserve + 1}, kv.Effect{Deletes: true, Removed: 100, Written: 100}, true},
+		"the same after many notes":  {kv.Size{State: q.Limit + reserve, Old: reserve + 1}, kv.Effect{Deletes: true, Removed: 100, Written: 100}, true},
+		"a delete as a pretext":      {kv.Size{State: q.Limit, Old: 3 * reserve}, kv.Effect{Deletes: true, Written: smallWrite}, true},
+		"a large delete as one":      {kv.Size{State: q.Limit, Old: 3 * reserve}, kv.Effect{Deletes: true, Removed: 4 * reserve, Written: reserve}, true},
+		"a delete of nothing":        {kv.Size{State: q.Limit, Old: 3 * reserve}, kv.Effect{Deletes: true}, true},
+		"a delete alone":             {kv.Size{State: q.Limit, Old: 3 * reserve}, kv.Effect{Deletes: true, Removed: 100}, false},
+	} {
+		if got := q.awaitsOld(c.size, c.effect); got != c.waits {
+			t.Errorf("%s: got %v, want %v", name, got, c.waits)
+		}
+	}
+}
