@@ -127,7 +127,11 @@ func (p *planner) planFirstNode() {
 			p.wait("FirstNode", "node %d is waiting to start: %s", n.Ordinal, n.Waiting)
 			return
 		}
+		// Only a recovery starts a network again, and a node whose certificate was read has served.
+		starts := p.o.Fresh || n.Kind == driver.KindRecover && n.CertificateNotAfter.IsZero()
 		switch late := n.Quiet(p.o.Now) >= firstGrace; {
+		case !starts: // as when the primary retires between two requests
+			p.wait("NoPrimary", "no primary has responded")
 		case late && n.Kind == driver.KindRecover: // another node would read the same ledger from its beginning
 			p.add(nodeStep(StepWait, n, ReasonNoResponse, fmt.Sprintf("has not responded for %v, and may still be reading the ledger", firstGrace)))
 		case late && p.o.Fresh:

@@ -51,6 +51,7 @@ func TestNextStepsLeadToTheDesiredState(t *testing.T) {
 		"the first node hangs":                {nodes: []string{"0 o"}, change: provisiontest.Unknown(true), want: []string{"DiscardNode 0 NoAnswer"}},
 		"a long ledger takes long to restore": {nodes: []string{"0 co"}, change: provisiontest.Unknown(true), want: []string{"Wait 0 NoAnswer"}},
 		"and to recover":                      {nodes: []string{"0 d", "1 co"}, change: provisiontest.Unknown(false), want: []string{"Wait 1 NoAnswer"}},
+		"a node begins to recover":            {nodes: []string{"0 d", "1 c"}, change: provisiontest.Unknown(false), want: []string{"Wait FirstNode"}},
 		"the first node has no machine yet":   {nodes: []string{"0 ow"}, change: provisiontest.Unknown(true), want: []string{"Wait FirstNode"}},
 		"the first node died again and again": {nodes: []string{"2 d"}, change: provisiontest.Unknown(true), want: []string{"Fail FirstNodeFailed"}},
 		"no such release":                     {change: func(o *plan.Observed) { provisiontest.Unknown(true)(o); o.TargetKnown = false }, want: []string{"Fail ReleaseUnknown"}},
@@ -138,7 +139,7 @@ func TestNextStepsLeadToTheDesiredState(t *testing.T) {
 			}, want: []string{"StopNodes Recovery"},
 		},
 		"all are slow, and somebody asks for a recovery": {
-			nodes: []string{"0 o", "1 zo"}, change: func(o *plan.Observed) { provisiontest.Unknown(false)(o); o.Recovering = provisiontest.Noon }, want: []string{"Wait FirstNode"},
+			nodes: []string{"0 o", "1 zo"}, change: func(o *plan.Observed) { provisiontest.Unknown(false)(o); o.Recovering = provisiontest.Noon }, want: []string{"Wait NoPrimary"},
 		},
 		"what recovers takes long": {
 			nodes: []string{"0 od", "3 c"}, change: func(o *plan.Observed) {
@@ -179,7 +180,7 @@ func TestNextStepsLeadToTheDesiredState(t *testing.T) {
 			want: []string{"StartNode Join a first Missing"},
 		},
 		"a restore fails":    {nodes: []string{"0 cd", "1 cd", "2 cd"}, desired: func(d *model.Desired) { d.RestoreFrom = &model.RestoreSource{Share: "x"} }, change: provisiontest.Unknown(true), want: []string{"Fail FirstNodeFailed"}},
-		"none responds":      {nodes: []string{"0 o", "1 do"}, change: provisiontest.Unknown(false), want: []string{"Wait FirstNode"}},
+		"none responds":      {nodes: []string{"0 o", "1 do"}, change: provisiontest.Unknown(false), want: []string{"Wait NoPrimary"}},
 		"a newcomer hangs":   {nodes: append(slices.Clone(three), "3 o"), want: []string{"DiscardNode 3 NotJoined"}},
 		"a newcomer died":    {nodes: append(slices.Clone(three), "3 d"), want: []string{"DiscardNode 3 Ended"}},
 		"a Pending one died": {nodes: append(slices.Clone(three), "3 pd"), want: []string{"RetireNode 3 Ended"}},
@@ -193,6 +194,14 @@ func TestNextStepsLeadToTheDesiredState(t *testing.T) {
 		"not while a majority needs it": {nodes: []string{"0 Pvt", "1 vt", "2 vtd", "3 vtd", "4 vt"}, desired: count(2), want: []string{"RetireNode 3 Ended"}},
 
 		// Upgrades.
+		"the primary retires while it is asked": {nodes: []string{"0 o", "3 n", "4 n", "5 n"}, change: provisiontest.Unknown(false), want: []string{"Wait NoPrimary"}},
+		"so does one that has recovered the service": {
+			nodes: []string{"3 co", "6 n", "7 n", "8 n"}, want: []string{"Wait NoPrimary"},
+			change: func(o *plan.Observed) {
+				provisiontest.Unknown(false)(o)
+				o.Nodes[0].CertificateNotAfter = provisiontest.Noon.Add(time.Hour)
+			},
+		},
 		"ask members":  {nodes: three, change: upgrade("f"), want: []string{"ProposeRelease Upgrade"}},
 		"members vote": {nodes: three, change: func(o *plan.Observed) { upgrade("f")(o); o.Approving = true }, want: []string{"WaitForMembers ReleaseApproval"}},
 		"unsupervised": {nodes: three, desired: func(d *model.Desired) { d.UpgradeStrategy = model.Unsupervised }, change: upgrade("f"), want: []string{"Fail ReleaseNotApproved"}},
