@@ -112,15 +112,15 @@ func (r *report) addHeadroom(h headroom.Report) {
 }
 
 // saysAlready reports whether a condition of the managed server only repeats the warning about the state.
-func (r *report) saysAlready(condition, reason, message string) bool {
+func (r *report) saysAlready(c model.Condition) bool {
 	if r.Nodes == nil {
 		return false
 	}
 	own := r.Nodes.headroom
-	if condition == model.ConditionStoreFull {
+	if c.Type == model.ConditionStoreFull {
 		return own.Full != ""
 	}
-	return condition == model.ConditionMemoryLow && reason == own.Memory.Reason && !headroom.SaysDays(message)
+	return c.Type == model.ConditionMemoryLow && c.Reason == own.Memory.Reason && !c.Forecast
 }
 
 // confirmQuorum does not rely on the node's own view, because a primary that is cut off still takes itself for one.

@@ -89,7 +89,7 @@ func (s *survey) askServer(ctx context.Context, saved *contexts.Context) error {
 	for _, c := range reported.Conditions {
 		text := fmt.Sprintf("the server says: %.300s", cmp.Or(c.Message, c.Reason, c.Type))
 		isProblem := c.Severity == model.SeverityWarning || c.Severity == model.SeverityError
-		if isProblem && !s.report.saysAlready(c.Type, c.Reason, c.Message) {
+		if isProblem && !s.report.saysAlready(c) {
 			s.warn("%s", text)
 		}
 		if c.Type == model.ConditionBackupRecent && c.Status == "Unknown" {

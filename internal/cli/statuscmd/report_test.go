@@ -38,19 +38,20 @@ func TestFullOrPausedServiceIsNotHealthy(t *testing.T) {
 func TestServerRepeatsNoWarningAboutTheState(t *testing.T) {
 	nearlyFull := headroom.Report{Memory: headroom.Warning{Reason: headroom.ReasonNearlyFull}}
 	for _, tt := range []struct {
-		own                        headroom.Report
-		condition, reason, message string
-		want                       bool
+		own               headroom.Report
+		condition, reason string
+		forecast          bool
+		want              bool
 	}{
-		{headroom.Report{Full: "full"}, model.ConditionStoreFull, "AtLimit", "full", true},
-		{nearlyFull, model.ConditionStoreFull, "AtLimit", "full", false},
-		{nearlyFull, model.ConditionMemoryLow, headroom.ReasonNearlyFull, "81 %", true},
-		{nearlyFull, model.ConditionMemoryLow, headroom.ReasonNearlyFull, "81 %; at the recent growth, about 9 days are left", false},
-		{nearlyFull, model.ConditionMemoryLow, model.ReasonOvercommitted, "the machine", false},
-		{nearlyFull, model.ConditionDiskLow, headroom.ReasonNearlyFull, "another node's disk", false},
+		{headroom.Report{Full: "full"}, model.ConditionStoreFull, "AtLimit", false, true},
+		{nearlyFull, model.ConditionStoreFull, "AtLimit", false, false},
+		{nearlyFull, model.ConditionMemoryLow, headroom.ReasonNearlyFull, false, true},
+		{nearlyFull, model.ConditionMemoryLow, headroom.ReasonNearlyFull, true, false},
+		{nearlyFull, model.ConditionMemoryLow, model.ReasonOvercommitted, false, false},
+		{nearlyFull, model.ConditionDiskLow, headroom.ReasonNearlyFull, false, false},
 	} {
 		r := report{Nodes: &nodes{headroom: tt.own}}
-		if got := r.saysAlready(tt.condition, tt.reason, tt.message); got != tt.want {
+		if got := r.saysAlready(model.Condition{Type: tt.condition, Reason: tt.reason, Forecast: tt.forecast}); got != tt.want {
 			t.Errorf("%+v: got %v", tt, got)
 		}
 	}

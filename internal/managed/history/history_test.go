@@ -282,3 +282,18 @@ func TestSingleRequestHasLatency(t *testing.T) {
 		})
 	}
 }
+
+func TestStateIsNoLedgerAndKeepsTheRecordOfEarlierReleases(t *testing.T) {
+	earlierSize := 18 + 2*(12+telemetry.LatencyBuckets)
+	if recordSize != earlierSize {
+		t.Fatalf("got records of %d bytes, want %d", recordSize, earlierSize)
+	}
+	first, last, b := newSample(Network), newSample(Network), make([]byte, recordSize)
+	first.Values[stateBytes], last.Values[stateBytes] = 100, 700
+	both := merge([]Sample{first, last})
+	both.encode(b, 1)
+	got, _, ok := decode(b)
+	if !ok || math.Round(got.Values[stateBytes]) != 700 || !math.IsNaN(got.Values[Ledger]) {
+		t.Errorf("got %v, want a state of 700 bytes, and no ledger", got.Values)
+	}
+}

@@ -27,7 +27,9 @@ const (
 	Ledger                  // bytes
 	latency                 // rates of responses by duration: telemetry.LatencyBuckets values
 
-	valuesCount = latency + Value(telemetry.LatencyBuckets)
+	placesCount = latency + Value(telemetry.LatencyBuckets) // the values of a record; see valueAt
+	stateBytes  = placesCount                               // the size of the state, in samples of the network
+	valuesCount = stateBytes + 1
 )
 
 // Network is the number that stands for the network itself in Sample.Node. Its samples have only
@@ -54,7 +56,16 @@ func newSample(node int) Sample {
 }
 
 // recordSize is the size of a stored sample: checksum, time, node, view, application and values.
-const recordSize = 4 + 4 + 2 + 4 + 4 + 2*int(valuesCount)
+const recordSize = 4 + 4 + 2 + 4 + 4 + 2*int(placesCount)
+
+// valueAt returns the measurement that a place of a node's record has. A longer record would move all others
+// in the file, and earlier releases could not read it. So the network's has the state where nodes have their ledger.
+func valueAt(node int, place Value) Value {
+	if node == Network && place == Ledger {
+		return stateBytes
+	}
+	return place
+}
 
 // Values are stored as logarithms, in 65,534 steps between these limits.
 const (
@@ -91,8 +102,8 @@ func (s *Sample) encode(b []byte, at uint32) {
 	binary.LittleEndian.PutUint16(b[8:], uint16(s.Node)) //nolint:gosec // Append checks it
 	binary.LittleEndian.PutUint32(b[10:], s.View)
 	binary.LittleEndian.PutUint32(b[14:], s.App)
-	for i, v := range s.Values {
-		binary.LittleEndian.PutUint16(b[18+2*i:], pack(v))
+	for i := range placesCount {
+		binary.LittleEndian.PutUint16(b[18+2*i:], pack(s.Values[valueAt(s.Node, i)]))
 	}
 	binary.LittleEndian.PutUint32(b, crc32.ChecksumIEEE(b[4:recordSize]))
 }
@@ -102,10 +113,10 @@ func decode(b []byte) (s Sample, at uint32, ok bool) {
 	if at = binary.LittleEndian.Uint32(b[4:]); at == 0 || binary.LittleEndian.Uint32(b) != crc32.ChecksumIEEE(b[4:recordSize]) {
 		return s, 0, false
 	}
-	s.Node = int(binary.LittleEndian.Uint16(b[8:]))
+	s = newSample(int(binary.LittleEndian.Uint16(b[8:])))
 	s.View, s.App = binary.LittleEndian.Uint32(b[10:]), binary.LittleEndian.Uint32(b[14:])
-	for i := range s.Values {
-		s.Values[i] = unpack(binary.LittleEndian.Uint16(b[18+2*i:]))
+	for i := range placesCount {
+		s.Values[valueAt(s.Node, i)] = unpack(binary.LittleEndian.Uint16(b[18+2*i:]))
 	}
 	return s, at, true
 }
@@ -122,7 +133,7 @@ func merge(all []Sample) Sample {
 			case math.IsNaN(v):
 			case isCount(s.Node, Value(i)):
 				sum, known = sum+v, 1
-			case Value(i) >= DiskFree && Value(i) <= Ledger:
+			case Value(i) >= DiskFree && Value(i) <= Ledger, Value(i) == stateBytes:
 				sum, known = v, 1
 			default:
 				sum, known = sum+v, known+1

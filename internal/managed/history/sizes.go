@@ -1,7 +1,6 @@
 package history
 
 import (
-	"math"
 	"time"
 
 	"synod/internal/managed/model"
@@ -9,20 +8,22 @@ import (
 	"synod/internal/node/nodewire/headroom"
 )
 
-// stateBytes is the size of the state, in a sample of the network. Like the counts of availability.go,
-// it uses a place that only nodes need. DiskFree is there that of the node with the least.
-const stateBytes = Ledger
-
 // setSizes adds the sizes to a sample of the network. They outlast the replacement of all nodes.
+// DiskFree is that of the node with the least.
 func (s *Sample) setSizes(nodes []telemetry.Counts) {
 	for _, c := range nodes {
 		if c.StateBytes > 0 {
 			most(&s.Values[stateBytes], c.StateBytes)
 		}
-		p, least := c.Process, s.Values[DiskFree]
-		if p != nil && p.DiskSize > 0 && (math.IsNaN(least) || p.DiskFree < least) {
-			s.Values[DiskFree] = p.DiskFree
+	}
+	least, found := headroom.LeastFree(nodes, func(c telemetry.Counts) (free, size float64) {
+		if c.Process == nil {
+			return 0, 0
 		}
+		return c.Process.DiskFree, c.Process.DiskSize
+	})
+	if found {
+		s.Values[DiskFree] = least.Process.DiskFree
 	}
 }
 

@@ -163,6 +163,8 @@ type Condition struct {
 	Reason  string    `json:"reason,omitempty"`
 	Message string    `json:"message,omitempty"`
 	Since   time.Time `json:"since"`
+	// Forecast: the message says how many days are left.
+	Forecast bool `json:"forecast,omitempty"`
 	// Severity is not stored: the store sets it when it reads the condition.
 	Severity string `json:"severity,omitempty" enum:"Ok,Info,Warning,Error"`
 }

@@ -26,7 +26,7 @@ func headroomConditions(old []model.Condition, d model.Desired, o Observed) (all
 	for _, c := range []model.Condition{
 		{Type: model.ConditionStoreFull, Status: "True", Reason: "AtLimit", Message: r.Full},
 		memoryLow(o),
-		{Type: model.ConditionDiskLow, Status: "True", Reason: r.Disk.Reason, Message: r.Disk.Message},
+		{Type: model.ConditionDiskLow, Status: "True", Reason: r.Disk.Reason, Message: r.Disk.Message, Forecast: r.Disk.Forecast},
 	} {
 		if c.Message == "" {
 			kept = slices.DeleteFunc(kept, func(before model.Condition) bool { return before.Type == c.Type })
@@ -41,14 +41,14 @@ func headroomConditions(old []model.Condition, d model.Desired, o Observed) (all
 // their machine has are no fault while they use little of it, as on a laptop.
 func memoryLow(o Observed) model.Condition {
 	state, m := o.Headroom.Memory, o.MachineMemory
-	c := model.Condition{Type: model.ConditionMemoryLow, Status: "True", Reason: state.Reason, Message: state.Message}
+	c := model.Condition{Type: model.ConditionMemoryLow, Status: "True", Reason: state.Reason, Message: state.Message, Forecast: state.Forecast}
 	if m.Given <= m.Machine {
 		return c
 	}
 	text := fmt.Sprintf("the nodes of all networks may use more than the machine's %d MiB", m.Machine>>20)
 	switch {
 	case float64(m.Resident) > headroom.StateShare*float64(m.Machine):
-		c.Reason = model.ReasonOvercommitted
+		c.Reason, c.Forecast = model.ReasonOvercommitted, false
 		c.Message = text + ", and use most of it, so the kernel can kill one: add memory, or move a network"
 	case c.Message == "":
 		c.Status, c.Reason = "False", model.ReasonOvercommitted

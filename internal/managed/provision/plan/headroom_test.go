@@ -15,7 +15,7 @@ import (
 
 // TestHeadroomBecomesConditions passes the conditions of each step to the next.
 func TestHeadroomBecomesConditions(t *testing.T) {
-	soon := headroom.Warning{Reason: headroom.ReasonFillsSoon, Message: "3 days"}
+	soon := headroom.Warning{Reason: headroom.ReasonFillsSoon, Message: "3 days", Forecast: true}
 	var old []model.Condition
 	for i, tt := range []struct {
 		report  *headroom.Report
@@ -42,6 +42,9 @@ func TestHeadroomBecomesConditions(t *testing.T) {
 		}
 		var got []string
 		for _, c := range old {
+			if c.Forecast != (c.Message == soon.Message) {
+				t.Errorf("step %d: got %+v, want Forecast exactly if it has the days", i, c)
+			}
 			c.Rate(model.StateSucceeded)
 			if c.Type == model.ConditionStoreFull || strings.HasSuffix(c.Type, "Low") || c.Reason == model.ReasonPartsPaused {
 				got = append(got, c.Type+" "+c.Reason+" "+c.Severity)

@@ -52,7 +52,10 @@ type Sample struct {
 }
 
 // Warning is zero if there is no reason for one.
-type Warning struct{ Reason, Message string }
+type Warning struct {
+	Reason, Message string
+	Forecast        bool // the message says how many days are left
+}
 
 // Report is the result of Check. Its texts can contain a node's words.
 type Report struct {
@@ -95,7 +98,7 @@ func (r *Report) checkState(nodes []Node, past []Sample) {
 	}
 	if share >= FullShare || refused && share >= RefusingShare {
 		r.Full = text + ", and writes that do not fit into the rest are refused" + advice
-		r.Memory = Warning{ReasonNearlyFull, text}
+		r.Memory = Warning{Reason: ReasonNearlyFull, Message: text}
 		return
 	}
 	growth := perDay(past, r.Now, func(s Sample) float64 { return s.State })
@@ -105,18 +108,27 @@ func (r *Report) checkState(nodes []Node, past []Sample) {
 	}
 }
 
-func (r *Report) checkDisks(nodes []Node, past []Sample) {
-	var least Node
+// LeastFree returns the first node whose disk has the least free space. disk returns a size of 0 for a node
+// that reports none, and found is false if all do.
+func LeastFree[N any](nodes []N, disk func(N) (free, size float64)) (least N, found bool) {
+	leastFree := math.Inf(1)
 	for _, n := range nodes {
-		disk := n.Metrics.Process
-		if disk.DiskSize > 0 && (least.Name == "" || disk.DiskFree < least.Metrics.Process.DiskFree) {
-			least = n
+		free, size := disk(n)
+		if size > 0 && free < leastFree {
+			least, leastFree, found = n, free, true
 		}
 	}
-	disk := least.Metrics.Process
-	if disk.DiskSize <= 0 {
+	return least, found
+}
+
+func (r *Report) checkDisks(nodes []Node, past []Sample) {
+	least, found := LeastFree(nodes, func(n Node) (free, size float64) {
+		return float64(n.Metrics.Process.DiskFree), float64(n.Metrics.Process.DiskSize)
+	})
+	if !found {
 		return
 	}
+	disk := least.Metrics.Process
 	r.Now.DiskFree = float64(disk.DiskFree)
 	share := 1 - r.Now.DiskFree/float64(disk.DiskSize)
 	text := fmt.Sprintf("the disk of %s is %.0f %% full", least.Name, 100*share)
@@ -136,30 +148,27 @@ func perDay(past []Sample, now Sample, size func(Sample) float64) float64 {
 	return 0
 }
 
-const atRecentGrowth = "; at the recent growth, "
-
-// SaysDays reports whether the message of a Warning says how many days are left.
-func SaysDays(message string) bool { return strings.Contains(message, atRecentGrowth) }
-
 // warn takes the bytes that are left, and their daily use.
 func warn(text string, nearlyFull bool, left, growth float64) Warning {
+	const atRecentGrowth = "; at the recent growth, "
 	days := math.Inf(1)
 	if growth > 0 {
 		days = left / growth
 	}
+	forecast := days < 1000
 	switch {
 	case days < 1:
 		text += atRecentGrowth + "less than a day is left"
 	case days < 2:
 		text += atRecentGrowth + "about one day is left"
-	case days < 1000:
+	case forecast:
 		text += atRecentGrowth + fmt.Sprintf("about %d days are left", int(days))
 	}
 	switch {
 	case nearlyFull:
-		return Warning{ReasonNearlyFull, text}
+		return Warning{ReasonNearlyFull, text, forecast}
 	case days < Days:
-		return Warning{ReasonFillsSoon, text}
+		return Warning{ReasonFillsSoon, text, forecast}
 	}
 	return Warning{}
 }

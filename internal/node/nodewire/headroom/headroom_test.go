@@ -57,6 +57,11 @@ func TestCheck(t *testing.T) {
 	} {
 		// The primary is of release 0.4.0, and has the larger disk.
 		r := Check([]Node{{"a", "node 0", disk(900, 1000)}, {"b", "node 1", tt.metrics}}, tt.past, now)
+		for _, w := range []Warning{r.Memory, r.Disk} {
+			if w.Forecast != strings.Contains(w.Message, " left") {
+				t.Errorf("%s: got %+v, want Forecast exactly if it has the days", name, w)
+			}
+		}
 		got := ""
 		for _, part := range [][2]string{
 			{"full", r.Full}, {"memory " + r.Memory.Reason, r.Memory.Message}, {"disk " + r.Disk.Reason, r.Disk.Message}, {"paused", r.Paused},
