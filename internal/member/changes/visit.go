@@ -75,12 +75,7 @@ func SinceLastVisit(ctx context.Context, member state.Dir, cl *client.Client, ow
 	if err != nil || (last.Anchor != nil && w.Root.TxID.SeqNo <= last.Root.TxID.SeqNo) {
 		return News{}, err
 	}
-	follower := Follower{
-		Client: cl, Dir: dir, Member: own, Keys: append([]string{key}, earlier...), Hardware: known.Hardware,
-		Searched: majority.Searches{}, AllDecisions: true,
-	}
-	maps.Copy(follower.Searched, last.Searched)
-	result := follower.Follow(ctx, last.Anchor, last.Votes, w)
+	next, result := last.follow(ctx, Follower{Client: cl, Dir: dir, Member: own, Hardware: known.Hardware}, key, earlier, w)
 	news, follows := last.judge(result, known, w)
 	switch {
 	case earlier != nil && len(news.Passed) > 0:
@@ -88,14 +83,21 @@ func SinceLastVisit(ctx context.Context, member state.Dir, cl *client.Client, ow
 	case earlier == nil && follows && known.Statement == w.Anchor.Statement: // only the node says which keys are earlier ones
 		err = member.SaveAnchor(ctx, &w.Anchor, nil)
 	}
-	next := visit{Anchor: &w.Anchor, Root: w.Root, Votes: result.Mark}
-	if result.Unread != nil && last.Failures < failuresMax {
-		next = last
-		next.Failures++
-		next.Searched = follower.Searched
-	}
 	next.save(dir)
 	return news, cmp.Or(err, result.Unread)
+}
+
+// follow verifies the votes up to w, and returns the visit to save. last is the zero value for the first visit.
+func (last visit) follow(ctx context.Context, f Follower, key string, earlier []string, w *founding.Watch) (visit, Result) {
+	f.Keys, f.Searched, f.AllDecisions = append([]string{key}, earlier...), majority.Searches{}, true
+	maps.Copy(f.Searched, last.Searched)
+	result := f.Follow(ctx, last.Anchor, last.Votes, w)
+	if result.Unread != nil && last.Failures < failuresMax {
+		last.Failures++
+		last.Searched = f.Searched
+		return last, result
+	}
+	return visit{Anchor: &w.Anchor, Root: w.Root, Votes: result.Mark}, result
 }
 
 // BeginVisits takes the rows if the state has a vote for a proposal on hardware, but no visit. Call it before the ballot is
@@ -125,9 +127,8 @@ func BeginVisits(ctx context.Context, member state.Dir, cl *client.Client, propo
 	if err != nil {
 		return
 	}
-	follower := Follower{Client: cl, Keys: append([]string{key}, earlier...), Hardware: true}
-	result := follower.Follow(ctx, nil, Mark{}, w)
-	visit{Anchor: &w.Anchor, Root: w.Root, Votes: result.Mark}.save(member.Path("visits", key))
+	first, _ := last.follow(ctx, Follower{Client: cl, Hardware: true}, key, earlier, w)
+	first.save(member.Path("visits", key))
 }
 
 // save reports no error. Like all of the trusted state, a visit is optional for a command that only reads.

@@ -86,9 +86,17 @@ func (s *service) observe(ctx context.Context, cl *client.Client, before *baseli
 	return now, nil
 }
 
-// hasChanged reports whether a group of founding.RuleTables has another digest than before.
-func (now *observation) hasChanged(before *baseline, group string) bool {
-	return before.Anchor.Tables.OfRules()[group] != now.Anchor.Tables.OfRules()[group]
+// changedGroups says for each group of founding.RuleTables whether it has another digest than before.
+// None has if before is nil.
+func (now *observation) changedGroups(before *baseline) map[string]bool {
+	if before == nil {
+		return nil
+	}
+	changed, was := map[string]bool{}, before.Anchor.Tables.OfRules()
+	for group, digest := range now.Anchor.Tables.OfRules() {
+		changed[group] = digest != was[group]
+	}
+	return changed
 }
 
 func (now *observation) lastWrite(group string) synod.SeqNo {
@@ -129,8 +137,9 @@ func (s *service) ambiguousGroups(before *baseline, now *observation) []string {
 	if s.Keeper == nil { // a keeper judges the join policy instead
 		groups = append(groups, founding.GroupNodes)
 	}
+	changed := now.changedGroups(before)
 	for _, r := range rules {
-		if !now.hasChanged(before, r.group) {
+		if !changed[r.group] {
 			groups = append(groups, r.group)
 		}
 	}
@@ -195,6 +204,7 @@ func (s *service) noteWrite(now *observation, group string, seqno synod.SeqNo, w
 
 // compare raises an alert for each difference between two polls.
 func (s *service) compare(r *record, before *baseline, now *observation) {
+	changed := now.changedGroups(before)
 	for _, rule := range rules {
 		last := now.lastWrite(rule.group)
 		if now.votes.Cover(rule.group, last) {
@@ -202,7 +212,7 @@ func (s *service) compare(r *record, before *baseline, now *observation) {
 		}
 		cause := fmt.Sprintf("%s %d", rule.group, last)
 		// One write that leaves the digest has changed nothing. A recovery makes such a write.
-		if writes := now.writes[rule.group]; now.hasChanged(before, rule.group) {
+		if writes := now.writes[rule.group]; changed[rule.group] {
 			r.raise(rule.kind, cause, "%s has changed, last in transaction %d%s%s", rule.name, last, now.dispute(rule.group), now.proposals[last])
 		} else if len(writes) > 1 {
 			r.raise(rule.kind, cause, "%s is as before, but transactions %d and %d wrote to it: a change may have been undone", rule.name, writes[0], last)

@@ -29,9 +29,10 @@ type acceptances struct {
 func (now *observation) newAcceptances(before *baseline) *acceptances {
 	a := &acceptances{last: map[synod.SeqNo]*proposals.Transaction{}, reasons: map[string]reason.Reason{}}
 	a.Tables, a.Visit = []string{tables.Proposals, tables.ProposalsInfo}, a.note
+	changed := now.changedGroups(before)
 	for _, r := range rules {
 		seqno := now.lastWrite(r.group)
-		if before != nil && seqno > before.Anchor.Committed.SeqNo && now.hasChanged(before, r.group) {
+		if changed[r.group] && seqno > before.Anchor.Committed.SeqNo {
 			a.last[seqno] = nil
 			a.Last = max(a.Last, seqno)
 			a.Tables = slices.AppendSeq(a.Tables, maps.Keys(now.watch.Written[r.group])) // not every write has a proposal
