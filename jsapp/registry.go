@@ -122,7 +122,8 @@ func (r *Registry) SetOptions(tx app.Tx, o Options) error {
 }
 
 // Install replaces all installed endpoints and modules with a bundle. If the bundle is invalid,
-// the error is 400 InvalidInput, and the application must drop the transaction.
+// the error is 400 InvalidInput, and while the memory for scripts is full, 503 NodeBusy. After an
+// error, the application must drop the transaction.
 func (r *Registry) Install(ctx context.Context, tx app.Tx, b *Bundle) error {
 	rows, err := b.rows()
 	if err != nil {
@@ -143,6 +144,9 @@ func (r *Registry) Install(ctx context.Context, tx app.Tx, b *Bundle) error {
 	// This restarts interpreters that are kept for reuse.
 	tx.Put(t.Flush, tables.UnitKey(), []byte("true"))
 	err = r.engine.RefreshSpace(ctx, tx, &r.space)
+	if js.LacksRoom(err) {
+		return synod.Errorf(503, synod.CodeNodeBusy, "The bundle cannot be installed now: %s. Retry later.", err)
+	}
 	if err != nil && ctx.Err() == nil {
 		return synod.Errorf(400, synod.CodeInvalidInput, "The bundle cannot be installed: %s", err)
 	}

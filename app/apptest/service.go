@@ -18,6 +18,7 @@ import (
 	"synod/internal/node/frontend"
 	"synod/internal/node/historical"
 	"synod/internal/node/host"
+	"synod/internal/node/memory"
 	"synod/internal/store/kv"
 	"synod/internal/store/ledger"
 	"synod/internal/store/secrets"
@@ -88,10 +89,12 @@ func (s *Service) start(a *app.App, o *setup) error {
 	if err != nil {
 		return err
 	}
+	sizes := memory.Large()
 	past := historical.New(historical.Config{
 		Entries: s.replica.Entries, SignatureAfter: s.replica.SignatureAfter, ViewOf: s.replica.ViewOf,
 		Status: s.replica.Status, Committed: s.replica.Committed, Moved: s.replica.CommitMoved, Store: s.store, Secrets: chain,
 		Service: func() *x509.Certificate { return s.service }, Now: s.Now,
+		SoftLimit: sizes.Historical, SignatureBytes: sizes.Signatures,
 	})
 	s.host = &host.Host{
 		Replica: s.replica, Store: s.store, Secrets: chain, Past: past,
@@ -100,8 +103,8 @@ func (s *Service) start(a *app.App, o *setup) error {
 	s.t.Cleanup(s.host.Close)
 	s.front, err = frontend.New(frontend.Config{
 		Replica: s.replica, Store: s.store, Receipt: s.host.Receipt, Node: s.host, Logger: log, Now: s.Now,
-		NamesConflicts: true,
-		Mounts:         []frontend.Mount{{Prefix: "/app", App: s.interruptible(a), Open: func() bool { return true }}},
+		NamesConflicts: true, RecordBytes: sizes.Records,
+		Mounts: []frontend.Mount{{Prefix: "/app", App: s.interruptible(a), Open: func() bool { return true }}},
 	})
 	if err != nil {
 		return err

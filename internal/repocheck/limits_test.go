@@ -26,7 +26,7 @@ var limitConstants = map[string]string{
 	"Requests that wait for their handler on a node":                   "node/frontend.waitingMax",
 	"Wait in that queue":                                               "node/frontend.queueWaitMax",
 	"Age of an idempotency key":                                        "node/idempotency.AgeMax",
-	"Idempotency keys with their responses, each at least 256 bytes":   "node/idempotency.BytesMax",
+	"Idempotency keys with their responses, each at least 256 bytes":   "node/memory.recordsMax",
 	"Response that is kept for a repeat":                               "node/idempotency.ResponseMax",
 	"Executions of a request that conflicts with others":               "node/frontend.attemptsMax",
 	"Wait for a turn after a conflict":                                 "node/frontend.turnWaitMax",

@@ -61,6 +61,25 @@ func (x *execution) takePlace(e *app.Endpoint, caller string) error {
 	return nil
 }
 
+// awaitsPast reports whether a script must wait for the ledger before it starts.
+func (x *execution) awaitsPast(e *app.Endpoint) bool {
+	return e.Script && e.Mode == app.Historical && !x.fetched && x.req.Header.Has(app.TransactionHeader)
+}
+
+// runAfterPast waits for the ledger without a place, and takes one only for the script. That then
+// finds its transaction in memory. The error can be errQueued.
+func (x *execution) runAfterPast(c *app.Context) error {
+	x.leavePlace()
+	return app.AnswerHistorical(c, c.Node().History(), func(c *app.Context, _ *app.State) error {
+		x.fetched = true
+		err := x.takePlace(c.Endpoint, x.caller)
+		if err != nil {
+			return err
+		}
+		return x.runHandler(c)
+	})
+}
+
 func (x *execution) leavePlace() {
 	x.ticket.leave()
 	x.ticket = nil

@@ -274,3 +274,97 @@ func TestWaitForTheCommitHoldsNoPlace(t *testing.T) {
 		c.want(<-write, 200, "n1 wrote new")
 	})
 }
+
+func TestOneCallerLeavesForwardingToOthers(t *testing.T) {
+	inCrowd(t, func(t *testing.T, s *crowded) {
+		s.nodes["n2"].cfg.ForwardingBytes = 16 << 10
+		place := occupy(s.primary.queue)
+		defer place.leave()
+		padding := "x-padding: " + strings.Repeat("x", 1000)
+		var last <-chan *app.Response
+		for range 20 {
+			last = s.begin(s.dial(t, "n2"), "POST /app/put?k=a&v=1", "authorization: eager", padding)
+		}
+		other := s.dial(t, "n2")
+		other.want(<-last, 503, synod.CodeTooManyPendingTransactions)
+		response := s.begin(other, "POST /app/put?k=a&v=2", "authorization: other", padding)
+		place.leave()
+		other.want(<-response, 200, "n1 wrote 2")
+	})
+}
+
+// slowPast is a node whose ledger takes 100 ms for the first read, and never delivers transaction 2.2.
+type slowPast struct {
+	app.Node
+	past *slowLedger
+}
+
+func (n slowPast) History() app.History { return n.past }
+
+type slowLedger struct {
+	app.History
+	read bool
+}
+
+func (l *slowLedger) State(id synod.TxID) (*app.State, error) {
+	if id.SeqNo == 2 || !l.read {
+		pass(100 * time.Millisecond)
+	}
+	if id.SeqNo == 2 {
+		return nil, app.ErrNotYet
+	}
+	l.read = true
+	return &app.State{}, nil
+}
+
+func TestWaitForTheLedgerHoldsNoPlace(t *testing.T) {
+	inCrowd(t, func(t *testing.T, s *crowded) {
+		s.primary.cfg.Node = slowPast{s.primary.cfg.Node, &slowLedger{}}
+		e := app.New("past").Get("/past", app.HistoricalQuery(func(c *app.Context, _ *app.State) error {
+			c.Text("then")
+			return nil
+		})).Historical()
+		e.Script = true
+		s.primary.mounts["/app"].App.Resolve(scripted{e})
+		c := s.dial(t, "n1")
+		found := s.begin(c, "GET /app/past", app.TransactionHeader+": 2.1")
+		late := s.begin(s.dial(t, "n1"), "GET /app/past", app.TransactionHeader+": 2.2")
+		place := occupy(s.primary.queue)
+		if place.decided != nil {
+			t.Error("a request that waits for the ledger has the place")
+		}
+		pass(time.Second)
+		if len(found) > 0 || len(late) == 0 {
+			t.Errorf("without a place, %d scripts have run, and %d requests were told to retry", len(found), len(late))
+		}
+		place.leave()
+		c.want(<-late, 202, "not fetched")
+		c.want(<-found, 200, "then")
+	})
+}
+
+func TestEventWaitsForTheMemoryOfScripts(t *testing.T) {
+	for _, full := range []int{eventAttemptsMax - 1, eventAttemptsMax} {
+		inCrowd(t, func(t *testing.T, s *crowded) {
+			e := app.New("feed").Get("/feed", app.ChangeFeed(app.Feed{Maps: []string{"records"}}))
+			e.Script = true
+			s.primary.mounts["/app"].App.Resolve(scripted{e})
+			g := guard{x: execution{server: s.primary.Server, sess: &session{}, req: &app.Request{Method: "GET"}}}
+			g.x.mount = s.primary.mounts["/app"]
+			g.caller = g.x.newContext(t.Context(), &app.Match{Endpoint: e}, nil)
+			g.caller.AskOnly()
+			testkit.Must(0, e.Handler(g.caller))
+			runs := 0
+			err := g.present(t.Context(), func(*app.Context) error {
+				runs++
+				if runs <= full {
+					return synod.Errorf(503, synod.CodeNodeBusy, "No memory.")
+				}
+				return nil
+			})
+			if runs != eventAttemptsMax || (err != nil) != (full == eventAttemptsMax) {
+				t.Errorf("with %d refusals: got %v after %d runs", full, err, runs)
+			}
+		})
+	}
+}

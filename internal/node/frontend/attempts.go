@@ -138,6 +138,9 @@ func isOfService(mapName string) bool { return tables.Access(mapName).Category !
 
 // runHandler runs the endpoint's handler, and notes the time that it uses.
 func (x *execution) runHandler(c *app.Context) error {
+	if x.awaitsPast(c.Endpoint) {
+		return x.runAfterPast(c)
+	}
 	if x.turn != nil || x.waitLimit != 0 {
 		began := time.Now()
 		defer func() { x.used.handler = time.Since(began) }()

@@ -10,6 +10,7 @@ import (
 	"synod/internal/consensus"
 	"synod/internal/consensus/apply"
 	"synod/internal/node/config"
+	"synod/internal/node/memory"
 	"synod/internal/store/kv"
 )
 
@@ -99,12 +100,16 @@ func newService(t testing.TB, n int, change func(*fakeNode)) *fakeService {
 	return s
 }
 
+// sizes are those of a large node.
+var sizes = memory.Large()
+
 func (n *fakeNode) serve(t testing.TB, cluster bool) {
 	t.Helper()
 	open := func() bool { return true }
 	cfg := Config{
 		Replica: n, Store: n.store, Interfaces: n.ifaces, Unsecured: map[string]bool{},
 		Logger: slog.New(slog.DiscardHandler), Now: time.Now, Node: fakeHost{node: n},
+		ForwardingBytes: sizes.Forwarding, CallBytes: sizes.Calls, RecordBytes: sizes.Records,
 		Mounts: []Mount{
 			{Prefix: "/app", App: testApp(n), Open: open},
 			{Prefix: "/gov", App: testApp(n), Open: open, Audit: true, Lists: []string{"/get"}},

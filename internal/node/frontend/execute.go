@@ -42,6 +42,7 @@ type execution struct {
 	ticket       *ticket      // while the request has a place, or waits for one
 	caller       string       // who is charged for the place; see auth.Cache.Share
 	awaited      bool         // a provisional response has waited for the commit
+	fetched      bool         // the past transaction of a historical script has been read
 	turn         *turn        // after a conflict; else nil
 	used         usage
 	trace        trace
@@ -138,12 +139,14 @@ func (x *execution) handle(ctx context.Context, match *app.Match, tx *kv.Tx) (*a
 		c.Caller = caller
 	}
 	x.caller = x.sess.cache.Share(c.Caller)
-	err := x.takePlace(e, x.caller)
-	if err != nil {
-		return nil, err
+	if !x.awaitsPast(e) {
+		err := x.takePlace(e, x.caller)
+		if err != nil {
+			return nil, err
+		}
 	}
 	var first *idempotency.Record
-	err = e.Authorized(c)
+	err := e.Authorized(c)
 	if err == nil {
 		first, err = x.findFirst(c, tx)
 	}
@@ -152,6 +155,9 @@ func (x *execution) handle(ctx context.Context, match *app.Match, tx *kv.Tx) (*a
 	}
 	if first == nil && err == nil {
 		err = x.runHandler(c)
+	}
+	if errors.Is(err, errQueued) {
+		return nil, err
 	}
 	x.leavePlace() // the rest of the request waits, but does not compute
 	if c.IsProvisional() && tx != nil && e.Mode != app.ReadWrite {

@@ -51,6 +51,15 @@ func (x *execution) forward(ctx context.Context) *app.Response {
 	if err != nil {
 		return failure(synod.Errorf(413, synod.CodeRequestBodyTooLarge, "%s", err))
 	}
+	if !x.mount.governs {
+		// A small request weighs its part of the number, so one share bounds both limits.
+		most := s.cfg.ForwardingBytes
+		caller, weight := httpd.CallerOf(x.req), max(int64(len(request)), most/forwardingMax)
+		if !s.routing.callers.Take(caller, weight, 0, most-most/othersPart) {
+			return retryLater(tooManyPending())
+		}
+		defer s.routing.callers.Release(caller, weight)
+	}
 	if !s.routing.beginForward(len(request), x.mount.governs, &s.cfg) {
 		return retryLater(tooManyPending())
 	}
@@ -130,7 +139,7 @@ func (s *Server) HandleForwarded(ctx context.Context, from synod.NodeID, request
 	defer s.routing.serving.Add(-1)
 	unmarkOnce(r.req)
 	priority := httpd.HasPriority(r.req.Path)
-	work, ok := s.cfg.Budget.Begin(ctx, int64(len(request)), priority)
+	work, ok := s.cfg.Budget.Begin(ctx, r.req, int64(len(request)))
 	if !ok {
 		return s.holdResponse(&forwardedResponse{resp: httpd.NoMemoryResponse()}, r.req.Method, priority)
 	}

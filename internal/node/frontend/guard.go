@@ -23,6 +23,10 @@ import (
 // It is also the pause after a check that had no result.
 const guardEvery = time.Second
 
+// eventAttemptsMax is how often a script's event function runs while the memory for scripts is full.
+// Then the feed ends with that reason, because the event may never fit.
+const eventAttemptsMax = 10
+
 // guard ends a stream when its caller has lost the permission, because a stream can last
 // for days.
 type guard struct {
@@ -116,8 +120,18 @@ func (g *guard) covers(event []byte) bool {
 // has been replaced never sees it.
 func (g *guard) present(ctx context.Context, use func(*app.Context) error) error {
 	var failed error
+	attempts := 0
 	g.ended = untilDecided(ctx, func() error {
-		return g.ask(ctx, false, func(c *app.Context) { failed = use(c) })
+		failed = nil
+		err := g.ask(ctx, false, func(c *app.Context) { failed = use(c) })
+		if failed == nil || !g.caller.Endpoint.Script || asError(failed).Code != synod.CodeNodeBusy {
+			return err
+		}
+		attempts++
+		if attempts < eventAttemptsMax {
+			return errUndecided
+		}
+		return nil
 	})
 	shown, isShown := errors.AsType[*synod.Error](failed)
 	switch {

@@ -23,7 +23,7 @@ func TestMembersPassApplications(t *testing.T) {
 			s.nodes["n2"].routing.onTheWay.Store(forwardingMax * times)
 		}},
 		"bytes on their way": {"n2", func(s *fakeService, times int64) {
-			s.nodes["n2"].routing.onTheWayBytes.Store(forwardingBytesMax * times)
+			s.nodes["n2"].routing.onTheWayBytes.Store(sizes.Forwarding * times)
 		}},
 		"forwarded requests": {"n2", func(s *fakeService, times int64) {
 			s.nodes["n1"].routing.serving.Store(forwardedInFlightMax * times)

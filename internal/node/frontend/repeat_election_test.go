@@ -119,7 +119,7 @@ func TestExpiredKeyDoesNotRunARetry(t *testing.T) {
 
 func TestKeysAreRefusedWhileNoneAreRemoved(t *testing.T) {
 	s := newService(t, 1, nil)
-	s.nodes["n1"].records.add(idempotency.BytesMax)
+	s.nodes["n1"].records.add(int(sizes.Records))
 	c := s.dial(t, "n1")
 	c.want(c.do("POST /app/put?k=a&v=1", withKey), 503, synod.CodeTooManyPendingTransactions)
 	c.want(c.do("POST /app/put?k=a&v=1"), 200, "n1 wrote 1")

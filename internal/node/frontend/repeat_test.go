@@ -15,6 +15,7 @@ import (
 	"synod/app/apptest"
 	"synod/internal/lab/testkit/tier"
 	"synod/internal/node/idempotency"
+	"synod/internal/node/memory"
 	"synod/internal/store/tables"
 )
 
@@ -245,7 +246,7 @@ func TestCallerWhoHoldsMostLosesItsKeys(t *testing.T) {
 	first := bob.Post("/add", nil).TxID()
 	retry := bob.With("x-synod-retry", fmt.Sprint(first.SeqNo))
 	for i := 1; retry.Post("/add", nil).Status() == 200; i++ {
-		if i > 4*idempotency.BytesMax/len(large) {
+		if i > 4*int(memory.Large().Records)/len(large) {
 			t.Fatal("the first key is never forgotten")
 		}
 		bob.With(keyHeader, strconv.Itoa(i)).With("x-synod-wait", "committed").Post("/large", nil)

@@ -1,17 +1,22 @@
 package frontend
 
-import "sync/atomic"
+import (
+	"sync/atomic"
+
+	"synod/internal/node/httpd"
+)
 
 // forwardedInFlightMax is the maximum number of requests from other nodes that are served
 // at the same time. Others are refused, and can be sent again.
 const forwardedInFlightMax = 4096
 
-// The limits for requests of applications on their way to the primary: their number, and
-// their size in bytes. One request may have any size. For governance the limits are twice
-// as high. Package peer has the matching limits of the links.
 const (
-	forwardingMax      = 1024
-	forwardingBytesMax = 64 << 20
+	// forwardingMax is the number of requests of applications on their way to the primary. For governance
+	// it is twice as high. Config limits their bytes, but one request may have any size. Package peer has
+	// the matching limits of the links.
+	forwardingMax = 1024
+	// othersPart is the divisor for the part of these limits that one caller must leave to others.
+	othersPart = 8
 )
 
 // forwardedFree is the size of responses to other nodes, in bytes, that does not count in the
@@ -24,6 +29,8 @@ type routing struct {
 	redirected, received, serving, distrusted     atomic.Int64
 	sessionsLost, linearizable, notConfirmed      atomic.Int64
 	onTheWay, onTheWayBytes                       atomic.Int64 // forwarded, without a response yet
+
+	callers httpd.Shares // of the requests on their way, except those of governance
 }
 
 // beginForward counts a request as on its way to the primary, until endForward. It returns

@@ -17,7 +17,6 @@ import (
 	"synod/internal/node/auth"
 	"synod/internal/node/config"
 	"synod/internal/node/httpd"
-	"synod/internal/node/idempotency"
 	"synod/internal/node/nodewire"
 	"synod/internal/store/kv"
 )
@@ -63,7 +62,7 @@ type Config struct {
 	// no limit.
 	Budget *httpd.Budget
 	// ForwardingBytes bounds the requests on their way to the primary, and CallBytes those with members'.
-	// RecordBytes bounds the records of idempotency keys. 0 means the constant for a large node.
+	// RecordBytes bounds the records of idempotency keys. All three come from memory.Budget.
 	ForwardingBytes, CallBytes, RecordBytes int64
 	// NamesConflicts shows the private map of a conflict without the members' consent. It is for apptest.
 	NamesConflicts bool
@@ -124,9 +123,6 @@ var _ httpd.Handler = (*Server)(nil)
 
 // New returns a front end for the applications in cfg.
 func New(cfg Config) (*Server, error) {
-	cfg.ForwardingBytes = cmp.Or(cfg.ForwardingBytes, forwardingBytesMax)
-	cfg.CallBytes = cmp.Or(cfg.CallBytes, 2*forwardingBytesMax)
-	cfg.RecordBytes = cmp.Or(cfg.RecordBytes, idempotency.BytesMax)
 	s := &Server{
 		cfg: cfg, mounts: map[string]*mount{}, queue: newQueue(), lists: newQueue(),
 		responses: cfg.Budget.Account(forwardedFree), records: records{wake: make(chan struct{}, 1)},

@@ -17,6 +17,7 @@ import (
 	"synod"
 	"synod/app"
 	"synod/internal/crypto/identity"
+	"synod/internal/node/memory"
 	"synod/internal/store/kv"
 	"synod/internal/store/ledger"
 	"synod/internal/store/secrets"
@@ -84,6 +85,7 @@ func ccfPast(t testing.TB) *past {
 	chain := secrets.NewChain()
 	chain.Add(latestSecret(t))
 	p.History = New(Config{
+		SoftLimit: sizes.Historical, SignatureBytes: sizes.Signatures,
 		Entries: func(from, to synod.SeqNo, most int) ([][]byte, error) {
 			var out [][]byte
 			for s := from; s <= to && p.entries[s] != nil && (len(out) == 0 || most > 0); s++ {
@@ -260,7 +262,7 @@ func TestEveryChangedLedgerByteIsDetected(t *testing.T) {
 			if seqno == 25 && at == 1 {
 				continue // a signature's own flags: the next signature covers them, and nothing here depends on them
 			}
-			p.signatures = newSignatureCaches(0)
+			p.signatures = newSignatureCaches(sizes.Signatures)
 			p.entries[seqno] = bytes.Clone(clean)
 			p.entries[seqno][at] ^= 1 << (at % 8)
 			if _, err := p.readOne(23); !errors.Is(err, ErrNotBelieved) {
@@ -273,3 +275,6 @@ func TestEveryChangedLedgerByteIsDetected(t *testing.T) {
 		t.Fatal(err)
 	}
 }
+
+// sizes are those of a large node.
+var sizes = memory.Large()

@@ -83,7 +83,7 @@ func (p *past) forgeWithFirstSecret(t *testing.T) {
 	}
 	root := forged.Root()
 	p.rewrite(t, 25, was.leaf[:], leaf[:], hex.AppendEncode(nil, sig.signed.root[:]), hex.AppendEncode(nil, root[:]), []byte(`"cert"`), []byte(`"none"`))
-	p.signatures, p.proven.hashes = newSignatureCaches(0), nil
+	p.signatures, p.proven.hashes = newSignatureCaches(sizes.Signatures), nil
 }
 
 func TestReplacedSecretForgesNoPast(t *testing.T) { refusesForgedPast(t, hardwarePast) }

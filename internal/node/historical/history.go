@@ -32,9 +32,6 @@ const (
 	fetchWaitMax = 250 * time.Millisecond
 	// sweepEvery is the time between two searches for expired requests.
 	sweepEvery = time.Second
-	// DefaultSoftLimit is the default of Config.SoftLimit, in bytes
-	// (CCF: src/host/configuration.h, historical_cache_soft_limit).
-	DefaultSoftLimit = 512 << 20
 )
 
 // Config has the sources of a History. All functions must be safe for concurrent use; those
@@ -79,10 +76,11 @@ type Config struct {
 	// SignRoot signs a root with the node's key. It may be nil if nodes have signed the whole ledger.
 	SignRoot func(merkle.Children) (receipt.Signature, error)
 
-	SoftLimit int64 // bytes; DefaultSoftLimit if zero
+	// SoftLimit bounds the states in memory, in bytes. It is required, and comes from memory.Budget.
+	SoftLimit int64
 	// Spare returns how much more than SoftLimit may be held at the moment. nil means nothing.
 	Spare func() int64
-	// SignatureBytes bounds the verified signatures that are remembered; 0 means signatureBytesMax.
+	// SignatureBytes bounds the verified signatures that are remembered. It is required too.
 	SignatureBytes int64
 	// FeedBytes bounds what feeds have read and not sent yet; 0 means no bound. See feedMemory.
 	FeedBytes int64
@@ -133,9 +131,6 @@ var _ app.History = (*History)(nil)
 
 // New returns a History. It fetches nothing before Run.
 func New(cfg Config) *History {
-	if cfg.SoftLimit <= 0 {
-		cfg.SoftLimit = DefaultSoftLimit
-	}
 	if cfg.Hidden == nil {
 		cfg.Hidden = func() bool { return false }
 	}

@@ -123,6 +123,7 @@ func (l *longLedger) history(r reader) *History {
 		own = testkit.Must(tree.From(testkit.Must(l.tree.Release().Serialise(uint64(l.last.SeqNo-1), uint64(l.last.SeqNo-1))), l.last.SeqNo, testkit.Must(l.tree.Leaf(l.last.SeqNo))))
 	}
 	return New(Config{
+		SoftLimit: sizes.Historical, SignatureBytes: sizes.Signatures,
 		Entries:        l.log.Read,
 		Files:          l.log,
 		SignatureAfter: func(s synod.SeqNo) (synod.SeqNo, bool) { return (s/l.batch + 1) * l.batch, !r.joined },

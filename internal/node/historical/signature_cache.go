@@ -1,7 +1,6 @@
 package historical
 
 import (
-	"cmp"
 	"slices"
 	"sync"
 
@@ -17,7 +16,7 @@ const (
 	manyLeaves = 512
 	// largeMax replaces signaturesMax for large signatures.
 	largeMax = 2 * signaturesMax
-	// signatureBytesMax is the memory of both caches at these limits. With less, all limits shrink alike.
+	// signatureBytesMax is the memory of both caches at these limits. They scale with Config.SignatureBytes.
 	signatureBytesMax = (signaturesMax+largeMax)*3<<10 + leavesMax
 )
 
@@ -27,7 +26,6 @@ type signatureCaches struct{ small, large *signatureCache }
 
 // newSignatureCaches takes Config.SignatureBytes.
 func newSignatureCaches(bytes int64) signatureCaches {
-	bytes = min(cmp.Or(bytes, signatureBytesMax), signatureBytesMax)
 	part := func(most int64) int { return int(most * bytes / signatureBytesMax) }
 	return signatureCaches{newSignatureCache(part(signaturesMax), part(leavesMax)), newSignatureCache(part(largeMax), part(leavesMax))}
 }

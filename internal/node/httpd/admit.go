@@ -49,7 +49,7 @@ func (l *Listener) admit(ctx context.Context, raw *net.TCPConn) *conn {
 		c.session.Gone = func() bool { return gone(raw) }
 	}
 	c.touch()
-	c.use = use{caller: c.callerOf(""), since: time.Now()}
+	c.use = use{caller: c.caller(), since: time.Now()}
 	l.sessions[c] = struct{}{}
 	l.active++
 	l.peak = max(l.peak, l.active)

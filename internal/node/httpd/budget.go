@@ -32,6 +32,9 @@ const (
 	// priorityPart is the divisor for the part of the budget that is reserved for governance
 	// and the node's own endpoints.
 	priorityPart = 4
+	// callerPart is the divisor for the part of the application's memory that one caller's large
+	// bodies may have. Their copies may have as much again.
+	callerPart = 3
 )
 
 // Budget limits the memory that a node uses for its clients, over all interfaces: arriving
@@ -50,13 +53,21 @@ type Budget struct {
 	turnMax time.Duration
 	quick   time.Duration // quickMax, except in tests
 
+	// bodies and copies have the bytes of each caller's large requests. Those with priority do not
+	// count: behind a proxy, anybody could use up the members' share. For them there is pushOut.
+	bodies, copies Shares
+	freed          chan struct{} // unbuffered: wakes a request that waits for its caller's share
+
 	mu       sync.Mutex
 	priority map[*Account]time.Time // guarded by mu: parties that hold memory for priority requests, and since when
 }
 
 // NewBudget returns a Budget of limit bytes.
 func NewBudget(limit int64) *Budget {
-	return &Budget{limit: limit, turns: [2]chan struct{}{make(chan struct{}, 1), make(chan struct{}, 1)}, turnMax: turnMax, quick: quickMax, priority: map[*Account]time.Time{}}
+	return &Budget{
+		limit: limit, turns: [2]chan struct{}{make(chan struct{}, 1), make(chan struct{}, 1)}, turnMax: turnMax, quick: quickMax,
+		freed: make(chan struct{}), priority: map[*Account]time.Time{},
+	}
 }
 
 // Read returns the reserved bytes, the limit, and the number of requests that were refused
@@ -94,6 +105,9 @@ func (b *Budget) limitFor(priority bool) int64 {
 	}
 	return limit - limit/priorityPart
 }
+
+// callerMax returns the limit of one caller in bodies, and in copies.
+func (b *Budget) callerMax() int64 { return b.limitFor(false) / callerPart }
 
 // reserveSome reserves as many of n bytes as possible, and returns their number. It does
 // not use the part for priority requests.

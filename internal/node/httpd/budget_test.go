@@ -64,6 +64,7 @@ func (b *budgeted) open(method, path string, body io.Reader, size int64) *http.R
 		b.Fatal(err)
 	}
 	req.ContentLength = size
+	req.Header.Set("authorization", path) // each path has its own caller
 	resp, err := b.client().Do(req)
 	if err != nil {
 		b.Fatal(err)
@@ -93,6 +94,13 @@ func (b *budgeted) want(status int, method, path string, size int) string {
 func (b *budgeted) empty() {
 	b.Helper()
 	testkit.Eventually(b, waitMax, "everything to be given back", func() bool { held, _, _ := b.budget.Read(); return held == 0 })
+	for _, s := range []*Shares{&b.budget.bodies, &b.budget.copies} {
+		s.mu.Lock()
+		if len(s.held) > 0 {
+			b.Errorf("callers still have shares: %v", s.held)
+		}
+		s.mu.Unlock()
+	}
 }
 
 const mb = 1 << 20
@@ -239,16 +247,16 @@ func TestWorkBeyondTheLimit(t *testing.T) {
 func TestRoomThatOthersLeave(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		b := NewBudget(40 * mb)
-		begin := func() Work {
-			w, ok := b.Begin(t.Context(), mb, false)
+		begin := func(caller string) Work {
+			w, ok := b.Begin(t.Context(), requestOf(caller), mb)
 			if !ok {
 				t.Error("refused although there is room")
 			}
 			return w
 		}
-		first, second, beyond := begin(), begin(), begin()
+		first, second, beyond := begin("first"), begin("second"), begin("beyond")
 		waits := make(chan Work)
-		go func() { waits <- begin() }()
+		go func() { waits <- begin("last") }()
 		synctest.Wait()
 		arrives := b.Account(0)
 		if !arrives.Reserve(5*mb, 0, false) {
@@ -266,11 +274,88 @@ func TestRoomThatOthersLeave(t *testing.T) {
 	})
 }
 
+func requestOf(caller string) *app.Request {
+	return &app.Request{Path: "/app/x", Header: app.Header{{Name: "authorization", Value: caller}}}
+}
+
+func TestLargeRequestsWaitBehindTheirOwnCaller(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		b := NewBudget(40 * mb)
+		began := make(chan Work, 10)
+		for range cap(began) {
+			go func() {
+				w, ok := b.Begin(t.Context(), requestOf("eager"), mb)
+				if !ok {
+					t.Error("refused although the earlier ones end at once")
+				}
+				began <- w
+			}()
+		}
+		synctest.Wait()
+		start := time.Now()
+		other, ok := b.Begin(t.Context(), requestOf("other"), mb)
+		other.End()
+		for range cap(began) {
+			w := <-began
+			w.End()
+			synctest.Wait()
+		}
+		if took := time.Since(start); !ok || took != 0 {
+			t.Errorf("the other caller began: %t, and all took %s", ok, took)
+		}
+	})
+}
+
+func TestOneCallersBodiesLeaveMemoryForOthers(t *testing.T) {
+	const size, sent, admitted = 200 << 10, 12, 9 // a third of three quarters of 8 MiB is 2 MiB
+	goOn := make(chan struct{}, sent)
+	h := handlerFunc(func(_ context.Context, _ *Session, r *app.Request) *app.Response {
+		if r.Path == "/app/eager" {
+			<-goOn
+		}
+		return &app.Response{Status: 200}
+	})
+	eachProtocol(t, 8*mb, h, func(b *budgeted) {
+		b.budget.turnMax = waitMax
+		statuses := make(chan int, sent)
+		for n := 1; n <= sent; n++ {
+			go func() {
+				statuses <- b.open("POST", "/app/eager", strings.NewReader(strings.Repeat("x", size)), size).StatusCode
+			}()
+			testkit.Eventually(b, waitMax, "the request to wait or end", func() bool {
+				return int(b.busy())+len(statuses) == n
+			})
+		}
+		waiting := b.busy()
+		if waiting < admitted || waiting == sent {
+			b.Errorf("%d of %d bodies are in memory", waiting, sent)
+		}
+		b.want(200, "POST", "/app/other", size)
+		for range waiting {
+			goOn <- struct{}{}
+		}
+		for range sent {
+			<-statuses
+		}
+		b.empty()
+	})
+}
+
+// busy returns the number of requests that have arrived, and have no response yet.
+func (b *budgeted) busy() (n int32) {
+	b.l.mu.Lock()
+	defer b.l.mu.Unlock()
+	for c := range b.l.sessions {
+		n += c.busy.Load()
+	}
+	return n
+}
+
 // TestMembersBesideLargeWork: what an application's largest requests take beyond the limit
 // leaves members their part, also if another node has sent them.
 func TestMembersBesideLargeWork(t *testing.T) {
 	forwarded := NewBudget(40 * mb)
-	if _, ok := forwarded.Begin(t.Context(), 20*mb, false); !ok {
+	if _, ok := forwarded.Begin(t.Context(), requestOf("large"), 20*mb); !ok {
 		t.Error("refused although nobody else is there")
 	}
 	if held, _, _ := forwarded.Read(); held > 30*mb {

@@ -49,6 +49,7 @@ type conn struct {
 	last      atomic.Int64 // approximate time of the last activity
 	responded atomic.Int64 // exact time of the last HTTP/1 response; 0 before the first
 	busy      atomic.Int32 // requests being served
+	streams   atomic.Int32 // open streams of HTTP/2, also those whose request is still arriving
 	leaving   atomic.Bool  // the next response ends the session, because another one needs its place
 	ending    bool         // for the sweeper: reads were stopped, writes are next
 }
@@ -161,24 +162,24 @@ func (c *conn) end() {
 	}
 }
 
-// serve passes a request to the Handler. taken is the memory that receiving it has used.
+// serve passes a request to the Handler. It releases in, the memory that receiving it has used.
 // The response's body counts in the budget until the caller returns held. This function does
 // not catch panics of the Handler.
-func (c *conn) serve(ctx context.Context, h Handler, s *Session, r *app.Request, taken int64) (resp *app.Response, held int64) {
+func (c *conn) serve(ctx context.Context, h Handler, s *Session, r *app.Request, in *incoming) (resp *app.Response, held int64) {
 	c.busy.Add(1)
 	defer c.busy.Add(-1)
 	defer c.touch()
 	priority := HasPriority(r.Path)
-	work, ok := c.l.cfg.Budget.Begin(ctx, int64(len(r.Body)), priority)
+	work, ok := c.l.cfg.Budget.Begin(ctx, r, int64(len(r.Body)))
 	if !ok {
-		c.account.Release(taken)
+		in.release()
 		return NoMemoryResponse(), 0
 	}
 	s.Work = work
 	resp = h.Serve(ctx, s, r)
 	work.End()
 	s.Work = Work{}
-	c.account.Release(taken)
+	in.release()
 	s.Release() // the response is counted again below, with its current size
 	if resp == nil {
 		return &app.Response{Status: 500}, 0

@@ -16,7 +16,8 @@
 //     goroutine of that session.
 //   - A Listener that drains or stops announces the end of a session in its last
 //     response, or with GOAWAY. It executes no request that follows this response.
-//   - A session with a request in progress is never closed for another one.
+//   - A session with a request in progress is never closed for another one. One whose
+//     body has stalled can be: its request has not begun.
 //   - A session always carries the certificate of its own TLS handshake: there
 //     is no resumption.
 //   - Nothing is written to standard error. Log lines of libraries go to the given
@@ -31,7 +32,7 @@
 // handler is thrown again on a goroutine of its own, since that library would
 // swallow it.
 //
-// Reading order: httpd.go, listener.go, admit.go, room.go, tls.go, conn.go, http1.go,
+// Reading order: httpd.go, listener.go, admit.go, room.go, share.go, tls.go, conn.go, http1.go,
 // head.go, field.go, chunk.go, request.go, response.go, stream.go, http2.go,
 // echo.go.
 package httpd

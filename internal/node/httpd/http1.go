@@ -37,7 +37,7 @@ type http1 struct {
 func newHTTP1(c *conn) *http1 {
 	cfg := &c.l.cfg
 	return &http1{
-		conn: c, buf: make([]byte, bufferMin),
+		conn: c, buf: make([]byte, bufferMin), in: incoming{conn: c},
 		head: head{sizeMax: int(cfg.MaxHeader), countMax: cfg.MaxHeaders, maxTarget: cfg.MaxTarget, totalMax: cfg.headMax()},
 	}
 }
@@ -50,6 +50,7 @@ func (c *conn) serveHTTP1(ctx context.Context, h Handler) {
 		}
 		return
 	}
+	defer s.in.release()
 	c.session.Left = s.left
 	if judge, ok := h.(Judge); ok {
 		s.judge = func(r *app.Request) *app.Response { return judge.Refuses(ctx, &c.session, r) }
@@ -77,7 +78,7 @@ func (c *conn) serveHTTP1(ctx context.Context, h Handler) {
 			return
 		}
 		key := requestKey(req)
-		resp, held := c.serve(ctx, h, &c.session, req, s.in.taken)
+		resp, held := c.serve(ctx, h, &c.session, req, &s.in)
 		resp = finishServed(h, req, key, resp)
 		if streamed(resp) {
 			c.busy.Add(1)
@@ -154,7 +155,7 @@ func unparsable(f *fault, received []byte) *app.Response {
 // of them.
 func (s *http1) next() (*app.Request, *fault, error) {
 	s.head.reset()
-	s.in = incoming{account: s.account}
+	s.in = incoming{conn: s.conn}
 	for begun := false; ; {
 		done, f := s.head.parse(s.buf[s.r:s.w])
 		if f != nil {
@@ -178,14 +179,13 @@ func (s *http1) next() (*app.Request, *fault, error) {
 		s.scratch = nil // free it now, because the body may take a long time
 	}
 	req.ClientCert, req.Interface, req.Remote = s.session.ClientCert, s.session.Interface, s.session.Remote
-	s.in.begin(req.Path)
+	s.in.begin(req)
+	if s.head.chunked || s.head.length > int64(s.w-s.r-s.head.pos) {
+		s.expectBody(s.in.caller)
+	}
 	var f *fault
 	var err error
-	s.in.refused, err = s.beginRequest(req.Path, req.Header.Get("authorization"))
 	switch {
-	case err != nil:
-	case s.in.refused != nil:
-		f = &fault{unwanted, "", s.head.pos}
 	case s.head.length > s.l.cfg.bodyMax(req.Path):
 		f = &fault{bodyTooLarge, bodyTooLargeReason, s.head.pos}
 	case s.unwanted(req):
@@ -196,6 +196,13 @@ func (s *http1) next() (*app.Request, *fault, error) {
 		req.Body, err = s.sizedBody(s.head.length)
 	default:
 		s.r += s.head.pos
+	}
+	if f != nil || err != nil {
+		return req, f, err
+	}
+	s.in.refused, err = s.beginRequest(req.Path, s.in.caller)
+	if s.in.refused != nil {
+		f = &fault{unwanted, "", s.head.pos}
 	}
 	return req, f, err
 }

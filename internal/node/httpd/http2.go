@@ -154,22 +154,13 @@ func (s *streams) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		s.send(w, r.Method, softCapResponse())
 		return
 	}
-	_, path, _ := splitTarget(r.RequestURI)
-	refusal, err := s.c.beginRequest(path, r.Header.Get("Authorization"))
-	if err != nil {
-		panic(http.ErrAbortHandler) // the library then resets the stream
-	}
-	if refusal != nil {
-		s.c.l.release(s.c)
-		s.send(w, r.Method, refusal)
-		return
-	}
-	defer s.c.endRequest()
-	in := incoming{account: s.c.account}
+	s.c.streams.Add(1)
+	defer s.c.streams.Add(-1)
+	in := incoming{conn: s.c}
 	session := Session{ID: s.c.session.ID, Interface: s.c.session.Interface, ClientCert: s.c.session.ClientCert, Remote: s.c.session.Remote, Account: s.c.account}
 	req, f, err := s.request(w, r, &session, &in)
 	if err != nil || f != nil {
-		s.c.account.Release(in.taken)
+		in.release()
 	}
 	if errors.Is(err, errNoRoom) {
 		s.send(w, r.Method, finish(s.h, req, NoMemoryResponse()))
@@ -187,8 +178,19 @@ func (s *streams) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		s.send(w, r.Method, finish(s.h, req, faultResponse(f)))
 		return
 	}
+	refusal, err := s.c.beginRequest(req.Path, in.caller)
+	if err != nil {
+		in.release()
+		panic(http.ErrAbortHandler) // the library then resets the stream
+	}
+	if refusal != nil {
+		in.release()
+		s.send(w, r.Method, refusal)
+		return
+	}
+	defer s.c.endRequest()
 	key := requestKey(req)
-	resp, held := s.c.serve(r.Context(), s.h, &session, req, in.taken)
+	resp, held := s.c.serve(r.Context(), s.h, &session, req, &in)
 	defer s.c.account.Release(held)
 	resp = finishServed(s.h, req, key, resp)
 	if !streamed(resp) {
@@ -262,10 +264,11 @@ func (s *streams) request(w http.ResponseWriter, r *http.Request, session *Sessi
 	if r.ContentLength > most {
 		return req, &fault{kind: bodyTooLarge, reason: bodyTooLargeReason}, nil
 	}
-	in.begin(req.Path)
+	in.begin(req)
 	if err := in.reserve(size+streamCost, 0); err != nil || r.Body == http.NoBody {
 		return req, nil, err
 	}
+	s.c.expectBody(in.caller)
 	// The library does not report whether the client waits for permission. It sends the
 	// permission when the body is first read. A client that does not wait has sent at most
 	// one window so far.

@@ -12,8 +12,8 @@ const (
 	// bodyStep is the first allocation for a body whose bytes have not arrived. So a client
 	// that announces a large body but sends little uses no more than this.
 	bodyStep = 64 << 10
-	// rateMin is the minimum average rate of a large body while memory is short, in bytes
-	// per second.
+	// rateMin is the minimum average rate of a large body while memory is short, and of any body
+	// while sessions are short, in bytes per second.
 	rateMin = 8 << 10
 )
 
@@ -22,24 +22,51 @@ var errNoRoom = errors.New("no memory left for the rest of the request")
 
 // incoming counts the memory of a request while it arrives.
 type incoming struct {
-	account  *Account
-	taken    int64 // bytes reserved in the account; the caller of serve releases them
+	conn     *conn
+	caller   Caller
+	taken    int64 // bytes reserved in the session's account, until release
+	share    int64 // bytes that count in Budget.bodies
+	noted    int   // bytes of the body at the last call of noteProgress
 	priority bool
 	begun    time.Time     // start of the body
 	refused  *app.Response // response of the Handler that refused the head alone
 }
 
 // begin records that the head has arrived.
-func (in *incoming) begin(path string) { in.priority, in.begun = HasPriority(path), time.Now() }
+func (in *incoming) begin(r *app.Request) {
+	in.caller, in.priority, in.begun = CallerOf(r), HasPriority(r.Path), time.Now()
+}
+
+// release releases the memory of the request. It may be called again.
+func (in *incoming) release() {
+	if in.share > 0 {
+		in.conn.account.budget.bodies.Release(in.caller, in.share)
+	}
+	in.conn.account.Release(in.taken)
+	in.taken, in.share = 0, 0
+}
 
 // reserve reserves more bytes for a body of which arrived bytes have arrived. While memory
 // is short, it returns an error for a client that sends too slowly.
 func (in *incoming) reserve(more, arrived int) error {
-	if !in.account.Reserve(int64(more), in.taken, in.priority) {
+	if arrived-in.noted >= rateMin {
+		in.noted = arrived
+		in.conn.noteProgress()
+	}
+	account := in.conn.account
+	if !account.Reserve(int64(more), in.taken, in.priority) {
 		return errNoRoom
 	}
 	in.taken += int64(more)
-	if arrived <= bodyStep || !in.account.budget.isShort() {
+	if more > 0 && in.taken > workFree && !in.priority && account.large() {
+		b := account.budget
+		if !b.bodies.Take(in.caller, in.taken-in.share, in.share, b.callerMax()) {
+			b.refused.Add(1)
+			return errNoRoom
+		}
+		in.share = in.taken
+	}
+	if arrived <= bodyStep || !account.budget.isShort() {
 		return nil
 	}
 	if took := time.Since(in.begun); took > stepMax && int64(arrived) < int64(took/time.Second)*rateMin {

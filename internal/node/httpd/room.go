@@ -2,7 +2,6 @@ package httpd
 
 import (
 	"context"
-	"hash/maphash"
 	"net"
 	"time"
 
@@ -14,8 +13,8 @@ import (
 // This file keeps an interface without configured caps open for everybody (Interface.Sessions). Idle
 // sessions give way to new ones, and no caller's requests can occupy the last sessions.
 //
-// It tells callers apart by what they claim to be, before any authentication. That protects them from each
-// other's mistakes. A client that invents callers gains sessions, but no rights.
+// A client can invent a Caller for each session. So a request is in progress only when all of it has
+// arrived, and a session whose body stalls gives way like an idle one.
 
 const (
 	// SessionsMax is the number of sessions of an interface on a node with enough memory and descriptors.
@@ -35,44 +34,52 @@ func SessionsFor(clientMemory int64, files, interfaces int) int {
 	return max(min(SessionsMax, int(clientMemory/2/sessionCost), files/2/interfaces), 2*sparePart)
 }
 
-// callerSeed keeps clients from choosing another caller's hash.
-var callerSeed = maphash.MakeSeed()
-
 // use is what a session is doing. The Listener's lock guards it.
 type use struct {
-	caller   uint64    // hash of the certificate, or else the last authorization header, or else the address
-	requests int       // from the end of their head to the end of their response
-	path     string    // of the request that made the session busy, if that has priority
-	since    time.Time // the session has waited for a request since then
-	closed   bool      // for another session: it must not begin a request
-	refused  bool      // it no longer counts, so other streams of HTTP/2 must not run either
+	caller     Caller    // of the last request
+	requests   int       // from the end of their body to the end of their response
+	path       string    // of the request that made the session busy, if that has priority
+	since      time.Time // the session has waited for a request since then
+	expecting  bool      // a body has begun since the last response
+	progressed time.Time // of the last call of noteProgress since the last response
+	closed     bool      // for another session: it must not begin a request
+	refused    bool      // it is about to end, so other streams of HTTP/2 must not run either
 }
 
-// callerOf returns use.caller for a request with an authorization header, which may be empty.
-func (c *conn) callerOf(authorization string) uint64 {
-	switch {
-	case c.session.ClientCert != nil:
-		return maphash.Bytes(callerSeed, c.session.ClientCert)
-	case authorization != "":
-		return maphash.String(callerSeed, authorization)
-	}
-	return maphash.Comparable(callerSeed, c.session.Remote.Addr())
-}
+// caller returns the Caller of a session whose next head is not known yet.
+func (c *conn) caller() Caller { return callerOf(c.session.ClientCert, "", c.session.Remote) }
 
 // expectRequest records that a request is about to arrive: a handshake has ended, or a head has begun.
 func (c *conn) expectRequest() {
 	if c.l.cfg.Sessions == 0 {
 		return
 	}
-	caller := c.callerOf("")
+	caller := c.caller()
 	c.l.mu.Lock()
 	defer c.l.mu.Unlock()
 	c.use.caller, c.use.since = caller, time.Now()
 }
 
-// beginRequest records that the head of a request has arrived. The request must not run if there is a refusal,
+// expectBody records that a head has arrived without its body. Only the first one counts, or a client of
+// HTTP/2 could keep its session with ever new streams.
+func (c *conn) expectBody(caller Caller) {
+	c.l.mu.Lock()
+	defer c.l.mu.Unlock()
+	if c.use.requests == 0 && !c.use.expecting {
+		c.use.caller, c.use.since, c.use.expecting = caller, time.Now(), true
+	}
+}
+
+// noteProgress records that rateMin more bytes of a body have arrived. That keeps the session for idleMin.
+func (c *conn) noteProgress() {
+	c.l.mu.Lock()
+	defer c.l.mu.Unlock()
+	c.use.progressed = time.Now()
+}
+
+// beginRequest records that a whole request has arrived. The request must not run if there is a refusal,
 // or an error. Otherwise call endRequest after the response.
-func (c *conn) beginRequest(path, authorization string) (refusal *app.Response, err error) {
+func (c *conn) beginRequest(path string, caller Caller) (refusal *app.Response, err error) {
 	l := c.l
 	if l.cfg.Sessions == 0 {
 		return nil, nil
@@ -80,7 +87,6 @@ func (c *conn) beginRequest(path, authorization string) (refusal *app.Response, 
 	if !HasPriority(path) {
 		path = ""
 	}
-	caller := c.callerOf(authorization)
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if c.use.closed {
@@ -119,7 +125,8 @@ func (c *conn) endRequest() {
 	}
 	l.busy--
 	c.use.path, c.use.since = "", time.Now()
-	if c.leaving.Load() {
+	c.use.expecting, c.use.progressed = false, time.Time{}
+	if c.leaving.Load() && c.streams.Load() <= 1 { // another stream may stall
 		l.uncount(c)
 	}
 }
@@ -127,12 +134,12 @@ func (c *conn) endRequest() {
 // mayOccupy reports whether a request may make one more session busy. path is as in use. Up to the soft
 // cap, each may. Half of the other sessions are only for requests with priority. These count by
 // their path, because behind a proxy a probe has the address of all other clients. The caller holds mu.
-func (l *Listener) mayOccupy(caller uint64, path string) bool {
+func (l *Listener) mayOccupy(caller Caller, path string) bool {
 	if l.busy < l.cfg.SoftCap {
 		return true
 	}
 	spare := l.cfg.HardCap - l.cfg.SoftCap
-	if path == "" && l.busy >= l.cfg.SoftCap+spare/2 {
+	if path == "" && l.busy >= l.ordinaryMax() {
 		return false
 	}
 	own := 0
@@ -143,6 +150,9 @@ func (l *Listener) mayOccupy(caller uint64, path string) bool {
 	}
 	return own <= spare/8
 }
+
+// ordinaryMax returns the number of sessions that requests without priority may make busy.
+func (l *Listener) ordinaryMax() int { return (l.cfg.SoftCap + l.cfg.HardCap) / 2 }
 
 // noSessionResponse refuses a request that would occupy one of the last sessions.
 func noSessionResponse() *app.Response {
@@ -182,7 +192,7 @@ func (l *Listener) makeRoom() {
 		c.leaving.Store(true)
 	case socket.Unread(c.raw):
 		c.use.since = time.Now() // the node is late, not the client
-	case c.h2 != nil:
+	case c.h2 != nil && c.streams.Load() == 0:
 		c.goAway() // a client knows from this whether a request that crosses it has run
 		l.uncount(c)
 	default:
@@ -193,17 +203,24 @@ func (l *Listener) makeRoom() {
 }
 
 // leastNeeded returns the longest idle session of the caller that has the most sessions, among the callers
-// with an idle one. It is nil if all sessions are busy. The caller holds mu.
+// with an idle one. It is nil if all sessions are busy. One whose body makes progress counts as busy,
+// unless that would leave no session for members. The caller holds mu.
 func (l *Listener) leastNeeded() (least *conn) {
-	held := map[uint64]int{}
+	held := map[Caller]int{}
+	busy, recent := 0, time.Now().Add(-l.idleMin)
 	for c := range l.sessions {
-		if c.counted {
-			held[c.use.caller]++
+		if !c.counted {
+			continue
+		}
+		held[c.use.caller]++
+		if c.use.requests > 0 || c.use.progressed.After(recent) {
+			busy++
 		}
 	}
+	keepsUploads := busy <= l.ordinaryMax()
 	most := 0
 	for c := range l.sessions {
-		if !c.counted || c.use.requests > 0 {
+		if !c.counted || c.use.requests > 0 || keepsUploads && c.use.progressed.After(recent) {
 			continue
 		}
 		n := held[c.use.caller]

@@ -3,8 +3,10 @@ package httpd
 import (
 	"context"
 	"crypto/tls"
+	"fmt"
 	"io"
 	"net"
+	"net/http"
 	"strings"
 	"testing"
 	"time"
@@ -44,6 +46,22 @@ func awaitUse(t *testing.T, l *Listener, active int64, busy int) {
 	})
 }
 
+// awaitSessions waits until a condition holds for n sessions.
+func awaitSessions(t *testing.T, l *Listener, n int, holds func(use) bool) {
+	t.Helper()
+	testkit.Eventually(t, waitMax, "the state of the sessions", func() bool {
+		l.mu.Lock()
+		defer l.mu.Unlock()
+		found := 0
+		for c := range l.sessions {
+			if holds(c.use) {
+				found++
+			}
+		}
+		return found == n
+	})
+}
+
 // ask returns the head of the response to a caller with a token.
 func (p *peer) ask(path, token string) string {
 	p.tb.Helper()
@@ -63,9 +81,7 @@ func TestNewSessionEndsTheLongestIdleOneOfTheLargestCaller(t *testing.T) {
 	l := startRoom(t, Interface{Unsecured: true}, 0)
 	modest := dial(t, l, nil)
 	modest.wantStatus("/a", "modest", "200")
-	uploading := dial(t, l, nil)
-	uploading.send("POST /a HTTP/1.1\r\nauthorization: leak\r\ncontent-length: 2\r\nexpect: 100-continue\r\n\r\n")
-	uploading.response()
+	dial(t, l, nil).send("GET /wait HTTP/1.1\r\nauthorization: leak\r\n\r\n")
 	var leaked []*peer
 	for len(leaked) < roomSessions-2 {
 		c := dial(t, l, nil)
@@ -79,9 +95,60 @@ func TestNewSessionEndsTheLongestIdleOneOfTheLargestCaller(t *testing.T) {
 	}
 	modest.wantStatus("/a", "modest", "200")
 	leaked[3].wantStatus("/a", "leak", "200")
-	uploading.send("hi")
-	if head, _ := uploading.response(); !strings.HasPrefix(head, "HTTP/1.1 200") {
-		t.Errorf("the request in progress: got %q, want 200", head)
+	awaitUse(t, l, roomSessions, 1)
+}
+
+func TestStalledBodiesOfInventedCallersGiveWay(t *testing.T) {
+	l := startRoom(t, Interface{Unsecured: true}, 0)
+	var stalled []*peer
+	for i := range roomSessions {
+		c := dial(t, l, nil)
+		c.send(fmt.Sprintf("POST /node/%d HTTP/1.1\r\nauthorization: %d\r\ncontent-length: 2\r\nexpect: 100-continue\r\n\r\n", i, i))
+		c.response()
+		stalled = append(stalled, c)
+	}
+	dial(t, l, nil).wantStatus("/gov/a", "member", "200")
+	stalled[0].closed()
+}
+
+// GOAWAY would leave such a session open without counting it.
+func TestStalledStreamsGiveWay(t *testing.T) {
+	l := startRoom(t, Interface{AppProtocol: HTTP2Protocol}, 0)
+	ended := make(chan error, roomSessions)
+	for i := range roomSessions {
+		body, w := io.Pipe()
+		defer func() { _ = w.Close() }()
+		req := testkit.Must(http.NewRequestWithContext(t.Context(), "POST", fmt.Sprintf("https://%s/node/%d", l.Addr(), i), body))
+		c := client2(t, l, nil)
+		go func() {
+			resp, err := c.Do(req)
+			if err == nil {
+				_ = resp.Body.Close()
+			}
+			ended <- err
+		}()
+	}
+	awaitSessions(t, l, roomSessions, func(u use) bool { return u.expecting })
+	if resp, _ := do(t, client2(t, l, nil), l, "GET", "/gov/a", ""); resp.StatusCode != 200 {
+		t.Errorf("got %d, want 200", resp.StatusCode)
+	}
+	testkit.Eventually(t, waitMax, "a stalled request to end", func() bool { return len(ended) > 0 })
+	if <-ended == nil {
+		t.Error("half a request was answered")
+	}
+}
+
+func TestUploadsKeepAllSessionsButTheLast(t *testing.T) {
+	l := startRoom(t, Interface{Unsecured: true}, time.Hour)
+	for n := 1; n <= roomSessions; n++ {
+		dial(t, l, nil).send("POST /a HTTP/1.1\r\ncontent-length: 100000\r\n\r\n" + strings.Repeat("x", rateMin))
+		awaitSessions(t, l, n, func(u use) bool { return !u.progressed.IsZero() })
+		l.mu.Lock()
+		givesWay := l.leastNeeded() != nil
+		l.mu.Unlock()
+		if givesWay != (n == roomSessions) {
+			t.Errorf("one of %d uploads gives way: %t", n, givesWay)
+		}
 	}
 }
 
@@ -181,7 +248,7 @@ func TestRefusedSessionRunsNoOtherRequest(t *testing.T) {
 	l := &Listener{cfg: Interface{Sessions: roomSessions}.withDefaults(), active: roomSessions, busy: roomSessions - 1}
 	c := &conn{l: l, counted: true}
 	for stream := range 2 {
-		refusal, err := c.beginRequest("/app/feed", "")
+		refusal, err := c.beginRequest("/app/feed", 0)
 		if refusal == nil || err != nil {
 			t.Fatalf("stream %d: got %v and %v, want a refusal", stream, refusal, err)
 		}

@@ -15,9 +15,7 @@ import (
 const (
 	// AgeMax is how long a record is kept if there is room.
 	AgeMax = time.Hour
-	// BytesMax is the total weight of the records that are kept.
-	BytesMax = 64 << 20
-	// weightMin is the least weight of a record. So BytesMax also limits their number.
+	// weightMin is the least weight of a record. So a limit of their total weight also limits their number.
 	weightMin = 256
 	// markSize is the length of a mark's name, which is the beginning of its owners' rows. A mark has
 	// the newest seqno whose record was forgotten. There are few enough to keep them for ever, and

@@ -9,6 +9,10 @@ const (
 	clientsMax = 256 << 20
 	// unpackedMax is the most for unpacked batches, in bytes.
 	unpackedMax = 64 << 20
+	// recordsMax is the most for the records of idempotency keys, in bytes.
+	recordsMax = 64 << 20
+	// historicalMax is the most for earlier states, in bytes (CCF: src/host/configuration.h, historical_cache_soft_limit).
+	historicalMax = 512 << 20
 )
 
 // Budget has the shares of a node's memory, in bytes.
@@ -42,7 +46,7 @@ func Divide(total int64, source string) Budget {
 		Total:       total,
 		Source:      source,
 		Clients:     min(8*part, clientsMax),
-		Historical:  min(4*part, 512<<20),
+		Historical:  min(4*part, historicalMax),
 		Uncommitted: min(3*part, 128<<20),
 		Scripts:     13 * part,
 		Signatures:  min(2*part, 104<<20),
@@ -50,7 +54,7 @@ func Divide(total int64, source string) Budget {
 		Queue:       min(2*part, 64<<20),
 		Forwarding:  min(2*part, 64<<20),
 
-		HistoricalMax: 512 << 20,
+		HistoricalMax: historicalMax,
 	}
 	b.Calls = b.Forwarding + max(b.Forwarding, 32<<20) // room for the largest proposal
 	b.Unpacked = min(b.Scripts/2, unpackedMax)         // a text is copied while it grows
@@ -58,9 +62,12 @@ func Divide(total int64, source string) Budget {
 	work := b.Clients + b.Historical + b.Uncommitted + b.Scripts + b.Signatures + b.Queue
 	// With less garbage than a tenth of the live memory, the node would do little but collect it.
 	b.State = b.Soft()/11*10 - base - work
-	b.Records = min(b.State/32, 64<<20) // a full state may exceed its limit by this much
+	b.Records = min(b.State/32, recordsMax) // a full state may exceed its limit by this much
 	return b
 }
+
+// Large returns the budget of a node whose shares have reached their maximums. It is for services in tests.
+func Large() Budget { return Divide(64<<30, SourceAssumed) }
 
 // Spare returns what scripts may use beyond their share while the state has so many bytes, and so may
 // earlier states. Both give it back within seconds. The last third lets the state grow meanwhile.

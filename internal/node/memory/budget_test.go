@@ -16,9 +16,9 @@ func TestSharesFitAndTheStateGetsAGrowingPart(t *testing.T) {
 }
 
 func TestALargeNodeHasTheReleasedDefaults(t *testing.T) {
-	b := Divide(64<<30, "test")
+	b := Large()
 	want := Budget{
-		Total: 64 << 30, Source: "test", State: b.State, Scripts: b.Scripts, Feeds: b.Feeds,
+		Total: 64 << 30, Source: SourceAssumed, State: b.State, Scripts: b.Scripts, Feeds: b.Feeds,
 		Clients: 256 << 20, Historical: 512 << 20, HistoricalMax: 512 << 20, Uncommitted: 128 << 20,
 		Signatures: 104 << 20, Queue: 64 << 20, Forwarding: 64 << 20, Calls: 128 << 20, Records: 64 << 20, Unpacked: 64 << 20,
 	}
