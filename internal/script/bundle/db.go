@@ -40,6 +40,9 @@ var dbSource = sync.OnceValues(func() (string, error) {
 	return string(built.OutputFiles[0].Contents), nil
 })
 
+// DBSource returns the module that this release adds to bundles for synod:db.
+func DBSource() (string, error) { return dbSource() }
+
 // dbAsModule keeps synod:db out of the application's modules, so that members do not review it as its code.
 var dbAsModule = api.Plugin{Name: db.Specifier, Setup: func(b api.PluginBuild) {
 	b.OnResolve(api.OnResolveOptions{Filter: "^" + db.Specifier + "$"}, func(args api.OnResolveArgs) (api.OnResolveResult, error) {
@@ -74,7 +77,7 @@ func (r *Result) addDB(entries map[string]bool) error {
 	if err != nil {
 		return err
 	}
-	if err := r.Bundle.addJobs(entries); err != nil {
+	if err := r.Bundle.addJobs(entries, source); err != nil {
 		return err
 	}
 	r.Bundle.Modules = append(r.Bundle.Modules, Module{Name: db.Module, Source: source})

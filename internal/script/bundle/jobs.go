@@ -52,7 +52,7 @@ var (
 var jobWord = regexp.MustCompile(`\b(job|key|indexes|sums|version|upgrade)\b`)
 
 // addJobs adds JobsModule and its endpoints, unless the application cannot have a job.
-func (b *Bundle) addJobs(entries map[string]bool) error {
+func (b *Bundle) addJobs(entries map[string]bool, dbSource string) error {
 	if !slices.ContainsFunc(b.Modules, func(m Module) bool { return jobWord.MatchString(m.Source) }) {
 		return nil
 	}
@@ -60,7 +60,9 @@ func (b *Bundle) addJobs(entries map[string]bool) error {
 	if err != nil {
 		return err
 	}
+	// With synod:db in the digest, no release of it continues a job that another has begun.
 	code := sha256.New()
+	code.Write([]byte(dbSource))
 	for _, m := range b.Modules {
 		code.Write([]byte(m.Source))
 	}

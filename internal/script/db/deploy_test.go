@@ -29,38 +29,43 @@ func TestChangedHelperRebuildsItsSum(t *testing.T) {
 	s.eval(insert150).Expect(200)
 
 	s.deploy(t, withRate(t, "2"))
+	s.step("table.t").ExpectBody(hasMore)
 	s.eval(total).ExpectError(503, "NotReady")
 	s.eval(`t.by.id.ready`).ExpectBody("true")
-	s.step("table.t").ExpectBody(hasMore)
 
 	s.deploy(t, withRate(t, "3")) // while the job is half done
 	s.finishJob()
 	s.eval(total).ExpectBody("450")
 
-	s.deploy(t, withRate(t, "id === 70 ? 4 : 3")) // outside the sample
+	s.deploy(t, withRate(t, "id === 70 ? 4 : 3"))
 	s.finishJob()
 	s.eval(total).ExpectBody("451")
+
+	s.deploy(t, withRate(t, "5"))
+	s.eval(`t.put({ id: 0 })`).Expect(200) // a write sees the difference too
+	s.eval(total).ExpectError(503, "NotReady")
 }
 
-func TestDeploymentOnlySamplesALargeTable(t *testing.T) {
-	large := func(rate string) *bundle.Bundle {
-		return patched(t, withRate(t, rate), "SMALL_TABLE_ROWS = 1e4", "SMALL_TABLE_ROWS = 149")
+func TestFieldsNeedNoJobAfterOtherChanges(t *testing.T) {
+	declare := func(version, factor, other string) *bundle.Bundle {
+		return console(t, `const t = table("t", { key: ["id"], sums: { all: { by: [], of: "id" } }, version: `+version+`,
+			upgrade: `+version+` > 1 ? { 1: (r) => ({ ...r, n: `+factor+` }) } : {} }); export const other = `+other)
 	}
-	s := start(t, large("1"))
+	s := start(t, declare("1", "0", "1"))
 	s.eval(insert150).Expect(200)
-
-	s.deploy(t, large("Math.abs(1)"))
-	s.eval(total).ExpectBody("150")
-	s.step("table.t").ExpectBody(ended) // all rows would take two steps
+	s.deploy(t, declare("1", "0", "2"))
 	s.step("table.t").ExpectBody(notRun)
+	s.eval(total).ExpectBody("11175")
 
-	s.deploy(t, large("2"))
-	s.eval(`t.put({ id: 0 })`).Expect(200)
+	s.deploy(t, declare("2", "1", "2"))
 	s.eval(total).ExpectError(503, "NotReady")
 	s.step("table.t").ExpectBody(hasMore)
-	s.deploy(t, large("id < 4 ? 2 : 1")) // the sample agrees, but not the rows behind the job
-	s.finishJob()
-	s.eval(total).ExpectBody("154")
+	s.Get("/app/synod/jobs").ExpectBody(`{"jobs":[{"name":"table.t","due":true,"next_ms":0,"phase":"check","percent":66}]}`)
+	s.step("table.t").ExpectBody(hasMore)
+	s.eval(total).ExpectBody("11175") // the check has found no difference, so the sum does not wait for the rewrite
+
+	s.deploy(t, declare("2", "2", "2")) // another upgrade, while rows wait for it
+	s.eval(total).ExpectError(503, "NotReady")
 }
 
 func TestRowOfOtherCodeIsNotCountedTwice(t *testing.T) {
@@ -76,6 +81,7 @@ func TestRowOfOtherCodeIsNotCountedTwice(t *testing.T) {
 	}
 
 	s.deploy(t, declare("first", "+r.n"))
+	s.step("table.t").ExpectBody(hasMore)
 	s.step("table.t").ExpectError(500, "JobFailed")
 	s.eval(`t.sums.first.list()`).ExpectError(503, "NotReady")
 

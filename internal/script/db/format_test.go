@@ -3,7 +3,9 @@ package db_test
 import (
 	"encoding/json"
 	"fmt"
+	"io/fs"
 	"os"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -33,8 +35,11 @@ func TestTuplesHaveFoundationDBsBytes(t *testing.T) {
 	}
 }
 
-// The record has a table whose job is half done. Services hold such data, so never change it.
-const formatRecord = "testdata/format-1.txt"
+// Each record has a table whose job is half done. Services hold such data, so never change one.
+const (
+	recordOf040  = "testdata/format-1.txt"
+	formatRecord = "testdata/format-1-checked.txt"
+)
 
 const recordedCode = `
 	const t = table("t", {
@@ -46,18 +51,21 @@ const recordedCode = `
 	export const once = job({}, () => {})
 	export const long = job({}, ({ cursor }) => ({ cursor: cursor ? undefined : "half" }))`
 
+// codeDigest changes with each edit of the module.
+var codeDigest = regexp.MustCompile(`"code":"[0-9a-f]{16}"`)
+
 func TestWritesHaveTheRecordedFormat(t *testing.T) {
 	s := start(t, console(t, `const t = table("t", { key: (r) => r.id })`))
 	written := s.eval(`[t.put({ id: 0, tag: "w" }), t.put({ id: 2, tag: "y" })]`).TxID()
 	s.deploy(t, patched(t, console(t, recordedCode), "STEP_ROWS = 100", "STEP_ROWS = 1"))
 	s.SetClock(time.UnixMilli(1_900_000_000_000))
-	s.eval(`t.put({ id: 1, tag: "x", n: 5 })`).Expect(200)
-	for _, name := range []string{"table.t", "once", "long"} {
+	for _, name := range []string{"table.t", "table.t", "table.t", "once", "long"} {
 		s.step(name).Expect(200)
 	}
+	s.eval(`t.put({ id: 1, tag: "x", n: 5 })`).Expect(200)
 	var lines []string
 	s.Read(func(tx app.Tx) {
-		for _, name := range []string{"t", "t#by.tag", "t#sums.total", "t#state", "#jobs"} {
+		for _, name := range []string{"t", "t#by.tag", "t#sums.total", "t#check", "t#state", "#jobs"} {
 			tx.ForEach(name, func(key, value []byte) bool {
 				lines = append(lines, fmt.Sprintf("%s %x %#q\n", name, key, value))
 				return true
@@ -66,15 +74,23 @@ func TestWritesHaveTheRecordedFormat(t *testing.T) {
 	})
 	slices.Sort(lines)
 	got := strings.Replace(strings.Join(lines, ""), fmt.Sprintf(`"writtenAt":%d,`, written.SeqNo), `"writtenAt":4,`, 1)
+	got = codeDigest.ReplaceAllString(got, `"code":"0000000000000000"`)
 	if got != string(testkit.Must(os.ReadFile(formatRecord))) {
 		t.Errorf("the store differs from %s:\n%s", formatRecord, got)
 	}
 }
 
 func TestRecordedFormatOpens(t *testing.T) {
+	for _, record := range []string{recordOf040, formatRecord} {
+		t.Run(record, func(t *testing.T) { openRecord(t, testkit.Must(fs.ReadFile(os.DirFS("."), record))) })
+	}
+}
+
+func openRecord(t *testing.T, record []byte) {
+	t.Helper()
 	s := start(t, console(t, recordedCode))
 	s.Write(func(tx app.Tx) {
-		for line := range strings.Lines(string(testkit.Must(os.ReadFile(formatRecord)))) {
+		for line := range strings.Lines(string(record)) {
 			var name, key, value string
 			testkit.Must(fmt.Sscanf(line, "%s %x %q", &name, &key, &value))
 			tx.Put(name, []byte(key), []byte(value))
@@ -82,7 +98,6 @@ func TestRecordedFormatOpens(t *testing.T) {
 	})
 	s.step("once").ExpectBody(notRun)
 	s.step("long").ExpectBody(ended)
-	s.step("table.t").ExpectBody(hasMore)
 	s.step("table.t").ExpectBody(ended)
 	s.eval(`[t.writtenAt(0), t.delete(0), t.by.tag.list().items.map((r) => r.id), t.sums.total.list().items.map((g) => g.sum)]`).
 		ExpectBody(`[4,true,[1,2],[5,-7]]`)

@@ -79,7 +79,7 @@ func TestJobsAreReachedBesideAnyTemplate(t *testing.T) {
 func TestDeploymentsAndRollbacks(t *testing.T) {
 	const common = `const t = table("t", { key: (r) => r.id, `
 	first := console(t, common+`sums: { all: { by: () => [], of: (r) => r.n } } })`)
-	indexed := console(t, common+`sums: { all: { by: () => [], of: (row) => row.n } }, indexes: { n: (r) => r.n } })`)
+	indexed := console(t, common+`sums: { all: { by: () => [], of: (r) => r.n } }, indexes: { n: (r) => r.n } })`)
 	second := console(t, common+`sums: { all: { by: () => [], of: (r) => r.m } }, version: 2, upgrade: { 1: (r) => ({ id: r.id, m: r.n }) } })`)
 	s := start(t, first)
 	written := s.eval(`Array.from({ length: 150 }, (_, id) => t.insert({ id, n: 1 })).length`).TxID()
@@ -87,16 +87,17 @@ func TestDeploymentsAndRollbacks(t *testing.T) {
 	s.deploy(t, indexed)
 	s.eval(`t.by.n.list()`).ExpectError(503, "NotReady").ExpectHeader("retry-after", "1")
 	s.step("table.t").ExpectBody(hasMore)
+	s.step("table.t").ExpectBody(hasMore)
 	s.eval(`t.sums.all.get([]).sum`).ExpectBody("150")
 
 	s.deploy(t, first)
 	s.eval(`t.put({ id: 0, n: 2 })`).Expect(200) // behind the job's place
 	s.deploy(t, indexed)
-	s.step("table.t").ExpectBody(hasMore)
-	s.step("table.t").ExpectBody(ended)
+	s.finishJob()
 	s.eval(`t.by.n.list({ prefix: 2 })`).ExpectBody(`{"items":[{"id":0,"n":2}]}`)
 
 	s.deploy(t, second)
+	s.step("table.t").ExpectBody(hasMore)
 	s.step("table.t").ExpectBody(hasMore)
 	s.eval(`[t.sums.all.get([]).sum, t.get(149).m, t.writtenAt(1)]`).ExpectBody(fmt.Sprintf("[151,1,%d]", written.SeqNo))
 
@@ -104,5 +105,7 @@ func TestDeploymentsAndRollbacks(t *testing.T) {
 	for _, expression := range []string{`t.get(1)`, `t.put({ id: 1, n: 1 })`, `t.delete(1)`, `t.sums.all.list()`} {
 		s.eval(expression).ExpectError(500, "NewerRow")
 	}
+	s.step("table.t").ExpectBody(hasMore)
+	s.step("table.t").ExpectBody(hasMore)
 	s.step("table.t").ExpectError(500, "JobFailed")
 }

@@ -1,8 +1,9 @@
 // A table as the running code declares it. Nothing here reads the store.
-import type { IndexOptions, KeyPart, SumOptions, TableOptions } from 'synod:db'
+import type { KeyPart } from 'synod:db'
 import { checkObject, checkOptions, checkType, kindOf } from './checks'
 import { headOf, type IndexShare, type Share } from './envelope'
 import { Invalid } from './errors'
+import { asWritten, ofAmount, ofFunction, ofGroup, ofKey, type Selector } from './fields'
 import { checkKeySize, type RowLayout, textKeys, tupleKeys } from './keys'
 import { type Validate, validatorOf } from './schema'
 import { type Hex, hexOf, requireRange } from './store'
@@ -17,8 +18,13 @@ export interface View {
   /** INDEX or SUM, and then its name. */
   id: string
   unique: boolean
-  /** Changes with the text of its functions, and with the table's version. */
+  /** The first one selects its tuples. */
+  selectors: Selector[]
+  hasFunctions: boolean
+  /** Changes with its fields, with the text of its functions, and with the table's version. */
   fingerprint: string
+  /** The same for the functions as they were written. Records of 0.4.0 have only the fingerprint. */
+  written: string
   shareOf(row: unknown): Share | undefined
 }
 
@@ -26,24 +32,37 @@ export interface Definition {
   name: string
   rows: KvMap
   state: KvMap
+  findings: KvMap
   layout: RowLayout
+  key: Selector
+  keyFingerprint: string
   version: number
+  /** Changes with what an upgrade must be run for. */
+  format: string
   /** Of the envelopes of this version. */
   head: string
-  upgrade: NonNullable<Options['upgrade']>
+  upgrade: Record<number, (old: unknown, key: KeyPart[] | string) => unknown>
   views: View[]
+  /** Whether its key or a view can change with code outside the declaration. */
+  hasFunctions: boolean
   /** Changes with anything for which the job must visit the rows. */
   fingerprint: string
   /** Whether it uses nothing but text keys and JSON, so that code without synod:db can share the map. */
   plain: boolean
+  hasSchema: boolean
   validate: Validate
   keyOf(row: unknown): Hex
   mapOf(viewId: string): KvMap
 }
 
-export interface Options extends TableOptions<unknown, unknown, string, string, KeyPart[] | string> {
-  key?: (row: unknown) => unknown
-  textKey?: (row: unknown) => unknown
+export interface Options {
+  schema?: unknown
+  key?: unknown
+  textKey?: unknown
+  indexes?: Record<string, unknown>
+  sums?: Record<string, unknown>
+  version?: number
+  upgrade?: Definition['upgrade']
 }
 
 export function define(name: string, options: Options): Definition {
@@ -54,10 +73,8 @@ export function define(name: string, options: Options): Definition {
   }
   checkOptions('table', options, ['schema', 'key', 'textKey', 'indexes', 'sums', 'version', 'upgrade'])
   const { textKey, indexes = {}, sums = {}, version = 1, upgrade = {} } = options
-  const key = options.key ?? textKey
-  if (typeof key !== 'function' || (options.key && textKey)) {
-    throw new TypeError('A table needs one function for its keys: either key or textKey.')
-  }
+  if (!options.key === !textKey) throw new TypeError('A table needs either key or textKey.')
+  const key = textKey ? ofFunction('textKey', textKey) : ofKey(options.key)
   checkVersions(version, upgrade)
   const layout = textKey ? textKeys : tupleKeys
   const rowFormat = [version, 0 in upgrade]
@@ -71,15 +88,21 @@ export function define(name: string, options: Options): Definition {
     name,
     rows: ccf.kv[name],
     state: ccf.kv[`${name}#state`],
+    findings: ccf.kv[`${name}#check`],
     layout,
+    key,
+    keyFingerprint: fingerprintOf(!textKey, asWritten(key)),
     version,
+    format: String(rowFormat),
     head: headOf(version),
     upgrade,
     views,
-    fingerprint: fingerprintOf(rowFormat, !textKey, key, ...views.map(view => view.fingerprint)),
+    hasFunctions: !key.fields || views.some(view => view.hasFunctions),
+    fingerprint: fingerprintOf(rowFormat, !textKey, key.text, ...views.map(view => view.fingerprint)),
     plain: layout === textKeys && version === 1 && !upgrade[0] && views.length === 0,
+    hasSchema: options.schema !== undefined,
     validate: validatorOf(options.schema),
-    keyOf: row => layout.encode(key(row)),
+    keyOf: row => layout.encode(key.select(row)),
     mapOf: id => maps.get(id) ?? openView(id),
   }
 }
@@ -110,21 +133,24 @@ function sortedByName<T>(what: string, views: Record<string, T>): [string, T][] 
   return names.map(name => [name, views[name]])
 }
 
-function defineIndex(id: string, given: IndexOptions<unknown>, rowFormat: unknown): View {
-  const options = typeof given === 'function' ? { key: given } : given
+function defineIndex(id: string, given: unknown, rowFormat: unknown): View {
+  const isShort = typeof given === 'function' || Array.isArray(given)
+  const options = (isShort ? { key: given } : given) as { key?: unknown; keys?: unknown; unique?: boolean }
   checkOptions(id, options, ['key', 'keys', 'unique'])
   const several = 'keys' in options
   if (several && 'key' in options) throw new TypeError(`${id} has both key and keys. Use one.`)
-  const select = several ? options.keys : options.key
+  const key = several ? ofFunction(`${id}.keys`, options.keys) : ofGroup(`The key of ${id}`, options.key)
   const { unique = false } = options
-  checkType(`The key of ${id}`, select, 'function')
   checkType(`${id}.unique`, unique, 'boolean')
   return {
     id,
     unique,
-    fingerprint: fingerprintOf(rowFormat, id, several, unique, select),
+    selectors: [key],
+    hasFunctions: !key.fields,
+    fingerprint: fingerprintOf(rowFormat, id, several, unique, key.text),
+    written: fingerprintOf(rowFormat, id, several, unique, asWritten(key)),
     shareOf(row) {
-      const selected = select(row)
+      const selected = key.select(row)
       if (selected === undefined) return undefined
       return several ? distinctTuples(id, selected) : [checkKeySize(encodeTuple(selected))]
     },
@@ -139,22 +165,25 @@ function distinctTuples(id: string, keys: unknown): IndexShare | undefined {
   return tuples.size > 0 ? [...tuples].sort() : undefined
 }
 
-function defineSum(id: string, options: SumOptions<unknown>, rowFormat: unknown): View {
-  checkOptions(id, options, ['by', 'of'])
-  const { by, of } = options
-  checkType(`${id}.by`, by, 'function')
-  checkType(`${id}.of`, of, 'function')
+function defineSum(id: string, given: unknown, rowFormat: unknown): View {
+  checkOptions(id, given, ['by', 'of'])
+  const options = given as { by?: unknown; of?: unknown }
+  const by = ofGroup(`${id}.by`, options.by)
+  const of = ofAmount(`${id}.of`, options.of)
   return {
     id,
     unique: false,
-    fingerprint: fingerprintOf(rowFormat, id, by, of),
+    selectors: [by, of],
+    hasFunctions: !by.fields || !of.fields,
+    fingerprint: fingerprintOf(rowFormat, id, by.text, of.text),
+    written: fingerprintOf(rowFormat, id, asWritten(by), asWritten(of)),
     shareOf(row) {
-      const group = by(row)
+      const group = by.select(row)
       if (group === undefined) return undefined
-      const amount = of(row)
+      const amount = of.select(row) as number
       if (!Number.isSafeInteger(amount)) {
-        const given = Number.isFinite(amount) ? 'a fraction or a number of 2^53 or more' : kindOf(amount)
-        throw new Invalid(`${id} cannot add ${given} exactly. Use integers, such as cents.`)
+        const kind = Number.isFinite(amount) ? 'a fraction or a number of 2^53 or more' : kindOf(amount)
+        throw new Invalid(`${id} cannot add ${kind} exactly. Use integers, such as cents.`)
       }
       return [checkKeySize(encodeTuple(group)), amount]
     },

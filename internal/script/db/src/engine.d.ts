@@ -31,3 +31,5 @@ interface Uint8ArrayConstructor {
   fromHex(text: string): Uint8Array<ArrayBuffer>
   fromBase64(text: string, options: { alphabet: 'base64url' }): Uint8Array<ArrayBuffer>
 }
+
+declare const console: { warn(text: string): void }

@@ -23,13 +23,20 @@ export interface Envelope {
   shares: Shares
   /** Only after the job has rewritten the row: the seqno of the application's write. */
   writtenAt?: number
+  /** The version that the row had before that rewrite. 0.4.0 did not store it. */
+  from?: number
 }
 
 /** What each stored row of a version begins with. The row's offset follows. */
 export const headOf = (version: number) => `${START}${version},"rowAt":`
 
-export function pack(head: string, shares: Shares, json: string, writtenAt?: number): ArrayBuffer {
-  const rewritten = writtenAt === undefined ? '' : `,"writtenAt":${writtenAt}`
+export function pack(
+  head: string,
+  shares: Shares,
+  json: string,
+  rewrite?: { writtenAt: number | undefined; from: number },
+): ArrayBuffer {
+  const rewritten = rewrite?.writtenAt === undefined ? '' : `,"writtenAt":${rewrite.writtenAt},"from":${rewrite.from}`
   const middle = rewritten + ',"shares":' + JSON.stringify(shares) + ROW
   const offset = String(head.length + OFFSET_WIDTH + middle.length).padStart(OFFSET_WIDTH)
   return ccf.strToBuf(head + offset + middle + json + '}')

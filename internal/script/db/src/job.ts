@@ -1,5 +1,5 @@
-// An application's jobs. Anybody may call them, so a response tells only whether work is left.
-import type { JobOptions, Reply, Step } from 'synod:db'
+// An application's jobs. Anybody may call them, so a response tells only how much work is left.
+import type { JobOptions, Migration, Reply, Step } from 'synod:db'
 import { checkObject, checkOptions, checkType, exactJSON } from './checks'
 import { Declared } from './declared'
 import { errorReply, NotReady } from './errors'
@@ -15,6 +15,8 @@ export interface Job {
   wait(): number | undefined
   /** Returns whether another step is needed. */
   step(): boolean | Promise<boolean>
+  /** Only the job of a table has it. */
+  progress?(): Migration | undefined
 }
 
 /** A run has either ended, or is between two steps. */
@@ -24,6 +26,7 @@ interface Run {
 }
 
 interface OwnJob extends Job {
+  every: number | undefined
   /** Throws unless the job is exported under exactly one name. */
   name(): string
 }
@@ -51,6 +54,7 @@ export function job(options: JobOptions, step: Step<unknown>): () => Promise<Rep
   const key = () => ccf.strToBuf(own.name())
   const lastRun = () => readJSON<Run>(ccf.kv[JOBS_MAP], key()) ?? {}
   const own: OwnJob = {
+    every,
     name() {
       const names = exportNames(handler)
       if (names.length !== 1) throw unnamed

@@ -1,81 +1,180 @@
-// The job of a table. It visits all rows, and then searches each new unique index for duplicates.
-import type { Definition, View } from './definition'
-import { envelopeOf, pack, sameShare } from './envelope'
-import { Conflict } from './errors'
-import { indexToSearch, searchDuplicates } from './indexes'
-import { checkSameKey, countsAs, readRow, sharesOf } from './row'
-import { loadPlace, loadState, refuseForeign, type State, savePlace, saveState, setStatus } from './state'
-import { type Hex, hexOf, LAST, scan } from './store'
+// The job of a table. It checks all rows, waits until none fails, and only then rewrites them.
+import type { Migration } from 'synod:db'
+import { judgeRow, planRow, type Verdict } from './check'
+import type { Definition } from './definition'
+import { type IndexShare, pack } from './envelope'
+import { DUPLICATE, FAULTS, noteFault, noteFutureTuple } from './findings'
+import { countsAs } from './row'
+import {
+  loadProgress,
+  loadState,
+  noteWrite,
+  type Progress,
+  type State,
+  saveProgress,
+  saveState,
+  setStatus,
+  settle,
+  verifyRow,
+} from './state'
+import { hexOf, LAST, readSpan, scan } from './store'
 import { replaceRow } from './write'
 
 const STEP_ROWS = 100
-/** Of rows that are read and written. Envelopes count, so this also bounds the entries of indexes. */
+/** Of what is read and written. Envelopes count, so this also bounds the entries of indexes. */
 const STEP_BYTES = 128 << 10
 
-export function needsMaintenance(table: Definition, state = loadState(table)): boolean {
-  // Until a changed state is saved, each request checks the sample again.
-  return state.unsaved === 'changed' || !state.visited || indexToSearch(table, state) !== undefined
+export function progressOf(table: Definition): Migration | undefined {
+  const state = loadState(table)
+  if (state.visited) return undefined
+  const { phase, done } = loadProgress(table, state)
+  if (phase === 'prepare') return { phase: 'check', percent: 0 }
+  if (phase === 'clear') return { phase: 'rewrite', percent: 100 }
+  if (phase === 'failed') return { phase, percent: 0 }
+  return { phase, percent: Math.min(99, Math.floor((100 * done) / Math.max(1, table.rows.size))) }
 }
 
 /** Runs one step, and returns whether another is needed. */
 export function maintain(table: Definition): boolean {
   const state = loadState(table)
-  if (!needsMaintenance(table, state)) return false
+  if (state.visited) return false
+  const progress = loadProgress(table, state)
+  const ended = new Step(table, state, progress).run()
+  if (ended) {
+    settle(table)
+    return false
+  }
   saveState(table, state)
-  const index = indexToSearch(table, state)
-  if (state.visited && !index) return false
-  const place = index ? proveUnique(table, state, index) : visitRows(table, state)
-  savePlace(table, place)
-  saveState(table, state)
-  return needsMaintenance(table, state)
+  saveProgress(table, progress)
+  return true
 }
 
-function visitRows(table: Definition, state: State): Hex | undefined {
-  let rows = 0
-  let bytes = 0
-  for (const [key, value] of scan(table.rows, { from: loadPlace(table), to: LAST })) {
-    // The step also ends when it has closed a view, because the failure of a later row would undo that.
-    if (rows === STEP_ROWS || bytes >= STEP_BYTES || state.unsaved) return hexOf(key)
-    rows++
-    bytes += value.byteLength + visitRow(table, state, key, value)
-  }
-  for (const view of table.views) {
-    const mayHaveDuplicates = view.unique && state.views[view.id].status === 'building'
-    if (!mayHaveDuplicates) setStatus(state, view, 'ready')
-  }
-  state.visited = true
-  state.version = table.version
-  state.unsaved = 'changed'
-  return undefined
-}
+class Step {
+  private rows = 0
+  private bytes = 0
+  private readonly beganFailed: boolean
 
-/** Gives a row the code's version and shares. Returns the size of what it has stored. */
-function visitRow(table: Definition, state: State, keyBytes: ArrayBuffer, stored: ArrayBuffer): number {
-  const key = hexOf(keyBytes)
-  const old = envelopeOf(stored)
-  refuseForeign(state, old.version)
-  const row = readRow(table, keyBytes, stored)
-  const json = JSON.stringify(row) // before an index's function can change the row
-  const upgraded = countsAs(table, old.version) !== table.version
-  if (!upgraded) checkSameKey(table, key, row)
-  const shares = sharesOf(table, row)
-  const stale = table.views.filter(view => !sameShare(old.shares[view.id], shares[view.id]))
-  const dropped = Object.keys(old.shares).some(id => !(id in shares))
-  const needsEnvelope = old.version === 0 && table.views.length > 0
-  if (!upgraded && !dropped && !needsEnvelope && stale.length === 0) return 0
-
-  const writtenAt = old.writtenAt ?? table.rows.getVersionOfPreviousWrite(keyBytes)
-  const value = pack(table.head, shares, json, writtenAt)
-  replaceRow(table, { key, keyBytes, value, before: old.shares, after: shares })
-  for (const view of stale) setStatus(state, view, 'building')
-  return value.byteLength
-}
-
-function proveUnique(table: Definition, state: State, index: View): Hex | undefined {
-  const { groups, next } = searchDuplicates(table, index)
-  if (groups.length > 0) {
-    throw new Conflict(`Rows have the same key in the new unique index. Change those of ${index.id}.duplicates().`)
+  constructor(
+    private readonly table: Definition,
+    private readonly state: State,
+    private readonly progress: Progress,
+  ) {
+    this.beganFailed = progress.phase === 'failed'
   }
-  if (next === undefined) setStatus(state, index, 'ready')
-  return next
+
+  /** Goes through the phases while there is room. Returns whether the job has ended. */
+  run(): boolean {
+    const { table, state, progress } = this
+    if (progress.phase === 'prepare' && this.clearFindings()) this.begin('check')
+    if (progress.phase === 'check' && this.visit(table.rows, (key, value) => this.checkRow(key, value).bytes)) {
+      state.checked = true
+      state.unsaved ??= 'changed'
+      this.begin('failed')
+    }
+    if (progress.phase === 'failed' && this.checkFaultsAgain()) {
+      state.key = table.keyFingerprint
+      state.unsaved ??= 'changed'
+      this.openViews(progress.stale)
+      this.begin(progress.differs ? 'rewrite' : 'clear')
+    }
+    if (progress.phase === 'rewrite' && this.visit(table.rows, (key, value) => this.rewriteRow(key, value))) {
+      this.openViews([])
+      this.begin('clear')
+    }
+    return progress.phase === 'clear' && this.clearFindings()
+  }
+
+  private begin(phase: Progress['phase']): void {
+    Object.assign(this.progress, { phase, place: '', done: 0 })
+  }
+
+  private get isFull(): boolean {
+    return this.rows >= STEP_ROWS || this.bytes >= STEP_BYTES
+  }
+
+  /** Continues at the job's place, and returns whether it has reached the end. each returns the bytes it wrote. */
+  private visit(map: KvMap, each: (key: ArrayBuffer, value: ArrayBuffer) => number): boolean {
+    for (const [key, value] of scan(map, { from: this.progress.place, to: LAST })) {
+      if (this.isFull) {
+        this.progress.place = hexOf(key)
+        return false
+      }
+      this.rows++
+      this.progress.done++
+      this.bytes += value.byteLength + each(key, value)
+    }
+    return true
+  }
+
+  private clearFindings(): boolean {
+    const { findings } = this.table
+    return this.visit(findings, key => {
+      findings.delete(key)
+      return key.byteLength
+    })
+  }
+
+  private checkRow(key: ArrayBuffer, stored: ArrayBuffer): Verdict & { bytes: number } {
+    const { table, state, progress } = this
+    const verdict = judgeRow(table, state, key, stored)
+    const { plan, fault, other } = verdict
+    if (fault) noteFault(table, fault, key)
+    if (other) noteFault(table, DUPLICATE, other)
+    if (!plan) {
+      verifyRow(table, state, key, stored)
+      return { ...verdict, bytes: 0 }
+    }
+    progress.differs ||= plan.differs
+    let bytes = 0
+    for (const view of plan.stale) {
+      setStatus(state, view, 'building')
+      if (!progress.stale.includes(view.id)) progress.stale.push(view.id)
+      if (!view.unique) continue
+      for (const tuple of (plan.shares[view.id] as IndexShare | undefined) ?? []) {
+        noteFutureTuple(table, view, tuple, key)
+        bytes += tuple.length / 2 + 2 * key.byteLength
+      }
+    }
+    return { ...verdict, bytes }
+  }
+
+  /** Forgets the faults that have been mended, and returns whether none is left. */
+  private checkFaultsAgain(): boolean {
+    const { table } = this
+    // One fault can turn into another, so the first one is always read again.
+    for (;;) {
+      const [found] = readSpan(table.findings, FAULTS, 1)
+      if (!found) return true
+      if (this.isFull) return false
+      const [entry, key] = found
+      const stored = table.rows.get(key)
+      const verdict = stored && this.checkRow(key, stored)
+      if (verdict?.fault && hexOf(entry).startsWith(verdict.fault)) {
+        // An exception drops the step's writes, so a step that has come forward ends without one.
+        if (this.beganFailed && this.rows === 0) throw verdict.error
+        return false
+      }
+      table.findings.delete(entry)
+      this.rows++
+      this.bytes += (stored?.byteLength ?? 0) + (verdict?.bytes ?? 0)
+    }
+  }
+
+  private openViews(except: string[]): void {
+    for (const view of this.table.views) {
+      if (!except.includes(view.id)) setStatus(this.state, view, 'ready')
+    }
+  }
+
+  /** Gives a row the code's version and shares. Returns the size of what it has stored. */
+  private rewriteRow(keyBytes: ArrayBuffer, stored: ArrayBuffer): number {
+    const { table, state } = this
+    const { old, json, shares, differs } = planRow(table, state, keyBytes, stored)
+    if (!differs) return 0
+    const writtenAt = old.writtenAt ?? table.rows.getVersionOfPreviousWrite(keyBytes)
+    const value = pack(table.head, shares, json, { writtenAt, from: countsAs(table, old.version) })
+    replaceRow(table, { key: hexOf(keyBytes), keyBytes, value, before: old.shares, after: shares })
+    noteWrite(table, state)
+    return value.byteLength
+  }
 }

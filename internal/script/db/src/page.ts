@@ -32,7 +32,7 @@ export function queryOf(layout: Layout, options: ListOptions = {}): Query {
   if (after === undefined || after === null || after === '') return query
 
   const position = positionOf(after)
-  if (position === undefined || position < query.from || position >= query.to || !layout.isPosition(position)) {
+  if (position === undefined || position < start || position >= start + LAST || !layout.isPosition(position)) {
     throw new Invalid('The cursor does not belong to this list. Use the cursor of its previous page.')
   }
   skipPast(query, layout, position)
@@ -48,9 +48,14 @@ function boundOf(layout: Layout, prefix: Hex, bound: Key): Hex {
   return encoded
 }
 
+/** It only narrows the span, so the bounds may move between two pages, as those by the time do. */
 export function skipPast(span: Span, layout: Layout, position: Hex): void {
-  if (span.reverse) span.to = position
-  else span.from = layout.next(position)
+  if (span.reverse) {
+    if (position < span.to) span.to = position
+    return
+  }
+  const next = layout.next(position)
+  if (next > span.from) span.from = next
 }
 
 export const cursorOf = (position: Hex): string => Uint8Array.fromHex(CURSOR_FORMAT + position).toBase64(BASE64URL)

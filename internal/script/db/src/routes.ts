@@ -3,7 +3,8 @@ import type { Reply } from 'synod:db'
 import type { Definition } from './definition'
 import { errorReply } from './errors'
 import { declaredJobs, type Job, runStep } from './job'
-import { maintain, needsMaintenance } from './maintain'
+import { maintain, progressOf } from './maintain'
+import { loadState } from './state'
 import { declaredTables } from './table'
 
 const JOB_NAME = /^[\w$][\w.$-]{0,199}$/
@@ -15,7 +16,7 @@ export function jobRoutes(literalNames: string[]) {
     list(): Reply {
       const listed = [...jobs].map(([name, found]) => {
         const wait = found.wait()
-        return { name, due: wait === 0, next_ms: wait }
+        return { name, due: wait === 0, next_ms: wait, ...found.progress?.() }
       })
       return { statusCode: 200, body: { jobs: listed } }
     },
@@ -37,8 +38,9 @@ function collectJobs(literalNames: string[]): Map<string, Job> {
   }
   for (const [i, definition] of distinctTables(literalNames).entries()) {
     add(publicName(definition, literalNames) ?? `table-${i + 1}`, {
-      wait: () => (needsMaintenance(definition) ? 0 : undefined),
+      wait: () => (loadState(definition).visited ? undefined : 0),
       step: () => maintain(definition),
+      progress: () => progressOf(definition),
     })
   }
   for (const own of declaredJobs.all()) add(own.name(), own)

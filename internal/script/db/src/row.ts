@@ -8,19 +8,45 @@ import { type Hex, hexOf } from './store'
 /** The version that a row counts as. */
 export const countsAs = (table: Definition, version: number) => (version === 0 && !table.upgrade[0] ? 1 : version)
 
-/** Returns a row in the version of the code. */
-export function readRow(table: Definition, key: ArrayBuffer, value: ArrayBuffer): unknown {
+/**
+ * Returns a row in the version of the code. With withSchema, the schema must accept a row that was upgraded.
+ * Reads of 0.4.0 did not ask it, so that is the default only for a key of fields.
+ */
+export function readRow(
+  table: Definition,
+  key: ArrayBuffer,
+  value: ArrayBuffer,
+  withSchema = table.key.fields !== undefined,
+): unknown {
   const stored = ccf.bufToStr(value)
   const current = unpackRow(table.head, stored)
   if (current !== undefined) return current
-  const version = versionOf(stored)
-  const row = version === 0 ? parseForeign(stored) : unpackRow(headOf(version), stored)
-  refuseNewer(version, table.version)
-  const from = countsAs(table, version)
-  return from === table.version ? row : upgradeRow(table, hexOf(key), row, from)
+  const row = convertRow(table, key, stored)
+  if (countsAs(table, versionOf(stored)) === table.version) return row
+  checkSameKey(table, hexOf(key), row)
+  // The schema gets a copy, and its output is dropped: one that converts its input would convert the row twice.
+  if (withSchema && table.hasSchema) asUpgrade(() => table.validate(JSON.parse(JSON.stringify(row))))
+  return row
 }
 
-function parseForeign(stored: string): unknown {
+/** Runs the upgrades that a stored row needs, and does not judge the result. */
+export function convertRow(table: Definition, key: ArrayBuffer, stored: string): unknown {
+  const storedVersion = versionOf(stored)
+  refuseNewer(storedVersion, table.version)
+  let row = storedRow(stored)
+  for (let version = countsAs(table, storedVersion); version < table.version; version++) {
+    const convert = table.upgrade[version]
+    if (!convert) throw new TypeError(`A row has version ${version}. Add upgrade[${version}] to its table.`)
+    // Through JSON, so that the result does not depend on which versions the job has stored.
+    row = asUpgrade(() => JSON.parse(exactJSON(convert(row, table.layout.decode(hexOf(key))))))
+  }
+  return row
+}
+
+/** Returns a row in the version in which it is stored. */
+export function storedRow(stored: string): unknown {
+  const version = versionOf(stored)
+  if (version > 0) return unpackRow(headOf(version), stored)
   try {
     return JSON.parse(stored)
   } catch (error) {
@@ -29,27 +55,26 @@ function parseForeign(stored: string): unknown {
   }
 }
 
-function upgradeRow(table: Definition, key: Hex, old: unknown, from: number): unknown {
-  let row = old
+/** It is not the caller's input that is wrong, so the error must not reach the caller as Invalid. */
+function asUpgrade<T>(action: () => T): T {
   try {
-    for (let version = from; version < table.version; version++) {
-      const convert = table.upgrade[version]
-      if (!convert) throw new TypeError(`A row has version ${version}. Add upgrade[${version}] to its table.`)
-      // Through JSON, so that the result does not depend on which versions the job has stored.
-      row = JSON.parse(exactJSON(convert(row, table.layout.decode(key))))
-    }
-    checkSameKey(table, key, row)
+    return action()
   } catch (error) {
-    // It is not the caller's input that is wrong.
     throw error instanceof Invalid ? new TypeError(`An upgraded row is not valid: ${error.message}`) : error
   }
-  return row
 }
 
 export function checkSameKey(table: Definition, key: Hex, row: unknown): void {
-  if (table.keyOf(row) !== key) {
-    throw new TypeError('A row would get another key than it is stored under. For new keys, copy it to a new table.')
+  let reason = ''
+  try {
+    if (table.keyOf(row) === key) return
+  } catch (error) {
+    if (!(error instanceof Invalid)) throw error
+    reason = ` ${error.message}`
   }
+  throw new TypeError(
+    `A row would get another key than it is stored under.${reason} For new keys, copy it to a new table.`,
+  )
 }
 
 export function sharesOf(table: Definition, row: unknown): Shares {

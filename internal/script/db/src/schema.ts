@@ -1,6 +1,7 @@
 import type { Issue, StandardSchema } from 'synod:db'
 import { checkType } from './checks'
 import { Invalid } from './errors'
+import { compileAfterLoad } from './zod'
 
 export type Validate = (value: unknown) => unknown
 
@@ -14,6 +15,7 @@ export function validatorOf(schema: unknown): Validate {
     checkType('A schema that is no Standard Schema', schema, 'function')
     return value => synchronous((schema as Validate)(value))
   }
+  compileAfterLoad(schema)
   return value => {
     const result = synchronous(standard.validate(value))
     if (!result.issues) return result.value

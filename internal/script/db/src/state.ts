@@ -1,29 +1,31 @@
-// Which indexes and sums of a table can be read.
+// Which indexes and sums of a table can be read, and how far its job has come.
 //
 // Their maps always hold exactly the shares that the rows' envelopes state. What can be unknown is
 // whether those are the shares that the running code would compute. One record says so. It belongs to the
-// definition that wrote last: other code derives its own record from it, and stores that with its first write.
+// code that wrote last: other code derives its own record from it, and stores that with its first write.
+// A rollback can bring back the module of 0.4.0, so what that knows of the record keeps its meaning.
 import type { Definition, View } from './definition'
+import { envelopeOf, sameShare } from './envelope'
 import { foreignWrite, NotReady, refuseNewer } from './errors'
-import { isStale, staleInSample } from './stale'
+import { readRow } from './row'
 import { type Hex, readJSON } from './store'
 
 const STATE = ccf.strToBuf('state')
-/** The job's place has a key of its own, so that its steps do not conflict with each write. */
-const PLACE = ccf.strToBuf('place')
-
-/** Up to this size, the job verifies all rows after each deployment. */
-const SMALL_TABLE_ROWS = 10_000
+/** It has a key of its own, so that the job's steps do not conflict with each write. */
+const PROGRESS = ccf.strToBuf('progress')
+/** Where the job of 0.4.0 continues. It takes all rows before that place for rewritten. */
+const OLD_PLACE = ccf.strToBuf('place')
 
 /**
  * - ready: all rows have the right shares.
- * - unverified: it was ready under another fingerprint, and no row was seen to differ. It can be read.
+ * - unverified: its functions have the same text in other code, and no row was seen to differ. It can be read.
  * - building: rows may have wrong shares or none, or a unique index may have duplicates.
  */
 type Status = 'ready' | 'unverified' | 'building'
 
 interface ViewState {
   fingerprint: string
+  written?: string
   unique: boolean
   status: Status
   /** Whether it has ever been ready. All rows had an envelope then. */
@@ -34,77 +36,107 @@ export interface State {
   fingerprint: string
   /** No row has a higher version. */
   version: number
-  /** Whether the job has visited all rows under this fingerprint. */
+  /** Whether the job has ended, for this fingerprint and this code. */
   visited: boolean
   views: Record<string, ViewState>
-  /** The digest of the application that has last checked the views. */
+  /** The digest of the application, while anything depends on more than the declaration. */
   code: string | undefined
+  /** The fingerprint of the key under which all rows are known to be stored. */
+  key: string | undefined
+  /** The format for which no row needs an upgrade. */
+  upgraded: string | undefined
+  /** Whether the job's check has been through all rows. */
+  checked?: true
+  /** The schema refuses its own output, so it cannot judge an upgraded row. */
+  withoutSchema?: true
   /** Only in memory: the record is new, or has changed. */
   unsaved?: 'new' | 'changed'
   /** Only in memory: the table has always been plain, and needs no record. */
   plain?: true
 }
 
-const settledStates = new WeakMap<Definition, { state: State; text: string }>()
+export interface Progress {
+  /** The findings of an earlier job are removed in "prepare", and this job's in "clear". */
+  phase: 'prepare' | 'check' | 'failed' | 'rewrite' | 'clear'
+  /** The key at which the phase continues, and how many keys it has visited. */
+  place: Hex
+  done: number
+  /** Whether any row must be rewritten, and the IDs of the views that wait for that. */
+  differs: boolean
+  stale: string[]
+}
+
+const prepared = new WeakMap<Definition, { settled: State; text: string; code: string | undefined }>()
 
 /** Prepares the record of a table whose job has ended, so that nearly no request has to parse one. */
 export function prepareState(table: Definition, code: string | undefined): void {
-  const state: State = {
+  const settled: State = {
     fingerprint: table.fingerprint,
     version: table.version,
     visited: true,
     views: {},
-    code: table.views.length > 0 ? code : undefined,
+    code: table.hasFunctions ? code : undefined,
+    key: table.keyFingerprint,
+    upgraded: table.format,
   }
-  for (const { id, fingerprint, unique } of table.views) {
-    state.views[id] = { fingerprint, unique, status: 'ready', built: true }
+  for (const { id, fingerprint, written, unique } of table.views) {
+    settled.views[id] = { fingerprint, written, unique, status: 'ready', built: true }
   }
-  settledStates.set(table, { state, text: JSON.stringify(state) })
+  prepared.set(table, { settled, text: JSON.stringify(settled), code })
 }
+
+const isEmpty = (map: KvMap) => map.range({ limit: 1 }).length === 0
 
 /** Returns the state for the running code, and writes nothing. A settled state is shared, and must not be changed. */
 export function loadState(table: Definition): State {
-  const settled = settledStates.get(table)!
+  const { settled, text: settledText, code } = prepared.get(table)!
   const value = table.state.get(STATE)
   const text = value && ccf.bufToStr(value)
-  if (text === settled.text) return settled.state
-  if (text === undefined && table.plain) return { ...settled.state, plain: true }
-  if (table.rows.range({ limit: 1 }).length === 0) return { ...settled.state, unsaved: 'new' }
+  if (text === settledText) return settled
+  if (text === undefined && table.plain) return { ...settled, plain: true }
+  if (isEmpty(table.rows) && isEmpty(table.findings)) return { ...settled, unsaved: 'new' }
   const stored: State | undefined = text === undefined ? undefined : JSON.parse(text)
   if (stored?.fingerprint !== table.fingerprint) return takeOver(table, stored)
-  const { code } = settled.state
-  if (code === undefined || code === stored.code) return stored
 
-  // The declaration has the same text, but a constant or a function that it uses may have changed.
-  if (needsFullCheck(table, stored)) return takeOver(table, stored)
-  return { ...stored, code, unsaved: 'changed' }
-}
-
-function needsFullCheck(table: Definition, stored: State): boolean {
-  return !stored.visited || table.rows.size <= SMALL_TABLE_ROWS || staleInSample(table, table.views).length > 0
+  // The declaration has the same text, but an upgrade, a constant or a called function may have changed.
+  const dependsOnCode = table.hasFunctions || !stored.visited
+  const otherCode = code !== undefined && code !== stored.code
+  return dependsOnCode && otherCode ? takeOver(table, stored) : stored
 }
 
 /** The views that the code lacks are forgotten, because its writes do not maintain them. */
 function takeOver(table: Definition, previous: State | undefined): State {
-  const settled = settledStates.get(table)!.state
-  const version = Math.max(table.version, previous?.version ?? 0)
-  const state: State = { ...settled, version, visited: false, views: {}, unsaved: 'new' }
+  const { settled, code } = prepared.get(table)!
+  const upgraded = previous !== undefined && isUpgraded(table, previous)
+  const hasOlderFormat = table.version > 1 || 0 in table.upgrade
+  const state: State = {
+    fingerprint: table.fingerprint,
+    version: previous?.version ?? 1,
+    visited: false,
+    views: {},
+    code,
+    key: previous?.key,
+    upgraded: upgraded || !hasOlderFormat ? table.format : undefined,
+    unsaved: 'new',
+  }
   for (const view of table.views) {
     const was = previous?.views[view.id]
-    state.views[view.id] = { ...settled.views[view.id], status: statusAfter(view, was), built: was?.built ?? false }
+    const status = upgraded ? statusAfter(view, was) : 'building'
+    state.views[view.id] = { ...settled.views[view.id], status, built: was?.built ?? false }
   }
-  const open = table.views.filter(view => state.views[view.id].status !== 'building')
-  for (const view of staleInSample(table, open)) setStatus(state, view, 'building')
   return state
 }
 
-function statusAfter(view: View, was: ViewState | undefined): Status {
-  if (!was || was.status === 'building' || (view.unique && !was.unique)) return 'building'
-  return was.fingerprint === view.fingerprint ? was.status : 'unverified'
+/** Whether no row needs an upgrade. The records of 0.4.0 tell that only by the end of the job. */
+export function isUpgraded(table: Definition, state: State): boolean {
+  if (state.upgraded !== undefined) return state.upgraded === table.format
+  return state.visited && state.version === table.version
 }
 
-export function viewsWith(table: Definition, state: State, status: Status): View[] {
-  return table.views.filter(view => state.views[view.id].status === status)
+function statusAfter(view: View, was: ViewState | undefined): Status {
+  if (!was || was.status === 'building') return 'building'
+  if (was.fingerprint !== view.fingerprint && was.written !== view.written) return 'building'
+  return view.hasFunctions ? 'unverified' : was.status
 }
 
 export function setStatus(state: State, view: View, status: Status): void {
@@ -117,8 +149,30 @@ export function setStatus(state: State, view: View, status: Status): void {
 /** Closes each unverified view for which a stored row differs. */
 export function verifyRow(table: Definition, state: State, key: ArrayBuffer, value: ArrayBuffer): void {
   if (state.visited) return
-  for (const view of viewsWith(table, state, 'unverified')) {
-    if (isStale(table, view, key, value)) setStatus(state, view, 'building')
+  for (const view of table.views) {
+    const unverified = state.views[view.id].status === 'unverified'
+    if (unverified && isStale(table, view, key, value)) setStatus(state, view, 'building')
+  }
+}
+
+function isStale(table: Definition, view: View, key: ArrayBuffer, value: ArrayBuffer): boolean {
+  try {
+    return !sameShare(view.shareOf(readRow(table, key, value)), envelopeOf(value).shares[view.id])
+  } catch {
+    // The job reports this exception. Here it would prevent the write that mends the row.
+    return true
+  }
+}
+
+/** Records that the running code has stored a row. Until it does, a rollback finds nothing that it cannot read. */
+export function noteWrite(table: Definition, state: State): void {
+  if (state.version < table.version) {
+    state.version = table.version
+    state.unsaved ??= 'changed'
+  }
+  if (state.key !== undefined && state.key !== table.keyFingerprint) {
+    state.key = undefined
+    state.unsaved ??= 'changed'
   }
 }
 
@@ -129,19 +183,29 @@ export function refuseForeign(state: State, version: number): void {
 
 export function saveState(table: Definition, state: State): void {
   if (!state.unsaved) return
-  if (state.unsaved === 'new') savePlace(table, undefined)
+  if (state.unsaved === 'new') forgetProgress(table)
   state.unsaved = undefined
   table.state.set(STATE, ccf.jsonCompatibleToBuf(state))
 }
 
-/** The key at which the job continues: of a row, or after the visit of all rows, of a unique index. */
-export function loadPlace(table: Definition): Hex {
-  return readJSON<Hex>(table.state, PLACE) ?? ''
+/** Records the end of the job. */
+export function settle(table: Definition): void {
+  forgetProgress(table)
+  table.state.set(STATE, ccf.strToBuf(prepared.get(table)!.text))
 }
 
-export function savePlace(table: Definition, place: Hex | undefined): void {
-  if (place === undefined) table.state.delete(PLACE)
-  else table.state.set(PLACE, ccf.jsonCompatibleToBuf(place))
+export function loadProgress(table: Definition, state: State): Progress {
+  const saved = state.unsaved === 'new' ? undefined : readJSON<Progress>(table.state, PROGRESS)
+  return saved ?? { phase: 'prepare', place: '', done: 0, differs: false, stale: [] }
+}
+
+export function saveProgress(table: Definition, progress: Progress): void {
+  table.state.set(PROGRESS, ccf.jsonCompatibleToBuf(progress))
+}
+
+function forgetProgress(table: Definition): void {
+  table.state.delete(PROGRESS)
+  table.state.delete(OLD_PLACE)
 }
 
 export function isReady(table: Definition, view: View): boolean {
@@ -153,10 +217,10 @@ export function requireReady(table: Definition, view: View): Status {
   const state = loadState(table)
   refuseNewer(state.version, table.version)
   const { status } = state.views[view.id]
-  if (status === 'building') throw notReady(view)
+  if (status === 'building') throw notReady(view.id)
   return status
 }
 
-export function notReady(view: View): NotReady {
-  return new NotReady(`${view.id} is not ready until the job of its table has ended. Try again later.`)
+export function notReady(what: string): NotReady {
+  return new NotReady(`${what} is not ready until the job of its table has ended. Try again later.`)
 }

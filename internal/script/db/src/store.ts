@@ -31,16 +31,14 @@ export function readSpan(map: KvMap, { from, to, reverse = false }: Span, limit:
 }
 
 /** Visits a span with few values in memory, because rows can be large. */
-export function* scan(map: KvMap, span: Span): Generator<KvEntry> {
+export function* scan(map: KvMap, span: Omit<Span, 'reverse'>): Generator<KvEntry> {
   const atOnce = 4
   const rest = { ...span }
   for (;;) {
     const entries = readSpan(map, rest, atOnce)
     yield* entries
     if (entries.length < atOnce) return
-    const last = hexOf(entries[atOnce - 1][0])
-    if (rest.reverse) rest.to = last
-    else rest.from = successor(last)
+    rest.from = successor(hexOf(entries[atOnce - 1][0]))
   }
 }
 

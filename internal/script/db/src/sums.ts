@@ -1,5 +1,6 @@
 // Sums. A shard's key is the group, SEPARATOR and one byte. Its value is two doubles: the sum and the count.
 import type { KeyPart, Page, Sum, Total } from 'synod:db'
+import { checkedList, checkMiss } from './bounds'
 import { unary } from './checks'
 import type { Definition, View } from './definition'
 import type { SumShare } from './envelope'
@@ -20,6 +21,7 @@ type Group = Total & { key: KeyPart[] }
 
 export function openSum(table: Definition, view: View): Sum {
   const map = table.mapOf(view.id)
+  const keyed = { map, fields: view.selectors[0].fields }
   return {
     get ready() {
       return isReady(table, view)
@@ -27,12 +29,13 @@ export function openSum(table: Definition, view: View): Sum {
     list: unary(options => {
       const query = queryOf(groupKeys, options)
       requireReady(table, view)
-      return listGroups(map, query)
+      return checkedList(keyed, options, () => listGroups(map, query))
     }),
     get: unary(group => {
       const span = spanOfTuple(encodeTuple(group))
       requireReady(table, view)
       const shards = readSpan(map, span, SHARDS)
+      if (shards.length === 0) checkMiss(keyed, group)
       return addUp(shards, 0, shards.length)
     }),
   }

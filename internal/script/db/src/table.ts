@@ -1,14 +1,17 @@
-import type { Change, Key, PastState, Table } from 'synod:db'
+import type { Key, ListOptions, Table } from 'synod:db'
+import { checkedList, checkMiss } from './bounds'
+import { listFailures } from './check'
 import { unary } from './checks'
 import { Declared } from './declared'
 import { type Definition, define, INDEX, type Options, SUM, type View } from './definition'
-import { envelopeOf } from './envelope'
 import { openIndex } from './indexes'
-import { maintain } from './maintain'
+import { maintain, progressOf } from './maintain'
 import { queryOf, readPage } from './page'
+import { changesOf, lastWrite, readPastRow } from './past'
 import { readRow } from './row'
-import { prepareState } from './state'
-import { bytesOf, hexOf } from './store'
+import { requireKey } from './rowkey'
+import { loadState, prepareState } from './state'
+import { bytesOf, type Hex } from './store'
 import { openSum } from './sums'
 import { deleteRow, writeRow } from './write'
 
@@ -29,23 +32,55 @@ export function table(name: string, options: Options): Table<unknown, unknown, s
   prepareState(definition, code)
   declaredTables.add(definition)
   const { rows, layout } = definition
-  const encode = (key: Key) => bytesOf(layout.encode(key))
+  const keyed = { map: rows, fields: definition.key.fields }
+  const open = (key?: Hex) => {
+    if (!definition.plain) requireKey(definition, loadState(definition), key)
+  }
+  /** Makes a method that looks for one row. */
+  const lookup = <Result>(find: (key: ArrayBuffer) => Result) =>
+    unary((key: Key) => {
+      const encoded = layout.encode(key)
+      open(encoded)
+      const result = find(bytesOf(encoded))
+      if (result === undefined || result === false) checkMiss(keyed, key)
+      return result
+    })
+  const list = (options: ListOptions | undefined) => {
+    const query = queryOf(layout, options)
+    open()
+    return readPage(rows, query, entry => readRow(definition, entry[0], entry[1]))
+  }
   return {
     by: openViews(definition, INDEX, openIndex),
     sums: openViews(definition, SUM, openSum),
     get size() {
       return rows.size
     },
-    get: unary((key: Key) => getRow(definition, rows, encode(key))),
-    has: unary((key: Key) => rows.has(encode(key))),
-    list: unary(options => readPage(rows, queryOf(layout, options), entry => readRow(definition, entry[0], entry[1]))),
+    get: lookup(key => {
+      const value = rows.get(key)
+      return value && readRow(definition, key, value)
+    }),
+    has: lookup(key => rows.has(key)),
+    list: unary(options => checkedList(keyed, options, () => list(options))),
     insert: unary(row => writeRow(definition, row, 'insert')),
     put: unary(row => writeRow(definition, row, 'put')),
-    delete: unary((key: Key) => deleteRow(definition, layout.encode(key))),
+    delete: unary((key: Key) => {
+      const existed = deleteRow(definition, layout.encode(key))
+      if (!existed) checkMiss(keyed, key)
+      return existed
+    }),
     changes: change => changesOf(definition, change),
-    at: state => ({ get: key => getRow(definition, state.kv[name], encode(key)) }),
-    writtenAt: unary((key: Key) => lastWrite(rows, encode(key))),
+    at: state => ({
+      get(key) {
+        const encoded = bytesOf(layout.encode(key))
+        const value = state.kv[name].get(encoded)
+        return value && readPastRow(definition, encoded, value)
+      },
+    }),
+    writtenAt: lookup(key => lastWrite(rows, key)),
     maintain: () => ({ more: maintain(definition) }),
+    progress: () => progressOf(definition),
+    failures: unary(options => listFailures(definition, options)),
   }
 }
 
@@ -55,25 +90,4 @@ function openViews<T>(definition: Definition, kind: string, open: (definition: D
     if (view.id.startsWith(kind)) byName[view.id.slice(kind.length)] = open(definition, view)
   }
   return byName
-}
-
-function getRow(definition: Definition, map: PastState['kv'][string], key: ArrayBuffer): unknown {
-  const value = map.get(key)
-  return value && readRow(definition, key, value)
-}
-
-function lastWrite(rows: KvMap, key: ArrayBuffer): number | undefined {
-  const value = rows.get(key)
-  return value && (envelopeOf(value).writtenAt ?? rows.getVersionOfPreviousWrite(key))
-}
-
-/** The job's rewrites are left out: else a new index would send each row to each follower again. */
-function changesOf(definition: Definition, change: Change) {
-  return change.writes
-    .filter(({ map }) => map === definition.name)
-    .filter(({ value }) => !value || envelopeOf(value).writtenAt === undefined)
-    .map(({ key, value }) => ({
-      key: definition.layout.decode(hexOf(key)),
-      row: value && readRow(definition, key, value),
-    }))
 }

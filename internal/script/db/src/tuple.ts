@@ -2,13 +2,23 @@
 import type { KeyPart } from 'synod:db'
 import { kindOf } from './checks'
 import { Invalid } from './errors'
-import { bytesOf, type Hex, hexOf } from './store'
+import { bytesOf, type Hex, hexOf, type Span } from './store'
 
 const BYTES = '01'
 const TEXT = '02'
 const NUMBER = '21'
 const FALSE = '26'
 const TRUE = '27'
+
+/** The first bytes of the parts that a row's field can have. */
+export const JSON_TYPES: Span = { from: TEXT, to: '28' }
+
+/** The first bytes of the parts that have the type of an encoded part. */
+export function typesLike(part: Hex): Span {
+  if (part.startsWith(TEXT)) return { from: TEXT, to: '03' }
+  if (part.startsWith(NUMBER)) return { from: NUMBER, to: '22' }
+  return part.startsWith(BYTES) ? { from: BYTES, to: TEXT } : { from: FALSE, to: JSON_TYPES.to }
+}
 
 const SIGN = 0x80000000
 const double = new DataView(new ArrayBuffer(8))

@@ -5,8 +5,10 @@ import { envelopeOf, type IndexShare, pack, type Share, type Shares, type SumSha
 import { Conflict, refuseNewer } from './errors'
 import { checkUnique, planEntries } from './indexes'
 import { checkKeySize } from './keys'
+import { inspectSchema } from './reread'
 import { sharesOf } from './row'
-import { loadState, refuseForeign, type State, saveState, verifyRow } from './state'
+import { requireKey } from './rowkey'
+import { loadState, noteWrite, refuseForeign, type State, saveState, verifyRow } from './state'
 import { applyWrites, bytesOf, type Hex, type Write } from './store'
 import { planShards } from './sums'
 
@@ -16,25 +18,29 @@ export function writeRow(table: Definition, input: unknown, mode: 'insert' | 'pu
   const key = table.keyOf(row)
   const shares = sharesOf(table, row)
 
+  const state = loadState(table)
+  requireKey(table, state, key)
   const keyBytes = bytesOf(key)
   const old = table.rows.get(keyBytes)
   if (old && mode === 'insert') throw new Conflict('A row with this key exists already.')
   if (!old) checkKeySize(key) // Other code may have stored longer keys.
-  const state = loadState(table)
   const before = old ? sharesToRemove(table, state, keyBytes, old) : {}
-  checkUnique(table, state, before, shares)
+  checkUnique(table, state, { key, old, before, after: shares })
 
   const value = state.plain ? ccf.strToBuf(json) : pack(table.head, shares, json)
   replaceRow(table, { key, keyBytes, value, before, after: shares })
+  noteWrite(table, state)
+  inspectSchema(table, state, json)
   saveState(table, state)
   return row
 }
 
 export function deleteRow(table: Definition, key: Hex): boolean {
+  const state = loadState(table)
+  requireKey(table, state, key)
   const keyBytes = bytesOf(key)
   const old = table.rows.get(keyBytes)
   if (!old) return false
-  const state = loadState(table)
   const before = sharesToRemove(table, state, keyBytes, old)
   replaceRow(table, { key, keyBytes, value: undefined, before, after: {} })
   saveState(table, state)

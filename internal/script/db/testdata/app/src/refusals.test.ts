@@ -42,12 +42,12 @@ test('the largest sum is exact', () => {
   expect(t.sums.total.get([])).toEqual({ sum: 2 ** 53 - 4, count: 4 })
 })
 
-test('a cursor stays in its prefix and bounds', () => {
+test('a cursor stays in its prefix', () => {
   for (const id of [1, 2, 3]) t.insert({ id, mail: `${id}`, tags: ['a', 'a\0', 'ab'], n: 0 })
   const { list } = t.by.tag
   const { cursor } = list({ prefix: 'a\0', limit: 1 })
   for (const reverse of [false, true]) {
-    for (const bounds of [{ prefix: 'a' }, { prefix: 'ab' }, { from: 'ab' }, { to: 'a\0' }]) {
+    for (const bounds of [{ prefix: 'a' }, { prefix: 'ab' }]) {
       expect(() => list({ ...bounds, reverse, after: cursor })).toThrow(Invalid)
     }
   }
@@ -67,6 +67,9 @@ test('mistakes in the code are named', () => {
     [{ indexes: { __proto__: key } }, '__proto__'],
     [{ indexes: { 'a#b': key } }, '"a#b"'],
     [{ sums: { a: { by: key } } }, 'sums.a.of must be a function'],
+    [{ key: 'id' }, 'a list of fields, such as'],
+    [{ indexes: { a: ['a..b'] } }, 'the field "a..b"'],
+    [{ indexes: { a: { keys: ['tags'] } } }, 'by.a.keys must be a function'],
     [{ version: 0 }, 'not 0'],
     [{ upgrade: { 1: key } }, 'below version 1'],
     [{ schema: {} }, 'Standard Schema'],

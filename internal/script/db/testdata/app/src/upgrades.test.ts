@@ -32,37 +32,39 @@ test('a wrong upgrade throws, and put mends the row', () => {
   expect(() => table('t', { textKey, upgrade: { 0: () => ({ id: 'a', n: 0 / 0 }) } }).get('a')).toThrow(TypeError)
   const t = table('t', { textKey, upgrade: { 0: () => ({ id: 'b' }) } })
   expect(() => t.get('a')).toThrow('another key')
+  expect(t.maintain().more).toBe(true)
   expect(t.maintain).toThrow('another key')
   t.put({ id: 'a' })
   expect(t.maintain().more).toBe(false)
 })
 
-test('a changed function closes its view as soon as a row differs', () => {
+test('a changed function closes its view until the job has ended', () => {
   const first = table('t', { textKey, indexes: { n: r => r.n }, sums: { n: { by: () => [], of: r => r.n! } } })
   for (let n = 10; n < 50; n++) first.put({ id: `${n}`, n })
   const second = table('t', {
     textKey,
     indexes: { n: r => (r.n === 30 ? 0 : r.n) },
-    sums: { n: { by: () => [], of: r => r.n! * 100 } },
+    sums: { n: { by: () => [], of: r => (r.n === 30 ? 0 : r.n!) } },
   })
   expect(second.sums.n.list).toThrow(NotReady)
-  expect(second.by.n.list).toThrow(NotReady)
-  expect(second.maintain().more).toBe(true)
-  expect(second.by.n.ready).toBe(false)
+  expect(() => second.by.n.list({ limit: 1 })).toThrow(NotReady)
   expect(second.maintain().more).toBe(false)
   expect(second.by.n.list().items[0].n).toBe(30)
-  expect(second.sums.n.get([]).sum).toBe(118_000)
+  expect(second.sums.n.get([]).sum).toBe(1150)
 })
 
-test('a function that throws for a row closes only its own view', () => {
-  table('t', { textKey, indexes: { a: r => r.id, b: r => r.id } }).put({ id: 'a' })
-  const t = table('t', { textKey, indexes: { a: renamed => renamed.id, b: r => r.text!.trim() } })
-  expect([t.by.a.ready, t.by.b.ready]).toEqual([true, false])
+test('a name that a build has numbered is no new definition', () => {
+  table('t', { textKey, indexes: { a: ({ id }) => id, b: r => r.id, c: r => [r.id, 'a1'] } }).put({ id: 'a' })
+  const t = table('t', { textKey, indexes: { a: ({ id: id2 }) => id2, b: r2 => r2.id, c: r => [r.id, 'a2'] } })
+  expect([t.by.a.ready, t.by.b.ready, t.by.c.ready]).toEqual([true, true, false])
 })
 
 test('a step ends early with large rows', () => {
   for (const id of 'abc') table('t', { textKey }).put({ id, text: 'x'.repeat(100_000) })
-  expect(table('t', { textKey, indexes: { id: textKey } }).maintain().more).toBe(true)
+  const t = table('t', { textKey, indexes: { id: textKey } })
+  t.maintain()
+  expect(t.progress()).toEqual({ phase: 'check', percent: 66 })
+  t.maintain()
   expect(ccf.kv['t#by.id'].size).toBe(1)
 })
 

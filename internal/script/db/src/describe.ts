@@ -1,0 +1,23 @@
+// What tools tell members about a bundle. They call it when all modules have loaded, and it reads no store.
+import type { Selector } from './fields'
+import { declaredJobs } from './job'
+import { textKeys } from './keys'
+import { declaredTables } from './table'
+
+const shown = ({ fields, text }: Selector) => fields ?? text
+
+export function describe() {
+  const byName = new Map(declaredTables.all().map(table => [table.name, table]))
+  return {
+    tables: [...byName.values()].map(table => ({
+      name: table.name,
+      version: table.version,
+      upgrades: Object.keys(table.upgrade).map(Number),
+      textKey: table.layout === textKeys,
+      plain: table.plain,
+      key: shown(table.key),
+      views: table.views.map(({ id, unique, selectors }) => ({ id, unique, selectors: selectors.map(shown) })),
+    })),
+    jobs: declaredJobs.all().map(job => ({ name: job.name(), every: job.every })),
+  }
+}
