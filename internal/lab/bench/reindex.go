@@ -13,13 +13,13 @@ import (
 	"synod/internal/script/jobs"
 )
 
-// stepsBeforeChange is the number of steps of the table's job after which the primary changes.
-const stepsBeforeChange = 3
+// rowsInStep is how many rows one step of the table's job checks or rewrites.
+const rowsInStep = 100
 
 // measureReindex deploys the register's second version while users read and write, and stops the
 // primary during the job. It fails if the new index or a sum then differs from what the users wrote.
 func (s *Suite) measureReindex(ctx context.Context) error {
-	s.printf("\nA new row version and a new index for %d rows, through a change of primary. Goal: nothing is refused\n", s.manyRows())
+	s.printf("\nA new row version and a new index for %d rows, through a change of primary. Goal: no write is refused\n", s.manyRows())
 	defer s.table()()
 	return s.withRegister(ctx, 3, s.manyRows(), func(service *Service) error {
 		survivor := service.Nodes[1].Target
@@ -35,6 +35,7 @@ func (s *Suite) measureReindex(ctx context.Context) error {
 		s.figure("upgrade", 0, map[string]float64{
 			"rows": float64(s.manyRows()), "steps": float64(steps), "seconds": took.Seconds(), "requests": float64(len(seen.latencies)),
 			"p99_ms": inMillis(quantile(seen.latencies, 0.99)), "refused": float64(seen.refused), "refused_without_primary": float64(seen.withoutPrimary),
+			"not_ready": float64(seen.notReady),
 		})
 		return checkRegister(ctx, survivor, cents)
 	})
@@ -51,6 +52,7 @@ func (s *Suite) upgradeRegister(ctx context.Context, service *Service) (steps in
 		return 0, err
 	}
 	node := service.Nodes[0]
+	stepsBeforeChange := s.manyRows()/rowsInStep + 3 // the check has ended, and a few rows are rewritten
 	var stopped error
 	err = jobs.Drain(ctx, jobs.Options{
 		Dial: func(context.Context) (jobs.Node, error) {

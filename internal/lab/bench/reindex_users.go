@@ -1,6 +1,7 @@
 package bench
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -22,11 +23,15 @@ var noPrimary = regexp.MustCompile(`unknown primary|forward to primary|no respon
 // sessionLost matches the response with which a node ends each session of an earlier view.
 var sessionLost = regexp.MustCompile(synod.CodeSessionConsistencyLost)
 
-// experience is what users have seen. Both counts are of requests, however often they were repeated.
+// notReady matches the response of an index or a sum that waits for the job.
+var notReady = regexp.MustCompile(`"code":"NotReady"`)
+
+// experience is what users have seen. The counts are of requests, however often they were repeated.
 type experience struct {
 	latencies      []time.Duration
 	refused        int // for another reason than a change of primary
 	withoutPrimary int
+	notReady       int // these reads are not repeated
 }
 
 // steadyUser sends requests at a fixed rate, and repeats each until it succeeds.
@@ -65,6 +70,7 @@ func startUsers(ctx context.Context, t Target, cents []int) (stop func() (experi
 		for _, u := range users {
 			all.latencies = append(all.latencies, u.latencies...)
 			all.refused += u.refused
+			all.notReady += u.notReady
 			all.withoutPrimary += u.withoutPrimary
 			err = errors.Join(err, u.err)
 		}
@@ -94,6 +100,9 @@ func (u *steadyUser) send(ctx context.Context, request []byte) error {
 		a, err := u.exchange(ctx, request)
 		switch {
 		case err == nil && a.status == 200 && (a.outcome == "" || a.outcome == "Committed"):
+			return nil
+		case notReady.Match(a.body) && bytes.HasPrefix(request, []byte("GET ")):
+			u.notReady++
 			return nil
 		case sessionLost.Match(a.body):
 		case noPrimary.Match(a.body) || a.outcome != "":

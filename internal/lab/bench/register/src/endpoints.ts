@@ -1,5 +1,5 @@
 // The endpoints of the register of invoices that synod bench measures. Both of its versions have them.
-import type { Table } from 'synod:db'
+import { endpoint, type Table } from 'synod:db'
 
 export interface Head {
   seller: string
@@ -7,6 +7,7 @@ export interface Head {
   bank: string
   debtor: string
   due: string
+  month: string
 }
 
 interface Request {
@@ -21,7 +22,8 @@ function headOf(number: number): Head {
   const day = (Math.floor(number / 4) * 7919) % (24 * 28)
   const month = Math.floor(day / 28)
   const due = `${2030 + Math.floor(month / 12)}-${twoDigits((month % 12) + 1)}-${twoDigits((day % 28) + 1)}`
-  return { seller: `seller${number % 997}`, number, bank: `bank${number % 4}`, debtor: `debtor${number % 5003}`, due }
+  const parties = { seller: `seller${number % 997}`, bank: `bank${number % 4}`, debtor: `debtor${number % 5003}` }
+  return { ...parties, number, due, month: due.slice(0, 7) }
 }
 
 export function endpoints<Row>(invoices: Table<Row, Row, string, string>, make: (head: Head, cents: number) => Row) {
@@ -33,13 +35,13 @@ export function endpoints<Row>(invoices: Table<Row, Row, string, string>, make: 
       return { body: true }
     },
 
-    page({ params }: Request): object {
+    page: endpoint(({ params }: Request): object => {
       const start = [params.bank, params.day]
       const bounds = params.direction === 'reverse' ? { to: start, reverse: true } : { from: start }
       return { body: invoices.by.due.list({ prefix: [params.bank], limit: 50, ...bounds }) }
-    },
+    }),
 
-    monthly: (): object => ({ body: invoices.sums.monthly.list() }),
+    monthly: endpoint((): object => ({ body: invoices.sums.monthly.list() })),
 
     /** A large page of a whole index. The query is the cursor. */
     scan: ({ params, query }: Request): object => ({ body: invoices.by[params.index].list({ after: query }) }),

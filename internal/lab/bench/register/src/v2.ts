@@ -3,11 +3,11 @@ import { table } from 'synod:db'
 import { endpoints, type Head } from './endpoints'
 
 const invoices = table<Head & { amount: { minor: number } }>('invoices', {
-  key: i => [i.seller, i.number],
-  indexes: { due: i => [i.bank, i.due], debtor: i => [i.debtor] },
-  sums: { monthly: { by: i => [i.due.slice(0, 7)], of: i => i.amount.minor } },
+  key: ['seller', 'number'],
+  indexes: { due: ['bank', 'due'], debtor: ['debtor'] },
+  sums: { monthly: { by: ['month'], of: 'amount.minor' } },
   version: 2,
-  upgrade: { 1: ({ cents, ...head }) => ({ ...head, amount: { minor: cents } }) },
+  upgrade: { 1: ({ cents, ...head }: Head & { cents: number }) => ({ ...head, amount: { minor: cents } }) },
 })
 
 export const { write, page, monthly, scan } = endpoints(invoices, (head, minor) => ({ ...head, amount: { minor } }))
