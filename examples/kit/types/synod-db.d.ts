@@ -40,22 +40,22 @@ declare module 'synod:db' {
     readonly path?: readonly (PropertyKey | { readonly key: PropertyKey })[] | undefined
   }
 
-  /** The name of a field, or a path such as 'price.minor'. */
-  export type Field<Row> = string
+  /** The name of a field that has a Value, or a path such as 'price.minor', with up to five names. */
+  export type Field<Row, Value = KeyPart> = unknown extends Row ? string : Path<Row, Value, []>
   export type Fields<Row> = readonly Field<Row>[]
 
   /** A row is left out if one of the fields is undefined or null, or if the function returns undefined. */
   export type IndexOptions<Row> =
     | Fields<Row>
-    | ((row: Row) => Key | undefined)
-    | { key: Fields<Row> | ((row: Row) => Key | undefined); unique?: boolean }
-    | { keys: (row: Row) => readonly Key[] | undefined; unique?: boolean }
+    | ((row: Row) => Selected | undefined)
+    | { key: Fields<Row> | ((row: Row) => Selected | undefined); unique?: boolean }
+    | { keys: (row: Row) => readonly Selected[] | undefined; unique?: boolean }
 
   export interface SumOptions<Row> {
     /** The row's group, or undefined to leave the row out. */
-    by: Fields<Row> | ((row: Row) => Key | undefined)
+    by: Fields<Row> | ((row: Row) => Selected | undefined)
     /** An integer. */
-    of: Field<Row> | ((row: Row) => number)
+    of: Field<Row, number> | ((row: Row) => number)
   }
 
   // The program has no type for a row of an earlier version.
@@ -69,7 +69,7 @@ declare module 'synod:db' {
     /** The default is 1. */
     version?: number
     /** Each converts a row of its version to the next. Version 0 is JSON that other code has stored. */
-    upgrade?: Record<number, (old: Untyped, key: RowKey) => unknown>
+    upgrade?: Record<number, (old: Untyped, key: RowKey) => Exact | void>
   }
 
   export interface Index<Row> {
@@ -156,15 +156,57 @@ declare module 'synod:db' {
     maintain(): { more: boolean }
   }
 
-  export function table<Row = Untyped, Input = Row, Indexes extends string = string, Sums extends string = string>(
+  /**
+   * Declares a table. Give the row's type by a schema, such as `schema: row => row as Order`, and the compiler also
+   * checks keys and bounds. With `table<Order>(…)` it infers nothing, and so checks only fields and upgrades.
+   */
+  export function table<
+    Row = Untyped,
+    Input = Row,
+    Indexes extends string = string,
+    Sums extends string = string,
+    RowKey extends Selected = Key,
+    const IndexesBy = unknown,
+    const SumsBy = unknown,
+  >(
     name: string,
-    options: { key: Fields<Row> | ((row: Row) => Key) } & TableOptions<Row, Input, Indexes, Sums, KeyPart[]>,
-  ): Table<Row, Input, Indexes, Sums, KeyPart[]>
+    options: { key: (row: Row) => RowKey; indexes?: IndexesBy; sums?: SumsBy } & TableOptions<Row, Input, Indexes, Sums, KeyPart[]>,
+  ): TypedTable<Row, Input, Indexes, Sums, KeyPart[], () => RowKey, IndexesBy, SumsBy>
   /** With textKey, keys are stored as UTF-8, as ccf.strToBuf makes them. */
-  export function table<Row = Untyped, Input = Row, Indexes extends string = string, Sums extends string = string>(
+  export function table<
+    Row = Untyped,
+    Input = Row,
+    Indexes extends string = string,
+    Sums extends string = string,
+    const IndexesBy = unknown,
+    const SumsBy = unknown,
+  >(
     name: string,
-    options: { textKey: (row: Row) => string } & TableOptions<Row, Input, Indexes, Sums, string>,
-  ): Table<Row, Input, Indexes, Sums, string>
+    options: { textKey: (row: Row) => string; indexes?: IndexesBy; sums?: SumsBy } & TableOptions<Row, Input, Indexes, Sums, string>,
+  ): TypedTable<Row, Input, Indexes, Sums, string, () => string, IndexesBy, SumsBy>
+  /** With a key of fields, each upgrade needs a type for `old`, and the last must return a Row. */
+  export function table<
+    Row = Untyped,
+    Input = Row,
+    Indexes extends string = string,
+    Sums extends string = string,
+    const KeyBy extends Fields<Row> = Fields<Row>,
+    const IndexesBy = unknown,
+    const SumsBy = unknown,
+    Version extends number = Versions,
+  >(
+    name: string,
+    options: {
+      key: KeyBy
+      indexes?: IndexesBy
+      sums?: SumsBy
+      /** The default is 1. */
+      version?: Version
+      /** Each converts a row of its version to the next. Version 0 is JSON that other code has stored. */
+      upgrade?: Record<number, Upgrade<Exact>>
+    } & Pick<TableOptions<Row, Input, Indexes, Sums, KeyPart[]>, 'schema' | 'indexes' | 'sums'> &
+      NoInfer<LastUpgrade<Row, Version>>,
+  ): TypedTable<Row, Input, Indexes, Sums, KeyPart[], KeyBy, IndexesBy, SumsBy>
 
   export interface JobOptions {
     /** The pause between runs: milliseconds, or such as "30s", "5m", "2h" or "1d". Without it, the job runs once. */
@@ -208,4 +250,160 @@ declare module 'synod:db' {
   export class NewerRow extends DbError {}
   /** 503: the table's job has not yet built the index or sum. */
   export class NotReady extends DbError {}
+
+  // The rest is how the compiler checks fields, upgrades and keys. Applications need none of these names.
+
+  type Bytes = Uint8Array | ArrayBuffer
+
+  /** A Key. The tuple makes the compiler infer a type for each part, and not one for all. */
+  type Selected = Key | readonly [KeyPart]
+
+  type Path<Row, Value, Depth extends 0[]> = Depth['length'] extends 5
+    ? never
+    : Row extends KeyPart | readonly unknown[] | null | undefined
+      ? never
+      : { [Name in keyof Row & string]: PathFrom<Name, Row[Name], Value, Depth> }[keyof Row & string]
+
+  type PathFrom<Name extends string, Member, Value, Depth extends 0[]> = unknown extends Member
+    ? Name | `${Name}.${string}`
+    : Member extends Value
+      ? Name
+      : `${Name}.${Path<Member, Value, [...Depth, 0]>}`
+
+  type ValueAt<Row, Name> = unknown extends Row
+    ? unknown
+    : Row extends unknown
+      ? Name extends keyof Row
+        ? Row[Name]
+        : Name extends `${infer First extends keyof Row & string}.${infer Rest}`
+          ? ValueAt<Row[First], Rest>
+          : never
+      : never
+
+  /** As a method, it may declare any type for `old`. If it declares none, `old` is unknown. */
+  type Upgrade<Result> = { convert(old: unknown, key: KeyPart[]): Result }['convert']
+
+  /** Any value. The compiler may meet an upgrade before it knows the row, and must not widen 'open' to string then. */
+  type Exact = '' | 0 | true | [Exact?] | Exact[] | { [name: string]: Exact } | NonNullable<unknown> | null | undefined
+
+  /** The numbers from 0 to 99, in order. */
+  type Numbers<Found extends number[] = []> = Found['length'] extends 100 ? Found : Numbers<[...Found, Found['length']]>
+  type Versions = Exclude<Numbers[number], 0>
+  type Previous<Version> = Version extends Versions ? [never, ...Numbers][Version] : never
+
+  type LastUpgrade<Row, Version> = Version extends unknown
+    ? (Version extends 1 ? { version?: 1 } : { version: Version }) & {
+        upgrade?: { [Last in Previous<Version>]?: Upgrade<unknown extends Row ? Exact : Row> }
+      }
+    : never
+
+  /** Keys of one kind sort among each other. So a key may be any text, also if a row has only 'open' or 'closed'. */
+  type KindOf<Part> = unknown extends Part
+    ? KeyPart
+    : Part extends string
+      ? string
+      : Part extends number
+        ? number
+        : Part extends boolean
+          ? boolean
+          : Part extends Bytes
+            ? Bytes
+            : never
+
+  type KindsOf<Given> = unknown extends Given ? Tuple : Given extends readonly unknown[]
+    ? { readonly [Place in keyof Given]: KindOf<Given[Place]> }
+    : Given extends KeyPart
+      ? readonly [KindOf<Given>]
+      : never
+
+  /** The list of fields or the function in the options of an index or sum. */
+  type SelectorOf<All, Name> = Name extends keyof All
+    ? All[Name] extends { key: infer Selector } | { by: infer Selector }
+      ? Selector
+      : All[Name] extends { keys: (row: never) => readonly (infer One)[] | undefined }
+        ? () => One
+        : All[Name]
+    : unknown
+
+  /** The tuple that a list of fields or a function selects. */
+  type PartsOf<Row, Selector> = Selector extends readonly unknown[]
+    ? { readonly [Place in keyof Selector]: KindOf<ValueAt<Row, Selector[Place]>> }
+    : Selector extends (row: never) => infer Result
+      ? [Result] extends [undefined] ? Tuple : KindsOf<Result>
+      : Tuple
+
+  /** With a function, a bound may have a value that sorts before or after all keys, and further parts. */
+  type BoundOf<Selector, Parts extends Tuple> = Selector extends readonly unknown[]
+    ? Partial<Parts>
+    : Parts extends unknown
+      ? readonly [...{ [Place in keyof Parts]?: Parts[Place] | boolean | Bytes | '' | 0 }, ...KeyPart[]]
+      : never
+
+  type PartMayMatch<Part, Wanted> = [Extract<Part, Wanted> | Extract<KindOf<Part>, Wanted>] extends [never] ? false : true
+
+  type MayMatch<Given, Wanted> = Wanted extends readonly unknown[]
+    ? Given extends Tuple
+      ? false extends
+          | (Given['length'] & Wanted['length'] extends never ? false : true)
+          | { [Place in keyof Given]: PartMayMatch<Given[Place], Wanted[Place extends keyof Wanted ? Place : number]> }[number]
+        ? false
+        : true
+      : MayMatch<[Given], Wanted>
+    : never
+
+  // In generic code, where the compiler cannot decide this, it disregards a branch with `any`. So such code passes.
+  type Mismatch<Given, Wanted> = true extends MayMatch<Given, Wanted> ? never : Untyped
+
+  /** Refuses only what cannot be right. A value of a wider type, such as Key, passes. */
+  type Matching<Given, Wanted> = [Mismatch<Given, Wanted>] extends [never] ? Given : Wanted
+
+  /** Refuses a `prefix` that is given, but may be undefined. The first branch only serves to infer Options. */
+  type DefinedPrefix<Options, Selector> = [Options] extends [never]
+    ? Options
+    : [Options, Selector] extends [{ prefix: unknown }, readonly unknown[]]
+      ? { prefix: Key }
+      : unknown
+
+  interface Lookup<Parts, Result> {
+    <const Given extends Key = Key>(key: Matching<Given, Parts>): Result
+  }
+
+  interface Listing<Selector, Parts extends Tuple, Item> {
+    <const Prefix extends Key = Key, const From extends Key = Key, const To extends Key = Key, Options = unknown>(
+      options?: Omit<ListOptions, 'prefix' | 'from' | 'to'> & {
+        /** Only keys that begin with these parts. */
+        prefix?: Matching<Prefix, Partial<Parts>> | undefined
+        /** Only keys from this whole tuple on. */
+        from?: Matching<From, BoundOf<Selector, Parts>> | undefined
+        /** Only keys below this whole tuple. */
+        to?: Matching<To, BoundOf<Selector, Parts>> | undefined
+      } & DefinedPrefix<Options, Selector>,
+    ): Page<Item>
+  }
+
+  interface Reads<Row, Selector, Item, Found> {
+    get: Lookup<PartsOf<Row, Selector>, Found>
+    list: Listing<Selector, PartsOf<Row, Selector>, Item>
+  }
+
+  /** A Table that knows the types of its keys. */
+  interface TypedTable<Row, Input, Indexes extends string, Sums extends string, RowKey, KeyBy, IndexesBy, SumsBy>
+    extends Omit<Table<Row, Input, Indexes, Sums, RowKey>, 'by' | 'sums' | 'get' | 'list' | 'has' | 'delete' | 'at' | 'writtenAt'>,
+      Reads<Row, KeyBy, Row, Row | undefined> {
+    readonly by: {
+      readonly [Name in Indexes]: Omit<Index<Row>, 'get' | 'list'> &
+        Reads<Row, SelectorOf<IndexesBy, Name>, Row, Row | undefined>
+    }
+    readonly sums: {
+      readonly [Name in Sums]: Omit<Sum, 'get' | 'list'> &
+        Reads<Row, SelectorOf<SumsBy, Name>, Total & { key: KeyPart[] }, Total>
+    }
+    has: Lookup<PartsOf<Row, KeyBy>, boolean>
+    /** Returns whether the row existed. */
+    delete: Lookup<PartsOf<Row, KeyBy>, boolean>
+    /** The rows that an earlier transaction has written. */
+    at(state: PastState): { get: Lookup<PartsOf<Row, KeyBy>, Row | undefined> }
+    /** The seqno of the row's last insert or put before this transaction. */
+    writtenAt: Lookup<PartsOf<Row, KeyBy>, number | undefined>
+  }
 }
