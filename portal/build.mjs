@@ -27,8 +27,11 @@ function* files(dir) {
   }
 }
 
+// readmes are the guides that lie beside their code.
+const readmes = ['clients/python', 'examples/four-eyes', 'examples/invoices', 'examples/registry', 'examples/shared-risk'].map(dir => join(root, dir, 'README.md'))
+
 // documents are the files of the documentation that the portal shows: of internals, only the benchmarks.
-const documents = () => [...files(join(root, 'docs'))].filter(f => f.endsWith('.md') && !/^internals.(?!benchmarks)/.test(relative(join(root, 'docs'), f))).sort()
+const documents = () => [...files(join(root, 'docs')), ...readmes].filter(f => f.endsWith('.md') && !/^internals.(?!benchmarks)/.test(relative(join(root, 'docs'), f))).sort()
 
 const pictures = () => [...files(join(root, 'docs'))].filter(f => f.endsWith('.svg'))
 
@@ -61,7 +64,7 @@ const goroot = execFileSync('go', ['env', 'GOROOT']).toString().trim()
 cpSync(join(goroot, 'lib/wasm/wasm_exec.js'), join(generated, 'wasm_exec.js')) // of the same release as the module
 
 // The documentation, in one file: by path without .md. The index has the empty path.
-const pages = documents().map(f => [relative(join(root, 'docs'), f).replaceAll('\\', '/').replace(/(^index)?\.md$/, ''), readFileSync(f, 'utf8')])
+const pages = documents().map(f => [relative(root, f).replaceAll('\\', '/').replace(/^docs\//, '').replace(/(^index)?\.md$/, ''), readFileSync(f, 'utf8')])
 writeFileSync(join(generated, 'docs.json'), JSON.stringify(Object.fromEntries(pages)))
 
 execFileSync(process.execPath, [join(here, 'node_modules/typescript/bin/tsc'), '--noEmit', '-p', here], { stdio: 'inherit' })

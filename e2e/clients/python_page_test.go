@@ -12,12 +12,12 @@ import (
 	"synod/internal/lab/testkit"
 )
 
-// TestPythonPage runs the examples of docs/develop/python.md, which form one program.
+// TestPythonPage runs the examples of the package's README, which form one program.
 func TestPythonPage(t *testing.T) {
 	t.Parallel()
 	s, dir := startService(t, testkit.Repo("examples", "logging-ts"), 1), t.TempDir()
 	testkit.NoError(t, os.Symlink(filepath.Dir(s.ServiceCert), filepath.Join(dir, "sb")))
-	page := string(readFile(t, testkit.Repo("docs", "develop", "python.md")))
+	page := string(readFile(t, testkit.Repo("clients", "python", "README.md")))
 	var program strings.Builder
 	for _, block := range harness.CodeBlocks(page, "python") {
 		program.WriteString(strings.ReplaceAll(block, "https://127.0.0.1:8000", s.URL))

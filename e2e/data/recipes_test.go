@@ -22,7 +22,7 @@ func recipesApplication(t *testing.T) string {
 	t.Helper()
 	dir := filepath.Join(t.TempDir(), "recipes")
 	harness.In(".").Run(t, harness.Bin("synod"), "app", "init", dir)
-	blocks := harness.CodeBlocks(harness.ReadText(t, testkit.Repo("docs/develop/recipes.md")), "ts")
+	blocks := harness.CodeBlocks(harness.ReadText(t, testkit.Repo("docs/develop/javascript.md")), "ts")
 	testkit.NoError(t, os.WriteFile(filepath.Join(dir, "src/app.ts"), []byte(strings.Join(blocks, "\n")), 0o600))
 	route := func(method, function, policy string) map[string]any {
 		return map[string]any{method: map[string]any{"js_module": "app.js", "js_function": function, "mode": "readwrite", "authn_policies": []string{policy}}}
@@ -65,6 +65,8 @@ func TestRecipesDoWhatTheySay(t *testing.T) {
 	user(401, "PUT", "/secrets/partner", "of the user")
 	member(204, "PUT", "/secrets/partner", "of the member")
 	member(409, "PUT", "/secrets/partner", "another")
+	member(409, "PUT", "/secrets/p%61rtner", "another spelling")
+	member(400, "PUT", "/secrets/%ff", "no UTF-8")
 	mac := hmac.New(sha256.New, []byte("of the member"))
 	mac.Write([]byte("text"))
 	signature := user(200, "POST", "/sign", "text")
@@ -76,12 +78,19 @@ func TestRecipesDoWhatTheySay(t *testing.T) {
 	user(400, "POST", "/records", `{"document": "personal", "salt": "short"}`)
 	user(200, "POST", "/records", `{"document": "personal", "salt": "`+salt+`"}`)
 	digest := sha256.Sum256([]byte(`["` + salt + `","personal"]`))
-	found := user(200, "POST", fmt.Sprintf("/lookups/%x", digest), "")
+	hexDigest := fmt.Sprintf("%x", digest)
+	found := user(200, "POST", "/lookups/"+hexDigest, "")
 	if string(found) != `{"found":true}` {
 		t.Errorf("got %s for the digest of the document and its salt", found)
 	}
 
-	for range 99 {
+	// This handler does not decode its parameter, and neither does the node.
+	found = user(200, "POST", fmt.Sprintf("/lookups/%%%x%s", hexDigest[0], hexDigest[1:]), "")
+	if string(found) != `{"found":false}` {
+		t.Errorf("got %s for a digest with an escape", found)
+	}
+
+	for range 98 {
 		user(200, "POST", "/lookups/unknown", "")
 	}
 	user(429, "POST", "/lookups/unknown", "")

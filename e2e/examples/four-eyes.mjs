@@ -1,4 +1,4 @@
-// Step 3 of docs/develop/example-four-eyes.md, and then the rest of the page. The test has done steps 1 and 2.
+// Step 3 of examples/four-eyes/README.md, and then the rest of the page. The test has done steps 1 and 2.
 import assert from 'node:assert/strict'
 import { execFileSync } from 'node:child_process'
 import { join } from 'node:path'

@@ -40,7 +40,7 @@ func TestFourEyesPage(t *testing.T) {
 		URL: "https://" + address, Dir: dir, ServiceCert: filepath.Join(dir, "sb", "service_cert.pem"),
 		Members: []string{filepath.Join(dir, "sb", "member0"), filepath.Join(dir, "sb", "member1")},
 	}}
-	before, after, _ := strings.Cut(harness.ReadText(t, testkit.Repo("docs/develop/example-four-eyes.md")), "<!-- browser -->")
+	before, after, _ := strings.Cut(harness.ReadText(t, testkit.Repo("examples/four-eyes/README.md")), "<!-- browser -->")
 	script := harness.StopJobs + eyesCommands(before) + "node \"$TEST_SCRIPT\" http://127.0.0.1:8080/app/\n" + eyesCommands(after)
 	// The page makes its own Python environment. That of the tests would hide a package that the page omits.
 	env := append(s.env(), "PIP_CONSTRAINT="+testkit.Repo("tools", "python", "client-requirements.txt"),

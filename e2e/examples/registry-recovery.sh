@@ -1,4 +1,4 @@
-# Continues docs/develop/example-registry.md, with its functions and files. The service is recovered from a
+# Continues examples/registry/README.md, with its functions and files. The service is recovered from a
 # copy of the ledger that lacks the last entry.
 mkdir -p new/snapshots
 cp -r sb/ledger new/

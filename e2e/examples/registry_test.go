@@ -37,7 +37,7 @@ func TestRegistry(t *testing.T) {
 func TestRegistryPage(t *testing.T) {
 	tier.Search(t, "make long") // CI has TestRegistrySources
 	bin := withPyscitt(t)
-	page, err := os.ReadFile(testkit.Repo("docs/develop/example-registry.md"))
+	page, err := os.ReadFile(testkit.Repo("examples/registry/README.md"))
 	if err != nil {
 		t.Fatal(err)
 	}

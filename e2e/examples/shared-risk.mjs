@@ -1,4 +1,4 @@
-// Follows "Try it" of docs/develop/example-shared-risk.md: its commands as they are, and its steps in Chromium.
+// Follows "Try it" of examples/shared-risk/README.md: its commands as they are, and its steps in Chromium.
 import assert from 'node:assert/strict'
 import { execFileSync, spawn } from 'node:child_process'
 import { once } from 'node:events'
@@ -6,7 +6,7 @@ import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { check, launch, look, service, visit } from './harness.mjs'
 
-const manual = readFileSync(join(import.meta.dirname, '../../docs/develop/example-shared-risk.md'), 'utf8')
+const manual = readFileSync(join(import.meta.dirname, '../../examples/shared-risk/README.md'), 'utf8')
 const blocks = [...manual.matchAll(/^```sh\n(.*?)\n```/gms)].map(found => found[1])
 const env = { ...process.env, npm_config_prefer_offline: 'true', SYNOD_URL: '', SYNOD_SERVICE_CERT: '' }
 const project = join(process.argv[2], 'risk')

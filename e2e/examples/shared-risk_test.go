@@ -17,7 +17,7 @@ import (
 
 func TestSharedRiskSources(t *testing.T) { checkSources(t, "shared-risk") }
 
-// TestSharedRiskFollowsItsPage follows docs/develop/example-shared-risk.md, which also starts the service.
+// TestSharedRiskFollowsItsPage follows examples/shared-risk/README.md, which also starts the service.
 func TestSharedRiskFollowsItsPage(t *testing.T) {
 	tier.Search(t, "make long") // CI has TestSharedRiskBudgetHoldsInARace
 	t.Parallel()

@@ -30,7 +30,7 @@ func TestGuidesPrintWhatTheyShow(t *testing.T) {
 	}{
 		{page: "docs/start/first-application.md", needs: []string{"curl"}},
 		{page: "docs/start/tutorial.md", needs: []string{"curl"}, network: "notes"},
-		{page: "docs/develop/example-invoices.md", needs: []string{"curl"}},
+		{page: "examples/invoices/README.md", needs: []string{"curl"}},
 		{page: "docs/govern/vote.md"},
 		{page: "docs/govern/audit.md"},
 		{page: "docs/govern/hardware-keys.md", needs: []string{"mkdir", "jq", "softhsm2-util", "pkcs11-tool"}, network: "bank"},

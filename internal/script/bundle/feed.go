@@ -10,7 +10,7 @@ import (
 	"synod/internal/script/feedspec"
 )
 
-// feedWhere is the place of an endpoint's feed in app.json; see docs/develop/feeds.md.
+// feedWhere is the place of an endpoint's feed in app.json; see docs/develop/history.md#offer-a-feed.
 func (e endpoint) feedWhere() string { return e.where + ".openapi." + feedspec.Extension }
 
 // feed returns nil if the endpoint is no feed, or checkFeed refuses it.

@@ -35,7 +35,9 @@ func TestGuide(t *testing.T) {
 	tier.Check(t)
 	texts := files{"app.json": `{"endpoints":{"/orders":{
 		"post":{"js_module":"app.js","js_function":"add","mode":"readwrite","authn_policies":["user_cert"]},
-		"get":{"js_module":"app.js","js_function":"newest","mode":"readonly","authn_policies":["user_cert"]}}}}`}
+		"get":{"js_module":"app.js","js_function":"newest","mode":"readonly","authn_policies":["user_cert"]}},
+		"/prices":{"put":{"js_module":"app.js","js_function":"mend","mode":"readwrite","authn_policies":["user_cert"]}},
+		"/prices/failures":{"get":{"js_module":"app.js","js_function":"failures","mode":"readonly","authn_policies":["user_cert"]}}}}`}
 	page := testkit.Must(os.ReadFile(testkit.Repo("docs/develop/data.md")))
 	for _, block := range regexp.MustCompile("(?s)```ts\n// (\\S+)\n(.*?)```").FindAllStringSubmatch(string(page), -1) {
 		texts[block[1]] += block[2]

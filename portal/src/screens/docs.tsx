@@ -1,4 +1,4 @@
-// The documentation of this release: the Markdown files of docs, as the build packs them.
+// The documentation of this release: the Markdown files of docs and some READMEs, as the build packs them.
 import { useQuery } from '@tanstack/react-query'
 import { lexer } from 'marked'
 import { useEffect, useMemo, type ReactNode } from 'react'
@@ -48,9 +48,7 @@ export function target(href: string, page: string, docs: Docs): string | undefin
   if (/^https?:/.test(href)) return href
   const [file, anchor] = href.split('#') as [string, string | undefined]
   const at = file
-    ? new URL(file, `http://x/docs/${page}`).pathname
-        .replace(/^\/docs\/(docs\/)?/, '')
-        .replace(/(^index)?\.md$|\/$/, '')
+    ? new URL(file, `http://x/docs/${page}`).pathname.replace(/^\/(docs\/){0,2}/, '').replace(/(^index)?\.md$|\/$/, '')
     : page
   if (!(at in docs) && !Object.keys(docs).some(d => d.startsWith(`${at}/`))) return undefined
   return `/docs/${at}${anchor ? `#${anchor}` : ''}`
@@ -154,7 +152,7 @@ const sectionOf = (page: string, index: string) =>
   index
     .split(/^## /m)
     .slice(1)
-    .find(part => part.includes(`](${page}.md`))
+    .find(part => part.includes(`](${page}.md`) || part.includes(`](../${page}.md`))
     ?.split('\n')[0]
 
 // Results lists the pages that have all words, best first, with the line that has the first one.

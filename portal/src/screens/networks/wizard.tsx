@@ -213,7 +213,7 @@ export function Wizard() {
               {!['ledger', 'sample', 'customImage'].includes(n.app) && (
                 <p className="hint">
                   This example has a page for its users.{' '}
-                  <a href={`/portal/docs/develop/example-${n.app}`} target="_blank" rel="noreferrer">
+                  <a href={`/portal/docs/examples/${n.app}/README`} target="_blank" rel="noreferrer">
                     Read how it works
                   </a>
                   .
