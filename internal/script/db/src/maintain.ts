@@ -3,7 +3,7 @@ import type { Migration } from 'synod:db'
 import { judgeRow, planRow, type Verdict } from './check'
 import type { Definition } from './definition'
 import { type IndexShare, pack } from './envelope'
-import { DUPLICATE, FAULTS, noteFault, noteFutureTuple } from './findings'
+import { DUPLICATE, FAULTS, noteFault, noteFutureTuple, otherHolder, tuplesOf } from './findings'
 import { countsAs } from './row'
 import {
   loadProgress,
@@ -122,7 +122,7 @@ class Step {
     if (other) noteFault(table, DUPLICATE, other)
     if (!plan) {
       verifyRow(table, state, key, stored)
-      return { ...verdict, bytes: 0 }
+      return { ...verdict, bytes: this.reserveTuples(key, stored) }
     }
     progress.differs ||= plan.differs
     let bytes = 0
@@ -136,6 +136,24 @@ class Step {
       }
     }
     return { ...verdict, bytes }
+  }
+
+  /** The write that mends a failing row may keep its unique tuples, so no other row may take them meanwhile. */
+  private reserveTuples(key: ArrayBuffer, stored: ArrayBuffer): number {
+    const { table, state } = this
+    let bytes = 0
+    for (const view of table.views) {
+      if (!view.unique || state.views[view.id].status !== 'building') continue
+      for (const tuple of tuplesOf(table, view, key, stored)) {
+        noteFutureTuple(table, view, tuple, key)
+        bytes += tuple.length / 2 + 2 * key.byteLength
+        const other = otherHolder(table, view, tuple, hexOf(key))
+        if (!other) continue
+        noteFault(table, DUPLICATE, key)
+        noteFault(table, DUPLICATE, other)
+      }
+    }
+    return bytes
   }
 
   /** Forgets the faults that have been mended, and returns whether none is left. */

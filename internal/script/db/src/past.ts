@@ -36,7 +36,8 @@ export function changesOf(table: Definition, change: Change): Changed[] {
 }
 
 function writeOf(table: Definition, change: Change, key: ArrayBuffer, value: ArrayBuffer) {
-  const { version, writtenAt, from = Math.max(1, version - 1) } = envelopeOf(value)
+  // A rewrite of 0.4.0 may have spanned any number of versions.
+  const { version, writtenAt, from = 1 } = envelopeOf(value)
   const rewritten = writtenAt !== undefined
   // A new index would else send each row to each follower again. But a rewrite stands in for what is left out below.
   if (rewritten && !lacksUpgrade(table, from, version)) return undefined
