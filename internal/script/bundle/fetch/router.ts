@@ -70,8 +70,12 @@ function build(router: Router): void {
   Object.defineProperty(router, 'activeRouter', { value: copy.activeRouter, configurable: true })
 }
 
+// synod:db uses the hook too.
+const earlierHook = Reflect.get(globalThis, 'synod.beforeSnapshot')
+
 // Nodes after 0.3.0 call this when all modules are evaluated, unless one of them has had an effect.
 Reflect.set(globalThis, 'synod.beforeSnapshot', () => {
+  earlierHook?.()
   phase.isLoading = false
   for (const router of unbuilt) {
     try {
