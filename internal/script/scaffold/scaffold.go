@@ -116,6 +116,7 @@ func ccfAppFiles(p Project) (map[string]string, error) {
 		return nil, err
 	}
 	delete(files, "types/ccf.d.ts")
+	delete(files, "types/synod-engine.d.ts")
 	return files, addFiles(files, "src", templates, "templates/ccf-app/*")
 }
 

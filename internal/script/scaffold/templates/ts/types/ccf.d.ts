@@ -199,22 +199,58 @@ declare const ccf: {
   };
 };
 
+/** The global object `snp_attestation`. */
+declare const snp_attestation: {
+  /** Verifies an SEV-SNP report, and returns its fields under the names that CCF gives them. */
+  verifySnpAttestation(evidence: ArrayBuffer, endorsements: ArrayBuffer, uvmEndorsements?: ArrayBuffer, endorsedTcb?: string): { attestation: Record<"report_data" | "measurement" | "host_data", ArrayBuffer> & Record<string, unknown>; uvm_endorsements?: { did: string; feed: string; svn: string } };
+};
+
 /** The argument of an endpoint's function. */
 interface EndpointRequest {
   /** HTTP method, in capital letters. */
   readonly method: string;
   /** Path without the query. */
   readonly path: string;
+  /** Path and query. */
+  readonly url: string;
+  /** The endpoint's path as app.json has it, after the prefix, such as `/app/notes/{id}`. */
+  readonly route: string;
+  /** The header field Host, which the caller chooses. */
+  readonly hostname: string | null;
   /** Query without the question mark. It is decoded, unless the endpoint's openapi object has "x-synod-raw-query": true. */
   readonly query: string;
   /** Header fields; names are in lower case. */
   readonly headers: Record<string, string>;
-  /** Parameters in the path, such as id in `/notes/{id}`. */
+  /** Parameters in the path, such as id in `/notes/{id}`. They are not decoded: use `decodeURIComponent`. */
   readonly params: Record<string, string>;
   /** Body. */
   readonly body: { text(): string; json<T = unknown>(): T; arrayBuffer(): ArrayBuffer };
-  /** Authentication policy that accepted the caller, the caller's ID, and the data that members have recorded for the caller. */
-  readonly caller: { readonly policy: string; readonly id?: string; readonly data?: unknown };
+  /** Who calls. */
+  readonly caller: EndpointCaller;
+}
+
+/** The caller of an endpoint. Its members depend on the policy. */
+interface EndpointCaller {
+  /** Authentication policy that accepted the caller. With `all_of`, it is an array of their names. */
+  readonly policy: string;
+  /** ID of a user or member. */
+  readonly id?: string;
+  /** Data that members have recorded for a user or member. */
+  readonly data?: unknown;
+  /** The caller's certificate, PEM. */
+  readonly cert?: string;
+  /** With the policy `jwt`: the issuer of the key that has verified the token, and the token's header and claims. With `all_of`, they are in `jwt.jwt`. */
+  readonly jwt?: { readonly keyIssuer: string; readonly header: Record<string, unknown>; readonly payload: Record<string, unknown>; readonly jwt?: EndpointCaller["jwt"] };
+  /** With the policy `user_cose_sign1`: the signed content. */
+  readonly cose?: { readonly content: ArrayBuffer };
+  /** With `all_of`: the caller by this policy. */
+  readonly user_cert?: EndpointCaller;
+  /** With `all_of`: the caller by this policy. */
+  readonly member_cert?: EndpointCaller;
+  /** With `all_of`: the caller by this policy. */
+  readonly any_cert?: EndpointCaller;
+  /** With `all_of`: the caller by this policy. */
+  readonly user_cose_sign1?: EndpointCaller;
 }
 
 /** The result of an endpoint's function. */
