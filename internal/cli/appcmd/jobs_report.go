@@ -30,10 +30,11 @@ type jobResult struct {
 	Steps int    `json:"steps"`
 	Done  bool   `json:"done"`
 	Error string `json:"error,omitempty"`
+	jobs.Progress
 }
 
 func resultOf(e jobs.Event) jobResult {
-	result := jobResult{Name: e.Job, Steps: e.Steps, Done: e.Done}
+	result := jobResult{Name: e.Job, Steps: e.Steps, Done: e.Done, Progress: e.Progress}
 	if e.Err != nil {
 		result.Error = e.Err.Error()
 	}
@@ -47,6 +48,8 @@ func (r jobResult) String() string {
 		return fmt.Sprintf("%s: done in %s", r.Name, steps)
 	case r.Error != "":
 		return fmt.Sprintf("%s: failed after %s", r.Name, steps)
+	case r.Phase != "":
+		return fmt.Sprintf("%s: %s so far (%s)", r.Name, steps, r.Text())
 	}
 	return fmt.Sprintf("%s: %s so far", r.Name, steps)
 }
@@ -56,8 +59,15 @@ func (r *jobReport) list(ctx context.Context, node jobs.Node) error {
 	if err != nil {
 		return err
 	}
+	for _, job := range all {
+		if job.Phase == jobs.PhaseFailed {
+			command.Warn(r.env, "%s: %s", job.Name, jobs.FailedAdvice)
+		}
+	}
 	return command.PrintList(r.printer, all, []string{"job", "due"}, func(job jobs.Job) []string {
 		switch {
+		case job.Due && job.Phase != "":
+			return []string{job.Name, "now (" + job.Text() + ")"}
 		case job.Due:
 			return []string{job.Name, "now"}
 		case job.NextMS == nil:

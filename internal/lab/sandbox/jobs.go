@@ -1,8 +1,10 @@
 package sandbox
 
 import (
+	"cmp"
 	"context"
 	"fmt"
+	"io"
 	"sync"
 	"time"
 
@@ -12,6 +14,9 @@ import (
 
 // deployCheck is how soon the jobs of a new deployment begin, whoever has deployed it.
 const deployCheck = 250 * time.Millisecond
+
+// progressEvery is the time between two lines about a table's job.
+const progressEvery = 2 * time.Second
 
 // startJobs calls the application's jobs until stop. It uses the first node, which runs as long as the sandbox.
 func (r *service) startJobs(ctx context.Context) (stop func(), err error) {
@@ -30,7 +35,7 @@ func (r *service) startJobs(ctx context.Context) (stop func(), err error) {
 	options := jobs.Options{
 		Dial:     func(context.Context) (jobs.Node, error) { return launcher.Dial(r.url, r.certificate) },
 		Checksum: func(ctx context.Context) (uint32, error) { return jobs.Checksum(ctx, idle) },
-		Interval: deployCheck, OnEvent: r.s.showJob,
+		Interval: deployCheck, OnEvent: (&jobPrinter{out: r.s.Messages, shown: map[string]time.Time{}}).show,
 	}
 	ctx, cancel := context.WithCancel(ctx)
 	var running sync.WaitGroup
@@ -43,14 +48,24 @@ func (r *service) startJobs(ctx context.Context) (stop func(), err error) {
 	}, nil
 }
 
-// showJob prints failures, and the start and the end of long jobs. Short ones would fill the terminal.
-func (s *sandbox) showJob(e jobs.Event) {
+// jobPrinter shows jobs in the terminal.
+type jobPrinter struct {
+	out   io.Writer
+	shown map[string]time.Time // when a running job had its last line
+}
+
+// show prints failures, and the start, the progress and the end of long jobs. Short ones would fill the terminal.
+func (p *jobPrinter) show(e jobs.Event) {
 	switch {
 	case e.Err != nil:
-		_, _ = fmt.Fprintf(s.Messages, "warning: %s\n", e.Err)
+		_, _ = fmt.Fprintf(p.out, "warning: %s\n", e.Err)
 	case e.Steps == 1 && !e.Done:
-		_, _ = fmt.Fprintf(s.Messages, "job %s: running\n", e.Job)
+		p.shown[e.Job] = time.Now()
+		_, _ = fmt.Fprintf(p.out, "job %s: %s\n", e.Job, cmp.Or(e.Progress.Text(), "running"))
 	case e.Steps > 1 && e.Done:
-		_, _ = fmt.Fprintf(s.Messages, "job %s: done in %d steps\n", e.Job, e.Steps)
+		_, _ = fmt.Fprintf(p.out, "job %s: done in %d steps\n", e.Job, e.Steps)
+	case e.Progress.Phase != "" && time.Since(p.shown[e.Job]) >= progressEvery:
+		p.shown[e.Job] = time.Now()
+		_, _ = fmt.Fprintf(p.out, "job %s: %s\n", e.Job, e.Progress.Text())
 	}
 }

@@ -13,6 +13,8 @@ const (
 	// listMin and listMax bound the time between two lists. A deployment and the end of a job cause one at once.
 	listMin = 100 * time.Millisecond
 	listMax = time.Minute
+	// progressEvery is the time between two lists while a table's job advances.
+	progressEvery = time.Second
 	// declinedMax is the longest pause for a job that is listed as due, but does not run: it waits for another one.
 	declinedMax = 10 * time.Second
 	// stuckPause is reached when a job has declined four times in a row. Once proves nothing: another caller
@@ -39,6 +41,7 @@ type application struct {
 	checksum uint32
 	hasJobs  bool
 	listAt   time.Time // zero: the queue is out of date
+	listedAt time.Time
 }
 
 // turn takes at most one step. It returns the time until there is more to do.
@@ -86,6 +89,8 @@ func (c *caller) refresh(ctx context.Context) error {
 		}
 	}
 	c.queue.update(due)
+	c.queue.noteProgress(all)
+	c.app.listedAt = time.Now()
 	c.app.listAt = time.Now().Add(max(time.Duration(soonestMS)*time.Millisecond, listMin))
 	return nil
 }
@@ -126,8 +131,7 @@ func (c *caller) checksum(ctx context.Context) (uint32, error) {
 func (c *caller) advance(ctx context.Context, e *entry) {
 	ran, more, err := step(ctx, c.node, e.name)
 	if err != nil {
-		c.fail(ctx, Event{Job: e.name, Steps: e.steps}, &e.retry, fmt.Errorf("the job %s has failed: %w", e.name, err))
-		e.stuck = e.failure != nil
+		c.failStep(ctx, e, err)
 		return
 	}
 	if !ran { // another caller has finished it, or it waits for another job
@@ -137,10 +141,29 @@ func (c *caller) advance(ctx context.Context, e *entry) {
 		return
 	}
 	c.queue.advanced(e)
+	if !more || e.progress.Phase == PhaseFailed { // after this step, the phase no longer holds
+		e.progress = Progress{}
+		c.app.listAt = time.Time{}
+	}
+	if e.progress.Phase != "" && time.Since(c.app.listedAt) >= progressEvery {
+		c.app.listAt = time.Time{}
+	}
 	if !more {
 		c.finish(e)
 	}
-	c.report(Event{Job: e.name, Steps: e.steps, Done: !more})
+	c.report(Event{Job: e.name, Steps: e.steps, Done: !more, Progress: e.progress})
+}
+
+// failStep asks for the phase of a table's job first, because the last list may be from before the failure.
+func (c *caller) failStep(ctx context.Context, e *entry, err error) {
+	err = fmt.Errorf("the job %s has failed: %w", e.name, err)
+	if e.progress.Phase != "" && !isTemporary(err) {
+		all, _ := list(ctx, c.node) // without a list, the last known phase stays
+		c.queue.noteProgress(all)
+		err = e.progress.explain(err)
+	}
+	c.fail(ctx, Event{Job: e.name, Steps: e.steps, Progress: e.progress}, &e.retry, err)
+	e.stuck = e.failure != nil
 }
 
 func (c *caller) finish(e *entry) {

@@ -29,6 +29,7 @@ type mock struct {
 	left      map[string]int       // the steps that each job needs
 	dueAt     map[string]time.Time // of jobs that are not due yet
 	status    map[string]int       // of jobs that fail; with 200, a job declines
+	progress  func(name string) Progress
 	downUntil time.Time
 	undo      int // number of steps that an election will undo
 	overtaken int // number of steps that another caller will take first
@@ -119,6 +120,9 @@ func (m *mock) list() []Job {
 		if m.left[name] != 0 {
 			job.NextMS = new(float64(max(time.Until(m.dueAt[name]), 0).Milliseconds()))
 			job.Due = *job.NextMS == 0
+		}
+		if job.Due && m.progress != nil {
+			job.Progress = m.progress(name)
 		}
 		all = append(all, job)
 	}

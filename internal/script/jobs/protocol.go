@@ -49,6 +49,7 @@ type Job struct {
 	Due  bool   `json:"due"`
 	// NextMS is the time until the job is due, in milliseconds; nil if no such time is known.
 	NextMS *float64 `json:"next_ms,omitempty"`
+	Progress
 }
 
 // List returns the jobs of the deployed application. It takes no step.
@@ -96,7 +97,11 @@ func hasJobs(ctx context.Context, node Node) (bool, error) {
 
 func list(ctx context.Context, node Node) ([]Job, error) {
 	var out struct {
-		Jobs []Job `json:"jobs"`
+		Jobs []struct {
+			Job
+			Phase   any `json:"phase"`
+			Percent any `json:"percent"`
+		} `json:"jobs"`
 	}
 	err := call(ctx, node, http.MethodGet, route, &out)
 	switch {
@@ -108,14 +113,17 @@ func list(ctx context.Context, node Node) ([]Job, error) {
 		return nil, fmt.Errorf("%w: it lists %d jobs, and the limit is %d", errProtocol, len(out.Jobs), jobsMax)
 	}
 	seen := map[string]bool{}
+	all := make([]Job, len(out.Jobs))
 	for i, job := range out.Jobs {
 		leavesPath := strings.Trim(job.Name, ".") == ""
 		if !nameForm.MatchString(job.Name) || leavesPath || seen[job.Name] {
 			return nil, fmt.Errorf("%w: job number %d needs a name of its own that matches %s", errProtocol, i+1, nameForm)
 		}
 		seen[job.Name] = true
+		all[i] = job.Job
+		all[i].Progress = progressOf(job.Phase, job.Percent)
 	}
-	return out.Jobs, nil
+	return all, nil
 }
 
 // step takes one step of a job, if the application finds it due.

@@ -43,8 +43,9 @@ func (r *retry) postpone(err error, pauseMax time.Duration) {
 // entry is a due job.
 type entry struct {
 	retry
-	name  string
-	steps int // committed since it became due
+	name     string
+	steps    int // committed since it became due
+	progress Progress
 	// stuck: it has failed or keeps declining, and no other job has advanced since, which could have mended that.
 	stuck bool
 }
@@ -62,6 +63,16 @@ func (q *queue) update(due []string) {
 	for _, name := range due {
 		if !slices.ContainsFunc(*q, func(e *entry) bool { return e.name == name }) {
 			*q = append(*q, &entry{name: name})
+		}
+	}
+}
+
+// noteProgress gives each job the progress that a list has for it.
+func (q *queue) noteProgress(all []Job) {
+	for _, e := range *q {
+		i := slices.IndexFunc(all, func(job Job) bool { return job.Name == e.name })
+		if i >= 0 {
+			e.progress = all[i].Progress
 		}
 	}
 }

@@ -44,6 +44,8 @@ type Event struct {
 	Steps int    // that this caller has committed since the job became due
 	Done  bool   // this step was the last
 	Err   error  // it names the job
+	// Progress is from the latest list, which may be a second old. It is zero if Done is set.
+	Progress Progress
 }
 
 // Drain calls the due jobs until each has finished, or cannot advance. It returns the errors of those that fail.

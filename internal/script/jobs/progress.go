@@ -1,0 +1,60 @@
+package jobs
+
+import (
+	"fmt"
+	"math"
+	"slices"
+)
+
+// The phases of a table's job.
+const (
+	PhaseCheck   = "check"
+	PhaseFailed  = "failed"
+	PhaseRewrite = "rewrite"
+)
+
+// FailedAdvice is for a table's job in PhaseFailed.
+const FailedAdvice = "Some rows do not pass the job's check, so it has changed no row. " +
+	"List them with the table's failures(). Then mend them, deploy corrected code, or roll back"
+
+// Progress is how far a table's job has come. It is zero for other jobs, and for bundles of 0.4.0.
+type Progress struct {
+	Phase   string `json:"phase,omitempty"`
+	Percent *int   `json:"percent,omitempty"` // within the phase
+}
+
+// progressOf returns zero unless the application's values are valid. Progress is only shown, so a
+// phase that this release does not know must not keep the job from running.
+func progressOf(phase, percent any) Progress {
+	name, _ := phase.(string)
+	number, isNumber := percent.(float64)
+	isPercent := isNumber && number >= 0 && number <= 100 && number == math.Trunc(number)
+	if !isPercent || !slices.Contains([]string{PhaseCheck, PhaseFailed, PhaseRewrite}, name) {
+		return Progress{}
+	}
+	return Progress{Phase: name, Percent: new(int(number))}
+}
+
+// Text returns words such as "checking rows, 40%", or "" for the zero value.
+func (p Progress) Text() string {
+	switch p.Phase {
+	case PhaseCheck:
+		return fmt.Sprintf("checking rows, %d%%", *p.Percent)
+	case PhaseRewrite:
+		return fmt.Sprintf("rewriting rows, %d%%", *p.Percent)
+	case PhaseFailed:
+		return "some rows fail the check"
+	}
+	return ""
+}
+
+// explain adds the progress to the error of a step.
+func (p Progress) explain(err error) error {
+	switch p.Phase {
+	case "":
+		return err
+	case PhaseFailed:
+		return fmt.Errorf("%w. %s", err, FailedAdvice)
+	}
+	return fmt.Errorf("%w (%s)", err, p.Text())
+}
