@@ -89,13 +89,19 @@ func summary(p *command.Printer, results []unittest.Result, took time.Duration) 
 }
 
 // scriptPrinter is a log that shows only what scripts print.
-type scriptPrinter struct{ env *command.Env }
+type scriptPrinter struct {
+	env      *command.Env
+	warnings unittest.Warnings
+}
 
 // Enabled takes everything.
 func (*scriptPrinter) Enabled(context.Context, slog.Level) bool { return true }
 
 // Handle prints the record's text.
 func (h *scriptPrinter) Handle(_ context.Context, r slog.Record) error {
+	if h.warnings.Take(r.Message, func(text string) { command.Warn(h.env, "%s", text) }) {
+		return nil
+	}
 	_, err := fmt.Fprintf(h.env.Stderr, "console: %s\n", strings.TrimRight(r.Message, "\n"))
 	return err
 }

@@ -13,6 +13,7 @@ import (
 	"synod/internal/base/hint"
 	"synod/internal/crypto/identity"
 	"synod/internal/script/sourcemap"
+	"synod/internal/script/unittest"
 	"synod/internal/store/wholefile"
 )
 
@@ -66,7 +67,8 @@ type sandbox struct {
 	native bool     // App is a binary
 	// mapper maps lines of the application that was built last to its sources; nil for a
 	// bundle.json.
-	mapper atomic.Pointer[sourcemap.Mapper]
+	mapper   atomic.Pointer[sourcemap.Mapper]
+	warnings unittest.Warnings
 }
 
 // Run starts a service, opens it, calls opened, and serves until ctx ends. It changes the

@@ -43,6 +43,7 @@ func (s *sandbox) build(ctx context.Context) ([]byte, error) {
 		return nil, err
 	}
 	s.mapper.Store(mapper)
+	s.warnings.Forget() // the new code may not have mended their cause
 	return text, nil
 }
 
@@ -77,15 +78,21 @@ func (h *scriptLog) Handle(ctx context.Context, r slog.Record) error {
 		return true
 	})
 	if tag == "app" {
-		text := r.Message
-		if m := h.s.mapper.Load(); m != nil {
-			text = m.Trace(text)
-		}
-		// An exception's record is its reason, a colon and its trace.
-		text = strings.ReplaceAll(strings.TrimRight(text, "\n"), ":     at ", "\n    at ")
-		fmt.Fprintf(h.s.Messages, "app: %s\n", text)
+		h.show(r.Message)
 	}
 	return h.Handler.Handle(ctx, r)
+}
+
+func (h *scriptLog) show(text string) {
+	if h.s.warnings.Take(text, func(warning string) { _, _ = fmt.Fprintf(h.s.Messages, "warning: %s\n", warning) }) {
+		return
+	}
+	if m := h.s.mapper.Load(); m != nil {
+		text = m.Trace(text)
+	}
+	// An exception's record is its reason, a colon and its trace.
+	text = strings.ReplaceAll(strings.TrimRight(text, "\n"), ":     at ", "\n    at ")
+	fmt.Fprintf(h.s.Messages, "app: %s\n", text)
 }
 
 // WithAttrs keeps the tag in view.

@@ -8,7 +8,7 @@
 // Each test has its own store. Calls of the application use its endpoints and policies,
 // each in its own transaction. ccf.kv in a test sees the committed writes.
 //
-// Load uses the same parts to check that a bundle's modules load.
+// Load uses the same parts to check that a bundle's modules load, and Describe to learn its tables and jobs.
 //
-// Reading order: run.go, service.go, harness.js, load.go, probe.js, routes.go.
+// Reading order: run.go, service.go, harness.js, load.go, probe.js, routes.go, describe.go.
 package unittest

@@ -126,18 +126,27 @@ function dueJobs() {
   return listed.json().jobs.filter((job) => job.due);
 }
 
-function runJobStep(name) {
+function runJobStep({ name, phase }) {
   const response = send("POST", `${jobsPath}/${name}`);
-  if (response.status !== 200) throw new Error(`the job ${name} has failed: ${response.cause || decodeResponse(response).text()}`);
+  if (response.status === 200) return;
+  const advice = phase === "failed" ? ". It has changed no row, and the table's failures() lists the rows that fail" : "";
+  throw new Error(`the job ${name} has failed: ${response.cause || decodeResponse(response).text()}${advice}`);
 }
 
 function runJobs() {
   clock.advance(0); // while time passes, a frequent job would always be due again
+  const reached = new Set();
   for (let steps = 0; ; steps++) {
     const due = dueJobs();
     if (due.length === 0) return;
+    // A large table needs many steps, so the count begins again whenever its job comes further.
+    for (const { name, phase, percent } of due) {
+      const progress = `${name} ${phase} ${percent}`;
+      if (phase !== undefined && !reached.has(progress)) steps = 0;
+      reached.add(progress);
+    }
     if (steps === jobStepsMax) throw new Error(`the job ${due[0].name} is still due after ${jobStepsMax} steps: does it always return more?`);
-    for (const job of due) runJobStep(job.name);
+    for (const job of due) runJobStep(job);
   }
 }
 

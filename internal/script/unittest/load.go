@@ -11,6 +11,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"time"
 
 	"synod"
 	"synod/app"
@@ -29,6 +30,18 @@ const probeName = "/synod/probe.js"
 // probeHeapMax bounds the heap of a module that needs more than the default.
 const probeHeapMax = 512 << 20
 
+// probeTimeMax bounds the loading of a module.
+const probeTimeMax = 20 * time.Second
+
+// probeTime ends just after the deadline of ctx, because a context does not interrupt a script.
+func probeTime(ctx context.Context) time.Duration {
+	deadline, ok := ctx.Deadline()
+	if !ok {
+		return probeTimeMax
+	}
+	return min(probeTimeMax, max(time.Until(deadline), 0)+2*time.Millisecond)
+}
+
 // declared is an endpoint of app.json.
 type declared struct {
 	method, path string
@@ -40,6 +53,7 @@ type loaded struct {
 	UsedStore     bool
 	Reason, Trace string
 	Exports       map[string]export
+	Description   json.RawMessage // only of describeModule
 }
 
 type export struct {
@@ -152,7 +166,8 @@ func (s *service) probe(module string, functions []string, heapBytes int64) (*lo
 	tx.Put(tables.Modules, []byte(probeName), []byte(probeSource))
 	tx.Put(tables.Endpoints, []byte("POST "+probeName), []byte(`{"js_module":"`+probeName+`","js_function":"probe","authn_policies":[]}`))
 	// Here, compilation counts toward the limit. A busy machine must not fail a good bundle.
-	tx.Put(tables.JSRuntime, tables.UnitKey(), fmt.Appendf(nil, `{"max_heap_bytes":%d,"max_stack_bytes":1048576,"max_execution_time_ms":20000,"return_exception_details":true}`, heapBytes))
+	tx.Put(tables.JSRuntime, tables.UnitKey(), fmt.Appendf(nil, `{"max_heap_bytes":%d,"max_stack_bytes":1048576,"max_execution_time_ms":%d,"return_exception_details":true}`,
+		heapBytes, probeTime(s.ctx).Milliseconds()))
 	body, err := json.Marshal(map[string]any{"module": "/" + module, "functions": functions})
 	if err != nil {
 		return nil, err

@@ -17,6 +17,7 @@ export async function probe(request) {
   }
   try {
     const exports = await import(module);
+    if (module === "/synod/describe.js") found.description = exports.description;
     for (const name of functions) {
       const f = exports[name];
       const routes = f?.fetchRoutes;
