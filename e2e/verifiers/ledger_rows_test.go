@@ -163,7 +163,14 @@ func appHistory(c *cell) {
 	_, value := c.verify("app", "rollback", "--list", "--ledger", c.ledgerDir(), "--url", c.bank.url)
 	c.claimWhole()
 	for _, application := range listAt(value) {
-		c.claim("application", at(application, "transaction_id"))
+		id := at(application, "transaction_id")
+		_, isTrue := c.owner.facts[statement([]any{"application", id})]
+		switch {
+		case at(application, "trusted") != nil:
+			c.claim("application", id)
+		case !isTrue: // it is newer than the files, and shown as the node's word
+			c.fault("it shows an application at %v, where none was deployed", id)
+		}
 	}
 }
 

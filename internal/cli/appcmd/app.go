@@ -20,9 +20,11 @@ import (
 	"synod/internal/cli/forwardcmd"
 	"synod/internal/cli/notecmd"
 	"synod/internal/cli/propose"
+	"synod/internal/member/appdiff"
 	"synod/internal/script/appsource"
 	"synod/internal/script/bundle"
 	"synod/internal/script/unittest"
+	"synod/internal/trust/evidence"
 	"synod/serve"
 )
 
@@ -144,6 +146,10 @@ Fails if a module throws while it loads, or if the nodes run a native
 application: they cannot run a deployed one. Also fails while a node is too old
 for the application; warns if it cannot learn a node's version.
 
+Says first what happens to the tables and jobs of synod:db, and warns of code
+that may not work on the stored rows. It proposes nevertheless: to see this
+before, use synod app diff.
+
 If the key is kept elsewhere, --cert and --digest-out write a request to be
 signed; see synod proposal submit.`,
 		Example: "  synod app deploy examples/logging-ts --as keys/member0 --as keys/member1",
@@ -166,14 +172,14 @@ signed; see synod proposal submit.`,
 		if err != nil {
 			return err
 		}
-		return deploy(cmd, n, p, off, *as, text, "deployed")
+		return deploy(cmd, n, p, off, *as, nil, text, "deployed")
 	}
 	return c
 }
 
 // deploy proposes a bundle and has the members vote for it, or writes the
-// proposal for a key that is elsewhere.
-func deploy(cmd *cobra.Command, n *command.Conn, p *command.Printer, off *propose.Offline, as []string, bundleJSON []byte, what string) error {
+// proposal for a key that is elsewhere. deployed is the present application, or nil if the caller has not read it.
+func deploy(cmd *cobra.Command, n *command.Conn, p *command.Printer, off *propose.Offline, as []string, deployed *evidence.Application, bundleJSON []byte, what string) error {
 	body, err := client.ProposalBody(setApp(bundleJSON))
 	if err != nil {
 		return err
@@ -182,6 +188,7 @@ func deploy(cmd *cobra.Command, n *command.Conn, p *command.Printer, off *propos
 		if err := noteNeeds(n.Env().Stderr, bundleJSON); err != nil {
 			return err
 		}
+		showMigration(cmd.Context(), n.Env(), deployed, bundleJSON)
 		return off.Write(cmd, p, "members/proposals:create", client.Message{Kind: client.KindProposal, Payload: body})
 	}
 	ctx, c, done, err := n.Dial(cmd.Context())
@@ -192,6 +199,9 @@ func deploy(cmd *cobra.Command, n *command.Conn, p *command.Printer, off *propos
 	if err == nil && !native {
 		err = checkNeeds(ctx, n.Env().Stderr, c, bundleJSON)
 	}
+	if err == nil && !native && deployed == nil {
+		deployed = readDeployed(ctx, n.Env(), c)
+	}
 	done()
 	if err != nil {
 		return err
@@ -200,6 +210,7 @@ func deploy(cmd *cobra.Command, n *command.Conn, p *command.Printer, off *propos
 		return hint.Add(errors.New("the nodes run a native application and ignore deployed JavaScript; nothing was proposed"),
 			"to change a native application, replace the nodes' binary. If it accepts JavaScript, deploy through its own endpoints (docs/develop/go.md)")
 	}
+	showMigration(cmd.Context(), n.Env(), deployed, bundleJSON)
 	prop, waits, err := propose.DecideAs(cmd, n, as, body)
 	if refused, ok := errors.AsType[*synod.Error](err); ok && refused.Status == http.StatusRequestEntityTooLarge {
 		return hint.Add(err, "deploy with --no-source for a smaller bundle, or raise the nodes' max_body_size")
@@ -211,6 +222,15 @@ func deploy(cmd *cobra.Command, n *command.Conn, p *command.Printer, off *propos
 		return waits.Print(p, propose.ResultOf(prop), "deployed")
 	}
 	return p.Line(propose.ResultOf(prop), "%s by proposal %s (transaction %s, %d bytes)", what, prop.ID, prop.TxID, len(bundleJSON))
+}
+
+// readDeployed warns and returns nil if the deployed application cannot be read.
+func readDeployed(ctx context.Context, env *command.Env, c *client.Client) *evidence.Application {
+	deployed, err := appdiff.FromService(ctx, c.Governance)
+	if err != nil {
+		command.Warn(env, "the deployed application cannot be read, so it is not known what happens to its tables and jobs: %s", err)
+	}
+	return deployed
 }
 
 // runsNative says whether the node runs a native application. Interfaces without

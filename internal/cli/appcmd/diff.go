@@ -25,8 +25,9 @@ func newAppDiff(env *command.Env) *cobra.Command {
 		Long: `Builds the application in a directory, or reads a bundle.json, and shows what a
 deployment would change: endpoints, and source files as a unified diff. If either
 side has no source, it compares the modules. Lines with ! change a dependency, or
-the authentication, the mode or the code of an endpoint. Exit code 0: the same
-endpoints and modules; 1: differences.`,
+the authentication, the mode or the code of an endpoint. The last lines say what
+happens to the tables and jobs of synod:db. Exit code 0: the same endpoints and
+modules; 1: differences.`,
 		Example: "  synod app diff examples/logging-ts --url https://127.0.0.1:8000 --service-cert service_cert.pem",
 		Args:    command.Args(cobra.ExactArgs(1)),
 	}
@@ -67,6 +68,7 @@ endpoints and modules; 1: differences.`,
 			return err
 		}
 		d := appdiff.Compare(before, after)
+		d.Migration = appdiff.PlanMigration(cmd.Context(), before, after)
 		if *modules {
 			d.Source = nil
 		}
@@ -113,6 +115,7 @@ func printDiff(p *command.Printer, d *appdiff.Diff, local *evidence.Application)
 		}
 		fmt.Fprintf(&out, "%s module %s\n%s", appdiff.Sign[m.Change], m.Module, m.Diff)
 	}
+	out.WriteString(d.Migration.Text())
 	_, err := io.WriteString(p.Out, out.String())
 	return err
 }

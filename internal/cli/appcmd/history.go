@@ -21,12 +21,18 @@ type deployment struct {
 	TxID      synod.TxID `json:"transaction_id"` // that deployed it
 	Digest    string     `json:"digest"`         // of endpoints and modules; "" if the application was removed
 	SizeBytes int        `json:"size_bytes"`     // of the modules
-	Trusted   *string    `json:"trusted"`        // the key that has signed it
+	Trusted   *string    `json:"trusted"`        // the key that has signed it; nil if a node has only told it
 	app       *evidence.Application
 }
 
-// deployments reads the deployments from a service's ledger files, oldest first, up to the last
-// signature of the trusted service. It fails unless the last one is the current application.
+// history replays the tables of the application.
+type history struct {
+	endpoints, modules map[string]string
+	past               []*deployment // oldest first
+}
+
+// deployments reads the deployments from a service's ledger files, up to the last signature of the trusted
+// service, and the later ones from a node. It fails unless they include the current application.
 func deployments(ctx context.Context, env *command.Env, n *command.Conn, dirs []string) ([]*deployment, error) {
 	if !n.Given() {
 		return nil, client.ErrNoServiceCertificate
@@ -35,7 +41,8 @@ func deployments(ctx context.Context, env *command.Env, n *command.Conn, dirs []
 	if err != nil {
 		return nil, err
 	}
-	past, result, err := replayDeployments(ctx, checker, dirs)
+	h := &history{endpoints: map[string]string{}, modules: map[string]string{}}
+	result, err := checker(ctx, ledgercheck.Options{Visit: h.addEntry}, dirs...)
 	if err != nil {
 		return nil, command.LedgerError(err)
 	}
@@ -48,52 +55,64 @@ func deployments(ctx context.Context, env *command.Env, n *command.Conn, dirs []
 	if err != nil {
 		return nil, err
 	}
-	present := &evidence.Application{}
-	if len(past) > 0 {
-		present = past[len(past)-1].app
-	}
-	if !appdiff.Compare(present, now).Equal {
-		return nil, hint.Add(fmt.Errorf("the ledger files do not contain the current application; they are signed up to %s", result.Good),
+	inFiles := len(h.past)
+	err = h.addRecent(ctx, cl, result.Good, now)
+	if err != nil && !h.endsWith(now) {
+		return nil, hint.Add(
+			fmt.Errorf("the ledger files do not contain the current application; they are signed up to %s, and the node has not told the rest: %s", result.Good, err.Error()),
 			"add newer ledger files with --ledger. A download has only complete files: the action trigger_ledger_chunk completes one")
 	}
 	command.NoteLedger(env, result)
-	return past, nil
+	if err != nil {
+		_, _ = fmt.Fprintf(env.Stderr, "note: deployments after %s may be missing, because the node has not told them: %s\n", result.Good, err)
+	}
+	if len(h.past) > inFiles {
+		_, _ = fmt.Fprintf(env.Stderr, "note: the files are signed up to %s. Later deployments are the node's word, as for synod app diff\n", result.Good)
+	}
+	return h.past, nil
 }
 
-// replayDeployments replays the tables of the application.
-func replayDeployments(ctx context.Context, checker ledgercheck.Checker, dirs []string) ([]*deployment, *ledgercheck.Report, error) {
-	var past []*deployment
-	endpoints, modules := map[string]string{}, map[string]string{}
-	visit := func(e ledgercheck.Entry) error {
-		written, err := kv.DecodeDomain(e.PublicMaps, true)
-		if err != nil {
-			return fmt.Errorf("public tables of %s: %w", e.TxID, err)
+// endsWith reports whether the last deployment has left an application.
+func (h *history) endsWith(app *evidence.Application) bool {
+	present := &evidence.Application{}
+	if len(h.past) > 0 {
+		present = h.past[len(h.past)-1].app
+	}
+	return appdiff.Compare(present, app).Equal
+}
+
+func (h *history) addEntry(e ledgercheck.Entry) error {
+	written, err := kv.DecodeDomain(e.PublicMaps, true)
+	if err != nil {
+		return fmt.Errorf("public tables of %s: %w", e.TxID, err)
+	}
+	return h.add(e.TxID, written, e.Trusted)
+}
+
+// add replays a transaction, and notes it if it has written the application.
+func (h *history) add(id synod.TxID, written []kv.MapWrites, trusted *string) error {
+	touched := false
+	for _, m := range written {
+		switch m.Name {
+		case tables.Endpoints:
+			replay(h.endpoints, m)
+		case tables.Modules:
+			replay(h.modules, m)
+		default:
+			continue
 		}
-		touched := false
-		for _, m := range written {
-			switch m.Name {
-			case tables.Endpoints:
-				replay(endpoints, m)
-			case tables.Modules:
-				replay(modules, m)
-			default:
-				continue
-			}
-			touched = true
-		}
-		if !touched {
-			return nil
-		}
-		d, err := newDeployment(e.TxID, endpoints, modules)
-		if err != nil {
-			return err
-		}
-		d.Trusted = e.Trusted
-		past = append(past, d)
+		touched = true
+	}
+	if !touched {
 		return nil
 	}
-	report, err := checker(ctx, ledgercheck.Options{Visit: visit}, dirs...)
-	return past, report, err
+	d, err := newDeployment(id, h.endpoints, h.modules)
+	if err != nil {
+		return err
+	}
+	d.Trusted = trusted
+	h.past = append(h.past, d)
+	return nil
 }
 
 func replay(rows map[string]string, m kv.MapWrites) {

@@ -16,7 +16,6 @@ import (
 	"synod/internal/cli/command"
 	"synod/internal/cli/propose"
 	"synod/internal/script/bundle"
-	"synod/internal/script/db"
 )
 
 func newAppRollback(env *command.Env) *cobra.Command {
@@ -25,13 +24,14 @@ func newAppRollback(env *command.Env) *cobra.Command {
 		Short: "Propose to redeploy an earlier application, and vote for it",
 		Long: `Finds earlier applications in the service's ledger files, proposes the previous
 one, or with --to the one that a transaction deployed, and votes for it as every
-member named. The files are verified against --service-cert. They must include
-the current application. --list shows the applications; --out writes the
-selected one as a bundle.json. Both propose nothing.
+member named. The files are verified against --service-cert. Deployments that
+are newer than the files come from the node. --list shows the applications;
+--out writes the selected one as a bundle.json. Both propose nothing.
 
-Runtime options and data of the application stay as they are. If the key is kept
-elsewhere, --cert and --digest-out write a request to be signed; see synod
-proposal submit.`,
+Runtime options and data of the application stay as they are. Like synod app
+deploy, the command says what happens to the tables and jobs of synod:db. If the
+key is kept elsewhere, --cert and --digest-out write a request to be signed; see
+synod proposal submit.`,
 		Example: `  synod app rollback --ledger ledger --list
   synod app rollback --ledger ledger --to 2.41 --as keys/member0 --as keys/member1`,
 		Args: command.Args(cobra.NoArgs),
@@ -88,19 +88,9 @@ proposal submit.`,
 		if err := loadModules(cmd.Context(), env.Stderr, text); err != nil { // the way back must stay open
 			fmt.Fprintf(env.Stderr, "warning: %s\n", err)
 		}
-		warnOfNewerRows(env, past[len(past)-1])
-		return deploy(cmd, n, p, off, *as, text, "rolled back to the application of "+chosen.TxID.String())
+		return deploy(cmd, n, p, off, *as, past[len(past)-1].app, text, "rolled back to the application of "+chosen.TxID.String())
 	}
 	return c
-}
-
-// warnOfNewerRows can only name the risk, because the versions of rows are private.
-func warnOfNewerRows(env *command.Env, present *deployment) {
-	for name := range present.app.Modules {
-		if strings.TrimPrefix(name, "/") == db.Module {
-			command.Warn(env, "the present application uses synod:db. If the earlier one has a lower version of a table, or no synod:db, it may not read the rows: then deploy a corrected application instead")
-		}
-	}
 }
 
 var digestPrefix = regexp.MustCompile(`^[0-9a-fA-F]{4,64}$`)

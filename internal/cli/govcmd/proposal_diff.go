@@ -38,7 +38,8 @@ it is not known whose files these are.
 
 An application is compared by source file, if both versions state their source.
 That is the proposer's word: check it with synod app verify, or read the modules
-with --bundle. Only -o json has the rows of the bytecode cache.
+with --bundle. Only -o json has the rows of the bytecode cache. The last lines
+say what happens to the tables and jobs of synod:db, as the code declares them.
 
 The result is only valid for the current state of the tables.`,
 		Example: "  synod proposal diff 5f3c…\n  synod proposal diff proposal.json --ledger ledger",
@@ -64,8 +65,9 @@ The result is only valid for the current state of the tables.`,
 			return err
 		}
 		warnOfLasting(env, preview)
+		migration := appdiff.PlanMigration(cmd.Context(), preview.Deployed, preview.Proposed)
 		if p.WantsJSON() {
-			return p.JSON(previewOf(state.Title(body), preview, state.Partial, state.Trusted))
+			return p.JSON(previewOf(state.Title(body), preview, migration, state.Partial, state.Trusted))
 		}
 		if state.Partial {
 			fmt.Fprintln(env.Stderr, "note: calculated from the tables that the service's API shows; with --ledger, from all tables")
@@ -76,7 +78,7 @@ The result is only valid for the current state of the tables.`,
 		if r := state.Replacement(body); r != nil {
 			fmt.Fprint(p.Out, r.Comparison())
 		}
-		_, err = io.WriteString(p.Out, previewText(preview, *modules, appdiff.Unverified))
+		_, err = io.WriteString(p.Out, previewText(preview, *modules, appdiff.Unverified)+migration.Text())
 		return err
 	}
 	return c
@@ -297,7 +299,7 @@ func textOf(value []byte) []byte {
 }
 
 // previewOf is the JSON form of a preview.
-func previewOf(title string, preview *propdiff.Preview, partial bool, trusted *string) any {
+func previewOf(title string, preview *propdiff.Preview, migration *appdiff.Migration, partial bool, trusted *string) any {
 	type change struct {
 		Table string  `json:"table"`
 		Key   string  `json:"key"`
@@ -322,9 +324,10 @@ func previewOf(title string, preview *propdiff.Preview, partial bool, trusted *s
 		Freezes bool     `json:"freezes"`
 		Lasting []string `json:"lasting"`
 
-		Source  *appdiff.SourceDiff `json:"source,omitempty"`
-		Trusted *string             `json:"trusted"`
-	}{title, partial, []change{}, append([]string{}, preview.Effects...), preview.Freezes, append([]string{}, preview.Lasting...), sourceOf(preview), trusted}
+		Source    *appdiff.SourceDiff `json:"source,omitempty"`
+		Migration *appdiff.Migration  `json:"migration,omitempty"`
+		Trusted   *string             `json:"trusted"`
+	}{title, partial, []change{}, append([]string{}, preview.Effects...), preview.Freezes, append([]string{}, preview.Lasting...), sourceOf(preview), migration, trusted}
 	for _, c := range preview.Changes {
 		out.Changes = append(out.Changes, change{c.Table, keyText([]byte(c.Key)), text(c.Old), text(c.New)})
 	}

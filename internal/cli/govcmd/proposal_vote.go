@@ -16,6 +16,7 @@ import (
 	"synod/internal/cli/notecmd"
 	"synod/internal/cli/propose"
 	"synod/internal/consortium/tally"
+	"synod/internal/member/appdiff"
 )
 
 func newProposalVote(env *command.Env) *cobra.Command {
@@ -154,6 +155,7 @@ func previewVote(ctx context.Context, env *command.Env, cl *client.Client, id st
 	}
 	err = r.print(ctx, env.Stderr, false)
 	printField(env.Stderr, "changes", "in the tables that the service's API shows\n"+previewText(preview, false, "source, as the proposer states it"))
+	_, _ = fmt.Fprint(env.Stderr, appdiff.PlanMigration(ctx, preview.Deployed, preview.Proposed).Text())
 	warnOfLasting(env, preview)
 	return r, err
 }

@@ -11,6 +11,7 @@ import (
 	"synod/client"
 	"synod/internal/managed/browse"
 	"synod/internal/managed/model"
+	"synod/internal/member/appdiff"
 	"synod/internal/member/propdiff"
 	"synod/internal/store/tables"
 )
@@ -29,6 +30,8 @@ type previewView struct {
 	Effects []string        `json:"effects"`
 	Lasting []string        `json:"lasting"`          // what members could no longer undo
 	Faults  []string        `json:"faults,omitempty"` // why the proposed application would not run
+	// Migration is what happens to the tables and jobs of synod:db.
+	Migration *appdiff.Migration `json:"migration,omitempty"`
 }
 
 // previewOf responds with what an open proposal would change now.
@@ -103,6 +106,7 @@ func (p *Portal) preview(r *http.Request, n model.Network, proposal func(context
 	}
 	out := previewView{Changes: propdiff.Facts(preview.Changes, state.Names()), Effects: append([]string{}, preview.Effects...), Lasting: append([]string{}, preview.Lasting...)}
 	out.Faults = loadFaults(ctx, body, n.Status.Nodes)
+	out.Migration = appdiff.PlanMigration(ctx, preview.Deployed, preview.Proposed)
 	return &out, nil
 }
 

@@ -47,6 +47,8 @@ type Diff struct {
 	Modules   []Module   `json:"modules"`
 	// Source is nil if the new application states none. It does not count for Equal.
 	Source *SourceDiff `json:"source,omitempty"`
+	// Migration is for the result of PlanMigration. Compare runs no code, and leaves it nil.
+	Migration *Migration `json:"migration,omitempty"`
 }
 
 // Endpoint is an endpoint that differs.

@@ -14,6 +14,7 @@ import (
 	"synod/internal/script/js"
 	"synod/internal/store/kv"
 	"synod/internal/store/tables"
+	"synod/internal/trust/evidence"
 )
 
 // Change is one row that the proposal would change. Old is nil for a new row, and New is
@@ -32,6 +33,8 @@ type Preview struct {
 	Freezes bool
 	// Lasting says what members could no longer undo, in sentences. It includes Freezes.
 	Lasting []string
+	// Deployed and Proposed are the application before and after. Both are nil if the proposal does not change it.
+	Deployed, Proposed *evidence.Application
 }
 
 // ErrRefused means that the constitution refuses the proposal, or fails with it.
@@ -82,6 +85,7 @@ func (s *State) Preview(ctx context.Context, body []byte) (*Preview, error) {
 	p.compare(s.store, tx)
 	before := s.store.Begin()
 	defer before.Release()
+	p.noteApplications(before, tx)
 	p.lasting(ctx, engine, before, tx) // first: replaceable changes tx
 	p.Lasting = append(p.Lasting, HostWarnings(body, hasRows(before, tables.Seats))...)
 	if !replaceable(ctx, engine, tx) {

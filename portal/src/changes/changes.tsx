@@ -292,6 +292,28 @@ export function LoadFaults({ faults }: { faults?: string[] }) {
   )
 }
 
+// Migration shows what happens to the tables and jobs of synod:db. The browser cannot check it.
+export function Migration({ migration }: Pick<Preview, 'migration'>) {
+  if (!migration) return null
+  return (
+    <Notice tone="attention">
+      <b>Tables and jobs</b>
+      {migration.warnings.map(text => (
+        <p key={text}>
+          <b>Warning:</b> {plain(text)}
+        </p>
+      ))}
+      {migration.changes.map(text => (
+        <p key={text}>{plain(text)}</p>
+      ))}
+      <p className="hint">
+        The managed service reports this from what the code declares, and your browser cannot check it. The diff on the
+        command line calculates the same on your own machine.
+      </p>
+    </Notice>
+  )
+}
+
 // Outcome shows the result of that calculation, also for a draft.
 export function Outcome({ actions, preview, error }: { actions: Action[]; preview?: Preview; error: Error | null }) {
   if (error)
@@ -309,6 +331,7 @@ export function Outcome({ actions, preview, error }: { actions: Action[]; previe
     <>
       <LoadFaults faults={preview.faults} />
       <Lasting texts={preview.lasting} />
+      <Migration migration={preview.migration} />
       {(!preview.changes.length || facts.length > 0 || preview.effects.length > 0) && (
         <Changed title="Values before and after" facts={facts} effects={preview.effects} />
       )}

@@ -23,7 +23,7 @@ import {
 import { checkBundle, currentBundle, endpointsOf, modulesOf } from '../../changes/bundle'
 import { filesOf } from '../../changes/app_changes'
 import { AppDiff, Origin } from '../../changes/app_diff'
-import { FullText, LoadFaults } from '../../changes/changes'
+import { FullText, LoadFaults, Migration } from '../../changes/changes'
 import { splitSource, type Texts } from '../../changes/source'
 import { Crumb, type PageProps } from '../../network/page'
 import { SignDialog } from '../../signing/dialog'
@@ -82,6 +82,7 @@ export function AppPage({ n }: PageProps) {
     retry: false,
   })
   const loadFaults = loaded.data && 'faults' in loaded.data ? loaded.data.faults : undefined
+  const migration = loaded.data && 'migration' in loaded.data ? loaded.data.migration : undefined
   const unloaded = loaded.data && 'refused' in loaded.data ? loaded.data.refused : loaded.error?.message
   const read = async (f: File | undefined) => {
     setProblem('')
@@ -168,6 +169,7 @@ export function AppPage({ n }: PageProps) {
                 ))}
               </ul>
               <LoadFaults faults={loadFaults} />
+              <Migration migration={migration} />
               {unloaded && <p className="hint">The modules were not loaded for a check: {plain(unloaded)}</p>}
               {!bad && (
                 <>

@@ -1,0 +1,145 @@
+package appdiff
+
+import (
+	"slices"
+	"strconv"
+	"strings"
+
+	"synod/internal/script/unittest"
+)
+
+func (m *Migration) compareTables(before, after []unittest.Table) {
+	nameOf := func(t unittest.Table) string { return t.Name }
+	old := byName(before, nameOf)
+	next := byName(after, nameOf)
+	for _, name := range names(old, next) {
+		was, had := old[name]
+		is, has := next[name]
+		table := "table " + label(name)
+		switch {
+		case !had:
+			m.change("%s is new", table)
+		case !has:
+			m.warn("%s is left behind: its rows stay stored, but the new code does not declare it. A table of another name does not get them", table)
+		default:
+			m.compareVersions(table, was, is)
+			m.compareKeys(table, was, is)
+			m.compareViews(table, was, is)
+		}
+	}
+}
+
+func (m *Migration) compareVersions(table string, was, is unittest.Table) {
+	switch {
+	case is.Version < was.Version:
+		m.warn("%s gets a lower version, %d -> %d. The new code fails with NewerRow on rows that have version %[2]d. "+
+			"That is safe only while no row has been upgraded or written", table, was.Version, is.Version)
+	case is.Version > was.Version:
+		m.change("%s: version %d -> %d. Its job checks all rows, and then rewrites them", table, was.Version, is.Version)
+	case adoptsRows(is) && !adoptsRows(was):
+		m.change("%s: its job checks and upgrades the rows that were written without synod:db", table)
+	}
+	upgrades := map[int64]bool{}
+	for _, from := range is.Upgrades {
+		upgrades[from] = true
+	}
+	reached := was.Version
+	for upgrades[reached] {
+		reached++
+	}
+	if reached < is.Version {
+		m.warn("%s has no upgrade from version %d, so the new code cannot read the stored rows. Add upgrade[%[2]d]", table, reached)
+	}
+	var removed []string
+	for _, from := range was.Upgrades {
+		if from < is.Version && !upgrades[from] {
+			removed = append(removed, strconv.FormatInt(from, 10))
+		}
+	}
+	if len(removed) > 0 {
+		m.warn("%s loses its upgrade from version %s. Such rows remain unless its job has finished, and the new code cannot upgrade them. "+
+			"Feeds that start before the upgrade lose intermediate writes", table, listOf(removed))
+	}
+}
+
+// adoptsRows reports whether a table upgrades the rows of code without synod:db.
+func adoptsRows(t unittest.Table) bool { return slices.Contains(t.Upgrades, 0) }
+
+func (m *Migration) compareKeys(table string, was, is unittest.Table) {
+	if was.TextKey == is.TextKey && sameSelector(was.Key, is.Key) {
+		return
+	}
+	meanwhile := "All calls of the table are NotReady until its job has checked that"
+	if is.Key.Function != "" {
+		meanwhile = "Its job checks that, and calls fail if the first row would get another one"
+	}
+	m.warn("%s gets another key, %s -> %s. Rows are not moved, so this works only if each row keeps its key. %s", table, keyText(was), keyText(is), meanwhile)
+}
+
+func (m *Migration) compareViews(table string, was, is unittest.Table) {
+	idOf := func(v unittest.View) string { return v.ID }
+	old := byName(was.Views, idOf)
+	next := byName(is.Views, idOf)
+	newFormat := was.Version != is.Version || adoptsRows(was) != adoptsRows(is)
+	var waiting, serving []string
+	for _, id := range names(old, next) {
+		before, had := old[id]
+		after, has := next[id]
+		switch {
+		case !has:
+			m.change("%s: %s is removed", table, viewText(before))
+		case !had:
+			m.change("%s: %s is new", table, viewText(after))
+			waiting = append(waiting, label(id))
+		case before.Unique != after.Unique || !slices.EqualFunc(before.Selectors, after.Selectors, sameSelector):
+			m.change("%s: %s is changed", table, viewText(after))
+			waiting = append(waiting, label(id))
+		case newFormat:
+			waiting = append(waiting, label(id))
+		case slices.ContainsFunc(after.Selectors, func(s unittest.Selector) bool { return s.Function != "" }):
+			serving = append(serving, label(id))
+		}
+	}
+	if len(waiting) > 0 {
+		m.change("%s: NotReady until its job has been through all rows: %s", table, listOf(waiting))
+	}
+	if len(serving) > 0 {
+		m.change("%s: its job verifies what functions define, which can be read meanwhile: %s", table, listOf(serving))
+	}
+}
+
+func sameSelector(a, b unittest.Selector) bool {
+	return a.Function == b.Function && slices.Equal(a.Fields, b.Fields)
+}
+
+func keyText(t unittest.Table) string {
+	switch {
+	case t.TextKey:
+		return "textKey " + excerpt(t.Key.Function)
+	case t.Key.Function != "":
+		return excerpt(t.Key.Function)
+	}
+	fields := make([]string, len(t.Key.Fields))
+	for i, field := range t.Key.Fields {
+		fields[i] = label(field)
+	}
+	return "[" + listOf(fields) + "]"
+}
+
+func viewText(v unittest.View) string {
+	switch {
+	case strings.HasPrefix(v.ID, "sums."):
+		return "the sum " + label(v.ID)
+	case v.Unique:
+		return "the unique index " + label(v.ID)
+	}
+	return "the index " + label(v.ID)
+}
+
+func byName[T any](items []T, nameOf func(T) string) map[string]T {
+	named := make(map[string]T, len(items))
+	for _, item := range items {
+		named[nameOf(item)] = item
+	}
+	return named
+}
