@@ -22,6 +22,9 @@ func TestTemplatesOpenStoredData(t *testing.T) {
 	for _, recording := range recordings {
 		t.Run(recording, func(t *testing.T) {
 			dir := projectWithoutTests(t, strings.TrimSuffix(filepath.Base(recording), ".json"))
+			if filepath.Base(recording) == "notes.json" {
+				restoreTextKey(t, filepath.Join(dir, "src", "app.ts"))
+			}
 			for name, from := range map[string]string{
 				"recorded.json":  recording,
 				"recording.ts":   "testdata/recording.ts",
@@ -32,6 +35,13 @@ func TestTemplatesOpenStoredData(t *testing.T) {
 			harness.In(dir).Run(t, harness.Bin("synod"), "app", "test", ".")
 		})
 	}
+}
+
+// restoreTextKey gives the default template the key that projects from 0.4.0 and earlier have. A table cannot change its key.
+func restoreTextKey(t *testing.T, file string) {
+	t.Helper()
+	source := strings.Replace(harness.ReadText(t, file), `key: ["id"]`, `textKey: (note) => note.id`, 1)
+	testkit.NoError(t, os.WriteFile(file, []byte(source), 0o600))
 }
 
 // projectWithoutTests returns the directory of a new project. name is a template, or notes for the default.

@@ -15,8 +15,8 @@ interface Invoice {
   until?: number
 }
 
-const invoices = table<Invoice>('invoices', {
-  key: i => [i.bank, i.seller, i.number],
+const invoices = table('invoices', {
+  key: (i: Invoice) => [i.bank, i.seller, i.number],
   indexes: {
     held: { key: i => (i.state === 'expired' ? undefined : [i.seller, i.number]), unique: true },
     due: i => [i.bank, i.due],

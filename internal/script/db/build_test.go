@@ -44,10 +44,17 @@ func TestTypesAloneAddNothing(t *testing.T) {
 	}
 }
 
-func TestTemplateHasNoJobEndpoints(t *testing.T) {
+func TestTemplateHasJobEndpoints(t *testing.T) {
 	dir := t.TempDir()
 	testkit.Must(scaffold.Write(dir, scaffold.Project{Lang: scaffold.TypeScript, Name: "notes"}))
 	b := build(t, dir)
+	if b.Texts()[db.Module] == "" || !strings.Contains(string(b.Metadata), "/synod/jobs") {
+		t.Errorf("got %s, want synod:db with jobs", b.Metadata)
+	}
+}
+
+func TestPlainTableHasNoJobEndpoints(t *testing.T) {
+	b := build(t, project(t, files{"src/app.js": `import { table } from "synod:db"; table("t", { textKey: (r) => r.id })` + handler}))
 	if b.Texts()[db.Module] == "" || strings.Contains(string(b.Metadata), "/synod/jobs") {
 		t.Errorf("got %s, want synod:db without jobs", b.Metadata)
 	}

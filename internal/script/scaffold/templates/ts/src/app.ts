@@ -8,7 +8,8 @@ interface Note {
   text: string;
 }
 
-const notes = table<Note>("notes", { textKey: (note) => note.id });
+// The schema gives the compiler the type of a row, and so of a key. It checks nothing at run time.
+const notes = table("notes", { schema: (row) => row as Note, key: ["id"] });
 
 // endpoint turns the table's refusals, such as of a very long ID, into responses.
 export const putNote = endpoint((request: EndpointRequest): EndpointResponse => {
