@@ -1,10 +1,10 @@
 // What tools tell members about a bundle. They call it when all modules have loaded, and it reads no store.
-import type { Selector } from './fields'
+import { asWritten, type Selector } from './fields'
 import { declaredJobs } from './job'
 import { textKeys } from './keys'
 import { declaredTables } from './table'
 
-const shown = ({ fields, text }: Selector) => fields ?? text
+const shown = (selector: Selector) => selector.fields ?? asWritten(selector)
 
 export function describe() {
   const byName = new Map(declaredTables.all().map(table => [table.name, table]))
