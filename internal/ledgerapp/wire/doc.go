@@ -3,5 +3,5 @@
 //
 // It has no state, and links no code of a node.
 //
-// Reading order: entry.go, receipt.go, metadata.go, hidden.go, record.go, notary.go, user.go, setup.go.
+// Reading order: entry.go, pack.go, receipt.go, metadata.go, hidden.go, record.go, notary.go, user.go, setup.go.
 package wire
