@@ -3,16 +3,21 @@ package db_test
 import (
 	"flag"
 	"fmt"
+	"os"
 	"slices"
 	"strings"
 	"testing"
 
+	"synod/internal/lab/testkit"
 	"synod/internal/lab/testkit/tier"
 	"synod/internal/script/bundle"
 	"synod/internal/script/db"
 )
 
-var seeds = flag.Int("seeds", 6, "how many histories are compared with the model")
+var seeds = flag.Int("seeds", 4, "how many histories are compared with the model")
+
+// searchedSeeds bounds the search for a planted fault.
+const searchedSeeds = 12
 
 // patched returns a bundle in which a text of synod:db is replaced.
 func patched(t *testing.T, b *bundle.Bundle, text, replacement string) *bundle.Bundle {
@@ -26,63 +31,126 @@ func patched(t *testing.T, b *bundle.Bundle, text, replacement string) *bundle.B
 	return &bundle.Bundle{Metadata: b.Metadata, Modules: modules}
 }
 
-// modelBundle has small steps, so that a few rows reach each boundary.
+// modelBundle has small steps, so that a few rows reach each boundary. It also has
+// the module of release 0.4.0, since a rollback may bring that back.
 func modelBundle(t *testing.T) *bundle.Bundle {
 	t.Helper()
-	b := build(t, "testdata/model")
-	for text, replacement := range map[string]string{
-		"STEP_ROWS = 100":     "STEP_ROWS = 5",
-		"STEP_ENTRIES = 1e3":  "STEP_ENTRIES = 3",
-		"SAMPLE_ROWS = 4":     "SAMPLE_ROWS = 1",
-		"GROUPS_AT_ONCE = 64": "GROUPS_AT_ONCE = 1",
-	} {
-		b = patched(t, b, text, replacement)
-	}
+	release := testkit.Must(bundle.Parse(testkit.Must(os.ReadFile("testdata/release-0.4.0/bundle.json"))))
+	released := patched(t, release, "STEP_ROWS = 100", "STEP_ROWS = 5").Texts()[db.Module]
+
+	b := patched(t, build(t, "testdata/model"), "STEP_ROWS = 100", "STEP_ROWS = 5")
+	b = patched(t, b, "GROUPS_AT_ONCE = 64", "GROUPS_AT_ONCE = 1")
+	entry := &b.Modules[slices.IndexFunc(b.Modules, func(m bundle.Module) bool { return m.Name == "app.js" })]
+	entry.Source = `import * as released from "released.js"; ` + entry.Source
+	b.Modules = append(b.Modules, bundle.Module{Name: "released.js", Source: released})
 	return b
 }
 
-// firstDifference returns where the tables leave the model, or "".
-func firstDifference(t *testing.T, b *bundle.Bundle) string {
+// difference says where the table leaves the model. It is empty if they agree.
+type difference struct {
+	Difference string
+	Events     []string
+}
+
+// runHistory has a service for each seed, because an interpreter can declare only so many tables.
+func runHistory(t *testing.T, b *bundle.Bundle, seed int) difference {
 	t.Helper()
 	s := start(t, b)
-	for seed := 1; seed <= *seeds; seed++ {
-		for range 30 {
-			var result struct{ Difference string }
-			s.Post("/app/advance", fmt.Sprint(seed)).Expect(200).JSON(&result)
-			if result.Difference != "" {
-				return fmt.Sprintf("seed %d: %s", seed, result.Difference)
-			}
+	call := map[string]any{"seed": seed}
+	for {
+		var result struct {
+			difference
+			Ended bool
+		}
+		response := s.Post("/app/advance", call).Expect(200)
+		response.JSON(&result)
+		call["previousId"] = response.Header("x-ms-ccf-transaction-id")
+		if result.Ended {
+			return result.difference
 		}
 	}
-	return ""
 }
 
 func TestTablesFollowTheModel(t *testing.T) {
 	tier.Check(t)
-	if difference := firstDifference(t, modelBundle(t)); difference != "" {
-		t.Error(difference)
+	b := modelBundle(t)
+	for seed := 1; seed <= *seeds; seed++ {
+		t.Run(fmt.Sprint(seed), func(t *testing.T) {
+			t.Parallel()
+			found := runHistory(t, b, seed)
+			if found.Difference != "" {
+				t.Errorf("%s\n%s", strings.Join(found.Events, "\n"), found.Difference)
+			}
+		})
 	}
+}
+
+// Each fault breaks one rule of the module. Its search begins with a seed that finds it early.
+var plantedFaults = []struct {
+	name              string
+	seed              int
+	text, replacement string
+}{
+	{"rows are rewritten although one fails", 1, "if (!found) return true;", "return true;"},
+	{"the check does not ask the schema", 5, "!state.withoutSchema);", "false);"},
+	{"a read does not ask the schema", 3, "withSchema = table2.key.fields !== void 0", "withSchema = false"},
+	{"the job stores the schema's output", 1, "table2.validate(JSON.parse(JSON.stringify(row)))", "Object.assign(row, table2.validate(row))"},
+	{"an upgrade may change the key", 3, "checkSameKey(table2, hexOf(key), row);\n  if (withSchema", "if (withSchema"},
+	{"other code continues a half-done job", 7, "table2.hasFunctions || !stored.visited", "table2.hasFunctions"},
+	{"a changed helper is not noticed", 2, "table2.hasFunctions || !stored.visited", "!stored.visited"},
+	{"an index with other fields serves", 5, "was.fingerprint !== view.fingerprint", "false"},
+	{"a half-built index serves", 9, `|| was.status === "building"`, ""},
+	{"an index serves before its rows are rewritten", 1, "this.openViews(progress.stale)", "this.openViews([])"},
+	{"an index serves while an upgrade may have changed", 3, `upgraded ? statusAfter(view, was) : "building"`, "statusAfter(view, was)"},
+	{"an index by fields closes without need", 1, `"unverified" : was.status`, `"unverified" : "building"`},
+	{"a table by fields needs a job without need", 3, "hasFunctions: !key.fields ||", "hasFunctions: true ||"},
+	{"a changed list of key fields serves", 1, "if (table2.key.fields) throw", "if (false) throw"},
+	{"a changed key function serves", 5, "checkSameKey(table2, hexOf(first[0]), row);", ""},
+	{"a unique index lapses during the check", 2, "if (!isChecked(table2, state, key)) throw", "if (false) throw"},
+	{"a unique index forgets the rows that await their rewrite", 4, "[indexed, future]", "[indexed]"},
+	{"duplicates are not looked for", 1, "if (!mayRepeat) continue;", "continue;"},
+	{"only one of two duplicates is listed", 4, "if (other) noteFault(table2, DUPLICATE, other);", ""},
+	{"a failing row cannot be mended", 10, "return key !== void 0 && [FAILING", "return false && [FAILING"},
+	{"the findings stay", 1, `progress.phase === "clear" && this.clearFindings()`, `progress.phase === "clear"`},
+	{"a bound of another type is accepted", 1, "i >= first && hasOtherType", "false && hasOtherType"},
+	{"a key of another type finds nothing", 1, "if (hasOtherType(keyed, before, encoded) &&", "if (false &&"},
+	{"an undefined prefix lists all rows", 1, `"prefix" in options`, "false"},
+	{"a cursor overrides a bound that has moved", 3, "if (next > span.from)", ""},
+	{"a follower misses the rewrite", 1, "rewritten && !lacksUpgrade(table2, from, version)", "rewritten"},
+	{"a rewrite of 0.4.0 counts as one version", 8, "from = 1 }", "from = Math.max(1, version - 1) }"},
+	{"entries of an unknown index stay", 1, "!(id in after)", "false"},
+	{"an empty group stays", 1, "numbers[1] === 0", "false"},
+	{"a group is cut off", 1, "shards.length - SHARDS", "shards.length - 1"},
+	{"a page repeats its last item", 1, "layout.next(position)", "position"},
 }
 
 func TestModelFindsPlantedFaults(t *testing.T) {
 	tier.Check(t)
 	b := modelBundle(t)
-	for name, fault := range map[string][2]string{
-		"entries of an unknown index stay":  {"!(id in after)", "false"},
-		"a half-done job is not restarted":  {`state.unsaved === "new"`, "false"},
-		"a half-built index is trusted":     {`was.status === "building"`, "false"},
-		"a renamed variable closes a view":  {`was.status : "unverified"`, `was.status : "building"`},
-		"duplicates are not looked for":     {"groups.length > 0", "false"},
-		"a unique index is not checked":     {"if (!stale)", "if (false)"},
-		"an empty group stays":              {"numbers[1] === 0", "false"},
-		"a group is cut off":                {"shards.length - SHARDS", "shards.length - 1"},
-		"a page repeats its last item":      {"layout.next(position)", "position"},
-		"a rollback forgets the newer rows": {"previous?.version ?? 0", "0"},
-	} {
-		difference := firstDifference(t, patched(t, b, fault[0], fault[1]))
-		if difference == "" {
-			t.Errorf("not found: %s", name)
-		}
-		t.Logf("%s: %.100s", name, difference)
+	for _, fault := range plantedFaults {
+		t.Run(fault.name, func(t *testing.T) {
+			t.Parallel()
+			faulty := patched(t, b, fault.text, fault.replacement)
+			for seed := fault.seed; seed < fault.seed+searchedSeeds; seed++ {
+				found := runHistory(t, faulty, seed)
+				if found.Difference != "" {
+					t.Logf("seed %d, after %d events: %.120s", seed, len(found.Events), found.Difference)
+					return
+				}
+			}
+			t.Error("no history finds the fault")
+		})
 	}
+}
+
+// Few histories reach this case.
+func TestFailingRowKeepsItsUniqueTuple(t *testing.T) {
+	s := start(t, console(t, `const t = table("t", { key: ["id"] })`))
+	s.eval(`[{ id: 1, code: "a", n: 1 }, { id: 2, code: "a" }, { id: 3, code: "b" }, { id: 4, code: "c" }].map(t.insert)`).Expect(200)
+	s.deploy(t, console(t, `const t = table("t", { key: ["id"],
+		indexes: { code: { key: ["code"], unique: true } }, sums: { all: { by: [], of: "n" } } })`))
+	s.step("table.t").ExpectBody(hasMore)
+	s.eval(`t.put({ id: 4, code: "b", n: 1 })`).ExpectError(409, "Conflict")
+	s.eval(`t.put({ id: 2, code: "a", n: 1 })`).Expect(200)
+	s.eval(`t.failures().items.filter((f) => f.index).map((f) => f.row.id)`).ExpectBody("[1,2]")
 }

@@ -1,15 +1,32 @@
 // Each request is one transaction of a random history. The model lives in the reused interpreter.
-import { History } from './history'
+import { events, History } from './history'
+
+const ACTIONS = 400
+
+interface Call {
+  seed: number
+  previousId: string
+}
 
 let history: History | undefined
+let actions = 0
 
-export function advance(request: { body: { json(): number } }) {
-  const seed = request.body.json()
-  if (history?.seed !== seed) history = new History(seed)
+/** A history ends with a repair, so that errors cannot hide a table that never serves again. */
+function act({ seed, previousId }: Call): boolean {
+  if (!history) {
+    history = new History(seed)
+    return false
+  }
+  actions++
+  if (actions === ACTIONS) history.beginRepair()
+  ccf.rpc.setApplyWrites(history.act(previousId))
+  return actions >= ACTIONS && !history.isRepairing
+}
+
+export function advance(request: { body: { json(): Call } }) {
   try {
-    for (let i = 0; i < 10; i++) history.act()
-    return { body: {} }
+    return { body: { ended: act(request.body.json()) } }
   } catch (error) {
-    return { body: { difference: `${error}\n${(error as Error).stack}` } }
+    return { body: { ended: true, difference: `${error}\n${(error as Error).stack}`, events } }
   }
 }

@@ -1,17 +1,22 @@
 // Lists as sorted arrays. Nothing here knows how keys are encoded.
-import type { ListOptions, Page } from 'synod:db'
 import { below, oneOf, sometimes } from './random'
 
 export type Parts = (string | number | boolean)[]
 
 export interface Entry {
   key: Parts
+  /** Orders the entries with equal keys. */
+  tie: Parts
   item: unknown
 }
 
-const TYPES = ['string', 'number', 'boolean']
+export interface Bounds {
+  prefix?: Parts
+  from?: Parts
+  to?: Parts
+}
 
-export const randomTuple = (): Parts => Array.from({ length: below(3) }, () => oneOf(['a', 'a\0', -1.5, 256, true]))
+const TYPES = ['string', 'number', 'boolean']
 
 export function compare(a: Parts, b: Parts): number {
   for (let i = 0; i < Math.min(a.length, b.length); i++) {
@@ -21,37 +26,36 @@ export function compare(a: Parts, b: Parts): number {
   return a.length - b.length
 }
 
-export function same(what: string, got: unknown, want: unknown): void {
-  if (JSON.stringify(got) !== JSON.stringify(want)) {
-    throw new Error(`${what}: got ${JSON.stringify(got)}, want ${JSON.stringify(want)}`)
+const inOrder = (a: Entry, b: Entry) => compare(a.key, b.key) || compare(a.tie, b.tie)
+const beginsWith = (key: Parts, prefix: Parts) => compare(key.slice(0, prefix.length), prefix) === 0
+
+/** The beginning of a stored key. */
+export function randomPrefix(entries: Entry[]): Parts {
+  const key = entries.length > 0 ? oneOf(entries).key : []
+  return key.slice(0, below(key.length + 1))
+}
+
+/** Bounds within a prefix. They are stored keys, their beginnings, or lie just above these. */
+export function randomBounds(entries: Entry[], prefix: Parts, whole: boolean): Bounds {
+  const within = entries.filter(({ key }) => beginsWith(key, prefix) && key.length > prefix.length)
+  const bounds: Bounds = prefix.length > 0 ? { prefix } : {}
+  for (const name of ['from', 'to'] as const) {
+    if (within.length === 0 || below(2) === 0) continue
+    const { key } = oneOf(within)
+    const bound = key.slice(0, whole ? key.length : prefix.length + 1 + below(key.length - prefix.length))
+    const last = bound.pop()!
+    const above = typeof last === 'number' ? last + 0.5 : typeof last === 'string' ? `${last}\0` : last
+    bounds[name] = [...bound, sometimes(above) ?? last]
   }
+  return bounds
 }
 
-export function randomBounds() {
-  const prefix = sometimes(randomTuple())
-  const bound = () => sometimes([...(prefix ?? []), ...randomTuple()])
-  return { prefix, from: bound(), to: bound() }
-}
-
-/** Reads all pages, with a random size and direction. Entries with equal keys must be in order already. */
-export function checkPages(
-  list: (options: ListOptions) => Page<unknown>,
-  entries: Entry[],
-  bounds: { prefix?: Parts; from?: Parts; to?: Parts },
-): void {
+/** The entries within the bounds that follow an entry, in the order of the list. */
+export function remaining(entries: Entry[], bounds: Bounds, reverse: boolean, last?: Entry): Entry[] {
   const { prefix = [], from = [], to } = bounds
-  const options = { ...bounds, reverse: below(2) === 0, limit: 1 + below(8) }
-  const left = entries
-    .filter(({ key }) => compare(key.slice(0, prefix.length), prefix) === 0)
-    .filter(({ key }) => compare(key, from) >= 0 && (!to || compare(key, to) < 0))
-    .sort((a, b) => compare(a.key, b.key))
-    .map(({ item }) => item)
-  if (options.reverse) left.reverse()
-  let after: string | undefined
-  do {
-    const page = list({ ...options, after })
-    same(`page of ${JSON.stringify(options)}`, page.items, left.splice(0, options.limit))
-    same('last page', page.cursor === undefined, left.length === 0)
-    after = page.cursor
-  } while (after !== undefined)
+  const sign = reverse ? -1 : 1
+  return entries
+    .filter(({ key }) => beginsWith(key, prefix) && compare(key, from) >= 0 && (!to || compare(key, to) < 0))
+    .filter(entry => !last || sign * inOrder(entry, last) > 0)
+    .sort((a, b) => sign * inOrder(a, b))
 }
