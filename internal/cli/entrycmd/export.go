@@ -23,7 +23,9 @@ func newExport(env *command.Env) *cobra.Command {
 ("-" for standard output). Run the command again to resume, or to add newer entries.
 With --complete, "synod entry verify" checks offline that no entry is changed or missing.
 With --receipts, each line has a proof of its own.
-CSV is for spreadsheets. It has no proofs, and needs a new file each time.`,
+CSV is for spreadsheets. It has no proofs, and needs a new file each time.
+With --lines, each line of a pack gets a line or row of its own, with its number in
+the pack. Such a file has no proofs, because these cover whole packs.`,
 		Example: "  synod entry export audit.jsonl --complete\n  synod entry export reports.jsonl --collection reports --tag q4\n" +
 			"  synod entry export may.csv --format csv --since 2026-05-01 --until 2026-06-01",
 		Args: command.Args(cobra.ExactArgs(1)),
@@ -35,6 +37,7 @@ CSV is for spreadsheets. It has no proofs, and needs a new file each time.`,
 	c.Flags().BoolVar(&o.Complete, "complete", false, "include manifests, which prove all entries and that none is missing")
 	c.Flags().BoolVar(&o.Receipts, "receipts", false, "verify and include the receipt of each entry")
 	c.Flags().BoolVar(&o.Metadata, "metadata", false, "let each receipt also prove the writer, time and tags")
+	c.Flags().BoolVar(&o.Lines, "lines", false, "write each line of a pack by itself")
 	format := c.Flags().String("format", "jsonl", "jsonl or csv")
 	c.RunE = func(cmd *cobra.Command, a []string) (err error) {
 		o.CSV = *format == "csv"
@@ -62,7 +65,11 @@ CSV is for spreadsheets. It has no proofs, and needs a new file each time.`,
 		if a[0] == "-" {
 			return nil
 		}
-		text := fmt.Sprintf("exported %s; %s has %d", command.Counted(result.Exported, "entry"), a[0], result.Entries)
+		unit := "entry"
+		if o.Lines {
+			unit = "line"
+		}
+		text := fmt.Sprintf("exported %s; %s has %d", command.Counted(result.Exported, unit), a[0], result.Entries)
 		if o.Complete {
 			text += ", and is complete up to transaction " + result.Complete.String()
 		}
@@ -77,6 +84,8 @@ func checkExportFlags(cmd *cobra.Command, format string, o entries.ExportOptions
 		return command.Usagef(cmd, "--format is %.40q: use jsonl or csv", format)
 	case o.CSV && (o.Complete || o.Receipts || o.Metadata):
 		return command.Usagef(cmd, "CSV has no proofs: leave out --format csv, or --complete, --receipts and --metadata")
+	case o.Lines && (o.Complete || o.Receipts || o.Metadata):
+		return command.Usagef(cmd, "proofs cover whole packs: leave out --lines, or --complete, --receipts and --metadata")
 	case o.Complete && (o.Receipts || o.Metadata):
 		return command.Usagef(cmd, "--complete proves each entry with its writer, time and tags: leave out --receipts and --metadata")
 	case o.Metadata && !o.Receipts:
@@ -127,6 +136,9 @@ func exportLabel(o entries.ExportOptions) string {
 	}
 	if o.Metadata {
 		words = append(words, "--metadata")
+	}
+	if o.Lines {
+		words = append(words, "--lines")
 	}
 	return strings.Join(words, " ")
 }

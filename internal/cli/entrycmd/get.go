@@ -21,7 +21,8 @@ func newGet(env *command.Env) *cobra.Command {
 		Use:   "get [TRANSACTION]",
 		Short: "Print an entry, verified by its receipt",
 		Long: `Without TRANSACTION, prints the newest entry of a collection. Control characters
-are shown as \uXXXX; --out and -o json give the exact contents.`,
+are shown as \uXXXX; --out and -o json give the exact contents. Of a pack, the first
+line has the number of the lines that follow.`,
 		Example: "  synod entry get 2.41\n  synod entry get --collection reports --out report.json",
 		Args:    command.Args(cobra.MaximumNArgs(1)),
 	}

@@ -42,12 +42,31 @@ func oneLine(text string, most int) string {
 
 // describe returns indented lines with the fields of a verified entry.
 func describe(e wire.Entry) string {
-	text := fmt.Sprintf("  collection  %s\n  contents    %s\n", oneLine(e.CollectionID, wire.CollectionIDMax), oneLine(e.Contents, 1000))
+	text := fmt.Sprintf("  collection  %s\n  contents    %s\n", oneLine(e.CollectionID, wire.CollectionIDMax), describeContents(e.Contents))
 	if e.Writer != "" {
 		text += fmt.Sprintf("  writer      %s\n  time        %s, by the clock of the service's host\n", oneLine(e.Writer, 256), oneLine(e.Time, 40))
 	}
 	if len(e.Tags) > 0 {
 		text += fmt.Sprintf("  tags        %s\n", oneLine(strings.Join(e.Tags, ","), 1000))
+	}
+	return text
+}
+
+// packLinesShown is the number of a pack's lines that a description has.
+const packLinesShown = 10
+
+// describeContents returns the start of an entry. The lines of a pack are indented, so that none can pass for a field.
+func describeContents(contents string) string {
+	lines, isPack := wire.PackLines(contents)
+	if !isPack {
+		return oneLine(contents, 1000)
+	}
+	text := "a pack of " + command.Counted(len(lines), "line")
+	for i, line := range lines[:min(len(lines), packLinesShown)] {
+		text += fmt.Sprintf("\n%12d  %s", i+1, oneLine(line, 200))
+	}
+	if len(lines) > packLinesShown {
+		text += fmt.Sprintf("\n%14sand %d more", "", len(lines)-packLinesShown)
 	}
 	return text
 }

@@ -29,6 +29,9 @@ func limits(v *entries.Verified) string {
 	if v.Complete != nil {
 		text = completeness(v)
 	}
+	if v.Packs > 0 && v.Entry == nil {
+		text = append(text, fmt.Sprintf("Among the entries: %s with %s.", command.Counted(v.Packs, "pack"), command.Counted(v.PackedLines, "line")))
+	}
 	if v.Hidden > 0 {
 		text = append(text, "Hidden, and proved only by a digest: "+command.Counted(v.Hidden, "entry")+".")
 	}
@@ -89,7 +92,7 @@ several certificates, as "synod identity history" writes them.
 A receipt proves an entry's contents, collection and transaction. If it was saved with
 --metadata, it also proves the writer, time and tags. Only an export that was made with
 --complete proves that no entry is missing. The result names its query and its end.
-Several files are verified one by one, up to the first that fails.
+Files can be compressed with gzip. Several are verified one by one, up to the first that fails.
 Exit code 3: verification failed.`,
 		Example: "  synod entry verify 2.41\n  synod entry verify audit.jsonl --complete --service-cert service_cert.pem",
 		Args:    command.Args(cobra.MinimumNArgs(1)),

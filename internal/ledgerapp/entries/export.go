@@ -1,6 +1,7 @@
 package entries
 
 import (
+	"bufio"
 	"cmp"
 	"context"
 	"fmt"
@@ -14,6 +15,7 @@ import (
 	"synod/internal/base/progress"
 	"synod/internal/ledgerapp/wire"
 	"synod/internal/ledgerapp/wire/manifest"
+	"synod/internal/verify/report"
 )
 
 // fetchers is the number of receipts that are requested at the same time.
@@ -26,6 +28,7 @@ type ExportOptions struct {
 	Metadata bool       // let the receipts also prove writers, times and tags
 	Complete bool       // instead of receipts, include manifests
 	CSV      bool       // instead of JSON Lines, and without any proof
+	Lines    bool       // each line of a pack instead of the pack, and without any proof
 	// Label stands for the query and the receipts in the user's words, and is stored in the first line. A file is
 	// continued only with the same label, because it would otherwise mix two selections.
 	Label string
@@ -34,7 +37,7 @@ type ExportOptions struct {
 // Exported is the result of an export.
 type Exported struct {
 	Exported int64  `json:"exported"` // by this call
-	Entries  int64  `json:"entries"`  // in the file
+	Entries  int64  `json:"entries"`  // in the file; with Lines, each line of a pack counts
 	File     string `json:"file"`
 	// Complete is the transaction up to which manifests prove that the file has all entries.
 	Complete synod.TxID `json:"completeUpTo,omitzero"`
@@ -66,7 +69,8 @@ type exporter struct {
 	*Ledger
 	ExportOptions
 	last            synod.TxID // of the last line
-	kept, added     int64      // entries
+	lastPlace       InPack     // of the last line that was kept
+	kept, added     int64      // entries, or lines of packs
 	withoutMetadata atomic.Int64
 	uncounted       bool
 
@@ -98,11 +102,22 @@ func (x *exporter) wrote(ctx context.Context, entries int) {
 	progress.Report(ctx, progress.Status{Step: "exporting", Done: x.kept + x.added, Entries: true})
 }
 
-// originOf returns the origin of an export that begins with r. It fails if the ledger lacks r's entry.
-func (x *exporter) originOf(ctx context.Context, r wire.Record) (*wire.Origin, error) {
+// originOf returns the origin of an export that begins with a row. It fails if the ledger lacks that row.
+func (x *exporter) originOf(ctx context.Context, row exportedRow) (*wire.Origin, error) {
+	r := row.Record
 	r.Proof = wire.Proof{TransactionID: r.TransactionID}
-	if _, err := x.Prove(ctx, &r); err != nil {
+	if row.Line > 0 {
+		r.Contents = nil
+	}
+	e, err := x.Prove(ctx, &r)
+	if err != nil {
 		return nil, err
+	}
+	if row.Line > 0 {
+		texts, _ := wire.PackLines(e.Contents)
+		if len(texts) != row.Lines || row.Contents == nil || *row.Contents != texts[row.Line-1] {
+			return nil, report.Unverified(fmt.Errorf("transaction %s: line %d differs from the one that the receipt proves", e.TransactionID, row.Line))
+		}
 	}
 	return &wire.Origin{Ledger: fmt.Sprintf("%x", r.ApplicationClaims[0].Digest()), Query: x.Label}, nil
 }
@@ -114,6 +129,9 @@ func (x *exporter) writeLines(ctx context.Context, out io.Writer) error {
 	}
 	return x.Pages(ctx, query, func(page []wire.Entry) (bool, error) {
 		if page[0].TransactionID == x.last.String() {
+			if err := x.writeRows(ctx, out, page[:1], max(1, x.lastPlace.Line)); err != nil { // the rest of a pack
+				return false, err
+			}
 			page = page[1:]
 		}
 		for _, e := range page {
@@ -123,9 +141,12 @@ func (x *exporter) writeLines(ctx context.Context, out io.Writer) error {
 			}
 			x.last = id
 		}
+		if x.Lines {
+			return true, x.writeRows(ctx, out, page, 0)
+		}
 		texts := make([][]byte, len(page))
 		good, err := inParallel(len(page), fetchers, func(i int) (err error) {
-			texts[i], err = x.line(ctx, page[i], i == 0 && x.kept+x.added == 0)
+			texts[i], err = x.line(ctx, Row{Entry: page[i]}, i == 0 && x.kept+x.added == 0)
 			return err
 		})
 		// Only the lines before the first failure are written, so that the export has no gap.
@@ -135,10 +156,32 @@ func (x *exporter) writeLines(ctx context.Context, out io.Writer) error {
 	})
 }
 
-func (x *exporter) line(ctx context.Context, e wire.Entry, first bool) (_ []byte, err error) {
+// writeRows writes the rows of entries, without the first ones. Each repeats its entry's tags, so they are not held together.
+func (x *exporter) writeRows(ctx context.Context, out io.Writer, page []wire.Entry, skip int) error {
+	buffered := bufio.NewWriterSize(out, 64<<10)
+	written := 0
+	for row := range Rows(page, x.Lines, false) {
+		if skip > 0 {
+			skip--
+			continue
+		}
+		text, err := x.line(ctx, row, written == 0 && x.kept+x.added == 0)
+		if err == nil {
+			_, err = buffered.Write(text)
+		}
+		if err := cmp.Or(err, ctx.Err()); err != nil {
+			return err
+		}
+		written++
+	}
+	x.wrote(ctx, written)
+	return buffered.Flush()
+}
+
+func (x *exporter) line(ctx context.Context, e Row, first bool) (_ []byte, err error) {
 	r := wire.Record{CollectionID: &e.CollectionID, Contents: &e.Contents, Tags: e.Tags, Proof: wire.Proof{TransactionID: e.TransactionID}}
 	if first {
-		r.Export, err = x.originOf(ctx, r)
+		r.Export, err = x.originOf(ctx, exportedRow{r, e.InPack})
 	}
 	if err == nil && x.Receipts {
 		_, err = x.Prove(ctx, &r)
@@ -155,5 +198,5 @@ func (x *exporter) line(ctx context.Context, e wire.Entry, first bool) (_ []byte
 	default:
 		r.Time, r.Writer = r.Metadata.Time, r.Metadata.Writer
 	}
-	return jsonLine(r), nil
+	return jsonLine(exportedRow{r, e.InPack}), nil
 }

@@ -2,6 +2,7 @@ package entries
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/csv"
 	"errors"
@@ -10,6 +11,8 @@ import (
 	"maps"
 	"os"
 	"regexp"
+	"slices"
+	"strconv"
 	"strings"
 	"unicode"
 	"unicode/utf8"
@@ -33,28 +36,54 @@ func (x *exporter) toCSVFile(ctx context.Context, name string) error {
 }
 
 func (x *exporter) writeCSV(ctx context.Context, out io.Writer) error {
-	if _, err := io.WriteString(out, csvHeader); err != nil {
+	header := csvHeader
+	if x.Lines {
+		header = strings.Replace(header, ",", ",line,", 1)
+	}
+	if _, err := io.WriteString(out, header); err != nil {
 		return err
 	}
 	return x.Pages(ctx, maps.Clone(x.Query), func(page []wire.Entry) (bool, error) {
-		_, err := out.Write(csvRows(page))
-		x.wrote(ctx, len(page))
-		return true, err
+		return true, x.writeCSVRows(ctx, out, page)
 	})
 }
 
-func csvRows(entries []wire.Entry) []byte {
+// csvWriteSize is the size from which whole rows are written. A terminal's writer needs whole characters.
+const csvWriteSize = 64 << 10
+
+func (x *exporter) writeCSVRows(ctx context.Context, out io.Writer, page []wire.Entry) error {
 	var text bytes.Buffer
 	w := csv.NewWriter(&text) // UseCRLF would also change the line breaks in the contents
-	for _, e := range entries {
-		row := []string{e.TransactionID, e.Time, e.Writer, e.CollectionID, strings.Join(e.Tags, ","), e.Contents}
-		for i := range row {
-			row[i] = textCell(row[i])
+	rows := 0
+	for e := range Rows(page, x.Lines, false) {
+		_ = w.Write(x.csvCells(e)) // a buffer never fails
+		w.Flush()
+		rows++
+		if text.Len() < csvWriteSize {
+			continue
 		}
-		_ = w.Write(row) // a buffer never fails
+		_, err := text.WriteTo(out)
+		if err := cmp.Or(err, ctx.Err()); err != nil {
+			return err
+		}
 	}
-	w.Flush()
-	return text.Bytes()
+	_, err := text.WriteTo(out)
+	x.wrote(ctx, rows)
+	return err
+}
+
+func (x *exporter) csvCells(e Row) []string {
+	row := []string{e.TransactionID, e.Time, e.Writer, e.CollectionID, strings.Join(e.Tags, ","), e.Contents}
+	for i := range row {
+		row[i] = textCell(row[i])
+	}
+	switch {
+	case !x.Lines:
+		return row
+	case e.Line == 0:
+		return slices.Insert(row, 1, "")
+	}
+	return slices.Insert(row, 1, strconv.Itoa(e.Line))
 }
 
 // innerFormula finds formulas for spreadsheets that separate cells at semicolons or tabs. They see no quoted field, and so also

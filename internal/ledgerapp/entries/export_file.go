@@ -128,6 +128,7 @@ func exactLines(ctx context.Context, in io.Reader) *bufio.Scanner {
 func (x *exporter) resumeLines(ctx context.Context, in io.Reader) (size int64, _ error) {
 	scanner := exactLines(ctx, in)
 	var last []byte
+	var entries int64
 	for scanner.Scan() {
 		text := scanner.Bytes()
 		start := originStart
@@ -146,11 +147,20 @@ func (x *exporter) resumeLines(ctx context.Context, in io.Reader) (size int64, _
 				return 0, err
 			}
 		}
-		if complete {
-			x.kept++
-			size += int64(len(text))
-			last = append(last[:0], text...)
+		if !complete {
+			continue
 		}
+		place := placeOf(text)
+		if !place.follows(x.lastPlace) {
+			return 0, hint.Add(fmt.Errorf("at line %d: lines of a pack were removed, added or moved", x.kept+1), otherFile)
+		}
+		if place.Line <= 1 {
+			entries++
+		}
+		x.lastPlace = place
+		x.kept++
+		size += int64(len(text))
+		last = append(last[:0], text...)
 	}
 	err := scanner.Err()
 	if errors.Is(err, bufio.ErrTooLong) {
@@ -160,7 +170,7 @@ func (x *exporter) resumeLines(ctx context.Context, in io.Reader) (size int64, _
 		x.last, err = x.checkLine(ctx, last)
 	}
 	if err == nil && last != nil {
-		err = x.checkCount(ctx)
+		err = x.checkCount(ctx, entries)
 	}
 	return size, err
 }
@@ -183,7 +193,7 @@ func hasMark(text []byte) bool {
 }
 
 // checkCount notices that lines were removed from the file, or added to it.
-func (x *exporter) checkCount(ctx context.Context) error {
+func (x *exporter) checkCount(ctx context.Context, entries int64) error {
 	query := x.selectionUpTo(x.last)
 	var total int64
 	for link := path("entryCount", query); link != ""; {
@@ -199,9 +209,13 @@ func (x *exporter) checkCount(ctx context.Context) error {
 		total += part.Count
 		link = part.NextLink
 	}
-	if total != x.kept {
+	if total != entries {
+		has := words.Counted(x.kept, "line")
+		if entries != x.kept {
+			has += " of " + words.Counted(entries, "entry")
+		}
 		return hint.Add(fmt.Errorf("it has %s, but the ledger has %s up to its last one, %s: lines were removed or added",
-			words.Counted(x.kept, "line"), words.Counted(total, "entry"), x.last), otherFile)
+			has, words.Counted(total, "entry"), x.last), otherFile)
 	}
 	return nil
 }
@@ -219,7 +233,7 @@ func lacksRoute(err error) bool { return refusal(err).Code == synod.CodeResource
 
 // checkLine checks that a line is from this ledger and this query, and returns its transaction.
 func (x *exporter) checkLine(ctx context.Context, text []byte) (synod.TxID, error) {
-	r, err := wire.ParseRecord(text)
+	r, err := parseExported(text)
 	id, notID := synod.ParseTxID(r.TransactionID)
 	if err != nil || notID != nil {
 		return id, errNoExport

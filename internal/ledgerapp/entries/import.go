@@ -27,6 +27,8 @@ type ImportOptions struct {
 	Warn     func(message string)
 
 	LookbackChosen bool // by the user, so that it holds for small files too
+
+	former formerPart // of one input
 }
 
 // Check returns the fault in options that a user has chosen for a number of inputs.
@@ -87,7 +89,11 @@ type ImportFile struct {
 func (l *Ledger) Import(ctx context.Context, files []ImportFile, o ImportOptions, done func(Imported) error) error {
 	checked := make([]*importFile, len(files))
 	for i, file := range files {
-		checked[i] = newImportFile(file, &o)
+		own, err := l.optionsForFile(ctx, file, o)
+		if err != nil {
+			return fmt.Errorf("nothing was imported: %s: %w", file.Name, err)
+		}
+		checked[i] = newImportFile(file, own)
 		if err := checked[i].validate(ctx); err != nil {
 			return fmt.Errorf("nothing was imported: %s: %w", file.Name, err)
 		}
@@ -115,7 +121,7 @@ func (l *Ledger) importFile(ctx context.Context, f *importFile) (Imported, error
 	if f.end.Sequence == 0 { // as after a rotation
 		return f.result(f.Source, 0), nil
 	}
-	r := &resumption{importer: &importer{Ledger: l}, file: f}
+	r := &resumption{importer: &importer{Ledger: l}, file: f, last: sourceEntry{Entry: f.former.last}}
 	err := r.find(ctx)
 	base := r.committed.Sequence
 	if err == nil && !r.done() {

@@ -96,7 +96,7 @@ func (f *importFile) eachBatch(ctx context.Context, skip int, do func([]sourceEn
 		var entries []sourceEntry
 		for i, p := range f.parse(records) {
 			if p.err == nil {
-				entries = append(entries, sourceEntry{Entry: p.entry, line: p.Line, record: before + i + 1})
+				entries = append(entries, sourceEntry{Entry: p.entry, line: p.Line, record: before + i + 1, former: p.Former})
 			}
 		}
 		if len(entries) == 0 {

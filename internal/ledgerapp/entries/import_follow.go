@@ -22,6 +22,12 @@ func (l *Ledger) Follow(ctx context.Context, name string, pipe io.Reader, o Impo
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	o.Overlap = cmp.Or(o.Overlap, OverlapSkip) // tail begins with lines that it has printed before
+	own, pipe, remove, err := l.optionsForPipe(ctx, name, pipe, o)
+	defer remove()
+	if err != nil {
+		return Imported{}, fmt.Errorf("%s: %w", name, err)
+	}
+	o = *own
 	records := make(chan logfile.Record)
 	var ended error // valid once records is closed
 	// Goroutine: reads the pipe, which nothing can interrupt. It ends with the pipe, or at the next record after Follow.
@@ -40,8 +46,8 @@ func (l *Ledger) Follow(ctx context.Context, name string, pipe io.Reader, o Impo
 			}
 		}
 	}()
-	f := &follower{input: input{ImportOptions: &o, name: name}, importer: &importer{Ledger: l}}
-	err := f.takeAll(ctx, records)
+	f := &follower{input: input{ImportOptions: &o, name: name}, importer: &importer{Ledger: l}, own: sourceEntry{Entry: o.former.last}}
+	err = f.takeAll(ctx, records)
 	if err == nil {
 		err = f.ended(ended)
 	}

@@ -73,7 +73,7 @@ func (o *ImportOptions) parseEntry(text []byte) (wire.Entry, error) {
 		}
 		return e, errManifest
 	}
-	r, err := wire.ParseRecord(text)
+	r, err := parseExported(text)
 	_, notID := synod.ParseTxID(r.TransactionID)
 	exported := r.TransactionID != "" || r.Receipt != nil || r.ApplicationClaims != nil || r.Export != nil ||
 		r.Writer != "" || r.Time != "" || r.Metadata != nil

@@ -36,7 +36,8 @@ type parsed struct {
 type sourceEntry struct {
 	wire.Entry
 	line          int
-	record        int // counted from 1; only in files
+	record        int    // counted from 1; only in files
+	former        []byte // see logfile.Record
 	before, after wire.Source
 }
 
@@ -59,7 +60,7 @@ func (o *ImportOptions) records(r io.Reader) iter.Seq2[logfile.Record, error] {
 	if err != nil {
 		return func(yield func(logfile.Record, error) bool) { yield(logfile.Record{}, err) }
 	}
-	return logfile.Records(text, formats[o.Format], o.finished() || compressed)
+	return o.former.drop(logfile.Records(text, formats[o.Format], o.finished() || compressed))
 }
 
 // recordBatch is a limited number of records.
@@ -90,15 +91,21 @@ func (o *ImportOptions) parse(records []logfile.Record) []parsed {
 func (in *input) admit(records []logfile.Record) ([]sourceEntry, error) {
 	var entries []sourceEntry
 	for _, p := range in.parse(records) {
+		if p.Warning != "" {
+			in.warn("%s", p.Warning)
+		}
 		switch {
 		case p.err == nil:
-			entries = append(entries, sourceEntry{Entry: p.entry, line: p.Line})
+			entries = append(entries, sourceEntry{Entry: p.entry, line: p.Line, former: p.Former})
 			in.end = chain(in.end, entries[len(entries)-1:])
 			in.badInRow = 0
 			in.exported = in.exported || p.entry.TransactionID != ""
 			in.attributed = in.attributed || p.entry.Writer != ""
 		case errors.Is(p.err, errManifest):
 			in.exported = true
+		case errors.Is(p.err, logfile.ErrRepeatedHeader):
+		case errors.As(p.err, new(*logfile.FormatError)):
+			return entries, LineError{p.Line, p.err}
 		case in.Rejects == nil:
 			return entries, in.badLine(p.Record, p.err, in.end.Sequence == 0)
 		default:
@@ -147,7 +154,7 @@ func (in *input) warn(format string, a ...any) {
 
 // result tells the user what was left out, and returns the result for a number of written entries.
 func (in *input) result(source string, written uint64) Imported {
-	r := Imported{Imported: written, Skipped: in.end.Sequence - written, Source: source, Rejected: in.rejected}
+	r := Imported{Imported: written, Skipped: in.former.end.Sequence + in.end.Sequence - written, Source: source, Rejected: in.rejected}
 	if in.unfinished != nil {
 		r.WaitingLine = in.unfinished.Line
 		advice := ""

@@ -138,6 +138,11 @@ func (r *run) extend(w window, s sourceEntry) bool {
 	}
 	has := func(i int) bool { return i >= 0 && i < len(w) && w[i].hash == want.hash }
 	i, _ := slices.BinarySearchFunc(w, want, compareSeen)
+	if !has(i) && s.former != nil {
+		s.Contents = string(s.former)
+		want.hash = fingerprintOf(s.Entry)
+		i, _ = slices.BinarySearchFunc(w, want, compareSeen)
+	}
 	if !has(i) {
 		return false
 	}

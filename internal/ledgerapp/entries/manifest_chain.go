@@ -30,7 +30,7 @@ type part struct {
 
 // parseEntry reads a line of a complete export that is no manifest.
 func parseEntry(text []byte) (wire.Entry, error) {
-	r, err := wire.ParseRecord(text)
+	r, err := parseProof(text)
 	switch {
 	case err != nil && manifest.IsReorderedLine(text):
 		return wire.Entry{}, hint.Add(errors.New(`it is a manifest, but "manifest" is not its first key: a tool has reordered the keys`),

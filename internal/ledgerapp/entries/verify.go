@@ -24,6 +24,9 @@ type Verified struct {
 	// WithMetadata counts the entries whose writer, time and tags are proved, and Hidden those of which only a digest is.
 	WithMetadata int `json:"withMetadata"`
 	Hidden       int `json:"hidden"`
+	// Packs counts the entries that are packs, and PackedLines their lines.
+	Packs       int `json:"packs,omitempty"`
+	PackedLines int `json:"packedLines,omitempty"`
 	// Trusted is the key of the last entry. Signers has all: a file of certificates may list unrelated services.
 	Trusted *string     `json:"trusted"`
 	Signers []SignedRun `json:"signers"`
@@ -66,6 +69,7 @@ func (v *Verified) Add(e Proven) error {
 	if v.Entries == 1 && !e.Hidden {
 		v.Entry = &e.Entry
 	}
+	v.countPack(e.Entry)
 	if e.Hidden {
 		v.Hidden++
 	}
@@ -80,6 +84,13 @@ func (v *Verified) Add(e Proven) error {
 	return nil
 }
 
+func (v *Verified) countPack(e wire.Entry) {
+	if texts, ok := wire.PackLines(e.Contents); ok {
+		v.Packs++
+		v.PackedLines += len(texts)
+	}
+}
+
 func (v *Verified) addSigned(next SignedRun) {
 	v.Trusted = next.Trusted
 	if len(v.Signers) == 0 || v.Signers[len(v.Signers)-1].Describe() != next.Describe() {
@@ -91,18 +102,28 @@ func (v *Verified) addSigned(next SignedRun) {
 	run.Last = cmp.Or(next.Last, run.Last)
 }
 
-// AddFile verifies an export or a saved receipt offline. A fault of its text is a LineError.
+// AddFile verifies an export or a saved receipt offline, also one in gzip. A fault of its text is a LineError.
 func (v *Verified) AddFile(ctx context.Context, in io.Reader, services trusted.List) error {
+	text, err := newUnpacked(in)
+	if err != nil {
+		return err
+	}
 	by := &verifier{services: services}
 	var complete *completeFile
-	err := inBatches(joinIndented(lines(ctx, in)), func(batch []line) error {
+	err = inBatches(joinIndented(text.lines(ctx)), func(batch []line) error {
 		if v.Entries == 0 && complete == nil && beginsComplete(batch[0].text) {
 			complete = &completeFile{verifier: by, result: v}
 		}
-		if complete != nil {
-			return complete.add(batch)
+		if complete == nil {
+			text.proved()
+			return v.addReceipts(batch, by)
 		}
-		return v.addReceipts(batch, by)
+		before := complete.manifestLine
+		err := complete.add(batch)
+		if complete.manifestLine != before {
+			text.proved()
+		}
+		return err
 	})
 	if err != nil || complete == nil {
 		return err
@@ -113,7 +134,7 @@ func (v *Verified) AddFile(ctx context.Context, in io.Reader, services trusted.L
 func (v *Verified) addReceipts(batch []line, by *verifier) error {
 	entries := make([]Proven, len(batch))
 	good, err := inParallel(len(batch), runtime.GOMAXPROCS(0), func(i int) error {
-		r, err := wire.ParseRecord(batch[i].text)
+		r, err := parseProof(batch[i].text)
 		if err == nil {
 			entries[i], err = by.verifySaved(r)
 		}

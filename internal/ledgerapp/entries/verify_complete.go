@@ -74,6 +74,7 @@ func (f *completeFile) add(batch []line) error {
 			err = f.endPart(l)
 		} else {
 			err = f.addEntry(l.number, entries[i])
+			f.result.countPack(entries[i])
 		}
 		if err != nil {
 			return LineError{l.number, err}

@@ -2,10 +2,10 @@ package logfile
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
-	"strconv"
 	"strings"
 )
 
@@ -21,7 +21,11 @@ type table struct {
 	separator string   // one of separators; empty before the header
 	header    []byte   // its text
 	keys      [][]byte // its names, as JSON
+	headerCheck
 }
+
+// ErrRepeatedHeader is the Fault of a row that is left out, because it equals the header.
+var ErrRepeatedHeader = errors.New("it equals the header")
 
 // quoting follows the quotation marks of a row. As in spreadsheets, one opens only at a cell's start.
 type quoting struct {
@@ -80,37 +84,87 @@ func (t *table) row() (Record, error) {
 	if r.Fault == nil && q.open {
 		r.Fault = errOpen
 	}
-	switch {
-	case t.keys == nil:
+	if t.keys == nil {
 		err := r.Fault
 		if err == nil {
-			err = t.readHeader(r.Text)
+			err = t.readHeader(r)
 		}
 		if err != nil {
 			return Record{}, &FormatError{fmt.Errorf("line %d, the header: %w", r.Line, err)}
 		}
 		return Record{}, nil
-	case r.Fault != nil:
-		r.Text = nil
-	case bytes.Equal(r.Text, t.header): // files were joined
-		return Record{}, nil
-	default:
-		r.Text, r.Fault = t.object(r.Text)
 	}
-	return r, nil
+	return t.entry(r), nil
+}
+
+// entry turns the text of a row below the header into a JSON object.
+func (t *table) entry(r Record) Record {
+	row := r.Text
+	r.Text = nil
+	if r.Fault == nil && bytes.Equal(row, t.header) {
+		r.Fault = ErrRepeatedHeader
+		r.Warning = fmt.Sprintf("line %d equals the header, as where files were joined, and is left out. "+
+			"If it is data, add it again with other quotation marks than the header has", r.Line)
+		return r
+	}
+	if r.Fault != nil {
+		return r
+	}
+	r.Text, r.Fault = t.object(row)
+	former := r.Text
+	if r.Fault == nil && bytes.Contains(row, []byte("\r\n")) {
+		r.Former, _ = t.object(withoutCR(row)) // it has as many cells
+		former = r.Former
+	}
+	fault := cmp.Or(t.checkHeader(&r, row), checkQuoting(row, t.separator, r.Line))
+	if fault != nil {
+		r.Text, r.Former, r.Fault = nil, former, fault
+	}
+	return r
+}
+
+// withoutCR changes line ends as release 0.4.0 did. They are only in quoted cells.
+func withoutCR(row []byte) []byte { return bytes.ReplaceAll(row, []byte("\r\n"), []byte("\n")) }
+
+// checkQuoting names the first quotation mark that RFC 4180 forbids. Readers disagree about such a row, and a
+// mark that was meant to open or close a cell moves text into another column or row.
+func checkQuoting(row []byte, separator string, line int) error {
+	if !bytes.Contains(row, []byte(`"`)) {
+		return nil
+	}
+	q := quoting{separators: separator}
+	cell, start := 1, 0
+	for i, c := range row {
+		before := q
+		_, separates := q.step(c)
+		switch {
+		case separates:
+			cell++
+			start = i + 1
+		case before.closing && c != '"':
+			place := ""
+			if breaks := countBreaks(row[:i]); breaks > 0 {
+				place = fmt.Sprintf(" in line %d", line+breaks)
+			}
+			return fmt.Errorf("cell %d has text after its closing quotation mark%s: close each quoted cell, and double the quotation marks in it", cell, place)
+		case c != '"' || before.open || q.open:
+		case separator != "\t" || len(bytes.Trim(row[start:i], " ")) == 0: // tab-separated values are usually written without quoting
+			return fmt.Errorf("cell %d has a quotation mark, but does not begin with one: quote the whole cell, and double the quotation marks in it", cell)
+		}
+	}
+	return nil
 }
 
 // cells passes each value of a row to do, which must not keep it.
 func cells(row []byte, separator string, do func(value []byte)) {
 	q := quoting{separators: separator}
 	var cell []byte
-	for i, c := range row {
+	for _, c := range row {
 		value, separates := q.step(c)
-		crlf := c == '\r' && i+1 < len(row) && row[i+1] == '\n' // becomes LF, so that a file that is saved again has the same rows
 		if separates {
 			do(cell)
 			cell = cell[:0]
-		} else if value && !crlf {
+		} else if value {
 			cell = append(cell, c)
 		}
 	}
@@ -120,62 +174,6 @@ func cells(row []byte, separator string, do func(value []byte)) {
 func countCells(row []byte, separator string) (n int) {
 	cells(row, separator, func([]byte) { n++ })
 	return n
-}
-
-func (t *table) readHeader(text []byte) (err error) {
-	if named, ok := bytes.CutPrefix(text, []byte("sep=")); ok && len(named) == 1 && t.separator == "" { // Excel's line
-		t.separator = string(named)
-		return nil
-	}
-	if len(text) > headerMax {
-		return fmt.Errorf("it has %d bytes; the maximum is %d", len(text), headerMax)
-	}
-	if text[0] == '{' || string(text) == "[" || bytes.HasPrefix(text, []byte("[{")) {
-		return errors.New("it is JSON, not CSV")
-	}
-	if t.separator == "" {
-		t.separator = commonestSeparator(text)
-	}
-	if n := countCells(text, t.separator); n > columnsMax {
-		return fmt.Errorf("it has %d columns; the maximum is %d", n, columnsMax)
-	}
-	t.header = text
-	seen := map[string]bool{}
-	unnamed := 0
-	cells(text, t.separator, func(value []byte) {
-		name := string(value)
-		if name == "" {
-			unnamed++
-			name = "column " + strconv.Itoa(len(t.keys)+1)
-		}
-		if seen[name] {
-			err = fmt.Errorf("two columns have the name %.80q: rename one, or add a header row", name)
-		}
-		seen[name] = true
-		t.keys = append(t.keys, quote(name))
-	})
-	// A spreadsheet pads a title with separators. Taken for the header, it would be in each entry for good.
-	if unnamed > 1 && unnamed >= len(t.keys)-1 {
-		return fmt.Errorf("%d of its %d columns have no name, as in a title: remove the rows above the header", unnamed, len(t.keys))
-	}
-	return err
-}
-
-func commonestSeparator(header []byte) string {
-	q := quoting{separators: separators}
-	var count [256]int
-	for _, c := range header {
-		if _, separates := q.step(c); separates {
-			count[c]++
-		}
-	}
-	best := separators[0]
-	for _, c := range []byte(separators) {
-		if count[c] > count[best] {
-			best = c
-		}
-	}
-	return string(rune(best))
 }
 
 // rowMax limits the work for a row that no entry can hold. JSON can make it six times as long.

@@ -57,8 +57,9 @@ func goodText(record string) (string, bool) {
 func FuzzCSV(f *testing.F) {
 	f.Add("plain", "with, comma")
 	f.Add(`"quoted"`, "two\nlines; and\ttab")
+	f.Add("CR LF\r\n", "CR\r")
 	f.Fuzz(func(t *testing.T, a, b string) {
-		if !utf8.ValidString(a) || !utf8.ValidString(b) || strings.ContainsAny(a+b, "\x00\r") {
+		if !utf8.ValidString(a) || !utf8.ValidString(b) || strings.ContainsAny(a+b, "\x00") {
 			return
 		}
 		var file bytes.Buffer

@@ -41,6 +41,9 @@ type Record struct {
 	Truncated bool   // Raw has only the first RecordMax bytes
 	CutOff    bool   // the text ends within this line of JSON
 	Fault     error  // if not nil, the record is bad, and has no Text
+	Warning   string // what the user must be told, with its line
+	// Former is the Text that release 0.4.0 made of a row of CSV, if that was another one. Ledgers have such entries.
+	Former []byte
 }
 
 // UnfinishedError ends a file that is still being written. All records before it are whole.
@@ -119,9 +122,13 @@ func (s *scanner) collect(cut func(part []byte) int, count func(part []byte)) (e
 	return true, nil
 }
 
-// countLines counts LF, CR LF and CR.
+// countBreaks counts LF, CR LF and CR.
+func countBreaks(text []byte) int {
+	return bytes.Count(text, []byte("\n")) + bytes.Count(text, []byte("\r")) - bytes.Count(text, []byte("\r\n"))
+}
+
 func (s *scanner) countLines(part []byte) {
-	s.line += bytes.Count(part, []byte("\n")) + bytes.Count(part, []byte("\r")) - bytes.Count(part, []byte("\r\n"))
+	s.line += countBreaks(part)
 	if s.afterCR && part[0] == '\n' {
 		s.line--
 	}
@@ -212,4 +219,5 @@ func (s *scanner) beginsJSON() bool {
 }
 
 // FormatError means that a file does not have the structure of its format, so that no more records can be read.
+// As the Fault of a record, it means that the later ones would be wrong.
 type FormatError struct{ error }

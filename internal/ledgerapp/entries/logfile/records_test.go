@@ -26,9 +26,13 @@ func read(r io.Reader, format Format, finished bool) (all []string, _ error) {
 		return nil, err
 	}
 	for record, err := range Records(text, format, finished || compressed) {
+		if record.Warning != "" {
+			all = append(all, "warning: "+record.Warning)
+		}
 		switch {
 		case err != nil:
 			return all, err
+		case errors.Is(record.Fault, ErrRepeatedHeader):
 		case record.Fault != nil:
 			all = append(all, fmt.Sprintf("%d!%s", record.Line, record.Fault))
 		default:
@@ -63,9 +67,12 @@ var samples = []struct {
 }{
 	{Text, "a Ċ😀\n\n  at b \n\"c\n", []string{"1=a Ċ😀", "3=  at b ", `4="c`}},
 	{JSONLines, " {\"a\": \"😀\"}\n\n[1]\n", []string{`1={"a": "😀"}`, "3=[1]"}},
-	{CSV, "\"z;\",a,\n1,\"x\n\"\"y\"\",\",5\" <\n\n,,\n", []string{`2={"z;":"1","a":"x\n\"y\",","column 3":"5\" <"}`, `5={"z;":"","a":"","column 3":""}`}},
-	{CSV, "a;b\n1,5;\"ü;\"\na;b\n2;3\n", []string{`2={"a":"1,5","b":"ü;"}`, `4={"a":"2","b":"3"}`}},
-	{CSV, "a\tb\n1\t2\n", []string{`2={"a":"1","b":"2"}`}},
+	{CSV, "\"z;\",a,\n1,\"x\r\"\"y\"\",\",\"5\"\" <\"\n\n,,\n", []string{`2={"z;":"1","a":"x\r\"y\",","column 3":"5\" <"}`, `5={"z;":"","a":"","column 3":""}`}},
+	{CSV, "a;b\n1,5;\"ü;\"\n2;3\n", []string{`2={"a":"1,5","b":"ü;"}`, `3={"a":"2","b":"3"}`}},
+	{CSV, "a\tb\n1\t2\" \n", []string{`2={"a":"1","b":"2\" "}`}},
+	{CSV, "\"a\nb\"\n1\n", []string{`3={"a\nb":"1"}`}},
+	{CSV, ",who\nfirst,ann\n", []string{`2={"column 1":"first","who":"ann"}`}},
+	{CSV, "sep=,\nsaid\nyes; no\n", []string{`3={"said":"yes; no"}`}},
 	{CSV, "sep=|\na,|b\n1|2\n", []string{`3={"a,":"1","b":"2"}`}},
 	{JSONArray, "[\n {\n  \"a\": [1, \"],\\\"\"]\n },\n 12.50, \"\"\n]\n[ ][true]\n", []string{`2={"a":[1,"],\""]}`, "5=12.50", `5=""`, "7=true"}},
 }
@@ -132,6 +139,21 @@ func TestBadAndUnfinishedRecordsAreNamed(t *testing.T) {
 		{CSV, false, "a,b\n1\n1,2\n", `2!the number of its columns is 1, but the header has 2|3={"a":"1","b":"2"}`},
 		{CSV, false, "a\n\"1\n2\n", "line 2: a quotation mark is not closed"},
 		{CSV, true, "a\r1\r\"2", `2={"a":"1"}|3!a quotation mark is not closed`},
+		{CSV, false, "a,b\n1,\"x\r\ny\nz\r\"\r\n", `2={"a":"1","b":"x\r\ny\nz\r"}|<nil>`},
+		{CSV, false, "a,b\n1,\"x\"y\n", "2!cell 2 has text after its closing quotation mark:"},
+		{CSV, false, "a,b\n\"1\" ,2\n", "2!cell 1 has text after its closing quotation mark:"},
+		{CSV, false, "a,b\n1,\"x\n2,\"y\"\n3,z\n", "2!cell 2 has text after its closing quotation mark in line 3:"},
+		{CSV, false, "a,b\n1,5\" disk\n2,x\n", `in it|3={"a":"2","b":"x"}`},
+		{CSV, false, "a,b,c\n1, \"x,y\"\n", "2!cell 2 has a quotation mark, but does not begin with one"},
+		{CSV, false, "a\tb\tc\n1\t \"x\ty\"\n", "2!cell 2 has a quotation mark, but does not begin with one"},
+		{CSV, false, "\"a\"x,b\n1,2\n", "2!the header above it: cell 1 has text after"},
+		{CSV, false, "a\n1\na\n\"a\"\n", `2={"a":"1"}|warning: line 3 equals the header`},
+		{CSV, false, "a\n1\na\n\"a\"\n", `|4={"a":"a"}|<nil>`},
+		{CSV, false, "Who,,Paid\nfirst,last,EUR\n", "2!it looks like the second row of a header"},
+		{CSV, false, "who,paid,\n,2025,2026\n", "2!it looks like the second row of a header"},
+		{CSV, false, "time,heat\n(s),[°C]\n", "2!it looks like the second row of a header"},
+		{CSV, false, "time,heat\ns,°C\n1,20.5\n", "warning: line 2 has only text above numbers"},
+		{CSV, false, "Report\nwho;paid\n", "2!it has several columns, but the header has one"},
 		{CSV, false, "a,a\n", `line 1, the header: two columns have the name "a"`},
 		{CSV, false, strings.Repeat(",", columnsMax) + "\n", "16385 columns"},
 		{CSV, false, "{\"a\":1}\n", "it is JSON"},

@@ -1,0 +1,159 @@
+package logfile
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+)
+
+func (t *table) readHeader(r Record) (err error) {
+	text := r.Text
+	if named, ok := bytes.CutPrefix(text, []byte("sep=")); ok && len(named) == 1 && t.separator == "" { // Excel's line
+		t.separator = string(named)
+		return nil
+	}
+	if len(text) > headerMax {
+		return fmt.Errorf("it has %d bytes; the maximum is %d", len(text), headerMax)
+	}
+	if text[0] == '{' || string(text) == "[" || bytes.HasPrefix(text, []byte("[{")) {
+		return errors.New("it is JSON, not CSV")
+	}
+	t.guessed = t.separator == ""
+	if t.guessed {
+		t.separator = commonestSeparator(text)
+	}
+	if n := countCells(text, t.separator); n > columnsMax {
+		return fmt.Errorf("it has %d columns; the maximum is %d", n, columnsMax)
+	}
+	t.header = text
+	t.headerLine = r.Line
+	seen := map[string]bool{}
+	unnamed := 0
+	// A name is no data, and each later entry repeats it, so it does not depend on how the file was saved.
+	cells(withoutCR(text), t.separator, func(value []byte) {
+		name := string(value)
+		if name == "" {
+			unnamed++
+			name = "column " + strconv.Itoa(len(t.keys)+1)
+		}
+		if seen[name] {
+			err = fmt.Errorf("two columns have the name %.80q: rename one, or add a header row", name)
+		}
+		seen[name] = true
+		t.keys = append(t.keys, quote(name))
+	})
+	// A spreadsheet pads a title with separators. Taken for the header, it would be in each entry for good.
+	if unnamed > 1 && unnamed >= len(t.keys)-1 {
+		return fmt.Errorf("%d of its %d columns have no name, as in a title: remove the rows above the header", unnamed, len(t.keys))
+	}
+	return err
+}
+
+func commonestSeparator(header []byte) string {
+	q := quoting{separators: separators}
+	var count [256]int
+	for _, c := range header {
+		if _, separates := q.step(c); separates {
+			count[c]++
+		}
+	}
+	best := separators[0]
+	for _, c := range []byte(separators) {
+		if count[c] > count[best] {
+			best = c
+		}
+	}
+	return string(rune(best))
+}
+
+// headerCheck compares the header with the first two rows.
+type headerCheck struct {
+	headerLine int
+	guessed    bool // no line names the separator
+	rows       int
+	first      []string // the cells of the first row
+	firstLine  int
+}
+
+var (
+	numeric = regexp.MustCompile(`^\s*[-+]?[.,]?[0-9][-+0-9.,:/ eETZ%]*$`) // also a date or a time
+	year    = regexp.MustCompile(`^(19|20)[0-9]{2}$`)
+	unit    = regexp.MustCompile(`^\s*(\([^0-9].*\)|\[[^0-9"{[].*\])\s*$`)
+)
+
+// checkHeader returns an error for the first row, if the header is not what it seems: its names would be in each
+// entry for good. If only the second row raises a doubt, that gets a warning, because the first may be written already.
+func (t *table) checkHeader(r *Record, row []byte) error {
+	t.rows++
+	if t.rows > 2 {
+		return nil
+	}
+	var values []string
+	if r.Fault == nil {
+		values = valuesOf(row, t.separator)
+	}
+	if t.rows == 2 {
+		if isAboveNumbers(t.first, values) {
+			r.Warning = fmt.Sprintf("line %d has only text above numbers, as the second row of a header has. It is taken for data", t.firstLine)
+		}
+		return nil
+	}
+	t.first, t.firstLine = values, r.Line
+	err := checkQuoting(t.header, t.separator, t.headerLine)
+	switch {
+	case err != nil:
+		err = fmt.Errorf("the header above it: %w", err)
+	case len(t.keys) == 1 && t.guessed && len(row) <= rowMax && countCells(row, separators) > 1:
+		err = errors.New("it has several columns, but the header has one, as a title has: remove the rows above the header. " +
+			"If the table has one column, begin the file with the line sep=,")
+	case continuesHeader(valuesOf(t.header, t.separator), values):
+		err = errors.New("it looks like the second row of a header: join the two into one row that names each column. " +
+			"If it is data, give each column a name, and do not begin with a row of only bracketed cells")
+	default:
+		return nil
+	}
+	return &FormatError{err}
+}
+
+func valuesOf(row []byte, separator string) (values []string) {
+	cells(row, separator, func(value []byte) { values = append(values, string(value)) })
+	return values
+}
+
+// continuesHeader reports whether a row has only units, or names the columns that a merged cell above it has left without one.
+func continuesHeader(header, row []string) bool {
+	units, others, named := 0, 0, 0
+	for i, value := range row {
+		switch {
+		case strings.TrimSpace(value) == "":
+			continue
+		case numeric.MatchString(value) && !year.MatchString(value):
+			return false
+		case unit.MatchString(value):
+			units++
+		default:
+			others++
+		}
+		if i > 0 && header[i] == "" { // a column of row labels often has no name
+			named++
+		}
+	}
+	return named > 0 || (units > 1 && others == 0)
+}
+
+// isAboveNumbers reports whether a row has no number, but has text above one in the next row.
+func isAboveNumbers(row, next []string) bool {
+	if len(row) != len(next) || slices.ContainsFunc(row, numeric.MatchString) {
+		return false
+	}
+	for i, value := range row {
+		if value != "" && numeric.MatchString(next[i]) {
+			return true
+		}
+	}
+	return false
+}
