@@ -21,10 +21,14 @@ export function ofFunction(what: string, given: unknown): Selector {
  */
 export function asWritten({ fields, text }: Selector): string {
   if (fields) return text
-  return text
+  // In ({ price2 }) => price2, the name is also that of a field, which no build changes.
+  const parameter = /^[\w$ ]*\(\{[^)]*/.exec(text)?.[0] ?? ''
+  const numberedFields = parameter.match(/(?<=[{,]\s*)[\w$]*\d(?![\w$])/g) ?? []
+  const bare = text
     .replace(/(?<![\w$"'`]|[^.]\.)([A-Za-z_$][\w$]*?)\d+(?![\w$])/g, '$1')
     .replace(/(?<![\w$])([\w$]+): \1(?=\s*[,}=])/g, '$1')
     .replace(/\s*\n\s*/g, ' ')
+  return [bare, ...numberedFields].join(' ')
 }
 
 /** A row's key. It needs each field. */

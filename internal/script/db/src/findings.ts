@@ -1,6 +1,6 @@
 // What the check of a table has found. It has a map of its own, so that the check changes no row and no index.
 //
-// Writes do not maintain that map. So an entry only says where to look, and each reader verifies it at the row.
+// Writes only remove entries. So an entry only says where to look, and each reader verifies it at the row.
 import type { Definition, View } from './definition'
 import type { IndexShare } from './envelope'
 import { SEPARATOR, spanOfTuple } from './keys'
@@ -24,8 +24,20 @@ export function noteFault(table: Definition, fault: Fault, key: ArrayBuffer): vo
 
 const futureTuples = (view: View): Hex => FUTURE_TUPLE + encodeTuple(view.id)
 
+const futureEntry = (view: View, tuple: Hex, key: ArrayBuffer) =>
+  bytesOf(futureTuples(view) + tuple + SEPARATOR + hexOf(key))
+
 export function noteFutureTuple(table: Definition, view: View, tuple: Hex, key: ArrayBuffer): void {
-  table.findings.set(bytesOf(futureTuples(view) + tuple + SEPARATOR + hexOf(key)), key)
+  table.findings.set(futureEntry(view, tuple, key), key)
+}
+
+/** Call it when a row was replaced or deleted. Else each search for its tuple would read all mended duplicates. */
+export function forgetFutureTuples(table: Definition, state: State, key: ArrayBuffer, old: ArrayBuffer): void {
+  if (state.visited) return
+  for (const view of table.views) {
+    if (!view.unique || state.views[view.id].status !== 'building') continue
+    for (const tuple of tuplesOf(table, view, key, old)) table.findings.delete(futureEntry(view, tuple, key))
+  }
 }
 
 /**

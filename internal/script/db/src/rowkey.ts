@@ -4,7 +4,7 @@ import { isChecked } from './findings'
 import { textKeys } from './keys'
 import { checkSameKey, convertRow } from './row'
 import { notReady, type State } from './state'
-import { type Hex, hexOf } from './store'
+import { bytesOf, type Hex, hexOf } from './store'
 
 /** key is that of the row which the call is about. */
 export function requireKey(table: Definition, state: State, key?: Hex): void {
@@ -23,4 +23,19 @@ export function requireKey(table: Definition, state: State, key?: Hex): void {
     return // It says nothing about the key, and the job reports it.
   }
   checkSameKey(table, hexOf(first[0]), row)
+}
+
+/** With a new list of fields, a key can lead to a row that now has another one. Only delete may reach that row. */
+export function refuseOtherRow(table: Definition, state: State, key: Hex): void {
+  if (state.key === table.keyFingerprint || !table.key.fields) return
+  const keyBytes = bytesOf(key)
+  const stored = table.rows.get(keyBytes)
+  if (!stored) return
+  let own: Hex
+  try {
+    own = table.keyOf(convertRow(table, keyBytes, ccf.bufToStr(stored)))
+  } catch {
+    return // It has no key at all, and a put may mend it.
+  }
+  if (own !== key) throw notReady("The table's new key")
 }

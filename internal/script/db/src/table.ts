@@ -9,7 +9,7 @@ import { maintain, progressOf } from './maintain'
 import { queryOf, readPage } from './page'
 import { changesOf, lastWrite, readPastRow } from './past'
 import { readRow } from './row'
-import { requireKey } from './rowkey'
+import { refuseOtherRow, requireKey } from './rowkey'
 import { loadState, prepareState } from './state'
 import { bytesOf, type Hex } from './store'
 import { openSum } from './sums'
@@ -34,7 +34,10 @@ export function table(name: string, options: Options): Table<unknown, unknown, s
   const { rows, layout } = definition
   const keyed = { map: rows, fields: definition.key.fields }
   const open = (key?: Hex) => {
-    if (!definition.plain) requireKey(definition, loadState(definition), key)
+    if (definition.plain) return
+    const state = loadState(definition)
+    requireKey(definition, state, key)
+    if (key !== undefined) refuseOtherRow(definition, state, key)
   }
   /** Makes a method that looks for one row. */
   const lookup = <Result>(find: (key: ArrayBuffer) => Result) =>

@@ -3,11 +3,12 @@ import { exactJSON } from './checks'
 import { type Definition, INDEX } from './definition'
 import { envelopeOf, type IndexShare, pack, type Share, type Shares, type SumShare, sameShare } from './envelope'
 import { Conflict, refuseNewer } from './errors'
+import { forgetFutureTuples } from './findings'
 import { checkUnique, planEntries } from './indexes'
 import { checkKeySize } from './keys'
 import { inspectSchema } from './reread'
 import { sharesOf } from './row'
-import { requireKey } from './rowkey'
+import { refuseOtherRow, requireKey } from './rowkey'
 import { loadState, noteWrite, refuseForeign, type State, saveState, verifyRow } from './state'
 import { applyWrites, bytesOf, type Hex, type Write } from './store'
 import { planShards } from './sums'
@@ -20,6 +21,7 @@ export function writeRow(table: Definition, input: unknown, mode: 'insert' | 'pu
 
   const state = loadState(table)
   requireKey(table, state, key)
+  refuseOtherRow(table, state, key)
   const keyBytes = bytesOf(key)
   const old = table.rows.get(keyBytes)
   if (old && mode === 'insert') throw new Conflict('A row with this key exists already.')
@@ -29,6 +31,7 @@ export function writeRow(table: Definition, input: unknown, mode: 'insert' | 'pu
 
   const value = state.plain ? ccf.strToBuf(json) : pack(table.head, shares, json)
   replaceRow(table, { key, keyBytes, value, before, after: shares })
+  if (old) forgetFutureTuples(table, state, keyBytes, old)
   noteWrite(table, state)
   inspectSchema(table, state, json)
   saveState(table, state)
@@ -43,6 +46,7 @@ export function deleteRow(table: Definition, key: Hex): boolean {
   if (!old) return false
   const before = sharesToRemove(table, state, keyBytes, old)
   replaceRow(table, { key, keyBytes, value: undefined, before, after: {} })
+  forgetFutureTuples(table, state, keyBytes, old)
   saveState(table, state)
   return true
 }

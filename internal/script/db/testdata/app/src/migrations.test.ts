@@ -121,6 +121,46 @@ test('another key is an error, until the old one is back', () => {
   expect(first.has(1)).toBe(true)
 })
 
+test('a new key does not lead to the row that had it before', () => {
+  const first = declare({ key: ['payer'] })
+  first.insert({ payer: 'ann', payee: 'bob' })
+  const t = declare({ key: ['payee'] })
+  expect(() => finish(t)).toThrow('another key')
+  expect(() => t.get('ann')).toThrow(NotReady)
+  expect(() => t.has('ann')).toThrow(NotReady)
+  expect(() => t.put({ payer: 'eve', payee: 'ann' })).toThrow(NotReady)
+  expect(first.get('ann')?.payee).toBe('bob')
+  expect(t.delete('ann')).toBe(true)
+  finish(t)
+})
+
+test('mended duplicates add no work to later calls', () => {
+  const first = declare({})
+  for (let id = 0; id < 60; id++) first.insert({ id, mail: '' })
+  let calls = 0
+  const key = (row: Loose) => {
+    calls++
+    return row.mail
+  }
+  const t = declare({ indexes: { mail: { key, unique: true } } })
+  expect(() => finish(t)).toThrow(Conflict)
+  for (let id = 0; id < 58; id++) t.put({ id, mail: `m${id}` })
+  t.delete(58)
+  calls = 0
+  expect(() => t.insert({ id: 60, mail: '' })).toThrow(Conflict)
+  expect(calls).toBe(2)
+  finish(t)
+})
+
+test('a function that takes another field of its parameter is a new definition', () => {
+  const first = declare({ sums: { all: { by: [], of: ({ price1 }: Loose) => price1 } } })
+  first.insert({ id: 1, price1: 5, price2: 7 })
+  const t = declare({ sums: { all: { by: [], of: ({ price2 }: Loose) => price2 } } })
+  expect(() => t.sums.all.get([])).toThrow(NotReady)
+  finish(t)
+  expect(t.sums.all.get([]).sum).toBe(7)
+})
+
 test('a bound of another type is refused', () => {
   const t = declare({ indexes: { due: ['shop', 'terms.due'] }, sums: { n: { by: ['shop'], of: 'id' } } })
   t.insert({ id: 1, shop: 'a', terms: { due: '2999-01-31' } })
