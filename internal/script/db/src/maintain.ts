@@ -5,6 +5,7 @@ import type { Definition } from './definition'
 import { type IndexShare, pack } from './envelope'
 import { DUPLICATE, FAULTS, noteFault, noteFutureTuple, otherHolder, tuplesOf } from './findings'
 import { countsAs } from './row'
+import { noteOtherKey } from './rowkey'
 import {
   loadProgress,
   loadState,
@@ -73,6 +74,7 @@ class Step {
     }
     if (progress.phase === 'failed' && this.checkFaultsAgain()) {
       state.key = table.keyFingerprint
+      state.otherKey = undefined
       state.unsaved ??= 'changed'
       this.openViews(progress.stale)
       this.begin(progress.differs ? 'rewrite' : 'clear')
@@ -122,6 +124,7 @@ class Step {
     if (other) noteFault(table, DUPLICATE, other)
     if (!plan) {
       verifyRow(table, state, key, stored)
+      noteOtherKey(table, state, stored, verdict.error)
       return { ...verdict, bytes: this.reserveTuples(key, stored) }
     }
     progress.differs ||= plan.differs

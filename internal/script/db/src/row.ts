@@ -64,6 +64,8 @@ function asUpgrade<T>(action: () => T): T {
   }
 }
 
+export class OtherKey extends TypeError {}
+
 export function checkSameKey(table: Definition, key: Hex, row: unknown): void {
   let reason = ''
   try {
@@ -72,7 +74,7 @@ export function checkSameKey(table: Definition, key: Hex, row: unknown): void {
     if (!(error instanceof Invalid)) throw error
     reason = ` ${error.message}`
   }
-  throw new TypeError(
+  throw new OtherKey(
     `A row would get another key than it is stored under.${reason} For new keys, copy it to a new table.`,
   )
 }

@@ -47,6 +47,8 @@ export interface State {
   upgraded: string | undefined
   /** Whether the job's check has been through all rows. */
   checked?: true
+  /** The check has found a row that the key function does not give its key. */
+  otherKey?: true
   /** The schema refuses its own output, so it cannot judge an upgraded row. */
   withoutSchema?: true
   /** Only in memory: the record is new, or has changed. */

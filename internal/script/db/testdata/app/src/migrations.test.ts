@@ -220,3 +220,14 @@ test('a feed survives a finished upgrade', () => {
   expect(events(t)).toEqual([one, two])
   expect(events(removed)).toEqual([two, { ...one, upgraded: true }])
 })
+
+test('once the check has seen that a key function has changed, no second row gets in', () => {
+  declare({ key: (row: Loose) => row.mail }).insert({ mail: '1' })
+  declare({ key: (row: Loose) => row.mail }).insert({ mail: 'Ann' })
+  const t = declare({ key: (row: Loose) => row.mail.toLowerCase() })
+  expect(() => finish(t)).toThrow('another key')
+  expect(() => t.insert({ mail: 'Ann' })).toThrow(NotReady)
+  t.delete('Ann')
+  finish(t)
+  expect(t.insert({ mail: 'Ann' })).toEqual({ mail: 'Ann' })
+})
