@@ -29,15 +29,32 @@ func CodeBlocks(markdown, language string) []string {
 	return blocks
 }
 
-// PageCommands returns the blocks of commands of a page, given by its path in the repository. It wants a
-// least number of them, so that a test does not pass because the page has lost its commands.
-func PageCommands(t testing.TB, page string, least int) []string {
+// PageSection returns the text below a heading of the second level. page is a path in the repository.
+func PageSection(t testing.TB, page, heading string) string {
 	t.Helper()
-	blocks := CodeBlocks(ReadText(t, testkit.Repo(page)), "sh")
+	_, rest, found := strings.Cut(ReadText(t, testkit.Repo(page)), "\n## "+heading+"\n")
+	if !found {
+		t.Fatalf("%s has no section %q", page, heading)
+	}
+	section, _, _ := strings.Cut(rest, "\n## ")
+	return section
+}
+
+// Commands returns the blocks of commands in a Markdown text. It wants a least number of them, so that a
+// test does not pass because the text has lost its commands.
+func Commands(t testing.TB, markdown string, least int) []string {
+	t.Helper()
+	blocks := CodeBlocks(markdown, "sh")
 	if len(blocks) < least {
-		t.Fatalf("%s has %d blocks of commands, want at least %d", page, len(blocks), least)
+		t.Fatalf("got %d blocks of commands in %.40q, want at least %d", len(blocks), markdown, least)
 	}
 	return blocks
+}
+
+// PageCommands is Commands for a page, given by its path in the repository.
+func PageCommands(t testing.TB, page string, least int) []string {
+	t.Helper()
+	return Commands(t, ReadText(t, testkit.Repo(page)), least)
 }
 
 // RunPage is RunBlocks for all of PageCommands.

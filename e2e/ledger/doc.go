@@ -14,6 +14,6 @@
 // No program may reach Azure. So each names the identity service, and none has Azure's library of
 // credentials, which would ask a metadata address.
 //
-// The package also runs syslog-ng, which `make needs` unpacks, with the configuration in docs/ledger/shippers.md.
+// The package also runs syslog-ng, which `make needs` unpacks, with the configuration in docs/ledger/import.md.
 // It does the same with Fluent Bit, if fluent-bit is on the PATH.
 package ledger

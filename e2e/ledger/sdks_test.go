@@ -48,7 +48,7 @@ func TestSDKs(t *testing.T) {
 }
 
 func TestDocsQuoteThePrograms(t *testing.T) {
-	page := harness.ReadText(t, testkit.Repo("docs/ledger/sdks.md"))
+	page := harness.ReadText(t, testkit.Repo("docs/ledger/administer.md"))
 	for language, file := range map[string]string{"python": "python/story.py", "ts": "js/story.ts", "java": "java/Story.java"} {
 		code := harness.ReadText(t, file)
 		blocks := harness.CodeBlocks(page, language)

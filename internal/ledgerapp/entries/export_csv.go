@@ -90,7 +90,7 @@ func (x *exporter) csvCells(e Row) []string {
 // end a row at each line break. It finds apostrophes too, so that those of textCell can be told from the text's own.
 var innerFormula = regexp.MustCompile(`([;\t\r\n][ "]*)([=+\-@＝＋－＠'])`)
 
-// textCell adds apostrophes, so that a spreadsheet neither runs a text nor converts it. docs/ledger/export.md
+// textCell adds apostrophes, so that a spreadsheet neither runs a text nor converts it. docs/ledger/import.md
 // says how to remove them.
 func textCell(text string) string {
 	text = innerFormula.ReplaceAllString(text, "$1'$2")

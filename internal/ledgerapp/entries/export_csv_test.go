@@ -21,7 +21,7 @@ func TestCSVCellStaysText(t *testing.T) {
 }
 
 func TestCSVCellGivesItsTextBack(t *testing.T) {
-	added := regexp.MustCompile(`([;\t\r\n][ "]*)'`) // as in docs/ledger/export.md
+	added := regexp.MustCompile(`([;\t\r\n][ "]*)'`) // as in docs/ledger/import.md
 	random := rand.New(rand.NewPCG(1, 2))            //nolint:gosec // must be repeatable
 	const alphabet = "a1 '\";,=-\t\r\n"
 	for range 20_000 {

@@ -24,7 +24,7 @@ var metricSections = []struct{ title, names, intro string }{
 	{"Nodes", "node_|js_", "Each node serves these at `/node/metrics/prometheus`. The server and the Kubernetes operator report them for their nodes too, and add the\n" +
 		"labels `network` and `node`. The label `result` is `succeeded` (status below 400), `refused` (429, 503 and 504: the client should retry),\n" +
 		"`rejected` (other 4xx) or `failed` (other 5xx)."},
-	{"Ledgers", "ledger_", "Each node of `synod-ledger` serves these to the ledger's users at [`/app/metrics`](../ledger/shippers.md#metrics)."},
+	{"Ledgers", "ledger_", "Each node of `synod-ledger` serves these to the ledger's users at [`/app/metrics`](../ledger/import.md#notice-refused-batches)."},
 	{"Managed networks", "network_|unread_", "The server and the Kubernetes operator serve these at `/metrics`. Each `synod_network_` metric also has the label `network`.\n" +
 		"The label `type` names a [condition](managed-networks.md#conditions). Only the server sets the label `running`."},
 	{"The server", "server_|log_export_", "`synod server` serves these at `/metrics`. Those of the [log export](server.md#export-log-lines) exist only if it is configured."},
