@@ -21,6 +21,7 @@ type App struct {
 	origins   []string
 
 	interceptor  Interceptor
+	batchFilter  BatchFilter
 	bodyMax      int64
 	accessTables []string
 }

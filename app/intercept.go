@@ -16,3 +16,14 @@ func (a *App) Intercept(i Interceptor) *App { a.interceptor = i; return a }
 
 // Interceptor returns the function set with Intercept, or nil. It is for front ends.
 func (a *App) Interceptor() Interceptor { return a.interceptor }
+
+// BatchFilter reports whether a response with this status, which is 400 or more, makes a client drop data for good, as
+// a log shipper does with a refused batch. req may have only its method and path. Several goroutines call it.
+type BatchFilter func(req *Request, status int) bool
+
+// CountRefusedBatches sets the application's BatchFilter. The node to which a client is connected asks it about each
+// refusal, also one that no Interceptor sees. The number and the last status are public, and raise an alert.
+func (a *App) CountRefusedBatches(f BatchFilter) *App { a.batchFilter = f; return a }
+
+// BatchFilter returns the function set with CountRefusedBatches, or nil. It is for front ends.
+func (a *App) BatchFilter() BatchFilter { return a.batchFilter }

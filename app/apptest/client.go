@@ -137,9 +137,10 @@ func (c *Client) Do(method, target string, body any) *Answer {
 		c.s.t.Fatalf("apptest: %s %s: %s", method, target, err)
 	}
 	path, query, _ := strings.Cut(target, "?")
-	resp := c.s.front.Serve(context.Background(), c.session, &app.Request{
+	req := &app.Request{
 		Method: method, URL: target, Path: path, Query: query, Header: c.headers, Body: content, ClientCert: c.session.ClientCert,
-	})
+	}
+	resp := c.s.front.Finish(req, c.s.front.Serve(context.Background(), c.session, req))
 	return &Answer{s: c.s, what: method + " " + target, resp: resp}
 }
 

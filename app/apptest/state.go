@@ -66,7 +66,7 @@ func (s *Service) interruption() func(app.Tx) {
 
 // interruptible returns a copy of an application whose handlers support Interrupt.
 func (s *Service) interruptible(a *app.App) *app.App {
-	out := app.New(a.Name()).Describe(a.Info()).Resolve(a.Resolver()).Intercept(a.Interceptor())
+	out := app.New(a.Name()).Describe(a.Info()).Resolve(a.Resolver()).Intercept(a.Interceptor()).CountRefusedBatches(a.BatchFilter())
 	out.OnlyCommonEndpoints(slices.DeleteFunc([]string{"/commit", "/tx", "/receipt", "/receipt/cose", "/api"},
 		func(path string) bool { return !a.HasCommonEndpoint(path) })...)
 	for _, e := range a.Endpoints() {

@@ -19,7 +19,8 @@ import (
 	"synod/internal/ledgerapp/wire"
 )
 
-const batchLinesMax = 50_000
+// longBatch is a number of lines that takes a ledger seconds. It is also the limit of 0.4.0.
+const longBatch = 50_000
 
 // attempt is a batch that is sent once, to a collection of its own.
 type attempt struct {
@@ -56,10 +57,10 @@ func (s *attempts) begin(t *testing.T, node string, size int) (a *attempt, done 
 	return a, ended
 }
 
-// beginLong sends the longest batch to a node, and waits until the first node has a line of it.
+// beginLong sends a long batch to a node, and waits until the first node has a line of it.
 func (s *attempts) beginLong(t *testing.T, node string) *attempt {
 	t.Helper()
-	a, _ := s.begin(t, node, batchLinesMax)
+	a, _ := s.begin(t, node, longBatch)
 	s.Await(t, func() error {
 		current := s.curl(t, s.URL+"/app/transactions/current?api-version="+wire.APIVersion+"&collectionId="+a.collection)
 		if !strings.Contains(current, `"transactionId"`) {

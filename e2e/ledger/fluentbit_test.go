@@ -100,7 +100,7 @@ func TestFluentBitKeepsItsBatchesSmallAndUntilTheySucceed(t *testing.T) {
 		switch {
 		case err != nil: // the shipper was killed, and sends the batch again
 			w.WriteHeader(http.StatusBadRequest)
-		case len(batch) > batchLinesMax:
+		case len(batch) > longBatch:
 			t.Errorf("a batch has %d lines", len(batch))
 		case open.Load():
 			accepted.Add(int64(len(batch)))
@@ -108,7 +108,7 @@ func TestFluentBitKeepsItsBatchesSmallAndUntilTheySucceed(t *testing.T) {
 			w.WriteHeader(http.StatusServiceUnavailable + int(failures.Add(1)%2))
 		}
 	})
-	s.lines = make([]string, batchLinesMax+1)
+	s.lines = make([]string, longBatch+1)
 	s.changes = []string{"scheduler.cap: 30", "scheduler.cap: 1"} // seconds between retries
 	start := s.fluentBit(t)
 	first := start()

@@ -12,15 +12,15 @@ import (
 
 var sources = app.MapOf[string, wire.Source]("private:synod.sources")
 
-// bodyMax holds the largest contents, even if JSON needs six bytes for each of theirs.
-const bodyMax = 6*wire.ContentsMax + 64<<10
+// bodyMax holds the largest batch, and the largest contents even if JSON needs six bytes for each of theirs.
+const bodyMax = max(batchBytesMax, 6*wire.ContentsMax+64<<10)
 
 const entriesPath = "/transactions"
 
 // addAppendRoutes declares the endpoints that write entries, and the one that counts them.
 func addAppendRoutes(a *app.App) {
 	f := &front{}
-	a.AllowBodies(bodyMax).Intercept(f.intercept)
+	a.AllowBodies(bodyMax).Intercept(f.intercept).CountRefusedBatches(f.counters.noteRefusal)
 	route(a, "POST", entriesPath, mayWrite, appendEntry, "Appends an entry.")
 	batches := route(a, "POST", batchPath, mayWrite, runStep, "Appends each line of JSON Lines or text, or each element of a JSON array, and waits for their commit.")
 	app.Document[batchQuery, batchResult](batches)
@@ -82,7 +82,7 @@ func appendEntry(c *app.Context, in newEntry) (out wire.Appended, err error) {
 	out.CollectionID = e.CollectionID
 	if in.Wait {
 		// The contents would not fit into the record of a key, so withProof adds them. Without a key, a follower of 0.3.0 does not.
-		if c.Request.Header.Has("idempotency-key") {
+		if c.Request.Header.Has(keyHeader) {
 			r.Contents = ""
 		}
 		out.ApplicationClaims = []wire.Claim{r.claim()}

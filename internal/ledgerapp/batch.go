@@ -12,13 +12,14 @@ import (
 )
 
 // An entry is one transaction, and a handler writes only one. So the interceptor turns a batch into several
-// requests to batchPath: a check without a body, and then one for each line. stepHeader tells them apart.
+// requests to batchPath: a check without a body, and then one for each entry. stepHeader tells them apart.
 // Clients cannot send it. Each step is also authenticated, authorized and checked like a single entry.
 const (
 	batchPath  = "/batches"
 	stepHeader = "x-synod-batch-step"
 	stepCheck  = "check"
 	stepLine   = "line"
+	stepKeyed  = "keyed" // see batchKey
 )
 
 // A batch waits for a busy primary, for at most pausesMax pauses. If it failed, its retry would duplicate lines.
@@ -32,6 +33,7 @@ type batchQuery struct {
 	Collection string `query:"collectionId,optional"`
 	Tags       string `query:"tags,optional"`
 	Format     string `query:"format,optional"`
+	Packed     bool   `query:"packed,optional"`
 }
 
 // batchResult says that all entries of a batch are committed. Those of other writers can lie between them.
@@ -40,20 +42,25 @@ type batchResult struct {
 	Entries      int    `json:"entries"`
 	First        string `json:"firstTransactionId,omitempty"`
 	Last         string `json:"lastTransactionId,omitempty"`
+	Lines        int    `json:"lines,omitempty"` // only if they are packed
 	State        string `json:"state"`
 }
 
 // runStep handles one of the requests that appendBatch makes.
 func runStep(c *app.Context, in batchQuery) (none app.None, err error) {
-	single := newEntry{inCollection: inCollection{Collection: in.Collection}, Tags: in.Tags, Contents: string(c.Request.Body)}
+	step, contents := c.Request.Header.Get(stepHeader), c.Request.Body
+	if step == stepKeyed {
+		contents = withoutDigest(contents)
+	}
+	single := newEntry{inCollection: inCollection{Collection: in.Collection}, Tags: in.Tags, Contents: string(contents)}
 	e, err := single.entry()
 	if err != nil {
 		return none, err
 	}
-	switch c.Request.Header.Get(stepHeader) {
+	switch step {
 	case stepCheck:
 		return none, nil
-	case stepLine:
+	case stepLine, stepKeyed:
 		_, err = writeEntry(c, e)
 		return none, err
 	}
@@ -62,12 +69,13 @@ func runStep(c *app.Context, in batchQuery) (none app.None, err error) {
 
 // appendBatch responds with 200 only if all lines are committed, and with a status below 500 only if none is written.
 func (f *front) appendBatch(req *app.Request, next func(*app.Request) *app.Response) *app.Response {
-	b := batch{req: req, next: next}
+	packed, _ := req.QueryValue("packed")
+	b := batch{req: req, next: next, packed: packed == "true"}
 	resp := next(b.step(b.header(stepCheck), nil))
 	if resp.Status != 204 {
 		return unwritten(resp)
 	}
-	if err := checkBatchHeaders(req.Header); err != nil {
+	if err := checkBatchHeaders(req.Header, b.packed); err != nil {
 		return refusal(err)
 	}
 	body, release, err := f.unpacker.unpack(req)
@@ -75,22 +83,23 @@ func (f *front) appendBatch(req *app.Request, next func(*app.Request) *app.Respo
 	if err != nil {
 		return refusal(err)
 	}
-	lines, count, err := linesOf(req, body)
+	lines, count, err := linesOf(req, body, b.packed)
 	if err != nil {
 		return refusal(err)
 	}
 	b.count = count
-	resp = b.write(lines)
+	b.key = keyOf(req, body)
+	resp = b.write(entriesOf(lines, b.packed))
 	if resp.Status == 200 {
-		f.counters.batchEntries.Add(int64(count))
+		f.counters.batchEntries.Add(int64(b.entries))
 	} else if errorIn(resp).Code == wire.CodeOutcomeUnknown {
 		f.counters.interruptedBatches.Add(1)
 	}
 	return resp
 }
 
-// unwritten returns the response to a batch that failed before its first line. Shippers drop a batch after a 404,
-// so a cause that will pass gets a 503.
+// unwritten returns the response to a batch that failed before its first line. Shippers drop a batch after a 400
+// or 404, so a cause that will pass gets a 503.
 func unwritten(resp *app.Response) *app.Response {
 	cause := errorIn(resp)
 	switch {
@@ -99,6 +108,9 @@ func unwritten(resp *app.Response) *app.Response {
 	case resp.Status == 404 && strings.HasPrefix(cause.Message, "Unknown path"):
 		fail(resp, synod.Errorf(503, synod.CodeNodeCannotHandleRequest,
 			"Nothing was written: the primary is of an older release, which takes no batches. Retry after its upgrade."))
+	case resp.Status == 400 && strings.HasPrefix(cause.Message, `This route has no parameter "packed"`):
+		fail(resp, synod.Errorf(503, synod.CodeNodeCannotHandleRequest,
+			"Nothing was written: the primary is of an older release, which packs no lines. Retry after its upgrade."))
 	case resp.Status == 504:
 		fail(resp, synod.Errorf(503, synod.CodeNodeCannotHandleRequest, "Nothing was written: the primary did not respond. Retry the batch."))
 	}
@@ -106,11 +118,12 @@ func unwritten(resp *app.Response) *app.Response {
 }
 
 // checkBatchHeaders refuses headers whose promise a batch cannot keep.
-func checkBatchHeaders(h app.Header) *synod.Error {
+func checkBatchHeaders(h app.Header, packed bool) *synod.Error {
 	switch wait := h.Get(waitHeader); {
-	case h.Get("idempotency-key") != "":
+	case h.Get(keyHeader) != "" && !packed: // a record for each line would push the first ones out before a retry
 		return synod.Errorf(400, synod.CodeInvalidHeaderValue,
-			"Nothing was written: an Idempotency-Key covers one transaction, and a batch has many. Leave it out, or use synod entry import, which writes each line once.")
+			"Nothing was written: only a packed batch can have an Idempotency-Key, which synod proxy adds too. "+
+				"Add packed=true to the query, leave the key out, or use synod entry import, which writes each line once.")
 	case wait != "" && wait != "committed":
 		return synod.Errorf(400, synod.CodeInvalidHeaderValue,
 			"Nothing was written: the header %s is %.40q, but a batch always waits for its commit, and has no receipt. Leave it out.", waitHeader, wait)
@@ -120,11 +133,15 @@ func checkBatchHeaders(h app.Header) *synod.Error {
 
 // batch is one request to batchPath, with its progress.
 type batch struct {
-	req  *app.Request
-	next func(*app.Request) *app.Response
+	req    *app.Request
+	next   func(*app.Request) *app.Response
+	packed bool
+	key    *batchKey // nil without one
 
 	count       int // lines in all
 	ordered     int // lines that have a transaction
+	entries     int // in which they are
+	replayed    int // entries that an earlier request with the key has written
 	first, last synod.TxID
 	pauses      int
 }
@@ -143,16 +160,17 @@ func (b *batch) step(h app.Header, body []byte) *app.Request {
 	return &req
 }
 
-// write appends the lines in order, and waits for the last one. The transactions of one view are committed in
-// their order, so the commit of the last line proves that of all lines in its view.
-func (b *batch) write(lines lines) *app.Response {
-	resp, header := &app.Response{}, b.header(stepLine)
-	for _, contents := range lines {
-		if b.ordered == b.count-1 {
-			header = b.header(stepLine)
-			header.Set(waitHeader, "committed")
-		}
-		resp = b.send(b.step(header, contents))
+// write appends the entries in order, and waits for the last one. The transactions of one view are committed in
+// their order, so the commit of the last entry proves that of all entries in its view. A packed batch waits for each
+// entry: they are few and large, and a retry can find some of them in earlier views.
+func (b *batch) write(all entries) *app.Response {
+	if b.count == 0 {
+		return b.confirmEmpty()
+	}
+	var resp *app.Response
+	for lines, contents := range all {
+		waits := b.packed || b.ordered+lines == b.count
+		resp = b.send(b.entryStep(contents, waits))
 		id, err := synod.ParseTxID(resp.Header.Get(app.TransactionHeader))
 		switch {
 		case resp.Status >= 300 && resp.Status < 500 && b.ordered == 0:
@@ -161,19 +179,48 @@ func (b *batch) write(lines lines) *app.Response {
 			return resp
 		case resp.Status == 507 && b.ordered == 0:
 			return resp
+		case resp.Status == 410 && b.replayed == b.entries: // the key has expired, so no retry can help
+			return resp
 		case resp.Status != 204 || err != nil:
 			return b.interrupted(resp, errorIn(resp).Message)
 		case b.ordered == 0:
 			b.first = id
-		case id.View != b.first.View:
+		case id.View != b.first.View && !b.packed:
 			return b.interrupted(resp, "The service elected another primary.")
 		}
 		b.last = id
-		b.ordered++
+		b.ordered += lines
+		b.entries++
+		if resp.Header.Has(replayedHeader) {
+			b.replayed++
+		}
+		if waits && synod.TxStatus(resp.Header.Get(statusHeader)) != synod.TxCommitted {
+			resp.Status = 504
+			return b.interrupted(resp, "The last one is not committed yet.")
+		}
 	}
-	if b.count > 0 && synod.TxStatus(resp.Header.Get(statusHeader)) != synod.TxCommitted {
-		resp.Status = 504
-		return b.interrupted(resp, "The last one is not committed yet.")
+	return b.committed(resp)
+}
+
+// entryStep returns the request that writes the next entry.
+func (b *batch) entryStep(contents []byte, waits bool) *app.Request {
+	step := b.step(b.header(stepLine), contents)
+	if waits {
+		step.Header.Set(waitHeader, "committed")
+	}
+	if b.key != nil {
+		b.key.addTo(step, b.entries)
+	}
+	return step
+}
+
+// confirmEmpty has the node say that a batch without lines wrote nothing. Verifying clients accept no success without that.
+func (b *batch) confirmEmpty() *app.Response {
+	header := b.header(stepCheck)
+	header.Set(waitHeader, "committed")
+	resp := b.next(b.step(header, nil))
+	if resp.Status != 204 {
+		return unwritten(resp)
 	}
 	return b.committed(resp)
 }
@@ -203,27 +250,38 @@ func isRefusedForLoad(resp *app.Response) bool {
 // committed turns the response of the last step into that of the batch.
 func (b *batch) committed(resp *app.Response) *app.Response {
 	collection, _ := b.req.QueryValue("collectionId")
-	out := batchResult{CollectionID: cmp.Or(collection, wire.DefaultCollection), Entries: b.count, State: wire.Committed}
+	out := batchResult{CollectionID: cmp.Or(collection, wire.DefaultCollection), Entries: b.entries, State: wire.Committed}
 	if b.count > 0 {
 		out.First = b.first.String()
 		out.Last = b.last.String()
 	}
+	if b.packed {
+		out.Lines = b.count
+	}
 	resp.Status = 200
-	resp.Body, _ = app.MarshalJSON(out) // it has only strings and a number
+	resp.Body, _ = app.MarshalJSON(out) // it has only strings and numbers
 	resp.Header.Set("content-type", "application/json")
 	return resp
 }
 
 // interrupted turns the response of a step into that of a batch of which any part may be committed.
 func (b *batch) interrupted(resp *app.Response, cause string) *app.Response {
-	e := synod.Errorf(503, wire.CodeOutcomeUnknown, "The batch is not confirmed: %d of its %d entries got a transaction", b.ordered, b.count)
+	unit, next := "entries", "one"
+	if b.packed {
+		unit, next = "lines", "pack"
+	}
+	advice := "Send the batch again; this duplicates those of its entries that get committed."
+	if b.key != nil {
+		advice = "Send the batch again with the same Idempotency-Key; this writes only what is missing."
+	}
+	e := synod.Errorf(503, wire.CodeOutcomeUnknown, "The batch is not confirmed: %d of its %d %s got a transaction", b.ordered, b.count, unit)
 	if b.ordered > 0 {
 		e.Message += ", from " + b.first.String() + " to " + b.last.String()
 	}
 	if b.ordered < b.count {
-		e.Message += ", and perhaps the next one"
+		e.Message += ", and perhaps the next " + next
 	}
-	e.Message += ". " + strings.TrimSuffix(cause, ".") + ". Send the batch again; this duplicates those of its entries that get committed."
+	e.Message += ". " + strings.TrimSuffix(cause, ".") + ". " + advice
 	// Clients repeat a 503 by themselves. With a full store, each repeat would duplicate the first lines.
 	if resp.Status == 504 || resp.Status == 507 {
 		e.Status = resp.Status
@@ -231,6 +289,9 @@ func (b *batch) interrupted(resp *app.Response, cause string) *app.Response {
 	out := refusal(e) // without the step's transaction and status, which would seem to be the batch's
 	if resp.Status == 507 {
 		out.Header.Set("retry-after", resp.Header.Get("retry-after"))
+	}
+	if out.Status == 503 && b.key != nil {
+		out.Header.Delete("retry-after") // with it, verifying clients would conclude that nothing was written
 	}
 	out.Close = resp.Close
 	return out

@@ -14,7 +14,6 @@ import (
 	"synod/app"
 	"synod/app/apptest"
 	"synod/internal/ledgerapp/wire"
-	"synod/internal/node/memory"
 )
 
 func gzipped(text string) string {
@@ -95,7 +94,7 @@ func TestABadBatchNamesItsCauseAndWritesNothing(t *testing.T) {
 	f := start(t, wire.Private)
 	const packed = "content-encoding: gzip"
 	good := gzipped("1\n2\n")
-	for _, c := range []struct {
+	cases := []struct {
 		query, field, body string
 		status             int
 		message            string
@@ -110,9 +109,11 @@ func TestABadBatchNamesItsCauseAndWritesNothing(t *testing.T) {
 		{"", packed, good + good[:12], 400, "gzip"},
 		{"format=text", "", "a\nb\xe9", 400, "line 2, column 2"},
 		{"format=text", "", "a\n" + strings.Repeat("x", wire.ContentsMax+1), 400, "line 2, column 1: entry 2 has 1048577 bytes"},
-		{"format=text", "", strings.Repeat("\n", batchLinesMax+1), 413, "50000 entries"},
-		{"", "", "[" + strings.Repeat("0,", batchLinesMax) + "0]", 413, "50000 entries"},
-		{"", "", strings.Repeat(" ", batchBytesMax+1), 413, "6291456 bytes"},
+		{"format=text", "", strings.Repeat("\n", batchLinesMax+1), 413, "150000 entries"},
+		{"", "", "[" + strings.Repeat("0,", batchLinesMax) + "0]", 413, "150000 entries"},
+		{"packed=true", "", "[" + strings.Repeat("[\n],", batchLinesMax) + "[\n]]", 413, "150000 entries"},
+		{"packed=1", "", "1", 400, "packed"},
+		{"", "", strings.Repeat(" ", batchBytesMax+1), 413, "16777216 bytes"},
 		{"format=csv", "", "1", 400, "csv"},
 		{"tag=a", "", "1", 400, "tags"},
 		{"tags=a,,b", "", "1", 400, "empty"},
@@ -125,7 +126,8 @@ func TestABadBatchNamesItsCauseAndWritesNothing(t *testing.T) {
 		{"", "idempotency-key: k", "1\n2", 400, "Idempotency-Key"},
 		{"", "x-synod-wait: receipt", "1\n2", 400, "x-synod-wait"},
 		{"", stepHeader + ": " + stepLine, "1", 400, stepHeader},
-	} {
+	}
+	for _, c := range cases {
 		wantMessage(t, withField(f.admin, c.field).Post("/batches?"+c.query, c.body).Expect(c.status), c.message)
 	}
 	for _, path := range []string{"/batches/", "/app//batches", "/app/app/batches", "/appbatches", "/Batches"} {
@@ -133,6 +135,17 @@ func TestABadBatchNamesItsCauseAndWritesNothing(t *testing.T) {
 		f.admin.With(stepHeader, stepLine).Post(path+v, "1").Expect(400)
 	}
 	f.admin.Get("/collections" + v).ExpectBody(`{"collections":[]}`)
+
+	f.Anybody().Post("/batches", "1").Expect(401)
+	f.As("reader").Post("/batches", "1").Expect(403)
+	f.admin.Put("/batches", "1").Expect(405)
+	f.admin.Get("/batches").Expect(405)
+	f.admin.Post("/transactions"+v, "1").Expect(400)
+	const misspelled = 2 * 4 // all paths but /appbatches
+	want := fmt.Sprintf("\nsynod_ledger_batches_refused_total %d\n", len(cases)+misspelled+3)
+	if metrics := f.admin.Get("/metrics").Body(); !strings.Contains(metrics, want) {
+		t.Errorf("want %q in %s", want, metrics)
+	}
 }
 
 func TestOnlyWritersGetABatchUnpackedAndOnlyToItsLimit(t *testing.T) {
@@ -142,7 +155,7 @@ func TestOnlyWritersGetABatchUnpackedAndOnlyToItsLimit(t *testing.T) {
 		caller *apptest.Client
 		status int
 		most   uint64
-	}{{f.Anybody(), 401, 2 << 20}, {f.As("guest"), 401, 2 << 20}, {f.As("reader"), 403, 2 << 20}, {f.admin, 413, 8 * batchBytesMax}} {
+	}{{f.Anybody(), 401, 2 << 20}, {f.As("guest"), 401, 2 << 20}, {f.As("reader"), 403, 2 << 20}, {f.admin, 413, 2 << 20}} {
 		used := bytesAllocatedBy(func() { c.caller.With("content-encoding", "gzip").Post("/batches", large).Expect(c.status) })
 		if used > c.most {
 			t.Errorf("status %d took %d bytes", c.status, used)
@@ -216,6 +229,7 @@ func TestABatchSucceedsOnlyIfAllLinesAreCommitted(t *testing.T) {
 		"not open":    {[]*app.Response{closed()}, 503, "not open"},
 		"closed now":  {[]*app.Response{checked, closed()}, 503, "not open"},
 		"old primary": {[]*app.Response{failed(404, synod.CodeResourceNotFound, "Unknown path: /batches.")}, 503, "older release"},
+		"no packs":    {[]*app.Response{failed(400, synod.CodeInvalidQueryParameterValue, `This route has no parameter "packed".`)}, 503, "older release"},
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			resp := new(front).intercept(&app.Request{Method: "POST", Path: "/app/batches", Body: []byte("1\n2")}, func(req *app.Request) *app.Response {
@@ -234,9 +248,9 @@ func TestABatchSucceedsOnlyIfAllLinesAreCommitted(t *testing.T) {
 	}
 }
 
-func TestTheSmallestNodeUnpacksTheLargestBatch(t *testing.T) {
-	b := memory.Divide(memory.TotalMin, "test")
-	if b.Unpacked <= batchBytesMax || 2*b.Unpacked > b.Scripts {
-		t.Errorf("%d bytes for batches of %d, in a share of %d", b.Unpacked, batchBytesMax, b.Scripts)
+func TestOneBatchAloneMayExceedTheNodesShare(t *testing.T) {
+	var u unpacker
+	if !u.reserve(unpackedMax()+1) || u.reserve(1) {
+		t.Errorf("%d bytes are held", u.held.Load())
 	}
 }

@@ -10,5 +10,5 @@
 //
 // Reading order: routes.go, record.go, append.go, metadata.go, clock.go, read.go; list.go, query.go, search.go,
 // manifest.go, reset.go; access.go, users.go, roles.go; protocol.go, body.go, dropped.go, paging.go; batch.go, unpack.go,
-// lines.go; metrics.go, service.go.
+// lines.go, packed.go; metrics.go, service.go.
 package ledgerapp

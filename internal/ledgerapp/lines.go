@@ -14,8 +14,9 @@ import (
 	"synod/internal/ledgerapp/wire"
 )
 
-// batchLinesMax is the number of entries in a batch.
-const batchLinesMax = 50_000
+// batchLinesMax is the number of lines in a batch that become entries of their own. Vector limits only the bytes
+// of a batch, and 10 MB hold about 100,000 of its events with empty messages.
+const batchLinesMax = 150_000
 
 // The values of a batch's parameter format.
 const (
@@ -35,7 +36,7 @@ func badBatch(format string, args ...any) *synod.Error {
 }
 
 // linesOf splits the unpacked body of a batch, and checks and counts all of its lines.
-func linesOf(req *app.Request, body []byte) (all lines, count int, refused *synod.Error) {
+func linesOf(req *app.Request, body []byte, packed bool) (all lines, count int, refused *synod.Error) {
 	text, err := textfile.Decode(body)
 	if err != nil {
 		return nil, 0, badBatch("%s.", err)
@@ -44,12 +45,16 @@ func linesOf(req *app.Request, body []byte) (all lines, count int, refused *syno
 	if refused != nil {
 		return nil, 0, refused
 	}
+	single := 0
 	for offset, contents := range all {
 		count++
+		if !packed || !wire.CanPack(contents) {
+			single++
+		}
 		switch {
-		case count > batchLinesMax:
+		case single > batchLinesMax:
 			return nil, 0, synod.Errorf(413, synod.CodeRequestBodyTooLarge,
-				"Nothing was written: the batch has more than %d entries. Send smaller batches.", batchLinesMax)
+				"Nothing was written: the batch has more than %d entries. Send smaller batches, or packed ones (packed=true) with one value on each line.", batchLinesMax)
 		case len(contents) > wire.ContentsMax:
 			return nil, 0, synod.Errorf(400, wire.CodeEntryTooLarge,
 				"Nothing was written: %s: entry %d has %d bytes; the maximum is %d.", position(text, offset), count, len(contents), wire.ContentsMax)

@@ -2,6 +2,8 @@ package ledgerapp
 
 import (
 	"fmt"
+	"path"
+	"strings"
 	"sync/atomic"
 
 	"synod/app"
@@ -12,7 +14,20 @@ const metricsPath = "/metrics"
 // counters are about the requests of one node's own clients, since it started. They have no labels, because
 // the names of fields and collections are private.
 type counters struct {
-	batchEntries, interruptedBatches, droppedFields atomic.Int64
+	batchEntries, interruptedBatches, refusedBatches, droppedFields atomic.Int64
+}
+
+// noteRefusal counts a response after which shippers drop a batch, and reports whether it is one. They retry after
+// 408, 429 and most statuses from 500 on. 410 goes only to verifying clients, which retry too.
+func (n *counters) noteRefusal(req *app.Request, status int) bool {
+	retried := status == 408 || status == 410 || status == 429 || status >= 500 && status != 501
+	// A shipper with a wrong method or a misspelled path loses its lines as well.
+	sends := req.Method == "POST" || req.Method == "PUT"
+	if retried || !sends || !strings.HasPrefix(strings.ToLower(path.Base(req.Path)), "batch") {
+		return false
+	}
+	n.refusedBatches.Add(1)
+	return true
 }
 
 type metricsQuery struct {
@@ -27,6 +42,7 @@ func (n *counters) show(c *app.Context, _ metricsQuery) (string, error) {
 	}
 	add("synod_ledger_batch_entries_total", "Entries in batches that were acknowledged.", &n.batchEntries)
 	add("synod_ledger_batches_interrupted_total", "Batches that failed while they were written. Their retries can duplicate entries.", &n.interruptedBatches)
+	add("synod_ledger_batches_refused_total", "Batches that were refused with a status after which shippers drop them.", &n.refusedBatches)
 	add("synod_ledger_dropped_fields_total", "Fields in the bodies of single entries that were not stored.", &n.droppedFields)
 	c.Bytes("text/plain; version=0.0.4; charset=utf-8", text)
 	return "", nil

@@ -3,7 +3,6 @@ package ledgerapp
 import (
 	"bytes"
 	"compress/gzip"
-	"errors"
 	"io"
 	"strings"
 	"sync/atomic"
@@ -14,13 +13,12 @@ import (
 )
 
 const (
-	// batchBytesMax is the size of a batch, as it is sent and after it is unpacked.
-	batchBytesMax = 6 << 20
+	// batchBytesMax is the size of a batch, as it is sent and after it is unpacked. Vector's default of 10 MB
+	// counts neither escapes nor separators, so its batches can be larger than that.
+	batchBytesMax = 16 << 20
 
 	gzipMagic = "\x1f\x8b"
 )
-
-var errNoRoom = errors.New("no memory for unpacked batches")
 
 // unpacker undoes the content encoding of batches.
 type unpacker struct{ held atomic.Int64 }
@@ -31,28 +29,19 @@ func unpackedMax() int64 {
 	return budget.Unpacked
 }
 
-// unpacked is a body whose bytes count in an unpacker.
-type unpacked struct {
-	in   *unpacker
-	text []byte
-}
-
-// Write appends to the text, if the node has room.
-func (u *unpacked) Write(p []byte) (int, error) {
-	size := int64(len(p))
-	if u.in.held.Add(size) > unpackedMax() {
-		u.in.held.Add(-size)
-		return 0, errNoRoom
+// reserve counts size bytes, if the node has room. One batch alone always has, so that a small node takes the largest.
+func (u *unpacker) reserve(size int64) bool {
+	held := u.held.Add(size)
+	if held > unpackedMax() && held > size {
+		u.held.Add(-size)
+		return false
 	}
-	u.text = append(u.text, p...)
-	return len(p), nil
+	return true
 }
-
-func (u *unpacked) release() { u.in.held.Add(-int64(len(u.text))) }
 
 // unpack returns the body of a batch. The caller must call release, also after an error.
 func (u *unpacker) unpack(req *app.Request) (body []byte, release func(), refused *synod.Error) {
-	out := &unpacked{in: u}
+	release = func() {}
 	switch encoding := encodingOf(req.Header); encoding {
 	case "", "identity":
 		body = req.Body
@@ -60,31 +49,46 @@ func (u *unpacker) unpack(req *app.Request) (body []byte, release func(), refuse
 			refused = badBatch("the body is compressed with gzip. Add the header content-encoding: gzip.")
 		}
 	case "gzip", "x-gzip":
-		refused = out.gunzip(req.Body)
-		body = out.text
+		body, refused = u.gunzip(req.Body)
+		size := int64(len(body))
+		release = func() { u.held.Add(-size) }
 	default:
 		refused = synod.Errorf(415, synod.CodeUnsupportedContentType, "Nothing was written: the content-encoding is %.40q. Use gzip, or none.", encoding)
 	}
 	if len(body) > batchBytesMax {
-		refused = synod.Errorf(413, synod.CodeRequestBodyTooLarge,
-			"Nothing was written: the batch has more than %d bytes without compression. Send smaller batches.", batchBytesMax)
+		refused = batchTooLarge()
 	}
-	return body, out.release, refused
+	return body, release, refused
 }
 
-// gunzip stops at the first byte past the limit.
-func (u *unpacked) gunzip(packed []byte) *synod.Error {
-	r, err := gzip.NewReader(bytes.NewReader(packed))
-	if err == nil {
-		_, err = io.Copy(u, io.LimitReader(r, batchBytesMax+1))
-	}
+func batchTooLarge() *synod.Error {
+	return synod.Errorf(413, synod.CodeRequestBodyTooLarge,
+		"Nothing was written: the batch has more than %d bytes without compression. Send smaller batches.", batchBytesMax)
+}
+
+// gunzip returns a text that is reserved. It measures the text first, because one that grows needs twice its size.
+func (u *unpacker) gunzip(compressed []byte) ([]byte, *synod.Error) {
+	size, err := inflate(io.Discard, compressed)
 	switch {
-	case errors.Is(err, errNoRoom):
-		return synod.Errorf(503, synod.CodeNodeBusy, "Nothing was written: the node has %d bytes of unpacked batches in progress. Retry later.", unpackedMax())
 	case err != nil:
-		return badBatch("the content-encoding is gzip, but the body is not whole and intact gzip data (%s).", err)
+		return nil, badBatch("the content-encoding is gzip, but the body is not whole and intact gzip data (%s).", err)
+	case size > batchBytesMax:
+		return nil, batchTooLarge()
+	case !u.reserve(size):
+		return nil, synod.Errorf(503, synod.CodeNodeBusy, "Nothing was written: the node has no room for more than %d bytes of unpacked batches. Retry later.", unpackedMax())
 	}
-	return nil
+	text := bytes.NewBuffer(make([]byte, 0, size+bytes.MinRead))
+	_, _ = inflate(text, compressed) // it has succeeded with the same bytes
+	return text.Bytes(), nil
+}
+
+// inflate stops at the first byte past the limit.
+func inflate(to io.Writer, compressed []byte) (int64, error) {
+	r, err := gzip.NewReader(bytes.NewReader(compressed))
+	if err != nil {
+		return 0, err
+	}
+	return io.Copy(to, io.LimitReader(r, batchBytesMax+1))
 }
 
 // encodingOf returns all content encodings of a request, as one list.

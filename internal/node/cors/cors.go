@@ -28,6 +28,7 @@ var verifiable = []string{
 type Front interface {
 	httpd.Handler
 	httpd.Judge
+	httpd.Finisher
 }
 
 // Handler is a Front for pages of other origins. It is safe for concurrent use.
@@ -73,6 +74,7 @@ func (h *Handler) Serve(ctx context.Context, s *httpd.Session, r *app.Request) *
 
 // Finish lets the request's page read the response, if its origin is allowed.
 func (h *Handler) Finish(r *app.Request, resp *app.Response) *app.Response {
+	resp = h.Front.Finish(r, resp)
 	granted := h.grant(r)
 	if granted == "" {
 		return resp

@@ -9,6 +9,18 @@ import (
 	"synod/internal/node/series"
 )
 
+func TestTheStatusOfARefusedBatchIsReportedForAWhile(t *testing.T) {
+	now := time.Now()
+	s := Server{cfg: Config{Now: func() time.Time { return now }}}
+	s.batches.add(413, now)
+	for _, want := range []int{413, 413, 0} {
+		if count, status := s.RefusedBatches(); count != 1 || status != want {
+			t.Errorf("got %d batches and the status %d, want %d", count, status, want)
+		}
+		now = now.Add(nodewire.RefusedBatchWindow)
+	}
+}
+
 func TestResponsesAreCountedByStatusAndLatency(t *testing.T) {
 	var s Server
 	for _, a := range []struct {

@@ -19,6 +19,9 @@ func (s *Server) Refuses(ctx context.Context, hs *httpd.Session, req *app.Reques
 	if x.mount, x.path = s.chooseMount(req.Path); x.mount == nil {
 		return nil // Serve will return the error
 	}
+	if x.mount.App.Interceptor() != nil && !x.mount.Open() {
+		return nil // a ledger turns this 404 into a status after which shippers keep their batch
+	}
 	start := s.cfg.Now()
 	resp := x.checkHeaders()
 	switch {

@@ -100,6 +100,7 @@ type Server struct {
 	lists   *queue // for the paths in Mount.Lists, which must not wait behind an application
 
 	counters        counters
+	batches         refusedBatches
 	recent          recent
 	conflictLog     conflictLog
 	pollers         pollers

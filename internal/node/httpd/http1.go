@@ -69,7 +69,7 @@ func (c *conn) serveHTTP1(ctx context.Context, h Handler) {
 			c.l.countFault(f.kind)
 			switch f.kind {
 			case malformed:
-				s.refuse(ctx, "", unparsable(f, s.buf[s.r:s.w]))
+				s.refuse(ctx, "", finish(h, req, unparsable(f, s.buf[s.r:s.w])))
 			case unwanted:
 				s.refuse(ctx, methods[s.head.method], finish(h, req, s.in.refused))
 			default:
@@ -159,7 +159,7 @@ func (s *http1) next() (*app.Request, *fault, error) {
 	for begun := false; ; {
 		done, f := s.head.parse(s.buf[s.r:s.w])
 		if f != nil {
-			return nil, f, nil
+			return s.head.requestLine(s.buf[s.r:s.w]), f, nil
 		}
 		if done {
 			break

@@ -175,6 +175,9 @@ func (s *streams) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 	if f != nil {
 		s.c.l.countFault(f.kind)
+		if req == nil {
+			req = bareRequest(r.Method, r.RequestURI)
+		}
 		s.send(w, r.Method, finish(s.h, req, faultResponse(f)))
 		return
 	}

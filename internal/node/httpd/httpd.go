@@ -169,13 +169,14 @@ type Judge interface {
 	Refuses(ctx context.Context, s *Session, r *app.Request) *app.Response
 }
 
-// Finisher is a Handler that has the last word on the response to each request whose head is
-// known, also on the Listener's own refusals. Finish must not change resp, but can return a copy.
+// Finisher is a Handler that has the last word on the response to each request whose target is
+// known, also on the Listener's own refusals. If the head was refused, r has no header. Finish must
+// not change resp, but can return a copy.
 type Finisher interface {
 	Finish(r *app.Request, resp *app.Response) *app.Response
 }
 
-// finish completes the refusal of a request that h has not served. r is nil if the head was refused.
+// finish completes the refusal of a request that h has not served. r is nil if its target is not known.
 func finish(h Handler, r *app.Request, resp *app.Response) *app.Response {
 	if r == nil {
 		return resp

@@ -33,6 +33,20 @@ func (h *head) request(b, scratch []byte) (*app.Request, []byte) {
 	return r, scratch
 }
 
+// requestLine returns a request with only the method and the target of a refused head, or nil if they are not known.
+func (h *head) requestLine(b []byte) *app.Request {
+	if h.targetEnd == 0 {
+		return nil
+	}
+	return bareRequest(methods[h.method], string(b[h.target:h.targetEnd]))
+}
+
+func bareRequest(method, target string) *app.Request {
+	r := &app.Request{Method: method}
+	r.URL, r.Path, r.Query = splitTarget(target)
+	return r
+}
+
 // authority returns the host and port of an absolute target, or "".
 func authority(target string) string {
 	if target[0] == '/' {

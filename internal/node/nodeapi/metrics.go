@@ -59,6 +59,7 @@ func (n *API) metrics() nodewire.Metrics {
 	own.MemoryBudget, own.RefusedForState = n.MemoryBudget, n.Replica.RefusedForState()
 	own.ClientMemory, own.ClientMemoryMax, own.RefusedForMemory = n.Listeners.Budget.Read()
 	own.RequestQueue, own.RefusedForQueue = n.Front.Queue()
+	own.RefusedBatches, own.RefusedBatchStatus = n.Front.RefusedBatches()
 	for _, s := range n.Peers.Links.Stats() {
 		own.Peers[string(s.Peer)] = nodewire.Peer{
 			Connected: s.Connected, Accepted: s.Accepted, Queued: s.Queued, QueuedBytes: s.QueuedBytes,

@@ -70,6 +70,8 @@ type SynodMetrics struct {
 	Peers                  map[string]Peer  `json:"peers"`  // by node ID
 	Process                Process          `json:"process"`
 	ReadReplica            bool             `json:"reader"`
+	RefusedBatchStatus     int              `json:"refused_batch_status"` // of the last one; 0 after RefusedBatchWindow
+	RefusedBatches         int64            `json:"refused_batches"`
 	RefusedForMemory       int64            `json:"refused_for_memory"`
 	RefusedForQueue        int64            `json:"refused_for_queue"`
 	RefusedForState        int64            `json:"refused_for_state"`
@@ -88,6 +90,10 @@ type SynodMetrics struct {
 	Uncommitted            int              `json:"uncommitted"`
 	WaitingForCommit       int              `json:"waiting_for_commit"`
 }
+
+// RefusedBatchWindow is how long a node reports the status of a refused batch. So an alert needs no earlier
+// measurement, which a new node or a restarted server would lack.
+const RefusedBatchWindow = 15 * time.Minute
 
 // Clock is the state of the node's clock. Only the measured image with time servers has the pointers.
 type Clock struct {

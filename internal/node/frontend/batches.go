@@ -1,0 +1,54 @@
+package frontend
+
+import (
+	"sync"
+	"time"
+
+	"synod/app"
+	"synod/internal/node/httpd"
+	"synod/internal/node/nodewire"
+)
+
+var _ httpd.Finisher = (*Server)(nil)
+
+// refusedBatches counts the responses that an app.BatchFilter has selected.
+type refusedBatches struct {
+	mu     sync.Mutex
+	count  int64     // guarded by mu
+	status int       // guarded by mu: of the last one
+	at     time.Time // guarded by mu
+}
+
+// Finish counts refused batches. Only it sees all of them: Serve gets no request that is refused before its body is read.
+func (s *Server) Finish(req *app.Request, resp *app.Response) *app.Response {
+	if resp.Status < 400 {
+		return resp
+	}
+	m, _ := s.chooseMount(req.Path)
+	if m == nil || m.App.BatchFilter() == nil {
+		return resp
+	}
+	dropped := m.App.BatchFilter()(req, resp.Status)
+	if dropped {
+		s.batches.add(resp.Status, s.cfg.Now())
+	}
+	return resp
+}
+
+func (r *refusedBatches) add(status int, now time.Time) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.count++
+	r.status, r.at = status, now
+}
+
+// RefusedBatches returns their number since the start, and the status of the last one if that is recent, or else 0.
+func (s *Server) RefusedBatches() (count int64, status int) {
+	r := &s.batches
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if s.cfg.Now().Sub(r.at).Abs() > nodewire.RefusedBatchWindow {
+		return r.count, 0
+	}
+	return r.count, r.status
+}
