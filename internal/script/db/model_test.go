@@ -104,7 +104,7 @@ var plantedFaults = []struct {
 	{"an index serves while an upgrade may have changed", 3, `upgraded ? statusAfter(view, was) : "building"`, "statusAfter(view, was)"},
 	{"an index by fields closes without need", 1, `"unverified" : was.status`, `"unverified" : "building"`},
 	{"a table by fields needs a job without need", 3, "hasFunctions: !key.fields ||", "hasFunctions: true ||"},
-	{"a changed list of key fields serves", 1, "if (table2.key.fields) throw", "if (false) throw"},
+	{"a changed list of key fields serves", 1, "if (isNew) throw", "if (false) throw"},
 	{"a changed key function serves", 5, "checkSameKey(table2, hexOf(first[0]), row);", ""},
 	{"a unique index lapses during the check", 2, "if (!isChecked(table2, state, key)) throw", "if (false) throw"},
 	{"a unique index forgets the rows that await their rewrite", 4, "[indexed, future]", "[indexed]"},

@@ -59,6 +59,8 @@ export class Model {
   recent: Code[] = []
   /** The keys of the rows that have failed under any of that code. */
   readonly failed = new Set<string>()
+  /** Whether any of that code has been unable to confirm a row's key. */
+  private keyInDoubt = false
 
   deploy(code: Code): void {
     this.code = code
@@ -67,12 +69,14 @@ export class Model {
     for (const { key, forms } of this.items.values()) this.set(this.itemOf(key, forms))
     for (const [key, item] of this.items) {
       if (this.fails(item)) this.failed.add(key)
+      this.keyInDoubt ||= !item.row || !this.keepsKey(item.key, item.row)
     }
   }
 
   endJob(): void {
     this.recent = [this.code]
     this.failed.clear()
+    this.keyInDoubt = false
   }
 
   set(item: Item): void {
@@ -182,7 +186,7 @@ export class Model {
   mayRefuseKey(): boolean {
     const { key } = this.code
     const changed = this.recent.some(code => code.key !== key || code.released)
-    return changed && (!isFunction(key) || this.all().some(item => !item.row || !this.keepsKey(item.key, item.row)))
+    return changed && (!isFunction(key) || this.keyInDoubt)
   }
 
   /** Whether nothing that an index or sum depends on has changed since the job last ended. */
