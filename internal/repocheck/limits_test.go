@@ -56,6 +56,7 @@ var limitConstants = map[string]string{
 	"Bytes of a user's ID, a role or an action":                        "ledgerapp.nameMax",
 	"Line of an import or export":                                      "ledgerapp/entries/logfile.RecordMax",
 	"Text of a gzipped export before its next proof":                   "ledgerapp/entries.unprovedMax",
+	"Lines of a gzipped export before its next proof":                  "ledgerapp/entries.unprovedLinesMax",
 	"Columns of an imported CSV file":                                  "ledgerapp/entries/logfile.columnsMax",
 	"Entries of a batch":                                               "ledgerapp.batchLinesMax",
 	"Bytes of a batch, also after gzip is undone":                      "ledgerapp.batchBytesMax",

@@ -1,6 +1,7 @@
 package entries
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -16,13 +17,16 @@ import (
 // batch of lines is read ahead.
 const unprovedMax = 128 << 20
 
-var errUnproved = fmt.Errorf("the gzip data goes on for more than %d MiB without a proof, which no export does", unprovedMax>>20)
+// unprovedLinesMax is likewise the number of line ends. Even a blank line costs time.
+const unprovedLinesMax = 100_000
+
+var errUnproved = fmt.Errorf("the gzip data goes on for more than %d MiB or %d lines without a proof, which no export does", unprovedMax>>20, unprovedLinesMax)
 
 // unpacked is the text of a file that may be compressed.
 type unpacked struct {
 	text       io.Reader
 	compressed bool
-	unproved   int
+	size, ends int // since the last proof
 }
 
 func newUnpacked(file io.Reader) (*unpacked, error) {
@@ -31,14 +35,15 @@ func newUnpacked(file io.Reader) (*unpacked, error) {
 }
 
 // proved notes that a receipt or a manifest has vouched for the text so far.
-func (u *unpacked) proved() { u.unproved = 0 }
+func (u *unpacked) proved() { u.size, u.ends = 0, 0 }
 
 func (u *unpacked) Read(p []byte) (int, error) {
-	if u.compressed && u.unproved > unprovedMax {
+	if u.compressed && (u.size > unprovedMax || u.ends > unprovedLinesMax) {
 		return 0, errUnproved
 	}
 	n, err := u.text.Read(p)
-	u.unproved += n
+	u.size += n
+	u.ends += bytes.Count(p[:n], []byte("\n")) + bytes.Count(p[:n], []byte("\r"))
 	return n, err
 }
 

@@ -32,6 +32,7 @@ func TestOnlyWholeGzipDataVerifies(t *testing.T) {
 		"cut off":          whole[:len(whole)-1],
 		"invalid checksum": string(checksum),
 		"invalid header":   whole + "a line that follows\n",
+		"lines without":    whole + gzipped(strings.Repeat("\n", 3*unprovedLinesMax)),
 		"without a proof":  whole + strings.Repeat(gzipped(strings.Repeat("\x00", 1<<20)), 2*unprovedMax>>20),
 	} {
 		_, err := n.verify(t, file)

@@ -70,7 +70,7 @@ func commonestSeparator(header []byte) string {
 	return string(rune(best))
 }
 
-// headerCheck compares the header with the first two rows.
+// headerCheck compares the header with the rows below it.
 type headerCheck struct {
 	headerLine int
 	guessed    bool // no line names the separator
@@ -86,9 +86,13 @@ var (
 )
 
 // checkHeader returns an error for the first row, if the header is not what it seems: its names would be in each
-// entry for good. If only the second row raises a doubt, that gets a warning, because the first may be written already.
+// entry for good. If only a later row raises a doubt, that gets a warning, because the first may be written already.
 func (t *table) checkHeader(r *Record, row []byte) error {
 	t.rows++
+	if t.rows > 1 && r.Fault == nil && t.hasOtherSeparator(row) {
+		t.guessed = false // one warning is enough
+		r.Warning = fmt.Sprintf("line %d has a semicolon or a tab, but the header has one column, as a title has. Each row is taken for one cell", r.Line)
+	}
 	if t.rows > 2 {
 		return nil
 	}
@@ -107,7 +111,7 @@ func (t *table) checkHeader(r *Record, row []byte) error {
 	switch {
 	case err != nil:
 		err = fmt.Errorf("the header above it: %w", err)
-	case len(t.keys) == 1 && t.guessed && len(row) <= rowMax && countCells(row, separators) > 1:
+	case t.hasOtherSeparator(row):
 		err = errors.New("it has several columns, but the header has one, as a title has: remove the rows above the header. " +
 			"If the table has one column, begin the file with the line sep=,")
 	case continuesHeader(valuesOf(t.header, t.separator), values):
@@ -117,6 +121,11 @@ func (t *table) checkHeader(r *Record, row []byte) error {
 		return nil
 	}
 	return &FormatError{err}
+}
+
+// hasOtherSeparator reports whether a row has a separator, although the header has none.
+func (t *table) hasOtherSeparator(row []byte) bool {
+	return len(t.keys) == 1 && t.guessed && len(row) <= rowMax && countCells(row, separators) > 1
 }
 
 func valuesOf(row []byte, separator string) (values []string) {

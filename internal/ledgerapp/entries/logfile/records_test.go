@@ -154,6 +154,7 @@ func TestBadAndUnfinishedRecordsAreNamed(t *testing.T) {
 		{CSV, false, "time,heat\n(s),[°C]\n", "2!it looks like the second row of a header"},
 		{CSV, false, "time,heat\ns,°C\n1,20.5\n", "warning: line 2 has only text above numbers"},
 		{CSV, false, "Report\nwho;paid\n", "2!it has several columns, but the header has one"},
+		{CSV, false, "Report\nMay\nwho;paid\n", "warning: line 3 has a semicolon"},
 		{CSV, false, "a,a\n", `line 1, the header: two columns have the name "a"`},
 		{CSV, false, strings.Repeat(",", columnsMax) + "\n", "16385 columns"},
 		{CSV, false, "{\"a\":1}\n", "it is JSON"},
