@@ -28,6 +28,9 @@ const (
 	pausesMax = 100
 )
 
+// cheapMax is the size in bytes up to which a batch is split before its sender is known. See isCheap.
+const cheapMax = 256 << 10
+
 type batchQuery struct {
 	Version    string `query:"api-version,optional"`
 	Collection string `query:"collectionId,optional"`
@@ -71,25 +74,26 @@ func runStep(c *app.Context, in batchQuery) (none app.None, err error) {
 func (f *front) appendBatch(req *app.Request, next func(*app.Request) *app.Response) *app.Response {
 	packed, _ := req.QueryValue("packed")
 	b := batch{req: req, next: next, packed: packed == "true"}
-	resp := next(b.step(b.header(stepCheck), nil))
-	if resp.Status != 204 {
-		return unwritten(resp)
+	if !b.isCheap() {
+		if resp := b.check(); resp != nil {
+			return resp
+		}
 	}
 	if err := checkBatchHeaders(req.Header, b.packed); err != nil {
-		return refusal(err)
+		return b.refuse(err)
 	}
 	body, release, err := f.unpacker.unpack(req)
 	defer release()
 	if err != nil {
-		return refusal(err)
+		return b.refuse(err)
 	}
 	lines, count, err := linesOf(req, body, b.packed)
 	if err != nil {
-		return refusal(err)
+		return b.refuse(err)
 	}
 	b.count = count
 	b.key = keyOf(req, body)
-	resp = b.write(entriesOf(lines, b.packed))
+	resp := b.write(entriesOf(lines, b.packed))
 	if resp.Status == 200 {
 		f.counters.batchEntries.Add(int64(b.entries))
 	} else if errorIn(resp).Code == wire.CodeOutcomeUnknown {
@@ -146,6 +150,29 @@ type batch struct {
 	pauses      int
 }
 
+// isCheap reports whether the batch needs no check before its first entry, which is checked anyway. On a follower,
+// that check would double the round trips of a pack.
+func (b *batch) isCheap() bool {
+	return b.packed && len(b.req.Body) <= cheapMax && encodingOf(b.req.Header) == ""
+}
+
+// check returns the refusal of the sender or of the query, or nil.
+func (b *batch) check() *app.Response {
+	resp := b.next(b.step(b.header(stepCheck), nil))
+	if resp.Status != 204 {
+		return unwritten(resp)
+	}
+	return nil
+}
+
+// refuse returns the response to a bad batch. Only writers learn its fault.
+func (b *batch) refuse(fault *synod.Error) *app.Response {
+	if b.isCheap() {
+		return cmp.Or(b.check(), refusal(fault))
+	}
+	return refusal(fault)
+}
+
 // header returns the header of a step. Of the client's, it has only the credentials.
 func (b *batch) header(step string) app.Header {
 	h := slices.DeleteFunc(slices.Clone(b.req.Header), func(f app.Field) bool { return f.Name != "authorization" })
@@ -175,7 +202,7 @@ func (b *batch) write(all entries) *app.Response {
 		switch {
 		case resp.Status >= 300 && resp.Status < 500 && b.ordered == 0:
 			return unwritten(resp)
-		case resp.Status == 503 && b.ordered == 0 && errorIn(resp).Code == synod.CodeTooFewVoters:
+		case resp.Status == 503 && b.ordered == 0 && hasNoEffect(resp):
 			return resp
 		case resp.Status == 507 && b.ordered == 0:
 			return resp
@@ -200,6 +227,11 @@ func (b *batch) write(all entries) *app.Response {
 		}
 	}
 	return b.committed(resp)
+}
+
+// hasNoEffect reports whether a step with the status 503 has written nothing. A node says so with retry-after.
+func hasNoEffect(resp *app.Response) bool {
+	return resp.Header.Has("retry-after") || errorIn(resp).Code == wire.CodeNotSetUp
 }
 
 // entryStep returns the request that writes the next entry.

@@ -52,6 +52,17 @@ func TestAPackedBatchKeepsEachLineInItsPlace(t *testing.T) {
 	}
 }
 
+func TestOnlyWritersWritePacksOrLearnTheirFaults(t *testing.T) {
+	f := start(t, wire.Private)
+	for _, batch := range []string{"good", "\xe9", ""} {
+		f.Anybody().Post(packedPath, batch).Expect(401)
+		f.As("reader").Post(packedPath, batch).Expect(403)
+	}
+	f.admin.Post(packedPath, "\xe9").Expect(400)
+	f.admin.Post(packedPath+"&tags=a,,b", "good").Expect(400)
+	f.admin.Get("/collections" + v).ExpectBody(`{"collections":[]}`)
+}
+
 func TestARetryWithItsKeyWritesOnlyTheMissingPacks(t *testing.T) {
 	f, steps := start(t, wire.Private), 0
 	f.SetClock(noon)
@@ -99,6 +110,8 @@ func TestEachPackMustBeCommittedButMayBeOfAnotherView(t *testing.T) {
 		status int
 	}{
 		"after an election":     {[]*app.Response{replayed, step("3.9", synod.TxCommitted)}, 200},
+		"no primary":            {[]*app.Response{refusal(synod.Errorf(503, synod.CodeInternalError, "No primary."))}, 503},
+		"primary of 0.4.0":      {[]*app.Response{refusal(synod.Errorf(400, synod.CodeInvalidQueryParameterValue, `This route has no parameter "packed".`))}, 503},
 		"pending":               {[]*app.Response{step("2.5", synod.TxPending)}, 504},
 		"expired":               {[]*app.Response{replayed, expired}, 410},
 		"expired after a write": {[]*app.Response{step("2.5", synod.TxCommitted), expired}, 503},
@@ -108,9 +121,6 @@ func TestEachPackMustBeCommittedButMayBeOfAnotherView(t *testing.T) {
 			Header: app.Header{{Name: keyHeader, Value: "k"}, {Name: retryHeader, Value: "4"}},
 		}
 		resp := new(front).intercept(req, func(req *app.Request) *app.Response {
-			if req.Header.Get(stepHeader) == stepCheck {
-				return step("2.1", "")
-			}
 			if !req.Header.Has(waitHeader) || req.Header.Get(retryHeader) != "4" {
 				t.Errorf("%s: a step has the header %v", name, req.Header)
 			}
@@ -118,7 +128,8 @@ func TestEachPackMustBeCommittedButMayBeOfAnotherView(t *testing.T) {
 			c.steps = c.steps[1:]
 			return next
 		})
-		if resp.Status != c.status || len(c.steps) > 0 {
+		unknown := errorIn(resp).Code == wire.CodeOutcomeUnknown
+		if resp.Status != c.status || len(c.steps) > 0 || unknown != (name == "pending" || name == "expired after a write") {
 			t.Errorf("%s: %d %s", name, resp.Status, resp.Body)
 		}
 	}
