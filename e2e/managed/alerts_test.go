@@ -12,6 +12,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"syscall"
@@ -26,6 +27,7 @@ import (
 	"synod/internal/managed/provision"
 	"synod/internal/managed/provision/driver"
 	"synod/internal/managed/provision/process"
+	"synod/internal/managed/provision/release"
 	"synod/internal/managed/telemetry"
 	"synod/internal/node/nodewire"
 )
@@ -42,6 +44,7 @@ var realFaults = []struct {
 	{"quorum", loseQuorum, []string{"SynodNetworkUnavailable", "SynodQuorumAtRisk", "SynodNetworkDegraded", "SynodDisksKept"}},
 	{"requests", failRequests, []string{"SynodRequestErrors", "SynodSlowRequests"}},
 	{"jobs", failJob, []string{"SynodJobFailing"}},
+	{"batches", refuseBatch, []string{"SynodBatchesRefused"}},
 	{"disk", fillDisk, []string{"SynodDiskNearlyFull"}},
 	{"upkeep", obstructUpkeep, []string{"SynodLogExportFailing", "SynodLogLinesDropped", "SynodNodeNotAllowed", "SynodCertificateEndsSoon", "SynodBackupOverdue"}},
 	{"opening", joinWhileOpening, []string{"SynodWaitingForMembers", "SynodForeignNode"}},
@@ -126,6 +129,29 @@ func failRequests(t *testing.T) *watched {
 			t.Fatalf("got %v, want the error of the script's time limit", err)
 		}
 	}, "SynodRequestErrors", "SynodSlowRequests")
+	return x
+}
+
+// refuseBatch sends a batch of Vector's size to a managed ledger, and then a line that is not UTF-8.
+func refuseBatch(t *testing.T) *watched {
+	w, m := newWorld(t), newMember(t, false)
+	withLedger := release.Release{Name: "ledger", Path: harness.Bin("synod-node"), Ledger: &release.Release{Path: harness.Bin("synod-ledger")}}
+	_, err := w.releases.AddBinaries(withLedger, "")
+	testkit.NoError(t, err)
+	d := desired(1, m)
+	d.Kind, d.AppSourceURI, d.Release = model.KindLedger, model.AppCustom, withLedger.Name
+	d.Ledger.CertUsers = []model.CertUser{{Cert: m.CertPEM, Role: model.LedgerAdministrator}}
+	x := w.watch(d, nil)
+	u := x.user("net1", m)
+	const path = "/app/batches?format=text&packed=true"
+	u.must("POST", path, strings.Repeat(strings.Repeat("x", 99)+"\n", 110_000))
+	x.turn(func() {
+		if _, err := u.do("POST", path, "Ren\xe9"); !errors.Is(err, errStatus) {
+			t.Fatalf("got %v, want a refusal", err)
+		}
+	}, "SynodBatchesRefused")
+	x.await(`ALERTS{alertname="SynodBatchesRefused"}`, "network", "bank", "net1")
+	x.await(`synod_node_refused_batch_status == 400 and synod_node_refused_batches_total == 1`, "network", "bank", "net1")
 	return x
 }
 

@@ -36,6 +36,8 @@ const (
 	ConditionDisksKept = "DisksKept"
 	// ConditionJobsFailing exists, and is True, while a job of the application fails.
 	ConditionJobsFailing = "JobsFailing"
+	// ConditionBatchesRefused exists, and is True, for some minutes after a ledger has refused a shipper's batch.
+	ConditionBatchesRefused = "BatchesRefused"
 	// ConditionStoreFull exists, and is True, while the nodes refuse writes that add data.
 	ConditionStoreFull = "StoreFull"
 	// ConditionMemoryLow and ConditionDiskLow exist, and are True, while the state or a disk is nearly full, or
@@ -189,6 +191,7 @@ var notable = map[string]struct{ status, severity string }{
 	ConditionQuorumAtRisk:      {"True", SeverityError},
 	ConditionStoreFull:         {"True", SeverityError},
 	ConditionBackupRecent:      {"False", SeverityWarning},
+	ConditionBatchesRefused:    {"True", SeverityWarning},
 	ConditionDegraded:          {"True", SeverityWarning},
 	ConditionDiskLow:           {"True", SeverityWarning},
 	ConditionDisksKept:         {"True", SeverityWarning},

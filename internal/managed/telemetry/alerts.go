@@ -103,6 +103,12 @@ var Rules = []Rule{
 		Expr:   `sum by (namespace, network) (rate(synod_node_requests_total{result=~"refused|failed"}[5m])) / sum by (namespace, network) (rate(synod_node_requests_total[5m])) > {limit}`,
 	},
 	{
+		Name: "SynodBatchesRefused", Condition: model.ConditionBatchesRefused, Severity: model.SeverityWarning,
+		Title:  "{network} has refused a batch of log lines, which its shipper may have dropped",
+		Advice: "For the HTTP status, run: synod network health {network}, or see synod_node_refused_batch_status. The shipper's log has the cause. Correct it, and send the lines again.",
+		Expr:   conditionOr(model.ConditionBatchesRefused, "clamp_max(synod_node_refused_batch_status, 1) > 0"),
+	},
+	{
 		Name: "SynodSlowRequests", Measure: MeasureLatency, Above: 1000, For: 10 * time.Minute, Severity: model.SeverityWarning,
 		Title:  "{network} responds slowly",
 		Advice: "Possible causes are slow disks, too little CPU time, and an application that computes for long. To see the resources, run: synod network metrics {network}",

@@ -60,7 +60,7 @@ var figures = []struct{ name, path, help string }{
 	{"synod_node_request_queue", "synod.request_queue", "Requests that wait for others before their handler runs."},
 	{"synod_node_refused_for_queue", "synod.refused_for_queue", "Requests that were refused because too many waited, or after too long a wait, since the start."},
 	{"synod_node_refused_batches_total", "synod.refused_batches", "Batches of log lines that were refused with a status after which shippers drop them."},
-	{"synod_node_refused_batch_status", "synod.refused_batch_status", "HTTP status of the last such batch, for 15 minutes; otherwise 0."},
+	{"synod_node_refused_batch_status", "synod.refused_batch_status", "HTTP status of the last refused batch, for 15 minutes; otherwise 0."},
 	{"synod_node_submission_queue", "synod.submission_queue", "Transactions that wait for a sequence number."},
 	{"synod_node_submission_queue_max", "synod.submission_queue_max", "Limit of the transactions that wait for a sequence number."},
 	{"synod_node_disk_queue", "synod.disk_queue", "Appends and renames that wait for the disk."},

@@ -97,6 +97,7 @@ const words: Record<string, (c: Condition) => [text: string, to: string, action:
   SuccessionMissing: () => ['Members have not signed the recovery', 'recovery', 'Recovery'],
   SurvivesReboot: () => ['A reboot would need people', 'recovery', 'Recovery'],
   JobsFailing: () => ['A job of the application fails', 'requests', 'Requests'],
+  BatchesRefused: () => ['A batch of log lines was refused', 'metrics', 'Metrics'],
   StoreFull: () => ['The network is full', 'metrics', 'Metrics'],
   MemoryLow: () => ['Memory is running out', 'metrics', 'Metrics'],
   DiskLow: () => ['Disk space is running out', 'metrics', 'Metrics'],

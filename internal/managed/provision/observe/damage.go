@@ -36,6 +36,7 @@ func (w *Watcher) ReadDamage(ctx context.Context, o *plan.Observed) {
 			}
 		}
 		n.LedgerDamaged, n.LedgerScrubbed = l.damaged, l.scrubbed
+		n.RefusedBatchStatus = l.metrics.RefusedBatchStatus
 	}
 }
 

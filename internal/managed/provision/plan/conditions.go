@@ -129,6 +129,8 @@ func Conditions(old []model.Condition, d model.Desired, o Observed, steps []Step
 	}
 	short, old := headroomConditions(old, d, o)
 	all = append(all, short...)
+	refusals, old := batchConditions(old, d, o)
+	all = append(all, refusals...)
 	if o.ExportsLogs {
 		c := model.Condition{Type: model.ConditionLogsExported, Status: is(o.LogsError == ""), Reason: "Taken"}
 		if o.LogsError != "" {

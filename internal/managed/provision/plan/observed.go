@@ -174,6 +174,8 @@ type NodeView struct {
 	Fetching   bool
 	// LedgerDamaged: the node has found a damaged or missing ledger file. LedgerScrubbed: it has checked them all.
 	LedgerDamaged, LedgerScrubbed bool
+	// RefusedBatchStatus is the HTTP status with which the node has lately refused a shipper's batch, or 0.
+	RefusedBatchStatus int
 	// ProgressAt is when a node that does not serve yet has last shown progress; zero if never. Work is what
 	// it does now; nil if it is not known to advance.
 	ProgressAt time.Time
