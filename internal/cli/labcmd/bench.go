@@ -50,7 +50,7 @@ a plain Go service run beside. Sections for --only:
 	linkRate := f.Int("link-rate", 0, "Mbit/s that all connections share while the section age heals, upgrades and restores a second time; needs a network namespace of its own")
 	keys := f.Int("keys", bench.DefaultKeys, "number of keys in the section keys, 1000 to 100000000; the sections reboot, data and reindex take at most 1000000")
 	rates := f.IntSlice("rate", nil, "requests a second in the section open, 1 to 1000000, separated by commas (default: 10 to 110 % of what the node can do)")
-	releaseBin := f.String("release-bin", "", "directory with synod-node and logging of an earlier release, for the section release")
+	releaseBin := f.String("release-bin", "", "directory with synod-node and logging of an earlier release, for the sections that compare with it")
 	ccfBin := f.String("ccf-bin", "", "build directory of CCF 7, with js_generic and samples/apps/logging/logging, for the sections ccf and age")
 	page := f.String("page", "", "Markdown file whose marked parts get the figures and plots, such as docs/internals/benchmarks.md")
 	c.RunE = func(cmd *cobra.Command, _ []string) (err error) {

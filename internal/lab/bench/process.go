@@ -37,3 +37,17 @@ func readBytes(pid int) (n int64) {
 	_, _ = fmt.Sscanf(string(text), "rchar: %d", &n)
 	return n
 }
+
+// contextSwitches counts how often the threads of a process have gone to sleep; 0 if it is not known.
+// Involuntary switches are left out, because they depend on the other work of the machine.
+func contextSwitches(pid int) (sum int64) {
+	threads, _ := os.ReadDir(fmt.Sprintf("/proc/%d/task", pid))
+	for _, thread := range threads {
+		status, _ := os.ReadFile(fmt.Sprintf("/proc/%d/task/%s/status", pid, thread.Name()))
+		_, count, _ := strings.Cut(string(status), "\nvoluntary_ctxt_switches:")
+		var n int64
+		_, _ = fmt.Sscan(count, &n)
+		sum += n
+	}
+	return sum
+}

@@ -57,6 +57,7 @@ var sections = []section{
 	{"memory", "one node: cost of a transaction and memory, from 10³ to --transactions", (*Suite).measureMemory},
 	{"slow", "one and two nodes: memory while clients transfer large amounts of data", (*Suite).measureSlow},
 	{"three", "three nodes: reads, writes, forwarding, commit latency, rest", (*Suite).measureThree},
+	{"rest", "one and three nodes: wake-ups at rest, beside an earlier release (--release-bin)", (*Suite).measureRest},
 	{"durable", "one and three nodes: committed writes, beside etcd and immudb", (*Suite).measureDurable},
 	{"failover", "three nodes: from the loss of the primary to the next committed write", (*Suite).measureFailover},
 	{"join", "three nodes: snapshots under load, and a fourth node that catches up", (*Suite).measureJoin},
@@ -72,7 +73,7 @@ var sections = []section{
 	{"readers", "three voters and 0, 2 and 4 readers: stale and linearizable reads", (*Suite).measureReaders},
 	{"signatures", "one node: ledger bytes of a lone write, with both signatures and COSE only", (*Suite).measureSignatures},
 	{"ledger", "three nodes of synod-ledger: committed entries and receipts, beside immudb", (*Suite).measureLedger},
-	{"batches", "three nodes of synod-ledger: lines singly and in batches, beside immudb", (*Suite).measureBatches},
+	{"batches", "synod-ledger: lines singly, in batches and in packs, beside immudb", (*Suite).measureBatches},
 	{"reboot", "a managed network: from power on to a committed write; an idle keeper", (*Suite).measureReboot},
 	{"age", "one node, a managed network, a ledger: routine work, from 10⁵ to --transactions", (*Suite).measureAge},
 }
