@@ -30,10 +30,13 @@ command succeeds.
 Run the command again to resume, or after a file has grown or was rotated. The ledger
 knows a file by its first entry, or by --source, and counts its entries. With --format
 jsonl, text or csv, a half-written last line waits for the next run, and a file can be
-empty. Without --format, and with --raw, both are errors.`,
+empty. Without --format, and with --raw, both are errors.
+
+For a log, pass --overlap keep, and name all its files, the oldest first. The ledger then
+knows a file by its place in the log, so equal lines of two files or users are both stored.`,
 		Example: `  synod entry import entries.jsonl
   synod entry import events.jsonl --raw --collection events
-  synod entry import app.log.2.gz app.log.1 app.log --format text --collection app
+  synod entry import app.log.2.gz app.log.1 app.log --format text --collection app --overlap keep
   tail -F app.log | synod entry import - --follow --format text --collection app`,
 		Args: command.Args(cobra.MinimumNArgs(1)),
 	}
@@ -41,7 +44,7 @@ empty. Without --format, and with --raw, both are errors.`,
 	n := newAccess(env, c)
 	o := newImportFlags(c)
 	o.Warn = func(message string) { command.Warn(env, "%s", oneLine(message, 2000)) }
-	done := func(result entries.Imported) error { return p.Line(result, "%s", describeImport(result, o.rejects)) }
+	done := func(result entries.Imported) error { return p.Line(result, "%s", o.describe(result)) }
 	c.RunE = func(cmd *cobra.Command, names []string) error {
 		if err := o.check(cmd, names); err != nil {
 			return err
@@ -93,7 +96,8 @@ func newImportFlags(c *cobra.Command) *importFlags {
 	f.BoolVar(&o.follow, "follow", false, "commit the lines of a pipe as they come")
 	f.BoolVar(&o.Finished, "finished", false, "nothing will be added to the files: take a last line that has no line end")
 	f.StringVar(&o.rejects, "rejects", "", "write bad lines to this file, and import the others")
-	f.StringVar((*string)(&o.Overlap), "overlap", "", "for lines that the ledger has from another file: refuse (the default), skip (the default with --follow) or append")
+	f.StringVar((*string)(&o.Overlap), "overlap", "", "for lines that the ledger has from another file: keep (for logs), refuse (the default), skip (the default with --follow) or append")
+	f.BoolVar(&o.Packed, "packed", false, "store many lines in one entry: faster and smaller, but a receipt shows the whole pack")
 	f.IntVar(&o.Lookback, "lookback", entries.LookbackDefault, "look for an overlap in this many of the collection's newest entries")
 	return o
 }
@@ -121,13 +125,17 @@ func (o *importFlags) check(cmd *cobra.Command, names []string) error {
 	return nil
 }
 
-func describeImport(r entries.Imported, rejects string) string {
-	text := fmt.Sprintf("imported %s, committed; skipped %d imported before", command.Counted(r.Imported, "entry"), r.Skipped)
+func (o *importFlags) describe(r entries.Imported) string {
+	unit := "entry"
+	if o.Packed {
+		unit = "line"
+	}
+	text := fmt.Sprintf("imported %s, committed; skipped %d imported before", command.Counted(r.Imported, unit), r.Skipped)
 	if r.File != "" {
 		text = oneLine(r.File, 1000) + ": " + text
 	}
 	if r.Rejected > 0 {
-		text += fmt.Sprintf("; %s set aside in %s", command.Counted(r.Rejected, "bad line"), rejects)
+		text += fmt.Sprintf("; %s set aside in %s", command.Counted(r.Rejected, "bad line"), o.rejects)
 	}
 	return text
 }

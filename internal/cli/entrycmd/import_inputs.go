@@ -56,38 +56,40 @@ func interruptible[T any](ctx context.Context, work func() (T, error), slow func
 	}
 }
 
-// open returns a regular file as text, and anything else as pipe.
-func (in *inputs) open(ctx context.Context, name string) (text *io.SectionReader, pipe io.Reader, _ error) {
+// open returns a regular file with its text, and anything else as pipe.
+func (in *inputs) open(ctx context.Context, name string) (file entries.ImportFile, pipe io.Reader, _ error) {
+	file.Name = command.InputName(name)
 	if name == "-" {
-		return nil, in.env.Stdin, nil
+		return file, in.env.Stdin, nil
 	}
 	f, err := interruptible(ctx, func() (*os.File, error) {
 		return os.Open(name) //nolint:gosec // the user's own file
 	}, func() { command.Note(in.env, "waiting for a program to open %s", name) })
 	if err != nil {
-		return nil, nil, err
+		return file, nil, err
 	}
 	in.opened = append(in.opened, f)
 	info, err := f.Stat()
 	if err != nil {
-		return nil, nil, err
+		return file, nil, err
 	}
 	rejects, err := os.Stat(in.rejects)
 	switch {
 	case err == nil && os.SameFile(info, rejects):
-		return nil, nil, fmt.Errorf("%s is also the file of --rejects: keep that apart from the files to import", name)
+		return file, nil, fmt.Errorf("%s is also the file of --rejects: keep that apart from the files to import", name)
 	case info.IsDir():
-		return nil, nil, fmt.Errorf("%s is a directory: pass a file", name)
+		return file, nil, fmt.Errorf("%s is a directory: pass a file", name)
 	case info.Mode().IsRegular():
-		return io.NewSectionReader(f, 0, info.Size()), nil, nil
+		file.Text, file.Modified = io.NewSectionReader(f, 0, info.Size()), info.ModTime()
+		return file, nil, nil
 	}
-	return nil, f, nil
+	return file, f, nil
 }
 
 // pipe opens the input of --follow.
 func (in *inputs) pipe(ctx context.Context, name string) (io.Reader, error) {
-	text, pipe, err := in.open(ctx, name)
-	if text != nil {
+	file, pipe, err := in.open(ctx, name)
+	if file.Text != nil {
 		return nil, hint.Add(fmt.Errorf("--follow reads a pipe, but %s is a file", name), "tail -F "+hint.Quote(name)+" | synod entry import - --follow")
 	}
 	return pipe, err
@@ -97,14 +99,14 @@ func (in *inputs) pipe(ctx context.Context, name string) (io.Reader, error) {
 func (in *inputs) files(ctx context.Context, names []string) ([]entries.ImportFile, error) {
 	files := make([]entries.ImportFile, len(names))
 	for i, name := range names {
-		text, pipe, err := in.open(ctx, name)
-		if err == nil && text == nil {
-			text, err = in.spool(ctx, command.InputName(name), pipe)
+		file, pipe, err := in.open(ctx, name)
+		if err == nil && file.Text == nil {
+			file.Text, err = in.spool(ctx, file.Name, pipe)
 		}
 		if err != nil {
 			return nil, err
 		}
-		files[i] = entries.ImportFile{Name: command.InputName(name), Text: text}
+		files[i] = file
 	}
 	return files, nil
 }

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"net/http"
+	"slices"
 	"time"
 
 	"synod/internal/base/hint"
@@ -24,6 +25,7 @@ type ImportOptions struct {
 	Overlap  Overlap    // if empty, Import refuses an overlap, and Follow skips it
 	Lookback int        // see LookbackDefault
 	Rejects  *Rejects   // if nil, a bad line is an error
+	Packed   bool       // many lines become one entry
 	Warn     func(message string)
 
 	LookbackChosen bool // by the user, so that it holds for small files too
@@ -37,8 +39,8 @@ func (o *ImportOptions) Check(inputs int) error {
 	switch {
 	case !known:
 		return fmt.Errorf("--format is %.40q: use entries, raw, jsonl, text, csv or json-array", o.Format)
-	case o.Overlap != "" && o.Overlap != OverlapRefuse && o.Overlap != OverlapSkip && o.Overlap != OverlapAppend:
-		return fmt.Errorf("--overlap is %.40q: use refuse, skip or append", o.Overlap)
+	case !slices.Contains([]Overlap{"", OverlapRefuse, OverlapSkip, OverlapAppend, OverlapKeep}, o.Overlap):
+		return fmt.Errorf("--overlap is %.40q: use keep, refuse, skip or append", o.Overlap)
 	case o.Lookback < 1:
 		return fmt.Errorf("--lookback is %d: use at least 1", o.Lookback)
 	case inputs > 1 && o.Source != "" && o.strict():
@@ -82,6 +84,8 @@ func CheckSource(name string) error {
 type ImportFile struct {
 	Name string            // for messages
 	Text *io.SectionReader // without what is added while the command runs
+
+	Modified time.Time // zero for a pipe
 }
 
 // Import appends the entries of files that the ledger lacks, and calls done when those of a file are
@@ -98,10 +102,26 @@ func (l *Ledger) Import(ctx context.Context, files []ImportFile, o ImportOptions
 			return fmt.Errorf("nothing was imported: %s: %w", file.Name, err)
 		}
 	}
+	var places map[*importFile]*resumption
+	if o.Overlap == OverlapKeep {
+		var err error
+		places, err = l.placeFiles(ctx, checked, &o)
+		if err != nil {
+			return withAdvice(fmt.Errorf("nothing was imported: %w", err), "run the command again")
+		}
+	}
+	var before []*resumption
 	for _, f := range checked {
-		result, err := l.importFile(ctx, f)
+		r := places[f]
+		if r == nil {
+			r = &resumption{importer: &importer{Ledger: l}, file: f, last: sourceEntry{Entry: f.former.last}, before: before}
+		}
+		result, err := r.run(ctx)
 		if err != nil {
 			return fmt.Errorf("%s: %w", f.name, err)
+		}
+		if f.end.Sequence > 0 {
+			before = append(before, r)
 		}
 		if len(files) > 1 {
 			result.File = f.name
@@ -114,14 +134,16 @@ func (l *Ledger) Import(ctx context.Context, files []ImportFile, o ImportOptions
 }
 
 func newImportFile(file ImportFile, o *ImportOptions) *importFile {
-	return &importFile{input: input{ImportOptions: o, name: file.Name}, text: &steadyFile{SectionReader: file.Text}}
+	return &importFile{input: input{ImportOptions: o, name: file.Name}, text: &steadyFile{SectionReader: file.Text}, modified: file.Modified}
 }
 
-func (l *Ledger) importFile(ctx context.Context, f *importFile) (Imported, error) {
-	if f.end.Sequence == 0 { // as after a rotation
+// run imports the file.
+func (r *resumption) run(ctx context.Context) (Imported, error) {
+	f := r.file
+	// A file is empty after a rotation. With OverlapKeep, a copy has no source.
+	if f.end.Sequence == 0 || (f.Overlap == OverlapKeep && r.source == "") {
 		return f.result(f.Source, 0), nil
 	}
-	r := &resumption{importer: &importer{Ledger: l}, file: f, last: sourceEntry{Entry: f.former.last}}
 	err := r.find(ctx)
 	base := r.committed.Sequence
 	if err == nil && !r.done() {
@@ -153,11 +175,17 @@ func (r *resumption) commitRest(ctx context.Context) error {
 	done := known
 	at := r.committed
 	err := r.file.eachBatch(progress.Unheard(ctx), r.last.record, func(entries []sourceEntry) error {
+		if r.leaveOut != nil {
+			entries = slices.DeleteFunc(entries, r.leaveOut.claim)
+		}
+		if len(entries) == 0 {
+			return nil
+		}
 		left := progress.Estimate(done-known, total-known, time.Since(began))
 		progress.Report(ctx, progress.Status{Step: "importing", Done: done, Total: total, Left: left, Entries: true})
 		done += int64(len(entries))
 		at = chain(at, entries)
-		return r.commit(ctx, entries)
+		return r.commit(ctx, entries, r.file.Packed)
 	})
 	if err == nil && r.committed != at {
 		err = shortened(at.Sequence, r.committed)

@@ -5,7 +5,9 @@ import (
 	"fmt"
 	"net/http"
 	"net/url"
+	"slices"
 	"strconv"
+	"strings"
 
 	"synod"
 	"synod/client"
@@ -48,7 +50,7 @@ func (im *importer) refresh(ctx context.Context) error {
 }
 
 // commit returns when the source has all these entries, or more. In that case, a later batch compares the digests.
-func (im *importer) commit(ctx context.Context, entries []sourceEntry) error {
+func (im *importer) commit(ctx context.Context, entries []sourceEntry, packed bool) error {
 	first := entries[0].before.Sequence
 	failed := false
 	stalls := 0
@@ -64,12 +66,12 @@ func (im *importer) commit(ctx context.Context, entries []sourceEntry) error {
 		if done >= uint64(len(entries)) {
 			return nil
 		}
-		requests := im.requests(entries[done:])
+		requests := im.requests(entries[done:], packed)
 		if failed {
 			// A pipeline fails at an election just as at a refused entry. A single call outlasts an
 			// election, so its error is final. CodeSequence only means that the source has moved meanwhile.
 			if _, err := im.Call(ctx, requests[0]); err != nil && refusal(err).Code != wire.CodeSequence {
-				return LineError{entries[done].line, err}
+				return LineError{entries[done].line, adviseOnPacks(err)}
 			}
 			requests = requests[1:]
 		}
@@ -85,14 +87,43 @@ func (im *importer) commit(ctx context.Context, entries []sourceEntry) error {
 	}
 }
 
-func (im *importer) requests(entries []sourceEntry) []client.Request {
-	requests := make([]client.Request, len(entries))
-	for i, s := range entries {
-		query := url.Values{"source": {im.source}, "sequence": {strconv.FormatUint(s.after.Sequence, 10)}}
-		if s.before.Digest != "" {
-			query.Set("after", s.before.Digest)
+func (im *importer) requests(entries []sourceEntry, packed bool) (requests []client.Request) {
+	for len(entries) > 0 {
+		first := entries[0]
+		query := url.Values{"source": {im.source}, "sequence": {strconv.FormatUint(first.after.Sequence, 10)}}
+		if first.before.Digest != "" {
+			query.Set("after", first.before.Digest)
 		}
-		requests[i] = appendRequest(s.Entry, query)
+		var pack wire.Pack
+		if packed {
+			pack = packOf(entries)
+		}
+		if pack.Len() > 1 {
+			// The source then counts the lines. So its state is the same however a file was cut into packs.
+			query.Set("packed", "true")
+			first.Contents = string(pack.Contents())
+		}
+		requests = append(requests, appendRequest(first.Entry, query))
+		entries = entries[max(1, pack.Len()):]
 	}
 	return requests
+}
+
+// packOf packs as many of the first entries as fit, and have one collection and the same tags.
+func packOf(entries []sourceEntry) (pack wire.Pack) {
+	for _, s := range entries {
+		alike := s.CollectionID == entries[0].CollectionID && slices.Equal(s.Tags, entries[0].Tags)
+		if !alike || !pack.Add([]byte(s.Contents)) {
+			break
+		}
+	}
+	return pack
+}
+
+// adviseOnPacks explains why a node refuses a pack. Only the text of its error says so.
+func adviseOnPacks(err error) error {
+	if !strings.Contains(refusal(err).Message, `has no parameter "packed"`) {
+		return err
+	}
+	return hint.Add(err, "a node of release 0.4.0 cannot count the lines of a pack: upgrade the ledger, or run the command again without --packed")
 }

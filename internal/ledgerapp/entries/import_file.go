@@ -5,6 +5,8 @@ import (
 	"errors"
 	"hash/maphash"
 	"io"
+	"slices"
+	"time"
 
 	"synod/internal/base/hint"
 	"synod/internal/base/progress"
@@ -15,10 +17,13 @@ import (
 // importFile is an input that can be read again.
 type importFile struct {
 	input
-	text *steadyFile
+	text     *steadyFile
+	modified time.Time
 
 	// Set by validate:
 	first      []sourceEntry // the first runMax entries, without their contents; they name the source
+	last       sourceEntry
+	novel      []uint64      // the numbers of the first innerRunMax entries that equal no earlier one
 	start      fingerprint   // of the first entry
 	tail       []fingerprint // the last runMax entries, without the first one
 	collection string        // of all entries; empty if they have several
@@ -62,6 +67,7 @@ func (f *importFile) eachRecordBatch(ctx context.Context, skip int, do func(befo
 
 // validate checks the whole file.
 func (f *importFile) validate(ctx context.Context) error {
+	seen := map[fingerprint]bool{}
 	err := f.eachRecordBatch(ctx, 0, func(_ int, records []logfile.Record) error {
 		entries, err := f.admit(records)
 		for _, s := range entries {
@@ -75,6 +81,11 @@ func (f *importFile) validate(ctx context.Context) error {
 			if s.CollectionID != f.collection {
 				f.collection = ""
 			}
+			f.last = s
+			if len(seen) < innerRunMax && !seen[fingerprintOf(s.Entry)] {
+				seen[fingerprintOf(s.Entry)] = true
+				f.novel = append(f.novel, s.after.Sequence)
+			}
 			if len(f.first) < runMax {
 				s.Contents = ""
 				f.first = append(f.first, s)
@@ -87,6 +98,17 @@ func (f *importFile) validate(ctx context.Context) error {
 		return hint.Add(errEmpty, logHint)
 	}
 	return err
+}
+
+// different returns how many different entries are among the file's first ones, but at most innerRunMax.
+func (f *importFile) different(upTo wire.Source) int {
+	count, _ := slices.BinarySearch(f.novel, upTo.Sequence+1)
+	return count
+}
+
+// cutOff reports whether the file is gzip data that is still being written.
+func (f *importFile) cutOff() bool {
+	return f.unfinished != nil && errors.Is(f.unfinished, logfile.ErrCutOff)
 }
 
 // eachBatch passes the entries after a number of records to do, until it returns errEnough. The file

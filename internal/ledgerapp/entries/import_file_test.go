@@ -25,7 +25,7 @@ func fileOf(text []byte, raw bool) *importFile {
 	if raw {
 		o.Format = FormatRaw
 	}
-	return newImportFile(ImportFile{"file", io.NewSectionReader(bytes.NewReader(text), 0, int64(len(text)))}, o)
+	return newImportFile(ImportFile{Name: "file", Text: io.NewSectionReader(bytes.NewReader(text), 0, int64(len(text)))}, o)
 }
 
 func asUTF16(order binary.AppendByteOrder, text string) string {

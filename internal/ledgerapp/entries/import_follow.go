@@ -58,8 +58,12 @@ func (l *Ledger) Follow(ctx context.Context, name string, pipe io.Reader, o Impo
 		return Imported{}, err
 	}
 	if err != nil {
+		resume := "To resume, send the same lines again"
+		if o.Overlap == OverlapKeep {
+			resume = "The next run stores all lines that it gets"
+		}
 		return Imported{}, withAdvice(fmt.Errorf("%s: %w", name, err),
-			fmt.Sprintf("this run has committed at least %s. To resume, send the same lines again", words.Counted(f.written, "entry")))
+			fmt.Sprintf("this run has committed at least %s. %s", words.Counted(f.written, "entry"), resume))
 	}
 	return f.result(f.source, f.written), nil
 }
@@ -76,7 +80,7 @@ type follower struct {
 	// Set at the first entry that the source lacks:
 	comparison *comparison
 	rule       overlapRule
-	rest       *importer
+	rest       remainder
 }
 
 func (f *follower) takeAll(ctx context.Context, records <-chan logfile.Record) error {
@@ -124,7 +128,7 @@ func (f *follower) take(ctx context.Context, entries []sourceEntry) error {
 		return err
 	}
 	f.at = chain(f.at, entries)
-	if err := f.commit(ctx, entries); err != nil {
+	if err := f.commit(ctx, entries, f.Packed); err != nil {
 		return err
 	}
 	f.written += uint64(len(entries))
@@ -134,23 +138,40 @@ func (f *follower) take(ctx context.Context, entries []sourceEntry) error {
 // withoutOwn drops the entries that the source had before this run.
 func (f *follower) withoutOwn(ctx context.Context, entries []sourceEntry) ([]sourceEntry, error) {
 	if f.source == "" && len(entries) > 0 {
-		if err := f.open(ctx, sourceName(f.Source, entries[0])); err != nil {
+		if err := f.openSource(ctx, entries[0]); err != nil {
 			return nil, err
 		}
 		f.had = f.committed
 		f.at = f.committed
 		if f.had.Sequence > f.end.Sequence {
 			f.warn("an input with the same first line has %s in the ledger; nothing is written before these have come again. "+
-				"If this is a new run of a program that always begins with that line, start again with a new --source and --overlap append", words.Counted(f.had.Sequence, "entry"))
+				"If this is a new run of a program that always begins with that line, start again with --overlap keep, or with a new --source and --overlap append", words.Counted(f.had.Sequence, "entry"))
 		}
 	}
+	count := len(entries)
 	for len(entries) > 0 && entries[0].after.Sequence <= f.had.Sequence {
 		f.own, entries = entries[0], entries[1:]
 	}
 	if f.own.after.Sequence == f.had.Sequence && f.own.after != f.had {
 		return nil, changed(f.own.line, f.had)
 	}
+	if f.own.after == f.had && len(entries) < count {
+		f.warn("%s skipped, because an earlier input had the same. If these are other events, --overlap keep stores each line of a pipe",
+			words.Counted(f.had.Sequence, "line"))
+	}
 	return entries, nil
+}
+
+// openSource turns to the pipe's source. With OverlapKeep, each pipe is the next file of its log.
+func (f *follower) openSource(ctx context.Context, first sourceEntry) error {
+	if f.Overlap != OverlapKeep {
+		return f.open(ctx, sourceName(f.Source, first))
+	}
+	g, err := f.openLog(ctx, f.ImportOptions, 0)
+	for err == nil && (f.source == "" || f.committed.Sequence > 0) {
+		err = f.open(ctx, g.nextFile().name)
+	}
+	return err
 }
 
 // withoutOverlap drops the entries at the start that the ledger has from another input.
@@ -164,15 +185,18 @@ func (f *follower) withoutOverlap(ctx context.Context, entries []sourceEntry) (_
 		if err != nil {
 			return nil, err
 		}
-		f.rule = overlapRule{mode: f.Overlap, skippedBefore: f.rest.committed.Sequence > 0}
+		f.rule = overlapRule{mode: f.Overlap, skippedBefore: f.rest.head.committed.Sequence > 0}
 	}
 	c := f.comparison
-	c.inner = run{}
+	c.inner, c.later, c.laterLine = run{}, 0, 0
 	inHead := c.add(entries)
-	if c.inner.rare >= innerRunMax {
-		return nil, c.inner.refuse(innerHint)
+	if c.inner.rare >= innerRunMax && f.Overlap != OverlapKeep {
+		return nil, c.inner.refuse(pipeHint)
 	}
-	f.warnOfInner(c.inner)
+	if err := c.refuseLater(false, pipeHint); err != nil && f.Overlap == OverlapRefuse {
+		return nil, err
+	}
+	f.warnOfLater(c)
 	if f.written > 0 {
 		return entries, nil
 	}
@@ -188,7 +212,7 @@ func (f *follower) withoutOverlap(ctx context.Context, entries []sourceEntry) (_
 	if c.afterHead {
 		f.warn("skipped %s, which the ledger has already", c.head)
 	}
-	f.importer = f.rest
+	f.importer = f.rest.head
 	f.at = f.committed
 	return entries[inHead:], nil
 }

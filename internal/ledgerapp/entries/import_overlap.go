@@ -25,6 +25,7 @@ const (
 	OverlapRefuse Overlap = "refuse"
 	OverlapSkip   Overlap = "skip"
 	OverlapAppend Overlap = "append"
+	OverlapKeep   Overlap = "keep" // a file is known by its place in a log, so equal lines of two files are both stored
 )
 
 const (
@@ -39,9 +40,9 @@ const (
 	// innerRunMax is the number of equal lines within a log that is no repeated stack trace.
 	innerRunMax = 500
 
-	appendHint  = "--overlap append imports these lines as new entries"
+	appendHint  = "--overlap append imports these lines as new entries. For a log that repeats its lines, always pass --overlap keep"
 	overlapHint = "--overlap skip leaves out the lines that the ledger has, and " + appendHint
-	innerHint   = "only an overlap at the start can be skipped: import the other lines from a file of their own. " + appendHint
+	pipeHint    = "a pipe's overlap can be skipped only at its start: import the lines from a file. " + appendHint
 )
 
 // seed differs in each process, so that nobody can prepare two texts with one hash.
@@ -78,22 +79,59 @@ func (im *importer) newest(ctx context.Context, collection string, do func([]wir
 	return im.Pages(ctx, query, do)
 }
 
-// window reads up to most entries. It ends at own, the last entry that the input has in the ledger,
+// eachLine passes the entries of a page to do, and in place of a pack, its lines from the last one and then the pack
+// itself, which an export can have. place counts the lines down.
+func eachLine(page []wire.Entry, place *int, do func(e wire.Entry, place int) (more bool)) bool {
+	for _, e := range page {
+		lines, _ := wire.PackLines(e.Contents)
+		whole := *place
+		for _, text := range slices.Backward(lines) {
+			line := e
+			line.Contents = text
+			if !do(line, *place) {
+				return false
+			}
+			*place--
+		}
+		if !do(e, whole) {
+			return false
+		}
+		*place = min(*place, whole-1)
+	}
+	return true
+}
+
+// newestLines passes up to most lines to do, the newest first, until do returns false.
+func (im *importer) newestLines(ctx context.Context, collection string, most int, do func(e wire.Entry, place int) (more bool)) error {
+	place := 0
+	size := int64(0)
+	counted := 1 // the lowest place whose size is counted
+	return im.newest(ctx, collection, func(page []wire.Entry) (bool, error) {
+		more := eachLine(page, &place, func(e wire.Entry, place int) bool {
+			if place < counted {
+				if size/lookbackBytes > int64(most) || -place >= most {
+					return false
+				}
+				counted = place
+				size += int64(len(e.Contents))
+			}
+			return do(e, place)
+		})
+		return more && -place < most, nil
+	})
+}
+
+// window reads up to most lines. It ends at own, the last line that the input has in the ledger,
 // if there is one. So a growing log costs little, and its own equal lines are no overlap.
 func (im *importer) window(ctx context.Context, collection string, most int, own sourceEntry) (window, error) {
 	var w window
-	size := int64(0)
 	end := fingerprintOf(own.Entry)
-	err := im.newest(ctx, collection, func(page []wire.Entry) (bool, error) {
-		for _, e := range page {
-			next := seen{fingerprintOf(e), -len(w)}
-			if next.hash == end || len(w) >= most || size > int64(most)*lookbackBytes {
-				return false, nil
-			}
+	err := im.newestLines(ctx, collection, most, func(e wire.Entry, place int) bool {
+		next := seen{fingerprintOf(e), place}
+		if next.hash != end {
 			w = append(w, next)
-			size += int64(len(e.Contents))
 		}
-		return true, nil
+		return next.hash != end
 	})
 	slices.SortFunc(w, compareSeen)
 	return w, err
@@ -104,18 +142,45 @@ func (im *importer) windowFrom(ctx context.Context, collection string, most int,
 	var w window
 	place := 0
 	err := im.newest(ctx, collection, func(page []wire.Entry) (bool, error) {
-		for _, e := range page {
+		return eachLine(page, &place, func(e wire.Entry, place int) bool {
 			next := seen{fingerprintOf(e), place}
 			w = append(w[max(0, len(w)+1-most):], next)
-			place--
-			if next.hash == start {
-				return false, nil
-			}
-		}
-		return true, nil
+			return next.hash != start
+		}), nil
 	})
 	slices.SortFunc(w, compareSeen)
 	return w, err
+}
+
+// matching pairs entries with equal ones of a window, in any order. Each of the window's serves once.
+type matching struct {
+	window window
+	used   map[int]int // by the index of the first of equal entries
+	found  uint64
+	rare   int // of those found, the ones that the window has only once
+}
+
+// claim reports whether the window has an entry that equals s, and that no other has claimed.
+func (m *matching) claim(s sourceEntry) bool {
+	hash := fingerprintOf(s.Entry)
+	has := func(i int) bool { return i < len(m.window) && m.window[i].hash == hash }
+	first, _ := slices.BinarySearchFunc(m.window, seen{hash, math.MinInt}, compareSeen)
+	if !has(first) && s.former != nil {
+		s.Contents, s.former = string(s.former), nil
+		return m.claim(s)
+	}
+	if !has(first+m.used[first]) || !has(first) {
+		return false
+	}
+	if m.used == nil {
+		m.used = map[int]int{}
+	}
+	m.used[first]++
+	m.found++
+	if !has(first + 1) {
+		m.rare++
+	}
+	return true
 }
 
 // run is entries in a row that the window has in the same order. Others can have written between them.
@@ -127,6 +192,7 @@ type run struct {
 	lastLine   int
 	lastRecord int
 	place      int // of the last one
+	end        fingerprint
 }
 
 // extend adds an entry to the run, if the window has it after the others.
@@ -151,6 +217,7 @@ func (r *run) extend(w window, s sourceEntry) bool {
 	}
 	r.length++
 	r.place = w[i].place
+	r.end = w[i].hash
 	r.lastLine = s.line
 	r.lastRecord = s.record
 	return true
@@ -178,17 +245,28 @@ type comparison struct {
 	afterHead bool
 	last      run // at their end so far
 	inner     run // after the head, with the most rare entries
+
+	all       matching
+	later     int // rare entries after the head, in any order
+	laterLine int // of the first of them
 }
 
 // add compares the next entries, and returns the number of those that belong to the head.
 func (c *comparison) add(entries []sourceEntry) (inHead int) {
+	c.all.window = c.window
 	for _, s := range entries {
 		if !c.afterHead {
 			c.afterHead = !c.head.extend(c.window, s)
 		}
+		rare := c.all.rare
+		c.all.claim(s)
 		if !c.afterHead {
 			inHead++
 			continue
+		}
+		if c.all.rare > rare {
+			c.later++
+			c.laterLine = cmp.Or(c.laterLine, s.line)
 		}
 		extended := c.last.extend(c.window, s)
 		if !extended {
@@ -202,6 +280,23 @@ func (c *comparison) add(entries []sourceEntry) (inHead int) {
 	return inHead
 }
 
+// describeLater names the rare entries after the head.
+func (c *comparison) describeLater() string {
+	return fmt.Sprintf("%s from line %d on", words.Counted(c.later, "line"), c.laterLine)
+}
+
+// refuseLater is for a user who has chosen OverlapRefuse: two rare entries are then an overlap, in any order.
+func (c *comparison) refuseLater(banner bool, advice string) error {
+	rare := c.all.rare
+	if banner {
+		rare = c.later
+	}
+	if c.later == 0 || rare < 2 {
+		return nil
+	}
+	return hint.Add(fmt.Errorf("the ledger already has %s: it overlaps an earlier import", c.describeLater()), advice)
+}
+
 // overlapRule judges a comparison.
 type overlapRule struct {
 	mode Overlap
@@ -210,22 +305,31 @@ type overlapRule struct {
 	// sure says that a few equal lines are an overlap only if the ledger ends with them. Files can share
 	// lines such as "started" and "stopped", and 0.3.0 has imported those.
 	sure bool
+	// previous is the last entry of the file that the command names before this one. A head that ends with it is an overlap too.
+	previous fingerprint
 	// skippedBefore says that an earlier run has skipped a head, and has imported lines after it.
 	skippedBefore bool
 }
 
+var (
+	errSkippedBefore  = hint.Add(errors.New("it was imported with --overlap skip before"), "pass that again")
+	errSkippedLongAgo = hint.Add(errors.New("it was imported with --overlap skip before, but its first lines are not among the newest entries"), "pass a greater --lookback")
+)
+
 // skipsHead reports whether the head is left out. The error is for a head that must be neither written nor left out.
 func (o overlapRule) skipsHead(head run) (bool, error) {
 	switch {
+	case o.mode == OverlapKeep:
+		return false, nil
 	case o.skippedBefore && o.mode != OverlapSkip:
-		return false, hint.Add(errors.New("it was imported with --overlap skip before"), "pass that again")
+		return false, errSkippedBefore
 	case o.skippedBefore && head.length == 0:
-		return false, hint.Add(errors.New("it was imported with --overlap skip before, but its first lines are not among the newest entries"), "pass a greater --lookback")
+		return false, errSkippedLongAgo
 	case o.skippedBefore:
 		return true, nil
 	case o.banner && head.rare < runMax:
 		return false, nil
-	case o.sure && head.rare < runMax && head.place != 0:
+	case o.sure && head.rare < runMax && head.place != 0 && head.end != o.previous:
 		return false, nil
 	case o.mode == OverlapSkip:
 		return head.rare > 0, nil
@@ -244,11 +348,26 @@ func (in *input) warnOfHead(head run) {
 	}
 }
 
-// warnOfInner names a later run that is written, unless it is likely to be a coincidence.
-func (in *input) warnOfInner(inner run) {
-	if inner.rare > 1 || inner.length >= runMax {
-		in.warn(repetition, inner)
+// warnOfLater names the entries after the head that are written again, unless they are likely to be a coincidence.
+func (in *input) warnOfLater(c *comparison) {
+	switch {
+	case c.inner.rare > 1 || c.inner.length >= runMax:
+		in.warn(repetition, c.inner)
+	case c.later > 1 || (c.later == 1 && in.Overlap == OverlapRefuse):
+		in.warn(repetition, c.describeLater())
 	}
+}
+
+// lastLines returns the newest wire.PageMax lines of a page that has the newest entry first, in the order of the ledger.
+func lastLines(page []wire.Entry) (lines []wire.Entry) {
+	for row := range Rows(page, true, true) {
+		lines = append(lines, row.Entry)
+		if len(lines) == wire.PageMax {
+			break
+		}
+	}
+	slices.Reverse(lines)
+	return lines
 }
 
 // checkTail refuses a new source whose last entries are among the ledger's newest, even if a log
@@ -256,7 +375,7 @@ func (in *input) warnOfInner(inner run) {
 func (im *importer) checkTail(ctx context.Context, tail []fingerprint) error {
 	found := ""
 	err := im.newest(ctx, "", func(page []wire.Entry) (bool, error) {
-		slices.Reverse(page)
+		page = lastLines(page)
 		prints := make([]fingerprint, len(page))
 		for i, e := range page {
 			prints[i] = fingerprintOf(e)

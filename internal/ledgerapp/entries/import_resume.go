@@ -4,11 +4,11 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 
 	"synod/internal/base/hint"
 	"synod/internal/base/sha256hex"
 	"synod/internal/base/words"
-	"synod/internal/ledgerapp/entries/logfile"
 	"synod/internal/ledgerapp/wire"
 )
 
@@ -28,12 +28,33 @@ type resumption struct {
 	known  uint64      // entries at the file's start that the ledger has
 	last   sourceEntry // the last of them
 	banner bool        // another source begins with the same entry
+
+	before   []*resumption // of the files that the command names earlier, without empty ones
+	leaveOut *matching     // if not nil, the entries that it claims are known too
+	numbered bool          // the source is a file of a rotatedLog
+}
+
+// sourceNames returns the names that a file's text can give its source, in the order in which they are used.
+func (f *importFile) sourceNames() (names []string) {
+	if f.Source != "" && f.jsonLines() {
+		names = append(names, f.Source)
+	}
+	for _, s := range f.first {
+		names = append(names, sourceName(f.Source, s))
+	}
+	return names
 }
 
 func (r *resumption) done() bool { return r.known == r.file.end.Sequence }
 
 func (r *resumption) find(ctx context.Context) error {
+	if r.file.Overlap == OverlapKeep {
+		return r.warnOfEqualLines(ctx)
+	}
 	err := r.findSource(ctx)
+	if err == nil && r.known > 0 {
+		err = r.warnOfDoubt(ctx)
+	}
 	if err != nil || r.done() || r.file.Overlap == OverlapAppend {
 		return err
 	}
@@ -55,14 +76,8 @@ func (r *resumption) find(ctx context.Context) error {
 // with the same entry are told apart by their first two, and so on.
 func (r *resumption) findSource(ctx context.Context) error {
 	f := r.file
-	var names []string
-	if f.Source != "" && f.jsonLines() {
-		names = append(names, f.Source)
-	}
-	named := len(names)
-	for _, s := range f.first {
-		names = append(names, sourceName(f.Source, s))
-	}
+	names := f.sourceNames()
+	named := len(names) - len(f.first)
 	var differs error
 	for i, name := range names {
 		r.banner = i > named
@@ -70,9 +85,8 @@ func (r *resumption) findSource(ctx context.Context) error {
 			return err
 		}
 		longer := r.committed.Sequence > f.end.Sequence
-		cutOff := f.unfinished != nil && errors.Is(f.unfinished, logfile.ErrCutOff)
-		if r.committed == f.end || (longer && cutOff) { // a later run can compare the whole file
-			r.known = f.end.Sequence
+		if r.committed == f.end || (longer && f.cutOff()) { // a later run can compare the whole file
+			r.known, r.last = f.end.Sequence, f.last
 			return nil
 		}
 		differs = shortened(f.end.Sequence, r.committed)
@@ -91,8 +105,40 @@ func (r *resumption) findSource(ctx context.Context) error {
 	if f.end.Sequence > runMax {
 		return differs
 	}
-	r.known = f.end.Sequence // the last name stands for all its entries
+	r.known, r.last = f.end.Sequence, f.last // the last name stands for all its entries
 	return nil
+}
+
+// warnOfDoubt warns if the lines that are skipped for their text may be other events than those in the ledger.
+func (r *resumption) warnOfDoubt(ctx context.Context) (err error) {
+	f := r.file
+	doubt := ""
+	twin := slices.IndexFunc(r.before, func(other *resumption) bool { return other.source == r.source && !other.file.cutOff() })
+	switch {
+	case f.cutOff():
+	case twin >= 0:
+		doubt = "they equal those of " + r.before[twin].file.name
+	case r.committed.Sequence > r.known:
+		doubt = "a longer file begins with them"
+	case r.known > 1 && f.different(r.committed) == 1:
+		doubt = "they are all equal, so another file can begin with them too"
+	case f.Source == "":
+		// A job names many old files in each run, so only the search for a growing file goes far.
+		most := min(wire.PageMax, f.Lookback)
+		if !r.done() {
+			most = r.lookback()
+		}
+		var by authorship
+		by, err = r.writerOf(ctx, r.last.Entry, most)
+		if by == byOthers {
+			doubt = "another user has imported them"
+		}
+	}
+	if doubt != "" {
+		f.warn("the lines up to line %d are skipped, but %s. If these are other events, --overlap keep stores the lines of each file and user",
+			r.last.line, doubt)
+	}
+	return err
 }
 
 func shortened(has uint64, source wire.Source) error {
@@ -148,7 +194,10 @@ func (r *resumption) compare(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	rule := overlapRule{mode: f.Overlap, banner: banner, sure: f.strict(), skippedBefore: rest.committed.Sequence > 0}
+	rule := overlapRule{mode: f.Overlap, banner: banner, sure: r.sure(), skippedBefore: rest.head.committed.Sequence > 0}
+	if len(r.before) > 0 {
+		rule.previous = fingerprintOf(r.before[len(r.before)-1].file.last.Entry)
+	}
 	err = r.addNew(ctx, c)
 	if err == nil && banner && c.head.length == 0 {
 		err = r.compareWithEarlierFile(ctx, c)
@@ -157,25 +206,58 @@ func (r *resumption) compare(ctx context.Context) error {
 		return err
 	}
 	if banner && !c.afterHead {
-		f.warn("it is taken for an older copy of a file that was imported. If it is another file, pass --overlap append")
+		f.warn("it is taken for an older copy of a file that was imported. If it is another file, pass --overlap keep")
 		r.known = f.end.Sequence
 		return nil
+	}
+	if rest.anywhere.committed.Sequence > 0 || (f.Overlap == OverlapSkip && c.later > 0) {
+		return r.skipAnywhere(c, rest)
 	}
 	skips, err := rule.skipsHead(c.head)
 	if err == nil {
 		err = r.checkInner(ctx, c.inner)
 	}
+	if err == nil && f.Overlap == OverlapRefuse {
+		err = c.refuseLater(banner, overlapHint)
+	}
+	if err == nil {
+		f.warnOfLater(c)
+	}
 	switch {
 	case err != nil:
 		return err
 	case skips:
-		r.importer = rest
+		r.importer = rest.head
 		r.known += c.head.length
 		r.last = sourceEntry{record: c.head.lastRecord}
 	case banner:
 		f.warn("it begins like an earlier file, but goes on differently: it is taken for a new file")
 	default:
 		f.warnOfHead(c.head)
+	}
+	return nil
+}
+
+// sure reports whether a few equal lines are no overlap: see overlapRule.sure. That also holds for the later files
+// of a command, which are likely to be those of a rotated log, unless the user has chosen a rule.
+func (r *resumption) sure() bool {
+	return r.file.strict() || (r.file.Overlap == "" && len(r.before) > 0)
+}
+
+// skipAnywhere leaves out each entry for which the window has an equal one. A later run finds there also those
+// that this one writes, so it resumes after them.
+func (r *resumption) skipAnywhere(c *comparison, rest remainder) error {
+	switch {
+	case r.file.Overlap != OverlapSkip:
+		return errSkippedBefore
+	case c.all.found < rest.head.committed.Sequence+rest.anywhere.committed.Sequence:
+		return errSkippedLongAgo
+	}
+	r.importer = rest.anywhere
+	r.known += c.all.found
+	r.leaveOut = &matching{window: c.window}
+	if !r.done() || r.committed.Sequence == 0 {
+		r.file.warn("%s skipped for equal text, not only at its start. If a log repeats its lines, pass --overlap keep", words.Counted(c.all.found, "line"))
 	}
 	return nil
 }
@@ -227,26 +309,37 @@ func (r *resumption) checkInner(ctx context.Context, inner run) error {
 	}
 	whole := other.committed.Sequence > 1 && other.committed.Sequence <= inner.length
 	most := 2*inner.length > r.file.end.Sequence-r.known
-	if r.file.strict() && inner.rare < runMax { // see overlapRule.sure
+	if r.sure() && inner.rare < runMax {
 		most = false
 	}
 	if whole || most || inner.rare >= innerRunMax {
-		return inner.refuse(innerHint)
+		return inner.refuse(overlapHint)
 	}
-	r.file.warnOfInner(inner)
 	return nil
 }
 
-// beginComparison reads the window. rest is the source for the entries after a head that is skipped.
-// Its name does not depend on the length of the head, so two importers cannot both write them.
-func (im *importer) beginComparison(ctx context.Context, collection string, lookback int, own sourceEntry) (rest *importer, _ *comparison, _ error) {
-	rest = &importer{Ledger: im.Ledger}
-	if err := rest.open(ctx, "import:"+sha256hex.Sum([]byte("after an overlap "+im.committed.Digest+im.source))); err != nil {
-		return nil, nil, err
+// remainder is the sources for the entries that are left after a skip. Their names do not depend on what is
+// skipped, so two importers cannot both write an entry.
+type remainder struct {
+	head     *importer // after the skip of a head
+	anywhere *importer // see skipAnywhere
+}
+
+// beginComparison reads the window.
+func (im *importer) beginComparison(ctx context.Context, collection string, lookback int, own sourceEntry) (remainder, *comparison, error) {
+	rest := remainder{&importer{Ledger: im.Ledger}, &importer{Ledger: im.Ledger}}
+	after := im.committed.Digest + im.source
+	if err := rest.head.open(ctx, "import:"+sha256hex.Sum([]byte("after an overlap "+after))); err != nil {
+		return rest, nil, err
+	}
+	if err := rest.anywhere.open(ctx, "import:"+sha256hex.Sum([]byte("between overlaps "+after))); err != nil {
+		return rest, nil, err
 	}
 	from := im
-	if rest.committed.Sequence > 0 {
-		from = rest // the window must have all its entries
+	for _, source := range []*importer{rest.head, rest.anywhere} {
+		if source.committed.Sequence > 0 {
+			from = source // the window must have all its entries
+		}
 	}
 	w, err := from.window(ctx, collection, lookback, own)
 	return rest, &comparison{window: w}, err

@@ -1,0 +1,409 @@
+package entries
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"strconv"
+	"time"
+
+	"synod/internal/base/sha256hex"
+	"synod/internal/ledgerapp/entries/logfile"
+	"synod/internal/ledgerapp/wire"
+)
+
+// This file finds the sources for OverlapKeep. The ledger numbers the files of a log, and each number is a source.
+// The user names the files in the same order, so the newest sources must be the starts of the first files. The
+// other files are new, whatever their text is.
+
+// strayFilesMax is the number of older sources in which a file is looked for, if it is named out of its order.
+const strayFilesMax = 16
+
+// knownFile is a source as it was before this run.
+type knownFile struct {
+	name  string
+	state wire.Source
+}
+
+// origin says whether a log's first run has found files of an import without OverlapKeep. Only their text identifies
+// such files, so later runs look for them only where that run has. It is a part of the sources' names.
+type origin string
+
+const (
+	originNew       origin = "new"
+	originContinued origin = "continued" // they came before all other files
+	originMixed     origin = "mixed"
+)
+
+func originOf(files []*namedFile) origin {
+	found := originNew
+	for i, f := range files {
+		switch {
+		case f.earlier.name == "":
+		case i > 0 && files[i-1].earlier.name == "":
+			return originMixed
+		default:
+			found = originContinued
+		}
+	}
+	return found
+}
+
+// rotatedLog is the files of one log in the ledger.
+type rotatedLog struct {
+	*Ledger
+	id     []byte
+	count  uint64      // of its files
+	newest []knownFile // the oldest of them first
+	origin origin
+}
+
+// openLog counts the files of a log, and reads the sources of the last ones. Without --source, each user has a log.
+func (l *Ledger) openLog(ctx context.Context, o *ImportOptions, last uint64) (*rotatedLog, error) {
+	user := ""
+	if o.Source == "" {
+		user = wire.SpellUserID(l.about.Caller.UserID)
+	}
+	g := &rotatedLog{Ledger: l, id: wire.AppendFields(nil, "log", user, o.Source, o.Defaults.CollectionID)}
+	g.id = wire.AppendFields(g.id, wire.SortTags(o.Defaults.Tags)...)
+	for _, origin := range []origin{originContinued, originMixed, originNew} {
+		g.origin = origin
+		first, err := l.knownFile(ctx, g.sourceName(1))
+		if err != nil {
+			return nil, err
+		}
+		if first.state.Sequence > 0 {
+			g.count = 1
+			break
+		}
+	}
+	missing := uint64(0) // a number without a file, once one is found
+	for g.count > 0 && missing != g.count+1 {
+		number := 2*g.count + 1
+		if missing > 0 {
+			number = (g.count + missing) / 2
+		}
+		file, err := l.knownFile(ctx, g.sourceName(number))
+		switch {
+		case err != nil:
+			return nil, err
+		case file.state.Sequence == 0:
+			missing = number
+		case number > wire.SourcesMax:
+			return nil, errors.New("the node claims more files of this log than a ledger can have")
+		default:
+			g.count = number
+		}
+	}
+	for number := g.count - min(g.count, last) + 1; number <= g.count; number++ {
+		file, err := l.knownFile(ctx, g.sourceName(number))
+		if err != nil {
+			return nil, err
+		}
+		g.newest = append(g.newest, file)
+	}
+	return g, nil
+}
+
+func (l *Ledger) knownFile(ctx context.Context, name string) (knownFile, error) {
+	im := &importer{Ledger: l}
+	err := im.open(ctx, name)
+	return knownFile{name, im.committed}, err
+}
+
+// sourceName names a file of the log. Ledgers store these names, so the rule must never change.
+func (g *rotatedLog) sourceName(number uint64) string {
+	return "import:" + sha256hex.Sum(wire.AppendFields(slices.Clone(g.id), string(g.origin), strconv.FormatUint(number, 10)))
+}
+
+// nextFile returns the source for a new file.
+func (g *rotatedLog) nextFile() knownFile {
+	g.count++
+	return knownFile{name: g.sourceName(g.count)}
+}
+
+// namedFile is a file of the command, with the sources that it may continue.
+type namedFile struct {
+	*importFile
+	starts  map[wire.Source]sourceEntry // the states of those whose entries it begins with, and the last of them
+	earlier knownFile                   // the one of an import without OverlapKeep, if it has one
+}
+
+func (f *namedFile) continues(source knownFile) bool {
+	_, found := f.starts[source.state]
+	return found
+}
+
+// compare finds out which sources the file begins with, in at most one pass.
+func (f *namedFile) compare(ctx context.Context, sources []knownFile) error {
+	f.starts = map[wire.Source]sourceEntry{}
+	wanted := map[wire.Source]bool{}
+	longest := uint64(0)
+	for _, source := range sources {
+		wanted[source.state] = true
+		if source.state.Sequence < f.end.Sequence {
+			longest = max(longest, source.state.Sequence)
+		}
+	}
+	if wanted[f.end] {
+		f.starts[f.end] = f.last
+	}
+	if longest == 0 {
+		return nil
+	}
+	var at wire.Source
+	return f.eachBatch(ctx, 0, func(entries []sourceEntry) error {
+		at = chain(at, entries)
+		for _, s := range entries {
+			if wanted[s.after] {
+				f.starts[s.after] = s
+			}
+		}
+		if at.Sequence >= longest {
+			return errEnough
+		}
+		return nil
+	})
+}
+
+// longestStart returns the longest of the sources that the file continues, and that no other file has.
+func (f *namedFile) longestStart(sources []knownFile, taken map[string]bool) (best knownFile) {
+	for _, source := range sources {
+		if f.continues(source) && !taken[source.name] && source.state.Sequence >= best.state.Sequence {
+			best = source
+		}
+	}
+	return best
+}
+
+// describe compares a file with the log's sources, and with those that its first entries name.
+func (g *rotatedLog) describe(ctx context.Context, file *importFile, taken map[string]bool) (*namedFile, error) {
+	f := &namedFile{importFile: file}
+	var byText []knownFile
+	for _, name := range f.sourceNames() {
+		if g.count > 0 && g.origin == originNew {
+			break
+		}
+		source, err := g.knownFile(ctx, name)
+		if err != nil {
+			return nil, err
+		}
+		if source.state.Sequence == 0 && name != f.Source {
+			break
+		}
+		byText = append(byText, source)
+	}
+	if err := f.compare(ctx, slices.Concat(byText, g.newest)); err != nil {
+		return nil, err
+	}
+	earlier := f.longestStart(byText, taken)
+	if earlier.name == "" {
+		return f, nil
+	}
+	if f.Source == "" { // all users share these names
+		im := &importer{Ledger: g.Ledger}
+		if err := im.open(ctx, earlier.name); err != nil {
+			return nil, err
+		}
+		by, err := im.writerOf(ctx, f.starts[earlier.state].Entry, f.Lookback)
+		if err != nil || by == byOthers {
+			return f, err
+		}
+		if by == byUnknown {
+			f.warn("it continues an import without --overlap keep, which is too old to tell whose it was. If it was another host's, pass --source with this host's name")
+		}
+	}
+	f.earlier = earlier
+	taken[earlier.name] = true
+	return f, nil
+}
+
+// lineUp is a source for each of the first files.
+type lineUp []knownFile
+
+// lineUps returns the ways in which the first files can be the log's newest, the longest way first.
+func (g *rotatedLog) lineUps(files []*namedFile) (ways []lineUp) {
+	for first := range g.newest {
+		ways = append(ways, g.newest[first:])
+	}
+	var earlier lineUp // these come before the log's first file
+	for _, f := range files {
+		if f.earlier.name == "" || uint64(len(g.newest)) < g.count {
+			break
+		}
+		earlier = append(earlier, f.earlier)
+		if g.count == 0 {
+			ways = nil
+		}
+		ways = slices.Insert(ways, 0, slices.Concat(earlier, g.newest))
+	}
+	return slices.DeleteFunc(ways, func(way lineUp) bool { return !g.fits(way, files) })
+}
+
+func (g *rotatedLog) fits(way lineUp, files []*namedFile) bool {
+	if len(way) > len(files) {
+		return false
+	}
+	for i, source := range way {
+		f := files[i]
+		if !f.continues(source) {
+			return false
+		}
+		// A program can write to its file after the rotation. But a few equal lines do not show that it has.
+		grownLate := i < len(way)-1 && source.state != f.end && source != f.earlier
+		if grownLate && f.different(source.state) < runMax {
+			return false
+		}
+		longest := f.longestStart(g.newest, nil).state
+		if longest.Sequence > source.state.Sequence && f.different(longest) >= innerRunMax {
+			return false
+		}
+	}
+	return true
+}
+
+// choose returns the longest way. If the files repeat each other, the log may have been rotated more often than
+// that way says, and only their times can tell.
+func (g *rotatedLog) choose(ctx context.Context, ways []lineUp, files []*namedFile) (lineUp, error) {
+	if len(ways) == 0 {
+		return nil, nil
+	}
+	longest := ways[0]
+	// That the oldest file begins like the newest source is usual with a banner.
+	ways = slices.DeleteFunc(ways, func(way lineUp) bool { return len(way) == 1 && len(longest) > 2 })
+	if len(ways) == 1 {
+		return longest, nil
+	}
+	im := &importer{Ledger: g.Ledger}
+	if err := im.open(ctx, longest[0].name); err != nil {
+		return nil, err
+	}
+	written, err := im.lastWrite(ctx, files[0].collection, files[0].Lookback)
+	if err != nil {
+		return nil, err
+	}
+	files[0].warn("the files of this log repeat each other, so their times decide which lines are new. " +
+		"Lines can be stored twice, or be missed if a clock is wrong. A time in each line would prevent that")
+	for _, way := range ways {
+		if written.IsZero() || !way.hidesChange(files, written) {
+			return way, nil
+		}
+	}
+	return ways[len(ways)-1], nil
+}
+
+// hidesChange reports whether a file was changed after a time, but has no new lines.
+func (way lineUp) hidesChange(files []*namedFile, after time.Time) bool {
+	for i, source := range way {
+		if source.state == files[i].end && files[i].modified.After(after) {
+			return true
+		}
+	}
+	return false
+}
+
+// stray returns the source of a file that no way has a place for, or none. Two logs can share their numbers by
+// mistake, and files can be named in a wrong order. Neither may store all lines again in each run.
+func (g *rotatedLog) stray(f *namedFile, way lineUp, taken map[string]bool) knownFile {
+	source := f.longestStart(g.newest, taken)
+	different := f.different(source.state)
+	if different >= innerRunMax || (len(way) == 0 && (different > 1 || source.state == f.end)) {
+		f.warn("it is taken for a file that was imported, although that one had another place in the log. " +
+			"Name all files of a log, the oldest first, and give each log its own --source")
+		return source
+	}
+	expected := g.origin == originMixed || len(way) == 0 || f.different(f.earlier.state) >= runMax
+	if f.earlier.name != "" && !taken[f.earlier.name] && expected {
+		f.warn("it is taken for a file that was imported without --overlap keep, although a file before it was not")
+		return f.earlier
+	}
+	return knownFile{}
+}
+
+// withoutPartialCopies returns the files that count. While a file is compressed, the log has it twice.
+func withoutPartialCopies(all []*importFile) (files []*importFile) {
+	for _, f := range all {
+		if f.cutOff() {
+			f.unfinished = &logfile.UnfinishedError{Line: 1, Reason: f.unfinished.Reason}
+			f.end = wire.Source{}
+		}
+	}
+	for _, f := range all {
+		compressed := slices.ContainsFunc(all, func(other *importFile) bool { return other.name == f.name+".gz" && other.end == f.end })
+		if f.end.Sequence > 0 && !compressed {
+			files = append(files, f)
+		}
+	}
+	return files
+}
+
+// placeFiles returns the source of each file that counts, and where its new entries begin.
+func (l *Ledger) placeFiles(ctx context.Context, all []*importFile, o *ImportOptions) (map[*importFile]*resumption, error) {
+	g, err := l.openLog(ctx, o, uint64(len(all))+strayFilesMax)
+	if err != nil {
+		return nil, err
+	}
+	var files []*namedFile
+	taken := map[string]bool{}
+	for _, file := range withoutPartialCopies(all) {
+		f, err := g.describe(ctx, file, taken)
+		if err != nil {
+			return nil, err
+		}
+		files = append(files, f)
+	}
+	if g.count == 0 {
+		g.origin = originOf(files)
+	}
+	way, err := g.choose(ctx, g.lineUps(files), files)
+	if err != nil {
+		return nil, err
+	}
+	clear(taken)
+	for _, source := range way {
+		taken[source.name] = true
+	}
+	places := map[*importFile]*resumption{}
+	for i, f := range files {
+		var source knownFile
+		if i < len(way) {
+			source = way[i]
+		} else {
+			source = g.stray(f, way, taken)
+		}
+		if source.name == "" {
+			source = g.nextFile()
+		}
+		taken[source.name] = true
+		im := &importer{Ledger: l, source: source.name, committed: source.state}
+		places[f.importFile] = &resumption{
+			importer: im, file: f.importFile, known: source.state.Sequence, last: f.starts[source.state],
+			numbered: source != f.earlier,
+		}
+	}
+	return places, nil
+}
+
+// warnOfEqualLines looks for the new lines in the ledger: a new file may be a copy, and an import without OverlapKeep may
+// have continued in another source.
+func (r *resumption) warnOfEqualLines(ctx context.Context) error {
+	if r.done() || (r.known > 0 && r.numbered) {
+		return nil
+	}
+	// This is a second reader, since the source must stay as it was when the files were placed.
+	now := &importer{Ledger: r.Ledger}
+	if err := now.open(ctx, r.source); err != nil {
+		return err
+	}
+	w, err := now.window(ctx, r.file.collection, r.file.Lookback, r.last)
+	if err != nil {
+		return err
+	}
+	c := &comparison{window: w}
+	if err := r.addNew(ctx, c); err != nil {
+		return err
+	}
+	r.file.warnOfHead(c.head)
+	r.file.warnOfLater(c)
+	return nil
+}

@@ -1,0 +1,236 @@
+package entries
+
+import (
+	"bytes"
+	"compress/gzip"
+	"context"
+	"errors"
+	"fmt"
+	"math/rand/v2"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"synod/internal/base/hint"
+	"synod/internal/lab/testkit"
+	"synod/internal/ledgerapp/wire"
+)
+
+func textOf(lines []string) (text []byte) {
+	for _, line := range lines {
+		text = append(text, line+"\n"...)
+	}
+	return text
+}
+
+func asGzip(text []byte) []byte {
+	var b bytes.Buffer
+	w := gzip.NewWriter(&b)
+	_, _ = w.Write(text) // a buffer takes all
+	_ = w.Close()
+	return b.Bytes()
+}
+
+// numbers returns the words of a file with different lines.
+func numbers(from, to int) (text string) {
+	for n := from; n <= to; n++ {
+		text += fmt.Sprint(" ", n, " ")
+	}
+	return text
+}
+
+func TestWhichLinesAnImportStores(t *testing.T) {
+	m := newMockLedger(t)
+	ann, bob := m.user("ann"), m.user("bob")
+	long := numbers(1, innerRunMax)
+	// A run is "OVERLAP: FILE | FILE", with a word for each line. It is Bob's if it begins with "bob ".
+	for name, c := range map[string]struct {
+		runs          []string
+		want, warning string // the lines of the last run's user, and a part of that run's warnings or error
+	}{
+		"repeat at a rotation":     {[]string{": s a b t", ": s a b t | a b u", ": s a b t | a b u | v"}, "s a b t a b u v", ""},
+		"window after its file":    {[]string{": s a b", "bob : x", ": s a b | a b u"}, "s a b", "overlaps"},
+		"equal files warn":         {[]string{": a b", ": a b | a b c"}, "a b c", "equal those of"},
+		"equal lines warn":         {[]string{": a a", ": a a a"}, "a a a", "all equal"},
+		"another user warns":       {[]string{": a", "bob : a"}, "", "another user"},
+		"growth is quiet":          {[]string{": a b", ": a b c"}, "a b c", ""},
+		"keep another user's":      {[]string{"keep: a", "bob keep: a", "bob keep: a"}, "a", ""},
+		"keep beside an import":    {[]string{": a", "bob keep: a"}, "a", "has the same"},
+		"keep equal files":         {[]string{"keep: a a", "keep: a a | a a a"}, "a a a a a", "has the same"},
+		"keep after an import":     {[]string{": a b | a c", "keep: a b | a c d | a", "keep: a b | a c d | a e", "keep: a e f"}, "a b a c d a e f", ""},
+		"keep with an older file":  {[]string{": a b", "keep: x | a b c", "keep: x | a b c d | e"}, "a b x c d e", "a file before it was not"},
+		"keep after one's own":     {[]string{": a b", "bob keep: b", "bob keep: b | a b"}, "b a b", "has the same"},
+		"keep a forgotten file":    {[]string{"keep: a b | c", "keep: c | a b d"}, "a b c a b d", "has the same"},
+		"keep after a late write":  {[]string{"keep: s " + long + "| s", "keep: s " + long + " x | s y"}, "s " + long + " s x y", ""},
+		"keep in the wrong order":  {[]string{"keep: " + long, "keep: a | " + long, "keep: a b | " + long}, long + " a b", "oldest first"},
+		"keep two logs as one":     {[]string{"keep: a b", "keep: c d", "keep: a b e"}, "a b c d e", "its own --source"},
+		"refuse in any order":      {[]string{": a b c d", "refuse: x d y b"}, "a b c d", "2 lines from line 2 on"},
+		"refuse in reverse":        {[]string{": a b", "refuse: b a"}, "a b", "overlaps"},
+		"any order warns":          {[]string{": a b c d", ": x d y b"}, "a b c d x d y b", "2 lines from line 2 on"},
+		"skip in any order":        {[]string{": a b c", "skip: x c y y a a"}, "a b c x y y a", "2 lines skipped"},
+		"skip resumes":             {[]string{": a b c", "skip: x c y y a a", "skip: x c y y a a y z", "skip: x c y y a a y z"}, "a b c x y y a y z", ""},
+		"skip must be given again": {[]string{": a b c", "skip: x c", ": x c"}, "a b c x", "--overlap skip before"},
+	} {
+		for _, packed := range [][2]bool{{false, true}, {true, false}} {
+			var u *mockUser
+			for i, run := range c.runs {
+				run, isBob := strings.CutPrefix(run, "bob ")
+				u = map[bool]*mockUser{false: ann, true: bob}[isBob].in(fmt.Sprint(name, packed))
+				overlap, texts, _ := strings.Cut(run, ":")
+				var files []ImportFile
+				for text := range strings.SplitSeq(texts, "|") {
+					files = append(files, fileWith("log", textOf(strings.Fields(text)), time.Time{}))
+				}
+				err := u.run(ImportOptions{Overlap: Overlap(overlap), Packed: packed[i%2] || len(run) > 100}, 0, files...)
+				if err != nil {
+					u.warnings += err.Error()
+				}
+			}
+			got, _ := u.stored()
+			if !slices.Equal(got, strings.Fields(c.want)) || !strings.Contains(u.warnings, c.warning) || (c.warning == "" && u.warnings != "") {
+				t.Errorf("%s, packed %v: got %.80q with %q", name, packed, strings.Join(got, " "), u.warnings)
+			}
+		}
+	}
+}
+
+func TestFileThatIsBeingCompressedCountsOnce(t *testing.T) {
+	u := newMockLedger(t).user("ann").in("c")
+	want := strings.Fields(numbers(1, 300))
+	plain, whole := textOf(want), asGzip(textOf(want))
+	for _, compressed := range [][]byte{whole[:len(whole)/2], whole} {
+		testkit.NoError(t, u.run(ImportOptions{Overlap: OverlapKeep, Packed: true}, 0, fileWith("log.1.gz", compressed, time.Time{}), fileWith("log.1", plain, time.Time{})))
+		if got, _ := u.stored(); !slices.Equal(got, want) {
+			t.Errorf("got %d lines, want %d", len(got), len(want))
+		}
+	}
+}
+
+func TestPacksEndAtLinesThatDoNotFit(t *testing.T) {
+	u := newMockLedger(t).user("ann").in("c")
+	want := []string{"a", "", "two\nlines", "b", "c", strings.Repeat("x", wire.ContentsMax), "d", "e"}
+	var text []byte
+	for _, line := range want {
+		text = append(text, jsonLine(wire.Record{Contents: &line})...)
+	}
+	file := fileWith("entries", text, time.Time{})
+	o := ImportOptions{Format: FormatEntries, Packed: true}
+	u.noPacks = true
+	if err := u.run(o, 0, file); !strings.Contains(hint.Of(err), "without --packed") {
+		t.Errorf("a node of 0.4.0: got %v", err)
+	}
+	u.mu.Lock()
+	u.noPacks = false
+	u.mu.Unlock()
+	testkit.NoError(t, u.run(o, 0, file))
+	if got, entries := u.stored(); !slices.Equal(got, want) || entries != 5 {
+		t.Errorf("got %.20q in %d entries", got, entries)
+	}
+}
+
+func TestPipesResumeAfterPacks(t *testing.T) {
+	u := newMockLedger(t).user("ann").in("c")
+	for _, c := range []struct {
+		overlap    Overlap
+		text, want string
+	}{
+		{"", "a b c", "a b c"},
+		{"", "a b c d e", "a b c d e"},
+		{"", "d e f g", "a b c d e f g"},
+		{OverlapKeep, "a b", "a b c d e f g a b"},
+		{OverlapKeep, "a b", "a b c d e f g a b a b"},
+	} {
+		_, err := u.ledger.Follow(t.Context(), "pipe", bytes.NewReader(textOf(strings.Fields(c.text))), u.options(ImportOptions{Overlap: c.overlap, Packed: true}))
+		if got, _ := u.stored(); err != nil || strings.Join(got, " ") != c.want {
+			t.Fatalf("%v: got %q, %v", c, got, err)
+		}
+	}
+}
+
+// seededHost writes a log with few different lines, and keeps its newest files.
+type seededHost struct {
+	*mockUser
+	random *rand.Rand
+	words  int
+	files  []seededFile
+	want   []string
+}
+
+type seededFile struct {
+	lines    []string
+	modified time.Time
+}
+
+func (h *seededHost) write(count int) {
+	live := &h.files[len(h.files)-1]
+	for range count {
+		line := fmt.Sprint("event ", h.random.IntN(h.words))
+		live.lines = append(live.lines, line)
+		live.modified = h.tick()
+		h.want = append(h.want, line)
+	}
+}
+
+func (h *seededHost) rotate() {
+	if h.random.IntN(2) == 0 { // a copy has a new time
+		h.files[len(h.files)-1].modified = h.tick()
+	}
+	h.files = append(h.files[max(0, len(h.files)-3):], seededFile{})
+}
+
+func (h *seededHost) job(overlap Overlap, beforeKill int) {
+	var files []ImportFile
+	for i, f := range h.files {
+		text := textOf(f.lines)
+		if i < len(h.files)-2 {
+			text = asGzip(text)
+		}
+		files = append(files, fileWith(fmt.Sprint("log.", i), text, f.modified))
+	}
+	err := h.run(ImportOptions{Overlap: overlap, Packed: h.random.IntN(2) == 0}, beforeKill, files...)
+	if !errors.Is(err, context.Canceled) {
+		testkit.NoError(h.t, err)
+	}
+}
+
+func isSubsequence(part, all []string) bool {
+	for _, line := range all {
+		if len(part) > 0 && part[0] == line {
+			part = part[1:]
+		}
+	}
+	return len(part) == 0
+}
+
+func TestSeededRotationsLoseNoLine(t *testing.T) {
+	m := newMockLedger(t)
+	users := []*mockUser{m.user("ann"), m.user("bob")}
+	for _, seed := range []uint64{1, 2, 3, 9, 33, 37, 38} {
+		random := rand.New(rand.NewPCG(seed, 0)) //nolint:gosec // it must repeat
+		words := 1 + random.IntN(3)
+		var hosts []*seededHost
+		for _, u := range users {
+			hosts = append(hosts, &seededHost{mockUser: u.in(fmt.Sprint(seed)), random: random, words: words, files: []seededFile{{}}})
+		}
+		hosts[0].write(random.IntN(3))
+		hosts[0].job("", 0)
+		for step := range 12 {
+			h := hosts[random.IntN(2)]
+			h.write(random.IntN(3))
+			if random.IntN(2) == 0 {
+				h.rotate()
+				h.write(random.IntN(3))
+			}
+			if random.IntN(3) == 0 {
+				h.job(OverlapKeep, 1+random.IntN(2))
+			}
+			h.job(OverlapKeep, 0)
+			got, _ := h.stored()
+			if !isSubsequence(h.want, got) || (len(got) > len(h.want) && h.warnings == "") {
+				t.Errorf("seed %d, step %d, files %v:\n got %q\nwant %q\n%s", seed, step, h.files, got, h.want, h.warnings)
+				break
+			}
+		}
+	}
+}

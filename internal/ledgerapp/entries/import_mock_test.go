@@ -1,0 +1,170 @@
+package entries
+
+import (
+	"bytes"
+	"context"
+	"crypto/tls"
+	"encoding/json"
+	"io"
+	"log"
+	"maps"
+	"net/http"
+	"net/http/httptest"
+	"slices"
+	"strconv"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"synod/client"
+	"synod/internal/lab/fakeledger"
+	"synod/internal/lab/testkit"
+	"synod/internal/ledgerapp/wire"
+)
+
+// mockLedger has the routes that an import uses, and a clock that only a test moves.
+type mockLedger struct {
+	t       *testing.T
+	service *fakeledger.Ledger
+	url     string
+
+	mu         sync.Mutex
+	now        time.Time
+	entries    []wire.Entry
+	sources    map[string]wire.Source
+	beforeKill int // the number of entries after which kill is called
+	kill       func()
+	noPacks    bool // as in release 0.4.0
+}
+
+func newMockLedger(t *testing.T) *mockLedger {
+	m := &mockLedger{t: t, service: fakeledger.New(), now: time.Unix(1e9, 0), sources: map[string]wire.Source{}}
+	server := httptest.NewUnstartedServer(m)
+	server.TLS = &tls.Config{MinVersion: tls.VersionTLS12, Certificates: []tls.Certificate{m.service.ID.Node}}
+	server.Config.ErrorLog = log.New(io.Discard, "", 0) // killed importers leave their handshakes
+	server.StartTLS()
+	t.Cleanup(server.Close)
+	m.url = server.URL
+	return m
+}
+
+func (m *mockLedger) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	user := strings.TrimPrefix(r.Header.Get("Authorization"), "Bearer ")
+	var body any
+	switch r.Method + " " + r.URL.Path {
+	case "GET /app/ledger":
+		body = wire.About{LedgerType: wire.Private, Caller: wire.User{UserID: user}}
+	case "GET /app/sources":
+		body = m.sources[r.URL.Query().Get("source")]
+	case "GET /app/transactions":
+		page := slices.DeleteFunc(slices.Clone(m.entries), func(e wire.Entry) bool { return e.CollectionID != r.URL.Query().Get("collectionId") })
+		slices.Reverse(page)
+		body = wire.Page{Entries: page}
+	case "POST /app/transactions":
+		m.write(w, r, user)
+		return
+	default:
+		m.service.ServeHTTP(w, r)
+		return
+	}
+	read := httptest.NewRecorder()
+	r.URL.Path = "/app/read"
+	m.service.ServeHTTP(read, r)
+	maps.Copy(w.Header(), read.Header())
+	_, _ = w.Write(jsonLine(body)) // the importer reports a failure
+}
+
+func (m *mockLedger) write(w http.ResponseWriter, r *http.Request, user string) {
+	query := r.URL.Query()
+	e := wire.Entry{CollectionID: query.Get("collectionId"), Writer: user, Time: wire.FormatTime(m.now)}
+	err := json.NewDecoder(r.Body).Decode(&e)
+	source := m.sources[query.Get("source")]
+	if m.noPacks && query.Has("packed") {
+		http.Error(w, `{"error":{"code":"InvalidQueryParameterValue","message":"This route has no parameter \"packed\"."}}`, http.StatusBadRequest)
+		return
+	}
+	if err != nil || query.Get("sequence") != strconv.FormatUint(source.Sequence+1, 10) || query.Get("after") != source.Digest {
+		http.Error(w, `{"error":{"code":"SequenceMismatch","message":"Nothing was written."}}`, http.StatusConflict)
+		return
+	}
+	for row := range Rows([]wire.Entry{e}, query.Has("packed"), false) {
+		source = source.After(row.Entry)
+	}
+	m.sources[query.Get("source")] = source
+	m.entries = append(m.entries, e)
+	m.beforeKill--
+	if m.beforeKill == 0 {
+		m.kill()
+	}
+	if r.Header.Get("Idempotency-Key") != "" {
+		r.URL.Path = "/app/write"
+		m.service.ServeHTTP(w, r)
+	}
+}
+
+// tick moves the clock, and returns its time.
+func (m *mockLedger) tick() time.Time {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	m.now = m.now.Add(time.Minute)
+	return m.now
+}
+
+// mockUser imports into one collection.
+type mockUser struct {
+	*mockLedger
+	ledger           *Ledger
+	name, collection string
+	warnings         string
+}
+
+func (m *mockLedger) user(name string) *mockUser {
+	s, err := client.Connect(m.t.Context(), m.url, client.WithoutProxy(), client.WithServiceCertificate([]byte(m.service.ID.Cert)), client.WithToken(name))
+	testkit.NoError(m.t, err)
+	m.t.Cleanup(s.Close)
+	return &mockUser{mockLedger: m, ledger: testkit.Must(Open(m.t.Context(), s, m.url, time.Minute)), name: name}
+}
+
+// in returns the user for another collection, without warnings.
+func (u *mockUser) in(collection string) *mockUser {
+	return &mockUser{mockLedger: u.mockLedger, ledger: u.ledger, name: u.name, collection: collection}
+}
+
+func (u *mockUser) options(o ImportOptions) ImportOptions {
+	if o.Format == "" {
+		o.Format = FormatText
+	}
+	o.Lookback = LookbackDefault
+	o.Defaults.CollectionID = u.collection
+	o.Warn = func(message string) { u.warnings += message + "\n" }
+	return o
+}
+
+// run imports files. If beforeKill is not 0, it is ended when the ledger has taken that many entries.
+func (u *mockUser) run(o ImportOptions, beforeKill int, files ...ImportFile) error {
+	ctx, cancel := context.WithCancel(u.t.Context())
+	defer cancel()
+	u.tick()
+	u.mu.Lock()
+	u.beforeKill, u.kill = beforeKill, cancel
+	u.mu.Unlock()
+	return u.ledger.Import(ctx, files, u.options(o), func(Imported) error { return nil })
+}
+
+// stored returns the user's lines in the collection, and the number of their entries.
+func (u *mockUser) stored() (lines []string, entries int) {
+	u.mu.Lock()
+	defer u.mu.Unlock()
+	own := slices.DeleteFunc(slices.Clone(u.entries), func(e wire.Entry) bool { return e.CollectionID != u.collection || e.Writer != u.name })
+	for row := range Rows(own, true, false) {
+		lines = append(lines, row.Contents)
+	}
+	return lines, len(own)
+}
+
+func fileWith(name string, text []byte, modified time.Time) ImportFile {
+	return ImportFile{Name: name, Text: io.NewSectionReader(bytes.NewReader(text), 0, int64(len(text))), Modified: modified}
+}
