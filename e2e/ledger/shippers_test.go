@@ -3,6 +3,7 @@
 package ledger
 
 import (
+	"cmp"
 	"encoding/json"
 	"encoding/pem"
 	"fmt"
@@ -21,12 +22,13 @@ import (
 	"synod/internal/ledgerapp/wire"
 )
 
-const shippersPage = "docs/ledger/shippers.md"
+const shippersPage = "docs/ledger/import.md"
 
 // shipper is a log with the settings for the configurations of the page.
 type shipper struct {
 	url, serviceCert, user string
 	lines                  []string
+	log                    string   // its name, if the test adds lines to it
 	changes                []string // pairs of a text in the configuration and its replacement
 }
 
@@ -34,7 +36,8 @@ type shipper struct {
 func (s shipper) configure(t *testing.T, dir, language string, changes ...string) string {
 	t.Helper()
 	config := harness.CodeBlocks(harness.ReadText(t, testkit.Repo(shippersPage)), language)[0]
-	for pair := range slices.Chunk(slices.Concat(changes, []string{"/var/log/app.log", dir + "/app.log"}, s.changes), 2) {
+	log := cmp.Or(s.log, dir+"/app.log")
+	for pair := range slices.Chunk(slices.Concat(changes, []string{"/var/log/app.log", log}, s.changes), 2) {
 		if !strings.Contains(config, pair[0]) {
 			t.Fatalf("the configuration lacks %s", pair[0])
 		}
@@ -42,7 +45,7 @@ func (s shipper) configure(t *testing.T, dir, language string, changes ...string
 	}
 	name := dir + "/shipper." + language
 	testkit.NoError(t, os.WriteFile(name, []byte(config), 0o600))
-	testkit.NoError(t, os.WriteFile(dir+"/app.log", []byte(strings.Join(s.lines, "\n")+"\n"), 0o600))
+	testkit.NoError(t, os.WriteFile(log, []byte(strings.Join(s.lines, "\n")+"\n"), 0o600))
 	return name
 }
 
@@ -177,7 +180,7 @@ func TestShippers(t *testing.T) {
 
 	t.Run("the commands of the page", func(t *testing.T) {
 		env := []string{"PATH=" + os.Getenv("PATH"), "SYNOD_URL=" + l.Others[1].URL, "SYNOD_SERVICE_CERT=" + l.ServiceCert, "SYNOD_USER=" + l.Users[0]}
-		out := harness.In(l.home).WithEnv(env).Run(t, "bash", "-ec", strings.Join(harness.PageCommands(t, shippersPage, 2), ""))
+		out := harness.In(l.home).WithEnv(env).Run(t, "bash", "-ec", strings.Join(harness.Commands(t, harness.PageSection(t, shippersPage, "Ship logs"), 2), ""))
 		if !strings.Contains(out, `"entries":2,`) || !strings.Contains(out, "\nsynod_ledger_batch_entries_total 2\n") {
 			t.Error(out)
 		}

@@ -19,7 +19,7 @@ import (
 type failure struct {
 	status int
 	code   string
-	check  bool // the service has failed a check, which whoever runs the proxy must learn
+	check  bool // a check has failed, which whoever runs the proxy must learn
 }
 
 var failures = map[client.Stage]failure{
@@ -33,10 +33,16 @@ var failures = map[client.Stage]failure{
 	"":                     {http.StatusBadRequest, synod.CodeInvalidInput, false},
 }
 
+// errNoToken means that the file of --token-file has no token at the moment, for example while it is replaced.
+var errNoToken = errors.New("--token-file")
+
 // fail responds to a request for which the proxy has no verified response.
 func (h *handler) fail(w http.ResponseWriter, err error) {
 	stage := client.StageOf(err)
 	f := failures[stage]
+	if stage == "" && errors.Is(err, errNoToken) { // the request is not at fault, and after a 400 a log shipper would drop it
+		f = failure{http.StatusServiceUnavailable, "TokenUnavailable", true}
+	}
 	if stage != "" {
 		w.Header().Set(headerStage, string(stage))
 	}

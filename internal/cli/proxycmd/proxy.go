@@ -183,7 +183,11 @@ func (f *flags) credentials(env *command.Env, opts []client.Option) ([]client.Op
 func (f *flags) token() (string, error) {
 	text, err := textfile.Read(f.tokenFile)
 	if err != nil {
-		return "", fmt.Errorf("--token-file: %w", err)
+		return "", fmt.Errorf("%w: %w", errNoToken, err)
 	}
-	return strings.TrimSpace(string(text)), nil
+	token := strings.TrimSpace(string(text))
+	if token == "" {
+		return "", fmt.Errorf("%w: %s is empty", errNoToken, f.tokenFile)
+	}
+	return token, nil
 }
