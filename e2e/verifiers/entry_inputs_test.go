@@ -85,7 +85,25 @@ func completeInputs(w *world, random *rand.Rand) []input {
 			list = append(list, in)
 		}
 	}
-	return list
+	return append(list, w.packInputs(s.pack.complete)...)
+}
+
+// packInputs alter the lines of the pack in an export, wherever that has them. Each result is a well-formed pack.
+func (w *world) packInputs(export []byte) []input {
+	altered := func(col column, name, contents string) input {
+		return input{column: col, name: name, data: bytes.ReplaceAll(export, encode(packContents), encode(contents)), want: refused}
+	}
+	asLine := bytes.Replace(export, append([]byte(`"contents":`), encode(packContents)...), []byte(`"contents":"opened","line":1,"lines":3`), 1)
+	return []input{
+		{column: honest, name: "with a pack", data: export},
+		altered(changed, "a line of a pack", "synod-pack v1 3\nopened\nrejected\nclosed"),
+		altered(omitted, "a line of a pack", "synod-pack v1 2\nopened\nclosed"),
+		altered(repeated, "a line of a pack", "synod-pack v1 4\nopened\napproved\napproved\nclosed"),
+		altered(reordered, "two lines of a pack", "synod-pack v1 3\napproved\nopened\nclosed"),
+		{column: renamed, name: "a line with the proof of its pack", data: asLine, want: refused},
+		{column: renamed, name: "a pack as one of its lines", data: bytes.Replace(export, []byte(`"contents":`), []byte(`"line":1,"lines":3,"contents":`), 1), want: refused},
+		{column: unsignedEnd, name: "the lines of a pack", data: slices.Concat(export, w.bank.pack.lines), want: refused},
+	}
 }
 
 // presentTrust returns the bank's newest trust file, with the list that leads to its earlier key.

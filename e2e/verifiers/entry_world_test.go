@@ -48,6 +48,23 @@ func (w *world) notarize(t *testing.T, s *service) {
 	s.contract = contract{id, file, read(receipt)}
 }
 
+// pack has the exports with an entry of several lines.
+type pack struct{ receipts, complete, lines []byte }
+
+const packContents = "synod-pack v1 3\nopened\napproved\nclosed"
+
+func (w *world) appendPack(t *testing.T, s *service) {
+	before := time.Now()
+	id := textAt(w.synod(t, s.asMember("entry", "append", packContents, "--collection", "packs")...), "transactionId")
+	s.addEntry(id, "packs", packContents, before)
+	export := func(flag string) []byte {
+		file := filepath.Join(t.TempDir(), "export.jsonl")
+		w.synod(t, s.asMember("entry", "export", file, "--collection", "packs", flag)...)
+		return read(file)
+	}
+	s.pack = pack{export("--receipts"), w.exportCompletely(t, s, "packed.jsonl"), export("--lines")}
+}
+
 // exportCompletely writes or extends a file with all entries, and returns it.
 func (w *world) exportCompletely(t *testing.T, s *service, name string) []byte {
 	w.synod(t, s.asMember("entry", "export", filepath.Join(s.dir, name), "--complete")...)

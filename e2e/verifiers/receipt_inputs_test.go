@@ -134,7 +134,7 @@ func exportInputs(w *world, random *rand.Rand) []input {
 		in.data = file(first, second, in.data)
 		list = append(list, in)
 	}
-	return list
+	return append(list, w.packInputs(w.bank.pack.receipts)...)
 }
 
 // olderRoot returns the first signed root after the recovery.

@@ -77,6 +77,7 @@ type service struct {
 	entries  []string // their transactions
 	payments []payment
 	contract contract
+	pack     pack
 	ledger   ledger
 	manifest []byte // of the last backup
 	snapshot files  // of the last backup
@@ -109,6 +110,7 @@ func newWorld(t *testing.T, b build, seed uint64) *world {
 	w.exportCompletely(t, w.bank, "complete.jsonl")
 	w.bank.complete = w.exportCompletely(t, w.bank, "complete.jsonl")
 	w.bank.bothComplete = w.exportCompletely(t, w.bank, "older.jsonl")
+	w.appendPack(t, w.bank)
 	w.synod(t, "backup", "create", "bank") // completes a file
 	w.work(t, w.bank, 3)
 	w.collect(t, w.bank)
