@@ -47,6 +47,10 @@ func (o ImportOptions) after(name string, p formerPart) *ImportOptions {
 	if p.bad != nil {
 		o.Warn(fmt.Sprintf("%s: an earlier release has imported a row that is refused now, so check its entry: %s", name, p.bad))
 	}
+	if o.Overlap == OverlapKeep { // only its text identifies the part
+		o.Warn(fmt.Sprintf("%s: its start is taken for %s that an earlier release has imported, and is skipped. "+
+			"If they were another host's, pass --source with this host's name", name, words.Counted(p.end.Sequence, "entry")))
+	}
 	o.former = p
 	o.Source = "import:" + sha256hex.Sum([]byte("after release 0.4.0 "+p.end.Digest+p.source))
 	return &o
