@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 	"testing"
 
 	"synod"
@@ -49,6 +50,22 @@ func (s *service) wantExtended(r *running, roots ...*receipt.SignedRoot) *receip
 	return now.Root
 }
 
+// wantSharedProofs checks that one request gets the proofs from two roots to a third, and none from a size beyond it.
+func (s *service) wantSharedProofs(r *running, first, second, newest *receipt.SignedRoot) {
+	s.t.Helper()
+	var out nodewire.Consistency
+	to := newest.TxID.SeqNo
+	body := s.responses(r, 200, fmt.Sprintf("/node/consistency?from=%d&to=%d&also=%d,%d", first.TxID.SeqNo, to, second.TxID.SeqNo, to+1))
+	err := json.Unmarshal([]byte(body), &out)
+	if err != nil || len(out.Also) != 2 || len(out.Also[1]) != 0 {
+		s.t.Fatalf("got %s, %v, want a further proof and an empty one", body, err)
+	}
+	err = errors.Join(receipt.Consistent(first, newest, out.Proof), receipt.Consistent(second, newest, out.Also[0]))
+	if err != nil {
+		s.t.Error(err)
+	}
+}
+
 // verifiedWrite writes through a node, checks the proofs in the response against a known root, and returns the receipt's root.
 func (s *service) verifiedWrite(r *running, known *receipt.SignedRoot, header ...string) *receipt.SignedRoot {
 	s.t.Helper()
@@ -86,6 +103,7 @@ func TestEveryNodeProvesItsRoots(t *testing.T) {
 	write(follower, "idempotency-key", "once")
 	write(primary)
 	write(follower, "idempotency-key", "once") // a repeat has no proof from the replica
+	s.wantSharedProofs(follower, roots[0], roots[1], roots[2])
 	s.pass(chooseSignatures(true))
 	s.untilCOSEOnly(primary)
 	write(follower)
@@ -124,6 +142,7 @@ func TestEveryNodeProvesItsRoots(t *testing.T) {
 	for path, want := range map[string]int{
 		"/node/root?since=2.40": 400, "/node/consistency": 400, "/node/consistency?from=0&to=3": 400,
 		"/node/consistency?from=4&to=3": 400, "/node/consistency?from=3&to=18446744073709551615": 503,
+		"/node/consistency?from=3&to=4&also=": 400, "/node/consistency?from=3&to=4&also=3" + strings.Repeat(",3", nodewire.AlsoMax): 400,
 	} {
 		if got := s.request(primary, "GET", path, ""); got.status != want || want == 503 && got.header.Get("retry-after") == "" {
 			t.Errorf("%s: got %+v, want status %d", path, got, want)

@@ -7,8 +7,10 @@ import (
 	"io"
 	"net/http"
 	"strconv"
+	"strings"
 
 	"synod"
+	"synod/receipt"
 )
 
 // ServeHTTP responds as an honest node. /app/write claims its body, and /app/read writes nothing.
@@ -34,7 +36,16 @@ func (l *Ledger) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		h.Set("retry-after", "1")
 		reply(w, 503, "behind")
 	case path == "/node/consistency":
-		reply(w, 200, object{"proof": l.Proof(seqno(query.Get("from")), seqno(query.Get("to")))})
+		to := seqno(query.Get("to"))
+		body := object{"proof": l.Proof(seqno(query.Get("from")), to)}
+		if query.Has("also") {
+			var also []receipt.ConsistencyProof
+			for size := range strings.SplitSeq(query.Get("also"), ",") {
+				also = append(also, l.Proof(seqno(size), to))
+			}
+			body["also"] = also
+		}
+		reply(w, 200, body)
 	case path == "/node/receipt/cose":
 		reply(w, 200, string(l.Receipt(sure(synod.ParseTxID(query.Get("transaction_id"))).SeqNo)))
 	case path == "/app/read":

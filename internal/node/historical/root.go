@@ -136,6 +136,15 @@ func (h *History) Consistency(ctx context.Context, from, to synod.SeqNo) (receip
 	return receipt.ConsistencyProof(proof), err
 }
 
+// RecentConsistency returns the proofs from several sizes to one for which Consistency has succeeded. It reads no
+// ledger file, so a proof that the tree in memory does not cover is nil.
+func (h *History) RecentConsistency(from []synod.SeqNo, to synod.SeqNo) (proofs []receipt.ConsistencyProof) {
+	for _, size := range from {
+		proofs = append(proofs, receipt.ConsistencyProof(h.cfg.Tree.Consistency(size, to)))
+	}
+	return proofs
+}
+
 // rootsMax bounds the work of RootsBefore, which anybody can ask for.
 const rootsMax = 4096
 

@@ -3,6 +3,7 @@ package nodeapi
 import (
 	"errors"
 	"strconv"
+	"strings"
 
 	"synod"
 	"synod/app"
@@ -22,6 +23,7 @@ func (n *API) rootRoutes(a *app.App) {
 			{"from", "size of the older root; required"},
 			{"to", "size of the newer root; required"},
 			{"earlier", "adds up to so many roots before the older one, without proofs"},
+			{"also", "sizes of further recent roots, with commas; adds the proof from each to the newer root"},
 		},
 	}).NoTx().Hide()
 }
@@ -56,11 +58,34 @@ func (n *API) consistency(c *app.Context) (*nodewire.Consistency, error) {
 	if err != nil {
 		return nil, err
 	}
+	also, err := alsoIn(c)
+	if err != nil {
+		return nil, err
+	}
 	proof, err := n.History.Consistency(c.Context(), from, to)
 	if err != nil {
 		return nil, notYet(c, err)
 	}
-	return &nodewire.Consistency{Proof: proof, Earlier: n.History.RootsBefore(c.Context(), from, earlier)}, nil
+	return &nodewire.Consistency{
+		Proof: proof, Earlier: n.History.RootsBefore(c.Context(), from, earlier), Also: n.History.RecentConsistency(also, to),
+	}, nil
+}
+
+// alsoIn reads the sizes in the query parameter also.
+func alsoIn(c *app.Context) (sizes []synod.SeqNo, err error) {
+	list, ok := c.Query("also")
+	if !ok {
+		return nil, nil
+	}
+	for value := range strings.SplitSeq(list, ",") {
+		size, err := strconv.ParseUint(value, 10, 64)
+		if err != nil || len(sizes) == nodewire.AlsoMax {
+			return nil, synod.Errorf(400, synod.CodeInvalidQueryParameterValue,
+				"Query parameter 'also' is %.40q: use the seqnos of 1 to %d signed roots, such as 14,20.", list, nodewire.AlsoMax)
+		}
+		sizes = append(sizes, synod.SeqNo(size))
+	}
+	return sizes, nil
 }
 
 // sizeIn reads the size of a tree from the query. It is 0 without the parameter.

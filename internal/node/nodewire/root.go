@@ -8,10 +8,16 @@ type Root struct {
 	Root  *receipt.SignedRoot      `json:"root"`
 }
 
+// AlsoMax is the largest number of sizes in the parameter also of GET /node/consistency.
+const AlsoMax = 64
+
 // Consistency is the response to GET /node/consistency.
 type Consistency struct {
 	Proof receipt.ConsistencyProof `json:"proof"`
 	// Earlier has the concatenated roots of the sizes before from, the largest first. It may have fewer than the
 	// caller has asked for, and nothing proves them. Nodes up to 0.4.0 show none.
 	Earlier []byte `json:"earlier,omitempty"`
+	// Also has a proof for each size in the parameter also, in that order. One that the node does not have in memory
+	// is empty. Nodes up to 0.4.0 show none.
+	Also []receipt.ConsistencyProof `json:"also,omitempty"`
 }
