@@ -15,12 +15,16 @@ const (
 	headerMax  = 1 << 20 // bytes. Each row repeats the header, so no row of a longer one fits into an entry
 )
 
+// straysNamed limits the warnings for a producer that never quotes.
+const straysNamed = 10
+
 // table reads CSV. encoding/csv would hold a row of any size, and does not return a bad row's text.
 type table struct {
 	*scanner
 	separator string   // one of separators; empty before the header
 	header    []byte   // its text
 	keys      [][]byte // its names, as JSON
+	strays    int      // rows that were named for a quotation mark within a cell
 	headerCheck
 }
 
@@ -116,9 +120,14 @@ func (t *table) entry(r Record) Record {
 		r.Former, _ = t.object(withoutCR(row)) // it has as many cells
 		former = r.Former
 	}
-	fault := cmp.Or(t.checkHeader(&r, row), checkQuoting(row, t.separator, r.Line))
+	stray, err := checkQuoting(row, t.separator, r.Line)
+	fault := cmp.Or(t.checkHeader(&r, row), err)
 	if fault != nil {
 		r.Text, r.Former, r.Fault = nil, former, fault
+	}
+	if stray && r.Fault == nil && r.Warning == "" && t.strays < straysNamed {
+		t.strays++
+		r.Warning = fmt.Sprintf("line %d has a quotation mark within a cell that is not quoted. It is kept as text", r.Line)
 	}
 	return r
 }
@@ -127,10 +136,11 @@ func (t *table) entry(r Record) Record {
 func withoutCR(row []byte) []byte { return bytes.ReplaceAll(row, []byte("\r\n"), []byte("\n")) }
 
 // checkQuoting names the first quotation mark that RFC 4180 forbids. Readers disagree about such a row, and a
-// mark that was meant to open or close a cell moves text into another column or row.
-func checkQuoting(row []byte, separator string, line int) error {
+// mark that was meant to open or close a cell moves text into another column or row. A mark after other text, as
+// in 5" disk, is only reported as stray: spreadsheets and Python take it for text, and so did release 0.4.0.
+func checkQuoting(row []byte, separator string, line int) (stray bool, err error) {
 	if !bytes.Contains(row, []byte(`"`)) {
-		return nil
+		return false, nil
 	}
 	q := quoting{separators: separator}
 	cell, start := 1, 0
@@ -146,13 +156,15 @@ func checkQuoting(row []byte, separator string, line int) error {
 			if breaks := countBreaks(row[:i]); breaks > 0 {
 				place = fmt.Sprintf(" in line %d", line+breaks)
 			}
-			return fmt.Errorf("cell %d has text after its closing quotation mark%s: close each quoted cell, and double the quotation marks in it", cell, place)
+			return false, fmt.Errorf("cell %d has text after its closing quotation mark%s: close each quoted cell, and double the quotation marks in it", cell, place)
 		case c != '"' || before.open || q.open:
-		case separator != "\t" || len(bytes.Trim(row[start:i], " ")) == 0: // tab-separated values are usually written without quoting
-			return fmt.Errorf("cell %d has a quotation mark, but does not begin with one: quote the whole cell, and double the quotation marks in it", cell)
+		case len(bytes.Trim(row[start:i], " ")) == 0:
+			return false, fmt.Errorf("cell %d has a quotation mark, but does not begin with one: quote the whole cell, and double the quotation marks in it", cell)
+		case separator != "\t": // tab-separated values are usually written without quoting
+			stray = true
 		}
 	}
-	return nil
+	return stray, nil
 }
 
 // cells passes each value of a row to do, which must not keep it.

@@ -107,7 +107,7 @@ func (t *table) checkHeader(r *Record, row []byte) error {
 		return nil
 	}
 	t.first, t.firstLine = values, r.Line
-	err := checkQuoting(t.header, t.separator, t.headerLine)
+	_, err := checkQuoting(t.header, t.separator, t.headerLine)
 	switch {
 	case err != nil:
 		err = fmt.Errorf("the header above it: %w", err)
