@@ -40,5 +40,5 @@
 //
 // Reading order: replica.go, order.go, quota.go, ready.go, peers.go, view.go, message.go, ahead.go, membership.go,
 // health.go, arriving.go, lagging.go, install.go, sign.go, commit.go, storage.go, store.go, reread.go,
-// damage.go, wait.go. Then the timing rules: cadence.go, gather.go, hold.go, batching.go.
+// damage.go, wait.go. Then the timing rules: cadence.go, gather.go, hold.go, batching.go, clock.go.
 package consensus

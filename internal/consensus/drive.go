@@ -52,7 +52,7 @@ func (d *Driver) settle() {
 }
 
 // Tick advances the replica's clock by one Config.Tick.
-func (d *Driver) Tick() { d.tick(); d.settle() }
+func (d *Driver) Tick() { d.tick(1); d.settle() }
 
 // Deliver passes a message of another node to the replica. If the disk's queue is full, the
 // message is lost.

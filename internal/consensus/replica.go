@@ -223,6 +223,7 @@ type Replica struct {
 	storing  map[uint64]*storing    // how each node stores entries, on a leader
 	leaves   map[uint64]synod.SeqNo // last committed entry when the removal of a learner was first requested
 	cadence  *cadence
+	clock    clock
 	signer   signWorker
 	sigs     []pendingSignature // ordered, but not committed, oldest first
 	pending  uint64             // size of all entries ordered since the start, without signatures
@@ -376,11 +377,11 @@ func (r *Replica) Join(begin *Start) error {
 	r.ordered.Store(uint64(r.last))
 	r.role.Store(&Role{View: begin.After.View})
 	r.peers.Store(&Status{Configuration: conf})
-	ticks := max(int(cfg.ElectionTimeout/2/cfg.Tick), 2)
+	election, heartbeat := cfg.raftTicks()
 	rn, err := raft.NewRawNode(&raft.Config{
 		ID:                        cfg.ID,
-		ElectionTick:              ticks,
-		HeartbeatTick:             min(max(int(cfg.MessageTimeout/cfg.Tick), 1), ticks-1),
+		ElectionTick:              election,
+		HeartbeatTick:             heartbeat,
 		Storage:                   r.store,
 		Applied:                   uint64(begin.After.SeqNo),
 		AsyncStorageWrites:        true,
@@ -449,8 +450,10 @@ func (r *Replica) Run(ctx context.Context) error {
 		workers.Wait()
 	}()
 
-	ticker := time.NewTicker(r.cfg.Tick)
-	defer ticker.Stop()
+	r.clock.ticked = time.Now()
+	var nextTick time.Time
+	tick := time.NewTimer(time.Hour)
+	defer tick.Stop()
 	timer := time.NewTimer(time.Hour)
 	defer timer.Stop()
 
@@ -459,18 +462,28 @@ func (r *Replica) Run(ctx context.Context) error {
 	}
 	for r.failed == nil {
 		timer.Reset(r.act())
+		planned := r.planTick()
+		if !planned.Equal(nextTick) {
+			nextTick = planned
+			tick.Reset(time.Until(planned))
+		}
 		select {
 		case <-ctx.Done():
 			r.stop()
 			return nil
 		case s := <-r.accepting():
+			if r.leading { // a tick could elect a follower, which must then order nothing yet
+				r.catchUp(time.Now())
+			}
 			r.order(s)
 			r.cadence.batching.ordered(len(r.batch))
 		case <-r.cadence.batching.resume:
 			r.cadence.batching.paused = false
 		case a := <-r.receiving():
+			r.catchUp(time.Now())
 			r.stepAll(a)
 		case sign := <-r.signs:
+			r.catchUp(time.Now())
 			r.stepSign(sign)
 		case op := <-r.stored:
 			r.finishStore(op)
@@ -481,11 +494,12 @@ func (r *Replica) Run(ctx context.Context) error {
 		case q := <-r.reads:
 			r.startRead(q)
 		case <-r.transfers:
+			r.catchUp(time.Now())
 			r.transfer()
 		case call := <-r.calls:
 			call()
-		case <-ticker.C:
-			r.tick()
+		case <-tick.C:
+			r.catchUp(time.Now())
 		case <-timer.C:
 		case <-r.wake:
 		}
@@ -533,9 +547,11 @@ func (r *Replica) act() time.Duration {
 	return min(again, r.cadence.release(now))
 }
 
-// tick advances the replica's clock by one Config.Tick.
-func (r *Replica) tick() {
-	r.raft.Tick()
+// tick advances the replica's clock by n times Config.Tick.
+func (r *Replica) tick(n int) {
+	for range n {
+		r.raft.Tick()
+	}
 	r.forgetSilentLeader()
 	r.askIndexAgain()
 	r.backedUp.Store(r.receiving() == nil)
@@ -545,7 +561,7 @@ func (r *Replica) tick() {
 	r.helpLagging()
 	r.watchLearners()
 	r.handOverIfStalled()
-	r.cfg.Machine.Store().Sweep()
+	r.clock.sweeping = r.cfg.Machine.Store().Sweep()
 }
 
 // receiving returns the queue of messages, or nil while their entries cannot be stored. A leader

@@ -40,8 +40,14 @@ func (s *Store) Compact(seqno synod.SeqNo) {
 }
 
 // Sweep frees some of the versions that only released snapshots could see. Compact does that too, but
-// it may never come if writes wait for this memory. Only the writer may call Sweep.
-func (s *Store) Sweep() { s.trim(0) }
+// it may never come if writes wait for this memory. Only the writer may call Sweep. It reports whether
+// more of them are left.
+func (s *Store) Sweep() (more bool) {
+	s.trim(0)
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return len(s.pins.loose) > 0
+}
 
 // trim frees what nobody can see of the oldest writes, and of the cells of released pins.
 func (s *Store) trim(writes int) {

@@ -205,8 +205,10 @@ func TestSizeIsCloseToTheHeap(t *testing.T) {
 			each(0, write)
 			wantClose("overwritten beside a snapshot")
 			pin.Release()
-			for range 2*c.keys/looseWork + 1 {
-				s.Sweep()
+			for sweeps := 1; s.Sweep(); sweeps++ {
+				if sweeps > 2*c.keys/looseWork {
+					t.Fatalf("got more to free after %d sweeps, want nothing", sweeps)
+				}
 			}
 			wantClose("released")
 			if size := s.Size(); size.Old != 0 {
