@@ -12,6 +12,7 @@ import (
 
 	"synod"
 	"synod/app"
+	"synod/internal/base/ctxtime"
 	"synod/internal/consensus"
 	"synod/internal/node/config"
 	"synod/internal/node/core"
@@ -88,9 +89,8 @@ func (t *tokenKeys) wakeUp() {
 // run fetches the keys that are due while this node is primary. Other nodes tell the primary
 // which issuers' keys their clients have missed.
 func (t *tokenKeys) run(ctx context.Context) error {
-	regular, clock := time.NewTicker(max(t.cfg.JWT.KeyRefreshInterval, tokenKeysLeast)), time.NewTicker(time.Second)
+	regular := time.NewTicker(max(t.cfg.JWT.KeyRefreshInterval, tokenKeysLeast))
 	defer regular.Stop()
-	defer clock.Stop()
 	var fetches errgroup.Group
 	var view synod.View // in which this node has last read the issuers of an open service
 	for {
@@ -100,7 +100,7 @@ func (t *tokenKeys) run(ctx context.Context) error {
 			return fetches.Wait()
 		case <-regular.C:
 			all = true
-		case <-clock.C:
+		case <-time.After(ctxtime.UntilNext(time.Second)):
 		case <-t.wake:
 		}
 		role := t.replica.Role()

@@ -6,6 +6,8 @@ import (
 	"errors"
 	"fmt"
 	"time"
+
+	"synod/internal/base/ctxtime"
 )
 
 // errWorn ends a connection that has carried as much data as its keys may encrypt.
@@ -52,7 +54,7 @@ func (k *link) take(b *batch, hold bool) int {
 // write writes until the connection breaks. The buffer is flushed when it is full or the
 // queue is empty. So many small messages need only one TLS record and one system call.
 func (k *link) write(ctx context.Context, w *wire) error {
-	alive := time.NewTicker(keepAliveInterval)
+	alive := time.NewTimer(ctxtime.UntilNext(keepAliveInterval))
 	defer alive.Stop()
 	var b batch
 	for {
@@ -75,6 +77,7 @@ func (k *link) write(ctx context.Context, w *wire) error {
 		select {
 		case <-k.wake:
 		case <-alive.C:
+			alive.Reset(ctxtime.UntilNext(keepAliveInterval))
 			if err := w.frame(kindKeepAlive, nil, nil); err != nil {
 				return err
 			}

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"synod"
+	"synod/internal/base/ctxtime"
 	"synod/internal/base/progress"
 )
 
@@ -64,14 +65,8 @@ func (in *inbound) calls() int {
 
 // keepAlive sends keep-alive frames when there is nothing else to send.
 func (in *inbound) keepAlive() {
-	tick := time.NewTicker(keepAliveInterval)
-	defer tick.Stop()
-	for in.ctx.Err() == nil {
-		select {
-		case <-tick.C:
-			in.write(kindKeepAlive, nil, nil)
-		case <-in.ctx.Done():
-		}
+	for ctxtime.Sleep(in.ctx, ctxtime.UntilNext(keepAliveInterval)) == nil {
+		in.write(kindKeepAlive, nil, nil)
 	}
 }
 

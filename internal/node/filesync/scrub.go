@@ -89,7 +89,7 @@ func (s *Scrubber) Scrubbed() bool {
 // Run verifies files until ctx ends.
 func (s *Scrubber) Run(ctx context.Context) error {
 	for ctx.Err() == nil {
-		_ = ctxtime.Sleep(ctx, scrubTick)
+		_ = ctxtime.Sleep(ctx, ctxtime.UntilNext(scrubTick))
 		// A recovery renames the files, and lacks the secrets of earlier signatures.
 		if !s.State.HasRole() || s.State.FilesProvisional() || s.State.Startup() != core.StatePartOfNetwork {
 			continue

@@ -13,6 +13,7 @@ import (
 
 	"synod"
 	"synod/app"
+	"synod/internal/base/ctxtime"
 	"synod/internal/crypto/merkle"
 	"synod/internal/store/kv"
 	"synod/internal/store/ledger"
@@ -170,14 +171,12 @@ func (h *History) Run(ctx context.Context) error {
 		group.Go(func() { h.runWorker(ctx) })
 	}
 	group.Go(func() { h.follow(ctx) })
-	ticker := time.NewTicker(sweepEvery)
-	defer ticker.Stop()
 	var prepared synod.SeqNo
 	for {
 		select {
 		case <-ctx.Done():
 			return nil
-		case <-ticker.C:
+		case <-time.After(ctxtime.UntilNext(sweepEvery)):
 			h.sweep()
 			prepared = h.prepareSignatures(ctx, prepared)
 		}

@@ -241,14 +241,7 @@ func (l *Listener) sweep(ctx context.Context) {
 		return
 	}
 	period := min(sweepMax, max(timeout/4, time.Millisecond))
-	t := time.NewTicker(period)
-	defer t.Stop()
-	for {
-		select {
-		case <-ctx.Done():
-			return
-		case <-t.C:
-		}
+	for ctxtime.Sleep(ctx, ctxtime.UntilNext(period)) == nil {
 		now := time.Since(l.started)
 		l.clock.Store(int64(now))
 		// The recorded time of an activity can be one period too old.

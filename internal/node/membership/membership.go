@@ -10,6 +10,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"synod"
+	"synod/internal/base/ctxtime"
 	"synod/internal/consensus"
 	"synod/internal/consensus/apply"
 	"synod/internal/node/core"
@@ -173,13 +174,11 @@ const keepEvery = 500 * time.Millisecond
 // primary it also calls whileLeading, and completes retirements: when a node has left consensus, and this is
 // committed, the node table records it.
 func (m *Keeper) Run(ctx context.Context) error {
-	ticker := time.NewTicker(keepEvery)
-	defer ticker.Stop()
 	for {
 		select {
 		case <-ctx.Done():
 			return nil
-		case <-ticker.C:
+		case <-time.After(ctxtime.UntilNext(keepEvery)):
 		case <-m.changed:
 		}
 		if m.Life.HasRole() {
