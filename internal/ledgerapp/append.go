@@ -15,6 +15,9 @@ var sources = app.MapOf[string, wire.Source]("private:synod.sources")
 // bodyMax holds the largest batch, and the largest contents even if JSON needs six bytes for each of theirs.
 const bodyMax = max(batchBytesMax, 6*wire.ContentsMax+64<<10)
 
+// sourcePackLinesMax limits the hashing for one request. synod entry import sends packs of this many lines.
+const sourcePackLinesMax = 4096
+
 const entriesPath = "/transactions"
 
 // addAppendRoutes declares the endpoints that write entries, and the one that counts them.
@@ -34,6 +37,7 @@ type newEntry struct {
 	Source   string `query:"source,optional" json:"-"`
 	Sequence uint64 `query:"sequence,optional" json:"-"`
 	After    string `query:"after,optional" json:"-"`
+	Packed   bool   `query:"packed,optional" json:"-"`
 
 	Contents string `json:"contents"`
 
@@ -70,7 +74,7 @@ func appendEntry(c *app.Context, in newEntry) (out wire.Appended, err error) {
 	if err != nil {
 		return out, err
 	}
-	if in.Source != "" || in.Sequence != 0 || in.After != "" {
+	if in.Source != "" || in.Sequence != 0 || in.After != "" || in.Packed {
 		if err := advanceSource(c, in, e); err != nil {
 			return out, err
 		}
@@ -150,7 +154,19 @@ func advanceSource(c *app.Context, in newEntry, e wire.Entry) error {
 	case full:
 		return synod.Errorf(400, wire.CodeCapacity, "The ledger has its maximum of %d sources. Continue an existing one.", wire.SourcesMax)
 	}
-	return sources.Put(c.Tx(), in.Source, s.After(e))
+	// A source counts the lines of a pack, so that its state does not depend on how they were packed.
+	lines := []string{e.Contents}
+	if in.Packed {
+		lines, _ = wire.PackLines(e.Contents)
+	}
+	if len(lines) == 0 || len(lines) > sourcePackLinesMax {
+		return synod.Errorf(400, synod.CodeInvalidInput, "With packed=true, the contents must be a pack of at most %d lines.", sourcePackLinesMax)
+	}
+	for _, line := range lines {
+		e.Contents = line
+		s = s.After(e)
+	}
+	return sources.Put(c.Tx(), in.Source, s)
 }
 
 type sourceName struct {
