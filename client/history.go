@@ -173,10 +173,7 @@ func (l link) consistency(ctx context.Context, older, newer *receipt.SignedRoot)
 	if older.TxID.SeqNo == newer.TxID.SeqNo {
 		return nil, nil
 	}
-	body, err := l.fetch(ctx, Request{Path: fmt.Sprintf("/node/consistency?from=%d&to=%d", older.TxID.SeqNo, newer.TxID.SeqNo)})
-	if err != nil && !is[*ConnectionError](err) {
-		err = &ConnectionError{err} // the sync before the next attempt tells whether the node is only behind
-	}
+	body, err := l.fetchProof(ctx, fmt.Sprintf("/node/consistency?from=%d&to=%d", older.TxID.SeqNo, newer.TxID.SeqNo))
 	if err != nil {
 		return nil, err
 	}
@@ -187,6 +184,15 @@ func (l link) consistency(ctx context.Context, older, newer *receipt.SignedRoot)
 		return nil, fmt.Errorf("%w: %w", receipt.ErrMalformed, err)
 	}
 	return out.Proof, nil
+}
+
+// fetchProof is fetch for /node/consistency, where no refusal is final.
+func (l link) fetchProof(ctx context.Context, path string) ([]byte, error) {
+	body, err := l.fetch(ctx, Request{Path: path})
+	if err != nil && !is[*ConnectionError](err) {
+		err = &ConnectionError{err} // the sync before the next attempt tells whether the node is only behind
+	}
+	return body, err
 }
 
 // refuse ends the use of the service, and returns the first reason for that.

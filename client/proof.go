@@ -69,7 +69,7 @@ func (s *Service) prove(ctx context.Context, l link, resp *Response, since synod
 	case err != nil:
 		err = &ReceiptError{id, err}
 	default:
-		err = s.extend(ctx, l, offer{root, since, headerProof(resp)})
+		err = s.extendTogether(ctx, l, offer{root, since, headerProof(resp)})
 	}
 	if err != nil {
 		return nil, err

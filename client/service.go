@@ -40,6 +40,7 @@ type Service struct {
 
 	known   atomic.Pointer[knowledge]
 	refused atomic.Pointer[HistoryError] // once set, all calls fail
+	queue   proofQueue
 
 	// doubts counts the reasons to sync, and suspicions those to check the identity.
 	doubts, suspicions atomic.Uint64
@@ -106,6 +107,7 @@ func Connect(ctx context.Context, rawURL string, opts ...Option) (*Service, erro
 		}
 	}
 	s := &Service{o: o, nodes: append([]*url.URL{first}, o.nodes...), checking: make(chan struct{}, 1)}
+	s.queue.turn = make(chan struct{}, 1)
 	s.known.Store(&knowledge{})
 	s.checked.Store(&checks{})
 	if err := s.restore(); err != nil {

@@ -142,6 +142,8 @@ type reply struct {
 	IDs           []string        `json:"ids"`
 	PlainMS       float64         `json:"plain_ms"`
 	VerifiedMS    float64         `json:"verified_ms"`
+	Requests      int             `json:"requests"`
+	Loaded        bool            `json:"verifier_loaded"`
 	Error         *failure        `json:"error"`
 }
 
@@ -155,6 +157,16 @@ func startDriver(t testing.TB, language string) *driver {
 	t.Helper()
 	installed(t, language)
 	return runDriver(t, language, installations[language].driver)
+}
+
+// startNamed is startDriver, and also takes the name asyncio.
+func startNamed(t testing.TB, name string) *driver {
+	t.Helper()
+	if name != "asyncio" {
+		return startDriver(t, name)
+	}
+	installed(t, "python")
+	return runDriver(t, name, append(slices.Clone(installations["python"].driver), "--asyncio"))
 }
 
 // runDriver is startDriver for the command of another installation.

@@ -69,18 +69,12 @@ func TestProtocol(t *testing.T) {
 }
 
 func startCaller(t *testing.T, name string) (caller, *output) {
-	var d *driver
-	switch name {
-	case "proxy":
+	if name == "proxy" {
 		p := &proxyDriver{t: t, binary: harness.Bin("synod"), log: &output{}}
 		t.Cleanup(p.stop)
 		return p, p.log
-	case "asyncio":
-		installed(t, "python")
-		d = runDriver(t, name, append(slices.Clone(installations["python"].driver), "--asyncio"))
-	default:
-		d = startDriver(t, name)
 	}
+	d := startNamed(t, name)
 	return d, d.log
 }
 

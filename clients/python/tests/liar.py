@@ -171,7 +171,9 @@ class Liar:
                 proof = self.proof(int(query.get("since", 0)), size)
                 return Response(200, {"root": self.root(size), "proof": [item.hex() for item in proof]})
             case "/node/consistency" if int(query["to"]) <= size:
-                return Response(200, {"proof": [item.hex() for item in self.proof(int(query["from"]), int(query["to"]))]})
+                sizes = [query["from"], *(query["also"].split(",") if "also" in query else ())]
+                proofs = [[item.hex() for item in self.proof(int(older), int(query["to"]))] for older in sizes]
+                return Response(200, {"proof": proofs[0], "also": proofs[1:]})
             case "/node/consistency":
                 return refusal(503, "Behind", {"retry-after": "1"})
             case "/node/receipt/cose":

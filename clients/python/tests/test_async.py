@@ -165,7 +165,7 @@ class Async(Case, unittest.IsolatedAsyncioTestCase):
         slow: list[tuple[object, str, Callable[..., Any]]] = [
             (_files, "replace", _files.replace),
             (_parse, "read", _parse.read),
-            (_trust.Trust, "prepare", lambda _: None),
+            (_trust, "load_verifier", lambda: None),
             (_trust, "run_verifier", lambda _: answer),
         ]
         with ExitStack() as stack:

@@ -366,6 +366,18 @@ class Identities(Case):
         """
         self.assertEqual(subprocess.check_output([sys.executable, "-c", program, self.liar.url, self.directory]), b"changed False\n")
 
+    def test_the_compilation_does_not_count_toward_the_timeout(self) -> None:
+        monotonic = time.monotonic
+        compiling: list[int] = []
+        answer = {"trusted": {"service_certificate": self.liar.identity.pem.decode()}}
+        with (
+            mock.patch("synod_client._attempt.time", monotonic=lambda: monotonic() + sum(compiling)),
+            mock.patch("synod_client._trust.load_verifier", lambda: compiling.append(3600)),
+            mock.patch("synod_client._trust.run_verifier", return_value=answer),
+        ):
+            self.connect(policy=b"{}")
+        self.assertEqual(compiling, [3600])
+
     def test_a_state_adds_nothing_to_the_pin(self) -> None:
         pinned = Identity()
         forged = replace(self.connect().state, previous=(pinned.fingerprint,))

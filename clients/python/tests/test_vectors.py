@@ -4,6 +4,7 @@ import base64
 import json
 import tempfile
 import unittest
+from datetime import datetime
 from pathlib import Path
 from typing import Any
 from unittest import mock
@@ -69,6 +70,18 @@ def verdict_of_pin(question: dict[str, Any]) -> str | None:
         return f"{error.stage}/{error.kind}"
 
 
+def verdict_of_trust_file(texts: dict[str, str]) -> _trust.Verdict | None:
+    async def get(path: str) -> synod_client.Result:
+        return synod_client.Result(200 if texts.get(path) else 404, {}, texts.get(path, "").encode())
+
+    known, state = json.loads(texts["state"]), None
+    if known:
+        certificate, begin, rest = known["service_certificate"].partition("-----BEGIN SYNOD")
+        state = synod_client.State(certificate, tuple(known["previous"]), known["hardware"], members=begin + rest)
+    peer, now = _x509.load(texts["node_certificate"]), datetime.strptime(texts["time"], "%Y-%m-%dT%H:%M:%S%z")
+    return complete(_trust.check_trust_file(texts["policy"].encode(), peer, state, texts["linked"] == "true", now, get))
+
+
 class Vectors(unittest.TestCase):
     def test_receipts_and_roots(self) -> None:
         for case in cases("receipt/testdata/clients/vectors.json"):
@@ -100,6 +113,19 @@ class Vectors(unittest.TestCase):
                 verdicts.add(got)
                 self.assertIn(got, (case["verdict"], None), case["name"])
         self.assertLessEqual({None, "ok", "identity/changed", "identity/certificate", "identity/malformed", "evidence/downgrade"}, verdicts)
+
+    def test_a_trust_file_needs_the_verifier_unless_all_is_unchanged(self) -> None:
+        file = json.loads((REPOSITORY / "internal/trust/testdata/unchanged.json").read_bytes())
+        for case in file["cases"]:
+            texts = dict(file["texts"])
+            for name, old, new in case["edits"]:
+                texts[name] = texts[name].replace(old, new, 1) if old else new
+            with self.subTest(case["name"]):
+                verdict = verdict_of_trust_file(texts)
+                self.assertEqual(verdict is not None, case["verdict"] == "unchanged")
+                if verdict:
+                    self.assertEqual(verdict.floor is None, texts["linked"] == "true")
+                    self.assertEqual(list(verdict.identity.previous), (json.loads(texts["state"]) or {"previous": []})["previous"])
 
 
 class Cache(unittest.TestCase):

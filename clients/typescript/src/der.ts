@@ -1,5 +1,5 @@
 // A strict reader of DER (X.690), for certificates, keys and signatures. The portal uses it too.
-import { type AsnType, type BitString, fromBER, type ObjectIdentifier } from 'asn1js'
+import { type AsnType, type BitString, fromBER, type ObjectIdentifier, type UTCTime } from 'asn1js'
 import { type Bytes, concat } from './bytes.js'
 
 export type { AsnType }
@@ -43,6 +43,8 @@ export const items = (item?: AsnType, wanted = tag.sequence) => [
   ...(expect(item, wanted).valueBlock as { value: AsnType[] }).value,
 ]
 export const oidOf = (item?: AsnType) => (expect(item, tag.oid) as ObjectIdentifier).getValue()
+/** Reads a UTCTime or a GeneralizedTime, and throws for anything else. */
+export const timeOf = (item: AsnType) => (item as UTCTime).toDate().getTime()
 
 export function bitsOf(item?: AsnType): Bytes {
   if ((expect(item, tag.bits) as BitString).valueBlock.unusedBits)

@@ -20,6 +20,7 @@ import { Certificate } from './x509.js'
 const trustAge = 600_000
 const syncAge = 60_000
 const prefixesKept = 256
+const alsoMax = 64 // further sizes in one request for proofs
 export const redirectsMax = 10
 export const defaultTimeout = 60_000
 
@@ -67,6 +68,8 @@ export class Session {
   matched?: string
   readonly #closing = new AbortController()
   readonly #prefixes = new Set<string>() // recent roots that the newest is known to extend
+  readonly #waiting = new Map<string, { root: SignedRoot; channel: Channel }>() // verified, but not yet compared
+  #turn?: Promise<void>
   #ended?: Error
   #node = 0
   #refreshing?: Promise<void>
@@ -263,7 +266,7 @@ export class Session {
   /** Checks that the root of a verified receipt is consistent with the newest root, and keeps the newer one. */
   async accept(channel: Channel, root: SignedRoot, hint: Hint, attempt: Attempt): Promise<void> {
     try {
-      await this.#extend(channel, root, hint, attempt)
+      await this.#extendTogether(channel, root, hint, attempt)
     } catch (error) {
       if (error instanceof HistoryError && error.kind === 'bad_proof' && sizeOf(root) < sizeOf(error.known)) {
         // A node with another history cannot prove anything about our root. Its own newest root shows why.
@@ -285,6 +288,50 @@ export class Session {
       if (!(error instanceof HistoryError)) throw error
       throw new ReceiptError('wrong_service', "the receipt has another key, and is not in the service's ledger")
     }
+  }
+
+  /**
+   * The call whose turn it is proves the roots of all that wait. A root that this leaves unproven gets a proof of its
+   * own, so its call meets any fork itself.
+   */
+  async #extendTogether(channel: Channel, own: SignedRoot, hint: Hint, attempt: Attempt): Promise<void> {
+    const name = nameOf(own)
+    const alone = () => this.#extend(channel, own, hint, attempt)
+    if (sizeOf(own) <= (hint.since || sizeOf(this.state.root)) || this.#prefixes.has(name)) return alone()
+    this.#waiting.set(name, { root: own, channel })
+    while (this.#turn && this.#waiting.has(name)) await join(this.#turn, attempt.signal)
+    if (!this.#waiting.delete(name)) return alone()
+    const needsNoRequest = hint.proof && hint.since === sizeOf(this.state.root)
+    const others = [...this.#waiting.values()].filter(other => other.channel === channel).map(other => other.root)
+    const roots = [own, ...others].slice(0, needsNoRequest ? 1 : alsoMax)
+    this.#waiting.set(name, { root: own, channel }) // calls with the same root wait for this one
+    const work = roots.length > 1 ? this.#proveAll(channel, roots, attempt) : alone()
+    const done = () => {
+      for (const root of roots) this.#waiting.delete(nameOf(root))
+      this.#turn = undefined
+    }
+    this.#turn = work.then(done, done)
+    await work
+    if (roots.length > 1) await alone()
+  }
+
+  /** Asks for the proofs from the newest root and from all others to the largest one. */
+  async #proveAll(channel: Channel, roots: SignedRoot[], attempt: Attempt): Promise<void> {
+    const known = this.state.root
+    const largest = roots.reduce((a, b) => (sizeOf(b) > sizeOf(a) ? b : a), known)
+    const sizes = [known, ...roots].map(sizeOf).filter(size => size < sizeOf(largest))
+    const proofs = await this.#proofs(channel, sizes, sizeOf(largest), attempt)
+    if (largest !== known) {
+      await this.#extend(channel, largest, { since: sizeOf(known), proof: proofs.get(sizeOf(known)) }, attempt)
+    }
+    for (const root of roots) {
+      if (isConsistent(root, largest, proofs.get(sizeOf(root)) ?? [])) this.#keepPrefix(root)
+    }
+  }
+
+  #keepPrefix(root: SignedRoot): void {
+    this.#prefixes.add(nameOf(root))
+    if (this.#prefixes.size > prefixesKept) this.#prefixes.delete(this.#prefixes.values().next().value!)
   }
 
   async #extend(channel: Channel, seen: SignedRoot, hint: Hint, attempt: Attempt, identity?: Identity): Promise<void> {
@@ -321,8 +368,7 @@ export class Session {
     }
     const { service_certificate, previous, hardware } = identity ?? this.state
     this.state = { version: 1, service_certificate, previous, hardware, root: isNewer ? seen : this.state.root }
-    this.#prefixes.add(nameOf(seen))
-    if (this.#prefixes.size > prefixesKept) this.#prefixes.delete(this.#prefixes.values().next().value!)
+    this.#keepPrefix(seen)
     this.sawView(parseTxID(seen.transaction_id).view)
     await this.setup.save?.(this.state)
   }
@@ -332,13 +378,26 @@ export class Session {
     if (a === b) return []
     if (hint.proof && hint.since === a) return hint.proof
     const [from, to] = a < b ? [a, b] : [b, a]
-    const reply = await this.send(`/node/consistency?from=${from}&to=${to}`, {}, attempt, channel)
+    const proof = (await this.#proofs(channel, [from], to, attempt)).get(from)
+    if (!proof) throw new HistoryError('bad_proof', known, seen)
+    return proof
+  }
+
+  /** Fetches the proofs from several sizes to a larger one. Nodes up to 0.4.0 send only the first. */
+  async #proofs(channel: Channel, sizes: bigint[], to: bigint, attempt: Attempt): Promise<Map<bigint, string[]>> {
+    const proofs = new Map<bigint, string[]>()
+    if (sizes.length === 0) return proofs
+    const also = sizes.length > 1 ? `&also=${sizes.slice(1).join()}` : ''
+    const reply = await this.send(`/node/consistency?from=${sizes[0]}&to=${to}${also}`, {}, attempt, channel)
     if (reply.status !== 200) throw later(reply)
     try {
-      return parseProof(objectOf(reply).proof)
+      const found = objectOf(reply)
+      const lists = [found.proof, ...(Array.isArray(found.also) ? found.also : [])]
+      for (const [i, size] of sizes.entries()) proofs.set(size, parseProof(lists[i]))
     } catch {
-      throw new HistoryError('bad_proof', known, seen)
+      // What cannot be read is left out.
     }
+    return proofs
   }
 
   /** The first history error is the answer to everything from then on. */
@@ -375,6 +434,15 @@ export class Session {
 }
 
 const nameOf = (root: SignedRoot) => `${sizeOf(root)} ${root.root}`
+
+function isConsistent(a: SignedRoot, b: SignedRoot, proof: string[]): boolean {
+  try {
+    verifyConsistency(a, b, proof)
+    return true
+  } catch {
+    return false
+  }
+}
 
 // The wall clock also counts the time in which the machine sleeps. If it is set back, the check is due.
 const isRecent = (at: number | undefined, age: number) => at !== undefined && at <= Date.now() && Date.now() - at < age

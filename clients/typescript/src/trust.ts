@@ -5,6 +5,7 @@ import { exchange, isTransient, later, type Probe, type Reply } from './http.js'
 import { Again, backOff } from './retry.js'
 import { parseRoot } from './root.js'
 import { type Accepted, type Identity, membersOf, type State } from './state.js'
+import { unchanged } from './unchanged.js'
 import { Certificate, fingerprint } from './x509.js'
 
 const roundsMax = 10
@@ -28,11 +29,20 @@ export async function checkTrust(
   signal: AbortSignal,
   linked = false,
 ): Promise<Accepted> {
-  const get = (path: string) => fetchPublic(probe, node, path, signal)
+  const fetched = new Map<string, Reply>() // the verifier judges the same responses that have led to it
+  const get = async (path: string) => {
+    const reply = fetched.get(path) ?? (await fetchPublic(probe, node, path, signal))
+    fetched.set(path, reply)
+    return reply
+  }
   const network = await get('/node/network')
   refuseOtherKey(anchor, state, network)
   const virtual = await pinnedVirtual(anchor, state, network, probe, get)
   if (virtual) return virtual
+  if (anchor.policy && !anchor.pinned) {
+    const same = await unchanged({ policy: anchor.policy, peer: probe.peer, state, linked, now: Date.now() }, get)
+    if (same) return same
+  }
 
   const [{ runVerifier }, module] = await Promise.all([import('./verifier.js'), anchor.verifier()])
   const responses: Record<string, { status: number; body: string }> = {}
@@ -107,7 +117,7 @@ function keyOf(network: Reply): string | undefined {
   }
 }
 
-/** The one case with nothing to verify: no policy, the pinned key, and no hardware now or before. */
+/** A pin leaves nothing to verify with no policy, the pinned key, and no hardware now or before. */
 async function pinnedVirtual(
   { policy, pinned }: Anchor,
   state: State | undefined,

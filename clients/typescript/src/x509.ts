@@ -1,6 +1,19 @@
 // As much of X.509 (RFC 5280) as receipts need. Names and dates are not checked: receipts outlive them.
 import { type Bytes, type Content, decodePEM, encodePEM, equal, hex, sha256 } from './bytes.js'
-import { type AsnType, bitsOf, content, encoded, expect, items, oidOf, parse, rawSignature, tag, tagOf } from './der.js'
+import {
+  type AsnType,
+  bitsOf,
+  content,
+  encoded,
+  expect,
+  items,
+  oidOf,
+  parse,
+  rawSignature,
+  tag,
+  tagOf,
+  timeOf,
+} from './der.js'
 
 export interface Curve {
   namedCurve: 'P-256' | 'P-384' | 'P-521'
@@ -56,6 +69,7 @@ export class Certificate {
   readonly isCA: boolean
   readonly maySign: boolean
   readonly uris: string[]
+  readonly #dates: AsnType
   readonly #signed: Bytes
   readonly #signature: Bytes
   readonly #hash?: string
@@ -64,10 +78,11 @@ export class Certificate {
     const [signed, algorithm, signature] = items(parse(der))
     const fields = items(signed)
     const hasVersion = tagOf(fields[0]) === tag.version
-    const [, innerAlgorithm, , , , spki, ...rest] = fields.slice(hasVersion ? 1 : 0)
+    const [, innerAlgorithm, , dates, , spki, ...rest] = fields.slice(hasVersion ? 1 : 0)
     this.#hash = hashes[oidOf(items(algorithm)[0])]
     if (!equal(content(algorithm, tag.sequence), content(innerAlgorithm, tag.sequence)))
       throw new Error('two algorithms')
+    this.#dates = dates
     this.#signed = encoded(signed)
     this.#signature = bitsOf(signature)
     this.key = new PublicKey(encoded(expect(spki, tag.sequence)))
@@ -94,6 +109,11 @@ export class Certificate {
 
   get pem(): string {
     return encodePEM('CERTIFICATE', this.der)
+  }
+
+  /** The first and the last moment, in milliseconds. */
+  get validity(): number[] {
+    return items(this.#dates).map(timeOf)
   }
 
   async isSignedBy(key: PublicKey): Promise<boolean> {

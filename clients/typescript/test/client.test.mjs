@@ -7,6 +7,7 @@ import { join } from 'node:path'
 import { test } from 'node:test'
 import { decode, encode } from 'cborg'
 import { connect, verifyCoseReceipt, verifyFork } from 'synod-client'
+import { Session } from '../dist/session.js'
 import { directory, failure, identity, inTurn, Ledger, node, service, sha256, start, withHeaders } from './mock.mjs'
 
 const trust = { serviceCertificate: service.cert }
@@ -68,6 +69,47 @@ test('concurrent writes end at the newest root', async t => {
   await Promise.all(Array.from({ length: 30 }, () => client.write('/app/write')))
   assert.equal(client.state.root.transaction_id, '2.65')
   assert.equal(mock.ledger.keys.size, 30)
+})
+
+/** Holds the requests for proofs until six writes have arrived, so that they share one. `serve` makes each response. */
+async function writeTogether(t, serve, proofs = (_, truth) => truth()) {
+  const { mock, client } = await open(t)
+  const { accept } = Session.prototype
+  let [served, arrived] = [0, 0]
+  const all = new Promise(resolve => {
+    t.mock.method(Session.prototype, 'accept', function (...values) {
+      if (++arrived === 6) resolve()
+      return accept.apply(this, values)
+    })
+  })
+  const withoutProof = withHeaders({ 'x-synod-consistency-proof': undefined })
+  mock.lies['/app/write'] = (request, truth) => withoutProof(request, () => serve(served++, truth, mock))
+  mock.lies['/node/consistency'] = (request, truth) => all.then(() => proofs(request, truth))
+  const results = await Promise.allSettled(Array.from({ length: 6 }, () => client.write('/app/write')))
+  t.mock.restoreAll()
+  const verified = results.flatMap(result => result.value ?? [])
+  return { verified, errors: results.flatMap(result => result.reason ?? []), sent: mock.sent('/node/consistency') }
+}
+
+test('concurrent writes share a request for their proofs, if the node can', async t => {
+  const honest = (_, truth) => truth()
+  const { errors, sent } = await writeTogether(t, honest)
+  assert.deepEqual([errors, sent.length], [[], 2])
+  const asInRelease040 = (_, truth) => ({ body: { proof: truth().body.proof } })
+  assert.deepEqual((await writeTogether(t, honest, asInRelease040)).errors, [])
+})
+
+test('shared proofs hide no write on a branch', async t => {
+  for (const odd of [0, 2, 4]) {
+    const { verified, errors } = await writeTogether(t, (number, truth, mock) => {
+      const before = mock.ledger.copy()
+      const reply = truth()
+      if (number === odd) mock.ledger = before
+      return { ...reply, body: { onBranch: number === odd } }
+    })
+    assert.ok(new Set(verified.map(result => result.json().onBranch)).size < 2, 'writes of both branches are verified')
+    assert.deepEqual([...new Set(errors.map(error => error.stage))], ['history'])
+  }
 })
 
 test('the client moves to the next node, and follows redirects only within the service', async t => {

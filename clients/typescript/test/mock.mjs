@@ -135,9 +135,11 @@ function honest(ledger, request) {
       const since = number('since')
       return { body: { root: ledger.root(), proof: since && since <= ledger.size ? ledger.proof(since) : undefined } }
     }
-    case '/node/consistency':
+    case '/node/consistency': {
       if (number('to') > ledger.size) return failure(503, 'Behind')
-      return { body: { proof: ledger.proof(number('from'), number('to')) } }
+      const proofFrom = size => ledger.proof(Number(size), number('to'))
+      return { body: { proof: proofFrom(number('from')), also: request.query.get('also')?.split(',').map(proofFrom) } }
+    }
     case '/node/receipt/cose':
       return { body: ledger.receipt(request.query.get('transaction_id')) }
     case '/app/write':

@@ -10,6 +10,7 @@ import {
   verifyJsonReceipt,
   verifyRoot,
 } from 'synod-client'
+import { unchanged } from '../dist/unchanged.js'
 import { runVerifier } from '../dist/verifier.js'
 
 const read = name => readFileSync(new URL(name, import.meta.url))
@@ -56,4 +57,19 @@ test('whom to trust', async () => {
     const { error, trusted, need } = await runVerifier(module, c.input)
     return trusted ? 'ok' : error ? `${error.stage}/${error.reason}` : `needs ${need}`
   })
+})
+
+test('a trust file needs the verifier unless all is unchanged', async () => {
+  const file = JSON.parse(read('../../../internal/trust/testdata/unchanged.json'))
+  for (const c of file.cases) {
+    const texts = { ...file.texts }
+    for (const [name, old, next] of c.edits) texts[name] = old ? texts[name].replace(old, next) : next
+    const [state, linked] = [JSON.parse(texts.state) ?? undefined, texts.linked === 'true']
+    const accepted = await unchanged(
+      { policy: Buffer.from(texts.policy), peer: texts.node_certificate, state, linked, now: Date.parse(texts.time) },
+      async path => ({ status: texts[path] ? 200 : 404, body: Buffer.from(texts[path] ?? '') }),
+    )
+    assert.equal(accepted !== undefined, c.verdict === 'unchanged', c.name)
+    if (accepted) assert.deepEqual([!accepted.floor, accepted.previous], [linked, state?.previous ?? []], c.name)
+  }
 })

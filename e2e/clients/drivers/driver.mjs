@@ -1,4 +1,5 @@
 // Drives the TypeScript client for the tests: one JSON command per line in, one JSON line out.
+import { subscribe } from 'node:diagnostics_channel'
 import { readFileSync } from 'node:fs'
 import { Agent, request } from 'node:https'
 import { createInterface } from 'node:readline'
@@ -8,6 +9,15 @@ import { connect, parseTrustFile, SynodError, verifyCoseReceipt, verifyJsonRecei
 let service
 let settings
 let lastError
+let requests = 0
+let verifierLoaded = false
+
+subscribe('http.client.request.start', () => requests++)
+const { compile } = WebAssembly
+WebAssembly.compile = bytes => {
+  verifierLoaded ||= bytes.length > 1 << 20 // Node.js compiles a small module of its own for fetch
+  return compile(bytes)
+}
 
 const file = name => (name ? readFileSync(name) : undefined)
 const bodyOf = result => (result.body.length > 0 ? result.json() : null)
@@ -67,6 +77,15 @@ const operations = {
     const ids = []
     for await (const event of service.follow(path, { since: since || undefined })) if (ids.push(event.id) >= count) break
     return { ids }
+  },
+  loaded: async () => ({ verifier_loaded: verifierLoaded }),
+  async burst({ path, body, count, writers }) {
+    const before = requests
+    const write = async (_, writer) => {
+      for (let i = 0; i < count; i++) await service.write(path + writer, body)
+    }
+    await Promise.all(Array.from({ length: writers }, write))
+    return { requests: requests - before }
   },
   async bench(c) {
     const agent = new Agent({ keepAlive: true, ca: service.state.service_certificate, cert: file(settings.cert), key: file(settings.key) })

@@ -6,7 +6,9 @@ import json
 import ssl
 import sys
 import time
-from contextlib import closing
+from collections.abc import Iterator
+from concurrent.futures import ThreadPoolExecutor
+from contextlib import closing, contextmanager
 from itertools import islice
 from pathlib import Path
 from statistics import median
@@ -47,7 +49,27 @@ def timeout_of(command: Object) -> float | None:
     return command["timeout_ms"] / 1000 if "timeout_ms" in command else None
 
 
+@contextmanager
+def counting(client: Any) -> Iterator[list[None]]:
+    """Yields a list that gets an item for each request of a class of httpx."""
+    requests: list[None] = []
+    send = client.send
+
+    def counted(*args: Any, **options: Any) -> Any:
+        requests.append(None)
+        return send(*args, **options)
+
+    client.send = counted
+    try:
+        yield requests
+    finally:
+        client.send = send
+
+
 class OfflineDriver:
+    def loaded(self, _: Object) -> Object:
+        return {"verifier_loaded": "wasmtime" in sys.modules}
+
     def verify(self, command: Object) -> Object:
         trusted = synod_client.parse_trust_file(Path(command["policy"]).read_bytes(), Path(command["successions"]).read_bytes())
         verify = synod_client.verify_json_receipt if command.get("json") else synod_client.verify_cose_receipt
@@ -73,6 +95,15 @@ class AsyncDriver(OfflineDriver):
 
     def read(self, command: Object) -> Object:
         return reply_of(self.loop.run_until_complete(self.service.read(command["path"], timeout=timeout_of(command))))
+
+    def burst(self, command: Object) -> Object:
+        async def write(writer: int) -> None:
+            for _ in range(command["count"]):
+                await self.service.write(f"{command['path']}{writer}", command["body"])
+
+        with counting(httpx.AsyncClient) as requests:
+            self.loop.run_until_complete(asyncio.gather(*(self.loop.create_task(write(writer)) for writer in range(command["writers"]))))
+        return {"requests": len(requests)}
 
 
 class Driver(OfflineDriver):
@@ -101,6 +132,15 @@ class Driver(OfflineDriver):
     def follow(self, command: Object) -> Object:
         with closing(self.service.follow(command["path"], command.get("since") or None, timeout=self.timeout)) as events:
             return {"ids": [str(event.id) for event in islice(events, command["count"])]}
+
+    def burst(self, command: Object) -> Object:
+        def write(writer: int) -> None:
+            for _ in range(command["count"]):
+                self.service.write(f"{command['path']}{writer}", command["body"])
+
+        with counting(httpx.Client) as requests, ThreadPoolExecutor(command["writers"]) as pool:
+            list(pool.map(write, range(command["writers"])))
+        return {"requests": len(requests)}
 
     def bench(self, command: Object) -> Object:
         plain, verified = [], []

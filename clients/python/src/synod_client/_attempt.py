@@ -2,6 +2,8 @@
 
 import re
 import time
+from collections.abc import Iterator
+from contextlib import contextmanager
 
 from .result import Result
 
@@ -62,6 +64,13 @@ class Deadline:
 
     def left(self) -> float:
         return max(self._end - time.monotonic(), 0)
+
+    @contextmanager
+    def stopped(self) -> Iterator[None]:
+        """Does not count the time of the block."""
+        began = time.monotonic()
+        yield
+        self._end += time.monotonic() - began
 
 
 def is_behind(result: Result) -> bool:

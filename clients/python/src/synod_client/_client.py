@@ -58,7 +58,6 @@ class Client:
         known, file = await runtime.offload(_read_state, state)
         if known and known.root:
             State.parse(known.to_json())  # verifies the root of a state that the caller has built
-        await runtime.offload(trust.prepare)
         own = auth if isinstance(auth, ClientCertificate) else None
         client = cls(Session(runtime, nodes, trust, own, History(runtime, known, file)), auth, timeout)
         try:

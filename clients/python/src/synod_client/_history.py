@@ -1,12 +1,14 @@
 """Keeps the newest signed root, and refuses each root that is not consistent with it."""
 
 from collections.abc import Awaitable, Callable, Mapping, Sequence
+from contextlib import suppress
 from dataclasses import replace
 from typing import NoReturn
 
 from . import _parse
 from ._attempt import Deadline, Refused, Unavailable
 from ._process import PerProcess, new_lock
+from ._proof_queue import ProofQueue
 from ._runtime import Runtime
 from ._state_file import StateFile
 from .errors import ConnectError, HistoryError, ReceiptError, StateError
@@ -18,6 +20,7 @@ from .state import State, _seen_at
 Get = Callable[[str, Mapping[str, str]], Awaitable[Result]]
 
 LINEARIZABLE = {"x-synod-consistency": "linearizable"}
+_ALSO_MAX = 64  # further sizes in one request for proofs
 
 
 class History:
@@ -28,8 +31,8 @@ class History:
         self._file = file
         self._covered = state  # a content of the file that our state is known to extend
         self._failure: HistoryError | None = None
-        self._advancing = runtime.semaphore(1)
-        self._largest: SignedRoot | None = None  # among the roots of receipts; perhaps not yet compared
+        self._turn = runtime.semaphore(1)
+        self._queue = PerProcess(ProofQueue)
         self.state = state
 
     @property
@@ -69,25 +72,50 @@ class History:
         return seen, proof
 
     async def add(self, get: Get, deadline: Deadline, seen: SignedRoot, since: int, proof: Sequence[bytes] | None) -> None:
-        """Takes the verified root of a receipt. `proof` connects it with the size `since`."""
-        if self._largest is None or seen.size > self._largest.size:
-            self._largest = seen
-        if since < self.size < seen.size:
-            await self._advance_past(get, deadline, seen)
-        await self._accept(get, seen, since, proof, None, of_receipt=True)
+        """Takes the verified root of a receipt. `proof` connects it with the size `since`.
+
+        The call whose turn it is proves the roots of all that wait. A root that this leaves unproven gets a proof
+        of its own, so its call meets any fork itself.
+        """
+        queue = self._queue.get()
+        is_new = seen.size > (since or self.size)  # only the node's own proof for an old root shows that it still has ours
+        if is_new and not queue.is_proven(seen):
+            queue.add(seen)
+            await self._take_turn(get, deadline, seen, since, proof)
+        self.refuse_if_failed()
+        if not (is_new and queue.is_proven(seen) and self.state and self.state.fingerprint == seen.signer):
+            await self._accept(get, seen, since, proof, None, of_receipt=True)
         await self._save(get)
 
-    async def _advance_past(self, get: Get, deadline: Deadline, seen: SignedRoot) -> None:
-        """Lets one of the concurrent calls move the root for all. If n calls each tried to, they would need up to n * n proofs."""
-        acquired = await self._advancing.acquire(deadline.left())
+    async def _take_turn(self, get: Get, deadline: Deadline, seen: SignedRoot, since: int, proof: Sequence[bytes] | None) -> None:
+        """Waits for the calls before this one. Unless one of them has taken its root, it proves that and others."""
+        acquired = await self._turn.acquire(deadline.left())
         if not acquired:
             raise Unavailable("another call is still checking the history", routine=True)
         try:
-            largest = self._largest
-            if largest and largest.signer == seen.signer and self.size < seen.size:
-                await self._accept(get, largest, 0, None, None, of_receipt=True)
+            self.refuse_if_failed()
+            needs_no_request = proof and since == self.size
+            roots = self._queue.get().take(seen, 1 if needs_no_request else _ALSO_MAX)
+            if len(roots) > 1:
+                await self._prove_all(get, roots)
+            elif roots:
+                await self._accept(get, seen, since, proof, None, of_receipt=True)
+                self._queue.get().set_proven(seen)
         finally:
-            self._advancing.release()
+            self._turn.release()
+
+    async def _prove_all(self, get: Get, roots: Sequence[SignedRoot]) -> None:
+        """Asks for the proofs from our root and from all others to the largest one."""
+        known = self.root
+        assert known is not None  # a sync comes first
+        largest = max(known, *roots, key=lambda root: root.size)
+        proofs = await _fetch_proofs(get, [root.size for root in (known, *roots) if root.size < largest.size], largest.size)
+        if largest is not known:
+            await self._accept(get, largest, known.size, proofs.get(known.size), None, of_receipt=True)
+        for root in roots:
+            with suppress(ReceiptError):
+                verify_consistency(root, largest, proofs.get(root.size, ()))
+                self._queue.get().set_proven(root)
 
     async def _accept(
         self, get: Get, seen: SignedRoot, since: int, proof: Sequence[bytes] | None, identity: State | None, of_receipt: bool = False
@@ -201,10 +229,23 @@ async def fetch_proof(get: Get, a: SignedRoot, b: SignedRoot) -> Sequence[bytes]
     """Returns a node's consistency proof. One that cannot be read is empty, and so fails like any other false proof."""
     if a.size == b.size:
         return ()
-    result = await get(f"/node/consistency?from={min(a.size, b.size)}&to={max(a.size, b.size)}", {})
+    older, newer = sorted((a.size, b.size))
+    proofs = await _fetch_proofs(get, [older], newer)
+    return proofs.get(older, ())
+
+
+async def _fetch_proofs(get: Get, sizes: Sequence[int], to: int) -> dict[int, Sequence[bytes]]:
+    """Returns the proofs from several sizes to a larger one, as far as they can be read. Nodes up to 0.4.0 send only the first."""
+    proofs: dict[int, Sequence[bytes]] = {}
+    if not sizes:
+        return proofs
+    also = ",".join(map(str, sizes[1:]))
+    result = await get(f"/node/consistency?from={sizes[0]}&to={to}" + (f"&also={also}" if also else ""), {})
     if result.status != 200:
         raise Refused(result)
-    try:
-        return parse_proof(_parse.document(result.body).get("proof"))
-    except (ValueError, ReceiptError):
-        return ()
+    with suppress(ValueError, ReceiptError):
+        found = _parse.document(result.body)
+        proofs[sizes[0]] = parse_proof(found.get("proof"))
+        for size, proof in zip(sizes[1:], _parse.optional(found, "also", list) or ()):
+            proofs[size] = parse_proof(proof)
+    return proofs

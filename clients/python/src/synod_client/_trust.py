@@ -3,7 +3,7 @@
 import secrets
 from collections.abc import Awaitable, Callable
 from contextlib import suppress
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from datetime import datetime, timezone
 from typing import Any
 
@@ -16,6 +16,7 @@ from ._http import Connections, Request
 from ._log import OutageLog
 from ._process import in_wasmtime
 from ._runtime import Runtime
+from ._unchanged import unchanged
 from .errors import EvidenceError, IdentityError
 from .result import Result
 from .roots import SignedRoot
@@ -50,14 +51,6 @@ class Trust:
     pinned: str | None  # PEM
     policy: bytes | None
 
-    def prepare(self) -> None:
-        """Compiles the verifier if it will be needed, so that this does not count toward a deadline."""
-        if self.policy is not None:
-            with in_wasmtime.get():
-                from . import _verifier
-
-            _verifier.load()
-
     async def check(
         self, runtime: Runtime, log: OutageLog, node: httpx.URL, state: State | None, linked: bool, deadline: Deadline
     ) -> Verdict:
@@ -80,7 +73,13 @@ class Trust:
             verdict = None
             if self.pinned is not None and self.policy is None:
                 verdict = await check_pin(self.pinned, peer, state, get)
-            return verdict or await self._ask_verifier(runtime, peer, state, linked, get)
+            if self.policy is not None and self.pinned is None:
+                verdict = await check_trust_file(self.policy, peer, state, linked, datetime.now(timezone.utc), get)
+            if verdict:
+                return verdict
+            with deadline.stopped():  # the compilation can take longer than the caller's whole timeout
+                await runtime.offload(load_verifier)
+            return await self._ask_verifier(runtime, peer, state, linked, get)
         finally:
             await connections.close()
 
@@ -121,11 +120,26 @@ def _verdict(trusted: dict[str, Any]) -> Verdict:
     return Verdict(identity, trusted.get("matched") or None, floor, tuple(trusted.get("warnings", ())))
 
 
+def load_verifier() -> None:
+    with in_wasmtime.get():
+        from . import _verifier
+
+    _verifier.load()
+
+
 def run_verifier(question: dict[str, Any]) -> dict[str, Any]:
     with in_wasmtime.get():  # a child would wait for ever for the end of this import
         from . import _verifier  # loads wasmtime
 
     return _verifier.run(question)
+
+
+async def check_trust_file(
+    policy: bytes, peer: x509.Certificate, state: State | None, linked: bool, now: datetime, get: _Get
+) -> Verdict | None:
+    """Accepts a service that is as its trust file says. Returns None if that needs the verifier."""
+    found = await unchanged(policy, peer, state, linked, now, get)
+    return Verdict(replace(found, root=None), found.fingerprint, found.root) if found else None
 
 
 async def check_pin(pinned: str, peer: x509.Certificate, state: State | None, get: _Get) -> Verdict | None:

@@ -10,8 +10,11 @@ import (
 	"fmt"
 	"io"
 	"net/http"
+	"net/http/httptrace"
 	"os"
 	"slices"
+	"sync"
+	"sync/atomic"
 	"time"
 
 	"synod"
@@ -34,6 +37,7 @@ type command struct {
 	Body               json.RawMessage `json:"body"`
 	Since              string          `json:"since"`
 	Count              int             `json:"count"`
+	Writers            int             `json:"writers"`
 	Claims             *string         `json:"claims"`
 	Resume             bool            `json:"resume"`
 	TransactionID      synod.TxID      `json:"transaction_id"`
@@ -128,6 +132,8 @@ func (d *driver) run(ctx context.Context, c *command) (object, error) {
 		return d.follow(ctx, c)
 	case "bench":
 		return d.bench(ctx, c)
+	case "burst":
+		return d.burst(ctx, c)
 	}
 	return nil, fmt.Errorf("unknown op %q", c.Op)
 }
@@ -273,6 +279,24 @@ func (d *driver) bench(ctx context.Context, c *command) (object, error) {
 		plain, verified = append(plain, between.Sub(start)), append(verified, time.Since(between))
 	}
 	return object{"plain_ms": medianMS(plain), "verified_ms": medianMS(verified)}, nil
+}
+
+// burst has several writers write at once, each to a path of its own, and counts their requests.
+func (d *driver) burst(ctx context.Context, c *command) (object, error) {
+	var requests atomic.Int64
+	ctx = httptrace.WithClientTrace(ctx, &httptrace.ClientTrace{WroteHeaders: func() { requests.Add(1) }})
+	errs := make([]error, c.Writers)
+	var all sync.WaitGroup
+	for writer := range c.Writers {
+		// Goroutine: ends after its writes; burst waits for it.
+		all.Go(func() {
+			for i := 0; i < c.Count && errs[writer] == nil; i++ {
+				_, errs[writer] = d.service.Write(ctx, fmt.Sprint(c.Path, writer), c.Body, nil)
+			}
+		})
+	}
+	all.Wait()
+	return object{"requests": requests.Load()}, errors.Join(errs...)
 }
 
 func medianMS(times []time.Duration) float64 {
