@@ -65,8 +65,8 @@ func (l *Ledger) openLog(ctx context.Context, o *ImportOptions, last uint64) (*r
 	}
 	g := &rotatedLog{Ledger: l, id: wire.AppendFields(nil, "log", user, o.Source, o.Defaults.CollectionID)}
 	g.id = wire.AppendFields(g.id, wire.SortTags(o.Defaults.Tags)...)
-	for _, origin := range []origin{originContinued, originMixed, originNew} {
-		g.origin = origin
+	for _, candidate := range []origin{originContinued, originMixed, originNew} {
+		g.origin = candidate
 		first, err := l.knownFile(ctx, g.sourceName(1))
 		if err != nil {
 			return nil, err
