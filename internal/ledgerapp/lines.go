@@ -18,6 +18,10 @@ import (
 // of a batch, and 10 MB hold about 100,000 of its events with empty messages.
 const batchLinesMax = 150_000
 
+// keyedLinesMax is that number in a batch with a key. Each of them takes a record of the node's keys, and many would
+// push the first ones out before a retry.
+const keyedLinesMax = 1000
+
 // The values of a batch's parameter format.
 const (
 	formatJSON      = "json" // an array, another value, or JSON Lines
@@ -45,16 +49,19 @@ func linesOf(req *app.Request, body []byte, packed bool) (all lines, count int, 
 	if refused != nil {
 		return nil, 0, refused
 	}
-	single := 0
+	single, singleMax := 0, batchLinesMax
+	if req.Header.Get(keyHeader) != "" {
+		singleMax = keyedLinesMax
+	}
 	for offset, contents := range all {
 		count++
 		if !packed || !wire.CanPack(contents) {
 			single++
 		}
 		switch {
-		case single > batchLinesMax:
+		case single > singleMax:
 			return nil, 0, synod.Errorf(413, synod.CodeRequestBodyTooLarge,
-				"Nothing was written: the batch has more than %d entries. Send smaller batches, or packed ones (packed=true) with one value on each line.", batchLinesMax)
+				"Nothing was written: the batch has more than %d entries. Send smaller batches, or packed ones (packed=true) with one value on each line.", singleMax)
 		case len(contents) > wire.ContentsMax:
 			return nil, 0, synod.Errorf(400, wire.CodeEntryTooLarge,
 				"Nothing was written: %s: entry %d has %d bytes; the maximum is %d.", position(text, offset), count, len(contents), wire.ContentsMax)

@@ -99,6 +99,14 @@ func TestARetryWithItsKeyWritesOnlyTheMissingPacks(t *testing.T) {
 	}
 }
 
+func TestABatchWithAKeyCannotPushOutTheRecordsOfKeys(t *testing.T) {
+	f := start(t, wire.Private)
+	indented := "[" + strings.Repeat("{\n},", keyedLinesMax) + "{\n}]"
+	refused := f.As("writer").With(keyHeader, "k").Post("/batches?packed=true", indented).ExpectError(413, synod.CodeRequestBodyTooLarge)
+	wantMessage(t, refused, "one value on each line")
+	f.admin.Get("/collections" + v).ExpectBody(`{"collections":[]}`)
+}
+
 func TestEachPackMustBeCommittedButMayBeOfAnotherView(t *testing.T) {
 	step := func(id string, status synod.TxStatus, more ...app.Field) *app.Response {
 		return &app.Response{Status: 204, Header: append(more, app.Field{Name: app.TransactionHeader, Value: id}, app.Field{Name: statusHeader, Value: string(status)})}
