@@ -96,7 +96,7 @@ func newImportFlags(c *cobra.Command) *importFlags {
 	f.BoolVar(&o.follow, "follow", false, "commit the lines of a pipe as they come")
 	f.BoolVar(&o.Finished, "finished", false, "nothing will be added to the files: take a last line that has no line end")
 	f.StringVar(&o.rejects, "rejects", "", "write bad lines to this file, and import the others")
-	f.StringVar((*string)(&o.Overlap), "overlap", "", "for lines that the ledger has from another file: keep (for logs), refuse (the default), skip (the default with --follow) or append")
+	f.StringVar((*string)(&o.Overlap), "overlap", "", "for lines that the ledger has from another file: keep (for logs), refuse, skip (the default with --follow) or append. Without it, only a clear overlap is refused")
 	f.BoolVar(&o.Packed, "packed", false, "store many lines in one entry: faster and smaller, but a receipt shows the whole pack")
 	f.IntVar(&o.Lookback, "lookback", entries.LookbackDefault, "look for an overlap in this many of the collection's newest entries")
 	return o

@@ -196,7 +196,7 @@ func (f *follower) withoutOverlap(ctx context.Context, entries []sourceEntry) (_
 	if err := c.refuseLater(false, pipeHint); err != nil && f.Overlap == OverlapRefuse {
 		return nil, err
 	}
-	f.warnOfLater(c)
+	f.warnOfLater(c, f.Overlap == OverlapRefuse)
 	if f.written > 0 {
 		return entries, nil
 	}

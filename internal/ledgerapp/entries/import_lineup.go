@@ -4,6 +4,8 @@ import (
 	"context"
 	"slices"
 	"time"
+
+	"synod/internal/ledgerapp/wire"
 )
 
 // lineUp is a source for each of the first files.
@@ -78,6 +80,34 @@ func (g *rotatedLog) choose(ctx context.Context, ways []lineUp, files []*namedFi
 		}
 	}
 	return ways[len(ways)-1], nil
+}
+
+// warnOfLoneFile warns if the only file of a command may be the next one of its log, although it begins with all
+// lines of the newest source. If it has grown after different lines, nothing tells it from the same file.
+func (g *rotatedLog) warnOfLoneFile(ctx context.Context, way lineUp, files []*namedFile) error {
+	f, source := files[0], way[0]
+	doubt := ""
+	switch {
+	case source.state.Sequence > 1 && f.different(source.state) == 1:
+		doubt = "they are all equal"
+	case source.state == f.end && f.unfinished == nil && f.rejected == 0 && !f.modified.IsZero():
+		im := &importer{Ledger: g.Ledger}
+		if err := im.open(ctx, source.name); err != nil {
+			return err
+		}
+		written, err := im.lastWrite(ctx, f.collection, min(wire.PageMax, f.Lookback))
+		if err != nil {
+			return err
+		}
+		if !written.IsZero() && way.hidesChange(files, written) {
+			doubt = "the file was written after their import, and has no new line"
+		}
+	}
+	if doubt != "" {
+		f.warn("the lines up to line %d are skipped, but %s. If the log was rotated, name the rotated file before this one",
+			f.starts[source.state].line, doubt)
+	}
+	return nil
 }
 
 // hidesChange reports whether a file was changed after a time, but has no new lines.

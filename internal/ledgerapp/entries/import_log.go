@@ -256,6 +256,11 @@ func (l *Ledger) placeFiles(ctx context.Context, all []*importFile, o *ImportOpt
 	if err != nil {
 		return nil, err
 	}
+	if len(all) == 1 && len(way) == 1 {
+		if err := g.warnOfLoneFile(ctx, way, files); err != nil {
+			return nil, err
+		}
+	}
 	clear(taken)
 	for _, source := range way {
 		taken[source.name] = true
@@ -301,6 +306,6 @@ func (r *resumption) warnOfEqualLines(ctx context.Context) error {
 		return err
 	}
 	r.file.warnOfHead(c.head)
-	r.file.warnOfLater(c)
+	r.file.warnOfLater(c, false)
 	return nil
 }

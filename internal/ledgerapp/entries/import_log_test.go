@@ -43,7 +43,10 @@ func numbers(from, to int) (text string) {
 func TestWhichLinesAnImportStores(t *testing.T) {
 	m := newMockLedger(t)
 	ann, bob := m.user("ann"), m.user("bob")
-	long := numbers(1, innerRunMax)
+	long, many, scattered := numbers(1, innerRunMax), numbers(1, 30), ""
+	for n := range runMax {
+		scattered += strings.Repeat(" x", 10) + numbers(n+1, n+1)
+	}
 	// A run is "OVERLAP: FILE | FILE", with a word for each line. It is Bob's if it begins with "bob ".
 	for name, c := range map[string]struct {
 		runs          []string
@@ -70,7 +73,16 @@ func TestWhichLinesAnImportStores(t *testing.T) {
 		"any order warns":          {[]string{": a b c d", ": x d y b"}, "a b c d x d y b", "2 lines from line 2 on"},
 		"skip in any order":        {[]string{": a b c", "skip: x c y y a a"}, "a b c x y y a", "2 lines skipped"},
 		"skip resumes":             {[]string{": a b c", "skip: x c y y a a", "skip: x c y y a a y z", "skip: x c y y a a y z"}, "a b c x y y a y z", ""},
-		"skip must be given again": {[]string{": a b c", "skip: x c", ": x c"}, "a b c x", "--overlap skip before"},
+		"skip must be given again": {[]string{": a b c", "skip: x c a", ": x c a"}, "a b c x", "--overlap skip before"},
+		"skip the newest first":    {[]string{": c b a", "skip:" + many + "c b"}, "c b a" + many, "2 lines skipped"},
+		"skip the newest again":    {[]string{": c b a", "skip: e d c b", "skip:" + many + "e d"}, "c b a e d" + many, "2 lines skipped"},
+		"skip scattered rows":      {[]string{":" + many, "skip:" + scattered}, many + strings.Repeat(" x", 10*runMax), "16 lines skipped"},
+		"skip keeps an equal line": {[]string{": a h b h", "skip: x a h"}, "a h b h x a h", "1 line from line 2 on"},
+		"skip keeps a new event":   {[]string{": a b c", "skip: b c x a"}, "a b c x a", "1 line from line 4 on"},
+		"skip keeps a few of many": {[]string{": a b c", "skip: x b" + many + "a"}, "a b c x b" + many + "a", "2 lines from line 2 on"},
+		"skip keeps a stack trace": {[]string{": a t u", "skip: x y z t u"}, "a t u x y z t u", "lines 4 to 5"},
+		"keep warns of a lone one": {[]string{"keep: a a", "keep: a a a"}, "a a a", "name the rotated file"},
+		"keep grows quietly":       {[]string{"keep: a", "keep: a b", "keep: a b", "keep: a b a"}, "a b a", ""},
 	} {
 		for _, packed := range [][2]bool{{false, true}, {true, false}} {
 			var u *mockUser
@@ -91,6 +103,31 @@ func TestWhichLinesAnImportStores(t *testing.T) {
 			if !slices.Equal(got, strings.Fields(c.want)) || !strings.Contains(u.warnings, c.warning) || (c.warning == "" && u.warnings != "") {
 				t.Errorf("%s, packed %v: got %.80q with %q", name, packed, strings.Join(got, " "), u.warnings)
 			}
+		}
+	}
+}
+
+func TestLoneFileThatWasWrittenAgainGetsAWarning(t *testing.T) {
+	u := newMockLedger(t).user("ann").in("c")
+	first := u.tick()
+	for _, c := range []struct {
+		text             string
+		written, doubted bool
+	}{
+		{"a\nb\n", false, false},
+		{"a\nb\n", false, false},
+		{"a\nb\nhalf", true, false},
+		{"a\nb\n", true, true},
+		{"a\nb\nc\n", true, false},
+	} {
+		modified := first
+		if c.written {
+			modified = u.tick()
+		}
+		u.warnings = ""
+		testkit.NoError(t, u.run(ImportOptions{Overlap: OverlapKeep}, 0, fileWith("log", []byte(c.text), modified)))
+		if strings.Contains(u.warnings, "name the rotated file") != c.doubted {
+			t.Errorf("%+v: got %q", c, u.warnings)
 		}
 	}
 }

@@ -285,6 +285,16 @@ func (c *comparison) describeLater() string {
 	return fmt.Sprintf("%s from line %d on", words.Counted(c.later, "line"), c.laterLine)
 }
 
+// isShuffled reports whether the rare entries after the head are an overlap in another order. One run may be a stack
+// trace, and a few among many fresh entries may be a coincidence.
+func (c *comparison) isShuffled(fresh uint64) bool {
+	oneIn := uint64(10)
+	if c.later >= runMax {
+		oneIn = 100
+	}
+	return c.later > c.inner.rare && uint64(c.later)*oneIn >= fresh //nolint:gosec // it is a count
+}
+
 // refuseLater is for a user who has chosen OverlapRefuse: two rare entries are then an overlap, in any order.
 func (c *comparison) refuseLater(banner bool, advice string) error {
 	rare := c.all.rare
@@ -349,11 +359,12 @@ func (in *input) warnOfHead(head run) {
 }
 
 // warnOfLater names the entries after the head that are written again, unless they are likely to be a coincidence.
-func (in *input) warnOfLater(c *comparison) {
+// With single, it names even one.
+func (in *input) warnOfLater(c *comparison, single bool) {
 	switch {
 	case c.inner.rare > 1 || c.inner.length >= runMax:
 		in.warn(repetition, c.inner)
-	case c.later > 1 || (c.later == 1 && in.Overlap == OverlapRefuse):
+	case c.later > 1 || (c.later == 1 && single):
 		in.warn(repetition, c.describeLater())
 	}
 }

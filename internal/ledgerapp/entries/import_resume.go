@@ -210,7 +210,11 @@ func (r *resumption) compare(ctx context.Context) error {
 		r.known = f.end.Sequence
 		return nil
 	}
-	if rest.anywhere.committed.Sequence > 0 || (f.Overlap == OverlapSkip && c.later > 0) {
+	overlaps, err := r.skipsLater(ctx, c)
+	if err != nil {
+		return err
+	}
+	if overlaps || rest.anywhere.committed.Sequence > 0 {
 		return r.skipAnywhere(c, rest)
 	}
 	skips, err := rule.skipsHead(c.head)
@@ -221,7 +225,7 @@ func (r *resumption) compare(ctx context.Context) error {
 		err = c.refuseLater(banner, overlapHint)
 	}
 	if err == nil {
-		f.warnOfLater(c)
+		f.warnOfLater(c, f.Overlap != "")
 	}
 	switch {
 	case err != nil:
@@ -242,6 +246,36 @@ func (r *resumption) compare(ctx context.Context) error {
 // of a command, which are likely to be those of a rotated log, unless the user has chosen a rule.
 func (r *resumption) sure() bool {
 	return r.file.strict() || (r.file.Overlap == "" && len(r.before) > 0)
+}
+
+// skipsLater reports whether OverlapSkip applies to entries after the head. Equal text alone does not show
+// an overlap there, since a new event can equal an old one.
+func (r *resumption) skipsLater(ctx context.Context, c *comparison) (bool, error) {
+	if r.file.Overlap != OverlapSkip || c.later < 2 {
+		return false, nil
+	}
+	err := r.checkInner(ctx, c.inner)
+	if errors.As(err, new(overlapError)) || c.isShuffled(r.file.end.Sequence-r.known) {
+		return true, nil
+	}
+	if err != nil || c.last.rare < 2 {
+		return false, err
+	}
+	// A download with its newest row first ends with the start of the one before it.
+	earlier, err := r.sourceFrom(ctx, c.last.first)
+	if err != nil || earlier.committed.Sequence > 0 {
+		return err == nil, err
+	}
+	rest, err := earlier.openRemainder(ctx)
+	return rest.anywhere.committed.Sequence > 0, err
+}
+
+// sourceFrom opens the source of a file that begins with an entry.
+func (r *resumption) sourceFrom(ctx context.Context, first sourceEntry) (*importer, error) {
+	first.after = wire.Source{}.After(first.Entry)
+	other := &importer{Ledger: r.Ledger}
+	err := other.open(ctx, sourceName(r.file.Source, first))
+	return other, err
 }
 
 // skipAnywhere leaves out each entry for which the window has an equal one. A later run finds there also those
@@ -301,10 +335,8 @@ func (r *resumption) checkInner(ctx context.Context, inner run) error {
 	if inner.rare < 2 {
 		return nil
 	}
-	first := inner.first
-	first.after = wire.Source{}.After(first.Entry)
-	other := &importer{Ledger: r.Ledger}
-	if err := other.open(ctx, sourceName(r.file.Source, first)); err != nil {
+	other, err := r.sourceFrom(ctx, inner.first)
+	if err != nil {
 		return err
 	}
 	whole := other.committed.Sequence > 1 && other.committed.Sequence <= inner.length
@@ -325,14 +357,20 @@ type remainder struct {
 	anywhere *importer // see skipAnywhere
 }
 
-// beginComparison reads the window.
-func (im *importer) beginComparison(ctx context.Context, collection string, lookback int, own sourceEntry) (remainder, *comparison, error) {
+func (im *importer) openRemainder(ctx context.Context) (remainder, error) {
 	rest := remainder{&importer{Ledger: im.Ledger}, &importer{Ledger: im.Ledger}}
 	after := im.committed.Digest + im.source
 	if err := rest.head.open(ctx, "import:"+sha256hex.Sum([]byte("after an overlap "+after))); err != nil {
-		return rest, nil, err
+		return rest, err
 	}
-	if err := rest.anywhere.open(ctx, "import:"+sha256hex.Sum([]byte("between overlaps "+after))); err != nil {
+	err := rest.anywhere.open(ctx, "import:"+sha256hex.Sum([]byte("between overlaps "+after)))
+	return rest, err
+}
+
+// beginComparison reads the window.
+func (im *importer) beginComparison(ctx context.Context, collection string, lookback int, own sourceEntry) (remainder, *comparison, error) {
+	rest, err := im.openRemainder(ctx)
+	if err != nil {
 		return rest, nil, err
 	}
 	from := im
