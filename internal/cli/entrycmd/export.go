@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -14,6 +15,8 @@ import (
 	"synod/internal/cli/command"
 	"synod/internal/ledgerapp/entries"
 )
+
+var compressedExtensions = []string{".gz", ".gzip", ".bz2", ".xz", ".zst", ".zip"}
 
 func newExport(env *command.Env) *cobra.Command {
 	c := &cobra.Command{
@@ -51,6 +54,9 @@ the pack. Such a file has no proofs, because these cover whole packs.`,
 		o.Label = exportLabel(o)
 		if strings.EqualFold(filepath.Ext(a[0]), ".csv") && !cmd.Flags().Changed("format") {
 			command.Warn(env, "%s gets JSON Lines. For CSV, pass --format csv", a[0])
+		}
+		if slices.Contains(compressedExtensions, strings.ToLower(filepath.Ext(a[0]))) {
+			command.Warn(env, "an export is not compressed, although the name %s says so. To compress it, export to - and pipe that to a program such as gzip", a[0])
 		}
 		l, err := n.connect(cmd)
 		if err != nil {

@@ -10,6 +10,7 @@ import (
 	"io"
 	"io/fs"
 	"maps"
+	"math"
 	"net/http"
 	"net/url"
 	"os"
@@ -18,6 +19,7 @@ import (
 	"synod/internal/base/hint"
 	"synod/internal/base/progress"
 	"synod/internal/base/words"
+	"synod/internal/ledgerapp/entries/logfile"
 	"synod/internal/ledgerapp/wire"
 	"synod/internal/ledgerapp/wire/manifest"
 	"synod/internal/store/filelock"
@@ -47,6 +49,9 @@ func (x *exporter) toFile(ctx context.Context, name string) error {
 		return fmt.Errorf("%s: %w", name, err)
 	}
 	defer f.Close()
+	if err := refuseCompressed(f); err != nil {
+		return fmt.Errorf("cannot continue %s: %w", name, err)
+	}
 	resume := x.resumeLines
 	if x.Complete {
 		resume = x.resumeParts
@@ -68,6 +73,15 @@ func (x *exporter) toFile(ctx context.Context, name string) error {
 	err = cmp.Or(err, f.Sync()) // also after a failure: the next run continues from these lines
 	if x.added > 0 {
 		return hint.Add(err, cmp.Or(hint.Of(err), "run the command again to resume"))
+	}
+	return err
+}
+
+// refuseCompressed fails for a gzip file. It leaves the file's position as it is.
+func refuseCompressed(f io.ReaderAt) error {
+	_, compressed, err := logfile.Unpack(io.NewSectionReader(f, 0, math.MaxInt64))
+	if compressed {
+		return hint.Add(errors.New("it is compressed with gzip"), "the file is unchanged. Decompress it with gunzip and export to the result, or export to a new file")
 	}
 	return err
 }

@@ -127,9 +127,17 @@ func (in *input) reject(p parsed) error {
 	place := fmt.Sprintf("%q %s %d", in.Source, in.end.Digest, in.badInRow)
 	added, err := in.Rejects.add(in.name, place, p.Record, p.err)
 	if added && in.rejected <= rejectsNamedMax {
-		in.warn("line %d is set aside: %s", p.Line, p.err)
+		in.warn("%s set aside: %s", linesWithVerb(p.Line, p.LastLine, "is", "are"), p.err)
 	}
 	return err
+}
+
+// linesWithVerb returns words such as "line 2 is" or "lines 2 to 4 are".
+func linesWithVerb(first, last int, singular, plural string) string {
+	if last > first {
+		return fmt.Sprintf("lines %d to %d %s", first, last, plural)
+	}
+	return fmt.Sprintf("line %d %s", first, singular)
 }
 
 // ended takes the error with which the records have ended, and returns it if it is a failure.
@@ -158,10 +166,14 @@ func (in *input) result(source string, written uint64) Imported {
 	if in.unfinished != nil {
 		r.WaitingLine = in.unfinished.Line
 		advice := ""
-		if errors.Is(in.unfinished, logfile.ErrNoLineEnd) {
+		switch {
+		case errors.Is(in.unfinished, logfile.ErrNoLineEnd):
 			advice = ". If it is whole, pass --finished"
+		case errors.Is(in.unfinished, logfile.ErrOpenQuote):
+			advice = ". If the file is whole, close the quotation mark, or pass --finished to treat all that waits as one bad row"
 		}
-		in.warn("line %d waits for the next run: %s%s", in.unfinished.Line, in.unfinished.Reason, advice)
+		lines := linesWithVerb(in.unfinished.Line, in.unfinished.LastLine, "waits", "wait")
+		in.warn("%s for the next run: %s%s", lines, in.unfinished.Reason, advice)
 	}
 	if in.exported && written > 0 {
 		in.Warn("the entries have new transaction IDs and receipts; those in the file were neither verified nor stored")

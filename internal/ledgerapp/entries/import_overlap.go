@@ -349,7 +349,7 @@ func (o overlapRule) skipsHead(head run) (bool, error) {
 	return false, nil
 }
 
-const repetition = "%s: the ledger has the same already; taken for a repetition in the log, and imported"
+const repetition = "%s: the ledger has the same already, from this log or another; taken for new, and imported"
 
 // warnOfHead names a head that is written. Even lines that a log repeats anyway can be an overlap there.
 func (in *input) warnOfHead(head run) {

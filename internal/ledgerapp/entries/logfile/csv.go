@@ -31,6 +31,9 @@ type table struct {
 // ErrRepeatedHeader is the Fault of a row that is left out, because it equals the header.
 var ErrRepeatedHeader = errors.New("it equals the header")
 
+// ErrOpenQuote is the Reason or the Fault of a row that takes all the rest of the text.
+var ErrOpenQuote = errors.New("a quotation mark is not closed")
+
 // quoting follows the quotation marks of a row. As in spreadsheets, one opens only at a cell's start.
 type quoting struct {
 	separators           string
@@ -77,16 +80,15 @@ func (t *table) row() (Record, error) {
 	if err != nil || t.blank() {
 		return Record{}, err
 	}
-	errOpen := errors.New("a quotation mark is not closed")
 	switch {
 	case q.open && !t.finished:
-		return t.unfinished(errOpen)
+		return t.unfinished(ErrOpenQuote)
 	case !ended && !t.finished:
 		return t.unfinished(ErrNoLineEnd)
 	}
 	r := t.decoded()
 	if r.Fault == nil && q.open {
-		r.Fault = errOpen
+		r.Fault = ErrOpenQuote
 	}
 	if t.keys == nil {
 		err := r.Fault

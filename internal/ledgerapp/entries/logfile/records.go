@@ -36,6 +36,7 @@ const (
 // Record is a part of a file that is not blank.
 type Record struct {
 	Line      int    // where it begins
+	LastLine  int    // the last one that is not blank
 	Text      []byte // in UTF-8
 	Raw       []byte // as in the file, but converted from UTF-16
 	Truncated bool   // Raw has only the first RecordMax bytes
@@ -48,8 +49,9 @@ type Record struct {
 
 // UnfinishedError ends a file that is still being written. All records before it are whole.
 type UnfinishedError struct {
-	Line   int
-	Reason error
+	Line     int
+	LastLine int // of the unfinished record; 0 if it is not known
+	Reason   error
 }
 
 func (e *UnfinishedError) Error() string { return fmt.Sprintf("line %d: %s", e.Line, e.Reason) }
@@ -76,7 +78,7 @@ func Records(r io.Reader, format Format, finished bool) iter.Seq2[Record, error]
 			}
 		}
 		if errors.Is(err, ErrCutOff) || errors.Is(err, errHalfCharacter) {
-			err = &UnfinishedError{s.record.Line, err}
+			err = &UnfinishedError{Line: s.record.Line, Reason: err}
 		}
 		if !errors.Is(err, io.EOF) {
 			yield(Record{}, err)
@@ -116,7 +118,14 @@ func (s *scanner) collect(cut func(part []byte) int, count func(part []byte)) (e
 		room := RecordMax - len(s.record.Raw)
 		s.record.Raw = append(s.record.Raw, part[:min(size, room)]...)
 		s.record.Truncated = s.record.Truncated || size > room
-		count(part[:used])
+		filled := len(bytes.TrimRight(part[:size], " \t\r\n"))
+		if filled > 0 {
+			count(part[:filled])
+			s.record.LastLine = s.line
+		}
+		if filled < used {
+			count(part[filled:used])
+		}
 		_, _ = s.in.Discard(used) // they are in the buffer
 	}
 	return true, nil
@@ -162,7 +171,7 @@ func (s *scanner) blank() bool {
 }
 
 func (s *scanner) unfinished(reason error) (Record, error) {
-	return Record{}, &UnfinishedError{s.record.Line, reason}
+	return Record{}, &UnfinishedError{Line: s.record.Line, LastLine: s.record.LastLine, Reason: reason}
 }
 
 // textLine ends a line only at LF, because programs also write CR within their messages.
