@@ -48,7 +48,7 @@ func (m *Migration) compareVersions(table string, was, is unittest.Table) {
 		reached++
 	}
 	if reached < is.Version {
-		m.warn("%s has no upgrade from version %d, so the new code cannot read the stored rows. Add upgrade[%[2]d]", table, reached)
+		m.warn("%s has no upgrade from version %d, so the new code cannot read rows of version %[2]d or lower. If there are any, add upgrade[%[2]d]", table, reached)
 	}
 	var removed []string
 	for _, from := range was.Upgrades {

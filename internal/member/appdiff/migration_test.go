@@ -80,7 +80,7 @@ func TestMigrationOfTablesAndJobs(t *testing.T) {
 		"warning: table d gets another key, [id] -> [lot, id]",
 		`warning: table e gets another key, "(r) => [r.id]" -> "(r) => [r.lot]"`,
 		"warning: table f is left behind",
-		"warning: table g has no upgrade from version 2",
+		"warning: table g has no upgrade from version 2, so the new code cannot read rows of version 2 or lower. If there are any, add upgrade[2]",
 		"warning: table h loses its upgrade from version 1",
 		"warning: one-time jobs are added while others are removed (fill)",
 	)

@@ -15,7 +15,8 @@ const (
 
 // FailedAdvice is for a table's job in PhaseFailed.
 const FailedAdvice = "Some rows do not pass the job's check, so it has changed no row. " +
-	"List them with the table's failures(). Then mend them, deploy corrected code, or roll back"
+	"List them with the table's failures(). Then mend them, deploy corrected code, or roll back. " +
+	"If a rollback has left rows of a newer version, deploy the newer code again"
 
 // Progress is how far a table's job has come. It is zero for other jobs, and for bundles of 0.4.0.
 type Progress struct {

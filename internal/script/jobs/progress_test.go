@@ -58,7 +58,7 @@ func TestTheFirstFailureOfACheckHasTheAdvice(t *testing.T) {
 			phase = PhaseFailed
 			m.status["table.bids"] = http.StatusInternalServerError
 		}})
-		if !strings.Contains(fmt.Sprint(err), FailedAdvice) {
+		if !strings.Contains(fmt.Sprint(err), FailedAdvice) || !strings.Contains(FailedAdvice, "deploy the newer code again") {
 			t.Errorf("got %v, want the advice", err)
 		}
 	})

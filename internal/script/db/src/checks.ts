@@ -34,20 +34,26 @@ export function exactJSON(value: unknown): string {
   return JSON.stringify(value)
 }
 
-function checkJSON(value: unknown, depth: number): void {
+function checkJSON(value: unknown, depth: number, fieldName?: string): void {
   if (typeof value === 'string' || Number.isFinite(value) || typeof value === 'boolean' || value === null) return
   if (depth === DEPTH_MAX) throw new Invalid(`A value contains itself, or has more than ${DEPTH_MAX} levels.`)
   if (Array.isArray(value)) {
-    for (const item of value) checkJSON(item, depth + 1)
+    for (const item of value) checkJSON(item, depth + 1, fieldName)
     return
   }
-  if (!isPlain(value)) {
-    throw new Invalid(`Only JSON can be stored, and ${kindOf(value)} is not JSON. Convert it to a text or a number.`)
-  }
+  if (!isPlain(value)) throw notJSON(value, fieldName)
   for (const name in value) {
     const field = value[name]
-    if (typeof field !== 'string' && field !== undefined) checkJSON(field, depth + 1)
+    if (typeof field !== 'string' && field !== undefined) checkJSON(field, depth + 1, name)
   }
+}
+
+function notJSON(value: unknown, fieldName = ''): Invalid {
+  // A field's name can be a caller's or stored text, and callers get this message.
+  const place = /^[A-Za-z_$][\w$]{0,39}$/.test(fieldName) ? ` in the field "${fieldName}"` : ''
+  const isNumber = typeof value === 'number'
+  const advice = isNumber ? 'Check how it was computed, or store null.' : 'Convert it to a text or a number.'
+  return new Invalid(`Only JSON can be stored, and ${kindOf(value)}${place} is not JSON. ${advice}`)
 }
 
 function isPlain(value: unknown): value is Record<string, unknown> {

@@ -31,6 +31,16 @@ test('a write that fails has written nothing', () => {
   expect(contents()).toEqual(before)
 })
 
+test('a value that is not JSON is named by its innermost field, if that is an identifier', () => {
+  const put = (value: unknown) => () => t.put({ id: 1, mail: 'a', n: 1, value })
+  expect(put({ price: Number.NaN })).toThrow('NaN in the field "price" is not JSON. Check how it was computed')
+  expect(put({ days: [[new Date()]] })).toThrow('Date in the field "days" is not JSON. Convert it')
+  expect(put({ ['x'.repeat(40)]: Infinity })).toThrow('Infinity in the field "xxx')
+  for (const name of ['ann@example.com', 'a\n', '4711', '', 'x'.repeat(41)]) {
+    expect(put({ [name]: Number.NaN })).toThrow('and NaN is not JSON.')
+  }
+})
+
 test('the largest sum is exact', () => {
   for (let id = 0; id < 100; id++) {
     try {
