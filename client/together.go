@@ -46,6 +46,9 @@ func (s *Service) extendTogether(ctx context.Context, l link, seen offer) error 
 	if seen.root.TxID.SeqNo <= cmp.Or(seen.since, s.known.Load().size()) {
 		return s.extend(ctx, l, seen)
 	}
+	// At a silent node, each call before this one would otherwise add the time of one attempt.
+	ctx, cancel := context.WithTimeout(ctx, l.timeout)
+	defer cancel()
 	own := queuedRoot{seen.root, l.id.fingerprint}
 	s.queue.add(own)
 	if !s.queue.isProven(own) {

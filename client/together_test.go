@@ -129,3 +129,20 @@ func TestReplayFindsRollback(t *testing.T) {
 	n.swap(old)
 	_ = wantHistory(t, s, n, before, tryWrite(t, s, IdempotencyKey("once")), Rollback)
 }
+
+// A call that waits for a silent node keeps its turn. It must cost the others only one attempt.
+func TestWaitForTheTurnEndsWithTheAttempt(t *testing.T) {
+	t.Parallel()
+	n := newMockNode(t, fakeledger.New())
+	s := n.connect(t)
+	s.known.Load().id.clients[0].timeout = 300 * time.Millisecond
+	s.queue.turn <- struct{}{}
+	release := sync.OnceFunc(func() { <-s.queue.turn })
+	n.lie("/node/root", func(w http.ResponseWriter, r *http.Request, honest *fakeledger.Ledger) {
+		if len(n.seen("/app/write")) > 0 { // the next attempt begins with a sync
+			release()
+		}
+		honest.ServeHTTP(w, r)
+	})
+	mustWrite(t, s)
+}
