@@ -319,7 +319,8 @@ export class Session {
   async #proveAll(channel: Channel, roots: SignedRoot[], attempt: Attempt): Promise<void> {
     const known = this.state.root
     const largest = roots.reduce((a, b) => (sizeOf(b) > sizeOf(a) ? b : a), known)
-    const sizes = [known, ...roots].map(sizeOf).filter(size => size < sizeOf(largest))
+    // Each size once: a further proof may be empty, and must not replace the one from the newest root.
+    const sizes = [...new Set([known, ...roots].map(sizeOf))].filter(size => size < sizeOf(largest))
     const proofs = await this.#proofs(channel, sizes, sizeOf(largest), attempt)
     if (largest !== known) {
       await this.#extend(channel, largest, { since: sizeOf(known), proof: proofs.get(sizeOf(known)) }, attempt)

@@ -99,6 +99,28 @@ test('concurrent writes share a request for their proofs, if the node can', asyn
   assert.deepEqual((await writeTogether(t, honest, asInRelease040)).errors, [])
 })
 
+test('a further proof that the node no longer has in memory is no false proof', async t => {
+  const { mock, client } = await open(t)
+  mock.lies['/app/write'] = withHeaders({ 'x-synod-consistency-proof': undefined })
+  // A write is given up while it waits for its turn. Its root stays in the queue, and a sync makes it the known one.
+  mock.lies['/node/consistency'] = inTurn(async (_, truth) => {
+    const deadline = new AbortController()
+    const { accept } = Session.prototype
+    t.mock.method(Session.prototype, 'accept', function (...values) {
+      deadline.abort()
+      return accept.apply(this, values)
+    })
+    await assert.rejects(client.write('/app/write', '', { signal: deadline.signal }))
+    t.mock.restoreAll()
+    return truth()
+  })
+  await client.write('/app/write')
+  await client.sync()
+  mock.lies['/node/consistency'] = (_, truth) => ({ body: { ...truth().body, also: [[]] } })
+  await client.write('/app/write')
+  assert.equal(client.state.root.root, mock.ledger.root().root)
+})
+
 test('shared proofs hide no write on a branch', async t => {
   for (const odd of [0, 2, 4]) {
     const { verified, errors } = await writeTogether(t, (number, truth, mock) => {
