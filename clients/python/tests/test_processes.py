@@ -204,6 +204,11 @@ class SharedStateFiles(Case):
             service.write("/app/write")
             self.assertEqual(State.parse(self.file.read_bytes()).members, members_at(want))
 
+    def test_members_stay_in_a_state_that_the_caller_has_built(self) -> None:
+        known = self.connect().state
+        built = replace(known, service_certificate=known.service_certificate + members_at(3))  # as the JSON has them
+        self.assertEqual(self.connect(state=built).state.members, members_at(3))
+
     def test_members_go_from_the_verifier_to_the_file_and_back(self) -> None:
         certificate = self.liar.identity.pem.decode()
         trusted = {"service_certificate": certificate, "members": members_at(3)}

@@ -81,6 +81,12 @@ function documentOf(bytes: Bytes): Fields {
   return parseJSON(bytes) as Fields
 }
 
+/** The verifier also reads these fields in upper case, so an object may have them only as they are spelled here. */
+function needSpelling(value: object, names: string[]): void {
+  const fold = (name: string) => name.toUpperCase().toLowerCase()
+  need(Object.keys(value).every(name => names.includes(name) || !names.map(fold).includes(fold(name))))
+}
+
 async function selfSigned(text: unknown): Promise<Certificate> {
   need(typeof text === 'string')
   const certificate = Certificate.fromPEM(text)
@@ -115,6 +121,7 @@ async function consortiumOf(policy: Bytes): Promise<Consortium> {
 
 /** Returns the present certificate of the open service whose node the peer is. */
 async function serviceOf(network: Fields, key: string, node: Certificate, now: number): Promise<Certificate> {
+  needSpelling(network, ['service_certificate', 'service_status', 'pq_service_certificate'])
   const service = await selfSigned(network.service_certificate)
   need(service.key.fingerprint === key && !node.isCA && (await node.isSignedBy(service.key)))
   need(network.service_status === 'Open' && !('pq_service_certificate' in network))
@@ -156,6 +163,8 @@ async function needSameMembers(get: Get, file: Consortium): Promise<void> {
   const { value } = fieldsOf(await json(get, '/gov/service/members?api-version=2024-07-01'), ['value'])
   const [signers, holders]: string[][] = [[], []]
   for (const member of listOf(value, Infinity) as Listed[]) {
+    needSpelling(member, ['certificate', 'memberData', 'keeper', 'publicEncryptionKey', 'recoveryRole'])
+    needSpelling(member.keeper ?? {}, ['key', 'revoked'])
     const key = Certificate.fromPEM(member.certificate).key.fingerprint
     const isOperator = member.memberData?.is_operator ?? false
     need(typeof isOperator === 'boolean' && !member.keeper?.revoked)
@@ -166,13 +175,18 @@ async function needSameMembers(get: Get, file: Consortium): Promise<void> {
     holders.push(`${key} ${member.recoveryRole} ${hex(sha256(der))}\n`)
   }
   need(signers.sort().join() === file.signers.sort().join())
-  const { configuration } = await json(get, '/gov/service/info?api-version=2024-07-01')
-  const threshold = (configuration as Fields).recoveryThreshold
+  const info = await json(get, '/gov/service/info?api-version=2024-07-01')
+  const configuration = info.configuration as Fields
+  needSpelling(info, ['configuration'])
+  needSpelling(configuration, ['recoveryThreshold'])
+  const threshold = configuration.recoveryThreshold
+  need(typeof threshold === 'number')
   need(hex(sha256(utf8(`${threshold}\n${holders.sort().join('')}`))) === file.shareholders)
 }
 
 async function rootAfter(get: Get, floor: SignedRoot, serviceCertificate: Certificate): Promise<SignedRoot> {
   const newest = await json(get, `/node/root?since=${sizeOf(floor)}`)
+  needSpelling(newest, ['root', 'proof'])
   const root = await verifyRoot(parseRoot(newest.root), { serviceCertificate })
   need(sizeOf(root) >= sizeOf(floor))
   verifyConsistency(floor, root, parseProof(newest.proof ?? []))

@@ -57,7 +57,8 @@ class Client:
         trust = await runtime.offload(_read_trust, service_certificate, policy)
         known, file = await runtime.offload(_read_state, state)
         if known and known.root:
-            State.parse(known.to_json())  # verifies the root of a state that the caller has built
+            # The caller may have built it. This verifies its root, and finds members that follow its certificate.
+            known = State.parse(known.to_json())
         own = auth if isinstance(auth, ClientCertificate) else None
         client = cls(Session(runtime, nodes, trust, own, History(runtime, known, file)), auth, timeout)
         try:

@@ -6,6 +6,7 @@ internal/trust/testdata/unchanged.json holds both to that.
 """
 
 import base64
+import json
 import re
 from collections.abc import Awaitable, Callable
 from datetime import datetime, timedelta
@@ -66,7 +67,15 @@ async def _json(get: _Get, path: str) -> dict[str, Any]:
 
 def _document(data: bytes) -> dict[str, Any]:
     _need(data.startswith(b"{"))  # no byte-order mark
-    return _parse.document(data)
+    found = _parse.document(data)
+    json.dumps(found, allow_nan=False)  # Python reads NaN, and the verifier refuses it
+    return found
+
+
+def _need_spelling(found: dict[str, Any], *names: str) -> None:
+    """The verifier also reads these fields in upper case, so an object may have them only as they are spelled here."""
+    folded = {name.casefold() for name in names}
+    _need(all(name in names or name.casefold() not in folded for name in found))
 
 
 def _self_signed(text: str) -> x509.Certificate:
@@ -96,6 +105,7 @@ def _consortium(policy: bytes) -> dict[str, Any]:
 
 def _service(network: dict[str, Any], key: str, peer: x509.Certificate, now: datetime) -> str:
     """Returns the present certificate of the open service whose node the peer is."""
+    _need_spelling(network, "service_certificate", "service_status", "pq_service_certificate")
     service = _self_signed(_parse.field(network, "service_certificate", str))
     _need(_x509.fingerprint(service) == key and _x509.is_node_of(peer, service))
     _need(network.get("service_status") == "Open" and "pq_service_certificate" not in network)
@@ -130,6 +140,8 @@ async def _need_same_members(get: _Get, file: dict[str, Any]) -> None:
         member = _parse.typed(item, dict, "a member")
         key = _x509.fingerprint(_x509.load(_parse.field(member, "certificate", str)))
         keeper, data = _parse.optional(member, "keeper", dict) or {}, _parse.optional(member, "memberData", dict) or {}
+        _need_spelling(member, "certificate", "memberData", "keeper", "publicEncryptionKey", "recoveryRole")
+        _need_spelling(keeper, "key", "revoked")
         _need(not keeper.get("revoked"))
         if not _parse.optional(data, "is_operator", bool):
             signers.append((key, _parse.optional(keeper, "key", str) or ""))
@@ -139,12 +151,16 @@ async def _need_same_members(get: _Get, file: dict[str, Any]) -> None:
             holders.append(f"{key} {_parse.field(member, 'recoveryRole', str)} {sha256(der).hexdigest()}\n")
     _need(sorted(signers) == sorted((member["key"], member.get("keeper", "")) for member in file["members"]))
     info = await _json(get, "/gov/service/info?api-version=2024-07-01")
-    threshold = _parse.field(_parse.field(info, "configuration", dict), "recoveryThreshold", int)
+    configuration = _parse.field(info, "configuration", dict)
+    _need_spelling(info, "configuration")
+    _need_spelling(configuration, "recoveryThreshold")
+    threshold = _parse.field(configuration, "recoveryThreshold", int)
     _need(sha256(f"{threshold}\n{''.join(sorted(holders))}".encode()).hexdigest() == file["shareholders"])
 
 
 async def _root_after(get: _Get, floor: SignedRoot, service: str) -> SignedRoot:
     newest = await _json(get, f"/node/root?since={floor.size}")
+    _need_spelling(newest, "root", "proof")
     root = SignedRoot.from_dict(newest.get("root"))
     root.verify(service)
     _need(root.size >= floor.size)
