@@ -100,8 +100,9 @@ function Code({ n, origin, trustFile }: { n: api.Network; origin: string; trustF
               <Link href={`/networks/${n.name}/proposals/new?action=set_ledger_user`}>propose a role for it</Link>.
             </li>
             <li>
-              The <Link href="/docs/ledger/administer#connect-the-sdks-of-azure">SDKs of Azure Confidential Ledger</Link> work too, and so does the{' '}
-              <Link href="/docs/ledger/start">command line</Link>.
+              The{' '}
+              <Link href="/docs/ledger/administer#connect-the-sdks-of-azure">SDKs of Azure Confidential Ledger</Link>{' '}
+              work too, and so does the <Link href="/docs/ledger/start">command line</Link>.
             </li>
           </>
         )}
