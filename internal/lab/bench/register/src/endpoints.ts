@@ -7,7 +7,6 @@ export interface Head {
   bank: string
   debtor: string
   due: string
-  month: string
 }
 
 interface Request {
@@ -22,8 +21,7 @@ function headOf(number: number): Head {
   const day = (Math.floor(number / 4) * 7919) % (24 * 28)
   const month = Math.floor(day / 28)
   const due = `${2030 + Math.floor(month / 12)}-${twoDigits((month % 12) + 1)}-${twoDigits((day % 28) + 1)}`
-  const parties = { seller: `seller${number % 997}`, bank: `bank${number % 4}`, debtor: `debtor${number % 5003}` }
-  return { ...parties, number, due, month: due.slice(0, 7) }
+  return { seller: `seller${number % 997}`, number, bank: `bank${number % 4}`, debtor: `debtor${number % 5003}`, due }
 }
 
 export function endpoints<Row>(invoices: Table<Row, Row, string, string>, make: (head: Head, cents: number) => Row) {

@@ -4,7 +4,7 @@ import { endpoints, type Head } from './endpoints'
 const invoices = table<Head & { cents: number }>('invoices', {
   key: ['seller', 'number'],
   indexes: { due: ['bank', 'due'] },
-  sums: { monthly: { by: ['month'], of: 'cents' } },
+  sums: { monthly: { by: i => [i.due.slice(0, 7)], of: 'cents' } },
 })
 
 export const { write, page, monthly, scan } = endpoints(invoices, (head, cents) => ({ ...head, cents }))

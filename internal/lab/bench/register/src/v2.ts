@@ -5,7 +5,7 @@ import { endpoints, type Head } from './endpoints'
 const invoices = table<Head & { amount: { minor: number } }>('invoices', {
   key: ['seller', 'number'],
   indexes: { due: ['bank', 'due'], debtor: ['debtor'] },
-  sums: { monthly: { by: ['month'], of: 'amount.minor' } },
+  sums: { monthly: { by: i => [i.due.slice(0, 7)], of: 'amount.minor' } },
   version: 2,
   upgrade: { 1: ({ cents, ...head }: Head & { cents: number }) => ({ ...head, amount: { minor: cents } }) },
 })
