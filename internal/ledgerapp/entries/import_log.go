@@ -34,7 +34,7 @@ const (
 	originMixed     origin = "mixed"
 )
 
-func originOf(files []*namedFile) origin {
+func findOrigin(files []*namedFile) origin {
 	found := originNew
 	for i, f := range files {
 		switch {
@@ -250,7 +250,7 @@ func (l *Ledger) placeFiles(ctx context.Context, all []*importFile, o *ImportOpt
 		files = append(files, f)
 	}
 	if g.count == 0 {
-		g.origin = originOf(files)
+		g.origin = findOrigin(files)
 	}
 	way, err := g.choose(ctx, g.lineUps(files), files)
 	if err != nil {
