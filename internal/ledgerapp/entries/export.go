@@ -103,7 +103,7 @@ func (x *exporter) wrote(ctx context.Context, entries int) {
 }
 
 // originOf returns the origin of an export that begins with a row. It fails if the ledger lacks that row.
-func (x *exporter) findOrigin(ctx context.Context, row exportedRow) (*wire.Origin, error) {
+func (x *exporter) originOf(ctx context.Context, row exportedRow) (*wire.Origin, error) {
 	r := row.Record
 	r.Proof = wire.Proof{TransactionID: r.TransactionID}
 	if row.Line > 0 {
@@ -181,7 +181,7 @@ func (x *exporter) writeRows(ctx context.Context, out io.Writer, page []wire.Ent
 func (x *exporter) line(ctx context.Context, e Row, first bool) (_ []byte, err error) {
 	r := wire.Record{CollectionID: &e.CollectionID, Contents: &e.Contents, Tags: e.Tags, Proof: wire.Proof{TransactionID: e.TransactionID}}
 	if first {
-		r.Export, err = x.findOrigin(ctx, exportedRow{r, e.InPack})
+		r.Export, err = x.originOf(ctx, exportedRow{r, e.InPack})
 	}
 	if err == nil && x.Receipts {
 		_, err = x.Prove(ctx, &r)

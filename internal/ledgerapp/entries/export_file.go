@@ -255,7 +255,7 @@ func (x *exporter) checkLine(ctx context.Context, text []byte) (synod.TxID, erro
 	if r.Export != nil && r.Export.Query != x.Label {
 		return id, hint.Add(fmt.Errorf("it was exported with %s, not with %s", cmp.Or(r.Export.Query, "no options"), cmp.Or(x.Label, "no options")), sameOptions)
 	}
-	now, err := x.findOrigin(ctx, r)
+	now, err := x.originOf(ctx, r)
 	otherLedger := err == nil && r.Export != nil && *r.Export != *now
 	missing := refusal(err).Status == http.StatusNotFound || errors.Is(err, errNoEntry)
 	if otherLedger || missing || errors.As(err, new(*report.UnverifiedError)) {
