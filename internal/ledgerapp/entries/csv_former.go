@@ -87,8 +87,8 @@ func (l *Ledger) findFormerPart(ctx context.Context, in io.Reader, o *ImportOpti
 		}
 		at.last, at.end = e, at.end.After(e)
 		if at.end.Sequence <= names {
-			im := &importer{Ledger: l}
-			if err := im.open(ctx, sourceName(o.Source, sourceEntry{Entry: e, after: at.end})); err != nil {
+			im, err := l.openSource(ctx, sourceName(o.Source, sourceEntry{Entry: e, after: at.end}))
+			if err != nil {
 				return part, err
 			}
 			if im.committed.Sequence == 0 {

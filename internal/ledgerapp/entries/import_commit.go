@@ -33,6 +33,13 @@ func (im *importer) open(ctx context.Context, source string) error {
 	return im.refresh(ctx)
 }
 
+// openSource returns a new importer that has read the committed state of a source.
+func (l *Ledger) openSource(ctx context.Context, source string) (*importer, error) {
+	im := &importer{Ledger: l}
+	err := im.open(ctx, source)
+	return im, err
+}
+
 // refresh waits until all that the source has is committed.
 func (im *importer) refresh(ctx context.Context) error {
 	var state wire.Source

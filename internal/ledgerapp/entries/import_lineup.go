@@ -64,8 +64,8 @@ func (g *rotatedLog) choose(ctx context.Context, ways []lineUp, files []*namedFi
 	if len(ways) == 1 {
 		return longest, nil
 	}
-	im := &importer{Ledger: g.Ledger}
-	if err := im.open(ctx, longest[0].name); err != nil {
+	im, err := g.openSource(ctx, longest[0].name)
+	if err != nil {
 		return nil, err
 	}
 	written, err := im.lastWrite(ctx, files[0].collection, files[0].Lookback)
@@ -91,8 +91,8 @@ func (g *rotatedLog) warnOfLoneFile(ctx context.Context, way lineUp, files []*na
 	case source.state.Sequence > 1 && f.different(source.state) == 1:
 		doubt = "they are all equal"
 	case source.state == f.end && f.unfinished == nil && f.rejected == 0 && !f.modified.IsZero():
-		im := &importer{Ledger: g.Ledger}
-		if err := im.open(ctx, source.name); err != nil {
+		im, err := g.openSource(ctx, source.name)
+		if err != nil {
 			return err
 		}
 		written, err := im.lastWrite(ctx, f.collection, min(wire.PageMax, f.Lookback))

@@ -105,8 +105,7 @@ func (l *Ledger) openLog(ctx context.Context, o *ImportOptions, last uint64) (*r
 }
 
 func (l *Ledger) knownFile(ctx context.Context, name string) (knownFile, error) {
-	im := &importer{Ledger: l}
-	err := im.open(ctx, name)
+	im, err := l.openSource(ctx, name)
 	return knownFile{name, im.committed}, err
 }
 
@@ -200,8 +199,8 @@ func (g *rotatedLog) describe(ctx context.Context, file *importFile, taken map[s
 		return f, nil
 	}
 	if f.Source == "" { // all users share these names
-		im := &importer{Ledger: g.Ledger}
-		if err := im.open(ctx, earlier.name); err != nil {
+		im, err := g.openSource(ctx, earlier.name)
+		if err != nil {
 			return nil, err
 		}
 		by, err := im.writerOf(ctx, f.starts[earlier.state].Entry, f.Lookback)
@@ -293,8 +292,8 @@ func (r *resumption) warnOfEqualLines(ctx context.Context) error {
 		return nil
 	}
 	// This is a second reader, since the source must stay as it was when the files were placed.
-	now := &importer{Ledger: r.Ledger}
-	if err := now.open(ctx, r.source); err != nil {
+	now, err := r.openSource(ctx, r.source)
+	if err != nil {
 		return err
 	}
 	w, err := now.window(ctx, r.file.collection, r.file.Lookback, r.last)

@@ -273,9 +273,7 @@ func (r *resumption) skipsLater(ctx context.Context, c *comparison) (bool, error
 // sourceFrom opens the source of a file that begins with an entry.
 func (r *resumption) sourceFrom(ctx context.Context, first sourceEntry) (*importer, error) {
 	first.after = wire.Source{}.After(first.Entry)
-	other := &importer{Ledger: r.Ledger}
-	err := other.open(ctx, sourceName(r.file.Source, first))
-	return other, err
+	return r.openSource(ctx, sourceName(r.file.Source, first))
 }
 
 // skipAnywhere leaves out each entry for which the window has an equal one. A later run finds there also those
