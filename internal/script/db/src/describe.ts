@@ -14,7 +14,6 @@ export function describe() {
       version: table.version,
       upgrades: Object.keys(table.upgrade).map(Number),
       textKey: table.layout === textKeys,
-      plain: table.plain,
       key: shown(table.key),
       views: table.views.map(({ id, unique, selectors }) => ({ id, unique, selectors: selectors.map(shown) })),
     })),

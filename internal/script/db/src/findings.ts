@@ -27,8 +27,10 @@ const futureTuples = (view: View): Hex => FUTURE_TUPLE + encodeTuple(view.id)
 const futureEntry = (view: View, tuple: Hex, key: ArrayBuffer) =>
   bytesOf(futureTuples(view) + tuple + SEPARATOR + hexOf(key))
 
-export function noteFutureTuple(table: Definition, view: View, tuple: Hex, key: ArrayBuffer): void {
+/** Returns about how many bytes it has written. */
+export function noteFutureTuple(table: Definition, view: View, tuple: Hex, key: ArrayBuffer): number {
   table.findings.set(futureEntry(view, tuple, key), key)
+  return tuple.length / 2 + 2 * key.byteLength
 }
 
 /** Call it when a row was replaced or deleted. Else each search for its tuple would read all mended duplicates. */

@@ -134,8 +134,7 @@ class Step {
       if (!progress.stale.includes(view.id)) progress.stale.push(view.id)
       if (!view.unique) continue
       for (const tuple of (plan.shares[view.id] as IndexShare | undefined) ?? []) {
-        noteFutureTuple(table, view, tuple, key)
-        bytes += tuple.length / 2 + 2 * key.byteLength
+        bytes += noteFutureTuple(table, view, tuple, key)
       }
     }
     return { ...verdict, bytes }
@@ -148,8 +147,7 @@ class Step {
     for (const view of table.views) {
       if (!view.unique || state.views[view.id].status !== 'building') continue
       for (const tuple of tuplesOf(table, view, key, stored)) {
-        noteFutureTuple(table, view, tuple, key)
-        bytes += tuple.length / 2 + 2 * key.byteLength
+        bytes += noteFutureTuple(table, view, tuple, key)
         const other = otherHolder(table, view, tuple, hexOf(key))
         if (!other) continue
         noteFault(table, DUPLICATE, key)
