@@ -26,12 +26,14 @@ try {
   await page.goto(address)
   await page.getByRole('main').getByRole('link', { name: network, exact: true }).first().click()
   await page.getByText('This network has virtual nodes').waitFor()
+  await page.getByText('Code for a client').click()
   for (const name of ['service_cert.pem', 'trust.json']) await save(name, () => page.getByRole('button', { name: `Download ${name}` }).click())
   const virtual = await copy('PUT /notes/{id}')
   await check(s, 'connect')
 
   await page.route('**/gov/service/nodes?*', route => route.fulfill({ json: { value: [{ status: 'Trusted', quoteInfo: { format: 'AMD_SEV_SNP_v1' } }] } }))
   await page.reload()
+  await page.getByText('Code for a client').click()
   const confidential = await copy('GET /who')
   for (const name of ['policy.json', 'other.json']) await save(`trust-${name}`, () => page.getByLabel('Choose policy.json').setInputFiles(join(dir, name)))
   await page.getByLabel('The snippet', { exact: true }).evaluate(code => {

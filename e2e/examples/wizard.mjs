@@ -60,13 +60,13 @@ const users = async at => (await read(`${at}/gov/service/users?api-version=2024-
 
 // takePart makes the founder a real bank, which submits a file.
 async function takePart() {
-  const done = checklist.getByRole('listitem').filter({ hasText: 'Take part yourself: done' })
+  const step = checklist.getByRole('listitem').filter({ hasText: 'Take part yourself' })
   const before = alice.steps
   const [tab] = await Promise.all([alice.context.waitForEvent('page'), link('Open the application', checklist).click()])
   await tab.getByLabel('Name for a new key').fill('alice')
   await button('Create key', tab).click()
   const [file] = await Promise.all([tab.waitForEvent('download'), button('Download certificate', tab).click()])
-  assert.equal(await done.count(), 0)
+  assert.equal(await step.count(), 1)
   await button('admit it as a bank').click()
   await page.getByRole('group', { name: 'Add a user' }).locator('input[type=file]').setInputFiles(await file.path())
   await alice.sees('alice, valid until') // the end of the preview, which moves the button
@@ -74,7 +74,8 @@ async function takePart() {
   await pass('Propose')
   assert.ok(alice.steps - before <= 8, `${alice.steps - before} steps to take part, want at most 8`)
   await alice.go('Overview')
-  await done.waitFor()
+  await checklist.waitFor()
+  await step.waitFor({ state: 'detached' })
   await tab.reload()
   await tab.getByText('0 of 4 spent').waitFor()
   await tab.getByLabel('File', { exact: true }).setInputFiles(join(import.meta.dirname, '../../examples/shared-risk/samples/exposures.csv'))
@@ -107,10 +108,10 @@ async function sharedRisk() {
   assert.equal(await page.getByText('is not in the charter').count(), 0)
 
   await button('Dismiss').click()
-  await heading('Get started').waitFor({ state: 'detached' })
+  await heading('First steps').waitFor({ state: 'detached' })
   await page.reload()
   assert.equal(await table('Sum by sector').innerText(), sums)
-  assert.equal(await heading('Get started').count(), 0)
+  assert.equal(await heading('First steps').count(), 0)
   assert.equal(await openApplication('You act for', page), at)
   await pass('Remove sample data')
   await heading('Sample data').waitFor({ state: 'detached' })
@@ -125,10 +126,11 @@ async function fourEyes() {
   await page.getByRole('radio', { name: /^Your own/ }).check()
   await page.getByText('With your own constitution, choose “None yet” as the application').waitFor()
   assert.ok(await button('Create network').isDisabled())
-  await page.getByRole('radio', { name: /^Default/ }).check()
+  await page.getByRole('radio', { name: /^Managed/ }).check()
   await create()
   const overview = page.url()
   const at = await openApplication('Name for a new key')
+  await page.getByText('Code for a client').click()
   await save('service_cert.pem')
   const bob = (...args) => run('synod', ...args, '--as', 'bob', '--url', at, '--service-cert', 'service_cert.pem')
   const waiting = link('See the votes').and(page.locator('.button')) // the to-do list has such a link too
@@ -152,15 +154,15 @@ async function fourEyes() {
   const [system] = /sample-\w+/.exec(await table('Approval').innerText())
   const verdict = run('four-eyes-verify', '--service-cert', 'service_cert.pem', '--system', system, '--change', 'deploy version 2', 'approval.json')
   assert.match(verdict, /approved by Sample Beta, Sample Gamma/)
-  assert.doesNotMatch(await checklist.textContent(), /Take part yourself: done/) // a visit is not enough
+  assert.match(await checklist.textContent(), /Take part yourself/) // a visit is not enough
   await button('Dismiss').click()
-  await heading('Get started').waitFor({ state: 'detached' })
+  await heading('First steps').waitFor({ state: 'detached' })
   await alice.kept('sample-approval')
   await pass('Remove sample data')
   await bobAccepts()
   await heading('Sample data').waitFor({ state: 'detached' })
   assert.deepEqual([await users(at), await read(`${at}/app/policies`)], [[], { policies: [] }])
-  assert.equal(await heading('Get started').count(), 0)
+  assert.equal(await heading('First steps').count(), 0)
 }
 
 // registry loses its connection after the first entry.

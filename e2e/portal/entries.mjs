@@ -52,10 +52,11 @@ async function found() {
   writeFileSync(join(dir, 'user0_privk.pem'), createPrivateKey({ key, passphrase }).export({ type: 'pkcs8', format: 'pem' }))
   await link('Append an entry').waitFor()
   assert.equal(await link('Application').count(), 0)
-  await page.getByText('Every accepted history contains').waitFor()
+  await pinned(page, 'audit', pin => pin.trustFile?.consortium.floor && !pin.trustFile.relayed)
   // appendTwice refuses tunnels for a while, so the check of the activation has to be over.
   for (const end = Date.now() + 120e3; await page.evaluate(isUnconfirmed); ) assert.ok(Date.now() < end, 'no node has confirmed the activation')
   await pinned(page, 'audit', pin => pin.lastState)
+  await page.getByText('Code for a client').click()
   const snippet = await field('The snippet').innerText()
   await kept(me, 'ledger-overview')
   return {

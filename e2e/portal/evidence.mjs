@@ -1,4 +1,4 @@
-// Evidence is verified in the browser, by keyboard: that of a node in the trust panel, and
+// Evidence is verified in the browser, by keyboard: that of a node on the page Trust, and
 // recorded evidence of real CPUs, with and without a server. Then an outsider audits the network.
 //
 // usage: node evidence.mjs SIGN-IN-ADDRESS SYNOD DIR; SYNOD is the binary; the network bank is
@@ -10,6 +10,7 @@ import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { check, launch, look, open } from './browser.mjs'
 import { keyboard } from './keyboard.mjs'
+import { goTo } from './navigation.mjs'
 
 const [address, binary, dir] = process.argv.slice(2)
 const { origin } = new URL(address)
@@ -30,6 +31,8 @@ try {
   await page.goto(address)
   await k.enter(page.getByRole('link', { name: 'bank', exact: true }).first())
   await page.getByRole('heading', { name: 'bank', level: 1 }).waitFor()
+  await goTo(page, 'Trust', k.enter)
+  await k.enter(page.getByText('Details for auditors'))
   await k.enter(panel.getByRole('button', { name: 'Verify the evidence' }))
   await panel.getByText('Not verified: virtual evidence proves nothing about the machine or the code').waitFor()
   const first = await steps(panel)

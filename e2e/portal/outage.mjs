@@ -21,6 +21,7 @@ const panel = name => main.locator('.panel').filter({ has: page.getByRole('headi
 const sees = (text, at = main) => at.getByText(text).first().waitFor()
 const account = page.getByRole('button', { name: /^Signed in as/ })
 const OLD = /Old data from \d\d:\d\d:\d\d/
+const isOpen = () => main.getByRole('link', { name: /^Availability/ }).getByText(/%|not measured yet/).first().waitFor()
 const allCurrent = () => page.locator('.old, .bar').first().waitFor({ state: 'detached' })
 const status = () => page.evaluate(async () => {
   const r = await fetch('/portal/v1/networks/bank', { headers: { 'X-Synod-Session': localStorage.getItem('session') } })
@@ -44,7 +45,7 @@ async function found() {
   writeFileSync(join(dir, 'service_cert.pem'), serviceCertificate)
   alice = ['--as', 'alice', '--url', appUri, '--service-cert', 'service_cert.pem']
   synod('member', 'activate', ...alice)
-  await sees(/^Open$/, panel('Service'))
+  await isOpen()
   const get = { js_module: 'a.js', js_function: 'pay', mode: 'readonly', authn_policies: ['no_auth'], forwarding_required: 'never', openapi: {} }
   const module = 'export function pay() { console.log("paying"); throw new Error("no funds") }'
   for (const [name, args] of Object.entries({
@@ -100,50 +101,79 @@ async function metrics() {
   await kept(s, 'sparse-metrics')
 }
 
+// warnings counts what has the colour of a warning about old data, in the shell and in the page.
+const warnings = () => page.locator('.old, .bar').evaluateAll(all => {
+  const amber = getComputedStyle(document.querySelector('.bar')).backgroundColor
+  return all.filter(e => e.checkVisibility() && getComputedStyle(e).backgroundColor === amber).length
+})
+
 async function offline() {
-  await go('Overview')
-  await sees(/^Open$/, panel('Service'))
-  await sees(/^100 %$/)
+  await go('Trust')
   await sees('The operator can read the private data.', panel('Who can read this?'))
+  await go('Overview')
+  await sees(/^100 %$/)
+  await sees('Compare', panel('To do'))
+  await sees('Code for a client')
   s.expected.push(/ERR_INTERNET_DISCONNECTED/)
   await s.context.setOffline(true)
   await page.keyboard.press('r')
-  await sees(OLD, panel('Latest operations'))
-  await sees('Creation', panel('Latest operations'))
+  await sees(OLD)
   await sees('The present state of the network is not known')
-  assert.doesNotMatch(await main.innerText(), /Healthy|^Open$|Nothing to do|100 %/m)
+  assert.doesNotMatch(await main.innerText(), /Healthy|1 of 1 ready|Nothing to do|100 %/)
   await kept(s, 'offline')
+  await go('Trust')
+  await sees('This is unknown while', panel('Who can read this?'))
+  await main.getByText('Details for auditors').click()
+  await sees(OLD, main.locator('details'))
+  await sees('1 of 1 trusted nodes')
+  assert.equal(await warnings(), 1)
+
+  // A page whose script has not been loaded yet says so, and the others keep working.
+  s.expected.push(/dynamically imported module/)
+  await go('Ledger')
+  await main.getByRole('heading', { name: 'This page cannot be shown' }).waitFor()
+  await look(s, 'not-loaded')
+  await go('Overview')
+  await sees('The present state of the network is not known')
+  await go('Ledger')
   await s.context.setOffline(false)
+  await main.getByRole('button', { name: 'Reload' }).click()
+  await main.getByRole('heading', { name: 'Ledger', level: 1 }).waitFor()
   await allCurrent()
 }
 
+async function unfolded(name) {
+  await go(name)
+  if (name === 'Trust') await main.getByText('Details for auditors').click()
+}
+
 async function outage() {
-  const pages = { Requests: 'GET /pay', Nodes: 'elected in view', Members: 'alice', Overview: '1 of 1 trusted nodes' }
+  const pages = { Requests: 'GET /pay', Nodes: 'elected in view', Members: 'alice', Trust: '1 of 1 trusted nodes' }
   for (const [name, text] of Object.entries(pages).reverse()) {
-    await go(name)
+    await unfolded(name)
     await sees(text)
   }
   s.expected.push(/status of 50[234]/)
   const [{ pid }] = (await status()).nodes
   process.kill(pid, 'SIGSTOP') // if the only node ended, the managed service would begin a recovery at once
   await whileDown(pages).finally(() => process.kill(pid, 'SIGCONT'))
-  await sees(/^Open$/, panel('Service'))
+  await isOpen()
   await allCurrent()
 }
 
 async function whileDown(pages) {
   for (const [name, text] of Object.entries(pages)) {
-    await go(name)
+    await unfolded(name)
     await sees(text)
     await sees(OLD)
     await sees(text)
-    if (name !== 'Overview') await kept(s, `outage-${name.toLowerCase()}`)
+    await kept(s, `outage-${name.toLowerCase()}`)
   }
-  await sees(/^Down$/)
-  await sees('Not available', panel('Service'))
-  await sees(OLD, panel('Trust'))
   await sees('This is unknown while', panel('Who can read this?'))
-  assert.doesNotMatch(await main.innerText(), /Healthy|^Open$|Nothing to do|100 %/m)
+  await go('Overview')
+  await sees(/^Down$/)
+  await sees('Not available', panel('To do'))
+  assert.doesNotMatch(await main.innerText(), /Healthy|1 of 1 ready|Nothing to do|100 %/)
   await look(s, 'outage-overview')
 }
 

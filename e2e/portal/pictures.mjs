@@ -14,7 +14,7 @@ import { signIn } from './visit.mjs'
 const [dir, out, ...wanted] = process.argv.slice(2)
 mkdirSync(out, { recursive: true })
 
-const inside = 'app console requests tables metrics logs proposals members access ledger backups nodes incidents upgrades recovery settings'.split(' ')
+const inside = 'app console requests tables metrics logs proposals members access ledger trust backups nodes incidents upgrades recovery settings'.split(' ')
 // A screen is at a path, or behind a link of the page there. A still screen reads no data, so it has no states.
 const screens = [
   { name: 'networks', path: 'networks' },

@@ -89,7 +89,7 @@ try {
   await page.getByLabel('Constitution file').setInputFiles({ name: 'actions.js', mimeType: 'text/javascript', buffer: Buffer.from([0x4a, 0xf6, 0x72]) })
   await page.getByText('Line 1, column 2 is not UTF-8.').waitFor()
   assert.ok(await button('Create network').isDisabled(), 'a refused constitution is not the default')
-  await k.choose(rules, /^Default/)
+  await k.choose(rules, /^Managed/)
   await seen('wizard-options')
   const [keyFile] = await Promise.all([page.waitForEvent('download'), k.enter(button('Create network'))])
   await keyFile.saveAs(join(work, 'alice.pem'))
@@ -102,9 +102,17 @@ try {
     assert.ok(!/PRIVATE KEY/.test(body), 'no private key in any request')
   }
   await see('heading', { name: 'bank', level: 1 }).waitFor()
-  await page.getByText('Pinned when this browser created the network').waitFor()
-  await page.getByText(/of \d+ trusted nodes have a certificate signed by this identity/).waitFor()
+  await page.getByText('Code for a client').waitFor()
+  assert.deepEqual(await page.locator('main .panel h2').allInnerTexts(), ['To do', 'Connect'])
   await seen('overview')
+  await goTo(page, 'Trust', k.enter)
+  await page.getByText('Created in this browser', { exact: true }).waitFor()
+  await page.getByText('Needs the approval of 2 of alice, bob, carol').waitFor()
+  await page.getByText('The operator can read the private data.').waitFor()
+  assert.doesNotMatch(await page.getByRole('main').innerText(), /\b(activation|succession|anchor|floor|pin(ned)?|digest|charter|[0-9a-f]{64})\b/i)
+  await k.enter(page.getByText('Details for auditors'))
+  await page.getByText(/of \d+ trusted nodes have a certificate signed by this identity/).waitFor()
+  await seen('trust')
 
   // Without a dialog, each key has signed its two messages of activation, and no other.
   const unasked = requests.filter(r => r.headers()['content-type'] === 'application/cose').map(r => /state-digests\/\w+:(\w+)/.exec(r.url())?.[1])
@@ -148,11 +156,9 @@ try {
 
   // Use it.
   await k.enter(see('navigation', { name: 'Sections' }).getByRole('link', { name: 'Overview' }))
+  await page.getByText('Code for a client').waitFor()
   const app = await page.locator('dd .hash').first().textContent()
-  if (shots) {
-    await page.getByText(/certificate signed by this identity/).waitFor()
-    await picture(s, 'portal')
-  }
+  if (shots) await picture(s, 'portal')
   const call = (method, path, body) => new Promise((ok, no) => {
     const r = httpsRequest(`${app}${path}`, { method, rejectUnauthorized: false, headers: { 'content-type': 'text/plain' } }, reply => {
       let text = ''

@@ -15,7 +15,7 @@ const heading = (page, name) => page.getByRole('heading', { level: 1, name, exac
 
 export async function findEveryPage({ page }, network) {
   const sections = page.getByRole('navigation', { name: 'Sections' }).locator('> ul > li')
-  assert.equal(await sections.count(), 8)
+  assert.equal(await sections.count(), 9)
   for (const [name, at] of Object.entries(released)) {
     await goTo(page, name)
     await heading(page, name).waitFor()

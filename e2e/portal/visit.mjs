@@ -1,12 +1,13 @@
 // A signed-in visit to the service that stage.mjs keeps. With DIST=1 the pages come from portal/dist
-// instead of the binary; `npx vite build` in portal makes them in seconds. The WebAssembly modules
+// instead of the binary, and with DIST=DIR from there; `npx vite build` in portal makes them in seconds. The WebAssembly modules
 // are always the binary's.
 import { execFileSync } from 'node:child_process'
 import { readFileSync } from 'node:fs'
 import { extname, join } from 'node:path'
 import { open } from './browser.mjs'
 
-const dist = join(import.meta.dirname, '../../portal/dist')
+const { DIST = '1' } = process.env
+const dist = DIST === '1' ? join(import.meta.dirname, '../../portal/dist') : DIST
 const types = { '.html': 'text/html', '.js': 'text/javascript', '.css': 'text/css' }
 
 // signIn returns the server's origin, and a function that opens a new browser with the session.

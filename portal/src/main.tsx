@@ -8,6 +8,7 @@ import { Problem } from './api/http'
 import * as api from './api/portal'
 import { applyAppearance } from './app/appearance'
 import { stopListening, listen, queries } from './api/live'
+import { Boundary } from './app/boundary'
 import { lazyPage } from './app/lazy'
 import { keepPresses } from './app/presses'
 import { Shell } from './app/shell'
@@ -191,7 +192,9 @@ createRoot(document.getElementById('root')!).render(
   <StrictMode>
     <QueryClientProvider client={queries}>
       <Router base="/portal">
-        <App />
+        <Boundary>
+          <App />
+        </Boundary>
       </Router>
     </QueryClientProvider>
   </StrictMode>,

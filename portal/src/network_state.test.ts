@@ -2,6 +2,7 @@ import { expect, test } from 'vitest'
 import type { Member, Network } from './api/portal'
 import { nextStep, type Recovering } from './screens/recovery/next_step'
 import { attention, cannotOpen, quorumLost, stateOf } from './network/state'
+import { networkTasks } from './screens/overview/tasks'
 import { canonical } from './network/votes'
 
 const since = '2026-05-01T12:00:00Z'
@@ -49,6 +50,22 @@ test('a lost quorum is reported once, and recovery is offered unless it runs', (
     'Degraded: nodes lost',
     'Node 0 is being replaced (ended: killed by SIGKILL)',
   ])
+})
+
+test('the to-do list tells a loss of nodes, and a wait for a recovery, once', () => {
+  const actions = (n: Network, ...own: string[]) =>
+    networkTasks(
+      n,
+      own.map(kind => ({ kind, tone: 'attention', text: '' })),
+    ).map(line => line.action)
+  expect(actions(bank('QuorumLost'))).toEqual(['Recover the network'])
+  const n = bank('ServiceRecovering', 'recover')
+  n.status.nodes = []
+  n.status.conditions = [
+    { type: 'WaitingForMembers', status: 'True', severity: 'Warning', reason: 'RecoveryVote', since },
+  ]
+  expect(actions(n, 'vote')).toEqual(['Recovery', 'See the steps'])
+  expect(actions(n, 'recovery')).toEqual(['See the steps'])
 })
 
 test('a foreign node is reported until it is gone and the keys that it knows are replaced', () => {

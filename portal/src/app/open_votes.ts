@@ -1,18 +1,18 @@
 // The number beside Proposals in the side bar.
 import { useQuery } from '@tanstack/react-query'
 import type { Network } from '../api/portal'
-import { useBrowserKeys } from '../network/members'
+import { useKnownKeys } from '../network/members'
 import { quorumLost, ready } from '../network/state'
 import { openVotes, tasksQuery } from '../network/todo'
 
 // useOpenVotes counts the proposals that wait for a vote from this browser.
 export function useOpenVotes(n: Network | undefined): number {
-  const keys = useBrowserKeys()
+  const keys = useKnownKeys()
   const { data } = useQuery({
     ...tasksQuery(n?.name ?? ''),
     enabled: !!n && ready(n) > 0 && !quorumLost(n),
     retry: false,
     meta: { aside: true },
   })
-  return data ? openVotes(data, keys) : 0
+  return data && keys ? openVotes(data, keys) : 0
 }

@@ -53,6 +53,7 @@ export function sectionsOf(n?: Network): Section[] {
         { at: 'tables', name: 'Tables', icon: 'tables', doc: 'develop/console#browse-public-tables' },
       ],
     },
+    { name: 'Trust', pages: [{ at: 'trust', name: 'Trust', icon: 'verify', doc: 'security/threat-model' }] },
     {
       name: 'Monitoring',
       pages: [

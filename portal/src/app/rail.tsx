@@ -31,6 +31,8 @@ export function Rail({
   const [open, setOpen] = useState(false)
   useEffect(() => setOpen(false), [path])
   const elsewhere = places.filter(p => signedIn || p.open)
+  // Until the network is read, it is not known whether it has an application or entries.
+  const sections = sectionsOf(data).filter(s => data || s.pages[0].at !== 'app')
   const here = network ? locate(data, path)?.page : places.find(p => `${path.toLowerCase()}/`.startsWith(`${p.at}/`))
   return (
     <div className={`rail ${open ? 'open' : ''}`}>
@@ -55,9 +57,7 @@ export function Rail({
       <nav aria-label="Sections">
         <ul>
           {network && signedIn
-            ? sectionsOf(data).map(s => (
-                <SectionEntry key={s.name} section={s} network={network} data={data} at={here?.at} />
-              ))
+            ? sections.map(s => <SectionEntry key={s.name} section={s} network={network} data={data} at={here?.at} />)
             : elsewhere.map(p => (
                 <li key={p.at}>
                   <Entry place={p} href={p.at} current={p === here ? 'page' : undefined} />

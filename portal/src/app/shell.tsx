@@ -2,6 +2,7 @@ import { useQuery } from '@tanstack/react-query'
 import { useEffect, useRef, useState, type ReactNode } from 'react'
 import { useLocation } from 'wouter'
 import { Button, Dialog, dateTime } from '../ui/ui'
+import { Boundary } from './boundary'
 import { moveRow, shortcuts, useKeys } from './keys'
 import { queries, useLostAt, useOldestData } from '../api/live'
 import * as api from '../api/portal'
@@ -90,7 +91,7 @@ export function Shell({ children, signedIn, shown }: { children: ReactNode; sign
         <KeyBar />
         {signedIn && <OldDataBar />}
         <main id="main" className="page" ref={main} tabIndex={-1}>
-          {children}
+          <Boundary path={path}>{children}</Boundary>
         </main>
       </div>
       {palette && (

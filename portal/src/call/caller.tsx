@@ -53,7 +53,7 @@ export function CallerChoice({ n, caller, required }: { n: api.Network; caller: 
       <select id={id} value={key?.memberId ?? ''} onChange={e => caller.choose(e.target.value)}>
         {options(users, 'user')}
         {options(members, 'member')}
-        {!required && <option value="">No certificate</option>}
+        {!required && <option value="">{caller.loading ? 'Reading your keys…' : 'No certificate'}</option>}
       </select>
       {key && users.includes(key) && (
         <UserState key={key.memberId} n={n} user={key} forget={() => void caller.keep(key.memberId)} />
@@ -89,7 +89,7 @@ function UserState({ n, user, forget }: { n: api.Network; user: Held; forget: ()
         </Button>
       </div>
       {known.data === false && (
-        <Notice tone="attention">
+        <Notice tone="info">
           <p>Members have not added {name} as a user yet.</p>
           <div className="row">
             <Button disabled={!earlier.value} onPress={() => setDialog('propose')}>

@@ -7,13 +7,28 @@ import { makeUser } from '../commands'
 import { originOf, useEndpoints } from '../network/endpoints'
 import { isLedger } from '../network/kind'
 import type { PageProps } from '../network/page'
-import { ready } from '../network/state'
-import { Button, Check, Copyable, Drop, Loading, Mark, Panel, Segments, download, plain } from '../ui/ui'
+import { outage, ready } from '../network/state'
+import { ownTrustFile } from '../network/trust'
+import {
+  Address,
+  Facts,
+  Button,
+  Check,
+  Copyable,
+  Drop,
+  Loading,
+  Mark,
+  Panel,
+  Segments,
+  download,
+  plain,
+} from '../ui/ui'
 import { unbase64 } from '../crypto/bytes'
 import { run } from '../trust/tasks'
 import { readBase64 } from '../verify/chosen_file'
 import { firstOf, ledgerRequests, requestsOf } from './requests'
 import { snippets, trustFileName, type Language } from './snippets'
+import { useTrustFileDownload } from './trust_file'
 
 const files = { Go: 'main.go', TypeScript: 'main.mts (or main.mjs)', Python: 'main.py' }
 
@@ -23,20 +38,62 @@ async function hasVirtualNodes(network: string) {
   return nodes.some(x => x.status === 'Trusted' && x.quoteInfo?.format === 'Insecure_Virtual')
 }
 
-export function Connect({ n, trust: { pin } }: PageProps) {
+const useHasVirtualNodes = (n: api.Network) =>
+  useQuery({
+    queryKey: ['network', n.name.toLowerCase(), 'has virtual nodes'],
+    queryFn: () => hasVirtualNodes(n.name),
+    enabled: ready(n) > 0,
+  })
+
+export function Connect(p: PageProps) {
+  const { n } = p
+  const { pin } = p.trust
+  const { button, warning } = useTrustFileDownload(p)
+  const virtual = useHasVirtualNodes(n)
+  const root = useEndpoints(n).data?.['/'] as { GET?: unknown } | undefined
   const origin = originOf(n)
   if (!origin || !pin) return null
   // Only the pinned certificate: curl would trust any other in the same file.
   const save = () => download('service_cert.pem', pin.certificate)
+  const identityService = n.status.identityServiceUri || `${location.origin}/ledgerIdentity/${n.name}`
   return (
-    <Panel title="Connect" actions={<Button onPress={save}>Download service_cert.pem</Button>}>
-      <Code n={n} origin={origin} trustFile={pin.trustFile?.relayed ? undefined : pin.trustFile?.file} />
+    <Panel title="Connect" actions={button}>
+      {warning}
+      <Facts rows={[['Address', <Address value={origin} label="the address" />]]} />
+      {!!root?.GET && ready(n) > 0 && !outage(n) && (
+        <p className="muted">
+          <a href={`${origin}/app/`} target="_blank" rel="noreferrer">
+            Open the application
+          </a>
+          . Your browser will warn of the network’s certificate: for real data,{' '}
+          <Link href="/docs/develop/javascript#serve-a-web-page">serve the page yourself</Link>.
+        </p>
+      )}
+      {virtual.data && (
+        <p className="muted">
+          This network has virtual nodes, so its operator can read what you send. <Mark kind="reported" />
+        </p>
+      )}
+      <details>
+        <summary>Code for a client</summary>
+        <div className="stack">
+          <Code n={n} origin={origin} trustFile={ownTrustFile(pin)?.file} />
+          <Facts
+            rows={[
+              ['Identity service', <Address value={identityService} label="the address of the identity service" />],
+            ]}
+          />
+          <div className="row">
+            <Button onPress={save}>Download service_cert.pem</Button>
+          </div>
+        </div>
+      </details>
     </Panel>
   )
 }
 
 async function saveWithCode(trustFile: string | undefined, policy: File) {
-  if (!trustFile) throw new Error('This browser has no trust file for this network yet: see the panel Trust file.')
+  if (!trustFile) throw new Error('This browser has no trust file for this network yet: see the page Trust.')
   const file = await run('addCode', { trustFile, policy: await readBase64(policy) })
   download(trustFileName(true), unbase64(file), 'application/json')
 }
@@ -47,11 +104,7 @@ function Code({ n, origin, trustFile }: { n: api.Network; origin: string; trustF
   const [chosen, choose] = useState('')
   const [wantsPolicy, setPolicy] = useState<boolean>()
   const endpoints = useEndpoints(n)
-  const virtual = useQuery({
-    queryKey: ['network', n.name.toLowerCase(), 'has virtual nodes'],
-    queryFn: () => hasVirtualNodes(n.name),
-    enabled: ready(n) > 0,
-  })
+  const virtual = useHasVirtualNodes(n)
   const ledger = isLedger(n)
   const requests = useMemo(() => (ledger ? ledgerRequests : requestsOf(endpoints.data)), [ledger, endpoints.data])
   if (endpoints.isLoading || virtual.isLoading) return <Loading what="the endpoints" />
@@ -119,11 +172,6 @@ function Code({ n, origin, trustFile }: { n: api.Network; origin: string; trustF
           <li>
             <Link href="/docs/security/attestation#write-the-policy-file">Write policy.json</Link> from sources that you
             trust. It says which code may see your data.
-          </li>
-        )}
-        {virtual.data && (
-          <li>
-            <Mark kind="reported" /> This network has virtual nodes, so its operator can read what you send.
           </li>
         )}
       </ul>

@@ -8,30 +8,37 @@ import type { Held } from '../crypto/keys'
 import { parsePEMCertificate } from '../crypto/x509'
 import { isOperator } from '../operator'
 
-// useMembers returns the members of a network, and those keys of this browser that are theirs.
+// useMembers returns the members of a network, and those keys of this browser that are theirs. Both lists are empty
+// until loaded is set, which says nothing about them.
 export function useMembers(network: string) {
   const m = useQuery({
     queryKey: ['network', network.toLowerCase(), 'members'],
     queryFn: () => api.members(network),
     refetchInterval: 5000,
   })
-  const k = useBrowserKeys()
-  const held = k.filter(key => m.data?.some(x => x.memberId === key.memberId))
+  const keys = useKeysQuery()
+  const held = (keys.data ?? []).filter(key => m.data?.some(x => x.memberId === key.memberId))
   return {
     held,
     members: m.data ?? [],
-    loaded: !!m.data,
-    loading: m.isLoading,
-    error: m.error,
+    loaded: !!m.data && !keys.isPending,
+    loading: m.isLoading || keys.isPending,
+    error: m.error ?? keys.error,
     retry: () => void m.refetch(),
   }
 }
 
-export function useBrowserKeys(): Held[] {
+function useKeysQuery() {
   const q = useQuery({ queryKey: ['keys'], queryFn: db.keys })
   useEffect(() => db.onChange(() => void queries.invalidateQueries({ queryKey: ['keys'] })), [])
-  return q.data ?? []
+  return q
 }
+
+// useKnownKeys returns the keys of this browser, or undefined until they are read.
+export const useKnownKeys = (): Held[] | undefined => useKeysQuery().data
+
+// useBrowserKeys is for pages that say nothing about a missing key.
+export const useBrowserKeys = (): Held[] => useKnownKeys() ?? []
 
 // memberName returns a member's name from its data or its certificate, else the beginning of its ID.
 export function memberName(m: api.Member | undefined, id: string): string {

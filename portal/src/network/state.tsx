@@ -1,7 +1,8 @@
 // The state of a network in words, and the actions that it needs.
 import { Link } from 'wouter'
 import type { Condition, Network, Operation } from '../api/portal'
-import { Notice, dateTime, spaced, timeOf, type Tone } from '../ui/ui'
+import { Icon } from '../ui/icons'
+import { Glyph, Notice, dateTime, spaced, timeOf, type Tone } from '../ui/ui'
 
 export interface Attention {
   kind?: string
@@ -62,14 +63,14 @@ const tones: Record<string, Tone | undefined> = { Info: 'stopped', Warning: 'att
 
 // words are a condition's text, and the page and name of where to act.
 const words: Record<string, (c: Condition) => [text: string, to: string, action: string]> = {
-  QuorumAtRisk: c => [c.message ? 'Quorum at risk' : 'Writes stop if one more node is lost', 'nodes', 'Nodes'],
+  QuorumAtRisk: c => [c.message ? 'Writes are at risk' : 'Writes stop if one more node is lost', 'nodes', 'Nodes'],
   Degraded: () => ['Degraded', 'nodes', 'Nodes'],
   CertsValid: () => ['A certificate expires soon', 'nodes', 'Nodes'],
   Available: c => (c.severity === 'Info' ? ['Not available', '', 'Overview'] : ['Not available', 'nodes', 'Nodes']),
   WaitingForMembers: c => [
     'Waiting for members',
     ...((c.reason === 'RecoveryShares'
-      ? ['recovery?share', 'Submit your share']
+      ? ['recovery?share', 'Approve']
       : c.reason?.startsWith('Recovery')
         ? ['recovery', 'Recovery']
         : c.reason !== 'MembersToActivate'
@@ -94,7 +95,7 @@ const words: Record<string, (c: Condition) => [text: string, to: string, action:
     c.reason === 'OldNodes'
       ? ['Applications see the operator', 'upgrades', 'Upgrades']
       : ['Applications see the operator', 'members', 'Members'],
-  SuccessionMissing: () => ['Members have not signed the recovery', 'recovery', 'Recovery'],
+  SuccessionMissing: () => ['Members have not approved the recovery', 'recovery', 'Recovery'],
   SurvivesReboot: () => ['A reboot would need people', 'recovery', 'Recovery'],
   JobsFailing: () => ['A job of the application fails', 'requests', 'Requests'],
   BatchesRefused: () => ['A batch of log lines was refused', 'metrics', 'Metrics'],
@@ -223,12 +224,31 @@ export function stateOf(n: Network): [Tone, string] {
   ]
 }
 
+// These kinds of tasks only wait for somebody. Nothing is wrong, so they get no colour of a warning.
+const calm = new Set([
+  'WaitingForMembers',
+  'SuccessionMissing',
+  'activation',
+  'vote',
+  'withdrawal',
+  'rules',
+  'recovery',
+  'share',
+  'succession',
+  'members',
+  'record',
+  'compare',
+])
+
+export const TaskGlyph = ({ task }: { task: Attention }) =>
+  calm.has(task.kind ?? '') ? <Icon name="todo" className="todo" /> : <Glyph tone={task.tone} />
+
 // WaitingNotice shows the task that a network waits for, with a link to it.
 export function WaitingNotice({ n }: { n: Network }) {
   const a = attention(n).find(x => x.kind === 'WaitingForMembers')
   return a ? (
     <Notice
-      tone={a.tone}
+      tone="info"
       actions={
         <Link className="button" href={a.to!}>
           {a.action}

@@ -6,6 +6,7 @@ import { queries } from '../api/live'
 import * as db from '../crypto/db'
 import { firstCertificate } from '../crypto/pem'
 import { certificateDigest, keyFingerprint, parsePEMCertificate } from '../crypto/x509'
+import type { Followed } from '../trust/tasks'
 
 export interface Trust {
   pin?: db.Pin
@@ -18,6 +19,16 @@ const DAY = 86400e3
 
 // createdAt names the draft with the time at which this browser has created a network.
 export const createdAt = (network: string) => `created ${network.toLowerCase()}`
+
+// ownTrustFile returns the trust file, unless its members are only the word of the managed service.
+export const ownTrustFile = (pin?: db.Pin) => (pin?.trustFile?.relayed ? undefined : pin?.trustFile)
+
+// needsReview reports whether the trust file refuses the open service, or is outdated. Missing signatures of a
+// recovery are no such fault: members are asked for them.
+export function needsReview(pin?: db.Pin, state?: Pick<Followed, 'refusal' | 'unsigned'>): boolean {
+  if (state?.unsigned) return false
+  return state?.refusal ? state.refusal.reason !== 'not_open' : !!pin?.trustFile?.warnings?.length
+}
 
 // useTrust compares the identity that the managed service reports with the pin. At first
 // contact it pins the identity.

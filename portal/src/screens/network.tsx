@@ -4,6 +4,7 @@ import { Suspense } from 'react'
 import { Link, Route, Switch, useLocation } from 'wouter'
 import * as api from '../api/portal'
 import { Problem } from '../api/http'
+import { Boundary } from '../app/boundary'
 import { lazyPage } from '../app/lazy'
 import { isLedger } from '../network/kind'
 import type { PageProps } from '../network/page'
@@ -16,6 +17,7 @@ import { useTrust } from '../network/trust'
 import { IdentityChanged } from '../trust/identity_changed'
 import { Upkeep } from '../trust/upkeep'
 
+const TrustPage = lazyPage(() => import('./trust/trust'), 'TrustPage')
 const Nodes = lazyPage(() => import('./operate/nodes'), 'Nodes')
 const Members = lazyPage(() => import('./governance/members'), 'Members')
 const Proposals = lazyPage(() => import('./governance/proposals'), 'Proposals')
@@ -89,84 +91,91 @@ export function NetworkPages({ name }: { name: string }) {
       <NewKey {...p} />
       {changed && <IdentityChanged key={trust.current} {...p} />}
       <Upkeep {...p} />
-      <Switch>
-        {blocked && (
+      {/* The work above goes on when a page fails. */}
+      <Boundary path={path}>
+        <Switch>
+          {blocked && (
+            <Route>
+              <Title crumb={<Link href="/networks">Networks</Link>}>{n.name}</Title>
+              {outage(n) && <p>The managed service reports that this network is down.</p>}
+              <p className="prose">
+                This page verifies or signs for the service, so it waits until the new identity is proven. You can read
+                the <Link href={`/networks/${n.name}/logs`}>logs</Link>, nodes, incidents, metrics and backups
+                meanwhile.
+              </p>
+            </Route>
+          )}
+          <Route path={at}>
+            <Overview {...p} old={!!q.error} />
+          </Route>
+          <Route path={`${at}/trust`}>
+            <TrustPage key={n.name} {...p} old={!!q.error} />
+          </Route>
+          <Route path={`${at}/nodes`}>
+            <Nodes {...p} />
+          </Route>
+          <Route path={`${at}/members`}>
+            <Members {...p} />
+          </Route>
+          <Route path={`${at}/proposals`}>
+            <Proposals {...p} />
+          </Route>
+          <Route path={`${at}/proposals/new`}>
+            <NewProposal {...p} />
+          </Route>
+          <Route path={`${at}/proposals/:id`}>{r => <ProposalPage {...p} id={r.id} />}</Route>
+          {isLedger(n) ? (
+            <Route path={`${at}/entries`}>
+              <Entries key={n.name} {...p} />
+            </Route>
+          ) : (
+            <Route path={`${at}/app`}>
+              <AppPage {...p} />
+            </Route>
+          )}
+          <Route path={`${at}/console`}>
+            <Console key={n.name} {...p} />
+          </Route>
+          <Route path={`${at}/requests`}>
+            <Requests key={n.name} {...p} />
+          </Route>
+          <Route path={`${at}/tables`}>
+            <Tables key={n.name} {...p} />
+          </Route>
+          <Route path={`${at}/access`}>
+            <Access {...p} ledgerUsers={<LedgerUsers key={n.name} {...p} />} />
+          </Route>
+          <Route path={`${at}/ledger/:txid?`}>{r => <LedgerPage {...p} txid={r.txid} />}</Route>
+          <Route path={`${at}/metrics`}>
+            <Metrics {...p} />
+          </Route>
+          <Route path={`${at}/incidents`}>
+            <Incidents {...p} />
+          </Route>
+          <Route path={`${at}/incidents/:id`}>{r => <IncidentPage {...p} id={r.id} />}</Route>
+          <Route path={`${at}/logs`}>
+            <Logs {...p} />
+          </Route>
+          <Route path={`${at}/backups`}>
+            <Backups {...p} />
+          </Route>
+          <Route path={`${at}/upgrades`}>
+            <Upgrades {...p} />
+          </Route>
+          <Route path={`${at}/recovery`}>
+            <Recovery {...p} old={!!q.error} />
+          </Route>
+          <Route path={`${at}/settings`}>
+            <NetworkSettings {...p} />
+          </Route>
           <Route>
-            <Title crumb={<Link href="/networks">Networks</Link>}>{n.name}</Title>
-            {outage(n) && <p>The managed service reports that this network is down.</p>}
-            <p className="prose">
-              This page verifies or signs for the service, so it waits until the new identity is proven. You can read
-              the <Link href={`/networks/${n.name}/logs`}>logs</Link>, nodes, incidents, metrics and backups meanwhile.
+            <Title>Page not found</Title>
+            <p>
+              <Link href={`/networks/${n.name}`}>Back to {n.name}</Link>
             </p>
           </Route>
-        )}
-        <Route path={at}>
-          <Overview {...p} old={!!q.error} />
-        </Route>
-        <Route path={`${at}/nodes`}>
-          <Nodes {...p} />
-        </Route>
-        <Route path={`${at}/members`}>
-          <Members {...p} />
-        </Route>
-        <Route path={`${at}/proposals`}>
-          <Proposals {...p} />
-        </Route>
-        <Route path={`${at}/proposals/new`}>
-          <NewProposal {...p} />
-        </Route>
-        <Route path={`${at}/proposals/:id`}>{r => <ProposalPage {...p} id={r.id} />}</Route>
-        {isLedger(n) ? (
-          <Route path={`${at}/entries`}>
-            <Entries key={n.name} {...p} />
-          </Route>
-        ) : (
-          <Route path={`${at}/app`}>
-            <AppPage {...p} />
-          </Route>
-        )}
-        <Route path={`${at}/console`}>
-          <Console key={n.name} {...p} />
-        </Route>
-        <Route path={`${at}/requests`}>
-          <Requests key={n.name} {...p} />
-        </Route>
-        <Route path={`${at}/tables`}>
-          <Tables key={n.name} {...p} />
-        </Route>
-        <Route path={`${at}/access`}>
-          <Access {...p} ledgerUsers={<LedgerUsers key={n.name} {...p} />} />
-        </Route>
-        <Route path={`${at}/ledger/:txid?`}>{r => <LedgerPage {...p} txid={r.txid} />}</Route>
-        <Route path={`${at}/metrics`}>
-          <Metrics {...p} />
-        </Route>
-        <Route path={`${at}/incidents`}>
-          <Incidents {...p} />
-        </Route>
-        <Route path={`${at}/incidents/:id`}>{r => <IncidentPage {...p} id={r.id} />}</Route>
-        <Route path={`${at}/logs`}>
-          <Logs {...p} />
-        </Route>
-        <Route path={`${at}/backups`}>
-          <Backups {...p} />
-        </Route>
-        <Route path={`${at}/upgrades`}>
-          <Upgrades {...p} />
-        </Route>
-        <Route path={`${at}/recovery`}>
-          <Recovery {...p} old={!!q.error} />
-        </Route>
-        <Route path={`${at}/settings`}>
-          <NetworkSettings {...p} />
-        </Route>
-        <Route>
-          <Title>Page not found</Title>
-          <p>
-            <Link href={`/networks/${n.name}`}>Back to {n.name}</Link>
-          </p>
-        </Route>
-      </Switch>
+        </Switch>
+      </Boundary>
     </Suspense>
   )
 }

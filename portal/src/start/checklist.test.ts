@@ -19,11 +19,13 @@ function takesPart(example: Example, hasUsers: boolean, hasRealParty?: boolean):
   const put = (data: unknown, key: string) => client.setQueryData(['network', 'bank', key], data)
   put(Object.fromEntries(example.paths.map(path => [path, {}])), 'endpoints')
   put([], 'members')
+  client.setQueryData(['keys'], [])
   put({ status: 'Open', hasUsers }, 'first steps')
   client.setQueryData(['sample', 'bank', undefined, true], { hasRealParty })
   client.setQueryData(['checklist of bank today'], { visited: true }) // as 0.3.0 has stored it
   const shown = renderToStaticMarkup(createElement(QueryClientProvider, { client }, createElement(Checklist, page)))
-  return /Take part yourself<\/b><span[^>]*>: done/.test(shown)
+  expect(shown).toContain('Govern together')
+  return !shown.includes('Take part yourself')
 }
 
 test('taking part in four eyes needs a real user', () => {

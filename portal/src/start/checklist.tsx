@@ -1,4 +1,4 @@
-// The checklist that leads from a new network to a first result.
+// The part of the to-do list that leads from a new network to a first result.
 import { useMutation, useQuery } from '@tanstack/react-query'
 import { useEffect, useState, type ReactNode } from 'react'
 import { Link, useLocation } from 'wouter'
@@ -14,13 +14,14 @@ import { outage, ready } from '../network/state'
 import { SignDialog } from '../signing/dialog'
 import { toSign } from '../signing/message'
 import { useConfirmation } from '../trust/upkeep'
-import { Button, Glyph, Panel, ProblemView, Status } from '../ui/ui'
+import { Icon } from '../ui/icons'
+import { Button, ProblemView, Status } from '../ui/ui'
 import { isSampleUser, type Example, type Vote } from './example'
 import { fourEyes } from './four_eyes'
 import { useMarks, type Marks } from './marks'
 import { begin, useProgress } from './progress'
 import { registry } from './registry'
-import { SamplePanel } from './sample'
+import { SampleData } from './sample'
 import { sharedRisk } from './shared_risk'
 
 interface Step {
@@ -30,14 +31,18 @@ interface Step {
   action?: ReactNode
 }
 
-// useFacts returns nothing until all is known, and during a recovery.
+interface Props extends PageProps {
+  otherwise?: ReactNode // is shown once it is known that no step is left
+}
+
+// useFacts has no facts until all is known, and unless the service is open.
 function useFacts(n: api.Network, marks?: Marks) {
-  const endpoints = useEndpoints(n).data
+  const { data: endpoints, isLoading } = useEndpoints(n)
   const example = [sharedRisk, fourEyes, registry].find(e =>
     e.paths.every(path => Object.hasOwn(endpoints ?? {}, path)),
   )
-  const { members, loaded } = useMembers(n.name)
-  const service = useQuery({
+  const { members, loaded, loading } = useMembers(n.name)
+  const { data: service, isPending } = useQuery({
     queryKey: ['network', n.name.toLowerCase(), 'first steps'],
     queryFn: async () => ({
       status: (await api.node<{ service_status: string }>(n.name, 'node/network')).body.service_status,
@@ -45,39 +50,41 @@ function useFacts(n: api.Network, marks?: Marks) {
     }),
     enabled: !!marks,
     refetchInterval: q => q.state.data?.status !== 'Open' && 2000,
-  }).data
+  })
   const shared = members.filter(m => !isOperator(m)).length > 1
   const offered = !!service && !!marks && !marks.dismissed && !(shared && service.hasUsers)
   const allowedBy = offered ? example?.allowedBy : undefined
-  const described = useDescriptions(n.name, !!allowedBy).data
-  if (!endpoints || !loaded || !service || !['Opening', 'Open'].includes(service.status)) return undefined
-  if (allowedBy && !described) return undefined
-  return {
-    open: service.status === 'Open',
+  const descriptions = useDescriptions(n.name, !!allowedBy)
+  const described = descriptions.data
+  if (!endpoints || !loaded || service?.status !== 'Open' || (allowedBy && !described))
+    return { pending: isLoading || loading || isPending || descriptions.isLoading }
+  const facts = {
     offered,
     hasUsers: service.hasUsers,
     hasApp: Object.keys(endpoints).length > 0,
     shared,
     example: allowedBy?.(described!) === false ? undefined : example,
   }
+  return { facts }
 }
 
-export const Checklist = ({ n, trust }: PageProps) =>
+export const Checklist = ({ n, trust, otherwise }: Props) =>
   trust.state === 'pinned' && ready(n) > 0 && !outage(n) && !n.refused?.govern ? (
-    <FirstSteps n={n} trust={trust} />
-  ) : null
+    <FirstSteps n={n} trust={trust} otherwise={otherwise} />
+  ) : (
+    otherwise
+  )
 
-function FirstSteps({ n, trust }: PageProps) {
+function FirstSteps({ n, trust, otherwise }: Props) {
   // Sample data that came before this comparison would be reported as a difference from the charter.
   const compared = useConfirmation({ n, trust }).isFetched
   const [marks, mark] = useMarks(n)
-  const facts = useFacts(n, marks)
+  const { facts, pending } = useFacts(n, marks)
   const [vote, setVote] = useState<Vote>()
-  const { open = false, shared = false, hasApp = false, offered = false, example } = facts ?? {}
-  const progress = useProgress(n, open && marks ? example : undefined, offered)
+  const { shared = false, hasApp = false, offered = false, example } = facts ?? {}
+  const progress = useProgress(n, marks ? example : undefined, offered)
   const add = useMutation({ mutationFn: (e: Example) => begin(n, e), onSuccess: made => setVote(made) })
   const steps = [
-    openStep(open),
     ...(example
       ? [
           sampleStep(example, progress, compared, () => add.isPending || add.mutate(example)),
@@ -86,39 +93,40 @@ function FirstSteps({ n, trust }: PageProps) {
       : [isLedger(n) ? entryStep(n, !!marks?.verified) : appStep(n, hasApp)]),
     membersStep(n, shared),
   ]
-  const finished = steps.every(s => s.done)
+  const left = steps.filter(s => !s.done)
+  const finished = !left.length
+  const known = !pending && !(offered && example && progress.isPending)
   useEffect(() => {
     if (offered && finished) mark({ dismissed: true }) // or it would return when the sample data is removed
   }, [offered, finished])
   const error = add.error ?? progress.error
   return (
     <>
-      {offered && !finished && (
-        <Panel
-          title="Get started"
-          actions={
+      {known && offered && !finished && (
+        <section className="first">
+          <header>
+            <h3>First steps</h3>
             <Button kind="quiet" onPress={() => mark({ dismissed: true })}>
               Dismiss
             </Button>
-          }
-        >
+          </header>
           <ol className="steps checklist" aria-label="First steps">
-            {steps.map((s, i) => (
+            {left.map(s => (
               <li key={s.name}>
-                {s.done ? <Glyph tone="healthy" /> : <span aria-hidden="true">{i + 1}</span>}
+                <Icon name="todo" className="todo" />
                 <div className="body">
                   <b>{s.name}</b>
-                  {s.done && <span className="sr">: done</span>}
                   <div className="muted">{s.text}</div>
                 </div>
-                {open && s.action}
+                {s.action}
               </li>
             ))}
           </ol>
-        </Panel>
+        </section>
       )}
+      {known && (!offered || finished) && !progress.data?.vote && otherwise}
       {error && <ProblemView error={error} retry={() => void progress.refetch()} />}
-      <SamplePanel n={n} progress={progress} onPropose={setVote} />
+      <SampleData n={n} progress={progress} onPropose={setVote} />
       {vote && (
         <SignDialog
           network={n.name}
@@ -137,12 +145,6 @@ function FirstSteps({ n, trust }: PageProps) {
     </>
   )
 }
-
-const openStep = (done: boolean): Step => ({
-  name: 'Start the network',
-  text: done ? 'It accepts requests.' : 'It opens when its members have activated their keys.',
-  done,
-})
 
 function sampleStep(
   example: Example,
@@ -209,11 +211,11 @@ const pageStep = (n: api.Network, example: Example, done: boolean): Step => ({
 
 const appStep = (n: api.Network, done: boolean): Step => ({
   name: 'Run an application',
-  text: done ? 'Try it from this browser.' : 'Members vote on its bundle.',
+  text: 'Members vote on its bundle.',
   done,
   action: (
-    <Link className="button" href={`/networks/${n.name}/${done ? 'console' : 'app'}`}>
-      {done ? 'Call an endpoint' : 'Propose a bundle'}
+    <Link className="button" href={`/networks/${n.name}/app`}>
+      Propose a bundle
     </Link>
   ),
 })
@@ -223,11 +225,8 @@ const entryStep = (n: api.Network, done: boolean): Step => ({
   text: 'Write a text to the ledger. This browser checks its receipt.',
   done,
   action: (
-    <Link
-      className={`button ${done ? '' : 'primary'}`}
-      href={`/networks/${n.name}/entries${done ? '' : '?append=new'}`}
-    >
-      {done ? 'See the entries' : 'Append an entry'}
+    <Link className="button primary" href={`/networks/${n.name}/entries?append=new`}>
+      Append an entry
     </Link>
   ),
 })
@@ -236,7 +235,7 @@ const membersStep = (n: api.Network, done: boolean): Step => ({
   name: 'Govern together',
   text: 'Other organisations join with their own keys, and vote on each change.',
   done,
-  action: !done && (
+  action: (
     <Link className="button" href={`/networks/${n.name}/members?invite`}>
       Invite members
     </Link>

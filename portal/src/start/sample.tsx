@@ -1,7 +1,7 @@
-// The panel of sample data: what it waits for, its result, and its removal.
+// Sample data: what it waits for, its result, and its removal.
 import { Link } from 'wouter'
 import type { Network } from '../api/portal'
-import { Button, Notice, Panel, ProblemView, Status, Table, download, plain } from '../ui/ui'
+import { Button, Notice, ProblemView, Status, Table, download, plain } from '../ui/ui'
 import type { Result, Vote } from './example'
 import type { useProgress } from './progress'
 
@@ -11,7 +11,7 @@ interface Props {
   onPropose: (vote: Vote) => void
 }
 
-export function SamplePanel({ n, progress, onPropose }: Props) {
+export function SampleData({ n, progress, onPropose }: Props) {
   const { removal, vote, result, failure, waiting } = progress.data ?? {}
   if (!removal && !waiting) return null
   const busy = progress.isFetching
@@ -23,10 +23,14 @@ export function SamplePanel({ n, progress, onPropose }: Props) {
       </Button>
     )
   return (
-    <Panel title="Sample data" actions={button(removal)}>
+    <section className="first stack">
+      <header>
+        <h3>Sample data</h3>
+        {button(removal)}
+      </header>
       {waiting && (
         <Notice
-          tone="attention"
+          tone="info"
           actions={
             <Link className="button" href={`/networks/${n.name}/proposals/${encodeURIComponent(waiting)}`}>
               See the votes
@@ -49,14 +53,14 @@ export function SamplePanel({ n, progress, onPropose }: Props) {
       {!waiting && !vote && !failure && !result && (
         <p>This network has sample data. Only the browser that added it has its keys, and shows its result.</p>
       )}
-    </Panel>
+    </section>
   )
 }
 
 function ResultView({ title, columns, rows, note, file }: Result) {
   return (
     <>
-      <h3>{title}</h3>
+      <h4>{title}</h4>
       <Table
         label={title}
         rows={rows}

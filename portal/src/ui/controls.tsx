@@ -15,6 +15,7 @@ import {
 } from 'react-aria-components'
 import type { Command } from '../commands'
 import { Icon } from './icons'
+import { OwnScreen } from './once'
 import { Copy } from './values'
 
 export function Button({
@@ -248,7 +249,7 @@ export function Dialog({
           <AriaButton className="icon-only" aria-label="Leave the dialog" excludeFromTabOrder onPress={onClose}>
             <Icon name="close" />
           </AriaButton>
-          {children}
+          <OwnScreen>{children}</OwnScreen>
         </AriaDialog>
       </Modal>
     </ModalOverlay>

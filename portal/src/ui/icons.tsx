@@ -10,6 +10,7 @@ import {
   ChartLine,
   Check,
   ChevronsUpDown,
+  CircleArrowRight,
   CircleArrowUp,
   CircleCheck,
   CircleMinus,
@@ -60,6 +61,7 @@ const all = {
   stopped: CircleMinus,
   unknown: CircleQuestionMark,
   info: Info,
+  todo: CircleArrowRight,
   // sources of facts
   verified: Check,
   reported: MessageSquareText,

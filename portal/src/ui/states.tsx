@@ -7,6 +7,7 @@ import { lastResponse } from '../api/reads'
 import type { Command } from '../commands'
 import { Button, Cli } from './controls'
 import { Icon, type IconName } from './icons'
+import { useIsRepeat } from './once'
 import { DateTime, Glyph, type Tone } from './values'
 
 // Notice is one sentence that matters more than the page, with at most one action.
@@ -81,8 +82,13 @@ export function ProblemView({ error, retry }: { error: unknown; retry?: () => vo
         retry={retry}
       />
     )
+  return <Failure p={p} retry={retry} />
+}
+
+function Failure({ p, retry }: { p: Problem; retry?: () => void }) {
+  const isRepeat = useIsRepeat(p.message)
   return (
-    <Notice tone="failed" actions={retry && <Button onPress={retry}>Try again</Button>}>
+    <Notice tone={isRepeat ? 'unknown' : 'failed'} actions={retry && <Button onPress={retry}>Try again</Button>}>
       <p>
         <b>{p.message}</b>
       </p>

@@ -93,7 +93,7 @@ function Receipt({ n, trust, tx, receipt }: PageProps & { tx: string; receipt: N
         {q.data && (
           <p>
             {q.data.verified
-              ? `Transaction ${q.data.transaction_id} is in the ledger of the pinned service. The receipt does not prove the response’s body.`
+              ? `Transaction ${q.data.transaction_id} is in the ledger of the service that you trust. The receipt does not prove the response’s body.`
               : q.data.error}
           </p>
         )}

@@ -95,7 +95,7 @@ export function Tables({ n }: PageProps) {
       {q.error && <ProblemView error={q.error} retry={() => void q.refetch()} />}
       {page && <LedgerGaps reach={page} />}
       {!!page?.since && page.at !== page.last && (
-        <Notice tone="attention">
+        <Notice tone="info">
           This table's history is kept from entry {page.since} on. For earlier states, download the ledger.
         </Notice>
       )}

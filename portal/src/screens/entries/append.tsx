@@ -39,7 +39,7 @@ export function Append({ ledger, isPrivate, open, onClose, onDone }: Props) {
         onKeyDownCapture={e => e.key === 'Enter' && (e.ctrlKey || e.metaKey) && send(e)}
       >
         {!isPrivate && (
-          <Notice tone="attention">
+          <Notice tone="info">
             This ledger is public. Its operator, and whoever has its files, can read the entry.
           </Notice>
         )}

@@ -37,7 +37,7 @@ export function EntryDialog({ n, trust: { pin }, ledger, id, listed, onClose }: 
             <b>{verified ? 'Verified in this browser' : fault ? 'Not verified' : 'Verifying…'}</b>
             <p>
               {proved
-                ? `The pinned service has committed these contents to this collection${proved.writer ? ', with this writer, time and tags' : ''}.`
+                ? `The service that you trust has committed these contents to this collection${proved.writer ? ', with this writer, time and tags' : ''}.`
                 : fault
                   ? plain(sentence(fault))
                   : 'This browser fetches the receipt, and checks it against the entry.'}
@@ -54,7 +54,7 @@ export function EntryDialog({ n, trust: { pin }, ledger, id, listed, onClose }: 
                   'Service',
                   <>
                     <Identifier value={pin?.key} label="the service’s fingerprint" />{' '}
-                    <span className="muted">pinned: {pin && db.origins[pin.how]}</span>
+                    <span className="muted">{pin && db.origins[pin.how]}</span>
                   </>,
                 ],
               ]}

@@ -28,7 +28,7 @@ import { useLedger } from './use_ledger'
 export function LedgerUsers(page: PageProps) {
   const { n } = page
   const caller = useCaller(n.name)
-  const { members } = useMembers(n.name)
+  const { members, loaded } = useMembers(n.name)
   const { ledger, about, locked } = useLedger(page, caller.loading ? undefined : caller.key)
   const [change, setChange] = useState<{ removed?: User }>()
   const administers =
@@ -53,7 +53,7 @@ export function LedgerUsers(page: PageProps) {
     const key = keys.find(k => userIdOf(k.memberId) === userId)
     if (key) return `${plain(key.label)} (in this browser)`
     const member = members.find(m => userIdOf(m.memberId) === userId)
-    if (!member) return <span className="muted">No name</span>
+    if (!member) return <span className="muted">{loaded ? 'No name' : '–'}</span>
     return (
       <>
         Member {plain(memberName(member, member.memberId))} <Mark kind="reported" />

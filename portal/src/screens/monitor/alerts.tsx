@@ -58,7 +58,7 @@ export function Alerts() {
         <>
           {!d.channels.length && !why && (
             <Notice
-              tone="attention"
+              tone="info"
               actions={
                 <Button kind="primary" onPress={() => setAdding(true)}>
                   Add a receiver

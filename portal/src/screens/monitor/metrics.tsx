@@ -155,7 +155,7 @@ export function Metrics({ n }: PageProps) {
         </Notice>
       )}
       {!empty && !!d?.availability?.unknownSeconds && (
-        <Notice tone="attention">
+        <Notice tone="info">
           Availability is unknown for {duration(d.availability.unknownSeconds)} of this time: the managed service was
           off, or could not measure. That time does not count as available.
         </Notice>

@@ -8,5 +8,5 @@ export const wantsOwnConstitution = (n: NewNetwork) => n.ownConstitution ?? n.co
 // constitution, although the user chose another one.
 export const constitutionMissing = (n: NewNetwork) =>
   wantsOwnConstitution(n) && !n.constitution.trim()
-    ? 'Choose a file or enter the text of your own constitution, or choose the default'
+    ? 'Choose a file or enter the text of your own constitution, or choose Managed'
     : ''

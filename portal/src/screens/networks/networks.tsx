@@ -8,7 +8,6 @@ import { addressOf } from '../../app/places'
 import {
   Button,
   EmptyState,
-  Glyph,
   Icon,
   Loading,
   Panel,
@@ -21,7 +20,7 @@ import {
 } from '../../ui/ui'
 import { isLedger, kindOf } from '../../network/kind'
 import { CreateLink } from '../../network/rights'
-import { type Attention, attention, certificateDays, readyWords, stateOf } from '../../network/state'
+import { type Attention, TaskGlyph, attention, certificateDays, readyWords, stateOf } from '../../network/state'
 
 const order = ['failed', 'attention', 'unknown', 'working', 'stopped', 'healthy']
 
@@ -40,6 +39,7 @@ function openVotes(n: api.Network): Attention[] {
   if (!n.openProposals) return []
   return [
     {
+      kind: 'vote',
       tone: 'attention',
       text: `Members vote on ${count(n.openProposals, 'proposal')}`,
       to: addressOf(n.name, 'proposals'),
@@ -89,11 +89,11 @@ export function Networks() {
         </div>
       )}
       {waits.length > 0 && (
-        <Panel title="Action required">
+        <Panel title="To do">
           <ul className="steps">
             {waits.slice(0, TASKS_SHOWN).map(({ n, a }, i) => (
               <li key={i}>
-                <Glyph tone={a.tone} />
+                <TaskGlyph task={a} />
                 <span className="body">
                   <b>{n.name}:</b> {a.text}
                 </span>

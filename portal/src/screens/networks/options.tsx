@@ -109,8 +109,8 @@ export function AllowedCode({ n, set }: Part) {
       onFiles={async ([f]) => set({ policy: f && { name: f.name, content: await readBase64(f) } })}
     >
       <p className="hint">
-        Write it from your own copy of the release, as the guide to policies says. It goes into the charter. Without it,
-        hardware cannot prove how the service was founded.
+        Write it from your own copy of the release, as the guide to policies says. Without it, hardware cannot prove how
+        the service was founded.
       </p>
       {n.policy && <Button onPress={() => set({ policy: undefined })}>Remove {n.policy.name}</Button>}
     </Drop>
@@ -128,7 +128,7 @@ function ConstitutionStep({ n, set }: Part) {
         options={[
           {
             value: 'shipped',
-            name: 'Default',
+            name: 'Managed',
             text: 'A majority of members decides. The operator member alone can only run nodes: add and replace them, renew certificates, create snapshots',
           },
           {

@@ -166,7 +166,7 @@ export function Wizard() {
         {error !== undefined && (
           <>
             <Notice
-              tone="attention"
+              tone="info"
               actions={
                 <Link className="button" href={started}>
                   Continue
@@ -247,12 +247,12 @@ export function Wizard() {
                 </div>
               </div>
             </Panel>
-            <RebootChoice n={n} set={set} />
+            {virtual !== undefined && <RebootChoice n={n} set={set} />}
             <Panel title={n.members.length ? 'You' : 'You, the first member'}>
               <p className="prose muted">
                 Members govern the network: they vote on its code, members and rules. Your key is created in this
-                browser when you press <i>Create network</i>, and activates your membership when the network runs. Only
-                its certificate leaves the browser.{' '}
+                browser when you press <i>Create network</i>, and you join with it when the network runs. Only its
+                certificate leaves the browser.{' '}
                 {names.data?.refused.grant
                   ? 'To sign in with it, you need an invitation from an owner.'
                   : 'You can sign in with it, as a member.'}
@@ -284,10 +284,10 @@ export function Wizard() {
                   'Application',
                   n.app === 'ledger' ? `${n.ledgerType} ledger` : applications.find(a => a.value === n.app)?.name,
                 ],
-                ['After a reboot', rebootChoice(n.afterReboot)?.title],
+                ['After a reboot', virtual === undefined ? '–' : rebootChoice(n.afterReboot)?.title],
                 ['Code of the nodes', n.policy ? `as in ${n.policy.name}` : 'not compared'],
                 ['Curve', curveNames[n.curve ?? DEFAULT_CURVE]],
-                ['Constitution', wantsOwnConstitution(n) ? 'your own' : 'default'],
+                ['Constitution', wantsOwnConstitution(n) ? 'your own' : 'managed: a majority decides'],
                 [
                   'Backups',
                   n.backupEvery === '24h'
@@ -299,8 +299,8 @@ export function Wizard() {
               ]}
             />
             <p className="small muted">
-              This browser keeps your choices as the network’s <b>charter</b>, and activates no member in a service that
-              differs. Other founders get the file from you: it is under Members.
+              This browser keeps your choices, and joins no service that differs from them. Other founders get them from
+              you, as a file under Members.
             </p>
             <p className="small muted">
               <b>Virtual nodes</b> are for development only: the operator of the machine can read their data. Nodes are

@@ -124,7 +124,7 @@ export function Backups({ n }: PageProps) {
           href={rehearsal && `/operations/${rehearsal.id}`}
           note={
             !rehearsal
-              ? 'Rehearse a restore to know that it works'
+              ? ops.data && 'Rehearse a restore to know that it works'
               : rehearsal.status === 'Succeeded'
                 ? `served after ${duration((Date.parse(rehearsal.endedAt!) - Date.parse(rehearsal.startedAt)) / 1000)}`
                 : rehearsal.ended
@@ -154,7 +154,7 @@ export function Backups({ n }: PageProps) {
           ]}
         />
         {!n.backupEverySeconds && !n.backupContinuous && (
-          <Notice tone="attention">Nobody makes backups unless you do. Set a schedule.</Notice>
+          <Notice tone="info">Nobody makes backups unless you do. Set a schedule.</Notice>
         )}
       </Panel>
       <Panel flush title="Backups">
@@ -251,8 +251,10 @@ function Restore({ n, b, busy, onClose }: { n: api.Network; b: api.Backup; busy?
         <Field label="Name of the new network" value={name} onChange={setName} />
       )}
       <p className="prose">
-        The restored network has a new identity, which its clients must get. Members vote to open it and submit their
-        recovery shares, unless sealed secrets of the nodes are available.
+        Members then approve the recovery, unless the nodes can resume by themselves.{' '}
+        {place
+          ? 'Each client has to accept a loss of transactions once.'
+          : 'The new network has a trust file of its own.'}
       </p>
       {place && <Field label={`Type ${n.name} to confirm`} value={typed} onChange={setTyped} />}
       <How intent={intent} />

@@ -28,7 +28,7 @@ export function Deletion({ n }: { n: api.Network }) {
     gcTime: 0,
   })
   const backups = outliving(n.createdAt, n.status.lastBackup, stored.data)
-  const lack = lackOf(backups)
+  const lack = !stored.isPending && lackOf(backups)
   const newest = Math.max(0, ...backups.filter(canRestore).map(b => Date.parse(b.at) || 0))
   const toBackups = (
     <Link className="button" href={`/networks/${n.name}/backups`}>
@@ -37,6 +37,7 @@ export function Deletion({ n }: { n: api.Network }) {
   )
   return (
     <>
+      {stored.isPending && <p className="muted">Looking for backups…</p>}
       {lack && (
         <Notice tone="failed" actions={toBackups}>
           <b>

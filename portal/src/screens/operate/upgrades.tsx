@@ -31,7 +31,7 @@ export function Upgrades({ n }: PageProps) {
   const newer = (list.data ?? []).filter(r => r.newer)
   const own = (r: Release) => r.name === n.status.release
   const state = (r: Release): [Tone, string] =>
-    own(r) ? ['healthy', 'Runs here'] : r.newer ? ['attention', 'Newer'] : ['stopped', 'Older']
+    own(r) ? ['healthy', 'Runs here'] : r.newer ? ['stopped', 'Newer'] : ['stopped', 'Older']
   const start = (r: Release, primary?: boolean) => (
     <Act
       primary={primary}
@@ -61,7 +61,7 @@ export function Upgrades({ n }: PageProps) {
         crumb={<Crumb n={n} />}
         state={
           newer.length ? (
-            <Badge tone="attention">New release</Badge>
+            <Badge tone="stopped">New release</Badge>
           ) : list.data ? (
             <Badge tone="healthy">Up to date</Badge>
           ) : undefined
@@ -77,7 +77,7 @@ export function Upgrades({ n }: PageProps) {
         </Notice>
       )}
       {kinds.length > 1 && (
-        <Notice tone="attention">
+        <Notice tone={n.operation?.kind === 'upgrade' ? 'working' : 'attention'}>
           The nodes run {kinds.length} releases: {kinds.join(', ')}. An upgrade is not complete.
         </Notice>
       )}

@@ -3,7 +3,7 @@ import { useQuery } from '@tanstack/react-query'
 import type { ComponentProps } from 'react'
 import * as api from '../../api/portal'
 import { outage, paused, stale } from '../../network/state'
-import { Notice, ReadState, Stat, Stats, count, dateTime, duration, number, timeOf, type Points } from '../../ui/ui'
+import { ReadState, Stat, Stats, count, dateTime, duration, number, timeOf, type Points } from '../../ui/ui'
 
 type Tile = ComponentProps<typeof Stat>
 
@@ -109,10 +109,8 @@ export function Numbers({ n, old }: { n: api.Network; old: boolean }) {
     refetchInterval: 10e3,
     retry: false,
   })
-  if (q.error && !q.data)
-    return <Notice tone="attention">The numbers of the last hour are missing. {q.error.message}</Notice>
   return (
-    <div className="stack">
+    <div className="stack health">
       {!old && <ReadState q={q} />}
       <Stats label="The last hour">
         {tilesOf(n, q.data, old).map(tile => (

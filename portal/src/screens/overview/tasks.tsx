@@ -1,14 +1,69 @@
 // The overview's list of what needs action.
 import { useQuery } from '@tanstack/react-query'
+import { Suspense } from 'react'
 import { Link } from 'wouter'
 import { marginsQuery } from '../../api/margins'
 import * as api from '../../api/portal'
+import { lazyPage } from '../../app/lazy'
+import type { Held } from '../../crypto/keys'
 import type { Action } from '../../intents'
 import { ActionsTitle } from '../../network/described'
 import { useMembers } from '../../network/members'
-import { attention, ready, silence, type Attention } from '../../network/state'
+import type { PageProps } from '../../network/page'
+import { TaskGlyph, attention, kindWords, quorumLost, ready, silence, type Attention } from '../../network/state'
 import { linesOf, tasksQuery } from '../../network/todo'
-import { Glyph, Loading, Panel, ReadState, plain, type Tone } from '../../ui/ui'
+import { needsReview } from '../../network/trust'
+import { useFileState } from '../../trust/upkeep'
+import { Glyph, Loading, Panel, ReadState, plain } from '../../ui/ui'
+
+const Checklist = lazyPage(() => import('../../start/checklist'), 'Checklist')
+
+type Line = Attention & { proposal?: string }
+
+const RECOVERY = ['recovery', 'share', 'succession'] // kinds of a member's own tasks
+const WAITS = ['WaitingForMembers', 'SuccessionMissing']
+
+// networkTasks has the server's conditions, without the wait that one of the member's own lines already tells.
+export function networkTasks(n: api.Network, own: Line[]): Line[] {
+  const isAsked = own.some(line => RECOVERY.includes(line.kind ?? ''))
+  const lines = attention(n).filter(line => !(isAsked && WAITS.includes(line.kind ?? '')))
+  if (n.operation) {
+    const text = `${kindWords(n.operation.kind)} is running.`
+    lines.push({ tone: 'working', text, to: `/operations/${n.operation.id}`, action: 'See the steps' })
+  }
+  if (!quorumLost(n)) return lines
+  const lost = {
+    text: 'Too few nodes are left. Writes fail until enough return, or until you recover the network.',
+    to: `/networks/${n.name}/recovery`,
+    action: 'Recover the network',
+  }
+  return lines.map(line => (line.kind === 'Available' ? { ...line, ...lost } : line))
+}
+
+const keyTasks = (held: Held[]): Line[] =>
+  held
+    .filter(k => !k.exported)
+    .map(k => ({
+      tone: 'attention',
+      text: `The key of ${k.label} has no copy. It is lost with this browser’s data.`,
+      to: `/keys?save=${k.memberId}`,
+      action: 'Save a copy',
+    }))
+
+function useTrustTasks(p: PageProps, own: Line[]): Line[] {
+  const state = useFileState(p).data
+  if (p.trust.state !== 'pinned') return []
+  const lines: Line[] = []
+  if (needsReview(p.trust.pin, state) && (state?.refusal || !own.some(line => line.kind === 'members'))) {
+    const text = state?.refusal ? 'Your trust file refuses the service.' : 'Your trust file is out of date.'
+    lines.push({ tone: 'attention', text, to: `/networks/${p.n.name}/trust`, action: 'See why' })
+  }
+  if (p.trust.pin?.how === 'first seen') {
+    const text = 'Check with another member or the operator that this is the right service.'
+    lines.push({ kind: 'compare', tone: 'attention', text, to: '/keys', action: 'Compare' })
+  }
+  return lines
+}
 
 // backupTasks is for a network without a schedule: no condition says that it has no backup.
 function backupTasks(n: api.Network): Attention[] {
@@ -29,31 +84,29 @@ function ProposalTitle({ network, id }: { network: string; id: string }) {
     staleTime: Infinity,
     meta: { aside: true },
   })
-  return data ? <ActionsTitle network={network} actions={data.filter(Boolean)} /> : `Proposal ${plain(id.slice(0, 12))}`
+  return data ? <ActionsTitle network={network} actions={data.filter(Boolean)} /> : 'A proposal'
 }
 
 // Tasks lists what needs action, or says that nothing does.
-export function Tasks({ n, up, old }: { n: api.Network; up: boolean; old: boolean }) {
+export function Tasks({ n, trust, old }: PageProps & { old: boolean }) {
   const at = `/networks/${n.name}`
+  const up = ready(n) > 0 && trust.state !== 'changed'
   const tasks = useQuery({ ...tasksQuery(n.name), enabled: up })
-  const { held } = useMembers(n.name)
-  const lines = tasks.data ? linesOf(n.name, tasks.data, held) : []
+  const members = useMembers(n.name)
+  // Which tasks are the user's depends on the keys in this browser.
+  const lines = tasks.data && members.loaded ? linesOf(n.name, tasks.data, members.held) : []
+  const trustTasks = useTrustTasks({ n, trust }, lines)
   const hidden = lines.filter(l => l.proposal).slice(PROPOSALS_MAX)
   const margins = useQuery({ ...marginsQuery(n.name), enabled: up, refetchInterval: 30e3 })
-  const loading = tasks.isLoading || margins.isLoading
-  const all: typeof lines = [
+  const loading = tasks.isLoading || margins.isLoading || (up && members.loading) || trust.state === 'unknown'
+  const unread = tasks.error ?? members.error
+  const all: Line[] = [
     ...lines.filter(l => !hidden.includes(l)),
-    ...attention(n),
-    ...held
-      .filter(k => !k.exported)
-      .map(k => ({
-        tone: 'attention' as Tone,
-        text: `The key of ${k.label} has no copy. It is lost with this browser’s data.`,
-        to: `/keys?save=${k.memberId}`,
-        action: 'Save a copy',
-      })),
+    ...networkTasks(n, lines),
+    ...trustTasks,
+    ...keyTasks(members.held),
     ...(margins.data?.warnings ?? []).map(text => ({
-      tone: 'attention' as Tone,
+      tone: 'attention' as const,
       text: plain(text),
       to: `${at}/members`,
       action: 'See the members',
@@ -62,37 +115,41 @@ export function Tasks({ n, up, old }: { n: api.Network; up: boolean; old: boolea
   ]
   all.sort((a, b) => Number(b.tone === 'failed') - Number(a.tone === 'failed'))
   if (old) all.unshift({ tone: 'unknown', text: 'The present state of the network is not known.' })
-  else if (up && tasks.error && !lines.length)
-    all.push({ tone: 'unknown', text: `Open votes are not known. ${tasks.error.message}` })
+  else if (up && unread && !lines.length)
+    all.push({ tone: 'unknown', text: `Open votes are not known. ${unread.message}` })
   else if (up && tasks.data?.incomplete)
     all.push({ tone: 'unknown', text: 'It is not known whether a signature is missing, or a keeper is blocked.' })
   else if (up && margins.error && !margins.data)
     all.push({ tone: 'unknown', text: 'It is not known how many lost keys the network survives.' })
+  else if (!up && !all.length) all.push({ tone: 'unknown', text: `Open votes are not known. ${silence(n)}` })
+  const nothing = (
+    <p className="row">
+      <Glyph tone="healthy" /> Nothing to do.
+    </p>
+  )
   return (
     <Panel title="To do">
-      <ul className="steps">
-        {all.map((a, i) => (
-          <li key={i}>
-            <Glyph tone={a.tone} />
-            <span className="body">
-              {a.proposal && <ProposalTitle network={n.name} id={a.proposal} />}
-              {a.text}
-            </span>
-            {a.to && <Link href={a.to}>{a.action}</Link>}
-          </li>
-        ))}
-        {!all.length && !loading && (
-          <li>
-            <Glyph tone="healthy" />
-            <span className="body">
-              Nothing to do. {ready(n)} of {n.nodeCount} nodes are ready.
-            </span>
-            <span />
-          </li>
-        )}
-      </ul>
+      {all.length > 0 && (
+        <ul className="steps">
+          {all.map((a, i) => (
+            <li key={i}>
+              <TaskGlyph task={a} />
+              <span className="body">
+                {a.proposal && <ProposalTitle network={n.name} id={a.proposal} />}
+                {a.text}
+              </span>
+              {a.to && <Link href={a.to}>{a.action}</Link>}
+            </li>
+          ))}
+        </ul>
+      )}
       {lines.length > 0 && <ReadState q={tasks} off={!up && `Open votes may have changed. ${silence(n)}`} />}
-      {!all.length && loading && <Loading what="the open votes" />}
+      {loading && <Loading what="the open votes" />}
+      {!old && (
+        <Suspense>
+          <Checklist key={n.name} n={n} trust={trust} otherwise={!all.length && !loading && nothing} />
+        </Suspense>
+      )}
     </Panel>
   )
 }

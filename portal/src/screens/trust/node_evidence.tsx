@@ -1,4 +1,4 @@
-// The evidence of a node in the trust panel, verified in this browser.
+// The evidence of a node on the page Trust, verified in this browser.
 import { useRef, useState } from 'react'
 import * as api from '../../api/portal'
 import { deployed } from '../../changes/bundle'

@@ -1,13 +1,13 @@
-// The trust file that this browser keeps for a network.
+// What this browser trusts of a network: one service, and the members who can lead it to another.
 import { useMutation } from '@tanstack/react-query'
 import { useState } from 'react'
-import { useLocation, useSearch } from 'wouter'
-import * as api from '../../api/portal'
-import { unbase64 } from '../../crypto/bytes'
-import type { Consortium, Pin } from '../../crypto/db'
+import { Link, useLocation, useSearch } from 'wouter'
+import { useTrustFileDownload } from '../../connect/trust_file'
+import type { Consortium, Pin, TrustFile } from '../../crypto/db'
 import { askToUnlock } from '../../crypto/unlocked'
 import { useMembers } from '../../network/members'
 import type { PageProps } from '../../network/page'
+import { needsReview, ownTrustFile } from '../../network/trust'
 import { awaitedOf, importFile, replaceFile, write } from '../../trust/file'
 import { direct } from '../../trust/node'
 import { MemberKeys, WhyNotFollowed, namesOf } from '../../trust/parts'
@@ -15,102 +15,52 @@ import { signMembers } from '../../trust/sign'
 import { run } from '../../trust/tasks'
 import { useFileState } from '../../trust/upkeep'
 import { useDerived } from '../../ui/derived'
-import {
-  Button,
-  Dialog,
-  Drop,
-  Facts,
-  Loading,
-  Notice,
-  Panel,
-  ProblemView,
-  dateTime,
-  download,
-  plain,
-} from '../../ui/ui'
+import { Button, Dialog, Drop, Facts, Loading, Notice, Panel, ProblemView, dateTime, plain } from '../../ui/ui'
 import { readBase64 } from '../../verify/chosen_file'
 import { sentence } from '../../verify/steps'
 
-const save = (name: string, file: string) => download(name, unbase64(file), 'application/json')
-
-// saveForClients adds the keys from before a recovery. If that fails, it saves the file without them, and throws.
-async function saveForClients(n: api.Network, trustFile: string) {
-  let file = trustFile
-  try {
-    const { recovery_count } = (await api.node<{ recovery_count: number }>(n.name, 'node/network')).body
-    if (recovery_count > 0)
-      file = await run('addEarlierKeys', { trustFile, record: await api.auditRecord(n.status.appUri ?? '') })
-  } finally {
-    save('trust.json', file)
-  }
-}
-
 const NO_TUNNEL = 'With your role, this browser cannot ask a node who the members are. Import a file from a member.'
 
-export function TrustFilePanel(p: PageProps) {
-  const { n, trust } = p
-  const { data: state, error, refetch } = useFileState(p)
+export function WhatITrust(p: PageProps & { pin: Pin }) {
+  const { n, pin } = p
+  const { data: state, error, refetch, isLoading } = useFileState(p)
   const [reviewed, review] = useState<Pin>()
   const [path, navigate] = useLocation()
   const asked = new URLSearchParams(useSearch()).has('sign-members') // by the to-do list, for the files of others
-  const saving = useMutation({ mutationFn: (file: string) => saveForClients(n, file) })
-  const pin = trust.pin
-  if (!pin) return null
-  const kept = pin.trustFile
-  const own = kept?.relayed ? undefined : kept
+  const { button, warning } = useTrustFileDownload(p)
+  const own = ownTrustFile(pin)
+  const reviewButton = !n.refused?.govern && <Button onPress={() => review(pin)}>Review the members</Button>
+  const noFile = n.refused?.govern ? NO_TUNNEL : 'This browser writes it when the service is open.'
   const take = async ([f]: File[]) => {
     if (f) await importFile(n.name, pin.key, await readBase64(f), state?.refusal?.reason === 'floor')
     await refetch()
   }
   return (
-    <Panel
-      title="Trust file"
-      actions={
-        <Button disabled={!own || saving.isPending} onPress={() => saving.mutate(own!.file)}>
-          Download trust.json
-        </Button>
-      }
-    >
+    <Panel title="What I trust" actions={button}>
       <p className="prose muted">
-        With this file, clients and this browser follow a recovery that members have signed, and no other.{' '}
-        {!own && (n.refused?.govern ? NO_TUNNEL : 'This browser writes it when the service is open.')}
+        Your trust file names this service and its members. With it, this browser and your clients follow a recovery
+        that members have approved, and no other.
       </p>
-      {own && (
-        <Facts
-          rows={[
-            ['Signatures', signaturesOf(own.consortium)],
-            ['Floor', `Every accepted history contains transaction ${own.consortium.floor.transaction_id}`],
-            [
-              own.renewed ? 'Renewed' : 'Kept since',
-              `${dateTime(own.at)}${own.renewed ? ', after a change of members or shares. Earlier copies are outdated.' : ''}`,
-            ],
-          ]}
-        />
-      )}
-      {saving.error && (
-        <p className="s-attention">
-          The saved file may not verify receipts from before a recovery. {plain(saving.error.message)}
-        </p>
-      )}
-      {error && <p className="small muted">Cannot bring the file up to date: {plain(error.message)}</p>}
-      {(state?.refusal || !!kept?.warnings?.length) && (
-        <Notice
-          tone="attention"
-          actions={!n.refused?.govern && <Button onPress={() => review(pin)}>Review the members</Button>}
-        >
+      {needsReview(pin, state) && (
+        <Notice tone="attention" actions={reviewButton}>
           {state?.refusal ? (
             <WhyNotFollowed result={state} />
           ) : (
-            kept?.warnings?.map(text => <p key={text}>{sentence(plain(text))}</p>)
+            pin.trustFile?.warnings?.map(text => <p key={text}>{sentence(plain(text))}</p>)
           )}
         </Notice>
       )}
-      {own?.successions && (
-        <div className="row">
-          <Button onPress={() => save('successions.json', own.successions!)}>Download successions.json</Button>
-          <span className="small muted">To verify files offline, the trust file needs these signatures.</span>
-        </div>
-      )}
+      {warning}
+      <Facts
+        rows={[
+          ['Service', <Origin pin={pin} />],
+          ['Recovery', own ? `Needs the approval of ${signaturesOf(own.consortium)}` : '–'],
+          ['Trust file', own ? ageOf(own) : isLoading ? 'Asking a node…' : noFile],
+        ]}
+      />
+      {error && <p className="small muted">Cannot bring the file up to date: {plain(error.message)}</p>}
+      {/* Every page says which approvals are missing. */}
+      {state?.unsigned && <div className="row">{reviewButton}</div>}
       <details>
         <summary>Import a trust file</summary>
         <Drop label="Trust file from a member, not from the operator" onFiles={take} />
@@ -130,11 +80,39 @@ export function TrustFilePanel(p: PageProps) {
   )
 }
 
+// Origin says why this browser takes the service for the right one.
+function Origin({ pin }: { pin: Pin }) {
+  const unsigned = pin.approved && pin.trustFile?.key !== pin.key
+  return (
+    <>
+      {pin.how === 'by you' && 'Compared by you'}
+      {pin.how === 'made here' && 'Created in this browser'}
+      {pin.how === 'first seen' && (
+        <>
+          Not compared yet. This page holds only if it is the right one: <Link href="/keys">Compare</Link>
+        </>
+      )}
+      {(pin.succeeded || pin.approved) && (
+        <div className="muted">
+          {unsigned
+            ? 'Recovered since, with your approval. The trust file does not lead to it yet'
+            : 'Recovered since, with the members’ approval'}
+        </div>
+      )}
+    </>
+  )
+}
+
+const ageOf = ({ at, renewed }: TrustFile) =>
+  renewed
+    ? `Renewed on ${dateTime(at)}, after a change of members or shares. Earlier copies are outdated`
+    : `Kept since ${dateTime(at)}`
+
 function signaturesOf(c: Consortium) {
   const all = `${c.threshold} of ${namesOf(c.members)}`
   const awaited = awaitedOf(c)
   const asVotes = awaited.length > 0 && c.threshold === Math.floor(c.members.length / 2) + 1
-  return asVotes ? `${all}, or a majority without those who are not active yet: ${namesOf(awaited)}` : all
+  return asVotes ? `${all}, or a majority without those who have not joined yet: ${namesOf(awaited)}` : all
 }
 
 // Review is the user's explicit step when signatures do not lead from the trust file to the present service.
@@ -157,7 +135,7 @@ function Review(props: { pin: Pin; asked: boolean; onClose: () => void }) {
   return (
     <Dialog title="Review the members" open onClose={onClose}>
       <p className="prose">
-        A node of the pinned service lists these members. Compare them with the other members, not with the operator: a
+        A node of the service lists these members. Compare them with the other members, not with the operator: a
         majority of these keys can lead every user of the file to another service.
       </p>
       {!value && !error && <Loading what="the members" />}

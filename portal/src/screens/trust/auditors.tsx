@@ -1,13 +1,12 @@
 import { useQuery } from '@tanstack/react-query'
-import { Link } from 'wouter'
 import * as api from '../../api/portal'
 import * as commands from '../../commands'
-import { hex, sha256, utf8 } from '../../crypto/bytes'
-import { origins } from '../../crypto/db'
+import { hex, sha256, unbase64, utf8 } from '../../crypto/bytes'
+import { origins, type Pin } from '../../crypto/db'
 import { Certificate } from '../../../../clients/typescript/src/x509'
-import { Cli, EmptyState, Identifier, Mark, Notice, Panel, ReadState, count, dateTime, plain } from '../../ui/ui'
-import type { PageProps } from '../../network/page'
+import { Button, Cli, Identifier, Mark, ReadState, count, dateTime, download, plain } from '../../ui/ui'
 import { silence } from '../../network/state'
+import { ownTrustFile } from '../../network/trust'
 import { NodeEvidence } from './node_evidence'
 
 interface NodeInfo {
@@ -22,18 +21,18 @@ interface JoinPolicy {
   }
 }
 
-// TrustPanel lists five facts that trust in the service rests on, each with its source.
-export function TrustPanel({ n, trust, up }: PageProps & { up: boolean }) {
+// ForAuditors lists the facts that trust in the service rests on, each with its source.
+export function ForAuditors({ n, pin, up }: { n: api.Network; pin: Pin; up: boolean }) {
   const q = useQuery({
-    queryKey: ['network', n.name.toLowerCase(), 'trust', trust.pin?.key],
-    enabled: up && !!trust.pin,
+    queryKey: ['network', n.name.toLowerCase(), 'trust', pin.key],
+    enabled: up,
     queryFn: async () => {
       const [nodes, policy, constitution] = await Promise.all([
         api.node<{ value: NodeInfo[] }>(n.name, 'gov/service/nodes').then(r => r.body.value),
         api.node<JoinPolicy>(n.name, 'gov/service/join-policy').then(r => r.body),
         api.node<string | { constitution?: string }>(n.name, 'gov/service/constitution').then(r => r.body),
       ])
-      const service = Certificate.fromPEM(trust.pin!.certificate)
+      const service = Certificate.fromPEM(pin.certificate)
       const trusted = nodes.filter(x => x.status === 'Trusted')
       const endorsed = (
         await Promise.all(
@@ -54,48 +53,41 @@ export function TrustPanel({ n, trust, up }: PageProps & { up: boolean }) {
   })
   const d = q.data
   const missing = q.isLoading ? '…' : 'not known'
-  const pin = trust.pin
-  const weak = pin?.how === 'first seen'
-  const unsigned = pin?.approved && pin.trustFile?.key !== pin.key
+  const own = ownTrustFile(pin)
+  const unsigned = pin.approved && pin.trustFile?.key !== pin.key
+  const source = pin.how === 'by you' && !unsigned ? 'verified' : 'reported'
+  const saveSuccessions = () => download('successions.json', unbase64(own!.successions!), 'application/json')
   return (
-    <Panel title="Trust">
-      {d && <ReadState q={q} off={silence(n)} />}
-      {weak && (
-        <Notice
-          tone="attention"
-          actions={
-            <Link className="button" href="/keys">
-              Compare
-            </Link>
-          }
-        >
-          Compare the fingerprint with another member or the operator. The facts below hold only if it is right.
-        </Notice>
-      )}
-      {!pin ? (
-        <EmptyState slim>{up ? 'Reading the identity…' : 'The service is not available.'}</EmptyState>
-      ) : (
+    <details className="panel more">
+      <summary>Details for auditors</summary>
+      <div className="stack">
+        <ReadState q={q} off={silence(n)} />
         <ol className="steps">
           <li>
             <span>
-              <Mark kind={pin.how === 'by you' && !unsigned ? 'verified' : 'reported'} />
+              <Mark kind={source} />
             </span>
             <div className="body">
               <b>Identity</b> <Identifier value={pin.key} label="the fingerprint" />
               <div className="small muted">
-                {unsigned
-                  ? 'You have approved its recovery. The trust file does not lead to it'
-                  : pin.succeeded || pin.approved
-                    ? `Members have signed its succession. The earlier pin: ${origins[pin.how]}`
-                    : weak
-                      ? `Pinned at first contact on ${dateTime(pin.at, 'date')}, not compared`
-                      : pin.how === 'made here'
-                        ? 'Pinned when this browser created the network'
-                        : 'Compared by you'}
+                {pin.succeeded || pin.approved
+                  ? `Follows a recovery. The earlier pin: ${origins[pin.how]}`
+                  : `Pinned on ${dateTime(pin.at, 'date')}: ${origins[pin.how]}`}
               </div>
             </div>
             <span />
           </li>
+          {own && (
+            <li>
+              <span>
+                <Mark kind={source} />
+              </span>
+              <div className="body">
+                <b>Floor</b> Every accepted history contains transaction {own.consortium.floor.transaction_id}
+              </div>
+              <span />
+            </li>
+          )}
           <li>
             <span>
               <Mark kind={d && d.endorsed === d.trusted && d.trusted > 0 ? 'verified' : 'reported'} />
@@ -127,21 +119,27 @@ export function TrustPanel({ n, trust, up }: PageProps & { up: boolean }) {
               <b>Constitution</b>
               <details>
                 <summary>SHA-256 of its text</summary>
-                <Identifier value={d?.digest} label="the digest" />
+                {d ? <Identifier value={d.digest} label="the digest" /> : missing}
               </details>
             </div>
             <span />
           </li>
         </ol>
-      )}
-      <details className="how">
-        <summary>On the command line</summary>
-        <div className="stack">
-          <Cli line={commands.writePolicy(n.status.appUri)} />
-          <Cli line={commands.verifyIdentity(n.status.appUri)} />
-        </div>
-      </details>
-    </Panel>
+        {own?.successions && (
+          <div className="row">
+            <Button onPress={saveSuccessions}>Download successions.json</Button>
+            <span className="small muted">To verify files offline, the trust file needs these signatures.</span>
+          </div>
+        )}
+        <details className="how">
+          <summary>On the command line</summary>
+          <div className="stack">
+            <Cli line={commands.writePolicy(n.status.appUri)} />
+            <Cli line={commands.verifyIdentity(n.status.appUri)} />
+          </div>
+        </details>
+      </div>
+    </details>
   )
 }
 
