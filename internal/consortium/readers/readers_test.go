@@ -120,6 +120,20 @@ func TestTheOperatorsSharesOutliveItsKeyAndItsMark(t *testing.T) {
 	l.want(t, Unknown, Yes, "resume an earlier state")
 }
 
+func TestSummarySaysThatADiskSuffices(t *testing.T) {
+	l := consortium()
+	l.write(row(tables.SealedResume, "", tables.SealedResumePolicy{Allowed: true}))
+	got := l.Answer(FromNode).Summary()
+	if !strings.HasPrefix(got, "2 parties together") {
+		t.Errorf("on hardware: got %q, want that it takes two", got)
+	}
+	l.write(node(attest.FormatVirtual, tables.NodeTrusted))
+	got = l.Answer(FromNode).Summary()
+	if want := "Whoever has a node's disk can open the private data, without any share. The operator can read the private data."; got != want {
+		t.Errorf("on virtual nodes: got %q, want %q", got, want)
+	}
+}
+
 func TestAShareBelongsToTheKeyThatTheSameProposalReplaces(t *testing.T) {
 	l := newLedger(2, active("ann", "H", ""), active("bo", "H", ""))
 	l.write(rekey("ann", "bo"), memberRows(tables.MemberAccepted, "bo", "B", ""))

@@ -52,6 +52,11 @@ func (a *Answer) Text(topics ...Topic) string {
 	return text.String()
 }
 
+// Summary returns the answer in a few sentences: the titles of the sections on shares and on the operator.
+func (a *Answer) Summary() string {
+	return a.Sections[0].Title + " " + a.Sections[1].Title
+}
+
 func (a *Answer) sections(r *Record) []Section {
 	operator := Section{TopicOperator, a.Operator.summary(), []string{}}
 	if slices.ContainsFunc(slices.Collect(maps.Values(r.Members)), member.isHost) {
@@ -75,6 +80,9 @@ func (a *Answer) sections(r *Record) []Section {
 }
 
 func (a *Answer) sharesSummary() string {
+	if slices.ContainsFunc(a.Operator.Reasons, func(r Reason) bool { return r.Way == BySealing && r.Now == Yes }) {
+		return "Whoever has a node's disk can open the private data, without any share."
+	}
 	fewest := 0
 	for _, s := range a.Shares {
 		if s.When != Earlier && (fewest == 0 || len(s.Groups[0]) < fewest) {
