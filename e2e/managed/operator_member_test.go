@@ -17,6 +17,7 @@ import (
 	"synod/internal/lab/testkit"
 	"synod/internal/managed/model"
 	"synod/internal/managed/provision/release"
+	"synod/internal/member/upgrades"
 )
 
 // operatorMember returns the keys of the server's operator member.
@@ -29,7 +30,7 @@ func (w *world) operatorMember() member {
 }
 
 // runAs runs the command synod for a member of a network. It must succeed.
-func (w *world) runAs(n model.Network, m member, args ...string) {
+func (w *world) runAs(n model.Network, m member, args ...string) string {
 	w.t.Helper()
 	dir := w.t.TempDir()
 	files := map[string]string{"m_cert.pem": m.CertPEM, "m_privk.pem": m.KeyPEM, "service.pem": n.Status.ServiceCertificate}
@@ -41,8 +42,19 @@ func (w *world) runAs(n model.Network, m member, args ...string) {
 	}
 	args = append(args, "--as", "m", "--url", n.Status.AppURI, "--service-cert", "service.pem")
 	runner := harness.Runner{Dir: dir, Env: append(os.Environ(), "XDG_STATE_HOME="+dir)}
-	if out, code := runner.TryCombined(w.t, harness.Bin("synod"), args...); code != 0 {
+	out, code := runner.TryCombined(w.t, harness.Bin("synod"), args...)
+	if code != 0 {
 		w.t.Fatalf("%s: exit code %d: %s", args, code, out)
+	}
+	return out
+}
+
+// wantStep checks whether synod status names an upgrade step.
+func (w *world) wantStep(n model.Network, m member, step upgrades.ID, want bool) {
+	w.t.Helper()
+	out := w.runAs(n, m, "status", "--json")
+	if strings.Contains(out, `"id": "`+string(step)+`"`) != want || strings.Contains(out, "upgrade steps") {
+		w.t.Errorf("want all checks made, and the step %s: %t; got %s", step, want, out)
 	}
 }
 
@@ -76,7 +88,10 @@ func (w *world) hideOperator(n model.Network, m member) {
 	w.awaitNotice(n.ID, model.ConditionOperatorInApplications, "synod member hide-operator")
 	operator.must("GET", "/app/account/alice", "")
 	w.runAs(n, m, "member", "activate")
+	w.wantStep(n, m, upgrades.Operator, true)
 	w.runAs(n, m, "member", "hide-operator")
+	w.wantStep(n, m, upgrades.Operator, false)
+	w.wantStep(n, m, upgrades.Rules, true)
 	operator.isRefused("GET", "/app/account/alice", "")
 	w.awaitNotice(n.ID, model.ConditionOperatorInApplications, "")
 }
@@ -95,6 +110,10 @@ func TestOperatorCannotCallTheApplication(t *testing.T) {
 	}
 	w.awaitNotice(id("net1"), model.ConditionOperatorInApplications, "")
 	w.awaitNotice(id("net1"), model.ConditionSuccessionMissing, "")
+	status := w.runAs(w.network("net1"), u.member, "status")
+	if strings.Contains(status, "pgrade steps") {
+		t.Errorf("got %s, want nothing about an upgrade", status)
+	}
 }
 
 // The ledger opens only when the third founder is active, because it alone has an encryption key.

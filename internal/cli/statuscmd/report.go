@@ -12,6 +12,7 @@ import (
 	"synod/internal/consortium/margins"
 	"synod/internal/consortium/todo"
 	"synod/internal/member/candidate"
+	"synod/internal/member/upgrades"
 )
 
 // The values of report.Health.
@@ -45,6 +46,8 @@ type report struct {
 	Warnings []string            `json:"warnings"`
 	Waiting  []task              `json:"waiting"`
 	Unknown  []gap               `json:"unknown"`
+
+	UpgradeSteps []upgrades.Step `json:"upgrade_steps"`
 }
 
 // gap is something that the command could not find out.
@@ -84,6 +87,7 @@ func (r *report) text() string {
 		}
 		lines = append(lines, "    "+t.Command)
 	}
+	lines = append(lines, r.upgradeLines()...)
 	if len(r.Unknown) > 0 {
 		lines = append(lines, "", "Could not find out:")
 	}

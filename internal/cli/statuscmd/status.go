@@ -24,6 +24,8 @@ managed network, it adds the server's word on backups. Then it lists what a
 majority has passed since your last call, what waits for you, each with its
 command, and what it could not find out.
 
+After an upgrade, and before it, it names the required steps that it can see.
+
 For a service with seats, it also shows these, whether one party alone can stop
 the service, and whether the hosts can read its data.
 
@@ -154,6 +156,7 @@ func (s *survey) askService(parent context.Context) error {
 	s.note("expiry", s.readExpiry(ctx, network))
 	s.note("firmware", s.readFirmware(ctx))
 	s.note("keepers", s.readKeepers(ctx))
+	s.note("upgrade steps", s.readUpgradeSteps(ctx))
 	s.note("changes", s.readNews(ctx)) // last, because after months the node has much ledger to read
 	return err
 }

@@ -99,12 +99,9 @@ func (s *Store) migrate(ctx context.Context) error {
 		return err
 	}
 	slices.Sort(names)
-	var version int
-	if err := s.write.QueryRowContext(ctx, "PRAGMA user_version").Scan(&version); err != nil {
+	version, err := versionOf(ctx, s.write, len(names))
+	if err != nil {
 		return err
-	}
-	if version > len(names) {
-		return fmt.Errorf("%w: its tables have version %d, this release knows %d", ErrNewerStore, version, len(names))
 	}
 	for i := version; i < len(names); i++ {
 		text, err := migrations.ReadFile(names[i])

@@ -41,9 +41,10 @@ const (
 // Finding is the result of one check.
 type Finding struct {
 	Check  string `json:"check"`
-	Result string `json:"result"` // ok, warning or failed
+	Result string `json:"result"` // ok, warning or failed; todo for a step of an upgrade
 	What   string `json:"what"`
 	Hint   string `json:"hint,omitempty"`
+	Step   string `json:"step,omitempty"` // an upgrades.ID
 }
 
 func ok(format string, a ...any) Finding {
@@ -273,7 +274,7 @@ func (s *Server) checkStore(ctx context.Context) Finding {
 	if _, err := os.Stat(s.path("server.db")); errors.Is(err, fs.ErrNotExist) {
 		return ok("will be created at the first start")
 	}
-	store, err := model.OpenStore(ctx, s.path("server.db"), time.Now)
+	store, _, err := model.InspectStore(ctx, s.path("server.db"))
 	if err != nil {
 		return failed("restore server.db and server.db.key from one backup", "%v", err)
 	}
@@ -343,7 +344,7 @@ func (s *Server) checkClock(ctx context.Context) Finding {
 	if _, err := os.Stat(s.path("server.db")); err != nil {
 		return ok("%s", now.UTC().Format(time.RFC3339))
 	}
-	store, err := model.OpenStore(ctx, s.path("server.db"), time.Now)
+	store, _, err := model.InspectStore(ctx, s.path("server.db"))
 	if err != nil {
 		return failed("", "%v", err)
 	}

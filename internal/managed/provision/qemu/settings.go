@@ -16,6 +16,9 @@ import (
 	"synod/internal/managed/provision/release"
 )
 
+// DefaultMemoryBytes is the memory of a machine, unless it is configured.
+const DefaultMemoryBytes = 1 << 30
+
 // Config has the keys of nodes.machine in the server's configuration.
 type Config struct {
 	QEMU        string `json:"qemu"`        // path; default: qemu-system-x86_64 on the PATH
@@ -63,7 +66,7 @@ func Choose(c Config, h vm.Host, o process.Options) (Settings, error) {
 		}
 	}
 	c.QEMU, c.CPUs = h.QEMU, cmp.Or(c.CPUs, 2)
-	c.MemoryBytes, c.DiskBytes = cmp.Or(c.MemoryBytes, 1<<30), cmp.Or(c.DiskBytes, 16<<30)
+	c.MemoryBytes, c.DiskBytes = cmp.Or(c.MemoryBytes, DefaultMemoryBytes), cmp.Or(c.DiskBytes, 16<<30)
 	s := Settings{Config: c, Host: h, Demanded: o.Attestation != nil}
 	confidential := s.NotConfidential() == nil
 	if confidential {
