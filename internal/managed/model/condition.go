@@ -38,6 +38,8 @@ const (
 	ConditionJobsFailing = "JobsFailing"
 	// ConditionBatchesRefused exists, and is True, for some minutes after a ledger has refused a shipper's batch.
 	ConditionBatchesRefused = "BatchesRefused"
+	// ConditionAddressOutdated exists, and is True, until all nodes have certificates for the server's endpoint host.
+	ConditionAddressOutdated = "AddressOutdated"
 	// ConditionStoreFull exists, and is True, while the nodes refuse writes that add data.
 	ConditionStoreFull = "StoreFull"
 	// ConditionMemoryLow and ConditionDiskLow exist, and are True, while the state or a disk is nearly full, or
@@ -65,6 +67,12 @@ const (
 	ReasonKeepersNotReady   = "KeepersNotReady"
 	ReasonSealingNotAllowed = "SealingNotAllowed"
 	ReasonNotSealed         = "NotSealed"
+)
+
+// Reasons of ConditionAddressOutdated.
+const (
+	ReasonMoving  = "Moving" // the server replaces the nodes, and no person is needed
+	ReasonBlocked = "Blocked"
 )
 
 // ReasonKeepers is the reason of ConditionProgressing while a recovery waits for keepers, and no person is needed.
@@ -190,6 +198,7 @@ var notable = map[string]struct{ status, severity string }{
 	ConditionForeignNodes:      {"True", SeverityError},
 	ConditionQuorumAtRisk:      {"True", SeverityError},
 	ConditionStoreFull:         {"True", SeverityError},
+	ConditionAddressOutdated:   {"True", SeverityWarning},
 	ConditionBackupRecent:      {"False", SeverityWarning},
 	ConditionBatchesRefused:    {"True", SeverityWarning},
 	ConditionDegraded:          {"True", SeverityWarning},
@@ -230,6 +239,8 @@ func (c *Condition) Rate(provisioningState string) {
 	case c.Type == ConditionLedgerWhole && c.Reason == ReasonFetching, c.Type == ConditionQuorumAtRisk && c.Reason == ReasonTwoZones:
 		c.Severity = SeverityInfo
 	case c.Type == ConditionSurvivesReboot && c.Reason == ReasonKeepersPending, c.Type == ConditionDisksKept && c.Reason == ReasonReplaced:
+		c.Severity = SeverityInfo
+	case c.Type == ConditionAddressOutdated && c.Reason == ReasonMoving:
 		c.Severity = SeverityInfo
 	case c.Type == ConditionLedgerWhole && c.Reason == ReasonLedgerDamaged:
 		c.Severity = SeverityError

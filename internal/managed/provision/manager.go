@@ -8,6 +8,8 @@ import (
 	"fmt"
 	"log/slog"
 	"maps"
+	"net"
+	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -48,7 +50,7 @@ type Options struct {
 	// PortsTo-1; the defaults are 8500 and 9500.
 	EndpointBind, EndpointHost string
 	PortsFrom, PortsTo         int
-	// Hosts are additional names and addresses in the nodes' certificates.
+	// Hosts are additional names and addresses in the nodes' certificates, such as earlier values of EndpointHost.
 	Hosts []string
 	// IdentityURI returns the address from which clients get a network's certificate.
 	IdentityURI func(network model.NetworkID) string
@@ -92,6 +94,7 @@ type Handler func(ctx context.Context, n model.Network, op model.Operation, repo
 // Manager keeps all networks of a store in their desired state.
 type Manager struct {
 	o       Options
+	host    string // see plan.Host
 	backups *backupjob.Runner
 
 	mu      sync.Mutex
@@ -116,12 +119,18 @@ func New(o Options) (*Manager, error) {
 	if o.Key == nil {
 		o.Key = keyByName
 	}
+	host := ""
 	if o.Endpoints == nil {
-		o.Hosts = append([]string{o.EndpointHost}, o.Hosts...)
+		host = o.EndpointHost
+		if ip := net.ParseIP(host); ip != nil {
+			host = ip.String() // as it is read from certificates, or nodes would be replaced without end
+		}
+		others := slices.DeleteFunc(slices.Clone(o.Hosts), func(other string) bool { return other == host })
+		o.Hosts = append([]string{host}, others...)
 		o.Endpoints = &endpoint.Proxies{Bind: o.EndpointBind, Host: o.EndpointHost, From: o.PortsFrom, To: o.PortsTo, Assigned: assignedURIs(o.Store)}
 	}
 	o.Operator.WarnUnlessPolling(o.Log)
-	m := &Manager{o: o, workers: map[string]*worker{}, backups: backupjob.New(backupjob.Options{
+	m := &Manager{o: o, host: host, workers: map[string]*worker{}, backups: backupjob.New(backupjob.Options{
 		Store: o.Store, Driver: o.Driver, Operator: o.Operator, Releases: o.Releases, Log: o.Log, Now: o.Now,
 		Key: o.Key, Hosts: o.Hosts, Stores: o.Stores, Scratch: o.Scratch,
 	})}

@@ -34,7 +34,7 @@ func (w *worker) reportStatus(ctx context.Context, steps []plan.Step) {
 	if s.Release == "" && o.Service.Known {
 		s.Release = o.Target
 	}
-	if s.IdentityServiceURI == "" && w.m.o.IdentityURI != nil {
+	if w.m.o.IdentityURI != nil {
 		s.IdentityServiceURI = w.m.o.IdentityURI(w.id)
 	}
 	s.RunningState = w.runningState()
@@ -54,6 +54,7 @@ func (w *worker) reportStatus(ctx context.Context, steps []plan.Step) {
 	}
 	s.Conditions = plan.Conditions(s.Conditions, w.net.Desired, *o, steps, newest.Name)
 	w.reportReboot(steps)
+	w.logHost(ctx)
 	w.m.backups.Report(&w.net)
 	if o.Service.Known && !o.Restoring {
 		w.m.backups.DropStage(ctx, w.id)

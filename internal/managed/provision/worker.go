@@ -79,6 +79,10 @@ type worker struct {
 
 	loweringFailed time.Time // when lowerVoters failed last
 
+	hostFailure string    // see plan.Host
+	hostFailed  time.Time // when hostFailure was set
+	hostLogged  string    // the last message of logHost
+
 	explained map[string]string // messages of the last plan's steps that explain has written, by step
 
 	incident        *model.Incident // the open one, or nil
@@ -306,6 +310,7 @@ func (w *worker) advance(ctx context.Context, read bool) time.Duration {
 		w.recordStep(ctx, s, model.OperationSucceeded, s.Message)
 		w.recordInIncident(ctx, s, began)
 		w.delayRestarts(s)
+		w.noteReplacement(s, nil)
 		pause = busyPause
 		if s.Kind == plan.StepTakeDown {
 			w.ended = true
@@ -365,6 +370,7 @@ func (w *worker) retryLater(ctx context.Context, s plan.Step, err error) time.Du
 		return 0
 	}
 	w.failures++
+	w.noteReplacement(s, err)
 	w.m.o.Log.WarnContext(ctx, "step failed; retrying", "network", w.name, "step", string(s.Kind), "node", s.Ordinal, "err", err.Error())
 	w.recordStep(ctx, s, model.OperationRunning, err.Error())
 	if (s.Kind == plan.StepOpen || s.Kind == plan.StepReopen) && errors.Is(err, member.ErrNeedsVotes) {

@@ -46,7 +46,7 @@ const (
 
 // Proxies implements Provider with a TCP proxy in this process for each network.
 type Proxies struct {
-	Bind, Host string // of all endpoints
+	Bind, Host string // of all endpoints; one that had another host keeps it until Routing moves it
 	From, To   int    // range of ports: From ≤ port < To
 	next       atomic.Int64
 
@@ -66,8 +66,9 @@ func (p *Proxies) OpenReaders(ctx context.Context, _, before string, lost func()
 }
 
 func (p *Proxies) open(ctx context.Context, before string, spreads bool, lost func()) (Endpoint, error) {
-	_, port, err := net.SplitHostPort(before)
+	host, port, err := net.SplitHostPort(before)
 	if err != nil {
+		host = p.Host
 		var assigned []string
 		if p.Assigned != nil {
 			if assigned, err = p.Assigned(ctx); err != nil {
@@ -80,7 +81,7 @@ func (p *Proxies) open(ctx context.Context, before string, spreads bool, lost fu
 		}
 		port = strconv.Itoa(free)
 	}
-	e, err := openProxy(ctx, net.JoinHostPort(p.Bind, port), p.Host, lost)
+	e, err := openProxy(ctx, net.JoinHostPort(p.Bind, port), host, lost)
 	if err != nil {
 		return nil, fmt.Errorf("network address in use by another process: %s: %w", before, err)
 	}
@@ -95,7 +96,7 @@ type routes struct{ addresses []string }
 // proxy is a TCP proxy. It cannot read the connections, because TLS ends in the node.
 type proxy struct {
 	listener net.Listener
-	address  string // host:port for clients
+	address  string // host:port for clients; only the goroutine of Routing uses it
 	routes   atomic.Pointer[routes]
 	lost     func() // called when the first node of the routes refuses a connection
 	conns    atomic.Int64
@@ -129,6 +130,12 @@ func openProxy(ctx context.Context, bind, host string, lost func()) (*proxy, err
 
 // Address implements Endpoint.
 func (e *proxy) Address() string { return e.address }
+
+// moveTo changes the host in the address.
+func (e *proxy) moveTo(host string) {
+	_, port, _ := net.SplitHostPort(e.address)
+	e.address = net.JoinHostPort(host, port)
+}
 
 // Close implements Endpoint. It returns when all connections have ended.
 func (e *proxy) Close() {

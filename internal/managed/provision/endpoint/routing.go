@@ -49,6 +49,7 @@ func (r *Routing) Update(ctx context.Context, o *plan.Observed) {
 		return
 	}
 	r.route(o)
+	follow(r.voters, o)
 	r.Network.Status.AppURI = "https://" + r.voters.Address() // it may have got a load balancer
 	if r.serving != o.Service.Certificate && o.Service.Primary != "" && r.voters.Serves(ctx, o.Service.Certificate, o.Now) {
 		r.serving = o.Service.Certificate
@@ -56,6 +57,16 @@ func (r *Routing) Update(ctx context.Context, o *plan.Observed) {
 	r.updateReaders(ctx, o)
 	o.EndpointOpen = true
 	o.EndpointServes = r.serving == o.Service.Certificate
+}
+
+// follow gives a proxy the server's host once the nodes have certificates for it, and reports whether they have.
+func follow(router Router, o *plan.Observed) bool {
+	e, ok := router.(*proxy)
+	if !ok || !o.ServesHost() {
+		return false
+	}
+	e.moveTo(o.Host.Name)
+	return true
 }
 
 // Open opens the network's endpoint at its earlier address, or at a new one if it had none.
@@ -124,6 +135,9 @@ func (r *Routing) updateReaders(ctx context.Context, o *plan.Observed) {
 	}
 	if o.ReadersOpen = r.readers != nil; !o.ReadersOpen {
 		return
+	}
+	if follow(r.readers, o) {
+		r.Network.Status.ReadersURI = "https://" + r.readers.Address()
 	}
 	r.readers.Route(o.ReaderAddresses()...)
 	for _, n := range o.Nodes {

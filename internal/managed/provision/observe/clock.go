@@ -19,11 +19,11 @@ func newClockState() clockState {
 	return clockState{notBefore: map[string]time.Time{}, noticed: map[time.Time]time.Time{}}
 }
 
-// readNotBefore reads the start of the certificate that a node serves, which ends at notAfter. Nodes' metrics lack
-// it, but all releases have the certificate in the node's record. After a failure it is unknown until the next call.
-func (s clockState) readNotBefore(ctx context.Context, c *client.Client, n *plan.NodeView, notAfter time.Time) {
+// readCertificate reads the hosts and the start of the certificate that a node serves, which ends at notAfter. Nodes' metrics lack
+// them, but all releases have the certificate in the node's record. After a failure the start is unknown until the next call.
+func (w *Watcher) readCertificate(ctx context.Context, c *client.Client, n *plan.NodeView, notAfter time.Time) {
 	n.CertificateNotBefore = time.Time{}
-	delete(s.notBefore, n.NodeID)
+	delete(w.clock.notBefore, n.NodeID)
 	var record struct {
 		Certificate string `json:"certificate"`
 	}
@@ -32,11 +32,19 @@ func (s clockState) readNotBefore(ctx context.Context, c *client.Client, n *plan
 		return
 	}
 	cert, err := identity.ParseCertPEM([]byte(record.Certificate))
-	if err != nil || !cert.NotAfter.Equal(notAfter) { // a node serves a renewed one only after its commit
+	if err != nil {
+		return
+	}
+	n.Hosts = append([]string{}, cert.DNSNames...)
+	for _, ip := range cert.IPAddresses {
+		n.Hosts = append(n.Hosts, ip.String())
+	}
+	w.hosts[n.NodeID] = n.Hosts
+	if !cert.NotAfter.Equal(notAfter) { // a node serves a renewed one only after its commit
 		return
 	}
 	n.CertificateNotBefore = cert.NotBefore
-	s.notBefore[n.NodeID] = cert.NotBefore
+	w.clock.notBefore[n.NodeID] = cert.NotBefore
 }
 
 // correctStarts replaces each start in the future by the time at which that was noticed. Otherwise a node that hangs

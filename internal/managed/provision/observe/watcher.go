@@ -40,6 +40,7 @@ type Watcher struct {
 	clients     map[string]*client.Client // by address
 	trusted     string                    // the certificate that they trust
 	notAfter    map[string]time.Time      // of nodes' certificates, by node ID
+	hosts       map[string][]string       // in these certificates
 	refused     map[string]bool           // nodes that the join policy does not allow, by node ID
 	drains      map[int]bool              // see plan.NodeView.Drains, by ordinal; it outlasts a missed response
 	evidence    map[string]json.RawMessage
@@ -75,6 +76,7 @@ func NewWatcher(network string, op *member.Operator) *Watcher {
 	return &Watcher{
 		network: network, op: op, led: time.Now(), clock: newClockState(),
 		clients: map[string]*client.Client{}, notAfter: map[string]time.Time{}, refused: map[string]bool{}, ledgers: map[string]ledgerStart{},
+		hosts:    map[string][]string{},
 		evidence: map[string]json.RawMessage{}, missed: map[int]int{}, drains: map[int]bool{}, kept: map[string]bool{},
 		missedSince: map[int]time.Time{}, lastError: map[int]string{}, work: map[int]*work{}, ledgerFiles: map[string]ledgerFiles{},
 	}
@@ -139,6 +141,7 @@ func (w *Watcher) Observe(ctx context.Context, nodes []driver.Node, known string
 	for _, n := range nodes {
 		view := plan.NodeView{Node: n, CertificateNotAfter: w.notAfter[n.NodeID], Refused: w.refused[n.NodeID]}
 		view.CertificateNotBefore = w.clock.notBefore[n.NodeID]
+		view.Hosts = w.hosts[n.NodeID]
 		w.describeLedger(&view)
 		w.describeWork(&view, o.Now)
 		o.Nodes = append(o.Nodes, view)
@@ -361,7 +364,7 @@ func (w *Watcher) ReadCertificates(ctx context.Context, o *plan.Observed) {
 		}
 		var out nodewire.Metrics
 		if _, err := c.Get(ctx, "/node/metrics", &out); err == nil {
-			w.clock.readNotBefore(ctx, c, n, out.Synod.Certificates.NodeNotAfter)
+			w.readCertificate(ctx, c, n, out.Synod.Certificates.NodeNotAfter)
 			w.notAfter[n.NodeID] = out.Synod.Certificates.NodeNotAfter
 			n.CertificateNotAfter = out.Synod.Certificates.NodeNotAfter
 			w.refused[n.NodeID] = out.Synod.AllowedToJoin != nil && !*out.Synod.AllowedToJoin

@@ -131,6 +131,8 @@ func Conditions(old []model.Condition, d model.Desired, o Observed, steps []Step
 	all = append(all, short...)
 	refusals, old := batchConditions(old, d, o)
 	all = append(all, refusals...)
+	moving, old := hostConditions(old, o)
+	all = append(all, moving...)
 	if o.ExportsLogs {
 		c := model.Condition{Type: model.ConditionLogsExported, Status: is(o.LogsError == ""), Reason: "Taken"}
 		if o.LogsError != "" {

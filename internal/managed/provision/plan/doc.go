@@ -11,5 +11,5 @@
 //   - Read replicas come last in a plan, so they never delay a step for the voters.
 //
 // Reading order: step.go, observed.go, plan.go, nodes.go (dead nodes, scaling, upgrades), history.go (their
-// disks), spread.go (machines and zones), readers.go, foreign.go, conditions.go.
+// disks), spread.go (machines and zones), readers.go, host.go, foreign.go, conditions.go.
 package plan

@@ -164,8 +164,8 @@ func (p *planner) zone() string {
 }
 
 // nodeToRetire returns the node to retire first. Dead and stalled nodes come first, then nodes that brought earlier
-// ledger files for the others, then nodes with a damaged ledger, then nodes that do not run the wanted release,
-// then followers before the primary, then nodes on the fullest machine or in the fullest zone, then the newest.
+// ledger files for the others, then nodes with a damaged ledger, then nodes that lack the host, then nodes that do not
+// run the wanted release, then followers before the primary, then nodes on the fullest machine or in the fullest zone, then the newest.
 func (p *planner) nodeToRetire(from []NodeView) NodeView {
 	in := map[string]int{}
 	var peers []NodeView
@@ -187,6 +187,7 @@ func (p *planner) nodeToRetire(from []NodeView) NodeView {
 			cmp.Compare(flag(b.Stalled), flag(a.Stalled)),
 			cmp.Compare(flag(b.Spare), flag(a.Spare)),
 			cmp.Compare(flag(b.LedgerDamaged), flag(a.LedgerDamaged)),
+			cmp.Compare(flag(p.o.lacksHost(b)), flag(p.o.lacksHost(a))),
 			// Nodes of an old release go first, the primary last among them.
 			cmp.Compare(flag(a.Release == p.o.Target), flag(b.Release == p.o.Target)),
 			cmp.Compare(flag(a.NodeID == p.o.Service.Primary), flag(b.NodeID == p.o.Service.Primary)),

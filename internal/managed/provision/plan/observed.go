@@ -166,6 +166,8 @@ type NodeView struct {
 	// CertificateNotAfter is the end of its certificate's validity; zero if unknown.
 	CertificateNotAfter time.Time
 	View, Seqno         uint64
+	// Hosts are the names and addresses in its certificate; nil if unknown.
+	Hosts []string
 	// Refused: the join policy does not allow the node's code or firmware any more.
 	Refused bool
 	// LedgerFrom is the entry from which on the node's ledger has no gap; 0 if unknown. Fetching: the
@@ -217,6 +219,7 @@ type Observed struct {
 	// service certificate.
 	EndpointOpen, EndpointServes bool
 	EndpointError                string // why it could not be opened; users see this
+	Host                         Host
 	// ReadersOpen: the endpoint that leads to the read replicas is open.
 	ReadersOpen bool
 	// ExportsLogs: the nodes' log lines are exported. LogsError is the reason why the

@@ -222,6 +222,7 @@ func (p *planner) planRunning() {
 	}
 	p.planRenewal()
 	p.planFewerVoters()
+	p.markForHost()
 	if p.planMembership() {
 		return
 	}

@@ -1,0 +1,47 @@
+package provision
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"synod/internal/managed/model"
+	"synod/internal/managed/provision/member"
+	"synod/internal/managed/provision/plan"
+)
+
+// followAgainAfter is the pause after a failed replacement for a new host. Other work goes on meanwhile.
+const followAgainAfter = time.Minute
+
+// noteReplacement records whether nodes can be replaced, while the network follows a new host. err is the result of the step.
+func (w *worker) noteReplacement(s plan.Step, err error) {
+	leaves := s.Kind == plan.StepRetire || s.Kind == plan.StepDiscard
+	if !leaves && s.Kind != plan.StepStart && s.Kind != plan.StepTrust || len(w.seen.WithoutHost()) == 0 {
+		return
+	}
+	switch {
+	case errors.Is(err, member.ErrNeedsVotes):
+		w.hostFailure, w.hostFailed = fmt.Sprintf("%v; members can propose that for node %s", err, s.NodeID), time.Now()
+	case err != nil:
+		w.hostFailure, w.hostFailed = err.Error(), time.Now()
+	case leaves && (s.Reason == "Ended" || s.Reason == plan.ReasonNotJoined):
+		w.hostFailure, w.hostFailed = fmt.Sprintf("node %d: %s", s.Ordinal, s.Message), time.Now()
+	case s.Kind == plan.StepRetire:
+		w.hostFailure, w.hostFailed = "", time.Time{}
+	}
+}
+
+// logHost tells whoever has restarted the server with a new host how the network follows.
+func (w *worker) logHost(ctx context.Context) {
+	message := w.net.Condition(model.ConditionAddressOutdated).Message
+	switch {
+	case message == w.hostLogged:
+	case message != "":
+		w.m.o.Log.InfoContext(ctx, "network follows a new host", "network", w.name, "state", message)
+		w.hostLogged = message
+	case w.seen.ServesHost():
+		w.m.o.Log.InfoContext(ctx, "network has followed the new host", "network", w.name, "host", w.m.host)
+		w.hostLogged = ""
+	}
+}

@@ -1,0 +1,89 @@
+package plan
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"synod/internal/managed/model"
+	"synod/internal/store/tables"
+)
+
+// Host is the host in the addresses that the server gives to networks. A node's names are fixed when it
+// starts, so a network follows a change by replacing its nodes. It keeps its address until then.
+type Host struct {
+	Name string // "" if the server does not choose it
+	// Failure says why the last replacement has failed, or is "". Pausing: that was a short time ago.
+	Failure string
+	Pausing bool
+}
+
+// lacksHost reports whether the certificate of a node that may get clients is known to lack the host.
+func (o *Observed) lacksHost(n NodeView) bool {
+	if o.Host.Name == "" || !n.Alive || n.Status != tables.NodeTrusted || n.Hosts == nil {
+		return false
+	}
+	return !slices.ContainsFunc(n.Hosts, func(host string) bool { return strings.EqualFold(host, o.Host.Name) })
+}
+
+// WithoutHost returns the nodes that have to be replaced before clients can call the host.
+func (o *Observed) WithoutHost() []NodeView {
+	return slices.DeleteFunc(slices.Clone(o.Nodes), func(n NodeView) bool { return !o.lacksHost(n) })
+}
+
+// ServesHost reports whether all nodes that may get clients are known to have certificates for the host.
+func (o *Observed) ServesHost() bool {
+	serving := slices.DeleteFunc(slices.Clone(o.Nodes), func(n NodeView) bool { return !n.Alive || n.Status != tables.NodeTrusted })
+	doubtful := slices.ContainsFunc(serving, func(n NodeView) bool { return n.Hosts == nil || o.lacksHost(n) })
+	return o.Host.Name != "" && len(serving) > 0 && !doubtful
+}
+
+// hostObstacle says why no node can be replaced for the host, and what to do. It returns "" if nothing is known.
+func (o *Observed) hostObstacle() string {
+	switch {
+	case IsRecovering(o.Service.Status):
+		return "the service is being recovered. Finish the recovery"
+	case o.MissingOperator != nil:
+		return "this server's operator is no member. Have members add it"
+	case slices.ContainsFunc(o.Nodes, func(n NodeView) bool { return n.Refused && o.lacksHost(n) }):
+		return "the join policy would refuse new nodes. Upgrade the network, or have members allow its code and firmware"
+	}
+	return ""
+}
+
+// markForHost has one node without the host replaced, as if a user had asked for it. One at a time, because the
+// machine has memory for only one more. Repairs come first, and read replicas last.
+func (p *planner) markForHost() {
+	lacking := p.o.WithoutHost()
+	if len(lacking) == 0 || p.o.Host.Pausing || p.o.hostObstacle() != "" || len(p.takeCensus().bad) > 0 {
+		return
+	}
+	voters := slices.DeleteFunc(slices.Clone(lacking), func(n NodeView) bool { return n.Reader })
+	if len(voters) > 0 {
+		lacking = voters
+	}
+	next := p.nodeToRetire(lacking)
+	p.o.Nodes = slices.Clone(p.o.Nodes)
+	i := slices.IndexFunc(p.o.Nodes, func(n NodeView) bool { return n.Ordinal == next.Ordinal })
+	p.o.Nodes[i].Replace = true
+}
+
+// hostConditions returns ConditionAddressOutdated if it holds, and otherwise old without it.
+func hostConditions(old []model.Condition, o Observed) (found, rest []model.Condition) {
+	left := len(o.WithoutHost())
+	if left == 0 {
+		return nil, slices.DeleteFunc(slices.Clone(old), func(c model.Condition) bool { return c.Type == model.ConditionAddressOutdated })
+	}
+	c := model.Condition{Type: model.ConditionAddressOutdated, Status: "True", Reason: model.ReasonMoving}
+	c.Message = fmt.Sprintf("the network moves to %s: the server replaces its nodes one by one (%d left)", o.Host.Name, left)
+	obstacle := o.hostObstacle()
+	if obstacle == "" && o.Host.Failure != "" {
+		obstacle = "a node could not be replaced (" + o.Host.Failure + "). The server retries. Remove the cause"
+	}
+	if obstacle != "" {
+		c.Reason = model.ReasonBlocked
+		c.Message = fmt.Sprintf("the network cannot move to %s yet: %s, or start the server with its earlier address", o.Host.Name, obstacle)
+	}
+	c.Message += ". Until then, it stays at " + o.Address
+	return []model.Condition{c}, old
+}

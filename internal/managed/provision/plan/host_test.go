@@ -1,0 +1,63 @@
+package plan_test
+
+import (
+	"slices"
+	"strings"
+	"testing"
+
+	"synod/internal/managed/model"
+	"synod/internal/managed/provision/plan"
+)
+
+func TestNodesAreReplacedOneByOneForANewHost(t *testing.T) {
+	t.Parallel()
+	const three, start = "0 Pvt,1 vt,2 vt", "StartNode Join b first Missing"
+	failed := func(pausing bool) func(*plan.Observed) {
+		return func(o *plan.Observed) { o.Host.Failure, o.Host.Pausing = "no room", pausing }
+	}
+	for name, tc := range map[string]struct {
+		readers   int
+		nodes     string // those from 5 on have the new host
+		change    func(*plan.Observed)
+		want, why string
+	}{
+		"a node is added first":      {0, three, nil, start, "(3 left)"},
+		"a follower leaves":          {0, three + ",5 vt", nil, "RetireNode 2 Replaced", "(3 left)"},
+		"the primary leaves last":    {0, "0 Pvt,5 vt,6 vt,7 vt", nil, "RetireNode 0 Replaced", "(1 left)"},
+		"repairs come first":         {0, "0 Pvt,1 vt,2 vtd,5 vt", nil, "RetireNode 2 Ended", "(2 left)"},
+		"then read replicas":         {1, "3 tE,5 Pvt,6 vt,7 vt,8 tE", nil, "RetireNode 3 Replaced", "(1 left)"},
+		"done":                       {0, "5 Pvt,6 vt,7 vt", nil, "", ""},
+		"a pause after a failure":    {0, three, failed(true), "", "(no room)"},
+		"it keeps the new node":      {0, three + ",5 vt", failed(true), "RetireNode 2 TooMany", "(no room)"},
+		"and another attempt":        {0, three, failed(false), start, "(no room)"},
+		"the join policy is against": {0, three, func(o *plan.Observed) { o.Nodes[0].Refused = true }, "", "join policy"},
+		"not in a recovery":          {0, three, func(o *plan.Observed) { o.Service.Status = "Recovering" }, "WaitForMembers RecoveryVote", "Finish the recovery"},
+	} {
+		d, o := withReaders(tc.readers, strings.Split(tc.nodes, ",")...)
+		o.Host.Name, o.Address = "new.example", "https://old.example:1"
+		for i, n := range o.Nodes {
+			o.Nodes[i].Hosts = []string{"old.example"}
+			if n.Ordinal >= 5 {
+				o.Nodes[i].Hosts = []string{"old.example", "new.example"}
+			}
+		}
+		if tc.change != nil {
+			tc.change(&o)
+		}
+		steps := plan.Next(d, o)
+		if got := strings.Join(words(steps), ","); got != tc.want {
+			t.Errorf("%s: got %q, want %q", name, got, tc.want)
+		}
+		old := []model.Condition{{Type: model.ConditionAddressOutdated, Message: "old"}}
+		c := model.Network{Status: model.Status{Conditions: plan.Conditions(old, d, o, steps, "")}}.Condition(model.ConditionAddressOutdated)
+		c.Rate(model.StateSucceeded)
+		done := tc.why == ""
+		blocked := !done && !strings.HasSuffix(tc.why, "left)")
+		if o.ServesHost() != done || (c.Message == "") != done || !strings.Contains(c.Message, tc.why) || c.NeedsAction() != blocked {
+			t.Errorf("%s: serves the host: %v, with %+v, want %q", name, o.ServesHost(), c, tc.why)
+		}
+		if slices.ContainsFunc(o.Nodes, func(n plan.NodeView) bool { return n.Replace }) {
+			t.Errorf("%s: the plan has changed its argument", name)
+		}
+	}
+}
