@@ -22,12 +22,13 @@ import (
 
 // serverFlags are the flags of a server and its doctor.
 type serverFlags struct {
-	data, config, listen, nodeBinary, driver, nodeImage, ledgerBinary, ledgerImage string
+	data, config, publicURL, listen, nodeBinary, driver, nodeImage, ledgerBinary, ledgerImage string
 }
 
 func (f *serverFlags) add(env *command.Env, c *cobra.Command) {
 	c.Flags().StringVar(&f.data, "data", command.ServerData(env), "data directory of the server (SYNOD_SERVER_DATA)")
 	c.Flags().StringVar(&f.config, "config", "", "configuration file, JSON; docs/reference/server.md lists its keys")
+	c.Flags().StringVar(&f.publicURL, "public-url", "", "address at which other machines reach the server, https://HOST:PORT; the server and its networks then listen for them")
 	c.Flags().StringVar(&f.listen, "listen", "", "address to listen on, host:port; port 0: any free port (default "+armclient.DefaultListen+")")
 	c.Flags().StringVar(&f.nodeBinary, "node-binary", "", "the nodes' binary (default: synod-node beside this binary, else this binary)")
 	c.Flags().StringVar(&f.driver, "driver", "", "how nodes run: process (default), or qemu for virtual machines of a measured image")
@@ -42,7 +43,13 @@ func (f *serverFlags) options(env *command.Env, c *cobra.Command) (server.Option
 	if err != nil {
 		return server.Options{}, hint.Add(err, "docs/reference/server.md lists the keys")
 	}
-	config.Listen = cmp.Or(f.listen, config.Listen, armclient.DefaultListen)
+	config.Listen = cmp.Or(f.listen, config.Listen)
+	if f.publicURL != "" {
+		if err := config.Publish(f.publicURL); err != nil {
+			return server.Options{}, command.Usagef(c, "--public-url: %w", err)
+		}
+	}
+	config.Listen = cmp.Or(config.Listen, armclient.DefaultListen)
 	config.NodeBinary = cmp.Or(f.nodeBinary, config.NodeBinary)
 	config.Nodes.Driver, config.Nodes.Image = cmp.Or(f.driver, config.Nodes.Driver), cmp.Or(f.nodeImage, config.Nodes.Image)
 	config.LedgerBinary, config.Nodes.LedgerImage = cmp.Or(f.ledgerBinary, config.LedgerBinary), cmp.Or(f.ledgerImage, config.Nodes.LedgerImage)
@@ -63,13 +70,16 @@ their nodes as processes on this machine, replaces failed nodes, renews
 certificates, upgrades and makes backups. With --driver qemu, each node is a
 virtual machine of a measured image, and confidential if this machine has AMD SEV-SNP.
 
+Only this machine reaches the server, unless you pass --public-url. Existing
+networks follow a change of its host.
+
 The first start creates a certificate authority (ca.pem), an administrator token
 (token) and the operator member's key in the data directory. Ctrl-C stops the server;
 the nodes keep running, but the networks' addresses refuse connections, because the
 server forwards them. The next start manages them again. With --temp, all
 files are in a temporary directory, and Ctrl-C stops the nodes and removes the
 files.`,
-		Example: "  synod server --data managed\n  synod server --data managed --driver qemu --node-image image",
+		Example: "  synod server --data managed\n  synod server --data managed --public-url https://synod.example:8400\n  synod server --data managed --driver qemu --node-image image",
 		Args:    cobra.ArbitraryArgs,
 	}
 	p := command.NewPrinter(env, c)
@@ -134,7 +144,9 @@ func printServer(p *command.Printer, info *armclient.Info, temporary bool) error
 	}
 	if info.CA != "" {
 		fmt.Fprintf(w, "authority         %s\n                  SHA-256 %s\n", info.CA, info.Fingerprint)
-		fmt.Fprintf(w, "                  clients need this file: --cacert, NODE_EXTRA_CA_CERTS, REQUESTS_CA_BUNDLE; browsers warn until they trust it\n")
+		fmt.Fprintf(w, "                  for --server-ca and --cacert; do not install it\n")
+		fmt.Fprintf(w, "for browsers      %s\n                  SHA-256 %s\n", info.BrowserCA, info.BrowserFingerprint)
+		fmt.Fprintf(w, "                  install it to end their warning; it is valid only for this server's names\n")
 	}
 	if info.TokenFile != "" {
 		fmt.Fprintf(w, "token             %s (grants every right)\n", info.TokenFile)

@@ -22,6 +22,10 @@ type Info struct {
 	TokenFile    string `json:"tokenFile,omitempty"`
 	Data         string `json:"data"`
 	Subscription string `json:"subscription"`
+
+	// BrowserCA is the file to install in a browser. Unlike CA, it is valid only for the server's names.
+	BrowserCA          string `json:"browserCa,omitempty"`
+	BrowserFingerprint string `json:"browserCaFingerprint,omitempty"`
 }
 
 // ReadInfo describes the server that runs on a data directory. The error wraps

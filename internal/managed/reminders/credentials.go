@@ -29,7 +29,7 @@ const (
 func OfAuthority(cert *x509.Certificate) Credential {
 	return Credential{
 		ID: "ca " + trusted.Fingerprint(cert), Name: "An earlier ca.pem of the server", Begin: cert.NotBefore, End: cert.NotAfter, Copied: true,
-		Advice: "The server has renewed it. Give the ca.pem in its data directory to browsers, curl and SDKs that have an older copy.",
+		Advice: "The server has renewed it. Give the ca.pem in its data directory to curl and SDKs that have an older copy, and browser-ca.pem to browsers.",
 	}
 }
 

@@ -18,7 +18,7 @@ import (
 type Config struct {
 	Listen string   `json:"listen"` // host:port
 	Hosts  []string `json:"hosts"`  // further names and addresses in the server's certificate
-	// PublicURL is the address that clients use, if it is not the one listened on.
+	// PublicURL is the address that clients use, if it is not the one listened on. See also Publish.
 	PublicURL    string `json:"publicUrl"`
 	NodeBinary   string `json:"nodeBinary"`
 	LedgerBinary string `json:"ledgerBinary"`

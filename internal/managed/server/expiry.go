@@ -14,7 +14,7 @@ import (
 // remindEvery is the time between two searches for credentials that end soon.
 const remindEvery = time.Minute
 
-// renewAuthority keeps ca.pem valid in a server that is never restarted, or whose clock is corrected.
+// renewAuthority keeps ca.pem and the root for browsers valid in a server that is never restarted, or whose clock is corrected.
 func (s *Server) renewAuthority(ctx context.Context, r *running) error {
 	if r.authority == nil {
 		<-ctx.Done()
@@ -26,6 +26,9 @@ func (s *Server) renewAuthority(ctx context.Context, r *running) error {
 			return err
 		}
 		err = r.authority.Renew()
+		if err == nil {
+			_, err = r.authority.BrowserRoot(s.hosts(r.used))
+		}
 		if err != nil {
 			r.log.ErrorContext(ctx, "failed to renew ca.pem; retrying", "err", err.Error())
 		}

@@ -20,6 +20,7 @@ import (
 	"synod/internal/base/glob"
 	"synod/internal/base/hint"
 	"synod/internal/base/redact"
+	"synod/internal/base/sha256hex"
 	"synod/internal/base/textfile"
 	"synod/internal/managed/alerts"
 	"synod/internal/managed/armclient"
@@ -77,6 +78,7 @@ type running struct {
 	users     reminders.Users
 	token     string // "" without a static token
 	url       string
+	used      usedHosts
 	networks  *Networks
 	driver    *process.Driver // nil if another process runs the nodes
 	virtual   bool            // nodes are known to run without confidential hardware
@@ -99,6 +101,9 @@ func (s *Server) Run(ctx context.Context, started func(*armclient.Info) error) (
 	}
 	defer lock.Close()
 	listener, err := (&net.ListenConfig{}).Listen(ctx, "tcp", s.Config.Listen)
+	if errors.Is(err, os.ErrPermission) {
+		return hint.Add(fmt.Errorf("listen: %w", err), "this user may not use ports below 1024: name another port, such as 8400, in --public-url or --listen")
+	}
 	if err != nil {
 		return hint.Add(fmt.Errorf("listen: %w", err), "another process uses this port: pass another address with --listen, or run synod server doctor")
 	}
@@ -145,7 +150,10 @@ func (s *Server) open(ctx context.Context, r *running) (*tls.Config, error) {
 	if err := s.openAlerts(ctx, r); err != nil {
 		return nil, err
 	}
-	certs := credentials.ServerTLS{Hosts: s.hosts(), CertFile: s.Config.TLS.Certificate, KeyFile: s.Config.TLS.Key, Now: time.Now}
+	if r.used, err = s.rememberHosts(ctx, r); err != nil {
+		return nil, err
+	}
+	certs := credentials.ServerTLS{Hosts: s.hosts(r.used), CertFile: s.Config.TLS.Certificate, KeyFile: s.Config.TLS.Key, Now: time.Now, Log: s.log}
 	if certs.CertFile == "" {
 		life := credentials.Lifetimes{Authority: seconds(s.Config.Certificates.CASeconds), Server: seconds(s.Config.Certificates.ServerSeconds)}
 		r.authority, err = life.OpenAuthority(s.Data, time.Now)
@@ -248,7 +256,7 @@ func (s *Server) openProvision(ctx context.Context, r *running) (*Networks, erro
 	portsFrom, portsTo := s.Config.ports()
 	options := provision.Options{
 		Store: r.store, Driver: nodes, Operator: operator, Releases: releases, Log: s.log, Sizes: r.history.Sizes,
-		EndpointBind: at.Bind, EndpointHost: at.Host, PortsFrom: portsFrom, PortsTo: portsTo,
+		EndpointBind: at.Bind, EndpointHost: at.Host, Hosts: r.used.Networks, PortsFrom: portsFrom, PortsTo: portsTo,
 		Stores: stores, Scratch: s.path("scratch"), MinimumTCB: s.Config.Nodes.Machine.MinimumTCB,
 		Lifetimes:   plan.Lifetimes{Node: seconds(s.Config.Certificates.NodeSeconds), Service: seconds(s.Config.Certificates.ServiceSeconds)},
 		IdentityURI: func(id model.NetworkID) string { return r.url + "/ledgerIdentity/" + id.Name },
@@ -325,6 +333,11 @@ func (s *Server) info(r *running) (*armclient.Info, error) {
 	info := &armclient.Info{URL: r.url, Data: s.Data, Subscription: model.DefaultSubscription}
 	if r.authority != nil {
 		info.CA, info.Fingerprint = s.path("ca.pem"), r.authority.Digest()
+		root, err := r.authority.BrowserRoot(s.hosts(r.used))
+		if err != nil {
+			return nil, err
+		}
+		info.BrowserCA, info.BrowserFingerprint = s.path(credentials.BrowserRootFile), sha256hex.Sum(root.Raw)
 	}
 	if r.token != "" {
 		info.TokenFile = s.path("token")

@@ -8,12 +8,9 @@ import (
 	"fmt"
 	"io"
 	"log/slog"
-	"net"
 	"os"
 	"path/filepath"
-	"slices"
 	"strconv"
-	"strings"
 	"syscall"
 	"time"
 
@@ -23,7 +20,6 @@ import (
 	"synod/internal/managed/armclient"
 	"synod/internal/managed/model"
 	"synod/internal/managed/provision/release"
-	"synod/internal/managed/server/credentials"
 	"synod/internal/store/wholefile"
 )
 
@@ -63,38 +59,6 @@ func New(o Options) (*Server, error) {
 // path returns the path of a file in the data directory.
 func (s *Server) path(name ...string) string {
 	return filepath.Join(append([]string{s.Data}, name...)...)
-}
-
-// hosts returns the names and addresses for the server's certificate.
-func (s *Server) hosts() []string {
-	hosts := credentials.LocalHosts()
-	listen, _, _ := net.SplitHostPort(s.Config.Listen)
-	for _, h := range append(s.Config.Hosts, listen) {
-		if ip := net.ParseIP(h); h != "" && (ip == nil || !ip.IsUnspecified()) && !slices.Contains(hosts, h) {
-			hosts = append(hosts, h)
-		}
-	}
-	return hosts
-}
-
-// url returns the address for clients of a server that listens at the address at.
-func (s *Server) url(at net.Addr) string {
-	if s.Config.PublicURL != "" {
-		return strings.TrimRight(s.Config.PublicURL, "/") // issuers compare redirect addresses exactly
-	}
-	host, port, err := net.SplitHostPort(at.String())
-	if err != nil {
-		return "https://" + at.String()
-	}
-	if named, _, _ := net.SplitHostPort(s.Config.Listen); named != "" {
-		host = named
-	}
-	if ip := net.ParseIP(host); ip != nil && ip.IsUnspecified() || host == "" {
-		if host, err = os.Hostname(); err != nil {
-			host = "localhost"
-		}
-	}
-	return "https://" + net.JoinHostPort(host, port)
 }
 
 // lock locks the data directory while the returned file is open. It returns an error if another

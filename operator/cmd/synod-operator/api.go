@@ -114,13 +114,13 @@ func ownNamespace(given string) (string, error) {
 // newAccess returns the command that prints what an administrator needs to use the API.
 func newAccess(f *apiFlags) *cobra.Command {
 	return &cobra.Command{
-		Use:   "access ca|token",
-		Short: "Print the CA certificate or the administrator's token of the management API",
+		Use:   "access ca|browser-ca|token",
+		Short: "Print the CA certificate, the root to install in browsers, or the administrator's token of the management API",
 		Example: `  kubectl -n synod exec deploy/synod-api -- synod-operator api access ca >ca.pem
   kubectl -n synod exec deploy/synod-api -- synod-operator api access token`,
-		Args: cobra.MatchAll(cobra.ExactArgs(1), cobra.OnlyValidArgs), ValidArgs: []string{"ca", "token"},
+		Args: cobra.MatchAll(cobra.ExactArgs(1), cobra.OnlyValidArgs), ValidArgs: []string{"ca", "browser-ca", "token"},
 		RunE: func(cmd *cobra.Command, args []string) error {
-			text, err := os.ReadFile(filepath.Join(f.data, map[string]string{"ca": "ca.pem", "token": "token"}[args[0]]))
+			text, err := os.ReadFile(filepath.Join(f.data, map[string]string{"ca": "ca.pem", "browser-ca": "browser-ca.pem", "token": "token"}[args[0]]))
 			if err != nil {
 				return fmt.Errorf("the API has not started yet, or its configuration replaces this file: %w", err)
 			}

@@ -14,8 +14,8 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"log/slog"
 	"math/big"
-	"net"
 	"os"
 	"path/filepath"
 	"strings"
@@ -213,25 +213,23 @@ func (a *Authority) Issue(hosts []string) (*tls.Certificate, error) {
 	if err != nil {
 		return nil, err
 	}
+	leaf, err := a.certify(&key.PublicKey, hosts)
+	if err != nil {
+		return nil, err
+	}
+	return &tls.Certificate{Certificate: [][]byte{leaf.Raw}, PrivateKey: key, Leaf: leaf}, nil
+}
+
+func (a *Authority) certify(key *ecdsa.PublicKey, hosts []string) (*x509.Certificate, error) {
 	template := a.template(pkix.Name{CommonName: hosts[0]}, cmp.Or(a.life.Server, CertificateLife))
 	template.KeyUsage = x509.KeyUsageDigitalSignature
 	template.ExtKeyUsage = []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth}
-	for _, h := range hosts {
-		if ip := net.ParseIP(h); ip != nil {
-			template.IPAddresses = append(template.IPAddresses, ip)
-		} else {
-			template.DNSNames = append(template.DNSNames, h)
-		}
-	}
-	der, err := x509.CreateCertificate(rand.Reader, template, a.Certificate(), &key.PublicKey, a.key)
+	template.DNSNames, template.IPAddresses = splitHosts(hosts)
+	der, err := x509.CreateCertificate(rand.Reader, template, a.Certificate(), key, a.key)
 	if err != nil {
 		return nil, err
 	}
-	leaf, err := x509.ParseCertificate(der)
-	if err != nil {
-		return nil, err
-	}
-	return &tls.Certificate{Certificate: [][]byte{der}, PrivateKey: key, Leaf: leaf}, nil
+	return x509.ParseCertificate(der)
 }
 
 // ServerTLS selects the certificate of a server, and the client certificates that it accepts.
@@ -246,6 +244,8 @@ type ServerTLS struct {
 	// certificates.
 	ClientCA []byte
 	Now      func() time.Time
+	// Log is told if a certificate of Authority cannot be stored. It may be nil.
+	Log *slog.Logger
 }
 
 // Config returns the TLS configuration of a listener. It renews and reloads the certificates
@@ -259,11 +259,17 @@ func (s ServerTLS) Config() (*tls.Config, error) {
 		}
 		config.ClientAuth = tls.VerifyClientCertIfGiven
 	}
-	served := &servedCertificate{from: s}
-	if _, err := served.get(nil); err != nil {
+	config.GetCertificate = (&servedCertificate{from: s}).get
+	if s.CertFile == "" {
+		own, err := openIssued(s.Authority, s.Hosts, s.Log)
+		if err != nil {
+			return nil, fmt.Errorf("server certificate: %w", err)
+		}
+		config.GetCertificate = own.get
+	}
+	if _, err := config.GetCertificate(nil); err != nil {
 		return nil, err
 	}
-	config.GetCertificate = served.get
 	return config, nil
 }
 
@@ -274,7 +280,7 @@ func ServesHost(config *tls.Config, host string) bool {
 	return cert != nil && cert.VerifyHostname(host) == nil
 }
 
-// Served returns the certificate that a configuration from ServerTLS now serves, or nil.
+// Served returns the certificate that a configuration from ServerTLS now serves to clients that name no host, or nil.
 func Served(config *tls.Config) *x509.Certificate {
 	cert, err := config.GetCertificate(nil)
 	if err != nil {
@@ -283,7 +289,7 @@ func Served(config *tls.Config) *x509.Certificate {
 	return cert.Leaf
 }
 
-// servedCertificate is the certificate for new connections.
+// servedCertificate is the certificate from the configured files.
 type servedCertificate struct {
 	redact.Struct
 
@@ -299,16 +305,6 @@ func (c *servedCertificate) get(*tls.ClientHelloInfo) (*tls.Certificate, error) 
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	now := c.from.Now()
-	if c.from.CertFile == "" {
-		if c.current == nil || isRenewalDue(c.current.Leaf, now) {
-			made, err := c.from.Authority.Issue(c.from.Hosts)
-			if err != nil {
-				return nil, err
-			}
-			c.current = made
-		}
-		return c.current, nil
-	}
 	if c.current != nil && now.Sub(c.looked).Abs() < reloadInterval {
 		return c.current, nil
 	}
@@ -349,10 +345,12 @@ func fileStamp(names ...string) (string, error) {
 	return stamp, nil
 }
 
-// LocalHosts returns the names and addresses of this machine that are always in a server's
-// certificate.
+// LoopbackHosts returns the names and addresses that are always in a server's certificate.
+func LoopbackHosts() []string { return []string{"localhost", "127.0.0.1", "::1"} }
+
+// LocalHosts returns LoopbackHosts, and the name of this machine.
 func LocalHosts() []string {
-	hosts := []string{"localhost", "127.0.0.1", "::1"}
+	hosts := LoopbackHosts()
 	if name, err := os.Hostname(); err == nil && name != "localhost" {
 		hosts = append(hosts, name)
 	}
