@@ -21,6 +21,33 @@ const virtualCode = new RegExp(
   `^"virtual":\\{"hostData":\\[${digest}(,${digest})*\\],"measurements":\\[${measurement}\\]\\}\\}$`,
 )
 
+/** The result of typeof for each field. */
+type Shape = { [name: string]: Shape | 'string' | 'number' | 'boolean' | 'any' }
+
+// What the verifier reads of a member and of the service. It warns if one of these has another type.
+const memberShape: Shape = {
+  memberId: 'string',
+  status: 'string',
+  memberData: 'any',
+  certificate: 'string',
+  publicEncryptionKey: 'string',
+  recoveryRole: 'string',
+  keeper: { key: 'string', since: 'number', revoked: 'number' },
+  admitted: 'boolean',
+}
+const infoShape: Shape = {
+  status: 'string',
+  certificate: 'string',
+  recoveryCount: 'number',
+  configuration: {
+    recoveryThreshold: 'number',
+    maximumNodeCertificateValidityDays: 'number',
+    maximumServiceCertificateValidityDays: 'number',
+    recentCoseProposalsWindowSize: 'number',
+  },
+  coseOnlySignatures: { chosen: 'boolean' },
+}
+
 type Get = (path: string) => Promise<Pick<Reply, 'status' | 'body'>>
 type Fields = Record<string, unknown>
 
@@ -87,6 +114,27 @@ function needSpelling(value: object, names: string[]): void {
   need(Object.keys(value).every(name => names.includes(name) || !names.map(fold).includes(fold(name))))
 }
 
+const withoutStrings = (bytes: Bytes) => textOf(bytes).replace(/"[^"\\]*(?:\\.[^"\\]*)*"/g, '')
+
+async function governance(get: Get, resource: string): Promise<Fields> {
+  const bytes = await body(get, `/gov/service/${resource}?api-version=2024-07-01`)
+  const found = documentOf(bytes)
+  need(!/-|\d[.eE]/.test(withoutStrings(bytes))) // the verifier's counts have only digits
+  return found
+}
+
+/** Each field may also be missing or null. */
+function needShape(value: unknown, shape: Shape): void {
+  need(typeof value === 'object' && value !== null && !Array.isArray(value))
+  needSpelling(value, Object.keys(shape))
+  for (const [name, kind] of Object.entries(shape)) {
+    const field = (value as Fields)[name] ?? null
+    if (field === null || kind === 'any') continue
+    if (typeof kind === 'object') needShape(field, kind)
+    else need(kind === 'number' ? Number.isSafeInteger(field) : typeof field === kind)
+  }
+}
+
 async function selfSigned(text: unknown): Promise<Certificate> {
   need(typeof text === 'string')
   const certificate = Certificate.fromPEM(text)
@@ -98,7 +146,7 @@ async function selfSigned(text: unknown): Promise<Certificate> {
 async function consortiumOf(policy: Bytes): Promise<Consortium> {
   const whole = fieldsOf(documentOf(policy), ['format', 'service_keys', 'consortium'])
   // JSON.parse reads 2.0 as 2, and the verifier refuses it. This also excludes null.
-  need(/^[\s\d{}[\]:,]*$/.test(textOf(policy).replace(/"[^"\\]*(?:\\.[^"\\]*)*"/g, '')))
+  need(/^[\s\d{}[\]:,]*$/.test(withoutStrings(policy)))
   const required = ['service_certificate', 'members', 'threshold', 'floor', 'shareholders']
   const file = fieldsOf(whole.consortium, required, ['open_proposals'])
   const serviceCertificate = await selfSigned(file.service_certificate)
@@ -160,11 +208,10 @@ interface Listed {
 }
 
 async function needSameMembers(get: Get, file: Consortium): Promise<void> {
-  const { value } = fieldsOf(await json(get, '/gov/service/members?api-version=2024-07-01'), ['value'])
+  const { value } = fieldsOf(await governance(get, 'members'), ['value'])
   const [signers, holders]: string[][] = [[], []]
   for (const member of listOf(value, Infinity) as Listed[]) {
-    needSpelling(member, ['certificate', 'memberData', 'keeper', 'publicEncryptionKey', 'recoveryRole'])
-    needSpelling(member.keeper ?? {}, ['key', 'revoked'])
+    needShape(member, memberShape)
     const key = Certificate.fromPEM(member.certificate).key.fingerprint
     const isOperator = member.memberData?.is_operator ?? false
     need(typeof isOperator === 'boolean' && !member.keeper?.revoked)
@@ -175,10 +222,9 @@ async function needSameMembers(get: Get, file: Consortium): Promise<void> {
     holders.push(`${key} ${member.recoveryRole} ${hex(sha256(der))}\n`)
   }
   need(signers.sort().join() === file.signers.sort().join())
-  const info = await json(get, '/gov/service/info?api-version=2024-07-01')
+  const info = await governance(get, 'info')
+  needShape(info, infoShape)
   const configuration = info.configuration as Fields
-  needSpelling(info, ['configuration'])
-  needSpelling(configuration, ['recoveryThreshold'])
   const threshold = configuration.recoveryThreshold
   need(typeof threshold === 'number')
   need(hex(sha256(utf8(`${threshold}\n${holders.sort().join('')}`))) === file.shareholders)

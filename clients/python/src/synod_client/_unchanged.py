@@ -30,6 +30,31 @@ _VIRTUAL_JOIN_POLICY = (
     + rf'"virtual":\{{"hostData":\[{_DIGEST}(,{_DIGEST})*\],"measurements":\[{_MEASUREMENT}\]\}}\}}'
 )
 
+# What the verifier reads of a member and of the service. It warns if one of these has another type.
+_Shape = dict[str, Any]
+_MEMBER: _Shape = {
+    "memberId": str,
+    "status": str,
+    "memberData": object,
+    "certificate": str,
+    "publicEncryptionKey": str,
+    "recoveryRole": str,
+    "keeper": {"key": str, "since": int, "revoked": int},
+    "admitted": bool,
+}
+_INFO: _Shape = {
+    "status": str,
+    "certificate": str,
+    "recoveryCount": int,
+    "configuration": {
+        "recoveryThreshold": int,
+        "maximumNodeCertificateValidityDays": int,
+        "maximumServiceCertificateValidityDays": int,
+        "recentCoseProposalsWindowSize": int,
+    },
+    "coseOnlySignatures": {"chosen": bool},
+}
+
 _Get = Callable[[str], Awaitable[Result]]
 
 
@@ -76,6 +101,28 @@ def _need_spelling(found: dict[str, Any], *names: str) -> None:
     """The verifier also reads these fields in upper case, so an object may have them only as they are spelled here."""
     folded = {name.casefold() for name in names}
     _need(all(name in names or name.casefold() not in folded for name in found))
+
+
+async def _governance(get: _Get, resource: str) -> dict[str, Any]:
+    data = await _body(get, f"/gov/service/{resource}?api-version=2024-07-01")
+    found = _document(data)
+    _need(b"-" not in re.sub(rb'"[^"\\]*(?:\\.[^"\\]*)*"', b"", data))  # Python reads -0 as 0, and the verifier refuses it
+    return found
+
+
+def _need_shape(value: object, shape: _Shape) -> dict[str, Any]:
+    """Each field may also be missing or null."""
+    found = _parse.typed(value, dict, "an object")
+    _need_spelling(found, *shape)
+    for name, kind in shape.items():
+        field = found.get(name)
+        if field is None or kind is object:
+            continue
+        if isinstance(kind, dict):
+            _need_shape(field, kind)
+        else:
+            _need(type(field) is kind and (kind is not int or field < 2**64))
+    return found
 
 
 def _self_signed(text: str) -> x509.Certificate:
@@ -134,14 +181,12 @@ def _virtual_node(value: object) -> str:
 
 
 async def _need_same_members(get: _Get, file: dict[str, Any]) -> None:
-    listed = _parse.fields(await _json(get, "/gov/service/members?api-version=2024-07-01"), ("value",))
+    listed = _parse.fields(await _governance(get, "members"), ("value",))
     signers, holders = [], []
     for item in _parse.field(listed, "value", list):
-        member = _parse.typed(item, dict, "a member")
+        member = _need_shape(item, _MEMBER)
         key = _x509.fingerprint(_x509.load(_parse.field(member, "certificate", str)))
         keeper, data = _parse.optional(member, "keeper", dict) or {}, _parse.optional(member, "memberData", dict) or {}
-        _need_spelling(member, "certificate", "memberData", "keeper", "publicEncryptionKey", "recoveryRole")
-        _need_spelling(keeper, "key", "revoked")
         _need(not keeper.get("revoked"))
         if not _parse.optional(data, "is_operator", bool):
             signers.append((key, _parse.optional(keeper, "key", str) or ""))
@@ -150,10 +195,8 @@ async def _need_same_members(get: _Get, file: dict[str, Any]) -> None:
             der = base64.b64decode(re.sub("-----[A-Z ]+-----", "", encryption_key))
             holders.append(f"{key} {_parse.field(member, 'recoveryRole', str)} {sha256(der).hexdigest()}\n")
     _need(sorted(signers) == sorted((member["key"], member.get("keeper", "")) for member in file["members"]))
-    info = await _json(get, "/gov/service/info?api-version=2024-07-01")
+    info = _need_shape(await _governance(get, "info"), _INFO)
     configuration = _parse.field(info, "configuration", dict)
-    _need_spelling(info, "configuration")
-    _need_spelling(configuration, "recoveryThreshold")
     threshold = _parse.field(configuration, "recoveryThreshold", int)
     _need(sha256(f"{threshold}\n{''.join(sorted(holders))}".encode()).hexdigest() == file["shareholders"])
 
