@@ -25,7 +25,7 @@ export function hands({ page }) {
   const result = page.getByRole('region', { name: 'Result' })
   const go = name => goTo(page, name)
   const sign = async () => {
-    await dialog.getByText('Digest', { exact: true }).first().waitFor() // until then, the button that also votes has another name
+    await dialog.getByText('Details for auditors', { exact: true }).first().waitFor() // until then, the button that also votes has another name
     await button(/^(Sign and send|Propose only)$/, dialog).click()
     await page.waitForURL(/\/proposals\/[0-9a-f]{64}/)
   }

@@ -22,17 +22,17 @@ async function found(alice) {
   await alice.page.getByLabel('Your name').fill('alice')
   for (const label of ['Passphrase of your key file', 'Repeat the passphrase']) await alice.page.getByLabel(label).fill(passphrase)
   await alice.save('Create network', 'alice.pem')
-  await alice.sees('Cannot activate alice.')
+  await alice.sees('alice cannot join.')
   return own
 }
 
 async function dialogRefuses(who, verdict) {
-  await who.button('Activate alice').click()
+  await who.button('Join as alice').click()
   for (const text of [verdict, difference]) await who.dialog.getByText(text).waitFor()
-  assert.ok(await who.button('Get the state digest').isDisabled())
+  assert.ok(await who.button('Join').isDisabled())
   await who.seen(`refused-${who.name}`)
   await who.button('Sign elsewhere').click()
-  await who.dialog.getByText('Digest', { exact: true }).waitFor()
+  await who.dialog.getByText('Details for auditors', { exact: true }).waitFor()
   assert.ok(await who.button('Sign and send').isDisabled())
   await who.button('Cancel').click()
   assert.deepEqual(who.signed(), [])
@@ -48,7 +48,7 @@ await story(async () => {
   await alice.go('Members')
   await dialogRefuses(alice, 'The service was not founded as the charter says.')
 
-  await alice.save('Download the charter', 'charter.json')
+  await alice.save('Download the file for other founders', 'charter.json')
   assert.equal(JSON.parse(file('charter.json')).members[0].encryption_key, own)
   assert.throws(() => synod('charter', 'check', path('charter.json'), ...reach('service_cert.pem')), e => /encryption key: the key of .*alice/.test(e.stdout + e.stderr))
 
@@ -65,12 +65,12 @@ await story(async () => {
       await route.fulfill({ response, body: (await response.text()).replace(quoted(file('host_enc_pubk.pem')), quoted(own)) })
     } catch {} // the test has ended meanwhile
   })
-  await elsewhere.button('Activate alice').click()
+  await elsewhere.button('Join as alice').click()
+  await elsewhere.dialog.getByText('What this rests on').click()
   await elsewhere.sees('The managed service has relayed the node’s responses')
   assert.match(await elsewhere.dialog.locator('.comparison').innerText(), /can open the private data.*alice alone/s)
   await elsewhere.kept('without-charter')
-  await elsewhere.button('Get the state digest').click()
-  await elsewhere.sign()
+  await elsewhere.sign('Join')
   await elsewhere.sees('No node confirms')
   await elsewhere.sees(difference)
 })

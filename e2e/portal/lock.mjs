@@ -58,7 +58,7 @@ async function found(alice) {
   await page.waitForURL(/\/operations\//)
   await alice.button('Lock now').click()
   await page.unrouteAll({ behavior: 'wait' })
-  await page.getByText('Unlock it to activate your membership').waitFor()
+  await page.getByText('Unlock it to join').waitFor()
   assert.deepEqual([await alice.dialog.count(), alice.signed()], [0, []], 'work in the background neither asks nor signs')
   await alice.seen('lock-waits')
   await enter(alice, PASSPHRASE)

@@ -44,7 +44,7 @@ export async function person(browser, origin, name, options = {}) {
   const entry = text => entryOf(front(), text)
   let voted = '' // the last proposal, which a list may still show as open
   async function keepDialog() {
-    await dialog.getByText('Digest', { exact: true }).waitFor()
+    await dialog.getByText('Details for auditors', { exact: true }).waitFor()
     const kind = (await dialog.getByRole('heading').first().innerText()).split(/\W/)[0].toLowerCase()
     if (signed.has(kind)) return
     signed.add(kind)
@@ -83,6 +83,23 @@ export async function person(browser, origin, name, options = {}) {
     },
     // activated waits until the key has activated its member, without a step.
     activated: () => front().getByText(`${name} is active.`).waitFor(),
+    // join is for a key that was not created for the invitation. charter is the path of the founder's file.
+    async join(charter) {
+      await button(`Join as ${name}`).click()
+      if (charter) {
+        await dialog.getByLabel(/^File from the founder/).setInputFiles(charter)
+        await dialog.getByText('as its founder has set it up').waitFor()
+      }
+      await pressToSign(button('Join', dialog))
+      await me.activated()
+    },
+    // approve approves the recovery that is shown.
+    async approve({ loss = false } = {}) {
+      if (loss) await front().getByLabel('accept this loss').check()
+      await pressToSign(button(`Approve as ${name}`))
+    },
+    // checkCode returns both lines of the first code in a part of the page.
+    checkCode: (at = main) => front(at).locator('.codes').first().innerText(),
     // choose opens the dialog of a vote once the member can read what would change, which moves the buttons.
     async choose(how) {
       await button(how).waitFor()

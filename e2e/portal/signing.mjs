@@ -65,9 +65,9 @@ async function importKey(on, name) {
 
 async function activationElsewhere() {
   await go('members')
-  await button('Activate carol').click()
-  for (const message of ['request for the state digest', 'acceptance of the state']) {
-    await dialog.getByText(message, { exact: true }).waitFor()
+  await button('Join as carol').click()
+  for (const message of ['request to join', 'joining']) {
+    await dialog.getByText(message, { exact: true }).waitFor({ state: 'attached' })
     const [request] = await Promise.all([page.waitForEvent('download'), button('Download request.tbs', dialog).click()])
     const signature = sign('sha384', readFileSync(await request.path()), createPrivateKey(file('carol_privk.pem')))
     await dialog.getByLabel('Or the signature itself').fill(signature.toString('base64'))
@@ -184,7 +184,7 @@ async function proposing(first) {
   await go('members')
   await first?.()
   await button('Propose removal', page.getByRole('row').filter({ hasText: 'carol' })).click()
-  await dialog.getByText('Digest', { exact: true }).waitFor()
+  await dialog.getByText('Details for auditors', { exact: true }).waitFor()
 }
 
 // The list of actions reads the keys of this browser. A transaction that writes there holds it up.
@@ -294,7 +294,7 @@ async function invited(guest, change) {
   for (const on of [page, guest]) await lie(on, /\/invitations\?/, t => JSON.stringify({ value: JSON.parse(t).value.map(i => ({ ...i, ...change })) }))
   await Promise.all([guest.reload(), go('members')])
   await button('Propose to add').click()
-  return Promise.all([guest, dialog].map(on => on.locator('.check-code').filter({ hasText: /\w{4}/ }).innerText()))
+  return Promise.all([guest, dialog].map(on => on.locator('.codes').innerText()))
 }
 
 async function invitation() {
@@ -317,6 +317,9 @@ async function invitation() {
   assert.equal(...(await invited(guest, { certificate: file('guest_cert.pem') + file('other_cert.pem') })))
   await dialog.getByLabel('The check code is the same, and I want Contoso to hold no recovery share').check()
   await dialog.getByText('Recovery share', { exact: true }).waitFor()
+  const { key } = await pinOf(page)
+  for (const on of [guest, dialog]) assert.equal((await on.locator('.service-code').innerText()).replaceAll(' ', ''), key.slice(0, 24))
+  assert.doesNotMatch(await dialog.innerText(), /[0-9a-f]{32}|Digest|Elsewhere/, 'the details are folded')
   await check(alice, 'new member')
   const [reply] = await Promise.all([page.waitForResponse(/proposals:create/), button('Propose only', dialog).click()])
   const { actions } = JSON.parse(await gov(`members/proposals/${(await reply.json()).proposalId}/actions`))

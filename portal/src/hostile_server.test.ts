@@ -108,6 +108,7 @@ test.each([
   ['first seen', true],
   ['made here', true],
   ['by you', false],
+  ['check code', false],
 ])('a share for an identity that is pinned as %j has a warning: %s', (how, want) => {
   const shown = renderToStaticMarkup(createElement(UncomparedPin, { pin: { how, key: 'ab' } as never }))
   expect(shown.includes('not compared')).toBe(want)

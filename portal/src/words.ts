@@ -6,9 +6,9 @@ export const kinds: Record<string, string> = {
   ballot: 'ballot',
   withdrawal: 'withdrawal',
   comment: 'comment',
-  state_digest: 'request for the state digest',
-  ack: 'acceptance of the state',
+  state_digest: 'request to join',
+  ack: 'joining',
   recovery_share: 'recovery share',
   keeper: 'revocation of a keeper',
-  succession: 'succession or list of members',
+  succession: 'approval of a recovery, or list of members',
 }

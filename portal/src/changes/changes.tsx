@@ -9,12 +9,13 @@ import * as db from '../crypto/db'
 import type { Action } from '../intents'
 import { Margins } from '../network/margins'
 import { ActionHeading, ArgumentName } from '../network/described'
-import { ReplacementNotice } from '../network/replacement'
+import { ReplacementNotice, useReplacement } from '../network/replacement'
 import { readProposal, type Item, type Known } from '../review'
 import { isKnown } from '../titles'
+import { CodeToHear } from '../trust/check_code'
 import { useDerived } from '../ui/derived'
 import { TextChange } from '../ui/diffview'
-import { Button, EmptyState, Facts, Mark, Notice, Panel, ProblemView, plain } from '../ui/ui'
+import { Button, EmptyState, Facts, Loading, Mark, Notice, Panel, ProblemView, plain } from '../ui/ui'
 import { AppDiff } from './app_diff'
 import { Compared } from './compared'
 import type { Submitted } from './source_check'
@@ -117,46 +118,94 @@ export function ActionList({
   onShown?: (text: string) => void
 }) {
   const { value: read, error } = useDerived(async () => readProposal(text, await knownHere(network)), [network, text])
+  const actions = read?.actions.map(a => a.action) ?? []
+  const undecided = open || !!onShown
+  const replacement = useReplacement(network, undecided ? actions : [])
+  const ready = !!read && !replacement.isLoading
   useEffect(() => {
-    if (read) onShown?.(text)
-  }, [read, text, onShown])
+    if (ready) onShown?.(text)
+  }, [ready, text, onShown])
   if (error) return <ProblemView error={error} />
-  if (!read) return null
-  return (
-    <>
-      {open && proposal && <ReplacementNotice network={network} actions={read.actions.map(a => a.action)} />}
-      <ol className="steps">
-        {read.actions.map(({ action, items }, i) => {
-          const { bundle, constitution, allowed } = (action.args ?? {}) as Record<string, unknown>
-          const app = action.name === 'set_js_app'
-          const rules = action.name === 'set_constitution' && typeof constitution === 'string'
-          return (
-            <li key={i}>
-              <span aria-hidden="true">{i + 1}</span>
-              <div className="body stack">
-                <ActionHeading network={network} action={action} names={names} />
-                {open && app && (
-                  <AppDiff network={network} bundle={bundle} proposal={proposal && { ...proposal, text }} />
-                )}
-                {open && rules && <ConstitutionDiff network={network} text={constitution} />}
-                {action.name === 'set_sealed_resume' && !!allowed && <SealedResumePrice />}
+  if (!ready) return <Loading what="the change" />
+  const list = (
+    <ol className={actions.length > 1 ? 'steps' : 'steps plain'}>
+      {read.actions.map(({ action, items }, i) => {
+        const { bundle, constitution, allowed } = (action.args ?? {}) as Record<string, unknown>
+        const app = action.name === 'set_js_app'
+        const rules = action.name === 'set_constitution' && typeof constitution === 'string'
+        return (
+          <li key={i}>
+            {actions.length > 1 && <span aria-hidden="true">{i + 1}</span>}
+            <div className="body stack">
+              <ActionHeading network={network} action={action} names={names} />
+              {open && app && (
+                <AppDiff network={network} bundle={bundle} proposal={proposal && { ...proposal, text }} />
+              )}
+              {open && rules && <ConstitutionDiff network={network} text={constitution} />}
+              {action.name === 'set_sealed_resume' && !!allowed && <SealedResumePrice />}
+              {['set_member', 'remove_member'].includes(action.name) ? (
+                <MemberItems network={network} items={items} />
+              ) : (
                 <Items
                   items={app ? items.map(foldDefault) : items}
                   brief={!!proposal}
                   folded={app || rules}
                   label={name => <ArgumentName network={network} action={action.name} name={name} />}
                 />
-              </div>
-              <span />
-            </li>
-          )
-        })}
-      </ol>
+              )}
+            </div>
+          </li>
+        )
+      })}
+    </ol>
+  )
+  return (
+    <>
+      {undecided && <ReplacementNotice network={network} actions={actions} />}
+      {replacement.data?.found && !replacement.data.reported ? (
+        <details>
+          <summary>The two actions that replace the key</summary>
+          {list}
+        </details>
+      ) : (
+        list
+      )}
       {read.rest.length > 0 && (
         <>
           <p className="s-attention">This is no action. The constitution decides what it means:</p>
           <Items items={read.rest} />
         </>
+      )}
+    </>
+  )
+}
+
+// MemberItems folds the keys that a check code covers, the name that the heading has, and whole IDs.
+function MemberItems({ network, items }: { network: string; items: Item[] }) {
+  const code = items.find(item => item.name === 'Check code' && !item.value.startsWith('none'))
+  const isCovered = ({ name, value }: Item) =>
+    ['cert', 'encryption_pub_key'].includes(name) ||
+    (name === 'member_data.identifier' && /^"[\w .-]{1,40}"$/.test(value))
+  const shortened = (item: Item) =>
+    ['member_id', 'replaces'].includes(item.name)
+      ? item.value.replace(/^"([0-9a-f]{16})[0-9a-f]{48}"/, '$1…')
+      : item.value
+  const rest = items.filter(item => item !== code && !(code && isCovered(item)))
+  const folded = items.filter(item => item !== code && (!rest.includes(item) || shortened(item) !== item.value))
+  return (
+    <>
+      {code && (
+        <div>
+          <p className="muted">Check code</p>
+          <CodeToHear network={network} keys={code.value} />
+        </div>
+      )}
+      <Items items={rest.map(item => ({ ...item, value: shortened(item) }))} />
+      {folded.length > 0 && (
+        <details>
+          <summary>Keys and IDs</summary>
+          <Items items={folded} />
+        </details>
       )}
     </>
   )

@@ -10,7 +10,7 @@ export interface Pin extends Anchors {
   network: string
   key: string // SHA-256 over the service key
   certificate: string
-  how: 'first seen' | 'by you' | 'made here'
+  how: 'first seen' | 'by you' | 'made here' | 'check code'
   at: number
   tip?: string // the newest transaction that this browser has seen
   before?: { key: string; certificate?: string; certificateDigest?: string; until: number }[]
@@ -59,6 +59,7 @@ export const origins: Record<Pin['how'], string> = {
   'first seen': 'at first contact, not compared',
   'by you': 'compared by you',
   'made here': 'created in this browser',
+  'check code': 'part of your check code',
 }
 
 export interface Signature {

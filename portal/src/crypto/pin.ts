@@ -15,7 +15,7 @@ export async function refuseTwin(pin: db.Pin) {
   const twin = (await db.pins()).find(p => p.network !== pin.network && hasHad(p))
   if (twin)
     throw new Error(
-      `Nothing was sent: the managed service has shown the same identity for ${pin.network} and ${twin.network}, so this would count in both. Tell the other members, and forget the wrong pin under Keys.`,
+      `Nothing was sent: the managed service has shown the same identity for ${pin.network} and ${twin.network}, so this would count in both. Tell the other members, and forget the wrong network under Keys.`,
     )
 }
 

@@ -85,7 +85,7 @@ export function WaitsForKey({ held, children }: { held: Held; children: ReactNod
   const locked = useLocked(held)
   if (!locked) return null
   return (
-    <Notice tone="attention">
+    <Notice tone="info">
       <p>
         <b>The key of {plain(held.label)} is locked.</b> {children}
       </p>

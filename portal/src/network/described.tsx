@@ -32,9 +32,10 @@ export const ActionsTitle = (props: Named & { actions: Action[] }) => useActions
 
 // useActionsTitle is titleOf, with the constitution's titles.
 export function useActionsTitle({ network, actions, names }: Named & { actions: Action[] }) {
-  const { data } = useDescriptions(network, !actions.every(a => isKnown(a.name)))
-  const replacement = useReplacement(network, actions).data?.found
-  if (replacement) return replacementTitle(replacement)
+  const { data, isLoading } = useDescriptions(network, !actions.every(a => isKnown(a.name)))
+  const replacement = useReplacement(network, actions)
+  if (replacement.data?.found) return replacementTitle(replacement.data.found)
+  if (isLoading || replacement.isLoading) return 'Reading the proposal…'
   const title = titleOf(actions, names, data)
   return title === titleOf(actions, names) ? (
     title
@@ -48,7 +49,7 @@ export function useActionsTitle({ network, actions, names }: Named & { actions: 
 // ActionHeading says what one action does.
 export function ActionHeading({ network, action, names }: Named & { action: Action }) {
   const known = isKnown(action.name)
-  const { data, isPending } = useDescriptions(network, !known)
+  const { data, isLoading } = useDescriptions(network, !known)
   const description = data?.get(action.name)
   const sentence = sentenceOf(action, names, data)
   if (known)
@@ -57,10 +58,11 @@ export function ActionHeading({ network, action, names }: Named & { action: Acti
         <b>{sentence}</b> {sentence !== sentenceOf(action) && <Mark kind="reported" text="the name for the ID below" />}
       </span>
     )
+  if (isLoading) return <b>{plain(action.name)}</b>
   if (!description)
     return (
       <>
-        <b className={isPending ? '' : 'error'}>{sentence}</b>
+        <b className="error">{sentence}</b>
         <p className="muted">The portal does not know this action. The constitution decides what it does.</p>
       </>
     )

@@ -10,7 +10,12 @@ export function MarginsView({ q, actions }: { q: UseQueryResult<MarginsReport>; 
   if (q.error)
     return <p className="muted">It is not known how many lost keys the network survives. {plain(q.error.message)}</p>
   if (!q.data?.lines.length) return null
-  const { lines, warnings, refusal } = q.data
+  const { now, after, refusal } = q.data
+  // Only a change that costs a spare key is a cause to warn of lost keys. Its line has the numbers in any case.
+  const isNoWorse = !!after && after.votes >= now.votes && after.shares >= now.shares
+  const warnings = q.data.warnings.filter(text => !isNoWorse || !text.startsWith('One lost key can end'))
+  // A change has one consequence. Where the states before it are a danger, the warnings say so.
+  const lines = q.data.lines.filter(line => !after || !/^(Now|Until)\b/.test(line))
   return (
     <div className="stack" role="group" aria-label="Lost keys">
       <div className="tight">

@@ -19,7 +19,7 @@ export function QuorumLostNotice({ n }: { n: api.Network }) {
       }
     >
       <p>
-        <b>The network has lost its quorum</b>
+        <b>Too few nodes are left</b>
       </p>
       <p>
         {why[0]!.toUpperCase() + why.slice(1)}. Writes fail until enough nodes return, or until you recover the network.

@@ -4,9 +4,10 @@ import { GOV, type Member } from '../api/portal'
 import { text } from '../crypto/bytes'
 import * as db from '../crypto/db'
 import type { Action } from '../intents'
-import { claimed, recognise, replacesKeys, type Replacement, type Service } from '../replacement'
+import { claimed, recognise, replacesKeys, type Service } from '../replacement'
+import { CodeToHear } from '../trust/check_code'
 import { direct, isOpen, readJSON, relayed, type Reader } from '../trust/node'
-import { Facts, Hash, Mark, Notice } from '../ui/ui'
+import { Mark, Notice } from '../ui/ui'
 import { useRefused } from './rights'
 
 async function serviceAt(read: Reader): Promise<Service> {
@@ -40,22 +41,6 @@ export function useReplacement(network: string, actions: Action[]) {
   })
 }
 
-export const Fingerprints = ({ r, reported }: { r: Replacement; reported: boolean }) => (
-  <>
-    <span className="check-code">{r.keys.checkCode}</span>
-    <Facts
-      rows={[
-        ['Old key', <Hash value={r.oldId} label="the old member ID" />],
-        ['New key', <Hash value={r.keys.memberId} label="the new member ID" />],
-      ]}
-    />
-    <p>
-      {r.name} keeps its name, data and recovery role.{' '}
-      {reported && <Mark kind="reported" text="no node has confirmed the present members" />}
-    </p>
-  </>
-)
-
 export function ReplacementNotice({ network, actions }: { network: string; actions: Action[] }) {
   const { data, error } = useReplacement(network, actions)
   if (!data) return error && <Notice tone="attention">Cannot tell whether this only replaces a key.</Notice>
@@ -69,10 +54,11 @@ export function ReplacementNotice({ network, actions }: { network: string; actio
   return (
     <section className="stack" aria-label="Keys to compare">
       <p className="prose">
-        Whoever holds the new key will vote as <b>{data.found.name}</b>. Before you accept, compare this check code with
-        them over another channel, such as the phone.
+        Whoever holds the new key will vote as <b>{data.found.name}</b>, with the same name, data and recovery role.{' '}
+        {data.reported && <Mark kind="reported" text="no node has confirmed the present members" />} Compare this check
+        code with them first, on the phone for example.
       </p>
-      <Fingerprints r={data.found} reported={data.reported} />
+      <CodeToHear network={network} keys={data.found.keys.checkCode} />
     </section>
   )
 }

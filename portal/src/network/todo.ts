@@ -26,7 +26,7 @@ export const openVotes = (all: Tasks, keys: Key[]) => all.tasks.filter(t => asks
 
 // steps has the page on which each kind of task is done, and the name of its link.
 const steps = new Map([
-  ['activation', ['/members', 'Activate']],
+  ['activation', ['/members', 'Join']],
   ['recovery', ['/recovery', 'Recovery']],
   ['share', ['/recovery?share', 'Submit your share']],
   ['succession', ['/recovery', 'Recovery']],

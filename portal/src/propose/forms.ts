@@ -192,7 +192,7 @@ export const forms = {
   set_member: {
     group: 'Members and users',
     title: 'Add a member',
-    about: 'The new member can vote after the proposal is accepted and the member is activated.',
+    about: 'The new member can vote once the proposal is accepted, and the member has joined.',
     fields: [
       { kind: 'text', name: 'name', label: 'Member name' },
       ...certificate('“Public files” under Keys saves a file with both keys. You can also choose two files', true),

@@ -9,7 +9,7 @@ vi.mock('../api/margins', async real => ({ ...(await real()), proposedMargins })
 vi.mock('../signing/subject', () => ({ fromNode }))
 vi.mock('../ui/derived', () => import('../testdata/derived'))
 vi.mock('../signing/dialog', () => ({
-  SignDialog: (p: { make: () => { text: string }; children: ReactNode }) => [p.make().text, p.children],
+  SignDialog: (p: { make: () => { text: string }; confirm: ReactNode }) => [p.make().text, p.confirm],
 }))
 
 const nodeHas = (recoveryThreshold: number) =>

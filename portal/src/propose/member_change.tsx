@@ -54,7 +54,7 @@ type Props = Omit<ComponentProps<typeof SignDialog>, 'network' | 'open' | 'make'
   actions: Action[]
 }
 
-export function MemberChangeDialog({ n, actions, children, disabled, ...dialog }: Props) {
+export function MemberChangeDialog({ n, actions, confirm, disabled, ...dialog }: Props) {
   // It asks once, and nothing can be signed before the response: a later one could change the message before the click.
   const { value: advice, error } = useDerived(() => adviceFor(n.name, actions), [n.name, JSON.stringify(actions)])
   const [chosen, setChosen] = useState<boolean>()
@@ -73,16 +73,19 @@ export function MemberChangeDialog({ n, actions, children, disabled, ...dialog }
       open
       disabled={disabled || pending || fails}
       make={() => toSign('proposal', propose(n.status.appUri, all))}
-    >
-      {children}
-      {change && (
-        <Check value={wanted} onChange={setChosen}>
-          Also change the recovery threshold from {change.from} to {change.to}
-        </Check>
-      )}
-      {error !== undefined && (
-        <Notice tone="attention">The fitting recovery threshold is not known, so it stays as it is.</Notice>
-      )}
-    </SignDialog>
+      confirm={
+        <>
+          {confirm}
+          {change && (
+            <Check value={wanted} onChange={setChosen}>
+              Also change the recovery threshold from {change.from} to {change.to}
+            </Check>
+          )}
+          {error !== undefined && (
+            <Notice tone="attention">The fitting recovery threshold is not known, so it stays as it is.</Notice>
+          )}
+        </>
+      }
+    />
   )
 }

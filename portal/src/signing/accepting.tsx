@@ -38,26 +38,19 @@ export function useAccepting(network: string, m: Message | undefined, subject: s
       return e instanceof Refused && e.reason === 'unsupported'
     }
   }
-  const note = (
-    <>
-      {shown?.members && (
-        <p className="small muted">
-          {key
-            ? 'If this changes who the members are, a vote in favour also signs the new list, so that trust files follow it.'
-            : 'Trust files follow a change of members only if members sign the new list. With a key that is elsewhere, sign it on the command line afterwards.'}
-        </p>
-      )}
-      {shown?.opens && key && (
-        <p className="small muted">
-          After a vote in favour, this browser also signs the succession once the service is open, unless it is a copy.
-        </p>
-      )}
-    </>
-  )
+  const forFiles = key
+    ? 'Accepting also signs the list of members for trust files.'
+    : 'If the members change, sign their list for trust files on the command line afterwards.'
+  const note = [
+    shown?.members && forFiles,
+    shown?.opens && key && 'Accepting also leads clients to this service once it is open, unless it is a copy.',
+  ]
+    .filter(Boolean)
+    .join(' ')
   const unsigned = (
     <Notice tone="attention">
       Your vote is in the ledger, but you have not signed the new list of members. {plain(failure)} If the list lacks
-      signatures later, the panel Trust file on the overview offers to sign it.
+      signatures later, the page Trust offers to sign it.
     </Notice>
   )
   return { beforeBallot, note, unsigned }

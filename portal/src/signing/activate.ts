@@ -6,6 +6,7 @@ import * as db from '../crypto/db'
 import type { Held } from '../crypto/keys'
 import { activate, askState } from '../intents'
 import { Differs, compare, noteComparison, ownKeys, type Comparison } from '../trust/charter'
+import { noteAdmission } from '../trust/check_code'
 import { curveOf, prepare, signHere, toSign, type ToSign } from './message'
 
 export interface Consent {
@@ -51,16 +52,21 @@ export async function activateKey(network: string, key: Held): Promise<Compariso
   const comparison = await compare(network, [own])
   if (!comparison.accepted) throw new Differs(comparison)
   await noteComparison(network, own, comparison)
+  await acknowledge(network, key, service!)
+  await endConsent(network, key.memberId)
+  return comparison
+}
+
+// acknowledge signs the two messages of an activation, for the service that has passed the comparison.
+export async function acknowledge(network: string, key: Held, service: string) {
   const send = async (what: ToSign) => {
     const p = await prepare(network, key.memberId, curveOf(key), what)
-    if (p.message.service !== service)
-      throw new Error('The identity of the service has changed. Activate the member under Members.')
+    if (p.message.service !== service) throw new Error('The identity of the service has changed. Join under Members.')
     return signHere(network, key, p)
   }
   const digest = stateDigestOf(await send(toSign('state_digest', askState(undefined, key.memberId))))
   const { txid } = await send(toSign('ack', activate(undefined, key.memberId, digest)))
   if (txid && (await api.waitCommitted(network, txid)) !== 'Committed')
     throw new Error(`Transaction ${txid} was lost when the primary changed. Try again.`)
-  await endConsent(network, key.memberId)
-  return comparison
+  await noteAdmission(network, key.memberId)
 }

@@ -45,22 +45,23 @@ function OfMember({ n, id, last }: { n: PageProps['n']; id: string; last: boolea
   if (doneAt && doneAt !== path) setDoneAt('')
   if (!key) return null
   const name = plain(key.label)
-  if (locked && status === 'Accepted')
-    return <WaitsForKey held={key}>Unlock it to activate your membership.</WaitsForKey>
+  if (locked && status === 'Accepted') return <WaitsForKey held={key}>Unlock it to join.</WaitsForKey>
   if (error && status !== 'Active')
     return (
       <Notice tone="failed" actions={<Button onPress={() => mutate(key)}>Try again</Button>}>
-        <p>Cannot activate {name}.</p>
+        <p>{name} cannot join.</p>
         <Refusal error={error} />
       </Notice>
     )
-  if (isPending) return <Notice tone="info">Activating {name} with the key in this browser…</Notice>
+  if (isPending) return <Notice tone="info">{name} is joining with the key in this browser…</Notice>
   return doneAt ? (
     <>
-      <Notice tone="healthy">
-        <p>{name} is active.</p>
-        {last && data && <ComparisonView c={data} />}
-      </Notice>
+      <Notice tone="healthy">{name} is active.</Notice>
+      {last && data && (
+        <Notice tone={data.warnings.length ? 'attention' : 'info'}>
+          <ComparisonView c={data} />
+        </Notice>
+      )}
       {last && !path.endsWith('/members') && <RaiseOffer n={n} />}
     </>
   ) : null

@@ -1,5 +1,5 @@
 // The content of a message that is about to be signed, as review.ts reads it, and reasons to hesitate.
-import { keepPreviousData, useQuery } from '@tanstack/react-query'
+import { useQuery } from '@tanstack/react-query'
 import { useCallback, useMemo, type ReactNode } from 'react'
 import { Link } from 'wouter'
 import { splitReason } from '../reason'
@@ -17,46 +17,20 @@ import { findDuplicate } from '../network/votes'
 const voteOf = (b: Ballot) =>
   b.only ? 'for this text, and no other' : b.vote ? `${b.vote} the proposal` : 'what your script returns'
 
-export function SignContent({
-  network,
-  prepared,
-  subject,
-  refused,
-  names,
-  onLeave,
-  onShown,
-}: {
-  network: string
-  prepared: Prepared
-  subject?: Subject
-  refused: boolean // the ballot needs a confirmed subject
-  names: Record<string, string>
-  onLeave: () => void
-  onShown: (text: string) => void // the actions of this proposal are on the screen
-}) {
+type Row = [string, ReactNode]
+
+function Given({ rows }: { rows: Row[] }) {
+  const given = rows.filter(([, value]) => value)
+  return given.length > 0 && <Facts rows={given} />
+}
+
+// SignDetails folds the rest of the message. children are other ways to sign it.
+export function SignDetails({ prepared, children }: { prepared: Prepared; children: ReactNode }) {
   const m = prepared.message
-  // Without the reason, the list of actions stays as it is while the member types.
-  const proposal = useMemo(() => (m.kind === 'proposal' ? splitReason(m.text) : undefined), [m])
-  const shown = useCallback(() => onShown(m.text), [onShown, m])
-  const duplicate = useQuery({
-    queryKey: ['network', network.toLowerCase(), 'duplicate', m.digest],
-    enabled: m.kind === 'proposal',
-    meta: { signed: true },
-    placeholderData: keepPreviousData,
-    queryFn: async () => (await findDuplicate(network, JSON.parse(m.text))) ?? null,
-  })
   const ballot = m.kind === 'ballot' ? readBallot(m.text) : undefined
-  const listed = m.kind === 'ballot' && subject?.actions.length === 1 // VotedOn has the same sentence
-  const rows: [string, ReactNode][] = [
+  const rows: Row[] = [
     ['Message', kinds[m.kind]],
-    [
-      'Proposal',
-      m.proposalId && !listed && (subject ? <ActionsTitle network={network} actions={subject.actions} /> : '…'),
-    ],
     ['Proposal ID', m.proposalId && <Hash value={m.proposalId} label="the proposal ID" />],
-    ['Vote', ballot && voteOf(ballot)],
-    ['Comment', ballot?.comment && <Quoted description={ballot.comment} />],
-    ['Reason', proposal?.reason && <Quoted {...proposal.reason} />],
     [
       'State digest',
       m.kind === 'ack' && (
@@ -71,21 +45,65 @@ export function SignContent({
     ['Digest', <Hash value={m.digest} label="the digest" />],
   ]
   return (
+    <details>
+      <summary>Details for auditors</summary>
+      <div className="stack">
+        <Given rows={rows} />
+        {ballot && <FullText text={ballot.script} />}
+        <FullText text={m.text || '(empty: the header says everything)'} />
+        <Cli line={prepared.what.cli} />
+        {children}
+      </div>
+    </details>
+  )
+}
+
+export function SignContent({
+  network,
+  prepared,
+  subject,
+  refused,
+  sent,
+  names,
+  onLeave,
+  onShown,
+}: {
+  network: string
+  prepared: Prepared
+  subject?: Subject
+  refused: boolean // the ballot needs a confirmed subject
+  sent: boolean // an equal proposal can then be this one
+  names: Record<string, string>
+  onLeave: () => void
+  onShown: (text: string) => void // the actions of this proposal are on the screen
+}) {
+  const m = prepared.message
+  // Without the reason, the list of actions stays as it is while the member types.
+  const proposal = useMemo(() => (m.kind === 'proposal' ? splitReason(m.text) : undefined), [m])
+  const shown = useCallback(() => onShown(m.text), [onShown, m])
+  const duplicate = useQuery({
+    queryKey: ['network', network.toLowerCase(), 'duplicate', proposal?.rest],
+    enabled: !!proposal && !sent,
+    gcTime: 0,
+    meta: { signed: true },
+    queryFn: async () => (await findDuplicate(network, JSON.parse(m.text))) ?? null,
+  })
+  const ballot = m.kind === 'ballot' ? readBallot(m.text) : undefined
+  const isAbout = m.proposalId && m.kind !== 'ballot' // VotedOn lists the actions of a ballot
+  const rows: Row[] = [
+    ['Proposal', isAbout && (subject ? <ActionsTitle network={network} actions={subject.actions} /> : '…')],
+    ['Vote', ballot && voteOf(ballot)],
+    ['Comment', ballot?.comment && <Quoted description={ballot.comment} />],
+    ['Reason', proposal?.reason && <Quoted {...proposal.reason} />],
+  ]
+  return (
     <>
       {proposal && <ActionList network={network} text={proposal.rest} names={names} open onShown={shown} />}
-      <Facts rows={rows.filter(([, value]) => value)} />
-      <details>
-        <summary>Content, and the same on the command line</summary>
-        <div className="stack">
-          {ballot && <FullText text={ballot.script} />}
-          <FullText text={m.text || '(empty: the header says everything)'} />
-          <Cli line={prepared.what.cli} />
-        </div>
-      </details>
+      <Given rows={rows} />
       {subject?.confirmed === false && (
         <p className="s-attention">
-          No node of the pinned service confirms that this ID belongs to the text that you have read. The message names
-          only the ID, so it could count for another proposal.{' '}
+          No node confirms that this ID belongs to the text that you have read. The message names only the ID, so it
+          could count for another proposal.{' '}
           {refused ? (
             <b>This ballot could accept that one, so it cannot be signed. Use Accept, or the command line.</b>
           ) : (
@@ -95,7 +113,7 @@ export function SignContent({
         </p>
       )}
       {clockWarning() && <p className="s-attention">{clockWarning()}</p>}
-      {duplicate.data && (
+      {duplicate.data && !sent && (
         <p className="s-attention">
           An open proposal has the same actions <Mark kind="reported" />. Votes count for one proposal only:{' '}
           <Link href={`/networks/${network}/proposals/${duplicate.data.proposalId}`} onClick={onLeave}>

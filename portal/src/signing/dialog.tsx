@@ -8,14 +8,16 @@ import { queries, useLostAt } from '../api/live'
 import type { Bytes } from '../crypto/bytes'
 import { useUnlock } from '../lock/unlock'
 import type { Reason } from '../reason'
+import { readBallot } from '../review'
 import { confirmBeforeChange } from '../trust/charter'
+import { noteBallot } from '../trust/ballots'
 import { useDerived } from '../ui/derived'
 import { Button, Dialog, Notice, ProblemView, dateTime } from '../ui/ui'
 import { useAccepting } from './accepting'
 import { timeNeeded } from './clock'
 import { ProposalMargins } from '../network/margins'
 import { useRefused } from '../network/rights'
-import { SignContent } from './content'
+import { SignContent, SignDetails } from './content'
 import { Elsewhere } from './elsewhere'
 import { useLasting } from './lasting'
 import { SignerChoice, useSigner } from './signer'
@@ -30,11 +32,12 @@ interface Props {
   open: boolean
   onClose: () => void
   children?: ReactNode
+  confirm?: ReactNode // stands below the change
   // make is called at each render, and the message follows it. So it must not use responses of the
   // server that arrive while the dialog is open: they could change the message just before the click.
   make: (memberId: string) => ToSign
   onDone: (r: Reply<unknown>, memberId: string) => void
-  disabled?: boolean // the member has yet to confirm something in children
+  disabled?: boolean // the member has yet to confirm something
   reason?: Reason // with which the fields begin
   only?: string // the one member who can sign it
   anyStatus?: boolean // also members who are not active yet
@@ -64,6 +67,7 @@ function Signing({
   onClose,
   onDone,
   children,
+  confirm,
   disabled,
   reason,
   only,
@@ -79,6 +83,7 @@ function Signing({
   const [tries, setTries] = useState(0) // each has a new time
   const [error, setError] = useState<unknown>()
   const [busy, setBusy] = useState('')
+  const [finished, setFinished] = useState(false)
   const [shown, setShown] = useState<string>()
   const [unvoted, setUnvoted] = useState<Reply<unknown>>() // the proposal, if only its ballot has failed
   const [unlisted, setUnlisted] = useState<Reply<unknown>>() // the vote, if its list of members is not signed
@@ -101,9 +106,11 @@ function Signing({
   }, [confirmed, onConfirmed])
   const kind = ready?.message.kind
   const unseen = (kind === 'proposal' && shown !== ready?.message.text) || (kind === 'ballot' && shown !== subject)
+  const allNames = { ...by.names, ...names }
   const problem = prepared.error ?? about.error ?? error
 
   const finish = (r: Reply<unknown>) => {
+    setFinished(true)
     void keepAnchor(network).catch(() => undefined) // the message is accepted all the same
     void queries.invalidateQueries({ queryKey: ['network', network.toLowerCase()] })
     onDone(r, memberId)
@@ -126,6 +133,10 @@ function Signing({
         listed = await accepting.beforeBallot(state.proposalId)
         r = await committed(network, await acceptOwn(network, key!, p.message, state.proposalId))
       }
+      const voted = proposed ? p.message.text : p.message.kind === 'ballot' && subject
+      const vote = proposed ? 'for' : readBallot(p.message.text)?.vote
+      // The vote is in the ledger, whether or not this browser can remember it.
+      if (voted) await noteBallot(p.message.service!, voted, allNames, vote, r.txid).catch(() => undefined)
       if (listed) finish(r)
       else setUnlisted(r)
     } catch (e) {
@@ -172,23 +183,12 @@ function Signing({
   const blocked = !ready || unseen || !about.settled || !!busy || (!key && !signature)
   const action = canAccept ? 'Propose and accept' : 'Sign and send'
   const why = refused ?? (lost ? 'Not now: the data shown may be outdated.' : undefined)
+  const choice = <SignerChoice by={by} only={!!only} />
   return (
     <>
       {children}
       {what?.kind === 'ballot' && subject && about.last && (
         <VotedOn network={network} text={subject} actions={about.last.actions} names={by.names} onShown={setShown} />
-      )}
-      {(canAccept || what?.kind === 'ballot') && <p className="muted">A vote cannot be changed or taken back.</p>}
-      <ProposalMargins network={network} text={what?.kind === 'proposal' ? what.text : undefined} />
-      {fields}
-      <SignerChoice by={by} only={!!only} />
-      {!key && (
-        <Elsewhere
-          tbs={ready?.unsigned.tbs}
-          curve={curve}
-          signature={signature}
-          onSignature={s => setMade(s && ready && { signature: s, of: ready })}
-        />
       )}
       {prepared.last && (
         <SignContent
@@ -196,13 +196,27 @@ function Signing({
           prepared={prepared.last}
           subject={about.value}
           refused={about.refused}
-          names={{ ...by.names, ...names }}
+          sent={!!busy || finished}
+          names={allNames}
           onLeave={onClose}
           onShown={setShown}
         />
       )}
-      {accepting.note}
+      {confirm}
+      <ProposalMargins network={network} text={what?.kind === 'proposal' ? what.text : undefined} />
       {lasting.warning}
+      {(canAccept || what?.kind === 'ballot') && <p className="muted">A vote cannot be changed. {accepting.note}</p>}
+      {fields}
+      {prepared.last && <SignDetails prepared={prepared.last}>{by.keys.length === 1 && choice}</SignDetails>}
+      {by.keys.length !== 1 && choice}
+      {!key && by.loaded && (
+        <Elsewhere
+          tbs={ready?.unsigned.tbs}
+          curve={curve}
+          signature={signature}
+          onSignature={s => setMade(s && ready && { signature: s, of: ready })}
+        />
+      )}
       {problem !== undefined && <ProblemView error={problem} />}
       {unlocking.field(action, blocked || lasting.pending || why ? undefined : () => void send(ready!, canAccept))}
       <div className="row end">

@@ -14,7 +14,7 @@ vi.mock('../ui/derived', () => ({ useDerived: () => ({ value: { message: {} } })
 vi.mock('../ui/ui', async real => ({ ...(await real()), Dialog: (p: { children: ReactNode }) => p.children }))
 vi.mock('./subject', () => ({ useSubject: () => ({ settled: true }) }))
 vi.mock('./signer', () => ({
-  useSigner: () => ({ signer: { memberId: 'ab', key: { label: 'alice' } } }),
+  useSigner: () => ({ signer: { memberId: 'ab', key: { label: 'alice' } }, keys: [{}] }),
   SignerChoice: () => null,
 }))
 

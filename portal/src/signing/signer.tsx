@@ -3,7 +3,7 @@ import { useMemo, useState } from 'react'
 import type { Member } from '../api/portal'
 import type { Held } from '../crypto/keys'
 import { parsePEMCertificate } from '../crypto/x509'
-import { Choices, Notice, plain } from '../ui/ui'
+import { Choices, Loading, Notice, ProblemView, plain } from '../ui/ui'
 import { memberName, useMembers } from '../network/members'
 import { isOperator } from '../operator'
 import { curveOf } from './message'
@@ -19,6 +19,8 @@ export interface Signer {
 
 export interface Signers {
   signer: Signer
+  loaded: boolean // the members, and the keys of this browser
+  error: unknown
   keys: Held[]
   members: Member[] // who can sign with a key that is elsewhere
   names: Record<string, string> // of all members by ID
@@ -29,7 +31,7 @@ export interface Signers {
 // useSigner returns the chosen signer and the choices: active members, or only one of them.
 // With anyStatus, members that are not active yet can sign too.
 export function useSigner(network: string, only?: string, anyStatus?: boolean): Signers {
-  const { held, members } = useMembers(network)
+  const { held, members, loaded, error } = useMembers(network)
   const [choice, choose] = useState('')
   const [member, chooseMember] = useState('')
   const able = members.filter(m => (!only || m.memberId === only) && (anyStatus || m.status === 'Active'))
@@ -51,6 +53,8 @@ export function useSigner(network: string, only?: string, anyStatus?: boolean): 
   const names = Object.fromEntries(members.map(m => [m.memberId, memberName(m, m.memberId)]))
   return {
     signer: { memberId, certificate, curve: key ? curveOf(key) : curve, key },
+    loaded,
+    error,
     keys,
     members: people,
     names,
@@ -61,6 +65,7 @@ export function useSigner(network: string, only?: string, anyStatus?: boolean): 
 
 export function SignerChoice({ by, only }: { by: Signers; only?: boolean }) {
   const { signer, keys, members } = by
+  if (!by.loaded) return by.error ? <ProblemView error={by.error} /> : <Loading what="your keys" />
   return (
     <>
       {members.length === 0 && <p className="error">No member of this network can sign this message now.</p>}

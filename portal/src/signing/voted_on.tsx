@@ -1,7 +1,7 @@
 // All actions of the proposal that a ballot is for. A title names only one of them.
 import { ActionList } from '../changes/changes'
 import type { Action } from '../intents'
-import { ReplacementNotice } from '../network/replacement'
+import { claimed } from '../replacement'
 
 // Each of these replaces the whole of something, so an earlier one in the same proposal could be a decoy.
 const wholes = { application: ['set_js_app', 'remove_js_app'], constitution: ['set_constitution'] }
@@ -18,7 +18,7 @@ export function VotedOn({ actions, ...list }: Props) {
   const repeated = Object.entries(wholes).filter(([, names]) => actions.filter(a => names.includes(a.name)).length > 1)
   return (
     <>
-      {actions.length > 1 && (
+      {actions.length > 1 && !claimed(actions) && (
         <p>
           <b>Your vote is on all {actions.length} actions.</b>
           {actions.some(a => a.name === 'set_js_app') && ' A check of the source covers only the application.'}
@@ -29,7 +29,6 @@ export function VotedOn({ actions, ...list }: Props) {
           The proposal changes the {what} more than once. Only the last change stays in force.
         </p>
       ))}
-      <ReplacementNotice network={list.network} actions={actions} />
       <ActionList {...list} open={false} />
     </>
   )

@@ -60,8 +60,8 @@ export function Approved(p: PageProps) {
           }
         >
           <p>
-            <b>{plain(label)} has approved this recovery.</b> Keep a page of this network open: it goes on by itself as
-            other members act, while your key is unlocked. If they take longer, come back and unlock it again.
+            <b>{plain(label)} has approved this recovery.</b> Keep a page of this network open and your key unlocked:
+            the rest happens by itself.
           </p>
           {failure instanceof Error && (
             <p className="comparison">The last step has failed, and is tried again. {plain(failure.message)}</p>

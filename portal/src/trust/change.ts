@@ -28,6 +28,10 @@ export async function review(pin: db.Pin, reported: string, chosen?: string): Pr
   return verdict.recovery ? { ...verdict, pinned: pin.key, certificate, policy } : null
 }
 
+// canApprove also needs a trust file from a node. Without one, this browser could not sign the succession.
+export const canApprove = (reviewed?: Reviewed | null, pin?: db.Pin): boolean =>
+  !!reviewed?.proof && !!pin?.trustFile && !pin.trustFile.relayed
+
 const polled = { meta: { signed: true }, retry: false, gcTime: 0, refetchInterval: EVERY }
 
 export const useReview = ({ n, trust }: PageProps, policy?: string) =>

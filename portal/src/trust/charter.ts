@@ -42,7 +42,7 @@ async function publicPartOf(network: string, key: Held): Promise<string | undefi
   if (!reported) return 'none'
   if (await decrypts(privateKeys(key).decrypter!, reported)) return reported
   throw new Error(
-    `The service has another encryption key for ${key.label} than this browser. Do not activate: somebody else would get your recovery share.`,
+    `The service has another encryption key for ${key.label} than this browser. Do not join: somebody else would get your recovery share.`,
   )
 }
 

@@ -6,9 +6,16 @@ import { Differs, type Comparison } from './charter'
 // ComparisonView shows the check before an activation. Its sentences come from the Go code.
 export function ComparisonView({ c }: { c: Comparison }) {
   const shares = c.readers.sections.filter(s => s.topic === 'shares')
+  const isPlain = !c.differences.length && !c.warnings.length
+  const summary = c.withCharter
+    ? 'The network is as its founder has set it up.'
+    : 'The network has your keys. Its other members, its rules and its code are not compared.'
   return (
     <div className="tight comparison">
-      <p>{c.accepted ? sentence(c.verdict) : <b>{sentence(c.verdict)}</b>}</p>
+      <p>
+        {c.accepted ? isPlain ? summary : sentence(c.verdict) : <b>{sentence(c.verdict)}</b>}{' '}
+        {c.accepted && c.relayed && <Mark kind="reported" />}
+      </p>
       {c.differences.map(d => (
         <p key={d.stage + d.field + d.text}>
           <b>Difference in {d.field}:</b> {d.text}
@@ -25,16 +32,17 @@ export function ComparisonView({ c }: { c: Comparison }) {
         <details>
           <summary>What this rests on</summary>
           <div className="tight">
+            {isPlain && <p>{sentence(c.verdict)}</p>}
+            {c.relayed && (
+              <p>
+                The managed service has relayed the node’s responses, and could have changed them. Once the service is
+                open, this browser asks a node itself.
+              </p>
+            )}
             {c.not_compared.length > 0 && <p>Not compared: {c.not_compared.join('; ')}.</p>}
             <ReadersAnswer answer={c.readers} />
           </div>
         </details>
-      )}
-      {c.accepted && c.relayed && (
-        <p className="small">
-          <Mark kind="reported" /> The managed service has relayed the node’s responses, and could have changed them.
-          Once the service is open, this browser asks a node itself.
-        </p>
       )}
     </div>
   )

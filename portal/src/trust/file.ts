@@ -69,10 +69,11 @@ async function moveOn(pin: db.Pin, file: db.TrustFile, { trusted, successions }:
 }
 
 // followTo pins a new key if members have signed its succession. Without a trust file, it returns null.
-export const followTo = (network: string, key: string) =>
+// With acceptLoss, the history need not contain what this browser has seen since it made the file.
+export const followTo = (network: string, key: string, acceptLoss = false) =>
   withPin(network, async pin => {
     if (!pin.trustFile) return null
-    const result = await check(pin, key, pin.trustFile.file, pin.trustFile.seen)
+    const result = await check(pin, key, pin.trustFile.file, acceptLoss ? undefined : pin.trustFile.seen)
     if (result.trusted) await moveOn(pin, { ...pin.trustFile, checked: undefined }, result)
     return result
   })

@@ -1,79 +1,110 @@
 // What the pages of a network say while its key is not the pinned one.
+import { useMutation } from '@tanstack/react-query'
 import { useState } from 'react'
 import { Link, useLocation } from 'wouter'
 import { getIdentity } from '../commands'
 import * as db from '../crypto/db'
 import { replaced } from '../crypto/pin'
+import { useMembers } from '../network/members'
 import type { PageProps } from '../network/page'
-import { Cli, Drop, Field, Loading, Mark, Notice, Panel, plain } from '../ui/ui'
+import { Button, Cli, Drop, Field, Loading, Mark, Notice, Panel, plain } from '../ui/ui'
 import { readBase64 } from '../verify/chosen_file'
 import { sentence } from '../verify/steps'
-import { useChange } from './change'
-import { importFile } from './file'
+import { useApprovals } from './approved'
+import { canApprove, useChange } from './change'
+import { followTo, importFile } from './file'
 import { WhyNotFollowed } from './parts'
 
 const digits = (s: string) => s.replace(/[\s:]/g, '').toLowerCase()
-const groups = (s: string) => s.replace(/.{4}/g, '$& ').trim()
 
 export function IdentityChanged(p: PageProps) {
-  const { n } = p
+  const { n, trust } = p
   const [path] = useLocation()
   const { loading, followed, error, review, isRecovery, lost } = useChange(p)
-  if (loading) return <Loading what="the members’ signatures for the new identity" />
-  const recovery = `/networks/${n.name}/recovery`
-  const elsewhere = !path.toLowerCase().endsWith('/recovery')
-  const link = elsewhere && (
-    <Link className="button" href={recovery}>
-      Go to the recovery
-    </Link>
+  const members = useMembers(n.name)
+  const hasApproved = Object.keys(useApprovals(p)).length > 0
+  const acceptLoss = useMutation({ mutationFn: () => followTo(n.name, trust.current!, true) })
+  if (loading || (isRecovery && review && members.loading))
+    return <Loading what="the members’ signatures for the new identity" />
+  const unchecked = error ?? acceptLoss.error
+  const failure = unchecked && (
+    <p className="prose comparison">Cannot check the members’ signatures: {plain(unchecked.message)}</p>
   )
-  if (isRecovery && !lost) {
-    const { waiting } = n.status
-    const keepers = waiting && !waiting.people
+  if (!isRecovery)
     return (
-      <Notice tone={keepers ? 'working' : 'info'} actions={link}>
+      <Panel tone="red" title="The identity of the service has changed">
+        <div role="alert" className="stack">
+          <p className="prose">
+            The managed service reports another identity for <b>{n.name}</b> than this browser knows. This browser finds
+            no recovery that explains it, so this can be an attack. Until you confirm the new identity, pages show only
+            what the managed service reports.
+          </p>
+          {review?.refusal && <p className="prose comparison">{sentence(plain(review.refusal.text))}</p>}
+          {followed && <WhyNotFollowed result={followed} />}
+          {failure}
+        </div>
+        <Confirm {...p} lost={lost} />
+      </Panel>
+    )
+  const elsewhere = !path.toLowerCase().endsWith('/recovery')
+  const decides = members.held.length > 0 && canApprove(review, trust.pin)
+  const reason = followed?.refusal?.reason
+  const isExpected = !reason || reason === 'not_open' || reason === 'floor'
+  // The member's own part then says all of this, with the loss.
+  if (decides && (!elsewhere || hasApproved) && !failure && (isExpected || followed?.unsigned)) return null
+  const { waiting } = n.status
+  const keepers = waiting && !waiting.people
+  const warns = lost && (elsewhere || !decides)
+  const actions = (
+    <>
+      {reason === 'floor' && !decides && (
+        <Button disabled={acceptLoss.isPending} onPress={() => acceptLoss.mutate()}>
+          Accept this loss
+        </Button>
+      )}
+      {elsewhere && (
+        <Link className="button" href={`/networks/${n.name}/recovery`}>
+          Go to the recovery
+        </Link>
+      )}
+    </>
+  )
+  return (
+    <Notice tone={warns ? 'attention' : keepers ? 'working' : 'info'} actions={actions}>
+      {warns ? (
+        <p>
+          <b>The recovery has lost transactions that you have seen.</b> A restore of a backup does that, but so does an
+          attack.
+        </p>
+      ) : (
         <p>
           <b>{keepers ? 'Keepers are recovering the network' : 'Waiting for members'}</b>
           {waiting?.people && !!waiting.members?.length && `: ${plain(waiting.members.map(m => m.name).join(', '))}`}{' '}
           <Mark kind="reported" />
         </p>
-        <p className="prose">
-          A recovery, as after a reboot, has given the service a new identity.{' '}
-          {followed === null
-            ? 'This browser has no trust file, so you have to confirm that identity.'
-            : 'This browser follows by itself once members have signed it.'}{' '}
-          Until then, pages show only what the managed service reports.
-        </p>
-        {followed && followed.refusal?.reason !== 'not_open' && <WhyNotFollowed result={followed} />}
-        {error && <p className="prose comparison">Cannot check the succession: {plain(error.message)}</p>}
-        {!elsewhere && (
-          <details className="how">
-            <summary>Confirm the new identity yourself</summary>
-            <Confirm {...p} lost={false} />
-          </details>
-        )}
-      </Notice>
-    )
-  }
-  return (
-    <Panel tone="red" title="The identity of the service has changed" actions={isRecovery && link}>
-      <div role="alert" className="stack">
-        <p className="prose">
-          The managed service reports another identity for <b>{n.name}</b> than this browser has pinned.{' '}
-          {isRecovery
-            ? 'It has an older ledger than you have seen. A restore of a backup does that, but so does an attack.'
-            : 'This browser finds no recovery of the pinned service that explains it, so this can be an attack.'}{' '}
-          Until you confirm the new identity, pages show only what the managed service reports.
-        </p>
-        {review?.refusal && <p className="prose comparison">{sentence(plain(review.refusal.text))}</p>}
-        {followed && <WhyNotFollowed result={followed} />}
-        {error && <p className="prose comparison">Cannot check the succession: {plain(error.message)}</p>}
-      </div>
-      <Confirm {...p} lost={lost} />
-    </Panel>
+      )}
+      <p className="prose">
+        {followed === null
+          ? 'This browser has no trust file, so you have to confirm the new identity of the service. Until then,'
+          : 'Until the recovery is approved,'}{' '}
+        pages show only what the managed service reports.
+      </p>
+      {followed && !isExpected && <WhyNotFollowed result={followed} />}
+      {acceptLoss.data && <WhyNotFollowed result={acceptLoss.data} />}
+      {failure}
+      {!elsewhere && !decides && <ConfirmYourself {...p} lost={lost} />}
+    </Notice>
   )
 }
 
+export const ConfirmYourself = (p: PageProps & { lost: boolean }) => (
+  <details className="how">
+    <summary>Confirm the new identity yourself</summary>
+    <Confirm {...p} />
+  </details>
+)
+
+// Confirm does not show the reported fingerprint: a copy of it would confirm nothing.
 function Confirm({ n, trust, lost }: PageProps & { lost: boolean }) {
   const [typed, setTyped] = useState('')
   const pinned = trust.pin!
@@ -87,12 +118,6 @@ function Confirm({ n, trust, lost }: PageProps & { lost: boolean }) {
   }
   return (
     <div className="stack">
-      <dl className="facts">
-        <dt>Pinned ({db.origins[pinned.how]})</dt>
-        <dd className="hash">{groups(pinned.key)}</dd>
-        <dt>Reported now</dt>
-        <dd className="hash">{groups(current)}</dd>
-      </dl>
       <p className="prose">
         {lost ? 'To accept this loss' : 'To go on without members’ signatures'}, ask another member or the operator for
         the new fingerprint, by phone or in person. They can print it with:
@@ -102,7 +127,7 @@ function Confirm({ n, trust, lost }: PageProps & { lost: boolean }) {
         label="Fingerprint of the new identity, 64 hex digits"
         value={typed}
         onChange={text => void enter(text)}
-        hint="If it matches, this browser pins the new identity"
+        hint="If it matches, this browser accepts the new identity"
         error={
           digits(typed).length >= 64 && !matches(typed) ? 'This fingerprint differs from the reported one.' : undefined
         }

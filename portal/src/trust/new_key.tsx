@@ -10,6 +10,7 @@ import { keepAnchor } from '../signing/message'
 import { useDerived } from '../ui/derived'
 import { Button, Notice, plain } from '../ui/ui'
 import { Differs, compare, noteComparison, ownKeys } from './charter'
+import { noteAdmission } from './check_code'
 import { ComparisonView, Refusal } from './comparison'
 
 export function NewKey({ n, trust }: PageProps) {
@@ -23,6 +24,7 @@ async function check(network: string, key: Held) {
   const comparison = await compare(network, [own], { withoutCharter: true })
   if (!comparison.accepted) throw new Differs(comparison)
   await noteComparison(network, own, comparison)
+  await noteAdmission(network, key.memberId)
   await keepAnchor(network)
   await db.dropDraft(acceptedAt(network))
   return comparison
@@ -44,7 +46,7 @@ function Checked({ network, accepted }: { network: string; accepted: Accepted })
     )
   if (!value || dismissed) return null
   return (
-    <Notice tone="healthy" actions={<Button onPress={() => setDismissed(true)}>Dismiss</Button>}>
+    <Notice tone="info" actions={<Button onPress={() => setDismissed(true)}>Dismiss</Button>}>
       <p>
         <b>The new key of {plain(accepted.name)} is in force.</b> A keeper of the old key has ended: if you had one,{' '}
         <Link href={`/networks/${network}/recovery`}>set up a new one</Link>. Read{' '}

@@ -28,9 +28,9 @@ export const MemberKeys = ({ members }: { members: Signatory[] }) => (
 export const MissingSignatures = ({ signed, needed, missing }: Unsigned) => (
   <p className="prose">
     <b>
-      The succession has {signed} of the {count(needed, 'signature')} that it needs.
+      The recovery has {signed} of the {count(needed, 'signature')} that it needs.
     </b>{' '}
-    Until then, no trust file accepts the new identity. Not signed yet: <b>{namesOf(missing)}</b>.
+    Until then, trust files refuse the service. Not signed yet: <b>{namesOf(missing)}</b>.
   </p>
 )
 
@@ -39,7 +39,7 @@ export function WhyNotFollowed({ result: { refusal, unsigned } }: { result: Pick
   if (unsigned) return <MissingSignatures {...unsigned} />
   if (!refusal) return null
   if (refusal.reason === 'not_open')
-    return <p className="prose">The service is not open yet. Members sign its succession after they have opened it.</p>
+    return <p className="prose">The service is not open yet. Members have to approve the recovery.</p>
   return (
     <p className="prose comparison">
       <b>{refusal.reason === 'floor' ? 'The service has lost transactions.' : 'The trust file refuses the service.'}</b>{' '}

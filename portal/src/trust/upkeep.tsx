@@ -83,21 +83,21 @@ export function Upkeep(p: PageProps) {
       {path === `/networks/${p.n.name}` && keys.some(k => !k.lock) && <NetworkLockOffers network={p.n.name} />}
       {unsigned instanceof KeyLocked && (
         <WaitsForKey held={unsigned.key}>
-          Unlock it to sign the succession, so that clients follow the recovery.
+          Unlock it to complete your approval, so that clients follow the recovery.
         </WaitsForKey>
       )}
       {unsigned && !(unsigned instanceof KeyLocked) && (
         <Notice tone="attention">
-          <p>This browser has not signed the succession yet, and tries again.</p>
+          <p>This browser has not completed your approval of the recovery, and tries again.</p>
           <Refusal error={unsigned} />
         </Notice>
       )}
       {state?.unsigned && path !== recovery && (
         <Notice
-          tone="attention"
+          tone="info"
           actions={
             <Link className="button" href={recovery}>
-              Go to the succession
+              Go to the recovery
             </Link>
           }
         >

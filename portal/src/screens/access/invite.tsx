@@ -106,7 +106,7 @@ export function Invite({ hash, onDone }: { hash: string; onDone: () => void }) {
           <OwnPortal next="open your link with the address that this prints in place of the server’s" />
           <p className="prose">
             Ask the person who invited you for the policy file that names the nodes’ code, and not the operator. You
-            need it to verify the nodes on <i>Overview</i>, and to approve a recovery.
+            need it to verify the nodes on <i>Trust</i>, and to approve a recovery.
           </p>
         </Panel>
       )}
@@ -145,7 +145,7 @@ export function Invite({ hash, onDone }: { hash: string; onDone: () => void }) {
                 <div className="body">
                   {i.replaces
                     ? 'The members vote. The new key then takes the place of the old one, which can no longer vote or sign in.'
-                    : 'The members vote to add you. A key that you create here then activates your membership by itself: it signs that you accept the constitution and the nodes.'}
+                    : 'The members vote to add you. A key that you create here then joins by itself: it signs that you accept the network’s rules and nodes.'}
                 </div>
               </li>
             </ol>

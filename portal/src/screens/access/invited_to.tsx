@@ -1,6 +1,6 @@
 import type { Invited } from '../../api/people'
 import { applications } from '../../network/applications'
-import { Facts, Mark, Panel, Status, plain } from '../../ui/ui'
+import { Facts, Mark, Panel, plain } from '../../ui/ui'
 
 const UNKNOWN = 'Not known: no node has responded'
 
@@ -25,7 +25,7 @@ export const InvitedTo = ({ i }: { i: Invited }) => (
             'Confidential: all nodes report hardware attestation.'
           ) : i.nodes === 'virtual' ? (
             <div>
-              <Status tone="attention">Not confidential</Status>
+              <b>Not confidential</b>
               <p>The network has virtual nodes. Their operator can read all its data.</p>
             </div>
           ) : (
@@ -35,8 +35,8 @@ export const InvitedTo = ({ i }: { i: Invited }) => (
       ]}
     />
     <p className="small muted">
-      Reported by the managed service, and not verified. After you accept, <i>Overview</i> can verify the evidence of
-      the nodes.
+      Reported by the managed service, and not verified. After you accept, <i>Trust</i> can verify the evidence of the
+      nodes.
     </p>
   </Panel>
 )

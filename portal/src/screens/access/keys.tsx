@@ -8,11 +8,11 @@ import { canDecrypt, type Held } from '../../crypto/keys'
 import { UNLOCKED_MINUTES, lockNow } from '../../crypto/unlocked'
 import { ManageKey, SaveKeyFile } from '../../lock/manage'
 import { LockOffers } from '../../lock/offer'
-import { Button, Cli, Dialog, EmptyState, Panel, Table, Title, type Tone } from '../../ui/ui'
+import { Button, Cli, Dialog, EmptyState, Loading, Panel, Table, Title, type Tone } from '../../ui/ui'
 import { kinds } from '../../words'
 import { ImportKey, MakeKey } from '../../signing/make_key'
 import { dropCharter } from '../../trust/charter'
-import { useBrowserKeys } from '../../network/members'
+import { useKnownKeys } from '../../network/members'
 import { useParameters } from '../../ui/picker'
 
 function lockOf({ lock }: Held): [Tone, string] {
@@ -21,7 +21,8 @@ function lockOf({ lock }: Held): [Tone, string] {
 }
 
 export function Keys() {
-  const keys = useBrowserKeys()
+  const known = useKnownKeys()
+  const keys = known ?? []
   const pins = useQuery({ queryKey: ['pins'], queryFn: db.pins })
   const signatures = useQuery({ queryKey: ['signatures'], queryFn: db.signatures })
   useEffect(
@@ -37,6 +38,7 @@ export function Keys() {
   const saving = keys.find(k => k.memberId === now.save)
   const managing = keys.find(k => k.memberId === now.manage)
   const [forget, setForget] = useState<{ what: string; act: () => Promise<unknown> }>()
+  if (!known || pins.isLoading || signatures.isLoading) return <Loading what="the keys in this browser" />
   return (
     <>
       <Title
@@ -108,14 +110,14 @@ export function Keys() {
           ]}
         />
       </Panel>
-      <Panel flush title="Pinned services">
+      <Panel flush title="Known networks">
         <Table
-          label="Pinned services"
+          label="Known networks"
           rows={pins.data ?? []}
           id={p => p.network}
           empty={
             <EmptyState slim>
-              No pinned services. This browser pins the identity of each network that you open.
+              No known networks. This browser remembers the identity of each network that you open.
             </EmptyState>
           }
           columns={[
@@ -149,12 +151,12 @@ export function Keys() {
                     kind="quiet"
                     onPress={() =>
                       setForget({
-                        what: `the pin of ${p.network}, with its trust file and charter`,
+                        what: `the identity of ${p.network}, with its trust file and the founder’s file`,
                         act: () => db.dropPin(p.network).then(() => dropCharter(p.network)),
                       })
                     }
                   >
-                    Forget pin
+                    Forget<span className="sr"> {p.network}</span>
                   </Button>
                 </span>
               ),
@@ -187,7 +189,7 @@ export function Keys() {
               name: 'Member',
               value: s => keys.find(k => k.memberId === s.memberId)?.label ?? s.memberId.slice(0, 8),
             },
-            { kind: 'identifier', name: 'Digest', value: s => s.digest, extra: true },
+            { kind: 'identifier', name: 'Digest', value: s => s.digest, folded: true },
           ]}
         />
       </Panel>

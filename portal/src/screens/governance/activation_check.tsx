@@ -40,7 +40,7 @@ export function useActivationCheck(network: string, member: api.Member, key?: He
   }, [network, member.memberId, key?.memberId, charterFile, keyFile, acceptChanges, tries])
   const view = (
     <>
-      <Drop label="Charter, if a founder has sent you one" onFiles={([f]) => setCharterFile(f)} />
+      <Drop label="File from the founder (.charter.json), if you have one" onFiles={([f]) => setCharterFile(f)} />
       {!key?.encryptionKey && (
         <Drop label="Your public encryption key, if you have one" onFiles={([f]) => setKeyFile(f)} />
       )}

@@ -7,7 +7,10 @@ import * as people from '../../api/people'
 import * as api from '../../api/portal'
 import { queries } from '../../api/live'
 import * as db from '../../crypto/db'
-import { addMember, readKeys, type MemberKeys } from '../../review'
+import type { Held } from '../../crypto/keys'
+import type { PageProps } from '../../network/page'
+import { addMember, readKeys } from '../../review'
+import { CheckCode, serviceToRead } from '../../trust/check_code'
 import { useDerived } from '../../ui/derived'
 import { Button, Check, Dialog, Notice, Panel, ProblemView, Table, plain, type Tone } from '../../ui/ui'
 import { useBrowserKeys } from '../../network/members'
@@ -23,39 +26,38 @@ export const useInvitations = (n: api.Network) =>
   useQuery({ queryKey: key(n), queryFn: () => people.invitations(n), refetchInterval: 5000, retry: false })
 
 // useProposed returns the members whom open proposals would add, by certificate.
-function useProposed(n: api.Network, enabled: boolean): Record<string, string> {
-  return (
-    useQuery({
-      queryKey: ['network', n.name.toLowerCase(), 'proposed members'],
-      enabled,
-      refetchInterval: 15e3,
-      queryFn: async () => {
-        const open = (await api.proposals(n.name)).filter(p => p.proposalState === 'Open')
-        const found: Record<string, string> = {}
-        for (const p of open) {
-          const { body } = await api.node<{ actions?: { name: string; args?: { cert?: string } }[] }>(
-            n.name,
-            `gov/members/proposals/${p.proposalId}/actions`,
-          )
-          for (const a of body.actions ?? [])
-            if (a.name === 'set_member' && a.args?.cert) found[a.args.cert.trim()] = p.proposalId
-        }
-        return found
-      },
-    }).data ?? {}
-  )
+function useProposed(n: api.Network, enabled: boolean): Record<string, string> | undefined {
+  return useQuery({
+    queryKey: ['network', n.name.toLowerCase(), 'proposed members'],
+    enabled,
+    refetchInterval: 15e3,
+    queryFn: async () => {
+      const open = (await api.proposals(n.name)).filter(p => p.proposalState === 'Open')
+      const found: Record<string, string> = {}
+      for (const p of open) {
+        const { body } = await api.node<{ actions?: { name: string; args?: { cert?: string } }[] }>(
+          n.name,
+          `gov/members/proposals/${p.proposalId}/actions`,
+        )
+        for (const a of body.actions ?? [])
+          if (a.name === 'set_member' && a.args?.cert) found[a.args.cert.trim()] = p.proposalId
+      }
+      return found
+    },
+  }).data
 }
 
-// CheckCode is for comparing aloud.
-const CheckCode = ({ of }: { of?: MemberKeys }) => <span className="check-code">{of?.checkCode ?? '…'}</span>
-
 // OwnCheckCode is that of keys in this browser, whatever the managed service says that it has received.
-function OwnCheckCode({ certificate, encryptionKey }: { certificate: string; encryptionKey?: string }) {
-  const keys = useDerived(() => readKeys(certificate, encryptionKey), [certificate, encryptionKey])
+function OwnCheckCode({ network, held, recovery }: { network: string; held: Held; recovery: boolean }) {
+  const encryptionKey = recovery ? held.encryptionKey : undefined
+  const { value } = useDerived(async () => {
+    const { checkCode } = await readKeys(held.certificate, encryptionKey)
+    return { keys: checkCode, service: await serviceToRead(network, held.memberId) }
+  }, [network, held.certificate, encryptionKey])
   return (
     <>
-      <CheckCode of={keys.value} />
-      <p className="small">{encryptionKey ? 'With' : 'Without'} an encryption key for a recovery share.</p>
+      {value ? <CheckCode {...value} /> : '…'}
+      <p className="small">{encryptionKey ? 'With' : 'Without'} a recovery share.</p>
     </>
   )
 }
@@ -63,13 +65,10 @@ function OwnCheckCode({ certificate, encryptionKey }: { certificate: string; enc
 // With pageFailed, the page already shows a failure, so Invitations adds no second one.
 export function Invitations({
   n,
+  trust,
   members,
   pageFailed,
-}: {
-  n: api.Network
-  members: api.Member[]
-  pageFailed: boolean
-}) {
+}: PageProps & { members: api.Member[]; pageFailed: boolean }) {
   const q = useInvitations(n)
   const here = useBrowserKeys()
   const accepted = (q.data ?? []).filter(i => i.state === 'Accepted')
@@ -84,12 +83,13 @@ export function Invitations({
     return q.error instanceof Problem && q.error.status === 404 ? null : (
       <ProblemView error={q.error} retry={() => void q.refetch()} />
     )
-  const proposalOf = (i: { certificate?: string }) => proposed[i.certificate?.trim() ?? '']
+  const proposalOf = (i: { certificate?: string }) => proposed?.[i.certificate?.trim() ?? '']
   const stateOf = (i: people.Invitation): [Tone, string] => {
     if (i.state === 'Open') return ['working', 'Link not used yet']
     if (i.state !== 'Accepted') return ['stopped', i.state === 'Expired' ? 'Link expired' : 'Withdrawn']
     if (i.role === 'reader') return ['healthy', 'Accepted']
     if (!waiting.includes(i)) return ['healthy', 'Member']
+    if (!proposed) return ['unknown', 'Accepted']
     return proposalOf(i) ? ['working', 'Members vote'] : ['attention', i.replaces ? 'Has a new key' : 'Wants to join']
   }
   // Ended invitations lose their row soon. So do those of members, who are in the list above.
@@ -101,7 +101,7 @@ export function Invitations({
       i.state === 'Expired',
   )
   // What this browser has accepted counts, not the server's record of it.
-  const mine = (own === undefined ? [] : here).flatMap(k => {
+  const mine = (own === undefined || trust.state === 'unknown' ? [] : here).flatMap(k => {
     const listed = waiting.find(i => i.memberId === k.memberId)
     const pending = own?.memberId === k.memberId && waiting.length > 0 && !members.some(m => m.memberId === k.memberId)
     const i = pending ? own : listed
@@ -127,7 +127,7 @@ export function Invitations({
       {mine.map(i => (
         <Notice
           key={i.k.memberId}
-          tone="attention"
+          tone="info"
           actions={
             proposalOf(i) && (
               <Link className="button" href={`/networks/${n.name}/proposals/${proposalOf(i)}`}>
@@ -141,7 +141,7 @@ export function Invitations({
               <b>
                 {proposalOf(i) ? 'The members vote on' : 'This browser has'} the new key of {plain(i.name)}.
               </b>{' '}
-              Read this check code to each member who votes, on the phone for example.
+              Read all of this check code to each member who votes, on the phone for example.
             </p>
           ) : (
             <p>
@@ -151,13 +151,11 @@ export function Invitations({
                   : `You have accepted the invitation as ${plain(i.name)}.`}
               </b>{' '}
               {proposalOf(i)
-                ? 'When they have accepted, a key that you created for the invitation is activated here by itself. For another key, choose Activate.'
-                : 'Read this check code to the person who invited you, on the phone for example. They then propose to add you.'}
+                ? 'If they accept, a key that you created for the invitation joins by itself. For another key, choose Join.'
+                : 'Read all of this check code to the person who invited you, on the phone for example. They then propose to add you.'}
             </p>
           )}
-          {(i.replaces || !proposalOf(i)) && (
-            <OwnCheckCode certificate={i.certificate} encryptionKey={i.recovery ? i.k.encryptionKey : undefined} />
-          )}
+          {(i.replaces || !proposalOf(i)) && <OwnCheckCode network={n.name} held={i.k} recovery={!!i.recovery} />}
         </Notice>
       ))}
       {rows.length > 0 && (
@@ -281,19 +279,20 @@ function AddInvited({
       onClose={onClose}
       onDone={onDone}
       actions={[addMember(keys, i.name)]}
+      confirm={
+        <Check value={compared} onChange={setCompared}>
+          The check code is the same, and I want {name} to hold <b>{keys.encryptionKey ? 'a' : 'no'} recovery share</b>
+        </Check>
+      }
     >
       <p className="prose">
-        Call {name}, and let them read the check code that their page shows. If it differs, or if you chose otherwise
-        about the recovery share, withdraw the invitation.
+        Call {name} to compare the check code. If it differs, withdraw the invitation. The command line shows only its
+        first eight groups.
       </p>
-      <CheckCode of={keys} />
       <Namesakes network={n.name} names={[i.name]} />
       {i.recovery && !i.encryptionKey && (
         <Notice tone="attention">{name} has sent no encryption key, and would hold no recovery share.</Notice>
       )}
-      <Check value={compared} onChange={setCompared}>
-        The check code is the same, and I want {name} to hold <b>{keys.encryptionKey ? 'a' : 'no'} recovery share</b>
-      </Check>
     </MemberChangeDialog>
   )
 }

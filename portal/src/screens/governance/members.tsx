@@ -1,28 +1,23 @@
 import { useState } from 'react'
 import { Link, useLocation, useSearch } from 'wouter'
 import type * as api from '../../api/portal'
-import { askToUnlock } from '../../crypto/unlocked'
 import { certificateEnd } from '../../crypto/x509'
-import { activate, askState } from '../../intents'
 import { Button, Dialog, EmptyState, Loading, Mark, Notice, Panel, ProblemView, Table, Title, plain } from '../../ui/ui'
 import { ActionDialog } from '../../propose/dialog'
 import { MemberChangeDialog } from '../../propose/member_change'
 import { Crumb, type PageProps } from '../../network/page'
 import { memberName, useMembers } from '../../network/members'
 import { isOperator, isVoter } from '../../operator'
-import { stateDigestOf } from '../../signing/activate'
-import { SignDialog } from '../../signing/dialog'
-import { curveOf, prepare, signHere, toSign } from '../../signing/message'
 import { useVotes } from '../../network/tally'
 import { charterOf, saveCharter } from '../../trust/charter'
 import { useDerived } from '../../ui/derived'
-import { useActivationCheck } from './activation_check'
 import { HideOperator } from './hide_operator'
 import { outcomeOf } from './proposed'
 import { PresentMargins } from './threshold'
 import { ImportKey } from '../../signing/make_key'
 import { Invitations } from './invitations'
 import { InviteDialog } from './invite_dialog'
+import { JoinDialog } from './join'
 import { useReplaceKey } from './replace_key'
 
 const recoveryRoles: Record<string, string> = {
@@ -31,7 +26,7 @@ const recoveryRoles: Record<string, string> = {
   NonParticipant: 'No share',
 }
 
-export function Members({ n }: PageProps) {
+export function Members({ n, trust }: PageProps) {
   const { held, members, loaded, loading, error, retry } = useMembers(n.name)
   const [acting, setActing] = useState<api.Member>()
   const [adding, setAdding] = useState(false)
@@ -52,7 +47,9 @@ export function Members({ n }: PageProps) {
         crumb={<Crumb n={n} />}
         actions={
           <>
-            {charter && <Button onPress={() => saveCharter(n.name, charter)}>Download the charter</Button>}
+            {charter && (
+              <Button onPress={() => saveCharter(n.name, charter)}>Download the file for other founders</Button>
+            )}
             <Button onPress={() => setImporting(true)}>Import a key</Button>
             <Button why={n.refused?.govern} onPress={() => setAdding(true)}>
               Add member
@@ -91,7 +88,7 @@ export function Members({ n }: PageProps) {
       )}
       <HideOperator n={n} members={members} onDone={setDone} />
       {loaded && <PresentMargins n={n} />}
-      {loaded && <Invitations n={n} members={members} pageFailed={!!error} />}
+      {loaded && <Invitations n={n} trust={trust} members={members} pageFailed={!!error} />}
       {loaded && (
         <Panel flush title="Members">
           <Table
@@ -125,8 +122,8 @@ export function Members({ n }: PageProps) {
                 value: m =>
                   m.status === 'Active'
                     ? ['healthy', 'Active']
-                    : ['attention', m.status === 'Accepted' ? 'Not active yet' : m.status],
-                width: 140,
+                    : ['attention', m.status === 'Accepted' ? 'Has not joined yet' : m.status],
+                width: 170,
               },
               {
                 kind: 'text',
@@ -164,7 +161,7 @@ export function Members({ n }: PageProps) {
                         kind={held.some(k => k.memberId === m.memberId) ? 'primary' : undefined}
                         onPress={() => setActing(m)}
                       >
-                        Activate {memberName(m, m.memberId)}
+                        Join as {memberName(m, m.memberId)}
                       </Button>
                     ) : (
                       !isOperator(m) && (
@@ -182,8 +179,10 @@ export function Members({ n }: PageProps) {
       )}
       {replacing.dialog}
       {acting && (
-        <ActivateDialog
+        <JoinDialog
+          key={trust.pin?.key}
           n={n}
+          service={trust.pin?.key}
           member={acting}
           onClose={() => setActing(undefined)}
           onDone={() => {
@@ -225,9 +224,7 @@ export function Members({ n }: PageProps) {
             setRemoving(undefined)
             setDone(outcomeOf(r))
           }}
-        >
-          <p className="prose">Members have to vote for the removal.</p>
-        </MemberChangeDialog>
+        />
       )}
       {voters.length > 0 && (
         <p>
@@ -235,106 +232,5 @@ export function Members({ n }: PageProps) {
         </p>
       )}
     </>
-  )
-}
-
-// ActivateDialog compares the service with what the member expects. Then it requests the digest of the service's
-// state, which the member signs.
-function ActivateDialog({
-  n,
-  member,
-  onClose,
-  onDone,
-}: {
-  n: api.Network
-  member: api.Member
-  onClose: () => void
-  onDone: () => void
-}) {
-  const { held } = useMembers(n.name)
-  const key = held.find(k => k.memberId === member.memberId)
-  const check = useActivationCheck(n.name, member, key)
-  const [digest, setDigest] = useState('')
-  const [first, setFirst] = useState(false)
-  const [error, setError] = useState<unknown>()
-  const [busy, setBusy] = useState(false)
-  const ask = async () => {
-    setBusy(true)
-    setError(undefined)
-    try {
-      await askToUnlock(key!)
-      const r = await signHere(
-        n.name,
-        key!,
-        await prepare(
-          n.name,
-          member.memberId,
-          curveOf(key!),
-          toSign('state_digest', askState(n.status.appUri, member.memberId)),
-        ),
-      )
-      setDigest(stateDigestOf(r))
-    } catch (e) {
-      setError(e)
-    }
-    setBusy(false)
-  }
-  const name = memberName(member, member.memberId)
-  if (digest) {
-    return (
-      <SignDialog
-        key="ack"
-        network={n.name}
-        title={`Activate ${name}`}
-        open
-        onClose={onClose}
-        only={member.memberId}
-        anyStatus
-        disabled={!check.passed}
-        onDone={onDone}
-        make={id => toSign('ack', activate(n.status.appUri, id, digest))}
-      >
-        <p className="prose">
-          With this signature the member accepts the current constitution and nodes. After that the member can vote.
-        </p>
-        {!check.passed && check.view}
-      </SignDialog>
-    )
-  }
-  if (!key || first) {
-    return (
-      <SignDialog
-        network={n.name}
-        title={`Activate ${name}: request the state digest`}
-        open
-        onClose={onClose}
-        only={member.memberId}
-        anyStatus
-        disabled={!check.passed}
-        make={id => toSign('state_digest', askState(n.status.appUri, id))}
-        onDone={r => setDigest(stateDigestOf(r))}
-      >
-        <p className="prose">
-          Two signatures are needed: one to request the digest of the current state, and one to accept it.
-        </p>
-        {check.view}
-      </SignDialog>
-    )
-  }
-  return (
-    <Dialog title={`Activate ${name}`} open onClose={onClose}>
-      <p className="prose">
-        The member requests the digest of the current state, then signs it to accept the constitution and the nodes.
-        Both messages are signed with the key in this browser.
-      </p>
-      {check.view}
-      {error !== undefined && <ProblemView error={error} />}
-      <div className="row end">
-        <Button onPress={() => setFirst(true)}>Sign elsewhere</Button>
-        <Button kind="primary" disabled={busy || !check.passed} onPress={() => void ask()}>
-          {busy ? 'Requesting…' : 'Get the state digest'}
-        </Button>
-      </div>
-    </Dialog>
   )
 }

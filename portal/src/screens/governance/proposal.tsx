@@ -101,7 +101,7 @@ function Proposal({ id, ...page }: PageProps & { id: string }) {
   const doubt = confirmed === false ? { ok: false, why: 'no node confirms that this ID has this text' } : undefined
   const check = doubt ?? signed
   const digest = read?.digest
-  const { held, members } = useMembers(n.name)
+  const { held, members, loading } = useMembers(n.name)
   const votes = useVotes(n.name, [id, live.data?.ballotCount], live.data?.proposalState === 'Open')
   const [done, setDone] = useState('')
   const [, go] = useLocation()
@@ -115,7 +115,7 @@ function Proposal({ id, ...page }: PageProps & { id: string }) {
       <Crumb n={n} /> / <Link href={`/networks/${n.name}/proposals`}>Proposals</Link>
     </>
   )
-  if (live.isLoading || (!live.data && history.isLoading)) return <Loading what="the proposal" />
+  if (loading || live.isLoading || (!live.data && history.isLoading)) return <Loading what="the proposal" />
   const known: Decision | undefined = history.data?.proposal
   const p = live.data
   if (!p && !known)

@@ -11,7 +11,7 @@ const { previewDraft, readService, draft } = vi.hoisted(() => ({
 }))
 vi.mock('../../api/governance', () => ({ previewDraft }))
 vi.mock('../../crypto/db', () => ({ draft, keys: async () => [offered] }))
-vi.mock('../../network/replacement', () => ({ readService, Fingerprints: () => null }))
+vi.mock('../../network/replacement', () => ({ readService }))
 vi.mock('../../ui/derived', () => import('../../testdata/derived'))
 vi.mock('../../ui/ui', async real => ({
   ...(await real()),
@@ -43,8 +43,8 @@ test('only the key with which this browser has accepted the replacement needs no
 
 test('a constitution without replacements, as that of 0.3.0, gets the same actions with a warning', async () => {
   previewDraft.mockResolvedValue({})
-  expect(await dialog(false)).toMatch(/set_member.*remove_member.*until it is activated/s)
-  expect(await dialog(true)).not.toContain('until it is activated')
+  expect(await dialog(false)).toMatch(/set_member.*remove_member.*until it has joined/s)
+  expect(await dialog(true)).not.toContain('until it has joined')
 })
 
 test('what such a constitution refuses cannot be signed', async () => {

@@ -5,7 +5,7 @@ import { acceptedAt, type Accepted, type Invitation } from '../../api/people'
 import type * as api from '../../api/portal'
 import * as db from '../../crypto/db'
 import { propose } from '../../intents'
-import { Fingerprints, readService } from '../../network/replacement'
+import { readService } from '../../network/replacement'
 import { isVoter } from '../../operator'
 import { faultOfKeys, recognise, replaceKeys, replacementTitle } from '../../replacement'
 import { readKeys } from '../../review'
@@ -73,13 +73,19 @@ export function ProposeReplacement({ n, oldId, invitation, onClose, onDone }: Pr
       onClose={onClose}
       onDone={onDone}
       make={() => toSign('proposal', propose(n.status.appUri, actions))}
+      confirm={
+        <Check value={compared} onChange={setCompared}>
+          {isHere
+            ? `This key shall vote as ${found.name}`
+            : `The check code is the same, and ${found.name} holds this key`}
+        </Check>
+      }
     >
       <p className="prose">
         {isHere
           ? 'The new key with this check code is in this browser. Read the code to the other members.'
-          : `Call ${found.name}, and let them read the check code of their new key. If it differs, withdraw the invitation.`}
+          : `Call ${found.name}. If their check code differs, withdraw the invitation.`}
       </p>
-      <Fingerprints r={found} reported={service.reported} />
       {!isHere && service.members.filter(isVoter).length < CORRECTING_VOTERS && (
         <Notice tone="attention">
           Every vote needs this member. If nobody holds the new key, no proposal can ever pass again. Have them sign in
@@ -88,15 +94,10 @@ export function ProposeReplacement({ n, oldId, invitation, onClose, onDone }: Pr
       )}
       {!service.enforced && (
         <Notice tone="attention">
-          This constitution does not know replacements. The new key has no vote and no share until it is activated.
+          This constitution does not know replacements. The new key has no vote and no share until it has joined.
           Proposals on which the old key has voted stay open, and the new key can vote on them again.
         </Notice>
       )}
-      <Check value={compared} onChange={setCompared}>
-        {isHere
-          ? `This key shall vote as ${found.name}`
-          : `The check code is the same, and ${found.name} holds this key`}
-      </Check>
     </SignDialog>
   )
 }

@@ -1,6 +1,6 @@
 // The votes on a proposal by name, and what follows from them.
 import type { Held } from '../../crypto/keys'
-import { groupsOf, type Tally } from '../../network/tally'
+import { endingOf, groupsOf, type Tally } from '../../network/tally'
 import { Glyph, Mark, Notice, Panel, count, plain, type Tone } from '../../ui/ui'
 
 const tones: Record<string, Tone> = { For: 'healthy', Against: 'failed', Missing: 'stopped' }
@@ -38,15 +38,10 @@ function Voters({ tally, held }: { tally: Tally; held: Held[] }) {
   )
 }
 
-const endings: Record<string, string> = {
-  Rejected: 'This proposal was refused, and nothing was changed. It takes no more votes.',
-  Dropped:
-    'Another change, such as of the members or the constitution, has ended this proposal without effect. Propose it again if it is still wanted.',
-}
-
 // Outcome explains a proposal that will not take effect.
 export function Outcome({ state, tally }: { state: string; tally?: Tally }) {
-  if (Object.hasOwn(endings, state)) return <Notice tone="info">{endings[state]}</Notice>
+  const ending = endingOf(state)
+  if (ending) return <Notice tone="info">{ending}</Notice>
   if (!tally?.cannotPass) return null
   return (
     <Notice tone="attention">

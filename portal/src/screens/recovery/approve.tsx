@@ -7,7 +7,9 @@ import { useUnlock } from '../../lock/unlock'
 import type { PageProps } from '../../network/page'
 import { setApproval, type Approval } from '../../trust/approval'
 import { useApprovals } from '../../trust/approved'
-import { useReview, type Reviewed } from '../../trust/change'
+import { lostBallots } from '../../trust/ballots'
+import { canApprove, useReview, type Reviewed } from '../../trust/change'
+import { ConfirmYourself } from '../../trust/identity_changed'
 import { otherNetworks } from '../../trust/share'
 import type { Consent } from '../../trust/tasks'
 import { useDerived } from '../../ui/derived'
@@ -15,12 +17,12 @@ import { Button, Cli, Drop, Facts, Hash, Mark, Panel, ProblemView, plain } from 
 import { readBase64 } from '../../verify/chosen_file'
 import { sentence } from '../../verify/steps'
 import { Doubts, isAnswered } from './doubts'
-import { ShareExposure, SharedKey, StatementDetails, UncomparedPin } from './share_check'
+import { ShareExposure, SharedKey, Statement, UncomparedPin } from './share_check'
 
 const proofs = {
-  evidence: 'The hardware attests that code which your policy allows has made this key.',
-  host: 'The operator has vouched for it, with a key that this browser knew before.',
-  own: 'You have signed its succession elsewhere.',
+  evidence: 'The hardware attests that your policy allows its code.',
+  host: 'The operator has vouched for it.',
+  own: 'You have approved it elsewhere.',
 }
 
 interface Props extends PageProps {
@@ -33,10 +35,8 @@ export function Approve(p: Props) {
   const { data: review, error } = useReview(p, policy)
   const approvals = useApprovals(p)
   const keys = p.held.filter(k => !approvals[k.memberId])
-  // Without a trust file from a node, this browser could not sign the succession.
-  const file = p.trust.pin?.trustFile
   if (!keys.length || (!review && policy === undefined)) return null
-  const proven = review?.proof && file && !file.relayed
+  const proven = review && canApprove(review, p.trust.pin)
   return (
     <Panel title="Your part">
       {review?.refusal && <p className="prose comparison">{sentence(plain(review.refusal.text))}</p>}
@@ -52,8 +52,13 @@ export function Approve(p: Props) {
         </p>
       )}
       <details className="how">
-        <summary>On the command line</summary>
-        <Cli line={commands.approveRecovery(p.n.status.appUri)} />
+        <summary>Details for auditors, and other ways to approve</summary>
+        <div className="stack">
+          {proven && <Facts rows={[['New identity', <Hash value={review.recovery.service_key} />]]} />}
+          {proven && <Statement checked={review.recovery} />}
+          <Cli line={commands.approveRecovery(p.n.status.appUri)} />
+          {proven && <ConfirmYourself {...p} lost={!!review.lost} />}
+        </div>
       </details>
     </Panel>
   )
@@ -67,35 +72,19 @@ function Decision({ n, trust, held, threshold, review }: Props & { review: Revie
     () => Promise.all(holders.map(k => otherNetworks(n.name, k))),
     [n.name, holders.map(k => k.memberId).join()],
   ).value
+  const ballots = useDerived(() => lostBallots(recovery.previous), [recovery.digest])
   return (
     <>
-      <Facts
-        rows={[
-          [
-            'New identity',
-            <>
-              <Hash value={recovery.service_key} /> {proofs[review.proof!]}
-            </>,
-          ],
-          [
-            'Ledger',
-            <>
-              It ends at transaction {recovery.previous.last}.{' '}
-              {recovery.seen &&
-                !review.doubts &&
-                `It contains ${recovery.seen.committed}, which you saw last${review.changed ? '' : ', and has the same members and rules'}. `}
-              <Mark kind={recovery.hardware ? 'verified' : 'reported'} />
-            </>,
-          ],
-        ]}
-      />
-      <StatementDetails checked={recovery} />
-      <Doubts verdict={review} consent={consent} onChange={setConsent} />
+      <p className="prose">
+        This browser has checked the recovery. {proofs[review.proof!]}{' '}
+        {recovery.seen && !review.doubts && 'Nothing that you have seen is lost. '}
+        <Mark kind={recovery.hardware ? 'verified' : 'reported'} />
+      </p>
+      <Doubts verdict={review} ballots={ballots.value} consent={consent} onChange={setConsent} />
       {trust.pin?.how === 'first seen' && <UncomparedPin pin={trust.pin} />}
       <p className="prose">
-        If you approve, this browser votes to open the service{holders.length > 0 && ', sends your recovery share,'} and
-        signs the succession, as far as these are still needed. Clients then follow the new identity. Approve only if
-        the old service has stopped: you cannot withdraw a signature.
+        Approving sends your vote{holders.length > 0 && ' and your share'}, and leads clients to this service. You
+        cannot withdraw it, so approve only if the old service has stopped.
       </p>
       {holders.length > 0 && <ShareExposure checked={recovery} threshold={threshold} />}
       {!recovery.hardware && <SharedKey others={[...new Set(others?.flat())]} />}
@@ -105,7 +94,7 @@ function Decision({ n, trust, held, threshold, review }: Props & { review: Revie
           n={n}
           by={key}
           review={{ ...review, consent }}
-          disabled={!others || !isAnswered(review, consent)}
+          disabled={!others || !(ballots.value || ballots.error) || !isAnswered(review, consent)}
         />
       ))}
     </>

@@ -1,6 +1,7 @@
 // The doubts of a verdict, and the member's answer to them.
+import type { Cast } from '../../trust/ballots'
 import type { Consent } from '../../trust/tasks'
-import { Check, Time, plain } from '../../ui/ui'
+import { Check, Notice, Time, count, plain } from '../../ui/ui'
 import { sentence } from '../../verify/steps'
 import type { Finding, Withheld } from '../../verify/verifier'
 
@@ -10,6 +11,9 @@ export const REPLACE_ORIGINAL = 'Replace the original with this copy: its client
 
 const isCopy = (v: Verdict): boolean => !!v.doubts?.some(d => d.kind === 'copy')
 const hasOthers = (v: Verdict): boolean => !!v.doubts?.some(d => d.kind !== 'copy')
+// An older ledger has other tables and lacks votes, so these are parts of a loss.
+const OF_LOSS = ['loss', 'tables', 'vote', 'unseen_result', 'copy']
+const isOnlyLoss = (v: Verdict): boolean => !!v.lost && !!v.doubts?.every(d => OF_LOSS.includes(d.kind))
 const hasRead = (v: Verdict, c: Consent): boolean => c.verdict === v.id && c.loss === v.lost
 
 // isAnswered says that each box of Doubts is checked.
@@ -17,50 +21,82 @@ export const isAnswered = (v: Verdict, c: Consent): boolean =>
   (!hasOthers(v) || hasRead(v, c)) && (!isCopy(v) || !!c.copy || !!c.replace_original)
 
 export const Findings = ({ list }: { list?: Finding[] }) =>
-  list?.map(({ text }) => (
-    <p key={text} className="prose comparison s-attention">
-      {sentence(plain(text))}
-    </p>
-  ))
+  !!list?.length && (
+    <Notice tone="attention">
+      <Notices list={list} />
+    </Notice>
+  )
 
 // Notices are no warnings, and need no answer.
 export const Notices = ({ list }: { list?: Finding[] | null }) =>
   list?.map(({ text }) => (
-    <p key={text} className="prose">
+    <p key={text} className="prose comparison">
       {sentence(plain(text))}
     </p>
   ))
 
+// Warning has all doubts in one box. The texts of a loss only repeat its number, with transactions' IDs.
+function Warning({ verdict, ballots = [] }: { verdict: Verdict; ballots?: Cast[] }) {
+  const { doubts = [], lost, machine_unchecked } = verdict
+  if (!doubts.length && !machine_unchecked) return null
+  const losses = doubts.filter(d => d.kind === 'loss' && lost)
+  return (
+    <Notice tone="attention">
+      {!!lost && (
+        <p className="prose">
+          <b>
+            At least {count(lost, 'transaction')} {lost === 1 ? 'is' : 'are'} lost.
+          </b>{' '}
+          That can bring back removed members, users and code.
+        </p>
+      )}
+      {ballots.map(({ vote, title, seqno }) => (
+        <p key={seqno} className="prose comparison">
+          Your vote {vote ?? 'on'} “{title}” is lost.
+        </p>
+      ))}
+      <Notices list={doubts.filter(d => !losses.includes(d))} />
+      {machine_unchecked && (
+        <p className="prose">
+          This browser has not read the join policy, so it cannot tell whether members have banned this code or machine.
+        </p>
+      )}
+      {losses.length > 0 && (
+        <details>
+          <summary>Which transactions</summary>
+          <Notices list={losses} />
+        </details>
+      )}
+    </Notice>
+  )
+}
+
 interface Props {
   verdict: Verdict
+  ballots?: Cast[] // that the recovery has lost
   consent: Consent
   onChange: (c: Consent) => void
   beside?: boolean // the network has a new name, so no succession follows
 }
 
-export function Doubts({ verdict, consent, onChange, beside }: Props) {
+export function Doubts({ verdict, ballots, consent, onChange, beside }: Props) {
   const copy = beside ? 'copy' : 'replace_original'
   const accept = (yes: boolean) =>
     onChange({ ...consent, verdict: yes ? verdict.id : undefined, loss: yes ? verdict.lost : undefined })
   return (
     <>
+      <Warning verdict={verdict} ballots={ballots} />
+      <Notices list={verdict.notices} />
       {verdict.seen_at && (
         <p className="prose muted">
-          This browser last heard from a node of the lost service <Time at={verdict.seen_at} />. The host could have cut
-          off what happened later.
+          This browser saw the network last <Time at={verdict.seen_at} />. The host could have cut off what came later.
         </p>
       )}
-      {verdict.machine_unchecked && (
-        <p className="prose s-attention">
-          This browser has not read the join policy, so it cannot tell whether members have banned this code or machine.
-        </p>
-      )}
-      <Notices list={verdict.notices} />
-      <Findings list={verdict.doubts} />
-      {!!verdict.lost && <p className="prose">A shorter ledger can bring back removed members, users and code.</p>}
       {hasOthers(verdict) && (
         <Check value={hasRead(verdict, consent)} onChange={accept}>
-          I have settled these doubts with other members{!!verdict.lost && ', and accept this loss'}
+          {isOnlyLoss(verdict)
+            ? 'I accept this loss'
+            : `I have settled these doubts with other members${verdict.lost ? ', and accept this loss' : ''}`}
         </Check>
       )}
       {isCopy(verdict) && (

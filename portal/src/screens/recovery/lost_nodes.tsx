@@ -7,7 +7,7 @@ export function LostNodes({ n, why }: { n: api.Network; why: string }) {
     <>
       <Notice tone="failed">
         <p>
-          <b>The network has lost its quorum</b>
+          <b>Too few nodes are left</b>
         </p>
         <p>{why}. Writes fail.</p>
       </Notice>

@@ -51,12 +51,12 @@ export function nextStep(
       return { text: 'No member holds a recovery share, so the service opens by itself. Nothing to do.', who: [] }
     if (!ballots)
       return {
-        text: 'One member proposes to open the service under its new identity. Then the members vote.',
+        text: 'Nobody has voted to open the service yet.',
         who: names(people),
         act: 'propose',
       }
     return {
-      text: 'The proposal is submitted. Members vote for it, and then submit their recovery shares.',
+      text: 'The service needs more votes to open.',
       who: names(people.filter(m => !ballots[m.memberId])),
       act: 'vote',
     }

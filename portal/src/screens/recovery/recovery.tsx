@@ -125,7 +125,7 @@ export function Recovery({ n, trust, old }: PageProps & { old: boolean }) {
       </Title>
       {done && running && <Notice tone="healthy">Recovery share submitted.</Notice>}
       {recovering && opening.error && <ProblemView error={opening.error} retry={() => void opening.refetch()} />}
-      {changed && !lost && <Approve n={n} trust={trust} held={held} threshold={threshold} />}
+      {changed && !lost && loaded && <Approve n={n} trust={trust} held={held} threshold={threshold} />}
       {lost && <LostNodes n={n} why={lost} />}
       {running ? (
         <Steps
@@ -134,8 +134,6 @@ export function Recovery({ n, trust, old }: PageProps & { old: boolean }) {
           next={next}
           members={members}
           recovery={q.data ?? undefined}
-          ballots={opening.data?.ballots}
-          threshold={threshold}
           holders={holders}
           action={
             changed ? undefined : next?.act === 'propose' ? (
@@ -232,7 +230,13 @@ export function Recovery({ n, trust, old }: PageProps & { old: boolean }) {
               ]}
             />
           ) : (
-            <p className="muted">{q.data === null ? 'This service has never been recovered.' : 'No node responds.'}</p>
+            <p className="muted">
+              {q.isLoading
+                ? 'Asking a node…'
+                : q.data === null
+                  ? 'This service has never been recovered.'
+                  : 'No node responds.'}
+            </p>
           )}
           <Cli line={commands.recoveryStatus(n.status.appUri)} />
         </div>

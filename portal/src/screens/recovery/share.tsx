@@ -83,7 +83,9 @@ export function SubmitShare({
       <Findings list={share.warnings ?? undefined} />
       <StatementDetails checked={checked} />
       {!checked.hardware && <SharedKey others={others} />}
-      {pin.before && <p className="small muted">Once the service is open, this browser also signs its succession.</p>}
+      {pin.before && (
+        <p className="small muted">Once the service is open, this browser also signs that clients shall follow it.</p>
+      )}
       <UncomparedPin pin={pin} />
     </SignDialog>
   )

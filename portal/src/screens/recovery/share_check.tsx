@@ -57,10 +57,10 @@ export function CheckRecovery({
       {before.length > 1 && (
         <>
           <p className="s-attention">
-            This browser has pinned several identities. Enter that of the last service that you know to be yours, not
+            This browser has known several identities. Enter that of the last service that you know to be yours, not
             that of a recovery that nobody has checked.
           </p>
-          <Facts rows={before.map(b => [`Pinned until ${dateTime(b.until)}`, <Hash value={b.key} whole />])} />
+          <Facts rows={before.map(b => [`Known until ${dateTime(b.until)}`, <Hash value={b.key} whole />])} />
         </>
       )}
       <Field label="Fingerprint of the lost service, 64 hex digits" value={previous} onChange={setPrevious} />
@@ -84,15 +84,13 @@ export function CheckRecovery({
 export const ShareExposure = ({ checked, threshold }: { checked: Checked; threshold?: number }) => (
   <>
     <p className="prose">
-      This browser decrypts the share, and encrypts it again for the nodes of the service.{' '}
       {!checked.hardware ? (
         <>
-          <b>These nodes are virtual: the operator of their machines can read the share.</b> With{' '}
-          {threshold ? count(threshold, 'share') : 'enough shares'} <Mark kind="reported" />, the operator can decrypt
-          all private data. Submit the share only if you accept that.
+          These nodes are virtual: their operator can read your share, and with{' '}
+          {threshold ? count(threshold, 'share') : 'enough shares'} <Mark kind="reported" /> all private data.
         </>
       ) : (
-        'The hardware attests that only code that your policy file allows can read it.'
+        'The hardware attests that only code that your policy file allows can read your share.'
       )}
     </p>
     {checked.hardware && !checked.ceiling && (
@@ -183,16 +181,17 @@ export function Statement({ checked }: { checked: Checked }) {
 // StatementDetails keeps the digests for auditors. Members read the changes in words.
 export const StatementDetails = ({ checked }: { checked: Checked }) => (
   <details className="how">
-    <summary>Digests to compare with other members</summary>
+    <summary>Details of the recovery, to compare with other members</summary>
     <Statement checked={checked} />
   </details>
 )
 
 // UncomparedPin warns of a pin that is the word of the managed service, also if this browser created the network.
 export const UncomparedPin = ({ pin }: { pin: Pin }) =>
-  pin.how !== 'by you' && (
+  pin.how !== 'by you' &&
+  pin.how !== 'check code' && (
     <p className="s-attention">
-      The identity of the service was pinned at first contact and not compared. Compare the fingerprint with other
-      members first: <Hash value={pin.key} label="the fingerprint" whole />
+      This browser has the identity of the service from the operator, and it was not compared. Compare the fingerprint
+      with other members first: <Hash value={pin.key} label="the fingerprint" whole />
     </p>
   )

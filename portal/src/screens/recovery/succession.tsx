@@ -6,12 +6,14 @@ import * as commands from '../../commands'
 import type { Pin } from '../../crypto/db'
 import type { Held } from '../../crypto/keys'
 import { askToUnlock } from '../../crypto/unlocked'
+import { fingerprintOf } from '../../crypto/x509'
 import type { PageProps } from '../../network/page'
 import { relayed } from '../../trust/node'
 import { MissingSignatures } from '../../trust/parts'
 import { signSuccession } from '../../trust/sign'
 import { Refused, run } from '../../trust/tasks'
 import { useFileState } from '../../trust/upkeep'
+import { useDerived } from '../../ui/derived'
 import {
   Button,
   Check,
@@ -49,42 +51,66 @@ export function Succession({ n, trust, pin, held }: PageProps & { pin: Pin; held
       return (status?.carries_successions && status.recovery) || null
     },
   })
+  const own = useDerived(
+    () => Promise.all(held.map(k => fingerprintOf(k.certificate))),
+    [held.map(k => k.memberId).join()],
+  ).value
   if (data === null) return <NothingToDo /> // nodes of earlier releases carry no signatures
-  if (!data)
-    return error ? <ProblemView error={error} retry={() => void refetch()} /> : <Loading what="the succession" />
+  if (!data || !own)
+    return error ? (
+      <ProblemView error={error} retry={() => void refetch()} />
+    ) : (
+      <Loading what="the members’ signatures" />
+    )
   // The present members can have signed, while those of this browser's trust file have not.
   const unsigned = data.signed < data.needed ? data : file?.unsigned
   // The managed service also reports the condition for a copy, and then cautions against signing.
   const reported = n.status.conditions?.find(c => c.type === 'SuccessionMissing')
   const inPlace = !!pin.before?.length || (reported && !reported.message?.includes('for a copy'))
   const due = unsigned && inPlace
+  const missing = [...data.missing, ...(unsigned?.missing ?? [])]
+  const awaited = held.filter((_, i) => missing.some(m => m.key === own[i]))
   return (
     <>
       {!due && <NothingToDo />}
-      <Panel title="Succession" tone={due ? 'amber' : undefined}>
-        {unsigned ? (
-          <MissingSignatures {...unsigned} />
-        ) : (
-          <p className="prose">
-            {data.signed} of {data.signed + data.missing.length} members <Mark kind="reported" /> have signed the
-            succession. Clients with a trust file go on by themselves, unless the recovery has lost what they have seen.
-          </p>
-        )}
-        {unsigned && !inPlace && (
-          <p className="prose">If this network is a copy that was restored under a new name, it needs no succession.</p>
-        )}
-        <div className="row">
-          {held.map(key => (
-            <Button key={key.memberId} why={n.refused?.govern} onPress={() => setSigning({ key, pin })}>
-              Sign the succession as {plain(key.label)}
-            </Button>
-          ))}
-        </div>
-        <details className="how">
-          <summary>On the command line, also for a key that is elsewhere</summary>
-          <Cli line={commands.signSuccession(n.status.appUri)} />
-        </details>
-      </Panel>
+      {!unsigned && (
+        <p className="prose muted">
+          {data.signed} of {data.signed + data.missing.length} members <Mark kind="reported" /> have approved the
+          recovery.
+        </p>
+      )}
+      {(unsigned || awaited.length > 0) && (
+        <Panel title="Approvals">
+          {unsigned ? (
+            <MissingSignatures {...unsigned} />
+          ) : (
+            <p className="prose">Your approval is optional. It helps clients whose trust files name other members.</p>
+          )}
+          {unsigned && !inPlace && (
+            <p className="prose">
+              If this network is a copy that was restored under a new name, do not approve it here.
+            </p>
+          )}
+          {awaited.length > 0 && (
+            <div className="row">
+              {awaited.map(key => (
+                <Button
+                  key={key.memberId}
+                  kind={due ? 'primary' : undefined}
+                  why={n.refused?.govern}
+                  onPress={() => setSigning({ key, pin })}
+                >
+                  Approve as {plain(key.label)}
+                </Button>
+              ))}
+            </div>
+          )}
+          <details className="how">
+            <summary>On the command line, also for a key that is elsewhere</summary>
+            <Cli line={commands.signSuccession(n.status.appUri)} />
+          </details>
+        </Panel>
+      )}
       {signing && <SignSuccession pin={signing.pin} by={signing.key} onClose={() => setSigning(undefined)} />}
     </>
   )
@@ -123,16 +149,19 @@ function SignSuccession({ pin, by, onClose }: { pin: Pin; by: Held; onClose: () 
     },
   })
   return (
-    <Dialog title={`Sign the succession as ${plain(by.label)}`} open onClose={onClose}>
+    <Dialog title={`Approve the recovery as ${plain(by.label)}`} open onClose={onClose}>
       <p className="prose">
         You sign that this service continues the lost one. Once more than half of the members have signed, clients with
         a trust file send their data here. You cannot withdraw the signature.
       </p>
-      <Facts rows={[['New identity', <Hash value={pin.key} whole />]]} />
-      <p className="prose muted">
-        This browser first compares the history with all that it has seen and signed. It does not know what you have
-        signed in another browser, or on the command line.
-      </p>
+      <details>
+        <summary>Details for auditors</summary>
+        <Facts rows={[['New identity', <Hash value={pin.key} whole />]]} />
+        <p className="prose muted">
+          This browser first compares the history with all that it has seen and signed. It does not know what you have
+          signed in another browser, or on the command line.
+        </p>
+      </details>
       <UncomparedPin pin={pin} />
       {error && <ProblemView error={error} />}
       {refusals.no_previous && (
@@ -164,7 +193,7 @@ function SignSuccession({ pin, by, onClose }: { pin: Pin; by: Held; onClose: () 
       <div className="row end">
         <Button onPress={onClose}>Cancel</Button>
         <Button kind="primary" disabled={isPending} onPress={() => mutate()}>
-          {isPending ? 'Signing…' : 'Sign and send'}
+          {isPending ? 'Signing…' : 'Approve'}
         </Button>
       </div>
     </Dialog>
