@@ -49,19 +49,25 @@ func TestTheSmallestNodesTakeVectorsBatchAndCountRefusals(t *testing.T) {
 		}
 	}
 
-	// No interceptor sees the first three.
-	for i, c := range []struct {
-		status int
-		args   []string
-	}{
-		{413, []string{"-d", "1", "-H", "content-length: 1000000000"}},
-		{431, []string{"-d", "1", "-H", "authorization: Bearer " + strings.Repeat("x", 20_000)}},
-		{401, []string{"--data-binary", "@batch", "-H", "expect: 100-continue"}},
-		{401, []string{"-d", "1", "--cert", l.Users[1] + "_cert.pem", "--key", l.Users[1] + "_privk.pem"}},
-	} {
-		out := harness.In(l.home).Run(t, "curl", append(c.args, "-sS", "--noproxy", "*", "--cacert", l.ServiceCert, l.URL+"/app/batches")...)
-		if m := metricsOf(l.URL); m.RefusedBatches != int64(i+1) || m.RefusedBatchStatus != c.status {
+	send := func(count int64, status int, args ...string) {
+		t.Helper()
+		out := harness.In(l.home).Run(t, "curl", append(args, "-sS", "--noproxy", "*", "--cacert", l.ServiceCert, l.URL+"/app/batches")...)
+		if m := metricsOf(l.URL); m.RefusedBatches != count || m.RefusedBatchStatus != status {
 			t.Errorf("%d refused batches, the last with %d, after %s", m.RefusedBatches, m.RefusedBatchStatus, out)
 		}
 	}
+	cert, key := l.Users[1]+"_cert.pem", l.Users[1]+"_privk.pem"
+	send(0, 0, "-d", "1")
+	send(0, 0, "-d", "1", "--cert", cert, "--key", key)
+
+	admin := harness.In(l.home).WithEnv(append(l.Env(), "SYNOD_USER="+l.Users[0], "XDG_STATE_HOME="+l.home))
+	admin.Run(t, harness.Bin("synod"), "entry", "user", "add", cert, "--role", "Contributor")
+	send(0, 0, "-d", "1", "--cert", cert, "--key", key)
+	admin.Run(t, harness.Bin("synod"), "entry", "user", "remove", cert)
+	send(1, 401, "-d", "1", "--cert", cert, "--key", key)
+
+	// No interceptor sees these.
+	send(2, 413, "-d", "1", "-H", "content-length: 1000000000")
+	send(3, 431, "-d", "1", "-H", "authorization: Bearer "+strings.Repeat("x", 20_000))
+	send(4, 401, "--data-binary", "@batch", "-H", "expect: 100-continue", "--cert", cert, "--key", key)
 }

@@ -96,6 +96,7 @@ func (f *front) appendBatch(req *app.Request, next func(*app.Request) *app.Respo
 	resp := b.write(entriesOf(lines, b.packed))
 	if resp.Status == 200 {
 		f.counters.batchEntries.Add(int64(b.entries))
+		f.counters.shippers.add(req)
 	} else if errorIn(resp).Code == wire.CodeOutcomeUnknown {
 		f.counters.interruptedBatches.Add(1)
 	}
@@ -112,7 +113,7 @@ func unwritten(resp *app.Response) *app.Response {
 	case resp.Status == 404 && strings.HasPrefix(cause.Message, "Unknown path"):
 		fail(resp, synod.Errorf(503, synod.CodeNodeCannotHandleRequest,
 			"Nothing was written: the primary is of an older release, which takes no batches. Retry after its upgrade."))
-	case resp.Status == 400 && strings.HasPrefix(cause.Message, `This route has no parameter "packed"`):
+	case resp.Status == 400 && wire.RefusesPacks(cause.Message):
 		fail(resp, synod.Errorf(503, synod.CodeNodeCannotHandleRequest,
 			"Nothing was written: the primary is of an older release, which packs no lines. Retry after its upgrade."))
 	case resp.Status == 504:

@@ -15,10 +15,12 @@ const metricsPath = "/metrics"
 // the names of fields and collections are private.
 type counters struct {
 	batchEntries, interruptedBatches, refusedBatches, droppedFields atomic.Int64
+
+	shippers shippers
 }
 
-// noteRefusal counts a response after which shippers drop a batch, and reports whether it is one. They retry after
-// 408, 429 and most statuses from 500 on. 410 goes only to verifying clients, which retry too.
+// noteRefusal counts a response after which shippers drop a batch, and reports whether it raises the alert.
+// They retry after 408, 429 and most statuses from 500 on. 410 goes only to verifying clients, which retry too.
 func (n *counters) noteRefusal(req *app.Request, status int) bool {
 	retried := status == 408 || status == 410 || status == 429 || status >= 500 && status != 501
 	// A shipper with a wrong method or a misspelled path loses its lines as well.
@@ -27,7 +29,7 @@ func (n *counters) noteRefusal(req *app.Request, status int) bool {
 		return false
 	}
 	n.refusedBatches.Add(1)
-	return true
+	return status != 401 || n.shippers.has(req)
 }
 
 type metricsQuery struct {

@@ -7,7 +7,6 @@ import (
 	"net/url"
 	"slices"
 	"strconv"
-	"strings"
 
 	"synod"
 	"synod/client"
@@ -127,9 +126,9 @@ func packOf(entries []sourceEntry) (pack wire.Pack) {
 	return pack
 }
 
-// adviseOnPacks explains why a node refuses a pack. Only the text of its error says so.
+// adviseOnPacks explains why a node refuses a pack.
 func adviseOnPacks(err error) error {
-	if !strings.Contains(refusal(err).Message, `has no parameter "packed"`) {
+	if !wire.RefusesPacks(refusal(err).Message) {
 		return err
 	}
 	return hint.Add(err, "a node of release 0.4.0 cannot count the lines of a pack: upgrade the ledger, or run the command again without --packed")
