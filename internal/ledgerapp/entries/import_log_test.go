@@ -61,7 +61,7 @@ func TestWhichLinesAnImportStores(t *testing.T) {
 		"keep another user's":      {[]string{"keep: a", "bob keep: a", "bob keep: a"}, "a", ""},
 		"keep beside an import":    {[]string{": a", "bob keep: a"}, "a", "has the same"},
 		"keep equal files":         {[]string{"keep: a a", "keep: a a | a a a"}, "a a a a a", "has the same"},
-		"keep after an import":     {[]string{": a b | a c", "keep: a b | a c d | a", "keep: a b | a c d | a e", "keep: a e f"}, "a b a c d a e f", ""},
+		"keep after an import":     {[]string{": a b | a c", "keep: a b | a c d | a", "keep: a b | a c d | a e", "keep: a c d | a e f"}, "a b a c d a e f", ""},
 		"keep with an older file":  {[]string{": a b", "keep: x | a b c", "keep: x | a b c d | e"}, "a b x c d e", "a file before it was not"},
 		"keep after one's own":     {[]string{": a b", "bob keep: b", "bob keep: b | a b"}, "b a b", "has the same"},
 		"keep a forgotten file":    {[]string{"keep: a b | c", "keep: c | a b d"}, "a b c a b d", "has the same"},
@@ -82,7 +82,8 @@ func TestWhichLinesAnImportStores(t *testing.T) {
 		"skip keeps a few of many": {[]string{": a b c", "skip: x b" + many + "a"}, "a b c x b" + many + "a", "2 lines from line 2 on"},
 		"skip keeps a stack trace": {[]string{": a t u", "skip: x y z t u"}, "a t u x y z t u", "lines 4 to 5"},
 		"keep warns of a lone one": {[]string{"keep: a a", "keep: a a a"}, "a a a", "name the rotated file"},
-		"keep grows quietly":       {[]string{"keep: a", "keep: a b", "keep: a b", "keep: a b a"}, "a b a", ""},
+		"keep warns of a guess":    {[]string{"keep: a", "keep: a b", "keep: a b", "keep: a b a"}, "a b a", "a new file can begin"},
+		"keep grows quietly":       {[]string{"keep: " + long, "keep: " + long + " a"}, long + " a", ""},
 	} {
 		for _, packed := range [][2]bool{{false, true}, {true, false}} {
 			var u *mockUser
@@ -118,7 +119,7 @@ func TestLoneFileThatWasWrittenAgainGetsAWarning(t *testing.T) {
 		{"a\nb\n", false, false},
 		{"a\nb\nhalf", true, false},
 		{"a\nb\n", true, true},
-		{"a\nb\nc\n", true, false},
+		{"a\nb\nc\n", true, true},
 	} {
 		modified := first
 		if c.written {
