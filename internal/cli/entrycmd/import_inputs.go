@@ -20,15 +20,15 @@ type inputs struct {
 	env     *command.Env
 	rejects string // the file for bad lines, if there is one
 	opened  []*os.File
-	spools  []string // that could not be removed at once
+	spools  []func() // each removes one
 }
 
 func (in *inputs) close() {
 	for _, f := range in.opened {
 		_ = f.Close() // all that was needed has been read
 	}
-	for _, name := range in.spools {
-		_ = os.Remove(name) // nothing more can be done
+	for _, remove := range in.spools {
+		remove()
 	}
 }
 
@@ -113,14 +113,11 @@ func (in *inputs) files(ctx context.Context, names []string) ([]entries.ImportFi
 
 // spool copies a pipe to a temporary file, which can be read again.
 func (in *inputs) spool(ctx context.Context, name string, pipe io.Reader) (*io.SectionReader, error) {
-	f, err := os.CreateTemp("", "synod-import-")
+	f, remove, err := entries.NewSpool()
 	if err != nil {
 		return nil, err
 	}
-	in.opened = append(in.opened, f)
-	if err := os.Remove(f.Name()); err != nil { // at once, so that a kill leaves nothing; Windows refuses
-		in.spools = append(in.spools, f.Name())
-	}
+	in.spools = append(in.spools, remove)
 	size, err := interruptible(ctx, func() (int64, error) {
 		return io.Copy(struct{ io.Writer }{f}, pipe) // without ReadFrom, which can hold f while it waits
 	}, func() {

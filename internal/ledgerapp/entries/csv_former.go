@@ -124,17 +124,30 @@ func (l *Ledger) optionsForFile(ctx context.Context, file ImportFile, o ImportOp
 // formerPatience is how long a pipe may take to repeat an earlier import, before the user is told why nothing is written.
 const formerPatience = 2 * time.Second
 
+// NewSpool creates a temporary file for the copy of a pipe. remove closes and deletes it.
+func NewSpool() (f *os.File, remove func(), err error) {
+	f, err = os.CreateTemp("", "synod-import-")
+	if err != nil {
+		return nil, nil, err
+	}
+	refused := os.Remove(f.Name()) // at once, so that a kill leaves nothing; Windows refuses
+	return f, func() {
+		_ = f.Close() // all that was needed has been read
+		if refused != nil {
+			_ = os.Remove(f.Name()) // nothing more can be done
+		}
+	}, nil
+}
+
 // optionsForPipe is optionsForFile for a pipe. It keeps what it reads in a temporary file, and returns the pipe from its start.
 func (l *Ledger) optionsForPipe(ctx context.Context, name string, pipe io.Reader, o ImportOptions) (_ *ImportOptions, _ io.Reader, remove func(), _ error) {
 	if o.Format != FormatCSV {
 		return &o, pipe, func() {}, nil
 	}
-	kept, err := os.CreateTemp("", "synod-import-")
+	kept, remove, err := NewSpool()
 	if err != nil {
 		return nil, nil, func() {}, err
 	}
-	_ = os.Remove(kept.Name()) // so that not even a kill leaves it behind. Windows refuses this
-	remove = func() { _, _ = kept.Close(), os.Remove(kept.Name()) }
 	copied := &copyingReader{from: pipe, to: kept}
 	var part formerPart
 	sizes, done := make(chan uint64, 1), make(chan error, 1)
