@@ -75,11 +75,14 @@ func (r *report) upgradeLines() []string {
 		return nil
 	}
 	offersRules := slices.ContainsFunc(r.Waiting, func(t task) bool { return t.Kind == todo.KindRules })
-	lines := []string{"", "Upgrade steps:"}
+	var lines []string
 	for _, step := range r.UpgradeSteps {
 		if step.ID != upgrades.Rules || !offersRules {
 			lines = append(lines, "  "+step.Text)
 		}
 	}
-	return append(lines, "  "+upgrades.Unseen)
+	if lines == nil {
+		return []string{"", upgrades.Unseen}
+	}
+	return slices.Concat([]string{"", "Upgrade steps:"}, lines, []string{"  " + upgrades.Unseen})
 }

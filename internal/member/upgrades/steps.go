@@ -104,7 +104,7 @@ var entries = map[ID]entry{
 }
 
 // Unseen ends a list of steps.
-const Unseen = "Steps that this command cannot see are in the release notes, CHANGELOG.md."
+const Unseen = "Upgrade steps that this command cannot see are in the release notes, CHANGELOG.md."
 
 // Step is a step that is still needed.
 type Step struct {
