@@ -9,9 +9,11 @@ import (
 	"testing"
 	"time"
 
+	"synod/internal/lab/testkit"
 	"synod/internal/managed/model"
 	"synod/internal/managed/provision"
 	"synod/internal/managed/provision/plan"
+	"synod/internal/managed/provision/release"
 )
 
 func TestNetworkWithOneNodeFollowsANewHost(t *testing.T) {
@@ -22,16 +24,23 @@ func TestNetworkWithOneNodeFollowsANewHost(t *testing.T) {
 	u.activate()
 	before := w.network("net1").Status
 
-	w.stop()
-	w.changes = append(w.changes, func(o *provision.Options) { o.EndpointHost = "new.example" })
-	release := w.hold(plan.StepStart)
-	w.start()
-	w.turns(model.ConditionAddressOutdated, "True", model.ReasonMoving)
-	if n := w.network("net1"); n.Status.AppURI != before.AppURI || condition(n, model.ConditionAvailable) != "True" {
-		t.Errorf("got %s with %+v, want it available at %s", n.Status.AppURI, n.Status.Conditions, before.AppURI)
+	restart := func(reason, why string, changes ...func(*provision.Options)) {
+		t.Helper()
+		w.stop()
+		w.changes = append(changes, func(o *provision.Options) { o.EndpointHost = "new.example" })
+		w.start()
+		w.turns(model.ConditionAddressOutdated, "True", reason)
+		n := w.network("net1")
+		told := strings.Contains(n.Condition(model.ConditionAddressOutdated).Message, why)
+		if !told || n.Status.AppURI != before.AppURI || condition(n, model.ConditionAvailable) != "True" {
+			t.Errorf("got %s with %+v, want it available at %s, and %q", n.Status.AppURI, n.Status.Conditions, before.AppURI, why)
+		}
 	}
+	restart(model.ReasonBlocked, "has no release", func(o *provision.Options) { o.Releases = testkit.Must(release.Open(t.TempDir())) })
+	proceed := w.hold(plan.StepStart)
+	restart(model.ReasonMoving, "(1 left)")
 	deposits := u.load("alice")
-	release()
+	proceed()
 
 	want := strings.Replace(before.AppURI, "127.0.0.1", "new.example", 1)
 	w.eventually(time.Minute, "the new address", func() bool { return w.network("net1").Status.AppURI == want }, func() any { return w.network("net1").Status })
