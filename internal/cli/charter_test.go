@@ -105,7 +105,7 @@ func TestActivationComparesTheMembersOwnKeyWithoutACharter(t *testing.T) {
 
 	f.found(meantStart, "alice_enc_pubk", "public", `"encryption_public_key_file": "bob_enc_pubk.pem",`, "", `": 2`, `": 1`)
 	f.refuses("--as bob --encryption-key bob_enc_pubk.pem", "the service has none")
-	f.run(0, "member activate --as bob", `(?s)warning: bob \S+ gets no recovery share.*without a charter.* alone`)
+	f.run(0, "member activate --as bob", `(?s)warning: bob \S+ gets no recovery share.*no file from the founders.* alone`)
 }
 
 func TestActivationNamesEachDifferenceOfTheFounding(t *testing.T) {

@@ -141,7 +141,7 @@ func TestDecisionWithoutAMajorityCallsAPerson(t *testing.T) {
 	s.until("has sent any share|has voted", "k2")
 	s.until("has sent any share|has signed", "k0", "k1")
 	s.await("recovery status", "the service is open")
-	s.until("^blocked.*signs no succession.*join policy has changed", "k2")
+	s.until("^blocked.*does not sign the recovery.*join policy has changed", "k2")
 }
 
 // On hardware, no node shows a vote before the opening. So a member's visit is what spares it the question.

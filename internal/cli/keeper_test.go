@@ -236,7 +236,7 @@ func TestKeeperSignsOnlyOneHistory(t *testing.T) {
 	s.must(os.CopyFS("apart", os.DirFS("k0")))
 	s.until("^ready", "apart")
 	s.sameUser = true
-	s.until("^blocked.*its member has signed the succession of another", "apart")
+	s.until("^blocked.*its member has signed the recovery of another", "apart")
 
 	// It follows the majority, and takes its member's record along, but it signs no second succession of that key.
 	s.until("^ready", "k0")

@@ -80,7 +80,8 @@ func TestFirstVoterNoticesThatARemovalIsUndecided(t *testing.T) {
 	s.backUp("A", "cut")
 	s.decide("m1", id)
 	s.reboot("cut", "B", 'a')
-	s.stops("m0", approveOnce, "you have voted for proposal "+id[:12]+" (remove_member)")
+	s.stops("m0", approveOnce, "you have voted for proposal "+id[:12]+" (remove member)")
+	s.stops("m1", approveOnce, "would be lost, with your vote for proposal "+id[:12]+" (remove member)")
 }
 
 // Nodes delete a decided proposal when the next one is decided.

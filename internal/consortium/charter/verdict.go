@@ -45,7 +45,7 @@ func (c *check) conclude() {
 		r.Hint = "do not activate with any tool: whoever holds the service's key for you would get your recovery share. Have the service founded again, or ask members to propose you again"
 	case c.charter == nil:
 		r.Accepted = true
-		r.Verdict = "without a charter, the other members, the constitution and the code are not compared"
+		r.Verdict = "the other members, the rules and the code are not compared, because you have no file from the founders"
 	case len(r.Differences) == 0:
 		r.Accepted = true
 		r.Verdict = "the service matches the charter" + c.proof()

@@ -123,11 +123,11 @@ func (c *change) removeMember(id string) {
 		return
 	}
 	if most == 0 {
-		c.refusal = fmt.Sprintf("%s holds the last recovery share. First add another member with an encryption key, and let it activate.", gone.Name)
+		c.refusal = fmt.Sprintf("%s holds the last recovery share. First add another member with an encryption key, and let it join.", gone.Name)
 		return
 	}
 	c.refusal = fmt.Sprintf("A recovery needs %d shares, but without %s only %d would be left. "+
-		"Lower the recovery threshold to %d before the removal, or first let a new member activate.", c.Threshold, gone.Name, most, majority(most))
+		"Lower the recovery threshold to %d before the removal, or first let a new member join.", c.Threshold, gone.Name, most, majority(most))
 }
 
 func (c *change) setThreshold(threshold int) {

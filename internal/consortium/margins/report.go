@@ -33,7 +33,7 @@ func (s State) Report(actions []tables.ProposedAction) Report {
 	r := Report{Now: s.Margin(), Lines: []string{}, Warnings: []string{}}
 	switch {
 	case len(actions) == 0:
-		r.Lines = append([]string{"The network " + r.Now.String() + " " + r.Now.openers()}, s.assumptions()...)
+		r.Lines = append([]string{"The network " + r.Now.String()}, s.assumptions()...)
 		r.Warnings = append(r.Warnings, s.warnings()...)
 	case Concerns(actions):
 		r = s.reportOn(s.apply(actions))
@@ -53,10 +53,14 @@ func (s State) reportOn(c change) Report {
 	waits := func(m Member) bool { return c.added[m.ID] && !m.Active }
 	after := c.withActive(waits)
 	r.After = new(after.Margin())
-	r.Lines = append(r.Lines, "After this change, it "+r.After.String()+" "+r.After.openers())
+	r.Lines = append(r.Lines, "After this change, the network "+r.After.String())
 	if until := c.Margin(); until != *r.After {
 		r.Until = &until
-		r.Lines = append(r.Lines, fmt.Sprintf("Until the activation of %s, it %s", c.names(waits), until))
+		verb := "has"
+		if c.count(waits) > 1 {
+			verb = "have"
+		}
+		r.Lines = append(r.Lines, fmt.Sprintf("Until %s %s joined, it %s", c.names(waits), verb, until))
 	}
 	r.Lines = append(r.Lines, after.assumptions()...)
 	r.Warnings = append(r.Warnings, after.warnings()...)
@@ -88,16 +92,6 @@ func survives(lost int) string {
 		return "survives 1 lost key"
 	}
 	return fmt.Sprintf("survives %d lost keys", lost)
-}
-
-func (m Margin) openers() string {
-	switch m.Openers {
-	case 0:
-		return "The active members cannot open the private data."
-	case 1:
-		return "One member alone can open the private data."
-	}
-	return fmt.Sprintf("It takes %d members to open the private data.", m.Openers)
 }
 
 func (s State) assumptions() (lines []string) {
@@ -153,7 +147,7 @@ func (s State) remedy() string {
 	m := s.withActive(inactive).Margin()
 	switch {
 	case m.Recovery() > 0:
-		return "Ask " + s.names(inactive) + " to activate."
+		return "Ask " + s.names(inactive) + " to join."
 	case m.Voters == safeSize-1:
 		return "Add a third member with a recovery share, and keep a copy of each key."
 	case m.Voters < safeSize:
@@ -170,7 +164,7 @@ func (c change) warningsSince(before State, r Report) (all []string) {
 		all = append(all, "The certificate of a new member cannot be read, so these numbers leave that member out.")
 	}
 	if r.Until != nil && r.Until.Recovery() < 0 && r.Now.Recovery() >= 0 {
-		all = append(all, "Until the activation, too few members are active to recover the service. Change one member at a time, and activate at once.")
+		all = append(all, "Until then, too few members are active to recover the service. Change one member at a time, and let it join at once.")
 	}
 	// An admission can stay open while others pass. Its threshold may then be lower than the present one.
 	if fitting := Fitting(r.After.Participants); c.Threshold < min(before.Threshold, fitting) {

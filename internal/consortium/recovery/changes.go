@@ -51,16 +51,19 @@ func (r *review) compareTables() {
 		r.doubt(finding(JoinPolicy, "the join policy has changed since you saw it last"))
 	}
 	if r.Recovery.Seen == nil {
-		r.doubt(finding(NoState, "you have no anchor of the lost service, so nothing shows whether the ledger was cut: compare %s with other members' records",
+		r.doubt(finding(NoState, "you have not seen the lost service on this device, so nothing shows whether the ledger was cut: compare %s with other members' records",
 			r.Recovery.Previous.Last))
 	}
 }
+
+// groupInWords has the groups of tables whose names say nothing to a member.
+var groupInWords = map[string]string{groupRules: "settings", groupAccess: "access rights"}
 
 // describeChanges returns a sentence about groups of tables.
 func (r *review) describeChanges(groups []string) string {
 	var names []string
 	for _, group := range groups {
-		names = append(names, "the "+group)
+		names = append(names, "the "+cmp.Or(groupInWords[group], group))
 	}
 	last := len(names) - 1
 	subject, verb := names[last], "have"
@@ -111,6 +114,7 @@ const (
 	groupApplication  = "application"
 	groupUsers        = "users"
 	groupShares       = "shares"
+	groupAccess       = "access tables"
 )
 
 // TableGroups sets a recovery's digests beside those of an anchor, which may be nil.
@@ -127,7 +131,7 @@ func TableGroups(now founding.Digests, anchor *founding.Anchor) []TableGroup {
 		{groupApplication, now.Application, seen.Application},
 		{groupUsers, now.Users, seen.Users},
 		{groupShares, now.Shares, seen.Shares},
-		{"access tables", now.Access, seen.Access},
+		{groupAccess, now.Access, seen.Access},
 	}
 	// An application may name no access tables.
 	return slices.DeleteFunc(groups, func(g TableGroup) bool { return g.Digest == "" && g.Seen == "" })

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"strings"
 
 	"synod/internal/consortium/delegation"
 )
@@ -27,10 +28,27 @@ func (r *review) compareHistory() {
 			r.doubt(finding(Copy, "a member has stated that the service %.64q is a copy, so it does not succeed the original", step.ServiceKey))
 		}
 	}
+	r.nameLostVotes()
 	r.compareKeepers() // the rest depends on r.Lost
 	r.compareTables()
 	for _, vote := range r.votes {
 		r.doubt(r.compareVote(vote))
+	}
+}
+
+// nameLostVotes adds to the first loss which of the member's decisions it undoes.
+func (r *review) nameLostVotes() {
+	var lost []string
+	for _, step := range r.steps {
+		for _, vote := range r.seenBefore(step).Passed {
+			if vote.After.SeqNo >= step.Previous.Last.SeqNo {
+				lost = append(lost, vote.describe())
+			}
+		}
+	}
+	loss := r.Find(Loss)
+	if loss != nil && len(lost) > 0 {
+		loss.Text += ", with your vote for " + strings.Join(lost, ", and for ")
 	}
 }
 
@@ -42,7 +60,7 @@ func (r *review) compareKeepers() {
 	for _, k := range r.offer.keepersOf(r.known.Members) {
 		signed := k.Signed.ServiceKey
 		if signed != "" && signed != r.offer.Key {
-			r.demand(NewFloor(signed, k.Signed.Root, "whose succession your keeper has signed"), r.offer.since(signed))
+			r.demand(NewFloor(signed, k.Signed.Root, "which your keeper has approved"), r.offer.since(signed))
 		}
 		if k.State == delegation.Silent && signed != r.offer.Key {
 			r.doubt(finding(SilentKeeper, "you have a keeper that does not report to this service, and it may have signed another recovery: start it, or read its log"))

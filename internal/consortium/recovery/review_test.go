@@ -76,13 +76,14 @@ func TestEachGroupOfTablesIsCompared(t *testing.T) {
 		"users":         func(d *founding.Digests) { d.Users = "x" },
 		"access tables": func(d *founding.Digests) { d.Access = "" },
 	} {
+		inWords := strings.NewReplacer("other rules", "settings", "access tables", "access rights").Replace(name)
 		for _, hardware := range []bool{false, true} {
 			first, second := recoveries.NewScene(hardware), recoveries.NewScene(hardware)
 			change(&first.Tables)
 			change(&second.Again().Tables)
 			for _, v := range []*recovery.Verdict{first.Review(), second.Review()} {
 				all := slices.Concat(v.Doubts, v.Notices)
-				if !slices.Equal(v.Changed, []string{name}) || len(all) != 1 || (len(v.Doubts) == 1) != hardware || !strings.Contains(all[0].Text, "the "+name) {
+				if !slices.Equal(v.Changed, []string{name}) || len(all) != 1 || (len(v.Doubts) == 1) != hardware || !strings.Contains(all[0].Text, "the "+inWords) {
 					t.Errorf("%s, hardware %t: got the changes %q, the doubts %v and the notices %v", name, hardware, v.Changed, v.Doubts, v.Notices)
 				}
 			}

@@ -32,7 +32,7 @@ type Known struct {
 // Floor is a transaction that the history must contain, under the key that has signed it.
 type Floor struct {
 	*founding.Anchor
-	// Source ends a sentence about a loss, such as "the floor of the trust file". It may be empty.
+	// Source ends a sentence about a loss, such as "which your trust file demands". It may be empty.
 	Source string
 }
 
@@ -101,6 +101,8 @@ type Seen struct {
 	// At is when the state last advanced.
 	At    time.Time `json:"at,omitzero"`
 	Votes []Vote    `json:"votes,omitempty"`
+	// Passed has the last votes that the member has seen pass. They only put a loss into words.
+	Passed []Vote `json:"passed,omitempty"`
 	// ReplacedBy is the key to which a trust file has led the member from this one.
 	ReplacedBy string `json:"replaced_by,omitempty"`
 }
@@ -124,4 +126,6 @@ type Vote struct {
 	Proposal string `json:"proposal"`
 	// Actions has the names of the actions that remove or replace.
 	Actions []string `json:"actions"`
+	// After was committed before the ballot, so a ledger that ends there lacks the vote.
+	After synod.TxID `json:"after,omitzero"`
 }

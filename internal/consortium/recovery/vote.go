@@ -2,6 +2,7 @@ package recovery
 
 import (
 	"encoding/json"
+	"fmt"
 	"slices"
 	"strings"
 
@@ -107,10 +108,15 @@ func (v Vote) mayHavePassed(changed []string) bool {
 	return len(changed) > 0
 }
 
+// describe names the proposal, and says what it does.
+func (v Vote) describe() string {
+	actions := strings.ReplaceAll(strings.Join(v.Actions, ", "), "_", " ")
+	return fmt.Sprintf("proposal %s (%.200s)", words.ShortID(v.Proposal), actions)
+}
+
 // finding returns a sentence about the vote that ends with its result.
 func (v Vote) finding(kind Kind, result string) *Finding {
-	actions := strings.Join(v.Actions, ", ")
-	f := finding(kind, "you have voted for proposal %s (%.200s), and %s", words.ShortID(v.Proposal), actions, result)
-	f.Details = v.Proposal + " " + actions
+	f := finding(kind, "you have voted for %s, and %s", v.describe(), result)
+	f.Details = v.Proposal + " " + strings.Join(v.Actions, ", ")
 	return f
 }

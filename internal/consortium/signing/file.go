@@ -120,7 +120,7 @@ func (m *moment) warnings(policy *evidence.Policy) []string {
 		}
 	}
 	if active < policy.Consortium.NeededOfActive() {
-		warnings = append(warnings, fmt.Sprintf("a succession needs %d of the %d members, but the number of active members is %d: ask the others to activate",
+		warnings = append(warnings, fmt.Sprintf("a recovery needs the approval of %d of the %d members, but the number of active members is %d: ask the others to join",
 			policy.Consortium.NeededOfActive(), len(m.members), active))
 	}
 	if !m.carries {

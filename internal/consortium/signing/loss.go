@@ -75,5 +75,5 @@ func (d *decision) compare(records []*Record, kept synod.SeqNo) (*losses, error)
 	if d.file == nil {
 		return lost, nil
 	}
-	return lost, demand(d.file.Floor, "the floor of the trust file")
+	return lost, demand(d.file.Floor, "which your trust file demands")
 }

@@ -73,7 +73,7 @@ func (r *Record) Floor() recovery.Floor {
 
 // FileFloor returns that of a trust file for a key.
 func FileFloor(key string, file *succession.Consortium) recovery.Floor {
-	return recovery.NewFloor(key, file.Floor.TxID, "the floor of the trust file")
+	return recovery.NewFloor(key, file.Floor.TxID, "which your trust file demands")
 }
 
 // beforeOpening is newDecision without a root and members, which a recovering service cannot prove.

@@ -58,7 +58,7 @@ func (in *Input) recoveryTasks() []Task {
 			t.Command = CompareOffers
 		}
 	case r.Status == tables.ServiceOpen && !r.Resumed && r.Unverified:
-		t.Text = "The node says that the service was recovered. Check its new key, and sign it"
+		t.Text = "The node says that the service was recovered. Check and approve the recovery"
 	default:
 		return nil
 	}

@@ -31,11 +31,11 @@ func (in *Input) signatures() []Task {
 	last := s.Recovery
 	if last != nil && !last.Copy {
 		missing := succession.Keys(last.Missing)
-		text := fmt.Sprintf("Sign the succession of the last recovery: it has %s, and trust files need %d", words.Counted(last.Signed, "signature"), last.Needed)
+		text := fmt.Sprintf("Approve the last recovery: it has %s, and trust files need %d", words.Counted(last.Signed, "approval"), last.Needed)
 		add(Task{Kind: KindSuccession, Text: text, Command: "trust sign"}, func(m Member) bool {
 			return slices.Contains(missing, m.Key) && last.Signed < last.Needed
 		})
-		text = "Check the last recovery, and sign it too. A majority has signed, but older trust files may need you"
+		text = "Approve the last recovery too. A majority has done so, but older trust files may need you"
 		add(Task{Kind: KindSuccession, Text: text, Command: "trust sign"}, func(m Member) bool {
 			// A key that was added later has never known the lost service.
 			return slices.Contains(missing, m.Key) && m.Records != nil && m.Records.Of(last.OldKey) != nil
@@ -46,7 +46,7 @@ func (in *Input) signatures() []Task {
 	add(Task{Kind: KindMembers, Text: text, Command: "trust sign"}, func(m Member) bool {
 		return in.isActive(m) && (m.IsRecordBehind || slices.Contains(unsigned, m.Key))
 	})
-	text = "Check the service, and save the record that a recovery needs: this machine has none for your key"
+	text = "Join on this machine too: it has not saved what a recovery needs for your key"
 	add(Task{Kind: KindRecord, Text: text, Command: "member activate"}, func(m Member) bool {
 		return in.isActive(m) && m.Records != nil && !hasRecord(m.Records, s)
 	})

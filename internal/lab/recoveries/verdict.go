@@ -23,7 +23,7 @@ var phrases = map[recovery.Kind]string{
 	recovery.OwnVote:      `does not show that it has passed`,
 	recovery.UnseenResult: `have not seen its result|the node says that it has`,
 	recovery.Copy:         `is a copy, so it does not succeed`,
-	recovery.NoState:      `you have no anchor`,
+	recovery.NoState:      `you have not seen the lost service`,
 	recovery.Snapshot:     `a snapshot that the ledger does not record`,
 	recovery.VirtualNodes: `but the policy allows no virtual nodes`,
 	recovery.SilentKeeper: `a keeper that does not report`,

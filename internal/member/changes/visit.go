@@ -19,6 +19,7 @@ import (
 	"synod/internal/consortium/majority"
 	"synod/internal/consortium/recovery"
 	"synod/internal/member/propdiff"
+	"synod/internal/member/replacement"
 	"synod/internal/member/state"
 	"synod/internal/store/founding"
 	"synod/internal/store/wholefile"
@@ -51,7 +52,13 @@ type News struct {
 
 // Describe says in one line what was decided.
 func Describe(d majority.Decision) string {
-	return fmt.Sprintf("%d of %d members have passed proposal %s: %s", d.Yes, d.Voters, words.ShortID(d.Proposal), propdiff.Described(nil).Title(d.Text, nil))
+	title := propdiff.Described(nil).Title(d.Text, nil)
+	// The old member is gone, so the name is only the proposal's word.
+	r := replacement.Claimed(d.Text)
+	if r != nil {
+		title = fmt.Sprintf("Replace the key %.12q with one for %.60q", string(r.Old), cmp.Or(r.Name, words.ShortID(string(r.New.ID()))))
+	}
+	return fmt.Sprintf("%d of %d members have passed proposal %s: %s", d.Yes, d.Voters, words.ShortID(d.Proposal), title)
 }
 
 // SinceLastVisit verifies the votes since its last call. If they explain all changes, it moves the member's anchor on,

@@ -51,7 +51,7 @@ func (k *Keeper) check(ctx context.Context, n *node, state *monitor.State) (appr
 func (k *Keeper) checkVotes(ctx context.Context, c approved, state *monitor.State) error {
 	err := k.monitor.CheckVotes(ctx, c.client, state, c.offer.Path())
 	if errors.Is(err, monitor.ErrNoConsent) {
-		return refuse(delegation.RemedyApprove, "it signs no succession, because %v", err)
+		return refuse(delegation.RemedyApprove, "it does not sign the recovery, because %v", err)
 	}
 	return err
 }

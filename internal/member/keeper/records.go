@@ -123,8 +123,8 @@ func refusalToSign(err error) error {
 	case "", signing.ReasonAgain, signing.ReasonNotOpen, signing.ReasonNoProof:
 		return err
 	case signing.ReasonCopy: // that text has an address
-		return refuse(delegation.RemedyApprove, "it signs no succession for a copy of the service")
+		return refuse(delegation.RemedyApprove, "it does not sign the recovery of a copy of the service")
 	default:
-		return refuse(delegation.RemedyApprove, "it signs no succession: %v", err)
+		return refuse(delegation.RemedyApprove, "it does not sign the recovery: %v", err)
 	}
 }

@@ -51,7 +51,7 @@ func (k *Keeper) whileLost(ctx context.Context, out *Outcome) {
 // help takes the next step for the best candidate, and notes what the keeper waits for.
 func (k *Keeper) help(ctx context.Context, out *Outcome) error {
 	if k.hasQuorum() {
-		out.Reason = "the service has a quorum, but has not proven its history"
+		out.Reason = "enough nodes respond, but the service has not proven its history"
 		return k.options.forgetOffers() // it may commit more than they have
 	}
 	err := k.clock.checkAge(k.options.now(), k.settings.MaxProofAge)
@@ -172,7 +172,7 @@ func (k *Keeper) step(ctx context.Context, c approved, state *monitor.State) (wa
 	case recovery.StepShare:
 		err = k.releaseShare(ctx, c, member)
 	case recovery.StepSign:
-		waitsFor = "it has signed the succession, and waits for other signatures"
+		waitsFor = "it has signed the recovery, and waits for other signatures"
 		err = checkHistory(ctx, c.client, state.Verified.Root)
 		if err == nil && c.changed {
 			err = k.checkVotes(ctx, c, state)

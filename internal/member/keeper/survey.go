@@ -129,7 +129,7 @@ func (k *Keeper) identify(ctx context.Context, n *node, known *client.State) err
 		}
 		// The monitor raises the alert for a signed recovery that has lost the floor.
 		if err != nil && !errors.As(err, new(*succession.FloorError)) {
-			return fmt.Errorf("the node has the key %s, whose succession is not signed yet", n.key)
+			return fmt.Errorf("the node has the key %s, whose recovery is not approved yet", n.key)
 		}
 	}
 	n.trusted = true

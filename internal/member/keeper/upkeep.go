@@ -50,7 +50,7 @@ func (k *Keeper) keepUp(ctx context.Context, cl *client.Client, poll monitor.Out
 	result = errors.Join(result, err)
 	isOfAnotherKey := func(a *founding.Anchor) bool { return a.ServiceKey != anchor.ServiceKey }
 	if result == nil && slices.ContainsFunc(seen, isOfAnotherKey) {
-		result = refuse(delegation.RemedySign, "it or its member has signed the succession of another service than the one that runs")
+		result = refuse(delegation.RemedySign, "it or its member has signed the recovery of another service than the one that runs")
 	}
 	k.upkeep = upkeep{subject: subject, failed: result != nil}
 	return result

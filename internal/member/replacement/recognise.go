@@ -141,7 +141,7 @@ func (r *Replacement) Who() string { return cmp.Or(r.Name, string(r.Old)) }
 
 // Comparison returns the lines that a voter reads.
 func (r *Replacement) Comparison() string {
-	return fmt.Sprintf("old key     %.64s\nnew key     %s\ncheck code  %s\n"+
+	return fmt.Sprintf("old key     %.12s\nnew key     %.12s\ncheck code  %s\n"+
 		"Before you vote, compare the check code with the member over another channel, such as the phone. It covers both new keys.\n",
 		printable.OneLine(string(r.Old)), string(r.New.ID()), r.New.CheckCode())
 }

@@ -30,7 +30,8 @@ type memory struct {
 	JoinPolicy       *attest.Policy `json:"join_policy,omitempty"`
 	JoinPolicyDigest string         `json:"join_policy_digest,omitempty"`
 
-	Votes []vote `json:"votes,omitempty"`
+	Votes  []vote          `json:"votes,omitempty"`
+	Passed []recovery.Vote `json:"passed,omitempty"`
 	// Inherited has the proposals whose votes were copied from earlier keys, so that each is copied once.
 	Inherited []string `json:"inherited,omitempty"`
 
@@ -68,7 +69,7 @@ func (d Dir) SeenWith(key, anchorFile string) (*recovery.Seen, error) {
 }
 
 func (d Dir) seenOf(k *known) (*recovery.Seen, error) {
-	seen := &recovery.Seen{Anchor: k.anchor, JoinPolicy: k.JoinPolicy, At: k.At, ReplacedBy: k.ReplacedBy}
+	seen := &recovery.Seen{Anchor: k.anchor, JoinPolicy: k.JoinPolicy, At: k.At, ReplacedBy: k.ReplacedBy, Passed: k.Passed}
 	if k.Newest != nil {
 		seen.Latest = k.Newest.Tables
 		seen.JoinPolicyOutdated = seen.Latest.JoinPolicy != k.JoinPolicyDigest

@@ -15,6 +15,9 @@ import (
 	"synod/internal/store/founding"
 )
 
+// passedMax is the number of votes that are kept once they have passed.
+const passedMax = 20
+
 type vote struct {
 	recovery.Vote
 	// Statement is the digest of the founding statement under which the member has voted.
@@ -32,6 +35,7 @@ func (d Dir) SaveVote(ctx context.Context, cl *client.Client, id string, proposa
 		v := vote{Vote: *cast}
 		if m.Newest != nil {
 			v.Statement = m.Newest.Statement
+			v.After = m.Newest.Committed
 		}
 		m.addVote(v)
 	})
@@ -114,6 +118,12 @@ func (v *Visit) advanceWith(ctx context.Context, found results) error {
 		return err
 	}
 	return v.dir.update(ctx, v.own.key, func(m *memory) {
+		for _, cast := range m.Votes {
+			if v.isOver(cast, found) && found[cast.Proposal].State == client.ProposalAccepted {
+				m.Passed = append(m.Passed, cast.Vote)
+			}
+		}
+		m.Passed = m.Passed[max(0, len(m.Passed)-passedMax):]
 		m.Votes = slices.DeleteFunc(m.Votes, func(cast vote) bool { return v.isOver(cast, found) })
 	})
 }

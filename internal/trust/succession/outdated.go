@@ -70,10 +70,10 @@ func (c *Consortium) Outdated(members, info []byte) (string, error) {
 		return "", err
 	}
 	if !slices.Equal(Keys(present), Keys(c.Members)) {
-		return "the trust file is older than the last change of members, and a majority of the members in it can still sign a succession: " + remedy, nil
+		return "the trust file is older than the last change of members, and a majority of the members in it can still approve a recovery: " + remedy, nil
 	}
 	if len(Without(c.Awaited(), InactiveKeys(present))) > 0 {
-		return "the trust file is older than a member's activation, and a majority of the others can still sign a succession: " + remedy, nil
+		return "the trust file is from before a member has joined, and a majority of the others can still approve a recovery: " + remedy, nil
 	}
 	keepers, err := c.outdatedKeepers(members, present)
 	if err != nil {
@@ -89,5 +89,5 @@ func (c *Consortium) Outdated(members, info []byte) (string, error) {
 	if err != nil || holders == c.Shareholders {
 		return "", err
 	}
-	return "the trust file is older than the last change of recovery shares, so its floor allows a ledger that the earlier shares open: " + remedy, nil
+	return "the trust file is older than the last change of recovery shares, so it allows a ledger that the earlier shares open: " + remedy, nil
 }
