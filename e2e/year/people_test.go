@@ -182,7 +182,7 @@ func (w *world) judgeApprovals() {
 }
 
 // expiryWarning is true, and no fault: the certificates of this test last only minutes.
-var expiryWarning = regexp.MustCompile(`warning: attention is needed: [^:]*certificate expires on`)
+var expiryWarning = regexp.MustCompile(`warning: [^:]*certificate expires on`)
 
 func warns(stderr string) bool {
 	return strings.Contains(expiryWarning.ReplaceAllString(stderr, ""), "warning:")

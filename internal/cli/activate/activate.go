@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"path"
 	"path/filepath"
 
 	"synod"
@@ -74,7 +75,7 @@ func Check(ctx context.Context, env *command.Env, cl *client.Client, address str
 		return nil, err
 	}
 	if checked.Saved != nil && want.Charter == nil {
-		fmt.Fprintf(env.Stderr, "charter: %s, of %s\n", checked.Saved.File(), checked.Saved.Network)
+		fmt.Fprintf(env.Stderr, "charter: %s, of %s\n", checked.Saved.File(), path.Base(checked.Saved.Network))
 	}
 	if err := Report(env, checked.Result); err != nil {
 		return nil, err

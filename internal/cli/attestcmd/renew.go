@@ -54,9 +54,9 @@ Exit code 6: the proposal is submitted and needs votes of other members.`,
 		}
 		result := map[string]any{"proposal": prop, "transactionId": prop.TxID.String()}
 		if waits != nil {
-			return hint.Add(waits.Print(p, result, "renewed"), waits.Hint()+" --allow-expired")
+			return hint.Add(waits.Print(p, result, "renewed"), "if the certificates have expired, they pass --allow-expired to synod proposal vote")
 		}
-		return p.Line(result, "certificates renewed by proposal %s (transaction %s)", prop.ID, prop.TxID)
+		return p.Brief().Line(result, "certificates renewed by proposal %s (transaction %s)", prop.ID, prop.TxID)
 	}
 	return c
 }

@@ -21,8 +21,8 @@ type Conn struct {
 	URL          string
 	AllowExpired bool
 	Timeout      time.Duration
-	// WritesTrustFile leaves out the warnings whose remedy is the running command.
-	WritesTrustFile bool
+	// HandlesOldTrustFile leaves out the warnings about one, because the command replaces it or reports it.
+	HandlesOldTrustFile bool
 	// SignsNothing is for a command whose --as only says who the user is.
 	SignsNothing bool
 	// ReportsConflict is for a command that shows Conflict itself, and is never refused for it.
@@ -30,6 +30,7 @@ type Conn struct {
 
 	conflict        *state.ConflictError
 	failureWarning  sync.Once // that the comparison with the trusted state has failed
+	warned          sync.Map  // see warnings.said
 	refusedIdentity bool      // the service's key has failed its check; see ExplainRecovery
 }
 

@@ -42,6 +42,8 @@ type Printer struct {
 	raw    io.Writer // see Raw
 	format format
 	only   *selection // set by the commands of NewShow
+	env    *Env
+	brief  bool // see Brief
 }
 
 // outputFlag is -o. NewShow finds a command's printer through it.
@@ -52,7 +54,7 @@ type outputFlag struct {
 
 // NewPrinter adds -o to a command.
 func NewPrinter(env *Env, c *cobra.Command) *Printer {
-	p := &Printer{Out: env.Stdout, raw: env.Raw(), format: formatTable}
+	p := &Printer{Out: env.Stdout, raw: env.Raw(), format: formatTable, env: env}
 	c.Flags().VarP(outputFlag{&p.format, p}, "output", "o", "output format")
 	if env.OnPrinter != nil {
 		env.OnPrinter(c)
@@ -76,6 +78,20 @@ func (p *Printer) encoder() *json.Encoder {
 	return enc
 }
 
+// Brief returns a printer whose lines and tables go through Env.Brief. It is not for what people compare, such as a fingerprint.
+func (p *Printer) Brief() *Printer {
+	brief := *p
+	brief.brief = true
+	return &brief
+}
+
+func (p *Printer) shorten(text string) string {
+	if !p.brief {
+		return text
+	}
+	return p.env.Brief(text)
+}
+
 // WantsJSON reports whether the command has -o json.
 func (p *Printer) WantsJSON() bool { return p.format == formatJSON }
 
@@ -84,7 +100,7 @@ func (p *Printer) Line(v any, text string, a ...any) error {
 	if p.WantsJSON() {
 		return p.JSON(v)
 	}
-	_, err := fmt.Fprintf(p.Out, text+"\n", a...)
+	_, err := fmt.Fprintln(p.Out, p.shorten(fmt.Sprintf(text, a...)))
 	return err
 }
 
@@ -96,7 +112,7 @@ func (p *Printer) Table(v any, header []string, rows [][]string) error {
 	w := tabwriter.NewWriter(p.Out, 0, 0, 2, ' ', 0)
 	fmt.Fprintln(w, strings.ToUpper(strings.Join(header, "\t")))
 	for _, row := range rows {
-		fmt.Fprintln(w, strings.Join(row, "\t"))
+		fmt.Fprintln(w, p.shorten(strings.Join(row, "\t")))
 	}
 	return w.Flush()
 }

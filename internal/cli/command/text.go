@@ -1,6 +1,8 @@
 package command
 
 import (
+	"regexp"
+
 	"synod/internal/base/words"
 )
 
@@ -9,6 +11,19 @@ func Counted[N ~int | ~int64 | ~uint64](n N, noun string) string { return words.
 
 // ShortID is words.ShortID.
 func ShortID(id string) string { return words.ShortID(id) }
+
+var wholeID = regexp.MustCompile(`\b[0-9a-f]{64}\b`)
+
+// ShortIDs applies ShortID to each ID in a text.
+func ShortIDs(text string) string { return wholeID.ReplaceAllStringFunc(text, ShortID) }
+
+// Brief is ShortIDs on a terminal. A script gets whole IDs, because it may search for them.
+func (e *Env) Brief(text string) string {
+	if !e.OnTerminal() {
+		return text
+	}
+	return ShortIDs(text)
+}
 
 // Beginning shortens a text for an error message.
 func Beginning(s string) string {

@@ -5,6 +5,7 @@ import (
 	"log/slog"
 	"slices"
 	"strings"
+	"sync"
 )
 
 // Warnings returns a logger that prints a library's warnings as the command's own.
@@ -12,14 +13,16 @@ func Warnings(env *Env) *slog.Logger { return slog.New(warnings{env: env}) }
 
 // warnings is Warnings for a connection.
 func (n *Conn) warnings() *slog.Logger {
-	if n.WritesTrustFile {
-		return slog.New(warnings{env: n.env, except: "(synod trust write)"})
+	w := warnings{env: n.env, said: &n.warned}
+	if n.HandlesOldTrustFile {
+		w.except = "(synod trust write)"
 	}
-	return Warnings(n.env)
+	return slog.New(w)
 }
 
 type warnings struct {
-	except string // if set, warnings with this text are left out
+	except string    // if set, warnings with this text are left out
+	said   *sync.Map // if set, it has the standing warnings, which each connection of a command would repeat
 	env    *Env
 	attrs  []slog.Attr
 }
@@ -42,7 +45,13 @@ func (w warnings) Handle(_ context.Context, r slog.Record) error {
 	for _, attr := range slices.Concat(w.attrs, slices.Collect(r.Attrs)) {
 		parts = append(parts, attr.Value.String())
 	}
-	text := strings.Join(parts, ": ")
+	text, isStanding := strings.CutPrefix(strings.Join(parts, ": "), "attention is needed: ")
+	if isStanding && w.said != nil {
+		_, repeated := w.said.LoadOrStore(text, true)
+		if repeated {
+			return nil
+		}
+	}
 	if w.except == "" || !strings.Contains(text, w.except) {
 		Warn(w.env, "%s", text)
 	}

@@ -1,6 +1,7 @@
 package govcmd
 
 import (
+	"encoding/json"
 	"errors"
 	"fmt"
 	"strings"
@@ -8,8 +9,10 @@ import (
 	"github.com/spf13/cobra"
 
 	"synod/client"
+	"synod/internal/base/printable"
 	"synod/internal/cli/command"
 	"synod/internal/cli/propose"
+	"synod/internal/govwire/displayname"
 )
 
 // resolveEntity replaces the first argument by the full ID of the member or user that it stands for.
@@ -20,6 +23,20 @@ func resolveEntity(c *cobra.Command, what string, a []string) (err error) {
 	}
 	a[0], err = command.Lookup(c, resolve, a[0])
 	return err
+}
+
+// dataColumn is the data of a member or user in a list.
+func dataColumn(data json.RawMessage) string {
+	if len(data) == 0 || string(data) == "null" {
+		return "-"
+	}
+	return string(data)
+}
+
+// nameColumn is the last of a list, and shorter than an ID, because scripts count columns and search for IDs.
+func nameColumn(data json.RawMessage, certificate string) string {
+	name := fmt.Sprintf("%.48s", displayname.OfJSON(data, certificate))
+	return printable.OneLine(printable.Escape(name))
 }
 
 // newRemove makes the command that removes a member or user.

@@ -2,17 +2,14 @@ package govcmd
 
 import (
 	"context"
-	"fmt"
 	"os"
 	"strings"
 
 	"github.com/spf13/cobra"
 
 	"synod/client"
-	"synod/internal/base/printable"
 	"synod/internal/cli/command"
 	"synod/internal/cli/propose"
-	"synod/internal/govwire/displayname"
 	"synod/internal/member/pemfile"
 	"synod/internal/member/replacement"
 )
@@ -112,10 +109,8 @@ func newMemberList(env *command.Env) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		return command.PrintList(p, members, []string{"member", "status", "recovery role", "data", "name"}, func(m client.MemberInfo) []string {
-			// The name is last, and shorter than an ID, because scripts count columns and search for IDs.
-			name := fmt.Sprintf("%.48s", displayname.OfJSON(m.Data, m.Certificate))
-			return []string{string(m.ID), m.Status, m.RecoveryRole, string(m.Data), printable.OneLine(printable.Escape(name))}
+		return command.PrintList(p.Brief(), members, []string{"member", "status", "recovery role", "data", "name"}, func(m client.MemberInfo) []string {
+			return []string{string(m.ID), m.Status, m.RecoveryRole, dataColumn(m.Data), nameColumn(m.Data, m.Certificate)}
 		})
 	})
 }

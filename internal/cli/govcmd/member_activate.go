@@ -141,7 +141,7 @@ func (a *memberActivate) run(cmd *cobra.Command) error {
 		if err := cl.WaitCommitted(ctx, id); err != nil {
 			return err
 		}
-		err = a.printer.Line(map[string]string{"member_id": string(m.ID()), "status": "Active", "transaction_id": id.String()},
+		err = a.printer.Brief().Line(map[string]string{"member_id": string(m.ID()), "status": "Active", "transaction_id": id.String()},
 			"member %s is active (transaction %s)", string(m.ID()), id)
 		if err != nil {
 			return err

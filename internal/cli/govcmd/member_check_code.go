@@ -34,7 +34,7 @@ who vote on adding you, or on replacing your key. It needs no service.`,
 		if *noShare {
 			keys = replacement.Keys{Certificate: keys.Certificate}
 		}
-		return p.Line(map[string]any{"memberId": keys.ID(), "checkCode": keys.CheckCode()}, "new key     %s\ncheck code  %s", string(keys.ID()), keys.CheckCode())
+		return p.Brief().Line(map[string]any{"memberId": keys.ID(), "checkCode": keys.CheckCode()}, "new key     %s\ncheck code  %s", string(keys.ID()), keys.CheckCode())
 	}
 	return c
 }

@@ -152,7 +152,7 @@ func adviceOnKeys(err error, hasCertificate bool) string {
 	return "compare with synod member show"
 }
 
-const withoutReplaces = "this constitution does not know replacements. The new key has no vote and no share until its member activates it, " +
+const withoutReplaces = "this constitution does not know replacements. The new key has no vote and no share until its member has joined with it, " +
 	"so fewer members are a majority meanwhile. Proposals on which the old key has voted stay open, and the new key can vote on them again"
 
 // preview shows the replacement, and runs the constitution on a copy of the tables. Otherwise, a proposal
@@ -164,6 +164,7 @@ func (r *memberReplace) preview(ctx context.Context, cl *client.Client, service 
 	}
 	fmt.Fprintln(r.env.Stderr, state.Title(body))
 	propose.ShowCheckCodes(ctx, r.env.Stderr, cl.Governance, body)
+	propose.ShowServiceCode(r.env.Stderr, cl, body)
 	if !service.Enforced {
 		command.Warn(r.env, withoutReplaces)
 	}
@@ -221,10 +222,10 @@ func (r *memberReplace) decide(ctx context.Context, cl *client.Client, body []by
 	}
 	result := map[string]any{"proposal": prop, "transactionId": prop.TxID.String(), "oldMemberId": oldID, "memberId": newID}
 	fmt.Fprintf(r.env.Stderr, "once the new key is in force, its member:\n"+
-		"  checks the service, and saves what a recovery needs: synod member activate --as %s\n"+
+		"  joins with it: synod member activate --as %s\n"+
 		"  replaces its keeper, which ends with the old key: %s\n", hint.Quote(r.newName), reboot.KeeperSetupAnywhere)
 	if waits != nil {
 		return waits.Print(r.printer, result, "in force")
 	}
-	return r.printer.Line(result, "member %s replaced with %s by proposal %s (transaction %s)", string(oldID), string(newID), prop.ID, prop.TxID)
+	return r.printer.Brief().Line(result, "member %s replaced with %s by proposal %s (transaction %s)", string(oldID), string(newID), prop.ID, prop.TxID)
 }

@@ -91,7 +91,7 @@ signed; see synod proposal submit.`,
 			return waits
 		}
 		if *vote {
-			cmd.PrintErrf("note: not in force yet: %s\nhint: %s\n", waits, waits.Hint())
+			cmd.PrintErrf("note: not in force yet: %s%s\n", waits, command.Prefixed("\nhint: ", waits.Hint()))
 		}
 		return nil
 	}
@@ -126,7 +126,7 @@ func printProposal(p *command.Printer, prop *client.Proposal) error {
 func printTallied(p *command.Printer, prop *client.Proposal, t *tally.Tally) error {
 	result := propose.ResultOf(prop)
 	result.Tally = t
-	return p.Line(result, "%s", stateLine(prop))
+	return p.Brief().Line(result, "%s", stateLine(prop))
 }
 
 // votesText returns whole lines with the votes on a proposal, and any advice. t may be nil.

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"regexp"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -17,6 +18,7 @@ import (
 	"synod/internal/cli/propose"
 	"synod/internal/consortium/tally"
 	"synod/internal/member/appdiff"
+	"synod/internal/member/propdiff"
 )
 
 func newProposalVote(env *command.Env) *cobra.Command {
@@ -135,6 +137,7 @@ func confirmVote(ctx context.Context, env *command.Env, cmd *cobra.Command, cl *
 	// A long difference may have scrolled the title, the statements, the check code and the votes out of sight.
 	cmd.PrintErr("\n", notecmd.SourceLines(r.Notes, r.body), r.Elsewhere.Lines())
 	propose.ShowCheckCodes(ctx, env.Stderr, r.read, r.body)
+	propose.ShowServiceCode(env.Stderr, cl, r.body)
 	cmd.PrintErrf("votes %s\nA vote is final: it cannot be changed or taken back.\n", r.Tally)
 	return command.Confirm(env, cmd, fmt.Sprintf("Vote %s %q as %s?", cmp.Or(side, "with your ballot on"), r.Title, strings.Join(voters, ", ")))
 }
@@ -154,10 +157,25 @@ func previewVote(ctx context.Context, env *command.Env, cl *client.Client, id st
 		return r, r.print(ctx, env.Stderr, true)
 	}
 	err = r.print(ctx, env.Stderr, false)
-	printField(env.Stderr, "changes", "in the tables that the service's API shows\n"+previewText(preview, false, "source, as the proposer states it"))
+	printField(env.Stderr, "changes", "in the tables that the service's API shows; synod proposal diff has all details\n"+
+		previewText(forVoters(preview), false, "source, as the proposer states it"))
 	_, _ = fmt.Fprint(env.Stderr, appdiff.PlanMigration(ctx, preview.Deployed, preview.Proposed).Text())
 	warnOfLasting(env, preview)
 	return r, err
+}
+
+var peopleTable = regexp.MustCompile(`^public:ccf\.gov\.(members\.|users\.|synod\.added_members$)`)
+
+// forVoters names keys instead of printing them, and shortens the IDs of members and users.
+func forVoters(preview *propdiff.Preview) *propdiff.Preview {
+	brief := *preview
+	brief.Changes = rowsWithoutPEM(preview.Changes)
+	for i, c := range brief.Changes {
+		if peopleTable.MatchString(c.Table) {
+			brief.Changes[i].Key = command.ShortIDs(c.Key)
+		}
+	}
+	return &brief
 }
 
 // refuseLockingUpgrade stops a vote for an upgrade after which nothing could pass. Members may have

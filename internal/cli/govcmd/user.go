@@ -81,8 +81,8 @@ func newUserList(env *command.Env) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		return command.PrintList(p, users, []string{"user", "data"}, func(u govwire.User) []string {
-			return []string{u.ID, string(u.Data)}
+		return command.PrintList(p.Brief(), users, []string{"user", "data", "name"}, func(u govwire.User) []string {
+			return []string{u.ID, dataColumn(u.Data), nameColumn(u.Data, u.Certificate)}
 		})
 	})
 }

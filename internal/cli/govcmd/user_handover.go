@@ -199,14 +199,14 @@ func (h *handover) print(p *command.Printer, cert *x509.Certificate, file string
 	return p.Line(result, "renewed: %s is valid until %s, as user %s", file, cert.NotAfter.UTC().Format(time.DateOnly), id)
 }
 
-// printFailure prints the proposal if err says that it needs votes. then continues the advice.
-func (h *handover) printFailure(p *command.Printer, err error, then string) error {
+// printFailure prints the proposal if err says that it needs votes. advice may be empty.
+func (h *handover) printFailure(p *command.Printer, err error, advice string) error {
 	waits, ok := errors.AsType[*propose.Undecided](err)
 	if !ok {
 		return err
 	}
 	err = waits.Print(p, map[string]any{"proposal": h.proposal}, "renewed")
-	return hint.Add(err, "other members vote with: synod proposal vote "+h.proposal.ID+" --as MEMBER"+then)
+	return hint.Add(err, advice)
 }
 
 func hasStatus(err error, status int) bool {

@@ -60,7 +60,7 @@ proxy then use for --as NAME.` + handoverHelp,
 			return hint.Add(err, "get a new certificate for the same key from the issuer, and run: synod user replace OLD NEW --as MEMBER")
 		}
 		if err != nil {
-			return h.printFailure(p, err, ". Then run this command again")
+			return h.printFailure(p, err, "once they have voted, run this command again")
 		}
 		return h.print(p, files.Present, keyfile.UserCertificate(a[0]))
 	}

@@ -25,7 +25,7 @@ func newStatus(env *command.Env) *cobra.Command {
 current if it holds the last change of the rules, the users and the shares.
 You need no key.
 
-Exit code 3: too few are alive and current, so a reboot would need people.
+Exit code 3: too few are alive and current to open the service after a reboot.
 During a recovery, your trust file does not accept the new key yet. The command
 then marks the reports as unverified, and also ends with exit code 3.`,
 		Example: "  synod keeper status --url https://127.0.0.1:8000 --policy trust.json", Args: command.Args(cobra.NoArgs),
@@ -48,7 +48,7 @@ then marks the reports as unverified, and also ends with exit code 3.`,
 		if err != nil || summary.Enough {
 			return err
 		}
-		return hint.Add(command.Unverified(errors.New("too few keepers are alive and hold the last change of the rules, so a reboot would need people")),
+		return hint.Add(command.Unverified(errors.New("too few keepers are alive and hold the last change of the rules, so keepers could not open the service after a reboot")),
 			"members without a keeper run "+reboot.KeeperSetupAnywhere+". The others look at the output of synod keeper run")
 	}
 	return c

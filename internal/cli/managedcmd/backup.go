@@ -189,6 +189,7 @@ server, they also vote to replace the operator member.
 	from := f.String("from", "", "address of the store (default: that of the backup's network)")
 	asOf := addAsOf(c)
 	inPlace := f.Bool("in-place", false, "replace the existing network")
+	f.BoolP("yes", "y", false, "changes nothing, because this command asks no question")
 	nodes := f.Int("node-count", 0, "number of nodes, not with --in-place (default: as before)")
 	location := f.StringP("location", "l", "", "location of the network, a label")
 	noWait := f.Bool("no-wait", false, "do not wait for the end of the operation")
@@ -213,6 +214,9 @@ server, they also vote to replace the operator member.
 		if *nodes != 0 {
 			body["nodeCount"] = *nodes
 		}
+		if *inPlace {
+			n.noteReplaced(ctx, cl, path, share)
+		}
 		op, err := n.operate(ctx, cl, armclient.Call{Method: http.MethodPost, Path: path + "/restore", In: body}, *noWait, nil)
 		if err != nil || op == nil {
 			return err
@@ -228,6 +232,19 @@ server, they also vote to replace the operator member.
 		return nil
 	})
 	return c
+}
+
+// noteReplaced says what a restore in place replaces. If the network cannot be read, the restore reports why.
+func (n *control) noteReplaced(ctx context.Context, cl *armclient.Client, path, backup string) {
+	var net networkResource
+	_, err := cl.Do(ctx, armclient.Call{Method: http.MethodGet, Path: path}, &net)
+	if err != nil {
+		return
+	}
+	props := &net.Properties
+	command.Note(n.env, "the backup %s replaces the network %s (%s, %d of %d nodes healthy), which loses all later transactions. "+
+		"Its old ledgers are kept until you delete them: in networks/%[2]s/replaced of the server's data directory, or on Kubernetes on their disks",
+		backup, net.Name, props.state(), props.healthyNodes(), props.NodeCount)
 }
 
 func newBackupTest(env *command.Env) *cobra.Command {

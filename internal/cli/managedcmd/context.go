@@ -108,6 +108,7 @@ func (n *networkName) takeFromContext(c *cobra.Command) {
 type Reported struct {
 	Conditions []model.Condition   // each has a severity
 	LastBackup *model.BackupRecord // nil if there is none
+	Reboot     *model.Reboot       // nil if the server does not say
 }
 
 // AskServer asks the server of a context about its network.
@@ -129,7 +130,7 @@ func AskServer(ctx context.Context, env *command.Env, c *contexts.Context) (*Rep
 	for i := range conditions {
 		conditions[i].Severity = severityOf(conditions[i])
 	}
-	return &Reported{Conditions: conditions, LastBackup: net.Properties.LastBackup}, nil
+	return &Reported{Conditions: conditions, LastBackup: net.Properties.LastBackup, Reboot: net.Properties.Reboot}, nil
 }
 
 // saveContext prefers the trust file, which follows recoveries.

@@ -16,7 +16,6 @@ import (
 
 	"synod/internal/base/ctxtime"
 	"synod/internal/base/hint"
-	"synod/internal/base/progress"
 	"synod/internal/base/textfile"
 	"synod/internal/cli/command"
 	"synod/internal/managed/api"
@@ -359,48 +358,12 @@ func operationError(err error, op *armclient.Operation, address string) error {
 	}
 	if op != nil {
 		for _, s := range op.Steps {
-			if s.Status == model.OperationFailed {
-				return fmt.Errorf("%s: %w", s.Name, err)
+			if s.Status == model.OperationFailed && stepInWords(s) != "" {
+				return fmt.Errorf("%s: %w", stepInWords(s), err)
 			}
 		}
 	}
 	return err
-}
-
-// stepPrinter prints each step of an operation once it begins, with what it
-// took once it ends. It passes on the progress of the running step.
-func stepPrinter(ctx context.Context, env *command.Env) func(*armclient.Operation) {
-	begun, ended := map[int]string{}, map[int]bool{}
-	var shown model.Progress
-	return func(op *armclient.Operation) {
-		for i, s := range op.Steps {
-			if begun[i] != s.Name+s.Message && s.EndedAt.IsZero() {
-				begun[i] = s.Name + s.Message
-				fmt.Fprintf(env.Stderr, "%s%s …\n", s.Name, command.Prefixed(": ", s.Message))
-			}
-			if !s.EndedAt.IsZero() && !ended[i] {
-				ended[i] = true
-				advanced(ctx)
-				fmt.Fprintf(env.Stderr, "%s: %s after %s\n", s.Name, stepOutcome(s, op.Steps[i+1:]), s.EndedAt.Sub(s.StartedAt).Round(time.Millisecond))
-			}
-			if s.Progress != nil && *s.Progress != shown {
-				shown = *s.Progress
-				advanced(ctx)
-				progress.Report(ctx, shown.Status())
-			}
-		}
-	}
-}
-
-// stepOutcome says how a step has ended. The server records a wait for keepers as succeeded even if it calls people instead.
-func stepOutcome(s armclient.Step, later []armclient.Step) string {
-	switch {
-	case s.Name != model.StepWaitForKeepers || s.Status != model.OperationSucceeded:
-		return strings.ToLower(s.Status)
-	case len(later) > 0 && strings.HasPrefix(later[0].Name, "WaitForMembers"):
-		return "gave up"
-	}
-	return "ended"
 }
 
 // queryOf makes the query of a path.

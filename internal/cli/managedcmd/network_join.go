@@ -56,9 +56,9 @@ address that signs you in to the portal once. synod portal --as prints another.`
 			share = "without"
 		}
 		address := n.signInAddress(made.Code)
-		err = p.Line(map[string]any{"memberId": keys.ID(), "checkCode": keys.CheckCode(), "recovery": made.Recovery, "url": address},
+		err = p.Brief().Line(map[string]any{"memberId": keys.ID(), "checkCode": keys.CheckCode(), "recovery": made.Recovery, "url": address},
 			"accepted as %.100q, %s a recovery share\nnew key     %s\ncheck code  %s\nportal      %s", made.Name, share, string(keys.ID()), keys.CheckCode(), address)
-		fmt.Fprintf(env.Stderr, "next: read the check code to the person who invited you. After the members' vote, run synod member activate --as %s\n", hint.Quote(*as))
+		fmt.Fprintf(env.Stderr, "next: read the check code to the person who invited you. After the members' vote, finish joining with synod member activate --as %s\n", hint.Quote(*as))
 		return err
 	}
 	return c

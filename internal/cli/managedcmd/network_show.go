@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"net/http"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -114,7 +115,12 @@ func (p *networkProperties) chosenCurve() string {
 // printConditions prints the conditions that need attention.
 func printConditions(p *command.Printer, conditions []model.Condition) {
 	for _, cond := range conditions {
-		if severityOf(cond) != model.SeverityOk {
+		// What an operation waits for can be a condition of its own.
+		isRepeated := cond.Type == model.ConditionProgressing && cond.Message != "" &&
+			slices.ContainsFunc(conditions, func(other model.Condition) bool {
+				return other.Type != cond.Type && other.Message == cond.Message && severityOf(other) != model.SeverityOk
+			})
+		if severityOf(cond) != model.SeverityOk && !isRepeated {
 			fmt.Fprintf(p.Out, "  %s: %s\n", cond.Type, cmp.Or(cond.Message, cond.Reason))
 		}
 	}

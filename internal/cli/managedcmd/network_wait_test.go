@@ -33,17 +33,22 @@ func TestWaitSaysWhyTheNetworkIsNotAvailable(t *testing.T) {
 	}
 }
 
-func TestWaitForKeepersClaimsNoSuccess(t *testing.T) {
-	began := time.Now()
-	wait := armclient.Step{Name: "Wait: Keepers", Status: model.OperationSucceeded, StartedAt: began, EndedAt: began.Add(time.Minute)}
+func TestStepsAreToldInWordsAndClaimNoSuccess(t *testing.T) {
+	ended := func(name string) armclient.Step {
+		return armclient.Step{Name: name, Status: model.OperationSucceeded, Message: "done", EndedAt: time.Now()}
+	}
 	for want, steps := range map[string][]armclient.Step{
-		"Wait: Keepers: gave up after 1m0s\n": {wait, {Name: "WaitForMembers"}},
-		"Wait: Keepers: ended after 1m0s\n":   {wait},
+		"the keepers have not opened the service\nmembers vote\n": {ended("Wait: Keepers"), {Name: "WaitForMembers", Message: "members vote"}},
+		"": {ended("Wait: Keepers")},
+		"starting a node\nretiring node 2: it has ended\n": {ended("StartNode (Join)"), ended("OpenEndpoint"), {Name: "RetireNode 2", Message: "it has ended"}},
 	} {
 		var out strings.Builder
-		stepPrinter(t.Context(), &command.Env{Stderr: &out})(&armclient.Operation{Steps: steps})
-		if !strings.HasPrefix(out.String(), want) {
-			t.Errorf("got %q, want %q first", out.String(), want)
+		see := stepPrinter(t.Context(), &command.Env{Stderr: &out})
+		see(&armclient.Operation{Steps: steps})
+		steps[len(steps)-1].EndedAt = time.Now()
+		see(&armclient.Operation{Steps: steps})
+		if out.String() != want {
+			t.Errorf("got %q, want %q", out.String(), want)
 		}
 	}
 }

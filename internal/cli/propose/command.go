@@ -86,7 +86,7 @@ signed; see synod proposal submit.`,
 		if waits != nil {
 			return waits.Print(p, result, "in force")
 		}
-		return p.Line(result, "%s by proposal %s (transaction %s)", done, prop.ID, prop.TxID)
+		return p.Brief().Line(result, "%s by proposal %s (transaction %s)", done, prop.ID, prop.TxID)
 	}
 	return c
 }

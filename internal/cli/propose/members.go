@@ -202,9 +202,9 @@ func (v *Votes) recordsOf(m *client.Member) *records.Member {
 }
 
 func (v *Votes) show(m *client.Member, change *signing.Change) {
-	stderr := v.conn.Env().Stderr
-	_, _ = fmt.Fprintf(stderr, "member %s has signed this change of members:\n", command.ShortID(string(m.ID())))
-	ShowChange(stderr, change)
+	var lines strings.Builder
+	ShowChange(&lines, change)
+	_, _ = fmt.Fprintf(v.conn.Env().Stderr, "member %s has signed this change of members:\n%s", command.ShortID(string(m.ID())), command.ShortIDs(lines.String()))
 }
 
 // warn prints each warning once, however many members vote.

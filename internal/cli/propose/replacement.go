@@ -1,10 +1,13 @@
 package propose
 
 import (
+	"bytes"
 	"context"
 	"fmt"
 	"io"
+	"slices"
 
+	"synod/client"
 	"synod/internal/consortium/tally"
 	"synod/internal/member/replacement"
 )
@@ -25,4 +28,16 @@ func ShowCheckCodes(ctx context.Context, w io.Writer, read tally.Reader, body []
 	default:
 		_, _ = io.WriteString(w, r.Comparison())
 	}
+}
+
+// ShowServiceCode prints the start of the trusted service's fingerprint, if a proposal sets a member. The portal shows it to
+// that member below the check code, so that the same call shows whether both have the same service.
+func ShowServiceCode(w io.Writer, cl *client.Client, body []byte) {
+	const digits, groupSize = 24, 4 // as in portal/src/trust/check_code.tsx
+	key, err := client.ServiceIDOf(cl.ServiceCertificate())
+	if err != nil || replacement.CheckCodes(body) == "" {
+		return
+	}
+	groups := slices.Collect(slices.Chunk([]byte(key[:digits]), groupSize))
+	_, _ = fmt.Fprintf(w, "service     %s, the second line of a check code in the portal\n", bytes.Join(groups, []byte(" ")))
 }

@@ -3,6 +3,7 @@ package propose
 import (
 	"context"
 	"fmt"
+	"strings"
 
 	"synod/client"
 	"synod/internal/cli/command"
@@ -23,30 +24,35 @@ func NewUndecided(p *client.Proposal, t *tally.Tally) *Undecided {
 	return &Undecided{id: p.ID, voted: p.BallotCount, tally: t}
 }
 
-// Error says what is missing.
+// Error says in one line whose votes are missing, and how they vote.
 func (e *Undecided) Error() string {
+	id := command.ShortID(e.id)
+	step := "synod proposal vote " + id
+	if e.reuseOpen {
+		step = "they run the same command, each with their own --as"
+	}
 	switch t := e.tally; {
 	case t == nil:
-		return fmt.Sprintf("proposal %s needs more votes; it has %d", e.id, e.voted)
+		return "the proposal needs more votes of other members: " + step
 	case t.CannotPass, len(t.Missing) == 0:
-		return fmt.Sprintf("proposal %s is still open\nvotes %s", e.id, t)
-	default:
-		return fmt.Sprintf("proposal %s needs more votes. These members have not voted: %s\nvotes %s", e.id, tally.ListWithIDs(t.Missing), t)
+		return fmt.Sprintf("proposal %s is still open\nvotes %s", id, t)
 	}
+	var missing []string
+	for _, voter := range e.tally.Missing {
+		missing = append(missing, voter.Name)
+	}
+	return fmt.Sprintf("the proposal needs more votes (missing: %s): %s", strings.Join(missing, ", "), step)
 }
 
 // Unwrap gives the error its exit code.
 func (e *Undecided) Unwrap() error { return command.ErrUndecided }
 
-// Hint says how the others vote.
+// Hint is empty unless no vote can help.
 func (e *Undecided) Hint() string {
-	switch {
-	case e.tally != nil && e.tally.CannotPass:
+	if e.tally != nil && e.tally.CannotPass {
 		return withdrawAdvice(e.id)
-	case e.reuseOpen:
-		return "other members run the same command, each with their own --as"
 	}
-	return "other members vote with: synod proposal vote " + e.id + " --as MEMBER"
+	return ""
 }
 
 // Print prints "proposed, not " and what, such as "deployed", and returns e. A Result or a map gets the tally.
@@ -58,7 +64,7 @@ func (e *Undecided) Print(p *command.Printer, result any, what string) error {
 		r.Tally = e.tally
 		result = r
 	}
-	if err := p.Line(result, "proposed, not %s: proposal %s is open (%s)", what, e.id, command.Counted(e.voted, "ballot")); err != nil {
+	if err := p.Brief().Line(result, "proposed, not %s: proposal %s is open (%s)", what, e.id, command.Counted(e.voted, "ballot")); err != nil {
 		return err
 	}
 	return e

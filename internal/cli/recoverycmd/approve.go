@@ -342,9 +342,9 @@ func (a *approveCommand) finish(err error) error {
 	case isWait:
 		line += " is open, but clients with a trust file do not follow yet"
 	case a.attempt.isCopy:
-		line += " is open as a copy, so you have signed no succession"
+		line += " is open as a copy, so trust files do not follow it"
 	default:
 		line += " is open, and needs nothing more from you"
 	}
-	return cmp.Or(a.printer.Line(result, "%s", line), err)
+	return cmp.Or(a.printer.Brief().Line(result, "%s", line), err)
 }

@@ -169,7 +169,7 @@ func (a *approveCommand) signSuccessions(ctx context.Context) error {
 	for _, m := range a.attempt.approvers {
 		out, err := a.recordsOf(m.signer).Succeed(ctx, a.wanted(m.Previous))
 		if propose.NothingToSign(err) {
-			a.say("no succession is signed: %v", err)
+			a.say("you do not sign this recovery: %v", err)
 			continue
 		}
 		if err != nil {
@@ -196,7 +196,7 @@ func (a *approveCommand) refuseSignedCopy(ctx context.Context) error {
 	if err != nil || status.Recovery == nil || status.Recovery.Signed < status.Recovery.Needed {
 		return err
 	}
-	return hint.Add(command.Unverified(errors.New("this service is no copy: members or their keepers have signed its succession, so clients follow it")),
+	return hint.Add(command.Unverified(errors.New("this service is no copy: members or their keepers have signed its recovery, so clients follow it")),
 		"try nothing out in it. See who has signed with synod trust status, and stop one of the two services")
 }
 

@@ -43,6 +43,7 @@ type recoveryCheck struct {
 
 	policy *evidence.Policy  // see readPolicy
 	found  *trusted.Identity // see findPrevious
+	warned []string          // see warnOf
 }
 
 func (r *recoveryCheck) addFlags(env *command.Env, c *cobra.Command) {

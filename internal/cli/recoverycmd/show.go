@@ -55,7 +55,10 @@ func (r *recoveryCheck) tell(notices []recovery.Finding) {
 
 func (r *recoveryCheck) warnOf(doubts []recovery.Finding) {
 	for _, doubt := range doubts {
-		command.Warn(r.env, "%s", doubt.Text)
+		if !slices.Contains(r.warned, doubt.Text) { // each member and each step has its own review
+			r.warned = append(r.warned, doubt.Text)
+			command.Warn(r.env, "%s", doubt.Text)
+		}
 	}
 }
 

@@ -249,7 +249,7 @@ func signedLine(member synod.MemberID, out *signing.Output) string {
 	for i, key := range out.OldKeys {
 		keys[i] = command.ShortID(key)
 	}
-	return fmt.Sprintf("member %s has signed that this service succeeds %s", command.ShortID(string(member)), strings.Join(keys, " and "))
+	return fmt.Sprintf("member %s has signed the recovery, so trust files follow it from the key %s", command.ShortID(string(member)), strings.Join(keys, " and "))
 }
 
 // successionOf returns who has signed for the last recovery, or nil if the node does not say.

@@ -73,7 +73,7 @@ func (s *survey) checkHealth(ctx context.Context) error {
 	switch {
 	case hasStatus(err, http.StatusNotFound, http.StatusBadRequest):
 		r.Health = unknown
-		return errors.New("it is not known whether writes can commit: this node's release cannot have its quorum confirmed")
+		return errors.New("it is not known whether writes can commit: this node's release cannot ask the other nodes")
 	case err != nil:
 		if r.Nodes != nil {
 			r.Nodes.Responding = nil // the primary may not have noticed the loss yet
@@ -81,11 +81,11 @@ func (s *survey) checkHealth(ctx context.Context) error {
 		// The cause is only text, so that the exit code does not depend on how the node has failed.
 		return fmt.Errorf("%w (%s)", errNoQuorum, causeOf(err))
 	case r.Nodes == nil || r.Nodes.Responding == nil:
-		r.Health, r.Reason = unknown, "the service is open and has a quorum, but its primary could not be asked"
+		r.Health, r.Reason = unknown, "the service is open and takes writes, but its primary could not be asked"
 	case len(r.Nodes.Silent) > 0:
-		r.Health, r.Reason = degraded, "the service is open and has a quorum, but not all nodes respond and store their entries"
+		r.Health, r.Reason = degraded, "the service is open and takes writes, but not all nodes respond and store their entries"
 	default:
-		r.Health, r.Reason = healthy, "the service is open, and has a quorum"
+		r.Health, r.Reason = healthy, "the service is open, and takes writes"
 	}
 	if r.Nodes != nil {
 		r.addHeadroom(r.Nodes.headroom)
@@ -107,12 +107,16 @@ func (r *report) addHeadroom(h headroom.Report) {
 	case h.Full != "":
 		r.Health, r.Reason = degraded, "the service is full, so writes that add data can be refused"
 	case h.Paused != "":
-		r.Health, r.Reason = degraded, "the service is open and has a quorum, but a part of its primary waits for a shortage to end"
+		r.Health, r.Reason = degraded, "the service is open and takes writes, but a part of its primary waits for a shortage to end"
 	}
 }
 
-// saysAlready reports whether a condition of the managed server only repeats the warning about the state.
+// saysAlready reports whether a condition of the managed server only repeats the line on the recovery, or the warning about the state.
 func (r *report) saysAlready(c model.Condition) bool {
+	isClosed := c.Type == model.ConditionAvailable && strings.HasPrefix(c.Reason, "Service")
+	if r.Recovery != nil && (isClosed || c.Type == model.ConditionWaitingForMembers) {
+		return true
+	}
 	if r.Nodes == nil {
 		return false
 	}

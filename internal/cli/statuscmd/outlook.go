@@ -50,7 +50,7 @@ func (s *survey) readExpiry(ctx context.Context, network *client.Network) error 
 func (s *survey) readKeepers(ctx context.Context) (err error) {
 	s.report.Keepers, err = keeper.Status(ctx, s.client)
 	if err == nil && s.report.hasKeepers() && !s.report.Keepers.Enough {
-		s.warn("too few keepers would act, so a recovery would need people: see synod keeper status")
+		s.warn("too few keepers would act in a recovery: see synod keeper status")
 	}
 	return err
 }
@@ -81,6 +81,9 @@ func (s *survey) askServer(ctx context.Context, saved *contexts.Context) error {
 	}
 	if err != nil {
 		return fmt.Errorf("ask the managed server: %w", err)
+	}
+	if reported.Reboot != nil {
+		s.report.Reboot = fmt.Sprintf("the server says that after a reboot, %.300s", reported.Reboot.Message)
 	}
 	s.report.Backups = &backups{}
 	if reported.LastBackup != nil {

@@ -29,16 +29,19 @@ func (s *survey) checkRecords(ctx context.Context) error {
 		return err
 	}
 	status, err := records.Status(ctx, s.client, policy)
-	if err != nil || !status.Carries {
+	if err != nil {
 		return err
+	}
+	if status.Outdated != "" {
+		s.warn("%s", status.Outdated)
+	}
+	if !status.Carries {
+		return nil
 	}
 	s.env.State().MarkCopy(status)
 	s.known.Signatures = status
 	if status.Unproven != nil {
 		s.warn("your trust file does not follow the present members, because too few have signed them: %s", status.Remedy)
-	}
-	if status.Outdated != "" {
-		s.warn("your trust file accepts the service, but %s", status.Outdated)
 	}
 	var failures error
 	for i, who := range s.report.You {

@@ -40,6 +40,8 @@ type report struct {
 	Expiry   *ends               `json:"expiry,omitempty"`
 	Keepers  *delegation.Summary `json:"keepers,omitempty"`
 	Margins  *margins.Report     `json:"margins,omitempty"`
+	Readers  string              `json:"who_can_read,omitempty"`
+	Reboot   string              `json:"reboot,omitempty"` // the managed server's word
 	Backups  *backups            `json:"backups,omitempty"`
 	You      []person            `json:"you"`
 	Passed   []string            `json:"passed,omitempty"` // since the last call
@@ -103,7 +105,7 @@ func (r *report) text() string {
 func (r *report) facts() (lines []string) {
 	add := func(label, text string) { lines = append(lines, fmt.Sprintf("%-9s %s", label, text)) }
 	add("service", r.URL+command.Prefixed(", context ", r.Context))
-	add("health", r.Health+": "+r.Reason)
+	add("health", r.Health+": "+command.ShortIDs(r.Reason)) // the command's error has the whole ones
 	if r.State != "" {
 		add("state", r.State)
 	}
@@ -120,12 +122,18 @@ func (r *report) facts() (lines []string) {
 		add("expiry", r.Expiry.String())
 	}
 	if r.hasKeepers() {
-		add("keepers", r.Keepers.String())
+		add("keepers", strings.TrimPrefix(r.Keepers.String(), "keepers "))
 	} else if r.Keepers != nil {
 		add("keepers", "none")
 	}
 	if r.Margins != nil {
 		add("keys", strings.Join(r.Margins.Lines, " "))
+	}
+	if r.Readers != "" {
+		add("data", r.Readers)
+	}
+	if r.Reboot != "" {
+		add("reboot", r.Reboot)
 	}
 	if r.Backups != nil {
 		add("backups", r.Backups.String())

@@ -49,7 +49,7 @@ func (s *survey) readSeats(ctx context.Context) error {
 	case err != nil:
 		r.doubtHealth("the state of its seats is not known")
 	case r.Health == healthy && slices.ContainsFunc(r.Seats.List, func(s seats.Standing) bool { return s.State != seats.Voting }):
-		r.Health, r.Reason = degraded, "the service is open and has a quorum, but not all seats have a voting node"
+		r.Health, r.Reason = degraded, "the service is open and takes writes, but not all seats have a voting node"
 	}
 	return cmp.Or(err, readsErr)
 }
@@ -72,7 +72,7 @@ func (s *survey) observeSeats(ctx context.Context, all []seats.Seat) (*seats.Vie
 
 func (r *report) doubtHealth(why string) {
 	if r.Health == healthy {
-		r.Health, r.Reason = unknown, "the service is open and has a quorum, but "+why
+		r.Health, r.Reason = unknown, "the service is open and takes writes, but "+why
 	}
 }
 

@@ -16,13 +16,14 @@ import (
 	"synod/internal/consortium/rules"
 	"synod/internal/consortium/todo"
 	"synod/internal/crypto/attest/tdx"
+	"synod/internal/member/ask"
 )
 
 const help = `Shows whether the service can commit writes, its nodes, when its certificates
-expire, its keepers, and how many lost keys it survives. If the context names a
-managed network, it adds the server's word on backups. Then it lists what a
-majority has passed since your last call, what waits for you, each with its
-command, and what it could not find out.
+expire, its keepers, how many lost keys it survives, and who can read its data.
+If the context names a managed network, it adds the server's word on backups and
+reboots. Then it lists what a majority has passed since your last call, what
+waits for you, each with its command, and what it could not find out.
 
 After an upgrade, and before it, it names the required steps that it can see.
 
@@ -73,7 +74,8 @@ func New(env *command.Env) *cobra.Command {
 	quiet := f.BoolP("quiet", "q", false, "print only the IDs of the proposals that wait for your vote")
 	c.RunE = func(cmd *cobra.Command, _ []string) error {
 		if !s.conn.Given() {
-			return hint.Add(client.ErrNoServiceCertificate, "save the service with synod context create, or pass --url with --policy or --service-cert")
+			return hint.Add(errors.New("no service is named, and none is saved on this machine"),
+				"ask a member for the address and the trust file, and run: synod context create NAME --url ADDRESS --policy FILE. To try Synod, run: synod sandbox")
 		}
 		_, err := s.conn.Pins() // a file that cannot be read says nothing about the service
 		if err != nil {
@@ -97,6 +99,7 @@ func (s *survey) run(ctx context.Context) error {
 	s.report = report{URL: cmp.Or(s.conn.URL, command.DefaultURL), Health: unknown, You: []person{}, Waiting: []task{}, Warnings: []string{}, Unknown: []gap{}}
 	s.known = &todo.Input{}
 	s.readKeys()
+	s.conn.HandlesOldTrustFile = len(s.report.You) > 0 && s.showsNews // see checkRecords
 	err := s.askService(ctx)
 	s.addTasks()
 	if err != nil {
@@ -156,6 +159,10 @@ func (s *survey) askService(parent context.Context) error {
 	s.note("expiry", s.readExpiry(ctx, network))
 	s.note("firmware", s.readFirmware(ctx))
 	s.note("keepers", s.readKeepers(ctx))
+	s.note("upgrade steps", s.readUpgradeSteps(ctx))
+	if err == nil && s.showsNews && s.report.Seats == nil { // the lines on seats say who can read
+		s.report.Readers = ask.QuickWith(ctx, cl).Summary()
+	}
 	s.note("upgrade steps", s.readUpgradeSteps(ctx))
 	s.note("changes", s.readNews(ctx)) // last, because after months the node has much ledger to read
 	return err

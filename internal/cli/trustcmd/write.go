@@ -43,7 +43,7 @@ not.`,
 		Args:    command.Args(cobra.NoArgs),
 	}
 	p, n := command.NewPrinter(env, c), command.NewConn(env, c)
-	n.WritesTrustFile = true
+	n.HandlesOldTrustFile = true
 	out := c.Flags().String("out", "", "file to write")
 	c.RunE = func(cmd *cobra.Command, _ []string) error {
 		if *out == "" {
