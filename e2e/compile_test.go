@@ -107,7 +107,7 @@ func TestCompileWithoutNodes(t *testing.T) {
 	other := filepath.Join(t.TempDir(), "synod")
 	compile(t, testkit.Repo(), nil, "go", "build", "-tags", "nonodes", "-o", other, "./cmd/synod")
 	commands := func(binary string) (names []string) {
-		for _, m := range regexp.MustCompile(`(?m)^  ([a-z]+) +[A-Z]`).FindAllStringSubmatch(in(".").Run(t, binary, "--help"), -1) {
+		for _, m := range regexp.MustCompile(`(?m)^  ([a-z]+) +[A-Z]`).FindAllStringSubmatch(in(".").Run(t, binary, "help", "--all"), -1) {
 			names = append(names, m[1])
 		}
 		return names

@@ -106,5 +106,6 @@ func newRoot(env *command.Env) *cobra.Command {
 	summarize(root.Commands())
 	command.AddContexts(env, root)
 	command.GuardChecks(root)
+	shortenHelp(root)
 	return root
 }

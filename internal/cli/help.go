@@ -2,6 +2,7 @@ package cli
 
 import (
 	"slices"
+	"strings"
 
 	"github.com/spf13/cobra"
 )
@@ -32,6 +33,44 @@ func groupByRole(root *cobra.Command) {
 		}
 	}
 	root.SetHelpCommandGroupID(aboutSynod)
+}
+
+// shortHelp has the subcommands that a command's help lists without --all. Other commands list all of theirs.
+var shortHelp = map[string][]string{
+	"synod":          {"app", "backup", "entry", "keeper", "ledger", "member", "network", "portal", "proposal", "recovery", "sandbox", "server", "status"},
+	"synod recovery": {"approve", "offers", "status"},
+}
+
+// shortenHelp applies shortHelp, and adds synod help --all. The other commands are hidden only while the help is
+// printed, because completions, corrections and manuals leave hidden ones out.
+func shortenHelp(root *cobra.Command) {
+	root.InitDefaultHelpCmd()
+	at := slices.IndexFunc(root.Commands(), func(c *cobra.Command) bool { return c.Name() == "help" })
+	help := root.Commands()[at]
+	root.RemoveCommand(help) // cobra adds it again when it runs a command
+	all := help.Flags().Bool("all", false, "also list the commands that few people need")
+	printHelp := root.HelpFunc()
+	root.SetHelpFunc(func(c *cobra.Command, args []string) {
+		listed, isShort := shortHelp[c.CommandPath()]
+		if *all || !isShort {
+			printHelp(c, args)
+			return
+		}
+		others := slices.DeleteFunc(slices.Clone(c.Commands()), func(child *cobra.Command) bool {
+			return child.Hidden || child == help || slices.Contains(listed, child.Name())
+		})
+		setHidden(others, true)
+		printHelp(c, args)
+		setHidden(others, false)
+		group := strings.TrimPrefix(c.CommandPath(), root.Name())
+		c.Printf("Use \"synod help%s --all\" to list %d more commands.\n", group, len(others))
+	})
+}
+
+func setHidden(commands []*cobra.Command, hidden bool) {
+	for _, c := range commands {
+		c.Hidden = hidden
+	}
 }
 
 // summarize starts the help of each command with its short description.

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"fmt"
 	"io"
+	"maps"
 	"os"
 	"regexp"
 	"slices"
@@ -27,6 +28,9 @@ var sharedFlags = []struct{ title, of, names, intro string }{
 	{"Key kept elsewhere", "synod user remove", "cert digest-out", "Use these options if your key is in a hardware module or on another machine: see [synod proposal submit](#synod-proposal-submit)."},
 }
 
+// commonMin is the number of commands from which the page describes an option only once.
+const commonMin = 4
+
 const checkOptions = "\n## Options that name a check\n\n" +
 	"Some options say what to trust or to expect: `--service-cert`, `--fingerprint`, `--policy`, `--measurement` and the like, and most\n" +
 	"options of the `verify` and `audit` commands. They refuse two mistakes with exit code 2, because the command would otherwise\n" +
@@ -49,7 +53,7 @@ not this page. ` + "`synod COMMAND --help`" + ` prints the same explanation.
 Commands with the mark *Linux only* run nodes or a managed service on this machine. The binaries
 for macOS and Windows do not have them: see [macOS and Windows](../start/install.md#macos-and-windows).
 
-A command has the options in its table, and all options of the [shared groups](#shared-options) that it names. The column
+A command has the options in its table, and the [shared options](#shared-options) that it names, singly or as a group. The column
 *Variable* names the environment variable that an option takes its value from if you do not pass it.
 
 `)
@@ -65,6 +69,7 @@ A command has the options in its table, and all options of the [shared groups](#
 	for _, group := range sharedFlags {
 		p.sharedGroup(t, group.title, group.of, group.names, group.intro)
 	}
+	p.commonOptions()
 	for _, c := range p.root.Commands() {
 		p.command(c)
 	}
@@ -80,6 +85,7 @@ func TestReferenceListsExactlyTheOptionsOfEachCommand(t *testing.T) {
 		t.Fatal(err)
 	}
 	row, link := regexp.MustCompile("^\\| `(?:-\\w, )?--([\\w-]+)"), regexp.MustCompile(`\[(.*?)\]`)
+	single := regexp.MustCompile("`--([\\w-]+)`")
 	listed := map[string][]string{} // by heading
 	var heading string
 	for line := range strings.Lines(string(page)) {
@@ -91,6 +97,12 @@ func TestReferenceListsExactlyTheOptionsOfEachCommand(t *testing.T) {
 		case strings.HasPrefix(line, "Shared options:"):
 			for _, group := range link.FindAllStringSubmatch(line, -1) {
 				listed[heading] = append(listed[heading], listed[group[1]]...)
+			}
+			for _, option := range single.FindAllStringSubmatch(line, -1) {
+				if !slices.Contains(listed[commonTitle], option[1]) {
+					t.Errorf("%s names --%s, which is not described under %q", heading, option[1], commonTitle)
+				}
+				listed[heading] = append(listed[heading], option[1])
 			}
 		}
 	}
@@ -116,6 +128,7 @@ type commandPage struct {
 	root      *cobra.Command
 	variables *cobra.Command           // the same tree, where the default of an option names its variable
 	shared    map[string][]*pflag.Flag // the options of each group, by its title
+	common    map[string]bool          // the keys of the single options that are described once
 }
 
 func anchor(title string) string { return strings.ReplaceAll(strings.ToLower(title), " ", "-") }
@@ -174,6 +187,48 @@ func (p *commandPage) sharedGroup(t *testing.T, title, of, names, intro string) 
 	p.flags(c, p.shared[title])
 }
 
+const commonTitle = "Single options"
+
+// commonOptions describes the options that many commands have outside a group. Of those with one name, it takes the most frequent.
+func (p *commandPage) commonOptions() {
+	type use struct {
+		command *cobra.Command
+		flag    *pflag.Flag
+	}
+	uses := map[string][]use{}
+	var visit func(*cobra.Command)
+	visit = func(c *cobra.Command) {
+		own, _ := p.ungrouped(c)
+		for _, f := range own {
+			key := p.rowKey(c, f)
+			uses[key] = append(uses[key], use{c, f})
+		}
+		for _, child := range c.Commands() {
+			visit(child)
+		}
+	}
+	visit(p.root)
+	best := map[string]string{} // by name
+	for _, key := range slices.Sorted(maps.Keys(uses)) {
+		name := uses[key][0].flag.Name
+		if len(uses[key]) >= commonMin && len(uses[key]) > len(uses[best[name]]) {
+			best[name] = key
+		}
+	}
+	fmt.Fprintf(&p.b, "\n### %s\n\nIf a command has one of these in its own table, that meaning applies.\n\n", commonTitle)
+	flagsHead(&p.b)
+	p.common = map[string]bool{}
+	for _, name := range slices.Sorted(maps.Keys(best)) {
+		first := uses[best[name]][0]
+		p.common[best[name]] = true
+		refpage.Row(&p.b, p.row(first.command, first.flag)...)
+	}
+}
+
+func (p *commandPage) rowKey(c *cobra.Command, f *pflag.Flag) string {
+	return strings.Join(p.row(c, f), "\x00")
+}
+
 func (p *commandPage) command(c *cobra.Command) {
 	name := c.CommandPath()
 	level := strings.Repeat("#", strings.Count(name, " ")+1)
@@ -206,11 +261,9 @@ func (p *commandPage) command(c *cobra.Command) {
 	}
 }
 
-// options writes the options of a command, and links to those that it shares.
-func (p *commandPage) options(c *cobra.Command) {
-	var own []*pflag.Flag
+// ungrouped returns the options of a command that are in none of its groups, and links to these groups.
+func (p *commandPage) ungrouped(c *cobra.Command) (own []*pflag.Flag, links []string) {
 	c.LocalFlags().VisitAll(func(f *pflag.Flag) { own = append(own, f) })
-	var links []string
 	for _, group := range sharedFlags {
 		shared := p.shared[group.title]
 		rest := slices.DeleteFunc(slices.Clone(own), func(f *pflag.Flag) bool {
@@ -219,6 +272,20 @@ func (p *commandPage) options(c *cobra.Command) {
 		if len(own)-len(rest) == len(shared) {
 			own = rest
 			links = append(links, "["+group.title+"](#"+anchor(group.title)+")")
+		}
+	}
+	return own, links
+}
+
+// options writes the options of a command, and names those that it shares.
+func (p *commandPage) options(c *cobra.Command) {
+	rest, links := p.ungrouped(c)
+	var own []*pflag.Flag
+	for _, f := range rest {
+		if p.common[p.rowKey(c, f)] {
+			links = append(links, refpage.Code("--"+f.Name))
+		} else {
+			own = append(own, f)
 		}
 	}
 	if len(own) > 0 {
@@ -230,30 +297,37 @@ func (p *commandPage) options(c *cobra.Command) {
 	}
 }
 
+func flagsHead(b *strings.Builder) { refpage.Head(b, "Option", "Default", "Variable", "Meaning") }
+
 func (p *commandPage) flags(c *cobra.Command, flags []*pflag.Flag) {
+	flagsHead(&p.b)
+	for _, f := range flags {
+		refpage.Row(&p.b, p.row(c, f)...)
+	}
+}
+
+// row returns the cells that describe an option.
+func (p *commandPage) row(c *cobra.Command, f *pflag.Flag) []string {
 	same, _, err := p.variables.Find(strings.Fields(c.CommandPath())[1:])
 	if err != nil {
 		panic(err) // both trees have the same commands
 	}
-	refpage.Head(&p.b, "Option", "Default", "Variable", "Meaning")
-	for _, f := range flags {
-		name := flagName(f)
-		argument, usage := pflag.UnquoteUsage(f)
-		if kind := f.Value.Type(); strings.Contains(kind, "|") {
-			name += " " + kind
-		} else if usage != f.Usage && !strings.HasSuffix(kind, "Slice") { // the text names the argument
-			name += " " + strings.ToUpper(argument)
-		} else if kind != "bool" {
-			name += " " + argumentOf(kind)
-		}
-		_, variable, _ := strings.Cut(same.Flags().Lookup(f.Name).DefValue, "$")
-		variable = strings.TrimSuffix(variable, "]") // the default of a list is in brackets
-		meaning := prose(strings.TrimSuffix(usage, " ("+variable+")"))
-		if f.Usage == "sandbox.sh: " { // it has no text of its own
-			meaning = "accepted for [scripts written for CCF's sandbox.sh](javascript.md#scripts-for-ccfs-sandbox)"
-		}
-		refpage.Row(&p.b, refpage.Code(name), refpage.Code(defaultOf(f)), refpage.Code(variable), meaning)
+	name := flagName(f)
+	argument, usage := pflag.UnquoteUsage(f)
+	if kind := f.Value.Type(); strings.Contains(kind, "|") {
+		name += " " + kind
+	} else if usage != f.Usage && !strings.HasSuffix(kind, "Slice") { // the text names the argument
+		name += " " + strings.ToUpper(argument)
+	} else if kind != "bool" {
+		name += " " + argumentOf(kind)
 	}
+	_, variable, _ := strings.Cut(same.Flags().Lookup(f.Name).DefValue, "$")
+	variable = strings.TrimSuffix(variable, "]") // the default of a list is in brackets
+	meaning := prose(strings.TrimSuffix(usage, " ("+variable+")"))
+	if f.Usage == "sandbox.sh: " { // it has no text of its own
+		meaning = "accepted for [scripts written for CCF's sandbox.sh](javascript.md#scripts-for-ccfs-sandbox)"
+	}
+	return []string{refpage.Code(name), refpage.Code(defaultOf(f)), refpage.Code(variable), meaning}
 }
 
 func flagName(f *pflag.Flag) string {
