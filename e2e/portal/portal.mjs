@@ -311,7 +311,7 @@ try {
   await k.type(page.getByLabel('Name of the new network', { exact: true }), 'bank-again')
   await k.enter(dialog().getByRole('button', { name: 'Restore to a new network' }))
   await page.waitForURL(/\/operations\//)
-  await dialog().getByText('Digest', { exact: true }).waitFor() // the restore leads on to the proposal
+  await dialog().getByText('Details for auditors', { exact: true }).waitFor() // the restore leads on to the proposal
   await k.enter(dialog().getByRole('button', { name: 'Cancel' }))
   await see('heading', { name: 'Recovery', level: 1 }).waitFor()
   said('restored under another name')
@@ -334,8 +334,8 @@ try {
   await sign('bob')
   // The browser may have seen a root after the backup, which is a loss if the new node has also changed a table.
   const reachShare = async () => {
-    const ready = dialog().getByText('These nodes are virtual: the operator of their machines can read the share.')
-    const consent = dialog().getByLabel('I have settled these doubts with other members')
+    const ready = dialog().getByText('These nodes are virtual: their operator can read your share')
+    const consent = dialog().getByLabel(/^I (have settled these doubts with other members|accept this loss)/)
     await ready.or(consent).waitFor()
     if (await ready.count()) return
     await k.space(consent)

@@ -23,9 +23,10 @@ async function saveForClients(n: api.Network, trustFile: string) {
 export function useTrustFileDownload({ n, trust }: PageProps) {
   const own = ownTrustFile(trust.pin)
   const saving = useMutation({ mutationFn: (file: string) => saveForClients(n, file) })
+  const why = !own && n.refused?.govern ? 'With your role, import a member’s file under Trust first.' : undefined
   return {
     button: (
-      <Button disabled={!own || saving.isPending} onPress={() => saving.mutate(own!.file)}>
+      <Button why={why} disabled={!own || saving.isPending} onPress={() => saving.mutate(own!.file)}>
         Download trust.json
       </Button>
     ),

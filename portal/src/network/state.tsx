@@ -70,7 +70,7 @@ const words: Record<string, (c: Condition) => [text: string, to: string, action:
   WaitingForMembers: c => [
     'Waiting for members',
     ...((c.reason === 'RecoveryShares'
-      ? ['recovery?share', 'Approve']
+      ? ['recovery?share', 'Submit your share']
       : c.reason?.startsWith('Recovery')
         ? ['recovery', 'Recovery']
         : c.reason !== 'MembersToActivate'
@@ -102,6 +102,11 @@ const words: Record<string, (c: Condition) => [text: string, to: string, action:
   StoreFull: () => ['The network is full', 'metrics', 'Metrics'],
   MemoryLow: () => ['Memory is running out', 'metrics', 'Metrics'],
   DiskLow: () => ['Disk space is running out', 'metrics', 'Metrics'],
+  AddressOutdated: c => [
+    c.reason === 'Moving' ? 'The network moves to a new address' : 'The network cannot move to its new address',
+    'nodes',
+    'Nodes',
+  ],
   LogsExported: () => ['Logs are not exported', 'logs', 'Logs'],
 }
 

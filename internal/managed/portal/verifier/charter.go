@@ -55,6 +55,6 @@ func checkCharter(r *round, in charter.Input) (*activationCheck, error) {
 	if out.Error != "" {
 		return nil, errors.New(out.Error)
 	}
-	answer := state.Record("the network's overview has the answer for its whole history").Answer(readers.FromServer)
+	answer := state.Record("the page Trust has the answer for its whole history").Answer(readers.FromServer)
 	return &activationCheck{out.Result, answer}, nil
 }

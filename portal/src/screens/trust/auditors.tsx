@@ -55,7 +55,7 @@ export function ForAuditors({ n, pin, up }: { n: api.Network; pin: Pin; up: bool
   const missing = q.isLoading ? '…' : 'not known'
   const own = ownTrustFile(pin)
   const unsigned = pin.approved && pin.trustFile?.key !== pin.key
-  const source = pin.how === 'by you' && !unsigned ? 'verified' : 'reported'
+  const source = ['by you', 'check code'].includes(pin.how) && !unsigned ? 'verified' : 'reported'
   const saveSuccessions = () => download('successions.json', unbase64(own!.successions!), 'application/json')
   return (
     <details className="panel more">

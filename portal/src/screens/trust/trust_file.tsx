@@ -3,7 +3,7 @@ import { useMutation } from '@tanstack/react-query'
 import { useState } from 'react'
 import { Link, useLocation, useSearch } from 'wouter'
 import { useTrustFileDownload } from '../../connect/trust_file'
-import type { Consortium, Pin, TrustFile } from '../../crypto/db'
+import { origins, type Consortium, type Pin, type TrustFile } from '../../crypto/db'
 import { askToUnlock } from '../../crypto/unlocked'
 import { useMembers } from '../../network/members'
 import type { PageProps } from '../../network/page'
@@ -85,12 +85,12 @@ function Origin({ pin }: { pin: Pin }) {
   const unsigned = pin.approved && pin.trustFile?.key !== pin.key
   return (
     <>
-      {pin.how === 'by you' && 'Compared by you'}
-      {pin.how === 'made here' && 'Created in this browser'}
-      {pin.how === 'first seen' && (
+      {pin.how === 'first seen' ? (
         <>
           Not compared yet. This page holds only if it is the right one: <Link href="/keys">Compare</Link>
         </>
+      ) : (
+        origins[pin.how].replace(/^./, first => first.toUpperCase())
       )}
       {(pin.succeeded || pin.approved) && (
         <div className="muted">
