@@ -3,7 +3,10 @@
 package verifiers
 
 import (
+	"archive/tar"
+	"bytes"
 	"fmt"
+	"os"
 	"path/filepath"
 	"regexp"
 	"slices"
@@ -16,6 +19,7 @@ func ledgerRows() []row {
 		{name: "ledger verify", kind: ledgerKind, run: ledgerVerify, options: map[string]string{"--contains": "4.9999", "--checkpoint": ""}},
 		{name: "ledger verify --governance", kind: ledgerKind, run: ledgerGovernance, costly: true},
 		{name: "ledger verify --checkpoint", kind: ledgerKind, run: ledgerCheckpoint},
+		{name: "ledger verify, of an archive", kind: ledgerKind, run: ledgerArchive, costly: true},
 		{name: "ledger export", kind: ledgerKind, run: ledgerExport},
 		{name: "ledger show", kind: ledgerKind, run: ledgerShow},
 		{name: "ledger download", kind: ledgerKind, run: ledgerDownload},
@@ -52,6 +56,27 @@ func ledgerVerify(c *cell) {
 	if !regexp.MustCompile(c.gap).MatchString(c.output) {
 		c.fault("it does not name the gap %s", c.gap)
 	}
+}
+
+// tarOf returns an archive with all that is in a directory.
+func tarOf(dir string) []byte {
+	var out bytes.Buffer
+	w := tar.NewWriter(&out)
+	check(w.AddFS(os.DirFS(dir)))
+	check(w.Close())
+	return out.Bytes()
+}
+
+// ledgerTar returns the input's ledger as a backup's archive has it.
+func (c *cell) ledgerTar() []byte {
+	c.signed = c.owner.ledger.signedIn(parseLedger(c.files))
+	c.files.writeTo(c.dir, "packed", "backup", "ledger")
+	return tarOf(filepath.Join(c.dir, "packed"))
+}
+
+func ledgerArchive(c *cell) {
+	c.claimSummary(c.verify("ledger", "verify", c.file("backup.tar", c.ledgerTar())))
+	c.claimWhole()
 }
 
 func ledgerGovernance(c *cell) {

@@ -18,6 +18,7 @@ func portalRows() []row {
 		{name: "verify.html COSE receipt", kind: coseReceiptKind, run: pageReceipt, costly: true},
 		{name: "verify.html entry", kind: savedEntryKind, run: pageReceipt, costly: true},
 		{name: "verify.html ledger", kind: ledgerKind, run: pageLedger, costly: true, options: map[string]string{"Expected transaction": "4.9999"}},
+		{name: "verify.html archive", kind: ledgerKind, run: pageArchive, costly: true},
 		{name: "verify.html audit record", kind: recordKind, run: pageRecord, costly: true, audit: true},
 	}
 }
@@ -102,6 +103,11 @@ func pageReceipt(c *cell) {
 	c.claimAll("transaction", transactionPattern, text)
 	c.claimAll("contents", `(?s)Transaction (\d+\.\d+).*\nCollection\s+(\S+).*?(pay [^\n]*)`, text)
 	c.claimAll("root", `\b([0-9a-f]{64}), over \d+ sibling`, text)
+}
+
+func pageArchive(c *cell) {
+	text, _ := c.fillIn("A ledger", "Verify", map[string]string{"Service certificate": c.key.text}, files{"backup.tar": c.ledgerTar()})
+	c.claimLedgerResult(text)
 }
 
 func pageLedger(c *cell) {

@@ -18,6 +18,7 @@ func serverRows() []row {
 	return []row{
 		{name: "backup verify", kind: backupKind, run: backupVerify},
 		{name: "backup verify --to", kind: backupKind, run: backupFetch},
+		{name: "backup verify, of an archive", kind: backupKind, run: backupArchive, costly: true},
 		{name: backupByServer, kind: backupKind, run: backupVerifyByServer, keyless: serversKeys},
 		{name: "backup test", kind: backupKind, run: backupTest, keyless: serversKeys},
 		{name: "backup restore", kind: backupKind, run: backupRestore, keyless: serversKeys},
@@ -56,6 +57,13 @@ func (c *cell) claimBackup(value any) {
 
 func backupVerify(c *cell) {
 	_, value := c.verify("backup", "verify", "file://"+c.dir, c.putBackup(c.dir))
+	c.claimBackup(value)
+}
+
+func backupArchive(c *cell) {
+	store := filepath.Join(c.dir, "store")
+	c.putBackup(store)
+	_, value := c.verify("backup", "verify", c.file("backup.tar", tarOf(store)))
 	c.claimBackup(value)
 }
 

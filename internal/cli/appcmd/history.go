@@ -33,7 +33,7 @@ type history struct {
 
 // deployments reads the deployments from a service's ledger files, up to the last signature of the trusted
 // service, and the later ones from a node. It fails unless they include the current application.
-func deployments(ctx context.Context, env *command.Env, n *command.Conn, dirs []string) ([]*deployment, error) {
+func deployments(ctx context.Context, env *command.Env, n *command.Conn, paths []string) ([]*deployment, error) {
 	if !n.Given() {
 		return nil, client.ErrNoServiceCertificate
 	}
@@ -41,6 +41,11 @@ func deployments(ctx context.Context, env *command.Env, n *command.Conn, dirs []
 	if err != nil {
 		return nil, err
 	}
+	dirs, removeUnpacked, err := command.OpenLedger(ctx, env, paths)
+	if err != nil {
+		return nil, err
+	}
+	defer removeUnpacked()
 	h := &history{endpoints: map[string]string{}, modules: map[string]string{}}
 	result, err := checker(ctx, ledgercheck.Options{Visit: h.addEntry}, dirs...)
 	if err != nil {

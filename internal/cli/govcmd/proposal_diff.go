@@ -177,11 +177,16 @@ func proposalAndState(env *command.Env, n *command.Conn, cmd *cobra.Command, arg
 }
 
 // ledgerState reads the tables from ledger files, which must be those of the trusted service if one is named.
-func ledgerState(ctx context.Context, n *command.Conn, dirs []string) (*propdiff.State, error) {
+func ledgerState(ctx context.Context, n *command.Conn, paths []string) (*propdiff.State, error) {
 	checker, err := n.LedgerChecker(ctx)
 	if err != nil {
 		return nil, err
 	}
+	dirs, done, err := command.OpenLedger(ctx, n.Env(), paths)
+	if err != nil {
+		return nil, err
+	}
+	defer done()
 	state, err := propdiff.FromLedger(ctx, checker, dirs...)
 	return state, command.LedgerError(err)
 }

@@ -52,7 +52,12 @@ Nodes write COSE receipts themselves while signatures are COSE-only.`,
 		if err != nil {
 			return err
 		}
-		v := &conversion{path: a[0], name: name, dirs: a[1:]}
+		dirs, done, err := command.OpenLedger(cmd.Context(), env, a[1:])
+		if err != nil {
+			return err
+		}
+		defer done()
+		v := &conversion{path: a[0], name: name, dirs: dirs}
 		err = v.verify(keys)
 		if err != nil {
 			return err

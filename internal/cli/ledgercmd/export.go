@@ -32,7 +32,7 @@ The entries are first verified with --service-cert, whose fingerprint is then in
 "trusted". Without it, the files are only checked for consistency. Entries after
 the last signature have "signed": false, and that signature itself has null.
 Exit code 3: the files were damaged or changed, or are of another service.
-If only SYNOD_SERVICE_CERT names another service, a warning says so instead.`,
+If only SYNOD_SERVICE_CERT names another service, a warning says so instead.` + formsHelp,
 		Example: "  synod ledger export workspace/0.ledger --table public:records --out records.jsonl",
 		Args:    command.Args(cobra.MinimumNArgs(1)),
 	}
@@ -41,11 +41,16 @@ If only SYNOD_SERVICE_CERT names another service, a warning says so instead.`,
 	named := c.Flags().StringArray("table", nil, "only writes to this table; may be repeated")
 	out := c.Flags().String("out", "", "write to this file instead of standard output")
 	trust := ledgerTrustFlags(env, c)
-	c.RunE = func(cmd *cobra.Command, dirs []string) error {
+	c.RunE = func(cmd *cobra.Command, paths []string) error {
 		checker, err := entryChecker(env, cmd, trust)
 		if err != nil {
 			return err
 		}
+		dirs, done, err := command.OpenLedger(cmd.Context(), env, paths)
+		if err != nil {
+			return err
+		}
+		defer done()
 		e := exporter{env: env, checker: checker, part: ledgercheck.Part{First: synod.SeqNo(*from), Last: synod.SeqNo(*to)}}
 		for _, name := range *named {
 			e.tables = append(e.tables, report.Printable([]byte(name)))

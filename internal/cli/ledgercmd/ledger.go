@@ -16,6 +16,11 @@ import (
 	"synod/internal/verify/ledgercheck"
 )
 
+const formsHelp = `
+
+DIR may also be a backup's directory, its .tar or .tar.gz, or a ledger file. An
+archive is unpacked into the directory for temporary files.`
+
 // NewLedger makes the command synod ledger.
 func NewLedger(env *command.Env) *cobra.Command {
 	return command.NewGroup("ledger", "Inspect and verify ledger files",
@@ -27,12 +32,17 @@ func newLedgerLs(env *command.Env) *cobra.Command {
 	c := &cobra.Command{
 		Use:     "ls DIR...",
 		Short:   "List the files of a ledger",
-		Long:    "Lists ledger files with the range of entries in their names. Verifies nothing.",
+		Long:    "Lists ledger files with the range of entries in their names. Verifies nothing." + formsHelp,
 		Example: "  synod ledger ls workspace/0.ledger",
 		Args:    command.Args(cobra.MinimumNArgs(1)),
 	}
 	p := command.NewPrinter(env, c)
-	c.RunE = func(_ *cobra.Command, dirs []string) error {
+	c.RunE = func(cmd *cobra.Command, paths []string) error {
+		dirs, done, err := command.OpenLedger(cmd.Context(), env, paths)
+		if err != nil {
+			return err
+		}
+		defer done()
 		chunks, skipped, err := ledger.List(dirs...)
 		if err != nil {
 			return err
@@ -74,7 +84,7 @@ func newLedgerShow(env *command.Env) *cobra.Command {
 their part is shown. The entry is verified with --service-cert. Without it, its
 file is only checked for consistency. An entry after the last signature is
 marked as unsigned. Exit code 3: the files were damaged or changed, or are of
-another service.`,
+another service.` + formsHelp,
 		Example: "  synod ledger show workspace/0.ledger 2.17\n  synod ledger show workspace/0.ledger 17 -o json",
 		Args:    command.Args(cobra.ExactArgs(2)),
 	}
@@ -90,8 +100,13 @@ another service.`,
 		if err != nil {
 			return err
 		}
+		dirs, done, err := command.OpenLedger(cmd.Context(), env, a[:1])
+		if err != nil {
+			return err
+		}
+		defer done()
 		var found *checkedEntry
-		r, refusal := readEntries(cmd.Context(), checker, ledgercheck.Part{First: seqno, Last: seqno}, a[:1], func(e *checkedEntry) error {
+		r, refusal := readEntries(cmd.Context(), checker, ledgercheck.Part{First: seqno, Last: seqno}, dirs, func(e *checkedEntry) error {
 			found = e
 			return nil
 		})

@@ -53,7 +53,7 @@ also says who can read the private data. See docs/govern/audit.md.
 
 --checkpoint saves the result in a file. The next run reads only the newer ledger
 files, and fails unless they extend that result. Keep the file where the ledger's
-host cannot change it.`,
+host cannot change it.` + formsHelp,
 		Example: "  synod ledger verify workspace/0.ledger --service-cert service_cert.pem\n  synod ledger verify workspace/0.ledger --governance -o json\n" +
 			"  synod ledger verify workspace/0.ledger --checkpoint verified.json",
 		Args: command.Args(cobra.MinimumNArgs(1)),
@@ -63,7 +63,7 @@ host cannot change it.`,
 	contains := c.Flags().String("contains", "", "transaction that the ledger must reach, <view>.<seqno>, for instance that of a receipt")
 	governance := c.Flags().Bool("governance", false, "also replay the history of governance")
 	checkpoint := c.Flags().String("checkpoint", "", "file with the result of an earlier run, to continue from; it is created or updated")
-	c.RunE = func(cmd *cobra.Command, dirs []string) error {
+	c.RunE = func(cmd *cobra.Command, paths []string) error {
 		if *governance && *checkpoint != "" {
 			return command.Usagef(cmd, "--governance replays the whole ledger, so it takes no --checkpoint")
 		}
@@ -78,6 +78,11 @@ host cannot change it.`,
 		if err != nil {
 			return err
 		}
+		dirs, done, err := command.OpenLedger(cmd.Context(), env, paths)
+		if err != nil {
+			return err
+		}
+		defer done()
 		result, history, err := verifyLedger(cmd.Context(), containing(checker, least), *governance, *checkpoint, dirs)
 		if result == nil && errors.As(err, new(*ledgercheck.Mismatch)) {
 			return command.LedgerError(err)

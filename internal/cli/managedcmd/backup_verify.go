@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"net/http"
 	"net/url"
+	"os"
 	"slices"
 
 	"github.com/spf13/cobra"
@@ -19,14 +20,16 @@ import (
 	"synod/internal/managed/model"
 	"synod/internal/member/pemfile"
 	"synod/internal/verify/ledgercheck"
+	"synod/internal/verify/unpack"
 )
 
 func newBackupVerify(env *command.Env) *cobra.Command {
 	c := &cobra.Command{
-		Use:   "verify NETWORK|ADDRESS BACKUP",
+		Use:   "verify FILE | NETWORK|ADDRESS BACKUP",
 		Short: "Verify every file and signature of a backup",
 		Long: `Fetches a backup from a store, and checks every file against the manifest, every
 entry, root and signature of its ledger, and the receipt of its snapshot.
+FILE is a downloaded backup: its .tar or .tar.gz, or the unpacked directory.
 
 The key in --service-cert must have signed the ledger. The server also uses its
 record of the network's keys. Without either, the command only shows that the
@@ -36,11 +39,12 @@ the certificate, and also accepts the keys whose succession members have signed.
 Exit code 3: the backup is damaged, or is another service's. --to keeps the
 files: a node can recover from them, and CCF's tools can read them. After an
 interruption, it continues.` + whereHelp,
-		Example: "  synod backup verify bank bank-20260501-120000\n  synod backup verify file:///srv/backups bank-20260501-120000 --service-cert service_cert.pem",
-		Args:    command.Args(cobra.ExactArgs(2)),
+		Example: "  synod backup verify bank bank-20260501-120000\n  synod backup verify bank-20260501-120000.tar --policy trust.json\n" +
+			"  synod backup verify file:///srv/backups bank-20260501-120000 --service-cert service_cert.pem",
+		Args: command.Args(cobra.RangeArgs(1, 2)),
 	}
 	p := command.NewPrinter(env, c)
-	to := c.Flags().String("to", "", "new directory for the files; needs a file: or s3: address")
+	to := c.Flags().String("to", "", "new directory for the files; needs FILE, or a file: or s3: address")
 	trust := command.NewOfflineTrust(env, c, backupCertHelp)
 	n := newControl(env, c)
 	asOf := addAsOf(c)
@@ -48,6 +52,17 @@ interruption, it continues.` + whereHelp,
 		keys, err := readBackupTrust(cmd, trust)
 		if err != nil {
 			return err
+		}
+		if len(argv) == 1 {
+			_, err = os.Stat(argv[0])
+			if err != nil || !asOf.IsZero() {
+				return command.Usagef(cmd, "pass a downloaded backup that exists, without --as-of, or else a network or address and the name of a backup")
+			}
+			found, err := verifyDownloaded(cmd.Context(), env, argv[0], *to, keys)
+			if err != nil {
+				return err
+			}
+			return keys.print(env, p, found)
 		}
 		argv[1], err = n.resolveBackup(cmd, argv[1], n.backupsAt(cmd.Context(), argv[0]))
 		if err != nil {
@@ -81,34 +96,64 @@ interruption, it continues.` + whereHelp,
 		if err != nil {
 			return err
 		}
-		printWarnings(env, found.Warnings)
-		return p.Line(found, "%s", keys.describe(model.BackupCheck{
-			Files: found.Files, SizeBytes: found.Bytes, Entries: found.Entries, SignedUpTo: found.Good.String(),
-			BackupSigner: model.BackupSigner{Trusted: found.Trusted},
-		}))
+		return keys.print(env, p, found)
 	}
 	return c
 }
 
-// verifyStored verifies a backup on this machine. It keeps the files in the directory to, unless that is "".
-func verifyStored(ctx context.Context, env *command.Env, st backup.Store, name, to string, keys backupKeys) (found *backup.Check, err error) {
-	o := backup.Options{Trusted: keys.list, TrustFile: keys.file, WithoutKey: keys.source == ""}
-	if to != "" {
-		found, err = backup.Fetch(ctx, st, name, to, o)
-	} else {
-		found, err = backup.Verify(ctx, st, name, "", o)
+// verifyDownloaded is verifyStored for an archive or its directory. It writes nothing there.
+func verifyDownloaded(ctx context.Context, env *command.Env, path, to string, keys backupKeys) (*backup.Check, error) {
+	scratch := &unpack.Scratch{}
+	defer command.RemoveUnpacked(env, scratch)
+	dir, err := scratch.Top(ctx, path)
+	if err != nil {
+		return nil, command.ArchiveError(err)
 	}
+	st, name, err := backup.OpenUnpacked(ctx, dir)
+	if errors.Is(err, backup.ErrNoBackup) {
+		return nil, hint.Add(fmt.Errorf("%s: %w", path, err), "for ledger files, use synod ledger verify. For a backup in a store, add its name")
+	}
+	if err != nil {
+		return nil, keys.explain(err)
+	}
+	found, err := keys.verify(ctx, st, name, to)
+	return found, keys.explain(err)
+}
+
+// verifyStored verifies a backup on this machine. It keeps the files in the directory to, unless that is "".
+func verifyStored(ctx context.Context, env *command.Env, st backup.Store, name, to string, keys backupKeys) (*backup.Check, error) {
+	found, err := keys.verify(ctx, st, name, to)
 	if unrecorded := backup.RecordCheck(ctx, st, name, err, backup.BadFile, backup.BadLedger); unrecorded != nil {
 		command.Warn(env, "%v", unrecorded)
 	}
-	err = backup.SuggestVersion(ctx, st, name, err)
+	return found, keys.explain(backup.SuggestVersion(ctx, st, name, err))
+}
+
+func (k backupKeys) verify(ctx context.Context, st backup.Store, name, to string) (*backup.Check, error) {
+	o := backup.Options{Trusted: k.list, TrustFile: k.file, WithoutKey: k.source == ""}
+	if to != "" {
+		return backup.Fetch(ctx, st, name, to, o)
+	}
+	return backup.Verify(ctx, st, name, "", o)
+}
+
+// explain gives the error of a verification its exit code and its hint.
+func (k backupKeys) explain(err error) error {
 	switch {
 	case errors.Is(err, backup.ErrUnexpected):
-		return nil, keys.refusal(err)
+		return k.refusal(err)
 	case errors.Is(err, backup.ErrDamaged):
-		return nil, hint.Add(command.Unverified(err), "keep the remaining files, and restore from another backup")
+		return hint.Add(command.Unverified(err), "keep the remaining files, and restore from another backup")
 	}
-	return found, err
+	return err
+}
+
+func (k backupKeys) print(env *command.Env, p *command.Printer, found *backup.Check) error {
+	printWarnings(env, found.Warnings)
+	return p.Line(found, "%s", k.describe(model.BackupCheck{
+		Files: found.Files, SizeBytes: found.Bytes, Entries: found.Entries, SignedUpTo: found.Good.String(),
+		BackupSigner: model.BackupSigner{Trusted: found.Trusted},
+	}))
 }
 
 func printWarnings(env *command.Env, warnings []string) {

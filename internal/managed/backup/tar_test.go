@@ -5,7 +5,11 @@ import (
 	"bytes"
 	"errors"
 	"io"
+	"os"
+	"path/filepath"
 	"testing"
+
+	"synod/internal/lab/testkit"
 )
 
 func TestTarArchiveUnpacksToAValidBackup(t *testing.T) {
@@ -24,6 +28,25 @@ func TestTarArchiveUnpacksToAValidBackup(t *testing.T) {
 	store(t, st, "b/"+m.Files[0].Path, []byte("changed"))
 	if err := WriteTar(t.Context(), st, m, io.Discard); !errors.Is(err, ErrDamaged) {
 		t.Errorf("a changed file: %v", err)
+	}
+}
+
+func TestUnpackedBackupHasOnlyWhatItsManifestLists(t *testing.T) {
+	root := t.TempDir()
+	st := testkit.Must(OpenDir(root))
+	testkit.Must(Append(t.Context(), st, "b", source(t, committedNames(t)...), about))
+	dir := filepath.Join(root, "renamed")
+	testkit.NoError(t, os.Rename(filepath.Join(root, "b"), dir))
+	opened, name, err := OpenUnpacked(t.Context(), dir)
+	testkit.NoError(t, err)
+	testkit.Must(Verify(t.Context(), opened, name, t.TempDir(), anyLedger))
+	for _, extra := range []string{"renamed/ledger/ledger_9999", "renamed/snapshots/snapshot_9998_9999.committed"} {
+		store(t, st, extra, []byte("planted"))
+		_, _, err = OpenUnpacked(t.Context(), dir)
+		if !errors.Is(err, ErrDamaged) {
+			t.Errorf("%s: got %v, want damage", extra, err)
+		}
+		testkit.NoError(t, st.Delete(t.Context(), extra))
 	}
 }
 

@@ -3,6 +3,7 @@ import { verifyGovernance, verifyLedger as cliLine } from '../../commands'
 import { useDerived } from '../../ui/derived'
 import { Button, Cli, Drop, Field, Notice, Panel, ProblemView, Title, bytes, count } from '../../ui/ui'
 import { Entries, EntryDetails, TransactionDialog } from '../../ui/ledger'
+import { ledgerFilesOf } from '../../verify/archive'
 import { useTrustFiles } from '../../verify/trust_files'
 import { VerdictBox, optional, useVerification } from '../../verify/verdict'
 import { Verifier, type LedgerResponse, type Progress, type Row } from '../../verify/verifier'
@@ -15,7 +16,7 @@ export function VerifyLedger({ links }: { links?: React.ReactNode }) {
   const [contains, setContains] = useState('')
   const [progress, setProgress] = useState<Progress>()
   const chosen = useTrustFiles()
-  const run = useRef<Verifier>(undefined)
+  const run = useRef<AbortController>(undefined)
   const total = files.reduce((n, f) => n + f.blob.size, 0)
 
   const verify = async (): Promise<Checked> => {
@@ -26,21 +27,25 @@ export function VerifyLedger({ links }: { links?: React.ReactNode }) {
       rows: true,
       ...(await chosen.read()),
     }
-    run.current?.end()
-    const verifier = new Verifier()
-    run.current = verifier
+    run.current?.abort()
+    run.current = new AbortController()
+    const { signal } = run.current
     setProgress(undefined)
-    return { verifier, ...(await verifier.ledger(files, options, setProgress)) }
+    const found = await ledgerFilesOf(files, signal)
+    const verifier = new Verifier()
+    signal.addEventListener('abort', () => verifier.end())
+    return { verifier, ...(await verifier.ledger(found, options, setProgress)) }
   }
   const inputs = [files, cert, contains, chosen.files]
   const { start, busy, problem, value: checked } = useVerification(verify, inputs, chosen.clear)
-  useEffect(() => () => run.current?.end(), inputs)
+  useEffect(() => () => run.current?.abort(), inputs)
 
   return (
     <>
       <Title>Verify a ledger</Title>
       <p className="prose">
-        Choose the directory of a ledger or of a backup. This page reads the files and does not send them. {links}
+        Choose a backup’s .tar, or the directory of a ledger or of a backup. This page checks the ledger in it, and
+        sends nothing. {links}
       </p>
       <Panel title="Files">
         <div className="cols">
@@ -78,7 +83,7 @@ export function VerifyLedger({ links }: { links?: React.ReactNode }) {
           <Button kind="primary" onPress={start} disabled={!files.length || busy}>
             Verify
           </Button>
-          {busy && <Button onPress={() => run.current?.end()}>Stop</Button>}
+          {busy && <Button onPress={() => run.current?.abort()}>Stop</Button>}
         </div>
         {busy && progress && (
           <div aria-live="polite">

@@ -48,6 +48,8 @@ export async function readReceiptFile(f: Blob): Promise<string> {
   if (f.size > FILE_MAX) throw new Error(`Too large for a receipt: the limit is 32 MB. ${EXPORT_ADVICE}`)
   const b = new Uint8Array(await f.arrayBuffer())
   if (b[0] === 0x1f && b[1] === 0x8b) throw new Error(`This is a compressed file, not a receipt. ${EXPORT_ADVICE}`)
+  if (String.fromCharCode(...b.subarray(257, 263)) === 'ustar\0')
+    throw new Error('This is an archive, not a receipt. Verify a backup as a ledger.')
   if (b[0]! >= 0x80 && b[0]! < 0xe0) return base64(b) // a COSE message begins so, and no text does
   const text = decodeText(b)
   refuseExport(text)
