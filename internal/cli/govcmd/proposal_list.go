@@ -27,6 +27,7 @@ type listedProposal struct {
 	ProposerName string        `json:"proposerName,omitempty"`
 	CreatedAt    time.Time     `json:"createdAt,omitzero"`
 	Tally        *tally.Tally  `json:"tally,omitempty"`
+	Removed      bool          `json:"removed,omitempty"` // only the service's history has it
 }
 
 func newProposalList(env *command.Env) *cobra.Command {
@@ -36,9 +37,9 @@ func newProposalList(env *command.Env) *cobra.Command {
 		Long: `Lists proposals, newest first. CHANGE follows from a proposal's actions, and TITLE
 is what its proposer wrote. CREATED is the time that the proposer signed, in UTC.
 
-A service keeps all open proposals, but removes the closed ones whenever it
-decides another. They remain in the ledger, from which the portal and
-synod ledger verify --governance list them.`,
+A service removes closed proposals whenever it decides another. These are read
+from its history, except those that have passed without a vote. If the history
+is too long for a few seconds, a note says so.`,
 		Example: "  synod proposal list\n  synod proposal list --state open --service-cert service_cert.pem",
 		Args:    command.Args(cobra.NoArgs),
 	}
@@ -52,15 +53,17 @@ synod ledger verify --governance list them.`,
 		if err != nil {
 			return err
 		}
+		if wanted != "open" {
+			list, err = addEnded(ctx, cl, list, wanted)
+		}
+		if err != nil {
+			c.PrintErrf("note: closed proposals may be missing, because %s\nhint: %s\n", err, inTheLedger)
+		}
 		if !p.WantsJSON() { // JSON keeps the service's order
 			slices.SortStableFunc(list, func(a, b listedProposal) int { return b.CreatedAt.Compare(a.CreatedAt) })
 		}
 		header := []string{"proposal", "state", "ballots", "proposer", "created", "change", "title", "votes"}
-		err = command.PrintList(p, list, header, func(prop listedProposal) []string { return prop.row(env.Interactive()) })
-		if env.OnTerminal() && !p.WantsJSON() && wanted != "open" {
-			c.PrintErrln("note: earlier closed proposals are only in the ledger: see the portal, or synod ledger verify --governance")
-		}
-		return err
+		return command.PrintList(p, list, header, func(prop listedProposal) []string { return prop.row(env.Interactive()) })
 	})
 }
 
@@ -79,7 +82,7 @@ func listProposals(ctx context.Context, cl *client.Client, state string) ([]list
 	created := creationTimes(ctx, cl)
 	var list []listedProposal
 	for _, prop := range all {
-		if state != "all" && !strings.EqualFold(state, string(prop.State)) {
+		if !inState(prop, state) {
 			continue
 		}
 		listed := listedProposal{Proposal: prop, ProposerName: names[string(prop.Proposer)], CreatedAt: created[prop.ID]}

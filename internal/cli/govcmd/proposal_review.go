@@ -29,21 +29,19 @@ func newProposalShow(env *command.Env) *cobra.Command {
 	c := &cobra.Command{
 		Use:     "show PROPOSAL",
 		Short:   "Show a proposal: its state, reason, votes and actions",
-		Long:    "Names who has voted for it, who against, and whose vote is missing. Shortens long\ntexts and lists, such as the modules of an application, unless --full is given.",
+		Long:    "Names who has voted for it, who against, and whose vote is missing. Shortens long\ntexts and lists, such as the modules of an application, unless --full is given.\nA proposal that the service has removed is read from its history.",
 		Example: "  synod proposal show 5f3c… -o json",
 		Args:    command.Args(cobra.ExactArgs(1)),
 	}
 	full := c.Flags().Bool("full", false, "do not shorten long texts and lists")
 	return command.NewQuery(env, c, func(ctx context.Context, cl *client.Client, p *command.Printer, a []string) error {
-		id, err := command.ResolveProposal(ctx, c, cl, a[0])
+		r, err := findReview(ctx, env, c, cl, a[0])
 		if err != nil {
 			return err
 		}
-		r, err := readReview(ctx, env, cl, id)
-		if err != nil {
-			return err
+		if !r.Removed {
+			propose.Saw(env, r.ID, r.body)
 		}
-		propose.Saw(env, id, r.body)
 		if p.WantsJSON() {
 			return p.JSON(r)
 		}
@@ -65,7 +63,10 @@ type review struct {
 	Upgrade *tally.Upgrade `json:"upgrade,omitempty"`
 	// Warnings say which hosts of seats could read all data.
 	Warnings []string `json:"warnings,omitempty"`
+	// Removed says that only the service's history has the proposal. Its notes are not read then.
+	Removed bool `json:"removed,omitempty"`
 
+	env   *command.Env
 	read  tally.Reader
 	body  []byte
 	names map[string]string
@@ -85,7 +86,7 @@ func readReview(ctx context.Context, env *command.Env, cl *client.Client, id str
 	if err != nil {
 		return nil, err
 	}
-	r := &review{Result: propose.ResultOf(prop), Actions: actionsOf(body), Upgrade: electorate.UpgradeIn(body), read: read, body: body, names: namesIn(electorate)}
+	r := &review{Result: propose.ResultOf(prop), Actions: actionsOf(body), Upgrade: electorate.UpgradeIn(body), env: env, read: read, body: body, names: namesIn(electorate)}
 	r.Title = propdiff.DescribedIn(electorate.Constitution).TitleAt(ctx, read, body, r.names)
 	r.Warnings = propdiff.HostWarningsAt(ctx, read, body)
 	r.ProposerName = r.names[string(prop.Proposer)]
@@ -110,20 +111,22 @@ func readReview(ctx context.Context, env *command.Env, cl *client.Client, id str
 
 // print writes the sections that synod proposal show and the preview of a vote share.
 func (r *review) print(ctx context.Context, w io.Writer, full bool) error {
-	_, _ = fmt.Fprintln(w, stateLine(r.Proposal))
+	_, _ = fmt.Fprintln(w, r.env.Brief(stateLine(r.Proposal)))
 	printField(w, "title", r.Title)
-	printField(w, "proposer", string(r.Proposer)+" "+r.ProposerName)
+	printField(w, "proposer", r.env.Brief(string(r.Proposer))+" "+r.ProposerName)
 	r.printVotes(w)
 	if !r.Reason.IsZero() {
 		_, _ = fmt.Fprintf(w, "reason   in the proposer's words\n%s", reason.Quote("  ", r.Reason.String()))
 	}
-	_, _ = fmt.Fprint(w, quotedComments(r.Comments, nil, r.names), notecmd.CommentLines(r.Notes))
+	_, _ = fmt.Fprint(w, quotedComments(r.env, r.Comments, nil, r.names), notecmd.CommentLines(r.Notes))
 	// The actions and what follows from them come last, so that no member's long text scrolls them out of sight.
 	err := r.printActions(w, full)
 	if err != nil {
 		return err
 	}
-	_, _ = fmt.Fprint(w, notecmd.SourceLines(r.Notes, r.body), r.Elsewhere.Lines())
+	if !r.Removed {
+		_, _ = fmt.Fprint(w, notecmd.SourceLines(r.Notes, r.body), r.Elsewhere.Lines())
+	}
 	if r.State == client.ProposalOpen {
 		r.printUpgrade(w)
 		propose.ShowMargins(ctx, w, r.read, r.body)
@@ -157,7 +160,11 @@ func (r *review) printVotes(w io.Writer) {
 
 func (r *review) printActions(w io.Writer, full bool) error {
 	var actions []any
-	in := json.NewDecoder(bytes.NewReader(r.Actions))
+	shown := r.Actions
+	if !full {
+		shown = withoutPEM(shown)
+	}
+	in := json.NewDecoder(bytes.NewReader(shown))
 	in.UseNumber() // a float would round a large number, or fail at it
 	err := in.Decode(&actions)
 	if err != nil {
@@ -196,11 +203,11 @@ func setsConstitution(body []byte) bool {
 }
 
 // quotedComments returns the lines for the comments of ballots, except the known ones.
-func quotedComments(comments, known map[synod.MemberID]string, names map[string]string) string {
+func quotedComments(env *command.Env, comments, known map[synod.MemberID]string, names map[string]string) string {
 	var out strings.Builder
 	for _, member := range slices.Sorted(maps.Keys(comments)) {
 		if known[member] == "" {
-			printField(&out, "comment", string(member)+" "+names[string(member)])
+			printField(&out, "comment", env.Brief(string(member))+" "+names[string(member)])
 			out.WriteString(reason.Quote("  ", comments[member]))
 		}
 	}

@@ -17,6 +17,7 @@ import (
 	"synod/internal/base/reason"
 	"synod/internal/cli/command"
 	"synod/internal/consortium/tally"
+	"synod/internal/member/ask"
 	"synod/internal/store/tables"
 )
 
@@ -53,7 +54,7 @@ does not respond. Votes by name, reasons and comments follow below their line.`,
 			}
 		}
 		w := &proposalWatch{
-			printer: p, client: cl, only: unique(ids), seen: map[string]*proposalEvent{},
+			env: env, printer: p, client: cl, only: unique(ids), seen: map[string]*proposalEvent{},
 			warn: func(text string) { fmt.Fprintf(env.Stderr, "warning: %s\n", text) },
 		}
 		err = w.run(ctx, *every)
@@ -77,6 +78,7 @@ func unique(ids []string) []string {
 
 // proposalWatch reports the proposals in only, or of all.
 type proposalWatch struct {
+	env     *command.Env
 	printer *command.Printer
 	client  *client.Client
 	only    []string
@@ -86,7 +88,7 @@ type proposalWatch struct {
 }
 
 // proposalEvent is a line of output. Gone says that the service does not list
-// the proposal any more, so that nobody can say how it ended.
+// the proposal any more, and that the node's history does not tell how it ended.
 type proposalEvent struct {
 	*client.Proposal
 	Actions  []string                  `json:"actions"`
@@ -138,13 +140,24 @@ func (w *proposalWatch) poll(ctx context.Context) error {
 	}
 	for _, id := range slices.Sorted(maps.Keys(w.seen)) {
 		if e := w.seen[id]; !e.ended() && !listed[id] {
-			e.Gone = true
-			if err := w.print(e, fmt.Sprintf("proposal %s was decided, and is no longer listed because a later one was decided too", id)); err != nil {
+			if err := w.noteRemoved(ctx, e); err != nil {
 				return err
 			}
 		}
 	}
 	return nil
+}
+
+// noteRemoved prints how a proposal has ended that the service no longer lists.
+func (w *proposalWatch) noteRemoved(ctx context.Context, e *proposalEvent) error {
+	ended, _ := endedProposal(ctx, w.client, ask.Limits{Time: searchTime}, e.ID) // the line says that it is not known
+	if ended == nil {
+		e.Gone = true
+		return w.print(e, fmt.Sprintf("proposal %s was decided, but the node does not tell how: %s", e.ID, inTheLedger))
+	}
+	comments := quotedComments(w.env, ended.Comments, e.Comments, ended.Names)
+	e.Proposal, e.Tally, e.Comments = &ended.Proposal, ended.Tally, ended.Comments
+	return w.print(e, stateLine(e.Proposal)+below(votesText(e.Proposal, e.Tally)+comments))
 }
 
 // proposals are those to report, as the service has them now. One that it
@@ -159,6 +172,9 @@ func (w *proposalWatch) proposals(ctx context.Context) ([]client.Proposal, error
 			continue
 		}
 		prop, err := w.client.Proposal(ctx, id)
+		if notFound(err) && w.seen[id] == nil {
+			w.recall(ctx, id)
+		}
 		if notFound(err) && w.seen[id] != nil {
 			continue
 		}
@@ -168,6 +184,24 @@ func (w *proposalWatch) proposals(ctx context.Context) ([]client.Proposal, error
 		list = append(list, *prop)
 	}
 	return list, nil
+}
+
+// recall treats a proposal that was removed before the watch began as one that was seen open, if the service has had it.
+func (w *proposalWatch) recall(ctx context.Context, id string) {
+	ended, _ := endedProposal(ctx, w.client, ask.Limits{Time: searchTime}, id) // the caller reports it as not found
+	if ended != nil {
+		open := &client.Proposal{ID: id, State: client.ProposalOpen}
+		w.seen[id] = &proposalEvent{Proposal: open, Actions: actionNames(ended.Body), Reason: reason.Of(ended.Body)}
+	}
+}
+
+func actionNames(body []byte) []string {
+	actions, _ := tables.ProposedActions(body) // without any, it was not validated by a constitution of ours
+	names := make([]string, len(actions))
+	for i, a := range actions {
+		names[i] = a.Name
+	}
+	return names
 }
 
 func notFound(err error) bool {
@@ -197,11 +231,7 @@ func (w *proposalWatch) note(ctx context.Context, prop *client.Proposal) error {
 	if err != nil && !notFound(err) {
 		return err
 	}
-	actions, _ := tables.ProposedActions(body) // without any, it was not validated by a constitution of ours
-	e.Actions = make([]string, len(actions))
-	for i, a := range actions {
-		e.Actions[i] = a.Name
-	}
+	e.Actions = actionNames(body)
 	e.Reason = reason.Of(body)
 	return w.print(e, text+": "+strings.Join(e.Actions, ", ")+below(reason.Quote("  ", e.Reason.String()))+w.details(ctx, e))
 }
@@ -223,7 +253,7 @@ func (w *proposalWatch) details(ctx context.Context, e *proposalEvent) string {
 		}
 		return ""
 	}
-	lines := votesText(e.Proposal, e.Tally) + quotedComments(comments, e.Comments, namesIn(electorate))
+	lines := votesText(e.Proposal, e.Tally) + quotedComments(w.env, comments, e.Comments, namesIn(electorate))
 	e.Comments = comments
 	return below(lines)
 }

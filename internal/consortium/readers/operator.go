@@ -87,7 +87,7 @@ func ruledOut(found []Reason, people *directory) []Reason {
 	if people.hasOperator {
 		all = append(all,
 			Reason{Way: ByShares, Text: "Its member has never had an encryption key or a recovery share."},
-			Reason{Way: ByApplication, Text: "Its member has always been hidden from applications. Nodes of 0.3.0 and earlier ignore this setting."})
+			Reason{Way: ByApplication, Text: "Its member has always been hidden from applications."})
 	} else {
 		all = append(all, Reason{Way: ByShares, Text: "No member is marked as an operator. If a member runs the nodes, see its shares above."})
 	}

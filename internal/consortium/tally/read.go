@@ -78,10 +78,27 @@ func (e *Electorate) Read(ctx context.Context, read Reader, proposalID string) (
 	if err != nil {
 		return nil, err
 	}
-	if info.State == tables.ProposalAccepted {
+	switch info.State {
+	case tables.ProposalOpen:
+		return e.Count(info, body), nil
+	case tables.ProposalAccepted:
 		return e.before(info, body).Count(info, body), nil
 	}
-	return e.Count(info, body), nil
+	return e.withVoters(info).Count(info, body), nil
+}
+
+// withVoters adds those who have voted on a closed proposal, and have left since or have another key. Their no stays a no.
+func (e *Electorate) withVoters(info tables.ProposalInfo) *Electorate {
+	earlier := *e
+	earlier.Members = slices.Clone(e.Members)
+	for id := range info.Ballots {
+		_, counted := info.FinalVotes[id]
+		isMember := slices.ContainsFunc(e.Members, func(m Member) bool { return m.ID == id })
+		if !isMember && (counted || info.FinalVotes == nil) {
+			earlier.Members = append(earlier.Members, Member{ID: id, Name: e.KnownNames[string(id)], Active: true})
+		}
+	}
+	return &earlier
 }
 
 // needsBody reports whether a tally depends on the proposal's text, which can be a whole application.

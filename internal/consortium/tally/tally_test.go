@@ -80,6 +80,23 @@ func TestAcceptedProposalHasTheResultsAndMembersOfItsTime(t *testing.T) {
 	}
 }
 
+func TestNoOfAReplacedKeyStaysANo(t *testing.T) {
+	for _, x := range []struct {
+		final map[synod.MemberID]bool
+		want  string
+	}{
+		{nil, "for: A; against: X; missing: B"},
+		{map[synod.MemberID]bool{"A": true, "X": false}, "for: A; against: X; missing: B"},
+		{map[synod.MemberID]bool{"A": true}, "for: A; against: none; missing: B; not counted: X [no longer a member]"},
+	} {
+		info := tables.ProposalInfo{State: tables.ProposalDropped, Ballots: ballots{"A": yes, "X": no}, FinalVotes: x.final}
+		got := electorate(constitutions.Managed(), "AB").withVoters(info).Count(info, nil).String()
+		if got != x.want {
+			t.Errorf("got %s, want %s", got, x.want)
+		}
+	}
+}
+
 func TestNamesCannotBeConfused(t *testing.T) {
 	e := &Electorate{Members: []Member{{ID: "1", Name: "West"}, {ID: "2", Name: "west "}, {ID: "3", Name: "A,\nB"}, {ID: "4"}, {ID: "5", Name: "none"}}}
 	for id, want := range map[synod.MemberID]string{"1": "West (1)", "2": "west (2)", "3": `"A, B"`, "4": "4", "5": "none (5)"} {

@@ -1,6 +1,8 @@
 package tally
 
 import (
+	_ "embed"
+	"encoding/json"
 	"fmt"
 	"strconv"
 	"strings"
@@ -70,15 +72,19 @@ func list(voters []Voter, nameOf func(Voter) string) string {
 	return strings.Join(names, ", ")
 }
 
+// The portal imports the same file.
+//
+//go:embed endings.json
+var endingsFile []byte
+
 // Ending explains the states Rejected and Dropped. It returns "" for all others.
 func Ending(state tables.ProposalState) string {
-	switch state {
-	case tables.ProposalRejected:
-		return "It was refused, and nothing was changed. It takes no more votes"
-	case tables.ProposalDropped:
-		return "Another change, such as of the members or the constitution, has ended it without effect. Propose it again if it is still wanted"
+	var endings map[tables.ProposalState]string
+	err := json.Unmarshal(endingsFile, &endings)
+	if err != nil {
+		panic(err) // cannot happen: the file is embedded
 	}
-	return ""
+	return endings[state]
 }
 
 // Names returns the members' names as Voter.Name has them.

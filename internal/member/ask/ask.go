@@ -28,6 +28,9 @@ type Limits struct {
 	Length synod.SeqNo   // of the ledger; 0 for any
 }
 
+// QuickLimits are for a part of a result, for which nobody wants to wait.
+var QuickLimits = Limits{Time: quickTime, Length: quickLength}
+
 // Quick returns the answer for an overview of a managed network, whose server has named the address
 // and the certificate. It takes a few seconds at most. If the network is down, the answer says so.
 func Quick(ctx context.Context, address, certificate string) *readers.Answer {
@@ -46,7 +49,7 @@ func Quick(ctx context.Context, address, certificate string) *readers.Answer {
 func QuickWith(ctx context.Context, c *client.Client) *readers.Answer {
 	ctx, cancel := context.WithTimeout(ctx, quickTime)
 	defer cancel()
-	record, err := Record(ctx, c, Limits{Time: quickTime, Length: quickLength})
+	record, err := Record(ctx, c, QuickLimits)
 	if err != nil {
 		return readers.Unread(readers.FromServer, "the network did not respond: "+err.Error())
 	}
@@ -91,38 +94,53 @@ func ServesHistory(ctx context.Context, c *client.Client) error {
 
 // history reads the change feed from the first transaction to at least upTo.
 func history(ctx context.Context, c *client.Client, upTo synod.SeqNo, limits Limits) (*readers.Record, error) {
+	record := &readers.Record{}
+	err := follow(ctx, c, upTo, limits, readers.Tables(), func(id synod.TxID, writes []readers.Write) bool {
+		record.Apply(id, writes)
+		return true
+	})
+	if errors.As(err, new(beyondLimits)) {
+		err = fmt.Errorf("%w; %s", err, advice)
+	}
+	return record, err
+}
+
+// beyondLimits is the error for a history that is too long for the Limits.
+type beyondLimits struct{ error }
+
+// follow calls apply with the writes to some maps, from the first transaction to at least upTo, until it returns false.
+func follow(ctx context.Context, c *client.Client, upTo synod.SeqNo, limits Limits, maps []string, apply func(synod.TxID, []readers.Write) bool) error {
 	if upTo == 0 {
-		return nil, errors.New("the node does not name its last transaction")
+		return errors.New("the node does not name its last transaction")
 	}
 	if limits.Length > 0 && upTo > limits.Length {
-		return nil, fmt.Errorf("the history has %d transactions; %s", upTo, advice)
+		return beyondLimits{fmt.Errorf("the history has %d transactions", upTo)}
 	}
 	ctx, cancel := context.WithTimeout(ctx, limits.Time)
 	defer cancel()
 	err := ServesHistory(ctx, c)
 	if err != nil {
-		return nil, err
+		return err
 	}
 	// A signature follows each transaction, and shows that the feed has passed it.
-	maps := append(readers.Tables(), tables.COSESignatures)
-	record := &readers.Record{}
+	path := "/node/changes?maps=" + strings.Join(maps, ",") + "," + tables.COSESignatures
 	reached := errors.New("the history is complete")
-	err = c.Follow(ctx, client.Feed{Path: "/node/changes?maps=" + strings.Join(maps, ","), FromStart: true}, func(e client.Event) error {
+	err = c.Follow(ctx, client.Feed{Path: path, FromStart: true}, func(e client.Event) error {
 		var change struct{ Writes []readers.Write }
 		if err := json.Unmarshal(e.Data, &change); err != nil {
 			return fmt.Errorf("transaction %s: %w", e.ID, err)
 		}
-		record.Apply(e.ID, change.Writes)
-		if e.ID.SeqNo >= upTo {
+		wantsMore := apply(e.ID, change.Writes)
+		if !wantsMore || e.ID.SeqNo >= upTo {
 			return reached
 		}
 		return nil
 	})
 	switch {
 	case errors.Is(err, reached):
-		return record, nil
+		return nil
 	case ctx.Err() != nil:
-		return nil, fmt.Errorf("the node did not send its history within %s; %s", limits.Time, advice)
+		return beyondLimits{fmt.Errorf("the node did not send its history within %s", limits.Time)}
 	}
-	return nil, fmt.Errorf("the node does not serve its history: %w", err)
+	return fmt.Errorf("the node does not serve its history: %w", err)
 }
