@@ -1,15 +1,7 @@
-// What would happen if all nodes stopped now.
+// What would happen if all nodes stopped now, in the sentence that synod network show prints too.
 import type { Network } from '../api/portal'
-import { Mark, Status, plain } from '../ui/ui'
-import { sentence } from '../verify/steps'
+import { Glyph, Mark, plain } from '../ui/ui'
 import { stale } from './state'
-
-const outcomes = {
-  SealedResume: 'The nodes would resume by themselves',
-  Operator: 'The managed service would recover the network alone',
-  Keepers: 'Keepers would open the network again',
-  People: 'The network would wait for members',
-}
 
 // old is set while the state of the network cannot be read.
 export const rebootOf = (n: Network, old?: boolean) => (old || stale(n) ? undefined : n.status.reboot)
@@ -19,15 +11,9 @@ export function RebootOutcome({ n, old }: { n: Network; old?: boolean }) {
   if (!reboot) return <p className="muted">This is known only while the service is open and observed.</p>
   const intended = (n.afterReboot ?? 'People') === 'People'
   return (
-    <div className="tight">
-      <p>
-        <Status tone={reboot.outcome !== 'People' ? 'healthy' : intended ? 'stopped' : 'attention'}>
-          {outcomes[reboot.outcome]}
-        </Status>
-      </p>
-      <p className="prose muted">
-        {sentence(plain(reboot.message))} <Mark kind="reported" />
-      </p>
-    </div>
+    <p className="prose">
+      <Glyph tone={reboot.outcome !== 'People' ? 'healthy' : intended ? 'stopped' : 'attention'} /> After a reboot,{' '}
+      {plain(reboot.message)}. <Mark kind="reported" />
+    </p>
   )
 }

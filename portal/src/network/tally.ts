@@ -1,6 +1,7 @@
 // Who has voted how. The managed service counts, with internal/consortium/tally, so this is only for display.
 import { useQuery } from '@tanstack/react-query'
 import type * as schema from '../../generated/schema'
+import endings from '../../../internal/consortium/tally/endings.json'
 import { request } from '../api/http'
 
 export type Tally = schema.TallyTally
@@ -22,6 +23,10 @@ export function useVotes(network: string, stamp: unknown, enabled = true): schem
   })
   return (!q.error && q.data) || undefined
 }
+
+// endingOf explains a state in which a proposal has ended without effect, as the command line does.
+export const endingOf = (state: string) =>
+  Object.hasOwn(endings, state) ? `${endings[state as keyof typeof endings]}.` : undefined
 
 // groupsOf returns the lists of a tally that have members.
 export const groupsOf = (t: Tally) =>
