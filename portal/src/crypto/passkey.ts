@@ -22,7 +22,7 @@ export function whyNoPasskeys(): string {
 function explain(cause: Error): never {
   if (cause.name === 'InvalidStateError') throw new Error('This device already has a passkey for this key.', { cause })
   const why = /certificate/i.test(cause.message)
-    ? 'this browser does not trust the server’s certificate. Ask the operator for a certificate that browsers trust'
+    ? 'this browser does not trust the server’s certificate. Install the server’s browser-ca.pem'
     : 'it was cancelled, is not present, or could not verify you by PIN, fingerprint or face. Try again'
   throw new Error(`The passkey was not used: ${why}, or use the passphrase.`, { cause })
 }

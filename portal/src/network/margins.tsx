@@ -11,9 +11,14 @@ export function MarginsView({ q, actions }: { q: UseQueryResult<MarginsReport>; 
     return <p className="muted">It is not known how many lost keys the network survives. {plain(q.error.message)}</p>
   if (!q.data?.lines.length) return null
   const { now, after, refusal } = q.data
-  // Only a change that costs a spare key is a cause to warn of lost keys. Its line has the numbers in any case.
-  const isNoWorse = !!after && after.votes >= now.votes && after.shares >= now.shares
-  const warnings = q.data.warnings.filter(text => !isNoWorse || !text.startsWith('One lost key can end'))
+  // A change warns only of a danger that it makes worse. The page of the members has the standing ones.
+  const isStanding = (text: string) => {
+    if (!after) return false
+    if (text.startsWith('One lost key can end')) return after.votes >= now.votes && after.shares >= now.shares
+    const hasSameShares = after.threshold === now.threshold && after.participants === now.participants
+    return text.startsWith('One recovery share is enough') && hasSameShares
+  }
+  const warnings = q.data.warnings.filter(text => !isStanding(text))
   // A change has one consequence. Where the states before it are a danger, the warnings say so.
   const lines = q.data.lines.filter(line => !after || !/^(Now|Until)\b/.test(line))
   return (

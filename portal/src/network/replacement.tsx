@@ -56,7 +56,7 @@ export function ReplacementNotice({ network, actions }: { network: string; actio
       <p className="prose">
         Whoever holds the new key will vote as <b>{data.found.name}</b>, with the same name, data and recovery role.{' '}
         {data.reported && <Mark kind="reported" text="no node has confirmed the present members" />} Compare this check
-        code with them first, on the phone for example.
+        code with them first.
       </p>
       <CodeToHear network={network} keys={data.found.keys.checkCode} />
     </section>

@@ -86,7 +86,7 @@ export function IdentityChanged(p: PageProps) {
       <p className="prose">
         {followed === null
           ? 'This browser has no trust file, so you have to confirm the new identity of the service. Until then,'
-          : 'Until the recovery is approved,'}{' '}
+          : `Until ${reason === 'floor' ? 'you accept that' : 'members have approved the recovery'},`}{' '}
         pages show only what the managed service reports.
       </p>
       {followed && !isExpected && <WhyNotFollowed result={followed} />}

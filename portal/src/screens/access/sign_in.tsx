@@ -6,8 +6,21 @@ import * as api from '../../api/portal'
 import * as commands from '../../commands'
 import * as db from '../../crypto/db'
 import type { Held } from '../../crypto/keys'
-import { Button, Cli, Dialog, Field, Icon, Notice, Panel, ProblemView, Title, plain, shorten } from '../../ui/ui'
-import { useBrowserKeys } from '../../network/members'
+import {
+  Button,
+  Cli,
+  Dialog,
+  Field,
+  Icon,
+  Notice,
+  Loading,
+  Panel,
+  ProblemView,
+  Title,
+  plain,
+  shorten,
+} from '../../ui/ui'
+import { useKnownKeys } from '../../network/members'
 
 const ImportKey = lazy(async () => ({ default: (await import('../../signing/make_key')).ImportKey }))
 
@@ -42,7 +55,7 @@ export function SignIn({ hash, onDone }: { hash: string; onDone: () => void }) {
   const [error, setError] = useState<unknown>()
   const [busy, setBusy] = useState(false)
   const [importing, setImporting] = useState(false)
-  const keys = useBrowserKeys()
+  const keys = useKnownKeys()
   const used = useRef('')
   const ways = useQuery({ queryKey: ['ways'], queryFn: people.ways, retry: false }).data
   const enter = async (how: () => Promise<unknown>, here = true) => {
@@ -119,7 +132,9 @@ export function SignIn({ hash, onDone }: { hash: string; onDone: () => void }) {
         </Panel>
       )}
       <Panel title="With a key in this browser">
-        {keys.length > 0 ? (
+        {!keys ? (
+          <Loading what="the keys in this browser" />
+        ) : keys.length > 0 ? (
           <KeyList keys={keys} act="Sign in" onChoose={k => void enter(() => people.signInWithKey(k))} />
         ) : (
           <p className="prose muted">

@@ -90,7 +90,7 @@ export function Invitations({
     if (i.role === 'reader') return ['healthy', 'Accepted']
     if (!waiting.includes(i)) return ['healthy', 'Member']
     if (!proposed) return ['unknown', 'Accepted']
-    return proposalOf(i) ? ['working', 'Members vote'] : ['attention', i.replaces ? 'Has a new key' : 'Wants to join']
+    return proposalOf(i) ? ['working', 'Members vote'] : ['working', i.replaces ? 'Has a new key' : 'Wants to join']
   }
   // Ended invitations lose their row soon. So do those of members, who are in the list above.
   const rows = (q.data ?? []).filter(

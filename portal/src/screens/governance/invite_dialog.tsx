@@ -124,8 +124,8 @@ export const LocalLink = ({ link }: { link: string }) =>
   /^https?:\/\/(127\.|localhost|\[::1\])/.test(link) && (
     <Notice tone="attention">
       <p>
-        This address works only on the machine of the managed service. For others, set <code>publicUrl</code> in its
-        configuration.
+        This address works only on the machine of the managed service. For others, start the server with{' '}
+        <code>--public-url</code>.
       </p>
     </Notice>
   )

@@ -87,8 +87,8 @@ export function Members({ n, trust }: PageProps) {
         </Notice>
       )}
       <HideOperator n={n} members={members} onDone={setDone} />
-      {loaded && <PresentMargins n={n} />}
       {loaded && <Invitations n={n} trust={trust} members={members} pageFailed={!!error} />}
+      {loaded && <PresentMargins n={n} />}
       {loaded && (
         <Panel flush title="Members">
           <Table
@@ -122,7 +122,7 @@ export function Members({ n, trust }: PageProps) {
                 value: m =>
                   m.status === 'Active'
                     ? ['healthy', 'Active']
-                    : ['attention', m.status === 'Accepted' ? 'Has not joined yet' : m.status],
+                    : ['working', m.status === 'Accepted' ? 'Has not joined yet' : m.status],
                 width: 170,
               },
               {

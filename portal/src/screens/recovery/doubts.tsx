@@ -85,13 +85,13 @@ export function Doubts({ verdict, ballots, consent, onChange, beside }: Props) {
     onChange({ ...consent, verdict: yes ? verdict.id : undefined, loss: yes ? verdict.lost : undefined })
   return (
     <>
-      <Warning verdict={verdict} ballots={ballots} />
       <Notices list={verdict.notices} />
       {verdict.seen_at && (
         <p className="prose muted">
           This browser saw the network last <Time at={verdict.seen_at} />. The host could have cut off what came later.
         </p>
       )}
+      <Warning verdict={verdict} ballots={ballots} />
       {hasOthers(verdict) && (
         <Check value={hasRead(verdict, consent)} onChange={accept}>
           {isOnlyLoss(verdict)

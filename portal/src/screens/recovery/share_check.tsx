@@ -87,7 +87,7 @@ export const ShareExposure = ({ checked, threshold }: { checked: Checked; thresh
       {!checked.hardware ? (
         <>
           These nodes are virtual: their operator can read your share, and with{' '}
-          {threshold ? count(threshold, 'share') : 'enough shares'} <Mark kind="reported" /> all private data.
+          {threshold ? count(threshold, 'share') : 'enough shares'} all private data. <Mark kind="reported" />
         </>
       ) : (
         'The hardware attests that only code that your policy file allows can read your share.'
