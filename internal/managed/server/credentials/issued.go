@@ -55,7 +55,7 @@ func openIssued(a *Authority, hosts []string, log *slog.Logger) (*issued, error)
 	}
 	s.key = key
 	for block, rest := pem.Decode(text); block != nil; block, rest = pem.Decode(rest) {
-		cert, err := x509.ParseCertificate(block.Bytes)
+		cert, err := identity.ParseCertPEM(pem.EncodeToMemory(block))
 		if err == nil && s.isOwn(cert) {
 			s.certs = append(s.certs, cert)
 		}
