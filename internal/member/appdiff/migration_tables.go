@@ -71,7 +71,7 @@ func (m *Migration) compareKeys(table string, was, is unittest.Table) {
 	}
 	meanwhile := "All calls of the table are NotReady until its job has checked that"
 	if is.Key.Function != "" {
-		meanwhile = "Its job checks that, and calls fail if the first row would get another one"
+		meanwhile = "New rows, keys without a row, and lists are NotReady until its job has checked that"
 	}
 	m.warn("%s gets another key, %s -> %s. Rows are not moved, so this works only if each row keeps its key. %s", table, keyText(was), keyText(is), meanwhile)
 }

@@ -4,12 +4,23 @@ import { checkOptions } from './checks'
 import { type Definition, INDEX, type View } from './definition'
 import { type Envelope, envelopeOf, type IndexShare, type Shares, sameShare, versionOf } from './envelope'
 import { Conflict } from './errors'
-import { DUPLICATE, FAILING, FAULTS, type Fault, holdersOf, otherHolder, tuplesOf } from './findings'
+import {
+  DUPLICATE,
+  entryOf,
+  FAILING,
+  FAULTS,
+  type Fault,
+  holdersOf,
+  otherHolder,
+  TOO_LARGE,
+  tuplesOf,
+} from './findings'
 import { textKeys } from './keys'
 import { queryOf, readPage } from './page'
 import { checkSameKey, countsAs, readRow, sharesOf, storedRow } from './row'
 import { loadState, refuseForeign, type State } from './state'
 import { hexOf, scan } from './store'
+import { SumTooLarge } from './sums'
 
 /** How many rows duplicates() returns. */
 const DUPLICATES_MAX = 1000
@@ -17,26 +28,27 @@ const DUPLICATES_MAX = 1000
 /** What the job would store. */
 export interface Plan {
   old: Envelope
-  json: string
   shares: Shares
   /** The views that are right only when the row has been rewritten. */
   stale: View[]
   differs: boolean
 }
 
-/** Throws if the row fails. */
-export function planRow(table: Definition, state: State, key: ArrayBuffer, stored: ArrayBuffer): Plan {
+export function readForJob(table: Definition, state: State, key: ArrayBuffer, stored: ArrayBuffer): unknown {
+  return readRow(table, key, stored, !state.withoutSchema)
+}
+
+/** row is the result of readForJob. Both throw if the row fails. */
+export function planRow(table: Definition, state: State, key: ArrayBuffer, stored: ArrayBuffer, row: unknown): Plan {
   const old = envelopeOf(stored)
   refuseForeign(state, old.version)
-  const row = readRow(table, key, stored, !state.withoutSchema)
-  const json = JSON.stringify(row) // before an index's function can change the row
   const upgraded = countsAs(table, old.version) !== table.version
   if (!upgraded) checkSameKey(table, hexOf(key), row)
   const shares = sharesOf(table, row)
   // No view may be ready while a row lacks its envelope: see refuseForeign.
   const stale = table.views.filter(view => old.version === 0 || !sameShare(old.shares[view.id], shares[view.id]))
   const dropped = Object.keys(old.shares).some(id => !(id in shares))
-  return { old, json, shares, stale, differs: upgraded || dropped || stale.length > 0 }
+  return { old, shares, stale, differs: upgraded || dropped || stale.length > 0 }
 }
 
 export interface Verdict {
@@ -44,18 +56,21 @@ export interface Verdict {
   plan?: Plan
   fault?: Fault
   error?: unknown
-  /** Of a duplicate: the unique index, and the key of another row with the same tuple. */
+  /** Of a duplicate: its first unique index with a rival, and for each such tuple the key of another row that has it. */
   index?: View
-  other?: ArrayBuffer
+  others?: ArrayBuffer[]
 }
 
 export function judgeRow(table: Definition, state: State, key: ArrayBuffer, stored: ArrayBuffer): Verdict {
   let plan: Plan
   try {
-    plan = planRow(table, state, key, stored)
+    plan = planRow(table, state, key, stored, readForJob(table, state, key, stored))
   } catch (error) {
     return { fault: FAILING, error }
   }
+  if (plan.differs && table.findings.has(entryOf(TOO_LARGE, key))) return { fault: FAILING, error: new SumTooLarge() }
+  let first: View | undefined
+  const others: ArrayBuffer[] = []
   for (const index of table.views) {
     // In an index that has been serving, one of two duplicates differs from its entry, and finds the other.
     const mayRepeat = index.unique && (state.views[index.id].status === 'building' || plan.stale.includes(index))
@@ -63,11 +78,28 @@ export function judgeRow(table: Definition, state: State, key: ArrayBuffer, stor
     for (const tuple of (plan.shares[index.id] as IndexShare | undefined) ?? []) {
       const other = otherHolder(table, index, tuple, hexOf(key))
       if (!other) continue
-      const error = new Conflict(`Another row has the same key in the unique index ${index.id}. See failures().`)
-      return { plan, fault: DUPLICATE, error, index, other }
+      first ??= index
+      others.push(other)
     }
   }
-  return { plan }
+  if (!first) return { plan }
+  const error = new Conflict(`Another row has the same key in the unique index ${first.id}. See failures().`)
+  return { plan, fault: DUPLICATE, error, index: first, others }
+}
+
+/** Call it when a row was replaced or deleted. The job would forget them only up to the first fault that is left. */
+export function forgetMendedDuplicates(table: Definition, state: State, key: ArrayBuffer, old: ArrayBuffer): void {
+  if (state.visited || !table.findings.has(entryOf(DUPLICATE, key))) return
+  const rivals = table.views
+    .filter(view => view.unique)
+    .flatMap(view =>
+      tuplesOf(table, view, key, old).flatMap(tuple => otherHolder(table, view, tuple, hexOf(key)) ?? []),
+    )
+  for (const each of [key, ...rivals]) {
+    const stored = table.rows.get(each)
+    const fault = stored && judgeRow(table, state, each, stored).fault
+    if (!fault) table.findings.delete(entryOf(DUPLICATE, each))
+  }
 }
 
 export function listFailures(table: Definition, options: object = {}): Page<Failure> {

@@ -1,25 +1,31 @@
 // What the check of a table has found. It has a map of its own, so that the check changes no row and no index.
 //
-// Writes only remove entries. So an entry only says where to look, and each reader verifies it at the row.
+// Rows change after the check has seen them. So an entry only says where to look, and each reader verifies it at the row.
 import type { Definition, View } from './definition'
-import type { IndexShare } from './envelope'
+import type { IndexShare, Shares } from './envelope'
 import { SEPARATOR, spanOfTuple } from './keys'
 import { readRow } from './row'
 import type { State } from './state'
 import { bytesOf, type Hex, hexOf, readSpan, type Span, scan } from './store'
 import { encodeTuple } from './tuple'
 
-/** The first byte of an entry's key. Each value is a row's key. */
+/** The first byte of an entry's key. Each value is a row's key, except for FUTURE_SHARD. */
 export const FAILING = '01'
 export const DUPLICATE = '02'
-/** A tuple that a row will have in a unique index, once it is rewritten. */
+/** A tuple that the running code gives a row in a unique index that is not ready. */
 const FUTURE_TUPLE = '03'
+/** A shard of a sum, as it will be when the rows up to the check's place are rewritten. */
+export const FUTURE_SHARD = '04'
+/** A row whose rewrite would make such a shard too large. */
+export const TOO_LARGE = '05'
 
 export type Fault = typeof FAILING | typeof DUPLICATE
 export const FAULTS: Span = { from: FAILING, to: FUTURE_TUPLE }
 
-export function noteFault(table: Definition, fault: Fault, key: ArrayBuffer): void {
-  table.findings.set(bytesOf(fault + hexOf(key)), key)
+export const entryOf = (kind: Hex, key: ArrayBuffer) => bytesOf(kind + hexOf(key))
+
+export function noteFault(table: Definition, fault: Fault | typeof TOO_LARGE, key: ArrayBuffer): void {
+  table.findings.set(entryOf(fault, key), key)
 }
 
 const futureTuples = (view: View): Hex => FUTURE_TUPLE + encodeTuple(view.id)
@@ -27,7 +33,21 @@ const futureTuples = (view: View): Hex => FUTURE_TUPLE + encodeTuple(view.id)
 const futureEntry = (view: View, tuple: Hex, key: ArrayBuffer) =>
   bytesOf(futureTuples(view) + tuple + SEPARATOR + hexOf(key))
 
-/** Returns about how many bytes it has written. */
+export const isUniqueAndBuilding = (state: State, view: View) =>
+  view.unique && state.views[view.id].status === 'building'
+
+/** Call it for each row that is checked or written. Returns about how many bytes it has written. */
+export function noteFutureTuples(table: Definition, state: State, key: ArrayBuffer, shares: Shares): number {
+  let bytes = 0
+  for (const view of table.views) {
+    if (!isUniqueAndBuilding(state, view)) continue
+    for (const tuple of (shares[view.id] as IndexShare | undefined) ?? []) {
+      bytes += noteFutureTuple(table, view, tuple, key)
+    }
+  }
+  return bytes
+}
+
 export function noteFutureTuple(table: Definition, view: View, tuple: Hex, key: ArrayBuffer): number {
   table.findings.set(futureEntry(view, tuple, key), key)
   return tuple.length / 2 + 2 * key.byteLength
@@ -37,7 +57,7 @@ export function noteFutureTuple(table: Definition, view: View, tuple: Hex, key: 
 export function forgetFutureTuples(table: Definition, state: State, key: ArrayBuffer, old: ArrayBuffer): void {
   if (state.visited) return
   for (const view of table.views) {
-    if (!view.unique || state.views[view.id].status !== 'building') continue
+    if (!isUniqueAndBuilding(state, view)) continue
     for (const tuple of tuplesOf(table, view, key, old)) table.findings.delete(futureEntry(view, tuple, key))
   }
 }
@@ -62,14 +82,21 @@ export function tuplesOf(table: Definition, view: View, key: ArrayBuffer, value:
   }
 }
 
-/** The keys of the rows that have a tuple under the running code. It is complete only after the check. */
+/** The keys of the rows that have a tuple under the running code, some twice. It is complete only after the check. */
 export function* holdersOf(table: Definition, view: View, tuple: Hex): Generator<ArrayBuffer> {
   const indexed = scan(table.mapOf(view.id), spanOfTuple(tuple))
   const future = scan(table.findings, spanOfTuple(futureTuples(view) + tuple))
-  for (const entries of [indexed, future]) {
-    for (const [, key] of entries) {
-      if (tuplesOf(table, view, key, table.rows.get(key)).includes(tuple)) yield key
-    }
+  const holds = (key: ArrayBuffer) => tuplesOf(table, view, key, table.rows.get(key)).includes(tuple)
+  let outdated = 0
+  for (const [, key] of indexed) {
+    if (holds(key)) yield key
+    else outdated++
+    // An index that has served as unique has at most one. Any other has been building since the deployment,
+    // so the findings have all of its rows.
+    if (outdated > 1) break
+  }
+  for (const [, key] of future) {
+    if (holds(key)) yield key
   }
 }
 

@@ -1,9 +1,20 @@
 // The job of a table. It checks all rows, waits until none fails, and only then rewrites them.
 import type { Migration } from 'synod:db'
-import { judgeRow, planRow, type Verdict } from './check'
+import { judgeRow, planRow, readForJob, type Verdict } from './check'
 import type { Definition } from './definition'
-import { type IndexShare, pack } from './envelope'
-import { DUPLICATE, FAULTS, noteFault, noteFutureTuple, otherHolder, tuplesOf } from './findings'
+import { pack } from './envelope'
+import {
+  DUPLICATE,
+  FAILING,
+  FAULTS,
+  isUniqueAndBuilding,
+  noteFault,
+  noteFutureTuple,
+  noteFutureTuples,
+  otherHolder,
+  TOO_LARGE,
+  tuplesOf,
+} from './findings'
 import { countsAs } from './row'
 import { noteOtherKey } from './rowkey'
 import {
@@ -19,6 +30,7 @@ import {
   verifyRow,
 } from './state'
 import { hexOf, LAST, readSpan, scan } from './store'
+import { SumTooLarge, tryShards } from './sums'
 import { replaceRow } from './write'
 
 const STEP_ROWS = 100
@@ -67,7 +79,7 @@ class Step {
   run(): boolean {
     const { table, state, progress } = this
     if (progress.phase === 'prepare' && this.clearFindings()) this.begin('check')
-    if (progress.phase === 'check' && this.visit(table.rows, (key, value) => this.checkRow(key, value).bytes)) {
+    if (progress.phase === 'check' && this.visit(table.rows, (key, value) => this.checkWithSums(key, value))) {
       state.checked = true
       state.unsaved ??= 'changed'
       this.begin('failed')
@@ -79,7 +91,7 @@ class Step {
       this.openViews(progress.stale)
       this.begin(progress.differs ? 'rewrite' : 'clear')
     }
-    if (progress.phase === 'rewrite' && this.visit(table.rows, (key, value) => this.rewriteRow(key, value))) {
+    if (progress.phase === 'rewrite' && this.rewrite()) {
       this.openViews([])
       this.begin('clear')
     }
@@ -116,28 +128,37 @@ class Step {
     })
   }
 
+  /** A row must be added to the sums only once, and in the order of the rewrite. */
+  private checkWithSums(key: ArrayBuffer, stored: ArrayBuffer): number {
+    const { plan, bytes } = this.checkRow(key, stored)
+    if (!plan?.differs) return bytes
+    try {
+      return bytes + tryShards(this.table, key, plan.old.shares, plan.shares)
+    } catch (error) {
+      if (!(error instanceof SumTooLarge)) throw error
+      noteFault(this.table, TOO_LARGE, key)
+      noteFault(this.table, FAILING, key)
+      return bytes
+    }
+  }
+
   private checkRow(key: ArrayBuffer, stored: ArrayBuffer): Verdict & { bytes: number } {
     const { table, state, progress } = this
     const verdict = judgeRow(table, state, key, stored)
-    const { plan, fault, other } = verdict
+    const { plan, fault, others = [] } = verdict
     if (fault) noteFault(table, fault, key)
-    if (other) noteFault(table, DUPLICATE, other)
+    for (const other of others) noteFault(table, DUPLICATE, other)
     if (!plan) {
       verifyRow(table, state, key, stored)
       noteOtherKey(table, state, stored, verdict.error)
       return { ...verdict, bytes: this.reserveTuples(key, stored) }
     }
     progress.differs ||= plan.differs
-    let bytes = 0
     for (const view of plan.stale) {
       setStatus(state, view, 'building')
       if (!progress.stale.includes(view.id)) progress.stale.push(view.id)
-      if (!view.unique) continue
-      for (const tuple of (plan.shares[view.id] as IndexShare | undefined) ?? []) {
-        bytes += noteFutureTuple(table, view, tuple, key)
-      }
     }
-    return { ...verdict, bytes }
+    return { ...verdict, bytes: noteFutureTuples(table, state, key, plan.shares) }
   }
 
   /** The write that mends a failing row may keep its unique tuples, so no other row may take them meanwhile. */
@@ -145,7 +166,7 @@ class Step {
     const { table, state } = this
     let bytes = 0
     for (const view of table.views) {
-      if (!view.unique || state.views[view.id].status !== 'building') continue
+      if (!isUniqueAndBuilding(state, view)) continue
       for (const tuple of tuplesOf(table, view, key, stored)) {
         bytes += noteFutureTuple(table, view, tuple, key)
         const other = otherHolder(table, view, tuple, hexOf(key))
@@ -185,10 +206,26 @@ class Step {
     }
   }
 
+  /** Returns whether it has reached the end. */
+  private rewrite(): boolean {
+    try {
+      return this.visit(this.table.rows, (key, value) => this.rewriteRow(key, value))
+    } catch (error) {
+      if (!(error instanceof SumTooLarge)) throw error
+      // Writes have added to the sum since the check. Another check names the rows that no longer fit.
+      this.state.checked = undefined
+      this.state.unsaved ??= 'changed'
+      this.begin('prepare')
+      return false
+    }
+  }
+
   /** Gives a row the code's version and shares. Returns the size of what it has stored. */
   private rewriteRow(keyBytes: ArrayBuffer, stored: ArrayBuffer): number {
     const { table, state } = this
-    const { old, json, shares, differs } = planRow(table, state, keyBytes, stored)
+    const row = readForJob(table, state, keyBytes, stored)
+    const json = JSON.stringify(row) // before an index's function can change the row
+    const { old, shares, differs } = planRow(table, state, keyBytes, stored, row)
     if (!differs) return 0
     const writtenAt = old.writtenAt ?? table.rows.getVersionOfPreviousWrite(keyBytes)
     const value = pack(table.head, shares, json, { writtenAt, from: countsAs(table, old.version) })

@@ -7,7 +7,7 @@ import { checkSameKey, convertRow, countsAs, OtherKey } from './row'
 import { notReady, type State } from './state'
 import { bytesOf, type Hex, hexOf } from './store'
 
-/** A list of fields is known to be new at once. That a function has changed, only the check can find. */
+/** A list of fields is known to be new at once. A function's text also changes with the name of a variable. */
 function isNewKey(table: Definition, state: State): boolean {
   return state.otherKey === true || (table.key.fields !== undefined && state.key !== table.keyFingerprint)
 }
@@ -30,8 +30,14 @@ export function requireKey(table: Definition, state: State, key?: Hex): void {
   if (!isNew && (state.key === table.keyFingerprint || mayBeForeign(table, state))) return
   if (isChecked(table, state, key)) return
   if (isNew) throw notReady("The table's new key")
+  checkFirstRow(table)
+  // The records of 0.4.0 name no key, and its programs must go on without a job.
+  if (state.key === undefined) return
+  // A row that is found under its own key is right. That there is no such row, only the check can tell.
+  if (key === undefined || keyOfStored(table, key) !== key) throw notReady("The table's new key")
+}
 
-  // The text of a function changes with the name of a variable, and that must not close a table.
+function checkFirstRow(table: Definition): void {
   const [first] = table.rows.range({ limit: 1 })
   if (!first) return
   let row: unknown
@@ -46,14 +52,17 @@ export function requireKey(table: Definition, state: State, key?: Hex): void {
 /** With a new key, a lookup can lead to a row that now has another one. Only delete may reach that row. */
 export function refuseOtherRow(table: Definition, state: State, key: Hex): void {
   if (!isNewKey(table, state)) return
+  const own = keyOfStored(table, key)
+  if (own !== undefined && own !== key) throw notReady("The table's new key")
+}
+
+/** The key that the running code gives the row which is stored under a key. */
+function keyOfStored(table: Definition, key: Hex): Hex | undefined {
   const keyBytes = bytesOf(key)
   const stored = table.rows.get(keyBytes)
-  if (!stored) return
-  let own: Hex
   try {
-    own = table.keyOf(convertRow(table, keyBytes, ccf.bufToStr(stored)))
+    return stored && table.keyOf(convertRow(table, keyBytes, ccf.bufToStr(stored)))
   } catch {
-    return // It has no key at all, and a put may mend it.
+    return undefined // It has no key at all, and a put may mend it.
   }
-  if (own !== key) throw notReady("The table's new key")
 }

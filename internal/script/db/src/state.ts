@@ -41,7 +41,7 @@ export interface State {
   views: Record<string, ViewState>
   /** The digest of the application, while anything depends on more than the declaration. */
   code: string | undefined
-  /** The fingerprint of the key under which all rows are known to be stored. */
+  /** The fingerprint of the key under which all rows are known to be stored. It is empty if several have stored rows. */
   key: string | undefined
   /** The format for which no row needs an upgrade. */
   upgraded: string | undefined
@@ -172,8 +172,8 @@ export function noteWrite(table: Definition, state: State): void {
     state.version = table.version
     state.unsaved ??= 'changed'
   }
-  if (state.key !== undefined && state.key !== table.keyFingerprint) {
-    state.key = undefined
+  if (state.key && state.key !== table.keyFingerprint) {
+    state.key = ''
     state.unsaved ??= 'changed'
   }
 }

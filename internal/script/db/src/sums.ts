@@ -2,9 +2,10 @@
 import type { KeyPart, Page, Sum, Total } from 'synod:db'
 import { checkedList, checkMiss } from './bounds'
 import { unary } from './checks'
-import type { Definition, View } from './definition'
-import type { SumShare } from './envelope'
+import { type Definition, SUM, type View } from './definition'
+import { type Shares, type SumShare, sameShare } from './envelope'
 import { Invalid } from './errors'
+import { entryOf, FUTURE_SHARD } from './findings'
 import { groupKeys, SEPARATOR, spanOfTuple } from './keys'
 import { cursorOf, type Query, queryOf, skipPast } from './page'
 import { isReady, requireReady } from './state'
@@ -89,6 +90,27 @@ function addUp(shards: KvEntry[], start: number, end: number): Total {
   return { sum, count }
 }
 
+export class SumTooLarge extends Invalid {
+  constructor() {
+    super(`A part of a sum would pass ±${SHARD_MAX}, and could lose digits. Use a larger unit.`)
+  }
+}
+
+/** Does to copies of the shards what a row's rewrite will do to them. Returns about how many bytes it has written. */
+export function tryShards(table: Definition, rowKey: ArrayBuffer, before: Shares, after: Shares): number {
+  const copies: [ArrayBuffer, ArrayBuffer][] = []
+  for (const id in { ...before, ...after }) {
+    if (!id.startsWith(SUM) || sameShare(before[id], after[id])) continue
+    const copyOf = (key: ArrayBuffer) => entryOf(FUTURE_SHARD + encodeTuple(id), key)
+    const get = (key: ArrayBuffer) => table.findings.get(copyOf(key)) ?? table.mapOf(id).get(key)
+    const writes: Write[] = []
+    planShards(writes, { get } as KvMap, rowKey, before[id] as SumShare, after[id] as SumShare)
+    for (const { key, value } of writes) copies.push([copyOf(key), value ?? new ArrayBuffer(16)])
+  }
+  for (const [key, value] of copies) table.findings.set(key, value)
+  return copies.reduce((bytes, [key, value]) => bytes + key.byteLength + value.byteLength, 0)
+}
+
 export function planShards(
   writes: Write[],
   map: KvMap,
@@ -112,8 +134,6 @@ function changeShard(map: KvMap, shard: Hex, amount: number, rows: number): Writ
   const numbers = new Float64Array(value)
   numbers[0] += amount
   numbers[1] += rows
-  if (Math.abs(numbers[0]) > SHARD_MAX) {
-    throw new Invalid(`A part of a sum would pass ±${SHARD_MAX}, and could lose digits. Use a larger unit.`)
-  }
+  if (Math.abs(numbers[0]) > SHARD_MAX) throw new SumTooLarge()
   return { map, key, value: numbers[1] === 0 ? undefined : value }
 }

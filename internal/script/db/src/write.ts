@@ -1,9 +1,10 @@
 // Writes of rows. All that can fail comes before the first write to the store, so a handler may catch any error.
+import { forgetMendedDuplicates } from './check'
 import { exactJSON } from './checks'
 import { type Definition, INDEX } from './definition'
 import { envelopeOf, type IndexShare, pack, type Share, type Shares, type SumShare, sameShare } from './envelope'
 import { Conflict, refuseNewer } from './errors'
-import { forgetFutureTuples } from './findings'
+import { forgetFutureTuples, noteFutureTuples } from './findings'
 import { checkUnique, planEntries } from './indexes'
 import { checkKeySize } from './keys'
 import { inspectSchema } from './reread'
@@ -32,6 +33,8 @@ export function writeRow(table: Definition, input: unknown, mode: 'insert' | 'pu
   const value = state.plain ? ccf.strToBuf(json) : pack(table.head, shares, json)
   replaceRow(table, { key, keyBytes, value, before, after: shares })
   if (old) forgetFutureTuples(table, state, keyBytes, old)
+  if (!state.visited) noteFutureTuples(table, state, keyBytes, shares)
+  if (old) forgetMendedDuplicates(table, state, keyBytes, old)
   noteWrite(table, state)
   inspectSchema(table, state, json)
   saveState(table, state)
@@ -47,6 +50,7 @@ export function deleteRow(table: Definition, key: Hex): boolean {
   const before = sharesToRemove(table, state, keyBytes, old)
   replaceRow(table, { key, keyBytes, value: undefined, before, after: {} })
   forgetFutureTuples(table, state, keyBytes, old)
+  forgetMendedDuplicates(table, state, keyBytes, old)
   saveState(table, state)
   return true
 }

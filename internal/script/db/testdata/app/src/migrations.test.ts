@@ -231,3 +231,99 @@ test('once the check has seen that a key function has changed, no second row get
   finish(t)
   expect(t.insert({ mail: 'Ann' })).toEqual({ mail: 'Ann' })
 })
+
+test('with another key function, only the calls that find their row serve before the check', () => {
+  const first = declare({ key: (row: Loose) => row.mail })
+  for (const mail of ['1', 'Ann']) first.insert({ mail })
+  const t = declare({ key: (row: Loose) => row.mail.toLowerCase() })
+  t.put({ mail: '1', seen: true })
+  expect(t.get('1')?.seen).toBe(true)
+  expect(() => t.insert({ mail: 'Ann' })).toThrow(NotReady)
+  expect(() => t.list({ prefix: 'ann' })).toThrow(NotReady)
+  for (const method of [t.get, t.has, t.delete]) {
+    for (const key of ['ann', 'Ann']) expect(() => method(key)).toThrow(NotReady)
+  }
+  expect(() => first.get('bob')).toThrow(NotReady) // The other function has stored a row.
+  finish(first)
+  expect(first.get('bob')).toBe(undefined)
+})
+
+test('a step does not read all old entries of a redefined index', () => {
+  const first = declare({ indexes: { ref: ['customer'] } })
+  for (let id = 0; id < 300; id++) first.insert({ id, customer: 299, number: id })
+  let calls = 0
+  const key = (row: Loose) => {
+    calls++
+    return 299 - row.number
+  }
+  const t = declare({ indexes: { ref: { key, unique: true } } })
+  t.maintain()
+  expect(calls).toBeLessThan(110)
+})
+
+test('a unique index finds a holder behind old entries', () => {
+  const first = declare({ indexes: { ref: ['customer'] } })
+  for (let id = 0; id < 120; id++) first.insert({ id, customer: id < 60 ? 59 : 500, number: id })
+  const t = declare({ indexes: { ref: { key: ['number'], unique: true } } })
+  t.maintain()
+  t.maintain()
+  expect(() => t.insert({ id: 200, number: 59 })).toThrow(Conflict)
+  t.insert({ id: 200, number: 500 })
+  expect(() => t.insert({ id: 201, number: 500 })).toThrow(Conflict)
+})
+
+test('duplicates() does not read mended rows', () => {
+  const first = declare({})
+  for (let id = 0; id < 60; id++) first.insert({ id, mail: id >> 1 })
+  let calls = 0
+  const key = (row: Loose) => {
+    calls++
+    return row.mail
+  }
+  const t = declare({ indexes: { mail: { key, unique: true } } })
+  expect(() => finish(t)).toThrow(Conflict)
+  for (let id = 2; id < 30; id += 2) t.delete(id)
+  for (let id = 30; id < 60; id += 2) t.put({ id, mail: 100 + id })
+  calls = 0
+  expect(t.by.mail.duplicates()).toHaveLength(1)
+  expect(calls).toBeLessThan(10)
+})
+
+const summed = { version: 2, upgrade: { 1: (old: Loose) => old }, sums: { all: { by: [], of: 'n' } } }
+
+function deleteFailures(t: Declared): void {
+  const { items } = t.failures()
+  expect(items[0].message).toContain('larger unit')
+  for (const { key } of items) t.delete(key)
+}
+
+test('a sum that is too large fails the check', () => {
+  const first = declare({})
+  for (let id = 0; id < 12; id++) first.insert({ id, n: 1e15 })
+  const before = storedRows()
+  const t = declare(summed)
+  expect(() => finish(t)).toThrow('larger unit')
+  expect(storedRows()).toEqual(before)
+  deleteFailures(t)
+  finish(t)
+  expect(t.sums.all.get([]).sum).toBe(t.size * 1e15)
+})
+
+test('a sum that writes make too large after the check names its rows too', () => {
+  const first = declare({})
+  for (let id = 0; id < 60; id++) first.insert({ id, n: id === 59 ? 2e15 : 0 })
+  const t = declare(summed)
+  t.maintain()
+  expect(t.progress()?.phase).toBe('rewrite')
+  for (let id = 100; id < 120; id++) {
+    try {
+      t.insert({ id, n: 2e15 })
+    } catch {
+      // Its shard is full.
+    }
+  }
+  expect(() => finish(t)).toThrow('larger unit')
+  expect(t.failures().items.map(failure => failure.key)).toEqual([[59]])
+  deleteFailures(t)
+  finish(t)
+})

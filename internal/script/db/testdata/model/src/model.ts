@@ -185,8 +185,8 @@ export class Model {
   /** Whether the table has a reason to refuse all calls. */
   mayRefuseKey(): boolean {
     const { key } = this.code
-    const changed = this.recent.some(code => code.key !== key || code.released)
-    return changed && (!isFunction(key) || this.keyInDoubt)
+    if (this.recent.some(code => code.key !== key)) return true
+    return this.recent.some(code => code.released) && (!isFunction(key) || this.keyInDoubt)
   }
 
   /** Whether nothing that an index or sum depends on has changed since the job last ended. */
