@@ -38,7 +38,6 @@ var directWriters = map[string][]string{
 		"node/tee/tsm.go Mkdir OpenFile",
 	},
 	"writes a lock or a file that has no use after the end of the process": {
-		"cli/entrycmd/import_inputs.go CreateTemp",
 		"crypto/attest/virtual.go OpenFile",
 		"ledgerapp/entries/csv_former.go CreateTemp",
 		"managed/backup/nodes.go CreateTemp",
