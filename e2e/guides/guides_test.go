@@ -33,7 +33,7 @@ func TestGuidesPrintWhatTheyShow(t *testing.T) {
 		{page: "examples/invoices/README.md", needs: []string{"curl"}},
 		{page: "docs/govern/vote.md"},
 		{page: "docs/govern/audit.md"},
-		{page: "docs/govern/hardware-keys.md", needs: []string{"mkdir", "jq", "softhsm2-util", "pkcs11-tool"}, network: "bank"},
+		{page: "docs/govern/keys.md", needs: []string{"mkdir", "jq", "softhsm2-util", "pkcs11-tool"}, network: "bank"},
 		{page: "docs/govern/charter.md", network: "joint"},
 		{page: "docs/ledger/start.md", network: "audit"},
 	} {

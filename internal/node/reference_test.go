@@ -23,7 +23,7 @@ that a node serves at ` + "`/node/api`, `/gov/api?api-version=2024-07-01` and `/
 - Bodies are JSON. [Error codes](errors.md) lists the codes of errors.
 - [Networking](../operate/networking.md) describes forwarding and redirects, and how to wait for the commit.
 - *Member, signed*: the body is a COSE_Sign1 message (RFC 9052), signed with a member's key, with content type
-  ` + "`application/cose`" + `. [Members](../govern/members.md) shows how to sign.
+  ` + "`application/cose`" + `. [Vote](../govern/vote.md) shows how to sign.
 `
 
 // TestReferenceMatchesTheServedEndpoints keeps docs/reference/http.md equal to what a node serves.

@@ -37,7 +37,7 @@ func warnOfBoundShares(ctx context.Context, env *Env, cl *client.Client) {
 		}
 		if errors.Is(err, candidate.ErrUnusableShare) {
 			Warn(env, "%s could not help in a recovery: its key helper fails at its share. If the members have passed set_bound_shares, "+
-				"they must undo that, or give it another encryption key. See docs/govern/hardware-keys.md", key.Name)
+				"they must undo that, or give it another encryption key. See docs/reference/formats/key-helpers.md#bound-shares", key.Name)
 		}
 	}
 }

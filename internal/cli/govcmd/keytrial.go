@@ -20,7 +20,7 @@ import (
 )
 
 func addKeyHelper(c *cobra.Command) {
-	c.Flags().String("key-helper", "", "`command` that signs and decrypts with keys in an HSM or a KMS; see docs/govern/hardware-keys.md")
+	c.Flags().String("key-helper", "", "`command` that signs and decrypts with keys in an HSM or a KMS; see docs/govern/keys.md")
 }
 
 // keyHelperOf returns the command of --key-helper, or nil without the flag. An empty value is an error: an

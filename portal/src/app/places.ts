@@ -37,13 +37,13 @@ export function sectionsOf(n?: Network): Section[] {
     },
     {
       name: 'Proposals',
-      pages: [{ at: 'proposals', name: 'Proposals', icon: 'proposals', doc: 'govern/members#propose-and-vote' }],
+      pages: [{ at: 'proposals', name: 'Proposals', icon: 'proposals', doc: 'govern/vote#vote-in-the-portal' }],
     },
     {
       name: 'Members',
       pages: [
-        { at: 'members', name: 'Members', icon: 'members', doc: 'govern/members' },
-        { at: 'access', name: 'Users and tokens', icon: 'access', doc: 'govern/members' },
+        { at: 'members', name: 'Members', icon: 'members', doc: 'govern/vote#admit-a-member' },
+        { at: 'access', name: 'Users and tokens', icon: 'access', doc: 'develop/calling' },
       ],
     },
     {

@@ -1,5 +1,5 @@
 // The lock of a member's keys. This browser stores them only encrypted: once with the passphrase, and once more with
-// each passkey. docs/govern/browser-keys.md says what that stops.
+// each passkey. docs/govern/keys.md says what that stops.
 import { utf8, type Bytes } from './bytes'
 import { ROUNDS, WrongPassphrase } from './pbes2'
 

@@ -85,7 +85,7 @@ function NoPasskeys() {
             For a passkey, open the portal at <a href={named.href}>{named.host}</a>, and import your key file there.{' '}
           </>
         )}
-        <Link href="/docs/govern/browser-keys#add-a-passkey">What passkeys need</Link>
+        <Link href="/docs/govern/keys#add-a-passkey">What passkeys need</Link>
       </p>
     </Notice>
   )

@@ -63,7 +63,7 @@ export function UnlockForm({ held, autoFocus, onDone }: { held: Held; autoFocus?
         )}
         <a
           className="small"
-          href="/portal/docs/govern/browser-keys#if-something-is-lost"
+          href="/portal/docs/govern/keys#if-something-is-lost"
           target="_blank"
           rel="noopener"
         >

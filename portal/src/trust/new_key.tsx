@@ -50,7 +50,7 @@ function Checked({ network, accepted }: { network: string; accepted: Accepted })
       <p>
         <b>The new key of {plain(accepted.name)} is in force.</b> A keeper of the old key has ended: if you had one,{' '}
         <Link href={`/networks/${network}/recovery`}>set up a new one</Link>. Read{' '}
-        <Link href="/docs/govern/lost-key">what the old key can still open</Link>.
+        <Link href="/docs/govern/keys#what-the-old-key-can-still-open">what the old key can still open</Link>.
       </p>
       <ComparisonView c={value} />
     </Notice>
