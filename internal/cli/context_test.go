@@ -31,7 +31,7 @@ func TestContextsGoOnAfterARecovery(t *testing.T) {
 	l.run(0, step+" --context pinned", approved)
 
 	l.run(0, "status --context pinned", `(?s)health +healthy.*Nothing waits`)
-	l.run(0, "status --as m2", "A majority has signed.*\n +synod trust sign --as m2\n")
+	l.run(0, "status --as m2", "A majority has done so.*\n +synod trust sign --as m2\n")
 	l.run(0, "trust sign --as m2", hasSigned)
 	l.run(0, "status --as m2", `(?s)health +healthy.*Nothing waits`)
 	l.run(0, "member replace "+idOfKey("m2")+" n0_cert.pem --as m0 --as m1", "replaced")

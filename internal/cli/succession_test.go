@@ -142,7 +142,7 @@ func TestSigningCarriesATrustFileThroughTwoRecoveries(t *testing.T) {
 	l.run(0, "recovery status", "succession: 1 signature of 2 needed; not signed by m1, m2")
 	l.refuses("A.json", "1 of the 2")
 	l.run(command.ExitUnverified, "trust status --policy A.json", "trust file: refuses")
-	l.run(0, "member activate --as m2", "you have not signed its succession")
+	l.run(0, "member activate --as m2", "in your record, and you have not approved it")
 	l.run(0, "trust sign --as m2 --policy A.json", hasSigned) // without a share or a vote
 	l.follows("A.json")
 	l.run(0, "trust sign --as m2 --as m0", hasSigned)

@@ -167,7 +167,7 @@ func (d *decision) refuseSecondRecord() error {
 	}
 	for _, key := range offer.Path() {
 		if d.all.Of(key) != nil {
-			return refuse(ReasonNoPrevious, "this is a recovery of the service %s in your record, and you have not signed its succession", key)
+			return refuse(ReasonNoPrevious, "this is a recovery of the service %s in your record, and you have not approved it", key)
 		}
 	}
 	return nil
