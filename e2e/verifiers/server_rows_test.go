@@ -61,9 +61,10 @@ func backupVerify(c *cell) {
 }
 
 func backupArchive(c *cell) {
-	store := filepath.Join(c.dir, "store")
-	c.putBackup(store)
-	_, value := c.verify("backup", "verify", c.file("backup.tar", tarOf(store)))
+	c.signed = c.owner.ledger.signedIn(ledgerIn(c.files))
+	dir := c.files.writeTo(c.dir, "packed", "backup")
+	write(dir, "manifest.json", with(c.data, "", "series"))
+	_, value := c.verify("backup", "verify", c.file("backup.tar", tarOf(filepath.Dir(dir))))
 	c.claimBackup(value)
 }
 

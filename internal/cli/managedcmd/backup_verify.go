@@ -39,7 +39,7 @@ the certificate, and also accepts the keys whose succession members have signed.
 Exit code 3: the backup is damaged, or is another service's. --to keeps the
 files: a node can recover from them, and CCF's tools can read them. After an
 interruption, it continues.` + whereHelp,
-		Example: "  synod backup verify bank bank-20260501-120000\n  synod backup verify bank-20260501-120000.tar --policy trust.json\n" +
+		Example: "  synod backup verify bank bank-20260501-120000\n  synod backup verify bank-20260501-120000.tar --service-cert service_cert.pem\n" +
 			"  synod backup verify file:///srv/backups bank-20260501-120000 --service-cert service_cert.pem",
 		Args: command.Args(cobra.RangeArgs(1, 2)),
 	}
