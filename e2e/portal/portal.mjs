@@ -391,6 +391,8 @@ try {
     await route.fulfill({ response: r, json: shown })
   })
   await k.enter(submit)
+  await dialog().getByText(/^At least \d+ transactions are lost/).waitFor()
+  await k.enter(dialog().getByText('Which transactions'))
   await dialog().getByText('The ledger that ends at 2.2 lacks').first().waitFor()
   await seen('share-check')
   await reachShare()
