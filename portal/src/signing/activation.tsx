@@ -59,7 +59,7 @@ function OfMember({ n, id, last }: { n: PageProps['n']; id: string; last: boolea
       <Notice tone="healthy">{name} is active.</Notice>
       {last && data && (
         <Notice tone={data.warnings.length ? 'attention' : 'info'}>
-          <ComparisonView c={data} />
+          <ComparisonView c={data} joined />
         </Notice>
       )}
       {last && !path.endsWith('/members') && <RaiseOffer n={n} />}

@@ -4,7 +4,8 @@ import { ReadersAnswer } from '../verify/who_can_read'
 import { Differs, type Comparison } from './charter'
 
 // ComparisonView shows the check before an activation. Its sentences come from the Go code.
-export function ComparisonView({ c }: { c: Comparison }) {
+// Once the member has joined, the holders of shares are no longer those of the check.
+export function ComparisonView({ c, joined }: { c: Comparison; joined?: boolean }) {
   const shares = c.readers.sections.filter(s => s.topic === 'shares')
   const isPlain = !c.differences.length && !c.warnings.length
   const summary = c.withCharter
@@ -27,7 +28,7 @@ export function ComparisonView({ c }: { c: Comparison }) {
           {sentence(text)}
         </p>
       ))}
-      {c.accepted && !c.withCharter && <ReadersAnswer answer={{ ...c.readers, sections: shares }} />}
+      {c.accepted && !c.withCharter && !joined && <ReadersAnswer answer={{ ...c.readers, sections: shares }} />}
       {c.accepted && (
         <details>
           <summary>What this rests on</summary>

@@ -77,7 +77,7 @@ export function Invitations({
   const own = useDerived(async () => (await db.draft<Accepted>(acceptedAt(n.name))) ?? null, [n.name]).value
   const [adding, setAdding] = useState<people.Invitation>()
   const [withdrawing, setWithdrawing] = useState<people.Invitation>()
-  const [done, setDone] = useState('')
+  const [done, setDone] = useState<{ text: string; openFor?: string }>() // with the invitation, while members vote
   const [error, setError] = useState<unknown>()
   if (q.error && !q.data && !pageFailed)
     return q.error instanceof Problem && q.error.status === 404 ? null : (
@@ -115,14 +115,17 @@ export function Invitations({
     invitation: adding,
     onClose: () => setAdding(undefined),
     onDone: (r: Reply<unknown>) => {
-      setDone(outcomeOf(r))
+      const isOpen = (r.body as api.Proposal).proposalState === 'Open'
+      setDone({ text: outcomeOf(r), openFor: isOpen ? adding.id : undefined })
       setAdding(undefined)
       void queries.invalidateQueries({ queryKey: ['network', n.name.toLowerCase()] })
     },
   }
   return (
     <>
-      {done && <Notice tone="healthy">{done}</Notice>}
+      {done && (!done.openFor || waiting.some(i => i.id === done.openFor)) && (
+        <Notice tone="healthy">{done.text}</Notice>
+      )}
       {error !== undefined && <ProblemView error={error} />}
       {mine.map(i => (
         <Notice
