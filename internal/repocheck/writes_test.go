@@ -44,6 +44,7 @@ var directWriters = map[string][]string{
 		"managed/browse/run.go CreateTemp",
 		"managed/server/server.go OpenFile",
 		"store/filelock",
+		"verify/unpack/archive.go MkdirAll OpenFile",
 	},
 	"writes logs, metrics or an index, whose end a power cut may take": {
 		"lab/launcher/log.go OpenFile",
