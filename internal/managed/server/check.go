@@ -220,7 +220,7 @@ func (s *Server) checkBinary(ctx context.Context) Finding {
 
 func (s *Server) checkKeys(context.Context) Finding {
 	seen := 0
-	for _, name := range []string{"ca.key", "token", "server.db.key", "portal.key", filepath.Join("operator", "key.pem")} {
+	for _, name := range []string{"ca.key", credentials.IssuedFile, "token", "server.db.key", "portal.key", filepath.Join("operator", "key.pem")} {
 		info, err := os.Stat(s.path(name))
 		if errors.Is(err, fs.ErrNotExist) {
 			continue
@@ -252,9 +252,9 @@ func (s *Server) checkCertificates(context.Context) Finding {
 	}
 	ca, err := credentials.ReadAuthority(s.Data, time.Now)
 	if err != nil {
-		return failed("restore ca.pem and ca.key; or remove both, and give the new ca.pem to clients", "%v", err)
+		return failed("restore ca.pem and ca.key; or remove both, and give the new ca.pem to clients, and browser-ca.pem to browsers", "%v", err)
 	}
-	return certificateLife(ca.Certificate(), "the CA certificate", "a running server renews it; give the new ca.pem to clients")
+	return certificateLife(ca.Certificate(), "the CA certificate", "a running server renews it; give the new ca.pem to clients, and browser-ca.pem to browsers")
 }
 
 func certificateLife(cert *x509.Certificate, what, hint string) Finding {
