@@ -2,7 +2,6 @@ package govcmd
 
 import (
 	"bytes"
-	"crypto/x509"
 	"encoding/json"
 	"encoding/pem"
 	"fmt"
@@ -12,6 +11,7 @@ import (
 
 	"synod/internal/base/sha256hex"
 	"synod/internal/cli/command"
+	"synod/internal/crypto/identity"
 	"synod/internal/member/propdiff"
 	"synod/internal/store/tables"
 )
@@ -27,7 +27,7 @@ func describePEM(text string) string {
 	case "PUBLIC KEY":
 		return "public key " + id
 	case "CERTIFICATE":
-		cert, err := x509.ParseCertificate(block.Bytes)
+		cert, err := identity.ParseCertPEM([]byte(text))
 		if err == nil {
 			return fmt.Sprintf("certificate %s, of %.60s", id, propdiff.Visible(cert.Subject.String()))
 		}
