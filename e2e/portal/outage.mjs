@@ -129,13 +129,15 @@ async function offline() {
   assert.equal(await warnings(), 1)
 
   // A page whose script has not been loaded yet says so, and the others keep working.
-  s.expected.push(/dynamically imported module/)
+  s.expected.push(/dynamically imported module/, /ERR_FAILED.*\/assets\//)
+  await page.route('**/portal/assets/*.js', route => route.abort()) // else the browser's cache has it
   await go('Ledger')
   await main.getByRole('heading', { name: 'This page cannot be shown' }).waitFor()
   await look(s, 'not-loaded')
   await go('Overview')
   await sees('The present state of the network is not known')
   await go('Ledger')
+  await page.unrouteAll()
   await s.context.setOffline(false)
   await main.getByRole('button', { name: 'Reload' }).click()
   await main.getByRole('heading', { name: 'Ledger', level: 1 }).waitFor()

@@ -72,6 +72,7 @@ export function ReadState({ q, off }: { q: UseQueryResult; off?: string | false 
 export function ProblemView({ error, retry }: { error: unknown; retry?: () => void }) {
   const p =
     error instanceof Problem ? error : new Problem(0, 'Failed', error instanceof Error ? error.message : String(error))
+  const isRepeat = useIsRepeat(p.message) // also of old data, which has its warning
   if (p.status === 403) return <Forbidden error={p} />
   const since = lastResponse(error)
   if (since !== undefined)
@@ -82,11 +83,6 @@ export function ProblemView({ error, retry }: { error: unknown; retry?: () => vo
         retry={retry}
       />
     )
-  return <Failure p={p} retry={retry} />
-}
-
-function Failure({ p, retry }: { p: Problem; retry?: () => void }) {
-  const isRepeat = useIsRepeat(p.message)
   return (
     <Notice tone={isRepeat ? 'unknown' : 'failed'} actions={retry && <Button onPress={retry}>Try again</Button>}>
       <p>

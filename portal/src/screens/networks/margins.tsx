@@ -1,7 +1,7 @@
 import { keepPreviousData, useQuery } from '@tanstack/react-query'
 import { foundingMargins } from '../../api/margins'
 import { MarginsView } from '../../network/margins'
-import { Notice, Panel } from '../../ui/ui'
+import { Notice, Panel, plain } from '../../ui/ui'
 
 interface Props {
   founders: { name: string; encryptionKey?: string }[]
@@ -21,7 +21,16 @@ export function FoundingMargins({ founders, ownConstitution }: Props) {
   const twin = founders.find((m, i) => founders.slice(0, i).some(x => x.name.toLowerCase() === m.name.toLowerCase()))
   return (
     <Panel title="If keys are lost">
-      <MarginsView q={q} />
+      {/* A sole founder has done nothing wrong: the other members are invited next. */}
+      {founders.length === 1 && q.data ? (
+        <Notice tone="info">
+          {[...q.data.lines, ...q.data.warnings].map(text => (
+            <p key={text}>{plain(text)}</p>
+          ))}
+        </Notice>
+      ) : (
+        <MarginsView q={q} />
+      )}
       {ownConstitution && <p className="muted">These numbers assume that your constitution lets a majority decide.</p>}
       {twin && <Notice tone="attention">Two members are named {twin.name}. Voters could not tell them apart.</Notice>}
     </Panel>
