@@ -66,7 +66,7 @@ await story(async () => {
     } catch {} // the test has ended meanwhile
   })
   await elsewhere.button('Join as alice').click()
-  await elsewhere.dialog.getByText('What this rests on').click()
+  await elsewhere.dialog.getByText('What this rests on').first().click()
   await elsewhere.sees('The managed service has relayed the node’s responses')
   assert.match(await elsewhere.dialog.locator('.comparison').innerText(), /can open the private data.*alice alone/s)
   await elsewhere.kept('without-charter')
