@@ -73,7 +73,10 @@ func TestManagedGuidesRun(t *testing.T) {
 		want           []string
 		lost           string
 	}{
-		{page: "managed-service", programs: "jq", want: []string{"(Opening)", "is active", "Primary  Ok", "bank: deleted"}},
+		{
+			page: "managed-service", programs: "jq",
+			want: []string{"(Opening)", "is active", "Primary  Ok", "for one use", "group:ops is operator", "consistent: ", "bank: deleted"},
+		},
 		{
 			page: "backup", programs: "jq", lost: "after the backup",
 			want: []string{"served by a recovered node", "keeping the last 7", "needs nothing more from you", "subledger:0        before the backup", "verified: entry"},

@@ -31,8 +31,8 @@ export function sectionsOf(n?: Network): Section[] {
       name: use.name,
       pages: [
         use,
-        { at: 'console', name: 'Console', icon: 'console', doc: 'develop/console' },
-        { at: 'requests', name: 'Requests', icon: 'requests', doc: 'develop/console#find-an-error' },
+        { at: 'console', name: 'Console', icon: 'console', doc: 'operate/portal#call-an-endpoint' },
+        { at: 'requests', name: 'Requests', icon: 'requests', doc: 'operate/portal#find-an-error' },
       ],
     },
     {
@@ -50,7 +50,7 @@ export function sectionsOf(n?: Network): Section[] {
       name: 'Ledger',
       pages: [
         { at: 'ledger', name: 'Ledger', icon: 'ledger', doc: 'govern/audit' },
-        { at: 'tables', name: 'Tables', icon: 'tables', doc: 'develop/console#browse-public-tables' },
+        { at: 'tables', name: 'Tables', icon: 'tables', doc: 'operate/portal#browse-public-tables' },
       ],
     },
     { name: 'Trust', pages: [{ at: 'trust', name: 'Trust', icon: 'verify', doc: 'security/threat-model' }] },
@@ -92,10 +92,10 @@ export function locate(n: Network | undefined, path: string): { section: Section
 export const places: (Place & { open?: boolean })[] = [
   { at: '/networks', name: 'Networks', icon: 'networks', doc: 'operate/managed-service' },
   { at: '/alerts', name: 'Alerts', icon: 'alerts', doc: 'operate/monitoring' },
-  { at: '/people', name: 'People and access', icon: 'people', doc: 'operate/access' },
-  { at: '/activity', name: 'Activity', icon: 'activity', doc: 'operate/managed-service' },
+  { at: '/people', name: 'People and access', icon: 'people', doc: 'operate/managed-service#give-people-access' },
+  { at: '/activity', name: 'Activity', icon: 'activity', doc: 'operate/managed-service#check-the-audit-log' },
   { at: '/verify', name: 'Verify', icon: 'verify', doc: 'govern/audit', open: true },
-  { at: '/keys', name: 'Keys', icon: 'keys', doc: 'operate/portal', open: true },
+  { at: '/keys', name: 'Keys', icon: 'keys', doc: 'govern/keys', open: true },
 ]
 
 export const addressOf = (network: string, at: string) => `/networks/${encodeURIComponent(network)}${at && `/${at}`}`
