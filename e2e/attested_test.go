@@ -15,15 +15,19 @@ import (
 	"synod/internal/lab/testkit"
 )
 
-// TestPolicyGuideRuns types docs/security/policy.md, and wants the output that the page shows, in its order.
+const attestationPage = "docs/security/attestation.md"
+
+// TestPolicyGuideRuns writes a policy file and checks a service as docs/security/attestation.md does, and
+// wants the output that the page shows, in its order.
 func TestPolicyGuideRuns(t *testing.T) {
 	t.Parallel()
-	const page = "docs/security/policy.md"
-	script := append([]string{"SYNOD_SOURCE='" + testkit.Repo() + "'\n"}, harness.PageCommands(t, page, 6)...)
+	guide := harness.PageSection(t, attestationPage, "Write the policy file") +
+		harness.PageSection(t, attestationPage, "Check what runs")
+	script := append([]string{"SYNOD_SOURCE='" + testkit.Repo() + "'\n"}, harness.Commands(t, guide, 6)...)
 	_, out := harness.RunBlocks(t, script)
-	shown := strings.Join(harness.CodeBlocks(harness.ReadText(t, testkit.Repo(page)), "text"), "…")
+	shown := strings.Join(harness.CodeBlocks(guide, "text"), "…")
 	if shown == "" {
-		t.Fatalf("%s shows no output", page)
+		t.Fatalf("%s shows no output", attestationPage)
 	}
 	for want := range strings.SplitSeq(shown, "…") {
 		_, rest, found := strings.Cut(out, strings.TrimSpace(want))
@@ -39,8 +43,8 @@ func TestPolicyGuideRuns(t *testing.T) {
 func TestAttestationCommandsRun(t *testing.T) {
 	t.Parallel()
 	operate := harness.PageCommands(t, "docs/operate/nodes.md", 8)
-	update := harness.PageCommands(t, "docs/security/update-code.md", 2)
-	move := harness.PageCommands(t, "docs/security/move-to-hardware.md", 2)
+	update := harness.Commands(t, harness.PageSection(t, attestationPage, "Update the code"), 2)
+	move := harness.Commands(t, harness.PageSection(t, attestationPage, "Move from virtual nodes"), 2)
 	allow, disallow, firmware, virtual := update[0], update[1], move[0], move[1]
 	replace := 0
 	for i, b := range operate {

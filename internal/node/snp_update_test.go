@@ -166,7 +166,7 @@ func (s *service) wantRefused(g *fakesnp.Guest, text string) {
 }
 
 // TestUpdateSNPCode replaces the code of a service on SEV-SNP while it is used, as
-// docs/security/update-code.md describes it.
+// docs/security/attestation.md#update-the-code describes it.
 func TestUpdateSNPCode(t *testing.T) {
 	tier.Check(t)
 	t.Parallel()

@@ -35,7 +35,7 @@ release:
   hostData: # SHA-256 of the binary synod-node in the image. The chart of a release has them
     amd64: ""
     arm64: ""
-  allow: {} # what nodes prove on AMD SEV-SNP: see docs/operate/kubernetes-confidential.md
+  allow: {} # what nodes prove on AMD SEV-SNP: see docs/operate/image.md#on-kubernetes
   ledger: # the same for synod-ledger, which networks of the kind ledger run
     hostData:
       amd64: ""

@@ -21,7 +21,7 @@ import (
 
 // codeNotNamed is the warning of each command that activates a member.
 const codeNotNamed = "the service runs on hardware, but no policy of yours names its code, so nothing proves which code has its keys: " +
-	"pass one with --policy; see docs/security/policy.md"
+	"pass one with --policy; see docs/security/attestation.md"
 
 // Expected is what members compare a service with. A request that is signed elsewhere carries it to synod proposal submit.
 type Expected struct {

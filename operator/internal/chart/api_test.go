@@ -102,7 +102,7 @@ func TestAPIServerAcceptsTheExamples(t *testing.T) {
 		}
 		examples[filepath.Base(file)] = string(text)
 	}
-	for _, name := range []string{"kubernetes.md", "backup.md", "kubernetes-confidential.md"} {
+	for _, name := range []string{"kubernetes.md", "backup.md", "image.md"} {
 		page, err := os.ReadFile("../../../docs/operate/" + name)
 		if err != nil {
 			t.Fatal(err)

@@ -47,8 +47,8 @@ export function SetUpKeeper({ n, pin, own, onClose }: Props) {
           {hardware && (
             <>
               {' '}
-              <code>policy.json</code> is <Link href="/docs/security/policy">your policy</Link>, which names the code
-              that may get your share.
+              <code>policy.json</code> is <Link href="/docs/security/attestation">your policy</Link>, which names the
+              code that may get your share.
             </>
           )}
         </p>
