@@ -89,6 +89,7 @@ func openTar(file io.Reader) (io.Reader, error) {
 type counter struct {
 	in         io.Reader
 	read, most int64
+	dataEnd    int64 // the offset after the last byte that is not zero
 }
 
 func (c *counter) Read(b []byte) (int, error) {
@@ -96,6 +97,10 @@ func (c *counter) Read(b []byte) (int, error) {
 		return 0, fmt.Errorf("it unpacks to more than %d times its size. If you expect that, unpack it yourself", expansionMax)
 	}
 	n, err := c.in.Read(b)
+	data := bytes.TrimRight(b[:n], "\x00")
+	if len(data) > 0 {
+		c.dataEnd = c.read + int64(len(data))
+	}
 	c.read += int64(n)
 	return n, err
 }
@@ -119,24 +124,17 @@ func writeMembers(in *counter, dir string) error {
 	return fmt.Errorf("it has more than %d files", membersMax)
 }
 
-// checkEnd demands the two empty blocks after the last file, at end: package tar also accepts an archive that was
-// cut between two files. It reads the rest, which has the checksum of gzip, and could hide more files.
+// checkEnd demands the two empty blocks after the last file, at end: package tar also accepts an archive that was cut
+// between two files, or after an extended header. It reads the rest, which has the checksum of gzip, and could hide more files.
 func checkEnd(in *counter, end int64) error {
-	if in.read < end+2*blockSize {
+	if in.read < end+2*blockSize || in.dataEnd > end {
 		return errTruncated
 	}
-	rest := make([]byte, 64*blockSize)
-	for {
-		n, err := in.Read(rest)
-		switch {
-		case len(bytes.TrimLeft(rest[:n], "\x00")) > 0:
-			return errors.New("it has data after its end")
-		case errors.Is(err, io.EOF):
-			return nil
-		case err != nil:
-			return err
-		}
+	_, err := io.Copy(io.Discard, in)
+	if in.dataEnd > end {
+		return errors.New("it has data after its end")
 	}
+	return err
 }
 
 func writeMember(h *tar.Header, content io.Reader, dir string) error {

@@ -5,5 +5,5 @@
 // as a stream, into a temporary directory, and is refused unless it is whole and has only plain files and
 // directories, each once and below its top. portal/src/verify/archive.ts has the same rules for browsers.
 //
-// The package starts no goroutine.
+// The package starts no goroutine of its own. It catches SIGPIPE while it has temporary files.
 package unpack

@@ -6,8 +6,10 @@ import (
 	"fmt"
 	"io/fs"
 	"os"
+	"os/signal"
 	"path/filepath"
 	"slices"
+	"syscall"
 
 	"synod/internal/base/ctxtime"
 	"synod/internal/base/hint"
@@ -22,13 +24,17 @@ const (
 
 // Scratch has the unpacked files until Close. The zero value is ready for use.
 type Scratch struct {
-	dir string
+	dir     string
+	signals chan os.Signal
 	// Notes tell the user what Ledger has left out, and where it has looked.
 	Notes []string
 }
 
 // Close removes the unpacked files.
-func (s *Scratch) Close() error { return os.RemoveAll(s.dir) }
+func (s *Scratch) Close() error {
+	defer signal.Stop(s.signals)
+	return os.RemoveAll(s.dir)
+}
 
 // Ledger returns the directories with the ledger files in paths. A directory with such files stands for itself.
 func (s *Scratch) Ledger(ctx context.Context, paths []string) (dirs []string, err error) {
@@ -129,6 +135,9 @@ func (s *Scratch) newDir(file string) (dir string, err error) {
 		if err != nil {
 			return "", err
 		}
+		// A write to a closed pipe, as to head, now fails. It would end the process before Close.
+		s.signals = make(chan os.Signal, 1)
+		signal.Notify(s.signals, syscall.SIGPIPE)
 	}
 	return os.MkdirTemp(s.dir, fmt.Sprintf("%.50s-*", filepath.Base(file)))
 }

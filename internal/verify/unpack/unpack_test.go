@@ -7,6 +7,7 @@ import (
 	"errors"
 	"io"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -86,13 +87,14 @@ func TestMisleadingArchiveIsRefused(t *testing.T) {
 	good := file("b/ledger/" + chunk)
 	whole := pack(t, good, file("b/ledger/ledger_10-12.committed"))
 	zipped := compress(t, whole)
+	extended := pack(t, good, tar.Header{Name: "b/ledger/ledger_10-12.committed", PAXRecords: map[string]string{"comment": "x"}})
 	wrongSum := slices.Clone(zipped)
 	wrongSum[len(wrongSum)-8] ^= 1
 	for want, archives := range map[string][][]byte{
 		"leads outside":      {pack(t, good, file("../x")), pack(t, good, file("/x")), pack(t, file("b/../"+chunk)), pack(t, good, file(`..\x`))},
 		"no plain file":      {pack(t, tar.Header{Name: "b/ledger", Typeflag: tar.TypeSymlink, Linkname: "."}, good), pack(t, good, tar.Header{Name: "b/x", Typeflag: tar.TypeLink, Linkname: good.Name})},
 		"twice":              {pack(t, good, good), pack(t, good, file("./"+good.Name))},
-		"ends too early":     {whole[:514], whole[:1024], whole[:1100], whole[:2048], whole[:2560], zipped[:len(zipped)-4]},
+		"ends too early":     {whole[:514], whole[:1024], whole[:1100], whole[:2048], whole[:2560], zipped[:len(zipped)-4], extended[:2048]},
 		"data after its end": {slices.Concat(whole, whole)},
 		"checksum":           {wrongSum},
 		"in several":         {pack(t, good, file("c/ledger/"+chunk)), pack(t, good, file("b/more/ledger_10")), pack(t, good, file("b/"+chunk))},
@@ -116,5 +118,32 @@ func TestUnpackingStopsAtItsLimit(t *testing.T) {
 	rest := testkit.Must(io.Copy(io.Discard, in.in))
 	if err == nil || !strings.Contains(err.Error(), "times its size") || rest < 1<<19 {
 		t.Errorf("got %v with %d bytes unread, want an early refusal", err, rest)
+	}
+}
+
+// As in synod ledger export b.tar | head.
+func TestFilesAreRemovedIfTheOutputIsClosed(t *testing.T) {
+	const variable = "UNPACK_TEST_ARCHIVE"
+	archive := os.Getenv(variable)
+	if archive != "" {
+		var s Scratch
+		testkit.Must(s.Top(t.Context(), archive))
+		_, _ = os.Stdout.WriteString("an entry")
+		testkit.NoError(t, s.Close())
+		testkit.NoError(t, os.WriteFile(archive, nil, 0o600)) //nolint:gosec // the test's own file
+		return
+	}
+	t.Parallel()
+	archive, temp := saved(t, "b.tar", pack(t, file(chunk))), t.TempDir()
+	r, w, err := os.Pipe()
+	testkit.NoError(t, err)
+	defer w.Close()
+	testkit.NoError(t, r.Close())
+	child := exec.CommandContext(t.Context(), os.Args[0], "-test.run=^"+t.Name()+"$") //nolint:gosec // the test's own binary
+	child.Env, child.Stdout = append(os.Environ(), variable+"="+archive, "TMPDIR="+temp), w
+	_ = child.Run() // it cannot print its result, so it empties the archive
+	left := testkit.Must(os.ReadDir(temp))
+	if len(left) > 0 || testkit.Must(os.Stat(archive)).Size() > 0 {
+		t.Errorf("the process has ended before Close, and left %v", left)
 	}
 }
