@@ -34,6 +34,7 @@ type issued struct {
 
 	authority *Authority
 	hosts     []string
+	lasting   []string // hosts without the machine's name, which changes with a container or a DHCP lease
 	log       *slog.Logger
 	file      string
 	key       *ecdsa.PrivateKey // of all certificates, because sign-ins are bound to it
@@ -45,35 +46,39 @@ type issued struct {
 // openIssued reads the stored certificates. It replaces what is damaged, because clients rely only on the authority.
 func openIssued(a *Authority, hosts []string, log *slog.Logger) (*issued, error) {
 	s := &issued{authority: a, hosts: hosts, log: log, file: filepath.Join(filepath.Dir(a.file), IssuedFile)}
+	machine := LocalHosts()[len(LoopbackHosts()):]
+	s.lasting = slices.DeleteFunc(slices.Clone(hosts), func(host string) bool { return slices.Contains(machine, host) })
 	text, _ := wholefile.Read(s.file) //nolint:errcheck // no text has no key
 	stored, _ := parseKey(text)       //nolint:errcheck // nil is no ECDSA key
+	var certs []*x509.Certificate
+	for block, rest := pem.Decode(text); block != nil; block, rest = pem.Decode(rest) {
+		cert, err := identity.ParseCertPEM(pem.EncodeToMemory(block))
+		if err == nil && cert.CheckSignatureFrom(a.Certificate()) == nil {
+			certs = append(certs, cert)
+		}
+	}
 	key, ok := stored.(*ecdsa.PrivateKey)
-	if !ok {
+	if !ok || len(certs) == 0 { // whoever has copied the key of an earlier authority has this key too
 		var err error
 		s.key, err = ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 		return s, err
 	}
 	s.key = key
-	for block, rest := pem.Decode(text); block != nil; block, rest = pem.Decode(rest) {
-		cert, err := identity.ParseCertPEM(pem.EncodeToMemory(block))
-		if err == nil && s.isOwn(cert) {
-			s.certs = append(s.certs, cert)
-		}
-	}
+	s.certs = slices.DeleteFunc(certs, func(cert *x509.Certificate) bool { return !s.isCurrent(cert) })
 	return s, nil
 }
 
-// isOwn reports whether the present authority and configuration could have issued a certificate.
-func (s *issued) isOwn(cert *x509.Certificate) bool {
-	root := s.authority.Certificate()
+// isCurrent reports whether a certificate of the authority fits the present configuration.
+func (s *issued) isCurrent(cert *x509.Certificate) bool {
 	life := cmp.Or(s.authority.life.Server, CertificateLife) + clockSkew
 	if !s.key.PublicKey.Equal(cert.PublicKey) || cert.NotAfter.Sub(cert.NotBefore) != life {
 		return false
 	}
-	if !bytes.Equal(cert.RawIssuer, root.RawSubject) || cert.CheckSignatureFrom(root) != nil {
+	if !bytes.Equal(cert.RawIssuer, s.authority.Certificate().RawSubject) {
 		return false
 	}
-	return isFor(cert, s.hosts) || slices.ContainsFunc(s.hosts, func(host string) bool { return isFor(cert, []string{host}) })
+	isForOne := slices.ContainsFunc(s.hosts, func(host string) bool { return isFor(cert, []string{host}) })
+	return isForOne || isFor(cert, s.hosts) || isFor(cert, s.lasting)
 }
 
 // get returns the certificate for a client, which may be nil. It issues one if there is none, or its renewal is due.
@@ -100,8 +105,12 @@ func (s *issued) get(hello *tls.ClientHelloInfo) (*tls.Certificate, error) {
 
 // hostsFor returns the hosts in a client's certificate. They are always from s.hosts.
 func (s *issued) hostsFor(hello *tls.ClientHelloInfo) []string {
-	if hello == nil || hello.ServerName == "" {
+	if hello == nil {
 		return s.hosts
+	}
+	// A browser has called an address. Proxies, which offer no HTTP/2, may verify a name that they do not send.
+	if hello.ServerName == "" && slices.Contains(hello.SupportedProtos, "h2") && len(s.lasting) > 0 {
+		return s.lasting
 	}
 	for _, host := range s.hosts {
 		candidate := x509.Certificate{DNSNames: []string{host}}

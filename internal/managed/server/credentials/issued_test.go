@@ -71,6 +71,42 @@ func TestCertificateOutlastsARestart(t *testing.T) {
 	}
 }
 
+// Whoever has copied the data directory must not get a certificate from the CA that replaces the copied one.
+func TestNewAuthorityCertifiesANewKey(t *testing.T) {
+	c, dir := &clock{time.Now()}, t.TempDir()
+	key := func(hosts ...string) string { return string(startServer(dir, c, hosts...)("").RawSubjectPublicKeyInfo) }
+	first := key()
+	if key("a.example") != first {
+		t.Error("another name has changed the key")
+	}
+	testkit.NoError(t, os.Remove(filepath.Join(dir, "ca.pem")))
+	testkit.NoError(t, os.Remove(filepath.Join(dir, "ca.key")))
+	if key("a.example") == first {
+		t.Error("the new CA has certified the earlier key")
+	}
+}
+
+// A container has another name at each start, and DHCP renames laptops.
+func TestBrowserAtAnAddressIgnoresTheNameOfTheMachine(t *testing.T) {
+	c, dir := &clock{time.Now()}, t.TempDir()
+	authority := testkit.Must(OpenAuthority(dir, c.now))
+	served := func(hosts []string, protocols ...string) *x509.Certificate {
+		config := testkit.Must(ServerTLS{Authority: authority, Hosts: append(hosts, "192.0.2.1"), Now: c.now}.Config())
+		return testkit.Must(config.GetCertificate(&tls.ClientHelloInfo{SupportedProtos: protocols})).Leaf
+	}
+	roots := x509.NewCertPool()
+	roots.AddCert(testkit.Must(authority.BrowserRoot(append(LoopbackHosts(), "earlier-name", "192.0.2.1"))))
+	cert := served(LocalHosts(), "h2", "http/1.1")
+	_, err := cert.Verify(x509.VerifyOptions{Roots: roots, DNSName: "192.0.2.1"})
+	testkit.NoError(t, err)
+	if !served(LocalHosts(), "h2").Equal(cert) || !served(LoopbackHosts(), "h2").Equal(cert) {
+		t.Error("the certificate has changed with a restart, or with the name of the machine")
+	}
+	for _, host := range LocalHosts() { // nginx verifies a name that it does not send
+		testkit.NoError(t, served(LocalHosts()).VerifyHostname(host))
+	}
+}
+
 func TestCertificateIsServedIfItCannotBeStored(t *testing.T) {
 	dir := t.TempDir()
 	testkit.NoError(t, os.Mkdir(filepath.Join(dir, IssuedFile), 0o700))
