@@ -14,6 +14,15 @@ import (
 // followAgainAfter is the pause after a failed replacement for a new host. Other work goes on meanwhile.
 const followAgainAfter = time.Minute
 
+func (w *worker) observeHost() plan.Host {
+	h := plan.Host{Name: w.m.host}
+	if w.hostFailure != nil {
+		h.Failure, h.Pausing = w.hostFailure.Error(), time.Since(w.hostFailed) < followAgainAfter
+		h.NeedsVotes = errors.Is(w.hostFailure, member.ErrNeedsVotes)
+	}
+	return h
+}
+
 // noteReplacement records whether nodes can be replaced, while the network follows a new host. err is the result of the step.
 func (w *worker) noteReplacement(s plan.Step, err error) {
 	leaves := s.Kind == plan.StepRetire || s.Kind == plan.StepDiscard
@@ -22,13 +31,13 @@ func (w *worker) noteReplacement(s plan.Step, err error) {
 	}
 	switch {
 	case errors.Is(err, member.ErrNeedsVotes):
-		w.hostFailure, w.hostFailed = fmt.Sprintf("%v; members can propose that for node %s", err, s.NodeID), time.Now()
+		w.hostFailure, w.hostFailed = fmt.Errorf("%w; members can propose that for node %s", err, s.NodeID), time.Now()
 	case err != nil:
-		w.hostFailure, w.hostFailed = err.Error(), time.Now()
+		w.hostFailure, w.hostFailed = err, time.Now()
 	case leaves && (s.Reason == "Ended" || s.Reason == plan.ReasonNotJoined):
-		w.hostFailure, w.hostFailed = fmt.Sprintf("node %d: %s", s.Ordinal, s.Message), time.Now()
+		w.hostFailure, w.hostFailed = fmt.Errorf("node %d: %s", s.Ordinal, s.Message), time.Now()
 	case s.Kind == plan.StepRetire:
-		w.hostFailure, w.hostFailed = "", time.Time{}
+		w.hostFailure, w.hostFailed = nil, time.Time{}
 	}
 }
 

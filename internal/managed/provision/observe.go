@@ -32,7 +32,7 @@ func (w *worker) observe(ctx context.Context) error {
 		o.ExportsLogs, o.LogsError = true, w.m.o.LogExport(w.id.Name)
 	}
 	o.LoweringFailed = time.Since(w.loweringFailed) < lowerAgainAfter
-	o.Host = plan.Host{Name: w.m.host, Failure: w.hostFailure, Pausing: time.Since(w.hostFailed) < followAgainAfter}
+	o.Host = w.observeHost()
 	o.WasRecovering = w.wasRecovering()
 	o.Restored = w.op != nil && w.op.Kind == model.KindRestore && !w.restoring()
 	if w.op != nil && w.op.Kind == model.KindRecover {

@@ -79,7 +79,7 @@ type worker struct {
 
 	loweringFailed time.Time // when lowerVoters failed last
 
-	hostFailure string    // see plan.Host
+	hostFailure error     // see plan.Host
 	hostFailed  time.Time // when hostFailure was set
 	hostLogged  string    // the last message of logHost
 

@@ -16,6 +16,8 @@ type Host struct {
 	// Failure says why the last replacement has failed, or is "". Pausing: that was a short time ago.
 	Failure string
 	Pausing bool
+	// NeedsVotes: the failure was that the constitution does not let the operator do it alone.
+	NeedsVotes bool
 }
 
 // lacksHost reports whether the certificate of a node that may get clients is known to lack the host.
@@ -66,6 +68,22 @@ func (p *planner) markForHost() {
 	p.o.Nodes = slices.Clone(p.o.Nodes)
 	i := slices.IndexFunc(p.o.Nodes, func(n NodeView) bool { return n.Ordinal == next.Ordinal })
 	p.o.Nodes[i].Replace = true
+}
+
+// planWaitAfterDenial keeps the operator from proposing and withdrawing the same change every few seconds, while
+// the network has enough healthy nodes. It reports whether it has planned a wait.
+func (p *planner) planWaitAfterDenial() bool {
+	if !p.o.Host.Pausing || !p.o.Host.NeedsVotes {
+		return false
+	}
+	c := p.takeCensus()
+	isSound := len(c.bad) == 0 && len(c.healthy) >= p.d.NodeCount
+	hasSuccessor := len(c.pending) > 0 || len(c.healthy) > p.d.NodeCount
+	if !isSound || !hasSuccessor {
+		return false
+	}
+	p.wait(model.ConditionAddressOutdated, "%s", p.o.Host.Failure)
+	return true
 }
 
 // hostConditions returns ConditionAddressOutdated if it holds, and otherwise old without it.

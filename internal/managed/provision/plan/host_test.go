@@ -7,6 +7,7 @@ import (
 
 	"synod/internal/managed/model"
 	"synod/internal/managed/provision/plan"
+	"synod/internal/store/tables"
 )
 
 func TestNodesAreReplacedOneByOneForANewHost(t *testing.T) {
@@ -14,6 +15,11 @@ func TestNodesAreReplacedOneByOneForANewHost(t *testing.T) {
 	const three, start = "0 Pvt,1 vt,2 vt", "StartNode Join b first Missing"
 	failed := func(pausing bool) func(*plan.Observed) {
 		return func(o *plan.Observed) { o.Host.Failure, o.Host.Pausing = "no room", pausing }
+	}
+	denied := func(o *plan.Observed) { o.Host.Failure, o.Host.Pausing, o.Host.NeedsVotes = "votes", true, true }
+	pending := func(o *plan.Observed) {
+		denied(o)
+		o.Nodes[3].Status = tables.NodePending
 	}
 	for name, tc := range map[string]struct {
 		readers   int
@@ -30,6 +36,9 @@ func TestNodesAreReplacedOneByOneForANewHost(t *testing.T) {
 		"a pause after a failure":    {0, three, failed(true), "", "(no room)"},
 		"it keeps the new node":      {0, three + ",5 vt", failed(true), "RetireNode 2 TooMany", "(no room)"},
 		"and another attempt":        {0, three, failed(false), start, "(no room)"},
+		"no proposal to trust":       {0, three + ",5 t", pending, "Wait AddressOutdated", "(votes)"},
+		"no proposal to retire":      {0, three + ",5 vt", denied, "Wait AddressOutdated", "(votes)"},
+		"but one for a repair":       {0, "0 Pvt,1 vt,2 vtd,5 t", pending, "TrustNode 5 Joining", "(votes)"},
 		"the join policy is against": {0, three, func(o *plan.Observed) { o.Nodes[0].Refused = true }, "", "join policy"},
 		"not in a recovery":          {0, three, func(o *plan.Observed) { o.Service.Status = "Recovering" }, "WaitForMembers RecoveryVote", "Finish the recovery"},
 	} {

@@ -223,7 +223,7 @@ func (p *planner) planRunning() {
 	p.planRenewal()
 	p.planFewerVoters()
 	p.markForHost()
-	if p.planMembership() {
+	if p.planWaitAfterDenial() || p.planMembership() {
 		return
 	}
 	if s.Status == tables.ServiceOpen && p.planEndOfUpgrade() {
