@@ -19,8 +19,16 @@ import (
 	"synod/internal/member/ask"
 )
 
-// searchTime bounds the search for a proposal that the service has removed.
+// searchTime bounds the search for a proposal that the service has removed, unless --timeout does.
 const searchTime = time.Minute
+
+func searchLimits(ctx context.Context) ask.Limits {
+	deadline, hasDeadline := ctx.Deadline()
+	if !hasDeadline {
+		return ask.Limits{Time: searchTime}
+	}
+	return ask.Limits{Time: time.Until(deadline)}
+}
 
 // inTheLedger says where to look if a node does not tell its history.
 const inTheLedger = "a managed network's portal lists all proposals, and so does synod ledger verify --governance with a backup or a copy of the ledger"
@@ -64,7 +72,7 @@ func endedProposal(ctx context.Context, cl *client.Client, limits ask.Limits, id
 func removedReview(ctx context.Context, env *command.Env, c *cobra.Command, cl *client.Client, text string, absent error) (*review, error) {
 	start, isWhole := command.FullID(text)
 	var found []*ask.Ended
-	err := ask.EndedProposals(ctx, cl, ask.Limits{Time: searchTime}, func(e *ask.Ended) bool {
+	err := ask.EndedProposals(ctx, cl, searchLimits(ctx), func(e *ask.Ended) bool {
 		if e.ID == start || (errors.Is(absent, command.ErrNoProposal) && strings.HasPrefix(e.ID, strings.ToLower(start))) {
 			found = append(found, e)
 		}

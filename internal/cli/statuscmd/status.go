@@ -159,7 +159,6 @@ func (s *survey) askService(parent context.Context) error {
 	s.note("expiry", s.readExpiry(ctx, network))
 	s.note("firmware", s.readFirmware(ctx))
 	s.note("keepers", s.readKeepers(ctx))
-	s.note("upgrade steps", s.readUpgradeSteps(ctx))
 	if err == nil && s.showsNews && s.report.Seats == nil { // the lines on seats say who can read
 		s.report.Readers = ask.QuickWith(ctx, cl).Summary()
 	}

@@ -10,6 +10,7 @@ import (
 
 	"synod/internal/cli/command"
 	"synod/internal/consortium/todo"
+	"synod/internal/member/ask"
 	"synod/internal/member/state"
 	"synod/internal/member/upgrades"
 	"synod/internal/store/founding"
@@ -29,6 +30,7 @@ func (s *survey) readUpgradeSteps(ctx context.Context) error {
 		return err
 	}
 	service := upgrades.Service{Read: s.client.Governance, HasFounding: s.hasFounding, HasTrustFile: policy != nil && policy.Consortium != nil}
+	service.FirstConstitution = func(ctx context.Context) string { return ask.FirstConstitution(ctx, s.client) }
 	if s.report.Seats != nil {
 		service.Seats = len(s.report.Seats.List)
 		for _, seat := range s.report.Seats.List {

@@ -31,7 +31,7 @@ func UpgradeOf(text string) (*Upgrade, error) {
 	if err != nil {
 		return nil, hint.Add(err, byHand)
 	}
-	u := &Upgrade{}
+	u := &Upgrade{From: oldestOf(parts)}
 	var next, own strings.Builder
 	for _, p := range parts {
 		if p.path == "" {
@@ -40,9 +40,6 @@ func UpgradeOf(text string) (*Upgrade, error) {
 			continue
 		}
 		next.WriteString(shippedText(p.path))
-		if p.release != "" && (u.From == "" || p.release < u.From) {
-			u.From = p.release
-		}
 	}
 	if u.From == "" {
 		return nil, ErrUpToDate
@@ -53,6 +50,18 @@ func UpgradeOf(text string) (*Upgrade, error) {
 		u.Changes = append(u.Changes, "The network's own actions and setup stay as they are.")
 	}
 	return u, nil
+}
+
+// OldestRelease returns the oldest release among a constitution's outdated parts, also if others were edited, or "".
+func OldestRelease(text string) string { return oldestOf(split(text)) }
+
+func oldestOf(parts []part) (release string) {
+	for _, p := range parts {
+		if p.release != "" && (release == "" || p.release < release) {
+			release = p.release
+		}
+	}
+	return release
 }
 
 // checkShipped wants all shipped parts, because the new version of one needs those of the others.

@@ -116,7 +116,12 @@ func follow(ctx context.Context, c *client.Client, upTo synod.SeqNo, limits Limi
 	if limits.Length > 0 && upTo > limits.Length {
 		return beyondLimits{fmt.Errorf("the history has %d transactions", upTo)}
 	}
-	ctx, cancel := context.WithTimeout(ctx, limits.Time)
+	allowed := limits.Time
+	deadline, hasDeadline := ctx.Deadline()
+	if hasDeadline {
+		allowed = min(allowed, time.Until(deadline))
+	}
+	ctx, cancel := context.WithTimeout(ctx, allowed)
 	defer cancel()
 	err := ServesHistory(ctx, c)
 	if err != nil {
@@ -140,7 +145,7 @@ func follow(ctx context.Context, c *client.Client, upTo synod.SeqNo, limits Limi
 	case errors.Is(err, reached):
 		return nil
 	case ctx.Err() != nil:
-		return beyondLimits{fmt.Errorf("the node did not send its history within %s", limits.Time)}
+		return beyondLimits{fmt.Errorf("the node did not send its history within %s", max(allowed, 0).Round(time.Second))}
 	}
 	return fmt.Errorf("the node does not serve its history: %w", err)
 }

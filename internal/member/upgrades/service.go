@@ -19,6 +19,8 @@ type Service struct {
 	Read govwire.Reader
 	// HasFounding asks whether the service has a founding statement. Releases before 0.3.0 wrote none.
 	HasFounding func(context.Context) (bool, error)
+	// FirstConstitution returns the constitution with which the service was founded, or "" if the node does not tell.
+	FirstConstitution func(context.Context) string
 	// Versions has those of the nodes, as far as they are known.
 	Versions          []string
 	Seats, EmptySeats int
@@ -44,6 +46,9 @@ func (s Service) Steps(ctx context.Context) ([]Step, error) {
 		has, foundingErr := s.HasFounding(ctx)
 		found.isOld = foundingErr == nil && !has
 		err = errors.Join(err, foundingErr)
+	}
+	if !found.isOld { // the other steps remove what shows the age, but the ledger keeps it
+		found.isOld = needs.Lacking(rules.OldestRelease(s.FirstConstitution(ctx)))
 	}
 	if !found.isOld {
 		return found.steps, err

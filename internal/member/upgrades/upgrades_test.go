@@ -63,6 +63,7 @@ type mock struct {
 
 	responses   map[string]string
 	hasFounding bool
+	first       string // the constitution at the founding
 }
 
 func members(data string) string { return `{"value":[{"memberData":` + data + `}]}` }
@@ -98,6 +99,7 @@ func newService() *mock {
 
 func (m *mock) ids(ctx context.Context) ([]ID, error) {
 	m.HasFounding = func(context.Context) (bool, error) { return m.hasFounding, nil }
+	m.FirstConstitution = func(context.Context) string { return m.first }
 	m.Read = func(_ context.Context, resource string, out any) error {
 		text, ok := m.responses[resource]
 		if !ok {
@@ -127,7 +129,18 @@ func (m *mock) want(t *testing.T, want ...ID) {
 }
 
 func TestNewServiceNeedsNoStep(t *testing.T) {
-	newService().want(t)
+	m := newService()
+	m.want(t)
+	m.first = constitutions.Managed()
+	m.want(t)
+}
+
+func TestStepsStayWhenOnlyTheFoundingShows030(t *testing.T) {
+	m := newService()
+	m.first = fileText("internal/consortium/rules/testdata/managed-0.3.0.txt")
+	m.want(t, Issuer, Feeds, TrustFile)
+	m.first = strings.Replace(m.first, "set_jwt_issuer", "set_own_issuer", 1) // members have edited one part
+	m.want(t, Issuer, Feeds, TrustFile)
 }
 
 func TestServiceOf040NeedsOnlyLaterSteps(t *testing.T) {

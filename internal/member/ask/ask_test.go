@@ -1,0 +1,61 @@
+package ask
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"net/http"
+	"net/http/httptest"
+	"strings"
+	"testing"
+	"time"
+
+	"synod/client"
+	"synod/internal/consortium/readers"
+	"synod/internal/crypto/identity"
+	"synod/internal/lab/testkit"
+	"synod/internal/store/tables"
+)
+
+// dialHistory returns a client of a node whose history has some constitutions, and then does not go on.
+func dialHistory(t *testing.T, firstSeqNo int, constitutions ...string) *client.Client {
+	t.Helper()
+	node := httptest.NewTLSServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if r.URL.Path != "/node/changes" {
+			_, _ = fmt.Fprint(w, "{}")
+			return
+		}
+		w.Header().Set("content-type", "text/event-stream")
+		for i, text := range constitutions {
+			write := readers.Write{Map: tables.Constitution, Key: tables.UnitKey(), Value: testkit.Must(json.Marshal(text))}
+			data := testkit.Must(json.Marshal(map[string]any{"writes": []readers.Write{write}}))
+			_, _ = fmt.Fprintf(w, "id: 2.%d\ndata: %s\n\n", firstSeqNo+i, data)
+		}
+		_ = http.NewResponseController(w).Flush()
+		<-r.Context().Done()
+	}))
+	t.Cleanup(node.Close)
+	c := testkit.Must(client.Dial(node.URL, client.WithServiceCertificate([]byte(identity.CertPEM(node.Certificate().Raw)))))
+	t.Cleanup(func() { c.Close() })
+	return c
+}
+
+func TestFirstConstitutionIsThatOfTheFirstTransaction(t *testing.T) {
+	t.Parallel()
+	for seqno, want := range map[int]string{1: "first", 7: ""} {
+		got := FirstConstitution(t.Context(), dialHistory(t, seqno, "first", "later"))
+		if got != want {
+			t.Errorf("history from %d: got %q, want %q", seqno, got, want)
+		}
+	}
+}
+
+func TestErrorDoesNotNameALimitThatWasNotReached(t *testing.T) {
+	t.Parallel()
+	ctx, cancel := context.WithTimeout(t.Context(), 50*time.Millisecond)
+	defer cancel()
+	_, err := history(ctx, dialHistory(t, 1), 9, Limits{Time: time.Minute})
+	if err == nil || !strings.Contains(err.Error(), "did not send its history") || strings.Contains(err.Error(), "1m0s") {
+		t.Errorf("got %v, want a timeout that is not the minute", err)
+	}
+}
