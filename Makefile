@@ -213,7 +213,7 @@ model:
 	tools/models
 
 left-out:
-	@$(GO) run ./tools/left-out docs/internals/security-tests.md .cache/tests/check/*.json
+	@$(GO) run ./tools/left-out internal/repocheck/testdata/defences.txt .cache/tests/check/*.json
 	@operator/cluster/binaries check || echo "left out: the operator's end-to-end tests"
 	@echo 'left out: the tests for Windows'
 	@echo 'left out: the race detector (make race), except on the quick tests of ./internal/node, and on $(WATCHED)'

@@ -59,29 +59,37 @@ func TestErrorCodesAreDocumented(t *testing.T) {
 	}
 }
 
+// defenceTests names the tests of each attack. tools/left-out reads it too.
+const defenceTests = "internal/repocheck/testdata/defences.txt"
+
 // TestEachAttackHasTests keeps the list of tests in step with the pages that describe the defences.
 func TestEachAttackHasTests(t *testing.T) {
-	const list = "docs/internals/security-tests.md"
+	attacks := func(pattern, text string) []string {
+		var all []string
+		for _, m := range regexp.MustCompile(pattern).FindAllStringSubmatch(text, -1) {
+			all = append(all, m[1])
+		}
+		return all
+	}
 	// An attack is a sentence in a row's first cell. Headers and terms have no full stop.
-	attack := regexp.MustCompile(`(?m)^\| [^|]+\. \|`)
-	described := attack.FindAllString(readText(t, "docs/security/defences.md")+readText(t, "docs/security/key-custody.md"), -1)
-	tested := attack.FindAllString(readText(t, list), -1)
+	described := attacks(`(?m)^\| ([^|]+\.) \|`, readText(t, "docs/security/defences.md")+readText(t, "docs/security/key-custody.md"))
+	tested := attacks(`(?m)^([^#\s].*)\n\t\w+\.Test`, readText(t, defenceTests))
 	if len(described) == 0 {
 		t.Error("docs/security describes no attack")
 	}
-	for _, row := range described {
-		if !slices.Contains(tested, row) {
-			t.Errorf("%s lacks the row %s", list, row)
+	for _, attack := range described {
+		if !slices.Contains(tested, attack) {
+			t.Errorf("%s names no test for %q", defenceTests, attack)
 		}
 	}
-	for _, row := range tested {
-		if !slices.Contains(described, row) {
-			t.Errorf("%s has a row that docs/security lacks: %s", list, row)
+	for _, attack := range tested {
+		if !slices.Contains(described, attack) {
+			t.Errorf("%s has an attack that docs/security lacks: %q", defenceTests, attack)
 		}
 	}
 }
 
-// TestThreatModelNamesExistingTests wants every test that docs/internals/security-tests.md names to exist.
+// TestThreatModelNamesExistingTests wants the tests of the defences to exist.
 func TestThreatModelNamesExistingTests(t *testing.T) {
 	exists := map[string]bool{}
 	sources(t, func(name, text string) {
@@ -92,13 +100,13 @@ func TestThreatModelNamesExistingTests(t *testing.T) {
 			exists[path.Base(path.Dir(name))+"."+m[1]] = true
 		}
 	})
-	named := regexp.MustCompile("`(\\w+\\.Test\\w+)`").FindAllStringSubmatch(readText(t, "docs/internals/security-tests.md"), -1)
+	named := regexp.MustCompile(`\w+\.Test\w+`).FindAllString(readText(t, defenceTests), -1)
 	if len(named) == 0 {
-		t.Error("docs/internals/security-tests.md names no test")
+		t.Errorf("%s names no test", defenceTests)
 	}
-	for _, m := range named {
-		if !exists[m[1]] {
-			t.Errorf("docs/internals/security-tests.md names %s, which does not exist", m[1])
+	for _, name := range named {
+		if !exists[name] {
+			t.Errorf("%s names %s, which does not exist", defenceTests, name)
 		}
 	}
 }

@@ -1,8 +1,8 @@
 // Command left-out prints the tests that a run has skipped, by their reason. make check ends with it:
 //
-//	left-out PAGE RESULTS…
+//	left-out LIST RESULTS…
 //
-// RESULTS are the outputs of go test -json. It fails if a test of a defence, which PAGE names, has not
+// RESULTS are the outputs of go test -json. It fails if a test of a defence, which LIST names, has not
 // passed: a missing tool, a build tag or a tier could otherwise take it out of CI unnoticed.
 package main
 
@@ -23,7 +23,7 @@ import (
 func main() {
 	log.SetFlags(0)
 	if len(os.Args) < 3 {
-		log.Fatal("usage: left-out PAGE RESULTS…")
+		log.Fatal("usage: left-out LIST RESULTS…")
 	}
 	all := results{}
 	for _, name := range os.Args[2:] {
@@ -103,10 +103,10 @@ func (all results) describeSkipped() string {
 	return text.String()
 }
 
-// namedTest is a test on the page, with the mark of one that cannot run in CI.
-var namedTest = regexp.MustCompile("`(\\w+\\.Test\\w+)`( \\(not in CI\\))?")
+// namedTest is a test in the list, with the mark of one that cannot run in CI.
+var namedTest = regexp.MustCompile(`(\w+\.Test\w+)( \(not in CI\))?`)
 
-func (all results) checkDefences(page string) error {
+func (all results) checkDefences(list string) error {
 	passed := map[string]bool{}
 	for t, r := range all {
 		if r.passed {
@@ -121,9 +121,9 @@ func (all results) checkDefences(page string) error {
 			delete(passed, path.Base(t.Package)+"."+parent)
 		}
 	}
-	named := namedTest.FindAllStringSubmatch(page, -1)
+	named := namedTest.FindAllStringSubmatch(list, -1)
 	if len(named) == 0 {
-		return errors.New("the page names no test")
+		return errors.New("the list names no test")
 	}
 	var missing []error
 	for _, match := range named {

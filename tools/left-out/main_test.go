@@ -30,18 +30,18 @@ func TestOnlyWhatNoStageHasRunIsLeftOut(t *testing.T) {
 func TestDefenceNeedsATestThatHasPassed(t *testing.T) {
 	all := results{}
 	testkit.NoError(t, all.add(events))
-	for page, accepted := range map[string]bool{
-		"`b.TestPasses`, `b.TestInOneStage`": true,
-		"`b.TestSkips` (not in CI)":          true,
-		"`b.TestPasses`, `b.TestSkips`":      false,
-		"`b.TestFails`":                      false,
-		"`b.TestBehindABuildTag`":            false,
-		"`other.TestPasses`":                 false,
-		"no names":                           false,
+	for list, accepted := range map[string]bool{
+		"b.TestPasses\n\tb.TestInOneStage": true,
+		"b.TestSkips (not in CI)":          true,
+		"b.TestPasses\n\tb.TestSkips":      false,
+		"b.TestFails":                      false,
+		"b.TestBehindABuildTag":            false,
+		"other.TestPasses":                 false,
+		"no names":                         false,
 	} {
-		err := all.checkDefences(page)
+		err := all.checkDefences(list)
 		if (err == nil) != accepted {
-			t.Errorf("%s: got %v, want it accepted: %t", page, err, accepted)
+			t.Errorf("%s: got %v, want it accepted: %t", list, err, accepted)
 		}
 	}
 }
@@ -49,7 +49,7 @@ func TestDefenceNeedsATestThatHasPassed(t *testing.T) {
 func TestDefenceMaySkipOnlyItsFullSize(t *testing.T) {
 	for part, accepted := range map[string]bool{"full_size": true, "full_size#01": true, "full_size_ledger": false, "on_hardware": false} {
 		all := results{{"b", "TestA"}: {passed: true}, {"b", "TestA/" + part}: {skipped: true}}
-		err := all.checkDefences("`b.TestA`")
+		err := all.checkDefences("b.TestA")
 		if (err == nil) != accepted {
 			t.Errorf("%s: got %v, want it accepted: %t", part, err, accepted)
 		}
