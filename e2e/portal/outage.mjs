@@ -174,7 +174,7 @@ async function whileDown(pages) {
   await sees('This is unknown while', panel('Who can read this?'))
   await go('Overview')
   await sees(/^Down$/)
-  await sees('Not available', panel('To do'))
+  await sees(/^(Not available|Too few nodes are left)/, panel('To do')) // the server soon counts the node as lost
   assert.doesNotMatch(await main.innerText(), /Healthy|1 of 1 ready|Nothing to do|100 %/)
   await look(s, 'outage-overview')
 }
