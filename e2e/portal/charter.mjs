@@ -1,6 +1,7 @@
 // The server founds the wizard's network with its own encryption key for the founder. owners.mjs has the arguments.
 import assert from 'node:assert/strict'
 import { file, owner, path, reach, story, synod } from './owners.mjs'
+import { pressToSign } from './passphrase.mjs'
 
 const passphrase = 'correct horse'
 const difference = /Difference in encryption key: for .*alice.*, the service has \w+, but this browser has \w+/
@@ -70,7 +71,7 @@ await story(async () => {
   await elsewhere.sees('The managed service has relayed the node’s responses')
   assert.match(await elsewhere.dialog.locator('.comparison').innerText(), /can open the private data.*alice alone/s)
   await elsewhere.kept('without-charter')
-  await elsewhere.sign('Join')
+  await pressToSign(elsewhere.button('Join'))
   await elsewhere.sees('No node confirms')
   await elsewhere.sees(difference)
 })
