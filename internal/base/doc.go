@@ -1,5 +1,5 @@
 // Package base has small helpers that any layer may use, such as errors with advice (hint), text files
-// in the usual encodings (textfile) and secrets that do not print (redact). ARCHITECTURE.md lists them all.
+// in the usual encodings (textfile) and secrets that do not print (redact).
 //
 // Of this module, its packages import only each other.
 package base

@@ -29,27 +29,28 @@ func modulePath(name string) string {
 	}
 }
 
-// table returns the rows of the table between the marks called name, in
-// ARCHITECTURE.md: the first cell, and the list in the second.
+// importRules has the tables of imports and of libraries.
+const importRules = "internal/repocheck/testdata/imports.txt"
+
+// table returns the rows of a table in importRules: the lists before and after the colon.
 func table(t *testing.T, name string) [][2][]string {
 	t.Helper()
-	_, text, _ := strings.Cut(readText(t, "ARCHITECTURE.md"), "<!-- "+name+" -->")
-	text, _, ok := strings.Cut(text, "<!-- /"+name+" -->")
+	_, text, ok := strings.Cut(readText(t, importRules), "\n["+name+"]\n")
 	if !ok {
-		t.Fatalf("ARCHITECTURE.md has no table of %s", name)
+		t.Fatalf("%s has no table of %s", importRules, name)
 	}
-	list := func(cell string) []string {
-		if cell = strings.ReplaceAll(strings.TrimSpace(cell), "`", ""); cell == "–" {
-			return nil
-		}
-		return strings.Split(cell, ", ")
-	}
+	text, _, _ = strings.Cut(text, "\n[")
+	list := func(cell string) []string { return strings.Fields(strings.ReplaceAll(cell, ",", " ")) }
 	var rows [][2][]string
-	_, text, _ = strings.Cut(text, "|---|") // below the heads
 	for line := range strings.SplitSeq(text, "\n") {
-		if cells := strings.Split(line, "|"); len(cells) == 4 && strings.HasPrefix(line, "| ") {
-			rows = append(rows, [2][]string{list(cells[1]), list(cells[2])})
+		if line == "" || strings.HasPrefix(line, "#") {
+			continue
 		}
+		before, after, ok := strings.Cut(line, ":")
+		if !ok {
+			t.Fatalf("%s has a line without a colon: %q", importRules, line)
+		}
+		rows = append(rows, [2][]string{list(before), list(after)})
 	}
 	return rows
 }
@@ -109,13 +110,13 @@ func TestImportsFollowArchitecture(t *testing.T) {
 		}
 		r := ruleFor(rules, p.ImportPath)
 		if r == nil {
-			t.Errorf("%s is not in ARCHITECTURE.md's table of imports", p.ImportPath)
+			t.Errorf("%s is not in the table of imports in %s", p.ImportPath, importRules)
 			continue
 		}
 		for _, imp := range p.Imports {
 			if under(imp, "synod") {
 				if !r.allows(imp) {
-					t.Errorf("%s imports %s: the table in ARCHITECTURE.md does not allow it", p.ImportPath, imp)
+					t.Errorf("%s imports %s: the table in %s does not allow it", p.ImportPath, imp, importRules)
 				}
 				continue
 			}
@@ -129,14 +130,14 @@ func TestImportsFollowArchitecture(t *testing.T) {
 				}
 			}
 			if !allowed {
-				t.Errorf("%s imports %s: the table of libraries in ARCHITECTURE.md does not allow it", p.ImportPath, imp)
+				t.Errorf("%s imports %s: the table of libraries in %s does not allow it", p.ImportPath, imp, importRules)
 			}
 		}
 	}
 	for library, by := range libraries {
 		for _, p := range by {
 			if !used[library+" "+p] {
-				t.Errorf("ARCHITECTURE.md allows %s to import %s, which it does not", p, library)
+				t.Errorf("%s allows %s to import %s, which it does not", importRules, p, library)
 			}
 		}
 	}
@@ -188,7 +189,7 @@ func TestDepguardRulesMatchArchitecture(t *testing.T) {
 		return
 	}
 	if !*update {
-		t.Fatal("the depguard rules in .golangci.yml are not those of ARCHITECTURE.md: run make tidy")
+		t.Fatalf("the depguard rules in .golangci.yml are not those of %s: run make tidy", importRules)
 	}
 	writeFile(t, ".golangci.yml", before+begin+b.String()+end+after)
 }

@@ -45,6 +45,7 @@ const pages = new Map([
   ['govern/verify-source', 'docs/develop/deploy.md#publish-your-result'],
   ['history', 'docs/develop/history.md'],
   ['install', 'docs/start/install.md'],
+  ['internals/README', 'docs/internals/testing.md'],
   ['internals/security-tests', 'docs/security/defences.md'],
   ['kubernetes', 'docs/operate/kubernetes.md'],
   ['ledger/entries', 'docs/ledger/start.md#append-and-verify-an-entry'],
