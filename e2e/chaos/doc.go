@@ -25,6 +25,10 @@
 // A seed decides which faults there are, and in what order. Their timing is that
 // of real processes and does not repeat.
 //
+// After a fault, the service must be back within twice the election timeout. On a busy machine, pass
+// CHAOS_FLAGS='-election 5s -rate 30'. A failed run prints its seed, for CHAOS_SEED, and a directory with
+// ledgers, logs, history.jsonl and schedule.txt.
+//
 // Reading order: chaos_test.go, fault_test.go, service_test.go,
 // network_test.go, client_test.go, recovery_test.go, check_test.go.
 package chaos

@@ -1,5 +1,44 @@
 // Package year lets the events of a year happen to a managed network within minutes, on the real binaries.
-// docs/internals/testing.md says how to run it.
+//
+//	make year YEAR_SEEDS=21-40 YEAR_EVENTS=50
+//	make year YEAR_SEEDS=1 YEAR_PLAN='rekey power-cut join:full-disk'
+//
+// It needs root and loop devices on linux/amd64. YEAR_PARALLEL seeds run at a time: allow at most three for each
+// free CPU. A failure prints a directory with all logs, and the command that repeats the plan, but not its timing.
+// make year-mutants puts the faults of testdata/mutants.txtar into the server, and runs a plan with and without each.
+//
+// Each seed founds a managed ledger: three nodes, three to five members with keepers, and a continuous backup in a
+// bucket. Two proxies with the first day's trust file keep writing. Certificates last minutes, keepers wait two
+// seconds, and alerts have no delay. The server's other times are the real ones. Every fourth seed is founded by
+// 0.3.0, which make builds unless YEAR_OLD names a directory with its binaries.
+//
+// The server with its nodes has one disk, and the other parties have another. Each is ext4 in an image, and loses
+// all unsynced data in a power cut. The binaries are linked with package wallclock, so that the server's clock can
+// be wrong. Events happen to a node, the machine, its clock, the store, members or the service. About a third begin
+// during the repair of the last one: at once (now:), when a node joins (join:), or after a few seconds (soon:).
+// With unseen:power-cut, keepers are paused from before a deciding ballot until the power has failed.
+//
+// After each repair, an observer that imports only the standard library looks for three findings:
+//
+//   - A lost write: each committed write must be in the ledger once, in its transaction. A restore may lose only
+//     those since a minute before BackupRecent was last True. The bucket must have a sound backup.
+//   - A false claim: conditions and figures must agree with the observer's own writes and with the bucket, within
+//     40 seconds. A lasting fault must reach the webhook, and its alert must end again.
+//   - No return: within four minutes, and the time of people's commands, all clients must write, the network must
+//     be healthy, and all keepers ready.
+//
+// Each command of a person is judged too. Votes and the set-up of a new key are free. A lost directory, a recovery
+// without a majority of keepers, and the upgrade from 0.3.0 have their known steps. All else is a needless action.
+//
+// The search has these limits:
+//
+//   - A power cut tears no sector. It can miss a forgotten sync of a directory, because any other sync commits the
+//     shared journal.
+//   - A hung disk is a frozen file system, which still serves reads. Members' clocks, and the times of files, are
+//     always right.
+//   - The server of 0.3.0 is replaced before the first event. Its nodes meet no power cut before their upgrade has begun.
+//   - No clock advances while a member is away, and only keepers see the deployed JavaScript.
+//   - A full disk has room again before the next event, and no restore goes back behind a change of members.
 //
 // Reading order: plan_test.go (a seed becomes a list of events), year_test.go (the run, and the checks after each
 // event), events_test.go and changes_test.go (the events), members_test.go and votes_test.go (how members live),

@@ -9,12 +9,65 @@
 // The seed fixes the moves, but not the order of threads. A slow machine can make a move miss its
 // aim. It cannot make the oracle report a leak.
 //
-// There are five searches. The first is about key custody in the nodes. In the second, in product_*, the
-// host also founds the service, acts as its operator member, and chooses what members and clients reach.
-// That one also demands that honest steps succeed. In the third, in keepers_*, keepers take the members' part.
-// In the fourth, in seats_*, three hosts have a seat each. One of them must gain no second vote, and must
-// remove no other's node. In the fifth, in impostor_*, the host has the key of a service on hardware, and
-// shows a keeper votes that never were.
+// # Key custody
+//
+// TestHostLearnsNoProtectedSecret plays the three platforms in turn. The host starts nodes with any files it has seen,
+// forges ledgers, reroutes connections, lowers the TCB, and trusts nodes as an operator member can. It must
+// know no secret that docs/security/threat-model.md protects, and no node on hardware may sign a digest that
+// the host chose, reuse an IV, or sign a false record of key holders. The search does not cover races within
+// a node, a node that lies in its record of key holders, earlier releases, or the host's clock.
+//
+// # Members and clients
+//
+// TestHostCannotMisleadMembersOrClients plays a managed network from its founding on. The host founds the service,
+// acts as its operator member, recovers any backup, and chooses what members and clients reach. In half of the
+// seeds, members run synod on machines of their own, and in the others they call its packages. The oracle
+// knows each ledger's bytes and who has really signed, and reports three kinds of findings:
+//
+//   - A leak: the host knows a value that a client has stored on hardware, although the client was set up
+//     after the host had lost its share and its user.
+//   - A breach: somebody has accepted what it must refuse. That includes a vote or share for a machine that
+//     its sender has seen banned, a commit or a result of its own vote that is undone without an approver's
+//     consent, and a return to a key or to members that one has seen replaced.
+//   - A refusal: an honest step has failed. So code that refuses everything does not pass.
+//
+// Nobody uses the portal, and members accept changed tables only if the others confirm them. Each service has
+// one voting node, and none resumes from sealed files. The Go client runs only against virtual nodes.
+//
+// # Keepers
+//
+// In TestHostCannotMisleadKeepers, the host starts candidates from any backup and with any code, shows each to
+// the keepers of its choice, and withdraws it after some have signed. A keeper's vote, share or succession is a
+// breach if the candidate has other code or forged tables, lacks what that keeper has proven or signed, or is
+// virtual without a host's statement. It is also one before the wait has ended, and after the last proof has
+// become too old. On virtual nodes, forged rules may get a vote and a share, but no signature. Keepers must go
+// on after a majority's vote, and must reopen the service after an honest power cut. This search changes no
+// members and loads no snapshots.
+//
+// # Seats
+//
+// In TestHostKeepsToItsSeat, one of three hosts with seats misuses its key. From the vote to open, no
+// configuration of consensus may have two voters of one host. Without members' votes, a proposal may change
+// only its own host's seat and node. A stopped node stands in for a host that is cut off.
+//
+// # An impostor
+//
+// In TestHostCannotInventVotes, the host has the key of a service on hardware, and stands between a keeper and
+// a node. It invents, replays and exchanges ballots and their effects. The keeper must follow none of them.
+//
+// # Running a search
+//
+// make hostile plays many seeds. On a busy machine, pass -wait-limit 2s, to make in HOSTILE_FLAGS. This
+// repeats one seed:
+//
+//	go test -v -run TestHostLearns ./internal/lab/hostile -args -from 76 -seeds 1 -platform SNP -moves
+//
+// make hostile-mutants switches off each check in testdata/*mutants.txtar, and wants its seed to find that.
+// CI plays these seeds. If you add a check or change the moves, find a seed:
+//
+//	SYNOD_TIER=search go test -v -timeout 0 -run TestMutants/NAME ./internal/lab/hostile -args -search 2000
+//
+// # Files
 //
 // Reading order:
 //
@@ -30,7 +83,7 @@
 //	lab_test.go        chips, keys and evidence that all seeds share
 //	mutants_test.go    checks that are switched off, and must be missed
 //
-// And for the second search:
+// For members and clients:
 //
 //	product_plan_test.go      the moves of a seed
 //	product_test.go           services, backups and people, and what is true of them
@@ -47,21 +100,21 @@
 //	product_cache_test.go     a node's cache after forged entries
 //	product_apps_test.go      the JavaScript application and the ledger
 //
-// The third builds on the second:
+// For keepers, which builds on that:
 //
 //	keepers_test.go         the moves of a seed
 //	keepers_moves_test.go   the host's candidates, and which keepers see them
 //	keepers_oracle_test.go  when a keeper must not act
 //	keepers_cost_test.go    the CPU time of many recoveries
 //
-// And for the fourth:
+// For seats:
 //
 //	seats_plan_test.go    the scenarios, and the moves of later seeds
 //	seats_oracle_test.go  what no entry of the ledger may do
 //	seats_moves_test.go   what hosts and members do
 //	seats_test.go         the service, and how proposals reach it
 //
-// And for the fifth:
+// For the impostor:
 //
 //	impostor_test.go            the plans, and what a keeper may save
 //	impostor_recording_test.go  the true history, and the recoveries after it

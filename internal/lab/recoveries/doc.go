@@ -5,5 +5,7 @@
 // and managed/portal play it as a Story: mock nodes show the lost service, the front end saves what it sees, and
 // then the recovering node asks for a share. A row names each front end that cannot have it, and says why.
 //
+// CI plays a part of the rows through the front ends, and make long the rest.
+//
 // Reading order: table.go, scene.go, story.go, verdict.go, node.go, address.go, keys.go.
 package recoveries
