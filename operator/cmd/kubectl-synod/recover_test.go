@@ -35,7 +35,7 @@ func TestRecoveryCommandsKeepTheEarlierCertificate(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	page, err := os.ReadFile("../../../docs/operate/backup.md")
+	page, err := os.ReadFile("../../../docs/operate/disaster-recovery.md")
 	if err != nil {
 		t.Fatal(err)
 	}
