@@ -23,7 +23,7 @@ func NewBench(env *command.Env) *cobra.Command {
 	names, about := bench.Sections()
 	long := `Starts services of one to nine nodes from the binaries of make build, loads
 them over mTLS, and prints throughput, latency, CPU time for
-each request and commit latency beside the goals; with -o json, the figures
+each request and commit latency; with -o json, the figures
 alone, the tables going to standard error. Clients and nodes share the machine,
 so compare CPU time, not requests per second. If etcd-bench, immudb-bench
 and plain-bench, which tools/bench makes, are among the binaries, etcd, immudb and

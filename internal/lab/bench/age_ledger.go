@@ -33,7 +33,7 @@ func (s *Suite) agedLedger(ctx context.Context, plan Plan, count int) error {
 	s.subject = fmt.Sprintf("%d entries", count)
 	return s.with(ctx, plan, func(service *Service) error {
 		l := &oldLedger{s, &entries{service: service, size: s.ValueBytes}, rand.Perm(min(count, collections))} //nolint:gosec // a sample
-		s.printf("\nAge, a private ledger: %s in %d collections (goals: a page in 50 ms, a node under 1 GB, a new node lists in a minute)\n", s.subject, len(l.unlisted))
+		s.printf("\nAge, a private ledger: %s in %d collections\n", s.subject, len(l.unlisted))
 		if err := s.rows(ctx, func(ctx context.Context) error { return l.grow(ctx, count) }); err != nil {
 			return err
 		}

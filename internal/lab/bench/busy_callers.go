@@ -75,7 +75,7 @@ func (s *Suite) measureSharing(ctx context.Context) error {
 			took = append(took, time.Since(began))
 		}
 		slices.Sort(took)
-		s.printf("\nReads beside another user's %d slow requests. Goal: at most 12 requests ahead\n", eagerRequests)
+		s.printf("\nReads beside another user's %d slow requests:\n", eagerRequests)
 		defer s.table()()
 		s.figure("read beside an eager user", eagerRequests, map[string]float64{
 			"most_requests_ahead": float64(slices.Max(behind)), "p50_ms": inMillis(quantile(took, 0.5)), "max_ms": inMillis(slices.Max(took)),
@@ -135,7 +135,7 @@ func (s *Suite) measureOverload(ctx context.Context) error {
 		}
 		values["of_best_percent"] = 100 * values["requests_per_s"] / best.PerSecond()
 		values["elections"] = float64(last - first)
-		s.printf("\nWrites to three nodes, at %d times their best rate. Goal: at least 80 %% of it, and no election\n", overloadFactor)
+		s.printf("\nWrites to three nodes, at %d times their best rate:\n", overloadFactor)
 		defer s.table()()
 		s.figure("write, at the best rate", 16, map[string]float64{"requests_per_s": best.PerSecond(), "cpu_us_per_request": micros(best.CPU[0])})
 		s.figure("write, at ten times that", len(conns), values)

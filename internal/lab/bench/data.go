@@ -13,7 +13,7 @@ const fewRows = 1000
 
 // measureData reads a small and a large register in turn. A page, and the sums, must not depend on the size.
 func (s *Suite) measureData(ctx context.Context) error {
-	s.printf("\nsynod:db with %d and %d rows, and %d writes a second. Goals: under 2000 µs, ratio at most 2\n", fewRows, s.manyRows(), registerWrites)
+	s.printf("\nsynod:db with %d and %d rows, and %d writes a second:\n", fewRows, s.manyRows(), registerWrites)
 	defer s.table()()
 	return s.withRegister(ctx, 1, fewRows, func(small *Service) error {
 		return s.withRegister(ctx, 1, s.manyRows(), func(large *Service) error { return s.compareSizes(ctx, small, large) })

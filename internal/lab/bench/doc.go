@@ -3,8 +3,7 @@
 // memory, and the cost of failures, new nodes and recoveries. For comparison, it also
 // measures a build of CCF, etcd, immudb and a plain Go service, in the same run.
 //
-// It is not a test. It prints the results next to the project's goals, and never fails
-// because a figure misses its goal.
+// It is not a test. It prints the results, and never fails because of a figure.
 //
 // It starts one goroutine for each connection, and a few others. All of them end before the
 // call that started them.

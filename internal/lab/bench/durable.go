@@ -35,7 +35,7 @@ func (s *Suite) besidePeers(ctx context.Context, usual, p256 *Service) (err erro
 		return err
 	}
 	s.printf("\nWrites acknowledged when committed (signed and on the disks of a majority), nodes: %d, median of %d runs in turn.\n"+
-		"The ratios are our figure ÷ the peer's (goal: 1, 2 and 3 times etcd's requests/s):\n", nodes, rounds)
+		"The ratios are our figure ÷ the peer's:\n", nodes, rounds)
 	defer s.table()()
 	for _, connections := range []int{1, 16, 64} {
 		writers := []*committer{{name: "committed writes", service: usual}}

@@ -138,7 +138,7 @@ func (s *Suite) catchUp(ctx context.Context, service *Service, snapshot bool) er
 	})
 	s.printf("  a new node with %s: process start → trusted %s, → voter %s", how, trusted.Sub(start).Round(time.Millisecond), took.Round(time.Millisecond))
 	if !snapshot {
-		s.printf(": %.0f MB/s, %.0f transactions/s (goal ≥ 200 MB/s), %.1f s of CPU time of the node, %.1f s of the primary",
+		s.printf(": %.0f MB/s, %.0f transactions/s, %.1f s of CPU time of the node, %.1f s of the primary",
 			mb(totals.bytes)/took.Seconds(), float64(totals.entries)/took.Seconds(), cpu.Seconds(), leads.Seconds())
 	}
 	s.printf("; RSS %.0f MB\n", mb(residentBytes(n.PID)))

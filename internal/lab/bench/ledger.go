@@ -22,7 +22,7 @@ func (s *Suite) measureLedger(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		s.printf("\nA private ledger of three nodes, median of %d runs in turn (goal: 5,000 committed entries/s and 5,000 receipts/s):\n", rounds)
+		s.printf("\nA private ledger of three nodes, median of %d runs in turn:\n", rounds)
 		e := &entries{service: service, size: len(message)}
 		return s.rows(ctx, func(ctx context.Context) error {
 			return s.compareLedger(ctx, others, "sets", nil, []string{"committed entries", "committed entries with receipts"},

@@ -18,7 +18,7 @@ import (
 )
 
 const (
-	// rebootKeysMax is the number of keys for which the time after a power cut has a goal.
+	// rebootKeysMax is the largest number of keys with which a power cut is measured.
 	rebootKeysMax = 1_000_000
 	rebootPath    = "/app/log/private"
 	// The longer ledger has one more write of paddingBytes for each keysPerPadding keys.
@@ -49,7 +49,7 @@ func (s *Suite) measureReboot(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		s.printf("\nA power cut, a managed network of three native nodes: %d keys (goals: first committed write < 30 s; an idle keeper < 1 %% of a core and 60 MB)\n", m.written)
+		s.printf("\nA power cut, a managed network of three native nodes: %d keys\n", m.written)
 		stop, err := r.startKeeper(ctx)
 		if err != nil {
 			return err

@@ -46,7 +46,7 @@ func (s *Suite) measureRecovery(ctx context.Context) error {
 				"took_ms": inMillis(d.took), "cpu_ms": inMillis(d.cpu), "ledger_mb": mb(totals.bytes),
 				"ledger_mb_per_s": mb(totals.bytes) / d.took.Seconds(), "resident_mb": mb(d.resident),
 			})
-			s.printf("  %s: %s, %.1f s of CPU time: %.0f MB/s, %.0f transactions/s (goal ≥ 100 MB/s); RSS %.0f MB\n", what, d.took.Round(time.Millisecond),
+			s.printf("  %s: %s, %.1f s of CPU time: %.0f MB/s, %.0f transactions/s; RSS %.0f MB\n", what, d.took.Round(time.Millisecond),
 				d.cpu.Seconds(), mb(totals.bytes)/d.took.Seconds(), float64(totals.entries)/d.took.Seconds(), mb(d.resident))
 		}
 		row("process start → public part read", r.public)

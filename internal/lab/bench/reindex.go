@@ -19,7 +19,7 @@ const rowsInStep = 100
 // measureReindex deploys the register's second version while users read and write, and stops the
 // primary during the job. It fails if the new index or a sum then differs from what the users wrote.
 func (s *Suite) measureReindex(ctx context.Context) error {
-	s.printf("\nA new row version and a new index for %d rows, through a change of primary. Goal: no write is refused\n", s.manyRows())
+	s.printf("\nA new row version and a new index for %d rows, through a change of primary:\n", s.manyRows())
 	defer s.table()()
 	return s.withRegister(ctx, 3, s.manyRows(), func(service *Service) error {
 		survivor := service.Nodes[1].Target

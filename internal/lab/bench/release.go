@@ -17,7 +17,7 @@ func (s *Suite) measureRelease(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	s.printf("\nWith an earlier release as the baseline, median of %d runs in turn. Goal: ratio at most 1.05\n", rounds)
+	s.printf("\nWith an earlier release as the baseline, median of %d runs in turn:\n", rounds)
 	defer s.table()()
 	for _, c := range []struct {
 		name string

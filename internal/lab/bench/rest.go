@@ -16,7 +16,7 @@ const (
 
 // measureRest counts how often nodes without requests wake up, beside those of an earlier release.
 func (s *Suite) measureRest(ctx context.Context) error {
-	s.printf("\nNodes at rest for %s: context switches of all threads. Goal: 50 a second\n", restTime)
+	s.printf("\nNodes at rest for %s: context switches of all threads\n", restTime)
 	defer s.table()()
 	for _, nodes := range []int{1, 3} {
 		plan := Plan{Binary: "synod-node", Nodes: nodes}

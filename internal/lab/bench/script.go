@@ -20,7 +20,7 @@ const proposals = 100
 
 // measureLarge deploys an application that imports a library of largeSize and
 // loads it, with fresh interpreters and with reuse; then it measures
-// governance on the same node. The baseline has no goals for these.
+// governance on the same node.
 func (s *Suite) measureLarge(ctx context.Context) error {
 	return s.with(ctx, Plan{Binary: "synod-node", Nodes: 1}, func(service *Service) error {
 		s.printf("\nJS bundle of %d kB:\n", largeSize>>10)

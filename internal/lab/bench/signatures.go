@@ -17,7 +17,7 @@ const (
 // measureSignatures measures how much the ledger grows for a lone write, with the signatures of
 // node and service, and with the service's alone.
 func (s *Suite) measureSignatures(ctx context.Context) error {
-	s.printf("\nLedger bytes of a lone write with its signature, %d a second (goal: 1,100 with COSE only):\n", loneRate)
+	s.printf("\nLedger bytes of a lone write with its signature, %d a second:\n", loneRate)
 	defer s.table()()
 	return s.with(ctx, Plan{Binary: "logging", Nodes: 1}, func(service *Service) error {
 		if err := s.loneWrites(ctx, service, "both signatures", false); err != nil {

@@ -28,14 +28,12 @@ const (
 	// slowPace is between two reads of a client, of slowStep bytes each.
 	slowPace = 250 * time.Millisecond
 	slowStep = 16 << 10
-	// slowGoal is what the process may take, in bytes.
-	slowGoal = 1 << 30
 )
 
 // measureSlow lets clients ask for much and take it slowly, and others write much: what
 // a node holds must not depend on how many there are, and members must get through.
 func (s *Suite) measureSlow(ctx context.Context) error {
-	s.printf("\nmemory of the nodes while clients transfer large amounts of data (goal ≤ %d MB):\n", slowGoal>>20)
+	s.printf("\nmemory of the nodes while clients transfer large amounts of data:\n")
 	for i, of := range []string{"one node", "a backup that forwards, and its primary"} {
 		err := s.with(ctx, Plan{Binary: "logging", Nodes: i + 1, BodyMax: "64MB"}, func(service *Service) error {
 			s.subject = of

@@ -18,15 +18,15 @@ func (s *Suite) measureThree(ctx context.Context) error {
 		s.figure("start and rest", 0, map[string]float64{
 			"until_open_ms": inMillis(service.Started), "primary_core_percent": rest[0], "backup_core_percent": max(rest[1], rest[2]),
 		})
-		s.printf("\nnative, three nodes: first process start → open, three members, voted, three voters: %s; at rest primary %.1f %% of a core (goal ≤ 2), followers %.1f and %.1f\n",
+		s.printf("\nnative, three nodes: first process start → open, three members, voted, three voters: %s; at rest primary %.1f %% of a core, followers %.1f and %.1f\n",
 			service.Started.Round(time.Millisecond), rest[0], rest[1], rest[2])
-		if err := s.loads(ctx, service, goal{"≤ 55 (≤ 20)", ""}); err != nil {
+		if err := s.loads(ctx, service); err != nil {
 			return err
 		}
 		if err := s.everywhere(ctx, service); err != nil {
 			return err
 		}
-		if err := s.quiet(ctx, service, "≤ 8 ms"); err != nil {
+		if err := s.quiet(ctx, service); err != nil {
 			return err
 		}
 		return s.busy(ctx, service)
@@ -40,7 +40,7 @@ func (s *Suite) measureThree(ctx context.Context) error {
 		t := newTable(s.Out)
 		for _, connections := range []int{16, 64} {
 			load := Load{Targets: []Target{service.Nodes[0].Target}, Connections: connections, Request: post}
-			if err := s.row(ctx, t, service, load, "write", ""); err != nil {
+			if err := s.row(ctx, t, service, load, "write"); err != nil {
 				return err
 			}
 		}
@@ -62,7 +62,7 @@ func (s *Suite) everywhere(ctx context.Context, service *Service) error {
 	}
 	subject := s.subject
 	s.subject += ", sent to all"
-	err := s.row(ctx, t, service, load, "write", "")
+	err := s.row(ctx, t, service, load, "write")
 	s.subject = subject
 	if err != nil {
 		return err
@@ -89,7 +89,7 @@ func (s *Suite) busy(ctx context.Context, service *Service) error {
 		s.figure("answered to committed, while others write", connections, map[string]float64{
 			"requests_per_s": res.PerSecond(), "commit_p50_ms": inMillis(commit.P50), "commit_p99_ms": inMillis(commit.P99),
 		})
-		s.printf("response → committed, while %d connections make %.0f writes/s: p50 %s, p99 %s (goal p99 ≤ 25 ms)\n",
+		s.printf("response → committed, while %d connections make %.0f writes/s: p50 %s, p99 %s\n",
 			connections, res.PerSecond(), millis(commit.P50), millis(commit.P99))
 	}
 	return nil
