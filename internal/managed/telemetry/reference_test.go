@@ -74,7 +74,7 @@ func TestReferenceListsEveryMetric(t *testing.T) {
 	for name := range rows {
 		t.Errorf("%s belongs to none of metricSections", name)
 	}
-	b.WriteString("\n## Alert rules\n\n`synod server alerts` prints these rules with their expressions. [Alerts](../operate/monitoring.md#rules) has their thresholds and durations.\n\n")
+	b.WriteString("\n## Alert rules\n\n`synod server alerts` prints these rules with their expressions. [Alerts](../operate/monitoring.md#rules) has the thresholds and durations of those that the server evaluates itself.\n\n")
 	refpage.Head(&b, "Alert", "Severity", "Meaning", "What to do")
 	names := strings.NewReplacer("{network}", "NETWORK", "{node}", "NODE")
 	for _, r := range Rules {
