@@ -26,7 +26,7 @@ linters:
   settings:
     depguard:
       rules:
-        # begin: made by `make tidy` from the tables in ARCHITECTURE.md
+        # begin: made by `make tidy` from internal/repocheck/testdata/imports.txt
         root:
           list-mode: strict
           files: ["*.go", "!$test", "!**/e2e/**"]

@@ -145,7 +145,7 @@ func TestImportsFollowArchitecture(t *testing.T) {
 
 // TestDepguardRulesMatchArchitecture keeps the lint's rules equal to the tables.
 func TestDepguardRulesMatchArchitecture(t *testing.T) {
-	const begin, end = "        # begin: made by `make tidy` from the tables in ARCHITECTURE.md\n", "        # end\n"
+	const begin, end = "        # begin: made by `make tidy` from internal/repocheck/testdata/imports.txt\n", "        # end\n"
 	var b strings.Builder
 	rules, libraries := importTable(t), libraryTable(t)
 	for _, r := range rules {
