@@ -104,7 +104,9 @@ async function appendTwice() {
 async function list(appendByCurl) {
   for (let i = 0; i < 27; i++) appendByCurl()
   await go('Overview')
-  await link('See the entries').click()
+  await link('Invite members').waitFor()
+  assert.equal(await link('Append an entry').count(), 0, 'the first step is done')
+  await link('Entries').click()
   await button('Older').click()
   await page.getByText('Page 2 · 3 entries').waitFor() // the retries have added none
   await look(me, 'entries')
