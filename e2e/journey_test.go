@@ -10,7 +10,6 @@ import (
 	"testing"
 
 	"synod/e2e/harness"
-	"synod/internal/lab/testkit"
 )
 
 // TestNewcomerGetsVerifiableReceipts is a newcomer's way: an open service with three members' votes,
@@ -91,34 +90,5 @@ func flipped(t *testing.T, file, service string) {
 	}
 	if says, ok := verify(t, "receipt", bad, "--service", service); ok {
 		t.Error("CCF's package takes a changed receipt: " + says)
-	}
-}
-
-// TestTourCommandsRun types docs/start/tour.md.
-func TestTourCommandsRun(t *testing.T) {
-	t.Parallel()
-	text, err := os.ReadFile(testkit.Repo("docs/start/tour.md"))
-	if err != nil {
-		t.Fatal(err)
-	}
-	_, tour, _ := strings.Cut(string(text), "<!-- tour -->")
-	tour, _, ok := strings.Cut(tour, "<!-- /tour -->")
-	blocks := regexp.MustCompile("(?s)```sh\n(.*?)```").FindAllStringSubmatch(tour, -1)
-	if !ok || len(blocks) < 3 {
-		t.Fatal("docs/start/tour.md has no marked blocks of commands")
-	}
-	s := startSandbox(t)
-	script := "set -eu\nexport PATH=" + testkit.Repo("bin") + ":$PATH SYNOD_CONTEXT= XDG_STATE_HOME=" + t.TempDir() + " url=" + s.URL + "\n"
-	for _, b := range blocks {
-		script += b[1]
-	}
-	out := in(s.Dir).Run(t, "bash", "-c", script)
-	for _, want := range []string{"hello", "verified: JSON receipt", "good      up to 2."} {
-		if !strings.Contains(out, want) {
-			t.Errorf("the tour does not say %q:\n%s", want, out)
-		}
-	}
-	if code := s.Stop(); code != 0 {
-		t.Errorf("exit code %d after Ctrl-C, want 0", code)
 	}
 }

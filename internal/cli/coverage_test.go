@@ -251,16 +251,13 @@ func TestEachDocumentedCommandIsRun(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		name, typed, block := strings.TrimPrefix(file, "../../"), false, false
+		name, block := strings.TrimPrefix(file, "../../"), false
 		for i, line := range strings.Split(string(text), "\n") {
 			where := fmt.Sprintf("%s:%d", name, i+1)
-			switch {
-			case strings.HasSuffix(line, "tour -->"): // e2e.TestTourCommandsRun types it as it is
-				typed = !typed
-			case strings.HasPrefix(strings.TrimSpace(line), "```"):
+			if strings.HasPrefix(strings.TrimSpace(line), "```") {
 				block = strings.TrimSpace(line) == "```sh" && typedPages[name]
 			}
-			if typed || block {
+			if block {
 				continue
 			}
 			if codeLine.MatchString(line) {

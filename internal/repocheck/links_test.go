@@ -112,15 +112,25 @@ func TestEachFormOfLinkIsFound(t *testing.T) {
 	}
 }
 
+// TestIndexListsEachPage wants each page in the index, or in the list of a group that the index links to.
 func TestIndexListsEachPage(t *testing.T) {
 	listed := links("docs/index.md", readText(t, "docs/index.md"))
+	for _, group := range []string{"docs/reference/README.md", "docs/security/README.md", "CONTRIBUTING.md"} {
+		if !slices.Contains(listed, group) {
+			t.Errorf("docs/index.md does not link to %s", group)
+		}
+		for _, link := range links(group, readText(t, group)) {
+			page, _, _ := strings.Cut(link, "#")
+			listed = append(listed, page)
+		}
+	}
 	pages, err := fs.Glob(os.DirFS(inRepo(".")), "docs/*/*.md")
 	if err != nil {
 		t.Fatal(err)
 	}
 	for _, page := range pages {
 		if !slices.Contains(listed, page) {
-			t.Errorf("docs/index.md does not list %s", page)
+			t.Errorf("neither docs/index.md nor the list of a group has %s", page)
 		}
 	}
 }

@@ -91,6 +91,7 @@ const pages = new Map([
   ['security/policy', 'docs/security/attestation.md#write-the-policy-file'],
   ['security/update-code', 'docs/security/attestation.md#update-the-code'],
   ['sizing', 'docs/operate/capacity.md'],
+  ['start/tour', 'docs/start/first-application.md'],
   ['threat-model', 'docs/security/threat-model.md'],
   ['troubleshooting', 'docs/operate/troubleshooting.md'],
   ['tutorial', 'docs/start/tutorial.md'],

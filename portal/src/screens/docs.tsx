@@ -147,13 +147,13 @@ export function DocsPage({ page }: { page: string }) {
 
 const headingOf = (text: string) => /^#+ (.+)$/m.exec(text)?.[1] ?? ''
 
-// sectionOf returns the heading below which the index lists a page.
-const sectionOf = (page: string, index: string) =>
-  index
-    .split(/^## /m)
-    .slice(1)
-    .find(part => part.includes(`](${page}.md`) || part.includes(`](../${page}.md`))
-    ?.split('\n')[0]
+// sectionOf returns the heading below which the index lists a page, or else the list of its directory.
+function sectionOf(page: string, index: string) {
+  const parts = index.split(/^## /m).slice(1)
+  const listing = (name: string) => parts.find(part => part.includes(`](${name}.md`))
+  const found = listing(page) ?? listing(`../${page}`) ?? listing(`${page.split('/')[0]}/README`)
+  return found?.split('\n')[0]
+}
 
 // Results lists the pages that have all words, best first, with the line that has the first one.
 function Results({ docs, words }: { docs: Docs; words: string }) {
