@@ -65,7 +65,8 @@ async function found() {
   for (const label of ['Passphrase of your key file', 'Repeat the passphrase']) await page.getByLabel(label).fill('correct horse')
   await button('Create network').click()
   await page.getByText('alice is active.').waitFor()
-  await link('Call an endpoint').waitFor()
+  await link('Invite members').waitFor()
+  assert.equal(await link('Propose a bundle').count(), 0, 'the application runs')
 }
 
 async function past() {

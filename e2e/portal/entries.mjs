@@ -216,7 +216,7 @@ async function renew() {
   await button('Import key').click()
   await page.getByText('calls this ledger expires on').waitFor()
   await go('Overview')
-  await link('See the entries').waitFor()
+  await link('Invite members').waitFor()
   await button('Renew').click()
   await kept(me, 'renew')
   await button('Renew certificate').click()
