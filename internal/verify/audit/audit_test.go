@@ -18,6 +18,7 @@ import (
 	"synod/internal/crypto/cose"
 	"synod/internal/crypto/cose/cosetest"
 	"synod/internal/crypto/identity"
+	"synod/internal/crypto/trusted"
 	"synod/internal/lab/testkit"
 	"synod/internal/store/tables"
 )
@@ -65,6 +66,18 @@ func TestEndorsementsLeadIntoThePast(t *testing.T) {
 			!strings.Contains(problems, test.problem) || (problems == "") != (test.problem == "") {
 			t.Errorf("%s: got endorsed %s and %q, want %s and %q", name, got, problems, test.endorsed, test.problem)
 		}
+	}
+}
+
+func TestReplacedKeyKeepsTheKeysBeforeIt(t *testing.T) {
+	a, b, c := newParty(), newParty(), newParty()
+	record := &Record{History: &History{
+		Services:     []service{{Certificate: a.pem()}, {Certificate: b.pem()}, {Certificate: c.pem()}},
+		Endorsements: []tables.COSEEndorsement{b.endorses(a, tx(2, 1), tx(2, 10)), c.endorses(b, tx(4, 11), tx(4, 20))},
+	}}
+	earlier := testkit.Must(record.WithEarlier(trusted.FromCertificate(b.cert))).Earlier()
+	if len(earlier) != 1 || earlier[0].Fingerprint() != trusted.Fingerprint(a.cert) {
+		t.Errorf("got %d earlier keys, want only the first key", len(earlier))
 	}
 }
 

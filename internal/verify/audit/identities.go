@@ -84,7 +84,11 @@ func (h *History) withEarlier(present trusted.Identity) (trusted.Identity, error
 	var chain [][]byte
 	signer := present.Certificate().RawSubjectPublicKeyInfo
 	for _, row := range slices.Backward(h.Endorsements) {
-		if !bytes.Equal(row.EndorsingKey, signer) {
+		bySigner := bytes.Equal(row.EndorsingKey, signer)
+		if !bySigner && len(chain) == 0 {
+			continue // a trust file can name a key that a later recovery has replaced
+		}
+		if !bySigner {
 			break
 		}
 		e, _, err := cose.ParseEndorsement(row.Endorsement)
