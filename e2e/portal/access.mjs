@@ -1,4 +1,4 @@
-// Steps of consortium.mjs: roles, access tokens, and receivers of notifications.
+// Steps of operators.mjs: roles, access tokens, and receivers of notifications.
 import assert from 'node:assert/strict'
 
 // addReceivers has open votes sent to a mail server and to a webhook.

@@ -23,11 +23,11 @@ const thrifty = [
 ]
 
 // launch starts a browser. A measurement needs it asShipped.
-export async function launch({ asShipped = false } = {}) {
+export async function launch({ asShipped = false, args = [] } = {}) {
   const quiet = ['--disable-gpu', '--disable-background-networking', '--disable-component-update', '--disable-sync', '--disable-dev-shm-usage']
   return chromium.launch({
     executablePath: execFileSync(join(import.meta.dirname, '../../tools/browser'), { encoding: 'utf8' }).trim(),
-    args: asShipped ? quiet : [...quiet, ...thrifty],
+    args: [...quiet, ...(asShipped ? [] : thrifty), ...args],
   })
 }
 

@@ -1,18 +1,6 @@
-// Steps of consortium.mjs: a founder creates a network and invites organisations, which have no account.
+// A founder invites organisations, which have no account.
 import assert from 'node:assert/strict'
 import { choosePassphrase } from './passphrase.mjs'
-
-export async function found(founder) {
-  const { page, button } = founder
-  await founder.link('Create network').click()
-  await page.getByLabel('Name', { exact: true }).fill('bank')
-  await page.getByRole('radio', { name: /^People/ }).check() // with sealed resume, lost.mjs would need nobody
-  await page.getByLabel('Your name').fill(founder.name)
-  await choosePassphrase(page)
-  await button('Create network').click()
-  await founder.activated()
-  await founder.kept('activated')
-}
 
 // invite returns the links for organisations.
 export async function invite(founder, names, role, purpose) {
@@ -37,29 +25,25 @@ export async function invite(founder, names, role, purpose) {
   return links
 }
 
-// follow opens a link, and accepts the invitation with a new key.
-export async function follow(who, link, says) {
-  await who.page.goto(link)
+// accept accepts the invitation that is shown, with a new key.
+export async function accept(who, says = []) {
   await who.sees('Invitation to bank')
   for (const text of [...says, 'Not confidential', 'Reported by the managed service']) await who.sees(text)
   assert.equal(new URL(who.page.url()).hash, '', 'the secret is gone from the address')
-  if (who.name === 'Contoso') await who.seen('invite')
   await choosePassphrase(who.page)
-  if (who.name === 'Contoso') await who.kept('invite-key')
   await who.button('Accept the invitation').click()
   await who.entry('Proposals').waitFor()
 }
 
 // propose has the founder compare the check code that somebody reads out, and propose them as a member.
-export async function propose(founder, who) {
+export async function propose(founder, who, look) {
   const { button, dialog } = founder
-  const heard = await who.front().locator('.check-code').filter({ hasText: /\w{4}/ }).innerText()
-  if (who.name === 'Contoso') await who.kept('invite-waiting')
+  const heard = await who.checkCode()
   await button('Propose to add', founder.row(who.name)).click()
-  await dialog.locator('.check-code').getByText(heard, { exact: true }).waitFor()
+  assert.equal(await founder.checkCode(dialog), heard)
   await dialog.getByText('Recovery share', { exact: true }).waitFor()
   for (const how of ['Propose and accept', 'Propose only']) assert.ok(await button(how, dialog).isDisabled(), `${how} waits for the comparison`)
-  if (who.name === 'Contoso') await founder.seen('invite-compare')
+  await look?.()
   await dialog.getByLabel('The check code is the same').check()
   await founder.sign('Propose and accept')
 }

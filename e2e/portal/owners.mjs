@@ -1,4 +1,4 @@
-// For charter.mjs, reboot.mjs and succession.mjs: the command line, and several browsers that are signed in as the owner.
+// For the scripts with one hostile case each: the command line, and several browsers that are signed in as the owner.
 //
 // Their arguments are SIGN-IN-ADDRESS DATA DIR; DATA is the server's directory, DIR an empty one.
 import assert from 'node:assert/strict'

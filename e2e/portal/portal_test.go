@@ -25,17 +25,17 @@ func TestPortal(t *testing.T) {
 	scripts.Browse(t, "portal.mjs", server.Portal, t.TempDir())
 }
 
-// TestConsortium has a founder invite organisations, who join, vote, deploy, audit, and recover the
-// service from the loss of its majority and from backups. With -v it prints the steps of each job.
-func TestConsortium(t *testing.T) {
-	tier.Search(t, "make long") // in CI, shorter tests invite, vote, deploy, recover and restore in the browser
+// TestOperatorsAndReaders gives people roles and tokens, mails them votes, rotates a key, and has an operator recover the
+// service from the loss of its majority.
+func TestOperatorsAndReaders(t *testing.T) {
+	tier.Search(t, "make long") // in CI, TestMembersLiveTheirStories invites, votes, recovers and restores
 	t.Parallel()
 	in, config := newInbox(t), filepath.Join(t.TempDir(), "config.json")
 	if err := os.WriteFile(config, []byte(`{"notifications":{"allow":["`+in.mail+`","`+in.webhook+`"]}}`), 0o600); err != nil {
 		t.Fatal(err)
 	}
 	server := harness.StartTempServer(t, harness.Bin("synod"), "--config", config)
-	scripts.Browse(t, "consortium.mjs", server.Portal, t.TempDir(), in.mail, "http://"+in.webhook)
+	scripts.Browse(t, "operators.mjs", server.Portal, in.mail, "http://"+in.webhook)
 }
 
 // TestSignInWorksWithOIDC signs in at an OpenID Connect issuer.

@@ -1,14 +1,12 @@
-// The operator alone restores a backup. Browsers follow once members have signed, unless they have seen what was
-// lost. owners.mjs has the arguments.
+// The operator alone restores a backup, and opens the service. Browsers follow only once a majority has signed, and
+// not if they have seen what was lost. owners.mjs has the arguments.
 import assert from 'node:assert/strict'
 import { X509Certificate } from 'node:crypto'
-import { readdirSync, writeFileSync } from 'node:fs'
-import { check, open } from './browser.mjs'
-import { browser, file, manage, origin, owner, path, reach, story, synod } from './owners.mjs'
+import { writeFileSync } from 'node:fs'
+import { file, manage, owner, path, reach, story, synod } from './owners.mjs'
 
-const CHANGED = 'The identity of the service has changed'
 const leave = who => who.page.goto('about:blank')
-const hasFile = who => who.sees('Every accepted history contains')
+const hasFile = who => who.sees('Needs the approval of 2 of alice, bob, carol')
 
 function propose(at, action, ...args) {
   writeFileSync(path('proposal.json'), JSON.stringify({ actions: [action] }))
@@ -25,11 +23,7 @@ async function found(alice) {
   await alice.visit('/members')
   await alice.sees('1 of 2 members are active. A majority is 2.')
   await alice.importKey(['alice_cert.pem', 'alice_privk.pem'])
-  await alice.button('Activate alice').click()
-  await alice.dialog.getByLabel(/^Charter/).setInputFiles(path('charter.json'))
-  await alice.sees('The service matches the charter')
-  await alice.button('Get the state digest').click()
-  await alice.sign()
+  await alice.join(path('charter.json'))
   return at
 }
 
@@ -48,11 +42,11 @@ async function keepFile(client) {
   const spki = new X509Certificate(certificate).publicKey.export({ type: 'spki', format: 'der' })
   const key = Buffer.from(await crypto.subtle.digest('SHA-256', spki)).toString('hex')
   await client.go('Keys')
-  await client.sees('No pinned services')
+  await client.sees('No known networks')
   await client.page.evaluate(storePin, { network: 'bank', key, certificate, how: 'by you', at: 1 })
   const value = [{ memberId: key, status: 'Active', certificate: file('carol_cert.pem') }]
   await client.page.route('**/gov/service/members?*', route => route.fulfill({ json: { value } }))
-  await client.visit()
+  await client.visit('/trust')
   await client.sees('2 of alice, bob')
   await client.save('Download trust.json', 'trust.json')
   await leave(client)
@@ -70,7 +64,7 @@ async function addCarol(alice, at) {
   await alice.go('Members')
   await alice.sees('2 of 3 members are active. A majority is 2.')
   await alice.importKey(['bob_cert.pem', 'bob_privk.pem'])
-  await alice.go('Overview')
+  await alice.go('Trust')
   await alice.sees('The trust file is older than the last change of members')
   await alice.kept('outdated')
   for (const name of ['alice', 'bob']) {
@@ -85,104 +79,48 @@ async function addCarol(alice, at) {
   synod('member', 'activate', '--as', 'carol', ...at)
 }
 
-async function verdict(page, want) {
-  await page.getByRole('button', { name: 'Verify', exact: true }).click()
-  assert.equal(await page.locator('[data-verdict]').getAttribute('data-verdict'), want, await page.locator('[data-verdict]').innerText())
-}
-
-async function verifyOffline(client, at) {
-  manage('backup', 'create', 'bank') // completes the ledger's last file
-  synod('ledger', 'download', 'ledger', '--as', 'bob', ...at)
-  writeFileSync(path('verify.html'), await (await client.page.request.get(`${origin}/portal/verify.html`)).body())
-  const alone = await open(browser, 'file:///')
-  const { page } = alone
-  const choose = (label, ...names) => page.getByLabel(label).setInputFiles(names.map(path))
-  const receipt = name => page.getByLabel('Receipt', { exact: true }).fill(file(name))
-  await page.goto(`file://${path('verify.html')}`)
-  await choose('Trust file', 'trust.json')
-  await receipt('new.json')
-  await verdict(page, 'refused')
-  await choose('Saved successions', 'successions.json')
-  for (const [name, want] of [['new.json', 'verified'], ['old.json', 'verified'], ['lost.json', 'refused']]) {
-    await receipt(name)
-    await verdict(page, want)
-  }
-  await choose('Trust file', 'newer.json')
-  await receipt('old.json')
-  await verdict(page, 'verified')
-  await check(alone, 'verify.html')
-  await page.getByRole('button', { name: 'A ledger' }).click()
-  await choose('Files or a directory', ...readdirSync(path('ledger')).map(name => `ledger/${name}`))
-  await choose('Trust file', 'trust.json')
-  await verdict(page, 'verified')
-  await page.getByText("The ledger contains the trust file's floor").waitFor()
-}
-
-// saveReceipt saves the receipt of the newest committed transaction.
-async function saveReceipt(who, at, name) {
-  const { transaction_id } = await (await who.page.request.get(`${at[1]}/node/commit`)).json()
-  const [view, seqno] = transaction_id.split('.')
-  synod('receipt', 'get', `${view}.${seqno - 1}`, '--out', name, ...at)
-}
-
 await story(async () => {
   const [alice, client, witness] = [await owner('alice'), await owner('client'), await owner('witness')]
   const old = await found(alice)
   await keepFile(client)
   await addCarol(alice, old)
-  await saveReceipt(client, old, 'old.json')
   manage('backup', 'create', 'bank')
   const [{ share }] = JSON.parse(manage('backup', 'list', 'bank', '-o', 'json'))
   propose(old, { name: 'trigger_snapshot' })
-  await saveReceipt(client, old, 'lost.json')
-  await witness.visit()
+  await witness.visit('/trust')
   await hasFile(witness)
   await leave(witness)
   manage('backup', 'restore', 'bank', share, '--in-place')
   const at = reach('new_cert.pem')
 
   await client.visit('/members')
-  await client.sees('The succession has 0 of the 2 signatures that it needs.')
+  await client.sees('The recovery has 0 of the 2 signatures that it needs.')
   await client.sees('Not signed yet: alice, bob, carol.')
   await client.seen('unsigned')
   await alice.visit('/recovery')
-  await alice.page.getByText('Confirm the new identity yourself').click()
-  await alice.page.getByLabel('Fingerprint of the new identity').fill(new X509Certificate(file('new_cert.pem')).fingerprint256)
-  await alice.sees('Sign the succession as alice')
+  await alice.button('Approve as alice_cert').waitFor()
   await alice.seen('succession')
-  await alice.button('Sign the succession as alice_cert').click()
-  await alice.confirm('Sign and send') // Carol has activated since Alice's vote, which among virtual nodes is no doubt
-  await alice.button('Sign the succession as alice_cert').click() // a repetition counts once
-  await alice.confirm('Sign and send')
+  await alice.button('Approve as alice_cert').click() // Carol has joined since Alice's vote, which among virtual nodes is no doubt
   await client.sees('Not signed yet: bob, carol.')
   assert.equal(await client.button('Add member').count(), 0, 'one signature is not enough')
 
   // Carol is not in the client's file. Her signature counts because its members have signed her in.
   synod('trust', 'sign', '--as', 'carol', '--previous-identity', 'old_cert.pem', '--accept-loss', '100', ...at)
   await client.button('Add member').waitFor()
-  await client.go('Overview')
-  await client.sees('Members have signed its succession.')
-  await client.sees('2 of alice, bob, carol')
-  await client.save('Download trust.json', 'newer.json')
+  await client.go('Trust')
+  await hasFile(client)
   await client.kept('followed')
   synod('identity', 'verify', at[1], '--policy', 'trust.json', '--allow-virtual')
   await alice.sees('The service is open. Nothing to do.')
-  await alice.go('Overview')
-  await alice.save('Download successions.json', 'successions.json')
-  await alice.go('Verify')
-  await alice.page.getByLabel('Receipt', { exact: true }).fill(file('old.json'))
-  await alice.page.getByRole('radio', { name: /^bank/ }).check()
-  await verdict(alice.page, 'verified')
-  await alice.kept('old-receipt')
 
-  await witness.visit()
-  await witness.sees('The service has lost transactions.')
-  await witness.sees(CHANGED)
+  await witness.visit('/members')
+  await witness.sees('The recovery has lost transactions that you have seen.')
+  assert.equal(await witness.button('Add member').count(), 0, 'signatures accept no loss for others')
   await witness.kept('lost-history')
   synod('trust', 'write', '--out', 'from-cli.json', ...at)
+  await witness.link('Go to the recovery').click()
+  await witness.page.getByText('Confirm the new identity yourself').click()
   await witness.page.getByLabel('Or a trust file from a member').setInputFiles(path('from-cli.json'))
+  await witness.go('Trust')
   await hasFile(witness)
-
-  await saveReceipt(client, at, 'new.json')
-  await verifyOffline(client, at)
 })

@@ -1,4 +1,4 @@
-// What a lying server gets from an approval. e2e/portal/reboot.mjs has the honest course.
+// What a lying server gets from an approval. e2e/portal/stories/power_cut.mjs has the honest course.
 import { beforeEach, expect, test, vi } from 'vitest'
 import { utf8 } from '../crypto/bytes'
 import { parse } from '../crypto/cose'

@@ -1,22 +1,20 @@
-// A network of two members: the warnings, the to-dos, the first backup, and a member's own notifications.
-//
-// usage: node margins.mjs SIGN-IN-ADDRESS WEBHOOK; WEBHOOK is the address of inbox_test.go
+// A network of two members with the wizard's defaults: its traps, sealed resume, and a member's own notifications.
+// owners.mjs has the arguments; one more is the address of the webhook of inbox_test.go.
 import assert from 'node:assert/strict'
-import { launch } from './browser.mjs'
 import { comeBack } from './invite.mjs'
+import { browser, file, manage, origin, owner, path, story, synod } from './owners.mjs'
 import { choosePassphrase } from './passphrase.mjs'
 import { person } from './person.mjs'
 
-const [address, webhook] = process.argv.slice(2)
-const browser = await launch()
-const me = await person(browser, new URL(address).origin, 'alice')
+const webhook = process.argv.at(-1)
+const me = await owner('alice')
 const { page, dialog, button } = me
 const trap = /One lost key can end this network.*Add a third member/
 const received = async pattern => (await fetch(`${webhook}?${new URLSearchParams({ pattern })}`, { signal: AbortSignal.timeout(180000) })).text()
 
 async function found() {
-  await page.goto(address)
-  await me.link('Create network').click()
+  await me.link('Create network').first().click()
+  await me.sees('The host can bring back an older copy of the disks')
   await page.getByLabel('Name', { exact: true }).fill('bank')
   await page.getByRole('radiogroup', { name: 'Nodes' }).getByText('1', { exact: true }).click()
   await page.getByLabel('Your name').fill('alice')
@@ -36,7 +34,6 @@ async function toDos() {
   await me.sees(trap)
   assert.equal(await page.getByText('The key of alice has no copy').count(), 0)
   await page.getByText(/No recent backup|There is no backup/).waitFor({ state: 'detached' })
-  await page.getByRole('link', { name: 'never', exact: true }).waitFor({ state: 'detached' }) // the last backup
   // The status of a network without a schedule has neither a backup nor a condition about it.
   await page.route(/\/v1\/networks\/bank$/, async route => {
     const json = await (await route.fetch()).json()
@@ -44,7 +41,6 @@ async function toDos() {
     json.status.conditions = json.status.conditions.filter(c => c.type !== 'BackupRecent')
     await route.fulfill({ json })
   })
-  await page.reload()
   await me.sees('There is no backup to restore')
   await me.kept('margins-overview')
   await page.unrouteAll({ behavior: 'wait' })
@@ -85,6 +81,7 @@ async function changes() {
   assert.equal(await dialog.locator('.notice').count(), 0, 'a third member is healthy')
   await dialog.getByLabel('Organisations').fill('Bob')
   await dialog.getByText('Another member is named Bob too').waitFor()
+  await me.sees('Name in use: Bob.')
   await me.kept('margins-invite')
   await button('Cancel', dialog).click()
 
@@ -99,15 +96,52 @@ async function changes() {
   await me.kept('margins-vote')
 }
 
-try {
-  await found()
-  await toDos()
-  await changes()
-  await notifications()
-  assert.deepEqual(me.faults(), [])
-} catch (e) {
-  console.error(page.url(), me.faults(), await page.locator('main, [role=dialog]').allInnerTexts())
-  throw e
-} finally {
-  await browser.close()
+// swappedKeyShows: the server swaps the encryption key of a member with an HSM, and keeps the certificate.
+async function swappedKeyShows() {
+  for (const name of ['vault', 'host']) synod('member', 'keygen', '--name', name, '--enc-key')
+  await page.route(/\/invitations\?/, async route => {
+    if (route.request().method() !== 'GET') return route.continue()
+    const { value } = await (await route.fetch()).json()
+    await route.fulfill({ json: { value: value.map(i => ({ ...i, encryptionKey: file('host_enc_pubk.pem') })) } })
+  })
+  await me.go('Members')
+  await me.context.grantPermissions(['clipboard-read', 'clipboard-write'])
+  await button('Replace key', me.row('bob')).click()
+  await me.sees('It is in your clipboard.')
+  const bob = await person(browser, origin, 'bob')
+  await bob.open(await page.evaluate(() => navigator.clipboard.readText()))
+  await bob.page.getByText('Use keys in an HSM or a KMS').click()
+  for (const [i, name] of ['vault_cert.pem', 'vault_enc_pubk.pem'].entries()) await bob.page.locator('input[type=file]').nth(i).setInputFiles(path(name))
+  await bob.kept('invite-hsm')
+  await bob.button('Accept with these keys').click()
+  const codeAt = at => at.locator('.check-code').filter({ hasText: /\w{4}/ }).first().innerText()
+  const heard = await codeAt(bob.page)
+  assert.equal(heard, JSON.parse(synod('member', 'check-code', '--as', 'vault', '-o', 'json')).checkCode)
+  assert.notEqual(await codeAt(me.front(dialog)), heard)
+  assert.deepEqual(bob.faults(), [])
+  await bob.page.close()
+  await page.unrouteAll({ behavior: 'wait' })
+  await page.keyboard.press('Escape')
 }
+
+// resumes: other founders learn of the choice, and the browser goes on with the same identity, without a signature.
+async function resumes() {
+  await me.save('Download the file for other founders', 'charter.json')
+  assert.equal(JSON.parse(file('charter.json')).after_reboot, 'sealed-resume')
+  const signed = me.signed().length
+  me.expected.push(/status of 50[234]|status of 40[49] .*\/tunnels/)
+  const [{ pid }] = JSON.parse(manage('network', 'nodes', 'bank', '-o', 'json'))
+  process.kill(pid, 'SIGKILL')
+  await me.go('Incidents')
+  await me.row('Resolved').waitFor()
+  await me.go('Trust')
+  await page.getByText('Created in this browser', { exact: true }).waitFor()
+  await me.sees("Whoever has a node's disk can open the private data")
+  await me.go('Recovery')
+  await me.sees(/After a reboot, .*sealed/)
+  assert.equal(me.signed().length, signed)
+}
+
+await story(async () => {
+  for (const part of [found, toDos, swappedKeyShows, resumes, changes, notifications]) await part()
+})

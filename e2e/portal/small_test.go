@@ -10,8 +10,8 @@ import (
 	"synod/e2e/harness"
 )
 
-// TestTwoMembersAreWarned follows the traps of a small network, and has a member subscribe to its votes.
-func TestTwoMembersAreWarned(t *testing.T) {
+// TestSmallNetworkIsHonest has two members with sealed resume: the traps, a swapped key, a reboot, and subscriptions.
+func TestSmallNetworkIsHonest(t *testing.T) {
 	t.Parallel()
 	in, config := newInbox(t), filepath.Join(t.TempDir(), "config.json")
 	text := `{"notifications":{"allowForMembers":["` + in.webhook + `"],"email":{"server":"` + in.mail + `","from":"synod@example.com","security":"none"}}}`
@@ -19,5 +19,5 @@ func TestTwoMembersAreWarned(t *testing.T) {
 		t.Fatal(err)
 	}
 	server := harness.StartTempServer(t, harness.Bin("synod"), "--config", config)
-	scripts.Browse(t, "margins.mjs", server.Portal, "http://"+in.webhook)
+	scripts.Browse(t, "small.mjs", server.Portal, server.Data, t.TempDir(), "http://"+in.webhook)
 }
