@@ -108,7 +108,6 @@ export interface Accepted {
   name: string
   recovery: boolean
   replaces?: string // the ID of the member whose key it shall replace
-  service?: string // the fingerprint in the check code since it was first shown; '' if it has none
 }
 export const acceptedAt = (network: string) => `invitation ${network.toLowerCase()}`
 

@@ -6,7 +6,6 @@ import * as db from '../crypto/db'
 import type { Held } from '../crypto/keys'
 import { activate, askState } from '../intents'
 import { Differs, compare, noteComparison, ownKeys, type Comparison } from '../trust/charter'
-import { noteAdmission } from '../trust/check_code'
 import { curveOf, prepare, signHere, toSign, type ToSign } from './message'
 
 export interface Consent {
@@ -68,5 +67,4 @@ export async function acknowledge(network: string, key: Held, service: string) {
   const { txid } = await send(toSign('ack', activate(undefined, key.memberId, digest)))
   if (txid && (await api.waitCommitted(network, txid)) !== 'Committed')
     throw new Error(`Transaction ${txid} was lost when the primary changed. Try again.`)
-  await noteAdmission(network, key.memberId)
 }

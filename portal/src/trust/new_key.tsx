@@ -10,7 +10,6 @@ import { keepAnchor } from '../signing/message'
 import { useDerived } from '../ui/derived'
 import { Button, Notice, plain } from '../ui/ui'
 import { Differs, compare, noteComparison, ownKeys } from './charter'
-import { noteAdmission } from './check_code'
 import { ComparisonView, Refusal } from './comparison'
 
 export function NewKey({ n, trust }: PageProps) {
@@ -24,7 +23,6 @@ async function check(network: string, key: Held) {
   const comparison = await compare(network, [own], { withoutCharter: true })
   if (!comparison.accepted) throw new Differs(comparison)
   await noteComparison(network, own, comparison)
-  await noteAdmission(network, key.memberId)
   await keepAnchor(network)
   await db.dropDraft(acceptedAt(network))
   return comparison

@@ -10,7 +10,7 @@ import * as db from '../../crypto/db'
 import type { Held } from '../../crypto/keys'
 import type { PageProps } from '../../network/page'
 import { addMember, readKeys } from '../../review'
-import { CheckCode, serviceToRead } from '../../trust/check_code'
+import { CodeToRead } from '../../trust/check_code'
 import { useDerived } from '../../ui/derived'
 import { Button, Check, Dialog, Notice, Panel, ProblemView, Table, plain, type Tone } from '../../ui/ui'
 import { useBrowserKeys } from '../../network/members'
@@ -48,15 +48,12 @@ function useProposed(n: api.Network, enabled: boolean): Record<string, string> |
 }
 
 // OwnCheckCode is that of keys in this browser, whatever the managed service says that it has received.
-function OwnCheckCode({ network, held, recovery }: { network: string; held: Held; recovery: boolean }) {
+function OwnCheckCode({ pin, held, recovery }: { pin?: db.Pin; held: Held; recovery: boolean }) {
   const encryptionKey = recovery ? held.encryptionKey : undefined
-  const { value } = useDerived(async () => {
-    const { checkCode } = await readKeys(held.certificate, encryptionKey)
-    return { keys: checkCode, service: await serviceToRead(network, held.memberId) }
-  }, [network, held.certificate, encryptionKey])
+  const { value } = useDerived(() => readKeys(held.certificate, encryptionKey), [held.certificate, encryptionKey])
   return (
     <>
-      {value ? <CheckCode {...value} /> : '…'}
+      {value ? <CodeToRead keys={value.checkCode} pin={pin} /> : '…'}
       <p className="small">{encryptionKey ? 'With' : 'Without'} a recovery share.</p>
     </>
   )
@@ -158,7 +155,9 @@ export function Invitations({
                 : 'Read all of this check code to the person who invited you, on the phone for example. They then propose to add you.'}
             </p>
           )}
-          {(i.replaces || !proposalOf(i)) && <OwnCheckCode network={n.name} held={i.k} recovery={!!i.recovery} />}
+          {(i.replaces || !proposalOf(i) || trust.pin?.how === 'first seen') && (
+            <OwnCheckCode pin={trust.pin} held={i.k} recovery={!!i.recovery} />
+          )}
         </Notice>
       ))}
       {rows.length > 0 && (
