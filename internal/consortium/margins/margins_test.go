@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"math/bits"
 	"math/rand/v2"
+	"os"
 	"slices"
 	"strings"
 	"testing"
@@ -212,6 +213,31 @@ func TestReportWarnsOfEachTrapAndOfNothingElse(t *testing.T) {
 	r := stateOf("pp", 1).Report(proposal{action("set_user", "")})
 	if len(r.Lines)+len(r.Warnings) > 0 {
 		t.Errorf("got %+v, want nothing about a new user", r)
+	}
+}
+
+// The portal leaves out what a change does not make worse. It goes by the order of the lines and by the first words of
+// the warnings, and portal/src/network/margins.test.ts tests that with these reports.
+func TestPortalIsTestedWithRealReports(t *testing.T) {
+	west := add(t, "West", "")
+	foreign := stateOf("pppp", 3)
+	foreign.Rules = rules.Of("export function resolve() {}")
+	got, err := json.MarshalIndent(map[string]Report{
+		"no change":               stateOf("pp", 1).Report(nil),
+		"nothing worse":           stateOf("pp", 1).Report(proposal{add(t, "m0", `,"replaces":"m0"`), remove("m0")}),
+		"one spare key less":      stateOf("ppp", 2).Report(proposal{setThreshold(3)}),
+		"one more holder":         stateOf("pp", 1).Report(proposal{west}),
+		"a namesake":              stateOf("pppp", 3).Report(proposal{add(t, "M1", "")}),
+		"an unknown constitution": foreign.Report(proposal{west}),
+
+		"no spare key until the new member joins": stateOf("ppp", 2).Report(proposal{west, remove("m0")}),
+	}, "", " ")
+	if err != nil {
+		t.Fatal(err)
+	}
+	want, err := os.ReadFile("testdata/reports.json")
+	if err != nil || string(got) != strings.TrimSpace(string(want)) {
+		t.Errorf("testdata/reports.json differs (%v): replace it with this, and run the portal's tests:\n%s", err, got)
 	}
 }
 

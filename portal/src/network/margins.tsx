@@ -5,12 +5,16 @@ import { concernsMargins, proposedMargins, type MarginsReport } from '../api/mar
 import type { Action } from '../intents'
 import { Mark, Notice, plain } from '../ui/ui'
 
+const NOW_LINE = 0
+const UNTIL_LINE = 2
+const SAFETIES = ['votes', 'shares', 'openers'] as const
+
 // MarginsView shows a report. actions are the buttons of a remedy.
 export function MarginsView({ q, actions }: { q: UseQueryResult<MarginsReport>; actions?: ReactNode }) {
   if (q.error)
     return <p className="muted">It is not known how many lost keys the network survives. {plain(q.error.message)}</p>
   if (!q.data?.lines.length) return null
-  const { now, after, refusal } = q.data
+  const { now, after, until, refusal } = q.data
   // A change warns only of a danger that it makes worse. The page of the members has the standing ones.
   const isStanding = (text: string) => {
     if (!after) return false
@@ -19,8 +23,9 @@ export function MarginsView({ q, actions }: { q: UseQueryResult<MarginsReport>; 
     return text.startsWith('One recovery share is enough') && hasSameShares
   }
   const warnings = q.data.warnings.filter(text => !isStanding(text))
-  // A change has one consequence. Where the states before it are a danger, the warnings say so.
-  const lines = q.data.lines.filter(line => !after || !/^(Now|Until)\b/.test(line))
+  // A change has one consequence. The time until its new members have joined counts only if it is the weakest.
+  const dips = after && until && SAFETIES.some(of => until[of] < Math.min(now[of], after[of]))
+  const lines = q.data.lines.filter((_, i) => !(after && i === NOW_LINE) && !(until && !dips && i === UNTIL_LINE))
   return (
     <div className="stack" role="group" aria-label="Lost keys">
       <div className="tight">

@@ -7,6 +7,7 @@ import * as db from '../crypto/db'
 import { replaced } from '../crypto/pin'
 import { useMembers } from '../network/members'
 import type { PageProps } from '../network/page'
+import { cannotOpen, quorumLost } from '../network/state'
 import { Button, Cli, Drop, Field, Loading, Mark, Notice, Panel, plain } from '../ui/ui'
 import { readBase64 } from '../verify/chosen_file'
 import { sentence } from '../verify/steps'
@@ -46,15 +47,18 @@ export function IdentityChanged(p: PageProps) {
         <Confirm {...p} lost={lost} />
       </Panel>
     )
-  const elsewhere = !path.toLowerCase().endsWith('/recovery')
+  const recovery = `/networks/${n.name}/recovery`
+  const elsewhere = path.toLowerCase() !== recovery.toLowerCase()
   const decides = members.held.length > 0 && canApprove(review, trust.pin)
   const reason = followed?.refusal?.reason
   const isExpected = !reason || reason === 'not_open' || reason === 'floor'
-  // The member's own part then says all of this, with the loss.
-  if (decides && (!elsewhere || hasApproved) && !failure && (isExpected || followed?.unsigned)) return null
+  // The member's own part says all of this, if the page shows it, and its review has found the loss too.
+  const hasPart = decides && !elsewhere && !quorumLost(n) && !cannotOpen(n)
+  const isTold = hasPart && (!lost || !!review?.lost)
+  if ((isTold || (decides && hasApproved)) && !failure && (isExpected || followed?.unsigned)) return null
   const { waiting } = n.status
   const keepers = waiting && !waiting.people
-  const warns = lost && (elsewhere || !decides)
+  const warns = lost && !isTold
   const actions = (
     <>
       {reason === 'floor' && !decides && (
@@ -63,7 +67,7 @@ export function IdentityChanged(p: PageProps) {
         </Button>
       )}
       {elsewhere && (
-        <Link className="button" href={`/networks/${n.name}/recovery`}>
+        <Link className="button" href={recovery}>
           Go to the recovery
         </Link>
       )}
@@ -89,6 +93,7 @@ export function IdentityChanged(p: PageProps) {
           : `Until ${reason === 'floor' ? 'you accept that' : 'members have approved the recovery'},`}{' '}
         pages show only what the managed service reports.
       </p>
+      {warns && review?.refusal && <p className="prose comparison">{sentence(plain(review.refusal.text))}</p>}
       {followed && !isExpected && <WhyNotFollowed result={followed} />}
       {acceptLoss.data && <WhyNotFollowed result={acceptLoss.data} />}
       {failure}

@@ -69,3 +69,8 @@ test('a chosen file does not hide another of the same name', async () => {
   for (const other of [file, { name: 'b.tar', blob: pack(good) }])
     await expect(ledgerFilesOf([file, other])).rejects.toThrow('two files named')
 })
+
+test('a stop ends the reading of an archive', async () => {
+  const files = [{ name: 'b.tar', blob: pack(good, member('../x')) }]
+  await expect(ledgerFilesOf(files, AbortSignal.abort())).rejects.toThrow('was stopped')
+})

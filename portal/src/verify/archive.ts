@@ -28,7 +28,7 @@ export async function ledgerFilesOf(chosen: Named[], stop?: AbortSignal): Promis
   let files: Named[] = []
   for (const f of chosen.filter(f => !isLitter(f))) {
     const archive = isLedgerFile(f) ? undefined : await tarOf(f.blob, stop)
-    files = files.concat(archive ? await filesIn(archive) : [f])
+    files = files.concat(archive ? await filesIn(archive, stop) : [f])
   }
   // The verifier would see only one of two files with the same name.
   const seen = new Set<string>()
@@ -71,19 +71,20 @@ async function gunzip(file: Blob, stop?: AbortSignal): Promise<Blob> {
   }
 }
 
-async function filesIn(archive: Blob): Promise<Named[]> {
-  const files = (await membersOf(archive)).filter(f => !isLitter(f))
+async function filesIn(archive: Blob, stop?: AbortSignal): Promise<Named[]> {
+  const files = (await membersOf(archive, stop)).filter(f => !isLitter(f))
   const dirs = new Set(files.filter(isLedgerFile).map(f => dirOf(f.name)))
   if (dirs.size > 1) throw refusal('it has ledger files in several directories. Unpack it, and choose one')
   if (!dirs.size) throw new Error('The archive has no ledger files.')
   return files.map(f => ({ name: baseOf(f.name), blob: f.blob }))
 }
 
-async function membersOf(archive: Blob): Promise<Named[]> {
+async function membersOf(archive: Blob, stop?: AbortSignal): Promise<Named[]> {
   const members = new Map<string, Blob>()
   let next: Extended = {}
   let at = 0
   for (let count = 0; count < MEMBERS_MAX; count++) {
+    checkStop(stop)
     const block = await read(archive, at, BLOCK)
     if (block.length < BLOCK) throw refusal(TRUNCATED)
     if (!block.some(Boolean)) {

@@ -50,14 +50,14 @@ const keyTasks = (held: Held[]): Line[] =>
       action: 'Save a copy',
     }))
 
-function useTrustTasks(p: PageProps, own: Line[]): Line[] {
-  const state = useFileState(p).data
+function trustTasks(p: PageProps, { data: state, error }: ReturnType<typeof useFileState>, own: Line[]): Line[] {
   if (p.trust.state !== 'pinned') return []
   const lines: Line[] = []
   if (needsReview(p.trust.pin, state) && (state?.refusal || !own.some(line => line.kind === 'members'))) {
     const text = state?.refusal ? 'Your trust file refuses the service.' : 'Your trust file is out of date.'
     lines.push({ tone: 'attention', text, to: `/networks/${p.n.name}/trust`, action: 'See why' })
   }
+  if (error) lines.push({ tone: 'unknown', text: `Your trust file could not be checked. ${plain(error.message)}` })
   if (p.trust.pin?.how === 'first seen') {
     const text = 'Check with another member or the operator that this is the right service.'
     lines.push({ kind: 'compare', tone: 'attention', text, to: '/keys', action: 'Compare' })
@@ -95,15 +95,15 @@ export function Tasks({ n, trust, old }: PageProps & { old: boolean }) {
   const members = useMembers(n.name)
   // Which tasks are the user's depends on the keys in this browser.
   const lines = tasks.data && members.loaded ? linesOf(n.name, tasks.data, members.held) : []
-  const trustTasks = useTrustTasks({ n, trust }, lines)
+  const file = useFileState({ n, trust })
   const hidden = lines.filter(l => l.proposal).slice(PROPOSALS_MAX)
   const margins = useQuery({ ...marginsQuery(n.name), enabled: up, refetchInterval: 30e3 })
-  const loading = tasks.isLoading || margins.isLoading || (up && members.loading) || trust.state === 'unknown'
+  const loading = [tasks, margins, file].some(q => q.isLoading) || (up && members.loading) || trust.state === 'unknown'
   const unread = tasks.error ?? members.error
   const all: Line[] = [
     ...lines.filter(l => !hidden.includes(l)),
     ...networkTasks(n, lines),
-    ...trustTasks,
+    ...trustTasks({ n, trust }, file, lines),
     ...keyTasks(members.held),
     ...(margins.data?.warnings ?? []).map(text => ({
       tone: 'attention' as const,
