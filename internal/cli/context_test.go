@@ -3,6 +3,7 @@ package cli
 import (
 	"os"
 	"path/filepath"
+	"strings"
 	"testing"
 
 	"synod/internal/cli/command"
@@ -35,7 +36,7 @@ func TestContextsGoOnAfterARecovery(t *testing.T) {
 	l.run(0, "trust sign --as m2", hasSigned)
 	l.run(0, "status --as m2", `(?s)health +healthy.*Nothing waits`)
 	l.run(0, "member replace "+idOfKey("m2")+" n0_cert.pem --as m0 --as m1", "replaced")
-	l.run(0, "status --as n0", "synod member activate --as n0\n")
+	l.run(0, "status --as n0", "synod network join --as n0\n")
 	l.run(0, "member activate --as n0", "")
 	l.run(0, "status --as n0", "Nothing waits")
 	tx := l.run(0, "member activate", `transaction ([0-9.]+)\)`)[1]
@@ -43,6 +44,55 @@ func TestContextsGoOnAfterARecovery(t *testing.T) {
 	l.stop()
 	l.run(0, "receipt verify before.json", "verified")
 	l.run(0, "receipt verify after.json", "verified")
+}
+
+func TestContextsRenewTheirTrustFile(t *testing.T) {
+	l := newLineage(t)
+	l.env["XDG_STATE_HOME"] = testkit.Must(filepath.Abs("state"))
+	given := string(testkit.Must(os.ReadFile("A.json")))
+	l.run(0, "context create bank --policy A.json --as m0", "")
+	l.backUp("A", "backup")
+	wantNoWarning := func(line string) {
+		t.Helper()
+		output := l.run(0, line+" --context bank", "(?s).*")[0]
+		if strings.Contains(output, "warning") {
+			t.Errorf("%s warns:\n%s", line, output)
+		}
+	}
+
+	// Ballots with conditions sign nothing, so the new member is only the service's word.
+	l.must(os.WriteFile("ballot.js", []byte("export function vote() { return 1 < 2; }"), 0o600))
+	l.run(0, "proposal vote "+l.proposeMember("n0")+" --ballot ballot.js --as m0 --as m1", "Accepted")
+	delete(l.env, "SYNOD_SERVICE_CERT")
+	wantNoWarning("user list")
+	status := l.run(0, "status --context bank", "(?s).*Sign the present members.*")[0]
+	if strings.Count(status, "trust file") != 1 {
+		t.Errorf("want the missing signatures once, got:\n%s", status)
+	}
+	l.run(0, "status --context bank --as n0", "too few have signed them")
+	l.run(0, "trust status --context bank", "older than the last change of members")
+
+	digest := l.run(command.ExitUnverified, "trust sign --context bank", `--members (\w+)`)[1]
+	l.run(0, "trust sign --context bank --as m0 --as m1 --members "+digest, "has signed the present members")
+	wantNoWarning("member activate --as n0")
+	wantNoWarning("user list")
+	l.run(0, "trust status --context bank", "has its present members")
+	l.run(0, "user list --policy A.json", "older than the last change of members")
+	if string(testkit.Must(os.ReadFile("A.json"))) != given {
+		t.Error("the user's trust file has changed")
+	}
+
+	// The copy demands a history that the backup lacks, until the member has accepted the loss.
+	l.lose("backup", "B")
+	delete(l.env, "SYNOD_SERVICE_CERT")
+	step := approve + "--next-identity B/cert.pem --no-wait --context none --policy A.json"
+	step += " --accept-loss " + l.run(command.ExitUnverified, step+" --as m1", `--accept-loss (\d+)`)[1]
+	l.run(command.ExitUndecided, step+" --as m1", "has voted")
+	l.run(command.ExitUndecided, step+" --as m0", hasSigned)
+	l.run(0, step+" --as m1", approved)
+	l.run(command.ExitUnverified, "user list --context bank", "restored an older backup, run: synod context update bank --policy ")
+	l.run(0, approve+"--next-identity B/cert.pem --no-wait --context bank", approved)
+	wantNoWarning("user list")
 }
 
 func TestStatusOffersNewRulesOnce(t *testing.T) {
@@ -65,14 +115,15 @@ func idOfKey(name string) string {
 func TestStatusPreparesTheRecoveryAfterAReplacement(t *testing.T) {
 	l := newLineage(t)
 	replace := "member replace " + idOfKey("m2") + " n0_cert.pem"
-	l.run(command.ExitUndecided, replace+" --as m0", "")
+	l.run(0, "user add m2_cert.pem --as m0 --as m1", "")
+	l.run(command.ExitUndecided, replace+" --as m0", "the old key is also a user.*synod user remove "+idOfKey("m2"))
 	for _, dir := range []string{"decider", "away"} {
 		l.must(os.CopyFS(dir, os.DirFS("state")))
 	}
 	l.env["XDG_STATE_HOME"] = "decider"
 	l.run(0, replace+" --as m1", "replaced")
 	l.env["XDG_STATE_HOME"] = "laptop"
-	l.run(0, "status --as n0", "synod member activate --as n0\n")
+	l.run(0, "status --as n0", "synod network join --as n0\n")
 	l.env["XDG_STATE_HOME"] = "state"
 	l.run(0, "status --as m0", "Nothing waits")
 	l.env["XDG_STATE_HOME"] = "laptop"

@@ -44,8 +44,8 @@ export async function lostLaptop() {
     await lost.button('Sign in as Carol').click()
     await lost.sees('This key has no role')
     await lost.page.close()
-    // The command line asks for a trust file without the lost key. The client keeps its own.
-    assert.match((await json('status', '--as', 'Bob.pem')).warnings.join(), /trust file is older than the last change of members/)
+    // The context renews its trust file by itself. The client keeps its own.
+    assert.doesNotMatch((await json('status', '--as', 'Bob.pem')).warnings.join(), /trust file/)
     await carol.savesTrustFile('trust.json', '2 of Alice, Bob, Carol')
   })
 }

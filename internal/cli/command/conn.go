@@ -28,6 +28,7 @@ type Conn struct {
 	// ReportsConflict is for a command that shows Conflict itself, and is never refused for it.
 	ReportsConflict bool
 
+	renewal         *renewal // nil unless the trust file is a context's
 	conflict        *state.ConflictError
 	failureWarning  sync.Once // that the comparison with the trusted state has failed
 	warned          sync.Map  // see warnings.said
@@ -150,16 +151,20 @@ func (n *Conn) Connect(ctx context.Context, opts ...client.Option) (*client.Serv
 }
 
 func (n *Conn) connect(ctx context.Context, opts ...client.Option) (*client.Service, error) {
-	opts, err := n.trust(opts)
+	policy, err := n.RenewedPolicy()
 	if err != nil {
 		return nil, err
 	}
 	// A client would wait for the members' signatures until its time limit, and then report no response.
-	if IsTrustFile(n.policy) {
-		_, err := n.identify(ctx)
+	if IsTrustFile(policy) {
+		_, err := n.identifyRenewed(ctx)
 		if errors.As(err, new(*UnverifiedError)) {
 			return nil, err
 		}
+	}
+	opts, err = n.trust(opts)
+	if err != nil {
+		return nil, err
 	}
 	opts = append(opts, client.WithLogger(n.warnings()))
 	service, err := client.Connect(ctx, n.URL, append(opts, client.WithCallTimeout(cmp.Or(n.Timeout, math.MaxInt64)))...)

@@ -15,6 +15,7 @@ type contextUse struct {
 	service *contexts.Context // nil unless it applies to the command's service
 	relied  bool              // see UsesContext
 	trust   bool              // the trust file or certificate is the context's
+	renewed bool              // its renewed copy has taken the place of that trust file
 	network *contexts.Managed // nil unless it applies to the command's server
 	note    string            // explains a failure of the command
 }
@@ -31,6 +32,9 @@ func (e *Env) ContextNetwork() *contexts.Managed { return e.used.network }
 // explainContext follows an error that a context, or its absence, may have caused.
 func (e *Env) explainContext(code int) {
 	switch {
+	case e.used.renewed && code == ExitUnverified:
+		Note(e, "this command has used the context %s (%s), which has renewed its trust file. If members confirm that they have restored an older backup, run: %s",
+			e.used.service.Name, e.used.service.URL, forgetCommand(e.used.service))
 	case e.used.trust && (code == ExitUnverified || code == ExitUnreachable):
 		Note(e, "this command has used the context %s (%s). To use none, pass --context none", e.used.service.Name, e.used.service.URL)
 	case e.used.note != "" && code != ExitUndecided && code != ExitRefused:
@@ -54,6 +58,9 @@ func AddContexts(env *Env, c *cobra.Command) {
 	next := c.PreRunE
 	c.PreRunE = func(cmd *cobra.Command, args []string) error {
 		call := &invocation{env: env, cmd: cmd, args: args, named: *name != ""}
+		if call.isBelow("network join") && len(args) > 0 { // the key of a context must not accept an invitation unasked
+			return nil
+		}
 		err := call.apply(*name)
 		if err != nil {
 			return err

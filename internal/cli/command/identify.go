@@ -22,7 +22,7 @@ import (
 // Identify returns the present identity of the service, if its key and its history satisfy the policy and the
 // pin. It checks no evidence and no dates, and prints the warnings about the policy.
 func (n *Conn) Identify(ctx context.Context) (trusted.Identity, error) {
-	service, err := n.identify(ctx)
+	service, err := n.identifyRenewed(ctx)
 	if err != nil {
 		return trusted.Identity{}, err
 	}

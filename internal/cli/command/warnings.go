@@ -15,7 +15,7 @@ func Warnings(env *Env) *slog.Logger { return slog.New(warnings{env: env}) }
 func (n *Conn) warnings() *slog.Logger {
 	w := warnings{env: n.env, said: &n.warned}
 	if n.HandlesOldTrustFile {
-		w.except = "(synod trust write)"
+		w.except = outdatedMark
 	}
 	return slog.New(w)
 }

@@ -140,7 +140,11 @@ func (e *editor) save(f *contexts.File, c *contexts.Context) error {
 		return err
 	}
 	if e.fetched == nil {
-		return cmp.Or(checkTrust(e.env, c), f.Put(c))
+		err = cmp.Or(checkTrust(e.env, c), f.Put(c))
+		if err != nil || e.given.Policy == "" {
+			return err
+		}
+		return command.ForgetRenewal(e.env, c.Name)
 	}
 	c.ServiceCert = filepath.Join(contexts.Open(e.env.State()).Dir(c.Name), "service_cert.pem")
 	err = f.Put(c)

@@ -219,6 +219,13 @@ func (a *approveCommand) saveIdentity(ctx context.Context) error {
 	if err != nil {
 		command.Warn(a.env, "%s", state.NotSaved(err))
 	}
+	saved := a.env.Context()
+	if saved != nil && a.hasLeft() { // the recovery may have lost the floor of the renewed trust file
+		err = command.ForgetRenewal(a.env, saved.Name)
+		if err != nil {
+			return err
+		}
+	}
 	file := a.out
 	if file == "" && a.replacesPin() {
 		file = a.conn.ServiceCert
@@ -239,10 +246,15 @@ func (a *approveCommand) saveIdentity(ctx context.Context) error {
 	return nil
 }
 
+// hasLeft reports whether the member has approved the service as the lost one's successor.
+func (a *approveCommand) hasLeft() bool {
+	approved := a.attempt.result.Signed || a.attempt.approvers[0].Approval != nil
+	return approved && !a.attempt.isCopy
+}
+
 // replacesPin reports whether the file of --service-cert has nothing but the lost service, and the member has left that.
 func (a *approveCommand) replacesPin() bool {
-	approved := a.attempt.result.Signed || a.attempt.approvers[0].Approval != nil
-	if !approved || a.attempt.isCopy || len(a.pins) != 1 || a.pins[0].Fingerprint() != a.lost || a.lost == a.attempt.result.ServiceKey {
+	if !a.hasLeft() || len(a.pins) != 1 || a.pins[0].Fingerprint() != a.lost || a.lost == a.attempt.result.ServiceKey {
 		return false
 	}
 	info, err := os.Stat(a.conn.ServiceCert)

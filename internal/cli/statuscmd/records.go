@@ -5,6 +5,7 @@ import (
 	"errors"
 	"slices"
 
+	"synod/internal/consortium/todo"
 	"synod/internal/member/records"
 	"synod/internal/member/state"
 	"synod/internal/trust/succession"
@@ -28,11 +29,15 @@ func (s *survey) checkRecords(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	status, err := records.Status(ctx, s.client, policy)
+	renewed, err := s.conn.RenewedPolicy()
 	if err != nil {
 		return err
 	}
-	if status.Outdated != "" {
+	status, err := records.Status(ctx, s.client, renewed)
+	if err != nil {
+		return err
+	}
+	if status.Outdated != "" && (status.Unproven == nil || !status.Carries) { // see warnOfUnsigned
 		s.warn("%s", status.Outdated)
 	}
 	if !status.Carries {
@@ -40,9 +45,6 @@ func (s *survey) checkRecords(ctx context.Context) error {
 	}
 	s.env.State().MarkCopy(status)
 	s.known.Signatures = status
-	if status.Unproven != nil {
-		s.warn("your trust file does not follow the present members, because too few have signed them: %s", status.Remedy)
-	}
 	var failures error
 	for i, who := range s.report.You {
 		if !who.isAmong(status.Members) { // an operator keeps no record
@@ -67,6 +69,15 @@ func (s *survey) checkRecords(ctx context.Context) error {
 		}
 	}
 	return failures
+}
+
+// warnOfUnsigned says that the present members lack signatures, unless the to-do list does.
+func (s *survey) warnOfUnsigned() {
+	status := s.known.Signatures
+	isListed := slices.ContainsFunc(s.report.Waiting, func(t task) bool { return t.Kind == todo.KindMembers })
+	if status != nil && status.Unproven != nil && !isListed {
+		s.warn("your trust file does not follow the present members, because too few have signed them: %s", status.Remedy)
+	}
 }
 
 func (who person) isAmong(members []succession.Member) bool {

@@ -102,6 +102,7 @@ func (s *survey) run(ctx context.Context) error {
 	s.conn.HandlesOldTrustFile = len(s.report.You) > 0 && s.showsNews // see checkRecords
 	err := s.askService(ctx)
 	s.addTasks()
+	s.warnOfUnsigned()
 	if err != nil {
 		s.report.Reason = err.Error()
 	}

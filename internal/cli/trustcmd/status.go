@@ -35,7 +35,7 @@ no evidence. Exit code 3: they do not follow.`,
 	}
 	p, n := command.NewPrinter(env, c), command.NewConn(env, c)
 	c.RunE = func(cmd *cobra.Command, _ []string) error {
-		policy, err := n.ReadPolicy()
+		policy, err := n.RenewedPolicy()
 		if err != nil {
 			return err
 		}
