@@ -14,6 +14,8 @@ import (
 	"synod/internal/base/reboot"
 	"synod/internal/cli/command"
 	"synod/internal/cli/propose"
+	"synod/internal/crypto/identity"
+	"synod/internal/ledgerapp/wire"
 	"synod/internal/member/activation"
 	"synod/internal/member/pemfile"
 	"synod/internal/member/propdiff"
@@ -103,7 +105,7 @@ func (r *memberReplace) run(member, certificateFile string) error {
 	if r.offline.Wanted() {
 		return r.offline.Write(r.cmd, r.printer, "members/proposals:create", client.Message{Kind: client.KindProposal, Payload: body})
 	}
-	return r.decide(ctx, cl, body, old.ID, keys.ID())
+	return r.decide(ctx, cl, body, old, keys.ID())
 }
 
 func (r *memberReplace) readKeys(old client.MemberInfo, certificateFile string) (keys replacement.Keys, err error) {
@@ -215,17 +217,30 @@ func (r *memberReplace) signWithNewKey(keys replacement.Keys) error {
 	return keys.CheckSigner(signer)
 }
 
-func (r *memberReplace) decide(ctx context.Context, cl *client.Client, body []byte, oldID, newID synod.MemberID) error {
+func (r *memberReplace) decide(ctx context.Context, cl *client.Client, body []byte, old client.MemberInfo, newID synod.MemberID) error {
 	prop, waits, err := propose.DecideTogether(ctx, r.cmd, cl, r.as, body)
 	if err != nil {
 		return err
 	}
-	result := map[string]any{"proposal": prop, "transactionId": prop.TxID.String(), "oldMemberId": oldID, "memberId": newID}
+	result := map[string]any{"proposal": prop, "transactionId": prop.TxID.String(), "oldMemberId": old.ID, "memberId": newID}
 	fmt.Fprintf(r.env.Stderr, "once the new key is in force, its member:\n"+
 		"  joins with it: synod member activate --as %s\n"+
 		"  replaces its keeper, which ends with the old key: %s\n", hint.Quote(r.newName), reboot.KeeperSetupAnywhere)
+	r.showLedgerStep(ctx, cl, old)
 	if waits != nil {
 		return waits.Print(r.printer, result, "in force")
 	}
-	return r.printer.Brief().Line(result, "member %s replaced with %s by proposal %s (transaction %s)", string(oldID), string(newID), prop.ID, prop.TxID)
+	return r.printer.Brief().Line(result, "member %s replaced with %s by proposal %s (transaction %s)", string(old.ID), string(newID), prop.ID, prop.TxID)
+}
+
+// showLedgerStep names the step that ends the old key's roles in a ledger. Only its administrators can see whether it has any.
+func (r *memberReplace) showLedgerStep(ctx context.Context, cl *client.Client, old client.MemberInfo) {
+	cert, err := identity.ParseCertPEM([]byte(old.Certificate))
+	if err != nil {
+		return
+	}
+	isLedger, err := hasLedgerActions(ctx, cl)
+	if err == nil && isLedger {
+		fmt.Fprintf(r.env.Stderr, "the old key keeps its roles in the ledger until an administrator runs: synod entry user remove %s\n", wire.Fingerprint(cert.Raw))
+	}
 }

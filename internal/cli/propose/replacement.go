@@ -3,12 +3,16 @@ package propose
 import (
 	"bytes"
 	"context"
+	"encoding/json"
 	"fmt"
 	"io"
+	"net/url"
 	"slices"
 
 	"synod/client"
+	"synod/internal/base/printable"
 	"synod/internal/consortium/tally"
+	"synod/internal/govwire"
 	"synod/internal/member/replacement"
 )
 
@@ -27,6 +31,16 @@ func ShowCheckCodes(ctx context.Context, w io.Writer, read tally.Reader, body []
 		_, _ = fmt.Fprintln(w, "warning: this is no plain replacement of a present member's keys: compare its name, data, keys and recovery role with synod member show")
 	default:
 		_, _ = io.WriteString(w, r.Comparison())
+		warnOfUser(ctx, w, read, r)
+	}
+}
+
+// warnOfUser tells voters if the old certificate is also a user's, which no replacement ends.
+func warnOfUser(ctx context.Context, w io.Writer, read tally.Reader, r *replacement.Replacement) {
+	var user json.RawMessage
+	err := read(ctx, govwire.ResourceUsers+"/"+url.PathEscape(string(r.Old)), &user)
+	if err == nil {
+		_, _ = fmt.Fprintf(w, "warning: the old key is also a user, and stays one until members remove it: synod user remove %s\n", printable.OneLine(string(r.Old)))
 	}
 }
 

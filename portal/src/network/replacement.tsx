@@ -1,6 +1,6 @@
 // What voters read of a proposal that replaces a member's key.
 import { useQuery } from '@tanstack/react-query'
-import { GOV, type Member } from '../api/portal'
+import { GOV, nodeOrNone, type Member } from '../api/portal'
 import { text } from '../crypto/bytes'
 import * as db from '../crypto/db'
 import type { Action } from '../intents'
@@ -36,7 +36,11 @@ export function useReplacement(network: string, actions: Action[]) {
     staleTime: 60e3,
     queryFn: async () => {
       const service = await readService(network, mayGovern)
-      return { found: await recognise(actions, service), reported: service.reported }
+      const found = await recognise(actions, service)
+      // A failure here must not hide the check code.
+      const path = found && `gov/service/users/${encodeURIComponent(found.oldId)}`
+      const user = path && (await nodeOrNone(network, path).catch(() => undefined))
+      return { found, isUser: !!user, reported: service.reported }
     },
   })
 }
@@ -59,6 +63,9 @@ export function ReplacementNotice({ network, actions }: { network: string; actio
         code with them first.
       </p>
       <CodeToHear network={network} keys={data.found.keys.checkCode} />
+      {data.isUser && (
+        <Notice tone="attention">The old key is also a user, and stays one until members remove that user.</Notice>
+      )}
     </section>
   )
 }
