@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"synod/internal/lab/testkit"
 	"synod/internal/managed/model"
 )
 
@@ -65,20 +66,31 @@ func TestBackupsOfEarlierNetworks(t *testing.T) {
 		}
 	}
 
+	owner("early", bank)
 	step(201, "PUT", bank+azure, createBody())
 	owner("admin", groupPath)
 	owner("old", bank)
+	owner("creator", bank)
 	backUp("first")
-	sees("at first", map[string]string{"admin": "first", "old": "first"})
+	sees("at first", map[string]string{"admin": "first", "early": "first", "old": "first"})
 
 	step(202, "DELETE", bank+azure, "")
 	owner("new", bank)
+	s.clock.move(time.Minute)
 	sees("after the deletion", map[string]string{"admin": "first", "old": "first", "new": ""})
 	refused("new", "restore", `{"fileShareName":"first"}`)
 
-	step(201, "PUT", bank+azure, createBody())
+	created := s.as(t, "creator", "PUT", bank+azure, createBody())
+	if created.status != 201 {
+		t.Fatalf("got %d %s, want 201", created.status, created.body)
+	}
+	s.finish(t)
 	backUp("second")
-	sees("with a new network", map[string]string{"admin": "first second", "old": "second", "new": "second"})
+	sees("with a new network", map[string]string{"admin": "first second", "creator": "second", "new": "second"})
+	left := testkit.Must(s.Store.RoleAssignments(t.Context(), "cert:early", "cert:old"))
+	if len(left) > 0 {
+		t.Errorf("the new network has these roles of the deleted one: %+v", left)
+	}
 	refused("new", "restore", `{"fileShareName":"first","inPlace":true}`)
 	refused("new", "rehearse", `{"fileShareName":"first"}`)
 

@@ -2,6 +2,7 @@ package azure
 
 import (
 	"cmp"
+	"context"
 	"encoding/base64"
 	"errors"
 	"maps"
@@ -242,6 +243,9 @@ func (s *Server) tryWriteNetwork(c *call, n model.Network, in api.NetworkRequest
 		n.Desired.RestoreFrom = nil // left by a failed restore
 	}
 	stored, err := s.Store.PutDesired(c.r.Context(), n, cond, op)
+	if err == nil && !exists {
+		err = s.endEarlierRoles(context.WithoutCancel(c.r.Context()), c.principal, stored.ID)
+	}
 	if err != nil {
 		return nil, err
 	}

@@ -1,8 +1,10 @@
 package azure
 
 import (
+	"context"
 	"encoding/hex"
 	"errors"
+	"fmt"
 	"net/http"
 	"slices"
 	"strings"
@@ -94,4 +96,30 @@ func (s *Server) removeRole(c *call) error {
 func (s *Server) allowGrant(c *call, a model.RoleAssignment) error {
 	c.describe(a.Scope, a.Role+" for "+a.Principal)
 	return s.Allow(c.r.Context(), c.principal, model.Grant, c.route.action, a.Scope)
+}
+
+// endEarlierRoles removes the roles that were given on a deleted network, when an empty one has taken its resource ID.
+// Its creator keeps them, because they may be the creator's only ones. A restore does not come here.
+func (s *Server) endEarlierRoles(ctx context.Context, creator Principal, id model.NetworkID) error {
+	_, deleted, err := s.Store.DeletedNetwork(ctx, id)
+	if errors.Is(err, model.ErrNotFound) {
+		return nil
+	}
+	if err != nil {
+		return err
+	}
+	all, err := s.Store.RoleAssignments(ctx)
+	if err != nil {
+		return err
+	}
+	for _, r := range all {
+		if !strings.EqualFold(r.Scope, id.ResourceID()) || r.AddedAt.After(deleted) || slices.Contains(creator.names(), r.Principal) {
+			continue
+		}
+		err = s.Store.RemoveRole(ctx, r)
+		if err != nil && !errors.Is(err, model.ErrNotFound) {
+			return fmt.Errorf("remove the role of %s on the deleted network %s: %w", r.Principal, id.Name, err)
+		}
+	}
+	return nil
 }
