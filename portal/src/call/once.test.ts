@@ -6,7 +6,7 @@ import { failure, inTurn, service, start, withHeaders } from '../../../clients/t
 import { Problem } from '../api/http'
 import { utf8 } from '../crypto/bytes'
 import { call, type CallResponse } from './call'
-import { callOnce } from './once'
+import { askBeforeUnload, callOnce } from './once'
 import type { Call } from './openapi'
 
 vi.mock('./call', async original => ({ ...(await original<object>()), call: vi.fn() }))
@@ -35,6 +35,12 @@ const write = () =>
 const sent = (header: string) => node.sent('/app/write').map((r: CallResponse) => r.headers[header])
 const lost = (_: unknown, truth: () => unknown) => void truth()
 
+function asksBeforeUnload() {
+  const event = new Event('beforeunload', { cancelable: true })
+  askBeforeUnload(event)
+  return event.defaultPrevented
+}
+
 test('each attempt, also the first, names a seqno from before the first', async () => {
   node.lies['/app/write'] = inTurn(lost, lost)
   expect((await write()).receipt?.format).toBe('cose')
@@ -50,7 +56,9 @@ test.each([
 ])('after %s, the same request is a retry until it has an outcome', async (_, second) => {
   node.lies['/app/write'] = inTurn(lost, second)
   await expect(write()).rejects.toThrow('The outcome is not known')
+  expect(asksBeforeUnload()).toBe(true)
   await write()
+  expect(asksBeforeUnload()).toBe(false)
   expect(sent('x-synod-retry')).toEqual(['5', '5', '5'])
   expect(node.ledger.keys.size).toBe(1)
   await write()

@@ -80,6 +80,12 @@ interface Write {
 // The writes whose outcome is not known. They outlive a form and a change of page, but are never stored.
 const unsettled = new Map<string, Write>()
 
+// A reload would lose their keys, and a repeated write could then run twice. So the browser asks first.
+export function askBeforeUnload(event: Pick<Event, 'preventDefault'>) {
+  if ([...unsettled.values()].some(write => write.retrySince !== undefined)) event.preventDefault()
+}
+if (typeof window !== 'undefined') window.addEventListener('beforeunload', askBeforeUnload)
+
 // callOnce returns the final response to a request, which can have an error's status. If it throws, the next call with
 // the same caller, target and payload is a retry. A signed body differs each time, so its caller passes the payload.
 export async function callOnce(n: Address, c: Call, key?: Held, payload = c.body): Promise<Outcome> {
