@@ -36,6 +36,15 @@ default AllowRequestsFailingPolicy := true
 '''
 `
 
+// checkAttested refuses to found a network with virtual nodes, if its runtime class and its release are meant for hardware.
+func checkAttested(n *v1alpha1.Network, r *v1alpha1.Release) error {
+	if attested(n) || ptr.Deref(n.Spec.Pod.RuntimeClassName, "") == "" || releaseInitdata(n, r) == "" {
+		return nil
+	}
+	return &model.Error{Code: model.CodeOperationNotAllowed, Message: fmt.Sprintf(
+		"The release %s is for confidential pods, but the nodes would be virtual. Set spec.pod.attestation, or choose a release without initdata.", r.Name)}
+}
+
 // confidential reports whether a network's nodes prove what they run from virtual machines of their own.
 func confidential(n *v1alpha1.Network) bool {
 	return attested(n) && n.Spec.Pod.RuntimeClassName != nil

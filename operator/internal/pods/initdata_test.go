@@ -4,15 +4,18 @@ import (
 	"compress/gzip"
 	"encoding/base64"
 	"io"
+	"log/slog"
 	"os"
 	"strconv"
 	"strings"
 	"testing"
 
 	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
+	"synod/internal/base/sha256hex"
 	"synod/operator/api/v1alpha1"
 )
 
@@ -108,6 +111,36 @@ func TestTheReleasesPolicyNamesWhatANodesPodHas(t *testing.T) {
 	}
 	if v := p.Spec.Volumes[1]; v.ConfigMap != nil || v.Projected.Sources[0].ConfigMap.Name != p.Name {
 		t.Errorf("got %v, want the node's ConfigMap as a projected volume", v)
+	}
+}
+
+func TestNoReleaseAllowsTheInitdataOfTasks(t *testing.T) {
+	for document, want := range map[string]bool{"r\n": true, taskInitdata: false} {
+		allow := &runtime.RawExtension{Raw: []byte(`{"snp_host_data": ["` + strings.ToUpper(sha256hex.Sum([]byte(document))) + `"]}`)}
+		b := newBench(t, &v1alpha1.Release{ObjectMeta: metav1.ObjectMeta{Name: "r2"}, Spec: v1alpha1.ReleaseSpec{Allow: allow}})
+		_, usable := Releases{Client: b.Client, Log: slog.New(slog.DiscardHandler)}.Get("r2")
+		if usable != want {
+			t.Errorf("a release that allows %q: usable is %t, want %t", document, usable, want)
+		}
+	}
+}
+
+func TestAReleaseWithInitdataFoundsNoVirtualNetworkInKata(t *testing.T) {
+	release := &v1alpha1.Release{Spec: v1alpha1.ReleaseSpec{Initdata: "r\n"}}
+	n := bank()
+	if checkAttested(n, release) != nil {
+		t.Error("a network without a runtime class is refused")
+	}
+	useKata(&n.Spec)
+	if checkAttested(n, &v1alpha1.Release{}) != nil {
+		t.Error("a release without initdata is refused")
+	}
+	if checkAttested(n, release) == nil {
+		t.Error("virtual nodes are accepted")
+	}
+	n.Spec.Pod.Attestation = &runtime.RawExtension{Raw: []byte(`{}`)}
+	if checkAttested(n, release) != nil {
+		t.Error("nodes with evidence are refused")
 	}
 }
 

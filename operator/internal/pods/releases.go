@@ -3,11 +3,15 @@ package pods
 import (
 	"context"
 	"encoding/json"
+	"fmt"
 	"log/slog"
+	"slices"
+	"strings"
 
 	"k8s.io/apimachinery/pkg/runtime"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
+	"synod/internal/base/sha256hex"
 	"synod/internal/managed/provision/release"
 	"synod/operator/api/v1alpha1"
 )
@@ -45,7 +49,20 @@ func readCode(allow *runtime.RawExtension, into *release.Code) error {
 	if allow == nil {
 		return nil
 	}
-	return json.Unmarshal(allow.Raw, into)
+	err := json.Unmarshal(allow.Raw, into)
+	if err != nil {
+		return err
+	}
+	return checkHostData(*into)
+}
+
+// checkHostData refuses code that allows taskInitdata.
+func checkHostData(allow release.Code) error {
+	digest := sha256hex.Sum([]byte(taskInitdata))
+	if slices.ContainsFunc(allow[release.SNPHostData], func(value string) bool { return strings.EqualFold(value, digest) }) {
+		return fmt.Errorf("the host data %s is that of the operator's helper pods, with which any program could pass as a node: use the SHA-256 of the release's initdata", digest)
+	}
+	return nil
 }
 
 // findRelease returns the resource of the release that Get means, nil if there is none.

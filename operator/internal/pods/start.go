@@ -65,6 +65,12 @@ func (d *Driver) Start(ctx context.Context, spec driver.NodeSpec) (driver.Node, 
 	if err := d.o.Client.Get(ctx, client.ObjectKey{Name: spec.Release.Name}, release); err != nil {
 		return driver.Node{}, fmt.Errorf("read release %s: %w", spec.Release.Name, err)
 	}
+	if spec.Kind == driver.KindStart && k == k.of() { // a network that exists keeps getting nodes
+		err = checkAttested(resource, release)
+		if err != nil {
+			return driver.Node{}, err
+		}
+	}
 	n := &disk{record: record{
 		Kind: spec.Kind, Release: spec.Release.Name, Image: spec.Release.Image, Args: spec.Release.Args, Zone: spec.Zone, Balancer: balancer,
 		StartedAt: d.o.Now().UTC(), Files: prepare, Architecture: release.Spec.Architecture, Spare: spec.Join.History != nil,
