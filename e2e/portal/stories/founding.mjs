@@ -40,7 +40,10 @@ export async function founding() {
   }
   await propose(alice, bob)
   await bob.activated()
-  await propose(alice, carol, () => alice.studies('admit'))
+  await propose(alice, carol, async () => {
+    await alice.dialog.getByText('1 for recovery shares (2 of 3 needed)').waitFor()
+    await alice.studies('admit')
+  })
   await bob.votes('Accept', () => bob.studies('admission'))
   truth.proposals[shownProposal(bob)] = 'Accepted'
   await carol.activated()

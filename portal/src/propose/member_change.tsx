@@ -72,6 +72,7 @@ export function MemberChangeDialog({ n, actions, confirm, disabled, ...dialog }:
       network={n.name}
       open
       disabled={disabled || pending || fails}
+      pending={pending}
       make={() => toSign('proposal', propose(n.status.appUri, all))}
       confirm={
         <>

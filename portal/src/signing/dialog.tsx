@@ -38,6 +38,7 @@ interface Props {
   make: (memberId: string) => ToSign
   onDone: (r: Reply<unknown>, memberId: string) => void
   disabled?: boolean // the member has yet to confirm something
+  pending?: boolean // the message may get more actions, so its consequence is not known yet
   reason?: Reason // with which the fields begin
   only?: string // the one member who can sign it
   anyStatus?: boolean // also members who are not active yet
@@ -69,6 +70,7 @@ function Signing({
   children,
   confirm,
   disabled,
+  pending,
   reason,
   only,
   anyStatus,
@@ -203,7 +205,7 @@ function Signing({
         />
       )}
       {confirm}
-      <ProposalMargins network={network} text={what?.kind === 'proposal' ? what.text : undefined} />
+      <ProposalMargins network={network} text={what?.kind === 'proposal' && !pending ? what.text : undefined} />
       {lasting.warning}
       {(canAccept || what?.kind === 'ballot') && <p className="muted">A vote cannot be changed. {accepting.note}</p>}
       {fields}
