@@ -77,7 +77,7 @@ async function changes() {
   await me.sees(trap)
   await me.kept('margins-members')
   await button('Invite organisation').click()
-  await dialog.getByText('After this change, it survives 1 lost key').waitFor()
+  await dialog.getByText('After this change, the network survives 1 lost key').waitFor()
   assert.equal(await dialog.locator('.notice').count(), 0, 'a third member is healthy')
   await dialog.getByLabel('Organisations').fill('Bob')
   await dialog.getByText('Another member is named Bob too').waitFor()
@@ -92,7 +92,7 @@ async function changes() {
   await dialog.getByLabel('Also change the recovery threshold from 2 to 1').check()
   await me.sign()
   await me.review()
-  await me.sees(/After this change, it survives 0 lost keys for votes \(1 of 1 needed\)/)
+  await me.sees(/After this change, the network survives 0 lost keys for votes \(1 of 1 needed\)/)
   await me.kept('margins-vote')
 }
 
