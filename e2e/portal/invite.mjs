@@ -41,6 +41,7 @@ export async function propose(founder, who, look) {
   const heard = await who.checkCode()
   await button('Propose to add', founder.row(who.name)).click()
   assert.equal(await founder.checkCode(dialog), heard)
+  await who.button('They have the same code').click()
   await dialog.getByText('Recovery share', { exact: true }).waitFor()
   for (const how of ['Propose and accept', 'Propose only']) assert.ok(await button(how, dialog).isDisabled(), `${how} waits for the comparison`)
   await look?.()

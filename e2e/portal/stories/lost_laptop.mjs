@@ -21,6 +21,7 @@ export async function lostLaptop() {
   await carol.studies('new-key-waits')
 
   assert.equal(await alice.checkCode(alice.dialog), heard)
+  await carol.button('They have the same code').click()
   assert.ok(await alice.button('Propose and accept').isDisabled(), 'the proposal waits for the comparison')
   await alice.dialog.getByLabel('The check code is the same').check()
   await alice.signs('Propose and accept', 'replace-key')

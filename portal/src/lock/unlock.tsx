@@ -61,12 +61,7 @@ export function UnlockForm({ held, autoFocus, onDone }: { held: Held; autoFocus?
             Use a passkey
           </Button>
         )}
-        <a
-          className="small"
-          href="/portal/docs/govern/keys#if-something-is-lost"
-          target="_blank"
-          rel="noopener"
-        >
+        <a className="small" href="/portal/docs/govern/keys#if-something-is-lost" target="_blank" rel="noopener">
           Forgot the passphrase?
         </a>
       </div>

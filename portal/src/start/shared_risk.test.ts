@@ -17,6 +17,8 @@ function checklist(constitution: string) {
   const put = (data: unknown, ...key: string[]) => client.setQueryData(['network', 'risk', ...key], data)
   put(Object.fromEntries(sharedRisk.paths.map(path => [path, {}])), 'endpoints')
   put([], 'members')
+  client.setQueryData(['keys'], [])
+  client.setQueryData(['sample', 'risk', undefined, true], {})
   put({ status: 'Open' }, 'first steps')
   put(constitution, 'present', 'constitution')
   client.setQueryData(['checklist of risk today'], {})
@@ -27,7 +29,7 @@ function checklist(constitution: string) {
 test('sample banks are not offered to the example of 0.2.0, which refuses their round', () => {
   expect(checklist(rounds)).toContain('Add sample data')
   const old = checklist("actions.set('open_round', {})")
-  expect(old).toContain('Get started')
+  expect(old).toContain('First steps')
   expect(old).not.toContain('Add sample data')
 })
 
