@@ -95,7 +95,7 @@ func newRoot(env *command.Env) *cobra.Command {
 		govcmd.NewMember(env), govcmd.NewUser(env), govcmd.NewProposal(env), govcmd.NewJWT(env),
 		chartercmd.New(env), constitutioncmd.New(env), recoverycmd.New(env), trustcmd.New(env), appcmd.New(env), entrycmd.New(env),
 		attestcmd.NewAttest(env), identity, ledgercmd.NewLedger(env), ledgercmd.NewReceipt(env),
-		managedcmd.NewNetwork(env), managedcmd.NewOperation(env), managedcmd.NewBackup(env),
+		managedcmd.NewNetwork(env, govcmd.AddActivation), managedcmd.NewOperation(env), managedcmd.NewBackup(env),
 		managedcmd.NewUpgrade(env), managedcmd.NewLogs(env), managedcmd.NewPortal(env),
 		imagecmd.New(env), migratecmd.New(env), monitorcmd.New(env), keepercmd.New(env), seatcmd.New(env), proxycmd.New(env), versioncmd.New(env),
 	)

@@ -26,6 +26,7 @@ var commandCheckFlags = map[string][]string{
 	"synod entry notarize":  {"receipt", "receipt-dir", "salt"},
 	"synod image measure":   {"launch"},
 	"synod member activate": {"charter", "encryption-key"},
+	"synod network join":    {"charter", "encryption-key"},
 	"synod selftest":        {"image", "launch"},
 	"synod trust sign":      {"members"},
 	"synod version":         {"key", "signature", "sums"},

@@ -49,15 +49,22 @@ digest. Then synod proposal submit makes the comparison, before it sends either.
 		Example: "  synod member activate --as keys/member0 --service-cert service_cert.pem\n  synod member activate --as bob --charter charter.json",
 		Args:    command.Args(cobra.NoArgs),
 	}
+	as := c.Flags().StringArray("as", nil, propose.AsHelp+"; may be repeated")
+	AddActivation(env, c, func() []string { return *as })
+	return c
+}
+
+// AddActivation gives a command the flags and the work of synod member activate, and returns its printer. as returns
+// the values of the command's own --as.
+func AddActivation(env *command.Env, c *cobra.Command, as func() []string) *command.Printer {
 	a := &memberActivate{env: env, printer: command.NewPrinter(env, c), conn: command.NewConn(env, c), offline: propose.NewOffline(c)}
 	f := c.Flags()
-	f.StringArrayVar(&a.as, "as", nil, propose.AsHelp+"; may be repeated")
 	f.StringVar(&a.digest, "state-digest", "", "with --digest-out: the digest to acknowledge, 64 hex digits")
 	f.StringVar(&a.charter, "charter", "", "`file` with the charter, or none (default: the one that synod network create has saved)")
 	f.StringVar(&a.encryptionKey, "encryption-key", "", "`file` with the encryption key that the service must have for you, or none")
 	f.StringVar(&a.acceptChanges, "accept-changes", "", "accept the changes since the founding that a refusal has listed under this `digest`")
 	c.RunE = func(cmd *cobra.Command, _ []string) error {
-		a.as = slices.DeleteFunc(a.as, func(name string) bool { return name == "" })
+		a.as = slices.DeleteFunc(as(), func(name string) bool { return name == "" })
 		switch {
 		case a.offline.Wanted():
 			return a.prepare(cmd)
@@ -68,7 +75,7 @@ digest. Then synod proposal submit makes the comparison, before it sends either.
 		}
 		return a.run(cmd)
 	}
-	return c
+	return a.printer
 }
 
 // expected returns what the flags and the members' files say.

@@ -58,7 +58,10 @@ func againstServer(t *testing.T, line string, respond http.HandlerFunc) string {
 	env := &command.Env{Stdin: strings.NewReader(""), Stdout: &out, Stderr: &out, Getenv: func(string) string { return "" }}
 	env.EscapeStreams()
 	root := &cobra.Command{SilenceErrors: true, SilenceUsage: true}
-	root.AddCommand(NewNetwork(env), NewOperation(env))
+	noActivation := func(env *command.Env, c *cobra.Command, _ func() []string) *command.Printer {
+		return command.NewPrinter(env, c)
+	}
+	root.AddCommand(NewNetwork(env, noActivation), NewOperation(env))
 	root.SetErr(env.Stderr)
 	root.SetArgs(append(strings.Fields(line), "--server", server.URL, "--server-ca", ca, "--token-file", token, "--subscription", "s"))
 	err := root.ExecuteContext(t.Context())

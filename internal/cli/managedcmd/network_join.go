@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
 
 	"synod/internal/base/hint"
 	"synod/internal/base/textfile"
@@ -20,24 +21,39 @@ import (
 	"synod/internal/member/replacement"
 )
 
-func newNetworkJoin(env *command.Env) *cobra.Command {
+// Activation is govcmd.AddActivation.
+type Activation func(env *command.Env, c *cobra.Command, as func() []string) *command.Printer
+
+func newNetworkJoin(env *command.Env, addActivation Activation) *cobra.Command {
 	c := &cobra.Command{
-		Use:   "join LINK --as NAME",
-		Short: "Accept an invitation with a key of your own, also one in an HSM",
-		Long: `Accepts the link of an invitation, or of the replacement of your key. It sends
+		Use:   "join [LINK] --as MEMBER",
+		Short: "Accept an invitation, and finish joining after the members' vote",
+		Long: `With a link, it accepts an invitation, or the replacement of your key. It sends
 your certificate and your public encryption key to the server in the link, and
-proves with a signature that you hold the key.
+proves with a signature that you hold the key, which may be in an HSM.
 
 It prints a check code, which you read to the person who invited you, and an
-address that signs you in to the portal once. synod portal --as prints another.`,
-		Example: "  synod network join 'LINK' --as contoso --server-ca ca.pem",
-		Args:    command.Args(cobra.ExactArgs(1)),
+address that signs you in to the portal once. synod portal --as prints another.
+
+After the members' vote, run it without the link. It then does what synod member
+activate does, with the same checks and flags, at the service that your context
+or your flags name. That needs no managed service.`,
+		Example: "  synod network join 'LINK' --as contoso --server-ca ca.pem\n  synod network join --as contoso",
+		Args:    command.Args(cobra.MaximumNArgs(1)),
 	}
-	p := command.NewPrinter(env, c)
+	as := c.Flags().String("as", "", "`name` of the key that joins")
+	p := addActivation(env, c, func() []string { return []string{*as} })
+	finish := c.RunE
 	n := &control{env: env, data: command.ServerData(env), timeout: defaultTimeout}
 	c.Flags().StringVar(&n.ca, "server-ca", env.Getenv("SYNOD_SERVER_CA"), "CA certificate of the server, PEM, unless a public CA has issued its certificate (SYNOD_SERVER_CA)")
-	as := c.Flags().String("as", "", "`name` of the key that accepts")
 	c.RunE = func(cmd *cobra.Command, argv []string) error {
+		if len(argv) == 0 {
+			return finish(cmd, argv)
+		}
+		unused := flagForFinishing(cmd)
+		if unused != "" {
+			return command.Usagef(cmd, "--%s has no effect with a link: pass it after the members' vote, without the link", unused)
+		}
 		link, err := url.Parse(argv[0])
 		if err != nil || link.Scheme != "https" || link.Fragment == "" {
 			return command.Usagef(cmd, "invalid link: pass all of https://HOST/portal/invite#SECRET, in quotes")
@@ -47,6 +63,10 @@ address that signs you in to the portal once. synod portal --as prints another.`
 		}
 		n.url = "https://" + link.Host
 		keys, made, err := n.signInWithKey(cmd.Context(), *as, link.Fragment)
+		refused, ok := errors.AsType[*armclient.Error](err)
+		if ok && refused.Code == azure.CodeInvitationAccepted {
+			return hint.Add(err, "if you have accepted it, finish joining after the members' vote, without the link: synod network join --as "+hint.Quote(*as))
+		}
 		if err != nil {
 			return err
 		}
@@ -58,10 +78,20 @@ address that signs you in to the portal once. synod portal --as prints another.`
 		address := n.signInAddress(made.Code)
 		err = p.Brief().Line(map[string]any{"memberId": keys.ID(), "checkCode": keys.CheckCode(), "recovery": made.Recovery, "url": address},
 			"accepted as %.100q, %s a recovery share\nnew key     %s\ncheck code  %s\nportal      %s", made.Name, share, string(keys.ID()), keys.CheckCode(), address)
-		fmt.Fprintf(env.Stderr, "next: read the check code to the person who invited you. After the members' vote, finish joining with synod member activate --as %s\n", hint.Quote(*as))
+		fmt.Fprintf(env.Stderr, "next: read the check code to the person who invited you. After the members' vote, finish joining without the link: synod network join --as %s\n", hint.Quote(*as))
 		return err
 	}
 	return c
+}
+
+// flagForFinishing returns a flag that the user has passed, and that only the activation reads, or "".
+func flagForFinishing(cmd *cobra.Command) (name string) {
+	cmd.Flags().Visit(func(f *pflag.Flag) {
+		if f.Name != "as" && f.Name != "server-ca" && f.Name != "output" {
+			name = f.Name
+		}
+	})
+	return name
 }
 
 func (n *control) signInAddress(code string) string {

@@ -135,7 +135,7 @@ func (in *Input) isActive(m Member) bool {
 
 func (in *Input) activations() []Task {
 	inactive := in.those(func(m Member) bool { return in.listed(m.ID) != nil && !in.isActive(m) })
-	return []Task{{Kind: KindActivation, Members: inactive, Text: "Join, so that you can vote", Command: "member activate"}}
+	return []Task{{Kind: KindActivation, Members: inactive, Text: "Join, so that you can vote", Command: "network join"}}
 }
 
 func (in *Input) votes() []Task {

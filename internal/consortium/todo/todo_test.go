@@ -91,7 +91,7 @@ func TestList(t *testing.T) {
 		want, says string
 	}{
 		"nothing":    {},
-		"activation": {changes: changes{inactive}, want: "activation [c] member activate"},
+		"activation": {changes: changes{inactive}, want: "activation [c] network join"},
 		"old rules":  {changes: changes{oldRules}, want: "rules [a b c] constitution upgrade"},
 		"vote":       {changes: changes{proposed(setUser)}, want: vote},
 		"lost vote":  {changes: changes{proposed(setUser, "b", "c")}, want: "withdrawal [a] proposal withdraw p"},
@@ -133,7 +133,7 @@ func TestList(t *testing.T) {
 		"keeper's full disk":  {changes: changes{keeper(delegation.Blocked, delegation.RemedyDisk)}, want: "keeper [c] keeper run --dir DIR"},
 		"silent keeper":       {changes: changes{keeper(delegation.Silent, delegation.RemedySetup)}, want: "silent_keeper [c] keeper run --dir DIR"},
 		"keepers recover":     {changes: changes{recovering(tables.ServiceRecovering, nil), byKeepers}},
-		"keeper, if inactive": {changes: changes{blocked, inactive}, want: "activation [c] member activate"},
+		"keeper, if inactive": {changes: changes{blocked, inactive}, want: "activation [c] network join"},
 	} {
 		in := &Input{
 			Status: tables.ServiceOpen, Certificate: present, Nodes: []string{"n"},
