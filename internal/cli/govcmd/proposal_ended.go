@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -33,6 +34,8 @@ func searchLimits(ctx context.Context) ask.Limits {
 // inTheLedger says where to look if a node does not tell its history.
 const inTheLedger = "a managed network's portal lists all proposals, and so does synod ledger verify --governance with a backup or a copy of the ledger"
 
+const presentMembers = "note: the votes are shown with the present members, because %s\n"
+
 // findReview returns the review of any proposal that a service has had. text is its ID, or the start of that.
 func findReview(ctx context.Context, env *command.Env, c *cobra.Command, cl *client.Client, text string) (*review, error) {
 	var r *review
@@ -48,37 +51,35 @@ func findReview(ctx context.Context, env *command.Env, c *cobra.Command, cl *cli
 	}
 	// The members may have changed since.
 	ended, err := endedProposal(ctx, cl, ask.QuickLimits, id)
-	if ended != nil {
+	if ended != nil && !ended.Outdated {
 		r.takeVotes(ended)
-	}
-	if err != nil {
-		c.PrintErrf("note: the votes are shown with the present members, because %s\n", err)
+	} else if err != nil {
+		c.PrintErrf(presentMembers, err)
 	}
 	return r, nil
 }
 
 // endedProposal returns the proposal with this ID from the service's history, or nil.
-func endedProposal(ctx context.Context, cl *client.Client, limits ask.Limits, id string) (found *ask.Ended, err error) {
-	err = ask.EndedProposals(ctx, cl, limits, func(e *ask.Ended) bool {
-		if e.ID == id {
-			found = e
-		}
-		return found == nil
-	})
-	return found, err
+func endedProposal(ctx context.Context, cl *client.Client, limits ask.Limits, id string) (*ask.Ended, error) {
+	found, err := searchEnded(ctx, cl, limits, func(e *ask.Ended) bool { return e.ID == id })
+	if len(found) == 0 {
+		return nil, err
+	}
+	return found[0], err
+}
+
+func searchEnded(ctx context.Context, cl *client.Client, limits ask.Limits, wanted func(*ask.Ended) bool) ([]*ask.Ended, error) {
+	found, err := ask.EndedProposals(ctx, cl, limits, wanted)
+	return slices.DeleteFunc(found, func(e *ask.Ended) bool { return !wanted(e) }), err
 }
 
 // removedReview searches the service's history. If the proposal is not there either, it returns absent.
 func removedReview(ctx context.Context, env *command.Env, c *cobra.Command, cl *client.Client, text string, absent error) (*review, error) {
-	start, isWhole := command.FullID(text)
-	var found []*ask.Ended
-	err := ask.EndedProposals(ctx, cl, searchLimits(ctx), func(e *ask.Ended) bool {
-		if e.ID == start || (errors.Is(absent, command.ErrNoProposal) && strings.HasPrefix(e.ID, strings.ToLower(start))) {
-			found = append(found, e)
-		}
-		return !isWhole || len(found) == 0
+	start, _ := command.FullID(text)
+	found, err := searchEnded(ctx, cl, searchLimits(ctx), func(e *ask.Ended) bool {
+		return e.ID == start || (errors.Is(absent, command.ErrNoProposal) && strings.HasPrefix(e.ID, strings.ToLower(start)))
 	})
-	if err != nil {
+	if err != nil && len(found) == 0 {
 		return nil, hint.Add(fmt.Errorf("%w. It may have ended, but %s", absent, err.Error()), inTheLedger)
 	}
 	if len(found) == 0 {
@@ -88,6 +89,9 @@ func removedReview(ctx context.Context, env *command.Env, c *cobra.Command, cl *
 		return nil, command.Usagef(c, "the IDs of %d proposals begin with %s: give more digits", len(found), start)
 	}
 	e := found[0]
+	if e.Outdated {
+		c.PrintErrf(presentMembers, err)
+	}
 	r := &review{
 		Result: propose.ResultOf(&e.Proposal), Actions: actionsOf(e.Body), Reason: reason.Of(e.Body),
 		Notes: notes.Check(notes.Subject{}, note.List{}), Removed: true, env: env, body: e.Body,
@@ -108,22 +112,25 @@ func addEnded(ctx context.Context, cl *client.Client, list []listedProposal, sta
 	for i, p := range list {
 		places[p.ID] = i
 	}
-	err := ask.EndedProposals(ctx, cl, ask.QuickLimits, func(e *ask.Ended) bool {
+	ended, err := ask.EndedProposals(ctx, cl, ask.QuickLimits, nil)
+	for _, e := range ended {
 		i, isListed := places[e.ID]
 		isRoutine := e.State == client.ProposalAccepted && e.BallotCount == 0
 		p := listedProposal{
 			Proposal: e.Proposal, Title: e.Title, Reason: reason.Of(e.Body), ProposerName: e.ProposerName,
 			CreatedAt: e.CreatedAt, Tally: e.Tally, Removed: !isListed,
 		}
+		if e.Outdated {
+			p.Tally = nil
+		}
 		switch {
-		case !inState(e.Proposal, state):
+		case !inState(e.Proposal, state), isListed && e.Outdated:
 		case isListed:
 			list[i] = p
 		case !isRoutine:
 			list = append(list, p)
 		}
-		return true
-	})
+	}
 	return list, err
 }
 

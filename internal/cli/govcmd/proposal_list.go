@@ -57,7 +57,7 @@ is too long for a few seconds, a note says so.`,
 			list, err = addEnded(ctx, cl, list, wanted)
 		}
 		if err != nil {
-			c.PrintErrf("note: closed proposals may be missing, because %s\nhint: %s\n", err, inTheLedger)
+			c.PrintErrf("note: older closed proposals may be missing, because %s\nhint: %s\n", err, inTheLedger)
 		}
 		if !p.WantsJSON() { // JSON keeps the service's order
 			slices.SortStableFunc(list, func(a, b listedProposal) int { return b.CreatedAt.Compare(a.CreatedAt) })

@@ -95,7 +95,7 @@ func ServesHistory(ctx context.Context, c *client.Client) error {
 // history reads the change feed from the first transaction to at least upTo.
 func history(ctx context.Context, c *client.Client, upTo synod.SeqNo, limits Limits) (*readers.Record, error) {
 	record := &readers.Record{}
-	err := follow(ctx, c, upTo, limits, readers.Tables(), func(id synod.TxID, writes []readers.Write) bool {
+	err := follow(ctx, c, synod.TxID{}, upTo, limits, readers.Tables(), func(id synod.TxID, writes []readers.Write) bool {
 		record.Apply(id, writes)
 		return true
 	})
@@ -108,8 +108,8 @@ func history(ctx context.Context, c *client.Client, upTo synod.SeqNo, limits Lim
 // beyondLimits is the error for a history that is too long for the Limits.
 type beyondLimits struct{ error }
 
-// follow calls apply with the writes to some maps, from the first transaction to at least upTo, until it returns false.
-func follow(ctx context.Context, c *client.Client, upTo synod.SeqNo, limits Limits, maps []string, apply func(synod.TxID, []readers.Write) bool) error {
+// follow calls apply with the writes to some maps, from behind since to at least upTo, until it returns false.
+func follow(ctx context.Context, c *client.Client, since synod.TxID, upTo synod.SeqNo, limits Limits, maps []string, apply func(synod.TxID, []readers.Write) bool) error {
 	if upTo == 0 {
 		return errors.New("the node does not name its last transaction")
 	}
@@ -130,7 +130,7 @@ func follow(ctx context.Context, c *client.Client, upTo synod.SeqNo, limits Limi
 	// A signature follows each transaction, and shows that the feed has passed it.
 	path := "/node/changes?maps=" + strings.Join(maps, ",") + "," + tables.COSESignatures
 	reached := errors.New("the history is complete")
-	err = c.Follow(ctx, client.Feed{Path: path, FromStart: true}, func(e client.Event) error {
+	err = c.Follow(ctx, client.Feed{Path: path, Since: since, FromStart: true}, func(e client.Event) error {
 		var change struct{ Writes []readers.Write }
 		if err := json.Unmarshal(e.Data, &change); err != nil {
 			return fmt.Errorf("transaction %s: %w", e.ID, err)

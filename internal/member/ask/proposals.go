@@ -1,7 +1,6 @@
 package ask
 
 import (
-	"context"
 	"encoding/json"
 	"maps"
 	"slices"
@@ -31,29 +30,32 @@ type Ended struct {
 	Tally        *tally.Tally
 	Comments     map[synod.MemberID]string
 	Names        map[string]string // of the members, by ID
+	// Outdated means that Tally and Names are those of the present members and rules, although they have changed since.
+	Outdated bool
 }
 
-// stateTables are those on which a title or a tally depends.
-var stateTables = []string{tables.Members, tables.MemberCerts, tables.MemberEncryptionKeys, tables.Users, tables.UserCerts, tables.Constitution}
+// A tally depends on votingTables, and a title on stateTables.
+var (
+	votingTables = []string{tables.Members, tables.MemberCerts, tables.MemberEncryptionKeys, tables.Constitution}
+	stateTables  = append([]string{tables.Users, tables.UserCerts}, votingTables...)
+)
 
-// EndedProposals calls visit for each proposal that has ended, in that order, until it returns false. A service
-// removes such proposals from its tables, so this reads its history. After an error, later ones may be missing.
-func EndedProposals(ctx context.Context, c *client.Client, limits Limits, visit func(*Ended) bool) error {
-	resp, err := c.Get(ctx, "/node/network", new(json.RawMessage))
-	if err != nil {
-		return err
-	}
-	r := &replay{rows: map[string]map[string][]byte{}, names: map[string]string{}, open: map[string]*Ended{}}
-	wanted := append([]string{tables.Proposals, tables.ProposalsInfo, tables.COSEHistory}, stateTables...)
-	return follow(ctx, c, resp.TxID.SeqNo, limits, wanted, func(id synod.TxID, writes []readers.Write) bool {
-		for _, ended := range r.decide(id, writes) {
-			if !visit(ended) {
-				return false
-			}
+// replayed returns the proposals that are made and ended in some transactions, in the order of their ends. present is
+// nil if these begin with the service's first transaction. Otherwise it stands in for the members and rules of that time.
+func replayed(history []transaction, present *tally.Electorate) (all []*Ended) {
+	r := &replay{rows: map[string]map[string][]byte{}, names: map[string]string{}, open: map[string]*Ended{}, present: present}
+	var changed synod.SeqNo
+	for _, tx := range history {
+		all = append(all, r.decide(tx.id, tx.writes)...)
+		r.store(tx.writes)
+		if slices.ContainsFunc(tx.writes, func(w readers.Write) bool { return slices.Contains(votingTables, w.Map) }) {
+			changed = tx.id.SeqNo
 		}
-		r.store(writes)
-		return true
-	})
+	}
+	for _, p := range all {
+		p.Outdated = present != nil && p.TxID.SeqNo <= changed
+	}
+	return all
 }
 
 // replay is the state of governance before a transaction.
@@ -61,6 +63,8 @@ type replay struct {
 	rows  map[string]map[string][]byte // of stateTables
 	names map[string]string            // of members and users, also of former ones
 	open  map[string]*Ended
+
+	present *tally.Electorate // replaces rows, unless it is nil
 }
 
 // decide returns the proposals that a transaction ends. It comes before store, because the same transaction can
@@ -161,6 +165,12 @@ func (r *replay) members() (all []client.MemberInfo) {
 func (r *replay) constitution() []byte { return r.rows[tables.Constitution][string(tables.UnitKey())] }
 
 func (r *replay) title(body []byte) string {
+	if r.present != nil {
+		for id, name := range r.present.Names() {
+			r.names[string(id)] = name
+		}
+		return propdiff.DescribedIn(r.present.Constitution).Title(body, r.names)
+	}
 	if replacement.Claimed(body) != nil {
 		title := propdiff.ReplacementTitle(replacement.Service{Members: r.members()}.Recognise(body))
 		if title != "" {
@@ -176,6 +186,9 @@ func (r *replay) title(body []byte) string {
 
 // electorate reads the rules only if withRules is set: they are large, and most proposals need no vote.
 func (r *replay) electorate(withRules bool) *tally.Electorate {
+	if r.present != nil {
+		return r.present
+	}
 	e := &tally.Electorate{KnownNames: r.names}
 	if withRules {
 		_ = json.Unmarshal(r.constitution(), &e.Constitution) // without the row, the rules are unknown
