@@ -22,6 +22,8 @@ type Retention struct {
 	Until time.Time
 	// LegalHold keeps the version whatever Until says. Retain does not change it.
 	LegalHold bool
+	// Expires is when a lifecycle rule removes the object, or zero. Retain does not change it either.
+	Expires time.Time
 }
 
 func (r Retention) inForce() bool { return r.LegalHold || r.Until.After(time.Now()) }
@@ -118,6 +120,7 @@ func (s *s3Store) Retention(ctx context.Context, key string) (r Retention, err e
 	}
 	info, err := s.client.StatObject(ctx, s.cfg.Bucket, s.key(key), minio.StatObjectOptions{})
 	r.LegalHold = info.Metadata.Get("X-Amz-Object-Lock-Legal-Hold") == string(minio.LegalHoldEnabled)
+	r.Expires = info.Expiration
 	until := info.Metadata.Get("X-Amz-Object-Lock-Retain-Until-Date")
 	if err != nil || until == "" {
 		return r, s.explain(key, err)

@@ -151,6 +151,16 @@ func (r *Runner) protect(ctx context.Context, id model.NetworkID, st backup.Stor
 	if until := made.Locked.Until; !until.IsZero() {
 		note += ". Object Lock protects its files until " + until.UTC().Format(time.RFC3339)
 	}
+	// An expiring backup is better than none, but no later one may depend on its files.
+	expires, err := backup.Expiry(ctx, st, made.Manifest)
+	if err == nil && !expires.IsZero() {
+		err = fmt.Errorf("a lifecycle rule of the bucket deletes files of this backup at %s: remove the rule", expires.UTC().Format(time.RFC3339))
+	}
+	if err != nil {
+		r.dropBase(ctx, id, st)
+		r.o.Log.WarnContext(ctx, "the next backup will copy all files again", "network", id.Name, "err", err.Error())
+		return note + ". The next backup will copy all files again: " + err.Error(), nil
+	}
 	return note, r.saveBase(ctx, id, st, made.Base)
 }
 
