@@ -172,6 +172,9 @@ func (r *otlpClient) post(ctx context.Context, body []byte) outcome {
 		}
 	case a.StatusCode == http.StatusTooManyRequests, a.StatusCode == http.StatusBadGateway, a.StatusCode == http.StatusServiceUnavailable, a.StatusCode == http.StatusGatewayTimeout:
 		o.verdict = again
+	case a.StatusCode == http.StatusUnauthorized, a.StatusCode == http.StatusForbidden:
+		o.verdict = again // OTLP would drop them, but the fault is in the credentials, and not in the lines
+		o.reason += ": check the credentials in logs.otlp.headers"
 	case a.StatusCode < 400:
 		o.verdict = again // a redirect that was not followed: the receiver has not got the lines
 		o.reason += ": set logs.otlp.endpoint to its new address"
