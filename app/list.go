@@ -39,7 +39,7 @@ type Item[K, V any] struct {
 	Value V `json:"value"`
 }
 
-// ErrUnsortedKeys is wrapped by the error of List for a map whose stored keys are not known to sort.
+// ErrUnsortedKeys is wrapped by the error of List or Range for a map whose stored keys are not known to sort.
 var ErrUnsortedKeys = errors.New("the codec of its keys does not keep their order: use keys of the type app.Tuple, string or []byte, " +
 	"or declare a codec of your own with Map.Sorted")
 

@@ -1,8 +1,10 @@
 package app
 
 import (
+	"bytes"
 	"encoding/binary"
 	"fmt"
+	"reflect"
 
 	"synod"
 )
@@ -146,9 +148,9 @@ func (m Map[K, V]) ForEach(r Reader, visit func(key K, value V) bool) error {
 
 // Range visits the keys with from <= key < to, in the order of the stored bytes.
 //
-// That is the order of the keys only for strings, bytes and tuples. With other types, Range visits
-// wrong keys without an error: with uint64 keys, the range from 200 to 300 is empty. Prefer List,
-// which refuses such a map.
+// That is the order of the keys only for strings, bytes and tuples. With other types, Range can visit
+// wrong keys. It returns ErrUnsortedKeys only for integers whose stored bounds are in the wrong order,
+// such as the uint64 keys 200 and 300. Prefer List, which refuses all such maps.
 func (m Map[K, V]) Range(r Reader, from, to K, visit func(key K, value V) bool) error {
 	lo, err := m.key(from)
 	if err != nil {
@@ -158,7 +160,16 @@ func (m Map[K, V]) Range(r Reader, from, to K, visit func(key K, value V) bool) 
 	if err != nil {
 		return err
 	}
+	if !m.sorts() && isLowerInteger(from, to) && bytes.Compare(lo, hi) > 0 {
+		return fmt.Errorf("range over map %s: %w", m.name, ErrUnsortedKeys)
+	}
 	return m.each(visit, func(raw func(k, v []byte) bool) { r.Range(m.name, lo, hi, raw) })
+}
+
+// isLowerInteger reports whether both are integers, and a < b. Other keys have no order that Range could know.
+func isLowerInteger(a, b any) bool {
+	x, y := reflect.ValueOf(a), reflect.ValueOf(b)
+	return x.CanUint() && y.CanUint() && x.Uint() < y.Uint() || x.CanInt() && y.CanInt() && x.Int() < y.Int()
 }
 
 func (m Map[K, V]) each(visit func(key K, value V) bool, walk func(func(k, v []byte) bool)) error {
