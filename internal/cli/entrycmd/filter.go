@@ -79,12 +79,13 @@ func parseTime(text string) (string, error) {
 	return "", fmt.Errorf("%.60q is not a time: use a day in UTC such as 2026-05-01, or a time with its zone such as 2026-05-01T12:00:00Z", text)
 }
 
-// partOfFingerprint matches the start of a certificate's ID, as the table of a list shows it.
-var partOfFingerprint = regexp.MustCompile(`^([0-9A-Fa-f]{2}:){3,30}[0-9A-Fa-f]{0,2}…?$`)
+// partOfID matches the start of an ID, as the table of a list shows it, or as other commands print it on a terminal.
+var partOfID = regexp.MustCompile(`^([0-9A-Fa-f]{2}:){3,30}[0-9A-Fa-f]{0,2}$|^[0-9a-f]{12}$|…$`)
 
 // parseWriter refuses two mistakes that would match no entry, and so give an export that is empty but complete.
 func parseWriter(text string) (string, error) {
-	if partOfFingerprint.MatchString(text) {
+	isNumber := strings.Trim(text, "0123456789") == "" // tokens often have one as their subject
+	if partOfID.MatchString(text) && !isNumber {
 		return "", fmt.Errorf("%s is only the start of an ID: pass the whole one, as -o json prints it, or the file of the user's certificate", text)
 	}
 	if _, err := os.Stat(text + "_cert.pem"); err == nil {

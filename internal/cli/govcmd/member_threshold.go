@@ -84,6 +84,9 @@ func (f *thresholdFlag) plan(ctx context.Context, c *cobra.Command, cl *client.C
 		command.Warn(f.env, "%v", err)
 		return actions, nil
 	}
+	if f.number > state.Threshold && state.Status == tables.ServiceOpen { // only an open service can rekey
+		actions = append(actions, rekey)
+	}
 	report, err := reportOn(state, actions)
 	if err == nil && auto && report.Fit > 0 {
 		c.PrintErrf("The proposal also changes the recovery threshold from %d to %d. To leave it, pass --recovery-threshold keep.\n", state.Threshold, report.Fit)

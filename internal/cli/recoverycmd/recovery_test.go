@@ -10,6 +10,7 @@ import (
 	"strings"
 	"testing"
 
+	"synod/client"
 	"synod/internal/cli/command"
 )
 
@@ -27,5 +28,14 @@ func TestStatusEscapesTheProgressOfANode(t *testing.T) {
 	c.SetArgs([]string{"--url", node.URL, "--service-cert", cert})
 	if err := c.ExecuteContext(t.Context()); err != nil || !strings.Contains(out.String(), "reading<U+001B>[2J") {
 		t.Errorf("got %q, %v, want the progress without control characters", &out, err)
+	}
+}
+
+// A node cannot know what a newer ledger had.
+func TestStatusSpeaksOnlyOfTheChosenLedger(t *testing.T) {
+	t.Parallel()
+	got := dropped(&client.Recovery{})
+	if !strings.HasSuffix(got, "the chosen ledger was read to its end") {
+		t.Errorf("got %q, want no claim that nothing is lost", got)
 	}
 }

@@ -179,7 +179,7 @@ func progress(r *client.Recovery) []string {
 // dropped is what the recovery could not keep.
 func dropped(r *client.Recovery) string {
 	if r.DroppedTo <= r.After.SeqNo {
-		return fmt.Sprintf("recovered after: %s; no entries were dropped", r.After)
+		return fmt.Sprintf("recovered after: %s; the chosen ledger was read to its end", r.After)
 	}
 	return fmt.Sprintf("recovered after: %s; dropped entries: %d to %d, not covered by a signature (readable up to %d)",
 		r.After, r.After.SeqNo+1, r.DroppedTo, max(r.ReadableTo, r.After.SeqNo))

@@ -31,6 +31,9 @@ func (v *Visit) Advance(ctx context.Context) error {
 // Refresh is Follow for a member's own act, so it also saves the anchor. A service that has no anchor, or has
 // stopped responding, is no error.
 func (d Dir) Refresh(ctx context.Context, cl *client.Client) error {
+	if d == "" {
+		return errNoDirectory
+	}
 	limited, cancel := context.WithTimeout(ctx, refreshTimeout)
 	defer cancel()
 	results := d.readResults(limited, cl)

@@ -119,6 +119,8 @@ func (d Dir) saveAnchor(a *founding.Anchor, current *founding.Statement) error {
 	return writeJSON(file, a)
 }
 
+var errNoDirectory = errors.New("there is no home directory")
+
 // NotSaved returns the warning for an error of SaveAnchor or Refresh.
 func NotSaved(err error) string {
 	if errors.Is(err, errNoJoinPolicy) {
@@ -129,7 +131,7 @@ func NotSaved(err error) string {
 	if contradicts {
 		advice = ": " + conflict.Advice()
 	}
-	if _, ok := errors.AsType[*fs.PathError](err); ok {
+	if errors.As(err, new(*fs.PathError)) || errors.Is(err, errNoDirectory) {
 		advice = ". A recovery needs it to show a cut ledger: set XDG_STATE_HOME to a directory that you can write"
 	}
 	return fmt.Sprintf("the anchor was not saved: %s%s", err, advice)

@@ -192,6 +192,10 @@ func TestCheckTakesThreeRequestsAndNoticesBrokenOnes(t *testing.T) {
 		t.Errorf("got %v, want %v", err, ErrUnchecked)
 	}
 	check(t, Dir("").Follow(t.Context(), n.client, nil))
+	err = Dir("").Refresh(t.Context(), n.client)
+	if err == nil || !strings.Contains(NotSaved(err), "set XDG_STATE_HOME") {
+		t.Errorf("without a directory: got %v, want advice on where to save the anchor", err)
+	}
 }
 
 func TestCheckNoticesThatAHistoryIsNoLongerShown(t *testing.T) {
