@@ -11,7 +11,7 @@ export async function invite(founder, names, role, purpose) {
   await dialog.getByRole('radio', { name: new RegExp(`^${role}`) }).check()
   if (purpose) await dialog.getByLabel(/^What the network does/).fill(purpose)
   if (role === 'Member') await founder.seen('invite-dialog')
-  await button('Create links', dialog).click()
+  await button(/^Create links?$/, dialog).click()
   await founder.context.grantPermissions(['clipboard-read', 'clipboard-write'])
   const links = []
   for (const name of names) {

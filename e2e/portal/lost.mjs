@@ -4,7 +4,7 @@ import { X509Certificate } from 'node:crypto'
 import { refused } from './access.mjs'
 import { pressToSign } from './passphrase.mjs'
 
-const EXPOSED = 'These nodes are virtual: the operator of their machines can read the share.'
+const EXPOSED = 'These nodes are virtual: their operator can read your share'
 
 const status = who => who.page.evaluate(async () => {
   const r = await fetch('/portal/v1/networks/bank', { headers: { 'X-Synod-Session': localStorage.getItem('session') } })

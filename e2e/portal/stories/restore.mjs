@@ -1,6 +1,6 @@
 // Alice restores a backup from before a vote. That is a real loss: whoever has seen it accepts it once.
 import assert from 'node:assert/strict'
-import { agreeOnTasks, shownProposal } from './agree.mjs'
+import { shownProposal } from './agree.mjs'
 import { acceptLoss, call, clientAcceptsLoss } from './client.mjs'
 import { eventually, file, json, synod } from './machines.mjs'
 import { aside, members } from './people.mjs'
@@ -62,7 +62,7 @@ export async function restore() {
   await clientAcceptsLoss()
   await write()
   await acceptLoss('recovery', 'approve', '--as', 'Carol.pem') // the command line has seen the vote too
-  await agreeOnTasks('with blocked keepers', { Alice: ['keeper'], Bob: ['keeper'] })
+  await carol.sees('A reboot would need people')
   for (const name of ['Alice', 'Bob']) await acceptLoss('keeper', 'accept', '--dir', `${name}/keeper`)
   assert.ok(!(await json('proposal', 'list')).some(p => p.proposalId === lost.proposal))
 }
