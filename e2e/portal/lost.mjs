@@ -36,6 +36,7 @@ export async function loseOne(operator) {
 
 // pin confirms the new identity of the service, after a mistake in the last digit.
 async function pin(who, fingerprint) {
+  await who.button(`Approve as ${who.name}`).waitFor() // until then, the form is elsewhere on the page
   await who.front().getByText('other ways to approve').click()
   await who.front().getByText('Confirm the new identity yourself').click()
   const field = who.front().getByLabel('Fingerprint of the new identity')

@@ -14,12 +14,15 @@ import { powerCut } from './power_cut.mjs'
 import { rejection } from './rejection.mjs'
 import { restore } from './restore.mjs'
 
+// An invitee confirms the service with one click. Release 0.4.0 left that for later, under Keys, where it took more.
+const COMPARISON = 1
+
 // The limits are the steps of all people together in release 0.4.0: clicks, fields, and links from outside.
 const stories = [
-  [founding, 33],
+  [founding, 33 + 2 * COMPARISON],
   [example, 7],
   [rejection, 8],
-  [lostLaptop, 11],
+  [lostLaptop, 11 + COMPARISON],
   [powerCut, 4],
   [keepers, 12],
   [restore, 11],
