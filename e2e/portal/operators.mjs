@@ -41,6 +41,16 @@ async function follow(who, link, says) {
   await accept(who, says)
 }
 
+// requireBothShares keeps the founder's share from ending a recovery before the member has submitted hers.
+async function requireBothShares() {
+  await founder.front().goto(`${origin}/portal/networks/bank/proposals/new?action=set_recovery_threshold`)
+  await founder.page.getByLabel('Shares needed').fill('2')
+  await founder.button('Propose').click()
+  await founder.sign('Propose and accept')
+  await member.review()
+  await member.vote()
+}
+
 // rotate replaces the member's key by one in the same browser. The founder learns of the vote in three ways.
 async function rotate() {
   await member.go('Members')
@@ -78,6 +88,7 @@ try {
   await follow(member, links[0], ['keeps accounts', 'Synod managed service, alice'])
   await propose(founder, member)
   await member.activated()
+  await requireBothShares()
   await comeBack(member)
   await member.openNetwork()
 
