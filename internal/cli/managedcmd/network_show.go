@@ -82,9 +82,9 @@ func printNetwork(p *command.Printer, net *networkResource) {
 			fmt.Fprintf(p.Out, "  %-9s %s\n", row[0], row[1])
 		}
 	}
-	fmt.Fprintf(p.Out, "  %-9s %d of %d healthy\n", "nodes", props.healthyNodes(), props.NodeCount)
+	fmt.Fprintf(p.Out, "  %-9s %s\n", "nodes", healthyOf(props.healthyNodes(), props.NodeCount))
 	if healthy, wanted := props.healthyReaders(); healthy+wanted > 0 {
-		fmt.Fprintf(p.Out, "  %-9s %d of %d healthy%s\n", "readers", healthy, wanted, command.Prefixed(", at ", props.ReadersURI))
+		fmt.Fprintf(p.Out, "  %-9s %s%s\n", "readers", healthyOf(healthy, wanted), command.Prefixed(", at ", props.ReadersURI))
 	}
 	if props.Reboot != nil {
 		fmt.Fprintf(p.Out, "  After a reboot, %s.\n", props.Reboot.Message)
@@ -97,6 +97,14 @@ func printNetwork(p *command.Printer, net *networkResource) {
 			}
 		}
 	}
+}
+
+// healthyOf also fits a replacement, during which the new node runs beside the old one.
+func healthyOf(healthy, wanted int) string {
+	if healthy > wanted {
+		return fmt.Sprintf("%d healthy, of which %d will stay", healthy, wanted)
+	}
+	return fmt.Sprintf("%d of %d healthy", healthy, wanted)
 }
 
 // kind is "private ledger" or "public ledger", or "" for other networks.

@@ -25,3 +25,12 @@ func TestShowPrintsOnlyConditionsThatNeedAttention(t *testing.T) {
 		}
 	}
 }
+
+func TestShowCountsTheExtraNodeOfAReplacement(t *testing.T) {
+	for healthy, want := range map[int]string{2: "2 of 3 healthy", 3: "3 of 3 healthy", 4: "4 healthy, of which 3 will stay"} {
+		got := healthyOf(healthy, 3)
+		if got != want {
+			t.Errorf("got %q, want %q", got, want)
+		}
+	}
+}

@@ -32,7 +32,7 @@ func (w *worker) recallStatus(o *plan.Observed) {
 func (w *worker) observeReboot(ctx context.Context, c *client.Client) {
 	err := w.watcher.ReadKeepers(ctx, c, w.seen)
 	if err == nil && w.seen.Service.Status == tables.ServiceOpen {
-		err = w.watcher.ReadSealing(ctx, c, w.seen)
+		err = w.watcher.ReadSealing(ctx, w.m.o.Driver, c, w.seen)
 	}
 	if err != nil {
 		w.m.o.Log.InfoContext(ctx, "failed to read keepers and sealing; retrying", "network", w.name, "err", err.Error())

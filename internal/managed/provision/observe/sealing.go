@@ -15,6 +15,32 @@ import (
 // sealWithin is how long a node may take to seal, after it has joined or members have allowed that.
 const sealWithin = 20 * time.Second
 
+// coveredWithin replaces sealWithin while the files of other nodes would bring the service back. It also holds
+// for errors, which a new node can report until it has caught up.
+const coveredWithin = 2 * time.Minute
+
+// unsealed is a voter without sealed keys.
+type unsealed struct {
+	ordinal int
+	fault   string
+	failed  bool // it has tried
+	lasted  time.Duration
+}
+
+// overdue returns a sentence for each node that should have sealed by now.
+func overdue(nodes []unsealed, covered bool) (faults []string) {
+	for _, n := range nodes {
+		late := n.failed || n.lasted >= sealWithin
+		if covered {
+			late = n.lasted >= coveredWithin
+		}
+		if late {
+			faults = append(faults, fmt.Sprintf("node %d has not sealed: %s", n.ordinal, driver.ShortLine(n.fault)))
+		}
+	}
+	return faults
+}
+
 // sealingState is what ReadSealing remembers between two observations.
 type sealingState struct {
 	forbiddenAt   trustSource          // only a transaction can allow sealing, so an idle network gets no request
@@ -22,7 +48,7 @@ type sealingState struct {
 }
 
 // ReadSealing reads o.Sealing, which stays nil after an error. c is the primary's client.
-func (w *Watcher) ReadSealing(ctx context.Context, c *client.Client, o *plan.Observed) error {
+func (w *Watcher) ReadSealing(ctx context.Context, d driver.Driver, c *client.Client, o *plan.Observed) error {
 	if w.sealing.forbiddenAt == sourceOf(o) {
 		o.Sealing = &plan.Sealing{}
 		return nil
@@ -37,6 +63,7 @@ func (w *Watcher) ReadSealing(ctx context.Context, c *client.Client, o *plan.Obs
 		return nil
 	}
 	unsealedSince := map[string]time.Time{}
+	var missing []unsealed
 	for _, n := range o.Nodes {
 		node := w.clients[n.Address]
 		if node == nil || !n.Alive || n.Missed > 0 || !slices.Contains(o.Service.Voters, n.NodeID) {
@@ -48,10 +75,11 @@ func (w *Watcher) ReadSealing(ctx context.Context, c *client.Client, o *plan.Obs
 			continue
 		}
 		unsealedSince[n.NodeID] = cmp.Or(w.sealing.unsealedSince[n.NodeID], o.Now)
-		if failed || o.Now.Sub(unsealedSince[n.NodeID]) >= sealWithin {
-			o.Sealing.Faults = append(o.Sealing.Faults, fmt.Sprintf("node %d has not sealed: %s", n.Ordinal, driver.ShortLine(fault)))
-		}
+		missing = append(missing, unsealed{ordinal: n.Ordinal, fault: fault, failed: failed, lasted: o.Now.Sub(unsealedSince[n.NodeID])})
 	}
+	// Only on one machine can a ledger be opened with the sealed files of another node; see driver.Disk.Sealed.
+	_, oneMachine := d.(driver.Local)
+	o.Sealing.Faults = overdue(missing, oneMachine && o.Sealing.Sealed > 0)
 	w.sealing.unsealedSince = unsealedSince
 	return nil
 }
