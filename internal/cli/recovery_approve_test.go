@@ -80,6 +80,8 @@ func TestApproveOneMemberAfterTheOther(t *testing.T) {
 	const advice = "being recovered .* votes are missing from m0, m1, m2. Unless its keeper acts for it, each member runs: synod recovery approve"
 	l.run(command.ExitUnreachable, "user list --service-cert saved.pem", advice)
 	l.run(command.ExitUnverified, "entry list --service-cert saved.pem", advice)
+	l.run(command.ExitUnreachable, "recovery status --service-cert saved.pem",
+		`the service at \S+ has another key than the one that you trust\nhint: .* with a new key\. Unless .* synod recovery approve`)
 	l.refuses("A.json", advice)
 	l.run(command.ExitUnverified, "recovery status --policy A.json", "unverified, as the node says: waiting for members")
 

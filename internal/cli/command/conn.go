@@ -27,6 +27,8 @@ type Conn struct {
 	SignsNothing bool
 	// ReportsConflict is for a command that shows Conflict itself, and is never refused for it.
 	ReportsConflict bool
+	// ShowsWaiting is for a command that prints for whom a recovery waits, so that its hint does not.
+	ShowsWaiting bool
 
 	renewal         *renewal // nil unless the trust file is a context's
 	conflict        *state.ConflictError

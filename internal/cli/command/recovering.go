@@ -6,6 +6,8 @@ import (
 	"crypto/tls"
 	"errors"
 	"net/http"
+	"net/url"
+	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -41,8 +43,21 @@ func ExplainRecovery(cmd *cobra.Command, err error) error {
 	if advice == "" {
 		return err
 	}
+	if request, ok := errors.AsType[*url.Error](err); ok && wrongKey {
+		cause := "the service at " + cmp.Or(n.URL, DefaultURL) + " has another key than the one that you trust"
+		err = &reworded{err, strings.Replace(err.Error(), request.Error(), cause, 1)}
+	}
 	return hint.Add(err, advice)
 }
+
+// reworded has another text than its cause, and the same exit code.
+type reworded struct {
+	cause error
+	text  string
+}
+
+func (e *reworded) Error() string { return e.text }
+func (e *reworded) Unwrap() error { return e.cause }
 
 // recoveryAdvice returns "" unless the node says that a recovery waits for members, or has replaced the pinned key.
 func (n *Conn) recoveryAdvice(ctx context.Context, wrongKey bool) string {
@@ -67,8 +82,11 @@ func (n *Conn) recoveryAdvice(ctx context.Context, wrongKey bool) string {
 	waiting, _ := candidate.WaitsFor(ctx, cl, r)
 	switch {
 	case waiting != nil:
-		return "the node says that the service is being recovered with a new key, and is " + waiting.String() +
-			". Unless its keeper acts for it, each member runs: " + step
+		state := "the node says that the service is being recovered with a new key"
+		if !n.ShowsWaiting {
+			state += ", and is " + waiting.String()
+		}
+		return state + ". Unless its keeper acts for it, each member runs: " + step
 	case wrongKey && n.pinsPrevious(ctx, cl):
 		return "the node says that a recovery has replaced the key in " + n.ServiceCert + ". Ask a member for a trust file or the new certificate. " +
 			"Members check the recovery and get that certificate with: " + step

@@ -34,6 +34,7 @@ is over. With them, the command still shows what the node says, and then fails.`
 		Args:    command.Args(cobra.NoArgs),
 	}
 	p, n := command.NewPrinter(env, c), command.NewConn(env, c)
+	n.ShowsWaiting = true
 	c.RunE = func(cmd *cobra.Command, _ []string) error {
 		if n.ServiceCert != "" && !cmd.Flags().Changed("policy") {
 			n.Policy = "" // the trust file of SYNOD_POLICY refuses a service until its recovery is over
