@@ -3,6 +3,7 @@ package govcmd
 import (
 	"bytes"
 	"context"
+	"crypto/sha256"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -231,7 +232,7 @@ func previewText(preview *propdiff.Preview, modules bool, sourceLabel string) st
 		default:
 			fmt.Fprintf(w, "  ~ %s\n", key)
 		}
-		if c.StatesSource() || slices.Contains(caches, c.Table) {
+		if c.StatesSource() || slices.Contains(caches, c.Table) || hasOnlyKey(c) {
 			continue
 		}
 		if c.Table == tables.Modules && source.HasCode() && !modules {
@@ -253,6 +254,17 @@ func previewText(preview *propdiff.Preview, modules bool, sourceLabel string) st
 	return w.String() + command.Counted(rows, "row") + " would change\n"
 }
 
+// hasOnlyKey reports whether a change adds a key to a set, or removes one. The value of such a row is 8 zeros.
+func hasOnlyKey(c propdiff.Change) bool {
+	return (c.Old == nil && bytes.Equal(c.New, tables.UnitKey())) || (c.New == nil && bytes.Equal(c.Old, tables.UnitKey()))
+}
+
+// isText is false for numbers and digests, even if their bytes happen to be UTF-8. What is longer than a digest
+// stays text, or a zero byte would hide a script from its reviewers.
+func isText(b []byte) bool {
+	return utf8.Valid(b) && (len(b) > sha256.Size || !bytes.Contains(b, []byte{0}))
+}
+
 // rowText is textOf, but a module loses the comment with its line numbers.
 func rowText(table string, value []byte) []byte {
 	if table == tables.Modules && value != nil {
@@ -263,6 +275,9 @@ func rowText(table string, value []byte) []byte {
 
 // keyLabel is keyText, with quotes around a text that looks like bytes in hex, or like the key of a single value.
 func keyLabel(key string) string {
+	if !isText([]byte(key)) && key != string(tables.UnitKey()) {
+		return fmt.Sprintf("0x%x", key)
+	}
 	if utf8.ValidString(key) && (strings.HasPrefix(key, "0x") || strings.HasPrefix(key, "(")) {
 		return strconv.Quote(key)
 	}
@@ -297,7 +312,7 @@ func textOf(value []byte) []byte {
 			return append(out, '\n')
 		}
 	}
-	if utf8.Valid(value) {
+	if isText(value) {
 		return []byte(strings.TrimRight(string(value), "\n") + "\n")
 	}
 	return fmt.Appendf(nil, "0x%x\n", value)
