@@ -116,7 +116,7 @@ func describe(s *signing.Status, hasFile bool) string {
 	return strings.TrimSuffix(text.String(), "\n")
 }
 
-// namesOf names present members as their certificates do, and others by their keys.
+// namesOf names present members as the list of members does, and others by their keys.
 func namesOf(s *signing.Status, keys []string) string {
 	members := make([]succession.Member, len(keys))
 	for i, key := range keys {

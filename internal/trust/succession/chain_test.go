@@ -238,6 +238,17 @@ func TestOperatorsAndSecondCertificatesOfAKeyAreNoMembers(t *testing.T) {
 	}
 }
 
+func TestMemberKeepsItsNameWithANewCertificate(t *testing.T) {
+	m := newParties(t, 1)
+	type object = map[string]any
+	members, err := succession.ParseMembers(m[0].must(json.Marshal(object{"value": []object{
+		{"certificate": m[0].CertPEM, "status": "Active", "memberData": object{"name": "carol"}},
+	}})))
+	if err != nil || len(members) != 1 || !strings.HasPrefix(members[0].Comment, "carol, member ") {
+		t.Errorf("got %v, %v", members, err)
+	}
+}
+
 func TestLargestSetFitsIntoAMessage(t *testing.T) {
 	m := newParties(t, succession.MembersMax)
 	_, err := succession.Parse(signed(change(m[0], 150, strings.Repeat("a", 64), m...), m[0])[0])

@@ -8,6 +8,7 @@ import (
 	"synod/internal/crypto/identity"
 	"synod/internal/crypto/trusted"
 	"synod/internal/govwire"
+	"synod/internal/govwire/displayname"
 	"synod/internal/store/tables"
 	"synod/receipt"
 )
@@ -146,7 +147,7 @@ func MembersOf(listed []govwire.Member) ([]Member, error) {
 		key := trusted.Fingerprint(cert)
 		i, known := index[key]
 		if !known {
-			comment := fmt.Sprintf("%.64s, member %s", cert.Subject.CommonName, string(identity.MemberIDOf(cert.Raw)))
+			comment := fmt.Sprintf("%.64s, member %s", displayname.OfJSON(m.Data, m.Certificate), string(identity.MemberIDOf(cert.Raw)))
 			i = len(members)
 			index[key] = i
 			members = append(members, Member{Key: key, Keeper: m.KeeperKey(), Comment: comment, Inactive: true})
