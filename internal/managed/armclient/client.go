@@ -9,6 +9,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"net"
 	"net/http"
 	"net/http/httptrace"
 	"net/url"
@@ -192,6 +193,10 @@ func (c *Client) Do(ctx context.Context, call Call, out any) (*Response, error) 
 	}
 	if err != nil && sent.Load() {
 		return nil, &noResponse{err, call.Method}
+	}
+	if errors.As(err, new(*net.DNSError)) {
+		return nil, hint.Add(err, "this machine cannot look up the server's name. Pass another address with --server or SYNOD_SERVER: "+
+			"on the server's own machine, https://localhost with the port on which it listens")
 	}
 	if err != nil {
 		return nil, err

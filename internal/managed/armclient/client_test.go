@@ -7,10 +7,13 @@ import (
 	"fmt"
 	"io"
 	"log"
+	"net"
 	"net/http"
 	"net/http/httptest"
 	"strings"
 	"testing"
+
+	"synod/internal/base/hint"
 )
 
 func serve(t *testing.T, handler http.HandlerFunc) *Client {
@@ -154,5 +157,16 @@ func TestWaitPollsUntilOperationEnds(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	if _, err := c.Wait(ctx, "/status/1", func(*Operation) { cancel() }); !errors.Is(err, context.Canceled) {
 		t.Errorf("got %v, want context.Canceled", err)
+	}
+}
+
+func TestUnknownNameOfTheServerHasItsOwnHint(t *testing.T) {
+	c := serve(t, http.NotFound)
+	c.http.Transport = &http.Transport{DialContext: func(context.Context, string, string) (net.Conn, error) {
+		return nil, &net.DNSError{Err: "no such host", Name: "synod.localhost", IsNotFound: true}
+	}}
+	_, err := c.Do(t.Context(), Call{Method: http.MethodGet, Path: "/"}, nil)
+	if !strings.Contains(hint.Of(err), "SYNOD_SERVER") {
+		t.Errorf("got %v with the hint %q", err, hint.Of(err))
 	}
 }
