@@ -52,9 +52,11 @@ func (s Status) amount(n int64) string {
 	return fmt.Sprintf("%.1f MB", float64(n)/1e6)
 }
 
-// Estimate returns the time for the rest of total, if done took elapsed. It is 0 if unknown.
+// Estimate returns the time for the rest of total, if done took elapsed. It is 0 if unknown, and during
+// the first 5 % unless they take a minute: the time to start would count as the pace.
 func Estimate(done, total int64, elapsed time.Duration) time.Duration {
-	if done <= 0 || done >= total {
+	tooEarly := done < total/20 && elapsed < time.Minute
+	if done <= 0 || done >= total || tooEarly {
 		return 0
 	}
 	const longest = 1000 * time.Hour // the product could overflow

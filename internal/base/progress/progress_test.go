@@ -65,3 +65,15 @@ func TestPaceEndsOnlyATrickle(t *testing.T) {
 		})
 	}
 }
+
+func TestNoEstimateComesFromTheFirstBytes(t *testing.T) {
+	for _, tc := range []struct {
+		done          int64
+		elapsed, want time.Duration
+	}{{1, time.Second, 0}, {5, time.Second, 19 * time.Second}, {1, time.Minute, 99 * time.Minute}} {
+		got := Estimate(tc.done, 100, tc.elapsed)
+		if got != tc.want {
+			t.Errorf("%d %% in %s: got %s, want %s", tc.done, tc.elapsed, got, tc.want)
+		}
+	}
+}
