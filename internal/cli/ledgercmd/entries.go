@@ -3,6 +3,9 @@ package ledgercmd
 import (
 	"context"
 	"errors"
+	"os"
+	"path/filepath"
+	"slices"
 
 	"github.com/spf13/cobra"
 
@@ -70,4 +73,21 @@ func readEntries(ctx context.Context, checker ledgercheck.Checker, part ledgerch
 	}
 	r, err := checker(ctx, ledgercheck.Options{Part: &part, Sparse: true, Visit: visit, VisitUnsigned: true}, dirs...)
 	return r, command.LedgerError(err)
+}
+
+// asNamed names a temporary file by the user's file that it came from, as in backup.tar:ledger_1-8.committed.
+// dirs are those that command.OpenLedger has returned for paths.
+func asNamed(file string, paths, dirs []string) string {
+	i := slices.Index(dirs, filepath.Dir(file))
+	if i < 0 {
+		return file
+	}
+	info, err := os.Stat(paths[i])
+	switch {
+	case err != nil || info.IsDir():
+		return file
+	case filepath.Base(paths[i]) == filepath.Base(file):
+		return paths[i]
+	}
+	return paths[i] + ":" + filepath.Base(file)
 }

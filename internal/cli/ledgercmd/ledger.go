@@ -47,6 +47,9 @@ func newLedgerLs(env *command.Env) *cobra.Command {
 		if err != nil {
 			return err
 		}
+		for i := range chunks {
+			chunks[i].File = asNamed(chunks[i].File, paths, dirs)
+		}
 		err = command.PrintList(p, chunks, []string{"file", "first", "last", "bytes", "state"}, func(ch ledger.Chunk) []string {
 			last := "…"
 			if ch.Last != 0 {
@@ -121,6 +124,7 @@ another service.` + formsHelp,
 				return err
 			}
 		}
+		found.File = asNamed(found.File, a[:1], dirs)
 		command.NoteFloor(env, r)
 		command.WarnOfUnchecked(env, r)
 		// Whoever examines a damaged file still sees the entry.
