@@ -64,8 +64,8 @@ async function rotate() {
   await member.dialog.getByLabel('This key shall vote as Contoso').check()
   await member.sign('Propose and accept')
 
-  const link = await linkInMail('bank: Vote: .*Contoso')
-  assert.equal(JSON.parse(await received('"state":"began","kind":"vote".*Contoso')).link, link)
+  const link = await linkInMail('bank: Vote: Replace the key of Contoso')
+  assert.equal(JSON.parse(await received('"state":"began","kind":"vote".*Replace the key of Contoso')).link, link)
   await founder.front().goto(`${origin}/portal/networks`)
   await founder.sees('Members vote on 1 proposal')
   const before = founder.steps
@@ -77,7 +77,7 @@ async function rotate() {
   assert.ok(founder.steps - before <= 3, 'steps from the mail to the vote')
   await badge.waitFor({ state: 'detached' })
   await member.sees('The new key of Contoso is in force.')
-  await received('"state":"ended","kind":"vote".*Contoso')
+  await received('"state":"ended","kind":"vote".*Replace the key of Contoso')
 }
 
 try {
