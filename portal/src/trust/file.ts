@@ -3,7 +3,9 @@ import * as api from '../api/portal'
 import * as db from '../crypto/db'
 import { replaced } from '../crypto/pin'
 import { digestOf } from '../review'
+import { knownOf } from './known'
 import { direct, isOpen, relayed } from './node'
+import { seqnoOf } from './seen'
 import { Refused, run, type Followed, type NewFile } from './tasks'
 
 // In milliseconds.
@@ -60,6 +62,21 @@ function check(pin: db.Pin, key: string, trustFile: string, seen?: db.Root) {
   return run('follow', { trustFile, state, seen, key }, relayed(pin.network))
 }
 
+// checkAllSeen also demands the anchors. Each signature saves one, so they can be newer than the trust file's root.
+async function checkAllSeen(pin: db.Pin, key: string, file: string): Promise<Followed> {
+  const root = pin.trustFile?.seen
+  const result = await check(pin, key, file, root)
+  if (!result.trusted || key === pin.key) return result
+  const known = await knownOf(pin)
+  if (seqnoOf(known.seen[pin.key]?.anchor?.committed) <= seqnoOf(root?.transaction_id)) return result
+  const verdict = await run('review', { service: result.trusted.service_certificate, known }, relayed(pin.network))
+  // The managed service can withhold the statement that shows the loss.
+  if (!verdict.recovery) throw new Error(`Nothing shows what the recovery has kept: ${verdict.refusal.text}.`)
+  if (!verdict.lost) return result
+  const message = "the service's history lacks a transaction that this browser has seen"
+  return { consortium: result.consortium, refusal: { reason: 'floor', message } }
+}
+
 // moveOn pins the key that a file has proven.
 async function moveOn(pin: db.Pin, file: db.TrustFile, { trusted, successions }: Followed, how = pin.how) {
   const { fingerprint: key, service_certificate: certificate, root, warnings } = trusted!
@@ -73,7 +90,7 @@ async function moveOn(pin: db.Pin, file: db.TrustFile, { trusted, successions }:
 export const followTo = (network: string, key: string, acceptLoss = false) =>
   withPin(network, async pin => {
     if (!pin.trustFile) return null
-    const result = await check(pin, key, pin.trustFile.file, acceptLoss ? undefined : pin.trustFile.seen)
+    const result = await (acceptLoss ? check : checkAllSeen)(pin, key, pin.trustFile.file)
     if (result.trusted) await moveOn(pin, { ...pin.trustFile, checked: undefined }, result)
     return result
   })
@@ -81,7 +98,7 @@ export const followTo = (network: string, key: string, acceptLoss = false) =>
 // importFile keeps the user's own file, if it leads to the service's key. That counts as a comparison of the pin.
 export const importFile = (network: string, key: string, file: string, acceptLoss: boolean) =>
   withPin(network, async pin => {
-    const result = await check(pin, key, file, acceptLoss ? undefined : pin.trustFile?.seen)
+    const result = await (acceptLoss ? check : checkAllSeen)(pin, key, file)
     if (result.refusal) throw new Error(`The file was not imported: ${result.refusal.message}.`)
     await moveOn(pin, fileOf(key, { file, consortium: result.consortium }), result, 'by you')
   })
@@ -110,7 +127,9 @@ async function observe(pin: db.Pin): Promise<Followed | undefined> {
   const members = await digestOf(JSON.stringify(await api.members(pin.network)))
   const recent = kept.checked?.members === members && Math.abs(Date.now() - kept.checked.at) < CHECK_EVERY
   if (recent && kept.key === pin.key) return undefined // most pages then need no WebAssembly
-  const result = await check(pin, pin.key, kept.file, kept.seen)
+  // The member's approval has compared the lost service's root, and has accepted any loss.
+  const isSettled = pin.approved && kept.key !== pin.key
+  const result = await check(pin, pin.key, kept.file, isSettled ? undefined : kept.seen)
   if (result.trusted) await moveOn(pin, { ...kept, checked: { at: Date.now(), members } }, result)
   return result
 }

@@ -5,6 +5,7 @@ import { beforeEach, expect, test, vi } from 'vitest'
 import { unbase64 } from '../crypto/bytes'
 import * as db from '../crypto/db'
 import { decrypts } from '../crypto/keys'
+import { replaced } from '../crypto/pin'
 import { decode, stubBrowser, withoutKeepers, type Responses } from '../crypto/testdata/browser'
 import { isLocked, lockNow, privateKeys } from '../crypto/unlocked'
 import { unlock } from '../lock/keyring'
@@ -12,7 +13,7 @@ import { consentFor } from '../signing/activate'
 import type { RecoveryVerdict } from '../verify/verifier'
 import { approvalsOf } from './approval'
 import { charterOf } from './charter'
-import { followTo } from './file'
+import { followTo, refresh } from './file'
 import { knownOf } from './known'
 import type { Reader } from './node'
 import { signSuccession } from './sign'
@@ -37,7 +38,13 @@ const read: Reader = async path => {
 }
 
 vi.mock('../verify/verifier', () => import('../crypto/testdata/browser'))
-vi.mock('./node', async original => ({ ...(await original<object>()), direct: () => read, relayed: () => read }))
+vi.mock('./node', async original => ({
+  ...(await original<object>()),
+  direct: () => read,
+  relayed: () => read,
+  isOpen: () => true,
+}))
+vi.mock('../api/portal', async original => ({ ...(await original<object>()), members: () => [] }))
 vi.setSystemTime(nodes.time)
 stubBrowser(database)
 
@@ -75,6 +82,42 @@ test('the trust file follows a signed recovery', async () => {
   node = nodes.opened
   await followTo('bank', node.key)
   expect(await db.pin('bank')).toMatchObject({ key: node.key, succeeded: true, how: 'by you' })
+})
+
+// followAfter has the browser see a transaction that is newer than its trust file's root, 4.42.
+async function followAfter(committed: string, responses: Responses = nodes.honest.responses) {
+  node = { ...nodes.opened, responses: { ...responses, ...nodes.opened.responses } }
+  const pin = (await db.pin('bank'))!
+  await db.putPin({ ...pin, anchor: { ...pin.anchor!, committed } })
+  return followTo('bank', node.key)
+}
+
+test('a signed recovery that keeps the newest anchor is followed', async () => {
+  await followAfter((await review(nodes.honest)).recovery.previous.last)
+  expect((await db.pin('bank'))!.key).toBe(node.key)
+})
+
+test('a signed recovery that lacks the newest anchor is followed only with consent', async () => {
+  expect((await followAfter('4.99'))?.refusal?.reason).toBe('floor')
+  expect((await db.pin('bank'))!.key).not.toBe(node.key)
+  await followTo('bank', node.key, true)
+  expect((await db.pin('bank'))!.key).toBe(node.key)
+})
+
+test('the managed service cannot hide that loss', async () => {
+  const withheld = { '/node/founding?earlier=true': { status: 404, body: '' } }
+  await expect(followAfter('4.99', withheld)).rejects.toThrow('Nothing shows what the recovery has kept')
+})
+
+test('only an approval ends the demand for the lost service’s root', async () => {
+  node = nodes.opened
+  const next = await replaced((await db.pin('bank'))!, node.key, node.certificate)
+  const trustFile = { ...next.trustFile!, seen: JSON.parse(atob(nodes.fork.responses['/node/watch'].body)).root }
+  await db.putPin({ ...next, trustFile })
+  await expect(refresh('bank', false)).rejects.toThrow('/node/consistency?from=38&to=62') // the node has no such proof
+  await db.putPin({ ...next, trustFile, approved: true })
+  await refresh('bank', false)
+  expect((await db.pin('bank'))!.trustFile).toMatchObject({ key: node.key, seen: { transaction_id: '6.62' } })
 })
 
 test('the record refuses to sign a fork, also under a new pin', async () => {
