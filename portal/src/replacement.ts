@@ -12,7 +12,7 @@ export interface Service {
   enforced: boolean // the constitution knows the argument "replaces"
 }
 
-interface Replacement {
+export interface Replacement {
   oldId: string
   name: string // safe to show
   keys: MemberKeys

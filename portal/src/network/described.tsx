@@ -1,13 +1,14 @@
 // Actions in the words of the constitution. The managed service reports that text, and could make it up.
 // So these words are marked, and only ever stand beside the real names of an action and its arguments.
 import { useQuery } from '@tanstack/react-query'
+import { queries } from '../api/live'
 import { isSameName, own, readDescriptions, type Descriptions } from '../descriptions'
 import type { Action } from '../intents'
 import { partQuery } from '../propose/present'
 import { replacementTitle } from '../replacement'
 import { isKnown, lineOf, sentenceOf, titleOf } from '../titles'
 import { Mark, plain } from '../ui/ui'
-import { useReplacement } from './replacement'
+import { replacementAsShown, useReplacement } from './replacement'
 
 let last: { constitution: string; read: Descriptions } | undefined // each row of a proposal asks
 
@@ -30,16 +31,26 @@ interface Named {
 
 export const ActionsTitle = (props: Named & { actions: Action[] }) => useActionsTitle(props)
 
+function describe(actions: Action[], names: Named['names'], descriptions?: Descriptions, replaced?: { name: string }) {
+  if (replaced) return { title: replacementTitle(replaced), described: false }
+  const title = titleOf(actions, names, descriptions)
+  return { title, described: title !== titleOf(actions, names) }
+}
+
+// titleAsShown is the title of a proposal that is on the screen. It asks nobody: after a vote, the answers can differ.
+export function titleAsShown({ network, actions, names }: Named & { actions: Action[] }) {
+  const constitution = queries.getQueryData<string>(partQuery(network, 'constitution').queryKey)
+  return describe(actions, names, select(constitution), replacementAsShown(network, actions))
+}
+
 // useActionsTitle is titleOf, with the constitution's titles.
 export function useActionsTitle({ network, actions, names }: Named & { actions: Action[] }) {
   const { data, isLoading } = useDescriptions(network, !actions.every(a => isKnown(a.name)))
   const replacement = useReplacement(network, actions)
-  if (replacement.data?.found) return replacementTitle(replacement.data.found)
   if (isLoading || replacement.isLoading) return 'Reading the proposal…'
-  const title = titleOf(actions, names, data)
-  return title === titleOf(actions, names) ? (
-    title
-  ) : (
+  const { title, described } = describe(actions, names, data, replacement.data?.found)
+  if (!described) return title
+  return (
     <>
       {title} <DescribedMark />
     </>

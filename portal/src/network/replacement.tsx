@@ -1,10 +1,11 @@
 // What voters read of a proposal that replaces a member's key.
 import { useQuery } from '@tanstack/react-query'
+import { queries } from '../api/live'
 import { GOV, nodeOrNone, type Member } from '../api/portal'
 import { text } from '../crypto/bytes'
 import * as db from '../crypto/db'
 import type { Action } from '../intents'
-import { claimed, recognise, replacesKeys, type Service } from '../replacement'
+import { claimed, recognise, replacesKeys, type Replacement, type Service } from '../replacement'
 import { CodeToHear } from '../trust/check_code'
 import { direct, isOpen, readJSON, relayed, type Reader } from '../trust/node'
 import { Mark, Notice } from '../ui/ui'
@@ -24,13 +25,24 @@ export async function readService(network: string, mayGovern: boolean): Promise<
   return { ...(await serviceAt(reported ? relayed(network) : direct(network, pin.key))), reported }
 }
 
+// Not under 'network': a user has few tunnels, and each new status would open one.
+const keyOf = (network: string, actions: Action[], mayGovern: boolean) => [
+  'replacement',
+  network.toLowerCase(),
+  claimed(actions),
+  mayGovern,
+]
+
+// replacementAsShown returns what useReplacement has found for a member who may vote.
+export const replacementAsShown = (network: string, actions: Action[]) =>
+  queries.getQueryData<{ found?: Replacement }>(keyOf(network, actions, true))?.found
+
 // useReplacement has no data for a proposal that lacks the form of a replacement.
 export function useReplacement(network: string, actions: Action[]) {
   const claim = claimed(actions)
   const mayGovern = !useRefused().govern
   return useQuery({
-    // Not under 'network': a user has few tunnels, and each new status would open one.
-    queryKey: ['replacement', network.toLowerCase(), claim, mayGovern],
+    queryKey: keyOf(network, actions, mayGovern),
     enabled: !!claim,
     meta: { aside: true },
     staleTime: 60e3,

@@ -138,7 +138,7 @@ function Signing({
       const voted = proposed ? p.message.text : p.message.kind === 'ballot' && subject
       const vote = proposed ? 'for' : readBallot(p.message.text)?.vote
       // The vote is in the ledger, whether or not this browser can remember it.
-      if (voted) await noteBallot(p.message.service!, voted, allNames, vote, r.txid).catch(() => undefined)
+      if (voted) await noteBallot(network, p.message.service!, voted, allNames, vote, r.txid).catch(() => undefined)
       if (listed) finish(r)
       else setUnlisted(r)
     } catch (e) {

@@ -1,12 +1,13 @@
 // The votes that were cast in this browser, so that a recovery's loss can be told in words. The managed service
 // reports their transactions, so they only explain a doubt, and never remove one.
 import * as db from '../crypto/db'
+import { titleAsShown } from '../network/described'
 import { readProposal, type Ballot } from '../review'
-import { titleOf } from '../titles'
 import { seqnoOf } from './seen'
 
 export interface Cast {
   title: string
+  described?: boolean // the title has the constitution's words
   vote: Ballot['vote']
   seqno: number
 }
@@ -16,6 +17,7 @@ const KEPT = 200 // the newest of each service
 const at = (service: string) => `ballots ${service}`
 
 export async function noteBallot(
+  network: string,
   service: string,
   proposal: string,
   names: Record<string, string>,
@@ -23,7 +25,7 @@ export async function noteBallot(
   txid?: string,
 ) {
   const actions = (await readProposal(proposal)).actions.map(a => a.action)
-  const cast: Cast = { title: titleOf(actions, names), vote, seqno: seqnoOf(txid) }
+  const cast: Cast = { ...titleAsShown({ network, actions, names }), vote, seqno: seqnoOf(txid) }
   const earlier = (await db.draft<Cast[]>(at(service))) ?? []
   await db.putDraft(at(service), [...earlier, cast].slice(-KEPT))
 }

@@ -1,6 +1,8 @@
 import { createElement } from 'react'
 import { renderToStaticMarkup } from 'react-dom/server'
 import { expect, test, vi } from 'vitest'
+import { queries } from '../../api/live'
+import { partQuery } from '../../propose/present'
 import { lostBallots, noteBallot } from '../../trust/ballots'
 import { Doubts } from './doubts'
 
@@ -29,9 +31,24 @@ test.each([
 
 test('a loss names the votes that came after the end of the ledger', async () => {
   const removal = (id: string) => JSON.stringify({ actions: [{ name: 'remove_member', args: { member_id: id } }] })
-  await noteBallot('aa', removal('Kept'), {}, 'for', '2.30')
-  await noteBallot('aa', removal('Lost'), {}, 'against', '2.31')
-  await noteBallot('bb', removal('Other'), {}, 'for', '2.40')
+  await noteBallot('bank', 'aa', removal('Kept'), {}, 'for', '2.30')
+  await noteBallot('bank', 'aa', removal('Lost'), {}, 'against', '2.31')
+  await noteBallot('bank', 'bb', removal('Other'), {}, 'for', '2.40')
   const shown = draw(7, ['loss'], await lostBallots({ service_key: 'aa', last: '2.30' }))
   expect(shown.match(/Your vote [^<]*/g)).toEqual(['Your vote against “Remove member Lost” is lost.'])
+})
+
+test('a lost vote has the title of the proposal’s page', async () => {
+  queries.setQueryData(partQuery('bank', 'constitution').queryKey, '/* @action pay\n{"title":"Pay"}\n*/\n')
+  const claim = { cert: 'new', replaces: 'old' }
+  queries.setQueryData(['replacement', 'bank', claim, true], { found: { name: 'Carol' } })
+  const replacement = [
+    { name: 'set_member', args: claim },
+    { name: 'remove_member', args: { member_id: 'old' } },
+  ]
+  await noteBallot('bank', 'cc', JSON.stringify({ actions: replacement }), {}, 'for', '2.31')
+  await noteBallot('bank', 'cc', JSON.stringify({ actions: [{ name: 'pay' }] }), {}, 'for', '2.32')
+  const shown = draw(7, ['loss'], await lostBallots({ service_key: 'cc', last: '2.30' }))
+  expect(shown).toContain('“Replace the key of Carol” is lost.</p>')
+  expect(shown).toMatch(/“Pay \(pay\)” is lost.*the present constitution’s description/)
 })

@@ -1,4 +1,5 @@
 // The doubts of a verdict, and the member's answer to them.
+import { DescribedMark } from '../../network/described'
 import type { Cast } from '../../trust/ballots'
 import type { Consent } from '../../trust/tasks'
 import { Check, Notice, Time, count, plain } from '../../ui/ui'
@@ -50,9 +51,15 @@ function Warning({ verdict, ballots = [] }: { verdict: Verdict; ballots?: Cast[]
           That can bring back removed members, users and code.
         </p>
       )}
-      {ballots.map(({ vote, title, seqno }) => (
+      {ballots.map(({ vote, title, described, seqno }) => (
         <p key={seqno} className="prose comparison">
           Your vote {vote ?? 'on'} “{title}” is lost.
+          {described && (
+            <>
+              {' '}
+              <DescribedMark />
+            </>
+          )}
         </p>
       ))}
       <Notices list={doubts.filter(d => !losses.includes(d))} />
