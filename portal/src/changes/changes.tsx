@@ -120,7 +120,7 @@ export function ActionList({
   const { value: read, error } = useDerived(async () => readProposal(text, await knownHere(network)), [network, text])
   const actions = read?.actions.map(a => a.action) ?? []
   const undecided = open || !!onShown
-  const replacement = useReplacement(network, undecided ? actions : [])
+  const replacement = useReplacement(network, actions)
   const ready = !!read && !replacement.isLoading
   useEffect(() => {
     if (ready) onShown?.(text)
@@ -132,6 +132,7 @@ export function ActionList({
       {read.actions.map(({ action, items }, i) => {
         const { bundle, constitution, allowed } = (action.args ?? {}) as Record<string, unknown>
         const app = action.name === 'set_js_app'
+        const opened = !undecided && action.name === 'transition_service_to_open'
         const rules = action.name === 'set_constitution' && typeof constitution === 'string'
         return (
           <li key={i}>
@@ -147,9 +148,9 @@ export function ActionList({
                 <MemberItems network={network} items={items} />
               ) : (
                 <Items
-                  items={app ? items.map(foldDefault) : items}
+                  items={app ? items.map(foldDefault) : opened ? items.map(foldIdentity) : items}
                   brief={!!proposal}
-                  folded={app || rules}
+                  folded={app || rules || opened}
                   label={name => <ArgumentName network={network} action={action.name} name={name} />}
                 />
               )}
@@ -162,7 +163,7 @@ export function ActionList({
   return (
     <>
       {undecided && <ReplacementNotice network={network} actions={actions} />}
-      {replacement.data?.found && !replacement.data.reported ? (
+      {replacement.data?.found && !(undecided && replacement.data.reported) ? (
         <details>
           <summary>The two actions that replace the key</summary>
           {list}
@@ -220,6 +221,16 @@ const SealedResumePrice = () => (
 // Each deployment has this argument with its default value, so it goes with the folded texts.
 const foldDefault = (item: Item): Item =>
   item.name === 'disable_bytecode_cache' && item.value === 'false' ? { ...item, long: true } : item
+
+// Members compare a service's identities only before they decide.
+const foldIdentity = (item: Item): Item => (item.name.endsWith('_service_identity') ? { ...item, long: true } : item)
+
+// withShortKeys shortens the IDs that tell namesakes apart, unless two of them would then look the same.
+export function withShortKeys(facts: Fact[]): Fact[] {
+  const short = facts.map(f => ({ ...f, what: f.what.replace(/ \(key "([0-9a-f]{16})[0-9a-f]{48}"\)/, ' ($1…)') }))
+  const distinct = (list: Fact[]) => new Set(list.map(f => f.what)).size
+  return distinct(short) === distinct(facts) ? short : facts
+}
 
 // withoutHashes shortens what review.ts says about a certificate or a key. A service's identity stays whole,
 // because members compare it.

@@ -25,7 +25,7 @@ import {
   plain,
   shorten,
 } from '../../ui/ui'
-import { ActionList, Changed, Consequences, FullText } from '../../changes/changes'
+import { ActionList, Changed, Consequences, FullText, withShortKeys } from '../../changes/changes'
 import { useNotes } from '../../changes/notes'
 import { Differs } from '../../changes/source_status'
 import { Comments } from './comments'
@@ -238,7 +238,7 @@ function Proposal({ id, ...page }: PageProps & { id: string }) {
         </details>
       </Panel>
       {p && state === 'Open' && <Consequences n={n} id={id} actions={actions} />}
-      {!!history.data?.changes.length && <Changed title="What changed" facts={history.data.changes} />}
+      {!!history.data?.changes.length && <Changed title="What changed" facts={withShortKeys(history.data.changes)} />}
       <div className="cols">
         {(tally || state === 'Open') && <Votes tally={tally} ballots={p?.ballotCount ?? known!.ballots} held={held} />}
         <Panel title="Timeline" actions={<Export network={n.name} id={id} disabled={!known} />}>
