@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { PASSPHRASE } from '../passphrase.mjs'
 import { truth } from './agree.mjs'
-import { cutPower, shell, start, synod } from './machines.mjs'
+import { cutPower, file, shell, start, synod } from './machines.mjs'
 import { aside, members, steps } from './people.mjs'
 
 // makeFile returns all that the IT department gets besides the file: its passphrase, and a command.
@@ -62,7 +62,12 @@ export async function keepers() {
   await aside(async () => {
     await keepersHaveSigned(carol)
     await makeFile(carol)
+    const floorIn = name => Number(JSON.parse(file(name)).consortium.floor.transaction_id.split('.')[1])
+    await carol.savesTrustFile('delegated.json', '2 of Alice, Bob, Carol')
+    await carol.go('Recovery')
     await revoke(carol)
+    await carol.savesTrustFile('revoked.json', '2 of Alice, Bob, Carol')
+    assert.ok(floorIn('revoked.json') > floorIn('delegated.json'), 'the browser has renewed its file, which would still count that keeper')
     await synod('trust', 'write', '--out', 'trust.json') // the old one would still count that keeper
   })
 }

@@ -79,9 +79,9 @@ async function checkAllSeen(pin: db.Pin, key: string, file: string): Promise<Fol
 
 // moveOn pins the key that a file has proven.
 async function moveOn(pin: db.Pin, file: db.TrustFile, { trusted, successions }: Followed, how = pin.how) {
-  const { fingerprint: key, service_certificate: certificate, root, warnings } = trusted!
+  const { fingerprint: key, service_certificate: certificate, root } = trusted!
   const next = key === pin.key ? undefined : { ...(await replaced(pin, key, certificate)), succeeded: true }
-  const trustFile = { ...file, key, successions, seen: root, warnings }
+  const trustFile = { ...file, key, successions, seen: root }
   await db.changePin(pin, now => ({ ...(next ?? now), how, trustFile }))
 }
 
@@ -106,17 +106,25 @@ export const importFile = (network: string, key: string, file: string, acceptLos
 // awaitedOf is Consortium.Awaited of the Go code: the members whom a vote had admitted, but who were not active yet.
 export const awaitedOf = (c: db.Consortium) => c.members.filter(m => c.open_proposals?.includes(`activation:${m.key}`))
 
-// renew replaces an outdated file if members have signed all changes. Former members then lose their say.
-async function renew(pin: db.Pin) {
-  if (!pin.trustFile?.warnings?.length) return
+// renewed asks a node whether the file is outdated, because a warning rests on relayed responses.
+async function renewed(pin: db.Pin, old: db.TrustFile): Promise<db.TrustFile> {
+  const status = await run('status', { service: pin.certificate, trustFile: old.file }, direct(pin.network, pin.key))
+  if (!status.outdated) return { ...old, warnings: undefined }
+  return { ...fileOf(pin.key, await write(pin)), seen: old.seen, renewed: true }
+}
+
+// renew replaces an outdated file if members have signed all changes. Former members and revoked keepers then lose
+// their say. It keeps the warnings only if it cannot, so that pages show none for a file that is about to be replaced.
+async function renew(pin: db.Pin, warnings: string[] | undefined, hasTunnels: boolean) {
+  const old = pin.trustFile
+  if (!old || (!warnings?.length && !old.warnings?.length)) return
+  let next: db.TrustFile = { ...old, warnings }
   try {
-    const old = pin.trustFile
-    const next = { ...fileOf(pin.key, await write(pin)), seen: old.seen, renewed: true }
-    const who = ({ consortium: c }: db.TrustFile) => JSON.stringify([c.members, c.shareholders, awaitedOf(c)])
-    // The warning rests on relayed responses, and a node has now said whether it is true.
-    await keep(pin, who(next) === who(old) ? { ...old, warnings: undefined } : next)
+    if (warnings?.length && hasTunnels) next = await renewed(pin, old)
   } catch (e) {
     if (!(e instanceof Refused) || e.reason !== 'unproven') throw e
+  } finally {
+    await keep(pin, next)
   }
 }
 
@@ -148,6 +156,7 @@ export async function refresh(network: string, hasTunnels: boolean): Promise<Fil
   if (hasTunnels) await pinWithFile(network)
   else await withPin(network, async pin => pin.trustFile ?? writeRelayed(pin))
   const result = await withPin(network, observe)
-  if (result?.trusted && hasTunnels) await withPin(network, renew)
+  const trusted = result?.trusted
+  if (trusted) await withPin(network, pin => renew(pin, trusted.warnings, hasTunnels))
   return { open: true, refusal: result?.refusal, unsigned: result?.unsigned }
 }

@@ -54,6 +54,7 @@ interface Status {
   carries_successions: boolean
   recovery?: Unsigned
   refusal?: string
+  outdated?: string
   unproven?: { added?: Signatory[]; removed?: Signatory[]; digest: string }
 }
 

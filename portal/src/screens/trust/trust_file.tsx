@@ -105,7 +105,7 @@ function Origin({ pin }: { pin: Pin }) {
 
 const ageOf = ({ at, renewed }: TrustFile) =>
   renewed
-    ? `Renewed on ${dateTime(at)}, after a change of members or shares. Earlier copies are outdated`
+    ? `Renewed on ${dateTime(at)}, after a change of members, keepers or shares. Earlier copies are outdated`
     : `Kept since ${dateTime(at)}`
 
 function signaturesOf(c: Consortium) {
