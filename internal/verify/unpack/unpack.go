@@ -102,7 +102,7 @@ func refuseOthers(archive, top, dir string) error {
 // Top returns the directory with the content of path, which is a directory or an archive. It passes through the
 // directories that have nothing but one other.
 func (s *Scratch) Top(ctx context.Context, path string) (string, error) {
-	info, err := os.Stat(path)
+	info, err := os.Stat(path) //nolint:gosec // the user has named it
 	if err != nil {
 		return "", err
 	}
