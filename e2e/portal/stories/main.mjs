@@ -26,7 +26,7 @@ const stories = [
   [powerCut, 4],
   [keepers, 12],
   [restore, 11],
-  [audit, 7],
+  [audit, 8], // 0.4.0 also needed the archive unpacked
 ]
 
 const since = time => `${((Date.now() - time) / 1000).toFixed(0).padStart(3)} s`
