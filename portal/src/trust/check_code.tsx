@@ -31,7 +31,7 @@ export const CodeToRead = ({ keys, pin }: { keys: string; pin?: db.Pin }) => (
         <Button onPress={() => void db.changePin(pin, now => ({ ...now, how: 'check code' }))}>
           They have the same code
         </Button>
-        <span className="small">Choose this when they have confirmed both lines.</span>
+        <span className="small">Choose this when they have confirmed all of it.</span>
       </div>
     )}
   </>
