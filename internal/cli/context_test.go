@@ -36,7 +36,7 @@ func TestContextsGoOnAfterARecovery(t *testing.T) {
 	l.run(0, "trust sign --as m2", hasSigned)
 	l.run(0, "status --as m2", `(?s)health +healthy.*Nothing waits`)
 	l.run(0, "member replace "+idOfKey("m2")+" n0_cert.pem --as m0 --as m1", "replaced")
-	l.run(0, "status --as n0", "synod network join --as n0\n")
+	l.run(0, "status --as n0", "synod member activate --as n0\n")
 	l.run(0, "member activate --as n0", "")
 	l.run(0, "status --as n0", "Nothing waits")
 	tx := l.run(0, "member activate", `transaction ([0-9.]+)\)`)[1]
@@ -123,7 +123,7 @@ func TestStatusPreparesTheRecoveryAfterAReplacement(t *testing.T) {
 	l.env["XDG_STATE_HOME"] = "decider"
 	l.run(0, replace+" --as m1", "replaced")
 	l.env["XDG_STATE_HOME"] = "laptop"
-	l.run(0, "status --as n0", "synod network join --as n0\n")
+	l.run(0, "status --as n0", "synod member activate --as n0\n")
 	l.env["XDG_STATE_HOME"] = "state"
 	l.run(0, "status --as m0", "Nothing waits")
 	l.env["XDG_STATE_HOME"] = "laptop"
