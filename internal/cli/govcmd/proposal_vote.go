@@ -164,14 +164,15 @@ func previewVote(ctx context.Context, env *command.Env, cl *client.Client, id st
 	return r, err
 }
 
-var peopleTable = regexp.MustCompile(`^public:ccf\.gov\.(members\.|users\.|synod\.added_members$)`)
+var membersTable = regexp.MustCompile(`^public:ccf\.gov\.(members\.|synod\.added_members$)`)
 
-// forVoters names keys instead of printing them, and shortens the IDs of members and users.
+// forVoters names keys instead of printing them, and shortens the IDs of members, who have a check code.
+// A user has none, and a proposer could make another certificate whose ID has the same first digits.
 func forVoters(preview *propdiff.Preview) *propdiff.Preview {
 	brief := *preview
 	brief.Changes = rowsWithoutPEM(preview.Changes)
 	for i, c := range brief.Changes {
-		if peopleTable.MatchString(c.Table) {
+		if membersTable.MatchString(c.Table) {
 			brief.Changes[i].Key = command.ShortIDs(c.Key)
 		}
 	}
