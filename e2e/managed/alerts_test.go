@@ -179,7 +179,7 @@ func obstructUpkeep(t *testing.T) *watched {
 	var refuses atomic.Bool
 	receiver := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 		if refuses.Load() {
-			w.WriteHeader(http.StatusUnauthorized)
+			w.WriteHeader(http.StatusBadRequest) // after 401, the lines would be kept
 		}
 	}))
 	t.Cleanup(receiver.Close)
