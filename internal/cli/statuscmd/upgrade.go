@@ -29,7 +29,7 @@ func (s *survey) readUpgradeSteps(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	service := upgrades.Service{Read: s.client.Governance, HasFounding: s.hasFounding, HasTrustFile: policy != nil && policy.Consortium != nil}
+	service := upgrades.Service{Read: s.client.Governance, HasFounding: s.hasFounding, HasTrustFile: command.IsTrustFile(policy)}
 	service.FirstConstitution = func(ctx context.Context) string { return ask.FirstConstitution(ctx, s.client) }
 	if s.report.Seats != nil {
 		service.Seats = len(s.report.Seats.List)
