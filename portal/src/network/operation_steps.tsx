@@ -14,6 +14,7 @@ const stepNames = new Map([
   ['Wait: Recovery', 'Wait for the recovery'],
   ['Wait: Resuming', 'Wait for nodes to resume'],
   ['Wait: Retiring', 'Wait for a node to retire'],
+  ['Wait: StateTooLarge', 'Wait until the state fits the new nodes'],
   ['Wait: TooFewVoters', 'Wait until most nodes vote'],
 ])
 

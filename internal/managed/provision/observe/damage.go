@@ -26,7 +26,9 @@ func (w *Watcher) ReadDamage(ctx context.Context, o *plan.Observed) {
 		n := &o.Nodes[i]
 		c, l := w.clients[n.Address], w.ledgerFiles[n.NodeID]
 		responds := c != nil && n.Alive && n.Status == tables.NodeTrusted && n.Missed == 0
-		if responds && time.Since(l.reported) >= damageEvery {
+		// An upgrade retires an old node as soon as a new one votes, and must know by then whether the state fits.
+		isNew := o.Upgrading && n.Release == o.Target
+		if responds && (isNew || time.Since(l.reported) >= damageEvery) {
 			var out nodewire.Metrics
 			if _, err := c.Get(ctx, "/node/metrics", &out); err == nil {
 				// Nodes of 0.3.0 and before never scrub, so there is nothing to wait for.
@@ -37,6 +39,7 @@ func (w *Watcher) ReadDamage(ctx context.Context, o *plan.Observed) {
 		}
 		n.LedgerDamaged, n.LedgerScrubbed = l.damaged, l.scrubbed
 		n.RefusedBatchStatus = l.metrics.RefusedBatchStatus
+		n.Unlimited = !l.reported.IsZero() && l.metrics.StateLimit == 0
 	}
 }
 

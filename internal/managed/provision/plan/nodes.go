@@ -105,6 +105,9 @@ func (p *planner) planMembership() bool {
 	case len(c.bad) > 0:
 		p.retire(p.nodeToRetire(c.bad), reasonToReplace(c.bad))
 		return true
+	case p.upgradeWouldFill(c.healthy):
+		p.wait("StateTooLarge", "the state is too large for the nodes of release %s, which would refuse writes: delete data, or cancel the upgrade, give the nodes more memory, and start it again", p.o.Target)
+		return true
 	case len(c.healthy) > need:
 		p.retire(p.nodeToRetire(c.healthy), "TooMany")
 		return true
@@ -112,6 +115,14 @@ func (p *planner) planMembership() bool {
 		return false // an upgrade may wait for members for days, so it continues once the service is open
 	}
 	return p.planUpgrade(c.healthy) || p.planSpare()
+}
+
+// upgradeWouldFill reports whether a new node has found the state at its limit, while an old one still has none.
+func (p *planner) upgradeWouldFill(healthy []NodeView) bool {
+	if !p.o.Upgrading || p.o.Headroom == nil || p.o.Headroom.Full == "" {
+		return false
+	}
+	return slices.ContainsFunc(healthy, func(n NodeView) bool { return n.Unlimited && n.Release != p.o.Target })
 }
 
 func reasonToReplace(bad []NodeView) string {

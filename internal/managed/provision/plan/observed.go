@@ -178,6 +178,8 @@ type NodeView struct {
 	LedgerDamaged, LedgerScrubbed bool
 	// RefusedBatchStatus is the HTTP status with which the node has lately refused a shipper's batch, or 0.
 	RefusedBatchStatus int
+	// Unlimited says that the node reports no limit of the state, as those up to release 0.4.0.
+	Unlimited bool
 	// ProgressAt is when a node that does not serve yet has last shown progress; zero if never. Work is what
 	// it does now; nil if it is not known to advance.
 	ProgressAt time.Time
