@@ -4,7 +4,6 @@ package servercmd
 
 import (
 	"fmt"
-	"slices"
 	"strings"
 	"time"
 
@@ -53,8 +52,7 @@ and the image.`,
 				failed++
 			}
 		}
-		// Also a server that was never upgraded keeps disks.
-		if slices.ContainsFunc(steps, func(step upgrades.Step) bool { return step.ID != upgrades.KeptDisks }) {
+		if len(steps) > 0 {
 			rows = append(rows, []string{"", "", upgrades.Unseen})
 		}
 		if err := p.Table(found, []string{"check", "result", "what"}, rows); err != nil {

@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"io/fs"
 	"net/url"
+	"path/filepath"
 	"slices"
 	"strings"
 	"time"
@@ -42,6 +43,8 @@ type Store struct {
 	read  *sql.DB
 	aead  cipher.AEAD
 	now   func() time.Time
+	// earlier is the path of the copy that OpenStore has made before a migration, or "".
+	earlier string
 
 	watchers     Watchers
 	observations observations
@@ -49,7 +52,7 @@ type Store struct {
 }
 
 // OpenStore opens the store in the file at path, or creates it, and updates its tables to this
-// release. The key for secret columns is in the file path+".key". The caller must close the store.
+// release: see EarlierCopy. The key for secret columns is in the file path+".key". The caller must close the store.
 //
 // The binary registers the database driver "sqlite": it imports modernc.org/sqlite. This
 // package does not, so that clients that use its types do not contain a database.
@@ -70,7 +73,7 @@ func OpenStore(ctx context.Context, path string, now func() time.Time) (*Store, 
 		return nil, fmt.Errorf("open store %s: %w", path, err)
 	}
 	s.write.SetMaxOpenConns(1)
-	if err := s.migrate(ctx); err != nil {
+	if err := s.migrate(ctx, path); err != nil {
 		return nil, errors.Join(fmt.Errorf("open store %s: %w", path, err), s.write.Close())
 	}
 	// If a sync of an earlier process failed, its last changes may exist only in memory. The
@@ -93,7 +96,7 @@ func (s *Store) Close() error {
 
 // migrate runs the files of migrations/ that the store has not applied yet, in order. The
 // transaction of each file also stores its number.
-func (s *Store) migrate(ctx context.Context) error {
+func (s *Store) migrate(ctx context.Context, path string) error {
 	names, err := fs.Glob(migrations, "migrations/*.sql")
 	if err != nil {
 		return err
@@ -102,6 +105,12 @@ func (s *Store) migrate(ctx context.Context) error {
 	version, err := versionOf(ctx, s.write, len(names))
 	if err != nil {
 		return err
+	}
+	if version > 0 && version < len(names) {
+		err = s.keepCopy(ctx, filepath.Dir(path))
+		if err != nil {
+			return err
+		}
 	}
 	for i := version; i < len(names); i++ {
 		text, err := migrations.ReadFile(names[i])
@@ -116,7 +125,7 @@ func (s *Store) migrate(ctx context.Context) error {
 			return err
 		})
 		if err != nil {
-			return fmt.Errorf("%s: %w", names[i], err)
+			return errors.Join(fmt.Errorf("%s: %w", names[i], err), s.dropCopyIfUnchanged(ctx, version))
 		}
 	}
 	return nil

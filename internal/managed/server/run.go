@@ -140,6 +140,9 @@ func (s *Server) open(ctx context.Context, r *running) (*tls.Config, error) {
 	if r.store, err = model.OpenStore(ctx, s.path("server.db"), time.Now); err != nil {
 		return nil, err
 	}
+	if r.store.EarlierCopy() != "" {
+		s.log.LogAttrs(ctx, slog.LevelInfo, "updated server.db to this release, and kept a copy for a rollback", slog.String("file", r.store.EarlierCopy()))
+	}
 	if r.history, err = history.Open(s.path("metrics"), s.log); err != nil {
 		return nil, err
 	}

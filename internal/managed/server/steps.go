@@ -46,7 +46,9 @@ func (s *Server) UpgradeSteps(ctx context.Context, now time.Time) ([]upgrades.St
 			err = errors.Join(err, fmt.Errorf("network %s: %w", n.ID.Name, nodesErr))
 		}
 		steps = append(steps, ofNodes...)
-		steps = append(steps, conditionSteps(n)...)
+		if n.Condition(model.ConditionOperatorInApplications).Reason == "NotHidden" {
+			steps = append(steps, upgrades.Operator.Because("The operator can call the application of %s as a member", n.ID.Name))
+		}
 	}
 	// The server cannot see browsers, so it names this step only while the upgrade is under way.
 	isUnderWay := isEarlier || slices.ContainsFunc(steps, func(step upgrades.Step) bool { return step.ID == upgrades.Nodes })
@@ -57,7 +59,6 @@ func (s *Server) UpgradeSteps(ctx context.Context, now time.Time) ([]upgrades.St
 }
 
 func (s *Server) copySteps() []upgrades.Step {
-	steps := []upgrades.Step{upgrades.CopyDatabase.Because("An earlier release has written server.db")}
 	var files []string
 	for _, name := range []string{"alerts.json", "notifications.json", "votes.json"} {
 		_, err := os.Stat(s.path(name))
@@ -65,28 +66,16 @@ func (s *Server) copySteps() []upgrades.Step {
 			files = append(files, name)
 		}
 	}
-	if len(files) > 0 {
-		steps = append(steps, upgrades.CopyFiles.Because("Release 0.2.0 has left %s", strings.Join(files, ", ")))
+	if len(files) == 0 {
+		return nil
 	}
-	return steps
+	return []upgrades.Step{upgrades.CopyFiles.Because("Release 0.2.0 has left %s", strings.Join(files, ", "))}
 }
 
 // mayLoseBackups reports whether the schedule will delete continuous backups that a server up to 0.3.0 has kept.
 func mayLoseBackups(n model.Network) bool {
 	isOf030 := n.Status.ObservedAt.IsZero()
 	return isOf030 && n.Desired.Backup.Continuous && n.Desired.Backup.Keep > 0 && len(n.Status.PreviousIdentities) > 0
-}
-
-// conditionSteps has what the server has found out when it last saw the network.
-func conditionSteps(n model.Network) (steps []upgrades.Step) {
-	if n.Condition(model.ConditionOperatorInApplications).Reason == "NotHidden" {
-		steps = append(steps, upgrades.Operator.Because("The operator can call the application of %s as a member", n.ID.Name))
-	}
-	kept := n.Condition(model.ConditionDisksKept)
-	if kept.Reason == model.ReasonReplaced {
-		steps = append(steps, upgrades.KeptDisks.Because("In network %s, %s", n.ID.Name, kept.Message))
-	}
-	return steps
 }
 
 // nodeSteps is for a network with nodes of an earlier release.

@@ -40,12 +40,12 @@ func wantSteps(t *testing.T, s *Server, now time.Time, want ...upgrades.ID) {
 	}
 }
 
-// A doctor that migrated the store would take away the copy for a rollback, and the store of a running server.
+// A doctor that migrated the store would take it away from the earlier server.
 func TestDoctorLeavesTheStoreToItsRelease(t *testing.T) {
 	for version, want := range map[string][]upgrades.ID{
-		"0.2.0": {upgrades.CopyDatabase, upgrades.CopyFiles, upgrades.Nodes, upgrades.BrowserRoot},
-		"0.3.0": {upgrades.CopyDatabase, upgrades.Nodes, upgrades.BrowserRoot},
-		"0.4.0": {upgrades.CopyDatabase, upgrades.Nodes, upgrades.BrowserRoot},
+		"0.2.0": {upgrades.CopyFiles, upgrades.Nodes, upgrades.BrowserRoot},
+		"0.3.0": {upgrades.Nodes, upgrades.BrowserRoot},
+		"0.4.0": {upgrades.Nodes, upgrades.BrowserRoot},
 	} {
 		s, then := releasedServer(t, version)
 		if version == "0.2.0" {
@@ -85,7 +85,7 @@ func TestServerStepsGoWhenTheyAreTaken(t *testing.T) {
 	set("synod-0.5.0-0123456789ab",
 		model.Condition{Type: model.ConditionOperatorInApplications, Status: "True", Reason: "NotHidden"},
 		model.Condition{Type: model.ConditionDisksKept, Status: "True", Reason: model.ReasonReplaced})
-	wantSteps(t, s, then, upgrades.Operator, upgrades.KeptDisks)
+	wantSteps(t, s, then, upgrades.Operator)
 	set("synod-0.5.0-0123456789ab")
 	wantSteps(t, s, then)
 

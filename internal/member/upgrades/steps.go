@@ -12,7 +12,6 @@ type ID string
 
 // The steps.
 const (
-	CopyDatabase      ID = "copy_database"
 	CopyFiles         ID = "copy_files"
 	ContinuousBackups ID = "continuous_backups"
 	Memory            ID = "memory"
@@ -26,7 +25,6 @@ const (
 	WebAPI            ID = "web_api"
 	Feeds             ID = "feeds"
 	TrustFile         ID = "trust_file"
-	KeptDisks         ID = "kept_disks"
 	BrowserRoot       ID = "browser_root"
 )
 
@@ -37,12 +35,8 @@ type entry struct {
 }
 
 var entries = map[ID]entry{
-	CopyDatabase: {
-		"Before you start the new server, stop the old one, and copy server.db and server.db.key, or you cannot roll back",
-		"before you start the new server",
-	},
 	CopyFiles: {
-		"Copy them with server.db before you start the new server, which moves them into it",
+		"For a rollback, copy them before you start the new server, which moves them into server.db",
 		"Copy `alerts.json`, `notifications.json` and `votes.json` with `server.db`",
 	},
 	ContinuousBackups: {
@@ -50,7 +44,7 @@ var entries = map[ID]entry{
 		"Save continuous backups from before a recovery that you want to keep",
 	},
 	Memory: {
-		"Before you upgrade it, give the new nodes more memory, or delete data",
+		"If its state is that large too, the upgrade will wait: give the new nodes more memory, or delete data",
 		"Before you upgrade, check that each state fits",
 	},
 	Seats: {
@@ -67,7 +61,7 @@ var entries = map[ID]entry{
 	},
 	Nodes: {
 		"Upgrade the nodes, as docs/operate/upgrade.md describes",
-		"Upgrade the nodes, so that keepers follow the majority",
+		"Old and new nodes work together, so you replace them",
 	},
 	Rules: {
 		"Let members run synod constitution upgrade",
@@ -93,13 +87,9 @@ var entries = map[ID]entry{
 		"Check it as docs/security/advisories/members-as-root.md says, then use the file of synod trust write, also for clients",
 		"Check each existing service as the [advisory](docs/security/advisories/members-as-root.md) says",
 	},
-	KeptDisks: {
-		"Delete them when you no longer need these transactions",
-		"Delete the old disks after a restore in place",
-	},
 	BrowserRoot: {
 		"Whoever has installed it in a browser or an operating system replaces it by browser-ca.pem, which the new server writes",
-		"replaces it by `browser-ca.pem`",
+		"installed `ca.pem` in a browser",
 	},
 }
 
