@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"net/http"
 	"slices"
+	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -35,6 +36,12 @@ const ExitCodesHelp = `Exit codes: 0 done; 1 failed; 2 wrong usage; 3 verificati
 4 the service refused; 5 the service could not be reached; 6 proposed, and votes
 of other members are missing; 7 a search found nothing.`
 
+// openProposalError has the whole ID of a proposal in its text, because scripts take it from there.
+type openProposalError interface {
+	error
+	ProposalID() string
+}
+
 // Fail prints an error with its hint, and returns the exit code.
 func Fail(ctx context.Context, env *Env, err error) int {
 	text, advice := err.Error(), hintOf(err)
@@ -45,6 +52,11 @@ func Fail(ctx context.Context, env *Env, err error) int {
 		if sent, ok := errors.AsType[*client.UnansweredError](err); !ok || sent.Method == http.MethodGet {
 			advice = hint.Of(err)
 		}
+	}
+	open, isOpen := errors.AsType[openProposalError](err)
+	if isOpen {
+		brief := strings.NewReplacer(open.ProposalID(), env.Brief(open.ProposalID()))
+		text, advice = brief.Replace(text), brief.Replace(advice)
 	}
 	fmt.Fprintf(env.Stderr, "synod: %s\n", text)
 	if advice != "" {

@@ -26,16 +26,15 @@ func NewUndecided(p *client.Proposal, t *tally.Tally) *Undecided {
 
 // Error says in one line whose votes are missing, and how they vote.
 func (e *Undecided) Error() string {
-	id := command.ShortID(e.id)
-	step := "synod proposal vote " + id
+	step := "synod proposal vote " + e.id
 	if e.reuseOpen {
-		step = "they run the same command, each with their own --as"
+		step = "they run the same command, each with their own --as, to vote on proposal " + e.id
 	}
 	switch t := e.tally; {
 	case t == nil:
 		return "the proposal needs more votes of other members: " + step
 	case t.CannotPass, len(t.Missing) == 0:
-		return fmt.Sprintf("proposal %s is still open\nvotes %s", id, t)
+		return fmt.Sprintf("proposal %s is still open\nvotes %s", e.id, t)
 	}
 	var missing []string
 	for _, voter := range e.tally.Missing {
@@ -43,6 +42,9 @@ func (e *Undecided) Error() string {
 	}
 	return fmt.Sprintf("the proposal needs more votes (missing: %s): %s", strings.Join(missing, ", "), step)
 }
+
+// ProposalID lets command.Fail shorten the ID on a terminal.
+func (e *Undecided) ProposalID() string { return e.id }
 
 // Unwrap gives the error its exit code.
 func (e *Undecided) Unwrap() error { return command.ErrUndecided }
@@ -85,11 +87,11 @@ func TallyOf(ctx context.Context, c *client.Client, p *client.Proposal) *tally.T
 // Advice explains a proposal that was rejected or dropped, or that cannot pass. It returns "" for all others. t may be nil.
 func Advice(p *client.Proposal, t *tally.Tally) string {
 	if t != nil && t.CannotPass {
-		return withdrawAdvice(p.ID)
+		return withdrawAdvice(command.ShortID(p.ID))
 	}
 	return tally.Ending(tables.ProposalState(p.State))
 }
 
 func withdrawAdvice(id string) string {
-	return fmt.Sprintf("It %s. %s. Run: synod proposal withdraw %s --as PROPOSER", tally.CannotPassText, tally.WithdrawAdvice, command.ShortID(id))
+	return fmt.Sprintf("It %s. %s. Run: synod proposal withdraw %s --as PROPOSER", tally.CannotPassText, tally.WithdrawAdvice, id)
 }
