@@ -110,20 +110,6 @@ func TestListRefusesKeysThatDoNotSort(t *testing.T) {
 	expectList(t, declared, filled(t, declared, "a", "b", "c"), app.ListOptions[string]{From: new("b")}, 1, 2)
 }
 
-func TestRangeRefusesBoundsThatAreStoredInTheWrongOrder(t *testing.T) {
-	numbers := app.MapOf[uint64, string]("m")
-	for bounds, want := range map[[2]uint64]error{{200, 300}: app.ErrUnsortedKeys, {1, 200}: nil, {200, 1}: nil, {7, 7}: nil} {
-		err := numbers.Range(mapTx{}, bounds[0], bounds[1], nil)
-		if !errors.Is(err, want) {
-			t.Errorf("%v: got %v, want %v", bounds, err, want)
-		}
-	}
-	err := app.MapOf[int, string]("m").Range(mapTx{}, 9, 10, nil)
-	if !errors.Is(err, app.ErrUnsortedKeys) {
-		t.Errorf("keys in JSON: got %v", err)
-	}
-}
-
 func TestListInReverseNeedsAReaderThatCan(t *testing.T) {
 	_, err := app.MapOf[string, int]("m").List(mapTx{}, app.ListOptions[string]{Reverse: true})
 	if !errors.Is(err, errors.ErrUnsupported) {

@@ -1,10 +1,8 @@
 package app
 
 import (
-	"bytes"
 	"encoding/binary"
 	"fmt"
-	"reflect"
 
 	"synod"
 )
@@ -144,32 +142,6 @@ func (m Map[K, V]) Delete(tx Tx, key K) error {
 // returns false or stored bytes are not of the type.
 func (m Map[K, V]) ForEach(r Reader, visit func(key K, value V) bool) error {
 	return m.each(visit, func(raw func(k, v []byte) bool) { r.ForEach(m.name, raw) })
-}
-
-// Range visits the keys with from <= key < to, in the order of the stored bytes.
-//
-// That is the order of the keys only for strings, bytes and tuples. With other types, Range can visit
-// wrong keys. It returns ErrUnsortedKeys only for integers whose stored bounds are in the wrong order,
-// such as the uint64 keys 200 and 300. Prefer List, which refuses all such maps.
-func (m Map[K, V]) Range(r Reader, from, to K, visit func(key K, value V) bool) error {
-	lo, err := m.key(from)
-	if err != nil {
-		return err
-	}
-	hi, err := m.key(to)
-	if err != nil {
-		return err
-	}
-	if !m.sorts() && isLowerInteger(from, to) && bytes.Compare(lo, hi) > 0 {
-		return fmt.Errorf("range over map %s: %w", m.name, ErrUnsortedKeys)
-	}
-	return m.each(visit, func(raw func(k, v []byte) bool) { r.Range(m.name, lo, hi, raw) })
-}
-
-// isLowerInteger reports whether both are integers, and a < b. Other keys have no order that Range could know.
-func isLowerInteger(a, b any) bool {
-	x, y := reflect.ValueOf(a), reflect.ValueOf(b)
-	return x.CanUint() && y.CanUint() && x.Uint() < y.Uint() || x.CanInt() && y.CanInt() && x.Int() < y.Int()
 }
 
 func (m Map[K, V]) each(visit func(key K, value V) bool, walk func(func(k, v []byte) bool)) error {

@@ -1,0 +1,86 @@
+package app_test
+
+import (
+	"encoding/binary"
+	"errors"
+	"math/big"
+	"slices"
+	"strconv"
+	"testing"
+	"time"
+
+	"synod/app"
+	"synod/internal/lab/testkit"
+)
+
+// expectRanges tries each pair of the keys, which ascend, as bounds.
+func expectRanges[K any](t *testing.T, m app.Map[K, int], keys ...K) {
+	t.Helper()
+	tx := filled(t, m, keys...)
+	for from := range keys {
+		for to := range keys {
+			var got, want []int
+			for i := from; i < to && len(want) < 3; i++ {
+				want = append(want, i)
+			}
+			err := m.Range(tx, keys[from], keys[to], func(_ K, i int) bool {
+				got = append(got, i)
+				return len(got) < 3
+			})
+			if err != nil || !slices.Equal(got, want) {
+				t.Errorf("%T from %v to %v: got %v, %v, want %v", keys[0], keys[from], keys[to], got, err, want)
+			}
+		}
+	}
+}
+
+func ownIntegers(encode func(uint16) []byte, decode func([]byte) uint16) app.Map[uint16, int] {
+	return app.MapWith("m", app.Codec[uint16]{
+		Encode: func(n uint16) ([]byte, error) { return encode(n), nil },
+		Decode: func(b []byte) (uint16, error) { return decode(b), nil },
+	}, app.JSONCodec[int]())
+}
+
+func bigEndian(n uint16) []byte { return binary.BigEndian.AppendUint16(nil, n) }
+
+func TestRangeHasTheOrderOfTheKeys(t *testing.T) {
+	type name string
+	noon := time.Date(2026, 1, 1, 12, 0, 0, 0, time.UTC)
+	expectRanges(t, app.MapOf[uint64, int]("m"), 0, 1, 50, 200, 256, 300, 513, 1<<63)
+	expectRanges(t, app.MapOf[int, int]("m"), -10, -9, 1, 9, 10, 100)
+	expectRanges(t, app.MapOf[float64, int]("m"), -1, 1e-9, 2, 10.5)
+	expectRanges(t, app.MapOf[bool, int]("m"), false, true)
+	expectRanges(t, app.MapOf[name, int]("m"), "a", "a\n", "a b", "aA", "b")
+	expectRanges(t, app.MapOf[point, int]("m"), point{1, 9}, point{1, 10}, point{2, 0}, point{10, 0})
+	expectRanges(t, app.MapOf[[]int, int]("m"), []int{}, []int{2}, []int{2, 1}, []int{10})
+	expectRanges(t, app.MapOf[time.Time, int]("m"), noon, noon.Add(time.Millisecond), noon.Add(time.Second).In(time.FixedZone("", -3600)))
+	expectRanges(t, app.MapOf[string, int]("m"), "1", "10", "9")
+	expectRanges(t, app.MapOf[[]byte, int]("m"), []byte{0}, []byte{0, 0}, []byte{1})
+	expectRanges(t, app.MapOf[app.Tuple, int]("m"), app.Tuple{"a"}, app.Tuple{"a", 9}, app.Tuple{"a", 10})
+
+	littleEndian := func(n uint16) []byte { return binary.LittleEndian.AppendUint16(nil, n) }
+	expectRanges(t, ownIntegers(littleEndian, binary.LittleEndian.Uint16), 1, 50, 300, 513)
+	hex := func(n uint16) []byte { return strconv.AppendUint(nil, uint64(n), 16) }
+	expectRanges(t, ownIntegers(hex, func(b []byte) uint16 { return uint16(testkit.Must(strconv.ParseUint(string(b), 16, 16))) }), 1, 2, 17, 300)
+	descending := ownIntegers(func(n uint16) []byte { return bigEndian(^n) }, func(b []byte) uint16 { return ^binary.BigEndian.Uint16(b) })
+	expectRanges(t, descending, 513, 300, 50, 1)
+}
+
+func TestRangeOfAnOwnCodecThatSortsReadsNoOtherKeys(t *testing.T) {
+	m := ownIntegers(bigEndian, binary.BigEndian.Uint16)
+	tx := filled(t, m, 1, 50, 300)
+	tx.Put("m", []byte{0xff}, nil) // to decode it would panic
+	count := 0
+	testkit.NoError(t, m.Range(tx, 1, 300, func(uint16, int) bool { count++; return true }))
+	if count != 2 {
+		t.Errorf("got %d keys, want 2", count)
+	}
+}
+
+func TestRangeRefusesKeysWithoutAnOrder(t *testing.T) {
+	m := app.MapOf[*big.Int, int]("m")
+	err := m.Range(filled(t, m, big.NewInt(20)), big.NewInt(1), big.NewInt(3), nil)
+	if !errors.Is(err, app.ErrUnsortedKeys) {
+		t.Errorf("got %v", err)
+	}
+}
