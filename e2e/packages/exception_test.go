@@ -23,6 +23,7 @@ export const plain = (r) => debit(r.body.text());
 export const framed = handler(route("/framed"));
 export const printed = handler(route("/printed").onError((e, c) => { console.error(e.message); return c.text("sorry", 500); }));
 export const silent = handler(route("/silent").onError((e, c) => c.text("sorry", 500)));
+export const excused = handler(route("/excused").onError((e, c) => c.text("sorry")));
 export const lost = handler(new Hono().post("/lost", (c) => { c.req.text().then(debit); return c.text("done"); }));
 export const size = () => ({ body: ccf.kv.t.size });
 `
@@ -33,7 +34,7 @@ func TestExceptionUnderHonoLeavesOnlyItsLine(t *testing.T) {
 	s.setOptions(t, false)
 	failing := []string{"plain", "framed", "printed", "silent", "lost"}
 	var endpoints []string
-	for _, name := range append([]string{"size"}, failing...) {
+	for _, name := range append([]string{"size", "excused"}, failing...) {
 		endpoints = append(endpoints, fmt.Sprintf(`"/%s":{"post":{"js_module":"app.js","js_function":%[1]q,"mode":"readwrite","authn_policies":[],"openapi":{"x-synod-raw-query":true}}}`, name))
 	}
 	if said, err := s.deploy(t, application(t, map[string]string{"src/app.ts": careless, "app.json": `{"endpoints":{` + strings.Join(endpoints, ",") + `}}`})); err != nil {
@@ -58,5 +59,10 @@ func TestExceptionUnderHonoLeavesOnlyItsLine(t *testing.T) {
 	log := string(testkit.Must(os.ReadFile(filepath.Join(s.Dir, "node.log"))))
 	if strings.Contains(log, "PRIVATE") || !strings.Contains(log, "POST /app/framed: TypeError at src/app.ts:3") {
 		t.Errorf("want the line and no message in the log:\n%s", log)
+	}
+
+	status := s.call(t, "POST", "/app/excused", "ann").Status
+	if rows := s.call(t, "POST", "/app/size", "").Body; status != 200 || string(rows) != "0" {
+		t.Errorf("onError has responded with %d and left %s rows, want 200 and none", status, rows)
 	}
 }

@@ -2,7 +2,10 @@
 import { JSONWatch } from './json'
 import { type EndpointRequest, type Result, resultAtOnce, resultOf, toWeb } from './messages'
 import { phase } from './phase'
+import { failedURLs } from './thrown'
 import { normalURL } from './url'
+
+declare const ccf: { rpc: { setApplyWrites(apply: boolean): void } }
 
 type EndpointResponse = { statusCode: number; body?: unknown }
 type Context = { caller: unknown; request: EndpointRequest }
@@ -29,6 +32,7 @@ async function serve(application: Application, request: EndpointRequest): Promis
   const context = { caller: request.caller, request }
   const watch = body && new JSONWatch(body)
   let response: Response | undefined
+  failedURLs.clear()
   try {
     const returned = typeof application === 'function' ? application(web, context) : application.fetch(web, context)
     response = returned instanceof Response ? returned : await returned
@@ -41,6 +45,7 @@ async function serve(application: Application, request: EndpointRequest): Promis
   if (!response) throw new TypeError('the handler returned no Response')
 
   const result = resultAtOnce(response) ?? (await resultOf(response))
+  if (failedURLs.has(url) && result.statusCode < 300) ccf.rpc.setApplyWrites(false)
   return watch?.error && isUnhandled(result) ? notJSON(watch.error) : result
 }
 
