@@ -29,6 +29,7 @@ func TestChangedHelperRebuildsItsSum(t *testing.T) {
 	s.eval(insert150).Expect(200)
 
 	s.deploy(t, withRate(t, "2"))
+	s.eval(total).ExpectError(503, "NotReady") // before the job has run
 	s.step("table.t").ExpectBody(hasMore)
 	s.eval(total).ExpectError(503, "NotReady")
 	s.eval(`t.by.id.ready`).ExpectBody("true")
@@ -41,9 +42,31 @@ func TestChangedHelperRebuildsItsSum(t *testing.T) {
 	s.finishJob()
 	s.eval(total).ExpectBody("451")
 
-	s.deploy(t, withRate(t, "5"))
-	s.eval(`t.put({ id: 0 })`).Expect(200) // a write sees the difference too
+	s.deploy(t, withRate(t, "id === 9 ? 5 : 3"))
+	s.eval(`t.put({ id: 9 })`).Expect(200) // a write sees the difference too
 	s.eval(total).ExpectError(503, "NotReady")
+}
+
+func TestChangedHelperOfAKeyIsNoticed(t *testing.T) {
+	withKey := func(key string) *bundle.Bundle {
+		return console(t, `const slot = (id) => `+key+`
+			const t = table("t", { key: (r) => [slot(r.id)] })`)
+	}
+	s := start(t, withKey("id"))
+	s.eval(insert150).Expect(200)
+
+	s.deploy(t, withKey("id + 1000"))
+	for _, call := range []string{`t.get([1005])`, `t.insert({ id: 5 })`, `t.list({ from: [1000] })`} {
+		s.eval(call).ExpectError(503, "NotReady")
+	}
+
+	s.deploy(t, withKey("id < 100 ? id : id + 1"))
+	for _, call := range []string{`t.get([121])`, `t.has([121])`, `t.put({ id: 120 })`, `t.delete([121])`, `t.list({ from: [120] })`} {
+		s.eval(call).ExpectError(503, "NotReady")
+	}
+
+	s.deploy(t, withKey("id + 0")) // the same keys need no job
+	s.eval(`[t.get([121]).id, t.has([200]), t.insert({ id: 200 }).id, t.list({ from: [149] }).items.length]`).ExpectBody("[121,false,200,2]")
 }
 
 func TestFieldsNeedNoJobAfterOtherChanges(t *testing.T) {

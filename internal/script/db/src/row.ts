@@ -79,6 +79,17 @@ export function checkSameKey(table: Definition, key: Hex, row: unknown): void {
   )
 }
 
+/** Whether the code gives a stored row another key. With a row that needs an upgrade, that could be at fault. */
+export function hasOtherKey(table: Definition, key: ArrayBuffer, value: ArrayBuffer): boolean {
+  try {
+    const stored = ccf.bufToStr(value)
+    if (countsAs(table, versionOf(stored)) === table.version) checkSameKey(table, hexOf(key), storedRow(stored))
+    return false
+  } catch (error) {
+    return error instanceof OtherKey // The job reports all others.
+  }
+}
+
 export function sharesOf(table: Definition, row: unknown): Shares {
   const shares: Shares = {}
   for (const view of table.views) shares[view.id] = view.shareOf(row)

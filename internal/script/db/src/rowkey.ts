@@ -3,8 +3,8 @@ import type { Definition } from './definition'
 import { envelopeOf } from './envelope'
 import { isChecked } from './findings'
 import { textKeys } from './keys'
-import { checkSameKey, convertRow, countsAs, OtherKey } from './row'
-import { notReady, type State } from './state'
+import { checkSameKey, convertRow, countsAs, hasOtherKey, OtherKey } from './row'
+import { isKeyUnverified, notReady, type State } from './state'
 import { bytesOf, type Hex, hexOf } from './store'
 
 /** A list of fields is known to be new at once. A function's text also changes with the name of a variable. */
@@ -26,6 +26,10 @@ export function noteOtherKey(table: Definition, state: State, stored: ArrayBuffe
 
 /** key is that of the row which the call is about. */
 export function requireKey(table: Definition, state: State, key?: Hex): void {
+  if (key !== undefined && isKeyUnverified(table, state)) {
+    const keyBytes = bytesOf(key)
+    verifyKey(table, state, keyBytes, table.rows.get(keyBytes))
+  }
   const isNew = isNewKey(table, state)
   if (!isNew && (state.key === table.keyFingerprint || mayBeForeign(table, state))) return
   if (isChecked(table, state, key)) return
@@ -35,6 +39,11 @@ export function requireKey(table: Definition, state: State, key?: Hex): void {
   if (state.key === undefined) return
   // A row that is found under its own key is right. That there is no such row, only the check can tell.
   if (key === undefined || keyOfStored(table, key) !== key) throw notReady("The table's new key")
+}
+
+/** No call may return, replace or delete a row that a changed helper gives another key. */
+export function verifyKey(table: Definition, state: State, key: ArrayBuffer, value: ArrayBuffer | undefined): void {
+  if (value && isKeyUnverified(table, state) && hasOtherKey(table, key, value)) throw notReady("The table's new key")
 }
 
 function checkFirstRow(table: Definition): void {

@@ -7,7 +7,7 @@
 import type { Definition, View } from './definition'
 import { envelopeOf, sameShare } from './envelope'
 import { foreignWrite, NotReady, refuseNewer } from './errors'
-import { readRow } from './row'
+import { hasOtherKey, readRow } from './row'
 import { type Hex, readJSON } from './store'
 
 const STATE = ccf.strToBuf('state')
@@ -47,7 +47,7 @@ export interface State {
   upgraded: string | undefined
   /** Whether the job's check has been through all rows. */
   checked?: true
-  /** The check has found a row that the key function does not give its key. */
+  /** A row was found that the key function does not give its key. */
   otherKey?: true
   /** The schema refuses its own output, so it cannot judge an upgraded row. */
   withoutSchema?: true
@@ -126,7 +126,17 @@ function takeOver(table: Definition, previous: State | undefined): State {
     const status = upgraded ? statusAfter(view, was) : 'building'
     state.views[view.id] = { ...settled.views[view.id], status, built: was?.built ?? false }
   }
+  // A changed helper mostly affects all rows. One of them then closes a sum, and a lookup that would find nothing.
+  const [first] = table.hasFunctions ? table.rows.range({ limit: 1 }) : []
+  if (!first) return state
+  verifyRow(table, state, first[0], first[1])
+  if (isKeyUnverified(table, state) && hasOtherKey(table, first[0], first[1])) state.otherKey = true
   return state
+}
+
+/** Whether the key function has the text with which the rows were stored, but may call something else now. */
+export function isKeyUnverified(table: Definition, state: State): boolean {
+  return !state.visited && !state.checked && !table.key.fields && state.key === table.keyFingerprint
 }
 
 /** Whether no row needs an upgrade. The records of 0.4.0 tell that only by the end of the job. */

@@ -9,7 +9,7 @@ import { maintain, progressOf } from './maintain'
 import { queryOf, readPage } from './page'
 import { changesOf, lastWrite, readPastRow } from './past'
 import { readRow } from './row'
-import { refuseOtherRow, requireKey } from './rowkey'
+import { refuseOtherRow, requireKey, verifyKey } from './rowkey'
 import { loadState, prepareState } from './state'
 import { bytesOf, type Hex } from './store'
 import { openSum } from './sums'
@@ -34,10 +34,11 @@ export function table(name: string, options: Options): Table<unknown, unknown, s
   const { rows, layout } = definition
   const keyed = { map: rows, fields: definition.key.fields }
   const open = (key?: Hex) => {
-    if (definition.plain) return
+    if (definition.plain) return undefined
     const state = loadState(definition)
     requireKey(definition, state, key)
     if (key !== undefined) refuseOtherRow(definition, state, key)
+    return state
   }
   /** Makes a method that looks for one row. */
   const lookup = <Result>(find: (key: ArrayBuffer) => Result) =>
@@ -50,8 +51,11 @@ export function table(name: string, options: Options): Table<unknown, unknown, s
     })
   const list = (options: ListOptions | undefined) => {
     const query = queryOf(layout, options)
-    open()
-    return readPage(rows, query, entry => readRow(definition, entry[0], entry[1]))
+    const state = open()
+    return readPage(rows, query, entry => {
+      if (state && !state.visited) verifyKey(definition, state, entry[0], entry[1])
+      return readRow(definition, entry[0], entry[1])
+    })
   }
   return {
     by: openViews(definition, INDEX, openIndex),
