@@ -83,14 +83,14 @@ func (g *rotatedLog) choose(ctx context.Context, ways []lineUp, files []*namedFi
 }
 
 // warnOfLoneFile warns if the only file of a command may be the next one of its log, although it begins with all
-// lines of the newest source. If it goes on after them, only their number tells it from a file that has grown.
+// lines of the newest source. If it goes on after them, nothing tells it from a file that has grown.
 func (g *rotatedLog) warnOfLoneFile(ctx context.Context, way lineUp, files []*namedFile) error {
 	f, source := files[0], way[0]
 	doubt := ""
 	switch {
 	case source.state.Sequence > 1 && f.different(source.state) == 1:
 		doubt = "they are all equal"
-	case source.state.Sequence > 0 && source.state != f.end && f.different(source.state) < innerRunMax:
+	case source.state.Sequence > 0 && source.state != f.end:
 		doubt = "a new file can begin with them too"
 	case source.state == f.end && f.unfinished == nil && f.rejected == 0 && !f.modified.IsZero():
 		im, err := g.openSource(ctx, source.name)

@@ -83,7 +83,8 @@ func TestWhichLinesAnImportStores(t *testing.T) {
 		"skip keeps a stack trace": {[]string{": a t u", "skip: x y z t u"}, "a t u x y z t u", "lines 4 to 5"},
 		"keep warns of a lone one": {[]string{"keep: a a", "keep: a a a"}, "a a a", "name the rotated file"},
 		"keep warns of a guess":    {[]string{"keep: a", "keep: a b", "keep: a b", "keep: a b a"}, "a b a", "a new file can begin"},
-		"keep grows quietly":       {[]string{"keep: " + long, "keep: " + long + " a"}, long + " a", ""},
+		"keep warns of many lines": {[]string{"keep: " + long, "keep: " + long + " a"}, long + " a", "up to line 500 are skipped"},
+		"keep grows quietly":       {[]string{"keep: x | a", "keep: x | a b"}, "x a b", ""},
 	} {
 		for _, packed := range [][2]bool{{false, true}, {true, false}} {
 			var u *mockUser
