@@ -19,7 +19,9 @@ func (a *App) Interceptor() Interceptor { return a.interceptor }
 
 // BatchFilter reports whether a response with this status, which is 400 or more, makes a client drop data for good, as
 // a log shipper does with a refused batch. req may have only its method and path. Several goroutines call it.
-type BatchFilter func(req *Request, status int) bool
+//
+// mayCall reports whether the sender passes the policies and the authorization of an endpoint, by this node's state.
+type BatchFilter func(req *Request, status int, mayCall func(*Endpoint) bool) bool
 
 // CountRefusedBatches sets the application's BatchFilter. The node to which a client is connected asks it about each
 // refusal, also one that no Interceptor sees. The number and the last status are public, and raise an alert.

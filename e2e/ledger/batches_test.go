@@ -49,9 +49,10 @@ func TestTheSmallestNodesTakeVectorsBatchAndCountRefusals(t *testing.T) {
 		}
 	}
 
+	path := "/app/batches"
 	send := func(count int64, status int, args ...string) {
 		t.Helper()
-		out := harness.In(l.home).Run(t, "curl", append(args, "-sS", "--noproxy", "*", "--cacert", l.ServiceCert, l.URL+"/app/batches")...)
+		out := harness.In(l.home).Run(t, "curl", append(args, "-sS", "--noproxy", "*", "--cacert", l.ServiceCert, l.URL+path)...)
 		if m := metricsOf(l.URL); m.RefusedBatches != count || m.RefusedBatchStatus != status {
 			t.Errorf("%d refused batches, the last with %d, after %s", m.RefusedBatches, m.RefusedBatchStatus, out)
 		}
@@ -61,13 +62,24 @@ func TestTheSmallestNodesTakeVectorsBatchAndCountRefusals(t *testing.T) {
 	send(0, 0, "-d", "1", "--cert", cert, "--key", key)
 
 	admin := harness.In(l.home).WithEnv(append(l.Env(), "SYNOD_USER="+l.Users[0], "XDG_STATE_HOME="+l.home))
-	admin.Run(t, harness.Bin("synod"), "entry", "user", "add", cert, "--role", "Contributor")
+	const huge = "content-length: 1000000000" // no interceptor sees its refusal
+	admin.Run(t, harness.Bin("synod"), "entry", "user", "add", cert, "--role", "Reader")
 	send(0, 0, "-d", "1", "--cert", cert, "--key", key)
-	admin.Run(t, harness.Bin("synod"), "entry", "user", "remove", cert)
-	send(1, 401, "-d", "1", "--cert", cert, "--key", key)
+	send(0, 0, "-d", "1", "-H", huge, "--cert", cert, "--key", key)
+	send(0, 0, "-d", "1", "-H", huge)
+	send(0, 0, "-d", "1", "-H", "authorization: Bearer "+strings.Repeat("x", 20_000))
 
-	// No interceptor sees these.
-	send(2, 413, "-d", "1", "-H", "content-length: 1000000000")
-	send(3, 431, "-d", "1", "-H", "authorization: Bearer "+strings.Repeat("x", 20_000))
+	// A writer counts before any of its batches was accepted.
+	admin.Run(t, harness.Bin("synod"), "entry", "user", "remove", cert)
+	admin.Run(t, harness.Bin("synod"), "entry", "user", "add", cert, "--role", "Contributor")
+	path = "/app/batch"
+	send(0, 0, "-d", "1")
+	send(1, 404, "-d", "1", "--cert", cert, "--key", key)
+	path = "/app/batches"
+	send(2, 413, "-d", "1", "-H", huge, "--cert", cert, "--key", key)
+
+	send(2, 413, "-d", "1", "--cert", cert, "--key", key)
+	admin.Run(t, harness.Bin("synod"), "entry", "user", "remove", cert)
+	send(3, 401, "-d", "1", "--cert", cert, "--key", key)
 	send(4, 401, "--data-binary", "@batch", "-H", "expect: 100-continue", "--cert", cert, "--key", key)
 }

@@ -26,6 +26,7 @@ func addAppendRoutes(a *app.App) {
 	a.AllowBodies(bodyMax).Intercept(f.intercept).CountRefusedBatches(f.counters.noteRefusal)
 	route(a, "POST", entriesPath, mayWrite, appendEntry, "Appends an entry.")
 	batches := route(a, "POST", batchPath, mayWrite, runStep, "Appends each line of JSON Lines or text, or each element of a JSON array, and waits for their commit.")
+	f.counters.batches = batches
 	app.Document[batchQuery, batchResult](batches)
 	route(a, "GET", metricsPath, anyUser, f.counters.show, "Returns this node's counters in Prometheus' text format.").Forward(app.ForwardNever)
 }

@@ -17,11 +17,12 @@ type counters struct {
 	batchEntries, interruptedBatches, refusedBatches, droppedFields atomic.Int64
 
 	shippers shippers
+	batches  *app.Endpoint
 }
 
 // noteRefusal counts a response after which shippers drop a batch, and reports whether it raises the alert.
 // They retry after 408, 429 and most statuses from 500 on. 410 goes only to verifying clients, which retry too.
-func (n *counters) noteRefusal(req *app.Request, status int) bool {
+func (n *counters) noteRefusal(req *app.Request, status int, mayCall func(*app.Endpoint) bool) bool {
 	retried := status == 408 || status == 410 || status == 429 || status >= 500 && status != 501
 	// A shipper with a wrong method or a misspelled path loses its lines as well.
 	sends := req.Method == "POST" || req.Method == "PUT"
@@ -29,7 +30,7 @@ func (n *counters) noteRefusal(req *app.Request, status int) bool {
 		return false
 	}
 	n.refusedBatches.Add(1)
-	return status != 401 || n.shippers.has(req)
+	return n.shippers.has(req) || mayCall(n.batches) // a stranger must not be able to call the operator
 }
 
 type metricsQuery struct {

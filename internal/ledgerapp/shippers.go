@@ -10,8 +10,8 @@ import (
 // shippersMax bounds the memory for renewed tokens. Then the set begins again, and each shipper returns with its next batch.
 const shippersMax = 1 << 14
 
-// shippers has the digests of the credentials with which this node has accepted a batch. Only they tell the 401 of
-// a shipper whose token or role has ended from that of a stranger. The zero value is ready.
+// shippers has the digests of the credentials with which this node has accepted a batch. Only they tell
+// a shipper whose token or role has ended from a stranger. The zero value is ready.
 type shippers struct {
 	mu       sync.Mutex
 	accepted map[[sha256.Size]byte]bool // guarded by mu

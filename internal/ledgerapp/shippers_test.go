@@ -35,7 +35,7 @@ func TestOnlyAKnownShippers401RaisesTheAlert(t *testing.T) {
 		{"", "proxy", false},
 		{"shipper", "", false},
 	} {
-		if f.counters.noteRefusal(batchOf(c.token, c.cert), 401) != c.raises {
+		if f.counters.noteRefusal(batchOf(c.token, c.cert), 401, func(*app.Endpoint) bool { return false }) != c.raises {
 			t.Errorf("%+v: got the opposite", c)
 		}
 	}

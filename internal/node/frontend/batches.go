@@ -1,10 +1,12 @@
 package frontend
 
 import (
+	"context"
 	"sync"
 	"time"
 
 	"synod/app"
+	"synod/internal/node/auth"
 	"synod/internal/node/httpd"
 	"synod/internal/node/nodewire"
 )
@@ -28,11 +30,32 @@ func (s *Server) Finish(req *app.Request, resp *app.Response) *app.Response {
 	if m == nil || m.App.BatchFilter() == nil {
 		return resp
 	}
-	dropped := m.App.BatchFilter()(req, resp.Status)
+	dropped := m.App.BatchFilter()(req, resp.Status, func(e *app.Endpoint) bool { return s.mayCall(m, e, req) })
 	if dropped {
 		s.batches.add(resp.Status, s.cfg.Now())
 	}
 	return resp
+}
+
+// mayCall judges a sender whose request may have been refused before it reached an endpoint.
+func (s *Server) mayCall(m *mount, e *app.Endpoint, req *app.Request) bool {
+	if !m.Open() {
+		return false
+	}
+	tx := s.cfg.Store.Begin()
+	defer tx.Release()
+	ctx := context.Background()
+	c := app.NewContext(ctx, req, m.view(tx), e, nil)
+	c.Prefix = m.Prefix
+	c.Attach(s.cfg.Node)
+	c.SetClock(s.cfg.Now)
+	return s.recoverPanic(ctx, func() (err error) {
+		c.Caller, err = auth.Authenticate(c, e.Policies, s.cfg.Now(), &auth.Cache{})
+		if err != nil {
+			return err
+		}
+		return e.Authorized(c)
+	}) == nil
 }
 
 func (r *refusedBatches) add(status int, now time.Time) {
