@@ -63,6 +63,13 @@ func (id Identity) WithReplaced(old Identity, last synod.TxID) Identity {
 	return id
 }
 
+// WithEarlierOf returns the identity with the earlier keys of another one. The caller must have verified that the
+// identity's history contains the start of the other's. The other's own key is left out, because it has no limit.
+func (id Identity) WithEarlierOf(other Identity) Identity {
+	id.earlier = slices.Concat(id.earlier, other.earlier)
+	return id
+}
+
 // Earlier returns the endorsed and the replaced keys, newest first. Match accepts none of them.
 func (id Identity) Earlier() []Earlier { return slices.Clone(id.earlier) }
 

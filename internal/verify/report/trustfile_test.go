@@ -54,6 +54,30 @@ func TestReplacedKeysCountUpToTheLastTransactionKept(t *testing.T) {
 	}
 }
 
+func TestRenewedFileKeepsTheKeysOfEarlierFiles(t *testing.T) {
+	a := fakeledger.New().Grow(2)
+	first, majority := a.Consortium(), a.Members[:2]
+	b := a.Grow(1).Recovered().SignedBy(majority...).Grow(5)
+	renewed := b.Consortium()
+	c := b.Grow(1).Recovered().SignedBy(majority...)
+	present, earlier := testkit.Must(presentKey(renewed, c)), testkit.Must(presentKey(first, b))
+	keys := trusted.List{present.Identity.WithEarlierOf(earlier.Identity)}
+	for name, x := range map[string]struct {
+		ledger *fakeledger.Ledger
+		counts bool
+	}{
+		"the first key":                    {a, true},
+		"the first key, after its end":     {a.Copy().Grow(1), false},
+		"the second key, after its end":    {b.Copy().Grow(1), false},
+		"a key that one member has signed": {a.Recovered().SignedBy(majority[0]), false},
+	} {
+		_, err := VerifyReceipt(x.ledger.Receipt(x.ledger.Newest().TxID.SeqNo-1), keys, receipt.Options{})
+		if (err == nil) != x.counts {
+			t.Errorf("%s: got %v, want accepted = %t", name, err, x.counts)
+		}
+	}
+}
+
 func TestTwoSignedForksHaveNoPresentKey(t *testing.T) {
 	a := fakeledger.New()
 	_, err := presentKey(a.Consortium(), a.Recovered().SignedBy(a.Members...), a.Recovered().SignedBy(a.Members...))

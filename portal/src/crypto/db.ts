@@ -34,6 +34,7 @@ export interface Signatory {
 }
 
 export interface Consortium {
+  service_certificate: string
   members: Signatory[]
   threshold: number
   floor: Root
@@ -49,6 +50,7 @@ export interface TrustFile {
   relayed?: boolean // the members are the word of the managed service at first contact
   key: string // the newest that follows from the file
   successions?: string // the list that proves this key, in base64
+  earlier?: { trustFile: string; successions?: string }[] // renewed files, which prove the keys before this file's
   seen: Root // the newest that this browser has verified
   warnings?: string[] // why the file is outdated
   checked?: { at: number; members: string } // the last comparison, and a digest of the members reported then

@@ -110,7 +110,12 @@ export const awaitedOf = (c: db.Consortium) => c.members.filter(m => c.open_prop
 async function renewed(pin: db.Pin, old: db.TrustFile): Promise<db.TrustFile> {
   const status = await run('status', { service: pin.certificate, trustFile: old.file }, direct(pin.network, pin.key))
   if (!status.outdated) return { ...old, warnings: undefined }
-  return { ...fileOf(pin.key, await write(pin)), seen: old.seen, renewed: true }
+  const next = fileOf(pin.key, await write(pin))
+  // The new file begins at the present key, but receipts from before a recovery need the way there.
+  const earlier = [...(old.earlier ?? [])]
+  if (old.consortium.service_certificate !== next.consortium.service_certificate)
+    earlier.push({ trustFile: old.file, successions: old.successions })
+  return { ...next, earlier, seen: old.seen, renewed: true }
 }
 
 // renew replaces an outdated file if members have signed all changes. Former members and revoked keepers then lose

@@ -237,6 +237,7 @@ export interface OfflineTrust {
   serviceCert?: string
   trustFile?: string
   successions?: string
+  earlier?: OfflineTrust[] // the files that were renewed into trustFile
 }
 
 export interface Source {

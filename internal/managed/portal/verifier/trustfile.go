@@ -31,6 +31,9 @@ type offlineTrust struct {
 	ServiceCert *string `json:"serviceCert"` // an empty text is an error
 	TrustFile   []byte  `json:"trustFile"`
 	Successions []byte  `json:"successions"`
+
+	// Earlier has the files that the browser has renewed into TrustFile, each with the successions of that time.
+	Earlier []offlineTrust `json:"earlier"`
 }
 
 // parse returns a result without a Consortium if there is no trust file.
@@ -66,7 +69,17 @@ func (o *offlineTrust) keys() (trusted.List, error) {
 		return nil, err
 	case t.Consortium != nil:
 		service, err := t.Service()
-		return trusted.List{service}, err
+		if err != nil {
+			return nil, err
+		}
+		for _, earlier := range o.Earlier {
+			keys, err := earlier.keys()
+			if err != nil {
+				return nil, err
+			}
+			service = service.WithEarlierOf(keys[0])
+		}
+		return trusted.List{service}, nil
 	case len(t.Pins) == 0:
 		return nil, errors.New("neither a trust file nor a certificate says which service to trust")
 	}

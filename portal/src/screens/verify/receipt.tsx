@@ -42,9 +42,10 @@ export function identitiesOf(pin: db.Pin): Identity[] {
 }
 
 // keptFileOf returns a pin's trust file if that leads to the pinned key. It also verifies the receipts of earlier keys.
-function keptFileOf(pin?: db.Pin) {
+export function keptFileOf(pin?: db.Pin) {
   const kept = pin?.trustFile
-  return kept && kept.key === pin.key ? { trustFile: kept.file, successions: kept.successions } : undefined
+  if (!kept || kept.key !== pin.key) return undefined
+  return { trustFile: kept.file, successions: kept.successions, earlier: kept.earlier }
 }
 
 async function fingerprintsOf(pem: string): Promise<string[]> {
