@@ -22,8 +22,8 @@ const (
 
 // hasNoEffect reports whether a proposal would fail, or change nothing, if it were accepted.
 //
-// Recoveries leave such proposals. Keepers who see a recovery at the same moment each propose its opening. One
-// proposal is accepted, and the others stay open, because only a proposer's own key can withdraw one.
+// Recoveries can leave such proposals. Of several that open the service, one is accepted, and the others stay open,
+// because only a proposer's own key can withdraw one.
 func (in *Input) hasNoEffect(body []byte) bool {
 	actions, _ := tables.ProposedActions(body) // a constitution may define another format
 	for _, a := range actions {

@@ -18,7 +18,7 @@ func EqualProposals(ctx context.Context, cl *client.Client, body []byte) ([]clie
 	return equalInState(ctx, cl, body, client.ProposalOpen, nil)
 }
 
-// openingsInState is equalInState for the proposal that opens the service of cl. Each recovery leaves open proposals
+// openingsInState is equalInState for the proposal that opens the service of cl. A recovery can leave open proposals
 // behind, and a keeper looks twice a second, so it reads each of those only once.
 func openingsInState(ctx context.Context, cl *client.Client, body []byte, state client.ProposalState) ([]client.Proposal, error) {
 	return equalInState(ctx, cl, body, state, &deadOpenings)

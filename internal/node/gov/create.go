@@ -26,6 +26,13 @@ func (g *gov) create(c *app.Context, response func(*proposal) any) error {
 	if err != nil {
 		return err
 	}
+	same, err := g.sameOpening(c)
+	if err != nil {
+		return err
+	}
+	if same != nil {
+		return c.JSON(response(same))
+	}
 	digest := sha256.Sum256(caller.COSE.Signature)
 	id, err := g.proposalID(tx, digest)
 	if err != nil {

@@ -1,6 +1,7 @@
 package gov
 
 import (
+	"bytes"
 	"encoding/json"
 
 	"synod"
@@ -72,6 +73,26 @@ func checkKeeperProposal(c *app.Context, body []byte) error {
 			"A keeper may only propose and vote for the single action transition_service_to_open, while the service is Recovering. Use the member's own key.")
 	}
 	return nil
+}
+
+// sameOpening returns the open proposal that has the bytes of a keeper's new one, or nil. Keepers see a recovery at
+// the same moment, and cannot withdraw a proposal, so a second one would stay open.
+func (g *gov) sameOpening(c *app.Context) (*proposal, error) {
+	if g.auditing() || !byKeeper(c) { // nodes up to 0.4.0 have recorded each proposal
+		return nil, nil
+	}
+	var same *proposal
+	err := tables.EachJSON(c.Tx(), tables.ProposalsInfo, func(id string, info tables.ProposalInfo) bool {
+		body, _ := c.Tx().Get(tables.Proposals, []byte(id))
+		if info.State == tables.ProposalOpen && bytes.Equal(body, c.Caller.COSE.Content) {
+			same = &proposal{id: id, info: info}
+		}
+		return same == nil
+	})
+	if err != nil {
+		return nil, errTable(err)
+	}
+	return same, nil
 }
 
 // checkKeeperBallot is checkKeeperProposal for a ballot.

@@ -118,6 +118,26 @@ func TestKeeperAndItsMemberHaveOneVoteAndOneShare(t *testing.T) {
 	}
 }
 
+func TestKeepersWhoProposeAtOnceShareOneProposal(t *testing.T) {
+	s := newKeptService(t)
+	first, second := s.delegate(s.members[0]), s.delegate(s.members[1])
+	withdrawn := s.idOf(s.propose(s.members[2], openingBody))
+	s.want(200, s.post(s.members[2], "/members/proposals/"+withdrawn+":withdraw", cose.GovHeader{MsgType: cose.MsgWithdrawal, ProposalID: withdrawn}, ""))
+	other := s.idOf(s.propose(s.members[2], strings.Replace(openingBody, `"b"`, `"c"`, 1)))
+	id := s.idOf(s.keeperProposes(first, openingBody))
+	if id == withdrawn || id == other {
+		t.Fatal("the keeper got a proposal that has ended, or that opens another service")
+	}
+	before := s.store.Tip()
+	got := s.idOf(s.keeperProposes(second, openingBody))
+	if got != id || s.store.Tip() != before {
+		t.Errorf("the second keeper got the proposal %s in %s, want %s and no transaction after %s", got, s.store.Tip(), id, before)
+	}
+	if s.idOf(s.propose(s.members[1], openingBody)) == id {
+		t.Error("a member got the keeper's proposal, want its own, as in CCF")
+	}
+}
+
 func TestKeeperCanOnlyOpenARecoveredService(t *testing.T) {
 	s := newKeptService(t)
 	k := s.delegate(s.members[0])
