@@ -216,8 +216,8 @@ func TestReportWarnsOfEachTrapAndOfNothingElse(t *testing.T) {
 	}
 }
 
-// The portal leaves out what a change does not make worse. It goes by the order of the lines and by the first words of
-// the warnings, and portal/src/network/margins.test.ts tests that with these reports.
+// The portal leaves out what a change does not make worse. It goes by the order of the lines and by Standing,
+// and portal/src/network/margins.test.ts tests that with these reports.
 func TestPortalIsTestedWithRealReports(t *testing.T) {
 	west := add(t, "West", "")
 	foreign := stateOf("pppp", 3)

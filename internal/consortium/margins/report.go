@@ -24,6 +24,8 @@ type Report struct {
 	Lines []string `json:"lines"`
 	// Warnings each name a danger and its remedy. A healthy change has none.
 	Warnings []string `json:"warnings"`
+	// Standing has those of the Warnings whose danger the proposal does not make worse.
+	Standing []string `json:"standing,omitempty"`
 	// Refusal says why the proposal would fail if it passed now, and the remedy.
 	Refusal string `json:"refusal,omitempty"`
 }
@@ -34,7 +36,9 @@ func (s State) Report(actions []tables.ProposedAction) Report {
 	switch {
 	case len(actions) == 0:
 		r.Lines = append([]string{"The network " + r.Now.String()}, s.assumptions()...)
-		r.Warnings = append(r.Warnings, s.warnings()...)
+		for _, w := range s.warnings() {
+			r.Warnings = append(r.Warnings, w.text)
+		}
 	case Concerns(actions):
 		r = s.reportOn(s.apply(actions))
 	}
@@ -63,7 +67,12 @@ func (s State) reportOn(c change) Report {
 		r.Lines = append(r.Lines, fmt.Sprintf("Until %s %s joined, it %s", c.names(waits), verb, until))
 	}
 	r.Lines = append(r.Lines, after.assumptions()...)
-	r.Warnings = append(r.Warnings, after.warnings()...)
+	for _, w := range after.warnings() {
+		r.Warnings = append(r.Warnings, w.text)
+		if w.isStanding(r.Now, *r.After) {
+			r.Standing = append(r.Standing, w.text)
+		}
+	}
 	r.Warnings = append(r.Warnings, c.warningsSince(s, r)...)
 	return r
 }
@@ -111,16 +120,43 @@ func (s State) assumptions() (lines []string) {
 	return lines
 }
 
+// danger is what a warning is about.
+type danger int
+
+const (
+	tooFewActive danger = iota
+	oneLostKey
+	operatorShare
+	oneShare
+)
+
+type warning struct {
+	danger danger
+	text   string
+}
+
+// isStanding reports whether a change leaves the danger as it was. The gravest dangers never count as standing.
+func (w warning) isStanding(now, after Margin) bool {
+	switch w.danger {
+	case oneLostKey:
+		return after.Votes >= now.Votes && after.Shares >= now.Shares
+	case oneShare:
+		return after.Threshold == now.Threshold && after.Participants == now.Participants
+	case tooFewActive, operatorShare:
+	}
+	return false
+}
+
 // warnings returns the dangers of a state. The one about lost keys comes first.
-func (s State) warnings() (all []string) {
+func (s State) warnings() (all []warning) {
 	m := s.Margin()
 	switch {
 	case m.Recovery() < 0:
-		all = append(all, "Too few members are active to recover the service. "+s.remedy())
+		all = append(all, warning{tooFewActive, "Too few members are active to recover the service. " + s.remedy()})
 	case m.Votes == 0:
-		all = append(all, "One lost key can end this network: without it, no proposal passes, and members cannot recover the service after an outage. "+s.remedy())
+		all = append(all, warning{oneLostKey, "One lost key can end this network: without it, no proposal passes, and members cannot recover the service after an outage. " + s.remedy()})
 	case m.Shares == 0:
-		all = append(all, "One lost key can end this network: without its share, members cannot recover the private data after an outage. "+s.remedy())
+		all = append(all, warning{oneLostKey, "One lost key can end this network: without its share, members cannot recover the private data after an outage. " + s.remedy()})
 	}
 	operatorOpens := func(x Member) bool {
 		return tables.IsOperator(x.Data) && x.holdsShare() && (s.Threshold == 1 || x.isOwner())
@@ -131,9 +167,9 @@ func (s State) warnings() (all []string) {
 	}
 	switch {
 	case s.count(operatorOpens) > 0:
-		all = append(all, "The operator can open the private data alone, with its recovery share. "+remedy)
+		all = append(all, warning{operatorShare, "The operator can open the private data alone, with its recovery share. " + remedy})
 	case s.Threshold == 1 && m.Participants > 1:
-		all = append(all, fmt.Sprintf("One recovery share is enough: each of the %d holders can open the private data alone. %s", m.Participants, remedy))
+		all = append(all, warning{oneShare, fmt.Sprintf("One recovery share is enough: each of the %d holders can open the private data alone. %s", m.Participants, remedy)})
 	}
 	return all
 }

@@ -14,15 +14,9 @@ export function MarginsView({ q, actions }: { q: UseQueryResult<MarginsReport>; 
   if (q.error)
     return <p className="muted">It is not known how many lost keys the network survives. {plain(q.error.message)}</p>
   if (!q.data?.lines.length) return null
-  const { now, after, until, refusal } = q.data
+  const { now, after, until, refusal, standing } = q.data
   // A change warns only of a danger that it makes worse. The page of the members has the standing ones.
-  const isStanding = (text: string) => {
-    if (!after) return false
-    if (text.startsWith('One lost key can end')) return after.votes >= now.votes && after.shares >= now.shares
-    const hasSameShares = after.threshold === now.threshold && after.participants === now.participants
-    return text.startsWith('One recovery share is enough') && hasSameShares
-  }
-  const warnings = q.data.warnings.filter(text => !isStanding(text))
+  const warnings = q.data.warnings.filter(text => !standing?.includes(text))
   // A change has one consequence. The time until its new members have joined counts only if it is the weakest.
   const dips = after && until && SAFETIES.some(of => until[of] < Math.min(now[of], after[of]))
   const lines = q.data.lines.filter((_, i) => !(after && i === NOW_LINE) && !(until && !dips && i === UNTIL_LINE))
