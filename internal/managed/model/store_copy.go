@@ -3,6 +3,7 @@ package model
 import (
 	"context"
 	"crypto/rand"
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -37,8 +38,11 @@ func (s *Store) keepCopy(ctx context.Context, dir string) error {
 // otherwise fill its disk with copies.
 func (s *Store) dropCopyIfUnchanged(ctx context.Context, copied int) error {
 	_, err := versionOf(ctx, s.write, copied)
-	if err != nil || s.earlier == "" {
-		return nil //nolint:nilerr // the store has changed, or may have
+	if s.earlier == "" || errors.Is(err, ErrNewerStore) { // one of several migrations has succeeded
+		return nil
+	}
+	if err != nil {
+		return err
 	}
 	return os.Remove(s.earlier)
 }
