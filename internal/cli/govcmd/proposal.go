@@ -38,6 +38,8 @@ votes are missing; with --fail-if-open it is then 6.
 --title, --description and --link give a reason, unless FILE has one beside its
 actions: "reason":{"title":…,"description":…,"links":[…]}.
 
+Without --yes, it refuses a constitution that would accept no further proposal.
+
 If the key is kept elsewhere, --cert and --digest-out write a request to be
 signed; see synod proposal submit.`,
 		Example: `  synod proposal create open.json --as keys/member0 --vote
@@ -52,6 +54,7 @@ signed; see synod proposal submit.`,
 	failIfOpen := c.Flags().Bool("fail-if-open", false, "exit with code 6 if the proposal needs more votes")
 	off := propose.NewOffline(c)
 	propose.AddReasonFlags(c)
+	checkFreeze := newFreezeCheck(env, c)
 	c.RunE = func(cmd *cobra.Command, a []string) error {
 		body, err := proposalFrom(env, cmd, a, *action, *arg)
 		if err != nil {
@@ -69,7 +72,10 @@ signed; see synod proposal submit.`,
 		if err != nil {
 			return err
 		}
-		warnOfFreezing(ctx, env, cl, body)
+		err = checkFreeze(ctx, cl, body)
+		if err != nil {
+			return err
+		}
 		propose.ShowMargins(ctx, env.Stderr, cl.Governance, body)
 		propose.WarnOfHosts(ctx, env, cl, body)
 		var prop *client.Proposal
@@ -91,7 +97,7 @@ signed; see synod proposal submit.`,
 			return waits
 		}
 		if *vote {
-			cmd.PrintErrf("note: not in force yet: %s%s\n", waits, command.Prefixed("\nhint: ", waits.Hint()))
+			cmd.PrintErrf("note: not in force yet: %s\n", env.Brief(waits.Error()+command.Prefixed("\nhint: ", waits.Hint())))
 		}
 		return nil
 	}

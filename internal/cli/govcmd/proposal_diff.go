@@ -85,26 +85,6 @@ The result is only valid for the current state of the tables.`,
 	return c
 }
 
-// freezeWarning is for a proposal that can never be undone.
-const freezeWarning = "warning: after this proposal, not even all members together can replace the constitution. Its faults become permanent"
-
-// mayFreeze are the actions by which members can lock themselves out.
-var mayFreeze = []string{"set_constitution", "remove_member", "set_member_data"}
-
-// warnOfFreezing warns of a proposal that can never be taken back. Whether it is one
-// cannot always be found out; then the service judges the proposal alone.
-func warnOfFreezing(ctx context.Context, env *command.Env, cl *client.Client, body []byte) {
-	actions, err := tables.ProposedActions(body)
-	if err != nil ||
-		!slices.ContainsFunc(actions, func(a tables.ProposedAction) bool { return slices.Contains(mayFreeze, a.Name) }) {
-		return
-	}
-	preview, err := previewOnService(ctx, cl, body)
-	if err == nil && preview.Freezes {
-		_, _ = fmt.Fprintln(env.Stderr, freezeWarning)
-	}
-}
-
 // warnOfLasting names the effects that no later proposal can undo.
 func warnOfLasting(env *command.Env, preview *propdiff.Preview) {
 	lasting := preview.Lasting

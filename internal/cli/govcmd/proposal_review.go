@@ -42,6 +42,9 @@ func newProposalShow(env *command.Env) *cobra.Command {
 		if !r.Removed {
 			propose.Saw(env, r.ID, r.body)
 		}
+		if r.State == client.ProposalOpen && setsConstitution(r.body) {
+			defer warnOfFreezing(ctx, env, cl, r.body) // last, so that a long text does not hide it
+		}
 		if p.WantsJSON() {
 			return p.JSON(r)
 		}

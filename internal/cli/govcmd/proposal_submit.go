@@ -26,6 +26,7 @@ ASN.1 DER, as openssl and HSMs make it, or r followed by s.`,
 	}
 	p, n := command.NewPrinter(env, c), command.NewConn(env, c)
 	file := c.Flags().String("signature-in", "", "file with the signature")
+	checkFreeze := newFreezeCheck(env, c)
 	c.RunE = func(cmd *cobra.Command, a []string) error {
 		if *file == "" {
 			return command.Usagef(cmd, "pass the file with the signature with --signature-in")
@@ -56,6 +57,9 @@ ASN.1 DER, as openssl and HSMs make it, or r followed by s.`,
 		}
 		defer done()
 		checked, err := checkPrepared(ctx, env, n, cl, &r)
+		if err == nil && r.Kind == client.KindProposal {
+			err = checkFreeze(ctx, cl, r.Payload)
+		}
 		if err != nil {
 			return err
 		}

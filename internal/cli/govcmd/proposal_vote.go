@@ -79,7 +79,7 @@ A plain vote for a change of members also signs the new members, for trust files
 			return err
 		}
 		if !*against {
-			err = refuseLockingUpgrade(ctx, cl, id)
+			err = checkNewConstitution(ctx, env, cl, id)
 		}
 		if err == nil {
 			err = confirmVote(ctx, env, cmd, cl, members, id, plain)
@@ -179,9 +179,9 @@ func forVoters(preview *propdiff.Preview) *propdiff.Preview {
 	return &brief
 }
 
-// refuseLockingUpgrade stops a vote for an upgrade after which nothing could pass. Members may have
-// been added since the proposer's own check.
-func refuseLockingUpgrade(ctx context.Context, cl *client.Client, id string) error {
+// checkNewConstitution stops a vote for an upgrade after which nothing could pass. Members may have
+// been added since the proposer's own check. Of another constitution that could never be replaced, it warns.
+func checkNewConstitution(ctx context.Context, env *command.Env, cl *client.Client, id string) error {
 	body, _ := cl.ProposalActions(ctx, id) // the ballot's own request reports an unknown proposal
 	if !setsConstitution(body) {
 		return nil
@@ -193,6 +193,9 @@ func refuseLockingUpgrade(ctx context.Context, cl *client.Client, id string) err
 	upgrade := electorate.UpgradeIn(body)
 	if upgrade != nil && upgrade.Refusal != "" {
 		return errors.New(upgrade.Refusal)
+	}
+	if !env.OnTerminal() { // there, the preview of the vote says it
+		warnOfFreezing(ctx, env, cl, body)
 	}
 	return nil
 }

@@ -3,6 +3,7 @@ package propdiff
 import (
 	"context"
 	"encoding/json"
+	"slices"
 
 	"synod"
 	"synod/internal/script/js"
@@ -50,7 +51,10 @@ func replaceable(ctx context.Context, engine *js.Engine, tx *kv.Tx) bool {
 	var verdict struct {
 		Valid bool `json:"valid"`
 	}
-	var state string
-	return run("validate", &verdict, string(body)) && verdict.Valid &&
-		run("resolve", &state, string(body), votes[0].Member, votes, proposalID) && state == string(tables.ProposalAccepted)
+	// A constitution may take this action only from some proposers.
+	passesFor := func(proposer vote) bool {
+		var state string
+		return run("resolve", &state, string(body), proposer.Member, votes, proposalID) && state == string(tables.ProposalAccepted)
+	}
+	return run("validate", &verdict, string(body)) && verdict.Valid && slices.ContainsFunc(votes, passesFor)
 }

@@ -164,6 +164,9 @@ func TestPlantedFaultsAreFound(t *testing.T) {
 			if i < 0 {
 				t.Fatalf("no %s %s with %q among %+v", tc.severity, tc.id, tc.says, r.Findings)
 			}
+			if tc.id == "frozen" && (r.EndsGovernance() != nil) != (tc.severity == Error) {
+				t.Errorf("ends governance: %+v", r.EndsGovernance())
+			}
 			if before, _, ok := strings.Cut(text, here); ok {
 				if want := strings.Count(before, "\n") + 1; r.Findings[i].Line != want {
 					t.Errorf("at line %d, want %d: %+v", r.Findings[i].Line, want, r.Findings[i])

@@ -1,6 +1,9 @@
 package conlint
 
-import "cmp"
+import (
+	"cmp"
+	"slices"
+)
 
 // Severity is the importance of a finding.
 type Severity string
@@ -93,4 +96,16 @@ func rank(s Severity) int { return map[Severity]int{Error: 0, Warning: 1, Note: 
 func byWeight(a, b Finding) int {
 	return cmp.Or(cmp.Compare(rank(a.Severity), rank(b.Severity)), cmp.Compare(a.ID, b.ID),
 		cmp.Compare(a.File, b.File), cmp.Compare(a.Line, b.Line), cmp.Compare(a.What, b.What))
+}
+
+// EndsGovernance returns the error that says that members could never correct this constitution, or nil. One that
+// has left out the action for its own replacement gets only a warning, because that can be intended.
+func (r *Report) EndsGovernance() *Finding {
+	final := []string{"syntax", "import", "top-level", "contract", "validate-result", "no-actions", "frozen"}
+	for _, f := range r.Findings {
+		if f.Severity == Error && slices.Contains(final, f.ID) {
+			return &f
+		}
+	}
+	return nil
 }

@@ -80,6 +80,9 @@ func TestShippedConstitutionsMatchTheirReports(t *testing.T) {
 			if d := cmp.Diff(strings.Split(string(want), "\n"), strings.Split(got.String(), "\n")); d != "" {
 				t.Errorf("not as before; -update rewrites it:\n%s", d)
 			}
+			if f := r.EndsGovernance(); f != nil {
+				t.Errorf("a proposal of it could be refused: %+v", f)
+			}
 			if name != "sandbox" && r.Count(Error)+r.Count(Warning) > 0 {
 				t.Errorf("%d errors, %d warnings", r.Count(Error), r.Count(Warning))
 			}
@@ -135,6 +138,10 @@ func TestKnownFaultsOfCCFSamplesAreFound(t *testing.T) {
 			}
 			if d := cmp.Diff(want, got); d != "" {
 				t.Errorf("findings (-want +got):\n%s", d)
+			}
+			// That sample's resolve throws for every proposal.
+			if f := r.EndsGovernance(); (f != nil) != (name == "operator_provisioner") {
+				t.Errorf("ends governance: %+v", f)
 			}
 			// The holes of the operator constitution: an operator makes a voter, and
 			// takes one's place.
