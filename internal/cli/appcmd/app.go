@@ -147,8 +147,8 @@ application: they cannot run a deployed one. Also fails while a node is too old
 for the application; warns if it cannot learn a node's version.
 
 Says first what happens to the tables and jobs of synod:db, and warns of code
-that may not work on the stored rows. It proposes nevertheless: to see this
-before, use synod app diff.
+that may not work on the stored rows. Without --yes, it refuses a table that
+lacks an upgrade or is known to get another key.
 
 If the key is kept elsewhere, --cert and --digest-out write a request to be
 signed; see synod proposal submit.`,
@@ -159,6 +159,7 @@ signed; see synod proposal submit.`,
 	as := c.Flags().StringArray("as", nil, propose.AsHelp+"; may be repeated to cast several votes")
 	off := propose.NewOffline(c)
 	propose.AddReasonFlags(c)
+	yes := c.Flags().BoolP("yes", "y", false, "propose even if a table's stored rows would be unreadable")
 	load, encode := newLoadCheck(env, c), newEncoder(env, c)
 	c.RunE = func(cmd *cobra.Command, a []string) error {
 		built, err := bundle.Load(a[0])
@@ -172,14 +173,15 @@ signed; see synod proposal submit.`,
 		if err != nil {
 			return err
 		}
-		return deploy(cmd, n, p, off, *as, nil, text, "deployed")
+		return deploy(cmd, n, p, off, *as, nil, text, "deployed", *yes)
 	}
 	return c
 }
 
 // deploy proposes a bundle and has the members vote for it, or writes the
 // proposal for a key that is elsewhere. deployed is the present application, or nil if the caller has not read it.
-func deploy(cmd *cobra.Command, n *command.Conn, p *command.Printer, off *propose.Offline, as []string, deployed *evidence.Application, bundleJSON []byte, what string) error {
+// Unless anyway is set, it refuses a bundle that could not read the stored rows.
+func deploy(cmd *cobra.Command, n *command.Conn, p *command.Printer, off *propose.Offline, as []string, deployed *evidence.Application, bundleJSON []byte, what string, anyway bool) error {
 	body, err := client.ProposalBody(setApp(bundleJSON))
 	if err != nil {
 		return err
@@ -210,7 +212,11 @@ func deploy(cmd *cobra.Command, n *command.Conn, p *command.Printer, off *propos
 		return hint.Add(errors.New("the nodes run a native application and ignore deployed JavaScript; nothing was proposed"),
 			"to change a native application, replace the nodes' binary. If it accepts JavaScript, deploy through its own endpoints (docs/develop/go.md)")
 	}
-	showMigration(cmd.Context(), n.Env(), deployed, bundleJSON)
+	unreadable := showMigration(cmd.Context(), n.Env(), deployed, bundleJSON)
+	if unreadable != "" && !anyway {
+		return hint.Add(fmt.Errorf("the new code could not read the stored rows of %s; nothing was proposed", unreadable),
+			"add the missing upgrade, or copy the rows to a new table with the new key. If the table is empty, or this undoes a wrong deployment, pass --yes")
+	}
 	prop, waits, err := propose.DecideAs(cmd, n, as, body)
 	if refused, ok := errors.AsType[*synod.Error](err); ok && refused.Status == http.StatusRequestEntityTooLarge {
 		return hint.Add(err, "deploy with --no-source for a smaller bundle, or raise the nodes' max_body_size")

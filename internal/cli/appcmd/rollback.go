@@ -88,7 +88,7 @@ synod proposal submit.`,
 		if err := loadModules(cmd.Context(), env.Stderr, text); err != nil { // the way back must stay open
 			fmt.Fprintf(env.Stderr, "warning: %s\n", err)
 		}
-		return deploy(cmd, n, p, off, *as, past[len(past)-1].app, text, "rolled back to the application of "+chosen.TxID.String())
+		return deploy(cmd, n, p, off, *as, past[len(past)-1].app, text, "rolled back to the application of "+chosen.TxID.String(), true)
 	}
 	return c
 }

@@ -23,6 +23,8 @@ const migrationLinesMax = 100
 type Migration struct {
 	Changes  []string `json:"changes"`
 	Warnings []string `json:"warnings"`
+
+	unreadable []string // the tables of Unreadable
 }
 
 // PlanMigration loads both applications, and compares their tables and jobs. It returns nil if there is
@@ -39,6 +41,9 @@ func PlanMigration(ctx context.Context, before, after *evidence.Application) *Mi
 	next := m.describe(ctx, "new", after)
 	if old != nil && next != nil {
 		m.compareTables(old.Tables, next.Tables)
+		if old.UsedStore || next.UsedStore {
+			m.unreadable = nil // a node may declare other tables
+		}
 	}
 	if next != nil {
 		m.compareJobs(old, next)
@@ -67,6 +72,15 @@ func (m *Migration) Text() string {
 		fmt.Fprintf(&out, "warning: %s\n", line)
 	}
 	return out.String()
+}
+
+// Unreadable names the tables whose stored rows the new code is known to be unable to read, because an upgrade
+// is missing or the key is another. It returns "" if there are none. m may be nil.
+func (m *Migration) Unreadable() string {
+	if m == nil {
+		return ""
+	}
+	return listOf(slices.Compact(slices.Clone(m.unreadable)))
 }
 
 func (m *Migration) change(format string, args ...any) {

@@ -49,6 +49,7 @@ func (m *Migration) compareVersions(table string, was, is unittest.Table) {
 	}
 	if reached < is.Version {
 		m.warn("%s has no upgrade from version %d, so the new code cannot read rows of version %[2]d or lower. If there are any, add upgrade[%[2]d]", table, reached)
+		m.unreadable = append(m.unreadable, table)
 	}
 	var removed []string
 	for _, from := range was.Upgrades {
@@ -74,6 +75,23 @@ func (m *Migration) compareKeys(table string, was, is unittest.Table) {
 		meanwhile = "New rows, keys without a row, and lists are NotReady until its job has checked that"
 	}
 	m.warn("%s gets another key, %s -> %s. Rows are not moved, so this works only if each row keeps its key. %s", table, keyText(was), keyText(is), meanwhile)
+	if losesKeys(was, is) {
+		m.unreadable = append(m.unreadable, table)
+	}
+}
+
+// losesKeys reports whether a changed key is known to differ for the stored rows. A function with another text may
+// give the same keys, an upgrade may rename the key's fields, and a lower version is a rollback.
+func losesKeys(was, is unittest.Table) bool {
+	switch {
+	case is.Version < was.Version:
+		return false
+	case was.TextKey != is.TextKey:
+		return true
+	case was.Key.Function != "" || is.Key.Function != "":
+		return false
+	}
+	return is.Version == was.Version || len(is.Key.Fields) != len(was.Key.Fields)
 }
 
 func (m *Migration) compareViews(table string, was, is unittest.Table) {

@@ -87,6 +87,36 @@ func TestMigrationOfTablesAndJobs(t *testing.T) {
 	wantLines(t, PlanMigration(t.Context(), declaring(`table("a", { key: ["id"] })`), declaring(`table("a", { key: ["id"] }); 1`)))
 }
 
+func TestOnlyCertainLossesMakeATableUnreadable(t *testing.T) {
+	tier.Check(t)
+	const before = `
+		for (const name of "abcdefg") table(name, { key: ["id"] });
+		table("h", { key: ["id"], version: 2, upgrade: { 1: same } })`
+	const after = `
+		table("a", { key: ["lot"] });
+		table("b", { key: ["lot", "id"], version: 3, upgrade: { 1: same } });
+		table("c", { key: ["id"], version: 2 });
+		table("d", { textKey: (r) => r.id });
+		table("e", { key: (r) => [r.id] });
+		table("f", { key: ["renamed"], version: 2, upgrade: { 1: same } });
+		table("h", { key: ["lot", "id"] });
+		table("i", { key: ["id"], version: 2 })`
+	for _, c := range []struct {
+		before *evidence.Application
+		after  string
+		want   string
+	}{
+		{declaring(before), after, "table a, table b, table c, table d"},
+		{declaring(before), after + ";ccf.kv.settings.size", ""},
+		{&evidence.Application{}, after, ""},
+	} {
+		got := PlanMigration(t.Context(), c.before, declaring(c.after)).Unreadable()
+		if got != c.want {
+			t.Errorf("got %q, want %q", got, c.want)
+		}
+	}
+}
+
 func TestABundleOfRelease040IsDescribed(t *testing.T) {
 	tier.Check(t)
 	text := testkit.Must(os.ReadFile("../../script/db/testdata/release-0.4.0/bundle.json"))
