@@ -135,6 +135,9 @@ func (w *world) propose(m *person, command []string) (id string, err error) {
 		m.undecidedRemoval = m.undecidedRemoval || command[1] == "remove" || command[1] == "replace"
 		return "", err
 	}
+	// For a first member, the command also proposes to end its role in the ledger. The others never vote on that,
+	// because the clients sign in with such a key.
+	m.undecidedRemoval = m.undecidedRemoval || command[1] == "replace"
 	found := proposalID.FindStringSubmatch(stdout)
 	if found == nil {
 		return "", fmt.Errorf("got %q, want the ID of a proposal", stdout)

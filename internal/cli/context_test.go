@@ -115,13 +115,17 @@ func idOfKey(name string) string {
 func TestStatusPreparesTheRecoveryAfterAReplacement(t *testing.T) {
 	l := newLineage(t)
 	replace := "member replace " + idOfKey("m2") + " n0_cert.pem"
-	l.run(0, "user add m2_cert.pem --as m0 --as m1", "")
+	l.run(0, `user add m2_cert.pem --data {"desk":7} --as m0 --as m1`, "")
 	l.run(command.ExitUndecided, replace+" --as m0", "the old key is also a user.*synod user remove "+idOfKey("m2"))
 	for _, dir := range []string{"decider", "away"} {
 		l.must(os.CopyFS(dir, os.DirFS("state")))
 	}
 	l.env["XDG_STATE_HOME"] = "decider"
 	l.run(0, replace+" --as m1", "replaced")
+	users := l.run(0, "user list -o json", `(?s)^.*`+idOfKey("n0")+`.*"desk": 7.*$`)[0]
+	if strings.Contains(users, idOfKey("m2")) {
+		t.Errorf("the replaced key is still a user: %s", users)
+	}
 	l.env["XDG_STATE_HOME"] = "laptop"
 	l.run(0, "status --as n0", "synod member activate --as n0\n")
 	l.env["XDG_STATE_HOME"] = "state"
@@ -135,7 +139,7 @@ func TestStatusPreparesTheRecoveryAfterAReplacement(t *testing.T) {
 	l.run(command.ExitUndecided, step+" --as n0", "has voted")
 	l.env["XDG_STATE_HOME"] = "away"
 	l.run(1, "status --as m0 --service-cert B/cert.pem", "not open")
-	l.run(command.ExitUndecided, step+" --as m0", `(?s)\nsince your last visit on [^\n]*, the members have changed\nyou have voted for proposal [^\n]* has passed\n.*has voted`)
+	l.run(command.ExitUndecided, step+" --as m0", `(?s)\nsince your last visit on [^\n]*, the members and the users have changed\n[^\n]*remove user[^\n]*\nyou have voted for proposal [^\n]* has passed\n.*has voted`)
 	l.env["XDG_STATE_HOME"] = "state"
 	l.run(0, step+" --as m1", "are as you saw them last")
 }

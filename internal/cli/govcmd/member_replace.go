@@ -14,8 +14,6 @@ import (
 	"synod/internal/base/reboot"
 	"synod/internal/cli/command"
 	"synod/internal/cli/propose"
-	"synod/internal/crypto/identity"
-	"synod/internal/ledgerapp/wire"
 	"synod/internal/member/activation"
 	"synod/internal/member/pemfile"
 	"synod/internal/member/propdiff"
@@ -49,6 +47,9 @@ NAME_enc_pubk.pem beside NAME_cert.pem.
 The first member of --as proposes, unless an equal proposal is open. So the other
 members run the same command, or synod proposal vote. Exit code 6: the proposal
 needs more votes.
+
+If the old key is also a user, of the application or of a ledger, a second
+proposal moves that user's data or roles to the new key, and removes the old one.
 
 With one or two members, a key that nobody holds would end all voting. There, the
 new key must be able to sign on this machine, or you confirm that the member
@@ -99,12 +100,14 @@ func (r *memberReplace) run(member, certificateFile string) error {
 	if err := r.preview(ctx, cl, service, body); err != nil {
 		return err
 	}
+	user := r.planUser(ctx, cl, old, keys)
 	if err := r.confirm(service, keys); err != nil {
 		return err
 	}
 	if r.offline.Wanted() {
 		return r.offline.Write(r.cmd, r.printer, "members/proposals:create", client.Message{Kind: client.KindProposal, Payload: body})
 	}
+	r.decideUser(ctx, cl, user)
 	return r.decide(ctx, cl, body, old, keys.ID())
 }
 
@@ -226,21 +229,8 @@ func (r *memberReplace) decide(ctx context.Context, cl *client.Client, body []by
 	fmt.Fprintf(r.env.Stderr, "once the new key is in force, its member:\n"+
 		"  joins with it: synod member activate --as %s\n"+
 		"  replaces its keeper, which ends with the old key: %s\n", hint.Quote(r.newName), reboot.KeeperSetupAnywhere)
-	r.showLedgerStep(ctx, cl, old)
 	if waits != nil {
 		return waits.Print(r.printer, result, "in force")
 	}
 	return r.printer.Brief().Line(result, "member %s replaced with %s by proposal %s (transaction %s)", string(old.ID), string(newID), prop.ID, prop.TxID)
-}
-
-// showLedgerStep names the step that ends the old key's roles in a ledger. Only its administrators can see whether it has any.
-func (r *memberReplace) showLedgerStep(ctx context.Context, cl *client.Client, old client.MemberInfo) {
-	cert, err := identity.ParseCertPEM([]byte(old.Certificate))
-	if err != nil {
-		return
-	}
-	isLedger, err := hasLedgerActions(ctx, cl)
-	if err == nil && isLedger {
-		fmt.Fprintf(r.env.Stderr, "the old key keeps its roles in the ledger until an administrator runs: synod entry user remove %s\n", wire.Fingerprint(cert.Raw))
-	}
 }

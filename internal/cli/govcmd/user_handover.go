@@ -63,9 +63,7 @@ func (h *handover) connect(ctx context.Context, self string) (context.Context, f
 	}
 	h.service = service
 	done := func() {
-		if h.administrator != nil {
-			h.administrator.Close()
-		}
+		h.closeAdministrator()
 		disconnect()
 	}
 	names := h.as
@@ -78,6 +76,12 @@ func (h *handover) connect(ctx context.Context, self string) (context.Context, f
 		return nil, nil, err
 	}
 	return ctx, done, nil
+}
+
+func (h *handover) closeAdministrator() {
+	if h.administrator != nil {
+		h.administrator.Close()
+	}
 }
 
 func (h *handover) readActors(ctx context.Context, names []string) error {
@@ -168,16 +172,7 @@ func (h *handover) move(ctx context.Context, old, next *x509.Certificate, rights
 	if h.administrator != nil {
 		return h.moveAsAdministrator(ctx, old, next, rights.roles)
 	}
-	actions := []client.Action{
-		{Name: "set_user", Args: map[string]any{"cert": identity.CertPEM(next.Raw), "user_data": rights.data}},
-		{Name: "remove_user", Args: map[string]any{"user_id": sha256hex.Sum(old.Raw)}},
-	}
-	if h.isLedger { // only fingerprints, because proposals are public and a certificate can name a person
-		actions = []client.Action{
-			{Name: wire.SetUserAction, Args: wire.Grant{UserID: wire.Fingerprint(next.Raw), Roles: rights.roles}},
-			{Name: wire.SetUserAction, Args: wire.Grant{UserID: wire.Fingerprint(old.Raw), Roles: []string{}}},
-		}
-	}
+	actions := []client.Action{h.grant(next, rights), h.revoke(old)}
 	if h.keepOld {
 		actions = actions[:1]
 	}
@@ -191,6 +186,23 @@ func (h *handover) move(ctx context.Context, old, next *x509.Certificate, rights
 		return waits
 	}
 	return err
+}
+
+// grant returns the action that gives a certificate the rights. For a ledger it has only the fingerprint, because
+// proposals are public and a certificate can name a person.
+func (h *handover) grant(cert *x509.Certificate, rights userRights) client.Action {
+	if h.isLedger {
+		return client.Action{Name: wire.SetUserAction, Args: wire.Grant{UserID: wire.Fingerprint(cert.Raw), Roles: rights.roles}}
+	}
+	return client.Action{Name: "set_user", Args: map[string]any{"cert": identity.CertPEM(cert.Raw), "user_data": rights.data}}
+}
+
+// revoke returns the action that takes all rights from a certificate.
+func (h *handover) revoke(cert *x509.Certificate) client.Action {
+	if h.isLedger {
+		return h.grant(cert, userRights{roles: []string{}})
+	}
+	return client.Action{Name: "remove_user", Args: map[string]any{"user_id": sha256hex.Sum(cert.Raw)}}
 }
 
 func (h *handover) print(p *command.Printer, cert *x509.Certificate, file string) error {

@@ -35,12 +35,12 @@ func ShowCheckCodes(ctx context.Context, w io.Writer, read tally.Reader, body []
 	}
 }
 
-// warnOfUser tells voters if the old certificate is also a user's, which no replacement ends.
+// warnOfUser tells voters if the old certificate is also a user's, which only a second proposal ends.
 func warnOfUser(ctx context.Context, w io.Writer, read tally.Reader, r *replacement.Replacement) {
 	var user json.RawMessage
 	err := read(ctx, govwire.ResourceUsers+"/"+url.PathEscape(string(r.Old)), &user)
 	if err == nil {
-		_, _ = fmt.Fprintf(w, "warning: the old key is also a user, and stays one until members remove it: synod user remove %s\n", printable.OneLine(string(r.Old)))
+		_, _ = fmt.Fprintf(w, "warning: the old key is also a user, until a second proposal ends that. If synod member replace makes none, run: synod user remove %s\n", printable.OneLine(string(r.Old)))
 	}
 }
 

@@ -1,0 +1,123 @@
+package govcmd
+
+import (
+	"bytes"
+	"context"
+	"crypto/x509"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"synod/client"
+	"synod/internal/cli/command"
+	"synod/internal/cli/propose"
+	"synod/internal/crypto/identity"
+	"synod/internal/govwire"
+	"synod/internal/ledgerapp/wire"
+	"synod/internal/member/replacement"
+)
+
+// userLookupWait bounds the search of a ledger's history, so that time is left for the replacement.
+const userLookupWait = 15 * time.Second
+
+// planUser returns the proposal that ends the old key's access as a user, or nil if there is none to make. It is a
+// proposal of its own, because release 0.4.0 does not recognise a replacement that has further actions.
+//
+// A failure is only a warning, here and in decideUser: nothing may delay the end of a stolen key's vote.
+func (r *memberReplace) planUser(ctx context.Context, cl *client.Client, old client.MemberInfo, keys replacement.Keys) []byte {
+	oldCert, errOld := identity.ParseCertPEM([]byte(old.Certificate))
+	newCert, errNew := identity.ParseCertPEM([]byte(keys.Certificate))
+	if errOld != nil || errNew != nil {
+		command.Warn(r.env, "if the old key is also a user, it stays one: %s", errors.Join(errOld, errNew))
+		return nil
+	}
+	ctx, cancel := command.WithTimeout(ctx, userLookupWait)
+	defer cancel()
+	h := &handover{cmd: r.cmd, conn: r.conn, service: cl}
+	defer h.closeAdministrator()
+	body, err := r.userProposal(ctx, h, oldCert, newCert)
+	byHand := "members run: synod user remove " + string(old.ID)
+	if h.isLedger {
+		byHand = "an administrator runs: synod entry user remove " + wire.Fingerprint(oldCert.Raw)
+	}
+	if err != nil {
+		command.Warn(r.env, "no second proposal is made (%s). If the old key is also a user, it stays one until %s", err, byHand)
+	}
+	if body != nil {
+		fmt.Fprintln(r.env.Stderr, "a second proposal gives the new key the old key's place as a user, and you vote for both")
+	}
+	return body
+}
+
+func (r *memberReplace) userProposal(ctx context.Context, h *handover, old, next *x509.Certificate) ([]byte, error) {
+	err := h.readActors(ctx, propose.MemberNames(r.cmd))
+	if err != nil {
+		return nil, err
+	}
+	if h.isLedger && !h.canDecide() {
+		return nil, errors.New("without --as, the ledger's users cannot be read")
+	}
+	certs := []*x509.Certificate{old} // a ledger stores only fingerprints
+	if !h.isLedger {
+		certs, err = usersWithKeyOf(ctx, h.service, old)
+	}
+	if err != nil {
+		return nil, err
+	}
+	found, rights, err := h.find(ctx, certs...)
+	if err != nil || found == nil {
+		return nil, err
+	}
+	if r.offline.Wanted() {
+		return nil, errors.New("--digest-out writes only the replacement")
+	}
+	present, _, err := h.find(ctx, next)
+	if err != nil {
+		return nil, err
+	}
+	var actions []client.Action
+	if present == nil { // otherwise the new key keeps the rights that it was given
+		actions = append(actions, h.grant(next, rights))
+	}
+	for _, cert := range certs {
+		actions = append(actions, h.revoke(cert))
+	}
+	return client.ProposalBody(actions...)
+}
+
+// usersWithKeyOf returns the users' certificates for the key of cert. After synod user renew, they are other ones.
+func usersWithKeyOf(ctx context.Context, cl *client.Client, cert *x509.Certificate) ([]*x509.Certificate, error) {
+	users, err := govwire.ReadUsers(ctx, cl.Governance)
+	if err != nil {
+		return nil, err
+	}
+	var certs []*x509.Certificate
+	for _, user := range users {
+		other, err := identity.ParseCertPEM([]byte(user.Certificate))
+		if err == nil && bytes.Equal(other.RawSubjectPublicKeyInfo, cert.RawSubjectPublicKeyInfo) {
+			certs = append(certs, other)
+		}
+	}
+	// All members must make the same proposal.
+	slices.SortFunc(certs, func(a, b *x509.Certificate) int { return bytes.Compare(a.Raw, b.Raw) })
+	return certs, nil
+}
+
+// decideUser votes for the proposal of planUser. It comes before the replacement, which drops the proposals that
+// the old key has voted on.
+func (r *memberReplace) decideUser(ctx context.Context, cl *client.Client, body []byte) {
+	if body == nil {
+		return
+	}
+	prop, waits, err := propose.DecideTogether(ctx, r.cmd, cl, r.as, body)
+	switch {
+	case err != nil:
+		command.Warn(r.env, "the old key stays a user, because the second proposal has failed: %s", err)
+	case waits != nil:
+		command.Warn(r.env, "the old key stays a user until the second proposal passes. Members who do not run this command vote with: synod proposal vote %s",
+			command.ShortID(prop.ID))
+	default:
+		fmt.Fprintf(r.env.Stderr, "the old key is no user any more (transaction %s)\n", prop.TxID)
+	}
+}
