@@ -15,8 +15,8 @@ func newNetworkDelete(env *command.Env) *cobra.Command {
 		Use:   "delete [NAME]",
 		Short: "Delete a network and its nodes' data",
 		Long: `Stops the nodes and removes their files. Backups stay. Without --yes, the
-network's name must be typed on standard input. For a ledger without a backup that
-can be restored, a warning comes first, also with --yes.
+network's name must be typed on standard input. If the network has no backup that
+can be restored, or newer transactions, a warning comes first, also with --yes.
 
 ` + azureCLIHelp,
 		Example: "  synod network delete bank --yes",

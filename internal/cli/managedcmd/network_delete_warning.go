@@ -16,7 +16,7 @@ import (
 // backupCheckWait bounds the time by which a store that does not respond delays a deletion.
 const backupCheckWait = 10 * time.Second
 
-// deletionWarning returns a warning if the network at a path does not exist, or is a ledger of which no backup is known.
+// deletionWarning returns a warning if the network at a path does not exist, or has transactions that no backup has.
 // It never fails: if the server refuses or cannot be reached, the deletion says so.
 func (n *control) deletionWarning(ctx context.Context, network string) string {
 	ctx, cancel := context.WithTimeout(ctx, backupCheckWait)
@@ -38,26 +38,53 @@ func (n *control) deletionWarning(ctx context.Context, network string) string {
 	if missing(err) {
 		return fmt.Sprintf("there is no network %s here, so nothing is left to delete: synod network list shows the names", name)
 	}
-	if err != nil || net.Properties.LedgerType == "" {
+	if err != nil {
 		return ""
+	}
+	subject, data := "the network "+name, "data"
+	if net.Properties.LedgerType != "" {
+		subject, data = "the ledger "+name, "entries"
 	}
 	owner := *n
 	owner.subscription, _, _ = strings.Cut(strings.TrimPrefix(network, "/subscriptions/"), "/") // --ids may name another
 	// The store is asked, because the network's status learns only later that a backup was deleted.
 	backups, err := listBackups(ctx, cl, owner.backupsPath()+queryOf("network", name))
 	if err != nil {
-		return fmt.Sprintf("cannot tell whether the ledger %s has a backup: %s. Without one, its entries are lost for good", name, err)
+		return fmt.Sprintf("cannot tell whether %s has a backup: %s. Without one, deleting it loses its %s for good", subject, err, data)
 	}
 	// A deleted network with the same name has the same resource ID, and its backups are still there.
 	backups = slices.DeleteFunc(backups, func(b model.BackupRecord) bool {
 		return !strings.EqualFold(b.Network, net.ID) || b.At.Before(net.SystemData.CreatedAt)
 	})
 	if slices.ContainsFunc(backups, model.BackupRecord.Restorable) {
-		return ""
+		return newerThanBackups(subject, net.Properties.Nodes, backups)
 	}
 	lacks := "no backup"
 	if len(backups) > 0 {
 		lacks = "no backup that can be restored"
 	}
-	return fmt.Sprintf("the ledger %s has %s in its stores, so deleting it loses its entries for good. `synod backup create %[1]s` makes one", name, lacks)
+	return fmt.Sprintf("%s has %s in its stores, so deleting it loses its %s for good. `synod backup create %s` makes one", subject, lacks, data, name)
+}
+
+// newerThanBackups returns a warning unless the newest backup that can be restored has all that the nodes have reported.
+func newerThanBackups(subject string, nodes []model.NodeStatus, backups []model.BackupRecord) string {
+	// The highest seqno would not do, because a restore in place lowers it.
+	var newest model.BackupRecord
+	for _, b := range backups {
+		if b.Restorable() && !b.At.Before(newest.At) {
+			newest = b
+		}
+	}
+	var last uint64
+	for _, node := range nodes {
+		last = max(last, node.Seqno)
+	}
+	made := newest.At.UTC().Format(time.RFC3339)
+	switch {
+	case last == 0:
+		return fmt.Sprintf("no node reports its last transaction, so %s may have newer ones than its backup of %s", subject, made)
+	case last > newest.Seqno:
+		return fmt.Sprintf("%s has the transactions %d to %d, which its newest backup, of %s, lacks. Deleting it loses them for good", subject, newest.Seqno+1, last, made)
+	}
+	return ""
 }

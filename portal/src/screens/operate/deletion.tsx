@@ -3,6 +3,7 @@ import { useQuery } from '@tanstack/react-query'
 import { Link } from 'wouter'
 import * as api from '../../api/portal'
 import { isLedger } from '../../network/kind'
+import { count } from '../../ui/format'
 import { Notice, Time } from '../../ui/ui'
 
 // outliving returns the backups that stay after a deletion. The status can name one that was deleted since, so the
@@ -21,6 +22,12 @@ export function lackOf(backups: api.Backup[]): string {
   return backups.some(canRestore) ? '' : 'has no backup that can be restored: each is damaged or lacks recovery shares'
 }
 
+// unsaved counts the transactions after the newest backup that can be restored. Without one, lackOf applies.
+export function unsaved(status: api.Network['status'], backups: api.Backup[]): number {
+  const newest = backups.filter(canRestore).sort((a, b) => Date.parse(b.at) - Date.parse(a.at))[0]
+  return newest ? Math.max(0, (status.committedSeqno ?? 0) - (newest.seqno ?? 0)) : 0
+}
+
 export function Deletion({ n }: { n: api.Network }) {
   const stored = useQuery({
     queryKey: ['backups before deletion', n.name],
@@ -30,6 +37,7 @@ export function Deletion({ n }: { n: api.Network }) {
   const backups = outliving(n.createdAt, n.status.lastBackup, stored.data)
   const lack = !stored.isPending && lackOf(backups)
   const newest = Math.max(0, ...backups.filter(canRestore).map(b => Date.parse(b.at) || 0))
+  const behind = stored.isPending ? 0 : unsaved(n.status, backups)
   const toBackups = (
     <Link className="button" href={`/networks/${n.name}/backups`}>
       Go to backups
@@ -44,6 +52,11 @@ export function Deletion({ n }: { n: api.Network }) {
             This {isLedger(n) ? 'ledger' : 'network'} {lack}.
           </b>{' '}
           If you delete it, all its {isLedger(n) ? 'entries are' : 'data is'} lost for good.
+        </Notice>
+      )}
+      {behind > 0 && (
+        <Notice tone="attention" actions={toBackups}>
+          The newest backup lacks {count(behind, 'transaction')}, which a deletion loses for good.
         </Notice>
       )}
       {!lack && stored.error && (
