@@ -1,8 +1,8 @@
 // Package gotag tags a commit that other Go modules can require.
 //
 // A release's own commit does not compile without `make generate`, because it lacks the
-// generated files. The tag is on a child of that commit, which adds them. The work tree,
-// the index and the branches of the clone stay as they are.
+// generated files. The tag is on a child of that commit, which adds them, and gives the
+// clients their version. The work tree, the index and the branches of the clone stay as they are.
 package gotag
 
 import (
@@ -77,7 +77,7 @@ func Make(ctx context.Context, dir string) (Tag, error) {
 	if t.Name, err = tagName(source); err != nil {
 		return t, err
 	}
-	tree, err := c.writeTree(ctx, head, source)
+	tree, err := c.writeTree(ctx, head, source, strings.TrimPrefix(t.Name, "v"))
 	if err != nil {
 		return t, err
 	}
@@ -139,7 +139,7 @@ func (c clone) git(ctx context.Context, in io.Reader, args ...string) (string, e
 
 // writeTree stores the tree of a commit with the generated files, and returns its hash.
 // source is the commit's versionFile.
-func (c clone) writeTree(ctx context.Context, commit, source string) (string, error) {
+func (c clone) writeTree(ctx context.Context, commit, source, version string) (string, error) {
 	if _, err := c.git(ctx, nil, "read-tree", commit); err != nil {
 		return "", err
 	}
@@ -166,11 +166,19 @@ func (c clone) writeTree(ctx context.Context, commit, source string) (string, er
 	if err != nil {
 		return "", err
 	}
-	hash, err := c.git(ctx, strings.NewReader(source), "hash-object", "-w", "--stdin")
+	texts, err := c.manifests(ctx, commit, version)
 	if err != nil {
 		return "", err
 	}
-	entries := "100644 " + hash + "\t" + versionFile + "\n"
+	texts[versionFile] = source
+	entries := ""
+	for name, text := range texts {
+		hash, err := c.git(ctx, strings.NewReader(text), "hash-object", "-w", "--stdin")
+		if err != nil {
+			return "", err
+		}
+		entries += "100644 " + hash + "\t" + name + "\n"
+	}
 	for i, hash := range strings.Split(hashes, "\n") {
 		entries += "100644 " + hash + "\t" + names[i] + "\n"
 	}
@@ -178,6 +186,26 @@ func (c clone) writeTree(ctx context.Context, commit, source string) (string, er
 		return "", err
 	}
 	return c.git(ctx, nil, "write-tree")
+}
+
+// manifestVersion is the line with a package's own version, in JSON or TOML.
+var manifestVersion = regexp.MustCompile(`(?m)^(  "version": |version = )"[^"]*"`)
+
+// manifests returns the clients' manifests with the release's version. If two tags had the same
+// version, pip would keep the older client when it is asked to install the newer.
+func (c clone) manifests(ctx context.Context, commit, version string) (map[string]string, error) {
+	texts := map[string]string{}
+	for _, name := range []string{"package.json", "clients/typescript/package.json", "clients/python/pyproject.toml"} {
+		text, err := c.git(ctx, nil, "cat-file", "blob", commit+":"+name)
+		if err != nil {
+			return nil, err
+		}
+		if len(manifestVersion.FindAllString(text, -1)) != 1 {
+			return nil, fmt.Errorf("%s must have exactly one line with the package's version", name)
+		}
+		texts[name] = manifestVersion.ReplaceAllString(text, `${1}"`+version+`"`) + "\n"
+	}
+	return texts, nil
 }
 
 // generated returns the files that the directories' .gitignore files keep out of commits.

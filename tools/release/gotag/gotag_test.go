@@ -18,6 +18,10 @@ var sources = map[string]string{
 	webDir + "/.gitignore":    "/*\n!/.gitignore\n",
 	appsDir + "/.gitignore":   "/*\n!/.gitignore\n",
 	".gitattributes":          versionFile + " export-subst\nsynod.go export-ignore\n",
+
+	"package.json":                    "{\n  \"version\": \"0.0.0\"\n}\n",
+	"clients/typescript/package.json": "{\n  \"version\": \"0.0.0\"\n}\n",
+	"clients/python/pyproject.toml":   "[project]\nversion = \"0.0.0\"\n",
 }
 
 var generatedFiles = map[string]string{
@@ -104,8 +108,9 @@ func TestMakeTagsWithoutChangingTheClone(t *testing.T) {
 	if got := git(t, dir, "rev-parse", "v0.2.0^"); got != head {
 		t.Errorf("the parent is %s, want %s", got, head)
 	}
-	want := "A\t" + portalDir + "/assets/index-A.js.gz\nA\t" + portalDir + "/index.html.gz\n" + "A\t" + appsDir + "/registry.json\n" +
-		"A\t" + engineDir + "/embed_gen.go\nA\t" + engineDir + "/quickjs.wasm\nA\tinternal/script/webapi/built/imports.json\nM\t" + versionFile
+	want := "M\tclients/python/pyproject.toml\nM\tclients/typescript/package.json\n" +
+		"A\t" + portalDir + "/assets/index-A.js.gz\nA\t" + portalDir + "/index.html.gz\n" + "A\t" + appsDir + "/registry.json\n" +
+		"A\t" + engineDir + "/embed_gen.go\nA\t" + engineDir + "/quickjs.wasm\nA\tinternal/script/webapi/built/imports.json\nM\tpackage.json\nM\t" + versionFile
 	if got := git(t, dir, "diff", "--name-status", "HEAD", "v0.2.0"); got != want {
 		t.Errorf("the tag changes\n%s\nwant\n%s", got, want)
 	}
@@ -114,6 +119,11 @@ func TestMakeTagsWithoutChangingTheClone(t *testing.T) {
 	}
 	if text := git(t, dir, "cat-file", "blob", "v0.2.0:"+engineDir+"/quickjs.wasm"); text != "\x00asm" {
 		t.Errorf("the engine is %q", text)
+	}
+	for _, name := range []string{"package.json", "clients/typescript/package.json", "clients/python/pyproject.toml"} {
+		if got, want := git(t, dir, "show", "v0.2.0:"+name)+"\n", strings.Replace(sources[name], "0.0.0", "0.2.0", 1); got != want {
+			t.Errorf("%s in the tag is %q, want %q", name, got, want)
+		}
 	}
 	git(t, dir, "fsck", "--strict")
 
@@ -186,6 +196,10 @@ func TestRefusedMakeLeavesTagsAlone(t *testing.T) {
 			}
 			write(t, dir, map[string]string{portalDir + "/index.html.gz": "new"})
 		}, want: "git tag -d v0.2.0"},
+		"a client without a version": {prepare: func(t *testing.T, dir string) {
+			write(t, dir, map[string]string{"package.json": "{}\n"})
+			git(t, dir, "commit", "-q", "-a", "-m", "no version")
+		}, want: "package.json must have exactly one line"},
 		"a name that Go rejects": {prepare: func(t *testing.T, dir string) {
 			write(t, dir, map[string]string{"testdata/a'b": ""})
 			git(t, dir, "add", "testdata")
