@@ -19,6 +19,7 @@ import (
 	"synod/internal/crypto/attest/snp"
 	"synod/internal/crypto/identity"
 	"synod/internal/lab/fakesnp"
+	"synod/internal/lab/testkit/tier"
 	"synod/internal/node"
 	"synod/internal/node/config"
 	"synod/internal/trust/evidence"
@@ -104,6 +105,7 @@ func runCommand(t *testing.T, roots snp.Roots, args ...string) (stdout, stderr s
 }
 
 func TestZeroHostDataIsAcceptedWithAWarning(t *testing.T) {
+	tier.Check(t)
 	root, err := simulated.NewRoot()
 	if err != nil {
 		t.Fatal(err)
@@ -126,6 +128,7 @@ func TestZeroHostDataIsAcceptedWithAWarning(t *testing.T) {
 }
 
 func TestSimulatedNodeVerifiesOnlyUnderTheTestRootAndItsPolicy(t *testing.T) {
+	tier.Check(t)
 	root, err := simulated.NewRoot()
 	if err != nil {
 		t.Fatal(err)

@@ -54,6 +54,7 @@ func scriptParams(dir string) testscript.Params {
 			}
 			e.Values[scriptTest{}] = e.T()
 			e.Setenv("LEDGER", vectors)
+			e.Setenv("GOGC", os.Getenv("GOGC")) // see the Makefile
 			data, err := filepath.Abs("testdata")
 			if err != nil {
 				return err

@@ -51,6 +51,7 @@ func (s *sites) wantView(view synod.View) {
 }
 
 func TestSlowDisksCauseNoElections(t *testing.T) {
+	tier.Check(t)
 	tier.WithoutDetector(t)
 	for _, seconds := range [][3]int64{{1, 0, 0}, {3, 3, 3}, {8, 7, 6}, {0, 8, 8}, {8, 8, 0}} {
 		for _, pause := range []time.Duration{20 * time.Second, 100 * time.Millisecond} {

@@ -9,11 +9,14 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"synod/internal/lab/testkit/tier"
 )
 
 // TestWalksNameExistingFunctions wants every function that ARCHITECTURE.md's walks name to
 // exist, in the file that stands beside it.
 func TestWalksNameExistingFunctions(t *testing.T) {
+	tier.Check(t)
 	files := map[string][]string{}
 	parsed(t, func(p pkg, file *ast.File, set *token.FileSet) {
 		for _, decl := range file.Decls {

@@ -125,6 +125,7 @@ func TestSizeThatEmptiesAStageIsRefused(t *testing.T) {
 
 // The script takes most lists from other files, and would go on without a part that it no longer finds there.
 func TestStagesHaveAllLongTargets(t *testing.T) {
+	tier.Check(t)
 	withRealStages(t)
 	stages, files := testkit.Must(readPlan()), slices.Collect(maps.Keys(lines("git", "ls-files")))
 	_, long, found := strings.Cut(string(testkit.Must(os.ReadFile("Makefile"))), "# Further stages of make release-check\n.PHONY:")

@@ -287,6 +287,7 @@ func TestBackupsWithOneNameDoNotReplaceEachOther(t *testing.T) {
 }
 
 func TestDamagedBaseIsNotShared(t *testing.T) {
+	tier.Check(t)
 	t.Parallel()
 	remove := func(part string) func(*memory, *entryFiles) {
 		return func(st *memory, _ *entryFiles) { delete(st.objects, st.keys(part)[0]) }
@@ -396,6 +397,7 @@ func TestOtherHistoryReplacesNoSharedFile(t *testing.T) {
 
 // TestDeleteNeverHarmsARunningBackup deletes the only other backup at each request of a new one, and the reverse.
 func TestDeleteNeverHarmsARunningBackup(t *testing.T) {
+	tier.Check(t)
 	t.Parallel()
 	src, clean := newEntryFiles(t), newMemory()
 	first := src.grow(2, 100_000).mustCreate(clean, "one", nil)

@@ -39,6 +39,7 @@ func mustAppend(t *testing.T, st Store, src Source) *Manifest {
 }
 
 func TestPresignedBackupMayGrow(t *testing.T) {
+	tier.Check(t)
 	t.Parallel()
 	for _, perPage := range []int{1, 7, pageFiles} { // with 1, the manifest and the lists need the store too
 		st, src := privateBucket(t), newEntryFiles(t)

@@ -63,9 +63,8 @@ export function apply(proposal, proposalId) {}
 	}
 }
 
-func TestOwnConstitutionMustFitSealedResume(t *testing.T) {
-	tier.Check(t)
-	t.Parallel()
+// smallRules returns a constitution that is quick to lint. The operator alone passes what it needs, and one more action.
+func smallRules(action, apply string) string {
 	const rules = `const may = ["%s"];
 export const validate = (input) => ({ valid: JSON.parse(input).actions.every(({ name }) => may.includes(name)), description: "" });
 export function resolve(proposal, proposerId, votes) {
@@ -74,12 +73,18 @@ export function resolve(proposal, proposerId, votes) {
 }
 export %s {}
 `
+	return fmt.Sprintf(rules, strings.Join(append([]string{action}, needs...), `", "`), apply)
+}
+
+func TestOwnConstitutionMustFitSealedResume(t *testing.T) {
+	tier.Check(t)
+	t.Parallel()
 	for _, tc := range []struct{ action, apply, says string }{
 		{"set_sealed_resume", "function apply(proposal, id)", "<nil>"},
 		{"set_user", "function apply(proposal, id)", "lacks the action set_sealed_resume"},
 		{"set_sealed_resume", "const apply = (proposal, id) =>", "export function apply"},
 	} {
-		own := fmt.Sprintf(rules, strings.Join(append([]string{tc.action}, needs...), `", "`), tc.apply)
+		own := smallRules(tc.action, tc.apply)
 		text, err := genesis.Network{OwnConstitution: own, AfterReboot: reboot.SealedResume}.Constitution()
 		if err == nil {
 			w := &worker{net: model.Network{Desired: model.Desired{AfterReboot: reboot.SealedResume}}}

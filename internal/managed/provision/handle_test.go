@@ -89,6 +89,7 @@ func TestCancelOrDeleteEndsAHangingBackup(t *testing.T) {
 }
 
 func TestBackupRunsBesideAnOperationThatWaits(t *testing.T) {
+	tier.Check(t)
 	t.Parallel()
 	waits := []plan.Step{{Kind: plan.StepWaitMembers, Ordinal: -1}, {Kind: plan.StepWait, Ordinal: -1, Reason: model.ReasonKeepers}}
 	for i, tc := range []struct{ canceled, want string }{

@@ -7,6 +7,7 @@ import (
 
 	"synod/constitutions"
 	"synod/internal/lab/testkit/tier"
+	"synod/internal/ledgerapp/wire"
 	"synod/internal/managed/model"
 	"synod/internal/script/js"
 	"synod/internal/store/kv"
@@ -52,7 +53,14 @@ func TestLedgerIsSetUpOnlyOnce(t *testing.T) {
 func TestOwnConstitutionOfALedgerNeedsItsActions(t *testing.T) {
 	tier.Check(t)
 	t.Parallel()
-	for own, fits := range map[string]bool{constitutions.Managed(): false, constitutions.Managed(constitutions.LedgerActions()): true} {
+	const apply = "function apply(proposal, id)"
+	const forSetup = "const actions = new Map(), wantsNothing = () => {};\n"
+	cases := map[string]bool{forSetup + smallRules("set_user", apply): false, forSetup + smallRules(wire.SetTypeAction, apply): true}
+	for range tier.Size(t, "pairs of shipped constitutions, whose lint takes long", 0, 1) {
+		cases[constitutions.Managed()] = false
+		cases[constitutions.Managed(constitutions.LedgerActions())] = true
+	}
+	for own, fits := range cases {
 		w := &worker{net: model.Network{Desired: model.Desired{Kind: model.KindLedger, Constitution: own}}}
 		text, err := constitutionOf(w.net.Desired)
 		if err == nil {

@@ -104,6 +104,7 @@ func TestBallotsHaveTheirOwnLimit(t *testing.T) {
 }
 
 func TestBallotThatOutgrowsTheNodeBlocksNoOther(t *testing.T) {
+	tier.Check(t)
 	const share = 8 << 20
 	var spare int64
 	engine := newEngine(t, js.Config{MemoryBytes: share, SpareBytes: func() int64 { return spare }})

@@ -7,6 +7,7 @@ import (
 	"synod/constitutions"
 	"synod/internal/base/sha256hex"
 	"synod/internal/consortium/tally"
+	"synod/internal/lab/testkit/tier"
 	"synod/internal/store/kv"
 	"synod/internal/store/tables"
 )
@@ -62,6 +63,7 @@ func (p *people) pass(body string) {
 }
 
 func TestManagedRejectsWhatCanNoLongerPass(t *testing.T) {
+	tier.Check(t)
 	for ballots, want := range map[string]tables.ProposalState{
 		"-": "Open", "n": "Rejected", "y-": "Open", "-n": "Rejected",
 		"yn-": "Open", "yny": "Accepted", "ynn": "Rejected", "-nn": "Rejected", "ytn": "Rejected",
