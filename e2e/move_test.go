@@ -12,6 +12,7 @@ import (
 
 	"synod/e2e/harness"
 	"synod/internal/lab/testkit"
+	"synod/internal/lab/testkit/tier"
 )
 
 // TestMigrationCommandsRun types the paths of docs/ccf/migrate.md. CCF's package verifies the receipts of
@@ -40,6 +41,9 @@ func TestMigrationCommandsRun(t *testing.T) {
 		{"Managed CCF", "4", backup + page[0]}, {"CCF 4", "4", page[3]}, {"CCF 5", "5", page[3]}, {"CCF 6", "6", page[3]}, {"CCF 7", "7", page[4]},
 	} {
 		t.Run(x.name, func(t *testing.T) {
+			if x.name == "CCF 4" || x.name == "CCF 5" {
+				tier.Search(t, "make long") // CCF 6 takes the same path, and node.TestRecoverEachRelease has their ledgers
+			}
 			t.Parallel()
 			var notes []struct{ ID, Text, Tx string }
 			text, err := os.ReadFile(filepath.Join(releases, x.release, "notes.json"))

@@ -10,12 +10,14 @@ import (
 	"testing"
 
 	"synod/e2e/harness"
+	"synod/internal/lab/testkit/tier"
 )
 
 // TestNodesPageCommandsRun types what docs/operate/nodes.md says: three nodes from their
 // configurations, one more, each of them replaced, one of them dead, certificates
 // renewed.
 func TestNodesPageCommandsRun(t *testing.T) {
+	tier.Search(t, "make long") // in CI, TestAttestationCommandsRun starts the service of this page, and replaces its nodes
 	t.Parallel()
 	dir, out := harness.RunPage(t, "docs/operate/nodes.md", 10)
 	for i := range 8 {

@@ -10,10 +10,12 @@ import (
 
 	"synod/e2e/harness"
 	"synod/internal/lab/testkit"
+	"synod/internal/lab/testkit/tier"
 )
 
 // TestPythonPage runs the examples of the package's README, which form one program.
 func TestPythonPage(t *testing.T) {
+	tier.Search(t, "make long") // CI has TestProtocol
 	t.Parallel()
 	s, dir := startService(t, testkit.Repo("examples", "logging-ts"), 1), t.TempDir()
 	testkit.NoError(t, os.Symlink(filepath.Dir(s.ServiceCert), filepath.Join(dir, "sb")))

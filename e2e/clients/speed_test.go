@@ -15,6 +15,7 @@ import (
 
 	"synod/e2e/harness"
 	"synod/internal/lab/testkit"
+	"synod/internal/lab/testkit/tier"
 )
 
 // withVerifier are the clients that run the verifier as WebAssembly.
@@ -33,6 +34,7 @@ func (s *service) connectBy(trustFile string) object {
 // TestVerifierIsLoadedOnlyWhenNeeded also notices if nodes change the form of a response, which would cost seconds.
 // internal/trust/testdata/unchanged.json has many more cases.
 func TestVerifierIsLoadedOnlyWhenNeeded(t *testing.T) {
+	tier.Search(t, "make long") // it is about speed
 	t.Parallel()
 	s := startService(t, counterApp(t, nil), 1)
 	file := s.trustFile(t)

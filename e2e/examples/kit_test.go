@@ -19,11 +19,13 @@ import (
 	"synod/internal/crypto/cose"
 	"synod/internal/crypto/identity"
 	"synod/internal/lab/testkit"
+	"synod/internal/lab/testkit/tier"
 )
 
 func notes(t *testing.T) string { return testkit.Repo("e2e", "examples", "testdata", "notes") }
 
 func TestKitWorksInABrowser(t *testing.T) {
+	tier.Search(t, "make long") // CI has TestKitRefusesReplays
 	t.Parallel()
 	checkSources(t, notes(t))
 	s := start(t, notes(t))

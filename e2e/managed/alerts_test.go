@@ -23,6 +23,7 @@ import (
 	"synod/e2e/harness"
 	"synod/internal/crypto/attest"
 	"synod/internal/lab/testkit"
+	"synod/internal/lab/testkit/tier"
 	"synod/internal/managed/model"
 	"synod/internal/managed/provision"
 	"synod/internal/managed/provision/driver"
@@ -52,6 +53,10 @@ var realFaults = []struct {
 	{"hardware", lackRevocationList, []string{"SynodRevocationListMissing"}},
 }
 
+// faultsInCI are the scenarios that warn of lost data, or of a node that must not be trusted. For the others,
+// CI has only the rules, in TestAlertRulesFireOnlyOnFaults.
+var faultsInCI = []string{"ledger", "quorum", "opening", "hardware"}
+
 // TestRealFaultsFireEachAlert breaks real networks, and sees the alerts begin in Prometheus and in the server.
 // It fails for a rule without a scenario.
 func TestRealFaultsFireEachAlert(t *testing.T) {
@@ -72,6 +77,9 @@ func TestRealFaultsFireEachAlert(t *testing.T) {
 		scenarios.Go(func() {
 			defer func() { <-slots }()
 			t.Run(fault.name, func(t *testing.T) {
+				if !slices.Contains(faultsInCI, fault.name) {
+					tier.Search(t, "make long")
+				}
 				if fired := fault.run(t).fired; !slices.Equal(slices.Compact(fired), fault.rules) {
 					t.Errorf("got the alerts %q, want %q", fired, fault.rules)
 				}

@@ -13,6 +13,7 @@ import (
 
 	"synod/client"
 	"synod/internal/lab/testkit"
+	"synod/internal/lab/testkit/tier"
 	"synod/internal/managed/model"
 	"synod/internal/script/bundle"
 )
@@ -35,6 +36,7 @@ func deployJob(t *testing.T, step string) client.Action {
 }
 
 func TestJobsRunAfterARestartAnElectionAndAPause(t *testing.T) {
+	tier.Search(t, "make long") // CI has the unit tests of internal/script/jobs, and the script app_jobs
 	t.Parallel()
 	w := newWorld(t)
 	m := newMember(t, false)

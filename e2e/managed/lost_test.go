@@ -12,6 +12,7 @@ import (
 
 	"synod/client"
 	"synod/constitutions"
+	"synod/internal/lab/testkit/tier"
 	"synod/internal/managed/model"
 )
 
@@ -205,6 +206,7 @@ func TestRecoverySurvivesControlPlaneCrash(t *testing.T) {
 
 // TestHealsWhenTwoOfFiveDie heals by itself, and is on record.
 func TestHealsWhenTwoOfFiveDie(t *testing.T) {
+	tier.Search(t, "make long") // in CI, TestHealingLosesNoWrite also kills two of five
 	t.Parallel()
 	w := newWorld(t)
 	m := newMember(t, false)

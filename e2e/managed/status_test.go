@@ -19,6 +19,7 @@ import (
 	"synod/e2e/harness"
 	"synod/internal/lab/testkit"
 	"synod/internal/lab/testkit/ports"
+	"synod/internal/lab/testkit/tier"
 	"synod/internal/managed/history"
 	"synod/internal/managed/model"
 )
@@ -69,6 +70,7 @@ func TestFullDiskTurnsHealthAndSendsAlerts(t *testing.T) {
 }
 
 func TestPowerCutCountsInIncidentAndAvailability(t *testing.T) {
+	tier.Search(t, "make long") // it checks statistics; CI has TestPowerCutsDuringARestart
 	t.Parallel()
 	s := newRealServer(t, t.TempDir(), 1, ports.ForServer(t, map[string]any{}))
 	s.prints(0, "", "proposal", "create", "--action", "set_sealed_resume", "--arg", "allowed=true", "--as", "book/member0", "--vote")

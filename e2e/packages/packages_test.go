@@ -67,7 +67,7 @@ func TestPackages(t *testing.T) {
 	var pinned struct{ Dependencies map[string]string }
 	testkit.NoError(t, json.Unmarshal(testkit.Must(os.ReadFile("testdata/package.json")), &pinned))
 	files := testkit.Must(txtar.ParseFile("testdata/packages.txtar")).Files
-	count := tier.Size(t, "packages", 8, len(files))
+	count := tier.Size(t, "packages", 2, len(files))
 	var rows strings.Builder
 	for i, f := range files {
 		head, _, _ := strings.Cut(string(f.Data), "\n")

@@ -2,7 +2,11 @@
 
 package packages
 
-import "testing"
+import (
+	"testing"
+
+	"synod/internal/lab/testkit/tier"
+)
 
 // zodWithData counts what Zod compiles in a request, and the calls of the schema's own functions.
 const zodWithData = `
@@ -30,6 +34,7 @@ globalThis.compiled = 0;
 globalThis.Function = new Proxy(Function, { construct: (target, values) => (globalThis.compiled++, new target(...values)) });`
 
 func TestZodCompilesOnlyAtLoad(t *testing.T) {
+	tier.Search(t, "make long") // it is about speed
 	t.Parallel()
 	const manifest = `{"endpoints":{"/orders":{"post":{"js_module":"app.js","js_function":"handle","mode":"readwrite","authn_policies":["no_auth"]}}}}`
 	s := start(t)

@@ -22,7 +22,7 @@ func TestMain(m *testing.M) {
 // TestServiceTakesTheStepsOfAllSections measures nothing. It joins through delayed links, recovers, and
 // then reads each key that a timed load can ask for.
 func TestServiceTakesTheStepsOfAllSections(t *testing.T) {
-	tier.Check(t)
+	tier.Search(t, "make long") // only benchmarks take these steps
 	check := func(err error) {
 		t.Helper()
 		if err != nil {

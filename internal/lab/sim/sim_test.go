@@ -116,7 +116,7 @@ func happenings(t *testing.T) string {
 
 // TestPlantedBugsAreFound plants mistakes, each of which must be found within 1000 seeds.
 func TestPlantedBugsAreFound(t *testing.T) {
-	tier.Check(t)
+	tier.Search(t, "make long") // it tests the search, as TestMutants does
 	for name, bug := range Bugs {
 		t.Run(name, func(t *testing.T) {
 			for seed := range uint64(1000) {

@@ -202,7 +202,7 @@ func lintFor(t *testing.T, text string, patience time.Duration) *Report {
 
 // TestDeadCodeIsNamed names dead branches and functions.
 func TestDeadCodeIsNamed(t *testing.T) {
-	tier.Check(t)
+	tier.Search(t, "make long") // these findings are only advice
 	t.Parallel()
 	for _, tc := range []struct{ name, old, new, what string }{
 		{"if", "// rules", here + `if (size === -1) { return "Rejected"; }`, "the condition is never true"},

@@ -125,7 +125,7 @@ var plantedFaults = []struct {
 }
 
 func TestModelFindsPlantedFaults(t *testing.T) {
-	tier.Check(t)
+	tier.Search(t, "make long") // it tests the search, which CI runs in TestTablesFollowTheModel
 	b := modelBundle(t)
 	for _, fault := range plantedFaults {
 		t.Run(fault.name, func(t *testing.T) {

@@ -59,7 +59,7 @@ func TestChangedBytesAreNoticed(t *testing.T) {
 
 // TestPlantedDiskBugsAreFound plants mistakes, one at a time: each is found.
 func TestPlantedDiskBugsAreFound(t *testing.T) {
-	tier.Check(t)
+	tier.Search(t, "make long") // it tests the search, and not the product
 	for name, bug := range life.Bugs {
 		t.Run(name, func(t *testing.T) {
 			for seed := range uint64(1500) {
