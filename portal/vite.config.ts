@@ -12,5 +12,11 @@ export default defineConfig({
     reportCompressedSize: false,
     chunkSizeWarningLimit: 2000,
   },
-  test: { include: ['src/**/*.test.ts'], environment: 'node', testTimeout: 60_000 },
+  test: {
+    include: ['src/**/*.test.ts'],
+    environment: 'node',
+    testTimeout: 60_000,
+    // Each test file would otherwise load the thousands of files of these packages, which takes longer than the tests.
+    deps: { optimizer: { ssr: { enabled: true, include: ['lucide-react', 'react-aria-components'], exclude: ['react', 'react-dom'] } } },
+  },
 } as Parameters<typeof defineConfig>[0])
