@@ -35,6 +35,8 @@ type Runner struct {
 	Timeout time.Duration
 	// StopTimeout is how long a program in the background may take to stop; 0 for a minute.
 	StopTimeout time.Duration
+	// AlwaysAxe has Browse check accessibility in CI too. Otherwise, only a search does.
+	AlwaysAxe bool
 }
 
 // In returns a Runner for a directory, with CommandTimeout.
@@ -93,11 +95,14 @@ func RequireBrowser(t testing.TB) {
 func (r Runner) Browse(t *testing.T, script string, args ...string) {
 	t.Helper()
 	RequireBrowser(t)
-	views := tier.Size(t, "views of a page in which axe runs", 1, 3)
+	views := tier.Size(t, "views in which a page is checked", 1, 3)
 	if r.Env == nil {
 		r.Env = os.Environ()
 	}
 	r.Env = append(slices.Clip(r.Env), "VIEWS="+strconv.Itoa(views))
+	if !r.AlwaysAxe && tier.Size(t, "checks of a view by axe", 0, 1) == 0 {
+		r.Env = append(r.Env, "NO_AXE=1")
+	}
 	log := t.Output()
 	if _, err := r.execute(t, log, log, "node", append([]string{script}, args...)); err != nil {
 		t.Fatalf("%s: %v", script, err)

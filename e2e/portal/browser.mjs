@@ -72,10 +72,15 @@ export async function pinned(page, network, isDone) {
 }
 
 // check looks at what the page is now: axe without serious findings, nothing
-// wider than the window, focus somewhere.
+// wider than the window, and no faults.
 export async function check(s, name) {
-  const { page } = s
-  await page.evaluate(() => Promise.all(document.getAnimations().filter(a => a.effect.getTiming().iterations !== Infinity).map(a => a.finished.catch(() => {}))))
+  await s.page.evaluate(() => Promise.all(document.getAnimations().filter(a => a.effect.getTiming().iterations !== Infinity).map(a => a.finished.catch(() => {}))))
+  if (!process.env.NO_AXE) await passesAxe(s, name)
+  await fits(s, name)
+  assert.deepEqual(s.faults(), [], `faults on ${name}: ${s.faults().join('; ')}`)
+}
+
+async function passesAxe({ page }, name) {
   if (!(await page.evaluate(() => 'axe' in globalThis))) await page.evaluate(axe)
   const found = await page.evaluate(async () => {
     // A finding has the impact of its rule, so the lesser rules need not run.
@@ -85,8 +90,6 @@ export async function check(s, name) {
     return r.violations.filter(v => ['serious', 'critical'].includes(v.impact)).map(v => `${v.id}: ${v.nodes.map(n => n.html.slice(0, 160)).slice(0, 3).join(' | ')}`)
   })
   assert.deepEqual(found, [], `axe on ${name}: ${found.join('; ')}`)
-  await fits(s, name)
-  assert.deepEqual(s.faults(), [], `faults on ${name}: ${s.faults().join('; ')}`)
 }
 
 async function fits({ page }, name) {

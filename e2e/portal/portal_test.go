@@ -17,12 +17,15 @@ import (
 // scripts runs the scripts of this directory. Its limit suffices for one that keeps pictures on a busy machine.
 var scripts = harness.Runner{Timeout: 20 * time.Minute}
 
+// withAxe is for the tests that see most screens.
+var withAxe = harness.Runner{Timeout: scripts.Timeout, AlwaysAxe: true}
+
 // TestPortal goes by keyboard through sign-in, the wizard, votes, receipts, a rollback, all pages, lies of the
 // control plane, dropped files, a replaced node, backup and restore. SHOTS=DIR keeps screenshots.
 func TestPortal(t *testing.T) {
 	t.Parallel()
 	server := harness.StartTempServer(t, harness.Bin("synod"))
-	scripts.Browse(t, "portal.mjs", server.Portal, t.TempDir())
+	withAxe.Browse(t, "portal.mjs", server.Portal, t.TempDir())
 }
 
 // TestOperatorsAndReaders gives people roles and tokens, mails them votes, rotates a key, and has an operator recover the

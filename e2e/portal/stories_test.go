@@ -17,5 +17,5 @@ func TestMembersLiveTheirStories(t *testing.T) {
 	dir := t.TempDir()
 	harness.WriteJSON(t, filepath.Join(dir, "server.json"), ports.ForServer(t, map[string]any{}))
 	// With port 0, another test could get the server's port while the power is off.
-	scripts.Browse(t, "stories/main.mjs", harness.Bin("synod"), dir, ports.Address(t))
+	withAxe.Browse(t, "stories/main.mjs", harness.Bin("synod"), dir, ports.Address(t))
 }
