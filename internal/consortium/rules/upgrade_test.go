@@ -60,6 +60,7 @@ func TestEditedConstitutionIsNotUpgraded(t *testing.T) {
 	for want, text := range map[string]string{
 		"resolve.js":          strings.Replace(old, "inFavour * 2", "inFavour * 3", 1),
 		"counts the votes":    old + "resolve = () => 'Open';\n",
+		"the votes":           old + "// resolve is ours\n  resolve\n  = () => 'Open';\n",
 		"default/actions.js":  strings.Replace(old, "new Map()", "new Map( )", 1),
 		"managed/releases.js": strings.Replace(old, "const RELEASES", "let RELEASES", 1),
 		"default/apply.js":    old[:len(old)-2],

@@ -21,7 +21,20 @@ const (
 )
 
 // ownResolve matches the usual ways in which a network's own text replaces the shipped function.
-var ownResolve = regexp.MustCompile(`(?m)^\s*(resolve\s*=|export\b.*\bresolve\b)`)
+var ownResolve = regexp.MustCompile(`^\s*(resolve\s*=|export\b.*\bresolve\b)`)
+
+// hasOwnResolve tries only the lines with that word. A search of the whole text takes milliseconds,
+// and a server reads the rules for each request about votes.
+func hasOwnResolve(text string) bool {
+	at := 0
+	for line := range strings.Lines(text) {
+		if strings.Contains(line, "resolve") && ownResolve.MatchString(text[at:]) {
+			return true
+		}
+		at += len(line)
+	}
+	return false
+}
 
 // votingOf returns Unknown unless a constitution has exactly one shipped resolve.js, and none of its own.
 func votingOf(parts []part) Voting {
@@ -31,7 +44,7 @@ func votingOf(parts []part) Voting {
 		switch {
 		case resolves && voting == Unknown:
 			voting = Voting(name)
-		case resolves, p.path == "" && strings.Contains(p.text, "resolve") && ownResolve.MatchString(p.text):
+		case resolves, p.path == "" && hasOwnResolve(p.text):
 			return Unknown
 		}
 	}
