@@ -12,6 +12,11 @@ export interface Attention {
   action?: string
 }
 
+// taskKey tells React which task a line is. By position alone, a link that has the focus or is being clicked
+// would get another target when the list changes.
+export const taskKey = (tasks: Attention[], i: number) =>
+  `${tasks[i]!.to} ${tasks.slice(0, i).filter(t => t.to === tasks[i]!.to).length}`
+
 const days = (at?: string) =>
   at && !at.startsWith('0001') ? Math.floor((Date.parse(at) - Date.now()) / 86400e3) : undefined
 

@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest'
+import { taskKey } from './state'
 import { linesOf, openVotes, type Tasks } from './todo'
 
 const votes = { for: [{ memberId: 'a', name: 'alice' }], against: [], missing: [{ memberId: 'b', name: 'bob' }] }
@@ -21,4 +22,14 @@ test.each([
   const lines = linesOf('bank', all, keys).map(l => `${l.text} ${l.to!.replace('/networks/bank', '')} ${l.action}`)
   expect(lines).toEqual(want)
   expect(openVotes(all, keys)).toBe(count)
+})
+
+test('a task keeps its element, and no other task gets it, when the list changes', () => {
+  const keysOf = (...pages: string[]) => {
+    const tasks = pages.map(to => ({ tone: 'attention' as const, text: '', to }))
+    return tasks.map((_, i) => taskKey(tasks, i))
+  }
+  const [vote, ...others] = keysOf('/proposals/p', '/recovery', '/recovery')
+  expect(new Set([vote, ...others]).size).toBe(3)
+  expect(keysOf('/recovery', '/recovery')).toEqual(others)
 })

@@ -20,7 +20,15 @@ import {
 } from '../../ui/ui'
 import { isLedger, kindOf } from '../../network/kind'
 import { CreateLink } from '../../network/rights'
-import { type Attention, TaskGlyph, attention, certificateDays, readyWords, stateOf } from '../../network/state'
+import {
+  type Attention,
+  TaskGlyph,
+  attention,
+  certificateDays,
+  readyWords,
+  stateOf,
+  taskKey,
+} from '../../network/state'
 
 const order = ['failed', 'attention', 'unknown', 'working', 'stopped', 'healthy']
 
@@ -56,6 +64,7 @@ export function Networks() {
   const ranked = useMemo(() => rank(q.data?.networks ?? []), [q.data])
   const shown = ranked.filter(r => r.words.includes(filter.toLowerCase())).map(r => r.n)
   const waits = shown.flatMap(n => [...attention(n), ...openVotes(n)].map(a => ({ n, a })))
+  const tasks = waits.map(w => w.a)
   const refusal = q.error instanceof Problem && q.error.status === 403 ? 'Needs a role.' : q.data?.refused.write
   return (
     <>
@@ -92,7 +101,7 @@ export function Networks() {
         <Panel title="To do">
           <ul className="steps">
             {waits.slice(0, TASKS_SHOWN).map(({ n, a }, i) => (
-              <li key={i}>
+              <li key={taskKey(tasks, i)}>
                 <TaskGlyph task={a} />
                 <span className="body">
                   <b>{n.name}:</b> {a.text}

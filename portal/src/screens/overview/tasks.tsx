@@ -10,7 +10,16 @@ import type { Action } from '../../intents'
 import { ActionsTitle } from '../../network/described'
 import { useMembers } from '../../network/members'
 import type { PageProps } from '../../network/page'
-import { TaskGlyph, attention, kindWords, quorumLost, ready, silence, type Attention } from '../../network/state'
+import {
+  TaskGlyph,
+  attention,
+  kindWords,
+  quorumLost,
+  ready,
+  silence,
+  taskKey,
+  type Attention,
+} from '../../network/state'
 import { linesOf, tasksQuery } from '../../network/todo'
 import { needsReview } from '../../network/trust'
 import { useFileState } from '../../trust/upkeep'
@@ -132,7 +141,7 @@ export function Tasks({ n, trust, old }: PageProps & { old: boolean }) {
       {all.length > 0 && (
         <ul className="steps">
           {all.map((a, i) => (
-            <li key={i}>
+            <li key={taskKey(all, i)}>
               <TaskGlyph task={a} />
               <span className="body">
                 {a.proposal && <ProposalTitle network={n.name} id={a.proposal} />}
