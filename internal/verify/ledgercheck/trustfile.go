@@ -49,6 +49,24 @@ func (t TrustFile) Service() (trusted.Identity, error) {
 	return service, err
 }
 
+// ServiceAfter is Service for a file that has renewed others, given oldest first. It adds their earlier keys.
+//
+// A file counts only if its successions end at the key with which the next one begins. If members have also signed
+// another recovery, its limits would otherwise admit transactions that this history lacks.
+func (t TrustFile) ServiceAfter(renewed []TrustFile) (trusted.Identity, error) {
+	service, err := t.Service()
+	next := t
+	for _, file := range slices.Backward(renewed) {
+		start, errStart := next.Consortium.Service()
+		end, errEnd := file.Service()
+		if errStart == nil && errEnd == nil && end.Fingerprint() == start.Fingerprint() {
+			service = service.WithEarlierOf(end)
+		}
+		next = file
+	}
+	return service, err
+}
+
 func (t TrustFile) follow() (trusted.Identity, *demands, error) {
 	chain, err := t.Consortium.Follow(t.Successions)
 	if err != nil {

@@ -65,3 +65,37 @@ func TestALedgerOfAReplacedKeyEndsWithTheLastTransactionKept(t *testing.T) {
 	_, err = keptUpTo(good.SeqNo-1).Verify(t.Context(), noVisit(t), vectors)
 	wantError(t, err, "kept its transactions only up to")
 }
+
+func TestRenewedFilesCountOnlyIfTheyLeadToTheNextOne(t *testing.T) {
+	fileOf := func(start *fakeledger.Ledger, carriers ...*fakeledger.Ledger) TrustFile {
+		file := TrustFile{Consortium: start.Consortium()}
+		for _, l := range carriers {
+			file.Successions = append(file.Successions, testkit.Must(succession.ParseList(l.Successions()))...)
+		}
+		return file
+	}
+	a := fakeledger.New().Grow(2)
+	b := a.Recovered().SignedBy(a.Members...)
+	c := b.Copy().Grow(2).Recovered().SignedBy(a.Members...)
+	rival := a.Recovered().SignedBy(a.Members...)
+	longer := a.Copy().Grow(20).Recovered().SignedBy(a.Members...)
+	for name, x := range map[string]struct {
+		first TrustFile
+		want  int
+	}{
+		"one history":                       {fileOf(a, b), 2},
+		"two recoveries, and none is newer": {fileOf(a, b, rival), 1},
+		"another recovery has kept more":    {fileOf(a, b, longer), 1},
+	} {
+		service, err := fileOf(c).ServiceAfter([]TrustFile{x.first, fileOf(b, c)})
+		if err != nil || len(service.Earlier()) != x.want {
+			t.Errorf("%s: got %d earlier keys and %v, want %d", name, len(service.Earlier()), err, x.want)
+		}
+		for _, key := range service.Earlier() {
+			_, last := key.Range()
+			if key.Fingerprint() == a.ID.Fingerprint() && last != a.Newest().TxID {
+				t.Errorf("%s: the first key counts up to %s, want %s", name, last, a.Newest().TxID)
+			}
+		}
+	}
+}

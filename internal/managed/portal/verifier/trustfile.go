@@ -68,18 +68,15 @@ func (o *offlineTrust) keys() (trusted.List, error) {
 	case err != nil:
 		return nil, err
 	case t.Consortium != nil:
-		service, err := t.Service()
-		if err != nil {
-			return nil, err
-		}
+		var renewed []ledgercheck.TrustFile
 		for _, earlier := range o.Earlier {
-			keys, err := earlier.keys()
-			if err != nil {
-				return nil, err
+			file, err := earlier.parse()
+			if err == nil && file.Consortium != nil { // one that cannot be read only proves no key
+				renewed = append(renewed, file)
 			}
-			service = service.WithEarlierOf(keys[0])
 		}
-		return trusted.List{service}, nil
+		service, err := t.ServiceAfter(renewed)
+		return trusted.List{service}, err
 	case len(t.Pins) == 0:
 		return nil, errors.New("neither a trust file nor a certificate says which service to trust")
 	}
