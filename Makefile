@@ -311,7 +311,7 @@ image-test: image
 
 # Two releases in different directories have the same bytes; packages install, binaries and images run.
 release-test: needs setup build
-	SYNOD_TIER=search $(GO) -C tools/release test -tags e2e -vet=off -count=1 -timeout 20m -p 1 -v ./...
+	SYNOD_TIER=search $(GO) -C tools/release test -tags e2e -vet=off -count=1 -timeout 60m -p 1 -v ./...
 
 # Run make bench, and write the figures and plots into docs/internals/benchmarks.md.
 benchmarks:

@@ -172,6 +172,7 @@ func TestReleaseIsReproducible(t *testing.T) {
 	policy := filepath.Join(first, "synod-"+version(t, clone)+"-policy.json")
 	useSandbox(t, synod, home, policy, "")
 	useSandbox(t, synod, home, policy, "ledger")
+	installAndRun(t, clone)
 }
 
 func version(t *testing.T, root string) string {

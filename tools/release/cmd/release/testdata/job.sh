@@ -1,0 +1,38 @@
+#!/usr/bin/env bash
+# The README's job, with the synod on PATH, and with both clients as they are installed in this directory.
+#
+# usage: job.sh POLICY [FLAGS OF THE SERVER]
+set -euxo pipefail
+export POLICY=$1
+shift
+
+synod server "$@" >server.log 2>&1 &
+server=$!
+# Nodes outlive their server, so a failure must delete the network too.
+trap 'cat server.log; synod network delete audit --yes || true; kill $server' EXIT
+until [ -f synod-server/server.json ]; do
+  kill -0 $server
+  sleep 0.2
+done
+synod network up audit --kind ledger --after-reboot sealed-resume | tee up.txt
+eval "$(grep '^  export ' up.txt)"
+
+synod entry append "invoice 42 is paid" --receipt receipt.json
+node client.mjs append
+venv/bin/python client.py append
+synod entry list >entries.txt
+grep 'from TypeScript' entries.txt
+grep 'from Python' entries.txt
+
+synod network delete audit --yes
+trap - EXIT
+kill $server
+wait $server
+
+# The service is gone, so the rest is offline.
+synod entry verify receipt.json | grep 'invoice 42 is paid'
+sed -i 's/invoice 42/invoice 43/' receipt.json
+if synod entry verify receipt.json 2>refusal.txt; then exit 1; fi
+grep 'the entry in applicationClaims was changed' refusal.txt
+node client.mjs verify
+venv/bin/python client.py verify
