@@ -152,6 +152,10 @@ func applyRoles(roles map[string][]string, event []byte) error {
 		if err != nil {
 			return fmt.Errorf("transaction %s: %w", change.TransactionID, err)
 		}
+		// As the ledger shows them to an administrator, so that all members make the same proposal.
+		for i, role := range row.Roles {
+			row.Roles[i], _ = wire.BuiltInRole(role)
+		}
 		roles[string(w.Key)] = row.Roles
 	}
 	return nil
