@@ -30,7 +30,7 @@ page and actions for the constitution, and need npm. The templates are:
 ` + scaffold.TemplateList(),
 		Example: "  synod app init notes && synod sandbox --app notes --watch\n" +
 			"  synod app init risk --template shared-risk\n" +
-			"  synod app init bank --lang go --synod-source git.example.com/group/synod.git@v0.4.0",
+			"  synod app init bank --lang go --synod-source git.example.com/group/synod.git@v0.5.0",
 		Args: command.Args(cobra.ExactArgs(1)),
 	}
 	p := command.NewPrinter(env, c)
@@ -98,7 +98,7 @@ func sourceOf(source string) (string, error) {
 	address, version, ok := strings.Cut(strings.TrimPrefix(source, "https://"), "@")
 	if host, _, _ := strings.Cut(address, "/"); !ok || !strings.Contains(strings.Trim(host, "."), ".") {
 		return "", hint.Add(fmt.Errorf("--synod-source %s is neither a directory with a go.mod file nor an address with a version", source),
-			"an address is written as git.example.com/group/synod.git@v0.4.0")
+			"an address is written as git.example.com/group/synod.git@v0.5.0")
 	}
 	return address + " " + version, nil
 }
