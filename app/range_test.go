@@ -61,7 +61,8 @@ func TestRangeHasTheOrderOfTheKeys(t *testing.T) {
 	littleEndian := func(n uint16) []byte { return binary.LittleEndian.AppendUint16(nil, n) }
 	expectRanges(t, ownIntegers(littleEndian, binary.LittleEndian.Uint16), 1, 50, 300, 513)
 	hex := func(n uint16) []byte { return strconv.AppendUint(nil, uint64(n), 16) }
-	expectRanges(t, ownIntegers(hex, func(b []byte) uint16 { return uint16(testkit.Must(strconv.ParseUint(string(b), 16, 16))) }), 1, 2, 17, 300)
+	unhex := func(b []byte) uint16 { return uint16(testkit.Must(strconv.ParseUint(string(b), 16, 16))) } //nolint:gosec // parsed as 16 bits
+	expectRanges(t, ownIntegers(hex, unhex), 1, 2, 17, 300)
 	descending := ownIntegers(func(n uint16) []byte { return bigEndian(^n) }, func(b []byte) uint16 { return ^binary.BigEndian.Uint16(b) })
 	expectRanges(t, descending, 513, 300, 50, 1)
 }

@@ -193,7 +193,7 @@ func (d *ledgerCopy) chunk(ctx context.Context) (ledger.Name, error) {
 		return name, fmt.Errorf("%s has no digest", name)
 	}
 	part := filepath.Join(d.dir, partsDir, name.String())
-	f, err := os.OpenFile(part, os.O_RDWR|os.O_CREATE, 0o600)
+	f, err := os.OpenFile(part, os.O_RDWR|os.O_CREATE, 0o600) //nolint:gosec // the user names the directory, and name has only numbers and fixed words
 	if err != nil {
 		return name, err
 	}
