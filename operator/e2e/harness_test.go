@@ -70,7 +70,12 @@ func fixtureOn(t *testing.T, c *cluster.Cluster) fixture {
 	s.kubectl("create", "namespace", s.namespace)
 	t.Cleanup(func() {
 		if t.Failed() {
-			for _, what := range [][]string{{"get", "pods,pvc,services", "-o", "wide"}, {"get", "events", "--sort-by=.lastTimestamp"}} {
+			for _, what := range [][]string{
+				{"get", "pods,pvc,services", "-o", "wide"},
+				{"get", "events", "--sort-by=.lastTimestamp"},
+				{"get", "network.managed.synod", "-o", "jsonpath={.items[*].status.conditions}"},
+				{"logs", "--selector", "managed.synod/network", "--prefix", "--tail", "60", "--ignore-errors"},
+			} {
 				out, err := s.Kubectl(context.Background(), append(what, "--namespace", s.namespace)...)
 				t.Logf("%s (%v)\n%s", what, err, out)
 			}
