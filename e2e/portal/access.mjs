@@ -76,7 +76,7 @@ export async function tokenFollowsRole(reader, owner) {
   await reader.button('Renew', reader.row('expires soon')).click()
   await reader.button('Renew token').click()
   await reader.dialog.waitFor({ state: 'detached' })
-  await reader.row('expires soon').waitFor({ state: 'detached' })
+  await reader.row('expires soon').first().waitFor({ state: 'detached' })
   assert.equal(await status(), 200)
 
   await owner.page.goto(`${owner.origin}/portal/people`)

@@ -103,7 +103,7 @@ export async function person(browser, origin, name, options = {}) {
     // choose opens the dialog of a vote once the member can read what would change, which moves the buttons.
     async choose(how) {
       await button(how).waitFor()
-      await page.getByText('Calculating what would change').waitFor({ state: 'detached' })
+      await page.getByText('Calculating what would change').first().waitFor({ state: 'detached' })
       await button(how).click()
     },
     // vote votes on the proposal that is shown.

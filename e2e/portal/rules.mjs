@@ -57,5 +57,7 @@ await story(async () => {
   await alice.row('Dropped').getByText('Against: alice, carol').waitFor()
   await alice.go('Overview')
   await alice.page.getByRole('heading', { name: 'To do' }).waitFor()
-  for (const gone of ['See the votes', 'See the new rules']) await alice.link(gone).waitFor({ state: 'detached' })
+  // The page shows its last list until it has the new one, and that list can have both proposals.
+  for (const gone of ['See the votes', 'See the new rules'])
+    await alice.link(gone).first().waitFor({ state: 'detached' })
 })

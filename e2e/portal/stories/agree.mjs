@@ -56,7 +56,7 @@ const pages = {
   async Overview(who, { tasksOf }) {
     await who.sees(/^Healthy$/)
     const toDo = who.panel('To do')
-    await toDo.locator('.skeletons').waitFor({ state: 'detached' })
+    await toDo.locator('.skeletons').first().waitFor({ state: 'detached' })
     const want = tasksOf(who.name)
     await eventually(async () => {
       const own = toDo.getByRole('listitem').filter({ hasText: new RegExp(`^${who.name}: |Review and vote`) })
