@@ -109,7 +109,12 @@ func testRPM(t *testing.T, first, next string) {
 			t.Fatal(err)
 		}
 	}
+	run(t, "ln", "-s", "/etc/passwd", filepath.Join(data, "votes.json"))
 	contains(t, "upgrade", in("-U", "--nodeps", next), "/var/lib/synod/before-upgrade-")
+	copied := run(t, "find", filepath.Dir(data), "-path", "*/before-upgrade-*/*", "-printf", "%y %f\n")
+	if strings.TrimSpace(copied) != "l votes.json" {
+		t.Errorf("the upgrade has copied %q, want only votes.json, as a link", copied)
+	}
 	if text, err := os.ReadFile(edited); err != nil || string(text) != "{}\n" {
 		t.Errorf("the upgrade changed the configuration: %q, %v", text, err)
 	}

@@ -66,18 +66,14 @@ votes bob
 seats=$(pgrep -u synod-seat)
 server=$(systemctl show -P MainPID synod-server)
 echo '{"listen": "127.0.0.1:8400", "logLevel": "debug"}' >/etc/synod/server.json
-ln -s /etc/shadow $SYNOD_SERVER_DATA/server.db.link
-mkdir $SYNOD_SERVER_DATA/server.db.dir # cannot be copied, as on a full disk
+mkdir $SYNOD_SERVER_DATA/votes.json # cannot be copied, as on a full disk
 if dpkg -i next.deb >said 2>&1; then exit 1; fi
 says "Then repeat the installation: dpkg --configure synod"
 test "$(systemctl is-active synod-server)" = inactive
 test ! -e /var/lib/synod/before-upgrade-*
-rmdir $SYNOD_SERVER_DATA/server.db.dir
+rmdir $SYNOD_SERVER_DATA/votes.json
 dpkg --configure synod >said 2>&1
-says "store before this upgrade: /var/lib/synod/before-upgrade-"
-test -s /var/lib/synod/before-upgrade-*/server.db.key
-test -L /var/lib/synod/before-upgrade-*/server.db.link
-rm $SYNOD_SERVER_DATA/server.db.link
+test ! -e /var/lib/synod/before-upgrade-*
 test "$(stat -c %U:%a /var/lib/synod)" = root:750
 grep debug /etc/synod/server.json
 test "$(systemctl show -P MainPID synod-server)" != "$server"
@@ -134,10 +130,8 @@ says "rm -r /var/lib/synod"
 test ! -e /etc/synod/server.json
 test -s $SYNOD_SERVER_DATA/server.db
 
-: the package finds everything again, and copies the store, which may be of an earlier release
-rm -r /var/lib/synod/before-upgrade-*
-dpkg -i next.deb >said 2>&1
-says "store before this upgrade"
+: the package finds everything again
+dpkg -i next.deb
 systemctl start synod-server
 kill -0 "$node"
 healthy

@@ -30,25 +30,30 @@ fi
 
 fail() {
   cat >&2 <<TEXT
-The server's store cannot be copied to $copy.
+The server's files of release 0.2.0 cannot be copied to $copy.
 If the server was running, it is stopped now. Solve the problem, for example a full disk.
 Then repeat the installation: dpkg --configure synod, or dnf reinstall with the same file.
 TEXT
   exit 1
 }
 
-# An earlier release cannot open a store that this one has updated. The store can also be
-# from a package that was removed. The server's user must not choose what root reads or
-# overwrites: only root can write to the directory of the copy, and links are not followed.
-if [ -f $data/server.db ]; then
+# The server copies its store before it updates it. But it moves these files of 0.2.0 into the
+# store without a copy, and a rollback needs them. They can also be from a package that was removed.
+earlier=
+for file in $data/alerts.json $data/notifications.json $data/votes.json; do
+  [ ! -e "$file" ] || earlier="$earlier $file"
+done
+
+# The server's user must not choose what root reads or overwrites: only root can write to the
+# directory of the copy, and links are not followed.
+if [ -n "$earlier" ]; then
   copy=/var/lib/synod/before-upgrade-$(date -u +%Y%m%dT%H%M%SZ)
   mkdir -m 700 "$copy" || fail
-  cp -p --no-dereference $data/server.db* "$copy" || { rm -rf "$copy"; fail; }
-  for file in $data/alerts.json $data/notifications.json $data/votes.json; do # of 0.2.0: they move into the store
-    [ ! -f "$file" ] || cp -p --no-dereference "$file" "$copy" || { rm -rf "$copy"; fail; }
+  for file in $earlier; do
+    cp -p --no-dereference "$file" "$copy" || { rm -rf "$copy"; fail; }
   done
   chown synod:synod "$copy"
-  echo "The server's store before this upgrade: $copy"
+  echo "The server's files of release 0.2.0, for a rollback: $copy"
 fi
 
 if [ -e $stopped ]; then
