@@ -5,9 +5,11 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"iter"
 	"log/slog"
 	"net/url"
 	"slices"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -117,6 +119,9 @@ const (
 	// backfillPauseStuck is the pause from which clients learn of the failure. Before, another node may be
 	// about to complete the file.
 	backfillPauseStuck = 16 * time.Second
+	// backfillAskNext is how long an address may take to respond before the next one is asked too. A new node
+	// often replaces a lost one that is still trusted, and each address of that node costs chunkDialTimeout.
+	backfillAskNext = time.Second
 	// backfillUnsyncedMax is the number of bytes after which a file is synced while it is being
 	// received. A sync of more could delay the syncs of new entries.
 	backfillUnsyncedMax = 8 << 20
@@ -269,8 +274,9 @@ func (b *Backfill) fetch(ctx context.Context, at provenRoot, from synod.SeqNo) (
 	if i := slices.IndexFunc(nodes, func(p peerAddress) bool { return p.address == b.last }); i > 0 {
 		nodes[0], nodes[i] = nodes[i], nodes[0]
 	}
-	for _, p := range nodes {
-		before, err := b.fetchFrom(ctx, p, at, from)
+	for o := range b.offers(ctx, nodes, at.seqno) {
+		p := o.peer
+		before, err := b.fetchFrom(ctx, o, at, from)
 		if err == nil {
 			b.last = p.address
 		}
@@ -290,12 +296,50 @@ func (b *Backfill) fetch(ctx context.Context, at provenRoot, from synod.SeqNo) (
 	return at, failed
 }
 
-// fetchFrom fetches, verifies and keeps a file from one node.
-func (b *Backfill) fetchFrom(ctx context.Context, p peerAddress, at provenRoot, from synod.SeqNo) (provenRoot, error) {
-	name, err := b.web.find(ctx, p.address, at.seqno)
+// chunkOffer is the response of a node to the question which of its files has an entry.
+type chunkOffer struct {
+	peer peerAddress
+	name ledger.Name
+	err  error
+}
+
+// offers asks the nodes in turn for the file with an entry, and yields one result for each as it arrives.
+func (b *Backfill) offers(ctx context.Context, nodes []peerAddress, seqno synod.SeqNo) iter.Seq[chunkOffer] {
+	return func(yield func(chunkOffer) bool) {
+		var asking sync.WaitGroup
+		defer asking.Wait()
+		ctx, cancel := context.WithCancel(ctx)
+		defer cancel()
+		results := make(chan chunkOffer, len(nodes))
+		for asked, yielded := 0, 0; yielded < len(nodes); {
+			var late <-chan time.Time
+			if asked < len(nodes) {
+				p := nodes[asked]
+				asking.Go(func() {
+					name, err := b.web.find(ctx, p.address, seqno)
+					results <- chunkOffer{p, name, err}
+				})
+				asked++
+				late = time.After(backfillAskNext)
+			}
+			select {
+			case <-late:
+			case o := <-results:
+				yielded++
+				if !yield(o) {
+					return
+				}
+			}
+		}
+	}
+}
+
+// fetchFrom fetches, verifies and keeps the file that a node offers.
+func (b *Backfill) fetchFrom(ctx context.Context, o chunkOffer, at provenRoot, from synod.SeqNo) (provenRoot, error) {
+	p, name := o.peer, o.name
 	switch {
-	case err != nil:
-		return at, err
+	case o.err != nil:
+		return at, o.err
 	case name.End != at.seqno || name.Start < from:
 		return at, fmt.Errorf("%w: %s, which does not fit between this node's files: want entries from %d to %d", errWrongChunk, name, from, at.seqno)
 	}

@@ -20,6 +20,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"synod/internal/base/ctxtime"
 	"synod/internal/base/shortage"
 	"synod/internal/crypto/merkle"
 	"synod/internal/lab/testkit/tier"
@@ -396,4 +397,37 @@ func TestBackfillSaysWhenNoNodeHasTheFile(t *testing.T) {
 			}
 		})
 	}
+}
+
+// lostOrServing is a transport on which only the host "alive" responds. Connections to others time out.
+type lostOrServing struct{ alive http.Handler }
+
+func (l lostOrServing) RoundTrip(r *http.Request) (*http.Response, error) {
+	if r.URL.Host != "alive" {
+		_ = ctxtime.Sleep(r.Context(), chunkDialTimeout)
+		return nil, os.ErrDeadlineExceeded
+	}
+	w := httptest.NewRecorder()
+	l.alive.ServeHTTP(w, r)
+	return w.Result(), nil
+}
+
+// TestBackfillDoesNotWaitForALostNode has a lost node with the three interfaces of a pod first in the list.
+// During a drain, the nodes after it may be gone before its connections have timed out.
+func TestBackfillDoesNotWaitForALostNode(t *testing.T) {
+	files, begun := pastFiles(t)
+	alive := newHolder(t, nil)
+	b := newcomer(t, io.Discard, files[2:4])
+	b.web.Transport = lostOrServing{alive.Config.Handler}
+	b.nodes = func() []peerAddress {
+		return []peerAddress{{"a", "lost:8001"}, {"a", "lost:8000"}, {"a", "lost:8002"}, {"b", "alive"}}
+	}
+	synctest.Test(t, func(t *testing.T) {
+		ctx, cancel := context.WithTimeout(t.Context(), chunkDialTimeout)
+		defer cancel()
+		b.complete(ctx, begun)
+		if got := b.Ledger.Oldest(); got != 1 || ctx.Err() != nil {
+			t.Errorf("the ledger begins at %d, want 1 before the first connection times out (%v)", got, ctx.Err())
+		}
+	})
 }
