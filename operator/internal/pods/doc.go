@@ -14,7 +14,7 @@
 //	Service bank-primary           the primary
 //	Service bank-readers           the readers, if the network has some
 //	ConfigMap bank-service         the service certificate, for clients
-//	PodDisruptionBudget bank       drains take one voter at a time
+//	PodDisruptionBudget bank       drains take one voter at a time, and leave one with the whole ledger
 //	Secret bank-pull-NAME          a copy of the operator's pull secret NAME, if it is told to make one
 //	NetworkPolicy bank             clients reach only the port for clients
 //

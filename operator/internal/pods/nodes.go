@@ -123,6 +123,9 @@ func (d *Driver) node(ctx context.Context, k key, resource *v1alpha1.Network, n 
 	}
 	out.Zone, out.NodeID, out.ServiceCertificate = n.Zone, n.NodeID, n.ServiceCertificate
 	out.Machine, out.Placement = n.Machine, n.Placement
+	if n.Spare && n.Files != nil && pod != nil { // the reconciler replaces a spare that gets no machine
+		out.Machine = pod.Spec.NodeName
+	}
 	return out, nil
 }
 

@@ -688,6 +688,10 @@ func TestNewNodeGetsFilesOfAStoppedNode(t *testing.T) {
 	if len(all) != 2 || all[0].Lent != 1 || !all[1].Spare || all[1].Waiting == "" {
 		t.Errorf("got %+v, want node 0 lending to node 1, a waiting spare", all)
 	}
+	b.pod("bank-1-files", running("m1"))
+	if n := b.nodes()[1]; all[1].Machine != "" || n.Machine != "m1" {
+		t.Errorf("got the machines %q and %q, want none until the copy begins on m1", all[1].Machine, n.Machine)
+	}
 	b.pod("bank-1-files", ended(0, ""))
 	if n := b.nodes()[1]; !n.Spare || !n.Alive {
 		t.Errorf("got %+v, want a spare that is alive", n)
@@ -884,6 +888,47 @@ func TestBudgetCountsANodeFromItsStart(t *testing.T) {
 	want("while the fourth node waits for a machine", 2)
 	b.pod("bank-0", running("m1"))
 	want("when it runs", 3)
+}
+
+// Drains took all three first nodes before their replacements had fetched the earlier ledger files.
+func TestBudgetKeepsAVoterWithTheWholeLedger(t *testing.T) {
+	b := newBench(t)
+	for i := range 3 {
+		b.start(spec(driver.KindJoin))
+		b.pod(fmt.Sprintf("bank-%d", i), func(p *corev1.Pod) {
+			running("m0")(p)
+			p.Status.Conditions = []corev1.PodCondition{{Type: corev1.PodReady, Status: corev1.ConditionTrue}}
+		})
+	}
+	for _, c := range []struct {
+		when, reason string
+		from         []uint64
+		stay         int
+	}{
+		{"two have it", model.ReasonFetching, []uint64{1, 1, 500}, 2},
+		{"one has it", model.ReasonFetching, []uint64{1, 500, 500}, 3},
+		{"the others cannot fetch", "Missing", []uint64{1, 500, 500}, 2},
+		{"the newest has not reported", model.ReasonFetching, []uint64{1, 500, 0}, 3},
+		{"none has it", model.ReasonFetching, []uint64{500, 500, 500}, 2},
+		{"the other one has ended", model.ReasonFetching, []uint64{1, 500, 500, 1}, 3},
+	} {
+		var status model.Status
+		for i, from := range c.from {
+			status.Nodes = append(status.Nodes, model.NodeStatus{Ordinal: i, Role: model.RoleBackup, LedgerFrom: from})
+		}
+		patch, err := json.Marshal(object{"status": object{"record": status, "conditions": []object{{"type": model.ConditionLedgerWhole, "reason": c.reason}}}})
+		if err != nil {
+			t.Fatal(err)
+		}
+		if err := b.Patch(t.Context(), bank(), client.RawPatch(types.MergePatchType, patch)); err != nil {
+			t.Fatal(err)
+		}
+		b.nodes()
+		budget := &policyv1.PodDisruptionBudget{}
+		if err := b.Get(t.Context(), client.ObjectKeyFromObject(bank()), budget); err != nil || budget.Spec.MinAvailable.IntValue() != c.stay {
+			t.Errorf("%s: got %v, %v, want %d nodes to stay", c.when, budget.Spec.MinAvailable, err, c.stay)
+		}
+	}
 }
 
 // Two deleted networks had the same name. The length of their ledgers does not say which one the user wants.

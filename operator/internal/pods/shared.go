@@ -3,13 +3,16 @@ package pods
 import (
 	"cmp"
 	"context"
+	"encoding/json"
 	"fmt"
+	"slices"
 	"strings"
 
 	corev1 "k8s.io/api/core/v1"
 	networkingv1 "k8s.io/api/networking/v1"
 	policyv1 "k8s.io/api/policy/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/util/intstr"
@@ -218,7 +221,38 @@ func mustStay(n *v1alpha1.Network, all []disk) int32 {
 	if max(n.Spec.Nodes, voters) < budgetFrom {
 		return 0
 	}
-	return max(n.Spec.Nodes-1, voters/2+1)
+	return max(n.Spec.Nodes-1, voters/2+1, mustStayForLedger(n, all))
+}
+
+// mustStayForLedger returns the number of voters that drains have to leave, so that one with the whole ledger
+// is among them. A budget cannot name a pod, and a new node is ready before it has fetched the earlier files.
+// It is 0 unless voters are fetching, so nodes that make no progress do not hold up a drain for ever.
+func mustStayForLedger(n *v1alpha1.Network, all []disk) int32 {
+	c := meta.FindStatusCondition(n.Status.Conditions, model.ConditionLedgerWhole)
+	if c == nil || c.Reason != model.ReasonFetching || n.Status.Record == nil {
+		return 0
+	}
+	var status model.Status
+	if err := json.Unmarshal(n.Status.Record.Raw, &status); err != nil {
+		return 0 // package resources reports a damaged record
+	}
+	var running, whole int32
+	for _, node := range all {
+		if node.Reader || node.End != nil || node.pod == nil || node.pod.DeletionTimestamp != nil || startOf(node.pod).IsZero() {
+			continue
+		}
+		running++
+		hasAll := func(s model.NodeStatus) bool {
+			return s.Ordinal == node.ordinal && s.LedgerFrom == 1 && (s.Role == model.RolePrimary || s.Role == model.RoleBackup)
+		}
+		if ready(node.pod) && slices.ContainsFunc(status.Nodes, hasAll) {
+			whole++
+		}
+	}
+	if whole == 0 {
+		return 0
+	}
+	return running - whole + 1
 }
 
 // policyOf lets everybody reach the port for clients, and only the network's own nodes and the operator

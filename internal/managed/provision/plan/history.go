@@ -1,9 +1,11 @@
 package plan
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"synod/internal/managed/model"
 	"synod/internal/managed/provision/driver"
@@ -23,6 +25,8 @@ const (
 	// lendsMax is how many nodes get a copy of the earlier ledger files on a disk. If none of them could
 	// provide the files, people have to look.
 	lendsMax = 3
+	// spareTimeout is how long a spare waits for a machine before another disk is tried.
+	spareTimeout = time.Minute
 )
 
 // isWaitingSpare reports whether a node has not started yet that the network does not wait for.
@@ -42,21 +46,59 @@ func (p *planner) spareIsUseless() bool {
 	return before != 0 && !slices.ContainsFunc(p.o.Nodes, func(n NodeView) bool { return n.hasHistory(before) })
 }
 
-// planSpare plans to start a node with the earlier ledger files that only the disk of a stopped node
-// has. It reports whether it has planned this.
+// isOnClosedMachine reports whether the machine of a node takes no new nodes. Its disk may be bound to it.
+func (p *planner) isOnClosedMachine(n NodeView) bool {
+	return n.Machine != "" && !slices.ContainsFunc(p.o.Machines, func(m driver.Machine) bool { return m.Name == n.Machine && m.Open })
+}
+
+// diskToLend returns the stopped node whose entries the next spare gets. The disks take turns, because
+// a spare can fail for a reason that lies in its disk.
+func (p *planner) diskToLend(before uint64) (NodeView, bool) {
+	disks := slices.DeleteFunc(slices.Clone(p.o.Nodes), func(n NodeView) bool { return !n.hasHistory(before) || n.Lent >= lendsMax })
+	if len(disks) == 0 {
+		return NodeView{}, false
+	}
+	closed := func(n NodeView) int {
+		if p.isOnClosedMachine(n) {
+			return 1
+		}
+		return 0
+	}
+	return slices.MinFunc(disks, func(a, b NodeView) int {
+		return cmp.Or(cmp.Compare(a.Lent, b.Lent), cmp.Compare(a.LedgerFrom, b.LedgerFrom), cmp.Compare(closed(a), closed(b)))
+	}), true
+}
+
+// planOtherDisk discards a spare that gets no machine, if the next disk may do better. Each disk is tried
+// once, and once more if its machine is open while that of another disk is closed. Then the last spare
+// keeps waiting. It reports whether it has planned a step.
+func (p *planner) planOtherDisk(spare, next NodeView, before uint64) bool {
+	// A spare with a machine may be copying a large ledger. Only a driver.Spreading reports machines.
+	unscheduled := spare.Machine == "" && next.Machine != "" && p.o.Now.Sub(spare.StartedAt) > spareTimeout
+	someClosed := slices.ContainsFunc(p.o.Nodes, func(n NodeView) bool { return n.hasHistory(before) && p.isOnClosedMachine(n) })
+	mayDoBetter := next.Lent == 0 || next.Lent == 1 && someClosed && !p.isOnClosedMachine(next)
+	if !unscheduled || !mayDoBetter {
+		return false
+	}
+	s := nodeStep(StepDiscard, spare, "NoRoom", fmt.Sprintf("%s; trying the disk of node %d", spare.Waiting, next.Ordinal))
+	s.Background = true
+	p.add(s)
+	return true
+}
+
+// planSpare plans to start a node with the earlier ledger files that only the disks of stopped nodes
+// have, or to make way for one. It reports whether it has planned a step.
 func (p *planner) planSpare() bool {
 	before := p.o.LedgerFrom()
-	if p.o.Local || p.o.Service.Status != tables.ServiceOpen || before <= 1 || slices.ContainsFunc(p.o.Nodes, NodeView.isWaitingSpare) {
+	if p.o.Local || p.o.Service.Status != tables.ServiceOpen || before <= 1 {
 		return false
 	}
-	var from *NodeView
-	for i, n := range p.o.Nodes {
-		if n.hasHistory(before) && n.Lent < lendsMax && (from == nil || n.LedgerFrom < from.LedgerFrom) {
-			from = &p.o.Nodes[i]
-		}
-	}
-	if from == nil {
+	from, found := p.diskToLend(before)
+	if !found {
 		return false
+	}
+	if i := slices.IndexFunc(p.o.Nodes, NodeView.isWaitingSpare); i >= 0 {
+		return p.planOtherDisk(p.o.Nodes[i], from, before)
 	}
 	p.start(ReasonHistory)
 	s := &p.steps[len(p.steps)-1]

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"synod/internal/managed/model"
+	"synod/internal/managed/provision/driver"
 	"synod/internal/managed/provision/plan"
 	"synod/internal/managed/provision/provisiontest"
 )
@@ -95,5 +96,48 @@ func TestHistoryIsNotLeftToAStalledNode(t *testing.T) {
 	steps := plan.Next(model.Desired{NodeCount: 3, RunningState: model.RunningActive, CertificateDays: 90}, o)
 	if len(steps) != 1 || steps[0].Reason != plan.ReasonHistory {
 		t.Errorf("got %+v, want node 0 to stay until a sound node has its files", steps)
+	}
+}
+
+// TestSpareTriesOtherDisks follows the plan for three kept disks, on the machines m0 to m2. No spare ever starts.
+func TestSpareTriesOtherDisks(t *testing.T) {
+	t.Parallel()
+	for name, tc := range map[string]struct {
+		disks, spare, machine string // the flags of the disks 1 and 2, and the flags and the machine of each spare
+		open                  []string
+		want                  []int // the disks that are lent
+	}{
+		"an open machine comes first": {"rRd", "Swu", "", []string{"m1", "m2"}, []int{1}},
+		"all machines are full":       {"rRd", "Swuo", "", []string{"m0", "m1", "m2"}, []int{0, 1, 2}},
+		"all machines are closed":     {"rRd", "Swuo", "", nil, []int{0, 1, 2}},
+		"it ends on an open machine":  {"rRd", "Swuo", "", []string{"m1"}, []int{1, 0, 2, 1}},
+		"no other disk helps":         {"rRdh", "Swuo", "", []string{"m1", "m2"}, []int{0}},
+		"the only machine is full":    {"rRdh", "Swuo", "", []string{"m0"}, []int{0}},
+		"the spare is copying":        {"rRd", "Swuo", "m0", []string{"m0", "m1", "m2"}, []int{0}},
+	} {
+		o := provisiontest.Scene("0 rRd", "1 "+tc.disks, "2 "+tc.disks, "3 Pvth", "4 vth", "5 vth")
+		for i := range 3 {
+			m := fmt.Sprint("m", i)
+			o.Nodes[i].Machine = m
+			o.Machines = append(o.Machines, driver.Machine{Name: m, Open: slices.Contains(tc.open, m)})
+		}
+		spare := provisiontest.Scene("6 " + tc.spare).Nodes[0]
+		spare.Machine = tc.machine
+		var got []int
+		for range 20 {
+			for _, s := range plan.Next(model.Desired{NodeCount: 3, RunningState: model.RunningActive, CertificateDays: 90}, o) {
+				switch {
+				case s.History != nil:
+					got = append(got, s.History.Node)
+					o.Nodes[s.History.Node].Lent++
+					o.Nodes = append(o.Nodes, spare)
+				case s.Kind == plan.StepDiscard:
+					o.Nodes = slices.DeleteFunc(o.Nodes, func(n plan.NodeView) bool { return n.Ordinal == s.Ordinal })
+				}
+			}
+		}
+		if !slices.Equal(got, tc.want) || len(o.Nodes) != 7 {
+			t.Errorf("%s: got the disks %v and %d nodes, want %v and one spare that keeps waiting", name, got, len(o.Nodes), tc.want)
+		}
 	}
 }
