@@ -11,6 +11,7 @@ import (
 
 	"synod"
 	"synod/client"
+	"synod/internal/node/nodewire"
 	"synod/internal/store/kv"
 	"synod/internal/store/tables"
 	"synod/internal/trust/evidence"
@@ -27,15 +28,12 @@ var errCaughtUp = errors.New("the feed has reached the commit")
 // addRecent adds the deployments after a transaction from a node's feed. A downloaded ledger lacks the file that
 // nodes still write, and that has the very deployments that members want to undo. now is the current application.
 func (h *history) addRecent(ctx context.Context, cl *client.Client, after synod.TxID, now *evidence.Application) error {
-	var commit struct {
-		ID synod.TxID `json:"transaction_id"`
-	}
-	_, err := cl.Get(ctx, "/node/commit", &commit)
+	commit, err := nodewire.ReadCommit(ctx, cl.Get)
 	if err != nil {
 		return err
 	}
 	hasNow := h.endsWith(now)
-	if hasNow && commit.ID.SeqNo <= after.SeqNo {
+	if hasNow && commit.SeqNo <= after.SeqNo {
 		return nil
 	}
 	if hasNow { // it may have been replaced, and deployed again
@@ -51,7 +49,7 @@ func (h *history) addRecent(ctx context.Context, cl *client.Client, after synod.
 			return err
 		}
 		hasNow = hasNow || len(h.past) > known && h.endsWith(now)
-		if hasNow && e.ID.SeqNo >= commit.ID.SeqNo {
+		if hasNow && e.ID.SeqNo >= commit.SeqNo {
 			return errCaughtUp
 		}
 		return nil

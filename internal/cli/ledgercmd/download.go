@@ -22,6 +22,7 @@ import (
 	"synod/internal/base/hint"
 	"synod/internal/cli/command"
 	"synod/internal/net/download"
+	"synod/internal/node/nodewire"
 	"synod/internal/store/ledger"
 	"synod/internal/store/wholefile"
 	"synod/internal/verify/ledgercheck"
@@ -92,16 +93,13 @@ enabled_operator_features.`,
 
 // warnOfNewer says what a copy lacks. A quiet service completes no file for months, and nothing else would show that.
 func warnOfNewer(ctx context.Context, env *command.Env, cl *client.Client, end synod.TxID) {
-	var commit struct {
-		ID synod.TxID `json:"transaction_id"`
-	}
-	_, err := cl.Get(ctx, "/node/commit", &commit)
+	commit, err := nodewire.ReadCommit(ctx, cl.Get)
 	switch {
 	case err != nil:
 		command.Warn(env, "the copy ends at transaction %s, and the node does not say whether the service has committed more: %v", end, err)
-	case commit.ID.SeqNo > end.SeqNo:
+	case commit.SeqNo > end.SeqNo:
 		command.Warn(env, "the copy ends at transaction %s, but the service has committed up to %s. The rest is in no complete file yet. "+
-			"To get it, have the members pass this proposal, and download again: synod proposal create --action trigger_ledger_chunk", end, commit.ID)
+			"To get it, have the members pass this proposal, and download again: synod proposal create --action trigger_ledger_chunk", end, commit)
 	}
 }
 

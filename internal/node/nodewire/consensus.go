@@ -1,6 +1,7 @@
 package nodewire
 
 import (
+	"context"
 	"encoding/json"
 
 	"synod"
@@ -25,6 +26,13 @@ type Commit struct {
 
 // OpenAPIName returns CCF's name.
 func (Commit) OpenAPIName() string { return "GetCommit__Out" }
+
+// ReadCommit asks a node for its last committed transaction. get is the method Get of a client.
+func ReadCommit[Response any](ctx context.Context, get func(ctx context.Context, path string, out any) (Response, error)) (synod.TxID, error) {
+	var commit Commit
+	_, err := get(ctx, "/node/commit", &commit)
+	return commit.TransactionID, err
+}
 
 // Consensus is the response to GET /node/consensus.
 type Consensus struct {

@@ -1,6 +1,6 @@
 // Package nodewire has the JSON responses of the endpoints under /node. A node writes them, its
 // OpenAPI document is made from them, and the command line and the managed service read them.
-// It has no logic, and imports no code of a running node.
+// It does no I/O itself, and imports no code of a running node.
 //
 // Invariants:
 //

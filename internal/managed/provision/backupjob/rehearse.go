@@ -157,18 +157,18 @@ func recovered(ctx context.Context, n driver.Node) (last synod.TxID, shares int,
 	}
 	defer c.Close()
 	var state nodewire.NodeState
-	var commit nodewire.Commit
 	if _, err := c.Get(ctx, "/node/state", &state); err != nil || state.State != "PartOfPublicNetwork" {
 		return last, 0, false
 	}
-	if _, err := c.Get(ctx, "/node/commit", &commit); err != nil {
+	commit, err := nodewire.ReadCommit(ctx, c.Get)
+	if err != nil {
 		return last, 0, false
 	}
 	recovery, err := c.Recovery(ctx)
 	if err != nil {
 		return last, 0, false
 	}
-	return commit.TransactionID, len(recovery.Members), commit.TransactionID.SeqNo > 0
+	return commit, len(recovery.Members), commit.SeqNo > 0
 }
 
 // discard stops and removes all nodes of a network, and its files.

@@ -64,11 +64,11 @@ func (r *Runner) readCommit(ctx context.Context, n model.Network) commitPoint {
 		return commitPoint{}
 	}
 	defer c.Close()
-	var commit nodewire.Commit
-	if _, err := c.Get(ctx, "/node/commit", &commit); err != nil {
+	commit, err := nodewire.ReadCommit(ctx, c.Get)
+	if err != nil {
 		return commitPoint{}
 	}
-	return commitPoint{uint64(commit.TransactionID.SeqNo), at}
+	return commitPoint{uint64(commit.SeqNo), at}
 }
 
 // rotate makes a running network end its ledger file, waits until the file is committed, and returns the commit that it

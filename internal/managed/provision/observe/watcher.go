@@ -331,13 +331,13 @@ func (w *Watcher) choosePrimary(nodes []driver.Node, responses map[int]nodewire.
 
 // readTip reads the last committed transaction, for the primary's Seqno.
 func (w *Watcher) readTip(ctx context.Context, c *client.Client, o *plan.Observed) {
-	var out nodewire.Commit
-	if _, err := c.Get(ctx, "/node/commit", &out); err != nil {
+	commit, err := nodewire.ReadCommit(ctx, c.Get)
+	if err != nil {
 		return
 	}
 	for i := range o.Nodes {
 		if o.Nodes[i].NodeID == o.Service.Primary {
-			o.Nodes[i].Seqno = uint64(out.TransactionID.SeqNo)
+			o.Nodes[i].Seqno = uint64(commit.SeqNo)
 		}
 	}
 }
