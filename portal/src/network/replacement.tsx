@@ -75,9 +75,13 @@ export function ReplacementNotice({ network, actions }: { network: string; actio
         code with them first.
       </p>
       <CodeToHear network={network} keys={data.found.keys.checkCode} />
-      {data.isUser && (
-        <Notice tone="attention">The old key is also a user, and stays one until members remove that user.</Notice>
-      )}
+      {/* The lookup finds neither a ledger's users nor a renewed certificate, and it can fail. */}
+      <Notice tone={data.isUser ? 'attention' : 'info'}>
+        {data.isUser
+          ? 'The old key is also a user, and stays one.'
+          : 'If the old key is also a user, such as a ledger’s administrator, it stays one.'}{' '}
+        Under “Users and tokens”, add the new key, and remove the old one.
+      </Notice>
     </section>
   )
 }
