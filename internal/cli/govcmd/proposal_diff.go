@@ -57,6 +57,7 @@ The result is only valid for the current state of the tables.`,
 		}
 		if state.Ledger != nil {
 			command.NoteLedger(env, state.Ledger)
+			command.Note(env, "calculated from the ledger up to %s; the service may have changed since", state.Last())
 		}
 		preview, err := state.Preview(cmd.Context(), body)
 		if errors.Is(err, propdiff.ErrRefused) && state.Partial {
@@ -72,8 +73,6 @@ The result is only valid for the current state of the tables.`,
 		}
 		if state.Partial {
 			fmt.Fprintln(env.Stderr, "note: calculated from the tables that the service's API shows; with --ledger, from all tables")
-		} else {
-			fmt.Fprintf(env.Stderr, "note: calculated from the ledger up to %s; the service may have changed since\n", state.Last())
 		}
 		fmt.Fprintln(p.Out, state.Title(body))
 		if r := state.Replacement(body); r != nil {

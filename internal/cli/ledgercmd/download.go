@@ -79,28 +79,33 @@ enabled_operator_features.`,
 		if r.Unsigned > 0 {
 			command.Warn(env, "%s", command.UnsignedEntries(r))
 		}
-		warnOfNewer(ctx, env, cl, r.Good)
+		committed := compareWithCommit(ctx, env, cl, r.Good)
 		first, verdict := r.Chunks[0].First, "verified"
 		if first > 1 {
 			verdict = fmt.Sprintf("lacks entries 1 to %d, and is verified from %d", first-1, first)
 		}
-		result := map[string]any{"fetched": d.fetched, "bytes": d.bytes, "from": first, "to": d.next - 1, "verified_to": r.Good, "trusted": r.Trusted}
+		result := map[string]any{
+			"fetched": d.fetched, "bytes": d.bytes, "from": first, "to": d.next - 1, "verified_to": r.Good, "committed": committed, "trusted": r.Trusted,
+		}
 		return p.Line(result, "fetched %d files, %d bytes; the directory ends at entry %d, %s up to %s\n%s",
 			len(d.fetched), d.bytes, d.next-1, verdict, r.Good, command.WhoseLedger(r))
 	}
 	return c
 }
 
-// warnOfNewer says what a copy lacks. A quiet service completes no file for months, and nothing else would show that.
-func warnOfNewer(ctx context.Context, env *command.Env, cl *client.Client, end synod.TxID) {
+// compareWithCommit says what a copy lacks. A quiet service completes no file for months, and nothing else would show that.
+// It returns the last committed transaction, or nil if the node does not name it.
+func compareWithCommit(ctx context.Context, env *command.Env, cl *client.Client, end synod.TxID) *synod.TxID {
 	commit, err := nodewire.ReadCommit(ctx, cl.Get)
 	switch {
 	case err != nil:
 		command.Warn(env, "the copy ends at transaction %s, and the node does not say whether the service has committed more: %v", end, err)
+		return nil
 	case commit.SeqNo > end.SeqNo:
 		command.Warn(env, "the copy ends at transaction %s, but the service has committed up to %s. The rest is in no complete file yet. "+
 			"To get it, have the members pass this proposal, and download again: synod proposal create --action trigger_ledger_chunk", end, commit)
 	}
+	return &commit
 }
 
 // partBytes is how much of a file is asked for at once. A request has a time limit, so the part shrinks on a

@@ -98,6 +98,12 @@ func (x *exporter) run(ctx context.Context, dirs []string, out io.Writer) error 
 	if wanted, first := max(x.part.First, 1), r.Chunks[0].First; first > wanted {
 		command.Warn(x.env, "entries %d to %d are missing: the files begin after them", wanted, first-1)
 	}
+	switch {
+	case x.part.Last == 0:
+		command.Note(x.env, "the files end at transaction %s; the service may have committed more", r.Last)
+	case x.part.Last > r.Last.SeqNo:
+		command.Warn(x.env, "entries %d to %d are missing: the files end at transaction %s", r.Last.SeqNo+1, x.part.Last, r.Last)
+	}
 	if r.Unsigned > 0 && (x.part.Last == 0 || x.part.Last > r.Good.SeqNo) {
 		command.Warn(x.env, "%s", command.UnsignedEntries(r))
 	}
