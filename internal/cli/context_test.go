@@ -112,6 +112,14 @@ func idOfKey(name string) string {
 	return string(testkit.Must(new(pemfile.Keyring).Signer(name)).ID())
 }
 
+func TestAReplacementSignedElsewhereNamesTheUserThatStays(t *testing.T) {
+	l := newLineage(t)
+	l.run(0, "user add m2_cert.pem --as m0 --as m1", "")
+	renewed := l.run(0, "user renew m2 --as m0 --as m1 -o json", `"id": "(\w+)",\s+"notAfter"`)[1]
+	l.run(0, "member replace "+idOfKey("m2")+" n0_cert.pem --cert m0_cert.pem --digest-out request.json",
+		`it stays one until .*\n  synod user add n0_cert.pem --data DATA\n  synod user remove `+renewed+`\n`)
+}
+
 func TestStatusPreparesTheRecoveryAfterAReplacement(t *testing.T) {
 	l := newLineage(t)
 	replace := "member replace " + idOfKey("m2") + " n0_cert.pem"

@@ -29,9 +29,10 @@ type memberReplace struct {
 	conn    *command.Conn
 	offline *propose.Offline
 
-	as            []string
-	encryptionKey string
-	newName       string // the new key, as --as names it
+	as              []string
+	encryptionKey   string
+	certificateFile string // of the new key
+	newName         string // the new key, as --as names it
 }
 
 func newMemberReplace(env *command.Env) *cobra.Command {
@@ -67,6 +68,7 @@ holds it. Scripts confirm with --yes.`,
 }
 
 func (r *memberReplace) run(member, certificateFile string) error {
+	r.certificateFile = certificateFile
 	r.newName = strings.TrimSuffix(certificateFile, "_cert.pem")
 	ctx, cl, done, err := r.conn.Dial(r.cmd.Context())
 	if err != nil {

@@ -10,6 +10,8 @@ import (
 	"time"
 
 	"synod/client"
+	"synod/internal/base/hint"
+	"synod/internal/base/sha256hex"
 	"synod/internal/cli/command"
 	"synod/internal/cli/propose"
 	"synod/internal/crypto/identity"
@@ -36,13 +38,13 @@ func (r *memberReplace) planUser(ctx context.Context, cl *client.Client, old cli
 	defer cancel()
 	h := &handover{cmd: r.cmd, conn: r.conn, service: cl}
 	defer h.closeAdministrator()
-	body, err := r.userProposal(ctx, h, oldCert, newCert)
-	byHand := "members run: synod user remove " + string(old.ID)
-	if h.isLedger {
-		byHand = "an administrator runs: synod entry user remove " + wire.Fingerprint(oldCert.Raw)
+	certs, err := r.userCertificates(ctx, h, oldCert)
+	var body []byte
+	if err == nil {
+		body, err = r.userProposal(ctx, h, certs, newCert)
 	}
 	if err != nil {
-		command.Warn(r.env, "no second proposal is made (%s). If the old key is also a user, it stays one until %s", err, byHand)
+		command.Warn(r.env, "no second proposal is made (%s). If the old key is also a user, it stays one until %s", err, r.byHand(h, certs, newCert))
 	}
 	if body != nil {
 		fmt.Fprintln(r.env.Stderr, "a second proposal gives the new key the old key's place as a user, and you vote for both")
@@ -50,20 +52,37 @@ func (r *memberReplace) planUser(ctx context.Context, cl *client.Client, old cli
 	return body
 }
 
-func (r *memberReplace) userProposal(ctx context.Context, h *handover, old, next *x509.Certificate) ([]byte, error) {
-	err := h.readActors(ctx, propose.MemberNames(r.cmd))
-	if err != nil {
-		return nil, err
+// byHand says who runs which commands in place of the second proposal. The new key comes first, because the old one
+// may be a ledger's only administrator.
+func (r *memberReplace) byHand(h *handover, certs []*x509.Certificate, next *x509.Certificate) string {
+	if h.isLedger {
+		return fmt.Sprintf("an administrator runs these commands, with the old key's roles:\n  synod entry user add %s --role ROLE\n  synod entry user remove %s",
+			wire.Fingerprint(next.Raw), wire.Fingerprint(certs[0].Raw))
 	}
+	text := "members run these commands, with the data that synod user list shows:\n  synod user add " + hint.Quote(r.certificateFile) + " --data DATA"
+	for _, cert := range certs {
+		text += "\n  synod user remove " + sha256hex.Sum(cert.Raw)
+	}
+	return text
+}
+
+// userCertificates returns the certificates under which the old key may be a user. With an error, it returns the member's own.
+func (r *memberReplace) userCertificates(ctx context.Context, h *handover, old *x509.Certificate) ([]*x509.Certificate, error) {
+	own := []*x509.Certificate{old}
+	err := h.readActors(ctx, propose.MemberNames(r.cmd))
+	if err != nil || h.isLedger { // a ledger stores only fingerprints
+		return own, err
+	}
+	certs, err := usersWithKeyOf(ctx, h.service, old)
+	if err != nil {
+		return own, err
+	}
+	return certs, nil
+}
+
+func (r *memberReplace) userProposal(ctx context.Context, h *handover, certs []*x509.Certificate, next *x509.Certificate) ([]byte, error) {
 	if h.isLedger && !h.canDecide() {
 		return nil, errors.New("without --as, the ledger's users cannot be read")
-	}
-	certs := []*x509.Certificate{old} // a ledger stores only fingerprints
-	if !h.isLedger {
-		certs, err = usersWithKeyOf(ctx, h.service, old)
-	}
-	if err != nil {
-		return nil, err
 	}
 	found, rights, err := h.find(ctx, certs...)
 	if err != nil || found == nil {
