@@ -125,20 +125,21 @@ const StepWaitForMembers = "WaitForMembers"
 // OnlyReads reports whether op changes neither the nodes nor the desired state of its network.
 func (op Operation) OnlyReads() bool { return op.Kind == KindBackup || op.Kind == KindRehearse }
 
-// RunsBeside reports whether op may start while other runs. Members can take days to vote, and the network needs its
-// backups meanwhile.
+// RunsBeside reports whether op may start while other runs. Members can take days to vote, and users to make room
+// for the state. The network needs its backups meanwhile.
 func (op Operation) RunsBeside(other Operation) bool {
 	if !op.OnlyReads() || other.OnlyReads() || len(other.Steps) == 0 {
 		return false
 	}
 	step := other.Steps[len(other.Steps)-1]
-	return step.EndedAt.IsZero() && (step.Name == StepWaitForMembers || step.Name == StepWaitForKeepers)
+	return step.EndedAt.IsZero() && (step.Name == StepWaitForMembers || step.Name == StepWaitForKeepers || step.Name == stepWaitForRoom)
 }
 
 // A step that waits is named after its reason.
 const (
 	StepWaitPrefix     = "Wait: "
 	StepWaitForKeepers = StepWaitPrefix + ReasonKeepers
+	stepWaitForRoom    = StepWaitPrefix + "StateTooLarge"
 )
 
 // BackupInput is the Input of KindBackup.
