@@ -38,8 +38,8 @@ func (w *worker) observe(ctx context.Context) error {
 	if w.op != nil && w.op.Kind == model.KindRecover {
 		o.Recovering = w.op.StartedAt
 	}
-	if _, ok := w.release(w.net.Status.Release); ok {
-		o.Runs = w.net.Status.Release
+	if rel, ok := w.release(w.net.Status.Release); ok {
+		o.Runs, o.RunsCode = w.net.Status.Release, rel.Code()
 	}
 	if o.Restoring = w.restoring(); o.Restoring {
 		s, ok := w.m.backups.Staged(w.id)
@@ -86,7 +86,7 @@ func (w *worker) observe(ctx context.Context) error {
 	return ctx.Err() // to an interrupted observation, healthy nodes look as if they did not respond
 }
 
-// observeHeadroom only logs its errors, because no step depends on it.
+// observeHeadroom only logs its errors, because no step depends on the growth or on the machine's memory.
 func (w *worker) observeHeadroom(ctx context.Context, o *plan.Observed) {
 	if w.m.o.Sizes != nil && !w.sizesRecalled {
 		past, err := w.m.o.Sizes(w.net, time.Now())
@@ -99,6 +99,7 @@ func (w *worker) observeHeadroom(ctx context.Context, o *plan.Observed) {
 	if err := w.watcher.ReadHeadroom(ctx, w.m.o.Driver, o); err != nil {
 		w.logError(ctx, "failed to count the memory of all nodes", err)
 	}
+	w.tooLargeFor = o.JudgeStateSize(w.tooLargeFor)
 }
 
 // release returns what the network's nodes run with a release.

@@ -90,7 +90,8 @@ type worker struct {
 	incidentUnsaved bool            // the store lacks changes of incident
 	followed        bool            // followIncident has had an observation of this process
 
-	sizesRecalled bool // the watcher has got Options.Sizes
+	sizesRecalled bool   // the watcher has got Options.Sizes
+	tooLargeFor   string // see plan.Observed.JudgeStateSize
 }
 
 func newWorker(m *Manager, id model.NetworkID) *worker {
@@ -175,6 +176,9 @@ func (w *worker) readDesired(ctx context.Context) error {
 	}
 	if w.op = op; w.op != nil && w.opID != w.op.ID {
 		w.opID, w.progress, w.restarts = w.op.ID, time.Now(), 0
+		if w.op.Kind == model.KindUpgrade {
+			w.tooLargeFor = "" // the user may have made room
+		}
 	}
 	if gone {
 		// The record of the network is removed last. Only the operation has to be ended.

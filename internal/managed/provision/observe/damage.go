@@ -27,7 +27,7 @@ func (w *Watcher) ReadDamage(ctx context.Context, o *plan.Observed) {
 		c, l := w.clients[n.Address], w.ledgerFiles[n.NodeID]
 		responds := c != nil && n.Alive && n.Status == tables.NodeTrusted && n.Missed == 0
 		// An upgrade retires an old node as soon as a new one votes, and must know by then whether the state fits.
-		isNew := o.Upgrading && n.Release == o.Target
+		isNew := o.ChangesRelease() && n.Release == o.Target
 		if responds && (isNew || time.Since(l.reported) >= damageEvery) {
 			var out nodewire.Metrics
 			if _, err := c.Get(ctx, "/node/metrics", &out); err == nil {

@@ -10,6 +10,6 @@
 //     service is open again, and until all voting nodes have the earlier ledger files.
 //   - Read replicas come last in a plan, so they never delay a step for the voters.
 //
-// Reading order: step.go, observed.go, plan.go, nodes.go (dead nodes, scaling, upgrades), history.go (their
-// disks), spread.go (machines and zones), readers.go, host.go, foreign.go, conditions.go.
+// Reading order: step.go, observed.go, plan.go, nodes.go (dead nodes, scaling, upgrades), too_large.go,
+// history.go (disks of nodes), spread.go (machines and zones), readers.go, host.go, foreign.go, conditions.go.
 package plan

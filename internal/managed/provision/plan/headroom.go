@@ -9,7 +9,7 @@ import (
 	"synod/internal/node/nodewire/headroom"
 )
 
-// No step depends on the headroom. A full state is the same on every node, so a replacement would not
+// Only an upgrade depends on the headroom. A full state is the same on every node, so a replacement would not
 // help, and governance, joins and backups need no room in it.
 
 // headroomConditions returns the conditions about memory and disks that hold, and old without the others.

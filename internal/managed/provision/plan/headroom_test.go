@@ -55,25 +55,3 @@ func TestHeadroomBecomesConditions(t *testing.T) {
 		}
 	}
 }
-
-func TestUpgradeKeepsOldNodesWhileTheStateDoesNotFit(t *testing.T) {
-	for name, tt := range map[string]struct {
-		full      string
-		unlimited bool
-		want      string
-	}{
-		"too large":              {"full", true, "Wait StateTooLarge"},
-		"fits":                   {"", true, "RetireNode 0 TooMany"},
-		"full before it as well": {"full", false, "RetireNode 0 TooMany"},
-	} {
-		o := provisiontest.Scene("0 Pvt", "1 vtn")
-		upgrade("f", "n")(&o)
-		o.Upgrading = true
-		o.Headroom = &headroom.Report{Full: tt.full}
-		o.Nodes[0].Unlimited = tt.unlimited
-		got := words(plan.Next(model.Desired{NodeCount: 1, RunningState: model.RunningActive, CertificateDays: 90}, o))
-		if !slices.Equal(got, []string{tt.want}) {
-			t.Errorf("%s: got %q, want %q", name, got, tt.want)
-		}
-	}
-}

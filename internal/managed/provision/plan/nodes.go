@@ -105,9 +105,6 @@ func (p *planner) planMembership() bool {
 	case len(c.bad) > 0:
 		p.retire(p.nodeToRetire(c.bad), reasonToReplace(c.bad))
 		return true
-	case p.upgradeWouldFill(c.healthy):
-		p.wait("StateTooLarge", "the state is too large for the nodes of release %s, which would refuse writes: delete data, or cancel the upgrade, give the nodes more memory, and start it again", p.o.Target)
-		return true
 	case len(c.healthy) > need:
 		p.retire(p.nodeToRetire(c.healthy), "TooMany")
 		return true
@@ -115,14 +112,6 @@ func (p *planner) planMembership() bool {
 		return false // an upgrade may wait for members for days, so it continues once the service is open
 	}
 	return p.planUpgrade(c.healthy) || p.planSpare()
-}
-
-// upgradeWouldFill reports whether a new node has found the state at its limit, while an old one still has none.
-func (p *planner) upgradeWouldFill(healthy []NodeView) bool {
-	if !p.o.Upgrading || p.o.Headroom == nil || p.o.Headroom.Full == "" {
-		return false
-	}
-	return slices.ContainsFunc(healthy, func(n NodeView) bool { return n.Unlimited && n.Release != p.o.Target })
 }
 
 func reasonToReplace(bad []NodeView) string {
@@ -134,10 +123,13 @@ func reasonToReplace(bad []NodeView) string {
 
 // start plans to start a node. It runs the wanted release if the join policy allows
 // that, else the release of the other nodes. During a recovery it runs theirs too: on hardware, no other
-// code can join then.
+// code can join then. While the state is too large for the wanted release, it runs the one before.
 func (p *planner) start(reason string) {
-	rel := p.o.Target
-	if !p.mayJoin() || IsRecovering(p.o.Service.Status) {
+	rel, recovering := p.o.Target, IsRecovering(p.o.Service.Status)
+	switch {
+	case p.returnsToOldRelease() && !recovering:
+		rel = p.o.Runs
+	case !p.mayJoin() || recovering:
 		for _, n := range p.o.Nodes {
 			if n.Status == tables.NodeTrusted && n.Alive && !n.Reader {
 				rel = n.Release
@@ -199,8 +191,8 @@ func (p *planner) nodeToRetire(from []NodeView) NodeView {
 			cmp.Compare(flag(b.Spare), flag(a.Spare)),
 			cmp.Compare(flag(b.LedgerDamaged), flag(a.LedgerDamaged)),
 			cmp.Compare(flag(p.o.lacksHost(b)), flag(p.o.lacksHost(a))),
-			// Nodes of an old release go first, the primary last among them.
-			cmp.Compare(flag(a.Release == p.o.Target), flag(b.Release == p.o.Target)),
+			// Nodes of the release that is being replaced go first, the primary last among them.
+			cmp.Compare(flag(p.releaseStays(a)), flag(p.releaseStays(b))),
 			cmp.Compare(flag(a.NodeID == p.o.Service.Primary), flag(b.NodeID == p.o.Service.Primary)),
 			slices.Compare(imbalanceWithout(peers, a), imbalanceWithout(peers, b)),
 			cmp.Compare(in[b.Zone], in[a.Zone]),
@@ -252,6 +244,8 @@ func (p *planner) planUpgrade(healthy []NodeView) bool {
 		}
 	}
 	switch {
+	case p.o.StateTooLarge:
+		return p.planReturn(old < len(healthy))
 	case old == 0:
 		return false
 	case !p.o.TargetKnown:
@@ -286,7 +280,7 @@ func (p *planner) planUpgrade(healthy []NodeView) bool {
 // planEndOfUpgrade ends an upgrade: nodes of the replaced release can no longer join.
 func (p *planner) planEndOfUpgrade() bool {
 	switch {
-	case !p.o.Upgrading:
+	case !p.o.Upgrading, p.o.StateTooLarge:
 		return false
 	case len(p.o.Service.Allowed.Without(p.o.TargetCode)) > 0:
 		p.add(Step{Kind: StepDisallow, Ordinal: -1, NodeID: p.o.Service.Primary, Release: p.o.Target, Reason: "Upgrade"})

@@ -251,8 +251,11 @@ type Observed struct {
 	WasRecovering bool
 	// Runs is the release from before the current upgrade, if the server has it. A recovery
 	// starts this release unless the upgrade had replaced all nodes, because members may not
-	// have allowed the new one.
-	Runs string
+	// have allowed the new one. RunsCode is what its nodes prove.
+	Runs     string
+	RunsCode release.Code
+	// StateTooLarge: nodes of Target would refuse writes that the nodes before them take. See JudgeStateSize.
+	StateTooLarge bool
 	// Restoring: a backup will replace the network's state. Staged: the backup is copied to
 	// this machine and verified.
 	Restoring, Staged bool

@@ -241,6 +241,7 @@ func (p *planner) planRunning() {
 	}
 	p.planMove()
 	p.planReaders()
+	p.planWaitForSmallerState()
 }
 
 // planEndpoint makes the network reachable for clients. It reports whether it has planned a step or a wait.

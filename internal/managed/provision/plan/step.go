@@ -86,9 +86,9 @@ func (s Step) RecordedName() string {
 	return s.Name()
 }
 
-// WaitsForOthers reports whether the step is a wait for members or their keepers.
+// WaitsForOthers reports whether the step is a wait for members, their keepers or a user. It has no time limit.
 func (s Step) WaitsForOthers() bool {
-	return s.Kind == StepWaitMembers || (s.Kind == StepWait && s.Reason == model.ReasonKeepers)
+	return s.Kind == StepWaitMembers || (s.Kind == StepWait && (s.Reason == model.ReasonKeepers || s.Reason == reasonStateTooLarge))
 }
 
 // NothingToDo reports whether all steps are background waits, which do not keep the network from
