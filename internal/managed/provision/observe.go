@@ -61,7 +61,7 @@ func (w *worker) observe(ctx context.Context) error {
 	c := w.watcher.Observe(ctx, nodes, known, o)
 	w.routing.Update(ctx, o) // first, because clients may be waiting
 	o.MayBeCopy = w.mayBeCopy()
-	w.watcher.ReadDamage(ctx, o)
+	w.watcher.ReadMetrics(ctx, o)
 	w.followJobs(ctx)
 	w.watcher.ReadProgress(ctx, w.m.o.Driver, w.name, o)
 	w.watcher.ReadFreeSpace(ctx, o)

@@ -19,7 +19,7 @@ const sampleEvery = 10 * time.Minute
 // RecallSizes gives a new watcher the samples from before its start, the oldest first.
 func (w *Watcher) RecallSizes(past []headroom.Sample) { w.sizes = past }
 
-// ReadHeadroom judges the memory and the disks by the responses that ReadDamage has got. The error is
+// ReadHeadroom judges the memory and the disks by the responses that ReadMetrics has got. The error is
 // the driver's: the nodes are judged all the same.
 func (w *Watcher) ReadHeadroom(ctx context.Context, d driver.Driver, o *plan.Observed) (err error) {
 	if sharing, ok := d.(driver.Sharing); ok {

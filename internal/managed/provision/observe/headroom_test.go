@@ -41,7 +41,7 @@ func TestOnlyANodeThatHasReportedNoLimitIsUnlimited(t *testing.T) {
 	for _, id := range []string{"old", "new", "silent"} {
 		o.Nodes = append(o.Nodes, plan.NodeView{Node: driver.Node{NodeID: id}})
 	}
-	w.ReadDamage(t.Context(), o)
+	w.ReadMetrics(t.Context(), o)
 	for _, n := range o.Nodes {
 		if n.Unlimited != (n.NodeID == "old") {
 			t.Errorf("%s: got Unlimited %t", n.NodeID, n.Unlimited)

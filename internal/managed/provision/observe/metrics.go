@@ -9,10 +9,10 @@ import (
 	"synod/internal/store/tables"
 )
 
-// damageEvery is the shortest time between two requests for the state of a node's ledger files.
-const damageEvery = IdleInterval
+// metricsEvery is the shortest time between two requests for a node's metrics.
+const metricsEvery = IdleInterval
 
-// ledgerFiles is what a node has last reported about its ledger files. It outlasts the node, because a
+// ledgerFiles is what a node has last reported in its metrics. It outlasts the node, because a
 // disk is not repaired when its node stops responding.
 type ledgerFiles struct {
 	damaged, scrubbed bool
@@ -20,15 +20,16 @@ type ledgerFiles struct {
 	reported          time.Time
 }
 
-// ReadDamage asks the nodes whether they have found damaged ledger files. It needs no primary.
-func (w *Watcher) ReadDamage(ctx context.Context, o *plan.Observed) {
+// ReadMetrics asks the nodes for their metrics, which tell of damaged ledger files, refused batches and the
+// limit of the state. It needs no primary.
+func (w *Watcher) ReadMetrics(ctx context.Context, o *plan.Observed) {
 	for i := range o.Nodes {
 		n := &o.Nodes[i]
 		c, l := w.clients[n.Address], w.ledgerFiles[n.NodeID]
 		responds := c != nil && n.Alive && n.Status == tables.NodeTrusted && n.Missed == 0
 		// An upgrade retires an old node as soon as a new one votes, and must know by then whether the state fits.
 		isNew := o.ChangesRelease() && n.Release == o.Target
-		if responds && (isNew || time.Since(l.reported) >= damageEvery) {
+		if responds && (isNew || time.Since(l.reported) >= metricsEvery) {
 			var out nodewire.Metrics
 			if _, err := c.Get(ctx, "/node/metrics", &out); err == nil {
 				// Nodes of 0.3.0 and before never scrub, so there is nothing to wait for.
@@ -43,5 +44,5 @@ func (w *Watcher) ReadDamage(ctx context.Context, o *plan.Observed) {
 	}
 }
 
-// AppChecksum returns the checksum of the application, as a node has last reported it to ReadDamage.
+// AppChecksum returns the checksum of the application, as a node has last reported it to ReadMetrics.
 func (w *Watcher) AppChecksum(nodeID string) uint32 { return w.ledgerFiles[nodeID].metrics.AppChecksum }
