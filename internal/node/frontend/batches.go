@@ -45,10 +45,8 @@ func (s *Server) mayCall(m *mount, e *app.Endpoint, req *app.Request) bool {
 	tx := s.cfg.Store.Begin()
 	defer tx.Release()
 	ctx := context.Background()
-	c := app.NewContext(ctx, req, m.view(tx), e, nil)
-	c.Prefix = m.Prefix
-	c.Attach(s.cfg.Node)
-	c.SetClock(s.cfg.Now)
+	x := execution{server: s, mount: m, req: req}
+	c := x.newContext(ctx, &app.Match{Endpoint: e}, tx)
 	return s.recoverPanic(ctx, func() (err error) {
 		c.Caller, err = auth.Authenticate(c, e.Policies, s.cfg.Now(), &auth.Cache{})
 		if err != nil {

@@ -71,10 +71,7 @@ func (x *execution) refuses(ctx context.Context) *app.Response {
 		tx = x.begin()
 		defer tx.Release()
 	}
-	c := app.NewContext(ctx, x.req, x.mount.view(tx), e, match.Params)
-	c.Prefix = x.mount.Prefix
-	c.Attach(s.cfg.Node)
-	c.SetClock(s.cfg.Now)
+	c := x.newContext(ctx, match, tx)
 	if err := auth.Refuses(c, e.Policies, s.cfg.Now(), x.sess.cache); err != nil {
 		return respondError(c, s.publicError(ctx, err))
 	}
