@@ -315,6 +315,7 @@ func (b *Backfill) offers(ctx context.Context, nodes []peerAddress, seqno synod.
 			var late <-chan time.Time
 			if asked < len(nodes) {
 				p := nodes[asked]
+				// Goroutine: asks one address. A response, its timeout or ctx ends it, and this function waits.
 				asking.Go(func() {
 					name, err := b.web.find(ctx, p.address, seqno)
 					results <- chunkOffer{p, name, err}
