@@ -34,10 +34,12 @@ GROUPS = {
         "args": {"initial_user_count": 3},
         "steps": [
             ("governance:" + name, {}, None)
-            for name in """test_create_endpoint test_consensus_status test_member_data test_user test_jinja_templates
-            test_no_quote test_node_data test_ack_state_digest_update test_each_node_cert_renewal
-            test_binding_proposal_to_service_identity test_all_nodes_cert_renewal test_service_cert_renewal
-            test_service_cert_renewal_extended""".split()
+            for name in (
+                "test_create_endpoint", "test_consensus_status", "test_member_data", "test_user", "test_jinja_templates",
+                "test_no_quote", "test_node_data", "test_ack_state_digest_update", "test_each_node_cert_renewal",
+                "test_binding_proposal_to_service_identity", "test_all_nodes_cert_renewal", "test_service_cert_renewal",
+                "test_service_cert_renewal_extended",
+            )
         ],
     },
     "batched": {  # row 41 without run_to_destruction
@@ -50,10 +52,12 @@ GROUPS = {
         "args": {"initial_user_count": 1, "ledger_chunk_bytes": "1B"},
         "run": [
             "e2e_operations:run_" + name
-            for name in """max_uncommitted_tx_count file_operations tls_san_checks config_timeout_check
-            configuration_file_checks pid_file_check preopen_readiness_check sighup_check service_subject_name_check
-            cose_signatures_config_check late_mounted_ledger_check empty_ledger_dir_check
-            read_ledger_on_testdata""".split()
+            for name in (
+                "max_uncommitted_tx_count", "file_operations", "tls_san_checks", "config_timeout_check",
+                "configuration_file_checks", "pid_file_check", "preopen_readiness_check", "sighup_check",
+                "service_subject_name_check", "cose_signatures_config_check", "late_mounted_ledger_check",
+                "empty_ledger_dir_check", "read_ledger_on_testdata",
+            )
         ],
     },
     "jwt_auto": {  # row 31 without what needs the Internet
@@ -108,7 +112,7 @@ def failing_line(error, function):
 def judge(name, until, *args, **keywords):
     try:
         load(name)(*args, **keywords)
-    except BaseException as error:  # each is judged by itself
+    except BaseException as error:  # noqa: BLE001 - each is judged by itself
         line = failing_line(error, name.partition(":")[2])
         if until and until in line:
             return "ok", f"up to: {line}"

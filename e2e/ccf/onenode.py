@@ -172,7 +172,7 @@ def main():
             try:
                 function(network, args)
                 results[name] = "ok"
-            except BaseException as e:  # each is judged by itself
+            except BaseException as e:  # noqa: BLE001 - each is judged by itself
                 traceback.print_exc()
                 results[name] = f"FAIL {type(e).__name__}: {str(e)[:200]!r}"
     for name, result in results.items():

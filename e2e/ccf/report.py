@@ -88,12 +88,12 @@ def judge(row, passed, log):
         return Result(PASSED, "")
     if "fails" in remark(row) and re.search(remark(row)["fails"], log):
         return Result(INTENDED, "")
-    errors = list(re.finditer(r"^[\w.]*(Error|Exception|Refused|NotFound|NotMet|NotCreated|NotAccepted)\w*(:.*|$)", log, re.M))
+    errors = list(re.finditer(r"^[\w.]*(Error|Exception|Refused|NotFound|NotMet|NotCreated|NotAccepted)\w*(:.*|$)", log, re.MULTILINE))
     # Earlier errors can be expected ones. The summary of threads has no details.
     error = next((e for e in reversed(errors) if not e[0].startswith("RuntimeError: [")), None)
     if not error:
         return Result(FAILED, "the script ended with an error")
-    functions = re.findall(r", in ((?:test|run)\w*)$", log[: error.start()], re.M)
+    functions = re.findall(r", in ((?:test|run)\w*)$", log[: error.start()], re.MULTILINE)
     text = re.sub("[|`]", "", error[0].replace(f"{HERE.parents[1]}/", ""))[:120]
     return Result(FAILED, f"`{text}`" + (f" in `{functions[-1]}`" if functions else ""))
 
@@ -118,7 +118,7 @@ def parse_build(page):
 
 def parse_peers(page):
     """The checkouts of CCF that a page names, by their major versions."""
-    found = re.findall(r"^- The suites of CCF (\d) are those of (\S+) at commit `(\w+)`, of ([\d-]+):", page, re.M)
+    found = re.findall(r"^- The suites of CCF (\d) are those of (\S+) at commit `(\w+)`, of ([\d-]+):", page, re.MULTILINE)
     return {int(release): Peer(*peer) for release, *peer in found}
 
 

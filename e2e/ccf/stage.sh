@@ -1,3 +1,4 @@
+# shellcheck shell=bash
 # Sourced by run and app: sets up Python and a stage, a directory in which our
 # binaries are where CCF's Python infrastructure looks for CCF's. Wants repo, and
 # takes stage, binaries and release (6) if they are set; sets tree, cache, stage,
@@ -5,7 +6,7 @@
 : "${CCF_TREE:?set CCF_TREE to a checkout of CCF}"
 tree=$(cd "$CCF_TREE" && pwd)
 [ -f "$tree/tests/config.jinja" ] || { echo "$tree is not a checkout of CCF" >&2; exit 2; }
-cache=$repo/.cache/ccf
+cache=${repo:?}/.cache/ccf
 
 # --- Python -----------------------------------------------------------------
 python=$("$repo/tools/python/find")

@@ -1,3 +1,4 @@
+# shellcheck shell=bash
 # Continues examples/registry/README.md, with its functions and files. The service is recovered from a
 # copy of the ledger that lacks the last entry.
 mkdir -p new/snapshots
@@ -5,7 +6,7 @@ cp -r sb/ledger new/
 cp sb/service_cert.pem previous_cert.pem
 sign lost && submit lost
 ask -d '' $SYNOD_URL/checkpoints -o lost.json
-kill $sandbox
+kill "${sandbox:?}"
 wait $sandbox || true
 
 cat > recover.json <<END
@@ -28,7 +29,8 @@ synod-node --config recover.json > node.log 2>&1 &
 node=$!
 await() { until "$@"; do kill -0 $node || { cat node.log; exit 1; }; sleep 0.1; done; }
 await grep -qs 127 addresses.json
-export SYNOD_URL=https://$(grep -o '127[0-9.:]*' addresses.json) SYNOD_SERVICE_CERT=new_cert.pem
+address=$(grep -o '127[0-9.:]*' addresses.json)
+export SYNOD_URL=https://$address SYNOD_SERVICE_CERT=new_cert.pem
 await curl -sfo /dev/null --cacert new_cert.pem $SYNOD_URL/node/ready/gov
 synod recovery open --previous-identity previous_cert.pem --as sb/member0 --as sb/member1
 synod recovery share submit --as sb/member0

@@ -33,7 +33,7 @@ def propose(action, members=("member0", "member1"), **args):
     """Returns the output of the command."""
     command = ["synod", "proposal", "create", "-", "--vote", *(f"--as={member}" for member in members)]
     proposal = json.dumps({"actions": [{"name": action, "args": args}]})
-    return subprocess.run(command, input=proposal, text=True, stdout=subprocess.PIPE, stderr=subprocess.STDOUT).stdout
+    return subprocess.run(command, input=proposal, text=True, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, check=False).stdout
 
 
 def refused(code, call, *args):

@@ -24,10 +24,10 @@ import warnings
 
 warnings.simplefilter("ignore")  # deprecations of the pinned releases
 
-import ccf.cose  # noqa: E402
-import ccf.ledger  # noqa: E402
-import ccf.receipt  # noqa: E402
-from cryptography.x509 import load_pem_x509_certificate  # noqa: E402
+import ccf.cose
+import ccf.ledger
+import ccf.receipt
+from cryptography.x509 import load_pem_x509_certificate
 
 ZEROS = "00" * 32
 
@@ -145,7 +145,7 @@ def main():
     tool = f"ccf {importlib.metadata.version('ccf')}"
     try:
         detail = args.check(args)
-    except Exception as err:  # whatever the package throws is a refusal
+    except Exception as err:  # noqa: BLE001 - whatever the package throws is a refusal
         print(f"FAIL {args.what} {name}: {type(err).__name__}: {err} ({tool})")
         return 1
     print(f"ok {args.what} {name}: {detail} ({tool})")

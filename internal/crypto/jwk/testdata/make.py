@@ -2,9 +2,9 @@
 JSON Web Keys (package jwcrypto). They are for tests alone and guard nothing."""
 
 import json
+
 from cryptography.hazmat.primitives.asymmetric import ec, ed25519, rsa, x25519
-from cryptography.hazmat.primitives.serialization import (
-    Encoding, NoEncryption, PrivateFormat, PublicFormat)
+from cryptography.hazmat.primitives.serialization import Encoding, NoEncryption, PrivateFormat, PublicFormat
 from jwcrypto import jwk
 
 KEYS = {

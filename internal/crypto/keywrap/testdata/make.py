@@ -3,10 +3,10 @@ are for tests alone and guard nothing."""
 
 import json
 import os
+
 from cryptography.hazmat.primitives import hashes, keywrap
 from cryptography.hazmat.primitives.asymmetric import padding, rsa
-from cryptography.hazmat.primitives.serialization import (
-    Encoding, NoEncryption, PrivateFormat)
+from cryptography.hazmat.primitives.serialization import Encoding, NoEncryption, PrivateFormat
 
 SHA256 = hashes.SHA256
 

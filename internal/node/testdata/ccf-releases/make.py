@@ -127,8 +127,8 @@ class Service:
         self.release, self.dir = release, HERE / name
         self.member = {"member_data": {"is_operator": True, "owner": "Microsoft Azure"}} if name == "managed" else {}
         shutil.rmtree(self.dir, ignore_errors=True)
-        for name in ("ledger", "snapshots"):
-            (self.dir / name).mkdir(parents=True)
+        for part in ("ledger", "snapshots"):
+            (self.dir / part).mkdir(parents=True)
         self.leaves, self.components, self.chunk, self.state, self.notes = [bytes(32)], {}, [], {}, []
         self.view_starts, self.signed, self.cose_only = [], 0, False
 

@@ -6,8 +6,7 @@ import json
 from cryptography import x509
 from cryptography.hazmat.primitives import hashes
 from cryptography.hazmat.primitives.asymmetric import ec, padding, rsa, utils
-from cryptography.hazmat.primitives.serialization import (
-    Encoding, NoEncryption, PrivateFormat, PublicFormat)
+from cryptography.hazmat.primitives.serialization import Encoding, NoEncryption, PrivateFormat, PublicFormat
 
 DATA = b"signed text"
 
@@ -25,7 +24,8 @@ def forms(key):
 
 
 def p1363(der):
-    return "%064x%064x" % utils.decode_dss_signature(der)
+    r, s = utils.decode_dss_signature(der)
+    return f"{r:064x}{s:064x}"
 
 
 r, k = rsa.generate_private_key(65537, 2048), ec.generate_private_key(ec.SECP256K1())

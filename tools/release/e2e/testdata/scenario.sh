@@ -1,3 +1,4 @@
+# shellcheck shell=sh
 # The life of the package on a machine with systemd. It is installed, and has never been
 # started. The last line is "passed".
 export SYNOD_SERVER_DATA=/var/lib/synod/server HOME=/root
