@@ -193,6 +193,7 @@ func (s fixture) restore(name string, from *v1alpha1.RestoreSource) {
 func (v service) reopened(previous string) {
 	v.t.Helper()
 	v.condition(v.name, "WaitingForMembers")
+	v.routed()
 	v.accept(client.Action{Name: "transition_service_to_open", Args: map[string]any{
 		"previous_service_identity": previous, "next_service_identity": string(v.certificate()),
 	}})

@@ -43,6 +43,7 @@ func TestLedgerKeepsItsEntries(t *testing.T) {
 		Ledger: &v1alpha1.LedgerSpec{Users: []v1alpha1.LedgerUser{{Role: wire.Contributor, Certificate: user.CertPEM}}},
 	})
 	s.whole(v.name)
+	v.routed()
 	if _, err := v.as(0).Activate(t.Context()); err != nil {
 		t.Fatal(err)
 	}
@@ -150,6 +151,7 @@ func (v service) useLedgerResource() {
 		`{"location":"local","properties":{"ledgerType":"Public","certBasedSecurityPrincipals":[{"cert":%q,"ledgerRoleName":"Administrator"}]}}`, v.user.CertPEM))
 	v.whole(v.name)
 	v.condition(v.name, "Available")
+	v.routed()
 	v.proves(v.appendEntry("in the clear"))
 	if _, about, err := v.caller().do(v.t.Context(), http.MethodGet, "/app/ledger"+ledgerVersion, ""); err != nil || !strings.Contains(about, `"Public"`) {
 		v.t.Errorf("got %s (%v), want a public ledger", about, err)

@@ -222,6 +222,7 @@ func (d *desk) reopen() {
 	began := time.Now()
 	d.kubectl("wait", "--for=condition=WaitingForMembers", "snet/"+d.name, "--timeout="+d.waitTimeout.String())
 	d.t.Logf("the service waits for its members after %.1f s", time.Since(began).Seconds())
+	d.routed()
 	d.write("new_cert.pem", string(d.certificate()))
 	open := []string{"recovery", "open", "--previous-identity", "service_cert.pem", "--service-cert", "new_cert.pem"}
 	for i := range d.members {
