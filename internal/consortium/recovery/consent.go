@@ -97,15 +97,17 @@ func (v *Verdict) Unanswered(c Consent) (stops, warnings []Finding) {
 type DoubtError struct {
 	// Doubts has all that Needs would accept.
 	Doubts []Finding
+	// Notices has the verdict's, for a command. It would otherwise show them only once the member has consented.
+	Notices []Finding
 	// Needs is the least that the member has to add to its consent.
 	Needs  Consent
 	SeenAt time.Time // see Verdict
 }
 
-// Error lists the doubts.
+// Error lists the doubts and the notices.
 func (e *DoubtError) Error() string {
 	var texts []string
-	for _, d := range e.Doubts {
+	for _, d := range slices.Concat(e.Doubts, e.Notices) {
 		texts = append(texts, d.Text)
 	}
 	if !e.SeenAt.IsZero() {
@@ -121,6 +123,9 @@ func (v *Verdict) CheckDoubts(c Consent) error {
 		return nil
 	}
 	e := &DoubtError{Doubts: slices.Concat(stops, warnings), SeenAt: v.SeenAt}
+	if c.Command != 0 {
+		e.Notices = v.Notices
+	}
 	e.Needs.ReplaceOriginal = slices.ContainsFunc(stops, func(d Finding) bool { return d.Kind == Copy })
 	c.ReplaceOriginal = true
 	isEnough := func(loss uint64, verdict string) bool {
