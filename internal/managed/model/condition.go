@@ -78,6 +78,9 @@ const (
 // ReasonKeepers is the reason of ConditionProgressing while a recovery waits for keepers, and no person is needed.
 const ReasonKeepers = "Keepers"
 
+// ReasonStateTooLarge is the reason of ConditionProgressing while an upgrade waits for users to make room for the state.
+const ReasonStateTooLarge = "StateTooLarge"
+
 // Reasons of ConditionDisksKept.
 const (
 	ReasonNotRead      = "NotRead"      // a recovery has continued without the disks

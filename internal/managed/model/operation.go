@@ -132,14 +132,20 @@ func (op Operation) RunsBeside(other Operation) bool {
 		return false
 	}
 	step := other.Steps[len(other.Steps)-1]
-	return step.EndedAt.IsZero() && (step.Name == StepWaitForMembers || step.Name == StepWaitForKeepers || step.Name == stepWaitForRoom)
+	return step.EndedAt.IsZero() && WaitsForOthers(step.Name)
+}
+
+// WaitsForOthers reports whether the step with this name waits for members, their keepers or a user. Such a step
+// has no time limit.
+func WaitsForOthers(step string) bool {
+	return step == StepWaitForMembers || step == StepWaitForKeepers || step == stepWaitForRoom
 }
 
 // A step that waits is named after its reason.
 const (
 	StepWaitPrefix     = "Wait: "
 	StepWaitForKeepers = StepWaitPrefix + ReasonKeepers
-	stepWaitForRoom    = StepWaitPrefix + "StateTooLarge"
+	stepWaitForRoom    = StepWaitPrefix + ReasonStateTooLarge
 )
 
 // BackupInput is the Input of KindBackup.

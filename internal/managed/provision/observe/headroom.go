@@ -27,7 +27,7 @@ func (w *Watcher) ReadHeadroom(ctx context.Context, d driver.Driver, o *plan.Obs
 	}
 	var nodes []headroom.Node
 	for _, n := range o.Nodes {
-		last, ok := w.ledgerFiles[n.NodeID]
+		last, ok := w.lastReports[n.NodeID]
 		if !ok || !n.Alive || n.Status != tables.NodeTrusted {
 			continue
 		}

@@ -17,7 +17,7 @@ func TestHeadroomHasThePrimarysLimitAndTheRecalledGrowth(t *testing.T) {
 	w, o := NewWatcher("bank", nil), &plan.Observed{}
 	o.Service.Primary = "primary"
 	for id, limit := range map[string]int64{"primary": 100, "follower": 1000} {
-		w.ledgerFiles[id] = ledgerFiles{metrics: nodewire.SynodMetrics{StateBytes: 50, StateLimit: limit}}
+		w.lastReports[id] = lastReport{metrics: nodewire.SynodMetrics{StateBytes: 50, StateLimit: limit}}
 	}
 	for _, id := range []string{"follower", "primary"} {
 		o.Nodes = append(o.Nodes, plan.NodeView{Node: driver.Node{NodeID: id, Alive: true}, Status: tables.NodeTrusted})
@@ -36,8 +36,8 @@ func TestHeadroomHasThePrimarysLimitAndTheRecalledGrowth(t *testing.T) {
 
 func TestOnlyANodeThatHasReportedNoLimitIsUnlimited(t *testing.T) {
 	w, o := NewWatcher("bank", nil), &plan.Observed{}
-	w.ledgerFiles["old"] = ledgerFiles{reported: time.Now()}
-	w.ledgerFiles["new"] = ledgerFiles{reported: time.Now(), metrics: nodewire.SynodMetrics{StateLimit: 100}}
+	w.lastReports["old"] = lastReport{reported: time.Now()}
+	w.lastReports["new"] = lastReport{reported: time.Now(), metrics: nodewire.SynodMetrics{StateLimit: 100}}
 	for _, id := range []string{"old", "new", "silent"} {
 		o.Nodes = append(o.Nodes, plan.NodeView{Node: driver.Node{NodeID: id}})
 	}

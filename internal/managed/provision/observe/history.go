@@ -40,8 +40,8 @@ func (l *ledgerStart) set(entry uint64) {
 // Recall takes over what an earlier process has stored about the nodes' ledgers.
 func (w *Watcher) Recall(nodes []model.NodeStatus) {
 	for _, s := range nodes {
-		if _, known := w.ledgerFiles[s.NodeID]; !known && s.LedgerDamaged {
-			w.ledgerFiles[s.NodeID] = ledgerFiles{damaged: true}
+		if _, known := w.lastReports[s.NodeID]; !known && s.LedgerDamaged {
+			w.lastReports[s.NodeID] = lastReport{damaged: true}
 		}
 		if _, known := w.ledgers[s.NodeID]; !known && s.LedgerFrom != 0 {
 			w.ledgers[s.NodeID] = ledgerStart{entry: s.LedgerFrom, stored: s.LedgerFrom, changed: time.Now()}

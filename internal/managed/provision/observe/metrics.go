@@ -12,9 +12,9 @@ import (
 // metricsEvery is the shortest time between two requests for a node's metrics.
 const metricsEvery = IdleInterval
 
-// ledgerFiles is what a node has last reported in its metrics. It outlasts the node, because a
+// lastReport is what a node has last reported in its metrics. It outlasts the node, because a
 // disk is not repaired when its node stops responding.
-type ledgerFiles struct {
+type lastReport struct {
 	damaged, scrubbed bool
 	metrics           nodewire.SynodMetrics // the whole response
 	reported          time.Time
@@ -25,7 +25,7 @@ type ledgerFiles struct {
 func (w *Watcher) ReadMetrics(ctx context.Context, o *plan.Observed) {
 	for i := range o.Nodes {
 		n := &o.Nodes[i]
-		c, l := w.clients[n.Address], w.ledgerFiles[n.NodeID]
+		c, l := w.clients[n.Address], w.lastReports[n.NodeID]
 		responds := c != nil && n.Alive && n.Status == tables.NodeTrusted && n.Missed == 0
 		// An upgrade retires an old node as soon as a new one votes, and must know by then whether the state fits.
 		isNew := o.ChangesRelease() && n.Release == o.Target
@@ -34,8 +34,8 @@ func (w *Watcher) ReadMetrics(ctx context.Context, o *plan.Observed) {
 			if _, err := c.Get(ctx, "/node/metrics", &out); err == nil {
 				// Nodes of 0.3.0 and before never scrub, so there is nothing to wait for.
 				scrubbed := out.Synod.LedgerScrubbed == nil || *out.Synod.LedgerScrubbed
-				l = ledgerFiles{damaged: out.Synod.LedgerDamaged, scrubbed: scrubbed, metrics: out.Synod, reported: time.Now()}
-				w.ledgerFiles[n.NodeID] = l
+				l = lastReport{damaged: out.Synod.LedgerDamaged, scrubbed: scrubbed, metrics: out.Synod, reported: time.Now()}
+				w.lastReports[n.NodeID] = l
 			}
 		}
 		n.LedgerDamaged, n.LedgerScrubbed = l.damaged, l.scrubbed
@@ -45,4 +45,4 @@ func (w *Watcher) ReadMetrics(ctx context.Context, o *plan.Observed) {
 }
 
 // AppChecksum returns the checksum of the application, as a node has last reported it to ReadMetrics.
-func (w *Watcher) AppChecksum(nodeID string) uint32 { return w.ledgerFiles[nodeID].metrics.AppChecksum }
+func (w *Watcher) AppChecksum(nodeID string) uint32 { return w.lastReports[nodeID].metrics.AppChecksum }

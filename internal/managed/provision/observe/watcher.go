@@ -53,7 +53,7 @@ type Watcher struct {
 	observed    time.Time              // when the last observation ended
 	work        map[int]*work          // of nodes that do not serve yet, by ordinal
 	ledgers     map[string]ledgerStart // by node ID
-	ledgerFiles map[string]ledgerFiles // by node ID
+	lastReports map[string]lastReport  // by node ID
 	// ledgerFrom is the entry from which on the running nodes together have the ledger; 0 if unknown.
 	ledgerFrom     uint64
 	kept           map[string]bool // foreign nodes that only members can remove
@@ -78,7 +78,7 @@ func NewWatcher(network string, op *member.Operator) *Watcher {
 		clients: map[string]*client.Client{}, notAfter: map[string]time.Time{}, refused: map[string]bool{}, ledgers: map[string]ledgerStart{},
 		hosts:    map[string][]string{},
 		evidence: map[string]json.RawMessage{}, missed: map[int]int{}, drains: map[int]bool{}, kept: map[string]bool{},
-		missedSince: map[int]time.Time{}, lastError: map[int]string{}, work: map[int]*work{}, ledgerFiles: map[string]ledgerFiles{},
+		missedSince: map[int]time.Time{}, lastError: map[int]string{}, work: map[int]*work{}, lastReports: map[string]lastReport{},
 	}
 }
 

@@ -58,12 +58,7 @@ func (p *planner) diskToLend(before uint64) (NodeView, bool) {
 	if len(disks) == 0 {
 		return NodeView{}, false
 	}
-	closed := func(n NodeView) int {
-		if p.isOnClosedMachine(n) {
-			return 1
-		}
-		return 0
-	}
+	closed := func(n NodeView) int { return flag(p.isOnClosedMachine(n)) }
 	return slices.MinFunc(disks, func(a, b NodeView) int {
 		return cmp.Or(cmp.Compare(a.Lent, b.Lent), cmp.Compare(a.LedgerFrom, b.LedgerFrom), cmp.Compare(closed(a), closed(b)))
 	}), true

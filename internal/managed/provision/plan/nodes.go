@@ -178,12 +178,6 @@ func (p *planner) nodeToRetire(from []NodeView) NodeView {
 			peers = append(peers, n)
 		}
 	}
-	flag := func(b bool) int {
-		if b {
-			return 1
-		}
-		return 0
-	}
 	return slices.MinFunc(from, func(a, b NodeView) int {
 		return cmp.Or(
 			cmp.Compare(flag(a.Alive), flag(b.Alive)),
@@ -290,4 +284,12 @@ func (p *planner) planEndOfUpgrade() bool {
 		return false
 	}
 	return true
+}
+
+// flag orders false before true.
+func flag(b bool) int {
+	if b {
+		return 1
+	}
+	return 0
 }

@@ -86,10 +86,8 @@ func (s Step) RecordedName() string {
 	return s.Name()
 }
 
-// WaitsForOthers reports whether the step is a wait for members, their keepers or a user. It has no time limit.
-func (s Step) WaitsForOthers() bool {
-	return s.Kind == StepWaitMembers || (s.Kind == StepWait && (s.Reason == model.ReasonKeepers || s.Reason == reasonStateTooLarge))
-}
+// WaitsForOthers reports whether the step is a wait without a time limit.
+func (s Step) WaitsForOthers() bool { return model.WaitsForOthers(s.Name()) }
 
 // NothingToDo reports whether all steps are background waits, which do not keep the network from
 // its desired state.

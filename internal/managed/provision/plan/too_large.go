@@ -3,13 +3,12 @@ package plan
 import (
 	"slices"
 
+	"synod/internal/managed/model"
 	"synod/internal/store/tables"
 )
 
 // Nodes up to release 0.4.0 do not measure the state, so only a new voter can tell that it does not fit. That
 // voter must leave again: as primary, it would refuse writes that the old nodes take.
-
-const reasonStateTooLarge = "StateTooLarge"
 
 // ChangesRelease reports whether the network is on its way to Target. This outlasts an upgrade that has failed.
 func (o *Observed) ChangesRelease() bool { return !o.Fresh && o.Runs != o.Target }
@@ -47,14 +46,14 @@ func (p *planner) planReturn(anyNew bool) bool {
 	if p.readers || !anyNew || !p.returnsToOldRelease() {
 		return false
 	}
-	p.start(reasonStateTooLarge)
+	p.start(model.ReasonStateTooLarge)
 	return true
 }
 
 // planWaitForSmallerState keeps the upgrade from succeeding. It comes last, so that no repair waits for it.
 func (p *planner) planWaitForSmallerState() {
 	if p.o.StateTooLarge && NothingToDo(p.steps) {
-		p.wait(reasonStateTooLarge, "the state is too large for the nodes of release %s, which would refuse writes: "+
+		p.wait(model.ReasonStateTooLarge, "the state is too large for the nodes of release %s, which would refuse writes: "+
 			"cancel the upgrade, delete data or give the nodes more memory, and start it again", p.o.Target)
 	}
 }
