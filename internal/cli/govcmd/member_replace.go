@@ -32,7 +32,6 @@ type memberReplace struct {
 	as              []string
 	encryptionKey   string
 	certificateFile string // of the new key
-	newName         string // the new key, as --as names it
 }
 
 func newMemberReplace(env *command.Env) *cobra.Command {
@@ -69,7 +68,6 @@ holds it. Scripts confirm with --yes.`,
 
 func (r *memberReplace) run(member, certificateFile string) error {
 	r.certificateFile = certificateFile
-	r.newName = strings.TrimSuffix(certificateFile, "_cert.pem")
 	ctx, cl, done, err := r.conn.Dial(r.cmd.Context())
 	if err != nil {
 		return err
@@ -214,8 +212,11 @@ func (r *memberReplace) confirm(service replacement.Service, keys replacement.Ke
 	return command.Confirm(r.env, r.cmd, "Has the member confirmed that it holds the key with this check code?")
 }
 
+// newName returns the name of the new key, as --as takes it.
+func (r *memberReplace) newName() string { return strings.TrimSuffix(r.certificateFile, "_cert.pem") }
+
 func (r *memberReplace) signWithNewKey(keys replacement.Keys) error {
-	signer, err := r.env.Keys().Signer(r.newName)
+	signer, err := r.env.Keys().Signer(r.newName())
 	if err != nil {
 		return err
 	}
@@ -230,7 +231,7 @@ func (r *memberReplace) decide(ctx context.Context, cl *client.Client, body []by
 	result := map[string]any{"proposal": prop, "transactionId": prop.TxID.String(), "oldMemberId": old.ID, "memberId": newID}
 	fmt.Fprintf(r.env.Stderr, "once the new key is in force, its member:\n"+
 		"  joins with it: synod member activate --as %s\n"+
-		"  replaces its keeper, which ends with the old key: %s\n", hint.Quote(r.newName), reboot.KeeperSetupAnywhere)
+		"  replaces its keeper, which ends with the old key: %s\n", hint.Quote(r.newName()), reboot.KeeperSetupAnywhere)
 	if waits != nil {
 		return waits.Print(r.printer, result, "in force")
 	}
