@@ -53,8 +53,9 @@ func (c *cell) claimSummary(text string, value any) {
 func ledgerVerify(c *cell) {
 	c.claimSummary(c.verify("ledger", "verify", c.ledgerDir()))
 	c.claimWhole()
-	if !regexp.MustCompile(c.gap).MatchString(c.output) {
-		c.fault("it does not name the gap %s", c.gap)
+	// The forecast of a recovery names the gap too, so the rest of the output does not count.
+	if c.gap != "" && !regexp.MustCompile(`(?m)^synod: .*`+c.gap).MatchString(c.output) {
+		c.fault("the error does not name the gap %s", c.gap)
 	}
 }
 
