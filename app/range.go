@@ -3,9 +3,12 @@ package app
 import (
 	"bytes"
 	"cmp"
+	"encoding/binary"
 	"fmt"
 	"reflect"
 	"slices"
+	"strconv"
+	"strings"
 	"time"
 )
 
@@ -13,7 +16,8 @@ import (
 //
 // If the stored bytes have another order than the keys, as with uint64 and JSON, it reads and sorts the whole map.
 // Structs and slices in JSON compare part by part. For keys in JSON that have no order, such as pointers,
-// it returns ErrUnsortedKeys. A codec of your own defines the order by its bytes, unless it is seen to mix up integers.
+// it returns ErrUnsortedKeys. A codec of your own defines the order by its bytes, unless it stores integers
+// in little-endian order, in two's complement, as unsigned varints or as digits without padding.
 func (m Map[K, V]) Range(r Reader, from, to K, visit func(key K, value V) bool) error {
 	lo, err := m.key(from)
 	if err != nil {
@@ -23,7 +27,7 @@ func (m Map[K, V]) Range(r Reader, from, to K, visit func(key K, value V) bool) 
 	if err != nil {
 		return err
 	}
-	if !m.sorts() && (isJSONOf(lo, from) && isJSONOf(hi, to) || m.mixesUpIntegers(from, to)) {
+	if !m.sorts() && (isJSONOf(lo, from) && isJSONOf(hi, to) || mixesUpIntegers(lo, hi, reflect.ValueOf(from), reflect.ValueOf(to))) {
 		return m.rangeBySorting(r, from, to, visit)
 	}
 	return m.each(visit, func(raw func(k, v []byte) bool) { r.Range(m.name, lo, hi, raw) })
@@ -34,32 +38,38 @@ func isJSONOf(stored []byte, key any) bool {
 	return err == nil && bytes.Equal(stored, text)
 }
 
-// mixesUpIntegers tries the bounds, and the integers at which texts get longer and bytes carry over.
-// A codec that stores them all in descending order does so on purpose.
-func (m Map[K, V]) mixesUpIntegers(from, to K) bool {
-	t := reflect.TypeFor[K]()
-	if zero := reflect.Zero(t); !zero.CanInt() && !zero.CanUint() {
+// mixesUpIntegers reports whether the bounds are stored in a common encoding of integers whose bytes have another
+// order. Only the bounds can tell: a codec may panic or wrap around on a key that its application never uses.
+func mixesUpIntegers(lo, hi []byte, from, to reflect.Value) bool {
+	if !from.CanInt() && !from.CanUint() || from.Kind() != to.Kind() {
 		return false
 	}
-	samples := []K{from, to}
-	for _, n := range []int{1, 9, 10, 15, 16, 255, 256} {
-		sample, _ := reflect.ValueOf(n).Convert(t).Interface().(K)
-		// The conversion to a small type wraps around, and the codec may refuse the result.
-		if v := reflect.ValueOf(sample); v.CanInt() && v.Int() > 0 || v.CanUint() && v.Uint() > 0 {
-			samples = append(samples, sample)
-		}
+	bothAre := func(is func([]byte, uint64) bool) bool { return is(lo, bitsOf(from)) && is(hi, bitsOf(to)) }
+	signsDiffer := from.CanInt() && (from.Int() < 0) != (to.Int() < 0)
+	return bothAre(isLittleEndian) || bothAre(isUvarint) || bothAre(isHexNumber) || signsDiffer && bothAre(isBigEndian)
+}
+
+func bitsOf(integer reflect.Value) uint64 {
+	if integer.CanInt() {
+		return uint64(integer.Int()) //nolint:gosec // two's complement, as codecs store it
 	}
-	var order keyOrder
-	slices.SortFunc(samples, func(a, b K) int { return order.compare(a, b) })
-	var stored [][]byte
-	for _, sample := range samples {
-		if k, err := m.keys.Encode(sample); err == nil {
-			stored = append(stored, k)
-		}
-	}
-	ascends := slices.IsSortedFunc(stored, bytes.Compare)
-	slices.Reverse(stored)
-	return !ascends && !slices.IsSortedFunc(stored, bytes.Compare)
+	return integer.Uint()
+}
+
+func isLittleEndian(stored []byte, n uint64) bool {
+	return bytes.HasPrefix(binary.LittleEndian.AppendUint64(nil, n), stored)
+}
+
+func isBigEndian(stored []byte, n uint64) bool {
+	return bytes.HasSuffix(binary.BigEndian.AppendUint64(nil, n), stored)
+}
+
+func isUvarint(stored []byte, n uint64) bool {
+	return bytes.Equal(stored, binary.AppendUvarint(nil, n))
+}
+
+func isHexNumber(stored []byte, n uint64) bool {
+	return strings.EqualFold(string(stored), strconv.FormatUint(n, 16))
 }
 
 func (m Map[K, V]) rangeBySorting(r Reader, from, to K, visit func(key K, value V) bool) error {

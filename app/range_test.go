@@ -65,6 +65,35 @@ func TestRangeHasTheOrderOfTheKeys(t *testing.T) {
 	expectRanges(t, ownIntegers(hex, unhex), 1, 2, 17, 300)
 	descending := ownIntegers(func(n uint16) []byte { return bigEndian(^n) }, func(b []byte) uint16 { return ^binary.BigEndian.Uint16(b) })
 	expectRanges(t, descending, 513, 300, 50, 1)
+	varint := func(n uint16) []byte { return binary.AppendUvarint(nil, uint64(n)) }
+	fromVarint := func(b []byte) uint16 {
+		n, _ := binary.Uvarint(b)
+		return uint16(n & 0xffff)
+	}
+	expectRanges(t, ownIntegers(varint, fromVarint), 1, 127, 255, 256, 300)
+	signed := app.Codec[int16]{
+		Encode: func(n int16) ([]byte, error) { return binary.Append(nil, binary.BigEndian, n) },
+		Decode: func(b []byte) (n int16, err error) {
+			_, err = binary.Decode(b, binary.BigEndian, &n)
+			return n, err
+		},
+	}
+	expectRanges(t, app.MapWith("m", signed, app.JSONCodec[int]()), -300, -1, 0, 1, 300)
+}
+
+func TestRangeEncodesNoKeyButItsBounds(t *testing.T) {
+	scores := ownIntegers(func(n uint16) []byte { return bigEndian(100 - n) }, func(b []byte) uint16 { return 100 - binary.BigEndian.Uint16(b) })
+	expectRanges(t, scores, 100, 90, 70, 50, 20)
+
+	names := map[uint16]string{0: "active", 1: "closed", 2: "deleted"}
+	numbers := map[string]uint16{"active": 0, "closed": 1, "deleted": 2}
+	name := func(n uint16) []byte {
+		if names[n] == "" {
+			t.Errorf("the codec got %d, which is no key", n)
+		}
+		return []byte(names[n])
+	}
+	expectRanges(t, ownIntegers(name, func(b []byte) uint16 { return numbers[string(b)] }), 0, 1, 2)
 }
 
 func TestRangeOfAnOwnCodecThatSortsReadsNoOtherKeys(t *testing.T) {
