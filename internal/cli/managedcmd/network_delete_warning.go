@@ -9,12 +9,17 @@ import (
 	"strings"
 	"time"
 
+	"synod/client"
 	"synod/internal/managed/armclient"
 	"synod/internal/managed/model"
+	"synod/internal/node/nodewire"
 )
 
 // backupCheckWait bounds the time by which a store that does not respond delays a deletion.
 const backupCheckWait = 10 * time.Second
+
+// commitWait is the part of backupCheckWait that a network gets to name its last commit.
+const commitWait = 3 * time.Second
 
 // deletionWarning returns a warning if the network at a path does not exist, or has transactions that no backup has.
 // It never fails: if the server refuses or cannot be reached, the deletion says so.
@@ -57,7 +62,7 @@ func (n *control) deletionWarning(ctx context.Context, network string) string {
 		return !strings.EqualFold(b.Network, net.ID) || b.At.Before(net.SystemData.CreatedAt)
 	})
 	if slices.ContainsFunc(backups, model.BackupRecord.Restorable) {
-		return newerThanBackups(subject, net.Properties.Nodes, backups)
+		return newerThanBackups(ctx, subject, &net.Properties, backups)
 	}
 	lacks := "no backup"
 	if len(backups) > 0 {
@@ -66,8 +71,8 @@ func (n *control) deletionWarning(ctx context.Context, network string) string {
 	return fmt.Sprintf("%s has %s in its stores, so deleting it loses its %s for good. `synod backup create %s` makes one", subject, lacks, data, name)
 }
 
-// newerThanBackups returns a warning unless the newest backup that can be restored has all that the nodes have reported.
-func newerThanBackups(subject string, nodes []model.NodeStatus, backups []model.BackupRecord) string {
+// newerThanBackups returns a warning unless the newest backup that can be restored is known to have all transactions.
+func newerThanBackups(ctx context.Context, subject string, props *networkProperties, backups []model.BackupRecord) string {
 	// The highest seqno would not do, because a restore in place lowers it.
 	var newest model.BackupRecord
 	for _, b := range backups {
@@ -75,8 +80,9 @@ func newerThanBackups(subject string, nodes []model.NodeStatus, backups []model.
 			newest = b
 		}
 	}
-	var last uint64
-	for _, node := range nodes {
+	// The server's observation is seconds old, so it can show that a backup lacks transactions, but not that it has all.
+	last, unasked := props.currentCommit(ctx)
+	for _, node := range props.Nodes {
 		last = max(last, node.Seqno)
 	}
 	made := newest.At.UTC().Format(time.RFC3339)
@@ -85,6 +91,24 @@ func newerThanBackups(subject string, nodes []model.NodeStatus, backups []model.
 		return fmt.Sprintf("no node reports its last transaction, so %s may have newer ones than its backup of %s", subject, made)
 	case last > newest.Seqno:
 		return fmt.Sprintf("%s has the transactions %d to %d, which its newest backup, of %s, lacks. Deleting it loses them for good", subject, newest.Seqno+1, last, made)
+	case unasked != nil:
+		return fmt.Sprintf("cannot tell whether %s has newer transactions than its backup of %s: %s. Deleting it loses any for good", subject, made, unasked)
 	}
 	return ""
+}
+
+// currentCommit asks the network for its last committed transaction. It returns 0 for a paused one, which commits nothing.
+func (p *networkProperties) currentCommit(ctx context.Context) (uint64, error) {
+	if p.RunningState == model.RunningPaused {
+		return 0, nil
+	}
+	ctx, cancel := context.WithTimeout(ctx, commitWait)
+	defer cancel()
+	c, err := client.Dial(p.AppURI, client.WithServiceCertificate([]byte(p.ServiceCertificate)), client.WithRetries(0))
+	if err != nil {
+		return 0, err
+	}
+	defer c.Close()
+	commit, err := nodewire.ReadCommit(ctx, c.Get)
+	return uint64(commit.SeqNo), err
 }
