@@ -70,6 +70,8 @@ type Decision struct {
 	Text        []byte
 	Yes, Voters int
 	Supported   bool // by the member
+	// Constitution is the row of the constitution that has run the actions, and so says what they mean.
+	Constitution []byte
 }
 
 // Tables returns those that a Judge reads.
@@ -160,6 +162,7 @@ func (j *Judge) tally(tx *proposals.Transaction) *vote {
 		return &vote{refusal: "the node has not shown the signed text of " + name}
 	}
 	v := &vote{Decision: Decision{Proposal: tx.Accepted, Text: p.Text, Supported: p.Supported}, proposal: p, actions: actionsOf(p.Text)}
+	v.Constitution, _ = j.Rows.Get(tables.Constitution, tables.UnitKey())
 	v.Yes, v.Voters = j.count(p)
 	if v.Supported && j.Member != nil { // a ballot is a script, so the service may count it as a no
 		own, info := identity.MemberIDOf(j.Member.Raw), tx.Infos[tx.Accepted]

@@ -419,3 +419,18 @@ func TestAllShippedActionsAreListed(t *testing.T) {
 		}
 	}
 }
+
+func TestDecisionHasTheConstitutionThatRanIt(t *testing.T) {
+	f := newFeed()
+	f.Rows.put(founding.Row{Table: tables.Constitution, Key: tables.UnitKey(), Value: []byte(`"old"`)})
+	f.pass(act("set_constitution", object{"constitution": "new"}), row(tables.Constitution, string(tables.UnitKey()), "new"))
+	f.pass(addCode, code)
+	var got []string
+	for _, d := range f.Decisions {
+		got = append(got, string(d.Constitution))
+	}
+	want := []string{`"old"`, `"new"`}
+	if !slices.Equal(got, want) {
+		t.Errorf("got the constitutions %v, want %v", got, want)
+	}
+}

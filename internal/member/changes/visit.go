@@ -52,7 +52,11 @@ type News struct {
 
 // Describe says in one line what was decided.
 func Describe(d majority.Decision) string {
-	title := propdiff.Described(nil).Title(d.Text, nil)
+	var described propdiff.Described
+	if propdiff.HasOwnAction(d.Text) { // a constitution is large, and most proposals need none of it
+		described = propdiff.DescribedInRow(d.Constitution)
+	}
+	title := described.Title(d.Text, nil)
 	// The old member is gone, so the name is only the proposal's word.
 	r := replacement.Claimed(d.Text)
 	if r != nil {
