@@ -43,6 +43,9 @@ func (r *memberReplace) planUser(ctx context.Context, cl *client.Client, old cli
 	if err == nil {
 		body, err = r.userProposal(ctx, h, certs, newCert)
 	}
+	if body != nil {
+		body, err = client.AddReason(body, reasonForUser(old, keys))
+	}
 	if err != nil {
 		command.Warn(r.env, "no second proposal is made (%s). If the old key is also a user, it stays one until %s", err, r.byHand(h, certs, newCert))
 	}
@@ -50,6 +53,16 @@ func (r *memberReplace) planUser(ctx context.Context, cl *client.Client, old cli
 		fmt.Fprintln(r.env.Stderr, "a second proposal gives the new key the old key's place as a user, and you vote for both")
 	}
 	return body
+}
+
+// reasonForUser ties the second proposal to the replacement. Its actions have only fingerprints, so a member who has
+// rejected the new key would not see that this vote makes the same key a user.
+func reasonForUser(old client.MemberInfo, keys replacement.Keys) client.Reason {
+	return client.Reason{
+		Title: "Vote as on the replacement of member " + command.ShortID(string(old.ID)),
+		Description: fmt.Sprintf("This gives the key with the check code %s the old key's place as a user.\n"+
+			"If you reject that key as a member, reject this proposal too.", keys.CheckCode()),
+	}
 }
 
 // byHand says who runs which commands in place of the second proposal. The new key comes first, because the old one
@@ -129,11 +142,15 @@ func (r *memberReplace) decideUser(ctx context.Context, cl *client.Client, body 
 	if body == nil {
 		return
 	}
-	prop, waits, err := propose.DecideTogether(ctx, r.cmd, cl, r.as, body)
+	var prop *client.Proposal
+	members, err := propose.LoadMembers(r.cmd, cl, r.as)
+	if err == nil {
+		prop, err = propose.DecideBeside(ctx, r.cmd, cl, members, body)
+	}
 	switch {
 	case err != nil:
 		command.Warn(r.env, "the old key stays a user, because the second proposal has failed: %s", err)
-	case waits != nil:
+	case prop.State == client.ProposalOpen:
 		command.Warn(r.env, "the old key stays a user until the second proposal passes. Members who do not run this command vote with: synod proposal vote %s",
 			command.ShortID(prop.ID))
 	default:
