@@ -142,7 +142,8 @@ func (w *world) hangNode(role string) {
 
 // powerCutWithLittleSpace restarts the network on a disk that has no room for a copy of the ledger.
 func (w *world) powerCutWithLittleSpace() {
-	const entry, ledger, free = 512 << 10, 16 << 20, 12 << 20
+	// With a ledger of 16 MiB, a copy of it sometimes fitted all the same, and the event proved nothing.
+	const entry, ledger, free = 512 << 10, 32 << 20, 12 << 20
 	if !w.ballast {
 		for range ledger / entry {
 			w.insist(func() error { return w.observer.WriteBallast(w.t.Context(), entry) })
