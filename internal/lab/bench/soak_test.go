@@ -19,7 +19,7 @@ import (
 
 var (
 	flagRequests = flag.Int("requests", 10_000_000, "successful requests of the soak")
-	flagRounds   = flag.Int("rounds", 80, "rounds of the soak, at least 20; each has one event")
+	flagRounds   = flag.Int("rounds", 80, "rounds of the soak, at least 40; each has one event")
 	flagNode     = flag.String("node", "../../../bin/synod-node", "binary of the nodes")
 )
 
@@ -40,28 +40,33 @@ type soak struct {
 // service. The data keep their size, so what the nodes hold must not grow.
 func TestSoak(t *testing.T) {
 	tier.Search(t, "make soak")
-	if *flagRounds < 20 {
-		t.Fatalf("-rounds %d: want at least 20, so that each quarter has every event", *flagRounds)
+	if *flagRounds < 40 {
+		t.Fatalf("-rounds %d: want at least 40, so that each node is a follower in each quarter", *flagRounds)
 	}
 	s := startSoak(t)
 	events := []func(){s.redeploy, s.changeMembers, s.refreshTokens, s.elect, s.snapshot}
 	each := (*flagRequests-1)/(*flagRounds*soakStep) + 1
-	samples := make([][]holdings, len(s.Nodes))
+	// A primary holds about 7 MB more than a follower, so a node's own samples would differ by who won the elections.
+	samples := map[string][]sample{}
 	start := time.Now()
 	for s.round = range *flagRounds {
 		s.under(each, events[s.round%len(events)])
-		s.findPrimary(-1)
+		primary := s.findPrimary(-1)
 		line := fmt.Sprintf("%9d requests %5.0f s", (s.round+1)*each*soakStep, time.Since(start).Seconds())
 		for i := range s.Nodes {
 			h := s.holdings(i)
-			samples[i] = append(samples[i], h)
+			who := fmt.Sprintf("node %d as follower", i)
+			if i == primary {
+				who = "the primary"
+			}
+			samples[who] = append(samples[who], sample{s.round, h})
 			line += fmt.Sprintf(" | %4.0f MB, %3.0f live, %3.0f files, %3.0f goroutines", h[0], h[1], h[2], h[3])
 		}
 		t.Log(line)
 	}
 	t.Logf("requests that were sent again: %v; CPU time: %v", s.refused, cpuTimes(s.PIDs()))
-	for node, all := range samples {
-		checkFlat(t, node, all)
+	for who, all := range samples {
+		checkFlat(t, who, all)
 	}
 }
 
@@ -114,8 +119,13 @@ func (s *soak) must(err error) {
 // holdings is what a node holds between two rounds, in the order of gauges.
 type holdings [len(gauges)]float64
 
+type sample struct {
+	round int
+	holdings
+}
+
 // gauges has the growth that still counts as flat: a factor, and an amount beyond it. It applies
-// to a node's medians of the second and the last quarter of the rounds.
+// to the medians of the second and the last quarter of the rounds.
 var gauges = [...]struct {
 	name           string
 	factor, amount float64
@@ -142,21 +152,23 @@ func (s *soak) holdings(node int) holdings {
 
 // checkFlat compares the medians of the second and the last quarter of the rounds. In the
 // first quarter, caches fill.
-func checkFlat(t *testing.T, node int, all []holdings) {
-	quarter := len(all) / 4
+func checkFlat(t *testing.T, who string, all []sample) {
+	quarter := *flagRounds / 4
 	for i, g := range gauges {
 		middle := func(from int) float64 {
 			var values []float64
-			for _, h := range all[from : from+quarter] {
-				values = append(values, h[i])
+			for _, one := range all {
+				if one.round >= from && one.round < from+quarter {
+					values = append(values, one.holdings[i])
+				}
 			}
 			slices.Sort(values)
-			return values[quarter/2]
+			return values[len(values)/2]
 		}
-		early, late := middle(quarter), middle(len(all)-quarter)
-		t.Logf("node %d, %s: %.0f in the second quarter, %.0f in the last", node, g.name, early, late)
+		early, late := middle(quarter), middle(*flagRounds-quarter)
+		t.Logf("%s, %s: %.0f in the second quarter, %.0f in the last", who, g.name, early, late)
 		if limit := early*g.factor + g.amount; late > limit || late == 0 {
-			t.Errorf("node %d, %s: got %.0f, want 1 to %.0f", node, g.name, late, limit)
+			t.Errorf("%s, %s: got %.0f, want 1 to %.0f", who, g.name, late, limit)
 		}
 	}
 }
