@@ -395,13 +395,23 @@ func TestSealedResumeRefuses(t *testing.T) {
 // killedNow copies what a node has on its disk.
 func killedNow(s *service) string {
 	s.t.Helper()
-	dir := s.t.TempDir()
-	for _, name := range []string{"ledger", "sealed"} {
-		if err := os.CopyFS(filepath.Join(dir, name), os.DirFS(s.path(name))); err != nil {
-			s.t.Fatal(err)
+	// The node runs on, and may rename a committed file between the listing and the copy. The copy then begins again.
+	const attempts = 5
+	var err error
+	for range attempts {
+		dir := s.t.TempDir()
+		err = errors.Join(
+			os.CopyFS(filepath.Join(dir, "ledger"), os.DirFS(s.path("ledger"))),
+			os.CopyFS(filepath.Join(dir, "sealed"), os.DirFS(s.path("sealed"))))
+		if err == nil {
+			return dir
+		}
+		if !errors.Is(err, fs.ErrNotExist) {
+			break
 		}
 	}
-	return dir
+	s.t.Fatal(err)
+	return ""
 }
 
 func filesIn(t *testing.T, dir string, directories ...string) map[string]string {
