@@ -1,7 +1,6 @@
 package node_test
 
 import (
-	"os"
 	"testing"
 	"time"
 
@@ -45,7 +44,7 @@ func takenFromHost(t *testing.T, rules string) (s, copied *service) {
 	s.open()
 	s.allCommitted()
 	copied = &service{t: t, app: logapp.New(), dir: t.TempDir(), members: s.members[:1], shares: []string{hostKey}, user: s.user}
-	testkit.NoError(t, os.CopyFS(copied.path("ledger"), os.DirFS(s.path("ledger"))))
+	testkit.NoError(t, s.copyRunning(copied.dir, "ledger"))
 
 	var add []client.Action
 	for i, m := range members {

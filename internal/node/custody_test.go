@@ -418,9 +418,7 @@ func TestCutLedgerLacksLaterSecret(t *testing.T) {
 	s.record(1, "x")
 	s.allCommitted()
 	early := &service{t: t, app: s.app, dir: t.TempDir(), members: s.members, user: s.user}
-	for _, name := range []string{"sealed", "ledger"} {
-		testkit.NoError(t, os.CopyFS(early.path(name), os.DirFS(s.path(name))))
-	}
+	testkit.NoError(t, s.copyRunning(early.dir, "sealed", "ledger"))
 	early.write("previous.pem", s.ServiceCertificate())
 	s.pass(disallow('b', securityPolicy)[0])
 	s.record(2, "written after the removal")

@@ -80,10 +80,9 @@ func (s *service) resumeAndCrash() (disks []*service) {
 
 func (s *service) copyDisk() *service {
 	next := &service{t: s.t, app: s.app, dir: s.t.TempDir(), members: s.members, shares: s.shares, user: s.user}
-	for _, name := range []string{"ledger", "snapshots", "sealed"} {
-		if err := os.CopyFS(next.path(name), os.DirFS(s.path(name))); err != nil {
-			s.t.Error(err)
-		}
+	err := s.copyRunning(next.dir, "ledger", "snapshots", "sealed")
+	if err != nil {
+		s.t.Error(err)
 	}
 	return next
 }

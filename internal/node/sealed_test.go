@@ -97,11 +97,7 @@ func killed(s *service, nodes ...*service) []*service {
 	previous := s.ServiceCertificate()
 	for _, n := range nodes {
 		next := &service{t: s.t, app: s.app, dir: s.t.TempDir(), members: s.members, shares: s.shares, user: s.user}
-		for _, name := range []string{"ledger", "snapshots", "sealed"} {
-			if err := os.CopyFS(next.path(name), os.DirFS(n.path(name))); err != nil && !errors.Is(err, fs.ErrNotExist) {
-				s.t.Fatal(err)
-			}
-		}
+		testkit.NoError(s.t, n.copyRunning(next.dir, "ledger", "snapshots", "sealed"))
 		next.write("previous.pem", previous)
 		next.write("service_cert.pem", previous)
 		all = append(all, next)
@@ -395,23 +391,32 @@ func TestSealedResumeRefuses(t *testing.T) {
 // killedNow copies what a node has on its disk.
 func killedNow(s *service) string {
 	s.t.Helper()
-	// The node runs on, and may rename a committed file between the listing and the copy. The copy then begins again.
+	dir := s.t.TempDir()
+	testkit.NoError(s.t, s.copyRunning(dir, "ledger", "sealed"))
+	return dir
+}
+
+// copyRunning copies those of the named directories that the node has into dir. The node runs on, and may
+// rename a file between the listing and the copy. That directory is then copied again, or it would lack files.
+func (s *service) copyRunning(dir string, names ...string) error {
 	const attempts = 5
-	var err error
-	for range attempts {
-		dir := s.t.TempDir()
-		err = errors.Join(
-			os.CopyFS(filepath.Join(dir, "ledger"), os.DirFS(s.path("ledger"))),
-			os.CopyFS(filepath.Join(dir, "sealed"), os.DirFS(s.path("sealed"))))
-		if err == nil {
-			return dir
+	for _, name := range names {
+		from, to := s.path(name), filepath.Join(dir, name)
+		_, err := os.Stat(from)
+		if errors.Is(err, fs.ErrNotExist) {
+			continue
 		}
-		if !errors.Is(err, fs.ErrNotExist) {
-			break
+		for range attempts {
+			err = errors.Join(os.RemoveAll(to), os.CopyFS(to, os.DirFS(from)))
+			if !errors.Is(err, fs.ErrNotExist) {
+				break
+			}
+		}
+		if err != nil {
+			return err
 		}
 	}
-	s.t.Fatal(err)
-	return ""
+	return nil
 }
 
 func filesIn(t *testing.T, dir string, directories ...string) map[string]string {
