@@ -142,7 +142,7 @@ func (w *world) hangNode(role string) {
 
 // powerCutWithLittleSpace restarts the network on a disk that has no room for a copy of the ledger.
 func (w *world) powerCutWithLittleSpace() {
-	// With a ledger of 16 MiB, a copy of it sometimes fitted all the same, and the event proved nothing.
+	// The ledger is far larger than the free space, because the event proves nothing if a copy of it fits.
 	const entry, ledger, free = 512 << 10, 32 << 20, 12 << 20
 	if !w.ballast {
 		for range ledger / entry {
