@@ -17,7 +17,7 @@ import (
 // If the stored bytes have another order than the keys, as with uint64 and JSON, it reads and sorts the whole map.
 // Structs and slices in JSON compare part by part. For keys in JSON that have no order, such as pointers,
 // it returns ErrUnsortedKeys. A codec of your own defines the order by its bytes, unless it stores integers
-// in little-endian order, in two's complement, as unsigned varints or as digits without padding.
+// in little-endian order, in two's complement, as unsigned varints, or as decimal or hexadecimal digits without padding.
 func (m Map[K, V]) Range(r Reader, from, to K, visit func(key K, value V) bool) error {
 	lo, err := m.key(from)
 	if err != nil {
@@ -27,10 +27,41 @@ func (m Map[K, V]) Range(r Reader, from, to K, visit func(key K, value V) bool) 
 	if err != nil {
 		return err
 	}
-	if !m.sorts() && (isJSONOf(lo, from) && isJSONOf(hi, to) || mixesUpIntegers(lo, hi, reflect.ValueOf(from), reflect.ValueOf(to))) {
+	unsorted, err := m.hasUnsortedKeys(r, lo, hi, from, to)
+	if err != nil {
+		return err
+	}
+	if unsorted {
 		return m.rangeBySorting(r, from, to, visit)
 	}
 	return m.each(visit, func(raw func(k, v []byte) bool) { r.Range(m.name, lo, hi, raw) })
+}
+
+// hasUnsortedKeys reports whether the keys are stored in a common encoding whose bytes have another order.
+// Only the bounds and the stored keys can tell: a codec may panic or wrap around on a key that its application never uses.
+func (m Map[K, V]) hasUnsortedKeys(r Reader, lo, hi []byte, from, to K) (bool, error) {
+	if m.sorts() {
+		return false, nil
+	}
+	if isJSONOf(lo, from) && isJSONOf(hi, to) {
+		return true, nil
+	}
+	encodings := unsortedEncodings(lo, hi, reflect.ValueOf(from), reflect.ValueOf(to))
+	if len(encodings) == 0 {
+		return false, nil
+	}
+	// Bounds can fit by chance: 0 and math.MaxUint64 have the same bytes in both orders. So each stored key must fit too.
+	var failed error
+	r.ForEach(m.name, func(stored, _ []byte) bool {
+		key, err := m.keys.Decode(stored)
+		if err != nil {
+			failed = fmt.Errorf("decode key of map %s: %w", m.name, err)
+			return false
+		}
+		encodings = fitting(encodings, stored, reflect.ValueOf(key))
+		return len(encodings) > 0
+	})
+	return len(encodings) > 0, failed
 }
 
 func isJSONOf(stored []byte, key any) bool {
@@ -38,15 +69,27 @@ func isJSONOf(stored []byte, key any) bool {
 	return err == nil && bytes.Equal(stored, text)
 }
 
-// mixesUpIntegers reports whether the bounds are stored in a common encoding of integers whose bytes have another
-// order. Only the bounds can tell: a codec may panic or wrap around on a key that its application never uses.
-func mixesUpIntegers(lo, hi []byte, from, to reflect.Value) bool {
-	if !from.CanInt() && !from.CanUint() || from.Kind() != to.Kind() {
-		return false
+// integerEncoding reports whether it stores n as these bytes.
+type integerEncoding func(stored []byte, n uint64) bool
+
+// unsortedEncodings returns the common encodings of integers that fit the bounds, and whose bytes have another order between them.
+func unsortedEncodings(lo, hi []byte, from, to reflect.Value) []integerEncoding {
+	if from.Kind() != to.Kind() {
+		return nil
 	}
-	bothAre := func(is func([]byte, uint64) bool) bool { return is(lo, bitsOf(from)) && is(hi, bitsOf(to)) }
-	signsDiffer := from.CanInt() && (from.Int() < 0) != (to.Int() < 0)
-	return bothAre(isLittleEndian) || bothAre(isUvarint) || bothAre(isHexNumber) || signsDiffer && bothAre(isBigEndian)
+	encodings := []integerEncoding{isLittleEndian, isUvarint, isHexNumber}
+	if from.CanInt() && (from.Int() < 0) != (to.Int() < 0) {
+		encodings = append(encodings, isBigEndian)
+	}
+	return fitting(fitting(encodings, lo, from), hi, to)
+}
+
+// fitting keeps the encodings that store key as these bytes.
+func fitting(encodings []integerEncoding, stored []byte, key reflect.Value) []integerEncoding {
+	if !key.CanInt() && !key.CanUint() {
+		return nil
+	}
+	return slices.DeleteFunc(encodings, func(fits integerEncoding) bool { return !fits(stored, bitsOf(key)) })
 }
 
 func bitsOf(integer reflect.Value) uint64 {

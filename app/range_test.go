@@ -3,6 +3,7 @@ package app_test
 import (
 	"encoding/binary"
 	"errors"
+	"math"
 	"math/big"
 	"slices"
 	"strconv"
@@ -46,7 +47,7 @@ func bigEndian(n uint16) []byte { return binary.BigEndian.AppendUint16(nil, n) }
 func TestRangeHasTheOrderOfTheKeys(t *testing.T) {
 	type name string
 	noon := time.Date(2026, 1, 1, 12, 0, 0, 0, time.UTC)
-	expectRanges(t, app.MapOf[uint64, int]("m"), 0, 1, 50, 200, 256, 300, 513, 1<<63)
+	expectRanges(t, app.MapOf[uint64, int]("m"), 0, 1, 50, 200, 256, 300, 513, 1<<63, math.MaxUint64)
 	expectRanges(t, app.MapOf[int, int]("m"), -10, -9, 1, 9, 10, 100)
 	expectRanges(t, app.MapOf[float64, int]("m"), -1, 1e-9, 2, 10.5)
 	expectRanges(t, app.MapOf[bool, int]("m"), false, true)
@@ -64,7 +65,8 @@ func TestRangeHasTheOrderOfTheKeys(t *testing.T) {
 	unhex := func(b []byte) uint16 { return uint16(testkit.Must(strconv.ParseUint(string(b), 16, 16))) } //nolint:gosec // parsed as 16 bits
 	expectRanges(t, ownIntegers(hex, unhex), 1, 2, 17, 300)
 	descending := ownIntegers(func(n uint16) []byte { return bigEndian(^n) }, func(b []byte) uint16 { return ^binary.BigEndian.Uint16(b) })
-	expectRanges(t, descending, 513, 300, 50, 1)
+	expectRanges(t, descending, 513, 510, 300, 255, 50, 1) // 510 and 255 look little-endian
+	expectRanges(t, ownIntegers(littleEndian, binary.LittleEndian.Uint16), 0, 1, 256, 257, 300, math.MaxUint16)
 	varint := func(n uint16) []byte { return binary.AppendUvarint(nil, uint64(n)) }
 	fromVarint := func(b []byte) uint16 {
 		n, _ := binary.Uvarint(b)
@@ -104,6 +106,21 @@ func TestRangeOfAnOwnCodecThatSortsReadsNoOtherKeys(t *testing.T) {
 	testkit.NoError(t, m.Range(tx, 1, 300, func(uint16, int) bool { count++; return true }))
 	if count != 2 {
 		t.Errorf("got %d keys, want 2", count)
+	}
+}
+
+func TestRangeOverAllBigEndianKeysReadsOnlyTheFirst(t *testing.T) {
+	highest := uint16(0)
+	m := ownIntegers(bigEndian, func(b []byte) uint16 {
+		n := binary.BigEndian.Uint16(b)
+		highest = max(highest, n)
+		return n
+	})
+	tx := filled(t, m, 0, 1, 50, 300)
+	highest = 0
+	testkit.NoError(t, m.Range(tx, 0, math.MaxUint16, func(n uint16, _ int) bool { return n == 0 }))
+	if highest != 1 {
+		t.Errorf("the keys up to %d were decoded, want 0 and 1", highest)
 	}
 }
 
