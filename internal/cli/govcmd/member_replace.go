@@ -97,6 +97,10 @@ func (r *memberReplace) run(member, certificateFile string) error {
 	if err != nil {
 		return err
 	}
+	err = propose.CheckReason(r.cmd, body)
+	if err != nil {
+		return err
+	}
 	if err := r.preview(ctx, cl, service, body); err != nil {
 		return err
 	}

@@ -28,6 +28,16 @@ func AddCommentFlag(c *cobra.Command) {
 	c.Flags().String("comment", "", "comment on your vote; public for ever")
 }
 
+// CheckReason refuses a bad reason or comment for a proposal. It is for a command that changes something else first.
+func CheckReason(cmd *cobra.Command, body []byte) error {
+	_, err := withReason(cmd, body)
+	if err != nil {
+		return err
+	}
+	_, err = Commented(cmd, client.BallotFor)
+	return err
+}
+
 // withReason returns a proposal with the reason of the command's flags.
 func withReason(cmd *cobra.Command, body []byte) ([]byte, error) {
 	title, errTitle := cmd.Flags().GetString("title")
@@ -49,6 +59,11 @@ func withReason(cmd *cobra.Command, body []byte) ([]byte, error) {
 			return nil, err
 		}
 		description = string(text)
+		// The file may be a pipe, which is empty when the proposal is made after CheckReason.
+		err = errors.Join(cmd.Flags().Set("description", description), cmd.Flags().Set("description-file", ""))
+		if err != nil {
+			return nil, err
+		}
 	}
 	body, err := client.AddReason(body, client.Reason{Title: tidy(title), Description: tidy(description), Links: links})
 	if err != nil {
