@@ -14,6 +14,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"synod/client"
 	"synod/internal/base/ctxtime"
 	"synod/internal/base/hint"
 	"synod/internal/base/textfile"
@@ -234,6 +235,11 @@ type networkProperties struct {
 	LastBackup         *model.BackupRecord `json:"lastBackup,omitempty"`
 	ConstitutionDigest string              `json:"constitutionDigest,omitempty"`
 	ServiceCertificate serviceCertificate  `json:"serviceCertificate,omitempty"`
+}
+
+// dial connects to the network's nodes. Only the server vouches for the certificate that it pins.
+func (p *networkProperties) dial(options ...client.Option) (*client.Client, error) {
+	return client.Dial(p.AppURI, append(options, client.WithServiceCertificate([]byte(p.ServiceCertificate)))...)
 }
 
 type deploymentType struct {

@@ -104,7 +104,7 @@ func (p *networkProperties) currentCommit(ctx context.Context) (uint64, error) {
 	}
 	ctx, cancel := context.WithTimeout(ctx, commitWait)
 	defer cancel()
-	c, err := client.Dial(p.AppURI, client.WithServiceCertificate([]byte(p.ServiceCertificate)), client.WithRetries(0))
+	c, err := p.dial(client.WithRetries(0))
 	if err != nil {
 		return 0, err
 	}

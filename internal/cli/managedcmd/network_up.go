@@ -241,7 +241,7 @@ func (u *networkUp) open(ctx context.Context, cl *armclient.Client, net *network
 	if err != nil {
 		return err
 	}
-	c, err := client.Dial(net.Properties.AppURI, client.WithServiceCertificate([]byte(net.Properties.ServiceCertificate)))
+	c, err := net.Properties.dial()
 	if err != nil {
 		return err
 	}
