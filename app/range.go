@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"cmp"
 	"encoding/binary"
+	"encoding/json"
 	"fmt"
 	"reflect"
 	"slices"
@@ -27,11 +28,7 @@ func (m Map[K, V]) Range(r Reader, from, to K, visit func(key K, value V) bool) 
 	if err != nil {
 		return err
 	}
-	unsorted, err := m.hasUnsortedKeys(r, lo, hi, from, to)
-	if err != nil {
-		return err
-	}
-	if unsorted {
+	if m.hasUnsortedKeys(r, lo, hi, from, to) {
 		return m.rangeBySorting(r, from, to, visit)
 	}
 	return m.each(visit, func(raw func(k, v []byte) bool) { r.Range(m.name, lo, hi, raw) })
@@ -39,29 +36,26 @@ func (m Map[K, V]) Range(r Reader, from, to K, visit func(key K, value V) bool) 
 
 // hasUnsortedKeys reports whether the keys are stored in a common encoding whose bytes have another order.
 // Only the bounds and the stored keys can tell: a codec may panic or wrap around on a key that its application never uses.
-func (m Map[K, V]) hasUnsortedKeys(r Reader, lo, hi []byte, from, to K) (bool, error) {
+func (m Map[K, V]) hasUnsortedKeys(r Reader, lo, hi []byte, from, to K) bool {
 	if m.sorts() {
-		return false, nil
+		return false
 	}
-	if isJSONOf(lo, from) && isJSONOf(hi, to) {
-		return true, nil
-	}
+	isJSON := isJSONOf(lo, from) && isJSONOf(hi, to)
 	encodings := unsortedEncodings(lo, hi, reflect.ValueOf(from), reflect.ValueOf(to))
-	if len(encodings) == 0 {
-		return false, nil
+	if !isJSON && len(encodings) == 0 {
+		return false
 	}
 	// Bounds can fit by chance: 0 and math.MaxUint64 have the same bytes in both orders. So each stored key must fit too.
-	var failed error
 	r.ForEach(m.name, func(stored, _ []byte) bool {
 		key, err := m.keys.Decode(stored)
 		if err != nil {
-			failed = fmt.Errorf("decode key of map %s: %w", m.name, err)
-			return false
+			return true // it is not of this codec, and rangeBySorting reports it
 		}
+		isJSON = isJSON && json.Valid(stored)
 		encodings = fitting(encodings, stored, reflect.ValueOf(key))
-		return len(encodings) > 0
+		return isJSON || len(encodings) > 0
 	})
-	return len(encodings) > 0, failed
+	return isJSON || len(encodings) > 0
 }
 
 func isJSONOf(stored []byte, key any) bool {
@@ -77,7 +71,10 @@ func unsortedEncodings(lo, hi []byte, from, to reflect.Value) []integerEncoding 
 	if from.Kind() != to.Kind() {
 		return nil
 	}
-	encodings := []integerEncoding{isLittleEndian, isUvarint, isHexNumber}
+	encodings := []integerEncoding{isHexNumber}
+	if len(hi) > 1 { // below a bound of one byte, these two have the order of their bytes
+		encodings = append(encodings, isLittleEndian, isUvarint)
+	}
 	if from.CanInt() && (from.Int() < 0) != (to.Int() < 0) {
 		encodings = append(encodings, isBigEndian)
 	}
@@ -112,7 +109,8 @@ func isUvarint(stored []byte, n uint64) bool {
 }
 
 func isHexNumber(stored []byte, n uint64) bool {
-	return strings.EqualFold(string(stored), strconv.FormatUint(n, 16))
+	signed := strconv.FormatInt(int64(n), 16) //nolint:gosec // undoes bitsOf
+	return strings.EqualFold(string(stored), strconv.FormatUint(n, 16)) || strings.EqualFold(string(stored), signed)
 }
 
 func (m Map[K, V]) rangeBySorting(r Reader, from, to K, visit func(key K, value V) bool) error {

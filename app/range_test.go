@@ -3,6 +3,7 @@ package app_test
 import (
 	"encoding/binary"
 	"errors"
+	"fmt"
 	"math"
 	"math/big"
 	"slices"
@@ -81,6 +82,20 @@ func TestRangeHasTheOrderOfTheKeys(t *testing.T) {
 		},
 	}
 	expectRanges(t, app.MapWith("m", signed, app.JSONCodec[int]()), -300, -1, 0, 1, 300)
+	signedHex := app.Codec[int64]{
+		Encode: func(n int64) ([]byte, error) { return strconv.AppendInt(nil, n, 16), nil },
+		Decode: func(b []byte) (int64, error) { return strconv.ParseInt(string(b), 16, 64) },
+	}
+	expectRanges(t, app.MapWith("m", signedHex, app.JSONCodec[int]()), -17, -5, 2, 17, 256, 300)
+	padded := app.Codec[*big.Int]{
+		Encode: func(n *big.Int) ([]byte, error) { return fmt.Appendf(nil, "%03d", n), nil },
+		Decode: func(b []byte) (*big.Int, error) {
+			n, err := strconv.ParseInt(string(b), 10, 64)
+			return big.NewInt(n), err
+		},
+	}
+	// 100 and above look like JSON.
+	expectRanges(t, app.MapWith("m", padded, app.JSONCodec[int]()), big.NewInt(5), big.NewInt(100), big.NewInt(150), big.NewInt(200))
 }
 
 func TestRangeEncodesNoKeyButItsBounds(t *testing.T) {
@@ -107,6 +122,26 @@ func TestRangeOfAnOwnCodecThatSortsReadsNoOtherKeys(t *testing.T) {
 	if count != 2 {
 		t.Errorf("got %d keys, want 2", count)
 	}
+}
+
+func TestRangeMeetsAKeyOfAnotherCodec(t *testing.T) {
+	all := func(uint64, int) bool { return true }
+	sorted := app.MapOf[uint64, int]("m")
+	tx := filled(t, sorted, 1, 2, 3)
+	tx.Put("m", []byte("meta"), nil)
+	if sorted.Range(tx, 1, 3, all) == nil {
+		t.Error("got no error from a map that must be sorted")
+	}
+
+	oneByte := ownIntegers(func(n uint16) []byte { return bigEndian(n)[1:] }, func(b []byte) uint16 {
+		if len(b) != 1 {
+			t.Errorf("%q was decoded, which is outside the range", b)
+		}
+		return uint16(b[0])
+	})
+	tx = filled(t, oneByte, 1, 2, 3)
+	tx.Put("m", []byte("meta"), nil)
+	testkit.NoError(t, oneByte.Range(tx, 1, 3, func(uint16, int) bool { return true }))
 }
 
 func TestRangeOverAllBigEndianKeysReadsOnlyTheFirst(t *testing.T) {
