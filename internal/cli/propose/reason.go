@@ -30,7 +30,11 @@ func AddCommentFlag(c *cobra.Command) {
 
 // CheckReason refuses a bad reason or comment for a proposal. It is for a command that changes something else first.
 func CheckReason(cmd *cobra.Command, body []byte) error {
-	_, err := withReason(cmd, body)
+	body, err := withReason(cmd, body)
+	if err != nil {
+		return err
+	}
+	err = leak.Check("the proposal", body) // as its signer will
 	if err != nil {
 		return err
 	}
