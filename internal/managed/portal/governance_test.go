@@ -20,6 +20,7 @@ func TestProposalsAreReadFromLedger(t *testing.T) {
 	const base = "/portal/v1/networks/net-1/governance"
 	read := func(path string, out any) {
 		t.Helper()
+		reflect.ValueOf(out).Elem().SetZero() // else a field that this response omits keeps its value from the last one
 		if err := json.Unmarshal([]byte(s.want(http.StatusOK, "GET", path, "", "Cookie", cookie)), out); err != nil {
 			t.Fatal(err)
 		}
@@ -44,7 +45,6 @@ func TestProposalsAreReadFromLedger(t *testing.T) {
 	s.want(http.StatusNoContent, "GET", base+"/unknown", "", "Cookie", cookie, "X-Synod-Absent", "ok")
 	changed := ""
 	for _, p := range list.Proposals {
-		one.Proposal = decisions.Proposal{}
 		read(base+"/"+p.ID, &one)
 		if !reflect.DeepEqual(one.Proposal, p) || len(one.Events) < 2 {
 			t.Errorf("got %+v, want the listed proposal with two events or more", one)
