@@ -90,7 +90,7 @@ func TestFeedTooMany(t *testing.T) {
 				default:
 				}
 				return nil
-			}, nil)
+			}, func(synod.TxID) error { return nil })
 		})
 		svc.Write(func(tx app.Tx) { tx.Put("public:a", []byte("k"), nil) })
 		<-entered
