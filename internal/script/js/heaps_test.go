@@ -70,16 +70,25 @@ func TestCallsShareTheMemoryForScripts(t *testing.T) {
 	if got := second.do("GET", "/f?40", ""); got.Body != "done" {
 		t.Errorf("with spare memory: got %+v", got)
 	}
-	if e.heaps.held != e.heaps.idleBytes {
-		t.Errorf("%d bytes are counted, but only %d are idle", e.heaps.held, e.heaps.idleBytes)
+	held, idle := e.heaps.counted()
+	if held != idle {
+		t.Errorf("%d bytes are counted, but only %d are idle", held, idle)
 	}
+}
+
+// counted takes the lock, because the cleanup of a collected instance can run at any time.
+func (h *heaps) counted() (held, idle int64) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	return h.held, h.idleBytes
 }
 
 // An engine refers to its node, and tests and simulations start thousands of those in one process.
 func TestIdleInstancesDoNotKeepTheirEngine(t *testing.T) {
 	e := testkit.Must(NewEngine(Config{MemoryBytes: 16 << 20}))
 	testkit.Must(e.CallGov(t.Context(), GovCall{Module: "m", Source: "export function f() {}", Function: "f"}))
-	if e.heaps.idleBytes == 0 {
+	_, idle := e.heaps.counted()
+	if idle == 0 {
 		t.Fatal("no instance is idle")
 	}
 	engine := weak.Make(e)
@@ -101,8 +110,9 @@ func TestIdleInstancesAndProgramsMakeRoom(t *testing.T) {
 	s.deploy(modules, endpoints...)
 	for i := range 4 * len(modules) {
 		got := s.do([]string{"GET", "POST"}[i%2], fmt.Sprintf("/%d?1", i/2%len(modules)), "")
-		if got.Body != "done" || s.eng.heaps.held > share {
-			t.Fatalf("call %d: got %+v, with %d bytes held", i, got, s.eng.heaps.held)
+		held, _ := s.eng.heaps.counted()
+		if got.Body != "done" || held > share {
+			t.Fatalf("call %d: got %+v, with %d bytes held", i, got, held)
 		}
 	}
 	if bytes := s.app.Resolver().(*scriptApp).programs.bytes(); bytes == 0 || bytes > share/3 {
