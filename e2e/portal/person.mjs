@@ -8,7 +8,9 @@ function countSteps() {
   let field
   addEventListener('click', e => e.isTrusted && e.target.closest('a, button, summary') && globalThis.countStep(), true)
   addEventListener('input', e => {
-    if (e.target !== field) globalThis.countStep()
+    // A key locks itself after 15 minutes. Only a slow machine needs that long, and the steps must not depend on it.
+    const hasExpired = e.target.closest('form[data-unlock]') && performance.now() > 15 * 60_000
+    if (e.target !== field && !hasExpired) globalThis.countStep()
     field = e.target
   }, true)
 }
