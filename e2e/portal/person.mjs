@@ -6,11 +6,21 @@ import { pressToSign } from './passphrase.mjs'
 
 function countSteps() {
   let field
+  let lockBar
+  let unlockedAt = Infinity
+  new MutationObserver(() => {
+    const text = document.querySelector('section[aria-label="Lock"]')?.textContent
+    if (text && text !== lockBar) unlockedAt = performance.now()
+    lockBar = text
+  }).observe(document, { childList: true, characterData: true, subtree: true })
+  // A key locks itself after the time that its form names. Only a slow machine needs that long, and the steps must not depend on it.
+  function asksAfterExpiry(form) {
+    const minutes = form?.textContent.match(/stays unlocked in this tab for (\d+) minutes/)?.[1]
+    return minutes && performance.now() - unlockedAt >= minutes * 60_000
+  }
   addEventListener('click', e => e.isTrusted && e.target.closest('a, button, summary') && globalThis.countStep(), true)
   addEventListener('input', e => {
-    // A key locks itself after 15 minutes. Only a slow machine needs that long, and the steps must not depend on it.
-    const hasExpired = e.target.closest('form[data-unlock]') && performance.now() > 15 * 60_000
-    if (e.target !== field && !hasExpired) globalThis.countStep()
+    if (e.target !== field && !asksAfterExpiry(e.target.closest('form[data-unlock]'))) globalThis.countStep()
     field = e.target
   }, true)
 }
