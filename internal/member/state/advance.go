@@ -9,6 +9,7 @@ import (
 
 	"synod/client"
 	"synod/internal/crypto/attest"
+	"synod/internal/node/nodewire"
 	"synod/internal/store/founding"
 	"synod/internal/trust/evidence"
 )
@@ -37,7 +38,7 @@ func (d Dir) Refresh(ctx context.Context, cl *client.Client) error {
 	limited, cancel := context.WithTimeout(ctx, refreshTimeout)
 	defer cancel()
 	results := d.readResults(limited, cl)
-	v, err := d.Check(limited, cl, nil)
+	v, err := d.checkAfterWrite(limited, cl)
 	if errors.Is(err, ErrUnchecked) {
 		return nil
 	}
@@ -54,6 +55,24 @@ func (d Dir) Refresh(ctx context.Context, cl *client.Client) error {
 		_ = d.Follow(limited, cl, nil) // after a failure, the votes just stay
 	}
 	return err
+}
+
+// checkAfterWrite is Check for a client that may have written through a follower. The follower then forwards the session's
+// reads, so the primary has reported the commit. But the history is the follower's own, and can still lack the member's
+// act, which a recovery would then doubt. So this waits for the follower, and takes its older history only if it stays behind.
+func (d Dir) checkAfterWrite(ctx context.Context, cl *client.Client) (*Visit, error) {
+	limited, cancel := withPartOfTime(ctx, patience)
+	defer cancel()
+	committed, unknown := nodewire.ReadCommit(limited, cl.Get)
+	v, err := d.Check(ctx, cl, nil)
+	if err != nil || unknown != nil || v.watch == nil || v.watch.Root.TxID.SeqNo >= committed.SeqNo {
+		return v, err
+	}
+	_, err = WatchFrom(limited, cl, committed)
+	if err != nil {
+		return v, nil //nolint:nilerr // the older history is still worth saving
+	}
+	return d.Check(ctx, cl, nil)
 }
 
 // Follow checks a node, advances the state, and drops the votes whose results are committed.

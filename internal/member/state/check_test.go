@@ -38,6 +38,8 @@ import (
 type history struct {
 	size     synod.SeqNo
 	majority synod.SeqNo // the size that other nodes confirm; 0 without them
+	primary  synod.SeqNo // the size that forwarded requests report; 0 if none are forwarded
+	next     *history    // what the node shows after it has shown this one
 	leaf     byte
 	proposal client.ProposalState // "" if it is missing
 	broken   bool
@@ -91,7 +93,8 @@ func (n *fakeNode) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		panic(http.ErrAbortHandler)
 	}
 	root, tree := n.root(h.size)
-	w.Header().Set("x-ms-ccf-transaction-id", root.TxID.String())
+	ofSession := synod.TxID{View: 2, SeqNo: max(h.size, h.primary)}
+	w.Header().Set("x-ms-ccf-transaction-id", ofSession.String())
 	anchor := founding.Anchor{ServiceKey: n.key, Committed: root.TxID, Tables: founding.Digests{JoinPolicy: "digest"}}
 	body := map[string]any{}
 	switch name := path.Base(r.URL.Path); {
@@ -103,11 +106,17 @@ func (n *fakeNode) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		w.WriteHeader(http.StatusServiceUnavailable)
 	case name == "founding" || name == "watch":
 		body = map[string]any{"anchor": anchor, "root": root}
+		if name == "watch" && h.next != nil {
+			n.shown.Store(h.next)
+		}
+	case name == "commit":
+		body["transaction_id"] = ofSession
 	case name == "root" && h.majority > 0:
 		body["root"], _ = n.root(h.majority)
 	case name == "consistency":
 		from := testkit.Must(strconv.ParseUint(r.URL.Query().Get("from"), 10, 64))
-		body["proof"] = receipt.ConsistencyProof(testkit.Must(tree.Consistency(from, uint64(h.size))))
+		to := testkit.Must(strconv.ParseUint(r.URL.Query().Get("to"), 10, 64))
+		body["proof"] = receipt.ConsistencyProof(testkit.Must(tree.Consistency(from, to)))
 	case r.URL.Path == strings.Split(succession.Path, "?")[0]:
 		body["value"] = []any{}
 	case name == "tx":

@@ -60,3 +60,32 @@ func TestCheckWaitsOnceForMissingProofs(t *testing.T) {
 		t.Errorf("got the anchor %v after %d waits, want one of each", anchor, n.stalled.Load())
 	}
 }
+
+func TestRefreshWaitsForAFollowerThatHasForwardedTheVote(t *testing.T) {
+	lagging := history{size: 25, primary: 30, proposal: client.ProposalAccepted}
+	catchingUp := lagging
+	catchingUp.next = &history{size: 30}
+	for name, c := range map[string]struct {
+		shown history
+		saved synod.SeqNo
+		votes int
+	}{
+		"it catches up":    {catchingUp, 30, 0},
+		"it stays behind":  {lagging, 25, 1},
+		"it has no commit": {history{size: 30, proposal: client.ProposalAccepted, stalls: "commit"}, 30, 0},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			n := newFakeNode(t)
+			d := In(t.TempDir())
+			check(t, d.Refresh(t.Context(), n.showing(history{size: 20})))
+			check(t, d.SaveVote(t.Context(), n.client, proposalID, removal))
+			check(t, d.Refresh(t.Context(), n.showing(c.shown)))
+			seen := testkit.Must(d.Seen(n.key))
+			anchor := testkit.Must(d.Anchor(n.key))
+			if seen.Committed.SeqNo != c.saved || anchor.Committed.SeqNo != c.saved || len(seen.Votes) != c.votes {
+				t.Errorf("got %s, the anchor %s and the votes %v, want %d and %d votes", seen.Committed, anchor.Committed, seen.Votes, c.saved, c.votes)
+			}
+		})
+	}
+}
