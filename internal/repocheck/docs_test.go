@@ -127,3 +127,25 @@ func TestDecisionsAreIndexed(t *testing.T) {
 		}
 	}
 }
+
+// TestInstallCommandsNameOneVersion exists because a release changes these commands by hand. With an
+// older version in one of them, a reader pushes images that the chart does not use.
+func TestInstallCommandsNameOneVersion(t *testing.T) {
+	commands := regexp.MustCompile("(?s)```sh\n.*?```")
+	named := regexp.MustCompile(`(?:\$image[-:]|synod[a-z-]*-|synod\.git@v|VERSION=)(\d+\.\d+\.\d+)`)
+	want := named.FindStringSubmatch(readText(t, "docs/start/install.md"))
+	if want == nil {
+		t.Fatal("docs/start/install.md names no version")
+	}
+	sources(t, func(name, text string) {
+		if !under(name, "docs") || path.Ext(name) != ".md" {
+			return
+		}
+		all := strings.Join(commands.FindAllString(text, -1), "\n")
+		for _, m := range named.FindAllStringSubmatch(all, -1) {
+			if m[1] != want[1] {
+				t.Errorf("%s has %s, but docs/start/install.md installs %s", name, m[0], want[1])
+			}
+		}
+	})
+}
