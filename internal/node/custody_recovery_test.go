@@ -180,11 +180,11 @@ func TestSealedSecretOpensNoOtherLedger(t *testing.T) {
 		continue
 	}
 	next := killed(own, own)[0]
-	testkit.NoError(t, errors.Join(os.RemoveAll(next.path("sealed")), os.RemoveAll(next.path("snapshots")), os.MkdirAll(next.path("theirs"), 0o700)))
-	testkit.NoError(t, os.CopyFS(next.path("theirs"), os.DirFS(real.path("sealed"))))
+	testkit.NoError(t, errors.Join(os.RemoveAll(next.path("sealed")), os.RemoveAll(next.path("snapshots"))))
+	testkit.NoError(t, real.copyRunning(next.path("theirs"), "sealed"))
 	next.on(home)
 	command := next.recoverCommand()
-	set(command, next.path("theirs"), "recover", "previous_sealed_ledger_secret_location")
+	set(command, next.path("theirs/sealed"), "recover", "previous_sealed_ledger_secret_location")
 	next.launch(command, next.directories())
 	next.governed()
 	next.pass(next.openAction(next.previous()))

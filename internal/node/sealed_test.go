@@ -224,9 +224,7 @@ func TestSealedResumeOfSeveralNodes(t *testing.T) {
 			before[i] = n.sealing().Secret
 		}
 		old := t.TempDir()
-		if err := os.CopyFS(old, os.DirFS(nodes[2].path("sealed"))); err != nil {
-			t.Fatal(err)
-		}
+		testkit.NoError(t, nodes[2].copyRunning(old, "sealed"))
 		nodes[0].rekey()
 		nodes[0].record(life, "after a rekey")
 		for i, n := range nodes {
@@ -245,7 +243,7 @@ func TestSealedResumeOfSeveralNodes(t *testing.T) {
 		}
 		late, thief := newApplicant(t), newApplicant(t)
 		set(thief.body, "127.0.0.1:2", "node_info_network", "node_to_node_interface", "published_address")
-		late.body["synod_key_proof"] = provenBy(t, old, late)
+		late.body["synod_key_proof"] = provenBy(t, filepath.Join(old, "sealed"), late)
 		thief.body["synod_key_proof"] = provenBy(t, nodes[2].path("sealed"), late)
 		for _, a := range []*applicant{late, thief} {
 			a.body["startup_seqno"] = 1000
@@ -396,15 +394,15 @@ func killedNow(s *service) string {
 	return dir
 }
 
-// copyRunning copies those of the named directories that the node has into dir. The node runs on, and may
+// copyRunning copies the named directories of the node into dir. The node runs on, and may
 // rename a file between the listing and the copy. That directory is then copied again, or it would lack files.
 func (s *service) copyRunning(dir string, names ...string) error {
 	const attempts = 5
 	for _, name := range names {
 		from, to := s.path(name), filepath.Join(dir, name)
 		_, err := os.Stat(from)
-		if errors.Is(err, fs.ErrNotExist) {
-			continue
+		if name == "snapshots" && errors.Is(err, fs.ErrNotExist) {
+			continue // the node has made none yet
 		}
 		for range attempts {
 			err = errors.Join(os.RemoveAll(to), os.CopyFS(to, os.DirFS(from)))
