@@ -59,20 +59,26 @@ func (d Dir) Refresh(ctx context.Context, cl *client.Client) error {
 
 // checkAfterWrite is Check for a client that may have written through a follower. The follower then forwards the session's
 // reads, so the primary has reported the commit. But the history is the follower's own, and can still lack the member's
-// act, which a recovery would then doubt. So this waits for the follower, and takes its older history only if it stays behind.
+// act, which a recovery would then doubt. So this waits for the follower, and takes its older history only if it stays behind or fails.
 func (d Dir) checkAfterWrite(ctx context.Context, cl *client.Client) (*Visit, error) {
-	limited, cancel := withPartOfTime(ctx, patience)
-	defer cancel()
-	committed, unknown := nodewire.ReadCommit(limited, cl.Get)
-	v, err := d.Check(ctx, cl, nil)
-	if err != nil || unknown != nil || v.watch == nil || v.watch.Root.TxID.SeqNo >= committed.SeqNo {
-		return v, err
+	asking, stopAsking := withPartOfTime(ctx, patience)
+	defer stopAsking()
+	committed, unknown := nodewire.ReadCommit(asking, cl.Get)
+	first, err := d.Check(ctx, cl, nil)
+	if err != nil || unknown != nil || first.watch == nil || first.watch.Root.TxID.SeqNo >= committed.SeqNo {
+		return first, err
 	}
-	_, err = WatchFrom(limited, cl, committed)
+	waiting, stopWaiting := withPartOfTime(ctx, patience)
+	defer stopWaiting()
+	_, err = WatchFrom(waiting, cl, committed)
 	if err != nil {
-		return v, nil //nolint:nilerr // the older history is still worth saving
+		return first, nil //nolint:nilerr // the older history is still worth saving
 	}
-	return d.Check(ctx, cl, nil)
+	second, err := d.Check(ctx, cl, nil)
+	if errors.Is(err, ErrUnchecked) {
+		return first, nil
+	}
+	return second, err
 }
 
 // Follow checks a node, advances the state, and drops the votes whose results are committed.

@@ -62,17 +62,19 @@ func TestCheckWaitsOnceForMissingProofs(t *testing.T) {
 }
 
 func TestRefreshWaitsForAFollowerThatHasForwardedTheVote(t *testing.T) {
-	lagging := history{size: 25, primary: 30, proposal: client.ProposalAccepted}
-	catchingUp := lagging
-	catchingUp.next = &history{size: 30}
+	lagging := func(stalls string, next *history) history {
+		return history{size: 25, primary: 30, proposal: client.ProposalAccepted, stalls: stalls, next: next}
+	}
 	for name, c := range map[string]struct {
 		shown history
 		saved synod.SeqNo
 		votes int
 	}{
-		"it catches up":    {catchingUp, 30, 0},
-		"it stays behind":  {lagging, 25, 1},
-		"it has no commit": {history{size: 30, proposal: client.ProposalAccepted, stalls: "commit"}, 30, 0},
+		"it catches up":       {lagging("", &history{size: 30}), 30, 0},
+		"it fails after that": {lagging("", &history{size: 30, next: &history{broken: true}}), 25, 1},
+		"it has no proof":     {lagging("consistency", &history{size: 30, stalls: "consistency"}), 30, 0},
+		"it stays behind":     {lagging("", nil), 25, 1},
+		"it has no commit":    {history{size: 30, proposal: client.ProposalAccepted, stalls: "commit"}, 30, 0},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
