@@ -18,7 +18,7 @@ import (
 // If the stored bytes have another order than the keys, as with uint64 and JSON, it reads and sorts the whole map.
 // Structs and slices in JSON compare part by part. For keys in JSON that have no order, such as pointers,
 // it returns ErrUnsortedKeys. A codec of your own defines the order by its bytes, unless it stores integers
-// in little-endian order, in two's complement, as unsigned varints, or as decimal or hexadecimal digits without padding.
+// in little-endian order of a fixed width, in two's complement, as unsigned varints, or as decimal or hexadecimal digits without padding.
 func (m Map[K, V]) Range(r Reader, from, to K, visit func(key K, value V) bool) error {
 	lo, err := m.key(from)
 	if err != nil {
@@ -72,7 +72,7 @@ func unsortedEncodings(lo, hi []byte, from, to reflect.Value) []integerEncoding 
 		return nil
 	}
 	encodings := []integerEncoding{isHexNumber}
-	if len(hi) > 1 { // below a bound of one byte, these two have the order of their bytes
+	if len(lo) > 1 || len(hi) > 1 { // between bounds of one byte, these two have the order of their bytes
 		encodings = append(encodings, isLittleEndian, isUvarint)
 	}
 	if from.CanInt() && (from.Int() < 0) != (to.Int() < 0) {

@@ -74,6 +74,14 @@ func TestRangeHasTheOrderOfTheKeys(t *testing.T) {
 		return uint16(n & 0xffff)
 	}
 	expectRanges(t, ownIntegers(varint, fromVarint), 1, 127, 255, 256, 300)
+	signedVarint := app.Codec[int64]{ // as Protocol Buffers store int64
+		Encode: func(n int64) ([]byte, error) { return binary.AppendUvarint(nil, uint64(n)), nil }, //nolint:gosec // two's complement
+		Decode: func(b []byte) (int64, error) {
+			n, _ := binary.Uvarint(b)
+			return int64(n), nil //nolint:gosec // two's complement
+		},
+	}
+	expectRanges(t, app.MapWith("m", signedVarint, app.JSONCodec[int]()), -5, 1, 3)
 	signed := app.Codec[int16]{
 		Encode: func(n int16) ([]byte, error) { return binary.Append(nil, binary.BigEndian, n) },
 		Decode: func(b []byte) (n int16, err error) {
