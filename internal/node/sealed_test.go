@@ -8,6 +8,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
@@ -97,7 +98,11 @@ func killed(s *service, nodes ...*service) []*service {
 	previous := s.ServiceCertificate()
 	for _, n := range nodes {
 		next := &service{t: s.t, app: s.app, dir: s.t.TempDir(), members: s.members, shares: s.shares, user: s.user}
-		testkit.NoError(s.t, n.copyRunning(next.dir, "ledger", "snapshots", "sealed"))
+		present := slices.DeleteFunc([]string{"ledger", "snapshots", "sealed"}, func(name string) bool {
+			_, err := os.Stat(n.path(name))
+			return errors.Is(err, fs.ErrNotExist) // not every node seals, or makes snapshots
+		})
+		testkit.NoError(s.t, n.copyRunning(next.dir, present...))
 		next.write("previous.pem", previous)
 		next.write("service_cert.pem", previous)
 		all = append(all, next)
@@ -400,10 +405,7 @@ func (s *service) copyRunning(dir string, names ...string) error {
 	const attempts = 5
 	for _, name := range names {
 		from, to := s.path(name), filepath.Join(dir, name)
-		_, err := os.Stat(from)
-		if name == "snapshots" && errors.Is(err, fs.ErrNotExist) {
-			continue // the node has made none yet
-		}
+		var err error
 		for range attempts {
 			err = errors.Join(os.RemoveAll(to), os.CopyFS(to, os.DirFS(from)))
 			if !errors.Is(err, fs.ErrNotExist) {
