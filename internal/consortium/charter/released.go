@@ -10,14 +10,15 @@ type shippedFounding struct {
 
 // shippedFoundings has what synod charter write --request of each release writes, since 0.4.0. An example states
 // the release that has built it, so its constitution changes with each release, even if its code does not.
+// A founding that several releases share has the newest one's number.
 var shippedFoundings = []shippedFounding{
 	{
-		"0.4.0", "", "",
+		"0.5.0", "", "",
 		"307b9ea729b8df1d66a0993cbf678b066621ab2e742b8d3df20e9bd03f437b65",
 		"b60ec02a70ee54ec83bd10d032a480b2db3da00eda6332ea705d388e139be902",
 	},
 	{
-		"0.4.0", "sample", "1494eb239daa9fd1d812f20838aeb45863440fb4a55589e4eb4aa50259d7f1b4",
+		"0.5.0", "sample", "1494eb239daa9fd1d812f20838aeb45863440fb4a55589e4eb4aa50259d7f1b4",
 		"720620253270c4924524a711ed5a4a51fe6d4a81a48d8681e892affcb66ab792",
 		"6247116bbb8d61b90f300fb30a54bba1bca35ae9105487e79f1dee87eec62de4",
 	},
@@ -35,6 +36,21 @@ var shippedFoundings = []shippedFounding{
 		"0.4.0", "shared-risk", "f9b1e68ae5cea15e9f0a597dfcf08c3515376a61b049f196029fa656354a5f26",
 		"ce8a506df8ffa69fc53e528d74f395edeea2f8f052490cd94029d2a21b1d021d",
 		"9b19687ba7c9b42a1a15f6904b5698b5842a1fc31ebb2e06f43b9c8ad9fb130f",
+	},
+	{
+		"0.5.0", "four-eyes", "011d9fd98630b5482b2fa5e70d35d0bfbd36d4f17d54b34e166ac7e60e320263",
+		"dad8881eaa1e09481b56c5eb2ef6081af814beffa62d3cadac22291812d043ce",
+		"93ad875d240994054db629f088d0cb12d4a13ba040b68e1d8a9c4a09975cfe61",
+	},
+	{
+		"0.5.0", "registry", "7b3e29cc865990f427a71f7b1419db8b42d2d7b5cd270fa899bf97f778ad9840",
+		"0add3bfe8ed2408ebd1786a0b4318a6d449719d67e514f54012afe393abe5bc6",
+		"6bfae08455afb2b4757dad6c172796e8a2fc41137788c083cfddaca45c9c00af",
+	},
+	{
+		"0.5.0", "shared-risk", "08e292d18ab79499ac69e6b65324074653aa93f90ff1c68ed12fc160840f992e",
+		"2d0430f486e8d588b0fc616e4a9b57698ece2b2935347ea16f4596349b7c9163",
+		"fcd22967d2411ef24efd8058df70ecd0d881e4034e3deda084c732c8627aa63e",
 	},
 }
 
