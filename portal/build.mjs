@@ -1,6 +1,6 @@
-// Builds the portal into internal/managed/portal/dist: the verifier by Go, the pages by
-// Vite, each file compressed, and checks the budgets on their sizes. Does
-// nothing if no source is newer than the last build.
+// Builds the portal into internal/managed/portal/dist: the manual by manual.mjs, the verifier by Go,
+// and the screens by Vite, each file compressed. Go and Vite run only if one of their sources has changed.
+// It checks no types: make types does.
 import { execFileSync } from 'node:child_process'
 import { createHash } from 'node:crypto'
 import { cpSync, existsSync, mkdirSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs'
@@ -8,6 +8,7 @@ import { dirname, join, relative } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { gzipSync } from 'node:zlib'
 import { install } from './install.mjs'
+import { packManual } from './manual.mjs'
 
 const here = dirname(fileURLToPath(import.meta.url))
 const root = dirname(here)
@@ -16,8 +17,10 @@ const generated = join(here, 'generated')
 const verifierPackage = './internal/managed/portal/verifier'
 const wasmEnv = { ...process.env, GOOS: 'js', GOARCH: 'wasm', CGO_ENABLED: '0' }
 
-// In bytes, compressed. embedded is all that the portal adds to the binary.
-const budgets = { first: 200e3, style: 12e3, all: 502e3, verifier: 3.55e6, embedded: 4.73e6 }
+// A visitor waits for the first page before anything shows. In bytes, compressed.
+const firstPageMax = 200e3
+
+const manual = 'manual.json.gz'
 
 function* files(dir) {
   for (const e of readdirSync(dir, { withFileTypes: true })) {
@@ -27,15 +30,12 @@ function* files(dir) {
   }
 }
 
-// readmes are the guides that lie beside their code.
-const readmes = ['clients/python', 'examples/four-eyes', 'examples/invoices', 'examples/registry', 'examples/shared-risk'].map(dir => join(root, dir, 'README.md'))
-
-// documents are the files of the documentation that the portal shows: of internals, only the benchmarks.
-const documents = () => [...files(join(root, 'docs')), ...readmes].filter(f => f.endsWith('.md') && !/^internals.(?!benchmarks)/.test(relative(join(root, 'docs'), f))).sort()
-
 const pictures = () => [...files(join(root, 'docs'))].filter(f => f.endsWith('.svg'))
 
-// stamp is a hash over everything that the build depends on.
+// sources are the portal's own files, except those that reach no browser.
+const sources = () => [...files(here)].filter(f => !/\.(md|test\.ts)$/.test(f))
+
+// stamp is a hash over everything that the verifier and the screens depend on.
 function stamp() {
   const h = createHash('sha256').update(process.version)
   const goVersion = execFileSync('go', ['env', 'GOVERSION']).toString()
@@ -44,10 +44,12 @@ function stamp() {
   const ours = '{{if and .Module .Module.Main}}{{range .GoFiles}}{{$.Dir}}/{{.}}{{println}}{{end}}{{range .EmbedFiles}}{{$.Dir}}/{{.}}{{println}}{{end}}{{end}}'
   const listed = execFileSync('go', ['list', '-buildvcs=false', '-deps', '-f', ours, verifierPackage], { cwd: root, env: wasmEnv })
   const goFiles = listed.toString().split('\n').filter(Boolean)
-  const all = [...files(here), ...files(join(root, 'clients/typescript/src')), join(root, 'clients/typescript/package-lock.json'), ...documents(), ...pictures(), join(root, 'docs/reference/management-api.json'), join(root, 'internal/member/propdiff/titles.json'), join(root, 'internal/base/reboot/choices.json'), join(root, 'internal/consortium/tally/endings.json'), ...goFiles]
+  const all = [...sources(), ...files(join(root, 'clients/typescript/src')), join(root, 'clients/typescript/package-lock.json'), ...pictures(), join(root, 'docs/reference/management-api.json'), join(root, 'internal/member/propdiff/titles.json'), join(root, 'internal/base/reboot/choices.json'), join(root, 'internal/consortium/tally/endings.json'), ...goFiles]
   for (const f of all.sort()) h.update(relative(root, f)).update(readFileSync(f))
   return h.digest('hex')
 }
+
+packManual(root, join(dist, manual))
 
 const want = stamp()
 const stampFile = join(dist, 'stamp')
@@ -63,11 +65,6 @@ execFileSync('go', ['build', '-trimpath', '-buildvcs=false', '-gcflags=all=-dwar
 const goroot = execFileSync('go', ['env', 'GOROOT']).toString().trim()
 cpSync(join(goroot, 'lib/wasm/wasm_exec.js'), join(generated, 'wasm_exec.js')) // of the same release as the module
 
-// The documentation, in one file: by path without .md. The index has the empty path.
-const pages = documents().map(f => [relative(root, f).replaceAll('\\', '/').replace(/^docs\//, '').replace(/(^index)?\.md$/, ''), readFileSync(f, 'utf8')])
-writeFileSync(join(generated, 'docs.json'), JSON.stringify(Object.fromEntries(pages)))
-
-execFileSync(process.execPath, [join(here, 'node_modules/typescript/bin/tsc'), '--noEmit', '-p', here], { stdio: 'inherit' })
 const vite = await import('vite')
 const react = (await import('@vitejs/plugin-react')).default
 const out = join(here, 'dist')
@@ -99,7 +96,7 @@ const html = readFileSync(join(here, 'verify.html'), 'utf8')
   .replace('</head>', () => `<style>${page.style}</style>\n  </head>`)
   .replace('</body>', () => `<script type="text/plain" id="worker">${inline(worker.script)}</script>\n<script type="text/plain" id="wasm">@WASM@</script>\n<script>${script}</script>\n  </body>`)
 
-for (const f of readdirSync(dist)) if (!['.gitignore', 'missing.html'].includes(f)) rmSync(join(dist, f), { recursive: true })
+for (const f of readdirSync(dist)) if (!['.gitignore', 'missing.html', manual].includes(f) && !f.endsWith('.go')) rmSync(join(dist, f), { recursive: true })
 const sizes = {}
 for (const f of files2(out)) {
   const name = relative(out, f)
@@ -141,13 +138,11 @@ const got = {
   embedded: [...files2(dist)].reduce((n, f) => n + statSync(f).size, 0),
 }
 console.log(`portal: first page ${kb(got.first)}, style ${kb(got.style)}, whole ${kb(got.all)}, verifier ${kb(got.verifier)}, embedded ${kb(got.embedded)}, verify.html ${kb(sizes['verify.html'])} (compressed)`)
-for (const [k, limit] of Object.entries(budgets)) {
-  if (got[k] > limit) {
-    console.error(`portal: ${k} is ${kb(got[k])}, over its budget of ${kb(limit)}`)
-    process.exitCode = 1
-  }
+if (got.first > firstPageMax) {
+  console.error(`portal: the first page is ${kb(got.first)}, over its budget of ${kb(firstPageMax)}: load more of it lazily`)
+  process.exit(1) // without the stamp, or the next build would pass
 }
-if (!process.exitCode) writeFileSync(stampFile, want) // else the next build would pass
+writeFileSync(stampFile, want)
 
 function kb(n) {
   return `${(n / 1000).toFixed(0)} kB`

@@ -10,13 +10,14 @@ import (
 
 	"synod/internal/cli"
 	"synod/internal/cli/command"
+	"synod/internal/managed/portal/dist"
 )
 
 func main() { os.Exit(run()) }
 
 func run() int {
 	args := os.Args[1:]
-	env := command.Env{Stdin: os.Stdin, Stdout: os.Stdout, Stderr: os.Stderr, Getenv: os.Getenv}
+	env := command.Env{Stdin: os.Stdin, Stdout: os.Stdout, Stderr: os.Stderr, Getenv: os.Getenv, PortalFiles: dist.Files()}
 	// A node handles its signals itself.
 	if cli.IsNode(args) {
 		return cli.Run(context.Background(), env, args)

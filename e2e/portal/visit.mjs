@@ -1,6 +1,6 @@
 // A signed-in visit to the service that stage.mjs keeps. With DIST=1 the pages come from portal/dist
 // instead of the binary, and with DIST=DIR from there; `npx vite build` in portal makes them in seconds. The WebAssembly modules
-// are always the binary's.
+// and the manual are always the binary's.
 import { execFileSync } from 'node:child_process'
 import { readFileSync } from 'node:fs'
 import { extname, join } from 'node:path'
@@ -28,7 +28,7 @@ export async function signIn(browser, dir) {
   }
   const visit = async ({ rebuilt = !!process.env.DIST, ...options } = {}) => {
     const s = await open(browser, origin, { storageState, ...options })
-    if (rebuilt) await s.context.route(/\/portal\/(?!v1\/|.*\.wasm$)/, fromDist)
+    if (rebuilt) await s.context.route(/\/portal\/(?!v1\/|manual\.json$|.*\.wasm$)/, fromDist)
     return s
   }
   return { origin, visit }

@@ -218,3 +218,15 @@ func TestClientsShareOneTransport(t *testing.T) {
 		}
 	}
 }
+
+// TestOnlyMainPackagesEmbedThePortal keeps the manual out of test binaries. Otherwise one changed sentence
+// would run the tests of each package again that imports the files, directly or not.
+func TestOnlyMainPackagesEmbedThePortal(t *testing.T) {
+	const dist = "synod/internal/managed/portal/dist"
+	for _, p := range listPackages(t) {
+		imports := slices.Concat(p.Imports, p.TestImports, p.XTestImports)
+		if p.Name != "main" && slices.Contains(imports, dist) {
+			t.Errorf("%s imports %s: let the main package pass the files down", p.ImportPath, dist)
+		}
+	}
+}

@@ -55,6 +55,8 @@ type pkg struct {
 	TestGoFiles  []string
 	XTestGoFiles []string
 	Imports      []string
+	TestImports  []string
+	XTestImports []string
 	Error        *struct{ Err string }
 }
 

@@ -3,6 +3,7 @@ package command
 import (
 	"cmp"
 	"io"
+	"io/fs"
 	"slices"
 	"strings"
 
@@ -19,6 +20,8 @@ type Env struct {
 	// Stdout and Stderr are for text that people read: see EscapeStreams. Data goes to Raw.
 	Stdout, Stderr io.Writer
 	Getenv         func(string) string
+	// PortalFiles are the files of package portal/dist. Nil: commands serve only the portal's API.
+	PortalFiles fs.FS
 	// Roots are trusted for simulated hardware, in tests; see snp.Roots. No release sets them.
 	Roots snp.Roots
 	// AssumeTerminal lets a test play a person, whose answers are the lines of Stdin. No release sets it.

@@ -79,7 +79,7 @@ func (n *control) servePortal(cmd *cobra.Command, p *command.Printer, listen str
 	if err != nil {
 		return hint.Add(fmt.Errorf("read the server's CA certificate: %w", err), "pass it with --server-ca")
 	}
-	pages := portal.LocalServer{Listen: listen, Server: upstream, Authority: authority, Log: n.env.Stderr}
+	pages := portal.LocalServer{Files: n.env.PortalFiles, Listen: listen, Server: upstream, Authority: authority, Log: n.env.Stderr}
 	err = pages.Run(progress.Unheard(cmd.Context()), func(address string) error {
 		return p.Line(map[string]string{"url": address}, "%s", address)
 	})

@@ -56,7 +56,7 @@ func (f *serverFlags) options(env *command.Env, c *cobra.Command) (server.Option
 	if _, _, err := net.SplitHostPort(config.Listen); err != nil {
 		return server.Options{}, command.Usagef(c, "--listen: %w", err)
 	}
-	return server.Options{Data: f.data, Config: config, Version: serve.Version, Log: env.Stderr}, nil
+	return server.Options{Data: f.data, Config: config, Version: serve.Version, Log: env.Stderr, PortalFiles: env.PortalFiles}, nil
 }
 
 // New makes the command synod server.

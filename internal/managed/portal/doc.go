@@ -1,4 +1,4 @@
-// Package portal serves the browser portal of the managed service: its embedded
+// Package portal serves the browser portal of the managed service: its
 // files, sessions for browsers, a small API of views, and a proxy to the nodes of a
 // network. A page cannot reach nodes directly, because browsers do not trust the
 // certificate of a service.
@@ -18,9 +18,8 @@
 //   - The audit log has each signed message that was forwarded, without its content.
 //   - Forwarded bodies have a size limit and are never logged.
 //
-// Vite builds the files from the top-level directory portal into dist and compresses them;
-// only the compressed form is embedded. A build with the tag noportal has no files. A
-// build without them serves a page that explains how to add them.
+// The files are built from the top-level directory portal, and are compressed. Package dist
+// embeds them, and the caller passes them in [Config.Files].
 //
 // Goroutines: one per open event stream, the request's own; a LocalServer starts one that serves.
 //

@@ -19,16 +19,13 @@ import (
 
 // TestLocalPortalServesItsOwnExamples: the wizard's charter needs an example's exact bytes, and not from the server.
 func TestLocalPortalServesItsOwnExamples(t *testing.T) {
-	if files() == nil {
-		t.Skip("built without the portal")
-	}
 	server := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
 		t.Errorf("the server was asked for %s", r.URL.Path)
 	}))
 	defer server.Close()
 	upstream, err := url.Parse(server.URL)
 	testkit.NoError(t, err)
-	local := Local(upstream, &tls.Config{MinVersion: tls.VersionTLS12}, []string{"localhost"}, slog.New(slog.DiscardHandler))
+	local := Local(SampleFiles(t), upstream, &tls.Config{MinVersion: tls.VersionTLS12}, []string{"localhost"}, slog.New(slog.DiscardHandler))
 	for _, name := range append(model.FirstApps(), "unknown") {
 		w := httptest.NewRecorder()
 		local.ServeHTTP(w, httptest.NewRequestWithContext(t.Context(), http.MethodGet, "http://localhost/portal/examples/"+name, nil))

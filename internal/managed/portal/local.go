@@ -2,6 +2,7 @@ package portal
 
 import (
 	"crypto/tls"
+	"io/fs"
 	"log/slog"
 	"net/http"
 	"net/http/httputil"
@@ -31,8 +32,8 @@ const (
 // service elsewhere. So the scripts come from the member's own binary, not from the managed
 // service. It is for loopback addresses only. It refuses requests whose host is not in
 // hosts (host:port), so that pages of other sites cannot reach it by a name of their own.
-func Local(upstream *url.URL, trust *tls.Config, hosts []string, log *slog.Logger) http.Handler {
-	own := &Portal{files: files()}
+func Local(files fs.FS, upstream *url.URL, trust *tls.Config, hosts []string, log *slog.Logger) http.Handler {
+	own := &Portal{files: files}
 	web := transport.New(trust)
 	web.ResponseHeaderTimeout, web.DialContext = localResponseWait, transport.Dialer{Timeout: localTimeout}.DialContext
 	single := web.Clone() // an old connection could have the key of an earlier certificate

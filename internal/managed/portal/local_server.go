@@ -5,6 +5,7 @@ import (
 	"crypto/tls"
 	"errors"
 	"io"
+	"io/fs"
 	"log/slog"
 	"net"
 	"net/http"
@@ -26,6 +27,7 @@ const (
 
 // LocalServer serves the portal's pages on this machine, for a managed service elsewhere.
 type LocalServer struct {
+	Files     fs.FS     // as in Config
 	Listen    string    // loopback address, host:port; port 0 is any free one
 	Server    *url.URL  // of the managed service
 	Authority []byte    // CA certificate of the managed service, PEM
@@ -51,7 +53,7 @@ func (l *LocalServer) Run(ctx context.Context, started func(address string) erro
 	_, port, _ := net.SplitHostPort(at.String()) // a TCP address has one
 	hosts := []string{at.String(), "localhost:" + port}
 	web := &http.Server{
-		Handler:           Local(l.Server, trust, hosts, slog.New(slog.NewTextHandler(l.Log, nil))),
+		Handler:           Local(l.Files, l.Server, trust, hosts, slog.New(slog.NewTextHandler(l.Log, nil))),
 		ReadHeaderTimeout: forward.HeaderTimeout, IdleTimeout: localIdleTimeout, MaxHeaderBytes: localHeaderBytesMax,
 	}
 	address := "http://" + at.String() + "/portal/"

@@ -36,6 +36,8 @@ type Config struct {
 	// ARM serves the paths of Azure Resource Manager, and decides who may do what.
 	// Required.
 	ARM *azure.Server
+	// Files are the files of package dist; nil: the portal serves only its API.
+	Files fs.FS
 	// Token is the bearer token that a one-time code stands for; empty: the portal
 	// makes no codes.
 	Token string
@@ -117,7 +119,7 @@ func New(c Config) (*Portal, error) {
 	if err != nil {
 		return nil, err
 	}
-	p := &Portal{c: c, seal: seal, files: files(), mux: http.NewServeMux(), codes: map[[32]byte]time.Time{}, spent: map[string]time.Time{}, conns: map[string]*conn{}, streams: map[string]int{}, previews: make(chan struct{}, previewsMax)}
+	p := &Portal{c: c, seal: seal, files: c.Files, mux: http.NewServeMux(), codes: map[[32]byte]time.Time{}, spent: map[string]time.Time{}, conns: map[string]*conn{}, streams: map[string]int{}, previews: make(chan struct{}, previewsMax)}
 	p.records.kept = map[string]record{}
 	p.addRoutes()
 	return p, nil

@@ -60,7 +60,7 @@ func newService(t *testing.T, node http.HandlerFunc) *service {
 		t.Fatal(err)
 	}
 	s.config = portal.Config{
-		Store: store, ARM: api, Token: token, Key: [32]byte{1}, Logger: slog.New(slog.DiscardHandler),
+		Store: store, ARM: api, Files: portal.SampleFiles(t), Token: token, Key: [32]byte{1}, Logger: slog.New(slog.DiscardHandler),
 		Certificate: func() *x509.Certificate { return s.certificate },
 		Now:         func() time.Time { return time.Now().Add(time.Duration(s.moved.Load())) },
 		Ledger: func(context.Context, model.Network) (backup.Source, error) {

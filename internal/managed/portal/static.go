@@ -36,6 +36,10 @@ func (p *Portal) static(w http.ResponseWriter, r *http.Request) {
 	case strings.HasPrefix(name, "assets/"):
 		w.Header().Set("Cache-Control", "public, max-age=31536000, immutable")
 		p.file(w, r, name)
+	case name == "manual.json":
+		// The name has no hash, so a browser that kept this file would show the manual of an earlier release.
+		w.Header().Set("Cache-Control", "no-store")
+		p.file(w, r, name)
 	case strings.HasPrefix(name, "examples/"):
 		if err := serveExample(w, strings.TrimPrefix(name, "examples/")); err != nil {
 			fail(w, err)

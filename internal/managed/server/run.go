@@ -313,6 +313,7 @@ func (s *Server) openPortal(r *running, config *tls.Config) error {
 	}
 	r.portal, err = portal.New(portal.Config{
 		Store: r.networks.portalStore(r.store), ARM: r.api, Token: r.token, Key: key, Version: s.Version, Logger: s.log, PublicAudits: s.Config.PublicAudits,
+		Files:        s.PortalFiles,
 		VirtualNodes: r.virtual,
 		Certificate:  func() *x509.Certificate { return credentials.Served(config) },
 		Ledger:       r.networks.Ledger, Logs: r.networks.LogFiles, Measurements: r.measurements, AskNode: r.networks.AskNode, Polling: r.networks.Polling, Tables: r.tables,

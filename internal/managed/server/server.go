@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"io/fs"
 	"log/slog"
 	"os"
 	"path/filepath"
@@ -30,6 +31,8 @@ type Options struct {
 	Temporary bool      // use a new directory instead of Data; at the end stop the nodes and remove it
 	Version   string    // of this binary, and of its own release of nodes
 	Log       io.Writer // receives the log, as text
+	// PortalFiles are the files of package portal/dist. Nil: the portal serves only its API.
+	PortalFiles fs.FS
 	// Networks are networks that the Kubernetes operator manages. Nil: the server manages its own.
 	Networks *Networks
 }

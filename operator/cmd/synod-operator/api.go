@@ -21,6 +21,7 @@ import (
 
 	"synod/internal/managed/armclient"
 	"synod/internal/managed/model"
+	"synod/internal/managed/portal/dist"
 	"synod/internal/managed/provision/member"
 	"synod/internal/managed/server"
 	"synod/operator/internal/management"
@@ -86,7 +87,7 @@ func runAPI(ctx context.Context, f apiFlags, out io.Writer, log *slog.Logger) er
 	}
 	return management.Run(ctx, management.Options{
 		Cluster: m, Pods: pods, Data: f.data, Config: f.config, Listen: f.listen, Service: f.service, Port: f.port, Version: serve.Version, Log: out, Logger: log,
-		ClusterDomain: f.clusterDomain, Namespace: func() (string, error) { return ownNamespace(f.namespace) },
+		PortalFiles: dist.Files(), ClusterDomain: f.clusterDomain, Namespace: func() (string, error) { return ownNamespace(f.namespace) },
 		Operator: func(ctx context.Context) (*member.Operator, error) {
 			namespace, err := ownNamespace(f.namespace)
 			if err != nil {

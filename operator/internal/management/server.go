@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"io/fs"
 	"log/slog"
 	"os"
 	"path/filepath"
@@ -49,6 +50,7 @@ type Options struct {
 	Logger  *slog.Logger
 
 	ClusterDomain string // of the Service; default cluster.local
+	PortalFiles   fs.FS  // as in server.Options
 }
 
 // errUnused names keys of the configuration that are for servers with nodes of their own.
@@ -128,7 +130,7 @@ func Run(ctx context.Context, o Options, started func(*armclient.Info) error) er
 		return l.tidy(ctx)
 	}
 	s, err := server.New(server.Options{
-		Data: o.Data, Config: config, Version: o.Version, Log: o.Log,
+		Data: o.Data, Config: config, Version: o.Version, Log: o.Log, PortalFiles: o.PortalFiles,
 		Networks: &server.Networks{
 			Store: networks, Freshness: lease.freshness, Releases: store.Releases(), Stores: given,
 			Accounts: func(own *model.Store) azure.AccountStore {

@@ -1,9 +1,8 @@
-// The documentation of this release: the Markdown files of docs and some READMEs, as the build packs them.
+// The documentation of this release: the Markdown files of docs and some READMEs, as manual.mjs packs them.
 import { useQuery } from '@tanstack/react-query'
 import { lexer } from 'marked'
 import { useEffect, useMemo, type ReactNode } from 'react'
 import { Link, Redirect, useLocation, useSearch } from 'wouter'
-import docsURL from '../../generated/docs.json?url'
 import { movedTo } from '../app/moved-docs'
 import { Copyable, EmptyState, Loading, ProblemView, Search, Title } from '../ui/ui'
 
@@ -23,7 +22,7 @@ interface Node {
 
 type Docs = Record<string, string> // Markdown by path without .md; '' is the index
 
-const load = async (): Promise<Docs> => (await fetch(docsURL)).json()
+const load = async (): Promise<Docs> => (await fetch('/portal/manual.json')).json()
 
 // pictures has the address of each diagram, by its path from this file.
 const pictures = import.meta.glob<string>('../../../docs/**/*.svg', { eager: true, query: '?url', import: 'default' })

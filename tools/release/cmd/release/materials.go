@@ -36,8 +36,8 @@ type material struct {
 type bundle struct{ dir, goPackage string }
 
 var bundles = []bundle{
-	{"portal", "synod/internal/managed/portal"},
-	{"clients/typescript", "synod/internal/managed/portal"},
+	{"portal", "synod/internal/managed/portal/dist"},
+	{"clients/typescript", "synod/internal/managed/portal/dist"},
 	{"examples", "synod/internal/managed/provision"},
 	{"tools/js-engine", "synod/internal/script/js/engine"},
 	{"tools/web-api", "synod/internal/script/webapi"},
