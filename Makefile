@@ -109,7 +109,7 @@ tidy: generate ## rewrite what is made from the code, such as docs/reference
 	$(GO) -C tools/release mod tidy
 	$(GO) -C operator mod tidy
 	$(GO) -C examples/bank mod tidy
-	$(GO) test -run '^TestReference' ./internal/cli ./internal/node/config ./internal/script/js ./internal/node ./internal/store/tables ./internal/managed/portal ./internal/managed/telemetry -args -update
+	$(GO) test -run '^TestReference' ./internal/cli/pagecheck ./internal/node/config ./internal/script/js ./internal/node ./internal/store/tables ./internal/managed/portal ./internal/managed/telemetry -args -update
 	$(GO) test -skip ^TestPromised ./internal/repocheck -args -update
 
 clean: ## remove what make has made

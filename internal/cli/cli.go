@@ -73,7 +73,12 @@ func IsNode(args []string) bool {
 
 // Command returns the whole command tree, for manuals and completions.
 func Command() *cobra.Command {
-	return newRoot(&command.Env{Stdin: strings.NewReader(""), Stdout: io.Discard, Stderr: io.Discard, Getenv: func(string) string { return "" }})
+	return CommandWith(func(string) string { return "" })
+}
+
+// CommandWith is Command with environment variables, from which some options take their defaults.
+func CommandWith(getenv func(string) string) *cobra.Command {
+	return newRoot(&command.Env{Stdin: strings.NewReader(""), Stdout: io.Discard, Stderr: io.Discard, Getenv: getenv})
 }
 
 func newRoot(env *command.Env) *cobra.Command {

@@ -11,3 +11,6 @@ var linuxCommands = map[string]string{
 	"server":   "a managed service",
 	"sim":      "simulated nodes",
 }
+
+// IsLinuxOnly reports whether a command of the first level, such as "server", works on Linux only.
+func IsLinuxOnly(name string) bool { return linuxCommands[name] != "" }

@@ -10,7 +10,8 @@
 // Errors go to standard error, with a hint on a separate line. Private keys are written with mode
 // 0600 and never printed.
 //
-// The tests that run whole commands are here, with their scripts in testdata/script.
+// The tests that run whole commands are here, with their scripts in testdata/script. They read no
+// page of the manual: package pagecheck does.
 //
 // The package starts no goroutine.
 package cli

@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"strings"
 	"testing"
 
 	"synod/internal/lab/testkit"
@@ -30,11 +29,4 @@ func TestKeeperDecryptsThroughAKeyHelper(t *testing.T) {
 
 	s.reboot("A", "B", 'a')
 	s.until("^ready", "k0", "k1") // the threshold is 2
-}
-
-func TestDocumentedKeyHelperIsTheTestedOne(t *testing.T) {
-	page := testkit.Must(os.ReadFile("../../docs/reference/formats/key-helpers.md"))
-	if !strings.Contains(string(page), string(testkit.Must(os.ReadFile("testdata/key-helper")))) {
-		t.Error("the page does not show testdata/key-helper")
-	}
 }

@@ -24,7 +24,7 @@ func TestPromisedCommandsKeepFlagsAndExitCodes(t *testing.T) {
 	} {
 		offered["exit code, "+name] = fmt.Sprint(code)
 	}
-	addCommand(offered, testRoot())
+	addCommand(offered, Command())
 	// The same flags where each variable is set: a flag whose default changes reads it.
 	variables := map[string]string{}
 	addCommand(variables, newRoot(&command.Env{Stdin: strings.NewReader(""), Stdout: io.Discard, Stderr: io.Discard, Getenv: func(name string) string { return "$" + name }}))

@@ -1,4 +1,4 @@
-package cli
+package pagecheck
 
 import (
 	"fmt"
@@ -14,6 +14,8 @@ import (
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
+
+	"synod/internal/cli"
 )
 
 // ranElsewhere are commands that no script of testdata runs with success, and
@@ -48,11 +50,9 @@ func leaves(c *cobra.Command) map[string]*cobra.Command {
 	return found
 }
 
-func testRoot() *cobra.Command { return Command() }
-
 func TestEachCommandIsDescribed(t *testing.T) {
 	spare := unparsed{}
-	for name, c := range leaves(testRoot()) {
+	for name, c := range leaves(cli.Command()) {
 		if c.Short == "" || c.Example == "" {
 			t.Errorf("%s: got the description %q and the example %q, want both", name, c.Short, c.Example)
 		}
@@ -90,7 +90,7 @@ func (u use) covers(other use) bool {
 }
 
 // lookupRoot only finds commands. None of them parses flags.
-var lookupRoot = sync.OnceValue(testRoot)
+var lookupRoot = sync.OnceValue(cli.Command)
 
 // unparsed has commands whose flags have no values yet, by their whole names. Flags keep their values, so a
 // command can parse only one line. There are thousands of lines and a tree takes milliseconds to build, so
@@ -105,7 +105,7 @@ func (spare unparsed) find(args []string) (_ *cobra.Command, rest []string, _ er
 	}
 	name := found.CommandPath()
 	if len(spare[name]) == 0 {
-		spare.add(testRoot())
+		spare.add(cli.Command())
 	}
 	c := spare[name][0]
 	spare[name] = spare[name][1:]
@@ -201,7 +201,7 @@ func commandsIn(line string) [][]string {
 // usesInScripts are the calls of the test scripts that are no wrong usage.
 func usesInScripts(t *testing.T) []use {
 	t.Helper()
-	files, err := filepath.Glob("testdata/script/*.txtar")
+	files, err := filepath.Glob("../testdata/script/*.txtar")
 	if err != nil || len(files) == 0 {
 		t.Fatalf("got the scripts %v, %v, want some", files, err)
 	}
@@ -234,9 +234,9 @@ func TestEachCommandIsRun(t *testing.T) {
 	for _, u := range usesInScripts(t) {
 		run[u.command] = true
 	}
-	for name := range leaves(testRoot()) {
+	for name := range leaves(cli.Command()) {
 		if !run[name] && ranElsewhere[name] == "" {
-			t.Errorf("no script in testdata/script runs %s", name)
+			t.Errorf("no script in internal/cli/testdata/script runs %s", name)
 		}
 	}
 }
@@ -251,7 +251,7 @@ func TestEachDocumentedCommandIsRun(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		name, block := strings.TrimPrefix(file, "../../"), false
+		name, block := strings.TrimPrefix(file, "../../../"), false
 		for i, line := range strings.Split(string(text), "\n") {
 			where := fmt.Sprintf("%s:%d", name, i+1)
 			if strings.HasPrefix(strings.TrimSpace(line), "```") {
@@ -272,7 +272,7 @@ func TestEachDocumentedCommandIsRun(t *testing.T) {
 			}
 		}
 	}
-	for name, c := range leaves(testRoot()) {
+	for name, c := range leaves(cli.Command()) {
 		for line := range strings.SplitSeq(c.Example, "\n") {
 			shown[strings.TrimSpace(line)] = name + " --help"
 		}
@@ -315,12 +315,12 @@ func wantRun(t *testing.T, where map[string]string) {
 // pages are the files that show commands to readers.
 func pages(t *testing.T) []string {
 	t.Helper()
-	files := []string{"../../README.md", "../../ARCHITECTURE.md", "../../CHANGELOG.md"}
-	examples, err := filepath.Glob("../../examples/*/README.md")
+	files := []string{"../../../README.md", "../../../ARCHITECTURE.md", "../../../CHANGELOG.md"}
+	examples, err := filepath.Glob("../../../examples/*/README.md")
 	if err != nil || len(examples) == 0 {
 		t.Fatalf("got the examples %v, %v, want some", examples, err)
 	}
-	if err := filepath.WalkDir("../../docs", func(path string, _ fs.DirEntry, err error) error {
+	if err := filepath.WalkDir("../../../docs", func(path string, _ fs.DirEntry, err error) error {
 		if filepath.Ext(path) == ".md" {
 			files = append(files, filepath.ToSlash(path))
 		}
@@ -329,7 +329,7 @@ func pages(t *testing.T) []string {
 		t.Fatal(err)
 	}
 	// Its usage lines are the commands themselves, whose examples are checked anyway.
-	files = slices.DeleteFunc(files, func(name string) bool { return name == "../../docs/reference/cli.md" })
+	files = slices.DeleteFunc(files, func(name string) bool { return name == "../../../docs/reference/cli.md" })
 	return append(files, examples...)
 }
 

@@ -1,13 +1,15 @@
-package cli
+package pagecheck
 
 import (
 	"testing"
 
 	"github.com/spf13/cobra"
+
+	"synod/internal/cli"
 )
 
 func TestEachCommandHasAGroupInTheHelp(t *testing.T) {
-	for _, c := range testRoot().Commands() {
+	for _, c := range cli.Command().Commands() {
 		if c.GroupID == "" {
 			t.Errorf("%s has no group: add it to helpGroups", c.CommandPath())
 		}
@@ -27,7 +29,7 @@ func TestWhatIsListedCanBeShownAndRemoved(t *testing.T) {
 		found, _, err := group.Find([]string{verb})
 		return err == nil && found != group
 	}
-	for _, leaf := range leaves(testRoot()) {
+	for _, leaf := range leaves(cli.Command()) {
 		if leaf.Name() != "list" && !leaf.HasAlias("list") {
 			continue
 		}

@@ -1,4 +1,4 @@
-package cli
+package pagecheck
 
 import (
 	"bytes"
@@ -14,6 +14,7 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"synod/internal/cli"
 	"synod/internal/cli/command"
 	"synod/internal/lab/refpage"
 )
@@ -43,8 +44,8 @@ const checkOptions = "\n## Options that name a check\n\n" +
 
 // TestReferenceMatchesTheCommandTree keeps docs/reference/cli.md equal to the command tree.
 func TestReferenceMatchesTheCommandTree(t *testing.T) {
-	variables := newRoot(&command.Env{Stdin: strings.NewReader(""), Stdout: io.Discard, Stderr: io.Discard, Getenv: func(name string) string { return "$" + name }})
-	p := commandPage{root: testRoot(), variables: variables, shared: map[string][]*pflag.Flag{}}
+	variables := cli.CommandWith(func(name string) string { return "$" + name })
+	p := commandPage{root: cli.Command(), variables: variables, shared: map[string][]*pflag.Flag{}}
 	p.b.WriteString(`# Commands
 
 Every command of ` + "`synod`, with its options. Made from the code by `make tidy`: change `internal/cli`," + `
@@ -80,7 +81,7 @@ A command has the options in its table, and the [shared options](#shared-options
 // TestReferenceListsExactlyTheOptionsOfEachCommand reads the page as a user does, and follows its links
 // to shared groups. A comparison with the generator's output cannot find the generator's own mistakes.
 func TestReferenceListsExactlyTheOptionsOfEachCommand(t *testing.T) {
-	page, err := os.ReadFile("../../docs/reference/cli.md")
+	page, err := os.ReadFile("../../../docs/reference/cli.md")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -120,7 +121,7 @@ func TestReferenceListsExactlyTheOptionsOfEachCommand(t *testing.T) {
 			compare(c)
 		}
 	}
-	compare(testRoot())
+	compare(cli.Command())
 }
 
 type commandPage struct {
@@ -143,7 +144,7 @@ func (p *commandPage) index(parent *cobra.Command) {
 
 // linuxMark marks the commands that only binaries for Linux have.
 func linuxMark(c *cobra.Command) string {
-	if words := strings.Fields(c.CommandPath()); len(words) > 1 && linuxCommands[words[1]] != "" {
+	if words := strings.Fields(c.CommandPath()); len(words) > 1 && cli.IsLinuxOnly(words[1]) {
 		return " *(Linux only)*"
 	}
 	return ""
@@ -369,7 +370,7 @@ func defaultOf(f *pflag.Flag) string {
 // node shows the usage of a node, which has CCF's command line.
 func (p *commandPage) node(t *testing.T) {
 	var out bytes.Buffer
-	Run(t.Context(), command.Env{Stdin: strings.NewReader(""), Stdout: &out, Stderr: io.Discard, Getenv: func(string) string { return "" }}, []string{"node"})
+	cli.Run(t.Context(), command.Env{Stdin: strings.NewReader(""), Stdout: &out, Stderr: io.Discard, Getenv: func(string) string { return "" }}, []string{"node"})
 	_, usage, ok := strings.Cut(out.String(), "Usage: "+os.Args[0])
 	if !ok {
 		t.Fatal("synod node without arguments does not print its usage")
