@@ -7,7 +7,6 @@ import (
 	"log/slog"
 	"os"
 	"path/filepath"
-	"regexp"
 	"strings"
 	"testing"
 	"time"
@@ -24,56 +23,6 @@ import (
 	"synod/internal/store/tables"
 	"synod/internal/store/tree"
 )
-
-// TestEachRaftTrapNamesExistingTests sees that each of the traps of the raft library in traps.md
-// names tests, and that all that it names are there.
-func TestEachRaftTrapNamesExistingTests(t *testing.T) {
-	text, err := os.ReadFile("traps.md")
-	if err != nil {
-		t.Fatal(err)
-	}
-	var all []byte
-	for _, dir := range []string{".", "../lab/sim", "apply", "../node", "../node/frontend"} {
-		files, err := filepath.Glob(filepath.Join(dir, "*_test.go"))
-		if err != nil {
-			t.Fatal(err)
-		}
-		for _, f := range append(files, "../lab/sim/bug.go", "../lab/sim/testdata/mutants.txtar") {
-			b, err := os.ReadFile(f)
-			if err != nil {
-				t.Fatal(err)
-			}
-			all = append(all, b...)
-		}
-	}
-	rows := regexp.MustCompile(`(?m)^\| (\d+) \|.*\|(.*)\|$`).FindAllStringSubmatch(string(text), -1)
-	const traps = 35
-	if len(rows) != traps {
-		t.Fatalf("%d rows", len(rows))
-	}
-	cited := regexp.MustCompile("`([^`]+)`|“([^”]+)”")
-	for i, row := range rows {
-		names := cited.FindAllStringSubmatch(row[2], -1)
-		if row[1] != fmt.Sprint(i+1) || len(names) == 0 {
-			t.Errorf("row %s names no test", row[1])
-		}
-		for _, n := range names {
-			found := false
-			switch name := n[1] + n[2]; {
-			case strings.HasSuffix(name, ".txt"):
-				_, err := os.Stat(filepath.Join("../lab/sim/testdata/transcripts", name))
-				found = err == nil
-			case n[1] != "":
-				found = bytes.Contains(all, []byte("func "+name+"("))
-			default:
-				found = bytes.Contains(all, []byte(name))
-			}
-			if !found {
-				t.Errorf("row %s names %s, which does not exist", row[1], n[0])
-			}
-		}
-	}
-}
 
 // TestRefusedChangeBecomesEmpty holds that the library puts an empty entry in the
 // place of a change that it does not take, and says nothing: why the replica

@@ -55,9 +55,22 @@ func TestWalksNameExistingFunctions(t *testing.T) {
 // TestErrorCodesAreDocumented wants every code on the wire documented.
 func TestErrorCodesAreDocumented(t *testing.T) {
 	page := readText(t, "docs/reference/errors.md")
-	for _, m := range regexp.MustCompile(`(?m)^\tCode\w+\s+= "(\w+)"`).FindAllStringSubmatch(readText(t, "errors.go"), -1) {
-		if !strings.Contains(page, "| `"+m[1]+"` |") {
-			t.Errorf("docs/reference/errors.md does not list %s", m[1])
+	_, management, _ := strings.Cut(page, "## Management API")
+	constant := regexp.MustCompile(`(?m)^\tCode\w+\s+= "(\w+)"`)
+	for file, section := range map[string]string{
+		"errors.go":                        page,
+		"internal/managed/api/error.go":    management,
+		"internal/managed/azure/errors.go": management,
+		"internal/managed/model/errors.go": management,
+	} {
+		codes := constant.FindAllStringSubmatch(readText(t, file), -1)
+		if len(codes) == 0 {
+			t.Errorf("got no code in %s, want some", file)
+		}
+		for _, m := range codes {
+			if !strings.Contains(section, "| `"+m[1]+"` |") {
+				t.Errorf("docs/reference/errors.md does not list %s of %s", m[1], file)
+			}
 		}
 	}
 }

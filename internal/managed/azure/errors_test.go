@@ -5,29 +5,10 @@ import (
 	"fmt"
 	"os"
 	"regexp"
-	"strings"
 	"testing"
 
 	"synod/internal/managed/model"
 )
-
-// TestCodesAreDocumented wants each code on the page that users read.
-func TestCodesAreDocumented(t *testing.T) {
-	page, err := os.ReadFile("../../../docs/reference/errors.md")
-	if err != nil {
-		t.Fatal(err)
-	}
-	_, ours, _ := strings.Cut(string(page), "## Management API")
-	found := codes(t)
-	if len(found) < 30 {
-		t.Fatalf("%d codes", len(found))
-	}
-	for _, code := range found {
-		if !strings.Contains(ours, "\n| `"+code+"` |") {
-			t.Errorf("docs/reference/errors.md does not list %s", code)
-		}
-	}
-}
 
 // codes are the codes of errors that the API responds with.
 func codes(t *testing.T) []string {
