@@ -1,7 +1,8 @@
 package repocheck
 
 import (
-	"fmt"
+	"go/parser"
+	"go/token"
 	"path"
 	"slices"
 	"strings"
@@ -102,9 +103,34 @@ func (r *rule) allows(imp string) bool {
 		slices.ContainsFunc(r.imports, func(i string) bool { return under(imp, i) })
 }
 
+// bankPackages returns the files of examples/bank, each as a package with its imports from outside the example.
+// The example is a module of its own, as a user's application is, so listPackages does not see it.
+func bankPackages(t *testing.T) []pkg {
+	t.Helper()
+	var all []pkg
+	sources(t, func(name, text string) {
+		if !under(name, "examples/bank") || path.Ext(name) != ".go" || strings.HasSuffix(name, "_test.go") {
+			return
+		}
+		file, err := parser.ParseFile(token.NewFileSet(), name, text, parser.ImportsOnly)
+		if err != nil {
+			t.Fatal(err)
+		}
+		p := pkg{ImportPath: "synod/" + path.Dir(name)}
+		for _, spec := range file.Imports {
+			imp := strings.Trim(spec.Path.Value, `"`)
+			if !under(imp, "example.com/bank") {
+				p.Imports = append(p.Imports, imp)
+			}
+		}
+		all = append(all, p)
+	})
+	return all
+}
+
 func TestImportsFollowArchitecture(t *testing.T) {
 	rules, libraries, used := importTable(t), libraryTable(t), map[string]bool{}
-	for _, p := range listPackages(t) {
+	for _, p := range append(bankPackages(t), listPackages(t)...) {
 		if under(p.ImportPath, "synod/e2e") || under(p.ImportPath, "synod/tools") {
 			continue
 		}
@@ -141,57 +167,6 @@ func TestImportsFollowArchitecture(t *testing.T) {
 			}
 		}
 	}
-}
-
-// TestDepguardRulesMatchArchitecture keeps the lint's rules equal to the tables.
-func TestDepguardRulesMatchArchitecture(t *testing.T) {
-	const begin, end = "        # begin: made by `make tidy` from internal/repocheck/testdata/imports.txt\n", "        # end\n"
-	var b strings.Builder
-	rules, libraries := importTable(t), libraryTable(t)
-	for _, r := range rules {
-		dir := strings.TrimPrefix(r.path, "synod/")
-		files := "**/" + dir + "/**"
-		if r.path == "synod" {
-			dir, files = "root", "*.go"
-		}
-		for _, below := range rules { // directories that have a row of their own
-			if r.path != "synod" && strings.HasPrefix(below.path, r.path+"/") {
-				files += `", "!**/` + strings.TrimPrefix(below.path, "synod/") + "/**"
-			}
-		}
-		fmt.Fprintf(&b, "        %s:\n          list-mode: strict\n          files: [\"%s\", \"!$test\", \"!**/e2e/**\"]\n          allow:\n            - $gostd\n            - synod$\n",
-			strings.ReplaceAll(dir, "/", "-"), files)
-		allowed := slices.Clone(r.imports)
-		if r.path != "synod" {
-			allowed = append(allowed, r.path, base)
-		}
-		for library, by := range libraries {
-			if slices.ContainsFunc(by, func(p string) bool { return ruleFor(rules, p).path == r.path }) {
-				allowed = append(allowed, library)
-			}
-		}
-		slices.Sort(allowed)
-		for i, a := range slices.Compact(allowed) {
-			// depguard finds only the nearest entry, so a directory must not be below another.
-			if slices.ContainsFunc(allowed[:i], func(above string) bool { return strings.HasPrefix(a, above+"/") }) {
-				continue
-			}
-			fmt.Fprintf(&b, "            - %s\n", a)
-		}
-	}
-	text := readText(t, ".golangci.yml")
-	before, rest, ok := strings.Cut(text, begin)
-	got, after, ok2 := strings.Cut(rest, end)
-	if !ok || !ok2 {
-		t.Fatal(".golangci.yml lost the marks of its depguard rules")
-	}
-	if got == b.String() {
-		return
-	}
-	if !*update {
-		t.Fatalf("the depguard rules in .golangci.yml are not those of %s: run make tidy", importRules)
-	}
-	writeFile(t, ".golangci.yml", before+begin+b.String()+end+after)
 }
 
 // TestEachLibraryIsDocumented wants a line with the reason for every library.

@@ -2,7 +2,7 @@ package promises
 
 import (
 	"cmp"
-	"go/types" //nolint:depguard // it confuses this standard package with the allowed go.etcd.io
+	"go/types"
 	"reflect"
 	"slices"
 	"strings"
