@@ -78,29 +78,37 @@ func TestErrorCodesAreDocumented(t *testing.T) {
 // defenceTests names the tests of each attack. tools/left-out reads it too.
 const defenceTests = "internal/repocheck/testdata/defences.txt"
 
-// TestEachAttackHasTests keeps the list of tests in step with the pages that describe the defences.
+// TestEachAttackHasTests wants tests for each attack that the pages describe. A row names its attack in a
+// comment, which readers do not see, so that its sentence stands only once:
+//
+//	| A client presents a huge key. <!-- huge-key --> | … |
 func TestEachAttackHasTests(t *testing.T) {
-	attacks := func(pattern, text string) []string {
-		var all []string
-		for _, m := range regexp.MustCompile(pattern).FindAllStringSubmatch(text, -1) {
-			all = append(all, m[1])
-		}
-		return all
-	}
+	pages := readText(t, "docs/security/defences.md") + readText(t, "docs/security/key-custody.md")
 	// An attack is a sentence in a row's first cell. Headers and terms have no full stop.
-	described := attacks(`(?m)^\| ([^|]+\.) \|`, readText(t, "docs/security/defences.md")+readText(t, "docs/security/key-custody.md"))
-	tested := attacks(`(?m)^([^#\s].*)\n\t\w+\.Test`, readText(t, defenceTests))
-	if len(described) == 0 {
+	rows := regexp.MustCompile(`(?m)^\| ([^|]+\.)(?: <!--([^|]*)-->)? \|`).FindAllStringSubmatch(pages, -1)
+	if len(rows) == 0 {
 		t.Error("docs/security describes no attack")
 	}
-	for _, attack := range described {
-		if !slices.Contains(tested, attack) {
-			t.Errorf("%s names no test for %q", defenceTests, attack)
-		}
+	tested := map[string]bool{}
+	for _, m := range regexp.MustCompile(`(?m)^([^#\s].*)\n\t\w+\.Test`).FindAllStringSubmatch(readText(t, defenceTests), -1) {
+		tested[m[1]] = true
 	}
-	for _, attack := range tested {
-		if !slices.Contains(described, attack) {
-			t.Errorf("%s has an attack that docs/security lacks: %q", defenceTests, attack)
+	described := map[string]bool{}
+	for _, row := range rows {
+		sentence, name := row[1], strings.TrimSpace(row[2])
+		switch {
+		case name == "":
+			t.Errorf("the attack %q has no name: end its cell with <!-- NAME -->, and list its tests in %s", sentence, defenceTests)
+		case described[name]:
+			t.Errorf("two attacks have the name %s: give %q a name and tests of its own", name, sentence)
+		case !tested[name]:
+			t.Errorf("%s names no test for %s: %q", defenceTests, name, sentence)
+		}
+		described[name] = true
+	}
+	for name := range tested {
+		if !described[name] {
+			t.Errorf("%s has the attack %s, which docs/security lacks", defenceTests, name)
 		}
 	}
 }
