@@ -2,9 +2,7 @@ package appcmd
 
 import (
 	"cmp"
-	"errors"
 	"fmt"
-	"os"
 	"path/filepath"
 	"strings"
 
@@ -22,15 +20,17 @@ func newAppInit(env *command.Env) *cobra.Command {
 		Long: `Writes a small application with a test into an empty or new directory. One in
 TypeScript builds and runs at once, without npm, unless --with-ccf-app asks for
 the npm package instead of synod:db, so that it also runs on CCF. One in Go needs
-the module synod: pass its git address and version with --synod-source, or the
-directory of a clone.
+the module synod: pass its git address and version with --synod-source, or a
+clone, as a directory or a file: URL. If the clone lacks the JavaScript engine,
+the command generates it there, with Go and npm.
 
 With --template, writes a whole example application. All but invoices have a web
 page and actions for the constitution, and need npm. The templates are:
 ` + scaffold.TemplateList(),
 		Example: "  synod app init notes && synod sandbox --app notes --watch\n" +
 			"  synod app init risk --template shared-risk\n" +
-			"  synod app init bank --lang go --synod-source git.example.com/group/synod.git@v0.5.0",
+			"  synod app init bank --lang go --synod-source git.example.com/group/synod.git@v0.5.0\n" +
+			"  synod app init bank --lang go --synod-source file:///home/me/synod",
 		Args: command.Args(cobra.ExactArgs(1)),
 	}
 	p := command.NewPrinter(env, c)
@@ -40,7 +40,7 @@ page and actions for the constitution, and need npm. The templates are:
 	f.StringVar(&project.Name, "name", "", "name of the npm package or path of the Go module (default the directory's name)")
 	f.StringVar(&project.Template, "template", "", "TypeScript: start from this example application")
 	f.BoolVar(&project.CCFApp, "with-ccf-app", false, "TypeScript: import from the npm package @microsoft/ccf-app")
-	f.StringVar(&project.Source, "synod-source", "", "Go: where the module synod is: git address@version, or a directory")
+	f.StringVar(&project.Source, "synod-source", "", "Go: where the module synod is: git address@version, or a clone's directory or file: URL")
 	c.RunE = func(cmd *cobra.Command, a []string) error {
 		if project.CCFApp && project.Lang != scaffold.TypeScript {
 			return command.Usagef(cmd, "--with-ccf-app is for --lang ts")
@@ -54,10 +54,11 @@ page and actions for the constitution, and need npm. The templates are:
 		if err := complete(&project, a[0]); err != nil {
 			return err
 		}
-		files, err := scaffold.Write(a[0], project)
-		if errors.Is(err, scaffold.ErrNotEmpty) {
-			return hint.Add(err, "name a directory that is empty or does not exist")
+		err := scaffold.Prepare(cmd.Context(), a[0], project, env.Stderr)
+		if err != nil {
+			return err
 		}
+		files, err := scaffold.Write(a[0], project)
 		if err != nil {
 			return err
 		}
@@ -80,25 +81,4 @@ func complete(project *scaffold.Project, dir string) error {
 	project.Name = cmp.Or(project.Name, strings.ToLower(filepath.Base(full)))
 	project.Source, err = sourceOf(project.Source)
 	return err
-}
-
-// sourceOf returns the address and the version of the module synod, or the absolute path of its directory,
-// as go.mod wants them.
-func sourceOf(source string) (string, error) {
-	if source == "" {
-		return "", nil
-	}
-	full, err := filepath.Abs(source)
-	if err != nil {
-		return "", fmt.Errorf("find sources: %w", err)
-	}
-	if _, err := os.Stat(filepath.Join(full, "go.mod")); err == nil {
-		return full, nil
-	}
-	address, version, ok := strings.Cut(strings.TrimPrefix(source, "https://"), "@")
-	if host, _, _ := strings.Cut(address, "/"); !ok || !strings.Contains(strings.Trim(host, "."), ".") {
-		return "", hint.Add(fmt.Errorf("--synod-source %s is neither a directory with a go.mod file nor an address with a version", source),
-			"an address is written as git.example.com/group/synod.git@v0.5.0")
-	}
-	return address + " " + version, nil
 }

@@ -11,10 +11,12 @@ import (
 	"path/filepath"
 	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 	"text/template"
 
 	"synod/examples"
+	"synod/internal/base/hint"
 	"synod/internal/store/wholefile"
 )
 
@@ -45,6 +47,17 @@ type Project struct {
 // Base returns the last part of the name, which is also the name of a Go binary.
 func (p Project) Base() string { return path.Base(p.Name) }
 
+// plainPath matches a path that needs no quotes in go.mod.
+var plainPath = regexp.MustCompile(`^[\w.~/:\\-]+$`)
+
+// Replacement returns Source as it stands in go.mod.
+func (p Project) Replacement() string {
+	if p.FromClone() && !plainPath.MatchString(p.Source) {
+		return strconv.Quote(p.Source)
+	}
+	return p.Source
+}
+
 // Names go into package.json, go.mod and sources unquoted: these characters
 // need no quotes anywhere.
 var validName = regexp.MustCompile(`^[a-z0-9][a-z0-9._-]*(/[a-z0-9][a-z0-9._-]*)*$`)
@@ -62,10 +75,28 @@ func (p Project) check() error {
 		return fmt.Errorf("%q cannot be the name of an npm package: remove the slash", p.Name)
 	case p.Lang == Go && (p.Name == "synod" || strings.HasPrefix(p.Name, "synod/")):
 		return fmt.Errorf("%q is the name of the module that the application needs: use another", p.Name)
-	case filepath.IsAbs(p.Source) && strings.ContainsAny(p.Source, " \t\r\n\"'`"), !filepath.IsAbs(p.Source) && !validSource.MatchString(p.Source):
-		return fmt.Errorf("%q cannot stand in a go.mod file: use a directory without spaces and quotes", p.Source)
+	case p.FromClone() && strings.ContainsAny(filepath.ToSlash(p.Source), "\\\r\n"):
+		return fmt.Errorf("%q cannot stand in a go.mod file: use a directory without backslashes and line breaks", p.Source)
+	case !p.FromClone() && !validSource.MatchString(p.Source):
+		return fmt.Errorf("%q cannot stand in a go.mod file: write an address as git.example.com/group/synod.git@v0.5.0", p.Source)
 	case p.Template != "":
 		return checkTemplate(p.Template)
+	}
+	return nil
+}
+
+// checkFor returns an error if the project cannot be created in dir.
+func (p Project) checkFor(dir string) error {
+	err := p.check()
+	if err != nil {
+		return err
+	}
+	entries, err := os.ReadDir(dir)
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return fmt.Errorf("look into directory: %w", err)
+	}
+	if len(entries) > 0 {
+		return hint.Add(fmt.Errorf("%s: %w", dir, ErrNotEmpty), "name a directory that is empty or does not exist")
 	}
 	return nil
 }
@@ -73,15 +104,9 @@ func (p Project) check() error {
 // Write creates the project in dir, which must be empty or not exist. It returns the names
 // of the files, relative to dir and with slashes.
 func Write(dir string, p Project) ([]string, error) {
-	if err := p.check(); err != nil {
+	err := p.checkFor(dir)
+	if err != nil {
 		return nil, err
-	}
-	entries, err := os.ReadDir(dir)
-	if err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return nil, fmt.Errorf("look into directory: %w", err)
-	}
-	if len(entries) > 0 {
-		return nil, fmt.Errorf("%s: %w", dir, ErrNotEmpty)
 	}
 	files, err := p.files()
 	if err != nil {
@@ -105,6 +130,8 @@ func (p Project) files() (map[string]string, error) {
 		return exampleFiles(p)
 	case p.CCFApp:
 		return ccfAppFiles(p)
+	case p.FromClone():
+		return cloneFiles(p)
 	}
 	return ownFiles(p)
 }
