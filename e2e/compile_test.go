@@ -9,6 +9,7 @@ import (
 	"go/parser"
 	"go/token"
 	"go/types"
+	"net/url"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -150,14 +151,30 @@ func TestCompileOutsider(t *testing.T) {
 	}
 }
 
-// TestCompileGoTemplate builds and tests what synod app init writes for Go, without network.
+// TestCompileGoTemplate builds and tests what synod app init writes for Go, from a clone without tags.
+//
+// Only a search lets the command generate the engine, and compiles Synod again as a dependency. CI copies the
+// engine, and builds in a workspace, for which Go's cache has Synod's packages from make build.
 func TestCompileGoTemplate(t *testing.T) {
-	tier.Search(t, "make long")
-	dir := filepath.Join(t.TempDir(), "ledger")
-	in(".").Run(t, harness.Bin("synod"), "app", "init", dir, "--lang", "go", "--name", "example.com/ledger", "--synod-source", testkit.Repo())
-	compile(t, dir, offline("-mod=mod"), "go", "test", "./...")
-	compile(t, dir, offline(""), "go", "test", "./...")
-	compile(t, dir, offline(""), "go", "build")
+	fromNothing := tier.Size(t, "builds from nothing", 0, 1) == 1
+	home := t.TempDir()
+	clone, dir := filepath.Join(home, "my synod"), filepath.Join(home, "ledger")
+	cloneSources(t, clone)
+	if !fromNothing {
+		copyGenerated(t, clone, "internal/script/js/engine")
+	}
+	source := url.URL{Scheme: "file", Path: clone}
+	compile(t, home, nil, harness.Bin("synod"), "app", "init", dir, "--lang", "go", "--name", "example.com/ledger", "--synod-source", source.String())
+	// The application needs no module that the clone does not. A workspace would hide a missing requirement or sum.
+	env := offline("")
+	compile(t, dir, env, "go", "list", "-deps", "-test", "./...")
+	if !fromNothing {
+		// Not offline: a workspace also reads the go.mod files of modules that no build has downloaded.
+		env = []string{"GOWORK=" + filepath.Join(home, "go.work")}
+		compile(t, home, env, "go", "work", "init", clone, dir)
+	}
+	compile(t, dir, env, "go", "test", "-vet=off", "./...")
+	compile(t, dir, env, "go", "build")
 	if got := in(dir).Run(t, filepath.Join(dir, "ledger"), "--version"); !strings.Contains(got, "synod-") {
 		t.Errorf("ledger --version: got %q, want synod-VERSION", got)
 	}

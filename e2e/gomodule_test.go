@@ -55,19 +55,10 @@ func TestAppBuildsFromThePublishedModule(t *testing.T) {
 		t.Setenv(name, value)
 	}
 
-	// A clone of the sources as they are, committed or not, with the generated files.
-	in(home).Run(t, "git", "init", "-q", clone)
-	in(clone).Run(t, "git", "--git-dir=.git", "--work-tree="+testkit.Repo(), "add", "-A")
+	cloneSources(t, clone)
 	in(clone).Run(t, "git", "commit", "-q", "-m", "all")
-	in(clone).Run(t, "git", "reset", "-q", "--hard")
 	for _, dir := range []string{"internal/script/js/engine", "internal/script/webapi/built", "internal/managed/portal/dist", "internal/managed/provision/built"} {
-		to := filepath.Join(clone, filepath.FromSlash(dir))
-		if err := os.RemoveAll(to); err != nil {
-			t.Fatal(err)
-		}
-		if err := os.CopyFS(to, os.DirFS(testkit.Repo(filepath.FromSlash(dir)))); err != nil {
-			t.Fatal(err)
-		}
+		copyGenerated(t, clone, dir)
 	}
 	proxy := filepath.Join(home, "proxy")
 	t.Log(harness.In(clone).Run(t, "go", "-C", "tools/release", "run", "./cmd/gotag", "-proxy", proxy, "-path", module+".git"))
@@ -111,6 +102,29 @@ func TestAppBuildsFromThePublishedModule(t *testing.T) {
 	}
 	if want := module + ".git v" + version + " " + download.Sum + "\n"; !strings.Contains(string(sums), want) {
 		t.Errorf("the directory for GOPROXY has another module than git: go.sum does not contain %q", want)
+	}
+}
+
+// cloneSources makes a repository without tags. It has the sources as they are, committed or not, and no
+// generated files.
+func cloneSources(t *testing.T, clone string) {
+	t.Helper()
+	in(".").Run(t, "git", "init", "-q", clone)
+	in(clone).Run(t, "git", "--git-dir=.git", "--work-tree="+testkit.Repo(), "-c", "core.compression=0", "add", "-A")
+	in(clone).Run(t, "git", "checkout-index", "--all", "--index")
+}
+
+// copyGenerated gives a clone a directory with the files that make has generated.
+func copyGenerated(t *testing.T, clone, dir string) {
+	t.Helper()
+	to := filepath.Join(clone, filepath.FromSlash(dir))
+	err := os.RemoveAll(to)
+	if err != nil {
+		t.Fatal(err)
+	}
+	err = os.CopyFS(to, os.DirFS(testkit.Repo(filepath.FromSlash(dir))))
+	if err != nil {
+		t.Fatal(err)
 	}
 }
 
