@@ -8,7 +8,7 @@ export GOFLAGS := $(shell $(GO) env GOFLAGS) -trimpath -gcflags=all=-dwarf=false
 endif
 GOLANGCI_LINT ?= .cache/golangci-lint-v2.15.0/golangci-lint
 GOVULNCHECK   ?= golang.org/x/vuln/cmd/govulncheck@v1.11.0
-GOTESTSUM      = v1.13.0
+export CORES  ?= $(shell nproc)
 FUZZTIME      ?= 30s
 CHAOS_TIME    ?= 5m
 CHAOS_NODES   ?= 3
@@ -27,11 +27,11 @@ YEAR_PLAN     ?=
 # The directory with the binaries of 0.3.0. Without it, make year builds them once.
 YEAR_OLD      ?=
 YEAR           = $(SEARCH) -parallel $(YEAR_PARALLEL) ./e2e/year
-# tools/release-check/stages reads these sizes.
+# tools/check/stages/release-check reads these sizes.
 SIZES          = FUZZTIME SEEDS HOSTILE_FLAGS YEAR_SEEDS YEAR_EVENTS YEAR_PARALLEL CHAOS_TIME CHAOS_SEED CHAOS_FLAGS SOAK_FLAGS BENCH_FLAGS CCF_JOBS
-# Not by go run, which would not pass on a signal.
-RELEASE_CHECK  = $(GO) build -o .cache/release-check/ ./tools/release-check && \
-                 exec env $(foreach size,$(SIZES),$(size)='$($(size))') .cache/release-check/release-check -only '$(ONLY)' -skip '$(SKIP)'
+# $(call check,SUITE,VARIABLES) starts tools/check. Not by go run, which would not pass on a signal.
+check          = $(GO) build -o .cache/tools/ ./tools/check && \
+                 exec env $(foreach name,$(2),$(name)='$($(name))') .cache/tools/check -suite $(1) -only '$(ONLY)' -skip '$(SKIP)'
 # Another version of Go makes a release with other bytes.
 RELEASE_GO    ?= go1.26.12
 OUT           ?= dist
@@ -39,8 +39,6 @@ KEY           ?=
 URL           ?=
 SAMPLE_DEPS    = examples/logging-ts/node_modules/.package-lock.json
 EXAMPLE_DEPS   = examples/node_modules/.package-lock.json
-# go test starts packages in the order of its arguments. If the longest began last, it would end alone.
-E2E_FIRST      = ./e2e/managed ./e2e/seats ./e2e/examples ./e2e/verifiers
 TS_PROJECTS    = examples/*/tsconfig.json examples/*/web/tsconfig.json tools/web-api internal/script/db \
                  internal/script/bundle/fetch internal/script/scaffold/templates internal/lab/bench/register
 STORIES       ?= .
@@ -65,14 +63,25 @@ MODULES        = . operator tools/release examples/bank e2e/azure/go tools/peer-
 GO_WORK        = .cache/workspace/go.work
 WORKSPACE      = GOWORK='$(CURDIR)/$(GO_WORK)'
 PACKAGES      ?= ./...
+EXCEPT        ?=
+TIER          ?= check
+TEST_FLAGS    ?=
+# Tests wait for their nodes for a part of their time, so three fill two cores.
+PARALLEL      ?= $(shell echo $$(($(CORES) * 3 / 2)))
+OPERATOR_TAGS ?= $(shell operator/cluster/binaries check && echo e2e)
 E2E_DEPS       = $(SAMPLE_DEPS) $(EXAMPLE_DEPS) $(AZURE_DEPS) $(PACKAGES_DEPS)
-# $(call test,TIER,NAME) is go test. No stage chooses tests by name: see internal/lab/testkit/tier.
-# It keeps the results, with each test's time, in .cache/tests/TIER/NAME.json.
-test           = SYNOD_TIER=$(1) '$(CURDIR)/.cache/gotestsum-$(GOTESTSUM)/gotestsum' --format-hide-empty-pkg --hide-summary skipped \
-                 --jsonfile '$(CURDIR)/.cache/tests/$(1)/$(2).json' -- -vet=off -timeout 60m -p 3 -parallel 3
+# $(call test,TIER) is go test. No stage chooses tests by name: see internal/lab/testkit/tier.
+# tools/check runs several of these side by side, so each takes only half of the cores for its packages.
+test           = SYNOD_TIER=$(1) $(GO) test $(TEST_FLAGS) -vet=off -timeout 60m -p $$((($(CORES) + 1) / 2)) -parallel $(PARALLEL)
 SEARCH         = SYNOD_TIER=search $(GO) test -tags e2e -vet=off -count=1 -timeout 0 -v
-# $(call except,PATTERNS,DIR) is all other packages in DIR. With -e, a broken one fails in go test.
-except         = $$($(GO) list -e -tags e2e ./$(2)... | grep -vxF "$$($(GO) list -e -tags e2e $(1))")
+# $(call except,PATTERNS) is all other packages of PACKAGES. With -e, a broken one fails in go test.
+# So does an empty list, for which go test would take the root's package.
+except         = $$($(GO) list -e -tags e2e $(PACKAGES) | grep -vxF "$$($(GO) list -e -tags e2e $(1))" || echo no-package-is-left)
+
+# A first build waits for downloads, and for tools that use one core. So its steps run side by side.
+ifeq ($(filter-out run build sandbox,$(or $(MAKECMDGOALS),help)),)
+MAKEFLAGS     += -j3
+endif
 
 ##@ Every day
 .PHONY: help run sandbox build test check lint fmt tidy clean
@@ -81,25 +90,25 @@ help:
 	@awk -F':.*## ' '/^##@ / { print substr($$0, 5) } /^[a-z][a-z0-9-]*:.*## / { printf "  %-16s%s\n", $$1, $$2 }' Makefile
 	@echo 'docs/internals/testing.md has the stages of CI, and each long search.'
 
-run: build ## a managed service with its portal, until Ctrl-C
+run: generate portal examples ## a managed service with its portal, until Ctrl-C
+	@echo '==> Compiling synod and its nodes. The first time, this takes some minutes.'
+	$(GO) build -o bin/ ./cmd/synod ./cmd/synod-node ./cmd/synod-ledger
 	bin/synod server --temp
 
 sandbox: build $(SAMPLE_DEPS) ## an open service with the TypeScript sample
 	bin/synod sandbox --app examples/logging-ts
 
 build: generate portal examples ## all binaries into bin/
+	@echo '==> Compiling all binaries. The first time, this takes some minutes.'
 	$(GO) build -o bin/ ./cmd/... ./examples/...
 
 test: ## the quick tests; needs no root
-	@MAKE='$(MAKE)' tools/stages test
+	@$(call check,test)
 
-check: ## the rest of CI: lint, slow tests, races, a browser
-	@MAKE='$(MAKE)' tools/stages check
+check: ## the rest of CI; runs only what has not passed yet
+	@$(call check,check)
 
-lint: generate linter $(GO_WORK) $(LEDGER_PYTHON) ## the linters of Go, TypeScript, shell and Python
-	$(WORKSPACE) GOLANGCI_LINT='$(abspath $(GOLANGCI_LINT))' tools/lint
-	tools/lint-scripts
-	@if command -v node >/dev/null; then node portal/lint.mjs; else echo "no Node.js: the portal is left out" >&2; fi
+lint: lint-go lint-scripts lint-typescript ## the linters of Go, TypeScript, shell and Python
 
 fmt: linter ## format the code as lint wants it
 	$(GOLANGCI_LINT) fmt
@@ -120,15 +129,18 @@ clean: ## remove what make has made
 
 # The JavaScript engine, translated to Go, and the web's API for bundles (a second if up to date).
 generate:
+	@echo '==> Generating the JavaScript engine.'
 	$(GO) run ./tools/js-engine
 	$(GO) run ./tools/web-api
 
 # The browser portal into internal/managed/portal/dist (nothing to do if up to date); without Node.js it is left out.
 portal: $(if $(shell command -v npm),$(CLIENT_DEPS))
+	@echo '==> Building the portal.'
 	@if command -v node >/dev/null; then node portal/build.mjs; else echo "no Node.js: the portal is left out" >&2; fi
 
 # The example applications that the managed service offers; without Node.js they are left out.
 examples: generate $(if $(shell command -v npm),$(EXAMPLE_DEPS))
+	@echo '==> Building the example applications.'
 	@if command -v npm >/dev/null; then $(GO) run ./tools/example-bundles; else echo "no Node.js: the example applications are left out" >&2; fi
 
 # The TypeScript client, and the verifier that it shares with the Python client.
@@ -147,26 +159,36 @@ setup: needs
 ledger-sdks: setup $(LEDGER_JS) $(LEDGER_JAVA)
 	@$(MAKE) -s $(LEDGER_PYTHON) # after setup, which may have to fetch Python
 
-# Stages of make test
-.PHONY: types unit-quick lifecycle
+# The parts of make test and make check. tools/check/stages says which packages each takes.
+.PHONY: check-needs lint-go lint-scripts lint-typescript types unit lifecycle unit-clients unit-portal e2e e2e-portal race-node unit-modules operator-test model left-out
+
+# All that the parts of make check share.
+check-needs: needs setup build clients ledger-sdks $(E2E_DEPS) $(GO_WORK)
+
+lint-go: generate linter $(GO_WORK)
+	$(WORKSPACE) GOLANGCI_LINT='$(abspath $(GOLANGCI_LINT))' tools/lint
+
+lint-scripts: $(LEDGER_PYTHON)
+	tools/lint-scripts
+
+lint-typescript:
+	@if command -v node >/dev/null; then node portal/lint.mjs; else echo "no Node.js: the portal is left out" >&2; fi
 
 # Type checks of the portal and the examples.
 types: generate portal $(SAMPLE_DEPS) $(EXAMPLE_DEPS) $(CLIENT_DEPS)
+	portal/node_modules/.bin/tsc --noEmit -p portal
 	for project in $(TS_PROJECTS); do examples/node_modules/.bin/tsc --noEmit -p $$project || exit; done
 
 # Most tests have a small heap, which Go would collect many times a second. End-to-end tests leave the product as it ships.
-unit-quick unit unit-cli race race-node: export GOGC = 400
+unit race race-node: export GOGC = 400
 
-# It has the flags of the target unit, or Go's cache would give that none of its results.
-unit-quick: build $(SAMPLE_DEPS) gotestsum
-	$(call test,test,$@) -tags e2e $(call except,./e2e/...)
+# The Go tests of PACKAGES without EXCEPT, outside e2e. A package whose tests have all run in make test gets its result from Go's cache.
+unit: build $(SAMPLE_DEPS) $(if $(filter check,$(TIER)),setup)
+	$(call test,$(TIER)) -tags e2e $(call except,./e2e/... $(EXCEPT))
 
-# The end-to-end tests without the tag e2e, which need only bin/.
-lifecycle: build $(SAMPLE_DEPS) gotestsum
-	$(call test,test,$@) -count=1 ./e2e/...
-
-# Stages of make check
-.PHONY: unit-clients unit-portal e2e e2e-portal unit unit-cli race-node unit-modules operator-test model left-out
+# The end-to-end test without the tag e2e, which needs only bin/.
+lifecycle: build $(SAMPLE_DEPS)
+	$(call test,test) -count=1 ./e2e
 
 # Type checks and unit tests of the TypeScript and Python clients.
 unit-clients: clients
@@ -178,42 +200,36 @@ unit-portal: portal
 	npm --prefix portal test
 
 # The real binaries, judged by CCF's own Python package, Azure's SDKs and Chromium.
-e2e: needs build clients setup ledger-sdks $(E2E_DEPS) gotestsum
-	$(call test,check,$@) -tags e2e -count=1 -p 2 $(E2E_FIRST) $(call except,./e2e/portal,e2e/)
+e2e: PACKAGES = ./e2e/...
+e2e: needs build clients setup ledger-sdks $(E2E_DEPS)
+	$(call test,check) -tags e2e -count=1 $(call except,./e2e/portal)
 
-# One at a time: open pages poll, so tests that slow each other down also need more CPU time.
-e2e-portal: needs build clients $(SAMPLE_DEPS) gotestsum
-	$(call test,check,$@) -tags e2e -count=1 -parallel 1 ./e2e/portal
-
-# A package whose tests have all run in make test gets its result from Go's cache.
-unit: build setup $(SAMPLE_DEPS) gotestsum
-	$(call test,check,$@) -tags e2e -p 2 $(call except,./e2e/... ./internal/cli)
-
-# Most of these tests run one at a time, and wait for nodes. So they run beside the browser, which uses that time.
-unit-cli: build setup $(SAMPLE_DEPS) gotestsum
-	$(call test,check,$@) -tags e2e -parallel 2 ./internal/cli
+# One test for two cores: open pages poll, so tests that slow each other down also need more CPU time.
+e2e-portal: needs build clients $(SAMPLE_DEPS)
+	$(call test,check) -tags e2e -count=1 -parallel $$((($(CORES) + 1) / 2)) ./e2e/portal
 
 # Under the detector, all tests of whole nodes would take 14 minutes. The quick ones also join, replicate, retire and recover.
 race race-node: export GORACE = atexit_sleep_ms=0
-race-node: build $(SAMPLE_DEPS) gotestsum
-	CGO_ENABLED=1 $(call test,check,$@) -tags e2e -p 2 $(RACE) $(WATCHED)
-	CGO_ENABLED=1 $(call test,test,$@) -tags e2e $(RACE) ./internal/node
+race-node: build $(SAMPLE_DEPS)
+	CGO_ENABLED=1 $(call test,check) -tags e2e -p $(CORES) $(RACE) $(WATCHED)
+	CGO_ENABLED=1 $(call test,test) -tags e2e -p $(CORES) $(RACE) ./internal/node
 
 # The other modules with tests, except the operator's. Go's cache of results watches no file outside a module.
-unit-modules: build setup gotestsum $(GO_WORK)
-	export $(WORKSPACE); cd tools/release && $(call test,check,release) -tags e2e -count=1 ./...
-	export $(WORKSPACE); cd examples/bank && $(call test,check,bank) -tags e2e ./...
+unit-modules: build setup $(GO_WORK)
+	export $(WORKSPACE); cd tools/release && $(call test,check) -tags e2e -count=1 ./...
+	export $(WORKSPACE); cd examples/bank && $(call test,check) -tags e2e ./...
 
 # The operator's end-to-end tests need a built Kubernetes: see make kube.
-operator-test: images gotestsum
-	export $(WORKSPACE); cd operator && $(call test,check,$@) -tags "$$(cluster/binaries check && echo e2e)" -count=1 ./...
+operator-test: images
+	export $(WORKSPACE); cd operator && $(call test,check) -tags '$(OPERATOR_TAGS)' -count=1 -p $(CORES) ./...
 
 # Spin: the rules of key custody and of successions hold together, and fail without each.
 model:
 	tools/models
 
+# RESULTS are the outputs of go test -json.
 left-out:
-	@$(GO) run ./tools/left-out internal/repocheck/testdata/defences.txt .cache/tests/check/*.json
+	@$(GO) run ./tools/left-out internal/repocheck/testdata/defences.txt $(RESULTS)
 	@operator/cluster/binaries check || echo "left out: the operator's end-to-end tests"
 	@echo 'left out: the tests for Windows'
 	@echo 'left out: the race detector (make race), except on the quick tests of ./internal/node, and on $(WATCHED)'
@@ -223,18 +239,18 @@ left-out:
 .PHONY: release-check release-status long race year upgrade kubernetes bench release
 
 release-check: ## all that CI leaves out; continues where it has stopped
-	@$(RELEASE_CHECK)
+	@$(call check,release-check,$(SIZES))
 
 release-status: ## the results of make release-check so far
-	@$(RELEASE_CHECK) -status
+	@$(call check,release-check,$(SIZES)) -status
 
 long: needs build clients setup ledger-sdks $(E2E_DEPS) ## the tests of PACKAGES, at their full size
 	SYNOD_SEARCH='make long' $(SEARCH) -timeout 90m $(PACKAGES)
 
 race: export SYNOD_SEARCH = make race
 race: race-node ## all unit tests under the race detector
-	CGO_ENABLED=1 $(call test,check,$@) $(RACE) $(call except,./e2e/... $(WATCHED))
-	cd operator && CGO_ENABLED=1 $(call test,check,$@-operator) $(RACE) ./...
+	CGO_ENABLED=1 $(call test,check) -p $(CORES) $(RACE) $(call except,./e2e/... $(WATCHED))
+	cd operator && CGO_ENABLED=1 $(call test,check) -p $(CORES) $(RACE) ./...
 
 year: build ## a managed network lives through many faults
 	tools/needs year
@@ -366,14 +382,9 @@ image: build image-parts
 	bin/synod image build --parts .cache/image/parts --out .cache/image/synod
 
 # Dependencies that the targets above install.
-.PHONY: sample gotestsum linter go-work
+.PHONY: sample linter
 
-gotestsum: .cache/gotestsum-$(GOTESTSUM)/gotestsum
-
-.cache/gotestsum-%/gotestsum:
-	GOBIN='$(CURDIR)/$(@D)' $(GO) install gotest.tools/gotestsum@$*
-
-# Not by go run, which asks the module proxy each time. At the low priority of lint, that request can time out.
+# Not by go run, which asks the module proxy each time.
 linter: $(GOLANGCI_LINT)
 
 .cache/golangci-lint-%/golangci-lint:
@@ -384,8 +395,6 @@ $(GO_WORK): Makefile $(MODULES:%=%/go.mod) | generate
 	for module in $(MODULES); do $(GO) -C $$module list -tags e2e -deps -test ./... >/dev/null || exit; done
 	mkdir -p $(@D) && rm -f $@
 	$(WORKSPACE) $(GO) work init $(MODULES)
-
-go-work: $(GO_WORK)
 
 sample: $(SAMPLE_DEPS)
 

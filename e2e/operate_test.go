@@ -76,20 +76,20 @@ func TestManagedGuidesRun(t *testing.T) {
 		lost           string
 	}{
 		{
-			page: "managed-service", programs: "jq",
+			page: "managed-service.md", programs: "jq",
 			want: []string{"(Opening)", "is active", "Primary  Ok", "for one use", "group:ops is operator", "consistent: ", "bank: deleted"},
 		},
 		{
-			page: "backup", programs: "jq", lost: "after the backup",
+			page: "backup.md", programs: "jq", lost: "after the backup",
 			want: []string{"served by a recovered node", "keeping the last 7", "needs nothing more from you", "subledger:0        before the backup", "verified: entry"},
 		},
-		{page: "disaster-recovery", programs: "jq", want: []string{"(QuorumLost)", "needs nothing more from you", "before the outage"}},
+		{page: "disaster-recovery.md", programs: "jq", want: []string{"(QuorumLost)", "needs nothing more from you", "before the outage"}},
 	} {
 		t.Run(guide.page, func(t *testing.T) {
 			t.Parallel()
-			commands := harness.PageCommands(t, "docs/operate/"+guide.page+".md", 4)
+			commands := harness.PageCommands(t, "docs/operate/"+guide.page, 4)
 			// The variants after the end of the server need a bucket, another machine, a cluster or other nodes.
-			if guide.page != "managed-service" {
+			if guide.page != "managed-service.md" {
 				commands = commands[:endOfServer(commands)]
 			}
 			_, out := harness.RunBlocks(t, append([]string{onlyPrograms(guide.programs), cleanUp}, commands...))

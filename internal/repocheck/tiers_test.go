@@ -26,7 +26,7 @@ func TestCIReachesEachTestFile(t *testing.T) {
 			t.Errorf("CI does not compile %s: replace its build tag by a call of package tier", name)
 		}
 		module := moduleOf(name)
-		if module != "." && !strings.Contains(makefile, "cd "+module+" && $(call test,check,") {
+		if module != "." && !strings.Contains(makefile, "cd "+module+" && $(call test,check)") {
 			t.Errorf("CI does not run %s: add the module %s to unit-modules in the Makefile", name, module)
 		}
 	})

@@ -1,4 +1,4 @@
-//go:build unix
+//go:build linux
 
 package main
 
@@ -13,21 +13,21 @@ import (
 	"time"
 )
 
-// stateDir has a directory for each stage, with the log and the result of each part.
-const stateDir = ".cache/release-check"
-
 // result is how a part has ended. A part that was interrupted has none.
 type result struct {
 	Key    string // see source.key
 	Commit string
 	Passed bool
 	Took   time.Duration
+	CPU    time.Duration
 
 	FailedBefore bool     // with the same key
 	Skipped      []string // tests that have skipped themselves
 }
 
-func (p part) file(extension string) string { return filepath.Join(stateDir, p.String()+extension) }
+func (p part) file(extension string) string {
+	return filepath.Join(p.suite.dir(), p.String()+extension)
+}
 
 // result returns the part's last result. One that is missing or damaged has no key, so the part runs again.
 func (p part) result() (r result) {
@@ -71,8 +71,11 @@ func (p part) skips() (skipped []string, all bool, err error) {
 	return skipped, len(skipped) > 0 && len(skipped) == len(verdicts), nil
 }
 
-// failedLog is the extension of the log of a part's last failure.
-const failedLog = ".failed.log"
+// These are the extensions of a part's other files.
+const (
+	failedLog = ".failed.log" // the log of its last failure
+	eventsLog = ".events"     // what go test -json has printed
+)
 
 // keepLog saves the log of a failure from the next attempt. That may pass by luck, or with another random seed.
 func (p part) keepLog() error {
@@ -80,17 +83,16 @@ func (p part) keepLog() error {
 	if err != nil {
 		return err
 	}
-	return os.WriteFile(p.file(failedLog), text, 0o600) //nolint:gosec // in stateDir
+	return os.WriteFile(p.file(failedLog), text, 0o600) //nolint:gosec // in .cache
 }
 
 // openLock opens a file for flock. The system releases its lock when the process ends in any way.
 func openLock(name string) (*os.File, error) {
-	name = filepath.Join(stateDir, name)
 	err := os.MkdirAll(filepath.Dir(name), 0o750)
 	if err != nil {
 		return nil, err
 	}
-	return os.OpenFile(name, os.O_RDWR|os.O_CREATE, 0o600) //nolint:gosec // in stateDir
+	return os.OpenFile(name, os.O_RDWR|os.O_CREATE, 0o600) //nolint:gosec // in .cache
 }
 
 // tryLock takes a lock of the kind syscall.LOCK_EX or LOCK_SH, unless another process is in the way.

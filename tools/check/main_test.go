@@ -1,4 +1,4 @@
-//go:build unix
+//go:build linux
 
 package main
 
@@ -16,20 +16,23 @@ import (
 	"synod/internal/lab/testkit/tier"
 )
 
-func TestMain(m *testing.M) { testscript.Main(m, map[string]func(){"release-check": main}) }
+func TestMain(m *testing.M) { testscript.Main(m, map[string]func(){"check": main}) }
 
 // newRepository gives a script a repository with the real tools/product and tools/fuzz, and with the stages of its file plan.
 const newRepository = `
-mkdir -p tools/release-check
+mkdir -p tools/check/stages
 cp "$@" tools
-cat >tools/release-check/stages <<'END'
+cat >tools/check/stages/check <<'END'
 #!/bin/sh
 case $1 in
 list) tr '|' '\t' <../plan ;;
 build) echo built >>../builds && test ! -e ../broken ;;
+finish) shift && echo "$@" >../finished && test ! -e ../unfinished ;;
 esac
 END
-chmod +x tools/release-check/stages
+chmod +x tools/check/stages/check
+ln -s check tools/check/stages/release-check
+ln -s check tools/check/stages/test
 echo /.cache >.gitignore
 echo 'package main' >main.go
 touch Makefile
@@ -115,7 +118,7 @@ func TestSizeThatEmptiesAStageIsRefused(t *testing.T) {
 		t.Run(size, func(t *testing.T) {
 			withRealStages(t)
 			t.Setenv(size, c.value)
-			_, err := readPlan()
+			_, err := suite("release-check").readPlan()
 			if err == nil || !strings.Contains(err.Error(), "the stage "+c.stage+" has no parts") {
 				t.Errorf("got %v, want a refusal that names the stage %s", err, c.stage)
 			}
@@ -127,7 +130,7 @@ func TestSizeThatEmptiesAStageIsRefused(t *testing.T) {
 func TestStagesHaveAllLongTargets(t *testing.T) {
 	tier.Check(t)
 	withRealStages(t)
-	stages, files := testkit.Must(readPlan()), slices.Collect(maps.Keys(lines("git", "ls-files")))
+	stages, files := testkit.Must(suite("release-check").readPlan()), slices.Collect(maps.Keys(lines("git", "ls-files")))
 	_, long, found := strings.Cut(string(testkit.Must(os.ReadFile("Makefile"))), "# Further stages of make release-check\n.PHONY:")
 	if !found {
 		t.Fatal("the Makefile lists no stages of make release-check")
@@ -137,8 +140,8 @@ func TestStagesHaveAllLongTargets(t *testing.T) {
 	want = append(want, strings.Fields(long)...)
 	testkit.NoError(t, selection{only: want}.check(stages))
 	for _, s := range stages {
-		if !slices.ContainsFunc(files, s.parts[0].files.MatchString) {
-			t.Errorf("%s names no file as its tests: %s", s.name, s.parts[0].files)
+		if !slices.ContainsFunc(files, s.parts[0].files.has) {
+			t.Errorf("%s names no file as its tests: %v", s.name, s.parts[0].files)
 		}
 	}
 }

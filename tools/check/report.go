@@ -1,4 +1,4 @@
-//go:build unix
+//go:build linux
 
 package main
 
@@ -41,7 +41,7 @@ func (s source) judge(p part) state {
 type summary struct {
 	passed, notRun           int
 	failed, reasons, commits []string
-	took                     time.Duration
+	took, cpu                time.Duration
 	selectedOpen             bool // a selected part has not passed
 }
 
@@ -55,6 +55,7 @@ func summarize(s stage, selected selection, now source) (sum summary) {
 			continue
 		}
 		sum.took += st.result.Took
+		sum.cpu += st.result.CPU
 		sum.commits = appendNew(sum.commits, st.result.Commit)
 		for _, test := range st.result.Skipped {
 			sum.reasons = appendNew(sum.reasons, "skipped "+test)
@@ -91,11 +92,12 @@ func (s summary) verdict() string {
 	return "incomplete"
 }
 
-// report prints the table of all stages. It returns an error unless all selected parts have passed.
-// If the run has not ended by itself, the caller has the last line.
-func report(stages []stage, selected selection, now source, ended bool) error {
-	var open, others []string
-	rows := []string{"", "STAGE\tRESULT\tPARTS\tTIME\tCOMMIT\tREMARKS"}
+// report prints the table of all stages. It returns an error unless all selected parts have passed, and the
+// stages in which only parts that are not selected are open.
+func report(stages []stage, selected selection, now source) (others []string, err error) {
+	var open []string
+	var all summary
+	rows := []string{"", now.tableRow("STAGE", "RESULT", "PARTS", "TIME", "CPU", "COMMIT", "REMARKS")}
 	for _, s := range stages {
 		sum := summarize(s, selected, now)
 		remarks := appendNew(nil, s.parts[0].size)
@@ -103,27 +105,31 @@ func report(stages []stage, selected selection, now source, ended bool) error {
 			remarks = append(remarks, "failed: "+strings.Join(sum.failed, " "))
 		}
 		remarks = append(remarks, sum.reasons...)
-		rows = append(rows, fmt.Sprintf("%s\t%s\t%d of %d\t%s\t%s\t%s",
-			s.name, sum.verdict(), sum.passed, len(s.parts), sum.took, strings.Join(sum.commits, " "), strings.Join(remarks, "; ")))
+		rows = append(rows, now.tableRow(s.name, sum.verdict(), fmt.Sprintf("%d of %d", sum.passed, len(s.parts)),
+			rounded(sum.took).String(), rounded(sum.cpu).String(), strings.Join(sum.commits, " "), strings.Join(remarks, "; ")))
 		if sum.selectedOpen {
 			open = append(open, s.name)
 		} else if sum.passed < len(s.parts) {
 			others = append(others, s.name)
 		}
+		all.passed += sum.passed
+		all.failed = append(all.failed, sum.failed...)
 	}
+	rows = append(rows, fmt.Sprintf("parts: %d passed, %d failed", all.passed, len(all.failed)))
 	table := tabwriter.NewWriter(os.Stdout, 0, 0, 2, ' ', 0)
-	_, err := fmt.Fprintln(table, strings.Join(rows, "\n"))
+	_, err = fmt.Fprintln(table, strings.Join(rows, "\n"))
 	err = errors.Join(err, table.Flush())
-	switch {
-	case err != nil:
-		return err
-	case len(open) > 0:
-		return fmt.Errorf("still open: %s", strings.Join(open, " "))
-	case !ended:
-	case len(others) > 0:
-		fmt.Println("The selected parts are done. The release check still lacks:", strings.Join(others, " "))
-	default:
-		fmt.Println("make release-check passed for the product of commit", now.commit)
+	if err == nil && len(open) > 0 {
+		err = fmt.Errorf("still open: %s", strings.Join(open, " "))
 	}
-	return nil
+	return others, err
+}
+
+// tableRow leaves out the commits, unless they describe the results.
+func (s source) tableRow(stage, verdict, parts, took, cpu, commits, remarks string) string {
+	cells := []string{stage, verdict, parts, took, cpu}
+	if s.suite.isOfCommit() {
+		cells = append(cells, commits)
+	}
+	return strings.Join(append(cells, remarks), "\t")
 }

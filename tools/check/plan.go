@@ -1,4 +1,4 @@
-//go:build unix
+//go:build linux
 
 package main
 
@@ -10,15 +10,14 @@ import (
 	"strings"
 )
 
-const stagesScript = "tools/release-check/stages"
-
 // part is one command, and a line of `stages list`.
 type part struct {
+	suite       suite
 	stage, name string
-	files       *regexp.Regexp // its own tests, and the pages whose commands they run
-	size        string         // of its stage, for the table
-	width       int            // how many parts of its stage run side by side
-	lack        string         // why it cannot run on this machine, or ""
+	files       fileSet // its own tests, and the pages that they read
+	size        string  // of its stage, for the table
+	width       int     // how many such parts the machine runs side by side
+	lack        string  // why it cannot run on this machine, or ""
 	command     string
 }
 
@@ -30,8 +29,45 @@ type stage struct {
 	parts []part
 }
 
-func readPlan() ([]stage, error) {
-	text, err := output(stagesScript, "list")
+func allParts(stages []stage) (parts []part) {
+	for _, s := range stages {
+		parts = append(parts, s.parts...)
+	}
+	return parts
+}
+
+// fileSet is a list of regular expressions. As in .gitignore, the last one that matches a name decides,
+// and one that begins with ! leaves the file out.
+type fileSet []filePattern
+
+type filePattern struct {
+	*regexp.Regexp
+	excludes bool
+}
+
+func parseFileSet(text string) (set fileSet, err error) {
+	for field := range strings.FieldsSeq(text) {
+		expression, excludes := strings.CutPrefix(field, "!")
+		compiled, err := regexp.Compile(expression)
+		if err != nil {
+			return nil, err
+		}
+		set = append(set, filePattern{compiled, excludes})
+	}
+	return set, nil
+}
+
+func (set fileSet) has(name string) bool {
+	for _, pattern := range slices.Backward(set) {
+		if pattern.MatchString(name) {
+			return !pattern.excludes
+		}
+	}
+	return false
+}
+
+func (su suite) readPlan() ([]stage, error) {
+	text, err := output(su.script(), "list")
 	if err != nil {
 		return nil, err
 	}
@@ -39,8 +75,9 @@ func readPlan() ([]stage, error) {
 	for line := range strings.Lines(text) {
 		p, err := parsePart(strings.TrimSuffix(line, "\n"))
 		if err != nil {
-			return nil, fmt.Errorf("%s has printed %q: %w", stagesScript, line, err)
+			return nil, fmt.Errorf("%s has printed %q: %w", su.script(), line, err)
 		}
+		p.suite = su
 		if len(stages) == 0 || stages[len(stages)-1].name != p.stage {
 			stages = append(stages, stage{name: p.stage})
 		}
@@ -48,7 +85,7 @@ func readPlan() ([]stage, error) {
 		last.parts = append(last.parts, p)
 	}
 	if len(stages) == 0 {
-		return nil, fmt.Errorf("%s lists no stages", stagesScript)
+		return nil, fmt.Errorf("%s lists no stages", su.script())
 	}
 	return stages, nil
 }
@@ -58,7 +95,7 @@ func parsePart(line string) (part, error) {
 	if len(fields) != 7 {
 		return part{}, fmt.Errorf("it has %d fields, want 7", len(fields))
 	}
-	files, err := regexp.Compile(fields[2])
+	files, err := parseFileSet(fields[2])
 	if err != nil {
 		return part{}, err
 	}
@@ -80,10 +117,9 @@ func (s selection) has(p part) bool {
 
 // check refuses a mistyped name, and a selection that could pass without running anything.
 func (s selection) check(stages []stage) error {
-	var parts []part
+	parts := allParts(stages)
 	var names []string
 	for _, st := range stages {
-		parts = append(parts, st.parts...)
 		names = append(names, st.name)
 	}
 	for _, name := range slices.Concat(s.only, s.skip) {
