@@ -113,7 +113,9 @@ func scriptParams(dir string) testscript.Params {
 	}
 }
 
-func TestScripts(t *testing.T) { testscript.Run(t, scriptParams("testdata/script")) }
+func TestScripts(t *testing.T) {
+	testscript.Run(t, withWording(scriptParams("testdata/script"), updating()))
+}
 
 // tier check leaves a slow script out of make test, and tier search leaves it to make long.
 func cmdTier(ts *testscript.TestScript, _ bool, args []string) {
