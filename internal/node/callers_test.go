@@ -24,6 +24,7 @@ import (
 	"synod"
 	"synod/client"
 	"synod/internal/crypto/identity"
+	"synod/internal/lab/testkit/preparedkeys"
 	"synod/internal/lab/testkit/tier"
 )
 
@@ -60,7 +61,7 @@ func newES256(t *testing.T, kid string) issuer {
 }
 
 func newRS256(t *testing.T, kid string) issuer {
-	key, err := rsa.GenerateKey(rand.Reader, 2048)
+	key, _, err := preparedkeys.Of(t).Next()
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -134,7 +135,7 @@ export function who(request) {
 		client.Action{Name: "set_user", Args: map[string]any{"cert": s.user.CertPEM, "user_data": map[string]any{"role": "clerk"}}},
 		client.Action{Name: "set_jwt_issuer", Args: map[string]any{"issuer": url, "jwks": map[string]any{"keys": []any{ec.jwk, rs.jwk}}}},
 	)
-	outsider, err := identity.NewUser("outsider", identity.Secp384r1, time.Now())
+	outsider, err := identity.NewUser("outsider", identity.Secp256r1, time.Now())
 	if err != nil {
 		t.Fatal(err)
 	}

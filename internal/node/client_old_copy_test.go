@@ -10,6 +10,7 @@ import (
 	"synod/internal/base/sha256hex"
 	"synod/internal/crypto/identity"
 	"synod/internal/lab/testkit"
+	"synod/internal/lab/testkit/preparedkeys"
 	"synod/internal/lab/testkit/tier"
 	"synod/internal/trust"
 )
@@ -18,9 +19,9 @@ import (
 func takenFromHost(t *testing.T, rules string) (s, copied *service) {
 	t.Helper()
 	s = newService(t)
-	hostKey, hostPublic, err := identity.NewEncryptionKey()
+	hostKey, hostPublic, err := preparedkeys.Of(t).NextPEM()
 	testkit.NoError(t, err)
-	host, err := identity.NewMember("operator", identity.Secp384r1, time.Now())
+	host, err := identity.NewMember("operator", identity.Secp256r1, time.Now())
 	testkit.NoError(t, err)
 	s.write("host_cert.pem", host.CertPEM)
 	s.write("host_enc_pubk.pem", hostPublic)

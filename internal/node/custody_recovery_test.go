@@ -112,7 +112,7 @@ func TestSharesOpenNoContinuedLedger(t *testing.T) {
 	real := openOn(t, allowedGuest(t))
 	real.record(1, "private")
 	lost := real.ServiceCertificate()
-	intruder, err := identity.NewMember("host", identity.Secp384r1, time.Now())
+	intruder, err := identity.NewMember("host", identity.Secp256r1, time.Now())
 	testkit.NoError(t, err)
 	signer, err := client.NewKeySigner([]byte(intruder.CertPEM), []byte(intruder.KeyPEM))
 	testkit.NoError(t, err)

@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"context"
 	"crypto/ecdsa"
-	"crypto/elliptic"
 	"crypto/tls"
 	"encoding/binary"
 	"encoding/json"
@@ -133,7 +132,7 @@ func newestSecret(n *node.Node) []byte {
 }
 
 func serviceKeyOf(t *testing.T, n *node.Node) *ecdsa.PrivateKey {
-	key, err := ecdsa.ParseRawPrivateKey(elliptic.P384(), n.Secrets()["service key"])
+	key, err := ecdsa.ParseRawPrivateKey(n.Gate().PublicKey().Curve, n.Secrets()["service key"])
 	testkit.NoError(t, err)
 	return key
 }
@@ -372,7 +371,7 @@ func TestNewRulesGetNewSecret(t *testing.T) {
 		s.put(s.primary(), 1, "x")
 		return len(ledgerSecrets(s.Node)) - before
 	}
-	user, err := identity.NewUser("user1", identity.Secp384r1, time.Now())
+	user, err := identity.NewUser("user1", identity.Secp256r1, time.Now())
 	testkit.NoError(t, err)
 	rekey := client.Action{Name: "trigger_ledger_rekey"}
 	for _, c := range []struct {

@@ -11,6 +11,7 @@ import (
 	"synod/client"
 	"synod/internal/crypto/identity"
 	"synod/internal/lab/testkit"
+	"synod/internal/lab/testkit/preparedkeys"
 	"synod/internal/lab/testkit/tier"
 	"synod/internal/store/secrets"
 	"synod/internal/store/tables"
@@ -54,7 +55,7 @@ func TestProposalPairsNoEvidenceWithTheHostsKey(t *testing.T) {
 	t.Parallel()
 	s := openOn(t, allowedGuest(t))
 	s.governWith(writesAll)
-	hostsKey, public, err := identity.NewNodeEncryptionKey()
+	hostsKey, public, err := preparedkeys.Of(t).Next()
 	testkit.NoError(t, err)
 	attested := newApplicant(t)
 	attested.proving(t, allowedGuest(t))
@@ -195,7 +196,7 @@ func TestKnownIDGetsNoSecretForTheHostsKey(t *testing.T) {
 	testkit.NoError(t, err)
 	s.pass(remove)
 
-	_, row.EncryptionPubKey, err = identity.NewNodeEncryptionKey()
+	_, row.EncryptionPubKey, err = preparedkeys.Of(t).Next()
 	testkit.NoError(t, err)
 	row.Status, row.QuoteInfo.Format = tables.NodeTrusted, "Insecure_Virtual"
 	s.pass(writeRows(jsonRow(t, tables.Nodes, string(id), row)))

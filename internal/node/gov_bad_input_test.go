@@ -142,7 +142,7 @@ func (s *service) govCalls(proposal string) []govCall {
 func TestBadSignedCalls(t *testing.T) {
 	tier.Check(t)
 	t.Parallel()
-	s := start(t, nil)
+	s := setup{onP384: true}.start(t) // the envelopes are signed with ES384
 	s.open()
 	open, err := s.member(0).Propose(t.Context(), []byte(`{"actions":[{"name":"trigger_ledger_chunk"}]}`))
 	if err != nil {

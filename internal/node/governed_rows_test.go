@@ -57,7 +57,7 @@ func TestProposalCannotMakeTheLedgerUnreadable(t *testing.T) {
 
 	const nodes, certificates, info = "public:ccf.gov.nodes.info", "public:ccf.gov.nodes.endorsed_certificates", "public:ccf.gov.service.info"
 	unit := strings.Repeat("\x00", 8)
-	outsider, err := identity.NewMember("nobody", identity.Secp384r1, time.Now())
+	outsider, err := identity.NewMember("nobody", identity.Secp256r1, time.Now())
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -22,6 +22,7 @@ import (
 
 	"synod/examples/logging/logapp"
 	"synod/internal/lab/testkit/ports"
+	"synod/internal/lab/testkit/preparedkeys"
 	"synod/internal/node"
 	"synod/internal/node/config"
 	"synod/internal/node/logfmt"
@@ -72,7 +73,7 @@ func TestJoinAsksAgainWhoRedirected(t *testing.T) {
 		t.Fatal(err)
 	}
 	log := slog.New(logfmt.New(t.Output(), logfmt.Options{Level: slog.LevelInfo}))
-	n, err := node.Start(node.Options{Config: cfg, App: logapp.New(), Logger: log, Version: "test", Machine: tee.Machine{VirtualDir: dir}})
+	n, err := node.Start(node.Options{Config: cfg, App: logapp.New(), Logger: log, Version: "test", Machine: tee.Machine{VirtualDir: dir}, KeysOfTest: preparedkeys.Of(t).Next})
 	if err != nil {
 		t.Fatal(err)
 	}

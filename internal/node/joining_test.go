@@ -24,6 +24,7 @@ import (
 	"synod/client"
 	"synod/internal/crypto/attest"
 	"synod/internal/crypto/identity"
+	"synod/internal/lab/testkit/preparedkeys"
 	"synod/internal/lab/testkit/tier"
 	"synod/internal/store/tables"
 )
@@ -85,9 +86,9 @@ var virtualHostData = sync.OnceValue(func() string {
 	return fmt.Sprintf("%x", sha256.Sum256(binary))
 })
 
-// applicantKey is the public encryption key of all applicants: RSA keys take long to make.
+// applicantKey is the public encryption key of all applicants.
 var applicantKey = sync.OnceValue(func() string {
-	_, public, err := identity.NewEncryptionKey()
+	_, public, err := preparedkeys.Common().NextPEM()
 	if err != nil {
 		panic(err)
 	}
@@ -96,7 +97,7 @@ var applicantKey = sync.OnceValue(func() string {
 
 func newApplicant(t *testing.T) *applicant {
 	t.Helper()
-	key, err := identity.NewKey(identity.Secp384r1)
+	key, err := identity.NewKey(identity.Secp256r1)
 	if err != nil {
 		t.Fatal(err)
 	}

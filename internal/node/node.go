@@ -40,6 +40,8 @@ type Options struct {
 	Machine tee.Machine
 	// Memory is for a node that shares its process; see memory.Divide. Without it, the node has the process's limit.
 	Memory memory.Budget
+	// KeysOfTest is only for tests. Without it, the node makes its own encryption key.
+	KeysOfTest custody.KeysOfTest
 }
 
 // Node is one node of a service. It makes the parts and starts their goroutines; each part

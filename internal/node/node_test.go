@@ -2,6 +2,8 @@ package node_test
 
 import (
 	"context"
+	"crypto/elliptic"
+	"crypto/fips140"
 	"crypto/tls"
 	"crypto/x509"
 	"encoding/json"
@@ -22,6 +24,7 @@ import (
 	"synod/constitutions"
 	"synod/examples/logging/logapp"
 	"synod/internal/crypto/identity"
+	"synod/internal/lab/testkit/preparedkeys"
 	"synod/internal/node"
 	"synod/internal/node/config"
 	"synod/internal/node/logfmt"
@@ -65,11 +68,17 @@ func start(t testing.TB, a *app.App) *service {
 type setup struct {
 	app        *app.App
 	interfaces object // besides "main"
+	onP384     bool   // with the product's own keys, for a test that depends on their curve
 }
 
 func (x setup) start(t testing.TB) *service {
 	t.Helper()
-	s := newService(t)
+	var s *service
+	if x.onP384 {
+		s = newServiceOn(t, identity.Secp384r1)
+	} else {
+		s = newService(t)
+	}
 	s.app = x.app
 	s.interfaces = object{"main": object{"bind_address": "127.0.0.1:0"}}
 	maps.Copy(s.interfaces, x.interfaces)
@@ -93,12 +102,21 @@ func (s *service) launch(command, more object) {
 	s.Node, s.stop = r.Node, r.stop
 }
 
-// newService makes the keys of a service, and files for its members'.
+// newService makes the keys of a service, and files for its members'. The service has cheap keys.
 func newService(t testing.TB) *service {
+	t.Helper()
+	if fips140.Enabled() { // the test is then about the cryptography
+		return newServiceOn(t, identity.Secp384r1)
+	}
+	return newServiceOn(t, identity.Secp256r1)
+}
+
+// newServiceOn is newService with a curve for the members and the user. The nodes follow: see hasCheapKeys.
+func newServiceOn(t testing.TB, curve identity.Curve) *service {
 	t.Helper()
 	s := &service{t: t, dir: t.TempDir()}
 	for i := range 3 {
-		m, err := identity.NewMember(fmt.Sprintf("member%d", i), identity.Secp384r1, time.Now())
+		m, err := identity.NewMember(fmt.Sprintf("member%d", i), curve, time.Now())
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -110,19 +128,29 @@ func newService(t testing.TB) *service {
 	}
 	s.write("constitution.js", constitutions.Default())
 	var err error
-	if s.user, err = identity.NewUser("user0", identity.Secp384r1, time.Now()); err != nil {
+	if s.user, err = identity.NewUser("user0", curve, time.Now()); err != nil {
 		t.Fatal(err)
 	}
 	return s
 }
 
+// hasCheapKeys reports whether the nodes use P-256 and prepared RSA keys, which saves most of a test's CPU time.
+// They do if the test has made the first member's key on P-256. The members decide, because a service that
+// continues another has the same members. All other nodes make their keys as the product does. That includes
+// the nodes that open the data of an earlier release or of CCF.
+func (s *service) hasCheapKeys() bool {
+	if len(s.members) == 0 || s.members[0].Key == nil {
+		return false
+	}
+	return s.members[0].Key.Curve == elliptic.P256()
+}
+
 type shareKey struct{ private, public string }
 
-// shareKeys are what members decrypt their shares with. All services of a run have the
-// same three: RSA keys take long to make.
+// shareKeys are what members decrypt their shares with. All services of a run have the same three.
 var shareKeys = sync.OnceValue(func() (keys [3]shareKey) {
 	for i := range keys {
-		private, public, err := identity.NewEncryptionKey()
+		private, public, err := preparedkeys.Common().NextPEM()
 		if err != nil {
 			panic(err)
 		}
@@ -238,7 +266,14 @@ func (s *service) nodeOptions(a *app.App, dir string, configuration object, log 
 		budget = memory.Divide(1<<30, "the test")
 		budget.State = s.stateLimit
 	}
-	return node.Options{Config: cfg, App: a, Logger: log, Version: "test", Machine: machine, Memory: budget}
+	options := node.Options{Config: cfg, App: a, Logger: log, Version: "test", Machine: machine, Memory: budget}
+	if s.hasCheapKeys() {
+		options.KeysOfTest = preparedkeys.Of(s.t).Next
+		if !strings.Contains(string(text), `"curve_id"`) {
+			cfg.NodeCertificate.CurveID = string(identity.Secp256r1)
+		}
+	}
+	return options
 }
 
 // begin makes a node of a configuration, and runs it if it starts.

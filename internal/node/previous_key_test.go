@@ -1,8 +1,6 @@
 package node_test
 
 import (
-	"crypto/ecdsa"
-	"crypto/elliptic"
 	"crypto/tls"
 	"errors"
 	"fmt"
@@ -36,15 +34,14 @@ func TestPreviousKeyCannotActForNewService(t *testing.T) {
 	s := start(t, logapp.New())
 	s.open()
 	before := s.record(1, "before")
-	oldKey, err := ecdsa.ParseRawPrivateKey(elliptic.P384(), s.Secrets()["service key"])
-	need(err)
+	oldKey := serviceKeyOf(t, s.Node)
 	s = s.recover(false)
 	s.reopen()
 	pinned := []byte(s.ServiceCertificate())
 	var network struct {
 		First synod.TxID `json:"current_service_create_txid"`
 	}
-	_, err = s.dial(nil).Get(t.Context(), "/node/network", &network)
+	_, err := s.dial(nil).Get(t.Context(), "/node/network", &network)
 	need(err)
 	last := synod.TxID{View: before.View, SeqNo: network.First.SeqNo - 1}
 	_, err = s.dial(nil).Receipt(t.Context(), last, receipt.Options{})
@@ -56,7 +53,7 @@ func TestPreviousKeyCannotActForNewService(t *testing.T) {
 	if got, want := fmt.Sprint(endorsement.URIs), fmt.Sprintf("[synod:epoch:1-%d]", last.SeqNo); got != want {
 		t.Errorf("the endorsement's epoch: got %s, want %s", got, want)
 	}
-	key, err := identity.NewKey(identity.Secp384r1)
+	key, err := identity.NewKey(identity.Secp256r1)
 	need(err)
 	csr, err := identity.NewCSR(key, "CN=other", []string{"iPAddress:127.0.0.1"})
 	need(err)

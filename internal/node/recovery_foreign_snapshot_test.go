@@ -44,7 +44,7 @@ func TestRecoveryRefusesSnapshotOfAnotherKeyBeforeTrueSignature(t *testing.T) {
 	tx := real.Store().Begin()
 	defer tx.Release()
 	pending := snapshotBefore(t, s.path("snapshots"), tx, last, leaves, secret)
-	key, err := identity.NewKey(identity.Secp384r1)
+	key, err := identity.NewKey(identity.Secp256r1)
 	testkit.NoError(t, err)
 	der, err := identity.SelfSigned(key, identity.SelfSignedRequest{Subject: "CN=CCF Service", NotBefore: time.Now(), Days: 1})
 	testkit.NoError(t, err)
@@ -213,7 +213,7 @@ func retagLastSignature(t *testing.T, dir string, secret *secrets.Secret) (synod
 // completeWithKey gives a snapshot the receipt of a service with this key and certificate.
 func completeWithKey(t *testing.T, p *snapshot.Pending, id synod.TxID, secret *secrets.Secret, serviceKey *ecdsa.PrivateKey, pem string) {
 	t.Helper()
-	nodeKey, errKey := identity.NewKey(identity.Secp384r1)
+	nodeKey, errKey := identity.NewKey(identity.Secp256r1)
 	cert, errCert := identity.ParseCertPEM([]byte(pem))
 	testkit.NoError(t, errors.Join(errKey, errCert))
 	csr, err := identity.NewCSR(nodeKey, "CN=CCF Node", nil)

@@ -224,7 +224,7 @@ const backdated = 5 * time.Minute
 // keys. Their certificates are valid from the given time.
 func (n *Node) newIdentities(from time.Time, previous *lifecycle.PreviousService) error {
 	var err error
-	n.gate, err = custody.New(identity.Curve(n.cfg.NodeCertificate.CurveID), n.service)
+	n.gate, err = custody.New(identity.Curve(n.cfg.NodeCertificate.CurveID), n.service, n.opts.KeysOfTest)
 	if err != nil {
 		return err
 	}

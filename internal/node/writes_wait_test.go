@@ -75,7 +75,7 @@ func TestWritesWaitForSeatsAfterEachRecovery(t *testing.T) {
 	hosts := map[string]synod.MemberID{}
 	var actions []client.Action
 	for _, seat := range []string{"a", "b", "c"} {
-		host := testkit.Must(identity.NewMember(seat, identity.Secp384r1, time.Now()))
+		host := testkit.Must(identity.NewMember(seat, identity.Secp256r1, time.Now()))
 		hosts[seat] = identity.MemberIDOf(host.CertDER)
 		member := client.Action{Name: "set_member", Args: object{"cert": host.CertPEM, "member_data": seats.HostData(seat)}}
 		actions = append(actions, member, seats.SetAction(seat, hosts[seat], true, ""))

@@ -70,14 +70,22 @@ type Node struct {
 	Verifier func() attest.Verifier
 }
 
+// KeysOfTest returns the encryption key for a node of a test, in place of a new key, which takes long to
+// make. Programs always pass nil: TestOnlyTestsGiveANodeItsKey enforces that.
+type KeysOfTest func() (key *rsa.PrivateKey, publicPEM string, err error)
+
 // New makes the keys of a node of a service.
-func New(curve identity.Curve, service *Service) (*Gate, error) {
+func New(curve identity.Curve, service *Service, ofTest KeysOfTest) (*Gate, error) {
+	newEncryptionKey := identity.NewNodeEncryptionKey
+	if ofTest != nil {
+		newEncryptionKey = ofTest
+	}
 	g := &Gate{service: service, curve: curve, chain: secrets.NewChain(), record: record{attested: map[synod.NodeID]bool{}}}
 	var err error
 	if g.nodeKey, err = identity.NewKey(curve); err != nil {
 		return nil, fmt.Errorf("make the node's key: %w", err)
 	}
-	if g.decryptionKey, g.encryptionKey, err = identity.NewNodeEncryptionKey(); err != nil {
+	if g.decryptionKey, g.encryptionKey, err = newEncryptionKey(); err != nil {
 		return nil, fmt.Errorf("make the node's encryption key: %w", err)
 	}
 	g.id = identity.NodeIDOf(&g.nodeKey.PublicKey)

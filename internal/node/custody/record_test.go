@@ -15,6 +15,7 @@ import (
 	"synod/internal/crypto/identity"
 	"synod/internal/lab/fakesnp"
 	"synod/internal/lab/testkit"
+	"synod/internal/lab/testkit/preparedkeys"
 	"synod/internal/lab/testkit/tier"
 	"synod/internal/store/founding"
 	"synod/internal/store/kv"
@@ -31,7 +32,7 @@ func attestedGate(t *testing.T, service *Service, code byte) *Gate {
 	root := testkit.Must(testRoot())
 	chip := testkit.Must(root.NewChip(simulated.Model{TCB: snp.TCB{4, 0, 0, 0, 0, 0, 0x18, 0xdb}, ID: [64]byte{code}}))
 	guest := testkit.Must(fakesnp.New(root, chip, simulated.Guest{Measurement: [48]byte{code}}, "", t.TempDir()))
-	g := testkit.Must(New(identity.Secp384r1, service))
+	g := testkit.Must(New(identity.Secp256r1, service, preparedkeys.Of(t).Next))
 	data := testkit.Must(attest.ReportDataOf(g.PublicKey()))
 	q := tables.QuoteInfo{Format: string(attest.FormatSNP), Quote: testkit.Must(guest.Report([64]byte(append(data[:], make([]byte, 32)...)))), Endorsements: chip.Endorsements()}
 	g.Attach(Node{

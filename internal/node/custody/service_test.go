@@ -10,6 +10,7 @@ import (
 	"synod/internal/consensus/apply"
 	"synod/internal/crypto/identity"
 	"synod/internal/lab/testkit"
+	"synod/internal/lab/testkit/preparedkeys"
 	"synod/internal/store/kv"
 	"synod/internal/store/ledger"
 	"synod/internal/store/snapshot"
@@ -27,7 +28,7 @@ type testNode struct {
 
 func newTestNode(t *testing.T) *testNode {
 	t.Helper()
-	g, err := New(identity.Secp384r1, &Service{})
+	g, err := New(identity.Secp256r1, &Service{}, preparedkeys.Of(t).Next)
 	testkit.NoError(t, err)
 	log, err := ledger.Open(ledger.Config{Dir: t.TempDir(), Log: slog.New(slog.DiscardHandler)})
 	testkit.NoError(t, err)
