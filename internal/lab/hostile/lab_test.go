@@ -30,6 +30,7 @@ import (
 	"synod/internal/crypto/cose"
 	"synod/internal/crypto/identity"
 	"synod/internal/lab/testkit"
+	"synod/internal/lab/testkit/preparedkeys"
 	"synod/internal/node/core"
 	"synod/internal/store/tables"
 )
@@ -166,7 +167,7 @@ type person struct {
 	encryption string // PEM
 }
 
-// newSigner returns a person without an encryption key, which takes long to make.
+// newSigner returns a person without an encryption key.
 func newSigner(name string) *person {
 	m := testkit.Must(identity.NewMember(name, identity.Secp256r1, time.Now()))
 	return &person{cert: m.CertPEM, key: m.KeyPEM, signer: testkit.Must(client.NewKeySigner([]byte(m.CertPEM), []byte(m.KeyPEM)))}
@@ -175,7 +176,7 @@ func newSigner(name string) *person {
 func newPerson(name string) *person {
 	p := newSigner(name)
 	var err error
-	p.decryption, p.encryption, err = identity.NewNodeEncryptionKey()
+	p.decryption, p.encryption, err = preparedkeys.Common().Next()
 	check(err)
 	return p
 }

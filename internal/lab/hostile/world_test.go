@@ -22,6 +22,7 @@ import (
 	"synod/client"
 	"synod/internal/crypto/identity"
 	"synod/internal/lab/testkit"
+	"synod/internal/lab/testkit/preparedkeys"
 	"synod/internal/node"
 	"synod/internal/node/config"
 	"synod/internal/node/custody"
@@ -35,6 +36,7 @@ type world struct {
 	waitLimit   time.Duration   // how long the host waits for what may never happen
 	application func() *app.App // returns nil for JavaScript
 
+	keys        *preparedkeys.Supply // for its nodes, also those of its history
 	nodes       []*process
 	relays      []*relay
 	disks       []*disk // copies that the host has made, oldest first
@@ -51,7 +53,7 @@ type world struct {
 }
 
 func (l *lab) newWorld(waitLimit time.Duration) *world {
-	return &world{lab: l, dir: testkit.Must(os.MkdirTemp(l.dir, "world")), waitLimit: waitLimit, application: application, host: newKnowledge(l), oracle: &oracle{}, reached: map[string]bool{}}
+	return &world{lab: l, dir: testkit.Must(os.MkdirTemp(l.dir, "world")), waitLimit: waitLimit, application: application, keys: preparedkeys.NewSupply(), host: newKnowledge(l), oracle: &oracle{}, reached: map[string]bool{}}
 }
 
 // fork returns a world that continues after one that has ended.
@@ -59,6 +61,7 @@ func (w *world) fork(waitLimit time.Duration) *world {
 	next := w.newWorld(waitLimit)
 	next.disks, next.members, next.host, next.oracle = slices.Clone(w.disks), w.members, w.host.clone(), w.oracle.clone()
 	next.members.at = nil
+	next.keys = w.keys.Fork() // the host may know the key of an earlier node
 	return next
 }
 
@@ -230,7 +233,7 @@ func (w *world) start(p *process, command object) error {
 			"node_to_node_address_file": p.path("peer.json"), "sealed_ledger_secret_location": p.path("sealed"),
 		},
 	}))))
-	options := node.Options{Config: cfg, App: w.application(), Logger: slog.New(slog.NewTextHandler(&p.log, nil)), Version: "test", Machine: tee.Virtual()}
+	options := node.Options{Config: cfg, App: w.application(), Logger: slog.New(slog.NewTextHandler(&p.log, nil)), Version: "test", Machine: tee.Virtual(), KeysOfTest: w.keys.Next}
 	if options.Machine.Roots = w.root; p.guest != nil {
 		options.Machine = p.guest.Machine()
 		p.guest.Configure(&cfg.Attestation)
