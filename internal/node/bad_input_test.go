@@ -39,7 +39,7 @@ func signed(t *testing.T, key, as *identity.Participant, at time.Time, msgType, 
 func TestBadInputGetsItsDocumentedErrorCode(t *testing.T) {
 	tier.Check(t)
 	// Not parallel: a script must fill the heap within its time limit.
-	s := start(t, nil)
+	s := setup{onP384: true}.start(t) // signed names ES384
 	s.open()
 	s.pass(scriptApp(`
 export function parse(request) { return { body: request.body.json() }; }

@@ -102,7 +102,7 @@ func (i issuer) token(t *testing.T, url string, over map[string]any) string {
 func TestCallersOfScripts(t *testing.T) {
 	tier.Check(t)
 	t.Parallel()
-	s := start(t, nil)
+	s := setup{onP384: true}.start(t) // an envelope is signed with ES384
 	s.open()
 	policies := map[string]any{
 		"user": "user_cert", "member": "member_cert", "any": "any_cert", "jwt": "jwt", "cose": "user_cose_sign1", "nobody": "no_auth",

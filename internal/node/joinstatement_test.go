@@ -76,7 +76,7 @@ func fromVersion(svn int) client.Action {
 func TestNodeJoinPolicy(t *testing.T) {
 	tier.Check(t)
 	t.Parallel()
-	s := newService(t)
+	s := newServiceOn(t, identity.Secp384r1) // the policy wants a receipt with ES384
 	s.on(guest(t, build('a'), securityPolicy, presentTCB))
 	first := s.run(registry(), s.path("node0"), s.configuration("node0", s.startCommand()))
 	s.Node = first.Node
@@ -159,7 +159,7 @@ func TestNodeJoinPolicy(t *testing.T) {
 func TestStatementFromBeforeRecovery(t *testing.T) {
 	tier.Check(t)
 	t.Parallel()
-	s := start(t, registry())
+	s := setup{app: registry(), onP384: true}.start(t) // the policy wants a receipt with ES384
 	s.open()
 	a := newApplicant(t)
 	a.evidence(func(e object) { e["host_data"] = fmt.Sprintf("%x", sha256.Sum256([]byte(statedPolicy))) })
