@@ -27,6 +27,7 @@ import (
 	"time"
 
 	"synod/internal/crypto/identity"
+	"synod/internal/lab/testkit/preparedkeys"
 	"synod/internal/managed/model"
 	"synod/internal/managed/server/credentials"
 )
@@ -40,7 +41,7 @@ type provider struct {
 
 func newProvider(t *testing.T) *provider {
 	t.Helper()
-	key, err := rsa.GenerateKey(rand.Reader, 2048)
+	key, _, err := preparedkeys.Of(t).Next()
 	if err != nil {
 		t.Fatal(err)
 	}

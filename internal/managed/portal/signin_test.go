@@ -20,6 +20,7 @@ import (
 	"testing"
 	"time"
 
+	"synod/internal/lab/testkit/preparedkeys"
 	"synod/internal/managed/azure"
 	"synod/internal/managed/model"
 	"synod/internal/managed/portal"
@@ -35,7 +36,7 @@ type issuer struct {
 
 func newIssuer(t *testing.T) *issuer {
 	t.Helper()
-	key, err := rsa.GenerateKey(rand.Reader, 2048)
+	key, _, err := preparedkeys.Of(t).Next()
 	if err != nil {
 		t.Fatal(err)
 	}

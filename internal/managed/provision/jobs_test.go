@@ -7,10 +7,8 @@ import (
 	"testing"
 	"time"
 
-	"synod/internal/lab/testkit"
 	"synod/internal/managed/model"
 	"synod/internal/managed/provision/driver"
-	"synod/internal/managed/provision/member"
 	"synod/internal/managed/provision/plan"
 	"synod/internal/managed/provision/provisiontest"
 	"synod/internal/store/tables"
@@ -28,7 +26,7 @@ func TestJobsAreAnonymousAndStopUnlessTheNetworkIsMeantToServe(t *testing.T) {
 		const mark = `{"openapi": {"x-synod-jobs": true}}`
 		_, _ = io.WriteString(w, `{"endpoints": {"/synod/jobs": {"GET": `+mark+`}, "/synod/jobs/{name}": {"POST": `+mark+`}}}`)
 	})
-	operator := testkit.Must(member.Load(member.Options{Dir: t.TempDir()}, time.Now))
+	operator := newOperator(t, t.TempDir())
 	w := newWorker(&Manager{o: Options{Operator: operator, Key: keyByName}}, testID)
 	for name, change := range map[string]func(){
 		"pause":     func() { w.net.Desired.RunningState = model.RunningPaused },

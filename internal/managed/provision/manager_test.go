@@ -19,6 +19,7 @@ import (
 	"synod/internal/base/progress"
 	"synod/internal/lab/testkit"
 	"synod/internal/lab/testkit/ports"
+	"synod/internal/lab/testkit/preparedkeys"
 	"synod/internal/lab/testkit/tier"
 	"synod/internal/managed/backup"
 	"synod/internal/managed/model"
@@ -195,6 +196,17 @@ func newManaged(t *testing.T, before func(*model.Store)) *managed {
 	return m
 }
 
+// newOperator returns an operator with a prepared encryption key. member.Load makes only the files that are missing.
+func newOperator(t *testing.T, dir string) *member.Operator {
+	t.Helper()
+	private, public, err := preparedkeys.Of(t).NextPEM()
+	testkit.NoError(t, err)
+	testkit.NoError(t, os.MkdirAll(dir, 0o700))
+	testkit.NoError(t, os.WriteFile(filepath.Join(dir, "enc_key.pem"), []byte(private), 0o600))
+	testkit.NoError(t, os.WriteFile(filepath.Join(dir, "enc_pubk.pem"), []byte(public), 0o600))
+	return testkit.Must(member.Load(member.Options{Dir: dir}, time.Now))
+}
+
 // newIdle does not run the manager. It is for tests that drive a worker themselves: the manager's
 // own worker would write the same status.
 func newIdle(t *testing.T, before func(*model.Store)) *managed {
@@ -207,10 +219,7 @@ func newIdle(t *testing.T, before func(*model.Store)) *managed {
 	if before != nil {
 		before(store)
 	}
-	op, err := member.Load(member.Options{Dir: filepath.Join(dir, "operator")}, time.Now)
-	if err != nil {
-		t.Fatal(err)
-	}
+	op := newOperator(t, filepath.Join(dir, "operator"))
 	releases, err := release.Open(filepath.Join(dir, "releases"))
 	if err != nil {
 		t.Fatal(err)

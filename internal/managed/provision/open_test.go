@@ -7,18 +7,16 @@ import (
 	"net/http"
 	"strings"
 	"testing"
-	"time"
 
 	"synod/internal/consortium/genesis"
 	"synod/internal/lab/testkit"
 	"synod/internal/managed/model"
-	"synod/internal/managed/provision/member"
 	"synod/internal/managed/provision/plan"
 	"synod/internal/managed/provision/provisiontest"
 )
 
 func TestAnExampleDoesNotOpenOnNodesThatAreTooOld(t *testing.T) {
-	operator := testkit.Must(member.Load(member.Options{Dir: t.TempDir()}, time.Now))
+	operator := newOperator(t, t.TempDir())
 	w := newWorker(&Manager{o: Options{Operator: operator, Key: keyByName}}, testID)
 	w.net.Desired.AppSourceURI = model.AppSample
 	w.seen = &plan.Observed{}

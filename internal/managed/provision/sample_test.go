@@ -10,12 +10,10 @@ import (
 	"net/http/httptest"
 	"strings"
 	"testing"
-	"time"
 
 	"synod/client"
 	"synod/internal/crypto/identity"
 	"synod/internal/managed/model"
-	"synod/internal/managed/provision/member"
 	"synod/internal/script/js"
 	"synod/internal/store/kv"
 	"synod/internal/store/tables"
@@ -77,10 +75,7 @@ func TestSampleConstitutionInstallsTheSample(t *testing.T) {
 // The threshold is a majority of the holders.
 func TestGenesisGivesTheOperatorAShareOnlyIfNoMemberHasOne(t *testing.T) {
 	t.Parallel()
-	op, err := member.Load(member.Options{Dir: t.TempDir()}, time.Now)
-	if err != nil {
-		t.Fatal(err)
-	}
+	op := newOperator(t, t.TempDir())
 	for keys, want := range map[int]int{0: 1, 1: 1, 2: 2, 3: 2, 5: 3} {
 		d := model.Desired{Members: []model.Member{{Certificate: "without"}}}
 		for range keys {

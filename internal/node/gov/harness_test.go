@@ -362,7 +362,7 @@ type member struct {
 
 func newMember(t testing.TB) *member {
 	t.Helper()
-	p, err := identity.NewMember("someone", "", time.Unix(1_749_999_000, 0))
+	p, err := identity.NewMember("someone", identity.Secp256r1, time.Unix(1_749_999_000, 0))
 	if err != nil {
 		t.Fatal(err)
 	}
