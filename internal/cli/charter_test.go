@@ -10,7 +10,6 @@ import (
 	"synod/constitutions"
 	"synod/internal/cli/command"
 	"synod/internal/consortium/genesis"
-	"synod/internal/crypto/attest/simulated"
 	"synod/internal/lab/testkit/tier"
 	"synod/internal/member/activation"
 	"synod/internal/member/state"
@@ -36,11 +35,9 @@ type founders struct {
 func newFounders(t *testing.T) *founders {
 	tier.Check(t)
 	t.Chdir(t.TempDir())
-	root, err := simulated.NewRoot()
-	f := &founders{consortium: &consortium{t: t, root: root, env: map[string]string{"XDG_STATE_HOME": "state"}}}
-	f.must(err)
+	f := &founders{consortium: &consortium{t: t, root: simulatedRoot(), env: map[string]string{"XDG_STATE_HOME": "state"}}}
 	for _, name := range []string{"alice", "bob", "host"} {
-		f.run(0, "member keygen --enc-key --name "+name, "")
+		f.newShareHolder(name)
 	}
 	f.put("default.js", constitutions.Default())
 	f.put("other.js", constitutions.Default()+"\n// and more")
@@ -90,7 +87,7 @@ func TestActivationComparesTheMembersOwnKeyWithoutACharter(t *testing.T) {
 	f.refuses("--as bob --as alice", `encryption key: for alice \(\w+\), the service has \w{64}, but alice_enc_privk.pem has \w{64}`)
 	f.refuses("--as alice --encryption-key none", "but --encryption-key has none")
 	f.run(0, "member activate --cert alice_cert.pem --digest-out ack.json --state-digest "+strings.Repeat("0", 64), "")
-	f.put("signature", strings.Repeat("\x01", 96))
+	f.put("signature", strings.Repeat("\x01", 64))
 	f.run(command.ExitUnverified, "proposal submit ack.json --signature-in signature", "encryption key: for alice")
 	f.run(command.ExitRefused, "member activate --as host", "InvalidAuthenticationInfo")
 	f.run(command.ExitUsage, "member activate --as alice --charter=", "the value is empty")

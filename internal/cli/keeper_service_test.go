@@ -13,9 +13,9 @@ import (
 	"synod/internal/consortium/delegation"
 	"synod/internal/crypto/attest/simulated"
 	"synod/internal/crypto/attest/snp"
-	"synod/internal/crypto/identity"
 	"synod/internal/lab/fakesnp"
 	"synod/internal/lab/testkit"
+	"synod/internal/lab/testkit/preparedkeys"
 	"synod/internal/lab/testkit/tier"
 	"synod/internal/member/keeper"
 	"synod/internal/node/config"
@@ -33,10 +33,10 @@ type keptService struct {
 	sameUser bool                 // the keepers see the records of the members' commands
 }
 
-// keptEncryptionKeys are made once, because RSA keys take long.
+// keptEncryptionKeys are those of the members of each keptService.
 var keptEncryptionKeys = sync.OnceValue(func() (pairs [3][2]string) {
 	for i := range pairs {
-		private, public, err := identity.NewEncryptionKey()
+		private, public, err := preparedkeys.Common().NextPEM()
 		pairs[i] = testkit.Must([2]string{private, public}, err)
 	}
 	return pairs
@@ -47,7 +47,7 @@ func openKeptService(t *testing.T, platform, constitution string) *keptService {
 	t.Helper()
 	tier.Check(t)
 	t.Chdir(t.TempDir())
-	c := &consortium{t: t, root: testkit.Must(simulated.NewRoot()), env: map[string]string{"XDG_STATE_HOME": "state"}}
+	c := &consortium{t: t, root: simulatedRoot(), env: map[string]string{"XDG_STATE_HOME": "state"}}
 	c.adjust = func(dir string, cfg *config.Config) {
 		if platform == "virtual" {
 			cfg.OutputFiles.SealedLedgerSecretLocation = dir + "/sealed"

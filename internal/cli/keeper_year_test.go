@@ -13,7 +13,6 @@ import (
 	"synod/constitutions"
 	"synod/internal/cli/command"
 	"synod/internal/consortium/delegation"
-	"synod/internal/crypto/attest/simulated"
 	"synod/internal/lab/testkit"
 	"synod/internal/lab/testkit/tier"
 	"synod/internal/trust"
@@ -53,7 +52,7 @@ type hardwareYear struct {
 func foundHardwareYear(t *testing.T, seed uint64) *hardwareYear {
 	t.Helper()
 	t.Chdir(t.TempDir())
-	c := &consortium{t: t, root: testkit.Must(simulated.NewRoot()), env: map[string]string{"XDG_STATE_HOME": "host"}}
+	c := &consortium{t: t, root: simulatedRoot(), env: map[string]string{"XDG_STATE_HOME": "host"}}
 	y := &hardwareYear{keptService: &keptService{lineage: lineage{consortium: c}, platform: "snp"}, dir: "node", code: 'a'}
 	y.random = rand.New(rand.NewPCG(seed, 0)) //nolint:gosec // a seed must repeat
 	var founders []string

@@ -38,9 +38,7 @@ func TestMembersCheckTDXAndAzure(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			tier.Check(t)
 			t.Chdir(t.TempDir())
-			root, err := simulated.NewRoot()
-			c := &consortium{t: t, root: root, env: map[string]string{"XDG_STATE_HOME": "state"}}
-			c.must(err)
+			c := &consortium{t: t, root: simulatedRoot(), env: map[string]string{"XDG_STATE_HOME": "state"}}
 			c.run(0, "member keygen --name m --enc-key", "")
 			c.must(os.WriteFile("constitution.js", []byte(constitutions.Default()), 0o600))
 			stop := c.node("lost", `"type": "Start", "start": {"constitution_files": ["constitution.js"],

@@ -19,13 +19,19 @@ import (
 	"synod/internal/cli/command"
 	"synod/internal/crypto/attest/simulated"
 	"synod/internal/crypto/attest/snp"
+	"synod/internal/crypto/identity"
 	"synod/internal/lab/fakesnp"
+	"synod/internal/lab/testkit"
+	"synod/internal/lab/testkit/preparedkeys"
 	"synod/internal/lab/testkit/tier"
 	"synod/internal/node"
 	"synod/internal/node/config"
 	"synod/internal/node/tee"
 	"synod/internal/store/secrets"
 )
+
+// simulatedRoot signs the simulated CPUs of all tests, because its RSA keys take long to make.
+var simulatedRoot = sync.OnceValue(func() *simulated.Root { return testkit.Must(simulated.NewRoot()) })
 
 // consortium is one member, and services on simulated CPUs in the working directory.
 type consortium struct {
@@ -103,6 +109,16 @@ func (c *consortium) node(dir, command string, machine tee.Machine) (stop func()
 	return stop
 }
 
+// newShareHolder writes the files of member keygen --enc-key, but with a prepared encryption key.
+func (c *consortium) newShareHolder(name string) {
+	c.t.Helper()
+	c.run(0, "member keygen --curve secp256r1 --name "+name, "")
+	private, public, err := preparedkeys.Of(c.t).NextPEM()
+	c.must(err)
+	c.must(os.WriteFile(name+"_enc_privk.pem", []byte(private), 0o600))
+	c.must(os.WriteFile(name+"_enc_pubk.pem", []byte(public), 0o600))
+}
+
 func (c *consortium) startNode(dir, command string, machine tee.Machine) (stop func(), address string) {
 	c.t.Helper()
 	c.must(os.MkdirAll(dir, 0o700))
@@ -111,13 +127,14 @@ func (c *consortium) startNode(dir, command string, machine tee.Machine) (stop f
   "command": {"service_certificate_file": "%[1]s/cert.pem", %[2]s},
   "ledger": {"directory": "%[1]s/ledger"}, "snapshots": {"directory": "%[1]s/snapshots"}, "output_files": {"pid_file": "%[1]s/pid"}}`, dir, command, cmp.Or(c.address, "127.0.0.1:0")))
 	c.must(err)
+	cfg.NodeCertificate.CurveID = string(identity.Secp256r1) // it verifies ten times faster than the default
 	if c.configure != nil {
 		c.configure(&cfg.Attestation)
 	}
 	if c.adjust != nil {
 		c.adjust(dir, cfg)
 	}
-	options := node.Options{Config: cfg, Logger: slog.New(slog.DiscardHandler), Version: cmp.Or(c.release, "test"), Machine: machine}
+	options := node.Options{Config: cfg, Logger: slog.New(slog.DiscardHandler), Version: cmp.Or(c.release, "test"), Machine: machine, KeysOfTest: preparedkeys.Of(c.t).Next}
 	if c.native != nil {
 		options.App = c.native()
 	}
@@ -140,9 +157,7 @@ func (c *consortium) recover(dir, ledger string, machine tee.Machine) (stop func
 func TestShareFromHardwareNeedsACheckedRecovery(t *testing.T) {
 	tier.Check(t)
 	t.Chdir(t.TempDir())
-	root, err := simulated.NewRoot()
-	c := &consortium{t: t, root: root, env: map[string]string{"XDG_STATE_HOME": "state"}}
-	c.must(err)
+	c := &consortium{t: t, root: simulatedRoot(), env: map[string]string{"XDG_STATE_HOME": "state"}}
 	c.run(0, "member keygen --name m --enc-key", "")
 	c.run(0, "user keygen --name u", "")
 	c.must(os.WriteFile("constitution.js", []byte(constitutions.Default()), 0o600))

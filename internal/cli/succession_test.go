@@ -45,7 +45,7 @@ func newLineageKeys(t *testing.T) *lineage {
 	tier.Check(t)
 	t.Chdir(t.TempDir())
 	l := &lineage{consortium: &consortium{t: t, env: map[string]string{"XDG_STATE_HOME": "state"}}}
-	l.run(0, "member keygen --curve secp256r1 --name m0 --enc-key", "")
+	l.newShareHolder("m0")
 	for _, name := range []string{"m1", "m2", "n0", "n1", "n2"} {
 		l.run(0, "member keygen --curve secp256r1 --name "+name, "")
 	}
