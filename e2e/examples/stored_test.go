@@ -5,10 +5,12 @@ package examples
 import (
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
 	"synod/e2e/harness"
+	"synod/internal/lab/promises"
 	"synod/internal/lab/testkit"
 	"synod/internal/script/scaffold"
 )
@@ -22,7 +24,9 @@ func TestTemplatesOpenStoredData(t *testing.T) {
 	for _, recording := range recordings {
 		t.Run(recording, func(t *testing.T) {
 			dir := projectWithoutTests(t, strings.TrimSuffix(filepath.Base(recording), ".json"))
-			if filepath.Base(recording) == "notes.json" {
+			version := strings.TrimPrefix(filepath.Base(filepath.Dir(recording)), "release-")
+			hasTextKey := !slices.Contains(promises.Since("0.5.0"), version)
+			if filepath.Base(recording) == "notes.json" && hasTextKey {
 				restoreTextKey(t, filepath.Join(dir, "src", "app.ts"))
 			}
 			for name, from := range map[string]string{

@@ -4,6 +4,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
@@ -14,17 +15,45 @@ import (
 	"synod/internal/lab/testkit/tier"
 )
 
-// TestPromisedFilesKeepTheirMeaning runs today's commands on the files of testdata/release-0.4.0/README.md.
+// releasedValues has the variables by which the scripts know a release's files: the last transaction that Alice's
+// keeper has seen, and the ledger's key, last transaction, node binary, and entries before and after one more.
+var releasedValues = map[string][]string{
+	"0.4.0": {"SEEN=4.89", "KEY=bc1192157155", "LAST=2.46", "HOST_DATA=6e99015d", "ENTRIES=6", "ENTRIES_AFTER=7"},
+	"0.5.0": {"SEEN=4.104", "KEY=19396e85c24f", "LAST=2.48", "HOST_DATA=2098f03a", "ENTRIES=7", "ENTRIES_AFTER=8"},
+}
+
+// TestPromisedFilesKeepTheirMeaning runs today's commands on the files of testdata/release-*/README.md.
+// A line with the condition [since:VERSION] is for what that release has stored for the first time.
 func TestPromisedFilesKeepTheirMeaning(t *testing.T) {
 	tier.Check(t)
 	promises.Stored(t)
-	params := scriptParams("testdata/promised")
+	for _, version := range promises.Since("0.4.0") {
+		t.Run(version, func(t *testing.T) { testscript.Run(t, promisedParams(t, version)) })
+	}
+}
+
+func promisedParams(t *testing.T, version string) testscript.Params {
+	t.Helper()
+	common := scriptParams("testdata/promised")
+	params := common
+	params.Setup = func(e *testscript.Env) error {
+		e.Setenv("RELEASE", version)
+		e.Vars = append(e.Vars, releasedValues[version]...)
+		return common.Setup(e)
+	}
+	params.Condition = func(condition string) (bool, error) {
+		first, ok := strings.CutPrefix(condition, "since:")
+		if !ok {
+			return common.Condition(condition)
+		}
+		return slices.Contains(promises.Since(first), version), nil
+	}
 	params.Cmds["consortium"] = func(ts *testscript.TestScript, _ bool, args []string) {
 		ts.Setenv("ADDRESS", ports.Address(t))
 		ts.Setenv("NODE_ADDRESS", ports.Address(t))
 		copyConsortium(ts, args[0])
 	}
-	testscript.Run(t, params)
+	return params
 }
 
 // copyConsortium copies a release's files into the script's directory. It changes only the directory and the

@@ -89,7 +89,13 @@ class Promises(unittest.TestCase):
             self.assertTrue(promised)
 
     def test_what_0_4_0_saved_still_verifies(self) -> None:
-        saved = json.loads((RECORD.parent / "testdata/release-0.4.0/saved.json").read_text())
+        self.verify_saved("0.4.0")
+
+    def test_what_0_5_0_saved_still_verifies(self) -> None:
+        self.verify_saved("0.5.0")
+
+    def verify_saved(self, version: str) -> None:
+        saved = json.loads((RECORD.parent / f"testdata/release-{version}/saved.json").read_text())
         result = Result.from_dict(saved["result"], saved["pin"])
         receipt = Receipt.from_dict(saved["receipt"], saved["pin"])
         self.assertEqual((result.json(), result.transaction_id, result.receipt), (6, TxID(2, 6), receipt))

@@ -2,6 +2,7 @@ package model
 
 import (
 	"crypto/sha256"
+	"encoding/json"
 	"fmt"
 	"io/fs"
 	"os"
@@ -13,6 +14,7 @@ import (
 	"time"
 
 	"synod/internal/lab/promises"
+	"synod/internal/lab/testkit"
 )
 
 // released is the directory of a release, without its version.
@@ -22,9 +24,14 @@ const released = "../../../e2e/managed/testdata/release-"
 // README beside it.
 func releasedStore(t *testing.T, version string) string {
 	t.Helper()
+	return copyStoreOf(t, filepath.Join(released+version, "data"))
+}
+
+func copyStoreOf(t *testing.T, from string) string {
+	t.Helper()
 	dir := t.TempDir()
 	for _, name := range []string{"server.db", "server.db.key"} {
-		text, err := os.ReadFile(filepath.Join(released+version, "data", name))
+		text, err := os.ReadFile(filepath.Join(from, name))
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -130,6 +137,40 @@ func TestPromisedPeopleAndIncidents(t *testing.T) {
 	}
 }
 
+// TestPromisedOperationsRunBesideEachOther opens a store of version 7 or later, in which a network has two running
+// operations. The backup ends, and the upgrade still waits for the members.
+func TestPromisedOperationsRunBesideEachOther(t *testing.T) {
+	promises.Stored(t)
+	for _, version := range promises.Since("0.5.0") {
+		t.Run(version, func(t *testing.T) {
+			s := testkit.Must(OpenStore(t.Context(), copyStoreOf(t, released+version+"/beside"), time.Now))
+			defer func() { testkit.NoError(t, s.Close()) }()
+			bank := testkit.Must(s.NetworkNamed(t.Context(), "bank"))
+			running := testkit.Must(s.RunningOperationsOf(t.Context(), bank.ID))
+			if len(running) != 2 {
+				t.Fatalf("got %+v, want two running operations", running)
+			}
+			byKind := map[string]Operation{running[0].Kind: running[0], running[1].Kind: running[1]}
+			backup := byKind[KindBackup]
+			if !backup.RunsBeside(byKind[KindUpgrade]) {
+				t.Fatalf("got %+v, want a backup beside an upgrade that waits", running)
+			}
+
+			backup.Status = OperationSucceeded
+			testkit.NoError(t, s.UpdateOperation(t.Context(), backup))
+			running = testkit.Must(s.RunningOperationsOf(t.Context(), bank.ID))
+			if len(running) != 1 {
+				t.Fatalf("got %+v, want only the upgrade", running)
+			}
+			var input UpgradeInput
+			testkit.NoError(t, json.Unmarshal(running[0].Input, &input))
+			if input.Release != "next" {
+				t.Errorf("got an upgrade to %q, want next", input.Release)
+			}
+		})
+	}
+}
+
 // TestPromisedMigrationsStayUnchanged: a store remembers how many migrations it has seen, so that
 // a released one stays as it is and in its place.
 func TestPromisedMigrationsStayUnchanged(t *testing.T) {
@@ -140,6 +181,7 @@ func TestPromisedMigrationsStayUnchanged(t *testing.T) {
 		"004_people.sql":         "d7dd1d3d2eb0198e11b3a0b81aef817fb6e90b272d23cb20aaf14a0ab88094df",
 		"005_access_tokens.sql":  "d77224799d54d38feda28d35db4355662593eb90c15c949ee3724ab66301b8f0",
 		"006_documents.sql":      "9d46538532cca0f8f906c620db2740c90e808136a50d3e5ec81684143a7f49e9",
+		"007_backup_beside.sql":  "5f7f13e5b62b0a1ce9ea66e812d0f30b75fc79b6537eb21d079c305859a9edb7",
 	}
 	names, err := fs.Glob(migrations, "migrations/*.sql")
 	if err != nil || len(names) < len(sums) {

@@ -41,6 +41,8 @@ func TestPromisedRoutesKeepTheirHandlers(t *testing.T) {
 		"GET /portal/v1/networks/bank/who-can-read", "GET /portal/v1/networks/bank/governance/votes",
 		"GET /portal/v1/networks/bank/subscriptions", "POST /portal/v1/networks/bank/subscriptions", "DELETE /portal/v1/networks/bank/subscriptions/1",
 		"POST /portal/v1/networks/bank/subscriptions/1/confirm", "POST /portal/v1/networks/bank/subscriptions/1/test",
+		// Since 0.5.0.
+		"GET /portal/v1/networks/bank/tasks",
 	} {
 		method, path, _ := strings.Cut(route, " ")
 		_, pattern := p.mux.Handler(httptest.NewRequestWithContext(t.Context(), method, path, nil))

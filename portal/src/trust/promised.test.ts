@@ -1,7 +1,7 @@
-// A browser's database of 0.4.0 leads to the same decisions: ../crypto/testdata/release-0.4.0/README.md.
+// A browser's database of a release leads to the same decisions: ../crypto/testdata/release-*/README.md.
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { beforeEach, expect, test, vi } from 'vitest'
+import { beforeEach, describe, expect, test, vi } from 'vitest'
 import { unbase64 } from '../crypto/bytes'
 import * as db from '../crypto/db'
 import { decrypts } from '../crypto/keys'
@@ -11,11 +11,12 @@ import { isLocked, lockNow, privateKeys } from '../crypto/unlocked'
 import { unlock } from '../lock/keyring'
 import { consentFor } from '../signing/activate'
 import type { RecoveryVerdict } from '../verify/verifier'
-import { approvalsOf } from './approval'
+import { approvalsOf, consentOf } from './approval'
 import { charterOf } from './charter'
 import { followTo, refresh } from './file'
 import { knownOf } from './known'
 import type { Reader } from './node'
+import { allSeen } from './seen'
 import { signSuccession } from './sign'
 import { run } from './tasks'
 
@@ -25,10 +26,11 @@ interface RecordedNode {
   responses: Responses
 }
 
-const stored = (name: string): string => readFileSync(join(__dirname, '../crypto/testdata/release-0.4.0', name), 'utf8')
+const stored = (version: string, name: string): string =>
+  readFileSync(join(__dirname, `../crypto/testdata/release-${version}`, name), 'utf8')
 const passphrase = 'correct horse battery staple'
-const nodes = JSON.parse(stored('nodes.json'))
-const database = decode(stored('database.json'))
+const database = decode(stored('0.4.0', 'database.json'))
+let nodes: Record<'honest' | 'opened' | 'rollback' | 'fork', RecordedNode> & { time: number }
 let node: RecordedNode
 
 const read: Reader = async path => {
@@ -45,13 +47,14 @@ vi.mock('./node', async original => ({
   isOpen: () => true,
 }))
 vi.mock('../api/portal', async original => ({ ...(await original<object>()), members: () => [] }))
-vi.setSystemTime(nodes.time)
 stubBrowser(database)
 
-beforeEach(() => {
-  database.stores = decode(stored('database.json')).stores
+function load(version: string): void {
+  nodes = JSON.parse(stored(version, 'nodes.json'))
+  vi.setSystemTime(nodes.time)
+  database.stores = decode(stored(version, 'database.json')).stores
   lockNow()
-})
+}
 
 async function review(recovery: RecordedNode): Promise<RecoveryVerdict> {
   node = recovery
@@ -62,28 +65,6 @@ async function review(recovery: RecordedNode): Promise<RecoveryVerdict> {
   return (await run('review', input, read)) as RecoveryVerdict
 }
 
-test('the passphrase unlocks the member, and the user who has its key', async () => {
-  const [alice] = await db.keys()
-  const [user] = (await db.draft<(typeof alice)[]>(db.usersAt('bank')))!
-  await expect(unlock(alice, { passphrase: 'another passphrase' })).rejects.toThrow()
-  expect([alice, user].map(isLocked)).toEqual([true, true])
-  await unlock(alice, { passphrase })
-  expect([alice, user].map(isLocked)).toEqual([false, false])
-  expect(await decrypts(privateKeys(alice).decrypter!, alice.encryptionKey!)).toBe(true)
-})
-
-test('the pin knows the host, and notices a rollback', async () => {
-  const honest = await review(nodes.honest)
-  expect([honest.proof, honest.refusal, honest.lost]).toEqual(['host', undefined, undefined])
-  expect((await review(nodes.rollback)).lost).toBeGreaterThan(0)
-})
-
-test('the trust file follows a signed recovery', async () => {
-  node = nodes.opened
-  await followTo('bank', node.key)
-  expect(await db.pin('bank')).toMatchObject({ key: node.key, succeeded: true, how: 'by you' })
-})
-
 // followAfter has the browser see a transaction that is newer than its trust file's root, 4.42.
 async function followAfter(committed: string, responses: Responses = nodes.honest.responses) {
   node = { ...nodes.opened, responses: { ...responses, ...nodes.opened.responses } }
@@ -92,54 +73,95 @@ async function followAfter(committed: string, responses: Responses = nodes.hones
   return followTo('bank', node.key)
 }
 
-test('a signed recovery that keeps the newest anchor is followed', async () => {
-  await followAfter((await review(nodes.honest)).recovery.previous.last)
-  expect((await db.pin('bank'))!.key).toBe(node.key)
+describe.each(['0.4.0', '0.5.0'])('the database of %s', version => {
+  beforeEach(() => load(version))
+
+  test('the passphrase unlocks the member, and the user who has its key', async () => {
+    const [alice] = await db.keys()
+    const [user] = (await db.draft<(typeof alice)[]>(db.usersAt('bank')))!
+    await expect(unlock(alice, { passphrase: 'another passphrase' })).rejects.toThrow()
+    expect([alice, user].map(isLocked)).toEqual([true, true])
+    await unlock(alice, { passphrase })
+    expect([alice, user].map(isLocked)).toEqual([false, false])
+    expect(await decrypts(privateKeys(alice).decrypter!, alice.encryptionKey!)).toBe(true)
+  })
+
+  test('the pin knows the host, and notices a rollback', async () => {
+    const honest = await review(nodes.honest)
+    expect([honest.proof, honest.refusal, honest.lost]).toEqual(['host', undefined, undefined])
+    expect((await review(nodes.rollback)).lost).toBeGreaterThan(0)
+  })
+
+  test('the trust file follows a signed recovery', async () => {
+    node = nodes.opened
+    await followTo('bank', node.key)
+    expect(await db.pin('bank')).toMatchObject({ key: node.key, succeeded: true, how: 'by you' })
+  })
+
+  test('a signed recovery that keeps the newest anchor is followed', async () => {
+    await followAfter((await review(nodes.honest)).recovery.previous.last)
+    expect((await db.pin('bank'))!.key).toBe(node.key)
+  })
+
+  test('a signed recovery that lacks the newest anchor is followed only with consent', async () => {
+    expect((await followAfter('4.99'))?.refusal?.reason).toBe('floor')
+    expect((await db.pin('bank'))!.key).not.toBe(node.key)
+    await followTo('bank', node.key, true)
+    expect((await db.pin('bank'))!.key).toBe(node.key)
+  })
+
+  test('the managed service cannot hide that loss', async () => {
+    const withheld = { '/node/founding?earlier=true': { status: 404, body: '' } }
+    await expect(followAfter('4.99', withheld)).rejects.toThrow('Nothing shows what the recovery has kept')
+  })
+
+  test('only an approval ends the demand for the lost service’s root', async () => {
+    node = nodes.opened
+    const next = await replaced((await db.pin('bank'))!, node.key, node.certificate)
+    const trustFile = { ...next.trustFile!, seen: JSON.parse(atob(nodes.fork.responses['/node/watch'].body)).root }
+    await db.putPin({ ...next, trustFile })
+    await expect(refresh('bank', false)).rejects.toThrow('/node/consistency?from=38&to=62') // the node has no such proof
+    await db.putPin({ ...next, trustFile, approved: true })
+    await refresh('bank', false)
+    expect((await db.pin('bank'))!.trustFile).toMatchObject({ key: node.key, seen: { transaction_id: '6.62' } })
+  })
+
+  test('the record refuses to sign a fork, also under a new pin', async () => {
+    node = nodes.fork
+    const [alice] = await db.keys()
+    await unlock(alice, { passphrase })
+    const previous = (await db.pin('bank'))!.before![0].key
+    await db.putPin({ network: 'bank', key: node.key, certificate: node.certificate, how: 'by you', at: Date.now() })
+    const signed = signSuccession('bank', node.key, alice, { previous, tookPart: true })
+    await expect(signed).rejects.toThrow('whose succession you have signed')
+  })
+
+  test('the approval holds only for its recovery', async () => {
+    const [alice] = await db.keys()
+    expect(Object.keys(await approvalsOf('bank', nodes.honest.key))).toEqual([alice.memberId])
+    expect(await approvalsOf('bank', nodes.rollback.key)).toEqual({})
+  })
+
+  test('the signatures, the charter and the consent to an activation are found', async () => {
+    const [{ memberId, certificate }] = await db.keys()
+    expect((await db.signatures())[0]).toMatchObject({ network: 'bank', memberId })
+    expect(JSON.parse(atob((await charterOf('club'))!))).toMatchObject({ members: [{ certificate }] })
+    await db.putPin({ network: 'club', key: 'ab'.repeat(32), certificate, how: 'made here', at: Date.now() })
+    expect((await consentFor('club')).memberIds).toEqual([memberId])
+  })
 })
 
-test('a signed recovery that lacks the newest anchor is followed only with consent', async () => {
-  expect((await followAfter('4.99'))?.refusal?.reason).toBe('floor')
-  expect((await db.pin('bank'))!.key).not.toBe(node.key)
-  await followTo('bank', node.key, true)
-  expect((await db.pin('bank'))!.key).toBe(node.key)
+test('the trusted state of 0.5.0 has the earlier key and the undecided vote', async () => {
+  load('0.5.0')
+  const pin = (await db.pin('bank'))!
+  await db.putPin({ ...pin, before: [] })
+  const seen = await allSeen()
+  expect(seen[pin.before![0].key].replaced_by).toBe(pin.key)
+  expect(seen[pin.key].votes).toEqual([{ proposal: '7'.repeat(64), actions: ['remove_user'] }])
 })
 
-test('the managed service cannot hide that loss', async () => {
-  const withheld = { '/node/founding?earlier=true': { status: 404, body: '' } }
-  await expect(followAfter('4.99', withheld)).rejects.toThrow('Nothing shows what the recovery has kept')
-})
-
-test('only an approval ends the demand for the lost service’s root', async () => {
-  node = nodes.opened
-  const next = await replaced((await db.pin('bank'))!, node.key, node.certificate)
-  const trustFile = { ...next.trustFile!, seen: JSON.parse(atob(nodes.fork.responses['/node/watch'].body)).root }
-  await db.putPin({ ...next, trustFile })
-  await expect(refresh('bank', false)).rejects.toThrow('/node/consistency?from=38&to=62') // the node has no such proof
-  await db.putPin({ ...next, trustFile, approved: true })
-  await refresh('bank', false)
-  expect((await db.pin('bank'))!.trustFile).toMatchObject({ key: node.key, seen: { transaction_id: '6.62' } })
-})
-
-test('the record refuses to sign a fork, also under a new pin', async () => {
-  node = nodes.fork
-  const [alice] = await db.keys()
-  await unlock(alice, { passphrase })
-  const previous = (await db.pin('bank'))!.before![0].key
-  await db.putPin({ network: 'bank', key: node.key, certificate: node.certificate, how: 'by you', at: Date.now() })
-  const signed = signSuccession('bank', node.key, alice, { previous, tookPart: true })
-  await expect(signed).rejects.toThrow('whose succession you have signed')
-})
-
-test('the approval holds only for its recovery', async () => {
-  const [alice] = await db.keys()
-  expect(Object.keys(await approvalsOf('bank', nodes.honest.key))).toEqual([alice.memberId])
-  expect(await approvalsOf('bank', nodes.rollback.key)).toEqual({})
-})
-
-test('the signatures, the charter and the consent to an activation are found', async () => {
-  const [{ memberId, certificate }] = await db.keys()
-  expect((await db.signatures())[0]).toMatchObject({ network: 'bank', memberId })
-  expect(JSON.parse(atob((await charterOf('club'))!))).toMatchObject({ members: [{ certificate }] })
-  await db.putPin({ network: 'club', key: 'ab'.repeat(32), certificate, how: 'made here', at: Date.now() })
-  expect((await consentFor('club')).memberIds).toEqual([memberId])
+test('the consent of 0.5.0 still names the verdict', async () => {
+  load('0.5.0')
+  const [approved] = Object.values(await approvalsOf('bank', nodes.honest.key))
+  expect(consentOf(approved).verdict).toBe((await review(nodes.honest)).id)
 })
