@@ -63,8 +63,9 @@ MODULES        = . operator tools/release examples/bank e2e/azure/go tools/peer-
 GO_WORK        = .cache/workspace/go.work
 WORKSPACE      = GOWORK='$(CURDIR)/$(GO_WORK)'
 PACKAGES      ?= ./...
-EXCEPT        ?=
-TIER          ?= check
+# These two do not come from the environment, or make check would remember a part that has left tests out.
+EXCEPT         =
+TIER           = check
 TEST_FLAGS    ?=
 # Tests wait for their nodes for a part of their time, so three fill two cores.
 PARALLEL      ?= $(shell echo $$(($(CORES) * 3 / 2)))
