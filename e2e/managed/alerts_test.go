@@ -45,6 +45,7 @@ var realFaults = []struct {
 	{"quorum", loseQuorum, []string{"SynodNetworkUnavailable", "SynodQuorumAtRisk", "SynodNetworkDegraded", "SynodDisksKept"}},
 	{"requests", failRequests, []string{"SynodRequestErrors", "SynodSlowRequests"}},
 	{"jobs", failJob, []string{"SynodJobFailing"}},
+	{"stall", stallRepair, []string{"SynodStalled"}},
 	{"batches", refuseBatch, []string{"SynodBatchesRefused"}},
 	{"disk", fillDisk, []string{"SynodDiskNearlyFull"}},
 	{"upkeep", obstructUpkeep, []string{"SynodLogExportFailing", "SynodLogLinesDropped", "SynodNodeNotAllowed", "SynodCertificateEndsSoon", "SynodBackupOverdue"}},

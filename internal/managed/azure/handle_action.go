@@ -47,6 +47,15 @@ func (s *Server) createdNetwork(c *call) (model.Network, error) {
 	return n, err
 }
 
+// recoverableNetwork is createdNetwork, or a network that has no service yet, but has found the disks of one.
+func (s *Server) recoverableNetwork(c *call) (model.Network, error) {
+	n, err := s.createdNetwork(c)
+	if n.Status.HasFoundDisks() {
+		return n, nil
+	}
+	return n, err
+}
+
 // startWith stores the desired state of a network, starts its operation, and responds with 202.
 func (s *Server) startWith(c *call, n model.Network, cond model.Precondition, kind string, input any) error {
 	stored, op, err := s.putWith(c, n, cond, kind, input)
@@ -104,6 +113,7 @@ func (s *Server) renew(c *call, n model.Network) error {
 // returns that one.
 func (s *Server) recover(c *call, n model.Network) error {
 	switch {
+	case n.Status.HasFoundDisks():
 	case n.Status.MadeAt.IsZero():
 		return errorf(http.StatusConflict, CodeResourceNotReady, "",
 			"The network %q is still being created and has no data to recover. Cancel the operation that creates it, or delete the network.", n.ID.Name)

@@ -54,8 +54,13 @@ func ofNetwork[Out any](h func(*Server, *call, model.Network) (*Out, error)) han
 
 // networkAction makes a handler that starts an operation on the network of the path, which must have been created.
 func networkAction(h func(*Server, *call, model.Network) error) handler {
+	return actionOn((*Server).createdNetwork, h)
+}
+
+// actionOn is networkAction for the networks that find returns.
+func actionOn(find func(*Server, *call) (model.Network, error), h func(*Server, *call, model.Network) error) handler {
 	return noBody(func(s *Server, c *call) error {
-		n, err := s.createdNetwork(c)
+		n, err := find(s, c)
 		if err != nil {
 			return err
 		}

@@ -29,16 +29,18 @@ const (
 	// ConditionLedgerWhole is False while a voting node lacks the ledger from before it joined, or a node
 	// has a damaged ledger file.
 	ConditionLedgerWhole = "LedgerWhole"
-	// ConditionDisksDurable exists once a network has had a node whose files do not reach its disk. It is
+	// ConditionDisksDurable exists once a network has had a node whose files would not outlast it. It is
 	// False until no such node is left.
 	ConditionDisksDurable = "DisksDurable"
 	// ConditionDisksKept exists, and is True, while kept disks may have data that the network lacks.
 	ConditionDisksKept = "DisksKept"
+	// ConditionStalled exists, and is True, while a step keeps failing. Its message has the last error.
+	ConditionStalled = "Stalled"
 	// ConditionJobsFailing exists, and is True, while a job of the application fails.
 	ConditionJobsFailing = "JobsFailing"
 	// ConditionBatchesRefused exists, and is True, for some minutes after a ledger has refused a shipper's batch.
 	ConditionBatchesRefused = "BatchesRefused"
-	// ConditionAddressOutdated exists, and is True, until all nodes have certificates for the server's endpoint host.
+	// ConditionAddressOutdated exists, and is True, until all nodes have certificates for the network's hosts.
 	ConditionAddressOutdated = "AddressOutdated"
 	// ConditionStoreFull exists, and is True, while the nodes refuse writes that add data.
 	ConditionStoreFull = "StoreFull"
@@ -101,6 +103,17 @@ const ReasonLedgerDamaged = "Damaged"
 // ReasonQuorumLost is the reason of ConditionAvailable while too few voting nodes are left to
 // commit a transaction.
 const ReasonQuorumLost = "QuorumLost"
+
+// Reasons of ConditionAvailable while a network whose record was lost or restored waits for a person.
+const (
+	ReasonDisksFound = "DisksFound" // it has disks that this record has not started
+	ReasonStatusLost = "StatusLost" // it has no disks either
+)
+
+// HasFoundDisks reports whether the network waits for a person to recover it from the disks that it has found.
+func (s Status) HasFoundDisks() bool {
+	return Network{Status: s}.Condition(ConditionAvailable).Reason == ReasonDisksFound
+}
 
 // ReasonTooFewVoters is the reason of ConditionAvailable while writes wait until most of the intended nodes vote.
 const ReasonTooFewVoters = "TooFewVoters"
@@ -213,6 +226,7 @@ var notable = map[string]struct{ status, severity string }{
 	ConditionMembersInControl:  {"False", SeverityWarning},
 	ConditionMemoryLow:         {"True", SeverityWarning},
 	ConditionNodesAllowed:      {"False", SeverityWarning},
+	ConditionStalled:           {"True", SeverityWarning},
 	ConditionSurvivesReboot:    {"False", SeverityWarning},
 	ConditionWaitingForMembers: {"True", SeverityWarning},
 	ConditionConfidential:      {"False", SeverityInfo},
@@ -237,6 +251,8 @@ func (c *Condition) Rate(provisioningState string) {
 		c.Severity = SeverityWarning
 	case !ok || c.Status != known.status:
 		c.Severity = SeverityOk
+	case c.Type == ConditionAvailable && c.Reason == ReasonDisksFound:
+		c.Severity = SeverityError
 	case c.Type == ConditionAvailable && (c.Reason == ReasonPaused || c.Reason == ReasonOpening || provisioningState == StateCreating):
 		c.Severity = SeverityInfo
 	case c.Type == ConditionLedgerWhole && c.Reason == ReasonFetching, c.Type == ConditionQuorumAtRisk && c.Reason == ReasonTwoZones:

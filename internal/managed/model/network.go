@@ -224,9 +224,10 @@ type Status struct {
 	// ServiceStatus is the status of the service: Opening, Open, Recovering or
 	// WaitingForRecoveryShares.
 	ServiceStatus string `json:"serviceStatus,omitempty"`
-	// MadeAt is when the creation of the network was complete. While it is zero, the network has no
-	// data that must be kept.
+	// MadeAt is when the creation of the network was complete. Its disks can have data before that.
 	MadeAt time.Time `json:"madeAt,omitzero"`
+	// Adopted has the CreatedAt of earlier records of the network, whose disks it has taken over.
+	Adopted []time.Time `json:"adopted,omitempty"`
 	// ConstitutionDigest is the SHA-256 of the constitution in force, in hex.
 	ConstitutionDigest string `json:"constitutionDigest,omitempty"`
 

@@ -138,7 +138,11 @@ func (op Operation) RunsBeside(other Operation) bool {
 // WaitsForOthers reports whether the step with this name waits for members, their keepers or a user. Such a step
 // has no time limit.
 func WaitsForOthers(step string) bool {
-	return step == StepWaitForMembers || step == StepWaitForKeepers || step == stepWaitForRoom
+	switch step {
+	case StepWaitForMembers, StepWaitForKeepers, stepWaitForRoom, StepWaitPrefix + ReasonDisksFound, StepWaitPrefix + ReasonStatusLost:
+		return true
+	}
+	return false
 }
 
 // A step that waits is named after its reason.

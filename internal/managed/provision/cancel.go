@@ -120,21 +120,20 @@ func (w *worker) changeDesired(ctx context.Context, change func(*model.Desired))
 	return nil
 }
 
-// undoCreate removes everything of a network that was not created completely, except its name.
+// undoCreate removes everything of a network that was not created completely, except its name and
+// disks that may have data.
 func (w *worker) undoCreate(ctx context.Context) (string, error) {
-	var stuck []string
-	for _, n := range w.seen.Nodes {
-		if err := w.m.o.Driver.Stop(ctx, w.name, n.Ordinal, false); err != nil {
-			stuck = append(stuck, err.Error())
-		}
+	kept, stuck := w.removeUnmade(ctx)
+	if kept != "" {
+		w.settleState(model.StateCanceled)
+		return kept, nil
 	}
-	w.routing.Close()
 	if err := w.changeDesired(ctx, func(d *model.Desired) { d.RestoreFrom = nil }); err != nil {
 		return "", err
 	}
 	w.forgetService()
-	if len(stuck) > 0 {
-		return "Some parts could not be removed (" + strings.Join(stuck, "; ") + "). Delete the network.", nil
+	if stuck != nil {
+		return "Some parts could not be removed (" + strings.ReplaceAll(stuck.Error(), "\n", "; ") + "). Delete the network.", nil //nolint:nilerr // the user reads it
 	}
 	return "Only the network's name remains. Create the network again, or delete it.", nil
 }
@@ -150,12 +149,10 @@ func (w *worker) forgetService() {
 // undoUpdate restores the desired state from before the update.
 func (w *worker) undoUpdate(ctx context.Context) (string, error) {
 	var in model.UpdateInput
-	if err := decodeInput(*w.op, &in); err != nil {
-		return "", err
-	}
+	err := decodeInput(*w.op, &in)
 	now := w.net.Desired
-	if in.Before == nil { // an operation of an earlier release
-		return "The requested change stays in force. Update the network again to undo it.", nil
+	if err != nil || in.Before == nil { // a person has written the operation, or an earlier release
+		return "The requested change stays in force. Update the network again to undo it.", nil //nolint:nilerr // a retry would fail too
 	}
 	running, left := in.Before.RunningState, "The previous settings are in force again."
 	if now.RunningState != running {
@@ -211,14 +208,14 @@ func (w *worker) withdrawRelease(ctx context.Context) {
 func (w *worker) undoReplace(ctx context.Context) (string, error) {
 	var in model.ReplaceInput
 	if err := decodeInput(*w.op, &in); err != nil {
-		return "", err
+		return "No node was replaced.", nil //nolint:nilerr // the input names no node, and a retry would fail too
 	}
 	i := slices.IndexFunc(w.seen.Nodes, func(n plan.NodeView) bool { return n.Ordinal == in.Ordinal })
 	if i < 0 || w.seen.Nodes[i].Status == tables.NodeRetired {
 		return fmt.Sprintf("Node %d was already retired.", in.Ordinal), nil
 	}
 	if err := w.m.o.Driver.RequestReplacement(ctx, w.name, in.Ordinal, false); err != nil {
-		return "", err
+		return fmt.Sprintf("Node %d may still be replaced, because its mark could not be removed: %s.", in.Ordinal, err), nil
 	}
 	if !w.seen.Nodes[i].Alive {
 		return fmt.Sprintf("Node %d has stopped. It is replaced as soon as there is a majority.", in.Ordinal), nil

@@ -17,7 +17,8 @@
 // Invariants, besides those of package plan:
 //   - The number of a node (its ordinal) is never used twice, and a stopped node never
 //     returns under its old identity.
-//   - If a network cannot be created, only the nodes' logs and a Failed record remain.
+//   - If a network cannot be created, only the nodes' logs and a Failed record remain, and disks that may have data.
+//   - A step that fails holds back only the steps that need it, and the status names its error.
 //   - A canceled operation always ends, whatever the state of the network.
 //   - A create succeeds only after the network's endpoint has responded with the certificate
 //     that the identity service returns.
@@ -27,6 +28,6 @@
 //
 // Several goroutines may use a Manager.
 //
-// Reading order: manager.go, worker.go, observe.go, execute.go, report.go, confirm.go; operation.go, handle.go, cancel.go,
+// Reading order: manager.go, worker.go, observe.go, execute.go, report.go, confirm.go, stall.go, disks.go; operation.go, handle.go, cancel.go,
 // incident.go, jobs.go; genesis.go (a new service); recover.go, restore.go, share.go, owners.go, vouch.go, reboot.go (disaster recovery).
 package provision

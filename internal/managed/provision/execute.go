@@ -36,7 +36,15 @@ func (w *worker) takeStep(ctx context.Context, s plan.Step) error {
 		if s.Reader {
 			return w.routing.OpenReaders(ctx)
 		}
+		err := w.confirmDisks(ctx)
+		if err != nil {
+			return err
+		}
 		return w.routing.Open(ctx, w.seen)
+	case plan.StepAdoptDisks:
+		return w.adoptDisks(ctx)
+	case plan.StepKeepDisk:
+		return w.m.o.Driver.Keep(ctx, w.name, s.Ordinal)
 	case plan.StepCheckDisks:
 		return w.checkDisks(ctx)
 	case plan.StepPause:
@@ -114,6 +122,7 @@ func (w *worker) startNode(ctx context.Context, s plan.Step) error {
 	spec := driver.NodeSpec{
 		Network: w.name, Zone: s.Zone, Release: rel, Kind: s.NodeKind, Curve: w.net.Curve(),
 		CertificateDays: w.net.Desired.CertificateDays, Hosts: w.m.o.Hosts, Placement: s.Placement, Voters: w.net.Desired.NodeCount,
+		NetworkSince: w.net.CreatedAt, Provisional: w.seen.Fresh,
 	}
 	switch s.NodeKind {
 	case driver.KindStart:
@@ -203,7 +212,7 @@ func (w *worker) removeNode(ctx context.Context, s plan.Step) error {
 			return err
 		}
 	}
-	return w.m.o.Driver.Stop(ctx, w.name, s.Ordinal, false)
+	return w.deleteDisk(ctx, s.Ordinal)
 }
 
 // stopNodes stops all nodes: followers first, the primary last, so that their ledgers differ as

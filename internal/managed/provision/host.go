@@ -4,9 +4,12 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"net"
+	"strings"
 	"time"
 
 	"synod/internal/managed/model"
+	"synod/internal/managed/provision/driver"
 	"synod/internal/managed/provision/member"
 	"synod/internal/managed/provision/plan"
 )
@@ -14,8 +17,26 @@ import (
 // followAgainAfter is the pause after a failed replacement for a new host. Other work goes on meanwhile.
 const followAgainAfter = time.Minute
 
-func (w *worker) observeHost() plan.Host {
+// asInCertificate spells an address as it is read from certificates. With another spelling, nodes would be replaced without end.
+func asInCertificate(host string) string {
+	ip := net.ParseIP(strings.Trim(host, "[]"))
+	if ip == nil {
+		return host
+	}
+	return ip.String()
+}
+
+func (w *worker) observeHost(ctx context.Context) plan.Host {
 	h := plan.Host{Name: w.m.host}
+	if naming, ok := w.m.o.Driver.(driver.Naming); ok {
+		hosts, err := naming.Hosts(ctx, w.name)
+		if err != nil { // repairs do not depend on the names
+			w.logError(ctx, "failed to read the network's names", err)
+		}
+		for _, host := range hosts {
+			h.Chosen = append(h.Chosen, asInCertificate(host))
+		}
+	}
 	if w.hostFailure != nil {
 		h.Failure, h.Pausing = w.hostFailure.Error(), time.Since(w.hostFailed) < followAgainAfter
 		h.NeedsVotes = errors.Is(w.hostFailure, member.ErrNeedsVotes)
@@ -50,7 +71,7 @@ func (w *worker) logHost(ctx context.Context) {
 		w.m.o.Log.InfoContext(ctx, "network follows a new host", "network", w.name, "state", message)
 		w.hostLogged = message
 	case w.seen.ServesHost():
-		w.m.o.Log.InfoContext(ctx, "network has followed the new host", "network", w.name, "host", w.m.host)
+		w.m.o.Log.InfoContext(ctx, "network has followed the new host", "network", w.name)
 		w.hostLogged = ""
 	}
 }

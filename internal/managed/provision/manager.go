@@ -8,7 +8,6 @@ import (
 	"fmt"
 	"log/slog"
 	"maps"
-	"net"
 	"slices"
 	"strings"
 	"sync"
@@ -121,10 +120,7 @@ func New(o Options) (*Manager, error) {
 	}
 	host := ""
 	if o.Endpoints == nil {
-		host = o.EndpointHost
-		if ip := net.ParseIP(host); ip != nil {
-			host = ip.String() // as it is read from certificates, or nodes would be replaced without end
-		}
+		host = asInCertificate(o.EndpointHost)
 		others := slices.DeleteFunc(slices.Clone(o.Hosts), func(other string) bool { return other == host })
 		o.Hosts = append([]string{host}, others...)
 		o.Endpoints = &endpoint.Proxies{Bind: o.EndpointBind, Host: o.EndpointHost, From: o.PortsFrom, To: o.PortsTo, Assigned: assignedURIs(o.Store)}

@@ -39,8 +39,9 @@ type fakeDriver struct {
 	driver.Driver // what is not used here
 
 	mu      sync.Mutex
-	alive   bool // whether nodes that are started go on
-	hangs   bool // whether nodes cannot be stopped
+	alive   bool  // whether nodes that are started go on
+	refuses error // of Start and RequestReplacement
+	hangs   bool  // whether nodes cannot be stopped
 	next    int
 	nodes   []driver.Node
 	removed []string
@@ -60,7 +61,11 @@ func (d *fakeDriver) Nodes(_ context.Context, network string) ([]driver.Node, er
 func (d *fakeDriver) Start(_ context.Context, spec driver.NodeSpec) (driver.Node, error) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
+	if d.refuses != nil {
+		return driver.Node{}, d.refuses
+	}
 	n := driver.Node{Ordinal: d.next, Kind: spec.Kind, Zone: spec.Zone, Release: spec.Release.Name, StartedAt: time.Now(), Alive: d.alive}
+	n.NetworkSince, n.Provisional = spec.NetworkSince, spec.Provisional
 	if !n.Alive {
 		n.Why = "no such certificate"
 	}
@@ -70,8 +75,13 @@ func (d *fakeDriver) Start(_ context.Context, spec driver.NodeSpec) (driver.Node
 	return n, nil
 }
 
-func (d *fakeDriver) RequestReplacement(context.Context, string, int, bool) error { return nil }
-func (d *fakeDriver) Files(string, []int) backup.Dirs                             { return backup.Dirs{} }
+func (d *fakeDriver) RequestReplacement(context.Context, string, int, bool) error {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	return d.refuses
+}
+
+func (d *fakeDriver) Files(string, []int) backup.Dirs { return backup.Dirs{} }
 
 func (d *fakeDriver) CheckDisks(context.Context, string, []int) error { return nil }
 

@@ -13,11 +13,13 @@ import (
 
 // observe reads the state of the network and its nodes into w.seen.
 func (w *worker) observe(ctx context.Context) error {
+	w.disksUnknown = true
 	nodes, err := w.m.o.Driver.Nodes(ctx, w.name)
 	if err != nil {
 		return err
 	}
-	o := &plan.Observed{Now: w.m.o.Now(), Fresh: w.net.Status.MadeAt.IsZero(), Target: w.targetRelease()}
+	o := &plan.Observed{Now: w.m.o.Now(), CreatedAt: w.net.CreatedAt, Fresh: w.isFresh(nodes), Target: w.targetRelease()}
+	o.StatusLost = o.Fresh && len(nodes) == 0 && w.hasLostStatus()
 	if rel, ok := w.release(o.Target); ok {
 		o.TargetKnown, o.TargetCode = true, rel.Code()
 	}
@@ -32,7 +34,7 @@ func (w *worker) observe(ctx context.Context) error {
 		o.ExportsLogs, o.LogsError = true, w.m.o.LogExport(w.id.Name)
 	}
 	o.LoweringFailed = time.Since(w.loweringFailed) < lowerAgainAfter
-	o.Host = w.observeHost()
+	o.Host = w.observeHost(ctx)
 	o.WasRecovering = w.wasRecovering()
 	o.Restored = w.op != nil && w.op.Kind == model.KindRestore && !w.restoring()
 	if w.op != nil && w.op.Kind == model.KindRecover {
@@ -53,6 +55,14 @@ func (w *worker) observe(ctx context.Context) error {
 	}
 	w.recallStatus(o)
 	w.seen = o
+	w.disksUnknown = false
+	for _, n := range nodes {
+		o.Nodes = append(o.Nodes, plan.NodeView{Node: n, Found: w.isFound(n)})
+	}
+	if o.HasFoundDisks() {
+		return nil // until a person has decided, this server does not act on their service, even if it runs
+	}
+	o.Nodes = nil
 	w.watcher.Recall(w.net.Status.Nodes)
 	known := w.net.Status.ServiceCertificate
 	if o.Fresh {
@@ -60,6 +70,10 @@ func (w *worker) observe(ctx context.Context) error {
 	}
 	c := w.watcher.Observe(ctx, nodes, known, o)
 	w.routing.Update(ctx, o) // first, because clients may be waiting
+	err = w.observeDisks(ctx, o)
+	if err != nil {
+		return err
+	}
 	o.MayBeCopy = w.mayBeCopy()
 	w.watcher.ReadMetrics(ctx, o)
 	w.followJobs(ctx)

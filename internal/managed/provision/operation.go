@@ -120,7 +120,7 @@ func (w *worker) completeOperation(ctx context.Context) error {
 func didRecover(steps []model.OperationStep) bool {
 	return slices.ContainsFunc(steps, func(s model.OperationStep) bool {
 		return slices.ContainsFunc([]string{
-			string(plan.StepPause), string(plan.StepStart) + " (" + string(driver.KindRecover), string(plan.StepReopen), string(plan.StepShare), string(plan.StepWaitMembers), "Wait: Recovery", "Wait: Resuming",
+			string(plan.StepAdoptDisks), string(plan.StepPause), string(plan.StepStart) + " (" + string(driver.KindRecover), string(plan.StepReopen), string(plan.StepShare), string(plan.StepWaitMembers), "Wait: Recovery", "Wait: Resuming",
 		}, func(name string) bool { return strings.HasPrefix(s.Name, name) })
 	})
 }
@@ -140,16 +140,21 @@ func (w *worker) endOperation(ctx context.Context, status string, why *model.Err
 }
 
 // failOperation ends the running operation as Failed. If the network was not created completely, it
-// removes the nodes.
+// removes the nodes, unless they may have data.
 func (w *worker) failOperation(ctx context.Context, why *model.Error) {
 	fresh := w.net.Status.MadeAt.IsZero()
+	kept := ""
 	if fresh {
-		for _, n := range w.seen.Nodes {
-			if err := w.m.o.Driver.Stop(ctx, w.name, n.Ordinal, false); err != nil {
-				w.logError(ctx, "failed to stop node", err)
-			}
+		var err error
+		kept, err = w.removeUnmade(ctx)
+		if err != nil {
+			w.logError(ctx, "failed to stop node", err)
 		}
-		w.routing.Close()
+	}
+	if kept != "" {
+		told := *why
+		told.Message = strings.TrimSuffix(why.Message, ".") + ". " + kept
+		why = &told
 	}
 	if w.op == nil {
 		return
@@ -159,7 +164,7 @@ func (w *worker) failOperation(ctx context.Context, why *model.Error) {
 	if !fresh && w.restoring() {
 		w.net.Status.ProvisioningState = model.StateSucceeded // the restore changed nothing
 	}
-	if fresh {
+	if fresh && kept == "" {
 		w.net.Status.Nodes, w.net.Status.ServiceCertificate, w.net.Status.ServiceStatus = nil, "", ""
 	}
 	if err := w.putStatus(ctx); err != nil {

@@ -23,7 +23,7 @@ import (
 // backup, or the ledger of a stopped node. It removes the nodes of earlier attempts.
 func (w *worker) prepareRecovery(ctx context.Context, spec *driver.NodeSpec) error {
 	// Once a node has served the backup, its disk counts, even if a crash has kept the copy from being removed.
-	if from, ok := w.fromStage(); ok && w.net.Status.ServiceStatus == "" {
+	if from, ok := w.fromStage(); ok && !w.hasServedBackup() {
 		return w.prepareRestore(ctx, spec, from)
 	}
 	disk, err := w.m.o.Driver.Furthest(ctx, w.name)
@@ -39,6 +39,14 @@ func (w *worker) prepareRecovery(ctx context.Context, spec *driver.NodeSpec) err
 		w.chooseSealed(spec, disk, attempts)
 	}
 	return w.discardAttempts(ctx, attempts)
+}
+
+// hasServedBackup reports whether a node of a restore has responded. The status can be older than the disks,
+// so they count too: nodes join, and the disks of a new network are confirmed, only after that.
+func (w *worker) hasServedBackup() bool {
+	isNew := w.net.Status.MadeAt.IsZero()
+	shows := func(n plan.NodeView) bool { return n.MayHaveData() && (isNew || n.Kind == driver.KindJoin) }
+	return w.net.Status.ServiceStatus != "" || slices.ContainsFunc(w.seen.Nodes, shows)
 }
 
 func (w *worker) prepareRestore(ctx context.Context, spec *driver.NodeSpec, from driver.Recover) error {
@@ -60,8 +68,10 @@ func (w *worker) discardAttempts(ctx context.Context, ordinals []int) error {
 	if w.seen.Fresh {
 		return nil // the plan counts them, and gives up after plan.FirstTries
 	}
+	w.unopened = false
+	w.seen.Attempts = ordinals
 	for _, ordinal := range slices.Backward(ordinals) {
-		if err := w.m.o.Driver.Stop(ctx, w.name, ordinal, false); err != nil {
+		if err := w.deleteDisk(ctx, ordinal); err != nil {
 			return err
 		}
 		w.m.o.Log.InfoContext(ctx, "removed node of an unfinished recovery", "network", w.name, "node", ordinal)
@@ -76,9 +86,7 @@ const recoveryViews = 2
 // The choice of a disk verifies no signature, so a recovery can end before that disk's ledger does.
 func (w *worker) keepDropped(ctx context.Context, primary *client.Client) error {
 	hasStopped := slices.ContainsFunc(w.seen.Nodes, func(n plan.NodeView) bool { return !n.Alive })
-	// Until a recovering node has its own row, its tables describe the service before.
-	hasBegun := slices.ContainsFunc(w.seen.Nodes, func(n plan.NodeView) bool { return n.NodeID == w.seen.Service.Primary && n.Status != "" })
-	if !hasStopped || !hasBegun {
+	if !hasStopped || !w.seen.HasBegun() {
 		return nil
 	}
 	var network nodewire.Network

@@ -53,6 +53,7 @@ func (w *worker) reportStatus(ctx context.Context, steps []plan.Step) {
 		newest = release.Release{}
 	}
 	s.Conditions = plan.Conditions(s.Conditions, w.net.Desired, *o, steps, newest.Name)
+	s.Conditions = plan.WithStall(s.Conditions, w.failing.stall(), o.Now)
 	w.reportReboot(steps)
 	w.logHost(ctx)
 	w.m.backups.Report(&w.net)

@@ -67,6 +67,9 @@ type worker struct {
 	keepPolicy   bool   // only members can remove the replaced release from the join policy
 	ended        bool   // the network was deleted
 	failures     int    // steps in a row that failed
+	failing      failingSteps
+	disksUnknown bool // the last observation has failed before it had the nodes, so seen is old
+	unopened     bool // this worker has confirmed the disks, and their service has not been open since
 	startAfter   time.Time
 	startPause   time.Duration
 	readerFailed bool      // startAfter is due to a read replica, so voters do not wait for it
@@ -95,7 +98,7 @@ type worker struct {
 }
 
 func newWorker(m *Manager, id model.NetworkID) *worker {
-	w := &worker{m: m, id: id, name: m.o.Key(id), watcher: observe.NewWatcher(id.Name, m.o.Operator), nudge: make(chan struct{}, 1)}
+	w := &worker{m: m, id: id, name: m.o.Key(id), watcher: observe.NewWatcher(id.Name, m.o.Operator), nudge: make(chan struct{}, 1), failing: failingSteps{}}
 	w.routing = endpoint.Routing{Provider: m.o.Endpoints, Name: w.name, Lost: w.wake, Network: &w.net, StoreStatus: w.putStatus}
 	return w
 }
@@ -238,8 +241,11 @@ func (w *worker) cancelIfRequested(ctx context.Context) (pause time.Duration, ca
 // next round. If read is set, a backup is reading the nodes' files, so retired nodes are not
 // removed.
 func (w *worker) advance(ctx context.Context, read bool) time.Duration {
+	looked := time.Now()
 	if err := w.observe(ctx); err != nil {
-		return w.retryLater(ctx, plan.Step{Kind: plan.StepWait, Ordinal: -1, Reason: "Look"}, err)
+		w.failing.add(lookStep, err, looked)
+		w.reportFailedLook(ctx)
+		return w.retryLater(ctx, lookStep, err)
 	}
 	steps := w.mover.Delay(plan.Next(w.net.Desired, *w.seen), w.seen.Now, w.op == nil || w.op.Kind == model.KindBackup)
 	unfinished := w.op != nil && !plan.NothingToDo(steps) // also if its only step has to wait for the backup
@@ -252,6 +258,7 @@ func (w *worker) advance(ctx context.Context, read bool) time.Duration {
 	if renew, ok := w.renewalStep(); ok {
 		steps = append([]plan.Step{renew}, steps...)
 	}
+	w.failing.keepOnly(steps)
 	w.explain(ctx, steps)
 	w.reportStatus(ctx, steps)
 	meant, pause := w.op, idlePause
@@ -291,6 +298,10 @@ func (w *worker) advance(ctx context.Context, read bool) time.Duration {
 				return min(w.startAfter.Sub(now), idlePause)
 			}
 		}
+		if s.Independent && w.failing.isPausing(s) {
+			pause = min(pause, recheckPause)
+			continue
+		}
 		if ctx.Err() != nil {
 			return 0 // the server stops, so the observation may lack nodes that are well
 		}
@@ -299,13 +310,21 @@ func (w *worker) advance(ctx context.Context, read bool) time.Duration {
 			w.wake()
 			return busyPause // the operation of this step has ended or was replaced
 		}
-		began := w.m.o.Now()
-		if err := w.takeStepWhileWanted(ctx, s); errors.Is(err, errPreempted) || errors.Is(err, errUnwanted) {
+		began, tried := w.m.o.Now(), time.Now()
+		err := w.takeStepWhileWanted(ctx, s)
+		if errors.Is(err, errPreempted) || errors.Is(err, errUnwanted) {
 			w.wake()
 			return busyPause
-		} else if err != nil {
-			return w.retryLater(ctx, s, err)
 		}
+		if err != nil {
+			w.failing.add(s, err, tried)
+			retry := w.retryLater(ctx, s, err)
+			if !s.Independent {
+				return retry
+			}
+			return busyPause // the next round skips this step, and takes the others
+		}
+		delete(w.failing, s.Name())
 		w.m.callFault("after", s)
 		w.failures = 0
 		if s.Kind != plan.StepStart && s.Kind != plan.StepDiscard { // a node that fails at each start is no progress
@@ -339,7 +358,7 @@ func (w *worker) advance(ctx context.Context, read bool) time.Duration {
 }
 
 // replacementStep returns the first step of a replacement that a user requested. It returns false
-// if the step is done.
+// if the step is done, if the node has not started yet, or if it has ended: then it is replaced anyway.
 func (w *worker) replacementStep() (plan.Step, bool) {
 	if w.op == nil || w.op.Kind != model.KindReplace {
 		return plan.Step{}, false
@@ -348,8 +367,8 @@ func (w *worker) replacementStep() (plan.Step, bool) {
 	if json.Unmarshal(w.op.Input, &in) != nil {
 		return plan.Step{}, false
 	}
-	s := plan.Step{Kind: plan.StepMark, Ordinal: in.Ordinal, Reason: "Asked"}
-	there := slices.ContainsFunc(w.seen.Nodes, func(n plan.NodeView) bool { return n.Ordinal == in.Ordinal && !n.Replace })
+	s := plan.Step{Kind: plan.StepMark, Ordinal: in.Ordinal, Reason: "Asked", Independent: true}
+	there := slices.ContainsFunc(w.seen.Nodes, func(n plan.NodeView) bool { return n.Ordinal == in.Ordinal && n.Alive && n.Waiting == "" && !n.Replace })
 	return s, there
 }
 
@@ -376,7 +395,11 @@ func (w *worker) retryLater(ctx context.Context, s plan.Step, err error) time.Du
 	w.failures++
 	w.noteReplacement(s, err)
 	w.m.o.Log.WarnContext(ctx, "step failed; retrying", "network", w.name, "step", string(s.Kind), "node", s.Ordinal, "err", err.Error())
-	w.recordStep(ctx, s, model.OperationRunning, err.Error())
+	status := model.OperationRunning
+	if s.Independent { // other steps follow it in the record, which would show it as succeeded
+		status = model.OperationFailed
+	}
+	w.recordStep(ctx, s, status, err.Error())
 	if (s.Kind == plan.StepOpen || s.Kind == plan.StepReopen) && errors.Is(err, member.ErrNeedsVotes) {
 		w.openRefused = true
 		return busyPause
@@ -405,7 +428,7 @@ func (w *worker) renewalStep() (plan.Step, bool) {
 	}
 	const place = "in the place of "
 	now := place + sha256hex.Sum([]byte(w.seen.Service.Certificate))[:16]
-	s := plan.Step{Kind: plan.StepRenew, Ordinal: -1, NodeID: w.seen.Service.Primary, Reason: "Asked", Message: now}
+	s := plan.Step{Kind: plan.StepRenew, Ordinal: -1, NodeID: w.seen.Service.Primary, Reason: "Asked", Message: now, Independent: true}
 	done := slices.ContainsFunc(w.op.Steps, func(t model.OperationStep) bool {
 		return t.Name == string(plan.StepRenew) && strings.HasPrefix(t.Message, place) && t.Message != now
 	})

@@ -155,6 +155,11 @@ var Rules = []Rule{
 		Advice: "The alert ends when you delete the disks. To see which they are, run: synod network health {network}",
 	},
 	{
+		Name: "SynodStalled", Condition: model.ConditionStalled, For: 10 * time.Minute,
+		Title:  "A step of the managed service keeps failing for {network}",
+		Advice: "For the step and its error, run: synod network health {network}",
+	},
+	{
 		Name: "SynodJobFailing", Condition: model.ConditionJobsFailing, For: 10 * time.Minute,
 		Title:  "A job of the application of {network} keeps failing",
 		Advice: "For its name, run: synod network health {network}. The portal has its exception under Application > Requests.",

@@ -193,6 +193,8 @@ func advice(n *v1alpha1.Network, c model.Condition) []string {
 		return []string{"To start its nodes:", change(`"running":true`)}
 	case "Available " + model.ReasonQuorumLost:
 		return []string{"If the lost nodes cannot return:", "kubectl synod recover " + of}
+	case "Available " + model.ReasonDisksFound:
+		return []string{"If the disks are the newest copy, and their service runs nowhere else:", "kubectl synod recover " + of}
 	case "Available " + model.ReasonDiskFull, "Degraded " + model.ReasonDiskFull:
 		return largerDisks
 	case "QuorumAtRisk " + model.ReasonOneMachine, "QuorumAtRisk " + model.ReasonOneZone:

@@ -1,11 +1,13 @@
 package pods
 
 import (
+	"context"
 	"encoding/json"
 	"fmt"
 	"slices"
 
 	corev1 "k8s.io/api/core/v1"
+	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"synod/internal/crypto/identity"
 	"synod/internal/managed/provision/driver"
@@ -25,12 +27,41 @@ const (
 func names(k key, clusterDomain string, resource *v1alpha1.Network, balancer string) []string {
 	all := append(serviceNames(k, "", clusterDomain), serviceNames(k, suffixPrimary, clusterDomain)...)
 	all = append(all, "localhost", "127.0.0.1", "::1") // for kubectl port-forward
+	all = append(all, outsideNames(resource, balancer)...)
+	slices.Sort(all)
+	return slices.Compact(all)
+}
+
+// outsideNames returns those names that can change during a network's life.
+func outsideNames(resource *v1alpha1.Network, balancer string) []string {
+	all := slices.Clone(resource.Spec.Service.Names)
 	if balancer != "" {
 		all = append(all, balancer)
 	}
-	all = append(all, resource.Spec.Service.Names...)
-	slices.Sort(all)
-	return slices.Compact(all)
+	return all
+}
+
+// Hosts implements driver.Naming.
+func (d *Driver) Hosts(ctx context.Context, network string) ([]string, error) {
+	k, err := keyOf(network)
+	if err != nil {
+		return nil, err
+	}
+	resource, err := d.resource(ctx, k)
+	if resource == nil {
+		return nil, err
+	}
+	service := &corev1.Service{}
+	err = d.o.Client.Get(ctx, k.object(k.name), service)
+	if client.IgnoreNotFound(err) != nil {
+		return nil, fmt.Errorf("read Service %s: %w", k, err)
+	}
+	// A new load balancer gets its address soon. Nodes that started before that would have to be replaced again.
+	balancer := balancerOf(service)
+	if balancer == "" && wantsBalancer(service) {
+		return nil, nil
+	}
+	return outsideNames(resource, balancer), nil
 }
 
 // serviceNames returns the names of one of a network's Services inside the cluster.

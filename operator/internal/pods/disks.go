@@ -272,35 +272,44 @@ func (d *Driver) followFiles(ctx context.Context, k key, resource *v1alpha1.Netw
 }
 
 // errDisk means that the ledgers on too few disks could be read.
-var errDisk = errors.New("wait for the machines to return. If a disk is lost for good, delete its PersistentVolumeClaim")
+var errDisk = errors.New("wait for the machines to return. If a disk is lost for good, delete its PersistentVolumeClaim, with spec.deleteProtection turned off")
 
 // Furthest implements driver.Driver.
 func (d *Driver) Furthest(ctx context.Context, network string) (driver.Disk, error) {
-	k, resource, err := d.existing(ctx, network)
+	best, err := d.furthestOfNodes(ctx, network)
 	if err != nil {
 		return driver.Disk{}, err
-	}
-	all, err := d.disks(ctx, k)
-	if err != nil {
-		return driver.Disk{}, err
-	}
-	// A disk that still lacks its files never had a ledger of its own.
-	all = slices.DeleteFunc(all, func(n disk) bool { return n.Files != nil })
-	best, unread, err := d.furthest(ctx, k, resource, all)
-	if err != nil {
-		return driver.Disk{}, err
-	}
-	for _, c := range unread {
-		err = d.markUnread(ctx, resource, c)
-		if err != nil {
-			return driver.Disk{}, err
-		}
 	}
 	found := driver.Disk{Ordinal: best.disk.ordinal, Signer: best.reach.Signer}
 	if best.reach.Sealed { // other disks were sealed on other machines
 		found.Sealed = []int{found.Ordinal}
 	}
 	return found, nil
+}
+
+// furthestOfNodes is furthest for the disks of a network's nodes. It makes Stop keep those that it could not read.
+func (d *Driver) furthestOfNodes(ctx context.Context, network string, flags ...string) (*reader, error) {
+	k, resource, err := d.existing(ctx, network)
+	if err != nil {
+		return nil, err
+	}
+	all, err := d.disks(ctx, k)
+	if err != nil {
+		return nil, err
+	}
+	// A disk that still lacks its files never had a ledger of its own.
+	all = slices.DeleteFunc(all, func(n disk) bool { return n.Files != nil })
+	best, unread, err := d.furthest(ctx, k, resource, all, flags...)
+	if err != nil {
+		return nil, err
+	}
+	for _, c := range unread {
+		err = d.markUnread(ctx, resource, c)
+		if err != nil {
+			return nil, err
+		}
+	}
+	return best, nil
 }
 
 // Retained implements driver.Retaining.

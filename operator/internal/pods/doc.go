@@ -44,7 +44,7 @@
 //
 // Reading order: driver.go, record.go, nodes.go, waiting.go, end.go, start.go, pod.go, config.go,
 // stop.go, disks.go, shared.go, own.go, endpoints.go, ask.go, explain.go, reports.go, releases.go,
-// machines.go, durable.go, initdata.go, autoscalers.go, pull.go, aside.go, kept.go.
+// machines.go, durable.go, initdata.go, autoscalers.go, pull.go, aside.go, kept.go, found.go.
 //
 // The markers are the permissions that the driver needs in all namespaces with networks.
 //

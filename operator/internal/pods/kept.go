@@ -114,7 +114,7 @@ func (d *Driver) KeptDisks(ctx context.Context, network string, startedEmpty boo
 	add(model.ReasonReplaced, replaced, "a restore in place has dropped the transactions after its backup. The old ledgers are on the disks %[1]s.")
 	add(model.ReasonStartedEmpty, earlier, "this network has started empty, with a new identity. The data of a deleted network with this name is still on the disks %[1]s. "+
 		"To continue from them, create a Network with another name and spec.restoreFrom.retained: %[2]s. For the same name, first delete this one, with spec.deletionPolicy: Delete.")
-	add(model.ReasonNotRead, unread, "a recovery has continued without the whole ledgers of the disks %[1]s. They may have committed transactions that the service lacks. "+
+	add(model.ReasonNotRead, unread, "the service has continued without the whole ledgers of the disks %[1]s. They may have committed transactions that the service lacks. "+
 		strings.Join(ranges, "")+"To look at their data when their machines are back, create a Network with another name and spec.restoreFrom.retained: %[2]s.")
 	return reason, strings.Join(parts, "; "), nil
 }

@@ -77,6 +77,7 @@ func (d *Driver) node(ctx context.Context, k key, resource *v1alpha1.Network, n 
 	}
 	out := driver.Node{
 		Ordinal: n.ordinal, Kind: n.Kind, Release: n.Release, StartedAt: n.StartedAt, Reader: n.Reader, Spare: n.Spare, DiskFrom: n.LedgerFrom, Lent: n.Lent,
+		NetworkSince: n.NetworkSince, Provisional: n.Provisional,
 	}
 	pod := n.pod
 	if n.Files != nil {
@@ -117,6 +118,11 @@ func (d *Driver) node(ctx context.Context, k key, resource *v1alpha1.Network, n 
 	}
 	if n.Volatile != "" {
 		out.Volatile = explainVolatile(n.Volatile) + ". Then replace these nodes"
+	}
+	if n.claim.DeletionTimestamp != nil && out.Alive {
+		// Kubernetes deletes the volume when the pod ends. A new node has to get the ledger before that.
+		out.Replace = true
+		out.Volatile = "somebody has deleted the PersistentVolumeClaim, so its volume goes with the pod. Do not delete the pod: the operator replaces the node"
 	}
 	if e := n.End; e != nil {
 		out.Why, out.Said, out.EndedAt, out.Stopped = e.Why, e.Said, e.At, e.Stopped

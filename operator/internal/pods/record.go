@@ -31,6 +31,8 @@ type record struct {
 	StartedAt    time.Time `json:"startedAt"`
 	// NetworkSince is when the Network was created. It tells deleted networks of one name apart.
 	NetworkSince time.Time `json:"networkSince,omitzero"`
+	// Provisional is that of driver.NodeSpec.
+	Provisional bool `json:"provisional,omitempty"`
 	// Balancer is the address of the load balancer in the node's certificate.
 	Balancer string `json:"balancer,omitempty"`
 	// Placement limits its machines, if it is to replace a voter that shares one.

@@ -74,7 +74,7 @@ func (d *Driver) Start(ctx context.Context, spec driver.NodeSpec) (driver.Node, 
 	n := &disk{record: record{
 		Kind: spec.Kind, Release: spec.Release.Name, Image: spec.Release.Image, Args: spec.Release.Args, Zone: spec.Zone, Balancer: balancer,
 		StartedAt: d.o.Now().UTC(), Files: prepare, Architecture: release.Spec.Architecture, Spare: spec.Join.History != nil,
-		NetworkSince: resource.CreationTimestamp.UTC(), Reader: spec.Join.Reader, Placement: spec.Placement,
+		NetworkSince: resource.CreationTimestamp.UTC(), Reader: spec.Join.Reader, Placement: spec.Placement, Provisional: spec.Provisional,
 	}}
 	if n.Initdata, err = d.initdataOf(ctx, k, resource, release); err != nil {
 		return driver.Node{}, err

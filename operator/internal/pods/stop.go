@@ -151,7 +151,11 @@ func (d *Driver) RequestReplacement(ctx context.Context, network string, ordinal
 		return err
 	}
 	pod := &corev1.Pod{}
-	if err := d.o.Client.Get(ctx, k.object(k.node(ordinal)), pod); err != nil {
+	err = d.o.Client.Get(ctx, k.object(k.node(ordinal)), pod)
+	if apierrors.IsNotFound(err) {
+		return nil
+	}
+	if err != nil {
 		return fmt.Errorf("node %d of %s: %w", ordinal, network, err)
 	}
 	before := pod.DeepCopy()
@@ -159,7 +163,7 @@ func (d *Driver) RequestReplacement(ctx context.Context, network string, ordinal
 	if wanted {
 		metav1.SetMetaDataAnnotation(&pod.ObjectMeta, v1alpha1.AnnotationReplace, "true")
 	}
-	return d.o.Client.Patch(ctx, pod, client.MergeFrom(before))
+	return client.IgnoreNotFound(d.o.Client.Patch(ctx, pod, client.MergeFrom(before)))
 }
 
 // DropKept implements driver.Driver. Nothing is kept of removed nodes: the other nodes have the

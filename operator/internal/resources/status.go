@@ -93,14 +93,16 @@ func (s *Store) putStatus(ctx context.Context, id model.NetworkID, status model.
 		if now, err := s.isDue(o, text); err != nil || !now {
 			return err
 		}
-		told := ptr.Deref(meta.FindStatusCondition(o.Status.Conditions, model.ConditionDisksKept), metav1.Condition{})
+		told := warningsOf(o)
 		describe(o, status, s.now())
 		o.Status.Record = &runtime.RawExtension{Raw: text}
 		if err := s.client.Status().Update(ctx, o, owner); err != nil {
 			return err
 		}
-		if c := meta.FindStatusCondition(o.Status.Conditions, model.ConditionDisksKept); c != nil && c.Message != told.Message {
-			s.events.Eventf(o, nil, corev1.EventTypeWarning, c.Type, "Observe", "%s", clip(c.Message))
+		for reason, message := range warningsOf(o) {
+			if message != told[reason] {
+				s.events.Eventf(o, nil, corev1.EventTypeWarning, reason, "Observe", "%s", clip(message))
+			}
 		}
 		r := reported{text: text, stored: recordText(o), written: s.now(), pause: -1}
 		if err := json.Unmarshal(text, &r.base); err != nil {
@@ -109,6 +111,22 @@ func (s *Store) putStatus(ctx context.Context, id model.NetworkID, status model.
 		s.remember(o.UID, r)
 		return nil
 	})
+}
+
+// warningsOf returns the messages of the conditions that also become events, by the event's reason.
+func warningsOf(o *v1alpha1.Network) map[string]string {
+	all := map[string]string{}
+	for _, c := range o.Status.Conditions {
+		switch {
+		case c.Type == model.ConditionDisksKept, c.Type == model.ConditionStalled:
+			all[c.Type] = c.Message
+		case c.Type == model.ConditionDisksDurable && c.Status == metav1.ConditionFalse:
+			all[c.Reason] = c.Message
+		case c.Type == model.ConditionAvailable && (c.Reason == model.ReasonDisksFound || c.Reason == model.ReasonStatusLost):
+			all[c.Reason] = c.Message
+		}
+	}
+	return all
 }
 
 func recordText(o *v1alpha1.Network) []byte {

@@ -92,7 +92,7 @@ const words: Record<string, (c: Condition) => [text: string, to: string, action:
     c.reason === 'Damaged'
       ? ['The ledger is damaged', 'logs', 'Logs']
       : ['Earlier ledger files are missing', 'nodes', 'Nodes'],
-  DisksDurable: () => ['The ledger is only in memory', 'backups', 'Back up'],
+  DisksDurable: () => ['The disks do not keep the ledger', 'backups', 'Back up'],
   DisksKept: () => ['Earlier disks may have data that the network lacks', 'nodes', 'Nodes'],
   NodesAllowed: () => ['A node is out of date', 'nodes', 'Nodes'],
   MembersInControl: () => ['Members are not in control', 'members', 'Members'],
@@ -102,6 +102,7 @@ const words: Record<string, (c: Condition) => [text: string, to: string, action:
       : ['Applications see the operator', 'members', 'Members'],
   SuccessionMissing: () => ['Members have not approved the recovery', 'recovery', 'Recovery'],
   SurvivesReboot: () => ['A reboot would need people', 'recovery', 'Recovery'],
+  Stalled: () => ['The managed service cannot go on', 'nodes', 'Nodes'],
   JobsFailing: () => ['A job of the application fails', 'requests', 'Requests'],
   BatchesRefused: () => ['A batch of log lines was refused', 'metrics', 'Metrics'],
   StoreFull: () => ['The network is full', 'metrics', 'Metrics'],

@@ -29,7 +29,15 @@ type Driver interface {
 	// Stop does not wait for a node whose machine cannot be reached. The node ends when the machine
 	// returns. It does no harm until then, because its network has removed it or has no majority.
 	Stop(ctx context.Context, network string, ordinal int, keepData bool) error
-	// RequestReplacement records that a user wants a node to be replaced, or removes this record.
+	// Confirm ends NodeSpec.Provisional for all nodes of a network.
+	Confirm(ctx context.Context, network string) error
+	// Keep is Stop for a disk that may have entries which the service lacks. From then on, only KeptDisks knows the node.
+	Keep(ctx context.Context, network string, ordinal int) error
+	// OpenedService returns the node that Furthest chooses, and the certificate of the last service that was open
+	// in its ledger, or "". It verifies nothing.
+	OpenedService(ctx context.Context, network string) (ordinal int, certificate string, err error)
+	// RequestReplacement records that a user wants a node to be replaced, or removes this record. A node that
+	// is gone needs no record.
 	RequestReplacement(ctx context.Context, network string, ordinal int, wanted bool) error
 	// Furthest returns the stopped node from whose files the service has to be recovered: the one
 	// that backup.Furthest chooses. It returns ErrNoLedger if no node has a ledger. Disks that it cannot
@@ -116,6 +124,13 @@ type Spreading interface {
 	Driver
 	// Machines lists the machines that suit new nodes of a network.
 	Machines(ctx context.Context, network string) ([]Machine, error)
+}
+
+// Naming is a driver that chooses the names in its nodes' certificates itself.
+type Naming interface {
+	Driver
+	// Hosts returns the names and addresses by which clients outside call a network.
+	Hosts(ctx context.Context, network string) ([]string, error)
 }
 
 // Sharing is a driver whose nodes share the memory of one machine.

@@ -39,6 +39,10 @@ type NodeSpec struct {
 	Placement *Placement
 	// Voters is the number of voters that the network is meant to have.
 	Voters int
+	// NetworkSince is when the network's record was created. It tells the disks of networks with one name apart.
+	NetworkSince time.Time
+	// Provisional: the node belongs to a new network, which no client can reach yet. See Driver.Confirm.
+	Provisional bool
 
 	Genesis Genesis
 	Join    Join
@@ -125,6 +129,9 @@ type Node struct {
 	Zone    string
 	Release string
 	Reader  bool // it never votes
+	// NetworkSince and Provisional are those of its NodeSpec. Earlier releases may have left both zero.
+	NetworkSince time.Time
+	Provisional  bool
 	// Platform is that of its release: see release.Release.Platform.
 	Platform string
 	// Emulated: its CPU is emulated, so it responds many times more slowly.
@@ -158,7 +165,7 @@ type Node struct {
 	Replace            bool // a user requested its replacement
 	// Registering: a load balancer may not send clients to the node yet.
 	Registering bool
-	// Volatile says why the node's files do not reach its disk, and what to do; "" if they do.
+	// Volatile says why the node's files will be lost when it stops, and what to do; "" if they stay.
 	Volatile string
 
 	// Spare: the node was started with a History. The network has all its nodes without it.
@@ -167,6 +174,13 @@ type Node struct {
 	// driver has not read it. Lent is the number of nodes that were started with this part.
 	DiskFrom uint64
 	Lent     int
+}
+
+// MayHaveData reports whether the node's disk may have a ledger that users have written to. A node gets its ID before it
+// writes a ledger. But a stopped node may have run without being asked for its ID.
+func (n Node) MayHaveData() bool {
+	neverRan := n.NodeID == "" && (n.Kind == "" || n.Waiting != "")
+	return !n.Provisional && !neverRan
 }
 
 // End describes why a node ended, for users.

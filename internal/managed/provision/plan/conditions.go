@@ -46,6 +46,12 @@ func Conditions(old []model.Condition, d model.Desired, o Observed, steps []Step
 	if all[0].Reason == model.ReasonQuorumLost {
 		all[0].Message = p.describeLostQuorum()
 	}
+	if all[0].Reason == model.ReasonDisksFound {
+		all[0].Message = o.describeFoundDisks()
+	}
+	if all[0].Reason == model.ReasonStatusLost {
+		all[0].Message = statusLost
+	}
 	if s.CannotOpen != "" {
 		all[0].Reason, all[0].Message = model.CodeRecoverySharesMissing, s.CannotOpen
 	}
@@ -195,6 +201,10 @@ func membersInControl(s Service) model.Condition {
 func availability(d model.Desired, o Observed, living int) string {
 	s := o.Service
 	switch {
+	case o.HasFoundDisks():
+		return model.ReasonDisksFound
+	case o.StatusLost:
+		return model.ReasonStatusLost
 	case d.RunningState == model.RunningPaused:
 		return model.ReasonPaused
 	case !s.Known && o.allUnresponsive():
@@ -257,7 +267,7 @@ func durableDisks(old []model.Condition, o Observed) (model.Condition, bool) {
 		return c, slices.ContainsFunc(old, func(before model.Condition) bool { return before.Type == c.Type })
 	}
 	c.Status, c.Reason = "False", "NothingKept"
-	c.Message = "no ledger is on the disk of " + strings.Join(nodes, ", ") + ". Make a backup now: " + why
+	c.Message = "the ledger of " + strings.Join(nodes, ", ") + " would not outlast a stop. Make a backup now: " + why
 	return c, true
 }
 

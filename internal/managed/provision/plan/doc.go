@@ -8,8 +8,10 @@
 //     time, and none that would lose the quorum. The primary is replaced last.
 //   - The files of stopped nodes may be the only copy of the data. So they are kept until the
 //     service is open again, and until all voting nodes have the earlier ledger files.
+//   - A disk is deleted only if [Observed.MayDelete] allows it. A network that finds disks which it has not
+//     started waits for a person.
 //   - Read replicas come last in a plan, so they never delay a step for the voters.
 //
 // Reading order: step.go, observed.go, plan.go, nodes.go (dead nodes, scaling, upgrades), too_large.go,
-// history.go (disks of nodes), spread.go (machines and zones), readers.go, host.go, foreign.go, conditions.go.
+// disks.go and history.go (disks of nodes), spread.go (machines and zones), readers.go, host.go, foreign.go, conditions.go.
 package plan

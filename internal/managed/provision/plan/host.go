@@ -9,10 +9,12 @@ import (
 	"synod/internal/store/tables"
 )
 
-// Host is the host in the addresses that the server gives to networks. A node's names are fixed when it
+// Host has the hosts by which clients call a network. A node's names are fixed when it
 // starts, so a network follows a change by replacing its nodes. It keeps its address until then.
 type Host struct {
-	Name string // "" if the server does not choose it
+	// Name is the host in the addresses that the server gives to networks, or "". Chosen are those of a driver.Naming.
+	Name   string
+	Chosen []string
 	// Failure says why the last replacement has failed, or is "". Pausing: that was a short time ago.
 	Failure string
 	Pausing bool
@@ -20,12 +22,21 @@ type Host struct {
 	NeedsVotes bool
 }
 
-// lacksHost reports whether the certificate of a node that may get clients is known to lack the host.
+func (h Host) all() []string {
+	if h.Name == "" {
+		return h.Chosen
+	}
+	return []string{h.Name}
+}
+
+// lacksHost reports whether the certificate of a node that may get clients is known to lack a host.
 func (o *Observed) lacksHost(n NodeView) bool {
-	if o.Host.Name == "" || !n.Alive || n.Status != tables.NodeTrusted || n.Hosts == nil {
+	if !n.Alive || n.Status != tables.NodeTrusted || n.Hosts == nil {
 		return false
 	}
-	return !slices.ContainsFunc(n.Hosts, func(host string) bool { return strings.EqualFold(host, o.Host.Name) })
+	return slices.ContainsFunc(o.Host.all(), func(host string) bool {
+		return !slices.ContainsFunc(n.Hosts, func(name string) bool { return strings.EqualFold(name, host) })
+	})
 }
 
 // WithoutHost returns the nodes that have to be replaced before clients can call the host.
@@ -37,7 +48,7 @@ func (o *Observed) WithoutHost() []NodeView {
 func (o *Observed) ServesHost() bool {
 	serving := slices.DeleteFunc(slices.Clone(o.Nodes), func(n NodeView) bool { return !n.Alive || n.Status != tables.NodeTrusted })
 	doubtful := slices.ContainsFunc(serving, func(n NodeView) bool { return n.Hosts == nil || o.lacksHost(n) })
-	return o.Host.Name != "" && len(serving) > 0 && !doubtful
+	return len(o.Host.all()) > 0 && len(serving) > 0 && !doubtful
 }
 
 // hostObstacle says why no node can be replaced for the host, and what to do. It returns "" if nothing is known.
@@ -92,15 +103,19 @@ func hostConditions(old []model.Condition, o Observed) (found, rest []model.Cond
 	if left == 0 {
 		return nil, slices.DeleteFunc(slices.Clone(old), func(c model.Condition) bool { return c.Type == model.ConditionAddressOutdated })
 	}
+	hosts, undo := o.Host.Name, "start the server with its earlier address"
+	if hosts == "" {
+		hosts, undo = strings.Join(o.Host.Chosen, ", "), "undo the change of spec.service"
+	}
 	c := model.Condition{Type: model.ConditionAddressOutdated, Status: "True", Reason: model.ReasonMoving}
-	c.Message = fmt.Sprintf("the network moves to %s: the server replaces its nodes one by one (%d left)", o.Host.Name, left)
+	c.Message = fmt.Sprintf("the network moves to %s: the server replaces its nodes one by one (%d left)", hosts, left)
 	obstacle := o.hostObstacle()
 	if obstacle == "" && o.Host.Failure != "" {
 		obstacle = "a node could not be replaced (" + o.Host.Failure + "). The server retries. Remove the cause"
 	}
 	if obstacle != "" {
 		c.Reason = model.ReasonBlocked
-		c.Message = fmt.Sprintf("the network cannot move to %s yet: %s, or start the server with its earlier address", o.Host.Name, obstacle)
+		c.Message = fmt.Sprintf("the network cannot move to %s yet: %s, or %s", hosts, obstacle, undo)
 	}
 	c.Message += ". Until then, it stays at " + o.Address
 	return []model.Condition{c}, old

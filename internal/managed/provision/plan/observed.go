@@ -53,6 +53,11 @@ func (o *Observed) StartedBeforeRecovery(n NodeView) bool {
 	return n.StartedAt.Before(o.Recovering)
 }
 
+// HasBegun reports whether the primary has its own row. Until then, the tables of a recovering node describe the service before.
+func (o *Observed) HasBegun() bool {
+	return slices.ContainsFunc(o.Nodes, func(n NodeView) bool { return n.NodeID == o.Service.Primary && n.Status != "" })
+}
+
 // QuorumLost reports whether too few voting nodes are left to commit a transaction.
 func (o *Observed) QuorumLost() bool {
 	return o.alive(o.Service.Voters)*2 <= len(o.Service.Voters)
@@ -140,6 +145,8 @@ type NodeView struct {
 	driver.Node
 	Status    tables.NodeStatus // "" if the network does not list the node
 	Removable bool              // Retired, and no longer part of the consensus
+	// Found: its disk may have a ledger that this record of the network has not started.
+	Found bool
 	// Silent: the primary has not heard from the node for too long, or the node does
 	// not respond.
 	Silent bool
@@ -199,8 +206,16 @@ type Observed struct {
 	Lifetimes Lifetimes // from the configuration of the server
 
 	Now time.Time
-	// Fresh: the create has not succeeded yet, so the network has no data to keep.
+	// CreatedAt is when the network's record was created.
+	CreatedAt time.Time
+	// Fresh: the create has not succeeded yet, and no disk may have data.
 	Fresh bool
+	// NeverOpened: the create has not succeeded yet, and the service shows that it has not been open.
+	NeverOpened bool
+	// Attempts is the result of AttemptsAfter, once a recovery has read the disks.
+	Attempts []int
+	// StatusLost: the network has no status, and no operation that creates it.
+	StatusLost bool
 	// Local: the nodes share a directory, in which the driver can save ledger files.
 	Local bool
 	Nodes []NodeView // those of the driver, by ordinal

@@ -37,8 +37,14 @@ const ReasonPrivateLedger = "PrivateLedger"
 func Next(d model.Desired, o Observed) []Step {
 	p := &planner{d: d, o: o}
 	switch {
+	case d.Deleted && slices.ContainsFunc(o.Nodes, o.isNewerThanRecord):
+		p.wait(model.ReasonDisksFound, "%s", newerDisks)
 	case d.Deleted:
 		p.planTakeDown()
+	case o.HasFoundDisks():
+		p.planFoundDisks()
+	case o.StatusLost:
+		p.wait(model.ReasonStatusLost, "%s", statusLost)
 	case p.planEndOfMove():
 	case d.RunningState == model.RunningPaused:
 		p.planPause()
@@ -67,6 +73,15 @@ type planner struct {
 }
 
 func (p *planner) add(s Step) { p.steps = append(p.steps, s) }
+
+// independently marks the steps that plan adds as Independent.
+func (p *planner) independently(plan func()) {
+	first := len(p.steps)
+	plan()
+	for i := first; i < len(p.steps); i++ {
+		p.steps[i].Independent = true
+	}
+}
 
 // wait adds a wait, which ends the plan.
 func (p *planner) wait(reason, format string, args ...any) {
@@ -152,6 +167,9 @@ func (p *planner) planFirstNode() {
 		if slices.ContainsFunc(p.o.Nodes, func(n NodeView) bool { return n.Release == p.o.Runs }) {
 			rel = p.o.Runs
 		}
+	case !p.o.Recovering.IsZero(): // the disks that the network had found are gone
+		p.add(Step{Kind: StepFail, Ordinal: -1, Reason: model.CodeOperationNotAllowed, Message: "the network has no disk to recover from. Put its disks back, or create it again to start empty"})
+		return
 	default:
 		if p.discardFailedStarts() {
 			return
@@ -193,7 +211,12 @@ func (p *planner) discardFailedStarts() bool {
 
 // planRunning plans the next steps for a network with a node that responds.
 func (p *planner) planRunning() {
-	p.planCleanUp()
+	// Nodes that fail at each start would pile up if their disks cannot be deleted. So with several of them, repairs wait.
+	if p.o.unlistedEnded() < FirstTries {
+		p.independently(p.planCleanUp)
+	} else {
+		p.planCleanUp()
+	}
 	s := p.o.Service
 	asked, headless := !p.o.Recovering.IsZero(), s.Primary == "" && p.o.Leaderless >= SilentAfter
 	switch {
@@ -220,7 +243,7 @@ func (p *planner) planRunning() {
 		p.add(Step{Kind: StepActivate, Ordinal: -1, NodeID: s.Primary, Reason: "Operator"})
 		return
 	}
-	p.planRenewal()
+	p.independently(p.planRenewal)
 	p.planFewerVoters()
 	p.markForHost()
 	if p.planWaitAfterDenial() || p.planMembership() {
@@ -270,6 +293,8 @@ func (p *planner) planCleanUp() {
 		case n.Status != "" || recovering:
 		case p.o.Service.Primary == "":
 			// Keep it: the node that responds may be out of date, and this one may already vote.
+		case n.Found:
+			p.add(nodeStep(StepKeepDisk, n, "Found", "its disk is of another service"))
 		case !n.Alive:
 			p.remove(StepDiscard, n, "Ended", n.End())
 		case !p.mayStillJoin(n):

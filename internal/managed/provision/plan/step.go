@@ -36,6 +36,8 @@ const (
 	StepTakeDown    StepKind = "RemoveNetwork"        // remove everything that belongs to the network
 	StepFetch       StepKind = "FetchBackup"          // copy a backup to this machine, and verify it
 	StepAdopt       StepKind = "AdoptBackup"          // replace the network's state with the backup
+	StepAdoptDisks  StepKind = "AdoptDisks"           // continue the service of the disks that the network has found
+	StepKeepDisk    StepKind = "KeepDisk"             // leave a found disk to the user, because the network runs another service
 	StepSetAside    StepKind = model.StepSetAsideNode // stop a node whose data a backup replaces, and keep its files
 	StepKeepAside   StepKind = "KeepOldDisks"         // leave these files to the user
 	StepWait        StepKind = "Wait"                 // Reason names the cause
@@ -58,6 +60,8 @@ type Step struct {
 	NodesOnly bool
 	// Background marks a step that does not keep the network from its desired state.
 	Background bool
+	// Independent marks a step that no later step of the plan needs. If it fails, those are still taken.
+	Independent bool
 	// Save: before a step removes a node's disk, it saves the ledger files for the other nodes.
 	Save bool
 	// History is for the new node of StepStart; see driver.Join.

@@ -7,7 +7,7 @@
 //	<network>/ledger/              committed ledger files that the nodes could not fetch from others
 //	<network>/nodes/<ordinal>/     one node:
 //	                                 node.json     its configuration
-//	                                 spec.json     its kind, release, command and memory
+//	                                 spec.json     its kind, release, command and memory, and whose it is
 //	                                 process.json  its process
 //	                                 end           its exit code
 //	                                 stopped       exists if the server stopped it
@@ -41,5 +41,5 @@
 //
 // Goroutines: one for each parent that this process started. It waits for the parent's end.
 //
-// Reading order: driver.go, start.go, parent.go, config.go, inherit.go, find.go, end.go, log.go, memory.go, limits.go, launcher.go.
+// Reading order: driver.go, start.go, parent.go, config.go, inherit.go, find.go, found.go, end.go, log.go, memory.go, limits.go, launcher.go.
 package process

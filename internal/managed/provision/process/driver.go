@@ -359,8 +359,8 @@ func (d *Driver) RequestReplacement(_ context.Context, network string, ordinal i
 		return err
 	}
 	home := d.home(network, ordinal)
-	if _, err := os.Stat(home); err != nil {
-		return fmt.Errorf("node %d of %s: %w", ordinal, network, err)
+	if _, err := os.Stat(home); errors.Is(err, fs.ErrNotExist) {
+		return nil
 	}
 	mark := filepath.Join(home, "replace")
 	if wanted {

@@ -168,6 +168,7 @@ func (d *Driver) node(network string, ordinal int) (driver.Node, error) {
 	if l.json(filepath.Join(home, "spec.json"), &spec) {
 		n.Kind, n.Zone, n.Release, n.StartedAt = spec.Kind, spec.Zone, spec.Release.Name, spec.StartedAt
 		n.Reader, n.Spare, n.Platform = spec.Reader, spec.Spare, spec.Release.Platform()
+		n.NetworkSince, n.Provisional = spec.NetworkSince, spec.Provisional
 	}
 	p, alive := l.process(home)
 	n.PID, n.Alive = p.PID, alive

@@ -31,6 +31,9 @@ type specFile struct {
 	Spare     bool            `json:"spare,omitempty"`
 
 	MemoryBytes int64 `json:"memoryBytes,omitempty"` // 0 from releases up to 0.4.0
+
+	NetworkSince time.Time `json:"networkSince,omitzero"` // zero from releases up to 0.5.0
+	Provisional  bool      `json:"provisional,omitempty"`
 }
 
 // Start implements driver.Driver.
@@ -67,7 +70,11 @@ func (d *Driver) Start(ctx context.Context, spec driver.NodeSpec) (driver.Node, 
 	if err != nil {
 		return driver.Node{}, errors.Join(fmt.Errorf("prepare node %d: %w", ordinal, err), os.RemoveAll(home))
 	}
-	if err := wholefile.WriteJSON(filepath.Join(home, "spec.json"), specFile{spec.Kind, spec.Zone, spec.Release, time.Now().UTC(), command, spec.Join.Reader, spec.Join.History != nil, bytes}); err != nil {
+	err = wholefile.WriteJSON(filepath.Join(home, "spec.json"), specFile{
+		Kind: spec.Kind, Zone: spec.Zone, Release: spec.Release, StartedAt: time.Now().UTC(), Command: command, Reader: spec.Join.Reader,
+		Spare: spec.Join.History != nil, MemoryBytes: bytes, NetworkSince: spec.NetworkSince, Provisional: spec.Provisional,
+	})
+	if err != nil {
 		return driver.Node{}, err
 	}
 	if err := d.launch(home, spec, ordinal, bytes); err != nil {

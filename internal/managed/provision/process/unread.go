@@ -92,6 +92,6 @@ func (d *Driver) KeptDisks(_ context.Context, network string, _ bool) (reason, m
 		ends, _ := readEnds(filepath.Join(dir, unreadDir, e.Name())) // the warning holds without them
 		ranges.WriteString(ends.Describe("node " + e.Name()))
 	}
-	return model.ReasonNotRead, fmt.Sprintf("a recovery has continued without the whole ledgers of some nodes, which may have committed transactions that the service lacks. "+
+	return model.ReasonNotRead, fmt.Sprintf("the service has continued without the whole ledgers of some nodes, which may have committed transactions that the service lacks. "+
 		"%sThe files stay in networks/%s/%s of the server's data directory until you delete them", &ranges, filepath.Base(dir), unreadDir), nil
 }

@@ -19,7 +19,7 @@ var Noon = time.Date(2026, 5, 1, 12, 0, 0, 0, time.UTC)
 // s silent, m marked for replacement, n of the release next, l lost, o old (started
 // long ago), c started to recover, z in zone b, w waits for its machine, h lacks the
 // history before entry 500, f fetches it, u does not report what it has, e read replica, E read replica that serves,
-// x has a damaged ledger file, k has checked all its ledger files.
+// x has a damaged ledger file, k has checked all its ledger files, F is a found disk.
 func Scene(nodes ...string) plan.Observed {
 	o := plan.Observed{
 		Now: Noon, Operator: tables.MemberActive, EndpointOpen: true, EndpointServes: true, Target: "first", TargetCode: release.Code{release.VirtualHostData: {"f"}}, TargetKnown: true,
@@ -75,6 +75,8 @@ func Scene(nodes ...string) plan.Observed {
 				n.LedgerDamaged = true
 			case 'k':
 				n.LedgerScrubbed = true
+			case 'F':
+				n.Found = true
 			case 'S':
 				n.Spare = true
 			case 'e':
