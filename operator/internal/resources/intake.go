@@ -144,6 +144,10 @@ func (s *Store) repair(ctx context.Context, o *v1alpha1.Network) (ended []string
 	if err != nil {
 		return nil, err
 	}
+	err = s.markStarted(ctx, unclaimed)
+	if err != nil {
+		return nil, err
+	}
 	unclaimed = slices.DeleteFunc(unclaimed, func(op v1alpha1.Operation) bool { return !isOpen(&op) || isClaimed(o, operationID(&op)) })
 	for _, c := range claims {
 		resource, err := s.operationResource(ctx, o.Namespace, c.ID)
@@ -165,6 +169,10 @@ func (s *Store) repair(ctx context.Context, o *v1alpha1.Network) (ended []string
 	}
 	if len(claims) > 0 {
 		return ended, s.endReplaced(ctx, o, claims[0].operation(id), unclaimed)
+	}
+	restored, err := s.endRestored(ctx, o, unclaimed)
+	if restored || err != nil {
+		return nil, err
 	}
 	// Somebody has removed the annotation: the newest operation continues.
 	newest := slices.MaxFunc(unclaimed, func(a, b v1alpha1.Operation) int { return a.CreationTimestamp.Compare(b.CreationTimestamp.Time) })
@@ -421,6 +429,9 @@ func (s *Store) startPending(ctx context.Context, o *v1alpha1.Network, made *v1a
 	if err := readOperation(made, &op); err != nil {
 		return true, s.refuse(ctx, made, op, err.Error())
 	}
+	if made.Labels[labelRestoredBy] != "" {
+		return true, s.refuse(ctx, made, op, restoredMessage)
+	}
 	op.RequestedBy = cmp.Or(op.RequestedBy, byKubectl)
 	if op.CancelRequested {
 		op.Begin(s.now())
@@ -507,7 +518,8 @@ func (s *Store) prepare(o *v1alpha1.Network, op *model.Operation) error {
 		in.Target = cmp.Or(in.Target, d.Backup.Target)
 		d.RestoreFrom = &in.RestoreSource
 	default:
-		if !serves {
+		recoversFound := op.Kind == model.KindRecover && status.HasFoundDisks()
+		if !serves && !recoversFound {
 			return refuse("The network has no service yet: wait until it is created.")
 		}
 		if op.OnlyReads() {

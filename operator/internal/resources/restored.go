@@ -1,0 +1,74 @@
+package resources
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"synod/internal/managed/model"
+	"synod/operator/api/v1alpha1"
+)
+
+// Backup tools such as Velero restore resources without their status. An Operation that has ended long ago then
+// looks new, or running. It must not run again: it may recover a network, restore an old backup, or delete the network.
+
+// labelRestoredBy is on what Velero has restored. A backup from release 0.5.0 or earlier has no other sign of that.
+const labelRestoredBy = "velero.io/restore-name"
+
+const restoredMessage = "The operation is from before this Network was restored or created, so it does not run again."
+
+// markStarted records in an annotation that people's operations have started. The operator's own have it from the beginning.
+func (s *Store) markStarted(ctx context.Context, started []v1alpha1.Operation) error {
+	for i := range started {
+		o := &started[i]
+		if o.Annotations[v1alpha1.AnnotationRecord] != "" {
+			continue
+		}
+		r, _ := storedRecord(o)
+		text, err := json.Marshal(operationRecord{ID: r.ID, Status: model.OperationRunning, StartedAt: r.StartedAt, UpdatedAt: r.StartedAt})
+		if err != nil {
+			return err
+		}
+		before := o.DeepCopy()
+		metav1.SetMetaDataAnnotation(&o.ObjectMeta, v1alpha1.AnnotationRecord, string(text))
+		err = s.client.Patch(ctx, o, client.MergeFrom(before), owner)
+		if client.IgnoreNotFound(err) != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// endRestored ends those of a network's unclaimed operations that began before the Network was created. It
+// reports whether there were any.
+func (s *Store) endRestored(ctx context.Context, o *v1alpha1.Network, unclaimed []v1alpha1.Operation) (found bool, err error) {
+	for i := range unclaimed {
+		op, err := toOperation(&unclaimed[i])
+		if err != nil {
+			return false, err
+		}
+		if !op.StartedAt.Before(o.CreationTimestamp.Time) {
+			continue
+		}
+		live := new(v1alpha1.Network) // the cache may have a new operation before it has its claim
+		err = s.direct.Get(ctx, client.ObjectKeyFromObject(o), live)
+		if err != nil {
+			return false, err
+		}
+		found = true
+		if isClaimed(live, op.ID) {
+			continue
+		}
+		op.Status = model.OperationCanceled
+		op.EndedAt = s.now().UTC()
+		op.Error = &model.Error{Code: model.CodeCanceled, Message: restoredMessage}
+		err = s.writeOperation(ctx, op)
+		if err != nil && !errors.Is(err, model.ErrOperationEnded) {
+			return false, err
+		}
+	}
+	return found, nil
+}
