@@ -82,6 +82,7 @@ func TestHelmUpgradesARelease(t *testing.T) {
 	l.event("the nodes are upgraded", func() { v.upgrade("dev") })
 	l.end()
 
+	s.change("bank", `"deleteProtection":false`) // else the test's namespace cannot be deleted
 	s.openAs("later", v1alpha1.NetworkSpec{Nodes: 1}, s.newMember())
 	s.runs("later", "dev", 1)
 }

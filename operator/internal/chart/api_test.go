@@ -20,6 +20,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/yaml"
 
+	"synod/internal/lab/testkit"
 	"synod/operator/internal/apiserver"
 )
 
@@ -169,9 +170,13 @@ func TestProtectionRefusesDeletion(t *testing.T) {
 	leaving := n.DeepCopy()
 	leaving.SetNamespace(apiserver.Namespace(t, c))
 	leaving.SetResourceVersion("")
+	// A namespace with a protected network cannot be deleted, so the protection begins after the deletion.
+	testkit.NoError(t, unstructured.SetNestedField(leaving.Object, false, "spec", "deleteProtection"))
 	if err := errors.Join(c.Create(t.Context(), leaving), c.Delete(t.Context(), &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: leaving.GetNamespace()}})); err != nil {
 		t.Fatal(err)
 	}
+	testkit.NoError(t, unstructured.SetNestedField(leaving.Object, true, "spec", "deleteProtection"))
+	testkit.NoError(t, c.Update(t.Context(), leaving))
 	for { // the policy reads namespaces from a cache
 		err := c.DeleteAllOf(t.Context(), leaving, client.InNamespace(leaving.GetNamespace()))
 		if err == nil {
