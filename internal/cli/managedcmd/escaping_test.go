@@ -73,7 +73,7 @@ func TestServerCannotRewriteTheTerminal(t *testing.T) {
 	var steps strings.Builder
 	env := &command.Env{Stderr: &steps}
 	env.EscapeStreams()
-	printSteps := recoveryPrinter(t.Context(), env, &networkResource{Name: hostileText}, "")
+	printSteps := recoveryPrinter(t.Context(), env, hostileText, func() string { return hostileText }, "")
 	printSteps(&armclient.Operation{Steps: []armclient.Step{{Name: hostileText, EndedAt: time.Now()}, {Name: "WaitForMembers", Message: hostileText}}})
 	printed := map[string]string{"the steps of an operation": steps.String()}
 	for _, line := range []string{

@@ -70,7 +70,10 @@ Without --yes, the network's name must be typed on standard input.`,
 			}
 		}
 		already := model.IsRecovering(reason)
+		hasFoundDisks := reason == model.ReasonDisksFound
 		switch {
+		case hasFoundDisks:
+			explainFoundDisks(env.Stderr, &net)
 		case already:
 			fmt.Fprintf(env.Stderr, "%s is being recovered already%s.\n", net.Name, command.Prefixed(", and is ", net.Properties.waitsFor()))
 			*yes = true
@@ -92,7 +95,13 @@ Without --yes, the network's name must be typed on standard input.`,
 		if *noWait {
 			return p.Line(r, "%s: is being recovered, as operation %s", net.Name, r.Operation)
 		}
-		op, err := cl.Wait(ctx, a.Operation, recoveryPrinter(ctx, env, &net, sameServer(c)))
+		// A network that has found its disks gets its address only during the recovery.
+		address := func() string {
+			var now networkResource
+			_, _ = cl.Do(ctx, armclient.Call{Method: http.MethodGet, Path: path}, &now) // after an error, the earlier address stands
+			return cmp.Or(now.Properties.AppURI, r.Address)
+		}
+		op, err := cl.Wait(ctx, a.Operation, recoveryPrinter(ctx, env, net.Name, address, sameServer(c)))
 		if err != nil {
 			return operationError(err, op, a.Operation)
 		}
@@ -108,6 +117,11 @@ Without --yes, the network's name must be typed on standard input.`,
 		before := net.Properties.ServiceCertificate
 		if _, err := cl.Do(ctx, armclient.Call{Method: http.MethodGet, Path: path}, &net); err != nil {
 			return err
+		}
+		r.Address = net.Properties.AppURI
+		if hasFoundDisks {
+			return p.Line(r, "%s: continues from the disks that it had found, at %s\n"+
+				"Its address and its identity may have changed. To get its certificate: synod identity get --url %s --out new_cert.pem", net.Name, r.Address, hint.Quote(r.Address))
 		}
 		if !already && sameService(string(before), string(net.Properties.ServiceCertificate)) {
 			return p.Line(r, "%s: recovered at %s, with its previous identity", net.Name, r.Address)
@@ -140,6 +154,13 @@ func explainRecovery(w io.Writer, net *networkResource, lost []model.NodeStatus)
 	}
 }
 
+// explainFoundDisks is explainRecovery for a network that has found disks.
+func explainFoundDisks(w io.Writer, net *networkResource) {
+	fmt.Fprintf(w, "%s has found disks that it did not create. Go on only if they are the newest copy, and their service runs on no other machine.\n", net.Name)
+	fmt.Fprintln(w, "If the node that started the service still runs, the service keeps running. Otherwise, all nodes stop, and it restarts from the longest ledger.")
+	fmt.Fprintln(w, model.RecoveryWarning)
+}
+
 // shareholders counts the members that the network was made with who hold recovery shares.
 func shareholders(net *networkResource) (count int) {
 	for _, m := range net.Properties.Members {
@@ -152,7 +173,7 @@ func shareholders(net *networkResource) (count int) {
 
 // recoveryPrinter is stepPrinter, and says what members are to do once it is their turn.
 // server is how the managed service is named on the command line.
-func recoveryPrinter(ctx context.Context, env *command.Env, net *networkResource, server string) func(*armclient.Operation) {
+func recoveryPrinter(ctx context.Context, env *command.Env, name string, address func() string, server string) func(*armclient.Operation) {
 	printSteps, told := stepPrinter(ctx, env), false
 	return func(op *armclient.Operation) {
 		printSteps(op)
@@ -167,7 +188,7 @@ On hardware, it also needs --policy with the member's trust file.
 A member who has no record of the service on their machine adds --service-cert service_cert.pem, their copy from before the recovery.
 A member without a copy first runs: synod identity history %s --previous service_cert.pem%s
 This command waits for them. If you stop it, the recovery continues.
-`, hint.Quote(net.Properties.AppURI), hint.Quote(net.Name), server)
+`, hint.Quote(address()), hint.Quote(name), server)
 	}
 }
 

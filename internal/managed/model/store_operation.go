@@ -156,6 +156,8 @@ func effectOfRecovery(kind string) string {
 		return "The recovered network has new nodes and new certificates."
 	case KindBackup, KindRehearse:
 		return "Start it again when the service is open."
+	case KindCreate:
+		return "No new service was founded. The network continues from its disks."
 	case KindRestore:
 		return "No data was replaced. The network recovers from its own ledger."
 	}
