@@ -7,14 +7,16 @@ import { ready } from './state'
 // Endpoints has the entries of app.json, by path and method. A native application has none.
 export type Endpoints = Record<string, unknown>
 
+export const readEndpoints = async (n: api.Network): Promise<Endpoints> =>
+  isLedger(n)
+    ? {}
+    : ((await api.nodeOrNone<{ endpoints?: Endpoints }>(n.name, 'gov/service/javascript-app?case=original'))
+        ?.endpoints ?? {})
+
 export const useEndpoints = (n: api.Network) =>
   useQuery({
     queryKey: ['network', n.name.toLowerCase(), 'endpoints'],
-    queryFn: async (): Promise<Endpoints> =>
-      isLedger(n)
-        ? {}
-        : ((await api.nodeOrNone<{ endpoints?: Endpoints }>(n.name, 'gov/service/javascript-app?case=original'))
-            ?.endpoints ?? {}),
+    queryFn: () => readEndpoints(n),
     enabled: ready(n) > 0,
   })
 

@@ -17,10 +17,10 @@ const page = { n: { name: 'bank', createdAt: 'today', status: {} }, trust: { sta
 function takesPart(example: Example, hasUsers: boolean, hasRealParty?: boolean): boolean {
   const client = new QueryClient()
   const put = (data: unknown, key: string) => client.setQueryData(['network', 'bank', key], data)
-  put(Object.fromEntries(example.paths.map(path => [path, {}])), 'endpoints')
+  const endpoints = Object.fromEntries(example.paths.map(path => [path, {}]))
   put([], 'members')
   client.setQueryData(['keys'], [])
-  put({ status: 'Open', hasUsers }, 'first steps')
+  put({ status: 'Open', endpoints, hasUsers }, 'first steps')
   client.setQueryData(['sample', 'bank', undefined, true], { hasRealParty })
   client.setQueryData(['checklist of bank today'], { visited: true }) // as 0.3.0 has stored it
   const shown = renderToStaticMarkup(createElement(QueryClientProvider, { client }, createElement(Checklist, page)))

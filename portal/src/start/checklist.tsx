@@ -5,7 +5,7 @@ import { Link, useLocation } from 'wouter'
 import * as api from '../api/portal'
 import { propose } from '../intents'
 import { useDescriptions } from '../network/described'
-import { originOf, useEndpoints } from '../network/endpoints'
+import { originOf, readEndpoints } from '../network/endpoints'
 import { isLedger } from '../network/kind'
 import { useMembers } from '../network/members'
 import { isOperator } from '../operator'
@@ -37,27 +37,29 @@ interface Props extends PageProps {
 
 // useFacts has no facts until all is known, and unless the service is open.
 function useFacts(n: api.Network, marks?: Marks) {
-  const { data: endpoints, isLoading } = useEndpoints(n)
-  const example = [sharedRisk, fourEyes, registry].find(e =>
-    e.paths.every(path => Object.hasOwn(endpoints ?? {}, path)),
-  )
   const { members, loaded, loading } = useMembers(n.name)
   const { data: service, isPending } = useQuery({
     queryKey: ['network', n.name.toLowerCase(), 'first steps'],
     queryFn: async () => ({
       status: (await api.node<{ service_status: string }>(n.name, 'node/network')).body.service_status,
+      // The opening installs the first application. Endpoints that were read before the status could lack it.
+      endpoints: await readEndpoints(n),
       hasUsers: !marks?.dismissed && !(await api.users(n.name)).every(isSampleUser),
     }),
     enabled: !!marks,
     refetchInterval: q => q.state.data?.status !== 'Open' && 2000,
   })
+  const endpoints = service?.endpoints
+  const example = [sharedRisk, fourEyes, registry].find(e =>
+    e.paths.every(path => Object.hasOwn(endpoints ?? {}, path)),
+  )
   const shared = members.filter(m => !isOperator(m)).length > 1
   const offered = !!service && !!marks && !marks.dismissed && !(shared && service.hasUsers)
   const allowedBy = offered ? example?.allowedBy : undefined
   const descriptions = useDescriptions(n.name, !!allowedBy)
   const described = descriptions.data
   if (!endpoints || !loaded || service?.status !== 'Open' || (allowedBy && !described))
-    return { pending: isLoading || loading || isPending || descriptions.isLoading }
+    return { pending: loading || isPending || descriptions.isLoading }
   const facts = {
     offered,
     hasUsers: service.hasUsers,

@@ -15,11 +15,11 @@ vi.mock('../network/state', () => ({ ready: () => 1, outage: () => undefined }))
 function checklist(constitution: string) {
   const client = new QueryClient()
   const put = (data: unknown, ...key: string[]) => client.setQueryData(['network', 'risk', ...key], data)
-  put(Object.fromEntries(sharedRisk.paths.map(path => [path, {}])), 'endpoints')
+  const endpoints = Object.fromEntries(sharedRisk.paths.map(path => [path, {}]))
   put([], 'members')
   client.setQueryData(['keys'], [])
   client.setQueryData(['sample', 'risk', undefined, true], {})
-  put({ status: 'Open' }, 'first steps')
+  put({ status: 'Open', endpoints }, 'first steps')
   put(constitution, 'present', 'constitution')
   client.setQueryData(['checklist of risk today'], {})
   const page = { n: { name: 'risk', createdAt: 'today', status: {} }, trust: { state: 'pinned' } } as PageProps
