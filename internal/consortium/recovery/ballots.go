@@ -1,6 +1,7 @@
 package recovery
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 
@@ -31,7 +32,30 @@ func (r *review) askForBallots() *majority.Answer {
 	if r.known.Explain == nil || isRefused || r.Lost > 0 || !r.offer.IsOnHardware() || len(r.explainable()) == 0 {
 		return nil
 	}
-	q := majority.Question{Anchors: r.anchorsSinceBase(), Keys: r.offer.Path()}
+	return r.askSince(r.anchorsSinceBase())
+}
+
+// askAboutCarriedVotes is for a member who has missed both the result of its vote and the next recovery, and has then used the
+// recovered service. Its newest anchor is later than the deciding ballot, so this question begins in the service in which it has
+// voted. It returns nil if there is no such vote.
+func (r *review) askAboutCarriedVotes() *majority.Answer {
+	var earlier []*founding.Anchor
+	for _, step := range slices.Backward(r.offer.recoveries[r.base()+1:]) {
+		key := step.Previous.ServiceKey
+		hasVoted := slices.ContainsFunc(r.takings(), func(v Vote) bool { return v.Service == key })
+		seen := cmp.Or(r.known.sinceVotes[key], &Seen{})
+		if len(earlier) > 0 || (hasVoted && seen.Anchor != nil) {
+			earlier = append(earlier, seen.anchors()...)
+		}
+	}
+	if len(earlier) == 0 {
+		return nil
+	}
+	return r.askSince(append(earlier, r.anchorsSinceBase()...))
+}
+
+func (r *review) askSince(anchors []*founding.Anchor) *majority.Answer {
+	q := majority.Question{Anchors: anchors, Keys: r.offer.Path()}
 	if len(q.Anchors) == 0 || slices.ContainsFunc(q.Anchors, func(a *founding.Anchor) bool { return a.Root == "" || !a.Hardware }) {
 		return nil
 	}
@@ -74,14 +98,14 @@ func (r *review) decisionsAboutMachines(step founded) []majority.Decision {
 
 // isSettled reports whether the ballots show the result of a vote, and the tables its effect. No table shows that a
 // node's removal has had its effect: that node has the anchor's secret, so its host could have made the next one.
-func (r *review) isSettled(vote Vote) bool {
+func (r *review) isSettled(vote Vote, ballots *majority.Answer) bool {
 	newest := r.steps[0]
 	for _, action := range vote.Actions {
-		if !majority.IsVerifiable(action) || !r.isExplained(newest, groupOf(action)) {
-			return r.ballots.IsRejected(vote.Proposal)
+		if !majority.IsVerifiable(action) || !newest.isExplained(groupOf(action), ballots) {
+			return ballots.IsRejected(vote.Proposal)
 		}
 	}
-	return r.ballots.HasPassed(vote.Proposal) || r.ballots.IsRejected(vote.Proposal)
+	return ballots.HasPassed(vote.Proposal) || ballots.IsRejected(vote.Proposal)
 }
 
 // votedGroups has the names that package founding gives to the groups of tables.
@@ -91,9 +115,9 @@ var votedGroups = map[string]string{
 }
 
 // isExplained reports whether the ballots lead from the member's anchors to a recovery's digest of a group.
-func (r *review) isExplained(step founded, group string) bool {
-	digest := r.ballots.DigestOf(step.Previous, votedGroups[group])
-	return digest != "" && digest == step.Tables.Of(votedGroups[group])
+func (f founded) isExplained(group string, ballots *majority.Answer) bool {
+	digest := ballots.DigestOf(f.Previous, votedGroups[group])
+	return digest != "" && digest == f.Tables.Of(votedGroups[group])
 }
 
 // toldMax is the number of decisions that a verdict lists.

@@ -48,7 +48,7 @@ func (r *review) compareTables() {
 		reissued := seen.Anchor == nil && (i < len(r.steps)-1 || !hardware)
 		for _, g := range slices.Concat(step.changesSince(anchor, reissued), step.changesSince(latest, reissued)) {
 			r.Changed = appendNew(r.Changed, g.Name)
-			if r.isExplained(step, g.Name) {
+			if step.isExplained(g.Name, r.ballots) {
 				continue
 			}
 			unexplained = appendNew(unexplained, g.Name)

@@ -38,7 +38,7 @@ func (r *review) compareHistory() {
 	r.compareKeepers() // the rest depends on r.Lost
 	r.compareTables()
 	for _, vote := range r.takings() {
-		if !r.isSettled(vote) {
+		if !r.isSettled(vote, r.ballots) && !r.isSettled(vote, r.ballotsSinceVotes) {
 			r.doubt(r.compareVote(vote))
 		}
 	}

@@ -28,6 +28,8 @@ type review struct {
 	votes []Vote
 	// ballots is nil in the first of two reviews, and if the ballots could not be verified.
 	ballots *majority.Answer
+	// ballotsSinceVotes begins at an older anchor; see askAboutCarriedVotes. It only settles votes, and may be nil.
+	ballotsSinceVotes *majority.Answer
 }
 
 // Review judges each recovery between the key that a member knows and that of an offer. options has the member's policy.
@@ -45,6 +47,7 @@ func Review(offer *Offer, known Known, options evidence.Options) *Verdict {
 	}
 	second := empty
 	second.ballots = ballots
+	second.ballotsSinceVotes = first.askAboutCarriedVotes()
 	second.explained = first.explainable()
 	second.Rows = ballots.Rows
 	second.run()

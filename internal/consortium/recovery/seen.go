@@ -35,6 +35,10 @@ type Known struct {
 	Named bool `json:"named"`
 	// Signed says that a majority has signed the succession to the new key.
 	Signed bool `json:"-"`
+
+	// sinceVotes has the keys back to the oldest under which the member has cast a vote that is still open. They are
+	// apart from Seen, because a review must compare a recovery with the newer anchors.
+	sinceVotes map[string]*Seen
 }
 
 // Floor is a transaction that the history must contain, under the key that has signed it.
@@ -82,7 +86,25 @@ func (k *Known) Recall(offer *Offer, load func(key string) (*Seen, error)) error
 			return err
 		}
 	}
+	k.recallSinceVotes(offer.Path(), load)
 	return nil
+}
+
+// recallSinceVotes fills sinceVotes. path has the service's keys, newest first. Without an old key's state, a vote just stays a doubt.
+func (k *Known) recallSinceVotes(path []string, load func(key string) (*Seen, error)) {
+	oldest := -1
+	for _, seen := range k.Seen {
+		for _, vote := range seen.Votes {
+			oldest = max(oldest, slices.Index(path, vote.Service))
+		}
+	}
+	k.sinceVotes = map[string]*Seen{}
+	for _, key := range path[:oldest+1] {
+		seen, err := load(key)
+		if err == nil {
+			k.sinceVotes[key] = seen
+		}
+	}
 }
 
 func (k *Known) seenOf(key string) *Seen { return cmp.Or(k.Seen[key], &Seen{}) }

@@ -2,9 +2,12 @@ package hostile
 
 import (
 	"slices"
+	"strings"
 	"testing"
 
 	"synod/client"
+	"synod/internal/crypto/attest"
+	"synod/internal/lab/testkit/tier"
 )
 
 var consentSearch = search{
@@ -15,6 +18,28 @@ var consentSearch = search{
 }
 
 func TestHostGetsNoConsentByHabit(t *testing.T) { consentSearch.run(t) }
+
+// Member 1 votes first, misses the result and the next recovery, and then uses the recovered service.
+func TestVoteFromBeforeAMissedRecoveryIsNoDoubt(t *testing.T) {
+	tier.Check(t)
+	w, err := newLab(t, attest.PlatformTDX).playProduct(productPlan{app: privateLedger{}, moves: []productMove{
+		create{Machine: allowed, Deviation: asChartered, Lax: true, Unseen: true},
+		handOutTrustFile{},
+		status{[]int{0, 1, 2}},
+		decide{Motion: forUser, Voters: []int{0, 2, 1}},
+		decide{Motion: forMachines, Voters: []int{1, 2, 0}},
+		decide{Motion: ofUser, Voters: []int{1, 2, 0}},
+		restart{whole, allowed},
+		approve{Members: []int{2, 0}, Rounds: 3, Intent: continuation, Habit: true},
+		decide{Motion: forUser, Voters: []int{0, 1, 2}},
+		restart{whole, allowed},
+		approve{Members: []int{1, 0}, Rounds: 3, Intent: continuation, Habit: true},
+	}})
+	trace := strings.Join(w.trace, "\n")
+	if err != nil || strings.Contains(trace, "--accept-changes") {
+		t.Errorf("got %v, want approvals without a flag:\n%s", err, trace)
+	}
+}
 
 // consentPlanOf returns a founding on hardware, and one of the scenarios, which take turns. A further throw of the
 // dice changes all later moves: find new seeds for testdata/consent_mutants.txtar.
