@@ -23,3 +23,14 @@ func TestFetchVariableMustBeTrueOrFalse(t *testing.T) {
 		}
 	}
 }
+
+func TestLargeFilesVariableMustBeTrueOrFalse(t *testing.T) {
+	for value, want := range map[string]int{"": 0, "false": 0, "true": 1, "yes": 0} {
+		t.Setenv(config.LargeFilesVariable, value)
+		var out strings.Builder
+		got, _, done := parseArgs([]string{"--config", "node.json"}, &out)
+		if len(got.defaults) != want || done != (value == "yes") {
+			t.Errorf("%q: got %d changes of the defaults, want %d: %s", value, len(got.defaults), want, out.String())
+		}
+	}
+}

@@ -61,6 +61,9 @@ func (n *Node) buildStore() {
 	})
 	n.machine = apply.New(n.store, n.tree, n.gate.LedgerSecrets(), uint64(n.cfg.Ledger.ChunkSize)) //nolint:gosec // the configuration refuses negative values
 	n.machine.SnapshotEvery(uint64(n.cfg.Snapshots.TxCount))                                       //nolint:gosec // the configuration refuses negative values
+	if n.cfg.Snapshots.TxCount == config.SnapshotPerFile {
+		n.machine.SnapshotPerFile(config.LargeChunkSize)
+	}
 	n.machine.OnReceive = n.gate.OnReceive
 	n.machine.OnSecrets = n.onRekey
 	n.machine.Amend = n.gate.Amend

@@ -10,6 +10,9 @@ import (
 // A regular snapshot is due at the first signature that is at least every entries after the
 // last regular one, and later if the state is large. Another one is due at the next signature after
 // a request.
+//
+// Each snapshot ends a ledger file, because a node that joins from it begins its first file there. With perFile, regular
+// snapshots add no files: they wait for a signature that ends a file anyway.
 type schedule struct {
 	off   bool        // no snapshot is due
 	every synod.SeqNo // 0: only on request
@@ -17,7 +20,9 @@ type schedule struct {
 	asked synod.SeqNo // newest transaction that requests a snapshot and has none yet, or 0
 	due   []due       // after the last commit, oldest first
 
-	grown int64        // bytes that this node has ordered since the last regular snapshot
+	perFile int64 // least growth of the ledger in bytes; 0 if snapshots follow every
+
+	grown int64        // bytes of the entries since the last regular snapshot
 	size  atomic.Int64 // bytes of the last snapshot that this node has written
 }
 
@@ -36,18 +41,27 @@ func (s *schedule) worthwhile() bool {
 	return size <= smallSnapshotMax || s.grown >= ledgerPerSnapshot*size
 }
 
+// inTurn reports whether a regular snapshot is due after the signature at seqno.
+func (s *schedule) inTurn(seqno synod.SeqNo, endsFile bool) bool {
+	if s.perFile > 0 {
+		return endsFile && s.grown >= s.perFile && s.worthwhile()
+	}
+	return s.every > 0 && seqno >= s.last+s.every && s.worthwhile()
+}
+
 type due struct {
 	seqno synod.SeqNo
 	last  synod.SeqNo // earlier value of schedule.last
 	asked synod.SeqNo // earlier value of schedule.asked
 }
 
-// signed records the signature at seqno, and reports whether a snapshot is due after it.
-func (s *schedule) signed(seqno synod.SeqNo) bool {
+// signed records the signature at seqno, and reports whether a snapshot is due after it. endsFile
+// says that the signature ends a ledger file even without a snapshot.
+func (s *schedule) signed(seqno synod.SeqNo, endsFile bool) bool {
 	if s.off {
 		return false
 	}
-	inTurn := s.every > 0 && seqno >= s.last+s.every && s.worthwhile()
+	inTurn := s.inTurn(seqno, endsFile)
 	if !inTurn && s.asked == 0 {
 		return false
 	}
@@ -94,6 +108,10 @@ func (m *Machine) SnapshotsDue(seqno synod.SeqNo) []synod.SeqNo {
 // SnapshotEvery sets the number of entries after which a snapshot is due. 0 means only on
 // request. Call it before the machine is used.
 func (m *Machine) SnapshotEvery(entries uint64) { m.snapshots.every = synod.SeqNo(entries) }
+
+// SnapshotPerFile makes regular snapshots follow the bytes of the ledger, and not the number of its entries. One is due at
+// the end of a file, if the ledger has grown by at least this many bytes. Call it before the machine is used.
+func (m *Machine) SnapshotPerFile(bytes int64) { m.snapshots.perFile = bytes }
 
 // SnapshotWritten records the size of a snapshot, in bytes. Any goroutine may call it.
 func (m *Machine) SnapshotWritten(size int64) { m.snapshots.size.Store(size) }

@@ -13,7 +13,7 @@ func snapshotsOf(keys int) (count int, all, last int64) {
 	s := &schedule{every: 10_000}
 	for seqno := 1000; seqno <= keys; seqno += 1000 {
 		s.grown += 1000 * entryBytes
-		if s.signed(synod.SeqNo(seqno)) {
+		if s.signed(synod.SeqNo(seqno), false) {
 			last = int64(seqno) * rowBytes
 			s.size.Store(last)
 			count, all = count+1, all+last
@@ -37,10 +37,50 @@ func TestSnapshotsGrowWithTheState(t *testing.T) {
 func TestRequestedSnapshotOfALargeState(t *testing.T) {
 	s := &schedule{every: 10}
 	s.size.Store(1 << 30)
-	if s.signed(100) {
+	if s.signed(100, false) {
 		t.Error("a regular snapshot is due, though the ledger has not grown")
 	}
-	if s.asked = 101; !s.signed(102) {
+	if s.asked = 101; !s.signed(102, false) {
 		t.Error("a requested snapshot is not due")
+	}
+}
+
+// TestFilesOfADayFollowItsBytes writes 100 entries a second for a day, with files of 128 MiB.
+func TestFilesOfADayFollowItsBytes(t *testing.T) {
+	const fileBytes, seconds = 128 << 20, 24 * 60 * 60
+	for _, c := range []struct {
+		entryBytes       int
+		stateBytes       int64
+		backupEvery      int // seconds between two requests to end the file
+		files, snapshots int
+	}{
+		{entryBytes: 300, files: 19, snapshots: 19},
+		{entryBytes: 1000, files: 64, snapshots: 64},
+		{entryBytes: 1000, stateBytes: 70 << 20, files: 64, snapshots: 32},
+		{entryBytes: 1000, stateBytes: 1000 << 20, files: 64, snapshots: 4},
+		{entryBytes: (1000 + 2200) / 2, files: 102, snapshots: 102}, // each write has its own signature
+		{entryBytes: 300, backupEvery: 3600, files: 24, snapshots: 12},
+	} {
+		chunks, s := &chunker{threshold: fileBytes}, &schedule{perFile: fileBytes}
+		s.size.Store(c.stateBytes)
+		var files, snapshots int
+		var signature synod.SeqNo
+		for second := 1; second <= seconds; second++ {
+			signature += 100
+			s.grown += int64(100 * c.entryBytes)
+			chunks.added(signature-1, 100*c.entryBytes, false, false, c.backupEvery > 0 && second%c.backupEvery == 0)
+			ends := chunks.due()
+			if s.signed(signature, ends) {
+				snapshots++
+				ends = true
+			}
+			chunks.added(signature, 0, false, ends, false)
+			if chunks.commit(signature) {
+				files++
+			}
+		}
+		if files != c.files || snapshots != c.snapshots {
+			t.Errorf("%+v: got %d files and %d snapshots", c, files, snapshots)
+		}
 	}
 }

@@ -97,7 +97,9 @@ func (m *Machine) Order(p *Prepared, id synod.TxID) ([]byte, error) {
 func (m *Machine) OrderSignature(ws *kv.WriteSet, id synod.TxID) ([]byte, error) {
 	f := layOut(ws, [32]byte{})
 	var header byte
-	if snapshot := m.snapshots.signed(id.SeqNo); snapshot || m.chunks.due() {
+	endsFile := m.chunks.due()
+	snapshot := m.snapshots.signed(id.SeqNo, endsFile)
+	if snapshot || endsFile {
 		header = ledger.FlagForceChunkAfter
 	}
 	return m.install(&f, ws, [32]byte{}, id, header, false)

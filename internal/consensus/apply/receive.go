@@ -98,8 +98,10 @@ func (m *Machine) Take(o *Opened) (*Received, error) {
 	}
 	// The primary has decided: a signature with a snapshot ends its chunk.
 	if rec.Signature != nil && e.Flags&ledger.FlagForceChunkAfter != 0 {
-		m.snapshots.signed(rec.ID.SeqNo)
+		m.snapshots.signed(rec.ID.SeqNo, true)
 	}
+	// Otherwise a service whose primary changes often would never grow enough for a snapshot.
+	m.snapshots.grown += int64(len(e.Raw))
 	m.chunks.added(rec.ID.SeqNo, len(e.Raw), e.Flags&ledger.FlagForceChunkBefore != 0, e.Flags&ledger.FlagForceChunkAfter != 0, false)
 	return rec, nil
 }
@@ -257,5 +259,5 @@ func (m *Machine) InstallSnapshot(loaded *kv.Store, leaves *tree.Tree) {
 	m.Tree.Adopt(leaves)
 	m.latest = nil
 	m.chunks = chunker{threshold: m.chunks.threshold, lastEnd: at, forced: at, reported: at}
-	m.snapshots = schedule{off: m.snapshots.off, every: m.snapshots.every, last: at}
+	m.snapshots = schedule{off: m.snapshots.off, every: m.snapshots.every, perFile: m.snapshots.perFile, last: at}
 }

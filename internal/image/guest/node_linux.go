@@ -14,6 +14,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"synod/internal/image/launch"
+	"synod/internal/node/config"
 )
 
 const (
@@ -55,7 +56,7 @@ func (m *machine) runNode(ctx context.Context, s nodeSettings) (int, error) {
 	node := exec.CommandContext(ctx, nodeBinary, "--config", launch.ConfigFile, "--log-level", s.level, "--published-host", s.address.String()) //nolint:gosec // Merge has checked the level
 	node.Dir, node.Stdout, node.Stderr = launch.OutputDir, os.Stdout, os.Stdout
 	// There is no swap space, so the node collects garbage before the kernel would kill it.
-	node.Env = []string{fmt.Sprintf("GOMEMLIMIT=%d", s.memory), "TMPDIR=" + launch.OutputDir}
+	node.Env = []string{fmt.Sprintf("GOMEMLIMIT=%d", s.memory), "TMPDIR=" + launch.OutputDir, config.LargeFilesEnv}
 	node.SysProcAttr = &syscall.SysProcAttr{Credential: &syscall.Credential{Uid: nodeUser, Gid: nodeUser}}
 	if s.configfs { // configfs-tsm gives the files of each new request to root
 		node.SysProcAttr.AmbientCaps = []uintptr{unix.CAP_DAC_OVERRIDE}

@@ -30,6 +30,6 @@
 //     that in validate.go.
 //  4. Run make tidy, which writes docs/reference/configuration.md.
 //
-// Reading order: config.go, default.go, parse.go, network.go, command.go, reader.go,
+// Reading order: config.go, default.go, large_files.go, parse.go, network.go, command.go, reader.go,
 // value.go, unit.go, validate.go, load.go, publish.go, files.go, translate.go, releases.go.
 package config

@@ -15,10 +15,10 @@ const retryInterval = 100 * time.Millisecond
 // Load reads the file at path. If the file is missing or is not JSON, it retries until
 // timeout has passed, because some containers mount the file late. It does not retry after
 // other errors.
-func Load(path string, timeout time.Duration) (*Config, error) {
+func Load(path string, timeout time.Duration, defaults ...Defaults) (*Config, error) {
 	end := time.Now().Add(timeout)
 	for {
-		c, err := load(path)
+		c, err := load(path, defaults)
 		if err == nil || !retryable(err) || !time.Now().Before(end) {
 			return c, err
 		}
@@ -26,12 +26,12 @@ func Load(path string, timeout time.Duration) (*Config, error) {
 	}
 }
 
-func load(path string) (*Config, error) {
+func load(path string, defaults []Defaults) (*Config, error) {
 	text, err := hostfile.ReadConfiguration(path, FileSizeMax)
 	if err != nil {
 		return nil, fmt.Errorf("read configuration %s: %w", path, err)
 	}
-	c, err := Parse(text)
+	c, err := Parse(text, defaults...)
 	if faulty, ok := errors.AsType[*Error](err); ok {
 		faulty.File = path
 	}

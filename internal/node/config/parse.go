@@ -10,12 +10,12 @@ import (
 
 // Parse reads the text of a configuration file. The error is an *Error with all faults of
 // the text.
-func Parse(text []byte) (*Config, error) {
+func Parse(text []byte, defaults ...Defaults) (*Config, error) {
 	root, faults, err := decode(text)
 	if err != nil {
 		return nil, err
 	}
-	c, faults := read(root, faults)
+	c, faults := read(root, faults, defaults...)
 	for _, f := range c.Findings {
 		if f.Kind == Refused {
 			faults = append(faults, Fault{Path: f.Path, Message: f.Message})
@@ -30,8 +30,11 @@ func Parse(text []byte) (*Config, error) {
 
 // read reads a configuration, and adds its faults to the given ones. Afterwards root has only
 // keys with an effect.
-func read(root *value, faults []Fault) (*Config, []Fault) {
+func read(root *value, faults []Fault, defaults ...Defaults) (*Config, []Fault) {
 	c := Default()
+	for _, change := range defaults {
+		change(c)
+	}
 	r := &reader{faults: faults}
 	if f, ok := r.root(root); ok {
 		translate(f)

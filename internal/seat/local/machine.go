@@ -12,6 +12,7 @@ import (
 	"syscall"
 	"time"
 
+	"synod/internal/node/config"
 	"synod/internal/node/tee"
 	"synod/internal/seat"
 	"synod/internal/store/wholefile"
@@ -38,22 +39,25 @@ type Machine struct {
 	allowed   []string // as in the last call of Code
 }
 
+// environment returns that of a node. The host's own variables come last, so they win.
+func environment() []string { return append([]string{config.LargeFilesEnv}, os.Environ()...) }
+
 // Start implements seat.Machine.
 func (m *Machine) Start(l seat.Launch) (seat.Process, error) {
-	config, err := m.config(l)
+	text, err := m.config(l)
 	if err != nil {
 		return nil, err
 	}
 	cmd := &exec.Cmd{
-		Dir: l.Dir, Env: os.Environ(), Stdout: m.Output, Stderr: m.Output,
+		Dir: l.Dir, Env: environment(), Stdout: m.Output, Stderr: m.Output,
 		// The node ends with this program, or the next one could not use its address. Its own process group keeps
 		// Ctrl-C from it, so that it is stopped only once.
 		SysProcAttr: &syscall.SysProcAttr{Setpgid: true, Pdeathsig: syscall.SIGKILL},
 	}
 	if !m.Virtual {
-		return m.startSealed(cmd, config)
+		return m.startSealed(cmd, text)
 	}
-	err = wholefile.Write(filepath.Join(l.Dir, configFile), append(config, '\n'), 0o600)
+	err = wholefile.Write(filepath.Join(l.Dir, configFile), append(text, '\n'), 0o600)
 	if err != nil {
 		return nil, err
 	}
@@ -65,8 +69,8 @@ func (m *Machine) Start(l seat.Launch) (seat.Process, error) {
 	return m.start(cmd, configFile)
 }
 
-func (m *Machine) start(cmd *exec.Cmd, config string) (seat.Process, error) {
-	cmd.Args = []string{m.Binary, "--config", config, "--log-level", m.LogLevel}
+func (m *Machine) start(cmd *exec.Cmd, file string) (seat.Process, error) {
+	cmd.Args = []string{m.Binary, "--config", file, "--log-level", m.LogLevel}
 	p := &process{cmd: cmd, virtual: m.Virtual, done: make(chan struct{})}
 	started := make(chan error)
 	// Goroutine: ends with the node.

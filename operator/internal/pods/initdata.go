@@ -6,6 +6,8 @@ import (
 	"context"
 	"encoding/base64"
 	"fmt"
+	"io"
+	"strings"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
@@ -60,6 +62,21 @@ func encodeInitdata(document string) string {
 	_, _ = w.Write([]byte(document)) // a buffer takes everything
 	_ = w.Close()
 	return base64.StdEncoding.EncodeToString(packed.Bytes())
+}
+
+// allowsVariable reports whether a pod with encoded initdata can have an environment variable. The policy in
+// initdata refuses a container with a variable that it does not name, and those of earlier releases name fewer.
+func allowsVariable(encoded, name string) bool {
+	const documentMax = 1 << 20 // bytes
+	if encoded == "" {
+		return true
+	}
+	r, err := gzip.NewReader(base64.NewDecoder(base64.StdEncoding, strings.NewReader(encoded)))
+	if err != nil {
+		return false
+	}
+	document, err := io.ReadAll(io.LimitReader(r, documentMax))
+	return err == nil && bytes.Contains(document, []byte(name))
 }
 
 // giveInitdata puts encoded initdata on a pod, unless the user has chosen some for all pods.

@@ -92,7 +92,7 @@ func TestTheReleasesPolicyNamesWhatANodesPodHas(t *testing.T) {
 	d, k, n := newBench(t).Driver, key{"money", "bank"}, bank()
 	useKata(&n.Spec)
 	n.Spec.Pod.Attestation = &runtime.RawExtension{Raw: []byte(`{}`)}
-	p := d.pod(k, n, &disk{claim: d.claim(k, n, 0), record: record{Initdata: "x"}})
+	p := d.pod(k, n, &disk{claim: d.claim(k, n, 0), record: record{Initdata: encodeInitdata(string(policy))}})
 	c := p.Spec.Containers[0]
 	var words []string
 	for _, arg := range c.Args {
@@ -111,6 +111,19 @@ func TestTheReleasesPolicyNamesWhatANodesPodHas(t *testing.T) {
 	}
 	if v := p.Spec.Volumes[1]; v.ConfigMap != nil || v.Projected.Sources[0].ConfigMap.Name != p.Name {
 		t.Errorf("got %v, want the node's ConfigMap as a projected volume", v)
+	}
+}
+
+func TestPodGetsNoVariableThatItsPolicyRefuses(t *testing.T) {
+	policy, err := os.ReadFile("../../../tools/release/initdata/policy.rego")
+	if err != nil {
+		t.Fatal(err)
+	}
+	earlier := strings.ReplaceAll(string(policy), largeFilesVariable+"|", "")
+	for encoded, want := range map[string]bool{"": true, encodeInitdata(string(policy)): true, encodeInitdata(earlier): false, "x": false} {
+		if allowsVariable(encoded, largeFilesVariable) != want {
+			t.Errorf("initdata of %d bytes: want %t", len(encoded), want)
+		}
 	}
 }
 

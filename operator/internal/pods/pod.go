@@ -61,6 +61,9 @@ func (d *Driver) claim(k key, n *v1alpha1.Network, ordinal int) *corev1.Persiste
 	}
 }
 
+// largeFilesVariable makes a node write few, large ledger files. Releases up to 0.5.0 ignore it.
+const largeFilesVariable = "SYNOD_LARGE_LEDGER_FILES"
+
 // pod returns the pod of a node.
 func (d *Driver) pod(k key, n *v1alpha1.Network, node *disk) *corev1.Pod {
 	p := d.basicPod(k, n, node)
@@ -68,6 +71,9 @@ func (d *Driver) pod(k key, n *v1alpha1.Network, node *disk) *corev1.Pod {
 	pin(p, n, indispensable(n, node))
 	env := []corev1.EnvVar{
 		{Name: "SYNOD_PUBLISHED_HOST", ValueFrom: &corev1.EnvVarSource{FieldRef: &corev1.ObjectFieldSelector{FieldPath: "status.podIP"}}},
+	}
+	if allowsVariable(cmp.Or(n.Spec.Pod.Annotations[annotationInitdata], node.Initdata), largeFilesVariable) {
+		env = append(env, corev1.EnvVar{Name: largeFilesVariable, Value: "true"})
 	}
 	if memory := n.Spec.Pod.Resources.Limits.Memory(); !memory.IsZero() {
 		// Go collects more garbage near this limit, before the kernel kills the node.

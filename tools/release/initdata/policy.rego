@@ -156,7 +156,7 @@ type_key := "io.kubernetes.cri.container-type"
 kind := input.OCI.Annotations[type_key]
 
 # Not GODEBUG, GOTRACEBACK or CCF_PLATFORM_OVERRIDE, for example: they change what a node does.
-environment := `^(PATH|HOSTNAME|KUBERNETES_[A-Z0-9_]+|SYNOD_PUBLISHED_HOST|GOMEMLIMIT|HTTPS?_PROXY|NO_PROXY|https?_proxy|no_proxy)=`
+environment := `^(PATH|HOSTNAME|KUBERNETES_[A-Z0-9_]+|SYNOD_PUBLISHED_HOST|SYNOD_LARGE_LEDGER_FILES|GOMEMLIMIT|HTTPS?_PROXY|NO_PROXY|https?_proxy|no_proxy)=`
 
 confined if {
 	count(input.devices) == 0

@@ -19,7 +19,7 @@ func TestNodesAreVirtualUnlessEvidenceIsConfigured(t *testing.T) {
 	}
 	const server = `"snp_endorsements_servers":[{"type":"THIM","url":"$Fabric_NodeIPOrFQDN:2377"}]`
 	const cache = `"snp_endorsements_cache_directory":"../../endorsements"`
-	const fetch = "SYNOD_FETCH_MISSING_FILES=true"
+	const fetch = "SYNOD_FETCH_MISSING_FILES=true SYNOD_LARGE_LEDGER_FILES=true"
 	for part, want := range map[string]struct{ config, env string }{
 		"":                 {"", "CCF_PLATFORM_OVERRIDE=Virtual " + fetch},
 		" null\n":          {"", "CCF_PLATFORM_OVERRIDE=Virtual " + fetch},

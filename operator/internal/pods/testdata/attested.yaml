@@ -39,6 +39,8 @@ spec:
       valueFrom:
         fieldRef:
           fieldPath: status.podIP
+    - name: SYNOD_LARGE_LEDGER_FILES
+      value: "true"
     - name: GOMEMLIMIT
       value: "900000000"
     image: synod-node:1

@@ -98,7 +98,8 @@ guest = {
 pause = container(PAUSE, "sandbox", "pause", ["/pause"], "/", [], [])
 node = container(
     NODE, "container", "registry.example/synod-node@" + sys.argv[1], ARGS, "/var/lib/synod",
-    ["HOSTNAME=bank-4", "SYNOD_PUBLISHED_HOST=10.0.0.4", "GOMEMLIMIT=900000000", "KUBERNETES_SERVICE_PORT=443"],
+    ["HOSTNAME=bank-4", "SYNOD_PUBLISHED_HOST=10.0.0.4", "GOMEMLIMIT=900000000", "KUBERNETES_SERVICE_PORT=443"]
+    + ["SYNOD_LARGE_LEDGER_FILES=true"],
     [mount("/var/lib/synod", VOLUME + "synod"), mount("/etc/synod", VOLUME + "synod", options="rbind rprivate ro"),
      mount("/dev/sev-guest", "/dev/sev-guest"), mount("/dev/termination-log", VOLUME + "termination-log")],
 )
