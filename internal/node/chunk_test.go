@@ -10,6 +10,7 @@ import (
 	"net/http"
 	"os"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 	"testing"
@@ -17,6 +18,7 @@ import (
 	"synod"
 	"synod/client"
 	"synod/internal/lab/testkit/tier"
+	"synod/internal/node/nodewire"
 )
 
 // TestNodesServeLedgerChunks fetches ledger chunks from two nodes, of which one lacks the first
@@ -40,12 +42,13 @@ func TestNodesServeLedgerChunks(t *testing.T) {
 	s.pass(client.Action{Name: "trigger_ledger_chunk"})
 	last := s.put(first, 3, "three")
 
+	type chunk struct {
+		Name       string
+		Start, End synod.SeqNo
+		Size       int64
+	}
 	type listed struct {
-		Chunks []struct {
-			Name       string
-			Start, End synod.SeqNo
-			Size       int64
-		}
+		Chunks    []chunk
 		Committed synod.TxID
 	}
 	list := func(r *running) (l listed) {
@@ -70,6 +73,25 @@ func TestNodesServeLedgerChunks(t *testing.T) {
 	for i, c := range has.Chunks {
 		if c.Name != fmt.Sprintf("ledger_%d-%d.committed", c.Start, c.End) || i > 0 && c.Start != has.Chunks[i-1].End+1 {
 			t.Errorf("chunk %d is %+v", i, c)
+		}
+	}
+
+	var paged []string
+	for since := synod.SeqNo(2); since != 0; {
+		var page nodewire.LedgerChunks
+		a := s.requestOn(first, "self", "GET", fmt.Sprintf("/node/ledger_chunks?since=%d&limit=2", since), "")
+		err := json.Unmarshal([]byte(a.body), &page)
+		if err != nil || len(page.Chunks) > 2 || page.Next != 0 && page.Next <= since {
+			t.Fatalf("the page from %d is %s: %v", since, a.body, err)
+		}
+		for _, c := range page.Chunks {
+			paged = append(paged, c.Name)
+		}
+		since = page.Next
+	}
+	for i, c := range slices.DeleteFunc(slices.Clone(has.Chunks), func(c chunk) bool { return c.End < 2 }) {
+		if i >= len(paged) || paged[i] != c.Name {
+			t.Fatalf("the pages have %v, want %+v", paged, has.Chunks)
 		}
 	}
 

@@ -131,13 +131,13 @@ func (d *disk) certificateOf(key string) []byte {
 	return nil
 }
 
-// committedFiles returns those of the newest ledger.
-func (d *disk) committedFiles() ([]ledger.Chunk, error) {
+// ledgerFiles returns those of the newest ledger.
+func (d *disk) ledgerFiles() ([]ledger.Chunk, error) {
 	if d.best == nil {
 		return nil, nil
 	}
 	all, _, err := ledger.List(d.best.path(LedgerDir))
-	return ledger.OnlyCommitted(all), err
+	return all, err
 }
 
 // snapshotDirs returns those of all nodes.

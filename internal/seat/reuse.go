@@ -63,11 +63,11 @@ func (h *host) reusable(ctx context.Context, service *peer, d *disk) (*reused, e
 		return nil, err
 	}
 	defer cl.Close()
-	own, err := d.committedFiles()
+	all, err := d.ledgerFiles()
 	if err != nil {
 		return nil, err
 	}
-	snapshot, err := h.chooseSnapshot(ctx, service.Client, own)
+	snapshot, err := h.chooseSnapshot(ctx, service.Client, all)
 	if err != nil || !snapshot.Committed {
 		return &reused{}, err
 	}
@@ -78,16 +78,16 @@ func (h *host) reusable(ctx context.Context, service *peer, d *disk) (*reused, e
 			r.snapshot = path
 		}
 	}
+	own := ledger.OnlyCommitted(all)
 	if len(own) == 0 {
 		return r, nil
 	}
-	var theirs nodewire.LedgerChunks
-	_, err = cl.Get(ctx, "/node/ledger_chunks", &theirs)
+	theirs, err := nodewire.ReadLedgerChunks(ctx, cl.Get, own[0].First)
 	if err != nil {
 		h.say(ctx, slog.LevelWarn, "cannot list the service's ledger files, to compare those on this disk: "+err.Error())
 	}
 	c := comparison{
-		theirs: theirs.Chunks, snapshot: snapshot.SeqNo, sameHistory: h.state.hasTrusted(d.best.signer),
+		theirs: theirs, snapshot: snapshot.SeqNo, sameHistory: h.state.hasTrusted(d.best.signer),
 		isSame: func(file string) bool { return isSame(ctx, cl, "/node/ledger_chunk/", file) },
 	}
 	r.chunks = c.usable(own)

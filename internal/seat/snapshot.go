@@ -33,7 +33,7 @@ func (h *host) chooseSnapshot(ctx context.Context, cl *client.Client, own []ledg
 	}
 	var after int64
 	for _, file := range own {
-		if file.Last > newest.SeqNo {
+		if max(file.First, file.Last) > newest.SeqNo { // the name of the open file has no last entry
 			after += file.SizeBytes
 		}
 	}

@@ -3,6 +3,7 @@ package filesync
 import (
 	"errors"
 	"fmt"
+	"math"
 	"slices"
 	"strconv"
 	"strings"
@@ -58,13 +59,43 @@ func (s *FileServer) mayReadChunks(c *app.Context) error {
 		"Ledger chunks need a member's certificate, or an interface with %s in its enabled_operator_features.", core.ReadChunks)
 }
 
-// ListChunks lists the committed chunks that this node has, and the last committed entry.
+// ListChunks lists the committed chunks that this node has, and the last committed entry. The node opens each file
+// for its size, so a client of a long ledger asks for pages.
 func (s *FileServer) ListChunks(c *app.Context) (*nodewire.LedgerChunks, error) {
 	if err := s.mayReadChunks(c); err != nil {
 		return nil, err
 	}
+	since, err := queryNumber(c, "since", false)
+	if err != nil {
+		return nil, err
+	}
+	asked, err := queryNumber(c, "limit", false)
+	if err != nil {
+		return nil, err
+	}
+	limit := math.MaxInt32
+	if asked > 0 && asked < math.MaxInt32 {
+		limit = int(asked)
+	}
 	out := &nodewire.LedgerChunks{Chunks: []nodewire.LedgerChunk{}, Committed: s.Replica.Committed().String()}
-	for _, name := range s.Ledger.CommittedChunks() {
+	for from := synod.SeqNo(since); len(out.Chunks) < limit; from = out.Next {
+		names := s.Ledger.CommittedChunksFrom(from, limit-len(out.Chunks))
+		if len(names) == 0 {
+			out.Next = 0
+			break
+		}
+		out.Chunks, err = s.appendChunks(out.Chunks, names)
+		if err != nil {
+			return nil, err
+		}
+		out.Next = names[len(names)-1].End + 1
+	}
+	return out, nil
+}
+
+// appendChunks adds the chunks whose files exist to a list.
+func (s *FileServer) appendChunks(list []nodewire.LedgerChunk, names []ledger.Name) ([]nodewire.LedgerChunk, error) {
+	for _, name := range names {
 		f, err := s.openChunk(name.String())
 		if errors.Is(err, ledger.ErrNotFound) {
 			continue // an operator has moved it away
@@ -72,9 +103,9 @@ func (s *FileServer) ListChunks(c *app.Context) (*nodewire.LedgerChunks, error) 
 		if err != nil {
 			return nil, err
 		}
-		out.Chunks = append(out.Chunks, nodewire.LedgerChunk{Name: f.name, Start: name.Start, End: name.End, Size: f.size})
+		list = append(list, nodewire.LedgerChunk{Name: f.name, Start: name.Start, End: name.End, Size: f.size})
 	}
-	return out, nil
+	return list, nil
 }
 
 // ServeFindChunk redirects to the chunk with an entry. If this node lacks it, it redirects to
@@ -103,10 +134,10 @@ func (s *FileServer) ServeFindChunk(c *app.Context) error {
 	if name, ok := s.Ledger.CommittedChunk(synod.SeqNo(since)); ok {
 		return s.redirectToSelf(c, base+"/"+name.String())
 	}
-	chunks := s.Ledger.CommittedChunks()
+	later := s.Ledger.CommittedChunksFrom(synod.SeqNo(since), 1)
 	// Count the nodes that lack the chunk, so that a client is not redirected forever.
 	path := fmt.Sprintf("%s?since=%d&asked=%d", base, since, asked+1)
-	before := (len(chunks) > 0 && synod.SeqNo(since) < chunks[len(chunks)-1].Start) || synod.SeqNo(since) <= s.catchUp.LogStart()
+	before := (len(later) > 0 && synod.SeqNo(since) < later[0].Start) || synod.SeqNo(since) <= s.catchUp.LogStart()
 	if !prefix {
 		return s.redirectElsewhere(c, path, since, asked, before)
 	}

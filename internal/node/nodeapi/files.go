@@ -46,6 +46,10 @@ func (n *API) fileRoutes(a *app.App) {
 	})
 	get(a, "/ledger_chunks", n.Files.ListChunks, text{
 		summary: "Committed ledger files of this node", description: access,
+		query: []parameter{
+			{"since", "only files with entries from this seqno on"},
+			{"limit", "at most this many files. If the response has `next`, pass it as `since` for the next page"},
+		},
 	}, app.MemberCert, app.NoAuth).Historical().Hide()
 	describe(a.Get("/ledger_entries", n.Files.ServeEntries, app.MemberCert, app.NoAuth), text{
 		summary: "Committed entries, in the format of an incomplete ledger file", description: access,

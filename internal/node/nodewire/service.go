@@ -60,6 +60,8 @@ type Sealing struct {
 type LedgerChunks struct {
 	Chunks    []LedgerChunk `json:"chunks"`
 	Committed string        `json:"committed"` // not a TxID: it may be "0.0", which a TxID does not decode
+	// Next is the value of the parameter since for the next page. It is 0 on the last one.
+	Next synod.SeqNo `json:"next,omitempty"`
 }
 
 // LedgerChunk describes one committed ledger file.

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io/fs"
 	"log/slog"
+	"math"
 	"path/filepath"
 	"slices"
 	"time"
@@ -128,18 +129,31 @@ func holds(c *chunk, seqno synod.SeqNo) int {
 // CommittedChunks returns the names of the committed chunks in the log's directories, in
 // order. It includes chunks that were added to the read-only directories after the log was
 // opened.
-func (l *Log) CommittedChunks() []Name {
+func (l *Log) CommittedChunks() []Name { return l.CommittedChunksFrom(0, math.MaxInt) }
+
+// CommittedChunksFrom is CommittedChunks for the first chunks with entries from an entry on, at most limit of them. It
+// does not visit the others.
+func (l *Log) CommittedChunksFrom(from synod.SeqNo, limit int) []Name {
 	l.missing(0) // searches again, if lookEvery has passed
 	l.mu.RLock()
 	defer l.mu.RUnlock()
-	var names []Name
-	for _, c := range slices.Concat(l.chunks, l.late.chunks) {
+	names := append(committedFrom(l.chunks, from, limit), committedFrom(l.late.chunks, from, limit)...)
+	slices.SortFunc(names, func(a, b Name) int { return cmp.Compare(a.Start, b.Start) })
+	names = slices.Compact(names)
+	return names[:min(len(names), limit)]
+}
+
+func committedFrom(chunks []*chunk, from synod.SeqNo, limit int) (names []Name) {
+	first, _ := slices.BinarySearchFunc(chunks, from, holds)
+	for _, c := range chunks[first:] {
+		if len(names) == limit {
+			break
+		}
 		if c.name.Committed {
 			names = append(names, c.name)
 		}
 	}
-	slices.SortFunc(names, func(a, b Name) int { return cmp.Compare(a.Start, b.Start) })
-	return slices.Compact(names)
+	return names
 }
 
 // CommittedChunk returns the name of the committed chunk with an entry. It does not list all chunks,
