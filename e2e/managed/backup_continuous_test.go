@@ -113,9 +113,16 @@ func TestServerReplacesDamagedBackupsAndThenRests(t *testing.T) {
 		t.Errorf("the backup ends at %d, but %d was committed before it", whole.Seqno, committed)
 	}
 	for _, dir := range []string{"_shared/*", live.Share} {
-		files, err := filepath.Glob(filepath.Join(w.dir, "backups", dir, "ledger", "*"))
-		if err != nil || len(files) == 0 || os.Remove(files[0]) != nil {
-			t.Fatalf("cannot remove the first of %v: %v", files, err)
+		// A continuous backup may also have a piece that its first file has replaced.
+		files, err := filepath.Glob(filepath.Join(w.dir, "backups", dir, "ledger", "ledger_1-*"))
+		if err != nil || len(files) == 0 {
+			t.Fatalf("cannot find the first file in %s: %v", dir, err)
+		}
+		for _, file := range files {
+			err = os.Remove(file)
+			if err != nil {
+				t.Fatal(err)
+			}
 		}
 	}
 	w.move(20 * time.Second)
@@ -144,5 +151,39 @@ func TestServerReplacesDamagedBackupsAndThenRests(t *testing.T) {
 	}, func() any { return w.network("bank").Status.Conditions })
 	if got := w.lastCommit("bank"); got != live.Seqno {
 		t.Errorf("the idle ledger has grown from %d to %d", live.Seqno, got)
+	}
+}
+
+// TestContinuousBackupEndsNoLedgerFile restores writes that are only in pieces of the open file, to three nodes.
+func TestContinuousBackupEndsNoLedgerFile(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t)
+	m := newMember(t, false)
+	d := desired(1, m)
+	d.Backup.Continuous = true
+	w.succeed(put(t, w.store, "net1", model.KindCreate, d), time.Minute)
+	w.user("net1", m).must("PUT", "/app/account/alice", "")
+	live := w.copiedWithinAMinute("net1")
+	files := func() []string {
+		found, err := filepath.Glob(filepath.Join(w.dir, "networks", "*", "nodes", "*", "ledger", "ledger_*"))
+		if err != nil || len(found) == 0 {
+			t.Fatalf("got the ledger files %v, %v", found, err)
+		}
+		return found
+	}
+	before := files()
+	for range 3 {
+		w.user("net1", m).must("POST", "/app/deposit/alice", `{"value":1}`)
+		live = w.copiedWithinAMinute("net1")
+	}
+	w.stop()
+	w.start()
+	after := w.copiedWithinAMinute("net1")
+	if !slices.Equal(files(), before) || after.Share != live.Share {
+		t.Errorf("got the files %v and the backup %s, want %v and %s", files(), after.Share, before, live.Share)
+	}
+	w.succeed(w.restore("copy", live.Share, desired(3, m)), time.Minute)
+	if got := w.user("copy", m).must("GET", "/app/account/alice", ""); got != `{"account":"alice","balance":3}` {
+		t.Errorf("got %s, want three deposits", got)
 	}
 }

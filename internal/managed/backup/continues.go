@@ -13,7 +13,7 @@ import (
 
 // A recovery or a sealed resume may drop committed entries, and write others under the same numbers, even in a file
 // of the same name and size. But a ledger file ends with a signature over all entries before it. So if the nodes have
-// the last file of a backup, byte for byte, the whole backup is part of their history.
+// the last file of a backup, byte for byte, the whole backup is part of their history. A piece ends with a signature too.
 
 var (
 	// ErrCut means that the nodes have other files than a backup.
@@ -25,7 +25,16 @@ var (
 // ContinuesIn returns ErrCut or ErrBehind, unless a source has the backup's last ledger file. service is the certificate
 // of the source. If it is the backup's, a source with only later files passes too: its nodes have joined from a snapshot.
 func (m *Manifest) ContinuesIn(ctx context.Context, st Store, src Source, service string) error {
+	if m.Open != 0 {
+		found, err := m.lastPieceIsIn(ctx, src)
+		if found || err != nil {
+			return err
+		}
+	}
 	files, err := src.Ledger(ctx, m.Last)
+	if err == nil && len(files) == 0 && m.Open > 1 {
+		files, err = src.Ledger(ctx, m.Open-1)
+	}
 	if err == nil && len(files) == 0 {
 		files, err = src.Ledger(ctx, 1)
 	}
@@ -36,6 +45,10 @@ func (m *Manifest) ContinuesIn(ctx context.Context, st Store, src Source, servic
 		n, ok := committedChunk(f.Name)
 		if !ok || n.Start > m.Last {
 			continue
+		}
+		if m.Open != 0 && n.End >= m.Last {
+			pieces := m.pieces()
+			return pieces[len(pieces)-1].compareWithPart(ctx, f)
 		}
 		own, _, err := m.contents(ctx, st, n.Start)
 		if err != nil {

@@ -53,7 +53,7 @@ func Create(ctx context.Context, st Store, name string, src Source, about About,
 	}
 	m, shared := c.Manifest, *c.Manifest
 	m.Name, m.CreatedAt, m.Service = name, about.Now.UTC(), "" // write sets the certificate, which is the caller's own
-	if c.AddedBytes, err = m.extend(ctx, st, src); err != nil {
+	if c.AddedBytes, err = m.extend(ctx, st, src, About{}); err != nil {
 		return nil, err
 	}
 	if m.Last < about.Through {

@@ -127,6 +127,7 @@ func (d *dirStore) List(ctx context.Context, prefix string) ([]Object, error) {
 		start = filepath.Join(d.root, filepath.FromSlash(dir))
 	}
 	var found []Object
+	var shown listing
 	err := filepath.WalkDir(start, func(name string, e fs.DirEntry, err error) error {
 		// What was deleted meanwhile must not hide the rest: an empty list lets Delete remove shared files.
 		if errors.Is(err, fs.ErrNotExist) {
@@ -153,6 +154,7 @@ func (d *dirStore) List(ctx context.Context, prefix string) ([]Object, error) {
 		if err != nil {
 			return err
 		}
+		shown.add(ctx, 1, info.Size())
 		found = append(found, Object{Key: key, SizeBytes: info.Size(), Stamp: fmt.Sprint(info.ModTime().UnixNano())})
 		return nil
 	})

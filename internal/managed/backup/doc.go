@@ -21,7 +21,8 @@
 // The files are copies of a node's files, so a node can recover from them and CCF's tools can
 // read them. The manifest and its lists have the size and SHA-256 of each. The manifest is written last:
 // without it, there is no backup. [Create] makes a backup that shares the files of the previous one, in
-// a series. [Append] makes and extends one that has its files beside the manifest, as in format 1.
+// a series. [Append] makes and extends one that has its files beside the manifest, as in format 1. Its
+// last ledger files can be pieces of the file that the nodes are still writing: see pieces.go.
 //
 // Invariants:
 //
@@ -41,7 +42,8 @@
 // The package starts no goroutine of its own.
 //
 // Reading order: store.go, dir.go, s3.go, s3retry.go, s3body.go, presign.go, presign_read.go, open.go (the stores);
-// source.go, nodes.go, nodes_prefix.go (the nodes' files); manifest.go, lists.go, write.go, resume.go, create.go,
+// source.go, nodes.go, nodes_list.go, nodes_prefix.go (the nodes' files); manifest.go, lists.go, write.go, pieces.go,
+// pieces_join.go, resume.go, create.go,
 // continues.go, series.go, lock.go, read.go, download.go, tar.go (the backups); verify.go, verify_snapshot.go, check.go
 // (their verification); mark.go, catalog.go, scrub.go (their damage);
 // tip.go, damaged.go (the ledger to recover from).

@@ -46,6 +46,15 @@ type Locker interface {
 type Locked struct {
 	Until time.Time   `json:"until"`
 	Last  synod.SeqNo `json:"last"`
+	Open  synod.SeqNo `json:"open,omitempty"` // as in the manifest
+}
+
+// from returns the entry from which on the files and lists of a later manifest may be new.
+func (l Locked) from(m *Manifest) synod.SeqNo {
+	if l.Open != 0 && l.Open != m.Open { // a complete file has replaced the pieces
+		return l.Open - 1
+	}
+	return l.Last
 }
 
 // Lock makes the store retain all files of a backup at least as long as its manifest. A bucket counts the
@@ -63,7 +72,7 @@ func Lock(ctx context.Context, st Store, m *Manifest, was Locked) (Locked, error
 		return Locked{}, err
 	}
 	if !was.Until.Before(want.Until) {
-		locked, err := m.retain(ctx, st, locker, was.Last, Retention{Mode: want.Mode, Until: was.Until})
+		locked, err := m.retain(ctx, st, locker, was.from(m), Retention{Mode: want.Mode, Until: was.Until})
 		if !errors.Is(err, errRetentionDenied) {
 			return locked, err
 		}
@@ -101,7 +110,7 @@ func (m *Manifest) retain(ctx context.Context, st Store, locker Locker, from syn
 		}
 		meter.Add(f.SizeBytes)
 	}
-	return Locked{Until: want.Until, Last: m.Last}, nil
+	return Locked{Until: want.Until, Last: m.Last, Open: m.Open}, nil
 }
 
 // stricter returns the mode for a file that has one. A store refuses to weaken it.

@@ -56,6 +56,11 @@ type Manifest struct {
 	Earlier *Earlier `json:"earlier,omitempty"`
 	// GrownBytes is the size of the ledger files that were added after the snapshot.
 	GrownBytes int64 `json:"grown_bytes,omitempty"`
+
+	// Open is the first entry of the ledger file that the nodes were still writing, or 0. The files from there on are
+	// pieces of it. Releases up to 0.5.0 ignore this and Replaced, and take the pieces for whole files.
+	Open     synod.SeqNo `json:"open,omitempty"`
+	Replaced []Replaced  `json:"replaced,omitempty"`
 }
 
 // NewestFirst orders the backups of one network by when their manifests were written.
@@ -157,6 +162,10 @@ func parseManifest(b []byte, name string) (*Manifest, error) {
 	}
 	if m.Last != last {
 		return nil, fmt.Errorf("its manifest names entry %d as the last, but its ledger files end at %d", m.Last, last)
+	}
+	err = m.checkPieces()
+	if err != nil {
+		return nil, err
 	}
 	return &m, nil
 }

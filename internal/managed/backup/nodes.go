@@ -5,7 +5,7 @@ import (
 	"crypto/sha256"
 	"crypto/tls"
 	"encoding/base64"
-	"encoding/json"
+	"encoding/hex"
 	"errors"
 	"fmt"
 	"io"
@@ -16,14 +16,12 @@ import (
 	"strings"
 	"time"
 
-	"synod"
 	"synod/internal/base/ctxtime"
 	"synod/internal/base/progress"
 	"synod/internal/base/redact"
 	"synod/internal/crypto/identity"
 	"synod/internal/net/download"
 	"synod/internal/net/transport"
-	"synod/internal/node/nodewire"
 	"synod/internal/store/ledger"
 )
 
@@ -39,10 +37,6 @@ const (
 	// nodeStallMax is how long a node may send nothing in the middle of a file, or of a list, before the
 	// next node is asked.
 	nodeStallMax = 15 * time.Second
-	// nodeListMax bounds the list of a node's ledger files, in bytes; about 500,000 files.
-	nodeListMax = 64 << 20
-	// nodeWalkMax bounds the files for which a node is asked one by one: two weeks of a continuous backup.
-	nodeWalkMax = 20_000
 	// nodeChunkMax bounds a ledger file of a node, in bytes: positions in it have 32 bits.
 	nodeChunkMax = 8 << 30
 )
@@ -124,102 +118,6 @@ func (s *Nodes) each(ctx context.Context, ask func(address string, alone bool) (
 	return failed
 }
 
-// Ledger implements Source. It asks further nodes only if the first ones lack files.
-func (s *Nodes) Ledger(ctx context.Context, from synod.SeqNo) ([]SourceFile, error) {
-	var all []SourceFile
-	err := s.each(ctx, func(address string, alone bool) (bool, error) {
-		if from > 1 {
-			if found, ok := s.walk(ctx, address, from, alone); ok {
-				all = mergeLedgers(append(all, found...))
-				return true, nil
-			}
-		}
-		found, err := s.chunks(ctx, address, from)
-		if err != nil {
-			return false, err
-		}
-		all = mergeLedgers(append(all, found...))
-		_, missing := follow(all, from)
-		return missing == 0, nil
-	})
-	return all, err
-}
-
-// walk asks a node for its committed ledger files from an entry on, one by one. For a list, the node would open every
-// file of the ledger. ok is false unless these are all: then only the list shows what the node has.
-func (s *Nodes) walk(ctx context.Context, address string, from synod.SeqNo, alone bool) (found []SourceFile, ok bool) {
-	const base = "/node/ledger_chunk/"
-	for range nodeWalkMax {
-		status, name, _ := s.peek(ctx, http.MethodGet, address, fmt.Sprintf("/node/ledger_chunk?since=%d", from))
-		if status == http.StatusNotFound { // at a gap, a node redirects to another one, if there is one
-			return found, !alone || s.unfinished(ctx, address, from)
-		}
-		n, ok := committedChunk(name)
-		if !ok || n.Start > from || n.End < from {
-			break
-		}
-		status, _, size := s.peek(ctx, http.MethodHead, address, base+name)
-		if status != http.StatusOK || size <= 0 || size > nodeChunkMax {
-			break
-		}
-		found, from = append(found, s.file(base, name, size)), n.End+1
-	}
-	return nil, false
-}
-
-// unfinished reports whether an entry is not committed yet, or is in the file that a node is still writing.
-func (s *Nodes) unfinished(ctx context.Context, address string, entry synod.SeqNo) bool {
-	var commit struct {
-		ID *synod.TxID `json:"transaction_id"`
-	}
-	body, err := s.read(ctx, address, "/node/commit", 1<<10)
-	if err == nil && json.Unmarshal(body, &commit) == nil && commit.ID != nil && commit.ID.SeqNo < entry {
-		return true
-	}
-	_, name, _ := s.peek(ctx, http.MethodGet, address, fmt.Sprintf("/node/ledger_chunk?since=%d&include_committed_prefix=true", entry))
-	_, ok := ledger.ParsePrefixName(name)
-	return ok
-}
-
-// peek returns the status of a response, the file to which it redirects, and its size. Without a response, the status is 0.
-func (s *Nodes) peek(ctx context.Context, method, address, path string) (status int, name string, size int64) {
-	ctx, cancel := context.WithTimeout(ctx, s.stall)
-	defer cancel()
-	resp, err := s.get(ctx, method, address, path, nil)
-	if err != nil {
-		return 0, "", 0
-	}
-	defer resp.Body.Close()
-	if _, err := io.Copy(io.Discard, io.LimitReader(resp.Body, 4<<10)); err != nil { // keeps the connection
-		return 0, "", 0
-	}
-	name = resp.Header.Get("location")
-	return resp.StatusCode, name[strings.LastIndex(name, "/")+1:], resp.ContentLength
-}
-
-// chunks returns the committed ledger files of one node with entries from the sequence number from on.
-func (s *Nodes) chunks(ctx context.Context, address string, from synod.SeqNo) ([]SourceFile, error) {
-	body, err := s.read(ctx, address, "/node/ledger_chunks", nodeListMax)
-	if err != nil {
-		return nil, err
-	}
-	var list nodewire.LedgerChunks
-	if err := json.Unmarshal(body, &list); err != nil {
-		return nil, fmt.Errorf("list of ledger files: %w", err)
-	}
-	var found []SourceFile
-	for _, c := range list.Chunks {
-		n, ok := committedChunk(c.Name)
-		if !ok || c.Size <= 0 || c.Size > nodeChunkMax {
-			return nil, fmt.Errorf("list of ledger files: invalid file %.100q of %d bytes", c.Name, c.Size)
-		}
-		if n.End >= from {
-			found = append(found, s.file("/node/ledger_chunk/", c.Name, c.Size))
-		}
-	}
-	return found, nil
-}
-
 // Snapshot implements Source. The primary has the newest snapshot, and other nodes refer to it.
 func (s *Nodes) Snapshot(ctx context.Context) (found *SourceFile, err error) {
 	const path = "/node/snapshot"
@@ -257,7 +155,8 @@ func (s *Nodes) Snapshot(ctx context.Context) (found *SourceFile, err error) {
 }
 
 func (s *Nodes) file(base, name string, size int64) SourceFile {
-	return SourceFile{Name: name, SizeBytes: size, open: func(ctx context.Context, received io.Writer) (*os.File, error) {
+	digest := func(ctx context.Context) (string, error) { return s.digest(ctx, base+name, size) }
+	return SourceFile{Name: name, SizeBytes: size, digest: digest, open: func(ctx context.Context, received io.Writer) (*os.File, error) {
 		f, err := os.CreateTemp(s.o.Scratch, "node-file-")
 		if err != nil {
 			return nil, err
@@ -272,6 +171,32 @@ func (s *Nodes) file(base, name string, size int64) SourceFile {
 		}
 		return f, nil
 	}}
+}
+
+// responseMax returns the time in which a node must begin to send a file of a size.
+func responseMax(size int64) time.Duration {
+	return nodeResponseMax + time.Duration(size/nodeReadMin)*time.Second
+}
+
+// digest returns the SHA-256 in hex that a node announces for a file.
+func (s *Nodes) digest(ctx context.Context, path string, size int64) (sum string, err error) {
+	err = s.each(ctx, func(address string, _ bool) (bool, error) {
+		ctx, cancel := context.WithTimeout(ctx, responseMax(size))
+		defer cancel()
+		resp, err := s.get(ctx, http.MethodHead, address, path, http.Header{"Want-Repr-Digest": {"sha-256=10"}})
+		if err != nil {
+			return false, err
+		}
+		defer resp.Body.Close() //nolint:errcheck // it is empty
+		announced := strings.TrimPrefix(resp.Header.Get("repr-digest"), "sha-256=")
+		digest, err := base64.StdEncoding.DecodeString(strings.Trim(announced, ":"))
+		if err != nil || resp.StatusCode != http.StatusOK || len(digest) != sha256.Size {
+			return false, fmt.Errorf("%s: status %d, and the digest %.100q", path, resp.StatusCode, announced)
+		}
+		sum = hex.EncodeToString(digest)
+		return true, nil
+	})
+	return sum, err
 }
 
 // transfer copies a file from running nodes.
@@ -322,7 +247,7 @@ func (t *transfer) from(ctx context.Context, address string) error {
 	}
 	file := download.NewReader(ctx, download.File{
 		Get: get, Size: t.size, Version: t.digest, VersionHeader: "repr-digest",
-		Wait: nodeResponseMax + time.Duration(t.size/nodeReadMin)*time.Second, Stall: t.nodes.stall,
+		Wait: responseMax(t.size), Stall: t.nodes.stall,
 	}, t.at)
 	defer func() { _ = file.Close() }()
 	n, err := io.Copy(io.MultiWriter(io.NewOffsetWriter(t.to, t.at), t.received), file)

@@ -39,7 +39,6 @@ func (s prefixed) Ledger(ctx context.Context, from synod.SeqNo) ([]SourceFile, e
 
 // prefix returns the committed prefix of a node that begins with an entry, if it has one.
 func (s prefixed) prefix(ctx context.Context, address string, start synod.SeqNo) ([]SourceFile, error) {
-	const base = "/node/ledger_chunk/committed_prefix/"
 	ctx, cancel := context.WithTimeout(ctx, s.stall)
 	defer cancel()
 	resp, err := s.get(ctx, http.MethodGet, address, fmt.Sprintf("/node/ledger_chunk?since=%d&include_committed_prefix=true", start), nil)
@@ -55,15 +54,42 @@ func (s prefixed) prefix(ctx context.Context, address string, start synod.SeqNo)
 	if !ok || name.Start != start {
 		return nil, nil // if the file has just been completed, the next list has it
 	}
+	f, err := s.prefixOf(ctx, address, name)
+	if f == nil {
+		return nil, err
+	}
+	f.Name = ledger.Name{Start: start}.String()
+	return []SourceFile{*f}, nil
+}
+
+// piece implements pieceSource.
+func (s *Nodes) piece(ctx context.Context, start, end synod.SeqNo) (found *SourceFile, err error) {
+	err = s.each(ctx, func(address string, _ bool) (bool, error) {
+		ctx, cancel := context.WithTimeout(ctx, s.stall)
+		defer cancel()
+		f, err := s.prefixOf(ctx, address, ledger.PrefixName{Start: start, End: end})
+		found = f
+		return found != nil, err
+	})
+	if found != nil {
+		found.Name = ledger.Name{Start: start, End: end, Committed: true}.String()
+	}
+	return found, err
+}
+
+// prefixOf returns a committed prefix, or nil if the node at an address cannot send it.
+func (s *Nodes) prefixOf(ctx context.Context, address string, name ledger.PrefixName) (*SourceFile, error) {
+	const base = "/node/ledger_chunk/committed_prefix/"
 	head, err := s.get(ctx, http.MethodHead, address, base+name.String(), nil)
 	if err != nil {
 		return nil, err
 	}
-	head.Body.Close()
+	defer head.Body.Close() //nolint:errcheck // it is empty
+	if head.StatusCode == http.StatusNotFound {
+		return nil, nil //nolint:nilnil // there is none
+	}
 	if head.StatusCode != http.StatusOK || head.ContentLength <= 0 || head.ContentLength > nodeChunkMax {
 		return nil, fmt.Errorf("%s: status %d, %d bytes", name, head.StatusCode, head.ContentLength)
 	}
-	f := s.file(base, name.String(), head.ContentLength)
-	f.Name = ledger.Name{Start: start}.String()
-	return []SourceFile{f}, nil
+	return new(s.file(base, name.String(), head.ContentLength)), nil
 }

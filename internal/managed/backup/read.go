@@ -39,6 +39,10 @@ func Fetch(ctx context.Context, st Store, name, dir string, o Options) (*Check, 
 	case err != nil:
 		return nil, err
 	}
+	err = m.joinPieces(ctx, dir)
+	if err != nil {
+		return nil, err
+	}
 	return found, endDownload(dir)
 }
 

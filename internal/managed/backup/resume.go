@@ -50,11 +50,28 @@ type copier struct {
 	caughtUp   bool  // no earlier attempt has come as far as this one
 }
 
+// mayHaveMore reports whether it is worth asking the store for the files of an earlier attempt.
+func (c *copier) mayHaveMore() bool { return c.totalBytes >= largeCopyBytes && !c.caughtUp }
+
+// alreadyHas reports whether an earlier attempt has stored a file of the nodes, and returns its SHA-256 in hex. It asks
+// a node for the digest, so the file need not be fetched again. After any error, the copy goes the ordinary way.
+func (c *copier) alreadyHas(ctx context.Context, key string, file item, moved io.Writer) (sum string, has bool) {
+	if !c.mayHaveMore() || file.digest == nil {
+		return "", false
+	}
+	sum, err := file.digest(ctx)
+	if err != nil {
+		return "", false
+	}
+	same, err := File{SizeBytes: file.SizeBytes, SHA256: sum}.isIn(ctx, c.st, key, moved)
+	return sum, same && err == nil
+}
+
 // store makes sure that the store has r, which is the file want, under key. moved gets the bytes that travel.
 func (c *copier) store(ctx context.Context, key string, r io.ReaderAt, want File, moved io.Writer) error {
 	// moved counts a file only once. A further transfer of it is progress too.
 	recount := func() { moved = metered{progress.Begin(ctx, "copying "+want.Path+" again", 0)} }
-	if c.totalBytes >= largeCopyBytes && !c.caughtUp {
+	if c.mayHaveMore() {
 		same, err := want.isIn(ctx, c.st, key, moved)
 		if err == nil && same {
 			return nil

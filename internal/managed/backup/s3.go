@@ -159,11 +159,13 @@ func (s *s3Store) list(ctx context.Context, prefix string, recursive bool) ([]Ob
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel() // ends the lister if an error ends the loop
 	var found []Object
+	var shown listing
 	settled := false // the last of found is the version that the store reads
 	for o := range s.client.ListObjects(ctx, s.cfg.Bucket, options) {
 		if o.Err != nil {
 			return nil, o.Err
 		}
+		shown.add(ctx, 1, o.Size)
 		key := strings.TrimPrefix(o.Key, s.dir())
 		older := len(found) > 0 && found[len(found)-1].Key == key
 		if older && settled || !s.sees(o) && !s.mayBeEarlier(o) {

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"synod/internal/base/progress"
+	"synod/internal/verify/ledgercheck"
 )
 
 // Scrubbing looks for damage in a backup that nobody reads. The larger a backup is, the less often its files are
@@ -54,10 +55,19 @@ type scrubbed struct {
 	unread   []listedFile
 
 	listed   *Manifest // the backup at the last listing, until it is verified
-	files    []File    // its ledger files
-	verified int       // how many of these are verified
+	listedAt time.Time
+	files    []File // its ledger files
+	complete int    // how many of these are no pieces
+	verified int    // how many of these are verified
 	progress Progress
+	stops    []stop // after the last complete file that is verified, and after later pieces
 	settled  []File // the files of the manifest that was last verified
+}
+
+// stop is a point to which a verification can go back when pieces are replaced.
+type stop struct {
+	verified   int
+	checkpoint *ledgercheck.Checkpoint
 }
 
 type listedFile struct {
@@ -92,7 +102,9 @@ func (s *Scrubber) Step(ctx context.Context, st Store, m *Manifest, now time.Tim
 }
 
 func (s *Scrubber) step(ctx context.Context, st Store, m *Manifest, now time.Time) error {
-	if !now.Before(s.listAt) {
+	// A long verification may reach the pieces of its listing when they are no longer in the store.
+	reachesOldPieces := s.listed != nil && s.listed.Open != 0 && s.verified >= s.complete && now.Sub(s.listedAt) > ReplacedGrace/2
+	if !now.Before(s.listAt) || reachesOldPieces {
 		if err := s.list(ctx, st, m, now); err != nil {
 			return err
 		}
@@ -126,18 +138,21 @@ func (s *Scrubber) list(ctx context.Context, st Store, m *Manifest, now time.Tim
 		byKey[o.Key] = o
 	}
 	maps.DeleteFunc(s.Intact, func(_ fileVersion, until time.Time) bool { return !now.Before(until) })
-	var suspect, unread []listedFile
+	var suspect, pieces, unread []listedFile
 	for _, f := range files {
 		o := byKey[m.key(f.Path)]
 		listed := listedFile{f, sha256.Sum256(fmt.Appendf(nil, "%q %q %q", o.Key, o.Stamp, f.SHA256))}
 		switch {
 		case o.SizeBytes != f.SizeBytes:
 			suspect = append(suspect, listed)
-		case s.Intact[listed.version].IsZero():
+		case !s.Intact[listed.version].IsZero():
+		case m.isPiece(f): // it does not stay for long
+			pieces = append(pieces, listed)
+		default:
 			unread = append(unread, listed)
 		}
 	}
-	s.unread = slices.Concat(suspect, unread)
+	s.unread, s.listedAt = slices.Concat(suspect, pieces, unread), now
 	s.listAt = now.Add(time.Duration(max(len(files), len(objects))) * listPausePerFile)
 	seconds := m.SizeBytes()/rereadPerSecond + int64(len(files))
 	s.rereadIn = time.Duration(min(seconds, int64(rereadAfter/time.Second))) * time.Second
@@ -149,14 +164,38 @@ func (s *Scrubber) list(ctx context.Context, st Store, m *Manifest, now time.Tim
 
 // planVerification makes the next steps verify what is new in a backup with these ledger files.
 func (s *Scrubber) planVerification(m *Manifest, files []File) {
-	if len(files) < s.verified || !slices.Equal(files[:s.verified], s.files[:s.verified]) {
-		// The store has replaced files before the checkpoint, and their digests too.
-		s.verified, s.progress, s.settled = 0, Progress{}, nil
+	same := 0
+	for same < min(len(files), s.verified) && files[same] == s.files[same] {
+		same++
 	}
-	s.files, s.listed = files, nil
+	switch {
+	case same == s.verified:
+	case same >= s.complete:
+		s.goBack(same)
+	default: // the store has replaced files before the checkpoint, and their digests too
+		s.verified, s.progress, s.stops, s.settled = 0, Progress{}, nil, nil
+	}
+	s.files, s.complete, s.listed = files, len(files)-len(m.pieces()), nil
 	if s.settled == nil || s.verified < len(files) || !slices.Equal(s.settled, m.Files) {
 		s.listed = m
 	}
+}
+
+// goBack undoes the verification of pieces that were replaced. same is the number of files before them.
+func (s *Scrubber) goBack(same int) {
+	s.stops = slices.DeleteFunc(s.stops, func(p stop) bool { return p.verified > same })
+	var last stop
+	if len(s.stops) > 0 {
+		last = s.stops[len(s.stops)-1]
+	}
+	s.verified, s.progress.Checkpoint, s.settled = last.verified, last.checkpoint, nil
+}
+
+// advance records that the checkpoint covers a number of files.
+func (s *Scrubber) advance(verified int) {
+	s.verified = verified
+	s.stops = slices.DeleteFunc(s.stops, func(p stop) bool { return verified <= s.complete || p.verified == verified })
+	s.stops = append(s.stops, stop{verified, s.progress.Checkpoint})
 }
 
 // verify verifies the next ledger files, and with the last of them the whole backup.
@@ -165,8 +204,11 @@ func (s *Scrubber) verify(ctx context.Context, st Store, stepBytes int64) error 
 	if m == nil || s.Verification == nil {
 		return nil
 	}
-	end := s.verified
-	for left := stepBytes; left > 0 && end < len(s.files); end++ {
+	end, most := s.verified, len(s.files)
+	if s.verified < s.complete { // the checkpoint after these files outlasts the pieces
+		most = s.complete
+	}
+	for left := stepBytes; left > 0 && end < most; end++ {
 		left -= max(s.files[end].SizeBytes, requestBytes)
 	}
 	files := s.files[max(s.verified-1, 0):end] // a checkpoint is before the last file that it covers
@@ -175,13 +217,15 @@ func (s *Scrubber) verify(ctx context.Context, st Store, stepBytes int64) error 
 			// An earlier identity may have signed this part. The trusted key covers it in the last step.
 			report, err := m.verifyLedger(ctx, st, dir, files, s.progress.Checkpoint, Options{WithoutKey: true, Sparse: true})
 			if err == nil {
-				s.verified, s.progress.Checkpoint = end, report.Checkpoint
+				s.progress.Checkpoint = report.Checkpoint
+				s.advance(end)
 			}
 			return err
 		}
 		_, err := m.verifyIn(ctx, st, dir, files, &s.progress, *s.Verification)
 		if err == nil {
-			s.verified, s.settled, s.listed = end, m.Files, nil
+			s.advance(end)
+			s.settled, s.listed = m.Files, nil
 		}
 		return AsDamage(m.Name, err)
 	})

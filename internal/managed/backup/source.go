@@ -29,6 +29,7 @@ type SourceFile struct {
 	Name      string // without a directory
 	SizeBytes int64
 	open      func(ctx context.Context, received io.Writer) (*os.File, error) // received gets what a node sends
+	digest    func(ctx context.Context) (string, error)                       // SHA-256 in hex, as a node announces it; nil for a file on this machine
 }
 
 // Open opens the file for reading. The caller closes it. The file of a running node is first copied

@@ -17,7 +17,7 @@ func WriteTar(ctx context.Context, st Store, m *Manifest, w io.Writer) error {
 		return err
 	}
 	alone := *m
-	alone.Series = ""
+	alone.Series, alone.Replaced = "", nil
 	out := tar.NewWriter(w)
 	text, err := json.MarshalIndent(alone, "", "  ")
 	if err != nil {
@@ -32,7 +32,8 @@ func WriteTar(ctx context.Context, st Store, m *Manifest, w io.Writer) error {
 	if _, err := out.Write(text); err != nil {
 		return err
 	}
-	for _, f := range slices.Concat(lists, files) {
+	// A continuous backup replaces its pieces, so they do not wait for the other files.
+	for _, f := range slices.Concat(m.pieces(), lists, slices.DeleteFunc(files, m.isPiece)) {
 		if err := header(f.Path, f.SizeBytes); err != nil {
 			return err
 		}

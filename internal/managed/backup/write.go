@@ -36,6 +36,9 @@ type About struct {
 	// Through is an entry that must be in the backup, or Create fails. A source may fall back on a node that lags.
 	// For Append, it is an entry that the open service has committed, or 0 if none is known.
 	Through synod.SeqNo
+	// Committed is a committed signature, or 0. Append copies the entries up to it even if their file is not complete,
+	// provided that the source can send them.
+	Committed synod.SeqNo
 	// Opening tells Append that the service has never been open, so that its ledger has no recovery shares.
 	Opening bool
 	// Recovering tells Append that Service is not open yet, and so has signed none of the files.
@@ -46,13 +49,12 @@ type About struct {
 	Verification Options
 }
 
-// ErrNothing means that a network has no committed ledger file yet. Append does not copy an
-// open file, because its last entries can still be undone.
+// ErrNothing means that a network has no committed ledger file yet, and no piece of one.
 var ErrNothing = errors.New("no committed ledger file yet: trigger a ledger chunk first (trigger_ledger_chunk)")
 
 // Append creates a backup that shares no file, or extends it. It copies the committed ledger files that
-// the backup lacks, and the source's newest snapshot if one is due. It writes the manifest after all files
-// were stored and read back. After an error, the backup is as before.
+// the backup lacks, a piece of the next one, and the source's newest snapshot if one is due. It writes the manifest after
+// all files were stored and read back. After an error, the backup is as before.
 func Append(ctx context.Context, st Store, name string, src Source, about About) (*Manifest, error) {
 	m, err := Read(ctx, st, name)
 	if errors.Is(err, ErrNotFound) {
@@ -65,8 +67,9 @@ func Append(ctx context.Context, st Store, name string, src Source, about About)
 	if m.Series != "" {
 		return nil, fmt.Errorf("backup %s shares its files, and cannot be extended: delete it", name)
 	}
-	before := m.Files
-	_, err = m.extend(ctx, st, src)
+	before := *m
+	m.forgetPieces(about.Now)
+	_, err = m.extend(ctx, st, src, about)
 	// The entry that has opened the service may be in a file that is not complete yet.
 	hasOpening := about.Through > 0 && m.Last >= about.Through
 	noShares := about.Opening || (m.NoRecoveryShares && !hasOpening)
@@ -75,7 +78,7 @@ func Append(ctx context.Context, st Store, name string, src Source, about About)
 	}
 	outdated := noShares != m.NoRecoveryShares || (hasOpening && m.Service != about.Service)
 	outdated = outdated || (hasOpening && about.Now.Before(m.UpdatedAt)) // the clock was set back
-	if err == nil && (outdated || !slices.Equal(m.Files, before)) {
+	if err == nil && (outdated || m.Open != before.Open || !slices.Equal(m.Files, before.Files)) {
 		m.NoRecoveryShares = noShares
 		err = m.write(ctx, st, about)
 	}
@@ -107,8 +110,8 @@ func (m *Manifest) write(ctx context.Context, st Store, about About) error {
 
 // extend stores the new files of a source, and adds them to m, but not to the manifest in the store. It
 // returns the size of those that it had to send, in bytes. After an error, m is unusable.
-func (m *Manifest) extend(ctx context.Context, st Store, src Source) (added int64, err error) {
-	news, err := m.plan(ctx, src)
+func (m *Manifest) extend(ctx context.Context, st Store, src Source, about About) (added int64, err error) {
+	news, err := m.plan(ctx, src, about)
 	if err != nil || len(news) == 0 {
 		return 0, err
 	}
@@ -117,7 +120,8 @@ func (m *Manifest) extend(ctx context.Context, st Store, src Source) (added int6
 		c.totalBytes += f.SizeBytes
 	}
 	c.meter = progress.Begin(ctx, "copying the files", c.totalBytes)
-	chunks := slices.DeleteFunc(slices.Clone(m.Files), isSnapshot)
+	chunks := slices.DeleteFunc(slices.Clone(m.Files), func(f File) bool { return isSnapshot(f) || m.isPiece(f) })
+	pieces := m.pieces()
 	snapshot, at := m.snapshot()
 	known := len(chunks)
 	for _, f := range news {
@@ -125,9 +129,12 @@ func (m *Manifest) extend(ctx context.Context, st Store, src Source) (added int6
 		if err != nil {
 			return 0, fmt.Errorf("copy %s: %w", f.path, err)
 		}
-		if file := (File{Path: f.path, SizeBytes: f.SizeBytes, SHA256: sum}); isSnapshot(file) {
+		switch file := (File{Path: f.path, SizeBytes: f.SizeBytes, SHA256: sum}); {
+		case isSnapshot(file):
 			snapshot, at = file, snapshotAt(file.Path)
-		} else {
+		case m.isPiece(file):
+			pieces = append(pieces, file)
+		default:
 			chunks = append(chunks, file)
 		}
 	}
@@ -136,29 +143,30 @@ func (m *Manifest) extend(ctx context.Context, st Store, src Source) (added int6
 			return 0, err
 		}
 	}
-	if m.Files = chunks; at > 0 {
+	if m.Files = slices.Concat(chunks, pieces); at > 0 {
 		m.Files = append(m.Files, snapshot)
 	}
 	return c.sentBytes, nil
 }
 
-// plan returns the files of a source that the backup needs. It sets Last and GrownBytes as if it had them.
-func (m *Manifest) plan(ctx context.Context, src Source) (news []item, err error) {
-	all, err := src.Ledger(ctx, m.Last+1)
+// plan returns the files of a source that the backup needs. It changes m as if the backup had them, but does not list them.
+func (m *Manifest) plan(ctx context.Context, src Source, about About) (news []item, err error) {
+	chunks, err := m.planChunks(ctx, src, about.Now)
 	if err != nil {
-		return nil, fmt.Errorf("list the nodes' ledger files: %w", err)
+		return nil, err
 	}
-	chunks, missing := follow(all, m.Last+1)
-	switch {
-	case missing != 0:
-		return nil, fmt.Errorf("entry %d is missing in the nodes' committed ledger files: a backup needs every entry, and a node that joined from a snapshot lacks the earlier ones", missing)
-	case m.Last == 0 && len(chunks) == 0:
+	piece, err := m.planPiece(ctx, src, about.Committed, about.Now)
+	if err != nil {
+		return nil, fmt.Errorf("find the end of the open ledger file: %w", err)
+	}
+	if piece != nil {
+		chunks = append(chunks, *piece)
+	}
+	if m.Last == 0 {
 		return nil, ErrNothing
 	}
 	for _, f := range chunks {
 		news = append(news, item{ledgerDir + "/" + f.Name, f})
-		n, _ := ledger.ParseName(f.Name)
-		m.Last, m.GrownBytes = n.End, m.GrownBytes+f.SizeBytes
 	}
 	if !m.SnapshotDue() {
 		return news, nil
@@ -172,6 +180,32 @@ func (m *Manifest) plan(ctx context.Context, src Source) (news []item, err error
 		news, m.GrownBytes = slices.Insert(news, 0, item{snapshotDir + "/" + snapshot.Name, *snapshot}), 0
 	}
 	return news, nil
+}
+
+// planChunks is plan for the complete ledger files.
+func (m *Manifest) planChunks(ctx context.Context, src Source, now time.Time) ([]SourceFile, error) {
+	next := cmp.Or(m.Open, m.Last+1)
+	all, err := src.Ledger(ctx, next)
+	if err != nil {
+		return nil, fmt.Errorf("list the nodes' ledger files: %w", err)
+	}
+	chunks, missing := follow(all, next)
+	if missing != 0 {
+		return nil, fmt.Errorf("entry %d is missing in the nodes' committed ledger files: a backup needs every entry, and a node that joined from a snapshot lacks the earlier ones", missing)
+	}
+	if len(chunks) == 0 {
+		return nil, nil
+	}
+	last, _ := committedChunk(chunks[len(chunks)-1].Name)
+	if last.End < m.Last {
+		return nil, nil // the pieces have more
+	}
+	m.replacePieces(next, chunks, now)
+	m.Last = last.End
+	for _, f := range chunks {
+		m.GrownBytes += f.SizeBytes
+	}
+	return chunks, nil
 }
 
 // item is a file to copy.
@@ -197,6 +231,11 @@ func committedChunk(name string) (ledger.Name, bool) {
 // put stores a file, reads it back and compares. It returns the SHA-256 in hex.
 func (c *copier) put(ctx context.Context, key string, file item) (sum string, err error) {
 	trips := &trips{meter: c.meter, size: file.SizeBytes}
+	sum, has := c.alreadyHas(ctx, key, file, trips)
+	if has {
+		trips.ended(tripsPerFile)
+		return sum, nil
+	}
 	f, err := file.open(ctx, trips)
 	if err != nil {
 		return "", err

@@ -15,14 +15,17 @@ import (
 	"synod/internal/store/tables"
 )
 
-// A continuous backup copies only complete ledger files. So the server makes the network end its file whenever a
-// committed entry is missing in the backup. That request and its signature are the file's last entries. The backup
-// then has everything, and an idle network gets no further request.
+// A continuous backup copies the complete ledger files, and the committed end of the open one in pieces. That adds
+// nothing to the ledger.
+//
+// Nodes of early releases cannot send such a piece. Then the server makes the network end its file whenever a committed
+// entry is missing in the backup. That request and its signature are the file's last entries. The backup then has
+// everything, and an idle network gets no further request.
 
 const (
 	// continuousPromise is the age at which a committed write must be in the continuous backup.
 	continuousPromise = time.Minute
-	// continuousEvery is the least time between two ends of a ledger file. The rest of continuousPromise is for the copy.
+	// continuousEvery is the least time between two pieces, or two ends of a ledger file. The rest of continuousPromise is for the copy.
 	continuousEvery = 45 * time.Second
 	// continuousIdleEvery is the time between two rounds while the network's status shows nothing new.
 	continuousIdleEvery = 10 * time.Second
@@ -30,9 +33,6 @@ const (
 	continuousSnapshotWait = 3 * time.Second
 	// refusalEntries is what a refused request adds to the ledger: a proposal, its withdrawal, and their signatures.
 	refusalEntries = 4
-	// snapshotGrace is how long a replaced snapshot stays at least. A restore may begin with an earlier
-	// manifest: that of a pod is renewed each hour.
-	snapshotGrace = 2 * time.Hour
 )
 
 // continuousState is what this process knows of a network's continuous backup.
@@ -43,6 +43,7 @@ type continuousState struct {
 	roundAt time.Time // when the last successful round began
 	// completeAt is the last time of which it is known that the backup has all that the open service had committed.
 	completeAt time.Time
+	pieceAt    time.Time // when the backup has last got a piece
 
 	rotation rotation
 	retained retained
@@ -94,7 +95,7 @@ func (r *Runner) copyContinuous(ctx context.Context, n model.Network) {
 	}
 }
 
-// appendContinuous copies the complete ledger files. If committed entries are still missing, it has the network end its
+// appendContinuous copies the complete ledger files, and a piece if one is due. If committed entries are still missing, it has the network end its
 // file, and copies that too. In this order, a store that fails causes no new entries.
 func (r *Runner) appendContinuous(ctx context.Context, n model.Network) error {
 	st, err := r.storeOf(n.ID, n.Desired.Backup.Target)
@@ -106,11 +107,12 @@ func (r *Runner) appendContinuous(ctx context.Context, n model.Network) error {
 		return err
 	}
 	commit := r.readCommit(ctx, n)
+	due := r.pieceDue(n)
 	m, err := r.extendContinuous(ctx, n, st, name, commit)
 	if err != nil && !errors.Is(err, backup.ErrNothing) {
 		return err
 	}
-	if (m == nil || uint64(m.Last) < commit.seqno) && r.mayRotate(n, commit) {
+	if due && (m == nil || uint64(m.Last) < commit.seqno) && r.mayRotate(n, commit) {
 		commit = r.rotateContinuous(ctx, n, commit, m == nil || m.SnapshotDue())
 		m, err = r.extendContinuous(ctx, n, st, name, commit)
 	}
@@ -118,6 +120,14 @@ func (r *Runner) appendContinuous(ctx context.Context, n model.Network) error {
 		return err
 	}
 	return r.pruneAndLock(ctx, n.ID, st, m)
+}
+
+// pieceDue reports whether the continuous backup may get the end of the open ledger file again.
+func (r *Runner) pieceDue(n model.Network) bool {
+	continuous := r.backupState(n.ID).continuous
+	// A new backup, or that of a service that has just opened, protects nothing until it is complete once.
+	first := continuous.completeAt.IsZero() && isOpen(n)
+	return !isRecovering(n) && (first || !r.within(continuous.pieceAt, continuousEvery))
 }
 
 // extendContinuous copies the new files, and records whether the backup now reaches a commit.
@@ -132,6 +142,10 @@ func (r *Runner) extendContinuous(ctx context.Context, n model.Network, st backu
 	if isOpen(n) {
 		about.Through = synod.SeqNo(commit.seqno)
 	}
+	withPiece := r.pieceDue(n)
+	if withPiece {
+		about.Committed = synod.SeqNo(commit.seqno)
+	}
 	about.Number = r.numbering(ctx, st, n.ID, name)
 	m, err := backup.Append(ctx, st, name, src, about)
 	if err != nil {
@@ -143,6 +157,9 @@ func (r *Runner) extendContinuous(ctx context.Context, n model.Network, st backu
 			// Nothing is known about this backup yet.
 			s.continuous.completeAt, s.continuous.rotation.refusedThrough, s.survey.began = time.Time{}, 0, time.Time{}
 			s.changes++
+		}
+		if withPiece && m.Open != 0 && record.Seqno >= commit.seqno && record.Seqno != s.continuous.record.Seqno {
+			s.continuous.pieceAt = commit.at
 		}
 		s.continuous.record = record
 		if commit.seqno > 0 && record.Seqno >= commit.seqno && isOpen(n) {
@@ -159,7 +176,6 @@ func (r *Runner) mayRotate(n model.Network, commit commitPoint) bool {
 	if isRecovering(n) || commit.seqno <= last.refusedThrough {
 		return false
 	}
-	// A new backup, or that of a service that has just opened, protects nothing until it is complete once.
 	first := continuous.completeAt.IsZero() && isOpen(n) && last.failure == "" && continuous.record.Seqno >= last.through
 	return first || !r.within(last.at, last.pause)
 }
@@ -198,10 +214,10 @@ type retained struct {
 	store, name      string
 	created, updated time.Time
 	locked           backup.Locked
-	aging            *backup.Manifest // the snapshots that it has replaced go after snapshotGrace
+	aging            *backup.Manifest // the snapshots that it has replaced go after backup.ReplacedGrace
 }
 
-// pruneAndLock removes the old snapshots of a continuous backup that has changed, and extends the retention of its files.
+// pruneAndLock removes the old pieces and snapshots of a continuous backup that has changed, and extends the retention of its files.
 func (r *Runner) pruneAndLock(ctx context.Context, id model.NetworkID, st backup.Store, m *backup.Manifest) (err error) {
 	was := r.backupState(id).continuous.retained
 	if was.store != st.String() || was.name != m.Name || !was.created.Equal(m.CreatedAt) {
@@ -210,10 +226,14 @@ func (r *Runner) pruneAndLock(ctx context.Context, id model.NetworkID, st backup
 	if was.updated.Equal(m.UpdatedAt) {
 		return nil
 	}
+	err = backup.DropPieces(ctx, st, m)
+	if err != nil {
+		r.o.Log.WarnContext(ctx, "failed to delete replaced pieces of a ledger file", "network", id.Name, "err", err.Error())
+	}
 	if m.UpdatedAt.Before(was.aging.UpdatedAt) { // the clock was set back
 		was.aging = m
 	}
-	if m.UpdatedAt.Sub(was.aging.UpdatedAt) >= snapshotGrace {
+	if m.UpdatedAt.Sub(was.aging.UpdatedAt) >= backup.ReplacedGrace {
 		if err := backup.DropSnapshots(ctx, st, was.aging); err != nil {
 			r.o.Log.WarnContext(ctx, "failed to delete old snapshots", "network", id.Name, "err", err.Error())
 		}

@@ -93,7 +93,7 @@ func TestLedgerNowHasTheNewestEntriesOfRemoteNodes(t *testing.T) {
 	for rel, want := range map[string]string{"this": "ledger_10", "earlier": "ledger_1-9.committed"} {
 		address, service := provisiontest.NewNode(t, func(w http.ResponseWriter, r *http.Request) {
 			switch uri := r.URL.RequestURI(); {
-			case uri == "/node/ledger_chunks":
+			case r.URL.Path == "/node/ledger_chunks":
 				_, _ = io.WriteString(w, `{"chunks":[{"name":"ledger_1-9.committed","size":3}]}`)
 			case uri == "/node/ledger_chunk?since=10&include_committed_prefix=true" && rel == "this":
 				http.Redirect(w, r, "https://public.example"+prefix, http.StatusTemporaryRedirect)

@@ -53,7 +53,7 @@ func TestReplacedSnapshotsStayForARestore(t *testing.T) {
 	}
 	r, now := New(Options{Key: keyByName}), time.Now()
 	for i, want := range []int{1, 2, 3, 4, 4, 5, 4} {
-		now = now.Add(snapshotGrace / 2)
+		now = now.Add(backup.ReplacedGrace / 2)
 		file := fmt.Sprintf("snapshots/snapshot_%d_%d.committed", i+1, i+2)
 		if err := st.Put(t.Context(), "live/"+file, strings.NewReader("a"), 1); err != nil {
 			t.Fatal(err)
