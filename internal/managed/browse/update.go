@@ -45,6 +45,7 @@ func (x *Index) Update(ctx context.Context, files []backup.SourceFile, tail Tail
 func (x *Index) readFiles(ctx context.Context, b *batch, files []backup.SourceFile, until time.Time) (more bool, err error) {
 	fetcher := &fetcher{}
 	defer fetcher.stop()
+	next := 0 // index of the file after f
 	for f, start := range follow.Files(files, x.next) {
 		began := time.Now()
 		file, err := fetcher.open(ctx, f)
@@ -52,7 +53,7 @@ func (x *Index) readFiles(ctx context.Context, b *batch, files []backup.SourceFi
 			return false, err
 		}
 		late := time.Now().After(until)
-		next := slices.IndexFunc(files, func(other backup.SourceFile) bool { return other.Name == f.Name }) + 1
+		next += slices.IndexFunc(files[next:], func(other backup.SourceFile) bool { return other.Name == f.Name }) + 1
 		if !late && next < len(files) {
 			fetcher.begin(ctx, files[next])
 		}

@@ -22,8 +22,9 @@ const (
 	// An archive may unpack to expansionMax times its size, plus expansionFree bytes.
 	expansionMax  = 200
 	expansionFree = 64 << 20
-	// membersMax bounds the files and directories of an archive, and depthMax the parts of their paths.
-	membersMax = 1 << 20
+	// membersMax bounds the files and directories of an archive, and depthMax the parts of their paths. A backup
+	// can have 1 << 24 ledger files, and their lists.
+	membersMax = 1 << 25
 	depthMax   = 16
 
 	blockSize = 512
