@@ -25,12 +25,12 @@ func TestFetchVariableMustBeTrueOrFalse(t *testing.T) {
 }
 
 func TestLargeFilesVariableMustBeTrueOrFalse(t *testing.T) {
-	for value, want := range map[string]int{"": 0, "false": 0, "true": 1, "yes": 0} {
+	for value, want := range map[string]bool{"": false, "false": false, "true": true, "yes": false} {
 		t.Setenv(config.LargeFilesVariable, value)
 		var out strings.Builder
 		got, _, done := parseArgs([]string{"--config", "node.json"}, &out)
-		if len(got.defaults) != want || done != (value == "yes") {
-			t.Errorf("%q: got %d changes of the defaults, want %d: %s", value, len(got.defaults), want, out.String())
+		if got.largeFiles != want || done != (value == "yes") {
+			t.Errorf("%q: got %t, want %t: %s", value, got.largeFiles, want, out.String())
 		}
 	}
 }

@@ -46,7 +46,11 @@ func run(a *app.App, args []string, stdout io.Writer, machine tee.Machine) int {
 	if done {
 		return code
 	}
-	cfg, err := config.Load(opts.config, opts.timeout, opts.defaults...)
+	var defaults []config.Defaults
+	if opts.largeFiles {
+		defaults = append(defaults, config.LargeFiles)
+	}
+	cfg, err := config.Load(opts.config, opts.timeout, defaults...)
 	if err != nil {
 		return configFailed(stdout, err)
 	}
@@ -153,7 +157,7 @@ type options struct {
 	host    string // of published addresses; "" leaves them as configured
 	fetch   string // value of config.FetchVariable: "true", "false" or ""
 
-	defaults []config.Defaults
+	largeFiles bool // config.LargeFilesVariable is true
 
 	enclaveFile, contextVariable string // options of CCF 4 to 6
 }
@@ -238,11 +242,9 @@ func parseArgs(args []string, stdout io.Writer) (o options, code int, done bool)
 	if o.fetch = os.Getenv(config.FetchVariable); o.fetch != "" && o.fetch != "true" && o.fetch != "false" {
 		err = fmt.Errorf("%s is %q, want true or false", config.FetchVariable, o.fetch)
 	}
-	switch large := os.Getenv(config.LargeFilesVariable); large {
-	case "true":
-		o.defaults = append(o.defaults, config.LargeFiles)
-	case "false", "":
-	default:
+	large := os.Getenv(config.LargeFilesVariable)
+	o.largeFiles = large == "true"
+	if large != "" && large != "true" && large != "false" {
 		err = fmt.Errorf("%s is %q, want true or false", config.LargeFilesVariable, large)
 	}
 	if err != nil {
