@@ -18,6 +18,8 @@ func (g *Guest) Outlook(ctx context.Context) *tdx.Outlook {
 	switch {
 	case err == nil:
 		g.outlook = tdx.Outlook{Present: g.rate(q.Evidence, q.Endorsements), Early: g.rateEarly(ctx, q.Evidence, g.outlook.Early)}
+		claims, _ := g.verifyTDX(q.Evidence, q.Endorsements) // they are zero after an error
+		g.outlook.Expires = claims.Expires
 	case errors.Is(err, tdx.ErrRejected):
 		g.outlook.Present = &tdx.Rating{Rejected: true}
 	case ctx.Err() == nil:

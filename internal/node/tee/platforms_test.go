@@ -255,6 +255,9 @@ func TestEarlyCollateralWarnsAndStaysOutOfEvidence(t *testing.T) {
 		if *got.Present != (tdx.Rating{Evaluation: 18}) || *got.Early != want {
 			t.Errorf("%s: got %+v and %+v, want evaluation 18 and %+v", status, got.Present, got.Early, want)
 		}
+		if len(got.Warnings(nil, time.Now().AddDate(0, 0, 21))) != len(got.Warnings(nil, time.Now()))+1 {
+			t.Errorf("%s: collateral that expires on %s is not announced", status, got.Expires)
+		}
 		p.failures = 1000
 		got = g.Outlook(t.Context())
 		if *got.Present != (tdx.Rating{Evaluation: 18}) || got.Early == nil || *got.Early != want {

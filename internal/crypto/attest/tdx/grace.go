@@ -3,6 +3,8 @@ package tdx
 import (
 	"fmt"
 	"time"
+
+	"synod/internal/base/expiry"
 )
 
 // GracePeriod accepts firmware with the TCB status OutOfDate for a time. After one of Intel's TCB
@@ -15,9 +17,6 @@ type GracePeriod struct {
 	// Until is the first day on which such firmware is refused again.
 	Until string `json:"until"`
 }
-
-// graceNotice is how long before the end of a grace period the warnings begin.
-const graceNotice = 14 * 24 * time.Hour
 
 func day(t time.Time) string { return t.UTC().Format(time.DateOnly) }
 
@@ -61,7 +60,7 @@ func (g *GracePeriod) Ending(now time.Time) string {
 		return ""
 	case g.hasEnded(now):
 		return fmt.Sprintf("ended on %.10s", g.Until)
-	case g.hasEnded(now.Add(graceNotice)):
+	case g.hasEnded(now.Add(expiry.Notice)):
 		return "ends on " + g.Until
 	}
 	return ""

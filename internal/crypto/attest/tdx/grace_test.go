@@ -97,8 +97,10 @@ func TestOutlookWarnsAhead(t *testing.T) {
 		"ahead":         {tdx.Outlook{Present: fine, Early: old}, nil, []string{"next TCB update (evaluation 20)"}},
 		"rejected":      {tdx.Outlook{Present: fine, Early: &tdx.Rating{Rejected: true}}, until("2032-01-01"), []string{"next TCB update rejects"}},
 		"out of date":   {tdx.Outlook{Present: old, Early: old}, nil, []string{"with the tcb_date 2030-05-14"}},
-		"granted":       {tdx.Outlook{Present: old, Early: old}, until("2031-03-16"), nil},
-		"two weeks":     {tdx.Outlook{Present: old}, until("2031-03-15"), []string{"ends on 2031-03-15"}},
+		"granted":       {tdx.Outlook{Present: old, Early: old}, until("2031-04-01"), nil},
+		"30 days":       {tdx.Outlook{Present: old}, until("2031-03-31"), []string{"ends on 2031-03-31"}},
+		"renewed":       {tdx.Outlook{Present: fine, Expires: now.AddDate(0, 0, 11)}, nil, nil},
+		"not renewed":   {tdx.Outlook{Present: fine, Expires: now.AddDate(0, 0, 10)}, nil, []string{"collateral expires on 2031-03-11"}},
 		"ended":         {tdx.Outlook{Present: old}, until("2031-03-01"), []string{"Intel's collateral (evaluation 20)", "ended on 2031-03-01"}},
 		"never removed": {tdx.Outlook{Present: fine}, until("2031-03-01"), []string{"remove_tdx_grace_period"}},
 	} {

@@ -3,7 +3,12 @@ package tdx
 import (
 	"fmt"
 	"time"
+
+	"synod/internal/base/expiry"
 )
+
+// collateralNotice is the last third of the collateral's 30 days. A node renews it daily, so it gets so old only if that fails.
+const collateralNotice = 10 * expiry.Day
 
 // Rating is what one of Intel's evaluations says about a machine. Without TCBDate and Rejected,
 // the machine is up to date.
@@ -23,10 +28,12 @@ type Outlook struct {
 	Present *Rating `json:"present,omitempty"`
 	// Early is by the collateral that Intel publishes ahead of the standard one (update=early).
 	Early *Rating `json:"early,omitempty"`
+	// Expires is the end of the node's collateral, or zero if it is not known.
+	Expires time.Time `json:"expires,omitzero"`
 }
 
 // Warnings say why nodes cannot join on this machine, now or after Intel's next update, and that the
-// grace period ends. grace is that of the service, and may be nil.
+// grace period or the collateral ends. grace is that of the service, and may be nil.
 func (o *Outlook) Warnings(grace *GracePeriod, now time.Time) []string {
 	var warnings []string
 	present, early := o.Present.problem(grace, now), o.Early.problem(grace, now)
@@ -39,6 +46,10 @@ func (o *Outlook) Warnings(grace *GracePeriod, now time.Time) []string {
 	ending := grace.Warning(now)
 	if ending != "" {
 		warnings = append(warnings, ending)
+	}
+	if !o.Expires.IsZero() && o.Expires.Sub(now) <= collateralNotice {
+		warnings = append(warnings, "the node's copy of Intel's collateral "+expiry.Phrase(o.Expires, now)+", and without it the node gives no fresh evidence: "+
+			"let it reach a server in attestation.tdx_collateral_servers, or replace the file of attestation.tdx_collateral_file")
 	}
 	return warnings
 }
