@@ -24,6 +24,7 @@ type App struct {
 	batchFilter  BatchFilter
 	bodyMax      int64
 	accessTables []string
+	credentials  CredentialLister
 }
 
 // Resolver finds endpoints that are not declared in Go, such as those of a JavaScript

@@ -110,6 +110,7 @@ func writeEntryWith(c *app.Context, e wire.Entry, meta metadata) (r record, err 
 	r = record{Entry: e, secretKey: meta.withTags(e.Tags).SecretKey()}
 	m.put(c.Tx(), r)
 	c.Tx().Put(metadataMap, onlyKey, meta.encode())
+	noteCaller(c)
 	c.Claim(r.claim().Digest())
 	return r, nil
 }

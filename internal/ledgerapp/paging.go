@@ -52,7 +52,7 @@ func linkWith(c *app.Context, changed, to string) string {
 	var query []string
 	for _, name := range []string{
 		"api-version", "collectionId", "allCollections", "tag", "fromTransactionId", "toTransactionId", "order", "maxpagesize", "continuationToken",
-		"writer", "since", "until", "digest",
+		"writer", "since", "until", "digest", "expiry",
 	} {
 		value, _ := c.Query(name)
 		if name == changed {

@@ -22,6 +22,7 @@ type ledger struct {
 func New() *app.App {
 	a := app.New("ledger").Describe("Ledger", "An append-only store with the API of Azure Confidential Ledger.", wire.APIVersion)
 	a.NameAccessTables(granted.Name(), assigned.Name(), roles.Name())
+	a.AnnounceExpiry(listCredentials)
 	l := &ledger{
 		index:      a.IndexBy("entries", recordsMap, listKeysOf),
 		byMetadata: a.IndexBy("metadata", metadataMap, metadataKeysOf),

@@ -6,6 +6,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"time"
 
 	"synod"
 	"synod/app"
@@ -78,6 +79,9 @@ func assign(tx app.Tx, u user, names []string) error {
 			return synod.Errorf(409, wire.CodeConflict, "%s is the last administrator. Add another one first.", u.id)
 		}
 	}
+	if len(names) == 0 {
+		tx.Delete(validityMap, []byte(u.id))
+	}
 	if len(names) == 0 && !tx.Has(granted.Name(), []byte(u.id)) {
 		return assigned.Delete(tx, u.id)
 	}
@@ -113,7 +117,12 @@ func (f userForm) show(u user) wire.User {
 	return wire.User{UserID: u.id, AssignedRole: strongest}
 }
 
-func (f userForm) list(c *app.Context, in nameRange) (wire.Users, error) {
+type userRange struct {
+	nameRange
+	Expiry bool `query:"expiry,optional"` // adds notAfter, which Azure's responses lack
+}
+
+func (f userForm) list(c *app.Context, in userRange) (wire.Users, error) {
 	ids, next := in.names(c, "", granted.Name(), assigned.Name())
 	out := wire.Users{LedgerUsers: []wire.User{}, NextLink: next}
 	for _, id := range ids {
@@ -121,9 +130,15 @@ func (f userForm) list(c *app.Context, in nameRange) (wire.Users, error) {
 		if err != nil {
 			return out, err
 		}
-		if len(u.Roles) > 0 {
-			out.LedgerUsers = append(out.LedgerUsers, f.show(u))
+		if len(u.Roles) == 0 {
+			continue
 		}
+		shown := f.show(u)
+		dates := validityOf(c, id)
+		if in.Expiry && dates != (validity{}) {
+			shown.NotAfter = time.Unix(dates.end, 0).UTC()
+		}
+		out.LedgerUsers = append(out.LedgerUsers, shown)
 	}
 	return out, nil
 }
@@ -146,6 +161,7 @@ func (f userForm) get(c *app.Context, in userPath) (wire.User, error) {
 
 type userChange struct {
 	userPath
+	statedDates
 	Role  string   `json:"assignedRole,omitempty"`
 	Roles []string `json:"assignedRoles,omitempty"`
 }
@@ -173,6 +189,11 @@ func (f userForm) set(c *app.Context, in userChange) (out wire.User, err error) 
 	full := false
 	if c.WithoutConflicts(func() { full = len(u.Roles) == 0 && assigned.Len(c.Tx()) >= usersMax }); full {
 		return out, synod.Errorf(400, wire.CodeCapacity, "The ledger has its maximum of %d users. Delete one first.", usersMax)
+	}
+	noteCaller(c)
+	err = in.note(c, u.id)
+	if err != nil {
+		return out, err
 	}
 	return f.show(user{id: u.id, Roles: names}), assign(c.Tx(), u, names)
 }

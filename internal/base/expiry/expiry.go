@@ -31,17 +31,25 @@ func Phrase(end, now time.Time) string {
 // NotYet describes a certificate that begins in the future, as one does that was made while a clock was ahead.
 func NotYet(begin time.Time) string { return "is valid only from " + begin.UTC().Format(dateLayout) }
 
-// ServiceSoon is Soon for the certificate of a service or a node, which may be nil. By a node's default, the
-// first ones last a single day. These are announced in their last third, or every trial would begin with warnings.
-func ServiceSoon(cert *x509.Certificate, now time.Time) bool {
-	if cert == nil {
-		return false
-	}
-	life := cert.NotAfter.Sub(cert.NotBefore)
+// isDue is Soon for a credential that may be short-lived on purpose, as a node's first certificate is by default.
+// One that lasts a day or less is announced in its last third, or it would cause warnings all its life.
+func isDue(begin, end, now time.Time) bool {
+	life := end.Sub(begin)
 	if life <= Day {
-		return cert.NotAfter.Sub(now) <= life/3
+		return end.Sub(now) <= life/3
 	}
-	return Soon(cert.NotAfter, now)
+	return Soon(end, now)
+}
+
+// CertificateSoon reports whether the end of a certificate is to be announced. cert may be nil.
+func CertificateSoon(cert *x509.Certificate, now time.Time) bool {
+	return cert != nil && isDue(cert.NotBefore, cert.NotAfter, now)
+}
+
+// Announced is CertificateSoon for a credential that its holder may have given up. The warning ends by itself once
+// the credential has been expired for Notice, or for as long as it was valid.
+func Announced(begin, end, now time.Time) bool {
+	return isDue(begin, end, now) && now.Sub(end) <= min(Notice, end.Sub(begin))
 }
 
 const remedy = ". Unless a managed service renews it, members run: synod identity renew --as MEMBER"
@@ -55,10 +63,10 @@ func OfService(service, node *x509.Certificate, now time.Time) (warnings []strin
 	if service != nil && now.Before(service.NotBefore) { // Synod's own tools accept it, but others do not
 		warnings = append(warnings, "the service's certificate "+NotYet(service.NotBefore)+remedy)
 	}
-	if ServiceSoon(service, now) {
+	if CertificateSoon(service, now) {
 		warnings = append(warnings, "the service's certificate "+Phrase(service.NotAfter, now)+remedy)
 	}
-	if ServiceSoon(node, now) {
+	if CertificateSoon(node, now) {
 		warnings = append(warnings, "a node's certificate "+Phrase(node.NotAfter, now)+remedy)
 	}
 	return warnings

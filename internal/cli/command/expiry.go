@@ -13,6 +13,7 @@ import (
 	"synod/internal/base/expiry"
 	"synod/internal/base/hint"
 	"synod/internal/crypto/identity"
+	"synod/internal/store/keyfile"
 )
 
 // User is a person who calls an application with a certificate. The zero value is nobody.
@@ -20,6 +21,7 @@ type User struct {
 	Options   []client.Option
 	PublicKey []byte // DER
 	name      string
+	path      string // of its files, without their endings
 	end       time.Time
 }
 
@@ -36,9 +38,17 @@ func ReadUser(env *Env, name string) (User, error) {
 	if err != nil {
 		return User{}, err
 	}
-	user := User{Options: []client.Option{option}, PublicKey: key.Certificate.RawSubjectPublicKeyInfo, name: name, end: key.Certificate.NotAfter}
+	user := User{Options: []client.Option{option}, PublicKey: key.Certificate.RawSubjectPublicKeyInfo, name: name, path: env.KeyPath(name), end: key.Certificate.NotAfter}
 	user.warn(env)
 	return user, nil
+}
+
+// EarlierCertificates returns those that synod user renew has replaced, the newest first.
+func (u User) EarlierCertificates() ([]*x509.Certificate, error) {
+	if u.name == "" {
+		return nil, nil
+	}
+	return keyfile.EarlierCertificates(u.path, u.PublicKey)
 }
 
 func (u User) warn(env *Env) {
@@ -73,7 +83,7 @@ func (n *Conn) watchEnds(ctx context.Context, c *client.Client) (context.Context
 			return
 		}
 		var present *x509.Certificate
-		if expiry.ServiceSoon(saved, time.Now()) { // only then is a further request worth its time
+		if expiry.CertificateSoon(saved, time.Now()) { // only then is a further request worth its time
 			present = presentCertificate(ctx, c)
 		}
 		for _, warning := range expiry.OfService(present, node.Load(), time.Now()) {

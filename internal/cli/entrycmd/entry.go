@@ -13,6 +13,7 @@ import (
 	"synod/internal/base/textfile"
 	"synod/internal/cli/command"
 	"synod/internal/ledgerapp/entries"
+	"synod/internal/ledgerapp/wire"
 )
 
 // New makes the command synod entry.
@@ -50,6 +51,7 @@ type access struct {
 	*command.Conn
 	as, tokenFile string
 	history       history
+	user          command.User // credentials sets it
 }
 
 func newAccess(env *command.Env, c *cobra.Command) *access {
@@ -63,8 +65,9 @@ func newAccess(env *command.Env, c *cobra.Command) *access {
 
 func (n *access) credentials(cmd *cobra.Command) ([]client.Option, error) {
 	if n.tokenFile == "" {
-		user, err := command.ReadUser(n.Env(), n.as)
-		return user.Options, err
+		var err error
+		n.user, err = command.ReadUser(n.Env(), n.as)
+		return n.user.Options, err
 	}
 	if cmd.Flags().Changed("as") {
 		return nil, command.Usagef(cmd, "both --as and --token-file name a user: pass one")
@@ -81,6 +84,15 @@ func (n *access) credentials(cmd *cobra.Command) ([]client.Option, error) {
 		return []client.Option{client.WithTokenFunc(token)}, nil
 	}
 	return []client.Option{client.WithToken(first)}, nil // a pipe can be read only once
+}
+
+// earlierIDs returns the IDs that the user had before synod user renew, the newest first.
+func (n *access) earlierIDs() (ids []string, _ error) {
+	certs, err := n.user.EarlierCertificates()
+	for _, cert := range certs {
+		ids = append(ids, wire.Fingerprint(cert.Raw))
+	}
+	return ids, err
 }
 
 func (n *access) connect(cmd *cobra.Command) (*entries.Ledger, error) {

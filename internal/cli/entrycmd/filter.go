@@ -1,6 +1,7 @@
 package entrycmd
 
 import (
+	"crypto/x509"
 	"fmt"
 	"net/url"
 	"os"
@@ -96,17 +97,23 @@ func parseWriter(text string) (string, error) {
 
 // parseUser returns the ID of the user whose certificate is in a file. Any other text is an ID itself.
 func parseUser(text string) (string, error) {
+	id, _, err := readUser(text)
+	return id, err
+}
+
+// readUser is parseUser, and also returns the certificate if text names a file.
+func readUser(text string) (string, *x509.Certificate, error) {
 	// A file must not stand in for the ID that is its name, so only the usual extensions count.
 	if !slices.Contains([]string{".pem", ".crt", ".cer"}, strings.ToLower(filepath.Ext(text))) {
-		return text, nil
+		return text, nil, nil
 	}
 	pem, err := textfile.ReadPEM(text)
 	if err != nil {
-		return "", err
+		return "", nil, err
 	}
 	cert, err := identity.ParseCertPEM(pem)
 	if err != nil {
-		return "", fmt.Errorf("%s: %w", text, err)
+		return "", nil, fmt.Errorf("%s: %w", text, err)
 	}
-	return wire.Fingerprint(cert.Raw), nil
+	return wire.Fingerprint(cert.Raw), cert, nil
 }

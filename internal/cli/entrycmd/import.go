@@ -55,6 +55,10 @@ knows a file by its place in the log, so equal lines of two files or users are b
 			return err
 		}
 		defer l.Close()
+		l.EarlierIDs, err = n.earlierIDs()
+		if err != nil {
+			return err
+		}
 		warnIfPublic(env, l)
 		if o.rejects != "" {
 			o.Rejects, err = entries.OpenRejects(o.rejects)

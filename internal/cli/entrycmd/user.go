@@ -1,11 +1,13 @@
 package entrycmd
 
 import (
+	"crypto/x509"
 	"errors"
 	"net/http"
 	"os"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/spf13/cobra"
 
@@ -26,9 +28,11 @@ func newUser(env *command.Env) *cobra.Command {
 
 func newUserList(env *command.Env) *cobra.Command {
 	c := &cobra.Command{
-		Use:     "list",
-		Short:   "List all users of a ledger, with their roles",
-		Long:    "Only an administrator may list the users. A certificate's ID is its SHA-256 fingerprint.",
+		Use:   "list",
+		Short: "List all users of a ledger, with their roles and when they expire",
+		Long: `Only an administrator may list the users. A certificate's ID is its SHA-256
+fingerprint. Its end is unknown until the user writes, or until you add the user
+again with the file of its certificate.`,
 		Example: "  synod entry user list",
 		Args:    command.Args(cobra.NoArgs),
 	}
@@ -43,8 +47,8 @@ func newUserList(env *command.Env) *cobra.Command {
 		if err != nil {
 			return adviseOnUsers(err)
 		}
-		return command.PrintList(p, users, []string{"user", "roles"}, func(u wire.User) []string {
-			return []string{oneLine(u.UserID, 256), showRoles(u.AssignedRoles)}
+		return command.PrintList(p, users, []string{"user", "roles", "expires"}, func(u wire.User) []string {
+			return []string{oneLine(u.UserID, 256), showRoles(u.AssignedRoles), showEnd(u.NotAfter)}
 		})
 	}
 	return c
@@ -64,7 +68,7 @@ func newUserAdd(env *command.Env) *cobra.Command {
 		if len(*roles) == 0 || slices.Contains(*roles, "") {
 			return command.Usagef(cmd, "pass the user's role with --role: Reader, Contributor, Administrator or a custom role")
 		}
-		id, err := idOf(a[0])
+		id, cert, err := idOf(a[0])
 		if err != nil {
 			return err
 		}
@@ -73,7 +77,7 @@ func newUserAdd(env *command.Env) *cobra.Command {
 			return err
 		}
 		defer l.Close()
-		user, before, err := l.SetUser(cmd.Context(), id, *roles)
+		user, before, err := l.SetUser(cmd.Context(), id, cert, *roles)
 		if err != nil {
 			return adviseOnUsers(err)
 		}
@@ -95,7 +99,7 @@ func newUserRemove(env *command.Env) *cobra.Command {
 	}
 	p, n, idOf := newPrinter(env, c), newAccess(env, c), addUserID(c)
 	c.RunE = func(cmd *cobra.Command, a []string) error {
-		id, err := idOf(a[0])
+		id, _, err := idOf(a[0])
 		if err != nil {
 			return err
 		}
@@ -113,28 +117,35 @@ func newUserRemove(env *command.Env) *cobra.Command {
 	return c
 }
 
-// addUserID adds --id. The result returns the ID of the user that an argument names.
-func addUserID(c *cobra.Command) func(string) (string, error) {
+// addUserID adds --id. The result returns the ID of the user that an argument names, and its certificate or nil.
+func addUserID(c *cobra.Command) func(string) (string, *x509.Certificate, error) {
 	isID := c.Flags().Bool("id", false, "USER is an ID, even if it looks like a file")
-	return func(text string) (string, error) {
+	return func(text string) (string, *x509.Certificate, error) {
 		if text == "" {
-			return "", command.Usagef(c, "USER is empty: if you passed a shell variable, check that it is set")
+			return "", nil, command.Usagef(c, "USER is empty: if you passed a shell variable, check that it is set")
 		}
 		if *isID {
-			return text, nil
+			return text, nil, nil
 		}
-		id, err := parseUser(text)
+		id, cert, err := readUser(text)
 		if err != nil || id != text {
-			return id, err
+			return id, cert, err
 		}
 		// --as takes such a name, but here it would give the role to whoever has a token with that subject.
 		for _, file := range []string{text + "_cert.pem", text} {
 			if info, err := os.Stat(file); err == nil && !info.IsDir() {
-				return "", command.Usagef(c, "%s would be taken as an ID, but there is a file %s: pass a certificate whose name ends in .pem, .crt or .cer, or add --id", text, file)
+				return "", nil, command.Usagef(c, "%s would be taken as an ID, but there is a file %s: pass a certificate whose name ends in .pem, .crt or .cer, or add --id", text, file)
 			}
 		}
-		return id, nil
+		return id, nil, nil
 	}
+}
+
+func showEnd(end time.Time) string {
+	if end.IsZero() {
+		return "unknown"
+	}
+	return end.UTC().Format(time.DateOnly)
 }
 
 func showRoles(roles []string) string { return oneLine(strings.Join(roles, ","), 1000) }

@@ -168,7 +168,8 @@ func (h *handover) moveAsAdministrator(ctx context.Context, old, next *x509.Cert
 	if err != nil {
 		return err
 	}
-	requests := []client.Request{{Method: http.MethodPatch, Path: ledgerUserPath(next), Header: http.Header{"Content-Type": {"application/json"}}, Body: body}}
+	withDates := ledgerUserPath(next) + "&" + wire.DatesOf(next).Encode()
+	requests := []client.Request{{Method: http.MethodPatch, Path: withDates, Header: http.Header{"Content-Type": {"application/json"}}, Body: body}}
 	if !h.keepOld {
 		requests = append(requests, client.Request{Method: http.MethodDelete, Path: ledgerUserPath(old)})
 	}

@@ -57,24 +57,38 @@ type rotatedLog struct {
 	origin origin
 }
 
-// openLog counts the files of a log, and reads the sources of the last ones. Without --source, each user has a log.
-func (l *Ledger) openLog(ctx context.Context, o *ImportOptions, last uint64) (*rotatedLog, error) {
-	user := ""
+// findLog returns the log to continue, with a count of 1, or else a new one. Without --source, each user has a log.
+// A renewal changes the user's ID, so the log can have an earlier ID in its name.
+func (l *Ledger) findLog(ctx context.Context, o *ImportOptions) (*rotatedLog, error) {
+	users := []string{""}
 	if o.Source == "" {
-		user = wire.SpellUserID(l.about.Caller.UserID)
+		users = l.ownIDs()
 	}
-	g := &rotatedLog{Ledger: l, id: wire.AppendFields(nil, "log", user, o.Source, o.Defaults.CollectionID)}
-	g.id = wire.AppendFields(g.id, wire.SortTags(o.Defaults.Tags)...)
-	for _, candidate := range []origin{originContinued, originMixed, originNew} {
-		g.origin = candidate
-		first, err := l.knownFile(ctx, g.sourceName(1))
-		if err != nil {
-			return nil, err
+	logOf := func(user string, from origin) *rotatedLog {
+		id := wire.AppendFields(nil, "log", user, o.Source, o.Defaults.CollectionID)
+		return &rotatedLog{Ledger: l, id: wire.AppendFields(id, wire.SortTags(o.Defaults.Tags)...), origin: from}
+	}
+	for _, user := range users {
+		for _, from := range []origin{originContinued, originMixed, originNew} {
+			g := logOf(user, from)
+			first, err := l.knownFile(ctx, g.sourceName(1))
+			if err != nil {
+				return nil, err
+			}
+			if first.state.Sequence > 0 {
+				g.count = 1
+				return g, nil
+			}
 		}
-		if first.state.Sequence > 0 {
-			g.count = 1
-			break
-		}
+	}
+	return logOf(users[0], originNew), nil
+}
+
+// openLog counts the files of a log, and reads the sources of the last ones.
+func (l *Ledger) openLog(ctx context.Context, o *ImportOptions, last uint64) (*rotatedLog, error) {
+	g, err := l.findLog(ctx, o)
+	if err != nil {
+		return nil, err
 	}
 	missing := uint64(0) // a number without a file, once one is found
 	for g.count > 0 && missing != g.count+1 {

@@ -2,6 +2,7 @@ package entries
 
 import (
 	"context"
+	"slices"
 	"time"
 
 	"synod/internal/ledgerapp/wire"
@@ -18,7 +19,12 @@ const (
 
 // isOwn also holds for the entries of 0.3.0, which name no writer.
 func (l *Ledger) isOwn(e wire.Entry) bool {
-	return e.Writer == "" || wire.SpellUserID(e.Writer) == wire.SpellUserID(l.about.Caller.UserID)
+	return e.Writer == "" || slices.Contains(l.ownIDs(), wire.SpellUserID(e.Writer))
+}
+
+// ownIDs returns the caller's present ID, and then its earlier ones.
+func (l *Ledger) ownIDs() []string {
+	return append([]string{wire.SpellUserID(l.about.Caller.UserID)}, l.EarlierIDs...)
 }
 
 // writerOf looks for a line among the newest ones.

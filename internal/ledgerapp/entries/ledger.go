@@ -31,6 +31,10 @@ type Ledger struct {
 	*verifier
 	timeout time.Duration
 	about   wire.About
+
+	// EarlierIDs are those that the caller had before its certificate was renewed, the newest first.
+	// An import continues what they have written.
+	EarlierIDs []string
 }
 
 // Open makes sure that the service is a ledger, so that no other application gets an entry.

@@ -2,6 +2,7 @@ package entries
 
 import (
 	"context"
+	"crypto/x509"
 	"encoding/json"
 	"fmt"
 	"net/http"
@@ -18,7 +19,7 @@ const userPagesMax = 1000
 // Users returns all users with their roles, in the order of their IDs.
 func (l *Ledger) Users(ctx context.Context) ([]wire.User, error) {
 	var users []wire.User
-	link := path("ledgerUsers", url.Values{})
+	link := path("ledgerUsers", url.Values{"expiry": {"true"}})
 	for range userPagesMax {
 		var page wire.Users
 		if err := l.readNewest(ctx, link, &page); err != nil {
@@ -34,14 +35,15 @@ func (l *Ledger) Users(ctx context.Context) ([]wire.User, error) {
 }
 
 // SetUser adds a user, or replaces its roles, and waits for the commit. It also returns the roles from before.
-func (l *Ledger) SetUser(ctx context.Context, id string, roles []string) (now wire.User, before []string, _ error) {
+// cert is the user's certificate, or nil. The ledger gets only its dates.
+func (l *Ledger) SetUser(ctx context.Context, id string, cert *x509.Certificate, roles []string) (now wire.User, before []string, _ error) {
 	var earlier wire.User
 	err := l.readNewest(ctx, userPath(id), &earlier)
 	if err != nil && refusal(err).Status != http.StatusNotFound {
 		return now, nil, err
 	}
 	res, err := l.Call(ctx, client.Request{
-		Method: http.MethodPatch, Path: userPath(id),
+		Method: http.MethodPatch, Path: path(userRoute(id), wire.DatesOf(cert)),
 		Header: http.Header{"Content-Type": {"application/json"}}, Body: jsonLine(wire.User{AssignedRoles: roles}),
 	})
 	if err != nil {
@@ -64,9 +66,11 @@ func (l *Ledger) RemoveUser(ctx context.Context, id string) (wire.User, error) {
 	return user, err
 }
 
-func userPath(id string) string {
+func userPath(id string) string { return path(userRoute(id), url.Values{}) }
+
+func userRoute(id string) string {
 	// The IDs "." and ".." would otherwise lead to another route.
-	return path("ledgerUsers/"+strings.ReplaceAll(url.PathEscape(id), ".", "%2E"), url.Values{})
+	return "ledgerUsers/" + strings.ReplaceAll(url.PathEscape(id), ".", "%2E")
 }
 
 // readNewest reads a committed state that has all earlier writes, also at a follower.

@@ -2,10 +2,13 @@ package wire
 
 import (
 	"crypto/sha256"
+	"crypto/x509"
 	"encoding/hex"
 	"fmt"
+	"net/url"
 	"regexp"
 	"strings"
+	"time"
 )
 
 // The built-in roles. Each may do all that the one before it may.
@@ -66,6 +69,16 @@ type User struct {
 	AssignedRole  string   `json:"assignedRole,omitempty"`
 	AssignedRoles []string `json:"assignedRoles,omitempty"`
 	UserID        string   `json:"userId,omitempty"`
+	// NotAfter is the end of the user's certificate or token. Only a list with expiry=true has it, if it is known.
+	NotAfter time.Time `json:"notAfter,omitzero"`
+}
+
+// DatesOf returns the query with which an administrator tells a ledger the dates of a user's certificate. cert may be nil.
+func DatesOf(cert *x509.Certificate) url.Values {
+	if cert == nil {
+		return url.Values{}
+	}
+	return url.Values{"notBefore": {cert.NotBefore.UTC().Format(time.RFC3339)}, "notAfter": {cert.NotAfter.UTC().Format(time.RFC3339)}}
 }
 
 // Users is a part of the list of users.

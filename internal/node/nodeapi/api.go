@@ -69,6 +69,7 @@ type API struct {
 	// AppEndpoints and AppModules identify the JavaScript application, for metrics.
 	AppEndpoints, AppModules atomic.Uint32
 	usage                    usage
+	expiring                 expiringUsers
 	digests                  founding.DigestCache
 	foundings                atomic.Pointer[founding.Answer] // see earlier
 }
@@ -90,6 +91,7 @@ func (n *API) Endpoints() *app.App {
 	n.nodeRoutes(a)
 	n.consensusRoutes(a)
 	n.metricRoutes(a)
+	n.expiryRoutes(a)
 	n.changeRoutes(a)
 	n.foundingRoutes(a)
 	n.watchRoutes(a)

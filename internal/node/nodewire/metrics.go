@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"synod"
+	"synod/internal/base/expiry"
 	"synod/internal/base/shortage"
 	"synod/internal/crypto/attest/tdx"
 	"synod/internal/node/series"
@@ -106,6 +107,11 @@ type Clock struct {
 type Expiry struct {
 	NodeNotAfter    time.Time `json:"node_not_after,omitzero"` // once the service has endorsed the node
 	ServiceNotAfter time.Time `json:"service_not_after"`
+}
+
+// Expiring is the response to GET /node/expiry.
+type Expiring struct {
+	Users []expiry.Group `json:"users"`
 }
 
 // Peer is the state of the connections with another node. peer.Stat explains the fields.

@@ -16,7 +16,6 @@ import (
 	"synod/internal/base/expiry"
 	"synod/internal/base/redact"
 	"synod/internal/base/textfile"
-	"synod/internal/crypto/anykey"
 	"synod/internal/crypto/identity"
 	"synod/internal/store/wholefile"
 )
@@ -91,20 +90,25 @@ type Renewal struct {
 // OpenRenewal reads the other certificates of a user's key. A renewal writes only certificates.
 func OpenRenewal(name string, present *x509.Certificate, key crypto.Signer) (*Renewal, error) {
 	r := &Renewal{Present: present, name: Locate(name).prefix, key: key}
-	next, err := r.read(r.NextFile())
+	next, err := readCertificates(r.NextFile(), r.name, present.RawSubjectPublicKeyInfo)
 	if err != nil {
 		return nil, err
 	}
 	if len(next) > 0 {
 		r.Next = next[0]
 	}
-	r.Earlier, err = r.read(r.name + earlierSuffix)
+	r.Earlier, err = EarlierCertificates(name, present.RawSubjectPublicKeyInfo)
 	return r, err
 }
 
-// read returns the certificates of a file that may be missing. One for another key would take that user's
+// EarlierCertificates returns those that renewals of a user's key have replaced, the newest first. publicKey is DER.
+func EarlierCertificates(name string, publicKey []byte) ([]*x509.Certificate, error) {
+	return readCertificates(Locate(name).prefix+earlierSuffix, name, publicKey)
+}
+
+// readCertificates returns the certificates of a file that may be missing. One for another key would take that user's
 // rights, or give them away, so it is an error.
-func (r *Renewal) read(file string) ([]*x509.Certificate, error) {
+func readCertificates(file, name string, publicKey []byte) ([]*x509.Certificate, error) {
 	if !exists(file) {
 		return nil, nil
 	}
@@ -117,9 +121,12 @@ func (r *Renewal) read(file string) ([]*x509.Certificate, error) {
 		if strings.TrimSpace(block) == "" {
 			continue
 		}
-		cert, _, err := anykey.Chain([]byte(block), r.key)
+		cert, err := identity.ParseCertPEM([]byte(block))
+		if err == nil && !bytes.Equal(cert.RawSubjectPublicKeyInfo, publicKey) {
+			err = errors.New("the certificate is for another key")
+		}
 		if err != nil {
-			return nil, fmt.Errorf("%s does not belong to the key of %s, so move it away: %w", file, r.name, err)
+			return nil, fmt.Errorf("%s does not belong to the key of %s, so move it away: %w", file, name, err)
 		}
 		all = append(all, cert)
 	}

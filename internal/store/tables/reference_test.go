@@ -57,7 +57,8 @@ const addedTables = "\n## Tables of the managed constitution and of ledgers\n\n"
 	"| `private:confidentialledger.logs`, `private:confidentialledger.large` | the entries of a private ledger |\n" +
 	"| `private:synod.record` | the record of the newest entry. Earlier records are only in the ledger's files |\n" +
 	"| `private:synod.tags` | the tags that each collection uses |\n" +
-	"| `private:synod.sources` | the state of each source of entries |\n"
+	"| `private:synod.sources` | the state of each source of entries |\n" +
+	"| `private:synod.validity` | the dates of each user's certificate or token |\n"
 
 // TestReferenceMatchesTheTables keeps docs/reference/tables.md equal to the names and types
 // of this package.
