@@ -22,6 +22,7 @@ import (
 	"synod/client"
 	"synod/e2e/harness"
 	"synod/internal/crypto/attest"
+	"synod/internal/crypto/identity"
 	"synod/internal/lab/testkit"
 	"synod/internal/lab/testkit/tier"
 	"synod/internal/managed/model"
@@ -47,6 +48,7 @@ var realFaults = []struct {
 	{"jobs", failJob, []string{"SynodJobFailing"}},
 	{"stall", stallRepair, []string{"SynodStalled"}},
 	{"batches", refuseBatch, []string{"SynodBatchesRefused"}},
+	{"shipper", shipWithOldCertificate, []string{"SynodCredentialEndsSoon"}},
 	{"disk", fillDisk, []string{"SynodDiskNearlyFull"}},
 	{"upkeep", obstructUpkeep, []string{"SynodLogExportFailing", "SynodLogLinesDropped", "SynodNodeNotAllowed", "SynodCertificateEndsSoon", "SynodBackupOverdue"}},
 	{"opening", joinWhileOpening, []string{"SynodWaitingForMembers", "SynodForeignNode"}},
@@ -141,16 +143,30 @@ func failRequests(t *testing.T) *watched {
 	return x
 }
 
-// refuseBatch sends a batch of Vector's size to a managed ledger, and then a line that is not UTF-8.
-func refuseBatch(t *testing.T) *watched {
-	w, m := newWorld(t), newMember(t, false)
+// watchLedger creates a ledger whose administrator is m.
+func watchLedger(t *testing.T, m member) *watched {
+	w := newWorld(t)
 	withLedger := release.Release{Name: "ledger", Path: harness.Bin("synod-node"), Ledger: &release.Release{Path: harness.Bin("synod-ledger")}}
 	_, err := w.releases.AddBinaries(withLedger, "")
 	testkit.NoError(t, err)
 	d := desired(1, m)
 	d.Kind, d.AppSourceURI, d.Release = model.KindLedger, model.AppCustom, withLedger.Name
 	d.Ledger.CertUsers = []model.CertUser{{Cert: m.CertPEM, Role: model.LedgerAdministrator}}
-	x := w.watch(d, nil)
+	return w.watch(d, nil)
+}
+
+// shipWithOldCertificate sends a batch with a certificate that has 25 days of its year left.
+func shipWithOldCertificate(t *testing.T) *watched {
+	m := member{Participant: testkit.Must(identity.NewMember("member", "", time.Now().AddDate(0, 0, -340)))}
+	x := watchLedger(t, m)
+	x.turn(func() { x.user("net1", m).must("POST", "/app/batches?format=text", "a line") }, "SynodCredentialEndsSoon")
+	return x
+}
+
+// refuseBatch sends a batch of Vector's size to a managed ledger, and then a line that is not UTF-8.
+func refuseBatch(t *testing.T) *watched {
+	m := newMember(t, false)
+	x := watchLedger(t, m)
 	u := x.user("net1", m)
 	const path = "/app/batches?format=text&packed=true"
 	u.must("POST", path, strings.Repeat(strings.Repeat("x", 99)+"\n", 110_000))

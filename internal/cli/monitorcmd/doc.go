@@ -5,5 +5,5 @@
 //
 // Goroutines: a monitor that keeps running has one each for its metrics, its webhook and the margin.
 //
-// Reading order: monitor.go, loop.go, margin.go, flags.go, accept.go, compare.go, metrics.go, webhook.go.
+// Reading order: monitor.go, loop.go, margin.go, ending.go, flags.go, accept.go, compare.go, metrics.go, webhook.go.
 package monitorcmd

@@ -14,14 +14,15 @@ import (
 	"synod/internal/trust"
 )
 
-// watchMargin checks the margin once, or until ctx ends. It needs a first round. It returns no error, because
-// nothing about the margin may end a keeper, or change an exit code.
+// watchMargin checks the margin, and asks its primary for credentials that end, once or until ctx ends.
+// It needs a first round. It returns no error, because nothing about the margin may end a keeper, or change an exit code.
 func (l *Loop) watchMargin(ctx context.Context) {
 	ctx = trust.WithRoots(ctx, l.Env.Roots)
 	margin, err := monitor.OpenMargin(ctx, l.Dir, l.URLs)
 	l.warnOfMargin(err)
 	defer margin.Close()
 	var unsaved error
+	var ends endingWatch
 	for ctx.Err() == nil {
 		round := l.newest.Load()
 		next := time.Now().Add(max(round.Pause, monitor.MarginEvery))
@@ -37,6 +38,7 @@ func (l *Loop) watchMargin(ctx context.Context) {
 			l.warnOfMargin(err)
 		}
 		unsaved = err
+		l.checkEnding(ctx, &ends, round.Verified, margin.Primary())
 		if l.Once {
 			return
 		}
@@ -55,12 +57,12 @@ func (l *Loop) reportMargin(service *client.State, report monitor.MarginReport) 
 	last := l.margin.Swap(&report)
 	for _, a := range report.Ended {
 		_, _ = fmt.Fprintf(l.Env.Stderr, "ended: %s\n", a)
-		l.hook.sendMargin(service, a, notify.Ended)
+		l.hook.sendWarning(service, a, notify.Ended)
 	}
 	for _, a := range report.Alerts {
 		if last == nil || !hasAlert(last.Alerts, a) {
 			command.Warn(l.Env, "%s", a)
-			l.hook.sendMargin(service, a, notify.Began)
+			l.hook.sendWarning(service, a, notify.Began)
 		}
 	}
 }

@@ -12,6 +12,7 @@ import (
 	"synod/internal/base/sha256hex"
 	"synod/internal/cli/command"
 	"synod/internal/managed/notify"
+	"synod/internal/member/ending"
 	"synod/internal/member/monitor"
 	"synod/internal/net/webhook"
 )
@@ -86,14 +87,24 @@ func (w *alertQueue) send(o monitor.Outcome) error {
 	return nil
 }
 
-// sendMargin queues the beginning or the end of an alert of a monitor.Margin.
-func (w *alertQueue) sendMargin(service *client.State, a monitor.Alert, state string) {
+// sendWarning queues the beginning or the end of an alert that nobody has to accept, such as one of a monitor.Margin.
+func (w *alertQueue) sendWarning(service *client.State, a monitor.Alert, state string) {
 	if w == nil {
 		return
 	}
 	note := notify.Notification{ID: a.ID, State: state, Kind: notify.KindAlert, At: a.At, Severity: "Warning", Title: a.Kind, Text: a.Text}
 	note.Network = command.ShortID(monitor.Fingerprint(service))
 	_ = w.notifier.Send(note) //nolint:errcheck // on a full disk, the notifier warns, and delivers
+}
+
+// sendEnding queues a warning about a credential. The notifier takes each only once.
+func (w *alertQueue) sendEnding(service *client.State, warning ending.Warning) {
+	day := warning.End
+	if day.IsZero() { // a failure can come again
+		day = time.Now()
+	}
+	id := sha256hex.Sum([]byte(monitor.Fingerprint(service) + warning.ID + day.UTC().Format(time.DateOnly)))[:16]
+	w.sendWarning(service, monitor.Alert{ID: id, At: time.Now().UTC(), Kind: "expiry", Text: warning.Text(time.Now())}, notify.Began)
 }
 
 func (w *alertQueue) run(ctx context.Context) {

@@ -111,11 +111,14 @@ func (r *report) addHeadroom(h headroom.Report) {
 	}
 }
 
-// saysAlready reports whether a condition of the managed server only repeats the line on the recovery, or the warning about the state.
+// saysAlready reports whether a condition of the managed server only repeats the line on the recovery, or a warning about the state or a credential.
 func (r *report) saysAlready(c model.Condition) bool {
 	isClosed := c.Type == model.ConditionAvailable && strings.HasPrefix(c.Reason, "Service")
 	if r.Recovery != nil && (isClosed || c.Type == model.ConditionWaitingForMembers) {
 		return true
+	}
+	if c.Type == model.ConditionCredentialsEnding {
+		return slices.Contains(r.ending, c.Reason)
 	}
 	if r.Nodes == nil {
 		return false

@@ -16,6 +16,7 @@ import (
 	"synod/internal/consortium/todo"
 	"synod/internal/crypto/identity"
 	"synod/internal/managed/model"
+	"synod/internal/member/ending"
 	"synod/internal/member/keeper"
 	"synod/internal/node/nodewire"
 )
@@ -51,6 +52,20 @@ func (s *survey) readExpiry(ctx context.Context, network *client.Network) error 
 	_, err = s.client.Get(ctx, "/node/metrics", &metrics)
 	s.report.Expiry.Node = metrics.Synod.Certificates.NodeNotAfter
 	s.tdx = metrics.Synod.TDX
+	return err
+}
+
+// readEnding adds the warnings about users and token issuers. An old node's lack of them is no gap that
+// the user could close, except by the upgrade.
+func (s *survey) readEnding(ctx context.Context) error {
+	warnings, err := ending.Read(ctx, s.client, time.Now())
+	for _, warning := range warnings {
+		s.warn("%s", warning.Text(time.Now()))
+		s.report.ending = append(s.report.ending, warning.Reason)
+	}
+	if errors.Is(err, ending.ErrOldNode) {
+		return nil
+	}
 	return err
 }
 

@@ -55,6 +55,8 @@ type report struct {
 
 	UpgradeSteps   []upgrades.Step `json:"upgrade_steps"`
 	MissingHistory *history.Gap    `json:"missing_history,omitempty"`
+
+	ending []string // the reasons of the warnings about credentials
 }
 
 // gap is something that the command could not find out.

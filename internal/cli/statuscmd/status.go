@@ -21,6 +21,7 @@ import (
 
 const help = `Shows whether the service can commit writes, its nodes, when its certificates
 expire, its keepers, how many lost keys it survives, and who can read its data.
+It warns of users and token issuers whose credentials end within 30 days.
 If the context names a managed network, it adds the server's word on backups and
 reboots. Then it lists what a majority has passed since your last call, what
 waits for you, each with its command, and what it could not find out.
@@ -161,6 +162,7 @@ func (s *survey) askService(parent context.Context) error {
 	s.note("seats", s.readSeats(ctx))
 	s.readTasks(ctx)
 	s.note("expiry", s.readExpiry(ctx, network))
+	s.note("expiry of users", s.readEnding(ctx))
 	s.note("firmware", s.readFirmware(ctx))
 	s.note("keepers", s.readKeepers(ctx))
 	if err == nil && s.showsNews && s.report.Seats == nil { // the lines on seats say who can read

@@ -41,7 +41,7 @@ type TokenRenewal struct {
 	Days int `json:"days,omitempty"`
 }
 
-// HeaderWarning is the header with which the server announces the end of the caller's access token.
+// HeaderWarning is the header with which the server announces the end of the caller's access token or client certificate.
 const HeaderWarning = "x-synod-warning"
 
 // Token is a personal access token. Only the response to its creation has the secret.

@@ -379,3 +379,18 @@ func TestServesTLSWithRenewalAndClientCertificates(t *testing.T) {
 		t.Errorf("got %v, %v, want 200", resp.StatusCode, body)
 	}
 }
+
+func TestTheEndOfAClientCertificateIsAnnounced(t *testing.T) {
+	s := newService(t)
+	for days, want := range map[int]bool{31: false, 29: true} {
+		req := httptest.NewRequestWithContext(t.Context(), "GET", "https://synod.example:8400"+base+azure, nil)
+		req.TLS = shown("ann")
+		req.TLS.VerifiedChains[0][0].NotAfter = s.clock.now().AddDate(0, 0, days)
+		w := httptest.NewRecorder()
+		s.ServeHTTP(w, req)
+		got := w.Header().Get("x-synod-warning")
+		if strings.Contains(got, "your client certificate expires on") != want {
+			t.Errorf("%d days ahead: got the warning %q, want one: %t", days, got, want)
+		}
+	}
+}

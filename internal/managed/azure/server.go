@@ -177,7 +177,7 @@ func (s *Server) serve(c *call) error {
 		if err != nil {
 			return err
 		}
-		s.warnOfTokenEnd(c)
+		s.warnOfCallersEnd(c)
 	}
 	if found == nil {
 		return noRoute(c, allowed)

@@ -59,8 +59,12 @@ func renewalAdvice(t model.AccessToken) string {
 	return "Its owner renews it in the portal, or with: synod server tokens renew " + t.ID
 }
 
-// warnOfTokenEnd adds a warning to the response if the caller's access token ends soon.
-func (s *Server) warnOfTokenEnd(c *call) {
+// warnOfCallersEnd adds a warning to the response if the caller's access token or client certificate ends soon.
+func (s *Server) warnOfCallersEnd(c *call) {
+	if c.r.TLS != nil && len(c.r.TLS.VerifiedChains) > 0 && expiry.CertificateSoon(c.r.TLS.VerifiedChains[0][0], s.Now()) {
+		end := c.r.TLS.VerifiedChains[0][0].NotAfter
+		c.w.Header().Set(api.HeaderWarning, "your client certificate "+expiry.Phrase(end, s.Now())+". Ask its CA for a new one with the same common name")
+	}
 	t := c.principal.token
 	if t != nil && expiry.Soon(t.ExpiresAt, s.Now()) {
 		c.w.Header().Set(api.HeaderWarning, "the access token "+expiry.Phrase(t.ExpiresAt, s.Now())+". "+renewalAdvice(*t))

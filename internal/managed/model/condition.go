@@ -40,6 +40,9 @@ const (
 	ConditionJobsFailing = "JobsFailing"
 	// ConditionBatchesRefused exists, and is True, for some minutes after a ledger has refused a shipper's batch.
 	ConditionBatchesRefused = "BatchesRefused"
+	// ConditionCredentialsEnding exists, and is True, while a credential ends soon that the server cannot renew.
+	// Its reason is that of the most urgent ending.Warning.
+	ConditionCredentialsEnding = "CredentialsEnding"
 	// ConditionAddressOutdated exists, and is True, until all nodes have certificates for the network's hosts.
 	ConditionAddressOutdated = "AddressOutdated"
 	// ConditionStoreFull exists, and is True, while the nodes refuse writes that add data.
@@ -75,6 +78,13 @@ const (
 const (
 	ReasonMoving  = "Moving" // the server replaces the nodes, and no person is needed
 	ReasonBlocked = "Blocked"
+)
+
+// Reasons of ConditionCredentialsEnding with which no data is lost. They must not fail the operator's health
+// checks: they are up to users and members, and among many users, some certificate always ends soon.
+const (
+	ReasonUsers        = "Users"
+	ReasonIssuerBundle = "IssuerBundle"
 )
 
 // ReasonKeepers is the reason of ConditionProgressing while a recovery waits for keepers, and no person is needed.
@@ -222,6 +232,7 @@ var notable = map[string]struct{ status, severity string }{
 	ConditionAddressOutdated:   {"True", SeverityWarning},
 	ConditionBackupRecent:      {"False", SeverityWarning},
 	ConditionBatchesRefused:    {"True", SeverityWarning},
+	ConditionCredentialsEnding: {"True", SeverityWarning},
 	ConditionDegraded:          {"True", SeverityWarning},
 	ConditionDiskLow:           {"True", SeverityWarning},
 	ConditionDisksKept:         {"True", SeverityWarning},
@@ -263,6 +274,8 @@ func (c *Condition) Rate(provisioningState string) {
 	case c.Type == ConditionLedgerWhole && c.Reason == ReasonFetching, c.Type == ConditionQuorumAtRisk && c.Reason == ReasonTwoZones:
 		c.Severity = SeverityInfo
 	case c.Type == ConditionSurvivesReboot && c.Reason == ReasonKeepersPending, c.Type == ConditionDisksKept && c.Reason == ReasonReplaced:
+		c.Severity = SeverityInfo
+	case c.Type == ConditionCredentialsEnding && (c.Reason == ReasonUsers || c.Reason == ReasonIssuerBundle):
 		c.Severity = SeverityInfo
 	case c.Type == ConditionAddressOutdated && c.Reason == ReasonMoving:
 		c.Severity = SeverityInfo

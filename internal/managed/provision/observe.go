@@ -96,6 +96,7 @@ func (w *worker) observe(ctx context.Context) error {
 		}
 		w.observeTrust(ctx, c)
 		w.observeReboot(ctx, c)
+		w.watcher.ReadEnding(ctx, c, o)
 	}
 	return ctx.Err() // to an interrupted observation, healthy nodes look as if they did not respond
 }

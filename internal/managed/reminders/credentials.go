@@ -7,23 +7,19 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"strings"
 	"time"
 
 	"synod/client"
-	"synod/internal/base/sha256hex"
+	"synod/internal/base/expiry"
 	"synod/internal/crypto/identity"
 	"synod/internal/crypto/trusted"
 	"synod/internal/govwire"
 	"synod/internal/managed/model"
+	"synod/internal/member/ending"
 )
 
-const (
-	// usersEvery is the time between two reads of a network's users, of which there can be many.
-	usersEvery = time.Hour
-	// namedMax is the number of users that one reminder names.
-	namedMax = 10
-)
+// listsEvery is the time between two reads of all users from a node that does not say which of them expire.
+const listsEvery = time.Hour
 
 // OfAuthority describes the certificate of the server's own CA.
 func OfAuthority(cert *x509.Certificate) Credential {
@@ -31,6 +27,30 @@ func OfAuthority(cert *x509.Certificate) Credential {
 		ID: "ca " + trusted.Fingerprint(cert), Name: "An earlier ca.pem of the server", Begin: cert.NotBefore, End: cert.NotAfter, Copied: true,
 		Advice: "The server has renewed it. Give the ca.pem in its data directory to curl and SDKs that have an older copy, and browser-ca.pem to browsers.",
 	}
+}
+
+// OfUnrenewedAuthority describes the certificate of the server's own CA while it is the present one. The server
+// renews it years ahead, so it is announced only if that keeps failing.
+func OfUnrenewedAuthority(cert *x509.Certificate) Credential {
+	return Credential{
+		ID: "unrenewed ca", Name: "The server's ca.pem", Begin: cert.NotBefore, End: cert.NotAfter, Chosen: true,
+		Advice: "The server has failed to renew it. Its log has the cause. To check its data directory, run: synod server doctor",
+	}
+}
+
+// OfClientAuthorities describes the certificates in tls.clientCA, which is PEM.
+func OfClientAuthorities(text []byte) (all []Credential) {
+	for _, der := range identity.CertsDER(text) {
+		cert, err := x509.ParseCertificate(der)
+		if err != nil {
+			continue // it admits nobody
+		}
+		all = append(all, Credential{
+			ID: "client ca " + trusted.Fingerprint(cert), Name: fmt.Sprintf("The CA %.60q of the server's clients", cert.Subject.CommonName),
+			Begin: cert.NotBefore, End: cert.NotAfter, Chosen: true, Advice: "Put its successor into the file of tls.clientCA, and restart synod server.",
+		})
+	}
+	return all
 }
 
 // OfServer describes a certificate from the server's configuration.
@@ -51,42 +71,68 @@ func OfToken(t model.AccessToken) Credential {
 
 // Users reads the users of networks. The zero value is ready to use, by one goroutine.
 type Users struct {
-	read map[string]time.Time // when that has last succeeded, by instance
+	listed map[string]time.Time // when all users were last read from an old node, by instance
 }
 
-// OfNetwork returns the credentials of a network. It leaves out an application's users if it has read them
-// recently, or if the network does not respond: that has an alert of its own.
-func (u *Users) OfNetwork(ctx context.Context, n model.Network, polling []client.Option) []Credential {
+// OfNetwork returns the credentials of a network. It leaves out what only nodes know if the network does not
+// respond: that has an alert of its own.
+func (u *Users) OfNetwork(ctx context.Context, n model.Network, polling []client.Option, now time.Time) (all []Credential) {
 	service, err := identity.ParseCertPEM([]byte(n.Status.ServiceCertificate))
 	if err != nil || n.Desired.Deleted {
 		return nil
 	}
-	saved := Credential{
+	warnings := u.ask(ctx, n, polling, now)
+	if n.Desired.Kind == model.KindLedger {
+		warnings = append(warnings, ofFirstUsers(n.Desired, warnings, now)...)
+	}
+	for _, w := range warnings {
+		if !w.End.IsZero() { // what fails now has an alert
+			all = append(all, Credential{ID: w.ID + " " + n.Instance(), Network: n.ID.Name, Name: "In " + n.ID.Name + ", " + w.Subject, End: w.End, Advice: w.Advice})
+		}
+	}
+	return append(all, Credential{
 		ID: "service " + trusted.Fingerprint(service), Network: n.ID.Name, Name: "An earlier service certificate of " + n.ID.Name,
 		Begin: service.NotBefore, End: service.NotAfter, Copied: true,
 		Advice: "The server has renewed it with the same key. Synod's own tools go on with their copy. " +
 			"For curl and other SDKs, run: synod identity get --url " + n.Status.AppURI + " --out service_cert.pem",
-	}
-	if n.Desired.Kind == model.KindLedger {
-		return append(ofUsers(n, firstLedgerUsers(n.Desired)), saved)
-	}
-	maps.DeleteFunc(u.read, func(_ string, at time.Time) bool { return time.Since(at) > usersEvery })
-	_, recent := u.read[n.Instance()]
-	if recent || n.Status.RunningState == model.RunningPaused {
-		return []Credential{saved}
-	}
-	users, err := applicationUsers(ctx, n, polling)
-	if err == nil && len(users) > 0 {
-		if u.read == nil {
-			u.read = map[string]time.Time{}
-		}
-		u.read[n.Instance()] = time.Now()
-	}
-	return append(ofUsers(n, users), saved)
+	})
 }
 
-// firstLedgerUsers returns the certificates with which a ledger was created. Of later users, a ledger has only fingerprints.
-func firstLedgerUsers(d model.Desired) (certs []string) {
+// ask returns no error, because the next search asks again.
+func (u *Users) ask(ctx context.Context, n model.Network, polling []client.Option, now time.Time) []ending.Warning {
+	// A node's own address, because the server may have no route to the one for clients.
+	i := slices.IndexFunc(n.Status.Nodes, func(s model.NodeStatus) bool { return s.Health == model.HealthOk && s.Address != "" })
+	if i < 0 || n.Status.RunningState == model.RunningPaused {
+		return nil
+	}
+	own := []client.Option{client.WithServiceCertificate([]byte(n.Status.ServiceCertificate)), client.WithRetries(0), client.WithoutProxy()}
+	c, err := client.Dial("https://"+n.Status.Nodes[i].Address, slices.Concat(own, polling)...)
+	if err != nil {
+		return nil
+	}
+	defer c.Close()
+	warnings, err := ending.Read(ctx, c, now)
+	maps.DeleteFunc(u.listed, func(_ string, at time.Time) bool { return time.Since(at) > listsEvery })
+	_, recent := u.listed[n.Instance()]
+	if recent || !errors.Is(err, ending.ErrOldNode) {
+		return warnings
+	}
+	if u.listed == nil {
+		u.listed = map[string]time.Time{}
+	}
+	u.listed[n.Instance()] = time.Now()
+	users, _ := govwire.ReadUsers(ctx, c.Governance)
+	var certs []string
+	for _, user := range users {
+		certs = append(certs, user.Certificate)
+	}
+	return append(warnings, ofCertificates(certs, now)...)
+}
+
+// ofFirstUsers is about the certificates with which a ledger was created. The ledger itself learns their dates only
+// when they write, and then has them among known.
+func ofFirstUsers(d model.Desired, known []ending.Warning, now time.Time) []ending.Warning {
+	var certs []string
 	for _, user := range d.Ledger.CertUsers {
 		certs = append(certs, user.Cert)
 	}
@@ -95,61 +141,22 @@ func firstLedgerUsers(d model.Desired) (certs []string) {
 			certs = append(certs, founder.Certificate)
 		}
 	}
-	return certs
-}
-
-func applicationUsers(ctx context.Context, n model.Network, polling []client.Option) (certs []string, err error) {
-	// A node's own address, because the server may have no route to the one for clients.
-	i := slices.IndexFunc(n.Status.Nodes, func(s model.NodeStatus) bool { return s.Health == model.HealthOk && s.Address != "" })
-	if i < 0 {
-		return nil, errors.New("no node is healthy")
-	}
-	own := []client.Option{client.WithServiceCertificate([]byte(n.Status.ServiceCertificate)), client.WithRetries(0), client.WithoutProxy()}
-	c, err := client.Dial("https://"+n.Status.Nodes[i].Address, slices.Concat(own, polling)...)
-	if err != nil {
-		return nil, err
-	}
-	defer c.Close()
-	users, err := govwire.ReadUsers(ctx, c.Governance)
-	for _, user := range users {
-		certs = append(certs, user.Certificate)
-	}
-	return certs, err
-}
-
-// ofUsers returns one credential for each day on which users' certificates end. A reminder for each of a
-// thousand users would push alerts out of the queues.
-func ofUsers(n model.Network, certs []string) (all []Credential) {
-	newest := map[string]*x509.Certificate{} // by key, because a renewal can keep the old certificate
-	for _, text := range certs {
-		cert, err := identity.ParseCertPEM([]byte(text))
-		if err != nil {
-			continue // nobody can sign in with it
-		}
-		key := trusted.Fingerprint(cert)
-		if newest[key] == nil || cert.NotAfter.After(newest[key].NotAfter) {
-			newest[key] = cert
-		}
-	}
-	byDay := map[string][]*x509.Certificate{}
-	for _, cert := range newest {
-		day := cert.NotAfter.UTC().Format(time.DateOnly)
-		byDay[day] = append(byDay[day], cert)
-	}
-	for _, users := range byDay {
-		slices.SortFunc(users, func(a, b *x509.Certificate) int { return a.NotAfter.Compare(b.NotAfter) })
-		var names []string
-		for _, cert := range users[:min(len(users), namedMax)] {
-			names = append(names, fmt.Sprintf("%.40q (%.8s)", cert.Subject.CommonName, sha256hex.Sum(cert.Raw)))
-		}
-		if len(users) > namedMax {
-			names = append(names, fmt.Sprintf("and %d more", len(users)-namedMax))
-		}
-		all = append(all, Credential{
-			ID: "users " + n.Instance(), Network: n.ID.Name, Name: "The certificate of a user of " + n.ID.Name, End: users[0].NotAfter,
-			Advice: "These users lose their access on that day, unless they have a new certificate already: " + strings.Join(names, ", ") +
-				". Each runs, before or after that day: synod user renew NAME",
-		})
+	all := slices.DeleteFunc(ofCertificates(certs, now), func(first ending.Warning) bool {
+		return len(certs) == 1 && slices.ContainsFunc(known, func(w ending.Warning) bool { return w.End.Equal(first.End) })
+	})
+	for i := range all {
+		all[i].Advice = "The ledger was created with it, so the user may have a new one already. " + all[i].Advice
 	}
 	return all
+}
+
+func ofCertificates(certs []string, now time.Time) []ending.Warning {
+	tally := expiry.Tally{Now: now}
+	for _, text := range certs {
+		cert, err := identity.ParseCertPEM([]byte(text))
+		if err == nil { // otherwise nobody can sign in with it
+			tally.Add(expiry.OfUser(cert))
+		}
+	}
+	return ending.OfUsers(tally.Groups())
 }

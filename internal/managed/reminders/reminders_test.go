@@ -34,21 +34,24 @@ func TestEachEndIsAnnouncedOnce(t *testing.T) {
 	ca := &x509.Certificate{NotBefore: start, NotAfter: on(300)}
 
 	want := map[int]string{
-		20: "tokens renew short", 61: "synod identity get", 70: "tokens renew long", 170: "tls.certificate", 270: "ca.pem", 335: `"ann"`,
+		20: "tokens renew short", 61: "synod identity get", 70: "tokens renew long", 90: "failed to renew", 120: "tls.clientCA",
+		170: "tls.certificate", 270: "ca.pem", 335: `"ann"`,
 	}
 	for day := range 400 {
 		if day == 61 {
 			ledger.Status.ServiceCertificate = service(day, 3653)
 			ca = &x509.Certificate{NotBefore: on(day), NotAfter: on(3653)}
 		}
-		present := append(new(Users).OfNetwork(t.Context(), ledger, nil),
-			OfAuthority(ca),
+		present := append(new(Users).OfNetwork(t.Context(), ledger, nil, on(day)),
+			OfAuthority(ca), OfUnrenewedAuthority(ca),
+			OfUnrenewedAuthority(&x509.Certificate{NotBefore: start, NotAfter: on(120)}),
+			OfClientAuthorities([]byte(service(0, 150)))[0],
 			OfServer(&x509.Certificate{NotBefore: start, NotAfter: on(200)}),
 			OfToken(model.AccessToken{ID: "short", CreatedAt: start, ExpiresAt: on(30)}),
 			OfToken(model.AccessToken{ID: "long", CreatedAt: start, ExpiresAt: on(100)}))
 		got := ""
 		send := func(note notify.Notification) error {
-			got += note.Text
+			got += note.Title + note.Text
 			return nil
 		}
 		r := testkit.Must(New(t.Context(), Options{Document: store.Document("reminders"), Notify: send, Log: slog.New(slog.DiscardHandler)}))

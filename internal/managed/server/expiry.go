@@ -56,9 +56,9 @@ func (s *Server) remind(ctx context.Context, r *running) error {
 
 // expiring returns the credentials that the server cannot renew. With an error, it returns a part of them.
 func (r *running) expiring(ctx context.Context) ([]reminders.Credential, error) {
-	var all []reminders.Credential
+	all := reminders.OfClientAuthorities(r.clientCA)
 	if r.authority != nil {
-		all = append(all, reminders.OfAuthority(r.authority.Certificate()))
+		all = append(all, reminders.OfAuthority(r.authority.Certificate()), reminders.OfUnrenewedAuthority(r.authority.Certificate()))
 	} else {
 		all = append(all, reminders.OfServer(credentials.Served(r.tls)))
 	}
@@ -71,7 +71,7 @@ func (r *running) expiring(ctx context.Context) ([]reminders.Credential, error) 
 	}
 	networks, err := r.networks.Store.Networks(ctx, model.Filter{})
 	for _, n := range networks {
-		all = append(all, r.users.OfNetwork(ctx, n, r.networks.Polling(ctx))...)
+		all = append(all, r.users.OfNetwork(ctx, n, r.networks.Polling(ctx), time.Now())...)
 	}
 	return all, err
 }

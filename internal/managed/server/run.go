@@ -75,6 +75,7 @@ type running struct {
 	tables    *browse.Store
 	authority *credentials.Authority
 	tls       *tls.Config
+	clientCA  []byte // PEM
 	users     reminders.Users
 	token     string // "" without a static token
 	url       string
@@ -174,7 +175,7 @@ func (s *Server) open(ctx context.Context, r *running) (*tls.Config, error) {
 	if err != nil {
 		return nil, err
 	}
-	r.tls = config
+	r.tls, r.clientCA = config, certs.ClientCA
 	if on(s.Config.StaticToken) {
 		if r.token, err = credentials.OpenToken(s.path("token")); err != nil {
 			return nil, err

@@ -145,6 +145,11 @@ var Rules = []Rule{
 		Advice: "The server renews certificates after two thirds of their validity. For the cause, run: synod network health {network}, and search the log of synod server for RenewCertificates",
 	},
 	{
+		Name: "SynodCredentialEndsSoon", Condition: model.ConditionCredentialsEnding, For: 10 * time.Minute,
+		Title:  "A shipper or a token issuer of {network} will lose its access",
+		Advice: "For the date, and the command that renews it, run: synod network health {network}",
+	},
+	{
 		Name: "SynodBackupOverdue", Condition: model.ConditionBackupRecent, For: 10 * time.Minute,
 		Title:  "{network} has no recent backup",
 		Advice: "For the cause, run: synod network health {network}. To make a backup, run: synod backup create {network}",

@@ -30,6 +30,14 @@ type primary struct {
 	view    *seats.View // when it was found
 }
 
+// Primary returns the connection to the primary that the last check has found, or nil.
+func (m *Margin) Primary() *client.Client {
+	if m.primary == nil {
+		return nil
+	}
+	return m.primary.client
+}
+
 // Close ends the connection. A later check makes a new one.
 func (m *Margin) Close() {
 	if m.primary != nil {

@@ -105,6 +105,7 @@ const words: Record<string, (c: Condition) => [text: string, to: string, action:
   Stalled: () => ['The managed service cannot go on', 'nodes', 'Nodes'],
   JobsFailing: () => ['A job of the application fails', 'requests', 'Requests'],
   BatchesRefused: () => ['A batch of log lines was refused', 'metrics', 'Metrics'],
+  CredentialsEnding: () => ['A credential needs renewal', 'access', 'Users and tokens'],
   StoreFull: () => ['The network is full', 'metrics', 'Metrics'],
   MemoryLow: () => ['Memory is running out', 'metrics', 'Metrics'],
   DiskLow: () => ['Disk space is running out', 'metrics', 'Metrics'],

@@ -45,6 +45,7 @@ type Watcher struct {
 	drains      map[int]bool              // see plan.NodeView.Drains, by ordinal; it outlasts a missed response
 	evidence    map[string]json.RawMessage
 	certsSeen   time.Time
+	endingRead  time.Time
 	missed      map[int]int            // number of consecutive requests without a response, by ordinal
 	missedSince map[int]time.Time      // time of the first of these requests
 	lastError   map[int]string         // of the last of these requests

@@ -137,6 +137,8 @@ func Conditions(old []model.Condition, d model.Desired, o Observed, steps []Step
 	all = append(all, short...)
 	refusals, old := batchConditions(old, d, o)
 	all = append(all, refusals...)
+	ends, old := endingConditions(old, d, o)
+	all = append(all, ends...)
 	moving, old := hostConditions(old, o)
 	all = append(all, moving...)
 	if o.ExportsLogs {

@@ -246,6 +246,8 @@ type Observed struct {
 	// JobFailure says which job of the application fails, or is "". It is nil until the jobs were tried at this
 	// primary. The condition then stays as it is.
 	JobFailure *string
+	// Ending is nil if this observation has not asked for the credentials that end soon.
+	Ending *Ending
 	// Headroom is nil if no node has reported its memory and disk. MachineMemory is that of a driver.Sharing.
 	Headroom      *headroom.Report
 	MachineMemory driver.Memory
