@@ -55,7 +55,7 @@ func sameSigned(a, b *tables.SignedReq) bool {
 func (t *transaction) digest(id synod.MemberID, before, after tables.MemberAck) {
 	t.event(Event{What: "was given a state digest", Member: id, MemberData: t.member(id).MemberData, Tables: t.tableNames()})
 	if !t.signed[after.StateDigest] {
-		t.found(Violation, tables.MemberAcks, string(id), "the state digest is not a root that an earlier signature covers")
+		t.found(Violation, tables.MemberAcks, string(id), "the state digest is not a root that an earlier signature covers, or is an old one")
 	}
 	want := before
 	want.StateDigest = after.StateDigest

@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"errors"
 	"log/slog"
+	"slices"
 	"strings"
 	"sync/atomic"
 	"time"
@@ -35,7 +36,8 @@ type replay struct {
 	report    *Report
 	readers   readers.Record
 
-	signed     map[string]bool // roots of signatures, in hex
+	signed     map[string]bool // roots of signatures, in hex; see forgetRoots
+	recent     []string        // the newest of them, oldest first
 	lastRoot   string          // the newest of them
 	secretFrom synod.SeqNo     // first entry of the current ledger secret
 	resumes    bool            // the last created service resumes the previous one
@@ -134,8 +136,36 @@ func (r *replay) signature(id synod.TxID, roots roots) {
 	if root, ok := roots(id.SeqNo - 1); ok {
 		r.lastRoot = hex.EncodeToString(root[:])
 		r.signed[r.lastRoot] = true
+		r.recent = append(r.recent, r.lastRoot)
+	}
+	if len(r.recent) >= 2*recentRoots {
+		r.forgetRoots()
 	}
 	r.store.Compact(r.store.Tip().SeqNo)
+}
+
+// recentRoots is the least number of signed roots that a replay remembers.
+const recentRoots = 10_000
+
+// forgetRoots keeps the replay's memory and its checkpoint from growing with each signature. A member gets the newest root as
+// its state digest, but may acknowledge it years later. So the roots that members have got stay too.
+func (r *replay) forgetRoots() {
+	r.recent = slices.Clone(r.recent[len(r.recent)-recentRoots:])
+	kept := map[string]bool{}
+	for _, root := range r.recent {
+		kept[root] = true
+	}
+	tx := r.store.Begin()
+	defer tx.Release()
+	tx.ForEach(tables.MemberAcks, func(_, row []byte) bool {
+		var ack tables.MemberAck
+		err := json.Unmarshal(row, &ack)
+		if err == nil && r.signed[ack.StateDigest] {
+			kept[ack.StateDigest] = true
+		}
+		return true
+	})
+	r.signed = kept
 }
 
 // node implements the node for the governance handlers. Its responses come from the replayed

@@ -22,14 +22,32 @@ const checkpointVersion = 1
 // notices another ledger even if no entry was added.
 type Checkpoint struct {
 	Version int        `json:"version"`
-	Through synod.TxID `json:"through"` // the last entry of the last committed file
-	Root    []byte     `json:"root"`    // of the tree with that entry
+	Through synod.TxID `json:"through,omitzero"` // the last entry of the last committed file
+	Root    []byte     `json:"root"`             // of the tree with that entry
 
 	check.Position              // before that file
 	Views          []synod.TxID `json:"views,omitempty"`
 	SizeBytes      int64        `json:"size_bytes"`
 	Signatures     uint64       `json:"signatures"`
 	COSESignatures uint64       `json:"cose_signatures"`
+
+	// Floor is the root of a trust file's floor that the entries have had.
+	Floor []byte `json:"floor,omitempty"`
+	// Successions spares TrustFile.Verify the search of earlier files.
+	Successions *Successions `json:"successions,omitempty"`
+	// Visited is set by a run with Options.VisitState.
+	Visited *Visited `json:"visited,omitempty"`
+
+	// A recovered service signs only the end of its ledger, so a run has to save its progress before it knows whose
+	// entries these are. Such a checkpoint is Unconfirmed. It is safe to continue from it, but it may be of forged
+	// files. So it keeps the last Confirmed checkpoint, if there is one, for a ledger that does not continue it.
+	Unconfirmed bool        `json:"unconfirmed,omitempty"`
+	Confirmed   *Checkpoint `json:"confirmed,omitempty"`
+}
+
+// HasEntries is false for nil, and for the checkpoint of a first run that has only looked for successions.
+func (c *Checkpoint) HasEntries() bool {
+	return c != nil && (!c.Unconfirmed || !c.Through.IsZero())
 }
 
 // nextCheckpoint returns Report.Checkpoint for a run that has ended with err.
@@ -72,6 +90,8 @@ func (d *reader) committed(c *ledger.Chunk, last bool) error {
 	}
 	root := v.Root()
 	next.Through, next.Root, d.next = v.Last(), root[:], next
+	next.Floor = d.floor
+	next.Successions = d.options.successions
 	return nil
 }
 
@@ -96,6 +116,7 @@ func (d *reader) resume(from *Checkpoint) (err error) {
 		Entries: uint64(from.After.SeqNo), SizeBytes: from.SizeBytes, Views: slices.Clip(from.Views),
 		Signatures: from.Signatures, COSESignatures: from.COSESignatures,
 	}
+	d.floor = from.Floor
 	d.cose.inPrevious = from.COSESignatures > 0
 	return nil
 }

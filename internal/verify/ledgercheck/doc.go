@@ -14,5 +14,5 @@
 // The package changes no file. A call starts at most GOMAXPROCS goroutines, which end before it returns.
 // Nodes do not link it.
 //
-// Reading order: verify.go, report.go, read.go, cose.go, files.go, workers.go, visit.go, part.go, checkpoint.go.
+// Reading order: verify.go, report.go, read.go, cose.go, files.go, workers.go, visit.go, part.go, checkpoint.go, save.go.
 package ledgercheck

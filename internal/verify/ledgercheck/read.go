@@ -12,6 +12,7 @@ import (
 	"synod"
 	"synod/internal/base/progress"
 	"synod/internal/crypto/identity"
+	"synod/internal/crypto/merkle"
 	"synod/internal/crypto/trusted"
 	"synod/internal/store/check"
 	"synod/internal/store/ledger"
@@ -35,11 +36,16 @@ type reader struct {
 	cose       coseHistory // of the signatures so far
 	signer     signer      // of the previous signature
 	next       *Checkpoint // of the last committed file so far
+	unsaved    int64       // bytes since the last call of Options.Save
+	stateBytes int64       // the size of the last Options.VisitState
 
 	lacks *receipt.SignedRoot // the first root that a trust file demands, and the entries do not have
+	floor []byte              // Checkpoint.Floor
 
 	batches   []batch
-	unbatched int64 // bytes since the last batch
+	unbatched int64        // bytes since the last batch
+	visited   int          // the number of the report's files that Options.Visit has got
+	visitTree *merkle.Tree // of the entries in these
 }
 
 // signer is a service's key, and whether its signatures count.
@@ -71,6 +77,9 @@ func newReader(ctx context.Context, keys trusted.List, o Options, dirs []string)
 		return nil, err
 	}
 	d.start, err = d.verifier.Position()
+	if err == nil && o.Visit != nil {
+		err = d.beginVisit()
+	}
 	return d, err
 }
 
@@ -127,6 +136,10 @@ func (d *reader) chunks() error {
 			return err
 		}
 		before = *c
+		err := d.saveIfDue(*c)
+		if err != nil {
+			return err
+		}
 	}
 	return nil
 }

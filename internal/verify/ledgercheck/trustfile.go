@@ -23,10 +23,11 @@ type TrustFile struct {
 // Verify is a Checker. The ledger's last key must follow from the trust file, a replaced key must not have signed
 // past the last transaction kept, and the ledger must have the floor if it reaches that far.
 func (t TrustFile) Verify(ctx context.Context, o Options, dirs ...string) (*Report, error) {
-	stored, err := storedSuccessions(ctx, dirs)
+	stored, committed, err := storedSuccessions(ctx, o, dirs)
 	if err != nil {
 		return nil, err
 	}
+	o.successions = committed
 	t.Successions = slices.Concat(t.Successions, stored)
 	service, want, err := t.follow()
 	if err != nil {
@@ -99,6 +100,9 @@ func (d *reader) compareRoots(next synod.TxID) {
 			d.lacks = root
 		}
 	}
+	if next.SeqNo == want.floor.TxID.SeqNo && d.lacks == nil {
+		d.floor = want.floor.Root[:]
+	}
 }
 
 // meetsDemands checks the signed part of the ledger against a trust file, and sets the report's Floor.
@@ -130,7 +134,7 @@ func (d *reader) meetsDemands() error {
 	switch at := want.floor.TxID.SeqNo; {
 	case at > r.Good.SeqNo:
 		r.Floor.Result = FloorNotReached
-	case at <= d.start.After.SeqNo:
+	case at <= d.start.After.SeqNo && !slices.Equal(d.floor, want.floor.Root[:]):
 		r.Floor.Result = FloorNotRead
 	}
 	return nil
@@ -164,7 +168,7 @@ type Floor struct {
 const (
 	FloorContained  = "contained"
 	FloorNotReached = "not reached" // the signed entries that were read end before it
-	FloorNotRead    = "not read"    // a part or a checkpoint begins after it
+	FloorNotRead    = "not read"    // a part begins after it, or a checkpoint whose runs have not compared it
 )
 
 // Describe says it in one line.

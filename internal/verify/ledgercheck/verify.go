@@ -32,7 +32,21 @@ type Options struct {
 	// VisitUnsigned makes Visit get the unsigned entries too.
 	VisitUnsigned bool
 
-	demands *demands // set by TrustFile.Verify
+	// Save gets a checkpoint at intervals, at an interruption, and after a success. Its error ends the call. Do not set it
+	// together with Part.
+	//
+	// With Save, Visit cannot wait for the end of the verification. It gets the entries of committed files as the run
+	// advances, so discard its results after an error.
+	Save func(*Checkpoint) error
+	// SaveEvery is the number of bytes that are read between two calls of Save. Zero stands for 64 MiB.
+	SaveEvery int64
+	// VisitState returns what Visit has made of the entries so far. A run with Save and Visit needs it. The caller
+	// restores that state from From.Visited.
+	VisitState func() ([]byte, error)
+
+	// TrustFile.Verify sets these.
+	demands     *demands
+	successions *Successions
 }
 
 // Verify verifies that one of the trusted identities has signed the ledger in the directories.
@@ -63,6 +77,9 @@ func Trusting(keys trusted.List) Checker {
 }
 
 func run(ctx context.Context, keys trusted.List, o Options, dirs []string) (*Report, error) {
+	if !o.From.HasEntries() {
+		o.From = nil
+	}
 	d, err := newReader(ctx, keys, o, dirs)
 	if err != nil {
 		return nil, err
@@ -77,8 +94,10 @@ func run(ctx context.Context, keys trusted.List, o Options, dirs []string) (*Rep
 	if err == nil {
 		err = cmp.Or(d.reachesCheckpoint(), unmet, d.sameService(), d.committedIsSigned(), d.report.contains(o.Contains))
 	}
-	if o.Visit != nil && ctx.Err() == nil && unmet == nil && !errors.As(err, new(*Mismatch)) {
-		visitErr := d.visit()
+	if o.Save != nil {
+		err = d.saveLast(err)
+	} else if o.Visit != nil && ctx.Err() == nil && unmet == nil && !errors.As(err, new(*Mismatch)) {
+		visitErr := d.visitRest()
 		err = cmp.Or(err, visitErr)
 	}
 	d.report.Checkpoint = d.nextCheckpoint(err)

@@ -1,6 +1,9 @@
 package ledgercheck
 
 import (
+	"errors"
+	"math"
+
 	"synod"
 	"synod/internal/base/progress"
 	"synod/internal/crypto/merkle"
@@ -53,31 +56,47 @@ func (d *reader) endBatch() {
 	d.verifier.Flush()
 }
 
-// visit reads the entries again, and passes them to Options.Visit.
-func (d *reader) visit() error {
-	tree, err := merkle.Deserialise(d.start.Tree)
-	if err != nil {
-		return err
+// beginVisit makes the tree of the entries before the first file.
+func (d *reader) beginVisit() (err error) {
+	tree, from := d.start.Tree, d.options.From
+	if from != nil && d.options.VisitState != nil {
+		if from.Visited == nil {
+			return errors.New("the checkpoint has no state of the entries before it")
+		}
+		tree = from.Visited.Tree
 	}
-	d.meter = progress.Begin(d.ctx, "reading the entries", sizeOf(d.report.Chunks))
-	for _, c := range d.report.Chunks {
-		if len(d.batches) == 0 {
+	d.visitTree, err = merkle.Deserialise(tree)
+	return err
+}
+
+// visitRest passes the entries to Options.Visit that it has not got yet.
+func (d *reader) visitRest() error {
+	meter := progress.Begin(d.ctx, "reading the entries", sizeOf(d.report.Chunks[d.visited:]))
+	return d.visitBefore(math.MaxUint64, d.report.Good.SeqNo, meter)
+}
+
+// visitBefore reads the files again that begin before an entry. good is the last entry that counts as signed.
+func (d *reader) visitBefore(end, good synod.SeqNo, meter *progress.Meter) error {
+	for _, c := range d.report.Chunks[d.visited:] {
+		if len(d.batches) == 0 || c.First >= end {
 			break
 		}
-		if err := d.visitChunk(c, tree); err != nil {
+		err := d.visitChunk(c, good, meter)
+		if err != nil {
 			return err
 		}
+		d.visited++
 	}
 	return nil
 }
 
-func (d *reader) visitChunk(c ledger.Chunk, tree *merkle.Tree) error {
+func (d *reader) visitChunk(c ledger.Chunk, good synod.SeqNo, meter *progress.Meter) error {
 	f, s, err := openChunk(&c)
 	if err != nil {
 		return err
 	}
 	defer f.Close()
-	good := d.report.Good.SeqNo
+	tree := d.visitTree
 	var held []Entry
 	for seqno := c.First; len(d.batches) > 0 && (c.Last == 0 || seqno <= c.Last); seqno++ {
 		at := ledger.Place{File: c.File, Offset: s.Offset()}
@@ -86,7 +105,7 @@ func (d *reader) visitChunk(c ledger.Chunk, tree *merkle.Tree) error {
 			return inFile(err, c.File)
 		}
 		tree.Append(e.Leaf())
-		d.meter.Add(int64(len(e.Raw)))
+		meter.Add(int64(len(e.Raw)))
 		if d.options.Part.has(seqno) && (seqno <= good || d.options.VisitUnsigned) {
 			held = append(held, Entry{Entry: e, Place: at, Signed: seqno <= good, LastSignature: seqno == good, Trusted: d.report.Trusted, tree: tree})
 		}

@@ -16,6 +16,7 @@ import (
 	"strings"
 
 	"synod/internal/base/ctxtime"
+	"synod/internal/base/progress"
 )
 
 const (
@@ -49,7 +50,8 @@ func extract(ctx context.Context, file, dir string) error {
 	if err != nil {
 		return err
 	}
-	in, err := openTar(ctxtime.Reader(ctx, f))
+	meter := progress.Begin(ctx, "unpacking the archive", info.Size())
+	in, err := openTar(meter.Reader(ctxtime.Reader(ctx, f)))
 	if err == nil {
 		err = writeMembers(&counter{in: in, most: expansionFree + expansionMax*info.Size()}, dir)
 	}
